@@ -2,36 +2,44 @@ package check
 
 import "locksim/history"
 
+// holder is a client and a lock, by their indexes.
+type holder struct{ client, lock int32 }
+
 // replace finds the grants whose clients got the lock again while they had it, as a lock that is
 // re-entrant gives it, or a leader that stands for election once more. It is one holder: what it
 // had ends when it is told of the next, and what is confirmed for that later counts for nothing,
 // but that a release may have ended what it has now. Each acquire of a semaphore takes a new permit.
-func (r *Record) replace() {
-	for _, o := range r.operations {
+func (r *Record) replace(operations []*operation) {
+	clear(r.unreleased)
+	r.heldWith = zeroed(r.heldWith, len(operations))
+	for i, o := range operations {
 		if o.verb == history.Acquire && o.outcome == history.OK && o.grant != nil && o.grant.acquire == o && r.capacity(o.lock) == 1 {
-			r.replaceWith(o.grant)
+			r.replaceWith(operations, int32(i))
 		}
 	}
-	for _, o := range r.operations {
+	for _, o := range operations {
 		if o.grant != nil && o.grant.next != nil && o.outcome == history.OK && o.verb != history.Acquire {
 			o.late = eventPos(o.call) > o.grant.next.acquire.doneBy()
 		}
 	}
 }
 
-// replaceWith makes g the successor of the grants of its lock that its client still has.
-func (r *Record) replaceWith(g *grant) {
-	key, kept := wish{g.client, g.lock}, g
-	for a := r.unreleased[key]; a != nil; a = a.heldWith {
+// replaceWith makes the grant of operation i the successor of those of its lock that its client
+// still has. Their acquires form a list of indexes, which starts in unreleased and goes on in heldWith.
+func (r *Record) replaceWith(operations []*operation, i int32) {
+	g := operations[i].grant
+	key, kept := holder{g.client.index, g.lock}, i
+	for k, known := r.unreleased[key]; known && k != none; k = r.heldWith[k] {
+		a := operations[k].grant
 		switch released := a.release != nil && a.release.call < g.acquire.call; {
 		case released:
 		case a.acquire.doneBy() < eventPos(g.acquire.call) && (a.release == nil || eventPos(a.release.call) > g.acquire.doneBy()):
 			a.next = g
 		default:
-			kept.heldWith, kept = a, a
+			r.heldWith[kept], kept = k, k
 		}
 	}
-	kept.heldWith, r.unreleased[key] = nil, g
+	r.heldWith[kept], r.unreleased[key] = none, i
 }
 
 // cutAtNext ends what was promised to g where its client is told of the next grant.

@@ -10,9 +10,10 @@ import (
 
 // edge is where a belief begins or ends.
 type edge struct {
-	at     time.Duration
-	belief *belief
-	begins bool
+	at   time.Duration
+	lock int32
+	// belief is an index into Record.beliefs. Of its two edges, the earlier one begins it.
+	belief int32
 }
 
 // If holders never release, each window lists one more than the last, which takes quadratic space.
@@ -31,13 +32,14 @@ func (j *judge) belief() Belief {
 		return v
 	}
 	edges := j.edges()
-	var open believers
+	open := &j.believers
+	open.reset(j.Record)
 	var among [][]*belief // by window: those that stand when it begins
 	listed := 0
 	for i := 0; i < len(edges); {
-		lock, at := edges[i].belief.lock, edges[i].at
-		for ; i < len(edges) && edges[i].belief.lock == lock && edges[i].at == at; i++ {
-			if edges[i].begins {
+		lock, at := edges[i].lock, edges[i].at
+		for ; i < len(edges) && edges[i].lock == lock && edges[i].at == at; i++ {
+			if j.beliefs[edges[i].belief].from == at {
 				open.add(edges[i].belief)
 			} else {
 				open.remove(edges[i].belief)
@@ -74,20 +76,20 @@ func (j *judge) belief() Belief {
 		v.Status = Overlapping
 		return v
 	}
-	v.Status = undecided(j.h, Exclusive)
+	v.Status = j.undecided(Exclusive)
 	return v
 }
 
 // edges are those of all beliefs, by lock and instant, then in the order in which those began.
 func (r *Record) edges() []edge {
 	edges := make([]edge, 0, 2*len(r.beliefs))
-	for _, b := range r.beliefs {
+	for i, b := range r.beliefs {
 		if b.from < b.to { // half-open: others are empty
-			edges = append(edges, edge{b.from, b, true}, edge{b.to, b, false})
+			edges = append(edges, edge{b.from, b.lock, int32(i)}, edge{b.to, b.lock, int32(i)})
 		}
 	}
 	slices.SortFunc(edges, func(a, b edge) int {
-		return cmp.Or(cmp.Compare(a.belief.lock, b.belief.lock), cmp.Compare(a.at, b.at), cmp.Compare(a.belief.began, b.belief.began))
+		return cmp.Or(cmp.Compare(a.lock, b.lock), cmp.Compare(a.at, b.at), cmp.Compare(a.belief, b.belief))
 	})
 	return edges
 }
@@ -139,7 +141,7 @@ func (j *judge) overlap(w *Window, among []*belief) Charge {
 // anything after a refusal. Where its client got the lock again before, it is the end of that.
 func (r *Record) promiseEnd(g *grant) time.Duration {
 	end := r.ownEnd(g)
-	if g != nil && g.next != nil && end >= g.next.acquire.asked.At {
+	if g != nil && g.next != nil && end >= r.at(g.next.acquire.call) {
 		return r.promiseEnd(g.next)
 	}
 	return end
@@ -152,17 +154,17 @@ func (r *Record) ownEnd(g *grant) time.Duration {
 	}
 	end := history.Forever
 	if g.release != nil {
-		end = g.release.asked.At
+		end = r.at(g.release.call)
 	}
 	if g.sessionEnd != none {
-		end = min(end, r.event(g.sessionEnd).At)
+		end = min(end, r.at(g.sessionEnd))
 	}
 	if g.deleted != none {
-		end = min(end, r.event(g.deleted).At)
+		end = min(end, r.at(g.deleted))
 	}
-	for _, o := range slices.Backward(g.confirmed) {
+	for _, o := range slices.Backward(g.confirmed()) {
 		if r.touched(g, o) == none {
-			return min(o.reply.Until, end)
+			return min(o.until, end)
 		}
 	}
 	return 0
@@ -176,9 +178,9 @@ func (r *Record) howEnded(g *grant, at time.Duration) Fact {
 		return r.howEnded(g.next, at)
 	case g.endedWithSession(r, at):
 		return happened(g.sessionEnd)
-	case g.release != nil && g.release.asked.At == at:
+	case g.release != nil && r.at(g.release.call) == at:
 		return happened(g.release.call)
-	case g.deleted != none && r.event(g.deleted).At == at:
+	case g.deleted != none && r.at(g.deleted) == at:
 		return happened(g.deleted)
 	}
 	f := r.goodUntil(g, at)
@@ -188,7 +190,7 @@ func (r *Record) howEnded(g *grant, at time.Duration) Fact {
 
 // endedWithSession reports whether the promise of g ended at an instant with its session.
 func (g *grant) endedWithSession(r *Record, at time.Duration) bool {
-	return g.sessionEnd != none && r.event(g.sessionEnd).At == at
+	return g.sessionEnd != none && r.at(g.sessionEnd) == at
 }
 
 // believedTooLong is the charge against the holder that believed in b after its
@@ -211,7 +213,7 @@ func (r *Record) believedTooLong(b *belief, ended, at time.Duration) Charge {
 	c := r.wentOn(g, ended, r.hindrance(g, at)) // if not when the term ended, then when it mattered
 	told := r.toldGone(g)
 	switch {
-	case told != none && r.event(told).At < b.to:
+	case told != none && r.at(told) < b.to:
 		return c.and(happened(told), thought)
 	case c.Blame == Holder:
 		return c.and(thought)
@@ -226,10 +228,10 @@ func (r *Record) believedTooLong(b *belief, ended, at time.Duration) Charge {
 // toldGone is the first event with which the client of g, which had not released it, was told that it
 // does not hold it; or none.
 func (r *Record) toldGone(g *grant) int32 {
-	if !g.granted() || g.givenUp == nil || g.givenUp.verb == history.Release {
+	if g == nil {
 		return none
 	}
-	return g.givenUp.ret
+	return g.toldGone
 }
 
 // wentOn is the charge against the client of g for going on after its promise had ended: against
@@ -280,8 +282,8 @@ func (r *Record) hindrance(g *grant, t time.Duration) int32 {
 
 // hadDeadline reports whether the client of g ended its belief in it by a deadline of its own.
 func (g *grant) hadDeadline(r *Record) bool {
-	n := len(g.beliefs)
-	return n > 0 && g.beliefs[n-1].doubted(r, history.DoubtDeadline)
+	last := g.lastBelief()
+	return last != nil && last.doubted(r, history.DoubtDeadline)
 }
 
 // doubted reports whether b ended for a reason.

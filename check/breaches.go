@@ -22,7 +22,7 @@ func (j *judge) confirmedWithout(f *finding) Charge {
 	var why []Fact
 	switch a := f.grant.acquire; {
 	case f.rule == releasedBefore:
-		why = append(why, happened(f.grant.hold.release.operation.ret))
+		why = append(why, happened(f.grant.hold.release.ret))
 	case f.rule == notYetAsked:
 		why = append(why, happened(a.call))
 	case a != nil && a.ret != none:
@@ -31,7 +31,7 @@ func (j *judge) confirmedWithout(f *finding) Charge {
 		why = append(why, Fact{Is: ForNobody, Event: f.proof.ret})
 	}
 	c := j.confirmed(f.grant, f.proof, why...)
-	if c.Blame == Service && f.rule == neverGranted && len(f.grant.beliefs) > 0 { // it had gone on without
+	if c.Blame == Service && f.rule == neverGranted && len(f.grant.beliefs()) > 0 { // it had gone on without
 		c.Blame, c.Who = Recipe, f.grant.client.name
 	}
 	return c
@@ -69,8 +69,8 @@ func (j *judge) toldLost(f *finding, until time.Duration) Charge {
 // the client was told by no message since what o returned, but told itself. It is nil
 // where it was told, or that is not known.
 func (r *Record) toldItself(g *grant, o *operation) *operation {
-	last, why := g.standing(o.ret), r.h.Cause(o.reply)
-	if last == nil || why == nil || why.Kind == history.Send && why.Until > last.reply.At {
+	last, why := g.standing(o.ret), r.cause(r.event(o.ret))
+	if last == nil || why == none || r.kind(why) == history.Send && r.event(why).Until > r.at(last.ret) {
 		return nil
 	}
 	return last
@@ -81,12 +81,12 @@ func (r *Record) toldItself(g *grant, o *operation) *operation {
 // been called. It is nil for all others.
 func (j *judge) confirmedLater(f *finding, until time.Duration) *operation {
 	h, end := &f.grant.hold, f.proof.doneBy()
-	leaving := h.release != nil && h.release.call < end
+	leaving := h.release != nil && eventPos(h.release.call) < end
 	if !leaving && min(j.instant(until), f.grant.sure.cutLoss) >= end {
 		return nil
 	}
 	if h.release != nil && !leaving {
-		return h.release.operation
+		return h.release
 	}
 	return h.last
 }
@@ -120,7 +120,7 @@ func (j *judge) tokenNotGreater(f *finding) Charge {
 func (r *Record) forgot(early, late *grant) int32 {
 	for _, f := range slices.Backward(r.faults) {
 		lost := (f.does == "restart" || f.does == "failover") && !strings.HasSuffix(f.Why, "with everything")
-		if lost && f.i > early.acquire.call && f.i < late.acquire.ret && late.acquire.standsOn(f.Who) {
+		if lost && f.i > early.acquire.call && f.i < late.acquire.ret && r.standsOn(late.acquire, f.Who) {
 			return f.i
 		}
 	}
@@ -137,25 +137,25 @@ func (r *Record) token(g *grant, t time.Duration) Fact {
 // fetched is the request with which the client of g got its token, where that was another
 // kind of request than what had got it the lock, and later; or none.
 func (r *Record) fetched(g *grant) int32 {
-	if !g.granted() || g.acquire.decision() == none {
+	if !g.granted() || g.acquire.decision == none {
 		return none
 	}
-	last := r.h.Cause(g.acquire.reply)
-	if last == nil {
+	last := r.cause(r.event(g.acquire.ret))
+	if last == none {
 		return none
 	}
-	asked, first := r.h.Cause(last), r.h.Cause(r.event(g.acquire.decision()))
-	if asked == nil || first == nil || asked.Value == first.Value {
+	asked, first := r.cause(r.event(last)), r.cause(r.event(g.acquire.decision))
+	if asked == none || first == none || r.event(asked).Value == r.event(first).Value {
 		return none
 	}
-	return last.Because - 1
+	return asked
 }
 
 // foundNobody is the charge where a read found nobody while a grant stood: by a node
 // that another had succeeded as the leader, or because the key had ended.
 func (j *judge) foundNobody(f *finding) Charge {
 	read, until := happened(f.proof.ret), f.grant.promisedUntil(f.proof.ret)
-	holds := j.got(f.grant, f.grant.hold.proof, f.proof.reply.At)
+	holds := j.got(f.grant, f.grant.hold.proof, j.at(f.proof.ret))
 	c, later := blame(Service, "", holds, read), j.confirmedLater(f, until)
 	if later != nil {
 		c = j.confirmed(f.grant, later, holds, read)
@@ -165,7 +165,7 @@ func (j *judge) foundNobody(f *finding) Charge {
 		return c.and(happened(elected), Fact{Is: Answered, Event: answered})
 	}
 	stop := f.proof.ret
-	if d := f.proof.decision(); d != none {
+	if d := f.proof.decision; d != none {
 		stop = d
 	}
 	end := j.keyEnd(f.grant, nil, stop, until)
@@ -178,7 +178,7 @@ func (j *judge) foundNobody(f *finding) Charge {
 // succeeded returns the reply that decided o, and the election of another node than the
 // one that sent it, where that was the last before; or none.
 func (r *Record) succeeded(o *operation) (answered, elected int32) {
-	answered, elected = o.decision(), none
+	answered, elected = o.decision, none
 	led := false // a follower that is behind has been succeeded by nobody
 	for _, i := range before(r.elections, 0, answered) {
 		elected = i

@@ -32,7 +32,7 @@ func (r *Record) when(f Fact) time.Duration {
 	if f.At != 0 && f.Is < With {
 		return f.At
 	}
-	return max(r.event(max(f.Event, 0)).At, r.event(f.Other).At)
+	return max(r.at(max(f.Event, 0)), r.at(f.Other))
 }
 
 // happened is the fact of event i.
@@ -43,12 +43,12 @@ func (r *Record) toldBy(g *grant, t time.Duration) time.Duration {
 	switch {
 	case g == nil || g.acquire == nil:
 		return 0
-	case g.acquire.reply == nil:
-		return g.acquire.asked.At
-	case g.granted() && g.acquire.reply.At > t && g.acquire.decision() != none:
-		return r.event(g.acquire.decision()).At
+	case g.acquire.ret == none:
+		return r.at(g.acquire.call)
+	case g.granted() && r.at(g.acquire.ret) > t && g.acquire.decision != none:
+		return r.at(g.acquire.decision)
 	}
-	return g.acquire.reply.At
+	return r.at(g.acquire.ret)
 }
 
 // got is the fact that the client of g got the lock, of which o is the proof: its acquire,
@@ -59,7 +59,7 @@ func (r *Record) got(g *grant, o *operation, t time.Duration) Fact {
 		o = g.acquire
 	}
 	f := Fact{Event: o.ret}
-	if at := r.toldBy(g, t); g.granted() && at != o.reply.At {
+	if at := r.toldBy(g, t); g.granted() && at != r.at(o.ret) {
 		f.At = at
 	}
 	return f
@@ -102,7 +102,7 @@ func (j *judge) doubleGrant(a, b *grant, o *operation, until time.Duration) Char
 // fault is the first suspect, then a defect of the recipe, and last the service as a whole.
 func (j *judge) unexplained(a, b *grant, got, good Fact) Charge {
 	service := j.suspicion(a, b, got, good)
-	if service.Who != "" || !b.granted() || apart(a, b) {
+	if service.Who != "" || !b.granted() || j.apart(a, b) {
 		return service
 	}
 	if c, ok := j.foreignRelease(a, b.acquire.ret); ok {
@@ -131,19 +131,19 @@ func (r *Record) gotExpiredKey(g *grant) (Charge, bool) {
 // without that node, or several that a lost, it would have had no majority of all that the
 // two stand on. There is none where b is not of several nodes.
 func (r *Record) lackedMajority(a, b *grant, end, stop int32, until time.Duration) []Fact {
-	if !b.granted() || !votes(b.acquire.reply, r.event(end).Who) || !strings.Contains(b.acquire.reply.Votes, ",") {
+	if !b.granted() || !votes(r.event(b.acquire.ret), r.event(end).Who) || !strings.Contains(r.event(b.acquire.ret).Votes, ",") {
 		return nil
 	}
 	var lost []string
 	last := a.standing(stop)
 	for _, i := range a.keyEnds(last.call, stop) {
-		if e := r.event(i); e.At < until && votes(b.acquire.reply, e.Who) && last.standsOn(e.Who) && !slices.Contains(lost, e.Who) {
+		if e := r.event(i); e.At < until && votes(r.event(b.acquire.ret), e.Who) && r.standsOn(last, e.Who) && !slices.Contains(lost, e.Who) {
 			lost = append(lost, e.Who)
 		}
 	}
-	has := strings.Split(b.acquire.reply.Votes, ",")
+	has := strings.Split(r.event(b.acquire.ret).Votes, ",")
 	all := len(has)
-	for v := range strings.SplitSeq(a.acquire.reply.Votes, ",") {
+	for v := range strings.SplitSeq(r.event(a.acquire.ret).Votes, ",") {
 		if !slices.Contains(has, v) {
 			all++
 		}
@@ -158,7 +158,7 @@ func (r *Record) lackedMajority(a, b *grant, end, stop int32, until time.Duratio
 // a leader that did not know of it, or else by what struck one of them before b was granted.
 func (r *Record) suspicion(a, b *grant, got, good Fact) Charge {
 	facts := []Fact{got, good}
-	if apart(a, b) {
+	if r.apart(a, b) {
 		facts = append(facts, Fact{Is: Apart, Event: a.acquire.ret, Other: b.acquire.ret})
 	}
 	if !b.granted() || a.standing(b.acquire.ret) == nil {
@@ -177,7 +177,7 @@ func (r *Record) suspicion(a, b *grant, got, good Fact) Charge {
 		return c
 	}
 	for _, f := range slices.Backward(r.faults) {
-		if f.i >= to || f.Why == "" || r.clientOf[f.Who] != nil {
+		if f.i >= to || f.Why == "" || r.clientOf(f.Who) != nil {
 			continue
 		}
 		switch f.does {
@@ -195,18 +195,18 @@ func (r *Record) suspicion(a, b *grant, got, good Fact) Charge {
 		}
 		return blame(Service, f.Who, happened(f.i)).and(facts...)
 	}
-	if c, ok := r.dated(a, b.client.name, a.promisedUntil(to)-r.event(to).At, to); ok {
+	if c, ok := r.dated(a, b.client.name, a.promisedUntil(to)-r.at(to), to); ok {
 		return c.and(facts...)
 	}
 	return blame(Service, "", facts...)
 }
 
 // apart reports whether no node knows of both grants.
-func apart(a, b *grant) bool {
-	if !a.granted() || !b.granted() || a.acquire.reply.Votes == "" || b.acquire.reply.Votes == "" {
+func (r *Record) apart(a, b *grant) bool {
+	if !a.granted() || !b.granted() || r.event(a.acquire.ret).Votes == "" || r.event(b.acquire.ret).Votes == "" {
 		return false
 	}
-	return !slices.ContainsFunc(strings.Split(a.acquire.reply.Votes, ","), func(v string) bool { return votes(b.acquire.reply, v) })
+	return !slices.ContainsFunc(strings.Split(r.event(a.acquire.ret).Votes, ","), func(v string) bool { return votes(r.event(b.acquire.ret), v) })
 }
 
 // strayed is the charge where a request about the key of g came, between two
@@ -217,7 +217,7 @@ func (r *Record) strayed(g *grant, why string, from, to int32) (Charge, bool) {
 		return Charge{}, false
 	}
 	for _, i := range before(r.strays, from, to) {
-		if e := r.event(i); e.Why == why && e.Lock == g.acquire.reply.Lock && e.Value == g.acquire.reply.Value {
+		if e := r.event(i); e.Why == why && e.Lock == r.event(g.acquire.ret).Lock && e.Value == r.event(g.acquire.ret).Value {
 			return blame(Recipe, e.Peer, happened(i)), true
 		}
 	}

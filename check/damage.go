@@ -60,7 +60,7 @@ func (j *judge) damage() Damage {
 	if len(d.harms) > 0 {
 		return Damage{Status: Damaged, Events: d.harms}
 	}
-	return Damage{Status: undecided(j.h, None), Events: d.harms}
+	return Damage{Status: j.undecided(None), Events: d.harms}
 }
 
 // add adds the harm that the client of event e did, which c explains.
@@ -87,7 +87,7 @@ func (d *damages) write(i int32, e *history.Event) {
 	p := d.past(e)
 	newer := d.newer(p, i, e)
 	switch {
-	case e.Base == -1 && newer != none && d.compatible(d.grantOf[e.Grant], d.grantOf[d.event(newer).Grant]) && d.promised(e):
+	case e.Base == -1 && newer != none && d.compatible(d.grantOf(e.Grant), d.grantOf(d.event(newer).Grant)) && d.promised(e):
 		// The holders of a shared lock may write in any order.
 	case e.Base == -1 && newer != none:
 		d.add(StaleWrite, Correctness, e, d.staleWrite(i, newer, p))
@@ -103,7 +103,7 @@ func (d *damages) write(i int32, e *history.Event) {
 // newer takes in write i, and returns the accepted write to its object by another client under the
 // newest grant of the same lock, if that is newer than i's own.
 func (d *damages) newer(p *past, i int32, e *history.Event) int32 {
-	g := d.grantOf[e.Grant]
+	g := d.grantOf(e.Grant)
 	if !g.granted() {
 		return none
 	}
@@ -111,7 +111,7 @@ func (d *damages) newer(p *past, i int32, e *history.Event) int32 {
 	if !known {
 		n = newest{none, none}
 	}
-	after := func(w int32) bool { return w != none && g.older(d.grantOf[d.event(w).Grant]) }
+	after := func(w int32) bool { return w != none && g.older(d.grantOf(d.event(w).Grant)) }
 	by := func(w int32) bool { return w != none && d.event(w).Peer == e.Peer }
 	found := n.first
 	if by(found) {
@@ -166,11 +166,11 @@ func (d *damages) meddle(i int32, e *history.Event) {
 // releasing is the last release of its lock that the client who deleted a key with event i
 // had called; nil for none.
 func (r *Record) releasing(i, lock int32) *operation {
-	c := r.clientOf[r.event(i).Peer]
+	c := r.clientOf(r.event(i).Peer)
 	if c == nil {
 		return nil
 	}
-	for _, o := range slices.Backward(c.releases) {
+	for _, o := range slices.Backward(r.callsOf(c).releases) {
 		if o.call < i && o.lock == lock {
 			return o
 		}

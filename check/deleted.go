@@ -15,15 +15,15 @@ func (r *Record) givenUp(i int32) {
 		return
 	}
 	g := o.grant
-	if !g.standing(i).standsOn(e.Who) {
+	if !r.standsOn(g.standing(i), e.Who) {
 		return
 	}
-	for _, x := range g.confirmed {
+	for _, x := range g.confirmed() {
 		if x.verb == history.Extend && x.call > i {
 			return
 		}
 	}
-	for _, x := range g.client.releases {
+	for _, x := range r.callsOf(g.client).releases {
 		if x.grant == g && x.outcome == history.NotHeld && x.call < i && x.doneBy() > eventPos(i) {
 			return
 		}

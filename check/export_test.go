@@ -19,8 +19,8 @@ const (
 	TokenNotGreater = tokenNotGreater
 )
 
-func accuse(f *finding) Accused {
-	a := Accused{Rule: f.rule, Grant: f.grant.number, Op: f.proof.asked.Op}
+func (j *judge) accuse(f *finding) Accused {
+	a := Accused{Rule: f.rule, Grant: f.grant.number, Op: j.event(f.proof.call).Op}
 	if f.other != nil {
 		a.Other = f.other.number
 	}
@@ -31,14 +31,14 @@ func accuse(f *finding) Accused {
 // by themselves.
 func Accuse(h *history.History) (grants, reads []Accused) {
 	j := &judge{Record: Read(h)}
-	s := j.lease(false).sweep()
+	s := j.lease(batch{j.operations, j.grants}, false).sweep()
 	for i := range s.findings {
-		grants = append(grants, accuse(&s.findings[i]))
+		grants = append(grants, j.accuse(&s.findings[i]))
 	}
 	for _, o := range j.operations {
 		if f := j.wrongHolder(s, o); f.rule != 0 {
 			f.proof = o
-			reads = append(reads, accuse(&f))
+			reads = append(reads, j.accuse(&f))
 		}
 	}
 	return grants, reads

@@ -11,7 +11,7 @@ import (
 
 // fault is what struck a machine, or the network.
 type fault struct {
-	*history.Event
+	history.Event
 	i    int32         // its position
 	does string        // the first word of its line, such as "pause"
 	over time.Duration // when that was; Forever where the run ended before
@@ -24,7 +24,7 @@ func (r *Record) struck(i int32, e *history.Event) {
 	}
 	if e.Kind == history.Fault {
 		does, _, _ := strings.Cut(e.Value, " ")
-		r.faults = append(r.faults, fault{e, i, does, history.Forever})
+		r.faults = append(r.faults, fault{*e, i, does, history.Forever})
 		return
 	}
 	for k := range r.faults {
@@ -68,9 +68,9 @@ func (r *Record) clockFault(machine string, sign time.Duration, from, end int32)
 // to another, and the last fault that made it so, or none.
 func (r *Record) clockOff(machine string, sign time.Duration, from, end int32) (off time.Duration, last int32) {
 	last = none
-	since, now := r.event(from).At, r.h.End
+	since, now := r.at(from), r.end
 	if end < r.events() {
-		now = r.event(end).At
+		now = r.at(end)
 	}
 	rate := time.Duration(0) // by how much it gains in a second, since then
 	gained := func(now time.Duration) time.Duration {

@@ -9,7 +9,7 @@ import (
 // staleWrite says why write i was accepted after newer, one under a newer grant.
 func (d *damages) staleWrite(i, newer int32, p *past) Charge {
 	e, other := d.event(i), d.event(newer)
-	g, next := d.grantOf[e.Grant], d.grantOf[other.Grant]
+	g, next := d.grantOf(e.Grant), d.grantOf(other.Grant)
 	told := d.toldBy(next, history.Forever)
 	did := []Fact{{Is: With, Event: newer, At: told}, {Is: With, Event: i, At: d.toldBy(g, told)}}
 	if c, ok := d.dispute(g, next); ok && d.promised(e) {
@@ -34,7 +34,7 @@ func (d *damages) lostUpdate(i int32, p *past) Charge {
 	}
 	other := d.event(p.last)
 	did = append([]Fact{{Is: FromVersion, Event: p.last}}, did...)
-	g, next := d.grantOf[e.Grant], d.grantOf[other.Grant]
+	g, next := d.grantOf(e.Grant), d.grantOf(other.Grant)
 	if c, ok := d.dispute(g, next); ok && d.promised(e) {
 		return c.and(did...)
 	}
@@ -55,7 +55,7 @@ func (d *damages) lostUpdate(i int32, p *past) Charge {
 // when it was not promised the lock, or because of the recipe where both were.
 func (d *damages) duplicate(i, first int32) Charge {
 	e, before := d.event(i), d.event(first)
-	g, earlier := d.grantOf[e.Grant], d.grantOf[before.Grant]
+	g, earlier := d.grantOf(e.Grant), d.grantOf(before.Grant)
 	did := []Fact{happened(first), happened(i)}
 	unrecorded := Fact{Is: NotRecorded, Event: i}
 	if e.Peer == before.Peer && e.Grant == before.Grant && e.Again {
@@ -80,13 +80,14 @@ func (d *damages) duplicate(i, first int32) Charge {
 // toldBefore is the event with which the client of e had been told that its lock is lost when it sent the
 // request that e came of; or none.
 func (r *Record) toldBefore(e *history.Event) int32 {
-	told := r.toldGone(r.grantOf[e.Grant])
-	request := r.h.Cause(e)
+	told := r.toldGone(r.grantOf(e.Grant))
+	request := r.cause(e)
+	sent := request != none && r.kind(request) == history.Send
 	switch {
 	case told == none:
-	case request != nil && request.Kind == history.Send && e.Because-1 > told:
+	case sent && request > told:
 		return told
-	case (request == nil || request.Kind != history.Send) && r.event(told).At < e.At: // in a log
+	case !sent && r.at(told) < e.At: // in a log
 		return told
 	}
 	return none
@@ -95,7 +96,7 @@ func (r *Record) toldBefore(e *history.Event) int32 {
 // promised reports whether the client of e was promised the lock when it acted, and had not been told
 // that it is lost.
 func (r *Record) promised(e *history.Event) bool {
-	g := r.grantOf[e.Grant]
+	g := r.grantOf(e.Grant)
 	return g != nil && r.promiseEnd(g) >= e.At && r.toldBefore(e) == none
 }
 
@@ -103,7 +104,7 @@ func (r *Record) promised(e *history.Event) bool {
 // did not notice that the promise was over, or nothing in the recipe made it.
 func (r *Record) actedTooLate(i int32) Charge {
 	e := r.event(i)
-	g := r.grantOf[e.Grant]
+	g := r.grantOf(e.Grant)
 	switch {
 	case e.Grant == 0:
 		return blame(Recipe, e.Peer, Fact{Is: NoLock, Event: i})
@@ -113,7 +114,7 @@ func (r *Record) actedTooLate(i int32) Charge {
 		return blame(Recipe, e.Peer, Fact{Is: StillGood, Event: i})
 	}
 	end := r.promiseEnd(g)
-	if len(g.beliefs) > 0 && g.beliefs[0].from >= end {
+	if len(g.beliefs()) > 0 && g.beliefs()[0].from >= end {
 		return r.gotLate(g, end)
 	}
 	if told := r.toldBefore(e); told != none {
@@ -163,12 +164,12 @@ func (d *damages) missing(i int32, e *history.Event, object string) {
 		}
 		other = k
 	}
-	if c := d.clientOf[e.Peer]; other == none && c != nil {
+	if c := d.clientOf(e.Peer); other == none && c != nil {
 		other = c.end
 	}
 	if other == none {
 		return // it may still come
 	}
 	d.add(TornWrite, Correctness, e, blame(Recipe, e.Peer, happened(i), happened(other), Fact{Is: TwoSteps, Event: i, Other: other}))
-	d.harms[len(d.harms)-1].At = d.event(other).At
+	d.harms[len(d.harms)-1].At = d.at(other)
 }

@@ -35,7 +35,7 @@ func (r *Record) Several() bool { return len(r.locks) > 1 }
 func (r *Record) Believers() []Believer {
 	var list []Believer
 	for _, b := range r.beliefs {
-		s := Believer{b.client.name, r.locks[b.lock], int(b.began), len(r.h.Events), b.to, b.grant, r}
+		s := Believer{b.client.name, r.locks[b.lock], int(b.began), int(r.count), b.to, b.grant, r}
 		if b.doubt != none {
 			s.To = int(b.doubt)
 		}
@@ -56,10 +56,10 @@ func (b *Believer) Term(i int) (until time.Duration, session int) {
 func (r *Record) term(g *grant, i int32) (time.Duration, int32) {
 	until := history.Forever
 	if o := g.standing(i + 1); o != nil {
-		until = o.reply.Until
+		until = o.until
 	}
-	if g.sessionEnd != none && g.sessionEnd <= i && r.event(g.sessionEnd).At < until {
-		return r.event(g.sessionEnd).At, g.sessionEnd
+	if g.sessionEnd != none && g.sessionEnd <= i && r.at(g.sessionEnd) < until {
+		return r.at(g.sessionEnd), g.sessionEnd
 	}
 	return until, none
 }
@@ -67,16 +67,16 @@ func (r *Record) term(g *grant, i int32) (time.Duration, int32) {
 // Acquired is the Return with which the client of a grant, by its number, was told of it, or of
 // nothing certain; nil for none, and where it was refused.
 func (r *Record) Acquired(number int32) *history.Event {
-	if g := r.grantOf[number]; g != nil && g.acquire != nil && g.acquire.outcome != history.Refused {
-		return g.acquire.reply
+	if g := r.grantOf(number); g != nil && g.acquire != nil && g.acquire.outcome != history.Refused && g.acquire.ret != none {
+		return &history.Collect(r.source).Events[g.acquire.ret] // Read takes a History, so this copies nothing.
 	}
 	return nil
 }
 
 // Ends are the events with which a server ended the key of a grant, by its number.
 func (r *Record) Ends(number int32) []int32 {
-	if g := r.grantOf[number]; g != nil {
-		return g.ends
+	if g := r.grantOf(number); g != nil {
+		return g.ends()
 	}
 	return nil
 }
@@ -88,7 +88,7 @@ func (r *Record) Owner(i int) (client string, until time.Duration) {
 	switch {
 	case o == nil:
 		return "", 0
-	case len(o.grant.confirmed) == 0 || o.grant.release != nil && o.grant.release.call < int32(i):
+	case len(o.grant.confirmed()) == 0 || o.grant.release != nil && o.grant.release.call < int32(i):
 		return o.client.name, 0
 	}
 	until, _ = r.term(o.grant, int32(i))

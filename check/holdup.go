@@ -18,7 +18,7 @@ func (j *judge) holdsUp(w *wait) Charge {
 		switch {
 		case j.keptUp(g):
 			return blame(Holder, g.client.name, happened(j.gaveUp(g)), Fact{Is: RenewsOn, Event: o.ret})
-		case o.reply.Until == history.Forever && g.sessionEnd == none && j.gaveUp(g) != none:
+		case o.until == history.Forever && g.sessionEnd == none && j.gaveUp(g) != none:
 			return blame(Recipe, g.client.name, happened(j.gaveUp(g)), j.goodUntil(g, history.Forever))
 		}
 	}
@@ -32,22 +32,22 @@ func (j *judge) holdsUp(w *wait) Charge {
 
 // gaveUp is the event with which the client of g stopped believing in it for good, or none.
 func (r *Record) gaveUp(g *grant) int32 {
-	n := len(g.beliefs)
-	if n == 0 || g.open() != nil || g.beliefs[n-1].doubted(r, history.DoubtJeopardy) {
+	last := g.lastBelief()
+	if last == nil || last.doubted(r, history.DoubtJeopardy) {
 		return none
 	}
-	return g.beliefs[n-1].doubt
+	return last.doubt
 }
 
 // keptUp reports whether the client of g, which believes in it no more, went on extending it to
 // the end of the run: so its promise does not end by itself.
 func (r *Record) keptUp(g *grant) bool {
-	n, end := len(g.confirmed), r.gaveUp(g)
+	n, end := len(g.confirmed()), r.gaveUp(g)
 	if end == none || n < 3 {
 		return false
 	}
-	last, before := g.confirmed[n-1], g.confirmed[n-2]
-	return before.call > end && r.h.End-last.asked.At <= 2*(last.asked.At-before.asked.At)
+	last, before := g.confirmed()[n-1], g.confirmed()[n-2]
+	return before.call > end && r.end-r.at(last.call) <= 2*(r.at(last.call)-r.at(before.call))
 }
 
 // leftBehind is the charge against the client of the one attempt at the lock of which nobody

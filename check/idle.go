@@ -54,7 +54,7 @@ func (j *judge) idle() Gap {
 		}
 	}
 	for lock := range j.locks {
-		free(int32(lock), j.h.End)
+		free(int32(lock), j.end)
 	}
 	if best.Lock == "" {
 		return Gap{}
@@ -82,7 +82,7 @@ func earliestStarts(waits []spell) []time.Duration {
 // left is when the client of b stopped believing in it, or was at its end.
 func (r *Record) left(b *belief) time.Duration {
 	if b.client.end != none {
-		return min(b.to, r.event(b.client.end).At)
+		return min(b.to, r.at(b.client.end))
 	}
 	return b.to
 }
@@ -94,13 +94,13 @@ func (r *Record) whyIdle(b *belief, from time.Duration) Charge {
 		c = c.and(happened(b.doubt))
 	}
 	o := b.grant.standing(r.events())
-	if o == nil || b.grant.released || after(o.reply.Until, o.reply.Delay) <= from {
+	if o == nil || b.grant.released || after(o.until, r.event(o.ret).Delay) <= from {
 		return c
 	}
 	if end := b.grant.sessionEnd; end != none { // Its lease did not run its course.
 		return c.and(happened(end))
 	}
-	return c.and(r.goodUntil(b.grant, after(o.reply.Until, o.reply.Delay)))
+	return c.and(r.goodUntil(b.grant, after(o.until, r.event(o.ret).Delay)))
 }
 
 // losses are the locks that their clients lost, and the writes under a lock that were refused, in
@@ -120,7 +120,7 @@ func (j *judge) losses() []Loss {
 		if e.Kind != history.Write || e.Outcome != history.Refused || e.Grant == 0 {
 			continue
 		}
-		for _, b := range j.grant(e.Grant).beliefs {
+		for _, b := range j.grant(e.Grant).beliefs() {
 			if b.from <= e.At && e.At < b.to {
 				list = append(list, j.loss(b, i))
 			}
@@ -131,7 +131,7 @@ func (j *judge) losses() []Loss {
 
 // loss is what the client of b lost with event i.
 func (j *judge) loss(b *belief, i int32) Loss {
-	at := j.event(i).At
+	at := j.at(i)
 	c := blame(Recipe, b.client.name, happened(i))
 	if end := j.promiseEnd(b.grant); b.grant.granted() && end <= at {
 		c = c.and(j.howEnded(b.grant, end))

@@ -41,7 +41,7 @@ func (j *judge) indexReleases() {
 			}
 			operations = operations[1:]
 		case e.Kind == history.Step && e.Verb == history.Release:
-			if lock, known := j.lockOf[e.Lock]; known {
+			if lock, known := j.lockNames.Find(e.Lock); known {
 				j.releases[lock] = append(j.releases[lock], releaseAttempt{at: i})
 			}
 		}
@@ -51,7 +51,7 @@ func (j *judge) indexReleases() {
 // foreignRelease is the charge against a client that released the lock, without holding it, after
 // it was granted to victim and before event stop.
 func (j *judge) foreignRelease(victim *grant, stop int32) (Charge, bool) {
-	if !victim.granted() || victim.acquire.asked.Shared || victim.acquire.asked.Permits > 1 {
+	if !victim.granted() || j.event(victim.acquire.call).Shared || j.event(victim.acquire.call).Permits > 1 {
 		return Charge{}, false
 	}
 	for _, release := range j.releasesBefore(victim.lock, stop) {
@@ -70,13 +70,13 @@ func (r *Record) mayHaveFreed(o *operation, victim *grant, stop int32) bool {
 	if o.grant == victim || victim.older(o.grant) || o.outcome == history.NotHeld || o.outcome == history.Refused {
 		return false
 	}
-	decided := last.decision()
+	decided := last.decision
 	if decided == none { // A log has no messages.
 		return o.outcome == history.OK && o.call > last.ret
 	}
 	return !r.serverFaultBefore(stop) && slices.ContainsFunc(r.requests(o), func(i int32) bool {
 		arrival := r.event(i).Until
-		return (i > decided || arrival > r.event(decided).At) && arrival <= r.event(stop).At
+		return (i > decided || arrival > r.at(decided)) && arrival <= r.at(stop)
 	})
 }
 
@@ -84,15 +84,15 @@ func (r *Record) mayHaveFreed(o *operation, victim *grant, stop int32) bool {
 // the lock is free and then took it.
 func (r *Record) racedAcquire(a, b *grant) (Charge, bool) {
 	const steps = 3 // The longest common sequence reads, deletes a stale key, and writes.
-	if !a.granted() || a.acquire.decision() == none || r.serverFaultBefore(b.acquire.ret) {
+	if !a.granted() || a.acquire.decision == none || r.serverFaultBefore(b.acquire.ret) {
 		return Charge{}, false
 	}
 	requests := r.requests(b.acquire)
 	requests = requests[max(0, len(requests)-steps):]
-	if len(requests) < 2 || requests[0] > a.acquire.decision() || len(r.requests(a.acquire)) < 2 {
+	if len(requests) < 2 || requests[0] > a.acquire.decision || len(r.requests(a.acquire)) < 2 {
 		return Charge{}, false
 	}
-	server := r.event(a.acquire.decision()).Who
+	server := r.event(a.acquire.decision).Who
 	if slices.ContainsFunc(requests, func(i int32) bool { return r.event(i).Peer != server }) {
 		return Charge{}, false
 	}
@@ -102,12 +102,12 @@ func (r *Record) racedAcquire(a, b *grant) (Charge, bool) {
 // skippedOwnerCheck reports whether a healthy simulated server confirmed o, a release or renewal of
 // g, although it had granted the lock again since g's lease ended.
 func (r *Record) skippedOwnerCheck(g *grant, o *operation) bool {
-	if o.verb != history.Release && o.verb != history.Extend || !g.granted() || o.reply.Because == 0 || r.serverFaultBefore(o.ret) {
+	if o.verb != history.Release && o.verb != history.Extend || !g.granted() || r.event(o.ret).Because == 0 || r.serverFaultBefore(o.ret) {
 		return false
 	}
 	return slices.ContainsFunc(r.grants, func(next *grant) bool {
 		return next.lock == g.lock && g.older(next) && next.acquire.doneBy() < o.doneBy() &&
-			g.promisedUntil(next.acquire.ret) <= next.acquire.reply.At
+			g.promisedUntil(next.acquire.ret) <= r.at(next.acquire.ret)
 	})
 }
 

@@ -30,7 +30,7 @@ func (r *Record) madeAnew(g *grant, o *operation) int32 {
 	}
 	last := g.standing(o.ret)
 	for _, i := range slices.Backward(g.keyEnds(last.call, o.call)) {
-		if last.standsOn(r.event(i).Who) {
+		if r.standsOn(last, r.event(i).Who) {
 			return i
 		}
 	}
@@ -39,13 +39,13 @@ func (r *Record) madeAnew(g *grant, o *operation) int32 {
 
 // confirmedSince is the first operation, or release, that confirmed g and was called after p; or nil.
 func (g *grant) confirmedSince(p pos) *operation {
-	for _, o := range g.confirmed {
+	for _, o := range g.confirmed() {
 		if eventPos(o.call) > p {
 			return o
 		}
 	}
 	if g.hold.release != nil {
-		return g.hold.release.operation
+		return g.hold.release
 	}
 	return g.hold.last
 }
@@ -77,14 +77,14 @@ func (r *Record) keyEnd(a, b *grant, stop int32, until time.Duration) int32 {
 		if r.superseded(a.acquire, i) {
 			continue
 		}
-		k, stands := 0, last.standsOn(e.Who) || e.Why == history.FreedFailover
+		k, stands := 0, r.standsOn(last, e.Who) || e.Why == history.FreedFailover
 		switch {
 		case stands && i > last.call:
 			k++
-		case stands && !strings.Contains(last.reply.Votes, ","):
+		case stands && !strings.Contains(r.event(last.ret).Votes, ","):
 			continue // it was renewed on that very server since
 		}
-		if b.granted() && votes(b.acquire.reply, e.Who) {
+		if b.granted() && votes(r.event(b.acquire.ret), e.Who) {
 			k += 2
 		}
 		if k > rank {
@@ -97,16 +97,16 @@ func (r *Record) keyEnd(a, b *grant, stop int32, until time.Duration) int32 {
 // superseded reports whether event i deleted a key of acquire o before o set the key with which it
 // succeeded. A program may make many attempts within one acquire.
 func (r *Record) superseded(o *operation, i int32) bool {
-	return o.outcome == history.OK && r.event(i).Why == history.FreedDeleted && o.reply.Votes == r.event(i).Who && i < o.decision()
+	return o.outcome == history.OK && r.event(i).Why == history.FreedDeleted && r.event(o.ret).Votes == r.event(i).Who && i < o.decision
 }
 
 // standsOn reports whether the grant of o stands on node since then. What does not name
 // its nodes changes nothing about them; a lock that never does has one.
-func (o *operation) standsOn(node string) bool {
-	if o.reply.Votes != "" {
-		return votes(o.reply, node)
+func (r *Record) standsOn(o *operation, node string) bool {
+	if r.event(o.ret).Votes != "" {
+		return votes(r.event(o.ret), node)
 	}
-	return o.grant.granted() && (o.grant.acquire.reply.Votes == "" || votes(o.grant.acquire.reply, node))
+	return o.grant.granted() && (r.event(o.grant.acquire.ret).Votes == "" || votes(r.event(o.grant.acquire.ret), node))
 }
 
 // votes reports whether the grant of reply e stands on node.
@@ -149,11 +149,11 @@ func (r *Record) blameKeyEnd(a *grant, i int32) Charge {
 func (r *Record) blameExpiry(a *grant, i int32) Charge {
 	end := r.event(i)
 	timed := a.acquire // its term on the node began with this
-	if o := a.standing(i); o.ret < i && o.standsOn(end.Who) {
+	if o := a.standing(i); o.ret < i && r.standsOn(o, end.Who) {
 		timed = o
 	}
 	clock := r.clockFault(end.Who, 1, timed.call, i)
-	if k := r.cut(a, timed.call, i); k != none && (clock == none || r.event(clock).At < r.event(k).At) {
+	if k := r.cut(a, timed.call, i); k != none && (clock == none || r.at(clock) < r.at(k)) {
 		return blame(Recipe, r.event(k).Peer, happened(k), Fact{Is: NoOwnerCheck, Event: k}, happened(i))
 	}
 	if clock != none {

@@ -2,6 +2,7 @@ package check
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"sort"
 	"time"
@@ -46,7 +47,13 @@ type sure struct {
 	ended            pos // its session ended here
 }
 
-// lease is a history as the lease specification sees it.
+// leaseState is what the promise verdict works out about one grant.
+type leaseState struct {
+	sure sure
+	hold hold
+}
+
+// lease is a batch as the lease specification sees it.
 //
 // Unknown outcomes are folded, none is left pending:
 //   - an unknown release ends every promise of its grant at its call, unless the
@@ -64,9 +71,9 @@ type sure struct {
 //     never was.
 type lease struct {
 	*Record
-	reads  bool     // with those that ask who holds a lock, but for the refuted ones
-	claims []*claim // in the order of their calls
-	free   []sighting
+	batch batch
+	reads bool // with those that ask who holds a lock, but for the refuted ones
+	free  []sighting
 }
 
 // sighting is a read that found a lock free.
@@ -76,28 +83,28 @@ type sighting struct {
 	ret  pos // the least return of this one and of those of the lock called after it
 }
 
-// lease normalises r, with or without the reads of who holds a lock.
-func (r *Record) lease(reads bool) *lease {
-	l := &lease{Record: r, reads: reads, claims: make([]*claim, 0, len(r.operations))}
-	for _, g := range r.grants {
+// lease normalises b, with or without the reads of who holds a lock. It reuses the memory of the
+// previous lease, which is no longer valid afterwards.
+func (r *Record) lease(b batch, reads bool) *lease {
+	l := &lease{Record: r, batch: b, reads: reads}
+	r.states = zeroed(r.states, len(b.grants))
+	for i, g := range b.grants {
+		g.leaseState = &r.states[i]
 		g.sure = sure{made: never, over: never, cutLoss: never, cutFree: never, ended: never}
 	}
-	for _, o := range r.operations {
+	for _, o := range b.operations {
 		l.confirm(o)
 	}
-	for _, g := range r.grants {
+	for _, g := range b.grants {
 		r.cutAtSessionEnd(g)
 	}
 	l.findEnds()
-	for _, o := range r.operations {
+	for _, o := range b.operations {
 		l.fold(o)
 	}
-	for _, g := range r.grants {
+	for _, g := range b.grants {
 		l.cutAtDeletion(g)
 		l.cutAtNext(g)
-	}
-	for _, o := range r.operations {
-		l.claim(o)
 	}
 	return l
 }
@@ -120,7 +127,7 @@ func (l *lease) confirm(o *operation) {
 	if o.verb == history.Acquire {
 		s.made = min(s.made, l.made(o))
 	}
-	s.delay = max(s.delay, o.reply.Delay)
+	s.delay = max(s.delay, l.event(o.ret).Delay)
 }
 
 // fold turns the unknown outcome of o into a cut of its grant's promises.
@@ -137,9 +144,9 @@ func (l *lease) fold(o *operation) {
 	switch o.verb {
 	case history.Release:
 	case history.Extend:
-		asked := o.asked.Until
-		shorter := func(than *operation) bool { return than.ret < o.call && asked < than.reply.Until }
-		if asked == 0 || !slices.ContainsFunc(o.grant.confirmed, shorter) {
+		asked := l.event(o.call).Until
+		shorter := func(than *operation) bool { return than.ret < o.call && asked < than.until }
+		if asked == 0 || !slices.ContainsFunc(o.grant.confirmed(), shorter) {
 			return
 		}
 		loss, free = max(loss, l.instant(asked)), max(loss, l.instant(after(asked, s.delay)))
@@ -161,7 +168,7 @@ func (l *lease) cut(g *grant, p, loss, free pos) {
 
 // findEnds collects when each grant surely was over, and when each lock was seen free.
 func (l *lease) findEnds() {
-	for _, o := range l.operations {
+	for _, o := range l.batch.operations {
 		switch {
 		case o.outcome == history.NotHeld && o.grant != nil:
 			if s := &o.grant.sure; eventPos(o.call) >= s.made && o.doneBy() < s.over {
@@ -193,33 +200,45 @@ func (l *lease) seenFree(lock int32, p pos) pos {
 	return l.free[k].ret
 }
 
-// claim adds the claim that o makes, if it makes one.
-func (l *lease) claim(o *operation) {
-	c := &o.claim
-	*c = claim{operation: o, call: eventPos(o.call), ret: o.doneBy()}
+// claims yields the claims of the batch in the order of their calls, or only those of the
+// operations that match. They are derived each time, since a list would double an operation's size.
+func (l *lease) claims(match func(*operation) bool) iter.Seq[claim] {
+	return func(yield func(claim) bool) {
+		for _, o := range l.batch.operations {
+			if match != nil && !match(o) {
+				continue
+			}
+			if c := l.claim(o); c.act != 0 && !yield(c) {
+				return
+			}
+		}
+	}
+}
+
+// claim returns the claim that o makes. Its act is 0 if it makes none.
+func (l *lease) claim(o *operation) claim {
+	c := claim{operation: o, call: eventPos(o.call), ret: o.doneBy()}
 	if l.isShared(o.lock) {
 		c.capacity = l.capacities[o.lock]
 	}
 	if o.grant == nil {
 		if l.counts(o) {
 			c.act = nobody
-			l.claims = append(l.claims, c)
 		}
-		return // or it is about no grant: there is nothing to hold against it
+		return c // or it is about no grant: there is nothing to hold against it
 	}
 	s := &o.grant.sure
 	switch {
 	case l.counts(o):
 		c.act = heldBy
 	case o.verb == history.Read || o.late:
-		return
 	case o.verb == history.Acquire && o.outcome == history.OK:
-		c.act, c.left, c.token = granted, s.confirmed, o.reply.Token
+		c.act, c.left, c.token = granted, s.confirmed, l.event(o.ret).Token
 		if o.grant.reader || c.capacity > 1 {
 			c.token = 0 // Concurrent holders have no order that tokens could follow.
 		}
 		c.ret = min(l.made(o), s.ended)
-		l.promise(c)
+		l.promise(&c)
 	case o.verb == history.Acquire && o.outcome == history.Unknown && s.confirmed > 0:
 		c.act, c.left = granted, s.confirmed
 		c.ret, c.loss, c.free = s.made, always, always
@@ -227,19 +246,17 @@ func (l *lease) claim(o *operation) {
 		c.act = notHeld
 	case o.verb == history.Extend && o.outcome == history.OK:
 		c.act = extended
-		l.promise(c)
+		l.promise(&c)
 	case o.verb == history.Release && o.outcome == history.OK:
 		c.act = released
-	default:
-		return
 	}
-	l.claims = append(l.claims, c)
+	return c
 }
 
 // promise sets what the return behind c promises.
 func (l *lease) promise(c *claim) {
-	until, s := c.operation.reply.Until, &c.grant.sure
-	c.loss = l.instant(until)
+	until, s := c.until, &c.grant.sure
+	c.loss = l.instantNear(c.operation.call, until)
 	c.free = c.loss
 	if s.delay > 0 {
 		c.free = l.instant(after(until, s.delay))

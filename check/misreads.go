@@ -6,16 +6,16 @@ import "locksim/history"
 // is wrong without the reads; every read that is wrong by itself, whatever else is;
 // and, on locks that are right so far, what the other reads show together. Those that
 // found nobody are judged beside the reads that may be right.
-func (j *judge) withReads() []Breach {
-	s := j.lease(false).sweep()
+func (j *judge) withReads(b batch) []Breach {
+	s := j.lease(b, false).sweep()
 	grants, wrong := j.breaches(s), s.broken
 	var reads []Breach
-	for _, o := range j.operations {
+	for _, o := range b.operations {
 		if f := j.wrongHolder(s, o); f.rule != 0 {
 			reads = append(reads, j.misread(&f, o))
 		}
 	}
-	s = j.lease(true).sweep()
+	s = j.lease(b, true).sweep()
 	for i := range s.findings {
 		f := &s.findings[i]
 		if f.rule == foundNobody {
@@ -37,7 +37,7 @@ func (j *judge) withReads() []Breach {
 // nothing: what it found contradicts the grants.
 func (j *judge) misread(f *finding, o *operation) Breach {
 	o.refuted = true
-	b := Breach{Kind: StaleRead, Lock: j.locks[f.lock], At: o.reply.At}
+	b := Breach{Kind: StaleRead, Lock: j.locks[f.lock], At: j.at(o.ret)}
 	b.Charge = blame(Service, "", happened(o.ret))
 	other := f.other
 	if other == o.grant {
@@ -48,7 +48,7 @@ func (j *judge) misread(f *finding, o *operation) Breach {
 		b.Charge = b.and(happened(a.ret))
 	case f.rule == neverGranted:
 	case f.rule == releasedBefore:
-		b.Charge = b.and(happened(f.grant.hold.release.operation.ret))
+		b.Charge = b.and(happened(f.grant.hold.release.ret))
 		if i := j.restartedSince(o); i != none {
 			b.Charge = blame(Service, j.event(i).Who, happened(i)).and(b.Facts...)
 		}
@@ -57,7 +57,7 @@ func (j *judge) misread(f *finding, o *operation) Breach {
 	case f.rule == toldLost:
 		b.Charge = b.and(happened(f.proof.ret))
 	case other != nil:
-		b.Charge = b.and(j.got(other, other.hold.proof, o.reply.At))
+		b.Charge = b.and(j.got(other, other.hold.proof, j.at(o.ret)))
 	}
 	j.sort(b.Facts)
 	return b
@@ -66,7 +66,7 @@ func (j *judge) misread(f *finding, o *operation) Breach {
 // restartedSince is the last restart of the node that answered the read o since the grant that
 // it named, or none: what that node had been told since may be lost.
 func (r *Record) restartedSince(o *operation) int32 {
-	if d := o.decision(); d != none {
+	if d := o.decision; d != none {
 		return r.restarted(r.event(d).Who, o.grant.acquire.call, d)
 	}
 	return none
@@ -95,7 +95,7 @@ func (j *judge) wrongHolder(s *sweep, o *operation) finding {
 	switch {
 	case asked >= ret:
 		f.rule = notYetAsked
-	case h.release != nil && h.release.ret < call:
+	case h.release != nil && h.release.doneBy() < call:
 		f.rule = releasedBefore
 	case h.sound && sure.over < call && h.loss < sure.over:
 		f.rule, f.proof = toldLost, sure.told

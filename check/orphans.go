@@ -17,7 +17,7 @@ const prolonged = 30 * time.Second
 // abandoned returns the charge for a lock that the recipe has left blocked, and for which the
 // clients in gaveUp have stopped waiting.
 func (j *judge) abandoned(gaveUp []*wait) (Charge, bool) {
-	if len(gaveUp) == 0 || j.h.End < prolonged {
+	if len(gaveUp) == 0 || j.end < prolonged {
 		return Charge{}, false
 	}
 	// Per lock, find when it was last held or promised, and the last client to be refused.
@@ -26,12 +26,12 @@ func (j *judge) abandoned(gaveUp []*wait) (Charge, bool) {
 	for _, b := range j.beliefs {
 		busyUntil[b.lock] = max(busyUntil[b.lock], j.left(b))
 		if b.grant.granted() {
-			patience[b.lock] = max(patience[b.lock], b.grant.acquire.reply.Term)
+			patience[b.lock] = max(patience[b.lock], j.event(b.grant.acquire.ret).Term)
 		}
 	}
 	for _, w := range gaveUp {
 		// A refusal without a cause comes from a log, which cannot show what blocks a lock.
-		if w.last.outcome != history.Refused || w.last.reply.Because == 0 {
+		if w.last.outcome != history.Refused || j.event(w.last.ret).Because == 0 {
 			continue
 		}
 		if last := lastRefused[w.lock]; last == nil || last.last.ret < w.last.ret {
@@ -42,9 +42,9 @@ func (j *judge) abandoned(gaveUp []*wait) (Charge, bool) {
 		if w == nil || j.decidedAt(w.last)-busyUntil[lock] < patience[lock] {
 			continue
 		}
-		c, since := j.holdsUp(w), w.first.asked.At
+		c, since := j.holdsUp(w), j.at(w.first.call)
 		if c.Facts[0].Is == Orphan {
-			since = j.event(c.Facts[0].Other).At
+			since = j.at(c.Facts[0].Other)
 		}
 		if c.Who != "" && c.Blame != Service && j.decidedAt(w.last)-since >= patience[lock] {
 			return c.and(Fact{Is: GaveUp, Event: w.last.ret}), true
@@ -55,10 +55,10 @@ func (j *judge) abandoned(gaveUp []*wait) (Charge, bool) {
 
 // decidedAt is when the service answered o. A paused client may read the answer much later.
 func (r *Record) decidedAt(o *operation) time.Duration {
-	if i := o.decision(); i != none {
-		return r.event(i).At
+	if i := o.decision; i != none {
+		return r.at(i)
 	}
-	return o.reply.At
+	return r.at(o.ret)
 }
 
 // orphanedKey is the charge against the last failed acquire for which a Redis server set a key that
@@ -69,11 +69,11 @@ func (r *Record) orphanedKey(w *wait) Charge {
 		if reply.Kind == history.Believe && reply.Lock == r.locks[w.lock] {
 			break // The lock was still available here.
 		}
-		request := r.h.Cause(reply)
-		if reply.Kind != history.Send || request == nil || !createdKey(request.Value, reply.Value) {
+		request := r.cause(reply)
+		if reply.Kind != history.Send || request == none || !createdKey(r.event(request).Value, reply.Value) {
 			continue
 		}
-		o := r.during(request.Who, reply.Because-1, r.locks[w.lock])
+		o := r.during(r.event(request).Who, request, r.locks[w.lock])
 		if o == nil || o.lock != w.lock || o.verb != history.Acquire || o.outcome == history.OK {
 			continue
 		}
@@ -121,7 +121,7 @@ func (r *Record) expiredOrphan(gap *Gap) (Charge, bool) {
 // vacancy finds a lock whose last holder lost it and keeps running, and that no client requests
 // again: typically a leader election that is started only once.
 func (r *Record) vacancy() Gap {
-	if r.h.Stopped != history.Horizon || r.h.End < prolonged {
+	if r.stopped != history.Horizon || r.end < prolonged {
 		return Gap{}
 	}
 	last := make([]*belief, len(r.locks))
@@ -136,8 +136,8 @@ func (r *Record) vacancy() Gap {
 		}
 	}
 	for _, b := range last {
-		if b != nil && b.client.end == none && r.h.End-b.to >= prolonged && !b.doubted(r, history.DoubtRelease) && r.gaveUp(b.grant) != none {
-			return Gap{Lock: r.locks[b.lock], From: b.to, To: r.h.End, Charge: blame(Recipe, "", happened(b.doubt))}
+		if b != nil && b.client.end == none && r.end-b.to >= prolonged && !b.doubted(r, history.DoubtRelease) && r.gaveUp(b.grant) != none {
+			return Gap{Lock: r.locks[b.lock], From: b.to, To: r.end, Charge: blame(Recipe, "", happened(b.doubt))}
 		}
 	}
 	return Gap{}

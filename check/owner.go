@@ -19,15 +19,15 @@ type key struct {
 type keyName struct{ lock, value string }
 
 // goesBy takes in the value by which a lock goes since o, an acquire or an extension.
-func (r *Record) goesBy(o *operation) {
+func (r *Record) goesBy(o *operation, reply *history.Event) {
 	a := o
 	if o.verb == history.Extend && o.outcome == history.OK {
 		a = o.grant.acquire
 	}
-	if a == nil || a.verb != history.Acquire || o.reply.Value == "" || o != a && a.reply != nil && a.reply.Value == o.reply.Value {
+	if a == nil || a.verb != history.Acquire || reply.Value == "" || o != a && a.ret != none && r.event(a.ret).Value == reply.Value {
 		return
 	}
-	name := keyName{o.reply.Lock, o.reply.Value}
+	name := keyName{reply.Lock, reply.Value}
 	k := r.keyOf[name]
 	if k == nil {
 		k = next(&r.keys)
@@ -44,12 +44,14 @@ func (r *Record) whose() {
 	for _, k := range r.keys {
 		slices.SortStableFunc(k.given, func(a, b *operation) int { return cmp.Compare(a.doneBy(), b.doneBy()) })
 	}
-	r.keyed = append(r.keyed[:0], make([]string, len(r.locks))...)
 	for _, i := range slices.Concat(r.ends, r.deeds) {
 		e := r.event(i)
 		o := r.setting(e)
 		if o == nil || o.verb == history.Extend && !strings.Contains(e.Lock, r.locks[o.lock]) {
 			continue // while it holds a lock, a client writes other things too
+		}
+		if len(r.keyed) == 0 {
+			r.keyed = zeroed(r.keyed, len(r.locks))
 		}
 		if r.nearer(e.Lock, r.keyed[o.lock], r.locks[o.lock]) {
 			r.keyed[o.lock] = e.Lock
@@ -58,7 +60,7 @@ func (r *Record) whose() {
 	for _, i := range r.ends {
 		o, e := r.owner(i), r.event(i)
 		if o != nil && (e.Why != history.FreedOverwritten || e.Peer != o.client.name) {
-			o.grant.ends = append(o.grant.ends, i)
+			o.grant.addEnd(i)
 		}
 	}
 }
@@ -86,7 +88,7 @@ func (r *Record) owner(i int32) *operation {
 // and where that is a key beside the lock's.
 func (r *Record) setter(e *history.Event) *operation {
 	o := r.setting(e)
-	if o == nil || r.keyed[o.lock] != e.Lock {
+	if o == nil || len(r.keyed) == 0 || r.keyed[o.lock] != e.Lock {
 		return nil
 	}
 	return o.grant.acquire
@@ -103,18 +105,18 @@ func (r *Record) setting(e *history.Event) *operation {
 // during is the acquire or the extension that a client was at when event at happened, which was about
 // a key; nil for none. Of several, it is the one of the lock whose name, the longest, is in the key's.
 func (r *Record) during(client string, at int32, key string) *operation {
-	c := r.clientOf[client]
+	c := r.clientOf(client)
 	if c == nil {
 		return nil
 	}
-	asked := c.askedBefore(at + 1)
+	asked := r.callsOf(c).before(at + 1)
 	if len(asked) == 0 {
 		return nil
 	}
 	last := asked[len(asked)-1]
 	var best *operation
 	fits := -1 // how much of the key's name is the lock's
-	for _, o := range append([]*operation{last}, last.beside...) {
+	for _, o := range append([]*operation{last.operation}, last.beside...) {
 		if o.ret != none && o.ret <= at || o.verb != history.Acquire && o.verb != history.Extend {
 			continue
 		}
@@ -129,11 +131,6 @@ func (r *Record) during(client string, at int32, key string) *operation {
 	return best
 }
 
-// askedBefore is what c asked of locks before event i.
-func (c *client) askedBefore(i int32) []*operation {
-	return c.asked[:sort.Search(len(c.asked), func(n int) bool { return c.asked[n].call >= i })]
-}
-
 // nearer reports whether a key's name is more like that of its lock than another's: programs put
 // something before or behind it, and have more keys than one.
 func (r *Record) nearer(name, than, lock string) bool {
@@ -142,7 +139,7 @@ func (r *Record) nearer(name, than, lock string) bool {
 }
 
 // keyEnds returns the events with which the key of g ended, from from on and before stop.
-func (g *grant) keyEnds(from, stop int32) []int32 { return before(g.ends, from, stop) }
+func (g *grant) keyEnds(from, stop int32) []int32 { return before(g.ends(), from, stop) }
 
 // others reports whether event i is about a key of lock, but another client's than that of g.
 func (r *Record) others(g *grant, lock, i int32) bool {
@@ -155,5 +152,5 @@ func (r *Record) others(g *grant, lock, i int32) bool {
 	case e.Set != 0:
 		return r.event(e.Set-1).Who != g.client.name
 	}
-	return e.Value != "" && g.acquire.reply != nil && g.acquire.reply.Value != ""
+	return e.Value != "" && g.acquire.ret != none && r.event(g.acquire.ret).Value != ""
 }

@@ -1,6 +1,10 @@
 package check
 
 import (
+	"cmp"
+	"iter"
+	"slices"
+
 	"github.com/anishathalye/porcupine"
 
 	"locksim/history"
@@ -14,35 +18,68 @@ import (
 // The budget is maxSteps model steps over all locks, not a timeout, so the result
 // is deterministic: Kept, Broken, None (no lock was used), or Unknown (the budget
 // ran out, or the run hit its event limit).
-func Porcupine(h *history.History, maxSteps int) Status {
-	r := Read(h)
+func Porcupine(h *history.History, maxSteps int) Status { return PorcupineOf(h, maxSteps) }
+
+// PorcupineOf is [Porcupine] for any source of events.
+func PorcupineOf(source history.Source, maxSteps int) Status {
+	r := readSource(source)
 	if !r.promises() {
 		return None
 	}
 	m := machine{left: maxSteps}
-	status := Kept
-	for _, ops := range r.operationsByLock() {
-		if porcupine.CheckOperations(m.model(), ops) {
-			continue
-		}
-		if m.left >= 0 {
+	model, linearizable := m.model(), porcupine.CheckOperations
+	if len(r.batches) > 1 {
+		linearizable = checkOneOfMany
+	}
+	for ops := range r.operationsByLock() {
+		switch {
+		case linearizable(model, ops):
+		case m.left < 0:
+			return Unknown
+		default:
 			return Broken
 		}
-		status = Unknown
 	}
-	if h.Stopped == history.Bound {
-		return Unknown
-	}
-	return status
+	return r.undecided(Kept)
 }
 
-// operationsByLock returns the normalised operations of each lock in porcupine's form.
-func (r *Record) operationsByLock() [][]porcupine.Operation {
-	byLock := make([][]porcupine.Operation, len(r.locks))
-	for _, c := range r.lease(true).claims {
-		byLock[c.lock] = append(byLock[c.lock], porcupine.Operation{Input: c, Call: int64(c.call), Return: int64(c.ret)})
+// checkOneOfMany checks the operations of one lock, sorted by call, in a history that may have a
+// million locks. If none overlap, they have only one order, and applying the model to it is much
+// cheaper than starting porcupine's search.
+func checkOneOfMany(model porcupine.Model, ops []porcupine.Operation) bool {
+	for i, o := range ops {
+		if o.Return <= o.Call || i > 0 && ops[i-1].Return >= o.Call {
+			return porcupine.CheckOperations(model, ops)
+		}
 	}
-	return byLock
+	state, legal := model.Init(), true
+	for i := 0; legal && i < len(ops); i++ {
+		legal, state = model.Step(state, ops[i].Input, nil)
+	}
+	return legal
+}
+
+// operationsByLock yields the normalised operations of each lock that has any, in porcupine's form.
+func (r *Record) operationsByLock() iter.Seq[[]porcupine.Operation] {
+	return func(yield func([]porcupine.Operation) bool) {
+		for _, b := range r.batches {
+			claims := make([]claim, 0, min(len(b.operations), batchSize))
+			claims = slices.AppendSeq(claims, r.lease(b, true).claims(nil))
+			slices.SortFunc(claims, func(a, b claim) int { return cmp.Or(cmp.Compare(a.lock, b.lock), cmp.Compare(a.call, b.call)) })
+			ops, first := make([]porcupine.Operation, len(claims)), 0
+			for i := range claims {
+				c := &claims[i]
+				ops[i] = porcupine.Operation{Input: c, Call: int64(c.call), Return: int64(c.ret)}
+				if i+1 < len(claims) && claims[i+1].lock == c.lock {
+					continue
+				}
+				if !yield(ops[first : i+1]) {
+					return
+				}
+				first = i + 1
+			}
+		}
+	}
 }
 
 // machine is the lease specification as a sequential machine.

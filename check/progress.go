@@ -6,15 +6,10 @@ import (
 	"locksim/history"
 )
 
-// wish is one client that wants one lock.
-type wish struct {
-	client *client
-	lock   int32
-}
-
-// wait is a wish since its first attempt that has not ended in a grant.
+// wait is a client that wants a lock, since its first attempt that has not ended in a grant.
 type wait struct {
-	wish
+	client      *client
+	lock        int32
 	first, last *operation // its attempts
 }
 
@@ -22,26 +17,28 @@ type wait struct {
 func (j *judge) progress() Progress {
 	var p Progress
 	var waits []*wait // in the order in which they were first wished for
-	open := map[wish]*wait{}
+	open := map[holder]*wait{}
+	unserved := make([]bool, len(j.clients)) // These clients have an acquire that did not succeed.
 	for _, o := range j.operations {
 		if o.verb == history.Acquire && o.outcome != history.OK {
-			o.client.unserved = true
+			unserved[o.client.index] = true
 		}
 	}
 	for _, o := range j.operations {
 		if o.verb != history.Acquire {
 			continue
 		}
-		if !o.client.unserved { // Each of its waits is one acquire, so none has to be tracked.
-			j.addWait(&p, spell{o.lock, o.asked.At, o.reply.At})
+		if !unserved[o.client.index] { // Each of its waits is one acquire, so none has to be tracked.
+			j.addWait(&p, spell{o.lock, j.at(o.call), j.at(o.ret)})
 			continue
 		}
-		w := open[wish{o.client, o.lock}]
+		key := holder{o.client.index, o.lock}
+		w := open[key]
 		if w == nil {
-			w = &wait{wish: wish{o.client, o.lock}}
-			open[w.wish], waits = w, append(waits, w)
+			w = &wait{client: o.client, lock: o.lock}
+			open[key], waits = w, append(waits, w)
 		}
-		if d, to := w.attempt(o); d > 0 {
+		if d, to := j.attempt(w, o); d > 0 {
 			j.addWait(&p, spell{w.lock, to - d, to})
 		}
 	}
@@ -52,7 +49,7 @@ func (j *judge) progress() Progress {
 			continue
 		}
 		end, waiting := j.waited(w)
-		j.addWait(&p, spell{w.lock, w.first.asked.At, end})
+		j.addWait(&p, spell{w.lock, j.at(w.first.call), end})
 		if waiting {
 			still = append(still, w)
 		} else {
@@ -64,7 +61,7 @@ func (j *judge) progress() Progress {
 		p.Status, p.Charge = Stalled, c
 	}
 	p.Idle, p.Vacant, p.Lost = j.idle(), j.vacancy(), j.losses()
-	if j.h.Stopped == history.Bound {
+	if j.stopped == history.Bound {
 		p.Status = Unknown
 	}
 	return p
@@ -80,9 +77,9 @@ func (j *judge) addWait(p *Progress, s spell) {
 
 // attempt takes in acquire o and returns how long its client had waited and until when, if a
 // wait ended with it or before it.
-func (w *wait) attempt(o *operation) (waited, to time.Duration) {
+func (r *Record) attempt(w *wait, o *operation) (waited, to time.Duration) {
 	if w.first != nil && w.last.ret != none && o.acted > w.last.ret { // it gave up, and has come back
-		waited, to = w.last.reply.At-w.first.asked.At, w.last.reply.At
+		waited, to = r.at(w.last.ret)-r.at(w.first.call), r.at(w.last.ret)
 		w.first = nil
 	}
 	if w.first == nil {
@@ -92,8 +89,8 @@ func (w *wait) attempt(o *operation) (waited, to time.Duration) {
 	if o.outcome != history.OK {
 		return waited, to
 	}
-	if d := o.reply.At - w.first.asked.At; d > waited {
-		waited, to = d, o.reply.At
+	if d := r.at(o.ret) - r.at(w.first.call); d > waited {
+		waited, to = d, r.at(o.ret)
 	}
 	w.first = nil
 	return waited, to
@@ -104,9 +101,9 @@ func (w *wait) attempt(o *operation) (waited, to time.Duration) {
 func (r *Record) waited(w *wait) (time.Duration, bool) {
 	switch {
 	case w.last.ret != none && w.client.acted > w.last.ret:
-		return w.last.reply.At, false
+		return r.at(w.last.ret), false
 	case w.last.ret == none && w.client.end > w.last.call:
-		return r.event(w.client.end).At, false
+		return r.at(w.client.end), false
 	}
-	return r.h.End, true
+	return r.end, true
 }

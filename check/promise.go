@@ -19,7 +19,8 @@ type judge struct {
 	effects map[object]int32 // the first time that it was performed
 	meddled map[meddling]bool
 
-	spells []spell // The waits that lasted a notable time.
+	believers believers
+	spells    []spell // The waits that lasted a notable time.
 
 	// releases lists the releases of each lock. It is nil until a breach needs it.
 	releases [][]releaseAttempt
@@ -66,25 +67,42 @@ func (j *judge) promise() Promise {
 	if !j.promises() {
 		return p
 	}
-	if slices.ContainsFunc(j.operations, func(o *operation) bool { return j.event(o.call).Why == history.AcquireUnknownTTL }) {
+	if j.unknownTTL {
 		p.Status = Unknown
 		return p
 	}
-	s := j.lease(true).sweep()
-	if len(s.findings) == 0 {
-		p.Status = undecided(j.h, Kept)
+	p.Status = j.undecided(Kept)
+	hasReads := j.asksFor(history.Read)
+	var found [][]Breach
+	for _, b := range j.batches {
+		switch s := j.lease(b, true).sweep(); {
+		case len(s.findings) == 0:
+		case hasReads:
+			found = append(found, j.withReads(b))
+		default:
+			found = append(found, j.breaches(s))
+		}
+	}
+	j.dropLeaseStates()
+	if len(found) == 0 {
 		return p
 	}
-	p.Status = Broken
-	if j.asksFor(history.Read) {
-		p.Breaches = j.withReads()
-	} else {
-		p.Breaches = j.breaches(s)
+	p.Status, p.Breaches = Broken, found[0]
+	if len(found) > 1 {
+		p.Breaches = slices.Concat(found...)
 	}
-	slices.SortStableFunc(p.Breaches, func(a, b Breach) int {
-		return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(j.lockOf[a.Lock], j.lockOf[b.Lock]))
-	})
+	slices.SortStableFunc(p.Breaches, j.compareBreaches)
 	return p
+}
+
+// compareBreaches orders breaches by time, and then by the first appearance of their locks.
+func (r *Record) compareBreaches(a, b Breach) int {
+	if a.At != b.At {
+		return cmp.Compare(a.At, b.At)
+	}
+	first, _ := r.lockNames.Find(a.Lock)
+	second, _ := r.lockNames.Find(b.Lock)
+	return cmp.Compare(first, second)
 }
 
 // breaches are the findings of s, each with who is to blame.
@@ -102,7 +120,7 @@ func (j *judge) breaches(s *sweep) []Breach {
 }
 
 func (j *judge) breach(f *finding) Breach {
-	b := Breach{Lock: j.locks[f.lock], At: f.proof.reply.At}
+	b := Breach{Lock: j.locks[f.lock], At: j.at(f.proof.ret)}
 	switch f.rule {
 	case grantedTwice:
 		j.grantedTwice(f, &b)
@@ -130,11 +148,11 @@ func (j *judge) grantedTwice(f *finding, b *Breach) {
 	h, s := &f.grant.hold, &f.grant.sure
 	until := after(f.grant.promisedUntil(f.proof.ret), s.delay)
 	if s.cutFree < f.other.hold.got { // it may have been given up or shortened by then
-		until = min(until, j.event(int32(s.cutFree/2)).At)
+		until = min(until, j.at(int32(s.cutFree/2)))
 	}
 	confirmed := f.grant.confirmedSince(f.other.hold.got)
 	if until <= b.At && confirmed != nil {
-		b.Kind, b.At = ConfirmedAfterLoss, max(b.At, confirmed.reply.At)
+		b.Kind, b.At = ConfirmedAfterLoss, max(b.At, j.at(confirmed.ret))
 		b.Charge = j.confirmed(f.grant, confirmed, j.howEnded(f.grant, until), j.got(f.other, f.proof, history.Forever))
 		if h.release == nil { // else what the two believed is another matter: nobody was given anything too early
 			j.contest(f.grant, f.other, b.At, b.Charge)
@@ -180,7 +198,7 @@ func (j *judge) dispute(a, b *grant) (accusation, bool) {
 	if !ok {
 		return accusation{}, false
 	}
-	return accusation{j.doubleGrant(a, b, b.acquire, until), b.acquire.reply.At}, true
+	return accusation{j.doubleGrant(a, b, b.acquire, until), j.at(b.acquire.ret)}, true
 }
 
 // stood reports whether the promise of a stood when b, which is younger, was told of, and until when.
@@ -189,7 +207,7 @@ func (j *judge) stood(a, b *grant) (until time.Duration, ok bool) {
 		return 0, false
 	}
 	until = min(a.promisedUntil(b.acquire.ret), j.promiseEnd(a))
-	return until, until > b.acquire.reply.At
+	return until, until > j.at(b.acquire.ret)
 }
 
 // older reports whether a was decided before b.

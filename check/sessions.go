@@ -33,14 +33,14 @@ func (r *Record) cutAtSessionEnd(g *grant) {
 	s := &g.sure
 	s.ended = eventPos(g.sessionEnd)
 	s.cutLoss = min(s.cutLoss, s.ended)
-	s.cutFree = min(s.cutFree, max(s.ended, r.instant(after(r.event(g.sessionEnd).At, s.delay))))
+	s.cutFree = min(s.cutFree, max(s.ended, r.instant(after(r.at(g.sessionEnd), s.delay))))
 }
 
 // expiredBeforeTold is the event with which the service recorded that the key of the grant that o
 // was told of had expired, and it was told of it all the same; none for all others. Of a
 // lock that several nodes vote on, one node's record says nothing.
 func (r *Record) expiredBeforeTold(o *operation) int32 {
-	if o.reply.Votes != "" {
+	if r.event(o.ret).Votes != "" {
 		return none
 	}
 	return r.endedBy(o.grant, o.call, o.ret, history.FreedExpired)

@@ -3,14 +3,21 @@ package check
 import (
 	"cmp"
 	"slices"
+
+	"locksim/history"
 )
 
 // A shared lock is a read-write lock or a semaphore. At any moment it is held either by any number
 // of readers, or by at most its capacity of other grants, which are called writers here.
 
+func (r *Record) noteSharing(e *history.Event) { r.sharing = r.sharing || e.Shared || e.Permits > 1 }
+
 // findSharedLocks sets the capacity of each shared lock to the most permits that an acquire of it
 // declares, and marks the grants of readers.
 func (r *Record) findSharedLocks() {
+	if !r.sharing {
+		return
+	}
 	mark := func(g *grant, lock int32, reader bool, permits int32) {
 		if !reader && permits <= 1 {
 			return
@@ -23,12 +30,13 @@ func (r *Record) findSharedLocks() {
 	}
 	for _, g := range r.grants {
 		if o := g.acquire; o != nil {
-			reply := cmp.Or(o.reply, o.asked)
-			mark(g, g.lock, o.asked.Shared || reply.Shared, max(o.asked.Permits, reply.Permits))
+			asked, reply := r.event(o.call), r.event(max(o.call, o.ret))
+			mark(g, g.lock, asked.Shared || reply.Shared, max(asked.Permits, reply.Permits))
 		}
 	}
 	for _, b := range r.beliefs {
-		mark(b.grant, b.lock, r.event(b.began).Shared, r.event(b.began).Permits)
+		e := r.event(b.began)
+		mark(b.grant, b.lock, e.Shared, e.Permits)
 	}
 }
 

@@ -25,7 +25,7 @@ func (j *judge) stuck(waits []*wait) (Status, Charge) {
 	for _, w := range waits {
 		if len(l.keepers[w.lock]) == 0 && l.hopeless(w) && !j.answered(w) {
 			c := j.holdsUp(w)
-			c.Facts = slices.Concat([]Fact{{Is: WaitsInVain, Event: w.first.call, At: j.h.End}}, c.Facts)
+			c.Facts = slices.Concat([]Fact{{Is: WaitsInVain, Event: w.first.call, At: j.end}}, c.Facts)
 			return Stalled, c
 		}
 	}
@@ -108,14 +108,14 @@ func (l *outlook) conflicts(b *belief, w *wait) bool {
 // runsOut reports whether the promise of g ends by itself after the run.
 func (r *Record) runsOut(g *grant) bool {
 	until := g.promisedUntil(r.events())
-	return until != history.Forever && until > r.h.End
+	return until != history.Forever && until > r.end
 }
 
 // hopeless reports whether w could not have ended soon after the run: it has made
 // an attempt, or waits in a queue, since the last belief in its lock ended, and no
 // promise that still stands would have run out by itself.
 func (l *outlook) hopeless(w *wait) bool {
-	return (w.last.ret == none || l.lastHeld[w.lock] <= w.last.asked.At) && !l.willExpire[w.lock]
+	return (w.last.ret == none || l.lastHeld[w.lock] <= l.at(w.last.call)) && !l.willExpire[w.lock]
 }
 
 // answered reports whether w is over but for the client, which has not taken in yet what the
@@ -124,7 +124,7 @@ func (r *Record) answered(w *wait) bool {
 	if w.last.ret != none {
 		return false
 	}
-	deaf := r.h.End + 1 // from when on it took nothing in any more
+	deaf := r.end + 1 // from when on it took nothing in any more
 	for _, f := range r.faults {
 		if f.does == "pause" && f.Who == w.client.name && f.over == history.Forever {
 			deaf = min(deaf, f.At)

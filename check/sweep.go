@@ -1,19 +1,20 @@
 package check
 
+import "locksim/history"
+
 // hold is one grant as the sweep sees it: from when to when it surely kept everybody else out.
 type hold struct {
 	grant      *grant
 	lock       int32
-	asked, got pos // it was made at a position in [asked, got)
-	confirmed  pos // greatest call of a confirmed operation: held at least so long
-	renewed    pos // greatest call of an extension
-	loss, free pos // as in claim; never before confirmed, and a release ends both
-	token      int64
+	asked, got pos  // it was made at a position in [asked, got)
+	confirmed  pos  // greatest call of a confirmed operation: held at least so long
+	renewed    pos  // greatest call of an extension
+	loss, free pos  // as in claim; never before confirmed, and a release ends both
 	made       bool // its acquire was granted, or proved to have been
 	sound      bool // nothing confirms it outside its own time
+	token      int64
 
-	release *claim
-	twin    *hold      // one before it in the order of the tokens, with the same token
+	release *operation
 	proof   *operation // behind got
 	last    *operation // behind confirmed
 }
@@ -57,28 +58,28 @@ type finding struct {
 type sweep struct {
 	cores    row
 	findings []finding
-	broken   []bool // by lock: something was found on it
+	broken   map[int32]bool // by lock: something was found on it
 }
 
 // sweep sweeps l.
 func (l *lease) sweep() *sweep {
-	s := &sweep{broken: make([]bool, len(l.locks))}
-	for _, g := range l.grants {
+	s := &sweep{}
+	for _, g := range l.batch.grants {
 		g.hold = hold{
 			grant: g, lock: none, asked: never, got: never, confirmed: always, renewed: always, loss: never, free: never,
 		}
 	}
-	for _, c := range l.claims {
-		s.take(c)
+	for c := range l.claims(nil) {
+		s.take(&c)
 	}
-	for _, c := range l.claims {
-		renew(c)
+	for c := range l.claims(func(o *operation) bool { return o.verb == history.Extend }) {
+		renew(&c)
 	}
-	for _, g := range l.grants {
+	for _, g := range l.batch.grants {
 		s.settle(&g.hold)
 	}
-	for _, c := range l.claims {
-		s.told(c)
+	for c := range l.claims(func(o *operation) bool { return o.outcome == history.NotHeld }) {
+		s.told(&c)
 	}
 	s.readNobody(l)
 	s.exclude(l)
@@ -91,6 +92,9 @@ func (s *sweep) found(r rule, h, other *hold, proof *operation) {
 		f.other = other.grant
 	}
 	s.findings = append(s.findings, f)
+	if s.broken == nil {
+		s.broken = map[int32]bool{}
+	}
 	s.broken[h.lock] = true
 }
 
@@ -113,7 +117,7 @@ func (s *sweep) take(c *claim) {
 		if h.release != nil {
 			s.found(releasedBefore, h, nil, c.operation)
 		} else {
-			h.release = c
+			h.release = c.operation
 		}
 	case extended, heldBy:
 		if c.act == extended { // whose promise takes the place of the first
@@ -144,7 +148,7 @@ func renew(c *claim) {
 func (s *sweep) settle(h *hold) {
 	proof := h.last
 	if h.release != nil {
-		proof = h.release.operation
+		proof = h.release
 	}
 	switch {
 	case !h.made && proof != nil:
@@ -157,8 +161,8 @@ func (s *sweep) settle(h *hold) {
 		return
 	}
 	if h.release != nil {
-		h.loss, h.free = h.release.call, h.release.call
-		if h.confirmed >= h.release.ret {
+		h.loss, h.free = eventPos(h.release.call), eventPos(h.release.call)
+		if h.confirmed >= h.release.doneBy() {
 			s.found(releasedBefore, h, nil, h.last)
 			return
 		}
@@ -185,13 +189,13 @@ func (s *sweep) readNobody(l *lease) {
 		return
 	}
 	var held []*hold
-	for _, g := range l.grants {
+	for _, g := range l.batch.grants {
 		if h := &g.hold; h.sound && h.loss > h.got {
 			held = append(held, h)
 		}
 	}
 	all := newRow(held, func(h *hold) pos { return h.loss })
-	for _, c := range l.claims {
+	for c := range l.claims(l.counts) {
 		if c.act != nobody {
 			continue
 		}
@@ -204,14 +208,15 @@ func (s *sweep) readNobody(l *lease) {
 // exclude checks the holds of each lock against one another: no grant was made inside
 // the core of another, and every grant without a core finds a point outside all cores.
 func (s *sweep) exclude(l *lease) {
-	var cores, points, tokens []*hold
-	for _, g := range l.grants {
+	var points, tokens []*hold
+	cores := make([]*hold, 0, len(l.batch.grants))
+	for _, g := range l.batch.grants {
 		h := &g.hold
 		if !h.sound {
 			continue
 		}
 		if h.core() {
-			cores = appendDoubling(cores, h)
+			cores = append(cores, h)
 		} else {
 			points = append(points, h)
 		}

@@ -51,9 +51,10 @@ func (s *sweep) misplaced(tokens []*hold) (h, before *hold) {
 // for, or kept the lock and was over before the other, which kept it too, was told of; of two with
 // the same token it does not matter which was.
 func (s *sweep) inverted(tokens []*hold) bool {
+	twins := map[*hold]*hold{} // Each maps to the one before it with the same token.
 	for i := 1; i < len(tokens); i++ {
 		if tokens[i-1].token == tokens[i].token {
-			tokens[i].twin = tokens[i-1]
+			twins[tokens[i]] = tokens[i-1]
 		}
 	}
 	slices.SortFunc(tokens, byStart)
@@ -73,7 +74,7 @@ func (s *sweep) inverted(tokens []*hold) bool {
 		for ; n < len(ended) && ended[n].free < t.got; n++ {
 			past = greater(past, ended[n])
 		}
-		before := t.twin
+		before := twins[t]
 		if t.core() {
 			before = greater(past, before)
 		}

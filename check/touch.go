@@ -14,8 +14,11 @@ func (r *Record) touched(g *grant, o *operation) int32 {
 		return none
 	}
 	for i := o.call; i < o.ret; i++ {
+		if kind := r.kind(i); kind != history.Prolonged && kind != history.Freed {
+			continue
+		}
 		e := r.event(i)
-		touches := e.Kind == history.Prolonged || e.Kind == history.Freed && (e.Why == history.FreedDeleted || e.Why == history.FreedOverwritten)
+		touches := e.Kind == history.Prolonged || e.Why == history.FreedDeleted || e.Why == history.FreedOverwritten
 		if touches && e.Peer == g.client.name && r.others(g, o.lock, i) {
 			return i
 		}
@@ -54,8 +57,8 @@ func (r *Record) blameTouch(i int32) Charge {
 // promised the lock then itself; nil for none. What it was told of another's key is no promise.
 func (r *Record) stillHas(i int32) *grant {
 	e, victim := r.event(i), r.owner(i)
-	if c := r.clientOf[e.Peer]; c != nil && victim != nil {
-		for _, a := range slices.Backward(c.askedBefore(i)) {
+	if c := r.clientOf(e.Peer); c != nil && victim != nil {
+		for _, a := range slices.Backward(r.callsOf(c).before(i)) {
 			if a.verb != history.Acquire || a.outcome != history.OK || a.lock != victim.lock || a.doneBy() > eventPos(i) {
 				continue
 			}
@@ -63,9 +66,9 @@ func (r *Record) stillHas(i int32) *grant {
 			if g.release != nil && g.release.ret != none && g.release.ret < i {
 				return nil
 			}
-			for _, o := range slices.Backward(g.confirmed) {
+			for _, o := range slices.Backward(g.confirmed()) {
 				if o.ret < i && r.touched(g, o) == none {
-					if o.reply.Until < e.At {
+					if o.until < e.At {
 						return nil
 					}
 					return g
@@ -86,5 +89,5 @@ func (r *Record) clearsStaleKey(owner *operation, i int32) bool {
 	if owner.client.end != none && owner.client.end < i {
 		return true
 	}
-	return len(owner.grant.beliefs) == 0 || r.superseded(owner, i)
+	return len(owner.grant.beliefs()) == 0 || r.superseded(owner, i)
 }

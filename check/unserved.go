@@ -8,9 +8,9 @@ import (
 )
 
 // lastRefused is the last attempt of client c at a lock that was refused, or nil.
-func (c *client) lastRefused(lock int32) *operation {
-	for _, o := range slices.Backward(c.asked) {
-		if o.verb == history.Acquire && o.lock == lock && o.ret != none {
+func (r *Record) lastRefused(c *client, lock int32) *operation {
+	for _, o := range slices.Backward(r.operations) {
+		if o.client == c && o.verb == history.Acquire && o.lock == lock && o.ret != none {
 			if o.outcome == history.Refused {
 				return o
 			}
@@ -23,7 +23,7 @@ func (c *client) lastRefused(lock int32) *operation {
 // part is the servers on which the refused attempt o had a key, which its client has given back.
 func (r *Record) part(o *operation) []string {
 	var nodes []string
-	for _, i := range o.grant.ends {
+	for _, i := range o.grant.ends() {
 		if e := r.event(i); e.Why == history.FreedDeleted && e.Peer == o.client.name && !slices.Contains(nodes, e.Who) {
 			nodes = append(nodes, e.Who)
 		}
@@ -34,14 +34,14 @@ func (r *Record) part(o *operation) []string {
 // splitVotes is the charge against the recipe of clients that ask for the lock at the same time: each
 // has it on some servers, none on enough, and all give it back and ask again.
 func (r *Record) splitVotes(w *wait) Charge {
-	mine := w.client.lastRefused(w.lock)
+	mine := r.lastRefused(w.client, w.lock)
 	if mine == nil || len(r.part(mine)) == 0 {
 		return Charge{}
 	}
 	had := func(o *operation) Fact { return Fact{Is: HadPart, Event: o.ret, Nodes: strings.Join(r.part(o), ",")} }
 	c := blame(Recipe, "", had(mine))
 	for _, other := range r.clients {
-		o := other.lastRefused(w.lock)
+		o := r.lastRefused(other, w.lock)
 		if o != nil && other != w.client && o.call < mine.ret && mine.call < o.ret && len(r.part(o)) > 0 {
 			c = c.and(had(o))
 		}
@@ -55,7 +55,7 @@ func (r *Record) splitVotes(w *wait) Charge {
 
 // tooSlow is the charge against the recipe of a client whose attempt outlasts the lock.
 func (r *Record) tooSlow(w *wait) Charge {
-	o := w.client.lastRefused(w.lock)
+	o := r.lastRefused(w.client, w.lock)
 	if o == nil {
 		return Charge{}
 	}
@@ -72,7 +72,7 @@ func (r *Record) lasting() []fault {
 		case "restart":
 			return f.over != history.Forever || len(strings.Fields(f.Value)) < 4 // it is back at once
 		case "pause", "disk-stall":
-			return f.over != history.Forever || r.clientOf[f.Who] != nil
+			return f.over != history.Forever || r.clientOf(f.Who) != nil
 		case "partition", "cut":
 			return f.over != history.Forever
 		}
@@ -100,7 +100,7 @@ func (r *Record) unreached(w *wait) Charge {
 	if len(down) > 1 {
 		c.Who = ""
 	}
-	mine := w.client.lastRefused(w.lock)
+	mine := r.lastRefused(w.client, w.lock)
 	if r.heard(w, down) && (mine == nil || len(r.part(mine)) == 0) {
 		return Charge{}
 	}
@@ -114,9 +114,12 @@ func (f *fault) cutsOff(c *client) bool {
 
 // heard reports whether a server that is not down has answered the client of w since its last attempt.
 func (r *Record) heard(w *wait, down map[string]bool) bool {
-	return slices.ContainsFunc(r.h.Events[w.last.call:], func(e history.Event) bool {
-		return e.Kind == history.Send && e.Verb == history.Reply && e.Peer == w.client.name && !down[e.Who]
-	})
+	for i := w.last.call; i < r.events(); i++ {
+		if e := r.event(i); e.Kind == history.Send && e.Verb == history.Reply && e.Peer == w.client.name && !down[e.Who] {
+			return true
+		}
+	}
+	return false
 }
 
 // leaderless is the charge against servers that need a leader and have none when the run ends: the

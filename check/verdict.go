@@ -22,13 +22,16 @@ import (
 )
 
 // Verdict returns the four verdicts on h, whose events are in order of time.
-func Verdict(h *history.History) Verdicts {
+func Verdict(h *history.History) Verdicts { return VerdictOf(h) }
+
+// VerdictOf is [Verdict] for any source of events.
+func VerdictOf(source history.Source) Verdicts {
 	j := judges.Get().(*judge)
-	if len(h.Events) <= maxPooledEvents {
+	if source.Len() <= maxPooledEvents {
 		defer judges.Put(j)
 	}
 	j.forget()
-	j.read(h)
+	j.read(source)
 	return Verdicts{
 		Promise:  j.promise(),
 		Belief:   j.belief(),
@@ -43,7 +46,7 @@ const maxPooledEvents = 100_000
 // judges are those that are free. They keep their memory, and forget the rest.
 var judges = sync.Pool{New: func() any {
 	return &judge{
-		Record: Read(&history.History{}), disputes: map[dispute]accusation{}, displaced: map[*grant]Charge{},
+		Record: newRecord(), disputes: map[dispute]accusation{}, displaced: map[*grant]Charge{},
 		objects: map[object]*past{}, newest: map[under]newest{}, effects: map[object]int32{}, meddled: map[meddling]bool{},
 	}
 }}
@@ -61,8 +64,8 @@ func (j *judge) forget() {
 }
 
 // undecided is good, unless the run hit its bound before it could be decided.
-func undecided(h *history.History, good Status) Status {
-	if h.Stopped == history.Bound {
+func (r *Record) undecided(good Status) Status {
+	if r.stopped == history.Bound {
 		return Unknown
 	}
 	return good

@@ -21,7 +21,7 @@ import (
 // because an unfinished search would look like a violation.
 func Visualize(w io.Writer, h *history.History, maxSteps int) error {
 	r := Read(h)
-	partitions := slices.DeleteFunc(r.operationsByLock(), func(ops []porcupine.Operation) bool { return len(ops) == 0 })
+	partitions := slices.Collect(r.operationsByLock())
 	annotations := faultAnnotations(h)
 	if len(partitions) == 0 {
 		annotations = append(annotations, porcupine.Annotation{Tag: "note", Description: "no lock operation succeeded"})
@@ -75,7 +75,7 @@ func (r *Record) describeClaim(c *claim) string {
 	verb := map[history.Verb]string{
 		history.Acquire: "acquire", history.Extend: "renew", history.Release: "release", history.Read: "read",
 	}[c.verb]
-	return fmt.Sprintf("%s %s(%s) at %s → %s", c.client.name, verb, r.locks[c.lock], c.asked.At, describeOutcome(c))
+	return fmt.Sprintf("%s %s(%s) at %s → %s", c.client.name, verb, r.locks[c.lock], r.at(c.operation.call), describeOutcome(c))
 }
 
 func describeOutcome(c *claim) string {
@@ -91,7 +91,7 @@ func describeOutcome(c *claim) string {
 	case c.act == released:
 		return "ok"
 	}
-	text := "ok, " + describeLease(c.reply.Until)
+	text := "ok, " + describeLease(c.until)
 	if c.token != 0 {
 		text += fmt.Sprintf(", token %d", c.token)
 	}

@@ -36,24 +36,24 @@ func (c *converter) heldFor(grant int32) int64 {
 	return to - from
 }
 
-// addBelief adds the start and end of the belief in a grant, which returned at the given time.
-func (c *converter) addBelief(grant int32, from int64) {
-	_, to := c.belief(grant)
+// addBelief adds the start and end of the belief in a grant.
+func (c *converter) addBelief(grant int32) {
+	from, to := c.belief(grant)
 	if to == from {
 		c.instantGrants = append(c.instantGrants, grant)
 	}
 	if to <= from {
 		return
 	}
-	c.add(from, holds, history.Believe, grant)
+	c.add(holds, history.Believe, grant)
 	if to == stillHeld {
 		return
 	}
 	switch end := &c.operations[c.links[grant].end]; {
 	case end.verb == release:
-		c.add(to, begins, history.Doubt, grant)
+		c.add(begins, history.Doubt, grant)
 	case end.verb != exit || end.process != c.operations[grant].process:
-		c.add(to, holds, history.Doubt, grant)
+		c.add(holds, history.Doubt, grant)
 	}
 }
 
@@ -66,9 +66,9 @@ func (c *converter) addInstantBeliefs() {
 	}
 	// Instant grants are listed first, so the stable sort keeps them before others of their time.
 	grants := slices.Clone(c.instantGrants)
-	for _, m := range c.moments {
-		if m.kind == history.Believe {
-			grants = append(grants, m.index)
+	for _, ref := range c.events {
+		if ref.kind() == history.Believe {
+			grants = append(grants, ref.index())
 		}
 	}
 	slices.SortStableFunc(grants, func(a, b int32) int { return cmp.Compare(c.operations[a].to, c.operations[b].to) })
@@ -77,8 +77,8 @@ func (c *converter) addInstantBeliefs() {
 		o := &c.operations[grant]
 		from, to := c.belief(grant)
 		if from == to && (mutexUntil[o.lock] > from || o.isMutex() && heldUntil[o.lock] > from) {
-			c.add(from, holds, history.Believe, grant)
-			c.add(from+1, begins, history.Doubt, grant)
+			c.add(holds, history.Believe, grant)
+			c.add(begins, history.Doubt, grant)
 		}
 		heldUntil[o.lock] = max(heldUntil[o.lock], to)
 		if o.isMutex() {

@@ -3,7 +3,6 @@ package logbook
 import (
 	"cmp"
 	"slices"
-	"sync"
 	"time"
 
 	"locksim/check"
@@ -21,24 +20,29 @@ type Incident struct {
 	// Charges points to the cause of each violation in the verdicts.
 	Charges []*check.Charge
 
-	// grants are the indexes of the acquires that the causes refer to.
+	// grants are the indexes of the first maxGrants acquires that the causes refer to.
 	grants []int32
 	// causedAt is the time of the earliest event that the causes refer to.
 	causedAt time.Duration
 }
 
+// maxGrants is the number of grants that an excerpt shows however old they are.
+const maxGrants = 10
+
 // Incidents groups all violations in v, the verdicts on h, in order of time.
-func Incidents(h *history.History, v *check.Verdicts) []Incident {
+func Incidents(h *history.History, v *check.Verdicts) []Incident { return IncidentsOf(h, v) }
+
+// IncidentsOf is [Incidents] for any source of events.
+func IncidentsOf(h history.Source, v *check.Verdicts) []Incident {
 	all := violations(h, v)
-	slices.SortStableFunc(all, func(a, b Incident) int { return cmp.Compare(a.From, b.From) })
-	incidents, latest := all[:0], map[string]int{}
-	for _, next := range all {
-		if i, ok := latest[next.Lock]; ok && next.From <= incidents[i].To {
-			incidents[i].merge(&next)
-			continue
-		}
-		latest[next.Lock] = len(incidents)
-		incidents = append(incidents, next)
+	if len(all) == 0 {
+		return nil
+	}
+	slices.SortStableFunc(all, func(a, b violation) int { return cmp.Compare(a.from, b.from) })
+	g := grouper{h, acquiresByGrant(h)}
+	incidents := make([]Incident, g.assign(all))
+	for i := range all {
+		g.add(&incidents[all[i].incident], &all[i])
 	}
 	for i := range incidents {
 		slices.Sort(incidents[i].Processes)
@@ -47,133 +51,112 @@ func Incidents(h *history.History, v *check.Verdicts) []Incident {
 	return incidents
 }
 
-func (in *Incident) merge(next *Incident) {
-	in.To, in.causedAt = max(in.To, next.To), min(in.causedAt, next.causedAt)
-	if !slices.Contains(in.Kinds, next.Kinds[0]) {
-		in.Kinds = append(in.Kinds, next.Kinds[0])
-	}
-	in.Processes = append(in.Processes, next.Processes...)
-	in.Charges = append(in.Charges, next.Charges...)
-	in.grants = append(in.grants, next.grants...)
+// violation is a breach, an overlap, a harm or a stall.
+type violation struct {
+	kind, lock string
+	from, to   time.Duration
+	charge     *check.Charge
+	processes  []string
+	// incident is the index of the incident that it belongs to.
+	incident int
 }
 
-// violations returns each violation as an incident of its own.
-func violations(h *history.History, v *check.Verdicts) []Incident {
-	var list []Incident
-	acquires := sync.OnceValue(func() map[int32]*history.Event { return acquiresByGrant(h) })
-	add := func(kind, lock string, from, to time.Duration, c *check.Charge, processes ...string) {
-		in := Incident{Lock: lock, From: from, To: to, Kinds: []string{kind}, Processes: slices.Clone(processes), Charges: []*check.Charge{c}, causedAt: from}
-		for _, fact := range c.Facts {
-			e := &h.Events[fact.Event]
-			in.causedAt = min(in.causedAt, e.At)
-			if call := acquires()[e.Grant]; call != nil {
-				in.Lock = cmp.Or(in.Lock, call.Lock)
-				in.grants, in.Processes = append(in.grants, e.Grant-1), append(in.Processes, call.Who)
-			}
-		}
-		list = append(list, in)
-	}
+func violations(h history.Source, v *check.Verdicts) []violation {
+	list := make([]violation, 0, len(v.Promise.Breaches)+len(v.Belief.Windows)+len(v.Damage.Events)+1)
 	for i := range v.Promise.Breaches {
 		b := &v.Promise.Breaches[i]
-		add(b.Kind, b.Lock, b.At, b.At, &b.Charge)
+		list = append(list, violation{kind: b.Kind, lock: b.Lock, from: b.At, to: b.At, charge: &b.Charge})
 	}
 	for i := range v.Belief.Windows {
 		w := &v.Belief.Windows[i]
-		add("overlap", w.Lock, w.From, w.To, &w.Charge, w.Holders...)
+		list = append(list, violation{kind: "overlap", lock: w.Lock, from: w.From, to: w.To, charge: &w.Charge, processes: w.Holders})
 	}
 	for i := range v.Damage.Events {
 		harm := &v.Damage.Events[i]
-		add(harm.Kind, "", harm.At, harm.At, &harm.Charge, harm.Client)
+		list = append(list, violation{kind: harm.Kind, from: harm.At, to: harm.At, charge: &harm.Charge, processes: []string{harm.Client}})
 	}
 	if v.Progress.Status == check.Deadlocked || v.Progress.Status == check.Stalled {
-		add(string(v.Progress.Status), "", h.End, h.End, &v.Progress.Charge)
+		end, _ := h.Ending()
+		list = append(list, violation{kind: string(v.Progress.Status), from: end, to: end, charge: &v.Progress.Charge})
 	}
 	return list
 }
 
-func acquiresByGrant(h *history.History) map[int32]*history.Event {
-	acquires := map[int32]*history.Event{}
-	for i := range h.Events {
-		if e := &h.Events[i]; e.Kind == history.Call && e.Verb == history.Acquire && e.Grant > 0 {
-			acquires[e.Grant] = e
+// grouper makes incidents of violations.
+type grouper struct {
+	h history.Source
+	// acquires maps the number of a grant to the position of its Call.
+	acquires map[int32]int32
+}
+
+func acquiresByGrant(h history.Source) map[int32]int32 {
+	acquires := map[int32]int32{}
+	for i, e := range history.Select(h, history.Call) {
+		if e.Verb == history.Acquire && e.Grant > 0 {
+			acquires[e.Grant] = int32(i)
 		}
 	}
 	return acquires
 }
 
-// maxShown is the number of operations that fit a timeline.
-const maxShown = 200
-
-// Around returns the part of a long log around the first incident in v, the verdicts on its history
-// h. It returns a short log whole, and nil for a long log without an incident.
-func (l *Log) Around(h *history.History, v *check.Verdicts) *Log {
-	if l.Short() {
-		return l
+// acquireOf returns the Call of the grant that a fact is about, if there is one.
+func (g *grouper) acquireOf(fact check.Fact) (history.Event, bool) {
+	if fact.Event != none {
+		if i, ok := g.acquires[g.h.Event(int(fact.Event)).Grant]; ok {
+			return g.h.Event(int(i)), true
+		}
 	}
-	incidents := Incidents(h, v)
-	if len(incidents) == 0 {
-		return nil
-	}
-	return l.Excerpt(&incidents[0], Reading{})
+	return history.Event{}, false
 }
 
-// Short reports whether the whole log fits a timeline.
-func (l *Log) Short() bool { return len(l.operations) <= maxShown }
-
-// Excerpt returns the operations that show an incident under r, or the start of the log if in is
-// nil. It is meant for display: only the verdicts on the whole log are complete.
-func (l *Log) Excerpt(in *Incident, r Reading) *Log {
-	links := l.link(r.Counts)
-	selected := l.selectOperations(in, links, int64(r.Clocks))
-	// A grant that lacked its acquire or its end would look like a violation.
-	for _, i := range selected {
-		if grant := links[i].grant; grant != none {
-			selected = append(selected, grant, max(grant, links[grant].end))
+// assign sets the lock and incident of violations that are sorted by time, and counts the incidents.
+func (g *grouper) assign(all []violation) int {
+	var ends []time.Duration
+	latest := map[string]int{}
+	for i := range all {
+		v := &all[i]
+		for k := 0; v.lock == "" && k < len(v.charge.Facts); k++ {
+			call, _ := g.acquireOf(v.charge.Facts[k])
+			v.lock = call.Lock
 		}
-	}
-	slices.Sort(selected)
-	part := *l
-	part.operations, part.faults = nil, nil
-	var end int64
-	for _, i := range slices.Compact(selected) {
-		part.operations, end = append(part.operations, l.operations[i]), max(end, l.operations[i].to)
-	}
-	for _, f := range l.faults {
-		if len(part.operations) > 0 && part.operations[0].from <= f.at && f.at <= end && len(part.faults) < maxShown {
-			part.faults = append(part.faults, f)
+		incident, ok := latest[v.lock]
+		if !ok || v.from > ends[incident] {
+			incident, ends = len(ends), append(ends, v.to)
+			latest[v.lock] = incident
 		}
+		v.incident, ends[incident] = incident, max(ends[incident], v.to)
 	}
-	return &part
+	return len(ends)
 }
 
-// selectOperations picks a bounded number of relevant operations on each side of an incident's start.
-func (l *Log) selectOperations(in *Incident, links []link, skew int64) []int32 {
-	const perSide, maxGrants = maxShown / 5, 10
-	var before, after []int32
-	for i := 0; i < len(l.operations) && len(after) < perSide; i++ {
-		o := &l.operations[i]
-		if in == nil {
-			after = append(after, int32(i))
-			continue
+func (g *grouper) add(in *Incident, v *violation) {
+	if in.Charges == nil {
+		in.Lock, in.From, in.To, in.causedAt = v.lock, v.from, v.to, v.from
+	}
+	in.To, in.Charges = max(in.To, v.to), append(in.Charges, v.charge)
+	if !slices.Contains(in.Kinds, v.kind) {
+		in.Kinds = append(in.Kinds, v.kind)
+	}
+	for _, process := range v.processes {
+		in.addProcess(process)
+	}
+	for _, fact := range v.charge.Facts {
+		if fact.Event != none {
+			in.causedAt = min(in.causedAt, g.h.Time(int(fact.Event)))
 		}
-		if o.to < int64(in.causedAt)-skew || o.from > int64(in.To)+skew {
-			continue
-		}
-		lock := o.lock
-		if grant := links[i].grant; grant != none {
-			lock = l.operations[grant].lock
-		}
-		_, involved := slices.BinarySearch(in.Processes, l.names[o.process])
-		switch {
-		case l.names[lock] != in.Lock && !(involved && o.verb == write), !involved && o.outcome == failed:
-		case o.to < int64(in.From):
-			before = append(before, int32(i))
-		default:
-			after = append(after, int32(i))
+		if call, ok := g.acquireOf(fact); ok {
+			in.addProcess(call.Who)
+			if len(in.grants) < maxGrants {
+				in.grants = append(in.grants, call.Grant-1)
+			}
 		}
 	}
-	if in == nil {
-		return after
+}
+
+// addProcess skips a name that was added recently. The remaining duplicates are removed at the end.
+func (in *Incident) addProcess(name string) {
+	const recent = 8
+	if !slices.Contains(in.Processes[max(0, len(in.Processes)-recent):], name) {
+		in.Processes = append(in.Processes, name)
 	}
-	return slices.Concat(in.grants[:min(len(in.grants), maxGrants)], before[max(0, len(before)-perSide):], after)
 }

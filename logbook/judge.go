@@ -11,8 +11,11 @@ import (
 // can show. A log shows that a holder went on after its lease expired, but not whether it could
 // have known; and that two processes held a lock, but not what took it from the first. A process
 // that waits when the log ends may still be served.
-func Judge(h *history.History) check.Verdicts {
-	v := check.Verdict(h)
+func Judge(h *history.History) check.Verdicts { return VerdictOf(h) }
+
+// VerdictOf is [Judge] for the result of [Log.Events].
+func VerdictOf(h history.Source) check.Verdicts {
+	v := check.VerdictOf(h)
 	for _, c := range v.Charges() {
 		limitBlame(c)
 	}
@@ -62,7 +65,7 @@ type Case struct {
 // Questions returns the questions that l leaves open, apart from the TTL.
 func (l *Log) Questions() []Question {
 	var failedRelease, reentrant bool
-	for i, k := range l.link(true) {
+	for i, k := range l.countedLinks {
 		o := &l.operations[i]
 		failedRelease = failedRelease || o.verb == release && o.outcome == failed && k.grant != none
 		reentrant = reentrant || o.verb == acquire && k.grant != int32(i)

@@ -31,12 +31,29 @@ type linker struct {
 	latestOfAny []int32
 	// newest and newestMutex are, by lock, the last grant and the last exclusive one.
 	newest, newestMutex []int32
-	// sinceExit lists, by process or owner, the grants that its next exit ends.
-	sinceExit [][]int32
+	// sinceExit lists, by process or owner, the grants that its next exit ends. It has an entry only
+	// for those that ever exit.
+	sinceExit map[nameID][]int32
 	// depth counts the re-entrant acquires of a grant.
 	depth map[int32]int
 	// beneath is the grant that a holder keeps while it takes another permit or the other mode.
 	beneath map[int32]int32
+}
+
+// linkOperations links the operations under both answers to Reading.Counts.
+func (l *Log) linkOperations() {
+	l.countedLinks = l.link(true)
+	l.plainLinks = l.countedLinks
+	if slices.ContainsFunc(l.countedLinks, func(k link) bool { return k.inner }) {
+		l.plainLinks = l.link(false)
+	}
+}
+
+func (l *Log) linksFor(r Reading) []link {
+	if r.Counts {
+		return l.countedLinks
+	}
+	return l.plainLinks
 }
 
 // link finds the grant of each operation: the last acquire of its lock by its owner, or else by its
@@ -44,9 +61,14 @@ type linker struct {
 func (l *Log) link(counts bool) []link {
 	k := linker{
 		Log: l, links: make([]link, len(l.operations)), counts: counts,
-		newest: make([]int32, len(l.names)), newestMutex: make([]int32, len(l.names)), sinceExit: make([][]int32, len(l.names)),
+		newest: make([]int32, len(l.names)), newestMutex: make([]int32, len(l.names)), sinceExit: map[nameID][]int32{},
 		latestOfAny: slices.Repeat([]int32{none}, len(l.names)),
 		latest:      map[holder]int32{}, depth: map[int32]int{}, beneath: map[int32]int32{},
+	}
+	for i := range l.operations {
+		if o := &l.operations[i]; o.verb == exit {
+			k.sinceExit[o.process] = nil
+		}
 	}
 	for i := range l.operations {
 		k.next(int32(i), &l.operations[i])
@@ -98,9 +120,10 @@ func (k *linker) acquire(i int32, o *operation, previous int32) {
 		return
 	}
 	k.setLatest(i)
-	k.sinceExit[o.process] = append(k.sinceExit[o.process], i)
-	if o.owner != 0 {
-		k.sinceExit[o.owner] = append(k.sinceExit[o.owner], i)
+	for _, who := range [...]nameID{o.owner, o.process} {
+		if grants, exits := k.sinceExit[who]; exits && who != 0 {
+			k.sinceExit[who] = append(grants, i)
+		}
 	}
 	if o.outcome == succeeded {
 		k.newest[o.lock] = i

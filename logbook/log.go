@@ -9,7 +9,8 @@
 // field names and time formats that are recognized.
 //
 // [Read] parses logs, [Log.History] interprets them under a [Reading], [Judge] gives the verdicts,
-// and [Incidents] groups what they found.
+// and [Incidents] groups what they found. For a long log, [Log.Events], [VerdictOf] and [IncidentsOf]
+// give the same results in a fraction of the memory.
 package logbook
 
 import (
@@ -18,6 +19,7 @@ import (
 	"time"
 
 	"locksim/internal/escape"
+	"locksim/internal/intern"
 )
 
 // Log is one or more parsed logs, merged by time.
@@ -44,28 +46,41 @@ type Log struct {
 	// operations are ordered by start. In a history, the one at index i has Op and Grant i+1.
 	operations []operation
 	faults     []fault
+	// countedLinks and plainLinks are the links with and without Reading.Counts. Usually they are one slice.
+	countedLinks, plainLinks []link
 }
 
 // nameID is an index into Log.names. Zero is the empty name. Using it keeps a long log compact and
 // free of pointers.
 type nameID int32
 
-// nameTable interns names. Control characters are escaped here, once for every output.
-type nameTable struct {
-	ids  map[string]nameID
-	list []string
+// nameTable interns the names of a log as it spells them.
+type nameTable struct{ intern.Table }
+
+func newNameTable() nameTable {
+	var t nameTable
+	t.Add("")
+	return t
 }
 
 func (t *nameTable) intern(name string) nameID {
 	if name == "" {
 		return 0
 	}
-	id, known := t.ids[name]
+	id, known := t.Find(name)
 	if !known {
-		name, id = strings.Clone(name), nameID(len(t.list))
-		t.ids[name], t.list = id, append(t.list, escape.Line(name))
+		id = t.Add(strings.Clone(name))
 	}
-	return id
+	return nameID(id)
+}
+
+// escaped returns the names with their control characters escaped, once for every output.
+func (t *nameTable) escaped() []string {
+	names := make([]string, len(t.Names()))
+	for i, name := range t.Names() {
+		names[i] = escape.Line(name)
+	}
+	return names
 }
 
 // verb is the f of a record.

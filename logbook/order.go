@@ -82,7 +82,7 @@ func (r *reader) orderProcess(lines []*entry) {
 	if slices.IsSortedFunc(lines, earlier) {
 		return
 	}
-	name, sorted := r.names.list[lines[0].process], slices.SortedStableFunc(slices.Values(lines), earlier)
+	name, sorted := r.names.Names()[lines[0].process], slices.SortedStableFunc(slices.Values(lines), earlier)
 	if r.Order == ByTime || r.Order != ByLine && inconsistencies(sorted) <= inconsistencies(lines) {
 		r.describe("sorted by time")
 		if r.Order != ByTime && hasTies(sorted) && inconsistencies(sorted) > 0 {

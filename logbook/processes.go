@@ -119,7 +119,7 @@ func (r *reader) distinguish(name, qualified string) string {
 // whose only identity is a single host, because that does not tell the contenders apart.
 func (r *reader) resolveProcesses() error {
 	renamed := map[nameID]nameID{}
-	for _, name := range r.names.list {
+	for _, name := range r.names.Names() {
 		id := r.identities[name]
 		if id == nil || !id.shared {
 			continue

@@ -77,7 +77,7 @@ func ReadSources(options Options, sources ...Source) (*Log, error) {
 	}
 	r := &reader{
 		Options: options, log: &Log{}, schema: schema, sources: sources, labels: sourceLabels(sources),
-		names:      nameTable{ids: map[string]nameID{}, list: []string{""}},
+		names:      newNameTable(),
 		identities: map[string]*identity{}, hostOf: map[string]string{},
 	}
 	for r.source = range sources {
@@ -96,6 +96,7 @@ func ReadSources(options Options, sources ...Source) (*Log, error) {
 	r.suggestLockField()
 	r.checkPermits()
 	r.reportUnknownEvents()
+	r.log.linkOperations()
 	return r.log, nil
 }
 
@@ -247,8 +248,8 @@ func (r *reader) pairEntries() {
 		l.Start = date.Truncate(time.Minute)
 		origin = l.Start.UnixNano()
 	}
-	l.Lines, l.names = len(r.entries), r.names.list
-	l.operations = make([]operation, 0, len(r.entries)/2+1)
+	l.Lines, l.names = len(r.entries), r.names.escaped()
+	l.operations = make([]operation, 0, r.estimateOperations())
 	pending := map[operationKey]int{}
 	for i := range r.entries {
 		e := &r.entries[i]
@@ -266,6 +267,18 @@ func (r *reader) pairEntries() {
 		}
 		l.operations = append(l.operations, operation{e.details, at, at})
 	}
+	r.entries = nil
+}
+
+// estimateOperations is exact unless the log lacks both some invocations and some completions.
+func (r *reader) estimateOperations() int {
+	invocations := 0
+	for i := range r.entries {
+		if r.entries[i].outcome == invoked {
+			invocations++
+		}
+	}
+	return max(invocations, len(r.entries)-invocations)
 }
 
 func (o *operation) complete(end *details, at int64) {

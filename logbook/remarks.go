@@ -24,7 +24,7 @@ func (l *Log) Remarks() []string {
 			remarks = append(remarks, fmt.Sprintf("%s wrote %s at %.3f %s", l.names[o.process], resource, time.Duration(o.from).Seconds(), problem))
 		}
 	}
-	links := l.link(false)
+	links := l.plainLinks
 	guardOf, newestGrant := map[nameID]nameID{}, map[nameID]int32{}
 	for i := range l.operations {
 		o, grant := &l.operations[i], links[i].grant

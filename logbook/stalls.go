@@ -43,7 +43,7 @@ type lockUser struct{ lock, process string }
 
 // stallFinder looks for stuck locks in one pass over a history.
 type stallFinder struct {
-	h       *history.History
+	h       history.Source
 	locks   map[string]*lockState
 	refused map[lockUser]*refusals
 	// pending maps the number of each acquire without a result to its Call.
@@ -54,17 +54,19 @@ type stallFinder struct {
 
 // suspectStall returns the evidence that a lock is orphaned, or that a process is starved, when the
 // log ends. It returns no facts for a process that merely waits for a live holder.
-func suspectStall(h *history.History) []check.Fact {
+func suspectStall(h history.Source) []check.Fact {
 	if allAcquiresSucceeded(h) {
 		return nil
 	}
 	f := stallFinder{h, map[string]*lockState{}, map[lockUser]*refusals{}, map[int32]int32{}, map[string]map[int32]*lockState{}}
-	for i := range h.Events {
-		f.next(int32(i), &h.Events[i])
+	for i := range h.Len() {
+		e := h.Event(i)
+		f.next(int32(i), &e)
 	}
+	end, _ := h.Ending()
 	for _, call := range f.pending {
-		l := f.lock(h.Events[call].Lock)
-		if l.orphan != none && h.End-max(h.Events[call].At, l.orphanedAt+l.ttl) >= suspiciousWait {
+		l := f.lock(h.Event(int(call)).Lock)
+		if l.orphan != none && end-max(h.Time(int(call)), l.orphanedAt+l.ttl) >= suspiciousWait {
 			l.blocked = max(l.blocked, call)
 		}
 	}
@@ -84,17 +86,17 @@ func suspectStall(h *history.History) []check.Fact {
 		return earliest
 	}
 	for _, r := range f.refused {
-		if r.unexplained >= suspiciousRefusals && 2*r.unexplained > r.total && h.Events[r.last].At-h.Events[r.first].At >= suspiciousWait {
+		if r.unexplained >= suspiciousRefusals && 2*r.unexplained > r.total && h.Time(int(r.last))-h.Time(int(r.first)) >= suspiciousWait {
 			suspect(check.Fact{Is: check.RefusedWhileFree, Event: r.first, Other: r.last})
 		}
 	}
 	return earliest
 }
 
-func allAcquiresSucceeded(h *history.History) bool {
+func allAcquiresSucceeded(h history.Source) bool {
 	unserved := 0
-	for i := range h.Events {
-		switch e := &h.Events[i]; {
+	for _, e := range history.Select(h, history.Call, history.Return) {
+		switch {
 		case e.Verb != history.Acquire:
 		case e.Kind == history.Call:
 			unserved++
@@ -192,10 +194,10 @@ func (f *stallFinder) acquireReturned(i int32, e *history.Event, call int32) {
 	switch {
 	case l.holders > 0 || l.lastBusy > call:
 	case l.orphan != none:
-		if f.h.Events[call].At > l.orphanedAt+l.ttl { // Within its TTL an orphan is expected to block.
+		if f.h.Time(int(call)) > l.orphanedAt+l.ttl { // Within its TTL an orphan is expected to block.
 			l.blocked = i
 		}
-	case l.granted != none && f.h.Events[l.granted].Who != e.Who: // The log covers other processes.
+	case l.granted != none && f.h.Event(int(l.granted)).Who != e.Who: // The log covers other processes.
 		if r.unexplained == 0 {
 			r.first = i
 		}
@@ -206,15 +208,14 @@ func (f *stallFinder) acquireReturned(i int32, e *history.Event, call int32) {
 
 // keepsWaiting reports whether every process in a wait cycle is known to wait: it is blocked in an
 // acquire, or has polled repeatedly since the cycle formed. After one refusal it may have moved on.
-func keepsWaiting(h *history.History, cycle []check.Fact) bool {
+func keepsWaiting(h history.Source, cycle []check.Fact) bool {
 	type attempts struct{ calls, returns, polls int }
 	waiters, formed := map[lockUser]*attempts{}, int32(0)
 	for _, wait := range cycle {
-		e := &h.Events[wait.Event]
+		e := h.Event(int(wait.Event))
 		waiters[lockUser{e.Lock, e.Who}], formed = &attempts{}, max(formed, wait.Other)
 	}
-	for i := range h.Events {
-		e := &h.Events[i]
+	for i, e := range history.Select(h, history.Call, history.Return) {
 		switch w := waiters[lockUser{e.Lock, e.Who}]; {
 		case w == nil || e.Verb != history.Acquire:
 		case e.Kind == history.Call:

@@ -13,6 +13,8 @@ import (
 // placedWrite is a successful write, which took effect at some instant between from and to.
 type placedWrite struct {
 	from, to int64
+	// at is the instant that placeWrites chose.
+	at int64
 	// index is that of the write, and read that of the read on which it was based, or none.
 	index, read   int32
 	version, base int32
@@ -67,7 +69,8 @@ func (c *converter) placeWrites(writes []placedWrite) {
 		w := &writes[heap.Pop(byGrant).(int)]
 		w.version, w.base = int32(placed+1), c.baseVersion(w, c.writes[first:])
 		now = max(now, w.from)
-		c.add(now, happens, history.Write, int32(len(c.writes)))
+		w.at = now
+		c.add(happens, history.Write, int32(len(c.writes)))
 		c.writes = append(c.writes, *w)
 	}
 }

@@ -3,7 +3,6 @@ package tell
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -13,18 +12,23 @@ import (
 
 // Explain writes into v, the verdicts on h, the cause of each thing that went wrong.
 func Explain(h *history.History, v *check.Verdicts) {
-	charges := slices.DeleteFunc(v.Charges(), func(c *check.Charge) bool { return len(c.Facts) == 0 })
-	if len(charges) == 0 {
-		return
-	}
-	r := read(h)
-	for _, c := range charges {
-		c.Cause = r.cause(c.Facts)
+	causeOf := Causes(h)
+	for _, c := range v.Charges() {
+		if len(c.Facts) > 0 {
+			c.Cause = causeOf(c)
+		}
 	}
 }
 
+// Causes returns a function that gives the text that [Explain] would write into a charge. A long log
+// may have far more violations than will be shown.
+func Causes(source history.Source) func(*check.Charge) string {
+	r := narrate(source)
+	return func(c *check.Charge) string { return r.cause(c.Facts) }
+}
+
 // cause tells facts, a sentence each.
-func (r *run) cause(facts []check.Fact) string {
+func (r *narrator) cause(facts []check.Fact) string {
 	sentences := make([]string, len(facts))
 	for i := range facts {
 		sentences[i] = r.fact(&facts[i]) + "."
@@ -33,15 +37,15 @@ func (r *run) cause(facts []check.Fact) string {
 }
 
 // happens is the sentence of event i: "At 2.010 c2 gets the lock from r5,r4,r3".
-func (r *run) happens(i int32, at time.Duration) string {
-	e, what := &r.h.Events[i], r.says(int(i))
+func (r *narrator) happens(i int32, at time.Duration) string {
+	e, what := r.event(int(i)), r.says(int(i))
 	if at == 0 {
 		at = e.At
 	}
 	switch e.Why {
 	case history.FreedRestart, history.FreedFailover:
-		if c := r.h.Cause(e); c != nil && c.Kind == history.Fault { // whose line says more
-			what = strikes(c)
+		if c := r.causeOf(e); c.Kind == history.Fault { // whose line says more
+			what = strikes(&c)
 			what += missing(what, []string{r.key(int(i), e)})
 		}
 	case history.FreedExpired, history.FreedDeleted, history.FreedOverwritten, history.FreedOutdated, history.FreedEvicted:
@@ -57,15 +61,15 @@ func (r *run) happens(i int32, at time.Duration) string {
 }
 
 // fact is one sentence of a cause.
-func (r *run) fact(f *check.Fact) string {
+func (r *narrator) fact(f *check.Fact) string {
 	if f.Is == check.Happened {
 		return r.happens(f.Event, f.At)
 	}
 	e := &history.Event{}
 	if f.Event >= 0 {
-		e = &r.h.Events[f.Event]
+		e = r.event(int(f.Event))
 	}
-	other, at := &r.h.Events[f.Other], seconds(f.At)
+	other, at := r.event(int(f.Other)), seconds(f.At)
 	switch f.Is {
 	case check.GoodUntil:
 		switch {
@@ -155,7 +159,7 @@ func orphaning(e *history.Event) string {
 }
 
 // did is one sentence about a write, an effect, or a release.
-func (r *run) did(f *check.Fact, e, other *history.Event, at string) string {
+func (r *narrator) did(f *check.Fact, e, other *history.Event, at string) string {
 	switch f.Is {
 	case check.Releasing:
 		return fmt.Sprintf("%s means to release the lock it acquired at %s", e.Who, at)

@@ -8,7 +8,7 @@ import (
 
 // linearizability runs porcupine on h and writes its result. If porcupine
 // contradicts the promise verdict, the page fails with that error.
-func (p *Page) linearizability(h *history.History, promise check.Status) {
+func (p *Page) linearizability(h history.Source, promise check.Status) {
 	const label = "porcupine"
 	result, err := linearizability.Check(h, promise)
 	switch {

@@ -1,7 +1,6 @@
 package tell
 
 import (
-	"cmp"
 	"sync"
 	"time"
 
@@ -9,42 +8,63 @@ import (
 	"locksim/history"
 )
 
-// run is a history that is told.
-type run struct {
-	h *history.History
-	// The rest is computed on first use, because most causes in a long log need none of it.
+// narrator puts single events and causes into words. It works on any source of events.
+type narrator struct {
+	source history.Source
+	// The rest is computed on first use. Only the events of simulated servers need the record.
 	record  func() *check.Record
 	Several func() bool
+}
+
+func narrate(source history.Source) *narrator {
+	return &narrator{
+		source:  source,
+		record:  sync.OnceValue(func() *check.Record { return check.Read(history.Collect(source)) }),
+		Several: sync.OnceValue(func() bool { return usesSeveralLocks(source) }),
+	}
+}
+
+// event returns a copy of the event at position i.
+func (r *narrator) event(i int) *history.Event {
+	e := r.source.Event(i)
+	return &e
+}
+
+// causeOf returns the event that made e happen, or the zero event if that is not known.
+func (r *narrator) causeOf(e *history.Event) history.Event {
+	if e.Because <= 0 || int(e.Because) > r.source.Len() {
+		return history.Event{}
+	}
+	return r.source.Event(int(e.Because - 1))
+}
+
+func (r *narrator) Owner(i int) (string, time.Duration) { return r.record().Owner(i) }
+func (r *narrator) Acquired(grant int32) *history.Event { return r.record().Acquired(grant) }
+func (r *narrator) Ends(grant int32) []int32            { return r.record().Ends(grant) }
+func (r *narrator) Clients() []string                   { return r.record().Clients() }
+func (r *narrator) Believers() []check.Believer         { return r.record().Believers() }
+
+func usesSeveralLocks(source history.Source) bool {
+	previous, seen := "", false
+	for _, e := range history.Select(source, history.Call, history.Believe) {
+		if seen && e.Lock != previous {
+			return true
+		}
+		previous, seen = e.Lock, true
+	}
+	return false
+}
+
+// run is a history that is told as a whole.
+type run struct {
+	*narrator
+	h       *history.History
 	returns map[int32]int    // where operations returned
 	steps   map[string][]int // what each client did, one after another
 }
 
 // read learns what it can of h.
-func read(h *history.History) *run {
-	return &run{
-		h:       h,
-		record:  sync.OnceValue(func() *check.Record { return check.Read(h) }),
-		Several: sync.OnceValue(func() bool { return usesSeveralLocks(h) }),
-	}
-}
-
-func (r *run) Owner(i int) (string, time.Duration) { return r.record().Owner(i) }
-func (r *run) Acquired(grant int32) *history.Event { return r.record().Acquired(grant) }
-func (r *run) Ends(grant int32) []int32            { return r.record().Ends(grant) }
-func (r *run) Clients() []string                   { return r.record().Clients() }
-func (r *run) Believers() []check.Believer         { return r.record().Believers() }
-
-func usesSeveralLocks(h *history.History) bool {
-	var first *history.Event
-	for i := range h.Events {
-		if e := &h.Events[i]; e.Kind == history.Call || e.Kind == history.Believe {
-			if first = cmp.Or(first, e); e.Lock != first.Lock {
-				return true
-			}
-		}
-	}
-	return false
-}
+func read(h *history.History) *run { return &run{narrator: narrate(h), h: h} }
 
 // index fills returns and steps, once.
 func (r *run) index() {
@@ -74,7 +94,7 @@ func (r *run) reply(i int) (int, *history.Event) {
 }
 
 // lock is how the lock of e is called.
-func (r *run) lock(e *history.Event) string {
+func (r *narrator) lock(e *history.Event) string {
 	if r.Several() {
 		return e.Lock
 	}
@@ -82,7 +102,7 @@ func (r *run) lock(e *history.Event) string {
 }
 
 // of says which lock something is of, where there are several.
-func (r *run) of(lock string) string {
+func (r *narrator) of(lock string) string {
 	if r.Several() {
 		return " of " + lock
 	}

@@ -10,8 +10,8 @@ import (
 
 // says is what event i is, in the words of the timeline and of the causes alike: what its
 // Who does, or, for a key on a server, what becomes of it there.
-func (r *run) says(i int) string {
-	e := &r.h.Events[i]
+func (r *narrator) says(i int) string {
+	e := r.event(i)
 	switch e.Kind {
 	case history.Call:
 		return r.asks(e)
@@ -61,7 +61,7 @@ func (r *run) says(i int) string {
 }
 
 // asks is what a client asks for with the Call e.
-func (r *run) asks(e *history.Event) string {
+func (r *narrator) asks(e *history.Event) string {
 	switch e.Verb {
 	case history.Release:
 		return "releases " + r.lock(e)
@@ -74,7 +74,7 @@ func (r *run) asks(e *history.Event) string {
 }
 
 // learns is what a client learns with the Return e.
-func (r *run) learns(e *history.Event) string {
+func (r *narrator) learns(e *history.Event) string {
 	lock := r.lock(e)
 	if e.Outcome == history.NotHeld {
 		return "is told that it does not hold " + lock
@@ -114,7 +114,7 @@ func (r *run) learns(e *history.Event) string {
 }
 
 // reads is what a client learns of who holds the lock.
-func (r *run) reads(e *history.Event) string {
+func (r *narrator) reads(e *history.Event) string {
 	if e.Why != "" { // there was no answer
 		return "does not learn who holds " + r.lock(e) + because(e)
 	}
@@ -129,7 +129,7 @@ func (r *run) reads(e *history.Event) string {
 }
 
 // doubts is why a client stops believing.
-func (r *run) doubts(e *history.Event) string {
+func (r *narrator) doubts(e *history.Event) string {
 	switch e.Why {
 	case history.DoubtDeadline:
 		return "its local deadline" + r.of(e.Lock) + " passes"
@@ -164,7 +164,7 @@ func message(e *history.Event) string {
 }
 
 // ends is how the key of event i ends on its server.
-func (r *run) ends(i int, e *history.Event) string {
+func (r *narrator) ends(i int, e *history.Event) string {
 	key := r.key(i, e)
 	switch e.Why {
 	case history.FreedExpired:
@@ -189,7 +189,7 @@ func (r *run) ends(i int, e *history.Event) string {
 }
 
 // key is whose key event i is about. One that no grant stands on goes by its value.
-func (r *run) key(i int, e *history.Event) string {
+func (r *narrator) key(i int, e *history.Event) string {
 	if client, _ := r.Owner(i); client != "" {
 		return client + "'s key" + r.of(e.Lock)
 	}
@@ -197,7 +197,7 @@ func (r *run) key(i int, e *history.Event) string {
 }
 
 // session is whose session, or transaction, event i is about.
-func (r *run) session(i int, e *history.Event) string {
+func (r *narrator) session(i int, e *history.Event) string {
 	what := "session"
 	if e.Why == history.FreedTransaction {
 		what = e.Why
@@ -209,9 +209,9 @@ func (r *run) session(i int, e *history.Event) string {
 }
 
 // by is whose request did e, and which: "c1's DEL".
-func (r *run) by(e *history.Event) string {
+func (r *narrator) by(e *history.Event) string {
 	request := e.Why // of what prolonged a key
-	if c := r.h.Cause(e); c != nil && c.Kind == history.Send {
+	if c := r.causeOf(e); c.Kind == history.Send {
 		request = c.Value
 	}
 	switch {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -102,15 +101,6 @@ func (c *checkCommand) judge(sources []logbook.Source) (*checkResult, error) {
 		return nil, usage("%s: %v", c.title(), err)
 	}
 	return c.judgeLog(log), nil
-}
-
-// freeMemory drops what the previous stage on a long log has left. The collector would otherwise
-// wait until the heap has doubled.
-func freeMemory(log *logbook.Log) {
-	const longLog = 200_000
-	if log != nil && log.Lines > longLog {
-		debug.FreeOSMemory()
-	}
 }
 
 func (c *checkCommand) title() string {

@@ -7,6 +7,7 @@ import (
 
 	"locksim/check"
 	"locksim/internal/linearizability"
+	"locksim/tell"
 )
 
 // checkJSON is the output of simrun check --format json. docs/HISTORIES.md describes its fields.
@@ -48,9 +49,13 @@ func (c *checkCommand) writeJSON(r *checkResult) error {
 	if err != nil {
 		return err
 	}
+	causeOf := tell.Causes(r.history)
+	for _, c := range r.verdicts.Charges() {
+		c.Cause = causeOf(c)
+	}
 	out := checkJSON{
 		Version: 1, Result: r.outcome.String(), Summary: r.conclusion(), Assuming: r.assumptions,
-		Input:    checkInputJSON{Files: c.files, ReadAs: []string{"trace"}, Records: len(r.history.Events)},
+		Input:    checkInputJSON{Files: c.files, ReadAs: []string{"trace"}, Records: r.history.Len()},
 		Verdicts: r.verdicts, Linearizability: linearizable, Incidents: []incidentJSON{}, Notes: append([]string{}, r.notes...),
 	}
 	if log := r.log; log != nil {
@@ -62,7 +67,7 @@ func (c *checkCommand) writeJSON(r *checkResult) error {
 	for i, in := range r.incidents {
 		out.Incidents = append(out.Incidents, incidentJSON{
 			Number: i + 1, Lock: in.Lock, From: check.Millis(in.From), To: check.Millis(in.To), Kinds: in.Kinds,
-			Processes: in.Processes, Causes: incidentCauses(&in), Replay: fmt.Sprintf("%s --incident %d", c.replay, i+1),
+			Processes: in.Processes, Causes: incidentCauses(&in, causeOf), Replay: fmt.Sprintf("%s --incident %d", c.replay, i+1),
 		})
 	}
 	encoder := stdjson.NewEncoder(c.out)

@@ -128,17 +128,15 @@ func (c *checkCommand) judgeLog(log *logbook.Log) *checkResult {
 	r.noteAlternatives(all)
 	r.noteSuspectedStall()
 	c.noteLimits(r, all)
-	r.incidents = logbook.Incidents(r.history, &r.verdicts)
+	r.incidents = logbook.IncidentsOf(r.history, &r.verdicts)
 	return r
 }
 
 // evaluate replaces the history and verdicts of r with those under an interpretation.
 func (c *checkCommand) evaluate(r *checkResult, in *interpretation) {
 	r.history, r.verdicts = nil, check.Verdicts{}
-	freeMemory(r.log)
-	r.reading, r.history = in.Reading, r.log.History(in.Reading)
-	freeMemory(r.log)
-	r.verdicts = logbook.Judge(r.history)
+	r.reading, r.history = in.Reading, r.log.Events(in.Reading)
+	r.verdicts = logbook.VerdictOf(r.history)
 	in.statuses = statusesOf(&r.verdicts)
 	in.needsTTL = r.verdicts.Promise.Status == check.Broken && c.answers["term"] == "" && r.log.Termless()
 	if in.needsTTL {

@@ -31,7 +31,7 @@ type checkResult struct {
 	// log is nil for a trace.
 	log       *logbook.Log
 	reading   logbook.Reading
-	history   *history.History
+	history   history.Source
 	verdicts  check.Verdicts
 	incidents []logbook.Incident
 	// assumptions are what must be true for the verdicts to hold, if they are only possible.
@@ -68,10 +68,6 @@ func (c *checkCommand) present(r *checkResult) error {
 	if c.incident > len(r.incidents) {
 		return usage("--incident %d: %s has %s", c.incident, c.title(), tell.Count(len(r.incidents), "incident"))
 	}
-	if len(r.incidents) > 0 {
-		freeMemory(r.log)
-	}
-	tell.Explain(r.history, &r.verdicts)
 	var err error
 	if c.format == json {
 		err = c.writeJSON(r)
@@ -99,7 +95,7 @@ func (c *checkCommand) present(r *checkResult) error {
 func (c *checkCommand) excerpt(r *checkResult) (h *history.History, caption string) {
 	switch number := max(1, c.incident); {
 	case r.log == nil || r.log.Short() && c.incident == 0:
-		return r.history, ""
+		return history.Collect(r.history), ""
 	case len(r.incidents) == 0:
 		return r.log.Excerpt(nil, r.reading).History(r.reading), "The picture shows only the start of the log."
 	default:
@@ -109,7 +105,7 @@ func (c *checkCommand) excerpt(r *checkResult) (h *history.History, caption stri
 
 func (c *checkCommand) header(r *checkResult) string {
 	if r.log == nil {
-		return c.title() + ": " + tell.Count(len(r.history.Events), "event") + ".\nRead as a simulator trace."
+		return c.title() + ": " + tell.Count(r.history.Len(), "event") + ".\nRead as a simulator trace."
 	}
 	return c.title() + ": " + describeLog(r.log)
 }
@@ -129,7 +125,7 @@ func (c *checkCommand) writeText(p *tell.Page, r *checkResult) error {
 	if r.log == nil || r.log.Short() || len(r.incidents) > 0 {
 		c.writeTimeline(p, r)
 	}
-	p.Verdicts(r.history, &r.verdicts)
+	p.VerdictsOf(r.history, &r.verdicts)
 	for _, note := range r.notes {
 		p.Entry("note", tell.Yellow, "", note)
 	}
@@ -144,17 +140,17 @@ func (c *checkCommand) writeTimeline(p *tell.Page, r *checkResult) {
 	p.Timeline(h)
 	p.Line()
 	if c.incident > 0 {
-		writeParagraphs(p, strings.Join(incidentCauses(&r.incidents[c.incident-1]), "\n"))
+		writeParagraphs(p, strings.Join(incidentCauses(&r.incidents[c.incident-1], tell.Causes(r.history)), "\n"))
 	}
 	if caption != "" {
 		p.Line(p.In(tell.Bold, "Verdicts on the whole log:"))
 	}
 }
 
-func incidentCauses(in *logbook.Incident) []string {
+func incidentCauses(in *logbook.Incident, causeOf func(*check.Charge) string) []string {
 	causes := make([]string, len(in.Charges))
 	for i, charge := range in.Charges {
-		causes[i] = charge.Cause
+		causes[i] = causeOf(charge)
 	}
 	return slices.Compact(causes)
 }
@@ -189,7 +185,9 @@ func writeIncidents(p *tell.Page, incidents []logbook.Incident) {
 func (c *checkCommand) savePictures(r *checkResult) error {
 	h, caption := c.excerpt(r)
 	drawn := r.verdicts
-	if h != r.history {
+	if caption == "" {
+		tell.Explain(h, &drawn)
+	} else {
 		drawn = logbook.Judge(h)
 	}
 	var full, list strings.Builder
@@ -198,7 +196,10 @@ func (c *checkCommand) savePictures(r *checkResult) error {
 	}
 	run := web.Run{
 		Over: strings.TrimSpace(c.header(r) + "\n" + caption), Picture: picture.New(h, &drawn),
-		Verdicts: &r.verdicts, History: r.history, Text: full.String(), Again: c.replay,
+		Verdicts: &r.verdicts, Text: full.String(), Again: c.replay,
+	}
+	if c.porcupine != "" { // Only this view needs all events at once.
+		run.History = history.Collect(r.history)
 	}
 	switch {
 	case r.outcome == checkInconclusive:

@@ -8,6 +8,7 @@ import (
 
 	"locksim/check"
 	"locksim/history"
+	"locksim/internal/intern"
 )
 
 // Result is porcupine's answer, as it appears in text and JSON output.
@@ -38,19 +39,23 @@ const (
 // Budget returns the number of model steps that porcupine may take on h. It
 // depends only on h, so the result is the same on every machine. It is 0 if the
 // limits would not allow even one step per operation.
-func Budget(h *history.History) int {
-	perLock := map[string]int{}
-	total, busiest := 0, 1
-	for i := range h.Events {
-		if e := &h.Events[i]; e.Kind == history.Return && e.Outcome != history.Refused {
-			perLock[e.Lock]++
-			total++
-			busiest = max(busiest, perLock[e.Lock])
+func Budget(h history.Source) int {
+	var locks intern.Table
+	var perLock []int
+	total, steps := 0, maxSteps
+	for _, e := range history.Select(h, history.Return) {
+		if e.Outcome == history.Refused {
+			continue
 		}
-	}
-	steps := min(maxSteps, maxCacheBits/busiest)
-	if steps < total {
-		return 0
+		lock := locks.Add(e.Lock)
+		if int(lock) == len(perLock) {
+			perLock = append(perLock, 0)
+		}
+		perLock[lock]++
+		total++
+		if steps = min(steps, maxCacheBits/perLock[lock]); steps < total {
+			return 0
+		}
 	}
 	return steps
 }
@@ -59,13 +64,13 @@ func Budget(h *history.History) int {
 // the error wraps ErrDisagreement if porcupine contradicts it. An unknown promise
 // means that h is truncated or is only one reading of an ambiguous log, so the
 // result is Unknown too.
-func Check(h *history.History, promise check.Status) (Result, error) {
+func Check(h history.Source, promise check.Status) (Result, error) {
 	budget := Budget(h)
 	if promise == check.Unknown || budget == 0 {
 		return Unknown, nil
 	}
 	var result Result
-	status := check.Porcupine(h, budget)
+	status := check.PorcupineOf(h, budget)
 	switch status {
 	case check.Kept:
 		result = Linearizable

@@ -1,0 +1,116 @@
+package logbook
+
+import (
+	"cmp"
+	"time"
+
+	"locksim/history"
+)
+
+// This file implements history.Source for a converter.
+
+func (c *converter) Len() int { return len(c.events) }
+
+func (c *converter) Kind(i int) history.Kind { return c.events[i].kind() }
+
+func (c *converter) Time(i int) time.Duration { return time.Duration(c.timeOf(c.events[i]) + c.offset) }
+
+// Ending returns the time of the last event. A log does not say why it ends.
+func (c *converter) Ending() (end time.Duration, _ history.Stop) {
+	if len(c.events) > 0 {
+		end = c.Time(len(c.events) - 1)
+	}
+	return end, 0
+}
+
+func (c *converter) Event(i int) (e history.Event) {
+	e.At, e.Kind = c.Time(i), c.Kind(i)
+	switch index := c.events[i].index(); e.Kind {
+	case history.Fault:
+		e.Who, e.Why = nemesis, c.names[c.faults[index].description]
+	case history.Write:
+		c.fillWrite(&e, &c.writes[index])
+	case history.Step:
+		o := &c.operations[index]
+		e.Who, e.Verb, e.Lock = c.names[o.process], history.Release, c.names[o.lock]
+	case history.End:
+		e.Who, e.Why = c.names[c.operations[index].process], history.DoubtDeath
+	default:
+		c.fillLockEvent(&e, index)
+	}
+	return e
+}
+
+// timeOf returns the time of an event, without the offset.
+func (c *converter) timeOf(ref eventRef) int64 {
+	switch i := ref.index(); ref.kind() {
+	case history.Call:
+		from, _ := c.span(&c.operations[i])
+		return from
+	case history.Return, history.Believe:
+		_, to := c.span(&c.operations[i])
+		return to
+	case history.Doubt:
+		from, to := c.belief(i)
+		return max(to, from+1) // See addInstantBeliefs.
+	case history.Write:
+		return c.writes[i].at
+	case history.Fault:
+		return c.faults[i].at
+	default:
+		return c.operations[i].from
+	}
+}
+
+func (c *converter) fillLockEvent(e *history.Event, i int32) {
+	o, grant := &c.operations[i], c.links[i].grant
+	e.Who, e.Lock, e.Grant = c.names[o.process], c.names[c.operations[grant].lock], grant+1
+	if e.Kind == history.Doubt {
+		e.Why = doubtReasons[c.operations[c.links[i].end].verb]
+		return
+	}
+	if grant == i {
+		e.Shared, e.Permits = o.mode == shared, o.permits
+	}
+	if e.Kind == history.Believe {
+		return
+	}
+	switch e.Op = i + 1; {
+	case grant == i:
+		e.Verb = history.Acquire
+	case o.verb == release:
+		e.Verb = history.Release
+	default:
+		e.Verb = history.Extend
+	}
+	if e.Kind == history.Return {
+		c.fillOutcome(e, o)
+	}
+}
+
+func (c *converter) fillOutcome(e *history.Event, o *operation) {
+	switch {
+	case o.outcome == indeterminate:
+		e.Outcome, e.Why = history.Unknown, "no answer"
+	case o.outcome == failed && e.Verb == history.Extend:
+		e.Outcome = history.NotHeld
+	case o.outcome == failed && e.Verb == history.Release && c.Effective:
+		e.Outcome, e.Why = history.Unknown, "refused"
+	case o.outcome == failed:
+		e.Outcome = history.Refused
+	default:
+		e.Outcome = history.OK
+	}
+	if !o.grants() {
+		return
+	}
+	from, _ := c.span(o)
+	// A renewal that logs no TTL has that of its grant.
+	e.Anchor, e.Term, e.Until = time.Duration(from+c.offset), cmp.Or(o.ttl, c.Term, c.operations[e.Grant-1].ttl), history.Forever
+	if e.Term > 0 && e.Term < history.Forever-e.Anchor {
+		e.Until = e.Anchor + e.Term
+	}
+	if e.Verb == history.Acquire {
+		e.Token = o.token
+	}
+}
