@@ -1,6 +1,10 @@
 package check
 
-import "locksim/history"
+import (
+	"cmp"
+
+	"locksim/history"
+)
 
 // holder is a client and a lock, by their indexes.
 type holder struct{ client, lock int32 }
@@ -10,10 +14,13 @@ type holder struct{ client, lock int32 }
 // had ends when it is told of the next, and what is confirmed for that later counts for nothing,
 // but that a release may have ended what it has now. Each acquire of a semaphore takes a new permit.
 func (r *Record) replace(operations []*operation) {
+	if len(r.unreleased) > 2*batchSize { // Clearing it would slow down every later batch.
+		r.unreleased = map[holder]int32{}
+	}
 	clear(r.unreleased)
 	r.heldWith = zeroed(r.heldWith, len(operations))
 	for i, o := range operations {
-		if o.verb == history.Acquire && o.outcome == history.OK && o.grant != nil && o.grant.acquire == o && r.capacity(o.lock) == 1 {
+		if o.verb == history.Acquire && o.outcome == history.OK && o.grant != nil && o.grant.acquire == o && o.client.acquires > 1 && r.capacity(o.lock) == 1 {
 			r.replaceWith(operations, int32(i))
 		}
 	}
@@ -57,4 +64,18 @@ func (g *grant) since(i int32) *grant {
 		g = g.next
 	}
 	return g
+}
+
+// lastInChain follows g through the grants that its client requested while the previous one was
+// still promised. The answers are cached, because such a chain can be as long as the history.
+func (r *Record) lastInChain(g *grant) *grant {
+	last := g
+	for last != nil && last.next != nil && r.chainEnds[last] == nil && r.ownEnd(last) >= r.at(last.next.acquire.call) {
+		last = last.next
+	}
+	end := cmp.Or(r.chainEnds[last], last)
+	for ; g != last; g = g.next {
+		r.chainEnds[g] = end
+	}
+	return end
 }

@@ -64,7 +64,7 @@ func (j *judge) belief() Belief {
 			last.To = w.To
 			continue
 		}
-		v.Windows, among = append(v.Windows, w), append(among, beliefs)
+		v.Windows, among = appendDoubling(v.Windows, w), appendDoubling(among, beliefs)
 	}
 	for i := range v.Windows {
 		w := &v.Windows[i]
@@ -108,18 +108,18 @@ func (v *Belief) adjoining(w *Window) *Window {
 func (j *judge) overlap(w *Window, among []*belief) Charge {
 	var stale *belief
 	var ended time.Duration
+	began := int32(j.instantNear(among[len(among)-1].began, w.From+1) / 2)
 	for i, b := range among {
 		if b.to < w.To {
 			continue
 		}
-		for _, other := range among[i+1:] {
+		for _, other := range among[max(i+1, len(among)-maxSuspects):] { // In a crowd, try only the newest.
 			if len(j.disputes) > 0 && other.client != b.client && w.To <= other.to {
 				if d, ok := j.dispute(b.grant, other.grant); ok && d.at <= w.From {
 					return d.Charge
 				}
 			}
 		}
-		began := j.until(w.From + 1)
 		if end := min(j.promiseEnd(b.grant), b.grant.since(began).promisedUntil(began)); end < b.to && (stale == nil || end < ended) {
 			stale, ended = b, end
 		}
@@ -139,13 +139,7 @@ func (j *judge) overlap(w *Window, among []*belief) Charge {
 // promiseEnd is the instant at which the promise of g ended: what it was last promised, or an earlier
 // release, whatever came of that. What its client was told of another's key is no promise, nor is
 // anything after a refusal. Where its client got the lock again before, it is the end of that.
-func (r *Record) promiseEnd(g *grant) time.Duration {
-	end := r.ownEnd(g)
-	if g != nil && g.next != nil && end >= r.at(g.next.acquire.call) {
-		return r.promiseEnd(g.next)
-	}
-	return end
-}
+func (r *Record) promiseEnd(g *grant) time.Duration { return r.ownEnd(r.lastInChain(g)) }
 
 // ownEnd is the instant at which the promise of g alone ended.
 func (r *Record) ownEnd(g *grant) time.Duration {
@@ -173,9 +167,13 @@ func (r *Record) ownEnd(g *grant) time.Duration {
 // howEnded is the fact of how the promise of g came to its end at an instant: with its
 // session, when its client released it or deleted its key, or by itself.
 func (r *Record) howEnded(g *grant, at time.Duration) Fact {
+	if last := r.lastInChain(g); last != g && r.ownEnd(g) != at && r.ownEnd(last) == at {
+		g = last
+	}
+	for g.next != nil && r.ownEnd(g) != at && r.at(g.next.acquire.call) <= at {
+		g = g.next
+	}
 	switch {
-	case g.next != nil && r.ownEnd(g) != at:
-		return r.howEnded(g.next, at)
 	case g.endedWithSession(r, at):
 		return happened(g.sessionEnd)
 	case g.release != nil && r.at(g.release.call) == at:

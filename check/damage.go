@@ -66,7 +66,7 @@ func (j *judge) damage() Damage {
 // add adds the harm that the client of event e did, which c explains.
 func (d *damages) add(kind, class string, e *history.Event, c Charge) {
 	d.sort(c.Facts)
-	d.harms = append(d.harms, Harm{Kind: kind, Class: class, Client: e.Peer, At: e.At, Charge: c})
+	d.harms = appendDoubling(d.harms, Harm{Kind: kind, Class: class, Client: e.Peer, At: e.At, Charge: c})
 }
 
 // past is what happened to the object of e so far.

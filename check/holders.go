@@ -68,7 +68,10 @@ func (r *Record) term(g *grant, i int32) (time.Duration, int32) {
 // nothing certain; nil for none, and where it was refused.
 func (r *Record) Acquired(number int32) *history.Event {
 	if g := r.grantOf(number); g != nil && g.acquire != nil && g.acquire.outcome != history.Refused && g.acquire.ret != none {
-		return &history.Collect(r.source).Events[g.acquire.ret] // Read takes a History, so this copies nothing.
+		if h, stored := r.source.(*history.History); stored {
+			return &h.Events[g.acquire.ret]
+		}
+		return r.event(g.acquire.ret)
 	}
 	return nil
 }

@@ -11,7 +11,8 @@ import (
 // of the recipe from the clients' operations alone. It is consulted only if no server record and no
 // server fault explains a breach.
 
-// maxSuspects bounds the releases that are examined for one breach, which keeps a long log linear.
+// maxSuspects bounds the releases or rivals that are examined to explain one violation, which keeps
+// a long log linear.
 const maxSuspects = 64
 
 // releaseAttempt is a release by its position. op is nil if its client had no grant at all.
@@ -34,14 +35,14 @@ func (j *judge) indexReleases() {
 	j.releases = make([][]releaseAttempt, len(j.locks))
 	operations := j.operations
 	for i := range j.events() {
-		switch e := j.event(i); {
-		case e.Kind == history.Call:
+		switch kind := j.kind(i); {
+		case kind == history.Call:
 			if o := operations[0]; o.verb == history.Release {
-				j.releases[o.lock] = append(j.releases[o.lock], releaseAttempt{i, o})
+				j.releases[o.lock] = appendDoubling(j.releases[o.lock], releaseAttempt{i, o})
 			}
 			operations = operations[1:]
-		case e.Kind == history.Step && e.Verb == history.Release:
-			if lock, known := j.lockNames.Find(e.Lock); known {
+		case kind == history.Step && j.event(i).Verb == history.Release:
+			if lock, known := j.lockNames.Find(j.event(i).Lock); known {
 				j.releases[lock] = append(j.releases[lock], releaseAttempt{at: i})
 			}
 		}
@@ -54,9 +55,13 @@ func (j *judge) foreignRelease(victim *grant, stop int32) (Charge, bool) {
 	if !victim.granted() || j.event(victim.acquire.call).Shared || j.event(victim.acquire.call).Permits > 1 {
 		return Charge{}, false
 	}
+	last := victim.standing(stop)
 	for _, release := range j.releasesBefore(victim.lock, stop) {
+		if release.at <= last.ret && (release.op == nil || last.decision == none) {
+			continue // Only a recorded message could show that it took effect later.
+		}
 		o := release.op
-		if o == nil && release.at > victim.standing(stop).ret || o != nil && j.mayHaveFreed(o, victim, stop) {
+		if o == nil || j.mayHaveFreed(o, victim, stop) {
 			return blame(Recipe, j.event(release.at).Who, Fact{Is: ForeignRelease, Event: release.at, Other: victim.acquire.ret}), true
 		}
 	}

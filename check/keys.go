@@ -2,6 +2,7 @@ package check
 
 import (
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -39,7 +40,9 @@ func (r *Record) madeAnew(g *grant, o *operation) int32 {
 
 // confirmedSince is the first operation, or release, that confirmed g and was called after p; or nil.
 func (g *grant) confirmedSince(p pos) *operation {
-	for _, o := range g.confirmed() {
+	confirmed := g.confirmed()
+	returned := sort.Search(len(confirmed), func(k int) bool { return eventPos(confirmed[k].ret) > p })
+	for _, o := range confirmed[returned:] {
 		if eventPos(o.call) > p {
 			return o
 		}

@@ -8,13 +8,14 @@ func (r *Record) forget() {
 	r.lockNames.Reset()
 	clear(r.sparseGrants)
 	clear(r.keyOf)
+	clear(r.chainEnds)
 	clear(r.pending)
 	*r = Record{
 		keyed: r.keyed[:0], operations: r.operations[:0], grants: r.grants[:0], beliefs: r.beliefs[:0],
 		clients: r.clients[:0], keys: r.keys[:0], batches: r.batches[:0], calls: r.calls[:0],
 		faults: r.faults[:0], elections: r.elections[:0], strays: r.strays[:0], deeds: r.deeds[:0], ends: r.ends[:0],
 		clientNames: r.clientNames, lockNames: r.lockNames, denseGrants: r.denseGrants[:0], sparseGrants: r.sparseGrants, keyOf: r.keyOf,
-		pending: r.pending, unreleased: r.unreleased, heldWith: r.heldWith, states: r.states,
+		chainEnds: r.chainEnds, pending: r.pending, unreleased: r.unreleased, heldWith: r.heldWith, states: r.states,
 	}
 }
 

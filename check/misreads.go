@@ -30,6 +30,9 @@ func (j *judge) withReads(b batch) []Breach {
 			reads = append(reads, j.misread(f, proof))
 		}
 	}
+	for _, o := range b.operations {
+		o.refuted = false // Porcupine may use the record next, and must see every read.
+	}
 	return append(reads, grants...)
 }
 

@@ -41,6 +41,9 @@ func (r *Record) goesBy(o *operation, reply *history.Event) {
 
 // whose finds out whose keys ended. One that its client replaced by another of its own has not.
 func (r *Record) whose() {
+	if !r.keysChanged {
+		return
+	}
 	for _, k := range r.keys {
 		slices.SortStableFunc(k.given, func(a, b *operation) int { return cmp.Compare(a.doneBy(), b.doneBy()) })
 	}

@@ -18,11 +18,10 @@ import (
 // The budget is maxSteps model steps over all locks, not a timeout, so the result
 // is deterministic: Kept, Broken, None (no lock was used), or Unknown (the budget
 // ran out, or the run hit its event limit).
-func Porcupine(h *history.History, maxSteps int) Status { return PorcupineOf(h, maxSteps) }
+func Porcupine(h *history.History, maxSteps int) Status { return Read(h).Porcupine(maxSteps) }
 
-// PorcupineOf is [Porcupine] for any source of events.
-func PorcupineOf(source history.Source, maxSteps int) Status {
-	r := readSource(source)
+// Porcupine is [Porcupine] for a history that has been read. It needs exclusive use of r.
+func (r *Record) Porcupine(maxSteps int) Status {
 	if !r.promises() {
 		return None
 	}

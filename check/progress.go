@@ -8,10 +8,16 @@ import (
 
 // wait is a client that wants a lock, since its first attempt that has not ended in a grant.
 type wait struct {
-	client      *client
-	lock        int32
+	client *client
+	lock   int32
+	// lastSeen is the last event after which its client certainly went on waiting, or none.
+	lastSeen    int32
+	state       waitState
 	first, last *operation // its attempts
 }
+
+// blockedInCall is the lastSeen of a wait with a call that never returned. It is after every event.
+const blockedInCall = 1 << 30
 
 // progress is the verdict on waiting.
 func (j *judge) progress() Progress {
@@ -83,7 +89,12 @@ func (r *Record) attempt(w *wait, o *operation) (waited, to time.Duration) {
 		w.first = nil
 	}
 	if w.first == nil {
-		w.first = o
+		w.first, w.lastSeen = o, none
+	} else {
+		w.lastSeen = max(w.lastSeen, w.last.ret)
+	}
+	if o.ret == none {
+		w.lastSeen = blockedInCall
 	}
 	w.last = o
 	if o.outcome != history.OK {

@@ -11,7 +11,7 @@ import (
 // judge is a record with what was found about its promises, which the other verdicts look up.
 type judge struct {
 	*Record
-	disputes map[dispute]accusation
+	disputes map[dispute]*accusation
 
 	// What the verdict on the resource has seen.
 	objects map[object]*past
@@ -25,7 +25,7 @@ type judge struct {
 	// releases lists the releases of each lock. It is nil until a breach needs it.
 	releases [][]releaseAttempt
 	// displaced holds, for a grant, the cause of a double grant during its lease.
-	displaced map[*grant]Charge
+	displaced map[*grant]*accusation
 }
 
 // dispute is a pair of grants that the service should not both have made, the lesser number first.
@@ -42,9 +42,9 @@ type accusation struct {
 }
 
 // contest notes what is known about two grants, unless something is already.
-func (j *judge) contest(a, b *grant, at time.Duration, c Charge) {
+func (j *judge) contest(a, b *grant, cause *accusation) {
 	if _, known := j.disputes[between(a, b)]; !known {
-		j.disputes[between(a, b)] = accusation{c, at}
+		j.disputes[between(a, b)] = cause
 	}
 }
 
@@ -126,7 +126,7 @@ func (j *judge) breach(f *finding) Breach {
 		j.grantedTwice(f, &b)
 	case grantedWhileHeld:
 		b.Kind, b.Charge = DoubleGrant, j.grantedWhileHeld(f)
-		j.contest(f.grant, f.other, b.At, b.Charge)
+		j.contest(f.grant, f.other, &accusation{b.Charge, b.At})
 	case neverGranted, notYetAsked, releasedBefore:
 		b.Kind, b.Charge = ConfirmedAfterLoss, j.confirmedWithout(f)
 	case toldLost:
@@ -155,7 +155,7 @@ func (j *judge) grantedTwice(f *finding, b *Breach) {
 		b.Kind, b.At = ConfirmedAfterLoss, max(b.At, j.at(confirmed.ret))
 		b.Charge = j.confirmed(f.grant, confirmed, j.howEnded(f.grant, until), j.got(f.other, f.proof, history.Forever))
 		if h.release == nil { // else what the two believed is another matter: nobody was given anything too early
-			j.contest(f.grant, f.other, b.At, b.Charge)
+			j.contest(f.grant, f.other, &accusation{b.Charge, b.At})
 		}
 		return
 	}
@@ -169,8 +169,9 @@ func (j *judge) grantedTwice(f *finding, b *Breach) {
 		b.At = min(b.At, j.toldBy(f.other, until-1))
 	}
 	b.Early = early(until, b.At)
-	j.displaced[f.grant] = b.Charge
-	j.contest(f.grant, f.other, b.At, b.Charge)
+	cause := &accusation{b.Charge, b.At}
+	j.displaced[f.grant] = cause
+	j.contest(f.grant, f.other, cause)
 }
 
 // early is how long before the end of a promise t was; 0 for one without an end, from
@@ -188,7 +189,7 @@ func (j *judge) dispute(a, b *grant) (accusation, bool) {
 		return accusation{}, false
 	}
 	if known, ok := j.disputes[between(a, b)]; ok {
-		return known, true
+		return *known, true
 	}
 	// Of many grants that overlap, each is named with one other only.
 	if b.older(a) {

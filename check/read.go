@@ -8,9 +8,10 @@ import (
 )
 
 // Read takes in h, whose events are in order of time.
-func Read(h *history.History) *Record { return readSource(h) }
+func Read(h *history.History) *Record { return ReadSource(h) }
 
-func readSource(source history.Source) *Record {
+// ReadSource is [Read] for any source of events.
+func ReadSource(source history.Source) *Record {
 	r := newRecord()
 	r.read(source)
 	return r
@@ -18,7 +19,7 @@ func readSource(source history.Source) *Record {
 
 func newRecord() *Record {
 	return &Record{
-		sparseGrants: map[int32]*grant{}, keyOf: map[keyName]*key{},
+		sparseGrants: map[int32]*grant{}, keyOf: map[keyName]*key{}, chainEnds: map[*grant]*grant{},
 		pending: map[operationID]*operation{}, unreleased: map[holder]int32{},
 	}
 }
@@ -84,10 +85,12 @@ func (r *Record) take(i int32) {
 		}
 	case history.Step, history.End:
 		r.stepped(i, r.event(i))
-	case history.Write, history.Effect, history.Prolonged, history.Violated:
+	case history.Write, history.Effect, history.Violated:
 		r.deeds = append(r.deeds, i)
+	case history.Prolonged:
+		r.deeds, r.keysChanged = append(r.deeds, i), true
 	case history.Freed:
-		r.ends = append(r.ends, i)
+		r.ends, r.keysChanged = append(r.ends, i), true
 		if r.event(i).Why == history.FreedDeleted {
 			r.deeds = append(r.deeds, i)
 		}
@@ -124,6 +127,7 @@ func (r *Record) called(i int32, e *history.Event) {
 	o.grant.client = cmp.Or(o.grant.client, c)
 	if e.Verb == history.Acquire {
 		o.grant.client, o.grant.lock, o.grant.acquire = c, o.lock, o
+		c.acquires++
 	}
 }
 

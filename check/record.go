@@ -35,6 +35,8 @@ type Record struct {
 	ends      []int32 // the events with which a lock's key ended on a server
 	// unknownTTL reports that the lease of some acquire could not be observed.
 	unknownTTL bool
+	// keysChanged reports that some server ended or prolonged a key, which a log never shows.
+	keysChanged bool
 	// sharing reports that some event mentions a read lock or a semaphore.
 	sharing bool
 	// capacities is indexed by lock and is 0 for a mutex. It is nil if there is no shared lock.
@@ -45,6 +47,7 @@ type Record struct {
 	denseGrants  []*grant
 	sparseGrants map[int32]*grant
 	keyOf        map[keyName]*key
+	chainEnds    map[*grant]*grant // The cache of lastInChain.
 	// calls is indexed by client. It is empty until callsOf is first used.
 	calls []*clientCalls
 
@@ -64,6 +67,7 @@ type client struct {
 	// lastBelief starts the list of its beliefs since it last died, newest first. The links are
 	// indexes into Record.beliefs.
 	lastBelief int32
+	acquires   int32 // The number of acquires that it called.
 }
 
 // operation is a Call with its Return.
@@ -104,6 +108,9 @@ type belief struct {
 	doubt    int32 // the event that ended it, or none
 	previous int32 // It continues the list that client.lastBelief starts.
 }
+
+// Source returns the events that r was read from.
+func (r *Record) Source() history.Source { return r.source }
 
 // event returns a copy of the event at position i. It is inlined, so the copy stays on the stack.
 func (r *Record) event(i int32) *history.Event {

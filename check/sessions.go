@@ -40,7 +40,7 @@ func (r *Record) cutAtSessionEnd(g *grant) {
 // was told of had expired, and it was told of it all the same; none for all others. Of a
 // lock that several nodes vote on, one node's record says nothing.
 func (r *Record) expiredBeforeTold(o *operation) int32 {
-	if r.event(o.ret).Votes != "" {
+	if len(o.grant.ends()) == 0 || r.event(o.ret).Votes != "" {
 		return none
 	}
 	return r.endedBy(o.grant, o.call, o.ret, history.FreedExpired)

@@ -91,7 +91,7 @@ func (s *sweep) found(r rule, h, other *hold, proof *operation) {
 	if other != nil {
 		f.other = other.grant
 	}
-	s.findings = append(s.findings, f)
+	s.findings = appendDoubling(s.findings, f)
 	if s.broken == nil {
 		s.broken = map[int32]bool{}
 	}

@@ -10,7 +10,7 @@ import (
 // extension o, to a key that was not that of its grant: deleted it, prolonged it, or put its own in
 // its place; none for nothing.
 func (r *Record) touched(g *grant, o *operation) int32 {
-	if o.verb == history.Acquire || o.verb == history.Read || g == nil || g.acquire == nil {
+	if !r.keysChanged || o.verb == history.Acquire || o.verb == history.Read || g == nil || g.acquire == nil {
 		return none
 	}
 	for i := o.call; i < o.ret; i++ {

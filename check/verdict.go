@@ -15,6 +15,7 @@
 package check
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -22,16 +23,21 @@ import (
 )
 
 // Verdict returns the four verdicts on h, whose events are in order of time.
-func Verdict(h *history.History) Verdicts { return VerdictOf(h) }
-
-// VerdictOf is [Verdict] for any source of events.
-func VerdictOf(source history.Source) Verdicts {
-	j := judges.Get().(*judge)
-	if source.Len() <= maxPooledEvents {
-		defer judges.Put(j)
+func Verdict(h *history.History) Verdicts {
+	if len(h.Events) > maxPooledEvents {
+		return Read(h).Verdict()
 	}
+	j := judges.Get().(*judge)
+	defer judges.Put(j)
 	j.forget()
-	j.read(source)
+	j.read(h)
+	return j.verdicts()
+}
+
+// Verdict is [Verdict] for a history that has been read. It needs exclusive use of r.
+func (r *Record) Verdict() Verdicts { return newJudge(r).verdicts() }
+
+func (j *judge) verdicts() Verdicts {
 	return Verdicts{
 		Promise:  j.promise(),
 		Belief:   j.belief(),
@@ -44,12 +50,14 @@ func VerdictOf(source history.Source) Verdicts {
 const maxPooledEvents = 100_000
 
 // judges are those that are free. They keep their memory, and forget the rest.
-var judges = sync.Pool{New: func() any {
+var judges = sync.Pool{New: func() any { return newJudge(newRecord()) }}
+
+func newJudge(r *Record) *judge {
 	return &judge{
-		Record: newRecord(), disputes: map[dispute]accusation{}, displaced: map[*grant]Charge{},
+		Record: r, disputes: map[dispute]*accusation{}, displaced: map[*grant]*accusation{},
 		objects: map[object]*past{}, newest: map[under]newest{}, effects: map[object]int32{}, meddled: map[meddling]bool{},
 	}
-}}
+}
 
 // forget leaves nothing but memory.
 func (j *judge) forget() {
@@ -82,6 +90,7 @@ type Verdicts struct {
 // Charges are all in v, those of what is no failure by itself too.
 func (v *Verdicts) Charges() []*Charge {
 	list := []*Charge{&v.Progress.Charge, &v.Progress.Idle.Charge, &v.Progress.Vacant.Charge}
+	list = slices.Grow(list, len(v.Promise.Breaches)+len(v.Belief.Windows)+len(v.Damage.Events)+len(v.Progress.Lost))
 	for i := range v.Promise.Breaches {
 		list = append(list, &v.Promise.Breaches[i].Charge)
 	}

@@ -11,11 +11,11 @@ import (
 // can show. A log shows that a holder went on after its lease expired, but not whether it could
 // have known; and that two processes held a lock, but not what took it from the first. A process
 // that waits when the log ends may still be served.
-func Judge(h *history.History) check.Verdicts { return VerdictOf(h) }
+func Judge(h *history.History) check.Verdicts { return JudgeRecord(check.Read(h)) }
 
-// VerdictOf is [Judge] for the result of [Log.Events].
-func VerdictOf(h history.Source) check.Verdicts {
-	v := check.VerdictOf(h)
+// JudgeRecord is [Judge] for a history that has been read, such as that of [Log.Events].
+func JudgeRecord(record *check.Record) check.Verdicts {
+	h, v := record.Source(), record.Verdict()
 	for _, c := range v.Charges() {
 		limitBlame(c)
 	}

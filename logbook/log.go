@@ -9,7 +9,7 @@
 // field names and time formats that are recognized.
 //
 // [Read] parses logs, [Log.History] interprets them under a [Reading], [Judge] gives the verdicts,
-// and [Incidents] groups what they found. For a long log, [Log.Events], [VerdictOf] and [IncidentsOf]
+// and [Incidents] groups what they found. For a long log, [Log.Events], [JudgeRecord] and [IncidentsOf]
 // give the same results in a fraction of the memory.
 package logbook
 

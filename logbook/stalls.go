@@ -65,8 +65,8 @@ func suspectStall(h history.Source) []check.Fact {
 	}
 	end, _ := h.Ending()
 	for _, call := range f.pending {
-		l := f.lock(h.Event(int(call)).Lock)
-		if l.orphan != none && end-max(h.Time(int(call)), l.orphanedAt+l.ttl) >= suspiciousWait {
+		l := f.locks[h.Event(int(call)).Lock]
+		if l != nil && l.orphan != none && end-max(h.Time(int(call)), l.orphanedAt+l.ttl) >= suspiciousWait {
 			l.blocked = max(l.blocked, call)
 		}
 	}

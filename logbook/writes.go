@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"sort"
 
 	"locksim/history"
 )
@@ -58,6 +59,8 @@ func (c *converter) placeWrites(writes []placedWrite) {
 	}}
 	byEnd := &indexHeap{compare: func(a, b int) int { return cmp.Compare(writes[a].to, writes[b].to) }}
 	first, started, now := len(c.writes), 0, int64(math.MinInt64)
+	c.writes = slices.Grow(c.writes, len(writes))
+	var ends earlyEnds
 	for placed := range writes {
 		for byEnd.Len() > 0 && writes[byEnd.items[0]].version != 0 {
 			heap.Pop(byEnd)
@@ -67,7 +70,8 @@ func (c *converter) placeWrites(writes []placedWrite) {
 			heap.Push(byEnd, started)
 		}
 		w := &writes[heap.Pop(byGrant).(int)]
-		w.version, w.base = int32(placed+1), c.baseVersion(w, c.writes[first:])
+		w.version, w.base = int32(placed+1), c.baseVersion(w, c.writes[first:], ends)
+		ends.add(placed, w.to)
 		now = max(now, w.from)
 		w.at = now
 		c.add(happens, history.Write, int32(len(c.writes)))
@@ -77,18 +81,42 @@ func (c *converter) placeWrites(writes []placedWrite) {
 
 // baseVersion returns the version from which w was computed: the latest, unless another process
 // wrote after w's read. It is -1 for a blind write.
-func (c *converter) baseVersion(w *placedWrite, earlier []placedWrite) int32 {
+func (c *converter) baseVersion(w *placedWrite, earlier []placedWrite, ends earlyEnds) int32 {
 	if w.read == none {
 		return -1
 	}
-	skew, basis, base := int64(c.Clocks)/2, &c.operations[w.read], len(earlier)
-	for i := len(earlier) - 1; i >= 0 && earlier[i].to > basis.from-skew; i-- {
+	skew, basis := int64(c.Clocks)/2, &c.operations[w.read]
+	for i := ends.lastBy(basis.from-skew) + 1; i < len(earlier); i++ {
 		surelyLater := earlier[i].from > basis.to+skew
 		if c.operations[earlier[i].index].process != basis.process && (surelyLater || c.Worst) {
-			base = i
+			return int32(i)
 		}
 	}
-	return int32(base)
+	return int32(len(earlier))
+}
+
+// earlyEnds lists the placed writes that ended before all later ones, so it is sorted by both fields.
+type earlyEnds []writeEnd
+
+type writeEnd struct {
+	place int
+	to    int64
+}
+
+func (e *earlyEnds) add(place int, to int64) {
+	*e = append((*e)[:e.countBy(to-1)], writeEnd{place, to})
+}
+
+// lastBy returns the place of the last write that had ended by t, or -1.
+func (e earlyEnds) lastBy(t int64) int {
+	if n := e.countBy(t); n > 0 {
+		return e[n-1].place
+	}
+	return -1
+}
+
+func (e earlyEnds) countBy(t int64) int {
+	return sort.Search(len(e), func(i int) bool { return e[i].to > t })
 }
 
 func (c *converter) fillWrite(e *history.Event, w *placedWrite) {

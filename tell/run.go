@@ -19,7 +19,7 @@ type narrator struct {
 func narrate(source history.Source) *narrator {
 	return &narrator{
 		source:  source,
-		record:  sync.OnceValue(func() *check.Record { return check.Read(history.Collect(source)) }),
+		record:  sync.OnceValue(func() *check.Record { return check.ReadSource(source) }),
 		Several: sync.OnceValue(func() bool { return usesSeveralLocks(source) }),
 	}
 }

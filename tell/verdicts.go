@@ -8,6 +8,7 @@ import (
 
 	"locksim/check"
 	"locksim/history"
+	"locksim/internal/linearizability"
 )
 
 // item is one breach, window or harm.
@@ -24,11 +25,17 @@ type listing struct {
 
 // Verdicts writes the four verdicts on h, with figures, cause and blame, and porcupine's
 // result below the promise. If the two disagree, it sets p.Err.
-func (p *Page) Verdicts(h *history.History, v *check.Verdicts) { p.VerdictsOf(h, v) }
+func (p *Page) Verdicts(h *history.History, v *check.Verdicts) {
+	porcupine, err := linearizability.Confirm(check.Read(h), v.Promise.Status)
+	p.VerdictsOf(h, v, porcupine)
+	if p.Err == nil {
+		p.Err = err
+	}
+}
 
-// VerdictsOf is [Page.Verdicts] for any source of events. It explains the violations that it shows,
-// unless they already have a cause.
-func (p *Page) VerdictsOf(h history.Source, v *check.Verdicts) {
+// VerdictsOf is [Page.Verdicts] for any source of events, given the answer of [check.Porcupine].
+// It explains the violations that it shows, unless they already have a cause.
+func (p *Page) VerdictsOf(h history.Source, v *check.Verdicts, porcupine check.Status) {
 	r := narrate(h)
 	breaches, windows, harms := listing{total: len(v.Promise.Breaches)}, listing{total: len(v.Belief.Windows)}, listing{total: len(v.Damage.Events)}
 	for i := range min(most, breaches.total) {
@@ -61,7 +68,7 @@ func (p *Page) VerdictsOf(h history.Source, v *check.Verdicts) {
 		p.verdict(r, "promise", v.Promise.Status, ": not checked, because the TTL is not known", listing{}, nil)
 	} else {
 		p.verdict(r, "promise", v.Promise.Status, "", breaches, nil)
-		p.linearizability(h, v.Promise.Status)
+		p.linearizability(porcupine, v.Promise.Status)
 	}
 	p.verdict(r, "belief", v.Belief.Status, overlap, windows, breaches.shown)
 	p.verdict(r, "damage", v.Damage.Status, touched, harms, breaches.shown)

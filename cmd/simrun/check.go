@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"locksim/internal/escape"
+	"locksim/internal/memlimit"
 	"locksim/internal/textfile"
 	"locksim/logbook"
 )
@@ -77,30 +78,40 @@ func (c *checkCommand) run(paths []string) error {
 		}
 		sources, c.files = append(sources, source), append(c.files, escape.Line(source.Name))
 	}
-	result, err := c.judge(sources)
+	first, err := textfile.NewReader(sources[0].Reader)
+	if err != nil {
+		return usage("%s: %v", c.files[0], err)
+	}
+	if !isTrace(first) {
+		sources[0].Reader = first
+		return c.checkLog(sources)
+	}
+	result, err := c.judgeTrace(first)
 	if err != nil {
 		return err
 	}
 	return c.present(result)
 }
 
-func (c *checkCommand) judge(sources []logbook.Source) (*checkResult, error) {
-	first, err := textfile.NewReader(sources[0].Reader)
-	if err != nil {
-		return nil, usage("%s: %v", c.files[0], err)
-	}
-	if isTrace(first) {
-		return c.judgeTrace(first)
-	}
-	sources[0].Reader = first
+// A log of more than longLog records is checked under a soft memory limit of bytesPerRecord each.
+const longLog, bytesPerRecord = 500_000, 540
+
+func (c *checkCommand) checkLog(sources []logbook.Source) error {
 	log, err := logbook.ReadSources(c.options, sources...)
 	if inLine, ok := errors.AsType[*logbook.Error](err); ok {
-		return nil, usage("%s: %v", c.files[inLine.Source], err)
+		return usage("%s: %v", c.files[inLine.Source], err)
 	}
 	if err != nil {
-		return nil, usage("%s: %v", c.title(), err)
+		return usage("%s: %v", c.title(), err)
 	}
-	return c.judgeLog(log), nil
+	if log.Lines > longLog {
+		defer memlimit.Set(int64(log.Lines) * bytesPerRecord)()
+	}
+	result, err := c.judgeLog(log)
+	if err != nil {
+		return err
+	}
+	return c.present(result)
 }
 
 func (c *checkCommand) title() string {

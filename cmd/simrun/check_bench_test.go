@@ -73,24 +73,66 @@ var logShapes = []struct {
 		}
 		w.job(i%8, benchLock)
 	}},
+	{"many-locks", 0, func(w *logWriter, i int) {
+		w.job(i%8, fmt.Sprintf(`,"lock":"shard%d","owner":"%032x","token":%d`, i%1000, i, i+1))
+	}},
+	{"polling", 0, func(w *logWriter, i int) {
+		if i == 0 {
+			w.record(0, "ok", "acquire", benchLock)
+		}
+		w.record(1+i%8, "fail", "acquire", benchLock)
+	}},
+	{"try-lock-per-job", 0, func(w *logWriter, i int) {
+		lock := fmt.Sprintf(`,"lock":"job%d","term":"168h"`, i)
+		w.operation(i%2, "ok", "acquire", lock)
+		w.operation(1-i%2, "fail", "acquire", lock)
+	}},
+	{"readers-never-release", 1, func(w *logWriter, i int) {
+		mode := `,"mode":"read"`
+		if i%20_000 == 19_999 {
+			mode = `,"mode":"write"`
+		}
+		w.operation(i, "ok", "acquire", benchLock+`,"term":"30s"`+mode)
+	}},
+	{"stale-leader", 1, func(w *logWriter, i int) {
+		w.operation(0, "ok", "extend", benchLock+`,"term":"50ms"`)
+		w.job(1+i%8, benchLock)
+	}},
+	{"incident-per-job", 1, func(w *logWriter, _ int) {
+		w.operation(0, "ok", "acquire", benchLock+`,"term":"30s"`)
+		w.job(1, benchLock)
+		w.operation(0, "ok", "write", `,"resource":"doc"`)
+		w.operation(0, "fail", "release", benchLock)
+	}},
+	{"grant-per-line", 0, func(w *logWriter, i int) {
+		w.record(i%8, "ok", "acquire", fmt.Sprintf(`,"lock":"job%d","term":"30s"`, i))
+	}},
+	{"process-per-line", 1, func(w *logWriter, i int) { w.record(i, "ok", "acquire", benchLock+`,"term":"50ms"`) }},
 }
 
 // BenchmarkCheckScale runs simrun check on a million lines. It reports the CPU time as a multiple
 // of that for a tenth of the lines, and of decoding each line into a map with encoding/json.
 func BenchmarkCheckScale(b *testing.B) {
 	if os.Getenv("LOCKSIM_SCALE") == "" {
-		b.Skip("takes two minutes: set LOCKSIM_SCALE=1 and -benchtime 1x")
+		b.Skip("takes minutes: set LOCKSIM_SCALE=1 and -benchtime 3x")
 	}
 	for _, shape := range logShapes {
 		b.Run(shape.name, func(b *testing.B) {
 			small, large := writeLog(b, 100_000, shape.round), writeLog(b, 1_000_000, shape.round)
+			const smallRuns = 4 // One short run is too noisy to divide by.
+			var smallCPU, largeCPU, decodingCPU, peak float64
 			for b.Loop() {
-				smallCPU, _ := measureCheck(b, small, shape.exitCode)
-				largeCPU, megabytes := measureCheck(b, large, shape.exitCode)
-				b.ReportMetric(largeCPU/smallCPU, "x-tenth")
-				b.ReportMetric(largeCPU/measureDecoding(b, large), "x-json")
-				b.ReportMetric(megabytes, "peak-MB")
+				for range smallRuns {
+					cpu, _ := measureCheck(b, small, shape.exitCode)
+					smallCPU += cpu / smallRuns
+				}
+				cpu, megabytes := measureCheck(b, large, shape.exitCode)
+				largeCPU, peak = largeCPU+cpu, max(peak, megabytes)
+				decodingCPU += measureDecoding(b, large)
 			}
+			b.ReportMetric(largeCPU/smallCPU, "x-tenth")
+			b.ReportMetric(largeCPU/decodingCPU, "x-json")
+			b.ReportMetric(peak, "peak-MB")
 		})
 	}
 }

@@ -1,12 +1,14 @@
 package main
 
 import (
-	stdjson "encoding/json"
 	"fmt"
+	"io"
 	"time"
 
 	"locksim/check"
+	"locksim/internal/jsonstream"
 	"locksim/internal/linearizability"
+	"locksim/logbook"
 	"locksim/tell"
 )
 
@@ -44,19 +46,12 @@ type incidentJSON struct {
 	Replay    string       `json:"replay"`
 }
 
-func (c *checkCommand) writeJSON(r *checkResult) error {
-	linearizable, err := linearizability.Check(r.history, r.verdicts.Promise.Status)
-	if err != nil {
-		return err
-	}
-	causeOf := tell.Causes(r.history)
-	for _, c := range r.verdicts.Charges() {
-		c.Cause = causeOf(c)
-	}
+// writeJSON explains and encodes one violation at a time, because their text can outgrow the log.
+func (c *checkCommand) writeJSON(w io.Writer, r *checkResult) error {
 	out := checkJSON{
 		Version: 1, Result: r.outcome.String(), Summary: r.conclusion(), Assuming: r.assumptions,
 		Input:    checkInputJSON{Files: c.files, ReadAs: []string{"trace"}, Records: r.history.Len()},
-		Verdicts: r.verdicts, Linearizability: linearizable, Incidents: []incidentJSON{}, Notes: append([]string{}, r.notes...),
+		Verdicts: r.verdicts, Linearizability: linearizability.ResultOf(r.porcupine), Incidents: []incidentJSON{}, Notes: append([]string{}, r.notes...),
 	}
 	if log := r.log; log != nil {
 		out.Input = checkInputJSON{
@@ -64,13 +59,29 @@ func (c *checkCommand) writeJSON(r *checkResult) error {
 			Processes: log.Processes(), Start: log.Start, IgnoredFields: log.Unused,
 		}
 	}
-	for i, in := range r.incidents {
-		out.Incidents = append(out.Incidents, incidentJSON{
-			Number: i + 1, Lock: in.Lock, From: check.Millis(in.From), To: check.Millis(in.To), Kinds: in.Kinds,
-			Processes: in.Processes, Causes: incidentCauses(&in, causeOf), Replay: fmt.Sprintf("%s --incident %d", c.replay, i+1),
-		})
+	out.Promise.Breaches, out.Belief.Windows, out.Damage.Events = []check.Breach{}, []check.Window{}, []check.Harm{}
+	causeOf := tell.Causes(r.history)
+	for _, charge := range out.Charges() {
+		charge.Cause = causeOf(charge)
 	}
-	encoder := stdjson.NewEncoder(c.out)
-	encoder.SetIndent("", "  ")
-	return encoder.Encode(out)
+	return jsonstream.Write(w, out,
+		jsonstream.ListOf("breaches", r.verdicts.Promise.Breaches, func(_ int, b check.Breach) any {
+			b.Cause = causeOf(&b.Charge)
+			return b
+		}),
+		jsonstream.ListOf("windows", r.verdicts.Belief.Windows, func(_ int, w check.Window) any {
+			w.Cause = causeOf(&w.Charge)
+			return w
+		}),
+		jsonstream.ListOf("events", r.verdicts.Damage.Events, func(_ int, h check.Harm) any {
+			h.Cause = causeOf(&h.Charge)
+			return h
+		}),
+		jsonstream.ListOf("incidents", r.incidents, func(i int, in logbook.Incident) any {
+			return incidentJSON{
+				Number: i + 1, Lock: in.Lock, From: check.Millis(in.From), To: check.Millis(in.To), Kinds: in.Kinds,
+				Processes: in.Processes, Causes: incidentCauses(&in, causeOf), Replay: fmt.Sprintf("%s --incident %d", c.replay, i+1),
+			}
+		}),
+	)
 }

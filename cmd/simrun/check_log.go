@@ -99,7 +99,7 @@ func (in interpretation) assuming(answer logbook.Case) interpretation {
 
 // judgeLog judges a log under every interpretation. It fails if all of them find a violation, and
 // is inconclusive if only some do.
-func (c *checkCommand) judgeLog(log *logbook.Log) *checkResult {
+func (c *checkCommand) judgeLog(log *logbook.Log) (*checkResult, error) {
 	r := &checkResult{log: log, outcome: checkFailed}
 	all := c.interpretations(log)
 	// Only one history is kept at a time. The default comes last because it is usually shown.
@@ -128,15 +128,15 @@ func (c *checkCommand) judgeLog(log *logbook.Log) *checkResult {
 	r.noteAlternatives(all)
 	r.noteSuspectedStall()
 	c.noteLimits(r, all)
-	r.incidents = logbook.IncidentsOf(r.history, &r.verdicts)
-	return r
+	return r, r.finish()
 }
 
 // evaluate replaces the history and verdicts of r with those under an interpretation.
 func (c *checkCommand) evaluate(r *checkResult, in *interpretation) {
-	r.history, r.verdicts = nil, check.Verdicts{}
+	r.history, r.record, r.verdicts = nil, nil, check.Verdicts{}
 	r.reading, r.history = in.Reading, r.log.Events(in.Reading)
-	r.verdicts = logbook.VerdictOf(r.history)
+	r.record = check.ReadSource(r.history)
+	r.verdicts = logbook.JudgeRecord(r.record)
 	in.statuses = statusesOf(&r.verdicts)
 	in.needsTTL = r.verdicts.Promise.Status == check.Broken && c.answers["term"] == "" && r.log.Termless()
 	if in.needsTTL {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"cmp"
 	"fmt"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"locksim/check"
 	"locksim/history"
+	"locksim/internal/linearizability"
 	"locksim/logbook"
 	"locksim/picture"
 	"locksim/tell"
@@ -29,10 +31,13 @@ func (o checkOutcome) String() string { return [...]string{"pass", "inconclusive
 type checkResult struct {
 	outcome checkOutcome
 	// log is nil for a trace.
-	log       *logbook.Log
-	reading   logbook.Reading
-	history   history.Source
-	verdicts  check.Verdicts
+	log      *logbook.Log
+	reading  logbook.Reading
+	history  history.Source
+	verdicts check.Verdicts
+	// record is the history as the checkers see it. finish replaces it with the next two fields.
+	record    *check.Record
+	porcupine check.Status
 	incidents []logbook.Incident
 	// assumptions are what must be true for the verdicts to hold, if they are only possible.
 	assumptions []string
@@ -53,6 +58,16 @@ func (r *checkResult) withholdPass(reason string) {
 	}
 }
 
+// finish has porcupine confirm the final promise verdict, and groups the violations.
+func (r *checkResult) finish() (err error) {
+	if r.porcupine, err = linearizability.Confirm(r.record, r.verdicts.Promise.Status); err != nil {
+		return failed("the simulator failed: %v", err)
+	}
+	r.record = nil // It is most of the memory of a long log.
+	r.incidents = logbook.IncidentsOf(r.history, &r.verdicts)
+	return nil
+}
+
 func (r *checkResult) conclusion() string {
 	switch {
 	case r.outcome == checkPassed:
@@ -69,12 +84,13 @@ func (c *checkCommand) present(r *checkResult) error {
 		return usage("--incident %d: %s has %s", c.incident, c.title(), tell.Count(len(r.incidents), "incident"))
 	}
 	var err error
+	out := bufio.NewWriter(c.out)
 	if c.format == json {
-		err = c.writeJSON(r)
+		err = c.writeJSON(out, r)
 	} else {
-		err = c.writeText(tell.NewPage(c.out, c.layout()), r)
+		err = c.writeText(tell.NewPage(out, c.layout()), r)
 	}
-	if err != nil {
+	if err = cmp.Or(err, out.Flush()); err != nil {
 		return wrote(err)
 	}
 	if c.wanted() {
@@ -125,7 +141,7 @@ func (c *checkCommand) writeText(p *tell.Page, r *checkResult) error {
 	if r.log == nil || r.log.Short() || len(r.incidents) > 0 {
 		c.writeTimeline(p, r)
 	}
-	p.VerdictsOf(r.history, &r.verdicts)
+	p.VerdictsOf(r.history, &r.verdicts, r.porcupine)
 	for _, note := range r.notes {
 		p.Entry("note", tell.Yellow, "", note)
 	}

@@ -8,7 +8,6 @@ import (
 	"locksim/history"
 	"locksim/internal/escape"
 	"locksim/internal/textfile"
-	"locksim/logbook"
 )
 
 // isTrace reports whether in starts with the header that --trace writes.
@@ -33,8 +32,8 @@ func (c *checkCommand) judgeTrace(in *textfile.Reader) (*checkResult, error) {
 		}
 		h.End = max(h.End, e.At)
 	}
-	r := &checkResult{history: h, verdicts: check.Verdict(h)}
-	r.incidents = logbook.Incidents(h, &r.verdicts)
+	r := &checkResult{history: h, record: check.Read(h)}
+	r.verdicts = r.record.Verdict()
 	switch statuses := statusesOf(&r.verdicts); {
 	case statuses.violated():
 		r.outcome = checkFailed
@@ -43,5 +42,5 @@ func (c *checkCommand) judgeTrace(in *textfile.Reader) (*checkResult, error) {
 	case !slices.ContainsFunc(h.Events, func(e history.Event) bool { return e.Outcome == history.OK || e.Kind == history.Effect }):
 		r.withholdPass("no operation succeeded in this trace, so nothing was checked")
 	}
-	return r, nil
+	return r, r.finish()
 }

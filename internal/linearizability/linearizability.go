@@ -41,7 +41,7 @@ const (
 // limits would not allow even one step per operation.
 func Budget(h history.Source) int {
 	var locks intern.Table
-	var perLock []int
+	var perLock []int32
 	total, steps := 0, maxSteps
 	for _, e := range history.Select(h, history.Return) {
 		if e.Outcome == history.Refused {
@@ -53,7 +53,7 @@ func Budget(h history.Source) int {
 		}
 		perLock[lock]++
 		total++
-		if steps = min(steps, maxCacheBits/perLock[lock]); steps < total {
+		if steps = min(steps, maxCacheBits/int(perLock[lock])); steps < total {
 			return 0
 		}
 	}
@@ -64,25 +64,33 @@ func Budget(h history.Source) int {
 // the error wraps ErrDisagreement if porcupine contradicts it. An unknown promise
 // means that h is truncated or is only one reading of an ambiguous log, so the
 // result is Unknown too.
-func Check(h history.Source, promise check.Status) (Result, error) {
-	budget := Budget(h)
+func Check(h *history.History, promise check.Status) (Result, error) {
+	status, err := Confirm(check.Read(h), promise)
+	return ResultOf(status), err
+}
+
+// Confirm is [Check] for a history that has been read. It returns porcupine's answer as a status.
+func Confirm(record *check.Record, promise check.Status) (check.Status, error) {
+	budget := Budget(record.Source())
 	if promise == check.Unknown || budget == 0 {
-		return Unknown, nil
+		return check.Unknown, nil
 	}
-	var result Result
-	status := check.PorcupineOf(h, budget)
+	status := record.Porcupine(budget)
+	if (status == check.Kept || status == check.Broken) && status != promise {
+		return status, fmt.Errorf("%w: the sweep says promise %s, porcupine says %s", ErrDisagreement, promise, ResultOf(status))
+	}
+	return status, nil
+}
+
+// ResultOf names an answer of [check.Porcupine].
+func ResultOf(status check.Status) Result {
 	switch status {
 	case check.Kept:
-		result = Linearizable
+		return Linearizable
 	case check.Broken:
-		result = NotLinearizable
+		return NotLinearizable
 	case check.None:
-		return None, nil
-	default:
-		return Unknown, nil
+		return None
 	}
-	if status != promise {
-		return result, fmt.Errorf("%w: the sweep says promise %s, porcupine says %s", ErrDisagreement, promise, result)
-	}
-	return result, nil
+	return Unknown
 }
