@@ -13,14 +13,27 @@ type holder struct{ client, lock int32 }
 // re-entrant gives it, or a leader that stands for election once more. It is one holder: what it
 // had ends when it is told of the next, and what is confirmed for that later counts for nothing,
 // but that a release may have ended what it has now. Each acquire of a semaphore takes a new permit.
-func (r *Record) replace(operations []*operation) {
+func (r *Record) replace() {
+	acquires := make([]int32, len(r.clients))
+	for _, o := range r.operations {
+		if o.verb == history.Acquire {
+			acquires[o.client.index]++
+		}
+	}
+	for _, b := range r.batches {
+		r.replaceIn(b.operations, acquires)
+	}
+}
+
+// replaceIn does so for one batch. acquires counts them by client, to skip the clients with only one.
+func (r *Record) replaceIn(operations []*operation, acquires []int32) {
 	if len(r.unreleased) > 2*batchSize { // Clearing it would slow down every later batch.
 		r.unreleased = map[holder]int32{}
 	}
 	clear(r.unreleased)
 	r.heldWith = zeroed(r.heldWith, len(operations))
 	for i, o := range operations {
-		if o.verb == history.Acquire && o.outcome == history.OK && o.grant != nil && o.grant.acquire == o && o.client.acquires > 1 && r.capacity(o.lock) == 1 {
+		if o.verb == history.Acquire && o.outcome == history.OK && o.grant != nil && o.grant.acquire == o && acquires[o.client.index] > 1 && r.capacity(o.lock) == 1 {
 			r.replaceWith(operations, int32(i))
 		}
 	}

@@ -39,7 +39,7 @@ func (j *judge) belief() Belief {
 	for i := 0; i < len(edges); {
 		lock, at := edges[i].lock, edges[i].at
 		for ; i < len(edges) && edges[i].lock == lock && edges[i].at == at; i++ {
-			if j.beliefs[edges[i].belief].from == at {
+			if j.from(j.beliefs[edges[i].belief]) == at {
 				open.add(edges[i].belief)
 			} else {
 				open.remove(edges[i].belief)
@@ -83,10 +83,18 @@ func (j *judge) belief() Belief {
 // edges are those of all beliefs, by lock and instant, then in the order in which those began.
 func (r *Record) edges() []edge {
 	edges := make([]edge, 0, 2*len(r.beliefs))
+	var lastEnds []int32
 	for i, b := range r.beliefs {
-		if b.from < b.to { // half-open: others are empty
-			edges = append(edges, edge{b.from, b.lock, int32(i)}, edge{b.to, b.lock, int32(i)})
+		switch from, to := r.from(b), r.to(b); {
+		case from >= to: // Intervals are half-open, so this one is empty.
+		case to == r.end && len(r.locks) == 1: // Its end belongs last, and sorted input takes linear time.
+			edges, lastEnds = append(edges, edge{from, b.lock, int32(i)}), appendDoubling(lastEnds, int32(i))
+		default:
+			edges = append(edges, edge{from, b.lock, int32(i)}, edge{to, b.lock, int32(i)})
 		}
+	}
+	for _, i := range lastEnds {
+		edges = append(edges, edge{r.end, r.beliefs[i].lock, i})
 	}
 	slices.SortFunc(edges, func(a, b edge) int {
 		return cmp.Or(cmp.Compare(a.lock, b.lock), cmp.Compare(a.at, b.at), cmp.Compare(a.belief, b.belief))
@@ -110,17 +118,17 @@ func (j *judge) overlap(w *Window, among []*belief) Charge {
 	var ended time.Duration
 	began := int32(j.instantNear(among[len(among)-1].began, w.From+1) / 2)
 	for i, b := range among {
-		if b.to < w.To {
+		if j.to(b) < w.To {
 			continue
 		}
 		for _, other := range among[max(i+1, len(among)-maxSuspects):] { // In a crowd, try only the newest.
-			if len(j.disputes) > 0 && other.client != b.client && w.To <= other.to {
+			if len(j.disputes) > 0 && other.client != b.client && w.To <= j.to(other) {
 				if d, ok := j.dispute(b.grant, other.grant); ok && d.at <= w.From {
 					return d.Charge
 				}
 			}
 		}
-		if end := min(j.promiseEnd(b.grant), b.grant.since(began).promisedUntil(began)); end < b.to && (stale == nil || end < ended) {
+		if end := min(j.promiseEnd(b.grant), b.grant.since(began).promisedUntil(began)); end < j.to(b) && (stale == nil || end < ended) {
 			stale, ended = b, end
 		}
 	}
@@ -194,7 +202,7 @@ func (g *grant) endedWithSession(r *Record, at time.Duration) bool {
 // believedTooLong is the charge against the holder that believed in b after its
 // promise had ended: what kept it from noticing, or that it had no way to.
 func (r *Record) believedTooLong(b *belief, ended, at time.Duration) Charge {
-	g, thought := b.grant, Fact{Is: Thinks, Event: b.began, At: b.to}
+	g, thought := b.grant, Fact{Is: Thinks, Event: b.began, At: r.to(b)}
 	if !g.granted() {
 		c := blame(Recipe, b.client.name)
 		if g.acquire != nil && g.acquire.ret != none {
@@ -202,16 +210,16 @@ func (r *Record) believedTooLong(b *belief, ended, at time.Duration) Charge {
 		}
 		return c.and(thought)
 	}
-	if b.from >= ended {
+	if r.from(b) >= ended {
 		return r.gotLate(g, ended)
 	}
-	if c, ok := r.extendedOthersKey(g, r.until(b.to+1)); ok { // An owner check would have stopped it.
+	if c, ok := r.extendedOthersKey(g, r.until(r.to(b)+1)); ok { // An owner check would have stopped it.
 		return c.and(r.howEnded(g, ended), thought)
 	}
 	c := r.wentOn(g, ended, r.hindrance(g, at)) // if not when the term ended, then when it mattered
 	told := r.toldGone(g)
 	switch {
-	case told != none && r.at(told) < b.to:
+	case told != none && r.at(told) < r.to(b):
 		return c.and(happened(told), thought)
 	case c.Blame == Holder:
 		return c.and(thought)

@@ -43,3 +43,10 @@ func Accuse(h *history.History) (grants, reads []Accused) {
 	}
 	return grants, reads
 }
+
+// ReadInBatches is Read with a batch for each lock. It also returns the number of batches.
+func ReadInBatches(h *history.History) (*Record, int) {
+	r := Read(h)
+	r.split(1)
+	return r, len(r.batches)
+}

@@ -114,7 +114,7 @@ func (r *Record) actedTooLate(i int32) Charge {
 		return blame(Recipe, e.Peer, Fact{Is: StillGood, Event: i})
 	}
 	end := r.promiseEnd(g)
-	if len(g.beliefs()) > 0 && g.beliefs()[0].from >= end {
+	if len(g.beliefs()) > 0 && r.from(g.beliefs()[0]) >= end {
 		return r.gotLate(g, end)
 	}
 	if told := r.toldBefore(e); told != none {

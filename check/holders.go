@@ -35,7 +35,7 @@ func (r *Record) Several() bool { return len(r.locks) > 1 }
 func (r *Record) Believers() []Believer {
 	var list []Believer
 	for _, b := range r.beliefs {
-		s := Believer{b.client.name, r.locks[b.lock], int(b.began), int(r.count), b.to, b.grant, r}
+		s := Believer{b.client.name, r.locks[b.lock], int(b.began), int(r.count), r.to(b), b.grant, r}
 		if b.doubt != none {
 			s.To = int(b.doubt)
 		}

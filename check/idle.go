@@ -48,7 +48,7 @@ func (j *judge) idle() Gap {
 		}
 	}
 	for _, b := range j.beliefs {
-		free(b.lock, b.from)
+		free(b.lock, j.from(b))
 		if before := last[b.lock]; before == nil || j.left(before) < j.left(b) {
 			last[b.lock] = b
 		}
@@ -82,9 +82,9 @@ func earliestStarts(waits []spell) []time.Duration {
 // left is when the client of b stopped believing in it, or was at its end.
 func (r *Record) left(b *belief) time.Duration {
 	if b.client.end != none {
-		return min(b.to, r.at(b.client.end))
+		return min(r.to(b), r.at(b.client.end))
 	}
-	return b.to
+	return r.to(b)
 }
 
 // whyIdle is why nobody got a lock at once when b had ended: its promise went further.
@@ -121,7 +121,7 @@ func (j *judge) losses() []Loss {
 			continue
 		}
 		for _, b := range j.grant(e.Grant).beliefs() {
-			if b.from <= e.At && e.At < b.to {
+			if j.from(b) <= e.At && e.At < j.to(b) {
 				list = append(list, j.loss(b, i))
 			}
 		}

@@ -40,11 +40,12 @@ type sure struct {
 	confirmed int32
 	made      pos // the grant had been made by here: least return of a confirmed operation
 	over      pos // and it surely was over by here: least return of a "not held" called after that
-	told      *operation
-	delay     time.Duration
 	// Unknown outcomes may have ended its promises: they hold at most up to here.
 	cutLoss, cutFree pos
 	ended            pos // its session ended here
+
+	told  *operation // The "not held" behind over.
+	delay time.Duration
 }
 
 // leaseState is what the promise verdict works out about one grant.

@@ -126,7 +126,7 @@ func (r *Record) vacancy() Gap {
 	}
 	last := make([]*belief, len(r.locks))
 	for _, b := range r.beliefs {
-		if last[b.lock] == nil || last[b.lock].to <= b.to {
+		if last[b.lock] == nil || r.to(last[b.lock]) <= r.to(b) {
 			last[b.lock] = b
 		}
 	}
@@ -136,8 +136,8 @@ func (r *Record) vacancy() Gap {
 		}
 	}
 	for _, b := range last {
-		if b != nil && b.client.end == none && r.end-b.to >= prolonged && !b.doubted(r, history.DoubtRelease) && r.gaveUp(b.grant) != none {
-			return Gap{Lock: r.locks[b.lock], From: b.to, To: r.end, Charge: blame(Recipe, "", happened(b.doubt))}
+		if b != nil && b.client.end == none && r.end-r.to(b) >= prolonged && !b.doubted(r, history.DoubtRelease) && r.gaveUp(b.grant) != none {
+			return Gap{Lock: r.locks[b.lock], From: r.to(b), To: r.end, Charge: blame(Recipe, "", happened(b.doubt))}
 		}
 	}
 	return Gap{}

@@ -46,9 +46,7 @@ func (r *Record) read(source history.Source) {
 		r.givenUp(i)
 	}
 	r.split(batchSize)
-	for _, b := range r.batches {
-		r.replace(b.operations)
-	}
+	r.replace()
 	if r.count > maxPooledEvents { // The record will not be reused.
 		r.pending, r.unreleased, r.heldWith = nil, nil, nil
 	}
@@ -79,9 +77,8 @@ func (r *Record) take(i int32) {
 	case history.Believe:
 		r.believed(i, r.event(i))
 	case history.Doubt:
-		e := r.event(i)
-		if b := r.grant(e.Grant).open(); b != nil {
-			b.to, b.doubt = e.At, i
+		if b := r.grant(r.event(i).Grant).open(); b != nil {
+			b.doubt = i
 		}
 	case history.Step, history.End:
 		r.stepped(i, r.event(i))
@@ -127,7 +124,6 @@ func (r *Record) called(i int32, e *history.Event) {
 	o.grant.client = cmp.Or(o.grant.client, c)
 	if e.Verb == history.Acquire {
 		o.grant.client, o.grant.lock, o.grant.acquire = c, o.lock, o
-		c.acquires++
 	}
 }
 
@@ -199,7 +195,7 @@ func (r *Record) believed(i int32, e *history.Event) {
 	}
 	g.client = cmp.Or(g.client, c)
 	b := next(&r.beliefs)
-	*b = belief{client: c, lock: r.lockNames.Add(e.Lock), grant: g, from: e.At, to: r.end, began: i, doubt: none, previous: c.lastBelief}
+	*b = belief{client: c, lock: r.lockNames.Add(e.Lock), grant: g, began: i, doubt: none, previous: c.lastBelief}
 	g.addBelief(b)
 	c.lastBelief = int32(len(r.beliefs) - 1)
 	r.noteSharing(e)
@@ -215,7 +211,7 @@ func (r *Record) stepped(i int32, e *history.Event) {
 	for e.Why == history.DoubtDeath && c.lastBelief != none {
 		b := r.beliefs[c.lastBelief]
 		if b.doubt == none {
-			b.to, b.doubt = e.At, i
+			b.doubt = i
 		}
 		c.lastBelief = b.previous
 	}

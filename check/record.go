@@ -67,7 +67,6 @@ type client struct {
 	// lastBelief starts the list of its beliefs since it last died, newest first. The links are
 	// indexes into Record.beliefs.
 	lastBelief int32
-	acquires   int32 // The number of acquires that it called.
 }
 
 // operation is a Call with its Return.
@@ -102,11 +101,21 @@ func (o *operation) doneBy() pos {
 type belief struct {
 	client   *client
 	grant    *grant
-	from, to time.Duration
 	lock     int32
 	began    int32 // the event
 	doubt    int32 // the event that ended it, or none
 	previous int32 // It continues the list that client.lastBelief starts.
+}
+
+// from returns when b began.
+func (r *Record) from(b *belief) time.Duration { return r.at(b.began) }
+
+// to returns when b ended, or else when the run did.
+func (r *Record) to(b *belief) time.Duration {
+	if b.doubt == none {
+		return r.end
+	}
+	return r.at(b.doubt)
 }
 
 // Source returns the events that r was read from.

@@ -85,25 +85,31 @@ func violations(h history.Source, v *check.Verdicts) []violation {
 // grouper makes incidents of violations.
 type grouper struct {
 	h history.Source
-	// acquires maps the number of a grant to the position of its Call.
-	acquires map[int32]int32
+	// acquires is sorted by grant.
+	acquires []acquireCall
 }
 
-func acquiresByGrant(h history.Source) map[int32]int32 {
-	acquires := map[int32]int32{}
+type acquireCall struct{ grant, position int32 }
+
+func compareGrants(a, b acquireCall) int { return cmp.Compare(a.grant, b.grant) }
+
+func acquiresByGrant(h history.Source) []acquireCall {
+	var acquires []acquireCall
 	for i, e := range history.Select(h, history.Call) {
 		if e.Verb == history.Acquire && e.Grant > 0 {
-			acquires[e.Grant] = int32(i)
+			acquires = append(acquires, acquireCall{e.Grant, int32(i)})
 		}
 	}
+	slices.SortFunc(acquires, compareGrants)
 	return acquires
 }
 
 // acquireOf returns the Call of the grant that a fact is about, if there is one.
 func (g *grouper) acquireOf(fact check.Fact) (history.Event, bool) {
 	if fact.Event != none {
-		if i, ok := g.acquires[g.h.Event(int(fact.Event)).Grant]; ok {
-			return g.h.Event(int(i)), true
+		wanted := acquireCall{grant: g.h.Event(int(fact.Event)).Grant}
+		if i, ok := slices.BinarySearchFunc(g.acquires, wanted, compareGrants); ok {
+			return g.h.Event(int(g.acquires[i].position)), true
 		}
 	}
 	return history.Event{}, false
