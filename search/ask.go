@@ -95,7 +95,7 @@ func (p *Probe) Dangers() []Danger {
 
 // Ask injects a fault at every point where it can matter, and searches over its duration or size.
 func (p *Probe) Ask(d Danger) Answer {
-	p.coverage = Coverage{}
+	p.coverage, p.events = Coverage{}, 0
 	a := p.measure(d)
 	for !a.Harmful() {
 		var escalated bool
@@ -135,9 +135,9 @@ func (p *Probe) measure(d Danger) Answer {
 		p.beyond(&a)
 	}
 	blocked := d.Name == "late" // The holder waits for its write, so it cannot make another.
-	if a.Two.Yes && !blocked && (d.Sized || p.Program != nil) && p.Store.Check == resource.Unchecked && (!a.Data.Yes || a.Two.Size < a.Data.Size) {
+	if a.Two.Yes && !blocked && (d.Sized || p.Program != nil || p.writesRarely()) && p.Store.Check == resource.Unchecked && (!a.Data.Yes || a.Two.Size < a.Data.Size) {
 		// Who holds a lock writes when it likes, and not only when this holder does.
-		a.Risk = p.Program != nil && !a.Data.Yes
+		a.Risk = (p.Program != nil || !d.Sized) && !a.Data.Yes
 		a.Data.Yes, a.Data.Size, a.Data.Spans = true, a.Two.Size, a.Two.Spans
 	}
 	return a
@@ -179,14 +179,14 @@ func (p *Probe) sizes(a *Answer) {
 			return cmp.Compare(p.left(a.at), p.left(b.at))
 		})
 		for i, at := range points {
-			seen := map[int]outcome{}
+			seen, specs := map[int]outcome{}, map[int]trial.Spec{}
 			try := func(n int) outcome {
 				o, known := seen[n]
 				if !known {
 					var spec trial.Spec
 					o, spec = p.try(&a.Danger, at, time.Duration(n)*grain)
 					a.notes(p, &o, spec)
-					seen[n] = o
+					seen[n], specs[n] = o, spec
 				}
 				return o
 			}
@@ -206,7 +206,9 @@ func (p *Probe) sizes(a *Answer) {
 				}
 				best = 1 + sort.Search(best-2, func(n int) bool { return l.shows(try(n + 1)) }) // 0 s is for ever
 				l.Yes, l.Size, l.point = true, time.Duration(best)*grain, at
-				_, l.Spec = p.try(&a.Danger, at, l.Size)
+				if _, l.Spec = p.try(&a.Danger, at, l.Size); p.coverage.exhausted() {
+					l.Spec = specs[best] // The run may not have been repeated.
+				}
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -32,6 +33,8 @@ const (
 	reasonNoHolder    = "no client acquired the lock"
 	reasonNoPoint     = "the workload has no point at which to inject the fault"
 	reasonUnfinished  = "the run hit the event limit"
+	reasonOverBudget  = "the search used up its event budget"
+	reasonTooLong     = "its runs have too many events at these durations"
 	reasonFailed      = "the run failed: " // The error follows.
 )
 
@@ -44,7 +47,7 @@ const maxUnfinished = 5
 // its contender hides nothing, and matters only if no other run took its place.
 func (c Coverage) Inconclusive() string {
 	for _, u := range c.Untested {
-		if u.Reason == reasonUnfinished || strings.HasPrefix(u.Reason, reasonFailed) {
+		if u.Reason == reasonUnfinished || u.Reason == reasonOverBudget || strings.HasPrefix(u.Reason, reasonFailed) {
 			return u.Reason
 		}
 	}
@@ -93,15 +96,19 @@ func (c *Coverage) merge(other Coverage) {
 	}
 }
 
-// exhausted reports whether too many runs have hit the event limit to continue.
+// exhausted reports whether the search must stop, because too many runs have hit the event limit
+// or the event budget is used up.
 func (c Coverage) exhausted() bool {
 	return slices.ContainsFunc(c.Untested, func(u Untested) bool {
-		return u.Reason == reasonUnfinished && u.Runs >= maxUnfinished
+		return u.Reason == reasonUnfinished && u.Runs >= maxUnfinished || u.Reason == reasonOverBudget
 	})
 }
 
 // failure turns the error of a run into a reason. It drops the stack trace that follows a panic.
 func failure(err error) string {
+	if errors.Is(err, errTooManyEvents) {
+		return reasonTooLong
+	}
 	line, _, _ := strings.Cut(err.Error(), "\n")
 	return reasonFailed + line
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"locksim/faults"
+	"locksim/history"
 	"locksim/models"
 	"locksim/models/option"
 	"locksim/models/resource"
@@ -231,7 +232,11 @@ func (p *Probe) replay(a *Answer, u *Use) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	return judge(r), nil
+	o := judge(r)
+	if r.History.Stopped == history.Bound && !o.two && !o.data {
+		return outcome{}, errTooManyEvents
+	}
+	return o, nil
 }
 
 // safe tells whether a danger does no harm at 16 points: to the data where that is what is

@@ -24,6 +24,8 @@ type Danger struct {
 
 	// uneven makes the replica that takes over lag behind the other replicas.
 	uneven bool
+	// eager makes the contender retry often, in a run that ends soon after the holder's work.
+	eager bool
 
 	befalls victim
 	needs   func(*scene) bool // nil: it can always happen

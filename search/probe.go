@@ -50,6 +50,8 @@ type Probe struct {
 	home     string        // the server that the holder contacts first
 	holders  map[int]trial.Script
 	late     *Probe // see afterSilence
+	// burst is the start of the holder's work. Its rounds are included in rounds and few.
+	burst burst
 }
 
 // tally is what adds up over the runs.
@@ -60,6 +62,8 @@ type tally struct {
 	Runs int
 	// coverage accounts for the runs of the fault that is being tried.
 	coverage Coverage
+	// events is how much of eventBudget has been used.
+	events int
 }
 
 // mostEvents is how many a run may have for thousands of them to take minutes at most.
@@ -130,6 +134,7 @@ func (p *Probe) run(spec *trial.Spec, lines string) (*trial.Result, error) {
 	p.Runs++
 	spec.Schedule = faults.MustParse(p.base + lines)
 	r, err := p.runner.Run(spec)
+	p.events += r.Events
 	return &r, err
 }
 
@@ -137,20 +142,21 @@ func (p *Probe) run(spec *trial.Spec, lines string) (*trial.Result, error) {
 func (p *Probe) spec(from, every time.Duration, rounds int) trial.Spec {
 	each := p.beat
 	if p.Work > 0 {
-		each = max(100*time.Millisecond, (p.Work / time.Duration(rounds)).Round(time.Millisecond))
+		rest := p.Work - p.burst.length()
+		each = max(100*time.Millisecond, (rest / time.Duration(rounds-p.burst.rounds)).Round(time.Millisecond))
 	}
 	if p.holders == nil {
 		p.holders = map[int]trial.Script{}
 	}
 	if p.holders[rounds] == nil {
-		p.holders[rounds] = p.holder(rounds, each)
+		p.holders[rounds] = p.holder(rounds, each, retryInterval(p.Term), p.burst)
 	}
 	then := atOnce
 	if p.computes {
 		then = computing
 	}
 	s := p.Use.spec(p.holders[rounds], other(from, every, then))
-	s.Horizon = p.Took + time.Duration(rounds)*each + 8*p.Term + 2*time.Minute
+	s.Horizon = p.Took + p.burst.length() + time.Duration(rounds-p.burst.rounds)*each + 8*p.Term + 2*time.Minute
 	if p.uneven {
 		p.scene.delayLastReplica(&s)
 	}
@@ -159,7 +165,7 @@ func (p *Probe) spec(from, every time.Duration, rounds int) trial.Spec {
 
 // watch learns the lock's term, and where dangers can strike.
 func (p *Probe) watch() error {
-	spec := p.spec(time.Minute, time.Second, 3)
+	spec := p.spec(time.Minute, retryInterval(p.Work), 3)
 	r, err := p.run(&spec, "")
 	if err != nil {
 		return err
@@ -177,18 +183,32 @@ func (p *Probe) watch() error {
 	}
 	term := cmp.Or(p.Term, 10*time.Second)
 	p.patience, p.beat = patience(term), max(beat, term/often)
-	p.rounds = int(max(term, p.Renew+2*time.Second)/p.beat) + 1
+	p.rounds = min(int(max(term, p.Renew+2*time.Second)/p.beat)+1, mostEvents)
+	if retryInterval(p.Term) > time.Second {
+		p.holders = nil // The first script was made before the TTL was known.
+	}
 	spec = p.spec(time.Hour, p.patience, p.rounds)
+	spec.Bound = surveyBound
 	if r, err = p.run(&spec, ""); err != nil {
 		return err
 	}
 	if p.Work == 0 && !renewed(r.History) {
+		if r.History.Stopped == history.Bound && p.Term > 0 && p.Renew > p.Term && worked(r.History) == r.History.End {
+			return fmt.Errorf("renew %s: want less than the TTL of %s", p.Renew, p.Term)
+		}
 		p.Work, p.holders = term/2, nil // which did not know how long they work
 	}
 	if p.Window = cmp.Or(p.Work, term); p.Work > 0 {
 		p.rounds = 3
 	}
+	if p.burst = p.planBurst(r.History); p.burst.rounds > 0 {
+		p.rounds, p.holders = p.rounds+p.burst.rounds, nil
+		if p.Work == 0 { // The burst replaces ordinary rounds.
+			p.rounds -= int(p.burst.length()/p.beat) + 1
+		}
+	}
 	spec = p.spec(p.Took+500*time.Millisecond, p.patience, p.rounds)
+	spec.Bound = surveyBound
 	w := newWatcher(true, &spec)
 	p.runner.Watch = w.pass
 	r, err = p.run(&spec, "")
@@ -196,8 +216,8 @@ func (p *Probe) watch() error {
 	if err != nil {
 		return err
 	}
-	if r.Events > mostEvents {
-		return fmt.Errorf("a run of this has over %d events, and the search makes thousands of runs: want less frequent renewals, or all durations divided by ten, which divides the thresholds by ten", mostEvents)
+	if r.Events > mostEvents+p.burst.rounds*eventsPerRound || r.History.Stopped == history.Bound {
+		return p.tooManyEvents()
 	}
 	p.scene = look(p.runner.World(), spec.Cast.Resources)
 	p.scene.away = p.Away
@@ -308,9 +328,9 @@ func (p *Probe) length() {
 		}
 		p.Window = p.renewals[last] - p.Took + time.Second
 	}
-	p.few = min(p.rounds, int((2*p.Window+3*time.Second)/p.beat))
+	p.few = cmp.Or(p.burst.rounds, min(p.rounds, int((2*p.Window+3*time.Second)/p.beat)))
 	p.measureBlocking(24 * time.Hour)
-	p.rounds = int((p.Window + p.longest() + 3*time.Second) / p.beat)
+	p.rounds = p.burst.rounds + int((p.Window+p.longest()+3*time.Second)/p.beat)
 }
 
 // measureBlocking finds how long a silent holder keeps the lock, which is how long faults must last.
@@ -340,7 +360,7 @@ func (p *Probe) nearly(h *history.History) {
 	for i := range h.Events {
 		if e := &h.Events[i]; e.Who == "c1" && e.Kind == history.Doubt && e.Why == history.DoubtDeadline {
 			instants = append(instants, e.At)
-			p.points = append(p.points, at("c1", e.At-before))
+			p.points = append(p.points, at("c1", max(0, e.At-before)))
 		}
 	}
 	for _, instant := range instants {

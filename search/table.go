@@ -142,7 +142,7 @@ func ask(u Use, work *crew) (*Table, error) {
 	work.each(len(all), func(i int) {
 		a, runs, learns := askBoth(p, bare, all[i])
 		for _, other := range others {
-			if all[i].Sized && all[i].befalls == client {
+			if all[i].Sized && all[i].befalls == client && !a.Coverage.exhausted() {
 				own := other.Again()
 				b := own.Ask(all[i])
 				a.least(&b)

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -10,6 +11,13 @@ import (
 // try runs the use with one danger.
 func (p *Probe) try(d *Danger, at point, size time.Duration) (outcome, trial.Spec) {
 	o, spec := p.once(d, at, size, false)
+	if !o.two && p.retriesTooSlowly(d) {
+		eager := *d
+		eager.eager = true
+		if o, spec := p.once(&eager, at, size, false); o.two {
+			return o, spec
+		}
+	}
 	// What was asked of a server that hangs is done when it wakes; and a queue may be lost in
 	// which the other client stood.
 	again := (d.Name == "hang" || d.outage()) && !p.queues || p.queues && !d.Sized && (d.befalls == server || d.befalls == service)
@@ -51,7 +59,17 @@ func (p *Probe) once(d *Danger, at point, size time.Duration, wakes bool) (outco
 	if start > first && every == p.patience && !wakes { // it has asked before
 		start -= (start - first) / p.retry * p.retry
 	}
-	spec := p.spec(max(start, first).Round(time.Millisecond), every, p.lasts(d, size))
+	if p.burst.rounds > 0 && d.hitsService() {
+		every = min(every, p.burst.each) // The contender must retry before the holder's next renewal.
+	}
+	if d.eager {
+		every = p.eagerInterval()
+	}
+	rounds := p.lasts(d, size) + p.spareRounds(d)
+	if !p.affords(rounds) {
+		return outcome{}, trial.Spec{}
+	}
+	spec := p.spec(max(start, first).Round(time.Millisecond), every, rounds)
 	if d.uneven {
 		p.scene.delayLastReplica(&spec)
 	}
@@ -65,6 +83,9 @@ func (p *Probe) once(d *Danger, at point, size time.Duration, wakes bool) (outco
 	if d.Name == "rolling" { // The last restart may come after the clients have finished.
 		spec.Linger = max(spec.Linger, time.Duration(len(p.scene.servers)-1)*(max(p.Away, size)+3*time.Second))
 		spec.Horizon += spec.Linger
+	}
+	if d.eager { // It would otherwise retry at this rate for a whole TTL.
+		spec.Horizon = p.Took + p.Work + 2*time.Minute
 	}
 	lines := d.lines(&p.scene, at, size)
 	if d.Partitioned {
@@ -81,9 +102,6 @@ func (p *Probe) once(d *Danger, at point, size time.Duration, wakes bool) (outco
 // inject runs spec with the faults in lines, and accounts for the run. A violation counts even if
 // the run was incomplete; any other incomplete run has an empty outcome.
 func (p *Probe) inject(spec *trial.Spec, lines string) outcome {
-	if p.coverage.exhausted() {
-		return outcome{}
-	}
 	r, err := p.run(spec, lines)
 	if err != nil {
 		p.coverage.count(failure(err), 1)
@@ -116,16 +134,22 @@ func (p *Probe) lasts(d *Danger, size time.Duration) int {
 	switch {
 	case d.outage() && p.Work > 0:
 		return p.rounds
+	case p.Work > 0 && p.Away > p.longest(): // More rounds would stretch the work beyond the lease.
+		return p.rounds
 	case d.outage() && d.Name == "rolling":
 		return p.few + len(p.scene.servers)*int((max(p.Away, size)+3*time.Second)/p.beat)
 	case d.outage(): // A service may grant every lease anew when it comes back.
 		return p.rounds + int(p.longestOutage()/p.beat)
 	case d.Name == "rolling":
 		return p.few + len(p.scene.servers)*int((p.Away+3*time.Second)/p.beat)
+	case d.Name == "replaced" && p.Work == 0 && p.beat > beat: // The new primary may honour the lease first.
+		return p.rounds + int(silence/p.beat)
 	case d.Name == "replaced" && p.Work == 0:
 		return p.few + int(silence/p.beat)
 	case d.Sized && d.Name != "late":
 		return p.rounds
+	case p.Away > p.longest() && !slices.Contains([]string{"restart", "power", "blackout"}, d.Name):
+		return p.few // No server restarts, so the holder need not outlast the delay.
 	}
 	return p.few + int(p.Away/p.beat)
 }

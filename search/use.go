@@ -62,11 +62,15 @@ func (u *Use) first() time.Duration { return time.Millisecond + u.phase }
 // holder takes the lock, and reads, works and writes
 // so many rounds, for each so long. No value is written twice, or a store that compares
 // values is fooled.
-func (u *Use) holder(rounds int, each time.Duration) trial.Script {
+func (u *Use) holder(rounds int, each, retry time.Duration, start burst) trial.Script {
 	var b strings.Builder
-	fmt.Fprintf(&b, "until %s; acquire every 1s%s", u.first(), u.renewing())
+	fmt.Fprintf(&b, "until %s; acquire every %s%s", u.first(), retry, u.renewing())
 	for i := range rounds {
-		fmt.Fprintf(&b, "; read doc; work %s; write doc as a%d", each, i)
+		work := each
+		if i < start.rounds {
+			work = start.each
+		}
+		fmt.Fprintf(&b, "; read doc; work %s; write doc as a%d", work, i)
 	}
 	return trial.MustScript(b.String() + "; release")
 }
