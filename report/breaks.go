@@ -118,6 +118,9 @@ func about(d time.Duration) string {
 
 // limit is how much of a danger a lock survives, rounded down: bisection ends a hair above it.
 func limit(d time.Duration) string {
+	if d >= 100*time.Minute { // The nearest whole hour could be a fifth too much.
+		return fmt.Sprintf("%g\u00a0h", float64((d+30*time.Second)/(6*time.Minute))/10)
+	}
 	unit := time.Second
 	if d < 10*time.Second {
 		unit = 100 * time.Millisecond
@@ -225,14 +228,16 @@ func (b *breaks) same(x, y *search.Answer) bool {
 	near := func(x, y search.Limit) bool {
 		return x.Yes == y.Yes && (x.Size-y.Size).Abs() <= max(time.Second, x.Size/4) && b.t.Until(&x) == b.t.Until(&y)
 	}
-	return near(x.Two, y.Two) && near(x.Data, y.Data) && x.Bare == y.Bare && x.Sized == y.Sized
+	return near(x.Two, y.Two) && near(x.Data, y.Data) && x.Bare == y.Bare && x.Sized == y.Sized && partlyTested(x) == partlyTested(y)
 }
 
 func (r *breakRow) two() string {
 	switch {
+	case !r.Two.Yes && partlyTested(&r.Answer) != "":
+		return "unknown"
 	case !r.Two.Yes:
 		return "no"
-	case r.Sized && r.Over < time.Second:
+	case r.Sized && r.Over < time.Second && partlyTested(&r.Answer) == "":
 		return "briefly"
 	}
 	return "yes"
@@ -246,6 +251,8 @@ func (b *breaks) data(r *breakRow) string {
 		return "at risk"
 	case r.Data.Yes:
 		return "overwritten"
+	case partlyTested(&r.Answer) != "":
+		return "unknown"
 	}
 	return "safe"
 }

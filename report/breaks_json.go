@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 
@@ -64,7 +65,7 @@ func newLockJSON(name string, t *search.Table) lockJSON {
 		a := &t.Answers[i]
 		lock.Faults = append(lock.Faults, faultJSON{
 			Fault: a.Name, TwoHolders: newViolationJSON(t, a, &a.Two), Data: newViolationJSON(t, a, &a.Data), Unavailable: a.Starves,
-			NotTested: a.NotTested, Partitioned: a.Partitioned,
+			NotTested: cmp.Or(a.NotTested, partlyTested(a)), Partitioned: a.Partitioned,
 		})
 	}
 	return lock

@@ -70,7 +70,7 @@ func (b *breaks) times() []string {
 	if s := b.t.Of("unreachable").Stop; s.Yes {
 		if s.Size < time.Second {
 			list = append(list, "Even a brief partition can abort the holder's work.")
-		} else {
+		} else if c := b.t.Of("unreachable").Coverage; len(c.Untested) == 0 || c.Inconclusive() == "" {
 			list = append(list, "The holder rides out a partition of up to "+limit(s.Size)+"; a longer one can abort its work.")
 		}
 	}
@@ -116,10 +116,11 @@ func (b *breaks) avoidsDuplicateWork() bool {
 
 // conclusion says in a sentence or two what the table means.
 func (b *breaks) conclusion() string {
+	undecided := func(r breakRow) bool { return partlyTested(&r.Answer) != "" && !(r.Two.Yes && r.Data.Yes) }
 	switch {
 	case b.t.Stopped:
 		return "Inconclusive: the search was interrupted before every fault was tested."
-	case b.avoidsDuplicateWork() && len(b.untested()) > 0:
+	case b.avoidsDuplicateWork() && (len(b.untested()) > 0 || slices.ContainsFunc(b.rows, undecided)):
 		return "Inconclusive: some faults could not be tested. " + b.dataConclusion()
 	case b.avoidsDuplicateWork():
 		return "Fine for avoiding duplicate work. " + b.dataConclusion()

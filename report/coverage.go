@@ -32,15 +32,37 @@ func (b *breaks) untested() []string {
 	return list
 }
 
+// partlyTested returns why the search of a harmful fault is incomplete, or "" if it is complete.
+// The harm that it found is real, but there may be more, and a smaller fault may cause it.
+func partlyTested(a *search.Answer) string {
+	if !a.Harmful() || len(a.Coverage.Untested) == 0 {
+		return ""
+	}
+	return a.Coverage.Inconclusive()
+}
+
 // gaps returns the notes on faults and mitigations that the table says nothing about.
 func (b *breaks) gaps() []string {
 	var notes, missing []string
 	if list := b.untested(); len(list) > 0 {
 		notes = append(notes, "Not tested: "+strings.Join(list, "; ")+".")
 	}
+	partial := map[string][]string{}
+	for i := range b.rows {
+		if reason := partlyTested(&b.rows[i].Answer); reason != "" {
+			partial[reason] = append(partial[reason], fmt.Sprint(i+1))
+		}
+	}
+	for _, reason := range slices.Sorted(maps.Keys(partial)) {
+		notes = append(notes, fmt.Sprintf("Only partly tested: %s (%s). A smaller or later fault may do harm too.", faultNumbers(partial[reason]), reason))
+	}
 	for _, c := range slices.Concat(b.t.Cures, b.t.UntestedCures) {
+		skipped := map[string][]string{}
 		for _, fault := range slices.Sorted(maps.Keys(c.NotTested)) {
-			notes = append(notes, fmt.Sprintf("Not tested: mitigation %q on %s (%s).", c.Means, faultName(fault), c.NotTested[fault]))
+			skipped[c.NotTested[fault]] = append(skipped[c.NotTested[fault]], faultName(fault))
+		}
+		for _, reason := range slices.Sorted(maps.Keys(skipped)) {
+			notes = append(notes, fmt.Sprintf("Not tested: mitigation %q on %s (%s).", c.Means, strings.Join(skipped[reason], ", "), reason))
 		}
 	}
 	for _, fault := range b.t.NotModelled() {
