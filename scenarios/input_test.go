@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/thorough"
 	"locksim/scenarios"
 )
 
@@ -60,6 +61,12 @@ func TestSpecLimits(t *testing.T) {
 		_, err := canonicalSpec(c.text)
 		assert.ErrorContains(t, err, c.want)
 	}
+}
+
+func TestLatencyRangesAtTheLimit(t *testing.T) {
+	thorough.Only(t)
+	_, err := canonicalSpec(bareSpec + "latency: {default: [" + strings.Repeat("0s..1s, ", 10) + "]}")
+	require.NoError(t, err)
 }
 
 func TestValuesCannotChangeTheSpec(t *testing.T) {
