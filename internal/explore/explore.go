@@ -124,6 +124,8 @@ type experiment struct {
 	// fault is the row of the table that it counts for, or nil.
 	fault *faultKind
 	run   func(*worker)
+	// damageOnly means that only the runs that damage the data count for the row.
+	damageOnly bool
 }
 
 // result is what an experiment has found.
@@ -184,7 +186,7 @@ func (e *explorer) newWorker() *worker {
 // itself, so that runs need not be kept.
 func (w *worker) conduct(x experiment, depth int) {
 	x.run(w)
-	w.account(x.fault)
+	w.account(x)
 	if depth == 1 {
 		return
 	}

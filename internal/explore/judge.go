@@ -92,6 +92,22 @@ func (r *run) rejectedStaleWrite() bool {
 	})
 }
 
+// passedOnForeignLock reports whether the store accepted a write that checks the
+// lock, while another client had the lock and the writer did not.
+func (r *run) passedOnForeignLock() bool {
+	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+		if q.Hold == nil || !q.WritesData() || !r.Protects(q) || q.Hold.LiveAt(q.Executed) {
+			return false
+		}
+		checked := func(c *evidence.Claim) bool {
+			return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Read && e.Key == c.Key })
+		}
+		return slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
+			return h.Client != q.Client && h.Lock == q.Hold.Lock && h.LiveAt(q.Executed) && slices.ContainsFunc(h.Claims, checked)
+		})
+	})
+}
+
 // writesInLockSession reports whether all protected writes use the connection
 // that holds their lock. The server cannot commit those once the lock is lost.
 func (r *run) writesInLockSession() bool {
@@ -102,15 +118,20 @@ func (r *run) writesInLockSession() bool {
 }
 
 // account adds the runs of the finished experiment to the row of its fault.
-func (w *worker) account(kind *faultKind) {
-	runs := w.result.runs
-	if len(runs) == 0 {
-		return
+func (w *worker) account(x experiment) {
+	kind, runs := x.fault, w.result.runs
+	for _, r := range runs {
+		if r.untested() == "" && (r.passedOnForeignLock() || kind == nil && r.damaged && r.buggy()) {
+			w.result.GuardFailed = true
+		}
 	}
-	if kind == nil {
+	if kind == nil || x.damageOnly {
 		if i := slices.IndexFunc(runs, func(r *run) bool { return r.unfinished }); i >= 0 {
 			w.result.addGap(Gap{What: "some long outages and recoveries", Reason: fmt.Sprintf("the run did not finish within %d events", maxEvents)})
 		}
+		runs = slices.DeleteFunc(slices.Clone(runs), func(r *run) bool { return !r.damaged || r.untested() != "" })
+	}
+	if kind == nil || len(runs) == 0 {
 		return
 	}
 	row := Row{Fault: kind.id, Title: kind.title}

@@ -71,7 +71,7 @@ func (e *explorer) allows(kind *faultKind) bool {
 
 func (p *planner) add(kind *faultKind, run func(*worker)) {
 	if p.allows(kind) {
-		p.experiments = append(p.experiments, experiment{kind, run})
+		p.experiments = append(p.experiments, experiment{fault: kind, run: run})
 	}
 }
 
@@ -224,7 +224,10 @@ func (e *explorer) followUps(r *run, seen novelty) []experiment {
 		}
 	}
 	for i := range p.experiments {
-		p.experiments[i].fault = nil
+		// After mere contention the added fault is the only one, so its row must show the damage.
+		if p.experiments[i].damageOnly = true; len(r.Faults) > 0 {
+			p.experiments[i].fault = nil
+		}
 	}
 	return p.experiments
 }

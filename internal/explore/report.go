@@ -29,6 +29,8 @@ type Report struct {
 	Runs, Incomplete int
 	// Guarded means that the store was seen to refuse a stale write.
 	Guarded bool
+	// GuardFailed means that the store was also seen to accept one, so Guarded proves nothing.
+	GuardFailed bool `json:",omitempty"`
 	// Recovery is the longest that a killed client's lock stayed taken.
 	Recovery time.Duration
 	// Stuck means that after some kill, nobody got the lock again.
@@ -152,6 +154,7 @@ func (r *Report) Merge(other *Report) {
 		r.addGap(gap)
 	}
 	r.Runs, r.Incomplete = r.Runs+other.Runs, r.Incomplete+other.Incomplete
+	r.GuardFailed = r.GuardFailed || other.GuardFailed
 	r.Guarded, r.Stuck, r.Recovery = r.Guarded || other.Guarded, r.Stuck || other.Stuck, max(r.Recovery, other.Recovery)
 }
 

@@ -174,7 +174,7 @@ func newFault(report *explore.Report, row explore.Row) Fault {
 		f.Data = "overwritten"
 	case len(report.Lock.Data) == 0:
 		f.Data = "not tested"
-	case row.TwoHolders && !report.Guarded:
+	case row.TwoHolders && (!report.Guarded || report.GuardFailed):
 		f.Data = "at risk"
 	}
 	if len(row.Untested) > 0 {

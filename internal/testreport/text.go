@@ -163,7 +163,7 @@ func (s screen) table(faults []Fault) {
 		s.hanging("    ", "! seen only together with a bug above")
 	}
 	if slices.ContainsFunc(harmful, func(f Fault) bool { return f.Data == "at risk" }) {
-		s.hanging("    ", "at risk: intact in these runs, but no stale write was seen to be refused")
+		s.hanging("    ", "at risk: intact in these runs, but the store may accept a stale write")
 	}
 	if slices.ContainsFunc(harmful, func(f Fault) bool { return f.Data == "overwritten" }) {
 		s.hanging("    ", "No lease alone protects data: the store has to refuse stale writes, by a version check, or by a fencing token that reads raise too.")
