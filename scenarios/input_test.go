@@ -65,7 +65,9 @@ func TestSpecLimits(t *testing.T) {
 
 func TestLatencyRangesAtTheLimit(t *testing.T) {
 	thorough.Only(t)
-	_, err := canonicalSpec(bareSpec + "latency: {default: [" + strings.Repeat("0s..1s, ", 10) + "]}")
+	own, err := scenarios.Read("mine.txt", bareSpec+"latency: {default: ["+strings.Repeat("0s..1s, ", 10)+"]}", nil)
+	require.NoError(t, err)
+	_, err = own[0].Spec(0)
 	require.NoError(t, err)
 }
 
