@@ -114,7 +114,7 @@ var logShapes = []struct {
 // of that for a tenth of the lines, and of decoding each line into a map with encoding/json.
 func BenchmarkCheckScale(b *testing.B) {
 	if os.Getenv("LOCKSIM_SCALE") == "" {
-		b.Skip("takes minutes: set LOCKSIM_SCALE=1 and -benchtime 3x")
+		b.Skip("takes minutes: set LOCKSIM_SCALE=1 and -benchtime 1x")
 	}
 	for _, shape := range logShapes {
 		b.Run(shape.name, func(b *testing.B) {
