@@ -90,8 +90,11 @@ func (r *Record) owner(i int32) *operation {
 // setter is the acquire of the grant at which a client was when it set the key of e; nil for none,
 // and where that is a key beside the lock's.
 func (r *Record) setter(e *history.Event) *operation {
+	if len(r.keyed) == 0 { // Otherwise Read has indexed the calls, so Owner does not write to r.
+		return nil
+	}
 	o := r.setting(e)
-	if o == nil || len(r.keyed) == 0 || r.keyed[o.lock] != e.Lock {
+	if o == nil || r.keyed[o.lock] != e.Lock {
 		return nil
 	}
 	return o.grant.acquire

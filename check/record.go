@@ -35,7 +35,7 @@ type Record struct {
 	ends      []int32 // the events with which a lock's key ended on a server
 	// unknownTTL reports that the lease of some acquire could not be observed.
 	unknownTTL bool
-	// keysChanged reports that some server ended or prolonged a key, which a log never shows.
+	// keysChanged reports that some server ended or renewed a key, which a log never shows.
 	keysChanged bool
 	// sharing reports that some event mentions a read lock or a semaphore.
 	sharing bool

@@ -7,12 +7,16 @@ import (
 	"locksim/history"
 )
 
-// lastRefused is the last attempt of client c at a lock that was refused, or nil.
+// lastRefused is the last attempt of client c at a lock that was refused, or nil. It matters only
+// for the keys that it set, so it is also nil if no server recorded any.
 func (r *Record) lastRefused(c *client, lock int32) *operation {
-	for _, o := range slices.Backward(r.operations) {
-		if o.client == c && o.verb == history.Acquire && o.lock == lock && o.ret != none {
+	if !r.keysChanged {
+		return nil
+	}
+	for _, o := range slices.Backward(r.callsOf(c).all) {
+		if o.verb == history.Acquire && o.lock == lock && o.ret != none {
 			if o.outcome == history.Refused {
-				return o
+				return o.operation
 			}
 			return nil
 		}

@@ -142,6 +142,9 @@ func (b *breaks) dataConclusion() string {
 		}
 	}
 	if len(damaging) == 0 {
+		if slices.ContainsFunc(b.rows, func(r breakRow) bool { return partlyTested(&r.Answer) != "" }) {
+			return "Data safety is unknown: some harmful faults were only partly tested."
+		}
 		return "No tested fault corrupts data."
 	}
 	text := "Not safe for data: see " + faultNumbers(damaging) + "."

@@ -44,5 +44,6 @@ func TestPartlyTestedFaultIsNeverShownAsSafe(t *testing.T) {
 	require.Equal(t, "yes", shown.Faults[0].TwoHolders)
 	require.Contains(t, shown.Faults[0].Text, "over 1.7\u00a0h", "a threshold is rounded down")
 	require.Contains(t, shown.Conclusion, "Inconclusive")
+	require.Contains(t, shown.Conclusion, "Data safety is unknown")
 	require.Contains(t, strings.Join(shown.Notes, "\n"), "Only partly tested")
 }
