@@ -7,7 +7,7 @@
 //
 // A marker may be plain text, or the message of a JSON or logfmt record. The lock name, the error
 // and the options (mode, permits, ttl, id) may be in the message or in fields. Other fields are
-// ignored.
+// ignored, and so is a plain remark such as "after 2 retries".
 package marker
 
 import (
@@ -36,6 +36,8 @@ type Marker struct {
 	Lock string
 	// Err is the error that the operation returned. It is empty on success.
 	Err string
+	// MayBeRemark reports that Err is free text that does not read like an error.
+	MayBeRemark bool
 	// Shared reports a read lock: mode=read or mode=shared.
 	Shared bool
 	// Permits is the capacity of a semaphore, or 0 if the line gives none.
@@ -72,6 +74,7 @@ func ParseMessage(message string, fields Fields) (Marker, bool) {
 		return Marker{}, false
 	}
 	m := Marker{Verb: verb, Lock: name, Err: cmp.Or(errorText, fields.failure()), TTL: fields.ttl(), ID: fields["id"]}
+	m.MayBeRemark = errorText != "" && fields.failure() == "" && !isError(errorText)
 	m.Shared = strings.EqualFold(fields["mode"], "read") || strings.EqualFold(fields["mode"], "shared")
 	if permits, err := strconv.ParseInt(fields["permits"], 10, 32); err == nil && permits > 0 {
 		m.Permits = int(permits)
@@ -105,6 +108,7 @@ func parseArguments(prefix, text string, fields Fields) (name, errorText string)
 	text = cutTrailingObject(prefix, strings.TrimSpace(text), fields)
 	inline := Fields{}
 	name, rest := cutWord(text)
+	name = trimName(name)
 	if _, _, _, isField := cutField(text); isField || text == "" {
 		// A first word such as user=42 is the name itself unless a field names the lock.
 		inline.AddText(text)
@@ -118,7 +122,7 @@ func parseArguments(prefix, text string, fields Fields) (name, errorText string)
 		fields[key] = value
 	}
 	switch {
-	case isNil(words):
+	case isNil(words), isRemark(words):
 		return name, ""
 	case !inline.meaningful():
 		return name, rest // An error text may itself contain key=value pairs.
