@@ -2,6 +2,7 @@ package check
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 )
 
@@ -11,7 +12,7 @@ type waitState uint8
 const (
 	unvisited waitState = iota
 	onPath              // It is on the path that is being followed.
-	cleared             // It is part of no deadlock.
+	cleared             // It is part of no further deadlock.
 )
 
 // waitGraph is the wait-for graph at the end of a run. A wait points to the holders of its lock, and
@@ -31,13 +32,13 @@ type queue struct {
 	readers bool
 }
 
-// deadlock looks for a cycle among the waits that are open at the end of the run. Of several, it
-// reports the one whose clients were most recently seen to wait. In a log, attempts that were
+// likeliestCycle looks for a cycle among the waits that are open at the end of the run. Of several,
+// it returns the one whose clients were most recently seen to wait. In a log, attempts that were
 // abandoned long ago can form a cycle too, and that must not hide a real one.
-func (r *Record) deadlock(waits []*wait) (Charge, bool) {
+func (r *Record) likeliestCycle(waits []*wait) []step {
 	cycle := r.findCycle(waits, none)
 	if cycle == nil {
-		return Charge{}, false
+		return nil
 	}
 	thresholds := make([]int32, len(waits))
 	for i, w := range waits {
@@ -48,7 +49,7 @@ func (r *Record) deadlock(waits []*wait) (Charge, bool) {
 	for thresholds = slices.Compact(thresholds); ; {
 		weakest := slices.MinFunc(cycle, func(a, b step) int { return cmp.Compare(a.lastSeen, b.lastSeen) })
 		if thresholds = before(thresholds, weakest.lastSeen+1, blockedInCall+1); len(thresholds) == 0 {
-			return cycleCharge(cycle), true
+			return cycle
 		}
 		middle := len(thresholds) / 2
 		if better := r.findCycle(waits, thresholds[middle]); better != nil {
@@ -59,19 +60,52 @@ func (r *Record) deadlock(waits []*wait) (Charge, bool) {
 	}
 }
 
-// findCycle returns a cycle of waits that were last seen at event since or later, or nil.
-func (r *Record) findCycle(waits []*wait, since int32) []step {
-	waits = slices.DeleteFunc(slices.Clone(waits), func(w *wait) bool { return w.lastSeen < since })
-	g := r.newWaitGraph(waits)
-	if r.capacities != nil {
-		g.clearUnblocked(slices.Clone(waits))
-	}
-	for _, w := range waits {
-		if cycle := g.cycleFrom(w); cycle != nil {
-			return cycle
+// otherDeadlocks returns the cycles beside a known one: first those of blocked clients, then those
+// with clients that have retried.
+func (r *Record) otherDeadlocks(waits []*wait, known []step) []Charge {
+	var charges []Charge
+	markReported(known)
+	for _, since := range [...]int32{blockedInCall, 0} {
+		for cycle := range r.cycles(waits, since) {
+			charges = append(charges, cycleCharge(cycle))
+			markReported(cycle)
 		}
 	}
+	return charges
+}
+
+func markReported(cycle []step) {
+	for _, s := range cycle {
+		s.reported = true
+	}
+}
+
+// findCycle returns the first result of cycles, or nil.
+func (r *Record) findCycle(waits []*wait, since int32) []step {
+	for cycle := range r.cycles(waits, since) {
+		return cycle
+	}
 	return nil
+}
+
+// cycles yields disjoint cycles of unreported waits that were last seen at event since or later.
+// Each is valid until the next is yielded.
+func (r *Record) cycles(all []*wait, since int32) iter.Seq[[]step] {
+	return func(yield func([]step) bool) {
+		waits := slices.DeleteFunc(slices.Clone(all), func(w *wait) bool { return w.lastSeen < since || w.reported })
+		if len(waits) == 0 {
+			return
+		}
+		g := r.newWaitGraph(waits)
+		if r.capacities != nil {
+			g.clearUnblocked(slices.Clone(waits))
+		}
+		for _, w := range waits {
+			if w.state != cleared && !g.search(w, yield) {
+				return
+			}
+		}
+	}
 }
 
 func (r *Record) newWaitGraph(waits []*wait) *waitGraph {
@@ -165,11 +199,9 @@ type step struct {
 	holders []*belief
 }
 
-// cycleFrom searches depth first from start. It returns the steps around a cycle, or nil.
-func (g *waitGraph) cycleFrom(start *wait) []step {
-	if start.state == cleared {
-		return nil
-	}
+// search goes depth first from start and yields the steps around each cycle. It returns false as
+// soon as yield does.
+func (g *waitGraph) search(start *wait, yield func([]step) bool) bool {
 	path := []step{g.enter(start)}
 	for len(path) > 0 {
 		top := &path[len(path)-1]
@@ -181,12 +213,20 @@ func (g *waitGraph) cycleFrom(start *wait) []step {
 		case next == nil || !conflicts(top.holders[0], top.wait):
 			top.holders = top.holders[1:]
 		case next.state == onPath:
-			return path[slices.IndexFunc(path, func(s step) bool { return s.wait == next }):]
+			first := len(path)
+			for next.state != cleared {
+				first--
+				path[first].state = cleared
+			}
+			if !yield(path[first:]) {
+				return false
+			}
+			path = path[:first]
 		default:
 			path = append(path, g.enter(next))
 		}
 	}
-	return nil
+	return true
 }
 
 func (g *waitGraph) enter(w *wait) step {

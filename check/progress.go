@@ -13,6 +13,7 @@ type wait struct {
 	// lastSeen is the last event after which its client certainly went on waiting, or none.
 	lastSeen    int32
 	state       waitState
+	reported    bool       // It is part of a deadlock that has been found.
 	first, last *operation // its attempts
 }
 
@@ -62,7 +63,11 @@ func (j *judge) progress() Progress {
 			gaveUp = append(gaveUp, w)
 		}
 	}
-	p.Status, p.Charge = j.stuck(still)
+	if cycle := j.likeliestCycle(still); cycle != nil {
+		p.Status, p.Charge, p.OtherDeadlocks = Deadlocked, cycleCharge(cycle), j.otherDeadlocks(still, cycle)
+	} else {
+		p.Status, p.Charge = j.stuck(still)
+	}
 	if c, ok := j.abandoned(gaveUp); ok && p.Status == OK {
 		p.Status, p.Charge = Stalled, c
 	}

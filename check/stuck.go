@@ -7,13 +7,10 @@ import (
 	"locksim/history"
 )
 
-// stuck reports what those who still wait at the end of the run wait for.
+// stuck reports what those who still wait at the end of the run wait for, if they are not deadlocked.
 func (j *judge) stuck(waits []*wait) (Status, Charge) {
 	if len(waits) == 0 {
 		return OK, Charge{}
-	}
-	if c, found := j.deadlock(waits); found {
-		return Deadlocked, c
 	}
 	outlooks := j.outlooks()
 	for _, w := range waits {

@@ -100,6 +100,9 @@ func (v *Verdicts) Charges() []*Charge {
 	for i := range v.Damage.Events {
 		list = append(list, &v.Damage.Events[i].Charge)
 	}
+	for i := range v.Progress.OtherDeadlocks {
+		list = append(list, &v.Progress.OtherDeadlocks[i])
+	}
 	for i := range v.Progress.Lost {
 		list = append(list, &v.Progress.Lost[i].Charge)
 	}
@@ -244,6 +247,8 @@ type Progress struct {
 	Longest time.Duration `json:"-"`
 	// Charge says who waits for what, and who keeps it from them, unless the status is ok.
 	Charge
+	// OtherDeadlocks are further wait cycles, which share no wait with that of Charge or each other.
+	OtherDeadlocks []Charge `json:"other_deadlocks,omitempty"`
 	// Idle is the longest that a lock was free while somebody waited for it, where that was a
 	// second or more. That is no failure by itself.
 	Idle Gap `json:"idle,omitzero"`

@@ -76,6 +76,9 @@ func (p *Page) VerdictsOf(h history.Source, v *check.Verdicts, porcupine check.S
 	if cause := r.explained(&v.Progress.Charge); cause != "" {
 		p.More(cause)
 	}
+	if others := len(v.Progress.OtherDeadlocks); others > 0 {
+		p.More("and " + Count(others, "more deadlock"))
+	}
 	p.findings(r, &v.Progress)
 }
 
