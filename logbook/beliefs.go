@@ -17,6 +17,9 @@ const stillHeld = math.MaxInt64 / 2
 // belief returns the interval in which the process of a grant believed that it held the lock.
 func (c *converter) belief(grant int32) (from, to int64) {
 	_, from = c.span(&c.operations[grant])
+	if c.expires(grant) {
+		return from, c.expiries[grant] - c.shrink
+	}
 	if c.links[grant].end == none {
 		return from, stillHeld
 	}
@@ -29,6 +32,11 @@ func (c *converter) belief(grant int32) (from, to int64) {
 		return from, end.from
 	}
 	return from, returned
+}
+
+func (c *converter) endOf(grant int32) int64 {
+	_, to := c.belief(grant)
+	return to
 }
 
 func (c *converter) heldFor(grant int32) int64 {
@@ -47,6 +55,10 @@ func (c *converter) addBelief(grant int32) {
 	}
 	c.add(holds, history.Believe, grant)
 	if to == stillHeld {
+		return
+	}
+	if c.expires(grant) {
+		c.add(begins, history.Doubt, grant)
 		return
 	}
 	switch end := &c.operations[c.links[grant].end]; {

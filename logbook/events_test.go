@@ -27,10 +27,10 @@ func TestEventNamesAndBooleans(t *testing.T) {
 }
 
 func TestUnknownEventsAreReported(t *testing.T) {
-	for name, unreliable := range map[string]bool{"lock_force_acquired": true, "lock_waiting": false} {
+	for name, suspicious := range map[string]bool{"lock_force_acquired": true, "lock_waiting": false} {
 		l, err := readText(Options{}, eventPrefix+"event=lock_acquired\n"+eventPrefix+"event="+name+"\n")
 		require.NoError(t, err)
 		assert.Contains(t, l.Warnings[0], name)
-		assert.Equal(t, unreliable, l.Unreliable, name)
+		assert.Equal(t, suspicious, len(l.Anomalies(Reading{})) > 0, name)
 	}
 }

@@ -21,6 +21,9 @@ type Reading struct {
 	// Worst assumes the skew that makes every hold longest, and the most harmful order of
 	// concurrent writes. Otherwise the least harmful of each is assumed.
 	Worst bool
+	// Expire assumes that a holder stopped when its lease expired, unless it logs something under
+	// that grant afterwards. Otherwise it counts as a holder until it logs that it has stopped.
+	Expire bool
 }
 
 // phase orders the events of one instant. Equal times prove nothing about order, so everything
@@ -75,6 +78,22 @@ type converter struct {
 	instantGrants []int32
 	// offset moves all times forward if clock skew puts the first event before zero.
 	offset int64
+	// lastRecord is the time of the last operation, which need not be an event.
+	lastRecord int64
+	// expiries is the result of silentExpiries under Reading.Expire, and otherwise nil.
+	expiries []int64
+}
+
+// newConverter returns a converter that has no events yet.
+func (l *Log) newConverter(r Reading) *converter {
+	c := &converter{Log: l, Reading: r, links: l.linksFor(r), shrink: int64(r.Clocks) / 2}
+	if r.Worst {
+		c.shrink = -c.shrink
+	}
+	if r.Expire {
+		c.expiries = c.silentExpiries()
+	}
+	return c
 }
 
 // History returns the log as a history under r. Times count from the start of the log.
@@ -82,12 +101,11 @@ func (l *Log) History(r Reading) *history.History { return history.Collect(l.Eve
 
 // Events is [Log.History] for long logs. It has the same events, but does not store them.
 func (l *Log) Events(r Reading) history.Source {
-	c := &converter{Log: l, Reading: r, links: l.linksFor(r), shrink: int64(r.Clocks) / 2, events: make([]eventRef, 0, 3*len(l.operations))}
-	if r.Worst {
-		c.shrink = -c.shrink
-	}
+	c := l.newConverter(r)
+	c.events = make([]eventRef, 0, 3*len(l.operations))
 	for i := range l.operations {
 		c.addOperation(int32(i), &l.operations[i])
+		c.lastRecord = max(c.lastRecord, l.operations[i].to)
 	}
 	c.addInstantBeliefs()
 	c.addWrites()
@@ -141,10 +159,15 @@ func (c *converter) addOperation(i int32, o *operation) {
 		if o.outcome != invoked {
 			c.add(ends, history.Return, i)
 		}
-		if grant == i && o.outcome == succeeded {
+		if c.opensGrant(i) {
 			c.addBelief(i)
 		}
 	}
+}
+
+// opensGrant reports whether operation i began a hold.
+func (c *converter) opensGrant(i int32) bool {
+	return c.links[i].grant == i && c.operations[i].outcome == succeeded
 }
 
 // span returns the start and end of a lock operation, adjusted for clock skew.

@@ -9,7 +9,7 @@ import (
 	"locksim/history"
 )
 
-// Incident is a group of violations on one lock that overlap in time.
+// Incident is a group of violations on one lock that overlap in time or follow from one expired lease.
 type Incident struct {
 	Lock     string
 	From, To time.Duration
@@ -39,7 +39,7 @@ func IncidentsOf(h history.Source, v *check.Verdicts) []Incident {
 		return nil
 	}
 	slices.SortStableFunc(all, func(a, b violation) int { return cmp.Compare(a.from, b.from) })
-	g := grouper{h, acquiresByGrant(h)}
+	g := grouper{indexAcquires(h)}
 	incidents := make([]Incident, g.assign(all))
 	for i := range all {
 		g.add(&incidents[all[i].incident], &all[i])
@@ -75,50 +75,51 @@ func violations(h history.Source, v *check.Verdicts) []violation {
 		harm := &v.Damage.Events[i]
 		list = append(list, violation{kind: harm.Kind, from: harm.At, to: harm.At, charge: &harm.Charge, processes: []string{harm.Client}})
 	}
-	if v.Progress.Status == check.Deadlocked || v.Progress.Status == check.Stalled {
-		end, _ := h.Ending()
-		list = append(list, violation{kind: string(v.Progress.Status), from: end, to: end, charge: &v.Progress.Charge})
+	switch end, _ := h.Ending(); v.Progress.Status {
+	case check.Stalled:
+		list = append(list, violation{kind: string(check.Stalled), from: end, to: end, charge: &v.Progress.Charge})
+	case check.Deadlocked:
+		list = append(list, deadlock(h, &v.Progress.Charge))
+		for i := range v.Progress.OtherDeadlocks {
+			list = append(list, deadlock(h, &v.Progress.OtherDeadlocks[i]))
+		}
 	}
 	return list
 }
 
-// grouper makes incidents of violations.
-type grouper struct {
-	h history.Source
-	// acquires is sorted by grant.
-	acquires []acquireCall
-}
-
-type acquireCall struct{ grant, position int32 }
-
-func compareGrants(a, b acquireCall) int { return cmp.Compare(a.grant, b.grant) }
-
-func acquiresByGrant(h history.Source) []acquireCall {
-	var acquires []acquireCall
-	for i, e := range history.Select(h, history.Call) {
-		if e.Verb == history.Acquire && e.Grant > 0 {
-			acquires = append(acquires, acquireCall{e.Grant, int32(i)})
-		}
+// deadlock dates a wait cycle by the last request in it.
+func deadlock(h history.Source, cycle *check.Charge) violation {
+	v := violation{kind: string(check.Deadlocked), charge: cycle}
+	v.to, _ = h.Ending()
+	for _, wait := range cycle.Facts {
+		v.from = max(v.from, h.Time(int(wait.Event)))
 	}
-	slices.SortFunc(acquires, compareGrants)
-	return acquires
+	return v
 }
+
+// grouper makes incidents of violations.
+type grouper struct{ acquireIndex }
 
 // acquireOf returns the Call of the grant that a fact is about, if there is one.
 func (g *grouper) acquireOf(fact check.Fact) (history.Event, bool) {
-	if fact.Event != none {
-		wanted := acquireCall{grant: g.h.Event(int(fact.Event)).Grant}
-		if i, ok := slices.BinarySearchFunc(g.acquires, wanted, compareGrants); ok {
-			return g.h.Event(int(g.acquires[i].position)), true
-		}
+	if fact.Event == none {
+		return history.Event{}, false
 	}
-	return history.Event{}, false
+	return g.call(g.h.Event(int(fact.Event)).Grant)
+}
+
+// expiredGrant returns the number of the grant whose holder went on after its lease, or 0.
+func (g *grouper) expiredGrant(v *violation) int32 {
+	if i := slices.IndexFunc(v.charge.Facts, func(f check.Fact) bool { return f.Is == check.Expires && f.Event != none }); i >= 0 {
+		return g.h.Event(int(v.charge.Facts[i].Event)).Grant
+	}
+	return 0
 }
 
 // assign sets the lock and incident of violations that are sorted by time, and counts the incidents.
 func (g *grouper) assign(all []violation) int {
 	var ends []time.Duration
-	latest := map[string]int{}
+	latest, ofExpired := map[string]int{}, map[int32]int{}
 	for i := range all {
 		v := &all[i]
 		for k := 0; v.lock == "" && k < len(v.charge.Facts); k++ {
@@ -126,9 +127,14 @@ func (g *grouper) assign(all []violation) int {
 			v.lock = call.Lock
 		}
 		incident, ok := latest[v.lock]
-		if !ok || v.from > ends[incident] {
+		expired := g.expiredGrant(v)
+		if earlier, continues := ofExpired[expired]; continues {
+			incident = earlier
+		} else if !ok || v.from > ends[incident] {
 			incident, ends = len(ends), append(ends, v.to)
-			latest[v.lock] = incident
+		}
+		if latest[v.lock] = incident; expired != 0 {
+			ofExpired[expired] = incident
 		}
 		v.incident, ends[incident] = incident, max(ends[incident], v.to)
 	}
@@ -152,10 +158,17 @@ func (g *grouper) add(in *Incident, v *violation) {
 		}
 		if call, ok := g.acquireOf(fact); ok {
 			in.addProcess(call.Who)
-			if len(in.grants) < maxGrants {
-				in.grants = append(in.grants, call.Grant-1)
-			}
+			in.addGrant(call.Grant)
 		}
+		if fact.Is == check.WaitsFor {
+			in.addGrant(g.h.Event(int(fact.Other)).Grant)
+		}
+	}
+}
+
+func (in *Incident) addGrant(number int32) {
+	if len(in.grants) < maxGrants {
+		in.grants = append(in.grants, number-1)
 	}
 }
 

@@ -19,8 +19,12 @@ func JudgeRecord(record *check.Record) check.Verdicts {
 	for _, c := range v.Charges() {
 		limitBlame(c)
 	}
-	if v.Progress.Status == check.Stalled || v.Progress.Status == check.Deadlocked && !keepsWaiting(h, v.Progress.Facts) {
+	addFencingFailures(h, &v.Damage)
+	switch v.Progress.Status {
+	case check.Stalled:
 		v.Progress.Status = check.Unknown
+	case check.Deadlocked:
+		keepProvenDeadlocks(h, &v.Progress)
 	}
 	if facts := suspectStall(h); facts != nil && v.Progress.Status != check.Deadlocked {
 		v.Progress.Status, v.Progress.Charge = check.Unknown, check.Charge{Facts: facts}

@@ -1,6 +1,10 @@
 package logbook
 
-import "slices"
+import (
+	"cmp"
+	"container/heap"
+	"slices"
+)
 
 // none is the index of an operation that does not exist.
 const none = int32(-1)
@@ -31,6 +35,8 @@ type linker struct {
 	latestOfAny []int32
 	// newest and newestMutex are, by lock, the last grant and the last exclusive one.
 	newest, newestMutex []int32
+	// inFlight holds the grants that have been requested but not yet made, earliest first.
+	inFlight indexHeap
 	// sinceExit lists, by process or owner, the grants that its next exit ends. It has an entry only
 	// for those that ever exit.
 	sinceExit map[nameID][]int32
@@ -57,13 +63,13 @@ func (l *Log) linksFor(r Reading) []link {
 }
 
 // link finds the grant of each operation: the last acquire of its lock by its owner, or else by its
-// process. A successful extension proves a grant even if the log starts after the acquire.
+// process. A successful extension proves a grant even if the acquire is missing or timed out.
 func (l *Log) link(counts bool) []link {
 	k := linker{
 		Log: l, links: make([]link, len(l.operations)), counts: counts,
-		newest: make([]int32, len(l.names)), newestMutex: make([]int32, len(l.names)), sinceExit: map[nameID][]int32{},
-		latestOfAny: slices.Repeat([]int32{none}, len(l.names)),
-		latest:      map[holder]int32{}, depth: map[int32]int{}, beneath: map[int32]int32{},
+		newest: l.indexByName(), newestMutex: l.indexByName(), sinceExit: map[nameID][]int32{},
+		latestOfAny: l.indexByName(), inFlight: indexHeap{compare: func(a, b int) int { return l.compareGrantTimes(int32(a), int32(b)) }},
+		latest: map[holder]int32{}, depth: map[int32]int{}, beneath: map[int32]int32{},
 	}
 	for i := range l.operations {
 		if o := &l.operations[i]; o.verb == exit {
@@ -80,7 +86,7 @@ func (k *linker) next(i int32, o *operation) {
 	grant := k.grantOf(o)
 	k.links[i] = link{grant: grant, end: none}
 	switch {
-	case o.verb == acquire, o.grants() && grant == none:
+	case o.verb == acquire, o.grants() && (grant == none || k.operations[grant].outcome != succeeded):
 		k.acquire(i, o, grant)
 	case o.verb == exit:
 		for _, held := range k.sinceExit[o.process] {
@@ -101,6 +107,7 @@ func (k *linker) next(i int32, o *operation) {
 
 // acquire links acquire i, given the previous grant of the same holder.
 func (k *linker) acquire(i int32, o *operation, previous int32) {
+	k.advanceTo(o.from)
 	believes := k.isOpen(previous) && k.operations[previous].lock == o.lock
 	stillHolds := believes && !k.overtaken(previous)
 	switch {
@@ -126,20 +133,34 @@ func (k *linker) acquire(i int32, o *operation, previous int32) {
 		}
 	}
 	if o.outcome == succeeded {
-		k.newest[o.lock] = i
-		if o.isMutex() {
-			k.newestMutex[o.lock] = i
+		heap.Push(&k.inFlight, int(i))
+	}
+}
+
+// advanceTo takes in the grants that were made by a time. A blocking acquire may be granted long
+// after others that were requested later.
+func (k *linker) advanceTo(now int64) {
+	for k.inFlight.Len() > 0 && k.operations[k.inFlight.items[0]].to <= now {
+		grant := int32(heap.Pop(&k.inFlight).(int))
+		o := &k.operations[grant]
+		if k.newest[o.lock] = grant; o.isMutex() {
+			k.newestMutex[o.lock] = grant
 		}
 	}
+}
+
+func (l *Log) compareGrantTimes(a, b int32) int {
+	return cmp.Or(cmp.Compare(l.operations[a].to, l.operations[b].to), cmp.Compare(a, b))
 }
 
 // overtaken reports whether a conflicting grant was made after this one.
 func (k *linker) overtaken(grant int32) bool {
 	o := &k.operations[grant]
+	newest := k.newestMutex[o.lock]
 	if o.isMutex() {
-		return k.newest[o.lock] > grant
+		newest = k.newest[o.lock]
 	}
-	return k.newestMutex[o.lock] > grant
+	return newest != none && k.compareGrantTimes(newest, grant) > 0
 }
 
 func (k *linker) isOpen(grant int32) bool {

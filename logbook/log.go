@@ -10,7 +10,8 @@
 //
 // [Read] parses logs, [Log.History] interprets them under a [Reading], [Judge] gives the verdicts,
 // and [Incidents] groups what they found. For a long log, [Log.Events], [JudgeRecord] and [IncidentsOf]
-// give the same results in a fraction of the memory.
+// give the same results in a fraction of the memory. Clean verdicts are a pass only if the log is not
+// [Log.Unreliable] and has no [Log.Anomalies].
 package logbook
 
 import (
@@ -39,7 +40,8 @@ type Log struct {
 	Warnings []string
 	// Unreliable reports that one of the warnings could hide a violation.
 	Unreliable bool
-	// InferredProcesses reports that some records name no process, so that two may look like one.
+	// InferredProcesses reports that two processes may look like one, because some records name none
+	// or one name appears in several places.
 	InferredProcesses bool
 
 	names []string
@@ -48,11 +50,16 @@ type Log struct {
 	faults     []fault
 	// countedLinks and plainLinks are the links with and without Reading.Counts. Usually they are one slice.
 	countedLinks, plainLinks []link
+	// anomalies are those that were found while reading.
+	anomalies anomalySet
 }
 
 // nameID is an index into Log.names. Zero is the empty name. Using it keeps a long log compact and
 // free of pointers.
 type nameID int32
+
+// indexByName returns a table with the index of an operation for each name. All start as none.
+func (l *Log) indexByName() []int32 { return slices.Repeat([]int32{none}, len(l.names)) }
 
 // nameTable interns the names of a log as it spells them.
 type nameTable struct{ intern.Table }
@@ -127,6 +134,8 @@ type details struct {
 	verb                           verb
 	outcome                        outcome
 	mode                           lockMode
+	// zeroToken reports an explicit token of 0, which may be a counter's first value or mean "none".
+	zeroToken bool
 }
 
 // operation is an invocation merged with its completion.
@@ -144,6 +153,11 @@ type fault struct {
 func (o *operation) grants() bool {
 	return (o.verb == acquire || o.verb == extend) && o.outcome == succeeded
 }
+
+func (o *operation) usesLock() bool {
+	return o.verb == acquire || o.verb == extend || o.verb == release
+}
+func (o *operation) accesses() bool { return o.verb == read || o.verb == write }
 
 // isMutex reports whether the acquire o excludes every other holder.
 func (o *operation) isMutex() bool { return o.mode != shared && o.permits <= 1 }

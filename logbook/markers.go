@@ -3,6 +3,7 @@ package logbook
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"regexp"
 	"strings"
 
@@ -51,6 +52,14 @@ func (r *reader) addMarker(v view, message string) error {
 	ttl, err := r.ttlOf(v)
 	if err != nil {
 		return err
+	}
+	switch {
+	case m.MayBeRemark && r.MarkerRemarks:
+		m.Err = ""
+	case m.MayBeRemark && m.Verb == marker.Acquired:
+		r.log.anomalies.add(markerText, func() string {
+			return fmt.Sprintf("%s: the text %.60q after the lock name was read as an error.", r.position(v), m.Err)
+		})
 	}
 	e.details = markerDetails(m)
 	e.process, e.lock, e.ttl = r.names.intern(process), r.names.intern(m.Lock), cmp.Or(ttl, m.TTL)

@@ -141,6 +141,20 @@ func (r *reader) resolveProcesses() error {
 	return r.hostOnlyError
 }
 
+// noteSharedNames looks for a process that appears in several files, as replicas with one name do.
+func (r *reader) noteSharedNames() {
+	if len(r.sources) == 1 {
+		return
+	}
+	sourceOf := slices.Repeat([]int32{none}, len(r.names.Names()))
+	for i := range r.entries {
+		if e := &r.entries[i]; e.verb == acquire {
+			r.log.InferredProcesses = r.log.InferredProcesses || sourceOf[e.process] != none && sourceOf[e.process] != e.source
+			sourceOf[e.process] = e.source
+		}
+	}
+}
+
 // identifies reports whether key is a field that helps to tell the process of v.
 func (r *reader) identifies(v view, key string) bool {
 	hasRole := func(role role) bool { return slices.Contains(r.schema.keys[role], normalizeKey(key)) }

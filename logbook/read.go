@@ -34,6 +34,11 @@ type Options struct {
 	// Fields maps a standard field, such as "process", to its name in the log. Nested fields are
 	// written with dots. An empty name ignores the field.
 	Fields map[string]string
+	// Events maps an event name in the log to a recognized one, such as "acquired". An empty meaning
+	// ignores the event.
+	Events map[string]string
+	// MarkerRemarks takes text after the lock name of a marker as a remark, unless it reads like an error.
+	MarkerRemarks bool
 	// TimeUnit and TermUnit are the units of times and TTLs that are bare numbers.
 	TimeUnit, TermUnit time.Duration
 	// TimeLayout is the format of times, as for time.Parse.
@@ -75,9 +80,13 @@ func ReadSources(options Options, sources ...Source) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
+	if schema.events, err = parseEventNames(options.Events); err != nil {
+		return nil, err
+	}
 	r := &reader{
 		Options: options, log: &Log{}, schema: schema, sources: sources, labels: sourceLabels(sources),
 		names:      newNameTable(),
+		unknown:    unknownEvents{suspicions: map[string]suspicion{}, seen: map[nameID]bool{}},
 		identities: map[string]*identity{}, hostOf: map[string]string{},
 	}
 	for r.source = range sources {
@@ -88,14 +97,16 @@ func ReadSources(options Options, sources ...Source) (*Log, error) {
 	if len(r.entries) == 0 {
 		return nil, r.noRecordsError()
 	}
+	r.reportUnknownEvents()
 	if err := cmp.Or(schema.checkMappings(), r.resolveProcesses(), r.resolveTimes()); err != nil {
 		return nil, err
 	}
+	r.noteSharedNames()
 	r.sortEntries()
 	r.pairEntries()
-	r.suggestLockField()
+	r.nameLocks()
+	r.nameResources()
 	r.checkPermits()
-	r.reportUnknownEvents()
 	r.log.linkOperations()
 	return r.log, nil
 }
@@ -136,9 +147,7 @@ type reader struct {
 
 	// usesEvents reports that some record had an event name such as "lock_acquired".
 	usesEvents bool
-	// unknownEvents are the skipped event names, and unknownGrant reports that one may be a grant.
-	unknownEvents []string
-	unknownGrant  bool
+	unknown    unknownEvents
 }
 
 // sourceLabels returns the file names without directory and extension if those are distinct, and
@@ -206,11 +215,19 @@ func (r *reader) noRecordsError() error {
 	if r.log.Skipped == 0 {
 		return errors.New("the log is empty: " + want)
 	}
+	if len(r.unknown.names) > 0 {
+		return fmt.Errorf("none of these events is recognized: %.200s; say what they mean, as in --event NAME=acquired --event NAME=released", strings.Join(r.unknown.names, ", "))
+	}
 	return fmt.Errorf("no lock records in a log that starts with %.100q: %s; map other names with --field, such as --field f=action", r.firstSkipped, want)
 }
 
 func (r *reader) errorAt(e *entry, format string, args ...any) error {
 	return &Error{int(e.source), int(e.line), fmt.Errorf(format, args...)}
+}
+
+// position returns the file and line of the current record.
+func (r *reader) position(v view) string {
+	return fmt.Sprintf("%s: line %d", escape.Line(r.sources[r.source].Name), v.Line)
 }
 
 func (r *reader) describe(how string) { addOnce(&r.log.ReadAs, how) }
@@ -228,77 +245,6 @@ func addOnce(list *[]string, text string) {
 		text = "(more omitted)"
 	}
 	*list = append(*list, escape.Line(text))
-}
-
-// operationKey pairs an invocation with its completion. A process may have several under way.
-type operationKey struct {
-	process, lock, resource nameID
-	verb                    int32
-}
-
-func (d *details) key() operationKey {
-	return operationKey{d.process, d.lock, d.resource, int32(d.verb)}
-}
-
-// pairEntries turns the sorted entries into operations. A completion without an invocation is an
-// operation that took no time.
-func (r *reader) pairEntries() {
-	l, origin := r.log, r.entries[0].at
-	if date := time.Unix(0, origin).UTC(); date.Year() > 2000 {
-		l.Start = date.Truncate(time.Minute)
-		origin = l.Start.UnixNano()
-	}
-	l.Lines, l.names = len(r.entries), r.names.escaped()
-	l.operations = make([]operation, 0, r.estimateOperations())
-	pending := map[operationKey]int{}
-	for i := range r.entries {
-		e := &r.entries[i]
-		at := e.at - origin
-		if e.verb == injectFault {
-			l.faults = append(l.faults, fault{at, e.resource})
-			continue
-		}
-		if e.outcome == invoked {
-			pending[e.key()] = len(l.operations)
-		} else if index, ok := pending[e.key()]; ok {
-			delete(pending, e.key())
-			l.operations[index].complete(&e.details, at)
-			continue
-		}
-		l.operations = append(l.operations, operation{e.details, at, at})
-	}
-	r.entries = nil
-}
-
-// estimateOperations is exact unless the log lacks both some invocations and some completions.
-func (r *reader) estimateOperations() int {
-	invocations := 0
-	for i := range r.entries {
-		if r.entries[i].outcome == invoked {
-			invocations++
-		}
-	}
-	return max(invocations, len(r.entries)-invocations)
-}
-
-func (o *operation) complete(end *details, at int64) {
-	o.to, o.outcome = at, end.outcome
-	o.ttl, o.token = max(o.ttl, end.ttl), max(o.token, end.token)
-	o.owner, o.mode, o.permits = cmp.Or(end.owner, o.owner), cmp.Or(end.mode, o.mode), cmp.Or(end.permits, o.permits)
-}
-
-// suggestLockField warns if no record names its lock but an ignored field might. Guessing could
-// split one lock into many and so hide every overlap.
-func (r *reader) suggestLockField() {
-	if slices.ContainsFunc(r.log.operations, func(o operation) bool { return o.lock != 0 }) {
-		return
-	}
-	for _, key := range []string{"key", "mutex", "lock_id", "lockId", "name", "path"} {
-		if slices.Contains(r.log.Unused, key) {
-			r.warn("No record has a lock field, so all are taken as one lock. If %q names the lock, pass --field lock=%s.", key, key)
-			return
-		}
-	}
 }
 
 // checkPermits warns if the records of a semaphore disagree about its capacity.

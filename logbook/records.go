@@ -42,7 +42,9 @@ const maxWrappers = 4
 // parseRecord adds the entries that a record contains. An unrelated record adds none.
 func (r *reader) parseRecord(record *logfile.Record) error {
 	v := r.schema.view(record)
-	switch {
+	switch meaning, defined := r.schema.definition(v.get(verbField)); {
+	case defined && meaning.verb == 0:
+		return nil
 	case record.Err == nil && v.isLockRecord():
 		return r.addStructured(v)
 	case record.Err == nil && (r.usesEvents || r.hostOnlyError != nil) && v.isAccess():
@@ -64,6 +66,9 @@ func (r *reader) parseRecord(record *logfile.Record) error {
 			return err
 		}
 	}
+	if named, ok := v.withMessageAsEvent(); ok {
+		return r.addStructured(named)
+	}
 	r.noteUnknownEvent(v)
 	return v.damage()
 }
@@ -78,7 +83,7 @@ func wrapperCount(record *logfile.Record) int {
 // isLockRecord reports whether v was meant as a lock record, even if it is incomplete.
 func (v view) isLockRecord() bool {
 	f, explicit := v.lookup(verbField)
-	event, namesLock := parseEvent(f.Value)
+	event, namesLock := v.schema.parseEvent(f.Value)
 	if event.verb != 0 && (explicit || namesLock) {
 		return true
 	}
@@ -100,7 +105,7 @@ func (v view) isLockRecord() bool {
 
 // isAccess reports whether v is a read or a write of a named resource.
 func (v view) isAccess() bool {
-	event, _ := parseEvent(v.get(verbField))
+	event, _ := v.schema.parseEvent(v.get(verbField))
 	return (event.verb == read || event.verb == write) && v.get(resourceField) != "" && v.outcome(event.outcome) != 0
 }
 
@@ -160,18 +165,18 @@ func (r *reader) addStructured(v view) error {
 		r.add(v, e)
 		return nil
 	}
-	event, namesLock := parseEvent(f)
+	event, namesLock := v.schema.parseEvent(f)
 	e.verb, e.outcome = event.verb, v.outcome(event.outcome)
 	r.usesEvents = r.usesEvents || namesLock || event.outcome != 0
 	switch {
 	case e.outcome == 0 && kind == "":
 		return errors.New("the record has no type: name the field that holds invoke, ok, fail or info with --field type=NAME")
 	case e.outcome == 0:
-		return fmt.Errorf("type %.100q: want invoke, ok, fail or info", kind)
+		return fmt.Errorf("type %.100q: want invoke, ok, fail or info, or say what it means with --event, as in --event NAME=busy", kind)
 	case f == "":
 		return errors.New("the record has no f: name the field that holds the operation with --field f=NAME")
 	case e.verb == 0:
-		return fmt.Errorf("f %.100q: want acquire, extend, release, read, write or exit", f)
+		return fmt.Errorf("f %.100q: want acquire, extend, release, read, write or exit, or say what it means with --event, as in --event NAME=acquire", f)
 	}
 	e.lock, e.resource, e.owner = r.names.intern(v.get(lockField)), r.names.intern(v.get(resourceField)), r.names.intern(v.get(ownerField))
 	if err := r.parseGrantFields(v, &e.details); err != nil {
@@ -194,6 +199,7 @@ func (r *reader) parseGrantFields(v view, d *details) (err error) {
 		if d.token < 0 {
 			return fmt.Errorf("token %d: want 1 or more", d.token)
 		}
+		d.zeroToken = d.token == 0
 	}
 	if text := v.get(permitsField); text != "" {
 		permits, err := parseWhole(text, 32)

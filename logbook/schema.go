@@ -77,6 +77,8 @@ type schema struct {
 	// mapped holds the names that the user gave, and found whether any record had such a field.
 	mapped [roleCount]string
 	found  [roleCount]bool
+	// events holds the event names that the user defined, as eventKey writes them.
+	events map[string]event
 	// layouts caches the assignment for each sequence of keys, of which a log has few.
 	layouts   map[string]*layout
 	signature []byte
@@ -92,6 +94,8 @@ type layout struct {
 	// A bad value in one of them is an error; under a guessed name it may mean something else.
 	explicit []bool
 	reported bool
+	// byMessage caches the layout of withMessageAsEvent.
+	byMessage *layout
 }
 
 func newSchema(mappings map[string]string) (*schema, error) {
@@ -132,6 +136,7 @@ func (s *schema) isColumn(name string) bool {
 type view struct {
 	*logfile.Record
 	*layout
+	schema *schema
 }
 
 func (s *schema) view(record *logfile.Record) view {
@@ -147,7 +152,7 @@ func (s *schema) view(record *logfile.Record) view {
 		l = s.newLayout(record.Fields)
 		s.layouts[string(s.signature)] = l
 	}
-	return view{record, l}
+	return view{record, l, s}
 }
 
 func (s *schema) newLayout(fields []logfile.Field) *layout {

@@ -15,10 +15,10 @@ func (c *converter) Kind(i int) history.Kind { return c.events[i].kind() }
 
 func (c *converter) Time(i int) time.Duration { return time.Duration(c.timeOf(c.events[i]) + c.offset) }
 
-// Ending returns the time of the last event. A log does not say why it ends.
+// Ending returns the time of the last record. A log does not say why it ends.
 func (c *converter) Ending() (end time.Duration, _ history.Stop) {
 	if len(c.events) > 0 {
-		end = c.Time(len(c.events) - 1)
+		end = max(c.Time(len(c.events)-1), time.Duration(c.lastRecord-c.shrink+c.offset))
 	}
 	return end, 0
 }
@@ -66,7 +66,9 @@ func (c *converter) fillLockEvent(e *history.Event, i int32) {
 	o, grant := &c.operations[i], c.links[i].grant
 	e.Who, e.Lock, e.Grant = c.names[o.process], c.names[c.operations[grant].lock], grant+1
 	if e.Kind == history.Doubt {
-		e.Why = doubtReasons[c.operations[c.links[i].end].verb]
+		if e.Why = history.DoubtDeadline; !c.expires(i) {
+			e.Why = doubtReasons[c.operations[c.links[i].end].verb]
+		}
 		return
 	}
 	if grant == i {
@@ -105,12 +107,16 @@ func (c *converter) fillOutcome(e *history.Event, o *operation) {
 		return
 	}
 	from, _ := c.span(o)
-	// A renewal that logs no TTL has that of its grant.
-	e.Anchor, e.Term, e.Until = time.Duration(from+c.offset), cmp.Or(o.ttl, c.Term, c.operations[e.Grant-1].ttl), history.Forever
+	e.Anchor, e.Term, e.Until = time.Duration(from+c.offset), c.leaseOf(o, e.Grant-1), history.Forever
 	if e.Term > 0 && e.Term < history.Forever-e.Anchor {
 		e.Until = e.Anchor + e.Term
 	}
 	if e.Verb == history.Acquire {
 		e.Token = o.token
 	}
+}
+
+// leaseOf returns the TTL that o gives a grant, or 0 for none. A renewal need not repeat it.
+func (c *converter) leaseOf(o *operation, grant int32) time.Duration {
+	return cmp.Or(o.ttl, c.Term, c.operations[grant].ttl)
 }

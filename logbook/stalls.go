@@ -205,31 +205,3 @@ func (f *stallFinder) acquireReturned(i int32, e *history.Event, call int32) {
 		r.last = i
 	}
 }
-
-// keepsWaiting reports whether every process in a wait cycle is known to wait: it is blocked in an
-// acquire, or has polled repeatedly since the cycle formed. After one refusal it may have moved on.
-func keepsWaiting(h history.Source, cycle []check.Fact) bool {
-	type attempts struct{ calls, returns, polls int }
-	waiters, formed := map[lockUser]*attempts{}, int32(0)
-	for _, wait := range cycle {
-		e := h.Event(int(wait.Event))
-		waiters[lockUser{e.Lock, e.Who}], formed = &attempts{}, max(formed, wait.Other)
-	}
-	for i, e := range history.Select(h, history.Call, history.Return) {
-		switch w := waiters[lockUser{e.Lock, e.Who}]; {
-		case w == nil || e.Verb != history.Acquire:
-		case e.Kind == history.Call:
-			w.calls++
-		default:
-			if w.returns++; int32(i) > formed {
-				w.polls++
-			}
-		}
-	}
-	for _, w := range waiters {
-		if w.calls == w.returns && w.polls < 2 {
-			return false
-		}
-	}
-	return true
-}

@@ -47,11 +47,12 @@ func (c *converter) addWrites() {
 }
 
 // placeWrites puts the writes to one resource, sorted by start, in an order that their intervals
-// allow. Of those that can come next it takes the one under the oldest grant, which would be stale
-// after any other; under Reading.Worst, the one under the newest.
+// allow. Of those that can come next it takes the one with the oldest token or grant, which would be
+// stale after any other; under Reading.Worst, the one with the newest.
 func (c *converter) placeWrites(writes []placedWrite) {
+	fenced := !slices.ContainsFunc(writes, func(w placedWrite) bool { return c.operations[w.index].token == 0 })
 	byGrant := &indexHeap{compare: func(a, b int) int {
-		order := cmp.Compare(c.links[writes[a].index].grant, c.links[writes[b].index].grant)
+		order := c.compareAge(writes[a].index, writes[b].index, fenced)
 		if c.Worst {
 			order = -order
 		}
@@ -76,6 +77,19 @@ func (c *converter) placeWrites(writes []placedWrite) {
 		w.at = now
 		c.add(happens, history.Write, int32(len(c.writes)))
 		c.writes = append(c.writes, *w)
+	}
+}
+
+// compareAge orders two writes by when they were granted the lock, or first by token if fenced is set.
+func (c *converter) compareAge(a, b int32, fenced bool) int {
+	byToken := cmp.Compare(c.operations[a].token, c.operations[b].token)
+	switch first, second := c.links[a].grant, c.links[b].grant; {
+	case fenced && byToken != 0, first == second:
+		return byToken
+	case first == none || second == none:
+		return cmp.Compare(first, second)
+	default:
+		return c.compareGrantTimes(first, second)
 	}
 }
 
@@ -133,7 +147,7 @@ func (l *Log) ConcurrentWrites() bool {
 	accessed, written := make([]int64, len(l.names)), make([]int64, len(l.names))
 	for i := range l.operations {
 		o := &l.operations[i]
-		if o.outcome != succeeded || o.verb != read && o.verb != write {
+		if o.outcome != succeeded || !o.accesses() {
 			continue
 		}
 		if o.from < written[o.resource] || o.verb == write && o.from < accessed[o.resource] {

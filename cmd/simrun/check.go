@@ -22,8 +22,10 @@ type checkCommand struct {
 	*app
 	pictures
 	options logbook.Options
-	// answers holds the values of the flags that answer a logbook.Question, and of --term.
-	answers  map[string]string
+	// answers holds the values of the flags that answer a logbook.Question, --term and --unreleased.
+	answers map[string]string
+	// allowed lists the kinds of anomaly that do not rule out a pass.
+	allowed  []string
 	clocks   time.Duration
 	incident int
 	format   format
@@ -58,6 +60,11 @@ func (a *app) check() *cobra.Command {
 func (c *checkCommand) run(paths []string) error {
 	if c.clocks < 0 {
 		return usage("--clocks %s: want 0s or more", c.clocks)
+	}
+	for _, kind := range c.allowed {
+		if kinds := logbook.AnomalyKinds(); !slices.Contains(kinds, kind) {
+			return usage("--allow %s: want one of %s", kind, strings.Join(kinds, ", "))
+		}
 	}
 	if len(paths) == 0 {
 		return usage("check: want a file, such as simrun check night.jsonl, or - for standard input")

@@ -20,8 +20,13 @@ func (c *checkCommand) addFlags(f *pflag.FlagSet) {
 		"whether a failed release left the lock held, or may have freed it")
 	f.Var(choiceFlag("counts|once", func(word string) { c.answers["again"] = word }), "again",
 		"whether each re-entrant acquire needs its own release, or one release is enough")
+	f.Var(choiceFlag("held|expired", func(word string) { c.answers["unreleased"] = word }), "unreleased",
+		"whether a holder that logs nothing more still acts as one after its TTL (the default), or has stopped")
+	f.Var(&parsedFlag{syntax: "ANOMALY", parse: c.allow, repeats: true}, "allow", "pass despite a kind of anomaly, such as missing-acquire; may be repeated")
 	f.IntVar(&c.incident, "incident", 0, "show incident number `N` instead of the first")
-	f.Var(&parsedFlag{syntax: "FIELD=NAME", parse: c.mapFields, repeats: true}, "field", "read a field under another name, such as process=pod; may be repeated")
+	f.Var(pairsFlag("FIELD=NAME", &c.options.Fields), "field", "read a field under another name, such as process=pod; may be repeated")
+	f.Var(pairsFlag("NAME=MEANING", &c.options.Events), "event", "say what an event or message means, such as promoted=acquired; may be repeated")
+	f.BoolVar(&c.options.MarkerRemarks, "marker-remarks", false, "text after the lock name of a marker is a remark, unless it reads like an error")
 	f.Var(unitFlag(&c.options.TimeUnit), "time-unit", "the unit of times that are bare numbers")
 	f.Var(unitFlag(&c.options.TermUnit), "term-unit", "the unit of TTLs that are bare numbers")
 	f.StringVar(&c.options.TimeLayout, "time-layout", "", "the format of times as a Go `LAYOUT`, such as '02/01/2006 15:04:05'")
@@ -48,17 +53,8 @@ func (c *checkCommand) setZone(name string) (err error) {
 	return err
 }
 
-func (c *checkCommand) mapFields(list string) error {
-	if c.options.Fields == nil {
-		c.options.Fields = map[string]string{}
-	}
-	for pair := range strings.SplitSeq(list, ",") {
-		field, name, ok := strings.Cut(pair, "=")
-		if !ok {
-			return errFlagSyntax
-		}
-		c.options.Fields[field] = name
-	}
+func (c *checkCommand) allow(list string) error {
+	c.allowed = strings.Split(list, ",")
 	return nil
 }
 
@@ -95,4 +91,19 @@ func choiceFlag(choices string, set func(string)) *parsedFlag {
 func unitFlag(unit *time.Duration) *parsedFlag {
 	units := map[string]time.Duration{"s": time.Second, "ms": time.Millisecond, "us": time.Microsecond, "ns": time.Nanosecond}
 	return choiceFlag("s|ms|us|ns", func(word string) { *unit = units[word] })
+}
+
+// pairsFlag collects KEY=VALUE pairs, which are separated by commas.
+func pairsFlag(syntax string, pairs *map[string]string) *parsedFlag {
+	return &parsedFlag{syntax: syntax, repeats: true, parse: func(list string) error {
+		*pairs = map[string]string{}
+		for pair := range strings.SplitSeq(list, ",") {
+			key, value, ok := strings.Cut(pair, "=")
+			if !ok {
+				return errFlagSyntax
+			}
+			(*pairs)[key] = value
+		}
+		return nil
+	}}
 }

@@ -22,6 +22,7 @@ type checkJSON struct {
 	check.Verdicts
 	Linearizability linearizability.Result `json:"linearizability"`
 	Incidents       []incidentJSON         `json:"incidents"`
+	Anomalies       []logbook.Anomaly      `json:"anomalies"`
 	Notes           []string               `json:"notes"`
 }
 
@@ -51,7 +52,8 @@ func (c *checkCommand) writeJSON(w io.Writer, r *checkResult) error {
 	out := checkJSON{
 		Version: 1, Result: r.outcome.String(), Summary: r.conclusion(), Assuming: r.assumptions,
 		Input:    checkInputJSON{Files: c.files, ReadAs: []string{"trace"}, Records: r.history.Len()},
-		Verdicts: r.verdicts, Linearizability: linearizability.ResultOf(r.porcupine), Incidents: []incidentJSON{}, Notes: append([]string{}, r.notes...),
+		Verdicts: r.verdicts, Linearizability: linearizability.ResultOf(r.porcupine), Incidents: []incidentJSON{},
+		Anomalies: append([]logbook.Anomaly{}, r.anomalies...), Notes: append([]string{}, r.notes...),
 	}
 	if log := r.log; log != nil {
 		out.Input = checkInputJSON{

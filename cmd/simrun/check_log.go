@@ -60,7 +60,7 @@ func (in *interpretation) outcome() checkOutcome {
 // interpretations returns the default reading of a log, then every other combination of answers
 // to its open questions, then the worst case of clock skew and concurrent writes.
 func (c *checkCommand) interpretations(log *logbook.Log) []interpretation {
-	base := interpretation{Reading: logbook.Reading{Clocks: c.clocks}}
+	base := interpretation{Reading: logbook.Reading{Clocks: c.clocks, Expire: c.answers["unreleased"] == "expired"}}
 	base.Term, _ = time.ParseDuration(c.answers["term"]) // Both "none" and no answer mean zero.
 	all := []interpretation{base}
 	for _, q := range log.Questions() {
@@ -102,6 +102,7 @@ func (in interpretation) assuming(answer logbook.Case) interpretation {
 func (c *checkCommand) judgeLog(log *logbook.Log) (*checkResult, error) {
 	r := &checkResult{log: log, outcome: checkFailed}
 	all := c.interpretations(log)
+	r.anomalies = log.Anomalies(all[0].Reading)
 	// Only one history is kept at a time. The default comes last because it is usually shown.
 	shown := &all[len(all)-1]
 	for i := range slices.Backward(all) {
@@ -128,7 +129,11 @@ func (c *checkCommand) judgeLog(log *logbook.Log) (*checkResult, error) {
 	r.noteAlternatives(all)
 	r.noteSuspectedStall()
 	c.noteLimits(r, all)
-	return r, r.finish()
+	if err := r.finish(); err != nil {
+		return nil, err
+	}
+	c.noteDefaults(r)
+	return r, nil
 }
 
 // evaluate replaces the history and verdicts of r with those under an interpretation.
@@ -141,67 +146,6 @@ func (c *checkCommand) evaluate(r *checkResult, in *interpretation) {
 	in.needsTTL = r.verdicts.Promise.Status == check.Broken && c.answers["term"] == "" && r.log.Termless()
 	if in.needsTTL {
 		in.statuses[0] = check.Unknown
-	}
-}
-
-// noteAlternatives says how each open question changes the verdicts. Unless r is presented under
-// stated assumptions, a clean verdict that depends on one becomes unknown.
-func (r *checkResult) noteAlternatives(all []interpretation) {
-	base, v := all[0].statuses, &r.verdicts
-	for _, in := range all[1:] {
-		switch changed, q := in.statuses.unlike(base), in.question; {
-		case changed == "":
-		case q != nil:
-			r.note("If %s: %s. If %s: %s. Pass --%s %s or --%s %s.",
-				q.Either.If, changed, q.Or.If, base.unlike(in.statuses), q.Flag, q.Either.Value, q.Flag, q.Or.Value)
-		default:
-			r.note("Possible if %s: %s.", strings.Join(in.assumptions, " and "), changed)
-		}
-		for i, status := range []*check.Status{&v.Promise.Status, &v.Belief.Status, &v.Damage.Status, &v.Progress.Status} {
-			if r.assumptions == nil && in.statuses[i] != base[i] && !isViolation(*status) {
-				*status = check.Unknown
-			}
-		}
-	}
-	if slices.ContainsFunc(all, func(in interpretation) bool { return in.needsTTL }) {
-		r.note("The log gives no TTL. If the lock never expires, its promise is broken; otherwise expiry may explain the second grant. Pass --term none or, for example, --term 30s.")
-	}
-}
-
-// noteSuspectedStall makes a pass inconclusive if the lock looks stuck when the log ends.
-func (r *checkResult) noteSuspectedStall() {
-	facts := r.verdicts.Progress.Facts
-	switch {
-	case r.outcome != checkPassed || len(facts) == 0:
-	case facts[0].Is == check.MayOwn:
-		r.outcome, r.withheld = checkInconclusive, "the lock may be orphaned"
-	case facts[0].Is == check.RefusedWhileFree:
-		r.outcome, r.withheld = checkInconclusive, "a process is refused a lock that the log shows as free"
-	}
-}
-
-// noteLimits says what the log cannot show, and withholds a pass where that could hide a violation.
-func (c *checkCommand) noteLimits(r *checkResult, all []interpretation) {
-	log := r.log
-	reentrant := slices.ContainsFunc(all, func(in interpretation) bool { return in.Counts })
-	switch {
-	case !log.Granted():
-		r.withholdPass("no process ever acquired a lock in this log, so nothing was checked")
-	case log.Unreliable:
-		r.withholdPass("part of the log could not be read reliably; see the notes")
-	case log.InferredProcesses && reentrant && c.answers["again"] == "":
-		r.withholdPass("two processes may have been taken for one")
-		r.note("A process acquires a lock that it already holds. If these are different processes, pass %s or one file each; otherwise pass --again counts or --again once.", log.ProcessFlag())
-	case log.Processes() == 1:
-		r.note("The log has only one process, so it says nothing about mutual exclusion.")
-	}
-	if total := r.verdicts.Belief.Total; c.clocks == 0 && total > time.Microsecond && total < time.Second {
-		const step = 10 * time.Millisecond
-		r.note("The overlap lasts only %s. If the clocks can differ by that much, pass --clocks %s.", tell.Span(total), total.Truncate(step)+step)
-	}
-	r.notes = slices.Concat(r.notes, log.Warnings, log.Remarks())
-	if len(log.Unused) > 0 {
-		r.note("Ignored fields: %s.", strings.Join(log.Unused, ", "))
 	}
 }
 

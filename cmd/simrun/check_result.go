@@ -39,6 +39,7 @@ type checkResult struct {
 	record    *check.Record
 	porcupine check.Status
 	incidents []logbook.Incident
+	anomalies []logbook.Anomaly
 	// assumptions are what must be true for the verdicts to hold, if they are only possible.
 	assumptions []string
 	// withheld says why a result without violations is not a pass.

@@ -1,0 +1,177 @@
+package main
+
+import (
+	stdjson "encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// checkRecords runs simrun check on records such as "5 a acquired lock=x": the second, the process,
+// and then an event name with logfmt fields, or a marker. It returns the exit code, followed by the
+// kinds of each incident and anomaly, and separately the notes.
+func checkRecords(t *testing.T, records, flags string) (result, notes string) {
+	var log, out strings.Builder
+	for record := range strings.SplitSeq(records, "; ") {
+		words := strings.SplitN(record, " ", 3)
+		rest := "f=" + words[2]
+		if first, _, _ := strings.Cut(words[2], " "); first == "lock:" {
+			rest = fmt.Sprintf("msg=%q", words[2])
+		} else if strings.Contains(first, "=") {
+			rest = words[2]
+		}
+		fmt.Fprintf(&log, "time=2026-01-31T02:13:%02sZ process=%s %s\n", words[0], words[1], rest)
+	}
+	a := &app{in: strings.NewReader(log.String()), out: &out, err: &out}
+	code := a.main(t.Context(), strings.Fields("check - --format json "+flags))
+	if result = fmt.Sprint(code); code == exitUsage {
+		return result, out.String()
+	}
+	var got struct {
+		Incidents []struct{ Kinds []string }
+		Anomalies []struct{ Kind string }
+		Notes     []string
+	}
+	require.NoError(t, stdjson.Unmarshal([]byte(out.String()), &got), out.String())
+	for _, incident := range got.Incidents {
+		result += " " + strings.Join(incident.Kinds, "+")
+	}
+	for _, anomaly := range got.Anomalies {
+		result += " " + anomaly.Kind
+	}
+	return result, strings.Join(got.Notes, "\n")
+}
+
+type recordCase struct{ name, records, flags, want string }
+
+func assertRecords(t *testing.T, cases []recordCase) {
+	for _, c := range cases {
+		got, notes := checkRecords(t, c.records, c.flags)
+		assert.Equal(t, c.want, got, "%s: %s", c.name, notes)
+	}
+}
+
+// insideHold puts records from seconds 1 to 8 inside a's hold of x.
+func insideHold(records string) string {
+	return "0 a acquired lock=x; " + records + "; 9 a released lock=x"
+}
+
+func TestCheckMissingNames(t *testing.T) {
+	assertRecords(t, []recordCase{
+		{"the only lock", insideHold("1 b acquired; 2 b released"), "", "1 overlap"},
+		{"the only lock, in turn", "0 a acquired; 1 a released lock=x; 2 b acquired lock=x; 3 b released", "", "0"},
+		{"another field", insideHold("1 b acquired key=x; 2 b released key=x"), "", "3 unnamed-lock"},
+		{"another field, mapped", insideHold("1 b acquired key=x; 2 b released key=x"), "--field lock=key", "1 overlap"},
+		{"one of two locks", insideHold("1 c acquired lock=y; 2 b acquired; 3 b released"), "", "3 unnamed-lock"},
+		{"named by the invocation", insideHold("1 c acquired lock=y; 2 b acquiring lock=x; 3 b acquired; 4 b released"), "", "1 overlap"},
+		{"the only resource", "0 a acquired; 1 a released; 2 b acquired; 3 b wrote resource=r; 4 b released; 5 a wrote", "", "1 stale-write"},
+		{"one of two resources", insideHold("1 a wrote resource=r; 2 a wrote resource=s; 3 a wrote"), "", "3 unnamed-resource"},
+	})
+}
+
+func TestCheckUnseenHolders(t *testing.T) {
+	const turn = "1 b acquired; 2 b released; "
+	assertRecords(t, []recordCase{
+		{"a rotated log", "0 a released; " + turn + "3 a acquired", "", "0"},
+		{"a release after another's hold", turn + "3 a released", "", "3 missing-acquire"},
+		{"allowed", turn + "3 a released", "--allow missing-acquire", "0 missing-acquire"},
+		{"another kind allowed", turn + "3 a released", "--allow zero-token", "3 missing-acquire"},
+		{"a failed release", turn + "3 a release_failed", "", "3 missing-acquire"},
+		{"a renewal", turn + "3 a renewed", "", "3 missing-acquire"},
+		{"two holds from before the log", "0 a released; 0 c released; " + turn + "3 a acquired", "", "3 missing-acquire"},
+		{"within the clock skew", "0 a released; 1 b acquired; 9 b released", "--clocks 2s", "3 missing-acquire"},
+		{"beside a reader", "1 b acquired mode=read; 2 a released; 3 b released", "", "0"},
+		{"a writer beside a reader", "1 b acquired mode=read; 2 a released mode=write; 3 b released", "", "3 missing-acquire"},
+		{"cleanup after a refusal", insideHold("1 b busy lock=x; 2 b release_failed lock=x"), "", "0"},
+		{"a release after a refusal", insideHold("1 b busy lock=x; 2 b released lock=x"), "", "3 missing-acquire"},
+		{"a lost line", "0 a acquiring; " + turn + "3 a released", "", "3 missing-acquire"},
+		{"a renewal after a timeout", "0 a acquire_timeout; 1 a renewed; 5 b acquired; 6 a release_failed", "--term 2s", "1 overlap"},
+		{"one owner", "0 a acquired owner=o; 1 b acquired owner=o; 2 b released owner=o", "", "3 shared-owner"},
+		{"one owner, in turn", "0 a acquired owner=o; 1 a released owner=o; 2 b acquired owner=o", "", "0"},
+		{"re-entry while another is blocked", "0 a acquired; 1 b acquiring; 2 a acquired; 3 a released; 4 b acquired; 5 b released", "--again counts", "1 overlap"},
+		{"the same with both releases", "0 a acquired; 1 b acquiring; 2 a acquired; 3 a released; 4 a released; 5 b acquired", "--again counts", "0"},
+	})
+}
+
+func TestCheckUnknownWords(t *testing.T) {
+	assertRecords(t, []recordCase{
+		{"a remark", insideHold("1 b lock: acquired x after 2 retries; 2 b lock: released x."), "", "1 overlap"},
+		{"an error", insideHold("1 b lock: acquired x redislock: not obtained"), "", "0"},
+		{"unclear text", insideHold("1 b lock: acquired x for job 7"), "", "3 marker-text"},
+		{"unclear text as a remark", insideHold("1 b lock: acquired x for job 7"), "--marker-remarks", "1 overlap"},
+		{"a leader", insideHold("1 b event=became_leader lock=x"), "", "1 overlap"},
+		{"a try-lock", insideHold("1 b event=try_lock_success lock=x"), "", "1 overlap"},
+		{"a result in words", insideHold("1 b op=acquire result=granted lock=x"), "", "1 overlap"},
+		{"an ambiguous result", insideHold("1 b op=acquire result=locked lock=x"), "", "2"},
+		{"a defined result", insideHold("1 b op=acquire result=locked lock=x"), "--event locked=busy", "0"},
+		{"an unknown grant", insideHold("1 b busy lock=x; 2 b event=promoted lock=x"), "", "3 unknown-event"},
+		{"a defined grant", insideHold("1 b event=promoted lock=x"), "--event promoted=acquired", "1 overlap"},
+		{"an ignored event", insideHold("1 b event=promoted lock=x"), "--event promoted=", "0"},
+		{"a process with only unknown events", insideHold("1 b event=entered lock=x"), "", "3 unknown-event"},
+		{"a process with only messages", insideHold(`1 b msg="got it" lock=x`), "", "3 unknown-event"},
+		{"a defined message", insideHold(`1 b msg="got it" lock=x`), "--event got_it=acquired", "1 overlap"},
+		{"other events", insideHold("1 a event=job_started lock=x; 2 b event=lock_waiting lock=x; 3 b event=account_locked"), "", "0"},
+	})
+}
+
+func TestCheckWritesAndTokens(t *testing.T) {
+	const first = "0 a acquired; 1 a wrote token=2; 2 a released; "
+	assertRecords(t, []recordCase{
+		{"a newer token", first + "3 b acquired; 4 b wrote token=3", "", "0"},
+		{"an older token under a newer grant", first + "3 b acquired; 4 b wrote token=1", "", "1 stale-write"},
+		{"an older token without a grant", first + "4 b wrote token=1", "", "1 stale-write"},
+		{"an older token that is rejected", first + "4 b write_failed token=1", "", "0"},
+		{"tokens of two locks", "0 a acquired lock=x; 1 a wrote token=2; 3 b acquired lock=y; 4 b wrote token=1", "", "0"},
+		{"tokens of a semaphore", "0 a acquired permits=2; 1 b acquired permits=2; 2 b wrote token=2; 3 a wrote token=1", "", "0"},
+		{"a token reset", "0 a acquired token=9; 1 a released; 2 b acquired token=0", "", "3 zero-token"},
+		{"a write with token 0", first + "3 b acquired; 4 b wrote token=0", "", "3 zero-token"},
+		{"tokens from 0", "0 a acquired token=0; 1 a released; 2 b acquiring token=0; 3 b acquired token=1; 4 a busy token=0", "", "0"},
+		{"a write after a refusal", insideHold("1 b busy lock=x; 2 b wrote"), "", "3 unlocked-write"},
+		{"a write after the release", first + "3 b acquired; 4 a wrote", "", "3 unlocked-write"},
+		{"a write before the holder's", insideHold("1 b wrote resource=r; 2 a wrote resource=r"), "", "3 unlocked-write"},
+		{"an unguarded resource", insideHold("1 a wrote resource=r; 2 b busy lock=x; 3 b wrote resource=s"), "", "0"},
+		{"after an inner section", insideHold("1 a acquired lock=y; 2 a released lock=y; 3 b acquired lock=y; 4 a wrote"), "", "0"},
+		{"a late write that times out", first + "3 b acquired; 4 b released; 5 a write_timeout", "", "3 unlocked-write"},
+		{"a timeout within the hold", first + "3 b acquired; 4 b write_timeout; 5 b released; 6 a acquired", "", "0"},
+		{"a stale holder's last word", "0 a acquired; 5 b acquired; 6 a write_timeout", "--term 2s", "1 overlap"},
+	})
+}
+
+const (
+	silentHolder = "0 a acquired; 5 b acquired; 6 b released; 7 c acquired; 8 c released"
+	waitCycle    = "0 a acquired lock=x; 0 b acquired lock=y; 1 a acquiring lock=y; 2 b acquiring lock=x"
+)
+
+func TestCheckIncidents(t *testing.T) {
+	const expired, another = "--term 2s --unreleased expired", "; 3 c acquired lock=p; 3 d acquired lock=q; 4 c busy lock=q; 4 d busy lock=p"
+	assertRecords(t, []recordCase{
+		{"a silent holder is one incident", silentHolder, "--term 2s", "1 overlap"},
+		{"it was killed", silentHolder, expired, "0"},
+		{"it was restarted", silentHolder + "; 9 a acquired; 9 a released", expired, "0"},
+		{"it was only paused", silentHolder + "; 9 a release_failed", expired, "1 overlap"},
+		{"its lease had not expired", "0 a acquired; 1 b acquired; 2 b released; 9 b acquired", expired, "1 double-grant+overlap"},
+		{"one pause", "0 a acquired; 5 b acquired; 5 b wrote; 6 b released; 7 a wrote", "--term 2s", "1 overlap+stale-write"},
+		{"two deadlocks", waitCycle + another + "; 5 c busy lock=q; 5 d busy lock=p", "", "1 deadlocked deadlocked"},
+		{"a deadlock and an unproven cycle", waitCycle + another, "", "1 deadlocked"},
+		{"a deadlock that an exit ends", waitCycle + "; 40 a exit_ok; 41 b acquired lock=x", "--term 40s", "3 past-deadlock"},
+		{"a short wait before an exit", waitCycle + "; 5 a exit_ok; 41 b acquired lock=x", "--term 40s", "0"},
+		{"a long wait for a live holder", "0 b acquired; 1 a acquiring; 40 a exit_ok", "", "0"},
+	})
+}
+
+func TestCheckNamesTheFlag(t *testing.T) {
+	for _, c := range []recordCase{
+		{"a silent holder", silentHolder, "--term 2s", "--unreleased expired"},
+		{"a deadlock without a TTL", waitCycle, "", "--term 30s"},
+		{"locks called resources", "0 a acquired resource=x; 1 b acquired resource=y", "", "--field lock=resource"},
+		{"only unknown events", "0 a event=promoted lock=x", "", "--event NAME=acquired"},
+		{"an unknown meaning", silentHolder, "--event promoted=boss", "want NAME=MEANING"},
+		{"an unknown anomaly", silentHolder, "--allow all", "want one of unknown-event, marker-text"},
+	} {
+		_, notes := checkRecords(t, c.records, c.flags)
+		assert.Contains(t, notes, c.want, c.name)
+	}
+}

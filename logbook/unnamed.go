@@ -1,0 +1,94 @@
+package logbook
+
+import (
+	"fmt"
+	"slices"
+)
+
+// A record may leave out its lock or resource if the log has only one. Taking the missing name for
+// a second lock or resource would hide every conflict with the first.
+
+// nameCensus counts the names that some field has, as far as none, one or several.
+type nameCensus struct {
+	first            nameID
+	several, unnamed bool
+}
+
+func (c *nameCensus) add(name nameID) {
+	switch {
+	case name == 0:
+		c.unnamed = true
+	case c.first == 0:
+		c.first = name
+	case name != c.first:
+		c.several = true
+	}
+}
+
+// nameLocks gives the only lock of a log to the acquires that name none, unless they have a field
+// that may describe another. The grants that stay unnamed are anomalies.
+func (r *reader) nameLocks() {
+	l := r.log
+	var locks nameCensus
+	for i := range l.operations {
+		if o := &l.operations[i]; o.usesLock() && o.lock != 0 || o.verb == acquire {
+			locks.add(o.lock)
+		}
+	}
+	if !locks.unnamed && locks.first != 0 {
+		return
+	}
+	hasCapacity := func(o operation) bool { return o.lock == 0 && o.permits > 1 }
+	switch hint := l.lockFieldHint(); {
+	case locks.first == 0 && hint != "":
+		r.warn("No record has a lock field, so all are taken as one lock.%s", hint)
+	case locks.first != 0 && !locks.several && hint == "" && !slices.ContainsFunc(l.operations, hasCapacity):
+		r.warn("Some acquires name no lock, and are taken as those of %s.", l.names[locks.first])
+		for i := range l.operations {
+			if o := &l.operations[i]; o.usesLock() {
+				o.lock = locks.first
+			}
+		}
+	}
+}
+
+// lockFieldHint suggests a field that may name the lock. Using it unasked could split one lock into
+// many and so hide every overlap.
+func (l *Log) lockFieldHint() string {
+	const hint = " If %q names the lock, pass --field lock=%[1]s."
+	if slices.ContainsFunc(l.operations, func(o operation) bool { return o.verb == acquire && o.lock == 0 && o.resource != 0 }) {
+		return fmt.Sprintf(hint, "resource")
+	}
+	for _, name := range []string{"key", "mutex", "lockid", "lease", "leasename", "name", "path"} {
+		if i := slices.IndexFunc(l.Unused, func(key string) bool { return normalizeKey(key) == name }); i >= 0 {
+			return fmt.Sprintf(hint, l.Unused[i])
+		}
+	}
+	return ""
+}
+
+// nameResources gives the only resource that lock users access to the reads and writes that name none.
+func (r *reader) nameResources() {
+	l := r.log
+	var resources nameCensus
+	usesLock := make([]bool, len(l.names))
+	for i := range l.operations {
+		if o := &l.operations[i]; o.usesLock() {
+			usesLock[o.process] = true
+		} else if o.accesses() && usesLock[o.process] {
+			resources.add(o.resource)
+		}
+	}
+	switch {
+	case !resources.unnamed || resources.first == 0:
+	case resources.several:
+		l.anomalies.add(unnamedResource, func() string { return "Some reads or writes name no resource, and the log has several." })
+	default:
+		r.warn("Some reads or writes name no resource, and are taken as those of %s.", l.names[resources.first])
+		for i := range l.operations {
+			if o := &l.operations[i]; o.accesses() && o.resource == 0 {
+				o.resource = resources.first
+			}
+		}
+	}
+}
