@@ -26,13 +26,17 @@ func (r *Record) Porcupine(maxSteps int) Status {
 		return None
 	}
 	m := machine{left: maxSteps}
-	model, linearizable := m.model(), porcupine.CheckOperations
-	if len(r.batches) > 1 {
-		linearizable = checkOneOfMany
-	}
+	model := m.model()
 	for ops := range r.operationsByLock() {
+		var linearizable bool
+		// A long history may have a million locks, and starting porcupine's search for each is slow.
+		if len(r.batches) > 1 && isSequential(ops) {
+			linearizable = m.accepts(ops)
+		} else {
+			linearizable = porcupine.CheckOperations(model, ops)
+		}
 		switch {
-		case linearizable(model, ops):
+		case linearizable:
 		case m.left < 0:
 			return Unknown
 		default:
@@ -42,30 +46,40 @@ func (r *Record) Porcupine(maxSteps int) Status {
 	return r.undecided(Kept)
 }
 
-// checkOneOfMany checks the operations of one lock, sorted by call, in a history that may have a
-// million locks. If none overlap, they have only one order, and applying the model to it is much
-// cheaper than starting porcupine's search.
-func checkOneOfMany(model porcupine.Model, ops []porcupine.Operation) bool {
-	for i, o := range ops {
-		if o.Return <= o.Call || i > 0 && ops[i-1].Return >= o.Call {
-			return porcupine.CheckOperations(model, ops)
+// Size returns the number of completed operations that were not refused, over all locks and on the
+// busiest one. The time and memory of [Record.Porcupine] depend on them.
+func (r *Record) Size() (total, busiest int) {
+	perLock := make([]int32, len(r.locks))
+	for _, o := range r.operations {
+		if o.ret != none && o.outcome != history.Refused {
+			perLock[o.lock]++
+			total, busiest = total+1, max(busiest, int(perLock[o.lock]))
 		}
 	}
-	state, legal := model.Init(), true
-	for i := 0; legal && i < len(ops); i++ {
-		legal, state = model.Step(state, ops[i].Input, nil)
+	return total, busiest
+}
+
+// isSequential reports whether operations that are sorted by call have only one possible order.
+func isSequential(ops []porcupine.Operation) bool {
+	for i, o := range ops {
+		if o.Return <= o.Call || i > 0 && ops[i-1].Return >= o.Call {
+			return false
+		}
 	}
-	return legal
+	return true
 }
 
 // operationsByLock yields the normalised operations of each lock that has any, in porcupine's form.
+// They and their claims are valid until the next are yielded.
 func (r *Record) operationsByLock() iter.Seq[[]porcupine.Operation] {
 	return func(yield func([]porcupine.Operation) bool) {
+		var claims []claim
+		var ops []porcupine.Operation
 		for _, b := range r.batches {
-			claims := make([]claim, 0, min(len(b.operations), batchSize))
-			claims = slices.AppendSeq(claims, r.lease(b, true).claims(nil))
+			claims = slices.AppendSeq(claims[:0], r.lease(b, true).claims(nil))
 			slices.SortFunc(claims, func(a, b claim) int { return cmp.Or(cmp.Compare(a.lock, b.lock), cmp.Compare(a.call, b.call)) })
-			ops, first := make([]porcupine.Operation, len(claims)), 0
+			ops = zeroed(ops, len(claims))
+			first := 0
 			for i := range claims {
 				c := &claims[i]
 				ops[i] = porcupine.Operation{Input: c, Call: int64(c.call), Return: int64(c.ret)}
@@ -98,20 +112,36 @@ type state struct {
 	shared *sharedHolders
 }
 
+var initialState = state{loss: always, free: always, at: always}
+
+// step applies one claim, and charges it to the budget.
+func (m *machine) step(s state, c *claim) (next state, legal bool) {
+	if m.left--; m.left < 0 {
+		return s, false
+	}
+	if c.capacity == 0 {
+		return s.after(c)
+	}
+	next, legal = s.afterShared(c)
+	m.left -= len(*next.shared) // Each holder costs time and memory.
+	return next, legal
+}
+
+// accepts reports whether ops are legal in the given order.
+func (m *machine) accepts(ops []porcupine.Operation) bool {
+	s, legal := initialState, true
+	for i := 0; legal && i < len(ops); i++ {
+		s, legal = m.step(s, ops[i].Input.(*claim))
+	}
+	return legal
+}
+
 func (m *machine) model() porcupine.Model {
 	return porcupine.Model{
-		Init: func() any { return state{loss: always, free: always, at: always} },
+		Init: func() any { return initialState },
 		Step: func(s, input, _ any) (bool, any) {
-			if m.left--; m.left < 0 {
-				return false, s
-			}
-			if c := input.(*claim); c.capacity > 0 {
-				next, ok := s.(state).afterShared(c)
-				m.left -= len(*next.shared) // Each holder costs time and memory.
-				return ok, next
-			}
-			next, ok := s.(state).after(input.(*claim))
-			return ok, next
+			next, legal := m.step(s.(state), input.(*claim))
+			return legal, next
 		},
 		Equal: func(a, b any) bool { return a.(state).equal(b.(state)) },
 		Hash:  func(s any) uint64 { return s.(state).hash() },

@@ -21,7 +21,10 @@ import (
 // because an unfinished search would look like a violation.
 func Visualize(w io.Writer, h *history.History, maxSteps int) error {
 	r := Read(h)
-	partitions := slices.Collect(r.operationsByLock())
+	var partitions [][]porcupine.Operation
+	for ops := range r.operationsByLock() {
+		partitions = append(partitions, cloneOperations(ops))
+	}
 	annotations := faultAnnotations(h)
 	if len(partitions) == 0 {
 		annotations = append(annotations, porcupine.Annotation{Tag: "note", Description: "no lock operation succeeded"})
@@ -150,4 +153,13 @@ func faultAnnotations(h *history.History) []porcupine.Annotation {
 		}
 	}
 	return annotations
+}
+
+// cloneOperations copies operations together with their claims.
+func cloneOperations(ops []porcupine.Operation) []porcupine.Operation {
+	ops = slices.Clone(ops)
+	for i := range ops {
+		ops[i].Input = new(*ops[i].Input.(*claim))
+	}
+	return ops
 }

@@ -2,7 +2,6 @@ package logbook
 
 import (
 	"fmt"
-	"slices"
 	"sort"
 	"strings"
 )
@@ -19,7 +18,7 @@ type longWait struct {
 // auditWaits looks for wait cycles that an exit ended, as when a liveness probe kills a deadlocked
 // pod. The progress verdict only sees the waits that are open when the log ends.
 func (a *auditor) auditWaits() {
-	if !slices.ContainsFunc(a.operations, func(o operation) bool { return o.verb == exit }) {
+	if !a.has(exit) {
 		return
 	}
 	waitsOf := map[nameID][]longWait{}

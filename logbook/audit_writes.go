@@ -3,13 +3,12 @@ package logbook
 import (
 	"cmp"
 	"fmt"
-	"slices"
 )
 
 // auditWrites looks for writes outside a critical section that conflict with another's hold. The
 // damage verdict compares writes by their grants, and only those that are known to have succeeded.
 func (a *auditor) auditWrites() {
-	if !slices.ContainsFunc(a.operations, func(o operation) bool { return o.verb == write }) {
+	if !a.has(write) {
 		return
 	}
 	guards, soleResource := a.firstGuards()

@@ -21,9 +21,6 @@ type link struct {
 	inner bool
 }
 
-// holder is a process or owner, with a lock that it may hold.
-type holder struct{ lock, who nameID }
-
 // linker finds the links in one pass over the operations.
 type linker struct {
 	*Log
@@ -31,7 +28,7 @@ type linker struct {
 	// counts is Reading.Counts.
 	counts bool
 	// latestOfAny is, by process or owner, its last grant. latest holds its last of each other lock.
-	latest      map[holder]int32
+	latest      grantsByHolder
 	latestOfAny []int32
 	// newest and newestMutex are, by lock, the last grant and the last exclusive one.
 	newest, newestMutex []int32
@@ -69,7 +66,7 @@ func (l *Log) link(counts bool) []link {
 		Log: l, links: make([]link, len(l.operations)), counts: counts,
 		newest: l.indexByName(), newestMutex: l.indexByName(), sinceExit: map[nameID][]int32{},
 		latestOfAny: l.indexByName(), inFlight: indexHeap{compare: func(a, b int) int { return l.compareGrantTimes(int32(a), int32(b)) }},
-		latest: map[holder]int32{}, depth: map[int32]int{}, beneath: map[int32]int32{},
+		latest: newGrantsByHolder(len(l.names)), depth: map[int32]int{}, beneath: map[int32]int32{},
 	}
 	for i := range l.operations {
 		if o := &l.operations[i]; o.verb == exit {
@@ -180,7 +177,7 @@ func (k *linker) setLatest(grant int32) {
 			continue
 		}
 		if previous := k.latestOfAny[who]; previous != none && k.operations[previous].lock != o.lock {
-			k.latest[holder{k.operations[previous].lock, who}] = previous
+			k.latest.set(holder{k.operations[previous].lock, who}, previous)
 		}
 		k.latestOfAny[who] = grant
 	}
@@ -203,7 +200,7 @@ func (k *linker) latestOf(o *operation) int32 {
 		if grant := k.latestOfAny[who]; grant != none && (o.lock == 0 || o.lock == k.operations[grant].lock) {
 			return grant
 		}
-		if grant, ok := k.latest[holder{o.lock, who}]; ok {
+		if grant, ok := k.latest.get(holder{o.lock, who}); ok {
 			return grant
 		}
 	}

@@ -167,6 +167,10 @@ func (l *Log) Granted() bool {
 	return slices.ContainsFunc(l.operations, func(o operation) bool { return o.grants() })
 }
 
+func (l *Log) has(v verb) bool {
+	return slices.ContainsFunc(l.operations, func(o operation) bool { return o.verb == v })
+}
+
 // Termless reports whether some grant has no TTL in the log.
 func (l *Log) Termless() bool {
 	return slices.ContainsFunc(l.operations, func(o operation) bool { return o.verb == acquire && o.grants() && o.ttl == 0 })

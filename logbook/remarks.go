@@ -3,7 +3,6 @@ package logbook
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 )
 
@@ -13,7 +12,7 @@ const maxRemarks = 5
 // Remarks describes suspicious writes that no verdict covers: those with an unknown outcome, and
 // those made without a lock while another process held the one that guards the resource.
 func (l *Log) Remarks() []string {
-	if !slices.ContainsFunc(l.operations, func(o operation) bool { return o.verb == write }) {
+	if !l.has(write) {
 		return nil
 	}
 	var remarks []string

@@ -143,6 +143,9 @@ func (c *converter) fillWrite(e *history.Event, w *placedWrite) {
 // ConcurrentWrites reports whether a write overlaps another access to its resource. If none does
 // and there is no clock skew, Reading.Worst changes nothing.
 func (l *Log) ConcurrentWrites() bool {
+	if !l.has(write) {
+		return false
+	}
 	// These hold, by resource, the first instant after all accesses and all writes so far.
 	accessed, written := make([]int64, len(l.names)), make([]int64, len(l.names))
 	for i := range l.operations {

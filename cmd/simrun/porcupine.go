@@ -23,7 +23,7 @@ func savePorcupine(path string, page *web.Page) error {
 	h := page.Runs[max(broken, 0)].History
 	err := outfile.GuardMarkup(path)
 	if err == nil {
-		err = outfile.WriteFunc(path, func(w io.Writer) error { return check.Visualize(w, h, linearizability.Budget(h)) })
+		err = outfile.WriteFunc(path, func(w io.Writer) error { return check.Visualize(w, h, linearizability.Budget(check.Read(h))) })
 	}
 	if err != nil {
 		return usage("--porcupine: %v", err)

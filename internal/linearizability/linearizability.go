@@ -8,7 +8,6 @@ import (
 
 	"locksim/check"
 	"locksim/history"
-	"locksim/internal/intern"
 )
 
 // Result is porcupine's answer, as it appears in text and JSON output.
@@ -36,28 +35,15 @@ const (
 	maxCacheBits = 1 << 30
 )
 
-// Budget returns the number of model steps that porcupine may take on h. It
-// depends only on h, so the result is the same on every machine. It is 0 if the
+// Budget returns the number of model steps that porcupine may take on a history. It
+// depends on nothing else, so the result is the same on every machine. It is 0 if the
 // limits would not allow even one step per operation.
-func Budget(h history.Source) int {
-	var locks intern.Table
-	var perLock []int32
-	total, steps := 0, maxSteps
-	for _, e := range history.Select(h, history.Return) {
-		if e.Outcome == history.Refused {
-			continue
-		}
-		lock := locks.Add(e.Lock)
-		if int(lock) == len(perLock) {
-			perLock = append(perLock, 0)
-		}
-		perLock[lock]++
-		total++
-		if steps = min(steps, maxCacheBits/int(perLock[lock])); steps < total {
-			return 0
-		}
+func Budget(record *check.Record) int {
+	total, busiest := record.Size()
+	if steps := min(maxSteps, maxCacheBits/max(1, busiest)); steps >= total {
+		return steps
 	}
-	return steps
+	return 0
 }
 
 // Check runs porcupine on h. promise is the sweep's verdict on the same history;
@@ -71,7 +57,7 @@ func Check(h *history.History, promise check.Status) (Result, error) {
 
 // Confirm is [Check] for a history that has been read. It returns porcupine's answer as a status.
 func Confirm(record *check.Record, promise check.Status) (check.Status, error) {
-	budget := Budget(record.Source())
+	budget := Budget(record)
 	if promise == check.Unknown || budget == 0 {
 		return check.Unknown, nil
 	}
