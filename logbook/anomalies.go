@@ -31,6 +31,7 @@ const (
 	unnamedResource
 	missingAcquire
 	sharedOwner
+	sharedProcess
 	unlockedWrite
 	tokenZero
 	pastDeadlock
@@ -42,8 +43,8 @@ type anomalySet [anomalyKindCount]Anomaly
 
 var anomalyTemplates = anomalySet{
 	unknownEvent: {
-		Kind: "unknown-event", Verdict: "belief", Summary: "an unrecognized event may be a grant",
-		Advice: "Say what it means with --event, as in --event NAME=acquired or --event NAME=released.",
+		Kind: "unknown-event", Verdict: "belief", Summary: "an unrecognized event may be a grant or a write",
+		Advice: "Say what it means with --event, as in --event NAME=acquired, NAME=wrote or 'Got lock {lock}=acquired'.",
 	},
 	markerText: {
 		Kind: "marker-text", Verdict: "belief", Summary: "a marker that was read as a refusal may be a grant",
@@ -64,6 +65,10 @@ var anomalyTemplates = anomalySet{
 	sharedOwner: {
 		Kind: "shared-owner", Verdict: "belief", Summary: "two processes hold a lock under the same owner",
 		Advice: "They were taken as one holder. If they must exclude each other, pass --field owner= with no name.",
+	},
+	sharedProcess: {
+		Kind: "shared-process", Verdict: "belief", Summary: "one process holds a lock under two owners or tokens",
+		Advice: "They were taken as one holder. Tell them apart with --field worker=NAME, as in --field worker=owner.",
 	},
 	unlockedWrite: {
 		Kind: "unlocked-write", Verdict: "damage", Summary: "a process writes without holding the lock",

@@ -22,12 +22,16 @@ func (a *auditor) auditGrants() {
 	lastAttempt := a.indexByName()
 	// inherited holds, by lock, the first sign of a hold that is older than the log.
 	inherited := map[nameID]*operation{}
+	reacquired := map[int32]*operation{}
 	for i := range a.operations {
 		o, grant := &a.operations[i], a.links[i].grant
 		if a.opensGrant(int32(i)) && o.lock == 0 && locks.first != 0 {
 			a.found.add(unnamedLock, func() string {
 				return fmt.Sprintf("%s's grant at %s names no lock, although other records do.%s", a.names[o.process], seconds(o.to), a.lockFieldHint())
 			})
+		}
+		if grant != none && grant != int32(i) {
+			a.auditIdentity(o, grant, reacquired)
 		}
 		if o.verb == acquire {
 			lastAttempt[o.process] = int32(i)
@@ -89,3 +93,23 @@ func (a *auditor) auditOwner(o, grant *operation) {
 		})
 	}
 }
+
+// auditIdentity reports an operation under a grant whose owner or token is not that of the latest
+// acquire, which may therefore not have been re-entrant. reacquired holds that acquire by grant.
+func (a *auditor) auditIdentity(o *operation, grant int32, reacquired map[int32]*operation) {
+	latest := reacquired[grant]
+	if o.verb == acquire {
+		latest, reacquired[grant] = cmp.Or(latest, &a.operations[grant]), o
+		if ttl := int64(a.leaseOf(latest, grant)); ttl > 0 && o.to-latest.from >= ttl {
+			return // The process may have been restarted, or have left the lock to expire.
+		}
+	}
+	if latest != nil && latest.isMutex() && (differ(o.owner, latest.owner) || o.verb != extend && differ(o.token, latest.token)) {
+		a.found.add(sharedProcess, func() string {
+			return fmt.Sprintf("%s acquires %s at %s, and uses it with another owner or token at %s.", a.names[o.process], a.lockName(latest.lock), seconds(latest.to), seconds(o.to))
+		})
+	}
+}
+
+// differ reports whether two optional values are both given and are not equal.
+func differ[T nameID | int64](a, b T) bool { return a != 0 && b != 0 && a != b }

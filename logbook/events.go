@@ -1,10 +1,8 @@
 package logbook
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -14,6 +12,8 @@ type event struct {
 	verb    verb
 	outcome outcome
 }
+
+func (e event) withoutOutcome() event { return event{verb: e.verb} }
 
 // events holds event names without separators and without the word "lock".
 var events = func() map[string]event {
@@ -30,6 +30,7 @@ var events = func() map[string]event {
 	for name, verb := range operations {
 		names[name] = event{verb: verb}
 		names[name+"succeeded"], names["failedto"+name] = event{verb, succeeded}, event{verb, failed}
+		names["couldnot"+name], names["unableto"+name] = event{verb, failed}, event{verb, failed}
 		for suffix, outcome := range outcomes {
 			names[name+suffix] = event{verb, outcome}
 		}
@@ -43,7 +44,8 @@ var synonyms = map[string]event{
 	"leaseacquired": {acquire, succeeded}, "leaserenewed": {extend, succeeded},
 	"leaselost": {extend, failed}, "leasereleased": {release, succeeded},
 	"becameleader": {acquire, succeeded}, "startedleading": {acquire, succeeded}, "leadershipacquired": {acquire, succeeded},
-	"lostleadership": {extend, failed}, "leadershiplost": {extend, failed},
+	// A leader gives up by its own deadline, so these say nothing about the lease.
+	"lostleadership": {release, indeterminate}, "leadershiplost": {release, indeterminate},
 	"stoppedleading": {release, indeterminate}, "steppeddown": {release, indeterminate}, "resigned": {release, succeeded},
 }
 
@@ -64,10 +66,32 @@ func (s *schema) parseEvent(text string) (e event, namesLock bool) {
 		return synonym, false
 	}
 	before, after, namesLock := strings.Cut(key, "lock")
-	if before == "read" || before == "write" {
-		return event{}, true // "write_lock" is a kind of lock, not a write.
+	if namesLock {
+		before, _ = cutMode(before) // "write_lock" is a kind of lock, not a write.
 	}
 	return events[before+after], namesLock
+}
+
+// cutMode splits the mode from the part of an event name that precedes "lock".
+func cutMode(text string) (string, lockMode) {
+	for _, word := range [...]string{"read", "write", "shared", "exclusive"} {
+		if rest, found := strings.CutSuffix(text, word); found {
+			return rest, modes[word]
+		}
+	}
+	if text == "r" || text == "w" {
+		return "", modes[text]
+	}
+	return text, 0
+}
+
+// modeInName returns the mode in a name such as "read_lock_acquired", or zero.
+func modeInName(name string) lockMode {
+	before, _, namesLock := strings.Cut(eventKey(name), "lock")
+	if _, mode := cutMode(before); namesLock && !strings.HasSuffix(before, "thread") {
+		return mode
+	}
+	return 0
 }
 
 // definition returns the meaning that the user gave to an event name. It is zero for an ignored event.
@@ -89,54 +113,4 @@ func parseEventNames(meanings map[string]string) (map[string]event, error) {
 		defined[eventKey(name)] = meaning
 	}
 	return defined, nil
-}
-
-var (
-	booleans = map[string]outcome{"true": succeeded, "false": failed}
-	// negativeKey matches the fields in which true does not mean success.
-	negativeKey = regexp.MustCompile(`(?i)fail|err`)
-)
-
-// outcome returns the outcome of a record whose event name implies the given one, or zero if it is
-// unreadable. A boolean or an event name cannot say "unknown", so the error's text decides that.
-func (v view) outcome(implied outcome) outcome {
-	field, _ := v.lookup(typeField)
-	if stated := keyword(outcomes, field.Value); stated != 0 {
-		return stated
-	}
-	if field.Value != "" {
-		if implied = cmp.Or(keyword(booleans, field.Value), v.namedOutcome(field.Value)); implied == 0 || negativeKey.MatchString(field.Key) {
-			return 0
-		}
-	}
-	if implied == failed && networkError.MatchString(cmp.Or(v.Get("error"), v.Get("err"))) {
-		return indeterminate
-	}
-	return implied
-}
-
-// namedOutcome reads an event name in place of an outcome, as in op=acquire result=busy.
-func (v view) namedOutcome(name string) outcome {
-	result, _ := v.schema.parseEvent(name)
-	_, defined := v.schema.definition(name)
-	_, ambiguous := synonyms[eventKey(name)] // "locked" may mean "by somebody else".
-	if operation, _ := v.schema.parseEvent(v.get(verbField)); result.verb != operation.verb || ambiguous && !defined {
-		return 0
-	}
-	return result.outcome
-}
-
-// withMessageAsEvent returns v with its message in the role of f, if the user has defined that
-// message as an event.
-func (v view) withMessageAsEvent() (view, bool) {
-	if meaning, _ := v.schema.definition(v.get(messageField)); meaning.verb == 0 {
-		return v, false
-	}
-	if v.byMessage == nil {
-		renamed := *v.layout
-		renamed.candidates[verbField] = v.candidates[messageField]
-		v.byMessage = &renamed
-	}
-	v.layout = v.byMessage
-	return v, true
 }

@@ -32,6 +32,8 @@ type Log struct {
 	Lines int
 	// Skipped is the number of records that are not about locks.
 	Skipped int
+	// Duplicates is the number of lock records that repeat another in time and content, and were kept.
+	Duplicates int
 	// Unused lists the fields of lock records that were ignored.
 	Unused []string
 	// ReadAs describes how the input was interpreted: its formats, field names, units and order.

@@ -58,7 +58,7 @@ func (r *reader) addMarker(v view, message string) error {
 		m.Err = ""
 	case m.MayBeRemark && m.Verb == marker.Acquired:
 		r.log.anomalies.add(markerText, func() string {
-			return fmt.Sprintf("%s: the text %.60q after the lock name was read as an error.", r.position(v), m.Err)
+			return fmt.Sprintf("%s: the text %.60q after the lock name was read as an error.", r.position(r.source, v.Line), m.Err)
 		})
 	}
 	e.details = markerDetails(m)

@@ -65,8 +65,7 @@ func (r *reader) estimateOperations() int {
 
 // awaits reports whether end can complete o. Either record may leave out the lock or the resource.
 func (o *operation) awaits(end *details) bool {
-	agree := func(a, b nameID) bool { return a == b || a == 0 || b == 0 }
-	return o.outcome == invoked && o.verb == end.verb && agree(o.lock, end.lock) && agree(o.resource, end.resource)
+	return o.outcome == invoked && o.verb == end.verb && !differ(o.lock, end.lock) && !differ(o.resource, end.resource)
 }
 
 func (o *operation) complete(end *details, at int64) {

@@ -22,6 +22,8 @@ func (r *reader) processOf(v view, isMarker bool) string {
 	// Python's logging puts the PID in "process", and that is the same in every container.
 	isPID := !mapped && isDigits(process) && (isMarker || v.Get("levelname") != "")
 	switch {
+	case process != "" && !isPID && r.schema.mapped[workerField] != "" && v.get(workerField) != "":
+		return r.namedProcess(v, process) + "/" + v.get(workerField)
 	case process != "" && !isPID:
 		return r.namedProcess(v, process)
 	case process == "" && (mapped || len(v.candidates[processField]) > 0 && !isMarker):
@@ -141,8 +143,10 @@ func (r *reader) resolveProcesses() error {
 	return r.hostOnlyError
 }
 
-// noteSharedNames looks for a process that appears in several files, as replicas with one name do.
+// noteSharedNames looks for signs that one name stands for several contenders: an ignored field
+// for the thread, or a process that appears in several files, as replicas with one name do.
 func (r *reader) noteSharedNames() {
+	r.log.InferredProcesses = r.log.InferredProcesses || slices.ContainsFunc(r.log.Unused, threadLikeKey.MatchString)
 	if len(r.sources) == 1 {
 		return
 	}
@@ -159,7 +163,7 @@ func (r *reader) noteSharedNames() {
 func (r *reader) identifies(v view, key string) bool {
 	hasRole := func(role role) bool { return slices.Contains(r.schema.keys[role], normalizeKey(key)) }
 	if process := v.get(processField); process != "" {
-		return hasRole(hostField) && (isDigits(process) || r.schema.mapped[hostField] != "")
+		return hasRole(hostField) && (isDigits(process) || r.schema.mapped[hostField] != "") || hasRole(workerField) && r.schema.mapped[workerField] != ""
 	}
 	origin := v.Origin()
 	return hasRole(hostField) || hasRole(pidField) || hasRole(workerField) || origin != "" && v.Get(key) == origin
@@ -178,11 +182,17 @@ func (v view) noProcessError(problem string) error {
 
 var (
 	processLikeKey = regexp.MustCompile(`(?i)thread|routine|proc|client|node|task|actor|holder|replica|member|container|who`)
+	threadLikeKey  = regexp.MustCompile(`(?i)thread|routine|worker`)
 	loggerKey      = regexp.MustCompile(`(?i)level|severity|logger|caller|^(msg|message)$`)
 )
 
 // ProcessFlag suggests a --field flag that names the process, from the fields that were ignored.
-func (l *Log) ProcessFlag() string { return processFlag(l.Unused) }
+func (l *Log) ProcessFlag() string {
+	if i := slices.IndexFunc(l.Unused, threadLikeKey.MatchString); i >= 0 {
+		return fmt.Sprintf("--field worker=%.80s", l.Unused[i]) // Thread names repeat across processes.
+	}
+	return processFlag(l.Unused)
+}
 
 func processFlag(keys []string) string {
 	keys = slices.DeleteFunc(slices.Clone(keys), loggerKey.MatchString)

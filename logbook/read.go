@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -35,7 +34,7 @@ type Options struct {
 	// written with dots. An empty name ignores the field.
 	Fields map[string]string
 	// Events maps an event name in the log to a recognized one, such as "acquired". An empty meaning
-	// ignores the event.
+	// ignores the event. A name with * or a placeholder such as {lock} is a pattern for messages.
 	Events map[string]string
 	// MarkerRemarks takes text after the lock name of a marker as a remark, unless it reads like an error.
 	MarkerRemarks bool
@@ -47,6 +46,8 @@ type Options struct {
 	Zone *time.Location
 	// Order decides between the lines of a process and their times where the two disagree.
 	Order Order
+	// DropDuplicates keeps only one of several records that are equal in time and content. It implies ByTime.
+	DropDuplicates bool
 	// SkipDamaged turns an unreadable lock record from an error into a warning.
 	SkipDamaged bool
 }
@@ -83,6 +84,12 @@ func ReadSources(options Options, sources ...Source) (*Log, error) {
 	if schema.events, err = parseEventNames(options.Events); err != nil {
 		return nil, err
 	}
+	if schema.patterns, err = parsePatterns(options.Events); err != nil {
+		return nil, err
+	}
+	if options.DropDuplicates {
+		options.Order = cmp.Or(options.Order, ByTime)
+	}
 	r := &reader{
 		Options: options, log: &Log{}, schema: schema, sources: sources, labels: sourceLabels(sources),
 		names:      newNameTable(),
@@ -101,8 +108,12 @@ func ReadSources(options Options, sources ...Source) (*Log, error) {
 	if err := cmp.Or(schema.checkMappings(), r.resolveProcesses(), r.resolveTimes()); err != nil {
 		return nil, err
 	}
+	if err := r.resolveMessages(); err != nil {
+		return nil, err
+	}
 	r.noteSharedNames()
 	r.sortEntries()
+	r.findDuplicates()
 	r.pairEntries()
 	r.nameLocks()
 	r.nameResources()
@@ -114,8 +125,10 @@ func ReadSources(options Options, sources ...Source) (*Log, error) {
 // entry is a parsed lock record.
 type entry struct {
 	details
-	timestamp
+	at           int64
 	source, line int32
+	kind         timeKind
+	provenance   provenance
 }
 
 // reader holds the state of one ReadSources call.
@@ -148,20 +161,7 @@ type reader struct {
 	// usesEvents reports that some record had an event name such as "lock_acquired".
 	usesEvents bool
 	unknown    unknownEvents
-}
-
-// sourceLabels returns the file names without directory and extension if those are distinct, and
-// otherwise the full names.
-func sourceLabels(sources []Source) []string {
-	var short, full []string
-	for _, s := range sources {
-		base := strings.TrimSuffix(filepath.Base(s.Name), ".gz")
-		short, full = append(short, cmp.Or(strings.TrimSuffix(base, filepath.Ext(base)), base)), append(full, s.Name)
-	}
-	if len(slices.Compact(slices.Sorted(slices.Values(short)))) < len(short) {
-		return full
-	}
-	return short
+	messages   messageState
 }
 
 func (r *reader) readSource() error {
@@ -209,6 +209,9 @@ func (r *reader) visit(record *logfile.Record) error {
 
 func (r *reader) noRecordsError() error {
 	const want = `want records with time, process, type and f, or "lock: acquired NAME" lines`
+	if r.messages.unreadable != nil {
+		return r.messages.unreadable
+	}
 	if r.log.Skipped == 0 && r.log.Unreliable {
 		return fmt.Errorf("no readable lock records: %s", r.log.Warnings[0])
 	}
@@ -218,16 +221,15 @@ func (r *reader) noRecordsError() error {
 	if len(r.unknown.names) > 0 {
 		return fmt.Errorf("none of these events is recognized: %.200s; say what they mean, as in --event NAME=acquired --event NAME=released", strings.Join(r.unknown.names, ", "))
 	}
-	return fmt.Errorf("no lock records in a log that starts with %.100q: %s; map other names with --field, such as --field f=action", r.firstSkipped, want)
+	return fmt.Errorf("no lock records in a log that starts with %.100q: %s; map other names with --field, such as --field f=action, or define messages, as in --event 'Got lock {lock}=acquired'", r.firstSkipped, want)
 }
 
 func (r *reader) errorAt(e *entry, format string, args ...any) error {
 	return &Error{int(e.source), int(e.line), fmt.Errorf(format, args...)}
 }
 
-// position returns the file and line of the current record.
-func (r *reader) position(v view) string {
-	return fmt.Sprintf("%s: line %d", escape.Line(r.sources[r.source].Name), v.Line)
+func (r *reader) position(source, line int) string {
+	return fmt.Sprintf("%s: line %d", escape.Line(r.sources[source].Name), line)
 }
 
 func (r *reader) describe(how string) { addOnce(&r.log.ReadAs, how) }

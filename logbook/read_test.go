@@ -185,14 +185,16 @@ func TestClockJumpKeepsTheOrderOfLines(t *testing.T) {
 
 // FuzzRead checks that whatever can be read can be judged, and that porcupine agrees.
 func FuzzRead(f *testing.F) {
-	fuzzseed.Add(f, append(slices.Sorted(maps.Values(variants(f))), renderWith("$F", "write"))...)
+	fuzzseed.Add(f, append(slices.Sorted(maps.Values(variants(f))), renderWith("$F", "write"), withTime(grantLines["zap console"], grantLines["Java pairs"]),
+		withTime(grantLines["Python dictionary"], grantLines["structlog console"]), withTime("$T w1 got inv"))...)
 	f.Fuzz(func(t *testing.T, text string) {
-		l, err := readText(Options{SkipDamaged: true}, text)
+		l, err := readText(Options{SkipDamaged: true, Events: map[string]string{"{process} got {lock}": "acquired"}}, text)
 		if err != nil {
 			return
 		}
 		l.Remarks()
-		for _, r := range []Reading{{}, {Clocks: time.Second}, {Clocks: time.Second, Worst: true, Counts: true, Effective: true, Term: time.Second}} {
+		for _, r := range []Reading{{}, {Clocks: time.Second, Expire: true}, {Clocks: time.Second, Worst: true, Counts: true, Effective: true, Term: time.Second}} {
+			l.Anomalies(r)
 			h := l.History(r)
 			v := Judge(h)
 			require.Contains(t, []check.Status{v.Promise.Status, check.Unknown}, check.Porcupine(h, 10_000))

@@ -24,7 +24,10 @@ var (
 		"fail": failed, "failed": failed, "failure": failed,
 		"info": indeterminate, "unknown": indeterminate, "timeout": indeterminate,
 	}
-	modes = map[string]lockMode{"read": shared, "shared": shared, "write": exclusive, "exclusive": exclusive}
+	modes = map[string]lockMode{
+		"read": shared, "reader": shared, "readonly": shared, "shared": shared, "share": shared, "r": shared, "ro": shared, "s": shared,
+		"write": exclusive, "writer": exclusive, "exclusive": exclusive, "w": exclusive, "x": exclusive,
+	}
 )
 
 // keyword looks up a word, ignoring case, padding, single quotes and EDN's colon.
@@ -66,10 +69,12 @@ func (r *reader) parseRecord(record *logfile.Record) error {
 			return err
 		}
 	}
-	if named, ok := v.withMessageAsEvent(); ok {
-		return r.addStructured(named)
+	v, pattern := v.matchPattern()
+	message := cmp.Or(pattern, v.message())
+	if isEvent, err := r.addMessage(v, message); isEvent {
+		return err
 	}
-	r.noteUnknownEvent(v)
+	r.noteUnknownEvent(v, message)
 	return v.damage()
 }
 
@@ -88,7 +93,7 @@ func (v view) isLockRecord() bool {
 		return true
 	}
 	kind, explicitType := v.lookup(typeField)
-	outcome, process := v.outcome(0), v.get(processField)
+	outcome, process := v.outcome(event.withoutOutcome()), v.get(processField)
 	switch {
 	case strings.TrimPrefix(process, ":") == nemesis:
 		return true
@@ -106,7 +111,7 @@ func (v view) isLockRecord() bool {
 // isAccess reports whether v is a read or a write of a named resource.
 func (v view) isAccess() bool {
 	event, _ := v.schema.parseEvent(v.get(verbField))
-	return (event.verb == read || event.verb == write) && v.get(resourceField) != "" && v.outcome(event.outcome) != 0
+	return (event.verb == read || event.verb == write) && v.get(resourceField) != "" && v.outcome(event) != 0
 }
 
 var (
@@ -150,6 +155,12 @@ func hasLockFragment(text string) bool {
 
 // addStructured adds a record with type and f fields.
 func (r *reader) addStructured(v view) error {
+	r.messages.recordsNameProcesses = r.messages.recordsNameProcesses || len(v.candidates[processField]) > 0
+	return r.addEvent(v, v.get(verbField), fromRecord)
+}
+
+// addEvent adds a record whose operation or event name is f.
+func (r *reader) addEvent(v view, f string, source provenance) error {
 	e, err := r.newEntry(v, v.Text)
 	if err != nil {
 		return err
@@ -158,19 +169,21 @@ func (r *reader) addStructured(v view) error {
 	if process == "" {
 		return v.noProcessError("the record has no process")
 	}
-	e.process = r.names.intern(process)
-	f, kind := v.get(verbField), v.get(typeField)
+	e.process, e.provenance = r.names.intern(process), source
+	kind := v.get(typeField)
 	if strings.TrimPrefix(process, ":") == nemesis {
 		e.verb, e.resource = injectFault, r.names.intern(cmp.Or(f, kind))
 		r.add(v, e)
 		return nil
 	}
 	event, namesLock := v.schema.parseEvent(f)
-	e.verb, e.outcome = event.verb, v.outcome(event.outcome)
+	e.verb, e.outcome = event.verb, v.outcome(event)
 	r.usesEvents = r.usesEvents || namesLock || event.outcome != 0
 	switch {
 	case e.outcome == 0 && kind == "":
-		return errors.New("the record has no type: name the field that holds invoke, ok, fail or info with --field type=NAME")
+		return errors.New("the record has no type: name the field that holds invoke, ok, fail or info with --field type=NAME, or define the event, as in --event NAME=acquired")
+	case e.outcome == 0 && event.outcome != 0:
+		return fmt.Errorf("type %.100q: want invoke, ok, fail or info; if the field is not about the lock, ignore it with --field type=", kind)
 	case e.outcome == 0:
 		return fmt.Errorf("type %.100q: want invoke, ok, fail or info, or say what it means with --event, as in --event NAME=busy", kind)
 	case f == "":
@@ -182,8 +195,14 @@ func (r *reader) addStructured(v view) error {
 	if err := r.parseGrantFields(v, &e.details); err != nil {
 		return err
 	}
+	if namesLock && e.mode == 0 {
+		e.mode = modeInName(f)
+	}
 	r.add(v, e)
-	r.reportFields(v, func(key string) bool { return slices.Contains(jepsenKeys, key) || r.identifies(v, key) },
+	isUsed := func(key string) bool {
+		return slices.Contains(jepsenKeys, key) || r.identifies(v, key) || source != fromRecord && v.Get(key) == f
+	}
+	r.reportFields(v, isUsed,
 		timeField, processField, typeField, verbField, lockField, resourceField, termField, tokenField, ownerField, modeField, permitsField)
 	return nil
 }
@@ -209,7 +228,7 @@ func (r *reader) parseGrantFields(v view, d *details) (err error) {
 		d.permits = int32(permits)
 	}
 	if text := v.get(modeField); text != "" {
-		if d.mode = keyword(modes, text); d.mode == 0 {
+		if d.mode = keyword(modes, strings.TrimSuffix(eventKey(text), "lock")); d.mode == 0 {
 			r.warn("mode %.40q is neither read nor shared, so it is taken as exclusive.", text)
 		}
 	}
@@ -224,7 +243,7 @@ func parseWhole(text string, bits int) (int64, error) {
 // newEntry starts an entry with its position and time. text is searched if no field has the time.
 func (r *reader) newEntry(v view, text string) (entry, error) {
 	stamp, err := r.timeOf(v, text)
-	return entry{timestamp: stamp, source: int32(r.source), line: int32(v.Line)}, err
+	return entry{at: stamp.at, kind: stamp.kind, source: int32(r.source), line: int32(v.Line)}, err
 }
 
 func (r *reader) add(v view, e entry) {

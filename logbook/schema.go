@@ -42,7 +42,7 @@ var defaultKeys = [roleCount][]string{
 	processField:  {"process"},
 	typeField:     {"type", "outcome", "result", "status", "phase", "success", "succeeded", "ok"},
 	verbField:     {"f", "op", "operation", "action", "event"},
-	lockField:     {"lock", "lockname", "lockkey"},
+	lockField:     {"lock", "lockname", "lockkey", "lock.name"},
 	resourceField: {"resource"},
 	termField:     {"term", "ttl", "termms", "ttlms", "ttlmillis", "leasems", "termseconds", "ttlseconds", "ttlsec", "leaseduration"},
 	tokenField:    {"token", "fencingtoken"},
@@ -54,7 +54,7 @@ var defaultKeys = [roleCount][]string{
 		"jsonpayload.message", "jsonpayload.msg", "fields.message", "source.message", "source.log",
 	},
 	hostField:   {"host", "hostname", "host.name", "instance", "instanceid", "machinename"},
-	pidField:    {"pid", "process.pid", "processid"},
+	pidField:    {"pid", "process.pid", "processid", "record.process.id"},
 	workerField: {"worker", "workerid", "workername"},
 }
 
@@ -79,6 +79,8 @@ type schema struct {
 	found  [roleCount]bool
 	// events holds the event names that the user defined, as eventKey writes them.
 	events map[string]event
+	// patterns are the definitions that have placeholders, longest first.
+	patterns []messagePattern
 	// layouts caches the assignment for each sequence of keys, of which a log has few.
 	layouts   map[string]*layout
 	signature []byte
@@ -94,8 +96,6 @@ type layout struct {
 	// A bad value in one of them is an error; under a guessed name it may mean something else.
 	explicit []bool
 	reported bool
-	// byMessage caches the layout of withMessageAsEvent.
-	byMessage *layout
 }
 
 func newSchema(mappings map[string]string) (*schema, error) {
@@ -160,6 +160,9 @@ func (s *schema) newLayout(fields []logfile.Field) *layout {
 	keys, indexOf := make([]string, len(fields)), map[string]int{}
 	for i, f := range fields {
 		keys[i] = normalizeKey(f.Key)
+		if f.Key == "_type" && f.Value == "_doc" {
+			continue // This is Elasticsearch's document type.
+		}
 		// The last of two equal keys wins, but "_type" does not displace "type".
 		if earlier, ok := indexOf[keys[i]]; !ok || len(f.Key) <= len(fields[earlier].Key) {
 			indexOf[keys[i]] = i
@@ -188,10 +191,11 @@ func isGroup(keys []string, i int) bool {
 }
 
 // groups returns the key prefixes under which to look for fields. Loggers and collectors often nest
-// the user's fields in an object, such as "extra" or "jsonPayload"; it is the one that contains f.
+// the user's fields in an object, such as "extra" or "jsonPayload"; it is the one that contains f,
+// or else the lock, or else Splunk's raw line.
 func (s *schema) groups(keys []string) []string {
-	for _, name := range s.keys[verbField] {
-		if slices.Contains(keys, name) {
+	for _, name := range slices.Concat(s.keys[verbField], s.keys[lockField], []string{"raw"}) {
+		if i := slices.Index(keys, name); i >= 0 && !isGroup(keys, i) {
 			break
 		}
 		for _, key := range keys {

@@ -134,7 +134,7 @@ func (r *reader) resolveIntegers() error {
 		case e.kind != bareInteger:
 		case unix && epochUnit(e.at) != 0:
 			r.describe(epochNames[epochUnit(e.at)])
-			e.timestamp = timestamp{e.at * int64(epochUnit(e.at)), zonedDate}
+			e.at, e.kind = e.at*int64(epochUnit(e.at)), zonedDate
 		default:
 			r.describe("times in nanoseconds")
 			e.kind = elapsed

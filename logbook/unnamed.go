@@ -42,6 +42,8 @@ func (r *reader) nameLocks() {
 	switch hint := l.lockFieldHint(); {
 	case locks.first == 0 && hint != "":
 		r.warn("No record has a lock field, so all are taken as one lock.%s", hint)
+	case locks.first == 0 && slices.ContainsFunc(l.Unused, func(key string) bool { return !loggerKey.MatchString(key) }):
+		r.warn("No record has a lock field, so all are taken as one lock. If an ignored field names the lock, pass --field lock=NAME.")
 	case locks.first != 0 && !locks.several && hint == "" && !slices.ContainsFunc(l.operations, hasCapacity):
 		r.warn("Some acquires name no lock, and are taken as those of %s.", l.names[locks.first])
 		for i := range l.operations {

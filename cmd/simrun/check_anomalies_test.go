@@ -91,6 +91,10 @@ func TestCheckUnseenHolders(t *testing.T) {
 		{"a renewal after a timeout", "0 a acquire_timeout; 1 a renewed; 5 b acquired; 6 a release_failed", "--term 2s", "1 overlap"},
 		{"one owner", "0 a acquired owner=o; 1 b acquired owner=o; 2 b released owner=o", "", "3 shared-owner"},
 		{"one owner, in turn", "0 a acquired owner=o; 1 a released owner=o; 2 b acquired owner=o", "", "0"},
+		{"two owners in one process", "0 a acquired owner=u; 5 a acquired owner=v; 6 a release_failed owner=u", "--term 2s", "3 shared-process"},
+		{"the same, told apart", "0 a acquired owner=u; 5 a acquired owner=v; 6 a release_failed owner=u", "--term 2s --field worker=owner", "1 overlap"},
+		{"a new owner after a restart", "0 a acquired owner=u; 5 a acquired owner=v; 6 a released owner=v", "--term 2s", "0"},
+		{"two threads", "0 a acquired thread=t; 5 a acquired thread=u; 6 a release_failed thread=t", "--term 2s", "3"},
 		{"re-entry while another is blocked", "0 a acquired; 1 b acquiring; 2 a acquired; 3 a released; 4 b acquired; 5 b released", "--again counts", "1 overlap"},
 		{"the same with both releases", "0 a acquired; 1 b acquiring; 2 a acquired; 3 a released; 4 a released; 5 b acquired", "--again counts", "0"},
 	})
@@ -113,6 +117,13 @@ func TestCheckUnknownWords(t *testing.T) {
 		{"a process with only unknown events", insideHold("1 b event=entered lock=x"), "", "3 unknown-event"},
 		{"a process with only messages", insideHold(`1 b msg="got it" lock=x`), "", "3 unknown-event"},
 		{"a defined message", insideHold(`1 b msg="got it" lock=x`), "--event got_it=acquired", "1 overlap"},
+		{"a lease without a lock field", insideHold("1 b event=lease_acquired"), "", "3 unknown-event"},
+		{"an unknown write", insideHold("1 a event=db_write token=1"), "", "3 unknown-event"},
+		{"readers by name", "0 a read_lock_acquired; 1 b acquired mode=RLock; 2 a read_lock_released", "", "0"},
+		{"a writer by name", "0 a read_lock_acquired; 1 b write_lock_acquired; 2 a read_lock_released", "", "1 overlap"},
+		{"a leader that gives up early", "0 a became_leader; 5 a lost_leadership; 9 b became_leader", "--term 8s", "0"},
+		{"a transient renewal error", insideHold("1 a renew_failed error=LOADING"), "--term 30s", "0"},
+		{"a refused renewal", "0 a acquired; 1 a renew_failed error=expired", "--term 30s", "1 lost-lease"},
 		{"other events", insideHold("1 a event=job_started lock=x; 2 b event=lock_waiting lock=x; 3 b event=account_locked"), "", "0"},
 	})
 }
@@ -126,6 +137,7 @@ func TestCheckWritesAndTokens(t *testing.T) {
 		{"an older token that is rejected", first + "4 b write_failed token=1", "", "0"},
 		{"tokens of two locks", "0 a acquired lock=x; 1 a wrote token=2; 3 b acquired lock=y; 4 b wrote token=1", "", "0"},
 		{"tokens of a semaphore", "0 a acquired permits=2; 1 b acquired permits=2; 2 b wrote token=2; 3 a wrote token=1", "", "0"},
+		{"a grant with an older token, whatever the TTL", "0 a acquired token=9; 1 a released; 2 b acquired token=1", "", "1 token-order"},
 		{"a token reset", "0 a acquired token=9; 1 a released; 2 b acquired token=0", "", "3 zero-token"},
 		{"a write with token 0", first + "3 b acquired; 4 b wrote token=0", "", "3 zero-token"},
 		{"tokens from 0", "0 a acquired token=0; 1 a released; 2 b acquiring token=0; 3 b acquired token=1; 4 a busy token=0", "", "0"},
@@ -142,6 +154,7 @@ func TestCheckWritesAndTokens(t *testing.T) {
 
 const (
 	silentHolder = "0 a acquired; 5 b acquired; 6 b released; 7 c acquired; 8 c released"
+	shippedTwice = "0 a acquired; 1 a released; 1 b acquired; 1 a released"
 	waitCycle    = "0 a acquired lock=x; 0 b acquired lock=y; 1 a acquiring lock=y; 2 b acquiring lock=x"
 )
 
@@ -154,6 +167,8 @@ func TestCheckIncidents(t *testing.T) {
 		{"it was only paused", silentHolder + "; 9 a release_failed", expired, "1 overlap"},
 		{"its lease had not expired", "0 a acquired; 1 b acquired; 2 b released; 9 b acquired", expired, "1 double-grant+overlap"},
 		{"one pause", "0 a acquired; 5 b acquired; 5 b wrote; 6 b released; 7 a wrote", "--term 2s", "1 overlap+stale-write"},
+		{"a line shipped twice", shippedTwice, "--term 2s --drop-duplicates", "0"},
+		{"a second release", "0 a acquired; 1 a released; 2 a released", "--term 2s --drop-duplicates", "1 confirmed-after-loss"},
 		{"two deadlocks", waitCycle + another + "; 5 c busy lock=q; 5 d busy lock=p", "", "1 deadlocked deadlocked"},
 		{"a deadlock and an unproven cycle", waitCycle + another, "", "1 deadlocked"},
 		{"a deadlock that an exit ends", waitCycle + "; 40 a exit_ok; 41 b acquired lock=x", "--term 40s", "3 past-deadlock"},
@@ -167,6 +182,8 @@ func TestCheckNamesTheFlag(t *testing.T) {
 		{"a silent holder", silentHolder, "--term 2s", "--unreleased expired"},
 		{"a deadlock without a TTL", waitCycle, "", "--term 30s"},
 		{"locks called resources", "0 a acquired resource=x; 1 b acquired resource=y", "", "--field lock=resource"},
+		{"a line shipped twice", shippedTwice, "", "--drop-duplicates"},
+		{"two threads", "0 a acquired thread=t; 5 a acquired thread=u", "", "--field worker=thread"},
 		{"only unknown events", "0 a event=promoted lock=x", "", "--event NAME=acquired"},
 		{"an unknown meaning", silentHolder, "--event promoted=boss", "want NAME=MEANING"},
 		{"an unknown anomaly", silentHolder, "--allow all", "want one of unknown-event, marker-text"},

@@ -32,6 +32,7 @@ func (c *checkCommand) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&c.options.TimeLayout, "time-layout", "", "the format of times as a Go `LAYOUT`, such as '02/01/2006 15:04:05'")
 	f.Var(&parsedFlag{syntax: "ZONE", parse: c.setZone}, "timezone", "the time zone of times without one, such as Europe/Berlin")
 	f.Var(choiceFlag("time|line", func(word string) { c.options.Order = logbook.Order(word) }), "order", "what to trust where the times of a process go backwards")
+	f.BoolVar(&c.options.DropDuplicates, "drop-duplicates", false, "read records that are equal in time and content only once")
 	f.BoolVar(&c.options.SkipDamaged, "skip-damaged", false, "read on after a damaged lock record; the result cannot be a pass")
 	f.Var(&c.format, "format", "text or json")
 	c.pictures.flags(f)

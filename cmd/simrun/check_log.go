@@ -143,7 +143,8 @@ func (c *checkCommand) evaluate(r *checkResult, in *interpretation) {
 	r.record = check.ReadSource(r.history)
 	r.verdicts = logbook.JudgeRecord(r.record)
 	in.statuses = statusesOf(&r.verdicts)
-	in.needsTTL = r.verdicts.Promise.Status == check.Broken && c.answers["term"] == "" && r.log.Termless()
+	expiryMayExplain := func(b check.Breach) bool { return b.Kind != check.TokenOrder }
+	in.needsTTL = slices.ContainsFunc(r.verdicts.Promise.Breaches, expiryMayExplain) && c.answers["term"] == "" && r.log.Termless()
 	if in.needsTTL {
 		in.statuses[0] = check.Unknown
 	}

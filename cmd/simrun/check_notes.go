@@ -64,7 +64,8 @@ func (c *checkCommand) noteLimits(r *checkResult, all []interpretation) {
 	c.noteAnomalies(r)
 	if total := r.verdicts.Belief.Total; c.clocks == 0 && total > time.Microsecond && total < time.Second {
 		const step = 10 * time.Millisecond
-		r.note("The overlap lasts only %s. If the clocks can differ by that much, pass --clocks %s.", tell.Span(total), total.Truncate(step)+step)
+		r.note("The overlap lasts only %s. If the clocks can differ by that much, pass --clocks %s. "+
+			"A release that is logged only after it returns causes this too: log its start.", tell.Span(total), total.Truncate(step)+step)
 	}
 	r.notes = slices.Concat(r.notes, log.Warnings, log.Remarks())
 	if len(log.Unused) > 0 {
@@ -100,6 +101,13 @@ func (c *checkCommand) noteAnomalies(r *checkResult) {
 
 // noteDefaults names the defaults on which an incident depends.
 func (c *checkCommand) noteDefaults(r *checkResult) {
+	if r.outcome != checkPassed && r.log.Duplicates > 0 {
+		r.note("The log has %s. If lines were shipped or exported twice, pass --drop-duplicates.", tell.Count(r.log.Duplicates, "duplicate record"))
+	}
+	if slices.ContainsFunc(r.verdicts.Promise.Breaches, func(b check.Breach) bool { return b.Kind == check.LostLease }) {
+		r.note("A failed renewal is taken as the service's answer that the lock is lost. If the event means a transient error, " +
+			"pass --event NAME=renew_timeout; if the holder gave up by itself, --event NAME=stepped_down.")
+	}
 	if holder := r.log.SilentHolder(r.reading, r.incidents); holder != "" && c.answers["unreleased"] == "" {
 		r.note("%s never releases its lock, and counts as a holder after its TTL. If it was killed or leaves the lock to expire, pass --unreleased expired.", holder)
 	}

@@ -67,7 +67,7 @@ func objectStart(line string) int {
 func (s *scanner) visitText(line string) error {
 	r := s.newRecord(Text, line)
 	r.Unterminated = s.unterminated
-	if !strings.Contains(line, "=") {
+	if r.Fields = append(r.Fields, pythonFields(line)...); len(r.Fields) > 0 || !strings.Contains(line, "=") {
 		return s.visit(r)
 	}
 	decoder := logfmt.NewDecoderSize(strings.NewReader(line), len(line)+1)
@@ -79,8 +79,11 @@ func (s *scanner) visitText(line string) error {
 		}
 	}
 	r.Format, r.Err = Logfmt, decoder.Err()
-	if r.Err != nil && strings.Count(line, `"`)%2 == 0 {
+	if (r.Err != nil || strings.Contains(line, "='")) && strings.Count(line, `"`)%2 == 0 {
 		r.Fields, r.Err = looseFields(line), nil
+	}
+	for i := range r.Fields { // Java programs often write "a=1, b=2".
+		r.Fields[i].Value = strings.TrimSuffix(r.Fields[i].Value, ",")
 	}
 	return s.visit(r)
 }

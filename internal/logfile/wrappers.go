@@ -72,10 +72,13 @@ var (
 	kubectlPrefix = regexp.MustCompile(`^\[pod/([^/\]]+)`)
 	composePrefix = regexp.MustCompile(`^([a-z][\w.@-]*) +\| `)
 	syslogPrefix  = regexp.MustCompile(`^(?:\w{3} +\d+ )?\d\S+ (\S+ [^\s\[]+\[\d+\]): `)
+	herokuPrefix  = regexp.MustCompile(`^\d\S+ app\[([\w-]+\.\d+)\]: `)
+	// sternPrefix is a pod of a StatefulSet or Deployment, and its container.
+	sternPrefix = regexp.MustCompile(`^([a-z][a-z\d-]*-(?:\d+|[b-df-hj-np-tv-z\d]{5})) [a-z][a-z\d-]* `)
 
 	originKeys = []string{
 		"pod", "pod_name", "kubernetes.pod_name", "kubernetes.pod.name", "k8s.pod.name", "resource.labels.pod_name",
-		"labels.pod", "logStreamName", "@logStream", "container_id", "CONTAINER_NAME",
+		"labels.pod", "logStreamName", "@logStream", "container_id", "CONTAINER_NAME", "_source.pod", "_source.kubernetes.pod_name",
 	}
 )
 
@@ -93,13 +96,16 @@ func (r *Record) Origin() string {
 		return r.Get("_HOSTNAME") + "/" + pid
 	}
 	if strings.ContainsAny(r.Text, "[|") {
-		for _, prefix := range []*regexp.Regexp{kubectlPrefix, composePrefix, syslogPrefix} {
-			if match := prefix.FindStringSubmatch(r.Text); match != nil && !slices.Contains(levels, match[1]) {
+		for _, prefix := range []*regexp.Regexp{kubectlPrefix, composePrefix, syslogPrefix, herokuPrefix} {
+			if match := prefix.FindStringSubmatch(r.Text); match != nil && !IsLevel(match[1]) {
 				return cmp.Or(r.Wrapper.Origin(), match[1])
 			}
 		}
 	}
+	if first, _, _ := strings.Cut(r.Text, " "); r.Wrapper == nil && !strings.ContainsAny(first, "{=:") {
+		if match := sternPrefix.FindStringSubmatch(r.Text); match != nil {
+			return match[1]
+		}
+	}
 	return r.Wrapper.Origin()
 }
-
-var levels = []string{"trace", "debug", "info", "warn", "warning", "error"}

@@ -1,0 +1,134 @@
+package logbook
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"locksim/internal/escape"
+)
+
+// Many services have no field for the operation, and log a message such as "lock acquired". Others
+// log such a message beside a proper record, and reading both would count the operation twice.
+
+// provenance says what an entry was read from.
+type provenance uint8
+
+const (
+	// fromRecord is a record with an f, or a marker.
+	fromRecord provenance = iota
+	fromMessage
+	// fromAnonymousMessage is a message without a process field.
+	fromAnonymousMessage
+	// fromDefinedMessage is one that the user gave a meaning, so it is never dropped.
+	fromDefinedMessage
+)
+
+// echoWindow is how far apart a record and a message about the same operation may be.
+const echoWindow = int64(time.Second)
+
+// messageState is what the reader knows about the messages of a log.
+type messageState struct {
+	// read reports that some entry comes from a message.
+	read bool
+	// recordsNameProcesses reports that some other lock record has a process field.
+	recordsNameProcesses bool
+	// unreadable is the first lock message that could not be read.
+	unreadable error
+	// unknown counts the other messages that sound like grants.
+	unknown anomalySet
+}
+
+func (v view) message() string {
+	if message := v.get(messageField); message != "" {
+		return message
+	}
+	return v.ConsoleMessage()
+}
+
+// addMessage adds v if its message is an event name, and reports whether it is one.
+func (r *reader) addMessage(v view, message string) (bool, error) {
+	const longestName = 40
+	_, defined := r.schema.definition(message)
+	if !defined && (message == "" || len(message) > longestName) {
+		return false, nil
+	}
+	event, namesLock := r.schema.parseEvent(message)
+	hasLock := v.get(lockField) != ""
+	if event.verb == 0 || !defined && (event.outcome == 0 && v.outcome(event) == 0 || !namesLock && !hasLock) {
+		return defined, nil
+	}
+	source := fromMessage
+	if defined {
+		source = fromDefinedMessage
+	} else if v.get(processField) == "" {
+		source = fromAnonymousMessage
+	}
+	err := r.addEvent(v, message, source)
+	if err == nil || defined {
+		r.messages.read = true
+		return true, err
+	}
+	if r.messages.unreadable == nil && !v.Unterminated {
+		r.messages.unreadable = &Error{r.source, v.Line, err}
+	}
+	if hasLock && event.verb == acquire && event.outcome == succeeded {
+		r.log.anomalies.add(unknownEvent, func() string {
+			return escape.Line(fmt.Sprintf("%s was skipped: %v.", r.position(r.source, v.Line), err))
+		})
+	}
+	return true, nil
+}
+
+// resolveMessages drops the messages that only repeat records. If the log relies on the others, a
+// message that was not understood matters as much as a record.
+func (r *reader) resolveMessages() error {
+	if !r.messages.read {
+		return nil
+	}
+	r.dropEchoes()
+	if !slices.ContainsFunc(r.entries, func(e entry) bool { return e.provenance != fromRecord }) {
+		return nil
+	}
+	r.describe("events from messages")
+	unknown := r.messages.unknown[unknownEvent]
+	for range unknown.Count {
+		r.log.anomalies.add(unknownEvent, func() string { return unknown.Example })
+	}
+	if r.messages.unreadable != nil && r.SkipDamaged {
+		r.warn("Unreadable messages were skipped, the first in %v.", r.messages.unreadable)
+		r.log.Unreliable = true
+		return nil
+	}
+	return r.messages.unreadable
+}
+
+// dropEchoes drops the messages of processes that also log records. A dropped grant that repeats
+// no record is an anomaly.
+func (r *reader) dropEchoes() {
+	grantTimes := map[nameID][]int64{}
+	for _, e := range r.entries {
+		if e.provenance == fromRecord && e.verb == acquire && e.outcome == succeeded {
+			grantTimes[e.process] = append(grantTimes[e.process], e.at)
+		}
+	}
+	for _, times := range grantTimes {
+		slices.Sort(times)
+	}
+	r.entries = slices.DeleteFunc(r.entries, func(e entry) bool {
+		// A message without a process may repeat anybody's record, or come from another service.
+		times := grantTimes[e.process]
+		anonymous := e.provenance == fromAnonymousMessage && r.messages.recordsNameProcesses && len(grantTimes) > 0
+		if e.provenance == fromRecord || e.provenance == fromDefinedMessage || times == nil && !anonymous {
+			return false
+		}
+		n, _ := slices.BinarySearch(times, e.at-echoWindow)
+		if e.verb == acquire && e.outcome == succeeded && (n == len(times) || times[n] > e.at+echoWindow) {
+			r.log.anomalies.add(unknownEvent, func() string {
+				return fmt.Sprintf("%s was skipped: its message reports a grant, but no lock record of its process does.", r.position(int(e.source), int(e.line)))
+			})
+		}
+		r.log.Skipped++
+		return true
+	})
+}

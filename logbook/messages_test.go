@@ -1,0 +1,101 @@
+package logbook
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// grantLines all say that w1 acquired inv. $T stands for the time.
+var grantLines = map[string]string{
+	"slog JSON":         `{"time":"$T","level":"INFO","msg":"lock acquired","lock":"inv","pod":"w1"}`,
+	"slog default":      `2026/01/31 02:13:00 INFO lock acquired lock=inv pod=w1`,
+	"zap console":       "$T\tINFO\tlocks\tAcquired lock\t" + `{"lock": "inv", "pod": "w1"}`,
+	"klog":              `I0131 02:13:00.000000       1 l.go:3] "Lock acquired" lock="inv" pod="w1"`,
+	"zerolog console":   `$T INF lock acquired lock=inv pod=w1`,
+	"structlog console": `2026-01-31 02:13:00 [info     ] lock.acquired       lock=inv worker=w1`,
+	"structlog pairs":   `timestamp='$T' event='lock acquired' lock='inv' worker='w1'`,
+	"Python dictionary": `2026-01-31 02:13:00,123 INFO {'event': 'lock_acquired', 'lock': 'inv', 'worker': 'w1', 'owner': None}`,
+	"Java pairs":        `$T INFO [main] c.a.L - event=lock_acquired, lock=inv, pod=w1`,
+	"Log4j context":     `{"time":"$T","message":"Lock acquired","contextMap":{"lock":"inv","worker":"w1"}}`,
+	"Datadog":           `{"timestamp":"$T","status":"info","event":"lock_acquired","lock":"inv","pod":"w1"}`,
+	"Datadog, boolean":  `{"timestamp":"$T","status":"info","op":"acquire","success":true,"lock":"inv","pod":"w1"}`,
+	"ECS":               `{"@timestamp":"$T","event":{"action":"acquire","outcome":"success"},"lock":{"name":"inv"},"pod":"w1"}`,
+	"Elasticsearch":     `{"_type":"_doc","_source":{"event":"lock_acquired","lock":"inv","timestamp":"$T","pod":"w1"}}`,
+	"Splunk":            `{"result":{"_time":"$T","_raw":"event=lock_acquired lock=inv pod=w1"}}`,
+	"stern":             `w1-0 app {"event":"lock_acquired","lock":"inv","time":"$T"}`,
+	"Heroku":            `$T app[w1.2]: event=lock_acquired lock=inv`,
+}
+
+func withTime(lines ...string) string {
+	return strings.ReplaceAll(strings.Join(lines, "\n"), "$T", "2026-01-31T02:13:00.000Z") + "\n"
+}
+
+func TestUsualLoggers(t *testing.T) {
+	for name, line := range grantLines {
+		l, err := readText(Options{}, withTime(line))
+		if assert.NoError(t, err, name) {
+			o := l.operations[0]
+			assert.Equal(t, "true w1 inv", fmt.Sprintf("%t %.2s %s", o.grants(), l.names[o.process], l.names[o.lock]), name)
+		}
+	}
+}
+
+func TestMessagesBesideOtherRecords(t *testing.T) {
+	const record, message = `time=$T pod=w1 event=lock_acquired lock=inv`, `$T INFO lock acquired pod=w1 lock=inv`
+	for _, c := range []struct {
+		name, first, second   string
+		operations, anomalies int
+	}{
+		{"an echo", record, message, 1, 0},
+		{"another service", record, `$T INFO lock acquired pod=w2 lock=inv`, 2, 0},
+		{"a grant that only a message reports", record, `2026-01-31T02:13:05Z INFO lock acquired pod=w1 lock=inv`, 1, 1},
+		{"an unidentified process", `time=$T process=a event=lock_acquired`, message, 1, 1},
+		{"prose from another service", record, `[pod/w2/app] $T Successfully acquired lock inv`, 1, 1},
+		{"prose from the same service", record, `[pod/w1/app] $T Successfully acquired lock inv`, 1, 0},
+		{"another wording", message, `$T INFO took over the lock pod=w1 lock=inv`, 1, 1},
+		{"a comment under the lock", message, `{"log":"$T INFO the job took long pod=w1 lock=inv"}`, 1, 0},
+		{"the end of a longer message", message, `$T INFO waiting until lock released pod=w2 lock=inv`, 1, 0},
+	} {
+		l, err := readText(Options{}, withTime(c.first, c.second))
+		require.NoError(t, err, c.name)
+		assert.Len(t, l.operations, c.operations, c.name)
+		assert.Len(t, l.Anomalies(Reading{}), c.anomalies, c.name)
+	}
+	_, err := readText(Options{}, withTime(message, `INFO lock released pod=w1 lock=inv`))
+	assert.ErrorContains(t, err, "line 2: the record has no time")
+}
+
+func TestMessagePatterns(t *testing.T) {
+	l, err := readText(Options{Events: map[string]string{
+		"[{process}] *got {lock}": "acquired", "[{process}] *not got {lock}": "busy", "got mail*": "",
+	}}, withTime(`$T [w1] finally got 'inv'.`, `$T [w2] has not got inv`, `$T [w3] got mail`))
+	require.NoError(t, err)
+	var got []string
+	for _, o := range l.operations {
+		got = append(got, fmt.Sprintf("%s %s %t", l.names[o.process], l.names[o.lock], o.grants()))
+	}
+	assert.Equal(t, []string{"w1 inv true", "w2 inv false"}, got)
+
+	_, err = readText(Options{Events: map[string]string{"got {name}": "acquired"}}, "")
+	assert.ErrorContains(t, err, "{name} is no placeholder")
+}
+
+func TestRotatedFilesAreOneProcess(t *testing.T) {
+	for files, want := range map[string]string{
+		"a.log a.log.1 a.log.2.gz b.log":            "a a a b",
+		"a.log a-2026-01-31T02-13-01.000.log":       "a a",
+		"x/0.log x/0.log.20260131-021301 y/0.log":   "x/0.log x/0.log y/0.log",
+		"worker.log.1 worker.log.2":                 "worker.log.1 worker.log.2",
+		"worker.log worker-1.log worker-202601.log": "worker worker-1 worker-202601",
+	} {
+		var sources []Source
+		for name := range strings.FieldsSeq(files) {
+			sources = append(sources, Source{Name: name})
+		}
+		assert.Equal(t, strings.Fields(want), sourceLabels(sources), files)
+	}
+}

@@ -1,0 +1,65 @@
+package logbook
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"locksim/internal/logfile"
+)
+
+var (
+	booleans = map[string]outcome{"true": succeeded, "false": failed}
+	// negativeKey matches the fields in which true does not mean success.
+	negativeKey = regexp.MustCompile(`(?i)fail|err`)
+	// serverUnavailable matches the errors of a renewal that do not mean that the lock is lost.
+	serverUnavailable = regexp.MustCompile(`LOADING|READONLY|TRYAGAIN|CLUSTERDOWN|MASTERDOWN|(?i:leader changed|no leader|unavailable|too many)`)
+)
+
+// outcome returns the outcome of a record with the given event, or zero if it is unreadable. A
+// boolean or an event name cannot say "unknown", so the error's text decides that.
+func (v view) outcome(e event) outcome {
+	field, result := v.outcomeField(e), e.outcome
+	// The "ok" of an event such as lock_busy is about the request, not about the lock.
+	if stated := keyword(outcomes, field.Value); stated != 0 && (stated != succeeded || result != failed) {
+		return stated
+	} else if stated == 0 && field.Value != "" {
+		if result = cmp.Or(keyword(booleans, field.Value), v.namedOutcome(field.Value, e.verb)); negativeKey.MatchString(field.Key) {
+			return 0
+		}
+	}
+	if result != failed {
+		return result
+	}
+	if text := cmp.Or(v.Get("error"), v.Get("err")); networkError.MatchString(text) || e.verb == extend && serverUnavailable.MatchString(text) {
+		return indeterminate
+	}
+	return failed
+}
+
+// outcomeField returns the field that states the outcome. Some collectors put the log level in
+// "status", so a level counts only if nothing else gives the outcome.
+func (v view) outcomeField(e event) logfile.Field {
+	var level logfile.Field
+	for _, i := range v.candidates[typeField] {
+		switch f := v.Fields[i]; {
+		case isNull(f.Value):
+		case v.explicit[i] && e.outcome == 0, !logfile.IsLevel(f.Value):
+			return f
+		case e.outcome == 0, e.outcome == succeeded && strings.HasPrefix(strings.ToLower(f.Value), "err"):
+			level = cmp.Or(level, f)
+		}
+	}
+	return level
+}
+
+// namedOutcome reads an event name in place of an outcome, as in op=acquire result=busy.
+func (v view) namedOutcome(name string, operation verb) outcome {
+	result, _ := v.schema.parseEvent(name)
+	_, defined := v.schema.definition(name)
+	_, ambiguous := synonyms[eventKey(name)] // "locked" may mean "by somebody else".
+	if result.verb != operation || ambiguous && !defined {
+		return 0
+	}
+	return result.outcome
+}

@@ -1,0 +1,80 @@
+package logbook
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"locksim/internal/logfile"
+)
+
+// messagePattern recognizes a free-text message, such as "Acquired lock {lock} after *".
+type messagePattern struct {
+	// name is the pattern as the user wrote it, under which its meaning is defined.
+	name string
+	// literal is its longest fixed text, which rules out most lines quickly.
+	literal string
+	matcher *regexp.Regexp
+}
+
+var (
+	placeholder      = regexp.MustCompile(`\{\w*\}|\*`)
+	placeholderNames = []string{"{lock}", "{process}", "{worker}", "{owner}", "{token}", "{ttl}", "{mode}", "{resource}"}
+)
+
+// parsePatterns returns the event names that have placeholders. The one with the most fixed text
+// comes first, so that "not acquired {lock}" wins over "acquired {lock}".
+func parsePatterns(meanings map[string]string) ([]messagePattern, error) {
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(meanings)), func(name string) bool { return !placeholder.MatchString(name) })
+	fixedLength := func(name string) int { return len(placeholder.ReplaceAllString(name, "")) }
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(fixedLength(b), fixedLength(a)) })
+	patterns := make([]messagePattern, len(names))
+	for i, name := range names {
+		var err error
+		if patterns[i], err = parsePattern(name); err != nil {
+			return nil, fmt.Errorf("--event %s: %w", name, err)
+		}
+	}
+	return patterns, nil
+}
+
+func parsePattern(name string) (messagePattern, error) {
+	literals := placeholder.Split(name, -1)
+	expression := `(?:^|\W)` + regexp.QuoteMeta(literals[0])
+	for i, hole := range placeholder.FindAllString(name, -1) {
+		switch {
+		case hole == "*":
+			expression += `.*?`
+		case slices.Contains(placeholderNames, hole):
+			expression += `(?P<` + strings.Trim(hole, "{}") + `>\S+)`
+		default:
+			return messagePattern{}, fmt.Errorf("%s is no placeholder: want * or one of %s", hole, strings.Join(placeholderNames, ", "))
+		}
+		expression += regexp.QuoteMeta(literals[i+1])
+	}
+	matcher, err := regexp.Compile(expression)
+	return messagePattern{name, slices.MaxFunc(literals, func(a, b string) int { return len(a) - len(b) }), matcher}, err
+}
+
+// matchPattern returns v with the fields that the first matching pattern captures, and the name of
+// that pattern. The name is "" if none matches.
+func (v view) matchPattern() (view, string) {
+	for _, p := range v.schema.patterns {
+		text := cmp.Or(v.get(messageField), v.Prefix, v.Text)
+		if !strings.Contains(text, p.literal) {
+			continue
+		}
+		if match := p.matcher.FindStringSubmatch(text); match != nil {
+			record := *v.Record
+			record.Fields = slices.Clip(record.Fields)
+			for i, key := range p.matcher.SubexpNames()[1:] {
+				record.Fields = append(record.Fields, logfile.Field{Key: key, Value: strings.Trim(match[i+1], `"'()[].,:;!`)})
+			}
+			return v.schema.view(&record), p.name
+		}
+	}
+	return v, ""
+}
