@@ -102,6 +102,11 @@ func (s *schema) definition(name string) (e event, defined bool) {
 	return e, defined
 }
 
+func (s *schema) ignores(name string) bool {
+	meaning, defined := s.definition(name)
+	return defined && meaning.verb == 0
+}
+
 // parseEventNames checks Options.Events.
 func parseEventNames(meanings map[string]string) (map[string]event, error) {
 	defined := map[string]event{}

@@ -152,13 +152,13 @@ type fault struct {
 	description nameID
 }
 
+func (d *details) acquired() bool { return d.verb == acquire && d.outcome == succeeded }
+
 func (o *operation) grants() bool {
 	return (o.verb == acquire || o.verb == extend) && o.outcome == succeeded
 }
 
-func (o *operation) usesLock() bool {
-	return o.verb == acquire || o.verb == extend || o.verb == release
-}
+func (d *details) usesLock() bool   { return d.verb == acquire || d.verb == extend || d.verb == release }
 func (o *operation) accesses() bool { return o.verb == read || o.verb == write }
 
 // isMutex reports whether the acquire o excludes every other holder.
@@ -175,7 +175,7 @@ func (l *Log) has(v verb) bool {
 
 // Termless reports whether some grant has no TTL in the log.
 func (l *Log) Termless() bool {
-	return slices.ContainsFunc(l.operations, func(o operation) bool { return o.verb == acquire && o.grants() && o.ttl == 0 })
+	return slices.ContainsFunc(l.operations, func(o operation) bool { return o.acquired() && o.ttl == 0 })
 }
 
 // Processes returns the number of distinct processes.

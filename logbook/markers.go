@@ -35,7 +35,7 @@ func (r *reader) addMarker(v view, message string) error {
 	}
 	m, ok := marker.ParseMessage(message, fields)
 	if !ok {
-		return errors.New(`the marker names no lock: want "lock: acquired NAME", or name the field with --field lock=NAME`)
+		return errors.New(`the marker names no lock: want "lock: acquired NAME", or name the field with --field lock=NAME; skip an unrelated line with --event 'ITS TEXT*='`)
 	}
 	head, _, _ := marker.Cut(v.Text)
 	e, err := r.newEntry(v, head)
@@ -47,6 +47,7 @@ func (r *reader) addMarker(v view, message string) error {
 		return errors.New("the record lacks the field that --field process names")
 	}
 	if m.ID != "" {
+		r.withoutID[r.names.intern(process+"/"+m.ID)] = r.names.intern(process)
 		process += "/" + m.ID
 	}
 	ttl, err := r.ttlOf(v)
@@ -61,12 +62,37 @@ func (r *reader) addMarker(v view, message string) error {
 			return fmt.Sprintf("%s: the text %.60q after the lock name was read as an error.", r.position(r.source, v.Line), m.Err)
 		})
 	}
-	e.details = markerDetails(m)
+	if e.details = markerDetails(m); e.acquired() && v.outcome(event{acquire, succeeded}) == failed {
+		e.outcome = failed // A field such as result=busy says so.
+	}
 	e.process, e.lock, e.ttl = r.names.intern(process), r.names.intern(m.Lock), cmp.Or(ttl, m.TTL)
 	r.add(v, e)
 	r.describe(`"lock:" markers`)
 	r.reportFields(v, marker.UsesField, timeField, processField, lockField, termField, messageField, hostField, pidField, workerField)
 	return nil
+}
+
+// dropLineIDs ignores the ids of markers if no two have the same. They then number the lines of an
+// export, whereas a thread has one id for its acquire and its release.
+func (r *reader) dropLineIDs() {
+	seen, releases := map[nameID]bool{}, false
+	for i := 0; i < len(r.entries) && len(r.withoutID) > 0; i++ {
+		if e := &r.entries[i]; r.withoutID[e.process] != 0 {
+			if seen[e.process] {
+				return
+			}
+			seen[e.process], releases = true, releases || e.verb == release
+		}
+	}
+	if !releases {
+		return
+	}
+	r.log.InferredProcesses = true
+	addOnce(&r.log.Unused, "id")
+	for i := range r.entries {
+		e := &r.entries[i]
+		e.process = cmp.Or(r.withoutID[e.process], e.process)
+	}
 }
 
 func markerDetails(m marker.Marker) details {

@@ -3,7 +3,6 @@ package logbook
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"locksim/internal/escape"
 )
@@ -17,15 +16,14 @@ type provenance uint8
 const (
 	// fromRecord is a record with an f, or a marker.
 	fromRecord provenance = iota
+	// fromVagueRecord is one that nothing ties to a lock, until dropBusinessEvents has decided.
+	fromVagueRecord
 	fromMessage
 	// fromAnonymousMessage is a message without a process field.
 	fromAnonymousMessage
 	// fromDefinedMessage is one that the user gave a meaning, so it is never dropped.
 	fromDefinedMessage
 )
-
-// echoWindow is how far apart a record and a message about the same operation may be.
-const echoWindow = int64(time.Second)
 
 // messageState is what the reader knows about the messages of a log.
 type messageState struct {
@@ -106,27 +104,16 @@ func (r *reader) resolveMessages() error {
 // dropEchoes drops the messages of processes that also log records. A dropped grant that repeats
 // no record is an anomaly.
 func (r *reader) dropEchoes() {
-	grantTimes := map[nameID][]int64{}
-	for _, e := range r.entries {
-		if e.provenance == fromRecord && e.verb == acquire && e.outcome == succeeded {
-			grantTimes[e.process] = append(grantTimes[e.process], e.at)
-		}
-	}
-	for _, times := range grantTimes {
-		slices.Sort(times)
-	}
+	recorded := grantTimes(r.entries, func(e *entry) (nameID, bool) { return e.process, e.provenance == fromRecord })
 	r.entries = slices.DeleteFunc(r.entries, func(e entry) bool {
 		// A message without a process may repeat anybody's record, or come from another service.
-		times := grantTimes[e.process]
-		anonymous := e.provenance == fromAnonymousMessage && r.messages.recordsNameProcesses && len(grantTimes) > 0
+		times := recorded[e.process]
+		anonymous := e.provenance == fromAnonymousMessage && r.messages.recordsNameProcesses && len(recorded) > 0
 		if e.provenance == fromRecord || e.provenance == fromDefinedMessage || times == nil && !anonymous {
 			return false
 		}
-		n, _ := slices.BinarySearch(times, e.at-echoWindow)
-		if e.verb == acquire && e.outcome == succeeded && (n == len(times) || times[n] > e.at+echoWindow) {
-			r.log.anomalies.add(unknownEvent, func() string {
-				return fmt.Sprintf("%s was skipped: its message reports a grant, but no lock record of its process does.", r.position(int(e.source), int(e.line)))
-			})
+		if e.acquired() {
+			r.requireEcho(&e, times)
 		}
 		r.log.Skipped++
 		return true

@@ -56,6 +56,10 @@ func TestMessagesBesideOtherRecords(t *testing.T) {
 		{"an unidentified process", `time=$T process=a event=lock_acquired`, message, 1, 1},
 		{"prose from another service", record, `[pod/w2/app] $T Successfully acquired lock inv`, 1, 1},
 		{"prose from the same service", record, `[pod/w1/app] $T Successfully acquired lock inv`, 1, 0},
+		{"prose about another grant", record, `[pod/w1/app] 2026-01-31T02:13:05Z took over stale lock inv`, 1, 1},
+		{"prose about another lock", record, `[pod/w1/app] 2026-01-31T02:13:05Z acquired lock on users`, 1, 0},
+		{"a business event", record, `time=$T pod=w1 action=renew type=fail`, 1, 0},
+		{"a vague record of another service", record, `time=$T pod=w2 action=acquire type=ok`, 2, 0},
 		{"another wording", message, `$T INFO took over the lock pod=w1 lock=inv`, 1, 1},
 		{"a comment under the lock", message, `{"log":"$T INFO the job took long pod=w1 lock=inv"}`, 1, 0},
 		{"the end of a longer message", message, `$T INFO waiting until lock released pod=w2 lock=inv`, 1, 0},
@@ -86,16 +90,36 @@ func TestMessagePatterns(t *testing.T) {
 
 func TestRotatedFilesAreOneProcess(t *testing.T) {
 	for files, want := range map[string]string{
-		"a.log a.log.1 a.log.2.gz b.log":            "a a a b",
-		"a.log a-2026-01-31T02-13-01.000.log":       "a a",
-		"x/0.log x/0.log.20260131-021301 y/0.log":   "x/0.log x/0.log y/0.log",
-		"worker.log.1 worker.log.2":                 "worker.log.1 worker.log.2",
-		"worker.log worker-1.log worker-202601.log": "worker worker-1 worker-202601",
+		"a.log a.log.1 a.log.2.gz b.log":                  "a a a b",
+		"a.log a-2026-01-31T02-13-01.000.log":             "a a",
+		"x/0.log x/0.log.20260131-021301 y/0.log":         "x/0.log x/0.log y/0.log",
+		"a-2026-01-30.log a-2026-01-31.log b.1.log b.log": "a a b b",
+		"worker.log.1 worker.log.2":                       "worker.log.1 worker.log.2",
+		"worker.log worker-1.log worker-202601.log":       "worker worker-1 worker-202601",
 	} {
 		var sources []Source
 		for name := range strings.FieldsSeq(files) {
 			sources = append(sources, Source{Name: name})
 		}
 		assert.Equal(t, strings.Fields(want), sourceLabels(sources), files)
+	}
+}
+
+func TestMarkerFields(t *testing.T) {
+	for ids, processes := range map[[3]int]int{{1, 2, 3}: 1, {1, 1, 2}: 2} {
+		l, err := readText(Options{}, fmt.Sprintf(withTime("$T lock: acquired x id=%d", "$T lock: release x id=%d", "$T lock: acquired x id=%d result=busy"), ids[0], ids[1], ids[2]))
+		require.NoError(t, err)
+		assert.Equal(t, processes, l.Processes(), ids)
+		assert.Equal(t, failed, l.operations[2].outcome)
+	}
+}
+
+func TestMixedEncodingsAreUnreliable(t *testing.T) {
+	line := withTime("$T lock: acquired inv")
+	wide := strings.Join(strings.Split(line, ""), "\x00") + "\x00"
+	for text, want := range map[string]bool{line + wide: true, "\xff\xfe" + wide + line: true, line + line: false} {
+		l, err := readText(Options{}, text)
+		require.NoError(t, err)
+		assert.Equal(t, want, l.Unreliable, text)
 	}
 }

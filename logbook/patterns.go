@@ -71,7 +71,7 @@ func (v view) matchPattern() (view, string) {
 			record := *v.Record
 			record.Fields = slices.Clip(record.Fields)
 			for i, key := range p.matcher.SubexpNames()[1:] {
-				record.Fields = append(record.Fields, logfile.Field{Key: key, Value: strings.Trim(match[i+1], `"'()[].,:;!`)})
+				record.Fields = append(record.Fields, logfile.Field{Key: key, Value: trimPunctuation(match[i+1])})
 			}
 			return v.schema.view(&record), p.name
 		}

@@ -93,8 +93,8 @@ func ReadSources(options Options, sources ...Source) (*Log, error) {
 	r := &reader{
 		Options: options, log: &Log{}, schema: schema, sources: sources, labels: sourceLabels(sources),
 		names:      newNameTable(),
-		unknown:    unknownEvents{suspicions: map[string]suspicion{}, seen: map[nameID]bool{}},
-		identities: map[string]*identity{}, hostOf: map[string]string{},
+		unknown:    unknownEvents{seen: map[nameID]bool{}},
+		identities: map[string]*identity{}, hostOf: map[string]string{}, withoutID: map[nameID]nameID{},
 	}
 	for r.source = range sources {
 		if err := r.readSource(); err != nil {
@@ -104,10 +104,13 @@ func ReadSources(options Options, sources ...Source) (*Log, error) {
 	if len(r.entries) == 0 {
 		return nil, r.noRecordsError()
 	}
+	r.dropLineIDs()
 	r.reportUnknownEvents()
 	if err := cmp.Or(schema.checkMappings(), r.resolveProcesses(), r.resolveTimes()); err != nil {
 		return nil, err
 	}
+	r.dropBusinessEvents()
+	r.checkClaims()
 	if err := r.resolveMessages(); err != nil {
 		return nil, err
 	}
@@ -147,7 +150,9 @@ type reader struct {
 	dateLayout int
 	// firstSkipped is the first unrelated record, as an example for an error message.
 	firstSkipped string
-	// skippedAcquire reports that a skipped record of the current source mentions an acquire.
+	// previousLine is the text of the record before the current one.
+	previousLine string
+	// skippedAcquire reports that a skipped record of the current source mentions an acquire, or is binary.
 	skippedAcquire bool
 
 	// identities holds the process names that a host or a worker may qualify.
@@ -162,11 +167,15 @@ type reader struct {
 	usesEvents bool
 	unknown    unknownEvents
 	messages   messageState
+	verbKeys   verbKeys
+	claims     []entry
+	// withoutID maps the process of a marker with an id to that without.
+	withoutID map[nameID]nameID
 }
 
 func (r *reader) readSource() error {
 	source, before := r.sources[r.source], len(r.entries)
-	r.skippedAcquire = false
+	r.skippedAcquire, r.previousLine = false, ""
 	in, err := textfile.NewReader(source.Reader)
 	if err != nil {
 		return &Error{r.source, 1, err}
@@ -188,15 +197,16 @@ func (r *reader) readSource() error {
 func (r *reader) visit(record *logfile.Record) error {
 	before := len(r.entries)
 	err := r.parseRecord(record)
+	r.previousLine = record.Text
 	switch name := r.sources[r.source].Name; {
 	case len(r.entries) > maxRecords:
 		return fmt.Errorf("the log has more than the limit of %d lock records: split it by lock or by time", maxRecords)
 	case err == nil && len(r.entries) == before:
 		r.log.Skipped++
-		r.skippedAcquire = r.skippedAcquire || strings.Contains(strings.ToLower(record.Text), "acquire")
+		r.skippedAcquire = r.skippedAcquire || strings.Contains(strings.ToLower(record.Text), "acquire") || strings.Contains(record.Text, "\x00")
 		r.firstSkipped = cmp.Or(r.firstSkipped, record.Text)
 	case err == nil:
-	case record.Unterminated && before > 0:
+	case record.Unterminated && before > 0 && !errors.Is(err, errMixedEncodings):
 		r.warn("%s: line %d is cut off at the end of the file and was skipped.", name, record.Line)
 	case r.SkipDamaged || errors.Is(err, errUnidentified):
 		r.warn("%s: line %d was skipped: %v.", name, record.Line, err)

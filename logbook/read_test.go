@@ -35,7 +35,7 @@ func render(template string) string {
 		at := time.UnixMilli(1769825587_000 + r.ms).UTC()
 		b.WriteString(strings.NewReplacer(
 			"$TIME", at.Format(time.RFC3339Nano), "$CLOCK", at.Format("15:04:05.000"), "$MS", fmt.Sprint(at.UnixMilli()),
-			"$SEC", fmt.Sprint(at.Unix()), "$NANO", fmt.Sprint(at.Nanosecond()), "$WHO", r.who, "$TYPE", r.kind, "$F", r.f, "$VERB", r.verb,
+			"$HMS", at.Format(time.TimeOnly), "$SEC", fmt.Sprint(at.Unix()), "$NANO", fmt.Sprint(at.Nanosecond()), "$WHO", r.who, "$TYPE", r.kind, "$F", r.f, "$VERB", r.verb,
 		).Replace(template))
 	}
 	return b.String()
@@ -89,7 +89,7 @@ func variants(t testing.TB) map[string]string {
 		"markers":         render("[pod/$WHO/app] 2026/01/31 $CLOCK lock: $VERB café <nil> ttl=30s\n"),
 		"JSON markers":    render(`{"time":"$TIME","msg":"lock: $VERB café","err":null,"pod":"$WHO","ttl":30000000000}` + "\n"),
 		"logfmt markers":  render(`time=$TIME msg="lock: $VERB" lock=café process=$WHO ttl=30s` + "\n"),
-		"Docker markers":  render(`{"log":"2026/01/31 02:13:00 lock: $VERB café ttl=30s\n","pod":"$WHO","time":"$TIME"}` + "\n"),
+		"Docker markers":  render(`{"log":"2026/01/31 $HMS lock: $VERB café ttl=30s\n","pod":"$WHO","time":"$TIME"}` + "\n"),
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,7 +24,7 @@ var (
 		"info": indeterminate, "unknown": indeterminate, "timeout": indeterminate,
 	}
 	modes = map[string]lockMode{
-		"read": shared, "reader": shared, "readonly": shared, "shared": shared, "share": shared, "r": shared, "ro": shared, "s": shared,
+		"read": shared, "reader": shared, "shared": shared, "share": shared, "r": shared, "s": shared,
 		"write": exclusive, "writer": exclusive, "exclusive": exclusive, "w": exclusive, "x": exclusive,
 	}
 )
@@ -45,8 +44,9 @@ const maxWrappers = 4
 // parseRecord adds the entries that a record contains. An unrelated record adds none.
 func (r *reader) parseRecord(record *logfile.Record) error {
 	v := r.schema.view(record)
-	switch meaning, defined := r.schema.definition(v.get(verbField)); {
-	case defined && meaning.verb == 0:
+	matched, pattern := v.matchPattern()
+	switch {
+	case r.schema.ignores(v.get(verbField)), r.schema.ignores(pattern):
 		return nil
 	case record.Err == nil && v.isLockRecord():
 		return r.addStructured(v)
@@ -69,9 +69,8 @@ func (r *reader) parseRecord(record *logfile.Record) error {
 			return err
 		}
 	}
-	v, pattern := v.matchPattern()
 	message := cmp.Or(pattern, v.message())
-	if isEvent, err := r.addMessage(v, message); isEvent {
+	if isEvent, err := r.addMessage(matched, message); isEvent {
 		return err
 	}
 	r.noteUnknownEvent(v, message)
@@ -114,45 +113,6 @@ func (v view) isAccess() bool {
 	return (event.verb == read || event.verb == write) && v.get(resourceField) != "" && v.outcome(event) != 0
 }
 
-var (
-	errUnidentified = errors.New("it may have been a lock record")
-
-	// lockFragment matches a piece of a lock record in any syntax.
-	lockFragment = regexp.MustCompile(`(\bf\\?["']?\s*[:=]|:f )\s*\\?["':]?(acq|ext|rel|read|write|exit)|\btype\\?["']?\s*[:=]\s*\\?["']?(invoke|ok|fail)\b`)
-	lockWord     = regexp.MustCompile(`(?i)\b(acquired?|extend|released?|invoke|write)\b`)
-)
-
-// damage returns an error if a record that yielded no entry looks like the remains of one.
-func (v view) damage() error {
-	isObject := v.Format == logfile.JSON || v.Format == logfile.EDN
-	isRow := v.Format == logfile.CSV || v.Format == logfile.TSV
-	text := v.Text
-	if isObject && v.Err == nil {
-		text = v.Prefix
-	}
-	misaligned := isRow && (v.Err != nil || len(v.candidates[messageField]) == 0)
-	if hasLockFragment(text) || misaligned && lockWord.MatchString(text) || v.Err != nil && marker.Mentioned(text) {
-		return fmt.Errorf("damaged lock record %.80q: %w (--skip-damaged reads on without it)", v.Text, cmp.Or(v.Err, errors.New("its fields cannot be decoded")))
-	}
-	if isObject && v.Err != nil && v.Wrapper == nil && (v.Prefix == "" || strings.Contains(text, `"time"`)) {
-		return fmt.Errorf("%w, and %w", v.Err, errUnidentified)
-	}
-	if isRow && len(v.candidates[verbField])+len(v.candidates[messageField]) == 0 && timeInText.MatchString(v.get(timeField)) {
-		return fmt.Errorf("the row is incomplete, and %w", errUnidentified)
-	}
-	return nil
-}
-
-// hasLockFragment spares most unrelated lines the regular expression.
-func hasLockFragment(text string) bool {
-	for _, hint := range []string{`f"`, `f'`, `f\`, "f=", "f:", ":f ", "type"} {
-		if strings.Contains(text, hint) {
-			return lockFragment.MatchString(text)
-		}
-	}
-	return false
-}
-
 // addStructured adds a record with type and f fields.
 func (r *reader) addStructured(v view) error {
 	r.messages.recordsNameProcesses = r.messages.recordsNameProcesses || len(v.candidates[processField]) > 0
@@ -165,7 +125,14 @@ func (r *reader) addEvent(v view, f string, source provenance) error {
 	if err != nil {
 		return err
 	}
+	if source == fromDefinedMessage {
+		stamp := r.preferOwnTime(timestamp{e.at, e.kind}, v.get(messageField))
+		e.at, e.kind = stamp.at, stamp.kind
+	}
 	process := r.processOf(v, false)
+	if process == "" && len(r.sources) > 1 {
+		return errors.New("the record has no process: pass --field process=NAME, or --field process= with no name if each file is a process")
+	}
 	if process == "" {
 		return v.noProcessError("the record has no process")
 	}
@@ -195,6 +162,7 @@ func (r *reader) addEvent(v view, f string, source provenance) error {
 	if err := r.parseGrantFields(v, &e.details); err != nil {
 		return err
 	}
+	r.markIfVague(v, &e, namesLock)
 	if namesLock && e.mode == 0 {
 		e.mode = modeInName(f)
 	}
@@ -258,6 +226,9 @@ func (r *reader) add(v view, e entry) {
 		r.describe("JSON after a prefix")
 	default:
 		r.describe(string(v.Format))
+	}
+	if e.mode == shared {
+		r.describe("with read locks")
 	}
 }
 

@@ -53,7 +53,7 @@ var defaultKeys = [roleCount][]string{
 		"message", "msg", "log", "textpayload", "line", "body", "text", "content", "raw", "event", "m",
 		"jsonpayload.message", "jsonpayload.msg", "fields.message", "source.message", "source.log",
 	},
-	hostField:   {"host", "hostname", "host.name", "instance", "instanceid", "machinename"},
+	hostField:   {"host", "hostname", "host.name", "instance", "instanceid", "machinename", "source.host.name"},
 	pidField:    {"pid", "process.pid", "processid", "record.process.id"},
 	workerField: {"worker", "workerid", "workername"},
 }

@@ -39,41 +39,6 @@ var timeKindNames = [timeKindCount]string{
 	timeOfDay: "a time of day", elapsed: "a number that is not a date",
 }
 
-// timeInText matches the time in a line of text: a date in one of the usual forms if there is one,
-// a time of day, and an optional zone.
-var timeInText = regexp.MustCompile(`(\d{4}[-/.]\d\d[-/.]\d\d[T ]|\d\d?[-/.]\w{1,3}[-/.]\d{4}[ :,]+|\b(Jan|Feb|Ma[ry]|Apr|Ju[nl]|Aug|Sep|Oct|Nov|Dec) +\d\d?(,? \d{4})? |\b[IWEF]\d{4} )?` +
-	`\d\d?:\d\d:\d\d([.,]\d+)?( [AP]M)?(Z| ?[+-]\d\d:?\d\d| UTC)?`)
-
-// timeOf returns the time of a record: from a field, from the text before the message, or from its
-// wrapper.
-func (r *reader) timeOf(v view, text string) (timestamp, error) {
-	if field, _ := v.lookup(timeField); field.Value != "" {
-		stamp, err := r.parseTime(field, v.Format)
-		if err != nil {
-			return stamp, fmt.Errorf("%s %.100q: %w", field.Key, field.Value, err)
-		}
-		return stamp, nil
-	}
-	if v.Format != logfile.Text && v.Format != logfile.Logfmt {
-		text = v.Prefix
-	}
-	if v.Wrapper != nil {
-		// A collector's time has a zone and is usually more precise than one in the text.
-		if stamp, err := r.timeOf(r.schema.view(v.Wrapper), ""); err == nil || !timeInText.MatchString(text) {
-			return stamp, err
-		}
-	}
-	found := timeInText.FindString(text)
-	if found == "" {
-		return timestamp{}, errors.New("the record has no time: log one, or name its field with --field time=NAME")
-	}
-	stamp, err := r.parseDate(found)
-	if err != nil {
-		return stamp, fmt.Errorf("time %q: %w", found, err)
-	}
-	return stamp, nil
-}
-
 func (r *reader) parseTime(field logfile.Field, format logfile.Format) (timestamp, error) {
 	text := strings.TrimSpace(field.Value)
 	if strings.HasPrefix(text, "{") { // Log4j writes an instant as an object.
@@ -102,7 +67,7 @@ var dateLayouts = func() []dateLayout {
 		"Jan 2, 2006 ", "Jan 2, 2006 @ ", "Jan 2 2006 ", "Mon, 2 Jan 2006 ", "Mon Jan 2 2006 ", "January 2, 2006 ",
 	} {
 		layouts = append(layouts, dateLayout{date + "15:04:05", localDate}, dateLayout{date + "3:04:05 PM", localDate})
-		for _, zone := range []string{"Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " Z0700 MST", " UTC", " GMT", " GMT-0700"} {
+		for _, zone := range []string{"Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " Z0700 MST", " UTC", " GMT", " GMT-0700", " GMT-07:00"} {
 			layouts = append(layouts, dateLayout{date + "15:04:05" + zone, zonedDate})
 		}
 	}
@@ -128,7 +93,7 @@ func (r *reader) parseDate(text string) (timestamp, error) {
 	if date, err := r.tryLayout(text); err == nil {
 		return dateStamp(date, dateLayouts[r.dateLayout].kind)
 	}
-	text, err := yearFirst(dateSuffix.ReplaceAllString(text, ""))
+	text, err := yearFirst(withOffset(dateSuffix.ReplaceAllString(text, "")))
 	if err != nil {
 		return timestamp{}, err
 	}
@@ -139,6 +104,21 @@ func (r *reader) parseDate(text string) (timestamp, error) {
 		r.dateLayout = (r.dateLayout + 1) % len(dateLayouts)
 	}
 	return timestamp{}, errors.New("want a date such as 2026-01-31T02:13:07.123Z or a number; give another format with --time-layout")
+}
+
+// zoneOffsets holds the common zone abbreviations. CST, IST and BST are too ambiguous.
+var zoneOffsets = map[string]string{
+	"CET": "+01:00", "CEST": "+02:00", "EET": "+02:00", "EEST": "+03:00", "JST": "+09:00",
+	"EST": "-05:00", "EDT": "-04:00", "MDT": "-06:00", "PST": "-08:00", "PDT": "-07:00",
+}
+
+// withOffset replaces a zone abbreviation that directly follows the time with its offset.
+func withOffset(text string) string {
+	words := strings.Split(text, " ")
+	if last := len(words) - 1; last > 0 && zoneOffsets[words[last]] != "" && strings.Count(words[last-1], ":") == 2 {
+		words[last] = zoneOffsets[words[last]]
+	}
+	return strings.Join(words, " ")
 }
 
 // tryLayout parses text with the layout that matched last.

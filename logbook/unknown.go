@@ -3,71 +3,25 @@ package logbook
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"locksim/internal/logfile"
 )
 
-var (
-	// grantWord and lockTopic match the names of events that may be grants, unless notAGrant does.
-	grantWord = regexp.MustCompile(`(?i)acquir|grant|obtain|take|took|got|(^|[^nb])locked|st(ole|eal)|claim|grab|seiz|won|elect|promot`)
-	lockTopic = regexp.MustCompile(`(?i)(^|[^bc])lock|(^|[^ep])lease|lead(er|ing)|mutex|master|primary|owner|critical|hold`)
-	notAGrant = regexp.MustCompile(`(?i)wait|retry|retrie|backoff|poll|conten[dt]|conflict|busy|skip|reject|deadlock|fail|error|timeout|expir|` +
-		`request|attempt|queue|stat(s|us)|metric|config|connect|standby|follower|unlock|releas|acquiring|(\b|_)not(\b|_)`)
-	// successWord overrules notAGrant, as in "lock_acquired_after_retry".
-	successWord   = regexp.MustCompile(`(?i)acquired|granted|obtained|succe|ok$`)
-	writeWord     = regexp.MustCompile(`(?i)writ|wrote`)
-	mentionsLease = regexp.MustCompile(`(?i)lease|lead`)
-)
-
 // unknownEvents collects the skipped records that seem to be about a lock.
 type unknownEvents struct {
 	// names are the event names, for display.
 	names []string
-	// suspicions caches classify for the first maxCachedNames names.
-	suspicions map[string]suspicion
 	// strangers holds the first record of each process that may do something with a lock. It matters
 	// only if no record of that process is recognized.
 	strangers []stranger
 	seen      map[nameID]bool
 }
 
-const maxCachedNames = 1024
-
 type stranger struct {
 	process nameID
 	example string
-}
-
-// suspicion is what an unknown event name sounds like.
-type suspicion uint8
-
-const (
-	harmless suspicion = iota
-	unclear
-	likelyGrant
-	likelyWrite
-)
-
-func (u *unknownEvents) classify(name string) suspicion {
-	s, known := u.suspicions[name]
-	switch {
-	case known:
-		return s
-	case notAGrant.MatchString(name) && !successWord.MatchString(name):
-	case grantWord.MatchString(name) || lockTopic.MatchString(name):
-		s = likelyGrant
-	case writeWord.MatchString(name):
-		s = likelyWrite
-	default:
-		s = unclear
-	}
-	if len(u.suspicions) < maxCachedNames {
-		u.suspicions[strings.Clone(name)] = s
-	}
-	return s
 }
 
 // noteUnknownEvent examines a record that was skipped.
@@ -78,12 +32,13 @@ func (r *reader) noteUnknownEvent(v view, message string) {
 		return
 	}
 	event, _ := r.schema.parseEvent(name)
-	isAcquire := event.verb == acquire && (v.get(processField) != "" || mentionsLease.MatchString(name))
-	if !hasLock && !mentionsLock(name) && !isAcquire && !r.mayBeWrite(v, name) {
+	lower := strings.ToLower(name)
+	isAcquire := event.verb == acquire && (v.get(processField) != "" || lockTopics.occurIn(lower))
+	if !hasLock && !mentionsLock(lower) && !isAcquire && !v.mayBeWrite(lower) {
 		return
 	}
 	addOnce(&r.unknown.names, strings.Clone(name))
-	switch s := r.unknown.classify(name); {
+	switch s := classify(lower); {
 	case s == likelyGrant, s == likelyWrite:
 		r.log.anomalies.add(unknownEvent, func() string { return r.describeSkipped(v, name) })
 	case s == unclear:
@@ -97,38 +52,29 @@ func (r *reader) noteUnknownMessage(v view, message string) {
 	if strings.Contains(message, `{"`) || strings.Contains(message, "=") && v.get(lockField)+v.get(processField) == "" {
 		return // It wraps another record, which has been examined.
 	}
-	if v.Format == logfile.Text && message == "" {
+	if v.get(messageField) == "" && (v.Format == logfile.Text || v.Format == logfile.Logfmt) {
 		message = v.Text
 	}
-	isGrant := (v.get(lockField) != "" || mentionsLock(message)) && r.unknown.classify(message) == likelyGrant && grantWord.MatchString(message)
-	if isGrant && (lockTopic.MatchString(message) || successWord.MatchString(message)) || r.mayBeWrite(v, message) {
+	lower := strings.ToLower(message)
+	isGrant := (v.get(lockField) != "" || mentionsLock(lower)) && reportsGrant(lower)
+	isExplicit := isGrant && (mentionsLock(strings.ReplaceAll(lower, "lock=", "")) || successStems.occurIn(lower))
+	if isExplicit || v.mayBeWrite(lower) {
 		r.messages.unknown.add(unknownEvent, func() string { return r.describeSkipped(v, message) })
+	}
+	if isExplicit {
+		r.addClaims(v, message)
 	}
 	if isGrant {
 		r.addStranger(v, message)
 	}
 }
 
-func (r *reader) mayBeWrite(v view, name string) bool {
-	return (v.get(resourceField) != "" || isDigits(v.get(tokenField))) && r.unknown.classify(name) == likelyWrite
+func (v view) mayBeWrite(lowerName string) bool {
+	return (v.get(resourceField) != "" || isDigits(v.get(tokenField))) && writeStems.occurIn(lowerName) && classify(lowerName) != harmless
 }
 
 func (r *reader) describeSkipped(v view, name string) string {
 	return fmt.Sprintf("%s: %.120q was skipped.", r.position(r.source, v.Line), name)
-}
-
-// mentionsLock reports whether an event name has the word "lock", unlike "block" and "account_locked".
-func mentionsLock(name string) bool {
-	for rest := strings.ToLower(name); ; {
-		before, after, found := strings.Cut(rest, "lock")
-		if !found || before == "" {
-			return found
-		}
-		if !strings.HasSuffix(before, "b") && !strings.HasSuffix(before, "c") && !strings.HasPrefix(after, "ed") && !strings.HasPrefix(after, "out") {
-			return true
-		}
-		rest = after
-	}
 }
 
 func (r *reader) addStranger(v view, name string) {

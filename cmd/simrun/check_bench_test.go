@@ -22,10 +22,14 @@ type logWriter struct {
 	lines int
 }
 
-func (w *logWriter) record(process int, kind, f, fields string) {
+func (w *logWriter) line(process int, fields string) {
 	at := time.Date(2026, 1, 31, 0, 0, 0, 1e6+w.lines*1e8, time.UTC).Format(time.RFC3339Nano)
-	fmt.Fprintf(w, `{"time":%q,"process":"w%d","type":%q,"f":%q%s}`+"\n", at, process, kind, f, fields)
+	fmt.Fprintf(w, `{"time":%q,"process":"w%d",%s}`+"\n", at, process, fields)
 	w.lines++
+}
+
+func (w *logWriter) record(process int, kind, f, fields string) {
+	w.line(process, fmt.Sprintf(`"type":%q,"f":%q%s`, kind, f, fields))
 }
 
 func (w *logWriter) operation(process int, outcome, f, fields string) {
@@ -103,6 +107,22 @@ var logShapes = []struct {
 		w.job(1, benchLock)
 		w.operation(0, "ok", "write", `,"resource":"doc"`)
 		w.operation(0, "fail", "release", benchLock)
+	}},
+	{"anomalies", 3, func(w *logWriter, i int) {
+		w.record(i%8, "ok", "acquire", benchLock)
+		w.record(8, "ok", "write", "")
+		w.record(9+i, "ok", "release", benchLock)
+		w.record(i%8, "ok", "release", benchLock)
+	}},
+	{"messages", 0, func(w *logWriter, i int) {
+		for _, message := range []string{"lock acquired", fmt.Sprintf("sent invoice %d to the billing service", i), "lock released"} {
+			w.line(i%8, fmt.Sprintf(`"msg":%q%s`, message, benchLock))
+		}
+	}},
+	{"mostly-unrelated", 0, func(w *logWriter, i int) {
+		if w.line(i%8, fmt.Sprintf(`"msg":"Rendered page %d of the report that the lock protects"`, i)); i%100 == 0 {
+			w.job(i%8, benchLock)
+		}
 	}},
 	{"grant-per-line", 0, func(w *logWriter, i int) {
 		w.record(i%8, "ok", "acquire", fmt.Sprintf(`,"lock":"job%d","term":"30s"`, i))

@@ -43,17 +43,17 @@ func (r *Record) ConsoleMessage() string {
 
 var (
 	pythonPair = regexp.MustCompile(`'([^']+)': (?:'([^'\\]*)'|"([^"\\]*)"|([\w.+-]+))`)
-	pythonDict = regexp.MustCompile(`^\{(?:` + pythonPair.String() + `(?:, )?)+\}$`)
+	pythonDict = regexp.MustCompile(`^\{(?:` + pythonPair.String() + `(?:, )?)+\}`)
 )
 
-// pythonFields returns the fields of the flat Python dictionary with which a line ends, or nil.
+// pythonFields returns the fields of the flat Python dictionary in a line, or nil.
 func pythonFields(line string) []Field {
 	start := strings.Index(line, "{'")
-	if start < 0 || strings.Contains(line[:start], "=") || !pythonDict.MatchString(line[start:]) {
+	if start < 0 || strings.Contains(line[:start], "=") {
 		return nil
 	}
 	var fields []Field
-	for _, pair := range pythonPair.FindAllStringSubmatch(line[start:], -1) {
+	for _, pair := range pythonPair.FindAllStringSubmatch(pythonDict.FindString(line[start:]), -1) {
 		fields = append(fields, Field{pair[1], pair[2] + pair[3] + pair[4]})
 	}
 	return fields

@@ -18,7 +18,7 @@ type Fields map[string]string
 var (
 	messageKeys = []string{"msg", "message", "event", "@message", "M", "log", "text"}
 	nameKeys    = []string{"lock", "lock_name", "lockName", "lock_key", "lockKey", "key", "resource", "name"}
-	errorKeys   = []string{"err", "error", "error.message", "exception", "exc_info"}
+	errorKeys   = []string{"err", "error", "error.message", "exception", "exc_info", "stack_trace"}
 	successKeys = []string{"ok", "success", "acquired", "released"}
 	optionKeys  = []string{"mode", "permits", "ttl", "ttl_ms", "ttlMs", "id"}
 )
@@ -50,7 +50,7 @@ func (f Fields) first(keys []string) string {
 
 // failure returns the error that the fields report, or "" if they report none.
 func (f Fields) failure() string {
-	if text := f.first(errorKeys); text != "" && text != "false" {
+	if text := f.first(errorKeys); text != "" && text != "false" && text != "0" && text != "-" {
 		if isObject(text) {
 			return cmp.Or(gjson.Get(text, "message").String(), text)
 		}

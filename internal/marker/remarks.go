@@ -40,7 +40,8 @@ func isError(text string) bool {
 
 // trimName removes the punctuation and quotes that a sentence puts around a lock name.
 func trimName(word string) string {
-	if name := strings.Trim(strings.TrimRight(word, ".,:;!"), `"'`); name != "" {
+	// Python prints bytes as b'name'.
+	if name := strings.Trim(strings.TrimRight(strings.TrimPrefix(word, "b'"), ".,:;!"), `"'`); name != "" {
 		return name
 	}
 	return word
