@@ -63,8 +63,17 @@ func (a *auditor) auditGrants() {
 // earliest time at which that can have begun. attempt is the last acquire of its process, or none.
 func (a *auditor) unloggedHold(i, attempt int32) (since int64, unlogged bool) {
 	o, grant := &a.operations[i], a.links[i].grant
-	if !o.usesLock() || grant != none && grant != i && a.operations[grant].outcome != invoked {
+	if !o.usesLock() {
 		return 0, false
+	}
+	if grant != none && grant != i && a.operations[grant].outcome != invoked {
+		end := a.links[grant].end
+		if end == none || end >= i {
+			return 0, false
+		}
+		// The hold seemed over, but its process renews it, or has outlived its exit.
+		last := &a.operations[end]
+		return last.from, o.grants() || last.verb == exit && last.process == o.process
 	}
 	if attempt == none || o.lock != 0 && a.operations[attempt].lock != o.lock {
 		return beforeLog, true

@@ -87,6 +87,8 @@ func TestCheckUnseenHolders(t *testing.T) {
 		{"a writer beside a reader", "1 b acquired mode=read; 2 a released mode=write; 3 b released", "", "3 missing-acquire"},
 		{"cleanup after a refusal", insideHold("1 b busy lock=x; 2 b release_failed lock=x"), "", "0"},
 		{"a release after a refusal", insideHold("1 b busy lock=x; 2 b released lock=x"), "", "3 missing-acquire"},
+		{"a release after the exit", "0 a acquired; 0 a exit_ok; " + turn + "3 a release_failed", "--term 1s", "3 missing-acquire"},
+		{"a release after the loss", "0 a acquired; 1 a lost; " + turn + "3 a release_failed", "--term 1s", "0"},
 		{"a lost line", "0 a acquiring; " + turn + "3 a released", "", "3 missing-acquire"},
 		{"a renewal after a timeout", "0 a acquire_timeout; 1 a renewed; 5 b acquired; 6 a release_failed", "--term 2s", "1 overlap"},
 		{"one owner", "0 a acquired owner=o; 1 b acquired owner=o; 2 b released owner=o", "", "3 shared-owner"},

@@ -2,7 +2,9 @@ package marker
 
 import (
 	"regexp"
+	"slices"
 	"strings"
+	"unicode"
 )
 
 // Text after the lock name is normally an error, but people also write "after 2 retries".
@@ -12,9 +14,12 @@ var (
 		`retry|retries|try|tries|attempts?|fencing|token|ttl|lease|expires|ms|s|seconds?|([\d.]+(ns|us|µs|ms|s|m|h))+)$`)
 	quantity = regexp.MustCompile(`^#?[\d./]+$`)
 
-	failureWord = regexp.MustCompile(`(?i)"code"|\berr|error|fail|exception|\b(no|not|nil|false|eof|held|locked|lost|full|down|in use)\b|not_?(held|found|obtained|acquired|owne)|n't|` +
-		`cannot|unable|busy|taken|already|another|else\b|exists|refus|denied|reject|conflict|conten[dt]|time[d ]*out|deadline|cancel|abort|` +
-		`exceed|exhaust|expired|unavailable|unreachable|invalid|closed|reset|broken|quorum|giv(e|ing) up|gave up|too many|\b(?-i:E[A-Z]{4,}|READONLY|LOADING)\b`)
+	// An error has one of failureStems anywhere, one of failureWords as a whole word, or an errorCode.
+	failureStems = strings.Split(`"code"|error|fail|exception|in use|n't|cannot|unable|busy|taken|already|another|exists|refus|denied|`+
+		`reject|conflict|contend|contention|timeout|timed out|deadline|cancel|abort|exceed|exhaust|expired|unavailable|unreachable|`+
+		`invalid|closed|reset|broken|quorum|giving up|gave up|too many|notheld|notfound|notobtained|notacquired|notowne`, "|")
+	failureWords = strings.Fields("no not nil false eof err held locked lost full down else")
+	errorCode    = regexp.MustCompile(`^(E[A-Z]{4,}$|Err[A-Z]|READONLY$|LOADING$)`)
 	// remarkStart matches the ways in which a remark continues a sentence, and an error does not begin.
 	remarkStart = regexp.MustCompile(`(?i)^(\(|(after|for|with|by|on|at|as|until|successfully)\b)`)
 )
@@ -33,9 +38,18 @@ func isRemark(text string) bool {
 	return hasWord
 }
 
-// isError reports whether text certainly describes a failure.
+// isError reports whether text reads like an error.
 func isError(text string) bool {
-	return failureWord.MatchString(text) && !remarkStart.MatchString(text)
+	if remarkStart.MatchString(text) {
+		return false
+	}
+	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return !unicode.IsLetter(r) }) {
+		if slices.Contains(failureWords, strings.ToLower(word)) || errorCode.MatchString(word) {
+			return true
+		}
+	}
+	lower := strings.ToLower(text)
+	return slices.ContainsFunc(failureStems, func(stem string) bool { return strings.Contains(lower, stem) })
 }
 
 // trimName removes the punctuation and quotes that a sentence puts around a lock name.
