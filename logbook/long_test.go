@@ -62,6 +62,8 @@ func TestReadsGrowLinearly(t *testing.T) {
 	for name, round := range map[string]string{
 		"a chain of unreleased grants": "a ok acquire term=1h; b ok acquire term=1h; b ok write; b ok release; a ok write; a fail release",
 		"a chain of expired grants":    "a ok acquire term=1ms; b ok acquire term=1ms; b ok release; a ok extend term=1ms; c ok acquire term=1ms",
+		"many deadlocks":               "a$ ok acquire lock=x$; b$ ok acquire lock=y$; a$ invoke acquire lock=y$; b$ invoke acquire lock=x$",
+		"many older tokens":            "a ok acquire; a ok write token=2; a ok write token=1; a ok release",
 		"a lock for each job":          "a ok acquire lock=job$ term=10ms; b fail acquire lock=job$",
 	} {
 		reads := func(n int) int {
@@ -85,4 +87,11 @@ func TestABacklogOfReads(t *testing.T) {
 	for _, write := range history.Select(h, history.Write) {
 		assert.Zero(t, write.Base)
 	}
+}
+
+func TestNestedLocksAreReleasedByEveryProcess(t *testing.T) {
+	l := rounds(t, 3, func(i int) string {
+		return strings.ReplaceAll("$ ok acquire lock=x; $ ok acquire lock=y; $ ok release lock=y; $ ok release lock=x", "$", fmt.Sprint("w", i))
+	})
+	assert.Equal(t, check.Exclusive, Judge(l.History(Reading{})).Belief.Status)
 }

@@ -123,3 +123,14 @@ func TestMixedEncodingsAreUnreliable(t *testing.T) {
 		assert.Equal(t, want, l.Unreliable, text)
 	}
 }
+
+func TestOneNameInTwoFilesMayBeTwoProcesses(t *testing.T) {
+	file := func(process string) *strings.Reader {
+		return strings.NewReader(withTime("time=$T event=lock_acquired process=" + process))
+	}
+	for second, want := range map[string]bool{"a": true, "b": false} {
+		l, err := Read(file("a"), file(second))
+		require.NoError(t, err)
+		assert.Equal(t, want, l.InferredProcesses, second)
+	}
+}
