@@ -27,6 +27,7 @@ var grantLines = map[string]string{
 	"Elasticsearch":     `{"_type":"_doc","_source":{"event":"lock_acquired","lock":"inv","timestamp":"$T","pod":"w1"}}`,
 	"Splunk":            `{"result":{"_time":"$T","_raw":"event=lock_acquired lock=inv pod=w1"}}`,
 	"stern":             `w1-0 app {"event":"lock_acquired","lock":"inv","time":"$T"}`,
+	"grep":              `w1.log.2:$T lock: acquired inv`,
 	"Heroku":            `$T app[w1.2]: event=lock_acquired lock=inv`,
 }
 

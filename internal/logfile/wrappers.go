@@ -75,6 +75,7 @@ var (
 	herokuPrefix  = regexp.MustCompile(`^\d\S+ app\[([\w-]+\.\d+)\]: `)
 	// sternPrefix is a pod of a StatefulSet or Deployment, and its container.
 	sternPrefix = regexp.MustCompile(`^([a-z][a-z\d-]*-(?:\d+|[b-df-hj-np-tv-z\d]{5})) [a-z][a-z\d-]* `)
+	grepPrefix  = regexp.MustCompile(`^([\w./-]+)\.(?:log|jsonl|out|txt)(?:\.\d+)?(?:\.gz)?:`)
 
 	originKeys = []string{
 		"pod", "pod_name", "kubernetes.pod_name", "kubernetes.pod.name", "k8s.pod.name", "resource.labels.pod_name",
@@ -102,9 +103,11 @@ func (r *Record) Origin() string {
 			}
 		}
 	}
-	if first, _, _ := strings.Cut(r.Text, " "); r.Wrapper == nil && !strings.ContainsAny(first, "{=:") {
-		if match := sternPrefix.FindStringSubmatch(r.Text); match != nil {
-			return match[1]
+	if r.Wrapper == nil && !strings.HasPrefix(r.Text, "{") {
+		for _, prefix := range []*regexp.Regexp{sternPrefix, grepPrefix} {
+			if match := prefix.FindStringSubmatch(r.Text); match != nil {
+				return match[1]
+			}
 		}
 	}
 	return r.Wrapper.Origin()
