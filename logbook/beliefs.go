@@ -16,20 +16,17 @@ const stillHeld = math.MaxInt64 / 2
 
 // belief returns the interval in which the process of a grant believed that it held the lock.
 func (c *converter) belief(grant int32) (from, to int64) {
-	_, from = c.span(&c.operations[grant])
+	_, from = c.span(grant)
 	if c.expires(grant) {
 		return from, c.expiries[grant] - c.shrink
 	}
 	if c.links[grant].end == none {
 		return from, stillHeld
 	}
-	end := &c.operations[c.links[grant].end]
+	end := c.links[grant].end
 	called, returned := c.span(end)
-	switch end.verb {
-	case release:
+	if verb := c.operations[end].verb; verb == release || verb == exit {
 		return from, called
-	case exit:
-		return from, end.from
 	}
 	return from, returned
 }

@@ -1,5 +1,10 @@
 package logbook
 
+import "time"
+
+// slowestReply bounds how long before its return a blocking acquire is taken to have been granted.
+const slowestReply = int64(time.Second)
+
 // silentExpiries returns, by grant, when its lease expired if nothing was logged under it afterwards,
 // and otherwise 0. Such a holder may have been killed, or may have left its lock to expire.
 func (c *converter) silentExpiries() []int64 {
@@ -11,7 +16,7 @@ func (c *converter) silentExpiries() []int64 {
 		switch {
 		case grant == none || o.verb == exit:
 		case o.grants() && c.leaseOf(o, grant) > 0:
-			expiries[grant] = max(o.to, o.from+min(int64(c.leaseOf(o, grant)), stillHeld))
+			expiries[grant] = max(o.to, max(o.from, o.to-slowestReply)+min(int64(c.leaseOf(o, grant)), stillHeld))
 		case o.to > expiries[grant]:
 			expiries[grant] = 0
 		}

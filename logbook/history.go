@@ -170,10 +170,17 @@ func (c *converter) opensGrant(i int32) bool {
 	return c.links[i].grant == i && c.operations[i].outcome == succeeded
 }
 
-// span returns the start and end of a lock operation, adjusted for clock skew.
-func (c *converter) span(o *operation) (from, to int64) {
-	if o.verb == release {
-		return o.from - c.shrink, o.to - c.shrink
+// span returns the start and end of operation i, adjusted for clock skew. A hold shrinks or grows at
+// both ends: its acquire moves one way, and all that follows moves the other, but not past the grant.
+func (c *converter) span(i int32) (from, to int64) {
+	o, grant := &c.operations[i], c.links[i].grant
+	if grant == i || c.shrink == 0 {
+		return o.from + c.shrink, o.to + c.shrink
 	}
-	return o.from + c.shrink, o.to + c.shrink
+	from, to = o.from-c.shrink, o.to-c.shrink
+	if c.shrink > 0 && o.usesLock() && grant != none {
+		granted := c.operations[grant].to + c.shrink
+		from, to = max(from, min(granted, o.from+c.shrink)), max(to, min(granted, o.to+c.shrink))
+	}
+	return from, to
 }

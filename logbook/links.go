@@ -17,7 +17,7 @@ type link struct {
 	// end, of a grant, is the operation after which its process no longer believes in it: a
 	// release, a refused extension, an exit, or a new acquire that replaces it.
 	end int32
-	// inner marks a release that only undoes a re-entrant acquire.
+	// inner marks a release that only undoes a re-entrant acquire, or one from before the log.
 	inner bool
 }
 
@@ -32,6 +32,8 @@ type linker struct {
 	latestOfAny []int32
 	// newest and newestMutex are, by lock, the last grant and the last exclusive one.
 	newest, newestMutex []int32
+	// changedHands reports, by lock, that more than one process has been granted it.
+	changedHands []bool
 	// inFlight holds the grants that have been requested but not yet made, earliest first.
 	inFlight indexHeap
 	// sinceExit lists, by process or owner, the grants that its next exit ends. It has an entry only
@@ -63,7 +65,7 @@ func (l *Log) linksFor(r Reading) []link {
 // process. A successful extension proves a grant even if the acquire is missing or timed out.
 func (l *Log) link(counts bool) []link {
 	k := linker{
-		Log: l, links: make([]link, len(l.operations)), counts: counts,
+		Log: l, links: make([]link, len(l.operations)), counts: counts, changedHands: make([]bool, len(l.names)),
 		newest: l.indexByName(), newestMutex: l.indexByName(), sinceExit: map[nameID][]int32{},
 		latestOfAny: l.indexByName(), inFlight: indexHeap{compare: func(a, b int) int { return l.compareGrantTimes(int32(a), int32(b)) }},
 		latest: newGrantsByHolder(len(l.names)), depth: map[int32]int{}, beneath: map[int32]int32{},
@@ -80,6 +82,7 @@ func (l *Log) link(counts bool) []link {
 }
 
 func (k *linker) next(i int32, o *operation) {
+	k.advanceTo(o.from)
 	grant := k.grantOf(o)
 	k.links[i] = link{grant: grant, end: none}
 	switch {
@@ -94,6 +97,8 @@ func (k *linker) next(i int32, o *operation) {
 	case o.verb == release && o.outcome == succeeded && k.depth[grant] > 0:
 		k.depth[grant]--
 		k.links[i].inner = true
+	case o.verb == release && k.counts && k.mayUndoOlderAcquire(grant):
+		k.links[i] = link{grant: none, end: none, inner: true}
 	case o.verb == release, o.verb == extend && o.outcome == failed:
 		k.end(grant, i)
 		if outer, ok := k.beneath[grant]; ok && k.isOpen(outer) && !k.isOpen(k.latestOf(o)) {
@@ -102,9 +107,14 @@ func (k *linker) next(i int32, o *operation) {
 	}
 }
 
+// mayUndoOlderAcquire reports whether a released grant may have been inside a hold from before the log.
+func (k *linker) mayUndoOlderAcquire(grant int32) bool {
+	end := k.links[grant].end
+	return end != none && k.operations[end].verb == release && !k.changedHands[k.operations[grant].lock]
+}
+
 // acquire links acquire i, given the previous grant of the same holder.
 func (k *linker) acquire(i int32, o *operation, previous int32) {
-	k.advanceTo(o.from)
 	believes := k.isOpen(previous) && k.operations[previous].lock == o.lock
 	stillHolds := believes && !k.overtaken(previous)
 	switch {
@@ -134,12 +144,15 @@ func (k *linker) acquire(i int32, o *operation, previous int32) {
 	}
 }
 
-// advanceTo takes in the grants that were made by a time. A blocking acquire may be granted long
+// advanceTo takes in the grants that were made before a time. A blocking acquire may be granted long
 // after others that were requested later.
 func (k *linker) advanceTo(now int64) {
-	for k.inFlight.Len() > 0 && k.operations[k.inFlight.items[0]].to <= now {
+	for k.inFlight.Len() > 0 && k.operations[k.inFlight.items[0]].to < now {
 		grant := int32(heap.Pop(&k.inFlight).(int))
 		o := &k.operations[grant]
+		if previous := k.newest[o.lock]; previous != none && k.operations[previous].process != o.process {
+			k.changedHands[o.lock] = true
+		}
 		if k.newest[o.lock] = grant; o.isMutex() {
 			k.newestMutex[o.lock] = grant
 		}
@@ -157,7 +170,7 @@ func (k *linker) overtaken(grant int32) bool {
 	if o.isMutex() {
 		newest = k.newest[o.lock]
 	}
-	return newest != none && k.compareGrantTimes(newest, grant) > 0
+	return newest != none && k.operations[newest].to > o.to
 }
 
 func (k *linker) isOpen(grant int32) bool {

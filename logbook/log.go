@@ -178,6 +178,20 @@ func (l *Log) Termless() bool {
 	return slices.ContainsFunc(l.operations, func(o operation) bool { return o.acquired() && o.ttl == 0 })
 }
 
+// Contended reports whether any lock is used by more than one process.
+func (l *Log) Contended() bool {
+	userOf := make([]nameID, len(l.names))
+	for i := range l.operations {
+		if o := &l.operations[i]; o.verb == acquire || o.grants() {
+			if differ(userOf[o.lock], o.process) {
+				return true
+			}
+			userOf[o.lock] = o.process
+		}
+	}
+	return false
+}
+
 // Processes returns the number of distinct processes.
 func (l *Log) Processes() int {
 	seen, count := make([]bool, len(l.names)), 0

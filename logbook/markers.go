@@ -22,7 +22,7 @@ func (v view) hasMarkerInText() bool {
 }
 
 // networkError matches the errors after which an operation may have taken effect all the same.
-var networkError = regexp.MustCompile(`(?i)time[d ]*out|deadline|cancel|connection|broken pipe|\bEOF\b|ECONN|EPIPE`)
+var networkError = regexp.MustCompile(`(?i)time[d ]*out|deadline|cancel|connection|broken pipe|\bEOF\b|ECONN|EPIPE|ENOTFOUND|EAI_AGAIN|unreach|no route|no such host|socket`)
 
 // addMarker adds a "lock: acquired NAME" line. message is the text or field of v that holds it.
 func (r *reader) addMarker(v view, message string) error {

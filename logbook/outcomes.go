@@ -20,6 +20,9 @@ var (
 // boolean or an event name cannot say "unknown", so the error's text decides that.
 func (v view) outcome(e event) outcome {
 	field, result := v.outcomeField(e), e.outcome
+	if e.verb == acquire && result != invoked {
+		result = cmp.Or(keyword(booleans, v.Get("acquired")), result)
+	}
 	// The "ok" of an event such as lock_busy is about the request, not about the lock.
 	if stated := keyword(outcomes, field.Value); stated != 0 && (stated != succeeded || result != failed) {
 		return stated
@@ -31,7 +34,7 @@ func (v view) outcome(e event) outcome {
 	if result != failed {
 		return result
 	}
-	if text := cmp.Or(v.Get("error"), v.Get("err")); networkError.MatchString(text) || e.verb == extend && serverUnavailable.MatchString(text) {
+	if text := cmp.Or(v.Get("error"), v.Get("err"), v.Get("error.message"), v.Get("exception"), v.Get("exc_info"), v.Get("reason")); networkError.MatchString(text) || e.verb == extend && serverUnavailable.MatchString(text) {
 		return indeterminate
 	}
 	return failed

@@ -177,12 +177,16 @@ func (v view) noProcessError(problem string) error {
 			addOnce(&keys, f.Key)
 		}
 	}
-	return fmt.Errorf("%s: pass %s, or give one file per process", problem, processFlag(keys))
+	flag := processFlag(keys)
+	if v.ConsoleMessage() != "" {
+		flag += ", or capture it from the text, as in --event '[{process}]*lock acquired=acquired'"
+	}
+	return fmt.Errorf("%s: pass %s, or give one file per process", problem, flag)
 }
 
 var (
 	processLikeKey = regexp.MustCompile(`(?i)thread|routine|proc|client|node|task|actor|holder|replica|member|container|who`)
-	threadLikeKey  = regexp.MustCompile(`(?i)thread|routine|worker`)
+	threadLikeKey  = regexp.MustCompile(`(?i)thread|routine|worker|^pid$`)
 	loggerKey      = regexp.MustCompile(`(?i)level|severity|logger|caller|^(msg|message)$`)
 )
 

@@ -158,6 +158,9 @@ func (r *reader) addEvent(v view, f string, source provenance) error {
 	case e.verb == 0:
 		return fmt.Errorf("f %.100q: want acquire, extend, release, read, write or exit, or say what it means with --event, as in --event NAME=acquire", f)
 	}
+	if err := r.checkLockName(v); err != nil {
+		return err
+	}
 	e.lock, e.resource, e.owner = r.names.intern(v.get(lockField)), r.names.intern(v.get(resourceField)), r.names.intern(v.get(ownerField))
 	if err := r.parseGrantFields(v, &e.details); err != nil {
 		return err
@@ -168,7 +171,7 @@ func (r *reader) addEvent(v view, f string, source provenance) error {
 	}
 	r.add(v, e)
 	isUsed := func(key string) bool {
-		return slices.Contains(jepsenKeys, key) || r.identifies(v, key) || source != fromRecord && v.Get(key) == f
+		return slices.Contains(jepsenKeys, key) || key == "acquired" || r.identifies(v, key) || source != fromRecord && v.Get(key) == f
 	}
 	r.reportFields(v, isUsed,
 		timeField, processField, typeField, verbField, lockField, resourceField, termField, tokenField, ownerField, modeField, permitsField)

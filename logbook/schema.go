@@ -42,7 +42,7 @@ var defaultKeys = [roleCount][]string{
 	processField:  {"process"},
 	typeField:     {"type", "outcome", "result", "status", "phase", "success", "succeeded", "ok"},
 	verbField:     {"f", "op", "operation", "action", "event"},
-	lockField:     {"lock", "lockname", "lockkey", "lock.name"},
+	lockField:     {"lock", "lockname", "lockkey", "lock.name", "lock.key"},
 	resourceField: {"resource"},
 	termField:     {"term", "ttl", "termms", "ttlms", "ttlmillis", "leasems", "termseconds", "ttlseconds", "ttlsec", "leaseduration"},
 	tokenField:    {"token", "fencingtoken"},
@@ -181,6 +181,10 @@ func (s *schema) newLayout(fields []logfile.Field) *layout {
 				s.found[role] = s.found[role] || rank == 0
 			}
 		}
+	}
+	// The other fields of an object that describes the lock may differ from one holder to the next.
+	if locks := l.candidates[lockField]; len(locks) > 1 && isGroup(keys, locks[0]) {
+		l.candidates[lockField] = locks[1:]
 	}
 	return l
 }

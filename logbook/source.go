@@ -44,11 +44,11 @@ func (c *converter) Event(i int) (e history.Event) {
 // timeOf returns the time of an event, without the offset.
 func (c *converter) timeOf(ref eventRef) int64 {
 	switch i := ref.index(); ref.kind() {
-	case history.Call:
-		from, _ := c.span(&c.operations[i])
+	case history.Call, history.End:
+		from, _ := c.span(i)
 		return from
 	case history.Return, history.Believe:
-		_, to := c.span(&c.operations[i])
+		_, to := c.span(i)
 		return to
 	case history.Doubt:
 		from, to := c.belief(i)
@@ -106,10 +106,10 @@ func (c *converter) fillOutcome(e *history.Event, o *operation) {
 	if !o.grants() {
 		return
 	}
-	from, _ := c.span(o)
-	e.Anchor, e.Term, e.Until = time.Duration(from+c.offset), c.leaseOf(o, e.Grant-1), history.Forever
-	if e.Term > 0 && e.Term < history.Forever-e.Anchor {
-		e.Until = e.Anchor + e.Term
+	// The end of a lease is the end of a hold, so clock skew moves it as it does a release.
+	e.Anchor, e.Term, e.Until = time.Duration(o.from-c.shrink+c.offset), c.leaseOf(o, e.Grant-1), history.Forever
+	if e.Term > 0 && e.Term < history.Forever-max(0, e.Anchor) {
+		e.Until = max(1, e.Anchor+e.Term)
 	}
 	if e.Verb == history.Acquire {
 		e.Token = o.token

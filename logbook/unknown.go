@@ -39,7 +39,7 @@ func (r *reader) noteUnknownEvent(v view, message string) {
 	}
 	addOnce(&r.unknown.names, strings.Clone(name))
 	switch s := classify(lower); {
-	case s == likelyGrant, s == likelyWrite:
+	case s == likelyGrant, s == likelyWrite, reportsGrant(strings.ToLower(v.get(typeField))), keyword(booleans, v.Get("acquired")) == succeeded:
 		r.log.anomalies.add(unknownEvent, func() string { return r.describeSkipped(v, name) })
 	case s == unclear:
 		r.addStranger(v, name)

@@ -3,6 +3,7 @@ package logbook
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // A record may leave out its lock or resource if the log has only one. Taking the missing name for
@@ -93,4 +94,18 @@ func (r *reader) nameResources() {
 			}
 		}
 	}
+}
+
+// checkLockName catches values that would give one lock a different name for each holder.
+func (r *reader) checkLockName(v view) error {
+	lock := v.get(lockField)
+	if strings.Contains(lock, " at 0x") {
+		return fmt.Errorf("lock %.100q is an object's address, not a name: pass --field lock=NAME, or --field lock= if there is only one lock", lock)
+	}
+	if (strings.HasPrefix(lock, "[") || strings.HasPrefix(lock, `{"`)) && strings.Contains(lock, ",") {
+		r.log.anomalies.add(unnamedLock, func() string {
+			return r.position(r.source, v.Line) + ": the lock is a list or an object, which is taken as one name."
+		})
+	}
+	return nil
 }

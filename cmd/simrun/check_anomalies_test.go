@@ -67,6 +67,7 @@ func TestCheckMissingNames(t *testing.T) {
 		{"another field, mapped", insideHold("1 b acquired key=x; 2 b released key=x"), "--field lock=key", "1 overlap"},
 		{"one of two locks", insideHold("1 c acquired lock=y; 2 b acquired; 3 b released"), "", "3 unnamed-lock"},
 		{"named by the invocation", insideHold("1 c acquired lock=y; 2 b acquiring lock=x; 3 b acquired; 4 b released"), "", "1 overlap"},
+		{"a list of locks", insideHold("1 b acquired lock=[x,y]"), "", "3 unnamed-lock"},
 		{"the only resource", "0 a acquired; 1 a released; 2 b acquired; 3 b wrote resource=r; 4 b released; 5 a wrote", "", "1 stale-write"},
 		{"one of two resources", insideHold("1 a wrote resource=r; 2 a wrote resource=s; 3 a wrote"), "", "3 unnamed-resource"},
 	})
@@ -98,7 +99,8 @@ func TestCheckUnseenHolders(t *testing.T) {
 		{"a new owner after a restart", "0 a acquired owner=u; 5 a acquired owner=v; 6 a released owner=v", "--term 2s", "0"},
 		{"two threads", "0 a acquired thread=t; 5 a acquired thread=u; 6 a release_failed thread=t", "--term 2s", "3"},
 		{"re-entry while another is blocked", "0 a acquired; 1 b acquiring; 2 a acquired; 3 a released; 4 b acquired; 5 b released", "--again counts", "1 overlap"},
-		{"the same with both releases", "0 a acquired; 1 b acquiring; 2 a acquired; 3 a released; 4 a released; 5 b acquired", "--again counts", "0"},
+		{"re-entry in the second of a handover", "0 a acquired; 0 b acquiring; 1 a acquired; 1 a released; 1 a released; 1 b acquired", "--again counts", "0"},
+		{"re-entry with both releases", "0 a acquired; 1 b acquiring; 2 a acquired; 3 a released; 4 a released; 5 b acquired", "--again counts", "0"},
 	})
 }
 
@@ -125,6 +127,9 @@ func TestCheckUnknownWords(t *testing.T) {
 		{"a writer by name", "0 a read_lock_acquired; 1 b write_lock_acquired; 2 a read_lock_released", "", "1 overlap"},
 		{"a leader that gives up early", "0 a became_leader; 5 a lost_leadership; 9 b became_leader", "--term 8s", "0"},
 		{"a transient renewal error", insideHold("1 a renew_failed error=LOADING"), "--term 30s", "0"},
+		{"an unanswered renewal", "0 a acquired; 3 a renew_failed reason=unreachable; 4 b acquired; 5 a release_failed", "--term 2s", "1 overlap"},
+		{"a boolean refusal", insideHold("1 b acquire status=ok acquired=false lock=x"), "", "0"},
+		{"a grant in the result", insideHold("1 b busy lock=x; 2 b event=lock_attempt result=acquired lock=x"), "", "3 unknown-event"},
 		{"a refused renewal", "0 a acquired; 1 a renew_failed error=expired", "--term 30s", "1 lost-lease"},
 		{"other events", insideHold("1 a event=job_started lock=x; 2 b event=lock_waiting lock=x; 3 b event=account_locked"), "", "0"},
 	})
@@ -168,6 +173,9 @@ func TestCheckIncidents(t *testing.T) {
 		{"it was restarted", silentHolder + "; 9 a acquired; 9 a released", expired, "0"},
 		{"it was only paused", silentHolder + "; 9 a release_failed", expired, "1 overlap"},
 		{"its lease had not expired", "0 a acquired; 1 b acquired; 2 b released; 9 b acquired", expired, "1 double-grant+overlap"},
+		{"its acquire had blocked", "0 a acquiring; 25 a acquired; 27 b acquired; 28 b released; 50 b acquired", "--term 10s --unreleased expired", "1 overlap"},
+		{"a log that begins in a re-entrant hold", "0 a acquired; 1 a released; 2 a released; 3 b acquired", "--term 9s --again counts", "0"},
+		{"a second release after another's grant", "0 a acquired; 1 a released; 2 b acquired; 3 a released", "--term 9s --again counts", "1 confirmed-after-loss"},
 		{"one pause", "0 a acquired; 5 b acquired; 5 b wrote; 6 b released; 7 a wrote", "--term 2s", "1 overlap+stale-write"},
 		{"a line shipped twice", shippedTwice, "--term 2s --drop-duplicates", "0"},
 		{"a second release", "0 a acquired; 1 a released; 2 a released", "--term 2s --drop-duplicates", "1 confirmed-after-loss"},
@@ -179,6 +187,17 @@ func TestCheckIncidents(t *testing.T) {
 	})
 }
 
+func TestCheckClockSkew(t *testing.T) {
+	const flags = "--term 20s --clocks 2s"
+	assertRecords(t, []recordCase{
+		{"renewals near both ends", "0 a acquired; 1 a renewed; 8 a renewed; 9 a released; 15 b acquired; 20 b released", flags, "0"},
+		{"a grant within the skew of the expiry", "0 a acquired; 5 a exit_ok; 19 b acquired; 30 b released", flags, "3 double-grant"},
+		{"a grant well before it", "0 a acquired; 5 a exit_ok; 17 b acquired; 30 b released", flags, "1 double-grant"},
+		{"a grant well after it", "0 a acquired; 5 a exit_ok; 23 b acquired; 30 b released", flags, "0"},
+		{"a loss within the skew of the next grant", "0 a acquired; 25 b acquired; 26 a lost; 30 b released", flags, "3 overlap"},
+	})
+}
+
 func TestCheckNamesTheFlag(t *testing.T) {
 	for _, c := range []recordCase{
 		{"a silent holder", silentHolder, "--term 2s", "--unreleased expired"},
@@ -186,6 +205,8 @@ func TestCheckNamesTheFlag(t *testing.T) {
 		{"locks called resources", "0 a acquired resource=x; 1 b acquired resource=y", "", "--field lock=resource"},
 		{"a line shipped twice", shippedTwice, "", "--drop-duplicates"},
 		{"two threads", "0 a acquired thread=t; 5 a acquired thread=u", "", "--field worker=thread"},
+		{"no contention", "0 a acquired lock=x1; 1 b acquired lock=x2", "", "mutual exclusion was not tested"},
+		{"an address for a name", `0 a acquired lock="<Lock at 0x7f>"`, "", "--field lock="},
 		{"only unknown events", "0 a event=promoted lock=x", "", "--event NAME=acquired"},
 		{"an unknown meaning", silentHolder, "--event promoted=boss", "want NAME=MEANING"},
 		{"an unknown anomaly", silentHolder, "--allow all", "want one of unknown-event, marker-text"},

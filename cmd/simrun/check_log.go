@@ -60,7 +60,7 @@ func (in *interpretation) outcome() checkOutcome {
 // interpretations returns the default reading of a log, then every other combination of answers
 // to its open questions, then the worst case of clock skew and concurrent writes.
 func (c *checkCommand) interpretations(log *logbook.Log) []interpretation {
-	base := interpretation{Reading: logbook.Reading{Clocks: c.clocks, Expire: c.answers["unreleased"] == "expired"}}
+	base := interpretation{Reading: logbook.Reading{Clocks: c.clocks, Counts: c.answers["again"] == "counts", Expire: c.answers["unreleased"] == "expired"}}
 	base.Term, _ = time.ParseDuration(c.answers["term"]) // Both "none" and no answer mean zero.
 	all := []interpretation{base}
 	for _, q := range log.Questions() {

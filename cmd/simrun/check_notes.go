@@ -60,6 +60,8 @@ func (c *checkCommand) noteLimits(r *checkResult, all []interpretation) {
 		r.note("A process acquires a lock that it already holds. If these are different processes, pass %s or one file each; otherwise pass --again counts or --again once.", log.ProcessFlag())
 	case log.Processes() == 1:
 		r.note("The log has only one process, so it says nothing about mutual exclusion.")
+	case !log.Contended():
+		r.note("No lock is requested by two processes, so mutual exclusion was not tested. If one lock has several names here, pass --field lock=NAME.")
 	}
 	c.noteAnomalies(r)
 	if total := r.verdicts.Belief.Total; c.clocks == 0 && total > time.Microsecond && total < time.Second {
@@ -104,7 +106,14 @@ func (c *checkCommand) noteDefaults(r *checkResult) {
 	if r.outcome != checkPassed && r.log.Duplicates > 0 {
 		r.note("The log has %s. If lines were shipped or exported twice, pass --drop-duplicates.", tell.Count(r.log.Duplicates, "duplicate record"))
 	}
-	if slices.ContainsFunc(r.verdicts.Promise.Breaches, func(b check.Breach) bool { return b.Kind == check.LostLease }) {
+	breaches := r.verdicts.Promise.Breaches
+	if c.clocks == 0 && slices.ContainsFunc(breaches, func(b check.Breach) bool { return b.Early > 0 && b.Early < time.Second }) {
+		r.note("A lease ends less than 1 s early. Clock skew can cause that, and so can logging an acquire only after it returns: pass --clocks, or log its start.")
+	}
+	if slices.ContainsFunc(breaches, func(b check.Breach) bool { return b.Kind == check.ConfirmedAfterLoss }) {
+		r.note("If a renewal only ran concurrently with its release, log the start of both. If the log begins inside a re-entrant hold, pass --again counts.")
+	}
+	if slices.ContainsFunc(breaches, func(b check.Breach) bool { return b.Kind == check.LostLease }) {
 		r.note("A failed renewal is taken as the service's answer that the lock is lost. If the event means a transient error, " +
 			"pass --event NAME=renew_timeout; if the holder gave up by itself, --event NAME=stepped_down.")
 	}

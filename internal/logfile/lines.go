@@ -1,6 +1,7 @@
 package logfile
 
 import (
+	"regexp"
 	"strings"
 
 	"github.com/go-logfmt/logfmt"
@@ -80,13 +81,16 @@ func (s *scanner) visitText(line string) error {
 	}
 	r.Format, r.Err = Logfmt, decoder.Err()
 	if (r.Err != nil || strings.Contains(line, "='")) && strings.Count(line, `"`)%2 == 0 {
-		r.Fields, r.Err = looseFields(line), nil
+		r.Fields, r.Err = looseFields(tightPair.ReplaceAllString(line, " $1")), nil
 	}
 	for i := range r.Fields { // Java programs often write "a=1, b=2".
 		r.Fields[i].Value = strings.TrimSuffix(r.Fields[i].Value, ",")
 	}
 	return s.visit(r)
 }
+
+// tightPair matches the start of a pair that follows another without a space, as in "a=1,b=2".
+var tightPair = regexp.MustCompile(`[,;|](\w+=)`)
 
 // looseFields returns the key=value pairs of a line whose prose or unquoted values are not logfmt.
 func looseFields(line string) []Field {
