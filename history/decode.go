@@ -40,7 +40,10 @@ func Decode(r io.Reader) (*History, error) {
 			return nil, fmt.Errorf("history: line %d: %w", number, err)
 		}
 	}
-	if err := lines.Err(); err != nil {
+	switch err := lines.Err(); {
+	case errors.Is(err, bufio.ErrTooLong):
+		return nil, fmt.Errorf("history: line %d: the line is too long: want one event per line, of at most %d MiB", number, maxLine>>20)
+	case err != nil:
 		return nil, fmt.Errorf("history: line %d: %w", number, err)
 	}
 	if h == nil {
