@@ -135,7 +135,7 @@ func (p *Probe) measure(d Danger) Answer {
 		p.beyond(&a)
 	}
 	blocked := d.Name == "late" // The holder waits for its write, so it cannot make another.
-	if a.Two.Yes && !blocked && (d.Sized || p.Program != nil || p.writesRarely()) && p.Store.Check == resource.Unchecked && (!a.Data.Yes || a.Two.Size < a.Data.Size) {
+	if a.Two.Yes && !blocked && p.Store.Check == resource.Unchecked && (!a.Data.Yes || a.Two.Size < a.Data.Size) {
 		// Who holds a lock writes when it likes, and not only when this holder does.
 		a.Risk = (p.Program != nil || !d.Sized) && !a.Data.Yes
 		a.Data.Yes, a.Data.Size, a.Data.Spans = true, a.Two.Size, a.Two.Spans

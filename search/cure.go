@@ -236,6 +236,8 @@ func (p *Probe) replay(a *Answer, u *Use) (outcome, error) {
 	if r.History.Stopped == history.Bound && !o.two && !o.data {
 		return outcome{}, errTooManyEvents
 	}
+	// A run that is cut short after an opening does not show whether the contender starves.
+	o.starved = o.starved && spec.Horizon >= p.aftermath()
 	return o, nil
 }
 

@@ -58,7 +58,7 @@ func TestLimits(t *testing.T) {
 			{"pause", two, 20*s + 1*ms, "S7, S11: it wakes at 10.003 + P and is told 2 ms later; another asks at 30.003, has it at 30.005"},
 			{"suspend", two, 20*s + 1*ms, "S8: as a pause"},
 			{"hang", two, 19*s + 999*ms, "the renewal comes at 10.004, and the key is gone at 30.003"},
-			{"ahead", two, 20*s + 15*ms, "S29: a jump by all that is left when another asks, which is at 9.988"},
+			{"ahead", two, 20*s + 1*ms, "S29: a jump by all that is left when another asks, just before the renewal"},
 			{"failover", soon, 50*ms + us, "S20: the lag; the key is set 1 ms before the holder knows, and told in 1 ms"},
 			{"unreachable", two, 10*s + 51*ms, "renewals 1 and 2 are lost, 10 s and a time-out of 50 ms apart; 3 comes after 30 s"},
 			{"unreachable", data, 10*s + 51*ms, "the holder writes while another has the lock, before renewal 3 tells it"},

@@ -20,6 +20,8 @@ type outcome struct {
 	starved bool          // the other never got the lock
 	stalled bool          // somebody waits for ever
 	wait    time.Duration // how long it waited after the holder's death; Long: to the end
+	// opening is when a contender with other timing might have acquired the lock. Only inject sets it.
+	opening opening
 }
 
 func judge(r *trial.Result) outcome {

@@ -151,17 +151,16 @@ func (p *Probe) spec(from, every time.Duration, rounds int) trial.Spec {
 	if p.holders[rounds] == nil {
 		p.holders[rounds] = p.holder(rounds, each, retryInterval(p.Term), p.burst)
 	}
-	then := atOnce
-	if p.computes {
-		then = computing
-	}
-	s := p.Use.spec(p.holders[rounds], other(from, every, then))
-	s.Horizon = p.Took + p.burst.length() + time.Duration(rounds-p.burst.rounds)*each + 8*p.Term + 2*time.Minute
+	s := p.Use.spec(p.holders[rounds], other(from, every, p.contenderWork()))
+	s.Horizon = p.Took + p.burst.length() + time.Duration(rounds-p.burst.rounds)*each + p.aftermath()
 	if p.uneven {
 		p.scene.delayLastReplica(&s)
 	}
 	return s
 }
+
+// aftermath is how long an ordinary run may continue after the holder's work.
+func (p *Probe) aftermath() time.Duration { return 8*p.Term + 2*time.Minute }
 
 // watch learns the lock's term, and where dangers can strike.
 func (p *Probe) watch() error {

@@ -74,15 +74,41 @@ func (p *Probe) strikes(d *Danger, who string) []point {
 	if d.Name == "death" { // A client that dies before it requests the lock tests nothing.
 		list = list[1+slices.IndexFunc(list, func(at point) bool { return at.anchor == "before c1.acquire#1" }):]
 	}
-	list = p.thin(list, p.most/max(1, len(p.victims(d))/2))
+	all := list
+	list = p.thin(all, p.most/max(1, len(p.victims(d))/2))
+	if p.Program == nil && d.befalls == server && !d.Sized {
+		list = p.withGrant(list, all)
+	}
 	if p.Program != nil && who != "c1" { // and as soon as the lock is taken: the program works no longer than it does
 		list = append([]point{at(who, p.Took)}, list...)
 	}
 	if d.Name == "replaced" { // and where it was cut off just after the replicas had heard of the lock
 		list = append(list, at(who, p.Took+silence+100*time.Millisecond))
+		if p.Program == nil { // A primary that requires replicas grants locks until it misses them, after 10 s.
+			list = append(list, at(who, p.Took+silence-100*time.Millisecond), at(who, p.Took+silence-8*time.Second))
+			if len(p.renewals) > 0 { // It also renews them, which its successor never learns.
+				list = append(list, at(who, p.renewals[0]+silence-100*time.Millisecond))
+			}
+		}
 		slices.SortStableFunc(list, func(a, b point) int { return cmp.Compare(a.at, b.at) })
 	}
 	return list
+}
+
+// withGrant adds to a sample of a server's points the one just after it granted the lock. That may
+// be the only one at which the grant is on no disk and no replica yet.
+func (p *Probe) withGrant(sample, all []point) []point {
+	for _, grant := range slices.Backward(all) {
+		if grant.at > p.Took {
+			continue
+		}
+		if !slices.Contains(sample, grant) {
+			sample = append(sample, grant)
+			slices.SortStableFunc(sample, func(a, b point) int { return cmp.Compare(a.at, b.at) })
+		}
+		break
+	}
+	return sample
 }
 
 // thin keeps of too many points those where the lock stands on its last leg, where limits

@@ -18,6 +18,11 @@ func (p *Probe) try(d *Danger, at point, size time.Duration) (outcome, trial.Spe
 			return o, spec
 		}
 	}
+	if !o.two && p.renewsInStep() && p.missedOpening(d, &o) {
+		if o, spec := p.delayed(p.Renew/4).once(d, at.later(p.Renew/4), size, false); o.two {
+			return o, spec
+		}
+	}
 	// What was asked of a server that hangs is done when it wakes; and a queue may be lost in
 	// which the other client stood.
 	again := (d.Name == "hang" || d.outage()) && !p.queues || p.queues && !d.Sized && (d.befalls == server || d.befalls == service)
@@ -96,6 +101,11 @@ func (p *Probe) once(d *Danger, at point, size time.Duration, wakes bool) (outco
 		return outcome{}, spec
 	}
 	o := p.inject(&spec, lines)
+	if !wakes && at.at < o.opening.end && p.missedOpening(d, &o) {
+		if timed, spec := p.contendIn(o.opening, at.at, spec, lines); timed.two && (timed.data || !o.two && !o.data) {
+			return timed, spec
+		}
+	}
 	return o, spec
 }
 
@@ -116,6 +126,7 @@ func (p *Probe) inject(spec *trial.Spec, lines string) outcome {
 	if reason != "" {
 		return outcome{}
 	}
+	o.opening = p.findOpening(r.History)
 	return o
 }
 
@@ -142,10 +153,8 @@ func (p *Probe) lasts(d *Danger, size time.Duration) int {
 		return p.rounds + int(p.longestOutage()/p.beat)
 	case d.Name == "rolling":
 		return p.few + len(p.scene.servers)*int((p.Away+3*time.Second)/p.beat)
-	case d.Name == "replaced" && p.Work == 0 && p.beat > beat: // The new primary may honour the lease first.
+	case d.Name == "replaced" && p.Work == 0: // The new primary may honour the lease first.
 		return p.rounds + int(silence/p.beat)
-	case d.Name == "replaced" && p.Work == 0:
-		return p.few + int(silence/p.beat)
 	case d.Sized && d.Name != "late":
 		return p.rounds
 	case p.Away > p.longest() && !slices.Contains([]string{"restart", "power", "blackout"}, d.Name):
