@@ -259,3 +259,10 @@ func FuzzParse(f *testing.F) {
 
 // own is a system that no catalog knows.
 type own struct{ models.System }
+
+func TestParseCapsTheBound(t *testing.T) {
+	t.Parallel()
+	spec, err := trial.Parse("system: {redis: {}}\nclients: {c1: acquire}\nbound: 2000000000")
+	require.NoError(t, err)
+	require.Equal(t, 5_000_000, spec.Bound)
+}

@@ -11,6 +11,7 @@ import (
 
 	"locksim/faults"
 	"locksim/history"
+	"locksim/internal/limits"
 	"locksim/internal/outfile"
 	"locksim/internal/textfile"
 	"locksim/report"
@@ -37,6 +38,8 @@ type batch struct {
 	// first.
 	failures int
 	failure  error
+	// capped is set if a run hit limits.MaxEvents.
+	capped bool
 }
 
 // batch runs a scenario as often as o says.
@@ -49,6 +52,9 @@ func (a *app) batch(ctx context.Context, o *options) error {
 	done, err := b.each(ctx)
 	if err == nil {
 		err = b.summary()
+	}
+	if b.capped {
+		fmt.Fprintf(b.err, "simrun: a run is limited to %d events, even with a larger bound: shorten the horizon, or retry less often\n", limits.MaxEvents)
 	}
 	switch {
 	case err != nil:
@@ -159,6 +165,7 @@ func (b *batch) one(seed uint64) error {
 		}
 		return nil
 	}
+	b.capped = b.capped || spec.Bound == limits.MaxEvents && result.History.Stopped == history.Bound
 	if b.trace != "" && seed == b.seed {
 		if err := writeTrace(b.trace, result.History); err != nil {
 			return usage("--trace: %v", err)

@@ -12,6 +12,8 @@ const (
 	// MaxDuration bounds the durations in flags and options. A search derives clock jumps of several
 	// TTLs from them, which must stay below the largest jump of 100,000 hours.
 	MaxDuration = 10_000 * time.Hour
+	// MaxEvents caps the bound in the text of a spec. A run of this length takes 3 to 4 GB.
+	MaxEvents = 5_000_000
 )
 
 // CheckDuration returns an error if d, of either sign, exceeds MaxDuration.
