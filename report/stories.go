@@ -62,6 +62,8 @@ func Found(w io.Writer, r *search.Report, profile string, o Options) error {
 		coverage = "the search is incomplete, even for single faults"
 	case 1:
 		coverage = "every single fault at every point of the run, and some combinations"
+	case 3:
+		coverage = "every schedule of up to three faults, at every point of the run"
 	}
 	p.paragraph(tell.NoPaint, fmt.Sprintf("Tested: %s; %s. Violations inherent to every lease are omitted.", tell.Count(r.Runs, "run"), coverage))
 	if gaps := r.Coverage.Gaps(); gaps != "" {

@@ -35,6 +35,7 @@ const (
 	reasonUnfinished  = "the run hit the event limit"
 	reasonOverBudget  = "the search used up its event budget"
 	reasonTooLong     = "its runs have too many events at these durations"
+	reasonHorizon     = "the run ends before a fault can outlast the TTL; set a horizon of five TTLs"
 	reasonFailed      = "the run failed: " // The error follows.
 )
 

@@ -106,7 +106,14 @@ func (r *Report) Inconclusive() string {
 	if len(r.Finds) > 0 || len(r.Coverage.Untested) == 0 {
 		return ""
 	}
+	if r.horizonTooShort() {
+		return reasonHorizon
+	}
 	return r.Coverage.Inconclusive()
+}
+
+func (r *Report) horizonTooShort() bool {
+	return slices.ContainsFunc(r.Coverage.Untested, func(u Untested) bool { return u.Reason == reasonHorizon })
 }
 
 // searcher runs one spec again and again.
@@ -145,6 +152,9 @@ func Search(spec trial.Spec, p Profile, o Options) (Report, error) {
 	s := &searcher{Options: o, profile: p, runner: trial.NewRunner(), spec: spec}
 	defer s.runner.Close()
 	err := s.both()
+	if s.report.horizonTooShort() {
+		s.report.Complete = 0
+	}
 	return s.report, cmp.Or(s.failed, err)
 }
 
@@ -217,6 +227,9 @@ func (s *searcher) try(moves []move, watch bool) (*trial.Result, error) {
 		s.points = w.points
 	}
 	if reason := whyUntested(&r); len(moves) > 0 || reason == reasonUnfinished {
+		if reason != reasonUnfinished && s.cutShort(r.History, moves) {
+			reason = reasonHorizon
+		}
 		s.report.Coverage.count(reason, 1)
 	}
 	for _, b := range breaks(&r.Verdicts) {
@@ -226,6 +239,14 @@ func (s *searcher) try(moves []move, watch bool) (*trial.Result, error) {
 		s.report.Finds = append(s.report.Finds, Find{b, spec, s.report.Runs, s.place(moves)})
 	}
 	return &r, nil
+}
+
+// cutShort reports whether a fault was meant to outlast the TTL, under a horizon that lets none do so.
+func (s *searcher) cutShort(h *history.History, moves []move) bool {
+	return h.Stopped == history.Horizon && h.End <= s.term*11/10 && slices.ContainsFunc(moves, func(m move) bool {
+		_, ofClock := Clocks.most[m.danger]
+		return !ofClock && m.size > s.term
+	})
 }
 
 // place is where a schedule stands among all.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"locksim/report"
 	"locksim/scenarios"
 	"locksim/search"
+	"locksim/trial"
 	"locksim/web"
 )
 
@@ -32,7 +34,7 @@ func (h *hunt) flags(f *pflag.FlagSet, when string) {
 	for _, p := range search.Profiles() {
 		names = append(names, p.Name)
 	}
-	f.IntVar(&h.Together, "together", 1, when+": try all schedules of up to `N` faults; 2 can take hours")
+	f.IntVar(&h.Together, "together", 1, when+": try all schedules of up to `N` faults; 2 can take hours, and 3 far longer")
 	f.StringVar(&h.Profile, "profile", search.Anything.Name, when+": inject only the faults of `PROFILE`, one of "+strings.Join(names, ", "))
 	f.Var(&h.part, "shard", when+": run shard I of N, to split the search across machines")
 	f.StringVar(&h.out, "out", "", "with --shard: write the shard's results to `FOLDER`, for simrun merge")
@@ -70,6 +72,7 @@ func (h *hunt) text(ctx context.Context, path, text string) error {
 	if err != nil {
 		return usage("%v", err)
 	}
+	h.announce(spec, p)
 	bar := newBar(h.err, 100)
 	o := search.Options{Together: h.Together, Random: random}
 	found, err := search.Deal(ctx, spec, p, o, h.slices(), func(done float64) { bar.show(int(100 * done)) })
@@ -87,6 +90,27 @@ func (h *hunt) text(ctx context.Context, path, text string) error {
 		return &exit{exitInterrupted, fmt.Sprintf("interrupted: shard %s is incomplete and was not written", &h.part)}
 	}
 	return h.write(path, text, &found)
+}
+
+// announce estimates the size of a search of combinations, which may print nothing else for hours.
+func (h *hunt) announce(spec trial.Spec, p search.Profile) {
+	if h.Together == 1 {
+		return
+	}
+	// The single faults are counted before the first of them is run.
+	survey, err := search.Search(spec, p, search.Options{Together: 1, Runs: 2, Random: 1})
+	if err != nil || survey.Dangers == 0 {
+		return // The search itself reports the error, or the violation that needs no fault.
+	}
+	runs := float64(len(h.slices())) / search.Slices
+	for n := 1; n <= h.Together; n++ {
+		runs *= float64(survey.Dangers) / float64(n)
+	}
+	magnitude := math.Pow10(int(math.Log10(runs)))
+	fmt.Fprintf(h.err, "--together %d: roughly %.0f runs, from %d single faults.\n", h.Together, math.Ceil(runs/magnitude)*magnitude, survey.Dangers)
+	if h.Of == 0 {
+		fmt.Fprintln(h.err, "--profile narrows the search, --shard splits it, Ctrl-C shows partial results.")
+	}
 }
 
 // show tells what was found in a file.
