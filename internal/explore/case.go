@@ -94,6 +94,8 @@ type run struct {
 	err error
 	// unfinished means that it hit the bound on events.
 	unfinished bool
+	// workUnseen means that an observation hit that bound while the client may have been working on an expired lease.
+	workUnseen bool
 	// missed means that a fault was not injected.
 	missed  bool
 	promise check.Status

@@ -61,12 +61,24 @@ func (w *worker) observe(client int, start time.Duration) *run {
 		}
 		seenEnough := len(r.Holds) > 2 || len(r.Requests) > 100 && r.End-start > 2*time.Minute ||
 			len(r.Holds) > 0 && r.End > r.Holds[0].From.At+max(2*time.Minute, 3*min(r.Holds[0].TTL, time.Minute))
-		if !r.unfinished || seenEnough || bound == maxEvents {
+		r.workUnseen = r.unfinished && r.mayOutliveLease()
+		if !r.unfinished || seenEnough && !r.workUnseen || bound == maxEvents {
 			r.unfinished, r.source.Horizon = false, r.End+hop
 			return r
 		}
 		c.Horizon = min(c.Horizon, r.sufficientHorizon())
 	}
+}
+
+// mayOutliveLease reports whether a run ends with its client still running, after the only lock
+// that it logged has expired unreleased. A later release would show that it was still at work.
+func (r *run) mayOutliveLease() bool {
+	if len(r.Holds) != 1 {
+		return false
+	}
+	h := r.Holds[0]
+	expired := slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool { return c.Expires < r.End })
+	return expired && h.Acquired != nil && !h.To.Happened() && !r.Exited(h.Client).Happened()
 }
 
 // discover fills in the profile, and reports whether there is a lock to test.
@@ -255,7 +267,10 @@ func (e *explorer) describeLock(report *Report) {
 		report.addGap(Gap{What: "whether the holder stops in time", Blocking: true,
 			Reason: `its work is not visible; log "lock: acquired NAME" and "lock: release NAME" around it`})
 	}
-	if !released {
+	if e.solo.workUnseen {
+		report.addGap(Gap{What: "the end of the work", Blocking: true, Reason: fmt.Sprintf("after %d events the lease has expired, "+
+			`and the program runs on without a release; shorten the work, or log "lock: release NAME" where it ends`, maxEvents)})
+	} else if !released {
 		report.addGap(Gap{What: "a normal release", Reason: "running alone, the program keeps its lock or leaves it to expire"})
 	}
 	e.describeExit(report)
