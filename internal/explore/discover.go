@@ -71,14 +71,14 @@ func (w *worker) observe(client int, start time.Duration) *run {
 }
 
 // mayOutliveLease reports whether a run ends with its client still running, after the only lock
-// that it logged has expired unreleased. A later release would show that it was still at work.
+// that it took has expired unreleased. A later release would show that it was still at work.
 func (r *run) mayOutliveLease() bool {
 	if len(r.Holds) != 1 {
 		return false
 	}
 	h := r.Holds[0]
 	expired := slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool { return c.Expires < r.End })
-	return expired && h.Acquired != nil && !h.To.Happened() && !r.Exited(h.Client).Happened()
+	return expired && !h.To.Happened() && !r.Exited(h.Client).Happened()
 }
 
 // discover fills in the profile, and reports whether there is a lock to test.

@@ -17,13 +17,18 @@ func busyFor(total, step time.Duration) recipe {
 		for range total / step {
 			p.Sleep(step)
 		}
+		p.Post("doc")
 	}}
 }
 
 func TestBusyWorkBeyondTheTTLFails(t *testing.T) {
 	t.Parallel()
-	o := test(t, busyFor(8*time.Minute, 120*time.Millisecond).run)
-	require.Contains(t, o.rules(rules.Error), "overlap-without-fault")
+	for _, unmarked := range []bool{false, true} {
+		job := busyFor(8*time.Minute, 120*time.Millisecond)
+		job.unmarked = unmarked
+		o := test(t, job.run)
+		require.Contains(t, o.rules(rules.Error), "overlap-without-fault", o.text)
+	}
 }
 
 func TestWorkBeyondTheEventLimitIsInconclusive(t *testing.T) {
