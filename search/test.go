@@ -83,6 +83,10 @@ func Test(t testing.TB, system models.System, p Profile) {
 // worse finds what breaks a cast under p, and does not break the ideal lease in its place.
 func worse(cast trial.Spec, p Profile) (Report, error) {
 	r, err := trial.Run(cast)
+	if err == nil && term(r.History) > longestCastTTL {
+		cast = stretched(cast, term(r.History))
+		r, err = trial.Run(cast)
+	}
 	if err != nil {
 		return Report{}, err
 	}

@@ -188,3 +188,16 @@ func TestUnfinishedRunsFailTheTest(t *testing.T) {
 	require.Contains(t, result.said.String(), "inconclusive")
 	require.Contains(t, result.said.String(), "the run hit the event limit")
 }
+
+func TestALongTTLGivesTheSameResults(t *testing.T) {
+	thorough.Only(t)
+	for _, ttl := range []time.Duration{2 * time.Minute, 10 * time.Minute, 24 * time.Hour} {
+		t.Chdir(t.TempDir())
+		lock := mine{redis.SetNX{TTL: ttl}, new(int)}
+		correct := test(t, func(t testing.TB) { search.Test(t, lock, search.Pauses) })
+		require.False(t, correct.failed, correct.said.String())
+		lock.Release = redis.PlainDel
+		buggy := test(t, func(t testing.TB) { search.Test(t, lock, search.Pauses) })
+		require.Contains(t, buggy.said.String(), "by the recipe", ttl)
+	}
+}
