@@ -44,7 +44,8 @@ func (v view) message() string {
 	return v.ConsoleMessage()
 }
 
-// addMessage adds v if its message is an event name, and reports whether it is one.
+// addMessage adds v if its message is an event name, and reports whether it is one. An error in a
+// message that the user did not define is left to resolveMessages.
 func (r *reader) addMessage(v view, message string) (bool, error) {
 	const longestName = 40
 	_, defined := r.schema.definition(message)

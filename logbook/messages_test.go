@@ -137,3 +137,9 @@ func TestOneNameInTwoFilesMayBeTwoProcesses(t *testing.T) {
 		assert.Equal(t, want, l.InferredProcesses, second)
 	}
 }
+
+func TestAQuotedNameIsNotSplitIntoPairs(t *testing.T) {
+	l, err := readText(Options{}, withTime(`$T event=lock_acquired pod=w1 lock='a,shard=1'`))
+	require.NoError(t, err)
+	assert.Equal(t, "a,shard=1", l.names[l.operations[0].lock])
+}

@@ -165,10 +165,11 @@ type reader struct {
 
 	// usesEvents reports that some record had an event name such as "lock_acquired".
 	usesEvents bool
-	unknown    unknownEvents
-	messages   messageState
-	verbKeys   verbKeys
-	claims     []entry
+	// These collect what can be decided only when all sources have been read.
+	unknown  unknownEvents
+	messages messageState
+	verbKeys verbKeys
+	claims   []entry
 	// withoutID maps the process of a marker with an id to that without.
 	withoutID map[nameID]nameID
 }

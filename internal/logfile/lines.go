@@ -81,7 +81,7 @@ func (s *scanner) visitText(line string) error {
 	}
 	r.Format, r.Err = Logfmt, decoder.Err()
 	if (r.Err != nil || strings.Contains(line, "='")) && strings.Count(line, `"`)%2 == 0 {
-		r.Fields, r.Err = looseFields(tightPair.ReplaceAllString(line, " $1")), nil
+		r.Fields, r.Err = looseFields(line), nil
 	}
 	for i := range r.Fields { // Java programs often write "a=1, b=2".
 		r.Fields[i].Value = strings.TrimSuffix(r.Fields[i].Value, ",")
@@ -94,6 +94,9 @@ var tightPair = regexp.MustCompile(`[,;|](\w+=)`)
 
 // looseFields returns the key=value pairs of a line whose prose or unquoted values are not logfmt.
 func looseFields(line string) []Field {
+	if !strings.ContainsAny(line, `"'`) { // A quoted value may contain such text.
+		line = tightPair.ReplaceAllString(line, " $1")
+	}
 	pairs := marker.Fields{}
 	pairs.AddText(line)
 	var fields []Field
