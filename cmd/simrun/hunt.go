@@ -102,10 +102,11 @@ func (h *hunt) announce(spec trial.Spec, p search.Profile) {
 	if err != nil || survey.Dangers == 0 {
 		return // The search itself reports the error, or the violation that needs no fault.
 	}
-	runs := float64(len(h.slices())) / search.Slices
+	runs := 1.0
 	for n := 1; n <= h.Together; n++ {
 		runs *= float64(survey.Dangers) / float64(n)
 	}
+	runs = (runs + random) * float64(len(h.slices())) / search.Slices
 	magnitude := math.Pow10(int(math.Log10(runs)))
 	fmt.Fprintf(h.err, "--together %d: roughly %.0f runs, from %d single faults.\n", h.Together, math.Ceil(runs/magnitude)*magnitude, survey.Dangers)
 	if h.Of == 0 {
