@@ -30,6 +30,10 @@ var grantLines = map[string]string{
 	"Splunk":               `{"result":{"_time":"$T","_raw":"event=lock_acquired lock=inv pod=w1"}}`,
 	"stern":                `w1-0 app {"event":"lock_acquired","lock":"inv","time":"$T"}`,
 	"grep":                 `w1.log.2:$T lock: acquired inv`,
+	"Node.js":              `$T Lock acquired { lock: 'inv', pod: 'w1' }`,
+	"Java context":         `$T INFO [pod=w1 lock=inv] lock acquired`,
+	"RFC 5424":             `<134>1 $T w1 billing 77 - - lock acquired lock=inv`,
+	"a stack beside it":    `{"time":"$T","msg":"lock acquired","lock":"inv","pod":"w1","stack":[{"func":"acquire"}]}`,
 	"Heroku":               `$T app[w1.2]: event=lock_acquired lock=inv`,
 }
 

@@ -38,17 +38,20 @@ func keyword[T any](words map[string]T, text string) T {
 	return value
 }
 
-// maxWrappers is how many layers of messages within messages are searched.
-const maxWrappers = 4
-
 // parseRecord adds the entries that a record contains. An unrelated record adds none.
 func (r *reader) parseRecord(record *logfile.Record) error {
 	v := r.schema.view(record)
+	isLockRecord := record.Err == nil && v.isLockRecord()
+	if !isLockRecord {
+		if isEnvelope, err := r.parseLists(v); isEnvelope {
+			return err
+		}
+	}
 	matched, pattern := v.matchPattern()
 	switch {
 	case r.schema.ignores(v.get(verbField)), r.schema.ignores(pattern):
 		return nil
-	case record.Err == nil && v.isLockRecord():
+	case isLockRecord:
 		return r.addStructured(v)
 	case record.Err == nil && (r.usesEvents || r.hostOnlyError != nil) && v.isAccess():
 		return r.addStructured(v) // Such a log has no type or process field to mark its records.
@@ -57,17 +60,8 @@ func (r *reader) parseRecord(record *logfile.Record) error {
 	case record.Err != nil:
 		return v.damage()
 	}
-	for _, i := range v.candidates[messageField] {
-		message, before := v.Fields[i].Value, len(r.entries)
-		var err error
-		if head, verb, _ := marker.Cut(message); verb != "" && !strings.ContainsAny(head, "{0123456789") {
-			err = r.addMarker(v, message)
-		} else if (marker.Mentioned(message) || strings.ContainsAny(message, "{=")) && wrapperCount(record) < maxWrappers {
-			err = record.Unwrap(message, r.parseRecord)
-		}
-		if err != nil || len(r.entries) > before {
-			return err
-		}
+	if found, err := r.parseMessages(v); found {
+		return err
 	}
 	message := cmp.Or(pattern, v.message())
 	if isEvent, err := r.addMessage(matched, message); isEvent {
@@ -75,13 +69,6 @@ func (r *reader) parseRecord(record *logfile.Record) error {
 	}
 	r.noteUnknownEvent(v, message)
 	return v.damage()
-}
-
-func wrapperCount(record *logfile.Record) int {
-	if record.Wrapper == nil {
-		return 0
-	}
-	return 1 + wrapperCount(record.Wrapper)
 }
 
 // isLockRecord reports whether v was meant as a lock record, even if it is incomplete.

@@ -1,7 +1,6 @@
 package logfile
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -20,8 +19,10 @@ func IsLevel(word string) bool {
 func (r *Record) ConsoleMessage() string {
 	head := r.Prefix
 	if r.Format == Logfmt {
-		head, _, _ = strings.Cut(r.Text, "=")
-		head = head[:strings.LastIndexAny(head, " \t")+1]
+		var hasPairs bool
+		if head, _, hasPairs = strings.Cut(r.outsideLiterals, "="); hasPairs {
+			head = head[:strings.LastIndexAny(head, " \t")+1]
+		}
 	}
 	head = strings.TrimRight(head, " \t:,")
 	head = head[strings.LastIndexByte(head, '\t')+1:]
@@ -39,22 +40,4 @@ func (r *Record) ConsoleMessage() string {
 		start = before
 	}
 	return strings.Trim(head[start:], `" `)
-}
-
-var (
-	pythonPair = regexp.MustCompile(`'([^']+)': (?:'([^'\\]*)'|"([^"\\]*)"|([\w.+-]+))`)
-	pythonDict = regexp.MustCompile(`^\{(?:` + pythonPair.String() + `(?:, )?)+\}`)
-)
-
-// pythonFields returns the fields of the flat Python dictionary in a line, or nil.
-func pythonFields(line string) []Field {
-	start := strings.Index(line, "{'")
-	if start < 0 || strings.Contains(line[:start], "=") {
-		return nil
-	}
-	var fields []Field
-	for _, pair := range pythonPair.FindAllStringSubmatch(pythonDict.FindString(line[start:]), -1) {
-		fields = append(fields, Field{pair[1], pair[2] + pair[3] + pair[4]})
-	}
-	return fields
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/go-logfmt/logfmt"
+	"github.com/tidwall/gjson"
 
 	"locksim/internal/marker"
 )
@@ -18,15 +19,71 @@ func (s *scanner) scanLines() error {
 		if line, err = s.joinCRI(line); err != nil {
 			return err
 		}
-		if err := s.parseLine(line); err != nil {
+		if s.opensObject(line) {
+			err = s.scanIndented(line)
+		} else {
+			err = s.parseLine(line)
+		}
+		if err != nil {
 			return err
 		}
 	}
 }
 
+// indentedKey matches the second line of an object that is printed over several.
+var indentedKey = regexp.MustCompile(`^[ \t]+("[^"\n]*"|'[^'\n]*'|[\w$]+) ?:`)
+
+// opensObject reports whether line ends with a brace, and the fields follow on the next lines.
+func (s *scanner) opensObject(line string) bool {
+	return strings.HasSuffix(strings.TrimRight(line, " \t\n"), "{") && indentedKey.Match(s.peekLine())
+}
+
+// scanIndented joins the lines of an object that starts in first. If it is not closed, or other
+// output has cut into it, each line is a record.
+func (s *scanner) scanIndented(first string) error {
+	start, lines, size, closed := s.line, []string{first}, len(first), false
+	for !closed {
+		next := string(s.peekLine())
+		if indentation(next) <= indentation(first) {
+			if closed = strings.HasPrefix(next[indentation(next):], "}"); !closed {
+				break
+			}
+		}
+		line, err := s.readLine()
+		if err != nil {
+			return err
+		}
+		if size += len(line); size > MaxRecord {
+			return errTooLong
+		}
+		lines = append(lines, line)
+	}
+	end := s.line
+	if closed {
+		lines = []string{strings.Join(lines, "")}
+	}
+	for i, line := range lines {
+		s.line = start + i
+		if err := s.parseLine(line); err != nil {
+			return err
+		}
+	}
+	s.line = end
+	return nil
+}
+
+func indentation(line string) int { return len(line) - len(strings.TrimLeft(line, " \t")) }
+
+// peekLine returns the start of the next line. A read error is left for the read that reaches it.
+func (s *scanner) peekLine() []byte {
+	const enough = 256
+	next, _ := s.in.Peek(enough)
+	return next
+}
+
 // parseLine visits each object on a line, or else the line as text.
 func (s *scanner) parseLine(line string) error {
-	line = strings.TrimSpace(marker.StripColor(line))
+	line = strings.TrimSpace(marker.StripColor(unquoted(line)))
 	for line != "" {
 		start := objectStart(line)
 		if start < 0 {
@@ -44,8 +101,18 @@ func (s *scanner) parseLine(line string) error {
 	return nil
 }
 
+// unquoted decodes a line that is one JSON string, as jq prints a field without -r.
+func unquoted(line string) string {
+	if text := strings.TrimSpace(line); strings.HasPrefix(text, `"`) {
+		if text = strings.TrimSuffix(text, ","); gjson.Valid(text) {
+			return gjson.Parse(text).Str
+		}
+	}
+	return line
+}
+
 // objectStart returns the index of the first JSON object or EDN map in line, or -1 if there is none
-// or it is the value of a logfmt field.
+// or it is the value of a field.
 func objectStart(line string) int {
 	for from := 0; ; {
 		i := strings.IndexByte(line[from:], '{')
@@ -57,20 +124,22 @@ func objectStart(line string) int {
 		if body := strings.TrimLeft(line[from:], " \t\n"); body == "" || body[0] != '"' && body[0] != ':' {
 			continue
 		}
-		if start > 0 && (line[start-1] == '=' || strings.Count(line[:start], `"`)%2 == 1) {
+		if start > 0 && (line[start-1] == '=' || strings.HasSuffix(line[:start], ": '") || strings.Count(line[:start], `"`)%2 == 1) {
 			return -1
 		}
 		return start
 	}
 }
 
-// visitText visits a line of text with the logfmt fields that it has.
+// visitText visits a line of text with the fields that it has, as logfmt or in printed objects.
 func (s *scanner) visitText(line string) error {
 	r := s.newRecord(Text, line)
 	r.Unterminated = s.unterminated
-	if r.Fields = append(r.Fields, pythonFields(line)...); len(r.Fields) > 0 || !strings.Contains(line, "=") {
+	line = r.addLiterals(line)
+	if r.outsideLiterals = line; len(r.Fields) == 0 && !strings.Contains(line, "=") {
 		return s.visit(r)
 	}
+	inLiterals := len(r.Fields)
 	decoder := logfmt.NewDecoderSize(strings.NewReader(line), len(line)+1)
 	for decoder.ScanRecord() {
 		for decoder.ScanKeyval() {
@@ -81,9 +150,9 @@ func (s *scanner) visitText(line string) error {
 	}
 	r.Format, r.Err = Logfmt, decoder.Err()
 	if (r.Err != nil || strings.Contains(line, "='")) && strings.Count(line, `"`)%2 == 0 {
-		r.Fields, r.Err = looseFields(line), nil
+		r.Fields, r.Err = append(r.Fields[:inLiterals], looseFields(line)...), nil
 	}
-	for i := range r.Fields { // Java programs often write "a=1, b=2".
+	for i := inLiterals; i < len(r.Fields); i++ { // Java programs often write "a=1, b=2".
 		r.Fields[i].Value = strings.TrimSuffix(r.Fields[i].Value, ",")
 	}
 	return s.visit(r)

@@ -1,6 +1,6 @@
 // Package logfile splits a log into records of named fields, whatever its container: JSON Lines,
-// JSON arrays, logfmt, CSV, TSV, EDN or plain text, bare or inside the wrappers that container
-// runtimes and log collectors add. It knows nothing about locks.
+// JSON arrays, logfmt, printed objects, CSV, TSV, EDN or plain text, bare or inside the wrappers that
+// container runtimes and log collectors add. It knows nothing about locks.
 package logfile
 
 import (
@@ -58,6 +58,9 @@ type Record struct {
 	Err error
 	// Unterminated reports that the file ends in this record, which may have been cut short.
 	Unterminated bool
+
+	// outsideLiterals is a line of text without its printed objects.
+	outsideLiterals string
 }
 
 // Get returns the value of the field with exactly this key, or "".

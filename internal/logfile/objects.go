@@ -121,57 +121,49 @@ func (s *scanner) scanObject() error {
 func (s *scanner) visitObject(text string, start int, damage error) error {
 	r, object := s.newRecord(JSON, text), text[start:]
 	r.Prefix, r.Err = text[:start], damage
-	var batches []gjson.Result
 	switch {
 	case damage != nil:
 		r.Unterminated = s.unterminated && !strings.Contains(object, "}")
 	case strings.HasPrefix(strings.TrimSpace(object[1:]), ":"):
 		r.Format, r.Err = EDN, r.addEDN(object)
 	case gjson.Valid(object):
-		batches = r.addJSON("", gjson.Parse(object))
+		r.addJSON("", gjson.Parse(object))
 	default:
 		r.Err = errors.New("the record is not valid JSON")
 	}
 	if complete, err := s.joinDocker(r); !complete {
 		return err
 	}
-	if err := s.visit(r); err != nil {
-		return err
-	}
-	for _, batch := range batches {
-		for _, element := range batch.ForEach {
-			if err := s.parseLine(element.String()); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	return s.visit(r)
 }
 
-// batchKeys are the fields in which log services and exports return a list of records.
-var batchKeys = []string{"events", "logEvents", "hits", "entries", "records", "results", "logs", "items", "data", "history"}
-
-// addJSON adds the fields of object and returns the lists of records that it contains.
-func (r *Record) addJSON(prefix string, object gjson.Result) (batches []gjson.Result) {
+// addJSON adds the fields of object.
+func (r *Record) addJSON(prefix string, object gjson.Result) {
 	object.ForEach(func(key, value gjson.Result) bool {
-		field := Field{key.Str, value.Raw}
-		if prefix != "" {
-			field.Key = prefix + key.Str
-		}
-		if value.Type == gjson.String || value.Type == gjson.Null {
-			field.Value = value.Str
-		}
-		r.Fields = append(r.Fields, field)
-		switch {
-		case value.Type != gjson.JSON:
-		case value.IsObject() && len(field.Key) <= maxGroupKey:
-			batches = append(batches, r.addJSON(field.Key+".", value)...)
-		case slices.Contains(batchKeys, key.Str) && value.Get("0").IsObject():
-			batches = append(batches, value)
-		}
+		r.addValue(prefix+key.Str, value)
 		return true
 	})
-	return batches
+}
+
+func (r *Record) addValue(key string, value gjson.Result) {
+	if value.Type == gjson.JSON {
+		value = untyped(value)
+	}
+	field := Field{key, value.Raw}
+	if value.Type == gjson.String || value.Type == gjson.Null {
+		field.Value = value.Str
+	}
+	switch {
+	case value.Type != gjson.JSON || len(key) > maxGroupKey:
+		r.Fields = append(r.Fields, field)
+	case value.IsObject():
+		r.Fields = append(r.Fields, field)
+		r.addJSON(key+".", value)
+	case key == "attributes" || key == "resource.attributes":
+		r.addPairs(key+".", value)
+	default:
+		r.Fields = append(r.Fields, field)
+	}
 }
 
 // maxGroupKey bounds the key prefix that is copied to every field of a nested object.

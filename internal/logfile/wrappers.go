@@ -73,6 +73,12 @@ var (
 	composePrefix = regexp.MustCompile(`^([a-z][\w.@-]*) +\| `)
 	syslogPrefix  = regexp.MustCompile(`^(?:\w{3} +\d+ )?\d\S+ (\S+ [^\s\[]+\[\d+\]): `)
 	herokuPrefix  = regexp.MustCompile(`^\d\S+ app\[([\w-]+\.\d+)\]: `)
+	// rfc5424Prefix is the host, the application and its PID.
+	rfc5424Prefix = regexp.MustCompile(`^<\d+>1 \S+ (\S+ \S+ \S+) `)
+	// logcliPrefix is the pod among the labels that Loki's client prints.
+	logcliPrefix = regexp.MustCompile(`^\d\S+ \{(?:[^}]*, )?pod="([^"]+)"`)
+	// awsTailPrefix is the stream that "aws logs tail" prints for ECS or Lambda.
+	awsTailPrefix = regexp.MustCompile(`^\d\S+\.\d{6}\+00:00 ([\w.-]+/[\w./-]+/[\w\[\]$]+) `)
 	// sternPrefix is a pod of a StatefulSet or Deployment, and its container.
 	sternPrefix = regexp.MustCompile(`^([a-z][a-z\d-]*-(?:\d+|[b-df-hj-np-tv-z\d]{5})) [a-z][a-z\d-]* `)
 	grepPrefix  = regexp.MustCompile(`^([\w./-]+)\.(?:log|jsonl|out|txt)(?:\.\d+)?(?:\.gz)?:`)
@@ -80,6 +86,8 @@ var (
 	originKeys = []string{
 		"pod", "pod_name", "kubernetes.pod_name", "kubernetes.pod.name", "k8s.pod.name", "resource.labels.pod_name",
 		"labels.pod", "logStreamName", "@logStream", "container_id", "CONTAINER_NAME", "_source.pod", "_source.kubernetes.pod_name",
+		"logStream", "fields.pod", "stream.pod", "resource.k8s.pod.name", "resource.service.instance.id",
+		"resource.attributes.k8s.pod.name", "resource.attributes.service.instance.id",
 	}
 )
 
@@ -104,7 +112,7 @@ func (r *Record) Origin() string {
 		}
 	}
 	if r.Wrapper == nil && !strings.HasPrefix(r.Text, "{") {
-		for _, prefix := range []*regexp.Regexp{sternPrefix, grepPrefix} {
+		for _, prefix := range []*regexp.Regexp{sternPrefix, grepPrefix, rfc5424Prefix, logcliPrefix, awsTailPrefix} {
 			if match := prefix.FindStringSubmatch(r.Text); match != nil {
 				return match[1]
 			}
