@@ -27,6 +27,10 @@ type anomalyKind int
 const (
 	unknownEvent anomalyKind = iota
 	markerText
+	conflictingOutcome
+	cutOffRecord
+	coarseTime
+	similarLocks
 	unnamedLock
 	unnamedResource
 	missingAcquire
@@ -50,6 +54,22 @@ var anomalyTemplates = anomalySet{
 		Kind: "marker-text", Verdict: "belief", Summary: "a marker that was read as a refusal may be a grant",
 		Advice: "If such text is only a remark, pass --marker-remarks.",
 	},
+	conflictingOutcome: {
+		Kind: "conflicting-outcome", Verdict: "belief", Summary: "a record that was read as a refusal may be a grant",
+		Advice: "If the field is about something else, ignore it with --field type=; if it is about the lock, name it with --field type=NAME.",
+	},
+	cutOffRecord: {
+		Kind: "cut-off", Verdict: "belief", Summary: "the line that is cut off may be a second grant",
+		Advice: "Copy the log again, or remove that line.",
+	},
+	coarseTime: {
+		Kind: "coarse-time", Verdict: "belief", Summary: "the times are too coarse to tell whether two holds overlap",
+		Advice: "Log fractions of a second, as with log.Lmicroseconds in Go; a spreadsheet may have dropped them.",
+	},
+	similarLocks: {
+		Kind: "similar-locks", Verdict: "belief", Summary: "two locks that are held at once have almost the same name",
+		Advice: "They were taken as different locks. If they are one, or are meant to be, the holders overlap.",
+	},
 	unnamedLock: {
 		Kind: "unnamed-lock", Verdict: "belief", Summary: "some grants do not name their lock",
 		Advice: "Such grants were only checked against each other.",
@@ -60,7 +80,7 @@ var anomalyTemplates = anomalySet{
 	},
 	missingAcquire: {
 		Kind: "missing-acquire", Verdict: "belief", Summary: "a process acts as a holder, but its acquire is not in the log",
-		Advice: "The two may have overlapped. If the log was rotated, add the earlier files.",
+		Advice: "The two may have overlapped. If the log was rotated, give all its files, and join those of one process.",
 	},
 	sharedOwner: {
 		Kind: "shared-owner", Verdict: "belief", Summary: "two processes hold a lock under the same owner",
@@ -93,6 +113,17 @@ func (s *anomalySet) add(kind anomalyKind, describe func() string) {
 	s[kind].Count++
 }
 
+// merge adds the anomalies of other.
+func (s *anomalySet) merge(other *anomalySet) {
+	for kind, anomaly := range other {
+		if s[kind].Count == 0 {
+			s[kind] = anomaly
+		} else {
+			s[kind].Count += anomaly.Count
+		}
+	}
+}
+
 // AnomalyKinds returns the names of all kinds of anomaly.
 func AnomalyKinds() []string {
 	var kinds []string
@@ -108,6 +139,8 @@ func (l *Log) Anomalies(r Reading) []Anomaly {
 	a := &auditor{converter: l.newConverter(r), found: l.anomalies, skew: int64(r.Clocks)}
 	a.shrink = 0 // Each question to rival is widened by the skew instead.
 	a.auditGrants()
+	a.auditLockNames()
+	a.auditCutOffLines()
 	a.auditWrites()
 	a.auditTokens()
 	a.auditWaits()

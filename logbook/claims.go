@@ -1,83 +1,150 @@
 package logbook
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
 )
 
-// A claim is a skipped line, such as "took over stale lock invoices", that reports a grant of one of
-// the locks in the log. It is harmless if a record in the same file reports that grant too.
+// claim is a skipped line, such as "took over stale lock invoices", that reports a grant. It matters
+// if the log has that lock, and no record reports the grant too.
+type claim struct {
+	place
+	// at is the time of the line, unless kind is noTime.
+	at   int64
+	kind timeKind
+	line int32
+	// next is the index of the entry that follows the line.
+	next int32
+}
 
-// echoWindow is how far apart a record and a message about the same operation may be.
-const echoWindow = int64(time.Second)
+// place selects the records that can support a claim: those of its process, or else of its file.
+type place struct {
+	// lock is zero for any lock.
+	lock, process nameID
+	source        int32
+}
+
+const (
+	// echoWindow is how far apart a record and a message about the same operation may be.
+	echoWindow = int64(time.Second)
+	noTime     = timeKindCount
+	// anyLock is the name in a claim that gives none.
+	anyLock = ""
+)
 
 // beforeLockName lists the words after which a sentence names a lock.
-var beforeLockName = []string{"lock", "acquired", "obtained", "on", "for", "key"}
+var beforeLockName = []string{"lock", "locked", "acquired", "obtained", "on", "for", "key"}
 
-// addClaims adds a claim for each name in a message that may turn out to be that of a lock.
-func (r *reader) addClaims(v view, message string) {
-	claim, err := r.newEntry(v, v.Text)
-	if err != nil || claim.kind == bareInteger {
-		return // Without a time, it cannot be compared with the records.
-	}
-	names, words := []string{v.get(lockField)}, strings.Fields(message)
-	for i := 1; i < len(words) && names[0] == ""; i++ {
-		previous := strings.TrimRight(strings.ToLower(words[i-1]), ":]")
-		if slices.ContainsFunc(beforeLockName, func(word string) bool { return strings.HasSuffix(previous, word) }) {
-			names = append(names, trimPunctuation(words[i]))
+// lockNamesIn returns the words of a text that are, or may turn out to be, the name of a lock.
+func (r *reader) lockNamesIn(text string) (names []string) {
+	const most = 8
+	previous := ""
+	for word := range strings.FieldsFuncSeq(text, func(c rune) bool { return strings.ContainsRune(" \t\n,;|=()", c) }) {
+		name := trimPunctuation(word)
+		isIntroduced := slices.ContainsFunc(beforeLockName, func(before string) bool { return strings.HasSuffix(previous, before) })
+		if id, known := r.names.Find(name); name != "" && len(names) < most && (isIntroduced || known && r.isLock(nameID(id))) {
+			names = append(names, name)
 		}
+		previous = strings.TrimRight(strings.ToLower(word), ":]")
 	}
-	for _, name := range names {
-		if claim.lock = r.names.intern(name); name != "" && len(r.claims) < maxRecords {
-			r.claims = append(r.claims, claim)
-		}
-	}
+	return names
+}
+
+// isLock reports whether one of the latest entries names this lock.
+func (r *reader) isLock(name nameID) bool {
+	const recent = 16
+	return slices.ContainsFunc(r.entries[max(0, len(r.entries)-recent):], func(e entry) bool { return e.lock == name })
 }
 
 func trimPunctuation(word string) string { return strings.Trim(word, `"'()[].,:;!`) }
+
+// addClaims adds the claim that v reports a grant of each of these locks.
+func (r *reader) addClaims(v view, locks ...string) {
+	if len(locks) == 0 || len(r.claims) >= maxRecords {
+		return
+	}
+	c := claim{kind: noTime, line: int32(v.Line), next: int32(len(r.entries))}
+	if stamp, err := r.timeOf(v, v.Text); err == nil {
+		c.at, c.kind = stamp.at, stamp.kind
+	}
+	c.source, c.process = int32(r.source), r.names.intern(v.get(processField))
+	for _, lock := range locks {
+		c.lock = r.names.intern(lock)
+		r.claims = append(r.claims, c)
+	}
+}
 
 // checkClaims makes an anomaly of each claim that no record supports.
 func (r *reader) checkClaims() {
 	if len(r.claims) == 0 {
 		return
 	}
-	type place struct {
-		lock   nameID
-		source int32
-	}
-	isLock := make([]bool, len(r.names.Names()))
+	isLock, isProcess := make([]bool, len(r.names.Names())), make([]bool, len(r.names.Names()))
 	for i := range r.entries {
-		isLock[r.entries[i].lock] = true
+		isLock[r.entries[i].lock], isProcess[r.entries[i].process] = true, true
 	}
-	times := grantTimes(r.entries, func(e *entry) (place, bool) { return place{e.lock, e.source}, true })
-	for _, claim := range r.claims {
-		if isLock[claim.lock] {
-			r.requireEcho(&claim, times[place{claim.lock, claim.source}])
+	claims := slices.DeleteFunc(r.claims, func(c claim) bool { return c.lock != 0 && !isLock[c.lock] })
+	records := map[place][]int32{}
+	for i := range claims {
+		if !isProcess[claims[i].process] {
+			claims[i].process = 0 // Its records may name it differently.
+		}
+		records[claims[i].key()] = nil
+	}
+	r.collectRecords(records)
+	for _, c := range claims {
+		if !r.supports(records[c.key()], c) {
+			r.addUnsupportedClaim(c.source, c.line)
 		}
 	}
 	r.claims = nil
 }
 
-// grantTimes returns the sorted times of the successful acquires that keyOf selects, by key.
-func grantTimes[K comparable](entries []entry, keyOf func(*entry) (K, bool)) map[K][]int64 {
-	byKey := map[K][]int64{}
-	for i := range entries {
-		if key, selected := keyOf(&entries[i]); selected && entries[i].acquired() {
-			byKey[key] = append(byKey[key], entries[i].at)
-		}
+// key ignores the file where the process is known.
+func (p place) key() place {
+	if p.process != 0 {
+		p.source = 0
 	}
-	for _, times := range byKey {
-		slices.Sort(times)
-	}
-	return byKey
+	return p
 }
 
-// requireEcho adds an anomaly unless a skipped report of a grant is close to one of the sorted times.
-func (r *reader) requireEcho(e *entry, times []int64) {
-	if n, _ := slices.BinarySearch(times, e.at-echoWindow); n == len(times) || times[n] > e.at+echoWindow {
-		r.log.anomalies.add(unknownEvent, func() string {
-			return r.position(int(e.source), int(e.line)) + " was skipped: it reports a grant, but no lock record of its process does."
+// collectRecords lists, in order of time, the grants at each place and, for a process, its releases.
+func (r *reader) collectRecords(records map[place][]int32) {
+	for i := range r.entries {
+		e := &r.entries[i]
+		if !e.acquired() && e.verb != release {
+			continue
+		}
+		for _, p := range [...]place{{e.lock, e.process, 0}, {0, e.process, 0}, {e.lock, 0, e.source}, {0, 0, e.source}} {
+			if list, claimed := records[p]; claimed && (p.process != 0 || e.verb == acquire) {
+				records[p] = append(list, int32(i))
+			}
+		}
+	}
+	for _, list := range records {
+		slices.SortStableFunc(list, func(a, b int32) int { return byTime(r.entries[a], r.entries[b]) })
+	}
+}
+
+// supports reports whether one of the records is close to a claim, or its process holds the lock then.
+func (r *reader) supports(records []int32, c claim) bool {
+	if c.kind == noTime {
+		const nearby = 2
+		return slices.ContainsFunc(r.entries[max(0, c.next-nearby):min(len(r.entries), int(c.next)+nearby)], func(e entry) bool {
+			return e.acquired() && e.source == c.source && !differ(e.lock, c.lock) && !differ(e.process, c.process)
 		})
 	}
+	if c.kind == bareInteger && r.entries[0].kind != elapsed {
+		c.at *= int64(epochUnit(c.at))
+	}
+	n, _ := slices.BinarySearchFunc(records, c.at-echoWindow, func(i int32, at int64) int { return cmp.Compare(r.entries[i].at, at) })
+	return n < len(records) && r.entries[records[n]].at <= c.at+echoWindow || c.process != 0 && n > 0 && r.entries[records[n-1]].verb == acquire
+}
+
+func (r *reader) addUnsupportedClaim(source, line int32) {
+	r.log.anomalies.add(unknownEvent, func() string {
+		return r.position(int(source), int(line)) + " was skipped: it reports a grant, but no lock record of its process does."
+	})
 }

@@ -40,13 +40,19 @@ var events = func() map[string]event {
 
 // synonyms are whole event names that also occur in logs about other things, such as locked accounts.
 var synonyms = map[string]event{
-	"locked": {acquire, succeeded}, "unlocked": {release, succeeded},
+	"gotlock": {acquire, succeeded}, "locked": {acquire, succeeded}, "unlocked": {release, succeeded},
 	"leaseacquired": {acquire, succeeded}, "leaserenewed": {extend, succeeded},
 	"leaselost": {extend, failed}, "leasereleased": {release, succeeded},
 	"becameleader": {acquire, succeeded}, "startedleading": {acquire, succeeded}, "leadershipacquired": {acquire, succeeded},
 	// A leader gives up by its own deadline, so these say nothing about the lease.
 	"lostleadership": {release, indeterminate}, "leadershiplost": {release, indeterminate},
 	"stoppedleading": {release, indeterminate}, "steppeddown": {release, indeterminate}, "resigned": {release, succeeded},
+}
+
+// waitEvents say that an acquire is under way. A process that polls may log one many times.
+var waitEvents = []string{
+	"waitingforlock", "waitingonlock", "lockwaiting", "waitingtoacquirelock", "tryingtoacquirelock", "attemptingtoacquirelock",
+	"requestinglock", "lockrequested",
 }
 
 // eventKey makes lock_acquired, LockAcquired and lock.acquired equal.
@@ -64,6 +70,9 @@ func (s *schema) parseEvent(text string) (e event, namesLock bool) {
 	key := eventKey(text)
 	if synonym, ok := synonyms[key]; ok {
 		return synonym, false
+	}
+	if slices.Contains(waitEvents, key) {
+		return event{acquire, invoked}, false
 	}
 	before, after, namesLock := strings.Cut(key, "lock")
 	if namesLock {

@@ -27,7 +27,7 @@ func TestEventNamesAndBooleans(t *testing.T) {
 }
 
 func TestUnknownEventsAreReported(t *testing.T) {
-	for name, suspicious := range map[string]bool{"lock_force_acquired": true, "lock_waiting": false} {
+	for name, suspicious := range map[string]bool{"lock_force_acquired": true, "lock_contended": false} {
 		l, err := readText(Options{}, eventPrefix+"event=lock_acquired\n"+eventPrefix+"event="+name+"\n")
 		require.NoError(t, err)
 		assert.Contains(t, l.Warnings[0], name)

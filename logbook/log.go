@@ -45,6 +45,9 @@ type Log struct {
 	// InferredProcesses reports that two processes may look like one, because some records name none
 	// or one name appears in several places.
 	InferredProcesses bool
+	// SkippedRelease describes a skipped line that sounds like a release, if no release was recognized.
+	// Every overlap may then come from that.
+	SkippedRelease string
 
 	names []string
 	// operations are ordered by start. In a history, the one at index i has Op and Grant i+1.
@@ -54,6 +57,9 @@ type Log struct {
 	countedLinks, plainLinks []link
 	// anomalies are those that were found while reading.
 	anomalies anomalySet
+	cutOff    []cutOffLine
+	// hasText reports that some lock record has text outside its fields.
+	hasText bool
 }
 
 // nameID is an index into Log.names. Zero is the empty name. Using it keeps a long log compact and

@@ -7,14 +7,13 @@ import (
 	"regexp"
 	"strings"
 
-	"locksim/internal/logfile"
 	"locksim/internal/marker"
 )
 
 // hasMarkerInText reports whether the line itself, rather than one of its fields, is a marker.
 func (v view) hasMarkerInText() bool {
 	text := v.Prefix
-	if v.Format == logfile.Text || v.Format == logfile.Logfmt {
+	if v.isLine() {
 		text = v.Text
 	}
 	head, verb, _ := marker.Cut(text)
@@ -64,6 +63,7 @@ func (r *reader) addMarker(v view, message string) error {
 	}
 	if e.details = markerDetails(m); e.acquired() && v.outcome(event{acquire, succeeded}) == failed {
 		e.outcome = failed // A field such as result=busy says so.
+		r.checkOutcome(v, event{acquire, succeeded}, &e)
 	}
 	e.process, e.lock, e.ttl = r.names.intern(process), r.names.intern(m.Lock), cmp.Or(ttl, m.TTL)
 	r.add(v, e)

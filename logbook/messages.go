@@ -3,8 +3,10 @@ package logbook
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"locksim/internal/escape"
+	"locksim/internal/marker"
 )
 
 // Many services have no field for the operation, and log a message such as "lock acquired". Others
@@ -44,14 +46,45 @@ func (v view) message() string {
 	return v.ConsoleMessage()
 }
 
+// fillers are the words that a sentence adds to an event name.
+var fillers = []string{"successfully", "the", "a", "distributed", "redis", "advisory", "still"}
+
+// eventNameIn returns the event name in a message such as "Successfully acquired the lock after 2
+// retries", or "". Any other addition could change the meaning, as "by another process" does.
+func (s *schema) eventNameIn(message string) string {
+	const longestName, longestSentence = 40, 100
+	if _, defined := s.definition(message); defined {
+		return message
+	}
+	if len(message) <= longestName {
+		if e, _ := s.parseEvent(message); e.verb != 0 {
+			return message
+		}
+	}
+	if len(message) > longestSentence {
+		return ""
+	}
+	lower := strings.ToLower(message)
+	if !strings.Contains(lower, "lock") || !operationStems.occurIn(lower) && !requestStems.occurIn(lower) {
+		return ""
+	}
+	words := slices.DeleteFunc(strings.Fields(lower), func(word string) bool { return slices.Contains(fillers, word) })
+	for n := min(len(words), 4); n >= 2; n-- {
+		name := strings.TrimRight(strings.Join(words[:n], " "), ".,:!")
+		if e, _ := s.parseEvent(name); e.outcome != 0 && (n == len(words) || marker.IsRemark(strings.Join(words[n:], " "))) {
+			return name
+		}
+	}
+	return ""
+}
+
 // addMessage adds v if its message is an event name, and reports whether it is one. An error in a
 // message that the user did not define is left to resolveMessages.
 func (r *reader) addMessage(v view, message string) (bool, error) {
-	const longestName = 40
-	_, defined := r.schema.definition(message)
-	if !defined && (message == "" || len(message) > longestName) {
+	if message = r.schema.eventNameIn(message); message == "" {
 		return false, nil
 	}
+	_, defined := r.schema.definition(message)
 	event, namesLock := r.schema.parseEvent(message)
 	hasLock := v.get(lockField) != ""
 	if event.verb == 0 || !defined && (event.outcome == 0 && v.outcome(event) == 0 || !namesLock && !hasLock) {
@@ -71,10 +104,14 @@ func (r *reader) addMessage(v view, message string) (bool, error) {
 	if r.messages.unreadable == nil && !v.Unterminated {
 		r.messages.unreadable = &Error{r.source, v.Line, err}
 	}
-	if hasLock && event.verb == acquire && event.outcome == succeeded {
+	switch {
+	case event.verb != acquire || event.outcome != succeeded:
+	case hasLock:
 		r.log.anomalies.add(unknownEvent, func() string {
 			return escape.Line(fmt.Sprintf("%s was skipped: %v.", r.position(r.source, v.Line), err))
 		})
+	default:
+		r.addClaims(v, anyLock)
 	}
 	return true, nil
 }
@@ -86,14 +123,11 @@ func (r *reader) resolveMessages() error {
 		return nil
 	}
 	r.dropEchoes()
-	if !slices.ContainsFunc(r.entries, func(e entry) bool { return e.provenance != fromRecord }) {
+	if !slices.ContainsFunc(r.entries, func(e entry) bool { return e.provenance != fromRecord && !e.isWait() }) {
 		return nil
 	}
 	r.describe("events from messages")
-	unknown := r.messages.unknown[unknownEvent]
-	for range unknown.Count {
-		r.log.anomalies.add(unknownEvent, func() string { return unknown.Example })
-	}
+	r.log.anomalies.merge(&r.messages.unknown)
 	if r.messages.unreadable != nil && r.SkipDamaged {
 		r.warn("Unreadable messages were skipped, the first in %v.", r.messages.unreadable)
 		r.log.Unreliable = true
@@ -106,17 +140,42 @@ func (r *reader) resolveMessages() error {
 // no record is an anomaly.
 func (r *reader) dropEchoes() {
 	recorded := grantTimes(r.entries, func(e *entry) (nameID, bool) { return e.process, e.provenance == fromRecord })
+	hasRecords := make([]bool, len(r.names.Names()))
+	for i := range r.entries {
+		e := &r.entries[i]
+		hasRecords[e.process] = hasRecords[e.process] || e.provenance == fromRecord
+	}
 	r.entries = slices.DeleteFunc(r.entries, func(e entry) bool {
 		// A message without a process may repeat anybody's record, or come from another service.
 		times := recorded[e.process]
 		anonymous := e.provenance == fromAnonymousMessage && r.messages.recordsNameProcesses && len(recorded) > 0
-		if e.provenance == fromRecord || e.provenance == fromDefinedMessage || times == nil && !anonymous {
+		if e.provenance == fromRecord || e.provenance == fromDefinedMessage || times == nil && !anonymous && !(e.isWait() && hasRecords[e.process]) {
 			return false
 		}
-		if e.acquired() {
-			r.requireEcho(&e, times)
+		if e.acquired() && !hasEcho(times, e.at) {
+			r.addUnsupportedClaim(e.source, e.line)
 		}
 		r.log.Skipped++
 		return true
 	})
+}
+
+// grantTimes returns the sorted times of the successful acquires that keyOf selects, by key.
+func grantTimes[K comparable](entries []entry, keyOf func(*entry) (K, bool)) map[K][]int64 {
+	byKey := map[K][]int64{}
+	for i := range entries {
+		if key, selected := keyOf(&entries[i]); selected && entries[i].acquired() {
+			byKey[key] = append(byKey[key], entries[i].at)
+		}
+	}
+	for _, times := range byKey {
+		slices.Sort(times)
+	}
+	return byKey
+}
+
+// hasEcho reports whether one of the sorted times is within echoWindow of at.
+func hasEcho(times []int64, at int64) bool {
+	n, _ := slices.BinarySearch(times, at-echoWindow)
+	return n < len(times) && times[n] <= at+echoWindow
 }

@@ -17,8 +17,6 @@ const maxWrappers = 6
 // is searched only if it mentions a lock operation.
 var listKeys = []string{"events", "logEvents", "hits", "entries", "records", "results", "logs", "items", "data", "history", "values"}
 
-var operationStems = stems{"acquir", "releas", "renew", "extend", "write", "wrote"}
-
 // parseLists adds the entries in the lists that v contains, and reports whether v is only their envelope.
 func (r *reader) parseLists(v view) (isEnvelope bool, err error) {
 	entries, skipped := len(r.entries), r.log.Skipped

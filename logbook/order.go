@@ -50,6 +50,7 @@ func (r *reader) orderFile(entries []entry) {
 	if slices.IsSortedFunc(entries, byTime) {
 		return
 	}
+	r.unsorted[entries[0].source] = true
 	byProcess := map[nameID][]*entry{}
 	for i := range entries {
 		if e := &entries[i]; e.verb != injectFault {

@@ -2,6 +2,7 @@ package logbook
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"strings"
 
@@ -34,10 +35,38 @@ func (v view) outcome(e event) outcome {
 	if result != failed {
 		return result
 	}
-	if text := cmp.Or(v.Get("error"), v.Get("err"), v.Get("error.message"), v.Get("exception"), v.Get("exc_info"), v.Get("reason")); networkError.MatchString(text) || e.verb == extend && serverUnavailable.MatchString(text) {
+	if text := v.errorText(); networkError.MatchString(text) || e.verb == extend && serverUnavailable.MatchString(text) {
 		return indeterminate
 	}
 	return failed
+}
+
+// errorKeys are the fields in which loggers put an error, best first.
+var errorKeys = []string{
+	"error", "err", "error.message", "err.message", "exception", "exc_info", "reason", "cause", "stack_trace", "stack",
+	"thrown", "throwable", "error_message", "errorMessage",
+}
+
+func (v view) errorText() string {
+	for _, key := range errorKeys {
+		if text := v.Get(key); !isNull(text) {
+			return text
+		}
+	}
+	return ""
+}
+
+// checkOutcome notices a grant that a field with a guessed role has turned into a refusal, as in
+// msg="lock acquired" invoice=7 status=failed.
+func (r *reader) checkOutcome(v view, named event, e *entry) {
+	if named != (event{acquire, succeeded}) || e.outcome == succeeded || r.schema.mapped[typeField] != "" {
+		return
+	}
+	if f := v.outcomeField(named); keyword(outcomes, f.Value) != 0 && f.Key != defaultKeys[typeField][0] {
+		r.log.anomalies.add(conflictingOutcome, func() string {
+			return fmt.Sprintf("%s reports a grant, but its field %.40q is %.40q.", r.position(r.source, v.Line), f.Key, f.Value)
+		})
+	}
 }
 
 // outcomeField returns the field that states the outcome. Some collectors put the log level in

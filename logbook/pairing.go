@@ -23,7 +23,10 @@ func (r *reader) pairEntries() {
 		l.Start = date.Truncate(time.Minute)
 		origin = l.Start.UnixNano()
 	}
-	l.Lines, l.names = len(r.entries), r.names.escaped()
+	l.Lines, l.names = l.Lines+len(r.entries), r.names.escaped()
+	for i := range l.cutOff {
+		l.cutOff[i].after -= origin
+	}
 	l.operations = make([]operation, 0, r.estimateOperations())
 	pending := map[operationKey]int32{}
 	lastInvoked := l.indexByName()

@@ -79,6 +79,7 @@ func (r *reader) inferProcess(v view, pid string, isMarker bool) string {
 	switch {
 	case origin != "":
 		r.describe("one process per pod or container")
+		origin = strings.TrimSuffix(origin, "/"+pid) // journald's origin ends with it.
 	case host != "" && pid != "":
 		r.describe("one process per host and PID")
 		origin = host
@@ -177,11 +178,7 @@ func (v view) noProcessError(problem string) error {
 			addOnce(&keys, f.Key)
 		}
 	}
-	flag := processFlag(keys)
-	if v.ConsoleMessage() != "" {
-		flag += ", or capture it from the text, as in --event '[{process}]*lock acquired=acquired'"
-	}
-	return fmt.Errorf("%s: pass %s, or give one file per process", problem, flag)
+	return fmt.Errorf("%s: pass %s, or give one file per process", problem, processFlag(keys)+captureHint(v.hasText()))
 }
 
 var (
@@ -195,7 +192,20 @@ func (l *Log) ProcessFlag() string {
 	if i := slices.IndexFunc(l.Unused, threadLikeKey.MatchString); i >= 0 {
 		return fmt.Sprintf("--field worker=%.80s", l.Unused[i]) // Thread names repeat across processes.
 	}
-	return processFlag(l.Unused)
+	return processFlag(l.Unused) + captureHint(l.hasText)
+}
+
+func captureHint(hasText bool) string {
+	if !hasText {
+		return ""
+	}
+	return ", or capture it from the text, as in --capture '[{process}]' or --capture 'INFO {process} '"
+}
+
+// hasText reports whether v starts with text outside its fields, in which a name may stand.
+func (v view) hasText() bool {
+	firstWord, _, _ := strings.Cut(v.Text, " ")
+	return v.Prefix != "" || v.isLine() && !strings.Contains(firstWord, "=")
 }
 
 func processFlag(keys []string) string {

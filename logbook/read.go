@@ -36,6 +36,8 @@ type Options struct {
 	// Events maps an event name in the log to a recognized one, such as "acquired". An empty meaning
 	// ignores the event. A name with * or a placeholder such as {lock} is a pattern for messages.
 	Events map[string]string
+	// Captures are patterns, such as "[{worker}]", that take fields from the text of any line.
+	Captures []string
 	// MarkerRemarks takes text after the lock name of a marker as a remark, unless it reads like an error.
 	MarkerRemarks bool
 	// TimeUnit and TermUnit are the units of times and TTLs that are bare numbers.
@@ -87,13 +89,16 @@ func ReadSources(options Options, sources ...Source) (*Log, error) {
 	if schema.patterns, err = parsePatterns(options.Events); err != nil {
 		return nil, err
 	}
+	if schema.captures, err = parseCaptures(options.Captures); err != nil {
+		return nil, err
+	}
 	if options.DropDuplicates {
 		options.Order = cmp.Or(options.Order, ByTime)
 	}
 	r := &reader{
 		Options: options, log: &Log{}, schema: schema, sources: sources, labels: sourceLabels(sources),
-		names:      newNameTable(),
-		unknown:    unknownEvents{seen: map[nameID]bool{}},
+		names:   newNameTable(),
+		unknown: unknownEvents{seen: map[string]bool{}}, unsorted: make([]bool, len(sources)),
 		identities: map[string]*identity{}, hostOf: map[string]string{}, withoutID: map[nameID]nameID{},
 	}
 	for r.source = range sources {
@@ -106,17 +111,20 @@ func ReadSources(options Options, sources ...Source) (*Log, error) {
 	}
 	r.dropLineIDs()
 	r.reportUnknownEvents()
-	if err := cmp.Or(schema.checkMappings(), r.resolveProcesses(), r.resolveTimes()); err != nil {
+	if err := cmp.Or(schema.checkMappings(), schema.checkCaptures(), r.resolveProcesses(), r.resolveTimes()); err != nil {
 		return nil, err
 	}
-	r.dropBusinessEvents()
 	r.checkClaims()
+	r.placeCutOffLines()
+	r.dropBusinessEvents()
 	if err := r.resolveMessages(); err != nil {
 		return nil, err
 	}
 	r.noteSharedNames()
 	r.sortEntries()
 	r.findDuplicates()
+	r.resolveTentative()
+	r.checkResolution()
 	r.pairEntries()
 	r.nameLocks()
 	r.nameResources()
@@ -132,6 +140,8 @@ type entry struct {
 	source, line int32
 	kind         timeKind
 	provenance   provenance
+	// tentative marks an entry that the other records of its process may correct.
+	tentative bool
 }
 
 // reader holds the state of one ReadSources call.
@@ -169,7 +179,11 @@ type reader struct {
 	unknown  unknownEvents
 	messages messageState
 	verbKeys verbKeys
-	claims   []entry
+	claims   []claim
+	// hasTentative reports that some entry is tentative.
+	hasTentative bool
+	// unsorted marks the sources whose lines are in no order of time.
+	unsorted []bool
 	// withoutID maps the process of a marker with an id to that without.
 	withoutID map[nameID]nameID
 }
@@ -184,7 +198,13 @@ func (r *reader) readSource() error {
 	for _, layer := range in.Layers {
 		r.describe(layer)
 	}
-	if line, err := logfile.Scan(in, r.schema.isColumn, r.visit); err != nil {
+	switch line, err := logfile.Scan(in, r.schema.isColumn, r.visit); {
+	case errors.Is(err, textfile.ErrTruncated) && r.SkipDamaged:
+		r.warn("%s: %v, in line %d.", source.Name, err, line)
+		r.log.Unreliable = true
+	case errors.Is(err, textfile.ErrTruncated):
+		return &Error{r.source, line, fmt.Errorf("%w (--skip-damaged reads the intact part)", err)}
+	case err != nil:
 		return &Error{r.source, line, err}
 	}
 	if len(r.entries) == before {
@@ -209,6 +229,7 @@ func (r *reader) visit(record *logfile.Record) error {
 	case err == nil:
 	case record.Unterminated && before > 0 && !errors.Is(err, errMixedEncodings):
 		r.warn("%s: line %d is cut off at the end of the file and was skipped.", name, record.Line)
+		r.noteCutOffLine(record)
 	case r.SkipDamaged || errors.Is(err, errUnidentified):
 		r.warn("%s: line %d was skipped: %v.", name, record.Line, err)
 		r.log.Unreliable = true
@@ -229,10 +250,14 @@ func (r *reader) noRecordsError() error {
 	if r.log.Skipped == 0 {
 		return errors.New("the log is empty: " + want)
 	}
+	const define = "--event 'Got lock {lock}=acquired' --event 'Freed lock {lock}=released'"
 	if len(r.unknown.names) > 0 {
 		return fmt.Errorf("none of these events is recognized: %.200s; say what they mean, as in --event NAME=acquired --event NAME=released", strings.Join(r.unknown.names, ", "))
 	}
-	return fmt.Errorf("no lock records in a log that starts with %.100q: %s; map other names with --field, such as --field f=action, or define messages, as in --event 'Got lock {lock}=acquired'", r.firstSkipped, want)
+	if grant := r.messages.unknown[unknownEvent]; grant.Count > 0 {
+		return fmt.Errorf("no lock records. %s Define the messages for a grant and a release, as in %s", grant.Example, define)
+	}
+	return fmt.Errorf("no lock records in a log that starts with %.100q: %s; map other names with --field, such as --field f=action, or define messages, as in %s", r.firstSkipped, want, define)
 }
 
 func (r *reader) errorAt(e *entry, format string, args ...any) error {

@@ -1,7 +1,10 @@
 package logbook
 
 import (
+	"compress/gzip"
+	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strconv"
@@ -35,6 +38,7 @@ func render(template string) string {
 		at := time.UnixMilli(1769825587_000 + r.ms).UTC()
 		b.WriteString(strings.NewReplacer(
 			"$TIME", at.Format(time.RFC3339Nano), "$CLOCK", at.Format("15:04:05.000"), "$MS", fmt.Sprint(at.UnixMilli()),
+			"$DAYS", fmt.Sprintf("%.9f", 46053+float64(at.UnixMilli()%86_400_000)/86_400_000),
 			"$HMS", at.Format(time.TimeOnly), "$SEC", fmt.Sprint(at.Unix()), "$NANO", fmt.Sprint(at.Nanosecond()), "$WHO", r.who, "$TYPE", r.kind, "$F", r.f, "$VERB", r.verb,
 		).Replace(template))
 	}
@@ -142,6 +146,11 @@ func TestAmbiguityNamesTheFlagThatSettlesIt(t *testing.T) {
 		{"--term-unit", renderWith(`"30s"`, "30000"), Options{TermUnit: time.Millisecond}},
 		{"--time-layout", renderWith("$TIME", "01/02/2026 $CLOCK"), Options{TimeLayout: "01/02/2006 15:04:05"}},
 		{"--timezone", strings.Replace(render(cleanLine), "T02:13:07.1Z", " 03:13:07.1", 1), Options{Zone: time.FixedZone("CET", 3600)}},
+		{"--capture", render("$TIME INFO [  $WHO] type=$TYPE f=$F lock=café term=30s\n"), Options{Captures: []string{"[{process}]"}}},
+		{"--capture", renderWith(`"process":"$WHO",`, "", "{", "<$WHO> {"), Options{Captures: []string{"<{process}>"}}},
+		{"--time-layout '1/2/2006, 3:04:05 PM'", renderWith("$TIME", "1/2/2026, $CLOCK AM"), Options{TimeLayout: "1/2/2006, 3:04:05 PM"}},
+		{"--time-unit d", "time,process,type,f,lock,term\n" + render("$DAYS,$WHO,$TYPE,$F,café,30s\n"), Options{TimeUnit: day}},
+		{"--skip-damaged", truncatedGzip(t, render(cleanLine)), Options{SkipDamaged: true}},
 		{"--skip-damaged", `{"f":"acquire","ti` + "\n" + render(cleanLine), Options{SkipDamaged: true}},
 	} {
 		_, err := readText(Options{}, c.text)
@@ -151,6 +160,14 @@ func TestAmbiguityNamesTheFlagThatSettlesIt(t *testing.T) {
 		assert.Equal(t, want, l.History(Reading{}), c.flag)
 		assert.Equal(t, c.options.SkipDamaged, l.Unreliable, c.flag)
 	}
+}
+
+func truncatedGzip(t *testing.T, text string) string {
+	var compressed strings.Builder
+	w := gzip.NewWriter(&compressed)
+	_, err := io.WriteString(w, text)
+	require.NoError(t, errors.Join(err, w.Flush()))
+	return compressed.String()
 }
 
 // A record that is cut anywhere after its first key must lead to an error or to an unreliable log.
@@ -177,6 +194,8 @@ func TestReadErrors(t *testing.T) {
 		"token -1: want 1 or more":          renderWith("}", `,"token":-1}`),
 		"line 1: the record has no process": renderWith(`"$WHO"`, "null"),
 		"line 7: the time is a number":      renderWith(`"$TIME"`, "$MS") + renderWith(`"$TIME"`, "0"),
+		`time "6:14PM" has no seconds`:      "6:14PM INF lock acquired lock=a pod=w1\n",
+		`"Got lock a" was skipped. Define`:  "hello\nGot lock a\n",
 		"limit of 100 levels":               strings.Repeat(`{"a":`, 200),
 		"limit of 16 MiB":                   strings.Repeat("x", logfile.MaxRecord+1),
 		"line 2: damaged lock record":       "time,process,type,f\n1,w,1,ok,acquire\n",

@@ -40,7 +40,7 @@ func keyword[T any](words map[string]T, text string) T {
 
 // parseRecord adds the entries that a record contains. An unrelated record adds none.
 func (r *reader) parseRecord(record *logfile.Record) error {
-	v := r.schema.view(record)
+	v := r.schema.view(record).withCaptures()
 	isLockRecord := record.Err == nil && v.isLockRecord()
 	if !isLockRecord {
 		if isEnvelope, err := r.parseLists(v); isEnvelope {
@@ -51,12 +51,12 @@ func (r *reader) parseRecord(record *logfile.Record) error {
 	switch {
 	case r.schema.ignores(v.get(verbField)), r.schema.ignores(pattern):
 		return nil
-	case isLockRecord:
+	case isLockRecord && !v.isNamedByMessage():
 		return r.addStructured(v)
 	case record.Err == nil && (r.usesEvents || r.hostOnlyError != nil) && v.isAccess():
 		return r.addStructured(v) // Such a log has no type or process field to mark its records.
 	case v.hasMarkerInText():
-		return r.addMarker(v, record.Text)
+		return r.addMarker(matched, record.Text)
 	case record.Err != nil:
 		return v.damage()
 	}
@@ -92,6 +92,20 @@ func (v view) isLockRecord() bool {
 		jepsenType := kind.Value == "invoke" || kind.Value == "ok" || kind.Value == "fail"
 		return explicitType && outcome != 0 && (v.get(lockField) != "" || jepsenType && process != "") && !marker.Mentioned(v.Text)
 	}
+}
+
+// isNamedByMessage reports whether the message of v says what happened, and no field does. One may
+// name the operation of a job, as in msg="lock acquired" action=write.
+func (v view) isNamedByMessage() bool {
+	f, explicit := v.lookup(verbField)
+	if explicit || f.Value != "" && len(v.candidates[typeField]) > 0 {
+		return false
+	}
+	if operation, _ := v.schema.parseEvent(f.Value); operation.verb != 0 && v.outcome(operation) != 0 {
+		return false
+	}
+	message, namesLock := v.schema.parseEvent(v.schema.eventNameIn(v.message()))
+	return message.outcome != 0 && namesLock
 }
 
 // isAccess reports whether v is a read or a write of a named resource.
@@ -153,6 +167,8 @@ func (r *reader) addEvent(v view, f string, source provenance) error {
 		return err
 	}
 	r.markIfVague(v, &e, namesLock)
+	r.checkOutcome(v, event, &e)
+	r.markIfTentative(v, f, event, &e)
 	if namesLock && e.mode == 0 {
 		e.mode = modeInName(f)
 	}
@@ -208,7 +224,7 @@ func (r *reader) add(v view, e entry) {
 	if len(r.entries) == cap(r.entries) {
 		r.entries = slices.Grow(r.entries, len(r.entries)) // Doubling copies less than append does.
 	}
-	r.entries = append(r.entries, e)
+	r.entries, r.log.hasText = append(r.entries, e), r.log.hasText || v.hasText()
 	switch {
 	case v.Wrapper != nil:
 		r.describe(string(v.Format + " inside " + v.Wrapper.Format))

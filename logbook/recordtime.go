@@ -18,6 +18,7 @@ var (
 	timeInText = regexp.MustCompile(`(\d{4}[-/.]\d\d[-/.]\d\d[T ]|\d\d?[-/.]\w{1,3}[-/.]\d{4}[ :,]+|\b(Jan|Feb|Ma[ry]|Apr|Ju[nl]|Aug|Sep|Oct|Nov|Dec) +\d\d?(,? \d{4})? |\b[IWEF]\d{4} )?` +
 		`\d\d?:\d\d:\d\d(?P<fraction>[.,]\d+)?( [AP]M)?(Z|( | GMT)?[+-]\d\d:?\d\d|[+-]\d\d\b| (UTC|GMT|` + strings.Join(slices.Sorted(maps.Keys(zoneOffsets)), "|") + `)\b)?`)
 	unixTimePrefix = regexp.MustCompile(`^\d{10}(\.\d+|\d{3})?\b`)
+	minutePrefix   = regexp.MustCompile(`^\d\d?:\d\d( ?[AP]M)?\b`)
 	// beforeOwnTime matches what may precede the time that a program wrote: the rest of a CRI or
 	// syslog prefix, and a level or weekday.
 	beforeOwnTime = regexp.MustCompile(`^( std(out|err) F| (\S+ )?\S+:)?\W*([A-Z]+\W+|[A-Z][a-z]{2} )?$`)
@@ -35,7 +36,7 @@ func (r *reader) timeOf(v view, text string) (timestamp, error) {
 		}
 		return stamp, nil
 	}
-	if v.Format != logfile.Text && v.Format != logfile.Logfmt {
+	if !v.isLine() {
 		text = v.Prefix
 	}
 	if v.Wrapper != nil {
@@ -57,6 +58,9 @@ func (r *reader) timeInLine(text string) (timestamp, error) {
 		if above := timeInText.FindStringIndex(r.previousLine); above != nil && above[0] == 0 {
 			text, span = r.previousLine, above
 		}
+	}
+	if minute := minutePrefix.FindString(text); span == nil && minute != "" {
+		return timestamp{}, fmt.Errorf("time %q has no seconds: set the logger to a format such as RFC 3339 with fractions", minute)
 	}
 	if span == nil {
 		return timestamp{}, errors.New("the record has no time: log one, or name its field with --field time=NAME")

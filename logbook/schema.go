@@ -81,6 +81,7 @@ type schema struct {
 	events map[string]event
 	// patterns are the definitions that have placeholders, longest first.
 	patterns []messagePattern
+	captures []capture
 	// layouts caches the assignment for each sequence of keys, of which a log has few.
 	layouts   map[string]*layout
 	signature []byte
@@ -182,9 +183,14 @@ func (s *schema) newLayout(fields []logfile.Field) *layout {
 			}
 		}
 	}
-	// The other fields of an object that describes the lock may differ from one holder to the next.
-	if locks := l.candidates[lockField]; len(locks) > 1 && isGroup(keys, locks[0]) {
-		l.candidates[lockField] = locks[1:]
+	// An object that describes a lock or a host has more in it than the name.
+	for _, role := range [...]role{lockField, hostField} {
+		if named := l.candidates[role]; len(named) > 1 && isGroup(keys, named[0]) {
+			l.candidates[role] = named[1:]
+		}
+	}
+	if named := l.candidates[processField]; len(named) == 1 && slices.Contains(keys, keys[named[0]]+".pid") {
+		l.candidates[processField] = nil
 	}
 	return l
 }
@@ -225,6 +231,9 @@ func (v view) get(r role) string {
 	field, _ := v.lookup(r)
 	return field.Value
 }
+
+// isLine reports whether v is a line of text, with or without key=value pairs.
+func (v view) isLine() bool { return v.Format == logfile.Text || v.Format == logfile.Logfmt }
 
 func isNull(value string) bool {
 	switch value {

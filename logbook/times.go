@@ -139,9 +139,24 @@ func yearFirst(text string) (string, error) {
 	a, _ := strconv.Atoi(match[1]) // The pattern admits only digits.
 	b, _ := strconv.Atoi(match[2])
 	if a != b && max(a, b) <= 12 {
-		return "", errors.New("day and month are ambiguous: pass --time-layout '01/02/2006 15:04:05' if the month is first, or '02/01/2006 15:04:05'")
+		layout := slashLayout(text)
+		return "", fmt.Errorf("day and month are ambiguous: pass --time-layout '%s' if the month is first, or '%s'", layout, "2"+layout[1:2]+"1"+layout[3:])
 	}
 	return fmt.Sprintf("%s/%d/%d %s", match[3], min(a, b), max(a, b), match[4]), nil
+}
+
+// slashLayout returns the layout of a date that matches slashDate, with the month first.
+func slashLayout(text string) string {
+	match := slashDate.FindStringSubmatchIndex(text)
+	separator, clock := text[match[3]:match[4]], text[match[8]:]
+	layout := "15:04"
+	if strings.Count(clock, ":") > 1 {
+		layout += ":05"
+	}
+	if strings.HasSuffix(clock, " AM") || strings.HasSuffix(clock, " PM") {
+		layout = "3" + layout[2:] + " PM"
+	}
+	return "1" + separator + "2" + separator + "2006" + text[match[7]:match[8]] + layout
 }
 
 func dateStamp(date time.Time, kind timeKind) (timestamp, error) {

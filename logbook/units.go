@@ -3,6 +3,7 @@ package logbook
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -66,6 +67,11 @@ func epochUnit(n int64) time.Duration {
 func (r *reader) numericTime(n number, key string, format logfile.Format) (timestamp, error) {
 	unit := epochUnit(n.whole)
 	switch {
+	case r.TimeUnit == day:
+		r.describe("times in spreadsheet days")
+		return spreadsheetDate(n)
+	case r.TimeUnit == 0 && n.billionths != 0 && isSpreadsheetDate(n):
+		return timestamp{}, errors.New("the number is not a Unix time and has no unit: pass --time-unit d if it is a spreadsheet's date, or else s, ms, us or ns")
 	case unit != 0 && (unit == r.TimeUnit || r.TimeUnit == 0 && (unit == time.Nanosecond || n.billionths != 0 || !strings.EqualFold(key, "time"))):
 		r.describe(epochNames[unit])
 		return n.stamp(unit, zonedDate)
@@ -77,6 +83,25 @@ func (r *reader) numericTime(n number, key string, format logfile.Format) (times
 		return timestamp{}, errors.New("the number is not a Unix time and has no unit: pass --time-unit s, ms, us or ns")
 	}
 	return timestamp{n.whole, bareInteger}, nil
+}
+
+const (
+	day = 24 * time.Hour
+	// spreadsheetEpoch is the number that spreadsheets give to 1970-01-01.
+	spreadsheetEpoch = 25569
+)
+
+func isSpreadsheetDate(n number) bool {
+	return n.whole < math.MaxInt32 && epochUnit((n.whole-spreadsheetEpoch)*int64(day/time.Second)) == time.Second
+}
+
+// spreadsheetDate rounds to a millisecond, which is all that a spreadsheet keeps.
+func spreadsheetDate(n number) (timestamp, error) {
+	if !isSpreadsheetDate(n) {
+		return timestamp{}, errors.New("want a spreadsheet's date from 2010 to 2100: check --time-unit")
+	}
+	at := time.Duration(n.whole-spreadsheetEpoch)*day + time.Duration(n.billionths)*(day/1e9)
+	return timestamp{int64(at.Round(time.Millisecond)), zonedDate}, nil
 }
 
 var epochNames = map[time.Duration]string{
@@ -107,6 +132,9 @@ func (r *reader) resolveTimes() error {
 			latest = e
 		}
 	}
+	if first.kind != zonedDate && r.Zone == nil && r.filesTakeTurns() {
+		r.warn("No two files cover the same time, and their times have no zone. If they come from different zones or count from different starts, overlaps are hidden.")
+	}
 	switch span := time.Duration(latest.at - earliest.at); {
 	case span < 0 || span > maxSpan:
 		return r.errorAt(latest, "the log spans more than the limit of 100 years")
@@ -118,6 +146,28 @@ func (r *reader) resolveTimes() error {
 		r.warn("Read as nanoseconds, the whole log lasts only %s. If its times have another unit, pass --time-unit s, ms or us.", span)
 	}
 	return nil
+}
+
+// filesTakeTurns reports whether there are several files, apart from rotated ones, and each begins
+// after the one before has ended.
+func (r *reader) filesTakeTurns() bool {
+	type span struct{ from, to int64 }
+	spans := map[string]span{}
+	for i := 0; i < len(r.entries) && len(r.sources) > 1; i++ {
+		e := &r.entries[i]
+		s, known := spans[r.labels[e.source]]
+		if !known {
+			s = span{e.at, e.at}
+		}
+		spans[r.labels[e.source]] = span{min(s.from, e.at), max(s.to, e.at)}
+	}
+	sorted := slices.SortedFunc(maps.Values(spans), func(a, b span) int { return cmp.Compare(a.from, b.from) })
+	for i := 1; i < len(sorted); i++ {
+		if sorted[i].from <= sorted[i-1].to {
+			return false
+		}
+	}
+	return len(sorted) > 1
 }
 
 func (r *reader) resolveIntegers() error {

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"locksim/internal/logfile"
 )
 
 // unknownEvents collects the skipped records that seem to be about a lock.
@@ -16,12 +14,17 @@ type unknownEvents struct {
 	// strangers holds the first record of each process that may do something with a lock. It matters
 	// only if no record of that process is recognized.
 	strangers []stranger
-	seen      map[nameID]bool
+	seen      map[string]bool
+	// writes counts the messages that sound like writes, and release describes the first that sounds
+	// like a release. Each matters only if no such operation is recognized.
+	writes  anomalySet
+	release string
 }
 
 type stranger struct {
-	process nameID
-	example string
+	process, example string
+	// inferred reports that the process is only a worker, a PID, a host or a file.
+	inferred bool
 }
 
 // noteUnknownEvent examines a record that was skipped.
@@ -34,12 +37,17 @@ func (r *reader) noteUnknownEvent(v view, message string) {
 	event, _ := r.schema.parseEvent(name)
 	lower := strings.ToLower(name)
 	isAcquire := event.verb == acquire && (v.get(processField) != "" || lockTopics.occurIn(lower))
-	if !hasLock && !mentionsLock(lower) && !isAcquire && !v.mayBeWrite(lower) {
+	isWrite := v.mayBeWrite(lower)
+	if !hasLock && !mentionsLock(lower) && !isAcquire && !isWrite {
+		if message != name {
+			r.noteUnknownMessage(v, message) // The operation is about something else.
+		}
 		return
 	}
 	addOnce(&r.unknown.names, strings.Clone(name))
+	r.noteRelease(v, lower, name)
 	switch s := classify(lower); {
-	case s == likelyGrant, s == likelyWrite, reportsGrant(strings.ToLower(v.get(typeField))), keyword(booleans, v.Get("acquired")) == succeeded:
+	case s == likelyGrant, s == likelyWrite, isWrite, reportsGrant(strings.ToLower(v.get(typeField))), keyword(booleans, v.Get("acquired")) == succeeded:
 		r.log.anomalies.add(unknownEvent, func() string { return r.describeSkipped(v, name) })
 	case s == unclear:
 		r.addStranger(v, name)
@@ -49,28 +57,79 @@ func (r *reader) noteUnknownEvent(v view, message string) {
 // noteUnknownMessage examines a skipped record without an event name. Its message usually comments
 // on a lock record, but it may be all that its process logs.
 func (r *reader) noteUnknownMessage(v view, message string) {
-	if strings.Contains(message, `{"`) || strings.Contains(message, "=") && v.get(lockField)+v.get(processField) == "" {
+	lock := v.get(lockField)
+	if strings.Contains(message, `{"`) || strings.Contains(message, "=") && lock+v.get(processField) == "" {
 		return // It wraps another record, which has been examined.
 	}
-	if v.get(messageField) == "" && (v.Format == logfile.Text || v.Format == logfile.Logfmt) {
+	if lock != "" && message != "" {
+		addOnce(&r.unknown.names, strings.Clone(message))
+	}
+	if v.get(messageField) == "" && v.isLine() {
 		message = v.Text
 	}
 	lower := strings.ToLower(message)
-	isGrant := (v.get(lockField) != "" || mentionsLock(lower)) && reportsGrant(lower)
+	isAboutLock := lock != "" || mentionsLock(lower)
+	isGrant := isAboutLock && reportsGrant(lower)
 	isExplicit := isGrant && (mentionsLock(strings.ReplaceAll(lower, "lock=", "")) || successStems.occurIn(lower))
-	if isExplicit || v.mayBeWrite(lower) {
-		r.messages.unknown.add(unknownEvent, func() string { return r.describeSkipped(v, message) })
-	}
+	describe := func() string { return r.describeSkipped(v, message) }
 	if isExplicit {
-		r.addClaims(v, message)
+		r.messages.unknown.add(unknownEvent, describe)
+	} else if v.mayBeWrite(lower) {
+		r.messages.unknown.add(unknownEvent, describe)
+		r.unknown.writes.add(unknownEvent, describe)
 	}
-	if isGrant {
-		r.addStranger(v, message)
+	switch text, saysGrant := v.textThatSaysGrant(message, lower); {
+	case !isExplicit && !saysGrant:
+	case lock != "":
+		r.addClaims(v, lock)
+	default:
+		r.addClaims(v, r.lockNamesIn(text)...)
+	}
+	if isGrant || lock != "" && classify(strings.ToLower(v.message())) != harmless {
+		r.addStranger(v, cmp.Or(message, v.Text))
+	}
+	if isAboutLock || strings.Contains(lower, "unlock") {
+		r.noteRelease(v, lower, message)
 	}
 }
 
+// textThatSaysGrant looks for a grant in a record of unknown layout: the word "acquired" or "locked",
+// or "acquire" and a success. It returns the text in which the name of the lock would be.
+func (v view) textThatSaysGrant(message, lowerMessage string) (text string, found bool) {
+	var words []string
+	switch {
+	case strings.Contains(lowerMessage, "acquire") || strings.Contains(lowerMessage, "locked "):
+		if denials.occurIn(lowerMessage) || notAGrant.occurIn(lowerMessage) && !strings.Contains(lowerMessage, "acquired") {
+			return message, false
+		}
+		text, words = message, strings.FieldsFunc(lowerMessage, func(c rune) bool { return c < 'a' || c > 'z' })
+	case strings.Contains(v.Text, "cquire") || strings.Contains(v.Text, "CQUIRE"):
+		for _, f := range v.Fields {
+			words = append(words, f.Value)
+		}
+		text = strings.Join(words, " ")
+	default:
+		return message, false
+	}
+	var isAcquire, isSuccess bool
+	for _, word := range words {
+		e, _ := v.schema.parseEvent(word)
+		isAcquire = isAcquire || e.verb == acquire && (e.outcome == 0 || e.outcome == succeeded)
+		isSuccess = isSuccess || e == event{acquire, succeeded} || slices.Contains(successWords, strings.ToLower(word))
+	}
+	return text, isAcquire && isSuccess
+}
+
 func (v view) mayBeWrite(lowerName string) bool {
-	return (v.get(resourceField) != "" || isDigits(v.get(tokenField))) && writeStems.occurIn(lowerName) && classify(lowerName) != harmless
+	hasToken := isDigits(v.get(tokenField))
+	return (writeStems.occurIn(lowerName) && (hasToken || v.get(resourceField) != "") || hasToken && changeStems.occurIn(lowerName)) &&
+		classify(lowerName) != harmless
+}
+
+func (r *reader) noteRelease(v view, lower, text string) {
+	if r.unknown.release == "" && releaseStems.occurIn(lower) {
+		r.unknown.release = r.describeSkipped(v, text)
+	}
 }
 
 func (r *reader) describeSkipped(v view, name string) string {
@@ -78,9 +137,16 @@ func (r *reader) describeSkipped(v view, name string) string {
 }
 
 func (r *reader) addStranger(v view, name string) {
-	if process := r.names.intern(cmp.Or(v.get(processField), v.Origin())); process != 0 && !r.unknown.seen[process] {
-		r.unknown.seen[process] = true
-		r.unknown.strangers = append(r.unknown.strangers, stranger{process, r.describeSkipped(v, name)})
+	s := stranger{process: cmp.Or(v.get(processField), v.Origin())}
+	if s.inferred = s.process == ""; s.inferred {
+		s.process = cmp.Or(v.get(workerField), v.get(pidField), v.get(hostField))
+	}
+	if s.process == "" && len(r.sources) > 1 {
+		s.process = r.labels[r.source]
+	}
+	if s.process != "" && !r.unknown.seen[s.process] {
+		s.process, s.example = strings.Clone(s.process), r.describeSkipped(v, name)
+		r.unknown.seen[s.process], r.unknown.strangers = true, append(r.unknown.strangers, s)
 	}
 }
 
@@ -91,13 +157,43 @@ func (r *reader) reportUnknownEvents() {
 	if len(u.names) > 0 {
 		r.warn("These events are not recognized and were skipped: %.200s.", strings.Join(u.names, ", "))
 	}
-	for i := 0; i < len(r.entries) && len(u.seen) > 0; i++ {
-		delete(u.seen, r.entries[i].process)
-		if pod, _, hasPID := strings.Cut(r.names.Names()[r.entries[i].process], "/"); hasPID {
-			delete(u.seen, r.names.intern(pod))
+	hasVerb := func(v verb) bool { return slices.ContainsFunc(r.entries, func(e entry) bool { return e.verb == v }) }
+	if u.release != "" && !hasVerb(release) {
+		r.log.SkippedRelease = u.release
+	}
+	if u.writes[unknownEvent].Count > 0 && !r.messages.read && !hasVerb(write) {
+		r.log.anomalies.merge(&u.writes)
+	}
+	r.forgetKnownProcesses()
+	for _, s := range u.strangers {
+		// Where records name their process, a host or a worker may belong to any of them.
+		if u.seen[s.process] && (!s.inferred || r.log.InferredProcesses) {
+			r.log.anomalies.add(unknownEvent, func() string { return s.example + " No record of its process was recognized." })
 		}
 	}
-	for _, s := range slices.DeleteFunc(u.strangers, func(s stranger) bool { return !u.seen[s.process] }) {
-		r.log.anomalies.add(unknownEvent, func() string { return s.example + " No record of its process was recognized." })
+}
+
+// forgetKnownProcesses removes from the strangers every name that is part of that of a process.
+func (r *reader) forgetKnownProcesses() {
+	seen := r.unknown.seen
+	for i := 0; i < len(r.entries) && len(seen) > 0; i++ {
+		e := &r.entries[i]
+		if e.outcome == invoked {
+			continue // Its process may report the result in unknown words.
+		}
+		name := r.names.Names()[e.process]
+		delete(seen, name)
+		delete(seen, r.labels[e.source])
+		if id := r.identities[name]; id != nil {
+			name = cmp.Or(id.first, name)
+		}
+		for at, c := range name {
+			if c == '/' {
+				delete(seen, name[:at])
+			}
+		}
+		for part := range strings.SplitSeq(name, "/") {
+			delete(seen, part)
+		}
 	}
 }

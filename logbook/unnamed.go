@@ -2,6 +2,7 @@ package logbook
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -45,6 +46,8 @@ func (r *reader) nameLocks() {
 		r.warn("No record has a lock field, so all are taken as one lock.%s", hint)
 	case locks.first == 0 && slices.ContainsFunc(l.Unused, func(key string) bool { return !loggerKey.MatchString(key) }):
 		r.warn("No record has a lock field, so all are taken as one lock. If an ignored field names the lock, pass --field lock=NAME.")
+	case locks.first == 0 && l.hasText:
+		r.warn("No record has a lock field, so all are taken as one lock. If the text names the lock, capture it, as in --capture '[{lock}]'.")
 	case locks.first != 0 && !locks.several && hint == "" && !slices.ContainsFunc(l.operations, hasCapacity):
 		r.warn("Some acquires name no lock, and are taken as those of %s.", l.names[locks.first])
 		for i := range l.operations {
@@ -96,10 +99,13 @@ func (r *reader) nameResources() {
 	}
 }
 
+// objectAddress matches how Python, Java and Go print an object that has no text of its own.
+var objectAddress = regexp.MustCompile(` at 0x|\.[A-Z][\w$]*@[0-9a-f]{4,8}\b|^&?\{.*0xc0[0-9a-f]{8}|^0xc0[0-9a-f]{8}$`)
+
 // checkLockName catches values that would give one lock a different name for each holder.
 func (r *reader) checkLockName(v view) error {
 	lock := v.get(lockField)
-	if strings.Contains(lock, " at 0x") {
+	if (strings.Contains(lock, "0x") || strings.Contains(lock, "@")) && objectAddress.MatchString(lock) {
 		return fmt.Errorf("lock %.100q is an object's address, not a name: pass --field lock=NAME, or --field lock= if there is only one lock", lock)
 	}
 	if (strings.HasPrefix(lock, "[") || strings.HasPrefix(lock, `{"`)) && strings.Contains(lock, ",") {

@@ -28,6 +28,12 @@ var (
 	successStems = stems{"acquired", "granted", "obtained", "succe", "_ok"}
 	denials      = stems{"not acquired", "not obtained", "not granted", "not be ", "already", "by another"}
 	writeStems   = stems{"writ", "wrote"}
+	// changeStems are writes only beside a fencing token. Alone, they are in every service's log.
+	changeStems    = stems{"updat", "sav", "insert", "upsert", "commit", "persist", "stor", "delet", "appli", "apply"}
+	releaseStems   = stems{"releas", "unlock", "freed"}
+	requestStems   = stems{"waiting", "request", "got ", "obtained"}
+	operationStems = stems{"acquir", "releas", "renew", "extend", "write", "wrote"}
+	successWords   = []string{"ok", "success", "succeeded", "true"}
 )
 
 // suspicion is what an unknown event name sounds like.

@@ -131,7 +131,7 @@ func TestCheckUnknownWords(t *testing.T) {
 		{"a boolean refusal", insideHold("1 b acquire status=ok acquired=false lock=x"), "", "0"},
 		{"a grant in the result", insideHold("1 b busy lock=x; 2 b event=lock_attempt result=acquired lock=x"), "", "3 unknown-event"},
 		{"a refused renewal", "0 a acquired; 1 a renew_failed error=expired", "--term 30s", "1 lost-lease"},
-		{"other events", insideHold("1 a event=job_started lock=x; 2 b event=lock_waiting lock=x; 3 b event=account_locked"), "", "0"},
+		{"other events", insideHold("1 a event=job_started lock=x; 2 b event=lock_contended lock=x; 3 b event=account_locked"), "", "0"},
 	})
 }
 

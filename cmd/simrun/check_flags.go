@@ -26,9 +26,10 @@ func (c *checkCommand) addFlags(f *pflag.FlagSet) {
 	f.IntVar(&c.incident, "incident", 0, "show incident number `N` instead of the first")
 	f.Var(pairsFlag("FIELD=NAME", &c.options.Fields), "field", "read a field under another name, such as process=pod; may be repeated")
 	f.Var(pairsFlag("NAME=MEANING", &c.options.Events), "event", "say what an event or message means, such as promoted=acquired; may be repeated")
+	f.Var(&parsedFlag{syntax: "PATTERN", parse: c.capture, repeats: true}, "capture", "take fields from the text of each line, such as '[{process}]'; may be repeated")
 	f.BoolVar(&c.options.MarkerRemarks, "marker-remarks", false, "text after the lock name of a marker is a remark, unless it reads like an error")
-	f.Var(unitFlag(&c.options.TimeUnit), "time-unit", "the unit of times that are bare numbers")
-	f.Var(unitFlag(&c.options.TermUnit), "term-unit", "the unit of TTLs that are bare numbers")
+	f.Var(unitFlag("s|ms|us|ns|d", &c.options.TimeUnit), "time-unit", "the unit of times that are bare numbers; d is a spreadsheet's date")
+	f.Var(unitFlag("s|ms|us|ns", &c.options.TermUnit), "term-unit", "the unit of TTLs that are bare numbers")
 	f.StringVar(&c.options.TimeLayout, "time-layout", "", "the format of times as a Go `LAYOUT`, such as '02/01/2006 15:04:05'")
 	f.Var(&parsedFlag{syntax: "ZONE", parse: c.setZone}, "timezone", "the time zone of times without one, such as Europe/Berlin")
 	f.Var(choiceFlag("time|line", func(word string) { c.options.Order = logbook.Order(word) }), "order", "what to trust where the times of a process go backwards")
@@ -56,6 +57,11 @@ func (c *checkCommand) setZone(name string) (err error) {
 
 func (c *checkCommand) allow(list string) error {
 	c.allowed = strings.Split(list, ",")
+	return nil
+}
+
+func (c *checkCommand) capture(list string) error {
+	c.options.Captures = strings.Split(list, ",")
 	return nil
 }
 
@@ -89,9 +95,9 @@ func choiceFlag(choices string, set func(string)) *parsedFlag {
 	}}
 }
 
-func unitFlag(unit *time.Duration) *parsedFlag {
-	units := map[string]time.Duration{"s": time.Second, "ms": time.Millisecond, "us": time.Microsecond, "ns": time.Nanosecond}
-	return choiceFlag("s|ms|us|ns", func(word string) { *unit = units[word] })
+func unitFlag(choices string, unit *time.Duration) *parsedFlag {
+	units := map[string]time.Duration{"s": time.Second, "ms": time.Millisecond, "us": time.Microsecond, "ns": time.Nanosecond, "d": 24 * time.Hour}
+	return choiceFlag(choices, func(word string) { *unit = units[word] })
 }
 
 // pairsFlag collects KEY=VALUE pairs, which are separated by commas.

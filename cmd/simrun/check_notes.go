@@ -57,11 +57,17 @@ func (c *checkCommand) noteLimits(r *checkResult, all []interpretation) {
 		r.withholdPass("part of the log could not be read reliably; see the notes")
 	case log.InferredProcesses && reentrant && c.answers["again"] == "":
 		r.withholdPass("two processes may have been taken for one")
-		r.note("A process acquires a lock that it already holds. If these are different processes, pass %s or one file each; otherwise pass --again counts or --again once.", log.ProcessFlag())
+		r.note("A process acquires a lock that it already holds. If these are different processes, give one file each, or pass %s; otherwise pass --again counts or --again once.", log.ProcessFlag())
 	case log.Processes() == 1:
+		r.uncontended = true
 		r.note("The log has only one process, so it says nothing about mutual exclusion.")
 	case !log.Contended():
+		r.uncontended = true
 		r.note("No lock is requested by two processes, so mutual exclusion was not tested. If one lock has several names here, pass --field lock=NAME.")
+	}
+	if log.SkippedRelease != "" && r.verdicts.Belief.Status == check.Overlapping {
+		r.outcome, r.assumptions = checkInconclusive, append(r.assumptions, "no lock was ever released")
+		r.note("No release was recognized. %s Say what it means, as in --event 'Freed lock {lock}=released', or ignore it with nothing after the =.", log.SkippedRelease)
 	}
 	c.noteAnomalies(r)
 	if total := r.verdicts.Belief.Total; c.clocks == 0 && total > time.Microsecond && total < time.Second {

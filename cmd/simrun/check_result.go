@@ -44,7 +44,9 @@ type checkResult struct {
 	assumptions []string
 	// withheld says why a result without violations is not a pass.
 	withheld string
-	notes    []string
+	// uncontended reports that no two processes ask for one lock, so a pass says little.
+	uncontended bool
+	notes       []string
 }
 
 func (r *checkResult) note(format string, args ...any) {
@@ -71,6 +73,8 @@ func (r *checkResult) finish() (err error) {
 
 func (r *checkResult) conclusion() string {
 	switch {
+	case r.outcome == checkPassed && r.uncontended:
+		return "no violation found, but no two processes contend for a lock"
 	case r.outcome == checkPassed:
 		return "no violation found"
 	case r.outcome == checkFailed:

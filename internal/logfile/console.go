@@ -18,7 +18,7 @@ func IsLevel(word string) bool {
 // structlog: the plain words between the logger's header and the fields. It is "" if there are none.
 func (r *Record) ConsoleMessage() string {
 	head := r.Prefix
-	if r.Format == Logfmt {
+	if r.Format == Logfmt || r.Format == Text {
 		var hasPairs bool
 		if head, _, hasPairs = strings.Cut(r.outsideLiterals, "="); hasPairs {
 			head = head[:strings.LastIndexAny(head, " \t")+1]
@@ -39,5 +39,5 @@ func (r *Record) ConsoleMessage() string {
 		}
 		start = before
 	}
-	return strings.Trim(head[start:], `" `)
+	return strings.Trim(head[start:], `"' `)
 }

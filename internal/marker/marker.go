@@ -122,7 +122,7 @@ func parseArguments(prefix, text string, fields Fields) (name, errorText string)
 		fields[key] = value
 	}
 	switch {
-	case isNil(words), isRemark(words):
+	case isNil(words), IsRemark(words):
 		return name, ""
 	case !inline.meaningful():
 		return name, rest // An error text may itself contain key=value pairs.

@@ -24,8 +24,8 @@ var (
 	remarkStart = regexp.MustCompile(`(?i)^(\(|(after|for|with|by|on|at|as|until|successfully)\b)`)
 )
 
-// isRemark reports whether text certainly describes a success.
-func isRemark(text string) bool {
+// IsRemark reports whether text certainly describes a success.
+func IsRemark(text string) bool {
 	hasWord := false
 	for word := range strings.FieldsSeq(text) {
 		switch word = strings.Trim(word, "()[],.:;!-"); {

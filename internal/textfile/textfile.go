@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"bytes"
 	"compress/gzip"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -44,8 +45,9 @@ func NewReader(r io.Reader) (*Reader, error) {
 	if err == nil && strings.HasPrefix(head, "\x1f\x8b") {
 		layers = append(layers, "gzip")
 		if r, err = gzip.NewReader(r); err == nil {
-			head, r, err = peek(r)
+			head, r, err = peek(gzipReader{r})
 		}
+		err = explainGzip(err)
 	}
 	if err != nil {
 		return nil, err
@@ -57,6 +59,23 @@ func NewReader(r io.Reader) (*Reader, error) {
 		layers, r = append(layers, name), wide.NewDecoder().Reader(r)
 	}
 	return &Reader{bufio.NewReaderSize(transform.NewReader(r, normalizer{}), bufferSize), layers}, nil
+}
+
+// ErrTruncated reports a compressed file that ends too early.
+var ErrTruncated = errors.New("the gzip file is truncated")
+
+type gzipReader struct{ io.Reader }
+
+func (r gzipReader) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	return n, explainGzip(err)
+}
+
+func explainGzip(err error) error {
+	if err == io.ErrUnexpectedEOF {
+		return ErrTruncated
+	}
+	return err
 }
 
 // Head returns the start of the unread text. A read error is left for the read that reaches it.
