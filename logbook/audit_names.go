@@ -3,7 +3,7 @@ package logbook
 import (
 	"cmp"
 	"fmt"
-	"hash/fnv"
+	"hash/maphash"
 	"slices"
 	"strings"
 
@@ -53,20 +53,23 @@ func (l *Log) similarLocks() map[nameID][]nameID {
 		lock nameID
 	}
 	var locks []hashed
-	seen, hash := make([]bool, len(l.names)), fnv.New64a()
+	seen, seed := make([]bool, len(l.names)), maphash.MakeSeed()
 	for i := range l.operations {
 		if lock := l.operations[i].lock; lock != 0 && !seen[lock] {
-			hash.Reset()
-			hash.Write([]byte(plainName(l.names[lock])))
-			seen[lock], locks = true, append(locks, hashed{hash.Sum64(), lock})
+			seen[lock], locks = true, append(locks, hashed{maphash.String(seed, plainName(l.names[lock])), lock})
 		}
 	}
-	slices.SortFunc(locks, func(a, b hashed) int { return cmp.Or(cmp.Compare(a.hash, b.hash), cmp.Compare(a.lock, b.lock)) })
+	slices.SortFunc(locks, func(a, b hashed) int {
+		if a.hash != b.hash {
+			return cmp.Compare(a.hash, b.hash)
+		}
+		return cmp.Compare(a.lock, b.lock)
+	})
 	const most = 4
 	similar := map[nameID][]nameID{}
 	for i, a := range locks {
 		for _, b := range locks[i+1 : min(len(locks), i+1+most)] {
-			if a.hash == b.hash {
+			if a.hash == b.hash && plainName(l.names[a.lock]) == plainName(l.names[b.lock]) {
 				similar[a.lock], similar[b.lock] = append(similar[a.lock], b.lock), append(similar[b.lock], a.lock)
 			}
 		}

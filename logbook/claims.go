@@ -41,10 +41,10 @@ var beforeLockName = []string{"lock", "locked", "acquired", "obtained", "on", "f
 func (r *reader) lockNamesIn(text string) (names []string) {
 	const most = 8
 	previous := ""
-	for word := range strings.FieldsFuncSeq(text, func(c rune) bool { return strings.ContainsRune(" \t\n,;|=()", c) }) {
+	for word := range strings.FieldsFuncSeq(text, separatesWords) {
 		name := trimPunctuation(word)
 		isIntroduced := slices.ContainsFunc(beforeLockName, func(before string) bool { return strings.HasSuffix(previous, before) })
-		if id, known := r.names.Find(name); name != "" && len(names) < most && (isIntroduced || known && r.isLock(nameID(id))) {
+		if name != "" && len(names) < most && (isIntroduced || r.isLock(name)) {
 			names = append(names, name)
 		}
 		previous = strings.TrimRight(strings.ToLower(word), ":]")
@@ -52,10 +52,14 @@ func (r *reader) lockNamesIn(text string) (names []string) {
 	return names
 }
 
+func separatesWords(c rune) bool {
+	return c <= ' ' || c == ',' || c == ';' || c == '|' || c == '=' || c == '(' || c == ')'
+}
+
 // isLock reports whether one of the latest entries names this lock.
-func (r *reader) isLock(name nameID) bool {
+func (r *reader) isLock(name string) bool {
 	const recent = 16
-	return slices.ContainsFunc(r.entries[max(0, len(r.entries)-recent):], func(e entry) bool { return e.lock == name })
+	return slices.ContainsFunc(r.entries[max(0, len(r.entries)-recent):], func(e entry) bool { return r.names.Names()[e.lock] == name })
 }
 
 func trimPunctuation(word string) string { return strings.Trim(word, `"'()[].,:;!`) }

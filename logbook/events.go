@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // event is what a name such as "lock_acquired" says. Its outcome is zero if the name gives none.
@@ -56,7 +57,20 @@ var waitEvents = []string{
 }
 
 // eventKey makes lock_acquired, LockAcquired and lock.acquired equal.
-func eventKey(name string) string { return strings.ReplaceAll(normalizeKey(name), ".", "") }
+func eventKey(name string) string {
+	key := make([]byte, 0, 64)
+	for i := range len(name) { // Every message comes here, so ASCII has a path of its own.
+		switch c := name[i]; {
+		case c >= utf8.RuneSelf || c < ' ':
+			return strings.ReplaceAll(normalizeKey(name), ".", "")
+		case 'A' <= c && c <= 'Z':
+			key = append(key, c+'a'-'A')
+		case c != ' ' && c != '_' && c != '-' && c != '@' && c != '.':
+			key = append(key, c)
+		}
+	}
+	return string(key)
+}
 
 // parseEvent reads an operation or an event name, and reports whether the name alone shows that it
 // is about a lock.
@@ -64,8 +78,11 @@ func (s *schema) parseEvent(text string) (e event, namesLock bool) {
 	if defined, ok := s.definition(text); ok {
 		return defined, true
 	}
-	if verb := keyword(verbs, text); verb != 0 || text == "" {
-		return event{verb: verb}, false
+	const longestVerb = 12 // This leaves room for quotes and padding.
+	if len(text) <= longestVerb {
+		if verb := keyword(verbs, text); verb != 0 || text == "" {
+			return event{verb: verb}, false
+		}
 	}
 	key := eventKey(text)
 	if synonym, ok := synonyms[key]; ok {

@@ -78,8 +78,12 @@ func (r *reader) noteUnknownMessage(v view, message string) {
 		r.messages.unknown.add(unknownEvent, describe)
 		r.unknown.writes.add(unknownEvent, describe)
 	}
-	switch text, saysGrant := v.textThatSaysGrant(message, lower); {
-	case !isExplicit && !saysGrant:
+	text, saysGrant := message, isExplicit
+	if !saysGrant {
+		text, saysGrant = v.textThatSaysGrant(message, lower)
+	}
+	switch {
+	case !saysGrant:
 	case lock != "":
 		r.addClaims(v, lock)
 	default:
@@ -100,7 +104,7 @@ func (v view) textThatSaysGrant(message, lowerMessage string) (text string, foun
 	switch {
 	case strings.Contains(lowerMessage, "acquire") || strings.Contains(lowerMessage, "locked "):
 		if denials.occurIn(lowerMessage) || notAGrant.occurIn(lowerMessage) && !strings.Contains(lowerMessage, "acquired") {
-			return message, false
+			return "", false
 		}
 		text, words = message, strings.FieldsFunc(lowerMessage, func(c rune) bool { return c < 'a' || c > 'z' })
 	case strings.Contains(v.Text, "cquire") || strings.Contains(v.Text, "CQUIRE"):
@@ -109,7 +113,7 @@ func (v view) textThatSaysGrant(message, lowerMessage string) (text string, foun
 		}
 		text = strings.Join(words, " ")
 	default:
-		return message, false
+		return "", false
 	}
 	var isAcquire, isSuccess bool
 	for _, word := range words {

@@ -124,6 +124,11 @@ var logShapes = []struct {
 			w.job(i%8, benchLock)
 		}
 	}},
+	{"sentences", 0, func(w *logWriter, i int) {
+		for _, message := range []string{"waiting for lock", "Successfully acquired lock", fmt.Sprintf("sending invoice %d", i), "lock released after 1.2s"} {
+			w.line(i%8, fmt.Sprintf(`"msg":%q%s`, message, benchLock))
+		}
+	}},
 	{"grant-per-line", 0, func(w *logWriter, i int) {
 		w.record(i%8, "ok", "acquire", fmt.Sprintf(`,"lock":"job%d","term":"30s"`, i))
 	}},

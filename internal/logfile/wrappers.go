@@ -104,6 +104,9 @@ func (r *Record) Origin() string {
 	if pid := r.Get("_PID"); pid != "" {
 		return r.Get("_HOSTNAME") + "/" + pid
 	}
+	if strings.HasPrefix(r.Text, "{") {
+		return r.Wrapper.Origin()
+	}
 	if strings.ContainsAny(r.Text, "[|") {
 		for _, prefix := range []*regexp.Regexp{kubectlPrefix, composePrefix, syslogPrefix, herokuPrefix} {
 			if match := prefix.FindStringSubmatch(r.Text); match != nil && !IsLevel(match[1]) {
@@ -111,7 +114,7 @@ func (r *Record) Origin() string {
 			}
 		}
 	}
-	if r.Wrapper == nil && !strings.HasPrefix(r.Text, "{") {
+	if r.Wrapper == nil {
 		for _, prefix := range []*regexp.Regexp{sternPrefix, grepPrefix, rfc5424Prefix, logcliPrefix, awsTailPrefix} {
 			if match := prefix.FindStringSubmatch(r.Text); match != nil {
 				return match[1]

@@ -9,9 +9,10 @@ import (
 
 // Text after the lock name is normally an error, but people also write "after 2 retries".
 var (
-	// remarkWord and quantity are all that a plain remark consists of.
-	remarkWord = regexp.MustCompile(`(?i)^(ok|true|success|successfully|succeeded|after|in|for|on|with|took|waited|waiting|` +
-		`retry|retries|try|tries|attempts?|fencing|token|ttl|lease|expires|ms|s|seconds?|([\d.]+(ns|us|µs|ms|s|m|h))+)$`)
+	// remarkWords, durations and quantities are all that a plain remark consists of.
+	remarkWords = strings.Fields("<nil> ok true success successfully succeeded after in for on with took waited waiting " +
+		"retry retries try tries attempt attempts fencing token ttl lease expires ms s second seconds")
+	duration = regexp.MustCompile(`^([\d.]+(ns|us|µs|ms|s|m|h))+$`)
 	quantity = regexp.MustCompile(`^#?[\d./]+$`)
 
 	// An error has one of failureStems anywhere, one of failureWords as a whole word, or an errorCode.
@@ -28,8 +29,8 @@ var (
 func IsRemark(text string) bool {
 	hasWord := false
 	for word := range strings.FieldsSeq(text) {
-		switch word = strings.Trim(word, "()[],.:;!-"); {
-		case word == "<nil>" || remarkWord.MatchString(word):
+		switch word = strings.ToLower(strings.Trim(word, "()[],.:;!-")); {
+		case slices.Contains(remarkWords, word) || duration.MatchString(word):
 			hasWord = true
 		case word != "" && !quantity.MatchString(word):
 			return false
