@@ -35,7 +35,8 @@ func (r *reader) parseLists(v view) (isEnvelope bool, err error) {
 		r.log.Skipped = skipped // The lists belong to one line, as a stack trace does.
 		return false, nil
 	}
-	return v.message() == "" && !v.hasMarkerInText(), nil
+	message := v.message() // An object in its place may be what contains the lists.
+	return (message == "" || message[0] == '{' || message[0] == '[') && !v.hasMarkerInText(), nil
 }
 
 // mayHoldRecords reports whether text has both some structure and the name of an operation.

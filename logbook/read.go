@@ -97,8 +97,7 @@ func ReadSources(options Options, sources ...Source) (*Log, error) {
 	}
 	r := &reader{
 		Options: options, log: &Log{}, schema: schema, sources: sources, labels: sourceLabels(sources),
-		names:   newNameTable(),
-		unknown: unknownEvents{seen: map[string]bool{}}, unsorted: make([]bool, len(sources)),
+		names: newNameTable(), unknown: unknownEvents{seen: map[string]bool{}}, unsorted: make([]bool, len(sources)),
 		identities: map[string]*identity{}, hostOf: map[string]string{}, withoutID: map[nameID]nameID{},
 	}
 	for r.source = range sources {
