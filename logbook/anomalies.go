@@ -38,6 +38,7 @@ const (
 	sharedProcess
 	unlockedWrite
 	tokenZero
+	unknownWait
 	pastDeadlock
 	anomalyKindCount
 )
@@ -80,7 +81,8 @@ var anomalyTemplates = anomalySet{
 	},
 	missingAcquire: {
 		Kind: "missing-acquire", Verdict: "belief", Summary: "a process acts as a holder, but its acquire is not in the log",
-		Advice: "The two may have overlapped. If the log was rotated, give all its files, and join those of one process.",
+		Advice: "The two may have overlapped. If the log was rotated, give all its files, and join those of one process. " +
+			"If one holder logs as several workers, pass --field worker= with no name.",
 	},
 	sharedOwner: {
 		Kind: "shared-owner", Verdict: "belief", Summary: "two processes hold a lock under the same owner",
@@ -97,6 +99,10 @@ var anomalyTemplates = anomalySet{
 	tokenZero: {
 		Kind: "zero-token", Verdict: "promise", Summary: "a fencing token may have been reset to 0",
 		Advice: "Either the counter was reset, which breaks fencing, or 0 stands for no token.",
+	},
+	unknownWait: {
+		Kind: "unknown-wait", Verdict: "progress", Summary: "an unrecognized event may be part of a deadlock",
+		Advice: "If it means that the process waits, pass --event NAME=acquiring.",
 	},
 	pastDeadlock: {
 		Kind: "past-deadlock", Verdict: "progress", Summary: "processes waited for each other until one exited",
@@ -144,6 +150,7 @@ func (l *Log) Anomalies(r Reading) []Anomaly {
 	a.auditWrites()
 	a.auditTokens()
 	a.auditWaits()
+	a.auditSkippedWaits()
 	var list []Anomaly
 	for _, anomaly := range a.found {
 		if anomaly.Count > 0 {

@@ -14,7 +14,9 @@ type claim struct {
 	// at is the time of the line, unless kind is noTime.
 	at   int64
 	kind timeKind
-	line int32
+	// isWeak marks a claim that matters only if the log reports its grants in messages.
+	isWeak bool
+	line   int32
 	// next is the index of the entry that follows the line.
 	next int32
 }
@@ -65,15 +67,15 @@ func (r *reader) isLock(name string) bool {
 func trimPunctuation(word string) string { return strings.Trim(word, `"'()[].,:;!`) }
 
 // addClaims adds the claim that v reports a grant of each of these locks.
-func (r *reader) addClaims(v view, locks ...string) {
+func (r *reader) addClaims(v view, isWeak bool, locks ...string) {
 	if len(locks) == 0 || len(r.claims) >= maxRecords {
 		return
 	}
-	c := claim{kind: noTime, line: int32(v.Line), next: int32(len(r.entries))}
+	c := claim{kind: noTime, isWeak: isWeak, line: int32(v.Line), next: int32(len(r.entries))}
 	if stamp, err := r.timeOf(v, v.Text); err == nil {
 		c.at, c.kind = stamp.at, stamp.kind
 	}
-	c.source, c.process = int32(r.source), r.names.intern(v.get(processField))
+	c.source, c.process = int32(r.source), r.names.intern(cmp.Or(v.get(processField), v.Origin()))
 	for _, lock := range locks {
 		c.lock = r.names.intern(lock)
 		r.claims = append(r.claims, c)
@@ -98,9 +100,15 @@ func (r *reader) checkClaims() {
 		records[claims[i].key()] = nil
 	}
 	r.collectRecords(records)
+	var reported claim
 	for _, c := range claims {
-		if !r.supports(records[c.key()], c) {
-			r.addUnsupportedClaim(c.source, c.line)
+		if c.source == reported.source && c.line == reported.line || r.supports(records[c.key()], c) {
+			continue
+		}
+		if reported = c; c.isWeak {
+			r.addUnsupportedClaim(&r.messages.unknown, c.source, c.line)
+		} else {
+			r.addUnsupportedClaim(&r.log.anomalies, c.source, c.line)
 		}
 	}
 	r.claims = nil
@@ -140,15 +148,13 @@ func (r *reader) supports(records []int32, c claim) bool {
 			return e.acquired() && e.source == c.source && !differ(e.lock, c.lock) && !differ(e.process, c.process)
 		})
 	}
-	if c.kind == bareInteger && r.entries[0].kind != elapsed {
-		c.at *= int64(epochUnit(c.at))
-	}
+	c.at = r.onLogScale(timestamp{c.at, c.kind})
 	n, _ := slices.BinarySearchFunc(records, c.at-echoWindow, func(i int32, at int64) int { return cmp.Compare(r.entries[i].at, at) })
 	return n < len(records) && r.entries[records[n]].at <= c.at+echoWindow || c.process != 0 && n > 0 && r.entries[records[n-1]].verb == acquire
 }
 
-func (r *reader) addUnsupportedClaim(source, line int32) {
-	r.log.anomalies.add(unknownEvent, func() string {
+func (r *reader) addUnsupportedClaim(to *anomalySet, source, line int32) {
+	to.add(unknownEvent, func() string {
 		return r.position(int(source), int(line)) + " was skipped: it reports a grant, but no lock record of its process does."
 	})
 }

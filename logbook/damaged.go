@@ -19,8 +19,9 @@ var (
 	misdecodedAcquire = stems{"c\x00q\x00u", "\u6361\u7571", "\u7163\u6975"}
 
 	// lockFragment matches a piece of a lock record in any syntax.
-	lockFragment = regexp.MustCompile(`(\bf\\?["']?\s*[:=]|:f )\s*\\?["':]?(acq|ext|rel|read|write|exit)|\btype\\?["']?\s*[:=]\s*\\?["']?(invoke|ok|fail)\b`)
-	lockWord     = regexp.MustCompile(`(?i)\b(acquired?|extend|released?|invoke|write)\b`)
+	lockFragment = regexp.MustCompile(`(\bf\\?["']?\s*[:=]|:f )\s*\\?["':]?(acq|ext|rel|read|write|exit)|\btype\\?["']?\s*[:=]\s*\\?["']?(invoke|ok|fail)\b|` +
+		`^"?(event|op|action)"?: ['"](?i:lock[._ ]?acquired)['"],?$`)
+	lockWord = regexp.MustCompile(`(?i)\b(acquired?|extend|released?|invoke|write)\b`)
 )
 
 // damage returns an error if a record that yielded no entry looks like the remains of one.
@@ -47,9 +48,15 @@ func (v view) damage() error {
 	return nil
 }
 
+// isLoneField reports whether text is an indented line that may be one field of an object.
+func isLoneField(text string) bool {
+	key, _, found := strings.Cut(text, ": ")
+	return found && strings.HasPrefix(key, " ") && !strings.Contains(strings.TrimLeft(key, " "), " ")
+}
+
 // hasLockFragment spares most unrelated lines the regular expression.
 func hasLockFragment(text string) bool {
-	for _, hint := range []string{`f"`, `f'`, `f\`, "f=", "f:", ":f ", "type"} {
+	for _, hint := range []string{`f"`, `f'`, `f\`, "f=", "f:", ":f ", "type", "cquired"} {
 		if strings.Contains(text, hint) {
 			return lockFragment.MatchString(text)
 		}

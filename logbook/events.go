@@ -98,6 +98,15 @@ func (s *schema) parseEvent(text string) (e event, namesLock bool) {
 	return events[before+after], namesLock
 }
 
+// event is parseEvent for a name in v. An attempt is an acquire if a field says how it went.
+func (v view) event(name string) (e event, namesLock bool) {
+	e, namesLock = v.schema.parseEvent(name)
+	if e.verb == 0 && namesLock && strings.Contains(strings.ToLower(name), "attempt") && keyword(booleans, v.Get("acquired")) != 0 {
+		e.verb = acquire
+	}
+	return e, namesLock
+}
+
 // cutMode splits the mode from the part of an event name that precedes "lock".
 func cutMode(text string) (string, lockMode) {
 	for _, word := range [...]string{"read", "write", "shared", "exclusive"} {

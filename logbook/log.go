@@ -45,9 +45,8 @@ type Log struct {
 	// InferredProcesses reports that two processes may look like one, because some records name none
 	// or one name appears in several places.
 	InferredProcesses bool
-	// SkippedRelease describes a skipped line that sounds like a release, if no release was recognized.
-	// Every overlap may then come from that.
-	SkippedRelease string
+	// Guesses are what the reader had to assume, and an overlap may rest on.
+	Guesses []Guess
 
 	names []string
 	// operations are ordered by start. In a history, the one at index i has Op and Grant i+1.
@@ -58,8 +57,18 @@ type Log struct {
 	// anomalies are those that were found while reading.
 	anomalies anomalySet
 	cutOff    []cutOffLine
+	// skippedWaits holds the last such line of each process.
+	skippedWaits []skippedWait
 	// hasText reports that some lock record has text outside its fields.
 	hasText bool
+}
+
+// Guess is an assumption about a log that can make two holders appear where there was one.
+type Guess struct {
+	// If states it, in words that follow "if".
+	If string
+	// Note gives the evidence against it, and the flag that settles it.
+	Note string
 }
 
 // nameID is an index into Log.names. Zero is the empty name. Using it keeps a long log compact and

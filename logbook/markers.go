@@ -66,10 +66,24 @@ func (r *reader) addMarker(v view, message string) error {
 		r.checkOutcome(v, event{acquire, succeeded}, &e)
 	}
 	e.process, e.lock, e.ttl = r.names.intern(process), r.names.intern(m.Lock), cmp.Or(ttl, m.TTL)
+	e.token = r.markerToken(v, fields)
 	r.add(v, e)
 	r.describe(`"lock:" markers`)
-	r.reportFields(v, marker.UsesField, timeField, processField, lockField, termField, messageField, hostField, pidField, workerField)
+	r.reportFields(v, marker.UsesField, timeField, processField, lockField, termField, tokenField, messageField, hostField, pidField, workerField)
 	return nil
+}
+
+// markerToken returns the fencing token in a field of v or in the text of its marker, or 0. A token
+// that is no number is the random value of the lock.
+func (r *reader) markerToken(v view, fields marker.Fields) int64 {
+	text := v.get(tokenField)
+	if text == "" && r.schema.keys[tokenField] != nil {
+		text = cmp.Or(fields[r.schema.mapped[tokenField]], fields["token"], fields["fencing_token"])
+	}
+	if token, err := parseWhole(text, 64); err == nil && token > 0 {
+		return token
+	}
+	return 0
 }
 
 // dropLineIDs ignores the ids of markers if no two have the same. They then number the lines of an

@@ -33,9 +33,13 @@ type messageState struct {
 	read bool
 	// recordsNameProcesses reports that some other lock record has a process field.
 	recordsNameProcesses bool
+	// hasUnnamedGrant reports a grant in a message that has no lock field and was not defined.
+	hasUnnamedGrant bool
 	// unreadable is the first lock message that could not be read.
 	unreadable error
-	// unknown counts the other messages that sound like grants.
+	// firstGrant describes the first other message that sounds like a grant.
+	firstGrant string
+	// unknown counts the messages that sound like grants or writes, and that no record explains.
 	unknown anomalySet
 }
 
@@ -111,7 +115,7 @@ func (r *reader) addMessage(v view, message string) (bool, error) {
 			return escape.Line(fmt.Sprintf("%s was skipped: %v.", r.position(r.source, v.Line), err))
 		})
 	default:
-		r.addClaims(v, anyLock)
+		r.addClaims(v, false, anyLock)
 	}
 	return true, nil
 }
@@ -127,6 +131,9 @@ func (r *reader) resolveMessages() error {
 		return nil
 	}
 	r.describe("events from messages")
+	r.messages.hasUnnamedGrant = slices.ContainsFunc(r.entries, func(e entry) bool {
+		return e.acquired() && e.lock == 0 && (e.provenance == fromMessage || e.provenance == fromAnonymousMessage)
+	})
 	r.log.anomalies.merge(&r.messages.unknown)
 	if r.messages.unreadable != nil && r.SkipDamaged {
 		r.warn("Unreadable messages were skipped, the first in %v.", r.messages.unreadable)
@@ -140,20 +147,29 @@ func (r *reader) resolveMessages() error {
 // no record is an anomaly.
 func (r *reader) dropEchoes() {
 	recorded := grantTimes(r.entries, func(e *entry) (nameID, bool) { return e.process, e.provenance == fromRecord })
-	hasRecords := make([]bool, len(r.names.Names()))
+	// usesMessages marks the processes with a grant in a message that the user has defined.
+	recordsAcquires, usesMessages := make([]bool, len(r.names.Names())), make([]bool, len(r.names.Names()))
 	for i := range r.entries {
 		e := &r.entries[i]
-		hasRecords[e.process] = hasRecords[e.process] || e.provenance == fromRecord
+		recordsAcquires[e.process] = recordsAcquires[e.process] || e.provenance == fromRecord && e.verb == acquire
+		usesMessages[e.process] = usesMessages[e.process] || e.provenance == fromDefinedMessage && e.acquired()
 	}
 	r.entries = slices.DeleteFunc(r.entries, func(e entry) bool {
 		// A message without a process may repeat anybody's record, or come from another service.
 		times := recorded[e.process]
 		anonymous := e.provenance == fromAnonymousMessage && r.messages.recordsNameProcesses && len(recorded) > 0
-		if e.provenance == fromRecord || e.provenance == fromDefinedMessage || times == nil && !anonymous && !(e.isWait() && hasRecords[e.process]) {
+		isEcho := times != nil || anonymous || e.isWait() && recordsAcquires[e.process]
+		if e.provenance == fromRecord || e.provenance == fromDefinedMessage || !isEcho {
 			return false
 		}
+		if usesMessages[e.process] && times != nil && e.at < times[0]-echoWindow {
+			return false // The process logged messages until it began to log records.
+		}
 		if e.acquired() && !hasEcho(times, e.at) {
-			r.addUnsupportedClaim(e.source, e.line)
+			r.addUnsupportedClaim(&r.log.anomalies, e.source, e.line)
+		}
+		if e.verb == acquire && e.outcome == invoked && e.lock != 0 {
+			r.addWait(skippedWait{timestamp{e.at, e.kind}, e.process, e.lock, r.sources[e.source].Name, int(e.line), "acquiring"})
 		}
 		r.log.Skipped++
 		return true

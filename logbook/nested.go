@@ -48,6 +48,13 @@ func (r *reader) mayHoldRecords(text string) bool {
 // that is a JSON object or a marker.
 func (r *reader) parseMessages(v view) (found bool, err error) {
 	before := len(r.entries)
+	if message := v.get(messageField); message != "" {
+		if collected, err := v.Collect(message, r.visit); collected {
+			r.collected = true
+			return true, err
+		}
+		before = len(r.entries) // The message may have cut another object short.
+	}
 	for _, i := range v.candidates[messageField] {
 		if err := r.parseMessage(v, v.Fields[i].Value); err != nil || len(r.entries) > before {
 			return true, err
@@ -69,7 +76,7 @@ func (r *reader) parseMessage(v view, message string) error {
 	if head, verb, _ := marker.Cut(message); verb != "" && !strings.ContainsAny(head, "{0123456789") {
 		return r.addMarker(v, message)
 	}
-	if (marker.Mentioned(message) || strings.ContainsAny(message, "{=")) && wrapperCount(v.Record) < maxWrappers {
+	if (marker.Mentioned(message) || strings.ContainsAny(message, "{=") || isLoneField(message)) && wrapperCount(v.Record) < maxWrappers {
 		return v.Unwrap(message, r.parseRecord)
 	}
 	return nil

@@ -27,6 +27,9 @@ func (r *reader) pairEntries() {
 	for i := range l.cutOff {
 		l.cutOff[i].after -= origin
 	}
+	for i := range l.skippedWaits {
+		l.skippedWaits[i].at = r.onLogScale(l.skippedWaits[i].timestamp) - origin
+	}
 	l.operations = make([]operation, 0, r.estimateOperations())
 	pending := map[operationKey]int32{}
 	lastInvoked := l.indexByName()

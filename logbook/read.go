@@ -97,7 +97,8 @@ func ReadSources(options Options, sources ...Source) (*Log, error) {
 	}
 	r := &reader{
 		Options: options, log: &Log{}, schema: schema, sources: sources, labels: sourceLabels(sources),
-		names: newNameTable(), unknown: unknownEvents{seen: map[string]bool{}}, unsorted: make([]bool, len(sources)),
+		names: newNameTable(), unknown: unknownEvents{seen: map[string]bool{}, waitOf: map[nameID]int{}},
+		unsorted:   make([]bool, len(sources)),
 		identities: map[string]*identity{}, hostOf: map[string]string{}, withoutID: map[nameID]nameID{},
 	}
 	for r.source = range sources {
@@ -128,6 +129,7 @@ func ReadSources(options Options, sources ...Source) (*Log, error) {
 	r.nameLocks()
 	r.nameResources()
 	r.checkPermits()
+	r.noteIgnoredTokens()
 	r.log.linkOperations()
 	return r.log, nil
 }
@@ -161,6 +163,8 @@ type reader struct {
 	firstSkipped string
 	// previousLine is the text of the record before the current one.
 	previousLine string
+	// collected reports that the current record holds only one line of a longer one.
+	collected bool
 	// skippedAcquire reports that a skipped record of the current source mentions an acquire, or is binary.
 	skippedAcquire bool
 
@@ -217,11 +221,12 @@ func (r *reader) readSource() error {
 func (r *reader) visit(record *logfile.Record) error {
 	before := len(r.entries)
 	err := r.parseRecord(record)
-	r.previousLine = record.Text
+	collected := r.collected
+	r.previousLine, r.collected = record.Text, false
 	switch name := r.sources[r.source].Name; {
 	case len(r.entries) > maxRecords:
 		return fmt.Errorf("the log has more than the limit of %d lock records: split it by lock or by time", maxRecords)
-	case err == nil && len(r.entries) == before:
+	case err == nil && len(r.entries) == before && !collected:
 		r.log.Skipped++
 		r.skippedAcquire = r.skippedAcquire || strings.Contains(strings.ToLower(record.Text), "acquire") || strings.Contains(record.Text, "\x00")
 		r.firstSkipped = cmp.Or(r.firstSkipped, record.Text)
@@ -253,8 +258,8 @@ func (r *reader) noRecordsError() error {
 	if len(r.unknown.names) > 0 {
 		return fmt.Errorf("none of these events is recognized: %.200s; say what they mean, as in --event NAME=acquired --event NAME=released", strings.Join(r.unknown.names, ", "))
 	}
-	if grant := r.messages.unknown[unknownEvent]; grant.Count > 0 {
-		return fmt.Errorf("no lock records. %s Define the messages for a grant and a release, as in %s", grant.Example, define)
+	if r.messages.firstGrant != "" {
+		return fmt.Errorf("no lock records. %s Define the messages for a grant and a release, as in %s", r.messages.firstGrant, define)
 	}
 	return fmt.Errorf("no lock records in a log that starts with %.100q: %s; map other names with --field, such as --field f=action, or define messages, as in %s", r.firstSkipped, want, define)
 }

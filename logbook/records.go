@@ -49,7 +49,7 @@ func (r *reader) parseRecord(record *logfile.Record) error {
 	}
 	matched, pattern := v.matchPattern()
 	switch {
-	case r.schema.ignores(v.get(verbField)), r.schema.ignores(pattern):
+	case r.schema.ignores(v.get(verbField)), r.schema.ignores(pattern), r.schema.ignores(v.get(messageField)):
 		return nil
 	case isLockRecord && !v.isNamedByMessage():
 		return r.addStructured(v)
@@ -74,7 +74,7 @@ func (r *reader) parseRecord(record *logfile.Record) error {
 // isLockRecord reports whether v was meant as a lock record, even if it is incomplete.
 func (v view) isLockRecord() bool {
 	f, explicit := v.lookup(verbField)
-	event, namesLock := v.schema.parseEvent(f.Value)
+	event, namesLock := v.event(f.Value)
 	if event.verb != 0 && (explicit || namesLock) {
 		return true
 	}
@@ -144,7 +144,7 @@ func (r *reader) addEvent(v view, f string, source provenance) error {
 		r.add(v, e)
 		return nil
 	}
-	event, namesLock := v.schema.parseEvent(f)
+	event, namesLock := v.event(f)
 	e.verb, e.outcome = event.verb, v.outcome(event)
 	r.usesEvents = r.usesEvents || namesLock || event.outcome != 0
 	switch {
@@ -185,7 +185,7 @@ func (r *reader) parseGrantFields(v view, d *details) (err error) {
 	if d.ttl, err = r.ttlOf(v); err != nil {
 		return err
 	}
-	if text := v.get(tokenField); text != "" {
+	if text := v.get(tokenField); text != "" && (isDigits(text) || !v.isGuessed(tokenField)) {
 		if d.token, err = parseWhole(text, 64); err != nil {
 			return fmt.Errorf("token %.100q: want a whole number, the fencing token; ignore another kind of token with --field token=", text)
 		}

@@ -32,7 +32,7 @@ func (r *reader) timeOf(v view, text string) (timestamp, error) {
 	if field, _ := v.lookup(timeField); field.Value != "" {
 		stamp, err := r.parseTime(field, v.Format)
 		if err != nil {
-			return stamp, fmt.Errorf("%s %.100q: %w; --field time= ignores the field", field.Key, field.Value, err)
+			return stamp, fmt.Errorf("%s %.100q: %w; --field time=NAME takes another field, and --field time= none", field.Key, field.Value, err)
 		}
 		return stamp, nil
 	}

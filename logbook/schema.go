@@ -45,7 +45,7 @@ var defaultKeys = [roleCount][]string{
 	lockField:     {"lock", "lockname", "lockkey", "lock.name", "lock.key"},
 	resourceField: {"resource"},
 	termField:     {"term", "ttl", "termms", "ttlms", "ttlmillis", "leasems", "termseconds", "ttlseconds", "ttlsec", "leaseduration"},
-	tokenField:    {"token", "fencingtoken"},
+	tokenField:    {"token", "fencingtoken", "fencetoken", "fence"},
 	ownerField:    {"owner"},
 	modeField:     {"mode"},
 	permitsField:  {"permits"},
@@ -53,7 +53,7 @@ var defaultKeys = [roleCount][]string{
 		"message", "msg", "log", "textpayload", "line", "body", "text", "content", "raw", "event", "m",
 		"jsonpayload.message", "jsonpayload.msg", "fields.message", "source.message", "source.log",
 	},
-	hostField:   {"host", "hostname", "host.name", "instance", "instanceid", "machinename", "source.host.name"},
+	hostField:   {"host", "hostname", "host.name", "host.hostname", "instance", "instanceid", "machinename", "source.host.name"},
 	pidField:    {"pid", "process.pid", "processid", "record.process.id"},
 	workerField: {"worker", "workerid", "workername"},
 }
@@ -96,6 +96,8 @@ type layout struct {
 	// explicit marks the fields that have their role by its standard name or by the user's mapping.
 	// A bad value in one of them is an error; under a guessed name it may mean something else.
 	explicit []bool
+	// guessed lists the fields that addNestedDetails found.
+	guessed  []int
 	reported bool
 }
 
@@ -183,6 +185,7 @@ func (s *schema) newLayout(fields []logfile.Field) *layout {
 			}
 		}
 	}
+	s.addNestedDetails(l, groups[0], keys, indexOf)
 	// An object that describes a lock or a host has more in it than the name.
 	for _, role := range [...]role{lockField, hostField} {
 		if named := l.candidates[role]; len(named) > 1 && isGroup(keys, named[0]) {
@@ -193,6 +196,23 @@ func (s *schema) newLayout(fields []logfile.Field) *layout {
 		l.candidates[processField] = nil
 	}
 	return l
+}
+
+// detailGroups are the objects in which a record may have the details of its event.
+var detailGroups = []string{"lock.", "lease.", "data.", "details.", "attributes.", "fields.", "extra.", "context.", "ctx.", "meta.", "metadata.", "properties."}
+
+// addNestedDetails finds the fields that are nested deeper than the operation, as in
+// {"event":"lock_acquired","lock":{"name":"x","token":7}}.
+func (s *schema) addNestedDetails(l *layout, outer string, keys []string, indexOf map[string]int) {
+	for _, role := range [...]role{lockField, resourceField, termField, tokenField, permitsField} {
+		for _, group := range detailGroups {
+			for _, name := range s.keys[role] {
+				if i, ok := indexOf[outer+group+name]; ok && !isGroup(keys, i) && !slices.Contains(l.candidates[role], i) {
+					l.candidates[role], l.guessed = append(l.candidates[role], i), append(l.guessed, i)
+				}
+			}
+		}
+	}
 }
 
 // isGroup reports whether field i is an object, whose own fields follow it.
@@ -231,6 +251,9 @@ func (v view) get(r role) string {
 	field, _ := v.lookup(r)
 	return field.Value
 }
+
+// isGuessed reports whether the best field for a role is one that addNestedDetails found.
+func (v view) isGuessed(r role) bool { return slices.Contains(v.guessed, v.candidates[r][0]) }
 
 // isLine reports whether v is a line of text, with or without key=value pairs.
 func (v view) isLine() bool { return v.Format == logfile.Text || v.Format == logfile.Logfmt }

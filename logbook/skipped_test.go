@@ -1,6 +1,8 @@
 package logbook
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -85,4 +87,22 @@ func TestObjectsThatDescribeAProcess(t *testing.T) {
 		require.NoError(t, err, fields)
 		assert.Equal(t, want, l.names[l.operations[0].process], fields)
 	}
+}
+
+func TestAnObjectThatIsNotClosedIsDamage(t *testing.T) {
+	unclosed := strings.Replace(render(longObject), "}\n", "", 1)
+	for _, format := range []string{"%s", "[pod/a/app] %s", `{"log":%q,"stream":"stdout"}`} {
+		_, err := readText(Options{}, wrapLines(unclosed, format))
+		assert.ErrorContains(t, err, "line 3: damaged lock record", format)
+	}
+}
+
+func TestLokiReturnsTheNewestLineFirst(t *testing.T) {
+	var rows []string
+	for line := range strings.Lines(render(longObject)) {
+		rows = slices.Insert(rows, 0, fmt.Sprintf(`["%d",%q]`, 1769825600_000000000+len(rows), line))
+	}
+	l, err := readText(Options{}, `{"values":[`+strings.Join(rows, ",")+"]}")
+	require.NoError(t, err)
+	assert.Equal(t, cleanLog(t).History(Reading{}), l.History(Reading{}))
 }

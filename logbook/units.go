@@ -170,6 +170,14 @@ func (r *reader) filesTakeTurns() bool {
 	return len(sorted) > 1
 }
 
+// onLogScale returns the time of a skipped line on the scale of the entries.
+func (r *reader) onLogScale(t timestamp) int64 {
+	if t.kind == bareInteger && len(r.entries) > 0 && r.entries[0].kind != elapsed {
+		return t.at * int64(max(1, epochUnit(t.at)))
+	}
+	return t.at
+}
+
 func (r *reader) resolveIntegers() error {
 	index := slices.IndexFunc(r.entries, func(e entry) bool { return e.kind == bareInteger })
 	if index < 0 {

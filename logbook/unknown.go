@@ -19,6 +19,8 @@ type unknownEvents struct {
 	// like a release. Each matters only if no such operation is recognized.
 	writes  anomalySet
 	release string
+	// waitOf is the index in Log.skippedWaits of each process that has one.
+	waitOf map[nameID]int
 }
 
 type stranger struct {
@@ -46,6 +48,7 @@ func (r *reader) noteUnknownEvent(v view, message string) {
 	}
 	addOnce(&r.unknown.names, strings.Clone(name))
 	r.noteRelease(v, lower, name)
+	r.noteWait(v, lower, name)
 	switch s := classify(lower); {
 	case s == likelyGrant, s == likelyWrite, isWrite, reportsGrant(strings.ToLower(v.get(typeField))), keyword(booleans, v.Get("acquired")) == succeeded:
 		r.log.anomalies.add(unknownEvent, func() string { return r.describeSkipped(v, name) })
@@ -69,12 +72,13 @@ func (r *reader) noteUnknownMessage(v view, message string) {
 	}
 	lower := strings.ToLower(message)
 	isAboutLock := lock != "" || mentionsLock(lower)
-	isGrant := isAboutLock && reportsGrant(lower)
+	isGrant := isAboutLock && reportsGrant(lower) && (lock != "" || mentionsLock(withoutLoggerNames(lower)))
 	isExplicit := isGrant && (mentionsLock(strings.ReplaceAll(lower, "lock=", "")) || successStems.occurIn(lower))
 	describe := func() string { return r.describeSkipped(v, message) }
-	if isExplicit {
-		r.messages.unknown.add(unknownEvent, describe)
-	} else if v.mayBeWrite(lower) {
+	if isExplicit && r.messages.firstGrant == "" {
+		r.messages.firstGrant = describe()
+	}
+	if !isExplicit && v.mayBeWrite(lower) {
 		r.messages.unknown.add(unknownEvent, describe)
 		r.unknown.writes.add(unknownEvent, describe)
 	}
@@ -85,10 +89,14 @@ func (r *reader) noteUnknownMessage(v view, message string) {
 	switch {
 	case !saysGrant:
 	case lock != "":
-		r.addClaims(v, lock)
+		r.addClaims(v, false, lock)
 	default:
-		r.addClaims(v, r.lockNamesIn(text)...)
+		r.addClaims(v, false, r.lockNamesIn(text)...)
 	}
+	if isExplicit {
+		r.addClaims(v, true, anyLock)
+	}
+	r.noteWait(v, lower, message)
 	if isGrant || lock != "" && classify(strings.ToLower(v.message())) != harmless {
 		r.addStranger(v, cmp.Or(message, v.Text))
 	}
@@ -126,7 +134,7 @@ func (v view) textThatSaysGrant(message, lowerMessage string) (text string, foun
 
 func (v view) mayBeWrite(lowerName string) bool {
 	hasToken := isDigits(v.get(tokenField))
-	return (writeStems.occurIn(lowerName) && (hasToken || v.get(resourceField) != "") || hasToken && changeStems.occurIn(lowerName)) &&
+	return (writeStems.occurIn(lowerName) && (hasToken || v.get(resourceField) != "") || hasToken && (changeStems.occurIn(lowerName) || lowerName == "put" || lowerName == "set")) &&
 		classify(lowerName) != harmless
 }
 
@@ -163,7 +171,8 @@ func (r *reader) reportUnknownEvents() {
 	}
 	hasVerb := func(v verb) bool { return slices.ContainsFunc(r.entries, func(e entry) bool { return e.verb == v }) }
 	if u.release != "" && !hasVerb(release) {
-		r.log.SkippedRelease = u.release
+		r.log.Guesses = append(r.log.Guesses, Guess{"no lock was ever released", "No release was recognized. " + u.release +
+			" Say what it means, as in --event 'Freed lock {lock}=released', or ignore it with nothing after the =."})
 	}
 	if u.writes[unknownEvent].Count > 0 && !r.messages.read && !hasVerb(write) {
 		r.log.anomalies.merge(&u.writes)

@@ -40,6 +40,10 @@ func (r *reader) nameLocks() {
 	if !locks.unnamed && locks.first != 0 {
 		return
 	}
+	if locks.first != 0 && r.messages.hasUnnamedGrant {
+		l.Guesses = append(l.Guesses, Guess{"the messages without a lock field are about one of these locks",
+			"Such a message may come from another library. Filter its lines out, or else confirm it, as in --event 'lock acquired=acquired'."})
+	}
 	hasCapacity := func(o operation) bool { return o.lock == 0 && o.permits > 1 }
 	switch hint := l.lockFieldHint(); {
 	case locks.first == 0 && hint != "":
@@ -114,4 +118,15 @@ func (r *reader) checkLockName(v view) error {
 		})
 	}
 	return nil
+}
+
+var tokenLikeKey = regexp.MustCompile(`(?i)(fenc|lock|lease).*token|fenc`)
+
+// noteIgnoredTokens points out a field that may hold fencing tokens, if none were read.
+func (r *reader) noteIgnoredTokens() {
+	l := r.log
+	i := slices.IndexFunc(l.Unused, tokenLikeKey.MatchString)
+	if i >= 0 && r.schema.keys[tokenField] != nil && !slices.ContainsFunc(l.operations, func(o operation) bool { return o.token != 0 }) {
+		r.warn("Fencing tokens were not checked. If %q holds them, pass --field token=%[1]s.", l.Unused[i])
+	}
 }

@@ -29,6 +29,9 @@ func (r *reader) markIfVague(v view, e *entry, namesLock bool) {
 // dropBusinessEvents drops the vague records of processes that log their grants in another way.
 func (r *reader) dropBusinessEvents() {
 	keys := r.verbKeys
+	if i := slices.IndexFunc(keys.ofGrants, func(key string) bool { return strings.Contains(key, ".") }); i >= 0 && (len(keys.ofGrants) > 1 || r.messages.read) {
+		r.warn("Only some grants are in %q. If those lines quote the events of other processes, skip them with --event 'THEIR MESSAGE='.", keys.ofGrants[i])
+	}
 	if len(keys.vague) == 0 {
 		return
 	}

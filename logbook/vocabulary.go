@@ -30,6 +30,7 @@ var (
 	writeStems   = stems{"writ", "wrote"}
 	// changeStems are writes only beside a fencing token. Alone, they are in every service's log.
 	changeStems    = stems{"updat", "sav", "insert", "upsert", "commit", "persist", "stor", "delet", "appli", "apply"}
+	waitStems      = stems{"wait", "attempt", "request", "acquir", "try", "block", "queue"}
 	releaseStems   = stems{"releas", "unlock", "freed"}
 	requestStems   = stems{"waiting", "request", "got ", "obtained"}
 	operationStems = stems{"acquir", "releas", "renew", "extend", "write", "wrote"}
@@ -60,6 +61,17 @@ func classify(lower string) suspicion {
 
 // reportsGrant reports whether a sentence says that something was acquired.
 func reportsGrant(lower string) bool { return reportedGrant.occurIn(lower) && !denials.occurIn(lower) }
+
+// withoutLoggerNames removes words such as "billing.locks:" and "lock.go:12", which are on every line
+// of a module whatever it says.
+func withoutLoggerNames(lower string) string {
+	if !strings.Contains(lower, ".") {
+		return lower
+	}
+	return strings.Join(slices.DeleteFunc(strings.Fields(lower), func(word string) bool {
+		return strings.Contains(strings.TrimRight(word, "."), ".") && !strings.Contains(word, "=") && !reportedGrant.occurIn(word)
+	}), " ")
+}
 
 // mentionsLock reports whether text has the word "lock", unlike "block" and "account_locked".
 func mentionsLock(lower string) bool {

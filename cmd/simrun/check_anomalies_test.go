@@ -207,6 +207,7 @@ func TestCheckNamesTheFlag(t *testing.T) {
 		{"two threads", "0 a acquired thread=t; 5 a acquired thread=u", "", "--field worker=thread"},
 		{"no contention", "0 a acquired lock=x1; 1 b acquired lock=x2", "", "mutual exclusion was not tested"},
 		{"an address for a name", `0 a acquired lock="<Lock at 0x7f>"`, "", "--field lock="},
+		{"an ignored token", "0 a acquired lock_token=7", "", "--field token=lock_token"},
 		{"only unknown events", "0 a event=promoted lock=x", "", "--event NAME=acquired"},
 		{"an unknown meaning", silentHolder, "--event promoted=boss", "want NAME=MEANING"},
 		{"an unknown anomaly", silentHolder, "--allow all", "want one of unknown-event, marker-text"},

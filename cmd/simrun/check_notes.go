@@ -65,9 +65,11 @@ func (c *checkCommand) noteLimits(r *checkResult, all []interpretation) {
 		r.uncontended = true
 		r.note("No lock is requested by two processes, so mutual exclusion was not tested. If one lock has several names here, pass --field lock=NAME.")
 	}
-	if log.SkippedRelease != "" && r.verdicts.Belief.Status == check.Overlapping {
-		r.outcome, r.assumptions = checkInconclusive, append(r.assumptions, "no lock was ever released")
-		r.note("No release was recognized. %s Say what it means, as in --event 'Freed lock {lock}=released', or ignore it with nothing after the =.", log.SkippedRelease)
+	for _, guess := range log.Guesses {
+		if r.verdicts.Belief.Status == check.Overlapping {
+			r.outcome, r.assumptions = checkInconclusive, append(r.assumptions, guess.If)
+			r.note("%s", guess.Note)
+		}
 	}
 	c.noteAnomalies(r)
 	if total := r.verdicts.Belief.Total; c.clocks == 0 && total > time.Microsecond && total < time.Second {

@@ -17,6 +17,15 @@ func TestCheckSentences(t *testing.T) {
 		{"a repeated wait", holds + `1 a msg="waiting for lock" lock=y; 2 a msg="waiting for lock" lock=y; 3 b msg="lock released" lock=y; ` +
 			`4 a msg="lock acquired" lock=y; 5 b msg="waiting for lock" lock=x`, "", "0"},
 		{"a wait beside records", "0 a acquired lock=x; 0 b acquired lock=y; 1 a acquiring lock=y; 2 b busy lock=x; " + `3 b msg="waiting for lock" lock=x`, "", "0"},
+		{"a wait beside a write", holds + `1 a wrote; 1 a msg="waiting for lock" lock=y; 2 b msg="waiting for lock" lock=x`, "", "1 deadlocked"},
+		{"an attempt with a result", insideHold("1 b event=lock_attempt acquired=true lock=x"), "", "1 overlap"},
+		{"a refused attempt", insideHold("1 b event=lock_attempt acquired=false lock=x"), "", "0"},
+		{"another library's message", `0 a msg="lock acquired"; 1 b msg="lock acquired" lock=x; 2 b msg="lock released" lock=x`, "", "3 overlap"},
+		{"messages, then records", `0 a msg="locked it"; 1 a msg="lock released"; 3 b acquired; 4 b released; 6 a acquired`, "--event locked_it=acquired", "0"},
+		{"a quoted event", insideHold("1 b msg=received payload.event=lock_acquired payload.lock=x"), "--event received=", "0"},
+		{"a nested token", "0 a acquired lock=x lease.token=9; 1 a released lock=x; 2 b acquired lock=x lease.token=1", "", "1 token-order"},
+		{"a marker's token", "0 a lock: acquired x token=9; 1 a lock: released x; 2 b lock: acquired x token=1", "", "1 token-order"},
+		{"a marker's token, ignored", "0 a lock: acquired x token=9; 1 a lock: released x; 2 b lock: acquired x token=1", "--field token=", "0"},
 		{"an operation of the job", insideHold(`1 b msg="lock acquired" lock=x action=write`), "", "1 overlap"},
 		{"a status of the job", insideHold(`1 b msg="lock acquired" lock=x status=failed`), "", "3 conflicting-outcome"},
 		{"that status, ignored", insideHold(`1 b msg="lock acquired" lock=x status=failed`), "--field type=", "1 overlap"},
@@ -28,6 +37,7 @@ func TestCheckSentences(t *testing.T) {
 }
 
 func TestCheckSkippedLines(t *testing.T) {
+	const twoHolds = "0 a acquired lock=x; 0 b acquired lock=y; "
 	const turn = "10 b acquired lock=x; 11 b released lock=x; "
 	assertRecords(t, []recordCase{
 		{"any wording of a stranger", insideHold(`1 b msg="now in charge" lock=x`), "", "3 unknown-event"},
@@ -43,6 +53,10 @@ func TestCheckSkippedLines(t *testing.T) {
 		{"a message with a token", insideHold(`1 a msg="invoice saved" token=1`), "", "3 unknown-event"},
 		{"that message beside a write", insideHold(`1 a wrote token=1; 1 a msg="invoice saved" token=1`), "", "0"},
 		{"a change without a token", insideHold("1 a op=update status=ok resource=r"), "", "0"},
+		{"an unknown wait", twoHolds + "5 a event=lock_wait lock=y", "", "3 unknown-wait"},
+		{"a wait in a message", twoHolds + `5 a msg="acquiring lock" lock=y`, "", "3 unknown-wait"},
+		{"a wait that is answered", twoHolds + "5 a event=lock_wait lock=y; 6 a busy lock=y", "", "0"},
+		{"the duration of a wait", twoHolds + "5 a event=lock_wait lock=x", "", "0"},
 		{"unknown releases", `0 a acquired; 1 a msg="Freed my lock"; 2 b acquired; 3 c busy`, "--term 1s", "3 overlap"},
 		{"unknown releases, defined", `0 a acquired; 1 a msg="Freed my lock"; 2 b acquired; 3 c busy`, "--term 1s --event Freed*=released", "0"},
 		{"unknown releases, ignored", `0 a acquired; 1 a msg="Freed my lock"; 2 b acquired; 3 c busy`, "--term 1s --event Freed*=", "1 overlap"},

@@ -19,66 +19,14 @@ func (s *scanner) scanLines() error {
 		if line, err = s.joinCRI(line); err != nil {
 			return err
 		}
-		if s.opensObject(line) {
-			err = s.scanIndented(line)
-		} else {
+		collected, err := s.collectLine(line)
+		if !collected {
 			err = s.parseLine(line)
 		}
 		if err != nil {
 			return err
 		}
 	}
-}
-
-// indentedKey matches the second line of an object that is printed over several.
-var indentedKey = regexp.MustCompile(`^[ \t]+("[^"\n]*"|'[^'\n]*'|[\w$]+) ?:`)
-
-// opensObject reports whether line ends with a brace, and the fields follow on the next lines.
-func (s *scanner) opensObject(line string) bool {
-	return strings.HasSuffix(strings.TrimRight(line, " \t\n"), "{") && indentedKey.Match(s.peekLine())
-}
-
-// scanIndented joins the lines of an object that starts in first. If it is not closed, or other
-// output has cut into it, each line is a record.
-func (s *scanner) scanIndented(first string) error {
-	start, lines, size, closed := s.line, []string{first}, len(first), false
-	for !closed {
-		next := string(s.peekLine())
-		if indentation(next) <= indentation(first) {
-			if closed = strings.HasPrefix(next[indentation(next):], "}"); !closed {
-				break
-			}
-		}
-		line, err := s.readLine()
-		if err != nil {
-			return err
-		}
-		if size += len(line); size > MaxRecord {
-			return errTooLong
-		}
-		lines = append(lines, line)
-	}
-	end := s.line
-	if closed {
-		lines = []string{strings.Join(lines, "")}
-	}
-	for i, line := range lines {
-		s.line = start + i
-		if err := s.parseLine(line); err != nil {
-			return err
-		}
-	}
-	s.line = end
-	return nil
-}
-
-func indentation(line string) int { return len(line) - len(strings.TrimLeft(line, " \t")) }
-
-// peekLine returns the start of the next line. A read error is left for the read that reaches it.
-func (s *scanner) peekLine() []byte {
-	const enough = 256
-	next, _ := s.in.Peek(enough)
-	return next
 }
 
 // parseLine visits each object on a line, or else the line as text.

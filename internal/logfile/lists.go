@@ -2,6 +2,7 @@ package logfile
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/tidwall/gjson"
@@ -26,8 +27,12 @@ func (r *Record) IsList(value string) bool {
 func (r *Record) UnwrapList(list string, visit Visitor) error {
 	envelope := *r
 	envelope.Text, envelope.Fields = r.Prefix, r.Fields[:min(len(r.Fields), maxEnvelopeFields)]
-	s := &scanner{visit: visit, wrapper: &envelope, line: r.Line}
-	for _, element := range gjson.Parse(list).ForEach {
+	s := &scanner{visit: visit, wrapper: &envelope, line: r.Line, open: r.open}
+	elements := gjson.Parse(list).Array()
+	if n := len(elements); n > 1 && elements[0].IsArray() && elements[0].Get("0").Int() > elements[n-1].Get("0").Int() {
+		slices.Reverse(elements) // Loki returns the newest first, which would take multi-line objects apart.
+	}
+	for _, element := range elements {
 		var err error
 		if element.IsArray() {
 			err = visit(s.rowRecord(element))

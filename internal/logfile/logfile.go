@@ -61,6 +61,7 @@ type Record struct {
 
 	// outsideLiterals is a line of text without its printed objects.
 	outsideLiterals string
+	open            openObjects
 }
 
 // Get returns the value of the field with exactly this key, or "".
@@ -88,6 +89,8 @@ type scanner struct {
 	record Record
 	// partial holds, per output stream, the pieces of a line that a container runtime split.
 	partial map[string][]byte
+	// open is shared by all scanners of a file.
+	open openObjects
 }
 
 // documentStart matches an array, an indented JSON object or EDN, whose records ignore line ends.
@@ -96,7 +99,7 @@ var documentStart = regexp.MustCompile(`^\s*(;.*\s*)*([\[(]\s*(#[\w./-]+\s*)?\{\
 // Scan visits every record of in. A CSV or TSV header is recognized by two names for which
 // isColumn is true. With an error, Scan returns the line that it had reached.
 func Scan(in *textfile.Reader, isColumn func(string) bool, visit Visitor) (line int, err error) {
-	s := &scanner{in: in.Reader, visit: visit, partial: map[string][]byte{}}
+	s := &scanner{in: in.Reader, visit: visit, partial: map[string][]byte{}, open: openObjects{}}
 	head := in.Head()
 	if documentStart.MatchString(head) {
 		err = s.scanDocument()
@@ -106,19 +109,25 @@ func Scan(in *textfile.Reader, isColumn func(string) bool, visit Visitor) (line 
 		err = s.scanLines()
 	}
 	if err == nil {
+		err = s.abandonAll()
+	}
+	if err == nil {
 		err = s.flushPartial()
+	}
+	if earlier, ok := errors.AsType[earlierError](err); ok {
+		return earlier.line, earlier.error
 	}
 	return s.line, err
 }
 
 // Unwrap visits the records in message, which is the value of one of r's fields.
 func (r *Record) Unwrap(message string, visit Visitor) error {
-	s := &scanner{visit: visit, wrapper: r, line: r.Line, unterminated: r.Unterminated}
+	s := &scanner{visit: visit, wrapper: r, line: r.Line, unterminated: r.Unterminated, open: r.open}
 	return s.parseLine(message)
 }
 
 func (s *scanner) newRecord(format Format, text string) *Record {
-	s.record = Record{Line: s.line, Format: format, Fields: s.record.Fields[:0], Text: text, Wrapper: s.wrapper}
+	s.record = Record{Line: s.line, Format: format, Fields: s.record.Fields[:0], Text: text, Wrapper: s.wrapper, open: s.open}
 	return &s.record
 }
 

@@ -91,7 +91,7 @@ func (s *scanner) visitRow(t *table, cells []string) error {
 	r.Unterminated = s.unterminated && len(cells) < len(t.columns)
 	if t.separator == '\t' {
 		r.Format = TSV
-		if strings.Contains(r.Text, "\n") && strings.Contains(r.Text, "\t") {
+		if hasSwallowedRows(r.Text) {
 			return csv.ErrQuote
 		}
 	}
@@ -103,6 +103,18 @@ func (s *scanner) visitRow(t *table, cells []string) error {
 		}
 	}
 	return s.visit(r)
+}
+
+// hasSwallowedRows reports whether a stray quote has made later rows of a TSV file part of a cell. The
+// tabs of a stack trace only indent its lines.
+func hasSwallowedRows(cells string) bool {
+	_, rest, _ := strings.Cut(cells, "\n")
+	for line := range strings.Lines(rest) {
+		if strings.Contains(strings.TrimLeft(line, "\t"), "\t") {
+			return true
+		}
+	}
+	return false
 }
 
 // rowInput applies MaxRecord to the rows that encoding/csv reads.
