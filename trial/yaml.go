@@ -35,7 +35,7 @@ func parseYAML(text string) (ast.Node, error) {
 	}
 	file, err := parser.Parse(tokens, 0)
 	if err != nil {
-		return nil, located(err)
+		return nil, explainSyntax(text, located(err))
 	}
 	var body ast.Node
 	for _, doc := range file.Docs {
