@@ -251,7 +251,8 @@ func drawOne(of string, choose *rand.Rand) string {
 		if err != nil || d <= 0 {
 			return ""
 		}
-		return time.Duration(choose.ExpFloat64() * float64(d)).Truncate(time.Microsecond).String()
+		const longest = 9e18 // A larger float may not fit a Duration.
+		return time.Duration(min(choose.ExpFloat64()*float64(d), longest)).Truncate(time.Microsecond).String()
 	}
 	first, last, span := strings.Cut(of, "..")
 	if !span {

@@ -2,6 +2,8 @@ package trial
 
 import (
 	"fmt"
+	"math"
+	"math/big"
 	"regexp"
 	"strconv"
 	"strings"
@@ -32,8 +34,8 @@ func Span(name string) []string {
 		return nil
 	}
 	var names []string
-	for i := first; i <= last; i++ {
-		names = append(names, m[1]+strconv.Itoa(i))
+	for i := range last - first + 1 {
+		names = append(names, m[1]+strconv.Itoa(first+i))
 	}
 	return names
 }
@@ -54,7 +56,7 @@ func clients(name, script string) ([]Client, error) {
 			if err1 != nil || err2 != nil {
 				return nil, fmt.Errorf("client %.200s: %.200q: want two durations, such as until 1s+20ms", name, m[0])
 			}
-			text = fmt.Sprintf("until %s", first+time.Duration(i)*step) + script[len(m[0]):]
+			text = fmt.Sprintf("until %s", staggered(first, step, i)) + script[len(m[0]):]
 		}
 		parsed, err := ParseScript(text)
 		if err != nil {
@@ -63,4 +65,14 @@ func clients(name, script string) ([]Client, error) {
 		list = append(list, Client{Name: name, Script: parsed})
 	}
 	return list, nil
+}
+
+// staggered returns first + n*step. It saturates, as timers do.
+func staggered(first, step time.Duration, n int) time.Duration {
+	sum := big.NewInt(int64(step))
+	sum.Mul(sum, big.NewInt(int64(n))).Add(sum, big.NewInt(int64(first)))
+	if !sum.IsInt64() {
+		return time.Duration(sum.Sign()) * math.MaxInt64
+	}
+	return time.Duration(sum.Int64())
 }

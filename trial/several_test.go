@@ -1,7 +1,10 @@
 package trial
 
 import (
+	"math"
+	"strconv"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -24,5 +27,18 @@ func TestSeveralClientsInALine(t *testing.T) {
 	} {
 		_, err := Parse("clients:\n  " + text + "\n")
 		require.ErrorContains(t, err, want)
+	}
+}
+
+func TestClientRangesDoNotOverflow(t *testing.T) {
+	t.Parallel()
+	last := "c" + strconv.Itoa(math.MaxInt)
+	require.Equal(t, []string{last}, Span(last+".."+last))
+
+	s, err := Parse("clients:\n  d1..d9: until 1s+2000000h\n")
+	require.NoError(t, err)
+	require.Equal(t, time.Second+2000000*time.Hour, s.Cast.Clients[1].Script[0].For)
+	for _, c := range s.Cast.Clients[2:] {
+		require.Equal(t, time.Duration(math.MaxInt64), c.Script[0].For)
 	}
 }
