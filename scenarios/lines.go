@@ -30,7 +30,22 @@ func (f *File) splitLines(text string) ([]string, error) {
 	if version, ok := strings.CutPrefix(lines[0], versionPrefix); ok && version != strconv.Itoa(formatVersion) {
 		return nil, f.fault(1, 1, "format version %.20q: this simrun reads version %d, so it needs an upgrade", version, formatVersion)
 	}
-	return lines, nil
+	return lines, f.checkHeaders(lines)
+}
+
+// checkHeaders refuses an indented section header, which would be read as part of the section
+// above. The description at the top may quote one, if the file has a real -- spec --.
+func (f *File) checkHeaders(lines []string) error {
+	first := 0
+	if slices.ContainsFunc(lines, func(line string) bool { return isMarkerLine(line) && strings.Contains(line, " spec ") }) {
+		first = slices.IndexFunc(lines, isMarkerLine)
+	}
+	for i := first; i < len(lines); i++ {
+		if header := strings.TrimSpace(lines[i]); header != lines[i] && marker.MatchString(header) {
+			return f.fault(i+1, 1, "%.200q is indented: want section headers, and the top level of each section, at the start of the line", header)
+		}
+	}
+	return nil
 }
 
 // isMarkerLine reports whether a line is meant to start a section. "---" belongs to YAML.

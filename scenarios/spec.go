@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -26,15 +27,8 @@ const random = "random "
 // set changes one of the settings.
 func (f *File) set(settings Settings, key, value string) error {
 	p := f.param(key)
-	if p == nil && len(f.Params) == 0 {
-		return fmt.Errorf("there is no parameter %.200q: this scenario has none", key)
-	}
 	if p == nil {
-		var names []string
-		for _, p := range f.Params {
-			names = append(names, p.Name)
-		}
-		return fmt.Errorf("there is no parameter %.200q: want one of %s", key, strings.Join(names, ", "))
+		return f.noParameter(key)
 	}
 	if value == "" || len(p.Words) > 1 && !slices.Contains(p.Words, value) {
 		return fmt.Errorf("%s cannot be %.200q: want one of %s", key, value, strings.Join(p.Words, ", "))
@@ -47,6 +41,22 @@ func (f *File) set(settings Settings, key, value string) error {
 	}
 	settings[key] = value
 	return nil
+}
+
+// noParameter is the error about a name that the file does not declare.
+func (f *File) noParameter(name string) error {
+	if len(f.Params) == 0 {
+		return fmt.Errorf("there is no parameter %.200q: this scenario has none", name)
+	}
+	return fmt.Errorf("there is no parameter %.200q: want one of %s", name, f.paramNames(""))
+}
+
+func (f *File) paramNames(prefix string) string {
+	var names []string
+	for _, p := range f.Params {
+		names = append(names, prefix+p.Name)
+	}
+	return strings.Join(names, ", ")
 }
 
 // plain is a value as all others of its kind are written: 9.5s for 9500ms.
@@ -78,10 +88,38 @@ func (f *File) unused() error {
 	text := strings.Join(f.spec, "\n")
 	for _, p := range f.Params {
 		if !slices.Contains(named.FindAllString(text, -1), "$"+p.Name) && !regexp.MustCompile(`[\[ ]`+p.Name+`=`).MatchString(text) {
-			return f.fault(f.first, 1, "the spec does not use the parameter %s", p.Name)
+			return cmp.Or(f.mistyped(), f.fault(f.first, 1, "the spec does not use the parameter %s", p.Name))
 		}
 	}
 	return nil
+}
+
+// reference matches whatever may be meant as a $name.
+var reference = regexp.MustCompile(`\$[{(]?\pL[\w-]*[})]?`)
+
+// mistyped finds the first reference in the spec that names no parameter.
+func (f *File) mistyped() error {
+	for i, line := range f.spec {
+		line, _, _ = strings.Cut(" "+line, " #")
+		for _, at := range reference.FindAllStringIndex(line, -1) {
+			typed := line[at[0]:at[1]]
+			if typed[1] != '{' && typed[1] != '(' {
+				typed = strings.TrimRight(typed, "})")
+			}
+			if name := named.FindString(typed); name == "" || f.param(name[1:]) == nil {
+				return f.noReference(i, at[0], typed)
+			}
+		}
+	}
+	return nil
+}
+
+// noReference is the error about an unknown $name on the i-th line of the spec.
+func (f *File) noReference(i, column int, typed string) error {
+	if len(f.Params) == 0 {
+		return f.fault(f.first+i, column, "there is no parameter %.200s: want it declared under -- params --", typed)
+	}
+	return f.fault(f.first+i, column, "there is no parameter %.200s: want one of %s", typed, f.paramNames("$"))
 }
 
 // Spec is the run with a seed under some settings. A seed in the file is added to it.
@@ -193,7 +231,7 @@ func (f *File) line(i int, settings Settings) (line, error) {
 		}
 		value, ok := settings[source[name[0]+1:name[1]]]
 		if !ok {
-			return l, f.fault(f.first+i, name[0]+1, "there is no parameter %s", source[name[0]:name[1]])
+			return l, f.noReference(i, name[0]+1, source[name[0]:name[1]])
 		}
 		l.add(source[at:name[0]], at+1, 1)
 		l.add(value, name[0]+1, 0)
@@ -203,27 +241,6 @@ func (f *File) line(i int, settings Settings) (line, error) {
 	}
 	l.add(source[at:], at+1, 1)
 	return l, nil
-}
-
-// holds tells whether a condition does: "key=value", "key=one|other", several with blanks between.
-func (f *File) holds(condition string, settings Settings) (bool, error) {
-	all := true
-	for part := range strings.FieldsSeq(condition) {
-		key, words, _ := strings.Cut(part, "=")
-		p := f.param(key)
-		if p == nil {
-			return false, fmt.Errorf("there is no parameter %.200q", key)
-		}
-		one := false
-		for word := range strings.SplitSeq(words, "|") {
-			if len(p.Words) > 1 && !slices.Contains(p.Words, word) {
-				return false, fmt.Errorf("%s cannot be %s: want one of %s", key, word, strings.Join(p.Words, ", "))
-			}
-			one = one || settings[key] == word
-		}
-		all = all && one
-	}
-	return all, nil
 }
 
 // draw gives a value to each parameter that is random, by the seed alone.

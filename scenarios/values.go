@@ -2,8 +2,13 @@ package scenarios
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
+
+	"github.com/goccy/go-yaml/lexer"
+	yamltoken "github.com/goccy/go-yaml/token"
 
 	"locksim/internal/escape"
 )
@@ -30,4 +35,28 @@ func (p *Param) checkValue(value string) error {
 		return fmt.Errorf("%s cannot be %.200q: want a single value such as %s", p.Name, value, usual)
 	}
 	return nil
+}
+
+// erases reports whether a setting puts a YAML null into the spec, which would silently select an
+// option's default. A null that the file itself declares is meant, and so is the word in a script.
+func (f *File) erases(settings Settings, key, value string) bool {
+	p := f.param(key)
+	if p == nil || len(p.Words) > 1 || !slices.Contains([]string{"null", "Null", "NULL", "~"}, value) || f.uses(key, value) {
+		return false
+	}
+	changed := maps.Clone(settings)
+	changed[key] = value
+	_, before, errBefore := f.text(settings, 0)
+	_, after, errAfter := f.text(changed, 0)
+	// The caller gets either error from Spec.
+	return errBefore == nil && errAfter == nil && countNulls(after) > countNulls(before)
+}
+
+func countNulls(yaml string) (n int) {
+	for _, t := range lexer.Tokenize(yaml) {
+		if t.Type == yamltoken.NullType {
+			n++
+		}
+	}
+	return n
 }
