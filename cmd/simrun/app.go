@@ -63,9 +63,14 @@ func (a *app) main(ctx context.Context, args []string) int {
 	e := &exit{exitUsage, err.Error()} // what cobra itself refuses
 	errors.As(err, &e)
 	if e.message != "" {
-		fmt.Fprintf(a.err, "simrun: %s\n", escape.Text(e.message))
+		a.warn("%s", e.message)
 	}
 	return e.code
+}
+
+// warn prints a message on the standard error.
+func (a *app) warn(format string, args ...any) {
+	fmt.Fprintf(a.err, "simrun: %s\n", escape.Text(fmt.Sprintf(format, args...)))
 }
 
 // layout is how texts are laid out on the standard output: in colour only on a

@@ -52,6 +52,9 @@ func (a *app) breaks() *cobra.Command {
 			if len(args) > 0 {
 				return h.file(c.Context(), args[0])
 			}
+			if h.out != "" {
+				a.warn("%s is not written: only the search of a scenario file has shards", h.out)
+			}
 			return a.locks(c.Context(), h.format)
 		},
 	}

@@ -143,7 +143,7 @@ func wanted(f *pflag.Flag) string {
 	case "int":
 		return "a whole number, 1 or more"
 	case "I/N":
-		return "a shard such as 3/16"
+		return shardForm
 	case "FORMAT":
 		return "text or json"
 	case "bool":

@@ -60,6 +60,9 @@ func (h *hunt) text(ctx context.Context, path, text string) error {
 	case (h.Of > 0) != (h.out != ""):
 		return usage("--shard and --out: want both, such as --shard 1/16 --out parts")
 	}
+	if err := h.prepareShard(h.part, h.out, &h.pictures); err != nil {
+		return err
+	}
 	p, err := search.Named(h.Profile)
 	if err != nil {
 		return usage("%v", err)

@@ -32,11 +32,13 @@ func (p *part) String() string {
 // Type is what stands behind the flag in the help.
 func (*part) Type() string { return "I/N" }
 
+var shardForm = fmt.Sprintf("a shard such as 3/16, of at most %d shards", search.Slices)
+
 // Set reads 3/16.
 func (p *part) Set(text string) error {
 	var no, of int
 	if _, err := fmt.Sscanf(text, "%d/%d", &no, &of); err != nil || no < 1 || of < no || of > search.Slices || text != fmt.Sprintf("%d/%d", no, of) {
-		return errors.New("want a shard such as 3/16")
+		return errors.New("want " + shardForm)
 	}
 	*p = part{no, of}
 	return nil
@@ -51,6 +53,27 @@ func (p *part) slices() []int {
 		}
 	}
 	return list
+}
+
+func (p *part) file(folder string) string {
+	return filepath.Join(folder, fmt.Sprintf("part-%d-of-%d.json", p.No, p.Of))
+}
+
+// prepareShard runs before a search. If that is a shard, it guards the shard's file and says which
+// of the requested pictures it does not write.
+func (a *app) prepareShard(p part, folder string, requested *pictures) error {
+	if p.Of == 0 {
+		return nil
+	}
+	if err := outfile.Shard.Guard(p.file(folder)); err != nil {
+		return usage("--out: %v", err)
+	}
+	for _, file := range []string{requested.html, requested.svg, requested.porcupine} {
+		if file != "" {
+			a.warn("%s is not written: a shard has no result of its own, so give the flag to simrun merge", file)
+		}
+	}
+	return nil
 }
 
 // done is the file that a part leaves behind.
@@ -94,7 +117,7 @@ func (a *app) saveShard(folder string, d *done, findings int, as format) error {
 	if err != nil {
 		return failed("%v", err)
 	}
-	file := filepath.Join(folder, fmt.Sprintf("part-%d-of-%d.json", d.Part.No, d.Part.Of))
+	file := d.Part.file(folder)
 	if err := errors.Join(os.MkdirAll(folder, 0o777), outfile.Write(file, data)); err != nil {
 		return usage("--out: %v", err)
 	}
@@ -178,6 +201,10 @@ func read(folders []string) ([]*done, error) {
 			}
 			if d.Version > partVersion {
 				return nil, fmt.Errorf("%s has format version %d: this simrun reads version %d, so it needs an upgrade", name, d.Version, partVersion)
+			}
+			// Shards without a version are those of 66f020a, whose search numbers its faults differently.
+			if len(parts) > 0 && d.Version != parts[0].Version {
+				return nil, fmt.Errorf("%s and shard %s come from different releases of simrun, which split a search differently: want all shards from one release", name, &parts[0].Part)
 			}
 			if len(parts) > 0 && d.search() != parts[0].search() {
 				return nil, fmt.Errorf("%s belongs to a different search than shard %s: want the same file, profile, --together and number of shards", name, &parts[0].Part)

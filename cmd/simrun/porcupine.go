@@ -21,10 +21,7 @@ func savePorcupine(path string, page *web.Page) error {
 	}
 	broken := slices.IndexFunc(page.Runs, func(r web.Run) bool { return r.Verdicts.Promise.Status == check.Broken })
 	h := page.Runs[max(broken, 0)].History
-	err := outfile.GuardMarkup(path)
-	if err == nil {
-		err = outfile.WriteFunc(path, func(w io.Writer) error { return check.Visualize(w, h, linearizability.Budget(check.Read(h))) })
-	}
+	err := outfile.WriteFunc(path, func(w io.Writer) error { return check.Visualize(w, h, linearizability.Budget(check.Read(h))) })
 	if err != nil {
 		return usage("--porcupine: %v", err)
 	}

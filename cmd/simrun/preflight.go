@@ -1,8 +1,8 @@
 package main
 
 import (
+	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -14,44 +14,65 @@ import (
 )
 
 // inputFlags are the flags that name a file to read.
-var inputFlags = []string{"scenario", "schedule", "env-file"}
+var inputFlags = []string{"scenario", "schedule", "env-file", "postgres"}
 
-// outputGuards holds the overwrite guard of each flag that names a file to write.
-var outputGuards = map[string]func(path string, inputs ...string) error{
-	"html": outfile.GuardMarkup, "svg": outfile.GuardMarkup, "porcupine": outfile.GuardMarkup, "junit": outfile.GuardMarkup,
-	"save": outfile.Guard,
-	"trace": func(path string, inputs ...string) error {
-		return outfile.GuardFormat(path, "a trace", []string{`{"format":"locksim history"`}, inputs...)
-	},
+// outputKinds holds the format of each flag that names a file to write.
+var outputKinds = map[string]outfile.Kind{
+	"html": outfile.HTML, "porcupine": outfile.HTML, "svg": outfile.SVG, "junit": outfile.JUnit,
+	"save": outfile.Scenario, "trace": outfile.Trace,
 }
 
 // preflight runs before every command. It refuses a duration beyond the limit, and an output that
 // would destroy an input, another output or an unrelated file.
 func preflight(c *cobra.Command, args []string) error {
 	var given []*pflag.Flag
-	inputs := slices.Clone(args)
-	c.Flags().Visit(func(f *pflag.Flag) {
-		given = append(given, f)
-		if slices.Contains(inputFlags, f.Name) {
-			inputs = append(inputs, f.Value.String())
-		}
-	})
+	c.Flags().Visit(func(f *pflag.Flag) { given = append(given, f) })
+	inputs := inputFiles(c, args, given)
 	writtenBy := map[string]string{}
 	for _, f := range given {
-		value, guard := f.Value.String(), outputGuards[f.Name]
+		value := f.Value.String()
 		if d, err := time.ParseDuration(value); err == nil && limits.CheckDuration(d) != nil {
 			return usage("--%s %s: %v", f.Name, value, limits.CheckDuration(d))
 		}
-		if guard == nil || value == "" || value == os.DevNull {
+		kind, isOutput := outputKinds[f.Name]
+		if _, isParameter := f.Value.(*assignment); !isOutput || isParameter || value == "" || value == os.DevNull {
 			continue
 		}
-		if err := guard(value, inputs...); err != nil {
+		if err := kind.Guard(value, inputs...); err != nil {
 			return usage("--%s: %v", f.Name, err)
 		}
-		if other, taken := writtenBy[filepath.Clean(value)]; taken {
+		target := outfile.Target(value)
+		if other, taken := writtenBy[target]; taken {
 			return usage("--%s and --%s name the same file, %s", other, f.Name, value)
 		}
-		writtenBy[filepath.Clean(value)] = f.Name
+		writtenBy[target] = f.Name
 	}
 	return nil
+}
+
+// inputFiles returns the existing files that a command may read, including its standard input.
+func inputFiles(c *cobra.Command, args []string, given []*pflag.Flag) []fs.FileInfo {
+	names := slices.Clone(args)
+	for _, f := range given {
+		if !slices.Contains(inputFlags, f.Name) {
+			continue
+		}
+		if list, repeated := f.Value.(pflag.SliceValue); repeated {
+			names = append(names, list.GetSlice()...)
+		} else {
+			names = append(names, f.Value.String())
+		}
+	}
+	var files []fs.FileInfo
+	for _, name := range names {
+		if info, err := os.Stat(name); err == nil {
+			files = append(files, info)
+		}
+	}
+	if stdin, ok := c.InOrStdin().(*os.File); ok {
+		if info, err := stdin.Stat(); err == nil {
+			files = append(files, info)
+		}
+	}
+	return files
 }

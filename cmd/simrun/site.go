@@ -74,6 +74,9 @@ type site struct {
 }
 
 func (s *site) write(systems []catalog.Entry[models.System], all []*scenarios.Scenario) error {
+	if err := s.guard(systems, all); err != nil {
+		return err
+	}
 	bar := newBar(s.err, len(systems)+len(all))
 	defer bar.clear()
 	var asked []report.Asked
@@ -94,7 +97,29 @@ func (s *site) write(systems []catalog.Entry[models.System], all []*scenarios.Sc
 		}
 		bar.show(len(systems) + i + 1)
 	}
-	return s.file("index.html", report.LocksPage(asked, all).Write)
+	return s.file(indexPage, report.LocksPage(asked, all).Write)
+}
+
+const indexPage = "index.html"
+
+func lockPage(name string) string { return filepath.Join("break", name+".html") }
+func runPage(name string) string  { return filepath.Join("run", name+".html") }
+
+// guard refuses to replace a file of another kind, before any page is written.
+func (s *site) guard(systems []catalog.Entry[models.System], all []*scenarios.Scenario) error {
+	pages := []string{indexPage}
+	for _, e := range systems {
+		pages = append(pages, lockPage(e.Name))
+	}
+	for _, scenario := range all {
+		pages = append(pages, runPage(scenario.Name))
+	}
+	for _, page := range pages {
+		if err := outfile.HTML.Guard(filepath.Join(s.dir, page)); err != nil {
+			return usage("page %s: %v", s.dir, err)
+		}
+	}
+	return nil
 }
 
 // lock writes the page about what breaks one lock, with a picture for each row.
@@ -111,7 +136,7 @@ func (s *site) lock(e catalog.Entry[models.System]) (*report.Asked, error) {
 		return nil, err
 	}
 	p.Home = "../index.html"
-	return &report.Asked{Name: e.Name, About: e.About, Table: t}, s.file(filepath.Join("break", e.Name+".html"), p.Write)
+	return &report.Asked{Name: e.Name, About: e.About, Table: t}, s.file(lockPage(e.Name), p.Write)
 }
 
 // run writes the page of a scenario.
@@ -123,7 +148,7 @@ func (s *site) run(name string) error {
 	if err != nil {
 		return failed("%v", err)
 	}
-	return s.file(filepath.Join("run", name+".html"), drawn.Write)
+	return s.file(runPage(name), drawn.Write)
 }
 
 // file writes one file of the site.

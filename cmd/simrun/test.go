@@ -155,6 +155,9 @@ func (t *programTest) run(ctx context.Context) error {
 	if err := t.validate(); err != nil {
 		return err
 	}
+	if err := t.prepareShard(t.shard, t.out, &t.pictures); err != nil {
+		return err
+	}
 	target, err := t.target(ctx)
 	if err != nil {
 		return err

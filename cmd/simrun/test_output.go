@@ -51,6 +51,9 @@ func (t *programTest) present(ctx context.Context, found *explore.Report) error 
 	result := testreport.New(found, testreport.Options{Program: t.path(), Allow: t.allow, Replay: func(id string) string {
 		return "simrun test " + escape.Command(t.arguments("--show", id)...)
 	}})
+	if t.save != "" && len(result.Examples) == 0 {
+		t.warn("%s is not written: the test found no run to save", t.save)
+	}
 	var err error
 	switch {
 	case t.show != "" && len(result.Examples) > 0:

@@ -1,62 +1,108 @@
 package outfile
 
 import (
-	"bytes"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 )
 
+// A Kind is a format of output. It decides which existing files the output may replace.
+type Kind struct {
+	name string
+	// own matches the start of a file that this or an earlier release of simrun wrote.
+	own *regexp.Regexp
+	// generic matches the start of any file of the format. Other programs' files are replaced only
+	// if they also have one of the extensions, because a log or a scenario may start with markup.
+	generic    *regexp.Regexp
+	extensions []string
+}
+
+var ownMarkup = regexp.MustCompile(`^(<!doctype html>\s*<html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>` +
+	`|<!doctype html>\s*<html lang="en">\s*<head>(\s*<meta [^>]*>)*\s*<title>Porcupine</title>` +
+	`|<svg class="ls" ` +
+	`|<\?xml [^>]*>\s*<testsuites>\s*<testsuite name="simrun test )`)
+
+// markup matches a document whose root element, or document type, is root.
+func markup(root string) *regexp.Regexp {
+	return regexp.MustCompile(`(?is)^(<\?.*?\?>\s*|<!--.*?-->\s*)*<(!doctype\s+)?` + root + `[\s/>]`)
+}
+
+// The kinds of output.
+var (
+	HTML     = Kind{"an HTML page", ownMarkup, markup("html"), []string{".html", ".htm"}}
+	SVG      = Kind{"an SVG picture", ownMarkup, markup("svg"), []string{".svg"}}
+	JUnit    = Kind{"a JUnit report", ownMarkup, markup("testsuites?"), []string{".xml"}}
+	Trace    = Kind{name: "a trace", own: regexp.MustCompile(`^\{"format":"locksim history"`)}
+	Scenario = Kind{name: "a saved scenario", own: regexp.MustCompile(`^(# locksim scenario, format version |-- spec --\s)`)}
+	Shard    = Kind{name: "a shard", own: regexp.MustCompile(`^\{\s*"File":`)}
+)
+
 // Guard returns an error if writing to path would overwrite one of the inputs, under any of its
-// names. An empty path, as of a flag that was not given, passes.
-func Guard(path string, inputs ...string) error {
+// names, or a non-empty file of another kind.
+func (k Kind) Guard(path string, inputs ...fs.FileInfo) error {
 	output, err := os.Stat(path)
-	if err != nil || isStream(path, output) {
+	if err != nil || !output.Mode().IsRegular() {
 		return nil // There is nothing to lose, and Write reports a path that it cannot use.
 	}
-	for _, name := range inputs {
-		if input, err := os.Stat(name); err == nil && os.SameFile(input, output) {
-			return fmt.Errorf("refusing to overwrite %s: it is an input of this command", path)
-		}
+	if slices.ContainsFunc(inputs, func(input fs.FileInfo) bool { return os.SameFile(input, output) }) {
+		return fmt.Errorf("refusing to overwrite %s: it is an input of this command", path)
 	}
-	return nil
-}
-
-// GuardMarkup is Guard for an HTML, SVG or XML output. It also refuses to replace a file that is
-// markup neither by name nor by content, such as the first log in "--html logs/*.jsonl".
-func GuardMarkup(path string, inputs ...string) error {
-	if slices.Contains([]string{".html", ".htm", ".svg", ".xml"}, strings.ToLower(filepath.Ext(path))) {
-		return Guard(path, inputs...)
-	}
-	return GuardFormat(path, "an HTML, SVG or XML file", []string{"<!doctype", "<html", "<svg", "<?xml", "<testsuite"}, inputs...)
-}
-
-// GuardFormat is Guard for an output that starts with one of the given lower-case signatures. It
-// also refuses to replace a non-empty file that starts differently.
-func GuardFormat(path, format string, signatures []string, inputs ...string) error {
-	if err := Guard(path, inputs...); err != nil {
-		return err
-	}
-	if info, err := os.Stat(path); err != nil || isStream(path, info) || info.Size() == 0 {
+	if isStream(path, output) {
 		return nil
 	}
+	head, err := readHead(path)
+	if err != nil {
+		return err
+	}
+	named := slices.Contains(k.extensions, strings.ToLower(filepath.Ext(Target(path))))
+	if head == "" || k.own.MatchString(head) || named && k.generic.MatchString(head) {
+		return nil
+	}
+	return fmt.Errorf("refusing to overwrite %s: it is not %s; choose another name or delete it first", path, k.name)
+}
+
+func readHead(path string) (string, error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer file.Close()
-	head, err := io.ReadAll(io.LimitReader(file, 512))
-	if err != nil {
-		return err
+	head, err := io.ReadAll(io.LimitReader(file, 4096))
+	return strings.TrimLeft(string(head), "\ufeff \t\r\n"), err
+}
+
+// Target returns the file that writing to path creates or replaces, so that two outputs with the
+// same target are the same file. A stream keeps its name, since several may share one terminal.
+func Target(path string) string {
+	if info, err := os.Stat(path); err == nil && isStream(path, info) {
+		return filepath.Clean(path)
 	}
-	head = bytes.ToLower(bytes.TrimSpace(head))
-	for _, signature := range signatures {
-		if bytes.HasPrefix(head, []byte(signature)) {
-			return nil
+	const maxLinks = 40
+	for range maxLinks {
+		// The path is not cleaned first, because ".." after a link leaves the link's target.
+		dir, name := filepath.Split(path)
+		dir, err := filepath.EvalSymlinks(dir + ".")
+		if err != nil {
+			break // Write reports it.
+		}
+		path = filepath.Join(dir, name)
+		link, err := os.Readlink(path)
+		if err != nil {
+			break // It is not a link.
+		}
+		if path = link; !filepath.IsAbs(link) {
+			path = dir + string(filepath.Separator) + link
 		}
 	}
-	return fmt.Errorf("refusing to overwrite %s: it is not %s; choose another name or delete it first", path, format)
+	if cwd, err := os.Getwd(); err == nil && !filepath.IsAbs(path) {
+		if cwd, err = filepath.EvalSymlinks(cwd); err == nil {
+			return filepath.Join(cwd, path)
+		}
+	}
+	return path
 }
