@@ -12,8 +12,13 @@ import (
 
 // isTrace reports whether in starts with the header that --trace writes.
 func isTrace(in *textfile.Reader) bool {
-	firstLine, _, _ := strings.Cut(strings.TrimSpace(in.Head()), "\n")
-	return strings.Contains(firstLine, `"format"`) && strings.Contains(firstLine, `"locksim history"`)
+	header := firstLine(in)
+	return strings.Contains(header, `"format"`) && strings.Contains(header, `"locksim history"`)
+}
+
+func firstLine(in *textfile.Reader) string {
+	line, _, _ := strings.Cut(strings.TrimSpace(in.Head()), "\n")
+	return line
 }
 
 // judgeTrace judges a simulator trace, which leaves nothing open to interpretation.
@@ -21,6 +26,7 @@ func (c *checkCommand) judgeTrace(in *textfile.Reader) (*checkResult, error) {
 	if len(c.files) > 1 || len(c.answers) > 0 || c.clocks > 0 {
 		return nil, usage("%s is a simulator trace: check it alone, and without --term, --clocks, --again or --failed-release", c.files[0])
 	}
+	statesLength := strings.Contains(firstLine(in), `"events"`) // Decode then checks it.
 	h, err := history.Decode(in)
 	if err != nil {
 		return nil, usage("%s: %v", c.files[0], err)
@@ -34,13 +40,47 @@ func (c *checkCommand) judgeTrace(in *textfile.Reader) (*checkResult, error) {
 	}
 	r := &checkResult{history: h, record: check.Read(h)}
 	r.verdicts = r.record.Verdict()
+	var truncated string
+	if !statesLength {
+		truncated = truncation(h)
+	}
 	switch statuses := statusesOf(&r.verdicts); {
 	case statuses.violated():
 		r.outcome = checkFailed
+	case truncated != "":
+		r.withholdPass("the trace looks truncated: " + truncated)
 	case slices.Contains(statuses[:], check.Unknown):
 		r.withholdPass("the run hit its event limit")
 	case !slices.ContainsFunc(h.Events, func(e history.Event) bool { return e.Outcome == history.OK || e.Kind == history.Effect }):
 		r.withholdPass("no operation succeeded in this trace, so nothing was checked")
+	case !statesLength && h.Stopped != history.Quiet:
+		r.note("This trace does not state its length, so a truncation may have gone unnoticed. Write it again with --trace to be sure.")
 	}
 	return r, r.finish()
+}
+
+// truncation returns the evidence that the end of a trace is missing, or "" if there is none.
+func truncation(h *history.History) string {
+	if len(h.Events) == 0 || h.Stopped == history.Bound {
+		return ""
+	}
+	last := h.Events[len(h.Events)-1].At
+	ended, faulty := map[string]bool{}, map[string]bool{}
+	for i := range h.Events {
+		switch e := &h.Events[i]; e.Kind {
+		case history.End:
+			ended[e.Who] = true
+		case history.Fault:
+			faulty[e.Who] = true
+		}
+	}
+	for i := range h.Events {
+		switch e := &h.Events[i]; {
+		case e.Kind == history.Step && h.Stopped == history.Quiet && !ended[e.Who]:
+			return e.Who + " has not finished"
+		case e.Kind == history.Send && e.Verb == history.Request && last < e.Until && e.Until < h.End && !faulty[e.Peer]:
+			return "a request from " + e.Who + " to " + e.Peer + " has not arrived"
+		}
+	}
+	return ""
 }
