@@ -27,6 +27,12 @@ type label struct {
 
 func (c *canvas) write(format string, args ...any) { fmt.Fprintf(c, format, args...) }
 
+// open begins the SVG element.
+func (c *canvas) open(height float64, title, ground string) {
+	c.write(`<svg class="ls" xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %.0f %.0f" width="%.0f" height="%.0f" role="img" aria-labelledby="%s-t"><title id="%s-t">%s</title>%s`,
+		c.width, height, c.width, height, c.id, c.id, escape.XML(title), ground)
+}
+
 func (c *canvas) text(x, y float64, class, anchor, text string) {
 	if anchor != "start" {
 		anchor = `" text-anchor="` + anchor

@@ -3,11 +3,11 @@ package picture
 import (
 	_ "embed"
 	"fmt"
+	"slices"
 	"strings"
 
 	"locksim/check"
 	"locksim/history"
-	"locksim/internal/escape"
 	"locksim/tell"
 )
 
@@ -17,43 +17,64 @@ import (
 //go:embed style.css
 var Style string
 
-// Picture is a run to be drawn.
+// Picture is a run to be drawn. One that was not made by [New] shows only its title and caveat.
 type Picture struct {
 	// Title says in one sentence what happened.
 	Title string
+	// Caveat says what the run leaves untested or undecided. It is empty if there is nothing.
+	Caveat string
 
 	scene *scene
 }
 
 // New reads a run and its verdicts.
 func New(h *history.History, v *check.Verdicts) *Picture {
-	return &Picture{tell.Sentence(h, v), newScene(h, v)}
+	p := &Picture{Title: tell.Sentence(h, v), scene: newScene(h, v)}
+	if h.Stopped == history.Bound {
+		p.AddCaveat("The run hit its event limit.")
+	}
+	if slices.Contains([]check.Status{v.Promise.Status, v.Belief.Status, v.Damage.Status, v.Progress.Status}, check.Unknown) {
+		p.AddCaveat("At least one verdict is unknown.")
+	}
+	return p
+}
+
+// AddCaveat appends a sentence, which may be empty, to the caveat.
+func (p *Picture) AddCaveat(sentence string) {
+	p.Caveat = strings.TrimSpace(p.Caveat + " " + sentence)
 }
 
 // PageWidth is how many pixels wide GitHub shows a page.
 const PageWidth = 860
 
-// SVG is a file that stands alone, so many pixels wide, on a ground of its own.
+// SVG is a file that stands alone, so many pixels wide, on a ground of its own. It includes the caveat.
 func (p *Picture) SVG(width int) string {
 	ground := fmt.Sprintf(`<style>%s</style><rect width="100%%" height="100%%" rx="8" fill="var(--bg)"/>`, strings.TrimSpace(Style))
-	return p.draw(width, ground)
+	return p.draw(width, ground, wrap(p.Caveat, width))
 }
 
-// Part is the picture in a page that has the [Style]. Two of one page differ in their width.
-func (p *Picture) Part(width int) string { return p.draw(width, "") }
+// Part is the picture in a page that has the [Style] and shows the caveat. Two of one page differ
+// in their width.
+func (p *Picture) Part(width int) string { return p.draw(width, "", nil) }
 
 // narrow is up to where names stand above their lanes: on a phone.
 const narrow = 560
 
-func (p *Picture) draw(width int, ground string) string {
+func (p *Picture) draw(width int, ground string, caveat []string) string {
+	if p.scene == nil {
+		return p.drawText(width, ground)
+	}
 	c := &canvas{width: float64(width), left: 92, right: 18, end: p.scene.end + p.scene.end/40, id: fmt.Sprint("w", width)}
 	if width < narrow {
 		c.left, c.right = 2, 10
 	}
 	rows, height := c.layout(p.scene)
-	c.write(`<svg class="ls" xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %.0f" width="%d" height="%.0f" role="img" aria-labelledby="%s-t"><title id="%s-t">%s</title>`,
-		width, height, width, height, c.id, c.id, escape.XML(p.Title))
-	c.write("%s", ground)
+	total := height
+	if len(caveat) > 0 {
+		total += float64(line*len(caveat) + 10)
+	}
+	c.open(total, p.Title, ground)
+	c.paragraph(height, "bad", caveat)
 	c.patterns()
 	c.axis(height)
 	c.grounds(rows)

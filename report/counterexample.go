@@ -82,5 +82,5 @@ func FoundJSON(w io.Writer, file, profile string, r *search.Report, examples []*
 		Runs     int             `json:"runs"`
 		Findings []finding       `json:"findings"`
 		Coverage search.Coverage `json:"coverage"`
-	}{jsonVersion, r.Complete > 0 && r.Inconclusive() == "", file, profile, r.Complete, r.Runs, findings, r.Coverage})
+	}{jsonVersion, r.Exhaustive(), file, profile, r.Complete, r.Runs, findings, r.Coverage})
 }

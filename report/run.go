@@ -2,11 +2,13 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
 	"locksim/internal/escape"
 	"locksim/internal/linearizability"
+	"locksim/internal/steps"
 	"locksim/scenarios"
 	"locksim/tell"
 	"locksim/trial"
@@ -103,7 +105,8 @@ const (
 	Unjudged Judgement = iota
 	AsExpected
 	NotAsExpected
-	// Undecided: a verdict is unknown, and those that are decided contradict no expectation.
+	// Undecided: a verdict is unknown, and those that are decided contradict no expectation; or
+	// the expectation is about a fault that is anchored at a step that does not exist.
 	Undecided
 )
 
@@ -115,10 +118,12 @@ func (r *Run) Judgement() Judgement {
 		return NotAsExpected
 	case scenarios.Undecided(r.Result):
 		return Undecided
+	case single && len(r.Expected.Differences(r.Result)) > 0:
+		return NotAsExpected
+	case r.Expected != nil && slices.ContainsFunc(r.Result.Missed, steps.Unknown):
+		return Undecided
 	case !single:
 		return Unjudged
-	case len(r.Expected.Differences(r.Result)) > 0:
-		return NotAsExpected
 	}
 	return AsExpected
 }
@@ -142,7 +147,7 @@ func (r *Run) Together() Judgement {
 // Command is the command line that makes the run again, quoted for a POSIX shell, without the seed
 // where it is 0. A schedule from standard input has to be put there again.
 func (r *Run) Command() string {
-	words := []string{"simrun", "run", r.Scenario.File()}
+	words := []string{"simrun", "run", escape.Operand(r.Scenario.File())}
 	for _, setting := range r.Scenario.Settings() {
 		words = append(words, "--set", setting)
 	}

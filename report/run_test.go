@@ -116,7 +116,7 @@ belief    exclusive
 damage    none: nothing was written
 progress  ok, longest wait 0.000 s
 
-expected  yes. Nothing happens.
+expected  yes, but a fault was never injected. Nothing happens.
 control   fine ttl=9s: promise broken, belief overlapping 1.500 s, damage none,
           progress stalled
 missed    never reached: before c1.write#9

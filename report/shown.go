@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"fmt"
 
+	"locksim/internal/steps"
 	"locksim/picture"
+	"locksim/tell"
 	"locksim/trial"
 	"locksim/web"
 )
@@ -20,7 +22,19 @@ func Shown(over string, r *trial.Result, again string) web.Run {
 	if p.Err != nil { // Writing to a buffer cannot fail, so the checkers disagree.
 		over = "Simulator failure: " + p.Err.Error()
 	}
-	return web.Run{Over: over, Picture: picture.New(r.History, &r.Verdicts), Verdicts: &r.Verdicts, Text: text.String(), Again: again, History: r.History}
+	drawn := picture.New(r.History, &r.Verdicts)
+	if len(r.Missed) > 0 {
+		drawn.Title = "A fault was never injected. " + drawn.Title
+		drawn.AddCaveat("Not tested: the run never reached " + steps.Explain(r.Missed, r.History) + ".")
+	}
+	if len(r.Skipped) > 0 {
+		more := ""
+		if len(r.Skipped) > 1 {
+			more = "; and " + tell.Count(len(r.Skipped)-1, "more step")
+		}
+		drawn.AddCaveat("Did not run: " + r.Skipped[0] + more + ".")
+	}
+	return web.Run{Over: over, Picture: drawn, Verdicts: &r.Verdicts, Text: text.String(), Again: again, History: r.History}
 }
 
 // Shown is the run as a page shows it, below a line over it.

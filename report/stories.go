@@ -57,15 +57,22 @@ func Found(w io.Writer, r *search.Report, profile string, o Options) error {
 	}
 	p.paragraph(tell.Bold, text)
 	coverage := "every single fault and every pair, at every point of the run"
-	switch r.Complete {
-	case 0:
+	switch {
+	case !r.Exhaustive():
 		coverage = "the search is incomplete, even for single faults"
-	case 1:
+	case r.Complete == 1:
 		coverage = "every single fault at every point of the run, and some combinations"
-	case 3:
+	case r.Complete == 3:
 		coverage = "every schedule of up to three faults, at every point of the run"
 	}
-	p.paragraph(tell.NoPaint, fmt.Sprintf("Tested: %s; %s. Violations inherent to every lease are omitted.", tell.Count(r.Runs, "run"), coverage))
+	tested := r.Runs
+	for _, untested := range r.Coverage.Untested {
+		tested -= untested.Runs
+	}
+	if r.Coverage.Tested == 0 && len(r.Coverage.Untested) > 0 {
+		tested = 0 // The others only observed the file's own run.
+	}
+	p.paragraph(tell.NoPaint, fmt.Sprintf("Tested: %s; %s. Violations inherent to every lease are omitted.", tell.Count(tested, "run"), coverage))
 	if gaps := r.Coverage.Gaps(); gaps != "" {
 		p.paragraph(tell.NoPaint, "Not tested: "+gaps+".")
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"locksim/internal/linearizability"
+	"locksim/internal/steps"
 	"locksim/scenarios"
 	"locksim/tell"
 )
@@ -63,7 +64,7 @@ func (p *page) verdicts(r *Run) {
 		p.Entry("skipped", tell.Yellow, "did not run", ": "+step)
 	}
 	if len(r.Result.Missed) > 0 {
-		p.Entry("missed", tell.Yellow, "never reached", ": "+strings.Join(r.Result.Missed, ", "))
+		p.Entry("missed", tell.Yellow, "never reached", ": "+steps.Explain(r.Result.Missed, r.Result.History))
 	}
 	p.Line(p.In(tell.Dim, tell.Pad("replay", tell.Label)), r.Command())
 }
@@ -98,10 +99,18 @@ func (p *page) expected(r *Run) {
 	}
 	switch r.Judgement() {
 	case AsExpected:
-		p.Entry("expected", tell.Green, "yes", ". "+e.Because)
+		if len(r.Result.Missed) > 0 {
+			p.Entry("expected", tell.Yellow, "yes", ", but a fault was never injected. "+e.Because)
+		} else {
+			p.Entry("expected", tell.Green, "yes", ". "+e.Because)
+		}
 		return
 	case Undecided:
-		p.Entry("expected", tell.Yellow, "UNDECIDED", ", wanted "+wanted(e))
+		reason := ""
+		if !scenarios.Undecided(r.Result) {
+			reason = " because a fault was never injected"
+		}
+		p.Entry("expected", tell.Yellow, "UNDECIDED", reason+", wanted "+wanted(e))
 	default:
 		p.Entry("expected", tell.Red, "NOT as expected", "")
 		for _, d := range e.Differences(r.Result) {

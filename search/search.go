@@ -112,6 +112,12 @@ func (r *Report) Inconclusive() string {
 	return r.Coverage.Inconclusive()
 }
 
+// Exhaustive reports whether every single fault was tested at every point. Unlike Complete, it also
+// accounts for runs that prove nothing, such as those that hit the event limit.
+func (r *Report) Exhaustive() bool {
+	return r.Complete > 0 && (len(r.Coverage.Untested) == 0 || !r.horizonTooShort() && r.Coverage.Inconclusive() == "")
+}
+
 func (r *Report) horizonTooShort() bool {
 	return slices.ContainsFunc(r.Coverage.Untested, func(u Untested) bool { return u.Reason == reasonHorizon })
 }

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"locksim/internal/steps"
 )
 
 // Script is the workload of one client, as a list of steps:
@@ -90,7 +92,7 @@ const (
 	DefaultEvery = 100 * time.Millisecond
 )
 
-var verbs = []string{"until", "acquire", "try", "extend", "watch", "look", "check", "work", "once", "read", "write", "claim", "mint", "do", "program", "release"}
+var verbs = steps.Verbs
 
 func (l *Line) usesLock() bool {
 	switch l.Verb {

@@ -25,13 +25,13 @@ func (l *Live) Runs() []*scenarios.Scenario {
 }
 
 // Page writes the page that asks for everything else.
-func (l *Live) Page(w io.Writer) error { return pages.ExecuteTemplate(w, "live", l) }
+func (l *Live) Page(w io.Writer) error { return render(w, "live", l) }
 
 // Parts are what the page puts in the place of its answer and of its form.
 func (l *Live) Parts() (answer, form string, err error) {
 	var a, f strings.Builder
-	if err = pages.ExecuteTemplate(&a, "answer", l); err == nil {
-		err = pages.ExecuteTemplate(&f, "form", l)
+	if err = render(&a, "answer", l); err == nil {
+		err = render(&f, "form", l)
 	}
 	return a.String(), f.String(), err
 }

@@ -26,6 +26,8 @@ type Page struct {
 	Home string
 	// Says is what the page comes to, in a sentence or two; empty for none.
 	Says string
+	// Caveat says what the whole result leaves untested; empty for nothing.
+	Caveat string
 	// Lead is a text above the runs, as a terminal would show it; empty for none.
 	Lead string
 	// Faults is a table above the runs whose rows link to them; nil for none.
@@ -50,7 +52,7 @@ type Run struct {
 }
 
 // Write writes the page.
-func (p *Page) Write(w io.Writer) error { return pages.ExecuteTemplate(w, "page", p) }
+func (p *Page) Write(w io.Writer) error { return render(w, "page", p) }
 
 //go:embed *.html *.css *.js
 var files embed.FS

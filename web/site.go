@@ -73,7 +73,7 @@ func (l *Locks) Points() []Question {
 }
 
 // Write writes the page.
-func (l *Locks) Write(w io.Writer) error { return pages.ExecuteTemplate(w, "locks", l) }
+func (l *Locks) Write(w io.Writer) error { return render(w, "locks", l) }
 
 // Drawn is a run with all that its settings can show, one moved at a time.
 type Drawn struct {
@@ -127,4 +127,4 @@ func (d *Drawn) Packed() (string, error) {
 }
 
 // Write writes the page.
-func (d *Drawn) Write(w io.Writer) error { return pages.ExecuteTemplate(w, "drawn", d) }
+func (d *Drawn) Write(w io.Writer) error { return render(w, "drawn", d) }

@@ -140,6 +140,12 @@ func (a *app) story(rows []report.Row, q *question, again string) error {
 // stories are the runs behind all rows of the table, on a page that begins with the table.
 func stories(t *search.Table, about models.About, taken, again string) (*web.Page, error) {
 	p := &web.Page{Title: "What breaks " + about.Server, Faults: report.FaultTable(t, about, taken)}
+	incomplete := func(a search.Answer) bool {
+		return a.NotTested != "" || len(a.Coverage.Untested) > 0 && a.Coverage.Inconclusive() != ""
+	}
+	if t.Stopped || slices.ContainsFunc(t.Answers, incomplete) {
+		p.Caveat = "The search is incomplete: some faults were not tested, or only partly."
+	}
 	for i, row := range report.Rows(t, about) {
 		r, err := trial.Run(search.Story(row.Spec))
 		if err != nil {
@@ -154,7 +160,10 @@ func stories(t *search.Table, about models.About, taken, again string) (*web.Pag
 
 // again is the command line that c was called with, but for the files that it writes.
 func again(c *cobra.Command) string {
-	words := append(strings.Fields(c.CommandPath()), c.Flags().Args()...)
+	words := strings.Fields(c.CommandPath())
+	for _, path := range c.Flags().Args() {
+		words = append(words, escape.Operand(path))
+	}
 	c.Flags().Visit(func(f *pflag.Flag) {
 		value := f.Value.String()
 		switch {

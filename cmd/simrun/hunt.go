@@ -10,11 +10,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"locksim/report"
 	"locksim/scenarios"
 	"locksim/search"
 	"locksim/trial"
-	"locksim/web"
 )
 
 // hunt is a search for what breaks one run, by any faults together.
@@ -87,7 +85,7 @@ func (h *hunt) text(ctx context.Context, path, text string) error {
 		return usage("%s: %v", path, err)
 	}
 	if h.Of == 0 {
-		return h.show(ctx, path, &found)
+		return h.show(ctx, path, spec, &found, "")
 	}
 	if err != nil {
 		return &exit{exitInterrupted, fmt.Sprintf("interrupted: shard %s is incomplete and was not written", &h.part)}
@@ -115,41 +113,4 @@ func (h *hunt) announce(spec trial.Spec, p search.Profile) {
 	if h.Of == 0 {
 		fmt.Fprintln(h.err, "--profile narrows the search, --shard splits it, Ctrl-C shows partial results.")
 	}
-}
-
-// show tells what was found in a file.
-func (h *hunt) show(ctx context.Context, path string, found *search.Report) error {
-	shown := web.Page{Title: "What breaks " + path}
-	var examples []*report.Counterexample
-	for _, f := range found.Finds {
-		example, err := report.Replay(f.Break.String(), f.Small().Spec)
-		if err != nil {
-			return failed("%v", err)
-		}
-		examples = append(examples, example)
-		shown.Runs = append(shown.Runs, report.Shown(example.Title, &example.Result, ""))
-	}
-	if err := h.print(path, found, examples); err != nil {
-		return wrote(err)
-	}
-	if err := h.pictures.save(&shown); err != nil {
-		return err
-	}
-	return interrupted(ctx.Err())
-}
-
-// print writes the summary of a search, followed by its counterexamples.
-func (h *hunt) print(path string, found *search.Report, examples []*report.Counterexample) error {
-	if h.format == json {
-		return report.FoundJSON(h.app.out, path, h.Profile, found, examples)
-	}
-	if err := report.Found(h.app.out, found, h.Profile, h.layout()); err != nil {
-		return err
-	}
-	for _, e := range examples {
-		if err := report.Story(h.app.out, "\n"+e.Title+"\n"+e.Scenario, &e.Result, "", h.layout()); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -171,7 +171,7 @@ func (a *app) merge() *cobra.Command {
 				reports = append(reports, r)
 			}
 			whole := search.Merge(reports)
-			if err := h.show(c.Context(), first.File, &whole); err != nil || missing == "" {
+			if err := h.show(c.Context(), first.File, spec, &whole, missing); err != nil || missing == "" {
 				return err
 			}
 			return &exit{exitUndecided, fmt.Sprintf("%s missing: repeat the search command for each, with --shard I/%d --out %s", missing, first.Part.Of, folders[0])}

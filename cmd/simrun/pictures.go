@@ -33,10 +33,21 @@ func (p *pictures) save(of *web.Page) error {
 			return usage("--html: %v", err)
 		}
 	}
-	if p.svg != "" && len(of.Runs) > 0 {
-		if err := outfile.Write(p.svg, []byte(of.Runs[0].Picture.SVG(picture.PageWidth))); err != nil {
+	if p.svg != "" {
+		if err := outfile.Write(p.svg, []byte(standalone(of, 0).SVG(picture.PageWidth))); err != nil {
 			return usage("--svg: %v", err)
 		}
 	}
 	return savePorcupine(p.porcupine, of)
+}
+
+// standalone returns the picture of a page's i-th run, with the page's caveat. If the page has no
+// runs, the picture says so.
+func standalone(page *web.Page, i int) *picture.Picture {
+	drawn := picture.Picture{Title: page.Title + ": there is no counterexample to draw."}
+	if len(page.Runs) > 0 {
+		drawn = *page.Runs[i].Picture
+	}
+	drawn.AddCaveat(page.Caveat)
+	return &drawn
 }

@@ -1,10 +1,11 @@
 package main
 
 import (
-	"io"
 	"slices"
+	"strings"
 
 	"locksim/check"
+	"locksim/internal/escape"
 	"locksim/internal/linearizability"
 	"locksim/internal/outfile"
 	"locksim/web"
@@ -20,10 +21,24 @@ func savePorcupine(path string, page *web.Page) error {
 		return usage("--porcupine %s: not written, because there is no run to visualize", path)
 	}
 	broken := slices.IndexFunc(page.Runs, func(r web.Run) bool { return r.Verdicts.Promise.Status == check.Broken })
-	h := page.Runs[max(broken, 0)].History
-	err := outfile.WriteFunc(path, func(w io.Writer) error { return check.Visualize(w, h, linearizability.Budget(check.Read(h))) })
+	shown := max(broken, 0)
+	h := page.Runs[shown].History
+	var view strings.Builder
+	err := check.Visualize(&view, h, linearizability.Budget(check.Read(h)))
+	if err == nil {
+		err = outfile.Write(path, []byte(withBanner(view.String(), standalone(page, shown).Caveat)))
+	}
 	if err != nil {
 		return usage("--porcupine: %v", err)
 	}
 	return nil
+}
+
+// withBanner pins a text to the bottom of porcupine's page, whose legend occupies the top.
+func withBanner(view, text string) string {
+	if text == "" {
+		return view
+	}
+	const style = "position:fixed;z-index:9;inset:auto 0 0;margin:0;padding:8px;background:#fff;color:#bf2a45;font-weight:600"
+	return strings.Replace(view, "<body>", `<body><p role="note" style="`+style+`">`+escape.XML(text)+"</p>", 1)
 }

@@ -67,6 +67,9 @@ func (a *app) batch(ctx context.Context, o *options) error {
 
 // prepare finds out what is to be run, and what must come out.
 func (b *batch) prepare() error {
+	if b.options.scenario == "-" && b.schedule == "-" {
+		return usage("--schedule -: the standard input holds the scenario already: want a file for one of them")
+	}
 	var err error
 	if b.scenario, err = b.find(b.options.scenario); err != nil {
 		return err
@@ -219,7 +222,9 @@ func (b *batch) keep(r *report.Run) error {
 	if !b.wanted() {
 		return nil
 	}
-	return b.save(&web.Page{Title: r.Scenario.Name, Runs: []web.Run{r.Shown(r.TooShort())}})
+	shown := r.Shown("")
+	shown.Picture.AddCaveat(r.TooShort())
+	return b.save(&web.Page{Title: r.Scenario.Name, Runs: []web.Run{shown}})
 }
 
 // summary writes the page, and with more than one run how they all came out.

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"locksim/internal/escape"
 	"locksim/internal/explore"
 	"locksim/internal/process"
 	"locksim/internal/rules"
@@ -188,7 +189,7 @@ var outputFlags = []string{"html", "svg", "porcupine", "junit", "format", "show"
 
 // arguments returns the words after "simrun test" that repeat the test, with extra flags.
 func (t *programTest) arguments(extra ...string) []string {
-	words := []string{t.path()}
+	words := []string{escape.Operand(t.path())}
 	t.command.Flags().Visit(func(f *pflag.Flag) {
 		values := []string{f.Value.String()}
 		if list, repeated := f.Value.(pflag.SliceValue); repeated {

@@ -55,6 +55,14 @@ func Shell(word string) string {
 	return "$'" + Line(strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(word)) + "'"
 }
 
+// Operand returns a path in a form that a command does not take for a flag. "-" stays as it is.
+func Operand(path string) string {
+	if path != "-" && strings.HasPrefix(path, "-") {
+		return "./" + path
+	}
+	return path
+}
+
 // Command returns a command line that a shell splits into exactly these words.
 func Command(words ...string) string {
 	quoted := make([]string, len(words))
