@@ -22,6 +22,8 @@ type app struct {
 	in       io.Reader
 	out, err io.Writer
 	programs programs
+	// scenarioTexts holds the scenario files that have been read, by their paths.
+	scenarioTexts map[string]scenarioText
 }
 
 // The exit codes besides 0.

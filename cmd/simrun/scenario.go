@@ -8,6 +8,7 @@ import (
 	"github.com/agnivade/levenshtein"
 	"github.com/spf13/cobra"
 
+	"locksim/internal/textfile"
 	"locksim/scenarios"
 )
 
@@ -31,6 +32,7 @@ func (a *app) run(s *scenarios.Scenario) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "run NAME",
 		Short:   "Run a built-in scenario or a scenario file",
+		Long:    "Run a built-in scenario or a scenario file; - is standard input.",
 		Example: "  simrun run gc-pause\n  simrun run gc-pause --help\n  simrun run gc-pause --pause 9.5s\n  simrun run gc-pause --runs 1000 --format json\n  simrun run mine.txt",
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -132,17 +134,56 @@ func (s *assignment) Set(text string) error {
 	return nil
 }
 
-// named is the scenario that a command line names; nil for none.
+// named is the scenario that a command line names; nil for none. It runs before the flags are
+// parsed, and must not open their values, which may be pipes.
 func (a *app) named(args []string) *scenarios.Scenario {
-	if len(args) > 0 && slices.Contains([]string{"break", "check", "merge", "test"}, args[0]) {
+	if len(args) > 0 && slices.Contains([]string{"argue", "break", "check", "claims", "list", "merge", "page", "report", "serve", "test"}, args[0]) {
 		return nil // whose files are others, and may be large
 	}
-	for _, word := range args {
-		if s, err := a.find(word); err == nil {
+	completing := len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd)
+	for i, word := range args {
+		if i > 0 && takesValue(args[i-1]) || completing && word == "-" {
+			continue
+		}
+		if s, err := a.find(strings.TrimPrefix(word, "--scenario=")); err == nil {
+			return s
+		}
+	}
+	for _, word := range args { // After a misspelled --scenario, the error still lists the parameters.
+		if s := scenarios.Find(word); s != nil {
 			return s
 		}
 	}
 	return nil
+}
+
+// takesValue reports whether word is a flag of run whose value follows it and is not the scenario.
+func takesValue(word string) bool {
+	return strings.HasPrefix(word, "--") && !strings.Contains(word, "=") && !slices.Contains([]string{"--", "--scenario", "--help", "--version"}, word)
+}
+
+// scenarioText is the outcome of reading a scenario file.
+type scenarioText struct {
+	text string
+	err  error
+}
+
+// readScenario returns the text of a file, or of the standard input for "-". It reads each only
+// once, because it may be a pipe.
+func (a *app) readScenario(path string) (string, error) {
+	read, ok := a.scenarioTexts[path]
+	if !ok {
+		if path == "-" {
+			read.text, read.err = textfile.ReadAll(a.in)
+		} else {
+			read.text, read.err = textfile.ReadFile(path)
+		}
+		if a.scenarioTexts == nil {
+			a.scenarioTexts = map[string]scenarioText{}
+		}
+		a.scenarioTexts[path] = read
+	}
+	return read.text, read.err
 }
 
 // find makes the scenario called name, or the first of the file with that path; else it
@@ -151,8 +192,12 @@ func (a *app) find(name string) (*scenarios.Scenario, error) {
 	if name == "" {
 		return nil, usage("want a name, such as simrun run gc-pause; simrun list shows all")
 	}
-	if _, err := os.Stat(name); err == nil || strings.ContainsAny(name, `/\.`) {
-		own, err := scenarios.Open(name, a.program)
+	if _, err := os.Stat(name); err == nil || name == "-" || strings.ContainsAny(name, `/\.`) {
+		text, err := a.readScenario(name)
+		if err != nil {
+			return nil, usage("%v", err)
+		}
+		own, err := scenarios.Read(name, text, a.program)
 		if err != nil {
 			return nil, usage("%v", err)
 		}

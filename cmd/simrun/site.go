@@ -60,6 +60,9 @@ func (a *app) chosen(names []string) (systems []catalog.Entry[models.System], ru
 		if err != nil {
 			return nil, nil, err
 		}
+		if s.Point == "" {
+			return nil, nil, usage("page: %s is a file: want a built-in scenario or a lock; simrun run FILE --html PAGE draws a file", name)
+		}
 		runs = append(runs, s)
 	}
 	return systems, runs, nil
