@@ -127,10 +127,8 @@ func resembles(typed, word string) bool {
 // adoptLoose adds a run's loose lines to its expectation. One whose keyword also has a regular line
 // is a description, such as the title "Promise broken".
 func (f *File) adoptLoose(r *Run) error {
-	for _, l := range r.loose {
-		if r.Expected != nil && r.Expected.has(l.word) {
-			continue
-		}
+	loose := slices.DeleteFunc(r.loose, func(l *looseLine) bool { return r.Expected != nil && r.Expected.has(l.word) })
+	for _, l := range loose {
 		if l.misspelled {
 			return f.fault(l.number, 1, "%.200q looks like a misspelled expectation: want %.200q; if it is a description, end it with a full stop", l.text, l.clean)
 		}

@@ -77,3 +77,18 @@ func TestProseStaysADescription(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, []scenarios.Line{{Of: "promise", Want: "broken: double-grant"}}, f.Runs[0].Expected.Lines)
 }
+
+func TestConflictingLooseLinesAreAnError(t *testing.T) {
+	t.Parallel()
+	_, err := scenarios.ParseFile("a.txt", runHeader+"Belief exclusive\n  belief overlapping: 1s\n")
+	require.ErrorContains(t, err, "want one line belief")
+}
+
+func TestSQLCommentIsNoHeader(t *testing.T) {
+	t.Parallel()
+	const spec = "clients: {c1: work 1s}\nresources:\n- postgres:\n    schema: |\n      -- run once --\n      SELECT 1;\n"
+	for _, text := range []string{spec, "-- spec --\n" + spec} {
+		_, err := canonicalSpec(text)
+		assert.NoError(t, err)
+	}
+}

@@ -34,14 +34,16 @@ func (f *File) splitLines(text string) ([]string, error) {
 }
 
 // checkHeaders refuses an indented section header, which would be read as part of the section
-// above. The description at the top may quote one, if the file has a real -- spec --.
+// above. The description at the top may quote one, and an SQL comment in the spec may look like one.
 func (f *File) checkHeaders(lines []string) error {
-	first := 0
-	if slices.ContainsFunc(lines, func(line string) bool { return isMarkerLine(line) && strings.Contains(line, " spec ") }) {
-		first = slices.IndexFunc(lines, isMarkerLine)
-	}
-	for i := first; i < len(lines); i++ {
-		if header := strings.TrimSpace(lines[i]); header != lines[i] && marker.MatchString(header) {
+	isSpec := func(header string) bool { return strings.Join(strings.Fields(header), " ") == "-- spec --" }
+	hasSpec := slices.ContainsFunc(lines, func(line string) bool { return isMarkerLine(line) && isSpec(line) })
+	freeText := true
+	for i, line := range lines {
+		switch header := strings.TrimSpace(line); {
+		case isMarkerLine(line):
+			freeText = isSpec(line)
+		case !freeText && marker.MatchString(header), !hasSpec && isSpec(header):
 			return f.fault(i+1, 1, "%.200q is indented: want section headers, and the top level of each section, at the start of the line", header)
 		}
 	}
