@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/agnivade/levenshtein"
@@ -23,7 +24,7 @@ type looseLine struct {
 
 // valueForms match the values of each expectation, strictly enough to tell them from prose. The group
 // "name" is a client, and a verdict's form is that of the details after its status.
-var valueForms = func() map[string]*regexp.Regexp {
+var valueForms = sync.OnceValue(func() map[string]*regexp.Regexp {
 	const duration, name = `\d[\pL\d.]*[smh]`, `(?P<name>[^\s,]*[^\s,.])`
 	list := func(item string) string { return fmt.Sprintf(`(\d+ x )?%s(, (\d+ x )?%[1]s)*`, item) }
 	forms := map[string]*regexp.Regexp{}
@@ -45,13 +46,36 @@ var valueForms = func() map[string]*regexp.Regexp {
 		}
 	}
 	return forms
-}()
+})
 
 // punctuated matches a keyword that is written as a YAML key, an assignment or a list item.
 var punctuated = regexp.MustCompile(`^(?:[-*] )?([\pL-]+(?: wait| write)?)(?: ?[:=] ?| )`)
 
+// firstWords holds the first word of each keyword.
+var firstWords = sync.OnceValue(func() []string {
+	first := words()
+	for i := range first {
+		first[i], _, _ = strings.Cut(first[i], " ")
+	}
+	return first
+})
+
+// mayBeExpectation rules out most prose cheaply, since every command parses all built-in files.
+func mayBeExpectation(line string) bool {
+	line, _, _ = strings.Cut(strings.TrimLeft(line, " \t-*"), "#")
+	end := strings.IndexAny(line, " \t:=")
+	if end < 0 || strings.HasSuffix(strings.TrimSpace(line), ".") {
+		return false
+	}
+	first := strings.ToLower(line[:end])
+	return slices.ContainsFunc(firstWords(), func(word string) bool { return resembles(first, word) })
+}
+
 // readLoose returns the expectation that a line of free text spells, or nearly spells, or nil.
 func (f *File) readLoose(number int, line string) *looseLine {
+	if !mayBeExpectation(line) {
+		return nil
+	}
 	text, _, _ := strings.Cut(strings.Join(strings.Fields(line), " "), " #")
 	bare := punctuated.ReplaceAllString(text, "$1 ")
 	var nearMiss *looseLine
@@ -80,7 +104,7 @@ func (f *File) readLoose(number int, line string) *looseLine {
 
 // looseValue returns text as a value of the expectation word, if it is one or nearly so.
 func (f *File) looseValue(word, text string) (string, bool) {
-	form := valueForms[word]
+	form := valueForms()[word]
 	if slices.Contains(verdicts, word) {
 		status, details, detailed := strings.Cut(text, ":")
 		if details = strings.TrimSpace(details); detailed && (details == "" || !form.MatchString(details)) {
@@ -114,14 +138,14 @@ func (f *File) isClient(name string) bool {
 
 // resembles reports whether typed is word, or a plausible misspelling of it.
 func resembles(typed, word string) bool {
-	if typed == word || typed == "" || len(word) < 4 || len(typed) > len(word)+2 || strings.ContainsAny(typed, ".,;!?") {
+	if typed == word || typed == "" || len(word) < 4 || len(typed) > len(word)+2 || len(typed) < len(word)-2 || strings.ContainsAny(typed, ".,;!?") {
 		return typed == word
 	}
-	distance := levenshtein.ComputeDistance(typed, word)
 	if typed[0] != word[0] {
-		return distance == 1 && len(word) > 5 // "Damage done" is prose.
+		// Only the first letter may differ, and not in a short word: "Damage done" is prose.
+		return len(word) > 5 && (typed == word[1:] || typed[1:] == word || typed[1:] == word[1:])
 	}
-	return distance <= 2
+	return levenshtein.ComputeDistance(typed, word) <= 2
 }
 
 // adoptLoose adds a run's loose lines to its expectation. One whose keyword also has a regular line
