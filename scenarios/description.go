@@ -53,7 +53,7 @@ var punctuated = regexp.MustCompile(`^(?:[-*] )?([\pL-]+(?: wait| write)?)(?: ?[
 
 // firstWords holds the first word of each keyword.
 var firstWords = sync.OnceValue(func() []string {
-	first := words()
+	first := slices.Clone(words())
 	for i := range first {
 		first[i], _, _ = strings.Cut(first[i], " ")
 	}
