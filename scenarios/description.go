@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/agnivade/levenshtein"
+	"locksim/internal/spelling"
 )
 
 // A looseLine stands where free text is allowed, but has the form of an expectation. Taking it for
@@ -145,7 +145,7 @@ func resembles(typed, word string) bool {
 		// Only the first letter may differ, and not in a short word: "Damage done" is prose.
 		return len(word) > 5 && (typed == word[1:] || typed[1:] == word || typed[1:] == word[1:])
 	}
-	return levenshtein.ComputeDistance(typed, word) <= 2
+	return spelling.Distance(typed, word) <= 2
 }
 
 // adoptLoose adds a run's loose lines to its expectation. One whose keyword also has a regular line

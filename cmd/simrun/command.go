@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"locksim/internal/spelling"
 )
 
 // brief is what simrun alone says.
@@ -52,7 +54,7 @@ func (a *app) root(args []string) *cobra.Command {
 		}
 		if s == nil && len(args) > 0 {
 			if near := c.SuggestionsFor(args[0]); len(near) > 0 {
-				return usage("no command %q: the nearest is simrun %s", args[0], nearest(args[0], near))
+				return usage("no command %q: the nearest is simrun %s", args[0], spelling.Nearest(args[0], near))
 			}
 		}
 		return scenario(c, args)

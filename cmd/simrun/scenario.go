@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/agnivade/levenshtein"
 	"github.com/spf13/cobra"
 
+	"locksim/internal/spelling"
 	"locksim/internal/textfile"
 	"locksim/scenarios"
 )
@@ -210,12 +210,5 @@ func (a *app) find(name string) (*scenarios.Scenario, error) {
 	for _, s := range scenarios.All() {
 		all = append(all, s.Name)
 	}
-	return nil, usage("no scenario %q: the nearest is %s; simrun list shows all", name, nearest(name, all))
-}
-
-// nearest is the one of some names that is most like another.
-func nearest(name string, names []string) string {
-	return slices.MinFunc(names, func(a, b string) int {
-		return levenshtein.ComputeDistance(name, a) - levenshtein.ComputeDistance(name, b)
-	})
+	return nil, usage("no scenario %q: the nearest is %s; simrun list shows all", name, spelling.Nearest(name, all))
 }

@@ -8,9 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/agnivade/levenshtein"
-
 	"locksim/history"
+	"locksim/internal/spelling"
 )
 
 // Verbs are the verbs of a script.
@@ -54,9 +53,7 @@ func hint(anchor string, h *history.History) string {
 	}
 	switch {
 	case Unknown(anchor):
-		nearest := slices.MinFunc(slices.Concat(occurred, unrecorded), func(a, b string) int {
-			return levenshtein.ComputeDistance(step, a) - levenshtein.ComputeDistance(step, b)
-		})
+		nearest := spelling.Nearest(step, slices.Concat(occurred, unrecorded))
 		return fmt.Sprintf("no such step: the nearest is %s.%s", process, nearest)
 	case len(occurred) == 0:
 		return ""
