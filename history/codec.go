@@ -7,8 +7,7 @@ import (
 
 // Encode writes h as JSON Lines: a header, then an object for each event, in
 // order. Kinds, verbs and outcomes are words, and what an event does not use is
-// left out. The header states the number of events, unless a truncation would
-// show in the events themselves. Identical histories give identical bytes.
+// left out. Identical histories give identical bytes.
 func Encode(w io.Writer, h *History) error {
 	const full = 4 << 10
 	buf := append(make([]byte, 0, 2*full), `{"format":"locksim history","version":1`...)
@@ -16,9 +15,6 @@ func Encode(w io.Writer, h *History) error {
 		buf = appendString(buf, `,"stopped":`, h.Stopped.String())
 	}
 	buf = strconv.AppendInt(append(buf, `,"end_ns":`...), int64(h.End), 10)
-	if !h.endsWithLastClient() {
-		buf = strconv.AppendInt(append(buf, `,"events":`...), int64(len(h.Events)), 10)
-	}
 	buf = append(buf, "}\n"...)
 	for i := range h.Events {
 		buf = append(appendEvent(buf, &h.Events[i]), '\n')

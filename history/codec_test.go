@@ -57,7 +57,7 @@ func TestFormat(t *testing.T) {
 	h := &History{End: 2 * time.Second, Stopped: Horizon}
 	h.Add(Event{At: time.Second, Kind: Call, Verb: Acquire, Op: 1, Grant: 1, Who: "c1", Lock: "doc"})
 	h.Add(Event{At: time.Second, Kind: Return, Verb: Acquire, Outcome: NotHeld, Op: 1, Until: Forever, Base: -1})
-	require.Equal(t, `{"format":"locksim history","version":1,"stopped":"horizon","end_ns":2000000000,"events":2}
+	require.Equal(t, `{"format":"locksim history","version":1,"stopped":"horizon","end_ns":2000000000}
 {"at_ns":1000000000,"kind":"call","verb":"acquire","op":1,"grant":1,"who":"c1","lock":"doc"}
 {"at_ns":1000000000,"kind":"return","verb":"acquire","outcome":"not-held","op":1,"until_ns":9223372036854775807,"base":-1}
 `, write(t, h))

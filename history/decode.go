@@ -21,20 +21,18 @@ const (
 )
 
 // Decode reads a trace that Encode wrote, in this or an earlier release. A header without a version
-// means version 1. A trace that states its length must have it. An error names the line, counted
-// from 1.
+// means version 1. An error names the line, counted from 1.
 func Decode(r io.Reader) (*History, error) {
 	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, maxLine)
 	var h *History
-	var length *int
 	number := 1
 	for ; lines.Scan(); number++ {
 		var err error
 		switch line := bytes.TrimSpace(bytes.TrimPrefix(lines.Bytes(), []byte("\ufeff"))); {
 		case len(line) == 0:
 		case h == nil:
-			h, length, err = decodeHeader(line)
+			h, err = decodeHeader(line)
 		default:
 			err = h.decodeEvent(line)
 		}
@@ -51,29 +49,24 @@ func Decode(r io.Reader) (*History, error) {
 	if h == nil {
 		return nil, errors.New("history: line 1: no header: the file is empty")
 	}
-	if length != nil && *length != len(h.Events) {
-		return nil, fmt.Errorf("history: line %d: the trace is truncated or edited: it has %d events, want the %d that its header states", number, len(h.Events), *length)
-	}
 	return h, nil
 }
 
-// decodeHeader returns an empty history, and its number of events if the header states that.
-func decodeHeader(line []byte) (*History, *int, error) {
+func decodeHeader(line []byte) (*History, error) {
 	header := struct {
 		Format  string        `json:"format"`
 		Version int           `json:"version"`
 		Stopped string        `json:"stopped"`
 		End     time.Duration `json:"end_ns"`
-		Events  *int          `json:"events"`
 	}{Version: 1}
 	if err := json.Unmarshal(line, &header); err != nil {
-		return nil, nil, fmt.Errorf("want one JSON object: %w", err)
+		return nil, fmt.Errorf("want one JSON object: %w", err)
 	}
 	if header.Format != formatName || header.Version != formatVersion {
-		return nil, nil, fmt.Errorf("format %q version %d: want %q version %d", header.Format, header.Version, formatName, formatVersion)
+		return nil, fmt.Errorf("format %q version %d: want %q version %d", header.Format, header.Version, formatName, formatVersion)
 	}
 	h := &History{End: header.End}
-	return h, header.Events, parseWord("stop", stops, header.Stopped, &h.Stopped)
+	return h, parseWord("stop", stops, header.Stopped, &h.Stopped)
 }
 
 func (h *History) decodeEvent(line []byte) error {

@@ -12,13 +12,8 @@ import (
 
 // isTrace reports whether in starts with the header that --trace writes.
 func isTrace(in *textfile.Reader) bool {
-	header := firstLine(in)
+	header, _, _ := strings.Cut(strings.TrimSpace(in.Head()), "\n")
 	return strings.Contains(header, `"format"`) && strings.Contains(header, `"locksim history"`)
-}
-
-func firstLine(in *textfile.Reader) string {
-	line, _, _ := strings.Cut(strings.TrimSpace(in.Head()), "\n")
-	return line
 }
 
 // judgeTrace judges a simulator trace, which leaves nothing open to interpretation.
@@ -26,7 +21,6 @@ func (c *checkCommand) judgeTrace(in *textfile.Reader) (*checkResult, error) {
 	if len(c.files) > 1 || len(c.answers) > 0 || c.clocks > 0 {
 		return nil, usage("%s is a simulator trace: check it alone, and without --term, --clocks, --again or --failed-release", c.files[0])
 	}
-	statesLength := strings.Contains(firstLine(in), `"events"`) // Decode then checks it.
 	h, err := history.Decode(in)
 	if err != nil {
 		return nil, usage("%s: %v", c.files[0], err)
@@ -40,11 +34,7 @@ func (c *checkCommand) judgeTrace(in *textfile.Reader) (*checkResult, error) {
 	}
 	r := &checkResult{history: h, record: check.Read(h)}
 	r.verdicts = r.record.Verdict()
-	var truncated string
-	if !statesLength {
-		truncated = truncation(h)
-	}
-	switch statuses := statusesOf(&r.verdicts); {
+	switch statuses, truncated := statusesOf(&r.verdicts), truncation(h); {
 	case statuses.violated():
 		r.outcome = checkFailed
 	case truncated != "":
@@ -53,13 +43,14 @@ func (c *checkCommand) judgeTrace(in *textfile.Reader) (*checkResult, error) {
 		r.withholdPass("the run hit its event limit")
 	case !slices.ContainsFunc(h.Events, func(e history.Event) bool { return e.Outcome == history.OK || e.Kind == history.Effect }):
 		r.withholdPass("no operation succeeded in this trace, so nothing was checked")
-	case !statesLength && h.Stopped != history.Quiet:
-		r.note("This trace does not state its length, so a truncation may have gone unnoticed. Write it again with --trace to be sure.")
+	case h.Stopped != history.Quiet:
+		r.note("The run ended at its horizon, so a truncated trace would look the same. To be sure, compare the file's SHA-256 with the run's trace_sha256.")
 	}
 	return r, r.finish()
 }
 
-// truncation returns the evidence that the end of a trace is missing, or "" if there is none.
+// truncation returns the evidence that the end of a trace is missing, or "" if there is none. A trace
+// does not state its length, because users pin the hashes of its bytes.
 func truncation(h *history.History) string {
 	if len(h.Events) == 0 || h.Stopped == history.Bound {
 		return ""

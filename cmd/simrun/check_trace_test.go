@@ -29,33 +29,24 @@ func checkTrace(t *testing.T, trace string) (code int, output string) {
 	return a.main(t.Context(), []string{"check", "-"}), out.String()
 }
 
-func TestTruncatedTraceNeverPasses(t *testing.T) {
+func TestTruncatedTraceOfAFinishedRunNeverPasses(t *testing.T) {
 	t.Parallel()
-	const clients = "clients: {c1: acquire; write doc; release, c2: until 1s; acquire; work 5s; release}\n"
-	for spec, statesLength := range map[string]bool{
-		clients:                 false,
-		clients + "horizon: 3s": true,
-		clients + "schedule: at 20s clock-step c1 +1s": true,
-	} {
-		trace := traceOf(t, spec)
-		require.Equal(t, statesLength, strings.Contains(trace, `"events"`), spec)
-		code, _ := checkTrace(t, trace)
-		require.Zero(t, code, spec)
-		lines := strings.SplitAfter(strings.TrimSpace(trace), "\n")
-		for n := 1; n < len(lines); n++ {
-			code, _ := checkTrace(t, strings.Join(lines[:n], ""))
-			require.NotZero(t, code, "%d lines of %s", n, spec)
-		}
+	trace := traceOf(t, "clients: {c1: acquire; write doc; release, c2: until 1s; acquire; work 5s; release}")
+	code, _ := checkTrace(t, trace)
+	require.Zero(t, code)
+	lines := strings.SplitAfter(strings.TrimSpace(trace), "\n")
+	for n := 1; n < len(lines); n++ {
+		code, _ := checkTrace(t, strings.Join(lines[:n], ""))
+		require.NotZero(t, code, "%d lines", n)
 	}
 }
 
-func TestReleasedTraceWithoutLength(t *testing.T) {
+func TestTraceThatEndsAtItsHorizon(t *testing.T) {
 	t.Parallel()
 	trace := traceOf(t, "clients: {c1: acquire; write doc; work 5s}\nhorizon: 3s")
-	trace = regexp.MustCompile(`,"events":\d+`).ReplaceAllString(trace, "")
 	code, output := checkTrace(t, trace)
 	require.Zero(t, code)
-	require.Contains(t, output, "does not state its length")
+	require.Contains(t, output, "The run ended at its horizon")
 
 	request := regexp.MustCompile(`"verb":"request".*"peer":"doc".*\n`).FindStringIndex(trace)
 	code, output = checkTrace(t, trace[:request[1]])

@@ -18,6 +18,7 @@ type Kind struct {
 	own *regexp.Regexp
 	// generic matches the start of any file of the format. Other programs' files are replaced only
 	// if they also have one of the extensions, because a log or a scenario may start with markup.
+	// Such a name is enough for content that is not recognizably something else.
 	generic    *regexp.Regexp
 	extensions []string
 }
@@ -26,6 +27,9 @@ var ownMarkup = regexp.MustCompile(`^(<!doctype html>\s*<html lang="en"><meta ch
 	`|<!doctype html>\s*<html lang="en">\s*<head>(\s*<meta [^>]*>)*\s*<title>Porcupine</title>` +
 	`|<svg class="ls" ` +
 	`|<\?xml [^>]*>\s*<testsuites>\s*<testsuite name="simrun test )`)
+
+// valuable matches the start of a log, a scenario or another program's document, whatever its name.
+var valuable = regexp.MustCompile(`^(<\?xml|[{\[\x1f])|(?m:^(-- spec --|system:))|(?i:acquire)`)
 
 // markup matches a document whose root element, or document type, is root.
 func markup(root string) *regexp.Regexp {
@@ -60,7 +64,7 @@ func (k Kind) Guard(path string, inputs ...fs.FileInfo) error {
 		return err
 	}
 	named := slices.Contains(k.extensions, strings.ToLower(filepath.Ext(Target(path))))
-	if head == "" || k.own.MatchString(head) || named && k.generic.MatchString(head) {
+	if head == "" || k.own.MatchString(head) || named && (k.generic.MatchString(head) || !valuable.MatchString(head)) {
 		return nil
 	}
 	return fmt.Errorf("refusing to overwrite %s: it is not %s; choose another name or delete it first", path, k.name)

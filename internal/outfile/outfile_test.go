@@ -66,6 +66,8 @@ func TestGuardRefusesOtherKinds(t *testing.T) {
 		{HTML, "empty", "", true},
 		{HTML, "page", releasedPage, true},
 		{HTML, "other.html", "<!DOCTYPE html><html>", true},
+		{HTML, "stale.html", "old", true},
+		{SVG, "mine.svg", "My lock\n-- spec --\n", false},
 		{HTML, "h.log", "<!DOCTYPE html><html>oops</html>\n{}", false},
 		{HTML, "log.html", `{"time":1}`, false},
 		{SVG, "other.svg", `<?xml version="1.0"?><!-- by hand --><svg/>`, true},

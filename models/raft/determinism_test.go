@@ -56,5 +56,5 @@ func TestDeterminism(t *testing.T) {
 		require.Equal(t, restless(t, kept, 0), restless(t, kept, 0))
 	}
 	require.Len(t, seen, seeds, "each seed makes a run of its own")
-	require.Equal(t, "2d372a1330b398af", restless(t, kept, 0))
+	require.Equal(t, "27008600a32e70ec", restless(t, kept, 0))
 }
