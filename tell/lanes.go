@@ -100,8 +100,8 @@ func (l *lane) after(pos int, at time.Duration) string {
 	return idle
 }
 
-// labels are the heads of the lanes: the clients' names, or only the last letter
-// of each where many clients take too much room.
+// labels are the heads of the lanes: the clients' names or, where they take too much room,
+// the last letter of each before the ending that all share.
 func (l *lanes) labels() []string {
 	const most = 24
 	width := 0
@@ -113,11 +113,23 @@ func (l *lanes) labels() []string {
 	if width <= most {
 		return labels
 	}
+	suffix := commonSuffix(labels)
 	for i, c := range labels {
-		r := []rune(c)
+		r := []rune(strings.TrimSuffix(c, suffix))
 		labels[i] = string(r[len(r)-1])
 	}
 	return labels
+}
+
+// commonSuffix returns the longest ending of all names that leaves something of each.
+func commonSuffix(names []string) string {
+	for at := range names[0] {
+		suffix := names[0][at:]
+		if len(names) > 1 && !slices.ContainsFunc(names, func(name string) bool { return name == suffix || !strings.HasSuffix(name, suffix) }) {
+			return suffix
+		}
+	}
+	return ""
 }
 
 // row is all lanes after the event at pos, at instant at.

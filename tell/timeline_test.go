@@ -232,6 +232,14 @@ func TestManyClientsGetNarrowLanes(t *testing.T) {
 	require.Contains(t, s.lines(t)[0], " 0 1 2 3 4 5 6 7 8 9 0 1  who ")
 }
 
+func TestNarrowLanesIgnoreASharedEnding(t *testing.T) {
+	var s script
+	for _, name := range []string{"billing-a/app.log", "billing-b/app.log"} {
+		s.attempt(name, 0, 0, history.Refused, 0)
+	}
+	require.Contains(t, s.lines(t)[0], " a b  who ")
+}
+
 func TestFaults(t *testing.T) {
 	for _, c := range []struct {
 		who, peer, value, why, want, over string

@@ -70,7 +70,7 @@ func TestCheckExplainsItsInput(t *testing.T) {
 func TestCheckPictures(t *testing.T) {
 	for file, want := range map[string]string{
 		"colour-in-names.jsonl": `w1\x1b[31m`, "newline-in-names.jsonl": `w1\npromise`,
-		"quiet-long.jsonl": "w1", "invokes-only.jsonl": "The result is unknown",
+		"quiet-long.jsonl": "w1", "invokes-only.jsonl": "The result is unknown", "again-counts.jsonl": "Inconclusive: 1 possible incident",
 	} {
 		path := filepath.Join(t.TempDir(), "out.svg")
 		_, output := checkSample(t, file, "--svg", path)
