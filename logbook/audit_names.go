@@ -6,6 +6,7 @@ import (
 	"hash/maphash"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
 )
@@ -15,7 +16,10 @@ var lockPrefixes = []string{"lock:", "locks:", "lock/", "locks/", "/locks/"}
 
 // plainName removes the differences that a reader of two lock names would overlook.
 func plainName(name string) string {
-	name = strings.Trim(strings.ToLower(norm.NFKC.String(name)), ` .,"'`)
+	if strings.ContainsFunc(name, func(c rune) bool { return c >= utf8.RuneSelf }) {
+		name = norm.NFKC.String(name)
+	}
+	name = strings.TrimFunc(strings.ToLower(name), func(c rune) bool { return c == ' ' || c == '.' || c == ',' || c == '"' || c == '\'' })
 	for _, prefix := range lockPrefixes {
 		name = strings.TrimPrefix(name, prefix)
 	}
@@ -47,6 +51,9 @@ func (a *auditor) auditLockNames() {
 
 // similarLocks returns, by lock, some others with the same plain name.
 func (l *Log) similarLocks() map[nameID][]nameID {
+	if !slices.ContainsFunc(l.operations, func(o operation) bool { return o.verb == acquire && plainName(l.names[o.lock]) != l.names[o.lock] }) {
+		return nil
+	}
 	// Sorted hashes take far less memory than a map of a million names.
 	type hashed struct {
 		hash uint64

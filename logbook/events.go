@@ -75,6 +75,20 @@ func eventKey(name string) string {
 // parseEvent reads an operation or an event name, and reports whether the name alone shows that it
 // is about a lock.
 func (s *schema) parseEvent(text string) (e event, namesLock bool) {
+	if last := &s.lastEvent; text != last.text { // Several steps ask about each record.
+		last.text = text
+		last.event, last.namesLock = s.lookUpEvent(text)
+	}
+	return s.lastEvent.event, s.lastEvent.namesLock
+}
+
+type parsedEvent struct {
+	text      string
+	event     event
+	namesLock bool
+}
+
+func (s *schema) lookUpEvent(text string) (e event, namesLock bool) {
 	if defined, ok := s.definition(text); ok {
 		return defined, true
 	}

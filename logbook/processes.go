@@ -204,8 +204,11 @@ func captureHint(hasText bool) string {
 
 // hasText reports whether v starts with text outside its fields, in which a name may stand.
 func (v view) hasText() bool {
+	if !v.isLine() {
+		return v.Prefix != ""
+	}
 	firstWord, _, _ := strings.Cut(v.Text, " ")
-	return v.Prefix != "" || v.isLine() && !strings.Contains(firstWord, "=")
+	return !strings.Contains(firstWord, "=")
 }
 
 func processFlag(keys []string) string {

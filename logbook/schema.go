@@ -82,6 +82,8 @@ type schema struct {
 	// patterns are the definitions that have placeholders, longest first.
 	patterns []messagePattern
 	captures []capture
+	// lastEvent is the latest result of parseEvent.
+	lastEvent parsedEvent
 	// layouts caches the assignment for each sequence of keys, of which a log has few.
 	layouts   map[string]*layout
 	signature []byte
