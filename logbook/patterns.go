@@ -82,12 +82,11 @@ func (p *messagePattern) match(v view, text string) (view, bool) {
 	if match == nil {
 		return v, false
 	}
-	record := *v.Record
-	record.Fields = slices.Clip(record.Fields)
+	var fields []logfile.Field
 	for i, key := range p.matcher.SubexpNames()[1:] {
-		record.Fields = append(record.Fields, logfile.Field{Key: key, Value: trimPunctuation(match[i+1])})
+		fields = append(fields, logfile.Field{Key: key, Value: trimPunctuation(match[i+1])})
 	}
-	return v.schema.view(&record), true
+	return v.with(fields), true
 }
 
 // matchPattern returns v with the fields that the first matching pattern captures, and the name of

@@ -40,7 +40,7 @@ func keyword[T any](words map[string]T, text string) T {
 
 // parseRecord adds the entries that a record contains. An unrelated record adds none.
 func (r *reader) parseRecord(record *logfile.Record) error {
-	v := r.schema.view(record).withCaptures()
+	v := r.schema.view(record).withLiterals().withCaptures()
 	isLockRecord := record.Err == nil && v.isLockRecord()
 	if !isLockRecord {
 		if isEnvelope, err := r.parseLists(v); isEnvelope {

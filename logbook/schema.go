@@ -160,6 +160,13 @@ func (s *schema) view(record *logfile.Record) view {
 	return view{record, l, s}
 }
 
+// with returns a view of v's record with more fields.
+func (v view) with(fields []logfile.Field) view {
+	record := *v.Record
+	record.Fields = slices.Concat(record.Fields, fields)
+	return v.schema.view(&record)
+}
+
 func (s *schema) newLayout(fields []logfile.Field) *layout {
 	l := &layout{explicit: make([]bool, len(fields))}
 	keys, indexOf := make([]string, len(fields)), map[string]int{}
@@ -208,6 +215,12 @@ var detailGroups = []string{"lock.", "lease.", "data.", "details.", "attributes.
 func (s *schema) addNestedDetails(l *layout, outer string, keys []string, indexOf map[string]int) {
 	for _, role := range [...]role{lockField, resourceField, termField, tokenField, permitsField} {
 		for _, group := range detailGroups {
+			// A job may have a TTL or permits of its own.
+			isAboutLock := group == "lock." || group == "lease." ||
+				slices.ContainsFunc(l.candidates[lockField], func(i int) bool { return strings.HasPrefix(keys[i], outer+group) })
+			if !isAboutLock && (role == termField || role == permitsField) {
+				continue
+			}
 			for _, name := range s.keys[role] {
 				if i, ok := indexOf[outer+group+name]; ok && !isGroup(keys, i) && !slices.Contains(l.candidates[role], i) {
 					l.candidates[role], l.guessed = append(l.candidates[role], i), append(l.guessed, i)

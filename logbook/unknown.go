@@ -64,6 +64,9 @@ func (r *reader) noteUnknownMessage(v view, message string) {
 	if strings.Contains(message, `{"`) || strings.Contains(message, "=") && lock+v.get(processField) == "" {
 		return // It wraps another record, which has been examined.
 	}
+	if slices.ContainsFunc(v.Literals, isMetric) {
+		return
+	}
 	if lock != "" && message != "" {
 		addOnce(&r.unknown.names, strings.Clone(message))
 	}

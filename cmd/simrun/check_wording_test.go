@@ -24,6 +24,8 @@ func TestCheckSentences(t *testing.T) {
 		{"messages, then records", `0 a msg="locked it"; 1 a msg="lock released"; 3 b acquired; 4 b released; 6 a acquired`, "--event locked_it=acquired", "0"},
 		{"a quoted event", insideHold("1 b msg=received payload.event=lock_acquired payload.lock=x"), "--event received=", "0"},
 		{"a nested token", "0 a acquired lock=x lease.token=9; 1 a released lock=x; 2 b acquired lock=x lease.token=1", "", "1 token-order"},
+		{"the permits of a job", "0 a acquired lock=x data.permits=9; 1 b acquired lock=x data.permits=9; 2 b released lock=x", "", "1 overlap"},
+		{"nested permits", "0 a acquired data.lock=x data.permits=9; 1 b acquired data.lock=x data.permits=9; 2 b released lock=x", "", "0"},
 		{"a marker's token", "0 a lock: acquired x token=9; 1 a lock: released x; 2 b lock: acquired x token=1", "", "1 token-order"},
 		{"a marker's token, ignored", "0 a lock: acquired x token=9; 1 a lock: released x; 2 b lock: acquired x token=1", "--field token=", "0"},
 		{"an operation of the job", insideHold(`1 b msg="lock acquired" lock=x action=write`), "", "1 overlap"},

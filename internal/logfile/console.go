@@ -20,7 +20,7 @@ func (r *Record) ConsoleMessage() string {
 	head := r.Prefix
 	if r.Format == Logfmt || r.Format == Text {
 		var hasPairs bool
-		if head, _, hasPairs = strings.Cut(r.outsideLiterals, "="); hasPairs {
+		if head, _, hasPairs = strings.Cut(r.OutsideLiterals, "="); hasPairs {
 			head = head[:strings.LastIndexAny(head, " \t")+1]
 		}
 	}

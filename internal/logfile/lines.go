@@ -79,15 +79,14 @@ func objectStart(line string) int {
 	}
 }
 
-// visitText visits a line of text with the fields that it has, as logfmt or in printed objects.
+// visitText visits a line of text with the logfmt fields and the literals that it has.
 func (s *scanner) visitText(line string) error {
 	r := s.newRecord(Text, line)
 	r.Unterminated = s.unterminated
-	line = r.addLiterals(line)
-	if r.outsideLiterals = line; len(r.Fields) == 0 && !strings.Contains(line, "=") {
+	line = r.cutLiterals(line)
+	if r.OutsideLiterals = line; !strings.Contains(line, "=") {
 		return s.visit(r)
 	}
-	inLiterals := len(r.Fields)
 	decoder := logfmt.NewDecoderSize(strings.NewReader(line), len(line)+1)
 	for decoder.ScanRecord() {
 		for decoder.ScanKeyval() {
@@ -98,9 +97,9 @@ func (s *scanner) visitText(line string) error {
 	}
 	r.Format, r.Err = Logfmt, decoder.Err()
 	if (r.Err != nil || strings.Contains(line, "='")) && strings.Count(line, `"`)%2 == 0 {
-		r.Fields, r.Err = append(r.Fields[:inLiterals], looseFields(line)...), nil
+		r.Fields, r.Err = looseFields(line), nil
 	}
-	for i := inLiterals; i < len(r.Fields); i++ { // Java programs often write "a=1, b=2".
+	for i := range r.Fields { // Java programs often write "a=1, b=2".
 		r.Fields[i].Value = strings.TrimSuffix(r.Fields[i].Value, ",")
 	}
 	return s.visit(r)

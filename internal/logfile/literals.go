@@ -3,6 +3,7 @@ package logfile
 import (
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 // A literal is an object as a language or a log pattern prints it. None of these has a specification:
@@ -12,35 +13,57 @@ import (
 //	{lock=a, ttl=30}           Java; also in round or square brackets, and without commas
 //	map[lock:a ttl:30]         Go; also {Lock:a TTL:30}
 
-// addLiterals adds the fields of the literals in a line, and returns the line with a tab in place of
-// each. A literal that is quoted, or is the value of a logfmt field, stays part of that value.
-func (r *Record) addLiterals(line string) string {
+// Literal is an object that is printed in a line of text. It may be the record, add to it, or be about
+// something else, so its fields are kept apart from those of the line.
+type Literal struct {
+	// Type is the text before the opening bracket, such as "Job" or "print(", or "".
+	Type   string
+	Fields []Field
+	// After is the rest of the line.
+	After string
+}
+
+// cutLiterals fills r.Literals, and returns the line with a tab in place of each. A literal that is
+// quoted stays as it is, and one that is the value of a logfmt field keeps only its first pair.
+func (r *Record) cutLiterals(line string) string {
 	if !strings.ContainsAny(line, "{[(") {
 		return line
 	}
 	var outside strings.Builder
-	copied, inValue := 0, false
+	copied, word, inValue := 0, 0, false
 	for i := 0; i < len(line); i++ {
 		switch c := line[i]; {
 		case c == '"', c == '\'' && i > 0 && line[i-1] == '=':
 			i += quotedLength(line[i:]) - 1
-		case c == '=' || isBlank(c):
-			inValue = c == '='
-		case inValue || !isOpener(c):
-		default:
-			separator := literalSeparator(line[i:], strings.HasSuffix(line[:i], "map"))
-			if separator == 0 {
+		case c == '=':
+			inValue = true
+		case isBlank(c):
+			word, inValue = i+1, false
+		case isOpener(c):
+			literal := Literal{Type: strings.TrimPrefix(line[word:i], "&")}
+			separator := literalSeparator(line[i:], literal.Type == "map")
+			if separator == 0 || inValue && separator != '=' {
 				continue
 			}
-			before := len(r.Fields)
-			length, closed := r.addLiteral("", line[i:], separator)
+			length, closed := literal.parse("", line[i:], separator)
 			if !closed {
-				r.Fields, i = r.Fields[:before], len(line) // Trying every later bracket would be quadratic.
+				i = len(line) // Trying every later bracket would be quadratic.
 				continue
 			}
-			outside.WriteString(line[copied:i] + "\t")
-			copied = i + length
-			i = copied - 1
+			end := i + length
+			if inValue {
+				word = i + strings.IndexAny(line[i:end]+" ", ", \t\n")
+			} else {
+				if literal.After = line[end:]; literal.Type == "map" || !strings.ContainsFunc(literal.Type, unicode.IsLetter) || strings.HasSuffix(literal.Type, ":") {
+					literal.Type, word = "", i
+				}
+				r.Literals = append(r.Literals, literal)
+			}
+			if word < end {
+				outside.WriteString(line[copied:word] + "\t")
+				copied = end
+			}
+			word, i = end, end-1
 		}
 	}
 	if copied == 0 {
@@ -59,8 +82,8 @@ func literalSeparator(text string, isGoMap bool) byte {
 	return 0
 }
 
-// addLiteral adds the fields of the literal with which text starts, and returns its length.
-func (r *Record) addLiteral(prefix, text string, separator byte) (length int, closed bool) {
+// parse adds the fields of the literal with which text starts, and returns its length.
+func (l *Literal) parse(prefix, text string, separator byte) (length int, closed bool) {
 	for rest := text[1:]; ; {
 		if rest = strings.TrimLeft(rest, ",; \t\n"); rest != "" && isCloser(rest[0]) {
 			return len(text) - len(rest) + 1, true
@@ -71,9 +94,9 @@ func (r *Record) addLiteral(prefix, text string, separator byte) (length int, cl
 		}
 		end := 1 + valueLength(afterKey[1:], separator)
 		value := strings.TrimSpace(afterKey[1:end])
-		r.Fields, rest = append(r.Fields, Field{prefix + key, unquote(value)}), afterKey[end:]
+		l.Fields, rest = append(l.Fields, Field{prefix + key, unquote(value)}), afterKey[end:]
 		if strings.HasPrefix(value, "{") && len(prefix+key) <= maxGroupKey && literalSeparator(value, false) == separator {
-			r.addLiteral(prefix+key+".", value, separator)
+			l.parse(prefix+key+".", value, separator)
 		}
 	}
 }

@@ -58,10 +58,11 @@ type Record struct {
 	Err error
 	// Unterminated reports that the file ends in this record, which may have been cut short.
 	Unterminated bool
+	// Literals are the objects that are printed in a line of text, and OutsideLiterals is the rest of it.
+	Literals        []Literal
+	OutsideLiterals string
 
-	// outsideLiterals is a line of text without its printed objects.
-	outsideLiterals string
-	open            openObjects
+	open openObjects
 }
 
 // Get returns the value of the field with exactly this key, or "".
