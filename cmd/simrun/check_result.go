@@ -224,8 +224,7 @@ func (c *checkCommand) savePictures(r *checkResult) error {
 	}
 	switch {
 	case r.outcome == checkInconclusive:
-		run.Picture.Title = "The result is unknown: " + r.conclusion() + "."
-		run.Picture.Caveat = "Inconclusive: " + r.conclusion() + "." // An SVG does not display its title.
+		run.Picture.Title, run.Picture.Caveat = "The result is unknown.", "Inconclusive: "+r.conclusion()+"."
 	case r.outcome == checkFailed && !statusesOf(&drawn).violated():
 		run.Picture.Title = "The log has " + r.conclusion() + "; this excerpt shows only part of the cause."
 	}
