@@ -1,6 +1,7 @@
 package logbook
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -51,9 +52,11 @@ func (v view) withLiterals() view {
 
 // isMetric reports whether a literal holds the labels of a sample such as lock_total{op="release"} 12.
 func isMetric(literal logfile.Literal) bool {
-	value := strings.TrimSpace(literal.After)
-	return literal.Type != "" && value != "" && isDigits(value[:1])
+	return literal.Type != "" && sampleValue.MatchString(literal.After)
 }
+
+// sampleValue matches the value of a sample and its optional timestamp.
+var sampleValue = regexp.MustCompile(`^ [-+]?\d[\d.e+-]*( \d+)?$`)
 
 func (v view) hasLockMessage() bool {
 	e, namesLock := v.schema.parseEvent(v.schema.eventNameIn(v.message()))

@@ -28,6 +28,7 @@ func TestAGrantInAnyFormIsNoticed(t *testing.T) {
 		`$T DEBUG Locked account 7`:                                "",
 		`$T INFO connection acquired from pool`:                    "",
 		`$T INFO lock acquired`:                                    "unknown-event",
+		`ctx(req=7) $T took over lock inv`:                         "unknown-event",
 		`took over lock inv`:                                       "unknown-event",
 		`{"time":1769825580000,"msg":"took over lock inv"}`:        "unknown-event",
 		`{"time":1769825570600,"msg":"took over lock inv"}`:        "",
