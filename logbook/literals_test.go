@@ -57,3 +57,15 @@ func TestARecordAfterALockMessageIsNoEcho(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, 2, l.Lines)
 }
+
+func TestAnObjectOfAnotherTypeHasNoDetails(t *testing.T) {
+	l, err := readText(Options{}, withTime(`[pod/w1/app] $T Lock acquired File(path=/a, mode=r, permits=9)`))
+	require.NoError(t, err)
+	assert.True(t, l.operations[0].isMutex())
+}
+
+func TestAQuotedLoggingCallIsNoRecord(t *testing.T) {
+	l, err := readText(Options{}, withTime(heldByW1, `    lock_log.info({'event': 'lock_released', 'lock': name})`))
+	require.NoError(t, err)
+	assert.Equal(t, 1, l.Lines)
+}

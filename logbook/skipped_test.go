@@ -107,3 +107,19 @@ func TestLokiReturnsTheNewestLineFirst(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, cleanLog(t).History(Reading{}), l.History(Reading{}))
 }
+
+func TestAnObjectThatTheFileCutsOffGetsANote(t *testing.T) {
+	l, err := readText(Options{}, withTime(heldByW1, "$T {", "  process: 'w2',")+"  f: 'acquire',")
+	require.NoError(t, err)
+	assert.Equal(t, "cut-off", anomalyKinds(l))
+}
+
+func TestAWrappedFieldWithoutItsObjectIsDamage(t *testing.T) {
+	_, err := readText(Options{}, withTime(heldByW1, `{"log":"  f: 'write',\n","stream":"stdout"}`))
+	assert.ErrorContains(t, err, "line 2: damaged lock record")
+}
+
+func TestAStrayQuoteInTSVSwallowsNoRows(t *testing.T) {
+	_, err := readText(Options{}, withTime("time\tprocess\ttype\tf\terror", "$T\tw1\tok\tacquire\t\"oops", "$T\tw2\tok\tacquire\t"))
+	assert.ErrorContains(t, err, "quoted-field")
+}
