@@ -11,7 +11,7 @@ import (
 
 	. "locksim/check"
 	"locksim/history"
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"locksim/history"
-	"locksim/internal/intern"
+	"locksim/internal/base/intern"
 )
 
 // none is the position of an event that never happened.

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"locksim/clock"
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"locksim/clock"
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 )
 
 // TestTimelineIsASortedSlice holds a timeline against the plainest one there is:

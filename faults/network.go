@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"locksim/internal/inject"
+	"locksim/internal/simulator/inject"
 	"locksim/sim"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"locksim/internal/inject"
+	"locksim/internal/simulator/inject"
 	"locksim/sim"
 )
 

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"locksim/faults"
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 )
 
 // A schedule is written a fault a line, and prints in one canonical way.

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 )
 
 // What encoding/json writes of them.

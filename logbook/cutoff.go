@@ -3,7 +3,7 @@ package logbook
 import (
 	"strings"
 
-	"locksim/internal/logfile"
+	"locksim/internal/logs/logfile"
 )
 
 // cutOffLine is the incomplete last line of a file, whose remains may be those of a grant.

@@ -7,8 +7,8 @@ import (
 	"regexp"
 	"strings"
 
-	"locksim/internal/logfile"
-	"locksim/internal/marker"
+	"locksim/internal/base/marker"
+	"locksim/internal/logs/logfile"
 )
 
 var (

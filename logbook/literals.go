@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"locksim/internal/logfile"
-	"locksim/internal/marker"
+	"locksim/internal/base/marker"
+	"locksim/internal/logs/logfile"
 )
 
 // An object that is printed in a line may be the lock record, the details of a lock message, or a job

@@ -19,8 +19,8 @@ import (
 	"strings"
 	"time"
 
-	"locksim/internal/escape"
-	"locksim/internal/intern"
+	"locksim/internal/base/escape"
+	"locksim/internal/base/intern"
 )
 
 // Log is one or more parsed logs, merged by time.

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"locksim/internal/marker"
+	"locksim/internal/base/marker"
 )
 
 // hasMarkerInText reports whether the line itself, rather than one of its fields, is a marker.

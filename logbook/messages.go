@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"locksim/internal/escape"
-	"locksim/internal/marker"
+	"locksim/internal/base/escape"
+	"locksim/internal/base/marker"
 )
 
 // Many services have no field for the operation, and log a message such as "lock acquired". Others

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"locksim/internal/logfile"
-	"locksim/internal/marker"
+	"locksim/internal/base/marker"
+	"locksim/internal/logs/logfile"
 )
 
 // Collectors and log services wrap what a program wrote in records of their own.

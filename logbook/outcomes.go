@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"locksim/internal/logfile"
+	"locksim/internal/logs/logfile"
 )
 
 var (

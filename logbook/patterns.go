@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"locksim/internal/logfile"
+	"locksim/internal/logs/logfile"
 )
 
 // messagePattern recognizes a free-text message, such as "Acquired lock {lock} after *".

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"locksim/internal/escape"
-	"locksim/internal/logfile"
-	"locksim/internal/textfile"
+	"locksim/internal/base/escape"
+	"locksim/internal/base/textfile"
+	"locksim/internal/logs/logfile"
 )
 
 const (

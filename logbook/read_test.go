@@ -18,8 +18,8 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"locksim/check"
-	"locksim/internal/fuzzseed"
-	"locksim/internal/logfile"
+	"locksim/internal/logs/logfile"
+	"locksim/internal/testing/fuzzseed"
 )
 
 const cleanLine = `{"time":"$TIME","process":"$WHO","type":"$TYPE","f":"$F","lock":"café","term":"30s"}` + "\n"

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"locksim/internal/logfile"
-	"locksim/internal/marker"
+	"locksim/internal/base/marker"
+	"locksim/internal/logs/logfile"
 )
 
 var (

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"locksim/internal/logfile"
+	"locksim/internal/logs/logfile"
 )
 
 var (

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"locksim/internal/escape"
+	"locksim/internal/base/escape"
 )
 
 // Equal times prove nothing about order, so the verdicts cannot see an overlap within one tick of the

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"locksim/internal/logfile"
+	"locksim/internal/logs/logfile"
 )
 
 // role is the meaning of a field.

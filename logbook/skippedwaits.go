@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"locksim/internal/escape"
+	"locksim/internal/base/escape"
 )
 
 // skippedWait is an unrecognized event such as "lock_wait". It may start an acquire, or report how

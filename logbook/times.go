@@ -11,7 +11,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"locksim/internal/logfile"
+	"locksim/internal/logs/logfile"
 )
 
 // timestamp is a time in nanoseconds, with how much the log said about it.

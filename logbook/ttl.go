@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"locksim/internal/logfile"
-	"locksim/internal/marker"
+	"locksim/internal/base/marker"
+	"locksim/internal/logs/logfile"
 )
 
 // ttlOf returns the TTL of a record, or 0 if it has none.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"locksim/internal/limits"
-	"locksim/internal/logfile"
+	"locksim/internal/base/limits"
+	"locksim/internal/logs/logfile"
 )
 
 // maxSpan bounds the length of a log and of a TTL, so that their sum cannot overflow.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"locksim/internal/escape"
+	"locksim/internal/base/escape"
 	"locksim/tell"
 )
 

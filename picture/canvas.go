@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"locksim/internal/escape"
+	"locksim/internal/base/escape"
 	"locksim/tell"
 )
 

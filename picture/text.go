@@ -3,7 +3,7 @@ package picture
 import (
 	"fmt"
 
-	"locksim/internal/escape"
+	"locksim/internal/base/escape"
 	"locksim/tell"
 )
 

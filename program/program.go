@@ -14,7 +14,7 @@ import (
 	"io"
 	"slices"
 
-	"locksim/internal/process"
+	"locksim/internal/harness/process"
 	"locksim/sim"
 	"locksim/trial"
 )

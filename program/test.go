@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"locksim/internal/escape"
-	"locksim/internal/explore"
-	"locksim/internal/testreport"
+	"locksim/internal/base/escape"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/testreport"
 	"locksim/models"
 	"locksim/models/resource"
 	"locksim/search"

@@ -4,7 +4,7 @@ import (
 	"io"
 
 	"locksim/check"
-	"locksim/internal/linearizability"
+	"locksim/internal/simulator/linearizability"
 	"locksim/scenarios"
 	"locksim/search"
 	"locksim/trial"

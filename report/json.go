@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"locksim/check"
-	"locksim/internal/linearizability"
+	"locksim/internal/simulator/linearizability"
 	"locksim/scenarios"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"locksim/internal/escape"
-	"locksim/internal/linearizability"
-	"locksim/internal/steps"
+	"locksim/internal/base/escape"
+	"locksim/internal/simulator/linearizability"
+	"locksim/internal/simulator/steps"
 	"locksim/scenarios"
 	"locksim/tell"
 	"locksim/trial"

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"locksim/internal/steps"
+	"locksim/internal/simulator/steps"
 	"locksim/picture"
 	"locksim/tell"
 	"locksim/trial"

@@ -6,8 +6,8 @@ import (
 	"io"
 	"strings"
 
-	"locksim/internal/linearizability"
-	"locksim/internal/steps"
+	"locksim/internal/simulator/linearizability"
+	"locksim/internal/simulator/steps"
 	"locksim/scenarios"
 	"locksim/tell"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"locksim/internal/textfile"
+	"locksim/internal/base/textfile"
 	"locksim/trial"
 )
 

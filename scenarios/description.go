@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"locksim/internal/spelling"
+	"locksim/internal/base/spelling"
 )
 
 // A looseLine stands where free text is allowed, but has the form of an expectation. Taking it for

@@ -11,7 +11,7 @@ import (
 	"locksim/check"
 	"locksim/faults"
 	"locksim/history"
-	"locksim/internal/fuzzseed"
+	"locksim/internal/testing/fuzzseed"
 	"locksim/scenarios"
 	"locksim/tell"
 	"locksim/trial"

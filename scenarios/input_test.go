@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 	"locksim/scenarios"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"locksim/internal/textfile"
+	"locksim/internal/base/textfile"
 )
 
 // A saved file states its format in a comment, which earlier releases also accept. A file without

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/check"
-	"locksim/internal/realredis"
+	"locksim/internal/testing/realredis"
 	"locksim/scenarios"
 	"locksim/trial"
 )

@@ -16,7 +16,7 @@ import (
 
 	"locksim/check"
 	"locksim/history"
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 	"locksim/report"
 	"locksim/scenarios"
 	"locksim/tell"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"locksim/internal/textfile"
+	"locksim/internal/base/textfile"
 	"locksim/trial"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/goccy/go-yaml/lexer"
 	yamltoken "github.com/goccy/go-yaml/token"
 
-	"locksim/internal/escape"
+	"locksim/internal/base/escape"
 )
 
 var (

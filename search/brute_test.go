@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/history"
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 	"locksim/models"
 	"locksim/models/lease"
 	"locksim/models/redis"

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 )
 
 // The example module with a bug in its lock: its test fails as docs/RUNS.md shows, the line that it

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"locksim/check"
-	"locksim/internal/outfile"
-	"locksim/internal/textfile"
+	"locksim/internal/base/outfile"
+	"locksim/internal/base/textfile"
 	"locksim/trial"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"locksim/internal/limits"
+	"locksim/internal/base/limits"
 	"locksim/trial"
 )
 

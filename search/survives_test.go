@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/check"
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 	"locksim/models/catalog"
 	"locksim/search"
 	"locksim/trial"

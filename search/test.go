@@ -14,7 +14,7 @@ import (
 	"locksim/check"
 	"locksim/faults"
 	"locksim/history"
-	"locksim/internal/outfile"
+	"locksim/internal/base/outfile"
 	"locksim/models"
 	"locksim/models/lease"
 	"locksim/models/resource"

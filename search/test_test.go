@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/clock"
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 	"locksim/models"
 	"locksim/models/redis"
 	"locksim/search"

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"locksim/history"
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 	"locksim/sim"
 )
 

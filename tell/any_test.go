@@ -9,7 +9,7 @@ import (
 
 	"locksim/check"
 	"locksim/history"
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 	"locksim/tell"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"locksim/check"
-	"locksim/internal/escape"
+	"locksim/internal/base/escape"
 )
 
 // lanes are the columns that show who believes: one for each client.

@@ -2,7 +2,7 @@ package tell
 
 import (
 	"locksim/check"
-	"locksim/internal/linearizability"
+	"locksim/internal/simulator/linearizability"
 )
 
 // linearizability writes porcupine's answer, given the promise verdict on the same history.

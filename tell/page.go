@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"locksim/internal/escape"
+	"locksim/internal/base/escape"
 )
 
 // Options are how a text is laid out. The zero value is plain text.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"locksim/history"
-	"locksim/internal/escape"
+	"locksim/internal/base/escape"
 )
 
 // mark is the sign in front of a line.

@@ -8,7 +8,7 @@ import (
 
 	"locksim/check"
 	"locksim/history"
-	"locksim/internal/linearizability"
+	"locksim/internal/simulator/linearizability"
 )
 
 // item is one breach, window or harm.

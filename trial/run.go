@@ -13,7 +13,7 @@ import (
 
 	"locksim/check"
 	"locksim/history"
-	"locksim/internal/inject"
+	"locksim/internal/simulator/inject"
 	"locksim/models"
 	"locksim/sim"
 	"locksim/tell"

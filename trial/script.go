@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"locksim/internal/steps"
+	"locksim/internal/simulator/steps"
 )
 
 // Script is the workload of one client, as a list of steps:

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/check"
-	"locksim/internal/meet"
+	"locksim/internal/testing/meet"
 	"locksim/models"
 	"locksim/models/redis"
 	"locksim/sim"

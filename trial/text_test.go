@@ -11,7 +11,7 @@ import (
 
 	"locksim/clock"
 	"locksim/faults"
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 	"locksim/models"
 	"locksim/models/lease"
 	"locksim/models/redis"

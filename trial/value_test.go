@@ -12,7 +12,7 @@ import (
 
 	"locksim/check"
 	"locksim/faults"
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 	"locksim/models"
 	"locksim/models/redis"
 	"locksim/models/resource"

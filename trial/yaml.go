@@ -11,7 +11,7 @@ import (
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 
-	"locksim/internal/limits"
+	"locksim/internal/base/limits"
 )
 
 // The limits of a spec. The YAML parser needs quadratic memory for deep nesting and long keys, and

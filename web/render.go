@@ -4,7 +4,7 @@ import (
 	"io"
 	"strings"
 
-	"locksim/internal/escape"
+	"locksim/internal/base/escape"
 )
 
 // render executes a template. html/template leaves control characters as they are, so they are

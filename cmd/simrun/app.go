@@ -10,9 +10,9 @@ import (
 
 	"golang.org/x/term"
 
-	"locksim/internal/escape"
-	"locksim/internal/linearizability"
-	"locksim/internal/protocol/postgres"
+	"locksim/internal/base/escape"
+	"locksim/internal/harness/protocol/postgres"
+	"locksim/internal/simulator/linearizability"
 	"locksim/report"
 	"locksim/tell"
 )

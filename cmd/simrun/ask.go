@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"locksim/internal/escape"
-	"locksim/internal/outfile"
+	"locksim/internal/base/escape"
+	"locksim/internal/base/outfile"
 	"locksim/models"
 	"locksim/models/option"
 	"locksim/models/resource"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"locksim/internal/linearizability"
+	"locksim/internal/simulator/linearizability"
 	"locksim/models"
 	"locksim/models/catalog"
 	"locksim/models/option"

@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"locksim/internal/escape"
-	"locksim/internal/memlimit"
-	"locksim/internal/textfile"
+	"locksim/internal/base/escape"
+	"locksim/internal/base/memlimit"
+	"locksim/internal/base/textfile"
 	"locksim/logbook"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"locksim/check"
-	"locksim/internal/jsonstream"
-	"locksim/internal/linearizability"
+	"locksim/internal/base/jsonstream"
+	"locksim/internal/simulator/linearizability"
 	"locksim/logbook"
 	"locksim/tell"
 )

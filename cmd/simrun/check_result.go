@@ -9,7 +9,7 @@ import (
 
 	"locksim/check"
 	"locksim/history"
-	"locksim/internal/linearizability"
+	"locksim/internal/simulator/linearizability"
 	"locksim/logbook"
 	"locksim/picture"
 	"locksim/tell"

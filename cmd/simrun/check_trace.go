@@ -6,8 +6,8 @@ import (
 
 	"locksim/check"
 	"locksim/history"
-	"locksim/internal/escape"
-	"locksim/internal/textfile"
+	"locksim/internal/base/escape"
+	"locksim/internal/base/textfile"
 )
 
 // isTrace reports whether in starts with the header that --trace writes.

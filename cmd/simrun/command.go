@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"locksim/internal/spelling"
+	"locksim/internal/base/spelling"
 )
 
 // brief is what simrun alone says.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"locksim/internal/steps"
+	"locksim/internal/simulator/steps"
 	"locksim/report"
 	"locksim/search"
 	"locksim/tell"

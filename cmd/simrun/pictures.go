@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"locksim/internal/outfile"
+	"locksim/internal/base/outfile"
 	"locksim/picture"
 	"locksim/web"
 )

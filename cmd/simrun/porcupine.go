@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"locksim/check"
-	"locksim/internal/escape"
-	"locksim/internal/linearizability"
-	"locksim/internal/outfile"
+	"locksim/internal/base/escape"
+	"locksim/internal/base/outfile"
+	"locksim/internal/simulator/linearizability"
 	"locksim/web"
 )
 

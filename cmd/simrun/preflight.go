@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"locksim/internal/limits"
-	"locksim/internal/outfile"
+	"locksim/internal/base/limits"
+	"locksim/internal/base/outfile"
 )
 
 // inputFlags are the flags that name a file to read.

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"locksim/internal/escape"
-	"locksim/internal/process"
+	"locksim/internal/base/escape"
+	"locksim/internal/harness/process"
 	"locksim/trial"
 )
 

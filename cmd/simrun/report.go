@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"locksim/internal/outfile"
+	"locksim/internal/base/outfile"
 	"locksim/report"
 )
 

@@ -11,9 +11,9 @@ import (
 
 	"locksim/faults"
 	"locksim/history"
-	"locksim/internal/limits"
-	"locksim/internal/outfile"
-	"locksim/internal/textfile"
+	"locksim/internal/base/limits"
+	"locksim/internal/base/outfile"
+	"locksim/internal/base/textfile"
 	"locksim/report"
 	"locksim/scenarios"
 	"locksim/trial"

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"locksim/internal/spelling"
-	"locksim/internal/textfile"
+	"locksim/internal/base/spelling"
+	"locksim/internal/base/textfile"
 	"locksim/scenarios"
 )
 

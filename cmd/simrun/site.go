@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"locksim/internal/outfile"
+	"locksim/internal/base/outfile"
 	"locksim/models"
 	"locksim/models/catalog"
 	"locksim/report"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 	"locksim/models"
 	"locksim/models/catalog"
 	"locksim/scenarios"

@@ -13,11 +13,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"locksim/internal/escape"
-	"locksim/internal/explore"
-	"locksim/internal/process"
-	"locksim/internal/rules"
-	"locksim/internal/textfile"
+	"locksim/internal/base/escape"
+	"locksim/internal/base/textfile"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/rules"
 	"locksim/search"
 	"locksim/trial"
 )

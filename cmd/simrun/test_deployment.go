@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"locksim/internal/explore"
+	"locksim/internal/harness/explore"
 	"locksim/models"
 	"locksim/models/option"
 	"locksim/models/redis"

@@ -8,12 +8,12 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"locksim/internal/escape"
-	"locksim/internal/explore"
-	"locksim/internal/outfile"
-	"locksim/internal/process"
-	"locksim/internal/rules"
-	"locksim/internal/testreport"
+	"locksim/internal/base/escape"
+	"locksim/internal/base/outfile"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/testreport"
 	"locksim/report"
 	"locksim/scenarios"
 	"locksim/trial"

@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"locksim/internal/explore"
-	"locksim/internal/protocol/postgres"
-	"locksim/internal/textfile"
+	"locksim/internal/base/textfile"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/protocol/postgres"
 )
 
 // database is the PostgreSQL server that simrun test adds to a deployment.

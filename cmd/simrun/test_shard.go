@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"locksim/internal/explore"
-	"locksim/internal/testreport"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/testreport"
 )
 
 // testShard is what a shard file holds for simrun test.

@@ -11,8 +11,8 @@ import (
 
 	"locksim/check"
 	"locksim/history"
-	"locksim/internal/meet"
-	"locksim/internal/thorough"
+	"locksim/internal/testing/meet"
+	"locksim/internal/testing/thorough"
 	"locksim/models"
 	"locksim/models/etcd"
 	"locksim/models/raft"

@@ -13,7 +13,7 @@ import (
 
 	"locksim/faults"
 	"locksim/history"
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 	"locksim/sim"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"locksim/check"
 	"locksim/history"
-	"locksim/internal/meet"
-	"locksim/internal/thorough"
+	"locksim/internal/testing/meet"
+	"locksim/internal/testing/thorough"
 	"locksim/models/kubernetes"
 	"locksim/trial"
 )

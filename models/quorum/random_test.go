@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 	"locksim/models"
 	"locksim/sim"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 	"locksim/models/raft"
 	"locksim/sim"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/thorough"
+	"locksim/internal/testing/thorough"
 	"locksim/models/raft"
 	"locksim/sim"
 )

@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 
 	"locksim/history"
-	"locksim/internal/meet"
-	"locksim/internal/thorough"
+	"locksim/internal/testing/meet"
+	"locksim/internal/testing/thorough"
 	"locksim/models/raft"
 	"locksim/sim"
 )

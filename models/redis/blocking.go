@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"locksim/clock"
-	"locksim/internal/resp"
+	"locksim/internal/base/resp"
 	"locksim/sim"
 )
 

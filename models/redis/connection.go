@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"locksim/internal/resp"
+	"locksim/internal/base/resp"
 )
 
 // version is the release of Redis that the model is compared with.

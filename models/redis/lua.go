@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"locksim/internal/resp"
+	"locksim/internal/base/resp"
 )
 
 // The Lua libraries of Redis that miniredis lacks. A script that mentions one

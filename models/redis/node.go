@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"locksim/clock"
-	"locksim/internal/redistap"
+	"locksim/internal/simulator/redistap"
 	"locksim/models/option"
 	"locksim/sim"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"locksim/internal/resp"
+	"locksim/internal/base/resp"
 )
 
 // subscriptions are what a connection has subscribed to.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/realredis"
+	"locksim/internal/testing/realredis"
 	"locksim/sim"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"locksim/clock"
-	"locksim/internal/redistap"
+	"locksim/internal/simulator/redistap"
 	"locksim/sim"
 )
 

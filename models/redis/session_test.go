@@ -12,9 +12,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/realredis"
-	"locksim/internal/redistap"
-	"locksim/internal/resp"
+	"locksim/internal/base/resp"
+	"locksim/internal/simulator/redistap"
+	"locksim/internal/testing/realredis"
 	"locksim/sim"
 )
 

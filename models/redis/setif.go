@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"locksim/internal/resp"
+	"locksim/internal/base/resp"
 )
 
 // setCondition returns the index of IFEQ or IFNE in a SET command, or 0.

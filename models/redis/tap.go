@@ -8,7 +8,7 @@ import (
 
 	"github.com/alicebob/miniredis/v2/server"
 
-	"locksim/internal/redistap"
+	"locksim/internal/simulator/redistap"
 )
 
 // executeTapped is execute, and reports each key's state before and after to

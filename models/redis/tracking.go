@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"locksim/clock"
-	"locksim/internal/resp"
+	"locksim/internal/base/resp"
 )
 
 // tracking is the state of client-side caching on a connection.

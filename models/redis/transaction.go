@@ -1,6 +1,6 @@
 package redis
 
-import "locksim/internal/resp"
+import "locksim/internal/base/resp"
 
 // transaction is the state of MULTI and WATCH on a connection.
 type transaction struct {

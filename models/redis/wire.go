@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"locksim/internal/redistap"
-	"locksim/internal/resp"
+	"locksim/internal/base/resp"
+	"locksim/internal/simulator/redistap"
 	"locksim/sim"
 )
 

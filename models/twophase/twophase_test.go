@@ -8,7 +8,7 @@ import (
 
 	"locksim/check"
 	"locksim/history"
-	"locksim/internal/meet"
+	"locksim/internal/testing/meet"
 	"locksim/models/twophase"
 	"locksim/trial"
 )

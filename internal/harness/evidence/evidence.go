@@ -1,0 +1,349 @@
+// Package evidence is the detailed record of a run of user programs: the
+// requests that they sent, what the servers did for each, and when each program
+// believed that it held a lock.
+//
+// Server truth ([Claim], [Effect]) and program belief ([Hold]) are recorded
+// separately, so that a disagreement between them can be reported. The record
+// complements the run's history and is the same for every language and protocol.
+package evidence
+
+import (
+	"slices"
+	"time"
+
+	"locksim/history"
+	"locksim/internal/harness/guest"
+)
+
+// Log is the evidence of one run. Every list is in order of occurrence.
+type Log struct {
+	Processes []*Process
+	Requests  []*Request
+	Holds     []*Hold
+	Markers   []*Marker
+	// Unsupported names what the programs used that is not simulated.
+	Unsupported []string
+	// WantedOptions names protocol options that would have let a refused request
+	// succeed, such as "cluster".
+	WantedOptions []string
+	// BrokenInvariants holds the user's checks that failed after the run.
+	BrokenInvariants []Invariant
+
+	sequence int
+}
+
+// Invariant is a check of the data on a server.
+type Invariant struct {
+	Moment
+	Text string
+	// LastWrite is the last write to that data, or nil.
+	LastWrite *Request
+}
+
+// Moment is a point in a run. The zero Moment stands for "never".
+type Moment struct {
+	// At is the true virtual time.
+	At time.Duration
+	// Seq orders all moments of a run, from 1.
+	Seq int
+}
+
+// Happened reports whether m is a real point in the run.
+func (m Moment) Happened() bool { return m.Seq > 0 }
+
+// Before reports whether m happened, and other happened later or never.
+func (m Moment) Before(other Moment) bool {
+	return m.Happened() && (!other.Happened() || m.Seq < other.Seq)
+}
+
+// Next returns the moment just after m.
+func (m Moment) Next() Moment { return Moment{m.At, m.Seq + 1} }
+
+// Stamp returns a new moment at the current time.
+func (l *Log) Stamp(now time.Duration) Moment {
+	l.sequence++
+	return Moment{now, l.sequence}
+}
+
+// AddUnsupported adds to Unsupported, once.
+func (l *Log) AddUnsupported(what string) {
+	if !slices.Contains(l.Unsupported, what) {
+		l.Unsupported = append(l.Unsupported, what)
+	}
+}
+
+// Process is one process of a program.
+type Process struct {
+	Name string
+	// Ended is when it exited or was killed.
+	Ended Moment
+	Exit  guest.Exit
+	// Output holds its last lines of output.
+	Output []string
+}
+
+// Marker is a "lock:" line that a program logged.
+type Marker struct {
+	Moment
+	Client string
+	// Verb is acquire, acquired, release or released.
+	Verb   string
+	Lock   string
+	Err    string
+	Caller guest.Caller
+}
+
+// Request is one command, statement or call that a program sent.
+type Request struct {
+	// The protocol sets the following fields before the request is sent.
+
+	// Server is the machine that it was sent to.
+	Server string
+	// Service names the server together with its replicas.
+	Service string
+	// Group lists the servers of the service, if it is a consensus group.
+	Group []string
+	// Text is the request as a person would type it.
+	Text string
+	// Shape is the same for all requests that a program makes for one purpose.
+	// It leaves out the arguments that vary, such as tokens and times.
+	Shape string
+	// Keys lists the keys that it names.
+	Keys   []string
+	Caller guest.Caller
+	// Connected is when its connection was opened, if connections can hold locks.
+	Connected Moment
+
+	// The protocol sets the following fields when the server executes it.
+
+	Effects []Effect
+	// Reply is the server's answer, briefly.
+	Reply string
+	// Failed reports that the answer is an error.
+	Failed bool
+	// Adopts is the earlier acquire whose key this one took as its own, or nil.
+	Adopts *Request
+	// Blocked is when it began to wait in the server for another session's lock.
+	Blocked Moment
+	// Misdirected is the claim that it failed to release, because that was granted to
+	// another connection of the same client.
+	Misdirected *Claim
+
+	// The process sets the remaining fields.
+
+	Client string
+	// Number and ReplyNumber count the client's steps "request" and "reply".
+	Number, ReplyNumber int
+	// Sent, Executed and Received are its stages. Abandoned is when the client
+	// stopped waiting, because the connection broke or it closed the connection.
+	Sent, Executed, Received, Abandoned Moment
+	// Hold is the hold under which it was sent, or nil.
+	Hold *Hold
+	// Phase is what the sender was doing with the lock.
+	Phase Phase
+}
+
+// Phase is a stage in the use of a lock.
+type Phase uint8
+
+// The phases.
+const (
+	Idle Phase = iota
+	Acquiring
+	Holding
+	Releasing
+)
+
+// Has reports whether the request had an effect of one of the kinds.
+func (r *Request) Has(kinds ...EffectKind) bool {
+	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return slices.Contains(kinds, e.Kind) })
+}
+
+// WritesData reports whether the request changed application data.
+func (r *Request) WritesData() bool {
+	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return e.Data })
+}
+
+// EffectKind is what a server did to a key.
+type EffectKind uint8
+
+// The kinds of effect. A protocol does not know which keys are locks, so it
+// reports a change both as its effect on claims and as a Write.
+const (
+	// Read means that the request looked at the key, or tried in vain to change it.
+	Read EffectKind = iota + 1
+	// Grant means that the sender got a new claim.
+	Grant
+	// Renew means that a claim, which may be another client's, got a new expiry.
+	Renew
+	// Remove means that a claim, which may be another client's, was deleted or replaced.
+	Remove
+	// Write means that the value changed.
+	Write
+)
+
+// Effect is one thing that a server did for a request.
+type Effect struct {
+	Kind EffectKind
+	Key  string
+
+	// Claim is set for Grant, Renew and Remove.
+	Claim *Claim
+	// TTL is the claim's TTL after the request, or 0 for none.
+	TTL time.Duration
+	// Expires is when the claim would have expired without the request.
+	Expires time.Duration
+	// Age is the time since the claim's owner last set or renewed it.
+	Age time.Duration
+	// Since is the sender's earlier request that TTL counts from, or nil for this one.
+	Since *Request
+
+	// Blind marks a Read that does not return the value, such as a refused write.
+	Blind bool
+	// Field narrows a Read or a Write to a part of the key's value.
+	Field string
+	// Relative marks a Write that the server computed from the current value,
+	// such as an increment. It cannot lose an update.
+	Relative bool
+	// Basis is set for a Write by a protocol that tracks the values that clients
+	// read. Otherwise the order of reads and writes has to tell.
+	Basis *Basis
+	// Recorded means that the Write is in the history and that Data is set. The
+	// process does both, unless the protocol has.
+	Recorded bool
+	// Data marks a Write to application data.
+	Data bool
+	// Declared marks a Write to data that the user has declared to be protected.
+	Declared bool
+}
+
+// Basis is what a client knew of a value that it has replaced.
+type Basis struct {
+	// Read is the request that read the value, or nil for a blind write.
+	Read *Request
+	// Outdated means that the value had changed since.
+	Outdated bool
+}
+
+// BasedOn returns the read from which a write of the request was computed, or
+// nil. What a client read under an earlier hold does not count.
+func (r *Request) BasedOn(write Effect) *Request {
+	if b := write.Basis; b != nil && b.Read != nil && (b.Read.Hold == nil || r.Hold == nil || b.Read.Hold == r.Hold) {
+		return b.Read
+	}
+	return nil
+}
+
+// Claim is a server's record that a client has a key: a string that it set, its
+// field in a hash, its row, or its session's lock.
+type Claim struct {
+	Key, Value string
+	// Request created the claim, and Refresh is its owner's last request that
+	// set or renewed it.
+	Request, Refresh *Request
+	// TTL is the last TTL that it was given, or 0 for none.
+	TTL time.Duration
+	// Expires is the true time of its expiry if no clock jumps, or history.Forever.
+	Expires time.Duration
+	// Conditional reports that the request checked the key before it set it.
+	Conditional bool
+	// Counter reports that the claim is an increment of a number.
+	Counter bool
+	// Joined reports that the key had other clients' claims, which stayed.
+	Joined bool
+	// Keeper is nil unless the service has a standard client that renews the claim.
+	Keeper *Keeper
+	// Session reports that the claim has no TTL and ends with its connection.
+	Session bool
+	// Auxiliary reports that the claim only guarded the change of another claim.
+	Auxiliary bool
+	// Timestamped reports that the server does not expire the claim: clients compare
+	// a stored time with a clock. A TTL of 0 then means that it is not known.
+	Timestamped bool
+	// Ended is when the claim was removed, or first found to be gone.
+	Ended Moment
+	// EndedBy is the request that removed it, or nil if it expired or was lost.
+	EndedBy *Request
+}
+
+// Client returns the name of the claim's owner.
+func (c *Claim) Client() string { return c.Request.Client }
+
+// LiveAt reports whether the claim existed at a moment after its creation.
+func (c *Claim) LiveAt(m Moment) bool { return !c.Ended.Before(m) && m.At <= c.Expires }
+
+// Surrendered reports whether the claim's owner removed it.
+func (c *Claim) Surrendered() bool { return c.EndedBy != nil && c.EndedBy.Client == c.Client() }
+
+// SetTTL gives the claim a TTL, or none for 0, at the true time now.
+func (c *Claim) SetTTL(now, ttl time.Duration) {
+	c.TTL, c.Expires = ttl, history.Forever
+	if ttl > 0 && ttl < history.Forever-now {
+		c.Expires = now + ttl
+	}
+}
+
+// Hold is a period in which a program acts as the holder of a lock.
+type Hold struct {
+	Client, Lock string
+	// Grant is the hold's number in the history.
+	Grant   int32
+	Shared  bool
+	Permits int
+	// Thread is the goroutine, thread or task that acquired the lock, or 0.
+	Thread uint64
+
+	// Acquired is the marker that started the hold. It is nil if the hold was
+	// inferred from the requests.
+	Acquired *Marker
+	// Release and Released are the markers around its release, or nil.
+	Release, Released *Marker
+	// Attempted is when the acquire began, and From when it returned.
+	Attempted, From Moment
+	// To is when the release began, and Done when it had finished.
+	To, Done Moment
+	// LastActive is the last request that shows the program acting as the holder.
+	LastActive Moment
+
+	// Claims holds what the servers granted for the hold.
+	Claims []*Claim
+	// Granted reports that a quorum of servers had granted the lock.
+	Granted bool
+	// TTL is the TTL of the grant, or 0 if there is none or it is not known.
+	TTL time.Duration
+	// ExpiredOnArrival reports that the TTL was over when the acquire returned.
+	ExpiredOnArrival bool
+	// Refusal is the request whose reply told the program that it has lost the
+	// lock, unless a later reply granted it again.
+	Refusal *Request
+}
+
+// Covers reports whether key is one of the keys that the hold was granted.
+func (h *Hold) Covers(key string) bool {
+	return slices.ContainsFunc(h.Claims, func(c *Claim) bool { return c.Key == key })
+}
+
+// Concerns reports whether a request names or touches one of the hold's keys.
+func (h *Hold) Concerns(r *Request) bool {
+	return slices.ContainsFunc(r.Keys, h.Covers) || slices.ContainsFunc(r.Effects, func(e Effect) bool { return h.Covers(e.Key) })
+}
+
+// Affected reports whether a request had an effect of that kind on one of the hold's claims.
+func (h *Hold) Affected(r *Request, kind EffectKind) bool {
+	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return e.Kind == kind && slices.Contains(h.Claims, e.Claim) })
+}
+
+// LiveAt reports whether most of the hold's claims existed at a moment.
+func (h *Hold) LiveAt(m Moment) bool {
+	live := map[[2]string]bool{}
+	count := 0
+	for _, c := range h.Claims {
+		slot := [2]string{c.Request.Service, c.Key}
+		if !live[slot] && c.Request.Executed.Before(m) {
+			if live[slot] = c.LiveAt(m); live[slot] {
+				count++
+			}
+		}
+	}
+	return 2*count > len(live)
+}

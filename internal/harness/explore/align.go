@@ -1,0 +1,174 @@
+package explore
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"locksim/history"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/rules"
+)
+
+// soloOf returns the solo run that predicts the timing of a client.
+func (e *explorer) soloOf(client int) *run { return e.contenders[min(client, len(e.contenders))-1] }
+
+// withRivals adds clients whose first request for a lock is sent at a given time.
+func (e *explorer) withRivals(c Case, lock string, arrival time.Duration) Case {
+	c.Starts = slices.Clone(c.Starts)
+	for i := range e.rivals {
+		if e.tick > 0 { // A later start would not make the client come later.
+			late := max(0, arrival-e.solo.lead(lock)) + time.Duration(i)*hop/10
+			c.Lateness = append(slices.Clip(c.Lateness), Lateness{len(c.Starts), e.tick - hop, late + hop})
+			c.Starts, c.Horizon = append(c.Starts, e.solo.source.Starts[0]), arrival+e.tail
+			continue
+		}
+		lead := e.soloOf(len(c.Starts)).lead(lock)
+		c.Starts = append(c.Starts, max(0, arrival-lead)+time.Duration(i)*hop/10)
+		// A periodic program gets a second try.
+		c.Horizon = arrival + lead + e.tail
+	}
+	return c
+}
+
+// compete lets rivals arrive without any fault.
+func (w *worker) compete(lock string, arrival time.Duration) {
+	c := w.withRivals(w.solo.source, lock, arrival)
+	if h, _ := w.solo.exposure("c1"); h != nil && h.To.Happened() {
+		c.Horizon = max(c.Horizon, h.To.At+time.Second)
+	}
+	r := w.try(c)
+	r.contended = len(r.Overlaps()) > 0 || slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
+		return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+			arrived := cmp.Or(q.Blocked, q.Executed)
+			return q.Client != h.Client && h.Concerns(q) && h.Attempted.Before(arrived) && arrived.Happened() && !h.Done.Before(arrived)
+		})
+	})
+	w.reorderWrites(r)
+}
+
+// disturb runs a case whose fault at a point lasts for duration, with rivals
+// that arrive right after it has begun.
+func (w *worker) disturb(at point, c Case, duration time.Duration) {
+	contested := c
+	if contested.Horizon = at.moment.At + w.tail; !at.waiting {
+		contested = w.withRivals(c, at.lock, at.moment.At+2*hop)
+	}
+	contested.Horizon += duration
+	r := w.try(contested)
+	r.contended = r.rivalActive(at.client, at.moment.At, r.End)
+	w.exploit(r, c, at.client)
+}
+
+// exploit makes the most of a run, whose case without the rivals is alone. If
+// the subject was left without its claim and no rival happened to come, it runs
+// the case again with rivals that come just then.
+func (w *worker) exploit(r *run, alone Case, subject string) {
+	if r.firstHold(func(h *evidence.Hold) bool { return h.Client == subject && r.IdleRenewal(h) > 0 }) != nil {
+		longer := alone // It shows whether the renewals ever end.
+		longer.Horizon = r.End + longOutage
+		w.try(longer).contended = r.contended
+	}
+	if h, from := r.exposure(subject); h != nil && len(r.Overlaps()) == 0 {
+		c := w.withRivals(alone, h.Lock, from+2*hop)
+		c.Horizon = max(c.Horizon, r.source.Horizon)
+		r = w.try(c)
+		r.contended = r.rivalActive(subject, from, r.End)
+	}
+	w.reorderWrites(r)
+}
+
+// reorderWrites follows up a run with two holders and intact data. Both copies
+// work equally long, so the earlier holder writes first, unless its write is a
+// little slower than usual.
+func (w *worker) reorderWrites(r *run) {
+	overlaps := r.Overlaps()
+	if r.damaged || len(overlaps) == 0 {
+		return
+	}
+	newer := r.Writes(overlaps[0].Later)
+	for _, write := range slices.Backward(r.Writes(overlaps[0].Earlier)) {
+		if len(newer) == 0 {
+			return
+		}
+		if delay := newer[0].Executed.At - write.Executed.At + hop; 0 < delay && delay <= 2*shortPause {
+			w.try(before(r, write).with("delay %s>%s %s", write.Client, write.Server, delay)).contended = r.contended
+			return
+		}
+	}
+}
+
+// kill kills the client at a point. Rivals arrive when its lock should be free.
+func (w *worker) kill(at point) {
+	free := at.expiry()
+	if w.sessionLock {
+		free = at.moment.At
+	} else if free == history.Forever {
+		free = at.moment.At + rules.Eternity
+	}
+	r := w.try(w.withRivals(at.with("kill %s", at.client), at.lock, free+2*hop))
+	r.contended = r.rivalActive(at.client, at.moment.At, r.End)
+	if next := r.firstHold(func(h *evidence.Hold) bool { return h.From.At > at.moment.At }); next != nil {
+		w.result.Recovery = max(w.result.Recovery, min(free-at.moment.At, w.lease))
+		if next.Polled() && len(r.source.Faults) == 1 { // The rival's wait begins only when it arrives.
+			w.result.Recovery = max(w.result.Recovery, next.From.At-free)
+		}
+	} else if r.contended && !at.waiting && len(r.source.Faults) == 1 {
+		w.result.Stuck = true
+	}
+}
+
+// outlast holds up a client or its request at a point until a rival has the
+// lock. Fault is the schedule's text without the duration. The delay ends once
+// early in the rival's hold, and once just after the rival's first write.
+func (w *worker) outlast(at point, fault string) {
+	arrival := at.expiry()
+	if arrival == history.Forever && w.sessionLock {
+		arrival = at.moment.At + longOutage // The server may end an idle session.
+	} else if arrival == history.Forever {
+		arrival = at.moment.At + w.lease
+	}
+	arrival += 2 * hop
+	until := func(wake time.Duration) (*run, *evidence.Hold) {
+		c := w.withRivals(at.with("%s %s", fault, max(hop, wake-at.moment.At)), at.lock, arrival)
+		c.Horizon = max(c.Horizon, wake+w.tail)
+		r := w.try(c)
+		r.contended = r.rivalActive(at.client, arrival-hop, wake)
+		return r, r.firstHold(func(h *evidence.Hold) bool {
+			return h.Client != at.client && h.From.At <= wake && r.HeldUntil(h) >= arrival && (at.lock == "" || evidence.Family(h.Lock) == evidence.Family(at.lock))
+		})
+	}
+	early := func(r *run, h *evidence.Hold) time.Duration {
+		return h.From.At + min((r.HeldUntil(h)-h.From.At)/4, w.lease/8, 100*hop)
+	}
+
+	model := w.soloOf(len(at.scene.source.Starts))
+	wake := arrival
+	if h := model.holdOf(at.lock); h != nil {
+		wake += early(model, h) - model.lead(at.lock)
+	}
+	r, rival := until(wake)
+	holding := at.expiry() > at.moment.At
+	if rival == nil && (holding || len(at.scene.Faults) > 0) { // The rival is slower than predicted.
+		wake += model.lead(at.lock) + w.tail
+		r, rival = until(wake)
+	}
+	if rival == nil {
+		return
+	}
+	if wake >= r.HeldUntil(rival) || wake > early(r, rival)+shortPause {
+		// Half a hop earlier, the client's request gets ahead of an immediate release.
+		until(early(r, rival) - hop/2)
+	}
+	if rival.Shared && holding { // It writes under a later hold, if at all.
+		r, _ = until(wake + w.tail)
+		rival = cmp.Or(r.firstHold(func(h *evidence.Hold) bool { return h.Client == rival.Client && !h.Shared }), rival)
+	}
+	if writes := r.Writes(rival); len(writes) > 0 && holding && !r.damaged && at.request.Phase != evidence.Releasing {
+		until(writes[0].Sent.At + hop/2)
+		// The store may have refused the stale write only because the rival had already left.
+		if places := around(r, writes[0]); r.rejectedStaleWrite() {
+			w.try(places[len(places)-1].with("pause %s gc %s", rival.Client, min(shortPause, w.lease/10))).contended = r.contended
+		}
+	}
+}

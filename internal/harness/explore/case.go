@@ -1,0 +1,186 @@
+package explore
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"locksim/check"
+	"locksim/faults"
+	"locksim/history"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/rules"
+	"locksim/sim"
+	"locksim/trial"
+)
+
+const (
+	// hop is the time that each message takes.
+	hop = time.Millisecond
+	// maxEvents ends a run that does not finish.
+	maxEvents = 300_000
+	// absent is the start time of a client that takes no part.
+	absent = -1
+)
+
+// Case is one run of a target.
+type Case struct {
+	// Starts holds the start times of c1, c2 and so on.
+	Starts []time.Duration
+	// Faults holds the lines of the schedule.
+	Faults  []string
+	Horizon time.Duration
+	// Lateness holds the pauses that time the clients of a program that follows
+	// the wall clock. The rules do not count them as faults.
+	Lateness []Lateness `json:",omitempty"`
+	// OtherWrite is when an unrelated client writes to the servers, or 0.
+	OtherWrite time.Duration `json:",omitempty"`
+}
+
+// Lateness makes a client's timer fire late, by a pause just before it is due.
+type Lateness struct {
+	Client  int
+	At, For time.Duration
+}
+
+func (l Lateness) caused(e history.Event) bool {
+	return e.Who == clientName(l.Client) && strings.HasPrefix(e.Value, "pause") &&
+		(e.Kind == history.Fault && e.At == l.At || e.Kind == history.Heal && e.At == l.At+l.For)
+}
+
+func clientName(index int) string { return "c" + strconv.Itoa(index+1) }
+
+// with returns the case with one more fault.
+func (c Case) with(format string, args ...any) Case {
+	c.Faults = append(slices.Clip(c.Faults), fmt.Sprintf(format, args...))
+	return c
+}
+
+// Spec returns the run of a case.
+func (t *Target) Spec(c Case) (trial.Spec, error) {
+	for _, late := range c.Lateness {
+		if late.Client < len(c.Starts) {
+			c = c.with("at %s  pause %s gc %s", late.At, clientName(late.Client), late.For)
+		}
+	}
+	schedule, err := faults.Parse(strings.Join(c.Faults, "\n"))
+	spec := trial.Spec{
+		System: t.System, Schedule: schedule, Latency: sim.Every(hop), Horizon: c.Horizon,
+		Cast: trial.Cast{Resources: t.Resources, Programs: []trial.Program{t.Program}},
+	}
+	add := func(name string, start time.Duration, action trial.Line) {
+		spec.Cast.Clients = append(spec.Cast.Clients, trial.Client{Name: name, Script: trial.Script{{Verb: "until", For: start}, action}})
+	}
+	for i, start := range c.Starts {
+		if start != absent {
+			add(clientName(i), start, trial.Line{Verb: "program", Object: t.Program.Name()})
+		}
+	}
+	if c.OtherWrite > 0 {
+		add("other", c.OtherWrite, trial.Line{Verb: "try", Key: "unrelated"})
+	}
+	return spec, err
+}
+
+// run is a case that has been simulated.
+type run struct {
+	*rules.Run
+	source Case
+	// err means that the simulation failed. The evidence ends there.
+	err error
+	// unfinished means that it hit the bound on events.
+	unfinished bool
+	// workUnseen means that an observation hit that bound while the client may have been working on an expired lease.
+	workUnseen bool
+	// missed means that a fault was not injected.
+	missed  bool
+	promise check.Status
+	// damaged means that there was a stale write or a lost update.
+	damaged bool
+	// firstBug is when an error-level rule was first broken.
+	firstBug evidence.Moment
+	// contended means that another client tried the lock while the fault mattered.
+	contended bool
+}
+
+// simulate runs a case without judging it.
+func (w *worker) simulate(t *Target, c Case, bound int) *run {
+	spec, err := t.Spec(c)
+	var result trial.Result
+	if spec.Bound = bound; err == nil {
+		result, err = w.runner.Run(&spec)
+	}
+	world := w.runner.World()
+	recorded := rules.NewRun(process.Evidence(world), world.History(), &w.baseline)
+	for _, late := range c.Lateness {
+		recorded.Faults = slices.DeleteFunc(recorded.Faults, late.caused)
+	}
+	return &run{
+		Run:    recorded,
+		source: c, err: err, promise: result.Promise.Status,
+		unfinished: world.History().Stopped == history.Bound,
+		missed:     len(result.Missed) > 0,
+		damaged: slices.ContainsFunc(result.Damage.Events, func(h check.Harm) bool {
+			return h.Kind != check.WrongRelease && h.Kind != check.WrongRenewal
+		}),
+	}
+}
+
+// try runs a case and judges it as a part of the current experiment.
+func (w *worker) try(c Case) *run {
+	r := w.simulate(&w.Target, c, maxEvents)
+	w.judge(r)
+	return r
+}
+
+// firstHold returns the first hold that matches, or nil.
+func (r *run) firstHold(matches func(*evidence.Hold) bool) *evidence.Hold {
+	if i := slices.IndexFunc(r.Holds, matches); i >= 0 {
+		return r.Holds[i]
+	}
+	return nil
+}
+
+// rivalActive reports whether a client other than subject held a lock, or
+// reached a server with a request for one, at some time from one instant to another.
+func (r *run) rivalActive(subject string, from, to time.Duration) bool {
+	return slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
+		return h.Client != subject && h.From.At <= to && r.HeldUntil(h) >= from
+	}) || slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+		arrived, finished := cmp.Or(q.Blocked, q.Executed), q.Executed.Happened() && q.Executed.At < from
+		return q.Client != subject && arrived.Happened() && arrived.At <= to && !finished && r.IsLockRequest(q)
+	})
+}
+
+// exposure returns the first hold of a client that outlasts its claims, and the
+// time from which it does. The hold is nil if there is none.
+func (r *run) exposure(client string) (*evidence.Hold, time.Duration) {
+	for _, h := range r.Holds {
+		if h.Client != client {
+			continue
+		}
+		var ends []time.Duration
+		for _, c := range h.Claims {
+			end := max(c.Expires, c.Expires+takeoverSlack(c)) // The sum may overflow.
+			if c.TTL == 0 && !c.Session && r.Lease > 0 {
+				end = c.Refresh.Executed.At + r.Lease
+			}
+			if c.Ended.Happened() {
+				end = min(end, c.Ended.At)
+			}
+			ends = append(ends, end)
+		}
+		from := h.From.At
+		if slices.Sort(ends); h.Granted {
+			from = max(from, ends[(len(ends)-1)/2])
+		}
+		if from < r.HeldUntil(h) {
+			return h, from
+		}
+	}
+	return nil, 0
+}

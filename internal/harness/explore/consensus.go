@@ -1,0 +1,72 @@
+package explore
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/history"
+	"locksim/internal/harness/evidence"
+)
+
+// addStandby partitions a holder whose lease has a keeper, for long enough to
+// see whether it stops, while the rivals are already waiting.
+func (p *planner) addStandby() {
+	hold := p.solo.Holds[0]
+	if hold.Keeper() == nil {
+		return
+	}
+	// Whether a write falls just after the lease depends on which renewal is the last.
+	const phases = 4
+	starts := []time.Duration{p.solo.atWork(hold)}
+	for _, r := range p.solo.Requests {
+		if len(starts) < phases && r.Received.At > starts[0] && hold.Affected(r, evidence.Renew) {
+			starts = append(starts, r.Received.At)
+		}
+	}
+	for _, start := range starts {
+		from, outage := start+hop/10, 3*p.lease
+		alone := p.solo.source.with("at %s  partition c1|%s %s", from, strings.Join(p.lockServers, ","), outage)
+		p.add(partition, func(w *worker) {
+			c := w.withRivals(alone, hold.Lock, from)
+			c.Horizon += outage
+			r := w.try(c)
+			r.contended = r.rivalActive("c1", from, r.End)
+			w.reorderWrites(r)
+		})
+	}
+}
+
+// sufficientHorizon returns how long a solo run has to last, judging by its
+// beginning. A run on a consensus group never ends by itself, because of the heartbeats.
+func (r *run) sufficientHorizon() time.Duration {
+	if !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return len(q.Group) > 0 }) {
+		return history.Forever
+	}
+	if exit := r.Processes[0].Ended; exit.Happened() {
+		return exit.At + time.Second
+	}
+	for _, q := range r.Requests {
+		if q.Hold != nil && q.WritesData() {
+			return q.Sent.At + 3*time.Minute
+		}
+	}
+	return history.Forever
+}
+
+// addLeaderLoss partitions the first leader of a consensus group from its peers.
+func (p *planner) addLeaderLoss() {
+	outage := min(p.lease+p.lease/2, longOutage)
+	action := "partition " + p.lockServers[0] + "|" + strings.Join(p.lockServers[1:], ",") + " " + outage.String()
+	p.add(leaderLoss, func(w *worker) {
+		w.strikeServers(serverFault{setup: p.solo.source, actions: []string{action}, arrival: outage})
+	})
+}
+
+// groupOf returns the consensus group that has granted a hold, or nil.
+func groupOf(h *evidence.Hold) []string {
+	if len(h.Claims) == 0 || len(h.Claims[0].Request.Group) < 2 {
+		return nil
+	}
+	return slices.Clone(h.Claims[0].Request.Group)
+}

@@ -1,0 +1,40 @@
+package explore_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/thorough"
+)
+
+// busyFor is a job that works in many small steps and never renews its lease of 10 s.
+func busyFor(total, step time.Duration) recipe {
+	return recipe{work: func(p proc) {
+		for range total / step {
+			p.Sleep(step)
+		}
+		p.Post("doc")
+	}}
+}
+
+func TestBusyWorkBeyondTheTTLFails(t *testing.T) {
+	t.Parallel()
+	for _, unmarked := range []bool{false, true} {
+		job := busyFor(8*time.Minute, 120*time.Millisecond)
+		job.unmarked = unmarked
+		o := test(t, job.run)
+		require.Contains(t, o.rules(rules.Error), "overlap-without-fault", o.text)
+	}
+}
+
+func TestWorkBeyondTheEventLimitIsInconclusive(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := test(t, busyFor(8*time.Minute, time.Millisecond).run)
+	require.Equal(t, testreport.Inconclusive, o.Status)
+	require.Contains(t, o.text, "the end of the work")
+}

@@ -1,0 +1,205 @@
+// Package explore tests a user's program. It observes the program running
+// alone, injects faults at the requests that it saw, times a contender to
+// arrive when each fault matters, and applies the rules to every run.
+//
+// Every run is accounted for: it counts for a fault only if the fault was
+// injected, another client contended, and the run finished. The explorer knows
+// nothing of languages or protocols.
+package explore
+
+import (
+	"context"
+	"runtime"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/process"
+	"locksim/models"
+	"locksim/trial"
+)
+
+// Target is a program and the deployment that it runs against.
+type Target struct {
+	Program process.Program
+	// System provides the servers. The program brings its own lock.
+	System    models.System
+	Resources []models.Resource
+	// OtherTraffic means that a scripted client of System can stand for the
+	// unrelated writes that decide what a power loss leaves on disk.
+	OtherTraffic bool
+	// FailoverHint is added to the reason why failover was not tested.
+	FailoverHint string
+	// Gaps holds what cannot be tested in this deployment.
+	Gaps []Gap
+}
+
+// Mitigation is a change to the target that is tested against the harmful runs.
+type Mitigation struct {
+	Name string
+	// Faults holds the IDs of the faults to test it on. Nil stands for all.
+	Faults []string
+	Apply  func(*Target)
+}
+
+// Options control a test. The zero value runs the default test.
+type Options struct {
+	// Profile is the name of a search profile. Empty stands for "anything".
+	Profile string
+	// Together is the number of faults that are combined everywhere.
+	Together int
+	// Clients is the number of copies of the program, at least 2.
+	Clients int
+	// Shard selects the experiments of one of Shards, counted from 1.
+	Shard, Shards int
+	Mitigations   []Mitigation
+	// Progress is called with the numbers of finished and planned experiments.
+	Progress func(done, planned int)
+}
+
+// explorer is one test. After discovery, workers only read it.
+type explorer struct {
+	Target
+	Options
+	profile
+	ctx           context.Context
+	done, planned int
+}
+
+// Test tests a program. The report does not depend on the number of processors.
+// If ctx ends, Test returns an inconclusive report and the error of ctx. Any
+// other error has trial.ErrSpec in its chain, and comes without a report.
+func Test(ctx context.Context, target Target, options Options) (*Report, error) {
+	e := &explorer{Target: target, Options: options, ctx: ctx}
+	w := e.newWorker()
+	defer w.runner.Close()
+	report := &Report{Gaps: slices.Clone(target.Gaps)}
+	testable, err := e.discover(w, report)
+	if err != nil {
+		return nil, err
+	}
+	if report.Program = e.Program.Name(); testable {
+		e.explore(w, report)
+	}
+	e.describeFindings(w, report)
+	if ctx.Err() != nil {
+		report.addGap(Gap{What: "the remaining faults", Reason: "interrupted", Blocking: true})
+	}
+	return report, ctx.Err()
+}
+
+// explore runs the single faults, and then second faults at the requests that
+// only a first fault brings out. Every shard runs the single faults, because
+// the plan for the second depends on all of them, but reports only its own.
+func (e *explorer) explore(w *worker, report *Report) {
+	first := e.runAll(e.plan(w, report), 1)
+	var second []experiment
+	novelty := e.newNovelty()
+	for i, result := range first {
+		if e.owns(i) {
+			report.Merge(&result.Report)
+		}
+		for _, r := range result.runs {
+			second = append(second, e.followUps(r, novelty)...)
+		}
+	}
+	for i := range second {
+		if !e.owns(i) {
+			second[i].run = func(*worker) {}
+		}
+	}
+	for _, result := range e.runAll(second, 2) {
+		report.Merge(&result.Report)
+	}
+}
+
+func (e *explorer) owns(experiment int) bool {
+	return e.Shards == 0 || experiment%e.Shards == e.Shard-1
+}
+
+// experiment tests one fault at one place. It may take a few runs to get the
+// timing of the contender right.
+type experiment struct {
+	// fault is the row of the table that it counts for, or nil.
+	fault *faultKind
+	run   func(*worker)
+	// damageOnly means that only the runs that damage the data count for the row.
+	damageOnly bool
+}
+
+// result is what an experiment has found.
+type result struct {
+	Report
+	runs []*run
+}
+
+// runAll runs experiments with depth faults in parallel.
+func (e *explorer) runAll(experiments []experiment, depth int) []result {
+	results := make([]result, len(experiments))
+	firstOrder := e.planned + 1
+	e.planned += len(experiments)
+	var next atomic.Int64
+	var workers sync.WaitGroup
+	var progress sync.Mutex
+	for range e.parallelism() {
+		workers.Go(func() {
+			w := e.newWorker()
+			defer w.runner.Close()
+			for i := int(next.Add(1) - 1); i < len(experiments) && e.ctx.Err() == nil; i = int(next.Add(1) - 1) {
+				w.order, w.result = firstOrder+i, &results[i]
+				w.conduct(experiments[i], depth)
+				progress.Lock()
+				if e.done++; e.Progress != nil {
+					e.Progress(e.done, e.planned)
+				}
+				progress.Unlock()
+			}
+		})
+	}
+	workers.Wait()
+	return results
+}
+
+func (e *explorer) parallelism() int {
+	if limited, ok := e.Program.Runtime.(guest.Limited); ok {
+		return min(runtime.GOMAXPROCS(0), limited.MaxParallel())
+	}
+	return runtime.GOMAXPROCS(0)
+}
+
+// worker runs one experiment after another.
+type worker struct {
+	*explorer
+	runner *trial.Runner
+	// order is the position of the current experiment among all.
+	order int
+	// result collects what the current experiment finds.
+	result *result
+}
+
+func (e *explorer) newWorker() *worker {
+	return &worker{explorer: e, runner: trial.NewRunner(), result: &result{}}
+}
+
+// conduct runs an experiment. From the second fault on it goes deeper by
+// itself, so that runs need not be kept.
+func (w *worker) conduct(x experiment, depth int) {
+	x.run(w)
+	w.account(x)
+	if depth == 1 {
+		return
+	}
+	runs := slices.Clone(w.result.runs)
+	w.result.runs = nil
+	if depth >= w.Together {
+		return
+	}
+	for _, r := range runs {
+		for _, deeper := range w.combinations(r) {
+			if w.ctx.Err() == nil {
+				w.conduct(deeper, depth+1)
+			}
+		}
+	}
+}

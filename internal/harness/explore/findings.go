@@ -1,0 +1,138 @@
+package explore
+
+import (
+	"slices"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/rules"
+	"locksim/internal/simulator/linearizability"
+)
+
+// call is a request or a marker, reduced to its purpose and its stack.
+type call struct {
+	purpose string
+	stack   []guest.Site
+}
+
+func callsOf(log *evidence.Log) []call {
+	var calls []call
+	for _, r := range log.Requests {
+		if len(r.Effects) > 0 {
+			calls = append(calls, call{r.Shape, r.Caller.Stack})
+		}
+	}
+	for _, m := range log.Markers {
+		calls = append(calls, call{m.Verb, m.Caller.Stack})
+	}
+	return calls
+}
+
+// locate returns the user's code behind a violation, the line to blame first.
+func (w *worker) locate(r *run, v rules.Violation) []guest.Site {
+	var blamed call
+	switch {
+	case v.Request != nil && len(v.Request.Caller.Stack) > 0:
+		blamed = call{v.Request.Shape, v.Request.Caller.Stack}
+	case v.Marker != nil:
+		blamed = call{v.Marker.Verb, v.Marker.Caller.Stack}
+	case v.Request != nil: // A library sent it on its own, so the nearest marker has to do.
+		for _, m := range r.Markers {
+			if m.Client == v.Request.Client && m.Before(v.Request.Sent) {
+				blamed = call{m.Verb, m.Caller.Stack}
+			}
+		}
+	}
+	others := callsOf(r.Log)
+	if w.solo != nil {
+		others = append(others, callsOf(w.solo.Log)...)
+	}
+	return skipWrappers(blamed, others)
+}
+
+// skipWrappers drops the innermost frames that a call shares with calls for
+// another purpose from elsewhere, such as a helper that sends every command.
+func skipWrappers(c call, others []call) []guest.Site {
+	skip := 0
+	for _, other := range others {
+		shared := 0
+		for shared < min(len(c.stack), len(other.stack)) && c.stack[shared] == other.stack[shared] {
+			shared++
+		}
+		// One line can have several purposes, as the call of a library does.
+		alsoFromHere := func(x call) bool { return x.purpose == other.purpose && slices.Equal(x.stack, c.stack) }
+		if shared > skip && shared < len(c.stack) && other.purpose != c.purpose && !slices.ContainsFunc(others, alsoFromHere) {
+			skip = shared
+		}
+	}
+	return c.stack[skip:]
+}
+
+// describeFindings minimizes the example of each finding and writes its timeline.
+func (e *explorer) describeFindings(w *worker, report *Report) {
+	for i := range report.Findings {
+		f := &report.Findings[i]
+		r, v := w.reproduce(f, f.Case)
+		if r == nil {
+			report.addGap(Gap{What: "the replay of " + f.Rule, Reason: "the program is not deterministic", Blocking: true})
+			continue
+		}
+		for candidates := smaller(f.Case); len(candidates) > 0; {
+			c := candidates[0]
+			candidates = candidates[1:]
+			// This rule needs no second holder, but one shows why it matters.
+			keepRival := f.Rule == rules.OutlivesLease && len(r.Overlaps()) > 0
+			if again, violation := w.reproduce(f, c); again != nil && (!keepRival || len(again.Overlaps()) > 0) {
+				r, v, f.Case, candidates = again, violation, c, smaller(c)
+			}
+		}
+		f.Detail, f.Timeline = v.Detail, timeline(r, v)
+		if w.solo != nil && len(w.solo.Holds) > 0 && w.solo.Holds[0].Keeper() != nil {
+			f.Fix = w.solo.Holds[0].Keeper().Fixes[f.Rule]
+		}
+		w.confirm(f.Case, report)
+	}
+	for _, row := range report.Rows {
+		if row.Any() {
+			w.confirm(row.Case, report)
+		}
+	}
+}
+
+// confirm has porcupine check the promise verdict of a run that is reported.
+func (w *worker) confirm(c Case, report *Report) {
+	r := w.simulate(&w.Target, c, maxEvents)
+	if r.err == nil {
+		_, r.err = linearizability.Check(w.runner.World().History(), r.promise)
+	}
+	if r.err != nil {
+		report.addGap(failureGap(r))
+	}
+}
+
+// reproduce runs a case, and returns nil unless it shows the finding.
+func (w *worker) reproduce(f *Finding, c Case) (*run, rules.Violation) {
+	if r := w.simulate(&w.Target, c, maxEvents); r.err == nil {
+		for _, v := range rules.Check(r.Run) {
+			if f.same(&Finding{Rule: v.Rule.Name, Stack: w.locate(r, v)}) {
+				return r, v
+			}
+		}
+	}
+	return nil, rules.Violation{}
+}
+
+// smaller returns the cases with one fault less, or without the last client.
+func smaller(c Case) []Case {
+	var cases []Case
+	for i := range c.Faults {
+		without := c
+		without.Faults = slices.Concat(c.Faults[:i], c.Faults[i+1:])
+		cases = append(cases, without)
+	}
+	if len(c.Starts) > 1 {
+		c.Starts = c.Starts[:len(c.Starts)-1]
+		cases = append(cases, c)
+	}
+	return cases
+}

@@ -1,0 +1,172 @@
+package explore
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/rules"
+)
+
+// judge applies the rules to a run, and adds it to the current experiment.
+func (w *worker) judge(r *run) {
+	report := &w.result.Report
+	w.result.runs = append(w.result.runs, r)
+	if w.order > 0 || w.Shard <= 1 { // Every shard repeats the discovery.
+		report.Runs++
+		if r.err != nil || r.unfinished {
+			report.Incomplete++
+		}
+	}
+	for _, what := range r.Unsupported {
+		report.addGap(Gap{What: what, Reason: "it is not simulated", Blocking: true})
+	}
+	if r.err != nil {
+		report.addGap(failureGap(r))
+		return
+	}
+	for _, p := range r.Processes {
+		if p.Exit.Crashed {
+			report.addCrash(Crash{Client: p.Name, Output: p.Output, Runs: 1, Example: Example{r.source, w.order}})
+		}
+	}
+	if len(r.Unsupported) > 0 {
+		return // The program got an answer that a real server would not give.
+	}
+	if w.Program.Unmarked && len(r.Faults) == 0 && slices.ContainsFunc(r.Overlaps(), rules.Overlap.MayBeShared) {
+		report.addGap(Gap{What: "mutual exclusion", Blocking: true,
+			Reason: "several clients are in the lock's key at once; log markers, with mode=read or permits=N if the lock is shared"})
+	}
+	for _, v := range rules.Check(r.Run) {
+		if v.Rule.Level == rules.Error && v.Until.Before(r.firstBug) {
+			r.firstBug = v.Until
+		}
+		report.addFinding(Finding{Rule: v.Rule.Name, Stack: w.locate(r, v), Example: Example{r.source, w.order}})
+	}
+}
+
+func failureGap(r *run) Gap {
+	for _, p := range r.Processes {
+		if p.Exit.Err != nil {
+			return Gap{What: "runs in which the program was stopped", Reason: p.Exit.Err.Error(), Output: p.Output, Blocking: true}
+		}
+	}
+	message, _, _ := strings.Cut(r.err.Error(), "\n")
+	return Gap{What: "runs that failed", Reason: "the simulator failed", Output: append([]string{message}, r.source.Faults...), Blocking: true}
+}
+
+// untested returns why a run says nothing about its fault, or "".
+func (r *run) untested() string {
+	switch {
+	case r.err != nil:
+		return "the run failed"
+	case len(r.Unsupported) > 0:
+		return "the program used something that is not simulated"
+	case r.harmful():
+		return ""
+	case r.unfinished:
+		return fmt.Sprintf("the run did not finish within %d events", maxEvents)
+	case r.missed:
+		return "the program did not reach the place of the fault"
+	case !r.contended:
+		return "no second client contended for the same lock while it mattered"
+	}
+	return ""
+}
+
+func (r *run) harmful() bool { return r.damaged || len(r.Overlaps()) > 0 }
+
+func (r *run) buggy() bool { return r.firstBug.Happened() }
+
+// harmedBeforeBug reports whether the harm of a harmful run cannot be the result of a bug.
+func (r *run) harmedBeforeBug() bool {
+	return !r.buggy() || slices.ContainsFunc(r.Overlaps(), func(o rules.Overlap) bool { return o.Later.From.Before(r.firstBug) })
+}
+
+// rejectedStaleWrite reports whether the store refused a write of a client that
+// no longer had the lock.
+func (r *run) rejectedStaleWrite() bool {
+	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+		return q.Hold != nil && q.Has(evidence.Read) && !q.Has(evidence.Write) && r.Protects(q) && !q.Hold.LiveAt(q.Executed)
+	})
+}
+
+// passedOnForeignLock reports whether the store accepted a write that checks the
+// lock, while another client had the lock and the writer did not.
+func (r *run) passedOnForeignLock() bool {
+	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+		if q.Hold == nil || !q.WritesData() || !r.Protects(q) || q.Hold.LiveAt(q.Executed) {
+			return false
+		}
+		checked := func(c *evidence.Claim) bool {
+			return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Read && e.Key == c.Key })
+		}
+		return slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
+			return h.Client != q.Client && h.Lock == q.Hold.Lock && h.LiveAt(q.Executed) && slices.ContainsFunc(h.Claims, checked)
+		})
+	})
+}
+
+// writesInLockSession reports whether all protected writes use the connection
+// that holds their lock. The server cannot commit those once the lock is lost.
+func (r *run) writesInLockSession() bool {
+	return !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+		sameSession := func(c *evidence.Claim) bool { return c.Session && c.Request.Connected == q.Connected }
+		return r.Protects(q) && (q.Hold == nil || !slices.ContainsFunc(q.Hold.Claims, sameSession))
+	})
+}
+
+// account adds the runs of the finished experiment to the row of its fault.
+func (w *worker) account(x experiment) {
+	kind, runs := x.fault, w.result.runs
+	for _, r := range runs {
+		if r.untested() == "" && (r.passedOnForeignLock() || kind == nil && r.damaged && r.buggy()) {
+			w.result.GuardFailed = true
+		}
+	}
+	if kind == nil || x.damageOnly {
+		if i := slices.IndexFunc(runs, func(r *run) bool { return r.unfinished }); i >= 0 {
+			w.result.addGap(Gap{What: "some long outages and recoveries", Reason: fmt.Sprintf("the run did not finish within %d events", maxEvents)})
+		}
+		runs = slices.DeleteFunc(slices.Clone(runs), func(r *run) bool { return !r.damaged || r.untested() != "" })
+	}
+	if kind == nil || len(runs) == 0 {
+		return
+	}
+	row := Row{Fault: kind.id, Title: kind.title}
+	for _, r := range runs {
+		if r.untested() != "" {
+			continue
+		}
+		row.Tested, row.Buggy = 1, row.Buggy || r.buggy()
+		w.result.Guarded = w.result.Guarded || r.rejectedStaleWrite() || w.sessionLock && w.solo.writesInLockSession()
+		if r.harmful() {
+			row.merge(Row{Harm: harmOf(r), WithoutBug: r.harmedBeforeBug(), Example: Example{r.source, w.order}, Mitigated: w.mitigate(kind, r)})
+		}
+	}
+	if row.Tested == 0 {
+		row.Untested = map[string]int{runs[len(runs)-1].untested(): 1}
+	}
+	w.result.addRow(row)
+}
+
+func harmOf(r *run) Harm { return Harm{TwoHolders: len(r.Overlaps()) > 0, Damaged: r.damaged} }
+
+// mitigate repeats a harmful run with each mitigation, and returns the harm that remains.
+func (w *worker) mitigate(kind *faultKind, harmful *run) map[string]Harm {
+	remaining := map[string]Harm{}
+	for _, m := range w.Mitigations {
+		if kind == combined || m.Faults != nil && !slices.Contains(m.Faults, kind.id) {
+			continue
+		}
+		target := w.Target
+		m.Apply(&target)
+		r := w.simulate(&target, harmful.source, maxEvents)
+		if r.err != nil || r.unfinished {
+			r = harmful // It was not shown to help.
+		}
+		remaining[m.Name] = harmOf(r)
+	}
+	return remaining
+}

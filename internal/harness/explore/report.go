@@ -1,0 +1,239 @@
+package explore
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/rules"
+)
+
+// Report is the outcome of a test, or of one shard of it. Shard files store it
+// as JSON, so its field names are a file format.
+type Report struct {
+	// Program is the program's name in a script, with the options that discovery chose.
+	Program string
+	// Fingerprint identifies what the program did when it ran alone.
+	Fingerprint string
+	Lock        Lock
+	Findings    []Finding
+	Rows        []Row
+	// Crash is the first crash of the program, or nil.
+	Crash *Crash
+	Gaps  []Gap
+	// Runs counts the judged runs, and Incomplete those that did not finish.
+	Runs, Incomplete int
+	// Guarded means that the store was seen to refuse a stale write.
+	Guarded bool
+	// GuardFailed means that the store was also seen to accept one, so Guarded proves nothing.
+	GuardFailed bool `json:",omitempty"`
+	// Recovery is the longest that a killed client's lock stayed taken.
+	Recovery time.Duration
+	// Stuck means that after some kill, nobody got the lock again.
+	Stuck bool
+}
+
+// Lock describes the lock under test. Keys and Data hold one key of each family.
+type Lock struct {
+	Keys     []string      `json:"keys"`
+	Data     []string      `json:"data"`
+	TTL      time.Duration `json:"ttl_ns"`
+	Inferred bool          `json:"inferred"`
+}
+
+// Example is a run that shows something.
+type Example struct {
+	Case Case
+	// Order is the position of its experiment. Of equal examples the first counts,
+	// so that the report does not depend on processors or shards.
+	Order int
+}
+
+// Finding is a rule that is broken at one line.
+type Finding struct {
+	Rule string
+	// Stack holds the line to blame and its callers. It may be empty.
+	Stack    []guest.Site
+	Detail   string
+	Timeline []Step
+	// Fix replaces the rule's usual remedy, unless it is empty.
+	Fix string `json:",omitempty"`
+	Example
+}
+
+// Site returns the line to blame, or the zero Site.
+func (f *Finding) Site() guest.Site {
+	if len(f.Stack) == 0 {
+		return guest.Site{}
+	}
+	return f.Stack[0]
+}
+
+func (f *Finding) same(other *Finding) bool { return f.Rule == other.Rule && f.Site() == other.Site() }
+
+// Harm is what went wrong in some runs.
+type Harm struct{ TwoHolders, Damaged bool }
+
+// Any reports whether anything did.
+func (h Harm) Any() bool { return h.TwoHolders || h.Damaged }
+
+func (h Harm) or(other Harm) Harm {
+	return Harm{h.TwoHolders || other.TwoHolders, h.Damaged || other.Damaged}
+}
+
+// Row is what one kind of fault did.
+type Row struct {
+	Fault, Title string
+	// Tested counts the places at which it was tested, and Untested the others by reason.
+	Tested   int
+	Untested map[string]int
+	Harm
+	// Buggy means that some run broke an error-level rule, and WithoutBug that
+	// some other run did harm.
+	Buggy, WithoutBug bool
+	// Example shows damage if any run does.
+	Example
+	// Mitigated holds the harm that remains with each mitigation that was tried.
+	Mitigated map[string]Harm
+}
+
+func (r *Row) merge(other Row) {
+	if other.Any() && (!r.Any() || other.Damaged && !r.Damaged || other.Damaged == r.Damaged && other.Order < r.Order) {
+		r.Example = other.Example
+	}
+	r.Tested, r.Buggy = r.Tested+other.Tested, r.Buggy || other.Buggy
+	r.Harm, r.WithoutBug = r.or(other.Harm), r.WithoutBug || other.WithoutBug
+	if r.Untested == nil {
+		r.Untested, r.Mitigated = map[string]int{}, map[string]Harm{}
+	}
+	for reason, count := range other.Untested {
+		r.Untested[reason] += count
+	}
+	for name, harm := range other.Mitigated {
+		r.Mitigated[name] = r.Mitigated[name].or(harm)
+	}
+}
+
+// Crash is a panic or an uncaught exception of the program.
+type Crash struct {
+	Client string
+	Output []string
+	Runs   int
+	Example
+}
+
+// Gap is something that was not tested.
+type Gap struct {
+	What   string `json:"what"`
+	Reason string `json:"reason"`
+	// Output is the program's last output, if that helps to explain the gap.
+	Output []string `json:"output,omitempty"`
+	// Blocking makes the test inconclusive.
+	Blocking bool `json:"inconclusive"`
+}
+
+// Merge adds the report of another experiment or shard.
+func (r *Report) Merge(other *Report) {
+	if other.Program != "" {
+		r.Program, r.Lock = other.Program, other.Lock
+	}
+	for _, f := range other.Findings {
+		r.addFinding(f)
+	}
+	for _, row := range other.Rows {
+		r.addRow(row)
+	}
+	if other.Crash != nil {
+		r.addCrash(*other.Crash)
+	}
+	for _, gap := range other.Gaps {
+		r.addGap(gap)
+	}
+	r.Runs, r.Incomplete = r.Runs+other.Runs, r.Incomplete+other.Incomplete
+	r.GuardFailed = r.GuardFailed || other.GuardFailed
+	r.Guarded, r.Stuck, r.Recovery = r.Guarded || other.Guarded, r.Stuck || other.Stuck, max(r.Recovery, other.Recovery)
+}
+
+func (r *Report) addFinding(f Finding) {
+	if i := slices.IndexFunc(r.Findings, func(known Finding) bool { return known.same(&f) }); i < 0 {
+		r.Findings = append(r.Findings, f)
+	} else if f.Order < r.Findings[i].Order {
+		r.Findings[i] = f
+	}
+}
+
+func (r *Report) addRow(row Row) {
+	position := func(row Row) int {
+		return slices.IndexFunc(faultKinds, func(kind *faultKind) bool { return kind.id == row.Fault })
+	}
+	i, found := slices.BinarySearchFunc(r.Rows, row, func(a, b Row) int { return position(a) - position(b) })
+	if !found {
+		r.Rows = slices.Insert(r.Rows, i, Row{Fault: row.Fault, Title: row.Title})
+	}
+	r.Rows[i].merge(row)
+}
+
+// addCrash keeps the first crash and counts the others.
+func (r *Report) addCrash(crash Crash) {
+	runs := crash.Runs
+	if r.Crash != nil {
+		runs += r.Crash.Runs
+	}
+	if r.Crash == nil || crash.Order < r.Crash.Order {
+		r.Crash = &crash
+	}
+	r.Crash.Runs = runs
+}
+
+func (r *Report) addGap(gap Gap) {
+	if !slices.ContainsFunc(r.Gaps, func(known Gap) bool { return known.What == gap.What && known.Reason == gap.Reason }) {
+		r.Gaps = append(r.Gaps, gap)
+	}
+}
+
+// FindingsOf returns the findings of a rule in a stable order. A racy acquire
+// also overwrites the other holder's key, which is not reported a second time.
+func (r *Report) FindingsOf(rule string) []Finding {
+	findings := slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool {
+		return f.Rule != rule || rule == rules.ReleasesForeignLock && slices.ContainsFunc(r.Findings, func(other Finding) bool {
+			return other.Rule == rules.OverlapWithoutFault && other.Site() == f.Site()
+		})
+	})
+	slices.SortFunc(findings, func(a, b Finding) int {
+		return cmp.Or(a.Order-b.Order, strings.Compare(a.Site().String(), b.Site().String()))
+	})
+	return findings
+}
+
+// NotTested returns all gaps, those of the table's rows included. The test is
+// inconclusive if a fault that the rules depend on could not be tested anywhere.
+func (r *Report) NotTested() []Gap {
+	var gaps []Gap
+	for _, row := range r.Rows {
+		essential := slices.Contains([]string{contention.id, longPause.id, kill.id, serverError.id}, row.Fault)
+		for _, reason := range slices.Sorted(maps.Keys(row.Untested)) {
+			what := row.Phrase()
+			if row.Tested > 0 {
+				what += fmt.Sprintf(" (at %d of %d places)", row.Untested[reason], row.Tested+row.Untested[reason])
+			}
+			i := slices.IndexFunc(gaps, func(g Gap) bool { return g.Reason == reason })
+			if i < 0 {
+				i, gaps = len(gaps), append(gaps, Gap{What: what, Reason: reason})
+			} else {
+				gaps[i].What += ", " + what
+			}
+			gaps[i].Blocking = gaps[i].Blocking || essential && row.Tested == 0
+		}
+	}
+	return slices.Concat(r.Gaps, gaps)
+}
+
+// Phrase returns the row's title for use inside a sentence.
+func (r *Row) Phrase() string {
+	first := min(1, len(r.Title))
+	return strings.ToLower(r.Title[:first]) + r.Title[first:]
+}

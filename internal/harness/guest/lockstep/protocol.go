@@ -1,0 +1,168 @@
+package lockstep
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"locksim/internal/harness/guest"
+)
+
+// Each message is one line of JSON. The interpreter reads from file descriptor 3
+// and writes to 4. It gets a start, and then an answer to each of its requests.
+// Times are in microseconds, and bytes in base64.
+const (
+	// stopLine ends a process. It can take the place of any answer.
+	stopLine = `{"stop":true}`
+	// idleLine is the reply of an interpreter that can take another start.
+	idleLine = "idle"
+)
+
+// start begins a process.
+type start struct {
+	File  string   `json:"file"`
+	Name  string   `json:"name"`
+	Args  []string `json:"args,omitempty"`
+	Env   []string `json:"env"`
+	Seed  []byte   `json:"seed"`
+	Reuse bool     `json:"reuse"`
+}
+
+// request is a system call of a process. [machine.serve] lists the operations.
+type request struct {
+	Op string
+	// Conn is a number that the process has chosen when it dialed.
+	Conn  int
+	Conns []int
+	Data  []byte
+	Text  string
+	// Timeout is negative for no limit.
+	Timeout int64
+	Code    int
+	Crashed bool
+	guest.Caller
+}
+
+// String describes a request for an error message.
+func (r *request) String() string {
+	text := r.Op
+	if detail := r.Text + string(r.Data); detail != "" {
+		text += fmt.Sprintf(" %.120q", detail)
+	} else if r.Timeout > 0 {
+		text += " " + r.timeout().String()
+	}
+	return text + r.location()
+}
+
+func (r *request) location() string {
+	if len(r.Stack) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" at %s:%d", filepath.Base(r.Stack[0].File), r.Stack[0].Line)
+}
+
+func (r *request) timeout() time.Duration {
+	const century = 100 * 365 * 24 * time.Hour
+	return time.Duration(min(r.Timeout, century.Microseconds())) * time.Microsecond
+}
+
+// answer is the result of a request. It carries the wall time only on demand, so
+// that processes that start at different times can share a cached dialogue.
+type answer struct {
+	// Now is the time since the start of the process.
+	Now  int64  `json:"now"`
+	Wall int64  `json:"wall,omitempty"`
+	Data []byte `json:"data,omitempty"`
+	// Error is the name of an errno, or EOF.
+	Error string `json:"error,omitempty"`
+	// Ready holds the connections that can be read.
+	Ready []int `json:"ready,omitempty"`
+	// Signal reports SIGTERM.
+	Signal bool `json:"signal,omitempty"`
+}
+
+func encode[Message start | answer](message Message) string {
+	line, err := json.Marshal(message)
+	if err != nil {
+		panic(err) // Every value of these types has an encoding.
+	}
+	return string(line)
+}
+
+// machine serves the requests of one process.
+type machine struct {
+	host   guest.Host
+	conns  map[int]guest.Conn
+	buffer [16 << 10]byte
+	// bootstrap is a temporary path, which printed stack traces must not show.
+	bootstrap []byte
+}
+
+// serve returns the answer to a request, or else how the process has ended.
+func (m *machine) serve(r *request) (a answer, exit *guest.Exit) {
+	switch conn := m.conns[r.Conn]; {
+	case r.Op == "wall":
+		a.Wall = m.host.Wall().Microseconds()
+	case r.Op == "wait":
+		a = m.wait(r)
+	case r.Op == "print":
+		m.host.Print(bytes.ReplaceAll(r.Data, m.bootstrap, []byte("<locksim>")), r.Caller)
+	case r.Op == "dial":
+		m.conns[r.Conn] = m.host.Dial(r.Text)
+	case r.Op == "write" && conn != nil:
+		a.Error = errorName(conn.Write(r.Data, r.Caller))
+	case r.Op == "read" && conn != nil:
+		n, err := conn.Read(m.buffer[:])
+		a.Data, a.Error = m.buffer[:n], errorName(err)
+		if err == nil && conn.Readable() {
+			a.Ready = []int{r.Conn}
+		}
+	case r.Op == "close" && conn != nil:
+		delete(m.conns, r.Conn)
+		conn.Close()
+	case r.Op == "exit":
+		return a, &guest.Exit{Code: r.Code, Crashed: r.Crashed}
+	case r.Op == "unsupported":
+		return a, &guest.Exit{Err: fmt.Errorf("it uses %s%s, which is not simulated", r.Text, r.location())}
+	default:
+		return a, &guest.Exit{Err: fmt.Errorf("its interpreter sent an invalid request: %v", r)}
+	}
+	a.Now = m.host.Monotonic().Microseconds()
+	return a, nil
+}
+
+func (m *machine) wait(r *request) (a answer) {
+	readable := func(id int) bool { return m.conns[id] != nil && m.conns[id].Readable() }
+	ready := func() bool { return slices.ContainsFunc(r.Conns, readable) }
+	if r.Timeout != 0 && !ready() {
+		m.host.Wait(ready, r.timeout())
+	}
+	for _, id := range r.Conns {
+		if readable(id) {
+			a.Ready = append(a.Ready, id)
+		}
+	}
+	a.Signal = m.host.TakeSignal()
+	return a
+}
+
+func errorName(err error) string {
+	switch {
+	case err == nil:
+		return ""
+	case errors.Is(err, io.EOF):
+		return "EOF"
+	case errors.Is(err, guest.ErrAgain):
+		return "EAGAIN"
+	case errors.Is(err, guest.ErrRefused):
+		return "ECONNREFUSED"
+	case errors.Is(err, guest.ErrBrokenPipe):
+		return "EPIPE"
+	}
+	return "ECONNRESET"
+}

@@ -1,0 +1,162 @@
+// Package wasm is the runtime for Go programs. It compiles a program to
+// WebAssembly (wasip1) and serves its system calls from a [guest.Host].
+package wasm
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+
+	"github.com/tetratelabs/wazero"
+	"github.com/tetratelabs/wazero/api"
+	"github.com/tetratelabs/wazero/experimental"
+	"github.com/tetratelabs/wazero/sys"
+
+	"locksim/internal/harness/guest"
+)
+
+const (
+	pageSize = 1 << 16
+	// memoryLimit is the most memory that one process may use.
+	memoryLimit = 256 << 20
+	// panicStatus is the exit status of a Go program that panics.
+	panicStatus = 2
+)
+
+// Program is a compiled Go program. It implements [guest.Runtime].
+type Program struct {
+	sum     [sha256.Size]byte
+	runtime wazero.Runtime
+	module  wazero.CompiledModule
+	files   *fileSystem
+	symbols symbolTable
+	pool    pool
+}
+
+// Load builds the main package in a folder. Build products are cached in the
+// user's cache folder.
+func Load(ctx context.Context, folder string) (guest.Runtime, error) {
+	folder, err := filepath.Abs(folder)
+	if err != nil {
+		return nil, err
+	}
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return nil, err
+	}
+	cache = filepath.Join(cache, "locksim")
+	if err := os.MkdirAll(cache, 0o777); err != nil {
+		return nil, err
+	}
+	built, err := build(ctx, folder, cache)
+	if err != nil {
+		return nil, err
+	}
+	machineCode, err := wazero.NewCompilationCacheWithDir(cache)
+	if err != nil {
+		return nil, err
+	}
+	x := &Program{sum: sha256.Sum256(built.code)}
+	x.symbols.userFiles = built.userFiles
+	if x.files, err = openFileSystem(folder, built.goroot); err != nil {
+		return nil, err
+	}
+	config := wazero.NewRuntimeConfig().WithCompilationCache(machineCode).WithMemoryLimitPages(memoryLimit / pageSize)
+	x.runtime = wazero.NewRuntimeWithConfig(ctx, config)
+	if err := x.compile(ctx, built.code); err != nil {
+		return nil, errors.Join(err, x.Close())
+	}
+	return x, nil
+}
+
+// compile turns the module into machine code and links it with its host functions.
+func (x *Program) compile(ctx context.Context, code []byte) error {
+	code, err := adapt(code)
+	if err != nil {
+		return err
+	}
+	if x.module, err = x.runtime.CompileModule(experimental.WithCompilationWorkers(ctx, runtime.GOMAXPROCS(0)), code); err != nil {
+		return err
+	}
+	builders := map[string]wazero.HostModuleBuilder{}
+	for _, f := range x.module.ImportedFunctions() {
+		module, name, _ := f.Import()
+		if builders[module] == nil {
+			builders[module] = x.runtime.NewHostModuleBuilder(module)
+		}
+		builders[module].NewFunctionBuilder().WithGoModuleFunction(hostFunction(name, f), f.ParamTypes(), f.ResultTypes()).Export(name)
+	}
+	for _, builder := range builders {
+		if _, err := builder.Instantiate(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+type processKey struct{}
+
+// hostFunction adapts the system call with a name to the signature of its import.
+func hostFunction(name string, f api.FunctionDefinition) api.GoModuleFunc {
+	call, params, results := lookupSyscall(name), f.ParamTypes(), len(f.ResultTypes())
+	return func(ctx context.Context, m api.Module, stack []uint64) {
+		p := ctx.Value(processKey{}).(*process)
+		defer p.unwind()
+		for i, t := range params {
+			if t == api.ValueTypeI32 { // The upper half is undefined.
+				stack[i] = uint64(uint32(stack[i]))
+			}
+		}
+		if result := call(p, m.Memory(), stack); results > 0 {
+			stack[0] = uint64(result)
+		}
+	}
+}
+
+// unwind carries a panic of the simulation, such as a kill, across the guest's
+// frames. wazero would otherwise turn it into an error.
+func (p *process) unwind() {
+	r := recover()
+	if r == nil {
+		return
+	}
+	if _, exits := r.(*sys.ExitError); !exits {
+		p.thrown, r = r, sys.NewExitError(0)
+	}
+	panic(r)
+}
+
+// Run implements [guest.Runtime].
+func (x *Program) Run(host guest.Host) guest.Exit {
+	p := &process{program: x, host: host, goroutines: map[uint64]guest.Caller{}}
+	err := x.execute(context.WithValue(context.Background(), processKey{}, p), p)
+	if p.thrown != nil {
+		panic(p.thrown)
+	}
+	var exit *sys.ExitError
+	switch {
+	case !errors.As(err, &exit):
+		return guest.Exit{Err: err}
+	case exit.ExitCode() == panicStatus && p.outOfMemory:
+		return guest.Exit{Err: fmt.Errorf("it needs more than the %d MB of memory that a simulated process may use", memoryLimit>>20)}
+	}
+	return guest.Exit{Code: int(exit.ExitCode()), Crashed: exit.ExitCode() == panicStatus}
+}
+
+// reportsOutOfMemory reports whether output is the Go runtime's message for a failed allocation.
+func reportsOutOfMemory(output []byte) bool {
+	return bytes.HasPrefix(bytes.TrimPrefix(output, []byte("runtime: ")), []byte("out of memory"))
+}
+
+// Sum implements [guest.Runtime].
+func (x *Program) Sum() [sha256.Size]byte { return x.sum }
+
+// Close implements [guest.Runtime].
+func (x *Program) Close() error {
+	return errors.Join(x.runtime.Close(context.Background()), x.files.folder.Close())
+}

@@ -1,0 +1,153 @@
+package process
+
+import (
+	"net"
+	"slices"
+	"time"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol"
+	"locksim/sim"
+)
+
+// otherServers names what usually listens on a port, for the message when no
+// protocol serves a connection.
+var otherServers = map[string]string{
+	"2181": "ZooKeeper", "2379": "etcd; use --etcd", "5432": "PostgreSQL; use --postgres", "5672": "AMQP",
+	"9042": "Cassandra", "9092": "Kafka", "11211": "memcached", "27017": "MongoDB",
+}
+
+// greetingServers are those whose clients wait for the server to speak first.
+var greetingServers = map[string]string{"25": "SMTP", "587": "SMTP", "3306": "MySQL", "4222": "NATS"}
+
+// tlsHandshake is the first byte that a TLS client sends.
+const tlsHandshake = 0x16
+
+// conn is a connection whose protocol is chosen at its first write.
+type conn struct {
+	host    *host
+	address string
+	to      protocol.Address
+	// served is nil until a protocol has taken the connection.
+	served  guest.Conn
+	refused bool
+}
+
+func (h *host) Dial(address string) guest.Conn {
+	c := &conn{host: h, address: address, to: protocol.Address{Host: address}}
+	if name, port, err := net.SplitHostPort(address); err == nil { // Otherwise it is a Unix socket.
+		c.to = protocol.Address{Host: name, Port: port}
+	}
+	if server, greets := greetingServers[c.to.Port]; greets {
+		c.refuse(server)
+	}
+	h.conns = append(h.conns, c)
+	return c
+}
+
+func (c *conn) refuse(what string) {
+	c.refused = true
+	c.host.Unsupported("the connection to " + c.address + " (" + what + ")")
+}
+
+func (c *conn) connect(first []byte) {
+	if first[0] == tlsHandshake {
+		c.refuse("TLS; turn it off for the test")
+		return
+	}
+	for _, p := range protocols {
+		if c.served = p.Connect(c.host, c.to, first); c.served != nil {
+			return
+		}
+	}
+	if server, known := otherServers[c.to.Port]; known {
+		c.refuse(server)
+	} else {
+		c.refuse("unknown protocol")
+	}
+}
+
+func (c *conn) Write(data []byte, from guest.Caller) error {
+	if len(data) == 0 {
+		return nil
+	}
+	if c.served == nil && !c.refused {
+		c.connect(data)
+	}
+	if c.refused { // The next read reports it.
+		return nil
+	}
+	return c.served.Write(data, from)
+}
+
+func (c *conn) Readable() bool { return c.refused || c.served != nil && c.served.Readable() }
+
+func (c *conn) Read(buffer []byte) (int, error) {
+	switch {
+	case c.refused:
+		return 0, guest.ErrRefused
+	case c.served == nil:
+		return 0, guest.ErrAgain
+	}
+	return c.served.Read(buffer)
+}
+
+func (c *conn) Close() {
+	c.host.conns = slices.DeleteFunc(c.host.conns, func(other *conn) bool { return other == c })
+	if c.served != nil {
+		c.served.Close()
+	}
+}
+
+func (h *host) Reset(server string) (broken int) {
+	for _, c := range h.conns {
+		if resetter, ok := c.served.(protocol.Resetter); ok && resetter.Reset(server) {
+			broken++
+			h.p.Interrupt()
+		}
+	}
+	return broken
+}
+
+// rejection says which requests a server answers with an injected error.
+type rejection struct {
+	next  bool
+	until time.Duration
+}
+
+func (h *host) Reject(server string, duration time.Duration) {
+	h.rejections[server] = rejection{true, h.p.World().Now() + duration}
+}
+
+func (h *host) Process() *sim.Process   { return h.p }
+func (h *host) Log() *evidence.Log      { return h.log }
+func (h *host) Option(name string) bool { return slices.Contains(h.program.Protocol, name) }
+
+func (h *host) Sending(r *evidence.Request) (rejected bool) {
+	h.p.Begin("request")
+	r.Client = h.Name()
+	h.locks.sending(r)
+	h.log.Requests = append(h.log.Requests, r)
+	rule := h.rejections[r.Server]
+	h.rejections[r.Server] = rejection{until: rule.until}
+	return rule.next || r.Sent.At < rule.until
+}
+
+func (h *host) Executed(r *evidence.Request) {
+	r.Executed = h.now()
+	h.locks.executed(r)
+	h.recordData(r)
+}
+
+func (h *host) Committed(r *evidence.Request) { h.recordData(r) }
+
+func (h *host) Received(r *evidence.Request) {
+	h.p.Begin("reply")
+	h.replies++
+	r.ReplyNumber, r.Received = h.replies, h.now()
+	h.locks.received(r)
+	h.p.End("reply")
+}
+
+func (h *host) Abandoned(r *evidence.Request) { r.Abandoned = h.now() }

@@ -1,0 +1,129 @@
+package process
+
+import (
+	"slices"
+	"strings"
+
+	"locksim/history"
+	"locksim/internal/harness/evidence"
+	"locksim/sim"
+)
+
+// dataLog holds the reads and writes of a run's keys, for the servers that do
+// not record their writes themselves.
+type dataLog struct{ keys map[[2]string]*dataKey }
+
+type dataKey struct {
+	// lastRead is each client's last request that read the key.
+	lastRead map[string]*evidence.Request
+	// writes holds the requests that wrote each field.
+	writes map[string][]*evidence.Request
+}
+
+func (d *dataLog) key(service, name string) *dataKey {
+	if d.keys == nil {
+		d.keys = map[[2]string]*dataKey{}
+	}
+	id := [2]string{service, name}
+	if d.keys[id] == nil {
+		d.keys[id] = &dataKey{map[string]*evidence.Request{}, map[string][]*evidence.Request{}}
+	}
+	return d.keys[id]
+}
+
+func (h *host) Protects(key string) bool {
+	if len(h.program.Data) > 0 {
+		// A pattern for a URL may have either scheme, or none, and may be just the host.
+		address, isURL := strings.CutPrefix(key, "http://")
+		host, _, _ := strings.Cut(address, "/")
+		return h.program.Data.Match(key) || isURL && slices.ContainsFunc([]string{address, host, key + "/", "https://" + address}, h.program.Data.Match)
+	}
+	return !h.program.Helpers.Match(key)
+}
+
+func (h *host) Writer(r *evidence.Request) *evidence.Hold {
+	if r.Hold != nil {
+		return r.Hold
+	}
+	// A program that writes after its release still acts on its last grant.
+	for _, hold := range slices.Backward(h.log.Holds) {
+		if hold.Client == r.Client && hold.From.Before(r.Sent) {
+			return hold
+		}
+	}
+	return nil
+}
+
+// isData reports whether a write changes application data, and not the lock or
+// a helper key such as a wait queue or a fencing counter.
+func (h *host) isData(r *evidence.Request, write evidence.Effect) bool {
+	switch {
+	case h.locks.isLockKey(write.Key) || !h.Protects(write.Key):
+		return false
+	case len(h.program.Data) > 0:
+		return true
+	case r.Phase == evidence.Acquiring || r.Phase == evidence.Releasing || strings.Contains(write.Key, "fenc"):
+		return false
+	}
+	return !slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool {
+		return (e.Kind == evidence.Grant || e.Kind == evidence.Remove) && h.locks.isLockKey(e.Key)
+	})
+}
+
+// recordData adds the data writes of an executed request to the history.
+func (h *host) recordData(r *evidence.Request) {
+	w := h.p.World()
+	data := sim.PerRun[dataLog](w)
+	for i := range r.Effects {
+		e := &r.Effects[i]
+		if e.Kind == evidence.Write && !e.Recorded && h.isData(r, *e) {
+			e.Data, e.Recorded = true, true
+			w.Machine(r.Server).Server().Record(data.key(r.Service, e.Key).write(r, *e, h.Writer(r)))
+		}
+		e.Declared = e.Declared || e.Data && len(h.program.Data) > 0
+	}
+	if r.WritesData() {
+		return // What a script reads on the way to a write does not reach the client.
+	}
+	for _, e := range r.Effects {
+		if e.Kind == evidence.Read {
+			data.key(r.Service, e.Key).lastRead[r.Client] = r
+		}
+	}
+}
+
+// write notes a write and returns its event.
+func (k *dataKey) write(r *evidence.Request, e evidence.Effect, hold *evidence.Hold) history.Event {
+	earlier := k.writes[e.Field]
+	k.writes[e.Field] = append(earlier, r)
+	event := history.Event{Kind: history.Write, Outcome: history.OK, Peer: r.Client, Lock: e.Key, Version: int64(len(earlier)) + 1, Base: -1}
+	if e.Field != "" {
+		event.Lock += "." + e.Field
+	}
+	if hold != nil {
+		event.Grant = hold.Grant
+	} else if e.Basis == nil {
+		return event
+	}
+	switch read := k.lastRead[r.Client]; {
+	case e.Relative:
+		event.Base = event.Version - 1
+	case r.BasedOn(e) != nil:
+		if event.Base = event.Version - 1; e.Basis.Outdated {
+			event.Base = max(0, event.Base-1)
+		}
+	case e.Basis != nil: // It is known to be a blind write.
+	case read != nil && (read.Hold == nil || read.Hold == hold):
+		// The write is based on the version before the other clients' latest
+		// writes, as far as they came after the read.
+		event.Base = event.Version - 1
+		for ; event.Base > 0; event.Base-- {
+			if other := earlier[event.Base-1]; other.Client == r.Client || other.Executed.Before(read.Executed) {
+				break
+			}
+		}
+	case slices.ContainsFunc(r.Effects, func(other evidence.Effect) bool { return other.Kind == evidence.Read && other.Key == e.Key }):
+		event.Base = event.Version - 1 // It read and wrote in one atomic step.
+	}
+	return event
+}

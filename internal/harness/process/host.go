@@ -1,0 +1,162 @@
+package process
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/clock"
+	"locksim/internal/base/marker"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol"
+	"locksim/models/redis"
+	"locksim/sim"
+	"locksim/trial"
+)
+
+const (
+	// outputLines is how many lines of output the evidence keeps for a process.
+	outputLines = 12
+	// maxLineLength is where a line of output is broken.
+	maxLineLength = 1 << 16
+)
+
+// host is one process. It is a guest.Host to its runtime, a protocol.Client to
+// its connections, and an inject.Target to faults.
+type host struct {
+	program *Program
+	p       *sim.Process
+	log     *evidence.Log
+	record  *evidence.Process
+	locks   tracker
+
+	env    []string
+	random *rand.ChaCha8
+	// born is the machine's monotonic time at the start of the process.
+	born time.Duration
+	// line is the beginning of a line of output.
+	line      []byte
+	signalled bool
+
+	conns []*conn
+	// replies counts the replies that it has read.
+	replies int
+	// rejections holds the injected errors by server.
+	rejections map[string]rejection
+}
+
+func newHost(x *Program, p *sim.Process, witness *trial.Witness) *host {
+	var seed [32]byte
+	for i := range 4 {
+		binary.LittleEndian.PutUint64(seed[8*i:], p.Rand().Uint64())
+	}
+	h := &host{
+		program: x, p: p, log: Evidence(p.World()), record: &evidence.Process{Name: p.Name()},
+		env: environment(x, p), random: rand.NewChaCha8(seed), born: p.Machine().Read(clock.Monotonic),
+		rejections: map[string]rejection{},
+	}
+	h.locks = newTracker(h, witness)
+	h.log.Processes = append(h.log.Processes, h.record)
+	return h
+}
+
+// environment inherits nothing from the real environment.
+func environment(x *Program, p *sim.Process) []string {
+	env := []string{"NAME=" + p.Name(), "HOSTNAME=" + p.Name()}
+	for _, wire := range protocols {
+		env = append(env, wire.Env(p.World())...)
+		if mounter, ok := wire.(protocol.Mounter); ok {
+			own, _ := mounter.Mount(p)
+			env = append(env, own...)
+		}
+	}
+	for _, pair := range x.Env {
+		name, _, _ := strings.Cut(pair, "=")
+		env = append(slices.DeleteFunc(env, func(old string) bool { return strings.HasPrefix(old, name+"=") }), pair)
+	}
+	return env
+}
+
+// MountedFile implements guest.Mounts.
+func (h *host) MountedFile(path string) (string, bool) {
+	for _, wire := range protocols {
+		if mounter, ok := wire.(protocol.Mounter); ok {
+			_, files := mounter.Mount(h.p)
+			if content, ok := files[path]; ok {
+				return content, true
+			}
+		}
+	}
+	return "", false
+}
+
+func (h *host) now() evidence.Moment { return h.log.Stamp(h.p.World().Now()) }
+
+func (h *host) Name() string             { return h.p.Name() }
+func (h *host) Args() []string           { return h.program.Args }
+func (h *host) Env() []string            { return h.env }
+func (h *host) Monotonic() time.Duration { return h.p.Machine().Read(clock.Monotonic) - h.born }
+func (h *host) Wall() time.Duration      { return redis.Epoch + h.p.Now(clock.Wall) }
+func (h *host) PeekWall() time.Duration  { return redis.Epoch + h.p.Machine().Read(clock.Wall) }
+func (h *host) Random(b []byte)          { h.random.Read(b) }
+func (h *host) Unsupported(what string)  { h.log.AddUnsupported(what) }
+
+func (h *host) Wait(ready func() bool, timeout time.Duration) {
+	h.p.Poll(func() bool { return h.signalled || ready() }, timeout)
+}
+
+func (h *host) Terminate() {
+	h.signalled = true
+	h.p.Interrupt()
+}
+
+func (h *host) TakeSignal() bool {
+	signalled := h.signalled
+	h.signalled = false
+	return signalled
+}
+
+func (h *host) Print(data []byte, from guest.Caller) {
+	for part := range bytes.Lines(data) {
+		part, complete := bytes.CutSuffix(part, []byte("\n"))
+		if h.line = append(h.line, part...); complete || len(h.line) > maxLineLength {
+			h.endLine(from)
+		}
+	}
+}
+
+func (h *host) flushOutput() {
+	if len(h.line) > 0 {
+		h.endLine(guest.Caller{})
+	}
+}
+
+func (h *host) endLine(from guest.Caller) {
+	line := string(h.line)
+	h.line = h.line[:0]
+	if h.program.Output != nil {
+		fmt.Fprintf(h.program.Output, "%v %s: %s\n", h.p.World().Now(), h.Name(), line)
+	}
+	h.remember(line)
+	if m, ok := marker.Parse(line); ok && !h.program.Unmarked {
+		h.locks.marker(m, from)
+	}
+}
+
+// remember keeps the last lines of output, but never lets a stack dump push out
+// the message above it.
+func (h *host) remember(line string) {
+	lines := h.record.Output
+	if len(lines) == outputLines {
+		if strings.HasPrefix(lines[0], "panic: ") || strings.HasPrefix(lines[0], "fatal error: ") {
+			return
+		}
+		lines = lines[1:]
+	}
+	h.record.Output = append(lines, fmt.Sprintf("%.300s", line))
+}

@@ -1,0 +1,111 @@
+package process
+
+import (
+	"slices"
+
+	"locksim/history"
+	"locksim/internal/harness/evidence"
+)
+
+// Without markers, each lock key is a lock. An attempt begins with a request
+// for the key, a hold begins with the reply that grants it, and the hold ends
+// when the program removes its claim or tries to acquire the lock again.
+
+func (t *tracker) inferAttempt(r *evidence.Request) {
+	for _, key := range r.Keys {
+		if !t.program.Lock.Match(key) {
+			continue
+		}
+		holder := t.nearest(r.Caller, func(u *use) bool { return u.Lock == key && u.holding() })
+		attempt := t.nearest(r.Caller, func(u *use) bool { return u.Lock == key && !u.holding() })
+		if holder != nil && holder.Keeper() != nil {
+			continue // A keeper's requests do not show what the program believes.
+		}
+		if holder != nil && !t.acquireShapes[r.Shape] {
+			holder.LastActive = t.now() // It renews, checks or releases.
+			continue
+		}
+		if holder != nil && holder.Thread == r.Caller.Thread && !t.interleaved {
+			if holder.LiveAt(t.now()) {
+				continue
+			}
+			t.end(holder)
+			holder.witness.Abandon(t.p, key, history.DoubtAbort)
+		}
+		known := t.acquireShapes[r.Shape] || len(t.acquireShapes) == 0
+		if known && (attempt == nil || attempt.Thread != r.Caller.Thread) {
+			t.beginAttempt(key, r.Caller)
+		}
+	}
+}
+
+func (t *tracker) inferHold(r *evidence.Request) {
+	for _, u := range t.active {
+		if u.holding() && u.Refusal == r {
+			u.witness.Abandon(t.p, u.Lock, history.DoubtLost)
+		}
+		regranted := func(e evidence.Effect) bool {
+			return e.Kind == evidence.Grant && e.Key == u.Lock && !slices.Contains(u.Claims, e.Claim)
+		}
+		if u.holding() && u.Keeper() != nil && slices.ContainsFunc(r.Effects, regranted) {
+			t.end(u)
+			u.witness.Abandon(t.p, u.Lock, history.DoubtAbort)
+			r.Hold, r.Phase = nil, evidence.Acquiring
+		}
+	}
+	for _, key := range r.Keys {
+		if !t.program.Lock.Match(key) {
+			continue
+		}
+		u := t.nearest(r.Caller, func(u *use) bool { return u.Lock == key && !u.holding() })
+		// A hold may end while the request waits.
+		unheld := r.Hold == nil || r.Hold.Done.Before(r.Executed)
+		if u == nil && (unheld || t.interleaved || r.Hold.Keeper() != nil) && r.Has(evidence.Grant) { // It has another way to acquire.
+			u = t.beginAttempt(key, r.Caller)
+			u.since, u.Attempted = r.Number-1, r.Sent
+		}
+		if u != nil && t.interleaved { // The attempt stands for all that are under way.
+			u.since = min(u.since, r.Number-1)
+		}
+		if u != nil && r.Number > u.since {
+			t.settleAttempt(u)
+		}
+	}
+}
+
+// settleAttempt ends an attempt if the replies so far decide it.
+func (t *tracker) settleAttempt(u *use) {
+	claims := slices.DeleteFunc(t.claimsFor(u), func(c *evidence.Claim) bool {
+		held := slices.ContainsFunc(t.active, func(other *use) bool { return slices.Contains(other.Claims, c) })
+		return held || c.Counter && c.Joined // Only the first increment wins.
+	})
+	switch {
+	case t.hasQuorum(claims):
+		t.acquireShapes[claims[0].Request.Shape] = true
+		for _, r := range t.requests[u.since:] {
+			if slices.Contains(r.Keys, u.Lock) && !r.Has(evidence.Remove) && len(claims) == 1 {
+				t.acquireShapes[r.Shape] = true
+			}
+		}
+		t.beginHold(u, claims)
+	case len(claims) == 0 && len(t.acquireShapes) > 0 && !t.unanswered(u):
+		t.failAttempt(u, "held by another client")
+	}
+}
+
+// inferRelease runs on the server's side. A release that removes another
+// client's claim ends the hold too.
+func (t *tracker) inferRelease(r *evidence.Request) {
+	for _, u := range t.active {
+		removes := func(e evidence.Effect) bool { return e.Kind == evidence.Remove && e.Key == u.Lock }
+		own := u.Affected(r, evidence.Remove) && !slices.ContainsFunc(u.Claims, func(c *evidence.Claim) bool {
+			return c.Request.Service == r.Service && c.LiveAt(r.Executed) // A re-entrant holder has several.
+		})
+		foreign := slices.ContainsFunc(r.Effects, removes) && !u.LiveAt(r.Executed.Next())
+		if u.holding() && (r.Hold == u.Hold || own && (r.Hold == nil || t.interleaved)) && (own || foreign) {
+			u.To = r.Sent
+			t.end(u)
+			u.witness.Abandon(t.p, u.Lock, history.DoubtRelease)
+		}
+	}
+}

@@ -1,0 +1,144 @@
+package process
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"locksim/history"
+	"locksim/internal/base/marker"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/models"
+)
+
+// marker follows a line that the program has logged about a lock. Markers may
+// be missing or out of order: that is the program's belief, not an error.
+func (t *tracker) marker(m marker.Marker, from guest.Caller) {
+	line := &evidence.Marker{Moment: t.now(), Client: t.Name(), Verb: string(m.Verb), Lock: m.Lock, Err: m.Err, Caller: from}
+	t.log.Markers = append(t.log.Markers, line)
+	in := func(phase evidence.Phase) *use {
+		matches := func(u *use) bool {
+			return u.phase == phase && u.Lock == m.Lock && (m.ID == "" || u.id == "" || u.id == m.ID)
+		}
+		if oldest := slices.IndexFunc(t.active, matches); t.interleaved && oldest >= 0 {
+			return t.active[oldest]
+		}
+		return t.nearest(from, matches)
+	}
+	switch m.Verb {
+	case marker.Acquire, marker.Acquired:
+		if u := in(evidence.Releasing); u != nil && u.Thread == from.Thread && !t.interleaved {
+			t.endRelease(u, nil)
+		}
+		u := in(evidence.Acquiring)
+		t.interleaved = t.interleaved || from.Thread == 0 && m.Verb == marker.Acquire &&
+			slices.ContainsFunc(t.active, func(other *use) bool {
+				return other.Lock == m.Lock && (other.phase == evidence.Acquiring || !other.holding() && t.unanswered(other))
+			})
+		if u == nil || m.Verb == marker.Acquire && (u.Thread != from.Thread || t.interleaved) {
+			u = t.beginAttempt(m.Lock, from)
+			if m.Verb == marker.Acquired && t.idleSince < len(t.requests) {
+				u.since, u.Attempted = t.idleSince, t.requests[t.idleSince].Sent
+			}
+		}
+		if u.describe(m); m.Verb == marker.Acquired {
+			t.acquired(u, line, in(evidence.Holding))
+		}
+	case marker.Release:
+		if u := in(evidence.Holding); u != nil {
+			t.beginRelease(u, line)
+		}
+	case marker.Released:
+		if u := in(evidence.Releasing); u != nil {
+			t.endRelease(u, line)
+		} else if u := in(evidence.Holding); u != nil && !t.logsRelease() {
+			t.releasedUnannounced(u, line)
+		}
+	}
+}
+
+// describe takes the optional fields of a marker.
+func (u *use) describe(m marker.Marker) {
+	u.id, u.statedTTL = cmp.Or(m.ID, u.id), cmp.Or(m.TTL, u.statedTTL)
+	u.Shared, u.Permits = u.Shared || m.Shared, cmp.Or(m.Permits, u.Permits)
+	u.witness.Shared, u.witness.Permits = u.Shared, u.Permits
+}
+
+// acquired ends an attempt. Outer is the nearest hold of the same lock, or nil.
+func (t *tracker) acquired(u *use, line *evidence.Marker, outer *use) {
+	if line.Err != "" {
+		t.failAttempt(u, line.Err)
+		return
+	}
+	u.Acquired = line
+	claims := t.claimsFor(u)
+	if outer != nil && (outer.Thread == u.Thread || outer.Thread == line.Caller.Parent || u.id != "" && outer.id == u.id) {
+		askedServer := slices.ContainsFunc(t.requests[u.since:], outer.Concerns)
+		sameKey := len(claims) > 0 && outer.Covers(claims[0].Key)
+		if outer.Shared == u.Shared && (sameKey && outer.LiveAt(claims[0].Refresh.Executed.Next()) || !askedServer && len(claims) == 0) {
+			outer.reentries++
+			t.end(u)
+			u.witness.Reentered(t.p, u.Lock, outer.witness)
+			return
+		}
+	}
+	t.beginHold(u, claims)
+}
+
+func (t *tracker) beginRelease(u *use, line *evidence.Marker) {
+	if u.reentries > 0 {
+		u.reentries--
+		return
+	}
+	u.witness.Release(t.p, u.Lock)
+	u.phase, u.since, u.Release, u.To = evidence.Releasing, len(t.requests), line, t.now()
+}
+
+// endRelease records what the servers made of a release. Line may be nil.
+func (t *tracker) endRelease(u *use, line *evidence.Marker) {
+	reported := ""
+	if u.Released = line; line != nil {
+		reported = line.Err
+	}
+	removed, answered := false, false
+	for _, r := range t.requests[u.since:] {
+		if r.Received.Happened() && u.Concerns(r) {
+			removed, answered = removed || r.Has(evidence.Remove), answered || !r.Failed
+		}
+	}
+	var err error
+	switch {
+	case removed && (reported == "" || len(u.Claims) == 1):
+	case removed || t.unanswered(u):
+		err = errors.New(cmp.Or(reported, "a server has not answered"))
+	case !answered:
+		err = errors.New(cmp.Or(reported, "no server was asked"))
+	case u.LiveAt(t.now()):
+		err = errors.New(cmp.Or(reported, "the key is still there"))
+	default:
+		err = models.ErrNotHeld
+	}
+	t.end(u)
+	u.witness.Released(t.p, u.Lock, err)
+}
+
+// logsRelease reports whether the process has ever logged "lock: release".
+func (t *tracker) logsRelease() bool {
+	return slices.ContainsFunc(t.log.Markers, func(m *evidence.Marker) bool { return m.Client == t.Name() && m.Verb == string(marker.Release) })
+}
+
+// releasedUnannounced ends the hold of a program that logs only "released". The
+// release began with its last request for the lock's key.
+func (t *tracker) releasedUnannounced(u *use, line *evidence.Marker) {
+	if u.reentries > 0 {
+		u.reentries--
+		return
+	}
+	u.Release, u.Released, u.To = line, line, line.Moment
+	if last := len(t.requests) - 1; last >= 0 && t.requests[last].Hold == u.Hold && u.Concerns(t.requests[last]) {
+		u.To = t.requests[last].Sent
+	}
+	t.end(u)
+	u.witness.Abandon(t.p, u.Lock, history.DoubtRelease)
+}

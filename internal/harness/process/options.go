@@ -1,0 +1,91 @@
+package process
+
+import (
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+)
+
+// Options say how a program is run and how its requests are interpreted.
+type Options struct {
+	Args []string
+	// Env holds NAME=value pairs. A later one replaces an earlier one.
+	Env []string
+	// Lock selects the keys of the lock. If it is empty, the markers do.
+	Lock evidence.Patterns
+	// Data selects the data that the lock protects. If it is empty, that is
+	// whatever the program writes while it holds the lock.
+	Data evidence.Patterns
+	// Helpers selects keys that are neither lock nor data.
+	Helpers evidence.Patterns
+	// Voters names the independent servers of a lock that needs a majority.
+	Voters []string
+	// Protocol holds the protocol options that are on, such as "cluster".
+	Protocol []string
+	// Unmarked means that the program logs no markers, so that its holds are
+	// inferred from its requests for the keys in Lock.
+	Unmarked bool
+	// Careful ends a process as soon as its lease is over by its own clock.
+	Careful bool
+}
+
+func (o *Options) lists() map[string]*[]string {
+	return map[string]*[]string{
+		"arg": &o.Args, "env": &o.Env, "protocol": &o.Protocol, "voter": &o.Voters,
+		"lock": (*[]string)(&o.Lock), "data": (*[]string)(&o.Data), "helper": (*[]string)(&o.Helpers),
+	}
+}
+
+func (o *Options) switches() map[string]*bool {
+	return map[string]*bool{"unmarked": &o.Unmarked, "careful": &o.Careful}
+}
+
+// formatName writes the options as a URL query behind the path, so that the
+// whole is one word of a script.
+func formatName(path string, o Options) string {
+	query := url.Values{}
+	for name, list := range o.lists() {
+		query[name] = *list
+	}
+	for name, on := range o.switches() {
+		if *on {
+			query.Set(name, "true")
+		}
+	}
+	encoded := query.Encode()
+	if encoded == "" && !strings.ContainsAny(path, "?;# \t\n") {
+		return path
+	}
+	return strings.ReplaceAll(url.PathEscape(path), "%2F", "/") + "?" + encoded
+}
+
+// ParseName splits the name of a program in a script, such as
+// "./worker?arg=-v&env=TTL=5s", into its path and its options.
+func ParseName(name string) (path string, o Options, err error) {
+	path, encoded, found := strings.Cut(name, "?")
+	if !found {
+		return name, o, nil
+	}
+	query, err := url.ParseQuery(encoded)
+	if err == nil {
+		path, err = url.PathUnescape(path)
+	}
+	if err != nil {
+		return "", o, fmt.Errorf("program %s: %w", name, err)
+	}
+	for _, key := range slices.Sorted(maps.Keys(query)) {
+		if list, ok := o.lists()[key]; ok {
+			*list = query[key]
+		} else if on, ok := o.switches()[key]; ok {
+			*on = query.Get(key) != "false"
+		} else {
+			known := slices.Concat(slices.Sorted(maps.Keys(o.lists())), slices.Sorted(maps.Keys(o.switches())))
+			return "", o, fmt.Errorf("program %s: no option %q: want one of %s", path, key, strings.Join(known, ", "))
+		}
+	}
+	return path, o, nil
+}

@@ -1,0 +1,123 @@
+// Package process runs a user's program as a client of the simulation. It joins
+// a runtime with the protocols, works out from log markers and requests when
+// the program holds a lock, and records that in the history and the evidence.
+package process
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"locksim/history"
+	"locksim/internal/base/escape"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/guest/node"
+	"locksim/internal/harness/guest/python"
+	"locksim/internal/harness/guest/wasm"
+	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/etcd"
+	"locksim/internal/harness/protocol/kubernetes"
+	"locksim/internal/harness/protocol/postgres"
+	"locksim/internal/harness/protocol/redis"
+	"locksim/internal/harness/protocol/resource"
+	"locksim/internal/simulator/inject"
+	"locksim/sim"
+	"locksim/trial"
+)
+
+// runtimes lists the languages.
+var runtimes = []struct {
+	// what describes the paths that it accepts.
+	what    string
+	accepts func(os.FileInfo) bool
+	load    func(ctx context.Context, path string) (guest.Runtime, error)
+}{
+	{"the folder of a Go program", os.FileInfo.IsDir, wasm.Load},
+	{"a Node.js script (.js, .cjs, .mjs, .ts)", node.Accepts, node.Load},
+	{"a Python script (.py)", python.Accepts, python.Load},
+}
+
+// protocols lists the wire protocols. The first that serves a connection gets it.
+var protocols = []protocol.Protocol{
+	postgres.Protocol{},
+	etcd.Protocol{},
+	kubernetes.Protocol{},
+	resource.Protocol{},
+	redis.Protocol{},
+}
+
+// Program is a user's program with its options. It implements [trial.Program].
+// Copies share the runtime.
+type Program struct {
+	// Path is where the user keeps it.
+	Path    string
+	Runtime guest.Runtime
+	Options
+	// Output receives every line that its processes print, unless it is nil.
+	Output io.Writer
+}
+
+// Load prepares the program at path with the runtime of its language.
+func Load(ctx context.Context, path string) (Program, error) {
+	info, err := os.Stat(path)
+	var wanted []string
+	for _, language := range runtimes {
+		if err == nil && language.accepts(info) {
+			runtime, err := language.load(ctx, path)
+			return Program{Path: path, Runtime: runtime}, err
+		}
+		wanted = append(wanted, language.what)
+	}
+	problem := "is not a program"
+	if os.IsNotExist(err) {
+		problem = "does not exist"
+	} else if err != nil {
+		return Program{}, err
+	}
+	return Program{}, fmt.Errorf("%s %s: want %s", path, problem, strings.Join(wanted, ", or "))
+}
+
+// Name is how a script refers to the program. [ParseName] reverses it.
+func (x Program) Name() string { return formatName(x.Path, x.Options) }
+
+// Run runs one process. A crash is the death of the process, not an error.
+func (x Program) Run(p *sim.Process, witness *trial.Witness) {
+	witness.Careful = witness.Careful || x.Careful
+	h := newHost(&x, p, witness)
+	inject.Register(p.World(), p.Name(), h)
+	defer func() {
+		inject.Register(p.World(), p.Name(), nil)
+		if p.World().History().Stopped == 0 { // The end of the run is not an exit.
+			h.record.Ended = h.now()
+		}
+	}()
+	exit := x.Runtime.Run(h)
+	h.flushOutput()
+	switch h.record.Exit = exit; {
+	case exit.Err != nil:
+		p.Abort(fmt.Sprintf("was stopped: %v; it printed:\n%s", exit.Err, escape.Text(strings.Join(h.record.Output, "\n"))))
+	case exit.Crashed:
+		p.Record(history.Event{Kind: history.End, Why: history.DoubtDeath, Value: crashMessage(h.record.Output)})
+		p.Machine().Kill()
+	}
+}
+
+// crashLine matches the line of a crash report that says what went wrong.
+var crashLine = regexp.MustCompile(`^(panic|fatal error|[\w.]*(Error|Exception))\b`)
+
+// crashMessage picks a line of output for the history. It avoids the stack
+// dump, whose paths and addresses would make the trace depend on the machine.
+func crashMessage(output []string) string {
+	if i := slices.IndexFunc(output, crashLine.MatchString); i >= 0 {
+		return output[i]
+	}
+	return "(no error message)"
+}
+
+// Evidence returns the evidence of the current or last run in w.
+func Evidence(w *sim.World) *evidence.Log { return sim.PerRun[evidence.Log](w) }

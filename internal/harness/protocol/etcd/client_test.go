@@ -1,0 +1,124 @@
+package etcd_test
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/net/http2"
+	"golang.org/x/net/http2/hpack"
+
+	"locksim/faults"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/protocol/pb"
+	"locksim/internal/testing/guesttest"
+	"locksim/models/etcd"
+	"locksim/trial"
+)
+
+// client is a minimal gRPC client, for a real server and a simulated one alike.
+type client struct {
+	t          *testing.T
+	framer     *http2.Framer
+	nextStream uint32
+	// unread holds the responses of each stream.
+	unread map[uint32][]response
+}
+
+type response struct {
+	message pb.Message
+	// failure is the status code and its message, or empty.
+	failure string
+}
+
+func newClient(t *testing.T, conn io.ReadWriter) *client {
+	c := &client{t: t, framer: http2.NewFramer(conn, conn), nextStream: 1, unread: map[uint32][]response{}}
+	c.framer.ReadMetaHeaders = hpack.NewDecoder(4096, nil)
+	_, err := io.WriteString(conn, http2.ClientPreface)
+	require.NoError(t, errors.Join(err, c.framer.WriteSettings()))
+	return c
+}
+
+func (c *client) open(method string) (stream uint32) {
+	stream, c.nextStream = c.nextStream, c.nextStream+2
+	var block bytes.Buffer
+	headers := strings.Fields(":method POST :scheme http :authority etcd :path /etcdserverpb." + method + " content-type application/grpc")
+	for pair := range slices.Chunk(headers, 2) {
+		require.NoError(c.t, hpack.NewEncoder(&block).WriteField(hpack.HeaderField{Name: pair[0], Value: pair[1]}))
+	}
+	require.NoError(c.t, c.framer.WriteHeaders(http2.HeadersFrameParam{StreamID: stream, BlockFragment: block.Bytes(), EndHeaders: true}))
+	return stream
+}
+
+func (c *client) send(stream uint32, m pb.Message, last bool) {
+	require.NoError(c.t, c.framer.WriteData(stream, last, append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(m))), m...)))
+}
+
+func (c *client) receive(stream uint32) response {
+	for len(c.unread[stream]) == 0 {
+		frame, err := c.framer.ReadFrame()
+		require.NoError(c.t, err)
+		switch f := frame.(type) {
+		case *http2.DataFrame:
+			c.unread[f.StreamID] = append(c.unread[f.StreamID], response{message: pb.Message(f.Data()[5:])})
+		case *http2.MetaHeadersFrame:
+			fields := map[string]string{}
+			for _, field := range f.Fields {
+				fields[field.Name] = field.Value
+			}
+			if f.StreamEnded() {
+				c.unread[f.StreamID] = append(c.unread[f.StreamID], response{failure: fields["grpc-status"] + " " + fields["grpc-message"]})
+			}
+		}
+	}
+	next := c.unread[stream][0]
+	c.unread[stream] = c.unread[stream][1:]
+	return next
+}
+
+func (c *client) call(method string, m pb.Message) response {
+	stream := c.open(method)
+	c.send(stream, m, true)
+	return c.receive(stream)
+}
+
+// blockingConn adapts a simulated connection.
+type blockingConn struct {
+	host guest.Host
+	conn guest.Conn
+}
+
+func (c blockingConn) Write(data []byte) (int, error) {
+	return len(data), c.conn.Write(data, guest.Caller{})
+}
+
+func (c blockingConn) Read(buffer []byte) (int, error) {
+	c.host.Wait(c.conn.Readable, time.Minute)
+	return c.conn.Read(buffer)
+}
+
+func dial(t *testing.T, p *guesttest.Process, node string) *client {
+	return newClient(t, blockingConn{p, p.Dial(node + ":2379")})
+}
+
+// simulate runs a program to its end against a simulated cluster.
+func simulate(t *testing.T, schedule string, program guesttest.Program) *evidence.Log {
+	runner := trial.NewRunner()
+	defer runner.Close()
+	_, err := runner.Run(&trial.Spec{System: etcd.Etcd{}, Horizon: 30 * time.Second, Schedule: faults.MustParse(schedule), Cast: trial.Cast{
+		Programs: []trial.Program{process.Program{Path: "job", Runtime: program}},
+		Clients:  []trial.Client{{Name: "c1", Script: trial.MustScript("program job")}},
+	}})
+	require.NoError(t, err)
+	log := process.Evidence(runner.World())
+	require.True(t, log.Processes[0].Ended.Happened())
+	return log
+}

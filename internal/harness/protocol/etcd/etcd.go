@@ -1,0 +1,52 @@
+// Package etcd serves etcd's KV, Lease and Watch services to user programs, on
+// the Raft group and the leases of the etcd model.
+//
+// A request passes through grpc.go (framing), rpc.go (consensus) and store.go
+// (keys). The ledger in claims.go then reports what it meant for the locks.
+package etcd
+
+import (
+	"bytes"
+	"strings"
+
+	"golang.org/x/net/http2"
+
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/raftconn"
+	"locksim/sim"
+)
+
+const (
+	service    = "etcd"
+	clientPort = "2379"
+)
+
+// Protocol is etcd's gRPC API, version 3.
+type Protocol struct{}
+
+// Env implements [protocol.Protocol].
+func (Protocol) Env(w *sim.World) []string {
+	var endpoints []string
+	for _, n := range raftconn.Nodes(w, service) {
+		endpoints = append(endpoints, n.Name()+":"+clientPort)
+	}
+	if endpoints == nil {
+		return nil
+	}
+	return []string{"ETCD_ENDPOINTS=" + strings.Join(endpoints, ","), "ETCD_ENDPOINT=" + endpoints[0]}
+}
+
+// Connect implements [protocol.Protocol].
+func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) guest.Conn {
+	w := client.Process().World()
+	nodes := raftconn.Nodes(w, service)
+	switch {
+	case len(nodes) == 0:
+	case bytes.HasPrefix(first, []byte(http2.ClientPreface)):
+		return newConn(raftconn.Dial(client, nodes, to), sim.PerRun[cluster](w))
+	case to.Port == clientPort:
+		client.Log().AddUnsupported("etcd's HTTP gateway")
+	}
+	return nil
+}

@@ -1,0 +1,64 @@
+package etcd_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/pb"
+	"locksim/internal/testing/guesttest"
+)
+
+func TestOtherCallsAreUnimplemented(t *testing.T) {
+	for method, request := range map[string]pb.Message{
+		"KV/Compact":        "",
+		"Auth/Authenticate": "",
+		"KV/Range":          "\xff",
+		"KV/Put":            key("ignore-value") + pb.Bool(5, true),
+		"KV/Txn":            pb.Child(2, pb.Child(4, "")),
+		"Lease/LeaseGrant":  pb.Int(2, 7),
+		"Watch/Watch":       pb.Child(3, ""),
+	} {
+		log := simulate(t, "", func(p *guesttest.Process) {
+			require.Regexp(t, "^12 ", dial(t, p, "n1").call(method, request).failure)
+		})
+		require.Len(t, log.Unsupported, 1)
+		require.Contains(t, log.Unsupported[0], method)
+	}
+}
+
+func TestMinorityServesOnlySerializableReads(t *testing.T) {
+	simulate(t, "at 0s partition n3|n1,n2", func(p *guesttest.Process) {
+		require.Empty(t, dial(t, p, "n1").call("KV/Put", key("a")).failure)
+		isolated := dial(t, p, "n3")
+		require.Equal(t, "14 etcdserver: request timed out", isolated.call("KV/Range", key("a")).failure)
+		stale := isolated.call("KV/Range", key("a")+pb.Bool(7, true))
+		require.Empty(t, stale.failure)
+		require.False(t, stale.message.Has(2))
+	})
+}
+
+func TestQueueSurvivesARestartAndGrantsInOrder(t *testing.T) {
+	log := simulate(t, "at 1s restart n1 power-loss", func(p *guesttest.Process) {
+		c := dial(t, p, "n1")
+		for _, seconds := range []int64{5, 60} {
+			id := c.call("Lease/LeaseGrant", pb.Int(1, seconds)).message.Int(2)
+			name := fmt.Sprintf("lock/%x", id)
+			c.call("KV/Txn", ifMissing(name)+thenPut(key(name)+leased(id)))
+		}
+		p.Sleep(20 * time.Second)
+		dial(t, p, "n1").call("KV/Range", pair("lock/", "lock0"))
+	})
+	var grants []string
+	for _, r := range log.Requests {
+		for _, e := range r.Effects {
+			if e.Kind == evidence.Grant {
+				grants = append(grants, fmt.Sprintf("request %d: %s %s ended=%t", r.Number, e.Key, e.TTL, e.Claim.Ended.Happened()))
+			}
+		}
+	}
+	require.Equal(t, []string{"request 2: lock 5s ended=true", "request 5: lock 1m0s ended=false"}, grants)
+}

@@ -1,0 +1,88 @@
+package etcd
+
+import (
+	"fmt"
+	"time"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/pb"
+	"locksim/models/raft"
+)
+
+const (
+	// firstLeaseID gives every ID 16 hexadecimal digits, as most real ones have.
+	firstLeaseID = 0x1ea5e << 44
+	// maxTTL is etcd's limit, in seconds.
+	maxTTL = 9_000_000_000
+)
+
+// The field numbers of the Lease service.
+const (
+	leaseRequestID                    = 1
+	grantTTL, grantID                 = 1, 2
+	leaseResponseID, leaseResponseTTL = 2, 3
+)
+
+func (m *member) leaseResponse(id, seconds int64) pb.Message {
+	return header(m.revision) + pb.Int(leaseResponseID, id) + pb.Int(leaseResponseTTL, seconds)
+}
+
+func (s *stream) grantLease(request pb.Message) {
+	seconds := request.Int(grantTTL)
+	if request.Int(grantID) != 0 {
+		s.reject(unimplemented("with a chosen ID"))
+		return
+	} else if seconds > maxTTL {
+		s.reject(errTTLTooLarge)
+		return
+	}
+	r := &evidence.Request{Text: fmt.Sprintf("lease grant %d", seconds), Caller: s.caller}
+	s.unary(r, replicatedWrite, func(m *member, e raft.Entry) (pb.Message, *status) {
+		id := firstLeaseID + e.Term<<24 + e.Index
+		ttl := m.GrantLease(m.node, id, seconds)
+		if e.First {
+			r.Reply = fmt.Sprintf("%x", id)
+			s.conn.cluster.recordGrant(r, id, ttl)
+		}
+		return m.leaseResponse(id, int64(ttl/time.Second)), nil
+	})
+}
+
+func (s *stream) revokeLease(id int64) {
+	ledger := &s.conn.cluster.ledger
+	r := &evidence.Request{Text: fmt.Sprintf("lease revoke %x", id), Keys: ledger.heldThrough(id), Caller: s.caller}
+	s.unary(r, replicatedWrite, func(m *member, e raft.Entry) (pb.Message, *status) {
+		if !m.HasLease(id) {
+			return "", errLeaseNotFound
+		}
+		if changes := m.deleteLeased(id); e.First {
+			r.Reply = "OK"
+			ledger.recordChanges(m, r, transaction{}, changes, s.conn.Now())
+		}
+		m.RevokeLease(id)
+		return header(m.revision), nil
+	})
+}
+
+func (s *stream) keepAlive(id int64) {
+	c := s.conn
+	r := &evidence.Request{Text: fmt.Sprintf("lease keep-alive %x", id), Keys: c.cluster.heldThrough(id)}
+	if l := c.cluster.leases[id]; l != nil { // The client sends it for the code that made the session.
+		r.Caller.Stack = l.grant.Caller.Stack
+	}
+	s.request(r, func() {
+		m, timeout := c.member(c.Node), s.startTimeout()
+		m.RenewLease(c.Node, id, func(seconds int64) {
+			if r.Executed.Happened() { // The network has duplicated the leader's answer.
+				return
+			}
+			timeout.Cancel()
+			if r.Reply = "OK"; seconds == 0 {
+				r.Reply = "expired"
+			}
+			c.cluster.recordKeepAlive(r, id, seconds > 0, c.Now())
+			s.executed(r, nil)
+			s.send(r, m.leaseResponse(id, seconds))
+		})
+	})
+}

@@ -1,0 +1,84 @@
+package kubernetes
+
+import (
+	"time"
+
+	"locksim/history"
+	"locksim/internal/harness/evidence"
+	"locksim/models/raft"
+)
+
+// elector describes client-go's LeaderElector.
+var elector = &evidence.Keeper{
+	Polls: true,
+	Fixes: map[string]string{
+		"outlives-lease": "stop the work when the context of OnStartedLeading ends. Turn ReleaseOnCancel off: " +
+			"it delays that context during an outage, and does not wait for the work.",
+		"releases-foreign-lock": "give each candidate its own identity. Turn ReleaseOnCancel off: a former leader can clear its successor's lease.",
+		"overlap-without-fault": "give each candidate its own identity, and finish the work before the lease is released.",
+	},
+}
+
+// cluster is the state of a run.
+type cluster struct {
+	// stores holds the Leases by replica. A node that restarts has a new replica.
+	stores map[raft.Replica]store
+	// claims holds the claim of each Lease that has a holder.
+	claims map[string]*evidence.Claim
+}
+
+func (c *cluster) storeOf(n *raft.Node) store {
+	if c.stores == nil {
+		c.stores, c.claims = map[raft.Replica]store{}, map[string]*evidence.Claim{}
+	}
+	if c.stores[n.Replica()] == nil {
+		c.stores[n.Replica()] = store{}
+	}
+	return c.stores[n.Replica()]
+}
+
+// record sets the effects of a request. A Lease belongs to the client that last
+// set its holder or renewed it, even if another client uses the same identity.
+func (c *cluster) record(n *raft.Node, r *evidence.Request, before, after *lease, now evidence.Moment) {
+	key := r.Keys[0]
+	r.Effects = []evidence.Effect{{Kind: evidence.Read, Key: key}}
+	if before == after {
+		return
+	}
+	r.Effects = append(r.Effects, evidence.Effect{Kind: evidence.Write, Key: key})
+	var ttl time.Duration
+	if after.seconds != nil {
+		ttl = time.Duration(*after.seconds) * time.Second
+	}
+	if claim := c.claims[key]; claim != nil {
+		switch {
+		case claim.Value != after.holder:
+		case claim.Client() == r.Client:
+			claim.RenewBy(r, now, ttl)
+			return
+		case before != nil && before.renewed == after.renewed: // Another client has only edited the metadata.
+			return
+		}
+		c.end(n, claim, r, after, now)
+	}
+	if after.holder != "" {
+		claim := &evidence.Claim{Key: key, Value: after.holder, Request: r, Refresh: r, Conditional: true, Keeper: elector}
+		claim.SetTTL(now.At, ttl)
+		c.claims[key] = claim
+		r.Effects = append(r.Effects, evidence.Effect{Kind: evidence.Grant, Key: key, Claim: claim, TTL: ttl})
+	}
+}
+
+// end ends a claim. The server never expires a Lease, so the takeover of one
+// whose duration has passed counts as its expiry.
+func (c *cluster) end(n *raft.Node, claim *evidence.Claim, r *evidence.Request, after *lease, now evidence.Moment) {
+	delete(c.claims, claim.Key)
+	if claim.Ended = now; claim.Client() == r.Client || now.At < claim.Expires {
+		claim.RemoveBy(r, now)
+	}
+	freed := history.Event{Kind: history.Freed, Lock: claim.Key, Value: claim.Value, Why: history.FreedOverwritten, Peer: r.Client}
+	if after.holder == "" {
+		freed.Why = history.FreedDeleted
+	}
+	n.Server().Record(freed)
+}

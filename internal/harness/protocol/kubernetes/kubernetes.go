@@ -1,0 +1,157 @@
+// Package kubernetes serves the Lease API to user programs, on the Raft group of
+// the Kubernetes model, and reports each change of holder as effects on a claim.
+package kubernetes
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"strings"
+
+	"locksim/clock"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/raftconn"
+	"locksim/models/raft"
+	"locksim/sim"
+)
+
+const service = "kubernetes"
+
+var (
+	apiRequest = regexp.MustCompile(`^[A-Z]+ /(apis/[a-z.]+\.k8s\.io/|(api|apis/[^/ ]+)/v\w+/namespaces/)`)
+	leasePath  = regexp.MustCompile(`^/apis/coordination\.k8s\.io/v1/namespaces/([^/]+)/leases(?:/([^/]+))?$`)
+	eventPath  = regexp.MustCompile(`^/(api|apis/events\.k8s\.io)/v1/namespaces/[^/]+/events(/|$)`)
+)
+
+// Protocol is the Kubernetes API over HTTP/1.1.
+type Protocol struct{}
+
+// Connect implements [protocol.Protocol].
+func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) guest.Conn {
+	if !strings.HasPrefix(to.Host, "kubernetes.default") && to.Port != "6443" && !apiRequest.Match(first) {
+		return nil
+	}
+	w := client.Process().World()
+	nodes := raftconn.Nodes(w, service)
+	if len(nodes) == 0 {
+		if bytes.Contains(first, []byte(" /apis/coordination.k8s.io/")) {
+			client.Log().AddUnsupported("the Lease API without --kubernetes")
+		}
+		return nil
+	}
+	return &conn{Conn: raftconn.Dial(client, nodes, to), cluster: sim.PerRun[cluster](w)}
+}
+
+type conn struct {
+	*raftconn.Conn
+	cluster *cluster
+	// partial is the beginning of an incomplete request, and caller wrote its first byte.
+	partial []byte
+	caller  guest.Caller
+}
+
+func (c *conn) Write(data []byte, from guest.Caller) error {
+	if len(c.partial) == 0 {
+		c.caller = from
+	}
+	c.partial = append(c.partial, data...)
+	if !bytes.Contains(c.partial, []byte("\r\n\r\n")) {
+		return nil
+	}
+	var body []byte
+	reader := bufio.NewReaderSize(bytes.NewReader(c.partial), len(c.partial))
+	request, err := http.ReadRequest(reader)
+	if err == nil {
+		body, err = io.ReadAll(request.Body)
+	}
+	switch {
+	case errors.Is(err, io.ErrUnexpectedEOF): // The rest is still to come.
+	case err != nil || reader.Buffered() > 0:
+		c.Refuse("a malformed or pipelined request to Kubernetes")
+	default:
+		c.partial = nil
+		c.route(request, body)
+	}
+	return nil
+}
+
+func (c *conn) route(request *http.Request, body []byte) {
+	answer := response{code: http.StatusCreated, mediaType: jsonType, body: "{}"}
+	// Events, which an elector may record, are accepted and discarded.
+	if !eventPath.MatchString(request.URL.Path) || request.Method == http.MethodGet {
+		op, err := parseOperation(request, body)
+		if err == nil {
+			c.send(op)
+			return
+		}
+		c.Client.Log().AddUnsupported(fmt.Sprintf("the Kubernetes request %s %s (%v)", request.Method, request.URL.Path, err))
+		answer = failure(http.StatusNotImplemented, "", err.Error())
+	}
+	c.Send("other", func() { c.Reply(nil, func() { c.deliver(answer) }) })
+}
+
+func (c *conn) send(op operation) {
+	r := &evidence.Request{Text: op.method + " " + op.key, Keys: []string{op.key}, Caller: c.caller}
+	r.Shape = evidence.Family(r.Text)
+	if op.lease != nil {
+		r.Text += fmt.Sprintf(" holder=%q", op.lease.holder)
+		if op.lease.holder == "" {
+			r.Shape += " release"
+		}
+	}
+	rejected := c.Begin(r)
+	c.Send(op.method, func() {
+		if !rejected {
+			c.serve(op, r)
+			return
+		}
+		r.Reply, r.Failed = "error 500", true
+		c.Client.Executed(r)
+		c.Reply(r, func() { c.deliver(failure(http.StatusInternalServerError, "InternalError", "injected error")) })
+	})
+}
+
+// serve runs on the node. A write that times out may still be committed later.
+func (c *conn) serve(op operation, r *evidence.Request) {
+	timedOut := false
+	timeout := c.Node.Server().After(clock.Monotonic, raftconn.RequestTimeout, func() {
+		timedOut = true
+		c.Reply(nil, func() {
+			c.Abandon(r)
+			c.deliver(failure(http.StatusInternalServerError, "", "etcdserver: request timed out"))
+		})
+	})
+	reply := func(answer any) {
+		if !timedOut {
+			timeout.Cancel()
+			c.Reply(r, func() { c.deliver(answer.(response)) })
+		}
+	}
+	apply := func(n *raft.Node, e raft.Entry) any {
+		leases := c.cluster.storeOf(n)
+		before := leases[op.key]
+		answer := leases.apply(op, e.Index)
+		if e.First {
+			r.Reply = answer.summary
+			c.cluster.record(n, r, before, leases[op.key], c.Now())
+			c.Client.Executed(r)
+		}
+		return answer
+	}
+	if op.method == http.MethodGet {
+		c.Node.Read(func() { reply(apply(c.Node, raft.Entry{First: true})) })
+	} else {
+		c.Node.Propose(raftconn.Command(apply), reply)
+	}
+}
+
+func (c *conn) deliver(r response) {
+	c.Inbox.Data = fmt.Appendf(c.Inbox.Data, "HTTP/1.1 %d %s\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n%s",
+		r.code, http.StatusText(r.code), r.mediaType, len(r.body), r.body)
+}

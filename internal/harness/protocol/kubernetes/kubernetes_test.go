@@ -1,0 +1,116 @@
+package kubernetes_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/rules"
+	"locksim/internal/testing/guesttest"
+	"locksim/models/kubernetes"
+	"locksim/trial"
+)
+
+const (
+	leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
+	job    = leases + "/job"
+)
+
+func send(p *guesttest.Process, method, path, body string) string {
+	return p.Exchange("kubernetes.default.svc:443", fmt.Sprintf("%s %s HTTP/1.1\r\nHost: api\r\nContent-Length: %d\r\n\r\n%s", method, path, len(body), body))
+}
+
+func field(response, path string) gjson.Result {
+	_, body, _ := strings.Cut(response, "\r\n\r\n")
+	return gjson.Get(body, path)
+}
+
+// lease returns a Lease with the resourceVersion of an earlier response.
+func lease(holder, basedOn string) string {
+	const format = `{"metadata":{"name":"job","resourceVersion":%q},"spec":{"holderIdentity":%q,"leaseDurationSeconds":2,"leaseTransitions":7}}`
+	return fmt.Sprintf(format, field(basedOn, "metadata.resourceVersion").Str, holder)
+}
+
+func targetOf(program guesttest.Program) *explore.Target {
+	return &explore.Target{System: kubernetes.LeaderElection{}, Program: process.Program{Path: "job", Runtime: program}}
+}
+
+func simulate(t *testing.T, program guesttest.Program) *evidence.Log {
+	spec, err := targetOf(program).Spec(explore.Case{Starts: []time.Duration{0}, Horizon: time.Second})
+	require.NoError(t, err)
+	runner := trial.NewRunner()
+	defer runner.Close()
+	_, err = runner.Run(&spec)
+	require.NoError(t, err)
+	return process.Evidence(runner.World())
+}
+
+func TestOptimisticConcurrency(t *testing.T) {
+	log := simulate(t, func(p *guesttest.Process) {
+		send(p, "GET", job, "")
+		created := send(p, "POST", leases, lease("a", ""))
+		send(p, "POST", leases, lease("b", ""))
+		renewed := send(p, "PUT", job, lease("a", created))
+		require.Contains(t, send(p, "PUT", job, lease("b", created)), "409 Conflict")
+		send(p, "PUT", job, lease("b", ""))
+		require.Contains(t, send(p, "GET", job, ""), `"leaseTransitions":7`)
+		send(p, "PUT", job, lease("", renewed))
+	})
+	var replies []string
+	for _, r := range log.Requests {
+		replies = append(replies, r.Reply)
+	}
+	require.Equal(t, []string{"NotFound", "Created", "AlreadyExists", "OK", "Conflict", "Invalid", `holder="a"`, "OK"}, replies)
+	require.True(t, log.Requests[1].Has(evidence.Grant))
+	require.True(t, log.Requests[3].Has(evidence.Renew))
+	require.False(t, log.Requests[4].Has(evidence.Write))
+	require.True(t, log.Requests[7].Has(evidence.Remove))
+}
+
+func TestOtherRequestsAreUnsupported(t *testing.T) {
+	for _, r := range [][3]string{
+		{"GET", "/api/v1/pods"}, {"GET", leases}, {"GET", job + "?watch=1"}, {"DELETE", job}, {"PATCH", job, "{}"},
+		{"PUT", job, "null"}, {"PUT", job, "k8s\x00\xff"}, {"PUT", leases + "/other", lease("a", "")},
+	} {
+		log := simulate(t, func(p *guesttest.Process) { require.Contains(t, send(p, r[0], r[1], r[2]), "501 Not Implemented") })
+		require.Len(t, log.Unsupported, 1)
+	}
+}
+
+// testHolder tests a program that takes a lease of 2 s, and writes no data.
+func testHolder(t *testing.T, work func(*guesttest.Process)) *explore.Report {
+	report, err := explore.Test(t.Context(), *targetOf(func(p *guesttest.Process) {
+		if field(send(p, "POST", leases, lease(p.Name(), "")), "spec").Exists() {
+			work(p)
+		}
+	}), explore.Options{Profile: "pauses"})
+	require.NoError(t, err)
+	return report
+}
+
+func TestMarkersShowWorkBeyondTheLease(t *testing.T) {
+	for work, findings := range map[time.Duration]int{time.Second: 0, 3 * time.Second: 1} {
+		report := testHolder(t, func(p *guesttest.Process) {
+			p.Log("lock: acquired job")
+			p.Sleep(work)
+			p.Log("lock: release job")
+		})
+		require.Len(t, report.Findings, findings)
+		require.Len(t, report.FindingsOf(rules.OutlivesLease), findings)
+	}
+}
+
+func TestInvisibleWorkIsInconclusive(t *testing.T) {
+	blocking := map[string]bool{}
+	for _, gap := range testHolder(t, func(p *guesttest.Process) { p.Sleep(time.Second) }).Gaps {
+		blocking[gap.What] = gap.Blocking
+	}
+	require.True(t, blocking["whether the holder stops in time"])
+}

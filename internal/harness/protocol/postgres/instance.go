@@ -1,0 +1,131 @@
+package postgres
+
+import (
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"locksim/internal/harness/protocol/postgres/cluster"
+	"locksim/internal/harness/protocol/postgres/wire"
+	"locksim/models/redis"
+)
+
+//go:embed observe.sql
+var observeScript string
+
+// dumpGuard matches the psql commands that pg_dump puts around its output.
+var dumpGuard = regexp.MustCompile(`(?m)^\\(un)?restrict .*$`)
+
+// instance is a cluster with a schema, and a session that observes it.
+type instance struct {
+	cluster  cluster.Cluster
+	observer cluster.Backend
+	schema   string
+	tables   []*table
+	// wall is the observer's clock, as Unix time.
+	wall time.Duration
+}
+
+func startInstance(tools cluster.Tools, schema string) (*instance, error) {
+	started, err := cluster.Start(tools)
+	if err != nil {
+		return nil, err
+	}
+	db := &instance{cluster: started, schema: schema, wall: redis.Epoch}
+	if err := db.load(); err != nil {
+		return nil, errors.Join(err, started.Close())
+	}
+	return db, nil
+}
+
+func (db *instance) load() (err error) {
+	if db.observer, err = db.cluster.Connect(0); err != nil {
+		return err
+	}
+	if _, err := db.exchange(wire.Startup(wire.Version3, "user", "postgres")); err != nil {
+		return err
+	}
+	if _, err := db.query("CREATE ROLE app LOGIN SUPERUSER IN ROLE pg_read_all_data, pg_write_all_data;" +
+		"ALTER DATABASE postgres OWNER TO app; SET ROLE app"); err != nil {
+		return fmt.Errorf("want PostgreSQL 14 or later: %w", err)
+	}
+	for _, script := range []string{dumpGuard.ReplaceAllString(db.schema, ""), "COMMIT", "DISCARD ALL", observeScript} {
+		if _, err := db.query(script); err != nil {
+			return err
+		}
+	}
+	rows, err := db.query(`SELECT coalesce(json_agg(t ORDER BY oid), '[]') FROM
+		(SELECT id::bigint AS oid, id AS path, name, columns, key FROM locksim.tables WHERE id = root) t`)
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal([]byte(rows[0][0]), &db.tables); err != nil {
+		return err
+	}
+	for _, t := range db.tables {
+		t.lease = findLeaseColumns(t)
+	}
+	return db.reset()
+}
+
+// reset restores the initial data.
+func (db *instance) reset() error {
+	db.wall = redis.Epoch
+	_, err := db.query("CALL locksim.reset()")
+	return err
+}
+
+// query runs SQL in the observer's session, and returns the rows as text.
+func (db *instance) query(sql string) ([][]string, error) {
+	return db.exchange(wire.New(wire.Query, sql))
+}
+
+func (db *instance) exchange(request wire.Message) (rows [][]string, err error) {
+	db.observer.Send(request.Bytes())
+	turn, err := db.observer.Run(db.wall, 0)
+	if err != nil {
+		return nil, err
+	}
+	for m, rest, ok := wire.Next(turn.Output); ok; m, rest, ok = wire.Next(rest) {
+		switch body := wire.Reader(m.Body); m.Type {
+		case wire.DataRow:
+			rows = append(rows, body.Values())
+		case wire.ErrorResponse:
+			return nil, locateError(m, string(request.Body))
+		case wire.ReadyForQuery:
+			return rows, nil
+		}
+	}
+	return nil, errors.New("a statement waits for a lock, a timer or COPY data: want SQL that finishes by itself")
+}
+
+// locateError returns the server's error, with the line of sql if that is known.
+func locateError(m wire.Message, sql string) error {
+	position, err := strconv.Atoi(m.Field(wire.FieldPosition))
+	if err != nil {
+		return errors.New(m.Field(wire.FieldMessage))
+	}
+	characters := []rune(sql)
+	line := 1 + strings.Count(string(characters[:min(position-1, len(characters))]), "\n")
+	return fmt.Errorf("line %d: %s", line, m.Field(wire.FieldMessage))
+}
+
+// brokenInvariants returns the queries that return false, null or no row.
+func (db *instance) brokenInvariants(invariants []string) (broken []string, err error) {
+	for _, invariant := range invariants {
+		rows, err := db.query("SELECT bool_and(holds IS TRUE) FROM unnest(ARRAY(" + strings.TrimRight(invariant, "; \t\r\n") + "\n)) holds")
+		if err != nil {
+			return nil, fmt.Errorf("invariant %q: %w: want one boolean column, as in SELECT count(*) = 0 FROM accounts WHERE balance < 0", invariant, err)
+		}
+		if len(rows) != 1 || !slices.Equal(rows[0], []string{"t"}) {
+			broken = append(broken, invariant)
+		}
+	}
+	return broken, nil
+}

@@ -1,0 +1,89 @@
+// Package protocol is the contract between a simulated process and the wire
+// protocols that it can speak.
+//
+// A protocol serves the bytes of a connection, and reports each request with
+// the effects that it had on the server. It knows nothing of languages, and it
+// does not decide which keys are locks.
+package protocol
+
+import (
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/sim"
+)
+
+// Protocol is one wire protocol.
+type Protocol interface {
+	// Env returns the environment variables that point a program to the
+	// protocol's servers in w, if there are any.
+	Env(w *sim.World) []string
+	// Connect returns a connection, or nil if the protocol does not serve this
+	// one. First is the program's first write, which is then passed to the
+	// connection as usual. It is never empty.
+	Connect(client Client, to Address, first []byte) guest.Conn
+}
+
+// Mounter is a protocol that gives each process variables and files of its own.
+type Mounter interface {
+	// Mount returns NAME=value pairs, and the files' contents by absolute path.
+	Mount(p *sim.Process) (env []string, files map[string]string)
+}
+
+// Address is what a program dialed.
+type Address struct{ Host, Port string }
+
+// Client is the process at the near end of a connection. A protocol calls
+// Sending for each request, then Executed if it reaches the server, and either
+// Received or Abandoned.
+type Client interface {
+	Process() *sim.Process
+	Log() *evidence.Log
+	// Option reports whether a protocol option, such as "cluster", is on.
+	Option(name string) bool
+	// Sending is a step at which the process may be paused or killed. It reports
+	// whether an injected fault makes the server answer with an error.
+	Sending(r *evidence.Request) (rejected bool)
+	// Executed is called while the server handles the request, after its effects
+	// were filled in. The process may be dead by then.
+	Executed(r *evidence.Request)
+	// Committed is called when a request that was executed in a transaction has
+	// been given its Write effects, because the transaction has committed.
+	Committed(r *evidence.Request)
+	// Received is called before the program sees the reply. It is a step too.
+	Received(r *evidence.Request)
+	// Abandoned reports that the program will never see a reply.
+	Abandoned(r *evidence.Request)
+	// Protects reports whether writes to a key are judged.
+	Protects(key string) bool
+	// Writer returns the hold that a write of the request counts under, or nil.
+	Writer(r *evidence.Request) *evidence.Hold
+}
+
+// Resetter is a connection that does not use a sim.Conn, and so has to be told
+// of the fault "reset".
+type Resetter interface {
+	// Reset breaks the connection if it leads to server, and reports whether it did.
+	Reset(server string) bool
+}
+
+// Inbox holds the bytes that a program has not read yet, and the error after them.
+type Inbox struct {
+	Data []byte
+	Err  error
+}
+
+// Ready reports whether Read has data or an error to return.
+func (in *Inbox) Ready() bool { return len(in.Data) > 0 || in.Err != nil }
+
+// Read implements the Read of a guest.Conn.
+func (in *Inbox) Read(buffer []byte) (int, error) {
+	switch {
+	case len(in.Data) > 0:
+		n := copy(buffer, in.Data)
+		in.Data = in.Data[n:]
+		return n, nil
+	case in.Err != nil:
+		return 0, in.Err
+	}
+	return 0, guest.ErrAgain
+}

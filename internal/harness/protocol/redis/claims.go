@@ -1,0 +1,240 @@
+package redis
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/simulator/redistap"
+)
+
+// keyspace tracks which client has what in each key of a run. It compares the
+// states of keys, so it works for any script and library.
+type keyspace struct{ keys map[[2]string]*key }
+
+type key struct {
+	// database is the Redis database in which the key was first used.
+	database string
+	// claims holds every claim that no request has removed. One that is missing
+	// on one node may still exist on another, or come back from a snapshot.
+	claims []*claim
+}
+
+type claim struct {
+	evidence.Claim
+	generation int32
+	// members are those that the owner added to a collection.
+	members []string
+}
+
+func (s *keyspace) key(service, name, database string) *key {
+	if s.keys == nil {
+		s.keys = map[[2]string]*key{}
+	}
+	id := [2]string{service, name}
+	if s.keys[id] == nil {
+		s.keys[id] = &key{database: database}
+	}
+	return s.keys[id]
+}
+
+// in reports whether the claim is part of a state of its key.
+func (c *claim) in(state redistap.State) bool {
+	missing := func(member string) bool { _, ok := state.Members[member]; return !ok }
+	return state.Exists && state.Generation == c.generation && !slices.ContainsFunc(c.members, missing)
+}
+
+// change is one access of a request to a key, while it is turned into effects.
+type change struct {
+	redistap.Access
+	key     *key
+	request *evidence.Request
+	now     evidence.Moment
+	// present holds the claims that the key has now.
+	present []*claim
+}
+
+// apply adds the effects of an access to its request.
+func (k *key) apply(r *evidence.Request, access redistap.Access, now evidence.Moment) {
+	c := change{Access: access, key: k, request: r, now: now}
+	for _, known := range k.claims {
+		if known.in(c.Before) {
+			known.Ended = evidence.Moment{}
+			c.present = append(c.present, known)
+		} else if !known.Ended.Happened() {
+			known.Ended = now
+		}
+	}
+	contentChanged := c.Before.Exists != c.After.Exists || c.Before.Value != c.After.Value || !maps.Equal(c.Before.Members, c.After.Members)
+	setsTTL := strings.Contains(c.Name, "EXPIRE") || c.Name == "PERSIST" || c.Name == "GETEX"
+	switch {
+	case c.Modified && c.Name == "SET" && !c.Before.Exists && !c.After.Exists:
+		// It was granted with an expiry that had already passed by the server's clock.
+		c.After.TTL = time.Nanosecond
+		c.grant(nil)
+	case !contentChanged && (!c.Modified || !c.After.Exists):
+		c.record(evidence.Read, nil)
+		return
+	case !c.After.Exists:
+		c.removeIf(func(*claim) bool { return true })
+	case setsTTL:
+		for _, present := range c.present {
+			c.renew(present)
+		}
+		return
+	case c.After.Members != nil:
+		c.changeMembers()
+	case c.increments():
+		c.count(c.Before.Value, c.After.Value, nil)
+	default:
+		c.replace(c.present, nil)
+	}
+	c.recordWrites()
+}
+
+func (c *change) increments() bool {
+	return strings.Contains(c.Name, "INCR") || strings.HasPrefix(c.Name, "DECR")
+}
+
+func (c *change) owns(x *claim) bool { return x.Client() == c.request.Client }
+
+// replace handles a new value for a string or a member that these claims had.
+// That renews a client's own claim, and takes over anyone else's.
+func (c *change) replace(previous []*claim, members []string) {
+	own := slices.IndexFunc(previous, c.owns)
+	if own >= 0 {
+		previous[own].generation = c.After.Generation
+		c.renew(previous[own])
+	}
+	c.removeIf(func(x *claim) bool { return slices.Contains(previous, x) && !c.owns(x) })
+	if own < 0 {
+		c.grant(members)
+	}
+}
+
+// count handles a counter. An increment is a claim, and a decrement gives one back.
+func (c *change) count(before, after string, members []string) {
+	if number(after) > number(before) || before == "" {
+		c.grant(members).Counter = len(members) == 0 || before != ""
+		return
+	}
+	for _, x := range slices.Backward(c.present) {
+		if c.owns(x) && (members == nil || slices.Contains(x.members, members[0])) {
+			c.removeIf(func(other *claim) bool { return other == x })
+			return
+		}
+	}
+}
+
+// number returns the value of a counter, which is 0 while it does not exist.
+func number(text string) float64 {
+	n, err := strconv.ParseFloat(text, 64)
+	if err != nil {
+		return 0
+	}
+	return n
+}
+
+func (c *change) changeMembers() {
+	c.removeIf(func(x *claim) bool { return !x.in(c.After) })
+	for _, member := range slices.Sorted(maps.Keys(c.After.Members)) {
+		before, existed := c.Before.Members[member]
+		switch after := c.After.Members[member]; {
+		case !existed:
+			c.grant([]string{member})
+		case before == after:
+		case c.increments():
+			c.count(before, after, []string{member})
+		default:
+			owners := slices.DeleteFunc(slices.Clone(c.present), func(x *claim) bool { return !slices.Contains(x.members, member) })
+			c.replace(owners, []string{member})
+		}
+	}
+}
+
+// grant gives the client a claim. All that one request adds to a key is one claim.
+func (c *change) grant(members []string) *claim {
+	if i := slices.IndexFunc(c.present, func(x *claim) bool { return x.Request == c.request }); i >= 0 {
+		c.present[i].members = append(c.present[i].members, members...)
+		return c.present[i]
+	}
+	x := &claim{generation: c.After.Generation, members: members, Claim: evidence.Claim{
+		Key: c.Key, Value: c.After.Value, Request: c.request, Refresh: c.request,
+		Joined: slices.ContainsFunc(c.present, func(x *claim) bool { return !c.owns(x) }),
+		Conditional: strings.HasSuffix(c.Name, "NX") ||
+			slices.ContainsFunc(c.Args, func(arg string) bool { return strings.EqualFold(arg, "NX") }) ||
+			slices.ContainsFunc(c.request.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Read && e.Key == c.Key }),
+	}}
+	x.SetTTL(c.now.At, c.After.TTL)
+	c.key.claims, c.present = append(c.key.claims, x), append(c.present, x)
+	c.record(evidence.Grant, x)
+	return x
+}
+
+func (c *change) renew(x *claim) {
+	if x.Request != c.request {
+		c.record(evidence.Renew, x)
+	}
+	if x.SetTTL(c.now.At, c.After.TTL); c.owns(x) {
+		x.Refresh = c.request
+	}
+	// A script often creates a key and then gives it its TTL.
+	for i, e := range c.request.Effects {
+		if e.Claim == &x.Claim {
+			c.request.Effects[i].TTL = x.TTL
+		}
+	}
+}
+
+func (c *change) removeIf(removed func(*claim) bool) {
+	var remaining []*claim
+	for _, x := range c.present {
+		if !removed(x) {
+			remaining = append(remaining, x)
+			continue
+		}
+		c.record(evidence.Remove, x)
+		x.Ended, x.EndedBy = c.now, c.request
+		c.key.claims = slices.DeleteFunc(c.key.claims, func(other *claim) bool { return other == x })
+	}
+	c.present = remaining
+}
+
+func (c *change) record(kind evidence.EffectKind, x *claim) {
+	e := evidence.Effect{Kind: kind, Key: c.Key}
+	if kind == evidence.Read {
+		e.Blind = strings.Contains(c.Name, "SET") || strings.Contains(c.Name, "TTL")
+		if c.Name == "HGET" && len(c.Args) > 2 {
+			e.Field = c.Args[2]
+		}
+	}
+	if x != nil {
+		e.Claim, e.TTL, e.Expires = &x.Claim, c.After.TTL, x.Expires
+		if x.Refresh != c.request {
+			e.Age = c.now.At - x.Refresh.Executed.At
+		}
+	}
+	c.request.Effects = append(c.request.Effects, e)
+}
+
+// recordWrites describes the access as a change of data.
+func (c *change) recordWrites() {
+	write := func(field string, relative bool) {
+		c.request.Effects = append(c.request.Effects, evidence.Effect{Kind: evidence.Write, Key: c.Key, Field: field, Relative: relative})
+	}
+	switch c.Name {
+	case "HSET", "HMSET", "HSETNX", "HINCRBY", "HINCRBYFLOAT", "LSET":
+		for i := 2; i < len(c.Args); i += 2 {
+			write(c.Args[i], c.increments())
+		}
+	case "ZADD", "ZINCRBY":
+		write(c.Args[len(c.Args)-1], c.increments())
+	case "SET", "SETEX", "PSETEX", "GETSET", "MSET", "SETRANGE", "RENAME", "DEL", "UNLINK":
+		write("", false)
+	default:
+		write("", true)
+	}
+}

@@ -1,0 +1,111 @@
+package redis
+
+import (
+	"crypto/sha1"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/simulator/redistap"
+	"locksim/models/redis"
+)
+
+// describe returns the request for a command. A transaction counts as its EXEC.
+func (c *conn) describe(args []string, from guest.Caller) *evidence.Request {
+	name, keys := strings.ToUpper(args[0]), redis.Command(args).Keys()
+	r := &evidence.Request{Server: c.stream.Server().Name(), Service: c.endpoint.Name, Caller: from,
+		Keys: keys, Text: commandText(args), Shape: name}
+	switch {
+	case name == "AUTH" || name == "HELLO":
+		r.Text = name // Its arguments may hold a password.
+	case strings.HasPrefix(name, "EVAL") && len(args) > 1:
+		digest := strings.ToLower(args[1])
+		if !strings.Contains(name, "SHA") {
+			digest = fmt.Sprintf("%x", sha1.Sum([]byte(args[1])))
+		}
+		r.Shape, r.Text = "EVAL "+digest, name+" "+strings.Join(keys, " ")
+	case name == "SET" && len(args) > 3:
+		for _, option := range args[3:] {
+			if option = strings.ToUpper(option); option == "NX" || option == "XX" || option == "IFEQ" {
+				r.Shape += " " + option
+			}
+		}
+	}
+	for _, key := range keys {
+		r.Shape += " " + evidence.Family(key)
+	}
+	switch {
+	case name == "EXEC" || name == "DISCARD":
+		for _, queued := range c.transaction {
+			r.Shape += "; " + queued.Shape
+			r.Keys = slices.Concat(r.Keys, queued.Keys)
+		}
+		c.transaction = nil
+	case name == "MULTI" || c.transaction != nil:
+		c.transaction = append(c.transaction, new(*r))
+		r.Keys = nil
+	}
+	return r
+}
+
+// commandText shows a command with its long arguments cut, but for its keys.
+func commandText(args []string) string {
+	const maxWords = 8
+	keys := redis.Command(args).Keys()
+	words := []string{strings.ToUpper(args[0])}
+	for _, arg := range args[1:min(len(args), maxWords)] {
+		if !slices.Contains(keys, arg) {
+			arg = abbreviate(arg)
+		}
+		words = append(words, arg)
+	}
+	if len(args) > maxWords {
+		words = append(words, "…")
+	}
+	return strings.Join(words, " ")
+}
+
+func abbreviate(value string) string {
+	if !utf8.ValidString(value) || strings.ContainsFunc(value, unicode.IsControl) {
+		value = fmt.Sprintf("%x", value)
+	}
+	if utf8.RuneCountInString(value) > 14 {
+		return fmt.Sprintf("%.6s…", value)
+	}
+	if value == "" || strings.Contains(value, " ") {
+		return strconv.Quote(value)
+	}
+	return value
+}
+
+// listAccesses shows the commands that a script or transaction has run.
+func listAccesses(accesses []redistap.Access) string {
+	const maxCommands = 6
+	var commands []string
+	for _, access := range accesses {
+		commands = append(commands, commandText(access.Args))
+	}
+	if commands = slices.Compact(commands); len(commands) > maxCommands {
+		commands = append(commands[:maxCommands], "…")
+	}
+	return "{" + strings.Join(commands, "; ") + "}"
+}
+
+// summarize shows a reply in a word or two.
+func summarize(reply string) string {
+	switch label := redis.Reply(reply).Label(); {
+	case reply[0] == '-' && label == "ERR":
+		return fmt.Sprintf("%.80s", strings.TrimSpace(reply[1:]))
+	case reply[0] == '-':
+		return "error " + label
+	case label != "nil" && strings.ContainsRune("*%~>", rune(reply[0])):
+		return "[…]"
+	default:
+		return abbreviate(label)
+	}
+}

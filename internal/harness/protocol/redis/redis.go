@@ -1,0 +1,186 @@
+// Package redis connects user programs to simulated Redis servers, and reports
+// their commands as effects on keys.
+package redis
+
+import (
+	"errors"
+	"io"
+	"slices"
+	"strings"
+
+	"locksim/internal/base/resp"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol"
+	"locksim/internal/simulator/redistap"
+	"locksim/models/redis"
+	"locksim/sim"
+)
+
+// clusterOption makes the servers act as a Redis Cluster.
+const clusterOption = "cluster"
+
+// Protocol is the Redis protocol (RESP 2 and 3).
+type Protocol struct{}
+
+// Env implements [protocol.Protocol].
+func (Protocol) Env(w *sim.World) []string {
+	endpoints := redis.Endpoints(w)
+	var addresses []string
+	for _, e := range endpoints {
+		addresses = append(addresses, e.Name+":6379")
+	}
+	env := []string{"REDIS=" + strings.Join(addresses, ",")}
+	if len(endpoints) > 0 {
+		env = append(env, "REDIS_URL=redis://"+addresses[0], "REDIS_ADDR="+addresses[0], "REDIS_HOST="+endpoints[0].Name, "REDIS_PORT=6379")
+	}
+	return env
+}
+
+// Connect implements [protocol.Protocol].
+func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) guest.Conn {
+	w := client.Process().World()
+	endpoints := redis.Endpoints(w)
+	if len(endpoints) == 0 || first[0] != '*' && to.Port != "6379" {
+		return nil
+	}
+	c := &conn{client: client, keyspace: sim.PerRun[keyspace](w), database: "0"}
+	var server *sim.Server
+	c.endpoint, server = sim.PerRun[directory](w).resolve(w, endpoints, to)
+	c.stream = client.Process().Dial(server)
+	return c
+}
+
+// directory holds the addresses of a run that name no simulated machine.
+type directory struct{ aliases []protocol.Address }
+
+// resolve finds the server for an address. The name of the first primary
+// follows failovers, as a DNS name would. Unknown addresses are given the
+// independent servers in turn.
+func (d *directory) resolve(w *sim.World, endpoints []redis.Endpoint, to protocol.Address) (redis.Endpoint, *sim.Server) {
+	if i := slices.IndexFunc(endpoints, func(e redis.Endpoint) bool { return e.Name == to.Host }); i >= 0 {
+		return endpoints[i], endpoints[i].Server()
+	}
+	if m := w.Machine(to.Host); m != nil && m.Server() != nil {
+		if _, isReplica := m.Server().Handler().(*redis.Node); isReplica {
+			return endpoints[0], m.Server()
+		}
+	}
+	if !slices.Contains(d.aliases, to) {
+		d.aliases = append(d.aliases, to)
+	}
+	endpoint := endpoints[slices.Index(d.aliases, to)%len(endpoints)]
+	return endpoint, endpoint.Server()
+}
+
+type conn struct {
+	client   protocol.Client
+	keyspace *keyspace
+	endpoint redis.Endpoint
+	stream   *sim.Conn
+	inbox    protocol.Inbox
+	// partial is the beginning of an incomplete command.
+	partial []byte
+	// pending holds the requests whose replies the program has not read.
+	pending []*evidence.Request
+	// transaction holds the requests since MULTI, that one included.
+	transaction []*evidence.Request
+	// database is what the client has selected.
+	database string
+	sentinel sentinel
+}
+
+func (c *conn) Write(data []byte, from guest.Caller) error {
+	c.followFailover()
+	batch := redistap.Batch{Cluster: c.client.Option(clusterOption)}
+	c.partial = append(c.partial, data...)
+	for args, rest, ok := resp.Next(c.partial); ok; args, rest, ok = resp.Next(rest) {
+		c.partial = rest
+		r := c.describe(args, from)
+		c.observeSentinel(args)
+		c.pending = append(c.pending, r)
+		done := func(result redistap.Result) { c.executed(r, args, result) }
+		batch.Commands = append(batch.Commands, redistap.Command{Args: args, Rejected: c.client.Sending(r), Done: done})
+	}
+	if len(batch.Commands) == 0 {
+		return nil
+	}
+	batch.Name = strings.ToUpper(redis.Command(batch.Commands[0].Args).Label())
+	if c.client.Process().Write(c.stream, batch) != nil {
+		c.abandon()
+		return guest.ErrBrokenPipe
+	}
+	return nil
+}
+
+// executed runs on the server, when it has the reply to a request.
+func (c *conn) executed(r *evidence.Request, args []string, result redistap.Result) {
+	log := c.client.Log()
+	r.Reply, r.Failed = summarize(result.Reply), result.Reply[0] == '-'
+	if result.Unsupported != "" {
+		log.AddUnsupported(result.Unsupported)
+	}
+	switch name := strings.ToUpper(args[0]); {
+	case name == "SELECT" && !r.Failed:
+		c.database = args[1]
+	case name == "CLUSTER" && r.Failed && !slices.Contains(log.WantedOptions, clusterOption):
+		log.WantedOptions = append(log.WantedOptions, clusterOption)
+	case (name == "EXEC" || strings.HasPrefix(name, "EVAL")) && len(result.Accesses) > 0:
+		r.Text = name + " " + listAccesses(result.Accesses)
+	}
+	now := log.Stamp(c.client.Process().World().Now())
+	for _, access := range result.Accesses {
+		k := c.keyspace.key(r.Service, access.Key, c.database)
+		if k.database != c.database {
+			log.AddUnsupported("the key " + access.Key + " in two Redis databases")
+		}
+		k.apply(r, access, now)
+	}
+	c.client.Executed(r)
+}
+
+func (c *conn) Readable() bool { return c.inbox.Ready() || c.stream.Readable() || c.missedFailover() }
+
+func (c *conn) Read(buffer []byte) (int, error) {
+	c.followFailover()
+	for !c.inbox.Ready() && c.stream.Readable() {
+		c.receive()
+	}
+	return c.inbox.Read(buffer)
+}
+
+func (c *conn) receive() {
+	piece, err := c.client.Process().Read(c.stream)
+	if err != nil {
+		if c.inbox.Err = guest.ErrReset; errors.Is(err, sim.ErrRefused) {
+			c.inbox.Err = guest.ErrRefused
+		}
+		c.abandon()
+		return
+	}
+	switch piece := piece.(type) {
+	case redis.Reply:
+		c.inbox.Data = []byte(piece)
+	case redistap.Output:
+		if c.inbox.Data = piece.Data; piece.Closed {
+			c.inbox.Err = io.EOF
+		}
+		for range min(piece.Completed, len(c.pending)) { // A failed write has abandoned the rest.
+			r := c.pending[0]
+			c.pending = c.pending[1:]
+			c.client.Received(r)
+		}
+	}
+}
+
+func (c *conn) abandon() {
+	for _, r := range c.pending {
+		c.client.Abandoned(r)
+	}
+	c.pending = nil
+}
+
+func (c *conn) Close() {
+	c.client.Process().Hangup(c.stream)
+	c.abandon()
+}

@@ -1,0 +1,237 @@
+// Package resource connects user programs to the simulated store that a lock
+// protects. It speaks HTTP, for every host, and a few Redis commands.
+package resource
+
+import (
+	"regexp"
+
+	"locksim/history"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol"
+	"locksim/models"
+	"locksim/models/redis"
+	"locksim/sim"
+)
+
+// defaultStore is the resource that serves the HTTP hosts that name no machine.
+const defaultStore = "doc"
+
+var httpRequest = regexp.MustCompile(`^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) (/|http)`)
+
+// Protocol is the protocol of resources.
+type Protocol struct{}
+
+// Env implements [protocol.Protocol].
+func (Protocol) Env(*sim.World) []string { return nil }
+
+// Connect implements [protocol.Protocol].
+func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) guest.Conn {
+	w := client.Process().World()
+	c := &conn{client: client, server: store(w, to.Host), host: to.Host, reads: sim.PerRun[reads](w)}
+	switch {
+	case c.server != nil && to.Port == "6379":
+		c.parse = c.parseRESP
+	case httpRequest.Match(first):
+		if c.parse = c.parseHTTP; c.server == nil {
+			c.server = store(w, defaultStore)
+		}
+	}
+	if c.server == nil || c.parse == nil {
+		return nil
+	}
+	return c
+}
+
+// store returns the server with a name, unless there is none or it is a Redis node.
+func store(w *sim.World, name string) *sim.Server {
+	m := w.Machine(name)
+	if m == nil || m.Server() == nil {
+		return nil
+	}
+	if _, isRedis := m.Server().Handler().(*redis.Node); isRedis {
+		return nil
+	}
+	return m.Server()
+}
+
+// reads holds the version of each object that each client has read and not yet written.
+type reads struct{ versions map[reader]version }
+
+type reader struct{ client, object string }
+
+type version struct {
+	number int64
+	hold   *evidence.Hold
+}
+
+// call is one parsed request.
+type call struct {
+	text string
+	// path is the path of an HTTP request.
+	path string
+	// write.Object is the object, or empty for a call that needs no server.
+	write    models.WriteRequest
+	readOnly bool
+	// format turns a models.Object or models.Written into the reply. It is given
+	// nil for an injected error, and for a call that needs no server.
+	format func(answer any) string
+
+	request *evidence.Request
+	// ticket is zero if nothing was sent.
+	ticket sim.Ticket
+}
+
+type conn struct {
+	client protocol.Client
+	server *sim.Server
+	host   string
+	reads  *reads
+	// parse takes the next complete call from partial, or returns nil.
+	parse   func() *call
+	partial []byte
+	// caller wrote the first byte of partial.
+	caller  guest.Caller
+	pending []*call
+	inbox   protocol.Inbox
+}
+
+func (c *conn) Write(data []byte, from guest.Caller) error {
+	if len(c.partial) == 0 {
+		c.caller = from
+	}
+	c.partial = append(c.partial, data...)
+	for next := c.parse(); next != nil; next = c.parse() {
+		if c.pending = append(c.pending, next); next.write.Object != "" {
+			c.send(next)
+		}
+	}
+	if c.inbox.Err != nil {
+		return guest.ErrBrokenPipe
+	}
+	return nil
+}
+
+func (c *conn) send(x *call) {
+	p, name, object := c.client.Process(), c.server.Name(), x.write.Object
+	r := &evidence.Request{Server: name, Service: name, Text: x.text, Shape: evidence.Family(x.text), Caller: c.caller}
+	x.request = r
+	if rejected := c.client.Sending(r); c.inbox.Err != nil {
+		return
+	} else if rejected {
+		// The error takes a round trip, like any other reply.
+		x.ticket = p.Send(c.server, &sim.Observed{Body: models.ReadRequest{Object: object}, Served: func() { c.client.Executed(r) }})
+		r.Reply, r.Failed = "error 503", true
+		return
+	}
+	step, message := "read", &sim.Observed{Body: models.ReadRequest{Object: object, Token: x.write.Token}}
+	if !x.readOnly {
+		step, message.Body = "write", c.attribute(x.write, r)
+	}
+	message.Served = func() { c.served(x) }
+	p.Begin(step)
+	x.ticket = p.Send(c.server, message)
+	p.End(step)
+}
+
+// attribute adds the grant and the version that a write is based on.
+func (c *conn) attribute(write models.WriteRequest, r *evidence.Request) models.WriteRequest {
+	write.Mark, write.Base = r.Client, -1
+	if !c.client.Protects(keyOf(write.Object)) {
+		return write
+	}
+	if hold := c.client.Writer(r); hold != nil {
+		if write.Grant = hold.Grant; len(hold.Claims) > 0 {
+			write.Mark = hold.Claims[0].Value
+		}
+	}
+	// What was read under an earlier hold belongs to an earlier job.
+	id := reader{r.Client, write.Object}
+	if read, ok := c.reads.versions[id]; ok && (read.hold == nil || r.Hold == nil || read.hold == r.Hold) {
+		write.Base = read.number
+	}
+	delete(c.reads.versions, id)
+	return write
+}
+
+// keyOf keeps an object apart from a lock key with the same name.
+func keyOf(object string) string { return "http://" + object }
+
+// served runs on the server, after it has handled a call.
+func (c *conn) served(x *call) {
+	r, object := x.request, x.write.Object
+	effect := evidence.Effect{Kind: evidence.Read, Key: keyOf(object), Field: x.path, Blind: !x.readOnly}
+	if r.Reply = "OK"; c.refused() {
+		r.Reply = "refused"
+	} else if !x.readOnly {
+		effect.Kind, effect.Data = evidence.Write, c.client.Protects(effect.Key)
+		effect.Declared = effect.Data && object == c.server.Name()
+	}
+	effect.Recorded = true
+	r.Effects = []evidence.Effect{effect}
+	c.client.Executed(r)
+}
+
+// refused reports whether the server has just recorded a refused write.
+func (c *conn) refused() bool {
+	w := c.server.World()
+	events := w.History().Events
+	for i := len(events) - 1; i >= 0 && events[i].Because == w.Because(); i-- {
+		if events[i].Kind == history.Write {
+			return events[i].Outcome != history.OK
+		}
+	}
+	return false
+}
+
+func (c *conn) answered() bool {
+	return len(c.pending) > 0 && (c.pending[0].ticket == sim.Ticket{} || c.client.Process().Answered(c.pending[0].ticket))
+}
+
+func (c *conn) Readable() bool { return c.inbox.Ready() || c.answered() }
+
+func (c *conn) Read(buffer []byte) (int, error) {
+	if !c.inbox.Ready() && c.answered() {
+		c.receive(c.pending[0])
+	}
+	return c.inbox.Read(buffer)
+}
+
+func (c *conn) receive(x *call) {
+	var answer any
+	if x.request != nil {
+		var err error
+		if answer, err = c.client.Process().Await(x.ticket, 0); err != nil {
+			c.inbox.Err = guest.ErrReset
+			return
+		}
+		if c.client.Received(x.request); x.request.Failed {
+			answer = nil
+		}
+	}
+	if object, ok := answer.(models.Object); ok {
+		if c.reads.versions == nil {
+			c.reads.versions = map[reader]version{}
+		}
+		c.reads.versions[reader{x.request.Client, x.write.Object}] = version{object.Version, x.request.Hold}
+	}
+	c.pending, c.inbox.Data = c.pending[1:], []byte(x.format(answer))
+}
+
+// Reset implements [protocol.Resetter].
+func (c *conn) Reset(server string) bool {
+	if server != c.server.Name() || c.inbox.Err != nil {
+		return false
+	}
+	c.inbox.Err = guest.ErrReset
+	return true
+}
+
+func (c *conn) Close() {
+	for _, x := range c.pending {
+		if x.request != nil {
+			c.client.Abandoned(x.request)
+		}
+	}
+	c.pending, c.inbox.Err = nil, guest.ErrReset
+}

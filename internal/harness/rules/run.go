@@ -1,0 +1,238 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"locksim/history"
+	"locksim/internal/harness/evidence"
+)
+
+// grace is how long a concurrent thread may take to notice that the lock was
+// lost or released. What it sends within that time was already under way.
+const grace = 50 * time.Millisecond
+
+// maxBackoff is the longest that a library is taken to wait before it retries a request.
+const maxBackoff = 10 * time.Second
+
+// Baseline is what a program does when it runs alone and without faults.
+type Baseline struct {
+	// LockKeys matches the keys that serve as locks.
+	LockKeys evidence.Patterns
+	// Lease is how long the lock outlives its holder, or 0 if it does for ever.
+	Lease time.Duration
+	// Work is the length of its longest hold, or 0 if it never releases one.
+	Work time.Duration
+	// Endless means that it holds some lock for much longer than Work, as a leader does.
+	Endless bool
+	// Protected says for the [Signature] of each write whether the lock protects
+	// it. It also holds the [Writer] of each protected write.
+	Protected map[string]bool
+}
+
+// Signature identifies a request by its purpose and the code that sends it.
+func Signature(r *evidence.Request) string {
+	var b strings.Builder
+	b.WriteString(r.Shape)
+	for _, site := range r.Caller.Stack {
+		b.WriteString(" " + strconv.Itoa(site.Line))
+	}
+	return b.String()
+}
+
+// Writer identifies a write by its target and the one line that sends it,
+// whoever calls that line.
+func Writer(r *evidence.Request, write evidence.Effect) string {
+	return fmt.Sprint(evidence.Family(write.Key+" "+write.Field), r.Caller.Stack[:min(1, len(r.Caller.Stack))])
+}
+
+// Protects reports whether a request is an attempt to write protected data. A
+// fault may lead the program to the same write by a path of its own.
+func (b *Baseline) Protects(r *evidence.Request) bool {
+	if protected, seen := b.Protected[Signature(r)]; seen {
+		return protected
+	}
+	return slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool {
+		return e.Kind == evidence.Write && (e.Declared || b.Protected[Writer(r, e)])
+	})
+}
+
+// IsLockRequest reports whether a request names or touches a lock key.
+func (b *Baseline) IsLockRequest(r *evidence.Request) bool {
+	return slices.ContainsFunc(r.Keys, b.LockKeys.Match) ||
+		slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool { return b.LockKeys.Match(e.Key) })
+}
+
+// Run is a recorded run.
+type Run struct {
+	*evidence.Log
+	*Baseline
+	// Faults holds the history's Fault and Heal events.
+	Faults []history.Event
+	// End is when the run ended.
+	End time.Duration
+}
+
+// NewRun returns a run that does not refer to the history.
+func NewRun(log *evidence.Log, h *history.History, baseline *Baseline) *Run {
+	run := &Run{Log: log, Baseline: baseline, End: h.End}
+	for i := range h.Events {
+		if e := &h.Events[i]; e.Kind == history.Fault || e.Kind == history.Heal {
+			run.Faults = append(run.Faults, *e)
+		}
+	}
+	return run
+}
+
+// Exited returns when a client's process ended, or the zero Moment.
+func (run *Run) Exited(client string) evidence.Moment {
+	for _, p := range run.Processes {
+		if p.Name == client {
+			return p.Ended
+		}
+	}
+	return evidence.Moment{}
+}
+
+// Writes returns the accepted writes to protected data that were sent under a
+// hold, or under none for nil.
+func (run *Run) Writes(h *evidence.Hold) []*evidence.Request {
+	var writes []*evidence.Request
+	for _, r := range run.Requests {
+		if r.Hold == h && r.Has(evidence.Write) && run.Protects(r) {
+			writes = append(writes, r)
+		}
+	}
+	return writes
+}
+
+// HeldUntil returns when a program stopped acting as the holder. One that never
+// releases is taken to hold until its lease ends, or for as long as it writes.
+func (run *Run) HeldUntil(h *evidence.Hold) time.Duration {
+	if h.To.Happened() {
+		return h.To.At
+	}
+	until := run.End
+	for _, c := range h.Claims {
+		until = min(until, c.Expires)
+	}
+	if h.Refusal != nil {
+		until = min(until, h.Refusal.Received.At)
+	}
+	if exit := run.Exited(h.Client); exit.Happened() {
+		until = min(until, exit.At)
+	}
+	until = max(until, h.LastActive.At)
+	for _, r := range run.Requests {
+		if r.Hold == h && run.Protects(r) { // A write that the store refuses shows the belief too.
+			until = max(until, r.Sent.At)
+		}
+	}
+	return until
+}
+
+// Overlap is a hold that began while an earlier one should have excluded it.
+type Overlap struct{ Earlier, Later *evidence.Hold }
+
+// Overlaps returns the violations of mutual exclusion.
+func (run *Run) Overlaps() []Overlap {
+	var overlaps []Overlap
+	until := make([]time.Duration, len(run.Holds))
+	for i, later := range run.Holds {
+		if until[i] = run.HeldUntil(later); until[i] == later.From.At {
+			continue
+		}
+		var rivals []*evidence.Hold
+		for j, earlier := range run.Holds[:i] {
+			nested := earlier.Client == later.Client && earlier.Thread == later.Thread
+			if earlier.Lock == later.Lock && until[j] > later.From.At && !nested && !(earlier.Shared && later.Shared) {
+				rivals = append(rivals, earlier)
+			}
+		}
+		if len(rivals) >= max(later.Permits, 1) {
+			overlaps = append(overlaps, Overlap{rivals[0], later})
+		}
+	}
+	return overlaps
+}
+
+// runningTime returns how long a client ran between two moments, pauses left out.
+func (run *Run) runningTime(client string, from, to evidence.Moment) time.Duration {
+	total, pausedAt := to.At-from.At, time.Duration(0)
+	for _, e := range run.Faults {
+		switch {
+		case e.Who != client || !strings.HasPrefix(e.Value, "pause"):
+		case e.Kind == history.Fault:
+			pausedAt = e.At
+		default:
+			total -= max(0, min(to.At, e.At)-max(from.At, pausedAt))
+		}
+	}
+	return total
+}
+
+// follows reports whether a request was sent in the knowledge of something that
+// a thread learned at a moment: by that thread, or after the grace period.
+func (run *Run) follows(r *evidence.Request, thread uint64, m evidence.Moment) bool {
+	return m.Before(r.Sent) && (thread != 0 && r.Caller.Thread == thread || run.runningTime(r.Client, m, r.Sent) > grace)
+}
+
+// reactsTo reports whether a request is an event loop's direct reaction to the
+// reply to another. That is known only if no other call got a reply at that instant.
+func (run *Run) reactsTo(r, cause *evidence.Request) bool {
+	justReceived := func(q *evidence.Request) bool {
+		return q.Client == r.Client && q.Received.At == r.Sent.At && q.Received.Before(r.Sent)
+	}
+	return r.Caller.Reaction && justReceived(cause) && !slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool {
+		return justReceived(q) && !slices.Equal(q.Caller.Stack, cause.Caller.Stack)
+	})
+}
+
+// callOf returns the first request of the call that has led to r. A library may
+// connect, or retry, long after the program has decided to send something.
+func (run *Run) callOf(r *evidence.Request) *evidence.Request {
+	first := r
+	for _, q := range slices.Backward(run.Requests) {
+		if q.Client != r.Client || !q.Sent.Before(r.Sent) || q.Caller.Thread != r.Caller.Thread || !slices.Equal(q.Caller.Stack, r.Caller.Stack) {
+			continue
+		}
+		completed := len(q.Effects) > 0 && q.Received.Happened()
+		if completed || first.Sent.At-max(q.Received.At, q.Abandoned.At) > maxBackoff {
+			break
+		}
+		first = q
+	}
+	return first
+}
+
+// atAcquire returns a violation that blames the request that acquired a hold.
+func (run *Run) atAcquire(h *evidence.Hold, detail string) Violation {
+	v := Violation{Detail: detail, Marker: h.Acquired, Until: h.From}
+	if len(h.Claims) > 0 {
+		v.Request = h.Claims[0].Request
+		return v
+	}
+	for _, r := range run.Requests {
+		during := r.Client == h.Client && h.Attempted.Before(r.Sent) && r.Sent.Before(h.From)
+		if during && (v.Request == nil || run.IsLockRequest(r)) {
+			v.Request = r
+		}
+	}
+	return v
+}
+
+// Duration formats a duration with a unit that suits it.
+func Duration(d time.Duration) string {
+	switch {
+	case d >= 2*time.Hour:
+		return fmt.Sprintf("%g h", d.Round(6*time.Minute).Hours())
+	case d >= 3*time.Minute:
+		return fmt.Sprintf("%.0f min", d.Minutes())
+	case d >= time.Second:
+		return fmt.Sprintf("%.3g s", d.Seconds())
+	}
+	return fmt.Sprintf("%d ms", d.Round(time.Millisecond).Milliseconds())
+}

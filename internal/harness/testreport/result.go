@@ -1,0 +1,247 @@
+// Package testreport decides the result of a program's test, and writes it as
+// text, JSON and JUnit XML.
+package testreport
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/rules"
+	"locksim/tell"
+)
+
+// Status is the one-word result.
+type Status string
+
+// The results. A bug outweighs a gap.
+const (
+	Pass         Status = "pass"
+	Fail         Status = "fail"
+	Inconclusive Status = "inconclusive"
+)
+
+// Result is a test's outcome. Its JSON form is the output of --format json.
+type Result struct {
+	Version   int           `json:"version"`
+	Status    Status        `json:"result"`
+	Program   string        `json:"program"`
+	Lock      explore.Lock  `json:"lock"`
+	Findings  []Finding     `json:"findings"`
+	Faults    []Fault       `json:"faults"`
+	Crash     *Crash        `json:"crash,omitempty"`
+	NotTested []explore.Gap `json:"not_tested"`
+	Runs      int           `json:"runs"`
+	Completed int           `json:"completed"`
+
+	// Examples holds the runs that --show can name, in the order of the text.
+	Examples []Example `json:"-"`
+	recovery string
+}
+
+// Finding is a bug in the program.
+type Finding struct {
+	Rule  string      `json:"rule"`
+	Level rules.Level `json:"level"`
+	guest.Site
+	// Allowed means that the user has accepted the rule's findings.
+	Allowed  bool           `json:"allowed"`
+	Message  string         `json:"message"`
+	Detail   string         `json:"detail"`
+	Fix      string         `json:"fix"`
+	Replay   string         `json:"replay"`
+	Callers  []guest.Site   `json:"callers,omitempty"`
+	Timeline []explore.Step `json:"timeline"`
+}
+
+func (f *Finding) fails() bool { return f.Level == rules.Error && !f.Allowed }
+
+// Fault is what one kind of fault does to the program.
+type Fault struct {
+	ID    string `json:"fault"`
+	Title string `json:"title"`
+	// Row is its number in the table, or 0 if it did no harm.
+	Row        int  `json:"row,omitempty"`
+	TwoHolders bool `json:"two_holders"`
+	// Data is "overwritten", "at risk", "safe" or "not tested".
+	Data string `json:"data"`
+	// ThroughBug means that it brings out a finding, and does no harm without one.
+	ThroughBug bool   `json:"through_bug,omitempty"`
+	Replay     string `json:"replay,omitempty"`
+	// PreventedBy names the mitigations with which its harmful runs did no harm,
+	// and DataSavedBy those with which they had two holders and intact data.
+	PreventedBy []string `json:"prevented_by,omitempty"`
+	DataSavedBy []string `json:"data_saved_by,omitempty"`
+
+	phrase string
+}
+
+// Crash is the first crash of the program.
+type Crash struct {
+	Runs   int      `json:"runs"`
+	Faults []string `json:"faults"`
+	Output []string `json:"output"`
+	Replay string   `json:"replay"`
+}
+
+// Example is a run that shows a finding, a row of the table or a crash.
+type Example struct {
+	// ID is the argument of --show.
+	ID            string
+	Title, Replay string
+	Case          explore.Case
+}
+
+// Options say how a report is read.
+type Options struct {
+	// Program is the path of the program.
+	Program string
+	// Allow names the rules whose findings do not fail the test.
+	Allow []string
+	// Replay returns the command that shows an example.
+	Replay func(id string) string
+}
+
+// New returns the result of a complete report.
+func New(report *explore.Report, o Options) *Result {
+	r := &Result{Version: 1, Status: Pass, Program: o.Program, Lock: report.Lock, Findings: []Finding{}, Faults: []Fault{},
+		NotTested: append([]explore.Gap{}, report.NotTested()...), Runs: report.Runs, Completed: report.Runs - report.Incomplete}
+	example := func(id, title string, c explore.Case) string {
+		r.Examples = append(r.Examples, Example{id, title, o.Replay(id), c})
+		return o.Replay(id)
+	}
+	for _, rule := range rules.All() {
+		for i, found := range report.FindingsOf(rule.Name) {
+			id := rule.Name
+			if i > 0 {
+				id += "/" + strconv.Itoa(i+1)
+			}
+			f := newFinding(rule, found, o)
+			f.Replay = example(id, f.headline()+" ["+rule.Name+"]. "+f.Detail, found.Case)
+			r.Findings = append(r.Findings, f)
+		}
+	}
+	harmful := 0
+	for _, row := range report.Rows {
+		if row.Tested == 0 {
+			continue
+		}
+		f := newFault(report, row)
+		if row.Any() {
+			harmful++
+			f.Row, f.Replay = harmful, example(strconv.Itoa(harmful), fmt.Sprintf("%d. %s", harmful, row.Title), row.Case)
+		}
+		r.Faults = append(r.Faults, f)
+	}
+	if c := report.Crash; c != nil {
+		r.Crash = &Crash{c.Runs, c.Case.Faults, c.Output, example("crash", "The program crashes", c.Case)}
+	}
+	if report.Stuck {
+		r.recovery = "After a holder was killed, the next client did not always get the lock."
+	} else if report.Recovery > 0 {
+		r.recovery = "A dead holder blocks the next client for at most " + rules.Duration(report.Recovery) + "."
+	}
+	if r.count((*Finding).fails) > 0 {
+		r.Status = Fail
+	} else if slices.ContainsFunc(r.NotTested, func(g explore.Gap) bool { return g.Blocking }) {
+		r.Status = Inconclusive
+	}
+	return r
+}
+
+func newFinding(rule rules.Rule, found explore.Finding, o Options) Finding {
+	f := Finding{Rule: rule.Name, Level: rule.Level, Site: guest.Site{File: o.Program}, Allowed: slices.Contains(o.Allow, rule.Name),
+		Message: rule.Summary, Detail: found.Detail, Fix: cmp.Or(found.Fix, rule.Fix), Timeline: found.Timeline}
+	for i, site := range found.Stack {
+		if site.File = Relative(site.File); i == 0 {
+			f.Site = site
+		} else {
+			f.Callers = append(f.Callers, site)
+		}
+	}
+	return f
+}
+
+func newFault(report *explore.Report, row explore.Row) Fault {
+	f := Fault{ID: row.Fault, Title: row.Title, TwoHolders: row.TwoHolders, Data: "safe", ThroughBug: row.Buggy && !row.WithoutBug, phrase: row.Phrase()}
+	switch {
+	case row.Damaged:
+		f.Data = "overwritten"
+	case len(report.Lock.Data) == 0:
+		f.Data = "not tested"
+	case row.TwoHolders && (!report.Guarded || report.GuardFailed):
+		f.Data = "at risk"
+	}
+	if len(row.Untested) > 0 {
+		f.phrase += " (where tested)"
+	}
+	for name, remaining := range row.Mitigated {
+		if !remaining.Any() {
+			f.PreventedBy = append(f.PreventedBy, name)
+		} else if row.Damaged && !remaining.Damaged {
+			f.DataSavedBy = append(f.DataSavedBy, name)
+		}
+	}
+	slices.Sort(f.PreventedBy)
+	slices.Sort(f.DataSavedBy)
+	return f
+}
+
+// Relative returns a path relative to the working directory, if it is below it.
+func Relative(file string) string {
+	dir, err := os.Getwd()
+	if err != nil {
+		return file
+	}
+	if relative, err := filepath.Rel(dir, file); err == nil && filepath.IsLocal(relative) {
+		return filepath.ToSlash(relative)
+	}
+	return file
+}
+
+func (r *Result) count(matches func(*Finding) bool) (n int) {
+	for i := range r.Findings {
+		if matches(&r.Findings[i]) {
+			n++
+		}
+	}
+	return n
+}
+
+// Summary says in a few words what the status means.
+func (r *Result) Summary() string {
+	summary := "no bug found in " + r.Program
+	switch r.Status {
+	case Fail:
+		summary = tell.Count(r.count((*Finding).fails), "bug") + " in " + r.Program
+	case Inconclusive:
+		summary = r.Program + " could not be fully tested"
+	}
+	if n := r.count(func(f *Finding) bool { return f.Allowed }); n > 0 {
+		summary += ", apart from " + tell.Count(n, "allowed finding")
+	}
+	if n := r.count(func(f *Finding) bool { return f.Level == rules.Warning && !f.Allowed }); n > 0 {
+		summary += "; " + tell.Count(n, "warning")
+	}
+	if r.Crash != nil {
+		summary += "; it can crash"
+	}
+	return summary
+}
+
+// headline is the finding in the format of a compiler's message.
+func (f *Finding) headline() string {
+	where, level := f.File, string(f.Level)
+	if f.Line > 0 {
+		where = f.Site.String()
+	}
+	if f.Allowed {
+		level = "allowed"
+	}
+	return where + ": " + level + ": " + f.Message
+}

@@ -1,0 +1,123 @@
+package postgres
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/protocol/postgres"
+	"locksim/models"
+	"locksim/trial"
+)
+
+// TestExample follows docs/POSTGRES.md.
+func TestExample(t *testing.T) {
+	t.Parallel()
+	const command = example + " --postgres " + example + "/schema.sql"
+	unguarded, conditional := simrunTest(t, 0, command).outcomes(), simrunTest(t, 0, command+" -- -conditional").outcomes()
+	for _, fault := range []string{"pause", "suspend", "restart", "power-loss", "partition", "server-clock"} {
+		require.Equal(t, "overwritten", unguarded[fault], fault)
+		require.Equal(t, "safe", conditional[fault], fault)
+	}
+	require.NotContains(t, slices.Collect(maps.Values(conditional)), "overwritten")
+}
+
+// load prepares a program once, so that its variants share the build and the servers.
+func load(t *testing.T, path string) func(args string) explore.Target {
+	program, err := process.Load(t.Context(), path)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, program.Runtime.Close()) })
+	database := postgres.Database{Schema: readFile(t, "schema.sql")}
+	return func(args string) explore.Target {
+		variant := program
+		variant.Args = strings.Fields(args)
+		return explore.Target{Program: variant, Resources: []models.Resource{database}}
+	}
+}
+
+// requireBug requires exactly one error, at the line that names the bug.
+func (r result) requireBug(t *testing.T, rule, bug string) {
+	r.requireRules(t, rule)
+	found := r.errors()[0]
+	require.Contains(t, strings.Split(readFile(t, found.File), "\n")[found.Line-1], "BUG "+bug)
+}
+
+func TestService(t *testing.T) {
+	t.Parallel()
+	service := load(t, "./service")
+	for _, c := range []struct{ bug, args, profile, rule string }{
+		{"pooled-unlock", "-recipe session", "everyday", "releases-on-wrong-connection"},
+		{"reconnect", "-recipe session -driver pgx -markers=false", "everyday", "works-after-reconnect"},
+		{"foreign-renewal", "-recipe lease -markers=false", "clocks", "renews-foreign-lock"},
+		{"foreign-release", "-recipe lease", "pauses", "releases-foreign-lock"},
+		{"client-clock", "-recipe lease", "clocks", "expires-by-client-clock"},
+		{"read-committed", "-recipe row", "everyday", "lost-update"},
+	} {
+		t.Run(c.bug, func(t *testing.T) {
+			test(t, service(c.args+" -bug "+c.bug), c.profile).requireBug(t, c.rule, c.bug)
+		})
+	}
+	for _, c := range []struct{ args, fault, data string }{
+		{"session", "reset", "safe"},
+		{"transaction -driver pgx", "restart", "safe"},
+		{"row -markers=false", "restart", "safe"},
+		{"lease", "pause", "overwritten"},
+		{"fenced", "pause", "safe"},
+		{"serializable", "stall", ""},
+	} {
+		t.Run(c.args, func(t *testing.T) {
+			r := test(t, service("-recipe "+c.args), "anything")
+			r.requireRules(t)
+			require.Equal(t, c.data, r.outcomes()[c.fault])
+		})
+	}
+	t.Run("save and shards", testSaveAndShards)
+	t.Run("twenty seeds", func(t *testing.T) {
+		requireRepeatable(t, service("-recipe row -driver pgx"))
+		requireRepeatable(t, service("-recipe fenced"))
+	})
+}
+
+// requireRepeatable runs twenty seeds, and then again in reverse on another cluster.
+func requireRepeatable(t *testing.T, target explore.Target) {
+	trace := func(seed int) string {
+		var output strings.Builder
+		target.Program.Output = &output
+		spec, err := target.Spec(explore.Case{Starts: make([]time.Duration, 3), Faults: []string{"at 1500ms  reset c1 postgres"}})
+		require.NoError(t, err)
+		spec.Seed, spec.Latency.Default = uint64(seed), []time.Duration{time.Millisecond, 2 * time.Millisecond, 5 * time.Millisecond}
+		run, err := trial.Run(spec)
+		require.NoError(t, err)
+		return fmt.Sprint(run.TraceSHA256(), &output)
+	}
+	var traces []string
+	for seed := range 20 {
+		traces = append(traces, trace(seed))
+	}
+	require.Len(t, slices.Compact(slices.Sorted(slices.Values(traces))), 20, "the seeds must differ")
+	target.Resources = []models.Resource{postgres.Database{Schema: readFile(t, "schema.sql") + "-- Another text gets another cluster."}}
+	for seed, want := range slices.Backward(traces) {
+		require.Equal(t, want, trace(seed), "seed %d", seed)
+	}
+}
+
+func TestScripts(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ path, bug, rule string }{
+		{"scripts/worker.js", "pooled-unlock", "releases-on-wrong-connection"},
+		{"scripts/worker.py", "lost-update", "lost-update"},
+	} {
+		t.Run(c.path, func(t *testing.T) {
+			script := load(t, c.path)
+			test(t, script("buggy"), "everyday").requireBug(t, c.rule, c.bug)
+			test(t, script(""), "everyday").requireRules(t)
+		})
+	}
+}

@@ -1,0 +1,110 @@
+package postgres
+
+import (
+	"fmt"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/protocol/postgres"
+	"locksim/internal/harness/protocol/postgres/wire"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
+	"locksim/models"
+	"locksim/trial"
+)
+
+// session is a minimal driver for programs that are Go functions.
+type session struct {
+	*guesttest.Process
+	conn guest.Conn
+}
+
+func (s *session) connect() {
+	s.conn = s.Dial("db.example:6432")
+	s.exchange(wire.Startup(wire.Version3, "user", "anyone", "database", "anything"))
+}
+
+// try returns the last row, or else the command tag, or "error" and the SQLSTATE.
+func (s *session) try(format string, args ...any) string {
+	return s.exchange(wire.New(wire.Query, fmt.Sprintf(format, args...)))
+}
+
+// do is like try, but exits on an error.
+func (s *session) do(format string, args ...any) string {
+	reply := s.exchange(wire.New(wire.Query, fmt.Sprintf(format, args...)))
+	if strings.HasPrefix(reply, "error") {
+		s.Exit(guest.Exit{Code: 1})
+	}
+	return reply
+}
+
+func (s *session) exchange(request wire.Message) (reply string) {
+	_, file, line, _ := runtime.Caller(2)
+	err := s.conn.Write(request.Bytes(), guest.Caller{Thread: 1, Stack: []guest.Site{{File: file, Line: line}}})
+	for buffer := make([]byte, 4096); err == nil; {
+		if s.Wait(s.conn.Readable, -1); s.TakeSignal() {
+			s.Exit(guest.Exit{Code: guest.Terminated})
+		}
+		var n int
+		n, err = s.conn.Read(buffer)
+		for m, rest, ok := wire.Next(buffer[:n]); ok; m, rest, ok = wire.Next(rest) {
+			switch body := wire.Reader(m.Body); {
+			case m.Type == wire.DataRow:
+				reply = strings.Join(body.Values(), ",")
+			case m.Type == wire.ErrorResponse:
+				reply = "error " + m.Field(wire.FieldCode)
+			case m.Type == wire.CommandComplete && reply == "":
+				reply = body.Text()
+			case m.Type == wire.ReadyForQuery:
+				return reply
+			}
+		}
+	}
+	return "error"
+}
+
+// targetOf returns a target whose clients connect and then call a function.
+func targetOf(t *testing.T, program func(*session), invariants ...string) explore.Target {
+	main := guesttest.Program(func(p *guesttest.Process) {
+		s := &session{Process: p}
+		s.connect()
+		program(s)
+	})
+	database := postgres.Database{Schema: readFile(t, "schema.sql"), Invariants: invariants}
+	return explore.Target{Program: process.Program{Path: "program", Runtime: main}, Resources: []models.Resource{database}}
+}
+
+// run runs two clients, the second after a delay.
+func run(t *testing.T, target explore.Target, delay time.Duration, faults ...string) trial.Result {
+	spec, err := target.Spec(explore.Case{Starts: []time.Duration{0, delay}, Faults: faults})
+	require.NoError(t, err)
+	verdicts, err := trial.Run(spec)
+	require.NoError(t, err)
+	return verdicts
+}
+
+func test(t *testing.T, target explore.Target, profile string) result {
+	report, err := explore.Test(t.Context(), target, explore.Options{Profile: profile})
+	require.NoError(t, err)
+	return result{testreport.New(report, testreport.Options{Program: target.Program.Path, Replay: func(id string) string { return id }})}
+}
+
+// requireRules requires that exactly these rules are broken, and nothing is inconclusive.
+func (r result) requireRules(t *testing.T, want ...string) {
+	t.Helper()
+	var broken []string
+	for _, f := range r.errors() {
+		broken = append(broken, f.Rule)
+	}
+	require.Equal(t, want, broken, "%+v", r.errors())
+	for _, gap := range r.NotTested {
+		require.False(t, gap.Blocking, "%+v", gap)
+	}
+}

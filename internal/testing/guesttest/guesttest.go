@@ -1,0 +1,121 @@
+// Package guesttest is a runtime for tests. Its programs are Go functions with
+// one thread, which need no build.
+package guesttest
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"runtime"
+	"strings"
+	"time"
+
+	"locksim/internal/base/resp"
+	"locksim/internal/harness/guest"
+)
+
+// Timeout is how long a program waits for a reply.
+const Timeout = 3 * time.Second
+
+// Failed is the reply to a request that got an error, or no reply.
+const Failed = "(failed)"
+
+// Program is a guest.Runtime.
+type Program func(*Process)
+
+// Run implements guest.Runtime.
+func (f Program) Run(host guest.Host) (exit guest.Exit) {
+	defer func() {
+		switch r := recover().(type) {
+		case nil:
+		case guest.Exit:
+			exit = r
+		default:
+			panic(r)
+		}
+	}()
+	f(&Process{Host: host, conns: map[string]guest.Conn{}})
+	return exit
+}
+
+// Sum implements guest.Runtime.
+func (Program) Sum() (sum [sha256.Size]byte) { return sum }
+
+// Close implements guest.Runtime.
+func (Program) Close() error { return nil }
+
+// Process is what a program works with.
+type Process struct {
+	guest.Host
+	conns map[string]guest.Conn
+}
+
+// caller returns the frames in test files.
+func caller() guest.Caller {
+	from, pcs := guest.Caller{Thread: 1}, make([]uintptr, 8)
+	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs)])
+	for frame, more := frames.Next(); more; frame, more = frames.Next() {
+		if strings.HasSuffix(frame.File, "_test.go") {
+			from.Stack = append(from.Stack, guest.Site{File: frame.File, Line: frame.Line})
+		}
+	}
+	return from
+}
+
+// Log prints a line.
+func (p *Process) Log(line string) { p.Print([]byte(line+"\n"), caller()) }
+
+// Exit ends the process.
+func (p *Process) Exit(exit guest.Exit) { panic(exit) }
+
+// Sleep waits.
+func (p *Process) Sleep(d time.Duration) { p.wait(func() bool { return false }, d) }
+
+func (p *Process) wait(ready func() bool, d time.Duration) {
+	if p.Wait(ready, d); p.TakeSignal() {
+		p.Exit(guest.Exit{Code: guest.Terminated})
+	}
+}
+
+// Exchange sends bytes to an address and returns those that come back, or [Failed].
+func (p *Process) Exchange(address, request string) string {
+	conn := p.conns[address]
+	if conn == nil {
+		conn = p.Dial(address)
+		p.conns[address] = conn
+	}
+	if conn.Write([]byte(request), caller()) == nil {
+		p.wait(conn.Readable, Timeout)
+		buffer := make([]byte, 512)
+		if n, err := conn.Read(buffer); err == nil {
+			return string(buffer[:n])
+		}
+	}
+	conn.Close()
+	delete(p.conns, address)
+	return Failed
+}
+
+// RedisAt sends a command to a server. It returns the reply's last line
+// without its type, "nil", or [Failed].
+func (p *Process) RedisAt(server string, args ...any) string {
+	words := make([]string, len(args))
+	for i, arg := range args {
+		words[i] = fmt.Sprint(arg)
+	}
+	lines := strings.Fields(p.Exchange(server+":6379", resp.Strings(words...)))
+	switch {
+	case lines[0][0] == '-':
+		return Failed
+	case lines[0] == "$-1" || lines[0] == "*-1":
+		return "nil"
+	}
+	return strings.TrimLeft(lines[len(lines)-1], "+:")
+}
+
+// Redis is RedisAt for r1.
+func (p *Process) Redis(args ...any) string { return p.RedisAt("r1", args...) }
+
+// Post writes to an HTTP host, with header lines that end in "\r\n".
+func (p *Process) Post(host string, headers ...string) string {
+	return p.Exchange(host+":80", "POST / HTTP/1.1\r\nHost: "+host+"\r\n"+strings.Join(headers, "")+"Content-Length: 2\r\n\r\n"+p.Name()[:2])
+}

@@ -1,0 +1,110 @@
+//go:build interpreters && linux
+
+package scripttest
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/testreport"
+)
+
+// requireBug requires that the first finding is of a rule, at the line with a comment.
+func requireBug(t *testing.T, result testreport.Result, rule, comment string) {
+	t.Helper()
+	found := result.Findings[0]
+	require.Equal(t, rule, found.Rule)
+	require.Contains(t, sourceLine(t, found.File, found.Line), comment)
+}
+
+func TestEachRuleFindsItsPlantedBug(t *testing.T) {
+	t.Parallel()
+	// The tests for PostgreSQL, etcd and Kubernetes plant these.
+	otherServers := []string{"lost-update", "breaks-invariant", "expires-by-client-clock", "works-after-reconnect",
+		"releases-on-wrong-connection", "shared-session", "outlives-lease"}
+	for _, script := range []string{"planted.js", "planted.py"} {
+		for i, rule := range rules.All() {
+			if rule.Level != rules.Error || slices.Contains(otherServers, rule.Name) {
+				continue
+			}
+			t.Run(script+"/"+rule.Name, func(t *testing.T) {
+				t.Parallel()
+				// The versions take turns. TestVersionsAndReuseGiveTheSameRuns compares them.
+				version := []installation{oldest, newest}[i%2]
+				requireBug(t, version.test(t, fail, testdata+script, "--profile", "pauses", "--", rule.Name), rule.Name, "BUG "+rule.Name)
+			})
+		}
+		t.Run(script+"/correct", func(t *testing.T) { oldest.test(t, pass, testdata+script, "--", "none") })
+	}
+}
+
+func TestCorrectExamplesPass(t *testing.T) {
+	t.Parallel()
+	for _, example := range []string{
+		"node/worker.js", "node/redlock5.mjs", "node/node-redis.mts", "node/blocked-loop-fixed.js",
+		"node/worker.js --redis 5 --profile pauses", "node/redlock5.mjs --redis 5 --profile pauses",
+		"node/concurrent.js --profile pauses", "node/concurrent.js --profile pauses -- markers",
+		"python/worker.py", "python/renewing.py", "python/async_worker.py",
+	} {
+		t.Run(filepath.Base(example), func(t *testing.T) {
+			t.Parallel()
+			result := newest.test(t, pass, strings.Fields("examples/"+example)...)
+			require.Equal(t, result.Runs, result.Completed)
+			// No lease protects data from a long pause, so a test that sees nothing is blind.
+			require.True(t, slices.ContainsFunc(result.Faults, func(f testreport.Fault) bool { return f.ID == "pause" && f.Data == "overwritten" }))
+		})
+	}
+}
+
+func TestBlockedEventLoopLosesTheLockWithoutAFault(t *testing.T) {
+	t.Parallel()
+	requireBug(t, newest.test(t, fail, "examples/node/blocked-loop.js", "--profile", "everyday"), rules.OverlapWithoutFault, "BUG")
+}
+
+func TestFindingCanBeShardedDrawnAndReplayed(t *testing.T) {
+	t.Parallel()
+	for script, site := range map[string]string{"examples/node/buggy.js": "buggy.js:13", "examples/python/buggy.py": "buggy.py:15"} {
+		folder := t.TempDir()
+		for _, shard := range []string{"1/2", "2/2"} {
+			outputOf(t, newest.simrun(t, "test", script, "--profile", "pauses", "--shard", shard, "--out", folder+"/parts"), pass)
+		}
+		merge := newest.simrun(t, "merge", folder+"/parts", "--junit", folder+"/junit.xml", "--html", folder+"/page.html")
+		require.Contains(t, outputOf(t, merge, fail), site+": error")
+		for file, want := range map[string]string{"/junit.xml": site, "/page.html": "<svg"} {
+			text, err := os.ReadFile(folder + file)
+			require.NoError(t, err)
+			require.True(t, strings.Contains(string(text), want), file)
+		}
+		saved := folder + "/saved.txt"
+		outputOf(t, newest.simrun(t, "test", script, "--profile", "pauses", "--show", rules.ReleasesForeignLock, "--save", saved), fail)
+		require.Contains(t, outputOf(t, oldest.simrun(t, "run", saved), pass), "damaged")
+	}
+}
+
+func TestThreeLanguagesContendForOneLock(t *testing.T) {
+	t.Parallel()
+	require.Contains(t, outputOf(t, newest.simrun(t, "run", "examples/three-languages.txt"), pass), "overlapping")
+	require.Contains(t, outputOf(t, newest.simrun(t, "run", "examples/three-languages.txt", "--set", "pause=2s"), pass), "exclusive")
+}
+
+func TestTheManualLeadsToAFinding(t *testing.T) {
+	t.Parallel()
+	manual, err := os.ReadFile("docs/SCRIPTS.md")
+	require.NoError(t, err)
+	listings := regexp.MustCompile("(?s)```\\w+\n((?://|#) (worker\\.\\w+)\n.*?)```").FindAllStringSubmatch(string(manual), -1)
+	require.Len(t, listings, 2)
+	for _, listing := range listings {
+		path := writeScript(t, listing[2], listing[1])
+		require.NoError(t, os.Symlink(strings.TrimPrefix(nodePath, "NODE_PATH="), filepath.Join(filepath.Dir(path), "node_modules")))
+		found := oldest.test(t, fail, path).Findings[0]
+		require.Equal(t, rules.ReleasesForeignLock, found.Rule)
+		require.Equal(t, 9, found.Line)
+	}
+}

@@ -1,0 +1,140 @@
+//go:build interpreters && linux
+
+package scripttest
+
+import (
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rogpeppe/go-internal/txtar"
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/process"
+	"locksim/models"
+	"locksim/models/redis"
+	"locksim/models/resource"
+	"locksim/trial"
+)
+
+func (i installation) load(t *testing.T, script string, args ...string) process.Program {
+	t.Setenv("LOCKSIM_NODE", i.node())
+	t.Setenv("LOCKSIM_PYTHON", i.python())
+	program, err := process.Load(t.Context(), script)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, program.Runtime.Close()) })
+	program.Args, program.Env = args, []string{nodePath}
+	return program
+}
+
+type simulation struct {
+	*evidence.Log
+	trace, output string
+}
+
+func simulate(t *testing.T, program process.Program, clients int, faults ...string) simulation {
+	t.Helper()
+	var output strings.Builder
+	program.Output = &output
+	target := explore.Target{Program: program, System: redis.SetNX{}, Resources: []models.Resource{resource.Plain("doc")}}
+	spec, err := target.Spec(explore.Case{Starts: []time.Duration{0, 11 * time.Second}[:clients], Faults: faults, Horizon: time.Minute})
+	require.NoError(t, err)
+	runner := trial.NewRunner()
+	defer runner.Close()
+	result, err := runner.Run(&spec)
+	require.NoError(t, err)
+	log := process.Evidence(runner.World())
+	require.Empty(t, log.Unsupported)
+	return simulation{log, result.TraceSHA256(), output.String()}
+}
+
+// directives returns the text of each comment such as "# name: text" in a script.
+func directives(source []byte, name string) (values []string) {
+	for _, match := range regexp.MustCompile(`(?m)^(?://|#) `+name+`: (.*)$`).FindAllSubmatch(source, -1) {
+		values = append(values, string(match[1]))
+	}
+	return values
+}
+
+// forEachScript runs a test for each script in an archive, on both versions.
+func forEachScript(t *testing.T, archive string, test func(t *testing.T, version installation, path string, source []byte)) {
+	scripts, err := txtar.ParseFile(testdata + archive)
+	require.NoError(t, err)
+	for _, script := range scripts.Files {
+		onBothVersions(t, script.Name, func(t *testing.T, version installation) {
+			test(t, version, writeScript(t, script.Name, string(script.Data)), script.Data)
+		})
+	}
+}
+
+func TestEnvironment(t *testing.T) {
+	t.Setenv("REDIS_URL", "redis://production.invalid")
+	t.Setenv("SECRET", "inherited")
+	forEachScript(t, "environment.txtar", func(t *testing.T, version installation, path string, source []byte) {
+		program := version.load(t, path, "-v", "zwölf Uhr")
+		for range 3 { // The third process reuses an interpreter.
+			run := simulate(t, program, 1, directives(source, "fault")...)
+			output := strings.NewReplacer(" c1:", "", filepath.Dir(path)+"/", "").Replace(run.output)
+			if exit := run.Processes[0].Exit; exit.Code != 0 {
+				output += fmt.Sprintf("exit %d, crashed %t\n", exit.Code, exit.Crashed)
+			}
+			require.Equal(t, directives(source, "want"), strings.Split(strings.TrimSpace(output), "\n"))
+		}
+	})
+}
+
+func TestRequestsCarryTheLineThatIssuedThem(t *testing.T) {
+	label := regexp.MustCompile(`at-\w+`)
+	forEachScript(t, "callers.txtar", func(t *testing.T, version installation, path string, source []byte) {
+		first := map[string]*evidence.Request{}
+		for _, r := range simulate(t, version.load(t, path), 1, directives(source, "fault")...).Requests {
+			name := label.FindString(r.Text)
+			if name == "" {
+				continue
+			}
+			require.NotEmpty(t, r.Caller.Stack, name)
+			require.Contains(t, sourceLine(t, r.Caller.Stack[0].File, r.Caller.Stack[0].Line), name)
+			if first[name] == nil {
+				first[name] = r
+			}
+			require.Equal(t, first[name].Caller.Stack, r.Caller.Stack, name)
+		}
+		require.Len(t, first, len(label.FindAll(source, -1)))
+		if main := first["at-main"]; main != nil {
+			require.NotZero(t, main.Caller.Thread)
+			require.Equal(t, main.Caller.Thread, first["at-same"].Caller.Thread)
+			require.NotEqual(t, main.Caller.Thread, first["at-child"].Caller.Thread)
+			require.Equal(t, main.Caller.Thread, first["at-child"].Caller.Parent)
+		}
+	})
+}
+
+func TestVersionsAndReuseGiveTheSameRuns(t *testing.T) {
+	record := func(t *testing.T, program process.Program) (lines []string) {
+		for _, fault := range []string{"at 500ms pause c1 gc 15s", "at 600ms kill c1", "at 700ms error-reply r1>c1"} {
+			run := simulate(t, program, 2, fault)
+			for _, r := range run.Requests {
+				lines = append(lines, fmt.Sprint(r.Sent.At, r.Client, r.Text, r.Caller))
+			}
+			lines = append(lines, run.trace)
+		}
+		return lines
+	}
+	for _, script := range []string{"node/worker.js", "node/redlock5.mjs", "python/renewing.py", "python/async_worker.py"} {
+		t.Run(filepath.Base(script), func(t *testing.T) {
+			reused := []process.Program{newest.load(t, "examples/"+script), oldest.load(t, "examples/"+script)}
+			t.Setenv("LOCKSIM_REUSE", "off")
+			want := record(t, newest.load(t, "examples/"+script))
+			for _, program := range reused {
+				for range 3 { // The last round comes from the cache.
+					require.Equal(t, want, record(t, program))
+				}
+			}
+		})
+	}
+}
