@@ -119,7 +119,7 @@ func (j *judge) tokenNotGreater(f *finding) Charge {
 // lost some of what it knew, or none.
 func (r *Record) forgot(early, late *grant) int32 {
 	for _, f := range slices.Backward(r.faults) {
-		lost := (f.does == "restart" || f.does == "failover") && !strings.HasSuffix(f.Why, "with everything")
+		lost := f.action.Kind.CrashesServer() && !strings.HasSuffix(f.Why, "with everything")
 		if lost && f.i > early.acquire.call && f.i < late.acquire.ret && r.standsOn(late.acquire, f.Who) {
 			return f.i
 		}

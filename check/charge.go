@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"locksim/history"
+	"locksim/internal/fault"
 )
 
 // blame is a charge by facts.
@@ -180,16 +181,16 @@ func (r *Record) suspicion(a, b *grant, got, good Fact) Charge {
 		if f.i >= to || f.Why == "" || r.clientOf(f.Who) != nil {
 			continue
 		}
-		switch f.does {
-		case "clock-step", "clock-rate":
+		switch f.action.Kind {
+		case fault.KindClockStep, fault.KindClockRate:
 			if r.clockFault(f.Who, 1, from, to) != f.i {
 				continue
 			}
-		case "restart", "failover":
+		case fault.KindRestart, fault.KindFailover:
 			if f.i < from {
 				continue
 			}
-		case "takeover": // from then on there are two primaries
+		case fault.KindTakeover: // from then on there are two primaries
 		default:
 			continue // it takes no key away
 		}

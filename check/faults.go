@@ -2,19 +2,18 @@ package check
 
 import (
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"locksim/history"
+	"locksim/internal/fault"
 )
 
-// fault is what struck a machine, or the network.
-type fault struct {
+// injection is a fault that was injected into a machine, or the network.
+type injection struct {
 	history.Event
-	i    int32         // its position
-	does string        // the first word of its line, such as "pause"
-	over time.Duration // when that was; Forever where the run ended before
+	i      int32 // its position
+	action fault.Action
+	over   time.Duration // when that was; Forever where the run ended before
 }
 
 // struck takes in a fault, or the end of one.
@@ -23,8 +22,7 @@ func (r *Record) struck(i int32, e *history.Event) {
 		return // A fault from a log has no action that could explain anything.
 	}
 	if e.Kind == history.Fault {
-		does, _, _ := strings.Cut(e.Value, " ")
-		r.faults = append(r.faults, fault{*e, i, does, history.Forever})
+		r.faults = append(r.faults, injection{*e, i, fault.Recorded(e.Value), history.Forever})
 		return
 	}
 	for k := range r.faults {
@@ -38,7 +36,7 @@ func (r *Record) struck(i int32, e *history.Event) {
 // pausedAt is the first pause of client that lasted over an instant, or none.
 func (r *Record) pausedAt(client string, t time.Duration) int32 {
 	for _, f := range r.faults {
-		if f.does == "pause" && f.Who == client && f.At <= t && f.over > t {
+		if f.action.Kind == fault.KindPause && f.Who == client && f.At <= t && f.over > t {
 			return f.i
 		}
 	}
@@ -48,7 +46,7 @@ func (r *Record) pausedAt(client string, t time.Duration) int32 {
 // pausedUntil is the last pause of client that ended after from, and not after to, or none.
 func (r *Record) pausedUntil(client string, from, to time.Duration) int32 {
 	for _, f := range slices.Backward(r.faults) {
-		if f.does == "pause" && f.Who == client && f.over > from && f.over <= to {
+		if f.action.Kind == fault.KindPause && f.Who == client && f.over > from && f.over <= to {
 			return f.i
 		}
 	}
@@ -81,18 +79,17 @@ func (r *Record) clockOff(machine string, sign time.Duration, from, end int32) (
 		if f.i >= end || f.Who != machine || f.Why == "" {
 			continue
 		}
-		by := f.Value[strings.LastIndexByte(f.Value, ' ')+1:]
 		var wrong time.Duration
 		switch {
-		case f.does == "clock-step" && f.i >= from: // one before it ends no term too early
-			wrong, _ = time.ParseDuration(by)
+		case f.action.Kind == fault.KindClockStep && f.i >= from: // one before it ends no term too early
+			wrong = f.action.Duration
 			off += wrong
-		case f.does == "clock-rate":
+		case f.action.Kind == fault.KindClockRate:
 			if f.i > from {
 				off += gained(f.At)
 				since = f.At
 			}
-			wrong = perSecond(by)
+			wrong = time.Duration(f.action.Rate) // Parts per billion are nanoseconds per second.
 			rate = wrong
 		}
 		if wrong*sign > 0 {
@@ -102,17 +99,10 @@ func (r *Record) clockOff(machine string, sign time.Duration, from, end int32) (
 	return sign * (off + gained(now)), last
 }
 
-// perSecond is by how much a clock gains in a second whose rate is off by that much: "+10%".
-func perSecond(rate string) time.Duration {
-	number := strings.TrimRight(rate, "%pmb")
-	n, _ := strconv.Atoi(number)
-	return time.Duration(n) * map[string]time.Duration{"%": 10 * time.Millisecond, "ppm": time.Microsecond, "ppb": 1}[rate[len(number):]]
-}
-
 // restarted is the last restart of node between two events, or none.
 func (r *Record) restarted(node string, from, to int32) int32 {
 	for _, f := range slices.Backward(r.faults) {
-		if f.does == "restart" && f.Who == node && f.Why != "" && f.i > from && f.i < to {
+		if f.action.Kind == fault.KindRestart && f.Who == node && f.Why != "" && f.i > from && f.i < to {
 			return f.i
 		}
 	}

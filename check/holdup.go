@@ -2,9 +2,9 @@ package check
 
 import (
 	"slices"
-	"strings"
 
 	"locksim/history"
+	"locksim/internal/fault"
 )
 
 // holdsUp is the charge against whoever keeps w from a lock that nobody believes to hold. Nobody
@@ -91,7 +91,7 @@ func (r *Record) lostRequest(w *wait) Charge {
 		case e.Kind == history.Drop && (e.Who == name || e.Peer == name):
 			lost = i
 		case e.Kind == history.Fault && e.Who == r.event(request).Peer:
-			if strings.HasPrefix(e.Value, "restart ") || strings.HasPrefix(e.Value, "failover ") {
+			if fault.Recorded(e.Value).Kind.CrashesServer() {
 				lost = i
 			}
 		}

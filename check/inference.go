@@ -5,6 +5,7 @@ import (
 	"sort"
 
 	"locksim/history"
+	"locksim/internal/fault"
 )
 
 // A user's own lock rarely records why a key ended, and a log never does. This file infers defects
@@ -137,7 +138,8 @@ func (r *Record) requests(o *operation) []int32 {
 
 // serverFaultBefore reports whether a server may have lost state or leadership before event stop.
 func (r *Record) serverFaultBefore(stop int32) bool {
-	return len(before(r.elections, 0, stop)) > 1 || slices.ContainsFunc(r.faults, func(f fault) bool {
-		return f.i < stop && (f.does == "restart" || f.does == "failover" || f.does == "takeover" || f.does == "fill")
+	return len(before(r.elections, 0, stop)) > 1 || slices.ContainsFunc(r.faults, func(f injection) bool {
+		kind := f.action.Kind
+		return f.i < stop && (kind.CrashesServer() || kind == fault.KindTakeover || kind == fault.KindFill)
 	})
 }

@@ -28,7 +28,7 @@ type Record struct {
 	keys       []*key       // those that an acquire was answered with
 	batches    []batch
 
-	faults    []fault
+	faults    []injection
 	elections []int32
 	strays    []int32 // the requests that came on the wrong session
 	deeds     []int32 // what can do damage: to a resource, or to the key of another

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"locksim/history"
+	"locksim/internal/fault"
 )
 
 // stuck reports what those who still wait at the end of the run wait for, if they are not deadlocked.
@@ -70,7 +71,7 @@ func (r *Record) answered(w *wait) bool {
 	}
 	deaf := r.end + 1 // from when on it took nothing in any more
 	for _, f := range r.faults {
-		if f.does == "pause" && f.Who == w.client.name && f.over == history.Forever {
+		if f.action.Kind == fault.KindPause && f.Who == w.client.name && f.over == history.Forever {
 			deaf = min(deaf, f.At)
 		}
 	}

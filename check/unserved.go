@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"locksim/history"
+	"locksim/internal/fault"
 )
 
 // lastRefused is the last attempt of client c at a lock that was refused, or nil. It matters only
@@ -70,14 +71,14 @@ func (r *Record) tooSlow(w *wait) Charge {
 }
 
 // lasting are the faults of servers and of the network that are not over when the run ends.
-func (r *Record) lasting() []fault {
-	return slices.DeleteFunc(slices.Clone(r.faults), func(f fault) bool {
-		switch f.does {
-		case "restart":
-			return f.over != history.Forever || len(strings.Fields(f.Value)) < 4 // it is back at once
-		case "pause", "disk-stall":
+func (r *Record) lasting() []injection {
+	return slices.DeleteFunc(slices.Clone(r.faults), func(f injection) bool {
+		switch f.action.Kind {
+		case fault.KindRestart:
+			return f.over != history.Forever || f.action.Duration == 0 // it is back at once
+		case fault.KindPause, fault.KindDiskStall:
 			return f.over != history.Forever || r.clientOf(f.Who) != nil
-		case "partition", "cut":
+		case fault.KindPartition, fault.KindCut:
 			return f.over != history.Forever
 		}
 		return true
@@ -91,7 +92,7 @@ func (r *Record) unreached(w *wait) Charge {
 	var c Charge
 	down := map[string]bool{}
 	for _, f := range r.lasting() {
-		if f.does == "partition" || f.does == "cut" {
+		if f.action.Kind.SplitsNetwork() {
 			if f.cutsOff(w.client) {
 				c = c.and(happened(f.i))
 			}
@@ -112,7 +113,7 @@ func (r *Record) unreached(w *wait) Charge {
 }
 
 // cutsOff reports whether c is on one of the sides that f, a fault of the network, parts.
-func (f *fault) cutsOff(c *client) bool {
+func (f *injection) cutsOff(c *client) bool {
 	return slices.Contains(strings.Split(f.Who+","+f.Peer, ","), c.name)
 }
 
@@ -136,7 +137,9 @@ func (r *Record) leaderless(w *wait) Charge {
 	leader := r.event(last)
 	for i := last + 1; i < r.events(); i++ {
 		e := r.event(i)
-		if e.Who != leader.Who || (e.Kind != history.SteppedDown || e.Version != leader.Version) && (e.Kind != history.Fault || !strings.HasPrefix(e.Value, "restart ")) {
+		steppedDown := e.Kind == history.SteppedDown && e.Version == leader.Version
+		crashed := e.Kind == history.Fault && fault.Recorded(e.Value).Kind == fault.KindRestart
+		if e.Who != leader.Who || !steppedDown && !crashed {
 			continue
 		}
 		c := blame(Service, "", happened(i))

@@ -39,7 +39,7 @@ func TestWhatKeepsALockFromWhoWaits(t *testing.T) {
 	fault := func(s float64, who, line, did string) func(*tape) {
 		return func(tp *tape) { tp.fault(s, who, line, did) }
 	}
-	const silent = " At 2.000 r1 is killed, stays down for 1h and restarts empty."
+	const silent = " At 2.000 r1 is killed, stays down for 1h0m0s and restarts empty."
 	for _, c := range []struct {
 		name  string
 		what  []func(*tape)
@@ -59,7 +59,7 @@ func TestWhatKeepsALockFromWhoWaits(t *testing.T) {
 			tp.end(12, "c1", "")
 			tp.attempt(49, 50, "c2", 2, "r4", "r5")
 		}}, "", "", unshown},
-		{"the others are down", []func(*tape){fault(2, "r1", "restart r1 kill 1h", "restarted empty"), func(tp *tape) {
+		{"the others are down", []func(*tape){fault(2, "r1", "restart r1 kill 1h0m0s", "restarted empty"), func(tp *tape) {
 			tp.attempt(49, 50, "c2", 2, "r2")
 			tp.answer(50, "r2", "c2", 50)
 		}}, Service, "r1", silent},
@@ -76,10 +76,10 @@ func TestWhatKeepsALockFromWhoWaits(t *testing.T) {
 			tp.heal(3, "c2", "partition c2|r1 1s")
 			tp.call(50, "c2", history.Acquire, 9)
 		}}, "", "", unshown},
-		{"the server stands still", []func(*tape){fault(2, "r1", "pause r1 gc 1h", "paused (gc)"), func(tp *tape) {
+		{"the server stands still", []func(*tape){fault(2, "r1", "pause r1 gc 1h0m0s", "paused (gc)"), func(tp *tape) {
 			tp.call(50, "c2", history.Acquire, 9)
-		}}, Service, "r1", " At 2.000 r1 is paused (gc) for 1h."},
-		{"its leader is dead", []func(*tape){leads(0, "r1", 1), fault(2, "r1", "restart r1 kill 1h", "restarted empty"), func(tp *tape) {
+		}}, Service, "r1", " At 2.000 r1 is paused (gc) for 1h0m0s."},
+		{"its leader is dead", []func(*tape){leads(0, "r1", 1), fault(2, "r1", "restart r1 kill 1h0m0s", "restarted empty"), func(tp *tape) {
 			tp.call(50, "c2", history.Acquire, 9)
 			tp.answer(50, "r2", "c2", 50) // not the leader
 		}}, Service, "", silent + " From 2.000 on the cluster has no leader."},

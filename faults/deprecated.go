@@ -2,11 +2,10 @@ package faults
 
 import (
 	"errors"
-	"fmt"
-	"strings"
 	"time"
 
 	"locksim/clock"
+	"locksim/internal/fault"
 	"locksim/sim"
 )
 
@@ -26,15 +25,7 @@ type Anchor struct {
 	After   bool
 }
 
-func (a Anchor) String() string {
-	switch {
-	case a.Process == "":
-		return "at " + a.At.String()
-	case a.After:
-		return fmt.Sprintf("after %s.%s#%d", a.Process, a.Step, a.Count)
-	}
-	return fmt.Sprintf("before %s.%s#%d", a.Process, a.Step, a.Count)
-}
+func (a Anchor) String() string { return fault.Anchor(a).String() }
 
 // At returns the anchor at a time.
 //
@@ -64,14 +55,16 @@ type Pause struct {
 	For     time.Duration
 }
 
-func (f Pause) String() string { return fmt.Sprintf("pause %s %s %s", f.Machine, f.Kind, f.For) }
+func (f Pause) String() string {
+	return fault.Pause(f.Machine, fault.Mode(f.Kind.String()), f.For).String()
+}
 
 // KillProcess ends a process.
 //
 // Deprecated: Write the fault as text and use [Parse].
 type KillProcess struct{ Process string }
 
-func (f KillProcess) String() string { return "kill " + f.Process }
+func (f KillProcess) String() string { return fault.Kill(f.Process).String() }
 
 // ClockStep makes a wall clock jump.
 //
@@ -81,7 +74,7 @@ type ClockStep struct {
 	By      time.Duration
 }
 
-func (f ClockStep) String() string { return "clock-step " + f.Machine + " " + signed(f.By) }
+func (f ClockStep) String() string { return fault.ClockStep(f.Machine, f.By).String() }
 
 // ClockRate makes clocks drift.
 //
@@ -91,7 +84,7 @@ type ClockRate struct {
 	Rate    clock.Rate
 }
 
-func (f ClockRate) String() string { return "clock-rate " + f.Machine + " " + rate(f.Rate) }
+func (f ClockRate) String() string { return fault.ClockRate(f.Machine, int64(f.Rate)).String() }
 
 // Restart crashes a server for a while, measured on its own wall clock if Wall is set.
 //
@@ -104,11 +97,9 @@ type Restart struct {
 }
 
 func (f Restart) String() string {
-	text := "restart " + f.Server + " " + f.How.String() + optionalDuration(f.For)
-	if f.Wall && f.For > 0 {
-		text += " wall"
-	}
-	return text
+	action := fault.Restart(f.Server, fault.Mode(f.How.String()), f.For)
+	action.Wall = f.Wall
+	return action.String()
 }
 
 // Failover kills a primary and promotes a replica.
@@ -119,9 +110,7 @@ type Failover struct {
 	After            time.Duration
 }
 
-func (f Failover) String() string {
-	return "failover " + f.Primary + ">" + f.Replica + optionalDuration(f.After)
-}
+func (f Failover) String() string { return fault.Failover(f.Primary, f.Replica, f.After).String() }
 
 // Fill exhausts the memory of a server.
 //
@@ -131,14 +120,14 @@ type Fill struct {
 	For    time.Duration
 }
 
-func (f Fill) String() string { return "fill " + f.Server + optionalDuration(f.For) }
+func (f Fill) String() string { return fault.Fill(f.Server, f.For).String() }
 
 // Reset resets the connections of a process to a server.
 //
 // Deprecated: Write the fault as text and use [Parse].
 type Reset struct{ Process, Server string }
 
-func (f Reset) String() string { return "reset " + f.Process + " " + f.Server }
+func (f Reset) String() string { return fault.Reset(f.Process, f.Server).String() }
 
 // Partition separates two sides, or with OneWay blocks only A to B.
 //
@@ -150,11 +139,11 @@ type Partition struct {
 }
 
 func (f Partition) String() string {
-	name, separator := "partition ", "|"
+	action := fault.Partition(f.A, f.B, f.For)
 	if f.OneWay {
-		name, separator = "cut ", ">"
+		action.Kind = fault.KindCut
 	}
-	return name + strings.Join(f.A, ",") + separator + strings.Join(f.B, ",") + optionalDuration(f.For)
+	return action.String()
 }
 
 // Message affects the next message between two machines.
@@ -167,8 +156,14 @@ type Message struct {
 }
 
 func (f Message) String() string {
-	names := map[MessageFault]string{Delay: "delay", Drop: "drop", Duplicate: "duplicate", LoseReply: "lose-reply"}
-	return names[f.What] + " " + f.From + ">" + f.To + optionalDuration(f.By)
+	kinds := map[MessageFault]fault.Kind{
+		Delay: fault.KindDelay, Drop: fault.KindDrop, Duplicate: fault.KindDuplicate, LoseReply: fault.KindLoseReply,
+	}
+	text := fault.Action{Kind: kinds[f.What], Target: f.From, Peer: f.To}.Head()
+	if f.By != 0 { // The parser refuses it where the kind takes none.
+		text += " " + f.By.String()
+	}
+	return text
 }
 
 // MessageFault is what happens to a message.
@@ -189,7 +184,7 @@ const (
 // MaxStep is the largest clock jump.
 //
 // Deprecated: [Parse] checks it.
-const MaxStep = maxStep
+const MaxStep = fault.MaxStep
 
 // LineOf returns the line, from 1, of the fault with that index in a valid text, or 0.
 //
@@ -199,32 +194,25 @@ func LineOf(text string, index int) int {
 	if err != nil || index < 0 || index >= len(s) {
 		return 0
 	}
-	return s[index].number
+	return s[index].parsed.Line
 }
 
 // String returns the name of the crash in a schedule.
 func (c Crash) String() string {
 	if c == PowerLoss {
-		return "power-loss"
+		return string(fault.PowerLoss)
 	}
-	return "kill"
+	return string(fault.ProcessCrash)
 }
 
-func optionalDuration(d time.Duration) string {
-	if d == 0 {
-		return ""
-	}
-	return " " + d.String()
-}
-
-// parsed returns a fault that was built from an Anchor and an Action as Parse would have made it.
-func (f Fault) parsed() (Fault, error) {
+// resolved returns a fault that was built from an Anchor and an Action as Parse would have made it.
+func (f Fault) resolved() (Fault, error) {
 	if f.Action == nil {
 		return f, nil
 	}
-	p := parser{rest: f.String()}
-	if p.read(); p.err != nil {
-		return f, errors.New(p.err.What())
+	typed, err := fault.Parse(f.String())
+	if syntax, ok := errors.AsType[*fault.SyntaxError](err); ok {
+		return f, errors.New(syntax.What())
 	}
-	return p.Fault, nil
+	return Fault{parsed: fault.Parsed{Fault: typed, Column: 1}}, err
 }

@@ -23,10 +23,10 @@ func TestTypedFaultsParseAsTheirText(t *testing.T) {
 		"delay c1>r1 1s":                Message{Delay, "c1", "r1", time.Second},
 		"duplicate c1>r1":               Message{Duplicate, "c1", "r1", 0},
 	} {
-		got, err := Fault{Anchor: After("c1", "write", 2), Action: action}.parsed()
+		got, err := Fault{Anchor: After("c1", "write", 2), Action: action}.resolved()
 		require.NoError(t, err)
 		require.Equal(t, "after c1.write#2  "+want, got.String())
 	}
-	_, err := Fault{Anchor: At(-1), Action: KillProcess{"c1"}}.parsed()
+	_, err := Fault{Anchor: At(-1), Action: KillProcess{"c1"}}.resolved()
 	require.Error(t, err)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/internal/fault"
 	"locksim/sim"
 )
 
@@ -16,23 +17,27 @@ type need struct {
 
 // What faults need.
 var (
-	machine      = need{"machine", func(*sim.Machine, []*sim.Machine) bool { return true }}
-	process      = need{"process", isProcess}
-	threaded     = need{"process with background threads", isProcess}
-	restarter    = need{"server that can restart", serves[Restarter]}
-	bounded      = need{"server with a memory limit", serves[Bounded]}
-	disked       = need{"server whose disk can stall", serves[Disk]}
-	connected    = need{"server that keeps connections", hasConnections}
-	remote       = need{"machine on the network", isRemote}
-	remoteServer = need{"server on the network", func(m *sim.Machine, _ []*sim.Machine) bool { return m.Server() != nil && isRemote(m, nil) }}
-	peer         = need{"machine that the network connects with %", isPeer}
-	primary      = need{"primary with a replica", func(m *sim.Machine, _ []*sim.Machine) bool { return len(replicas(m)) > 0 }}
-	divisible    = need{"primary that keeps serving when replaced", func(m *sim.Machine, _ []*sim.Machine) bool { return divides(m) }}
-	replica      = need{"replica of %", isReplica}
+	machine      = &need{"machine", func(*sim.Machine, []*sim.Machine) bool { return true }}
+	process      = &need{"process", isProcess}
+	threaded     = &need{"process with background threads", isProcess}
+	restarter    = &need{"server that can restart", serves[Restarter]}
+	bounded      = &need{"server with a memory limit", serves[Bounded]}
+	disked       = &need{"server whose disk can stall", serves[Disk]}
+	connected    = &need{"server that keeps connections", hasConnections}
+	remote       = &need{"machine on the network", isRemote}
+	remoteServer = &need{"server on the network", isRemoteServer}
+	peer         = &need{"machine that the network connects with %", isPeer}
+	primary      = &need{"primary with a replica", func(m *sim.Machine, _ []*sim.Machine) bool { return len(replicas(m)) > 0 }}
+	divisible    = &need{"primary that keeps serving when replaced", func(m *sim.Machine, _ []*sim.Machine) bool { return divides(m) }}
+	replica      = &need{"replica of %", isReplica}
 )
 
 func isProcess(m *sim.Machine, _ []*sim.Machine) bool { return m.Server() == nil }
 func isRemote(m *sim.Machine, _ []*sim.Machine) bool  { return m.Server() == nil || !m.Server().Local() }
+
+func isRemoteServer(m *sim.Machine, _ []*sim.Machine) bool {
+	return m.Server() != nil && isRemote(m, nil)
+}
 
 // isPeer: two processes send each other nothing.
 func isPeer(m *sim.Machine, first []*sim.Machine) bool {
@@ -63,26 +68,33 @@ func serves[T any](m *sim.Machine, _ []*sim.Machine) bool {
 }
 
 // in finds the machines of w that fit.
-func (n need) in(w *sim.World, first []*sim.Machine) []*sim.Machine {
+func (n *need) in(w *sim.World, first []*sim.Machine) []*sim.Machine {
 	return slices.DeleteFunc(slices.Clone(w.Machines()), func(m *sim.Machine) bool { return !n.fits(m, first) })
 }
 
-// find gets the machine called name for a fault, or says which fit.
-func (n need) find(w *sim.World, fault, name string, first []*sim.Machine) (*sim.Machine, error) {
-	if m := w.Machine(name); m != nil && n.fits(m, first) {
-		return m, nil
-	}
-	what := strings.ReplaceAll(n.what, "%", names(first))
-	if list := names(n.in(w, first)); list != "" {
-		return nil, fmt.Errorf("%.200q is not a %s: want one of %s", name, what, list)
-	}
-	var can []string
-	for _, k := range kinds {
-		if k.strikes(w) {
-			can = append(can, k.name)
+// find returns the named machines for a fault, or says which would fit.
+func (n *need) find(w *sim.World, kind fault.Kind, named []string, first []*sim.Machine) ([]*sim.Machine, error) {
+	found := make([]*sim.Machine, len(named))
+	for i, name := range named {
+		if found[i] = w.Machine(name); found[i] == nil || !n.fits(found[i], first) {
+			return nil, n.unmet(w, kind, name, first)
 		}
 	}
-	return nil, fmt.Errorf("%s needs a %s, and this system has none: the available faults are %s", fault, what, strings.Join(can, ", "))
+	return found, nil
+}
+
+func (n *need) unmet(w *sim.World, kind fault.Kind, name string, first []*sim.Machine) error {
+	what := strings.ReplaceAll(n.what, "%", names(first))
+	if list := names(n.in(w, first)); list != "" {
+		return fmt.Errorf("%.200q is not a %s: want one of %s", name, what, list)
+	}
+	var available []string
+	for _, k := range fault.Kinds() {
+		if injectors[k].fits(w) {
+			available = append(available, k.String())
+		}
+	}
+	return fmt.Errorf("%s needs a %s, and this system has none: the available faults are %s", kind, what, strings.Join(available, ", "))
 }
 
 func names(machines []*sim.Machine) string {

@@ -2,13 +2,12 @@ package faults
 
 import (
 	"slices"
-	"time"
 
 	"locksim/internal/simulator/inject"
 	"locksim/sim"
 )
 
-var userProgram = need{"process that runs a program", func(m *sim.Machine, _ []*sim.Machine) bool { return runsProgram(m) }}
+var userProgram = &need{"process that runs a program", func(m *sim.Machine, _ []*sim.Machine) bool { return runsProgram(m) }}
 
 func runsProgram(m *sim.Machine) bool {
 	_, registered := inject.Lookup(m.World(), m.Name())
@@ -22,22 +21,19 @@ func hasConnections(m *sim.Machine, clients []*sim.Machine) bool {
 }
 
 // onProgram injects a fault into a running program, or records that there was none.
-func onProgram(process, peer, effect string, apply func(inject.Target)) strike {
-	return func(x hit) {
-		target, _ := inject.Lookup(x.World, process)
-		if target == nil {
-			x.fault(process, peer, "was not running")
-			return
-		}
-		x.fault(process, peer, effect)
-		apply(target)
+func onProgram(x hit, process, peer, effect string, apply func(inject.Target)) {
+	target, _ := inject.Lookup(x.World, process)
+	if target == nil {
+		x.fault(process, peer, "was not running")
+		return
 	}
+	x.fault(process, peer, effect)
+	apply(target)
 }
 
-func sigterm(process string) strike {
-	return onProgram(process, "", "got SIGTERM", inject.Target.Terminate)
-}
+func sigterm(x hit) { onProgram(x, x.Target, "", "got SIGTERM", inject.Target.Terminate) }
 
-func errorReply(server, process string, duration time.Duration) strike {
-	return onProgram(process, server, "got error replies from "+server, func(t inject.Target) { t.Reject(server, duration) })
+func errorReply(x hit) {
+	server, process := x.Target, x.Peer
+	onProgram(x, process, server, "got error replies from "+server, func(t inject.Target) { t.Reject(server, x.Duration) })
 }

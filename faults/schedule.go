@@ -7,14 +7,14 @@ import (
 	"time"
 
 	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/sim"
 )
 
 // Schedule is what goes wrong in a run, line by line. [Parse] makes it.
 type Schedule []Fault
 
-// Fault is one line of a schedule: what it does, and when. It is pure data; the text of
-// what it does is read again where the fault is applied.
+// Fault is one line of a schedule: what it does, and when. It is pure data.
 type Fault struct {
 	// Anchor and Action describe a fault without text. Parse leaves them empty.
 	//
@@ -22,37 +22,7 @@ type Fault struct {
 	Anchor Anchor
 	Action Action
 
-	number int // of the line in its text, from 1
-	column int // on which it begins, from 1
-	anchor anchor
-	line   string // the text of what it does
-}
-
-// meaning is a fault with what its text says that it does.
-type meaning struct {
-	Fault
-	names  [][]string // of the machines that it strikes: one by one, or the side of a partition at once
-	needs  []need     // what those must be
-	strike strike
-}
-
-// anchor is when a fault strikes: at the true instant at, or, where process is set, at the
-// count-th step called step of that process.
-type anchor struct {
-	text          string
-	at            time.Duration
-	process, step string
-	count         int
-	after         bool
-}
-
-// strike does what a fault does.
-type strike func(hit)
-
-// hit is a world that a fault strikes, and the text of what it does.
-type hit struct {
-	*sim.World
-	line string
+	parsed fault.Parsed
 }
 
 // String is the fault's line.
@@ -60,14 +30,7 @@ func (f Fault) String() string {
 	if f.Action != nil {
 		return f.Anchor.String() + "  " + f.Action.String()
 	}
-	return f.anchor.text + "  " + f.line
-}
-
-func (f Fault) meaning() *meaning {
-	p := parser{rest: f.line}
-	p.what()
-	p.Fault = f
-	return &p.meaning
+	return f.parsed.Fault.String()
 }
 
 // String is the schedule's canonical text, a line a fault. [Parse] reads it back.
@@ -96,58 +59,52 @@ func (e *FitError) Unwrap() error { return e.Err }
 // Apply puts the schedule into w, whose machines must all be there. The error, a
 // *FitError, is about the first fault that w cannot have.
 func (s Schedule) Apply(w *sim.World) error {
-	all := make([]*meaning, len(s))
+	all := make(fault.Schedule, len(s))
 	for i, f := range s {
-		f, err := f.parsed()
-		if err == nil {
-			all[i] = f.meaning()
-			err = all[i].check(w)
+		f, err := f.resolved()
+		if all[i] = f.parsed.Fault; err == nil {
+			err = check(w, all[i])
 		}
 		if err != nil {
-			return &FitError{f.number, f.column, f, err, i}
+			return &FitError{f.parsed.Line, f.parsed.Column, f, err, i}
 		}
 	}
-	for _, m := range all {
-		m.apply(w)
+	for _, f := range all {
+		install(w, f)
 	}
 	return nil
 }
 
-// check says why w cannot have the fault, and what it can have.
-func (f *meaning) check(w *sim.World) error {
-	if f.strike == nil {
+// check says why w cannot have a fault, and what it can have.
+func check(w *sim.World, f fault.Fault) error {
+	a, in := f.Action, injectors[f.Action.Kind]
+	if a.Kind == fault.KindNone {
 		return errors.New("there is no fault")
 	}
-	fault, _, _ := strings.Cut(f.line, " ")
-	if name, _, _ := strings.Cut(f.anchor.process, "/"); name != "" {
-		if _, err := process.find(w, fault, name, nil); err != nil {
+	if name := f.Anchor.Machine(); name != "" {
+		if _, err := process.find(w, a.Kind, []string{name}, nil); err != nil {
 			return err
 		}
 	}
-	var first []*sim.Machine
-	for i, names := range f.names {
-		var found []*sim.Machine
-		for _, name := range names {
-			m, err := f.needs[i].find(w, fault, name, first)
-			if err != nil {
-				return err
-			}
-			found = append(found, m)
-		}
-		first = found
+	if a.Mode == fault.MainThread || a.Mode == fault.OtherThreads {
+		in.target = threaded
 	}
-	return nil
+	targets, err := in.target.find(w, a.Kind, a.Targets(), nil)
+	if err == nil && in.peer != nil {
+		_, err = in.peer.find(w, a.Kind, a.Peers(), targets)
+	}
+	return err
 }
 
-func (f *meaning) apply(w *sim.World) {
-	strike := func() { f.strike(hit{w, f.line}) }
-	switch a := f.anchor; {
-	case a.process == "":
-		w.At(a.at, strike)
-	case a.after:
-		w.After(a.process, a.step, a.count, strike)
+func install(w *sim.World, f fault.Fault) {
+	inject := func() { injectors[f.Action.Kind].inject(hit{w, f.Action, f.Action.String()}) }
+	switch a := f.Anchor; {
+	case a.Process == "":
+		w.At(a.At, inject)
+	case a.After:
+		w.After(a.Process, a.Step, a.Count, inject)
 	default:
-		w.Before(a.process, a.step, a.count, strike)
+		w.Before(a.Process, a.Step, a.Count, inject)
 	}
 }
 
@@ -156,11 +113,20 @@ func (f *meaning) apply(w *sim.World) {
 func (s Schedule) Unreached(end time.Duration) []string {
 	var list []string
 	for _, f := range s {
-		if f, err := f.parsed(); err == nil && f.anchor.process == "" && f.anchor.at > end {
-			list = append(list, f.anchor.text)
+		f, err := f.resolved()
+		if anchor := f.parsed.Fault.Anchor; err == nil && anchor.Process == "" && anchor.At > end {
+			list = append(list, anchor.String())
 		}
 	}
 	return list
+}
+
+// hit is an action that is being injected into a world.
+type hit struct {
+	*sim.World
+	fault.Action
+	// line is the action's text, which the history records.
+	line string
 }
 
 // fault notes what a fault does to a target, and heal its end. They return where that

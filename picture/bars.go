@@ -89,7 +89,7 @@ func (c *canvas) stops(r *row) {
 	notch := -1.0 // the last one
 	for _, m := range r.marks {
 		switch m.is {
-		case fault:
+		case injected:
 			c.write(`<path d="M%.1f %.1fv%.1f" stroke="var(--bad)" stroke-width="2.5"/>`, c.x(m.at), r.y-4, r.height+8)
 		case denied:
 			c.write(`<path class="%s" d="M%.1f %.1fl8 8m0 -8l-8 8" stroke="var(--k)" stroke-width="2"/>`, colour(m.client), c.x(m.at)-4, r.y+r.height/2-4)

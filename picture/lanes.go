@@ -9,6 +9,7 @@ import (
 
 	"locksim/check"
 	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/tell"
 )
 
@@ -227,19 +228,19 @@ func (s *scene) strikes(i int, e *history.Event) {
 		role = resource
 	}
 	l, what := s.lane(role, e.Who), caption(e)
-	switch verb, _, _ := strings.Cut(e.Value, " "); verb {
-	case "pause":
+	switch fault.Recorded(e.Value).Kind {
+	case fault.KindPause:
 		l.span(paused, e.At, s.healed(i), -1, what)
-	case "partition", "cut":
+	case fault.KindPartition, fault.KindCut:
 		l.span(cut, e.At, s.healed(i), -1, what)
-	case "restart":
+	case fault.KindRestart:
 		if to := s.healed(i); to > e.At {
 			l.span(off, e.At, to, -1, what)
 			return
 		}
-		l.mark(fault, e.At, -1, what)
+		l.mark(injected, e.At, -1, what)
 	default:
-		l.mark(fault, e.At, -1, what)
+		l.mark(injected, e.At, -1, what)
 	}
 }
 
@@ -251,7 +252,7 @@ func (s *scene) healed(i int) time.Duration {
 			return e.At
 		}
 	}
-	if words := strings.Fields(f.Value); words[0] == "restart" && len(words) < 4 {
+	if a := fault.Recorded(f.Value); a.Kind == fault.KindRestart && !a.HasDuration() {
 		return f.At
 	}
 	return s.h.End

@@ -112,7 +112,7 @@ func (c *canvas) notes(r *row) {
 	}
 	for _, m := range r.marks {
 		switch m.is {
-		case fault:
+		case injected:
 			c.note(r, c.x(m.at)-4, "⚡ "+m.text, "bad")
 		case harmful:
 			c.note(r, c.x(m.at)+6, m.text, "bad")

@@ -72,7 +72,7 @@ const (
 	waitsToo // it waits for one lock while it has another
 	hurry    // a client asks servers without a rest
 
-	fault    // something strikes
+	injected // something strikes
 	denied   // a client does not get the lock
 	renewed  // a client got a new term
 	accepted // a write that the resource took

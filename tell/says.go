@@ -2,7 +2,6 @@ package tell
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"locksim/history"
@@ -254,108 +253,4 @@ func leads(e *history.Event) string {
 		what += ", " + e.Why
 	}
 	return what
-}
-
-// strikes says what the fault of e, a line of the schedule, does to its target.
-func strikes(e *history.Event) string {
-	words := strings.Fields(e.Value)
-	word := func(i int) string {
-		if i < len(words) {
-			return words[i]
-		}
-		return ""
-	}
-	did := present(e.Why)
-	if strings.HasPrefix(did, "is down") || strings.HasPrefix(did, "has ended") || did == "has no other thread" {
-		return did // so it did nothing
-	}
-	switch word(0) {
-	case "": // somebody has logged it
-		return did
-	case "pause":
-		if word(2) == "" {
-			return "is paused"
-		}
-		if word(2) == "others" {
-			return "is paused except for its main thread" + lasting(", for ", word(3))
-		}
-		return "is paused (" + word(2) + ")" + lasting(" for ", word(3))
-	case "kill":
-		return "is killed"
-	case "clock-step", "clock-rate":
-		return "its clock " + did
-	case "restart":
-		what := []string{"is killed", did}
-		if word(2) == "power-loss" {
-			what[0] = "loses power"
-		}
-		if word(3) != "" {
-			what = slices.Insert(what, 1, "stays down for "+word(3))
-		}
-		return and(what)
-	case "disk-stall":
-		return "its disk stalls" + lasting(" for ", word(2)) + ": it " + did
-	case "fill":
-		return "its memory is full" + lasting(" for ", word(2)) + ": " + did
-	case "partition":
-		return "is partitioned from " + e.Peer + lasting(" for ", word(2))
-	case "cut":
-		return "cannot reach " + e.Peer + lasting(" for ", word(2))
-	case "delay":
-		return "its next message to " + e.Peer + " takes " + word(2) + " longer"
-	case "duplicate":
-		return "its next message to " + e.Peer + " will arrive twice"
-	case "drop":
-		return "its next message to " + e.Peer + " will be lost"
-	case "reset":
-		return did + lasting(" to ", e.Peer)
-	case "lose-reply":
-		return "its next reply to " + e.Peer + " will be lost"
-	case "failover", "takeover", "panic", "sigterm", "error-reply":
-		return did
-	}
-	return strings.TrimSpace(did + " [" + e.Value + "]")
-}
-
-// present says in the present what a fault did.
-func present(did string) string {
-	verb, rest, more := strings.Cut(did, " ")
-	now := map[string]string{
-		"was": "is", "had": "has", "died": "dies", "lost": "loses", "ran": "runs", "stepped": "steps", "restarted": "restarts", "evicted": "evicts",
-	}[verb]
-	switch {
-	case now == "":
-		return did
-	case more:
-		return now + " " + rest
-	}
-	return now
-}
-
-// lasting is how long a fault lasts, behind a few words; nothing where it has no length.
-func lasting(words, size string) string {
-	if size == "" {
-		return ""
-	}
-	return words + size
-}
-
-// heals says how the fault of e is over.
-func heals(e *history.Event) string {
-	switch word, _, _ := strings.Cut(e.Value, " "); word {
-	case "pause":
-		if e.Why == "still paused" {
-			return "is still paused"
-		}
-		return "resumes"
-	case "restart":
-		return "is back up"
-	case "disk-stall":
-		return "its disk works again"
-	case "fill":
-		return "has free memory again"
-	case "partition", "cut":
-		return "reaches " + e.Peer + " again"
-	}
-	return "ended: " + e.Value
 }

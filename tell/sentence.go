@@ -81,7 +81,7 @@ func (s *sentence) fault() *history.Event {
 // first is the first fault that struck who, or anybody; nil for none. A pause of no length is none.
 func (s *sentence) first(who string) *history.Event {
 	for i := range s.h.Events {
-		if e := &s.h.Events[i]; e.Kind == history.Fault && (who == "" || e.Who == who) && !strings.HasSuffix(e.Value, " 0s") {
+		if e := &s.h.Events[i]; e.Kind == history.Fault && (who == "" || e.Who == who) && !isVoid(e) {
 			return e
 		}
 	}

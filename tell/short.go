@@ -1,11 +1,11 @@
 package tell
 
 import (
-	"strings"
 	"time"
 
 	"locksim/check"
 	"locksim/history"
+	"locksim/internal/fault"
 )
 
 // Short is a pause that was over before the lock of the client that it struck could expire.
@@ -30,7 +30,7 @@ func TooShort(h *history.History, v *check.Verdicts) *Short {
 	believers := check.Read(h).Believers()
 	for i := range h.Events {
 		e := &h.Events[i]
-		if e.Kind != history.Fault || !strings.HasPrefix(e.Value, "pause ") {
+		if e.Kind != history.Fault || fault.Recorded(e.Value).Kind != fault.KindPause {
 			continue
 		}
 		for _, b := range believers {
@@ -45,16 +45,15 @@ func TooShort(h *history.History, v *check.Verdicts) *Short {
 // short is the pause of b with which the events end; nil if it may outlast the lock.
 func short(events []history.Event, b *check.Believer) *Short {
 	last := len(events) - 1
-	blank := strings.LastIndexByte(events[last].Value, ' ')
-	took, err := time.ParseDuration(events[last].Value[blank+1:])
+	pause := fault.Recorded(events[last].Value)
 	until, _ := b.Term(last)
 	left := until - events[last].At
-	if err != nil || took == 0 || took > left || until == history.Forever {
+	if pause.Duration == 0 || pause.Duration > left || until == history.Forever {
 		return nil
 	}
 	for i := last; i >= 0; i-- {
 		if e := &events[i]; e.Kind == history.Return && e.Who == b.Client && e.Lock == b.Lock && e.Term > 0 {
-			return &Short{events[last].Value[:blank], took, left, e.Term}
+			return &Short{pause.Head(), pause.Duration, left, e.Term}
 		}
 	}
 	return nil

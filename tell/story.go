@@ -9,6 +9,7 @@ import (
 
 	"locksim/history"
 	"locksim/internal/base/escape"
+	"locksim/internal/fault"
 )
 
 // mark is the sign in front of a line.
@@ -93,7 +94,7 @@ func (s *story) event(i int, e *history.Event) {
 	case history.Heal:
 		s.add(i, s.says(i)).mark = healed
 	case history.Drop: // those that a partition or a dead server swallows are the rule while it lasts
-		if strings.HasPrefix(e.Why, "drop ") || strings.HasPrefix(e.Why, "lose-reply ") {
+		if kind := fault.Recorded(e.Why).Kind; kind == fault.KindDrop || kind == fault.KindLoseReply {
 			s.add(i, s.says(i))
 		}
 	case history.Believe, history.Strayed, history.Prolonged, history.Elected, history.SteppedDown, history.Mint, history.Violated:

@@ -11,6 +11,7 @@ import (
 	"locksim/clock"
 	"locksim/faults"
 	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/sim"
 )
 
@@ -53,7 +54,7 @@ func (n *Node) panicked() {
 	switch r := recover().(type) {
 	case nil:
 	case panicked:
-		n.server.Record(history.Event{Kind: history.Fault, Value: "panic", Why: "panics: " + string(r)})
+		n.server.Record(history.Event{Kind: history.Fault, Value: fault.Panic, Why: "panics: " + string(r)})
 		n.server.Crash(false)
 		n.stop()
 	default:
