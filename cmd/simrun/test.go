@@ -27,7 +27,7 @@ type programTest struct {
 	*app
 	command    *cobra.Command
 	deployment deployment
-	database   database
+	database   postgresFlags
 	running    process.Options
 	envFiles   []string
 	search     explore.Options

@@ -8,22 +8,23 @@ import (
 	"locksim/internal/base/textfile"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/protocol/postgres"
+	"locksim/internal/simulator/database"
 )
 
-// database is the PostgreSQL server that simrun test adds to a deployment.
-type database struct {
+// postgresFlags is the PostgreSQL server that simrun test adds to a deployment.
+type postgresFlags struct {
 	file string
-	postgres.Database
+	database.Postgres
 	loaded bool
 }
 
-func (d *database) flags(f *pflag.FlagSet) {
+func (d *postgresFlags) flags(f *pflag.FlagSet) {
 	f.StringVar(&d.file, "postgres", "", "add a private PostgreSQL server with the tables and rows of the SQL `FILE`; see docs/POSTGRES.md")
 	f.StringArrayVar(&d.Invariants, "invariant", nil, "with --postgres: a `QUERY` that must return true after each run; may be repeated")
 }
 
 // addTo adds the server to a target, if the flags ask for one.
-func (d *database) addTo(target *explore.Target, f *pflag.FlagSet) error {
+func (d *postgresFlags) addTo(target *explore.Target, f *pflag.FlagSet) error {
 	if d.file == "" {
 		if f.Changed("postgres") || f.Changed("invariant") {
 			return usage("--postgres: want a schema file, such as --postgres schema.sql; --invariant needs one too")
@@ -33,14 +34,14 @@ func (d *database) addTo(target *explore.Target, f *pflag.FlagSet) error {
 	if err := d.load(); err != nil {
 		return err
 	}
-	target.Resources = append(target.Resources, d.Database)
+	target.Resources = append(target.Resources, d.Postgres)
 	target.Gaps = append(target.Gaps, explore.Gap{What: "PostgreSQL failover and crash recovery",
 		Reason: "there is no standby, and a restart ends all sessions but keeps every commit"})
 	return nil
 }
 
 // load reads the schema once, since the file may be a pipe, and tries it on a server.
-func (d *database) load() (err error) {
+func (d *postgresFlags) load() (err error) {
 	if d.loaded {
 		return nil
 	}
@@ -52,7 +53,7 @@ func (d *database) load() (err error) {
 	if d.Schema, err = textfile.ReadFile(d.file); err != nil {
 		return usage("--postgres: %v", err)
 	}
-	if err := d.Check(); err != nil {
+	if err := postgres.Check(d.Postgres); err != nil {
 		return usage("--postgres %s: %v", d.file, err)
 	}
 	d.loaded = true

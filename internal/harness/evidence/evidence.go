@@ -159,6 +159,9 @@ func (r *Request) Has(kinds ...EffectKind) bool {
 	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return slices.Contains(kinds, e.Kind) })
 }
 
+// ToConsensusGroup reports whether the request was sent to a member of a consensus group.
+func (r *Request) ToConsensusGroup() bool { return len(r.Group) > 0 }
+
 // WritesData reports whether the request changed application data.
 func (r *Request) WritesData() bool {
 	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return e.Data })
@@ -238,6 +241,8 @@ func (r *Request) BasedOn(write Effect) *Request {
 // field in a hash, its row, or its session's lock.
 type Claim struct {
 	Key, Value string
+	// Traits is how this kind of lock behaves.
+	Traits Traits
 	// Request created the claim, and Refresh is its owner's last request that
 	// set or renewed it.
 	Request, Refresh *Request
@@ -251,15 +256,8 @@ type Claim struct {
 	Counter bool
 	// Joined reports that the key had other clients' claims, which stayed.
 	Joined bool
-	// Keeper is nil unless the service has a standard client that renews the claim.
-	Keeper *Keeper
-	// Session reports that the claim has no TTL and ends with its connection.
-	Session bool
 	// Auxiliary reports that the claim only guarded the change of another claim.
 	Auxiliary bool
-	// Timestamped reports that the server does not expire the claim: clients compare
-	// a stored time with a clock. A TTL of 0 then means that it is not known.
-	Timestamped bool
 	// Ended is when the claim was removed, or first found to be gone.
 	Ended Moment
 	// EndedBy is the request that removed it, or nil if it expired or was lost.
@@ -281,6 +279,21 @@ func (c *Claim) SetTTL(now, ttl time.Duration) {
 	if ttl > 0 && ttl < history.Forever-now {
 		c.Expires = now + ttl
 	}
+}
+
+// RenewBy gives the claim a new TTL, as an effect of a request.
+func (c *Claim) RenewBy(r *Request, now Moment, ttl time.Duration) {
+	age := now.At - c.Refresh.Executed.At
+	r.Effects = append(r.Effects, Effect{Kind: Renew, Key: c.Key, Claim: c, TTL: ttl, Expires: c.Expires, Age: age})
+	if c.SetTTL(now.At, ttl); r.Client == c.Client() {
+		c.Refresh = r
+	}
+}
+
+// RemoveBy ends the claim, as an effect of a request.
+func (c *Claim) RemoveBy(r *Request, now Moment) {
+	r.Effects = append(r.Effects, Effect{Kind: Remove, Key: c.Key, Claim: c, Expires: c.Expires, Age: now.At - c.Refresh.Executed.At})
+	c.Ended, c.EndedBy = now, r
 }
 
 // Hold is a period in which a program acts as the holder of a lock.

@@ -110,7 +110,7 @@ func (w *worker) kill(at point) {
 	r.contended = r.rivalActive(at.client, at.moment.At, r.End)
 	if next := r.firstHold(func(h *evidence.Hold) bool { return h.From.At > at.moment.At }); next != nil {
 		w.result.Recovery = max(w.result.Recovery, min(free-at.moment.At, w.lease))
-		if next.Polled() && len(r.source.Faults) == 1 { // The rival's wait begins only when it arrives.
+		if next.Traits().Expiry == evidence.ObservedTTL && len(r.source.Faults) == 1 { // The rival's wait begins only when it arrives.
 			w.result.Recovery = max(w.result.Recovery, next.From.At-free)
 		}
 	} else if r.contended && !at.waiting && len(r.source.Faults) == 1 {

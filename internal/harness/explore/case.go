@@ -166,7 +166,7 @@ func (r *run) exposure(client string) (*evidence.Hold, time.Duration) {
 		var ends []time.Duration
 		for _, c := range h.Claims {
 			end := max(c.Expires, c.Expires+takeoverSlack(c)) // The sum may overflow.
-			if c.TTL == 0 && !c.Session && r.Lease > 0 {
+			if c.TTL == 0 && c.Traits.Expiry != evidence.SessionEnd && r.Lease > 0 {
 				end = c.Refresh.Executed.At + r.Lease
 			}
 			if c.Ended.Happened() {

@@ -9,11 +9,11 @@ import (
 	"locksim/internal/harness/evidence"
 )
 
-// addStandby partitions a holder whose lease has a keeper, for long enough to
-// see whether it stops, while the rivals are already waiting.
+// addStandby partitions a holder whose library renews its lease, for long enough
+// to see whether it stops, while the rivals are already waiting.
 func (p *planner) addStandby() {
 	hold := p.solo.Holds[0]
-	if hold.Keeper() == nil {
+	if !hold.Traits().LibraryRenews {
 		return
 	}
 	// Whether a write falls just after the lease depends on which renewal is the last.
@@ -40,7 +40,7 @@ func (p *planner) addStandby() {
 // sufficientHorizon returns how long a solo run has to last, judging by its
 // beginning. A run on a consensus group never ends by itself, because of the heartbeats.
 func (r *run) sufficientHorizon() time.Duration {
-	if !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return len(q.Group) > 0 }) {
+	if !slices.ContainsFunc(r.Requests, (*evidence.Request).ToConsensusGroup) {
 		return history.Forever
 	}
 	if exit := r.Processes[0].Ended; exit.Happened() {
@@ -65,7 +65,7 @@ func (p *planner) addLeaderLoss() {
 
 // groupOf returns the consensus group that has granted a hold, or nil.
 func groupOf(h *evidence.Hold) []string {
-	if len(h.Claims) == 0 || len(h.Claims[0].Request.Group) < 2 {
+	if h.Traits().Quorum != evidence.Consensus || len(h.Claims[0].Request.Group) < 2 {
 		return nil
 	}
 	return slices.Clone(h.Claims[0].Request.Group)

@@ -200,7 +200,7 @@ func (e *explorer) measure(w *worker) {
 		}
 	}
 	e.baseline.Endless = e.solo.firstHold(func(h *evidence.Hold) bool { return e.solo.HeldUntil(h)-h.From.At > 2*e.baseline.Work }) != nil
-	e.sessionLock = e.solo.firstHold(func(h *evidence.Hold) bool { return len(h.Claims) == 0 || !h.Claims[0].Session }) == nil
+	e.sessionLock = e.solo.firstHold(func(h *evidence.Hold) bool { return h.Traits().Expiry != evidence.SessionEnd }) == nil
 	if e.baseline.Lease == 0 && !e.sessionLock {
 		e.baseline.Lease = w.measureLease(e.solo.Holds[0])
 	}
@@ -215,7 +215,7 @@ func (e *explorer) measure(w *worker) {
 		work = min(work, 3*e.lease)
 	}
 	e.tail = work + min(e.lease, time.Minute) + time.Second
-	if e.solo.Holds[0].Polled() { // A rival first watches the lease for a TTL.
+	if e.solo.Holds[0].Traits().Expiry == evidence.ObservedTTL { // A rival first watches the lease for a TTL.
 		e.tail = max(e.tail, 2*e.lease)
 	}
 }
@@ -256,14 +256,17 @@ func (e *explorer) describeLock(report *Report) {
 		report.addGap(Gap{What: "what the program believes", Reason: "it logs no markers. They would add release-not-sent, " +
 			"shared locks, and the other rules for work that writes no data"})
 	}
-	if e.solo.firstHold(func(h *evidence.Hold) bool { return h.Granted && h.Claims[0].Timestamped && h.TTL == 0 }) != nil {
+	unknownTTL := func(h *evidence.Hold) bool {
+		return h.Granted && h.Traits().Expiry == evidence.StoredTimestamp && h.TTL == 0
+	}
+	if e.solo.firstHold(unknownTTL) != nil {
 		report.addGap(Gap{What: "the promise", Reason: "it is not checked, because the lease's TTL cannot be observed; state it with ttl=10s on a marker"})
 	}
 	if e.sessionLock {
 		report.addGap(Gap{What: "pauses over " + rules.Duration(longOutage) + ", and partitions that outlast TCP keepalive",
 			Reason: "a server or a proxy may then end the session, which acts like a connection reset that the holder does not notice"})
 	}
-	if e.Program.Unmarked && e.solo.Holds[0].Keeper() != nil && len(report.Lock.Data) == 0 {
+	if e.Program.Unmarked && e.solo.Holds[0].Traits().LibraryRenews && len(report.Lock.Data) == 0 {
 		report.addGap(Gap{What: "whether the holder stops in time", Blocking: true,
 			Reason: `its work is not visible; log "lock: acquired NAME" and "lock: release NAME" around it`})
 	}

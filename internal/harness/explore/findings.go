@@ -87,8 +87,8 @@ func (e *explorer) describeFindings(w *worker, report *Report) {
 			}
 		}
 		f.Detail, f.Timeline = v.Detail, timeline(r, v)
-		if w.solo != nil && len(w.solo.Holds) > 0 && w.solo.Holds[0].Keeper() != nil {
-			f.Fix = w.solo.Holds[0].Keeper().Fixes[f.Rule]
+		if w.solo != nil && len(w.solo.Holds) > 0 {
+			f.Fix = w.solo.Holds[0].Traits().Fixes[f.Rule]
 		}
 		w.confirm(f.Case, report)
 	}

@@ -112,7 +112,9 @@ func (r *run) passedOnForeignLock() bool {
 // that holds their lock. The server cannot commit those once the lock is lost.
 func (r *run) writesInLockSession() bool {
 	return !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
-		sameSession := func(c *evidence.Claim) bool { return c.Session && c.Request.Connected == q.Connected }
+		sameSession := func(c *evidence.Claim) bool {
+			return c.Traits.Expiry == evidence.SessionEnd && c.Request.Connected == q.Connected
+		}
 		return r.Protects(q) && (q.Hold == nil || !slices.ContainsFunc(q.Hold.Claims, sameSession))
 	})
 }

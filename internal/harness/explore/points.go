@@ -86,7 +86,7 @@ func (p point) expiry() time.Duration {
 // takeoverSlack returns how long after its expiry a claim may still look live. A
 // rival compares a timestamp with a time that it read before it connected.
 func takeoverSlack(c *evidence.Claim) time.Duration {
-	if c.Timestamped && c.TTL > 0 {
+	if c.Traits.Expiry == evidence.StoredTimestamp && c.TTL > 0 {
 		return 20 * hop
 	}
 	return 0

@@ -6,6 +6,7 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/rules"
+	"locksim/internal/simulator/database"
 	"locksim/models"
 )
 
@@ -66,8 +67,8 @@ func writesBlindly(r *evidence.Request) bool {
 }
 
 func hasInvariants(r models.Resource) bool {
-	checked, ok := r.(interface{ HasInvariants() bool })
-	return ok && checked.HasInvariants()
+	db, ok := r.(database.Resource)
+	return ok && len(db.Setup().Invariants) > 0
 }
 
 // addTransactionFaults interleaves rivals with each kind of statement, and lets it fail.

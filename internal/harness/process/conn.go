@@ -11,16 +11,6 @@ import (
 	"locksim/sim"
 )
 
-// otherServers names what usually listens on a port, for the message when no
-// protocol serves a connection.
-var otherServers = map[string]string{
-	"2181": "ZooKeeper", "2379": "etcd; use --etcd", "5432": "PostgreSQL; use --postgres", "5672": "AMQP",
-	"9042": "Cassandra", "9092": "Kafka", "11211": "memcached", "27017": "MongoDB",
-}
-
-// greetingServers are those whose clients wait for the server to speak first.
-var greetingServers = map[string]string{"25": "SMTP", "587": "SMTP", "3306": "MySQL", "4222": "NATS"}
-
 // tlsHandshake is the first byte that a TLS client sends.
 const tlsHandshake = 0x16
 

@@ -193,12 +193,9 @@ func majorityLease(leases []lease, voters int) (models.Grant, *evidence.Request)
 	}
 	slices.Sort(grant.Votes)
 	grant.Term, grant.Anchor = deciding.ttl, deciding.request.Sent.At
-	// These are the allowances for clock drift of the models SetNX and Redlock.
-	if grant.Allowance = grant.Term/2000 + time.Millisecond; len(grant.Votes) > 1 {
-		grant.Allowance = grant.Term/100 + 2*time.Millisecond
-	}
-	grant.Allowance = min(grant.Allowance, grant.Term)
-	if len(deciding.request.Group) > 0 { // The grant depends on no particular member.
+	traits := deciding.claim.Traits
+	grant.Allowance = min(traits.DriftAllowance(grant.Term, len(grant.Votes)), grant.Term)
+	if traits.Quorum == evidence.Consensus {
 		grant.Votes = nil
 	}
 	return grant, deciding.request

@@ -14,7 +14,6 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
-	"locksim/models/redis"
 	"locksim/sim"
 	"locksim/trial"
 )
@@ -101,8 +100,8 @@ func (h *host) Name() string             { return h.p.Name() }
 func (h *host) Args() []string           { return h.program.Args }
 func (h *host) Env() []string            { return h.env }
 func (h *host) Monotonic() time.Duration { return h.p.Machine().Read(clock.Monotonic) - h.born }
-func (h *host) Wall() time.Duration      { return redis.Epoch + h.p.Now(clock.Wall) }
-func (h *host) PeekWall() time.Duration  { return redis.Epoch + h.p.Machine().Read(clock.Wall) }
+func (h *host) Wall() time.Duration      { return protocol.Epoch + h.p.Now(clock.Wall) }
+func (h *host) PeekWall() time.Duration  { return protocol.Epoch + h.p.Machine().Read(clock.Wall) }
 func (h *host) Random(b []byte)          { h.random.Read(b) }
 func (h *host) Unsupported(what string)  { h.log.AddUnsupported(what) }
 

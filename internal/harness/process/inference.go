@@ -18,8 +18,8 @@ func (t *tracker) inferAttempt(r *evidence.Request) {
 		}
 		holder := t.nearest(r.Caller, func(u *use) bool { return u.Lock == key && u.holding() })
 		attempt := t.nearest(r.Caller, func(u *use) bool { return u.Lock == key && !u.holding() })
-		if holder != nil && holder.Keeper() != nil {
-			continue // A keeper's requests do not show what the program believes.
+		if holder != nil && holder.Traits().LibraryRenews {
+			continue // The library's requests do not show what the program believes.
 		}
 		if holder != nil && !t.acquireShapes[r.Shape] {
 			holder.LastActive = t.now() // It renews, checks or releases.
@@ -47,7 +47,7 @@ func (t *tracker) inferHold(r *evidence.Request) {
 		regranted := func(e evidence.Effect) bool {
 			return e.Kind == evidence.Grant && e.Key == u.Lock && !slices.Contains(u.Claims, e.Claim)
 		}
-		if u.holding() && u.Keeper() != nil && slices.ContainsFunc(r.Effects, regranted) {
+		if u.holding() && u.Traits().LibraryRenews && slices.ContainsFunc(r.Effects, regranted) {
 			t.end(u)
 			u.witness.Abandon(t.p, u.Lock, history.DoubtAbort)
 			r.Hold, r.Phase = nil, evidence.Acquiring
@@ -60,7 +60,8 @@ func (t *tracker) inferHold(r *evidence.Request) {
 		u := t.nearest(r.Caller, func(u *use) bool { return u.Lock == key && !u.holding() })
 		// A hold may end while the request waits.
 		unheld := r.Hold == nil || r.Hold.Done.Before(r.Executed)
-		if u == nil && (unheld || t.interleaved || r.Hold.Keeper() != nil) && r.Has(evidence.Grant) { // It has another way to acquire.
+		mayAcquire := unheld || t.interleaved || r.Hold.Traits().LibraryRenews
+		if u == nil && mayAcquire && r.Has(evidence.Grant) { // It has another way to acquire.
 			u = t.beginAttempt(key, r.Caller)
 			u.since, u.Attempted = r.Number-1, r.Sent
 		}

@@ -14,7 +14,7 @@ import (
 // noteInterleaving checks whether a request repeats an acquire that is still
 // pending, or that has led to a hold which is still live.
 func (t *tracker) noteInterleaving(r *evidence.Request) {
-	if t.interleaved || r.Caller.Thread != 0 || len(r.Group) > 0 || !slices.ContainsFunc(r.Keys, t.isLockKey) {
+	if t.interleaved || r.Caller.Thread != 0 || r.ToConsensusGroup() || !slices.ContainsFunc(r.Keys, t.isLockKey) {
 		return
 	}
 	repeats := func(earlier *evidence.Request) bool {

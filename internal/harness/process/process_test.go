@@ -14,6 +14,7 @@ import (
 	"locksim/history"
 	"locksim/internal/base/resp"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
 	"locksim/internal/testing/guesttest"
 	"locksim/models"
 	"locksim/models/redis"
@@ -129,7 +130,9 @@ func TestMajorityLease(t *testing.T) {
 	} {
 		var leases []lease
 		for i, sent := range c.sent {
-			leases = append(leases, lease{&evidence.Claim{}, &evidence.Request{Server: string(rune('a' + i)), Sent: evidence.Moment{At: sent * ms}}, 10 * time.Second})
+			claim := &evidence.Claim{Traits: evidence.Traits{DriftAllowance: protocol.StandardDriftAllowance}}
+			request := &evidence.Request{Server: string(rune('a' + i)), Sent: evidence.Moment{At: sent * ms}}
+			leases = append(leases, lease{claim, request, 10 * time.Second})
 		}
 		grant, _ := majorityLease(leases, c.voters)
 		require.Equal(t, []time.Duration{c.anchor * ms, c.allowance * ms}, []time.Duration{grant.Anchor, grant.Allowance}, c.sent)

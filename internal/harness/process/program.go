@@ -19,12 +19,6 @@ import (
 	"locksim/internal/harness/guest/node"
 	"locksim/internal/harness/guest/python"
 	"locksim/internal/harness/guest/wasm"
-	"locksim/internal/harness/protocol"
-	"locksim/internal/harness/protocol/etcd"
-	"locksim/internal/harness/protocol/kubernetes"
-	"locksim/internal/harness/protocol/postgres"
-	"locksim/internal/harness/protocol/redis"
-	"locksim/internal/harness/protocol/resource"
 	"locksim/internal/simulator/inject"
 	"locksim/sim"
 	"locksim/trial"
@@ -40,15 +34,6 @@ var runtimes = []struct {
 	{"the folder of a Go program", os.FileInfo.IsDir, wasm.Load},
 	{"a Node.js script (.js, .cjs, .mjs, .ts)", node.Accepts, node.Load},
 	{"a Python script (.py)", python.Accepts, python.Load},
-}
-
-// protocols lists the wire protocols. The first that serves a connection gets it.
-var protocols = []protocol.Protocol{
-	postgres.Protocol{},
-	etcd.Protocol{},
-	kubernetes.Protocol{},
-	resource.Protocol{},
-	redis.Protocol{},
 }
 
 // Program is a user's program with its options. It implements [trial.Program].

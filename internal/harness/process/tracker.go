@@ -126,7 +126,7 @@ func (t *tracker) beginHold(u *use, claims []*evidence.Claim) {
 	if u.Granted {
 		t.keys.add(claims[0].Key)
 		u.TTL, u.promisedUntil = grant.Term, grant.Anchor+grant.Term
-		u.witness.UnknownTTL = claims[0].Timestamped && grant.Term == 0
+		u.witness.UnknownTTL = u.Traits().Expiry == evidence.StoredTimestamp && grant.Term == 0
 		u.ExpiredOnArrival = grant.Term > 0 && u.From.At > u.promisedUntil
 		if u.ExpiredOnArrival && claims[0].Ended.Before(u.recorded) { // The history has no place for the grant.
 			grant, err = models.Grant{Assumed: true}, errors.New("it expired before the program reported it")
@@ -166,7 +166,7 @@ func (t *tracker) executed(r *evidence.Request) {
 		t.claims = append(t.claims, e.Claim)
 		// A slow server's vote, or a key that a renewal has set again, joins the hold.
 		for _, u := range t.active {
-			if t.program.Unmarked && u.Keeper() != nil {
+			if t.program.Unmarked && u.Traits().LibraryRenews {
 				continue // The grant begins a new hold.
 			}
 			late := r.Sent.Before(u.From) && r.Caller.Thread == u.Thread && len(u.Claims) > 0 && siblings(u.Claims[0], e.Claim)
@@ -212,7 +212,7 @@ func (t *tracker) renewed(u *use, r *evidence.Request) {
 	if !t.lostQuorum(u) {
 		u.Refusal = nil
 	}
-	if u.Keeper() != nil && u.Claims[len(u.Claims)-1].Ended.Happened() {
+	if u.Traits().LibraryRenews && u.Claims[len(u.Claims)-1].Ended.Happened() {
 		return // The reply is read after the lease has ended, and promises nothing.
 	}
 	grant := t.promise(u, u.Claims)

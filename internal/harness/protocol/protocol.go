@@ -3,14 +3,19 @@
 //
 // A protocol serves the bytes of a connection, and reports each request with
 // the effects that it had on the server. It knows nothing of languages, and it
-// does not decide which keys are locks.
+// does not decide which keys are locks. It states how a lock on its server
+// behaves as [evidence.Traits].
 package protocol
 
 import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
+	"locksim/models/redis"
 	"locksim/sim"
 )
+
+// Epoch is the Unix time at which every run starts, for programs and servers alike.
+const Epoch = redis.Epoch
 
 // Protocol is one wire protocol.
 type Protocol interface {

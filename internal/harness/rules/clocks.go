@@ -28,7 +28,7 @@ func expiresByClientClock(run *Run) (found []Violation) {
 		if lease.TTL == 0 { // The baseline's lease is right within a factor of two.
 			expires = lease.Refresh.Executed.At + run.Lease/2
 		}
-		if lease.Timestamped && !lease.Surrendered() && o.Later.From.At < expires && run.takenAsExpired(lease, o.Later) {
+		if lease.Traits.Expiry == evidence.StoredTimestamp && !lease.Surrendered() && o.Later.From.At < expires && run.takenAsExpired(lease, o.Later) {
 			found = append(found, run.atAcquire(o.Later, fmt.Sprintf(
 				"Because a client's clock is wrong, %s takes over %s %s after %s has acquired or renewed it.",
 				o.Later.Client, o.Later.Lock, Duration(o.Later.From.At-lease.Refresh.Executed.At), o.Earlier.Client)))

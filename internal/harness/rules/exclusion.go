@@ -87,7 +87,7 @@ func (o Overlap) MayBeShared() bool { return len(o.Later.Claims) > 0 && o.Later.
 
 func ignoresLostLock(run *Run) (found []Violation) {
 	for _, h := range run.Holds {
-		if h.Polled() { // Its keeper retries a refusal without telling the program.
+		if h.Traits().RetriesRefusal {
 			continue
 		}
 		failed := run.abandonedRenewal(h)
@@ -114,7 +114,7 @@ func ignoresLostLock(run *Run) (found []Violation) {
 // abandonedRenewal returns the last request of a hold to its only server, if
 // that was answered with an error although no other fault hindered the client.
 func (run *Run) abandonedRenewal(h *evidence.Hold) *evidence.Request {
-	if len(h.Claims) != 1 || len(run.Faults) != 1 || h.Claims[0].TTL == 0 || h.Keeper() != nil {
+	if len(h.Claims) != 1 || len(run.Faults) != 1 || h.Claims[0].TTL == 0 || h.Traits().LibraryRenews {
 		return nil
 	}
 	var failed *evidence.Request

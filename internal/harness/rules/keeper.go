@@ -8,11 +8,11 @@ import (
 	"locksim/internal/harness/evidence"
 )
 
-// The rules in this file apply to leases that have an [evidence.Keeper].
+// The rules in this file apply to leases that a library renews.
 
 func outlivesLease(run *Run) (found []Violation) {
 	for _, h := range run.Holds {
-		if h.Keeper() == nil || h.TTL == 0 {
+		if !h.Traits().LibraryRenews || h.TTL == 0 {
 			continue
 		}
 		var v Violation
@@ -82,7 +82,7 @@ func (run *Run) overdue(h *evidence.Hold, now evidence.Moment) string {
 	if released.Happened() && run.runningTime(h.Client, released, now) > grace {
 		return Duration(now.At-released.At) + " after it has released the lease"
 	}
-	if run.runningTime(h.Client, confirmed, now) > h.TTL+h.Keeper().Slack+grace {
+	if run.runningTime(h.Client, confirmed, now) > h.TTL+h.Traits().NoticeDelay+grace {
 		return fmt.Sprintf("%s after the last renewal of its %s lease", Duration(now.At-confirmed.At), Duration(h.TTL))
 	}
 	return ""
@@ -114,8 +114,8 @@ func (run *Run) sharesSession(h *evidence.Hold) bool {
 	})
 }
 
-// keptAliveUnused reports whether a keeper's renewal extends a lease that the
-// program has long released. A keeper rightly runs until it is closed.
+// keptAliveUnused reports whether a library's renewal extends a lease that the
+// program has long released. The library rightly runs until it is closed.
 func (run *Run) keptAliveUnused(r *evidence.Request, h *evidence.Hold) bool {
 	reused := slices.ContainsFunc(run.Holds, func(later *evidence.Hold) bool {
 		return h.To.Before(later.From) && slices.Contains(later.Claims, h.Claims[0])

@@ -45,7 +45,7 @@ func releaseNotSent(run *Run) (found []Violation) {
 	for _, h := range run.Holds {
 		// A release may finish in the background.
 		settled := run.Exited(h.Client).Happened() || run.End > h.To.At+time.Second
-		if h.Release == nil || h.Polled() || !settled || !h.LiveAt(evidence.Moment{At: h.To.At + grace, Seq: h.To.Seq}) {
+		if h.Release == nil || h.Traits().OptionalRelease || !settled || !h.LiveAt(evidence.Moment{At: h.To.At + grace, Seq: h.To.Seq}) {
 			continue
 		}
 		sent, effective := run.releaseRequest(h)
@@ -142,7 +142,7 @@ func (run *Run) lateRenewal(h *evidence.Hold) *evidence.Request {
 		if r.Sent.Before(h.To) {
 			renewals[signature] = renewals[signature] || extends
 		} else if (extends || renewals[signature]) && !retrying[signature] && r.Hold == nil && r.Phase != evidence.Acquiring &&
-			r.Executed.Happened() && run.followsRelease(r, h) && !run.reconnected(r, h) && (h.Keeper() == nil || run.keptAliveUnused(r, h)) {
+			r.Executed.Happened() && run.followsRelease(r, h) && !run.reconnected(r, h) && (!h.Traits().LibraryRenews || run.keptAliveUnused(r, h)) {
 			return r
 		}
 		retrying[signature] = r.Failed || !r.Received.Happened()
@@ -167,7 +167,7 @@ func expiredOnArrival(run *Run) (found []Violation) {
 		return nil
 	}
 	for _, h := range run.Holds {
-		if !h.ExpiredOnArrival || h.Keeper() != nil { // A keeper hides when the lease began.
+		if !h.ExpiredOnArrival || h.Traits().LibraryRenews { // The library hides when the lease began.
 			continue
 		}
 		v := run.atAcquire(h, fmt.Sprintf("The acquire of %s returns after its TTL of %s has passed, and %s goes on as the holder.", h.Client, Duration(h.TTL), h.Client))

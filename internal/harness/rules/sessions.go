@@ -19,7 +19,7 @@ func releasesOnWrongConnection(run *Run) (found []Violation) {
 
 func worksAfterReconnect(run *Run) (found []Violation) {
 	for _, h := range run.Holds {
-		if !h.Granted || !h.Claims[0].Session {
+		if !h.Granted || h.Traits().Expiry != evidence.SessionEnd {
 			continue
 		}
 		for _, write := range run.Writes(h) {

@@ -10,18 +10,6 @@ import (
 	"locksim/internal/harness/evidence"
 )
 
-// session describes etcd's client, which looks for expired leases once a second.
-var session = &evidence.Keeper{
-	Slack: time.Second,
-	Fixes: map[string]string{
-		"outlives-lease":       heedSession,
-		"ignores-lost-lock":    heedSession,
-		"renews-after-release": "close the session when Unlock or Resign fails.",
-	},
-}
-
-const heedSession = "stop the work when Session.Done is closed, and guard each write with Mutex.IsOwner."
-
 // ledger turns committed changes into claims.
 //
 // Mutex and Election queue up with keys PREFIX/LEASE. The lock is called PREFIX,
@@ -123,7 +111,7 @@ func (l *ledger) recordKeepAlive(r *evidence.Request, id int64, renewed bool, no
 		case !renewed || e.claim == nil:
 			l.recordRead(r, e.key)
 		case !e.ended.Happened():
-			e.claim.Keeper = session
+			e.claim.Traits = sessionTraits
 			e.claim.RenewBy(r, now, kept.ttl)
 		}
 	}
@@ -174,7 +162,8 @@ func (m *member) isFirst(e *entry) bool {
 }
 
 func (l *ledger) grant(r *evidence.Request, e *entry) {
-	e.claim = &evidence.Claim{Key: e.lock, Value: e.key, Request: r, Refresh: r, Conditional: e.conditional, Expires: history.Forever, Ended: e.ended}
+	e.claim = &evidence.Claim{Key: e.lock, Value: e.key, Traits: keyTraits, Request: r, Refresh: r,
+		Conditional: e.conditional, Expires: history.Forever, Ended: e.ended}
 	effect := evidence.Effect{Kind: evidence.Grant, Key: e.lock, Claim: e.claim}
 	if attached := l.leases[e.lease]; attached != nil {
 		e.claim.SetTTL(attached.refresh.Executed.At, attached.ttl)
@@ -182,7 +171,7 @@ func (l *ledger) grant(r *evidence.Request, e *entry) {
 			e.claim.Refresh, effect.Since = attached.refresh, attached.refresh
 		}
 		if e.queued() || attached.refresh != attached.grant {
-			e.claim.Keeper = session
+			e.claim.Traits = sessionTraits
 		}
 	}
 	r.Effects = append(r.Effects, effect)

@@ -8,17 +8,6 @@ import (
 	"locksim/models/raft"
 )
 
-// elector describes client-go's LeaderElector.
-var elector = &evidence.Keeper{
-	Polls: true,
-	Fixes: map[string]string{
-		"outlives-lease": "stop the work when the context of OnStartedLeading ends. Turn ReleaseOnCancel off: " +
-			"it delays that context during an outage, and does not wait for the work.",
-		"releases-foreign-lock": "give each candidate its own identity. Turn ReleaseOnCancel off: a former leader can clear its successor's lease.",
-		"overlap-without-fault": "give each candidate its own identity, and finish the work before the lease is released.",
-	},
-}
-
 // cluster is the state of a run.
 type cluster struct {
 	// stores holds the Leases by replica. A node that restarts has a new replica.
@@ -62,7 +51,7 @@ func (c *cluster) record(n *raft.Node, r *evidence.Request, before, after *lease
 		c.end(n, claim, r, after, now)
 	}
 	if after.holder != "" {
-		claim := &evidence.Claim{Key: key, Value: after.holder, Request: r, Refresh: r, Conditional: true, Keeper: elector}
+		claim := &evidence.Claim{Key: key, Value: after.holder, Traits: electorTraits, Request: r, Refresh: r, Conditional: true}
 		claim.SetTTL(now.At, ttl)
 		c.claims[key] = claim
 		r.Effects = append(r.Effects, evidence.Effect{Kind: evidence.Grant, Key: key, Claim: claim, TTL: ttl})

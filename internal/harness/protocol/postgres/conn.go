@@ -12,16 +12,14 @@ import (
 	"locksim/sim"
 )
 
-// Protocol is PostgreSQL's wire protocol. It serves the runs that have a [Database].
+// Protocol is PostgreSQL's wire protocol. It serves the runs that have a database.Postgres.
 type Protocol struct{}
 
 // Env implements [protocol.Protocol].
 func (Protocol) Env(w *sim.World) []string {
-	s := sim.PerRun[server](w)
-	if s.node == nil {
+	if serverOf(w) == nil {
 		return nil
 	}
-	s.start()
 	return []string{
 		"DATABASE_URL=postgres://" + role + ":" + role + "@" + machine + ":5432/" + machine + "?sslmode=disable",
 		"PGHOST=" + machine, "PGPORT=5432", "PGDATABASE=" + machine, "PGUSER=" + role, "PGPASSWORD=" + role, "PGSSLMODE=disable",
@@ -30,11 +28,11 @@ func (Protocol) Env(w *sim.World) []string {
 
 // Connect implements [protocol.Protocol].
 func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) guest.Conn {
-	s := sim.PerRun[server](client.Process().World())
+	s := serverOf(client.Process().World())
 	header := wire.Reader(first)
 	length, code := header.Int32(), header.Int32()
 	greets := length == len(first) && (code>>16 == wire.Version3>>16 || wire.CancelRequest <= code && code <= wire.GSSENCRequest)
-	if s.node == nil || !greets && to.Port != "5432" {
+	if s == nil || !greets && to.Port != "5432" {
 		return nil
 	}
 	return &conn{client: client, server: s, stream: client.Process().Dial(s.node), opened: s.now(),

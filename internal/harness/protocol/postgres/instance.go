@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/postgres/cluster"
 	"locksim/internal/harness/protocol/postgres/wire"
-	"locksim/models/redis"
 )
 
 //go:embed observe.sql
@@ -37,7 +37,7 @@ func startInstance(tools cluster.Tools, schema string) (*instance, error) {
 	if err != nil {
 		return nil, err
 	}
-	db := &instance{cluster: started, schema: schema, wall: redis.Epoch}
+	db := &instance{cluster: started, schema: schema, wall: protocol.Epoch}
 	if err := db.load(); err != nil {
 		return nil, errors.Join(err, started.Close())
 	}
@@ -76,7 +76,7 @@ func (db *instance) load() (err error) {
 
 // reset restores the initial data.
 func (db *instance) reset() error {
-	db.wall = redis.Epoch
+	db.wall = protocol.Epoch
 	_, err := db.query("CALL locksim.reset()")
 	return err
 }

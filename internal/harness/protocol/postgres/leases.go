@@ -11,7 +11,7 @@ import (
 
 	"locksim/history"
 	"locksim/internal/harness/evidence"
-	"locksim/models/redis"
+	"locksim/internal/harness/protocol"
 )
 
 // To the server a lease is an ordinary row, so it is recognized by these names.
@@ -82,7 +82,7 @@ func (l leaseColumns) expiryOf(r row) (expiry time.Duration, known bool) {
 	}
 	if number, err := strconv.ParseFloat(text, 64); err == nil {
 		for _, unit := range []time.Duration{time.Second, time.Millisecond, time.Microsecond, time.Nanosecond} {
-			if scaled := number * float64(unit); math.Abs(scaled/float64(redis.Epoch)-1) < 0.5 {
+			if scaled := number * float64(unit); math.Abs(scaled/float64(protocol.Epoch)-1) < 0.5 {
 				return time.Duration(scaled), true
 			}
 		}
@@ -140,7 +140,7 @@ func (s *server) changeLease(by *call, ch change) {
 		by.touch(key)
 		return
 	}
-	claim := &evidence.Claim{Key: key, Value: owner, Timestamped: true}
+	claim := &evidence.Claim{Key: key, Value: owner, Traits: leaseRowTraits}
 	claim.SetTTL(now, ttl)
 	s.leases[key] = claim
 	s.grant(by, claim)

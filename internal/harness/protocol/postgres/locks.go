@@ -101,7 +101,8 @@ func (s *server) grantToSession(x *session, key, entry string) {
 	if x.holds(key) {
 		return
 	}
-	claim := &evidence.Claim{Key: key, Value: fmt.Sprint("session ", 1+slices.Index(s.sessions, x)), Session: true, Expires: history.Forever}
+	owner := fmt.Sprint("session ", 1+slices.Index(s.sessions, x))
+	claim := &evidence.Claim{Key: key, Value: owner, Traits: advisoryTraits, Expires: history.Forever}
 	claim.Joined = slices.ContainsFunc(s.sessions, func(other *session) bool { return other.holds(key) })
 	x.locks = append(x.locks, sessionLock{claim, entry})
 	s.grant(x.current, claim)

@@ -13,20 +13,19 @@ import (
 	"locksim/faults"
 	"locksim/history"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/postgres/cluster"
-	"locksim/models"
-	"locksim/models/redis"
+	"locksim/internal/simulator/database"
 	"locksim/sim"
 )
 
-// server is the database of one run. It schedules the backends.
+// server is the [database.Engine] of one run. It schedules the backends.
 type server struct {
-	Database
+	database.Setup
 	node   *sim.Server
 	log    *evidence.Log
 	random *rand.Rand
-	// db is nil until a program starts.
-	db *instance
+	db     *instance
 	// failed means that the real server is in an unknown state.
 	failed bool
 	// sessions holds all sessions of the run. Clients get the position, from 1,
@@ -67,22 +66,24 @@ type session struct {
 	uncommitted   []change
 }
 
-func (s *server) open(w *sim.World, d Database) {
-	*s = server{Database: d, log: sim.PerRun[evidence.Log](w), random: w.Stream(machine),
+// serverOf returns the engine of the run's database, or nil if the run has none.
+// The first call takes a real server for the rest of the run.
+func serverOf(w *sim.World) *server {
+	found := database.Find(w, machine)
+	if found == nil {
+		return nil
+	}
+	if s, attached := found.Engine.(*server); attached {
+		return s
+	}
+	s := &server{Setup: found.Setup, node: found.Node, log: sim.PerRun[evidence.Log](w), random: w.Stream(machine),
 		leases: map[string]*evidence.Claim{}, lockKeys: map[string][]string{}, written: map[string]*table{},
 		known: knowledge{views: map[viewKey]view{}, inserted: map[string]insertion{}}}
-	s.node = w.Server(machine, s)
-}
-
-// start takes a real server for the rest of the run.
-func (s *server) start() {
-	if s.db != nil {
-		return
-	}
 	db, err := instances.take(s.Schema)
 	s.must(err)
-	s.db = db
-	s.node.World().Defer(s.finish)
+	s.db, found.Engine = db, s
+	w.Defer(s.finish)
+	return s
 }
 
 // must fails the run if the real server has failed. The world turns a panic of
@@ -123,7 +124,7 @@ func (s *server) finish() error {
 }
 
 func (s *server) now() evidence.Moment { return s.log.Stamp(s.node.World().Now()) }
-func (s *server) wall() time.Duration  { return redis.Epoch + s.node.Now(clock.Wall) }
+func (s *server) wall() time.Duration  { return protocol.Epoch + s.node.Now(clock.Wall) }
 
 func (s *server) sessionOf(c *sim.Conn) *session {
 	if i := slices.IndexFunc(s.sessions, func(x *session) bool { return x.conn == c }); i >= 0 {
@@ -132,8 +133,8 @@ func (s *server) sessionOf(c *sim.Conn) *session {
 	return nil
 }
 
-// Serve implements sim.Handler.
-func (s *server) Serve(_ *sim.Server, r sim.Request) {
+// Serve implements [database.Engine].
+func (s *server) Serve(r sim.Request) bool {
 	switch body := r.Body.(type) {
 	case input:
 		x := s.sessionOf(r.Conn())
@@ -152,13 +153,14 @@ func (s *server) Serve(_ *sim.Server, r sim.Request) {
 		}
 		r.Conn().Push(output{closed: true})
 	default:
-		r.Reply(models.Written{})
+		return false
 	}
+	return true
 }
 
-// Disconnected implements sim.ConnHandler. As on a real server, a backend that
-// waits for a lock does not notice until it has got the lock.
-func (s *server) Disconnected(_ *sim.Server, c *sim.Conn) {
+// Disconnected implements [database.Engine]. As on a real server, a backend
+// that waits for a lock does not notice until it has got the lock.
+func (s *server) Disconnected(c *sim.Conn) {
 	if x := s.sessionOf(c); x != nil {
 		x.hungUp = true
 		s.wake(x)
@@ -245,8 +247,8 @@ func (s *server) terminateAll() error {
 	return nil
 }
 
-// Crash implements faults.Restarter. Sessions are lost, and commits are kept.
-func (s *server) Crash(_ *sim.Server, how faults.Crash) string {
+// Crash implements [database.Engine].
+func (s *server) Crash(how faults.Crash) {
 	s.must(s.terminateAll())
 	for _, x := range s.sessions {
 		for _, lock := range x.locks {
@@ -254,8 +256,4 @@ func (s *server) Crash(_ *sim.Server, how faults.Crash) string {
 		}
 		x.locks, x.killed = nil, how == faults.Kill
 	}
-	return "lost its sessions"
 }
-
-// Restarted implements faults.Restarter.
-func (s *server) Restarted(*sim.Server) string { return "back up" }

@@ -162,7 +162,7 @@ func (c *change) grant(members []string) *claim {
 		return c.present[i]
 	}
 	x := &claim{generation: c.After.Generation, members: members, Claim: evidence.Claim{
-		Key: c.Key, Value: c.After.Value, Request: c.request, Refresh: c.request,
+		Key: c.Key, Value: c.After.Value, Traits: keyTraits, Request: c.request, Refresh: c.request,
 		Joined: slices.ContainsFunc(c.present, func(x *claim) bool { return !c.owns(x) }),
 		Conditional: strings.HasSuffix(c.Name, "NX") ||
 			slices.ContainsFunc(c.Args, func(arg string) bool { return strings.EqualFold(arg, "NX") }) ||

@@ -12,7 +12,7 @@ import (
 
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
-	"locksim/internal/harness/protocol/postgres"
+	"locksim/internal/simulator/database"
 	"locksim/models"
 	"locksim/trial"
 )
@@ -34,11 +34,11 @@ func load(t *testing.T, path string) func(args string) explore.Target {
 	program, err := process.Load(t.Context(), path)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, program.Runtime.Close()) })
-	database := postgres.Database{Schema: readFile(t, "schema.sql")}
+	db := database.Postgres{Schema: readFile(t, "schema.sql")}
 	return func(args string) explore.Target {
 		variant := program
 		variant.Args = strings.Fields(args)
-		return explore.Target{Program: variant, Resources: []models.Resource{database}}
+		return explore.Target{Program: variant, Resources: []models.Resource{db}}
 	}
 }
 
@@ -102,7 +102,7 @@ func requireRepeatable(t *testing.T, target explore.Target) {
 		traces = append(traces, trace(seed))
 	}
 	require.Len(t, slices.Compact(slices.Sorted(slices.Values(traces))), 20, "the seeds must differ")
-	target.Resources = []models.Resource{postgres.Database{Schema: readFile(t, "schema.sql") + "-- Another text gets another cluster."}}
+	target.Resources = []models.Resource{database.Postgres{Schema: readFile(t, "schema.sql") + "-- Another text gets another cluster."}}
 	for seed, want := range slices.Backward(traces) {
 		require.Equal(t, want, trace(seed), "seed %d", seed)
 	}

@@ -12,9 +12,9 @@ import (
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
-	"locksim/internal/harness/protocol/postgres"
 	"locksim/internal/harness/protocol/postgres/wire"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
 	"locksim/models"
 	"locksim/trial"
@@ -77,8 +77,8 @@ func targetOf(t *testing.T, program func(*session), invariants ...string) explor
 		s.connect()
 		program(s)
 	})
-	database := postgres.Database{Schema: readFile(t, "schema.sql"), Invariants: invariants}
-	return explore.Target{Program: process.Program{Path: "program", Runtime: main}, Resources: []models.Resource{database}}
+	db := database.Postgres{Schema: readFile(t, "schema.sql"), Invariants: invariants}
+	return explore.Target{Program: process.Program{Path: "program", Runtime: main}, Resources: []models.Resource{db}}
 }
 
 // run runs two clients, the second after a delay.

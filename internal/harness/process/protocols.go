@@ -1,0 +1,31 @@
+package process
+
+import (
+	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/etcd"
+	"locksim/internal/harness/protocol/kubernetes"
+	"locksim/internal/harness/protocol/postgres"
+	"locksim/internal/harness/protocol/redis"
+	"locksim/internal/harness/protocol/resource"
+)
+
+// This is the only file of the package that names a server.
+
+// protocols lists the wire protocols. The first that serves a connection gets it.
+var protocols = []protocol.Protocol{
+	postgres.Protocol{},
+	etcd.Protocol{},
+	kubernetes.Protocol{},
+	resource.Protocol{},
+	redis.Protocol{},
+}
+
+// otherServers names what usually listens on a port, for the message when no
+// protocol serves a connection.
+var otherServers = map[string]string{
+	"2181": "ZooKeeper", "2379": "etcd; use --etcd", "5432": "PostgreSQL; use --postgres", "5672": "AMQP",
+	"9042": "Cassandra", "9092": "Kafka", "11211": "memcached", "27017": "MongoDB",
+}
+
+// greetingServers are those whose clients wait for the server to speak first.
+var greetingServers = map[string]string{"25": "SMTP", "587": "SMTP", "3306": "MySQL", "4222": "NATS"}

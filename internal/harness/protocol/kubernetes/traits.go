@@ -1,0 +1,23 @@
+package kubernetes
+
+import (
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
+)
+
+// electorTraits describes a Lease that client-go's LeaderElector holds.
+var electorTraits = evidence.Traits{
+	Expiry:          evidence.ObservedTTL,
+	Quorum:          evidence.Consensus,
+	DriftAllowance:  protocol.StandardDriftAllowance,
+	LibraryRenews:   true,
+	RetriesRefusal:  true,
+	OptionalRelease: true,
+	Fixes: map[string]string{
+		"outlives-lease": "stop the work when the context of OnStartedLeading ends. Turn ReleaseOnCancel off: " +
+			"it delays that context during an outage, and does not wait for the work.",
+		"releases-foreign-lock": "give each candidate its own identity. Turn ReleaseOnCancel off: " +
+			"a former leader can clear its successor's lease.",
+		"overlap-without-fault": "give each candidate its own identity, and finish the work before the lease is released.",
+	},
+}

@@ -1,0 +1,83 @@
+package postgres
+
+import (
+	"errors"
+	"slices"
+	"sync"
+
+	"locksim/internal/harness/protocol/postgres/cluster"
+)
+
+// maxInstances bounds the runs that have a server at one time.
+const maxInstances = 4
+
+// Shutdown stops the servers that are kept between runs, and removes their
+// files. Without it, that happens just after the process has exited.
+func Shutdown() (err error) {
+	instances.Lock()
+	defer instances.Unlock()
+	for _, db := range instances.idle {
+		err = errors.Join(err, db.cluster.Close())
+	}
+	instances.idle = nil
+	return err
+}
+
+// pool keeps servers between runs, because starting one takes a second.
+type pool struct {
+	sync.Mutex
+	idle []*instance
+	// busy holds a token for each instance in use.
+	busy chan struct{}
+}
+
+// instances is shared by all runs of the process, because the bound is on the
+// machine's resources and no value outlives the runs of a library's caller. Every
+// run gets its instance with the initial data, so none can affect another.
+var instances = pool{busy: make(chan struct{}, maxInstances)}
+
+// take returns an instance with the initial data of a schema.
+func (p *pool) take(schema string) (db *instance, err error) {
+	p.busy <- struct{}{}
+	if db = p.takeIdle(schema); db != nil {
+		return db, nil
+	}
+	tools, err := cluster.Find()
+	if err == nil {
+		db, err = startInstance(tools, schema)
+	}
+	if err != nil {
+		<-p.busy
+	}
+	return db, err
+}
+
+func (p *pool) takeIdle(schema string) *instance {
+	p.Lock()
+	defer p.Unlock()
+	for i, db := range p.idle {
+		if db.schema == schema {
+			p.idle = slices.Delete(p.idle, i, i+1)
+			return db
+		}
+	}
+	return nil
+}
+
+// put takes back an instance that has no sessions.
+func (p *pool) put(db *instance) error {
+	if err := db.reset(); err != nil {
+		return errors.Join(err, p.discard(db))
+	}
+	p.Lock()
+	defer p.Unlock()
+	p.idle = append(p.idle, db)
+	<-p.busy
+	return nil
+}
+
+// discard stops an instance whose state is not known.
+func (p *pool) discard(db *instance) error {
+	<-p.busy
+	return db.cluster.Close()
+}

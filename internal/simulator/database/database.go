@@ -1,0 +1,49 @@
+// Package database describes the real database servers that a spec can have as
+// resources. It links no engine, so a package that only parses or prints specs
+// does not depend on one.
+//
+// Opening a description adds an idle [Server] to the run. The protocol that
+// speaks to the database attaches an [Engine] when the first program starts.
+package database
+
+import (
+	"locksim/models"
+	"locksim/models/catalog"
+	"locksim/sim"
+)
+
+// Kinds lists the databases by their names in a spec.
+func Kinds() []catalog.Entry[models.Resource] {
+	return []catalog.Entry[models.Resource]{
+		{Name: PostgresName, New: func() models.Resource { return new(Postgres) }},
+	}
+}
+
+// Setup is the data that each run starts with, and the checks that it ends with.
+type Setup struct {
+	// Schema is the SQL that creates and fills the tables.
+	Schema string `yaml:"schema"`
+	// Invariants are queries that must return true after each run.
+	Invariants []string `yaml:"invariants,omitempty"`
+}
+
+// Resource is a database of any kind. Only programs can use it.
+type Resource interface {
+	models.Resource
+	Setup() Setup
+}
+
+// PostgresName is the name of [Postgres] in a spec, and of its machine in a run.
+const PostgresName = "postgres"
+
+// Postgres is a PostgreSQL server.
+type Postgres Setup
+
+// Name implements [models.Resource].
+func (Postgres) Name() string { return PostgresName }
+
+// Setup implements [Resource].
+func (d Postgres) Setup() Setup { return Setup(d) }
+
+// Open implements [models.Resource].
+func (d Postgres) Open(w *sim.World) (*sim.Server, error) { return open(w, d), nil }

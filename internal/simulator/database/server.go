@@ -1,0 +1,66 @@
+package database
+
+import (
+	"locksim/faults"
+	"locksim/models"
+	"locksim/sim"
+)
+
+// Engine executes the SQL of one run.
+type Engine interface {
+	// Serve handles a request, and reports whether it belongs to the engine's protocol.
+	Serve(r sim.Request) bool
+	// Disconnected reports that a client has closed or lost a connection.
+	Disconnected(c *sim.Conn)
+	// Crash ends all sessions, and keeps what they have committed.
+	Crash(how faults.Crash)
+}
+
+// Server is the machine of a database in one run.
+type Server struct {
+	Setup Setup
+	Node  *sim.Server
+	// Engine is nil until a protocol sets it. Until then the server has no sessions.
+	Engine Engine
+}
+
+func open(w *sim.World, r Resource) *sim.Server {
+	s := &Server{Setup: r.Setup()}
+	s.Node = w.Server(r.Name(), s)
+	return s.Node
+}
+
+// Find returns the database of that name in the current run, or nil.
+func Find(w *sim.World, name string) *Server {
+	m := w.Machine(name)
+	if m == nil || m.Server() == nil {
+		return nil
+	}
+	s, _ := m.Server().Handler().(*Server)
+	return s
+}
+
+// Serve implements [sim.Handler]. It refuses the reads and writes of scripts.
+func (s *Server) Serve(_ *sim.Server, r sim.Request) {
+	if s.Engine == nil || !s.Engine.Serve(r) {
+		r.Reply(models.Written{})
+	}
+}
+
+// Disconnected implements [sim.ConnHandler].
+func (s *Server) Disconnected(_ *sim.Server, c *sim.Conn) {
+	if s.Engine != nil {
+		s.Engine.Disconnected(c)
+	}
+}
+
+// Crash implements [faults.Restarter].
+func (s *Server) Crash(_ *sim.Server, how faults.Crash) string {
+	if s.Engine != nil {
+		s.Engine.Crash(how)
+	}
+	return "lost its sessions"
+}
+
+// Restarted implements [faults.Restarter].
+func (s *Server) Restarted(*sim.Server) string { return "back up" }
