@@ -8,12 +8,13 @@ import (
 
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
 )
 
 // busyFor is a job that works in many small steps and never renews its lease of 10 s.
-func busyFor(total, step time.Duration) recipe {
-	return recipe{work: func(p proc) {
+func busyFor(total, step time.Duration) recipe.Job {
+	return recipe.Job{Work: func(p proc) {
 		for range total / step {
 			p.Sleep(step)
 		}
@@ -25,8 +26,8 @@ func TestBusyWorkBeyondTheTTLFails(t *testing.T) {
 	t.Parallel()
 	for _, unmarked := range []bool{false, true} {
 		job := busyFor(8*time.Minute, 120*time.Millisecond)
-		job.unmarked = unmarked
-		o := test(t, job.run)
+		job.Unmarked = unmarked
+		o := test(t, job.Run)
 		require.Contains(t, o.rules(rules.Error), "overlap-without-fault", o.text)
 	}
 }
@@ -34,7 +35,7 @@ func TestBusyWorkBeyondTheTTLFails(t *testing.T) {
 func TestWorkBeyondTheEventLimitIsInconclusive(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	o := test(t, busyFor(8*time.Minute, time.Millisecond).run)
+	o := test(t, busyFor(8*time.Minute, time.Millisecond).Run)
 	require.Equal(t, testreport.Inconclusive, o.Status)
 	require.Contains(t, o.text, "the end of the work")
 }

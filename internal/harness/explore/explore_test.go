@@ -18,6 +18,7 @@ import (
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
 	"locksim/models"
 	"locksim/models/redis"
@@ -85,11 +86,12 @@ func (o outcome) requireBug(t *testing.T, rule, comment string) {
 func TestCorrectRecipesPass(t *testing.T) {
 	t.Parallel()
 	for name, r := range correct {
-		for _, r.unmarked = range []bool{false, true} {
+		for _, r.Unmarked = range []bool{false, true} {
 			t.Run(name, func(t *testing.T) {
-				o := test(t, r.run)
+				o := test(t, r.Run)
 				require.Equal(t, testreport.Pass, o.Status)
-				require.Equal(t, explore.Lock{Keys: []string{key}, Data: []string{"http://doc"}, TTL: 10 * time.Second, Inferred: r.unmarked}, o.Lock)
+				lock := explore.Lock{Keys: []string{recipe.Key}, Data: []string{"http://doc"}, TTL: 10 * time.Second, Inferred: r.Unmarked}
+				require.Equal(t, lock, o.Lock)
 				require.True(t, o.fault(t, "restart").TwoHolders)
 				require.Equal(t, "overwritten", o.fault(t, "pause").Data)
 				for _, harmless := range []string{"contention", "short-pause", "kill", "reset", "lost-reply", "sigterm"} {
@@ -100,245 +102,153 @@ func TestCorrectRecipesPass(t *testing.T) {
 	}
 }
 
-func TestPlantedBugsAreFoundAtTheirLines(t *testing.T) {
-	t.Parallel()
-	for name, bug := range planted {
-		t.Run(name, func(t *testing.T) { test(t, bug.run).requireBug(t, bug.rule, "BUG "+name) })
-	}
-}
-
-func TestPlantedBugsAreFoundWithoutMarkers(t *testing.T) {
-	t.Parallel()
-	needMarkers := []string{"no release", "wrong token", "leaked renewal", "one permit too many"}
-	for name, bug := range planted {
-		if bug.unmarked = true; !slices.Contains(needMarkers, name) {
-			t.Run(name, func(t *testing.T) { require.Equal(t, bug.rule, test(t, bug.run).Findings[0].Rule) })
-		}
-	}
-}
-
 func TestContenderIsAlignedWithEveryShape(t *testing.T) {
 	t.Parallel()
-	shapes := map[string]func(recipe) guesttest.Program{
-		"ticker": func(r recipe) guesttest.Program {
+	shapes := map[string]func(recipe.Job) guesttest.Program{
+		"ticker": func(r recipe.Job) guesttest.Program {
 			return func(p proc) {
 				for {
 					p.Sleep(7 * time.Second)
-					r.run(p)
+					r.Run(p)
 				}
 			}
 		},
-		"at half past": func(r recipe) guesttest.Program {
+		"at half past": func(r recipe.Job) guesttest.Program {
 			return func(p proc) {
 				for {
 					p.Sleep(time.Hour - (p.Wall()+30*time.Minute)%time.Hour)
-					r.run(p)
+					r.Run(p)
 				}
 			}
 		},
-		"random delay": func(r recipe) guesttest.Program {
+		"random delay": func(r recipe.Job) guesttest.Program {
 			return func(p proc) {
 				delay := []byte{0}
 				p.Random(delay)
 				p.Sleep(time.Duration(delay[0]) * time.Second)
-				r.run(p)
+				r.Run(p)
 			}
 		},
-		"leader": func(r recipe) guesttest.Program {
-			r.retries, r.work = -1, func(p proc) {
-				for renew(p) {
-					write(p)
+		"leader": func(r recipe.Job) guesttest.Program {
+			r.Retries, r.Work = -1, func(p proc) {
+				for recipe.Renew(p) {
+					recipe.Write(p)
 				}
 			}
-			return r.run
+			return r.Run
 		},
 	}
 	for name, shape := range shapes {
 		t.Run(name, func(t *testing.T) {
-			twin := test(t, shape(recipe{}))
+			twin := test(t, shape(recipe.Job{}))
 			require.Equal(t, testreport.Pass, twin.Status)
 			require.True(t, twin.fault(t, "restart").TwoHolders)
-			test(t, shape(planted["GET then DEL"].recipe)).requireBug(t, "releases-foreign-lock", "BUG GET then DEL")
+			test(t, shape(getThenDel)).requireBug(t, "releases-foreign-lock", "BUG GET then DEL")
 		})
 	}
 }
 
-func TestWorkOnAnErrorPath(t *testing.T) {
+func TestClientClockBreaksALockWithItsExpiryInItsValue(t *testing.T) {
 	t.Parallel()
-	fallingBackTo := func(fallback func(proc)) guesttest.Program {
-		return recipe{work: increment, acquire: func(p proc) bool {
-			reply := p.Redis("SET", key, p.Name(), "NX", "PX", 10000)
-			if reply == guesttest.Failed {
-				fallback(p)
-			}
-			return reply == "OK"
-		}}.run
-	}
-	require.Equal(t, []string{"works-without-lock"}, test(t, fallingBackTo(increment)).rules(rules.Error))
-	require.Empty(t, test(t, fallingBackTo(func(p proc) { p.Redis("HINCRBY", "account", "errors", 1) })).rules(rules.Error))
+	require.True(t, test(t, recipe.Stamped(recipe.DeleteIf)).fault(t, "client-clock").TwoHolders)
 }
 
-func TestReadBeforeTheLock(t *testing.T) {
+func TestOneRestartBreaksABareMajority(t *testing.T) {
 	t.Parallel()
-	reading := func(field string, work func(proc)) guesttest.Program {
-		return func(p proc) {
-			p.Redis("HGET", "account", field) // BUG early read
-			recipe{retries: 3, work: work}.run(p)
-		}
-	}
-	overwrite := func(p proc) { p.Sleep(time.Second); p.Redis("HSET", "account", "balance", 1) }
-	test(t, reading("balance", overwrite)).requireBug(t, "lost-update", "BUG early read")
-	require.Equal(t, testreport.Pass, test(t, reading("currency", overwrite)).Status)
-	require.Equal(t, testreport.Pass, test(t, reading("balance", increment)).Status, "it reads again under the lock")
+	require.True(t, test(t, recipe.Redlock(2).Run, on(redis.Redlock{Nodes: 3})).fault(t, "restart").TwoHolders)
 }
 
-func TestRenewalThatOutlivesAFailedJob(t *testing.T) {
-	t.Parallel()
-	lingering := func(renewals int) guesttest.Program {
-		return recipe{work: func(p proc) {
-			if strings.Contains(p.Post("doc"), "503") {
-				for i := 0; i != renewals && renew(p); i++ {
-					p.Sleep(3 * time.Second)
-				}
-			}
-		}}.run
-	}
-	require.Equal(t, []string{"renews-after-release"}, test(t, lingering(-1)).rules(rules.Error))
-	require.Empty(t, test(t, lingering(10)).rules(rules.Error))
-}
-
-func TestTakeoverOfAStaleLock(t *testing.T) {
-	t.Parallel()
-	atomic := test(t, stamped(func(p proc, old string) { p.Redis("EVAL", deleteIfOwner, 1, key, old) }))
-	require.Equal(t, testreport.Pass, atomic.Status)
-	require.True(t, atomic.fault(t, "client-clock").TwoHolders)
-	racy := test(t, stamped(func(p proc, _ string) { p.Redis("DEL", key) })) // BUG takeover
-	racy.requireBug(t, "releases-foreign-lock", "BUG takeover")
-}
-
-func TestRedlockNeedsAMajority(t *testing.T) {
-	t.Parallel()
-	three := on(redis.Redlock{Nodes: 3})
-	majority := test(t, redlock(2).run, three)
-	require.Equal(t, testreport.Pass, majority.Status)
-	require.True(t, majority.fault(t, "restart").TwoHolders)
-	test(t, redlock(1).run, three).requireBug(t, "works-without-lock", "BUG minority")
-}
-
-func TestSharedAndReentrantHolders(t *testing.T) {
+func TestSharedHolders(t *testing.T) {
 	t.Parallel()
 	idle := func(p proc) { p.Sleep(time.Second) }
-	for fields, want := range map[string]testreport.Status{"permits=2": testreport.Pass, "mode=read": testreport.Pass, "": testreport.Fail} {
-		require.Equal(t, want, test(t, recipe{acquire: enter(2), work: idle, release: leave, fields: fields}.run).Status, fields)
-	}
-	require.Equal(t, testreport.Inconclusive, test(t, recipe{acquire: enter(2), work: idle, release: leave, unmarked: true}.run).Status)
+	unmarked := recipe.Job{Acquire: recipe.Enter(2), Work: idle, Release: recipe.Leave, Unmarked: true}
+	require.Equal(t, testreport.Inconclusive, test(t, unmarked.Run).Status)
 
 	readThenWrite := test(t, func(p proc) {
-		recipe{work: idle, fields: "mode=read"}.run(p)
-		recipe{}.run(p)
+		recipe.Job{Work: idle, Fields: "mode=read"}.Run(p)
+		recipe.Job{}.Run(p)
 	}, on(redis.SetNX{Replicas: 1}))
 	require.True(t, readThenWrite.fault(t, "restart").TwoHolders)
 	require.True(t, readThenWrite.fault(t, "failover").TwoHolders)
 	require.Equal(t, "overwritten", readThenWrite.fault(t, "pause").Data)
-
-	nested := func(innerRelease func(proc)) guesttest.Program {
-		return recipe{work: func(p proc) { recipe{acquire: renew, release: innerRelease}.run(p); idle(p) }}.run
-	}
-	require.Equal(t, testreport.Pass, test(t, nested(nothing)).Status)
-	require.Equal(t, []string{"overlap-without-fault"}, test(t, nested(unlock)).rules(rules.Error))
 }
 
-func TestWarnings(t *testing.T) {
+func TestRenewalRaisesTheRecoveryTime(t *testing.T) {
 	t.Parallel()
-	withTTL := func(unit string) guesttest.Program {
-		return recipe{acquire: func(p proc) bool {
-			began := p.Monotonic()
-			return p.Redis("SET", key, p.Name(), "NX", unit, 10000) == "OK" && p.Monotonic()-began < time.Second
-		}}.run
-	}
-	require.Empty(t, test(t, withTTL("PX")).Findings)
-	require.Equal(t, []string{"implausible-ttl"}, test(t, withTTL("EX")).rules(rules.Warning))
-	require.Equal(t, []string{"expired-on-arrival"}, test(t, recipe{}.run).rules(rules.Warning))
-
-	raised := test(t, recipe{work: func(p proc) { p.Redis("EVAL", expireIfOwner, 1, key, p.Name(), 10_000_000) }}.run)
-	require.Contains(t, raised.rules(rules.Warning), "implausible-ttl")
-	require.Contains(t, raised.text, "for at most 2.8 h")
-
-	onPurpose := test(t, daily)
-	require.Equal(t, testreport.Pass, onPurpose.Status)
-	require.NotContains(t, onPurpose.rules(rules.Warning), "implausible-ttl")
+	raises := recipe.Job{Work: func(p proc) { p.Redis("EVAL", recipe.ExpireIfOwner, 1, recipe.Key, p.Name(), 10_000_000) }}
+	require.Contains(t, test(t, raises.Run).text, "for at most 2.8 h")
 }
 
 func TestDeploymentDecidesTheTable(t *testing.T) {
 	t.Parallel()
 	for persistence, want := range map[redis.Persistence][2]bool{redis.None: {true, true}, redis.EverySec: {false, true}, redis.Always: {false, false}} {
-		o := test(t, recipe{}.run, on(redis.SetNX{Persistence: persistence}))
+		o := test(t, recipe.Job{}.Run, on(redis.SetNX{Persistence: persistence}))
 		require.Equal(t, want, [2]bool{o.fault(t, "restart").TwoHolders, o.fault(t, "power-loss").TwoHolders}, persistence)
 	}
-	waits := recipe{acquire: func(p proc) bool { return setNX(p) && p.Redis("WAIT", 1, 100) == "1" }}
+	waits := recipe.Job{Acquire: func(p proc) bool { return recipe.SetNX(p) && p.Redis("WAIT", 1, 100) == "1" }}
 	for _, fault := range []string{"failover", "split-brain"} {
-		require.True(t, test(t, recipe{}.run, on(redis.SetNX{Replicas: 1})).fault(t, fault).TwoHolders)
-		require.False(t, test(t, waits.run, on(redis.SetNX{Replicas: 1})).fault(t, fault).TwoHolders)
+		require.True(t, test(t, recipe.Job{}.Run, on(redis.SetNX{Replicas: 1})).fault(t, fault).TwoHolders)
+		require.False(t, test(t, waits.Run, on(redis.SetNX{Replicas: 1})).fault(t, fault).TwoHolders)
 	}
-	require.True(t, test(t, waits.run, on(redis.SetNX{Replicas: 2})).fault(t, "failover").TwoHolders, "the other replica is promoted")
+	require.True(t, test(t, waits.Run, on(redis.SetNX{Replicas: 2})).fault(t, "failover").TwoHolders, "the other replica is promoted")
 }
 
 func TestData(t *testing.T) {
 	t.Parallel()
 	fenced := func(p proc) {
 		token := ""
-		recipe{
-			acquire: func(p proc) bool {
+		recipe.Job{
+			Acquire: func(p proc) bool {
 				token = p.Redis("EVAL", `if redis.call("set", KEYS[1], unpack(ARGV)) then return redis.call("incr", KEYS[2]) else return 0 end`,
-					2, key, key+":fence", p.Name(), "NX", "PX", 10000)
+					2, recipe.Key, recipe.Key+":fence", p.Name(), "NX", "PX", 10000)
 				return token != "0" && token != guesttest.Failed
 			},
-			work: func(p proc) { p.Sleep(time.Second); p.Post("api.example.com", "Fencing-Token: "+token+"\r\n") },
-		}.run(p)
+			Work: func(p proc) { p.Sleep(time.Second); p.Post("api.example.com", "Fencing-Token: "+token+"\r\n") },
+		}.Run(p)
 	}
 	checked := func(t *explore.Target) { t.Resources = []models.Resource{resource.Fenced("doc")} }
 	require.Equal(t, "overwritten", test(t, fenced).fault(t, "pause").Data)
 	require.Equal(t, "safe", test(t, fenced, checked).fault(t, "pause").Data)
-	require.Equal(t, "not tested", test(t, recipe{work: nothing}.run).fault(t, "pause").Data)
+	require.Equal(t, "not tested", test(t, recipe.Job{Work: recipe.Nothing}.Run).fault(t, "pause").Data)
 
 	guardedBy := func(condition string) guesttest.Program {
-		return recipe{work: func(p proc) {
+		return recipe.Job{Work: func(p proc) {
 			p.Sleep(time.Second)
-			p.Redis("EVAL", "if "+condition+` then redis.call("set", KEYS[2], ARGV[1]) end`, 2, key, "report", p.Name())
-		}}.run
+			p.Redis("EVAL", "if "+condition+` then redis.call("set", KEYS[2], ARGV[1]) end`, 2, recipe.Key, "report", p.Name())
+		}}.Run
 	}
 	require.Equal(t, "safe", test(t, guardedBy(`redis.call("get", KEYS[1]) == ARGV[1]`)).fault(t, "pause").Data)
 	require.Equal(t, "overwritten", test(t, guardedBy(`redis.call("get", KEYS[1])`)).fault(t, "pause").Data, "anyone's lock passes this guard")
 
-	both := recipe{work: func(p proc) { increment(p); p.Redis("INCR", "runs") }}
-	o := test(t, both.run)
+	both := recipe.Job{Work: func(p proc) { recipe.Increment(p); p.Redis("INCR", "runs") }}
+	o := test(t, both.Run)
 	require.Equal(t, []string{"account", "runs"}, o.Lock.Data)
 	require.Equal(t, "overwritten", o.fault(t, "pause").Data)
 	require.Equal(t, "overwritten", o.fault(t, "late-request").Data)
-	narrowed := test(t, both.run, func(t *explore.Target) { t.Program.Data = evidence.Patterns{"ru*"} })
+	narrowed := test(t, both.Run, func(t *explore.Target) { t.Program.Data = evidence.Patterns{"ru*"} })
 	require.Equal(t, "at risk", narrowed.fault(t, "pause").Data, "an increment loses no update")
 }
 
 func TestWhatCannotBeTestedDoesNotPass(t *testing.T) {
 	t.Parallel()
 	onLoss := func(f func(proc)) guesttest.Program {
-		return recipe{release: func(p proc) {
-			if p.Redis("EVAL", deleteIfOwner, 1, key, p.Name()) != "1" {
+		return recipe.Job{Release: func(p proc) {
+			if p.Redis("EVAL", recipe.DeleteIfOwner, 1, recipe.Key, p.Name()) != "1" {
 				f(p)
 			}
-		}}.run
+		}}.Run
 	}
 	runs := 0
 	for want, program := range map[string]guesttest.Program{
-		"the Redis command FCALL":      recipe{release: func(p proc) { p.Redis("FCALL", "unlock", 1, key) }}.run,
+		"the Redis command FCALL":      recipe.Job{Release: func(p proc) { p.Redis("FCALL", "unlock", 1, recipe.Key) }}.Run,
 		"the Redis command SPOP":       onLoss(func(p proc) { p.Redis("EVAL", `return redis.pcall("spop", "x")`, 0) }),
-		"db:3306 (MySQL)":              recipe{work: func(p proc) { p.Exchange("db:3306", "hello") }}.run,
+		"db:3306 (MySQL)":              recipe.Job{Work: func(p proc) { p.Exchange("db:3306", "hello") }}.Run,
 		"it loops for ever":            onLoss(func(p proc) { p.Exit(guest.Exit{Err: errors.New("it loops for ever")}) }),
 		"status 1. | no configuration": func(p proc) { p.Log("no configuration"); p.Exit(guest.Exit{Code: 1}) },
-		"it fails without any fault":   recipe{work: func(p proc) { p.Exit(guest.Exit{Code: 1}) }}.run,
+		"it fails without any fault":   recipe.Job{Work: func(p proc) { p.Exit(guest.Exit{Code: 1}) }}.Run,
 		"no second client contended":   func(p proc) { p.Redis("SET", "lock:"+p.Name(), 1, "NX", "PX", 10000); p.Sleep(time.Second) },
-		"could be the lock":            func(p proc) { setNX(p); p.Redis("SET", "lock:other", 1, "NX", "PX", 10000) },
-		"with the same inputs differ":  func(p proc) { runs++; p.Sleep(time.Duration(runs)); recipe{}.run(p) },
+		"could be the lock":            func(p proc) { recipe.SetNX(p); p.Redis("SET", "lock:other", 1, "NX", "PX", 10000) },
+		"with the same inputs differ":  func(p proc) { runs++; p.Sleep(time.Duration(runs)); recipe.Job{}.Run(p) },
 	} {
 		t.Run(want, func(t *testing.T) {
 			o := test(t, program)
@@ -353,14 +263,14 @@ func TestWhatCannotBeTestedDoesNotPass(t *testing.T) {
 
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	report, err := explore.Test(ctx, targetOf(recipe{}.run), explore.Options{})
+	report, err := explore.Test(ctx, targetOf(recipe.Job{}.Run), explore.Options{})
 	require.ErrorIs(t, err, context.Canceled)
 	require.Equal(t, testreport.Inconclusive, outcomeOf(t, report).Status)
 }
 
 func TestShardsAddUpToTheWhole(t *testing.T) {
 	t.Parallel()
-	target := targetOf(planted["plain DEL"].run)
+	target := targetOf(recipe.Job{Release: func(p proc) { p.Redis("DEL", recipe.Key) }}.Run)
 	tests := []explore.Options{{}}
 	if thorough.On() {
 		tests = append(tests, explore.Options{Together: 2, Profile: "everyday"})
@@ -381,9 +291,9 @@ func TestShardsAddUpToTheWhole(t *testing.T) {
 
 func TestSuspensionDuringTheWorkIsTried(t *testing.T) {
 	t.Parallel()
-	checksWallClock := recipe{acquire: func(p proc) bool {
+	checksWallClock := recipe.Job{Acquire: func(p proc) bool {
 		began := p.Wall()
-		return setNX(p) && p.Wall()-began < 10*time.Second
+		return recipe.SetNX(p) && p.Wall()-began < 10*time.Second
 	}}
-	require.Equal(t, "overwritten", test(t, checksWallClock.run).fault(t, "suspend").Data)
+	require.Equal(t, "overwritten", test(t, checksWallClock.Run).fault(t, "suspend").Data)
 }

@@ -5,13 +5,16 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"locksim/internal/testing/recipe"
 )
 
 // writeIfHeldBy works, and then writes on condition that the lock has a given owner.
 func writeIfHeldBy(p proc, owner string) {
 	p.Redis("GET", "report")
 	p.Sleep(time.Second)
-	p.Redis("EVAL", `if redis.call("get", KEYS[1]) == ARGV[1] then redis.call("set", KEYS[2], ARGV[2]) end`, 2, key, "report", owner, p.Name())
+	p.Redis("EVAL", `if redis.call("get", KEYS[1]) == ARGV[1] then redis.call("set", KEYS[2], ARGV[2]) end`,
+		2, recipe.Key, "report", owner, p.Name())
 }
 
 // After a wait, this program asks who the leader is and takes the answer for itself. A client that
@@ -20,19 +23,19 @@ func TestGuardByTheWrongLeaderIsNotSafe(t *testing.T) {
 	t.Parallel()
 	o := test(t, func(p proc) {
 		leader := p.Name()
-		recipe{
-			acquire: func(p proc) bool {
-				if setNX(p) {
+		recipe.Job{
+			Acquire: func(p proc) bool {
+				if recipe.SetNX(p) {
 					return true
 				}
-				if p.Sleep(2 * time.Second); !setNX(p) {
+				if p.Sleep(2 * time.Second); !recipe.SetNX(p) {
 					return false
 				}
-				leader = p.Redis("GET", key)
+				leader = p.Redis("GET", recipe.Key)
 				return true
 			},
-			work: func(p proc) { writeIfHeldBy(p, leader) },
-		}.run(p)
+			Work: func(p proc) { writeIfHeldBy(p, leader) },
+		}.Run(p)
 	})
 	require.Equal(t, "overwritten", o.fault(t, "pause").Data)
 	for _, f := range o.Faults {

@@ -1,14 +1,14 @@
 package rules
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"locksim/history"
 	"locksim/internal/harness/evidence"
 )
+
+// This file tells whose lock a request has interfered with.
 
 // victim returns the hold of someone else that an effect interferes with, or nil.
 func (run *Run) victim(r *evidence.Request, e evidence.Effect) *evidence.Hold {
@@ -40,65 +40,18 @@ func (run *Run) takesOverStale(r *evidence.Request, e evidence.Effect) bool {
 		return false
 	}
 	aged := e.Age >= time.Second || run.Lease > 0 && e.Age >= run.Lease/4
-	return slices.ContainsFunc(run.Faults, func(fault history.Event) bool {
-		return strings.HasPrefix(fault.Value, "clock") || aged && fault.Who != r.Client && fault.Peer != r.Client
+	return slices.ContainsFunc(run.Faults, func(f history.Event) bool {
+		return affectsClock(f) || aged && f.Who != r.Client && f.Peer != r.Client
 	})
 }
 
 // overwrites reports whether a request puts its own claim in the place of the one that it removes.
 func overwrites(r *evidence.Request, e evidence.Effect) bool {
-	return e.Kind == evidence.Remove && slices.ContainsFunc(r.Effects, func(x evidence.Effect) bool { return x.Kind == evidence.Grant && x.Key == e.Key })
+	grantsKey := func(x evidence.Effect) bool { return x.Kind == evidence.Grant && x.Key == e.Key }
+	return e.Kind == evidence.Remove && slices.ContainsFunc(r.Effects, grantsKey)
 }
 
 // renewsByOverwriting reports whether the sender overwrites a key that it believes it holds.
 func renewsByOverwriting(r *evidence.Request, e evidence.Effect) bool {
 	return overwrites(r, e) && r.Phase == evidence.Holding && r.Hold.Covers(e.Key)
-}
-
-func releasesForeignLock(run *Run) (found []Violation) {
-	for _, r := range run.Requests {
-		for _, e := range r.Effects {
-			if e.Kind != evidence.Remove || renewsByOverwriting(r, e) {
-				continue
-			}
-			h := run.victim(r, e)
-			if h == nil || run.takesOverStale(r, e) {
-				continue
-			}
-			verb, holder := "deletes", h.Client
-			if holder == r.Client {
-				holder = "another of its threads"
-			}
-			if overwrites(r, e) {
-				verb = "overwrites"
-			}
-			found = append(found, Violation{Request: r, Until: r.Executed,
-				Detail: fmt.Sprintf("%s %s %s while %s holds it.", r.Client, verb, e.Key, holder)})
-		}
-	}
-	return found
-}
-
-func renewsForeignLock(run *Run) (found []Violation) {
-	for _, r := range run.Requests {
-		// The holders of a shared key share its TTL.
-		sharesKey := slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool {
-			return e.Claim != nil && e.Claim.Client() == r.Client && !e.Claim.Counter
-		})
-		for _, e := range r.Effects {
-			if renewsByOverwriting(r, e) && run.victim(r, e) != nil && !run.takesOverStale(r, e) {
-				found = append(found, Violation{Request: r, Until: r.Executed,
-					Detail: fmt.Sprintf("The renewal of %s overwrites %s while %s holds it.", r.Client, e.Key, e.Claim.Client())})
-			}
-			// Giving a TTL to a key that has none repairs it.
-			if e.Kind != evidence.Renew || e.Expires == history.Forever || sharesKey {
-				continue
-			}
-			if h := run.victim(r, e); h != nil && !h.Shared && h.Permits <= 1 {
-				found = append(found, Violation{Request: r, Until: r.Executed,
-					Detail: fmt.Sprintf("%s changes the TTL of %s while %s holds it.", r.Client, e.Key, h.Client)})
-			}
-		}
-	}
-	return found
 }

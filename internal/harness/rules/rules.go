@@ -1,6 +1,10 @@
 // Package rules finds bugs in a user's lock code. Each rule is a pure function
 // of one recorded run. Rules look at effects on the server and never at command
 // text, so they hold for scripts, hashes and unknown libraries.
+//
+// Each rule has a file of its name, with its declaration and its check, and a
+// test file with planted bugs and their correct twins. To add a rule, write both,
+// list them in [All] and in rules_test.go, and run go test ./docs -update.
 package rules
 
 import (
@@ -20,13 +24,23 @@ const (
 	Warning Level = "warning"
 )
 
-// Rule is one kind of bug.
+// Rule is one kind of bug. Its texts are plain text.
 type Rule struct {
+	// Name is how --allow, --show and the reports refer to the rule.
 	Name  string
 	Level Level
-	// Summary states the bug, and Fix its usual remedy.
-	Summary, Fix string
-	check        func(*Run) []Violation
+	// Summary states the bug in a few words, as the message of a finding.
+	Summary string
+	// Doc says exactly when the rule is broken, and then what it accepts. Blank
+	// lines separate its paragraphs.
+	Doc string
+	// Causes lists the mistakes that typically break it.
+	Causes []string
+	// Fix is the usual remedy. A lock's [evidence.Traits] may have a better one.
+	Fix string
+
+	// check returns the violations in a run, without their Rule.
+	check func(*Run) []Violation
 }
 
 // The names of the rules that other packages refer to.
@@ -39,57 +53,23 @@ const (
 // All returns the rules, in the order in which findings are reported.
 func All() []Rule {
 	return []Rule{
-		{"works-without-lock", Error, "the program works without holding the lock",
-			"treat an error, a timeout and a refusal alike as \"not acquired\", and finish all writes before the release.",
-			worksWithoutLock},
-		{OverlapWithoutFault, Error, "two clients hold the lock without any fault",
-			"acquire in one atomic step (SET NX PX, or a conditional UPDATE), and make the TTL outlast the work or renew it. Check the TTL's unit.",
-			overlapWithoutFault},
-		{ReleasesForeignLock, Error, "deletes another client's lock",
-			"use a unique token, and compare and delete in one atomic step (a Lua script, DELEX IFEQ, or WHERE owner = $1).",
-			releasesForeignLock},
-		{"renews-foreign-lock", Error, "renews another client's lock",
-			"use a unique token, and compare and renew in one atomic step (a Lua script, SET IFEQ, or WHERE owner = $1).",
-			renewsForeignLock},
-		{"never-expires", Error, "a dead client can block the lock for ever",
-			"set the key and its TTL in one command (SET NX PX), and keep the TTL in every later write.",
-			neverExpires},
-		{"ignores-lost-lock", Error, "writes go on after the lock is lost",
-			"cancel the work when a renewal is refused. After a renewal error, retry or cancel.",
-			ignoresLostLock},
-		{OutlivesLease, Error, "the holder works on after its lease is over",
-			"end the work as soon as the client library gives up the lease, and before any release.",
-			outlivesLease},
-		{"shared-session", Error, "two mutexes share a session and do not exclude each other",
-			"give each contender a session of its own, or take a local mutex first.",
-			sharedSession},
-		{"release-not-sent", Error, "the release does not free the lock",
-			"release with the key and token of the acquire, and with a context that is not cancelled (context.WithoutCancel).",
-			releaseNotSent},
-		{"renews-after-release", Error, "renewal goes on after the release",
-			"stop the renewal loop before the release, also when the release fails.",
-			renewsAfterRelease},
-		{"releases-on-wrong-connection", Error, "the release uses another connection than the acquire",
-			"take one connection out of the pool and keep it from acquire to release, or use a lock that ends with the transaction.",
-			releasesOnWrongConnection},
-		{"works-after-reconnect", Error, "work goes on after the lock's connection is lost",
-			"do the protected work on the connection that holds the lock, and stop when that connection fails.",
-			worksAfterReconnect},
-		{"expires-by-client-clock", Error, "a client's clock decides when the lease expires",
-			"compute and compare the expiry on the server (now() in SQL), and pass only the duration.",
-			expiresByClientClock},
-		{"lost-update", Error, "a write overwrites an update that it has not seen",
-			"read under the lock or with SELECT ... FOR UPDATE, compute the value in the UPDATE, or check a version in its WHERE clause.",
-			lostUpdate},
-		{"breaks-invariant", Error, "the data breaks your invariant",
-			"make related writes in one transaction, and let the database check each of them (a version, a fencing token or a constraint).",
-			breaksInvariant},
-		{"expired-on-arrival", Warning, "acquire can return an expired lock",
-			"read a monotonic clock before each attempt, and stop the work once the TTL has passed since then.",
-			expiredOnArrival},
-		{"implausible-ttl", Warning, "the TTL is far longer than the work",
-			"check the TTL's unit (EX takes seconds, PX milliseconds), or use a short TTL and renew it.",
-			implausibleTTL},
+		worksWithoutLock,
+		overlapWithoutFault,
+		releasesForeignLock,
+		renewsForeignLock,
+		neverExpires,
+		ignoresLostLock,
+		outlivesLease,
+		sharedSession,
+		releaseNotSent,
+		renewsAfterRelease,
+		releasesOnWrongConnection,
+		worksAfterReconnect,
+		expiresByClientClock,
+		lostUpdate,
+		breaksInvariant,
+		expiredOnArrival,
+		implausibleTTL,
 	}
 }
 

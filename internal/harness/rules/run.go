@@ -11,13 +11,6 @@ import (
 	"locksim/internal/harness/evidence"
 )
 
-// grace is how long a concurrent thread may take to notice that the lock was
-// lost or released. What it sends within that time was already under way.
-const grace = 50 * time.Millisecond
-
-// maxBackoff is the longest that a library is taken to wait before it retries a request.
-const maxBackoff = 10 * time.Second
-
 // Baseline is what a program does when it runs alone and without faults.
 type Baseline struct {
 	// LockKeys matches the keys that serve as locks.
@@ -137,6 +130,10 @@ func (run *Run) HeldUntil(h *evidence.Hold) time.Duration {
 // Overlap is a hold that began while an earlier one should have excluded it.
 type Overlap struct{ Earlier, Later *evidence.Hold }
 
+// MayBeShared reports whether the server had both holders in one key, as it has
+// with a read-write lock or a semaphore.
+func (o Overlap) MayBeShared() bool { return len(o.Later.Claims) > 0 && o.Later.Claims[0].Joined }
+
 // Overlaps returns the violations of mutual exclusion.
 func (run *Run) Overlaps() []Overlap {
 	var overlaps []Overlap
@@ -157,55 +154,6 @@ func (run *Run) Overlaps() []Overlap {
 		}
 	}
 	return overlaps
-}
-
-// runningTime returns how long a client ran between two moments, pauses left out.
-func (run *Run) runningTime(client string, from, to evidence.Moment) time.Duration {
-	total, pausedAt := to.At-from.At, time.Duration(0)
-	for _, e := range run.Faults {
-		switch {
-		case e.Who != client || !strings.HasPrefix(e.Value, "pause"):
-		case e.Kind == history.Fault:
-			pausedAt = e.At
-		default:
-			total -= max(0, min(to.At, e.At)-max(from.At, pausedAt))
-		}
-	}
-	return total
-}
-
-// follows reports whether a request was sent in the knowledge of something that
-// a thread learned at a moment: by that thread, or after the grace period.
-func (run *Run) follows(r *evidence.Request, thread uint64, m evidence.Moment) bool {
-	return m.Before(r.Sent) && (thread != 0 && r.Caller.Thread == thread || run.runningTime(r.Client, m, r.Sent) > grace)
-}
-
-// reactsTo reports whether a request is an event loop's direct reaction to the
-// reply to another. That is known only if no other call got a reply at that instant.
-func (run *Run) reactsTo(r, cause *evidence.Request) bool {
-	justReceived := func(q *evidence.Request) bool {
-		return q.Client == r.Client && q.Received.At == r.Sent.At && q.Received.Before(r.Sent)
-	}
-	return r.Caller.Reaction && justReceived(cause) && !slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool {
-		return justReceived(q) && !slices.Equal(q.Caller.Stack, cause.Caller.Stack)
-	})
-}
-
-// callOf returns the first request of the call that has led to r. A library may
-// connect, or retry, long after the program has decided to send something.
-func (run *Run) callOf(r *evidence.Request) *evidence.Request {
-	first := r
-	for _, q := range slices.Backward(run.Requests) {
-		if q.Client != r.Client || !q.Sent.Before(r.Sent) || q.Caller.Thread != r.Caller.Thread || !slices.Equal(q.Caller.Stack, r.Caller.Stack) {
-			continue
-		}
-		completed := len(q.Effects) > 0 && q.Received.Happened()
-		if completed || first.Sent.At-max(q.Received.At, q.Abandoned.At) > maxBackoff {
-			break
-		}
-		first = q
-	}
-	return first
 }
 
 // atAcquire returns a violation that blames the request that acquired a hold.

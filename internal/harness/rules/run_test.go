@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 )
 
@@ -20,11 +21,12 @@ func pausedWriter(ttl time.Duration, effect evidence.Effect) (*Run, *evidence.Ho
 	claim := &evidence.Claim{Key: "lock", Request: &evidence.Request{Client: "c1", Executed: at(1)}}
 	claim.SetTTL(time.Second, ttl)
 	hold := &evidence.Hold{Client: "c1", From: at(1), Claims: []*evidence.Claim{claim}}
-	write := &evidence.Request{Client: "c1", Shape: "write", Hold: hold, Sent: at(20), Executed: at(21), Received: at(22), Effects: []evidence.Effect{effect}}
+	write := &evidence.Request{Client: "c1", Shape: "write", Hold: hold, Sent: at(20), Executed: at(21), Received: at(22),
+		Effects: []evidence.Effect{effect}}
 	return &Run{
 		Log:      &evidence.Log{Holds: []*evidence.Hold{hold}, Requests: []*evidence.Request{write}},
 		Baseline: &Baseline{Protected: map[string]bool{"write": true}},
-		Faults:   []history.Event{{Kind: history.Fault, Who: "c1", Value: "pause c1 gc 18s"}},
+		Faults:   []history.Event{{Kind: history.Fault, Who: "c1", Value: fault.Pause("c1", fault.GC, 18*time.Second).String()}},
 		End:      time.Minute,
 	}, hold
 }
@@ -43,6 +45,6 @@ func TestLostUpdateIsABugUnlessTheLockFailed(t *testing.T) {
 	for ttl, violations := range map[time.Duration]int{time.Minute: 1, 10 * time.Second: 0} {
 		run, hold := pausedWriter(ttl, outdated)
 		hold.To = at(23)
-		require.Len(t, lostUpdate(run), violations, ttl)
+		require.Len(t, checkLostUpdate(run), violations, ttl)
 	}
 }

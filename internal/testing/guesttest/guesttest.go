@@ -5,6 +5,7 @@ package guesttest
 import (
 	"crypto/sha256"
 	"fmt"
+	"path"
 	"runtime"
 	"strings"
 	"time"
@@ -49,12 +50,12 @@ type Process struct {
 	conns map[string]guest.Conn
 }
 
-// caller returns the frames in test files.
+// caller returns the frames of the program: those in test files and in package recipe.
 func caller() guest.Caller {
 	from, pcs := guest.Caller{Thread: 1}, make([]uintptr, 8)
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs)])
 	for frame, more := frames.Next(); more; frame, more = frames.Next() {
-		if strings.HasSuffix(frame.File, "_test.go") {
+		if strings.HasSuffix(frame.File, "_test.go") || path.Base(path.Dir(frame.File)) == "recipe" {
 			from.Stack = append(from.Stack, guest.Site{File: frame.File, Line: frame.Line})
 		}
 	}

@@ -7,17 +7,18 @@ import (
 	"locksim/internal/harness/evidence"
 )
 
-func releasesOnWrongConnection(run *Run) (found []Violation) {
-	for _, r := range run.Requests {
-		if r.Misdirected != nil {
-			found = append(found, Violation{Request: r, Until: r.Executed, Detail: fmt.Sprintf(
-				"%s releases %s on a connection that has not acquired it. Such a release fails, and a lock lasts until its own connection closes.", r.Client, r.Misdirected.Key)})
-		}
-	}
-	return found
+var worksAfterReconnect = Rule{
+	Name:    "works-after-reconnect",
+	Level:   Error,
+	Summary: "work goes on after the lock's connection is lost",
+	Doc: `The connection that held the lock is gone, the program goes on over a new one, and a
+protected write is accepted.`,
+	Causes: []string{"a pool that reconnects silently"},
+	Fix:    "do the protected work on the connection that holds the lock, and stop when that connection fails.",
+	check:  checkWorksAfterReconnect,
 }
 
-func worksAfterReconnect(run *Run) (found []Violation) {
+func checkWorksAfterReconnect(run *Run) (found []Violation) {
 	for _, h := range run.Holds {
 		if !h.Granted || h.Traits().Expiry != evidence.SessionEnd {
 			continue

@@ -8,9 +8,22 @@ import (
 	"locksim/internal/harness/evidence"
 )
 
-// The rules in this file apply to leases that a library renews.
+var outlivesLease = Rule{
+	Name:    OutlivesLease,
+	Level:   Error,
+	Summary: "the holder works on after its lease is over",
+	Doc: `A protected write is accepted after the client has run for a whole TTL without a renewal, or
+has released the lease. Without data, the markers count instead. Time in which the client is
+paused does not count.
 
-func outlivesLease(run *Run) (found []Violation) {
+The rule applies where the client library renews the lease and reports its loss, even during
+a partition, as those of Kubernetes and etcd do.`,
+	Causes: []string{"an ignored context or Session.Done", "ReleaseOnCancel"},
+	Fix:    "end the work as soon as the client library gives up the lease, and before any release.",
+	check:  checkOutlivesLease,
+}
+
+func checkOutlivesLease(run *Run) (found []Violation) {
 	for _, h := range run.Holds {
 		if !h.Traits().LibraryRenews || h.TTL == 0 {
 			continue
@@ -19,7 +32,8 @@ func outlivesLease(run *Run) (found []Violation) {
 		for _, act := range run.actsOf(h) {
 			reason := run.overdue(h, act.Until)
 			rival := slices.IndexFunc(run.Holds, func(other *evidence.Hold) bool {
-				return reason != "" && other.Client != h.Client && other.Lock == h.Lock && h.From.Before(other.From) && other.From.Before(act.Until)
+				contends := other.Client != h.Client && other.Lock == h.Lock
+				return reason != "" && contends && h.From.Before(other.From) && other.From.Before(act.Until)
 			})
 			if rival >= 0 {
 				reason += ", and " + run.Holds[rival].Client + " has taken over"
@@ -86,39 +100,4 @@ func (run *Run) overdue(h *evidence.Hold, now evidence.Moment) string {
 		return fmt.Sprintf("%s after the last renewal of its %s lease", Duration(now.At-confirmed.At), Duration(h.TTL))
 	}
 	return ""
-}
-
-func sharedSession(run *Run) (found []Violation) {
-	if len(run.Faults) > 0 { // After a fault, the second acquire may be a retry.
-		return nil
-	}
-	for _, r := range run.Requests {
-		if adoptsForeignKey(r) {
-			found = append(found, Violation{Request: r, Until: r.Executed, Detail: fmt.Sprintf(
-				"Two threads of %s acquire %s through one session. They get the same key, so neither waits for the other.", r.Client, r.Keys[0])})
-		}
-	}
-	return found
-}
-
-// adoptsForeignKey reports whether an acquire took another thread's key as its own.
-func adoptsForeignKey(r *evidence.Request) bool {
-	first := r.Adopts
-	return first != nil && !first.Abandoned.Happened() && (first.Caller.Thread != r.Caller.Thread || r.Sent.Before(first.Received))
-}
-
-// sharesSession reports whether a hold's client acquires its lock twice through one session.
-func (run *Run) sharesSession(h *evidence.Hold) bool {
-	return slices.ContainsFunc(run.Requests, func(r *evidence.Request) bool {
-		return adoptsForeignKey(r) && r.Client == h.Client && h.Concerns(r)
-	})
-}
-
-// keptAliveUnused reports whether a library's renewal extends a lease that the
-// program has long released. The library rightly runs until it is closed.
-func (run *Run) keptAliveUnused(r *evidence.Request, h *evidence.Hold) bool {
-	reused := slices.ContainsFunc(run.Holds, func(later *evidence.Hold) bool {
-		return h.To.Before(later.From) && slices.Contains(later.Claims, h.Claims[0])
-	})
-	return !reused && h.Affected(r, evidence.Renew) && run.runningTime(h.Client, h.To, r.Sent) > 2*h.TTL
 }

@@ -1,0 +1,40 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+)
+
+var expiredOnArrival = Rule{
+	Name:    "expired-on-arrival",
+	Level:   Warning,
+	Summary: "acquire can return an expired lock",
+	Doc: `The TTL is over when the acquire returns, and the program goes on.
+
+Runs with a clock fault or a suspended machine do not count, because no check in the program
+would help there.`,
+	Causes: []string{"a pause during the acquire"},
+	Fix:    "read a monotonic clock before each attempt, and stop the work once the TTL has passed since then.",
+	check:  checkExpiredOnArrival,
+}
+
+func checkExpiredOnArrival(run *Run) (found []Violation) {
+	// The fix would not help where a clock jumps, or stops with its machine.
+	if slices.ContainsFunc(run.Faults, affectsClock) || slices.ContainsFunc(run.Faults, isSuspension) {
+		return nil
+	}
+	for _, h := range run.Holds {
+		if !h.ExpiredOnArrival || h.Traits().LibraryRenews { // The library hides when the lease began.
+			continue
+		}
+		v := run.atAcquire(h, fmt.Sprintf("The acquire of %s returns after its TTL of %s has passed, and %s goes on as the holder.",
+			h.Client, Duration(h.TTL), h.Client))
+		if writes := run.Writes(h); len(writes) > 0 {
+			v.Until = writes[0].Executed
+		} else if h.Acquired == nil || run.HeldUntil(h) <= h.From.At+grace {
+			continue
+		}
+		found = append(found, v)
+	}
+	return found
+}

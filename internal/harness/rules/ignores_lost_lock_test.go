@@ -1,0 +1,58 @@
+package rules_test
+
+import (
+	"time"
+
+	"locksim/internal/harness/guest"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+)
+
+var ignoresLostLockCases = cases{
+	bugs: map[string]example{
+		"refusal ignored": program{job: recipe.Job{Work: recipe.InSteps(func(p proc) bool {
+			return p.Redis("EVAL", recipe.ExpireIfOwner, 1, recipe.Key, p.Name(), 10000) != guesttest.Failed // BUG refusal ignored
+		})}},
+		"reaction to a refusal": program{main: writesAfterRenewal(true)},
+	},
+	twins: map[string]example{
+		"refusal heeded":             program{job: recipe.Job{Work: recipe.InSteps(recipe.Renew)}},
+		"callback already under way": program{main: writesAfterRenewal(false)},
+	},
+}
+
+// writesAfterRenewal returns a program on an event loop. Its write comes either
+// from the callback of the renewal, or from another that gets the grace period.
+func writesAfterRenewal(reaction bool) guesttest.Program {
+	return func(p proc) {
+		p.Host = eventLoop{p.Host, reaction}
+		recipe.Job{Work: func(p proc) {
+			p.Sleep(time.Second)
+			p.Redis("EVAL", recipe.ExpireIfOwner, 1, recipe.Key, p.Name(), 10000) // BUG reaction to a refusal
+			p.Post("doc")
+		}}.Run(p)
+	}
+}
+
+// eventLoop is the host of a runtime that has no thread ids.
+type eventLoop struct {
+	guest.Host
+	reaction bool
+}
+
+func (h eventLoop) Print(data []byte, from guest.Caller) {
+	h.Host.Print(data, guest.Caller{Stack: from.Stack})
+}
+
+func (h eventLoop) Dial(address string) guest.Conn {
+	return eventLoopConn{h.Host.Dial(address), h.reaction}
+}
+
+type eventLoopConn struct {
+	guest.Conn
+	reaction bool
+}
+
+func (c eventLoopConn) Write(data []byte, from guest.Caller) error {
+	return c.Conn.Write(data, guest.Caller{Stack: from.Stack, Reaction: c.reaction})
+}

@@ -1,0 +1,43 @@
+package rules
+
+import (
+	"fmt"
+	"time"
+)
+
+var implausibleTTL = Rule{
+	Name:    "implausible-ttl",
+	Level:   Warning,
+	Summary: "the TTL is far longer than the work",
+	Doc: `A lock that is released has a TTL of over 15 minutes and 100 times the work. Or renewal more
+than quadruples the TTL.
+
+A key that is left to expire on purpose may have any TTL.`,
+	Causes: []string{"milliseconds given to EX"},
+	Fix:    "check the TTL's unit (EX takes seconds, PX milliseconds), or use a short TTL and renew it.",
+	check:  checkImplausibleTTL,
+}
+
+// longTTL is the TTL beyond which a key is more a record than a lease.
+const longTTL = 15 * time.Minute
+
+func checkImplausibleTTL(run *Run) (found []Violation) {
+	for _, h := range run.Holds {
+		if len(run.Faults) > 0 || !h.Granted {
+			continue
+		}
+		claim, work := h.Claims[0], h.To.At-h.From.At
+		v := Violation{Request: claim.Refresh, Until: claim.Refresh.Executed}
+		switch {
+		case h.To.Happened() && claim.Surrendered() && h.TTL > max(longTTL, 100*work):
+			v.Detail, v.Until = fmt.Sprintf("The TTL is %s for %s of work.", Duration(h.TTL), Duration(work)), h.To
+		case h.TTL > 0 && claim.TTL > 4*h.TTL && claim.Refresh.Sent.Before(h.To):
+			v.Detail = fmt.Sprintf("The lock is acquired for %s, but renewal raises its TTL to %s.", Duration(h.TTL), Duration(claim.TTL))
+		default:
+			continue
+		}
+		v.Detail += " A dead holder blocks everyone for that long."
+		found = append(found, v)
+	}
+	return found
+}

@@ -1,0 +1,17 @@
+package rules_test
+
+import "locksim/internal/testing/recipe"
+
+var neverExpiresCases = cases{
+	bugs: map[string]example{
+		"SETNX then EXPIRE": program{profile: "everyday", job: recipe.Job{Acquire: func(p proc) bool {
+			return p.Redis("SETNX", recipe.Key, p.Name()) == "1" && recipe.Renew(p) // BUG SETNX then EXPIRE
+		}}},
+		"renewal drops the TTL": program{profile: "everyday", job: recipe.Job{Work: recipe.InSteps(func(p proc) bool {
+			return p.Redis("SET", recipe.Key, p.Name(), "IFEQ", p.Name()) == "OK" // BUG renewal drops the TTL
+		})}},
+	},
+	twins: map[string]example{
+		"SET NX PX": program{profile: "everyday", job: recipe.Job{Acquire: recipe.SetNX}},
+	},
+}

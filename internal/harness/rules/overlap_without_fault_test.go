@@ -1,0 +1,44 @@
+package rules_test
+
+import (
+	"time"
+
+	"locksim/internal/testing/recipe"
+)
+
+var overlapWithoutFaultCases = cases{
+	bugs: map[string]example{
+		"short TTL": program{job: recipe.Job{Acquire: func(p proc) bool {
+			return p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 900) == "OK" // BUG short TTL
+		}}},
+		"GET then SET": program{job: recipe.Job{Acquire: func(p proc) bool {
+			return p.Redis("GET", recipe.Key) == "nil" &&
+				p.Redis("SET", recipe.Key, p.Name(), "PX", 10000) == "OK" // BUG GET then SET
+		}}},
+		"one permit too many": blaming{`"EVAL", script`, program{
+			job: recipe.Job{Acquire: recipe.Enter(3), Release: recipe.Leave, Fields: "permits=2"},
+		}},
+		"undeclared semaphore":         blaming{`"EVAL", script`, program{job: semaphore("")}},
+		"inner release frees the lock": blaming{`DeleteIfOwner`, program{job: reentrant(recipe.Unlock)}},
+	},
+	twins: map[string]example{
+		"two permits":                  program{job: semaphore("permits=2")},
+		"readers":                      program{job: semaphore("mode=read")},
+		"inner release keeps the lock": program{job: reentrant(recipe.Nothing)},
+	},
+}
+
+func idle(p proc) { p.Sleep(time.Second) }
+
+// semaphore returns a job whose lock admits two holders.
+func semaphore(fields string) recipe.Job {
+	return recipe.Job{Acquire: recipe.Enter(2), Work: idle, Release: recipe.Leave, Fields: fields}
+}
+
+// reentrant returns a job that acquires its lock a second time.
+func reentrant(innerRelease func(proc)) recipe.Job {
+	return recipe.Job{Work: func(p proc) {
+		recipe.Job{Acquire: recipe.Renew, Release: innerRelease}.Run(p)
+		idle(p)
+	}}
+}

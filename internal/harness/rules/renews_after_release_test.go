@@ -1,0 +1,34 @@
+package rules_test
+
+import (
+	"strings"
+	"time"
+
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+)
+
+var renewsAfterReleaseCases = cases{
+	bugs: map[string]example{
+		"leaked renewal": program{needsMarkers: true, job: recipe.Job{After: func(p proc) {
+			p.Sleep(3 * time.Second)
+			p.Redis("EVAL", recipe.ExpireIfOwner, 1, recipe.Key, p.Name(), 10000) // BUG leaked renewal
+		}}},
+		"endless renewal after an error": blaming{"ExpireIfOwner", program{main: lingering(-1)}},
+	},
+	twins: map[string]example{
+		"bounded renewal after an error": program{main: lingering(10)},
+	},
+}
+
+// lingering returns a job that goes on renewing when its write has failed, so many
+// times or for ever if that is -1.
+func lingering(renewals int) guesttest.Program {
+	return recipe.Job{Work: func(p proc) {
+		if strings.Contains(p.Post("doc"), "503") {
+			for i := 0; i != renewals && recipe.Renew(p); i++ {
+				p.Sleep(3 * time.Second)
+			}
+		}
+	}}.Run
+}
