@@ -1,0 +1,84 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/testing/released"
+	"locksim/scenarios"
+	"locksim/trial"
+)
+
+// These tests use the files of 5dc75cf. Those that run its programs are in the
+// suites for the interpreters and for PostgreSQL.
+
+// outputWithCode runs simrun, requires an exit code, and returns what it has printed.
+func outputWithCode(t *testing.T, want int, args ...string) string {
+	t.Helper()
+	out := &canceling{then: func() error { return nil }}
+	code, said := call(t.Context(), out, args...)
+	require.Equal(t, want, code, "simrun %q: %s", args, said)
+	return out.text.String()
+}
+
+func TestReleasedFlagsExist(t *testing.T) {
+	listed := regexp.MustCompile(`(?m)^ +(?:-\w, )?(--[\w-]+)`)
+	for line := range strings.Lines(string(released.Read(t, "flags.txt"))) {
+		command, flags, _ := strings.Cut(line, "\t")
+		help := outputWithCode(t, 0, append(strings.Fields(command), "--help")...)
+		today := []string{}
+		for _, match := range listed.FindAllStringSubmatch(help, -1) {
+			today = append(today, match[1])
+		}
+		assert.Subset(t, today, strings.Fields(flags), "simrun %s", command)
+	}
+}
+
+func TestReleasedRunKeepsItsJSONAndTrace(t *testing.T) {
+	trace := filepath.Join(t.TempDir(), "trace.jsonl")
+	released.AssertJSON(t, "run.json", outputWithCode(t, 0, "run", "redlock-restart", "--format", "json", "--trace", trace))
+	written, err := os.ReadFile(trace)
+	require.NoError(t, err)
+	require.Equal(t, string(released.Read(t, "trace.jsonl")), string(written))
+}
+
+func TestReleasedTraceIsChecked(t *testing.T) {
+	trace := filepath.Join(released.Copy(t), "trace.jsonl")
+	require.Contains(t, outputWithCode(t, 1, "check", trace), "overlapping for 7.888 s")
+}
+
+func TestReleasedShardsMergeToTheReleasedResult(t *testing.T) {
+	parts, junit := filepath.Join(released.Copy(t), "parts"), filepath.Join(t.TempDir(), "junit.xml")
+	released.AssertJSON(t, "test.json", outputWithCode(t, 1, "merge", parts, "--format", "json", "--junit", junit))
+	released.AssertJUnit(t, junit)
+}
+
+// namedProgram is a program that cannot run.
+type namedProgram struct {
+	trial.Program
+	name string
+}
+
+func (p namedProgram) Name() string { return p.name }
+
+func TestReleasedSavedRunsOpen(t *testing.T) {
+	unloaded := func(name string) (trial.Program, error) { return namedProgram{name: name}, nil }
+	for name, resources := range map[string][]string{"saved-python.txt": {"doc"}, "saved-postgres.txt": {"doc", "postgres"}} {
+		saved, err := scenarios.Read(name, string(released.Read(t, name)), unloaded)
+		require.NoError(t, err)
+		spec, err := saved[0].Spec(0)
+		require.NoError(t, err, name)
+		var names []string
+		for _, resource := range spec.Cast.Resources {
+			names = append(names, resource.Name())
+		}
+		require.Equal(t, resources, names)
+		require.Len(t, spec.Cast.Programs, 1, name)
+	}
+}
