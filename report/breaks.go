@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
 	"locksim/models"
 	"locksim/search"
 	"locksim/tell"
@@ -25,9 +27,9 @@ func Breaks(w io.Writer, t *search.Table, about models.About, taken string, o Op
 // FaultTable returns the content of [Breaks], which the text, HTML and JSON forms share.
 func FaultTable(t *search.Table, about models.About, taken string) *web.FaultTable {
 	b := newBreaks(t, about)
-	table := &web.FaultTable{Conclusion: b.conclusion(), Notes: b.notes()}
+	table := &experiment.Table{Conclusion: b.conclusion(), Notes: b.notes()}
 	for i, r := range b.rows {
-		table.Faults = append(table.Faults, web.Fault{
+		table.Faults = append(table.Faults, experiment.Row{
 			Number: i + 1, Text: capitalize(r.text), Anchor: r.dangers[0], Inherent: r.common, TwoHolders: r.two(), Data: b.data(&r),
 		})
 	}
@@ -81,6 +83,9 @@ func newBreaks(t *search.Table, about models.About) *breaks {
 	return b
 }
 
+// of returns the answer about a class of fault.
+func (b *breaks) of(class *experiment.Class) search.Answer { return b.t.Of(class.Break.ID) }
+
 // breakRow is one line of the table: dangers that come to the same.
 type breakRow struct {
 	dangers []string
@@ -131,61 +136,28 @@ func limit(d time.Duration) string {
 	return about((d + min(d/200, unit/2)).Truncate(unit))
 }
 
-// sayings describe each fault. row is its table row, where % stands for the server, and short
-// is its name in a list. both replaces row if the next fault has the same effect, and bare
-// replaces it if the lock must be held on a bare majority of # servers.
-var sayings = []struct{ danger, row, short, both, bare string }{
-	{"race", "two clients acquire concurrently", "concurrent acquires", "", ""},
-	{"reset", "the holder's connection is reset", "connection reset", "", ""},
-	{"asking", "the client is paused during acquire", "pause during acquire", "", ""},
-	{"pause", "the holder is paused (GC, VM)", "holder pause", "the holder is paused (GC, VM)", ""},
-	{"suspend", "the holder's machine is suspended", "holder suspend", "", ""},
-	{"restart", "% restarts", "server restart", "% restarts", "one node of a #-node majority restarts empty"},
-	{"power", "% loses power", "power loss on one server", "", "one node of a #-node majority loses power"},
-	{"rolling", "all nodes restart without data, one by one", "rolling restart", "all nodes restart without their data", ""},
-	{"blackout", "all nodes lose power at once", "power loss on all servers", "", ""},
-	{"failover", "a failover occurs", "failover", "", ""},
-	{"replaced", "% is partitioned and replaced (split brain)", "split brain", "", ""},
-	{"unreachable", "the holder is partitioned", "holder partition", "", ""},
-	{"hang", "% hangs or is down", "server hang", "", "one node of a #-node majority hangs"},
-	{"cut", "% is partitioned from the others", "partition between servers", "", ""},
-	{"late", "a timed-out write reaches the database late", "delayed write", "", ""},
-	{"full", "% runs out of memory", "server out of memory", "", "one node of a #-node majority runs out of memory"},
-	{"ahead", "%'s clock jumps ahead", "server clock jump ahead", "", "one clock in a #-node majority jumps ahead"},
-	{"back", "%'s clock jumps back", "server clock jump back", "", "one clock in a #-node majority jumps back"},
-	{"my-ahead", "the holder's clock jumps ahead", "holder clock jump ahead", "", ""},
-	{"my-back", "the holder's clock jumps back", "holder clock jump back", "", ""},
-	{"drift", "clocks drift apart", "clock drift up to 50\u00a0%", "", ""},
-}
-
-// outageSayings replace the row of a fault that does harm only if it lasts.
-var outageSayings = map[string]string{
-	"restart":  "% is down",
-	"rolling":  "all nodes restart one by one, each down",
-	"failover": "a failover leaves no primary",
-}
-
 // merge makes the rows, in the order of the answers.
 func (b *breaks) merge() []breakRow {
 	var rows []breakRow
 	skip := ""
-	for i, s := range sayings {
-		a := b.t.Of(s.danger)
-		if !a.Harmful() || s.danger == skip {
+	classes := experiment.BreakRows()
+	for i, class := range classes {
+		a, words := b.of(class), class.Break
+		if !a.Harmful() || a.Name == skip {
 			continue
 		}
-		r := breakRow{dangers: []string{s.danger}, text: s.row, common: slices.Contains(b.t.Common, s.danger), Answer: a}
-		if s.both != "" {
-			if next := b.t.Of(sayings[i+1].danger); b.same(&a, &next) {
-				r.text, skip = s.both, next.Name
+		r := breakRow{dangers: []string{a.Name}, text: words.Text, common: slices.Contains(b.t.Common, a.Name), Answer: a}
+		if words.WithNext != "" {
+			if next := b.of(classes[i+1]); b.same(&a, &next) {
+				r.text, skip = words.WithNext, next.Name
 				r.dangers = append(r.dangers, skip)
 			}
 		}
 		if a.Bare > 0 {
-			r.text = strings.ReplaceAll(s.bare, "#", fmt.Sprint(a.Bare))
+			r.text = strings.ReplaceAll(words.OnBareMajority, "#", fmt.Sprint(a.Bare))
 		}
 		if a.Sized {
-			r.text = cmp.Or(outageSayings[a.Name], r.text)
+			r.text = cmp.Or(words.AsOutage, r.text)
 		}
 		r.text = strings.ReplaceAll(r.text, "% restarts", b.about.Server+" "+cmp.Or(b.about.Crash, "restarts"))
 		r.text = strings.ReplaceAll(r.text, "%", b.about.Server) + b.from(&a)
@@ -206,14 +178,14 @@ func (b *breaks) from(a *search.Answer) string {
 	if !l.Yes {
 		l = a.Data
 	}
-	switch when := b.t.Until(&l); {
-	case a.Name == "late":
+	switch class, when := experiment.ByBreakID(a.Name), b.t.Until(&l); {
+	case class == experiment.LateMessage:
 		return ""
 	case a.Partitioned:
-		return fmt.Sprintf(" by over %.1f\u00a0%% while the holder is partitioned", float64(l.Size)/1e7)
-	case a.Name == "drift":
-		return fmt.Sprintf(" by over %.1f %%", float64(l.Size)/1e7)
-	case strings.HasSuffix(a.Name, "ahead") || strings.HasSuffix(a.Name, "back"):
+		return fmt.Sprintf(" by over %.1f\u00a0%% while the holder is partitioned", float64(l.Size)/fault.Percent)
+	case class == experiment.Drift:
+		return fmt.Sprintf(" by over %.1f %%", float64(l.Size)/fault.Percent)
+	case class.IsClockJump():
 		return " by over " + limit(l.Size)
 	case a.Sized:
 		return " for over " + limit(l.Size)
@@ -234,25 +206,25 @@ func (b *breaks) same(x, y *search.Answer) bool {
 func (r *breakRow) two() string {
 	switch {
 	case !r.Two.Yes && partlyTested(&r.Answer) != "":
-		return "unknown"
+		return experiment.Unknown
 	case !r.Two.Yes:
-		return "no"
+		return experiment.No
 	case r.Sized && r.Over < time.Second && partlyTested(&r.Answer) == "":
-		return "briefly"
+		return experiment.Briefly
 	}
-	return "yes"
+	return experiment.Yes
 }
 
 func (b *breaks) data(r *breakRow) string {
 	switch {
 	case !b.t.Writes:
-		return "unknown"
+		return experiment.Unknown
 	case r.Risk:
-		return "at risk"
+		return experiment.AtRisk
 	case r.Data.Yes:
-		return "overwritten"
+		return experiment.Overwritten
 	case partlyTested(&r.Answer) != "":
-		return "unknown"
+		return experiment.Unknown
 	}
-	return "safe"
+	return experiment.Safe
 }

@@ -6,8 +6,9 @@ import (
 	"io"
 
 	"locksim/check"
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
 	"locksim/search"
-	"locksim/web"
 )
 
 // jsonVersion is raised if a field of the JSON of simrun break changes its meaning.
@@ -72,12 +73,11 @@ func newLockJSON(name string, t *search.Table) lockJSON {
 }
 
 func newViolationJSON(t *search.Table, a *search.Answer, l *search.Limit) violationJSON {
-	const partsPerBillionPerPercent = 1e7
 	v := violationJSON{Found: l.Yes}
 	switch {
 	case !l.Yes:
-	case a.Name == "drift":
-		v.Drift = float64(l.Size) / partsPerBillionPerPercent
+	case a.Name == experiment.Drift.Break.ID:
+		v.Drift = float64(l.Size) / fault.Percent
 	case a.Sized:
 		v.Threshold = check.Millis(l.Size)
 	default:
@@ -106,12 +106,12 @@ func BreaksJSON(w io.Writer, a Asked, taken, command string) error {
 		Complete   bool   `json:"complete"`
 		Conclusion string `json:"conclusion"`
 		lockJSON
-		Rows        []rowJSON        `json:"rows"`
-		Mitigations []web.Mitigation `json:"mitigations"`
-		Notes       []string         `json:"notes"`
+		Rows        []rowJSON               `json:"rows"`
+		Mitigations []experiment.Mitigation `json:"mitigations"`
+		Notes       []string                `json:"notes"`
 	}{
 		jsonVersion, !a.Stopped, plain(table.Conclusion), newLockJSON(a.Name, a.Table),
-		rows, append([]web.Mitigation{}, table.Mitigations...), notes,
+		rows, append([]experiment.Mitigation{}, table.Mitigations...), notes,
 	})
 }
 

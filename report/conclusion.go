@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"locksim/internal/experiment"
 	"locksim/search"
-	"locksim/web"
 )
 
 // notes returns the paragraphs below the fault table.
@@ -37,9 +37,9 @@ func (b *breaks) notes() []string {
 // quiet names the faults that caused no violation and satisfy keep.
 func (b *breaks) quiet(keep func(*search.Answer) bool) []string {
 	var list []string
-	for _, s := range sayings {
-		if a := b.t.Of(s.danger); a.Name != "" && !a.Harmful() && keep(&a) {
-			list = append(list, s.short)
+	for _, class := range experiment.BreakRows() {
+		if a := b.of(class); a.Name != "" && !a.Harmful() && keep(&a) {
+			list = append(list, class.Break.Name)
 		}
 	}
 	for _, jump := range []string{"server clock jump", "holder clock jump"} {
@@ -52,7 +52,7 @@ func (b *breaks) quiet(keep func(*search.Answer) bool) []string {
 
 // times describes the delays that affect availability, a sentence each.
 func (b *breaks) times() []string {
-	wait := b.t.Of("death").Wait
+	wait := b.of(experiment.Kill).Wait
 	text := "A crashed holder blocks other clients " + lasting(wait)
 	switch {
 	case wait != search.Long && b.t.Silent > 2*wait+10*time.Second: // A dead machine closes no connections.
@@ -61,16 +61,16 @@ func (b *breaks) times() []string {
 		text += ", longer if a clock jumps back"
 	}
 	var list []string
-	if b.t.Of("death").NotTested == "" {
+	if b.of(experiment.Kill).NotTested == "" {
 		list = append(list, text+".")
 	}
 	if b.t.Learns > 0 {
 		list = append(list, "A client may take "+about(b.t.Learns)+" to notice a lost lock, longer while partitioned.")
 	}
-	if s := b.t.Of("unreachable").Stop; s.Yes {
+	if s := b.of(experiment.Partition).Stop; s.Yes {
 		if s.Size < time.Second {
 			list = append(list, "Even a brief partition can abort the holder's work.")
-		} else if c := b.t.Of("unreachable").Coverage; len(c.Untested) == 0 || c.Inconclusive() == "" {
+		} else if c := b.of(experiment.Partition).Coverage; len(c.Untested) == 0 || c.Inconclusive() == "" {
 			list = append(list, "The holder rides out a partition of up to "+limit(s.Size)+"; a longer one can abort its work.")
 		}
 	}
@@ -110,7 +110,8 @@ func lasting(d time.Duration) string {
 // avoidsDuplicateWork reports whether two holders need more than a race or a sub-second fault.
 func (b *breaks) avoidsDuplicateWork() bool {
 	return !slices.ContainsFunc(b.rows, func(r breakRow) bool {
-		return r.Two.Yes && (r.Name == "race" || r.Sized && r.Name != "drift" && r.Two.Size < time.Second)
+		class := experiment.ByBreakID(r.Name)
+		return r.Two.Yes && (class == experiment.Contention || r.Sized && class != experiment.Drift && r.Two.Size < time.Second)
 	})
 }
 
@@ -161,19 +162,18 @@ func (b *breaks) dataConclusion() string {
 }
 
 // mitigation returns the effect of c on each row.
-func (b *breaks) mitigation(c *search.Cure) web.Mitigation {
+func (b *breaks) mitigation(c *search.Cure) experiment.Mitigation {
 	// The command line takes no separate value after a boolean flag.
 	flags := strings.NewReplacer(" true", "", " false", "=false").Replace(c.Flags)
-	m := web.Mitigation{Name: c.Means, Flags: flags}
+	m := experiment.Mitigation{Name: c.Means, Flags: flags}
 	for _, r := range b.rows {
-		effect := web.Prevented
+		harm := experiment.Harm{TwoHolders: r.Two.Yes, Damaged: r.Data.Yes}
+		effect := experiment.EffectOf(harm, experiment.Harm{TwoHolders: harm.TwoHolders && c.Data})
 		switch {
 		case slices.ContainsFunc(r.dangers, func(d string) bool { return c.NotTested[d] != "" }):
-			effect = web.NotTested
+			effect = experiment.NotTested
 		case slices.ContainsFunc(r.dangers, func(d string) bool { return !slices.Contains(c.Saves, d) }):
-			effect = web.NoHelp
-		case c.Data && r.Two.Yes:
-			effect = web.DataSafe
+			effect = experiment.NoHelp
 		}
 		m.Effects = append(m.Effects, effect)
 	}

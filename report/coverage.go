@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/internal/experiment"
 	"locksim/models"
 	"locksim/models/option"
 	"locksim/search"
@@ -13,12 +14,10 @@ import (
 
 // faultName returns the short description of a fault.
 func faultName(danger string) string {
-	for _, s := range sayings {
-		if s.danger == danger {
-			return s.short
-		}
+	if class := experiment.ByBreakID(danger); class != nil {
+		return class.Break.Name
 	}
-	return "holder " + danger // Only the holder's death has no row.
+	return danger
 }
 
 // untested describes the faults about which the search proves nothing, each with its reason.

@@ -7,28 +7,33 @@ import (
 	"strings"
 	"time"
 
+	"locksim/internal/experiment"
+	"locksim/internal/experiment/tabletext"
+	"locksim/internal/fault"
 	"locksim/search"
 	"locksim/tell"
 )
+
+type classes = []*experiment.Class
 
 // columns are the fault groups of the lock comparison: a title, its abbreviation in two lines
 // for a terminal, and the faults of which the worst counts.
 var columns = []struct {
 	title   string
 	head    [2]string
-	dangers []string
+	dangers classes
 }{
-	{"race", [2]string{"", "race"}, []string{"race"}},
-	{"holder pause", [2]string{"", "pause"}, []string{"pause", "suspend"}},
-	{"holder partition", [2]string{"", "partition"}, []string{"unreachable", "reset"}},
-	{"holder clock jump", [2]string{"clock", "jump"}, []string{"my-ahead", "my-back"}},
-	{"delayed write", [2]string{"delayed", "write"}, []string{"late"}},
-	{"server hang", [2]string{"", "hang"}, []string{"hang", "cut"}},
-	{"restart", [2]string{"", "restart"}, []string{"restart", "rolling"}},
-	{"power loss", [2]string{"power", "loss"}, []string{"power", "blackout"}},
-	{"failover", [2]string{"", "failover"}, []string{"failover", "replaced"}},
-	{"server clock jump", [2]string{"clock", "jump"}, []string{"ahead", "back"}},
-	{"clock drift", [2]string{"clock", "drift"}, []string{"drift"}},
+	{"race", [2]string{"", "race"}, classes{experiment.Contention}},
+	{"holder pause", [2]string{"", "pause"}, classes{experiment.Pause, experiment.Suspend}},
+	{"holder partition", [2]string{"", "partition"}, classes{experiment.Partition, experiment.Reset}},
+	{"holder clock jump", [2]string{"clock", "jump"}, classes{experiment.ClientClockAhead, experiment.ClientClockBack}},
+	{"delayed write", [2]string{"delayed", "write"}, classes{experiment.LateMessage}},
+	{"server hang", [2]string{"", "hang"}, classes{experiment.Hang, experiment.ServerPartition}},
+	{"restart", [2]string{"", "restart"}, classes{experiment.Restart, experiment.RollingRestart}},
+	{"power loss", [2]string{"power", "loss"}, classes{experiment.PowerLoss, experiment.Blackout}},
+	{"failover", [2]string{"", "failover"}, classes{experiment.Failover, experiment.SplitBrain}},
+	{"server clock jump", [2]string{"clock", "jump"}, classes{experiment.ServerClockAhead, experiment.ServerClockBack}},
+	{"clock drift", [2]string{"clock", "drift"}, classes{experiment.Drift}},
 }
 
 // clientColumns is the number of leading columns that describe faults on the client side.
@@ -72,7 +77,7 @@ func Locks(w io.Writer, names []string, tables []*search.Table, o Options) error
 	p.Line()
 	p.Line(p.In(tell.Bold, "Assumed settings"))
 	for _, row := range assumedSettings(names, tables) {
-		p.hanging(tell.Pad(row[0], len("lock-service"))+gutter, tell.NoPaint, row[1])
+		p.hanging(tell.Pad(row[0], len("lock-service"))+tabletext.Gutter, tell.NoPaint, row[1])
 	}
 	p.Line()
 	p.paragraph(tell.NoPaint, aboutLocks)
@@ -142,16 +147,17 @@ func (p *page) table(rows [][]string) {
 			for _, r := range rows {
 				wide = max(wide, tell.Cells(r[i]))
 			}
-			b.WriteString(tell.Pad(plain(cell), wide) + gutter)
+			b.WriteString(tell.Pad(plain(cell), wide) + tabletext.Gutter)
 		}
 		p.Line(strings.TrimRight(b.String(), " "))
 	}
 }
 
 // survived is the worst that some dangers do to a lock, and which of them does it.
-func survived(t *search.Table, dangers []string, of func(*search.Answer) search.Limit) (text, danger string) {
+func survived(t *search.Table, dangers classes, of func(*search.Answer) search.Limit) (text, danger string) {
 	text, least := cleanCell(t, dangers), time.Duration(-1)
-	for _, name := range dangers {
+	for _, class := range dangers {
+		name := class.Break.ID
 		a := t.Of(name)
 		l := of(&a)
 		if !l.Yes {
@@ -159,9 +165,9 @@ func survived(t *search.Table, dangers []string, of func(*search.Answer) search.
 		}
 		size, cell := l.Size, ""
 		switch when := t.Until(&l); {
-		case name == "drift":
-			cell = fmt.Sprintf("%.1f%%", float64(l.Size)/1e7)
-		case a.Sized && name != "late":
+		case class == experiment.Drift:
+			cell = fmt.Sprintf("%.1f%%", float64(l.Size)/fault.Percent)
+		case a.Sized && class != experiment.LateMessage:
 			cell = limit(l.Size)
 		case when > 0:
 			size, cell = search.Long-when, "✗ "+about(when)
@@ -176,9 +182,10 @@ func survived(t *search.Table, dangers []string, of func(*search.Answer) search.
 }
 
 // cleanCell is the cell for a group of faults of which none caused a violation.
-func cleanCell(t *search.Table, dangers []string) string {
+func cleanCell(t *search.Table, dangers classes) string {
 	cell := "–"
-	for _, name := range dangers {
+	for _, class := range dangers {
+		name := class.Break.ID
 		switch a := t.Of(name); {
 		case a.NotTested != "":
 			return "?"

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"locksim/clock"
+	"locksim/internal/experiment"
 	"locksim/models/resource"
 	"locksim/trial"
 )
@@ -44,19 +45,10 @@ type Answer struct {
 // how long it blocks the next one.
 func (a *Answer) notes(p *Probe, o *outcome, spec trial.Spec) {
 	a.Deaf = a.Deaf || o.deaf
-	own := a.befalls == client && a.Name != "unreachable" && p.Program == nil
-	if !a.Starves && p.denied(o) && !p.starves && !own && a.Name != "death" {
+	own := a.befalls == client && !a.is(experiment.Partition) && p.workload().scripted()
+	if !a.Starves && p.workload().denied(o) && !p.starves && !own && !a.is(experiment.Kill) {
 		a.Starves, a.Starved = true, spec
 	}
-}
-
-// denied tells whether somebody gets no lock any more: the other client, and with a program, which
-// may give up, whoever waits to the end.
-func (p *Probe) denied(o *outcome) bool {
-	if p.Program != nil {
-		return o.stalled
-	}
-	return o.starved
 }
 
 // Harmful tells whether it breaks the lock.
@@ -83,13 +75,11 @@ type Span struct{ From, To time.Duration }
 func (p *Probe) Dangers() []Danger {
 	list := dangers()
 	if p.Term == 0 { // a lock without a term goes with its connection
-		list = slices.Insert(list, 1, Danger{Name: "reset", befalls: client, needs: (*scene).connected, lines: reset})
+		list = slices.Insert(list, 1, Danger{Name: experiment.Reset.Break.ID, befalls: client, needs: (*scene).connected, faults: reset})
 	}
-	if p.Program != nil { // whose library may hand out a lock that is over
-		list = slices.Insert(list, 1, Danger{Name: "asking", Sized: true, befalls: client, lines: strike("pause %s gc %s")})
-	}
+	list = slices.Insert(list, 1, p.workload().dangers()...)
 	return slices.DeleteFunc(list, func(d Danger) bool {
-		return d.Name == "cut" && !p.scene.elects || d.Name == "lost" || d.needs != nil && !d.needs(&p.scene)
+		return d.is(experiment.ServerPartition) && !p.scene.elects || d.is(experiment.LostMessage) || d.needs != nil && !d.needs(&p.scene)
 	})
 }
 
@@ -131,13 +121,13 @@ func (p *Probe) measure(d Danger) Answer {
 	if a.Data.Yes {
 		a.Worst = a.Data
 	}
-	if d.Sized && a.Two.Yes || a.Data.Yes && d.Name == "asking" {
+	if d.Sized && a.Two.Yes || a.Data.Yes && d.is(experiment.AcquirePause) {
 		p.beyond(&a)
 	}
-	blocked := d.Name == "late" // The holder waits for its write, so it cannot make another.
+	blocked := d.is(experiment.LateMessage) // The holder waits for its write, so it cannot make another.
 	if a.Two.Yes && !blocked && p.Store.Check == resource.Unchecked && (!a.Data.Yes || a.Two.Size < a.Data.Size) {
 		// Who holds a lock writes when it likes, and not only when this holder does.
-		a.Risk = (p.Program != nil || !d.Sized) && !a.Data.Yes
+		a.Risk = (!p.workload().scripted() || !d.Sized) && !a.Data.Yes
 		a.Data.Yes, a.Data.Size, a.Data.Spans = true, a.Two.Size, a.Two.Spans
 	}
 	return a
@@ -164,7 +154,7 @@ func (a *Answer) least(b *Answer) {
 
 // grain is how exactly a limit is found.
 func grain(d *Danger) time.Duration {
-	if d.Name == "drift" {
+	if d.is(experiment.Drift) {
 		return 1_000_000 // 0.1 %
 	}
 	return time.Millisecond
@@ -191,10 +181,10 @@ func (p *Probe) sizes(a *Answer) {
 				return o
 			}
 			for _, l := range a.limits() {
-				if a.Name == "late" && l.Limit == &a.Two && p.Program != nil {
+				if a.is(experiment.LateMessage) && l.Limit == &a.Two && !p.workload().scripted() {
 					continue // How long a program blocks on a write is covered by the pause faults.
 				}
-				if (a.outage() || a.Partitioned || a.Name == "cut") && l.Limit == &a.Stop {
+				if (a.outage() || a.Partitioned || a.is(experiment.ServerPartition)) && l.Limit == &a.Stop {
 					continue // It is expected to stop the work, and bisecting its long runs is costly.
 				}
 				best := int(p.size(&a.Danger, i)/grain) + 1 // not every harm grows with the size
@@ -230,14 +220,14 @@ func (a *Answer) limits() []limit {
 
 // size is the one to begin with at the i-th point.
 func (p *Probe) size(d *Danger, i int) time.Duration {
-	switch d.Name {
-	case "asking", "pause", "suspend":
-		if p.Program != nil { // of whose few points each counts
+	switch d.class() {
+	case experiment.AcquirePause, experiment.Pause, experiment.Suspend:
+		if !p.workload().scripted() { // Each of a program's few points counts.
 			return p.longest()
 		}
-	case "late": // the next one has the lock by then, and is still at work
+	case experiment.LateMessage: // the next one has the lock by then, and is still at work
 		return trial.Patience + []time.Duration{8 * time.Second, 2 * time.Second, p.blocks + 3*time.Second}[i%3]
-	case "drift":
+	case experiment.Drift:
 		return time.Duration(clock.MaxRate) / 18 // 50 %
 	}
 	return p.maxDuration(d) * time.Duration(4-i%3) / 4
@@ -254,7 +244,7 @@ func (p *Probe) maxDuration(d *Danger) time.Duration {
 // beyond finds out what comes where the danger lasts well beyond its limit: for how long
 // there are two, and a run that shows it with a round figure.
 func (p *Probe) beyond(a *Answer) {
-	if a.Name == "drift" {
+	if a.is(experiment.Drift) {
 		o, _ := p.try(&a.Danger, a.Two.point, p.size(&a.Danger, 0))
 		a.Over = o.over
 		return

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/models/resource"
 	"locksim/trial"
 )
@@ -49,16 +50,16 @@ func (p *Probe) findOpening(h *history.History) opening {
 
 // missedOpening reports whether a contender with better timing might do more harm than o shows.
 func (p *Probe) missedOpening(d *Danger, o *outcome) bool {
-	if p.Program != nil || p.queues || !d.hitsService() || o.opening.end == 0 {
+	if !p.workload().scripted() || p.queues || !d.hitsService() || o.opening.end == 0 {
 		return false
 	}
 	// A store's check is tested only if the holder had time to write during the overlap.
 	return !o.two || !o.data && p.Store.Check != resource.Unchecked && o.learns < 2*beat
 }
 
-// contendIn repeats the run of spec and lines with a contender that retries throughout the last
+// contendIn repeats the run of spec and faults with a contender that retries throughout the last
 // renewal interval of an opening. It starts after the fault is injected, which could swallow a request.
-func (p *Probe) contendIn(open opening, injected time.Duration, spec trial.Spec, lines string) (outcome, trial.Spec) {
+func (p *Probe) contendIn(open opening, injected time.Duration, spec trial.Spec, faults fault.Schedule) (outcome, trial.Spec) {
 	// A contender that times the lease itself must have seen the last renewal.
 	look := (open.confirmed + time.Millisecond).Round(time.Millisecond)
 	from := max(look, injected+2*time.Millisecond, open.end-cmp.Or(p.Renew, p.Window)).Round(time.Millisecond)
@@ -72,11 +73,11 @@ func (p *Probe) contendIn(open opening, injected time.Duration, spec trial.Spec,
 
 	// The run ends early, because a contender that fails would retry at this rate for a whole TTL.
 	spec.Horizon = open.end + every
-	if o := p.repeat(&spec, lines); !o.two {
+	if o := p.repeat(&spec, faults); !o.two {
 		return o, spec
 	}
 	spec.Horizon += 15 * time.Second // for the writes of both clients
-	o := p.repeat(&spec, lines)
+	o := p.repeat(&spec, faults)
 	if o.data || p.Renew == 0 || p.Renew >= 2*beat {
 		return o, spec
 	}
@@ -87,7 +88,7 @@ func (p *Probe) contendIn(open opening, injected time.Duration, spec trial.Spec,
 		dense := spec
 		dense.Cast.Clients = slices.Clone(spec.Cast.Clients)
 		dense.Cast.Clients[0].Script = p.holder(attemptsPerOpening+1, every, retryInterval(p.Term), lead)
-		if o := p.repeat(&dense, lines); o.two && o.data {
+		if o := p.repeat(&dense, faults); o.two && o.data {
 			return o, dense
 		}
 	}
@@ -95,8 +96,8 @@ func (p *Probe) contendIn(open opening, injected time.Duration, spec trial.Spec,
 }
 
 // repeat runs a variant of a run that has been accounted for. It counts only if it is incomplete.
-func (p *Probe) repeat(spec *trial.Spec, lines string) outcome {
-	r, err := p.run(spec, lines)
+func (p *Probe) repeat(spec *trial.Spec, faults fault.Schedule) outcome {
+	r, err := p.run(spec, faults)
 	if err != nil {
 		p.coverage.count(failure(err), 1)
 		return outcome{}

@@ -7,16 +7,13 @@ import (
 	"strings"
 
 	"locksim/history"
+	"locksim/internal/experiment"
 	"locksim/trial"
 )
 
-// Untested counts the runs that prove nothing for one reason.
-type Untested struct {
-	// Reason is a clause such as "the fault was not injected".
-	Reason string `json:"reason"`
-	// Runs is the number of such runs.
-	Runs int `json:"runs"`
-}
+// Untested counts the runs that prove nothing for one reason. Its Reason is a clause such as "the
+// fault was not injected", and Runs is their number.
+type Untested = experiment.Untested
 
 // Coverage accounts for every run that was meant to test a fault.
 type Coverage struct {
@@ -77,24 +74,20 @@ func (c Coverage) Gaps() string {
 
 // count records runs that were not tested for a reason, or were tested if the reason is empty.
 func (c *Coverage) count(reason string, runs int) {
-	if reason == "" {
-		c.Tested += runs
-		return
-	}
-	i, found := slices.BinarySearchFunc(c.Untested, reason, func(u Untested, reason string) int {
-		return strings.Compare(u.Reason, reason)
-	})
-	if !found {
-		c.Untested = slices.Insert(c.Untested, i, Untested{Reason: reason})
-	}
-	c.Untested[i].Runs += runs
+	core := c.core()
+	core.Count(reason, runs)
+	*c = Coverage{core.Tested, core.Untested}
 }
 
 func (c *Coverage) merge(other Coverage) {
-	c.Tested += other.Tested
-	for _, u := range other.Untested {
-		c.count(u.Reason, u.Runs)
-	}
+	core := c.core()
+	core.Merge(other.core())
+	*c = Coverage{core.Tested, core.Untested}
+}
+
+// core differs from c only in its JSON form.
+func (c Coverage) core() experiment.Coverage {
+	return experiment.Coverage{Tested: c.Tested, Untested: c.Untested}
 }
 
 // exhausted reports whether the search must stop, because too many runs have hit the event limit
@@ -114,19 +107,27 @@ func failure(err error) string {
 	return reasonFailed + line
 }
 
+var reasons = map[experiment.Flaw]string{
+	experiment.Unfinished: reasonUnfinished, experiment.FaultMissed: reasonMissed, experiment.NoContender: reasonNoContender,
+}
+
 // whyUntested returns why a run without a violation proves nothing, or "" if it is a valid test.
 func whyUntested(r *trial.Result) string {
-	switch {
-	case r.History.Stopped == history.Bound:
-		return reasonUnfinished
-	case len(r.Missed) > 0:
-		return reasonMissed
+	contended, unserved := contention(r.History)
+	run := experiment.Run{Unfinished: r.History.Stopped == history.Bound, Missed: len(r.Missed) > 0, Contended: contended}
+	if run.Flaw() == experiment.NoFlaw && unserved {
+		return reasonNoHolder
 	}
+	return reasons[run.Flaw()]
+}
+
+// contention reports whether two clients competed in h, and whether a lock was requested but never held.
+func contention(h *history.History) (contended, unserved bool) {
 	var first string
-	var contended, requested, held bool
-	for i := range r.History.Events {
+	var requested, held bool
+	for i := range h.Events {
 		var client string
-		switch e := &r.History.Events[i]; {
+		switch e := &h.Events[i]; {
 		case e.Kind == history.Believe:
 			held = true
 		case e.Kind == history.Call && e.Verb == history.Acquire:
@@ -139,14 +140,8 @@ func whyUntested(r *trial.Result) string {
 		}
 		contended = contended || client != "" && client != first
 		if contended && held {
-			return ""
+			break
 		}
 	}
-	switch {
-	case !contended:
-		return reasonNoContender
-	case requested:
-		return reasonNoHolder
-	}
-	return ""
+	return contended, requested && !held
 }

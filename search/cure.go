@@ -2,17 +2,14 @@ package search
 
 import (
 	"errors"
-	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 
-	"locksim/faults"
 	"locksim/history"
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
 	"locksim/models"
-	"locksim/models/option"
 	"locksim/models/resource"
-	"locksim/sim"
 	"locksim/trial"
 )
 
@@ -31,8 +28,8 @@ type Cure struct {
 	// NotTested maps the faults in Leaves on which the mitigation could not be tested to the reason.
 	NotTested map[string]string
 
-	option, value string // of the system; empty where it is none
-	use           Use
+	setting experiment.Setting // zero unless it changes an option of the system
+	use     Use
 }
 
 // skip records that the mitigation could not be tested on a fault.
@@ -69,7 +66,7 @@ func (t *Table) cure(work *crew) {
 // candidates are all that can be changed by one step: what the store checks, each option of
 // the system whose tag says what it cures, and how the holder renews.
 func (t *Table) candidates() []Cure {
-	var list []Cure
+	list := []Cure{t.workload().mitigation(t.Use)}
 	add := func(c Cure, change func(*Use)) {
 		c.use = t.Use
 		change(&c.use)
@@ -77,34 +74,28 @@ func (t *Table) candidates() []Cure {
 	}
 	fenced := resource.Store{Called: "doc", Check: resource.AtLeast, Reads: true}
 	const checks = "--store '>='"
-	if t.Program != nil { // which would have to send what a store checks
-		add(Cure{Means: "stop work when the lease expires"}, func(u *Use) { u.Program = careful{u.Program} })
-	} else {
-		add(Cure{Means: "conditional writes (compare-and-set)", Flags: "--store if-match", Data: true}, func(u *Use) { u.Store.Check = resource.IfMatch })
-	}
 	if t.Token {
 		add(Cure{Means: "check fencing tokens in the database", Flags: checks, Data: true, Fences: true}, func(u *Use) { u.Store = fenced })
 	}
-	for _, f := range flags(t.System) {
-		for _, c := range f.Cures {
-			system, err := With(t.System, f.Name, c.Value)
-			if f.Value == c.Value || err != nil || f.Name == "token" && (t.Token || t.Program != nil) {
-				continue
-			}
-			cure := Cure{Means: c.Means, Flags: "--" + f.Name + " " + c.Value, option: f.Name, value: c.Value}
-			if cure.Data = f.Name == "token"; cure.Data {
-				cure.Flags, cure.Fences = cure.Flags+" "+checks, true
-			}
-			add(cure, func(u *Use) {
-				if u.System = system; cure.Data {
-					u.Store = fenced
-				}
-			})
+	for _, setting := range experiment.Settings(t.System) {
+		system, err := setting.Apply(t.System)
+		fences := setting.Option == "token"
+		if err != nil || fences && (t.Token || !t.workload().scripted()) {
+			continue
 		}
+		cure := Cure{Means: setting.Name, Flags: setting.Flag(), Data: fences, Fences: fences, setting: setting}
+		if fences {
+			cure.Flags += " " + checks
+		}
+		add(cure, func(u *Use) {
+			if u.System = system; fences {
+				u.Store = fenced
+			}
+		})
 	}
-	if t.Of("restart").Name != "" && t.Away == 0 {
+	if t.Of(experiment.Restart.Break.ID).Name != "" && t.Away == 0 {
 		cure, delay := Cure{Means: "delay restarts by one TTL"}, t.Term*11/10
-		if t.Program == nil {
+		if t.workload().scripted() {
 			cure.Flags = "--restart-delay " + delay.String()
 		}
 		add(cure, func(u *Use) { u.Away = delay })
@@ -115,30 +106,9 @@ func (t *Table) candidates() []Cure {
 	return list
 }
 
-// careful is a program that ends once its lock is over by its own clock, or it is told that it has
-// lost it.
-type careful struct{ trial.Program }
-
-// Run is a method of trial.Program.
-func (c careful) Run(p *sim.Process, w *trial.Witness) {
-	w.Careful = true
-	c.Program.Run(p, w)
-}
-
-// flags are the options of a system; none for one that is not a pointer to a struct.
-func flags(system models.System) []option.Flag {
-	if v := reflect.ValueOf(system); v.Kind() != reflect.Pointer || v.Elem().Kind() != reflect.Struct {
-		return nil
-	}
-	return option.Flags(system)
-}
-
 // With is a system with one option changed. The error says what is allowed.
 func With(system models.System, name, value string) (models.System, error) {
-	changed := reflect.New(reflect.TypeOf(system).Elem())
-	changed.Elem().Set(reflect.ValueOf(system).Elem())
-	s := changed.Interface().(models.System)
-	return s, option.Set(s, name, value)
+	return experiment.Setting{Option: name, Value: value}.Apply(system)
 }
 
 // tryCure finds out which dangers c takes away: first by the very runs that showed them, then
@@ -158,7 +128,7 @@ func (t *Table) tryCure(c *Cure) (runs int) {
 			c.skip(a.Name, failure(err))
 			continue
 		}
-		if err != nil || o.data || own.denied(&o) && !a.Starves || o.two && !c.Data {
+		if err != nil || o.data || own.workload().denied(&o) && !a.Starves || o.two && !c.Data {
 			c.Leaves = append(c.Leaves, a.Name)
 			continue
 		}
@@ -209,26 +179,26 @@ func (t *Table) tryCure(c *Cure) (runs int) {
 	return 0
 }
 
-// restarts finds restarts of a server, and for how long it is away.
-var restarts = regexp.MustCompile(`(?m)(restart \S+ \S+).*$`)
-
 // replay is what becomes of the run that showed an answer where the use is another.
 func (p *Probe) replay(a *Answer, u *Use) (outcome, error) {
 	spec := a.Worst.Spec
 	spec.System, spec.Cast.Resources = u.System, []models.Resource{u.Store}
-	if u.Program != nil {
-		spec.Cast.Programs = []trial.Program{u.Program}
+	u.workload().install(&spec, u.Store.Called)
+	faults, err := experiment.Decompile(spec.Schedule)
+	if err != nil {
+		return outcome{}, err
 	}
-	lines := strings.TrimPrefix(spec.Schedule.String(), faults.MustParse(p.base).String())
-	if u.Away > 0 && !a.outage() {
-		lines = restarts.ReplaceAllString(lines, "$1 "+u.Away.String())
+	for i, f := range faults {
+		if f.Action.Kind == fault.KindRestart && u.Away > 0 && !a.outage() {
+			faults[i].Action.Duration = u.Away
+		}
 	}
 	if u.Stops != p.Stops {
 		spec.Cast.Clients = slices.Clone(spec.Cast.Clients)
 		script := strings.Replace(spec.Cast.Clients[0].Script.String(), p.renewing(), u.renewing(), 1)
 		spec.Cast.Clients[0].Script = trial.MustScript(script)
 	}
-	r, err := p.run(&spec, lines)
+	r, err := p.run(&spec, faults)
 	if err != nil {
 		return outcome{}, err
 	}
@@ -264,22 +234,22 @@ func (t *Table) harmless(p *Probe) bool {
 		}
 	}
 	p.most = min(p.most, 6)
-	i := slices.IndexFunc(p.Dangers(), func(d Danger) bool { return d.Name == "death" })
+	i := slices.IndexFunc(p.Dangers(), func(d Danger) bool { return d.is(experiment.Kill) })
 	death := p.Ask(p.Dangers()[i])
-	return death.NotTested == "" && death.Wait <= 2*t.Of("death").Wait
+	return death.NotTested == "" && death.Wait <= 2*t.Of(experiment.Kill.Break.ID).Wait
 }
 
 // best leaves out what helps nothing, and of one option the values that another one beats;
 // then come those for the data, and those that save most.
 func best(all []Cure) []Cure {
 	within := func(a, b Cure) bool {
-		return a.option == b.option && a.Data == b.Data && !slices.ContainsFunc(a.Saves, func(d string) bool { return !slices.Contains(b.Saves, d) })
+		return a.setting.Option == b.setting.Option && a.Data == b.Data && !slices.ContainsFunc(a.Saves, func(d string) bool { return !slices.Contains(b.Saves, d) })
 	}
 	var kept []Cure
 	for i, c := range all {
-		worse := c.option != "" && slices.ContainsFunc(all, func(o Cure) bool { return len(o.Saves) > len(c.Saves) && within(c, o) }) ||
-			c.option != "" && slices.ContainsFunc(all[:i], func(o Cure) bool { return len(o.Saves) == len(c.Saves) && within(c, o) })
-		if len(c.Saves) > 0 && !worse {
+		beaten := slices.ContainsFunc(all, func(o Cure) bool { return len(o.Saves) > len(c.Saves) && within(c, o) }) ||
+			slices.ContainsFunc(all[:i], func(o Cure) bool { return len(o.Saves) == len(c.Saves) && within(c, o) })
+		if len(c.Saves) > 0 && (c.setting.Option == "" || !beaten) {
 			kept = append(kept, c)
 		}
 	}
@@ -300,10 +270,10 @@ func (t *Table) together() (Cure, bool) {
 	c := Cure{Means: "these options combined", use: t.Use}
 	n := 0
 	for _, one := range t.Cures {
-		if one.Data || one.option == "" {
+		if one.Data || one.setting.Option == "" {
 			continue
 		}
-		system, err := With(c.use.System, one.option, one.value)
+		system, err := one.setting.Apply(c.use.System)
 		if err != nil {
 			return c, false
 		}

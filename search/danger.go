@@ -1,14 +1,11 @@
 package search
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	"locksim/faults"
-	"locksim/models"
-	"locksim/sim"
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
 )
 
 // Danger is one thing that can go wrong, as people tell it apart.
@@ -29,8 +26,18 @@ type Danger struct {
 
 	befalls victim
 	needs   func(*scene) bool // nil: it can always happen
-	// lines are the faults of a schedule at a point.
-	lines func(s *scene, p point, size time.Duration) string
+	faults  recipe
+}
+
+// recipe returns the faults that make up a danger of some size at a point.
+type recipe func(s *scene, p point, size time.Duration) fault.Schedule
+
+// class returns the danger's entry in the catalogue, or nil for the zero value.
+func (d *Danger) class() *experiment.Class { return experiment.ByBreakID(d.Name) }
+
+// is reports whether the danger is of one of the classes.
+func (d *Danger) is(classes ...*experiment.Class) bool {
+	return slices.ContainsFunc(classes, func(c *experiment.Class) bool { return c.Break.ID == d.Name })
 }
 
 // victim is what a danger befalls.
@@ -43,193 +50,143 @@ const (
 	message               // one that is under way
 )
 
-// dangers are all that there are, the likeliest in real life first. A race is none of the
-// machines: two ask for the lock at the same moment.
+// dangers are all that there are, the likeliest in real life first. The schedules of a search are
+// numbered in this order, so shards of different releases agree only while it stays.
 func dangers() []Danger {
+	instant := func(c *experiment.Class, befalls victim, needs func(*scene) bool, faults recipe) Danger {
+		return Danger{Name: c.Break.ID, befalls: befalls, needs: needs, faults: faults}
+	}
+	sized := func(c *experiment.Class, befalls victim, needs func(*scene) bool, faults recipe) Danger {
+		d := instant(c, befalls, needs, faults)
+		d.Sized = true
+		return d
+	}
 	return []Danger{
-		{Name: "race", befalls: client, lines: func(*scene, point, time.Duration) string { return "" }},
-		{Name: "pause", Sized: true, befalls: client, lines: strike("pause %s gc %s")},
-		{Name: "suspend", Sized: true, befalls: client, lines: strike("pause %s suspend %s")},
-		{Name: "death", befalls: client, lines: kill},
-		{Name: "restart", befalls: server, needs: (*scene).restarts, lines: restart("kill")},
-		{Name: "rolling", befalls: service, needs: (*scene).many, lines: rolling},
-		{Name: "failover", befalls: server, needs: (*scene).replicated, lines: failover},
-		{Name: "replaced", befalls: server, needs: (*scene).divisible, lines: usurp},
-		{Name: "unreachable", Sized: true, befalls: client, needs: (*scene).served, lines: func(s *scene, p point, size time.Duration) string {
-			return p.strike("partition %s|%s %s", p.machine, strings.Join(s.names(), ","), size)
-		}},
-		{Name: "hang", Sized: true, befalls: server, needs: (*scene).served, lines: strike("pause %s gc %s")},
-		{Name: "power", befalls: server, needs: (*scene).restarts, lines: restart("power-loss")},
-		{Name: "blackout", befalls: service, needs: (*scene).many, lines: blackout},
-		{Name: "cut", Sized: true, befalls: server, needs: (*scene).many, lines: func(s *scene, p point, size time.Duration) string {
-			others := slices.DeleteFunc(s.names(), func(name string) bool { return name == p.machine })
-			return p.strike("partition %s|%s %s", p.machine, strings.Join(others, ","), size)
-		}},
-		{Name: "late", Sized: true, befalls: message, lines: func(_ *scene, p point, size time.Duration) string {
-			return p.strike("delay %s>%s %s", p.machine, p.peer, size)
-		}},
-		{Name: "lost", befalls: message, lines: lost},
-		{Name: "full", befalls: server, needs: (*scene).bounded, lines: fill},
-		{Name: "ahead", Sized: true, befalls: server, lines: strike("clock-step %s +%s")},
-		{Name: "back", Sized: true, befalls: server, lines: strike("clock-step %s -%s")},
-		{Name: "my-ahead", Sized: true, befalls: client, lines: strike("clock-step %s +%s")},
-		{Name: "my-back", Sized: true, befalls: client, lines: strike("clock-step %s -%s")},
-		{Name: "drift", Sized: true, befalls: service, lines: drift},
+		instant(experiment.Contention, client, nil, nothing),
+		sized(experiment.Pause, client, nil, pause(fault.GC)),
+		sized(experiment.Suspend, client, nil, pause(fault.Suspend)),
+		instant(experiment.Kill, client, nil, kill),
+		instant(experiment.Restart, server, (*scene).restarts, restart(fault.ProcessCrash)),
+		instant(experiment.RollingRestart, service, (*scene).many, rolling),
+		instant(experiment.Failover, server, (*scene).replicated, failover),
+		instant(experiment.SplitBrain, server, (*scene).divisible, usurp),
+		sized(experiment.Partition, client, (*scene).served, isolate),
+		sized(experiment.Hang, server, (*scene).served, pause(fault.GC)),
+		instant(experiment.PowerLoss, server, (*scene).restarts, restart(fault.PowerLoss)),
+		instant(experiment.Blackout, service, (*scene).many, blackout),
+		sized(experiment.ServerPartition, server, (*scene).many, isolate),
+		sized(experiment.LateMessage, message, nil, delay),
+		instant(experiment.LostMessage, message, nil, lost),
+		instant(experiment.FullMemory, server, (*scene).bounded, fill),
+		sized(experiment.ServerClockAhead, server, nil, jump(+1)),
+		sized(experiment.ServerClockBack, server, nil, jump(-1)),
+		sized(experiment.ClientClockAhead, client, nil, jump(+1)),
+		sized(experiment.ClientClockBack, client, nil, jump(-1)),
+		sized(experiment.Drift, service, nil, drift),
 	}
 }
 
-// strike is a fault of the point's machine, of some size.
-func strike(format string) func(*scene, point, time.Duration) string {
-	return func(_ *scene, p point, size time.Duration) string { return p.strike(format, p.machine, size) }
+func nothing(*scene, point, time.Duration) fault.Schedule { return nil }
+
+func pause(mode fault.Mode) recipe {
+	return func(_ *scene, p point, size time.Duration) fault.Schedule {
+		return p.inject(fault.Pause(p.machine, mode, size))
+	}
 }
 
-func kill(_ *scene, p point, _ time.Duration) string { return p.strike("kill %s", p.machine) }
-
-func fill(_ *scene, p point, duration time.Duration) string {
-	return p.strike("fill %s %s", p.machine, max(2*time.Second, duration))
+func jump(sign time.Duration) recipe {
+	return func(_ *scene, p point, size time.Duration) fault.Schedule {
+		return p.inject(fault.ClockStep(p.machine, sign*size))
+	}
 }
 
-func restart(how string) func(*scene, point, time.Duration) string {
-	return func(s *scene, p point, down time.Duration) string {
-		return p.strike("restart %s %s %s", p.machine, how, max(s.away, down))
+func kill(_ *scene, p point, _ time.Duration) fault.Schedule { return p.inject(fault.Kill(p.machine)) }
+
+func delay(_ *scene, p point, size time.Duration) fault.Schedule {
+	return p.inject(fault.Delay(p.machine, p.peer, size))
+}
+
+// isolate partitions a client or a server from all other servers.
+func isolate(s *scene, p point, size time.Duration) fault.Schedule {
+	others := slices.DeleteFunc(s.names(), func(name string) bool { return name == p.machine })
+	return p.inject(fault.Isolate(p.machine, others, size))
+}
+
+func fill(_ *scene, p point, duration time.Duration) fault.Schedule {
+	return p.inject(fault.Fill(p.machine, max(2*time.Second, duration)))
+}
+
+func restart(mode fault.Mode) recipe {
+	return func(s *scene, p point, down time.Duration) fault.Schedule {
+		return p.inject(fault.Restart(p.machine, mode, max(s.away, down)))
 	}
 }
 
 // rolling is a restart of all servers, each when the one before is back.
-func rolling(s *scene, p point, down time.Duration) string {
-	var b strings.Builder
-	for i, name := range s.names() {
-		fmt.Fprintf(&b, "at %s  restart %s kill %s\n", p.at+time.Duration(i)*(max(s.away, down)+3*time.Second), name, max(time.Second, s.away, down))
-	}
-	return b.String()
+func rolling(s *scene, p point, down time.Duration) fault.Schedule {
+	return restartAll(s, p, fault.ProcessCrash, down, max(s.away, down)+3*time.Second)
 }
 
 // blackout is a loss of power at all servers at once.
-func blackout(s *scene, p point, down time.Duration) string {
-	var b strings.Builder
-	for _, name := range s.names() {
-		fmt.Fprintf(&b, "at %s  restart %s power-loss %s\n", p.at, name, max(time.Second, s.away, down))
+func blackout(s *scene, p point, down time.Duration) fault.Schedule {
+	return restartAll(s, p, fault.PowerLoss, down, 0)
+}
+
+func restartAll(s *scene, p point, mode fault.Mode, down, interval time.Duration) fault.Schedule {
+	var all fault.Schedule
+	for i, name := range s.names() {
+		all = append(all, fault.At(p.at+time.Duration(i)*interval).Do(fault.Restart(name, mode, max(time.Second, s.away, down))))
 	}
-	return b.String()
+	return all
 }
 
 // failover lets the last replica take over: it is the one that is most behind.
-func failover(s *scene, p point, down time.Duration) string {
+func failover(s *scene, p point, down time.Duration) fault.Schedule {
 	heirs := s.server(p.machine).Heirs
 	if len(heirs) == 0 {
-		return ""
+		return nil
 	}
-	if down > 0 {
-		return p.strike("failover %s>%s %s", p.machine, heirs[len(heirs)-1], down)
-	}
-	return p.strike("failover %s>%s", p.machine, heirs[len(heirs)-1])
+	return p.inject(fault.Failover(p.machine, heirs[len(heirs)-1], down))
 }
 
 // silence is how long Redis Sentinel does not hear of a primary before it replaces it
 // (down-after-milliseconds, and a second to agree).
 const silence = 31 * time.Second
 
-// usurp cuts a primary off, with the holder on its side, for so long that the last replica
+// usurp partitions a primary, with the holder on its side, for so long that the last replica
 // takes over at the point.
-func usurp(s *scene, p point, _ time.Duration) string {
+func usurp(s *scene, p point, _ time.Duration) fault.Schedule {
 	heirs := s.server(p.machine).Heirs
 	if len(heirs) == 0 {
-		return ""
+		return nil
 	}
 	others := slices.DeleteFunc(slices.Concat(s.names(), s.clients[1:]), func(name string) bool { return name == p.machine })
-	return at("", max(0, p.at-silence)).strike("partition %s,%s|%s", p.machine, s.clients[0], strings.Join(others, ",")) +
-		p.strike("takeover %s>%s", p.machine, heirs[len(heirs)-1])
+	return fault.Schedule{
+		fault.At(max(0, p.at-silence)).Do(fault.Partition([]string{p.machine, s.clients[0]}, others, 0)),
+		p.anchor.Do(fault.Takeover(p.machine, heirs[len(heirs)-1])),
+	}
 }
 
 // lost is a message that does not arrive. Where there is a connection it breaks, since TCP
 // loses nothing else.
-func lost(s *scene, p point, _ time.Duration) string {
+func lost(s *scene, p point, _ time.Duration) fault.Schedule {
 	from, to := s.server(p.machine), s.server(p.peer)
 	switch {
 	case to.Connections && from.name == "":
-		return p.strike("reset %s %s", p.machine, p.peer)
+		return p.inject(fault.Reset(p.machine, p.peer))
 	case from.Connections && to.name == "":
-		return p.strike("reset %s %s", p.peer, p.machine)
+		return p.inject(fault.Reset(p.peer, p.machine))
 	}
-	return p.strike("drop %s>%s", p.machine, p.peer)
+	return p.inject(fault.Drop(p.machine, p.peer))
 }
 
 // reset breaks a client's connections to all servers that have some.
-func reset(s *scene, p point, _ time.Duration) string {
-	var b strings.Builder
+func reset(s *scene, p point, _ time.Duration) fault.Schedule {
+	var all fault.Schedule
 	for _, k := range s.servers {
 		if k.Connections {
-			b.WriteString(p.strike("reset %s %s", p.machine, k.name))
+			all = append(all, p.anchor.Do(fault.Reset(p.machine, k.name)))
 		}
 	}
-	return b.String()
-}
-
-// scene is who is there.
-type scene struct {
-	clients []string
-	servers []keeper // of the lock
-	local   []string // servers of the lock that no network separates from the clients
-	// away is for how long a server that restarts is kept away.
-	away time.Duration
-	// elects is set by a probe whose servers elect a leader, and so depend on reaching each other.
-	elects bool
-}
-
-// keeper is a server that keeps the lock, with what can befall it.
-type keeper struct {
-	name string
-	faults.Can
-}
-
-// look finds out who is in the world of a run in which resources are protected.
-func look(w *sim.World, resources []models.Resource) scene {
-	var s scene
-	for _, m := range w.Machines() {
-		can := faults.Of(m)
-		switch {
-		case m.Server() == nil:
-			s.clients = append(s.clients, m.Name())
-		case slices.ContainsFunc(resources, func(r models.Resource) bool { return r.Name() == m.Name() }):
-		case can.Remote:
-			s.servers = append(s.servers, keeper{m.Name(), can})
-		default:
-			s.local = append(s.local, m.Name())
-		}
-	}
-	return s
-}
-
-// server is the one called name; the zero value where that keeps no lock.
-func (s *scene) server(name string) keeper {
-	if i := slices.IndexFunc(s.servers, func(k keeper) bool { return k.name == name }); i >= 0 {
-		return s.servers[i]
-	}
-	return keeper{}
-}
-
-func (s *scene) names() []string {
-	var list []string
-	for _, k := range s.servers {
-		list = append(list, k.name)
-	}
-	return list
-}
-
-func (s *scene) any(yes func(keeper) bool) bool { return slices.ContainsFunc(s.servers, yes) }
-
-func (s *scene) served() bool     { return len(s.servers) > 0 }
-func (s *scene) restarts() bool   { return s.any(func(k keeper) bool { return k.Restart }) }
-func (s *scene) bounded() bool    { return s.any(func(k keeper) bool { return k.Fill }) }
-func (s *scene) connected() bool  { return s.any(func(k keeper) bool { return k.Connections }) }
-func (s *scene) divisible() bool  { return s.any(func(k keeper) bool { return k.Divide }) }
-func (s *scene) replicated() bool { return s.any(func(k keeper) bool { return len(k.Heirs) > 0 }) }
-
-// many: the servers are equals, and not a primary with its replicas.
-func (s *scene) many() bool { return len(s.servers) > 1 && !s.replicated() }
-
-// bare is a network in which a client reaches no more than a bare majority of the servers.
-func (s *scene) bare(client string) string {
-	names := s.names()
-	return fmt.Sprintf("at 0s  partition %s|%s\n", client, strings.Join(names[len(names)/2+1:], ","))
+	return all
 }

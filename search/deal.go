@@ -4,12 +4,13 @@ import (
 	"context"
 	"slices"
 
+	"locksim/internal/experiment"
 	"locksim/trial"
 )
 
 // Slices is how many pieces a search can be cut into. Each knows nothing of the others, so what they
 // come to together is the same whether one machine does them or many.
-const Slices = 32
+const Slices = experiment.MaxShards
 
 // mine tells whether that slice, from 0, is to be searched.
 func (s *searcher) mine(slice int) bool { return s.Slice == 0 || s.Slice == slice+1 }

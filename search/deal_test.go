@@ -3,10 +3,10 @@ package search
 import (
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/experiment"
 	"locksim/models/redis"
 )
 
@@ -15,7 +15,7 @@ import (
 func TestDeal(t *testing.T) {
 	t.Parallel()
 	spec := cast(redis.SetNX{}, "acquire; work 1s; write doc; release", "until 500ms; acquire every 500ms; write doc; release")
-	restarts := Profile{"restarts", map[string]time.Duration{"restart": 0}}
+	restarts := Profile{"restarts", limitsByClass{experiment.Restart: 0}}
 	o := Options{Together: 2, Random: 200}
 	deal := func(which ...int) Report {
 		r, err := Deal(t.Context(), spec, restarts, o, which, nil)

@@ -1,11 +1,10 @@
 package search
 
 import (
-	"fmt"
-	"slices"
-	"strings"
 	"time"
 
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
 	"locksim/trial"
 )
 
@@ -21,7 +20,12 @@ const outagePoints = 3
 
 // canLast reports whether the fault is normally over at once but can also last for any time.
 func (d *Danger) canLast() bool {
-	return slices.Contains([]string{"restart", "rolling", "power", "blackout", "failover", "full"}, d.Name)
+	return d.restartsServers() || d.is(experiment.RollingRestart, experiment.Failover, experiment.FullMemory)
+}
+
+// restartsServers reports whether the fault restarts its servers at one moment.
+func (d *Danger) restartsServers() bool {
+	return d.is(experiment.Restart, experiment.PowerLoss, experiment.Blackout)
 }
 
 // outage reports whether d is the lasting form of such a fault.
@@ -30,13 +34,13 @@ func (d *Danger) outage() bool { return d.Sized && d.canLast() }
 // escalate returns the harsher form of a fault, if it has one.
 func (p *Probe) escalate(d Danger) (Danger, bool) {
 	switch {
-	case d.Name == "failover" && !d.uneven && p.scene.any(func(k keeper) bool { return len(k.Heirs) > 1 }):
+	case d.is(experiment.Failover) && !d.uneven && p.scene.any(func(k keeper) bool { return len(k.Heirs) > 1 }):
 		d.uneven = true
 		return d, true
 	case d.canLast() && !d.Sized:
 		d.Sized = true
 		return d, true
-	case d.Name == "drift" && !d.Partitioned && p.scene.served() && p.Term > 0:
+	case d.is(experiment.Drift) && !d.Partitioned && p.scene.served() && p.Term > 0:
 		d.Partitioned = true
 		// If the partition does harm with perfect clocks, drift is not the cause.
 		for _, clocks := range p.strikes(&d, "") {
@@ -83,11 +87,11 @@ func (p *Probe) outageStarts(server string) []point {
 	return points
 }
 
-// isolation is a schedule line that partitions the holder from the service, from just after it
+// isolation partitions the holder from the service, from just after it
 // acquired the lock until its lease is over by any clock.
-func (p *Probe) isolation() string {
+func (p *Probe) isolation() fault.Schedule {
 	start := at("c1", p.Took+50*time.Millisecond)
-	return start.strike("partition c1|%s %s", strings.Join(p.scene.names(), ","), 2*p.longest())
+	return start.inject(fault.Isolate("c1", p.scene.names(), 2*p.longest()))
 }
 
 // driftPoints has one point for each group of clocks that a lock may depend on: the servers
@@ -106,7 +110,7 @@ func (s *scene) driftPoints() []point {
 // drift makes the clocks of a drift point differ from all others by ppb parts per billion. A
 // positive value is the dangerous direction: the first client, which holds the lock, is slow, and
 // any other machine is fast.
-func drift(s *scene, p point, ppb time.Duration) string {
+func drift(s *scene, p point, ppb time.Duration) fault.Schedule {
 	machines := []string{p.machine}
 	switch p.machine {
 	case "":
@@ -115,9 +119,9 @@ func drift(s *scene, p point, ppb time.Duration) string {
 		const billion = 1_000_000_000
 		ppb = -ppb * billion / (billion + ppb)
 	}
-	var b strings.Builder
+	var all fault.Schedule
 	for _, name := range machines {
-		fmt.Fprintf(&b, "at 0s  clock-rate %s %+dppb\n", name, ppb)
+		all = append(all, fault.At(0).Do(fault.ClockRate(name, int64(ppb))))
 	}
-	return b.String()
+	return all
 }

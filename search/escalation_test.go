@@ -12,6 +12,7 @@ import (
 	"locksim/models/consul"
 	"locksim/models/etcd"
 	"locksim/models/kubernetes"
+	"locksim/models/option"
 	"locksim/models/redis"
 	"locksim/models/resource"
 	"locksim/models/sql"
@@ -105,7 +106,7 @@ func TestEveryScalarOptionIsAFlag(t *testing.T) {
 	perMachine := []string{"ttls", "order", "timeouts", "servers", "home", "zones", "routes", "at"}
 	for _, e := range catalog.Systems() {
 		require.NotEmpty(t, e.About.Client, e.Name)
-		for _, f := range flags(e.New()) {
+		for _, f := range option.Flags(e.New()) {
 			if f.Help == "" {
 				require.Contains(t, perMachine, f.Name, e.Name)
 			}

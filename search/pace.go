@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"locksim/history"
+	"locksim/internal/experiment"
 )
 
 // retryInterval is how long a client waits between attempts to acquire a lock that may stay taken
@@ -35,7 +36,7 @@ func (p *Probe) planBurst(h *history.History) burst {
 		}
 	}
 	round := cmp.Or(p.Work/3, p.beat)
-	if p.Program != nil || !p.writesRarely() || interval == 0 || interval >= 2*round {
+	if !p.workload().scripted() || !p.writesRarely() || interval == 0 || interval >= 2*round {
 		return burst{}
 	}
 	// Faults are injected during up to three renewal intervals, and a split brain takes effect
@@ -52,9 +53,9 @@ func (p *Probe) planBurst(h *history.History) burst {
 // Durations are rounded down to whole rounds, which is harmless only while a round is short.
 func (p *Probe) spareRounds(d *Danger) int {
 	switch {
-	case p.Work > 0 || p.beat <= 2*time.Second || d.Name == "late" || !d.Sized && p.Away == 0:
+	case p.Work > 0 || p.beat <= 2*time.Second || d.is(experiment.LateMessage) || !d.Sized && p.Away == 0:
 		return 0
-	case d.Name == "rolling":
+	case d.is(experiment.RollingRestart):
 		return len(p.scene.servers) + 1
 	}
 	return 2
@@ -66,7 +67,7 @@ func (p *Probe) writesRarely() bool { return p.beat > beat || p.Work > time.Minu
 
 // hitsService reports whether the fault can make the service lose or expire the lock at one moment.
 func (d *Danger) hitsService() bool {
-	return d.befalls == server || d.befalls == service && d.Name != "drift"
+	return d.befalls == server || d.befalls == service && !d.is(experiment.Drift)
 }
 
 // eagerInterval is the retry interval with which the contender makes several attempts during the work.
@@ -77,6 +78,6 @@ func (p *Probe) eagerInterval() time.Duration {
 // retriesTooSlowly reports whether the holder could finish between two attempts of the contender
 // after the fault. That happens with short work under a long TTL.
 func (p *Probe) retriesTooSlowly(d *Danger) bool {
-	return p.Program == nil && !p.queues && d.hitsService() && (!d.Sized || d.Name == "ahead") && p.Away < p.Work &&
+	return p.workload().scripted() && !p.queues && d.hitsService() && (!d.Sized || d.is(experiment.ServerClockAhead)) && p.Away < p.Work &&
 		p.Term > 2*time.Minute && p.patience > p.eagerInterval()
 }

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"locksim/faults"
 	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/trial"
 )
 
@@ -35,19 +35,19 @@ type Probe struct {
 	scene    scene
 	points   []point
 	renewals []time.Duration
-	base     string        // what is wrong all the time, as a schedule has it
-	rounds   int           // how often the holder writes where a danger lasts,
-	few      int           // and where it is over at once
-	beat     time.Duration // from one write of the holder to the next
-	patience time.Duration // of the other client, before it asks again
-	retry    time.Duration // from one attempt of the other client to the next
-	starves  bool          // nobody gets it after the first holder, though nothing goes wrong
-	queues   bool          // who asks waits in the service, and need not ask again
-	blocks   time.Duration // how long a dead holder keeps the lock
-	most     int           // at how many points a danger is tried, at most
-	computes bool          // the other client computes before it writes
-	uneven   bool          // the last replica hears of everything later than the others
-	home     string        // the server that the holder contacts first
+	base     fault.Schedule // the faults of every run
+	rounds   int            // how often the holder writes where a danger lasts,
+	few      int            // and where it is over at once
+	beat     time.Duration  // from one write of the holder to the next
+	patience time.Duration  // of the other client, before it asks again
+	retry    time.Duration  // from one attempt of the other client to the next
+	starves  bool           // nobody gets it after the first holder, though nothing goes wrong
+	queues   bool           // who asks waits in the service, and need not ask again
+	blocks   time.Duration  // how long a dead holder keeps the lock
+	most     int            // at how many points a danger is tried, at most
+	computes bool           // the other client computes before it writes
+	uneven   bool           // the last replica hears of everything later than the others
+	home     string         // the server that the holder contacts first
 	holders  map[int]trial.Script
 	late     *Probe // see afterSilence
 	// burst is the start of the holder's work. Its rounds are included in rounds and few.
@@ -71,9 +71,9 @@ const mostEvents = 25_000
 
 // NewProbe watches a use. The error says why it cannot be asked about: it breaks without
 // any danger, or nobody gets the lock. Close the Probe after use.
-func NewProbe(u Use) (*Probe, error) { return newProbe(u, "") }
+func NewProbe(u Use) (*Probe, error) { return newProbe(u, nil) }
 
-func newProbe(u Use, base string) (*Probe, error) {
+func newProbe(u Use, base fault.Schedule) (*Probe, error) {
 	if u.Away < 0 {
 		return nil, fmt.Errorf("restart-delay %s: want 0s or more", u.Away)
 	}
@@ -127,12 +127,12 @@ func (p *Probe) bare(coverage *Coverage) *Probe {
 }
 
 // run runs spec with faults on top of what is wrong all the time.
-func (p *Probe) run(spec *trial.Spec, lines string) (*trial.Result, error) {
+func (p *Probe) run(spec *trial.Spec, faults fault.Schedule) (*trial.Result, error) {
 	if p.stopped != nil && p.stopped() != nil {
 		return nil, p.stopped()
 	}
 	p.Runs++
-	spec.Schedule = faults.MustParse(p.base + lines)
+	spec.Schedule = extended(nil, slices.Concat(p.base, faults))
 	r, err := p.runner.Run(spec)
 	p.events += r.Events
 	return &r, err
@@ -165,20 +165,18 @@ func (p *Probe) aftermath() time.Duration { return 8*p.Term + 2*time.Minute }
 // watch learns the lock's term, and where dangers can strike.
 func (p *Probe) watch() error {
 	spec := p.spec(time.Minute, retryInterval(p.Work), 3)
-	r, err := p.run(&spec, "")
+	r, err := p.run(&spec, nil)
 	if err != nil {
-		return err
-	}
-	if err := p.grant(r.History); err != nil {
 		return err
 	}
 	accepted := func(e history.Event) bool { return e.Kind == history.Write && e.Outcome == history.OK }
 	p.Writes = slices.ContainsFunc(r.History.Events, accepted)
-	if p.Program != nil {
-		if refused := slices.ContainsFunc(r.History.Events, func(e history.Event) bool { return e.Kind == history.Write }) && !p.Writes; refused {
-			return fmt.Errorf("%s refuses every write of the program, even without any fault: its requests need the header that --store %s looks at", p.Store.Called, p.Store.Check)
-		}
-		p.Work = worked(r.History) - p.Took
+	granted := p.grant(r.History)
+	if err := p.workload().inspect(p, r.History); err != nil {
+		return err
+	}
+	if !granted {
+		return fmt.Errorf("nobody gets this lock within %s, even without any fault", r.History.End)
 	}
 	term := cmp.Or(p.Term, 10*time.Second)
 	p.patience, p.beat = patience(term), max(beat, term/often)
@@ -188,7 +186,7 @@ func (p *Probe) watch() error {
 	}
 	spec = p.spec(time.Hour, p.patience, p.rounds)
 	spec.Bound = surveyBound
-	if r, err = p.run(&spec, ""); err != nil {
+	if r, err = p.run(&spec, nil); err != nil {
 		return err
 	}
 	if p.Work == 0 && !renewed(r.History) {
@@ -210,7 +208,7 @@ func (p *Probe) watch() error {
 	spec.Bound = surveyBound
 	w := newWatcher(true, &spec)
 	p.runner.Watch = w.pass
-	r, err = p.run(&spec, "")
+	r, err = p.run(&spec, nil)
 	p.runner.Watch = nil
 	if err != nil {
 		return err
@@ -223,31 +221,15 @@ func (p *Probe) watch() error {
 	p.scene.elects = slices.ContainsFunc(r.History.Events, func(e history.Event) bool { return e.Kind == history.Elected })
 	p.points = w.points
 	p.most = max(12, min(40, 60_000/r.Events)) // what a run costs decides how many there are
-	if p.Program != nil {
-		p.most = 12
-	}
 	p.habits(r.History)
+	p.workload().adjust(p)
 	p.nearly(r.History)
 	o := judge(r)
 	if p.starves = o.starved; o.two || o.data {
-		return p.brokenWithoutFault(r)
+		return p.workload().explain(p, breaks(&r.Verdicts)[0])
 	}
 	p.length()
 	return nil
-}
-
-// brokenWithoutFault is the error for a workload whose fault-free run r has a violation.
-func (p *Probe) brokenWithoutFault(r *trial.Result) error {
-	const fails = "fails without any injected fault"
-	switch {
-	case p.Program != nil:
-		return fmt.Errorf("the program %s: %s", fails, breaks(&r.Verdicts)[0])
-	case p.Term > 0 && p.Renew > p.Term*9/10:
-		return fmt.Errorf("this lock %s: its TTL is %s and it is renewed every %s: renew it more often", fails, p.Term, p.Renew)
-	case p.Term > 0 && p.Work > p.Term*9/10 && len(p.renewals) == 0:
-		return fmt.Errorf("this lock %s: its TTL is %s and the work takes %s: renew it", fails, p.Term, p.Work)
-	}
-	return fmt.Errorf("this lock %s: %s", fails, breaks(&r.Verdicts)[0])
 }
 
 // patience is how long the other client waits after a refusal: about 2 s, more in a long term,
@@ -272,8 +254,8 @@ func worked(h *history.History) time.Duration {
 	return h.End
 }
 
-// grant finds the first grant of the holder.
-func (p *Probe) grant(h *history.History) error {
+// grant learns from the first grant of the holder, and reports whether there is one.
+func (p *Probe) grant(h *history.History) bool {
 	for i := range h.Events {
 		e := &h.Events[i]
 		if e.Who == "c1" && e.Kind == history.Return && e.Verb == history.Acquire && e.Outcome == history.OK {
@@ -281,13 +263,10 @@ func (p *Probe) grant(h *history.History) error {
 			if e.Votes != "" {
 				p.Votes = strings.Count(e.Votes, ",") + 1
 			}
-			return nil
+			return true
 		}
 	}
-	if p.Program != nil && !slices.ContainsFunc(h.Events, func(e history.Event) bool { return e.Kind == history.Call }) {
-		return fmt.Errorf("%s says nothing of a lock: want it to print \"lock: acquire doc\" when it asks for one, and \"lock: acquired doc\", \"lock: release doc\" and \"lock: released doc\"", p.Program.Name())
-	}
-	return fmt.Errorf("nobody gets this lock within %s, even without any fault", h.End)
+	return false
 }
 
 // habits are when the lock is renewed, and how the other client asks.
@@ -308,9 +287,6 @@ func (p *Probe) habits(h *history.History) {
 	}
 	p.queues = asked == 1
 	p.retry = cmp.Or(p.retry, p.patience)
-	if p.Program != nil { // which asks again by itself, as often as it likes
-		p.queues, p.retry = false, Long
-	}
 }
 
 // length decides how long dangers are let strike, and how long the holder works for that.
@@ -336,7 +312,7 @@ func (p *Probe) length() {
 // It tries a dead process and a dead machine, because a service may detect one sooner than
 // the other. It gives up after three leases plus patience.
 func (p *Probe) measureBlocking(patience time.Duration) {
-	if p.Program != nil { // Its runs are costly, and its lock lasts exactly one TTL.
+	if !p.workload().scripted() { // A program's lock lasts exactly one TTL.
 		return
 	}
 	for _, silent := range []bool{true, false} {
@@ -352,7 +328,7 @@ func (p *Probe) nearly(h *history.History) {
 	const before = 20 * time.Millisecond
 	instants := slices.Clone(p.renewals)
 	for _, at := range p.points {
-		if strings.HasPrefix(at.anchor, "before c1.write#") {
+		if at.precedesWrite() {
 			instants = append(instants, at.at)
 		}
 	}
@@ -367,7 +343,7 @@ func (p *Probe) nearly(h *history.History) {
 			p.points = append(p.points, at(name, max(0, instant-before)))
 		}
 	}
-	slices.SortStableFunc(p.points, func(a, b point) int { return cmp.Compare(a.at, b.at) })
+	slices.SortStableFunc(p.points, earlier)
 }
 
 // longest is the longest that a danger lasts: beyond, nothing new can come.
@@ -388,16 +364,16 @@ func (p *Probe) waitAfterDeath(silent bool, back, patience time.Duration) time.D
 	spec := p.spec(p.Took+2*time.Millisecond, p.patience, p.few)
 	spec.Horizon = patience + 3*p.Term
 	dies := at("c1", p.Took+min(time.Second, p.Window/2))
-	lines := dies.strike("kill c1")
+	faults := dies.inject(fault.Kill("c1"))
 	if names := p.scene.names(); silent && len(names) > 0 {
-		lines = dies.strike("partition c1|%s", strings.Join(names, ",")) + lines
+		faults = append(dies.inject(fault.Isolate("c1", names, 0)), faults...)
 	}
 	for _, name := range p.scene.names() {
 		if back > 0 {
-			lines += at(name, p.Took+2*time.Second).strike("clock-step %s -%s", name, back)
+			faults = append(faults, fault.At(p.Took+2*time.Second).Do(fault.ClockStep(name, -back)))
 		}
 	}
-	r, err := p.run(&spec, lines)
+	r, err := p.run(&spec, faults)
 	if err != nil {
 		return Long
 	}

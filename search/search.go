@@ -11,6 +11,8 @@ import (
 
 	"locksim/faults"
 	"locksim/history"
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
 	"locksim/trial"
 )
 
@@ -42,7 +44,7 @@ type searcher struct {
 	scene   scene
 	term    time.Duration
 	points  []point
-	off     map[string]bool // dangers that are left out for a while
+	off     map[*experiment.Class]bool // dangers that are left out for a while
 	report  Report
 	bare    int   // 1 where the first client reaches a bare majority of the servers
 	block   int   // of schedules by chance, from 1; 0 where all are tried in order
@@ -51,11 +53,11 @@ type searcher struct {
 
 // move is one danger that strikes.
 type move struct {
-	danger string
+	class  *experiment.Class
 	who    string
 	size   time.Duration
-	anchor string // of the point where it does
-	lines  string
+	anchor fault.Anchor // of the point where it does
+	faults fault.Schedule
 	place  int // among all that could strike there
 }
 
@@ -80,7 +82,7 @@ func (s *searcher) both() error {
 		return err
 	}
 	complete := s.report.Complete
-	s.bare, s.spec.Schedule = 1, faults.MustParse(s.spec.Schedule.String()+s.scene.bare(s.scene.clients[0]))
+	s.bare, s.spec.Schedule = 1, extended(s.spec.Schedule, s.scene.bare(s.scene.clients[0]))
 	err := s.once()
 	s.report.Complete = min(complete, s.report.Complete)
 	return err
@@ -115,11 +117,11 @@ func (s *searcher) spent() bool { return s.done() || s.Runs > 0 && s.report.Runs
 // those of that run.
 func (s *searcher) try(moves []move, watch bool) (*trial.Result, error) {
 	spec := s.spec
-	text := spec.Schedule.String()
+	var added fault.Schedule
 	for _, m := range moves {
-		text += m.lines
+		added = append(added, m.faults...)
 	}
-	spec.Schedule = faults.MustParse(text)
+	spec.Schedule = extended(spec.Schedule, added)
 	w := newWatcher(s.Random == 0, &spec)
 	if watch {
 		s.runner.Watch = w.pass
@@ -132,7 +134,7 @@ func (s *searcher) try(moves []move, watch bool) (*trial.Result, error) {
 			s.report.Coverage.count(reasonMissed, 1)
 		} else {
 			s.report.Coverage.count(failure(err), 1)
-			s.failed = fmt.Errorf("%w\nwith this schedule:\n%s", err, text)
+			s.failed = fmt.Errorf("%w\nwith this schedule:\n%s", err, spec.Schedule)
 		}
 		return nil, err
 	}
@@ -158,11 +160,19 @@ func (s *searcher) try(moves []move, watch bool) (*trial.Result, error) {
 	return &r, nil
 }
 
+// extended returns a schedule with more faults. A planned fault that is invalid is a bug, so it panics.
+func extended(s faults.Schedule, more fault.Schedule) faults.Schedule {
+	added, err := experiment.Compile(more)
+	if err != nil {
+		panic(err)
+	}
+	return slices.Concat(s, added)
+}
+
 // cutShort reports whether a fault was meant to outlast the TTL, under a horizon that lets none do so.
 func (s *searcher) cutShort(h *history.History, moves []move) bool {
 	return h.Stopped == history.Horizon && h.End <= s.term*11/10 && slices.ContainsFunc(moves, func(m move) bool {
-		_, ofClock := Clocks.most[m.danger]
-		return !ofClock && m.size > s.term
+		return m.class.Profile != experiment.Clocks && m.size > s.term
 	})
 }
 
@@ -200,7 +210,7 @@ func (s *searcher) sizes(d *Danger, most time.Duration) []time.Duration {
 	if !d.Sized {
 		return []time.Duration{0}
 	}
-	if d.Name == "drift" {
+	if d.is(experiment.Drift) {
 		return []time.Duration{-most, most}
 	}
 	var list []time.Duration
@@ -219,18 +229,19 @@ func (s *searcher) sizes(d *Danger, most time.Duration) []time.Duration {
 func (s *searcher) moves(i int, list []move) []move {
 	p := s.points[i]
 	for _, d := range dangers() {
-		most, allowed := s.profile.most[d.Name]
-		if !allowed || s.off[d.Name] || !s.befalls(&d, p) || d.needs != nil && !d.needs(&s.scene) {
+		class := d.class()
+		most, allowed := s.profile.limits[class]
+		if !allowed || s.off[class] || !s.befalls(&d, p) || d.needs != nil && !d.needs(&s.scene) {
 			continue
 		}
 		targets := []point{p}
-		if d.Name == "drift" {
+		if d.is(experiment.Drift) {
 			targets = s.scene.driftPoints()
 		}
 		for _, target := range targets {
 			for _, size := range s.sizes(&d, most) {
-				if lines := d.lines(&s.scene, target, size); len(lines) > 0 {
-					list = append(list, move{d.Name, target.machine, size, p.anchor, lines, len(list)})
+				if faults := d.faults(&s.scene, target, size); len(faults) > 0 {
+					list = append(list, move{class, target.machine, size, p.anchor, faults, len(list)})
 				}
 			}
 		}
@@ -242,11 +253,11 @@ func (s *searcher) moves(i int, list []move) []move {
 func (s *searcher) befalls(d *Danger, p point) bool {
 	switch {
 	case p.machine == "":
-		return d.Name == "drift"
+		return d.is(experiment.Drift)
 	case p.peer != "":
 		return d.befalls == message
 	case s.scene.server(p.machine).name != "":
-		return d.befalls == server || d.befalls == service && d.Name != "drift" && p.machine == s.scene.servers[0].name
+		return d.befalls == server || d.befalls == service && !d.is(experiment.Drift) && p.machine == s.scene.servers[0].name
 	}
 	return d.befalls == client && slices.Contains(s.scene.clients, p.machine)
 }
@@ -254,13 +265,13 @@ func (s *searcher) befalls(d *Danger, p point) bool {
 // fits tells whether no machine has more of a danger than the profile allows in all.
 func (s *searcher) fits(moves []move) bool {
 	for _, m := range moves {
-		left := s.profile.most[m.danger]
+		left := s.profile.limits[m.class]
 		for _, o := range moves {
-			if o.danger == m.danger && o.who == m.who && left != Long {
+			if o.class == m.class && o.who == m.who && left != Long {
 				left -= o.size
 			}
 		}
-		if left < 0 && m.danger != "drift" {
+		if left < 0 && m.class != experiment.Drift {
 			return false
 		}
 	}
@@ -307,7 +318,7 @@ func (s *searcher) every(without *history.History) {
 					continue
 				}
 				// What looks as another run did, by the same danger, will go on as that did.
-				if key := moves[depth-1].danger + fingerprint(r.History); !seen[key] {
+				if key := moves[depth-1].class.Break.ID + fingerprint(r.History); !seen[key] {
 					seen[key] = true
 					next = append(next, moves)
 				}
@@ -368,9 +379,9 @@ func (s *searcher) chance(runs int) {
 	for run := 0; run < runs && !s.done(); run++ {
 		if run%epoch == 0 {
 			s.try(schedule, true)
-			s.off = map[string]bool{}
+			s.off = map[*experiment.Class]bool{}
 			for _, d := range dangers() {
-				s.off[d.Name] = rng.IntN(2) == 0
+				s.off[d.class()] = rng.IntN(2) == 0
 			}
 			continue
 		}

@@ -3,22 +3,24 @@ package search
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
+
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
 )
 
 // victims are the machines that a danger befalls, one at a time.
 func (p *Probe) victims(d *Danger) []string {
-	if d.befalls == client || d.befalls == message || d.Name == "drift" { // The points of drift name their clocks.
+	if d.befalls == client || d.befalls == message || d.is(experiment.Drift) { // The points of drift name their clocks.
 		return []string{"c1"}
 	}
 	if !p.scene.served() { // Only its clock can fail.
 		return p.scene.local
 	}
-	if d.befalls == service || p.Program != nil { // whose runs are dear, and for which one server is as another
+	if d.befalls == service || !p.workload().scripted() { // To a program, one server is like another.
 		return p.scene.names()[:1]
 	}
-	if (d.outage() || d.Name == "cut") && p.scene.many() { // The first server is the leader, if there is one.
+	if (d.outage() || d.is(experiment.ServerPartition)) && p.scene.many() { // The first server is the leader, if there is one.
 		leader := p.scene.servers[0].name
 		return slices.Compact([]string{leader, cmp.Or(p.home, leader)})
 	}
@@ -36,11 +38,11 @@ func (p *Probe) victims(d *Danger) []string {
 
 // strikes are the points at which a danger is tried on who.
 func (p *Probe) strikes(d *Danger, who string) []point {
-	switch d.Name {
-	case "drift":
+	switch d.class() {
+	case experiment.Drift:
 		return p.scene.driftPoints()
-	case "late": // the last write: the lock is free when the client has given up on it; for three sizes
-		writes := slices.DeleteFunc(slices.Clone(p.points), func(at point) bool { return !strings.HasPrefix(at.anchor, "before c1.write#") })
+	case experiment.LateMessage: // the last write: the lock is free when the client has given up on it; for three sizes
+		writes := slices.DeleteFunc(slices.Clone(p.points), func(at point) bool { return !at.precedesWrite() })
 		if len(writes) == 0 { // the work is over before
 			return nil
 		}
@@ -49,10 +51,10 @@ func (p *Probe) strikes(d *Danger, who string) []point {
 		return []point{last, last, last}
 	}
 	var list []point
-	if d.outage() || d.Name == "cut" {
+	if d.outage() || d.is(experiment.ServerPartition) {
 		return p.outageStarts(who)
 	}
-	if d.Name == "race" { // the other asks while the first one's messages are under way
+	if d.is(experiment.Contention) { // the other asks while the first one's messages are under way
 		const often = 8
 		for i := range time.Duration(often + 1) {
 			list = append(list, at("c2", p.first()+i*(p.Took-p.first())/often))
@@ -60,9 +62,9 @@ func (p *Probe) strikes(d *Danger, who string) []point {
 		return list
 	}
 	from, to := p.Took-50*time.Millisecond, p.Took+p.Window
-	if d.Name == "asking" {
+	if d.is(experiment.AcquirePause) {
 		from, to = 0, p.Took
-	} else if p.Program != nil && d.befalls == client {
+	} else if !p.workload().scripted() && d.befalls == client {
 		from = p.Took + 1
 	}
 	for _, at := range p.points {
@@ -71,28 +73,10 @@ func (p *Probe) strikes(d *Danger, who string) []point {
 			list = append(list, at)
 		}
 	}
-	if d.Name == "death" { // A client that dies before it requests the lock tests nothing.
-		list = list[1+slices.IndexFunc(list, func(at point) bool { return at.anchor == "before c1.acquire#1" }):]
+	if d.is(experiment.Kill) { // A client that dies before it requests the lock tests nothing.
+		list = list[1+slices.IndexFunc(list, func(at point) bool { return at.anchor == fault.Before("c1", "acquire", 1) }):]
 	}
-	all := list
-	list = p.thin(all, p.most/max(1, len(p.victims(d))/2))
-	if p.Program == nil && d.befalls == server && !d.Sized {
-		list = p.withGrant(list, all)
-	}
-	if p.Program != nil && who != "c1" { // and as soon as the lock is taken: the program works no longer than it does
-		list = append([]point{at(who, p.Took)}, list...)
-	}
-	if d.Name == "replaced" { // and where it was cut off just after the replicas had heard of the lock
-		list = append(list, at(who, p.Took+silence+100*time.Millisecond))
-		if p.Program == nil { // A primary that requires replicas grants locks until it misses them, after 10 s.
-			list = append(list, at(who, p.Took+silence-100*time.Millisecond), at(who, p.Took+silence-8*time.Second))
-			if len(p.renewals) > 0 { // It also renews them, which its successor never learns.
-				list = append(list, at(who, p.renewals[0]+silence-100*time.Millisecond))
-			}
-		}
-		slices.SortStableFunc(list, func(a, b point) int { return cmp.Compare(a.at, b.at) })
-	}
-	return list
+	return p.workload().refine(p, d, who, p.thin(list, p.most/max(1, len(p.victims(d))/2)), list)
 }
 
 // withGrant adds to a sample of a server's points the one just after it granted the lock. That may
@@ -104,7 +88,7 @@ func (p *Probe) withGrant(sample, all []point) []point {
 		}
 		if !slices.Contains(sample, grant) {
 			sample = append(sample, grant)
-			slices.SortStableFunc(sample, func(a, b point) int { return cmp.Compare(a.at, b.at) })
+			slices.SortStableFunc(sample, earlier)
 		}
 		break
 	}
@@ -129,8 +113,8 @@ func (p *Probe) thin(list []point, most int) []point {
 		}
 	}
 	pick(most/4, func(at point) bool { return at.at <= p.Took })
-	pick(most/4, func(at point) bool { return strings.Contains(at.anchor, ".write#") })
+	pick(most/4, func(at point) bool { return at.anchor.Step == "write" })
 	pick(most-len(kept), func(point) bool { return true })
-	slices.SortStableFunc(kept, func(a, b point) int { return cmp.Compare(a.at, b.at) })
+	slices.SortStableFunc(kept, earlier)
 	return kept
 }

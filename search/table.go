@@ -2,11 +2,12 @@ package search
 
 import (
 	"context"
-	"runtime"
+	"iter"
 	"slices"
 	"sync"
 	"time"
 
+	"locksim/internal/experiment"
 	"locksim/models"
 	"locksim/models/lease"
 	"locksim/models/resource"
@@ -47,8 +48,15 @@ func (t *Table) NotModelled() []string {
 	for _, d := range t.Dangers() {
 		covered = append(covered, d.Name)
 	}
-	faults := []string{"restart", "failover", "replaced", "unreachable", "hang", "power", "full"}
-	return slices.DeleteFunc(faults, func(name string) bool { return slices.Contains(covered, name) })
+	missing := []string{}
+	for _, class := range []*experiment.Class{
+		experiment.Restart, experiment.Failover, experiment.SplitBrain, experiment.Partition, experiment.Hang, experiment.PowerLoss, experiment.FullMemory,
+	} {
+		if !slices.Contains(covered, class.Break.ID) {
+			missing = append(missing, class.Break.ID)
+		}
+	}
+	return missing
 }
 
 // Ask asks what breaks u, and tries the cures. What it finds does not depend on how many
@@ -128,7 +136,7 @@ func ask(u Use, work *crew) (*Table, error) {
 		defer bare.Close()
 	}
 	others := phases(u)
-	if missing := len(startDelays()) - len(others); missing > 0 && u.Program == nil {
+	if missing := len(startDelays()) - len(others); missing > 0 && u.workload().scripted() {
 		t.Coverage.count("the workload fails without a fault if it starts later", missing)
 	}
 	for _, other := range others {
@@ -139,6 +147,7 @@ func ask(u Use, work *crew) (*Table, error) {
 			each.stopped = work.ctx.Err
 		}
 	}
+	var totals sync.Mutex
 	work.each(len(all), func(i int) {
 		a, runs, learns := askBoth(p, bare, all[i])
 		for _, other := range others {
@@ -154,8 +163,8 @@ func ask(u Use, work *crew) (*Table, error) {
 			return // it was not tried everywhere
 		}
 		t.Answers[i] = a
-		work.Lock()
-		defer work.Unlock()
+		totals.Lock()
+		defer totals.Unlock()
 		t.Coverage.merge(a.Coverage)
 		t.Runs, t.Learns = t.Runs+runs, max(t.Learns, learns)
 	})
@@ -167,7 +176,7 @@ func ask(u Use, work *crew) (*Table, error) {
 // the other client, do every so often.
 func phases(u Use) []*Probe {
 	var list []*Probe
-	if u.Program != nil { // whose runs are dear
+	if !u.workload().scripted() {
 		return nil
 	}
 	for _, u.phase = range startDelays() {
@@ -221,7 +230,7 @@ func common(t *Table) []string {
 			continue
 		}
 		o := ideal.Ask(d)
-		if a.Two.Yes && o.Two.Yes && a.Two.Size >= o.Two.Size*9/10 || (!a.Two.Yes || d.Name == "late") && o.Data.Yes {
+		if a.Two.Yes && o.Two.Yes && a.Two.Size >= o.Two.Size*9/10 || (!a.Two.Yes || d.is(experiment.LateMessage)) && o.Data.Yes {
 			list = append(list, d.Name)
 		}
 	}
@@ -249,9 +258,8 @@ func (t *Table) Until(l *Limit) time.Duration {
 	return last
 }
 
-// crew does things at the same time, as many as there are processors.
+// crew runs the phases of a search on the worker pool, and reports their progress as a whole.
 type crew struct {
-	sync.Mutex
 	ctx         context.Context
 	told        func(float64)
 	done, share float64 // of all the work: done before, and what comes now
@@ -259,24 +267,14 @@ type crew struct {
 
 // each calls f for 0 to n-1, unless the context is done.
 func (c *crew) each(n int, f func(int)) {
-	var wg sync.WaitGroup
-	room := make(chan struct{}, runtime.GOMAXPROCS(0))
-	finished := 0
-	for i := range n {
-		room <- struct{}{}
-		if c.ctx.Err() != nil {
-			break
-		}
-		wg.Go(func() {
-			defer func() { <-room }()
-			f(i)
-			c.Lock()
-			defer c.Unlock()
-			if finished++; c.told != nil {
-				c.told(c.done + c.share*float64(finished)/float64(n))
-			}
-		})
+	var pool experiment.Pool
+	if c.told != nil {
+		pool.Progress = func(finished int) { c.told(c.done + c.share*float64(finished)/float64(n)) }
 	}
-	wg.Wait()
+	pool.Run(c.ctx, n, func(jobs iter.Seq[int]) {
+		for i := range jobs {
+			f(i)
+		}
+	})
 	c.done, c.share = c.done+c.share, 1-c.done-c.share
 }

@@ -188,14 +188,11 @@ func scripted(c trial.Cast) []trial.Client {
 // possible leaves out of a spec's schedule what its system cannot have: faults of servers that
 // another system has.
 func possible(spec trial.Spec) faults.Schedule {
-	var kept strings.Builder
-	for line := range strings.Lines(spec.Schedule.String()) {
-		spec.Schedule = faults.MustParse(line)
-		if _, err := trial.Run(spec); !errors.Is(err, trial.ErrSpec) {
-			kept.WriteString(line)
-		}
-	}
-	return faults.MustParse(kept.String())
+	return slices.DeleteFunc(slices.Clone(spec.Schedule), func(f faults.Fault) bool {
+		spec.Schedule = faults.Schedule{f}
+		_, err := trial.Run(spec)
+		return errors.Is(err, trial.ErrSpec)
+	})
 }
 
 // fail ends the test with the story.

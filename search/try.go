@@ -1,10 +1,10 @@
 package search
 
 import (
-	"slices"
-	"strings"
 	"time"
 
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
 	"locksim/trial"
 )
 
@@ -25,7 +25,7 @@ func (p *Probe) try(d *Danger, at point, size time.Duration) (outcome, trial.Spe
 	}
 	// What was asked of a server that hangs is done when it wakes; and a queue may be lost in
 	// which the other client stood.
-	again := (d.Name == "hang" || d.outage()) && !p.queues || p.queues && !d.Sized && (d.befalls == server || d.befalls == service)
+	again := (d.is(experiment.Hang) || d.outage()) && !p.queues || p.queues && !d.Sized && (d.befalls == server || d.befalls == service)
 	if !again || o.two {
 		return o, spec
 	}
@@ -39,13 +39,13 @@ func (p *Probe) try(d *Danger, at point, size time.Duration) (outcome, trial.Spe
 // when the danger struck, just after a danger that is over at once, or (wakes) just after it
 // is over.
 func (p *Probe) once(d *Danger, at point, size time.Duration, wakes bool) (outcome, trial.Spec) {
-	if d.Name == "replaced" {
+	if d.is(experiment.SplitBrain) {
 		p, at = p.afterSilence(), at.later(silence)
 	}
 	start, every := p.since(at.at)+p.Term-p.phase, p.patience
 	first := p.Took + 2*time.Millisecond
 	switch {
-	case d.Name == "race":
+	case d.is(experiment.Contention):
 		start, first = at.at, at.at
 	case wakes:
 		start = at.at + size + time.Millisecond
@@ -53,12 +53,12 @@ func (p *Probe) once(d *Danger, at point, size time.Duration, wakes bool) (outco
 		start = 0
 	case d.Partitioned && at.machine != "": // A contender may count the lease from its own first look.
 		start, every = first, max(time.Millisecond, (p.Term/100).Round(time.Millisecond))
-	case d.Name == "drift": // when the term is over by clocks that are fast
+	case d.is(experiment.Drift): // when the term is over by clocks that are fast
 		start = p.Took + time.Duration(float64(p.Term)/(1+float64(size)/1e9)) + time.Millisecond
-	case d.Name == "late" && (len(p.renewals) > 0 || p.left(at.at) > trial.Patience):
+	case d.is(experiment.LateMessage) && (len(p.renewals) > 0 || p.left(at.at) > trial.Patience):
 		start, every = at.at+trial.Patience, 20*time.Millisecond
-	case d.Name == "death" && p.Term > 0:
-	case !d.Sized || strings.HasSuffix(d.Name, "ahead") || strings.HasSuffix(d.Name, "back"):
+	case d.is(experiment.Kill) && p.Term > 0:
+	case !d.Sized || d.class().IsClockJump():
 		start = at.at + 2*time.Millisecond
 	}
 	if start > first && every == p.patience && !wakes { // it has asked before
@@ -81,38 +81,38 @@ func (p *Probe) once(d *Danger, at point, size time.Duration, wakes bool) (outco
 	if d.outage() {
 		spec.Horizon += time.Duration(len(p.scene.servers)) * size
 	}
-	if d.Name == "power" || d.Name == "blackout" {
+	if d.is(experiment.PowerLoss, experiment.Blackout) {
 		// A disk that is written once a second has the first change at once: here another's.
 		spec.Cast.Clients = append(spec.Cast.Clients, trial.Client{Name: "c3", Script: busy})
 	}
-	if d.Name == "rolling" { // The last restart may come after the clients have finished.
+	if d.is(experiment.RollingRestart) { // The last restart may come after the clients have finished.
 		spec.Linger = max(spec.Linger, time.Duration(len(p.scene.servers)-1)*(max(p.Away, size)+3*time.Second))
 		spec.Horizon += spec.Linger
 	}
 	if d.eager { // It would otherwise retry at this rate for a whole TTL.
 		spec.Horizon = p.Took + p.Work + 2*time.Minute
 	}
-	lines := d.lines(&p.scene, at, size)
+	faults := d.faults(&p.scene, at, size)
 	if d.Partitioned {
-		lines += p.isolation()
+		faults = append(faults, p.isolation()...)
 	}
-	if lines == "" && d.Name != "race" {
+	if len(faults) == 0 && !d.is(experiment.Contention) {
 		p.coverage.count(reasonMissed, 1)
 		return outcome{}, spec
 	}
-	o := p.inject(&spec, lines)
+	o := p.inject(&spec, faults)
 	if !wakes && at.at < o.opening.end && p.missedOpening(d, &o) {
-		if timed, spec := p.contendIn(o.opening, at.at, spec, lines); timed.two && (timed.data || !o.two && !o.data) {
+		if timed, spec := p.contendIn(o.opening, at.at, spec, faults); timed.two && (timed.data || !o.two && !o.data) {
 			return timed, spec
 		}
 	}
 	return o, spec
 }
 
-// inject runs spec with the faults in lines, and accounts for the run. A violation counts even if
+// inject runs spec with some faults, and accounts for the run. A violation counts even if
 // the run was incomplete; any other incomplete run has an empty outcome.
-func (p *Probe) inject(spec *trial.Spec, lines string) outcome {
-	r, err := p.run(spec, lines)
+func (p *Probe) inject(spec *trial.Spec, faults fault.Schedule) outcome {
+	r, err := p.run(spec, faults)
 	if err != nil {
 		p.coverage.count(failure(err), 1)
 		return outcome{}
@@ -147,17 +147,17 @@ func (p *Probe) lasts(d *Danger, size time.Duration) int {
 		return p.rounds
 	case p.Work > 0 && p.Away > p.longest(): // More rounds would stretch the work beyond the lease.
 		return p.rounds
-	case d.outage() && d.Name == "rolling":
+	case d.outage() && d.is(experiment.RollingRestart):
 		return p.few + len(p.scene.servers)*int((max(p.Away, size)+3*time.Second)/p.beat)
 	case d.outage(): // A service may grant every lease anew when it comes back.
 		return p.rounds + int(p.longestOutage()/p.beat)
-	case d.Name == "rolling":
+	case d.is(experiment.RollingRestart):
 		return p.few + len(p.scene.servers)*int((p.Away+3*time.Second)/p.beat)
-	case d.Name == "replaced" && p.Work == 0: // The new primary may honour the lease first.
+	case d.is(experiment.SplitBrain) && p.Work == 0: // The new primary may honour the lease first.
 		return p.rounds + int(silence/p.beat)
-	case d.Sized && d.Name != "late":
+	case d.Sized && !d.is(experiment.LateMessage):
 		return p.rounds
-	case p.Away > p.longest() && !slices.Contains([]string{"restart", "power", "blackout"}, d.Name):
+	case p.Away > p.longest() && !d.restartsServers():
 		return p.few // No server restarts, so the holder need not outlast the delay.
 	}
 	return p.few + int(p.Away/p.beat)
@@ -178,7 +178,7 @@ func (p *Probe) harms(d Danger, points int, starves bool) (two, data bool) {
 				size = p.size(&d, i)
 			}
 			o, _ := p.try(&d, at, size)
-			if p.denied(&o) && !starves {
+			if p.workload().denied(&o) && !starves {
 				return true, true
 			}
 			if two, data = two || o.two, data || o.data; two && data {

@@ -101,24 +101,16 @@ func (u *Use) Pair() trial.Spec {
 
 // spec is the two of them. A program comes when they would.
 func (u *Use) spec(holder, other trial.Script) trial.Spec {
-	var programs []trial.Program
-	if u.Program != nil {
-		run := trial.Line{Verb: "program", Object: u.Program.Name()}
-		holder, other, programs = trial.Script{holder[0], run}, trial.Script{other[0], run}, []trial.Program{u.Program}
-	}
-	latency := sim.Every(time.Millisecond)
-	if u.Program != nil { // both work as long, and the holder has to write last for the harm to show
-		latency.Links = map[string][]time.Duration{"c1>" + u.Store.Called: {20 * time.Millisecond}}
-	}
-	return trial.Spec{
+	spec := trial.Spec{
 		System: u.System,
 		Cast: trial.Cast{
 			Resources: []models.Resource{u.Store},
 			Repeats:   u.Repeats,
-			Programs:  programs,
 			Clients:   []trial.Client{{Name: "c1", Script: holder}, {Name: "c2", Script: other}},
 		},
-		Latency: latency,
+		Latency: sim.Every(time.Millisecond),
 		Linger:  12 * time.Second,
 	}
+	u.workload().install(&spec, u.Store.Called)
+	return spec
 }

@@ -2,11 +2,11 @@ package search
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
 	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/sim"
 	"locksim/trial"
 )
@@ -16,18 +16,21 @@ import (
 type point struct {
 	machine string // where; empty for the beginning of the run
 	peer    string // it is a message on its way there
-	anchor  string // as a schedule has it: "before c1.write#1"
+	anchor  fault.Anchor
 	at      time.Duration
 }
 
-// strike is the line of a schedule in which a fault strikes there.
-func (p point) strike(format string, args ...any) string {
-	return p.anchor + "  " + fmt.Sprintf(format, args...) + "\n"
-}
+// inject returns the schedule with one action at the point.
+func (p point) inject(action fault.Action) fault.Schedule { return fault.Schedule{p.anchor.Do(action)} }
+
+// precedesWrite reports whether the holder is about to write at the point.
+func (p point) precedesWrite() bool { return p.anchor.Process == "c1" && p.anchor.Step == "write" }
+
+func earlier(a, b point) int { return cmp.Compare(a.at, b.at) }
 
 // at is the point of a machine at an instant.
 func at(machine string, instant time.Duration) point {
-	return point{machine: machine, anchor: "at " + instant.String(), at: instant}
+	return point{machine: machine, anchor: fault.At(instant), at: instant}
 }
 
 // later is the same point of a machine, by that much later.
@@ -72,7 +75,7 @@ func (w *watcher) pass(p sim.Passed) {
 	again := w.named[p.Process]
 	w.named[p.Process] = p.Name
 	if !again { // else nothing has happened since the name
-		w.points = append(w.points, point{machine: name, anchor: fmt.Sprintf("before %s#%d", key, w.steps[key]), at: p.At})
+		w.points = append(w.points, point{machine: name, anchor: fault.Before(p.Process, p.Step, w.steps[key]), at: p.At})
 	}
 }
 
@@ -90,5 +93,5 @@ func (w *watcher) messages(h *history.History) {
 		p.peer = e.Peer
 		w.points = append(w.points, p)
 	}
-	slices.SortStableFunc(w.points, func(a, b point) int { return cmp.Compare(a.at, b.at) })
+	slices.SortStableFunc(w.points, earlier)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/experiment"
 	"locksim/internal/testing/thorough"
 	"locksim/models"
 	"locksim/models/lease"
@@ -35,7 +36,7 @@ func zoo() []planted {
 	twice := []string{"acquire; work 1s; release; acquire; work 8s; release", "until 2s; acquire; work 1s; release"}
 	again := []string{"acquire; release; until 2s; acquire; work 1s; release", "until 1s; acquire; work 5s; release"}
 	later := []string{"acquire; work 5s; release", "until 1s; acquire every 500ms; work 1s; release"}
-	drift := Profile{"drift of 0.4 %", map[string]time.Duration{"drift": 4_000_000}}
+	drift := Profile{"drift of 0.4 %", limitsByClass{experiment.Drift: 4_000_000}}
 
 	const grant = "promise: double-grant, by the service"
 
@@ -57,7 +58,7 @@ func zoo() []planted {
 	own("no answer counts as yes", meet, Everyday, grant, 100)
 	own("the client counts from the answer", stays, Everyday, "belief: two holders, by the recipe", 500)
 	own("the client has no deadline", stays, Everyday, "belief: two holders, by the recipe", 1)
-	jumps := Profile{"jumps", map[string]time.Duration{"my-ahead": Long, "my-back": Long}} // A slow clock breaks the control too.
+	jumps := Profile{"jumps", limitsByClass{experiment.ClientClockAhead: Long, experiment.ClientClockBack: Long}} // A slow clock breaks the control too.
 	own("the deadline is a date", stays, jumps, "belief: two holders, by the holder", 600)
 	own("the term is over at a date", meet, Clocks, grant, 50)
 	own("a client has one value for all its locks", twice, Pauses, "promise: lost-lease, by the recipe", 500)
