@@ -5,10 +5,11 @@ import (
 	"testing"
 
 	"locksim/internal/base/escape"
+	"locksim/internal/experiment"
+	"locksim/internal/harness"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/testreport"
 	"locksim/models"
-	"locksim/models/resource"
 	"locksim/search"
 	"locksim/tell"
 )
@@ -30,8 +31,8 @@ func Test(t testing.TB, folder string, servers models.System, p search.Profile) 
 			t.Errorf("locksim: %v", err)
 		}
 	}()
-	target := explore.Target{Program: x.loaded, System: servers, Resources: []models.Resource{resource.Plain("doc")}, OtherTraffic: true}
-	report, err := explore.Test(t.Context(), target, explore.Options{Profile: p.Name})
+	target := harness.Deployment{System: servers}.Target(x.loaded)
+	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Profile(p.Name)})
 	if err != nil {
 		t.Fatalf("locksim: %v", err)
 	}

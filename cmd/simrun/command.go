@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"locksim/internal/base/spelling"
+	"locksim/internal/experiment"
 )
 
 // brief is what simrun alone says.
@@ -145,7 +146,7 @@ func wanted(f *pflag.Flag) string {
 	case "int":
 		return "a whole number, 1 or more"
 	case "I/N":
-		return shardForm
+		return experiment.ShardForm()
 	case "FORMAT":
 		return "text or json"
 	case "bool":

@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"math"
 	"os"
-	"strings"
 
 	"github.com/spf13/pflag"
 
+	"locksim/internal/experiment"
+	"locksim/internal/experiment/shardfile"
 	"locksim/scenarios"
 	"locksim/search"
 	"locksim/trial"
@@ -20,21 +21,17 @@ type hunt struct {
 	*app
 	Profile  string // no more goes wrong than it allows
 	Together int    // how many faults are tried together everywhere
-	part
-	out    string
-	format format
+	shard    experiment.Shard
+	out      string
+	format   format
 	pictures
 }
 
 // flags says when there is such a search.
 func (h *hunt) flags(f *pflag.FlagSet, when string) {
-	var names []string
-	for _, p := range search.Profiles() {
-		names = append(names, p.Name)
-	}
 	f.IntVar(&h.Together, "together", 1, when+": try all schedules of up to `N` faults; 2 can take hours, and 3 far longer")
-	f.StringVar(&h.Profile, "profile", search.Anything.Name, when+": inject only the faults of `PROFILE`, one of "+strings.Join(names, ", "))
-	f.Var(&h.part, "shard", when+": run shard I of N, to split the search across machines")
+	f.StringVar(&h.Profile, "profile", search.Anything.Name, when+": inject only the faults of `PROFILE`, one of "+experiment.ProfileNames())
+	f.Var(&h.shard, "shard", when+": run shard I of N, to split the search across machines")
 	f.StringVar(&h.out, "out", "", "with --shard: write the shard's results to `FOLDER`, for simrun merge")
 }
 
@@ -55,10 +52,10 @@ func (h *hunt) text(ctx context.Context, path, text string) error {
 	switch {
 	case h.Together < 1 || h.Together > 3:
 		return usage("--together %d: want 1 to 3", h.Together)
-	case (h.Of > 0) != (h.out != ""):
+	case h.shard.IsWhole() != (h.out == ""):
 		return usage("--shard and --out: want both, such as --shard 1/16 --out parts")
 	}
-	if err := h.prepareShard(h.part, h.out, &h.pictures); err != nil {
+	if err := h.prepareShard(h.shard, h.out, &h.pictures); err != nil {
 		return err
 	}
 	p, err := search.Named(h.Profile)
@@ -76,7 +73,7 @@ func (h *hunt) text(ctx context.Context, path, text string) error {
 	h.announce(spec, p)
 	bar := newBar(h.err, 100)
 	o := search.Options{Together: h.Together, Random: random}
-	found, err := search.Deal(ctx, spec, p, o, h.slices(), func(done float64) { bar.show(int(100 * done)) })
+	found, err := search.Deal(ctx, spec, p, o, shardfile.Slices(h.shard), func(done float64) { bar.show(int(100 * done)) })
 	bar.clear()
 	if placed := own[0].Refused(0, err); placed != nil {
 		return usage("%v", placed)
@@ -84,13 +81,14 @@ func (h *hunt) text(ctx context.Context, path, text string) error {
 	if err != nil && !errors.Is(err, context.Canceled) {
 		return usage("%s: %v", path, err)
 	}
-	if h.Of == 0 {
+	if h.shard.IsWhole() {
 		return h.show(ctx, path, spec, &found, "")
 	}
 	if err != nil {
-		return &exit{exitInterrupted, fmt.Sprintf("interrupted: shard %s is incomplete and was not written", &h.part)}
+		return &exit{exitInterrupted, fmt.Sprintf("interrupted: shard %s is incomplete and was not written", h.shard)}
 	}
-	return h.write(path, text, &found)
+	searched := shardfile.Search{File: path, Text: text, Profile: h.Profile, Together: h.Together, Part: h.shard}
+	return h.saveShard(h.out, shardfile.FromSearch(searched, &found), h.format)
 }
 
 // announce estimates the size of a search of combinations, which may print nothing else for hours.
@@ -107,10 +105,10 @@ func (h *hunt) announce(spec trial.Spec, p search.Profile) {
 	for n := 1; n <= h.Together; n++ {
 		runs *= float64(survey.Dangers) / float64(n)
 	}
-	runs = (runs + random) * float64(len(h.slices())) / search.Slices
+	runs = (runs + random) * float64(len(shardfile.Slices(h.shard))) / search.Slices
 	magnitude := math.Pow10(int(math.Log10(runs)))
 	fmt.Fprintf(h.err, "--together %d: roughly %.0f runs, from %d single faults.\n", h.Together, math.Ceil(runs/magnitude)*magnitude, survey.Dangers)
-	if h.Of == 0 {
+	if h.shard.IsWhole() {
 		fmt.Fprintln(h.err, "--profile narrows the search, --shard splits it, Ctrl-C shows partial results.")
 	}
 }

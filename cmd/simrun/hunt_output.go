@@ -12,7 +12,7 @@ import (
 	"locksim/web"
 )
 
-// show presents the result of a search of spec. missingShards names those that a merge lacks.
+// show presents the result of a search of spec. missingShards says which shards a merge lacks.
 func (h *hunt) show(ctx context.Context, path string, spec trial.Spec, found *search.Report, missingShards string) error {
 	var examples []*report.Counterexample
 	for _, f := range found.Finds {
@@ -30,7 +30,7 @@ func (h *hunt) show(ctx context.Context, path string, spec trial.Spec, found *se
 		return wrote(err)
 	}
 	if missingShards != "" {
-		caveats = append(caveats, "Not tested: "+missingShards+" missing.")
+		caveats = append(caveats, "Not tested: "+missingShards+".")
 	}
 	if ctx.Err() != nil {
 		caveats = append(caveats, "The search was interrupted.")

@@ -15,24 +15,25 @@ import (
 
 	"locksim/internal/base/escape"
 	"locksim/internal/base/textfile"
+	"locksim/internal/experiment"
+	"locksim/internal/experiment/shardfile"
+	"locksim/internal/harness"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/rules"
-	"locksim/search"
+	"locksim/models/redis"
 	"locksim/trial"
 )
 
 // programTest is one invocation of simrun test.
 type programTest struct {
 	*app
-	command    *cobra.Command
-	deployment deployment
-	database   postgresFlags
-	running    process.Options
-	envFiles   []string
-	search     explore.Options
-	shard      part
-	out        string
+	command  *cobra.Command
+	servers  serverFlags
+	running  process.Options
+	envFiles []string
+	search   explore.Options
+	out      string
 	testOutput
 }
 
@@ -57,10 +58,6 @@ func (a *app) newProgramTest() *programTest {
 		},
 		RunE: func(c *cobra.Command, _ []string) error { return t.run(c.Context()) },
 	}
-	var profiles []string
-	for _, p := range search.Profiles() {
-		profiles = append(profiles, p.Name)
-	}
 	f := t.command.Flags()
 	f.SortFlags = false
 	f.StringArrayVar(&t.running.Env, "env", nil, "set `NAME=VALUE` in the program's environment; may be repeated")
@@ -68,11 +65,11 @@ func (a *app) newProgramTest() *programTest {
 	f.StringArrayVar((*[]string)(&t.running.Lock), "lock", nil, "the lock is the keys that match `PATTERN`, such as 'lock:*'; may be repeated")
 	f.StringArrayVar((*[]string)(&t.running.Data), "data", nil, "judge only writes to the keys or URLs that match `PATTERN`; may be repeated")
 	f.IntVar(&t.search.Clients, "clients", 2, "run `N` copies of the program")
-	t.deployment.flags(f)
-	t.database.flags(f)
-	f.StringVar(&t.search.Profile, "profile", search.Anything.Name, "inject only the faults of `PROFILE`, one of "+strings.Join(profiles, ", "))
+	t.servers.flags(f)
+	f.StringVar((*string)(&t.search.Profile), "profile", string(experiment.Anything),
+		"inject only the faults of `PROFILE`, one of "+experiment.ProfileNames())
 	f.IntVar(&t.search.Together, "together", 1, "combine up to `N` faults everywhere; 2 takes minutes")
-	f.Var(&t.shard, "shard", "run shard I of N, to split the test across machines")
+	f.Var(&t.search.Shard, "shard", "run shard I of N, to split the test across machines")
 	f.StringVar(&t.out, "out", "", "with --shard: write the shard's results to `FOLDER`, for simrun merge")
 	f.StringVar(&t.show, "show", "", "replay the run behind a `RULE`, or behind a row of the table by its number")
 	f.StringVar(&t.save, "save", "", "with --show: save that run to `FILE`, to replay with simrun run FILE")
@@ -86,14 +83,14 @@ func (t *programTest) validate() error {
 		return usage("--clients %d: want 2 to %d", t.search.Clients, explore.MaxClients)
 	case t.search.Together < 1 || t.search.Together > 3:
 		return usage("--together %d: want 1 to 3", t.search.Together)
-	case (t.shard.Of > 0) != (t.out != ""):
+	case t.search.Shard.IsWhole() != (t.out == ""):
 		return usage("--shard and --out: want both, such as --shard 1/16 --out parts")
-	case t.shard.Of > 0 && (t.show != "" || t.junit != ""):
+	case !t.search.Shard.IsWhole() && (t.show != "" || t.junit != ""):
 		return usage("--show and --junit: a shard has no result of its own; simrun merge has")
 	case f.Changed("save") && (t.save == "" || t.show == ""):
 		return usage("--save: want a file name, and --show to select a run")
 	}
-	if _, err := search.Named(t.search.Profile); err != nil {
+	if _, err := experiment.ParseProfile(string(t.search.Profile)); err != nil {
 		return usage("%v", err)
 	}
 	if row, err := strconv.Atoi(t.show); t.show != "" && t.show != "crash" && (err != nil || row < 1) {
@@ -131,57 +128,62 @@ func (t *programTest) environment() ([]string, error) {
 
 func (t *programTest) path() string { return t.command.Flags().Arg(0) }
 
-// target builds the program and describes its deployment.
-func (t *programTest) target(ctx context.Context) (explore.Target, error) {
-	target, err := t.deployment.target(t.command.Flags())
-	if err != nil {
-		return target, err
-	}
-	if err := t.database.addTo(&target, t.command.Flags()); err != nil {
-		return target, cmp.Or(interrupted(ctx.Err()), err)
+// target builds the program, and puts it into the deployment that the flags describe.
+func (t *programTest) target(ctx context.Context) (deployment harness.Deployment, target explore.Target, err error) {
+	if deployment, err = t.servers.deployment(); err != nil {
+		return deployment, target, cmp.Or(interrupted(ctx.Err()), err)
 	}
 	options := t.running
-	options.Args, options.Protocol = t.command.Flags().Args()[1:], target.Program.Protocol
+	options.Args = t.command.Flags().Args()[1:]
 	if options.Env, err = t.environment(); err != nil {
-		return target, err
+		return deployment, target, err
 	}
-	if target.Program, err = t.load(ctx, t.path()); err != nil {
-		return target, cmp.Or(interrupted(ctx.Err()), usage("%v", err))
+	program, err := t.load(ctx, t.path())
+	if err != nil {
+		return deployment, target, cmp.Or(interrupted(ctx.Err()), usage("%v", err))
 	}
-	target.Program.Options = options
-	return target, nil
+	program.Options = options
+	target = deployment.Target(program)
+	if _, single := deployment.System.(redis.SetNX); single {
+		target.FailoverHint = " (use --replicas 1)"
+	}
+	return deployment, target, nil
 }
 
 func (t *programTest) run(ctx context.Context) error {
 	if err := t.validate(); err != nil {
 		return err
 	}
-	if err := t.prepareShard(t.shard, t.out, &t.pictures); err != nil {
+	if err := t.prepareShard(t.search.Shard, t.out, &t.pictures); err != nil {
 		return err
 	}
-	target, err := t.target(ctx)
+	deployment, target, err := t.target(ctx)
 	if err != nil {
 		return err
 	}
+	if t.show == "" {
+		t.search.Mitigations = deployment.Mitigations()
+	}
 	bar := newBar(t.err, 100)
-	t.search.Shard, t.search.Shards = t.shard.No, t.shard.Of
 	t.search.Progress = func(done, planned int) {
 		bar.show(99 * done / planned) // More experiments may be planned after these.
-	}
-	if t.show == "" {
-		t.search.Mitigations = mitigations(target)
 	}
 	report, err := explore.Test(ctx, target, t.search)
 	bar.clear()
 	switch {
 	case errors.Is(err, trial.ErrSpec):
 		return usage("%s", strings.TrimPrefix(err.Error(), trial.ErrSpec.Error()+": system: "))
-	case err != nil && (t.shard.Of > 0 || t.show != ""):
+	case err != nil && (!t.search.Shard.IsWhole() || t.show != ""):
 		return &exit{exitInterrupted, "interrupted: nothing was written"}
-	case t.shard.Of > 0:
+	case !t.search.Shard.IsWhole():
 		return t.writeShard(report)
 	}
 	return cmp.Or(interrupted(err), t.present(ctx, report))
+}
+
+func (t *programTest) writeShard(report *explore.Report) error {
+	tested := shardfile.Search{File: t.path(), Profile: string(t.search.Profile), Together: t.search.Together, Part: t.search.Shard}
+	return t.saveShard(t.out, shardfile.FromTest(tested, shardfile.Test{Arguments: t.arguments(), Allow: t.allow, Report: report}), t.format)
 }
 
 // outputFlags do not change what a test finds.

@@ -82,7 +82,7 @@ func (t *programTest) present(ctx context.Context, found *explore.Report) error 
 
 // replay runs an example again, with the options that the explorer has chosen.
 func (t *programTest) replay(ctx context.Context, found *explore.Report, example testreport.Example) (trial.Spec, *trial.Result, error) {
-	target, err := t.target(ctx)
+	_, target, err := t.target(ctx)
 	if err != nil {
 		return trial.Spec{}, nil, err
 	}
@@ -131,7 +131,7 @@ func (t *programTest) showExample(ctx context.Context, found *explore.Report, re
 	if err != nil {
 		return wrote(err)
 	}
-	return t.pictures.save(&web.Page{Title: "simrun test " + t.path(), Caveat: blockingGaps(result), Runs: []web.Run{report.Shown(example.Title, run, example.Replay)}})
+	return t.pictures.save(&web.Page{Title: "simrun test " + t.path(), Caveat: result.Caveat(), Runs: []web.Run{report.Shown(example.Title, run, example.Replay)}})
 }
 
 // draw writes the page, with a picture of each example.
@@ -143,7 +143,7 @@ func (t *programTest) draw(ctx context.Context, found *explore.Report, result *t
 	if err := result.WriteText(&lead, report.Options{}); err != nil {
 		return wrote(err)
 	}
-	page := web.Page{Title: strings.ToUpper(string(result.Status)) + ": " + result.Summary(), Lead: lead.String(), Caveat: blockingGaps(result)}
+	page := web.Page{Title: strings.ToUpper(string(result.Status)) + ": " + result.Summary(), Lead: lead.String(), Caveat: result.Caveat()}
 	for _, example := range result.Examples {
 		_, run, err := t.replay(ctx, found, example)
 		if err != nil {
@@ -154,15 +154,4 @@ func (t *programTest) draw(ctx context.Context, found *explore.Report, result *t
 		page.Runs = append(page.Runs, shown)
 	}
 	return t.pictures.save(&page)
-}
-
-// blockingGaps lists what would keep a test from passing, even if it had found no bug.
-func blockingGaps(result *testreport.Result) string {
-	var gaps []string
-	for _, gap := range result.NotTested {
-		if gap.Blocking {
-			gaps = append(gaps, "Not tested: "+gap.What+" ("+gap.Reason+").")
-		}
-	}
-	return strings.Join(gaps, " ")
 }

@@ -1,6 +1,9 @@
 package experiment
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+)
 
 // MaxShards is the most shards that a search can be split into.
 const MaxShards = 32
@@ -31,11 +34,14 @@ func (s Shard) String() string {
 func (s *Shard) Set(text string) error {
 	var read Shard
 	if _, err := fmt.Sscanf(text, "%d/%d", &read.No, &read.Of); err != nil || !read.IsValid() || read.String() != text {
-		return fmt.Errorf("want a shard such as 3/16, of at most %d shards", MaxShards)
+		return errors.New("want " + ShardForm())
 	}
 	*s = read
 	return nil
 }
+
+// ShardForm describes the text of a shard, for a message.
+func ShardForm() string { return fmt.Sprintf("a shard such as 3/16, of at most %d shards", MaxShards) }
 
 // Type is the flag's placeholder in the help.
 func (*Shard) Type() string { return "I/N" }

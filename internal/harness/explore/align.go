@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/rules"
 )
@@ -92,7 +93,7 @@ func (w *worker) reorderWrites(r *run) {
 			return
 		}
 		if delay := newer[0].Executed.At - write.Executed.At + hop; 0 < delay && delay <= 2*shortPause {
-			w.try(before(r, write).with("delay %s>%s %s", write.Client, write.Server, delay)).contended = r.contended
+			w.try(before(r, write).with(fault.Delay(write.Client, write.Server, delay))).contended = r.contended
 			return
 		}
 	}
@@ -106,7 +107,7 @@ func (w *worker) kill(at point) {
 	} else if free == history.Forever {
 		free = at.moment.At + rules.Eternity
 	}
-	r := w.try(w.withRivals(at.with("kill %s", at.client), at.lock, free+2*hop))
+	r := w.try(w.withRivals(at.with(fault.Kill(at.client)), at.lock, free+2*hop))
 	r.contended = r.rivalActive(at.client, at.moment.At, r.End)
 	if next := r.firstHold(func(h *evidence.Hold) bool { return h.From.At > at.moment.At }); next != nil {
 		w.result.Recovery = max(w.result.Recovery, min(free-at.moment.At, w.lease))
@@ -119,9 +120,9 @@ func (w *worker) kill(at point) {
 }
 
 // outlast holds up a client or its request at a point until a rival has the
-// lock. Fault is the schedule's text without the duration. The delay ends once
+// lock. It chooses the action's duration. The delay ends once
 // early in the rival's hold, and once just after the rival's first write.
-func (w *worker) outlast(at point, fault string) {
+func (w *worker) outlast(at point, action fault.Action) {
 	arrival := at.expiry()
 	if arrival == history.Forever && w.sessionLock {
 		arrival = at.moment.At + longOutage // The server may end an idle session.
@@ -130,7 +131,7 @@ func (w *worker) outlast(at point, fault string) {
 	}
 	arrival += 2 * hop
 	until := func(wake time.Duration) (*run, *evidence.Hold) {
-		c := w.withRivals(at.with("%s %s", fault, max(hop, wake-at.moment.At)), at.lock, arrival)
+		c := w.withRivals(at.with(action.For(max(hop, wake-at.moment.At))), at.lock, arrival)
 		c.Horizon = max(c.Horizon, wake+w.tail)
 		r := w.try(c)
 		r.contended = r.rivalActive(at.client, arrival-hop, wake)
@@ -168,7 +169,8 @@ func (w *worker) outlast(at point, fault string) {
 		until(writes[0].Sent.At + hop/2)
 		// The store may have refused the stale write only because the rival had already left.
 		if places := around(r, writes[0]); r.rejectedStaleWrite() {
-			w.try(places[len(places)-1].with("pause %s gc %s", rival.Client, min(shortPause, w.lease/10))).contended = r.contended
+			pause := fault.Pause(rival.Client, fault.GC, min(shortPause, w.lease/10))
+			w.try(places[len(places)-1].with(pause)).contended = r.contended
 		}
 	}
 }

@@ -2,15 +2,14 @@ package explore
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"locksim/check"
-	"locksim/faults"
 	"locksim/history"
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/rules"
@@ -30,9 +29,8 @@ const (
 // Case is one run of a target.
 type Case struct {
 	// Starts holds the start times of c1, c2 and so on.
-	Starts []time.Duration
-	// Faults holds the lines of the schedule.
-	Faults  []string
+	Starts  []time.Duration
+	Faults  fault.Schedule
 	Horizon time.Duration
 	// Lateness holds the pauses that time the clients of a program that follows
 	// the wall clock. The rules do not count them as faults.
@@ -48,26 +46,34 @@ type Lateness struct {
 }
 
 func (l Lateness) caused(e history.Event) bool {
-	return e.Who == clientName(l.Client) && strings.HasPrefix(e.Value, "pause") &&
+	return e.Who == clientName(l.Client) && fault.Recorded(e.Value).Kind == fault.KindPause &&
 		(e.Kind == history.Fault && e.At == l.At || e.Kind == history.Heal && e.At == l.At+l.For)
 }
 
 func clientName(index int) string { return "c" + strconv.Itoa(index+1) }
 
 // with returns the case with one more fault.
-func (c Case) with(format string, args ...any) Case {
-	c.Faults = append(slices.Clip(c.Faults), fmt.Sprintf(format, args...))
+func (c Case) with(f fault.Fault) Case {
+	c.Faults = append(slices.Clip(c.Faults), f)
 	return c
 }
+
+// at returns the case with one more fault, at a time.
+func (c Case) at(instant time.Duration, action fault.Action) Case {
+	return c.with(fault.At(instant).Do(action))
+}
+
+// firstGrant is the moment at which c1 has acquired its first lock.
+var firstGrant = fault.After("c1", "acquire", 1)
 
 // Spec returns the run of a case.
 func (t *Target) Spec(c Case) (trial.Spec, error) {
 	for _, late := range c.Lateness {
 		if late.Client < len(c.Starts) {
-			c = c.with("at %s  pause %s gc %s", late.At, clientName(late.Client), late.For)
+			c = c.at(late.At, fault.Pause(clientName(late.Client), fault.GC, late.For))
 		}
 	}
-	schedule, err := faults.Parse(strings.Join(c.Faults, "\n"))
+	schedule, err := experiment.Compile(c.Faults)
 	spec := trial.Spec{
 		System: t.System, Schedule: schedule, Latency: sim.Every(hop), Horizon: c.Horizon,
 		Cast: trial.Cast{Resources: t.Resources, Programs: []trial.Program{t.Program}},

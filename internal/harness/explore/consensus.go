@@ -2,10 +2,11 @@ package explore
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"locksim/history"
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 )
 
@@ -26,8 +27,8 @@ func (p *planner) addStandby() {
 	}
 	for _, start := range starts {
 		from, outage := start+hop/10, 3*p.lease
-		alone := p.solo.source.with("at %s  partition c1|%s %s", from, strings.Join(p.lockServers, ","), outage)
-		p.add(partition, func(w *worker) {
+		alone := p.solo.source.at(from, fault.Isolate("c1", p.lockServers, outage))
+		p.add(experiment.Partition, func(w *worker) {
 			c := w.withRivals(alone, hold.Lock, from)
 			c.Horizon += outage
 			r := w.try(c)
@@ -57,9 +58,9 @@ func (r *run) sufficientHorizon() time.Duration {
 // addLeaderLoss partitions the first leader of a consensus group from its peers.
 func (p *planner) addLeaderLoss() {
 	outage := min(p.lease+p.lease/2, longOutage)
-	action := "partition " + p.lockServers[0] + "|" + strings.Join(p.lockServers[1:], ",") + " " + outage.String()
-	p.add(leaderLoss, func(w *worker) {
-		w.strikeServers(serverFault{setup: p.solo.source, actions: []string{action}, arrival: outage})
+	action := fault.Isolate(p.lockServers[0], p.lockServers[1:], outage)
+	p.add(experiment.ServerPartition, func(w *worker) {
+		w.strikeServers(serverFault{setup: p.solo.source, actions: []fault.Action{action}, arrival: outage})
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/rules"
 	"locksim/trial"
@@ -225,7 +226,7 @@ func (e *explorer) measure(w *worker) {
 // result is 0 if it never expires.
 func (w *worker) measureLease(h *evidence.Hold) time.Duration {
 	takenOverAfter := func(wait time.Duration) bool {
-		c := w.withRivals(w.solo.source.with("after c1.acquire#1  kill c1"), h.Lock, h.From.At+wait)
+		c := w.withRivals(w.solo.source.with(firstGrant.Do(fault.Kill("c1"))), h.Lock, h.From.At+wait)
 		c.Horizon = h.From.At + wait + w.contenders[0].lead(h.Lock) + time.Second/4
 		return len(w.simulate(&w.Target, c, maxEvents).Holds) >= 1+max(1, h.Permits)
 	}

@@ -8,12 +8,12 @@
 package explore
 
 import (
+	"cmp"
 	"context"
-	"runtime"
+	"iter"
 	"slices"
-	"sync"
-	"sync/atomic"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 	"locksim/models"
@@ -38,22 +38,22 @@ type Target struct {
 // Mitigation is a change to the target that is tested against the harmful runs.
 type Mitigation struct {
 	Name string
-	// Faults holds the IDs of the faults to test it on. Nil stands for all.
-	Faults []string
+	// Faults holds the faults to test it on.
+	Faults []*experiment.Class
 	Apply  func(*Target)
 }
 
 // Options control a test. The zero value runs the default test.
 type Options struct {
-	// Profile is the name of a search profile. Empty stands for "anything".
-	Profile string
+	// Profile selects the faults. Empty stands for all.
+	Profile experiment.Profile
 	// Together is the number of faults that are combined everywhere.
 	Together int
 	// Clients is the number of copies of the program, at least 2.
 	Clients int
-	// Shard selects the experiments of one of Shards, counted from 1.
-	Shard, Shards int
-	Mitigations   []Mitigation
+	// Shard selects some of the experiments.
+	Shard       experiment.Shard
+	Mitigations []Mitigation
 	// Progress is called with the numbers of finished and planned experiments.
 	Progress func(done, planned int)
 }
@@ -63,14 +63,16 @@ type explorer struct {
 	Target
 	Options
 	profile
-	ctx           context.Context
-	done, planned int
+	ctx context.Context
+	// planned counts the experiments so far.
+	planned int
 }
 
 // Test tests a program. The report does not depend on the number of processors.
 // If ctx ends, Test returns an inconclusive report and the error of ctx. Any
 // other error has trial.ErrSpec in its chain, and comes without a report.
 func Test(ctx context.Context, target Target, options Options) (*Report, error) {
+	options.Profile = cmp.Or(options.Profile, experiment.Anything)
 	e := &explorer{Target: target, Options: options, ctx: ctx}
 	w := e.newWorker()
 	defer w.runner.Close()
@@ -94,10 +96,10 @@ func Test(ctx context.Context, target Target, options Options) (*Report, error) 
 // the plan for the second depends on all of them, but reports only its own.
 func (e *explorer) explore(w *worker, report *Report) {
 	first := e.runAll(e.plan(w, report), 1)
-	var second []experiment
+	var second []job
 	novelty := e.newNovelty()
 	for i, result := range first {
-		if e.owns(i) {
+		if e.Shard.Owns(i) {
 			report.Merge(&result.Report)
 		}
 		for _, r := range result.runs {
@@ -105,7 +107,7 @@ func (e *explorer) explore(w *worker, report *Report) {
 		}
 	}
 	for i := range second {
-		if !e.owns(i) {
+		if !e.Shard.Owns(i) {
 			second[i].run = func(*worker) {}
 		}
 	}
@@ -114,15 +116,11 @@ func (e *explorer) explore(w *worker, report *Report) {
 	}
 }
 
-func (e *explorer) owns(experiment int) bool {
-	return e.Shards == 0 || experiment%e.Shards == e.Shard-1
-}
-
-// experiment tests one fault at one place. It may take a few runs to get the
+// job is one experiment: a fault at one place. It may take a few runs to get the
 // timing of the contender right.
-type experiment struct {
+type job struct {
 	// fault is the row of the table that it counts for, or nil.
-	fault *faultKind
+	fault *experiment.Class
 	run   func(*worker)
 	// damageOnly means that only the runs that damage the data count for the row.
 	damageOnly bool
@@ -135,37 +133,26 @@ type result struct {
 }
 
 // runAll runs experiments with depth faults in parallel.
-func (e *explorer) runAll(experiments []experiment, depth int) []result {
+func (e *explorer) runAll(experiments []job, depth int) []result {
 	results := make([]result, len(experiments))
-	firstOrder := e.planned + 1
+	earlier := e.planned
 	e.planned += len(experiments)
-	var next atomic.Int64
-	var workers sync.WaitGroup
-	var progress sync.Mutex
-	for range e.parallelism() {
-		workers.Go(func() {
-			w := e.newWorker()
-			defer w.runner.Close()
-			for i := int(next.Add(1) - 1); i < len(experiments) && e.ctx.Err() == nil; i = int(next.Add(1) - 1) {
-				w.order, w.result = firstOrder+i, &results[i]
-				w.conduct(experiments[i], depth)
-				progress.Lock()
-				if e.done++; e.Progress != nil {
-					e.Progress(e.done, e.planned)
-				}
-				progress.Unlock()
-			}
-		})
-	}
-	workers.Wait()
-	return results
-}
-
-func (e *explorer) parallelism() int {
+	var pool experiment.Pool
 	if limited, ok := e.Program.Runtime.(guest.Limited); ok {
-		return min(runtime.GOMAXPROCS(0), limited.MaxParallel())
+		pool.MaxWorkers = limited.MaxParallel()
 	}
-	return runtime.GOMAXPROCS(0)
+	if e.Progress != nil {
+		pool.Progress = func(finished int) { e.Progress(earlier+finished, e.planned) }
+	}
+	pool.Run(e.ctx, len(experiments), func(jobs iter.Seq[int]) {
+		w := e.newWorker()
+		defer w.runner.Close()
+		for i := range jobs {
+			w.order, w.result = earlier+1+i, &results[i]
+			w.conduct(experiments[i], depth)
+		}
+	})
+	return results
 }
 
 // worker runs one experiment after another.
@@ -184,7 +171,7 @@ func (e *explorer) newWorker() *worker {
 
 // conduct runs an experiment. From the second fault on it goes deeper by
 // itself, so that runs need not be kept.
-func (w *worker) conduct(x experiment, depth int) {
+func (w *worker) conduct(x job, depth int) {
 	x.run(w)
 	w.account(x)
 	if depth == 1 {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/guest"
@@ -279,7 +280,7 @@ func TestShardsAddUpToTheWhole(t *testing.T) {
 		whole, err := explore.Test(t.Context(), target, options)
 		require.NoError(t, err)
 		merged := &explore.Report{}
-		for options.Shard, options.Shards = 3, 3; options.Shard > 0; options.Shard-- {
+		for options.Shard = (experiment.Shard{No: 3, Of: 3}); options.Shard.No > 0; options.Shard.No-- {
 			shard, err := explore.Test(t.Context(), target, options)
 			require.NoError(t, err)
 			require.Less(t, shard.Runs, whole.Runs)

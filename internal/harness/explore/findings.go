@@ -3,6 +3,7 @@ package explore
 import (
 	"slices"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
@@ -77,15 +78,16 @@ func (e *explorer) describeFindings(w *worker, report *Report) {
 			report.addGap(Gap{What: "the replay of " + f.Rule, Reason: "the program is not deterministic", Blocking: true})
 			continue
 		}
-		for candidates := smaller(f.Case); len(candidates) > 0; {
-			c := candidates[0]
-			candidates = candidates[1:]
+		f.Case = experiment.Minimize(f.Case, func(c Case) bool {
 			// This rule needs no second holder, but one shows why it matters.
 			keepRival := f.Rule == rules.OutlivesLease && len(r.Overlaps()) > 0
-			if again, violation := w.reproduce(f, c); again != nil && (!keepRival || len(again.Overlaps()) > 0) {
-				r, v, f.Case, candidates = again, violation, c, smaller(c)
+			again, violation := w.reproduce(f, c)
+			if again == nil || keepRival && len(again.Overlaps()) == 0 {
+				return false
 			}
-		}
+			r, v = again, violation
+			return true
+		}, dropOne)
 		f.Detail, f.Timeline = v.Detail, timeline(r, v)
 		if w.solo != nil && len(w.solo.Holds) > 0 {
 			f.Fix = w.solo.Holds[0].Traits().Fixes[f.Rule]
@@ -122,17 +124,16 @@ func (w *worker) reproduce(f *Finding, c Case) (*run, rules.Violation) {
 	return nil, rules.Violation{}
 }
 
-// smaller returns the cases with one fault less, or without the last client.
-func smaller(c Case) []Case {
-	var cases []Case
+// dropOne drops the first fault that a case does not need, or else its last client.
+func dropOne(c Case, try func(Case) bool) {
 	for i := range c.Faults {
 		without := c
-		without.Faults = slices.Concat(c.Faults[:i], c.Faults[i+1:])
-		cases = append(cases, without)
+		if without.Faults = experiment.Without(c.Faults, i); try(without) {
+			return
+		}
 	}
 	if len(c.Starts) > 1 {
 		c.Starts = c.Starts[:len(c.Starts)-1]
-		cases = append(cases, c)
+		try(c)
 	}
-	return cases
 }

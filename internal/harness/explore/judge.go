@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/rules"
 )
@@ -13,7 +14,7 @@ import (
 func (w *worker) judge(r *run) {
 	report := &w.result.Report
 	w.result.runs = append(w.result.runs, r)
-	if w.order > 0 || w.Shard <= 1 { // Every shard repeats the discovery.
+	if w.order > 0 || w.Shard.No <= 1 { // Every shard repeats the discovery.
 		report.Runs++
 		if r.err != nil || r.unfinished {
 			report.Incomplete++
@@ -53,7 +54,14 @@ func failureGap(r *run) Gap {
 		}
 	}
 	message, _, _ := strings.Cut(r.err.Error(), "\n")
-	return Gap{What: "runs that failed", Reason: "the simulator failed", Output: append([]string{message}, r.source.Faults...), Blocking: true}
+	output := append([]string{message}, r.source.Faults.Lines()...)
+	return Gap{What: "runs that failed", Reason: "the simulator failed", Output: output, Blocking: true}
+}
+
+var reasons = map[experiment.Flaw]string{
+	experiment.Unfinished:  fmt.Sprintf("the run did not finish within %d events", maxEvents),
+	experiment.FaultMissed: "the program did not reach the place of the fault",
+	experiment.NoContender: "no second client contended for the same lock while it mattered",
 }
 
 // untested returns why a run says nothing about its fault, or "".
@@ -63,16 +71,8 @@ func (r *run) untested() string {
 		return "the run failed"
 	case len(r.Unsupported) > 0:
 		return "the program used something that is not simulated"
-	case r.harmful():
-		return ""
-	case r.unfinished:
-		return fmt.Sprintf("the run did not finish within %d events", maxEvents)
-	case r.missed:
-		return "the program did not reach the place of the fault"
-	case !r.contended:
-		return "no second client contended for the same lock while it mattered"
 	}
-	return ""
+	return reasons[experiment.Run{Harmful: r.harmful(), Unfinished: r.unfinished, Missed: r.missed, Contended: r.contended}.Flaw()]
 }
 
 func (r *run) harmful() bool { return r.damaged || len(r.Overlaps()) > 0 }
@@ -120,7 +120,7 @@ func (r *run) writesInLockSession() bool {
 }
 
 // account adds the runs of the finished experiment to the row of its fault.
-func (w *worker) account(x experiment) {
+func (w *worker) account(x job) {
 	kind, runs := x.fault, w.result.runs
 	for _, r := range runs {
 		if r.untested() == "" && (r.passedOnForeignLock() || kind == nil && r.damaged && r.buggy()) {
@@ -129,14 +129,14 @@ func (w *worker) account(x experiment) {
 	}
 	if kind == nil || x.damageOnly {
 		if i := slices.IndexFunc(runs, func(r *run) bool { return r.unfinished }); i >= 0 {
-			w.result.addGap(Gap{What: "some long outages and recoveries", Reason: fmt.Sprintf("the run did not finish within %d events", maxEvents)})
+			w.result.addGap(Gap{What: "some long outages and recoveries", Reason: reasons[experiment.Unfinished]})
 		}
 		runs = slices.DeleteFunc(slices.Clone(runs), func(r *run) bool { return !r.damaged || r.untested() != "" })
 	}
 	if kind == nil || len(runs) == 0 {
 		return
 	}
-	row := Row{Fault: kind.id, Title: kind.title}
+	row := Row{Fault: kind.Test.ID, Title: kind.Test.Title}
 	for _, r := range runs {
 		if r.untested() != "" {
 			continue
@@ -148,18 +148,20 @@ func (w *worker) account(x experiment) {
 		}
 	}
 	if row.Tested == 0 {
-		row.Untested = map[string]int{runs[len(runs)-1].untested(): 1}
+		row.Count(runs[len(runs)-1].untested(), 1)
 	}
 	w.result.addRow(row)
 }
 
-func harmOf(r *run) Harm { return Harm{TwoHolders: len(r.Overlaps()) > 0, Damaged: r.damaged} }
+func harmOf(r *run) experiment.Harm {
+	return experiment.Harm{TwoHolders: len(r.Overlaps()) > 0, Damaged: r.damaged}
+}
 
 // mitigate repeats a harmful run with each mitigation, and returns the harm that remains.
-func (w *worker) mitigate(kind *faultKind, harmful *run) map[string]Harm {
-	remaining := map[string]Harm{}
+func (w *worker) mitigate(kind *experiment.Class, harmful *run) map[string]experiment.Harm {
+	remaining := map[string]experiment.Harm{}
 	for _, m := range w.Mitigations {
-		if kind == combined || m.Faults != nil && !slices.Contains(m.Faults, kind.id) {
+		if !slices.Contains(m.Faults, kind) {
 			continue
 		}
 		target := w.Target

@@ -2,9 +2,10 @@ package explore
 
 import (
 	"slices"
-	"strings"
 	"time"
 
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 )
 
@@ -12,74 +13,32 @@ import (
 const MaxClients = 16
 
 const (
-	// shortPause is the longest pause that counts as an everyday event.
-	shortPause = 500 * time.Millisecond
+	shortPause = experiment.BriefDelay
 	// longOutage outlasts the retries of most programs.
 	longOutage = 3 * time.Minute
 	// slowReply outlasts the default timeouts of most client libraries.
 	slowReply = 6 * time.Second
 )
 
-// faultKind is a row of the table.
-type faultKind struct {
-	id, title string
-	// profile is the search profile that allows it. Every profile allows "everyday".
-	profile string
-}
-
-var (
-	contention  = &faultKind{"contention", "Concurrent acquires", "everyday"}
-	briefPause  = &faultKind{"short-pause", "Short pause", "everyday"}
-	longPause   = &faultKind{"pause", "Holder paused beyond its TTL", "pauses"}
-	suspension  = &faultKind{"suspend", "Holder's VM suspended beyond its TTL", "pauses"}
-	restart     = &faultKind{"restart", "Server restarts", "crashes"}
-	powerLoss   = &faultKind{"power-loss", "Server loses power", "crashes"}
-	failover    = &faultKind{"failover", "Failover to a replica that is behind", "crashes"}
-	splitBrain  = &faultKind{"split-brain", "Partitioned primary is replaced but stays up", "cuts"}
-	leaderLoss  = &faultKind{"leader-loss", "Consensus leader partitioned from its peers", "cuts"}
-	partition   = &faultKind{"partition", "Client partitioned from the server", "cuts"}
-	hang        = &faultKind{"hang", "Server hangs beyond the TTL", "cuts"}
-	lateRequest = &faultKind{"late-request", "Request delayed beyond the TTL", "pauses"}
-	lateReply   = &faultKind{"late-reply", "Reply delayed by 6 s", "pauses"}
-	serverClock = &faultKind{"server-clock", "Server clock jumps", "clocks"}
-	clockDrift  = &faultKind{"drift", "Server clock runs 10 % fast", "clocks"}
-	clientClock = &faultKind{"client-clock", "Client clock jumps", "clocks"}
-	fullMemory  = &faultKind{"memory", "Server runs out of memory", "anything"}
-	kill        = &faultKind{"kill", "Client killed", "everyday"}
-	sigterm     = &faultKind{"sigterm", "Rolling deploy (SIGTERM)", "everyday"}
-	reset       = &faultKind{"reset", "Connection reset", "everyday"}
-	lostReply   = &faultKind{"lost-reply", "Lost reply", "everyday"}
-	serverError = &faultKind{"server-error", "Server error", "everyday"}
-	errorOutage = &faultKind{"error-outage", "Server errors beyond the TTL", "cuts"}
-	combined    = &faultKind{"together", "Several faults together", "everyday"}
-
-	// faultKinds is the order of the table.
-	faultKinds = []*faultKind{contention, briefPause, longPause, stalled, suspension, restart, powerLoss, failover, splitBrain,
-		leaderLoss, partition, hang, errorOutage, lateRequest, lateReply, serverClock, clockDrift, clientClock, fullMemory,
-		kill, sigterm, reset, lostReply, serverError, combined}
-)
-
 // planner collects the experiments that the profile allows.
 type planner struct {
 	*explorer
-	experiments []experiment
+	experiments []job
 }
 
-func (e *explorer) allows(kind *faultKind) bool {
-	return e.Profile == "" || e.Profile == "anything" || kind.profile == "everyday" || kind.profile == e.Profile
-}
+func (e *explorer) allows(kind *experiment.Class) bool { return e.Profile.AllowsInTest(kind) }
 
-func (p *planner) add(kind *faultKind, run func(*worker)) {
+func (p *planner) add(kind *experiment.Class, run func(*worker)) {
 	if p.allows(kind) {
-		p.experiments = append(p.experiments, experiment{fault: kind, run: run})
+		p.experiments = append(p.experiments, job{fault: kind, run: run})
 	}
 }
 
 // plan returns the experiments with at most one fault, the simplest first.
-func (e *explorer) plan(w *worker, report *Report) []experiment {
+func (e *explorer) plan(w *worker, report *Report) []job {
 	p := &planner{explorer: e}
-	if !e.allows(fullMemory) {
-		defer report.addGap(Gap{What: "other faults", Reason: "the profile " + e.Profile + " leaves them out"})
+	if e.Profile != experiment.Anything {
+		defer report.addGap(Gap{What: "other faults", Reason: "the profile " + string(e.Profile) + " leaves them out"})
 	}
 	if len(e.solo.Holds) == 0 {
 		p.addTransactionFaults()
@@ -115,7 +74,7 @@ func (e *explorer) plan(w *worker, report *Report) []experiment {
 // addContention lets rivals arrive at each request of the holder, without a fault.
 func (p *planner) addContention(requests []*evidence.Request) {
 	arrive := func(lock string, at time.Duration) {
-		p.add(contention, func(w *worker) { w.compete(lock, at) })
+		p.add(experiment.Contention, func(w *worker) { w.compete(lock, at) })
 	}
 	// The offset keeps the clocks of two clients from showing the same nanosecond.
 	const offset = hop / 10
@@ -136,21 +95,21 @@ func (p *planner) addContention(requests []*evidence.Request) {
 // addProcessFaults pauses, kills and terminates the client around a request.
 func (p *planner) addProcessFaults(scene *run, r *evidence.Request) {
 	for i, at := range around(scene, r) {
-		pause := "pause " + at.client + " gc"
+		pause := fault.Pause(at.client, fault.GC, min(shortPause, p.lease/10))
 		if at.expiry() > at.moment.At || r.Hold != nil {
-			p.add(longPause, func(w *worker) { w.outlast(at, pause) })
-			p.add(briefPause, func(w *worker) { w.disturb(at, at.with("%s %s", pause, min(shortPause, p.lease/10)), 0) })
+			p.add(experiment.Pause, func(w *worker) { w.outlast(at, pause) })
+			p.add(experiment.ShortPause, func(w *worker) { w.disturb(at, at.with(pause), 0) })
 		} else {
 			// The client has nothing that could expire, so a rival gets ahead at once.
-			p.add(briefPause, func(w *worker) { w.outlast(at, pause) })
+			p.add(experiment.ShortPause, func(w *worker) { w.outlast(at, pause) })
 		}
-		p.add(kill, func(w *worker) { w.kill(at) })
+		p.add(experiment.Kill, func(w *worker) { w.kill(at) })
 		// A library may notice a suspension during its own call, but not one during the work.
 		granted := i == 1 && r.Has(evidence.Grant, evidence.Renew) && scene.IsLockRequest(r)
 		if granted || i == 0 && r.Hold != nil {
-			p.add(suspension, func(w *worker) { w.outlast(at, "pause "+at.client+" suspend") })
+			p.add(experiment.Suspend, func(w *worker) { w.outlast(at, fault.Pause(at.client, fault.Suspend, 0)) })
 		}
-		p.add(sigterm, func(w *worker) { w.disturb(at, at.with("sigterm %s", at.client), 0) })
+		p.add(experiment.Sigterm, func(w *worker) { w.disturb(at, at.with(fault.Sigterm(at.client)), 0) })
 	}
 }
 
@@ -158,27 +117,28 @@ func (p *planner) addProcessFaults(scene *run, r *evidence.Request) {
 func (p *planner) addNetworkFaults(scene *run, r *evidence.Request) {
 	at := before(scene, r)
 	outage := min(p.lease+p.lease/2, longOutage)
-	inject := func(kind *faultKind, c Case, duration time.Duration) {
+	inject := func(kind *experiment.Class, c Case, duration time.Duration) {
 		p.add(kind, func(w *worker) { w.disturb(at, c, duration) })
 	}
-	servers := r.Server
+	servers := []string{r.Server}
 	if slices.Contains(p.lockServers, r.Server) {
-		servers = strings.Join(p.lockServers, ",")
+		servers = p.lockServers
 	}
-	inject(serverError, at.with("error-reply %s>%s", r.Server, r.Client), 0)
-	inject(reset, at.with("reset %s %s", r.Client, r.Server), 0)
-	inject(partition, at.with("partition %s|%s %s", r.Client, servers, outage), outage)
+	reset, partition := fault.Reset(r.Client, r.Server), fault.Isolate(r.Client, servers, outage)
+	inject(experiment.ServerError, at.with(fault.ErrorReply(r.Server, r.Client, 0)), 0)
+	inject(experiment.Reset, at.with(reset), 0)
+	inject(experiment.Partition, at.with(partition), outage)
 	if r.Executed.Happened() {
-		inject(lostReply, scene.source.with("at %s  reset %s %s", r.Executed.At+hop/2, r.Client, r.Server), 0)
+		inject(experiment.LostMessage, scene.source.at(r.Executed.At+hop/2, reset), 0)
 		// The request is on its way when this partition begins, and its reply is not.
-		inject(partition, scene.source.with("at %s  partition %s|%s %s", r.Sent.At+hop/2, r.Client, servers, outage), outage)
+		inject(experiment.Partition, scene.source.at(r.Sent.At+hop/2, partition), outage)
 	}
 	if scene.IsLockRequest(r) {
-		inject(errorOutage, at.with("error-reply %s>%s %s", r.Server, r.Client, outage), outage)
-		inject(lateReply, at.with("delay %s>%s %s", r.Server, r.Client, slowReply), slowReply)
+		inject(experiment.ErrorOutage, at.with(fault.ErrorReply(r.Server, r.Client, outage)), outage)
+		inject(experiment.LateReply, at.with(fault.Delay(r.Server, r.Client, slowReply)), slowReply)
 	}
 	if at.expiry() > at.moment.At {
-		p.add(lateRequest, func(w *worker) { w.outlast(at, "delay "+r.Client+">"+r.Server) })
+		p.add(experiment.LateMessage, func(w *worker) { w.outlast(at, fault.Delay(r.Client, r.Server, 0)) })
 	}
 }
 
@@ -189,31 +149,31 @@ func (p *planner) addOutages() {
 	long.Horizon = hold.From.At + longOutage
 	failing := long
 	for _, server := range p.lockServers {
-		failing = failing.with("at %s  error-reply %s>c1 %s", max(hold.Attempted.At-hop/2, long.Starts[0]), server, longOutage)
+		failing = failing.at(max(hold.Attempted.At-hop/2, long.Starts[0]), fault.ErrorReply(server, "c1", longOutage))
 	}
-	cases := []Case{failing, long.with("at 0s  partition c1|%s", strings.Join(p.lockServers, ","))}
+	cases := []Case{failing, long.at(0, fault.Isolate("c1", p.lockServers, 0))}
 	for reachable := 1; 2*reachable <= len(p.lockServers); reachable++ {
-		cases = append(cases, long.with("at 0s  partition c1|%s", strings.Join(p.lockServers[reachable:], ",")))
+		cases = append(cases, long.at(0, fault.Isolate("c1", p.lockServers[reachable:], 0)))
 	}
-	if !p.allows(partition) {
+	if !p.allows(experiment.Partition) {
 		cases = nil
 	}
 	// A dead holder keeps the lock for its TTL, and for longer if a clock jumps back.
-	taken := p.withRivals(long.with("after c1.acquire#1  kill c1"), hold.Lock, hold.From.At)
+	taken := p.withRivals(long.with(firstGrant.Do(fault.Kill("c1"))), hold.Lock, hold.From.At)
 	taken.Horizon = long.Horizon
-	if p.allows(serverClock) {
+	if p.allows(experiment.ServerClockBack) {
 		for _, server := range p.lockServers {
-			taken = taken.with("at %s  clock-step %s -%s", hold.From.At, server, longOutage)
+			taken = taken.at(hold.From.At, fault.ClockStep(server, -longOutage))
 		}
 	}
 	for _, c := range append(cases, taken) {
-		p.experiments = append(p.experiments, experiment{run: func(w *worker) { w.try(c) }})
+		p.experiments = append(p.experiments, job{run: func(w *worker) { w.try(c) }})
 	}
 }
 
 // followUps returns the experiments that add a second fault to a run. Recovery
 // code, such as the takeover of a stale lock, runs only after a first fault.
-func (e *explorer) followUps(r *run, seen novelty) []experiment {
+func (e *explorer) followUps(r *run, seen novelty) []job {
 	if e.Together > 1 && len(e.solo.Holds) > 0 {
 		return e.combinations(r)
 	}
@@ -234,7 +194,7 @@ func (e *explorer) followUps(r *run, seen novelty) []experiment {
 
 // combinations returns the experiments that add each client fault at each kind
 // of request after a run's last fault.
-func (e *explorer) combinations(r *run) []experiment {
+func (e *explorer) combinations(r *run) []job {
 	if r.err != nil || r.buggy() {
 		return nil
 	}
@@ -244,7 +204,7 @@ func (e *explorer) combinations(r *run) []experiment {
 		p.addNetworkFaults(r, request)
 	}
 	for i := range p.experiments {
-		p.experiments[i].fault = combined
+		p.experiments[i].fault = experiment.Combined
 	}
 	return p.experiments
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/rules"
 )
@@ -16,16 +17,15 @@ type point struct {
 	scene   *run
 	request *evidence.Request
 	client  string
-	// anchor names the place in a schedule.
-	anchor string
-	moment evidence.Moment
+	anchor  fault.Anchor
+	moment  evidence.Moment
 	// lock is the lock that the client is busy with.
 	lock string
 	// waiting means that another client of the scene holds the lock here.
 	waiting bool
 }
 
-func newPoint(scene *run, r *evidence.Request, anchor string, moment evidence.Moment) point {
+func newPoint(scene *run, r *evidence.Request, anchor fault.Anchor, moment evidence.Moment) point {
 	p := point{scene: scene, request: r, client: r.Client, anchor: anchor, moment: moment}
 	for _, h := range scene.Holds {
 		if h.Client != r.Client {
@@ -38,22 +38,20 @@ func newPoint(scene *run, r *evidence.Request, anchor string, moment evidence.Mo
 }
 
 func before(scene *run, r *evidence.Request) point {
-	return newPoint(scene, r, fmt.Sprintf("before %s.request#%d", r.Client, r.Number), r.Sent)
+	return newPoint(scene, r, fault.Before(r.Client, "request", r.Number), r.Sent)
 }
 
 // around returns the point before a request, and the one after it if it has a reply.
 func around(scene *run, r *evidence.Request) []point {
 	points := []point{before(scene, r)}
 	if r.Received.Happened() {
-		points = append(points, newPoint(scene, r, fmt.Sprintf("before %s.reply#%d", r.Client, r.ReplyNumber), r.Received))
+		points = append(points, newPoint(scene, r, fault.Before(r.Client, "reply", r.ReplyNumber), r.Received))
 	}
 	return points
 }
 
 // with returns the scene with a fault at the point.
-func (p point) with(format string, args ...any) Case {
-	return p.scene.source.with(p.anchor+"  "+format, args...)
-}
+func (p point) with(action fault.Action) Case { return p.scene.source.with(p.anchor.Do(action)) }
 
 // expiry returns when the client's claims lapse if it does nothing after the
 // point. It is the time of the point if there are none, and may be history.Forever.

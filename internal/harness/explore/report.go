@@ -3,11 +3,11 @@ package explore
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
 )
@@ -75,46 +75,33 @@ func (f *Finding) Site() guest.Site {
 
 func (f *Finding) same(other *Finding) bool { return f.Rule == other.Rule && f.Site() == other.Site() }
 
-// Harm is what went wrong in some runs.
-type Harm struct{ TwoHolders, Damaged bool }
-
-// Any reports whether anything did.
-func (h Harm) Any() bool { return h.TwoHolders || h.Damaged }
-
-func (h Harm) or(other Harm) Harm {
-	return Harm{h.TwoHolders || other.TwoHolders, h.Damaged || other.Damaged}
-}
-
 // Row is what one kind of fault did.
 type Row struct {
 	Fault, Title string
-	// Tested counts the places at which it was tested, and Untested the others by reason.
-	Tested   int
-	Untested map[string]int
-	Harm
+	// Coverage counts the places at which it was tested, and the others by reason.
+	experiment.Coverage
+	experiment.Harm
 	// Buggy means that some run broke an error-level rule, and WithoutBug that
 	// some other run did harm.
 	Buggy, WithoutBug bool
 	// Example shows damage if any run does.
 	Example
 	// Mitigated holds the harm that remains with each mitigation that was tried.
-	Mitigated map[string]Harm
+	Mitigated map[string]experiment.Harm
 }
 
 func (r *Row) merge(other Row) {
 	if other.Any() && (!r.Any() || other.Damaged && !r.Damaged || other.Damaged == r.Damaged && other.Order < r.Order) {
 		r.Example = other.Example
 	}
-	r.Tested, r.Buggy = r.Tested+other.Tested, r.Buggy || other.Buggy
-	r.Harm, r.WithoutBug = r.or(other.Harm), r.WithoutBug || other.WithoutBug
-	if r.Untested == nil {
-		r.Untested, r.Mitigated = map[string]int{}, map[string]Harm{}
-	}
-	for reason, count := range other.Untested {
-		r.Untested[reason] += count
+	r.Merge(other.Coverage)
+	r.Buggy = r.Buggy || other.Buggy
+	r.Harm, r.WithoutBug = r.Or(other.Harm), r.WithoutBug || other.WithoutBug
+	if r.Mitigated == nil {
+		r.Mitigated = map[string]experiment.Harm{}
 	}
 	for name, harm := range other.Mitigated {
-		r.Mitigated[name] = r.Mitigated[name].or(harm)
+		r.Mitigated[name] = r.Mitigated[name].Or(harm)
 	}
 }
 
@@ -167,9 +154,7 @@ func (r *Report) addFinding(f Finding) {
 }
 
 func (r *Report) addRow(row Row) {
-	position := func(row Row) int {
-		return slices.IndexFunc(faultKinds, func(kind *faultKind) bool { return kind.id == row.Fault })
-	}
+	position := func(row Row) int { return experiment.ByTestID(row.Fault).Position() }
 	i, found := slices.BinarySearchFunc(r.Rows, row, func(a, b Row) int { return position(a) - position(b) })
 	if !found {
 		r.Rows = slices.Insert(r.Rows, i, Row{Fault: row.Fault, Title: row.Title})
@@ -214,11 +199,12 @@ func (r *Report) FindingsOf(rule string) []Finding {
 func (r *Report) NotTested() []Gap {
 	var gaps []Gap
 	for _, row := range r.Rows {
-		essential := slices.Contains([]string{contention.id, longPause.id, kill.id, serverError.id}, row.Fault)
-		for _, reason := range slices.Sorted(maps.Keys(row.Untested)) {
-			what := row.Phrase()
+		class := experiment.ByTestID(row.Fault)
+		essential := class != nil && class.Test.Essential
+		for _, untested := range row.Untested {
+			what, reason := row.Phrase(), untested.Reason
 			if row.Tested > 0 {
-				what += fmt.Sprintf(" (at %d of %d places)", row.Untested[reason], row.Tested+row.Untested[reason])
+				what += fmt.Sprintf(" (at %d of %d places)", untested.Runs, row.Tested+untested.Runs)
 			}
 			i := slices.IndexFunc(gaps, func(g Gap) bool { return g.Reason == reason })
 			if i < 0 {

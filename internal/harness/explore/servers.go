@@ -2,13 +2,13 @@ package explore
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"locksim/faults"
 	"locksim/history"
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/models"
 )
@@ -19,27 +19,26 @@ const failoverDelay = 31 * time.Second
 // serverFault is injected just after c1 has acquired the lock.
 type serverFault struct {
 	// setup is the run up to then, with the conditions under which the fault is worst.
-	setup Case
-	// actions are the schedule's lines without their anchors.
-	actions []string
+	setup   Case
+	actions []fault.Action
 	// arrival is how long after the fault the rivals come.
 	arrival time.Duration
 }
 
 func (p *planner) addServerFaults(w *worker, report *Report) {
-	add := func(kind *faultKind, f serverFault) { p.add(kind, func(w *worker) { w.strikeServers(f) }) }
+	add := func(kind *experiment.Class, f serverFault) { p.add(kind, func(w *worker) { w.strikeServers(f) }) }
 	// On several servers, a fault hits them all, or else the leader or one of a bare majority.
-	everywhere := func(kind *faultKind, setup Case, arrival time.Duration, action string) {
-		var actions []string
+	everywhere := func(kind *experiment.Class, setup Case, arrival time.Duration, action func(server string) fault.Action) {
+		var actions []fault.Action
 		for _, server := range p.lockServers {
-			actions = append(actions, fmt.Sprintf(action, server))
+			actions = append(actions, action(server))
 		}
 		if p.consensus {
 			add(kind, serverFault{setup, actions[:1], arrival})
 		} else if majority := len(actions)/2 + 1; majority < len(actions) {
 			bare := setup
 			for _, server := range p.lockServers[majority:] {
-				bare = bare.with("at %s  error-reply %s>c1 %s", setup.Starts[0], server, observationHorizon)
+				bare = bare.at(setup.Starts[0], fault.ErrorReply(server, "c1", observationHorizon))
 			}
 			add(kind, serverFault{bare, actions[:1], arrival})
 		}
@@ -49,49 +48,51 @@ func (p *planner) addServerFaults(w *worker, report *Report) {
 	solo, primary := p.solo.source, p.lockServers[0]
 	can := faults.Of(w.runner.World().Machine(primary))
 	if can.Restart {
-		everywhere(restart, solo, 0, "restart %s kill")
+		everywhere(experiment.Restart, solo, 0, func(s string) fault.Action { return fault.Restart(s, fault.ProcessCrash, 0) })
 		busy := solo
 		if p.OtherTraffic {
 			busy.OtherWrite = p.solo.requestedAt(p.solo.exclusiveHold()) - 20*hop
 		}
-		everywhere(powerLoss, busy, 0, "restart %s power-loss")
-	} else if p.allows(restart) {
+		everywhere(experiment.PowerLoss, busy, 0, func(s string) fault.Action { return fault.Restart(s, fault.PowerLoss, 0) })
+	} else if p.allows(experiment.Restart) {
 		report.addGap(Gap{What: "server restart", Reason: "it is not modelled for this server"})
 	}
 	if p.sessionLock { // A reset during the work frees the lock, and no request fails.
-		everywhere(reset, solo, 0, "reset c1 %s")
+		everywhere(experiment.Reset, solo, 0, func(s string) fault.Action { return fault.Reset("c1", s) })
 	}
 	if can.Fill {
-		everywhere(fullMemory, solo, 0, "fill %s 2s")
+		everywhere(experiment.FullMemory, solo, 0, func(s string) fault.Action { return fault.Fill(s, 2*time.Second) })
 	}
 	beyond := p.lease + p.lease/10
 	outage := min(beyond, longOutage)
-	everywhere(hang, solo, outage, "pause %s gc "+outage.String())
-	everywhere(serverClock, solo, 0, "clock-step %s +"+beyond.String())
-	everywhere(serverClock, solo, 0, "clock-step %s -"+beyond.String())
-	everywhere(clockDrift, solo, min(p.lease/11*10, longOutage), "clock-rate %s +10%%")
-	add(clientClock, serverFault{setup: solo, actions: []string{"clock-step c2 +" + beyond.String()}})
-	add(clientClock, serverFault{setup: solo.with("at 0s  clock-step c1 -%s", beyond), actions: []string{"clock-step c1 +" + beyond.String()}})
+	everywhere(experiment.Hang, solo, outage, func(s string) fault.Action { return fault.Pause(s, fault.GC, outage) })
+	everywhere(experiment.ServerClockAhead, solo, 0, func(s string) fault.Action { return fault.ClockStep(s, beyond) })
+	everywhere(experiment.ServerClockBack, solo, 0, func(s string) fault.Action { return fault.ClockStep(s, -beyond) })
+	earlyExpiry := min(p.lease/11*10, longOutage)
+	everywhere(experiment.Drift, solo, earlyExpiry, func(s string) fault.Action { return fault.ClockRate(s, 10*fault.Percent) })
+	add(experiment.ClientClockAhead, serverFault{setup: solo, actions: []fault.Action{fault.ClockStep("c2", beyond)}})
+	behind := solo.at(0, fault.ClockStep("c1", -beyond))
+	add(experiment.ClientClockBack, serverFault{setup: behind, actions: []fault.Action{fault.ClockStep("c1", beyond)}})
 
 	if p.consensus {
 		p.addLeaderLoss()
 		return
 	}
 	if len(can.Heirs) == 0 {
-		if p.allows(failover) && !p.isResource(primary) {
+		if p.allows(experiment.Failover) && !p.isResource(primary) {
 			report.addGap(Gap{What: "failover", Reason: "the deployment has no replica" + p.FailoverHint})
 		}
 		return
 	}
 	heir := can.Heirs[len(can.Heirs)-1]
-	add(failover, serverFault{
-		setup:   solo.with("at %s  cut %s>%s 2s", p.solo.requestedAt(p.solo.exclusiveHold()), primary, heir),
-		actions: []string{"failover " + primary + ">" + heir},
+	add(experiment.Failover, serverFault{
+		setup:   solo.at(p.solo.requestedAt(p.solo.exclusiveHold()), fault.Cut(primary, heir, 2*time.Second)),
+		actions: []fault.Action{fault.Failover(primary, heir, 0)},
 	})
 	if can.Divide {
-		late := solo.with("at 0s  partition %s|%s", primary, strings.Join(can.Heirs, ","))
+		late := solo.at(0, fault.Isolate(primary, can.Heirs, 0))
 		late.Starts = []time.Duration{solo.Starts[0] + failoverDelay}
-		add(splitBrain, serverFault{setup: late, actions: []string{"takeover " + primary + ">" + heir}})
+		add(experiment.SplitBrain, serverFault{setup: late, actions: []fault.Action{fault.Takeover(primary, heir)}})
 	}
 }
 
@@ -108,11 +109,11 @@ func (p *planner) addDataServerFaults(w *worker) {
 		if !used || slices.Contains(p.lockServers, server) || !faults.Of(w.runner.World().Machine(server)).Restart {
 			continue
 		}
-		add := func(kind *faultKind, action string) {
-			p.add(kind, func(w *worker) { w.strikeServers(serverFault{setup: p.solo.source, actions: []string{action}}) })
+		add := func(kind *experiment.Class, action fault.Action) {
+			p.add(kind, func(w *worker) { w.strikeServers(serverFault{setup: p.solo.source, actions: []fault.Action{action}}) })
 		}
-		add(restart, "restart "+server+" kill")
-		add(serverClock, fmt.Sprintf("clock-step %s +%s", server, 2*p.lease))
+		add(experiment.Restart, fault.Restart(server, fault.ProcessCrash, 0))
+		add(experiment.ServerClockAhead, fault.ClockStep(server, 2*p.lease))
 	}
 }
 
@@ -133,16 +134,16 @@ func (w *worker) strikeServers(f serverFault) {
 	// If the setup keeps c1 from acquiring, the fault comes while it tries.
 	if hold := staged.exclusiveHold(); hold != nil {
 		atWork := staged.atWork(hold)
-		anchor := fmt.Sprintf("at %s", atWork+hop/10)
+		anchor := fault.At(atWork + hop/10)
 		if at = atWork + hop/10; atWork == hold.From.At && hold == staged.Holds[0] {
-			anchor = "after c1.acquire#1"
+			anchor = firstGrant
 		}
 		if staged.HeldUntil(hold)-at < minHold {
-			c = c.with("%s  pause c1 gc %s", anchor, min(minHold, w.lease/2))
+			c = c.with(anchor.Do(fault.Pause("c1", fault.GC, min(minHold, w.lease/2))))
 		}
 	}
 	for _, action := range f.actions {
-		c = c.with("at %s  %s", at, action)
+		c = c.at(at, action)
 	}
 	// The rivals come early enough to find the holder at work, if they can.
 	for _, delay := range []time.Duration{handshake, shortPause} {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/rules"
 )
@@ -61,18 +62,18 @@ func timeline(r *run, v rules.Violation) []Step {
 func faultEntries(r *run) []entry {
 	var entries []entry
 	for _, e := range r.Faults {
-		words := strings.Fields(e.Value)
-		if d, err := time.ParseDuration(words[len(words)-1]); err == nil && !strings.HasPrefix(e.Value, "clock") {
-			words[len(words)-1] = "for " + rules.Duration(d)
+		action, text := fault.Recorded(e.Value), e.Value
+		if action.HasDuration() && !action.Kind.AffectsClock() {
+			text = action.Head() + " for " + rules.Duration(action.Duration)
 		}
+		next := entry{Step: Step{At: e.At, Who: e.Who, Text: "FAULT " + text}}
 		switch {
 		case e.Kind == history.Heal:
-			entries = append(entries, entry{Step: Step{At: e.At, Who: e.Who, Text: "the " + words[0] + " ends"}})
-		case words[0] == "pause" || words[0] == "kill": // Whatever the client did in this instant came first.
-			entries = append(entries, entry{Step: Step{At: e.At, Who: e.Who, Text: "FAULT " + strings.Join(words, " ")}, seq: math.MaxInt32})
-		default:
-			entries = append(entries, entry{Step: Step{At: e.At, Who: e.Who, Text: "FAULT " + strings.Join(words, " ")}})
+			next.Text = "the " + action.Kind.String() + " ends"
+		case action.Kind == fault.KindPause || action.Kind == fault.KindKill:
+			next.seq = math.MaxInt32 // Whatever the client did in this instant came first.
 		}
+		entries = append(entries, next)
 	}
 	return entries
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/rules"
 	"locksim/internal/simulator/database"
@@ -12,8 +14,6 @@ import (
 
 // A program may take no lock and leave concurrency to its database. Then there
 // are no holds to time a rival by, so the rival is timed by the statements.
-
-var stalled = &faultKind{"stall", "Client paused between statements", "pauses"}
 
 // reliesOnTransactions reports whether a solo run shows no sign of a lock, and
 // writes only where lost updates can be seen without one.
@@ -80,21 +80,21 @@ func (p *planner) addTransactionFaults() {
 			continue
 		}
 		seen[signature] = true
-		add := func(kind *faultKind, c Case, start time.Duration) {
+		add := func(kind *experiment.Class, c Case, start time.Duration) {
 			p.add(kind, func(w *worker) { w.interleave(c, start) })
 		}
 		at := before(p.solo, r)
-		add(contention, p.solo.source, time.Duration(len(seen)-1)*2*hop)
-		add(contention, p.solo.source, r.Sent.At)
-		add(stalled, at.with("pause c1 gc %s", p.tail), r.Sent.At)
-		add(stalled, at.with("pause c1 gc %s", longOutage+p.tail), r.Sent.At+longOutage)
-		add(kill, at.with("kill c1"), r.Sent.At)
-		add(serverError, at.with("error-reply %s>c1", r.Server), r.Sent.At)
-		add(reset, at.with("reset c1 %s", r.Server), r.Sent.At)
-		add(lostReply, p.solo.source.with("at %s  reset c1 %s", r.Executed.At+hop/2, r.Server), r.Sent.At)
-		add(partition, at.with("partition c1|%s %s", r.Server, defaultLease), r.Sent.At)
-		add(restart, at.with("restart %s kill", r.Server), r.Sent.At)
-		add(serverClock, at.with("clock-step %s +%s", r.Server, longOutage), r.Sent.At)
+		add(experiment.Contention, p.solo.source, time.Duration(len(seen)-1)*2*hop)
+		add(experiment.Contention, p.solo.source, r.Sent.At)
+		add(experiment.StatementPause, at.with(fault.Pause("c1", fault.GC, p.tail)), r.Sent.At)
+		add(experiment.StatementPause, at.with(fault.Pause("c1", fault.GC, longOutage+p.tail)), r.Sent.At+longOutage)
+		add(experiment.Kill, at.with(fault.Kill("c1")), r.Sent.At)
+		add(experiment.ServerError, at.with(fault.ErrorReply(r.Server, "c1", 0)), r.Sent.At)
+		add(experiment.Reset, at.with(fault.Reset("c1", r.Server)), r.Sent.At)
+		add(experiment.LostMessage, p.solo.source.at(r.Executed.At+hop/2, fault.Reset("c1", r.Server)), r.Sent.At)
+		add(experiment.Partition, at.with(fault.Isolate("c1", []string{r.Server}, defaultLease)), r.Sent.At)
+		add(experiment.Restart, at.with(fault.Restart(r.Server, fault.ProcessCrash, 0)), r.Sent.At)
+		add(experiment.ServerClockAhead, at.with(fault.ClockStep(r.Server, longOutage)), r.Sent.At)
 	}
 }
 

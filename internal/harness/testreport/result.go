@@ -4,12 +4,13 @@ package testreport
 
 import (
 	"cmp"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
@@ -41,6 +42,8 @@ type Result struct {
 
 	// Examples holds the runs that --show can name, in the order of the text.
 	Examples []Example `json:"-"`
+	// table holds the faults that do harm.
+	table    experiment.Table
 	recovery string
 }
 
@@ -60,26 +63,6 @@ type Finding struct {
 }
 
 func (f *Finding) fails() bool { return f.Level == rules.Error && !f.Allowed }
-
-// Fault is what one kind of fault does to the program.
-type Fault struct {
-	ID    string `json:"fault"`
-	Title string `json:"title"`
-	// Row is its number in the table, or 0 if it did no harm.
-	Row        int  `json:"row,omitempty"`
-	TwoHolders bool `json:"two_holders"`
-	// Data is "overwritten", "at risk", "safe" or "not tested".
-	Data string `json:"data"`
-	// ThroughBug means that it brings out a finding, and does no harm without one.
-	ThroughBug bool   `json:"through_bug,omitempty"`
-	Replay     string `json:"replay,omitempty"`
-	// PreventedBy names the mitigations with which its harmful runs did no harm,
-	// and DataSavedBy those with which they had two holders and intact data.
-	PreventedBy []string `json:"prevented_by,omitempty"`
-	DataSavedBy []string `json:"data_saved_by,omitempty"`
-
-	phrase string
-}
 
 // Crash is the first crash of the program.
 type Crash struct {
@@ -126,20 +109,9 @@ func New(report *explore.Report, o Options) *Result {
 			r.Findings = append(r.Findings, f)
 		}
 	}
-	harmful := 0
-	for _, row := range report.Rows {
-		if row.Tested == 0 {
-			continue
-		}
-		f := newFault(report, row)
-		if row.Any() {
-			harmful++
-			f.Row, f.Replay = harmful, example(strconv.Itoa(harmful), fmt.Sprintf("%d. %s", harmful, row.Title), row.Case)
-		}
-		r.Faults = append(r.Faults, f)
-	}
+	r.addFaults(report, example)
 	if c := report.Crash; c != nil {
-		r.Crash = &Crash{c.Runs, c.Case.Faults, c.Output, example("crash", "The program crashes", c.Case)}
+		r.Crash = &Crash{c.Runs, c.Case.Faults.Lines(), c.Output, example("crash", "The program crashes", c.Case)}
 	}
 	if report.Stuck {
 		r.recovery = "After a holder was killed, the next client did not always get the lock."
@@ -164,31 +136,6 @@ func newFinding(rule rules.Rule, found explore.Finding, o Options) Finding {
 			f.Callers = append(f.Callers, site)
 		}
 	}
-	return f
-}
-
-func newFault(report *explore.Report, row explore.Row) Fault {
-	f := Fault{ID: row.Fault, Title: row.Title, TwoHolders: row.TwoHolders, Data: "safe", ThroughBug: row.Buggy && !row.WithoutBug, phrase: row.Phrase()}
-	switch {
-	case row.Damaged:
-		f.Data = "overwritten"
-	case len(report.Lock.Data) == 0:
-		f.Data = "not tested"
-	case row.TwoHolders && (!report.Guarded || report.GuardFailed):
-		f.Data = "at risk"
-	}
-	if len(row.Untested) > 0 {
-		f.phrase += " (where tested)"
-	}
-	for name, remaining := range row.Mitigated {
-		if !remaining.Any() {
-			f.PreventedBy = append(f.PreventedBy, name)
-		} else if row.Damaged && !remaining.Damaged {
-			f.DataSavedBy = append(f.DataSavedBy, name)
-		}
-	}
-	slices.Sort(f.PreventedBy)
-	slices.Sort(f.DataSavedBy)
 	return f
 }
 
@@ -232,6 +179,17 @@ func (r *Result) Summary() string {
 		summary += "; it can crash"
 	}
 	return summary
+}
+
+// Caveat lists what would keep the test from passing, even if it had found no bug.
+func (r *Result) Caveat() string {
+	var gaps []string
+	for _, gap := range r.NotTested {
+		if gap.Blocking {
+			gaps = append(gaps, "Not tested: "+gap.What+" ("+gap.Reason+").")
+		}
+	}
+	return strings.Join(gaps, " ")
 }
 
 // headline is the finding in the format of a compiler's message.

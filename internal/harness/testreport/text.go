@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"locksim/internal/base/escape"
+	"locksim/internal/experiment"
+	"locksim/internal/experiment/tabletext"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/rules"
 	"locksim/tell"
@@ -60,8 +61,8 @@ func (r *Result) WriteText(w io.Writer, o tell.Options) error {
 		s.output(c.Output)
 		s.Line("  Replay: ", c.Replay)
 	}
-	s.table(r.Faults)
-	s.mitigations(r.Faults)
+	s.table(r)
+	s.mitigations(&r.table)
 	s.unaffected(r)
 	s.gaps("Not tested", r.NotTested, false)
 	completed := "all"
@@ -81,7 +82,7 @@ func (r *Result) WriteExample(w io.Writer, index int, o tell.Options) error {
 		return s.Err
 	}
 	s.heading(r.Examples[index].Title)
-	for _, fault := range r.Examples[index].Case.Faults {
+	for _, fault := range r.Examples[index].Case.Faults.Lines() {
 		s.hanging("  ", fault)
 	}
 	return s.Err
@@ -141,50 +142,53 @@ func (s screen) finding(f *Finding) {
 	s.Line("  Replay: ", f.Replay)
 }
 
-func (s screen) table(faults []Fault) {
-	harmful := slices.DeleteFunc(slices.Clone(faults), func(f Fault) bool { return f.Row == 0 })
-	if len(harmful) == 0 {
+func (s screen) table(r *Result) {
+	// width fits the longest title of a fault.
+	const width = 76
+	if len(r.table.Faults) == 0 {
 		return
 	}
-	const format = "%2s  %-47s %-12s %s"
 	s.heading("Limits of this design (they do not fail the test; --show N replays a row)")
-	s.Line(s.In(tell.Dim, fmt.Sprintf(format, "#", "Fault", "Two holders", "Data")))
-	for _, f := range harmful {
-		two := "no"
-		if f.TwoHolders {
-			two = "yes"
-		}
-		if f.ThroughBug {
-			f.Title += " !"
-		}
-		s.Line(fmt.Sprintf(format, strconv.Itoa(f.Row), f.Title, two, f.Data))
+	tabletext.Faults(s.Page, &r.table, width)
+	hasData := func(outcome string) bool {
+		return slices.ContainsFunc(r.table.Faults, func(row experiment.Row) bool { return row.Data == outcome })
 	}
-	if slices.ContainsFunc(harmful, func(f Fault) bool { return f.ThroughBug }) {
-		s.hanging("    ", "! seen only together with a bug above")
+	if slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.Row > 0 && f.ThroughBug }) {
+		s.hanging("    ", bugMark+" seen only together with a bug above")
 	}
-	if slices.ContainsFunc(harmful, func(f Fault) bool { return f.Data == "at risk" }) {
+	if hasData(experiment.AtRisk) {
 		s.hanging("    ", "at risk: intact in these runs, but the store may accept a stale write")
 	}
-	if slices.ContainsFunc(harmful, func(f Fault) bool { return f.Data == "overwritten" }) {
-		s.hanging("    ", "No lease alone protects data: the store has to refuse stale writes, by a version check, or by a fencing token that reads raise too.")
+	if hasData(experiment.Overwritten) {
+		s.hanging("    ", "No lease alone protects data: the store has to refuse stale writes, "+
+			"by a version check, or by a fencing token that reads raise too.")
 	}
 }
 
-func (s screen) mitigations(faults []Fault) {
-	rows := map[string][]string{}
-	for _, f := range faults {
-		for _, name := range f.PreventedBy {
-			rows[name+": prevents"] = append(rows[name+": prevents"], strconv.Itoa(f.Row))
-		}
-		for _, name := range f.DataSavedBy {
-			rows[name+": data safe in"] = append(rows[name+": data safe in"], strconv.Itoa(f.Row))
+// mitigations lists what helps. A matrix would be mostly empty, since each is tried on a few rows only.
+func (s screen) mitigations(t *experiment.Table) {
+	var lines []string
+	for _, m := range t.Mitigations {
+		for _, help := range []struct {
+			effect experiment.Effect
+			words  string
+		}{{experiment.DataSafe, "data safe in"}, {experiment.Prevented, "prevents"}} {
+			var rows []string
+			for i, effect := range m.Effects {
+				if effect == help.effect {
+					rows = append(rows, strconv.Itoa(t.Faults[i].Number))
+				}
+			}
+			if len(rows) > 0 {
+				lines = append(lines, m.Name+": "+help.words+" "+strings.Join(rows, ", "))
+			}
 		}
 	}
-	if len(rows) > 0 {
+	if len(lines) > 0 {
 		s.heading("Mitigations (re-tested on the runs behind each row)")
 	}
-	for _, effect := range slices.Sorted(maps.Keys(rows)) {
-		s.hanging("  - ", effect+" "+strings.Join(rows[effect], ", "))
+	for _, line := range lines {
+		s.hanging("  - ", line)
 	}
 }
 

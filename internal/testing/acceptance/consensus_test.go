@@ -17,6 +17,7 @@ import (
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
 	"locksim/models"
 	"locksim/models/etcd"
 	"locksim/models/kubernetes"
@@ -111,7 +112,7 @@ func consensusTrace(t *testing.T, target explore.Target, seed int) string {
 	target.Program.Output = &trace
 	spec, err := target.Spec(explore.Case{
 		Starts: []time.Duration{0, time.Second}, Horizon: 45 * time.Second,
-		Faults: []string{"at 2s pause c1 gc 35s", "at 4s restart n1 kill"},
+		Faults: guesttest.Schedule(t, "at 2s pause c1 gc 35s", "at 4s restart n1 kill"),
 	})
 	require.NoError(t, err)
 	spec.Seed, spec.Latency = uint64(seed), sim.Latency{}

@@ -16,6 +16,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/testing/guesttest"
 	"locksim/models"
 	"locksim/models/redis"
 	"locksim/models/resource"
@@ -42,7 +43,7 @@ func simulate(t *testing.T, program process.Program, clients int, faults ...stri
 	var output strings.Builder
 	program.Output = &output
 	target := explore.Target{Program: program, System: redis.SetNX{}, Resources: []models.Resource{resource.Plain("doc")}}
-	spec, err := target.Spec(explore.Case{Starts: []time.Duration{0, 11 * time.Second}[:clients], Faults: faults, Horizon: time.Minute})
+	spec, err := target.Spec(explore.Case{Starts: []time.Duration{0, 11 * time.Second}[:clients], Faults: guesttest.Schedule(t, faults...), Horizon: time.Minute})
 	require.NoError(t, err)
 	runner := trial.NewRunner()
 	defer runner.Close()

@@ -13,6 +13,7 @@ import (
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
 	"locksim/internal/simulator/database"
+	"locksim/internal/testing/guesttest"
 	"locksim/models"
 	"locksim/trial"
 )
@@ -90,7 +91,7 @@ func requireRepeatable(t *testing.T, target explore.Target) {
 	trace := func(seed int) string {
 		var output strings.Builder
 		target.Program.Output = &output
-		spec, err := target.Spec(explore.Case{Starts: make([]time.Duration, 3), Faults: []string{"at 1500ms  reset c1 postgres"}})
+		spec, err := target.Spec(explore.Case{Starts: make([]time.Duration, 3), Faults: guesttest.Schedule(t, "at 1500ms  reset c1 postgres")})
 		require.NoError(t, err)
 		spec.Seed, spec.Latency.Default = uint64(seed), []time.Duration{time.Millisecond, 2 * time.Millisecond, 5 * time.Millisecond}
 		run, err := trial.Run(spec)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
@@ -83,7 +84,7 @@ func targetOf(t *testing.T, program func(*session), invariants ...string) explor
 
 // run runs two clients, the second after a delay.
 func run(t *testing.T, target explore.Target, delay time.Duration, faults ...string) trial.Result {
-	spec, err := target.Spec(explore.Case{Starts: []time.Duration{0, delay}, Faults: faults})
+	spec, err := target.Spec(explore.Case{Starts: []time.Duration{0, delay}, Faults: guesttest.Schedule(t, faults...)})
 	require.NoError(t, err)
 	verdicts, err := trial.Run(spec)
 	require.NoError(t, err)
@@ -91,7 +92,7 @@ func run(t *testing.T, target explore.Target, delay time.Duration, faults ...str
 }
 
 func test(t *testing.T, target explore.Target, profile string) result {
-	report, err := explore.Test(t.Context(), target, explore.Options{Profile: profile})
+	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Profile(profile)})
 	require.NoError(t, err)
 	return result{testreport.New(report, testreport.Options{Program: target.Program.Path, Replay: func(id string) string { return id }})}
 }

@@ -1,0 +1,116 @@
+// Package harness is "simrun test". This package builds the target of a test, for the command and
+// for package program alike. The packages below it pass data one way:
+//
+//	guest       a runtime yields a program's bytes and call sites
+//	protocol    a protocol turns them into effects on a server
+//	process     joins the two, and follows the program's holds
+//	evidence    records all that
+//	rules       find bugs in one recorded run
+//	explore     chooses the runs
+//	testreport  decides the result, and writes it
+package harness
+
+import (
+	"reflect"
+	"slices"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/process"
+	"locksim/internal/simulator/database"
+	"locksim/models"
+	"locksim/models/etcd"
+	"locksim/models/kubernetes"
+	"locksim/models/redis"
+	"locksim/models/resource"
+)
+
+// Deployment is the servers that a program runs against.
+type Deployment struct {
+	// System provides the servers of the lock. The program brings its own client.
+	System models.System
+	// Cluster makes Redis a Cluster with one shard.
+	Cluster bool
+	// StoreCheck is what the HTTP store checks on each write.
+	StoreCheck resource.Check
+	// Postgres is a real database beside the system, or nil.
+	Postgres *database.Postgres
+}
+
+// Target returns the target that runs a program in the deployment.
+func (d Deployment) Target(program process.Program) explore.Target {
+	store := resource.Plain("doc")
+	store.Check, store.Reads = d.StoreCheck, d.StoreCheck == resource.AtLeast
+	if d.Cluster {
+		program.Protocol = append(slices.Clip(program.Protocol), "cluster")
+	}
+	target := explore.Target{
+		Program:      program,
+		System:       d.System,
+		Resources:    []models.Resource{store},
+		OtherTraffic: !d.systemIs(etcd.Etcd{}, kubernetes.LeaderElection{}), // Consensus syncs every write.
+	}
+	if d.Postgres != nil {
+		target.Resources = append(target.Resources, *d.Postgres)
+		target.Gaps = append(target.Gaps, explore.Gap{
+			What:   "PostgreSQL failover and crash recovery",
+			Reason: "there is no standby, and a restart ends all sessions but keeps every commit",
+		})
+	}
+	return target
+}
+
+// systemIs reports whether the system has the type of one of the examples, or points to such a value.
+func (d Deployment) systemIs(examples ...models.System) bool {
+	actual := reflect.TypeOf(d.System)
+	return slices.ContainsFunc(examples, func(example models.System) bool {
+		return actual == reflect.TypeOf(example) || actual == reflect.PointerTo(reflect.TypeOf(example))
+	})
+}
+
+// redisMitigations are the server settings that are re-tested, each on the faults that it addresses.
+var redisMitigations = []struct {
+	setting experiment.Setting
+	faults  []*experiment.Class
+}{
+	{
+		experiment.Setting{Name: "appendfsync always", Option: "persistence", Value: "always"},
+		[]*experiment.Class{experiment.Restart, experiment.PowerLoss},
+	},
+	{
+		experiment.Setting{Name: "maxmemory-policy noeviction", Option: "eviction", Value: "noeviction"},
+		[]*experiment.Class{experiment.FullMemory},
+	},
+	{
+		experiment.Setting{Name: "Server clocks that never jump", Option: "clock", Value: "monotonic"},
+		[]*experiment.Class{experiment.ServerClockAhead, experiment.ServerClockBack},
+	},
+	{
+		experiment.Setting{Name: "min-replicas-to-write 1", Option: "min-replicas", Value: "1"},
+		[]*experiment.Class{experiment.SplitBrain},
+	},
+}
+
+// Mitigations returns the changes that can be tested without editing the program.
+func (d Deployment) Mitigations() []explore.Mitigation {
+	list := []explore.Mitigation{{
+		Name:   "Stop working when the lease is over by your own clock",
+		Faults: []*experiment.Class{experiment.Partition, experiment.Hang, experiment.ErrorOutage, experiment.LateReply},
+		Apply:  func(t *explore.Target) { t.Program.Careful = true },
+	}}
+	if !d.systemIs(redis.SetNX{}, redis.Redlock{}) {
+		return list
+	}
+	for _, m := range redisMitigations {
+		changed, err := m.setting.Apply(d.System)
+		if err != nil {
+			continue // Redlock lacks some of the options.
+		}
+		list = append(list, explore.Mitigation{
+			Name:   m.setting.Name + " (" + m.setting.Flag() + ")",
+			Faults: m.faults,
+			Apply:  func(t *explore.Target) { t.System = changed },
+		})
+	}
+	return list
+}
