@@ -13,7 +13,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"locksim/faults"
 	"locksim/models/catalog"
 	"locksim/models/option"
 	"locksim/scenarios"
@@ -47,7 +46,6 @@ var fileOnlyOptions = map[string]string{
 
 func TestGeneratedTablesAreCurrent(t *testing.T) {
 	checkSection(t, "SCENARIOS.md", "verbs", verbTable(t))
-	checkSection(t, "SCENARIOS.md", "faults", faultTable())
 	checkSection(t, "OPTIONS.md", "systems", optionTables(t, catalog.Systems()))
 	checkSection(t, "OPTIONS.md", "resources", optionTables(t, catalog.Resources()))
 }
@@ -96,15 +94,6 @@ func verbTable(t *testing.T) string {
 	require.Error(t, err)
 	_, accepted, _ := strings.Cut(err.Error(), "want one of ")
 	require.ElementsMatch(t, strings.Split(accepted, ", "), documented)
-	return table
-}
-
-func faultTable() string {
-	table := "| fault | effect |\n|---|---|\n"
-	for line := range strings.Lines(faults.Usage()) {
-		syntax, description, _ := strings.Cut(line, "  ")
-		table += row(code(syntax), strings.TrimSpace(description))
-	}
 	return table
 }
 

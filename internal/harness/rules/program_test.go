@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
@@ -50,7 +51,7 @@ func (p program) judge(t *testing.T) (found []finding) {
 	}
 	target := explore.Target{Program: process.Program{Path: "job", Runtime: p.main}, System: p.system,
 		Resources: []models.Resource{resource.Plain("doc")}, OtherTraffic: true}
-	report, err := explore.Test(t.Context(), target, explore.Options{Profile: p.profile})
+	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Profile(p.profile)})
 	require.NoError(t, err)
 
 	result := testreport.New(report, testreport.Options{Program: "job", Replay: func(id string) string { return id }})
