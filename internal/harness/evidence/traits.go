@@ -12,6 +12,7 @@ type Traits struct {
 	Quorum Quorum
 	// DriftAllowance returns the part of a TTL that is not promised, because clocks
 	// run at different rates. Servers is the number that have granted the lock.
+	// Every protocol has to set it.
 	DriftAllowance func(ttl time.Duration, servers int) time.Duration
 
 	// LibraryRenews means that the service's standard client library renews the
