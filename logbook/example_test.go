@@ -12,8 +12,8 @@ import (
 
 // docs/HISTORIES.md quotes this type verbatim.
 
-// Log records what a process does with a lock, for simrun check.
-type Log struct {
+// Logger records what a process does with a lock, for simrun check.
+type Logger struct {
 	sync.Mutex
 	To      io.Writer
 	Process string
@@ -21,7 +21,7 @@ type Log struct {
 
 // Do runs an operation and logs its start and end. Any error other than refused
 // leaves the outcome unknown.
-func (l *Log) Do(f, lock string, refused error, do func() error) error {
+func (l *Logger) Do(f, lock string, refused error, do func() error) error {
 	l.line("invoke", f, lock)
 	err := do()
 	switch {
@@ -35,14 +35,14 @@ func (l *Log) Do(f, lock string, refused error, do func() error) error {
 	return err
 }
 
-func (l *Log) line(kind, f, lock string) {
+func (l *Logger) line(kind, f, lock string) {
 	l.Lock()
 	defer l.Unlock()
 	json.NewEncoder(l.To).Encode(map[string]any{"time": time.Now(), "process": l.Process, "type": kind, "f": f, "lock": lock})
 }
 
 func Example() {
-	log := Log{To: os.Stderr, Process: "w1"}
+	log := Logger{To: os.Stderr, Process: "w1"}
 	refused := errors.New("the lock is taken")
 	obtain := func() error { return context.DeadlineExceeded } // what your library does
 	_ = log.Do("acquire", "invoices", refused, obtain)

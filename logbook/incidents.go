@@ -1,13 +1,22 @@
 package logbook
 
 import (
-	"cmp"
-	"slices"
 	"time"
 
 	"locksim/check"
 	"locksim/history"
+	"locksim/internal/logs/interpret"
+	"locksim/internal/logs/judge"
 )
+
+// Judge returns the verdicts on a history that was made from a log. It blames only as far as a log
+// can show. A log shows that a holder went on after its lease expired, but not whether it could
+// have known; and that two processes held a lock, but not what took it from the first. A process
+// that waits when the log ends may still be served.
+func Judge(h *history.History) check.Verdicts { return JudgeRecord(check.Read(h)) }
+
+// JudgeRecord is [Judge] for a history that has been read, such as that of [Log.Events].
+func JudgeRecord(record *check.Record) check.Verdicts { return judge.Verdicts(record) }
 
 // Incident is a group of violations on one lock that overlap in time or follow from one expired lease.
 type Incident struct {
@@ -20,162 +29,29 @@ type Incident struct {
 	// Charges points to the cause of each violation in the verdicts.
 	Charges []*check.Charge
 
-	// grants are the indexes of the first maxGrants acquires that the causes refer to.
-	grants []int32
-	// causedAt is the time of the earliest event that the causes refer to.
-	causedAt time.Duration
+	origin judge.Origin
 }
 
-// maxGrants is the number of grants that an excerpt shows however old they are.
-const maxGrants = 10
+func newIncident(in judge.Incident) Incident {
+	return Incident{Lock: in.Lock, From: in.From, To: in.To, Kinds: in.Kinds, Processes: in.Processes, Charges: in.Charges, origin: in.Origin}
+}
+
+func (in Incident) internal() judge.Incident {
+	return judge.Incident{
+		Lock: in.Lock, From: in.From, To: in.To, Kinds: in.Kinds, Processes: in.Processes, Charges: in.Charges, Origin: in.origin,
+	}
+}
 
 // Incidents groups all violations in v, the verdicts on h, in order of time.
 func Incidents(h *history.History, v *check.Verdicts) []Incident { return IncidentsOf(h, v) }
 
 // IncidentsOf is [Incidents] for any source of events.
 func IncidentsOf(h history.Source, v *check.Verdicts) []Incident {
-	all := violations(h, v)
-	if len(all) == 0 {
-		return nil
-	}
-	slices.SortStableFunc(all, func(a, b violation) int { return cmp.Compare(a.from, b.from) })
-	g := grouper{indexAcquires(h)}
-	incidents := make([]Incident, g.assign(all))
-	for i := range all {
-		g.add(&incidents[all[i].incident], &all[i])
-	}
-	for i := range incidents {
-		slices.Sort(incidents[i].Processes)
-		incidents[i].Processes = slices.Compact(incidents[i].Processes)
-	}
-	return incidents
+	return convert(judge.Incidents(h, v), newIncident)
 }
 
-// violation is a breach, an overlap, a harm or a stall.
-type violation struct {
-	kind, lock string
-	from, to   time.Duration
-	charge     *check.Charge
-	processes  []string
-	// incident is the index of the incident that it belongs to.
-	incident int
-}
-
-func violations(h history.Source, v *check.Verdicts) []violation {
-	list := make([]violation, 0, len(v.Promise.Breaches)+len(v.Belief.Windows)+len(v.Damage.Events)+1)
-	for i := range v.Promise.Breaches {
-		b := &v.Promise.Breaches[i]
-		list = append(list, violation{kind: b.Kind, lock: b.Lock, from: b.At, to: b.At, charge: &b.Charge})
-	}
-	for i := range v.Belief.Windows {
-		w := &v.Belief.Windows[i]
-		list = append(list, violation{kind: "overlap", lock: w.Lock, from: w.From, to: w.To, charge: &w.Charge, processes: w.Holders})
-	}
-	for i := range v.Damage.Events {
-		harm := &v.Damage.Events[i]
-		list = append(list, violation{kind: harm.Kind, from: harm.At, to: harm.At, charge: &harm.Charge, processes: []string{harm.Client}})
-	}
-	switch end, _ := h.Ending(); v.Progress.Status {
-	case check.Stalled:
-		list = append(list, violation{kind: string(check.Stalled), from: end, to: end, charge: &v.Progress.Charge})
-	case check.Deadlocked:
-		list = append(list, deadlock(h, &v.Progress.Charge))
-		for i := range v.Progress.OtherDeadlocks {
-			list = append(list, deadlock(h, &v.Progress.OtherDeadlocks[i]))
-		}
-	}
-	return list
-}
-
-// deadlock dates a wait cycle by the last request in it.
-func deadlock(h history.Source, cycle *check.Charge) violation {
-	v := violation{kind: string(check.Deadlocked), charge: cycle}
-	v.to, _ = h.Ending()
-	for _, wait := range cycle.Facts {
-		v.from = max(v.from, h.Time(int(wait.Event)))
-	}
-	return v
-}
-
-// grouper makes incidents of violations.
-type grouper struct{ acquireIndex }
-
-// acquireOf returns the Call of the grant that a fact is about, if there is one.
-func (g *grouper) acquireOf(fact check.Fact) (history.Event, bool) {
-	if fact.Event == none {
-		return history.Event{}, false
-	}
-	return g.call(g.h.Event(int(fact.Event)).Grant)
-}
-
-// expiredGrant returns the number of the grant whose holder went on after its lease, or 0.
-func (g *grouper) expiredGrant(v *violation) int32 {
-	if i := slices.IndexFunc(v.charge.Facts, func(f check.Fact) bool { return f.Is == check.Expires && f.Event != none }); i >= 0 {
-		return g.h.Event(int(v.charge.Facts[i].Event)).Grant
-	}
-	return 0
-}
-
-// assign sets the lock and incident of violations that are sorted by time, and counts the incidents.
-func (g *grouper) assign(all []violation) int {
-	var ends []time.Duration
-	latest, ofExpired := map[string]int{}, map[int32]int{}
-	for i := range all {
-		v := &all[i]
-		for k := 0; v.lock == "" && k < len(v.charge.Facts); k++ {
-			call, _ := g.acquireOf(v.charge.Facts[k])
-			v.lock = call.Lock
-		}
-		incident, ok := latest[v.lock]
-		expired := g.expiredGrant(v)
-		if earlier, continues := ofExpired[expired]; continues {
-			incident = earlier
-		} else if !ok || v.from > ends[incident] {
-			incident, ends = len(ends), append(ends, v.to)
-		}
-		if latest[v.lock] = incident; expired != 0 {
-			ofExpired[expired] = incident
-		}
-		v.incident, ends[incident] = incident, max(ends[incident], v.to)
-	}
-	return len(ends)
-}
-
-func (g *grouper) add(in *Incident, v *violation) {
-	if in.Charges == nil {
-		in.Lock, in.From, in.To, in.causedAt = v.lock, v.from, v.to, v.from
-	}
-	in.To, in.Charges = max(in.To, v.to), append(in.Charges, v.charge)
-	if !slices.Contains(in.Kinds, v.kind) {
-		in.Kinds = append(in.Kinds, v.kind)
-	}
-	for _, process := range v.processes {
-		in.addProcess(process)
-	}
-	for _, fact := range v.charge.Facts {
-		if fact.Event != none {
-			in.causedAt = min(in.causedAt, g.h.Time(int(fact.Event)))
-		}
-		if call, ok := g.acquireOf(fact); ok {
-			in.addProcess(call.Who)
-			in.addGrant(call.Grant)
-		}
-		if fact.Is == check.WaitsFor {
-			in.addGrant(g.h.Event(int(fact.Other)).Grant)
-		}
-	}
-}
-
-func (in *Incident) addGrant(number int32) {
-	if len(in.grants) < maxGrants {
-		in.grants = append(in.grants, number-1)
-	}
-}
-
-// addProcess skips a name that was added recently. The remaining duplicates are removed at the end.
-func (in *Incident) addProcess(name string) {
-	const recent = 8
-	if !slices.Contains(in.Processes[max(0, len(in.Processes)-recent):], name) {
-		in.Processes = append(in.Processes, name)
-	}
+// SilentHolder returns a process that is blamed for one of the incidents under r although it logs
+// nothing under its grant once the lease has expired. It returns "" if there is none.
+func (l *Log) SilentHolder(r Reading, incidents []Incident) string {
+	return judge.SilentHolder(&l.parsed.Log, interpret.Reading(r), convert(incidents, Incident.internal))
 }

@@ -1,19 +1,20 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"locksim/internal/base/escape"
 	"locksim/internal/base/memlimit"
 	"locksim/internal/base/textfile"
+	"locksim/internal/simulator/linearizability"
 	"locksim/logbook"
 )
 
@@ -21,12 +22,8 @@ import (
 type checkCommand struct {
 	*app
 	pictures
-	options logbook.Options
-	// answers holds the values of the flags that answer a logbook.Question, --term and --unreleased.
-	answers map[string]string
-	// allowed lists the kinds of anomaly that do not rule out a pass.
-	allowed  []string
-	clocks   time.Duration
+	options  logbook.Options
+	judging  logbook.CheckOptions
 	incident int
 	format   format
 	// replay is the command line, quoted for a shell.
@@ -37,7 +34,7 @@ type checkCommand struct {
 
 // check returns the command that judges logs and traces.
 func (a *app) check() *cobra.Command {
-	c := &checkCommand{app: a, answers: map[string]string{}, format: text}
+	c := &checkCommand{app: a, format: text}
 	command := &cobra.Command{
 		Use:   "check FILE...",
 		Short: "Check logs or a trace for lock violations",
@@ -58,13 +55,8 @@ func (a *app) check() *cobra.Command {
 }
 
 func (c *checkCommand) run(paths []string) error {
-	if c.clocks < 0 {
-		return usage("--clocks %s: want 0s or more", c.clocks)
-	}
-	for _, kind := range c.allowed {
-		if kinds := logbook.AnomalyKinds(); !slices.Contains(kinds, kind) {
-			return usage("--allow %s: want one of %s", kind, strings.Join(kinds, ", "))
-		}
+	if err := c.judging.Validate(); err != nil {
+		return usage("%v", err)
 	}
 	if len(paths) == 0 {
 		return usage("check: want a file, such as simrun check night.jsonl, or - for standard input")
@@ -89,15 +81,37 @@ func (c *checkCommand) run(paths []string) error {
 	if err != nil {
 		return usage("%s: %v", c.files[0], err)
 	}
-	if !isTrace(first) {
-		sources[0].Reader = first
-		return c.checkLog(sources)
+	if isTrace(first) {
+		return c.checkTrace(first)
 	}
-	result, err := c.judgeTrace(first)
+	sources[0].Reader = first
+	return c.checkLog(sources)
+}
+
+// isTrace reports whether in starts with the header that --trace writes.
+func isTrace(in *textfile.Reader) bool {
+	header, _, _ := strings.Cut(strings.TrimSpace(in.Head()), "\n")
+	return strings.Contains(header, `"format"`) && strings.Contains(header, `"locksim history"`)
+}
+
+func (c *checkCommand) checkTrace(trace io.Reader) error {
+	if len(c.files) > 1 || c.interpretsLog() {
+		return usage("%s is a simulator trace: check it alone, and without --term, --clocks, --again or --failed-release", c.files[0])
+	}
+	result, err := logbook.CheckTrace(trace)
+	if errors.Is(err, linearizability.ErrDisagreement) {
+		return failed("the simulator failed: %v", err)
+	}
 	if err != nil {
-		return err
+		return usage("%s: %v", c.files[0], err)
 	}
-	return c.present(result)
+	return c.present(&checkResult{Result: result})
+}
+
+// interpretsLog reports whether a flag answers a question that only a log leaves open.
+func (c *checkCommand) interpretsLog() bool {
+	o := &c.judging
+	return o.Term > 0 || o.NeverExpires || o.Clocks > 0 || cmp.Or(o.FailedRelease, o.Again, o.Unreleased) != ""
 }
 
 // A log of more than longLog records is checked under a soft memory limit of bytesPerRecord each.
@@ -114,11 +128,11 @@ func (c *checkCommand) checkLog(sources []logbook.Source) error {
 	if log.Lines > longLog {
 		defer memlimit.Set(int64(log.Lines) * bytesPerRecord)()
 	}
-	result, err := c.judgeLog(log)
+	result, err := log.Check(c.judging)
 	if err != nil {
-		return err
+		return failed("the simulator failed: %v", err) // The options have been validated.
 	}
-	return c.present(result)
+	return c.present(&checkResult{Result: result, log: log})
 }
 
 func (c *checkCommand) title() string {

@@ -15,12 +15,12 @@ import (
 func (c *checkCommand) addFlags(f *pflag.FlagSet) {
 	f.SortFlags = false
 	f.Var(&parsedFlag{syntax: "duration|none", parse: c.setTerm}, "term", "the TTL where the log gives none, such as 30s, or none if the lock never expires")
-	f.DurationVar(&c.clocks, "clocks", 0, "the greatest skew between the clocks that the times come from")
-	f.Var(choiceFlag("held|unknown", func(word string) { c.answers["failed-release"] = word }), "failed-release",
+	f.DurationVar(&c.judging.Clocks, "clocks", 0, "the greatest skew between the clocks that the times come from")
+	f.Var(choiceFlag("held|unknown", func(word string) { c.judging.FailedRelease = word }), "failed-release",
 		"whether a failed release left the lock held, or may have freed it")
-	f.Var(choiceFlag("counts|once", func(word string) { c.answers["again"] = word }), "again",
+	f.Var(choiceFlag("counts|once", func(word string) { c.judging.Again = word }), "again",
 		"whether each re-entrant acquire needs its own release, or one release is enough")
-	f.Var(choiceFlag("held|expired", func(word string) { c.answers["unreleased"] = word }), "unreleased",
+	f.Var(choiceFlag("held|expired", func(word string) { c.judging.Unreleased = word }), "unreleased",
 		"whether a holder that logs nothing more still acts as one after its TTL (the default), or has stopped")
 	f.Var(&parsedFlag{syntax: "ANOMALY", parse: c.allow, repeats: true}, "allow", "pass despite a kind of anomaly, such as missing-acquire; may be repeated")
 	f.IntVar(&c.incident, "incident", 0, "show incident number `N` instead of the first")
@@ -43,10 +43,11 @@ func (c *checkCommand) addFlags(f *pflag.FlagSet) {
 var errFlagSyntax = errors.New("invalid value")
 
 func (c *checkCommand) setTerm(value string) error {
-	if ttl, err := time.ParseDuration(value); value != "none" && (err != nil || ttl <= 0) {
+	ttl, err := time.ParseDuration(value)
+	if value != "none" && (err != nil || ttl <= 0) {
 		return errFlagSyntax
 	}
-	c.answers["term"] = value
+	c.judging.Term, c.judging.NeverExpires = ttl, value == "none"
 	return nil
 }
 
@@ -56,7 +57,7 @@ func (c *checkCommand) setZone(name string) (err error) {
 }
 
 func (c *checkCommand) allow(list string) error {
-	c.allowed = strings.Split(list, ",")
+	c.judging.Allow = strings.Split(list, ",")
 	return nil
 }
 

@@ -82,3 +82,12 @@ func TestCheckPictures(t *testing.T) {
 		assert.Contains(t, string(svg), want, file)
 	}
 }
+
+func TestCheckSaysWhenNobodyContends(t *testing.T) {
+	for file, want := range map[string]string{
+		"lock-called-lock.jsonl": "PASS  no violation found, but no two processes contend for a lock\n", "turns.jsonl": "PASS  no violation found\n",
+	} {
+		_, output := checkSample(t, file)
+		assert.Contains(t, output, want)
+	}
+}

@@ -50,10 +50,10 @@ type incidentJSON struct {
 // writeJSON explains and encodes one violation at a time, because their text can outgrow the log.
 func (c *checkCommand) writeJSON(w io.Writer, r *checkResult) error {
 	out := checkJSON{
-		Version: 1, Result: r.outcome.String(), Summary: r.conclusion(), Assuming: r.assumptions,
-		Input:    checkInputJSON{Files: c.files, ReadAs: []string{"trace"}, Records: r.history.Len()},
-		Verdicts: r.verdicts, Linearizability: linearizability.ResultOf(r.porcupine), Incidents: []incidentJSON{},
-		Anomalies: append([]logbook.Anomaly{}, r.anomalies...), Notes: append([]string{}, r.notes...),
+		Version: 1, Result: string(r.Outcome), Summary: r.Summary, Assuming: r.Assuming,
+		Input:    checkInputJSON{Files: c.files, ReadAs: []string{"trace"}, Records: r.Events.Len()},
+		Verdicts: *r.Verdicts, Linearizability: linearizability.ResultOf(r.Porcupine), Incidents: []incidentJSON{},
+		Anomalies: append([]logbook.Anomaly{}, r.Anomalies...), Notes: append([]string{}, r.Notes...),
 	}
 	if log := r.log; log != nil {
 		out.Input = checkInputJSON{
@@ -62,24 +62,24 @@ func (c *checkCommand) writeJSON(w io.Writer, r *checkResult) error {
 		}
 	}
 	out.Promise.Breaches, out.Belief.Windows, out.Damage.Events = []check.Breach{}, []check.Window{}, []check.Harm{}
-	causeOf := tell.Causes(r.history)
+	causeOf := tell.Causes(r.Events)
 	for _, charge := range out.Charges() {
 		charge.Cause = causeOf(charge)
 	}
 	return jsonstream.Write(w, out,
-		jsonstream.ListOf("breaches", r.verdicts.Promise.Breaches, func(_ int, b check.Breach) any {
+		jsonstream.ListOf("breaches", r.Verdicts.Promise.Breaches, func(_ int, b check.Breach) any {
 			b.Cause = causeOf(&b.Charge)
 			return b
 		}),
-		jsonstream.ListOf("windows", r.verdicts.Belief.Windows, func(_ int, w check.Window) any {
+		jsonstream.ListOf("windows", r.Verdicts.Belief.Windows, func(_ int, w check.Window) any {
 			w.Cause = causeOf(&w.Charge)
 			return w
 		}),
-		jsonstream.ListOf("events", r.verdicts.Damage.Events, func(_ int, h check.Harm) any {
+		jsonstream.ListOf("events", r.Verdicts.Damage.Events, func(_ int, h check.Harm) any {
 			h.Cause = causeOf(&h.Charge)
 			return h
 		}),
-		jsonstream.ListOf("incidents", r.incidents, func(i int, in logbook.Incident) any {
+		jsonstream.ListOf("incidents", r.Incidents, func(i int, in logbook.Incident) any {
 			return incidentJSON{
 				Number: i + 1, Lock: in.Lock, From: check.Millis(in.From), To: check.Millis(in.To), Kinds: in.Kinds,
 				Processes: in.Processes, Causes: incidentCauses(&in, causeOf), Replay: fmt.Sprintf("%s --incident %d", c.replay, i+1),
