@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"locksim/internal/logs/anomaly"
+	"locksim/internal/logs/logtime"
 	"locksim/internal/logs/oplog"
 )
 
@@ -14,9 +15,9 @@ import (
 // if the log has that lock, and no record reports the grant too.
 type claim struct {
 	place
-	// at is the time of the line, unless kind is noTime.
+	// at is the time of the line, unless kind is logtime.Missing.
 	at   int64
-	kind timeKind
+	kind logtime.Kind
 	// isWeak marks a claim that matters only if the log reports its grants in messages.
 	isWeak bool
 	line   int32
@@ -34,7 +35,6 @@ type place struct {
 const (
 	// EchoWindow is how far apart a record and a message about the same operation may be.
 	EchoWindow = int64(time.Second)
-	noTime     = timeKindCount
 	// anyLock is the name in a claim that gives none.
 	anyLock = ""
 )
@@ -74,9 +74,9 @@ func (r *reader) addClaims(v view, isWeak bool, locks ...string) {
 	if len(locks) == 0 || len(r.claims) >= oplog.MaxRecords {
 		return
 	}
-	c := claim{kind: noTime, isWeak: isWeak, line: int32(v.Line), next: int32(len(r.entries))}
+	c := claim{kind: logtime.Missing, isWeak: isWeak, line: int32(v.Line), next: int32(len(r.entries))}
 	if stamp, err := r.timeOf(v, v.Text); err == nil {
-		c.at, c.kind = stamp.at, stamp.kind
+		c.at, c.kind = stamp.At, stamp.Kind
 	}
 	c.source, c.process = int32(r.source), r.names.intern(cmp.Or(v.get(processField), v.Origin()))
 	for _, lock := range locks {
@@ -145,13 +145,13 @@ func (r *reader) collectRecords(records map[place][]int32) {
 
 // supports reports whether one of the records is close to a claim, or its process holds the lock then.
 func (r *reader) supports(records []int32, c claim) bool {
-	if c.kind == noTime {
+	if c.kind == logtime.Missing {
 		const nearby = 2
 		return slices.ContainsFunc(r.entries[max(0, c.next-nearby):min(len(r.entries), int(c.next)+nearby)], func(e entry) bool {
 			return e.Acquired() && e.source == c.source && !oplog.Differ(e.Lock, c.lock) && !oplog.Differ(e.Process, c.process)
 		})
 	}
-	c.at = r.onLogScale(timestamp{c.at, c.kind})
+	c.at = r.onLogScale(logtime.Stamp{At: c.at, Kind: c.kind})
 	n, _ := slices.BinarySearchFunc(records, c.at-EchoWindow, func(i int32, at int64) int { return cmp.Compare(r.entries[i].at, at) })
 	return n < len(records) && r.entries[records[n]].at <= c.at+EchoWindow || c.process != 0 && n > 0 && r.entries[records[n-1]].Verb == oplog.Acquire
 }

@@ -9,6 +9,7 @@ import (
 
 	"locksim/internal/base/marker"
 	"locksim/internal/logs/logfile"
+	"locksim/internal/logs/logtime"
 )
 
 var (
@@ -42,7 +43,7 @@ func (v view) damage() error {
 	if isObject && v.Err != nil && v.Wrapper == nil && (v.Prefix == "" || strings.Contains(text, `"time"`)) {
 		return fmt.Errorf("%w, and %w", v.Err, errUnidentified)
 	}
-	if isRow && len(v.candidates[verbField])+len(v.candidates[messageField]) == 0 && timeInText.MatchString(v.get(timeField)) {
+	if isRow && len(v.candidates[verbField])+len(v.candidates[messageField]) == 0 && logtime.OccursIn(v.get(timeField)) {
 		return fmt.Errorf("the row is incomplete, and %w", errUnidentified)
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 
 	"locksim/internal/base/marker"
 	"locksim/internal/logs/logfile"
+	"locksim/internal/logs/logtime"
 	"locksim/internal/logs/oplog"
 )
 
@@ -42,7 +43,7 @@ func (v view) withLiterals() view {
 			v = v.with(literal.Fields)
 		case rest != "" || v.get(verbField) != "":
 			v = v.adopt(object, contextRoles, false)
-		case timeInText.MatchString(v.OutsideLiterals) || unixTimePrefix.MatchString(v.OutsideLiterals):
+		case logtime.OccursIn(v.OutsideLiterals) || logtime.HasUnixPrefix(v.OutsideLiterals):
 			v = v.adopt(object, detailRoles, true)
 		default:
 			v = v.adopt(object, append([]role{timeField}, detailRoles...), true)

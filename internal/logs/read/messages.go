@@ -8,6 +8,7 @@ import (
 	"locksim/internal/base/escape"
 	"locksim/internal/base/marker"
 	"locksim/internal/logs/anomaly"
+	"locksim/internal/logs/logtime"
 	"locksim/internal/logs/oplog"
 )
 
@@ -172,7 +173,7 @@ func (r *reader) dropEchoes() {
 		}
 		if e.Verb == oplog.Acquire && e.Outcome == oplog.Invoked && e.Lock != 0 {
 			r.addWait(SkippedWait{
-				stamp: timestamp{e.at, e.kind}, Process: e.Process, Lock: e.Lock,
+				stamp: logtime.Stamp{At: e.at, Kind: e.kind}, Process: e.Process, Lock: e.Lock,
 				File: r.sources[e.source].Name, Line: int(e.line), Text: "acquiring",
 			})
 		}

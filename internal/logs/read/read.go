@@ -16,6 +16,7 @@ import (
 	"locksim/internal/base/escape"
 	"locksim/internal/base/textfile"
 	"locksim/internal/logs/logfile"
+	"locksim/internal/logs/logtime"
 	"locksim/internal/logs/oplog"
 )
 
@@ -37,6 +38,7 @@ func Sources(options Options, sources ...Source) (*Log, error) {
 		unsorted:   make([]bool, len(sources)),
 		identities: map[string]*identity{}, hostOf: map[string]string{}, withoutID: map[oplog.NameID]oplog.NameID{},
 	}
+	r.times = logtime.Parser{Layout: options.TimeLayout, Zone: options.Zone, Unit: options.TimeUnit, Describe: r.describe}
 	for r.source = range sources {
 		if err := r.readSource(); err != nil {
 			return nil, err
@@ -56,7 +58,7 @@ type entry struct {
 	oplog.Details
 	at           int64
 	source, line int32
-	kind         timeKind
+	kind         logtime.Kind
 	provenance   provenance
 	// tentative marks an entry that the other records of its process may correct.
 	tentative bool
@@ -67,6 +69,7 @@ type reader struct {
 	Options
 	log     *Log
 	schema  *schema
+	times   logtime.Parser
 	names   nameTable
 	entries []entry
 
@@ -74,8 +77,6 @@ type reader struct {
 	// labels are the process names of the sources, and source is the index of the current one.
 	labels []string
 	source int
-	// dateLayout is the index in dateLayouts of the format that matched last.
-	dateLayout int
 	// firstSkipped is the first unrelated record, as an example for an error message.
 	firstSkipped string
 	// previousLine is the text of the record before the current one.

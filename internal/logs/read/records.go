@@ -10,6 +10,7 @@ import (
 
 	"locksim/internal/base/marker"
 	"locksim/internal/logs/logfile"
+	"locksim/internal/logs/logtime"
 	"locksim/internal/logs/oplog"
 )
 
@@ -128,8 +129,8 @@ func (r *reader) addEvent(v view, f string, source provenance) error {
 		return err
 	}
 	if source == fromDefinedMessage {
-		stamp := r.preferOwnTime(timestamp{e.at, e.kind}, v.get(messageField))
-		e.at, e.kind = stamp.at, stamp.kind
+		stamp := r.times.PreferOwn(logtime.Stamp{At: e.at, Kind: e.kind}, v.get(messageField))
+		e.at, e.kind = stamp.At, stamp.Kind
 	}
 	process := r.processOf(v, false)
 	if process == "" && len(r.sources) > 1 {
@@ -218,7 +219,7 @@ func parseWhole(text string, bits int) (int64, error) {
 // newEntry starts an entry with its position and time. text is searched if no field has the time.
 func (r *reader) newEntry(v view, text string) (entry, error) {
 	stamp, err := r.timeOf(v, text)
-	return entry{at: stamp.at, kind: stamp.kind, source: int32(r.source), line: int32(v.Line)}, err
+	return entry{at: stamp.At, kind: stamp.Kind, source: int32(r.source), line: int32(v.Line)}, err
 }
 
 func (r *reader) add(v view, e entry) {

@@ -7,6 +7,7 @@ import (
 
 	"locksim/internal/base/escape"
 	"locksim/internal/logs/anomaly"
+	"locksim/internal/logs/logtime"
 	"locksim/internal/logs/oplog"
 )
 
@@ -61,7 +62,7 @@ func (r *reader) checkResolution() {
 func (r *reader) coarseSources() []bool {
 	isCoarse := slices.Repeat([]bool{true}, len(r.sources))
 	for i := range r.entries {
-		if e := &r.entries[i]; e.at%int64(time.Second) != 0 || e.kind == elapsed && r.TimeUnit != time.Second {
+		if e := &r.entries[i]; e.at%int64(time.Second) != 0 || e.kind == logtime.Elapsed && r.TimeUnit != time.Second {
 			isCoarse[e.source] = false
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"locksim/internal/logs/logtime"
 	"locksim/internal/logs/oplog"
 )
 
@@ -12,7 +13,7 @@ import (
 type SkippedWait struct {
 	// At is on the scale of the operations. pairEntries derives it from stamp.
 	At            int64
-	stamp         timestamp
+	stamp         logtime.Stamp
 	Process, Lock oplog.NameID
 	File          string
 	Line          int

@@ -2,169 +2,140 @@ package read
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
-	"regexp"
-	"strconv"
-	"strings"
+	"maps"
+	"slices"
 	"time"
 
-	"github.com/tidwall/gjson"
-
-	"locksim/internal/logs/logfile"
+	"locksim/internal/base/limits"
+	"locksim/internal/logs/logtime"
 )
 
-// timestamp is a time in nanoseconds, with how much the log said about it.
-type timestamp struct {
-	at   int64
-	kind timeKind
-}
+// maxSpan bounds the length of a log and of a TTL, so that their sum cannot overflow.
+const maxSpan = 100 * limits.Year
 
-type timeKind uint8
-
-const (
-	zonedDate timeKind = iota
-	localDate
-	dateWithoutYear
-	timeOfDay
-	// elapsed is a time since an arbitrary start.
-	elapsed
-	// bareInteger is a number, stored as written, whose unit only the whole log can show.
-	bareInteger
-	timeKindCount
-)
-
-var timeKindNames = [timeKindCount]string{
-	zonedDate: "a date with a time zone", localDate: "a date without a time zone", dateWithoutYear: "a date without a year",
-	timeOfDay: "a time of day", elapsed: "a number that is not a date",
-}
-
-func (r *reader) parseTime(field logfile.Field, format logfile.Format) (timestamp, error) {
-	text := strings.TrimSpace(field.Value)
-	if strings.HasPrefix(text, "{") { // Log4j writes an instant as an object.
-		if seconds := gjson.Get(text, "epochSecond"); seconds.Exists() {
-			return dateStamp(time.Unix(seconds.Int(), gjson.Get(text, "nanoOfSecond").Int()), zonedDate)
+// resolveTimes gives the bare integers a unit, and checks that all times are comparable.
+func (r *reader) resolveTimes() error {
+	if err := r.resolveIntegers(); err != nil {
+		return err
+	}
+	first := &r.entries[0]
+	earliest, latest := first, first
+	for i := range r.entries {
+		e := &r.entries[i]
+		switch bothDates := max(e.kind, first.kind) == logtime.LocalDate; {
+		case e.kind == first.kind || bothDates && r.Zone != nil:
+		case bothDates:
+			return r.errorAt(e, "some times have a time zone and some do not: give the missing one, such as --timezone UTC")
+		default:
+			return r.errorAt(e, "the time is %s, but that of the first record is %s: they cannot be put in order", e.kind, first.kind)
+		}
+		if e.at < earliest.at {
+			earliest = e
+		}
+		if e.at > latest.at {
+			latest = e
 		}
 	}
-	if r.TimeLayout == "" && !strings.Contains(text, ":") {
-		if n, ok := parseNumber(text); ok {
-			return r.numericTime(n, field.Key, format)
+	if first.kind != logtime.ZonedDate && r.Zone == nil && r.filesTakeTurns() {
+		r.warn("No two files cover the same time, and their times have no zone. If they come from different zones or count from different starts, overlaps are hidden.")
+	}
+	switch span := time.Duration(latest.at - earliest.at); {
+	case span < 0 || span > maxSpan:
+		return r.errorAt(latest, "the log spans more than the limit of 100 years")
+	case first.kind == logtime.TimeOfDay && span > 12*time.Hour, first.kind == logtime.DateWithoutYear && span > limits.Year/2:
+		return r.errorAt(latest, "the time is only %s, and the log may wrap around: log full dates", first.kind)
+	case first.kind == logtime.LocalDate:
+		r.describe("times taken as " + cmp.Or(r.Zone, time.UTC).String())
+	case first.kind == logtime.Elapsed && r.TimeUnit == 0 && span > 0 && span < time.Millisecond:
+		r.warn("Read as nanoseconds, the whole log lasts only %s. If its times have another unit, pass --time-unit s, ms or us.", span)
+	}
+	return nil
+}
+
+// filesTakeTurns reports whether there are several files, apart from rotated ones, and each begins
+// after the one before has ended.
+func (r *reader) filesTakeTurns() bool {
+	type span struct{ from, to int64 }
+	spans := map[string]span{}
+	for i := 0; i < len(r.entries) && len(r.sources) > 1; i++ {
+		e := &r.entries[i]
+		s, known := spans[r.labels[e.source]]
+		if !known {
+			s = span{e.at, e.at}
+		}
+		spans[r.labels[e.source]] = span{min(s.from, e.at), max(s.to, e.at)}
+	}
+	sorted := slices.SortedFunc(maps.Values(spans), func(a, b span) int { return cmp.Compare(a.from, b.from) })
+	for i := 1; i < len(sorted); i++ {
+		if sorted[i].from <= sorted[i-1].to {
+			return false
 		}
 	}
-	return r.parseDate(text)
+	return len(sorted) > 1
 }
 
-// dateLayout is a format for time.Parse, which accepts fractions of a second in all of them.
-type dateLayout struct {
-	format string
-	kind   timeKind
+// onLogScale returns the time of a skipped line on the scale of the entries.
+func (r *reader) onLogScale(t logtime.Stamp) int64 {
+	if t.Kind == logtime.BareInteger && len(r.entries) > 0 && r.entries[0].kind != logtime.Elapsed {
+		return t.At * int64(max(1, logtime.EpochUnit(t.At)))
+	}
+	return t.At
 }
 
-var dateLayouts = func() []dateLayout {
-	var layouts []dateLayout
-	for _, date := range []string{
-		"2006-01-02T", "2006-01-02 ", "2006/1/2 ", "2006.01.02 ", "2.1.2006 ", "2-Jan-2006 ", "2/Jan/2006:", "2 Jan 2006 ",
-		"Jan 2, 2006 ", "Jan 2, 2006 @ ", "Jan 2 2006 ", "Mon, 2 Jan 2006 ", "Mon Jan 2 2006 ", "January 2, 2006 ",
-	} {
-		layouts = append(layouts, dateLayout{date + "15:04:05", localDate}, dateLayout{date + "3:04:05 PM", localDate})
-		for _, zone := range []string{"Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " Z0700 MST", " UTC", " GMT", " GMT-0700", " GMT-07:00"} {
-			layouts = append(layouts, dateLayout{date + "15:04:05" + zone, zonedDate})
+func (r *reader) resolveIntegers() error {
+	index := slices.IndexFunc(r.entries, func(e entry) bool { return e.kind == logtime.BareInteger })
+	if index < 0 {
+		return nil
+	}
+	unix, certain := r.integersAreUnixTimes()
+	if e := &r.entries[index]; !certain {
+		return r.errorAt(e, "time %d could be Unix milliseconds or nanoseconds since the start: pass --time-unit ms or --time-unit ns", e.at)
+	}
+	for i := range r.entries {
+		switch e := &r.entries[i]; {
+		case e.kind != logtime.BareInteger:
+		case unix && logtime.EpochUnit(e.at) != 0:
+			r.describe(logtime.DescribeEpoch(logtime.EpochUnit(e.at)))
+			e.at, e.kind = e.at*int64(logtime.EpochUnit(e.at)), logtime.ZonedDate
+		default:
+			r.describe("times in nanoseconds")
+			e.kind = logtime.Elapsed
 		}
 	}
-	for _, date := range []string{"Jan _2 ", "I0102 ", "W0102 ", "E0102 ", "F0102 "} { // syslog and klog
-		layouts = append(layouts, dateLayout{date + "15:04:05", dateWithoutYear})
+	return nil
+}
+
+// integersAreUnixTimes tells Unix times from nanoseconds since the start by their spacing. Under the
+// wrong unit, network round trips would take either nanoseconds or days.
+func (r *reader) integersAreUnixTimes() (unix, certain bool) {
+	if slices.ContainsFunc(r.entries, func(e entry) bool { return e.kind <= logtime.LocalDate }) {
+		return true, true
 	}
-	return append(layouts, dateLayout{time.ANSIC, localDate}, dateLayout{"Mon Jan _2 15:04:05 UTC 2006", zonedDate},
-		dateLayout{"2006-01-02T15:04Z07:00", zonedDate}, dateLayout{"20060102T150405Z0700", zonedDate}, dateLayout{time.TimeOnly, timeOfDay})
-}()
-
-var (
-	// dateSuffix matches Go's monotonic reading and the zone names of Java and JavaScript.
-	dateSuffix = regexp.MustCompile(`( m=[+-][\d.]+|\[[\w/+-]+\]| \([\w ]+\))$`)
-	slashDate  = regexp.MustCompile(`^(\d\d?)[/-](\d\d?)[/-](\d{4}),? (.*)`)
-)
-
-func (r *reader) parseDate(text string) (timestamp, error) {
-	if r.TimeLayout != "" {
-		if date, err := time.ParseInLocation(r.TimeLayout, text, cmp.Or(r.Zone, time.UTC)); err == nil {
-			return dateStamp(date, zonedDate)
+	var values []int64
+	for i := range r.entries {
+		if at := r.entries[i].at; logtime.EpochUnit(at) != 0 {
+			values = append(values, at)
+		} else if at != 0 { // A zero among dates is a missing time, and is reported as such.
+			return false, true
 		}
 	}
-	if date, err := r.tryLayout(text); err == nil {
-		return dateStamp(date, dateLayouts[r.dateLayout].kind)
+	hasZero := len(values) < len(r.entries)
+	slices.Sort(values)
+	if values = slices.Compact(values); len(values) < 2 {
+		return !hasZero, true
 	}
-	text, err := yearFirst(withOffset(dateSuffix.ReplaceAllString(text, "")))
-	if err != nil {
-		return timestamp{}, err
+	gaps := make([]int64, len(values)-1)
+	for i := range gaps {
+		gaps[i] = values[i+1] - values[i]
 	}
-	for range dateLayouts {
-		if date, err := r.tryLayout(text); err == nil {
-			return dateStamp(date, dateLayouts[r.dateLayout].kind)
-		}
-		r.dateLayout = (r.dateLayout + 1) % len(dateLayouts)
+	slices.Sort(gaps)
+	unit, shortGap, span := logtime.EpochUnit(values[0]), gaps[len(gaps)/4], values[len(values)-1]-values[0]
+	const fastestRoundTrip = int64(100 * time.Microsecond)
+	switch {
+	case unit == logtime.EpochUnit(values[len(values)-1]) && span > int64(limits.Year/unit):
+		return false, true
+	case shortGap < fastestRoundTrip || unit == time.Microsecond:
+		return true, true
 	}
-	return timestamp{}, errors.New("want a date such as 2026-01-31T02:13:07.123Z or a number; give another format with --time-layout")
-}
-
-// zoneOffsets holds the common zone abbreviations. CST, IST and BST are too ambiguous.
-var zoneOffsets = map[string]string{
-	"CET": "+01:00", "CEST": "+02:00", "EET": "+02:00", "EEST": "+03:00", "JST": "+09:00",
-	"EST": "-05:00", "EDT": "-04:00", "MDT": "-06:00", "PST": "-08:00", "PDT": "-07:00",
-}
-
-// withOffset replaces a zone abbreviation that directly follows the time with its offset.
-func withOffset(text string) string {
-	words := strings.Split(text, " ")
-	if last := len(words) - 1; last > 0 && zoneOffsets[words[last]] != "" && strings.Count(words[last-1], ":") == 2 {
-		words[last] = zoneOffsets[words[last]]
-	}
-	return strings.Join(words, " ")
-}
-
-// tryLayout parses text with the layout that matched last.
-func (r *reader) tryLayout(text string) (time.Time, error) {
-	layout := dateLayouts[r.dateLayout]
-	if layout.kind == localDate && r.Zone != nil {
-		return time.ParseInLocation(layout.format, text, r.Zone)
-	}
-	return time.ParseInLocation(layout.format, text, time.UTC)
-}
-
-// yearFirst rewrites 31/01/2026 and 01/31/2026, and refuses a date that could be either.
-func yearFirst(text string) (string, error) {
-	match := slashDate.FindStringSubmatch(text)
-	if match == nil {
-		return text, nil
-	}
-	a, _ := strconv.Atoi(match[1]) // The pattern admits only digits.
-	b, _ := strconv.Atoi(match[2])
-	if a != b && max(a, b) <= 12 {
-		layout := slashLayout(text)
-		return "", fmt.Errorf("day and month are ambiguous: pass --time-layout '%s' if the month is first, or '%s'", layout, "2"+layout[1:2]+"1"+layout[3:])
-	}
-	return fmt.Sprintf("%s/%d/%d %s", match[3], min(a, b), max(a, b), match[4]), nil
-}
-
-// slashLayout returns the layout of a date that matches slashDate, with the month first.
-func slashLayout(text string) string {
-	match := slashDate.FindStringSubmatchIndex(text)
-	separator, clock := text[match[3]:match[4]], text[match[8]:]
-	layout := "15:04"
-	if strings.Count(clock, ":") > 1 {
-		layout += ":05"
-	}
-	if strings.HasSuffix(clock, " AM") || strings.HasSuffix(clock, " PM") {
-		layout = "3" + layout[2:] + " PM"
-	}
-	return "1" + separator + "2" + separator + "2006" + text[match[7]:match[8]] + layout
-}
-
-func dateStamp(date time.Time, kind timeKind) (timestamp, error) {
-	switch year := date.Year(); {
-	case year == 0:
-		date = date.AddDate(1972, 0, 0) // Any leap year does for a date without one.
-	case year < 1970 || year > 2200:
-		return timestamp{}, errors.New("want a year from 1970 to 2200")
-	}
-	return timestamp{date.UnixNano(), kind}, nil
+	return false, unit == time.Second || hasZero
 }

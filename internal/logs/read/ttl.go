@@ -10,6 +10,7 @@ import (
 
 	"locksim/internal/base/marker"
 	"locksim/internal/logs/logfile"
+	"locksim/internal/logs/logtime"
 )
 
 // ttlOf returns the TTL of a record, or 0 if it has none.
@@ -41,7 +42,7 @@ func (r *reader) parseTTL(v view, field logfile.Field) (time.Duration, error) {
 			if unit == 0 {
 				return 0, errors.New("the number has no unit: pass --term-unit s, ms, us or ns")
 			}
-			r.describe("TTLs in " + unitNames[unit])
+			r.describe("TTLs in " + logtime.UnitName(unit))
 			text = strconv.FormatFloat(number*float64(unit), 'f', 0, 64) + "ns"
 		} else {
 			text = timedelta.ReplaceAllString(strings.ReplaceAll(text, " ", ""), "${1}h${2}m${3}s")
