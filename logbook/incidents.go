@@ -33,7 +33,9 @@ type Incident struct {
 }
 
 func newIncident(in judge.Incident) Incident {
-	return Incident{Lock: in.Lock, From: in.From, To: in.To, Kinds: in.Kinds, Processes: in.Processes, Charges: in.Charges, origin: in.Origin}
+	return Incident{
+		Lock: in.Lock, From: in.From, To: in.To, Kinds: in.Kinds, Processes: in.Processes, Charges: in.Charges, origin: in.Origin,
+	}
 }
 
 func (in Incident) internal() judge.Incident {

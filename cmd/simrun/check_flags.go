@@ -14,7 +14,8 @@ import (
 
 func (c *checkCommand) addFlags(f *pflag.FlagSet) {
 	f.SortFlags = false
-	f.Var(&parsedFlag{syntax: "duration|none", parse: c.setTerm}, "term", "the TTL where the log gives none, such as 30s, or none if the lock never expires")
+	f.Var(&parsedFlag{syntax: "duration|none", parse: c.setTerm}, "term",
+		"the TTL where the log gives none, such as 30s, or none if the lock never expires")
 	f.DurationVar(&c.judging.Clocks, "clocks", 0, "the greatest skew between the clocks that the times come from")
 	f.Var(choiceFlag("held|unknown", func(word string) { c.judging.FailedRelease = word }), "failed-release",
 		"whether a failed release left the lock held, or may have freed it")
@@ -22,17 +23,22 @@ func (c *checkCommand) addFlags(f *pflag.FlagSet) {
 		"whether each re-entrant acquire needs its own release, or one release is enough")
 	f.Var(choiceFlag("held|expired", func(word string) { c.judging.Unreleased = word }), "unreleased",
 		"whether a holder that logs nothing more still acts as one after its TTL (the default), or has stopped")
-	f.Var(&parsedFlag{syntax: "ANOMALY", parse: c.allow, repeats: true}, "allow", "pass despite a kind of anomaly, such as missing-acquire; may be repeated")
+	f.Var(&parsedFlag{syntax: "ANOMALY", parse: c.allow, repeats: true}, "allow",
+		"pass despite a kind of anomaly, such as missing-acquire; may be repeated")
 	f.IntVar(&c.incident, "incident", 0, "show incident number `N` instead of the first")
 	f.Var(pairsFlag("FIELD=NAME", &c.options.Fields), "field", "read a field under another name, such as process=pod; may be repeated")
-	f.Var(pairsFlag("NAME=MEANING", &c.options.Events), "event", "say what an event or message means, such as promoted=acquired; may be repeated")
-	f.Var(&parsedFlag{syntax: "PATTERN", parse: c.capture, repeats: true}, "capture", "take fields from the text of each line, such as '[{process}]'; may be repeated")
-	f.BoolVar(&c.options.MarkerRemarks, "marker-remarks", false, "text after the lock name of a marker is a remark, unless it reads like an error")
+	f.Var(pairsFlag("NAME=MEANING", &c.options.Events), "event",
+		"say what an event or message means, such as promoted=acquired; may be repeated")
+	f.Var(&parsedFlag{syntax: "PATTERN", parse: c.capture, repeats: true}, "capture",
+		"take fields from the text of each line, such as '[{process}]'; may be repeated")
+	f.BoolVar(&c.options.MarkerRemarks, "marker-remarks", false,
+		"text after the lock name of a marker is a remark, unless it reads like an error")
 	f.Var(unitFlag("s|ms|us|ns|d", &c.options.TimeUnit), "time-unit", "the unit of times that are bare numbers; d is a spreadsheet's date")
 	f.Var(unitFlag("s|ms|us|ns", &c.options.TermUnit), "term-unit", "the unit of TTLs that are bare numbers")
 	f.StringVar(&c.options.TimeLayout, "time-layout", "", "the format of times as a Go `LAYOUT`, such as '02/01/2006 15:04:05'")
 	f.Var(&parsedFlag{syntax: "ZONE", parse: c.setZone}, "timezone", "the time zone of times without one, such as Europe/Berlin")
-	f.Var(choiceFlag("time|line", func(word string) { c.options.Order = logbook.Order(word) }), "order", "what to trust where the times of a process go backwards")
+	f.Var(choiceFlag("time|line", func(word string) { c.options.Order = logbook.Order(word) }), "order",
+		"what to trust where the times of a process go backwards")
 	f.BoolVar(&c.options.DropDuplicates, "drop-duplicates", false, "read records that are equal in time and content only once")
 	f.BoolVar(&c.options.SkipDamaged, "skip-damaged", false, "read on after a damaged lock record; the result cannot be a pass")
 	f.Var(&c.format, "format", "text or json")
@@ -97,7 +103,9 @@ func choiceFlag(choices string, set func(string)) *parsedFlag {
 }
 
 func unitFlag(choices string, unit *time.Duration) *parsedFlag {
-	units := map[string]time.Duration{"s": time.Second, "ms": time.Millisecond, "us": time.Microsecond, "ns": time.Nanosecond, "d": 24 * time.Hour}
+	units := map[string]time.Duration{
+		"s": time.Second, "ms": time.Millisecond, "us": time.Microsecond, "ns": time.Nanosecond, "d": 24 * time.Hour,
+	}
 	return choiceFlag(choices, func(word string) { *unit = units[word] })
 }
 

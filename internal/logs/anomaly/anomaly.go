@@ -54,7 +54,8 @@ var templates = [kindCount]Anomaly{
 	},
 	ConflictingOutcome: {
 		Kind: "conflicting-outcome", Verdict: "belief", Summary: "a record that was read as a refusal may be a grant",
-		Advice: "If the field is about something else, ignore it with --field type=; if it is about the lock, name it with --field type=NAME.",
+		Advice: "If the field is about something else, ignore it with --field type=; " +
+			"if it is about the lock, name it with --field type=NAME.",
 	},
 	CutOffRecord: {
 		Kind: "cut-off", Verdict: "belief", Summary: "the line that is cut off may be a second grant",

@@ -31,7 +31,8 @@ func (a *auditor) auditGrants() {
 		o, grant := &a.Operations[i], a.Links[i].Grant
 		if a.OpensGrant(int32(i)) && o.Lock == 0 && locks.First != 0 {
 			a.found.Add(anomaly.UnnamedLock, func() string {
-				return fmt.Sprintf("%s's grant at %s names no lock, although other records do.%s", a.Names[o.Process], seconds(o.To), a.LockFieldHint())
+				return fmt.Sprintf("%s's grant at %s names no lock, although other records do.%s",
+					a.Names[o.Process], seconds(o.To), a.LockFieldHint())
 			})
 		}
 		if grant != oplog.None && grant != int32(i) {
@@ -93,7 +94,8 @@ func (a *auditor) addMissingAcquire(o *oplog.Operation, conflict string) {
 		if o.Verb == oplog.Extend {
 			action = "renews"
 		}
-		return fmt.Sprintf("%s %s %s at %s without a logged grant, and %s.", a.Names[o.Process], action, a.LockName(o.Lock), seconds(o.From), conflict)
+		return fmt.Sprintf("%s %s %s at %s without a logged grant, and %s.",
+			a.Names[o.Process], action, a.LockName(o.Lock), seconds(o.From), conflict)
 	})
 }
 
@@ -117,9 +119,15 @@ func (a *auditor) auditIdentity(o *oplog.Operation, grant int32, reacquired map[
 			return // The process may have been restarted, or have left the lock to expire.
 		}
 	}
-	if latest != nil && latest.IsMutex() && (oplog.Differ(o.Owner, latest.Owner) || o.Verb != oplog.Extend && oplog.Differ(o.Token, latest.Token)) {
+	if latest != nil && latest.IsMutex() && hasOtherIdentity(o, latest) {
 		a.found.Add(anomaly.SharedProcess, func() string {
-			return fmt.Sprintf("%s acquires %s at %s, and uses it with another owner or token at %s.", a.Names[o.Process], a.LockName(latest.Lock), seconds(latest.To), seconds(o.To))
+			return fmt.Sprintf("%s acquires %s at %s, and uses it with another owner or token at %s.",
+				a.Names[o.Process], a.LockName(latest.Lock), seconds(latest.To), seconds(o.To))
 		})
 	}
+}
+
+// hasOtherIdentity reports whether o gives another owner or token than an acquire. A renewal may get a new token.
+func hasOtherIdentity(o, acquire *oplog.Operation) bool {
+	return oplog.Differ(o.Owner, acquire.Owner) || o.Verb != oplog.Extend && oplog.Differ(o.Token, acquire.Token)
 }

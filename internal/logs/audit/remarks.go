@@ -23,7 +23,8 @@ func Remarks(l *read.Log) []string {
 	remark := func(o *oplog.Operation, problem string) {
 		if count++; count <= maxRemarks {
 			resource := cmp.Or(l.Names[o.Resource], "the data")
-			remarks = append(remarks, fmt.Sprintf("%s wrote %s at %.3f %s", l.Names[o.Process], resource, time.Duration(o.From).Seconds(), problem))
+			remarks = append(remarks, fmt.Sprintf("%s wrote %s at %.3f %s",
+				l.Names[o.Process], resource, time.Duration(o.From).Seconds(), problem))
 		}
 	}
 	links := l.Links(false)
@@ -43,7 +44,8 @@ func Remarks(l *read.Log) []string {
 			remark(o, "with an unknown outcome. A retry may have applied it twice, which no lock prevents.")
 		}
 		lock, guarded := guardOf[o.Resource]
-		if other, taken := newestGrant[lock]; guarded && taken && grant == oplog.None && o.Outcome == oplog.Succeeded && heldThroughout(l, other, links[other].End, o) {
+		isUnlocked := grant == oplog.None && o.Outcome == oplog.Succeeded
+		if other, taken := newestGrant[lock]; guarded && taken && isUnlocked && heldThroughout(l, other, links[other].End, o) {
 			remark(o, "without a lock, while "+l.Names[l.Operations[other].Process]+" held it.")
 		}
 	}

@@ -23,7 +23,9 @@ func (a *auditor) auditCutOffLines() {
 	}
 	for _, line := range a.CutOff {
 		if last != oplog.None && a.EndOf(last) > line.After {
-			a.found.Add(anomaly.CutOffRecord, func() string { return line.Position + " mentions an acquire, and " + a.describeGrant(last) + "." })
+			a.found.Add(anomaly.CutOffRecord, func() string {
+				return line.Position + " mentions an acquire, and " + a.describeGrant(last) + "."
+			})
 		}
 	}
 }

@@ -37,7 +37,8 @@ func (a *auditor) auditTokens() {
 		key, ordered := sequenceOf(i)
 		if earlier := firstPositive[key]; ordered && o.ZeroToken && earlier != nil && earlier.To < o.To {
 			a.found.Add(anomaly.TokenZero, func() string {
-				return fmt.Sprintf("%s has token 0 at %s, after %s had token %d at %s.", a.Names[o.Process], seconds(o.To), a.Names[earlier.Process], earlier.Token, seconds(earlier.To))
+				return fmt.Sprintf("%s has token 0 at %s, after %s had token %d at %s.",
+					a.Names[o.Process], seconds(o.To), a.Names[earlier.Process], earlier.Token, seconds(earlier.To))
 			})
 		}
 	}

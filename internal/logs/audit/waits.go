@@ -73,7 +73,8 @@ func (a *auditor) cycleBefore(last longWait, waitsOf map[oplog.NameID][]longWait
 func (a *auditor) describeCycle(cycle []longWait) string {
 	var text strings.Builder
 	for i, w := range cycle {
-		fmt.Fprintf(&text, "From %s %s waits for %s, which %s holds. ", seconds(w.from), a.Names[w.process], a.LockName(w.lock), a.Names[cycle[(i+1)%len(cycle)].process])
+		fmt.Fprintf(&text, "From %s %s waits for %s, which %s holds. ",
+			seconds(w.from), a.Names[w.process], a.LockName(w.lock), a.Names[cycle[(i+1)%len(cycle)].process])
 	}
 	return fmt.Sprintf("%sAt %s %s exits.", &text, seconds(cycle[0].to), a.Names[cycle[0].process])
 }

@@ -9,7 +9,10 @@ import (
 )
 
 // doubtReasons gives the reason why a belief ended, by the verb of the operation that ended it.
-var doubtReasons = [...]string{oplog.Acquire: history.DoubtAbort, oplog.Extend: history.DoubtLost, oplog.Release: history.DoubtRelease, oplog.Exit: history.DoubtDeath}
+var doubtReasons = [...]string{
+	oplog.Acquire: history.DoubtAbort, oplog.Extend: history.DoubtLost,
+	oplog.Release: history.DoubtRelease, oplog.Exit: history.DoubtDeath,
+}
 
 // addBelief adds the start and end of the belief in a grant.
 func (c *converter) addBelief(grant int32) {

@@ -83,7 +83,8 @@ func suspectStall(h history.Source) []check.Fact {
 		return earliest
 	}
 	for _, r := range f.refused {
-		if r.unexplained >= suspiciousRefusals && 2*r.unexplained > r.total && h.Time(int(r.last))-h.Time(int(r.first)) >= audit.SuspiciousWait {
+		isMostlyUnexplained := r.unexplained >= suspiciousRefusals && 2*r.unexplained > r.total
+		if isMostlyUnexplained && h.Time(int(r.last))-h.Time(int(r.first)) >= audit.SuspiciousWait {
 			suspect(check.Fact{Is: check.RefusedWhileFree, Event: r.first, Other: r.last})
 		}
 	}

@@ -18,12 +18,13 @@ type dateLayout struct {
 
 var dateLayouts = func() []dateLayout {
 	var layouts []dateLayout
+	zones := []string{"Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " Z0700 MST", " UTC", " GMT", " GMT-0700", " GMT-07:00"}
 	for _, date := range []string{
 		"2006-01-02T", "2006-01-02 ", "2006/1/2 ", "2006.01.02 ", "2.1.2006 ", "2-Jan-2006 ", "2/Jan/2006:", "2 Jan 2006 ",
 		"Jan 2, 2006 ", "Jan 2, 2006 @ ", "Jan 2 2006 ", "Mon, 2 Jan 2006 ", "Mon Jan 2 2006 ", "January 2, 2006 ",
 	} {
 		layouts = append(layouts, dateLayout{date + "15:04:05", LocalDate}, dateLayout{date + "3:04:05 PM", LocalDate})
-		for _, zone := range []string{"Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " Z0700 MST", " UTC", " GMT", " GMT-0700", " GMT-07:00"} {
+		for _, zone := range zones {
 			layouts = append(layouts, dateLayout{date + "15:04:05" + zone, ZonedDate})
 		}
 	}
@@ -31,7 +32,8 @@ var dateLayouts = func() []dateLayout {
 		layouts = append(layouts, dateLayout{date + "15:04:05", DateWithoutYear})
 	}
 	return append(layouts, dateLayout{time.ANSIC, LocalDate}, dateLayout{"Mon Jan _2 15:04:05 UTC 2006", ZonedDate},
-		dateLayout{"2006-01-02T15:04Z07:00", ZonedDate}, dateLayout{"20060102T150405Z0700", ZonedDate}, dateLayout{time.TimeOnly, TimeOfDay})
+		dateLayout{"2006-01-02T15:04Z07:00", ZonedDate}, dateLayout{"20060102T150405Z0700", ZonedDate},
+		dateLayout{time.TimeOnly, TimeOfDay})
 }()
 
 var (
@@ -96,7 +98,8 @@ func yearFirst(text string) (string, error) {
 	b, _ := strconv.Atoi(match[2])
 	if a != b && max(a, b) <= 12 {
 		layout := slashLayout(text)
-		return "", fmt.Errorf("day and month are ambiguous: pass --time-layout '%s' if the month is first, or '%s'", layout, "2"+layout[1:2]+"1"+layout[3:])
+		return "", fmt.Errorf("day and month are ambiguous: pass --time-layout '%s' if the month is first, or '%s'",
+			layout, "2"+layout[1:2]+"1"+layout[3:])
 	}
 	return fmt.Sprintf("%s/%d/%d %s", match[3], min(a, b), max(a, b), match[4]), nil
 }

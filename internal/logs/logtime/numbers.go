@@ -68,7 +68,8 @@ func (p *Parser) numericTime(n number, key string, format logfile.Format) (Stamp
 		p.Describe("times in spreadsheet days")
 		return spreadsheetDate(n)
 	case p.Unit == 0 && n.billionths != 0 && isSpreadsheetDate(n):
-		return Stamp{}, errors.New("the number is not a Unix time and has no unit: pass --time-unit d if it is a spreadsheet's date, or else s, ms, us or ns")
+		return Stamp{}, errors.New("the number is not a Unix time and has no unit: " +
+			"pass --time-unit d if it is a spreadsheet's date, or else s, ms, us or ns")
 	case unit != 0 && (unit == p.Unit || p.Unit == 0 && (unit == time.Nanosecond || n.billionths != 0 || !strings.EqualFold(key, "time"))):
 		p.Describe(epochNames[unit])
 		return n.stamp(unit, ZonedDate)

@@ -15,8 +15,10 @@ import (
 var (
 	// timeInText matches the time in a line of text: a date in one of the usual forms if there is one,
 	// a time of day, and an optional zone.
-	timeInText = regexp.MustCompile(`(\d{4}[-/.]\d\d[-/.]\d\d[T ]|\d\d?[-/.]\w{1,3}[-/.]\d{4}[ :,]+|\b(Jan|Feb|Ma[ry]|Apr|Ju[nl]|Aug|Sep|Oct|Nov|Dec) +\d\d?(,? \d{4})? |\b[IWEF]\d{4} )?` +
-		`\d\d?:\d\d:\d\d(?P<fraction>[.,]\d+)?( [AP]M)?(Z|( | GMT)?[+-]\d\d:?\d\d|[+-]\d\d\b| (UTC|GMT|` + strings.Join(slices.Sorted(maps.Keys(zoneOffsets)), "|") + `)\b)?`)
+	timeInText = regexp.MustCompile(`(\d{4}[-/.]\d\d[-/.]\d\d[T ]|\d\d?[-/.]\w{1,3}[-/.]\d{4}[ :,]+|` +
+		`\b(Jan|Feb|Ma[ry]|Apr|Ju[nl]|Aug|Sep|Oct|Nov|Dec) +\d\d?(,? \d{4})? |\b[IWEF]\d{4} )?` +
+		`\d\d?:\d\d:\d\d(?P<fraction>[.,]\d+)?( [AP]M)?(Z|( | GMT)?[+-]\d\d:?\d\d|[+-]\d\d\b| (UTC|GMT|` +
+		strings.Join(slices.Sorted(maps.Keys(zoneOffsets)), "|") + `)\b)?`)
 	unixTimePrefix = regexp.MustCompile(`^\d{10}(\.\d+|\d{3})?\b`)
 	minutePrefix   = regexp.MustCompile(`^\d\d?:\d\d( ?[AP]M)?\b`)
 	// beforeOwnTime matches what may precede the time that a program wrote: the rest of a CRI or

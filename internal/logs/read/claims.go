@@ -153,7 +153,9 @@ func (r *reader) supports(records []int32, c claim) bool {
 	}
 	c.at = r.onLogScale(logtime.Stamp{At: c.at, Kind: c.kind})
 	n, _ := slices.BinarySearchFunc(records, c.at-EchoWindow, func(i int32, at int64) int { return cmp.Compare(r.entries[i].at, at) })
-	return n < len(records) && r.entries[records[n]].at <= c.at+EchoWindow || c.process != 0 && n > 0 && r.entries[records[n-1]].Verb == oplog.Acquire
+	isClose := n < len(records) && r.entries[records[n]].at <= c.at+EchoWindow
+	isHeld := c.process != 0 && n > 0 && r.entries[records[n-1]].Verb == oplog.Acquire
+	return isClose || isHeld
 }
 
 func (r *reader) addUnsupportedClaim(to *anomaly.Set, source, line int32) {

@@ -20,7 +20,8 @@ var (
 	misdecodedAcquire = stems{"c\x00q\x00u", "\u6361\u7571", "\u7163\u6975"}
 
 	// lockFragment matches a piece of a lock record in any syntax.
-	lockFragment = regexp.MustCompile(`(\bf\\?["']?\s*[:=]|:f )\s*\\?["':]?(acq|ext|rel|read|write|exit)|\btype\\?["']?\s*[:=]\s*\\?["']?(invoke|ok|fail)\b|` +
+	lockFragment = regexp.MustCompile(`(\bf\\?["']?\s*[:=]|:f )\s*\\?["':]?(acq|ext|rel|read|write|exit)|` +
+		`\btype\\?["']?\s*[:=]\s*\\?["']?(invoke|ok|fail)\b|` +
 		`^"?(event|op|action)"?: ['"](?i:lock[._ ]?acquired)['"],?$`)
 	lockWord = regexp.MustCompile(`(?i)\b(acquired?|extend|released?|invoke|write)\b`)
 )
@@ -38,7 +39,8 @@ func (v view) damage() error {
 	}
 	misaligned := isRow && (v.Err != nil || len(v.candidates[messageField]) == 0)
 	if hasLockFragment(text) || misaligned && lockWord.MatchString(text) || v.Err != nil && marker.Mentioned(text) {
-		return fmt.Errorf("damaged lock record %.80q: %w (--skip-damaged reads on without it)", v.Text, cmp.Or(v.Err, errors.New("its fields cannot be decoded")))
+		return fmt.Errorf("damaged lock record %.80q: %w (--skip-damaged reads on without it)",
+			v.Text, cmp.Or(v.Err, errors.New("its fields cannot be decoded")))
 	}
 	if isObject && v.Err != nil && v.Wrapper == nil && (v.Prefix == "" || strings.Contains(text, `"time"`)) {
 		return fmt.Errorf("%w, and %w", v.Err, errUnidentified)

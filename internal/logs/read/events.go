@@ -18,17 +18,34 @@ type event struct {
 
 func (e event) withoutOutcome() event { return event{verb: e.verb} }
 
+// The events that have names of their own.
+var (
+	acquiring = event{oplog.Acquire, oplog.Invoked}
+	acquired  = event{oplog.Acquire, oplog.Succeeded}
+	refused   = event{oplog.Acquire, oplog.Failed}
+	renewing  = event{oplog.Extend, oplog.Invoked}
+	renewed   = event{oplog.Extend, oplog.Succeeded}
+	lost      = event{oplog.Extend, oplog.Failed}
+	releasing = event{oplog.Release, oplog.Invoked}
+	released  = event{oplog.Release, oplog.Succeeded}
+	gaveUp    = event{oplog.Release, oplog.Indeterminate}
+	writing   = event{oplog.Write, oplog.Invoked}
+	wrote     = event{oplog.Write, oplog.Succeeded}
+)
+
 // events holds event names without separators and without the word "lock".
 var events = func() map[string]event {
 	names := map[string]event{
-		"acquiring": {oplog.Acquire, oplog.Invoked}, "acquired": {oplog.Acquire, oplog.Succeeded}, "obtained": {oplog.Acquire, oplog.Succeeded},
-		"granted": {oplog.Acquire, oplog.Succeeded}, "notacquired": {oplog.Acquire, oplog.Failed}, "busy": {oplog.Acquire, oplog.Failed}, "denied": {oplog.Acquire, oplog.Failed},
-		"extending": {oplog.Extend, oplog.Invoked}, "renewing": {oplog.Extend, oplog.Invoked}, "extended": {oplog.Extend, oplog.Succeeded},
-		"renewed": {oplog.Extend, oplog.Succeeded}, "refreshed": {oplog.Extend, oplog.Succeeded}, "lost": {oplog.Extend, oplog.Failed},
-		"releasing": {oplog.Release, oplog.Invoked}, "released": {oplog.Release, oplog.Succeeded},
-		"writing": {oplog.Write, oplog.Invoked}, "wrote": {oplog.Write, oplog.Succeeded}, "written": {oplog.Write, oplog.Succeeded},
+		"acquiring": acquiring, "acquired": acquired, "obtained": acquired,
+		"granted": acquired, "notacquired": refused, "busy": refused, "denied": refused,
+		"extending": renewing, "renewing": renewing, "extended": renewed,
+		"renewed": renewed, "refreshed": renewed, "lost": lost,
+		"releasing": releasing, "released": released,
+		"writing": writing, "wrote": wrote, "written": wrote,
 	}
-	operations := map[string]oplog.Verb{"try": oplog.Acquire, "tryacquire": oplog.Acquire, "acquisition": oplog.Acquire, "obtain": oplog.Acquire, "renewal": oplog.Extend}
+	operations := map[string]oplog.Verb{
+		"try": oplog.Acquire, "tryacquire": oplog.Acquire, "acquisition": oplog.Acquire, "obtain": oplog.Acquire, "renewal": oplog.Extend,
+	}
 	maps.Copy(operations, verbs)
 	for name, verb := range operations {
 		names[name] = event{verb: verb}
@@ -43,13 +60,13 @@ var events = func() map[string]event {
 
 // synonyms are whole event names that also occur in logs about other things, such as locked accounts.
 var synonyms = map[string]event{
-	"gotlock": {oplog.Acquire, oplog.Succeeded}, "locked": {oplog.Acquire, oplog.Succeeded}, "unlocked": {oplog.Release, oplog.Succeeded},
-	"leaseacquired": {oplog.Acquire, oplog.Succeeded}, "leaserenewed": {oplog.Extend, oplog.Succeeded},
-	"leaselost": {oplog.Extend, oplog.Failed}, "leasereleased": {oplog.Release, oplog.Succeeded},
-	"becameleader": {oplog.Acquire, oplog.Succeeded}, "startedleading": {oplog.Acquire, oplog.Succeeded}, "leadershipacquired": {oplog.Acquire, oplog.Succeeded},
+	"gotlock": acquired, "locked": acquired, "unlocked": released,
+	"leaseacquired": acquired, "leaserenewed": renewed,
+	"leaselost": lost, "leasereleased": released,
+	"becameleader": acquired, "startedleading": acquired, "leadershipacquired": acquired,
 	// A leader gives up by its own deadline, so these say nothing about the lease.
-	"lostleadership": {oplog.Release, oplog.Indeterminate}, "leadershiplost": {oplog.Release, oplog.Indeterminate},
-	"stoppedleading": {oplog.Release, oplog.Indeterminate}, "steppeddown": {oplog.Release, oplog.Indeterminate}, "resigned": {oplog.Release, oplog.Succeeded},
+	"lostleadership": gaveUp, "leadershiplost": gaveUp,
+	"stoppedleading": gaveUp, "steppeddown": gaveUp, "resigned": released,
 }
 
 // waitEvents say that an acquire is under way. A process that polls may log one many times.
@@ -105,7 +122,7 @@ func (s *schema) lookUpEvent(text string) (e event, namesLock bool) {
 		return synonym, false
 	}
 	if slices.Contains(waitEvents, key) {
-		return event{oplog.Acquire, oplog.Invoked}, false
+		return acquiring, false
 	}
 	before, after, namesLock := strings.Cut(key, "lock")
 	if namesLock {
@@ -164,7 +181,8 @@ func parseEventNames(meanings map[string]string) (map[string]event, error) {
 	for _, name := range slices.Sorted(maps.Keys(meanings)) {
 		meaning, _ := new(schema).parseEvent(meanings[name])
 		if eventKey(name) == "" || meaning.verb == 0 && meanings[name] != "" {
-			return nil, fmt.Errorf("--event %s=%s: want NAME=MEANING, with a meaning such as acquiring, acquired, busy, renewed, lost, releasing, released or wrote, or nothing after the = to ignore the event", name, meanings[name])
+			return nil, fmt.Errorf("--event %s=%s: want NAME=MEANING, with a meaning such as acquiring, acquired, busy, renewed, lost, "+
+				"releasing, released or wrote, or nothing after the = to ignore the event", name, meanings[name])
 		}
 		defined[eventKey(name)] = meaning
 	}

@@ -23,7 +23,8 @@ func (v view) hasMarkerInText() bool {
 }
 
 // networkError matches the errors after which an operation may have taken effect all the same.
-var networkError = regexp.MustCompile(`(?i)time[d ]*out|deadline|cancel|connection|broken pipe|\bEOF\b|ECONN|EPIPE|ENOTFOUND|EAI_AGAIN|unreach|no route|no such host|socket`)
+var networkError = regexp.MustCompile(`(?i)time[d ]*out|deadline|cancel|connection|broken pipe|\bEOF\b|` +
+	`ECONN|EPIPE|ENOTFOUND|EAI_AGAIN|unreach|no route|no such host|socket`)
 
 // addMarker adds a "lock: acquired NAME" line. message is the text or field of v that holds it.
 func (r *reader) addMarker(v view, message string) error {
@@ -36,7 +37,8 @@ func (r *reader) addMarker(v view, message string) error {
 	}
 	m, ok := marker.ParseMessage(message, fields)
 	if !ok {
-		return errors.New(`the marker names no lock: want "lock: acquired NAME", or name the field with --field lock=NAME; skip an unrelated line with --event 'ITS TEXT*='`)
+		return errors.New(`the marker names no lock: want "lock: acquired NAME", or name the field with --field lock=NAME; ` +
+			`skip an unrelated line with --event 'ITS TEXT*='`)
 	}
 	head, _, _ := marker.Cut(v.Text)
 	e, err := r.newEntry(v, head)
@@ -63,15 +65,16 @@ func (r *reader) addMarker(v view, message string) error {
 			return fmt.Sprintf("%s: the text %.60q after the lock name was read as an error.", r.position(r.source, v.Line), m.Err)
 		})
 	}
-	if e.Details = markerDetails(m); e.Acquired() && v.outcome(event{oplog.Acquire, oplog.Succeeded}) == oplog.Failed {
+	if e.Details = markerDetails(m); e.Acquired() && v.outcome(acquired) == oplog.Failed {
 		e.Outcome = oplog.Failed // A field such as result=busy says so.
-		r.checkOutcome(v, event{oplog.Acquire, oplog.Succeeded}, &e)
+		r.checkOutcome(v, acquired, &e)
 	}
 	e.Process, e.Lock, e.TTL = r.names.intern(process), r.names.intern(m.Lock), cmp.Or(ttl, m.TTL)
 	e.Token = r.markerToken(v, fields)
 	r.add(v, e)
 	r.describe(`"lock:" markers`)
-	r.reportFields(v, marker.UsesField, timeField, processField, lockField, termField, tokenField, messageField, hostField, pidField, workerField)
+	r.reportFields(v, marker.UsesField,
+		timeField, processField, lockField, termField, tokenField, messageField, hostField, pidField, workerField)
 	return nil
 }
 

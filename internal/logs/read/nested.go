@@ -41,7 +41,8 @@ func (r *reader) parseLists(v view) (isEnvelope bool, err error) {
 
 // mayHoldRecords reports whether text has both some structure and the name of an operation.
 func (r *reader) mayHoldRecords(text string) bool {
-	return marker.Mentioned(text) || strings.ContainsAny(text, "{=") && (len(r.Events) > 0 || operationStems.occurIn(strings.ToLower(text)))
+	return marker.Mentioned(text) ||
+		strings.ContainsAny(text, "{=") && (len(r.Events) > 0 || operationStems.occurIn(strings.ToLower(text)))
 }
 
 // parseMessages adds the entries in the first field of v that has any: a message, or else any text
@@ -62,7 +63,8 @@ func (r *reader) parseMessages(v view) (found bool, err error) {
 	}
 	for i, f := range v.Fields {
 		isObject := strings.HasPrefix(f.Value, `{"`) && !v.isGroup(i)
-		if !isObject && !strings.HasPrefix(f.Value, "lock: ") || slices.Contains(v.candidates[messageField], i) || !r.mayHoldRecords(f.Value) {
+		isMarker := strings.HasPrefix(f.Value, "lock: ")
+		if !isObject && !isMarker || slices.Contains(v.candidates[messageField], i) || !r.mayHoldRecords(f.Value) {
 			continue
 		}
 		if err := r.parseMessage(v, f.Value); err != nil || len(r.entries) > before {

@@ -90,7 +90,8 @@ func (r *reader) orderProcess(lines []*entry) {
 		r.describe("sorted by time")
 		if r.Order != ByTime && hasTies(sorted) && inconsistencies(sorted) > 0 {
 			r.log.Unreliable = true
-			r.warn("The records of %s are out of order and some have equal times, so their sequence is uncertain. Pass --order time or --order line.", name)
+			r.warn("The records of %s are out of order and some have equal times, so their sequence is uncertain. "+
+				"Pass --order time or --order line.", name)
 		}
 		return
 	}
@@ -101,7 +102,8 @@ func (r *reader) orderProcess(lines []*entry) {
 	}
 	if r.Order != ByLine {
 		r.log.Unreliable = r.log.Unreliable || jump > smallClockJump
-		r.warn("The times of %s go back by %s. This was taken as a clock jump (--order line). If the lines are out of order, pass --order time.", name, jump)
+		r.warn("The times of %s go back by %s. This was taken as a clock jump (--order line). "+
+			"If the lines are out of order, pass --order time.", name, jump)
 	}
 }
 

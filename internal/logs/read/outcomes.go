@@ -16,7 +16,8 @@ var (
 	// negativeKey matches the fields in which true does not mean success.
 	negativeKey = regexp.MustCompile(`(?i)fail|err`)
 	// serverUnavailable matches the errors of a renewal that do not mean that the lock is lost.
-	serverUnavailable = regexp.MustCompile(`LOADING|READONLY|TRYAGAIN|CLUSTERDOWN|MASTERDOWN|(?i:leader changed|no leader|unavailable|too many)`)
+	serverUnavailable = regexp.MustCompile(`LOADING|READONLY|TRYAGAIN|CLUSTERDOWN|MASTERDOWN|` +
+		`(?i:leader changed|no leader|unavailable|too many)`)
 )
 
 // outcome returns the outcome of a record with the given event, or zero if it is unreadable. A
@@ -61,7 +62,7 @@ func (v view) errorText() string {
 // checkOutcome notices a grant that a field with a guessed role has turned into a refusal, as in
 // msg="lock acquired" invoice=7 status=failed.
 func (r *reader) checkOutcome(v view, named event, e *entry) {
-	if named != (event{oplog.Acquire, oplog.Succeeded}) || e.Outcome == oplog.Succeeded || r.schema.mapped[typeField] != "" {
+	if named != acquired || e.Outcome == oplog.Succeeded || r.schema.mapped[typeField] != "" {
 		return
 	}
 	if f := v.outcomeField(named); keyword(outcomes, f.Value) != 0 && f.Key != defaultKeys[typeField][0] {

@@ -22,7 +22,9 @@ type messagePattern struct {
 
 var (
 	placeholder      = regexp.MustCompile(`\{\w*\}|\*`)
-	placeholderNames = []string{"{lock}", "{process}", "{worker}", "{host}", "{pid}", "{owner}", "{token}", "{ttl}", "{mode}", "{resource}"}
+	placeholderNames = []string{
+		"{lock}", "{process}", "{worker}", "{host}", "{pid}", "{owner}", "{token}", "{ttl}", "{mode}", "{resource}",
+	}
 )
 
 // parsePatterns returns the event names that have placeholders. The one with the most fixed text

@@ -53,11 +53,13 @@ func (r *reader) namedProcess(v view, name string) string {
 	case isLocal:
 		// The files may be those of different containers, or rotated files of one.
 		if len(r.sources) > 1 && r.moved(name, r.labels[r.source]) {
-			r.warn("Process %.40q appears in several files and is taken as one. If each file is a process, pass --field process= with no name.", name)
+			r.warn("Process %.40q appears in several files and is taken as one. "+
+				"If each file is a process, pass --field process= with no name.", name)
 		}
 		return r.distinguish(name, "")
 	case host != "" && r.moved(name, host):
-		r.warn("Process %.40q appears on %.40q and %.40q and is taken as one. If each host runs its own, name the host's field with --field host=NAME.", name, r.hostOf[name], host)
+		r.warn("Process %.40q appears on %.40q and %.40q and is taken as one. "+
+			"If each host runs its own, name the host's field with --field host=NAME.", name, r.hostOf[name], host)
 	}
 	return name
 }
@@ -166,7 +168,8 @@ func (r *reader) noteSharedNames() {
 func (r *reader) identifies(v view, key string) bool {
 	hasRole := func(role role) bool { return slices.Contains(r.schema.keys[role], normalizeKey(key)) }
 	if process := v.get(processField); process != "" {
-		return hasRole(hostField) && (isDigits(process) || r.schema.mapped[hostField] != "") || hasRole(workerField) && r.schema.mapped[workerField] != ""
+		return hasRole(hostField) && (isDigits(process) || r.schema.mapped[hostField] != "") ||
+			hasRole(workerField) && r.schema.mapped[workerField] != ""
 	}
 	origin := v.Origin()
 	return hasRole(hostField) || hasRole(pidField) || hasRole(workerField) || origin != "" && v.Get(key) == origin

@@ -4,6 +4,9 @@
 // It works in two stages. First, each record is parsed on its own into an entry, starting at
 // parseRecord in records.go. Then the passes in passes.go settle what only the whole log can show, and
 // pair the entries into operations.
+//
+// The first stage sees a record as a view, whose fields have roles (schema.go). The methods of a view
+// say what one record means and leave the log alone; those of the reader build the log.
 package read
 
 import (
@@ -146,7 +149,7 @@ func (r *reader) visit(record *logfile.Record) error {
 		return fmt.Errorf("the log has more than the limit of %d lock records: split it by lock or by time", oplog.MaxRecords)
 	case err == nil && len(r.entries) == before && !collected:
 		r.log.Skipped++
-		r.skippedAcquire = r.skippedAcquire || strings.Contains(strings.ToLower(record.Text), "acquire") || strings.Contains(record.Text, "\x00")
+		r.skippedAcquire = r.skippedAcquire || mayHideAcquire(record.Text)
 		r.firstSkipped = cmp.Or(r.firstSkipped, record.Text)
 	case err == nil:
 	case record.Unterminated && before > 0 && !errors.Is(err, errMixedEncodings):
@@ -159,6 +162,11 @@ func (r *reader) visit(record *logfile.Record) error {
 		return err
 	}
 	return nil
+}
+
+// mayHideAcquire reports whether a skipped line mentions an acquire, or is binary.
+func mayHideAcquire(text string) bool {
+	return strings.Contains(strings.ToLower(text), "acquire") || strings.Contains(text, "\x00")
 }
 
 func (r *reader) noRecordsError() error {
@@ -174,12 +182,14 @@ func (r *reader) noRecordsError() error {
 	}
 	const define = "--event 'Got lock {lock}=acquired' --event 'Freed lock {lock}=released'"
 	if len(r.unknown.names) > 0 {
-		return fmt.Errorf("none of these events is recognized: %.200s; say what they mean, as in --event NAME=acquired --event NAME=released", strings.Join(r.unknown.names, ", "))
+		return fmt.Errorf("none of these events is recognized: %.200s; "+
+			"say what they mean, as in --event NAME=acquired --event NAME=released", strings.Join(r.unknown.names, ", "))
 	}
 	if r.messages.firstGrant != "" {
 		return fmt.Errorf("no lock records. %s Define the messages for a grant and a release, as in %s", r.messages.firstGrant, define)
 	}
-	return fmt.Errorf("no lock records in a log that starts with %.100q: %s; map other names with --field, such as --field f=action, or define messages, as in %s", r.firstSkipped, want, define)
+	return fmt.Errorf("no lock records in a log that starts with %.100q: %s; "+
+		"map other names with --field, such as --field f=action, or define messages, as in %s", r.firstSkipped, want, define)
 }
 
 func (r *reader) errorAt(e *entry, format string, args ...any) error {

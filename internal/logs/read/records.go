@@ -134,7 +134,8 @@ func (r *reader) addEvent(v view, f string, source provenance) error {
 	}
 	process := r.processOf(v, false)
 	if process == "" && len(r.sources) > 1 {
-		return errors.New("the record has no process: pass --field process=NAME, or --field process= with no name if each file is a process")
+		return errors.New("the record has no process: " +
+			"pass --field process=NAME, or --field process= with no name if each file is a process")
 	}
 	if process == "" {
 		return v.noProcessError("the record has no process")
@@ -151,15 +152,18 @@ func (r *reader) addEvent(v view, f string, source provenance) error {
 	r.usesEvents = r.usesEvents || namesLock || event.outcome != 0
 	switch {
 	case e.Outcome == 0 && kind == "":
-		return errors.New("the record has no type: name the field that holds invoke, ok, fail or info with --field type=NAME, or define the event, as in --event NAME=acquired")
+		return errors.New("the record has no type: " +
+			"name the field that holds invoke, ok, fail or info with --field type=NAME, or define the event, as in --event NAME=acquired")
 	case e.Outcome == 0 && event.outcome != 0:
-		return fmt.Errorf("type %.100q: want invoke, ok, fail or info; if the field is not about the lock, ignore it with --field type=", kind)
+		return fmt.Errorf("type %.100q: want invoke, ok, fail or info; if the field is not about the lock, ignore it with --field type=",
+			kind)
 	case e.Outcome == 0:
 		return fmt.Errorf("type %.100q: want invoke, ok, fail or info, or say what it means with --event, as in --event NAME=busy", kind)
 	case f == "":
 		return errors.New("the record has no f: name the field that holds the operation with --field f=NAME")
 	case e.Verb == 0:
-		return fmt.Errorf("f %.100q: want acquire, extend, release, read, write or exit, or say what it means with --event, as in --event NAME=acquire", f)
+		return fmt.Errorf("f %.100q: "+
+			"want acquire, extend, release, read, write or exit, or say what it means with --event, as in --event NAME=acquire", f)
 	}
 	if err := r.checkLockName(v); err != nil {
 		return err
@@ -178,8 +182,8 @@ func (r *reader) addEvent(v view, f string, source provenance) error {
 	isUsed := func(key string) bool {
 		return slices.Contains(jepsenKeys, key) || key == "acquired" || r.identifies(v, key) || source != fromRecord && v.Get(key) == f
 	}
-	r.reportFields(v, isUsed,
-		timeField, processField, typeField, verbField, lockField, resourceField, termField, tokenField, ownerField, modeField, permitsField)
+	r.reportFields(v, isUsed, timeField, processField, typeField, verbField,
+		lockField, resourceField, termField, tokenField, ownerField, modeField, permitsField)
 	return nil
 }
 
@@ -189,7 +193,8 @@ func (r *reader) parseGrantFields(v view, d *oplog.Details) (err error) {
 	}
 	if text := v.get(tokenField); text != "" && (isDigits(text) || !v.isGuessed(tokenField)) {
 		if d.Token, err = parseWhole(text, 64); err != nil {
-			return fmt.Errorf("token %.100q: want a whole number, the fencing token; ignore another kind of token with --field token=", text)
+			return fmt.Errorf("token %.100q: want a whole number, the fencing token; ignore another kind of token with --field token=",
+				text)
 		}
 		if d.Token < 0 {
 			return fmt.Errorf("token %d: want 1 or more", d.Token)

@@ -12,7 +12,8 @@ func (r *reader) timeOf(v view, text string) (logtime.Stamp, error) {
 	if field, _ := v.lookup(timeField); field.Value != "" {
 		stamp, err := r.times.Field(field, v.Format)
 		if err != nil {
-			return stamp, fmt.Errorf("%s %.100q: %w; --field time=NAME takes another field, and --field time= none", field.Key, field.Value, err)
+			return stamp, fmt.Errorf("%s %.100q: %w; --field time=NAME takes another field, and --field time= none",
+				field.Key, field.Value, err)
 		}
 		return stamp, nil
 	}

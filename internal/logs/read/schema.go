@@ -208,7 +208,9 @@ func (s *schema) newLayout(fields []logfile.Field) *layout {
 }
 
 // detailGroups are the objects in which a record may have the details of its event.
-var detailGroups = []string{"lock.", "lease.", "data.", "details.", "attributes.", "fields.", "extra.", "context.", "ctx.", "meta.", "metadata.", "properties."}
+var detailGroups = []string{
+	"lock.", "lease.", "data.", "details.", "attributes.", "fields.", "extra.", "context.", "ctx.", "meta.", "metadata.", "properties.",
+}
 
 // addNestedDetails finds the fields that are nested deeper than the operation, as in
 // {"event":"lock_acquired","lock":{"name":"x","token":7}}.

@@ -11,9 +11,9 @@ import (
 
 func (r *reader) markIfTentative(v view, name string, named event, e *entry) {
 	switch {
-	case named == event{oplog.Acquire, oplog.Invoked} && e.Outcome == oplog.Invoked:
+	case named == acquiring && e.Outcome == oplog.Invoked:
 		e.tentative = slices.Contains(waitEvents, eventKey(name))
-	case named == event{oplog.Extend, oplog.Failed} && e.Outcome == oplog.Failed:
+	case named == lost && e.Outcome == oplog.Failed:
 		e.tentative = negativeKey.MatchString(name) && v.errorText() == ""
 	}
 	r.hasTentative = r.hasTentative || e.tentative

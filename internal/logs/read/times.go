@@ -37,7 +37,8 @@ func (r *reader) resolveTimes() error {
 		}
 	}
 	if first.kind != logtime.ZonedDate && r.Zone == nil && r.filesTakeTurns() {
-		r.warn("No two files cover the same time, and their times have no zone. If they come from different zones or count from different starts, overlaps are hidden.")
+		r.warn("No two files cover the same time, and their times have no zone. " +
+			"If they come from different zones or count from different starts, overlaps are hidden.")
 	}
 	switch span := time.Duration(latest.at - earliest.at); {
 	case span < 0 || span > maxSpan:
@@ -89,7 +90,8 @@ func (r *reader) resolveIntegers() error {
 	}
 	unix, certain := r.integersAreUnixTimes()
 	if e := &r.entries[index]; !certain {
-		return r.errorAt(e, "time %d could be Unix milliseconds or nanoseconds since the start: pass --time-unit ms or --time-unit ns", e.at)
+		return r.errorAt(e, "time %d could be Unix milliseconds or nanoseconds since the start: pass --time-unit ms or --time-unit ns",
+			e.at)
 	}
 	for i := range r.entries {
 		switch e := &r.entries[i]; {

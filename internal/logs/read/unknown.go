@@ -53,7 +53,8 @@ func (r *reader) noteUnknownEvent(v view, message string) {
 	r.noteRelease(v, lower, name)
 	r.noteWait(v, lower, name)
 	switch s := classify(lower); {
-	case s == likelyGrant, s == likelyWrite, isWrite, reportsGrant(strings.ToLower(v.get(typeField))), keyword(booleans, v.Get("acquired")) == oplog.Succeeded:
+	case s == likelyGrant, s == likelyWrite, isWrite,
+		reportsGrant(strings.ToLower(v.get(typeField))), keyword(booleans, v.Get("acquired")) == oplog.Succeeded:
 		r.log.Anomalies.Add(anomaly.UnknownEvent, func() string { return r.describeSkipped(v, name) })
 	case s == unclear:
 		r.addStranger(v, name)
@@ -133,15 +134,16 @@ func (v view) textThatSaysGrant(message, lowerMessage string) (text string, foun
 	for _, word := range words {
 		e, _ := v.schema.parseEvent(word)
 		isAcquire = isAcquire || e.verb == oplog.Acquire && (e.outcome == 0 || e.outcome == oplog.Succeeded)
-		isSuccess = isSuccess || e == event{oplog.Acquire, oplog.Succeeded} || slices.Contains(successWords, strings.ToLower(word))
+		isSuccess = isSuccess || e == acquired || slices.Contains(successWords, strings.ToLower(word))
 	}
 	return text, isAcquire && isSuccess
 }
 
 func (v view) mayBeWrite(lowerName string) bool {
 	hasToken := isDigits(v.get(tokenField))
-	return (writeStems.occurIn(lowerName) && (hasToken || v.get(resourceField) != "") || hasToken && (changeStems.occurIn(lowerName) || lowerName == "put" || lowerName == "set")) &&
-		classify(lowerName) != harmless
+	isWrite := writeStems.occurIn(lowerName) && (hasToken || v.get(resourceField) != "")
+	isFencedChange := hasToken && (changeStems.occurIn(lowerName) || lowerName == "put" || lowerName == "set")
+	return (isWrite || isFencedChange) && classify(lowerName) != harmless
 }
 
 func (r *reader) noteRelease(v view, lower, text string) {

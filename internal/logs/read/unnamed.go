@@ -28,7 +28,8 @@ func (r *reader) nameLocks() {
 	}
 	if locks.First != 0 && r.messages.hasUnnamedGrant {
 		l.Guesses = append(l.Guesses, Guess{"the messages without a lock field are about one of these locks",
-			"Such a message may come from another library. Filter its lines out, or else confirm it, as in --event 'lock acquired=acquired'."})
+			"Such a message may come from another library. " +
+				"Filter its lines out, or else confirm it, as in --event 'lock acquired=acquired'."})
 	}
 	hasCapacity := func(o oplog.Operation) bool { return o.Lock == 0 && o.Permits > 1 }
 	switch hint := l.LockFieldHint(); {
@@ -37,7 +38,8 @@ func (r *reader) nameLocks() {
 	case locks.First == 0 && slices.ContainsFunc(l.Unused, func(key string) bool { return !loggerKey.MatchString(key) }):
 		r.warn("No record has a lock field, so all are taken as one lock. If an ignored field names the lock, pass --field lock=NAME.")
 	case locks.First == 0 && l.hasText:
-		r.warn("No record has a lock field, so all are taken as one lock. If the text names the lock, capture it, as in --capture '[{lock}]'.")
+		r.warn("No record has a lock field, so all are taken as one lock. " +
+			"If the text names the lock, capture it, as in --capture '[{lock}]'.")
 	case locks.First != 0 && !locks.Several && hint == "" && !slices.ContainsFunc(l.Operations, hasCapacity):
 		r.warn("Some acquires name no lock, and are taken as those of %s.", l.Names[locks.First])
 		for i := range l.Operations {
@@ -52,7 +54,8 @@ func (r *reader) nameLocks() {
 // many and so hide every overlap.
 func (l *Log) LockFieldHint() string {
 	const hint = " If %q names the lock, pass --field lock=%[1]s."
-	if slices.ContainsFunc(l.Operations, func(o oplog.Operation) bool { return o.Verb == oplog.Acquire && o.Lock == 0 && o.Resource != 0 }) {
+	namesOnlyResource := func(o oplog.Operation) bool { return o.Verb == oplog.Acquire && o.Lock == 0 && o.Resource != 0 }
+	if slices.ContainsFunc(l.Operations, namesOnlyResource) {
 		return fmt.Sprintf(hint, "resource")
 	}
 	for _, name := range []string{"key", "mutex", "lockid", "lease", "leasename", "name", "path"} {
@@ -78,7 +81,9 @@ func (r *reader) nameResources() {
 	switch {
 	case !resources.Unnamed || resources.First == 0:
 	case resources.Several:
-		l.Anomalies.Add(anomaly.UnnamedResource, func() string { return "Some reads or writes name no resource, and the log has several." })
+		l.Anomalies.Add(anomaly.UnnamedResource, func() string {
+			return "Some reads or writes name no resource, and the log has several."
+		})
 	default:
 		r.warn("Some reads or writes name no resource, and are taken as those of %s.", l.Names[resources.First])
 		for i := range l.Operations {
@@ -96,7 +101,8 @@ var objectAddress = regexp.MustCompile(` at 0x|\.[A-Z][\w$]*@[0-9a-f]{4,8}\b|^&?
 func (r *reader) checkLockName(v view) error {
 	lock := v.get(lockField)
 	if (strings.Contains(lock, "0x") || strings.Contains(lock, "@")) && objectAddress.MatchString(lock) {
-		return fmt.Errorf("lock %.100q is an object's address, not a name: pass --field lock=NAME, or --field lock= if there is only one lock", lock)
+		return fmt.Errorf("lock %.100q is an object's address, not a name: "+
+			"pass --field lock=NAME, or --field lock= if there is only one lock", lock)
 	}
 	if (strings.HasPrefix(lock, "[") || strings.HasPrefix(lock, `{"`)) && strings.Contains(lock, ",") {
 		r.log.Anomalies.Add(anomaly.UnnamedLock, func() string {
@@ -112,7 +118,8 @@ var tokenLikeKey = regexp.MustCompile(`(?i)(fenc|lock|lease).*token|fenc`)
 func (r *reader) noteIgnoredTokens() {
 	l := r.log
 	i := slices.IndexFunc(l.Unused, tokenLikeKey.MatchString)
-	if i >= 0 && r.schema.keys[tokenField] != nil && !slices.ContainsFunc(l.Operations, func(o oplog.Operation) bool { return o.Token != 0 }) {
+	hasToken := func(o oplog.Operation) bool { return o.Token != 0 }
+	if i >= 0 && r.schema.keys[tokenField] != nil && !slices.ContainsFunc(l.Operations, hasToken) {
 		r.warn("Fencing tokens were not checked. If %q holds them, pass --field token=%[1]s.", l.Unused[i])
 	}
 }

@@ -31,8 +31,10 @@ func (r *reader) markIfVague(v view, e *entry, namesLock bool) {
 // dropBusinessEvents drops the vague records of processes that log their grants in another way.
 func (r *reader) dropBusinessEvents() {
 	keys := r.verbKeys
-	if i := slices.IndexFunc(keys.ofGrants, func(key string) bool { return strings.Contains(key, ".") }); i >= 0 && (len(keys.ofGrants) > 1 || r.messages.read) {
-		r.warn("Only some grants are in %q. If those lines quote the events of other processes, skip them with --event 'THEIR MESSAGE='.", keys.ofGrants[i])
+	isNested := func(key string) bool { return strings.Contains(key, ".") }
+	if i := slices.IndexFunc(keys.ofGrants, isNested); i >= 0 && (len(keys.ofGrants) > 1 || r.messages.read) {
+		r.warn("Only some grants are in %q. If those lines quote the events of other processes, skip them with --event 'THEIR MESSAGE='.",
+			keys.ofGrants[i])
 	}
 	if len(keys.vague) == 0 {
 		return
@@ -40,9 +42,12 @@ func (r *reader) dropBusinessEvents() {
 	if !slices.ContainsFunc(keys.vague, func(key string) bool { return slices.Contains(keys.ofGrants, key) }) {
 		clearGrants := grantTimes(r.entries, func(e *entry) (oplog.NameID, bool) { return e.Process, e.provenance != fromVagueRecord })
 		before := len(r.entries)
-		r.entries = slices.DeleteFunc(r.entries, func(e entry) bool { return e.provenance == fromVagueRecord && clearGrants[e.Process] != nil })
+		r.entries = slices.DeleteFunc(r.entries, func(e entry) bool {
+			return e.provenance == fromVagueRecord && clearGrants[e.Process] != nil
+		})
 		if r.log.Skipped += before - len(r.entries); len(r.entries) < before {
-			r.warn("Records with an operation in %q but no lock were skipped. If they are about the lock, pass --field f=%s.", strings.Join(keys.vague, ", "), keys.vague[0])
+			r.warn("Records with an operation in %q but no lock were skipped. If they are about the lock, pass --field f=%s.",
+				strings.Join(keys.vague, ", "), keys.vague[0])
 		}
 	}
 	for i := range r.entries {

@@ -15,9 +15,13 @@ func (s stems) occurIn(lower string) bool {
 
 var (
 	// reportedGrant is how a sentence says that a lock was granted.
-	reportedGrant = stems{"acquired", "granted", "obtained", "took over", "taken over", "took lock", "took the", "got ", "stole", "claimed", "grabbed"}
+	reportedGrant = stems{
+		"acquired", "granted", "obtained", "took over", "taken over", "took lock", "took the", "got ", "stole", "claimed", "grabbed",
+	}
 	// grantStems and lockTopics occur in the names of events that may be grants, unless notAGrant does.
-	grantStems = stems{"acquir", "grant", "obtain", "take", "took", "got", "locked", "stole", "steal", "claim", "grab", "seiz", "won", "elect", "promot"}
+	grantStems = stems{
+		"acquir", "grant", "obtain", "take", "took", "got", "locked", "stole", "steal", "claim", "grab", "seiz", "won", "elect", "promot",
+	}
 	lockTopics = stems{"lease", "leader", "leading", "mutex", "master", "primary", "owner", "critical", "hold"}
 	notAGrant  = stems{
 		"wait", "retry", "retrie", "backoff", "poll", "contend", "content", "conflict", "busy", "blocked", "skip", "reject", "deadlock",
@@ -80,7 +84,9 @@ func mentionsLock(lower string) bool {
 		if !found || before == "" {
 			return found
 		}
-		if !strings.HasSuffix(before, "b") && !strings.HasSuffix(before, "c") && !strings.HasPrefix(after, "ed") && !strings.HasPrefix(after, "out") {
+		endsOtherWord := strings.HasSuffix(before, "b") || strings.HasSuffix(before, "c")
+		startsOtherWord := strings.HasPrefix(after, "ed") || strings.HasPrefix(after, "out")
+		if !endsOtherWord && !startsOtherWord {
 			return true
 		}
 		lower = after
