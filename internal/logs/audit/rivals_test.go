@@ -2,10 +2,10 @@ package audit
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"locksim/internal/logs/interpret"
@@ -32,7 +32,9 @@ func TestRivalAgreesWithAScan(t *testing.T) {
 				if want == nil {
 					want = []int32{oplog.None}
 				}
-				require.Contains(rt, want, a.rival(from.Process, from.Lock, from.Mode, from.From, to.To))
+				if got := a.rival(from.Process, from.Lock, from.Mode, from.From, to.To); !slices.Contains(want, got) {
+					rt.Fatalf("rival of %+v until %d: got %d, want one of %v", from, to.To, got, want)
+				}
 			}
 		}
 	})

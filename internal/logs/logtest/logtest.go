@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
 	"locksim/history"
 	"locksim/internal/logs/interpret"
 	"locksim/internal/logs/read"
@@ -23,7 +21,9 @@ func Log(t *testing.T, text string) *read.Log {
 	for entry := range strings.SplitSeq(text, ";") {
 		words := strings.Fields(entry)
 		at, err := time.ParseDuration(words[0] + "ms")
-		require.NoError(t, err)
+		if err != nil {
+			t.Fatal(err)
+		}
 		fmt.Fprintf(&b, `{"time":%d,"process":%q,"type":%q,"f":%q`, at, words[1], words[2], words[3])
 		for _, more := range words[4:] {
 			name, value, _ := strings.Cut(more, "=")
@@ -35,7 +35,9 @@ func Log(t *testing.T, text string) *read.Log {
 		b.WriteString("}\n")
 	}
 	l, err := read.Sources(read.Options{}, read.Source{Name: "log", Reader: strings.NewReader(b.String())})
-	require.NoError(t, err)
+	if err != nil {
+		t.Fatal(err)
+	}
 	return l
 }
 
