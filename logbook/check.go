@@ -40,7 +40,8 @@ func (o CheckOptions) Validate() error { return (*judge.Options)(&o).Validate() 
 type Outcome string
 
 const (
-	// Pass means that no reading of the input has a violation, and that nothing in it could hide one.
+	// Pass means that no reading of the input has a violation, and that it shows no sign of a hidden
+	// one. docs/HISTORIES.md lists what a pass can miss.
 	Pass Outcome = "pass"
 	// Fail means that the input has a violation however its open questions are answered.
 	Fail Outcome = "fail"

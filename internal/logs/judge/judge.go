@@ -1,8 +1,8 @@
 // Package judge decides whether a log or a trace passes, fails or is inconclusive, and says why.
 //
 // [Verdicts] judges one history, and blames only as far as a log can show. [Incidents] groups what it
-// found. [Log] does both under every reading that a log allows, and weighs in what the reader and the
-// audit doubt. [Trace] is its counterpart for a simulated run, which has only one reading.
+// found. [Log] compares the verdicts under every reading that a log allows, and adds the doubts of the
+// reader and the audit. [Trace] is its counterpart for a simulated run, which has only one reading.
 package judge
 
 import (

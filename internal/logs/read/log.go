@@ -11,28 +11,17 @@ import (
 type Log struct {
 	oplog.Log
 
-	// Start is the minute in which the log begins, from which its times count. It is zero if the
-	// times are not dates; they then count from the first record.
-	Start time.Time
-	// Lines is the number of lock records.
-	Lines int
-	// Skipped is the number of records that are not about locks.
-	Skipped int
-	// Duplicates is the number of lock records that repeat another in time and content, and were kept.
-	Duplicates int
-	// Unused lists the fields of lock records that were ignored.
-	Unused []string
-	// ReadAs describes how the input was interpreted: its formats, field names, units and order.
-	ReadAs []string
-	// Warnings describe damaged records and ambiguities.
-	Warnings []string
-	// Unreliable reports that one of the warnings could hide a violation.
-	Unreliable bool
-	// InferredProcesses reports that two processes may look like one, because some records name none
-	// or one name appears in several places.
+	// These are the exported fields of logbook.Log, which documents them.
+	Start             time.Time
+	Lines             int
+	Skipped           int
+	Duplicates        int
+	Unused            []string
+	ReadAs            []string
+	Warnings          []string
+	Unreliable        bool
 	InferredProcesses bool
-	// Guesses are what the reader had to assume, and an overlap may rest on.
-	Guesses []Guess
+	Guesses           []Guess
 
 	// Anomalies are those that were found while reading.
 	Anomalies anomaly.Set

@@ -22,7 +22,7 @@ type unknownEvents struct {
 	// like a release. Each matters only if no such operation is recognized.
 	writes  anomaly.Set
 	release string
-	// waitOf is the index in Log.skippedWaits of each process that has one.
+	// waitOf is the index in Log.SkippedWaits of each process that has one.
 	waitOf map[oplog.NameID]int
 }
 
