@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 
 	"locksim/internal/logs/interpret"
-	"locksim/internal/logs/logtest"
 	"locksim/internal/logs/oplog"
+	"locksim/internal/testing/logtest"
 )
 
 func TestRivalAgreesWithAScan(t *testing.T) {

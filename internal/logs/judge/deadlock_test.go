@@ -7,7 +7,7 @@ import (
 
 	"locksim/check"
 	"locksim/internal/logs/interpret"
-	"locksim/internal/logs/logtest"
+	"locksim/internal/testing/logtest"
 )
 
 func progressOf(t *testing.T, records string) check.Progress {

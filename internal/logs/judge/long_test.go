@@ -12,7 +12,7 @@ import (
 	"locksim/check"
 	"locksim/history"
 	"locksim/internal/logs/interpret"
-	"locksim/internal/logs/logtest"
+	"locksim/internal/testing/logtest"
 )
 
 func TestEveryIncidentAmongManyLocksIsFound(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/logs/logtest"
+	"locksim/internal/testing/logtest"
 )
 
 func TestInvalidOptionsAreRefused(t *testing.T) {

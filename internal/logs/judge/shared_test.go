@@ -10,7 +10,7 @@ import (
 
 	"locksim/check"
 	"locksim/internal/logs/interpret"
-	"locksim/internal/logs/logtest"
+	"locksim/internal/testing/logtest"
 )
 
 func TestSharedLocks(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"locksim/internal/logs/interpret"
-	"locksim/internal/logs/logtest"
+	"locksim/internal/testing/logtest"
 )
 
 func TestAStaleWriteWithAnOlderTokenIsOneHarm(t *testing.T) {

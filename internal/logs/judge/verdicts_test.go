@@ -10,7 +10,7 @@ import (
 	"locksim/check"
 	"locksim/history"
 	"locksim/internal/logs/interpret"
-	"locksim/internal/logs/logtest"
+	"locksim/internal/testing/logtest"
 )
 
 func verdictsOn(h *history.History) check.Verdicts { return Verdicts(check.Read(h)) }

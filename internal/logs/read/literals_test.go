@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/logs/interpret"
-	"locksim/internal/logs/logtest"
 	"locksim/internal/logs/oplog"
 	"locksim/internal/logs/read"
+	"locksim/internal/testing/logtest"
 )
 
 func TestAnUnrelatedObjectChangesNoRecord(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/logs/interpret"
-	"locksim/internal/logs/logtest"
 	"locksim/internal/logs/read"
+	"locksim/internal/testing/logtest"
 )
 
 func identifiedBy(fields string) string { return renderWith(`"process":"$WHO"`, fields) }

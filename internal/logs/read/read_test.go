@@ -23,9 +23,9 @@ import (
 	"locksim/internal/logs/interpret"
 	"locksim/internal/logs/judge"
 	"locksim/internal/logs/logfile"
-	"locksim/internal/logs/logtest"
 	"locksim/internal/logs/read"
 	"locksim/internal/testing/fuzzseed"
+	"locksim/internal/testing/logtest"
 )
 
 const cleanLine = `{"time":"$TIME","process":"$WHO","type":"$TYPE","f":"$F","lock":"café","term":"30s"}` + "\n"

@@ -11,8 +11,8 @@ import (
 
 	"locksim/internal/logs/audit"
 	"locksim/internal/logs/interpret"
-	"locksim/internal/logs/logtest"
 	"locksim/internal/logs/read"
+	"locksim/internal/testing/logtest"
 )
 
 const heldByW1 = `{"time":"2026-01-31T02:12:50.5Z","process":"w1","type":"ok","f":"acquire","lock":"inv"}`
