@@ -128,6 +128,8 @@ type Request struct {
 	// Misdirected is the claim that it failed to release, because that was granted to
 	// another connection of the same client.
 	Misdirected *Claim
+	// StillHeld is the claim that it released once, but that its session had acquired more often.
+	StillHeld *Claim
 
 	// The process sets the remaining fields.
 
@@ -208,6 +210,16 @@ type Effect struct {
 	// Relative marks a Write that the server computed from the current value,
 	// such as an increment. It cannot lose an update.
 	Relative bool
+	// Conditional marks a Write that the server made only after checking the current value.
+	Conditional bool
+	// Appends marks a Write that adds up if it is repeated: a POST, an insert or a push.
+	Appends bool
+	// Deletes marks a Write that removes the value.
+	Deletes bool
+	// Value is what a Write has stored or appended, if the protocol knows.
+	Value string
+	// IdempotencyKey is what lets the receiver drop a repeat of the Write, or empty.
+	IdempotencyKey string
 	// Basis is set for a Write by a protocol that tracks the values that clients
 	// read. Otherwise the order of reads and writes has to tell.
 	Basis *Basis
