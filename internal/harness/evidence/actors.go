@@ -1,8 +1,8 @@
 package evidence
 
-// Continues reports whether a request comes from the actor that sent an earlier one, or from an
-// actor that it has started since. An actor is a goroutine, a thread or an asynchronous task.
+// Continues reports whether a request comes from the actor that sent an earlier one, or from work that
+// descends from that request. An actor is a goroutine, a thread or an asynchronous task. Where the
+// lineage is unknown, the process is the actor.
 func (l *Log) Continues(later, earlier *Request) bool {
-	from := later.Caller
-	return later.Client == earlier.Client && (from.Thread == earlier.Caller.Thread || from.Parent == earlier.Caller.Thread)
+	return later.Client == earlier.Client && later.Caller.Continues(earlier.Caller)
 }

@@ -96,6 +96,8 @@ type Caller struct {
 	// Thread identifies the goroutine, thread or task that Stack belongs to, and
 	// Parent the one that started it. Each is 0 if unknown.
 	Thread, Parent uint64
+	// Step is the call's place in the lineage of the process, or nil if unknown.
+	Step *Step
 	// Reaction means that the user's code made the call while an event loop was
 	// handling input of this instant. It stands in for Thread, which such a
 	// runtime cannot know.

@@ -120,7 +120,7 @@ func TestVersionsAndReuseGiveTheSameRuns(t *testing.T) {
 		for _, fault := range []string{"at 500ms pause c1 gc 15s", "at 600ms kill c1", "at 700ms error-reply r1>c1"} {
 			run := simulate(t, program, 2, fault)
 			for _, r := range run.Requests {
-				lines = append(lines, fmt.Sprint(r.Sent.At, r.Client, r.Text, r.Caller))
+				lines = append(lines, fmt.Sprint(r.Sent.At, r.Client, r.Text, r.Caller.Stack, r.Caller.Thread, r.Caller.Reaction))
 			}
 			lines = append(lines, run.trace)
 		}

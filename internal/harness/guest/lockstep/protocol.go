@@ -45,7 +45,16 @@ type request struct {
 	Timeout int64
 	Code    int
 	Crashed bool
-	guest.Caller
+
+	// The remaining fields describe the caller, as in [guest.Caller].
+
+	Stack          []guest.Site
+	Thread, Parent uint64
+	Reaction       bool
+	// Step is the number of a step of the process, from 1, or 0 if unknown.
+	Step int
+	// NewSteps declares the next steps, each by the numbers of those that it follows.
+	NewSteps [][]int
 }
 
 // String describes a request for an error message.
@@ -101,21 +110,50 @@ type machine struct {
 	buffer [16 << 10]byte
 	// bootstrap is a temporary path, which printed stack traces must not show.
 	bootstrap []byte
+	lineage   guest.Lineage
+	// steps holds the steps that the process has declared.
+	steps []*guest.Step
 }
+
+// caller adds a request's new steps to the lineage and returns who has made it.
+// It reports false if the request names a step that was not declared.
+func (m *machine) caller(r *request) (from guest.Caller, ok bool) {
+	var after []*guest.Step
+	for _, numbers := range r.NewSteps {
+		after = after[:0]
+		for _, n := range numbers {
+			if !m.isDeclared(n) {
+				return from, false
+			}
+			after = append(after, m.steps[n-1])
+		}
+		m.steps = append(m.steps, m.lineage.Add(after...))
+	}
+	from = guest.Caller{Stack: r.Stack, Thread: r.Thread, Parent: r.Parent, Reaction: r.Reaction}
+	if m.isDeclared(r.Step) {
+		from.Step = m.steps[r.Step-1]
+	}
+	return from, r.Step == 0 || from.Step != nil
+}
+
+func (m *machine) isDeclared(step int) bool { return 1 <= step && step <= len(m.steps) }
 
 // serve returns the answer to a request, or else how the process has ended.
 func (m *machine) serve(r *request) (a answer, exit *guest.Exit) {
+	from, declared := m.caller(r)
 	switch conn := m.conns[r.Conn]; {
+	case !declared:
+		return a, &guest.Exit{Err: fmt.Errorf("its interpreter named an unknown step in the request %v", r)}
 	case r.Op == "wall":
 		a.Wall = m.host.Wall().Microseconds()
 	case r.Op == "wait":
 		a = m.wait(r)
 	case r.Op == "print":
-		m.host.Print(bytes.ReplaceAll(r.Data, m.bootstrap, []byte("<locksim>")), r.Caller)
+		m.host.Print(bytes.ReplaceAll(r.Data, m.bootstrap, []byte("<locksim>")), from)
 	case r.Op == "dial":
 		m.conns[r.Conn] = m.host.Dial(r.Text)
 	case r.Op == "write" && conn != nil:
-		a.Error = errorName(conn.Write(r.Data, r.Caller))
+		a.Error = errorName(conn.Write(r.Data, from))
 	case r.Op == "read" && conn != nil:
 		n, err := conn.Read(m.buffer[:])
 		a.Data, a.Error = m.buffer[:n], errorName(err)

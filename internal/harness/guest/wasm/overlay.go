@@ -31,6 +31,7 @@ var patches = []patch{
 	{"os/signal/signal.go", "\tsignalWaitUntilIdle()", ""},
 	{"os/signal/signal_unix.go", "watchSignalLoop = loop", "watchSignalLoop = locksimLoop"},
 	{"runtime/proc.go", "func newproc(fn *funcval) {", "func newproc(fn *funcval) { LocksimNoteCaller(0);"},
+	{"runtime/proc.go", "runqput(pp, newg, true)", "locksimStarted(newg.goid, gp.goid, unsafe.Pointer(fn)); runqput(pp, newg, true)"},
 	// A panic exits with status 2, as in any program, and does not abort as in a library.
 	{"runtime/runtime1.go", "if islibrary || isarchive {", "if false {"},
 	// Nearly every goroutine would otherwise grow and copy its stack.
@@ -38,6 +39,8 @@ var patches = []patch{
 	{"syscall/fs_wasip1.go", "func Write(fd int, b []byte) (int, error) {", "func Write(fd int, b []byte) (int, error) { runtime.LocksimNoteCaller(0);"},
 	{"syscall/syscall_wasip1.go", `return "wasip1", nil`, "return locksimHostname(), nil"},
 	{"syscall/syscall_wasip1.go", "func Getpid(", "func originalGetpid("},
+	{"time/sleep.go", "package time\n", `package time; import "runtime"` + "\n"},
+	{"time/sleep.go", "f func()) *Timer {", "f func()) *Timer { runtime.LocksimNoteTimer(f);"},
 	{"time/zoneinfo_wasip1.go", "[]string{}", `[]string{"/` + zoneDir + `"}`},
 	{"time/zoneinfo_wasip1.go", "func initLocal() {", "func initLocal() { locksimInitLocal();"},
 }

@@ -26,6 +26,7 @@ type process struct {
 
 	// goroutines holds the last known position of each goroutine.
 	goroutines map[uint64]guest.Caller
+	actors     actors
 	// caller is who makes the current system call.
 	caller guest.Caller
 	// indirect means that the calling goroutine itself runs no user code.
@@ -113,6 +114,8 @@ var syscalls = map[string]syscall{
 	"signals":     (*process).openSignals,
 	"unsupported": (*process).unsupported,
 	"caller":      (*process).noteCaller,
+	"started":     (*process).noteStart,
+	"scheduled":   (*process).noteTimer,
 	"frame_line":  (*process).frameLine,
 	"frame_size":  (*process).frameSize,
 }
@@ -266,14 +269,14 @@ func (p *process) write(m api.Memory, a []uint64) uint32 {
 	m.WriteUint32Le(uint32(a[3]), uint32(len(data)))
 	if a[0] < rootDescriptor {
 		p.outOfMemory = p.outOfMemory || reportsOutOfMemory(data)
-		p.host.Print(data, from)
+		p.host.Print(data, p.actors.takeStep(from))
 		return 0
 	}
 	conn, ok := p.descriptor(a[0]).(guest.Conn)
 	if !ok {
 		return errBadFile
 	}
-	err := conn.Write(data, p.writerOf(conn, data, from))
+	err := conn.Write(data, p.actors.takeStep(p.writerOf(conn, data, from)))
 	if err != nil { // Drivers retry on a new connection only if nothing was written.
 		m.WriteUint32Le(uint32(a[3]), 0)
 	}

@@ -133,7 +133,7 @@ func (p *process) unwind() {
 
 // Run implements [guest.Runtime].
 func (x *Program) Run(host guest.Host) guest.Exit {
-	p := &process{program: x, host: host, goroutines: map[uint64]guest.Caller{}}
+	p := &process{program: x, host: host, goroutines: map[uint64]guest.Caller{}, actors: newActors()}
 	err := x.execute(context.WithValue(context.Background(), processKey{}, p), p)
 	if p.thrown != nil {
 		panic(p.thrown)

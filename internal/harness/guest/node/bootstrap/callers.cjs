@@ -5,6 +5,7 @@
 const { createHook, executionAsyncResource } = require('node:async_hooks');
 const { fileURLToPath } = require('node:url');
 const { state } = require('./channel.cjs');
+const lineage = require('./lineage.cjs');
 
 /** @typedef {{file: string, line: number}} Site */
 /** @typedef {Site & {enclosingFunction: string}} Frame */
@@ -17,7 +18,7 @@ const { captureStackTrace } = Error;
 
 /** @type {Map<string, string>} The path of each script, or '' if it is not the user's. */
 const userFiles = new Map();
-/** @type {Origin | undefined} */
+/** @type {Call | undefined} */
 let imposed;
 
 /** @param {string} script */
@@ -58,14 +59,14 @@ class Origin {
   constructor() {
     const limit = Error.stackTraceLimit;
     Error.stackTraceLimit = MAX_FRAMES;
-    captureStackTrace(this.#trace, here);
+    captureStackTrace(this.#trace, Origin);
     Error.stackTraceLimit = limit;
     if (this.#parent) this.#chain = this.#parent.#chain + 1;
     if (this.#chain > MAX_CHAIN) this.#resolve();
   }
 
-  /** @returns {{stack: Site[], reaction: boolean}} The counterpart of guest.Caller. */
-  caller() {
+  /** @returns {{stack: Site[], reaction: boolean}} */
+  describe() {
     const stack = this.#resolve().map(({ file, line }) => ({ file, line }));
     return { stack, reaction: this.#inputTime === state.now };
   }
@@ -95,20 +96,33 @@ class Origin {
   }
 }
 
-/** @returns {Origin} */
-function here() {
-  return imposed ?? new Origin();
+/** A request or a line of output, at the point where the program issues it. */
+class Call {
+  origin = new Origin();
+  step = lineage.step();
+
+  /** Returns the fields that say who has sent a request to the simulator. */
+  caller() {
+    return { ...this.origin.describe(), step: this.step, newSteps: lineage.report() };
+  }
 }
 
+/** @returns {Call} */
+function here() {
+  return imposed ?? new Call();
+}
+
+const isImposed = () => imposed !== undefined;
+
 /**
- * Attributes all that an action does to an earlier origin.
+ * Attributes all that an action does to an earlier call.
  * @template T
- * @param {Origin} origin
+ * @param {Call} call
  * @param {() => T} action
  */
-function within(origin, action) {
+function within(call, action) {
   const outer = imposed;
-  imposed = origin;
+  imposed = call;
   try {
     return action();
   } finally {
@@ -120,9 +134,9 @@ function install() {
   createHook({
     init(_id, type, _trigger, /** @type {any} */ resource) {
       // A connection outlives the call that opened it.
-      if (type !== 'TCPWRAP') resource[ORIGIN] = here();
+      if (type !== 'TCPWRAP') resource[ORIGIN] = imposed?.origin ?? new Origin();
     },
   }).enable();
 }
 
-module.exports = { Origin, install, here, within };
+module.exports = { Call, install, here, isImposed, within };

@@ -11,6 +11,7 @@ const globals = require('./globals.cjs');
 const guards = require('./guards.cjs');
 const http = require('./http.cjs');
 const lifecycle = require('./lifecycle.cjs');
+const lineage = require('./lineage.cjs');
 const loop = require('./loop.cjs');
 const modules = require('./modules.cjs');
 const network = require('./network.cjs');
@@ -32,7 +33,7 @@ function startProcess() {
   if (channel.state.reusable && process.memoryUsage.rss() > RETIREMENT_SIZE) channel.quit(0);
   restoreGlobals();
   const start = channel.awaitStart();
-  for (const part of [lifecycle, clocks, random, network, queues, http, loop, modules]) part.reset(start);
+  for (const part of [lifecycle, lineage, clocks, random, network, queues, http, loop, modules]) part.reset(start);
   callbacks = loop.callbacks(() => modules.runMain(start.file));
 }
 
@@ -50,7 +51,7 @@ function scheduleCallback() {
 
 try {
   lifecycle.install(scheduleCallback);
-  for (const part of [clocks, random, network, queues, http, loop, guards, modules]) part.install();
+  for (const part of [clocks, random, network, queues, http, loop, guards, modules, lineage]) part.install();
   restoreGlobals = globals.save();
   callers.install();
 } catch (error) {

@@ -2,6 +2,7 @@
 'use strict';
 const { call, state } = require('./channel.cjs');
 const { binding, wrap } = require('./internals.cjs');
+const lineage = require('./lineage.cjs');
 const { attribute } = require('./queues.cjs');
 
 /** @typedef {any} Handle A native handle or request. */
@@ -25,6 +26,8 @@ class Connection {
   reading = false;
   awaitsReply = false;
   shutDown = false;
+  /** @type {number[]} The steps that input is taken to answer, because no observer links them to their tasks. */
+  unobserved = [];
 
   /**
    * @param {Handle} handle
@@ -40,7 +43,9 @@ class Connection {
 
   /** @param {Buffer} bytes */
   write(bytes) {
-    for (const { data, origin } of attribute(bytes)) {
+    for (const { data, origin, observed } of attribute(bytes)) {
+      if (!this.awaitsReply) this.unobserved = [];
+      if (!observed) this.unobserved.push(origin.step);
       this.awaitsReply = true;
       const { error } = call({ op: 'write', conn: this.id, data: data.toString('base64'), ...origin.caller() });
       if (error) return uv[`UV_${error}`];
@@ -78,7 +83,7 @@ class Connection {
     if (lengthOrError < 0) this.reading = false;
     streams.streamBaseState[streams.kReadBytesOrError] = lengthOrError;
     streams.streamBaseState[streams.kArrayBufferOffset] = 0;
-    this.handle.onread(buffer);
+    lineage.answering([...this.unobserved], () => this.handle.onread(buffer));
   }
 }
 

@@ -4,11 +4,16 @@
 'use strict';
 const { subscribe } = require('node:diagnostics_channel');
 const { Socket } = require('node:net');
-const { here, within } = require('./callers.cjs');
+const { here, isImposed, within } = require('./callers.cjs');
 const { wrap } = require('./internals.cjs');
 
 /** @typedef {ReturnType<typeof here>} Origin */
-/** @typedef {{data: Buffer, origin: Origin}} Part */
+/**
+ * @typedef {object} Part
+ * @property {Buffer} data
+ * @property {Origin} origin
+ * @property {boolean} observed Whether origin is where the command was issued, and not just where it was written.
+ */
 
 /** @type {WeakMap<object, Origin>} */
 const origins = new WeakMap();
@@ -26,8 +31,11 @@ function noteIssued(command) {
  */
 function expect(origin, chunks) {
   const data = Buffer.concat(chunks.map(chunk => Buffer.from(chunk)));
-  if (data.length > 0) expected.push({ data, origin: origin ?? here() });
+  if (data.length > 0) expected.push(origin ? { data, origin, observed: true } : writtenHere(data));
 }
+
+/** @type {(data: Buffer) => Part} */
+const writtenHere = data => ({ data, origin: here(), observed: isImposed() });
 
 /**
  * Splits the bytes of one write by their origins.
@@ -37,7 +45,7 @@ function expect(origin, chunks) {
 function* attribute(data) {
   while (data.length > 0) {
     const index = expected.findIndex(part => part.data.equals(data.subarray(0, part.data.length)));
-    const part = index < 0 ? { data, origin: here() } : expected.splice(index, 1)[0];
+    const part = index < 0 ? writtenHere(data) : expected.splice(index, 1)[0];
     yield part;
     data = data.subarray(part.data.length);
   }
@@ -133,7 +141,7 @@ function install() {
   subscribe('undici:request:create', (/** @type {any} */ { request }) => noteIssued(request));
   subscribe('undici:client:sendHeaders', (/** @type {any} */ { request, headers }) => expect(origins.get(request), [headers]));
   wrap(Socket.prototype, '_write', (write, args, socket) => {
-    if (socket.connecting) expect(here(), [args[0]]);
+    if (socket.connecting) expect(undefined, [args[0]]);
     return write(...args);
   });
 }

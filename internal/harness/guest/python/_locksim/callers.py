@@ -8,11 +8,12 @@ from _thread import _local
 from collections.abc import Iterator
 from contextlib import contextmanager
 from types import FrameType
-from typing import TypedDict
+from typing import NamedTuple, TypedDict
 
 _LIBRARIES = (os.path.dirname(os.__file__) + "/", os.path.dirname(os.path.dirname(__file__)) + "/")
 _COMPREHENSIONS = {"<listcomp>", "<setcomp>", "<dictcomp>"}
-_ids = itertools.count(2)
+_ids = itertools.count(1)
+_steps = itertools.count(1)
 
 
 class Site(TypedDict):
@@ -23,26 +24,48 @@ class Site(TypedDict):
 
 
 class Caller(TypedDict):
-    """The counterpart of guest.Caller."""
+    """The fields that say who has sent a request to the simulator."""
 
     stack: list[Site]
     thread: int
     parent: int
+    step: int
+    newSteps: list[list[int]]
 
 
-class _Flow(_local):
-    """The sequential flow that a thread is running."""
+class Actor:
+    """A thread, an asyncio task or a job of a thread pool."""
+
+    def __init__(self, parent: "Actor | None") -> None:
+        self.id = next(_ids)
+        self.parent_id = parent.id if parent else 0
+        # The latest steps that have led to where it is.
+        self.steps: list[int] = parent.steps if parent else []
+
+
+class Flow(NamedTuple):
+    """Code that runs on a stack of its own, on behalf of an actor."""
+
+    actor: Actor
+    # The stack that started it.
+    origin: list[Site]
+    # Whether it is a mere call, which its actor waits for.
+    inline: bool = False
+
+
+_main = Flow(Actor(None), [])
+
+
+class _Running(_local):
+    """What a thread is running."""
 
     def __init__(self) -> None:
-        # Its ids, and the stack that started it.
-        self.origin = Caller(stack=[], thread=1, parent=0)
+        self.flow = _main
         # The frames from here outward belong to another flow.
         self.base: FrameType | None = None
-        # Whether it merely continues the flow that started it.
-        self.inline = False
 
 
-_flow = _Flow()
+_running = _Running()
 
 
 @functools.cache
@@ -52,11 +75,11 @@ def is_user_file(file: str) -> bool:
     return not installed and not file.startswith(("<", *_LIBRARIES))
 
 
-def current() -> Caller:
-    """Return the caller. A flow without user code is attributed to what started it."""
+def _stack() -> list[Site]:
+    """Return the user's frames. A flow without any is attributed to what started it."""
     stack = []
     frame: FrameType | None = sys._getframe(1)
-    base, origin = _flow.base, _flow.origin
+    flow, base = _running.flow, _running.base
     in_comprehension = False  # Before Python 3.12, one has a frame of its own.
     while frame is not None and frame is not base:
         code = frame.f_code
@@ -64,23 +87,34 @@ def current() -> Caller:
             stack.append(Site(file=os.path.abspath(code.co_filename), line=frame.f_lineno))
         in_comprehension = code.co_name in _COMPREHENSIONS
         frame = frame.f_back
-    if _flow.inline or not stack:
-        stack += origin["stack"]
-    return Caller(stack=stack, thread=origin["thread"], parent=origin["parent"])
+    return stack + flow.origin if flow.inline or not stack else stack
 
 
-def spawn() -> Caller:
-    """Return the origin of a new flow that the current one starts."""
-    creator = current()
-    return Caller(stack=creator["stack"], thread=next(_ids), parent=creator["thread"])
+def take_step() -> Caller:
+    """Return the caller of a request, which must be sent next."""
+    actor, step = _running.flow.actor, next(_steps)
+    after, actor.steps = actor.steps, [step]
+    return Caller(
+        stack=_stack(), thread=actor.id, parent=actor.parent_id, step=step, newSteps=[after]
+    )
+
+
+def spawn() -> Flow:
+    """Return the flow of a new actor that the running one starts."""
+    return Flow(Actor(_running.flow.actor), _stack())
+
+
+def delegate() -> Flow:
+    """Return a flow in which the running actor continues."""
+    return Flow(_running.flow.actor, _stack(), inline=True)
 
 
 @contextmanager
-def running(origin: Caller, inline: bool = False) -> Iterator[None]:
+def running(flow: Flow) -> Iterator[None]:
     """Attribute the calls in a with block to a flow."""
-    outer = _flow.origin, _flow.base, _flow.inline
-    _flow.origin, _flow.base, _flow.inline = origin, sys._getframe(2), inline
+    outer = _running.flow, _running.base
+    _running.flow, _running.base = flow, sys._getframe(2)
     try:
         yield
     finally:
-        _flow.origin, _flow.base, _flow.inline = outer
+        _running.flow, _running.base = outer

@@ -35,7 +35,7 @@ _PURE_EXTENSIONS = {
 
 def unsupported(what: str) -> NoReturn:
     """End the process, and make the test inconclusive."""
-    channel.end("unsupported", text=what, **callers.current())
+    channel.end("unsupported", text=what, **callers.take_step())
 
 
 def forbid(what: str, target: object, *functions: str) -> None:

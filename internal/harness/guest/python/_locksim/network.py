@@ -98,7 +98,7 @@ class Socket:
             guards.unsupported("TLS (turn it off for the test)")
         self.wants_tls = False
         encoded = b64encode(data).decode()
-        answer = channel.call("write", conn=self.descriptor, data=encoded, **callers.current())
+        answer = channel.call("write", conn=self.descriptor, data=encoded, **callers.take_step())
         if "error" in answer:
             raise _error(answer["error"])
 

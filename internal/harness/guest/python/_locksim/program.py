@@ -26,7 +26,7 @@ _ADDRESS = re.compile(rb"(?<= at 0x)[0-9a-f]{6,}")
 def _print(data: bytes) -> int:
     # The addresses in default reprs differ from one interpreter to the next.
     text = _ADDRESS.sub(b"0", data)
-    channel.call("print", data=b64encode(text).decode(), **callers.current())
+    channel.call("print", data=b64encode(text).decode(), **callers.take_step())
     return len(data)
 
 

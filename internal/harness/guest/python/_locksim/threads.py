@@ -63,20 +63,20 @@ def _start(thread: Any) -> None:
     if thread._started.is_set():
         raise RuntimeError("threads can only be started once")
     channel.ensure_forked()  # Threads do not survive a fork.
-    origin = callers.spawn()
-    runner = scheduler.Runner(origin["thread"])
+    flow = callers.spawn()
+    runner = scheduler.Runner(flow.actor.id)
     thread._ident = thread._native_id = runner.ident
     _private._active[runner.ident] = thread
     _running.append(thread)
     scheduler.waiting.append(runner)
     thread._started.set()
-    start_new_thread(_take_turns, (runner, origin))
+    start_new_thread(_take_turns, (runner, flow))
 
 
-def _take_turns(runner: scheduler.Runner, origin: callers.Caller) -> None:
+def _take_turns(runner: scheduler.Runner, flow: callers.Flow) -> None:
     """Run a thread. It drops all objects before its last turn ends, for their finalizers."""
     runner.baton.acquire()
-    with callers.running(origin):
+    with callers.running(flow):
         contextvars.Context().run(_run, _private._active[runner.ident])
     runner.ready = ignore
     del _private._active[runner.ident]
