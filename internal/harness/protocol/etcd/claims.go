@@ -180,7 +180,9 @@ func (l *ledger) grant(r *evidence.Request, e *entry) {
 func (l *ledger) recordChanges(m *member, r *evidence.Request, t transaction, changes []change, now evidence.Moment) {
 	for _, c := range changes {
 		kv, name := c.after, l.nameOf(c.after.key)
-		r.Effects = append(r.Effects, evidence.Effect{Kind: evidence.Write, Key: name})
+		conditional := slices.ContainsFunc(t.conditions, func(c comparison) bool { return c.contains(kv.key) })
+		write := evidence.Effect{Kind: evidence.Write, Key: name, Value: kv.value, Deletes: !kv.exists(), Conditional: conditional}
+		r.Effects = append(r.Effects, write)
 		switch old := l.live(kv.key); {
 		case old == nil:
 		case !kv.exists():
@@ -190,7 +192,6 @@ func (l *ledger) recordChanges(m *member, r *evidence.Request, t transaction, ch
 		default:
 			continue // The owner has only changed the value.
 		}
-		conditional := slices.ContainsFunc(t.conditions, func(c comparison) bool { return c.contains(kv.key) })
 		if kv.exists() && (kv.lease != 0 || conditional) {
 			l.entries = append(l.entries, &entry{keyValue: kv, lock: name, put: r, conditional: conditional})
 		}

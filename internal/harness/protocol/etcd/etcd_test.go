@@ -62,3 +62,23 @@ func TestQueueSurvivesARestartAndGrantsInOrder(t *testing.T) {
 	}
 	require.Equal(t, []string{"request 2: lock 5s ended=true", "request 5: lock 1m0s ended=false"}, grants)
 }
+
+func TestWritesDescribeTheirValues(t *testing.T) {
+	log := simulate(t, "", func(p *guesttest.Process) {
+		c := dial(t, p, "n1")
+		c.call("KV/Txn", ifMissing("a")+thenPut(pair("a", "1")))
+		c.call("KV/Put", pair("a", "2"))
+		c.call("KV/DeleteRange", key("a"))
+	})
+	var writes []string
+	for _, r := range log.Requests {
+		for _, e := range r.Effects {
+			if e.Kind == evidence.Write {
+				writes = append(writes, fmt.Sprintf("%q conditional=%t deletes=%t", e.Value, e.Conditional, e.Deletes))
+			}
+		}
+	}
+	require.Equal(t, []string{
+		`"1" conditional=true deletes=false`, `"2" conditional=false deletes=false`, `"" conditional=false deletes=true`,
+	}, writes)
+}

@@ -68,7 +68,8 @@ func (k *knowledge) learnFromCommit(ch change, now evidence.Moment) {
 // writeOf describes the write of a column. Earlier holds the changes that its
 // transaction has made before.
 func (k *knowledge) writeOf(ch change, column string, earlier []change) evidence.Effect {
-	write := evidence.Effect{Kind: evidence.Write, Key: ch.key, Field: column, Basis: &evidence.Basis{}}
+	write := evidence.Effect{Kind: evidence.Write, Key: ch.key, Field: column, Basis: &evidence.Basis{},
+		Value: ch.New.text(column), Appends: ch.Old == nil, Deletes: ch.New == nil}
 	assigned, computed := ch.tokens.Assigns(column)
 	byTrigger := !assigned && ch.New != nil && ch.tokens.Has("set")
 	switch seen, known := k.views[viewKey{ch.call.Client, ch.key, column}]; {
@@ -84,6 +85,8 @@ func (k *knowledge) writeOf(ch change, column string, earlier []change) evidence
 			write.Basis = &evidence.Basis{Read: miss, Outdated: true}
 		}
 	}
+	// A condition that lets an outdated write pass has checked something else.
+	write.Conditional = ch.Old != nil && !write.Basis.Outdated && (ch.checks(column) || k.comparesAndSets(ch))
 	return write
 }
 
@@ -108,6 +111,6 @@ func (k *knowledge) comparesAndSets(ch change) bool {
 	return slices.ContainsFunc(ch.table.Columns, func(column string) bool {
 		seen, known := k.views[viewKey{ch.call.Client, ch.key, column}]
 		advances := seen.value == ch.Old.text(column) && seen.value != ch.New.text(column)
-		return known && advances && ch.tokens.Checks(column) && !slices.Contains(ch.table.Key, column)
+		return known && advances && ch.checks(column)
 	})
 }

@@ -170,6 +170,27 @@ func (s *server) grantedElsewhere(c *call) *evidence.Claim {
 	return nil
 }
 
+// heldAfterUnlock returns the advisory lock that a session's call has unlocked
+// without giving it up, or nil. The server does not show how often a lock is held.
+func (s *server) heldAfterUnlock(x *session) *evidence.Claim {
+	c := x.current
+	unlocked := c.tokens.Has("pg_advisory_unlock", "pg_advisory_unlock_shared") && !c.Failed && !c.notOwner
+	if !unlocked || c.Has(evidence.Remove) {
+		return nil
+	}
+	named := s.namedAdvisoryLocks(c)
+	var held []*evidence.Claim
+	for _, lock := range x.locks {
+		if key := lock.claim.Key; slices.Contains(named, key) || len(named) == 0 && strings.HasPrefix(key, advisoryPrefix) {
+			held = append(held, lock.claim)
+		}
+	}
+	if len(held) != 1 {
+		return nil
+	}
+	return held[0]
+}
+
 // namedAdvisoryLocks returns the locks that the same statement has been granted
 // before, or one that calls an advisory lock function with the same arguments.
 func (s *server) namedAdvisoryLocks(c *call) (keys []string) {

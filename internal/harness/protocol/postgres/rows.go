@@ -102,6 +102,11 @@ func (ch change) sets(column string) bool {
 	return (assigned || hidden) && !slices.Contains(ch.table.Key, column)
 }
 
+// checks reports whether a change depends on the value of a column, other than to find its row.
+func (ch change) checks(column string) bool {
+	return ch.tokens.Checks(column) && !slices.Contains(ch.table.Key, column)
+}
+
 // noteReads records what a finished call has shown its client.
 func (s *server) noteReads(c *call) {
 	s.known.learnFromReads(c)

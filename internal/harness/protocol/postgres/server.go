@@ -223,6 +223,7 @@ func (s *server) complete(x *session) {
 	if !c.rejected {
 		s.noteReads(c)
 		s.noteLockAttempt(c)
+		c.StillHeld = s.heldAfterUnlock(x)
 	}
 	x.current, c.Reply = nil, cmp.Or(c.Reply, "OK")
 	c.client.Executed(c.Request)
