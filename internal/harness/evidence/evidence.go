@@ -317,6 +317,8 @@ type Hold struct {
 	Permits int
 	// Thread is the goroutine, thread or task that acquired the lock, or 0.
 	Thread uint64
+	// Acquirers holds the callers of the markers and requests that acquired the lock.
+	Acquirers []guest.Caller
 
 	// Acquired is the marker that started the hold. It is nil if the hold was
 	// inferred from the requests.

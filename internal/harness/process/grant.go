@@ -73,6 +73,22 @@ func (t *tracker) claimsFor(u *use) []*evidence.Claim {
 	return claims
 }
 
+// holderOf returns the oldest active use that has a claim, or nil.
+func (t *tracker) holderOf(c *evidence.Claim) *use {
+	if i := slices.IndexFunc(t.active, func(u *use) bool { return slices.Contains(u.Claims, c) }); i >= 0 {
+		return t.active[i]
+	}
+	return nil
+}
+
+// isLateVote reports whether a claim is a slow server's vote for a hold that has begun without it.
+func (u *use) isLateVote(c *evidence.Claim) bool {
+	if !c.Request.Sent.Before(u.From) || c.Request.Caller.Thread != u.Thread || len(u.Claims) == 0 || !siblings(u.Claims[0], c) {
+		return false
+	}
+	return u.sent(c.Request) || !slices.ContainsFunc(u.Claims, func(own *evidence.Claim) bool { return slotOf(own) == slotOf(c) })
+}
+
 // supports reports whether a claim can be the grant of an attempt.
 func (t *tracker) supports(c *evidence.Claim, u *use) bool {
 	switch {
@@ -90,9 +106,9 @@ func (t *tracker) supports(c *evidence.Claim, u *use) bool {
 		if r.Service != c.Request.Service || !slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool { return e.Key == c.Key }) {
 			continue
 		}
-		// A later try of the same thread has found the claim gone.
-		if r != c.Request && r.Shape == c.Request.Shape && r.Caller.Thread == c.Request.Caller.Thread && r.Received.Happened() && c.Ended.Before(r.Executed) {
-			return false
+		retries := r != c.Request && r.Shape == c.Request.Shape && t.log.Continues(r, c.Request)
+		if retries && r.Received.Happened() && c.Ended.Before(r.Executed) {
+			return false // Its actor has found the claim gone.
 		}
 		touched = true
 	}
@@ -102,16 +118,15 @@ func (t *tracker) supports(c *evidence.Claim, u *use) bool {
 // likeness scores how much a claim looks like the grant of an attempt. Each
 // trait outweighs all that follow it.
 func (t *tracker) likeness(c *evidence.Claim, u *use) (score int) {
-	taken := slices.ContainsFunc(t.active, func(other *use) bool { return slices.Contains(other.Claims, c) })
 	for _, trait := range []bool{
 		t.isLockKey(c.Key),
 		c.TTL > 0 || c.Conditional,
 		strings.Contains(c.Key, u.Lock),
-		c.Request.Caller.Thread == u.Thread,
+		u.sent(c.Request),
 		c.Conditional,
 		!c.Counter,
 		c.TTL > 0,
-		!taken,
+		t.holderOf(c) == nil,
 	} {
 		if score *= 2; trait {
 			score++

@@ -5,17 +5,21 @@ import (
 
 	"locksim/history"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
 )
 
 // Without markers, each lock key is a lock. An attempt begins with a request
 // for the key, a hold begins with the reply that grants it, and the hold ends
 // when the program removes its claim or tries to acquire the lock again.
+// The tasks of an event loop share one attempt, because the requests of a single
+// acquire may come from several of them.
 
 func (t *tracker) inferAttempt(r *evidence.Request) {
 	for _, key := range r.Keys {
 		if !t.program.Lock.Match(key) {
 			continue
 		}
+		t.resumeAfterExpiry(key, r)
 		holder := t.nearest(r.Caller, func(u *use) bool { return u.Lock == key && u.holding() })
 		attempt := t.nearest(r.Caller, func(u *use) bool { return u.Lock == key && !u.holding() })
 		if holder != nil && holder.Traits().LibraryRenews {
@@ -25,16 +29,31 @@ func (t *tracker) inferAttempt(r *evidence.Request) {
 			holder.LastActive = t.now() // It renews, checks or releases.
 			continue
 		}
-		if holder != nil && holder.Thread == r.Caller.Thread && !t.interleaved {
-			if holder.LiveAt(t.now()) {
-				continue
-			}
-			t.end(holder)
-			holder.witness.Abandon(t.p, key, history.DoubtAbort)
+		if holder != nil && holder.Includes(r.Caller) && holder.LiveAt(t.now()) {
+			continue // A nested acquire is part of the hold.
+		}
+		if holder != nil && holder.Thread == r.Caller.Thread {
+			t.acquiresAgain(holder, r)
 		}
 		known := t.acquireShapes[r.Shape] || len(t.acquireShapes) == 0
 		if known && (attempt == nil || attempt.Thread != r.Caller.Thread) {
 			t.beginAttempt(key, r.Caller)
+		}
+	}
+}
+
+// acquiresAgain handles an acquire on the thread or event loop of a hold that it is not nested in.
+func (t *tracker) acquiresAgain(u *use, r *evidence.Request) {
+	switch {
+	case u.isActor(r.Caller):
+		t.end(u)
+		u.witness.Abandon(t.p, u.Lock, history.DoubtAbort)
+	case u.LiveAt(t.now()):
+		u.contested = true
+	default:
+		// Jobs that never met are taken to run in turn, until the older one shows otherwise.
+		if u.superseded = true; !u.contested {
+			u.witness.Abandon(t.p, u.Lock, history.DoubtAbort)
 		}
 	}
 }
@@ -60,13 +79,13 @@ func (t *tracker) inferHold(r *evidence.Request) {
 		u := t.nearest(r.Caller, func(u *use) bool { return u.Lock == key && !u.holding() })
 		// A hold may end while the request waits.
 		unheld := r.Hold == nil || r.Hold.Done.Before(r.Executed)
-		mayAcquire := unheld || t.interleaved || r.Hold.Traits().LibraryRenews
+		mayAcquire := unheld || !r.Hold.Includes(r.Caller) || r.Hold.Traits().LibraryRenews
 		if u == nil && mayAcquire && r.Has(evidence.Grant) { // It has another way to acquire.
 			u = t.beginAttempt(key, r.Caller)
 			u.since, u.Attempted = r.Number-1, r.Sent
 		}
-		if u != nil && t.interleaved { // The attempt stands for all that are under way.
-			u.since = min(u.since, r.Number-1)
+		if u != nil && u.Thread == 0 && r.Has(evidence.Grant) { // It stands for the task that has won.
+			u.since, u.Acquirers = min(u.since, r.Number-1), []guest.Caller{r.Caller}
 		}
 		if u != nil && r.Number > u.since {
 			t.settleAttempt(u)
@@ -77,8 +96,7 @@ func (t *tracker) inferHold(r *evidence.Request) {
 // settleAttempt ends an attempt if the replies so far decide it.
 func (t *tracker) settleAttempt(u *use) {
 	claims := slices.DeleteFunc(t.claimsFor(u), func(c *evidence.Claim) bool {
-		held := slices.ContainsFunc(t.active, func(other *use) bool { return slices.Contains(other.Claims, c) })
-		return held || c.Counter && c.Joined // Only the first increment wins.
+		return t.holderOf(c) != nil || c.Counter && c.Joined // Only the first increment wins.
 	})
 	switch {
 	case t.hasQuorum(claims):
@@ -88,6 +106,7 @@ func (t *tracker) settleAttempt(u *use) {
 				t.acquireShapes[r.Shape] = true
 			}
 		}
+		delete(t.released, u.Lock)
 		t.beginHold(u, claims)
 	case len(claims) == 0 && len(t.acquireShapes) > 0 && !t.unanswered(u):
 		t.failAttempt(u, "held by another client")
@@ -103,8 +122,9 @@ func (t *tracker) inferRelease(r *evidence.Request) {
 			return c.Request.Service == r.Service && c.LiveAt(r.Executed) // A re-entrant holder has several.
 		})
 		foreign := slices.ContainsFunc(r.Effects, removes) && !u.LiveAt(r.Executed.Next())
-		if u.holding() && (r.Hold == u.Hold || own && (r.Hold == nil || t.interleaved)) && (own || foreign) {
-			u.To = r.Sent
+		otherHolder := r.Hold != nil && r.Hold != u.Hold && r.Hold.Includes(r.Caller)
+		if u.holding() && (own && !otherHolder || foreign && r.Hold == u.Hold) {
+			u.To, t.released[u.Lock] = r.Sent, u
 			t.end(u)
 			u.witness.Abandon(t.p, u.Lock, history.DoubtRelease)
 		}

@@ -21,22 +21,15 @@ func (t *tracker) marker(m marker.Marker, from guest.Caller) {
 		matches := func(u *use) bool {
 			return u.phase == phase && u.Lock == m.Lock && (m.ID == "" || u.id == "" || u.id == m.ID)
 		}
-		if oldest := slices.IndexFunc(t.active, matches); t.interleaved && oldest >= 0 {
-			return t.active[oldest]
-		}
 		return t.nearest(from, matches)
 	}
 	switch m.Verb {
 	case marker.Acquire, marker.Acquired:
-		if u := in(evidence.Releasing); u != nil && u.Thread == from.Thread && !t.interleaved {
+		if u := in(evidence.Releasing); u != nil && t.endsRelease(from, u) {
 			t.endRelease(u, nil)
 		}
 		u := in(evidence.Acquiring)
-		t.interleaved = t.interleaved || from.Thread == 0 && m.Verb == marker.Acquire &&
-			slices.ContainsFunc(t.active, func(other *use) bool {
-				return other.Lock == m.Lock && (other.phase == evidence.Acquiring || !other.holding() && t.unanswered(other))
-			})
-		if u == nil || m.Verb == marker.Acquire && (u.Thread != from.Thread || t.interleaved) {
+		if u == nil || m.Verb == marker.Acquire && !u.isActor(from) {
 			u = t.beginAttempt(m.Lock, from)
 			if m.Verb == marker.Acquired && t.idleSince < len(t.requests) {
 				u.since, u.Attempted = t.idleSince, t.requests[t.idleSince].Sent
@@ -58,6 +51,13 @@ func (t *tracker) marker(m marker.Marker, from guest.Caller) {
 	}
 }
 
+// endsRelease reports whether a new acquire shows that a release is over, although
+// no marker has said so. An event loop's next job need not descend from its last.
+func (t *tracker) endsRelease(from guest.Caller, u *use) bool {
+	answered := len(t.requests) > u.since && !t.unanswered(u)
+	return u.isActor(from) || u.Thread == from.Thread && answered
+}
+
 // describe takes the optional fields of a marker.
 func (u *use) describe(m marker.Marker) {
 	u.id, u.statedTTL = cmp.Or(m.ID, u.id), cmp.Or(m.TTL, u.statedTTL)
@@ -71,9 +71,9 @@ func (t *tracker) acquired(u *use, line *evidence.Marker, outer *use) {
 		t.failAttempt(u, line.Err)
 		return
 	}
-	u.Acquired = line
+	u.Acquired, u.Acquirers = line, append(u.Acquirers, line.Caller)
 	claims := t.claimsFor(u)
-	if outer != nil && (outer.Thread == u.Thread || outer.Thread == line.Caller.Parent || u.id != "" && outer.id == u.id) {
+	if outer != nil && (u.NestedIn(outer.Hold) || u.id != "" && outer.id == u.id) {
 		askedServer := slices.ContainsFunc(t.requests[u.since:], outer.Concerns)
 		sameKey := len(claims) > 0 && outer.Covers(claims[0].Key)
 		if outer.Shared == u.Shared && (sameKey && outer.LiveAt(claims[0].Refresh.Executed.Next()) || !askedServer && len(claims) == 0) {

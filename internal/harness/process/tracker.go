@@ -34,8 +34,9 @@ type tracker struct {
 	confirmed map[*evidence.Claim]lease
 	// acquireShapes holds the shapes of the requests that an unmarked program acquires with.
 	acquireShapes map[string]bool
-	// interleaved means that several jobs without thread IDs use one lock.
-	interleaved bool
+	// released holds the last hold of each lock that an unmarked program seems
+	// to have released, until it acquires that lock again.
+	released map[string]*use
 }
 
 // use is one attempt to acquire a lock, and the hold that follows if it succeeds.
@@ -58,36 +59,24 @@ type use struct {
 	promisedUntil time.Duration
 	// refused holds the slots that have told the program that its claim is gone.
 	refused map[slot]bool
+	// contested means that another job of the process has asked for the lock while the claims were live.
+	contested bool
+	// superseded means that another job has asked for it after that. Only the
+	// holder's own lineage still works under the hold.
+	superseded bool
 }
 
 func newTracker(h *host, witness *trial.Witness) tracker {
 	return tracker{host: h, witness: witness, keys: sim.PerRun[lockKeys](h.p.World()),
-		confirmed: map[*evidence.Claim]lease{}, acquireShapes: map[string]bool{}}
+		confirmed: map[*evidence.Claim]lease{}, acquireShapes: map[string]bool{}, released: map[string]*use{}}
 }
 
-// nearest returns the matching use that most likely belongs to a caller: the
-// newest of its thread, else of its parent, else of any thread. It may be nil.
-func (t *tracker) nearest(from guest.Caller, matches func(*use) bool) *use {
-	var ofParent, ofAny *use
-	for _, u := range slices.Backward(t.active) {
-		switch {
-		case !matches(u):
-		case u.Thread == from.Thread:
-			return u
-		case u.Thread == from.Parent:
-			ofParent = cmp.Or(ofParent, u)
-		default:
-			ofAny = cmp.Or(ofAny, u)
-		}
-	}
-	return cmp.Or(ofParent, ofAny)
-}
-
-func (u *use) holding() bool { return u.phase == evidence.Holding }
+func (u *use) acquiring() bool { return u.phase == evidence.Acquiring }
+func (u *use) holding() bool   { return u.phase == evidence.Holding }
 
 func (t *tracker) beginAttempt(lock string, from guest.Caller) *use {
 	u := &use{
-		Hold:    &evidence.Hold{Client: t.Name(), Lock: lock, Thread: from.Thread, Attempted: t.now()},
+		Hold:    &evidence.Hold{Client: t.Name(), Lock: lock, Thread: from.Thread, Acquirers: []guest.Caller{from}, Attempted: t.now()},
 		witness: t.witness.Fork(), phase: evidence.Acquiring, since: len(t.requests), refused: map[slot]bool{},
 	}
 	u.recorded = u.Attempted
@@ -121,6 +110,11 @@ func (t *tracker) failAttempt(u *use, reason string) {
 func (t *tracker) beginHold(u *use, claims []*evidence.Claim) {
 	u.phase, u.From, u.Claims, u.Granted = evidence.Holding, t.now(), claims, t.hasQuorum(claims)
 	u.LastActive = u.From
+	for _, c := range claims {
+		if t.holderOf(c) == u {
+			u.Acquirers = append(u.Acquirers, c.Request.Caller)
+		}
+	}
 	t.log.Holds = append(t.log.Holds, u.Hold)
 	grant, err := t.promise(u, claims), error(nil)
 	if u.Granted {
@@ -140,7 +134,6 @@ func (t *tracker) beginHold(u *use, claims []*evidence.Claim) {
 
 func (t *tracker) sending(r *evidence.Request) {
 	if t.program.Unmarked {
-		t.noteInterleaving(r)
 		t.inferAttempt(r)
 	}
 	t.requests, t.sentAt = append(t.requests, r), append(t.sentAt, t.p.Machine().Read(clock.Monotonic))
@@ -159,6 +152,9 @@ func (t *tracker) sending(r *evidence.Request) {
 
 // executed runs on the server's side, so it must not pass any step of the process.
 func (t *tracker) executed(r *evidence.Request) {
+	if t.program.Unmarked {
+		t.resumeAfterRewrite(r)
+	}
 	for _, e := range r.Effects {
 		if e.Kind != evidence.Grant {
 			continue
@@ -169,14 +165,14 @@ func (t *tracker) executed(r *evidence.Request) {
 			if t.program.Unmarked && u.Traits().LibraryRenews {
 				continue // The grant begins a new hold.
 			}
-			late := r.Sent.Before(u.From) && r.Caller.Thread == u.Thread && len(u.Claims) > 0 && siblings(u.Claims[0], e.Claim)
-			if u.holding() && (late || u.Covers(e.Key) && r.Hold == u.Hold && r.Phase == evidence.Holding && !t.mayBeAnotherJob(u, r)) {
+			if u.holding() && (u.isLateVote(e.Claim) || u.Covers(e.Key) && sentAsHolder(r, u.Hold)) {
 				u.Claims = append(u.Claims, e.Claim)
 			}
 		}
 	}
+	t.exchangeClaims(r)
 	for _, u := range t.active {
-		if u.holding() && u.Affected(r, evidence.Renew) {
+		if u.holding() && u.Affected(r, evidence.Renew) && !isRivalAcquire(r, u.Hold) {
 			u.LastActive = r.Sent
 		}
 	}
@@ -196,7 +192,7 @@ func (t *tracker) received(r *evidence.Request) {
 		case !u.holding() || !u.Granted:
 		case u.Affected(r, evidence.Renew) || u.Affected(r, evidence.Grant):
 			t.renewed(u, r)
-		case r.Hold == u.Hold && r.Phase == evidence.Holding && !t.mayBeAnotherJob(u, r):
+		case sentAsHolder(r, u.Hold):
 			t.noteRefusal(u, r)
 		}
 	}

@@ -144,8 +144,7 @@ func (run *Run) Overlaps() []Overlap {
 		}
 		var rivals []*evidence.Hold
 		for j, earlier := range run.Holds[:i] {
-			nested := earlier.Client == later.Client && earlier.Thread == later.Thread
-			if earlier.Lock == later.Lock && until[j] > later.From.At && !nested && !(earlier.Shared && later.Shared) {
+			if earlier.Lock == later.Lock && until[j] > later.From.At && !later.NestedIn(earlier) && !(earlier.Shared && later.Shared) {
 				rivals = append(rivals, earlier)
 			}
 		}

@@ -1,0 +1,104 @@
+package process
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/base/resp"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/rules"
+	"locksim/internal/testing/guesttest"
+	"locksim/trial"
+)
+
+// tasks is like scripted, but each line begins with the name of the task that runs it.
+// Task "a1" is started by "a". Only with threads do the tasks have IDs.
+func tasks(threads bool, lines ...string) guesttest.Program {
+	return func(p *guesttest.Process) {
+		var lineage guest.Lineage
+		latest := map[string]guest.Caller{}
+		conn := p.Dial("localhost:6379")
+		for _, line := range lines {
+			name, line, _ := strings.Cut(line, " ")
+			from, started := latest[name]
+			if !started {
+				from.Step = latest[name[:len(name)-1]].Step
+			}
+			if !started && threads {
+				from.Thread = uint64(len(latest) + 1)
+			}
+			from.Step = lineage.Add(from.Step)
+			latest[name] = from
+			if strings.HasPrefix(line, "lock:") {
+				p.Print([]byte(line+"\n"), from)
+				continue
+			}
+			if conn.Write([]byte(resp.Strings(strings.Fields(line)...)), from) != nil {
+				p.Exit(guest.Exit{Code: 1})
+			}
+			p.Sleep(500 * time.Millisecond)
+			if _, err := conn.Read(make([]byte, 512)); err != nil {
+				p.Exit(guest.Exit{Code: 1})
+			}
+		}
+	}
+}
+
+// evidenceOf runs c1, and c2 from 3 s if there are two clients. The lock is "doc".
+func evidenceOf(t *testing.T, program guesttest.Program, clients int, unmarked bool) *rules.Run {
+	x := Program{Path: "job", Runtime: program, Options: Options{Lock: evidence.Patterns{"doc"}, Unmarked: unmarked}}
+	spec := specOf(program, clients, "")
+	spec.Cast.Programs[0] = x
+	for _, client := range spec.Cast.Clients {
+		client.Script[len(client.Script)-1].Object = x.Name()
+	}
+	runner := trial.NewRunner()
+	t.Cleanup(runner.Close)
+	result, err := runner.Run(&spec)
+	require.NoError(t, err)
+	return rules.NewRun(Evidence(runner.World()), result.History, &rules.Baseline{})
+}
+
+func TestJobsOfOneProcessAreRivalsUnlessNested(t *testing.T) {
+	t.Parallel()
+	enter := func(task string) string {
+		return strings.ReplaceAll("T lock: acquire doc|T HINCRBY doc host 1|T lock: acquired doc|T PING|", "T ", task+" ")
+	}
+	leave := func(task string) string {
+		return strings.ReplaceAll("T lock: release doc|T HINCRBY doc host -1|T lock: released doc|", "T ", task+" ")
+	}
+	for name, c := range map[string]struct {
+		script          string
+		holds, overlaps int
+	}{
+		"siblings":            {enter("a") + enter("b") + leave("a") + leave("b"), 2, 1},
+		"siblings, nested":    {enter("a") + enter("b") + enter("a") + leave("a") + leave("a") + leave("b"), 2, 1},
+		"siblings in turn":    {enter("a") + leave("a") + enter("b") + leave("b"), 2, 0},
+		"same task":           {enter("a") + enter("a") + leave("a") + leave("a"), 1, 0},
+		"grandchild":          {enter("a") + "a1 PING|" + enter("a11") + leave("a11") + leave("a"), 1, 0},
+		"child of an earlier": {"a PING|a1 PING|" + enter("a") + enter("a1") + leave("a") + leave("a1"), 2, 1},
+	} {
+		for _, mode := range []string{"threads", "event loop", "unmarked threads", "unmarked event loop"} {
+			program := tasks(strings.HasSuffix(mode, "threads"), strings.Split(strings.TrimSuffix(c.script, "|"), "|")...)
+			run := evidenceOf(t, program, 1, strings.HasPrefix(mode, "unmarked"))
+			require.Len(t, run.Holds, c.holds, "%s, %s", name, mode)
+			require.Equal(t, c.overlaps, len(run.Overlaps()), "%s, %s", name, mode)
+			for _, h := range run.Holds {
+				require.True(t, h.To.Happened(), "%s, %s: a hold was not released", name, mode)
+			}
+		}
+	}
+}
+
+func TestExpiredHoldKeepsOnlyItsOwnWrites(t *testing.T) {
+	t.Parallel()
+	const acquire = " SET doc mine NX PX "
+	run := evidenceOf(t, tasks(false, "a"+acquire+"700", "a PING", "b"+acquire+"9000", "a SET n 1", "b DEL doc", "b SET n 2"), 1, true)
+	require.Len(t, run.Holds, 2)
+	require.Same(t, run.Holds[0], run.Requests[3].Hold)
+	require.Nil(t, run.Requests[5].Hold)
+}
