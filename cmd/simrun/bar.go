@@ -2,6 +2,7 @@ package main
 
 import (
 	"io"
+	"sync"
 	"time"
 
 	"github.com/schollz/progressbar/v3"
@@ -11,15 +12,24 @@ import (
 type bar struct {
 	w     io.Writer // nil: not a terminal
 	total int
-	from  time.Time // when it is first shown
+	began time.Time
+
+	mu    sync.Mutex
+	done  int
 	drawn *progressbar.ProgressBar
+	// next is the timer of the next frame, or nil if the bar is not animated.
+	next *time.Timer
 }
 
-// patience is how long the bar stays silent.
-const patience = time.Second
+const (
+	// patience is how long the bar stays silent.
+	patience = time.Second
+	// frameTime is the interval at which an animated bar is drawn.
+	frameTime = 250 * time.Millisecond
+)
 
 func newBar(w io.Writer, total int) *bar {
-	b := &bar{total: total, from: time.Now().Add(patience)}
+	b := &bar{total: total, began: time.Now()}
 	if _, ok := terminal(w); ok && total > 1 {
 		b.w = w
 	}
@@ -28,7 +38,36 @@ func newBar(w io.Writer, total int) *bar {
 
 // show tells the bar how many runs are done.
 func (b *bar) show(done int) {
-	if b.w == nil || b.drawn == nil && time.Now().Before(b.from) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.done = done
+	b.draw()
+}
+
+// animate adds the elapsed time to the bar and keeps it moving, also while no
+// run finishes. The caller must call clear.
+func (b *bar) animate() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.w != nil {
+		b.next = time.AfterFunc(frameTime, b.drawFrame)
+	}
+}
+
+func (b *bar) drawFrame() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.next == nil { // It was cleared while this call waited.
+		return
+	}
+	if b.draw(); b.drawn != nil {
+		b.drawn.Describe(time.Since(b.began).Truncate(time.Second).String())
+	}
+	b.next.Reset(frameTime)
+}
+
+func (b *bar) draw() {
+	if b.w == nil || time.Since(b.began) < patience {
 		return
 	}
 	if b.drawn == nil {
@@ -39,11 +78,17 @@ func (b *bar) show(done int) {
 			progressbar.OptionThrottle(100*time.Millisecond),
 			progressbar.OptionClearOnFinish())
 	}
-	b.drawn.Set(done) // its error is one of a terminal that is gone
+	b.drawn.Set(b.done) // its error is one of a terminal that is gone
 }
 
 // clear takes the bar away.
 func (b *bar) clear() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.next != nil {
+		b.next.Stop()
+		b.next = nil
+	}
 	if b.drawn != nil {
 		b.drawn.Clear()
 	}
