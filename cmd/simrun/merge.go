@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -26,8 +27,8 @@ func (a *app) merge() *cobra.Command {
 				return usage("%v", err)
 			case shards[0].Test != nil:
 				return a.mergeTest(c.Context(), shards, output)
-			case output.junit != "" || len(output.allow) > 0:
-				return usage("--junit and --allow: want the shards of simrun test")
+			case output.junit != "" || len(output.allow) > 0 || output.require != "":
+				return usage("--junit, --allow and --require: want the shards of simrun test")
 			}
 			return a.mergeSearch(c.Context(), shards, output, folders[0])
 		},
@@ -65,6 +66,7 @@ func (a *app) mergeTest(ctx context.Context, shards shardfile.Set, output testOu
 		return usage("shard %s has the arguments %q: want those of simrun test", first.Part, first.Test.Arguments)
 	}
 	t.testOutput, t.allow = output, slices.Concat(output.allow, first.Test.Allow)
+	t.require = cmp.Or(t.require, first.Test.Require)
 	if err := t.testOutput.validate(); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -31,6 +32,7 @@ type programTest struct {
 	command  *cobra.Command
 	servers  serverFlags
 	running  process.Options
+	once     []string
 	envFiles []string
 	search   explore.Options
 	out      string
@@ -64,11 +66,16 @@ func (a *app) newProgramTest() *programTest {
 	f.StringArrayVar(&t.envFiles, "env-file", nil, "read environment variables from a dotenv `FILE`")
 	f.StringArrayVar((*[]string)(&t.running.Lock), "lock", nil, "the lock is the keys that match `PATTERN`, such as 'lock:*'; may be repeated")
 	f.StringArrayVar((*[]string)(&t.running.Data), "data", nil, "judge only writes to the keys or URLs that match `PATTERN`; may be repeated")
+	f.StringArrayVar((*[]string)(&t.running.Ignored), "ignore-data", nil,
+		"exempt the keys, rows or URLs that match `PATTERN` from every check; may be repeated")
+	f.StringArrayVar(&t.once, "once", nil, "the HTTP writes, inserts and pushes that match `PATTERN` must not repeat without a fault; may be repeated")
 	f.IntVar(&t.search.Clients, "clients", 2, "run `N` copies of the program")
 	t.servers.flags(f)
 	f.StringVar((*string)(&t.search.Profile), "profile", string(experiment.Anything),
 		"inject only the faults of `PROFILE`, one of "+experiment.ProfileNames())
 	f.IntVar(&t.search.Together, "together", 1, "combine up to `N` faults everywhere; 2 takes minutes")
+	f.IntVar(&t.search.Budget, "budget", 0,
+		fmt.Sprintf("stop after about `N` runs, or fewer long ones (default %d; no limit with --together)", explore.DefaultBudget))
 	f.Var(&t.search.Shard, "shard", "run shard I of N, to split the test across machines")
 	f.StringVar(&t.out, "out", "", "with --shard: write the shard's results to `FOLDER`, for simrun merge")
 	f.StringVar(&t.show, "show", "", "replay the run behind a `RULE`, or behind a row of the table by its number")
@@ -83,6 +90,10 @@ func (t *programTest) validate() error {
 		return usage("--clients %d: want 2 to %d", t.search.Clients, explore.MaxClients)
 	case t.search.Together < 1 || t.search.Together > 3:
 		return usage("--together %d: want 1 to 3", t.search.Together)
+	case f.Changed("budget") && (t.search.Budget < 1 || t.search.Budget > explore.MaxBudget):
+		return usage("--budget %d: want 1 to %d runs", t.search.Budget, explore.MaxBudget)
+	case slices.Contains(t.once, "") || slices.Contains(t.running.Ignored, ""):
+		return usage("--once and --ignore-data: want a pattern, such as 'mail.internal/*' or '*'")
 	case t.search.Shard.IsWhole() != (t.out == ""):
 		return usage("--shard and --out: want both, such as --shard 1/16 --out parts")
 	case !t.search.Shard.IsWhole() && (t.show != "" || t.junit != ""):
@@ -144,6 +155,7 @@ func (t *programTest) target(ctx context.Context) (deployment harness.Deployment
 	}
 	program.Options = options
 	target = deployment.Target(program)
+	target.Once = t.once
 	if _, single := deployment.System.(redis.SetNX); single {
 		target.FailoverHint = " (use --replicas 1)"
 	}
@@ -165,6 +177,7 @@ func (t *programTest) run(ctx context.Context) error {
 		t.search.Mitigations = deployment.Mitigations()
 	}
 	bar := newBar(t.err, 100)
+	bar.animate()
 	t.search.Progress = func(done, planned int) {
 		bar.show(99 * done / planned) // More experiments may be planned after these.
 	}
@@ -183,11 +196,12 @@ func (t *programTest) run(ctx context.Context) error {
 
 func (t *programTest) writeShard(report *explore.Report) error {
 	tested := shardfile.Search{File: t.path(), Profile: string(t.search.Profile), Together: t.search.Together, Part: t.search.Shard}
-	return t.saveShard(t.out, shardfile.FromTest(tested, shardfile.Test{Arguments: t.arguments(), Allow: t.allow, Report: report}), t.format)
+	test := shardfile.Test{Arguments: t.arguments(), Allow: t.allow, Require: t.require, Report: report}
+	return t.saveShard(t.out, shardfile.FromTest(tested, test), t.format)
 }
 
 // outputFlags do not change what a test finds.
-var outputFlags = []string{"html", "svg", "porcupine", "junit", "format", "show", "save", "shard", "out", "allow"}
+var outputFlags = []string{"html", "svg", "porcupine", "junit", "format", "show", "save", "shard", "out", "allow", "require"}
 
 // arguments returns the words after "simrun test" that repeat the test, with extra flags.
 func (t *programTest) arguments(extra ...string) []string {

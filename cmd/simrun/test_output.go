@@ -23,6 +23,7 @@ import (
 // testOutput says how simrun test and simrun merge present a result.
 type testOutput struct {
 	allow      []string
+	require    string
 	format     format
 	junit      string
 	show, save string
@@ -32,12 +33,18 @@ type testOutput struct {
 func (o *testOutput) flags(f *pflag.FlagSet) {
 	o.format = text
 	f.StringSliceVar(&o.allow, "allow", nil, "accept the findings of `RULE`; may be repeated")
+	f.StringVar(&o.require, "require", "", "with `data-safe`: also fail unless the data is safe under every fault")
 	f.Var(&o.format, "format", "text or json")
 	f.StringVar(&o.junit, "junit", "", "write the result as JUnit XML to `FILE`")
 	o.pictures.flags(f)
 }
 
+const dataSafe = "data-safe"
+
 func (o *testOutput) validate() error {
+	if o.require != "" && o.require != dataSafe {
+		return usage("--require %s: want %s", o.require, dataSafe)
+	}
 	for _, rule := range o.allow {
 		if _, err := rules.Index(rule); err != nil {
 			return usage("--allow: %v", err)
@@ -48,9 +55,10 @@ func (o *testOutput) validate() error {
 
 // present writes all outputs, and returns the exit code for the result.
 func (t *programTest) present(ctx context.Context, found *explore.Report) error {
-	result := testreport.New(found, testreport.Options{Program: t.path(), Allow: t.allow, Replay: func(id string) string {
-		return "simrun test " + escape.Command(t.arguments("--show", id)...)
-	}})
+	result := testreport.New(found, testreport.Options{
+		Program: t.path(), Allow: t.allow, RequireDataSafe: t.require == dataSafe,
+		Replay: func(id string) string { return "simrun test " + escape.Command(t.arguments("--show", id)...) },
+	})
 	if t.save != "" && len(result.Examples) == 0 {
 		t.warn("%s is not written: the test found no run to save", t.save)
 	}

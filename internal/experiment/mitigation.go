@@ -9,14 +9,18 @@ import (
 )
 
 // Harm is what went wrong in some runs. Shard files store it as JSON.
-type Harm struct{ TwoHolders, Damaged bool }
+type Harm struct {
+	TwoHolders, Damaged bool
+	// Repeated means that an effect happened twice that the user has declared to happen at most once.
+	Repeated bool `json:",omitempty"`
+}
 
 // Any reports whether anything did.
-func (h Harm) Any() bool { return h.TwoHolders || h.Damaged }
+func (h Harm) Any() bool { return h.TwoHolders || h.Damaged || h.Repeated }
 
 // Or returns the harm of both sets of runs.
 func (h Harm) Or(other Harm) Harm {
-	return Harm{h.TwoHolders || other.TwoHolders, h.Damaged || other.Damaged}
+	return Harm{h.TwoHolders || other.TwoHolders, h.Damaged || other.Damaged, h.Repeated || other.Repeated}
 }
 
 // Effect is what a mitigation does about one fault.

@@ -55,7 +55,9 @@ type Find struct {
 type Test struct {
 	// Arguments repeat the test, and Allow holds its --allow flags.
 	Arguments, Allow []string
-	Report           *explore.Report
+	// Require is the value of its --require flag.
+	Require string `json:",omitempty"`
+	Report  *explore.Report
 }
 
 // Slices returns the slices of a search.Deal that belong to a shard.
@@ -89,6 +91,10 @@ func FromTest(s Search, test Test) *File {
 			stack[j].File = testreport.Relative(stack[j].File)
 		}
 		report.Findings[i].Stack = stack
+		if related := report.Findings[i].Related; related != nil {
+			report.Findings[i].Related = new(*related)
+			report.Findings[i].Related.File = testreport.Relative(related.File)
+		}
 	}
 	test.Report = &report
 	// The observed requests stand for the program, whose build depends on its folder.

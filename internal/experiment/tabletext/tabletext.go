@@ -13,18 +13,36 @@ import (
 // Gutter separates the columns of a table.
 const Gutter = "  "
 
+// Column is an additional column of outcomes, with a cell for each row.
+type Column struct {
+	Heading string
+	Cells   []string
+}
+
 // Faults writes the rows of a table in at most width columns.
-func Faults(p *tell.Page, t *experiment.Table, width int) {
+func Faults(p *tell.Page, t *experiment.Table, width int, extra ...Column) {
 	const numberWidth, outcomeWidth = 2, len("Two holders")
-	textWidth := max(20, min(p.Width, width)-numberWidth-2*outcomeWidth-3*len(Gutter))
-	widths := []int{numberWidth, textWidth, outcomeWidth, outcomeWidth}
-	row(p, tell.Dim, widths, unbroken(" #"), "Fault", "Two holders", "Data")
-	for _, f := range t.Faults {
-		text := f.Text
-		if f.Inherent {
-			text += unbroken(" *")
+	widths := []int{numberWidth, 0, outcomeWidth, outcomeWidth}
+	headings := []string{unbroken(" #"), "Fault", "Two holders", "Data"}
+	room := min(p.Width, width) - numberWidth - 2*outcomeWidth - 3*len(Gutter)
+	for _, c := range extra {
+		cells := tell.Cells(c.Heading)
+		for _, cell := range c.Cells {
+			cells = max(cells, tell.Cells(cell))
 		}
-		row(p, tell.NoPaint, widths, unbroken(fmt.Sprintf("%2d", f.Number)), text, f.TwoHolders, f.Data)
+		widths, headings, room = append(widths, cells), append(headings, c.Heading), room-cells-len(Gutter)
+	}
+	widths[1] = max(20, room)
+	row(p, tell.Dim, widths, headings...)
+	for i, f := range t.Faults {
+		cells := []string{unbroken(fmt.Sprintf("%2d", f.Number)), f.Text, f.TwoHolders, f.Data}
+		if f.Inherent {
+			cells[1] += unbroken(" *")
+		}
+		for _, c := range extra {
+			cells = append(cells, c.Cells[i])
+		}
+		row(p, tell.NoPaint, widths, cells...)
 	}
 	if note := t.Footnote(); note != "" {
 		footnote(p, note)

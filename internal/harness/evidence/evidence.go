@@ -9,6 +9,8 @@ package evidence
 
 import (
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"locksim/history"
@@ -70,6 +72,16 @@ func (l *Log) AddUnsupported(what string) {
 	if !slices.Contains(l.Unsupported, what) {
 		l.Unsupported = append(l.Unsupported, what)
 	}
+}
+
+// Exited returns when a client's process ended, or the zero Moment.
+func (l *Log) Exited(client string) Moment {
+	for _, p := range l.Processes {
+		if p.Name == client {
+			return p.Ended
+		}
+	}
+	return Moment{}
 }
 
 // Process is one process of a program.
@@ -143,6 +155,8 @@ type Request struct {
 	Hold *Hold
 	// Phase is what the sender was doing with the lock.
 	Phase Phase
+
+	signature string
 }
 
 // Phase is a stage in the use of a lock.
@@ -159,6 +173,18 @@ const (
 // Has reports whether the request had an effect of one of the kinds.
 func (r *Request) Has(kinds ...EffectKind) bool {
 	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return slices.Contains(kinds, e.Kind) })
+}
+
+// Signature identifies a request by its purpose and the code that sends it.
+func (r *Request) Signature() string {
+	if r.signature == "" {
+		text := []byte(r.Shape)
+		for _, site := range r.Caller.Stack {
+			text = strconv.AppendInt(append(text, ' '), int64(site.Line), 10)
+		}
+		r.signature = string(text)
+	}
+	return r.signature
 }
 
 // ToConsensusGroup reports whether the request was sent to a member of a consensus group.
@@ -231,6 +257,9 @@ type Effect struct {
 	// Declared marks a Write to data that the user has declared to be protected.
 	Declared bool
 }
+
+// IsExternal reports whether the effect is on an HTTP host.
+func (e Effect) IsExternal() bool { return strings.HasPrefix(e.Key, "http://") }
 
 // Basis is what a client knew of a value that it has replaced.
 type Basis struct {

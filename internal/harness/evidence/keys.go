@@ -29,6 +29,17 @@ func (p Patterns) Match(key string) bool {
 	})
 }
 
+// MatchData is Match for application data. A pattern for a URL may have either scheme, or none, and
+// may be just the host.
+func (p Patterns) MatchData(key string) bool {
+	address, isURL := strings.CutPrefix(key, "http://")
+	if !isURL || len(p) == 0 {
+		return p.Match(key)
+	}
+	host, _, _ := strings.Cut(address, "/")
+	return slices.ContainsFunc([]string{key, address, host, key + "/", "https://" + address}, p.Match)
+}
+
 func glob(pattern, text string) bool {
 	parts := strings.Split(pattern, "*")
 	text, ok := strings.CutPrefix(text, parts[0])

@@ -84,7 +84,7 @@ func (w *worker) exploit(r *run, alone Case, subject string) {
 // little slower than usual.
 func (w *worker) reorderWrites(r *run) {
 	overlaps := r.Overlaps()
-	if r.damaged || len(overlaps) == 0 {
+	if r.damaged || len(overlaps) == 0 || r.untested() != "" {
 		return
 	}
 	newer := r.Writes(overlaps[0].Later)
@@ -93,7 +93,8 @@ func (w *worker) reorderWrites(r *run) {
 			return
 		}
 		if delay := newer[0].Executed.At - write.Executed.At + hop; 0 < delay && delay <= 2*shortPause {
-			w.try(before(r, write).with(fault.Delay(write.Client, write.Server, delay))).contended = r.contended
+			reordered := w.try(before(r, write).with(fault.Delay(write.Client, write.Server, delay)))
+			reordered.contended, reordered.followsBug = r.contended, !w.isLimit(r)
 			return
 		}
 	}
@@ -167,6 +168,10 @@ func (w *worker) outlast(at point, action fault.Action) {
 	}
 	if writes := r.Writes(rival); len(writes) > 0 && holding && !r.damaged && at.request.Phase != evidence.Releasing {
 		until(writes[0].Sent.At + hop/2)
+		// A store may guard one write and not the next.
+		if same := slices.IndexFunc(writes, func(q *evidence.Request) bool { return q.Signature() == at.request.Signature() }); same > 0 {
+			until(writes[same].Sent.At + hop/2)
+		}
 		// The store may have refused the stale write only because the rival had already left.
 		if places := around(r, writes[0]); r.rejectedStaleWrite() {
 			pause := fault.Pause(rival.Client, fault.GC, min(shortPause, w.lease/10))

@@ -32,11 +32,13 @@ type Case struct {
 	Starts  []time.Duration
 	Faults  fault.Schedule
 	Horizon time.Duration
-	// Lateness holds the pauses that time the clients of a program that follows
-	// the wall clock. The rules do not count them as faults.
+	// Lateness holds the pauses that time the clients of a program that follows the
+	// wall clock, or that take c1 past a throttle. The rules do not count them as faults.
 	Lateness []Lateness `json:",omitempty"`
 	// OtherWrite is when an unrelated client writes to the servers, or 0.
 	OtherWrite time.Duration `json:",omitempty"`
+	// Varied gives the run another seed and a slower network.
+	Varied bool `json:",omitempty"`
 }
 
 // Lateness makes a client's timer fire late, by a pause just before it is due.
@@ -78,6 +80,9 @@ func (t *Target) Spec(c Case) (trial.Spec, error) {
 		System: t.System, Schedule: schedule, Latency: sim.Every(hop), Horizon: c.Horizon,
 		Cast: trial.Cast{Resources: t.Resources, Programs: []trial.Program{t.Program}},
 	}
+	if c.Varied {
+		spec.Seed, spec.Latency = spec.Seed+1, sim.Every(2*hop)
+	}
 	add := func(name string, start time.Duration, action trial.Line) {
 		spec.Cast.Clients = append(spec.Cast.Clients, trial.Client{Name: name, Script: trial.Script{{Verb: "until", For: start}, action}})
 	}
@@ -100,6 +105,8 @@ type run struct {
 	err error
 	// unfinished means that it hit the bound on events.
 	unfinished bool
+	// idle means that it ended because nothing was left to happen.
+	idle bool
 	// workUnseen means that an observation hit that bound while the client may have been working on an expired lease.
 	workUnseen bool
 	// missed means that a fault was not injected.
@@ -109,6 +116,8 @@ type run struct {
 	damaged bool
 	// firstBug is when an error-level rule was first broken.
 	firstBug evidence.Moment
+	// followsBug means that it varies a run whose harm was no limit of the design.
+	followsBug bool
 	// contended means that another client tried the lock while the fault mattered.
 	contended bool
 }
@@ -123,22 +132,54 @@ func (w *worker) simulate(t *Target, c Case, bound int) *run {
 	world := w.runner.World()
 	recorded := rules.NewRun(process.Evidence(world), world.History(), &w.baseline)
 	for _, late := range c.Lateness {
-		recorded.Faults = slices.DeleteFunc(recorded.Faults, late.caused)
+		recorded.Faults, recorded.Staggered = slices.DeleteFunc(recorded.Faults, late.caused), recorded.Staggered || late.Client == 0
 	}
+	w.result.cost.add(cost{runs: 1, events: result.Events})
+	recorded.Damage = damagingWrites(recorded, result.Damage.Events)
 	return &run{
 		Run:    recorded,
 		source: c, err: err, promise: result.Promise.Status,
 		unfinished: world.History().Stopped == history.Bound,
 		missed:     len(result.Missed) > 0,
-		damaged: slices.ContainsFunc(result.Damage.Events, func(h check.Harm) bool {
-			return h.Kind != check.WrongRelease && h.Kind != check.WrongRenewal
-		}),
+		idle:       world.History().Stopped == history.Quiet,
+		damaged:    len(recorded.Damage) > 0 || len(recorded.BrokenInvariants) > 0,
 	}
+}
+
+// damagingWrites returns the protected writes behind the checker's verdict on the data.
+func damagingWrites(r *rules.Run, harms []check.Harm) (writes []*evidence.Request) {
+	for _, harm := range harms {
+		if harm.Kind != check.StaleWrite && harm.Kind != check.LostUpdate {
+			continue
+		}
+		// A write in a transaction does its harm at the commit, so several may come before it.
+		var latest time.Duration
+		for _, q := range slices.Backward(r.Requests) {
+			if q.Client != harm.Client || !q.WritesData() || q.Executed.At > harm.At {
+				continue
+			}
+			if latest = max(latest, q.Executed.At); q.Executed.At < latest && latest == harm.At {
+				continue
+			}
+			// Without a lock, only a server that tracks reads can tell a loss from a last writer that wins.
+			tracked := slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Basis != nil })
+			if r.Protects(q) && (len(r.Holds) > 0 || tracked) {
+				writes = append(writes, q)
+				break
+			}
+		}
+	}
+	return writes
+}
+
+// pauseAtReply pauses the client of a request just before it reads the reply.
+func pauseAtReply(q *evidence.Request, duration time.Duration) fault.Fault {
+	return fault.Before(q.Client, "reply", max(1, q.ReplyNumber)).Do(fault.Pause(q.Client, fault.GC, duration))
 }
 
 // try runs a case and judges it as a part of the current experiment.
 func (w *worker) try(c Case) *run {
-	r := w.simulate(&w.Target, c, maxEvents)
+	r := w.simulate(&w.Target, c, w.eventLimit())
 	w.judge(r)
 	return r
 }

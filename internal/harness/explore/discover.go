@@ -46,6 +46,10 @@ type profile struct {
 	lockServers []string
 	// consensus means that lockServers is a whole consensus group, its first leader first.
 	consensus bool
+	// backgrounds holds the signatures of the writes that do not wait for the lock.
+	backgrounds map[string]bool
+	// repeatsWithoutFault means that a declared effect is repeated even without a fault.
+	repeatsWithoutFault bool
 	// sessionLock means that each of the program's locks ends with its connection.
 	sessionLock bool
 }
@@ -53,7 +57,16 @@ type profile struct {
 // observe runs one client alone: to its end, or else for long enough to see it
 // use its lock.
 func (w *worker) observe(client int, start time.Duration) *run {
-	c := Case{Starts: append(slices.Repeat([]time.Duration{absent}, client), start), Horizon: start + firstLook}
+	return w.observeCase(Case{Starts: append(slices.Repeat([]time.Duration{absent}, client), start)}, client)
+}
+
+// observeCase is observe for a case in which only one client takes part.
+func (w *worker) observeCase(c Case, client int) *run {
+	start := c.Starts[client]
+	for _, late := range c.Lateness {
+		start += late.For
+	}
+	c.Horizon = start + firstLook
 	for bound := maxEvents / 100; ; bound *= 10 {
 		r := w.simulate(&w.Target, c, bound)
 		if r.End == start+firstLook && len(r.Holds) <= 2 && !r.Exited(clientName(client)).Happened() {
@@ -93,15 +106,20 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 		e.Program.Protocol = slices.Concat(e.Program.Protocol, r.WantedOptions)
 		r = w.observe(0, 0)
 	}
-	if e.reliesOnTransactions(r) {
-		return e.discoverTransactions(w, r, report), nil
-	}
 	reason := "the program never acquired a lock when it ran alone"
 	if r.err == nil && !slices.ContainsFunc(r.Markers, func(m *evidence.Marker) bool { return m.Verb == "acquired" }) {
-		if err := e.inferLock(r, report); err != nil {
-			reason = err.Error()
-		} else if r = w.observe(0, 0); len(r.Holds) == 0 {
-			reason = "the program set no key that matches --lock " + strings.Join(e.Program.Lock, ", ")
+		if e.Program.Unmarked = true; len(e.Program.Lock) == 0 {
+			e.contenders[0] = w.observe(1, 0)
+			e.Program.Lock = w.inferLocks(r, e.contenders[0], report)
+		}
+		switch {
+		case len(e.Program.Lock) > 0:
+			r, reason = w.observe(0, 0), "the program set no key that matches --lock "+strings.Join(e.Program.Lock, ", ")
+		case len(r.Markers) == 0 && slices.ContainsFunc(r.Requests, (*evidence.Request).WritesData):
+			e.Program.Unmarked = false
+			return e.discoverLockFree(w, r, report), nil
+		default:
+			reason = `the program took no lock, wrote no data and logged no "lock: acquired" when it ran alone`
 		}
 	}
 	if r.err != nil || len(r.Holds) == 0 {
@@ -111,12 +129,17 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 		}
 		return false, nil
 	}
-	e.classifyKeys(r, report)
+	e.classifyKeys(w, r, report)
 
 	start := time.Duration(0)
 	for i := range e.contenders {
 		e.contenders[i] = w.observe(i+1, 0)
 		start = max(start, e.contenders[i].lead(""))
+		for _, h := range e.contenders[i].Holds { // Its locks may have other names.
+			for _, c := range h.Claims {
+				e.addLockKey(c)
+			}
+		}
 	}
 	e.solo = w.observe(0, start.Truncate(time.Second)+time.Second+100*time.Millisecond)
 	if len(e.solo.Holds) == 0 { // It acquires only when started at the very beginning.
@@ -131,9 +154,14 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 	if shift := e.solo.lead("") - e.solo.source.Starts[0] - r.lead(""); shift.Abs() > 50*hop {
 		e.tick = e.solo.wokeFor(e.solo.lead(""))
 	}
+	unthrottled := e.solo
+	e.passThrottle(w, report)
 	e.measure(w)
-	w.judge(e.solo)
+	e.study(w, unthrottled, e.contenders[0])
+	w.judge(unthrottled)
+	e.raceOutsideLocks(w, unthrottled)
 	e.describeLock(report)
+	e.describeData(unthrottled, report)
 	return e.solo.err == nil, nil
 }
 
@@ -141,7 +169,7 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 func (r *run) fingerprint() string {
 	sum := sha256.New()
 	for _, q := range r.Requests {
-		fmt.Fprintln(sum, q.Sent.At, rules.Signature(q))
+		fmt.Fprintln(sum, q.Sent.At, q.Signature())
 	}
 	return fmt.Sprintf("%.8x", sum.Sum(nil))
 }
@@ -278,6 +306,15 @@ func (e *explorer) describeLock(report *Report) {
 		report.addGap(Gap{What: "a normal release", Reason: "running alone, the program keeps its lock or leaves it to expire"})
 	}
 	e.describeExit(report)
+}
+
+// describeData reports what the checks on data leave out.
+func (e *explorer) describeData(solo *run, report *Report) {
+	e.listIgnored(solo, report)
+	if report.Lock.Once = e.Once; len(e.Once) > 0 && !solo.HasDeclaredEffect(solo.Log) {
+		report.addGap(Gap{What: "--once " + strings.Join(e.Once, ", "), Blocking: true,
+			Reason: "running alone, the program sent no HTTP write, inserted no row and pushed no item that matches"})
+	}
 }
 
 func (e *explorer) describeExit(report *Report) {

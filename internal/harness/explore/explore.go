@@ -14,8 +14,10 @@ import (
 	"slices"
 
 	"locksim/internal/experiment"
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/rules"
 	"locksim/models"
 	"locksim/trial"
 )
@@ -31,6 +33,8 @@ type Target struct {
 	OtherTraffic bool
 	// FailoverHint is added to the reason why failover was not tested.
 	FailoverHint string
+	// Once matches the effects that must happen at most once without faults.
+	Once evidence.Patterns
 	// Gaps holds what cannot be tested in this deployment.
 	Gaps []Gap
 }
@@ -52,7 +56,10 @@ type Options struct {
 	// Clients is the number of copies of the program, at least 2.
 	Clients int
 	// Shard selects some of the experiments.
-	Shard       experiment.Shard
+	Shard experiment.Shard
+	// Budget is the number of runs after which no more experiments begin. Zero stands for
+	// [DefaultBudget], or for no limit if faults are combined.
+	Budget      int
 	Mitigations []Mitigation
 	// Progress is called with the numbers of finished and planned experiments.
 	Progress func(done, planned int)
@@ -66,6 +73,8 @@ type explorer struct {
 	ctx context.Context
 	// planned counts the experiments so far.
 	planned int
+	// spent is the cost of the finished waves of experiments.
+	spent cost
 }
 
 // Test tests a program. The report does not depend on the number of processors.
@@ -73,15 +82,19 @@ type explorer struct {
 // other error has trial.ErrSpec in its chain, and comes without a report.
 func Test(ctx context.Context, target Target, options Options) (*Report, error) {
 	options.Profile = cmp.Or(options.Profile, experiment.Anything)
+	if options.Budget == 0 && options.Together <= 1 {
+		options.Budget = DefaultBudget
+	}
 	e := &explorer{Target: target, Options: options, ctx: ctx}
 	w := e.newWorker()
 	defer w.runner.Close()
-	report := &Report{Gaps: slices.Clone(target.Gaps)}
+	report := &Report{Planner: plannerVersion, Gaps: slices.Clone(target.Gaps)}
 	testable, err := e.discover(w, report)
 	if err != nil {
 		return nil, err
 	}
 	if report.Program = e.Program.Name(); testable {
+		e.repeatsWithoutFault = len(report.FindingsOf(rules.RepeatedEffect)) > 0
 		e.explore(w, report)
 	}
 	e.describeFindings(w, report)
@@ -108,7 +121,7 @@ func (e *explorer) explore(w *worker, report *Report) {
 	}
 	for i := range second {
 		if !e.Shard.Owns(i) {
-			second[i].run = func(*worker) {}
+			second[i].run = nil
 		}
 	}
 	for _, result := range e.runAll(second, 2) {
@@ -121,7 +134,8 @@ func (e *explorer) explore(w *worker, report *Report) {
 type job struct {
 	// fault is the row of the table that it counts for, or nil.
 	fault *experiment.Class
-	run   func(*worker)
+	// run is nil if the job belongs to another shard.
+	run func(*worker)
 	// damageOnly means that only the runs that damage the data count for the row.
 	damageOnly bool
 }
@@ -130,6 +144,7 @@ type job struct {
 type result struct {
 	Report
 	runs []*run
+	cost cost
 }
 
 // runAll runs experiments with depth faults in parallel.
@@ -141,17 +156,30 @@ func (e *explorer) runAll(experiments []job, depth int) []result {
 	if limited, ok := e.Program.Runtime.(guest.Limited); ok {
 		pool.MaxWorkers = limited.MaxParallel()
 	}
-	if e.Progress != nil {
-		pool.Progress = func(finished int) { e.Progress(earlier+finished, e.planned) }
-	}
-	pool.Run(e.ctx, len(experiments), func(jobs iter.Seq[int]) {
-		w := e.newWorker()
-		defer w.runner.Close()
-		for i := range jobs {
-			w.order, w.result = earlier+1+i, &results[i]
-			w.conduct(experiments[i], depth)
+	for from := 0; from < len(experiments); {
+		if e.spent.exceeds(e.Budget) {
+			e.skip(experiments[from:], results[from:])
+			break
 		}
-	})
+		to := len(experiments)
+		if e.Budget > 0 {
+			to = min(to, from+wave)
+		}
+		if e.Progress != nil {
+			pool.Progress = func(finished int) { e.Progress(earlier+from+finished, e.planned) }
+		}
+		pool.Run(e.ctx, to-from, func(jobs iter.Seq[int]) {
+			w := e.newWorker()
+			defer w.runner.Close()
+			for i := range jobs {
+				w.order, w.result = earlier+1+from+i, &results[from+i]
+				w.conduct(experiments[from+i], depth)
+			}
+		})
+		for ; from < to; from++ {
+			e.spent.add(results[from].cost)
+		}
+	}
 	return results
 }
 
@@ -172,6 +200,9 @@ func (e *explorer) newWorker() *worker {
 // conduct runs an experiment. From the second fault on it goes deeper by
 // itself, so that runs need not be kept.
 func (w *worker) conduct(x job, depth int) {
+	if x.run == nil {
+		return
+	}
 	x.run(w)
 	w.account(x)
 	if depth == 1 {
@@ -184,7 +215,9 @@ func (w *worker) conduct(x job, depth int) {
 	}
 	for _, r := range runs {
 		for _, deeper := range w.combinations(r) {
-			if w.ctx.Err() == nil {
+			if w.result.cost.exceeds(w.Budget) {
+				w.result.addGap(w.budgetGap())
+			} else if w.ctx.Err() == nil {
 				w.conduct(deeper, depth+1)
 			}
 		}

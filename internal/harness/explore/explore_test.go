@@ -248,7 +248,7 @@ func TestWhatCannotBeTestedDoesNotPass(t *testing.T) {
 		"status 1. | no configuration": func(p proc) { p.Log("no configuration"); p.Exit(guest.Exit{Code: 1}) },
 		"it fails without any fault":   recipe.Job{Work: func(p proc) { p.Exit(guest.Exit{Code: 1}) }}.Run,
 		"no second client contended":   func(p proc) { p.Redis("SET", "lock:"+p.Name(), 1, "NX", "PX", 10000); p.Sleep(time.Second) },
-		"could be the lock":            func(p proc) { recipe.SetNX(p); p.Redis("SET", "lock:other", 1, "NX", "PX", 10000) },
+		"writes without a read":        func(p proc) { p.Redis("SET", "report", p.Name()) },
 		"with the same inputs differ":  func(p proc) { runs++; p.Sleep(time.Duration(runs)); recipe.Job{}.Run(p) },
 	} {
 		t.Run(want, func(t *testing.T) {

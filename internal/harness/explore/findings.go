@@ -88,8 +88,11 @@ func (e *explorer) describeFindings(w *worker, report *Report) {
 			r, v = again, violation
 			return true
 		}, dropOne)
-		f.Detail, f.Timeline = v.Detail, timeline(r, v)
-		if w.solo != nil && len(w.solo.Holds) > 0 {
+		f.Detail, f.Fix, f.Timeline = v.Detail, v.Fix, timeline(r, v)
+		if stack := w.locate(r, rules.Violation{Request: v.Related}); len(stack) > 0 && stack[0] != f.Site() {
+			f.Related = &Related{stack[0], v.Relation}
+		}
+		if f.Fix == "" && w.solo != nil && len(w.solo.Holds) > 0 {
 			f.Fix = w.solo.Holds[0].Traits().Fixes[f.Rule]
 		}
 		w.confirm(f.Case, report)
@@ -116,7 +119,7 @@ func (w *worker) confirm(c Case, report *Report) {
 func (w *worker) reproduce(f *Finding, c Case) (*run, rules.Violation) {
 	if r := w.simulate(&w.Target, c, maxEvents); r.err == nil {
 		for _, v := range rules.Check(r.Run) {
-			if f.same(&Finding{Rule: v.Rule.Name, Stack: w.locate(r, v)}) {
+			if v.Level == f.Level && f.same(&Finding{Rule: v.Rule.Name, Stack: w.locate(r, v)}) {
 				return r, v
 			}
 		}

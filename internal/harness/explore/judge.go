@@ -1,11 +1,12 @@
 package explore
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"locksim/history"
 	"locksim/internal/experiment"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/rules"
 )
@@ -40,10 +41,10 @@ func (w *worker) judge(r *run) {
 			Reason: "several clients are in the lock's key at once; log markers, with mode=read or permits=N if the lock is shared"})
 	}
 	for _, v := range rules.Check(r.Run) {
-		if v.Rule.Level == rules.Error && v.Until.Before(r.firstBug) {
+		if v.Level == rules.Error && v.Until.Before(r.firstBug) {
 			r.firstBug = v.Until
 		}
-		report.addFinding(Finding{Rule: v.Rule.Name, Stack: w.locate(r, v), Example: Example{r.source, w.order}})
+		report.addFinding(Finding{Rule: v.Rule.Name, Level: v.Level, Stack: w.locate(r, v), Example: Example{r.source, w.order}})
 	}
 }
 
@@ -59,7 +60,7 @@ func failureGap(r *run) Gap {
 }
 
 var reasons = map[experiment.Flaw]string{
-	experiment.Unfinished:  fmt.Sprintf("the run did not finish within %d events", maxEvents),
+	experiment.Unfinished:  "the run did not finish within its limit of events",
 	experiment.FaultMissed: "the program did not reach the place of the fault",
 	experiment.NoContender: "no second client contended for the same lock while it mattered",
 }
@@ -71,11 +72,38 @@ func (r *run) untested() string {
 		return "the run failed"
 	case len(r.Unsupported) > 0:
 		return "the program used something that is not simulated"
+	case r.breaksLock() && !r.buggy() && !r.LockTaken():
+		return "two clients may have held the lock, but the requests cannot tell; log markers"
 	}
 	return reasons[experiment.Run{Harmful: r.harmful(), Unfinished: r.unfinished, Missed: r.missed, Contended: r.contended}.Flaw()]
 }
 
-func (r *run) harmful() bool { return r.damaged || len(r.Overlaps()) > 0 }
+// breaksLock reports whether a run has two holders or damaged data.
+func (r *run) breaksLock() bool { return r.damaged || len(r.Overlaps()) > 0 }
+
+func (r *run) harmful() bool { return r.breaksLock() || r.RepeatsDeclaredEffect() }
+
+// isLimit reports whether the harm of a run would also come to a program without its bugs.
+func (w *worker) isLimit(r *run) bool {
+	if r.breaksLock() {
+		return r.LockTaken() && r.harmedBeforeBug() && !r.followsBug
+	}
+	return !r.buggy() && !w.repeatsWithoutFault
+}
+
+// showsWeakGuard reports whether a run shows that the store's refusal of some stale write proves nothing.
+func (r *run) showsWeakGuard() bool {
+	// A fault of a server may defeat a sound guard, for example by resetting its counter.
+	onlyTiming := !slices.ContainsFunc(r.Faults, func(e history.Event) bool {
+		a := fault.Recorded(e.Value)
+		return a.Kind != fault.KindDelay && (a.Kind != fault.KindPause || !r.hasClient(a.Target))
+	})
+	return r.damaged && onlyTiming || r.passedOnForeignLock() || len(r.FencedOut()) > 0
+}
+
+func (r *run) hasClient(name string) bool {
+	return slices.ContainsFunc(r.Processes, func(p *evidence.Process) bool { return p.Name == name })
+}
 
 func (r *run) buggy() bool { return r.firstBug.Happened() }
 
@@ -88,7 +116,7 @@ func (r *run) harmedBeforeBug() bool {
 // no longer had the lock.
 func (r *run) rejectedStaleWrite() bool {
 	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
-		return q.Hold != nil && q.Has(evidence.Read) && !q.Has(evidence.Write) && r.Protects(q) && !q.Hold.LiveAt(q.Executed)
+		return q.Hold != nil && r.IsRefusedWrite(q) && !q.Hold.LiveAt(q.Executed)
 	})
 }
 
@@ -123,7 +151,7 @@ func (r *run) writesInLockSession() bool {
 func (w *worker) account(x job) {
 	kind, runs := x.fault, w.result.runs
 	for _, r := range runs {
-		if r.untested() == "" && (r.passedOnForeignLock() || kind == nil && r.damaged && r.buggy()) {
+		if r.untested() == "" && (r.showsWeakGuard() || kind == nil && r.damaged && r.buggy()) {
 			w.result.GuardFailed = true
 		}
 	}
@@ -143,9 +171,14 @@ func (w *worker) account(x job) {
 		}
 		row.Tested, row.Buggy = 1, row.Buggy || r.buggy()
 		w.result.Guarded = w.result.Guarded || r.rejectedStaleWrite() || w.sessionLock && w.solo.writesInLockSession()
-		if r.harmful() {
-			row.merge(Row{Harm: harmOf(r), WithoutBug: r.harmedBeforeBug(), Example: Example{r.source, w.order}, Mitigated: w.mitigate(kind, r)})
+		if !r.harmful() {
+			continue
 		}
+		harm := Row{Harm: harmOf(r), WithoutBug: w.isLimit(r), Example: Example{r.source, w.order}}
+		if harm.Buggy = !harm.WithoutBug; harm.WithoutBug {
+			harm.Mitigated = w.mitigate(kind, r)
+		}
+		row.merge(harm)
 	}
 	if row.Tested == 0 {
 		row.Count(runs[len(runs)-1].untested(), 1)
@@ -154,7 +187,7 @@ func (w *worker) account(x job) {
 }
 
 func harmOf(r *run) experiment.Harm {
-	return experiment.Harm{TwoHolders: len(r.Overlaps()) > 0, Damaged: r.damaged}
+	return experiment.Harm{TwoHolders: len(r.Overlaps()) > 0, Damaged: r.damaged, Repeated: r.RepeatsDeclaredEffect()}
 }
 
 // mitigate repeats a harmful run with each mitigation, and returns the harm that remains.
@@ -166,7 +199,7 @@ func (w *worker) mitigate(kind *experiment.Class, harmful *run) map[string]exper
 		}
 		target := w.Target
 		m.Apply(&target)
-		r := w.simulate(&target, harmful.source, maxEvents)
+		r := w.simulate(&target, harmful.source, w.eventLimit())
 		if r.err != nil || r.unfinished {
 			r = harmful // It was not shown to help.
 		}

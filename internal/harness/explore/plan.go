@@ -41,7 +41,7 @@ func (e *explorer) plan(w *worker, report *Report) []job {
 		defer report.addGap(Gap{What: "other faults", Reason: "the profile " + string(e.Profile) + " leaves them out"})
 	}
 	if len(e.solo.Holds) == 0 {
-		p.addTransactionFaults()
+		p.addLockFreeFaults(w)
 		return p.experiments
 	}
 	requests := e.distinct(e.solo, func(*evidence.Request) bool { return true })

@@ -8,7 +8,6 @@ import (
 	"locksim/history"
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/rules"
 )
 
 // point is a place in an observed run, just before a request is sent or just
@@ -102,7 +101,7 @@ func (e *explorer) distinct(scene *run, wanted func(*evidence.Request) bool) []*
 		if i := slices.Index(e.lockServers, r.Server); !relevant || r.Failed || !wanted(r) || !e.consensus && 0 < i && i < len(e.lockServers)-1 {
 			continue
 		}
-		kind := fmt.Sprint(rules.Signature(r), r.Server, r.Phase, r.Hold != nil && r.Hold.Shared, r.Has(evidence.Grant), r.Has(evidence.Renew), r.Has(evidence.Remove))
+		kind := fmt.Sprint(r.Signature(), r.Server, r.Phase, r.Hold != nil && r.Hold.Shared, r.Has(evidence.Grant), r.Has(evidence.Renew), r.Has(evidence.Remove))
 		if !seen[kind] {
 			seen[kind], chosen = true, append(chosen, r)
 		}
@@ -116,7 +115,7 @@ type novelty map[string]bool
 // add reports whether a request is of a new kind.
 func (n novelty) add(r *evidence.Request) bool {
 	takesOver := slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Remove && e.Claim.Client() != r.Client })
-	kind := fmt.Sprint(rules.Signature(r), takesOver, r.Has(evidence.Grant))
+	kind := fmt.Sprint(r.Signature(), takesOver, r.Has(evidence.Grant))
 	known := n[kind]
 	n[kind] = true
 	return !known

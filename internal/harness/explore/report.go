@@ -15,6 +15,8 @@ import (
 // Report is the outcome of a test, or of one shard of it. Shard files store it
 // as JSON, so its field names are a file format.
 type Report struct {
+	// Planner is the plannerVersion that made it. It is 0 in the shards of 5dc75cf.
+	Planner int `json:",omitempty"`
 	// Program is the program's name in a script, with the options that discovery chose.
 	Program string
 	// Fingerprint identifies what the program did when it ran alone.
@@ -37,12 +39,19 @@ type Report struct {
 	Stuck bool
 }
 
+// plannerVersion is raised when the checks or the numbering of the experiments change.
+const plannerVersion = 1
+
 // Lock describes the lock under test. Keys and Data hold one key of each family.
 type Lock struct {
 	Keys     []string      `json:"keys"`
 	Data     []string      `json:"data"`
 	TTL      time.Duration `json:"ttl_ns"`
 	Inferred bool          `json:"inferred"`
+	// Ignored holds the keys that are written, and that no check looks at.
+	Ignored []string `json:"ignored,omitempty"`
+	// Once holds the patterns of the effects that must not repeat.
+	Once []string `json:"once,omitempty"`
 }
 
 // Example is a run that shows something.
@@ -56,13 +65,23 @@ type Example struct {
 // Finding is a rule that is broken at one line.
 type Finding struct {
 	Rule string
+	// Level replaces that of the rule, unless it is empty.
+	Level rules.Level `json:",omitempty"`
 	// Stack holds the line to blame and its callers. It may be empty.
-	Stack    []guest.Site
+	Stack []guest.Site
+	// Related is another line that takes part in the bug, or nil.
+	Related  *Related `json:",omitempty"`
 	Detail   string
 	Timeline []Step
 	// Fix replaces the rule's usual remedy, unless it is empty.
 	Fix string `json:",omitempty"`
 	Example
+}
+
+// Related is a line, with its part in a finding.
+type Related struct {
+	guest.Site
+	Role string `json:"role"`
 }
 
 // Site returns the line to blame, or the zero Site.
@@ -81,8 +100,8 @@ type Row struct {
 	// Coverage counts the places at which it was tested, and the others by reason.
 	experiment.Coverage
 	experiment.Harm
-	// Buggy means that some run broke an error-level rule, and WithoutBug that
-	// some other run did harm.
+	// Buggy means that some run broke an error-level rule. WithoutBug means that the harm is a
+	// limit of the design. Otherwise it comes from a bug.
 	Buggy, WithoutBug bool
 	// Example shows damage if any run does.
 	Example
@@ -91,11 +110,17 @@ type Row struct {
 }
 
 func (r *Row) merge(other Row) {
+	r.Merge(other.Coverage)
+	r.Buggy = r.Buggy || other.Buggy
+	// Harm through a bug must not be mixed into a limit.
+	if other.WithoutBug && !r.WithoutBug {
+		r.Harm, r.Mitigated = experiment.Harm{}, nil
+	} else if r.WithoutBug && !other.WithoutBug {
+		return
+	}
 	if other.Any() && (!r.Any() || other.Damaged && !r.Damaged || other.Damaged == r.Damaged && other.Order < r.Order) {
 		r.Example = other.Example
 	}
-	r.Merge(other.Coverage)
-	r.Buggy = r.Buggy || other.Buggy
 	r.Harm, r.WithoutBug = r.Or(other.Harm), r.WithoutBug || other.WithoutBug
 	if r.Mitigated == nil {
 		r.Mitigated = map[string]experiment.Harm{}
@@ -126,7 +151,11 @@ type Gap struct {
 // Merge adds the report of another experiment or shard.
 func (r *Report) Merge(other *Report) {
 	if other.Program != "" {
-		r.Program, r.Lock = other.Program, other.Lock
+		if r.Program != "" && r.Planner != other.Planner {
+			r.addGap(Gap{What: "some experiments", Blocking: true,
+				Reason: "the shards come from different releases of simrun, which test differently; run them all with one"})
+		}
+		r.Program, r.Lock, r.Planner = other.Program, other.Lock, other.Planner
 	}
 	for _, f := range other.Findings {
 		r.addFinding(f)
@@ -148,7 +177,7 @@ func (r *Report) Merge(other *Report) {
 func (r *Report) addFinding(f Finding) {
 	if i := slices.IndexFunc(r.Findings, func(known Finding) bool { return known.same(&f) }); i < 0 {
 		r.Findings = append(r.Findings, f)
-	} else if f.Order < r.Findings[i].Order {
+	} else if known := &r.Findings[i]; f.Level == known.Level && f.Order < known.Order || f.Level == rules.Error && known.Level == rules.Warning {
 		r.Findings[i] = f
 	}
 }
@@ -180,12 +209,14 @@ func (r *Report) addGap(gap Gap) {
 	}
 }
 
-// FindingsOf returns the findings of a rule in a stable order. A racy acquire
-// also overwrites the other holder's key, which is not reported a second time.
+// FindingsOf returns the findings of a rule in a stable order. An overlap that needs no fault is not
+// reported again for what follows from it: a racy acquire also overwrites the other holder's key, and
+// the same overlap occurs with faults.
 func (r *Report) FindingsOf(rule string) []Finding {
 	findings := slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool {
-		return f.Rule != rule || rule == rules.ReleasesForeignLock && slices.ContainsFunc(r.Findings, func(other Finding) bool {
-			return other.Rule == rules.OverlapWithoutFault && other.Site() == f.Site()
+		return f.Rule != rule || slices.ContainsFunc(r.Findings, func(cause Finding) bool {
+			follows := rule == rules.ReleasesForeignLock && cause.Site() == f.Site() || rule == rules.OverlapAfterFault || rule == rules.StaleWrite
+			return cause.Rule == rules.OverlapWithoutFault && follows
 		})
 	})
 	slices.SortFunc(findings, func(a, b Finding) int {

@@ -88,7 +88,8 @@ func requestEntries(r *run, v rules.Violation) []entry {
 		repeated := q.Failed && slices.ContainsFunc(r.Requests[i+1:], func(next *evidence.Request) bool {
 			return next.Client == q.Client && next.Shape == q.Shape && next.Sent.At == q.Received.At
 		})
-		if q != v.Request && (repeated || !r.IsLockRequest(q) && !r.Protects(q) && !informsWrite(r, q)) {
+		named := slices.ContainsFunc(v.Keys, func(key string) bool { return touches(q, key) })
+		if q != v.Request && q != v.Related && (repeated || !named && !r.IsLockRequest(q) && !r.Protects(q) && !informsWrite(r, q)) {
 			continue
 		}
 		at, outcome := q.Executed, q.Reply

@@ -2,7 +2,6 @@ package process
 
 import (
 	"slices"
-	"strings"
 
 	"locksim/history"
 	"locksim/internal/harness/evidence"
@@ -14,10 +13,21 @@ import (
 type dataLog struct{ keys map[[2]string]*dataKey }
 
 type dataKey struct {
-	// lastRead is each client's last request that read the key.
-	lastRead map[string]*evidence.Request
+	// lastRead is each client's last request that read each field, or the whole key.
+	lastRead map[reader]*evidence.Request
 	// writes holds the requests that wrote each field.
 	writes map[string][]*evidence.Request
+}
+
+type reader struct{ client, field string }
+
+// readOf returns the last request with which a client has seen a field, or nil.
+func (k *dataKey) readOf(client, field string) *evidence.Request {
+	part, whole := k.lastRead[reader{client, field}], k.lastRead[reader{client, ""}]
+	if part == nil || whole != nil && part.Executed.Before(whole.Executed) {
+		return whole
+	}
+	return part
 }
 
 func (d *dataLog) key(service, name string) *dataKey {
@@ -26,19 +36,13 @@ func (d *dataLog) key(service, name string) *dataKey {
 	}
 	id := [2]string{service, name}
 	if d.keys[id] == nil {
-		d.keys[id] = &dataKey{map[string]*evidence.Request{}, map[string][]*evidence.Request{}}
+		d.keys[id] = &dataKey{map[reader]*evidence.Request{}, map[string][]*evidence.Request{}}
 	}
 	return d.keys[id]
 }
 
 func (h *host) Protects(key string) bool {
-	if len(h.program.Data) > 0 {
-		// A pattern for a URL may have either scheme, or none, and may be just the host.
-		address, isURL := strings.CutPrefix(key, "http://")
-		host, _, _ := strings.Cut(address, "/")
-		return h.program.Data.Match(key) || isURL && slices.ContainsFunc([]string{address, host, key + "/", "https://" + address}, h.program.Data.Match)
-	}
-	return !h.program.Helpers.Match(key)
+	return h.program.Judges(key) && (len(h.program.Data) > 0 || !h.program.Helpers.Match(key))
 }
 
 func (h *host) Writer(r *evidence.Request) *evidence.Hold {
@@ -62,7 +66,7 @@ func (h *host) isData(r *evidence.Request, write evidence.Effect) bool {
 		return false
 	case len(h.program.Data) > 0:
 		return true
-	case r.Phase == evidence.Acquiring || r.Phase == evidence.Releasing || strings.Contains(write.Key, "fenc"):
+	case r.Phase == evidence.Acquiring || r.Phase == evidence.Releasing:
 		return false
 	}
 	return !slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool {
@@ -87,7 +91,7 @@ func (h *host) recordData(r *evidence.Request) {
 	}
 	for _, e := range r.Effects {
 		if e.Kind == evidence.Read {
-			data.key(r.Service, e.Key).lastRead[r.Client] = r
+			data.key(r.Service, e.Key).lastRead[reader{r.Client, e.Field}] = r
 		}
 	}
 }
@@ -105,7 +109,7 @@ func (k *dataKey) write(r *evidence.Request, e evidence.Effect, hold *evidence.H
 	} else if e.Basis == nil {
 		return event
 	}
-	switch read := k.lastRead[r.Client]; {
+	switch read := k.readOf(r.Client, e.Field); {
 	case e.Relative:
 		event.Base = event.Version - 1
 	case r.BasedOn(e) != nil:

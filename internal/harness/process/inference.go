@@ -35,11 +35,18 @@ func (t *tracker) inferAttempt(r *evidence.Request) {
 		if holder != nil && holder.Thread == r.Caller.Thread {
 			t.acquiresAgain(holder, r)
 		}
-		known := t.acquireShapes[r.Shape] || len(t.acquireShapes) == 0
+		known := t.acquireShapes[r.Shape] || !t.knowsAcquire(key)
 		if known && (attempt == nil || attempt.Thread != r.Caller.Thread) {
 			t.beginAttempt(key, r.Caller)
 		}
 	}
+}
+
+// knowsAcquire reports whether the process has been seen to acquire a key of this family.
+func (t *tracker) knowsAcquire(key string) bool {
+	return len(t.acquireShapes) > 0 && slices.ContainsFunc(t.log.Holds, func(h *evidence.Hold) bool {
+		return h.Client == t.Name() && (h.Lock == key || evidence.Family(h.Lock) == evidence.Family(key))
+	})
 }
 
 // acquiresAgain handles an acquire on the thread or event loop of a hold that it is not nested in.
@@ -108,7 +115,7 @@ func (t *tracker) settleAttempt(u *use) {
 		}
 		delete(t.released, u.Lock)
 		t.beginHold(u, claims)
-	case len(claims) == 0 && len(t.acquireShapes) > 0 && !t.unanswered(u):
+	case len(claims) == 0 && t.knowsAcquire(u.Lock) && !t.unanswered(u):
 		t.failAttempt(u, "held by another client")
 	}
 }

@@ -20,6 +20,8 @@ type Options struct {
 	// Data selects the data that the lock protects. If it is empty, that is
 	// whatever the program writes while it holds the lock.
 	Data evidence.Patterns
+	// Ignored selects data that is exempt from every check.
+	Ignored evidence.Patterns
 	// Helpers selects keys that are neither lock nor data.
 	Helpers evidence.Patterns
 	// Voters names the independent servers of a lock that needs a majority.
@@ -33,10 +35,16 @@ type Options struct {
 	Careful bool
 }
 
+// Judges reports whether the user leaves writes to a key to be checked.
+func (o *Options) Judges(key string) bool {
+	return !o.Ignored.MatchData(key) && (len(o.Data) == 0 || o.Data.MatchData(key))
+}
+
 func (o *Options) lists() map[string]*[]string {
 	return map[string]*[]string{
 		"arg": &o.Args, "env": &o.Env, "protocol": &o.Protocol, "voter": &o.Voters,
 		"lock": (*[]string)(&o.Lock), "data": (*[]string)(&o.Data), "helper": (*[]string)(&o.Helpers),
+		"ignore-data": (*[]string)(&o.Ignored),
 	}
 }
 

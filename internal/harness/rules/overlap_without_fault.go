@@ -41,6 +41,7 @@ func checkOverlapWithoutFault(run *Run) (found []Violation) {
 			v.Detail += fmt.Sprintf(" %s has deleted its own key too early.", first.Client)
 		case first.Claims[0].Key != second.Claims[0].Key:
 			v.Detail += fmt.Sprintf(" They use different keys: %s and %s.", first.Claims[0].Key, second.Claims[0].Key)
+			v.Fix = fixKeys
 		case o.MayBeShared() && !first.Shared && !second.Shared && second.Permits == 0:
 			v.Detail += " If the lock is meant to be shared, add mode=read or permits=N to the markers."
 		}

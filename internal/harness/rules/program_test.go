@@ -34,6 +34,8 @@ type program struct {
 	// profile has the faults that reveal the bug, and is "pauses" if empty. A
 	// thorough test injects all faults.
 	profile string
+	// once holds the patterns of --once.
+	once []string
 }
 
 func (p program) judge(t *testing.T) (found []finding) {
@@ -50,7 +52,7 @@ func (p program) judge(t *testing.T) (found []finding) {
 		p.profile = "pauses"
 	}
 	target := explore.Target{Program: process.Program{Path: "job", Runtime: p.main}, System: p.system,
-		Resources: []models.Resource{resource.Plain("doc")}, OtherTraffic: true}
+		Resources: []models.Resource{resource.Plain("doc")}, OtherTraffic: true, Once: p.once}
 	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Profile(p.profile)})
 	require.NoError(t, err)
 

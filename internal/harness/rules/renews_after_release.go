@@ -68,13 +68,13 @@ func (run *Run) lateRenewal(h *evidence.Hold) *evidence.Request {
 	renewals := map[string]bool{}
 	retrying := map[string]bool{}
 	for _, r := range run.Requests {
-		if r.Client != h.Client || !h.From.Before(r.Sent) || !h.Concerns(r) || Signature(r) == Signature(h.Claims[0].Request) {
+		if r.Client != h.Client || !h.From.Before(r.Sent) || !h.Concerns(r) || r.Signature() == h.Claims[0].Request.Signature() {
 			continue
 		}
 		extends := slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool {
 			return e.Kind == evidence.Renew && slices.Contains(h.Claims, e.Claim) && r.Executed.At+e.TTL > e.Expires
 		})
-		signature := Signature(r)
+		signature := r.Signature()
 		if r.Sent.Before(h.To) {
 			renewals[signature] = renewals[signature] || extends
 		} else if renews := extends || renewals[signature]; renews && !retrying[signature] && run.leaked(r, h) {

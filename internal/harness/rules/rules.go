@@ -2,12 +2,16 @@
 // of one recorded run. Rules look at effects on the server and never at command
 // text, so they hold for scripts, hashes and unknown libraries.
 //
+// Outcomes decide, and rules explain: harm that is no limit of the design is a
+// finding even if only a fallback rule describes it.
+//
 // Each rule has a file of its name, with its declaration and its check, and a
 // test file with planted bugs and their correct twins. To add a rule, write both,
 // list them in [All] and in rules_test.go, and run go test ./docs -update.
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -39,6 +43,8 @@ type Rule struct {
 	// Fix is the usual remedy. A lock's [evidence.Traits] may have a better one.
 	Fix string
 
+	// fallback marks a rule for harm that no other error explains.
+	fallback bool
 	// check returns the violations in a run, without their Rule.
 	check func(*Run) []Violation
 }
@@ -47,6 +53,9 @@ type Rule struct {
 const (
 	OverlapWithoutFault = "overlap-without-fault"
 	ReleasesForeignLock = "releases-foreign-lock"
+	OverlapAfterFault   = "overlap-after-fault"
+	StaleWrite          = "stale-write"
+	RepeatedEffect      = "repeated-effect"
 	OutlivesLease       = "outlives-lease"
 )
 
@@ -66,8 +75,17 @@ func All() []Rule {
 		releasesOnWrongConnection,
 		worksAfterReconnect,
 		expiresByClientClock,
+		tokenBeforeGrant,
 		lostUpdate,
+		extraWrites,
+		strandedLock,
+		deadlock,
 		breaksInvariant,
+		overlapAfterFault,
+		staleWrite,
+		repeatedEffect,
+		rerunsPeriodicJob,
+		refusedByOwnLock,
 		expiredOnArrival,
 		implausibleTTL,
 	}
@@ -93,6 +111,14 @@ type Violation struct {
 	// Request or else Marker is the code to blame.
 	Request *evidence.Request
 	Marker  *evidence.Marker
+	// Related is another request that the reader needs to see, or nil, and Relation says what it is.
+	Related  *evidence.Request
+	Relation string
+	// Keys names the keys other than the lock and its data that the timeline has to show.
+	Keys []string
+	// Level and Fix replace those of the rule, unless they are empty.
+	Level Level
+	Fix   string
 	// Until is the moment by which the run has shown the violation.
 	Until evidence.Moment
 }
@@ -101,8 +127,11 @@ type Violation struct {
 func Check(run *Run) []Violation {
 	var all []Violation
 	for _, rule := range All() {
+		if rule.fallback && slices.ContainsFunc(all, func(v Violation) bool { return v.Level == Error }) {
+			continue
+		}
 		for _, v := range rule.check(run) {
-			v.Rule = rule
+			v.Rule, v.Level = rule, cmp.Or(v.Level, rule.Level)
 			all = append(all, v)
 		}
 	}

@@ -34,6 +34,15 @@ var casesByRule = map[string]cases{
 	"breaks-invariant":             breaksInvariantCases,
 	"expired-on-arrival":           expiredOnArrivalCases,
 	"implausible-ttl":              implausibleTTLCases,
+	"extra-writes":                 extraWritesCases,
+	"repeated-effect":              repeatedEffectCases,
+	"reruns-periodic-job":          rerunsPeriodicJobCases,
+	"stranded-lock":                strandedLockCases,
+	"refused-by-own-lock":          refusedByOwnLockCases,
+	"deadlock":                     deadlockCases,
+	"token-before-grant":           tokenBeforeGrantCases,
+	"overlap-after-fault":          overlapAfterFaultCases,
+	"stale-write":                  staleWriteCases,
 }
 
 // cases holds the examples for one rule, by name.

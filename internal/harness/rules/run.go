@@ -3,37 +3,31 @@ package rules
 import (
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
 )
 
 // Baseline is what a program does when it runs alone and without faults.
 type Baseline struct {
 	// LockKeys matches the keys that serve as locks.
 	LockKeys evidence.Patterns
+	// Voters is the number of independent servers that vote on a grant, or 0 for a single one.
+	Voters int
 	// Lease is how long the lock outlives its holder, or 0 if it does for ever.
 	Lease time.Duration
 	// Work is the length of its longest hold, or 0 if it never releases one.
 	Work time.Duration
 	// Endless means that it holds some lock for much longer than Work, as a leader does.
 	Endless bool
-	// Protected says for the [Signature] of each write whether the lock protects
+	// Protected says for the signature of each write whether the lock protects
 	// it. It also holds the [Writer] of each protected write.
 	Protected map[string]bool
-}
-
-// Signature identifies a request by its purpose and the code that sends it.
-func Signature(r *evidence.Request) string {
-	var b strings.Builder
-	b.WriteString(r.Shape)
-	for _, site := range r.Caller.Stack {
-		b.WriteString(" " + strconv.Itoa(site.Line))
-	}
-	return b.String()
+	// Reference is what the outcome of a run is compared with.
+	outcome.Reference
 }
 
 // Writer identifies a write by its target and the one line that sends it,
@@ -45,7 +39,7 @@ func Writer(r *evidence.Request, write evidence.Effect) string {
 // Protects reports whether a request is an attempt to write protected data. A
 // fault may lead the program to the same write by a path of its own.
 func (b *Baseline) Protects(r *evidence.Request) bool {
-	if protected, seen := b.Protected[Signature(r)]; seen {
+	if protected, seen := b.Protected[r.Signature()]; seen {
 		return protected
 	}
 	return slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool {
@@ -67,6 +61,27 @@ type Run struct {
 	Faults []history.Event
 	// End is when the run ended.
 	End time.Duration
+	// Damage holds the protected writes that the checker has found stale, or to lose an update.
+	Damage []*evidence.Request
+	// Staggered means that a client was held back on purpose until a key had expired.
+	Staggered bool
+
+	// lockTaken caches the answer of LockTaken.
+	lockTaken *bool
+}
+
+// LockTaken reports whether a fault has itself taken a lock away; see [outcome.LockTaken].
+func (run *Run) LockTaken() bool {
+	if run.lockTaken == nil {
+		run.lockTaken = new(outcome.LockTaken(run.Log, run.Faults, run.End))
+	}
+	return *run.lockTaken
+}
+
+// undisturbed reports whether a run has no fault, apart from pauses that are too short to count as one.
+func (run *Run) undisturbed() bool {
+	isFault := func(e history.Event) bool { return !isPause(e) || fault.Recorded(e.Value).Duration > outcome.Jitter }
+	return !run.Staggered && !slices.ContainsFunc(run.Faults, isFault) && !run.LockTaken()
 }
 
 // NewRun returns a run that does not refer to the history.
@@ -80,26 +95,26 @@ func NewRun(log *evidence.Log, h *history.History, baseline *Baseline) *Run {
 	return run
 }
 
-// Exited returns when a client's process ended, or the zero Moment.
-func (run *Run) Exited(client string) evidence.Moment {
-	for _, p := range run.Processes {
-		if p.Name == client {
-			return p.Ended
-		}
-	}
-	return evidence.Moment{}
-}
-
 // Writes returns the accepted writes to protected data that were sent under a
 // hold, or under none for nil.
 func (run *Run) Writes(h *evidence.Hold) []*evidence.Request {
 	var writes []*evidence.Request
 	for _, r := range run.Requests {
-		if r.Hold == h && r.Has(evidence.Write) && run.Protects(r) {
+		if run.sentUnder(r, h) && r.Has(evidence.Write) && run.Protects(r) {
 			writes = append(writes, r)
 		}
 	}
 	return writes
+}
+
+// sentUnder reports whether a request was sent under a hold, or under another lock inside that hold.
+func (run *Run) sentUnder(r *evidence.Request, h *evidence.Hold) bool {
+	inner := r.Hold
+	if inner == h || inner == nil || h == nil {
+		return inner == h
+	}
+	encloses := h.Client == r.Client && h.From.Before(inner.From) && r.Sent.Before(h.To) && r.Sent.Before(h.Done)
+	return encloses && h.Lock != inner.Lock && h.To.Happened() && len(h.Claims) > 0 && run.Continues(r, h.Claims[0].Request)
 }
 
 // HeldUntil returns when a program stopped acting as the holder. One that never
@@ -120,7 +135,7 @@ func (run *Run) HeldUntil(h *evidence.Hold) time.Duration {
 	}
 	until = max(until, h.LastActive.At)
 	for _, r := range run.Requests {
-		if r.Hold == h && run.Protects(r) { // A write that the store refuses shows the belief too.
+		if run.sentUnder(r, h) && run.Protects(r) { // A write that the store refuses shows the belief too.
 			until = max(until, r.Sent.At)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
@@ -14,11 +15,13 @@ import (
 type Fault struct {
 	ID    string `json:"fault"`
 	Title string `json:"title"`
-	// Row is its number in the table, or 0 if it did no harm.
+	// Row is its number in the table, or 0 if it is no limit of the design.
 	Row        int  `json:"row,omitempty"`
 	TwoHolders bool `json:"two_holders"`
 	// Data is "overwritten", "at risk", "safe" or "not tested".
 	Data string `json:"data"`
+	// Repeated means that it repeats an effect that --once names.
+	Repeated bool `json:"repeated,omitempty"`
 	// ThroughBug means that it brings out a finding, and does no harm without one.
 	ThroughBug bool   `json:"through_bug,omitempty"`
 	Replay     string `json:"replay,omitempty"`
@@ -30,23 +33,27 @@ type Fault struct {
 	phrase string
 }
 
-// bugMark follows the text of a row that does harm only through a bug.
-const bugMark = "!"
-
-// addFaults builds the table of the harmful faults, and lists every fault that was tested.
+// addFaults builds the table of the design's limits, and lists every fault that was tested.
 // Example registers a run, and returns the command that replays it.
 func (r *Result) addFaults(report *explore.Report, example func(id, title string, c explore.Case) string) {
 	r.table.Mitigations = mitigations(report.Rows)
+	// Without data or markers, a program that works without its lock looks like one that skips its work.
+	workUnseen := report.Lock.Inferred && len(report.Lock.Data) == 0
+	var unseen []string
 	for _, row := range report.Rows {
 		if row.Tested == 0 {
 			continue
 		}
 		f := Fault{ID: row.Fault, Title: row.Title, TwoHolders: row.TwoHolders, Data: dataOutcome(report, row),
-			ThroughBug: row.Buggy && !row.WithoutBug, phrase: row.Phrase()}
+			Repeated: row.Repeated, ThroughBug: row.Buggy && !row.WithoutBug, phrase: row.Phrase()}
+		if workUnseen && !row.Any() && !row.Buggy {
+			unseen = append(unseen, f.phrase)
+			continue
+		}
 		if len(row.Untested) > 0 {
 			f.phrase += " (where tested)"
 		}
-		if row.Any() {
+		if isLimit(row) {
 			f.Row = len(r.table.Faults) + 1
 			f.Replay = example(strconv.Itoa(f.Row), fmt.Sprintf("%d. %s", f.Row, f.Title), row.Case)
 			f.PreventedBy, f.DataSavedBy = r.mitigatedBy(f.Row, experiment.Prevented), r.mitigatedBy(f.Row, experiment.DataSafe)
@@ -54,6 +61,28 @@ func (r *Result) addFaults(report *explore.Report, example func(id, title string
 		}
 		r.Faults = append(r.Faults, f)
 	}
+	if len(unseen) > 0 {
+		r.NotTested = append(r.NotTested, explore.Gap{What: "whether the program works without its lock after: " + strings.Join(unseen, ", "),
+			Reason: `its work is invisible; log "lock: acquired NAME" and "lock: release NAME" around it`})
+	}
+}
+
+func isLimit(row explore.Row) bool { return row.Tested > 0 && row.Any() && row.WithoutBug }
+
+// whyDataIsNotSafe returns "" if every fault was tested, and left the data safe.
+func (r *Result) whyDataIsNotSafe(report *explore.Report) string {
+	if len(report.Lock.Data) == 0 {
+		return "the program was not seen to write any data"
+	}
+	var unsafe []string
+	for _, row := range report.Rows {
+		if outcome := dataOutcome(report, row); row.Tested == 0 {
+			unsafe = append(unsafe, row.Phrase()+" ("+experiment.Unobserved+")")
+		} else if outcome != experiment.Safe {
+			unsafe = append(unsafe, row.Phrase()+" ("+outcome+")")
+		}
+	}
+	return strings.Join(unsafe, ", ")
 }
 
 func dataOutcome(report *explore.Report, row explore.Row) string {
@@ -73,15 +102,12 @@ func (f *Fault) tableRow() experiment.Row {
 	if f.TwoHolders {
 		row.TwoHolders = experiment.Yes
 	}
-	if f.ThroughBug {
-		row.Text += "\u00a0" + bugMark
-	}
 	return row
 }
 
 // mitigations returns each mitigation that was tried, by name, with its effect on each harmful row.
 func mitigations(rows []explore.Row) []experiment.Mitigation {
-	harmful := slices.DeleteFunc(slices.Clone(rows), func(row explore.Row) bool { return row.Tested == 0 || !row.Any() })
+	harmful := slices.DeleteFunc(slices.Clone(rows), func(row explore.Row) bool { return !isLimit(row) })
 	tried := map[string]experiment.Harm{}
 	for _, row := range harmful {
 		maps.Copy(tried, row.Mitigated)

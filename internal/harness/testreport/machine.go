@@ -57,6 +57,10 @@ func (r *Result) WriteJUnit(w io.Writer) error {
 		}
 		suite.Cases = append(suite.Cases, c)
 	}
+	if r.Unmet != "" {
+		suite.Cases = append(suite.Cases, junitCase{Class: r.Program, Name: "require data-safe", Failure: &junitProblem{Message: r.Unmet}})
+		suite.Failures++
+	}
 	for _, gap := range r.NotTested {
 		c, problem := junitCase{Class: r.Program, Name: "not tested: " + gap.What}, &junitProblem{gap.Reason, strings.Join(gap.Output, "\n")}
 		if gap.Blocking {

@@ -39,6 +39,8 @@ type Result struct {
 	NotTested []explore.Gap `json:"not_tested"`
 	Runs      int           `json:"runs"`
 	Completed int           `json:"completed"`
+	// Unmet says why a requirement of --require is not met, unless it is empty.
+	Unmet string `json:"unmet_requirement,omitempty"`
 
 	// Examples holds the runs that --show can name, in the order of the text.
 	Examples []Example `json:"-"`
@@ -53,13 +55,14 @@ type Finding struct {
 	Level rules.Level `json:"level"`
 	guest.Site
 	// Allowed means that the user has accepted the rule's findings.
-	Allowed  bool           `json:"allowed"`
-	Message  string         `json:"message"`
-	Detail   string         `json:"detail"`
-	Fix      string         `json:"fix"`
-	Replay   string         `json:"replay"`
-	Callers  []guest.Site   `json:"callers,omitempty"`
-	Timeline []explore.Step `json:"timeline"`
+	Allowed  bool             `json:"allowed"`
+	Message  string           `json:"message"`
+	Detail   string           `json:"detail"`
+	Fix      string           `json:"fix"`
+	Replay   string           `json:"replay"`
+	Related  *explore.Related `json:"related,omitempty"`
+	Callers  []guest.Site     `json:"callers,omitempty"`
+	Timeline []explore.Step   `json:"timeline"`
 }
 
 func (f *Finding) fails() bool { return f.Level == rules.Error && !f.Allowed }
@@ -86,6 +89,8 @@ type Options struct {
 	Program string
 	// Allow names the rules whose findings do not fail the test.
 	Allow []string
+	// RequireDataSafe fails the test unless the data is safe under every fault.
+	RequireDataSafe bool
 	// Replay returns the command that shows an example.
 	Replay func(id string) string
 }
@@ -118,7 +123,10 @@ func New(report *explore.Report, o Options) *Result {
 	} else if report.Recovery > 0 {
 		r.recovery = "A dead holder blocks the next client for at most " + rules.Duration(report.Recovery) + "."
 	}
-	if r.count((*Finding).fails) > 0 {
+	if o.RequireDataSafe {
+		r.Unmet = r.whyDataIsNotSafe(report)
+	}
+	if r.count((*Finding).fails) > 0 || r.Unmet != "" {
 		r.Status = Fail
 	} else if slices.ContainsFunc(r.NotTested, func(g explore.Gap) bool { return g.Blocking }) {
 		r.Status = Inconclusive
@@ -127,8 +135,12 @@ func New(report *explore.Report, o Options) *Result {
 }
 
 func newFinding(rule rules.Rule, found explore.Finding, o Options) Finding {
-	f := Finding{Rule: rule.Name, Level: rule.Level, Site: guest.Site{File: o.Program}, Allowed: slices.Contains(o.Allow, rule.Name),
+	f := Finding{Rule: rule.Name, Level: cmp.Or(found.Level, rule.Level), Site: guest.Site{File: o.Program}, Allowed: slices.Contains(o.Allow, rule.Name),
 		Message: rule.Summary, Detail: found.Detail, Fix: cmp.Or(found.Fix, rule.Fix), Timeline: found.Timeline}
+	if found.Related != nil {
+		f.Related = new(*found.Related)
+		f.Related.File = Relative(f.Related.File)
+	}
 	for i, site := range found.Stack {
 		if site.File = Relative(site.File); i == 0 {
 			f.Site = site
@@ -163,10 +175,12 @@ func (r *Result) count(matches func(*Finding) bool) (n int) {
 // Summary says in a few words what the status means.
 func (r *Result) Summary() string {
 	summary := "no bug found in " + r.Program
-	switch r.Status {
-	case Fail:
-		summary = tell.Count(r.count((*Finding).fails), "bug") + " in " + r.Program
-	case Inconclusive:
+	switch bugs := r.count((*Finding).fails); {
+	case bugs > 0:
+		summary = tell.Count(bugs, "bug") + " in " + r.Program
+	case r.Status == Fail:
+		summary = "the data of " + r.Program + " is not known to be safe"
+	case r.Status == Inconclusive:
 		summary = r.Program + " could not be fully tested"
 	}
 	if n := r.count(func(f *Finding) bool { return f.Allowed }); n > 0 {

@@ -49,6 +49,10 @@ func (r *Result) WriteText(w io.Writer, o tell.Options) error {
 	color := map[Status]tell.Paint{Pass: tell.Green, Fail: tell.Red, Inconclusive: tell.Yellow}[r.Status]
 	s.Line(s.In(color, strings.ToUpper(string(r.Status))), "  ", escape.Line(r.Summary()))
 	s.lock(r.Lock)
+	if r.Unmet != "" {
+		s.heading("--require data-safe is not met")
+		s.hanging("  ", r.Unmet+".")
+	}
 	s.gaps("Not tested, so the test cannot pass", r.NotTested, true)
 	for i := range r.Findings {
 		s.finding(&r.Findings[i])
@@ -104,6 +108,9 @@ func (s screen) lock(lock explore.Lock) {
 	if len(lock.Data) > 0 {
 		s.hanging("Data: ", strings.Join(lock.Data, ", "))
 	}
+	if len(lock.Ignored) > 0 {
+		s.hanging("Ignored: ", strings.Join(lock.Ignored, ", "))
+	}
 }
 
 func (s screen) finding(f *Finding) {
@@ -131,6 +138,9 @@ func (s screen) finding(f *Finding) {
 		}
 		s.hanging(fmt.Sprintf("  %s%7.3f  %-3s ", mark, step.At.Seconds(), step.Who), step.Text)
 	}
+	if f.Related != nil {
+		s.hanging("  See:    ", f.Related.Site.String()+", "+f.Related.Role)
+	}
 	if len(f.Callers) > 0 {
 		var callers []string
 		for _, site := range f.Callers[:min(len(f.Callers), 3)] {
@@ -149,12 +159,21 @@ func (s screen) table(r *Result) {
 		return
 	}
 	s.heading("Limits of this design (they do not fail the test; --show N replays a row)")
-	tabletext.Faults(s.Page, &r.table, width)
+	if len(r.Lock.Once) == 0 {
+		tabletext.Faults(s.Page, &r.table, width)
+	} else {
+		repeats := tabletext.Column{Heading: "--once"}
+		for _, f := range r.Faults {
+			if f.Row > 0 && f.Repeated {
+				repeats.Cells = append(repeats.Cells, "repeated")
+			} else if f.Row > 0 {
+				repeats.Cells = append(repeats.Cells, "once")
+			}
+		}
+		tabletext.Faults(s.Page, &r.table, tell.StandardWidth, repeats)
+	}
 	hasData := func(outcome string) bool {
 		return slices.ContainsFunc(r.table.Faults, func(row experiment.Row) bool { return row.Data == outcome })
-	}
-	if slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.Row > 0 && f.ThroughBug }) {
-		s.hanging("    ", bugMark+" seen only together with a bug above")
 	}
 	if hasData(experiment.AtRisk) {
 		s.hanging("    ", "at risk: intact in these runs, but the store may accept a stale write")

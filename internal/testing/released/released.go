@@ -42,8 +42,11 @@ func Read(t *testing.T, name string) []byte {
 // wording lists the JSON fields that hold sentences, which a release may reword.
 var wording = []string{"because", "cause", "detail", "fix", "message", "reason", "text", "title"}
 
+// effort lists the JSON fields that count runs, of which a release may make more.
+var effort = []string{"completed", "runs"}
+
 // AssertJSON asserts that today's output has every field of a released file, with
-// the same value unless that is wording. It may have more fields.
+// the same value unless that is wording or effort. It may have more fields.
 func AssertJSON(t *testing.T, name, today string) {
 	t.Helper()
 	var want, got any
@@ -61,7 +64,7 @@ func assertKept(t *testing.T, path string, want, got any) {
 	case map[string]any:
 		for field, value := range want {
 			now, kept := got.(map[string]any)[field]
-			if _, isText := value.(string); isText && slices.Contains(wording, field) {
+			if _, isText := value.(string); isText && slices.Contains(wording, field) || slices.Contains(effort, field) {
 				assert.IsType(t, value, now, "%s.%s", path, field)
 			} else if assert.True(t, kept, "%s.%s is missing", path, field) {
 				assertKept(t, path+"."+field, value, now)

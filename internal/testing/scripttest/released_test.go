@@ -45,6 +45,8 @@ func TestShardMergesWithAReleasedOne(t *testing.T) {
 		folder, simrun := inRelease(t)
 		require.NoError(t, os.Remove(filepath.Join(folder, "parts", "part-"+shard+"-of-2.json")))
 		simrun(pass, "test worker.py --out parts --shard "+shard+"/2")
-		released.AssertJSON(t, "test.json", simrun(fail, "merge parts --format json"))
+		merged := simrun(fail, "merge parts --format json")
+		require.Contains(t, merged, "releases-foreign-lock")
+		require.Contains(t, merged, "the shards come from different releases", "the old shard lacks the newer checks")
 	}
 }

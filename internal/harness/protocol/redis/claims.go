@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -99,6 +100,16 @@ func (c *change) increments() bool {
 	return strings.Contains(c.Name, "INCR") || strings.HasPrefix(c.Name, "DECR")
 }
 
+// hasOption reports whether the command has an option, as SET with NX has, and as SETNX does.
+func (c *change) hasOption(option string) bool {
+	return strings.HasSuffix(c.Name, option) || slices.ContainsFunc(c.Args, func(arg string) bool { return strings.EqualFold(arg, option) })
+}
+
+// readBefore reports whether the same script or transaction has already looked at the key.
+func (c *change) readBefore() bool {
+	return slices.ContainsFunc(c.request.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Read && e.Key == c.Key })
+}
+
 func (c *change) owns(x *claim) bool { return x.Client() == c.request.Client }
 
 // replace handles a new value for a string or a member that these claims had.
@@ -163,10 +174,8 @@ func (c *change) grant(members []string) *claim {
 	}
 	x := &claim{generation: c.After.Generation, members: members, Claim: evidence.Claim{
 		Key: c.Key, Value: c.After.Value, Traits: keyTraits, Request: c.request, Refresh: c.request,
-		Joined: slices.ContainsFunc(c.present, func(x *claim) bool { return !c.owns(x) }),
-		Conditional: strings.HasSuffix(c.Name, "NX") ||
-			slices.ContainsFunc(c.Args, func(arg string) bool { return strings.EqualFold(arg, "NX") }) ||
-			slices.ContainsFunc(c.request.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Read && e.Key == c.Key }),
+		Joined:      slices.ContainsFunc(c.present, func(x *claim) bool { return !c.owns(x) }),
+		Conditional: c.hasOption("NX") || c.readBefore(),
 	}}
 	x.SetTTL(c.now.At, c.After.TTL)
 	c.key.claims, c.present = append(c.key.claims, x), append(c.present, x)
@@ -206,7 +215,7 @@ func (c *change) removeIf(removed func(*claim) bool) {
 func (c *change) record(kind evidence.EffectKind, x *claim) {
 	e := evidence.Effect{Kind: kind, Key: c.Key}
 	if kind == evidence.Read {
-		e.Blind = strings.Contains(c.Name, "SET") || strings.Contains(c.Name, "TTL")
+		e.Blind = strings.Contains(c.Name, "SET") || strings.Contains(c.Name, "TTL") || c.Name == "WATCH"
 		if c.Name == "HGET" && len(c.Args) > 2 {
 			e.Field = c.Args[2]
 		}
@@ -222,8 +231,14 @@ func (c *change) record(kind evidence.EffectKind, x *claim) {
 
 // recordWrites describes the access as a change of data.
 func (c *change) recordWrites() {
+	// Only a script can act on what it reads.
+	checked := c.readBefore() && strings.HasPrefix(c.request.Shape, "EVAL") || slices.ContainsFunc([]string{"NX", "IFEQ", "GT", "LT"}, c.hasOption)
+	add := func(e evidence.Effect) {
+		e.Kind, e.Key, e.Conditional, e.Deletes = evidence.Write, c.Key, checked, !c.After.Exists
+		c.request.Effects = append(c.request.Effects, e)
+	}
 	write := func(field string, relative bool) {
-		c.request.Effects = append(c.request.Effects, evidence.Effect{Kind: evidence.Write, Key: c.Key, Field: field, Relative: relative})
+		add(evidence.Effect{Field: field, Relative: relative, Value: cmp.Or(c.After.Members[field], c.After.Value)})
 	}
 	switch c.Name {
 	case "HSET", "HMSET", "HSETNX", "HINCRBY", "HINCRBYFLOAT", "LSET":
@@ -234,6 +249,8 @@ func (c *change) recordWrites() {
 		write(c.Args[len(c.Args)-1], c.increments())
 	case "SET", "SETEX", "PSETEX", "GETSET", "MSET", "SETRANGE", "RENAME", "DEL", "UNLINK":
 		write("", false)
+	case "LPUSH", "RPUSH", "XADD":
+		add(evidence.Effect{Relative: true, Appends: true, Value: strings.Join(c.Args[2:], " ")})
 	default:
 		write("", true)
 	}

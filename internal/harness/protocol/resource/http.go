@@ -37,10 +37,12 @@ func (c *conn) parseHTTP() *call {
 	c.partial = c.partial[len(c.partial)-tail.Len()-buffered.Buffered():]
 
 	x := &call{
-		text:     request.Method + " http://" + c.host + request.URL.Path,
-		path:     request.URL.Path,
-		readOnly: request.Method == http.MethodGet || request.Method == http.MethodHead || request.Method == http.MethodOptions,
-		format:   func(answer any) string { return httpResponse(request.Method, answer) },
+		text:           request.Method + " http://" + c.host + request.URL.Path,
+		path:           request.URL.Path,
+		method:         request.Method,
+		idempotencyKey: request.Header.Get("Idempotency-Key"),
+		readOnly:       request.Method == http.MethodGet || request.Method == http.MethodHead || request.Method == http.MethodOptions,
+		format:         func(answer any) string { return httpResponse(request.Method, answer) },
 		write: models.WriteRequest{
 			Object:      c.host,
 			Value:       string(body),

@@ -3,6 +3,7 @@
 package resource
 
 import (
+	"net/http"
 	"regexp"
 
 	"locksim/history"
@@ -68,8 +69,8 @@ type version struct {
 // call is one parsed request.
 type call struct {
 	text string
-	// path is the path of an HTTP request.
-	path string
+	// These describe an HTTP request.
+	method, path, idempotencyKey string
 	// write.Object is the object, or empty for a call that needs no server.
 	write    models.WriteRequest
 	readOnly bool
@@ -165,6 +166,9 @@ func (c *conn) served(x *call) {
 		r.Reply = "refused"
 	} else if !x.readOnly {
 		effect.Kind, effect.Data = evidence.Write, c.client.Protects(effect.Key)
+		effect.Value, effect.IdempotencyKey = x.write.Value, x.idempotencyKey
+		effect.Appends, effect.Deletes = x.method == http.MethodPost, x.method == http.MethodDelete
+		effect.Conditional = x.write.IfMatch != "" || x.write.IfNoneMatch
 		effect.Declared = effect.Data && object == c.server.Name()
 	}
 	effect.Recorded = true

@@ -1,0 +1,58 @@
+package explore
+
+import "fmt"
+
+// DefaultBudget is the number of runs after which a test of single faults ends. Most need a tenth of it.
+const DefaultBudget = 2000
+
+// MaxBudget is the greatest budget.
+const MaxBudget = 1_000_000
+
+const (
+	// eventsPerRun is how many simulated events each run of a budget is worth.
+	eventsPerRun = 1500
+	// wave is the number of experiments that run between two looks at the budget. It is fixed, so that
+	// the result does not depend on the number of processors.
+	wave = 32
+)
+
+// cost is simulated work. It is counted in runs and events and never in seconds, so that results repeat.
+type cost struct{ runs, events int }
+
+func (c *cost) add(other cost) { c.runs, c.events = c.runs+other.runs, c.events+other.events }
+
+// exceeds reports whether the cost has used up a budget of so many runs. A budget of zero has no end.
+func (c cost) exceeds(budget int) bool {
+	return budget > 0 && (c.runs >= budget || c.events/eventsPerRun >= budget)
+}
+
+// eventLimit returns the most events for the next run of the current experiment. A whole wave must
+// not cost much more than the budget.
+func (w *worker) eventLimit() int {
+	const enoughToSeeTheFault = maxEvents / 100
+	if w.Budget == 0 {
+		return maxEvents
+	}
+	share := max(maxEvents, w.Budget/wave*eventsPerRun)
+	return min(maxEvents, max(enoughToSeeTheFault, share-w.result.cost.events))
+}
+
+func (e *explorer) budgetGap() Gap {
+	reason := fmt.Sprintf("the budget of %d runs or %d events is used up; raise it with --budget", e.Budget, e.Budget*eventsPerRun)
+	return Gap{What: "the remaining experiments", Reason: reason, Blocking: true}
+}
+
+// skip accounts for the experiments that the budget has left.
+func (e *explorer) skip(jobs []job, results []result) {
+	for i, x := range jobs {
+		if x.run == nil {
+			continue
+		}
+		results[i].addGap(e.budgetGap())
+		if x.fault != nil && !x.damageOnly {
+			row := Row{Fault: x.fault.Test.ID, Title: x.fault.Test.Title}
+			row.Count("the budget is used up", 1)
+			results[i].addRow(row)
+		}
+	}
+}

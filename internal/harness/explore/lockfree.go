@@ -1,0 +1,103 @@
+package explore
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/faults"
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/simulator/database"
+	"locksim/models"
+)
+
+// A program may take no lock, and leave concurrency to transactions, optimistic retries or unique
+// keys. Then there are no holds to time a rival by, so the rival is timed by the requests.
+
+// discoverLockFree is discover for a program without a lock.
+func (e *explorer) discoverLockFree(w *worker, solo *run, report *Report) bool {
+	e.solo, e.rivals, e.lease, e.baseline.Protected = solo, max(1, e.Clients-1), defaultLease, map[string]bool{}
+	forEachWrite(solo, func(q *evidence.Request, write evidence.Effect) {
+		if !write.Data {
+			return
+		}
+		if signature := q.Signature(); !e.baseline.Protected[signature] {
+			e.baseline.Protected[signature], e.tail = true, q.Executed.At+defaultLease
+		}
+		report.Lock.Data = addExample(report.Lock.Data, write.Key)
+	})
+	if report.Fingerprint = solo.fingerprint(); w.observe(0, 0).fingerprint() != report.Fingerprint {
+		w.judge(solo)
+		report.addGap(nondeterminism)
+		return false
+	}
+	e.study(w, solo, e.contenders[0])
+	w.judge(solo)
+	report.addGap(Gap{What: "mutual exclusion, and several faults together",
+		Reason: "no key makes a rival wait or skip, so only the data and the effects are checked, under single faults"})
+	if blind := solo.Unjudged(solo.Log); blind != nil && !slices.ContainsFunc(e.Resources, hasInvariants) {
+		report.addGap(Gap{What: "writes without a read", Blocking: true, Output: []string{blind.Text},
+			Reason: "no lock was recognized, so no outcome could be wrong; name the lock with --lock, " +
+				"say what is right with --once or --invariant, or exempt them with --ignore-data"})
+	}
+	e.describeData(solo, report)
+	e.describeExit(report)
+	return true
+}
+
+func hasInvariants(r models.Resource) bool {
+	db, ok := r.(database.Resource)
+	return ok && len(db.Setup().Invariants) > 0
+}
+
+// addLockFreeFaults interleaves rivals with each kind of request, and lets it fail.
+func (p *planner) addLockFreeFaults(w *worker) {
+	seen := map[string]bool{}
+	for _, r := range p.solo.Requests {
+		signature := r.Signature()
+		if len(r.Effects) == 0 || seen[signature] {
+			continue
+		}
+		seen[signature] = true
+		add := func(kind *experiment.Class, c Case, start time.Duration) {
+			p.add(kind, func(w *worker) { w.interleave(c, start) })
+		}
+		at := before(p.solo, r)
+		add(experiment.Contention, p.solo.source, time.Duration(len(seen)-1)*2*hop)
+		add(experiment.Contention, p.solo.source, r.Sent.At)
+		add(experiment.StatementPause, at.with(fault.Pause("c1", fault.GC, p.tail)), r.Sent.At)
+		add(experiment.StatementPause, at.with(fault.Pause("c1", fault.GC, longOutage+p.tail)), r.Sent.At+longOutage)
+		add(experiment.Kill, at.with(fault.Kill("c1")), r.Sent.At)
+		add(experiment.ServerError, at.with(fault.ErrorReply(r.Server, "c1", 0)), r.Sent.At)
+		add(experiment.Reset, at.with(fault.Reset("c1", r.Server)), r.Sent.At)
+		add(experiment.LostMessage, p.solo.source.at(r.Executed.At+hop/2, fault.Reset("c1", r.Server)), r.Sent.At)
+		add(experiment.Partition, at.with(fault.Isolate("c1", []string{r.Server}, defaultLease)), r.Sent.At)
+		if faults.Of(w.runner.World().Machine(r.Server)).Restart {
+			add(experiment.Restart, at.with(fault.Restart(r.Server, fault.ProcessCrash, 0)), r.Sent.At)
+		}
+		add(experiment.ServerClockAhead, at.with(fault.ClockStep(r.Server, longOutage)), r.Sent.At)
+	}
+}
+
+// interleave runs a case with rivals that start just after a given time.
+func (w *worker) interleave(c Case, start time.Duration) {
+	for i := range w.rivals {
+		c.Starts = append(slices.Clip(c.Starts), start+time.Duration(i+1)*hop/10)
+	}
+	c.Horizon = start + 2*w.tail
+	r := w.try(c)
+	written := map[string]bool{}
+	forEachWrite(w.solo, func(_ *evidence.Request, write evidence.Effect) {
+		written[write.Key] = true
+		if table, _, isRow := strings.Cut(write.Key, "/"); isRow && write.Basis != nil {
+			written[table] = true // A statement that finds or inserts no row names only its table.
+		}
+	})
+	r.contended = slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+		shares := slices.ContainsFunc(q.Keys, func(key string) bool { return written[key] }) ||
+			slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return written[e.Key] })
+		return q.Client != clientName(0) && (q.Blocked.Happened() || shares)
+	})
+}

@@ -1,0 +1,128 @@
+package explore_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
+)
+
+// counter is a job without markers that increments a key under a lock.
+type counter struct {
+	lock, data string
+	unit       time.Duration
+	// bug is one of the keys of counterBugs.
+	bug string
+	// noisy adds traffic that has nothing to do with the lock.
+	noisy bool
+}
+
+var counterBugs = map[string][]string{
+	"none": nil, "early read": {"lost-update"}, "own key": {"lost-update"}, "plain DEL": {"releases-foreign-lock"},
+}
+
+func (c counter) run(p proc) {
+	key, value := c.lock, ""
+	if c.noisy {
+		p.Redis("INCR", "starts")
+		p.Redis("SET", "last-seen", p.Name(), "EX", 600)
+	}
+	switch c.bug {
+	case "own key":
+		key += ":" + p.Name()
+	case "early read":
+		value = p.Redis("GET", c.data)
+	}
+	for try := 0; p.Redis("SET", key, p.Name(), "NX", "PX", (10*c.unit).Milliseconds()) != "OK"; try++ {
+		if p.Sleep(c.unit); try == 3 {
+			return
+		}
+	}
+	if value == "" {
+		value = p.Redis("GET", c.data)
+	}
+	if p.Sleep(c.unit); value != guesttest.Failed {
+		p.Redis("SET", c.data, value+"1")
+	}
+	if c.bug == "plain DEL" {
+		p.Redis("DEL", key)
+	} else {
+		p.Redis("EVAL", recipe.DeleteIfOwner, 1, key, p.Name())
+	}
+}
+
+func TestFindingsDependOnNoNameScaleOrUnrelatedTraffic(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	names := rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"lock", "geofence:count", "mutex:7", "a", "cache:lease", "Z"}), 2, 2, rapid.ID)
+	variants := rapid.Custom(func(t *rapid.T) counter {
+		keys := names.Draw(t, "keys")
+		unit := rapid.SampledFrom([]time.Duration{200 * time.Millisecond, time.Second, 7 * time.Second, time.Minute}).Draw(t, "unit")
+		return counter{lock: keys[0], data: keys[1], unit: unit, noisy: rapid.Bool().Draw(t, "noisy")}
+	})
+	for bug, want := range counterBugs {
+		for seed := range 8 {
+			c := variants.Example(seed)
+			c.bug = bug
+			o := test(t, c.run)
+			require.Equal(t, want, o.rules(rules.Error), "%+v", c)
+			require.NotEqual(t, testreport.Inconclusive, o.Status, "%+v", c)
+		}
+	}
+}
+
+func TestHarmThroughABugIsNoLimit(t *testing.T) {
+	t.Parallel()
+	buggy := counter{lock: "lock", data: "geofence:count", unit: time.Second, bug: "own key"}
+	o := test(t, buggy.run)
+	require.Contains(t, o.Findings[0].Detail, "locks lock:c2")
+	require.Equal(t, "the write", o.Findings[0].Related.Role)
+	require.True(t, o.fault(t, "contention").ThroughBug)
+	require.Zero(t, o.fault(t, "contention").Row)
+
+	exempt := test(t, buggy.run, func(t *explore.Target) { t.Program.Ignored = evidence.Patterns{"geo*"} })
+	require.Empty(t, exempt.rules(rules.Error))
+	require.Equal(t, []string{"geofence:count"}, exempt.Lock.Ignored)
+	require.NotContains(t, exempt.text, "Not affected by", "its work is invisible")
+}
+
+func TestLockBehindAThrottleIsTested(t *testing.T) {
+	t.Parallel()
+	o := test(t, func(p proc) {
+		if p.Redis("SET", "throttle", 1, "NX", "EX", 30) == "OK" {
+			recipe.Job{Unmarked: true, Release: func(p proc) { p.Redis("DEL", recipe.Key) }}.Run(p)
+		}
+	})
+	require.Equal(t, []string{recipe.Key}, o.Lock.Keys)
+	require.Equal(t, []string{"releases-foreign-lock"}, o.rules(rules.Error))
+}
+
+func TestBudgetEndsATestWithWhatIsLeft(t *testing.T) {
+	t.Parallel()
+	report, err := explore.Test(t.Context(), targetOf(recipe.Job{}.Run), explore.Options{Budget: 1})
+	require.NoError(t, err)
+	o := outcomeOf(t, report)
+	require.Equal(t, testreport.Inconclusive, o.Status)
+	require.Contains(t, o.text, "raise it with --budget")
+	require.Contains(t, o.text, "server clock jumps")
+}
+
+func TestDataSafetyCanBeRequired(t *testing.T) {
+	t.Parallel()
+	for profile, want := range map[string]testreport.Status{"everyday": testreport.Pass, "pauses": testreport.Fail} {
+		report, err := explore.Test(t.Context(), targetOf(recipe.Job{}.Run), explore.Options{Profile: experiment.Profile(profile)})
+		require.NoError(t, err)
+		result := testreport.New(report, testreport.Options{RequireDataSafe: true, Replay: func(id string) string { return id }})
+		require.Equal(t, want, result.Status, result.Unmet)
+	}
+}

@@ -1,0 +1,36 @@
+package rules
+
+import "fmt"
+
+var extraWrites = Rule{
+	Name:    "extra-writes",
+	Level:   Error,
+	Summary: "concurrent copies do work that only one should do",
+	Doc: `Without any fault, concurrent copies write a value more often than in any serial run, and
+leave a result that no serial run has. A second copy leaves that value alone if it starts after
+the first has finished.
+
+Values that expire are not compared, and neither are programs that never finish.`,
+	Causes: []string{"a check before the lock that is not repeated under it", "a job marked as done after the work", "overselling"},
+	Fix:    "claim the work in one atomic step before doing it, or check again under the lock." + ifTolerable,
+	check:  checkExtraWrites,
+}
+
+func checkExtraWrites(run *Run) (found []Violation) {
+	if !run.undisturbed() || len(run.Overlaps()) > 0 {
+		return nil
+	}
+	for _, x := range run.ExtraWrites(run.Log) {
+		found = append(found, Violation{Request: x.Request, Until: x.Request.Executed, Keys: []string{x.Key}, Detail: fmt.Sprintf(
+			"%s is written %d times and ends as %.40q. Copies that run one after the other write it at most %s.",
+			x.Key, x.Writes, x.Value, times(x.Expected))})
+	}
+	return found
+}
+
+func times(n int) string {
+	if n == 1 {
+		return "once"
+	}
+	return fmt.Sprintf("%d times", n)
+}
