@@ -120,7 +120,8 @@ var bugs = []bug{
 	},
 	{
 		id: "portalocker-4.0.0", url: "https://github.com/wolph/portalocker/blob/v4.0.0/CHANGELOG.rst",
-		runtime: python310, library: "portalocker", buggy: "3.2.0", fixed: "4.0.0", with: []string{"redis==7.2.0", "typing-extensions==4.16.0"},
+		runtime: python310, library: "portalocker", buggy: "3.2.0", fixed: "4.0.0",
+		with:    []string{"redis==7.2.0", "async-timeout==5.0.1", "typing-extensions==4.16.0"},
 		summary: "The liveness check takes its own subscription for the holder's answer, so a dead holder is never removed.",
 		kinds:   []kind{neverExpires, strandedLock},
 	},
