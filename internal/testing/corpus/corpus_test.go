@@ -1,0 +1,115 @@
+//go:build corpus && linux
+
+package corpus
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+const (
+	// patience is how long a user would wait for one answer.
+	patience = 150 * time.Second
+	// shortPatience applies to a version that is known to exhaust patience, and keeps the suite short.
+	shortPatience = 40 * time.Second
+)
+
+// report is the part of simrun's JSON that is used. It is declared here so that any release can be scored.
+type report struct {
+	Result   result
+	Findings []struct{ Rule, Level, Detail string }
+}
+
+func (r report) outcome() outcome {
+	var errors []string
+	for _, f := range r.Findings {
+		if f.Level == "error" {
+			errors = append(errors, f.Rule)
+		}
+	}
+	slices.Sort(errors)
+	return outcome{result: r.Result, errors: slices.Compact(errors)}
+}
+
+// TestCorpus fails if simrun does worse than states says, and also if it does better.
+func TestCorpus(t *testing.T) {
+	simrun := simrunPath(t)
+	var total score
+	for _, b := range bugs {
+		t.Run(b.id, func(t *testing.T) {
+			wantBuggy, wantFixed := states[b.id].outcomes()
+			buggy, fixed := b.check(t, simrun, b.buggy, wantBuggy), b.check(t, simrun, b.fixed, wantFixed)
+			fmt.Printf("%-21s buggy: %s; fixed: %s\n", b.id, buggy, fixed)
+			total.add(&b, buggy, fixed)
+		})
+	}
+	fmt.Println(total)
+}
+
+func (b *bug) check(t *testing.T, simrun, version string, want outcome) outcome {
+	limit := patience
+	if want.result == timedOut {
+		limit = shortPatience
+	}
+	r := b.test(t, simrun, version, limit)
+	var details strings.Builder
+	for _, f := range r.Findings {
+		fmt.Fprintf(&details, "\n%s %s: %s", f.Level, f.Rule, f.Detail)
+	}
+	assert.Equal(t, want.String(), r.outcome().String(), "%s %s differs from states_test.go%s", b.library, version, &details)
+	return r.outcome()
+}
+
+func simrunPath(t *testing.T) string {
+	if path := os.Getenv("LOCKSIM_SIMRUN"); path != "" {
+		require.True(t, filepath.IsAbs(path), "LOCKSIM_SIMRUN must be an absolute path")
+		return path
+	}
+	path := filepath.Join(t.TempDir(), "simrun")
+	output, err := exec.CommandContext(t.Context(), "go", "build", "-o", path, "locksim/cmd/simrun").CombinedOutput()
+	require.NoError(t, err, "%s", output)
+	return path
+}
+
+// test runs simrun test as a user would, with no flag but the one that locates the library.
+func (b *bug) test(t *testing.T, simrun, version string, limit time.Duration) report {
+	p := b.program(t, version)
+	args := []string{"test", p.script, "--format", "json"}
+	for _, variable := range p.env {
+		args = append(args, "--env", variable)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	defer cancel()
+	command := exec.CommandContext(ctx, simrun, args...)
+	command.Cancel = func() error { return command.Process.Signal(syscall.SIGTERM) }
+	command.WaitDelay = 10 * time.Second
+	command.Env = append(os.Environ(), "LOCKSIM_NODE="+p.interpreter, "LOCKSIM_PYTHON="+p.interpreter)
+	var stdout, stderr bytes.Buffer
+	command.Stdout, command.Stderr = &stdout, &stderr
+	err := command.Run()
+	if ctx.Err() != nil {
+		return report{Result: timedOut}
+	}
+	if folder := os.Getenv("LOCKSIM_REPORTS"); folder != "" {
+		require.NoError(t, os.WriteFile(filepath.Join(folder, b.id+"@"+version+".json"), stdout.Bytes(), 0o600))
+	}
+	var r report
+	require.NoError(t, json.Unmarshal(stdout.Bytes(), &r), "%v\n%s", err, &stderr)
+	exitCodes := map[result]int{pass: 0, fail: 1, inconclusive: 3}
+	require.Contains(t, exitCodes, r.Result)
+	require.Equal(t, exitCodes[r.Result], command.ProcessState.ExitCode(), "%v\n%s", err, &stderr)
+	return r
+}

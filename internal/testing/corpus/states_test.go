@@ -1,0 +1,156 @@
+//go:build corpus && linux
+
+package corpus
+
+// ruleKinds says what the findings of each rule claim. A rule that is not here finds no bug of the corpus.
+var ruleKinds = map[string]kind{
+	"overlap-without-fault": twoHolders,
+	"works-without-lock":    unlockedWork,
+	"lost-update":           lostUpdate,
+	"releases-foreign-lock": foreignRelease,
+	"never-expires":         neverExpires,
+	"release-not-sent":      strandedLock,
+	"implausible-ttl":       excessiveTTL,
+	"ignores-lost-lock":     hiddenLoss,
+}
+
+// state is what simrun test now says about a bug. Exactly one of foundBy and miss is set.
+type state struct {
+	// foundBy holds the rules that describe the bug and are errors only on the buggy version.
+	foundBy []string
+	// miss is the reason for a known miss.
+	miss         string
+	buggy, fixed answer
+}
+
+// answer is what simrun test says about one version. With foundBy, its maps cover every rule that reports an error.
+type answer struct {
+	result result
+	// alsoTrue holds the evidence for each true error that does not describe the reported bug.
+	alsoTrue map[string]string
+	// falseAlarms holds the reason why each of these errors is not true.
+	falseAlarms map[string]string
+}
+
+type result string
+
+const (
+	pass         result = "pass"
+	fail         result = "fail"
+	inconclusive result = "inconclusive"
+	timedOut     result = "timed out"
+)
+
+const (
+	watchWithoutMulti = "The release sends WATCH, GET and DEL without MULTI, so a pause before the DEL makes it delete the next lock."
+	silentRenewal     = "The renewal thread learns that the lock is gone, and the library never tells the with block."
+	sharedPermit      = "The jobs share one identifier, so the first release removes the permit under which the other still writes."
+)
+
+var states = map[string]state{
+	"redis-py-415": {
+		foundBy: []string{"releases-foreign-lock"},
+		buggy:   answer{result: fail},
+		fixed:   answer{result: pass},
+	},
+	"redis-py-416": {
+		miss: "it fails the test, but blames the other thread's write and not the release",
+		buggy: answer{result: fail, alsoTrue: map[string]string{
+			"works-without-lock": "The second thread writes after the first has deleted its key. That is an effect of the reported bug.",
+		}},
+		fixed: answer{result: pass},
+	},
+	"redis-py-621": {
+		foundBy: []string{"works-without-lock"},
+		buggy:   answer{result: fail},
+		fixed:   answer{result: pass},
+	},
+	"redis-py-1031": {
+		foundBy: []string{"releases-foreign-lock"},
+		buggy: answer{result: fail, alsoTrue: map[string]string{
+			"never-expires": "The acquire is SETNX and then PEXPIRE: https://github.com/redis/redis-py/issues/554",
+		}},
+		fixed: answer{result: pass},
+	},
+	"redis-py-4258": {
+		miss:  "a lock that stays taken until its TTL after a failed release is not a finding",
+		buggy: answer{result: pass},
+		fixed: answer{result: pass},
+	},
+	"python-redis-lock-35": {
+		miss: "a waiter's crash is shown, but is not a finding",
+		buggy: answer{result: fail, alsoTrue: map[string]string{
+			"ignores-lost-lock":   silentRenewal,
+			"renews-foreign-lock": "The renewal is SET XX without an owner check, so after a pause it overwrites the next holder's key.",
+		}},
+		fixed: answer{result: fail, alsoTrue: map[string]string{"ignores-lost-lock": silentRenewal}},
+	},
+	"python-redis-lock-71": {
+		miss: "no rule covers a waiter that sleeps while the lock is free",
+		buggy: answer{result: fail, falseAlarms: map[string]string{
+			"works-without-lock": "The blamed write is the library's DEL of its wake-up list, which is not protected data.",
+		}},
+		fixed: answer{result: inconclusive},
+	},
+	"sherlock-66": {
+		foundBy: []string{"works-without-lock"},
+		buggy:   answer{result: fail},
+		fixed:   answer{result: pass},
+	},
+	"beaker-164": {
+		foundBy: []string{"never-expires"},
+		buggy:   answer{result: fail, alsoTrue: map[string]string{"releases-foreign-lock": watchWithoutMulti}},
+		fixed:   answer{result: fail, alsoTrue: map[string]string{"releases-foreign-lock": watchWithoutMulti}},
+	},
+	"celery-once-7": {
+		foundBy: []string{"overlap-without-fault"},
+		buggy:   answer{result: fail},
+		fixed: answer{result: fail, alsoTrue: map[string]string{
+			"releases-foreign-lock": "clear_lock is a plain DEL, so a task that outlasts the TTL deletes the next task's lock.",
+		}},
+	},
+	"walrus-110": {
+		miss:  "no rule covers a waiter that sleeps while the lock is free",
+		buggy: answer{result: pass},
+		fixed: answer{result: pass},
+	},
+	"redlock-3": {
+		foundBy: []string{"works-without-lock"},
+		buggy:   answer{result: fail},
+		fixed:   answer{result: pass},
+	},
+	"portalocker-4.0.0": {
+		miss:  "inconclusive: the import calls `tempfile.gettempdir`, which writes a file",
+		buggy: answer{result: inconclusive},
+		fixed: answer{result: inconclusive},
+	},
+	"node-redlock-2": {
+		miss:  "`implausible-ttl` describes it, but is only a warning",
+		buggy: answer{result: pass},
+		fixed: answer{result: pass},
+	},
+	"redis-lock-4": {
+		miss:  "no answer within 150 s",
+		buggy: answer{result: timedOut},
+		fixed: answer{result: timedOut},
+	},
+	"redis-semaphore-175": {
+		miss:  "the renewal that takes the lock again is not a finding",
+		buggy: answer{result: pass},
+		fixed: answer{result: pass},
+	},
+	"redis-semaphore-205": {
+		miss:  "the crash without a fault is shown, but is not a finding",
+		buggy: answer{result: fail, alsoTrue: map[string]string{"works-without-lock": sharedPermit}},
+		fixed: answer{
+			result: fail,
+			alsoTrue: map[string]string{
+				"works-without-lock": sharedPermit,
+				"ignores-lost-lock":  "After one job's release, the fix hides a refused renewal from the job that is still working.",
+			},
+			falseAlarms: map[string]string{
+				"releases-foreign-lock": "The removed permit has expired: its client took the timestamp before a long pause.",
+			},
+		},
+	},
+}
