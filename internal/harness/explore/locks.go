@@ -192,6 +192,7 @@ func (w *worker) inferLocks(first, second *run, report *Report) evidence.Pattern
 			found, _ = w.probe(c, second)
 		}
 		switch holdsUp := found == skips || found == waits; {
+		case isPartOfRelease(c, locks):
 		case c.isPrimitive() && !guardsTransaction(c, locks), holdsUp && c.released, found == waits && c.claim.TTL == 0:
 			locks = append(locks, c)
 		case found == unreached && c.claim.Conditional && c.released && !c.isPrimitive():
@@ -213,6 +214,11 @@ func (w *worker) inferLocks(first, second *run, report *Report) evidence.Pattern
 		families = append(families, c.family())
 	}
 	return families
+}
+
+// isPartOfRelease reports whether a key is set by the request that frees a lock, as a wake-up signal is.
+func isPartOfRelease(c *candidate, locks []*candidate) bool {
+	return !c.isPrimitive() && slices.ContainsFunc(locks, func(lock *candidate) bool { return lock.claim.EndedBy == c.claim.Request })
 }
 
 // guardsTransaction reports whether a candidate is a session's lock that is taken under a lock of

@@ -126,3 +126,13 @@ func TestDataSafetyCanBeRequired(t *testing.T) {
 		require.Equal(t, want, result.Status, result.Unmet)
 	}
 }
+
+func TestWakeUpSignalIsNoLock(t *testing.T) {
+	t.Parallel()
+	const release = `if redis.call("get", KEYS[1]) == ARGV[1] then
+		redis.call("del", KEYS[2]) redis.call("lpush", KEYS[2], 1) redis.call("del", KEYS[1]) end`
+	job := recipe.Job{Unmarked: true, After: func(p proc) { p.Redis("DEL", "signal") }, Release: func(p proc) {
+		p.Redis("EVAL", release, 2, recipe.Key, "signal", p.Name())
+	}}
+	require.Equal(t, []string{recipe.Key}, test(t, job.Run).Lock.Keys)
+}

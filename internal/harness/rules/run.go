@@ -147,7 +147,12 @@ type Overlap struct{ Earlier, Later *evidence.Hold }
 
 // MayBeShared reports whether the server had both holders in one key, as it has
 // with a read-write lock or a semaphore.
-func (o Overlap) MayBeShared() bool { return len(o.Later.Claims) > 0 && o.Later.Claims[0].Joined }
+func (o Overlap) MayBeShared() bool {
+	joined := func(h *evidence.Hold) bool { return len(h.Claims) > 0 && h.Claims[0].Joined }
+	// A paused client learns of its grant only after one that the server has granted later.
+	return joined(o.Later) || joined(o.Earlier) && len(o.Later.Claims) > 0 &&
+		o.Later.Claims[0].Request.Executed.Before(o.Earlier.Claims[0].Request.Executed)
+}
 
 // Overlaps returns the violations of mutual exclusion.
 func (run *Run) Overlaps() []Overlap {

@@ -12,6 +12,11 @@ var ruleKinds = map[string]kind{
 	"release-not-sent":      strandedLock,
 	"implausible-ttl":       excessiveTTL,
 	"ignores-lost-lock":     hiddenLoss,
+	"overlap-after-fault":   twoHolders,
+	"stale-write":           lostUpdate,
+	"extra-writes":          repeatedEffect,
+	"repeated-effect":       repeatedEffect,
+	"stranded-lock":         strandedLock,
 }
 
 // state is what simrun test now says about a bug. Exactly one of foundBy and miss is set.
@@ -44,6 +49,7 @@ const (
 const (
 	watchWithoutMulti = "The release sends WATCH, GET and DEL without MULTI, so a pause before the DEL makes it delete the next lock."
 	silentRenewal     = "The renewal thread learns that the lock is gone, and the library never tells the with block."
+	dyingRenewal      = "One error reply ends the renewal thread, and the with block works on past the TTL."
 	sharedPermit      = "The jobs share one identifier, so the first release removes the permit under which the other still writes."
 )
 
@@ -81,16 +87,17 @@ var states = map[string]state{
 		miss: "a waiter's crash is shown, but is not a finding",
 		buggy: answer{result: fail, alsoTrue: map[string]string{
 			"ignores-lost-lock":   silentRenewal,
+			"overlap-after-fault": dyingRenewal,
 			"renews-foreign-lock": "The renewal is SET XX without an owner check, so after a pause it overwrites the next holder's key.",
 		}},
-		fixed: answer{result: fail, alsoTrue: map[string]string{"ignores-lost-lock": silentRenewal}},
+		fixed: answer{result: fail, alsoTrue: map[string]string{"ignores-lost-lock": silentRenewal, "overlap-after-fault": dyingRenewal}},
 	},
 	"python-redis-lock-71": {
 		miss: "no rule covers a waiter that sleeps while the lock is free",
 		buggy: answer{result: fail, falseAlarms: map[string]string{
 			"works-without-lock": "The blamed write is the library's DEL of its wake-up list, which is not protected data.",
 		}},
-		fixed: answer{result: inconclusive},
+		fixed: answer{result: pass},
 	},
 	"sherlock-66": {
 		foundBy: []string{"works-without-lock"},

@@ -29,9 +29,11 @@ func TestEachRuleFindsItsPlantedBug(t *testing.T) {
 	// The tests for PostgreSQL, etcd and Kubernetes plant these.
 	otherServers := []string{"lost-update", "breaks-invariant", "expires-by-client-clock", "works-after-reconnect",
 		"releases-on-wrong-connection", "shared-session", "outlives-lease"}
+	// These judge outcomes, whatever the language. The tests of package rules plant them.
+	outcomes := []string{"token-before-grant", "extra-writes", "stranded-lock", "deadlock", "overlap-after-fault", "stale-write"}
 	for _, script := range []string{"planted.js", "planted.py"} {
 		for i, rule := range rules.All() {
-			if rule.Level != rules.Error || slices.Contains(otherServers, rule.Name) {
+			if rule.Level != rules.Error || slices.Contains(otherServers, rule.Name) || slices.Contains(outcomes, rule.Name) {
 				continue
 			}
 			t.Run(script+"/"+rule.Name, func(t *testing.T) {

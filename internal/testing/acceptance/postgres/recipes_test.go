@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"locksim/history"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol/postgres/wire"
+	"locksim/internal/harness/testreport"
 	"locksim/models/redis"
 )
 
@@ -98,7 +100,10 @@ func TestLostCommitReply(t *testing.T) {
 	}
 	twice := pay("INSERT INTO ledger (amount) VALUES (%s)")
 	twice.requireRules(t, "breaks-invariant")
-	require.Equal(t, map[string]string{"lost-reply": "overwritten"}, twice.outcomes())
+	require.Empty(t, twice.outcomes(), "harm through a bug is no limit of the design")
+	lost := twice.Faults[slices.IndexFunc(twice.Faults, func(f testreport.Fault) bool { return f.ID == "lost-reply" })]
+	require.True(t, lost.ThroughBug)
+	require.Equal(t, "overwritten", lost.Data)
 	pay("INSERT INTO ledger (client) VALUES (%s) ON CONFLICT DO NOTHING").requireRules(t)
 }
 
