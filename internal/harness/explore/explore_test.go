@@ -104,6 +104,7 @@ func TestCorrectRecipesPass(t *testing.T) {
 }
 
 func TestContenderIsAlignedWithEveryShape(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	shapes := map[string]func(recipe.Job) guesttest.Program{
 		"ticker": func(r recipe.Job) guesttest.Program {
@@ -181,6 +182,7 @@ func TestRenewalRaisesTheRecoveryTime(t *testing.T) {
 }
 
 func TestDeploymentDecidesTheTable(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	for persistence, want := range map[redis.Persistence][2]bool{redis.None: {true, true}, redis.EverySec: {false, true}, redis.Always: {false, false}} {
 		o := test(t, recipe.Job{}.Run, on(redis.SetNX{Persistence: persistence}))

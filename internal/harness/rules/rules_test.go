@@ -13,6 +13,7 @@ import (
 
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
+	"locksim/internal/testing/thorough"
 )
 
 // casesByRule lists the cases in the test file of each rule.
@@ -107,6 +108,7 @@ func TestPlantedBugsAreFoundAtTheirLines(t *testing.T) {
 }
 
 func TestPlantedBugsAreFoundWithoutMarkers(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	for rule, c := range casesByRule {
 		for name, bug := range c.bugs {
