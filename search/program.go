@@ -76,7 +76,7 @@ func (program) refine(p *Probe, d *Danger, machine string, sample, _ []point) []
 
 // mitigation does not change the store, because the program would have to send what that checks.
 func (x program) mitigation(u Use) Cure {
-	u.Program = careful{x.Program}
+	u.Program = careful(x)
 	return Cure{Means: "stop work when the lease expires", use: u}
 }
 
