@@ -20,12 +20,28 @@ import (
 // mitigations. about names the servers, and taken lists the settings that were assumed.
 func Breaks(w io.Writer, t *search.Table, about models.About, taken string, o Options) error {
 	p := newPage(w, o)
-	p.faultTable(FaultTable(t, about, taken))
+	p.faultTable(faultTable(t, about, taken))
 	return p.Err
 }
 
 // FaultTable returns the content of [Breaks], which the text, HTML and JSON forms share.
 func FaultTable(t *search.Table, about models.About, taken string) *web.FaultTable {
+	model := faultTable(t, about, taken)
+	table := &web.FaultTable{Conclusion: model.Conclusion, Notes: model.Notes, Footer: model.Footer}
+	for _, row := range model.Faults {
+		table.Faults = append(table.Faults, web.Fault(row))
+	}
+	for _, m := range model.Mitigations {
+		mitigation := web.Mitigation{Name: m.Name, Flags: m.Flags}
+		for _, effect := range m.Effects {
+			mitigation.Effects = append(mitigation.Effects, web.Effect(effect))
+		}
+		table.Mitigations = append(table.Mitigations, mitigation)
+	}
+	return table
+}
+
+func faultTable(t *search.Table, about models.About, taken string) *experiment.Table {
 	b := newBreaks(t, about)
 	table := &experiment.Table{Conclusion: b.conclusion(), Notes: b.notes()}
 	for i, r := range b.rows {

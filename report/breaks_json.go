@@ -89,7 +89,7 @@ func newViolationJSON(t *search.Table, a *search.Answer, l *search.Limit) violat
 // BreaksJSON writes the content of [Breaks] as one JSON object. command is the command line
 // that produced the table.
 func BreaksJSON(w io.Writer, a Asked, taken, command string) error {
-	table, merged := FaultTable(a.Table, a.About, taken), newBreaks(a.Table, a.About).rows
+	table, merged := faultTable(a.Table, a.About, taken), newBreaks(a.Table, a.About).rows
 	rows := make([]rowJSON, len(table.Faults))
 	for i, f := range table.Faults {
 		rows[i] = rowJSON{

@@ -11,9 +11,13 @@ import (
 	"locksim/trial"
 )
 
-// Untested counts the runs that prove nothing for one reason. Its Reason is a clause such as "the
-// fault was not injected", and Runs is their number.
-type Untested = experiment.Untested
+// Untested counts the runs that prove nothing for one reason.
+type Untested struct {
+	// Reason is a clause such as "the fault was not injected".
+	Reason string `json:"reason"`
+	// Runs is the number of such runs.
+	Runs int `json:"runs"`
+}
 
 // Coverage accounts for every run that was meant to test a fault.
 type Coverage struct {
@@ -76,18 +80,29 @@ func (c Coverage) Gaps() string {
 func (c *Coverage) count(reason string, runs int) {
 	core := c.core()
 	core.Count(reason, runs)
-	*c = Coverage{core.Tested, core.Untested}
+	c.set(core)
 }
 
 func (c *Coverage) merge(other Coverage) {
 	core := c.core()
 	core.Merge(other.core())
-	*c = Coverage{core.Tested, core.Untested}
+	c.set(core)
 }
 
-// core differs from c only in its JSON form.
+// core returns the coverage in the form that both planners share.
 func (c Coverage) core() experiment.Coverage {
-	return experiment.Coverage{Tested: c.Tested, Untested: c.Untested}
+	core := experiment.Coverage{Tested: c.Tested}
+	for _, u := range c.Untested {
+		core.Untested = append(core.Untested, experiment.Untested(u))
+	}
+	return core
+}
+
+func (c *Coverage) set(core experiment.Coverage) {
+	*c = Coverage{Tested: core.Tested}
+	for _, u := range core.Untested {
+		c.Untested = append(c.Untested, Untested(u))
+	}
 }
 
 // exhausted reports whether the search must stop, because too many runs have hit the event limit

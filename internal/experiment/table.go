@@ -3,7 +3,7 @@ package experiment
 import "slices"
 
 // Table lists the faults that do harm, and what mitigates them. Text, JSON and HTML are made from it.
-// Package web exports it, so its fields and methods are released.
+// Package web has a released copy of its fields.
 type Table struct {
 	// Conclusion says in a sentence or two what the lock is good for.
 	Conclusion string
