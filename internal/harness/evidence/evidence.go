@@ -28,6 +28,9 @@ type Log struct {
 	// WantedOptions names protocol options that would have let a refused request
 	// succeed, such as "cluster".
 	WantedOptions []string
+	// LearnedOptions holds protocol options that pass on what only a whole run shows, such as
+	// the columns in which a table keeps a lease.
+	LearnedOptions []string
 	// BrokenInvariants holds the user's checks that failed after the run.
 	BrokenInvariants []Invariant
 
@@ -293,6 +296,8 @@ type Claim struct {
 	Expires time.Duration
 	// Conditional reports that the request checked the key before it set it.
 	Conditional bool
+	// Lapses reports that the request would have taken over a claim that is too old.
+	Lapses bool
 	// Counter reports that the claim is an increment of a number.
 	Counter bool
 	// Joined reports that the key had other clients' claims, which stayed.

@@ -106,6 +106,10 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 		e.Program.Protocol = slices.Concat(e.Program.Protocol, r.WantedOptions)
 		r = w.observe(0, 0)
 	}
+	if len(r.LearnedOptions) > 0 {
+		e.Program.Protocol = slices.Concat(e.Program.Protocol, r.LearnedOptions)
+		r = w.observe(0, 0)
+	}
 	reason := "the program never acquired a lock when it ran alone"
 	if r.err == nil && !slices.ContainsFunc(r.Markers, func(m *evidence.Marker) bool { return m.Verb == "acquired" }) {
 		if e.Program.Unmarked = true; len(e.Program.Lock) == 0 {

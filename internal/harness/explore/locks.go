@@ -25,8 +25,15 @@ type candidate struct {
 
 func (c *candidate) family() string { return evidence.Family(c.claim.Key) }
 
-// isPrimitive reports whether the server offers the key as a lock, which needs no probe.
+// isRow reports whether the server takes the key for data, and leaves its expiry to the clients.
+func (c *candidate) isRow() bool { return c.claim.Traits.Expiry == evidence.StoredTimestamp }
+
+// isPrimitive reports whether the key is a lock without a probe: the server offers it as one, or it is
+// a row that its owner gives up or renews, and that others take over once it is old.
 func (c *candidate) isPrimitive() bool {
+	if c.isRow() {
+		return c.claim.Lapses && (c.released || c.claim.Refresh != c.claim.Request)
+	}
 	return c.claim.Traits.Expiry != evidence.ServerTTL || c.claim.Traits.LibraryRenews
 }
 
@@ -34,7 +41,7 @@ func (c *candidate) isPrimitive() bool {
 // it expires, and it is removed again.
 func (c *candidate) actsAsLock() bool {
 	expires := c.claim.TTL > 0
-	return c.claim.Conditional && (expires || c.released) || expires && c.released
+	return !c.isRow() && (c.claim.Conditional && (expires || c.released) || expires && c.released)
 }
 
 // candidates returns the keys of some solo runs that could hold up a rival, in the order of their first use.
@@ -121,7 +128,9 @@ func (w *worker) probe(c *candidate, rival *run) (reaction, *run) {
 		case next != nil && q.Shape == next.Shape && (granted || len(refused) > 0) && !(granted && len(refused) > 0 && q.Sent.At > arrival+c.claim.TTL/2):
 			return proceeds, r
 		case touches(q, key) && q.Has(evidence.Grant):
-			granted = true
+			if granted = true; c.isRow() && q.Has(evidence.Remove) { // It overwrites the row like any data.
+				return proceeds, r
+			}
 		case touches(q, key) && !granted:
 			refused = append(refused, q)
 		}
@@ -195,9 +204,9 @@ func (w *worker) inferLocks(first, second *run, report *Report) evidence.Pattern
 		case isPartOfRelease(c, locks):
 		case c.isPrimitive() && !guardsTransaction(c, locks), holdsUp && c.released, found == waits && c.claim.TTL == 0:
 			locks = append(locks, c)
-		case found == unreached && c.claim.Conditional && c.released && !c.isPrimitive():
+		case found == unreached && c.claim.Conditional && c.released && !c.isPrimitive() && !c.isRow():
 			locks = append(locks, c)
-		case holdsUp && c.claim.TTL > 0:
+		case holdsUp && (c.claim.TTL > 0 || c.claim.Lapses):
 			gates = append(gates, c)
 		case c.actsAsLock():
 			others = append(others, c) // It may be a semaphore, or a lock that excludes nobody.

@@ -113,6 +113,8 @@ func (h *host) Reject(server string, duration time.Duration) {
 func (h *host) Process() *sim.Process   { return h.p }
 func (h *host) Log() *evidence.Log      { return h.log }
 func (h *host) Option(name string) bool { return slices.Contains(h.program.Protocol, name) }
+func (h *host) Options() []string       { return h.program.Protocol }
+func (h *host) IsLock(key string) bool  { return h.locks.isLockKey(key) }
 
 func (h *host) Sending(r *evidence.Request) (rejected bool) {
 	h.p.Begin("request")

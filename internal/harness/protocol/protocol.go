@@ -45,6 +45,10 @@ type Client interface {
 	Log() *evidence.Log
 	// Option reports whether a protocol option, such as "cluster", is on.
 	Option(name string) bool
+	// Options returns all protocol options.
+	Options() []string
+	// IsLock reports whether a key is known to be a lock under test.
+	IsLock(key string) bool
 	// Sending is a step at which the process may be paused or killed. It reports
 	// whether an injected fault makes the server answer with an error.
 	Sending(r *evidence.Request) (rejected bool)

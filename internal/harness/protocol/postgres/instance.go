@@ -61,15 +61,12 @@ func (db *instance) load() (err error) {
 		}
 	}
 	rows, err := db.query(`SELECT coalesce(json_agg(t ORDER BY oid), '[]') FROM
-		(SELECT id::bigint AS oid, id AS path, name, columns, key FROM locksim.tables WHERE id = root) t`)
+		(SELECT id::bigint AS oid, id AS path, name, columns, key, natural_key AS naturalkey FROM locksim.tables WHERE id = root) t`)
 	if err != nil {
 		return err
 	}
 	if err := json.Unmarshal([]byte(rows[0][0]), &db.tables); err != nil {
 		return err
-	}
-	for _, t := range db.tables {
-		t.lease = findLeaseColumns(t)
 	}
 	return db.reset()
 }

@@ -2,126 +2,77 @@ package postgres
 
 import (
 	"maps"
-	"math"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"locksim/history"
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/protocol"
 )
 
-// To the server a lease is an ordinary row, so it is recognized by these names.
-var (
-	lockName   = regexp.MustCompile(`(?i)(^|[^bc])lock(s|ed)?(_|$|by|at|until)|(^|_)(leases?|leased|leaders?|leadership|mutex|mutexes|claimed)(_|$)`)
-	ownerName  = regexp.MustCompile(`(?i)owner|holder|(locked|leased|claimed|held)_?by|^(is_?)?locked$|^(leader|worker|node|instance)(_?id)?$|^(lock|lease)_?token$`)
-	expiryName = regexp.MustCompile(`(?i)expir|until|deadline|valid_?to|lease_?end`)
-)
-
-// leaseColumns says where the rows of a table keep a lease.
-type leaseColumns struct {
-	// all holds the columns that are not data. It is empty if there is no lease.
-	all    []string
-	owners []string
-	// expiry is empty if the row does not say when the lease ends.
-	expiry string
+// layoutOf returns how a table keeps leases, or nil.
+func (s *server) layoutOf(c *call, t *table) *layout {
+	if s.layouts == nil {
+		var err error
+		s.layouts, err = parseLayouts(c.client.Options())
+		s.must(err)
+	}
+	return s.layouts[t.Path]
 }
 
-func findLeaseColumns(t *table) (lease leaseColumns) {
-	named := false
-	for _, column := range t.Columns {
-		switch {
-		case slices.Contains(t.Key, column):
-			continue
-		case expiryName.MatchString(column) && (lease.expiry == "" || lockName.MatchString(column)):
-			lease.expiry = column
-		case ownerName.MatchString(column):
-			lease.owners = append(lease.owners, column)
-		default:
-			continue
-		}
-		lease.all, named = append(lease.all, column), named || lockName.MatchString(column)
+// adoptLayout gives a table without a layout that of a change which the user says is an acquire. A
+// scenario may run a program that no earlier run has learned from.
+func (s *server) adoptLayout(ch change) {
+	if s.layoutOf(ch.call, ch.table) != nil {
+		return
 	}
-	switch {
-	case lockName.MatchString(t.Name):
-		lease.all = t.Columns
-		if len(lease.owners) == 0 && slices.Contains(t.Columns, "token") {
-			lease.owners = []string{"token"}
-		}
-	case named || len(lease.owners) > 0 && lease.expiry != "":
-		for _, column := range t.Columns {
-			if strings.Contains(column, "heartbeat") || lockName.MatchString(column) && strings.HasSuffix(column, "_at") {
-				lease.all = append(lease.all, column)
-			}
-		}
-	default:
-		return leaseColumns{}
+	if l := layoutTakenBy(ch); l != nil && ch.isWanted(l) {
+		l.Owners = prefer(l.Owners, ch.checks)
+		s.layouts[l.Table] = l
 	}
-	return lease
 }
 
-// vacant reports whether a row says that nobody has the lease.
-func (l leaseColumns) vacant(r row) bool {
-	empty := func(column string) bool { return slices.Contains([]string{"", "null", "false"}, r.text(column)) }
-	return r == nil || slices.ContainsFunc(l.owners, empty) || len(l.owners) == 0 && l.expiry != "" && empty(l.expiry)
-}
-
-// expiryOf returns the end of a row's lease as Unix time, if the row has one.
-func (l leaseColumns) expiryOf(r row) (expiry time.Duration, known bool) {
-	text := r.text(l.expiry)
-	if text == "-infinity" || text == "0" {
-		return 0, true
+// isUpkeep reports whether a change writes a column only to maintain a lock under test. All else is data.
+func (s *server) isUpkeep(ch change, write evidence.Effect) bool {
+	l := s.layoutOf(ch.call, ch.table)
+	if l == nil || !l.isChangedBy(ch) || !ch.call.client.IsLock(l.keyOf(ch.rowReport)) {
+		return false
 	}
-	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05"} {
-		if t, err := time.Parse(layout, text); err == nil {
-			return max(0, t.Sub(time.Unix(0, 0))), true
-		}
-	}
-	if number, err := strconv.ParseFloat(text, 64); err == nil {
-		for _, unit := range []time.Duration{time.Second, time.Millisecond, time.Microsecond, time.Nanosecond} {
-			if scaled := number * float64(unit); math.Abs(scaled/float64(protocol.Epoch)-1) < 0.5 {
-				return time.Duration(scaled), true
-			}
-		}
-	}
-	return 0, false
+	return ch.New == nil || write.Relative || ch.New.hasTime(write.Field) || slices.Contains(l.columns(), write.Field)
 }
 
 // remaining returns the TTL that a change leaves, by the clock that computed the
 // expiry, or 0 if it is not known. Over means that the expiry was set to the past.
-func (s *server) remaining(ch change) (ttl time.Duration, over bool) {
-	lease := ch.table.lease
+func (s *server) remaining(ch change, lease *layout) (ttl time.Duration, over bool) {
 	expiry, known := lease.expiryOf(ch.New)
 	if !known {
 		return 0, false
 	}
-	then, now := ch.wall, s.wall()
-	if ch.tokens.Has(lease.expiry) && !ch.tokens.UsesServerClock() && slices.Equal(ch.tokens, ch.call.tokens) {
-		then, now = ch.call.written, ch.call.clientClock()
+	now := s.wall()
+	if ch.usesClientClock(lease.Times[0]) {
+		now = ch.call.clientClock()
 	}
-	return max(expiry-now, time.Microsecond), expiry <= then
+	return max(expiry-now, time.Microsecond), expiry <= ch.timeOf(lease.Times[0])
 }
 
 // changeLease reports a committed change as an acquire, a renewal or a release.
 func (s *server) changeLease(by *call, ch change) {
-	lease, key := ch.table.lease, leasePrefix+ch.key
-	if !slices.ContainsFunc(lease.all, ch.sets) {
+	s.adoptLayout(ch)
+	lease := s.layoutOf(by, ch.table)
+	if lease == nil || lease.Transient || !lease.isChangedBy(ch) {
 		return
 	}
-	now := s.node.World().Now()
-	ttl, over := s.remaining(ch)
-	owner := ch.New.join(lease.owners)
-	newOwner := owner != ch.Old.join(lease.owners)
+	now, key := s.node.World().Now(), lease.keyOf(ch.rowReport)
+	ttl, over := s.remaining(ch, lease)
+	owner := ch.New.join(lease.Owners)
+	newOwner, setsOwner := owner != ch.Old.join(lease.Owners), slices.ContainsFunc(lease.Owners, ch.sets)
 	oldExpiry, known := lease.expiryOf(ch.Old)
 	expired := known && oldExpiry <= s.wall()
 	released := lease.vacant(ch.New) || over && (!newOwner || ch.Old == nil && ch.tokens.UsesServerClock())
 
 	if claim := s.leases[key]; claim != nil && !claim.Ended.Happened() {
 		own := claim.Client() == by.Client
-		claims := slices.ContainsFunc(lease.owners, ch.sets) || len(lease.owners) == 0 && (expired || by.Shape == claim.Request.Shape)
+		claims := setsOwner || len(lease.Owners) == 0 && (expired || by.Shape == claim.Request.Shape)
 		switch {
 		case !released && !newOwner && (!claims || own && !expired):
 			s.renew(by, claim, ttl)
@@ -133,17 +84,29 @@ func (s *server) changeLease(by *call, ch change) {
 		default:
 			s.remove(by, claim, history.FreedOutdated)
 		}
-	} else if len(lease.owners) > 0 && !slices.ContainsFunc(lease.owners, ch.sets) {
+	} else if len(lease.Owners) > 0 && !setsOwner {
 		released = true // It has extended a lease that nobody holds.
 	}
 	if released {
 		by.touch(key)
 		return
 	}
-	claim := &evidence.Claim{Key: key, Value: owner, Traits: leaseRowTraits}
+	claim := &evidence.Claim{Key: key, Value: owner, Traits: leaseRowTraits, Lapses: lease.Lapses}
 	claim.SetTTL(now, ttl)
 	s.leases[key] = claim
 	s.grant(by, claim)
+}
+
+// flaggedRows returns the rows in which the current call of a session has raised a transient flag.
+func (s *server) flaggedRows(x *session) (keys []string) {
+	for _, ch := range x.uncommitted {
+		if lease := s.layoutOf(ch.call, ch.table); lease != nil && lease.Transient && ch.call == x.current && lease.isChangedBy(ch) {
+			if !lease.vacant(ch.New) {
+				keys = append(keys, lease.keyOf(ch.rowReport))
+			}
+		}
+	}
+	return keys
 }
 
 func (s *server) renew(by *call, claim *evidence.Claim, ttl time.Duration) {
@@ -160,17 +123,37 @@ func (s *server) renew(by *call, claim *evidence.Claim, ttl time.Duration) {
 // namedLeases returns the leases that a call has read, or whose table and key it names.
 func (s *server) namedLeases(c *call) (keys []string) {
 	for _, t := range s.db.tables {
-		namesColumn := c.tokens.Has(t.lease.all...)
-		if !namesColumn && len(t.lease.all) < len(t.Columns) || c.changedRows {
+		lease := s.layoutOf(c, t)
+		if lease == nil || lease.Transient || c.changedRows || !c.mayCheck(t, lease) {
 			continue
+		}
+		var read []string
+		for _, report := range c.reads {
+			if report.table == t {
+				read = append(read, lease.keyOf(report))
+			}
 		}
 		for _, key := range slices.Sorted(maps.Keys(s.leases)) {
 			path, _, _ := strings.Cut(strings.TrimPrefix(key, leasePrefix), "/")
-			read := slices.ContainsFunc(c.reads, func(read rowReport) bool { return leasePrefix+read.key == key })
-			if path == t.Path && (read || c.names(t, key)) {
+			// Until a row is known to be a lock, its owner only reads it back as data.
+			readsBack := s.leases[key].Client() == c.Client && c.verb() == "SELECT" && !c.client.IsLock(key)
+			if path == t.Path && !readsBack && (slices.Contains(read, key) || c.names(t, key)) {
 				keys = append(keys, key)
 			}
 		}
+		// A probe has to know where a client first looks at a free row.
+		if len(read) == 1 && s.leases[read[0]] == nil && !c.client.IsLock(read[0]) {
+			keys = append(keys, read[0])
+		}
 	}
 	return keys
+}
+
+// mayCheck reports whether a call can tell if a row of a table is taken: by the lease's columns, by all
+// of them, or because the row exists.
+func (c *call) mayCheck(t *table, lease *layout) bool {
+	isData := func(column string) bool {
+		return !slices.Contains(t.Key, column) && !slices.Contains(lease.Key, column)
+	}
+	return c.tokens.Has(lease.columns()...) || c.tokens.Has("insert") || !c.tokens.Has(filter(t.Columns, isData)...)
 }

@@ -55,10 +55,15 @@ func (s *server) observeLocks(x *session) {
 	for _, key := range advisory {
 		s.grantToSession(x, key, key)
 	}
-	if len(transactions) > 0 && x.current.tokens.LocksRows() {
-		for _, key := range s.lockedRows(x.current, transactions) {
-			s.grantToSession(x, key, transactions[0])
-		}
+	if len(transactions) == 0 {
+		return
+	}
+	rows := s.flaggedRows(x)
+	if x.current.tokens.LocksRows() {
+		rows = append(rows, s.lockedRows(x.current, transactions)...)
+	}
+	for _, key := range rows {
+		s.grantToSession(x, key, transactions[0])
 	}
 }
 

@@ -18,7 +18,8 @@ type table struct {
 	Name, Path string
 	// Key holds the columns of the primary key, or else of a unique index.
 	Columns, Key []string
-	lease        leaseColumns
+	// NaturalKey holds the columns of the first unique key that the server does not generate.
+	NaturalKey []string
 }
 
 // row holds a row's values by column. It is nil for a row that does not exist.
@@ -84,7 +85,7 @@ func (s *server) newChange(x *session, report rowReport) change {
 		ch.tokens = sqltext.Split(match[1])
 	}
 	for _, column := range ch.table.Columns {
-		if ch.sets(column) && !slices.Contains(ch.table.lease.all, column) {
+		if ch.sets(column) {
 			ch.writes = append(ch.writes, s.known.writeOf(ch, column, x.uncommitted))
 		}
 	}
@@ -133,10 +134,10 @@ func (s *server) observeCommits(x *session, ready bool) {
 	if len(x.uncommitted) == 0 {
 		return
 	}
-	committed := slices.Concat(s.query("EXECUTE commits")...)
+	commits := slices.Concat(s.query("EXECUTE commits")...)
 	var open []change
 	for _, ch := range x.uncommitted {
-		if slices.Contains(committed, ch.XID) {
+		if slices.Contains(commits, ch.XID) {
 			s.commit(x, ch)
 		} else if !ready || x.inTransaction {
 			open = append(open, ch)
@@ -148,9 +149,13 @@ func (s *server) observeCommits(x *session, ready bool) {
 func (s *server) commit(x *session, ch change) {
 	by := x.current
 	s.changeLease(by, ch)
-	for _, lock := range x.locks {
-		lock.claim.Auxiliary = lock.claim.Auxiliary || lock.claim.Key == rowPrefix+ch.key && slices.Contains(by.Keys, leasePrefix+ch.key)
+	s.changes = append(s.changes, committed{ch, by, len(x.locks) > 0})
+	if lease := s.layoutOf(by, ch.table); lease != nil && !lease.Transient && slices.Contains(by.Keys, lease.keyOf(ch.rowReport)) {
+		for _, lock := range x.locks {
+			lock.claim.Auxiliary = lock.claim.Auxiliary || lock.claim.Key == rowPrefix+ch.key
+		}
 	}
+	ch.writes = slices.DeleteFunc(ch.writes, func(write evidence.Effect) bool { return s.isUpkeep(ch, write) })
 	for _, write := range ch.writes {
 		ch.call.addEffect(write)
 		s.lastWrite = ch.call.Request

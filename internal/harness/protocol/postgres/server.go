@@ -32,6 +32,10 @@ type server struct {
 	// in place of the process ID.
 	sessions []*session
 
+	// layouts holds the tables that keep leases, by path. It is nil before the first statement.
+	layouts map[string]*layout
+	// changes holds all committed changes of the run.
+	changes []committed
 	// leases holds the last claim on each row of a lease table.
 	leases map[string]*evidence.Claim
 	// lockKeys holds the advisory locks that each statement has been granted.
@@ -120,7 +124,7 @@ func (s *server) finish() error {
 		}
 		recorded.Add(event) // The world records nothing once the run is over.
 	}
-	return errors.Join(err, instances.put(s.db))
+	return errors.Join(err, s.nominateLayouts(), instances.put(s.db))
 }
 
 func (s *server) now() evidence.Moment { return s.log.Stamp(s.node.World().Now()) }

@@ -84,6 +84,39 @@ func (t Tokens) Checks(column string) bool {
 	return slices.ContainsFunc(t.clauses("where", "returning"), func(c Tokens) bool { return c.Has(column) })
 }
 
+// Orders reports whether a WHERE clause compares a column by size, as one does with an expiry.
+func (t Tokens) Orders(column string) bool {
+	return slices.ContainsFunc(t.conditions(column), func(c Tokens) bool { return c.Has("<", ">") && !c.isInequality() })
+}
+
+// Excludes reports whether a WHERE clause requires a column to differ from a value.
+func (t Tokens) Excludes(column string) bool {
+	return slices.ContainsFunc(t.conditions(column), Tokens.isInequality)
+}
+
+func (t Tokens) isInequality() bool {
+	return slices.ContainsFunc([]string{"< >", "! =", "is distinct from"}, func(operator string) bool {
+		return strings.Contains(t.String(), operator)
+	})
+}
+
+// conditions returns the operands of AND and OR in the WHERE clauses that mention a column.
+func (t Tokens) conditions(column string) (conditions []Tokens) {
+	for _, clause := range t.clauses("where", "returning") {
+		start := 0
+		for i := range len(clause) + 1 {
+			if i < len(clause) && clause[i] != "and" && clause[i] != "or" {
+				continue
+			}
+			if clause[start:i].Has(column) {
+				conditions = append(conditions, clause[start:i])
+			}
+			start = i + 1
+		}
+	}
+	return conditions
+}
+
 // Assigns reports whether a SET clause assigns a column, and whether the server
 // computes the value: from the column itself, a sequence, or its clock alone.
 func (t Tokens) Assigns(column string) (assigned, computed bool) {

@@ -43,3 +43,18 @@ func TestReturns(t *testing.T) {
 		require.Equal(t, want, Split(sql).Returns("t", "n"), sql)
 	}
 }
+
+func TestComparisons(t *testing.T) {
+	for condition, want := range map[string][2]bool{
+		"a IS NULL OR (t.a + 5) <= now()": {true, false},
+		"now() > a":                       {true, false},
+		"a = $1 AND b < 3":                {false, false},
+		"b < 3 OR a <> 'x'":               {false, true},
+		"a != 1":                          {false, true},
+		"a IS DISTINCT FROM 1":            {false, true},
+		"a IS NOT DISTINCT FROM 1":        {false, false},
+	} {
+		tokens := Split("UPDATE t SET a = b > 1 WHERE " + condition)
+		require.Equal(t, want, [2]bool{tokens.Orders("a"), tokens.Excludes("a")}, condition)
+	}
+}

@@ -1,0 +1,116 @@
+package postgres
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/explore"
+	"locksim/internal/simulator/database"
+	"locksim/models"
+)
+
+// These names say nothing about locks, or say the wrong thing.
+const neutralSchema = `
+CREATE TABLE t (k int PRIMARY KEY, i int, b bool, w text, o text, at timestamptz, ms bigint, v int NOT NULL DEFAULT 1, n int DEFAULT 5);
+INSERT INTO t (k, i, b, w) VALUES (1, 0, true, 'red');
+CREATE TABLE u (k text PRIMARY KEY, w text);
+CREATE TABLE s (id serial PRIMARY KEY, k text UNIQUE, o text, at timestamptz);
+CREATE TABLE door_locks (id int PRIMARY KEY, owner text, expires_at timestamptz, openings int);
+INSERT INTO door_locks VALUES (1, 'ann', '2030-01-01', 7);
+`
+
+// script returns a program that sends statements, and stops at a refusal. WORK stands for a deposit,
+// SLEEP for a second, NAME for the client's name, and LAST for the last reply. A statement that begins
+// with "?" may be refused.
+func script(statements ...string) func(*session) {
+	return func(s *session) {
+		last := ""
+		for _, statement := range statements {
+			sql, optional := strings.CutPrefix(strings.NewReplacer("NAME", "'"+s.Name()+"'", "LAST", last).Replace(statement), "?")
+			switch {
+			case sql == "WORK":
+				s.deposit()
+			case sql == "SLEEP":
+				s.Sleep(time.Second)
+			case strings.HasPrefix(sql, "lock: "):
+				s.Log(sql)
+			default:
+				last = s.try("%s", sql)
+				if strings.HasPrefix(last, "error") || !optional && (last == "f" || strings.HasSuffix(last, " 0")) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func neutralTarget(t *testing.T, program func(*session)) explore.Target {
+	target := targetOf(t, program)
+	target.Resources = []models.Resource{database.Postgres{Schema: readFile(t, "schema.sql") + neutralSchema}}
+	return target
+}
+
+func TestRowsAreLocksByBehaviour(t *testing.T) {
+	t.Parallel()
+	const (
+		millis  = "(extract(epoch FROM now()) * 1000)::bigint"
+		takeRow = "UPDATE t SET o = NAME, at = now() + '10s' WHERE k = 1 AND (o IS NULL OR at < now())"
+		freeRow = "UPDATE t SET o = NULL WHERE k = 1"
+		seed    = "?INSERT INTO u VALUES ('a', 'red') ON CONFLICT DO NOTHING"
+		// A flag has no expiry, so the test of a correct one finds only that.
+		stuck = "never-expires"
+		racy  = "overlap-without-fault never-expires"
+	)
+	for name, c := range map[string]struct{ script, profile, lock, rules string }{
+		"integer flag": {"UPDATE t SET i = 1 WHERE k = 1 AND i = 0|WORK|UPDATE t SET i = 0 WHERE k = 1", "everyday", "lease:t/1", stuck},
+		"integer flag, two steps": {"SELECT i = 0 FROM t WHERE k = 1|UPDATE t SET i = 1 WHERE k = 1|WORK|UPDATE t SET i = 0 WHERE k = 1",
+			"everyday", "lease:t/1", racy},
+		"inverted boolean": {"UPDATE t SET b = false WHERE k = 1 AND b|WORK|UPDATE t SET b = true WHERE k = 1", "everyday", "lease:t/1", stuck},
+		"boolean, two steps": {"SELECT b FROM t WHERE k = 1|UPDATE t SET b = false WHERE k = 1|WORK|UPDATE t SET b = true WHERE k = 1",
+			"everyday", "lease:t/1", racy},
+		"seeded word": {seed + "|UPDATE u SET w = 'blue' WHERE k = 'a' AND w = 'red'|WORK|UPDATE u SET w = 'red' WHERE k = 'a'",
+			"everyday", "lease:u/a", stuck},
+		"third word": {"UPDATE t SET w = 'blue' WHERE k = 1 AND w <> 'blue'|WORK|UPDATE t SET w = 'green' WHERE k = 1",
+			"everyday", "lease:t/1", stuck},
+		"flag in a transaction": {seed + "|BEGIN|UPDATE u SET w = 'blue' WHERE k = 'a' AND w = 'red'|WORK|UPDATE u SET w = 'red' WHERE k = 'a'|COMMIT",
+			"everyday", "row:u/a", ""},
+		"flag in a transaction, with markers": {"BEGIN|lock: acquire job|UPDATE t SET b = false WHERE k = 1 AND b|lock: acquired job|WORK|" +
+			"lock: release job|UPDATE t SET b = true WHERE k = 1|COMMIT|lock: released job", "pauses", "row:t/1", ""},
+		"read before a flag in a transaction": {read + "|BEGIN|UPDATE t SET i = 1 WHERE k = 1 AND i = 0|SLEEP|" +
+			"UPDATE accounts SET balance = 110 WHERE id = 1|UPDATE t SET i = 0 WHERE k = 1|COMMIT", "everyday", "row:t/1", "lost-update"},
+		"unique key beside a serial one": {"INSERT INTO s (k, o) VALUES ('a', NAME)|WORK|DELETE FROM s WHERE k = 'a'", "everyday", "lease:s/a", stuck},
+		"swept lease": {"?DELETE FROM s WHERE k = 'a' AND at < now()|INSERT INTO s (k, o, at) VALUES ('a', NAME, now() + '10s') ON CONFLICT DO NOTHING|" +
+			"WORK|DELETE FROM s WHERE k = 'a' AND o = NAME", "everyday", "lease:s/a", ""},
+		"lease":                    {takeRow + "|WORK|" + freeRow + " AND o = NAME", "pauses", "lease:t/1", ""},
+		"lease, unchecked release": {takeRow + "|WORK|" + freeRow, "pauses", "lease:t/1", "releases-foreign-lock"},
+		"lease, never released":    {takeRow + "|WORK", "pauses", "lease:t/1", ""},
+		"lease without an owner": {"UPDATE t SET ms = " + millis + " + 10000 WHERE k = 1 AND coalesce(ms, 0) < " + millis +
+			"|WORK|UPDATE t SET ms = 0 WHERE k = 1", "pauses", "lease:t/1", "releases-foreign-lock"},
+		"heartbeat, never released": {"UPDATE t SET o = NAME, at = now() WHERE k = 1 AND (o IS NULL OR at < now() - interval '10s')|WORK",
+			"pauses", "lease:t/1", ""},
+		"data in the row of the lease": {"UPDATE t SET w = NAME WHERE k = 1|" + takeRow + "|SELECT n FROM t WHERE k = 1|SLEEP|" +
+			"UPDATE t SET n = LAST + 1 WHERE k = 1|" + freeRow + " AND o = NAME", "pauses", "lease:t/1", ""},
+		"data read before the lease in its row": {"SELECT n FROM t WHERE k = 1|" + takeRow + "|SLEEP|UPDATE t SET n = 6 WHERE k = 1|" +
+			freeRow + " AND o = NAME", "pauses", "lease:t/1", "lost-update"},
+
+		"data with the names of a lease": {"SELECT openings FROM door_locks WHERE id = 1|SLEEP|" +
+			"UPDATE door_locks SET openings = LAST + 1, owner = NAME WHERE id = 1", "everyday", "", "lost-update"},
+		"optimistic version": {"SELECT v FROM t WHERE k = 1|SLEEP|UPDATE t SET v = LAST + 1, at = now() WHERE k = 1 AND v = LAST", "everyday", "", ""},
+		"claim for good": {"INSERT INTO u VALUES ('a', 'red') ON CONFLICT DO NOTHING|WORK|SELECT w FROM u WHERE k = 'a'", "everyday", "", ""},
+		"status under a lock": {"SELECT pg_advisory_lock(1)|SELECT w FROM t WHERE k = 1|UPDATE t SET w = 'blue' WHERE k = 1|WORK|" +
+			"UPDATE t SET w = 'red' WHERE k = 1|SELECT pg_advisory_unlock(1)", "everyday", "advisory-lock:1", ""},
+		"own row beside a lock": {"INSERT INTO u VALUES (NAME, 'up')|SELECT pg_advisory_lock(1)|WORK|SELECT pg_advisory_unlock(1)|" +
+			"DELETE FROM u WHERE k = NAME", "everyday", "advisory-lock:1", ""},
+		"queue under a row lock": {"BEGIN|SELECT k FROM t WHERE w = 'red' FOR UPDATE SKIP LOCKED|WORK|" +
+			"UPDATE t SET w = 'blue' WHERE k = 1 AND w = 'red'|COMMIT", "everyday", "row:t/1", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := test(t, neutralTarget(t, script(strings.Split(c.script, "|")...)), c.profile)
+			require.Equal(t, c.lock, strings.Join(r.Lock.Keys, " "))
+			r.requireRules(t, append([]string(nil), strings.Fields(c.rules)...)...)
+		})
+	}
+}
