@@ -143,6 +143,8 @@ type Request struct {
 	// Misdirected is the claim that it failed to release, because that was granted to
 	// another connection of the same client.
 	Misdirected *Claim
+	// Sequence names the sequence whose next value it has returned, or is empty.
+	Sequence string
 	// StillHeld is the claim that it released once, but that its session had acquired more often.
 	StillHeld *Claim
 

@@ -68,6 +68,7 @@ func (e *explorer) plan(w *worker, report *Report) []job {
 		p.addServerFaults(w, report)
 		p.addDataServerFaults(w)
 	}
+	p.addOvertaking()
 	return p.experiments
 }
 

@@ -12,8 +12,18 @@ var tokenBeforeGrantCases = cases{
 			token := p.Redis("INCR", "tokens") // BUG drawn first
 			recipe.Job{Retries: 3, Work: func(p proc) { writeFenced(p, token) }}.Run(p)
 		}},
+		"before a try-lock": program{profile: "everyday", main: func(p proc) {
+			p.Redis("GET", "settings")
+			token := p.Redis("INCR", "tokens") // BUG before a try-lock
+			p.Redis("INCRBY", "attempts", 10)
+			recipe.Job{Work: func(p proc) { writeFenced(p, token) }}.Run(p)
+		}},
 	},
 	twins: map[string]example{
+		"attempts are counted first": program{profile: "everyday", main: func(p proc) {
+			p.Redis("INCR", "attempts")
+			recipe.Job{Work: func(p proc) { writeFenced(p, p.Redis("INCR", "tokens")) }}.Run(p)
+		}},
 		"drawn under the lock": program{profile: "everyday", job: recipe.Job{Retries: 3, Work: func(p proc) {
 			writeFenced(p, p.Redis("INCR", "tokens"))
 		}}},

@@ -24,10 +24,11 @@ var dumpGuard = regexp.MustCompile(`(?m)^\\(un)?restrict .*$`)
 
 // instance is a cluster with a schema, and a session that observes it.
 type instance struct {
-	cluster  cluster.Cluster
-	observer cluster.Backend
-	schema   string
-	tables   []*table
+	cluster      cluster.Cluster
+	observer     cluster.Backend
+	schema       string
+	tables       []*table
+	hasSequences bool
 	// wall is the observer's clock, as Unix time.
 	wall time.Duration
 }
@@ -68,6 +69,10 @@ func (db *instance) load() (err error) {
 	if err := json.Unmarshal([]byte(rows[0][0]), &db.tables); err != nil {
 		return err
 	}
+	if rows, err = db.query("TABLE locksim.sequences"); err != nil {
+		return err
+	}
+	db.hasSequences = len(rows) > 0
 	return db.reset()
 }
 

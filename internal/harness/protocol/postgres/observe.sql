@@ -119,6 +119,7 @@ CREATE EVENT TRIGGER locksim_drop ON sql_drop EXECUTE FUNCTION locksim.refuse_dd
 -- This session is the observer. It fires no trigger.
 SET session_replication_role = replica;
 PREPARE commits AS DELETE FROM locksim.commits RETURNING xmin;
+PREPARE sequences AS SELECT id, value FROM locksim.sequences, pg_sequence_last_value(id) value WHERE value IS DISTINCT FROM last;
 PREPARE locks(int) AS
 SELECT locktype, granted, CASE
         WHEN locktype = 'transactionid' THEN transactionid::text

@@ -45,6 +45,8 @@ type server struct {
 	known    knowledge
 	// written holds the table that each shape of statement has last changed.
 	written map[string]*table
+	// drawn holds the last value of each sequence that a client has been given.
+	drawn map[string]string
 	// lastWrite is the last committed write of data, or nil.
 	lastWrite *evidence.Request
 }
@@ -82,7 +84,7 @@ func serverOf(w *sim.World) *server {
 	}
 	s := &server{Setup: found.Setup, node: found.Node, log: sim.PerRun[evidence.Log](w), random: w.Stream(machine),
 		leases: map[string]*evidence.Claim{}, lockKeys: map[string][]string{}, written: map[string]*table{},
-		known: knowledge{views: map[viewKey]view{}, inserted: map[string]insertion{}}}
+		drawn: map[string]string{}, known: knowledge{views: map[viewKey]view{}, inserted: map[string]insertion{}}}
 	db, err := instances.take(s.Schema)
 	s.must(err)
 	s.db, found.Engine = db, s
@@ -227,6 +229,7 @@ func (s *server) complete(x *session) {
 	if !c.rejected {
 		s.noteReads(c)
 		s.noteLockAttempt(c)
+		s.noteDraw(c)
 		c.StillHeld = s.heldAfterUnlock(x)
 	}
 	x.current, c.Reply = nil, cmp.Or(c.Reply, "OK")

@@ -1,7 +1,10 @@
 package postgres
 
 import (
+	"cmp"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/history"
+	"locksim/internal/harness/explore"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol/postgres/wire"
 	"locksim/internal/harness/testreport"
@@ -107,21 +111,61 @@ func TestLostCommitReply(t *testing.T) {
 	pay("INSERT INTO ledger (client) VALUES (%s) ON CONFLICT DO NOTHING").requireRules(t)
 }
 
-// The lock is in Redis, and the write goes through a view.
+// fenced returns a program that takes a Redis try-lock and writes its token through a view. With an empty
+// draw, the token comes with the grant.
+func fenced(t *testing.T, draw, condition string) explore.Target {
+	const acquire = `if redis.call("set", KEYS[1], ARGV[1], "NX", "PX", 10000) then return redis.call("incr", KEYS[2]) end return 0`
+	target := targetOf(t, func(s *session) {
+		token := ""
+		if s.do("SELECT count(*) FROM jobs"); draw != "" {
+			token = s.do("%s", draw) // BUG early token
+		}
+		granted := s.Redis("EVAL", acquire, 2, "lock", "grants", s.Name())
+		if n, err := strconv.Atoi(granted); err == nil && n > 0 {
+			s.Sleep(time.Second)
+			s.do("UPDATE balances SET balance = %[1]s, fence = %[1]s WHERE id = 1"+condition, cmp.Or(token, granted))
+			s.Redis("DELEX", "lock", "IFEQ", s.Name())
+		}
+	})
+	target.System = redis.SetNX{}
+	return target
+}
+
 func TestFencingToken(t *testing.T) {
 	t.Parallel()
-	for condition, want := range map[string]string{"": "overwritten", " AND fence <= %[1]s": "safe"} {
-		target := targetOf(t, func(s *session) {
-			token := s.do("SELECT nextval('tokens')")
-			if s.Redis("SET", "lock", token, "NX", "PX", 10000) == "OK" {
-				s.Sleep(time.Second)
-				s.do("UPDATE balances SET balance = %[1]s, fence = %[1]s WHERE id = 1"+condition, token)
-				s.Redis("DELEX", "lock", "IFEQ", token)
-			}
-		})
-		target.System = redis.SetNX{}
-		require.Equal(t, want, test(t, target, "pauses").outcomes()["pause"], condition)
+	const fence = " AND fence <= %[1]s"
+	for condition, want := range map[string]string{"": "overwritten", fence: "safe"} {
+		r := test(t, fenced(t, "", condition), "pauses")
+		r.requireRules(t)
+		require.Equal(t, want, r.outcomes()["pause"], condition)
 	}
+	for _, draw := range []string{
+		"SELECT nextval('tokens')",
+		"UPDATE accounts SET fence = fence + 1 WHERE id = 2 RETURNING fence",
+		"INSERT INTO ledger DEFAULT VALUES RETURNING id",
+	} {
+		r := test(t, fenced(t, draw, fence), "pauses")
+		r.requireBug(t, "token-before-grant", "early token")
+		require.NotContains(t, slices.Collect(maps.Values(r.outcomes())), "safe", draw)
+	}
+}
+
+// A session that has acquired an advisory lock twice keeps it until the second unlock.
+func TestStackedAdvisoryLock(t *testing.T) {
+	t.Parallel()
+	unlocking := func(times int) result {
+		return test(t, targetOf(t, func(s *session) {
+			s.do("SELECT pg_advisory_lock(1)")
+			s.do("SELECT pg_advisory_lock(1)")
+			s.deposit()
+			for range times {
+				s.do("SELECT pg_advisory_unlock(1)") // BUG stacked
+			}
+			s.Sleep(time.Minute) // The connection idles in its pool.
+		}), "everyday")
+	}
+	unlocking(1).requireBug(t, "stranded-lock", "stacked")
+	unlocking(2).requireRules(t)
 }
 
 // After a timeout, a pool asks again on a new connection while the old one,

@@ -99,7 +99,7 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 		"data with the names of a lease": {"SELECT openings FROM door_locks WHERE id = 1|SLEEP|" +
 			"UPDATE door_locks SET openings = LAST + 1, owner = NAME WHERE id = 1", "everyday", "", "lost-update"},
 		"optimistic version": {"SELECT v FROM t WHERE k = 1|SLEEP|UPDATE t SET v = LAST + 1, at = now() WHERE k = 1 AND v = LAST", "everyday", "", ""},
-		"claim for good": {"INSERT INTO u VALUES ('a', 'red') ON CONFLICT DO NOTHING|WORK|SELECT w FROM u WHERE k = 'a'", "everyday", "", ""},
+		"claim for good":     {"INSERT INTO u VALUES ('a', 'red') ON CONFLICT DO NOTHING|WORK|SELECT w FROM u WHERE k = 'a'", "everyday", "", ""},
 		"status under a lock": {"SELECT pg_advisory_lock(1)|SELECT w FROM t WHERE k = 1|UPDATE t SET w = 'blue' WHERE k = 1|WORK|" +
 			"UPDATE t SET w = 'red' WHERE k = 1|SELECT pg_advisory_unlock(1)", "everyday", "advisory-lock:1", ""},
 		"own row beside a lock": {"INSERT INTO u VALUES (NAME, 'up')|SELECT pg_advisory_lock(1)|WORK|SELECT pg_advisory_unlock(1)|" +
