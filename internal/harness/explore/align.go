@@ -106,7 +106,7 @@ func (w *worker) kill(at point) {
 	if w.sessionLock {
 		free = at.moment.At
 	} else if free == history.Forever {
-		free = at.moment.At + rules.Eternity
+		free = at.moment.At + rules.Eternity + w.soloOf(1).lead(at.lock) // A rival may look at the key well before it acquires.
 	}
 	r := w.try(w.withRivals(at.with(fault.Kill(at.client)), at.lock, free+2*hop))
 	r.contended = r.rivalActive(at.client, at.moment.At, r.End)

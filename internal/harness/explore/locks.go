@@ -127,8 +127,8 @@ func (w *worker) probe(c *candidate, rival *run) (reaction, *run) {
 		case q.Client != clientName(1):
 		case next != nil && q.Shape == next.Shape && (granted || len(refused) > 0) && !(granted && len(refused) > 0 && q.Sent.At > arrival+c.claim.TTL/2):
 			return proceeds, r
-		case touches(q, key) && q.Has(evidence.Grant):
-			if granted = true; c.isRow() && q.Has(evidence.Remove) { // It overwrites the row like any data.
+		case hasEffectOn(q, key, evidence.Grant):
+			if granted = true; c.isRow() && hasEffectOn(q, key, evidence.Remove) { // It overwrites the row like any data.
 				return proceeds, r
 			}
 		case touches(q, key) && !granted:
@@ -155,6 +155,10 @@ func touches(q *evidence.Request, key string) bool {
 		slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Key == key })
 }
 
+func hasEffectOn(q *evidence.Request, key string, kind evidence.EffectKind) bool {
+	return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Kind == kind && e.Key == key })
+}
+
 // lastVote returns the last of the requests that set the same key as a claim on several servers.
 func (r *run) lastVote(c *evidence.Claim) *evidence.Request {
 	last, servers := c.Request, []string{c.Request.Service}
@@ -172,7 +176,7 @@ func (r *run) afterGrant(key string) (next *evidence.Request, at time.Duration) 
 	var grant *evidence.Request
 	for _, q := range r.Requests {
 		switch {
-		case grant == nil && touches(q, key) && q.Has(evidence.Grant):
+		case grant == nil && hasEffectOn(q, key, evidence.Grant):
 			grant = q
 		case grant != nil && len(q.Effects) > 0 && !touches(q, key) && q.Shape != grant.Shape && r.Continues(q, grant):
 			return q, q.Sent.At

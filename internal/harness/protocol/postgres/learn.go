@@ -123,8 +123,9 @@ func (s *server) actsAsAcquire(n nominee) bool {
 		return n.Old != nil && n.call != n.by
 	case n.isWanted(n.layout), n.released && guarded:
 		return true
-	case n.serialized: // The session's lock explains whatever a rival does, unless the row outlasts it as a lease.
-		return guarded && n.Expires && len(n.Owners) > 0
+	case n.serialized: // The session's lock explains whatever a rival does, unless it guards only a lease.
+		changesMore := slices.ContainsFunc(s.changes, func(ch committed) bool { return ch.by == n.by && ch.key != n.key })
+		return guarded && n.Expires && len(n.Owners) > 0 && !changesMore
 	}
 	return n.Lapses || n.Expires && guarded || n.canBeRefused() && !n.advancesNumber()
 }

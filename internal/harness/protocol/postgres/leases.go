@@ -33,10 +33,13 @@ func (s *server) adoptLayout(ch change) {
 }
 
 // isUpkeep reports whether a change writes a column only to maintain a lock under test. All else is data.
-func (s *server) isUpkeep(ch change, write evidence.Effect) bool {
+func (s *server) isUpkeep(by *call, ch change, write evidence.Effect) bool {
 	l := s.layoutOf(ch.call, ch.table)
 	if l == nil || !l.isChangedBy(ch) || !ch.call.client.IsLock(l.keyOf(ch.rowReport)) {
 		return false
+	}
+	if claim := s.leases[l.keyOf(ch.rowReport)]; claim != nil && claim.Request == by.Request {
+		return true // Whatever an acquire writes, it writes before the hold.
 	}
 	return ch.New == nil || write.Relative || ch.New.hasTime(write.Field) || slices.Contains(l.columns(), write.Field)
 }

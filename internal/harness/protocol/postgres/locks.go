@@ -141,10 +141,13 @@ func (s *server) lose(claim *evidence.Claim, why string) {
 // noteLockAttempt adds the locks that a finished call has looked at or tried in
 // vain. The server keeps no trace of those, so the statement has to name them.
 func (s *server) noteLockAttempt(c *call) {
+	for _, key := range s.namedLeases(c) { // It may have locked a row to look at the lease in it.
+		c.touch(key)
+	}
 	if c.Has(evidence.Grant, evidence.Renew, evidence.Remove) {
 		return
 	}
-	for _, key := range slices.Concat(s.namedAdvisoryLocks(c), s.namedLeases(c)) {
+	for _, key := range s.namedAdvisoryLocks(c) {
 		c.touch(key)
 	}
 	for _, other := range s.sessions {

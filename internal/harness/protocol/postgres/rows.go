@@ -155,7 +155,7 @@ func (s *server) commit(x *session, ch change) {
 			lock.claim.Auxiliary = lock.claim.Auxiliary || lock.claim.Key == rowPrefix+ch.key
 		}
 	}
-	ch.writes = slices.DeleteFunc(ch.writes, func(write evidence.Effect) bool { return s.isUpkeep(ch, write) })
+	ch.writes = slices.DeleteFunc(ch.writes, func(write evidence.Effect) bool { return s.isUpkeep(by, ch, write) })
 	for _, write := range ch.writes {
 		ch.call.addEffect(write)
 		s.lastWrite = ch.call.Request

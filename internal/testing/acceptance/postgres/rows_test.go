@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/explore"
+	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
 	"locksim/models"
 )
@@ -69,7 +70,7 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 		"integer flag, two steps": {"SELECT i = 0 FROM t WHERE k = 1|UPDATE t SET i = 1 WHERE k = 1|WORK|UPDATE t SET i = 0 WHERE k = 1",
 			"everyday", "lease:t/1", racy},
 		"inverted boolean": {"UPDATE t SET b = false WHERE k = 1 AND b|WORK|UPDATE t SET b = true WHERE k = 1", "everyday", "lease:t/1", stuck},
-		"boolean, two steps": {"SELECT b FROM t WHERE k = 1|UPDATE t SET b = false WHERE k = 1|WORK|UPDATE t SET b = true WHERE k = 1",
+		"boolean, slow steps": {"SELECT b FROM t WHERE k = 1|SLEEP|UPDATE t SET b = false WHERE k = 1|WORK|UPDATE t SET b = true WHERE k = 1",
 			"everyday", "lease:t/1", racy},
 		"seeded word": {seed + "|UPDATE u SET w = 'blue' WHERE k = 'a' AND w = 'red'|WORK|UPDATE u SET w = 'red' WHERE k = 'a'",
 			"everyday", "lease:u/a", stuck},
@@ -95,7 +96,34 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 			"UPDATE t SET n = LAST + 1 WHERE k = 1|" + freeRow + " AND o = NAME", "pauses", "lease:t/1", ""},
 		"data read before the lease in its row": {"SELECT n FROM t WHERE k = 1|" + takeRow + "|SLEEP|UPDATE t SET n = 6 WHERE k = 1|" +
 			freeRow + " AND o = NAME", "pauses", "lease:t/1", "lost-update"},
+		"flag, owner and time": {"BEGIN|UPDATE t SET i = 1, o = NAME, at = now() WHERE k = 1 AND i = 0|COMMIT|WORK|" +
+			"UPDATE t SET i = 0, o = NULL, at = NULL WHERE k = 1", "everyday", "lease:t/1", stuck},
+		"flag under a row lock": {"BEGIN|SELECT i = 0 FROM t WHERE k = 1 FOR UPDATE|UPDATE t SET i = 1 WHERE k = 1|COMMIT|WORK|" +
+			"UPDATE t SET i = 0 WHERE k = 1", "everyday", "lease:t/1", stuck},
+		"lease by version": {"SELECT v FROM t WHERE k = 1 AND (o IS NULL OR at < now())|" +
+			"UPDATE t SET o = NAME, at = now() + '10s', v = LAST + 1 WHERE k = 1 AND v = LAST|WORK|" + freeRow + " AND o = NAME",
+			"pauses", "lease:t/1", ""},
+		"lease in two steps": {"SELECT count(*) = 0 FROM s WHERE k = 'a' AND at > now()|INSERT INTO s (k, o, at) VALUES ('a', NAME, now() + '10s') " +
+			"ON CONFLICT (k) DO UPDATE SET o = NAME, at = excluded.at|WORK|DELETE FROM s WHERE k = 'a' AND o = NAME",
+			"everyday", "lease:s/a", "overlap-without-fault"},
+		"lease shorter than the work": {strings.Replace(takeRow, "10s", "0.3s", 1) + "|WORK|" + freeRow + " AND o = NAME AND at > now()",
+			"everyday", "lease:t/1", "overlap-without-fault"},
+		"unchecked renewal": {takeRow + "|SLEEP|UPDATE t SET at = now() + '10s' WHERE k = 1|SLEEP|" + freeRow + " AND o = NAME",
+			"pauses", "lease:t/1", "renews-foreign-lock"},
+		"progress in the row of the lease": {strings.Replace(takeRow, "SET", "SET w = 'began',", 1) + "|UPDATE t SET w = NULL WHERE k = 1 AND o = NAME|" +
+			"WORK|UPDATE t SET w = 'red', o = NULL WHERE k = 1 AND o = NAME", "everyday", "lease:t/1", ""},
+		"seeded word, with markers": {"lock: acquire job|" + seed + "|UPDATE u SET w = 'blue' WHERE k = 'a' AND w = 'red'|lock: acquired job|WORK|" +
+			"lock: release job|UPDATE u SET w = 'red' WHERE k = 'a'|lock: released job", "everyday", "lease:u/a", stuck},
+		"write after the release": {takeRow + "|SELECT n FROM t WHERE k = 1|" + freeRow + " AND o = NAME|SLEEP|UPDATE t SET n = 6 WHERE k = 1",
+			"everyday", "lease:t/1", "works-without-lock"},
 
+		"ignored refusal": {"?UPDATE t SET i = 1 WHERE k = 1 AND i = 0|WORK|UPDATE t SET i = 0 WHERE k = 1", "everyday", "", "lost-update"},
+		"date under a row lock": {"BEGIN|SELECT at FROM t WHERE k = 1 FOR UPDATE|WORK|UPDATE t SET at = now() + '30d', o = NAME WHERE k = 1|COMMIT",
+			"everyday", "row:t/1", ""},
+		"insert if missing": {"?INSERT INTO s (k, o, at) VALUES ('a', NAME, now() + '1h') ON CONFLICT DO NOTHING|" +
+			"UPDATE accounts SET balance = balance + 1 WHERE id = 1", "everyday", "", ""},
+		"cleanup under a lock": {"SELECT pg_advisory_lock(1)|?UPDATE door_locks SET owner = 'nobody', expires_at = now() WHERE expires_at > now()|WORK|" +
+			"SELECT pg_advisory_unlock(1)", "everyday", "advisory-lock:1", ""},
 		"data with the names of a lease": {"SELECT openings FROM door_locks WHERE id = 1|SLEEP|" +
 			"UPDATE door_locks SET openings = LAST + 1, owner = NAME WHERE id = 1", "everyday", "", "lost-update"},
 		"optimistic version": {"SELECT v FROM t WHERE k = 1|SLEEP|UPDATE t SET v = LAST + 1, at = now() WHERE k = 1 AND v = LAST", "everyday", "", ""},
@@ -110,7 +138,12 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := test(t, neutralTarget(t, script(strings.Split(c.script, "|")...)), c.profile)
 			require.Equal(t, c.lock, strings.Join(r.Lock.Keys, " "))
-			r.requireRules(t, append([]string(nil), strings.Fields(c.rules)...)...)
+			var broken []string
+			for _, f := range r.errors() {
+				broken = append(broken, f.Rule)
+			}
+			require.Equal(t, c.rules, strings.Join(broken, " "))
+			require.NotEqual(t, testreport.Inconclusive, r.Status, "%+v", r.NotTested)
 		})
 	}
 }
