@@ -1,0 +1,76 @@
+//go:build outcomes
+
+package outcomes
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/testreport"
+)
+
+func TestOnceFillsAColumn(t *testing.T) {
+	t.Parallel()
+	const digest = "flags/digest.py --profile pauses"
+	text := textOf(t, pass, digest+" --once mail/*")
+	require.Regexp(t, `Two holders +Data +--once\n`, text)
+	require.Regexp(t, `Holder paused beyond its TTL +yes .* repeated\n`, text)
+	require.NotContains(t, textOf(t, pass, digest), "repeated\n")
+	require.Contains(t, textOf(t, inconclusive, digest+" --once sms/*"), "--once sms/*: running alone")
+
+	// A key that is claimed before the payout survives a reset, but not a restart of its server.
+	r := resultOf(t, "idempotency-key/good.py --once *")
+	repeated := map[string]bool{}
+	for _, f := range r.Faults {
+		repeated[f.ID] = f.Repeated
+	}
+	require.Subset(t, repeated, map[string]bool{"reset": false, "restart": true})
+}
+
+func TestIgnoreDataExemptsOnlyWhatMatches(t *testing.T) {
+	t.Parallel()
+	const average = "correct/smoothed-duration.py --profile everyday --ignore-data "
+	r := resultOf(t, average+"stats:*")
+	require.Equal(t, testreport.Pass, r.Status, describe(r))
+	require.Equal(t, []string{"stats:average"}, r.Lock.Ignored)
+	require.Contains(t, textOf(t, fail, average+"other:*"), "[lost-update]")
+}
+
+func TestRequireDataSafe(t *testing.T) {
+	t.Parallel()
+	const required = " --profile pauses --require data-safe"
+	r := resultOf(t, "flags/guarded.py"+required)
+	require.Equal(t, testreport.Fail, r.Status)
+	require.Contains(t, r.Unmet, "(overwritten)")
+	textOf(t, pass, "flags/guarded.py"+required+" -- checked")
+	require.Contains(t, resultOf(t, "fail-open/fixed.py"+required).Unmet, "not seen to write any data")
+}
+
+func TestBudgetEndsTheTestAndRepeats(t *testing.T) {
+	t.Parallel()
+	const short = "flags/guarded.py --budget 1"
+	text := textOf(t, inconclusive, short)
+	require.Contains(t, text, "the budget of 1 runs")
+	require.Equal(t, text, textOf(t, inconclusive, short))
+	require.Less(t, resultOf(t, short).Runs, resultOf(t, "flags/guarded.py").Runs)
+	require.Contains(t, textOf(t, fail, "key-name/buggy.py --budget 1"), "[lost-update]", "a bug outweighs what is left")
+}
+
+func TestBadFlags(t *testing.T) {
+	t.Parallel()
+	for flag, want := range map[string]string{
+		"--once=":           "want a pattern",
+		"--ignore-data=":    "want a pattern",
+		"--require=safe":    "--require safe: want data-safe",
+		"--budget=0":        "--budget 0: want 1 to 1000000 runs",
+		"--budget=-5":       "--budget -5: want 1 to",
+		"--budget=1000001":  "--budget 1000001: want 1 to",
+		"--budget=infinite": "--budget infinite: want a whole number",
+	} {
+		code, stdout, stderr := simrunTest(t, "flags/guarded.py", flag)
+		require.Equal(t, badUsage, code, flag)
+		require.Empty(t, stdout, flag)
+		require.Contains(t, stderr, want)
+	}
+}

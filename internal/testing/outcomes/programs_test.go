@@ -1,0 +1,175 @@
+//go:build outcomes
+
+package outcomes
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/testreport"
+)
+
+// bug is a program with the finding that describes its bug.
+type bug struct {
+	arguments string
+	level     rules.Level
+	rule      string
+	// line is a part of the line to blame, and detail a part of the explanation.
+	line, detail string
+}
+
+const (
+	fenceSchema = " --postgres fence-order/schema.sql"
+	flagSchema  = " --postgres integer-flag/schema.sql"
+	claimSchema = " --postgres unique-claim/schema.sql --once *"
+)
+
+var bugs = []bug{
+	{"redlock-quorum/bug.mjs --redis 5", rules.Error, "works-without-lock", "node.set(KEY", "2 of 5"},
+	{"reentrant-owner/bug.mjs", rules.Error, "overlap-without-fault", "redis.enter(", "lock:points"},
+	{"lock-order/bug.mjs", rules.Error, "deadlock", "redis.set(key", "lock:account:bob"},
+	{"daily-job/bug.mjs", rules.Warning, "reruns-periodic-job", "redis.eval(RELEASE", "24 h"},
+	{"daily-job/bug.mjs --once *", rules.Error, "repeated-effect", "fetch(", "mail.internal"},
+	{"idempotency-key/bug.py", rules.Warning, "repeated-effect", "urlopen(", "payouts"},
+	{"idempotency-key/bug.py --once *", rules.Error, "repeated-effect", "urlopen(", "payouts"},
+	{"fence-order/bug" + fenceSchema, rules.Error, "token-before-grant", "rdb.Incr(", "fence:snapshot"},
+	{"key-case/bug.py", rules.Error, "lost-update", "db.lock(", "lock:credit:An@Example.com"},
+	{"heartbeat-dies/buggy.py", rules.Error, "overlap-after-fault", "db.eval(OWNED % \"'expire'", "lock:scan"},
+	{"release-forgotten/buggy.js", rules.Warning, "refused-by-own-lock", "db.set(key", "lock:page"},
+	{"grant-after-giving-up/buggy.js", rules.Error, "stranded-lock", "db.set('lock:mail'", "never releases"},
+	{"integer-flag/buggy.js" + flagSchema, rules.Error, "overlap-without-fault", "SET is_locked = 1", "lease:job_lock/1"},
+	{"waiter-behind-dead-key/buggy.py", rules.Error, "never-expires", `db.set("lock:job"`, "no TTL"},
+	{"random-key/buggy.py", rules.Error, "lost-update", "lock.acquire(", ":stock and"},
+	{"key-name/buggy.py", rules.Error, "lost-update", "store.get(", "before it has the lock"},
+	{"unique-claim/buggy.js" + claimSchema, rules.Error, "repeated-effect", "fetch(", "mail/statements"},
+}
+
+var correct = []string{
+	"redlock-quorum/good.mjs --redis 5",
+	"reentrant-owner/good.mjs",
+	"lock-order/good.mjs",
+	"daily-job/good.mjs --once *",
+	"idempotency-key/good.py --once *",
+	"fence-order/good" + fenceSchema,
+	"key-case/good.py",
+	"heartbeat-dies/correct.py",
+	"release-forgotten/correct.js",
+	"grant-after-giving-up/correct.js",
+	"integer-flag/correct.js" + flagSchema,
+	"waiter-behind-dead-key/correct.py",
+	"random-key/fixed.py",
+	"key-name/fixed.py",
+	"unique-claim/fixed.js" + claimSchema,
+	"fail-open/fixed.py",
+	"throttle-then-lock/fixed.py",
+	"busy-exception/fixed.py",
+	"correct/back-off.py",
+	"correct/cache-fill.py",
+	"correct/cooldown.py",
+	"correct/each-in-turn.py",
+	"correct/heartbeat.py",
+	"correct/hourly-bucket.py",
+	"correct/id-in-body.py",
+	"correct/metrics-counters.py",
+	"correct/smoothed-duration.py --ignore-data stats:*",
+	"correct/status-key.py",
+	"correct/throttle-loop.py",
+	"correct/token-cache.py",
+	"correct/watch-retry.py",
+	"flags/digest.py",
+	"flags/guarded.py",
+}
+
+// undecidable holds programs whose requests cannot show whether they are correct, with what a result
+// has to say unless it is a failure. A failure has to say how to settle it.
+var undecidable = map[string]string{
+	"fail-open/buggy.py":        "its work is invisible",
+	"correct/quiet-cooldown.py": "writes to no simulated server",
+	"correct/shared-memory.mjs": "logs no markers",
+}
+
+func describe(r testreport.Result) string {
+	var text strings.Builder
+	for _, f := range r.Findings {
+		fmt.Fprintf(&text, "%s:%d: %s %s: %s\n", f.File, f.Line, f.Level, f.Rule, f.Detail)
+	}
+	fmt.Fprintf(&text, "%+v", r.NotTested)
+	return text.String()
+}
+
+func TestBugsAreFound(t *testing.T) {
+	t.Parallel()
+	for _, b := range bugs {
+		t.Run(b.arguments, func(t *testing.T) {
+			t.Parallel()
+			r := resultOf(t, b.arguments)
+			want := map[rules.Level]testreport.Status{rules.Error: testreport.Fail, rules.Warning: testreport.Pass}[b.level]
+			require.Equal(t, want, r.Status, describe(r))
+			i := slices.IndexFunc(r.Findings, func(f testreport.Finding) bool { return f.Rule == b.rule })
+			require.NotEqual(t, -1, i, describe(r))
+			found := r.Findings[i]
+			require.Equal(t, b.level, found.Level)
+			require.Contains(t, found.Detail, b.detail)
+			source, err := os.ReadFile(filepath.Join("testdata", found.File))
+			require.NoError(t, err)
+			require.Contains(t, strings.Split(string(source), "\n")[found.Line-1], b.line)
+		})
+	}
+}
+
+func TestCorrectProgramsPass(t *testing.T) {
+	t.Parallel()
+	for _, arguments := range correct {
+		t.Run(arguments, func(t *testing.T) {
+			t.Parallel()
+			r := resultOf(t, arguments)
+			require.Equal(t, testreport.Pass, r.Status, describe(r))
+		})
+	}
+}
+
+func TestUndecidableProgramsGetAdvice(t *testing.T) {
+	t.Parallel()
+	for program, caveat := range undecidable {
+		t.Run(program, func(t *testing.T) {
+			t.Parallel()
+			code, stdout, stderr := simrunTest(t, program)
+			text := strings.Join(strings.Fields(stdout), " ")
+			if code == fail {
+				require.Regexp(t, "--allow|--ignore-data", text)
+				return
+			}
+			require.Contains(t, []int{pass, inconclusive}, code, stderr)
+			require.Contains(t, text, caveat)
+			if strings.Contains(text, "its work is invisible") {
+				require.NotContains(t, text, "Not affected by")
+			}
+		})
+	}
+}
+
+func TestEveryProgramHasAnAnswer(t *testing.T) {
+	answered := map[string]bool{}
+	for _, b := range bugs {
+		answered[strings.Fields(b.arguments)[0]] = true
+	}
+	for _, arguments := range correct {
+		answered[strings.Fields(arguments)[0]] = true
+	}
+	paths, err := filepath.Glob("testdata/*/*")
+	require.NoError(t, err)
+	require.NotEmpty(t, paths)
+	for _, path := range paths {
+		program := strings.TrimPrefix(path, "testdata/")
+		if !strings.HasPrefix(program, "node_modules/") && !strings.HasSuffix(program, ".sql") && !strings.HasSuffix(program, "__pycache__") {
+			require.True(t, answered[program] || undecidable[program] != "", program)
+		}
+	}
+}
