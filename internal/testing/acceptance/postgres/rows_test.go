@@ -69,22 +69,28 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 		"integer flag": {"UPDATE t SET i = 1 WHERE k = 1 AND i = 0|WORK|UPDATE t SET i = 0 WHERE k = 1", "everyday", "lease:t/1", stuck},
 		"integer flag, two steps": {"SELECT i = 0 FROM t WHERE k = 1|UPDATE t SET i = 1 WHERE k = 1|WORK|UPDATE t SET i = 0 WHERE k = 1",
 			"everyday", "lease:t/1", racy},
-		"inverted boolean": {"UPDATE t SET b = false WHERE k = 1 AND b|WORK|UPDATE t SET b = true WHERE k = 1", "everyday", "lease:t/1", stuck},
-		"boolean, slow steps": {"SELECT b FROM t WHERE k = 1|SLEEP|UPDATE t SET b = false WHERE k = 1|WORK|UPDATE t SET b = true WHERE k = 1",
+		"inverted boolean": {
+			"UPDATE t SET b = false WHERE k = 1 AND b|WORK|UPDATE t SET b = true WHERE k = 1", "everyday", "lease:t/1", stuck},
+		"boolean, slow steps": {
+			"SELECT b FROM t WHERE k = 1|SLEEP|UPDATE t SET b = false WHERE k = 1|WORK|UPDATE t SET b = true WHERE k = 1",
 			"everyday", "lease:t/1", racy},
 		"seeded word": {seed + "|UPDATE u SET w = 'blue' WHERE k = 'a' AND w = 'red'|WORK|UPDATE u SET w = 'red' WHERE k = 'a'",
 			"everyday", "lease:u/a", stuck},
 		"third word": {"UPDATE t SET w = 'blue' WHERE k = 1 AND w <> 'blue'|WORK|UPDATE t SET w = 'green' WHERE k = 1",
 			"everyday", "lease:t/1", stuck},
-		"flag in a transaction": {seed + "|BEGIN|UPDATE u SET w = 'blue' WHERE k = 'a' AND w = 'red'|WORK|UPDATE u SET w = 'red' WHERE k = 'a'|COMMIT",
+		"flag in a transaction": {
+			seed + "|BEGIN|UPDATE u SET w = 'blue' WHERE k = 'a' AND w = 'red'|WORK|UPDATE u SET w = 'red' WHERE k = 'a'|COMMIT",
 			"everyday", "row:u/a", ""},
-		"flag in a transaction, with markers": {"BEGIN|lock: acquire job|UPDATE t SET b = false WHERE k = 1 AND b|lock: acquired job|WORK|" +
-			"lock: release job|UPDATE t SET b = true WHERE k = 1|COMMIT|lock: released job", "pauses", "row:t/1", ""},
+		"flag in a transaction, with markers": {
+			"BEGIN|lock: acquire job|UPDATE t SET b = false WHERE k = 1 AND b|lock: acquired job|WORK|" +
+				"lock: release job|UPDATE t SET b = true WHERE k = 1|COMMIT|lock: released job", "pauses", "row:t/1", ""},
 		"read before a flag in a transaction": {read + "|BEGIN|UPDATE t SET i = 1 WHERE k = 1 AND i = 0|SLEEP|" +
 			"UPDATE accounts SET balance = 110 WHERE id = 1|UPDATE t SET i = 0 WHERE k = 1|COMMIT", "everyday", "row:t/1", "lost-update"},
-		"unique key beside a serial one": {"INSERT INTO s (k, o) VALUES ('a', NAME)|WORK|DELETE FROM s WHERE k = 'a'", "everyday", "lease:s/a", stuck},
-		"swept lease": {"?DELETE FROM s WHERE k = 'a' AND at < now()|INSERT INTO s (k, o, at) VALUES ('a', NAME, now() + '10s') ON CONFLICT DO NOTHING|" +
-			"WORK|DELETE FROM s WHERE k = 'a' AND o = NAME", "everyday", "lease:s/a", ""},
+		"unique key beside a serial one": {
+			"INSERT INTO s (k, o) VALUES ('a', NAME)|WORK|DELETE FROM s WHERE k = 'a'", "everyday", "lease:s/a", stuck},
+		"swept lease": {
+			"?DELETE FROM s WHERE k = 'a' AND at < now()|INSERT INTO s (k, o, at) VALUES ('a', NAME, now() + '10s') ON CONFLICT DO NOTHING|" +
+				"WORK|DELETE FROM s WHERE k = 'a' AND o = NAME", "everyday", "lease:s/a", ""},
 		"lease":                    {takeRow + "|WORK|" + freeRow + " AND o = NAME", "pauses", "lease:t/1", ""},
 		"lease, unchecked release": {takeRow + "|WORK|" + freeRow, "pauses", "lease:t/1", "releases-foreign-lock"},
 		"lease, never released":    {takeRow + "|WORK", "pauses", "lease:t/1", ""},
@@ -103,31 +109,38 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 		"lease by version": {"SELECT v FROM t WHERE k = 1 AND (o IS NULL OR at < now())|" +
 			"UPDATE t SET o = NAME, at = now() + '10s', v = LAST + 1 WHERE k = 1 AND v = LAST|WORK|" + freeRow + " AND o = NAME",
 			"pauses", "lease:t/1", ""},
-		"lease in two steps": {"SELECT count(*) = 0 FROM s WHERE k = 'a' AND at > now()|INSERT INTO s (k, o, at) VALUES ('a', NAME, now() + '10s') " +
-			"ON CONFLICT (k) DO UPDATE SET o = NAME, at = excluded.at|WORK|DELETE FROM s WHERE k = 'a' AND o = NAME",
+		"lease in two steps": {
+			"SELECT count(*) = 0 FROM s WHERE k = 'a' AND at > now()|INSERT INTO s (k, o, at) VALUES ('a', NAME, now() + '10s') " +
+				"ON CONFLICT (k) DO UPDATE SET o = NAME, at = excluded.at|WORK|DELETE FROM s WHERE k = 'a' AND o = NAME",
 			"everyday", "lease:s/a", "overlap-without-fault"},
 		"lease shorter than the work": {strings.Replace(takeRow, "10s", "0.3s", 1) + "|WORK|" + freeRow + " AND o = NAME AND at > now()",
 			"everyday", "lease:t/1", "overlap-without-fault"},
 		"unchecked renewal": {takeRow + "|SLEEP|UPDATE t SET at = now() + '10s' WHERE k = 1|SLEEP|" + freeRow + " AND o = NAME",
 			"pauses", "lease:t/1", "renews-foreign-lock"},
-		"progress in the row of the lease": {strings.Replace(takeRow, "SET", "SET w = 'began',", 1) + "|UPDATE t SET w = NULL WHERE k = 1 AND o = NAME|" +
-			"WORK|UPDATE t SET w = 'red', o = NULL WHERE k = 1 AND o = NAME", "everyday", "lease:t/1", ""},
-		"seeded word, with markers": {"lock: acquire job|" + seed + "|UPDATE u SET w = 'blue' WHERE k = 'a' AND w = 'red'|lock: acquired job|WORK|" +
-			"lock: release job|UPDATE u SET w = 'red' WHERE k = 'a'|lock: released job", "everyday", "lease:u/a", stuck},
-		"write after the release": {takeRow + "|SELECT n FROM t WHERE k = 1|" + freeRow + " AND o = NAME|SLEEP|UPDATE t SET n = 6 WHERE k = 1",
+		"progress in the row of the lease": {
+			strings.Replace(takeRow, "SET", "SET w = 'began',", 1) + "|UPDATE t SET w = NULL WHERE k = 1 AND o = NAME|" +
+				"WORK|UPDATE t SET w = 'red', o = NULL WHERE k = 1 AND o = NAME", "everyday", "lease:t/1", ""},
+		"seeded word, with markers": {
+			"lock: acquire job|" + seed + "|UPDATE u SET w = 'blue' WHERE k = 'a' AND w = 'red'|lock: acquired job|WORK|" +
+				"lock: release job|UPDATE u SET w = 'red' WHERE k = 'a'|lock: released job", "everyday", "lease:u/a", stuck},
+		"write after the release": {
+			takeRow + "|SELECT n FROM t WHERE k = 1|" + freeRow + " AND o = NAME|SLEEP|UPDATE t SET n = 6 WHERE k = 1",
 			"everyday", "lease:t/1", "works-without-lock"},
 
 		"ignored refusal": {"?UPDATE t SET i = 1 WHERE k = 1 AND i = 0|WORK|UPDATE t SET i = 0 WHERE k = 1", "everyday", "", "lost-update"},
-		"date under a row lock": {"BEGIN|SELECT at FROM t WHERE k = 1 FOR UPDATE|WORK|UPDATE t SET at = now() + '30d', o = NAME WHERE k = 1|COMMIT",
+		"date under a row lock": {
+			"BEGIN|SELECT at FROM t WHERE k = 1 FOR UPDATE|WORK|UPDATE t SET at = now() + '30d', o = NAME WHERE k = 1|COMMIT",
 			"everyday", "row:t/1", ""},
 		"insert if missing": {"?INSERT INTO s (k, o, at) VALUES ('a', NAME, now() + '1h') ON CONFLICT DO NOTHING|" +
 			"UPDATE accounts SET balance = balance + 1 WHERE id = 1", "everyday", "", ""},
-		"cleanup under a lock": {"SELECT pg_advisory_lock(1)|?UPDATE door_locks SET owner = 'nobody', expires_at = now() WHERE expires_at > now()|WORK|" +
-			"SELECT pg_advisory_unlock(1)", "everyday", "advisory-lock:1", ""},
+		"cleanup under a lock": {
+			"SELECT pg_advisory_lock(1)|?UPDATE door_locks SET owner = 'nobody', expires_at = now() WHERE expires_at > now()|WORK|" +
+				"SELECT pg_advisory_unlock(1)", "everyday", "advisory-lock:1", ""},
 		"data with the names of a lease": {"SELECT openings FROM door_locks WHERE id = 1|SLEEP|" +
 			"UPDATE door_locks SET openings = LAST + 1, owner = NAME WHERE id = 1", "everyday", "", "lost-update"},
-		"optimistic version": {"SELECT v FROM t WHERE k = 1|SLEEP|UPDATE t SET v = LAST + 1, at = now() WHERE k = 1 AND v = LAST", "everyday", "", ""},
-		"claim for good":     {"INSERT INTO u VALUES ('a', 'red') ON CONFLICT DO NOTHING|WORK|SELECT w FROM u WHERE k = 'a'", "everyday", "", ""},
+		"optimistic version": {
+			"SELECT v FROM t WHERE k = 1|SLEEP|UPDATE t SET v = LAST + 1, at = now() WHERE k = 1 AND v = LAST", "everyday", "", ""},
+		"claim for good": {"INSERT INTO u VALUES ('a', 'red') ON CONFLICT DO NOTHING|WORK|SELECT w FROM u WHERE k = 'a'", "everyday", "", ""},
 		"status under a lock": {"SELECT pg_advisory_lock(1)|SELECT w FROM t WHERE k = 1|UPDATE t SET w = 'blue' WHERE k = 1|WORK|" +
 			"UPDATE t SET w = 'red' WHERE k = 1|SELECT pg_advisory_unlock(1)", "everyday", "advisory-lock:1", ""},
 		"own row beside a lock": {"INSERT INTO u VALUES (NAME, 'up')|SELECT pg_advisory_lock(1)|WORK|SELECT pg_advisory_unlock(1)|" +
