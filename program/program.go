@@ -39,11 +39,10 @@ func Load(ctx context.Context, folder string) (*Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	loaded, err := process.Load(ctx, path)
+	loaded, err := process.Load(ctx, path, options)
 	if err != nil {
 		return nil, err
 	}
-	loaded.Options = options
 	return &Program{Sum: loaded.Runtime.Sum(), name: folder, loaded: loaded}, nil
 }
 

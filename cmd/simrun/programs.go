@@ -12,30 +12,38 @@ import (
 	"locksim/trial"
 )
 
-// programs holds the user programs that a command has loaded, by their paths.
+// programs holds the user programs that a command has loaded.
 type programs struct {
 	sync.Mutex
-	loaded map[string]process.Program
+	loaded map[programKey]process.Program
+}
+
+// programKey holds all that selects a runtime.
+type programKey struct {
+	path   string
+	native bool
 }
 
 // load returns the program at a path, which is built only once.
-func (a *app) load(ctx context.Context, path string) (process.Program, error) {
+func (a *app) load(ctx context.Context, path string, options process.Options) (process.Program, error) {
 	a.programs.Lock()
 	defer a.programs.Unlock()
-	if p, ok := a.programs.loaded[path]; ok {
+	key := programKey{path, options.Native}
+	if p, ok := a.programs.loaded[key]; ok {
+		p.Options = options
 		return p, nil
 	}
 	defer time.AfterFunc(3*patience, func() {
 		fmt.Fprintf(a.err, "building %s; the first time takes a minute or two\n", escape.Line(path))
 	}).Stop()
-	p, err := process.Load(ctx, path)
+	p, err := process.Load(ctx, path, options)
 	if err != nil {
 		return p, err
 	}
 	if a.programs.loaded == nil {
-		a.programs.loaded = map[string]process.Program{}
+		a.programs.loaded = map[programKey]process.Program{}
 	}
-	a.programs.loaded[path] = p
+	a.programs.loaded[key] = p
 	return p, nil
 }
 
@@ -53,11 +61,10 @@ func (a *app) program(name string) (trial.Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := a.load(context.Background(), path)
+	p, err := a.load(context.Background(), path, options)
 	if err != nil {
 		return nil, err
 	}
-	p.Options = options
 	return scriptProgram{p, name}, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,16 +45,18 @@ func (a *app) test() *cobra.Command { return a.newProgramTest().command }
 func (a *app) newProgramTest() *programTest {
 	t := &programTest{app: a}
 	t.command = &cobra.Command{
-		Use:   "test PROGRAM [-- ARGUMENTS]",
+		Use:   "test PROGRAM [-- ARGUMENTS] | test -- COMMAND [ARGUMENTS]",
 		Short: "Find the bugs in your own lock code",
 		Long: "Run copies of your program, unchanged, against simulated servers, inject faults around each command that it sends, " +
 			"and report the bugs in its lock code with file and line. PROGRAM is the folder of a Go main package, " +
 			"a Node.js script or a Python script. Scripts run on the node or python3 in PATH, or on LOCKSIM_NODE or LOCKSIM_PYTHON. " +
+			"On Linux, it may also be a .jar, .rb or .php file, or any dynamically linked COMMAND: see docs/NATIVE.md. " +
 			"Exit codes: 0 no bug, 1 a bug, 2 bad usage, 3 inconclusive. See docs/YOUR-LOCK.md.",
 		Example: "  simrun test ./cmd/worker\n  simrun test worker.js\n  simrun test worker.py\n  simrun test ./cmd/worker --replicas 1 --env TTL=5s -- -once\n" +
+			"  simrun test --env TTL=5s -- java -jar target/worker.jar\n" +
 			"  simrun test ./cmd/worker --junit locksim.xml --allow expired-on-arrival\n  simrun test ./cmd/worker --together 2 --shard 3/16 --out parts",
 		Args: func(c *cobra.Command, args []string) error {
-			if dash := c.ArgsLenAtDash(); dash != 1 && (dash > 0 || len(args) != 1) {
+			if dash := c.ArgsLenAtDash(); dash > 1 || len(args) == 0 || dash < 0 && len(args) > 1 {
 				return usage("test: want one program, such as simrun test ./cmd/worker; its own arguments follow --")
 			}
 			return nil
@@ -69,6 +72,7 @@ func (a *app) newProgramTest() *programTest {
 	f.StringArrayVar((*[]string)(&t.running.Ignored), "ignore-data", nil,
 		"exempt the keys, rows or URLs that match `PATTERN` from every check; may be repeated")
 	f.StringArrayVar(&t.once, "once", nil, "the HTTP writes, inserts and pushes that match `PATTERN` must not repeat without a fault; may be repeated")
+	f.BoolVar(&t.running.Native, "native", false, "run a Python script as a native program, which is slower but allows any extension")
 	f.IntVar(&t.search.Clients, "clients", 2, "run `N` copies of the program")
 	t.servers.flags(f)
 	f.StringVar((*string)(&t.search.Profile), "profile", string(experiment.Anything),
@@ -139,21 +143,27 @@ func (t *programTest) environment() ([]string, error) {
 
 func (t *programTest) path() string { return t.command.Flags().Arg(0) }
 
+// isCommand reports whether the words after -- are a whole command line. A single word that is a path names a program.
+func (t *programTest) isCommand() bool {
+	f := t.command.Flags()
+	_, err := os.Stat(t.path())
+	return f.ArgsLenAtDash() == 0 && (f.NArg() > 1 || err != nil)
+}
+
 // target builds the program, and puts it into the deployment that the flags describe.
 func (t *programTest) target(ctx context.Context) (deployment harness.Deployment, target explore.Target, err error) {
 	if deployment, err = t.servers.deployment(); err != nil {
 		return deployment, target, cmp.Or(interrupted(ctx.Err()), err)
 	}
 	options := t.running
-	options.Args = t.command.Flags().Args()[1:]
+	options.Args, options.Native = t.command.Flags().Args()[1:], options.Native || t.isCommand()
 	if options.Env, err = t.environment(); err != nil {
 		return deployment, target, err
 	}
-	program, err := t.load(ctx, t.path())
+	program, err := t.load(ctx, t.path(), options)
 	if err != nil {
 		return deployment, target, cmp.Or(interrupted(ctx.Err()), usage("%v", err))
 	}
-	program.Options = options
 	target = deployment.Target(program)
 	target.Once = t.once
 	if _, single := deployment.System.(redis.SetNX); single {
@@ -205,7 +215,11 @@ var outputFlags = []string{"html", "svg", "porcupine", "junit", "format", "show"
 
 // arguments returns the words after "simrun test" that repeat the test, with extra flags.
 func (t *programTest) arguments(extra ...string) []string {
-	words := []string{escape.Operand(t.path())}
+	var words []string
+	afterDash := t.command.Flags().Args()
+	if !t.isCommand() {
+		words, afterDash = []string{escape.Operand(t.path())}, afterDash[1:]
+	}
 	t.command.Flags().Visit(func(f *pflag.Flag) {
 		values := []string{f.Value.String()}
 		if list, repeated := f.Value.(pflag.SliceValue); repeated {
@@ -224,8 +238,8 @@ func (t *programTest) arguments(extra ...string) []string {
 		}
 	})
 	words = append(words, extra...)
-	if args := t.command.Flags().Args()[1:]; len(args) > 0 {
-		words = append(append(words, "--"), args...)
+	if len(afterDash) > 0 {
+		words = append(append(words, "--"), afterDash...)
 	}
 	return words
 }

@@ -33,6 +33,8 @@ type Options struct {
 	Unmarked bool
 	// Careful ends a process as soon as its lease is over by its own clock.
 	Careful bool
+	// Native selects the native runtime, whatever the path is. It may then be a command in PATH.
+	Native bool
 }
 
 // Judges reports whether the user leaves writes to a key to be checked.
@@ -49,7 +51,7 @@ func (o *Options) lists() map[string]*[]string {
 }
 
 func (o *Options) switches() map[string]*bool {
-	return map[string]*bool{"unmarked": &o.Unmarked, "careful": &o.Careful}
+	return map[string]*bool{"unmarked": &o.Unmarked, "careful": &o.Careful, "native": &o.Native}
 }
 
 // formatName writes the options as a URL query behind the path, so that the

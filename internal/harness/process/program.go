@@ -16,6 +16,7 @@ import (
 	"locksim/internal/base/escape"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/guest/native"
 	"locksim/internal/harness/guest/node"
 	"locksim/internal/harness/guest/python"
 	"locksim/internal/harness/guest/wasm"
@@ -34,6 +35,7 @@ var runtimes = []struct {
 	{"the folder of a Go program", os.FileInfo.IsDir, wasm.Load},
 	{"a Node.js script (.js, .cjs, .mjs, .ts)", node.Accepts, node.Load},
 	{"a Python script (.py)", python.Accepts, python.Load},
+	{"a Java, Ruby or PHP program (.jar, .rb, .php), or an executable", native.Accepts, native.Load},
 }
 
 // Program is a user's program with its options. It implements [trial.Program].
@@ -47,14 +49,18 @@ type Program struct {
 	Output io.Writer
 }
 
-// Load prepares the program at path with the runtime of its language.
-func Load(ctx context.Context, path string) (Program, error) {
+// Load prepares the program at path with the runtime of its language, or with the native one if the options say so.
+func Load(ctx context.Context, path string, o Options) (Program, error) {
+	if o.Native {
+		runtime, err := native.Load(ctx, path)
+		return Program{Path: path, Runtime: runtime, Options: o}, err
+	}
 	info, err := os.Stat(path)
 	var wanted []string
 	for _, language := range runtimes {
 		if err == nil && language.accepts(info) {
 			runtime, err := language.load(ctx, path)
-			return Program{Path: path, Runtime: runtime}, err
+			return Program{Path: path, Runtime: runtime, Options: o}, err
 		}
 		wanted = append(wanted, language.what)
 	}

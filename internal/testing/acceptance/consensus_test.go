@@ -88,7 +88,7 @@ func TestConsensusSeedsRepeat(t *testing.T) {
 	for name, system := range map[string]models.System{"leader": kubernetes.LeaderElection{}, "mutex": etcd.Etcd{}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			program, err := process.Load(t.Context(), consensusExamples+name)
+			program, err := process.Load(t.Context(), consensusExamples+name, process.Options{})
 			require.NoError(t, err)
 			defer func() { require.NoError(t, program.Runtime.Close()) }()
 			program.Args = []string{"-markers"}

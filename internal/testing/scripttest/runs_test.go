@@ -26,7 +26,7 @@ import (
 func (i installation) load(t *testing.T, script string, args ...string) process.Program {
 	t.Setenv("LOCKSIM_NODE", i.node())
 	t.Setenv("LOCKSIM_PYTHON", i.python())
-	program, err := process.Load(t.Context(), script)
+	program, err := process.Load(t.Context(), script, process.Options{})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, program.Runtime.Close()) })
 	program.Args, program.Env = args, []string{nodePath}

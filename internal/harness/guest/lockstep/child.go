@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
-	"strings"
 	"time"
 )
 
@@ -73,32 +72,17 @@ func startChild(words, env []string, folder string) (*child, error) {
 }
 
 // exchange writes a line and reads one. After an error the interpreter is gone.
-func (c *child) exchange(line string, patience time.Duration, interrupted <-chan struct{}) (string, error) {
+func (c *child) exchange(line string, p patience) (string, error) {
 	if _, err := c.answers.WriteString(line + "\n"); err != nil {
 		return "", c.explainExit()
 	}
-	reply := ""
-	for left := patience; left > 0; left -= shortPatience {
-		if err := c.requests.SetReadDeadline(time.Now().Add(min(left, shortPatience))); err != nil {
-			c.kill()
-			return "", err
-		}
-		part, err := c.lines.ReadString('\n')
-		if reply += part; err == nil {
-			return strings.TrimSuffix(reply, "\n"), nil
-		}
-		if !errors.Is(err, os.ErrDeadlineExceeded) {
-			return "", c.explainExit()
-		}
-		select {
-		case <-interrupted:
-			c.kill()
-			return "", errors.New("it was interrupted")
-		default:
-		}
+	reply, err := p.readLine(c.requests, c.lines)
+	if errors.Is(err, errHungUp) {
+		return "", c.explainExit()
+	} else if err != nil {
+		c.kill()
 	}
-	c.kill()
-	return "", fmt.Errorf("it loops for ever, or waits for something outside the simulation (LOCKSIM_COMPUTE_LIMIT is %v)", patience)
+	return reply, err
 }
 
 // explainExit says why an interpreter has closed its pipes.

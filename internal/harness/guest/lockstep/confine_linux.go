@@ -29,10 +29,16 @@ var socketFilter = []unix.SockFilter{
 	{Code: unix.BPF_RET | unix.BPF_K, K: unix.SECCOMP_RET_ERRNO | uint32(unix.EACCES)},
 }
 
-// startConfined starts a command in its own process group. It puts socketFilter
-// on the calling thread for good. When that thread dies, the command gets
-// SIGHUP, which unlike SIGKILL lets a fork server take its fork along.
+// startConfined is confineThread and startTied.
 func startConfined(command *exec.Cmd) error {
+	if err := confineThread(); err != nil {
+		return err
+	}
+	return startTied(command)
+}
+
+// confineThread puts socketFilter on the calling thread for good. The processes that it starts inherit that.
+func confineThread() error {
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("dropping privileges: %w", err)
 	}
@@ -41,6 +47,12 @@ func startConfined(command *exec.Cmd) error {
 	if errno != 0 && errno != unix.EINVAL { // Emulators have no seccomp. The bootstrap's guards remain.
 		return fmt.Errorf("installing the seccomp filter: %w", errno)
 	}
+	return nil
+}
+
+// startTied starts a command in its own process group. When the calling thread dies, the
+// command gets SIGHUP, which unlike SIGKILL lets a fork server take its fork along.
+func startTied(command *exec.Cmd) error {
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGHUP}
 	if err := command.Start(); err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 
 // Each message is one line of JSON. The interpreter reads from file descriptor 3
 // and writes to 4. It gets a start, and then an answer to each of its requests.
+// A native process has one socket for both, as descriptor 3.
 // Times are in microseconds, and bytes in base64.
 const (
 	// stopLine ends a process. It can take the place of any answer.
@@ -149,7 +150,7 @@ func (m *machine) serve(r *request) (a answer, exit *guest.Exit) {
 	case r.Op == "wait":
 		a = m.wait(r)
 	case r.Op == "print":
-		m.host.Print(bytes.ReplaceAll(r.Data, m.bootstrap, []byte("<locksim>")), from)
+		m.host.Print(m.withoutBootstrap(r.Data), from)
 	case r.Op == "dial":
 		m.conns[r.Conn] = m.host.Dial(r.Text)
 	case r.Op == "write" && conn != nil:
@@ -172,6 +173,13 @@ func (m *machine) serve(r *request) (a answer, exit *guest.Exit) {
 	}
 	a.Now = m.host.Monotonic().Microseconds()
 	return a, nil
+}
+
+func (m *machine) withoutBootstrap(output []byte) []byte {
+	if len(m.bootstrap) == 0 {
+		return output
+	}
+	return bytes.ReplaceAll(output, m.bootstrap, []byte("<locksim>"))
 }
 
 func (m *machine) wait(r *request) (a answer) {

@@ -23,8 +23,8 @@ if platform.python_implementation() == "CPython":
 // Accepts reports whether a file is a Python script.
 func Accepts(info os.FileInfo) bool { return !info.IsDir() && filepath.Ext(info.Name()) == ".py" }
 
-// Load prepares a script for the user's Python.
-func Load(ctx context.Context, path string) (guest.Runtime, error) {
+// Find returns the user's Python.
+func Find(ctx context.Context) (lockstep.Interpreter, error) {
 	search := lockstep.Search{
 		Name: "CPython", Variable: "LOCKSIM_PYTHON", Commands: []string{"python3", "python"},
 		Oldest: lockstep.Version{3, 10}, Probe: []string{"-I", "-c", probe},
@@ -32,7 +32,12 @@ func Load(ctx context.Context, path string) (guest.Runtime, error) {
 	if active := os.Getenv("VIRTUAL_ENV"); active != "" {
 		search.Commands = []string{filepath.Join(active, "bin", "python")}
 	}
-	python, err := search.Find(ctx)
+	return search.Find(ctx)
+}
+
+// Load prepares a script for the user's Python.
+func Load(ctx context.Context, path string) (guest.Runtime, error) {
+	python, err := Find(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -32,7 +32,7 @@ func TestExample(t *testing.T) {
 
 // load prepares a program once, so that its variants share the build and the servers.
 func load(t *testing.T, path string) func(args string) explore.Target {
-	program, err := process.Load(t.Context(), path)
+	program, err := process.Load(t.Context(), path, process.Options{})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, program.Runtime.Close()) })
 	db := database.Postgres{Schema: readFile(t, "schema.sql")}

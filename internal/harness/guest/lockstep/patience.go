@@ -1,0 +1,42 @@
+package lockstep
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+)
+
+var errHungUp = errors.New("it has closed its connection to the simulator")
+
+// patience is how long a process may compute, in real time, between two requests.
+type patience struct {
+	limit time.Duration
+	// interrupted cuts it short once it is closed.
+	interrupted <-chan struct{}
+}
+
+// readLine reads the next line of a file from its reader.
+func (p patience) readLine(file *os.File, lines *bufio.Reader) (string, error) {
+	line := ""
+	for left := p.limit; left > 0; left -= shortPatience {
+		if err := file.SetReadDeadline(time.Now().Add(min(left, shortPatience))); err != nil {
+			return "", err
+		}
+		part, err := lines.ReadString('\n')
+		if line += part; err == nil {
+			return strings.TrimSuffix(line, "\n"), nil
+		}
+		if !errors.Is(err, os.ErrDeadlineExceeded) {
+			return "", errHungUp
+		}
+		select {
+		case <-p.interrupted:
+			return "", errors.New("it was interrupted")
+		default:
+		}
+	}
+	return "", fmt.Errorf("it loops for ever, or waits for something outside the simulation (LOCKSIM_COMPUTE_LIMIT is %v)", p.limit)
+}

@@ -1,0 +1,64 @@
+// Who makes a request: the lines of the user's code, and the thread that they belong to.
+#pragma once
+#include "files.h"
+
+#define MAX_SITES 24
+// MAX_FRAMES bounds how many frames of any origin a language looks at.
+#define MAX_FRAMES 256
+
+// A stack lists the user's frames, innermost first. The names of the files are never freed.
+struct stack {
+	int depth;
+	struct site {
+		const char *file;
+		int line;
+	} sites[MAX_SITES];
+};
+
+// An actor is a thread of the language. It is never freed.
+struct actor {
+	int id, parent;
+	// step is the last one in its lineage, or 0.
+	int step;
+	// origin is the code that started it.
+	struct stack origin;
+};
+
+struct caller {
+	struct actor *actor;
+	struct stack stack;
+};
+
+enum occasion { ON_SEND, ON_PRINT, ON_THREAD_START };
+
+// callers.c
+
+void start_callers(void);
+// new_actor takes NULL if the creator is unknown.
+struct actor *new_actor(const struct caller *creator);
+// find_caller may run other threads and make requests, so it must precede begin_request.
+struct caller find_caller(enum occasion occasion);
+void add_caller(const struct caller *from);
+void add_site(struct stack *s, const char *file, int line);
+// add_script_site leaves out the files of installed packages.
+void add_script_site(struct stack *s, const char *file, int line);
+// symbol returns the program's definition of a name, or NULL.
+void *symbol(const char *name);
+// IMPORT declares a function of the program, which must exist.
+#define IMPORT(result, name, ...)          \
+	static result (*name)(__VA_ARGS__); \
+	name = name ? name : symbol(#name)
+
+// eventfd.c
+
+// adopt_waker makes this thread act for the last writer of an eventfd. It ignores other files.
+void adopt_waker(const struct file *f);
+
+// java.c, php.c, python.c and ruby.c are the only code that knows a language.
+
+// hands_off_writes reports whether the language's libraries let event loops send for other threads.
+bool hands_off_writes(void);
+void walk_java(struct caller *c, enum occasion occasion);
+void walk_php(struct caller *c, enum occasion occasion);
+void walk_python(struct caller *c, enum occasion occasion);
+void walk_ruby(struct caller *c, enum occasion occasion);

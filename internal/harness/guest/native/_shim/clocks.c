@@ -1,0 +1,106 @@
+// Reading clocks, and sleeping. Every reading of the wall clock is the simulator's, whoever makes it.
+#include "shim.h"
+#include <sys/times.h>
+
+// The monotonic clock starts at one second, because programs take 0 for "never".
+#define UPTIME_AT_START SECOND
+#define LONGEST_TIMEOUT_SECONDS (1L << 40)
+
+int64_t wall_time(void) {
+	static int64_t wall;
+	static uint64_t read_at = UINT64_MAX;
+	if (read_at != requests) { // No time passes between two requests.
+		begin_request("wall");
+		send_request();
+		const char *value = answer_field("wall");
+		wall = value ? atol(value) : 0;
+		read_at = requests;
+	}
+	return wall;
+}
+
+static bool is_wall_clock(clockid_t clock) { return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI; }
+
+bool is_cpu_clock(clockid_t clock) { return clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID; }
+
+static int64_t read_clock(clockid_t clock) {
+	note_poll();
+	return is_wall_clock(clock) ? wall_time() : UPTIME_AT_START + now;
+}
+
+int64_t microseconds(const struct timespec *t) { return MIN(t->tv_sec, LONGEST_TIMEOUT_SECONDS) * SECOND + (t->tv_nsec + 999) / 1000; }
+
+struct timespec to_timespec(int64_t time) { return (struct timespec){time / SECOND, time % SECOND * 1000}; }
+
+int64_t deadline_after(const struct timespec *timeout) { return timeout ? now + microseconds(timeout) : NEVER; }
+
+int64_t deadline_at(clockid_t clock, const struct timespec *moment) {
+	if (!moment)
+		return NEVER;
+	if (!is_wall_clock(clock))
+		return microseconds(moment) - UPTIME_AT_START;
+	int64_t left = microseconds(moment) - wall_time(); // This can advance now.
+	return now + left;
+}
+
+static long sleep_until(int64_t deadline, struct timespec *left) {
+	if (deadline <= now)
+		note_poll();
+	enum wake_reason reason;
+	while ((reason = block(deadline)) == WOKEN)
+		;
+	if (reason == TIMED_OUT || deadline <= now)
+		return 0;
+	if (left)
+		*left = to_timespec(deadline - now);
+	return -EINTR;
+}
+
+static long sleep_on(clockid_t clock, bool absolute, const struct timespec *time, struct timespec *left) {
+	if (time->tv_sec < 0 || time->tv_nsec < 0 || time->tv_nsec >= 1000 * SECOND)
+		return -EINVAL;
+	if (!absolute)
+		return sleep_until(deadline_after(time), left);
+	long result;
+	do // The wall clock may have jumped back meanwhile.
+		result = sleep_until(deadline_at(clock, time), NULL);
+	while (result == 0 && deadline_at(clock, time) > now);
+	return result;
+}
+
+long clock_call(const struct call *c) {
+	const union argument *a = c->a;
+	int64_t time;
+	switch (c->number) {
+	case SYS_clock_gettime:
+		*(struct timespec *)a[1].p = to_timespec(read_clock(a[0].i));
+		return 0;
+	case SYS_gettimeofday:
+		time = read_clock(CLOCK_REALTIME);
+		if (a[0].p)
+			*(struct timeval *)a[0].p = (struct timeval){time / SECOND, time % SECOND};
+		if (a[1].p)
+			memset(a[1].p, 0, 2 * sizeof(int));
+		return 0;
+	case SYS_time:
+		time = read_clock(CLOCK_REALTIME) / SECOND;
+		if (a[0].p)
+			*(time_t *)a[0].p = time;
+		return time;
+	case SYS_times:
+		if (a[0].p)
+			*(struct tms *)a[0].p = (struct tms){0};
+		return read_clock(CLOCK_MONOTONIC) / (SECOND / HZ);
+	case SYS_clock_getres:
+		if (a[1].p)
+			*(struct timespec *)a[1].p = to_timespec(1);
+		return 0;
+	case SYS_nanosleep:
+		return sleep_on(CLOCK_MONOTONIC, false, a[0].p, a[1].p);
+	case SYS_clock_nanosleep:
+		return sleep_on(a[0].i, a[1].i & TIMER_ABSTIME, a[2].p, a[3].p);
+	case SYS_pause:
+		return sleep_until(NEVER, NULL);
+	}
+	return UNHANDLED;
+}

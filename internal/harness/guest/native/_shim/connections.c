@@ -1,0 +1,146 @@
+// Stream sockets, which are connections to the simulated servers.
+#include "callers.h"
+#include "sockets.h"
+#include <sys/ioctl.h>
+
+static struct socket *connected;
+static int64_t refreshed_at;
+
+static void mark_readable(void) {
+	char *at = (char *)answer_field("ready");
+	if (!at)
+		return;
+	while (*at != ']') {
+		int connection = strtol(at + 1, &at, 10);
+		for (struct socket *s = connected; s; s = s->next_connected) {
+			if (s->connection == connection) {
+				s->readable = true;
+				file_changed(&s->file);
+			}
+		}
+	}
+}
+
+void await_input(int64_t deadline) {
+	for (struct socket *s = connected; s && deadline > now; s = s->next_connected)
+		if (s->half_closed && !s->ended) // The server would answer with its own end of the stream.
+			unsupported("a half-closed connection");
+	begin_request("wait");
+	add_json(",\"timeout\":%ld,\"conns\":[", deadline == NEVER ? -1 : MAX(0, deadline - now));
+	int listed = 0;
+	for (struct socket *s = connected; s; s = s->next_connected)
+		if (!s->readable && !s->ended)
+			add_json("%s%d", listed++ ? "," : "", s->connection);
+	add_json("]");
+	send_request();
+	refreshed_at = now;
+	mark_readable();
+	if (answer_field("signal"))
+		signal_process(SIGTERM);
+}
+
+void refresh_connections(void) {
+	if (refreshed_at != now)
+		await_input(now);
+}
+
+static void begin_about(const struct socket *s, const char *op) {
+	begin_request(op);
+	add_json(",\"conn\":%d", s->connection);
+}
+
+static int answered_error(void) {
+	if (!answer_field("error") || answer_is("error", "EOF") || answer_is("error", "EAGAIN"))
+		return 0;
+	return answer_is("error", "EPIPE") ? EPIPE : answer_is("error", "ECONNREFUSED") ? ECONNREFUSED : ECONNRESET;
+}
+
+void dial(struct socket *s, const char *address) {
+	static int dialed;
+	s->connection = ++dialed;
+	s->next_connected = connected;
+	connected = s;
+	begin_about(s, "dial");
+	add_json(",");
+	add_string("text", address);
+	send_request();
+	file_changed(&s->file);
+}
+
+// fetch fills an empty inbox. It is put off until the program asks, because the simulator takes it for the receipt of a reply.
+static void fetch(struct socket *s) {
+	if (s->inbox.size > 0 || s->ended)
+		return;
+	refresh_connections();
+	if (!s->readable)
+		return;
+	begin_about(s, "read");
+	send_request();
+	take_bytes("data", &s->inbox);
+	s->readable = false;
+	s->error = answered_error();
+	s->ended = s->error || answer_is("error", "EOF");
+	mark_readable();
+}
+
+static long read_stream(struct file *f, void *to, size_t size, bool peeking) {
+	struct socket *s = (struct socket *)f;
+	if (!s->connection)
+		return -ENOTCONN;
+	size_t got = 0;
+	do { // A short read tells an edge-triggered reader that nothing is left.
+		fetch(s);
+		size_t part = peek(&s->inbox, 0, (char *)to + got, size - got);
+		got += part;
+		if (peeking)
+			break;
+		drop_front(&s->inbox, part);
+	} while (got < size && s->readable && !s->ended);
+	if (got > 0)
+		return got;
+	int error = s->error;
+	s->error = 0;
+	return s->ended ? -error : -EAGAIN;
+}
+
+static long write_stream(struct file *f, const void *data, size_t size) {
+	struct socket *s = (struct socket *)f;
+	if (!s->connection || s->half_closed)
+		return -EPIPE;
+	struct caller from = find_caller(ON_SEND);
+	begin_about(s, "write");
+	add_bytes(data, size);
+	add_caller(&from);
+	send_request();
+	return answered_error() ? -answered_error() : (long)size;
+}
+
+static int stream_events(struct file *f) {
+	struct socket *s = (struct socket *)f;
+	if (!s->connection)
+		return (s->ended ? POLLIN : 0) | (s->listening ? 0 : POLLOUT | POLLHUP);
+	return POLLOUT | (s->inbox.size > 0 || s->readable ? POLLIN : 0) | (s->ended ? POLLIN | POLLRDHUP : 0) | (s->error ? POLLERR : 0);
+}
+
+static long control_stream(struct file *f, unsigned request, void *argument) {
+	struct socket *s = (struct socket *)f;
+	if (request != FIONREAD)
+		return describe_interfaces(request, argument);
+	fetch(s);
+	*(int *)argument = s->inbox.size;
+	return 0;
+}
+
+static void close_stream(struct file *f) {
+	struct socket *s = (struct socket *)f, **link = &connected;
+	deallocate(s->inbox.data);
+	if (!s->connection)
+		return;
+	while (*link != s)
+		link = &(*link)->next_connected;
+	*link = s->next_connected;
+	begin_about(s, "close");
+	send_request();
+}
+
+const struct file_type stream_socket = {S_IFSOCK, read_stream, write_stream, stream_events, control_stream, .close = close_stream};

@@ -1,0 +1,123 @@
+// Descriptors and files. All their state is in the memory of the process, so a fork shares none of it.
+#pragma once
+#include "shim.h"
+#include <limits.h>
+#include <poll.h>
+#include <sys/stat.h>
+#include <sys/uio.h>
+
+#define MAX_DESCRIPTORS 1024
+
+// A file is an open file description. It is the first member of a larger struct from allocate.
+struct file {
+	const struct file_type *type;
+	// references counts its descriptors, and the system calls that are waiting on it.
+	int references;
+	// flags holds the access mode, O_NONBLOCK and O_APPEND.
+	int flags;
+	// changes counts the events that an edge-triggered epoll reports.
+	uint64_t changes;
+	// The timeouts of a socket are 0 for none.
+	int64_t read_timeout, write_timeout;
+};
+
+// Any function may be NULL. None waits for data or space: read and write fail with EAGAIN instead.
+struct file_type {
+	mode_t format;
+	long (*read)(struct file *f, void *to, size_t size, bool peeking);
+	long (*write)(struct file *f, const void *data, size_t size);
+	// events returns poll's flags. A file without it is always ready.
+	int (*events)(struct file *f);
+	long (*control)(struct file *f, unsigned request, void *argument);
+	long (*describe)(struct file *f, struct stat *info);
+	void (*close)(struct file *f);
+};
+
+// descriptors.c
+
+// install_file returns the new descriptor of a file. Its flags may include O_CLOEXEC.
+long install_file(struct file *f, const struct file_type *type, int flags);
+long duplicate_descriptor(int fd, int lowest, bool close_on_exec);
+// file_at and file_of_type return NULL if there is no such file.
+struct file *file_at(int fd);
+void *file_of_type(int fd, const struct file_type *type);
+void release_file(struct file *f);
+int file_events(struct file *f);
+void file_changed(struct file *f);
+long describe_file(struct file *f, struct stat *info);
+
+// transfer.c
+
+// These wait unless the file or the MSG_ flags say otherwise.
+long read_file(struct file *f, const struct iovec *parts, size_t count, int flags);
+long write_file(struct file *f, const struct iovec *parts, size_t count, int flags);
+
+// poll.c
+
+// await_ready repeats a check until its result is not 0 or the deadline has passed.
+long await_ready(long (*check)(void *subject), void *subject, int64_t deadline);
+int64_t deadline_after_ms(int timeout);
+
+// epoll.c
+
+void forget_watches(const struct file *f);
+
+// devices.c
+
+void start_devices(void);
+// open_device and is_device know the paths under /dev.
+long open_device(const char *path, int flags);
+bool is_device(const char *path);
+
+// layer.c
+
+// A node is a file, folder or symbolic link of the private layer. It is never freed.
+struct node {
+	mode_t mode;
+	ino_t number;
+	struct timespec modified;
+	struct buffer content;
+};
+
+// A place is what a path leads to.
+struct place {
+	// path is absolute. It has no links if the place is a folder or was resolved for a change.
+	char path[PATH_MAX];
+	// node is NULL unless the layer has the file.
+	struct node *node;
+	// info has the mode 0 if the folder exists but the file does not.
+	struct stat info;
+};
+
+enum { FOLLOW_LINK = 1, FOR_CHANGE = 2 };
+extern char working_folder[PATH_MAX];
+void start_layer(void);
+bool is_below(const char *path, const char *folder);
+long resolve(struct place *p, int folder, const char *path, int how);
+long resolve_existing(struct place *p, int folder, const char *path, int how);
+void describe_node(const struct node *n, struct stat *info);
+struct node *new_node(mode_t mode);
+void touch(struct node *n);
+// set_entry with NULL hides a real file.
+void set_entry(const char *path, struct node *n);
+// copy_up gives a place a node in place of its real file.
+long copy_up(struct place *p, bool with_content);
+long move_folder(const char *from, const char *to);
+
+struct listed_name {
+	unsigned char type;
+	char name[NAME_MAX + 1];
+};
+
+// list_folder fills an empty buffer with sorted structs listed_name, including those of the two dots.
+long list_folder(const char *path, struct buffer *names);
+
+// files.c
+
+long open_place(struct place *p, int flags);
+// redirect_readers makes the descriptors of a real file see its changes.
+void redirect_readers(const struct stat *real_file, struct node *copy);
+// path_of returns NULL unless the descriptor is a regular file or a folder.
+const char *path_of(int fd);
+long map_file(int fd, void *address, size_t size, int protection, int flags, off_t offset);
+long truncate_node(struct node *n, off_t size);

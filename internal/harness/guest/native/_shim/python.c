@@ -1,0 +1,40 @@
+// The stack of a Python thread, through the stable interface of CPython 3.10 and later.
+#include "callers.h"
+
+static void add_frame(struct stack *s, void *frame) {
+	IMPORT(void *, PyFrame_GetCode, void *frame);
+	IMPORT(int, PyFrame_GetLineNumber, void *frame);
+	IMPORT(void *, PyObject_GetAttrString, void *object, const char *name);
+	IMPORT(const char *, PyUnicode_AsUTF8AndSize, void *string, long *size);
+	IMPORT(void, Py_DecRef, void *object);
+	void *code = PyFrame_GetCode(frame), *file = PyObject_GetAttrString(code, "co_filename");
+	if (file)
+		add_script_site(s, PyUnicode_AsUTF8AndSize(file, NULL), PyFrame_GetLineNumber(frame));
+	Py_DecRef(file);
+	Py_DecRef(code);
+}
+
+void walk_python(struct caller *c, enum occasion occasion) {
+	IMPORT(int, Py_IsInitialized, void);
+	IMPORT(void *, PyGILState_GetThisThreadState, void);
+	IMPORT(int, PyGILState_Ensure, void);
+	IMPORT(void, PyGILState_Release, int state);
+	IMPORT(void *, PyThreadState_GetFrame, void *thread);
+	IMPORT(void *, PyFrame_GetBack, void *frame);
+	IMPORT(void, PyErr_Fetch, void **type, void **value, void **traceback);
+	IMPORT(void, PyErr_Restore, void *type, void *value, void *traceback);
+	IMPORT(void, Py_DecRef, void *object);
+	(void)occasion;
+	if (!Py_IsInitialized() || !PyGILState_GetThisThreadState())
+		return;
+	int state = PyGILState_Ensure();
+	void *type = NULL, *value = NULL, *traceback = NULL;
+	PyErr_Fetch(&type, &value, &traceback);
+	for (void *frame = PyThreadState_GetFrame(PyGILState_GetThisThreadState()), *outer; frame; frame = outer) {
+		add_frame(&c->stack, frame);
+		outer = PyFrame_GetBack(frame);
+		Py_DecRef(frame);
+	}
+	PyErr_Restore(type, value, traceback);
+	PyGILState_Release(state);
+}

@@ -1,0 +1,204 @@
+// The shim is preloaded into a program. It receives every system call as SIGSYS and answers it from
+// its own memory, from the simulator, or with a call that cannot change anything outside the process.
+//
+// All threads of the program run on one kernel thread, and switch only inside a system call. The shim
+// therefore needs no locks, and fork copies the whole program. It may interrupt the C library anywhere,
+// so it uses only those functions that neither allocate nor make system calls.
+//
+// Times are in microseconds since the process started. Failures are negative errno values.
+#pragma once
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <ucontext.h>
+#include <unistd.h>
+
+#define EXPORT __attribute__((visibility("default")))
+#define PRINTF(at) __attribute__((format(printf, at, at + 1)))
+#define COUNT(array) (sizeof(array) / sizeof *(array))
+#define SECOND 1000000L
+#define NEVER INT64_MAX
+
+// The real descriptors that the process starts with. The program has a table of its own, and cannot reach them.
+enum { CHANNEL_FD = 3, SHIM_FD, SOURCES_FD };
+
+// dispatch.c
+
+union argument {
+	long n;
+	int i;
+	size_t size;
+	void *p;
+};
+
+struct call {
+	long number;
+	union argument a[6];
+	ucontext_t *context;
+};
+
+enum {
+	UNHANDLED = -10000, // The call belongs to another module.
+	RESTART = -10001,   // EINTR, unless the handler of the signal has SA_RESTART.
+};
+
+void on_system_call(int signal, siginfo_t *info, void *context);
+long pass_through(const struct call *c);
+// Each module that serves system calls has one of these.
+typedef long module(const struct call *c);
+module clock_call, descriptor_call, epoll_call, eventfd_call, file_call, futex_call, machine_call, memory_call, path_call, pipe_call,
+	poll_call, signal_call, socket_call, thread_call, timer_call, transfer_call, unsupported_call;
+
+// gate.c
+
+// real makes a system call that reaches the kernel. Missing arguments are 0.
+#define real(...) real_(__VA_ARGS__, 0, 0, 0, 0, 0, 0, 0)
+#define real_(n, a, b, c, d, e, f, ...) gate(n, (long)(a), (long)(b), (long)(c), (long)(d), (long)(e), (long)(f))
+long gate(long number, long a, long b, long c, long d, long e, long f);
+void return_from_signal(void);
+void trap_system_calls(void);
+// give_up reports that the shim cannot work on this system.
+_Noreturn void give_up(const char *why);
+
+// vdso.c
+
+void disable_vdso(void);
+
+// heap.c
+
+// allocate returns zeroed memory. It does not fail.
+__attribute__((returns_nonnull)) void *allocate(size_t size);
+void deallocate(void *block);
+char *copy_string(const char *text);
+bool has_prefix(const char *text, const char *prefix);
+
+// The zero value of a buffer is empty.
+struct buffer {
+	char *data;
+	size_t size, capacity;
+};
+
+// resize fills new space with zeros.
+void resize(struct buffer *b, size_t size);
+void append(struct buffer *b, const void *data, size_t size);
+// peek copies up to size bytes from an offset, and returns their number.
+size_t peek(const struct buffer *b, size_t offset, void *to, size_t size);
+void drop_front(struct buffer *b, size_t size);
+// append_file appends the content of a real descriptor.
+long append_file(struct buffer *b, int fd);
+
+// channel.c
+
+extern int64_t now;
+// requests counts the requests so far. Time can pass during each.
+extern uint64_t requests;
+void receive_start(void);
+void begin_request(const char *op);
+PRINTF(1) void add_json(const char *format, ...);
+void add_string(const char *name, const char *text);
+void add_bytes(const void *data, size_t size);
+// send_request returns when the answer has come.
+void send_request(void);
+// answer_field returns the JSON from the value of a field on, or NULL.
+const char *answer_field(const char *name);
+bool answer_is(const char *name, const char *text);
+void take_bytes(const char *name, struct buffer *to);
+_Noreturn void exit_process(int code, bool crashed);
+
+// unsupported.c
+
+// unsupported stops the process and makes the test inconclusive.
+_Noreturn PRINTF(1) void unsupported(const char *format, ...);
+_Noreturn void refuse_subprocess(void);
+
+// threads.c
+
+struct thread {
+	struct thread *next;
+	int id;
+	// actor is who its requests come from, and waker the caller that last woke its event loop, or NULL.
+	struct actor *actor;
+	struct caller *waker;
+	bool finding_caller;
+	// mask and pending are sets of signals.
+	uint64_t mask, pending;
+
+	void *stack_pointer;
+	uint64_t tls;
+	int *clear_on_exit;
+
+	bool blocked, awaits_files;
+	const int *futex;
+	int64_t deadline;
+	// ticket orders the runnable threads, and the waiters of a futex. The lowest is first.
+	int64_t ticket;
+	// polls counts clock readings and empty polls since the last wait, and busy is the time that they have taken.
+	int64_t polls, busy;
+};
+
+extern struct thread *threads, *current;
+void start_threads(void);
+struct thread *find_thread(int id);
+void switch_to(struct thread *next);
+
+// scheduler.c
+
+enum wake_reason { WOKEN, TIMED_OUT, INTERRUPTED };
+// block runs other threads until this one is woken. A deadline that has passed makes it a yield.
+enum wake_reason block(int64_t deadline);
+// await_files is block, which any change of a file also ends.
+enum wake_reason await_files(int64_t deadline);
+void enqueue(struct thread *t);
+void wake(struct thread *t);
+void wake_file_waiters(bool urgently);
+void schedule(void);
+void note_poll(void);
+
+// futex.c
+
+int wake_futex(const int *address, int count);
+
+// clocks.c
+
+// wall_time counts from the Unix epoch.
+int64_t wall_time(void);
+int64_t microseconds(const struct timespec *t);
+struct timespec to_timespec(int64_t time);
+// deadline_after and deadline_at take NULL for no limit.
+int64_t deadline_after(const struct timespec *timeout);
+int64_t deadline_at(clockid_t clock, const struct timespec *moment);
+bool is_cpu_clock(clockid_t clock);
+
+// timers.c
+
+// fire_timers returns when the next timer is due.
+int64_t fire_timers(void);
+
+// signals.c
+
+#define SIGNAL_BIT(signal) (1ULL << ((signal)-1))
+void start_signals(void);
+void signal_process(int signal);
+long signal_thread(struct thread *t, int signal);
+bool has_due_signal(const struct thread *t);
+// use_mask replaces the mask of this thread until the system call ends, unless mask is NULL.
+void use_mask(const uint64_t *mask);
+// deliver_signals runs the handlers that are due. It reports whether an interrupted call is to be restarted.
+bool deliver_signals(void);
+
+// machine.c
+
+extern int process_id;
+extern char host_name[65];
+void start_machine(void);
+void fill_random(void *to, size_t size);

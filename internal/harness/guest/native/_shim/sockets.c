@@ -1,0 +1,214 @@
+// The socket interface, for IPv4 and Unix sockets. A program may listen, but nobody connects to it.
+#include "sockets.h"
+#include <arpa/inet.h>
+#include <sys/un.h>
+
+#define FIRST_LOCAL_PORT 40000
+#define BUFFER_SIZE 65536
+
+static long create_socket(int family, int type_and_flags) {
+	int type = type_and_flags & SOCKET_TYPE_MASK;
+	if (family != AF_INET && family != AF_UNIX)
+		return -EAFNOSUPPORT;
+	if (type != SOCK_STREAM && type != SOCK_DGRAM)
+		unsupported("a socket of type %d", type);
+	struct socket *s = allocate(sizeof *s);
+	s->family = s->local.sin_family = family;
+	s->type = type;
+	return install_file(&s->file, type == SOCK_STREAM ? &stream_socket : &datagram_socket, O_RDWR | (type_and_flags & ~SOCKET_TYPE_MASK));
+}
+
+static void choose_port(struct socket *s) {
+	static int chosen;
+	if (s->local.sin_port == 0)
+		s->local.sin_port = htons(FIRST_LOCAL_PORT + chosen++ % (UINT16_MAX - FIRST_LOCAL_PORT));
+}
+
+static long bind_socket(struct socket *s, const struct sockaddr_in *address) {
+	if (s->family == AF_INET) {
+		s->local = *address;
+		choose_port(s);
+	}
+	return 0;
+}
+
+static long connect_to_path(struct socket *s, const struct sockaddr_un *address, socklen_t size) {
+	char path[sizeof address->sun_path + 1];
+	snprintf(path, sizeof path, "%.*s", (int)(size - offsetof(struct sockaddr_un, sun_path)), address->sun_path);
+	// The C library tries the name cache and the system log, and does without them.
+	if (s->type != SOCK_STREAM || path[0] == 0 || strstr(path, "/nscd/") || has_prefix(path, "/dev/"))
+		return -ENOENT;
+	dial(s, path);
+	return 0;
+}
+
+static long connect_socket(struct socket *s, const void *address, socklen_t size) {
+	const struct sockaddr_in *to = address;
+	if (s->connection)
+		return -EISCONN;
+	if (to->sin_family != s->family)
+		return to->sin_family == AF_UNSPEC ? 0 : -EAFNOSUPPORT;
+	if (s->family == AF_UNIX)
+		return connect_to_path(s, address, size);
+	s->peer = *to;
+	s->local.sin_addr = address_of(to->sin_addr.s_addr == htonl(INADDR_LOOPBACK) ? "localhost" : host_name);
+	choose_port(s);
+	if (s->type != SOCK_STREAM)
+		return 0;
+	char number[INET_ADDRSTRLEN], text[MAX_NAME + sizeof ":65535"];
+	inet_ntop(AF_INET, &to->sin_addr, number, sizeof number);
+	const char *name = name_of(to->sin_addr);
+	snprintf(text, sizeof text, "%s:%d", name ? name : number, ntohs(to->sin_port));
+	dial(s, text);
+	return s->file.flags & O_NONBLOCK ? -EINPROGRESS : 0;
+}
+
+static long copy_out(void *to, socklen_t *room, const void *value, socklen_t size) {
+	if (to && room) {
+		memcpy(to, value, MIN(*room, size));
+		*room = size;
+	}
+	return 0;
+}
+
+// The functions below take NULL for a socket that is one end of a pair.
+static struct socket *as_socket(struct file *f) { return f->type == &socket_pair ? NULL : (struct socket *)f; }
+
+static long copy_address(const struct socket *s, bool of_peer, void *to, socklen_t *room) {
+	if (!s || s->family == AF_UNIX)
+		return copy_out(to, room, &(sa_family_t){AF_UNIX}, sizeof(sa_family_t));
+	if (of_peer && s->peer.sin_family == AF_UNSPEC)
+		return -ENOTCONN;
+	return copy_out(to, room, of_peer ? &s->peer : &s->local, sizeof s->peer);
+}
+
+static long send_message(struct file *f, const struct msghdr *m, int flags) {
+	if (m->msg_controllen > 0)
+		unsupported("a control message on a socket");
+	long result = m->msg_name && f->type == &datagram_socket ? connect_socket(as_socket(f), m->msg_name, m->msg_namelen) : 0;
+	return result < 0 ? result : write_file(f, m->msg_iov, m->msg_iovlen, flags);
+}
+
+static long send_messages(struct file *f, struct mmsghdr *list, int count, int flags) {
+	for (int i = 0; i < count; i++) {
+		long result = send_message(f, &list[i].msg_hdr, flags);
+		if (result < 0)
+			return i > 0 ? i : result;
+		list[i].msg_len = result;
+	}
+	return count;
+}
+
+static long receive(struct file *f, const struct iovec *parts, size_t count, int flags, void *sender, socklen_t *room) {
+	if (f->type == &datagram_socket)
+		copy_address(as_socket(f), true, sender, room);
+	else if (sender && room)
+		*room = 0;
+	return read_file(f, parts, count, flags);
+}
+
+static long get_option(struct file *f, int level, int name, void *value, socklen_t *room) {
+	struct socket *s = as_socket(f);
+	int number = 0;
+	switch (level == SOL_SOCKET ? name : 0) {
+	case SO_RCVTIMEO: case SO_SNDTIMEO: {
+		int64_t timeout = name == SO_RCVTIMEO ? f->read_timeout : f->write_timeout;
+		return copy_out(value, room, &(struct timeval){timeout / SECOND, timeout % SECOND}, sizeof(struct timeval));
+	}
+	case SO_LINGER:
+		return copy_out(value, room, &(struct linger){0}, sizeof(struct linger));
+	case SO_TYPE:
+		number = s ? s->type : SOCK_STREAM;
+		break;
+	case SO_DOMAIN:
+		number = s ? s->family : AF_UNIX;
+		break;
+	case SO_SNDBUF: case SO_RCVBUF:
+		number = BUFFER_SIZE;
+		break;
+	case SO_ERROR:
+		if (s) {
+			number = s->error;
+			s->error = 0;
+		}
+		break;
+	}
+	return copy_out(value, room, &number, sizeof number);
+}
+
+static long set_option(struct file *f, int level, int name, const struct timeval *value) {
+	if (level == SOL_SOCKET && (name == SO_RCVTIMEO || name == SO_SNDTIMEO))
+		*(name == SO_RCVTIMEO ? &f->read_timeout : &f->write_timeout) = value->tv_sec * SECOND + value->tv_usec;
+	return 0;
+}
+
+static long shut_down(struct socket *s, int how) {
+	s->half_closed = s->half_closed || how != SHUT_RD;
+	s->ended = s->ended || how != SHUT_WR;
+	file_changed(&s->file);
+	return s->connection || s->listening ? 0 : -ENOTCONN;
+}
+
+static long check_ended(void *socket) { return ((struct socket *)socket)->ended ? -EINVAL : 0; }
+
+static long accept_nobody(struct socket *s) {
+	if (!s || !s->listening)
+		return -EINVAL;
+	s->file.references++;
+	long result = await_ready(check_ended, s, s->file.flags & O_NONBLOCK ? now : s->file.read_timeout ? now + s->file.read_timeout : NEVER);
+	release_file(&s->file);
+	return result == 0 ? -EAGAIN : result == -EINTR ? RESTART : result;
+}
+
+static long serve(struct file *f, const struct call *c) {
+	const union argument *a = c->a;
+	struct socket *s = as_socket(f);
+	struct iovec bytes = {a[1].p, a[2].size};
+	struct msghdr *message = a[1].p;
+	switch (c->number) {
+	case SYS_connect:
+		return s ? connect_socket(s, a[1].p, a[2].i) : -EISCONN;
+	case SYS_bind:
+		return s ? bind_socket(s, a[1].p) : -EINVAL;
+	case SYS_listen:
+		if (!s || s->connection)
+			return -EINVAL;
+		s->listening = true;
+		choose_port(s);
+		return 0;
+	case SYS_accept: case SYS_accept4:
+		return accept_nobody(s);
+	case SYS_shutdown:
+		return s ? shut_down(s, a[1].i) : shut_down_pair(f, a[1].i);
+	case SYS_sendto:
+		return send_message(f, &(struct msghdr){.msg_name = a[4].p, .msg_namelen = a[5].i, .msg_iov = &bytes, .msg_iovlen = 1}, a[3].i);
+	case SYS_sendmsg:
+		return send_message(f, message, a[2].i);
+	case SYS_sendmmsg:
+		return send_messages(f, a[1].p, a[2].i, a[3].i);
+	case SYS_recvfrom:
+		return receive(f, &bytes, 1, a[3].i, a[4].p, a[5].p);
+	case SYS_recvmsg:
+		message->msg_controllen = message->msg_flags = 0;
+		return receive(f, message->msg_iov, message->msg_iovlen, a[2].i, message->msg_name, &message->msg_namelen);
+	case SYS_getsockname: case SYS_getpeername:
+		return copy_address(s, c->number == SYS_getpeername, a[1].p, a[2].p);
+	case SYS_getsockopt:
+		return get_option(f, a[1].i, a[2].i, a[3].p, a[4].p);
+	default:
+		return set_option(f, a[1].i, a[2].i, a[3].p);
+	}
+}
+
+long socket_call(const struct call *c) {
+	struct file *f = file_at(c->a[0].i);
+	switch (c->number) {
+	case SYS_socket:
+		return create_socket(c->a[0].i, c->a[1].i);
+	case SYS_connect: case SYS_bind: case SYS_listen: case SYS_accept: case SYS_accept4: case SYS_shutdown: case SYS_sendto:
+	case SYS_sendmsg: case SYS_sendmmsg: case SYS_recvfrom: case SYS_recvmsg: case SYS_getsockname: case SYS_getpeername:
+	case SYS_getsockopt: case SYS_setsockopt:
+		return !f ? -EBADF : f->type->format != S_IFSOCK ? -ENOTSOCK : serve(f, c);
+	}
+	return UNHANDLED;
+}

@@ -1,0 +1,59 @@
+// The network. No real socket is ever created.
+#pragma once
+#include "files.h"
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#define SOCKET_TYPE_MASK 0xf
+#define MAX_NAME 256
+#define NAME_SERVER "10.0.0.53"
+
+struct socket {
+	struct file file;
+	int family, type;
+	struct sockaddr_in local, peer;
+	// inbox holds bytes, or datagrams that each follow their size as a uint16_t.
+	struct buffer inbox;
+
+	// The remaining fields are for streams.
+
+	// connection is the simulator's number for it, or 0 before connect.
+	int connection;
+	struct socket *next_connected;
+	// readable means that the simulator has data or an error for it.
+	bool readable;
+	// ended means that nothing follows the inbox, except for error, which is reported once.
+	bool ended;
+	int error;
+	bool half_closed, listening;
+};
+
+// connections.c
+
+extern const struct file_type stream_socket;
+void dial(struct socket *s, const char *address);
+// await_input lets time pass until a connection is readable, SIGTERM arrives or the deadline comes.
+void await_input(int64_t deadline);
+// refresh_connections notices the input that has arrived during a pause.
+void refresh_connections(void);
+
+// datagrams.c
+
+extern const struct file_type datagram_socket;
+
+// names.c
+
+// address_of invents an address for a host name, which name_of turns back. That returns NULL for any other address.
+struct in_addr address_of(const char *name);
+const char *name_of(struct in_addr address);
+// answer_query appends nothing if the query is malformed.
+void answer_query(const unsigned char *query, size_t size, struct buffer *reply);
+
+// interfaces.c
+
+long describe_interfaces(unsigned request, void *argument);
+
+// pipes.c
+
+extern const struct file_type socket_pair;
+long shut_down_pair(struct file *f, int how);

@@ -1,0 +1,121 @@
+// Threads. One that is not running stands inside the SIGSYS handler, on its own stack, below the signal
+// frame with its registers. A switch therefore changes only the stack pointer and the TLS base.
+#include "callers.h"
+#include <sched.h>
+
+// The C library knows the first thread by its real ID, so the others get IDs above all real ones.
+#define FIRST_ID (1 << 22)
+// The kernel's ucontext ends with a signal mask of 64 bits.
+#define KERNEL_CONTEXT_SIZE (offsetof(ucontext_t, uc_sigmask) + sizeof(uint64_t))
+#define SAVED_REGISTERS 6
+
+struct thread *threads, *current;
+static int first_real_id;
+
+void switch_stack(void **save, void *stack_pointer);
+__asm__(".text\n"
+	"switch_stack:\n"
+	"	push %rbp; push %rbx; push %r12; push %r13; push %r14; push %r15\n"
+	"	mov %rsp, (%rdi); mov %rsi, %rsp\n"
+	"	pop %r15; pop %r14; pop %r13; pop %r12; pop %rbx; pop %rbp\n"
+	"	ret\n");
+
+void switch_to(struct thread *next) {
+	struct thread *previous = current;
+	if (next == previous)
+		return;
+	current = next;
+	__asm__ volatile("wrfsbase %0" : : "r"(next->tls) : "memory");
+	switch_stack(&previous->stack_pointer, next->stack_pointer);
+}
+
+void start_threads(void) {
+	threads = current = allocate(sizeof *current);
+	current->id = process_id;
+	current->actor = new_actor(NULL);
+	first_real_id = real(SYS_gettid);
+	__asm__("rdfsbase %0" : "=r"(current->tls));
+}
+
+struct thread *find_thread(int id) {
+	struct thread *t = threads;
+	while (t && t->id != (id == first_real_id ? process_id : id))
+		t = t->next;
+	return t;
+}
+
+// copy_frame prepares a new stack, so that switch_stack returns from the creator's system call with the result 0.
+static void *copy_frame(const ucontext_t *context, char *stack) {
+	// The size of the floating-point state is in the last 48 bytes of its legacy area, after a magic number.
+	const struct _fpx_sw_bytes *sizes = (void *)((char *)context->uc_mcontext.fpregs + 464);
+	size_t size = sizes->magic1 == FP_XSTATE_MAGIC1 ? sizes->extended_size : sizeof *context->uc_mcontext.fpregs;
+	char *floating_point = (char *)(((uintptr_t)stack - size) & ~63UL);
+	memcpy(floating_point, context->uc_mcontext.fpregs, size);
+
+	ucontext_t *frame = (void *)(floating_point - roundup(sizeof *frame, 16));
+	memcpy(frame, context, KERNEL_CONTEXT_SIZE);
+	frame->uc_mcontext.fpregs = (void *)floating_point;
+	frame->uc_mcontext.gregs[REG_RAX] = 0;
+	frame->uc_mcontext.gregs[REG_RSP] = (greg_t)stack;
+
+	uintptr_t *return_address = (uintptr_t *)frame - 1;
+	*return_address = (uintptr_t)return_from_signal;
+	return return_address - SAVED_REGISTERS;
+}
+
+static long create_thread(const struct call *c) {
+	static int created;
+	long flags = c->a[0].n;
+	if (!(flags & CLONE_THREAD))
+		refuse_subprocess();
+	struct caller creator = find_caller(ON_THREAD_START);
+	struct thread *t = allocate(sizeof *t), **end = &threads;
+	t->id = FIRST_ID + ++created;
+	t->actor = new_actor(&creator);
+	t->mask = current->mask;
+	t->stack_pointer = copy_frame(c->context, c->a[1].p);
+	t->tls = flags & CLONE_SETTLS ? c->a[4].size : current->tls;
+	t->clear_on_exit = flags & CLONE_CHILD_CLEARTID ? c->a[3].p : NULL;
+	if (flags & CLONE_PARENT_SETTID)
+		*(int *)c->a[2].p = t->id;
+	while (*end)
+		end = &(*end)->next;
+	*end = t;
+	enqueue(t);
+	return t->id;
+}
+
+static _Noreturn void end_thread(int code) {
+	struct thread **link = &threads;
+	while (*link != current)
+		link = &(*link)->next;
+	*link = current->next;
+	if (!threads)
+		exit_process(code, false);
+	if (current->clear_on_exit) {
+		*current->clear_on_exit = 0;
+		wake_futex(current->clear_on_exit, 1);
+	}
+	schedule();
+	give_up("a thread has run after its end");
+}
+
+long thread_call(const struct call *c) {
+	switch (c->number) {
+	case SYS_gettid:
+		return current->id;
+	case SYS_clone:
+		return create_thread(c);
+	case SYS_sched_yield:
+		note_poll();
+		block(now);
+		return 0;
+	case SYS_set_robust_list:
+		return 0;
+	case SYS_exit:
+		end_thread(c->a[0].i & 255);
+	case SYS_exit_group:
+		exit_process(c->a[0].i & 255, false);
+	}
+	return UNHANDLED;
+}

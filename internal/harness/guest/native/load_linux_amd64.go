@@ -1,0 +1,94 @@
+package native
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/guest/lockstep"
+)
+
+// shimPath is where a process finds the shim. It is the same on every machine, and so is the layout of the stack.
+const shimPath = "/proc/self/fd/4"
+
+// code holds the patterns of the files that make up a program.
+var code = []string{"*.jar", "*.class", "*.rb", "Gemfile.lock", "*.php", "composer.lock", "*.py"}
+
+// Load prepares a file that [Accepts] accepts, a Python script, or a command in PATH.
+func Load(ctx context.Context, path string) (_ guest.Runtime, err error) {
+	if err := checkKernel(); err != nil {
+		return nil, err
+	}
+	c, err := commandFor(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkExecutable(c.words[0]); err != nil {
+		return nil, err
+	}
+	library, err := shimLibrary(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var sources []byte
+	if c.isJava() {
+		folders := []string{c.folder}
+		if jar := c.words[len(c.words)-1]; filepath.Ext(jar) == ".jar" {
+			folders = []string{projectOf(jar), c.folder}
+		}
+		c.words, sources = slices.Insert(c.words, 1, jvmFlags...), indexSources(folders...)
+	}
+
+	n := lockstep.Native{Command: c.words, Folder: c.folder, Sources: code, Env: withShim}
+	defer func() {
+		for _, file := range n.Files {
+			if err != nil {
+				err = errors.Join(err, file.Close())
+			}
+		}
+	}()
+	for _, content := range [][]byte{library, sources} { // In the order of _shim/shim.h.
+		file, err := memoryFile(content)
+		if err != nil {
+			return nil, err
+		}
+		n.Files = append(n.Files, file)
+	}
+	if err := checkPreload(ctx, c.words[0], n.Files[0]); err != nil {
+		return nil, err
+	}
+	return lockstep.LoadNative(ctx, n)
+}
+
+// withShim adds the shim's settings to an environment, and keeps the user's own for the same variables.
+func withShim(env []string) []string {
+	own := func(name string) (value string) {
+		for _, pair := range env {
+			if rest, found := strings.CutPrefix(pair, name+"="); found {
+				value = rest + ":"
+			}
+		}
+		return value
+	}
+	// The kernel knows only one thread, so restartable sequences cannot work.
+	return append(env, "LD_PRELOAD="+own("LD_PRELOAD")+shimPath, "GLIBC_TUNABLES="+own("GLIBC_TUNABLES")+"glibc.pthread.rseq=0")
+}
+
+func memoryFile(content []byte) (*os.File, error) {
+	fd, err := unix.MemfdCreate("locksim", unix.MFD_CLOEXEC)
+	if err != nil {
+		return nil, fmt.Errorf("creating a file in memory: %w", err)
+	}
+	file := os.NewFile(uintptr(fd), "locksim")
+	if _, err := file.Write(content); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
+}

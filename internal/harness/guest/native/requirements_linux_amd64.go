@@ -1,0 +1,89 @@
+package native
+
+import (
+	"bytes"
+	"context"
+	"debug/elf"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+
+	"golang.org/x/sys/unix"
+)
+
+// A program that the shim is not loaded into would run for real. These checks rule that out beforehand.
+
+const glibcLoader = "ld-linux-x86-64.so.2"
+
+func checkKernel() error {
+	if err := unix.Prctl(unix.PR_SET_SYSCALL_USER_DISPATCH, unix.PR_SYS_DISPATCH_OFF, 0, 0, 0); err != nil {
+		return fmt.Errorf("this kernel lacks Syscall User Dispatch (%w): want Linux 5.11 or later, without an emulator", err)
+	}
+	return nil
+}
+
+func checkExecutable(path string) error {
+	const want = "want an amd64 executable that is dynamically linked with glibc"
+	file, err := elf.Open(path)
+	if err != nil {
+		return fmt.Errorf("%s is not a Linux executable: %s", path, want)
+	}
+	defer file.Close()
+	loader, err := loaderOf(file)
+	switch {
+	case err != nil:
+		return fmt.Errorf("%s: %w", path, err)
+	case file.Section(".go.buildinfo") != nil:
+		return fmt.Errorf("%s is a Go binary: want the folder of its main package", path)
+	case file.Machine != elf.EM_X86_64 || file.Class != elf.ELFCLASS64:
+		return fmt.Errorf("%s is for another architecture (%v, %v): %s", path, file.Machine, file.Class, want)
+	case loader == "":
+		return fmt.Errorf("%s is statically linked: %s", path, want)
+	case filepath.Base(loader) != glibcLoader:
+		return fmt.Errorf("%s uses the loader %s: %s", path, loader, want)
+	}
+	return checkUnprivileged(path)
+}
+
+// loaderOf returns "" for a static executable.
+func loaderOf(file *elf.File) (string, error) {
+	i := slices.IndexFunc(file.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP })
+	if i < 0 {
+		return "", nil
+	}
+	path, err := io.ReadAll(io.LimitReader(file.Progs[i].Open(), unix.PathMax))
+	return string(bytes.TrimRight(path, "\x00")), err
+}
+
+// checkUnprivileged refuses an executable for which the loader may ignore LD_PRELOAD.
+func checkUnprivileged(path string) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	if _, absent := unix.Getxattr(path, "security.capability", nil); absent == nil || info.Mode()&(os.ModeSetuid|os.ModeSetgid) != 0 {
+		return fmt.Errorf("%s is setuid, setgid or has capabilities: want a copy without them", path)
+	}
+	return nil
+}
+
+// checkPreload has the loader link an executable with the shim, without running either.
+func checkPreload(ctx context.Context, path string, shim *os.File) error {
+	list := exec.CommandContext(ctx, path)
+	list.Env = []string{"LD_TRACE_LOADED_OBJECTS=1", "LD_PRELOAD=" + shimPath, "LD_LIBRARY_PATH=" + os.Getenv("LD_LIBRARY_PATH")}
+	list.ExtraFiles = []*os.File{nil, shim}
+	var complaints bytes.Buffer
+	list.Stderr = &complaints
+	libraries, err := list.Output()
+	if err == nil && !bytes.Contains(libraries, []byte("\t"+shimPath+" (")) {
+		err = errors.New("the loader ignores it")
+	}
+	if err != nil {
+		return fmt.Errorf("the shim cannot be loaded into %s (%w): %.300s", path, err, bytes.TrimSpace(complaints.Bytes()))
+	}
+	return nil
+}

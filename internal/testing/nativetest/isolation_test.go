@@ -1,0 +1,162 @@
+//go:build native && linux && amd64
+
+package nativetest
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol"
+)
+
+func isolation() string { return filepath.Join(built, "isolation") }
+
+func TestEachCopyHasItsOwnMachine(t *testing.T) {
+	t.Setenv("SECRET", "of the user")
+	lines := strings.Split(simulate(t, load(t, isolation(), "identity"), []time.Duration{0, time.Second}).printed(), "\n")
+	require.Equal(t, "1 processor, secret absent", lines[1])
+	first, second := strings.Fields(lines[0]), strings.Fields(lines[2])
+	require.Equal(t, []string{"c1", "c2"}, []string{first[0], second[0]})
+	require.NotEqual(t, first[1], second[1], "the addresses")
+	require.NotEqual(t, first[2], second[2], "the random numbers")
+}
+
+func TestEveryReadingOfTheWallClockIsExact(t *testing.T) {
+	t.Parallel()
+	program, epoch := load(t, isolation(), "clocks"), int(protocol.Epoch/time.Second)
+	for start := range 12 { // The later processes could share cached requests.
+		jump := fmt.Sprintf("at %ds clock-step c1 +60s", start+1)
+		want := fmt.Sprintf("loaded %d, now %[2]d and %[2]d, slept 2\n", epoch+start, epoch+start+62)
+		require.Equal(t, want, simulate(t, program, []time.Duration{time.Duration(start) * time.Second}, jump).printed())
+	}
+}
+
+func TestHowAProcessEndsIsRecorded(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]guest.Exit{
+		"handles_sigterm": {Code: 7},
+		"clocks":          {Code: guest.Terminated},
+		"aborts":          {Code: 128 + int(syscall.SIGABRT), Crashed: true},
+	} {
+		require.Equal(t, want, simulate(t, load(t, isolation(), name), alone, "at 2s sigterm c1").Processes[0].Exit, name)
+	}
+}
+
+func TestNothingReachesTheRealNetwork(t *testing.T) {
+	t.Parallel()
+	tcp, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	require.NoError(t, err)
+	defer tcp.Close()
+	udp, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	require.NoError(t, err)
+	defer udp.Close()
+	ports := []string{fmt.Sprint("TCP_PORT=", tcp.Addr().(*net.TCPAddr).Port), fmt.Sprint("UDP_PORT=", udp.LocalAddr().(*net.UDPAddr).Port)}
+	// The kernel has queued whatever was sent over the loopback interface by the time that its sender has exited.
+	arrived := func() [2]bool {
+		require.NoError(t, tcp.SetDeadline(time.Now().Add(time.Second)))
+		conn, accepted := tcp.Accept()
+		if accepted == nil {
+			require.NoError(t, conn.Close())
+		}
+		require.NoError(t, udp.SetDeadline(time.Now().Add(time.Second)))
+		_, read := udp.Read(make([]byte, 100))
+		return [2]bool{accepted == nil, read == nil}
+	}
+
+	program := load(t, isolation(), "calls_the_test")
+	program.Env = ports
+	simulated := simulate(t, program, alone).printed()
+	require.Equal(t, [2]bool{false, false}, arrived())
+	require.Equal(t, forReal(t, isolation(), "calls_the_test", ports...), simulated)
+	require.Equal(t, [2]bool{true, true}, arrived())
+}
+
+func TestWhatIsNotSimulatedIsInconclusiveAndNamed(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]string{
+		"named_call":       "it uses the system call shmget, which is not simulated",
+		"unknown_call":     "it uses the system call 9999,",
+		"forks":            "it uses a subprocess,",
+		"runs_a_shell":     "it uses a subprocess,",
+		"replaces_itself":  "it uses exec to start /bin/true,",
+		"shares_a_mapping": "it uses a shared, writable mapping of a file,",
+		"hoards_memory":    "it uses more memory than a simulated process may have",
+		"spins":            "it loops for ever",
+	} {
+		t.Run(name, func(t *testing.T) {
+			command := simrun(t, "test", "--", isolation(), name)
+			command.Env = append(os.Environ(), "LOCKSIM_COMPUTE_LIMIT=3s")
+			require.Contains(t, said(t, command, inconclusive), want)
+		})
+	}
+}
+
+func TestInputFromOutsideIsDetected(t *testing.T) {
+	t.Parallel()
+	program := load(t, isolation(), "reads_the_cycle_counter")
+	simulate(t, program, alone)
+	_, err := trySimulation(t, program, alone)
+	require.ErrorContains(t, err, "it is not deterministic")
+}
+
+// processesIn counts the processes of a program whose working directory is a folder.
+func processesIn(t *testing.T, program, folder string) (count int) {
+	processes, err := filepath.Glob("/proc/[0-9]*")
+	require.NoError(t, err)
+	leadsTo := func(link, want string) bool {
+		target, err := os.Readlink(link)
+		return err == nil && target == want
+	}
+	for _, p := range processes {
+		if leadsTo(p+"/cwd", folder) && leadsTo(p+"/exe", program) {
+			count++
+		}
+	}
+	return count
+}
+
+func TestNoProcessOutlivesSimrun(t *testing.T) {
+	t.Parallel()
+	for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGKILL} {
+		command := simrun(t, "test", "--", isolation(), "spins")
+		command.Dir = t.TempDir()
+		awaitProcesses := func(n int) {
+			require.Eventually(t, func() bool { return processesIn(t, isolation(), command.Dir) == n }, 20*time.Second, 50*time.Millisecond)
+		}
+		require.NoError(t, command.Start())
+		awaitProcesses(2) // One is a snapshot.
+		require.NoError(t, command.Process.Signal(signal))
+		require.Error(t, command.Wait())
+		awaitProcesses(0)
+	}
+}
+
+func TestUnusableExecutablesAreRefused(t *testing.T) {
+	t.Parallel()
+	compile := func(flags ...string) string {
+		path := filepath.Join(t.TempDir(), "program")
+		run(t, exec.Command("cc", append(flags, "-o", path, "c/files.c")...), 0)
+		return path
+	}
+	setuid := compile()
+	require.NoError(t, os.Chmod(setuid, 0o700|os.ModeSetuid))
+	for program, want := range map[string]string{
+		compile("-static"): "is statically linked: want an amd64 executable that is dynamically linked with glibc",
+		compile("-Wl,--dynamic-linker=/lib/ld-musl-x86_64.so.1"): "uses the loader /lib/ld-musl-x86_64.so.1",
+		setuid:                         "is setuid",
+		filepath.Join(built, "simrun"): "is a Go binary: want the folder of its main package",
+		"no-such-command":              "found no executable no-such-command",
+	} {
+		require.Contains(t, said(t, simrun(t, "test", "--", program, "argument"), badUsage), want)
+	}
+}

@@ -1,0 +1,137 @@
+//go:build native && linux && amd64
+
+package nativetest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/testreport"
+)
+
+// javaVersions holds the variables that name the oldest and the newest JVM.
+var javaVersions = []string{"LOCKSIM_OLDEST_JAVA", "LOCKSIM_NEWEST_JAVA"}
+
+// java returns the command that runs a class of testdata/java.
+func java(t testing.TB, version, class string, args ...string) []string {
+	return append([]string{installed(t, version), "-cp", installed(t, "LOCKSIM_CLASSPATH"), "planted." + class}, args...)
+}
+
+// requirePlantedBug requires that the first finding is of a rule, at the line with its comment.
+func requirePlantedBug(t *testing.T, result testreport.Result, rule string) {
+	t.Helper()
+	found := result.Findings[0]
+	require.Equal(t, rule, found.Rule)
+	require.Contains(t, sourceLine(t, found.File, found.Line), "BUG "+rule)
+}
+
+// testPairs tests a program whose last argument is the rule of the bug to plant, or "none".
+func testPairs(t *testing.T, args []string, bugs ...string) {
+	for _, bug := range bugs {
+		t.Run(bug, func(t *testing.T) {
+			t.Parallel()
+			requirePlantedBug(t, test(t, fail, append(slices.Clip(args), bug)...), bug)
+		})
+	}
+	t.Run("none", func(t *testing.T) {
+		t.Parallel()
+		result := test(t, pass, append(slices.Clip(args), "none")...)
+		require.Equal(t, result.Runs, result.Completed)
+	})
+}
+
+func TestJedis(t *testing.T) {
+	t.Parallel()
+	testPairs(t, append([]string{"--profile", "pauses", "--"}, java(t, javaVersions[0], "WithJedis")...),
+		"works-without-lock", "overlap-without-fault", "releases-foreign-lock", "renews-foreign-lock", "never-expires",
+		"ignores-lost-lock", "release-not-sent", "renews-after-release")
+}
+
+func TestRuby(t *testing.T) {
+	t.Parallel()
+	testPairs(t, []string{"scripts/planted.rb", "--profile", "pauses", "--"},
+		"releases-foreign-lock", "renews-foreign-lock", "never-expires")
+}
+
+func TestPHP(t *testing.T) {
+	t.Parallel()
+	testPairs(t, []string{"scripts/planted.php", "--profile", "pauses", "--"}, "releases-foreign-lock", "renews-foreign-lock")
+	testPairs(t, []string{"scripts/setnx.php", "--profile", "pauses", "--"}, "never-expires")
+}
+
+func TestTwentyColdRunsGiveOneTrace(t *testing.T) {
+	for name, command := range map[string][]string{
+		"oldest Java": java(t, javaVersions[0], "WithJedis", "none"),
+		"newest Java": java(t, javaVersions[1], "WithJedis", "none"),
+		"Ruby":        {"scripts/planted.rb", "none"},
+		"PHP":         {"scripts/planted.php", "none"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv("LOCKSIM_REUSE", "off") // Every process boots, and must repeat each request of the first.
+			program := load(t, command...)
+			first := simulate(t, program, alone, "at 1500ms pause c1 gc 11s")
+			require.NotEmpty(t, first.Requests)
+			for range 19 {
+				again := simulate(t, program, alone, "at 1500ms pause c1 gc 11s")
+				require.Equal(t, first.trace, again.trace)
+				require.Equal(t, first.output, again.output)
+			}
+		})
+	}
+}
+
+func TestSnapshotsChangeNoTrace(t *testing.T) {
+	command := java(t, javaVersions[1], "WithJedis", "none")
+	forked := load(t, command...)
+	t.Setenv("LOCKSIM_REUSE", "off")
+	cold := load(t, command...)
+	for range 8 { // These run without the cache.
+		simulate(t, forked, alone)
+	}
+	for _, fault := range []string{"at 2s pause c1 gc 11s", "at 3s reset c1 r1", "at 2s partition c1|r1 5s", "at 2s clock-step c1 -1h"} {
+		want, got := simulate(t, cold, alone, fault), simulate(t, forked, alone, fault)
+		require.Equal(t, want.trace, got.trace, fault)
+		require.Equal(t, want.output, got.output, fault)
+	}
+}
+
+func TestFindingCanBeShardedSavedAndReplayed(t *testing.T) {
+	t.Parallel()
+	folder, command := t.TempDir(), []string{"--", "php", "scripts/planted.php", rules.ReleasesForeignLock}
+	for _, shard := range []string{"1/2", "2/2"} {
+		flags := []string{"test", "--profile", "pauses", "--shard", shard, "--out", folder + "/parts"}
+		run(t, simrun(t, append(flags, command...)...), pass)
+	}
+	merged := said(t, simrun(t, "merge", folder+"/parts", "--html", folder+"/page.html"), fail)
+	require.Contains(t, merged, "scripts/planted.php:34: error")
+	replay := "test --profile pauses --show " + rules.ReleasesForeignLock
+	require.Contains(t, merged, "Replay: simrun "+replay+" "+strings.Join(command, " "))
+
+	saved := filepath.Join(folder, "saved.txt")
+	run(t, simrun(t, slices.Concat(strings.Fields(replay), []string{"--save", saved}, command)...), fail)
+	require.Contains(t, said(t, simrun(t, "run", saved), pass), "overlapping")
+}
+
+func TestJarHasLinesInItsProject(t *testing.T) {
+	t.Parallel()
+	project := t.TempDir()
+	require.NoError(t, os.CopyFS(project, os.DirFS("java")))
+	classpath := filepath.SplitList(installed(t, "LOCKSIM_CLASSPATH"))
+	manifest, jar := filepath.Join(project, "manifest"), filepath.Join(project, "target", "app.jar")
+	require.NoError(t, os.WriteFile(manifest, []byte("Class-Path: "+strings.Join(classpath[1:], "\n  ")+"\n"), 0o600))
+	require.NoError(t, os.Mkdir(filepath.Dir(jar), 0o700))
+	run(t, exec.Command("jar", "-c", "-f", jar, "-m", manifest, "-e", "planted.WithJedis", "-C", classpath[0], "."), 0)
+
+	requests := simulate(t, load(t, jar, rules.ReleasesForeignLock), []time.Duration{0}).Requests
+	site := requests[len(requests)-1].Caller.Stack[0]
+	require.Equal(t, filepath.Join(project, "src/planted/WithJedis.java"), site.File)
+	require.Contains(t, sourceLine(t, site.File, site.Line), "BUG "+rules.ReleasesForeignLock)
+}

@@ -1,0 +1,83 @@
+// What a program learns about its machine, and what it may not do.
+#include "cases.h"
+#include <arpa/inet.h>
+#include <netdb.h>
+#include <sys/mman.h>
+#include <sys/random.h>
+#include <sys/shm.h>
+#include <sys/syscall.h>
+#include <sys/time.h>
+#include <x86intrin.h>
+
+static void identity(void) {
+	char name[64];
+	unsigned random = 0;
+	MUST(gethostname(name, sizeof name) == 0 && getrandom(&random, sizeof random, 0) == sizeof random);
+	struct hostent *host = gethostbyname(name);
+	MUST(host);
+	printf("%s %s %x\n", name, inet_ntoa(*(struct in_addr *)host->h_addr), random);
+	printf("%ld processor, secret %s\n", sysconf(_SC_NPROCESSORS_ONLN), getenv("SECRET") ? "inherited" : "absent");
+}
+
+// A constructor runs before main, like the initializers of libraries.
+static struct timeval at_load;
+__attribute__((constructor)) static void load(void) { gettimeofday(&at_load, NULL); }
+
+static void clocks(void) {
+	struct timespec wall, before, after;
+	clock_gettime(CLOCK_MONOTONIC, &before);
+	sleep(2);
+	clock_gettime(CLOCK_REALTIME, &wall);
+	clock_gettime(CLOCK_MONOTONIC, &after);
+	printf("loaded %ld, now %ld and %ld, slept %ld\n", at_load.tv_sec, wall.tv_sec, time(NULL), after.tv_sec - before.tv_sec);
+}
+
+static void say_goodbye(int signal) { _exit(signal == SIGTERM ? 7 : 1); }
+
+static void handles_sigterm(void) {
+	signal(SIGTERM, say_goodbye);
+	pause();
+}
+
+static void aborts(void) { abort(); }
+
+// The test listens on these ports of the loopback interface.
+static void calls_the_test(void) {
+	static const char request[] = "GET / HTTP/1.1\r\nHost: test\r\n\r\n";
+	for (int type = SOCK_STREAM; type <= SOCK_DGRAM; type++) {
+		const char *port = getenv(type == SOCK_STREAM ? "TCP_PORT" : "UDP_PORT");
+		MUST(port);
+		struct sockaddr_in to = {AF_INET, htons(atoi(port)), {htonl(INADDR_LOOPBACK)}, {0}};
+		int fd = socket(AF_INET, type, 0);
+		MUST(connect(fd, (struct sockaddr *)&to, sizeof to) == 0);
+		SHOW(write(fd, request, strlen(request)));
+	}
+}
+
+static void named_call(void) { SHOW(shmget(IPC_PRIVATE, 0, 0)); }
+
+static void unknown_call(void) { SHOW(syscall(9999)); }
+
+static void forks(void) { SHOW(fork()); }
+
+static void runs_a_shell(void) { SHOW(system("true")); }
+
+static void replaces_itself(void) { SHOW(execl("/bin/true", "true", NULL)); }
+
+static void shares_a_mapping(void) { SHOW(mmap(NULL, 1, PROT_WRITE, MAP_SHARED, open("shared", O_RDWR | O_CREAT, 0600), 0)); }
+
+static void hoards_memory(void) { SHOW(mmap(NULL, 5UL << 30, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)); }
+
+static void reads_the_cycle_counter(void) { printf("%llu\n", __rdtsc()); }
+
+static void spins(void) {
+	for (volatile unsigned long n = 0; n < 300000000; n++) // This is worth a snapshot.
+		;
+	sleep(1);
+	for (;;)
+		;
+}
+
+MAIN(CASE(identity), CASE(clocks), CASE(handles_sigterm), CASE(aborts), CASE(calls_the_test), CASE(named_call), CASE(unknown_call),
+     CASE(forks), CASE(runs_a_shell), CASE(replaces_itself), CASE(shares_a_mapping), CASE(hoards_memory), CASE(reads_the_cycle_counter),
+     CASE(spins))
