@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"locksim/internal/fault"
-	"locksim/internal/simulator/inject"
 	"locksim/sim"
 )
 
@@ -50,11 +49,7 @@ func reset(x hit) {
 	process, server := x.Target, x.Peer
 	at := x.fault(process, server, "")
 	why := "had no connection"
-	broken := x.ResetConns(process, server)
-	if program, _ := inject.Lookup(x.World, process); program != nil {
-		broken += program.Reset(server)
-	}
-	if broken > 0 {
+	if x.ResetConns(process, server) > 0 {
 		why = "lost its connection"
 	}
 	x.explain(at, why)

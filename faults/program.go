@@ -3,6 +3,7 @@ package faults
 import (
 	"slices"
 
+	"locksim/internal/fault"
 	"locksim/internal/simulator/inject"
 	"locksim/sim"
 )
@@ -31,7 +32,9 @@ func onProgram(x hit, process, peer, effect string, apply func(inject.Target)) {
 	apply(target)
 }
 
-func sigterm(x hit) { onProgram(x, x.Target, "", "got SIGTERM", inject.Target.Terminate) }
+func sigterm(x hit) {
+	onProgram(x, x.Target, "", "got SIGTERM", func(t inject.Target) { t.Terminate(x.Mode == fault.AsPID1) })
+}
 
 func errorReply(x hit) {
 	server, process := x.Target, x.Peer

@@ -27,6 +27,9 @@ type Conn struct {
 	era    int32     // how often the server had crashed when it accepted
 	cut    bool      // the kernel at the client's end knows that it is closed
 	stream stream
+
+	timeouts  Timeouts
+	keepalive keepalive
 }
 
 type connState uint8
@@ -49,7 +52,6 @@ type frame struct {
 	conn  *Conn
 	body  any
 	piece int32 // its number, from 1, among the pieces of one direction of a stream; 0 for no piece
-	lost  int   // how often it was lost
 }
 
 // Label is that of what it carries.
@@ -69,7 +71,8 @@ func (p *Process) Dial(to *Server) *Conn {
 	return c
 }
 
-// Hangup closes a connection of p's. The server is told a hop later.
+// Hangup closes a connection of p's. The server is told a hop later, or by a
+// retransmission if a partition ends within 51 s.
 func (p *Process) Hangup(c *Conn) {
 	if !p.gone() {
 		p.m.hangUp(c)
@@ -105,13 +108,23 @@ func (c *Conn) Client() string { return c.client.name }
 func (c *Conn) Server() *Server { return c.server }
 
 // Close closes the connection at the server's end. The kernel at the other end is
-// told a hop later, unless it cannot be reached.
+// told as by [Process.Hangup].
 func (c *Conn) Close() {
 	if c.state != connOpen {
 		return
 	}
 	c.state = connClosed
 	c.server.m.w.whisper(c.server.m, event{kind: evClosed, to: c.client, body: c})
+	c.watch()
+}
+
+// reset answers a piece for a connection that the kernel of from does not know. Unlike a close,
+// it is sent only once.
+func (w *World) reset(from, to *Machine, c *Conn) {
+	e := event{kind: evClosed, to: to, body: c, left: -1}
+	if at, verdict, _ := w.route(from, &e); verdict.kind != drop && !w.over {
+		w.carry(at, verdict, e, w.cause)
+	}
 }
 
 // Alive tells whether the kernel at the client's end answers a probe (TCP keepalive): that
@@ -198,6 +211,7 @@ func (m *Machine) disconnected(e *event) {
 	default:
 		stood := c.state == connOpen && c.era == m.lives && !m.server.down
 		c.state = connClosed
+		c.watch()
 		if h, ok := m.server.handler.(ConnHandler); ok && stood {
 			h.Disconnected(m.server, c)
 		}

@@ -78,13 +78,13 @@ func TestConnectionsEnd(t *testing.T) {
 		{"closed by the server: the kernel is told", func(w *sim.World, h *host) {
 			w.At(5*sec, func() { h.conns[0].Close(); h.conns[0].Close() })
 		}, []string{"2ms 7 <nil>", "10.002s 0 db: connection closed"}},
-		{"closed by the server behind a partition: the answer to the next request says so", func(w *sim.World, h *host) {
+		{"closed by the server behind a partition: the close is sent again", func(w *sim.World, h *host) {
 			w.At(5*sec, func() {
 				rule := w.AddRule("cut", func(sim.Message) sim.Ruling { return sim.Lose() })
 				h.conns[0].Close()
 				w.RemoveRule(rule)
 			})
-		}, []string{"2ms 7 <nil>", "10.004s 0 db: connection reset"}},
+		}, []string{"2ms 7 <nil>", "10.002s 0 db: connection closed"}},
 		{"a crash of the server ends them all", func(w *sim.World, _ *host) {
 			w.At(5*sec, func() { w.Machine("db").Server().Crash(true) })
 			w.At(6*sec, w.Machine("db").Server().Start)

@@ -69,6 +69,7 @@ type rule struct {
 func (w *World) AddRule(why string, f func(Message) Ruling) int {
 	w.ruleID++
 	w.rules = append(w.rules, rule{w.ruleID, why, f})
+	w.watchConns()
 	return w.ruleID
 }
 
@@ -167,7 +168,7 @@ func (w *World) transmit(from *Machine, e event) {
 	}
 	if verdict.kind == drop {
 		w.Record(history.Event{Kind: history.Drop, Verb: sent.Verb, Who: from.name, Peer: e.to.name, Value: sent.Value, Why: why})
-		w.resend(e)
+		w.retransmit(e)
 		return
 	}
 	w.carry(at, verdict, e, cause{event: e.left + 1})
@@ -181,6 +182,8 @@ func (w *World) whisper(from *Machine, e event) {
 	e.left = -1
 	if at, verdict, _ := w.route(from, &e); verdict.kind != drop {
 		w.carry(at, verdict, e, w.cause)
+	} else if e.kind == evClosed {
+		w.retransmit(e)
 	}
 }
 

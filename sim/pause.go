@@ -72,6 +72,7 @@ func (m *Machine) Pause(k Pause, d time.Duration) {
 		m.clock.Suspend(w.timeline.Now())
 		m.retime(clock.Monotonic)
 		m.frozen++
+		w.watchConns()
 	default:
 		m.frozen++
 	}

@@ -209,6 +209,10 @@ func (m *Machine) request(e *event) {
 			return
 		}
 	}
+	s.serve(r)
+}
+
+func (s *Server) serve(r Request) {
 	if o, ok := r.Body.(*Observed); ok {
 		r.Body = o.Body
 		s.handler.Serve(s, r)
@@ -250,6 +254,7 @@ func (m *Machine) fail(e *event, err error) {
 func (s *Server) Crash(silent bool) {
 	s.down, s.silent = true, silent
 	s.m.crash()
+	s.m.w.watchConns()
 	if silent {
 		return
 	}

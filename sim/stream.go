@@ -20,6 +20,9 @@ type stream struct {
 	// which waits in earlyClose if it overtook one.
 	graceful   bool
 	earlyClose *event
+	// abandoned means that the client's kernel has given up without telling the
+	// server, and timedOut that the process still had the connection open then.
+	abandoned, timedOut bool
 }
 
 // half is one direction of a stream.
@@ -27,6 +30,7 @@ type half struct {
 	sent  int32           // pieces
 	taken int32           // pieces that the other end has got
 	early map[int32]event // pieces that came before one that is still missing
+	backlog
 }
 
 // take takes in a piece at the other end, and gives f what is complete up to there. A second copy
@@ -38,6 +42,7 @@ func (h *half) take(e *event, f func(event)) {
 	h.early[e.body.(*frame).piece] = *e
 	for next, ok := h.early[h.taken+1]; ok; next, ok = h.early[h.taken+1] {
 		h.taken++
+		h.rto = 0
 		delete(h.early, h.taken)
 		f(next)
 	}
@@ -75,14 +80,15 @@ func (c *Conn) Push(piece any) {
 func (m *Machine) written(e *event, f *frame) {
 	switch c, s := f.conn, m.server; {
 	case s.silent:
-		m.w.resend(*e)
+		m.w.retransmit(*e)
 	case s.down, !c.accept():
-		m.w.whisper(m, event{kind: evClosed, to: c.client, body: c})
+		m.w.reset(m, c.client, c)
 	case m.frozen > 0:
 		m.due = append(m.due, *e)
 	default:
+		c.hear()
 		c.stream.up.take(e, func(e event) {
-			s.handler.Serve(s, Request{Body: e.body.(*frame).body, s: s, from: c.client, era: m.lives, conn: c})
+			s.serve(Request{Body: e.body.(*frame).body, s: s, from: c.client, era: m.lives, conn: c})
 		})
 		if c.stream.earlyClose != nil {
 			m.disconnected(c.stream.earlyClose)
@@ -94,12 +100,17 @@ func (m *Machine) written(e *event, f *frame) {
 // the process that is to be resumed.
 func (m *Machine) pushed(e *event, f *frame) *Process {
 	s := &f.conn.stream
+	if f.piece > 0 && s.abandoned {
+		s.graceful = false // The missing pieces will never come.
+		m.w.reset(m, f.conn.server.m, f.conn)
+	}
 	switch {
 	case s.over, s.reader.held(e):
 		return nil
 	case f.piece == 0:
 		s.over = true
 	default:
+		f.conn.hear()
 		s.down.take(e, func(e event) { s.came = append(s.came, e) })
 	}
 	if s.reader.polls() {
@@ -108,35 +119,12 @@ func (m *Machine) pushed(e *event, f *frame) *Process {
 	return nil
 }
 
-// resend sends a piece again that was lost, as TCP does: after 200 ms, or a second where the
-// connection does not stand yet, and after twice as long each time (RFC 6298, and Linux).
-func (w *World) resend(e event) {
-	f, ok := e.body.(*frame)
-	if !ok || f.piece == 0 || f.lost == giveUp {
-		return
-	}
-	wait := 200 * time.Millisecond
-	if f.conn.state == connNew {
-		wait = time.Second
-	}
-	w.In(wait<<f.lost, func() {
-		if e.from.server == nil || f.conn.era == e.from.lives { // a server that has crashed has forgotten it
-			w.transmit(e.from, e)
-		}
-	})
-	f.lost++
-}
-
-// giveUp is how often TCP sends a piece again: as often as Linux does after the program has closed
-// the connection (tcp_orphan_retries), which takes 100 s. Nobody is told.
-const giveUp = 8
-
 // Readable tells whether there is something to read on c, or the news that nothing will come.
 func (c *Conn) Readable() bool { return len(c.stream.came) > 0 || c.stream.over }
 
 // Read takes the next piece that the server has sent on c, which is [Conn.Readable]. Where nothing
-// comes any more it is ErrReset, or ErrRefused if the connection never stood. It is a step,
-// "receive".
+// comes any more it is ErrReset, ErrTimeout if p's kernel has given up, or ErrRefused if the
+// connection never stood. It is a step, "receive".
 func (p *Process) Read(c *Conn) (any, error) {
 	if p.gone() {
 		return nil, ErrReset
@@ -144,7 +132,9 @@ func (p *Process) Read(c *Conn) (any, error) {
 	p.Step("receive")
 	if len(c.stream.came) == 0 {
 		err := ErrReset
-		if c.state == connNew {
+		if c.stream.timedOut {
+			err = ErrTimeout
+		} else if c.state == connNew {
 			err = ErrRefused
 		}
 		return nil, fmt.Errorf("%s: %w", c.server.Name(), err)

@@ -74,6 +74,7 @@ func (a *app) newProgramTest() *programTest {
 	f.StringArrayVar(&t.once, "once", nil, "the HTTP writes, inserts and pushes that match `PATTERN` must not repeat without a fault; may be repeated")
 	f.BoolVar(&t.running.Native, "native", false, "run a Python script as a native program, which is slower but allows any extension")
 	f.IntVar(&t.search.Clients, "clients", 2, "run `N` copies of the program")
+	f.BoolVar(&t.running.Init, "init", false, "the program runs under an init process, such as tini or systemd, and never as PID 1")
 	t.servers.flags(f)
 	f.StringVar((*string)(&t.search.Profile), "profile", string(experiment.Anything),
 		"inject only the faults of `PROFILE`, one of "+experiment.ProfileNames())

@@ -27,10 +27,10 @@ type Action struct {
 	Wall bool
 }
 
-// Mode is the way in which a machine is paused or a server crashes.
+// Mode is the way in which a machine is paused, a server crashes or a signal arrives.
 type Mode string
 
-// The modes of a pause, and then those of a restart.
+// The modes of a pause, then those of a restart, and that of SIGTERM.
 const (
 	GC           Mode = "gc"
 	EventLoop    Mode = "loop"
@@ -40,6 +40,8 @@ const (
 
 	ProcessCrash Mode = "kill"
 	PowerLoss    Mode = "power-loss"
+
+	AsPID1 Mode = "pid1"
 )
 
 // The limits of a clock fault.

@@ -36,6 +36,7 @@ func TestTextAndValueAgree(t *testing.T) {
 		"duplicate c1>r1 1s":          {Kind: fault.KindDuplicate, Target: "c1", Peer: "r1", Duration: s},
 		"lose-reply r1>c1":            {Kind: fault.KindLoseReply, Target: "r1", Peer: "c1"},
 		"reset c1 db":                 fault.Reset("c1", "db"),
+		"sigterm c1 pid1":             fault.SigtermAsPID1("c1"),
 		"sigterm c1":                  fault.Sigterm("c1"),
 		"error-reply r1>c1 1h40m0.5s": fault.ErrorReply("r1", "c1", 6000*s+s/2),
 	}

@@ -124,8 +124,8 @@ var declarations = [...]declaration{
 	},
 	KindSigterm: {
 		name:     "sigterm",
-		operands: []operand{target("PROCESS", "a process such as c1")},
-		effect:   "send SIGTERM to a user program, as in a rolling deploy",
+		operands: []operand{target("PROCESS", "a process such as c1"), signalMode},
+		effect:   "send SIGTERM to a user program, as in a rolling deploy (pid1: no init process ends it)",
 	},
 	KindErrorReply: {
 		name:     "error-reply",
@@ -241,6 +241,11 @@ func Reset(process, server string) Action {
 
 // Sigterm asks a user program to terminate.
 func Sigterm(process string) Action { return Action{Kind: KindSigterm, Target: process} }
+
+// SigtermAsPID1 is [Sigterm] for the main process of a container, which only a handler can end.
+func SigtermAsPID1(process string) Action {
+	return Action{Kind: KindSigterm, Target: process, Mode: AsPID1}
+}
 
 // ErrorReply fails a user program's requests for a duration, or only the next one if that is zero.
 func ErrorReply(server, process string, duration time.Duration) Action {

@@ -81,6 +81,20 @@ var (
 	crashMode = mode(ProcessCrash, PowerLoss)
 )
 
+var signalMode = operand{
+	usage:    "[" + string(AsPID1) + "]",
+	optional: true,
+	parse: func(p *parser) {
+		if p.atEnd() {
+			return
+		}
+		if p.action.Mode = Mode(p.next()); p.action.Mode != AsPID1 {
+			p.fail(string(AsPID1) + ", or the end of the line")
+		}
+	},
+	format: func(a Action) string { return string(a.Mode) },
+}
+
 func mode(modes ...Mode) operand {
 	var names []string
 	for _, m := range modes {

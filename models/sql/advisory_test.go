@@ -186,7 +186,9 @@ func TestSessionsEnd(t *testing.T) {
 		{"cut off for less than that", "at 2s  partition c1|db 8s", []string{"1m0.001s db.s1/1 session"}},
 		{"suspended", "at 12s  pause c1 suspend 20s", []string{"20.001s db.s1/1 session"}},
 		{"stopped: its kernel answers for ever", "at 2s  pause c1 gc 2h", []string{"2h0m2.001s db.s1/1 session"}},
-		{"killed behind a partition: the probe after that", "at 2s  partition c1|db 5s\nat 3s  kill c1", []string{"10.001s db.s1/1 session"}},
+		{"killed behind a partition: the close, sent again after 6.2 s", "at 2s  partition c1|db 5s\nat 3s  kill c1",
+			[]string{"9.201s db.s1/1 session"}},
+		{"killed behind a longer one: the probe", "at 2s  partition c1|db 20s\nat 3s  kill c1", []string{"10.001s db.s1/1 session"}},
 		{"the server restarts", "at 2s  restart db power-loss", []string{"2s db.s1/1 session"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

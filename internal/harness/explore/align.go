@@ -50,7 +50,7 @@ func (w *worker) compete(lock string, arrival time.Duration) {
 
 // disturb runs a case whose fault at a point lasts for duration, with rivals
 // that arrive right after it has begun.
-func (w *worker) disturb(at point, c Case, duration time.Duration) {
+func (w *worker) disturb(at point, c Case, duration time.Duration) *run {
 	contested := c
 	if contested.Horizon = at.moment.At + w.tail; !at.waiting {
 		contested = w.withRivals(c, at.lock, at.moment.At+2*hop)
@@ -59,6 +59,16 @@ func (w *worker) disturb(at point, c Case, duration time.Duration) {
 	r := w.try(contested)
 	r.contended = r.rivalActive(at.client, at.moment.At, r.End)
 	w.exploit(r, c, at.client)
+	return r
+}
+
+// terminate sends SIGTERM at a point. If the kernel ends the process, it does so again for a
+// program that may be PID 1 and would survive.
+func (w *worker) terminate(at point) {
+	r := w.disturb(at, at.with(fault.Sigterm(at.client)), 0)
+	if !w.Program.Init && slices.ContainsFunc(r.Processes, func(p *evidence.Process) bool { return p.Exit.Signalled }) {
+		w.disturb(at, at.with(fault.SigtermAsPID1(at.client)), 0)
+	}
 }
 
 // exploit makes the most of a run, whose case without the rivals is alone. If

@@ -7,6 +7,7 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
+	"locksim/sim"
 )
 
 // MaxClients is the greatest number of copies of a program that contend.
@@ -110,7 +111,7 @@ func (p *planner) addProcessFaults(scene *run, r *evidence.Request) {
 		if granted || i == 0 && r.Hold != nil {
 			p.add(experiment.Suspend, func(w *worker) { w.outlast(at, fault.Pause(at.client, fault.Suspend, 0)) })
 		}
-		p.add(experiment.Sigterm, func(w *worker) { w.disturb(at, at.with(fault.Sigterm(at.client)), 0) })
+		p.add(experiment.Sigterm, func(w *worker) { w.terminate(at) })
 	}
 }
 
@@ -125,14 +126,15 @@ func (p *planner) addNetworkFaults(scene *run, r *evidence.Request) {
 	if slices.Contains(p.lockServers, r.Server) {
 		servers = p.lockServers
 	}
-	reset, partition := fault.Reset(r.Client, r.Server), fault.Isolate(r.Client, servers, outage)
+	split, recovered := p.partitionLength(outage)
+	reset, partition := fault.Reset(r.Client, r.Server), fault.Isolate(r.Client, servers, split)
 	inject(experiment.ServerError, at.with(fault.ErrorReply(r.Server, r.Client, 0)), 0)
 	inject(experiment.Reset, at.with(reset), 0)
-	inject(experiment.Partition, at.with(partition), outage)
+	inject(experiment.Partition, at.with(partition), recovered)
 	if r.Executed.Happened() {
 		inject(experiment.LostMessage, scene.source.at(r.Executed.At+hop/2, reset), 0)
 		// The request is on its way when this partition begins, and its reply is not.
-		inject(experiment.Partition, scene.source.at(r.Sent.At+hop/2, partition), outage)
+		inject(experiment.Partition, scene.source.at(r.Sent.At+hop/2, partition), recovered)
 	}
 	if scene.IsLockRequest(r) {
 		inject(experiment.ErrorOutage, at.with(fault.ErrorReply(r.Server, r.Client, outage)), outage)
@@ -141,6 +143,17 @@ func (p *planner) addNetworkFaults(scene *run, r *evidence.Request) {
 	if at.expiry() > at.moment.At {
 		p.add(experiment.LateMessage, func(w *worker) { w.outlast(at, fault.Delay(r.Client, r.Server, 0)) })
 	}
+}
+
+// partitionLength extends an outage beyond the lease if TCP still delivers a stale write after
+// that. It also returns when that write arrives.
+func (p *planner) partitionLength(outage time.Duration) (length, recovered time.Duration) {
+	length = max(outage, p.lease+p.lease/100)
+	if _, delivered := sim.Redelivery(length); !delivered {
+		length = outage
+	}
+	recovered, _ = sim.Redelivery(length)
+	return length, recovered
 }
 
 // addOutages keeps the lock out of reach until the program has given up.

@@ -35,12 +35,16 @@ type Limited interface {
 type Host interface {
 	// Name is the name of the process and of its machine, such as "c1".
 	Name() string
+	// PID is the process ID. As in containers, it is the same for every copy of a program.
+	PID() int
 	// Args returns the arguments, without the program's name.
 	Args() []string
 	// Env returns the whole environment as NAME=value, each name once.
 	Env() []string
 	// Monotonic returns the time since the process started.
 	Monotonic() time.Duration
+	// Suspended returns for how long the machine has been suspended, which Monotonic does not count.
+	Suspended() time.Duration
 	// Wall returns the time since the Unix epoch. Reading it is a step of the
 	// simulation, at which a fault can be injected.
 	Wall() time.Duration
@@ -50,12 +54,15 @@ type Host interface {
 	Random(b []byte)
 	// Dial opens a TCP connection to host:port. That takes no time and cannot
 	// fail: an unreachable server shows on the first write or read.
-	Dial(address string) Conn
+	Dial(address string) Socket
 	// Wait lets virtual time pass until ready reports true, a signal arrives or
 	// timeout is over. A negative timeout means no limit.
 	Wait(ready func() bool, timeout time.Duration)
 	// TakeSignal reports whether SIGTERM has arrived since the last call.
 	TakeSignal() bool
+	// DiscardsSignals reports whether the kernel discards a signal that has no handler, as it
+	// does for PID 1. Otherwise such a signal ends the process.
+	DiscardsSignals() bool
 	// Print takes bytes from standard output or standard error.
 	Print(data []byte, from Caller)
 	// Unsupported reports that the program used something that is not simulated,
@@ -75,16 +82,36 @@ type Conn interface {
 	Write(data []byte, from Caller) error
 	// Readable reports whether Read has data or an error to return.
 	Readable() bool
-	// Read fails with [ErrAgain], [ErrRefused], [ErrReset] or io.EOF.
+	// Read fails with [ErrAgain], [ErrRefused], [ErrReset], [ErrTimedOut] or io.EOF.
 	Read(buffer []byte) (int, error)
 	Close()
 }
+
+// Socket is the [Conn] that a process has dialed.
+type Socket interface {
+	Conn
+	// SetOption is setsockopt(2). It ignores an option that is not simulated.
+	SetOption(option SocketOption, value int)
+}
+
+// SocketOption is the name that Linux has for an option.
+type SocketOption string
+
+// The simulated options. Times are in seconds, but UserTimeout is in milliseconds.
+const (
+	KeepAlive    SocketOption = "SO_KEEPALIVE"
+	KeepIdle     SocketOption = "TCP_KEEPIDLE"
+	KeepInterval SocketOption = "TCP_KEEPINTVL"
+	KeepCount    SocketOption = "TCP_KEEPCNT"
+	UserTimeout  SocketOption = "TCP_USER_TIMEOUT"
+)
 
 // The errors of a [Conn].
 var (
 	ErrAgain      = errors.New("no data yet")
 	ErrRefused    = errors.New("connection refused")
 	ErrReset      = errors.New("connection reset")
+	ErrTimedOut   = errors.New("connection timed out")
 	ErrBrokenPipe = errors.New("broken pipe")
 )
 
@@ -118,6 +145,8 @@ type Exit struct {
 	Code int
 	// Crashed reports a panic or an uncaught exception.
 	Crashed bool
+	// Signalled means that the kernel ended it over a signal that PID 1 would have survived.
+	Signalled bool
 	// Err is set if the runtime had to stop the process, for example at its
 	// memory limit. Such a run cannot be judged.
 	Err error

@@ -20,11 +20,13 @@ type conn struct {
 	address string
 	to      protocol.Address
 	// served is nil until a protocol has taken the connection.
-	served  guest.Conn
+	served  protocol.Conn
 	refused bool
+	// options is nil until the program sets one.
+	options map[guest.SocketOption]int
 }
 
-func (h *host) Dial(address string) guest.Conn {
+func (h *host) Dial(address string) guest.Socket {
 	c := &conn{host: h, address: address, to: protocol.Address{Host: address}}
 	if name, port, err := net.SplitHostPort(address); err == nil { // Otherwise it is a Unix socket.
 		c.to = protocol.Address{Host: name, Port: port}
@@ -32,7 +34,6 @@ func (h *host) Dial(address string) guest.Conn {
 	if server, greets := greetingServers[c.to.Port]; greets {
 		c.refuse(server)
 	}
-	h.conns = append(h.conns, c)
 	return c
 }
 
@@ -48,6 +49,7 @@ func (c *conn) connect(first []byte) {
 	}
 	for _, p := range protocols {
 		if c.served = p.Connect(c.host, c.to, first); c.served != nil {
+			c.applyOptions()
 			return
 		}
 	}
@@ -84,20 +86,9 @@ func (c *conn) Read(buffer []byte) (int, error) {
 }
 
 func (c *conn) Close() {
-	c.host.conns = slices.DeleteFunc(c.host.conns, func(other *conn) bool { return other == c })
 	if c.served != nil {
 		c.served.Close()
 	}
-}
-
-func (h *host) Reset(server string) (broken int) {
-	for _, c := range h.conns {
-		if resetter, ok := c.served.(protocol.Resetter); ok && resetter.Reset(server) {
-			broken++
-			h.p.Interrupt()
-		}
-	}
-	return broken
 }
 
 // rejection says which requests a server answers with an injected error.

@@ -41,8 +41,9 @@ type host struct {
 	// line is the beginning of a line of output.
 	line      []byte
 	signalled bool
+	// underInit means that a signal without a handler ends the process.
+	underInit bool
 
-	conns []*conn
 	// replies counts the replies that it has read.
 	replies int
 	// rejections holds the injected errors by server.
@@ -57,7 +58,7 @@ func newHost(x *Program, p *sim.Process, witness *trial.Witness) *host {
 	h := &host{
 		program: x, p: p, log: Evidence(p.World()), record: &evidence.Process{Name: p.Name()},
 		env: environment(x, p), random: rand.NewChaCha8(seed), born: p.Machine().Read(clock.Monotonic),
-		rejections: map[string]rejection{},
+		rejections: map[string]rejection{}, underInit: x.Init,
 	}
 	h.locks = newTracker(h, witness)
 	h.log.Processes = append(h.log.Processes, h.record)
@@ -109,8 +110,23 @@ func (h *host) Wait(ready func() bool, timeout time.Duration) {
 	h.p.Poll(func() bool { return h.signalled || ready() }, timeout)
 }
 
-func (h *host) Terminate() {
-	h.signalled = true
+// PID implements guest.Host. Seven is what the child of docker run --init usually gets.
+func (h *host) PID() int {
+	if h.program.Init {
+		return 7
+	}
+	return 1
+}
+
+func (h *host) Suspended() time.Duration {
+	m := h.p.Machine()
+	return m.Read(clock.Boottime) - m.Read(clock.Monotonic)
+}
+
+func (h *host) DiscardsSignals() bool { return !h.underInit }
+
+func (h *host) Terminate(asPID1 bool) {
+	h.signalled, h.underInit = true, !asPID1
 	h.p.Interrupt()
 }
 

@@ -35,6 +35,8 @@ type Options struct {
 	Careful bool
 	// Native selects the native runtime, whatever the path is. It may then be a command in PATH.
 	Native bool
+	// Init means that the program runs under an init process, and not as PID 1.
+	Init bool
 }
 
 // Judges reports whether the user leaves writes to a key to be checked.
@@ -51,7 +53,7 @@ func (o *Options) lists() map[string]*[]string {
 }
 
 func (o *Options) switches() map[string]*bool {
-	return map[string]*bool{"unmarked": &o.Unmarked, "careful": &o.Careful, "native": &o.Native}
+	return map[string]*bool{"unmarked": &o.Unmarked, "careful": &o.Careful, "native": &o.Native, "init": &o.Init}
 }
 
 // formatName writes the options as a URL query behind the path, so that the

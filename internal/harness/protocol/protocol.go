@@ -8,6 +8,8 @@
 package protocol
 
 import (
+	"errors"
+
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/models/redis"
@@ -25,7 +27,25 @@ type Protocol interface {
 	// Connect returns a connection, or nil if the protocol does not serve this
 	// one. First is the program's first write, which is then passed to the
 	// connection as usual. It is never empty.
-	Connect(client Client, to Address, first []byte) guest.Conn
+	Connect(client Client, to Address, first []byte) Conn
+}
+
+// Conn is a connection that a protocol serves.
+type Conn interface {
+	guest.Conn
+	// Stream returns the simulated TCP connection that carries it.
+	Stream() *sim.Conn
+}
+
+// ReadError translates the error with which a stream has ended.
+func ReadError(err error) error {
+	switch {
+	case errors.Is(err, sim.ErrRefused):
+		return guest.ErrRefused
+	case errors.Is(err, sim.ErrTimeout):
+		return guest.ErrTimedOut
+	}
+	return guest.ErrReset
 }
 
 // Mounter is a protocol that gives each process variables and files of its own.
@@ -66,13 +86,6 @@ type Client interface {
 	Protects(key string) bool
 	// Writer returns the hold that a write of the request counts under, or nil.
 	Writer(r *evidence.Request) *evidence.Hold
-}
-
-// Resetter is a connection that does not use a sim.Conn, and so has to be told
-// of the fault "reset".
-type Resetter interface {
-	// Reset breaks the connection if it leads to server, and reports whether it did.
-	Reset(server string) bool
 }
 
 // Inbox holds the bytes that a program has not read yet, and the error after them.

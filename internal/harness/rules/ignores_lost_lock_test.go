@@ -44,15 +44,15 @@ func (h eventLoop) Print(data []byte, from guest.Caller) {
 	h.Host.Print(data, guest.Caller{Stack: from.Stack})
 }
 
-func (h eventLoop) Dial(address string) guest.Conn {
+func (h eventLoop) Dial(address string) guest.Socket {
 	return eventLoopConn{h.Host.Dial(address), h.reaction}
 }
 
 type eventLoopConn struct {
-	guest.Conn
+	guest.Socket
 	reaction bool
 }
 
 func (c eventLoopConn) Write(data []byte, from guest.Caller) error {
-	return c.Conn.Write(data, guest.Caller{Stack: from.Stack, Reaction: c.reaction})
+	return c.Socket.Write(data, guest.Caller{Stack: from.Stack, Reaction: c.reaction})
 }

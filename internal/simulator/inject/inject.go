@@ -10,14 +10,12 @@ import (
 
 // Target is a running user program.
 type Target interface {
-	// Terminate delivers SIGTERM.
-	Terminate()
+	// Terminate delivers SIGTERM. From then on a signal without a handler ends the
+	// process, unless it is to act as PID 1.
+	Terminate(asPID1 bool)
 	// Reject makes a server answer the program's next request with an error,
 	// and every request that the program sends within duration.
 	Reject(server string, duration time.Duration)
-	// Reset breaks the connections to a server that the kernel does not
-	// simulate itself, and returns their number.
-	Reset(server string) int
 }
 
 type targets struct{ byProcess map[string]Target }

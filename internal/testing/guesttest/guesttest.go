@@ -72,7 +72,7 @@ func (p *Process) Exit(exit guest.Exit) { panic(exit) }
 func (p *Process) Sleep(d time.Duration) { p.wait(func() bool { return false }, d) }
 
 func (p *Process) wait(ready func() bool, d time.Duration) {
-	if p.Wait(ready, d); p.TakeSignal() {
+	if p.Wait(ready, d); p.TakeSignal() { // Like a Go program, it ends even as PID 1.
 		p.Exit(guest.Exit{Code: guest.Terminated})
 	}
 }

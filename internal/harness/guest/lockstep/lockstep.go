@@ -88,11 +88,11 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 	if err := x.failure.Load(); err != nil {
 		return guest.Exit{Err: *err}
 	}
-	first := start{File: x.file, Name: host.Name(), Args: host.Args(), Env: host.Env(), Seed: make([]byte, 16), Reuse: x.reuse}
+	first := start{File: x.file, Name: host.Name(), PID: host.PID(), Args: host.Args(), Env: host.Env(), Seed: make([]byte, 16), Reuse: x.reuse}
 	host.Random(first.Seed)
 	d := dialogue{program: x, first: first}
 	defer d.end()
-	m := machine{host: host, conns: map[int]guest.Conn{}, bootstrap: []byte(x.bootstrap)}
+	m := machine{host: host, conns: map[int]guest.Socket{}, bootstrap: []byte(x.bootstrap)}
 	for line := encode(first); ; {
 		r, err := d.exchange(line)
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"slices"
 	"time"
@@ -28,6 +29,7 @@ const (
 type start struct {
 	File  string   `json:"file"`
 	Name  string   `json:"name"`
+	PID   int      `json:"pid"`
 	Args  []string `json:"args,omitempty"`
 	Env   []string `json:"env"`
 	Seed  []byte   `json:"seed"`
@@ -46,6 +48,7 @@ type request struct {
 	Timeout int64
 	Code    int
 	Crashed bool
+	Options map[guest.SocketOption]int
 
 	// The remaining fields describe the caller, as in [guest.Caller].
 
@@ -85,9 +88,11 @@ func (r *request) timeout() time.Duration {
 // that processes that start at different times can share a cached dialogue.
 type answer struct {
 	// Now is the time since the start of the process.
-	Now  int64  `json:"now"`
-	Wall int64  `json:"wall,omitempty"`
-	Data []byte `json:"data,omitempty"`
+	Now  int64 `json:"now"`
+	Wall int64 `json:"wall,omitempty"`
+	// Suspended is the time that the machine has spent in suspension, on demand.
+	Suspended int64  `json:"suspended,omitempty"`
+	Data      []byte `json:"data,omitempty"`
 	// Error is the name of an errno, or EOF.
 	Error string `json:"error,omitempty"`
 	// Ready holds the connections that can be read.
@@ -107,7 +112,7 @@ func encode[Message start | answer](message Message) string {
 // machine serves the requests of one process.
 type machine struct {
 	host   guest.Host
-	conns  map[int]guest.Conn
+	conns  map[int]guest.Socket
 	buffer [16 << 10]byte
 	// bootstrap is a temporary path, which printed stack traces must not show.
 	bootstrap []byte
@@ -147,6 +152,12 @@ func (m *machine) serve(r *request) (a answer, exit *guest.Exit) {
 		return a, &guest.Exit{Err: fmt.Errorf("its interpreter named an unknown step in the request %v", r)}
 	case r.Op == "wall":
 		a.Wall = m.host.Wall().Microseconds()
+	case r.Op == "suspended":
+		a.Suspended = m.host.Suspended().Microseconds()
+	case r.Op == "unhandled": // Code is the number of a signal whose default action is to terminate.
+		if !m.host.DiscardsSignals() {
+			return a, &guest.Exit{Code: 128 + r.Code, Signalled: true}
+		}
 	case r.Op == "wait":
 		a = m.wait(r)
 	case r.Op == "print":
@@ -160,6 +171,10 @@ func (m *machine) serve(r *request) (a answer, exit *guest.Exit) {
 		a.Data, a.Error = m.buffer[:n], errorName(err)
 		if err == nil && conn.Readable() {
 			a.Ready = []int{r.Conn}
+		}
+	case r.Op == "setsockopt" && conn != nil:
+		for _, option := range slices.Sorted(maps.Keys(r.Options)) {
+			conn.SetOption(option, r.Options[option])
 		}
 	case r.Op == "close" && conn != nil:
 		delete(m.conns, r.Conn)
@@ -207,6 +222,8 @@ func errorName(err error) string {
 		return "EAGAIN"
 	case errors.Is(err, guest.ErrRefused):
 		return "ECONNREFUSED"
+	case errors.Is(err, guest.ErrTimedOut):
+		return "ETIMEDOUT"
 	case errors.Is(err, guest.ErrBrokenPipe):
 		return "EPIPE"
 	}

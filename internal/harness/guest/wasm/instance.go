@@ -26,7 +26,7 @@ type snapshot struct {
 
 // snapshotKey is everything that a snapshot depends on.
 type snapshotKey struct {
-	command string // The arguments and the environment.
+	command string // The PID, the arguments and the environment.
 	// wall is the wall time that initialization saw, or 0 if it did not look.
 	wall time.Duration
 }
@@ -90,7 +90,7 @@ func (s *pool) save(key snapshotKey, snap *snapshot) {
 
 // execute runs a process to its end. A normal exit is a *sys.ExitError.
 func (x *Program) execute(ctx context.Context, p *process) (err error) {
-	command := fmt.Sprintf("%q %q", p.args(), p.env())
+	command := fmt.Sprintf("%d %q %q", p.host.PID(), p.args(), p.env())
 	i, snap := x.pool.take(command, p.host.PeekWall())
 	if i == nil {
 		if i, err = x.instantiate(ctx); err != nil {

@@ -21,8 +21,9 @@ type process struct {
 	// descriptors holds a guest.Conn or an *openFile for each file descriptor
 	// from firstDescriptor on, and nil for a closed one.
 	descriptors []any
-	// signals is nil until the program installs a signal handler.
-	signals *signalPipe
+	// signals gets the signals once the program has installed a handler.
+	signals        signalPipe
+	handlesSignals bool
 
 	// goroutines holds the last known position of each goroutine.
 	goroutines map[uint64]guest.Caller
@@ -71,6 +72,7 @@ const (
 	errNotSupported = 52
 	errBrokenPipe   = 64
 	errReadOnly     = 69
+	errTimedOut     = 73
 )
 
 // syscall is a function that the guest imports. Most return an error number.
@@ -111,7 +113,12 @@ var syscalls = map[string]syscall{
 
 	// The files in overlay import these.
 	"dial":        (*process).dial,
+	"setsockopt":  (*process).setOption,
 	"signals":     (*process).openSignals,
+	"unhandled":   func(p *process, _ api.Memory, a []uint64) uint32 { p.actOn(byte(a[0])); return 0 },
+	"handler":     (*process).expectSignals,
+	"raise":       (*process).raise,
+	"pid":         func(p *process, _ api.Memory, _ []uint64) uint32 { return uint32(p.host.PID()) },
 	"unsupported": (*process).unsupported,
 	"caller":      (*process).noteCaller,
 	"started":     (*process).noteStart,
@@ -224,6 +231,15 @@ func (p *process) dial(m api.Memory, a []uint64) uint32 {
 	return p.allocate(p.host.Dial(string(view(m, a[0], a[1]))))
 }
 
+func (p *process) setOption(m api.Memory, a []uint64) uint32 {
+	socket, ok := p.descriptor(a[0]).(guest.Socket)
+	if !ok {
+		return errBadFile
+	}
+	socket.SetOption(guest.SocketOption(view(m, a[1], a[2])), int(int32(a[3])))
+	return 0
+}
+
 func (p *process) close(_ api.Memory, a []uint64) uint32 {
 	switch object := p.descriptor(a[0]).(type) {
 	case nil:
@@ -308,6 +324,8 @@ func errno(err error) uint32 {
 		return errRefused
 	case errors.Is(err, guest.ErrReset):
 		return errReset
+	case errors.Is(err, guest.ErrTimedOut):
+		return errTimedOut
 	case errors.Is(err, guest.ErrBrokenPipe):
 		return errBrokenPipe
 	}

@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/net/http2"
 
-	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/raftconn"
 	"locksim/sim"
@@ -38,7 +37,7 @@ func (Protocol) Env(w *sim.World) []string {
 }
 
 // Connect implements [protocol.Protocol].
-func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) guest.Conn {
+func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) protocol.Conn {
 	w := client.Process().World()
 	nodes := raftconn.Nodes(w, service)
 	switch {

@@ -33,7 +33,7 @@ var (
 type Protocol struct{}
 
 // Connect implements [protocol.Protocol].
-func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) guest.Conn {
+func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) protocol.Conn {
 	if !strings.HasPrefix(to.Host, "kubernetes.default") && to.Port != "6443" && !apiRequest.Match(first) {
 		return nil
 	}

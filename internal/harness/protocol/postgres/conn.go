@@ -27,7 +27,7 @@ func (Protocol) Env(w *sim.World) []string {
 }
 
 // Connect implements [protocol.Protocol].
-func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) guest.Conn {
+func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) protocol.Conn {
 	s := serverOf(client.Process().World())
 	header := wire.Reader(first)
 	length, code := header.Int32(), header.Int32()
@@ -193,6 +193,8 @@ func (c *conn) closedByServer() bool {
 	return x != nil && x.killed
 }
 
+func (c *conn) Stream() *sim.Conn { return c.stream }
+
 func (c *conn) Readable() bool { return c.inbox.Ready() || c.stream.Readable() }
 
 func (c *conn) Read(buffer []byte) (int, error) {
@@ -205,9 +207,7 @@ func (c *conn) Read(buffer []byte) (int, error) {
 func (c *conn) receive() {
 	piece, err := c.client.Process().Read(c.stream)
 	if err != nil {
-		if c.inbox.Err = guest.ErrReset; errors.Is(err, sim.ErrRefused) {
-			c.inbox.Err = guest.ErrRefused
-		} else if c.closedByServer() {
+		if c.inbox.Err = protocol.ReadError(err); errors.Is(err, sim.ErrReset) && c.closedByServer() {
 			c.inbox.Err = io.EOF
 		}
 		c.abandon()

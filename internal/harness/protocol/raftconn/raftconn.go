@@ -3,7 +3,6 @@
 package raftconn
 
 import (
-	"errors"
 	"slices"
 	"time"
 
@@ -142,18 +141,18 @@ func (c *Conn) fail(err error) {
 // Now returns a new moment of the run.
 func (c *Conn) Now() evidence.Moment { return c.Client.Log().Stamp(c.Node.Server().World().Now()) }
 
+// Stream implements protocol.Conn.
+func (c *Conn) Stream() *sim.Conn { return c.stream }
+
 // Readable implements guest.Conn.
 func (c *Conn) Readable() bool { return c.Inbox.Ready() || c.stream.Readable() }
 
 // Read implements guest.Conn.
 func (c *Conn) Read(buffer []byte) (int, error) {
 	for !c.Inbox.Ready() && c.stream.Readable() {
-		switch piece, err := c.Client.Process().Read(c.stream); {
-		case errors.Is(err, sim.ErrRefused):
-			c.fail(guest.ErrRefused)
-		case err != nil:
-			c.fail(guest.ErrReset)
-		default:
+		if piece, err := c.Client.Process().Read(c.stream); err != nil {
+			c.fail(protocol.ReadError(err))
+		} else {
 			piece.(message).deliver()
 		}
 	}

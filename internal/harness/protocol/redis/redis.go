@@ -3,7 +3,6 @@
 package redis
 
 import (
-	"errors"
 	"io"
 	"slices"
 	"strings"
@@ -38,7 +37,7 @@ func (Protocol) Env(w *sim.World) []string {
 }
 
 // Connect implements [protocol.Protocol].
-func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) guest.Conn {
+func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) protocol.Conn {
 	w := client.Process().World()
 	endpoints := redis.Endpoints(w)
 	if len(endpoints) == 0 || first[0] != '*' && to.Port != "6379" {
@@ -139,6 +138,8 @@ func (c *conn) executed(r *evidence.Request, args []string, result redistap.Resu
 	c.client.Executed(r)
 }
 
+func (c *conn) Stream() *sim.Conn { return c.stream }
+
 func (c *conn) Readable() bool { return c.inbox.Ready() || c.stream.Readable() || c.missedFailover() }
 
 func (c *conn) Read(buffer []byte) (int, error) {
@@ -152,9 +153,7 @@ func (c *conn) Read(buffer []byte) (int, error) {
 func (c *conn) receive() {
 	piece, err := c.client.Process().Read(c.stream)
 	if err != nil {
-		if c.inbox.Err = guest.ErrReset; errors.Is(err, sim.ErrRefused) {
-			c.inbox.Err = guest.ErrRefused
-		}
+		c.inbox.Err = protocol.ReadError(err)
 		c.abandon()
 		return
 	}

@@ -27,7 +27,7 @@ type Protocol struct{}
 func (Protocol) Env(*sim.World) []string { return nil }
 
 // Connect implements [protocol.Protocol].
-func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) guest.Conn {
+func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) protocol.Conn {
 	w := client.Process().World()
 	c := &conn{client: client, server: store(w, to.Host), host: to.Host, reads: sim.PerRun[reads](w)}
 	switch {
@@ -41,6 +41,7 @@ func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byt
 	if c.server == nil || c.parse == nil {
 		return nil
 	}
+	c.stream = client.Process().Dial(c.server)
 	return c
 }
 
@@ -78,14 +79,14 @@ type call struct {
 	// nil for an injected error, and for a call that needs no server.
 	format func(answer any) string
 
+	// request is nil for a call that needs no server.
 	request *evidence.Request
-	// ticket is zero if nothing was sent.
-	ticket sim.Ticket
 }
 
 type conn struct {
 	client protocol.Client
 	server *sim.Server
+	stream *sim.Conn
 	host   string
 	reads  *reads
 	// parse takes the next complete call from partial, or returns nil.
@@ -117,11 +118,9 @@ func (c *conn) send(x *call) {
 	p, name, object := c.client.Process(), c.server.Name(), x.write.Object
 	r := &evidence.Request{Server: name, Service: name, Text: x.text, Shape: evidence.Family(x.text), Caller: c.caller}
 	x.request = r
-	if rejected := c.client.Sending(r); c.inbox.Err != nil {
-		return
-	} else if rejected {
+	if c.client.Sending(r) {
 		// The error takes a round trip, like any other reply.
-		x.ticket = p.Send(c.server, &sim.Observed{Body: models.ReadRequest{Object: object}, Served: func() { c.client.Executed(r) }})
+		c.transmit(&sim.Observed{Body: models.ReadRequest{Object: object}, Served: func() { c.client.Executed(r) }})
 		r.Reply, r.Failed = "error 503", true
 		return
 	}
@@ -131,8 +130,14 @@ func (c *conn) send(x *call) {
 	}
 	message.Served = func() { c.served(x) }
 	p.Begin(step)
-	x.ticket = p.Send(c.server, message)
+	c.transmit(message)
 	p.End(step)
+}
+
+func (c *conn) transmit(message *sim.Observed) {
+	if c.client.Process().Write(c.stream, message) != nil {
+		c.inbox.Err = guest.ErrReset
+	}
 }
 
 // attribute adds the grant and the version that a write is based on.
@@ -188,27 +193,33 @@ func (c *conn) refused() bool {
 	return false
 }
 
-func (c *conn) answered() bool {
-	return len(c.pending) > 0 && (c.pending[0].ticket == sim.Ticket{} || c.client.Process().Answered(c.pending[0].ticket))
-}
+// answered reports whether the next reply, or the end of the connection, has arrived.
+func (c *conn) answered() bool { return c.answersLocally() || c.stream.Readable() }
+
+func (c *conn) answersLocally() bool { return len(c.pending) > 0 && c.pending[0].request == nil }
+
+func (c *conn) Stream() *sim.Conn { return c.stream }
 
 func (c *conn) Readable() bool { return c.inbox.Ready() || c.answered() }
 
 func (c *conn) Read(buffer []byte) (int, error) {
 	if !c.inbox.Ready() && c.answered() {
-		c.receive(c.pending[0])
+		c.receive()
 	}
 	return c.inbox.Read(buffer)
 }
 
-func (c *conn) receive(x *call) {
+func (c *conn) receive() {
 	var answer any
-	if x.request != nil {
+	if !c.answersLocally() {
 		var err error
-		if answer, err = c.client.Process().Await(x.ticket, 0); err != nil {
-			c.inbox.Err = guest.ErrReset
+		if answer, err = c.client.Process().Read(c.stream); err != nil {
+			c.inbox.Err = protocol.ReadError(err)
 			return
 		}
+	}
+	x := c.pending[0]
+	if x.request != nil {
 		if c.client.Received(x.request); x.request.Failed {
 			answer = nil
 		}
@@ -222,16 +233,8 @@ func (c *conn) receive(x *call) {
 	c.pending, c.inbox.Data = c.pending[1:], []byte(x.format(answer))
 }
 
-// Reset implements [protocol.Resetter].
-func (c *conn) Reset(server string) bool {
-	if server != c.server.Name() || c.inbox.Err != nil {
-		return false
-	}
-	c.inbox.Err = guest.ErrReset
-	return true
-}
-
 func (c *conn) Close() {
+	c.client.Process().Hangup(c.stream)
 	for _, x := range c.pending {
 		if x.request != nil {
 			c.client.Abandoned(x.request)

@@ -4,8 +4,8 @@ const { readSync, writeSync } = require('node:fs');
 const { binding } = require('./internals.cjs');
 
 /**
- * @typedef {{file: string, name: string, args?: string[], env: string[], seed: string, reuse: boolean}} Start
- * @typedef {{wall?: number, data?: string, error?: string, ready?: number[], signal?: boolean}} Answer
+ * @typedef {{file: string, name: string, pid: number, args?: string[], env: string[], seed: string, reuse: boolean}} Start
+ * @typedef {{wall?: number, suspended?: number, data?: string, error?: string, ready?: number[], signal?: boolean}} Answer
  */
 
 const ANSWERS = 3;

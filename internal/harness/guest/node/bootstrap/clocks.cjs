@@ -112,7 +112,7 @@ function install() {
   installDate();
   const uptime = () => monotonicMicroseconds() / 1e6;
   replace(process, { hrtime, uptime });
-  replace(os, { uptime });
+  replace(os, { uptime: () => (monotonicMicroseconds() + (call({ op: 'suspended' }).suspended ?? 0)) / 1e6 });
   replace(performance, { now: () => monotonicMicroseconds() / 1000 });
   Object.defineProperty(performance, 'timeOrigin', { get: () => timeOrigin ??= wallMilliseconds() - loopTime() });
   wrap(Atomics, 'wait', (realWait, [array, index, value, milliseconds = Infinity]) => {

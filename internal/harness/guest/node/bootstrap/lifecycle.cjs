@@ -9,14 +9,15 @@ const { call, state } = require('./channel.cjs');
 const { unsupported } = require('./guards.cjs');
 const { binding, replace, wrap } = require('./internals.cjs');
 
-const TERMINATED = 128 + os.constants.signals.SIGTERM;
+const TERMINATING = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGKILL', 'SIGUSR2', 'SIGTERM'];
 const MAX_CRASH_LINES = 6;
 /** Emits an event to the program's listeners. */
 const emit = /** @type {(event: string, ...args: unknown[]) => boolean} */ (process.emit.bind(process));
 
 let hostname = '';
 let exiting = false;
-let signalled = false;
+/** @type {[string, number][]} The signals whose handlers have not run yet. */
+let signals = [];
 
 /** @param {string | Uint8Array} text */
 function print(text) {
@@ -81,32 +82,35 @@ function handleUncaught(args) {
   }
 }
 
-/** Ends a process that has no handler for SIGTERM, even in the middle of its work. */
-function receiveSignal() {
-  signalled = process.listenerCount('SIGTERM') > 0;
-  if (!signalled) call({ op: 'exit', code: TERMINATED });
+/**
+ * Queues a signal for its handlers. One without any is left to the kernel, even in the middle of the work.
+ * @param {number} number
+ */
+function receiveSignal(number = os.constants.signals.SIGTERM) {
+  const name = Object.entries(os.constants.signals).find(([, known]) => known === number)?.[0] ?? '';
+  if (process.listenerCount(name) > 0) signals.push([name, number]);
+  else if (TERMINATING.includes(name)) call({ op: 'unhandled', code: number });
+  else unsupported(`the signal ${name || number} without a handler`);
 }
 
-const hasSignal = () => signalled;
+const hasSignal = () => signals.length > 0;
 
 function deliverSignal() {
-  signalled = false;
-  emit('SIGTERM', 'SIGTERM', os.constants.signals.SIGTERM);
+  for (const [name, number] of signals.splice(0)) emit(name, name, number);
 }
 
 /** @param {() => void} onIdle Called whenever the real event loop has run dry. */
 function install(onIdle) {
   installOutput();
+  Reflect.deleteProperty(process, 'ppid'); // Node.js 20 ignores a new value for this native property.
   replace(os, { hostname: () => hostname });
   replace(binding('signal_wrap').Signal.prototype, { start: () => 0 });
   replace(process, {
-    pid: 1,
-    ppid: 0,
     /** @type {(pid: number, signal: number) => number} */
     _kill(pid, signal) {
       // Shutdown handlers often end by raising the signal again.
-      if (pid !== process.pid || signal !== os.constants.signals.SIGTERM) unsupported('process.kill');
-      receiveSignal();
+      if (pid !== process.pid) unsupported('process.kill');
+      if (signal !== 0) receiveSignal(signal);
       return 0;
     },
     exit(code = process.exitCode) {
@@ -127,7 +131,9 @@ function install(onIdle) {
 /** @param {import('./channel.cjs').Start} start */
 function reset(start) {
   hostname = start.name;
-  exiting = signalled = false;
+  replace(process, { pid: start.pid, ppid: start.pid === 1 ? 0 : 1 });
+  exiting = false;
+  signals = [];
   process.exitCode = undefined;
   process.argv = [process.execPath, start.file, ...start.args ?? []];
   process.execArgv = [];

@@ -165,7 +165,13 @@ const streamMethods = {
   },
   listen: () => 0,
   setNoDelay: () => 0,
-  setKeepAlive: () => 0,
+  // The interval and the count are those of libuv, which leaves all to the system if there is no delay.
+  setKeepAlive(handle, enable, delay, interval, count) {
+    const timing = delay > 0 ? { TCP_KEEPIDLE: delay, TCP_KEEPINTVL: interval || 1, TCP_KEEPCNT: count || 10 } : {};
+    const connection = connections.get(handle);
+    if (connection) call({ op: 'setsockopt', conn: connection.id, options: { SO_KEEPALIVE: Number(Boolean(enable)), ...timing } });
+    return 0;
+  },
   setTypeOfService: () => 0,
 };
 

@@ -26,6 +26,7 @@ class Start(NamedTuple):
 
     file: str
     name: str
+    pid: int
     args: list[str]
     env: list[str]
     seed: str

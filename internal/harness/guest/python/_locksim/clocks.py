@@ -25,8 +25,35 @@ def _monotonic_ns() -> int:
     return 1000 * (BOOT_MICROSECONDS + channel.now)
 
 
+def _boottime_ns() -> int:
+    return _monotonic_ns() + 1000 * int(channel.call("suspended").get("suspended", 0))
+
+
+def _process_ns() -> int:
+    scheduler.note_poll()
+    return 10**6 * scheduler.computed_milliseconds
+
+
+def _thread_ns() -> int:
+    scheduler.note_poll()
+    return 10**6 * scheduler.current.computed_milliseconds
+
+
+# The clocks by their numbers on Linux, because the time module names only some of them.
+_CLOCKS = {
+    **dict.fromkeys((0, 5, 8, 11), _wall_ns),  # REALTIME, its COARSE and ALARM forms, TAI
+    **dict.fromkeys((7, 9), _boottime_ns),  # BOOTTIME, BOOTTIME_ALARM
+    2: _process_ns,
+    3: _thread_ns,
+}
+
+
 def _clock_ns(clock: int) -> int:
-    return _wall_ns() if clock == time.CLOCK_REALTIME else _monotonic_ns()
+    return _CLOCKS.get(clock, _monotonic_ns)()
+
+
+def _in_seconds(read: Callable[[], int]) -> Callable[[], float]:
+    return lambda: read() / 10**9
 
 
 def _sleep(seconds: float) -> None:
@@ -66,17 +93,20 @@ def install() -> None:
     """Replace the clocks of the time and datetime modules."""
     strftime, asctime = time.strftime, time.asctime
     functions: dict[str, Callable[..., object]] = {
-        "time": lambda: _wall_ns() / 10**9,
-        "time_ns": _wall_ns,
         "clock_gettime": lambda clock: _clock_ns(clock) / 10**9,
         "clock_gettime_ns": _clock_ns,
         "sleep": _sleep,
         "strftime": lambda layout, moment=None: strftime(layout, moment or time.localtime()),
         "asctime": lambda moment=None: asctime(moment or time.localtime()),
     }
-    for name in "monotonic", "perf_counter", "process_time", "thread_time":
-        functions[name] = lambda: _monotonic_ns() / 10**9
-        functions[name + "_ns"] = _monotonic_ns
+    for name, read in (
+        ("time", _wall_ns),
+        ("monotonic", _monotonic_ns),
+        ("perf_counter", _monotonic_ns),
+        ("process_time", _process_ns),
+        ("thread_time", _thread_ns),
+    ):
+        functions[name], functions[name + "_ns"] = _in_seconds(read), read
     for name in "gmtime", "localtime", "ctime":
         functions[name] = _defaulting_to_now(getattr(time, name))
     replace(time, **{name: _Builtin(name, function) for name, function in functions.items()})

@@ -8,6 +8,7 @@ import re
 import select
 import selectors
 import socket
+import sys
 import weakref
 from base64 import b64decode, b64encode
 from collections.abc import Iterable
@@ -17,6 +18,12 @@ from typing import Any, NoReturn
 from . import callers, channel, guards, ignore, replace, scheduler
 
 _HTTP_REQUEST = re.compile(rb"[A-Z]+ \S+ HTTP/1")
+# The simulated socket options that this platform has, by level and number.
+_OPTIONS = {(socket.SOL_SOCKET, socket.SO_KEEPALIVE): "SO_KEEPALIVE"} | {
+    (socket.IPPROTO_TCP, getattr(socket, name)): name
+    for name in ("TCP_KEEPIDLE", "TCP_KEEPINTVL", "TCP_KEEPCNT", "TCP_USER_TIMEOUT")
+    if hasattr(socket, name)
+}
 _descriptors = itertools.count(1000)
 _hosts: dict[str, str] = {}  # The host name behind each address that was handed out.
 sockets: "weakref.WeakValueDictionary[int, Socket]" = weakref.WeakValueDictionary()
@@ -45,6 +52,7 @@ class Socket:
         self.wants_tls = False
         self._local: Any = ("127.0.0.1", 40000 + self.descriptor % 20000)
         self._peer: Any = None
+        self._options: dict[str, int] = {}
         self._inbox = b""
         self._at_end = False
         # The real makefile uses these two.
@@ -61,6 +69,7 @@ class Socket:
             address = f"[{host}]:{address[1]}" if ":" in host else f"{host}:{address[1]}"
         channel.call("dial", conn=self.descriptor, text=os.fsdecode(address))
         self.dialed = True
+        self._send_options()
 
     def connect_ex(self, address: Any) -> int:
         self.connect(address)
@@ -178,8 +187,19 @@ class Socket:
             raise _error("ENOTCONN")
         return self._peer
 
-    def getsockopt(self, *_: int) -> int:
-        return 0
+    def getsockopt(self, level: int, option: int, *_: int) -> int:
+        return self._options.get(_OPTIONS.get((level, option), ""), 0)
+
+    def setsockopt(self, level: int, option: int, value: int | bytes | None, *_: int) -> None:
+        name = _OPTIONS.get((level, option))
+        if name and value is not None:
+            number = value if isinstance(value, int) else int.from_bytes(value, sys.byteorder)
+            self._options[name] = int(number)
+            self._send_options()
+
+    def _send_options(self) -> None:
+        if self.dialed and self._options:
+            channel.call("setsockopt", conn=self.descriptor, options=self._options)
 
     def __enter__(self) -> "Socket":
         return self
@@ -193,7 +213,7 @@ class Socket:
         return lambda *_args, **_options: guards.unsupported(f"socket.{name}")
 
     __del__ = close
-    listen = setsockopt = set_inheritable = ignore
+    listen = set_inheritable = ignore
     makefile = vars(real_socket)["makefile"]
     _decref_socketios = vars(real_socket)["_decref_socketios"]
 

@@ -17,7 +17,6 @@ from typing import Any, NoReturn
 
 from . import callers, channel, guards, replace, signals, threads
 
-PID = 1
 MEMORY_LIMIT = 2 << 30  # It includes the untouched stacks of threads.
 MAX_CRASH_FRAMES = 3
 _ADDRESS = re.compile(rb"(?<= at 0x)[0-9a-f]{6,}")
@@ -54,7 +53,7 @@ def _install_output() -> None:
 
 
 def _kill(pid: int, number: int) -> None:
-    if pid != PID:
+    if pid != os.getpid():
         guards.unsupported("a signal to another process")
     if number:
         signals.raise_signal(number)
@@ -71,7 +70,8 @@ def prepare(start: channel.Start) -> None:
 
     system, _, *details = os.uname()
     uname = os.uname_result((system, start.name, *details))
-    replace(os, getpid=lambda: PID, getppid=lambda: 0, uname=lambda: uname, kill=_kill)
+    replace(os, getpid=lambda: start.pid, getppid=lambda: int(start.pid != 1))
+    replace(os, uname=lambda: uname, kill=_kill)
     replace(os, _exit=lambda status: channel.end("exit", code=status))
     replace(platform, _uname_cache=None)
     replace(uuid, getnode=lambda: zlib.crc32(start.name.encode()))

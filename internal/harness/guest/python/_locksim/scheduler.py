@@ -28,6 +28,7 @@ class Runner:
         self.interrupts: list[Callable[[], object]] = []
         self.polls = 0
         self.busy_milliseconds = 0
+        self.computed_milliseconds = 0  # Its CPU time, which only busy loops take.
 
     def can_run(self) -> bool:
         """Report whether its wait is over."""
@@ -37,6 +38,7 @@ class Runner:
 main = current = Runner(1)
 waiting: list[Runner] = []
 readable: set[int] = set()  # The connections that are known to have input.
+computed_milliseconds = 0  # The CPU time of all threads.
 on_signal: Callable[[], None] = ignore
 _polled_at: dict[int, int] = {}
 
@@ -57,12 +59,15 @@ def wait(ready: Callable[[], object], seconds: float | None, conns: Sequence[int
 
 def note_poll() -> None:
     """Let time pass, and other threads run, if this thread is in a busy loop."""
+    global computed_milliseconds
     current.polls += 1
     if current.polls > FREE_POLLS:
         # The steps grow, but a loop overshoots by at most 50 ms or 1%.
         elapsed = current.busy_milliseconds
         step = math.ceil(max(1, min(elapsed / 8, 50), elapsed / 100))
         current.busy_milliseconds += step
+        current.computed_milliseconds += step
+        computed_milliseconds += step
         _block(lambda: False, step / 1000, ())
 
 

@@ -27,10 +27,10 @@ def _set_wakeup_descriptor(descriptor: int, **_: object) -> int:
 
 
 def deliver(number: int) -> None:
-    """End the process, or have its main thread run the handler."""
+    """Have the main thread run the handler, or leave a signal without one to the kernel."""
     handler = _get_handler(number)
     if handler == signal.SIG_DFL:
-        channel.end("exit", code=128 + number)
+        channel.call("unhandled", code=number)
     if callable(handler):
         scheduler.main.interrupts.append(lambda: handler(number, sys._getframe()))
         if wakeup := network.sockets.get(_wakeup_descriptor):

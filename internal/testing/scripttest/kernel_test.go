@@ -1,0 +1,64 @@
+//go:build interpreters && linux
+
+package scripttest
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/testreport"
+)
+
+// Go's dialer probes after 15 s of silence, and then every 15 s.
+func TestKernelOfAGoProgram(t *testing.T) {
+	const signalAndKeepalive = "0s c1: terminated\n45.002s c1: timed out: true\n"
+	program := newest.load(t, testdata+"kernel")
+	require.Equal(t, "0s c1: 1 0\n"+signalAndKeepalive+"45.002s c1: survived\n", simulate(t, program, 1, "at 1s partition c1|r1").output)
+	program.Init = true
+	require.Equal(t, "0s c1: 7 1\n"+signalAndKeepalive, simulate(t, program, 1, "at 1s partition c1|r1").output)
+}
+
+func TestKernelUnderAnInitProcess(t *testing.T) {
+	for name, source := range map[string]string{
+		"raise.js": "console.log(process.pid, process.ppid); process.kill(process.pid); console.log('survived');",
+		"raise.py": "import os; print(os.getpid(), os.getppid()); os.kill(os.getpid(), 15); print('survived')",
+	} {
+		program := newest.load(t, writeScript(t, name, source))
+		require.Equal(t, "0s c1: 1 0\n0s c1: survived\n", simulate(t, program, 1).output)
+		program.Init = true
+		require.Equal(t, "0s c1: 7 1\n", simulate(t, program, 1).output)
+	}
+}
+
+// worker takes a lock correctly, and has no timeout for its commands. Its arguments are the TTL,
+// whether its data is in Redis or behind HTTP, and whether it releases the lock on SIGTERM.
+const worker = `
+const redis = new (require('ioredis'))(process.env.REDIS_URL);
+const [ttl, store, onSignal] = process.argv.slice(2), token = crypto.randomUUID();
+const release = () => redis.eval("if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end", 1, 'lock', token);
+if (onSignal) process.once('SIGTERM', signal => release().then(() => process.kill(process.pid, signal)));
+(async () => {
+  if (await redis.set('lock', token, 'EX', ttl, 'NX')) {
+    await new Promise(done => setTimeout(done, 1000));
+    await (store === 'redis' ? redis.set('report', token) : fetch('http://store/report', { method: 'PUT', body: token }));
+    await release();
+  }
+})().catch(() => {}).finally(() => redis.disconnect());
+`
+
+func TestKernelDeliversAStaleWriteAfterALongPartition(t *testing.T) {
+	script := writeScript(t, "worker.js", worker)
+	for _, args := range [][]string{{"35", "redis"}, {"60", "redis"}, {"600", "redis"}, {"60", "http"}} {
+		result := newest.test(t, pass, append([]string{script, "--"}, args...)...)
+		i := slices.IndexFunc(result.Faults, func(f testreport.Fault) bool { return f.ID == "partition" })
+		require.EqualValues(t, "overwritten", result.Faults[i].Data, args)
+	}
+}
+
+func TestKernelLetsPID1SurviveItsShutdown(t *testing.T) {
+	args := []string{writeScript(t, "worker.js", worker), "--", "10", "redis", "release"}
+	require.Contains(t, outputOf(t, newest.simrun(t, append([]string{"test", "--env", nodePath}, args...)...), fail), "sigterm c1 pid1")
+	newest.test(t, pass, append([]string{"--init"}, args...)...)
+}
