@@ -10,6 +10,7 @@ import (
 	"locksim/internal/harness"
 	"locksim/internal/harness/protocol/postgres"
 	"locksim/internal/simulator/database"
+	"locksim/internal/simulator/redistap"
 	"locksim/models"
 	"locksim/models/etcd"
 	"locksim/models/kubernetes"
@@ -29,6 +30,7 @@ type serverFlags struct {
 	single                    redis.SetNX
 	cluster, kubernetes, etcd bool
 	store                     resource.Store
+	redisVersion              string
 	schemaFile                string
 	invariants                []string
 	// postgres is nil until the schema has been read. That is done once, since the file may be a pipe.
@@ -39,6 +41,7 @@ func (s *serverFlags) flags(f *pflag.FlagSet) {
 	s.set = f
 	f.IntVar(&s.nodes, "redis", 1, "`N` independent Redis servers, for Redlock")
 	f.BoolVar(&s.cluster, "cluster", false, "Redis is a Cluster with one shard; the default if the client needs one")
+	f.StringVar(&s.redisVersion, "redis-version", "", "refuse the commands that Redis `VERSION` lacks, such as DELEX before 8.4")
 	for _, o := range option.Flags(&s.single) {
 		if slices.Contains(redisOptions, o.Name) {
 			offer(f, &s.single, o)
@@ -60,14 +63,16 @@ func (s *serverFlags) deployment() (harness.Deployment, error) {
 	if err == nil && s.postgres == nil {
 		s.postgres, err = s.readDatabase()
 	}
-	return harness.Deployment{System: system, Cluster: s.cluster, StoreCheck: s.store.Check, Postgres: s.postgres}, err
+	return harness.Deployment{
+		System: system, Cluster: s.cluster, RedisVersion: s.redisVersion, StoreCheck: s.store.Check, Postgres: s.postgres,
+	}, err
 }
 
 func (s *serverFlags) system() (models.System, error) {
 	if !s.kubernetes && !s.etcd {
 		return s.redis()
 	}
-	for _, name := range append([]string{"redis", "cluster"}, redisOptions...) {
+	for _, name := range append([]string{"redis", "cluster", "redis-version"}, redisOptions...) {
 		if s.set.Changed(name) {
 			return nil, usage("--%s describes Redis: want it without --kubernetes and --etcd", name)
 		}
@@ -82,7 +87,9 @@ func (s *serverFlags) system() (models.System, error) {
 }
 
 func (s *serverFlags) redis() (models.System, error) {
-	switch {
+	switch _, err := redistap.ParseVersion(s.redisVersion); {
+	case err != nil && s.set.Changed("redis-version"):
+		return nil, usage("--redis-version %s: %v", s.redisVersion, err)
 	case s.nodes < 1:
 		return nil, usage("--redis %d: want 1 or more", s.nodes)
 	case s.nodes == 1:

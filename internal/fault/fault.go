@@ -27,10 +27,10 @@ type Action struct {
 	Wall bool
 }
 
-// Mode is the way in which a machine is paused, a server crashes or a signal arrives.
+// Mode is the way in which a machine is paused, a server crashes or fails a request, or a signal arrives.
 type Mode string
 
-// The modes of a pause, then those of a restart, and that of SIGTERM.
+// The modes of a pause, then those of a restart, of SIGTERM and of an error reply.
 const (
 	GC           Mode = "gc"
 	EventLoop    Mode = "loop"
@@ -41,7 +41,8 @@ const (
 	ProcessCrash Mode = "kill"
 	PowerLoss    Mode = "power-loss"
 
-	AsPID1 Mode = "pid1"
+	AsPID1  Mode = "pid1"
+	Loading Mode = "loading"
 )
 
 // The limits of a clock fault.

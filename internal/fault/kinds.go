@@ -124,13 +124,13 @@ var declarations = [...]declaration{
 	},
 	KindSigterm: {
 		name:     "sigterm",
-		operands: []operand{target("PROCESS", "a process such as c1"), signalMode},
+		operands: []operand{target("PROCESS", "a process such as c1"), optionalMode(AsPID1)},
 		effect:   "send SIGTERM to a user program, as in a rolling deploy (pid1: no init process ends it)",
 	},
 	KindErrorReply: {
 		name:     "error-reply",
-		operands: []operand{pair("SERVER>PROCESS"), optionalDuration("FOR")},
-		effect:   "fail a user program's next request, or all its requests during FOR",
+		operands: []operand{pair("SERVER>PROCESS"), errorSpan},
+		effect:   "fail a user program's next request, or all during FOR (Redis: BUSY, or LOADING)",
 	},
 }
 
@@ -250,4 +250,10 @@ func SigtermAsPID1(process string) Action {
 // ErrorReply fails a user program's requests for a duration, or only the next one if that is zero.
 func ErrorReply(server, process string, duration time.Duration) Action {
 	return Action{Kind: KindErrorReply, Target: server, Peer: process, Duration: duration}
+}
+
+// LoadingReply is [ErrorReply] with the error of a server that is starting, which client libraries
+// retry. The duration must be positive.
+func LoadingReply(server, process string, duration time.Duration) Action {
+	return Action{Kind: KindErrorReply, Target: server, Peer: process, Duration: duration, Mode: Loading}
 }

@@ -81,18 +81,21 @@ var (
 	crashMode = mode(ProcessCrash, PowerLoss)
 )
 
-var signalMode = operand{
-	usage:    "[" + string(AsPID1) + "]",
-	optional: true,
-	parse: func(p *parser) {
-		if p.atEnd() {
-			return
-		}
-		if p.action.Mode = Mode(p.next()); p.action.Mode != AsPID1 {
-			p.fail(string(AsPID1) + ", or the end of the line")
-		}
-	},
-	format: func(a Action) string { return string(a.Mode) },
+// optionalMode is a last word that may be omitted.
+func optionalMode(m Mode) operand {
+	return operand{
+		usage:    "[" + string(m) + "]",
+		optional: true,
+		parse: func(p *parser) {
+			if p.atEnd() {
+				return
+			}
+			if p.action.Mode = Mode(p.next()); p.action.Mode != m {
+				p.fail(string(m) + ", or the end of the line")
+			}
+		},
+		format: func(a Action) string { return string(a.Mode) },
+	}
 }
 
 func mode(modes ...Mode) operand {
@@ -158,6 +161,19 @@ var downtime = operand{
 		}
 		return formatOptional(a)
 	},
+}
+
+// errorSpan is an optional duration, behind which the kind of error may follow unless it is zero.
+var errorSpan = operand{
+	usage:    "[FOR [loading]]",
+	timing:   true,
+	optional: true,
+	parse: func(p *parser) {
+		if p.optionalDuration(); p.action.Duration > 0 {
+			optionalMode(Loading).parse(p)
+		}
+	},
+	format: func(a Action) string { return strings.TrimSpace(formatOptional(a) + " " + string(a.Mode)) },
 }
 
 // step is a clock jump.

@@ -17,6 +17,7 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	redisprotocol "locksim/internal/harness/protocol/redis"
 	"locksim/internal/simulator/database"
 	"locksim/models"
 	"locksim/models/etcd"
@@ -31,6 +32,8 @@ type Deployment struct {
 	System models.System
 	// Cluster makes Redis a Cluster with one shard.
 	Cluster bool
+	// RedisVersion makes Redis refuse the commands of later releases, unless it is empty.
+	RedisVersion string
 	// StoreCheck is what the HTTP store checks on each write.
 	StoreCheck resource.Check
 	// Postgres is a real database beside the system, or nil.
@@ -43,6 +46,9 @@ func (d Deployment) Target(program process.Program) explore.Target {
 	store.Check, store.Reads = d.StoreCheck, d.StoreCheck == resource.AtLeast
 	if d.Cluster {
 		program.Protocol = append(slices.Clip(program.Protocol), "cluster")
+	}
+	if d.RedisVersion != "" {
+		program.Protocol = append(slices.Clip(program.Protocol), redisprotocol.VersionSetting+"="+d.RedisVersion)
 	}
 	target := explore.Target{
 		Program:      program,

@@ -3,14 +3,10 @@ package redis
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"locksim/internal/base/resp"
 )
-
-// version is the release of Redis that the model is compared with.
-const version = "7.0.15"
 
 const notInteger Reply = "-ERR value is not an integer or out of range\r\n"
 
@@ -42,7 +38,7 @@ func (s *session) hello(_ string, args []string) Reply {
 		role = "replica"
 	}
 	text := resp.Bulk
-	return Reply(resp.Map(s.resp3, text("server"), text("redis"), text("version"), text(version),
+	return Reply(resp.Map(s.resp3, text("server"), text("redis"), text("version"), text(s.release().Full()),
 		text("proto"), resp.Int(protocol), text("id"), resp.Int(s.id()), text("mode"), text(s.mode()),
 		text("role"), text(role), text("modules"), resp.Array()))
 }
@@ -58,11 +54,7 @@ func (s *session) connectionCommand(name string, args []string) Reply {
 	case "QUIT":
 		s.quit = true
 	case "SELECT":
-		if db, err := strconv.Atoi(args[0]); err != nil {
-			return notInteger
-		} else if db < 0 || db > 15 {
-			return "-ERR DB index is out of range\r\n"
-		}
+		return s.selectDatabase(args[0])
 	case "INFO":
 		return s.info()
 	case "ROLE":
@@ -72,6 +64,20 @@ func (s *session) connectionCommand(name string, args []string) Reply {
 		return Reply(resp.Array(resp.Bulk("slave"), resp.Bulk(s.node.primaryName()), resp.Int(port), resp.Bulk("connected"), resp.Int(0)))
 	}
 	return okay
+}
+
+func (s *session) selectDatabase(index string) Reply {
+	switch n, ok := parseInteger(index); {
+	case !ok:
+		return notInteger
+	case s.cluster && n != 0:
+		return "-ERR SELECT is not allowed in cluster mode\r\n"
+	case n < 0 || n > 15:
+		return "-ERR DB index is out of range\r\n"
+	default:
+		s.database = int(n)
+		return okay
+	}
 }
 
 // info returns the fields of INFO that client libraries read.
@@ -85,7 +91,7 @@ func (s *session) info() Reply {
 	}
 	const format = "# Server\r\nredis_version:%s\r\nredis_mode:%s\r\n\r\n# Memory\r\nmaxmemory_policy:%s\r\n\r\n" +
 		"# Persistence\r\nloading:0\r\n\r\n# Replication\r\nrole:%s\r\nconnected_slaves:%d\r\n\r\n# Cluster\r\ncluster_enabled:%d\r\n"
-	return Reply(resp.Bulk(fmt.Sprintf(format, version, s.mode(), s.node.config.Eviction, role, len(s.node.Replicas(nil)), cluster)))
+	return Reply(resp.Bulk(fmt.Sprintf(format, s.release().Full(), s.mode(), s.node.config.Eviction, role, len(s.node.Replicas(nil)), cluster)))
 }
 
 func (s *session) client(name string, args []string) Reply {

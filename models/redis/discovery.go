@@ -3,6 +3,7 @@ package redis
 import (
 	"crypto/sha1"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -14,6 +15,8 @@ const (
 	port = 6379
 	// slots is the number of hash slots of a Redis Cluster.
 	slots = 16384
+
+	crossSlot Reply = "-CROSSSLOT Keys in request don't hash to the same slot\r\n"
 )
 
 func (n *Node) primaryName() string { return n.first.primary.server.Name() }
@@ -90,20 +93,31 @@ func (s *session) shards(hosts []string) Reply {
 	return Reply(resp.Array(resp.Map(s.resp3, text("slots"), resp.Array(resp.Int(0), resp.Int(slots-1)), text("nodes"), resp.Array(nodes...))))
 }
 
-// checkSlots returns the error of a cluster node for a command that spans hash
-// slots or writes to a replica, and otherwise "".
-func (s *session) checkSlots(name string, c Command) Reply {
+// checkSlots returns the error of a cluster node for a command or a transaction that spans hash
+// slots or has come to the wrong node, and otherwise "".
+func (s *session) checkSlots(batch ...Command) Reply {
 	if !s.cluster {
 		return ""
 	}
-	keys := c.Keys()
-	for _, key := range keys {
-		if hashSlot(key) != hashSlot(keys[0]) {
-			return "-CROSSSLOT Keys in request don't hash to the same slot\r\n"
+	var keys []string
+	writes := false
+	for _, c := range batch {
+		name := strings.ToUpper(c[0])
+		keys, writes = append(keys, c.Keys()...), writes || commands()[name].writes || isScripting(name)
+		if name == "WATCH" {
+			keys = append(keys, c[1:]...)
 		}
 	}
-	if len(keys) > 0 && !s.node.serves() && (commands()[name].writes || isScripting(name)) {
-		return Reply(fmt.Sprintf("-MOVED %d %s:%d\r\n", hashSlot(keys[0]), s.node.primaryName(), port))
+	switch n := s.node; {
+	case len(keys) == 0:
+		return ""
+	case slices.ContainsFunc(keys, func(key string) bool { return hashSlot(key) != hashSlot(keys[0]) }):
+		return crossSlot
+	case n.serves() && n != n.first.primary:
+		// It is replaced only after the node timeout, by which a primary in the minority has stopped serving.
+		return "-CLUSTERDOWN The cluster is down\r\n"
+	case !n.serves() && writes:
+		return Reply(fmt.Sprintf("-MOVED %d %s:%d\r\n", hashSlot(keys[0]), n.primaryName(), port))
 	}
 	return ""
 }

@@ -3,6 +3,7 @@ package redis
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,10 +12,13 @@ import (
 
 	"github.com/alicebob/miniredis/v2"
 	"github.com/alicebob/miniredis/v2/server"
+
+	"locksim/internal/simulator/redislua"
 )
 
 // engine executes commands on a miniredis of its own, by function calls. It has
-// no notion of time: what is in it stays until it is deleted.
+// no notion of time: what is in it stays until it is deleted. The TTL that
+// miniredis keeps with a key, and moves or drops as Redis would, holds its item.when.
 type engine struct {
 	keyBuffer
 	mini    *miniredis.Miniredis
@@ -22,21 +26,24 @@ type engine struct {
 	server  *server.Server
 	peer    *server.Peer
 	out     bytes.Buffer
-	scripts map[string]luaScript // by their SHA-1 digests
+	scripts map[string]*redislua.Script // by their SHA-1 digests
+	// compiled holds scripts by their text. Unlike scripts, it survives restarts and runs.
+	compiled map[string]*redislua.Script
 }
 
 func newEngine() *engine {
 	m := miniredis.NewMiniRedis()
 	c, _ := m.Dial() // it registers its commands at the first connection, which cannot fail
 	_ = c.Close()
-	e := &engine{mini: m, db: m.DB(0), server: m.Server(), scripts: map[string]luaScript{}}
-	e.setDate("", 0) // without a date miniredis reads a real clock
+	e := &engine{mini: m, db: m.DB(0), server: m.Server()}
+	e.scripts, e.compiled = map[string]*redislua.Script{}, map[string]*redislua.Script{}
+	e.setDate(0)     // without a date miniredis reads a real clock
 	e.server.Close() // waits for the goroutines of that connection
 	e.peer = server.NewPeer(bufio.NewWriterSize(&e.out, 128))
 	return e
 }
 
-// run executes one command, or a script.
+// run executes one command.
 func (e *engine) run(args ...string) Reply {
 	e.database() // The dispatcher must see the buffered keys.
 	e.server.Dispatch(e.peer, args)
@@ -45,52 +52,26 @@ func (e *engine) run(args ...string) Reply {
 	return boxed(e.out.Bytes()).(Reply)
 }
 
-// lua runs a script. Each command that it calls goes to call.
-func (e *engine) lua(script Command, call caller) Reply {
-	e.server.SetPreHook(func(peer *server.Peer, name string, args ...string) bool {
-		if peer == e.peer { // it comes from call
-			return false
-		}
-		e.mini.Unlock() // the script has locked it, and there is nobody else
-		defer e.mini.Lock()
-		peer.WriteRaw(string(call(append([]string{name}, args...)...)))
-		return true
-	})
-	defer e.server.SetPreHook(nil)
-	return e.run(script...)
-}
+// setDate says which date it is, in milliseconds.
+func (e *engine) setDate(date int64) { e.mini.SetTime(time.UnixMilli(date)) }
 
-// setDate says which date it is, in milliseconds, for the command called name.
-func (e *engine) setDate(name string, date int64) {
-	now := time.UnixMilli(date)
-	if name == "SET" {
-		now = now.Add(-1) // miniredis takes a PXAT of this very millisecond for none
+// setExpiry sets the expiry of a key that exists.
+func (e *engine) setExpiry(key string, when int64) {
+	if when == never {
+		e.run("PERSIST", key)
+		return
 	}
-	e.mini.SetTime(now)
+	e.database().SetTTL(key, time.Duration(when))
 }
 
-// setTTL says how many milliseconds a key has left. At its very expiry Redis still has the
-// key, whereas miniredis takes 0 for none.
-func (e *engine) setTTL(key string, left int64) {
-	e.database().SetTTL(key, time.Duration(max(left, 0))*time.Millisecond+1)
-}
-
-// look is the value and the expiry of a key at now, if it is there. Of a key that is no
-// string, such as a hash, the value is not known.
-func (e *engine) look(key string, now int64) item {
+// look is the value and the expiry of a key, if it is there. Of a key that is no string, such
+// as a hash, the value is not known.
+func (e *engine) look(key string) item {
 	value, err := e.database().Get(key)
-	left := e.database().TTL(key)
 	if err == miniredis.ErrKeyNotFound {
-		if left != 0 { // miniredis keeps the PXAT of a key that was never there
-			e.run("SET", key, "")
-			e.run("DEL", key)
-		}
 		return item{}
 	}
-	if left == 0 {
-		return item{value: legible(value), when: never}
-	}
-	return item{value: legible(value), when: now + left.Milliseconds()}
+	return item{value: legible(value), when: cmp.Or(int64(e.db.TTL(key)), never)}
 }
 
 // command is what has to be known of a command of Redis before it is executed.
@@ -100,21 +81,16 @@ type command struct {
 	// first and last say where the keys stand among its arguments: last counts from the
 	// end where it is negative, and a command whose first is 0 may touch any key.
 	first, last int
+	// arity is the number of its words, or minus their minimum.
+	arity int
 }
 
 // commands are the commands that a node executes, by their names: those that miniredis
 // has, as Redis itself describes them (COMMAND).
 var commands = sync.OnceValue(func() map[string]command {
 	all := map[string]command{}
-	for _, name := range []string{"DELEX", "GETDEL", "GETEX"} { // the description is that of Redis 5
-		all[name] = command{writes: true, first: 1, last: 1}
-	}
-	for _, name := range []string{"EXPIRETIME", "PEXPIRETIME", "LPOS", "SMISMEMBER", "ZMSCORE"} {
-		all[name] = command{first: 1, last: 1}
-	}
-	all["LMOVE"] = command{writes: true, grows: true, first: 1, last: 2}
 	// There is one database, nothing is left to chance, and nobody counts connections.
-	without := []string{"SELECT", "MOVE", "SWAPDB", "SPOP", "SRANDMEMBER", "RANDOMKEY", "INFO", "PUBSUB"}
+	without := []string{"SELECT", "MOVE", "SWAPDB", "SPOP", "SRANDMEMBER", "RANDOMKEY", "INFO", "PUBSUB", "DUMP", "RESTORE"}
 	e := newEngine()
 	list, _ := server.ParseReply(bufio.NewReader(strings.NewReader(string(e.run("COMMAND")))))
 	for _, entry := range list.([]any) {
@@ -124,7 +100,17 @@ var commands = sync.OnceValue(func() map[string]command {
 		if !e.server.IsRegisteredCommand(name) || strings.Contains(flags, "noscript") || slices.Contains(without, name) {
 			continue
 		}
-		all[name] = command{strings.Contains(flags, "write"), strings.Contains(flags, "denyoom"), c[3].(int), c[4].(int)}
+		all[name] = command{strings.Contains(flags, "write"), strings.Contains(flags, "denyoom"), c[3].(int), c[4].(int), c[1].(int)}
 	}
+	// That description is of Redis 5. These commands are newer, or have gained arguments.
+	for name, arity := range map[string]int{
+		"DELEX": -2, "GETDEL": 2, "GETEX": -2, "LPOP": -2, "RPOP": -2, "EXPIRE": -3, "PEXPIRE": -3, "EXPIREAT": -3, "PEXPIREAT": -3,
+	} {
+		all[name] = command{writes: true, first: 1, last: 1, arity: arity}
+	}
+	for name, arity := range map[string]int{"EXPIRETIME": 2, "PEXPIRETIME": 2, "LPOS": -3, "SMISMEMBER": -3, "ZMSCORE": -3} {
+		all[name] = command{first: 1, last: 1, arity: arity}
+	}
+	all["LMOVE"] = command{writes: true, grows: true, first: 1, last: 2, arity: 5}
 	return all
 })

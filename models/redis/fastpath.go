@@ -1,9 +1,9 @@
 package redis
 
 import (
+	"math"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/alicebob/miniredis/v2"
 )
@@ -18,7 +18,7 @@ type keyBuffer struct {
 
 type bufferedKey struct {
 	name, value string
-	ttl         time.Duration
+	when        int64 // as in item, but 0 too means never
 }
 
 // maxBuffered keeps the linear search of the buffer cheap.
@@ -67,13 +67,15 @@ func (e *engine) create(key bufferedKey) {
 	if err := e.database().Set(key.name, key.value); err != nil {
 		panic(err) // Set fails only for an existing key of another type.
 	}
-	e.db.SetTTL(key.name, key.ttl)
+	if key.when != never && key.when != 0 {
+		e.setExpiry(key.name, key.when)
+	}
 }
 
 // runPlain executes a command for which [execution.plain] holds. The common cases go straight
 // to the database, because parsing a command and formatting its reply is most of the cost of a
 // run. Everything else, including every error, is left to the dispatcher.
-func (e *engine) runPlain(name string, args []string) Reply {
+func (e *engine) runPlain(name string, args []string, now int64) Reply {
 	switch {
 	case name == "GET" && len(args) == 2:
 		switch value, err := e.get(args[1]); err {
@@ -88,17 +90,21 @@ func (e *engine) runPlain(name string, args []string) Reply {
 		}
 		return zero
 	case name == "SET": // SET key value NX PX ttl
-		ttl, err := strconv.ParseInt(args[5], 10, 32)
-		if err != nil || ttl <= 0 {
-			break
-		}
 		if _, err := e.get(args[1]); err != miniredis.ErrKeyNotFound {
 			return null
 		}
-		e.create(bufferedKey{args[1], args[2], time.Duration(ttl) * time.Millisecond})
+		e.create(bufferedKey{args[1], args[2], now + plainTTL(args)})
 		return okay
 	}
 	return e.run(args...)
+}
+
+// plainTTL returns the TTL of SET key value NX PX ttl, or 0 if it is invalid or unusually long.
+func plainTTL(args []string) int64 {
+	if ttl, ok := parseInteger(args[5]); ok && 0 < ttl && ttl <= math.MaxInt32 {
+		return ttl
+	}
+	return 0
 }
 
 // releasePlain executes the compareAndDelete script without issuing its GET. It reports false

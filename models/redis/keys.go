@@ -1,11 +1,11 @@
 package redis
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -59,6 +59,10 @@ const (
 
 func (n *Node) unknown(args []string) Reply {
 	n.unsupported("the Redis command " + strings.ToUpper(args[0]))
+	return unknownCommand(args)
+}
+
+func unknownCommand(args []string) Reply {
 	quoted := ""
 	for _, a := range args[1:] {
 		quoted += fmt.Sprintf("'%.*s' ", max(0, 128-len(quoted)), a)
@@ -72,15 +76,21 @@ func (n *Node) do(from, name string, args []string) Reply {
 	switch {
 	case !ok:
 		return n.unknown(args)
-	case name == "PUBLISH" && len(args) == 3:
+	case !fits(c.arity, args):
+		return wrongArity(name)
+	case name == "PUBLISH":
 		return n.publish(args[1], args[2])
-	case c.grows && n.fills > 0:
-		return oom
-	case c.writes && !n.serves():
-		return readOnly
-	case c.writes && n.group.minReplicas > 0 && n.group.good() < n.group.minReplicas:
-		return noReplicas
-	case name == "SET" && setCondition(args) > 0:
+	}
+	if n.serving != nil && n.script.running { // Outside a script the session has checked.
+		if refusal := n.serving.checkVersion(name, args); refusal != "" {
+			return refusal
+		}
+	}
+	if refusal := n.refusal(c); refusal != "" {
+		return refusal
+	}
+	n.script.ignoresMemory = n.script.ignoresMemory || n.script.running && c.writes
+	if name == "SET" && setCondition(args) > 0 {
 		return n.setIf(from, args, setCondition(args))
 	}
 	x := execution{command: c, name: name, args: args, by: from, sent: n.server.World().Because(), date: n.date(clock.Wall)}
@@ -106,7 +116,20 @@ func (n *Node) do(from, name string, args []string) Reply {
 	if changed {
 		n.log(&x)
 	}
-	return reply
+	return n.serving.formatScores(&x, reply)
+}
+
+// refusal returns the error for a kind of command that the node cannot take now, or "".
+func (n *Node) refusal(c command) Reply {
+	switch {
+	case c.grows && n.fills > 0 && !n.script.ignoresMemory:
+		return oom
+	case c.writes && !n.serves():
+		return readOnly
+	case c.writes && n.group.minReplicas > 0 && n.group.good() < n.group.minReplicas:
+		return noReplicas
+	}
+	return ""
 }
 
 // execute executes a command as at its date, which may be long ago, and tells whether it
@@ -114,18 +137,9 @@ func (n *Node) do(from, name string, args []string) Reply {
 func (n *Node) execute(x *execution) (reply Reply, changed bool) {
 	keys, now, plain := n.touched(x), x.date+n.lead(), x.plain()
 	if plain {
-		reply = n.engine.runPlain(x.name, x.args)
-	} else {
-		n.engine.setDate(x.name, x.date)
-		rounded := int64(0)
-		if x.name == "TTL" { // to whole seconds, which miniredis cuts off
-			rounded = 500
-		}
-		for _, key := range keys {
-			if i, ok := n.keys[key]; ok && i.when != never {
-				n.engine.setTTL(key, i.when-now+rounded)
-			}
-		}
+		reply = n.engine.runPlain(x.name, x.args, now)
+	} else if reply = cmp.Or(n.checkIntegers(x), n.runTimed(x, now)); reply == "" {
+		n.engine.setDate(x.date)
 		reply = n.engine.run(x.args...)
 	}
 	if !x.writes || reply[0] == '-' || plain && !reply.Yes() {
@@ -163,10 +177,9 @@ func (n *Node) execute(x *execution) (reply Reply, changed bool) {
 func (n *Node) left(x *execution, plain bool, key string, now int64) item {
 	switch {
 	case !plain:
-		return n.engine.look(key, now)
+		return n.engine.look(key)
 	case x.name == "SET":
-		ttl, _ := strconv.ParseInt(x.args[5], 10, 64)
-		return item{value: legible(x.args[2]), when: now + ttl}
+		return item{value: legible(x.args[2]), when: now + plainTTL(x.args)}
 	}
 	return item{}
 }
@@ -187,7 +200,7 @@ func (x *execution) plain() bool {
 	case "GET", "DEL", "DELEX":
 		return true
 	}
-	return x.name == "SET" && len(x.args) == 6 && x.args[3] == "NX" && x.args[4] == "PX"
+	return x.name == "SET" && len(x.args) == 6 && x.args[3] == "NX" && x.args[4] == "PX" && plainTTL(x.args) > 0
 }
 
 // replaces tells whether it puts its value in the place of one that is there, which may be the same.

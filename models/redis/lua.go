@@ -1,61 +1,22 @@
 package redis
 
 import (
-	"crypto/sha1"
-	_ "embed"
-	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"locksim/internal/base/resp"
+	"locksim/internal/simulator/redislua"
 )
 
-// The Lua libraries of Redis that miniredis lacks. A script that mentions one
-// gets its source prepended.
-var (
-	//go:embed lua/bit.lua
-	bitLibrary string
-	//go:embed lua/cmsgpack.lua
-	cmsgpackLibrary string
-	//go:embed lua/random.lua
-	randomLibrary string
+// maxCompiled bounds the compiled scripts that an engine keeps from one run to the next.
+const maxCompiled = 256
 
-	luaComment = regexp.MustCompile(`--.*`)
-	// missingLua matches what the simulated Redis does not offer to a script.
-	missingLua = regexp.MustCompile(`\b(struct\.(?:un)?pack|redis\.setresp|dofile|loadfile)\s*\(`)
-)
-
-// luaScript is a user's script, ready for miniredis.
-type luaScript struct {
-	source string
-	// missing names a function that it calls and that is not simulated.
-	missing string
-}
-
-var luaLibraries = sync.OnceValue(func() [][2]string {
-	// On one line, a library does not shift the line numbers in error messages.
-	oneLine := func(source string) string {
-		return strings.Join(strings.Fields(luaComment.ReplaceAllString(source, "")), " ") + " "
-	}
-	return [][2]string{{"bit.", oneLine(bitLibrary)}, {"cmsgpack", oneLine(cmsgpackLibrary)}, {"math.random", oneLine(randomLibrary)}}
-})
-
-func prepareScript(text string) luaScript {
-	script := luaScript{source: text}
-	if strings.HasPrefix(text, "#!") { // The line with the script's flags.
-		script.source = "--" + text
-	}
-	for _, library := range luaLibraries() {
-		if strings.Contains(text, library[0]) {
-			script.source = library[1] + script.source
-		}
-	}
-	if call := missingLua.FindStringSubmatch(text); call != nil {
-		script.missing = call[1]
-	}
-	return script
+// scriptRun is the state of the script that a node is executing.
+type scriptRun struct {
+	running, readOnly bool
+	// ignoresMemory means that full memory no longer refuses its commands. A script that has
+	// begun to write must run to its end.
+	ignoresMemory bool
 }
 
 func isScripting(name string) bool {
@@ -66,71 +27,109 @@ func isScripting(name string) bool {
 	return false
 }
 
-// cacheScript stores a script for EVALSHA, and returns its digest.
-func (e *engine) cacheScript(text string) string {
-	digest := fmt.Sprintf("%x", sha1.Sum([]byte(text)))
-	if _, cached := e.scripts[digest]; !cached {
-		e.scripts[digest] = prepareScript(text)
-	}
-	return digest
-}
-
-// scriptCommand serves SCRIPT. miniredis checks the arguments and the syntax.
-func (e *engine) scriptCommand(c Command) Reply {
-	loads := len(c) == 3 && strings.EqualFold(c[1], "LOAD")
-	checked := c
-	if loads {
-		checked = Command{c[0], c[1], prepareScript(c[2]).source}
-	}
-	switch reply := e.run(checked...); {
-	case reply[0] == '-':
-		return reply
-	case loads:
-		return Reply(resp.Bulk(e.cacheScript(c[2])))
-	case strings.EqualFold(c[1], "FLUSH"):
-		clear(e.scripts)
-		return reply
-	}
-	exist := slices.Repeat([]string{string(zero)}, len(c)-2)
-	for i, digest := range c[2:] {
-		if _, cached := e.scripts[strings.ToLower(digest)]; cached {
-			exist[i] = string(one)
+// cacheScript stores a script for EVALSHA. It returns an error reply for one that does not compile.
+func (e *engine) cacheScript(text string) (*redislua.Script, Reply) {
+	script := e.compiled[text]
+	if script == nil {
+		var err error
+		if script, err = redislua.Compile(text); err != nil {
+			return nil, Reply("-ERR Error compiling script (new function): " + strings.Join(strings.Fields(err.Error()), " ") + "\r\n")
 		}
+		if len(e.compiled) == maxCompiled {
+			clear(e.compiled)
+		}
+		e.compiled[text] = script
 	}
-	return Reply(resp.Array(exist...))
+	e.scripts[script.Digest] = script
+	return script, ""
 }
 
-// evalLua serves the scripting commands. An error that one of the script's
-// commands raises is the reply.
+// scriptCommand serves SCRIPT.
+func (e *engine) scriptCommand(c Command) Reply {
+	switch subcommand := strings.ToUpper(c[1]); {
+	case subcommand == "LOAD" && len(c) == 3:
+		script, failure := e.cacheScript(c[2])
+		if script == nil {
+			return failure
+		}
+		return Reply(resp.Bulk(script.Digest))
+	case subcommand == "FLUSH":
+		clear(e.scripts)
+		return okay
+	case subcommand == "EXISTS" && len(c) > 2:
+		exist := slices.Repeat([]string{string(zero)}, len(c)-2)
+		for i, digest := range c[2:] {
+			if e.scripts[strings.ToLower(digest)] != nil {
+				exist[i] = string(one)
+			}
+		}
+		return Reply(resp.Array(exist...))
+	case subcommand == "LOAD", subcommand == "EXISTS":
+		return wrongArity("script|" + subcommand)
+	case subcommand == "KILL":
+		return "-NOTBUSY No scripts in execution right now.\r\n"
+	}
+	return unknownSubcommand("SCRIPT", c[1])
+}
+
+// evalLua serves the scripting commands.
 func (n *Node) evalLua(from string, c Command) Reply {
 	name := strings.ToUpper(c[0])
-	if name == "SCRIPT" {
-		return n.engine.scriptCommand(c)
-	} else if len(c) < 3 {
+	switch {
+	case !hasArity(name, c):
 		return wrongArity(name)
+	case name == "SCRIPT":
+		return n.engine.scriptCommand(c)
 	}
-	digest := strings.ToLower(c[1])
+	keys, ok := parseInteger(c[2])
+	switch {
+	case !ok:
+		return notInteger
+	case keys < 0:
+		return "-ERR Number of keys can't be negative\r\n"
+	case keys > int64(len(c)-3):
+		return "-ERR Number of keys can't be greater than number of args\r\n"
+	}
+	script, failure := n.engine.scripts[strings.ToLower(c[1])], Reply("-NOSCRIPT No matching script. Please use EVAL.\r\n")
 	if !strings.Contains(name, "SHA") {
-		digest = n.engine.cacheScript(c[1])
+		script, failure = n.engine.cacheScript(c[1])
 	}
-	script, cached := n.engine.scripts[digest]
-	if !cached {
-		return "-NOSCRIPT No matching script. Please use EVAL.\r\n"
-	} else if script.missing != "" {
-		n.unsupported("the Lua function " + script.missing)
-		return Reply("-ERR " + script.missing + " is not simulated\r\n")
+	if script == nil {
+		return failure
 	}
-	var failed Reply
-	eval := append(Command{strings.Replace(name, "SHA", "", 1), script.source}, c[2:]...)
-	reply := n.engine.lua(eval, func(args ...string) Reply {
-		reply := n.do(from, args[0], args)
-		if reply[0] == '-' {
-			failed = reply
+	readOnly := strings.HasSuffix(name, "_RO") || script.Has("no-writes")
+	if script.Flags != nil && !readOnly { // A script with flags is checked as a whole.
+		if refusal := n.refusal(command{writes: true, grows: !script.Has("allow-oom")}); refusal != "" {
+			return refusal
 		}
-		return reply
-	})
-	if reply[0] == '-' && failed != "" && strings.Contains(string(reply), strings.TrimSpace(string(failed[1:]))) {
-		return failed // miniredis reports it as an error in the script.
 	}
-	return reply
+	n.script = scriptRun{running: true, readOnly: readOnly, ignoresMemory: script.Flags != nil}
+	defer func() { n.script = scriptRun{} }()
+	if s := n.serving; s != nil {
+		defer func(selected int) { s.database = selected }(s.database)
+	}
+	return Reply(script.Run(redislua.Server{
+		Call:        func(args ...string) string { return string(n.scriptCall(from, args)) },
+		Unsupported: func(function string) { n.unsupported("the Lua function " + function) },
+	}, c[3:3+keys], c[3+keys:]))
+}
+
+// scriptCall executes a command of the running script.
+func (n *Node) scriptCall(from string, args []string) Reply {
+	name := strings.ToUpper(args[0])
+	args[0] = name
+	c, basic := commands()[name]
+	switch {
+	case name == "SELECT" && len(args) == 2 && n.serving != nil:
+		return n.serving.selectDatabase(args[1])
+	case name == "INFO" && n.serving != nil:
+		return n.serving.info()
+	case !basic && (isScripting(name) || slices.Contains([]string{"MULTI", "EXEC", "DISCARD", "WATCH", "UNWATCH"}, name)):
+		return "-ERR This Redis command is not allowed from script\r\n"
+	case n.serving != nil && n.serving.checkSlots(args) == crossSlot:
+		return "-ERR Script attempted to access keys that do not hash to the same slot\r\n"
+	case c.writes && n.script.readOnly:
+		return "-ERR Write commands are not allowed from read-only scripts.\r\n"
+	}
+	return n.do(from, name, args)
 }

@@ -33,8 +33,9 @@ type Node struct {
 	fills    int           // of its memory that last, and to which no key gave way
 	sessions []*session
 	blocked  []*session // those in a blocking pop, the oldest first
-	serving  *session   // whose command is being executed
-	next     sim.Alarm  // when a key that somebody tracks may have expired
+	script   scriptRun
+	serving  *session  // whose command is being executed
+	next     sim.Alarm // when a key that somebody tracks may have expired
 }
 
 // Config is the options of a node. The zero value is a Redis without persistence.

@@ -92,6 +92,8 @@ func (n *Node) evalInGo(from string, c Command) Reply {
 			return reply
 		}
 	}
+	n.script = scriptRun{running: true}
+	defer func() { n.script = scriptRun{} }()
 	var failed Reply
 	reply := inGo(c[1], func(args ...string) Reply {
 		if failed != "" {

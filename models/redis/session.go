@@ -30,9 +30,13 @@ type session struct {
 	// tapped means that the client sends redistap.Batch and reads redistap.Output.
 	tapped  bool
 	cluster bool
-	resp3   bool
-	name    string
-	quit    bool
+	// version is zero unless the client has set one.
+	version redistap.Version
+	// database is the selected one. All databases share their keys.
+	database int
+	resp3    bool
+	name     string
+	quit     bool
 	// offset is the place in the replication stream after the connection's last
 	// command, which is what WAIT waits for.
 	offset int
@@ -42,8 +46,11 @@ type session struct {
 	subscriptions
 }
 
-// busy is the reply of a server that another client's script keeps busy.
-const busy Reply = "-BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.\r\n"
+// The injected errors: those of a server that another client's script keeps busy, and of one that has just restarted.
+const (
+	busy    Reply = "-BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.\r\n"
+	loading Reply = "-LOADING Redis is loading the dataset in memory\r\n"
+)
 
 // session returns the session of a connection.
 func (n *Node) session(c *sim.Conn) *session {
@@ -58,7 +65,7 @@ func (n *Node) session(c *sim.Conn) *session {
 
 func (n *Node) serveBatch(c *sim.Conn, batch redistap.Batch) {
 	s := n.session(c)
-	s.tapped, s.cluster = true, batch.Cluster
+	s.tapped, s.cluster, s.version = true, batch.Cluster, batch.Version
 	s.queue = append(s.queue, batch.Commands...)
 	s.drain()
 	s.flush()
@@ -68,7 +75,7 @@ func (n *Node) serveBatch(c *sim.Conn, batch redistap.Batch) {
 func (s *session) drain() {
 	for len(s.queue) > 0 && s.blocked == nil && !s.quit {
 		if next := s.queue[0]; next.Rejected {
-			s.complete(s.reject(strings.ToUpper(next.Args[0])))
+			s.complete(s.reject(next))
 		} else if reply := s.serve(func() Reply { return s.execute(next.Args) }); s.blocked == nil {
 			s.complete(reply)
 		}
@@ -144,16 +151,13 @@ func (s *session) push(message Reply) {
 // execute answers a command, queues it for a transaction, or blocks.
 func (s *session) execute(c Command) Reply {
 	name := strings.ToUpper(c[0])
-	if reply := s.checkSlots(name, c); reply != "" {
-		return reply
+	if reply := s.admit(name, c); reply != "" {
+		return s.refuse(name, reply)
 	}
 	if reply := s.transactionCommand(name, c); reply != "" {
 		return reply
 	}
-	if handler, minArgs := s.handler(name); handler != nil {
-		if len(c)-1 < minArgs {
-			return wrongArity(name)
-		}
+	if handler := s.handler(name); handler != nil {
 		return handler(name, c[1:])
 	}
 	// The node itself inspects the replies to writes, and scripts expect RESP 2.
@@ -164,31 +168,40 @@ func (s *session) execute(c Command) Reply {
 	return s.node.answer(s.conn.Client(), name, c)
 }
 
+// admit returns the error for a command that Redis refuses before it queues or runs it, or "".
+func (s *session) admit(name string, c Command) Reply {
+	if reply := s.checkVersion(name, c); reply != "" {
+		return reply
+	}
+	if !hasArity(name, c) {
+		return wrongArity(name)
+	}
+	return s.checkSlots(c)
+}
+
 // handler returns the function for a command that needs a connection, or nil.
-func (s *session) handler(name string) (handler func(name string, args []string) Reply, minArgs int) {
+func (s *session) handler(name string) func(name string, args []string) Reply {
 	switch name {
 	case "HELLO":
-		return s.hello, 0
-	case "PING", "QUIT", "INFO", "ROLE":
-		return s.connectionCommand, 0
-	case "AUTH", "SELECT":
-		return s.connectionCommand, 1
+		return s.hello
+	case "PING", "QUIT", "INFO", "ROLE", "AUTH", "SELECT":
+		return s.connectionCommand
 	case "CLIENT":
-		return s.client, 1
+		return s.client
 	case "SUBSCRIBE", "PSUBSCRIBE":
-		return s.subscribe, 1
+		return s.subscribe
 	case "UNSUBSCRIBE", "PUNSUBSCRIBE":
-		return s.unsubscribe, 0
+		return s.unsubscribe
 	case "BLPOP", "BRPOP", "BZPOPMIN", "BZPOPMAX", "BRPOPLPUSH", "BLMOVE":
-		return s.blockingPop, 2
+		return s.blockingPop
 	case "WAIT":
-		return s.wait, 2
+		return s.wait
 	case "SENTINEL":
-		return s.sentinel, 1
+		return s.sentinel
 	case "CLUSTER", "READONLY", "READWRITE":
-		return s.clusterCommand, 0
+		return s.clusterCommand
 	}
-	return nil, 0
+	return nil
 }
 
 func wrongArity(name string) Reply {

@@ -19,7 +19,7 @@ func (n *Node) executeTapped(x *execution, keys []string) (Reply, bool) {
 	}
 	accesses := make([]redistap.Access, len(keys))
 	for i, key := range keys {
-		accesses[i] = redistap.Access{Name: x.name, Args: x.args, Key: key, Before: n.state(key)}
+		accesses[i] = redistap.Access{Name: x.name, Args: x.args, Key: key, Database: n.serving.database, Before: n.state(key)}
 	}
 	reply, changed := n.execute(x)
 	for _, access := range accesses {

@@ -71,7 +71,7 @@ func (n *Node) watch() {
 		}
 	}
 	n.next.Cancel()
-	if first.when == never || !n.serves() {
+	if first.when-n.now() > longestTerm.Milliseconds() || !n.serves() {
 		return
 	}
 	by := clock.Wall

@@ -1,6 +1,11 @@
 package redis
 
-import "locksim/internal/base/resp"
+import (
+	"strings"
+
+	"locksim/internal/base/resp"
+	"locksim/internal/simulator/redistap"
+)
 
 // transaction is the state of MULTI and WATCH on a connection.
 type transaction struct {
@@ -32,8 +37,6 @@ func (s *session) transactionCommand(name string, c Command) Reply {
 		return s.exec()
 	case s.multi:
 		return s.enqueue(name, c)
-	case name == "WATCH" && len(c) < 2:
-		return wrongArity(name)
 	case name == "WATCH":
 		s.expire(c[1:])
 		s.watched = append(s.watched, c[1:]...)
@@ -46,25 +49,42 @@ func (s *session) transactionCommand(name string, c Command) Reply {
 }
 
 func (s *session) enqueue(name string, c Command) Reply {
-	_, basic := commands()[name]
-	if handler, _ := s.handler(name); !basic && handler == nil && !isScripting(name) && name != "UNWATCH" {
-		s.invalid = true
-		return s.node.unknown(c)
+	info, basic := commands()[name]
+	if !basic && s.handler(name) == nil && !isScripting(name) && name != "UNWATCH" {
+		return s.refuse(name, s.node.unknown(c))
 	}
-	s.queued = append(s.queued, c)
+	info.grows = true // The queue itself takes memory.
+	if refusal := s.node.refusal(info); refusal != "" {
+		return s.refuse(name, refusal)
+	}
+	if !s.invalid {
+		s.queued = append(s.queued, c)
+	}
 	return "+QUEUED\r\n"
 }
 
+// refuse answers a command with an error before it is queued, which dooms a transaction.
+func (s *session) refuse(name string, refusal Reply) Reply {
+	if name == "EXEC" {
+		s.transaction = transaction{}
+		return "-EXECABORT Transaction discarded because of: " + refusal[1:]
+	}
+	s.invalid = s.multi
+	return refusal
+}
+
 // reject answers a command with an injected error, which aborts a transaction.
-func (s *session) reject(name string) Reply {
-	switch name {
+func (s *session) reject(c redistap.Command) Reply {
+	switch strings.ToUpper(c.Args[0]) {
 	case "MULTI": // Redis accepts it while it is busy.
 		s.multi, s.invalid = true, true
 		return okay
 	case "EXEC", "DISCARD":
 		s.transaction = transaction{}
 	}
-	s.invalid = s.multi
+	if s.invalid = s.multi; c.Loading {
+		return loading
+	}
 	return busy
 }
 
@@ -73,7 +93,16 @@ func (s *session) exec() Reply {
 	tx := s.transaction
 	s.transaction = transaction{executing: true}
 	defer func() { s.executing = false }()
-	switch {
+	var whole command
+	for _, c := range tx.queued {
+		info := commands()[strings.ToUpper(c[0])]
+		whole.writes, whole.grows = whole.writes || info.writes, whole.grows || info.grows
+	}
+	switch misplaced, refusal := s.checkSlots(tx.queued...), s.node.refusal(whole); {
+	case misplaced != "":
+		return misplaced
+	case refusal != "":
+		return s.refuse("EXEC", refusal)
 	case tx.invalid:
 		return "-EXECABORT Transaction discarded because of previous errors.\r\n"
 	case tx.dirty:

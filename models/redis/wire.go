@@ -92,5 +92,8 @@ func (n *Node) term(i item) time.Duration {
 	if i.when == never {
 		return 0
 	}
-	return time.Duration(i.when-n.now()) * time.Millisecond
+	return time.Duration(min(i.when-n.now(), longestTerm.Milliseconds())) * time.Millisecond
 }
+
+// longestTerm stands for any longer TTL where a duration is needed, which could overflow.
+const longestTerm = 100 * 365 * 24 * time.Hour

@@ -25,6 +25,8 @@ type Log struct {
 	Markers   []*Marker
 	// Unsupported names what the programs used that is not simulated.
 	Unsupported []string
+	// Requirements holds what the programs used that older servers lack.
+	Requirements []Requirement
 	// WantedOptions names protocol options that would have let a refused request
 	// succeed, such as "cluster".
 	WantedOptions []string
@@ -35,6 +37,20 @@ type Log struct {
 	BrokenInvariants []Invariant
 
 	sequence int
+}
+
+// Requirement is a feature and the first release of a server that has it.
+type Requirement struct {
+	Feature, Server string
+	// RefusedBy is the older release that the user has named, or "" if the feature was served.
+	RefusedBy string
+}
+
+// AddRequirement adds to Requirements, once.
+func (l *Log) AddRequirement(r Requirement) {
+	if !slices.Contains(l.Requirements, r) {
+		l.Requirements = append(l.Requirements, r)
+	}
 }
 
 // Invariant is a check of the data on a server.

@@ -24,6 +24,9 @@ func (w *worker) judge(r *run) {
 	for _, what := range r.Unsupported {
 		report.addGap(Gap{What: what, Reason: "it is not simulated", Blocking: true})
 	}
+	for _, need := range r.Requirements {
+		report.addGap(requirementGap(need))
+	}
 	if r.err != nil {
 		report.addGap(failureGap(r))
 		return
@@ -206,4 +209,12 @@ func (w *worker) mitigate(kind *experiment.Class, harmful *run) map[string]exper
 		remaining[m.Name] = harmOf(r)
 	}
 	return remaining
+}
+
+func requirementGap(need evidence.Requirement) Gap {
+	reason := "the program uses " + need.Feature + ", which needs " + need.Server
+	if need.RefusedBy != "" {
+		return Gap{What: "the program on " + need.RefusedBy, Reason: reason, Blocking: true}
+	}
+	return Gap{What: "servers before " + need.Server, Reason: reason + "; state your version with --redis-version"}
 }

@@ -138,6 +138,9 @@ func (p *planner) addNetworkFaults(scene *run, r *evidence.Request) {
 	}
 	if scene.IsLockRequest(r) {
 		inject(experiment.ErrorOutage, at.with(fault.ErrorReply(r.Server, r.Client, outage)), outage)
+		if !p.consensus && !p.isResource(r.Server) { // Unlike BUSY, this error reaches the retries of Redis clients.
+			inject(experiment.ServerError, at.with(fault.LoadingReply(r.Server, r.Client, hop)), hop)
+		}
 		inject(experiment.LateReply, at.with(fault.Delay(r.Server, r.Client, slowReply)), slowReply)
 	}
 	if at.expiry() > at.moment.At {

@@ -13,8 +13,12 @@ import (
 	"locksim/models"
 )
 
-// failoverDelay is how long a primary is silent before Sentinel replaces it.
-const failoverDelay = 31 * time.Second
+const (
+	// failoverDelay is how long a primary is silent before Sentinel replaces it.
+	failoverDelay = 31 * time.Second
+	// nodeTimeout is how long a partitioned primary of a Redis Cluster goes on granting locks.
+	nodeTimeout = 15 * time.Second
+)
 
 // serverFault is injected just after c1 has acquired the lock.
 type serverFault struct {
@@ -92,6 +96,9 @@ func (p *planner) addServerFaults(w *worker, report *Report) {
 	if can.Divide {
 		late := solo.at(0, fault.Isolate(primary, can.Heirs, 0))
 		late.Starts = []time.Duration{solo.Starts[0] + failoverDelay}
+		if slices.Contains(p.Program.Protocol, "cluster") {
+			late.Starts[0] = max(0, solo.Starts[0]+nodeTimeout-p.solo.exclusiveHold().From.At)
+		}
 		add(experiment.SplitBrain, serverFault{setup: late, actions: []fault.Action{fault.Takeover(primary, heir)}})
 	}
 }

@@ -93,13 +93,16 @@ func (c *conn) Close() {
 
 // rejection says which requests a server answers with an injected error.
 type rejection struct {
-	next  bool
-	until time.Duration
+	next    bool
+	until   time.Duration
+	loading bool
 }
 
-func (h *host) Reject(server string, duration time.Duration) {
-	h.rejections[server] = rejection{true, h.p.World().Now() + duration}
+func (h *host) Reject(server string, duration time.Duration, loading bool) {
+	h.rejections[server] = rejection{true, h.p.World().Now() + duration, loading}
 }
+
+func (h *host) RejectsAsLoading(server string) bool { return h.rejections[server].loading }
 
 func (h *host) Process() *sim.Process   { return h.p }
 func (h *host) Log() *evidence.Log      { return h.log }
@@ -113,7 +116,7 @@ func (h *host) Sending(r *evidence.Request) (rejected bool) {
 	h.locks.sending(r)
 	h.log.Requests = append(h.log.Requests, r)
 	rule := h.rejections[r.Server]
-	h.rejections[r.Server] = rejection{until: rule.until}
+	h.rejections[r.Server] = rejection{until: rule.until, loading: rule.loading}
 	return rule.next || r.Sent.At < rule.until
 }
 

@@ -17,7 +17,7 @@ lease.
 
 Giving a TTL to a key that has none is not a finding.`,
 	Causes: []string{"PEXPIRE without an owner check", "SET XX as a renewal"},
-	Fix:    "use a unique token, and compare and renew in one atomic step (a Lua script, SET IFEQ, or WHERE owner = $1).",
+	Fix:    "use a unique token, and compare and renew in one atomic step (a Lua script, SET IFEQ from Redis 8.4 on, or WHERE owner = $1).",
 	check:  checkRenewsForeignLock,
 }
 

@@ -14,8 +14,9 @@ type Target interface {
 	// process, unless it is to act as PID 1.
 	Terminate(asPID1 bool)
 	// Reject makes a server answer the program's next request with an error,
-	// and every request that the program sends within duration.
-	Reject(server string, duration time.Duration)
+	// and every request that the program sends within duration. Loading chooses
+	// the error of a server that is starting, where the protocol has one.
+	Reject(server string, duration time.Duration, loading bool)
 }
 
 type targets struct{ byProcess map[string]Target }

@@ -12,6 +12,8 @@ type Batch struct {
 	Name string
 	// Cluster makes the node act as a Redis Cluster with one shard.
 	Cluster bool
+	// Version makes the node refuse the commands of later releases, unless it is zero.
+	Version Version
 }
 
 // Label implements the label of a simulated message.
@@ -22,6 +24,8 @@ type Command struct {
 	Args []string
 	// Rejected makes the node answer with an error and do nothing.
 	Rejected bool
+	// Loading makes that error LOADING, which most client libraries retry, in place of BUSY.
+	Loading bool
 	// Done is called when the node has the reply. It may be nil.
 	Done func(Result)
 }
@@ -32,6 +36,8 @@ type Result struct {
 	Accesses []Access
 	// Unsupported names a command or Lua library that is not simulated.
 	Unsupported string
+	// TooNew is what the command has used of a later release than the node reports, or nil.
+	TooNew *Feature
 }
 
 // Access is what one basic command did to one key.
@@ -40,6 +46,8 @@ type Access struct {
 	Name string
 	Args []string
 	Key  string
+	// Database is the one that the connection or the script has selected.
+	Database int
 	// Modified reports that the command wrote, even if it changed nothing.
 	Modified      bool
 	Before, After State

@@ -5,6 +5,7 @@ package redis
 import (
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 
 	"locksim/internal/base/resp"
@@ -16,8 +17,12 @@ import (
 	"locksim/sim"
 )
 
-// clusterOption makes the servers act as a Redis Cluster.
-const clusterOption = "cluster"
+const (
+	// clusterOption makes the servers act as a Redis Cluster.
+	clusterOption = "cluster"
+	// VersionSetting names the release of Redis that the servers act as.
+	VersionSetting = "redis-version"
+)
 
 // Protocol is the Redis protocol (RESP 2 and 3).
 type Protocol struct{}
@@ -43,7 +48,17 @@ func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byt
 	if len(endpoints) == 0 || first[0] != '*' && to.Port != "6379" {
 		return nil
 	}
-	c := &conn{client: client, keyspace: sim.PerRun[keyspace](w), database: "0"}
+	c := &conn{client: client, keyspace: sim.PerRun[keyspace](w)}
+	for _, option := range client.Options() {
+		text, isVersion := strings.CutPrefix(option, VersionSetting+"=")
+		if !isVersion {
+			continue
+		}
+		var err error
+		if c.version, err = redistap.ParseVersion(text); err != nil {
+			client.Log().AddUnsupported("Redis " + text)
+		}
+	}
 	var server *sim.Server
 	c.endpoint, server = sim.PerRun[directory](w).resolve(w, endpoints, to)
 	c.stream = client.Process().Dial(server)
@@ -84,14 +99,14 @@ type conn struct {
 	pending []*evidence.Request
 	// transaction holds the requests since MULTI, that one included.
 	transaction []*evidence.Request
-	// database is what the client has selected.
-	database string
+	// version is zero unless the user has set one.
+	version  redistap.Version
 	sentinel sentinel
 }
 
 func (c *conn) Write(data []byte, from guest.Caller) error {
 	c.followFailover()
-	batch := redistap.Batch{Cluster: c.client.Option(clusterOption)}
+	batch := redistap.Batch{Cluster: c.client.Option(clusterOption), Version: c.version}
 	c.partial = append(c.partial, data...)
 	for args, rest, ok := resp.Next(c.partial); ok; args, rest, ok = resp.Next(rest) {
 		c.partial = rest
@@ -99,7 +114,9 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 		c.observeSentinel(args)
 		c.pending = append(c.pending, r)
 		done := func(result redistap.Result) { c.executed(r, args, result) }
-		batch.Commands = append(batch.Commands, redistap.Command{Args: args, Rejected: c.client.Sending(r), Done: done})
+		command := redistap.Command{Args: args, Rejected: c.client.Sending(r), Done: done}
+		command.Loading = c.client.RejectsAsLoading(r.Server)
+		batch.Commands = append(batch.Commands, command)
 	}
 	if len(batch.Commands) == 0 {
 		return nil
@@ -119,9 +136,10 @@ func (c *conn) executed(r *evidence.Request, args []string, result redistap.Resu
 	if result.Unsupported != "" {
 		log.AddUnsupported(result.Unsupported)
 	}
+	if result.TooNew != nil {
+		log.AddRequirement(c.requirement(result.TooNew))
+	}
 	switch name := strings.ToUpper(args[0]); {
-	case name == "SELECT" && !r.Failed:
-		c.database = args[1]
 	case name == "CLUSTER" && r.Failed && !slices.Contains(log.WantedOptions, clusterOption):
 		log.WantedOptions = append(log.WantedOptions, clusterOption)
 	case (name == "EXEC" || strings.HasPrefix(name, "EVAL")) && len(result.Accesses) > 0:
@@ -129,13 +147,22 @@ func (c *conn) executed(r *evidence.Request, args []string, result redistap.Resu
 	}
 	now := log.Stamp(c.client.Process().World().Now())
 	for _, access := range result.Accesses {
-		k := c.keyspace.key(r.Service, access.Key, c.database)
-		if k.database != c.database {
+		database := strconv.Itoa(access.Database)
+		k := c.keyspace.key(r.Service, access.Key, database)
+		if k.database != database {
 			log.AddUnsupported("the key " + access.Key + " in two Redis databases")
 		}
 		k.apply(r, access, now)
 	}
 	c.client.Executed(r)
+}
+
+func (c *conn) requirement(f *redistap.Feature) evidence.Requirement {
+	need := evidence.Requirement{Feature: f.Name, Server: "Redis " + f.Since.String()}
+	if c.version != (redistap.Version{}) {
+		need.RefusedBy = "Redis " + c.version.String()
+	}
+	return need
 }
 
 func (c *conn) Stream() *sim.Conn { return c.stream }

@@ -1,0 +1,84 @@
+package explore_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/base/resp"
+	"locksim/internal/harness"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/rules"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
+	"locksim/models/redis"
+	"locksim/trial"
+)
+
+// testRedisJob tests a job that takes its lock for so many seconds, and releases it with a command.
+func testRedisJob(t *testing.T, d harness.Deployment, seconds int64, release func(owner string) []any) *explore.Report {
+	d.System = redis.SetNX{}
+	job := guesttest.Program(func(p *guesttest.Process) {
+		if p.Redis("SET", "lock", p.Name(), "NX", "EX", seconds) == "OK" {
+			p.Sleep(time.Second)
+			p.Post("doc")
+			p.Redis(release(p.Name())...)
+		}
+	})
+	report, err := explore.Test(t.Context(), d.Target(process.Program{Path: "job", Runtime: job}), explore.Options{Profile: "pauses"})
+	require.NoError(t, err)
+	return report
+}
+
+func delex(owner string) []any { return []any{"DELEX", "lock", "IFEQ", owner} }
+
+func isBlocking(gap explore.Gap) bool { return gap.Blocking }
+
+func TestNewerRedisIsNamed(t *testing.T) {
+	thorough.Only(t)
+	const reason = "the program uses DELEX, which needs Redis 8.4"
+	gaps := func(version string) []explore.Gap {
+		return testRedisJob(t, harness.Deployment{RedisVersion: version}, 10, delex).Gaps
+	}
+	require.Contains(t, gaps(""), explore.Gap{What: "servers before Redis 8.4", Reason: reason + "; state your version with --redis-version"})
+	require.Contains(t, gaps("7.2"), explore.Gap{What: "the program on Redis 7.2", Reason: reason, Blocking: true})
+	require.False(t, slices.ContainsFunc(gaps("8.4"), isBlocking))
+}
+
+func TestSelectInAScript(t *testing.T) {
+	thorough.Only(t)
+	for script, findings := range map[string]int{recipe.DeleteIfOwner: 0, "return redis.call('del', KEYS[1])": 1} {
+		report := testRedisJob(t, harness.Deployment{}, 10, func(owner string) []any {
+			return []any{"EVAL", "redis.call('select', 0) " + script, 1, "lock", owner}
+		})
+		require.Len(t, report.FindingsOf(rules.ReleasesForeignLock), findings)
+		require.False(t, slices.ContainsFunc(report.Gaps, isBlocking))
+	}
+}
+
+func TestTTLInTheWrongUnitIsTooLong(t *testing.T) {
+	thorough.Only(t)
+	report := testRedisJob(t, harness.Deployment{}, int64(10*time.Second), delex)
+	require.Empty(t, report.FindingsOf(rules.OverlapWithoutFault))
+	require.Len(t, report.FindingsOf("implausible-ttl"), 1)
+}
+
+func TestInjectedRedisErrors(t *testing.T) {
+	for line, want := range map[string]string{"at 5ms error-reply r1>c1 2s": "-BUSY", "at 5ms error-reply r1>c1 2s loading": "-LOADING"} {
+		var reply string
+		job := guesttest.Program(func(p *guesttest.Process) {
+			p.Sleep(time.Second)
+			reply = p.Exchange("r1:6379", resp.Strings("GET", "k"))
+		})
+		target := harness.Deployment{System: redis.SetNX{}}.Target(process.Program{Path: "job", Runtime: job})
+		spec, err := target.Spec(explore.Case{Starts: []time.Duration{time.Millisecond}, Faults: guesttest.Schedule(t, line)})
+		require.NoError(t, err)
+		_, err = trial.Run(spec)
+		require.NoError(t, err)
+		require.Contains(t, reply, want)
+	}
+}

@@ -1,0 +1,204 @@
+package redislua
+
+import (
+	_ "embed"
+	"math"
+	"strconv"
+	"strings"
+	"sync"
+
+	lua "github.com/yuin/gopher-lua"
+)
+
+var (
+	//go:embed bit.lua
+	bitSource string
+	//go:embed cmsgpack.lua
+	cmsgpackSource string
+)
+
+// libraries holds those that are written in Lua. A script loads one by mentioning it.
+var libraries = sync.OnceValue(func() map[string]*lua.FunctionProto {
+	compiled := map[string]*lua.FunctionProto{}
+	for name, source := range map[string]string{"bit": bitSource, "cmsgpack": cmsgpackSource} {
+		code, err := compile(source+"return "+name, name)
+		if err != nil {
+			panic(err) // The sources are embedded.
+		}
+		compiled[name] = code
+	}
+	return compiled
+})
+
+// outsideSandbox lists what gopher-lua offers and Redis does not.
+var outsideSandbox = []string{"dofile", "loadfile", "module", "require", "print", "getfenv", "setfenv", "newproxy", "_printregs"}
+
+func newState(server Server) *lua.LState {
+	l := lua.NewState(lua.Options{SkipOpenLibs: true, MinimizeStackMemory: true, RegistrySize: 256, RegistryMaxSize: 1 << 20})
+	for _, open := range []lua.LGFunction{lua.OpenBase, lua.OpenTable, lua.OpenString, lua.OpenMath, lua.OpenCoroutine} {
+		l.Push(l.NewFunction(open))
+		l.Call(0, 0)
+	}
+	globals := l.G.Global
+	for _, name := range outsideSandbox {
+		globals.RawSetString(name, lua.LNil)
+	}
+	correctNumbers(l)
+	seedRandom(l)
+	unwrapErrors(l)
+	redis := redisLibrary(l, server)
+	globals.RawSetString("redis", redis)
+	globals.RawSetString("server", redis) // Valkey's name for it.
+	l.SetMetatable(globals, l.SetFuncs(l.NewTable(), map[string]lua.LGFunction{
+		"__index": func(l *lua.LState) int { return loadGlobal(l, server) },
+		"__newindex": func(l *lua.LState) int {
+			l.RaiseError("Attempt to modify a readonly table")
+			return 0
+		},
+	}))
+	return l
+}
+
+func push(l *lua.LState, value lua.LValue) int {
+	l.Push(value)
+	return 1
+}
+
+// loadGlobal handles the use of a global variable that is not defined yet.
+func loadGlobal(l *lua.LState, server Server) int {
+	name := l.Get(2).String()
+	switch code := libraries()[name]; {
+	case code != nil:
+		l.Push(l.NewFunctionFromProto(code))
+		l.Call(0, 1)
+	case name == "cjson":
+		l.Push(cjsonLibrary(l))
+	case name == "struct":
+		l.Push(l.SetFuncs(l.NewTable(), map[string]lua.LGFunction{
+			"pack": missing(server, "struct.pack"), "unpack": missing(server, "struct.unpack"), "size": missing(server, "struct.size"),
+		}))
+	default:
+		l.RaiseError("Script attempted to access nonexistent global variable '%s'", name)
+	}
+	l.G.Global.RawSetString(name, l.Get(-1))
+	return 1
+}
+
+func missing(server Server, function string) lua.LGFunction {
+	return func(l *lua.LState) int {
+		server.Unsupported(function)
+		l.RaiseError("%s is not simulated", function)
+		return 0
+	}
+}
+
+// wrap replaces a function of a table by one that is given the original.
+func wrap(l *lua.LState, table *lua.LTable, name string, wrapper func(l *lua.LState, original lua.LGFunction) int) {
+	original := table.RawGetString(name).(*lua.LFunction)
+	replacement := l.NewFunction(func(l *lua.LState) int { return wrapper(l, original.GFunction) })
+	replacement.Upvalues = original.Upvalues
+	table.RawSetString(name, replacement)
+}
+
+// unwrapErrors makes pcall return the error of a command as a string.
+func unwrapErrors(l *lua.LState) {
+	wrap(l, l.G.Global, "pcall", func(l *lua.LState, pcall lua.LGFunction) int {
+		results := pcall(l)
+		if text, isReply := errorText(l.Get(-1)); isReply && l.Get(-results) == lua.LFalse {
+			l.Replace(-1, lua.LString(text))
+		}
+		return results
+	})
+}
+
+// seedRandom makes math.random repeatable, with the Park-Miller generator.
+func seedRandom(l *lua.LState) {
+	const modulus = math.MaxInt32
+	state := int64(20260101)
+	l.SetFuncs(l.GetGlobal("math").(*lua.LTable), map[string]lua.LGFunction{
+		"randomseed": func(l *lua.LState) int {
+			state = (int64(l.CheckNumber(1))%(modulus-1)+modulus-1)%(modulus-1) + 1
+			return 0
+		},
+		"random": func(l *lua.LState) int {
+			state = state * 16807 % modulus
+			fraction := float64(state) / modulus
+			if l.GetTop() == 0 {
+				return push(l, lua.LNumber(fraction))
+			}
+			low, high := 1.0, float64(l.CheckNumber(l.GetTop()))
+			if l.GetTop() > 1 {
+				low = float64(l.CheckNumber(1))
+			}
+			return push(l, lua.LNumber(low+math.Floor(fraction*(high-low+1))))
+		},
+	})
+}
+
+func redisLibrary(l *lua.LState, server Server) *lua.LTable {
+	ignore := func(*lua.LState) int { return 0 }
+	library := l.SetFuncs(l.NewTable(), map[string]lua.LGFunction{
+		"pcall": func(l *lua.LState) int { return push(l, call(l, server)) },
+		"call": func(l *lua.LState) int {
+			result := call(l, server)
+			if _, failed := errorText(result); failed {
+				l.Error(result, 0)
+			}
+			return push(l, result)
+		},
+		"error_reply": func(l *lua.LState) int {
+			text := strings.TrimPrefix(l.CheckString(1), "-")
+			if !strings.Contains(text, " ") {
+				text = "ERR " + text
+			}
+			return push(l, field(l, "err", text))
+		},
+		"status_reply":       func(l *lua.LState) int { return push(l, field(l, "ok", l.CheckString(1))) },
+		"sha1hex":            func(l *lua.LState) int { return push(l, lua.LString(digest(lua.LVAsString(asText(l.CheckAny(1)))))) },
+		"replicate_commands": func(l *lua.LState) int { return push(l, lua.LTrue) },
+		"log":                ignore,
+		"set_repl":           ignore,
+		"setresp":            missing(server, "redis.setresp"),
+		"acl_check_cmd":      missing(server, "redis.acl_check_cmd"),
+	})
+	for level, name := range []string{"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"} {
+		library.RawSetString(name, lua.LNumber(level))
+	}
+	for mask, name := range []string{"REPL_NONE", "REPL_AOF", "REPL_REPLICA", "REPL_ALL"} {
+		library.RawSetString(name, lua.LNumber(mask))
+	}
+	return library
+}
+
+// call executes the command on the stack. Unlike elsewhere, a number keeps 17 digits here.
+func call(l *lua.LState, server Server) lua.LValue {
+	args := make([]string, l.GetTop())
+	for i := range args {
+		switch arg := l.Get(i + 1).(type) {
+		case lua.LString:
+			args[i] = string(arg)
+		case lua.LNumber:
+			args[i] = FormatFloat(float64(arg), 17)
+		default:
+			return field(l, "err", "ERR Lua redis lib command arguments must be strings or integers")
+		}
+	}
+	if len(args) == 0 {
+		return field(l, "err", "ERR Please specify at least one argument for this redis lib call")
+	}
+	value, _ := fromReply(l, server.Call(args...))
+	return value
+}
+
+// FormatFloat is the format %g of C with a number of significant digits.
+func FormatFloat(x float64, digits int) string {
+	switch {
+	case math.IsInf(x, 1):
+		return "inf"
+	case math.IsInf(x, -1):
+		return "-inf"
+	case math.IsNaN(x):
+		return "nan"
+	}
+	return strconv.FormatFloat(x, 'g', digits, 64)
+}

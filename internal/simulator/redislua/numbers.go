@@ -1,0 +1,175 @@
+package redislua
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"reflect"
+	"regexp"
+	"strconv"
+	"strings"
+
+	lua "github.com/yuin/gopher-lua"
+	"github.com/yuin/gopher-lua/ast"
+)
+
+// The globals that rewritten operators call. No script can spell their names.
+const (
+	textFunction   = "(text)"
+	moduloFunction = "(modulo)"
+)
+
+// asText turns a number into text with 14 digits, as Lua 5.1 does, and returns other values as they are.
+func asText(value lua.LValue) lua.LValue {
+	if n, ok := value.(lua.LNumber); ok {
+		return lua.LString(FormatFloat(float64(n), 14))
+	}
+	return value
+}
+
+// asNumber reads text as strtod does.
+func asNumber(value lua.LValue) (lua.LNumber, bool) {
+	text, ok := value.(lua.LString)
+	if !ok {
+		n, ok := value.(lua.LNumber)
+		return n, ok
+	}
+	digits := strings.ToLower(strings.Trim(string(text), " \t\n\v\f\r"))
+	if strings.Contains(digits, "0x") && !strings.Contains(digits, "p") {
+		digits += "p0"
+	}
+	x, err := strconv.ParseFloat(digits, 64)
+	return lua.LNumber(x), (err == nil || errors.Is(err, strconv.ErrRange)) && !strings.Contains(digits, "_")
+}
+
+// rewriteOperators turns % and the operands of .. into calls, because gopher-lua has no hook for
+// how it rounds a remainder or prints a number.
+func rewriteOperators(node reflect.Value) {
+	switch node.Kind() {
+	case reflect.Pointer:
+		rewriteOperators(node.Elem())
+	case reflect.Slice:
+		for i := range node.Len() {
+			rewriteOperators(node.Index(i))
+		}
+	case reflect.Struct:
+		for field, value := range node.Fields() {
+			if field.IsExported() {
+				rewriteOperators(value)
+			}
+		}
+	case reflect.Interface:
+		rewriteOperators(node.Elem())
+		switch e := node.Interface().(type) {
+		case *ast.StringConcatOpExpr:
+			e.Lhs, e.Rhs = formatted(e.Lhs), formatted(e.Rhs)
+		case *ast.ArithmeticOpExpr:
+			if e.Operator == "%" {
+				node.Set(reflect.ValueOf(callOf(moduloFunction, e.Lhs, e.Rhs)))
+			}
+		}
+	}
+}
+
+func formatted(operand ast.Expr) ast.Expr {
+	switch operand.(type) {
+	case *ast.StringExpr, *ast.StringConcatOpExpr:
+		return operand
+	}
+	return callOf(textFunction, operand)
+}
+
+func callOf(function string, args ...ast.Expr) ast.Expr {
+	call := &ast.FuncCallExpr{Func: &ast.IdentExpr{Value: function}, Args: args, AdjustRet: true}
+	call.SetLine(args[0].Line())
+	return call
+}
+
+// arithmetic holds the operators, which accept text that reads as a number.
+var arithmetic = map[string]func(a, b float64) float64{
+	"__add": func(a, b float64) float64 { return a + b },
+	"__sub": func(a, b float64) float64 { return a - b },
+	"__mul": func(a, b float64) float64 { return a * b },
+	"__div": func(a, b float64) float64 { return a / b },
+	"__mod": func(a, b float64) float64 { return a - float64(math.Floor(a/b)*b) },
+	"__pow": math.Pow,
+}
+
+// correctNumbers replaces the functions that convert between numbers and text.
+func correctNumbers(l *lua.LState) {
+	globals, text := l.G.Global, l.GetGlobal("string").(*lua.LTable)
+	globals.RawSetString(textFunction, l.NewFunction(func(l *lua.LState) int { return push(l, asText(l.Get(1))) }))
+	formatFirst := func(l *lua.LState, original lua.LGFunction) int {
+		l.Replace(1, asText(l.CheckAny(1)))
+		return original(l)
+	}
+	wrap(l, globals, "tostring", formatFirst)
+	for _, name := range []string{"byte", "find", "gmatch", "gsub", "len", "lower", "match", "rep", "reverse", "sub", "upper"} {
+		wrap(l, text, name, formatFirst)
+	}
+	text.RawSetString("format", l.NewFunction(format))
+	wrap(l, globals, "tonumber", func(l *lua.LState, original lua.LGFunction) int {
+		if l.OptInt(2, 10) != 10 {
+			return original(l)
+		}
+		if n, ok := asNumber(l.CheckAny(1)); ok {
+			return push(l, n)
+		}
+		return push(l, lua.LNil)
+	})
+	wrap(l, l.GetGlobal("table").(*lua.LTable), "concat", func(l *lua.LState, original lua.LGFunction) int {
+		items, texts := l.CheckTable(1), l.NewTable()
+		for i := range items.Len() {
+			texts.RawSetInt(i+1, asText(items.RawGetInt(i+1)))
+		}
+		l.Replace(1, texts)
+		return original(l)
+	})
+	l.GetGlobal("math").(*lua.LTable).RawSetString("huge", lua.LNumber(math.Inf(1)))
+	methods := l.GetMetatable(lua.LString("")).(*lua.LTable)
+	for event, operator := range arithmetic {
+		methods.RawSetString(event, l.NewFunction(func(l *lua.LState) int {
+			return push(l, lua.LNumber(operator(float64(checkNumber(l, 1)), float64(checkNumber(l, 2)))))
+		}))
+	}
+	globals.RawSetString(moduloFunction, methods.RawGetString("__mod"))
+}
+
+func checkNumber(l *lua.LState, index int) lua.LNumber {
+	n, ok := asNumber(l.Get(index))
+	if !ok {
+		l.RaiseError("number expected, got %s", l.Get(index).Type())
+	}
+	return n
+}
+
+var directive = regexp.MustCompile(`%[-+ #0]*\d{0,2}(\.\d{0,2})?.?`)
+
+// format is string.format, with the conversions of C.
+func format(l *lua.LState) int {
+	index := 1
+	return push(l, lua.LString(directive.ReplaceAllStringFunc(l.CheckString(1), func(spec string) string {
+		if spec == "%%" {
+			return "%"
+		}
+		index++
+		switch head, verb := spec[:len(spec)-1], spec[len(spec)-1]; verb {
+		case 'd', 'i', 'u':
+			return fmt.Sprintf(head+"d", truncate(checkNumber(l, index)))
+		case 'o', 'x', 'X':
+			return fmt.Sprintf(spec, uint64(truncate(checkNumber(l, index))))
+		case 'c':
+			return string([]byte{byte(truncate(checkNumber(l, index)))})
+		case 'e', 'E', 'f', 'g', 'G':
+			if !strings.Contains(head, ".") {
+				head += ".6"
+			}
+			return fmt.Sprintf(head+string(verb), float64(checkNumber(l, index)))
+		case 's', 'q':
+			l.Replace(index, asText(l.CheckAny(index)))
+			return fmt.Sprintf(spec, l.CheckString(index))
+		}
+		l.RaiseError("invalid option '%s' to 'format'", spec)
+		return ""
+	})))
+}

@@ -1,0 +1,174 @@
+package redis
+
+import (
+	"bufio"
+	"flag"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/base/resp"
+	"locksim/internal/simulator/redistap"
+	"locksim/internal/testing/realredis"
+	"locksim/sim"
+)
+
+var (
+	firstSeed = flag.Uint64("seed", 1, "the seed of the first case of TestDifferential")
+	caseCount = flag.Uint64("cases", 1000, "the number of its cases in each mode")
+)
+
+// TestDifferential sends generated commands to the model and to a real server, and compares
+// every reply and the final content of every key. Of an error only the code counts.
+//
+//	go test ./models/redis -run TestDifferential -redis redis-server -seed 1 -cases 1000
+func TestDifferential(t *testing.T) {
+	if *fromReal == "" {
+		t.Skip("needs -redis redis-server")
+	}
+	for _, mode := range []string{"standalone", "full", "cluster"} {
+		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
+			real, w := dialReal(t, startForMode(t, mode+":")), sim.New()
+			defer w.Close()
+			const maxReported = 8
+			failures := 0
+			for seed := *firstSeed; seed < *firstSeed+*caseCount && failures < maxReported; seed++ {
+				if difference := compare(t, w, real, mode, generator{rand.New(rand.NewPCG(seed, 0))}.sequence()); difference != "" {
+					t.Errorf("-seed %d -cases 1:\n%s", seed, difference)
+					failures++
+				}
+			}
+		})
+	}
+}
+
+// compare plays one case, and describes the first difference. In the mode "full", the memory
+// fills up halfway, possibly inside a transaction.
+func compare(t *testing.T, w *sim.World, real *realClient, mode string, commands []Command) (difference string) {
+	real.server.Do("CONFIG", "SET", "maxmemory", "0")
+	real.server.Do("FLUSHALL")
+	half, all := len(commands)/2, slices.Concat(commands, inspections())
+	replies := real.do(all[:half])
+	if mode == "full" {
+		real.server.Do("CONFIG", "SET", "maxmemory", "1")
+	}
+	replies = append(replies, real.do(all[half:])...)
+	w.Reset(sim.Config{})
+	n := openNode(w, "r1", Config{}, nil)
+	n.server.Machine().StepClock(time.Duration(time.Now().UnixNano()) - Epoch)
+	w.Go("c1", func(p *sim.Process) {
+		conn := p.Dial(n.server)
+		model := func(c Command) any {
+			batch := redistap.Batch{Commands: []redistap.Command{{Args: c}}, Cluster: mode == "cluster", Version: real.version}
+			require.NoError(t, p.Write(conn, batch))
+			p.Poll(conn.Readable, -1)
+			piece, err := p.Read(conn)
+			require.NoError(t, err)
+			return readReply(t, bufio.NewReader(strings.NewReader(string(piece.(redistap.Output).Data))))
+		}
+		var played strings.Builder
+		for i, c := range all {
+			if mode == "full" && i == half {
+				n.Fill(n.server)
+				played.WriteString("(the memory is full)\n")
+			}
+			want, got := replies[i], model(c)
+			if i >= len(commands) && sameContent(c, want, got) {
+				continue
+			}
+			if fmt.Fprintf(&played, "%s -> %v\n", strings.Join(c, " "), want); fmt.Sprint(want) != fmt.Sprint(got) {
+				difference = fmt.Sprintf("%sbut the model answers %v", &played, got)
+				return
+			}
+		}
+	})
+	require.NoError(t, w.Run())
+	return difference
+}
+
+func inspections() (commands []Command) {
+	for _, key := range generatedKeys {
+		commands = append(commands, Command{"TYPE", key}, Command{"GET", key}, Command{"HGETALL", key}, Command{"SMEMBERS", key},
+			Command{"LRANGE", key, "0", "-1"}, Command{"ZRANGE", key, "0", "-1", "WITHSCORES"}, Command{"PTTL", key}, Command{"TTL", key})
+	}
+	return commands
+}
+
+// sameContent compares the replies to an inspection, except for their order and the time that has passed.
+func sameContent(c Command, want, got any) bool {
+	if ttl, ok := want.(int64); ok && ttl > 0 {
+		other, _ := got.(int64)
+		return max(ttl-other, other-ttl) <= time.Minute.Milliseconds()/timeArguments[c[0]].unit
+	}
+	words := func(reply any) []string {
+		list := strings.Fields(strings.Trim(fmt.Sprint(reply), "[]"))
+		if c[0] == "HGETALL" || c[0] == "SMEMBERS" {
+			slices.Sort(list)
+		}
+		return list
+	}
+	return slices.Equal(words(want), words(got))
+}
+
+type realClient struct {
+	server  *realredis.Server
+	version redistap.Version
+	// do sends a pipeline, and returns its replies.
+	do func([]Command) []any
+}
+
+func dialReal(t *testing.T, server *realredis.Server) *realClient {
+	version, err := redistap.ParseVersion(regexp.MustCompile(`redis_version:(\S+)`).FindStringSubmatch(server.Do("INFO", "server"))[1])
+	require.NoError(t, err)
+	conn, err := net.Dial("tcp", "127.0.0.1:"+server.Port)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, conn.Close()) })
+	in := bufio.NewReader(conn)
+	return &realClient{server, version, func(commands []Command) (replies []any) {
+		require.NoError(t, conn.SetDeadline(time.Now().Add(time.Minute)))
+		var pipeline strings.Builder
+		for _, c := range commands {
+			pipeline.WriteString(resp.Strings(c...))
+		}
+		_, err := io.WriteString(conn, pipeline.String())
+		require.NoError(t, err)
+		for range commands {
+			replies = append(replies, readReply(t, in))
+		}
+		return replies
+	}}
+}
+
+// readReply returns an int64, a list, or text that shows the reply's type.
+func readReply(t *testing.T, in *bufio.Reader) any {
+	line, err := in.ReadString('\n')
+	require.NoError(t, err)
+	line = strings.TrimSpace(line)
+	n, _ := strconv.ParseInt(line[1:], 10, 64)
+	switch {
+	case line[0] == ':':
+		return n
+	case line[0] == '$' && n >= 0:
+		text := make([]byte, n+2)
+		_, err := io.ReadFull(in, text)
+		require.NoError(t, err)
+		return strconv.Quote(string(text[:n]))
+	case line[0] == '*' && n >= 0:
+		list := make([]any, n)
+		for i := range list {
+			list[i] = readReply(t, in)
+		}
+		return list
+	}
+	return strings.Fields(line)[0]
+}
