@@ -372,3 +372,13 @@ func TestPromiseBeginsWithTheKeepalive(t *testing.T) {
 	}
 	require.Equal(t, 2, extended, "every 3.502 s")
 }
+
+// A follower that is partitioned at 1 s campaigns by 3 s, and ends its streams by 6 s. So the keepalive
+// of 3.5 s reaches another node well before the lease ends at 10 s. Waiting 7 s for an answer would lose it.
+func TestLeaderlessNodeEndsTheStream(t *testing.T) {
+	t.Parallel()
+	system := etcd.Etcd{TTL: 10 * sec, Order: map[string][]string{"c1": {"n3", "n1"}}}
+	r := run(t, system, "at 1s partition n3|n1,n2 50s", "acquire; work 30s; release")
+	require.Equal(t, []string{history.FreedDeleted}, freed(r))
+	require.Greater(t, freedAt(r)[0], 30*sec)
+}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"locksim/clock"
+	"locksim/models/raft"
 	"locksim/sim"
 )
 
@@ -30,8 +31,9 @@ func (s *session) sendKeepAlive(p *sim.Process, since time.Duration) (keptAlive,
 func (s *session) streamFailed(p *sim.Process, node *sim.Server, since time.Duration) bool {
 	silence := p.Machine().Read(clock.Monotonic) - since
 	if m := node.Machine(); !node.Down() && m.Pauses() == 0 && m.ReachableFrom(p.Machine()) {
-		// A running node that cannot reach a leader ends the stream after its request timeout.
-		return silence >= 5*time.Second+2*s.lock.Election
+		// A running node ends the stream after three election timeouts without a leader (v3rpc/interceptor.go:
+		// monitorLeader), or when a keepalive that it has passed on times out.
+		return node.Handler().(*raft.Node).Leaderless() >= 3*s.lock.Election || silence >= 5*time.Second+2*s.lock.Election
 	}
 	if s.lock.DialKeepAlive == 0 {
 		return false

@@ -83,7 +83,7 @@ func (n *Node) ring() {
 // campaign lets the node stand for election.
 func (n *Node) campaign() {
 	n.rest()
-	n.leader = 0
+	n.follow(0)
 	_ = n.raw.Campaign() // no error but of a node that is no member
 	n.work()
 }
@@ -108,7 +108,7 @@ func (n *Node) turn(rd *raft.Ready) {
 		n.state = s.RaftState
 		silent := n.timer.forgot && n.state == raft.StateFollower && n.term == term
 		if s.Lead != raft.None || !silent {
-			n.leader = s.Lead
+			n.follow(s.Lead)
 		}
 	}
 	if n.term != term || n.state != before && n.state != raft.StatePreCandidate {

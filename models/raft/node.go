@@ -28,6 +28,8 @@ type Node struct {
 	term  uint64
 	// leader is the node that this one takes for the leader; 0 for none.
 	leader uint64
+	// orphaned is when, on its monotonic clock, it last lost its leader or started.
+	orphaned time.Duration
 	// leads: it is the leader, and has applied what came before it.
 	leads   bool
 	applied uint64
@@ -54,7 +56,7 @@ func (n *Node) start() {
 	n.waiting = waiting{proposals: map[uint64]func(any){}}
 	n.state, n.leader, n.leads, n.applied, n.busy = raft.StateFollower, 0, false, 0, false
 	n.term = n.disk.written.state.GetTerm()
-	n.unsent = nil
+	n.unsent, n.orphaned = nil, n.server.Now(clock.Monotonic)
 	n.draw()
 }
 
@@ -85,6 +87,21 @@ func (n *Node) Leader() *Node {
 		return nil
 	}
 	return n.group.nodes[n.leader-1]
+}
+
+// Leaderless is for how long the node has known of no leader, or 0 if it knows of one.
+func (n *Node) Leaderless() time.Duration {
+	if n.leader != 0 {
+		return 0
+	}
+	return n.server.Now(clock.Monotonic) - n.orphaned
+}
+
+func (n *Node) follow(leader uint64) {
+	if n.leader != 0 && leader == 0 {
+		n.orphaned = n.server.Now(clock.Monotonic)
+	}
+	n.leader = leader
 }
 
 // Stuck is for how long the node has waited for its disk. Meanwhile it hears of no successor,
