@@ -34,8 +34,10 @@ func field(response, path string) gjson.Result {
 
 // lease returns a Lease with the resourceVersion of an earlier response.
 func lease(holder, basedOn string) string {
-	const format = `{"metadata":{"name":"job","resourceVersion":%q},"spec":{"holderIdentity":%q,"leaseDurationSeconds":2,"leaseTransitions":7}}`
-	return fmt.Sprintf(format, field(basedOn, "metadata.resourceVersion").Str, holder)
+	const format = `{"metadata":{"name":"job","resourceVersion":%q},"spec":{"holderIdentity":%q,"leaseDurationSeconds":2,"leaseTransitions":7,` +
+		`"renewTime":"2026-01-01T00:00:00.%06d+00:00"}}`
+	version := field(basedOn, "metadata.resourceVersion")
+	return fmt.Sprintf(format, version.Str, holder, version.Int())
 }
 
 func targetOf(program guesttest.Program) *explore.Target {
@@ -77,7 +79,7 @@ func TestOptimisticConcurrency(t *testing.T) {
 func TestOtherRequestsAreUnsupported(t *testing.T) {
 	for _, r := range [][3]string{
 		{"GET", "/api/v1/pods"}, {"GET", leases}, {"GET", job + "?watch=1"}, {"DELETE", job}, {"PATCH", job, "{}"},
-		{"PUT", job, "null"}, {"PUT", job, "k8s\x00\xff"}, {"PUT", leases + "/other", lease("a", "")},
+		{"PUT", job, "null"}, {"PUT", job, "k8s\x00\xff"},
 	} {
 		log := simulate(t, func(p *guesttest.Process) { require.Contains(t, send(p, r[0], r[1], r[2]), "501 Not Implemented") })
 		require.Len(t, log.Unsupported, 1)

@@ -3,7 +3,10 @@ package kubernetes
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
+	"regexp"
 	"strings"
+	"time"
 
 	"locksim/internal/harness/protocol/pb"
 )
@@ -17,11 +20,16 @@ const (
 // lease is a Lease object. It stays in the encoding that it was written in, so
 // the fields that the server does not look at are preserved.
 type lease struct {
-	name, version, holder string
+	name, namespace, version, holder string
 	// renewed is the encoded renewTime.
 	renewed string
 	// seconds is leaseDurationSeconds, or nil.
-	seconds   *int64
+	seconds     *int64
+	transitions int64
+	// content is equal for two objects of one encoding if an update from one to the other changes nothing.
+	content string
+	// malformed is why the server cannot decode the object, or "".
+	malformed string
 	mediaType string
 	// encode returns the object with the metadata that the server assigns.
 	encode func(namespace, version string) (string, error)
@@ -40,17 +48,22 @@ func decodeProtobuf(envelope pb.Message) (*lease, error) {
 		leaseMeta, leaseSpec                 = 1, 2
 		metaName, metaNamespace, metaVersion = 1, 3, 6
 		specHolder, specSeconds, specRenewed = 1, 2, 4
+		specTransitions                      = 5
 	)
 	object := envelope.Child(envelopeObject)
 	meta, spec := object.Child(leaseMeta), object.Child(leaseSpec)
 	if !envelope.Valid() || !object.Valid() || !meta.Valid() || !spec.Valid() {
 		return nil, errors.New("malformed protobuf")
 	}
-	l := &lease{name: meta.Text(metaName), version: meta.Text(metaVersion),
+	l := &lease{name: meta.Text(metaName), namespace: meta.Text(metaNamespace), version: meta.Text(metaVersion),
 		holder: spec.Text(specHolder), renewed: spec.Text(specRenewed), mediaType: protobufType}
 	if seconds := spec.Ints(specSeconds); len(seconds) > 0 {
 		l.seconds = &seconds[0]
 	}
+	if transitions := spec.Ints(specTransitions); len(transitions) > 0 {
+		l.transitions = transitions[0]
+	}
+	l.content = string(pb.Child(leaseMeta, meta.Without(metaNamespace, metaVersion)) + spec)
 	l.encode = func(namespace, version string) (string, error) {
 		assigned := meta.Without(metaNamespace, metaVersion) + pb.Text(metaNamespace, namespace) + pb.Text(metaVersion, version)
 		stored := pb.Child(leaseMeta, assigned) + object.Without(leaseMeta)
@@ -59,24 +72,80 @@ func decodeProtobuf(envelope pb.Message) (*lease, error) {
 	return l, nil
 }
 
-func decodeJSON(body []byte) (*lease, error) {
-	var known struct {
-		Metadata struct{ Name, ResourceVersion string }
-		Spec     struct {
-			HolderIdentity, RenewTime string
-			LeaseDurationSeconds      *int64
-		}
+// jsonSpec has the fields of a LeaseSpec. The server drops all others.
+type jsonSpec struct {
+	Holder      *string    `json:"holderIdentity,omitempty"`
+	Seconds     *int32     `json:"leaseDurationSeconds,omitempty"`
+	Acquired    *microTime `json:"acquireTime,omitempty"`
+	Renewed     *microTime `json:"renewTime,omitempty"`
+	Transitions *int32     `json:"leaseTransitions,omitempty"`
+}
+
+// microTime is a time in UTC. The server accepts one only with exactly six decimals.
+type microTime string
+
+func (t *microTime) UnmarshalText(text []byte) error {
+	const layout = "2006-01-02T15:04:05.000000Z07:00"
+	parsed, err := time.Parse(layout, string(text))
+	*t = microTime(parsed.UTC().Format(layout))
+	return err
+}
+
+func orZero[T any](p *T) (value T) {
+	if p != nil {
+		value = *p
 	}
-	var whole struct{ Metadata, Spec map[string]any }
-	if json.Unmarshal(body, &known) != nil || json.Unmarshal(body, &whole) != nil || whole.Metadata == nil {
+	return value
+}
+
+func decodeJSON(body []byte) (*lease, error) {
+	var whole struct{ Metadata map[string]any }
+	if json.Unmarshal(body, &whole) != nil || whole.Metadata == nil {
 		return nil, errors.New("want a Lease in JSON or protobuf")
 	}
-	l := &lease{name: known.Metadata.Name, version: known.Metadata.ResourceVersion,
-		holder: known.Spec.HolderIdentity, renewed: known.Spec.RenewTime, seconds: known.Spec.LeaseDurationSeconds, mediaType: jsonType}
+	var known struct {
+		Metadata struct {
+			Namespace, ResourceVersion string
+			Labels, Annotations        map[string]string
+		}
+		Spec jsonSpec
+	}
+	l := &lease{mediaType: jsonType}
+	if err := json.Unmarshal(body, &known); err != nil {
+		l.malformed = err.Error()
+	}
+	meta, spec := known.Metadata, known.Spec
+	l.name, _ = whole.Metadata["name"].(string)
+	l.namespace, l.version = meta.Namespace, meta.ResourceVersion
+	l.holder, l.renewed, l.transitions = orZero(spec.Holder), string(orZero(spec.Renewed)), int64(orZero(spec.Transitions))
+	if spec.Seconds != nil {
+		l.seconds = new(int64(*spec.Seconds))
+	}
+	encodedSpec, err := json.Marshal(spec)
+	l.content = fmt.Sprintf("%s %q %q %v %v",
+		encodedSpec, meta.Labels, meta.Annotations, whole.Metadata["ownerReferences"], whole.Metadata["finalizers"])
 	l.encode = func(namespace, version string) (string, error) {
 		whole.Metadata["namespace"], whole.Metadata["resourceVersion"] = namespace, version
-		text, err := json.Marshal(map[string]any{"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": whole.Metadata, "spec": whole.Spec})
+		text, err := json.Marshal(map[string]any{
+			"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": whole.Metadata, "spec": spec,
+		})
 		return string(text), err
 	}
-	return l, nil
+	return l, err
+}
+
+// subdomain matches the names of RFC 1123, in lower case.
+var subdomain = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`)
+
+// invalid returns why the server's validation refuses the object, or "".
+func (l *lease) invalid() string {
+	switch {
+	case len(l.name) > 253 || !subdomain.MatchString(l.name):
+		return fmt.Sprintf("metadata.name: Invalid value: %q: must be a lowercase RFC 1123 subdomain", l.name)
+	case l.seconds != nil && *l.seconds <= 0:
+		return "spec.leaseDurationSeconds: must be greater than 0"
+	case l.transitions < 0:
+		return "spec.leaseTransitions: must be greater than or equal to 0"
+	}
+	return ""
 }

@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -14,6 +15,8 @@ type operation struct {
 	key string
 	// lease is nil for a get.
 	lease *lease
+	// badRequest is why the server refuses it before looking at the store, or "".
+	badRequest string
 }
 
 // parseOperation returns an error for a request that is not simulated.
@@ -31,10 +34,17 @@ func parseOperation(request *http.Request, body []byte) (op operation, err error
 		if op.lease, err = decodeLease(body); err != nil {
 			return op, err
 		}
-		if op.lease.name == "" || name != "" && name != op.lease.name {
-			return op, errors.New("want a metadata.name that matches the URL")
+		switch op.badRequest = op.lease.malformed; {
+		case op.lease.name == "":
+			return op, errors.New("want a metadata.name")
+		case name == "":
+			name = op.lease.name
+		case name != op.lease.name:
+			op.badRequest = "the name of the object does not match the name on the URL"
 		}
-		name = op.lease.name
+		if op.lease.namespace != "" && op.lease.namespace != op.namespace {
+			op.badRequest = "the namespace of the provided object does not match the namespace sent on the request"
+		}
 	default:
 		return op, errOther
 	}
@@ -52,7 +62,7 @@ type response struct {
 // failure returns a Status object.
 func failure(code int, reason, message string) response {
 	const format = `{"kind":"Status","apiVersion":"v1","status":"Failure","message":%q,"reason":%q,"code":%d}`
-	return response{code, jsonType, fmt.Sprintf(format, message, reason, code), reason}
+	return response{code, jsonType, fmt.Sprintf(format, message, reason, code), cmp.Or(reason, "error "+strconv.Itoa(code))}
 }
 
 // store holds the Leases of one node by key. A write replaces the pointer.
@@ -61,20 +71,27 @@ type store map[string]*lease
 // apply executes an operation. A write gets index as its resourceVersion.
 func (s store) apply(op operation, index int64) response {
 	current := s[op.key]
+	updates := current != nil && op.method == http.MethodPut
 	switch {
 	case op.lease == nil && current == nil:
 		return failure(http.StatusNotFound, "NotFound", op.key+" not found")
 	case op.lease == nil:
 		return s.respond(op, http.StatusOK, fmt.Sprintf("holder=%q", current.holder))
-	case op.lease.seconds != nil && *op.lease.seconds <= 0:
-		return failure(http.StatusUnprocessableEntity, "Invalid", "spec.leaseDurationSeconds: must be greater than 0")
-	case current == nil: // For Leases, an update creates a missing object too.
-	case op.method == http.MethodPost:
-		return failure(http.StatusConflict, "AlreadyExists", op.key+" already exists")
-	case op.lease.version == "":
+	case op.badRequest != "":
+		return failure(http.StatusBadRequest, "BadRequest", op.badRequest)
+	case updates && op.lease.version == "":
 		return failure(http.StatusUnprocessableEntity, "Invalid", "metadata.resourceVersion: must be specified for an update")
-	case op.lease.version != current.version:
+	case updates && op.lease.version != current.version:
 		return failure(http.StatusConflict, "Conflict", "the object has been modified; please apply your changes to the latest version and try again")
+	case op.lease.invalid() != "":
+		return failure(http.StatusUnprocessableEntity, "Invalid", op.lease.invalid())
+	case op.method == http.MethodPost && op.lease.version != "":
+		return failure(http.StatusInternalServerError, "", "resourceVersion should not be set on objects to be created")
+	case current == nil: // For Leases, an update creates a missing object too.
+	case !updates:
+		return failure(http.StatusConflict, "AlreadyExists", op.key+" already exists")
+	case op.lease.content == current.content: // It keeps its version, so it excludes no rival's update.
+		return s.respond(op, http.StatusOK, "OK (unchanged)")
 	}
 	stored := *op.lease
 	stored.version = strconv.FormatInt(index, 10)
