@@ -29,7 +29,7 @@ func AnomalyKinds() []string { return anomaly.Kinds() }
 // Anomalies examines the records that the verdicts under r leave out. It returns one anomaly for
 // each kind that occurs.
 func (l *Log) Anomalies(r Reading) []Anomaly {
-	return convert(audit.Anomalies(l.internal(), interpret.Reading(r)), newAnomaly)
+	return convert(audit.Anomalies(l.internal(), interpret.Reading(r), false), newAnomaly)
 }
 
 // Remarks describes suspicious writes that no verdict covers: those with an unknown outcome, and

@@ -166,8 +166,12 @@ func again(c *cobra.Command) string {
 	}
 	c.Flags().Visit(func(f *pflag.Flag) {
 		value := f.Value.String()
-		switch {
+		switch parsed, _ := f.Value.(*parsedFlag); {
 		case slices.Contains([]string{"html", "svg", "porcupine", "save", "format"}, f.Name):
+		case parsed != nil:
+			for _, use := range parsed.uses {
+				words = append(words, "--"+f.Name, use)
+			}
 		case f.NoOptDefVal == "":
 			words = append(words, "--"+f.Name, value)
 		case f.NoOptDefVal == value:

@@ -63,31 +63,48 @@ func (c *checkCommand) setZone(name string) (err error) {
 }
 
 func (c *checkCommand) allow(list string) error {
-	c.judging.Allow = strings.Split(list, ",")
+	c.judging.Allow = append(c.judging.Allow, strings.Split(list, ",")...)
 	return nil
 }
 
+// capture takes a pattern or a list of them. A comma is part of a pattern if a space follows it, if it
+// joins two placeholders, or if either side has none.
 func (c *checkCommand) capture(list string) error {
-	c.options.Captures = strings.Split(list, ",")
+	c.options.Captures = append(c.options.Captures, splitList(list, func(item, rest string) bool {
+		joins := strings.HasPrefix(rest, " ") || strings.HasSuffix(item, "}") && strings.HasPrefix(rest, "{")
+		return !joins && strings.Contains(item, "{") && strings.Contains(rest, "{")
+	})...)
 	return nil
+}
+
+// splitList splits at the commas for which separates holds.
+func splitList(list string, separates func(item, rest string) bool) (items []string) {
+	start := 0
+	for i := range len(list) {
+		if list[i] == ',' && separates(list[start:i], list[i+1:]) {
+			items, start = append(items, list[start:i]), i+1
+		}
+	}
+	return append(items, list[start:])
 }
 
 // parsedFlag is a flag that remembers its text, so that a replay command can repeat it.
 type parsedFlag struct {
-	syntax, value string
-	parse         func(string) error
-	// repeats joins the values of several uses with commas.
+	syntax string
+	// uses holds the value of each use, or only of the last unless the flag repeats.
+	uses    []string
+	parse   func(string) error
 	repeats bool
 }
 
-func (f *parsedFlag) String() string { return f.value }
+func (f *parsedFlag) String() string { return strings.Join(f.uses, ",") }
 func (f *parsedFlag) Type() string   { return f.syntax }
 
 func (f *parsedFlag) Set(value string) error {
-	if f.repeats && f.value != "" {
-		value = f.value + "," + value
+	if !f.repeats {
+		f.uses = nil
 	}
-	f.value = value
+	f.uses = append(f.uses, value)
 	return f.parse(value)
 }
 
@@ -109,11 +126,13 @@ func unitFlag(choices string, unit *time.Duration) *parsedFlag {
 	return choiceFlag(choices, func(word string) { *unit = units[word] })
 }
 
-// pairsFlag collects KEY=VALUE pairs, which are separated by commas.
+// pairsFlag collects KEY=VALUE pairs. A comma after a value begins another pair, and any other is part of a key.
 func pairsFlag(syntax string, pairs *map[string]string) *parsedFlag {
 	return &parsedFlag{syntax: syntax, repeats: true, parse: func(list string) error {
-		*pairs = map[string]string{}
-		for pair := range strings.SplitSeq(list, ",") {
+		if *pairs == nil {
+			*pairs = map[string]string{}
+		}
+		for _, pair := range splitList(list, func(item, _ string) bool { return strings.Contains(item, "=") }) {
 			key, value, ok := strings.Cut(pair, "=")
 			if !ok {
 				return errFlagSyntax

@@ -142,7 +142,12 @@ func writeParagraphs(p *tell.Page, paragraphs string) {
 }
 
 func writeIncidents(p *tell.Page, incidents []logbook.Incident) {
-	const maxProcesses, maxLockWidth = 4, 30
+	const maxIncidents, maxProcesses, maxLockWidth = 20, 4, 30
+	advice := "Open one with --incident N."
+	if len(incidents) > maxIncidents {
+		advice = fmt.Sprintf("And %d more, which --format json lists. %s", len(incidents)-maxIncidents, advice)
+		incidents = incidents[:maxIncidents]
+	}
 	lockWidth := len("Lock")
 	for _, in := range incidents {
 		lockWidth = min(max(lockWidth, tell.Cells(in.Lock)), maxLockWidth)
@@ -156,7 +161,7 @@ func writeIncidents(p *tell.Page, incidents []logbook.Incident) {
 		lock := tell.Pad(cmp.Or(in.Lock, "-"), lockWidth)
 		p.Line(fmt.Sprintf("%4d  %10.3f  %s  %s (%s)", i+1, in.From.Seconds(), lock, strings.Join(in.Kinds, ", "), processes))
 	}
-	writeParagraphs(p, "Open one with --incident N.")
+	writeParagraphs(p, advice)
 }
 
 // savePictures draws the excerpt, above the verdicts on the whole input.

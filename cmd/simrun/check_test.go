@@ -8,6 +8,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"locksim/logbook"
+	"locksim/tell"
 )
 
 // TestIncident: docs/HISTORIES.md shows what simrun check says, its picture, and code that compiles. To
@@ -32,4 +35,12 @@ func TestIncident(t *testing.T) {
 	_, logger, _ := strings.Cut(string(code), "verbatim.\n\n")
 	logger, _, _ = strings.Cut(logger, "\nfunc Example()")
 	require.Contains(t, string(page), "```go\n"+logger+"```\n")
+}
+
+func TestLongListOfIncidentsIsCapped(t *testing.T) {
+	var out bytes.Buffer
+	writeIncidents(tell.NewPage(&out, tell.Options{}), make([]logbook.Incident, 25))
+	require.Contains(t, out.String(), "\n  20  ")
+	require.NotContains(t, out.String(), "\n  21  ")
+	require.Contains(t, out.String(), "And 5 more")
 }

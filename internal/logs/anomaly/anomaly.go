@@ -23,6 +23,7 @@ type Kind int
 // Causes are listed before the anomalies that follow from them.
 const (
 	UnknownEvent Kind = iota
+	UnusedEvent
 	MarkerText
 	ConflictingOutcome
 	CutOffRecord
@@ -43,10 +44,16 @@ const (
 // Set collects anomalies by kind. The zero value is empty, and a copy is independent.
 type Set struct{ byKind [kindCount]Anomaly }
 
+// EventMatching explains why an --event may match nothing.
+const EventMatching = "A name without * or a placeholder matches only a whole event or message; for a part, write 'TEXT*=MEANING'."
+
 var templates = [kindCount]Anomaly{
 	UnknownEvent: {
 		Kind: "unknown-event", Verdict: "belief", Summary: "an unrecognized event may be a grant or a write",
 		Advice: "Say what it means with --event, as in --event NAME=acquired, NAME=wrote or 'Got lock {lock}=acquired'.",
+	},
+	UnusedEvent: {
+		Kind: "unused-event", Verdict: "belief", Summary: "an --event matches no line", Advice: EventMatching,
 	},
 	MarkerText: {
 		Kind: "marker-text", Verdict: "belief", Summary: "a marker that was read as a refusal may be a grant",

@@ -15,9 +15,10 @@ import (
 const SuspiciousWait = 10 * time.Second
 
 // Anomalies returns what was found while reading l, with what the passes below find under r. It returns
-// one anomaly for each kind that occurs.
-func Anomalies(l *read.Log, r interpret.Reading) []anomaly.Anomaly {
+// one anomaly for each kind that occurs. neverExpires states that the locks have no TTL.
+func Anomalies(l *read.Log, r interpret.Reading, neverExpires bool) []anomaly.Anomaly {
 	a := newAuditor(l, r)
+	a.neverExpires = neverExpires
 	// No two passes report the same kind, so their order does not matter.
 	a.auditGrants()       // holders that the belief verdict does not see, or takes for one
 	a.auditLockNames()    // concurrent holds of locks with almost the same name
@@ -34,8 +35,9 @@ type auditor struct {
 	*read.Log
 	// Holds has the times as logged. Each question to rival is widened by skew instead.
 	interpret.Holds
-	skew  int64
-	found anomaly.Set
+	skew         int64
+	neverExpires bool
+	found        anomaly.Set
 	// index is built by the first call of rival. Most logs never need it.
 	index []hold
 }

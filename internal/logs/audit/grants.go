@@ -44,7 +44,9 @@ func (a *auditor) auditGrants() {
 			continue
 		}
 		since, unlogged := a.unloggedHold(int32(i), lastAttempt[o.Process])
-		if !unlogged {
+		// A refused release is no hold. It may only show that a lease has expired, if a rival had the lock.
+		refused := o.Verb == oplog.Release && o.Outcome == oplog.Failed
+		if !unlogged || refused && a.neverExpires {
 			continue
 		}
 		lock := cmp.Or(o.Lock, locks.First)
@@ -55,7 +57,7 @@ func (a *auditor) auditGrants() {
 		switch first := inherited[lock]; {
 		case rival != oplog.None:
 			a.addMissingAcquire(o, a.describeGrant(rival))
-		case since != beforeLog || isShared[lock]:
+		case since != beforeLog || isShared[lock] || refused:
 		case first == nil:
 			inherited[lock] = o
 		case first.Process != o.Process:

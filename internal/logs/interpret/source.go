@@ -15,10 +15,18 @@ func (c *converter) Kind(i int) history.Kind { return c.events[i].kind() }
 
 func (c *converter) Time(i int) time.Duration { return time.Duration(c.timeOf(c.events[i]) + c.offset) }
 
-// Ending returns the time of the last record. A log does not say why it ends.
+// Ending returns the time of the last record. A log does not say why it ends. A hold that
+// begins then is given one nanosecond, so that it overlaps any that has not ended.
 func (c *converter) Ending() (end time.Duration, _ history.Stop) {
-	if len(c.events) > 0 {
-		end = max(c.Time(len(c.events)-1), time.Duration(c.lastRecord-c.shrink+c.offset))
+	if len(c.events) == 0 {
+		return 0, 0
+	}
+	last := len(c.events) - 1
+	end = max(c.Time(last), time.Duration(c.lastRecord-c.shrink+c.offset))
+	for i := last; i >= 0 && c.Time(i) == end; i-- {
+		if c.Kind(i) == history.Believe {
+			return end + 1, 0
+		}
 	}
 	return end, 0
 }

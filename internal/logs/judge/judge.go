@@ -11,6 +11,7 @@ import (
 	"locksim/check"
 	"locksim/internal/logs/audit"
 	"locksim/internal/logs/interpret"
+	"locksim/internal/logs/oplog"
 	"locksim/internal/logs/read"
 )
 
@@ -24,7 +25,7 @@ func Log(log *read.Log, options Options) (*Result, error) {
 	// The order of the steps is that of the notes, and the first reason to withhold a pass is the summary.
 
 	// Audit the default reading first, so that its index is garbage before any history is built.
-	j.Anomalies = audit.Anomalies(log, j.all[0].Reading)
+	j.Anomalies = audit.Anomalies(log, j.all[0].Reading, options.NeverExpires && !hasTTL(&log.Log))
 	// Set the outcome, and keep the verdicts of the most severe interpretation. The rest qualify these.
 	j.evaluateAll()
 	// Say what each open question changes. A clean verdict that depends on one becomes unknown.
@@ -96,4 +97,8 @@ func (j *logJudge) evaluate(in *interpretation) {
 	if in.needsTTL {
 		in.statuses[0] = check.Unknown
 	}
+}
+
+func hasTTL(log *oplog.Log) bool {
+	return slices.ContainsFunc(log.Operations, func(o oplog.Operation) bool { return o.TTL > 0 })
 }

@@ -28,6 +28,7 @@ func TestCheckUnseenHolders(t *testing.T) {
 		{"allowed", turn + "3 a released", "--allow missing-acquire", "pass missing-acquire"},
 		{"another kind allowed", turn + "3 a released", "--allow zero-token", "inconclusive missing-acquire"},
 		{"a failed release", turn + "3 a release_failed", "", "inconclusive missing-acquire"},
+		{"two failed releases before any grant", "0 a release_failed; 0 c release_failed; " + turn + "3 a acquired", "", "pass"},
 		{"a renewal", turn + "3 a renewed", "", "inconclusive missing-acquire"},
 		{"two holds from before the log", "0 a released; 0 c released; " + turn + "3 a acquired", "", "inconclusive missing-acquire"},
 		{"within the clock skew", "0 a released; 1 b acquired; 9 b released", "--clocks 2s", "inconclusive missing-acquire"},
@@ -157,7 +158,7 @@ func TestCheckNamesTheFlag(t *testing.T) {
 		{"an ignored token", "0 a acquired lock_token=7", "", "--field token=lock_token"},
 		{"only unknown events", "0 a event=promoted lock=x", "", "--event NAME=acquired"},
 		{"an unknown meaning", silentHolder, "--event promoted=boss", "want NAME=MEANING"},
-		{"an unknown anomaly", silentHolder, "--allow all", "want one of unknown-event, marker-text"},
+		{"an unknown anomaly", silentHolder, "--allow all", "want one of unknown-event, unused-event, marker-text"},
 	} {
 		_, notes := checkRecords(t, c.records, c.flags)
 		assert.Contains(t, notes, c.want, c.name)

@@ -8,6 +8,7 @@ import (
 
 	"locksim/check"
 	"locksim/internal/logs/audit"
+	"locksim/internal/logs/read"
 	"locksim/tell"
 )
 
@@ -73,7 +74,15 @@ func (j *logJudge) noteLimits() {
 
 // noteGuesses states the guesses of the reader as assumptions, if there is an overlap that may rest on them.
 func (j *logJudge) noteGuesses() {
-	for _, guess := range j.log.Guesses {
+	guesses := j.log.Guesses
+	if j.log.SilentExits && j.options.Unreleased == "" {
+		guesses = append(slices.Clip(guesses), read.Guess{
+			If: "the earlier holder was still running",
+			Note: "This library logs nothing when its process stops, so a restart or a rolling deploy looks like an overlap. " +
+				"If the holder kept running, pass --unreleased held.",
+		})
+	}
+	for _, guess := range guesses {
 		if j.Verdicts.Belief.Status == check.Overlapping {
 			j.Outcome, j.Assuming = Inconclusive, append(j.Assuming, guess.If)
 			j.note("%s", guess.Note)
@@ -88,6 +97,9 @@ func (j *logJudge) noteWarnings() {
 		const step = 10 * time.Millisecond
 		j.note("The overlap lasts only %s. If the clocks can differ by that much, pass --clocks %s. "+
 			"A release that is logged only after it returns causes this too: log its start.", tell.Span(total), total.Truncate(step)+step)
+	}
+	if j.Verdicts.Belief.Total == time.Nanosecond {
+		j.note("The log shows that the holds overlap, but not for how long.")
 	}
 	j.Notes = slices.Concat(j.Notes, log.Warnings, audit.Remarks(log))
 	if len(log.Unused) > 0 {

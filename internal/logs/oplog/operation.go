@@ -71,7 +71,7 @@ type Fault struct {
 func (d *Details) Acquired() bool { return d.Verb == Acquire && d.Outcome == Succeeded }
 
 // Grants reports whether o starts or renews a lease.
-func (o *Operation) Grants() bool {
+func (o *Details) Grants() bool {
 	return (o.Verb == Acquire || o.Verb == Extend) && o.Outcome == Succeeded
 }
 

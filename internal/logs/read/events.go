@@ -14,23 +14,26 @@ import (
 type event struct {
 	verb    oplog.Verb
 	outcome oplog.Outcome
+	// final means that the hold is over whatever error comes with the event.
+	final bool
 }
 
 func (e event) withoutOutcome() event { return event{verb: e.verb} }
 
 // The events that have names of their own.
 var (
-	acquiring = event{oplog.Acquire, oplog.Invoked}
-	acquired  = event{oplog.Acquire, oplog.Succeeded}
-	refused   = event{oplog.Acquire, oplog.Failed}
-	renewing  = event{oplog.Extend, oplog.Invoked}
-	renewed   = event{oplog.Extend, oplog.Succeeded}
-	lost      = event{oplog.Extend, oplog.Failed}
-	releasing = event{oplog.Release, oplog.Invoked}
-	released  = event{oplog.Release, oplog.Succeeded}
-	gaveUp    = event{oplog.Release, oplog.Indeterminate}
-	writing   = event{oplog.Write, oplog.Invoked}
-	wrote     = event{oplog.Write, oplog.Succeeded}
+	acquiring  = event{verb: oplog.Acquire, outcome: oplog.Invoked}
+	acquired   = event{verb: oplog.Acquire, outcome: oplog.Succeeded}
+	refused    = event{verb: oplog.Acquire, outcome: oplog.Failed}
+	renewing   = event{verb: oplog.Extend, outcome: oplog.Invoked}
+	renewed    = event{verb: oplog.Extend, outcome: oplog.Succeeded}
+	notRenewed = event{verb: oplog.Extend, outcome: oplog.Failed}
+	lost       = event{verb: oplog.Extend, outcome: oplog.Failed, final: true}
+	releasing  = event{verb: oplog.Release, outcome: oplog.Invoked}
+	released   = event{verb: oplog.Release, outcome: oplog.Succeeded}
+	gaveUp     = event{verb: oplog.Release, outcome: oplog.Indeterminate}
+	writing    = event{verb: oplog.Write, outcome: oplog.Invoked}
+	wrote      = event{verb: oplog.Write, outcome: oplog.Succeeded}
 )
 
 // events holds event names without separators and without the word "lock".
@@ -48,11 +51,12 @@ var events = func() map[string]event {
 	}
 	maps.Copy(operations, verbs)
 	for name, verb := range operations {
+		succeeded, failed := event{verb: verb, outcome: oplog.Succeeded}, event{verb: verb, outcome: oplog.Failed}
 		names[name] = event{verb: verb}
-		names[name+"succeeded"], names["failedto"+name] = event{verb, oplog.Succeeded}, event{verb, oplog.Failed}
-		names["couldnot"+name], names["unableto"+name] = event{verb, oplog.Failed}, event{verb, oplog.Failed}
+		names[name+"succeeded"], names["failedto"+name] = succeeded, failed
+		names["couldnot"+name], names["unableto"+name] = failed, failed
 		for suffix, outcome := range outcomes {
-			names[name+suffix] = event{verb, outcome}
+			names[name+suffix] = event{verb: verb, outcome: outcome}
 		}
 	}
 	return names
@@ -172,7 +176,28 @@ func (s *schema) definition(name string) (e event, defined bool) {
 
 func (s *schema) ignores(name string) bool {
 	meaning, defined := s.definition(name)
-	return defined && meaning.verb == 0
+	return defined && meaning.verb == 0 && s.use(name)
+}
+
+// use notes that a record has a name, and reports whether the user has defined it.
+func (s *schema) use(name string) bool {
+	_, defined := s.definition(name)
+	if defined && len(s.unusedEvents) > 0 {
+		delete(s.unusedEvents, eventKey(name))
+	}
+	return defined
+}
+
+// describeUnusedEvents names the definitions that no record has used, or returns "".
+func (s *schema) describeUnusedEvents() string {
+	if len(s.unusedEvents) == 0 {
+		return ""
+	}
+	var flags []string
+	for _, name := range slices.Sorted(maps.Values(s.unusedEvents)) {
+		flags = append(flags, fmt.Sprintf("--event %.80q", name))
+	}
+	return "No line matches " + strings.Join(flags, " or ") + "."
 }
 
 // parseEventNames checks Options.Events.

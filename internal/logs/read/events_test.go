@@ -40,6 +40,6 @@ func TestUnknownEventsAreReported(t *testing.T) {
 		l, err := readText(read.Options{}, eventPrefix+"event=lock_acquired\n"+eventPrefix+"event="+name+"\n")
 		require.NoError(t, err)
 		assert.Contains(t, l.Warnings[0], name)
-		assert.Equal(t, suspicious, len(audit.Anomalies(l, interpret.Reading{})) > 0, name)
+		assert.Equal(t, suspicious, len(audit.Anomalies(l, interpret.Reading{}, false)) > 0, name)
 	}
 }

@@ -34,7 +34,7 @@ func (v view) withLiterals() view {
 		object, rest := v.schema.view(&logfile.Record{Format: v.Format, Fields: literal.Fields}), strings.TrimSpace(literal.After)
 		_, hasStandardName := object.lookup(verbField)
 		switch {
-		case literal.Type != "" && !mentionsLock(strings.ToLower(literal.Type)) && !hasStandardName:
+		case literal.Type != "" && !mentionsLock(splitWords(literal.Type)) && !hasStandardName:
 		case v.hasMarkerInText():
 			if marker.Mentioned(rest) {
 				v = v.adopt(object, identityRoles, false)

@@ -95,7 +95,7 @@ func (r *reader) addMessage(v view, message string) (bool, error) {
 	event, namesLock := r.schema.parseEvent(message)
 	hasLock := v.get(lockField) != ""
 	if event.verb == 0 || !defined && (event.outcome == 0 && v.outcome(event) == 0 || !namesLock && !hasLock) {
-		return defined, nil
+		return r.schema.use(message), nil
 	}
 	source := fromMessage
 	if defined {

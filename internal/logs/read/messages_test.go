@@ -82,7 +82,7 @@ func TestMessagesBesideOtherRecords(t *testing.T) {
 		l, err := readText(read.Options{}, withTime(c.first, c.second))
 		require.NoError(t, err, c.name)
 		assert.Len(t, l.Operations, c.operations, c.name)
-		assert.Len(t, audit.Anomalies(l, interpret.Reading{}), c.anomalies, c.name)
+		assert.Len(t, audit.Anomalies(l, interpret.Reading{}, false), c.anomalies, c.name)
 	}
 	_, err := readText(read.Options{}, withTime(message, `INFO lock released pod=w1 lock=inv`))
 	assert.ErrorContains(t, err, "line 2: the record has no time")

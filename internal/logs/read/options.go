@@ -3,6 +3,8 @@ package read
 import (
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"time"
 )
 
@@ -49,6 +51,10 @@ func (o *Options) schema() (*schema, error) {
 	}
 	if s.events, err = parseEventNames(o.Events); err != nil {
 		return nil, err
+	}
+	s.unusedEvents = map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(o.Events)) {
+		s.unusedEvents[eventKey(name)] = name
 	}
 	if s.patterns, err = parsePatterns(o.Events); err != nil {
 		return nil, err

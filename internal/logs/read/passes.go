@@ -1,6 +1,10 @@
 package read
 
-import "cmp"
+import (
+	"cmp"
+
+	"locksim/internal/logs/anomaly"
+)
 
 // resolve runs the passes over the whole log, once every record has been parsed. Their order matters.
 func (r *reader) resolve() error {
@@ -13,6 +17,10 @@ func (r *reader) resolve() error {
 	// Refuse a --field or --capture that matched nothing, before the typo causes a less helpful error.
 	if err := cmp.Or(r.schema.checkMappings(), r.schema.checkCaptures()); err != nil {
 		return err
+	}
+	// An --event may rightly match nothing, so it only puts a pass in doubt.
+	if unused := r.schema.describeUnusedEvents(); unused != "" {
+		r.log.Anomalies.Add(anomaly.UnusedEvent, func() string { return unused })
 	}
 	// Qualify the names that several hosts or workers share. From here on, one name is one process.
 	if err := r.resolveProcesses(); err != nil {
@@ -46,6 +54,10 @@ func (r *reader) resolve() error {
 	r.findDuplicates()
 	// Settle repeated waits and failed renewals by their neighbours, before a wait is paired as an invocation.
 	r.resolveTentative()
+	// Notice overlaps that the shutdown of a known library may explain. It needs the order of time.
+	if r.isFixed {
+		r.noteSilentExits()
+	}
 	// Flag holds that whole seconds cannot order. It needs the file of each entry, which pairing discards.
 	r.checkResolution()
 	// Merge each invocation with its completion. This replaces the entries with operations.

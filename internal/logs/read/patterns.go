@@ -18,6 +18,8 @@ type messagePattern struct {
 	// literal is its longest fixed word, which rules out most lines quickly.
 	literal string
 	matcher *regexp.Regexp
+	// spaced also lets a placeholder in square brackets have spaces. It is tried second, and may be nil.
+	spaced *regexp.Regexp
 }
 
 var (
@@ -57,10 +59,16 @@ func parsePattern(name string) (messagePattern, error) {
 		}
 		expression += literalExpression(literals[i+1])
 	}
-	matcher, err := regexp.Compile(expression)
 	words := strings.Split(strings.Join(literals, " "), " ")
-	return messagePattern{name, slices.MaxFunc(words, func(a, b string) int { return len(a) - len(b) }), matcher}, err
+	p := messagePattern{name: name, literal: slices.MaxFunc(words, func(a, b string) int { return len(a) - len(b) })}
+	var err error
+	if p.matcher, err = regexp.Compile(expression); err == nil && strings.Contains(name, "[{") && strings.Contains(name, "}]") {
+		p.spaced, err = regexp.Compile(strings.ReplaceAll(expression, wordInBrackets, `[^\[\]]*[^\s\[\]]`))
+	}
+	return p, err
 }
+
+const wordInBrackets = `[^\s\]]+`
 
 // literalExpression lets a space match any padding.
 func literalExpression(text string) string {
@@ -70,7 +78,7 @@ func literalExpression(text string) string {
 // wordBefore returns the expression for a word that the given fixed text follows.
 func wordBefore(text string) string {
 	if strings.HasPrefix(text, "]") {
-		return `[^\s\]]+`
+		return wordInBrackets
 	}
 	return `\S+`
 }
@@ -81,6 +89,9 @@ func (p *messagePattern) match(v view, text string) (view, bool) {
 		return v, false
 	}
 	match := p.matcher.FindStringSubmatch(text)
+	if match == nil && p.spaced != nil {
+		match = p.spaced.FindStringSubmatch(text)
+	}
 	if match == nil {
 		return v, false
 	}

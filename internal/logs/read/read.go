@@ -13,11 +13,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
 	"locksim/internal/base/escape"
 	"locksim/internal/base/textfile"
+	"locksim/internal/logs/anomaly"
 	"locksim/internal/logs/logfile"
 	"locksim/internal/logs/logtime"
 	"locksim/internal/logs/oplog"
@@ -28,12 +30,40 @@ const maxListed = 30
 
 // Sources reads logs and merges them by time. An error about a line is an [*Error].
 func Sources(options Options, sources ...Source) (*Log, error) {
-	schema, err := options.schema()
+	if options.DropDuplicates {
+		options.Order = cmp.Or(options.Order, ByTime)
+	}
+	r, err := newReader(options, sources)
 	if err != nil {
 		return nil, err
 	}
-	if options.DropDuplicates {
-		options.Order = cmp.Or(options.Order, ByTime)
+	if r.fixed, err = newFormatReader(options, sources); err != nil {
+		return nil, err
+	}
+	mayHide := make([]bool, len(sources))
+	for r.source = range sources {
+		if err := r.readSource(); err != nil {
+			return nil, err
+		}
+		mayHide[r.source] = r.skippedAcquire
+	}
+	if r, err = r.chooseReader(); err != nil {
+		return nil, err
+	}
+	r.noteEmptySources(mayHide)
+	if len(r.entries) == 0 {
+		return nil, r.noRecordsError()
+	}
+	if err := r.resolve(); err != nil {
+		return nil, err
+	}
+	return r.log, nil
+}
+
+func newReader(options Options, sources []Source) (*reader, error) {
+	schema, err := options.schema()
+	if err != nil {
+		return nil, err
 	}
 	r := &reader{
 		Options: options, log: &Log{}, schema: schema, sources: sources, labels: sourceLabels(sources),
@@ -42,18 +72,7 @@ func Sources(options Options, sources ...Source) (*Log, error) {
 		identities: map[string]*identity{}, hostOf: map[string]string{}, withoutID: map[oplog.NameID]oplog.NameID{},
 	}
 	r.times = logtime.Parser{Layout: options.TimeLayout, Zone: options.Zone, Unit: options.TimeUnit, Describe: r.describe}
-	for r.source = range sources {
-		if err := r.readSource(); err != nil {
-			return nil, err
-		}
-	}
-	if len(r.entries) == 0 {
-		return nil, r.noRecordsError()
-	}
-	if err := r.resolve(); err != nil {
-		return nil, err
-	}
-	return r.log, nil
+	return r, nil
 }
 
 // entry is a parsed lock record.
@@ -75,6 +94,9 @@ type reader struct {
 	times   logtime.Parser
 	names   nameTable
 	entries []entry
+	// fixed reads the messages of known libraries. It is nil in its own reader, where isFixed is set once that is chosen.
+	fixed   *formatReader
+	isFixed bool
 
 	sources []Source
 	// labels are the process names of the sources, and source is the index of the current one.
@@ -82,6 +104,8 @@ type reader struct {
 	source int
 	// firstSkipped is the first unrelated record, as an example for an error message.
 	firstSkipped string
+	// isMonitor reports that some skipped line is from the MONITOR command of Redis.
+	isMonitor bool
 	// previousLine is the text of the record before the current one.
 	previousLine string
 	// collected reports that the current record holds only one line of a longer one.
@@ -113,7 +137,7 @@ type reader struct {
 }
 
 func (r *reader) readSource() error {
-	source, before := r.sources[r.source], len(r.entries)
+	source := r.sources[r.source]
 	r.skippedAcquire, r.previousLine = false, ""
 	in, err := textfile.NewReader(source.Reader)
 	if err != nil {
@@ -131,12 +155,25 @@ func (r *reader) readSource() error {
 	case err != nil:
 		return &Error{r.source, line, err}
 	}
-	if len(r.entries) == before {
-		r.warn("%s has no lock records that could be recognized.", source.Name)
-		r.log.Unreliable = r.log.Unreliable || r.skippedAcquire
-	}
 	return nil
 }
+
+// noteEmptySources warns of the sources without entries. mayHide marks those that mention an acquire.
+// With fixed messages that is no cause for doubt: a candidate that never wins mentions one.
+func (r *reader) noteEmptySources(mayHide []bool) {
+	hasEntries := make([]bool, len(r.sources))
+	for i := range r.entries {
+		hasEntries[r.entries[i].source] = true
+	}
+	for i, source := range r.sources {
+		if !hasEntries[i] {
+			r.warn("%s has no lock records that could be recognized.", source.Name)
+			r.log.Unreliable = r.log.Unreliable || mayHide[i] && !r.isFixed
+		}
+	}
+}
+
+var errTooManyRecords = fmt.Errorf("the log has more than the limit of %d lock records: split it by lock or by time", oplog.MaxRecords)
 
 // visit adds a record to the log, and decides what becomes of a damaged one.
 func (r *reader) visit(record *logfile.Record) error {
@@ -146,11 +183,12 @@ func (r *reader) visit(record *logfile.Record) error {
 	r.previousLine, r.collected = record.Text, false
 	switch name := r.sources[r.source].Name; {
 	case len(r.entries) > oplog.MaxRecords:
-		return fmt.Errorf("the log has more than the limit of %d lock records: split it by lock or by time", oplog.MaxRecords)
+		return errTooManyRecords
 	case err == nil && len(r.entries) == before && !collected:
 		r.log.Skipped++
 		r.skippedAcquire = r.skippedAcquire || mayHideAcquire(record.Text)
 		r.firstSkipped = cmp.Or(r.firstSkipped, record.Text)
+		r.isMonitor = r.isMonitor || isMonitorLine(record.Text)
 	case err == nil:
 	case record.Unterminated && before > 0 && !errors.Is(err, errMixedEncodings):
 		r.warn("%s: line %d is cut off at the end of the file and was skipped.", name, record.Line)
@@ -169,6 +207,12 @@ func mayHideAcquire(text string) bool {
 	return strings.Contains(strings.ToLower(text), "acquire") || strings.Contains(text, "\x00")
 }
 
+var monitorLine = regexp.MustCompile(`\d\.\d{6} \[\d+ \S+\] "`)
+
+func isMonitorLine(text string) bool {
+	return strings.Contains(text, `] "`) && monitorLine.MatchString(text)
+}
+
 func (r *reader) noRecordsError() error {
 	const want = `want records with time, process, type and f, or "lock: acquired NAME" lines`
 	if r.messages.unreadable != nil {
@@ -179,6 +223,13 @@ func (r *reader) noRecordsError() error {
 	}
 	if r.log.Skipped == 0 {
 		return errors.New("the log is empty: " + want)
+	}
+	if r.isMonitor {
+		return errors.New("this is the output of Redis's MONITOR, which has no replies, so a refused SET NX looks like a grant: " +
+			"log in the clients instead")
+	}
+	if unused := r.schema.describeUnusedEvents(); unused != "" {
+		return fmt.Errorf("no lock records. %s %s", unused, anomaly.EventMatching)
 	}
 	const define = "--event 'Got lock {lock}=acquired' --event 'Freed lock {lock}=released'"
 	if len(r.unknown.names) > 0 {

@@ -69,6 +69,7 @@ func (r *reader) parseRecord(record *logfile.Record) error {
 	if isEvent, err := r.addMessage(matched, message); isEvent {
 		return err
 	}
+	r.fixed.offer(v, r.source)
 	r.noteUnknownEvent(v, message)
 	return v.damage()
 }
@@ -149,6 +150,12 @@ func (r *reader) addEvent(v view, f string, source provenance) error {
 	}
 	event, namesLock := v.event(f)
 	e.Verb, e.Outcome = event.verb, v.outcome(event)
+	result := v.outcomeField(event).Value
+	if stated, _ := r.schema.parseEvent(result); e.Outcome == oplog.Indeterminate && (event == lost || stated == lost) {
+		e.Verb = gaveUp.verb // The hold is over, but the service may not have said so.
+	}
+	r.schema.definesSomeRecord = r.schema.use(f) || r.schema.definesSomeRecord
+	r.schema.use(result)
 	r.usesEvents = r.usesEvents || namesLock || event.outcome != 0
 	switch {
 	case e.Outcome == 0 && kind == "":

@@ -73,7 +73,11 @@ func normalizeKey(key string) string {
 
 // schema assigns roles to the fields of records.
 type schema struct {
-	keys [roleCount][]string
+	// unusedEvents holds the names in Options.Events that no record has had, by their eventKey.
+	unusedEvents map[string]string
+	// definesSomeRecord reports that Options.Events has given some record its operation.
+	definesSomeRecord bool
+	keys              [roleCount][]string
 	// mapped holds the names that the user gave, and found whether any record had such a field.
 	mapped [roleCount]string
 	found  [roleCount]bool

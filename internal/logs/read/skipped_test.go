@@ -18,7 +18,7 @@ import (
 const heldByW1 = `{"time":"2026-01-31T02:12:50.5Z","process":"w1","type":"ok","f":"acquire","lock":"inv"}`
 
 func anomalyKinds(l *read.Log) (kinds string) {
-	for _, a := range audit.Anomalies(l, interpret.Reading{}) {
+	for _, a := range audit.Anomalies(l, interpret.Reading{}, false) {
 		kinds += a.Kind
 	}
 	return kinds

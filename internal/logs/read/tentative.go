@@ -13,7 +13,7 @@ func (r *reader) markIfTentative(v view, name string, named event, e *entry) {
 	switch {
 	case named == acquiring && e.Outcome == oplog.Invoked:
 		e.tentative = slices.Contains(waitEvents, eventKey(name))
-	case named == lost && e.Outcome == oplog.Failed:
+	case named == notRenewed && e.Outcome == oplog.Failed:
 		e.tentative = negativeKey.MatchString(name) && v.errorText() == ""
 	}
 	r.hasTentative = r.hasTentative || e.tentative

@@ -43,7 +43,7 @@ func (r *reader) noteUnknownEvent(v view, message string) {
 	lower := strings.ToLower(name)
 	isAcquire := event.verb == oplog.Acquire && (v.get(processField) != "" || lockTopics.occurIn(lower))
 	isWrite := v.mayBeWrite(lower)
-	if !hasLock && !mentionsLock(lower) && !isAcquire && !isWrite {
+	if !hasLock && !mentionsLock(splitWords(name)) && !isAcquire && !isWrite {
 		if message != name {
 			r.noteUnknownMessage(v, message) // The operation is about something else.
 		}
@@ -52,7 +52,7 @@ func (r *reader) noteUnknownEvent(v view, message string) {
 	addOnce(&r.unknown.names, strings.Clone(name))
 	r.noteRelease(v, lower, name)
 	r.noteWait(v, lower, name)
-	switch s := classify(lower); {
+	switch s := classify(name); {
 	case s == likelyGrant, s == likelyWrite, isWrite,
 		reportsGrant(strings.ToLower(v.get(typeField))), keyword(booleans, v.Get("acquired")) == oplog.Succeeded:
 		r.log.Anomalies.Add(anomaly.UnknownEvent, func() string { return r.describeSkipped(v, name) })
@@ -78,9 +78,13 @@ func (r *reader) noteUnknownMessage(v view, message string) {
 		message = v.Text
 	}
 	lower := strings.ToLower(message)
-	isAboutLock := lock != "" || mentionsLock(lower)
-	isGrant := isAboutLock && reportsGrant(lower) && (lock != "" || mentionsLock(withoutLoggerNames(lower)))
-	isExplicit := isGrant && (mentionsLock(strings.ReplaceAll(lower, "lock=", "")) || successStems.occurIn(lower))
+	words := lower
+	if strings.Contains(lower, "lock") {
+		words = splitWords(message)
+	}
+	isAboutLock := lock != "" || mentionsLock(words)
+	isGrant := isAboutLock && reportsGrant(lower) && (lock != "" || mentionsLock(withoutLoggerNames(words)))
+	isExplicit := isGrant && (mentionsLock(strings.ReplaceAll(words, "lock=", "")) || successStems.occurIn(lower))
 	describe := func() string { return r.describeSkipped(v, message) }
 	if isExplicit && r.messages.firstGrant == "" {
 		r.messages.firstGrant = describe()
@@ -104,7 +108,7 @@ func (r *reader) noteUnknownMessage(v view, message string) {
 		r.addClaims(v, true, anyLock)
 	}
 	r.noteWait(v, lower, message)
-	if isGrant || lock != "" && classify(strings.ToLower(v.message())) != harmless {
+	if isGrant || lock != "" && classify(v.message()) != harmless {
 		r.addStranger(v, cmp.Or(message, v.Text))
 	}
 	if isAboutLock || strings.Contains(lower, "unlock") {

@@ -51,11 +51,12 @@ const (
 	likelyWrite
 )
 
-func classify(lower string) suspicion {
+func classify(name string) suspicion {
+	lower := strings.ToLower(name)
 	switch {
 	case notAGrant.occurIn(lower) && !successStems.occurIn(lower):
 		return harmless
-	case grantStems.occurIn(lower) || lockTopics.occurIn(lower) || mentionsLock(lower):
+	case grantStems.occurIn(lower) || lockTopics.occurIn(lower) || mentionsLock(splitWords(name)):
 		return likelyGrant
 	case writeStems.occurIn(lower):
 		return likelyWrite
@@ -77,10 +78,28 @@ func withoutLoggerNames(lower string) string {
 	}), " ")
 }
 
-// mentionsLock reports whether text has the word "lock", unlike "block" and "account_locked".
-func mentionsLock(lower string) bool {
+// splitWords returns text in lower case, with "_" between the words of camelCase: DBLockTTL gives db_lock_ttl.
+func splitWords(text string) string {
+	isUpper := func(i int) bool { return 'A' <= text[i] && text[i] <= 'Z' }
+	isLower := func(i int) bool { return i < len(text) && 'a' <= text[i] && text[i] <= 'z' }
+	var words strings.Builder
+	start := 0
+	for i := 1; i < len(text); i++ {
+		if isUpper(i) && (isLower(i-1) || isUpper(i-1) && isLower(i+1)) {
+			words.WriteString(text[start:i] + "_")
+			start = i
+		}
+	}
+	if start == 0 {
+		return strings.ToLower(text)
+	}
+	return strings.ToLower(words.String() + text[start:])
+}
+
+// mentionsLock reports whether the result of splitWords has the word "lock", unlike "block" and "account_locked".
+func mentionsLock(words string) bool {
 	for {
-		before, after, found := strings.Cut(lower, "lock")
+		before, after, found := strings.Cut(words, "lock")
 		if !found || before == "" {
 			return found
 		}
@@ -89,6 +108,6 @@ func mentionsLock(lower string) bool {
 		if !endsOtherWord && !startsOtherWord {
 			return true
 		}
-		lower = after
+		words = after
 	}
 }

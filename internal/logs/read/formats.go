@@ -1,0 +1,159 @@
+package read
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"locksim/internal/logs/oplog"
+)
+
+// format holds the fixed messages of one library, as patterns with their meanings.
+type format struct {
+	// name has the versions whose source the messages were taken from.
+	name     string
+	messages [][2]string
+}
+
+// formats are read in a log that has no other grants. An elector that steps down does so by its
+// own deadline, which says nothing about the lease.
+var formats = []format{
+	{"client-go 0.34", [][2]string{ // tools/leaderelection/leaderelection.go
+		{"successfully acquired lease {lock}", "acquired"},
+		{"successfully renewed lease {lock}", "renewed"},
+		{"failed to renew lease {lock}:", "stepped_down"},
+	}},
+	{"client-go 0.36", [][2]string{ // The lock is a field.
+		{"Successfully acquired lease", "acquired"},
+		{"Successfully renewed lease", "renewed"},
+		{"Failed to renew lease", "stepped_down"},
+	}},
+	{"ShedLock 7.9", [][2]string{ // DefaultLockingTaskExecutor.java, at the level DEBUG
+		{"Locked '{lock}', lock will be held at most until", "acquired"},
+		{"Task finished, lock '{lock}' released", "released"},
+		{"Task finished, lock '{lock}' will be released at", "released"},
+	}},
+	{"Patroni 4.1", [][2]string{ // patroni/ha.py
+		{"promoted self to *leader by acquiring session lock", "acquired"},
+		{"acquired session lock as a leader", "acquired"},
+		{"initialized a new cluster", "acquired"},
+		{"no action. I am (*), the *leader with the lock", "renewed"},
+		{"promoted self to *leader because * had the session lock", "renewed"},
+		{"Leader key released", "released"},
+		{"removed leader lock because postgres is not running", "released"},
+		{"demoted self because", "stepped_down"},
+		{"demoting self because I do not have the lock", "stepped_down"},
+		{"not promoting because failed to update leader lock in DCS", "stepped_down"},
+		{"lost leader lock during", "stepped_down"},
+		{"lost leader before promote", "stepped_down"},
+		{"stopped PostgreSQL while starting up because leader key was lost", "stepped_down"},
+	}},
+}
+
+type fixedMessage struct {
+	messagePattern
+	format, meaning string
+}
+
+// formatReader collects the fixed messages among the lines that the main reader skips.
+type formatReader struct {
+	*reader
+	messages []fixedMessage
+	// found holds the names of the formats that occur, and err the first unreadable message.
+	found []string
+	err   error
+}
+
+func newFormatReader(options Options, sources []Source) (*formatReader, error) {
+	options.Events = nil
+	r, err := newReader(options, sources)
+	if err != nil {
+		return nil, err
+	}
+	f := &formatReader{reader: r}
+	for _, format := range formats {
+		for _, message := range format.messages {
+			pattern, err := parsePattern(message[0])
+			if err != nil {
+				return nil, err
+			}
+			// Every skipped line comes here, so a whole phrase has to rule it out.
+			pattern.literal = slices.MaxFunc(placeholder.Split(message[0], -1), func(a, b string) int { return len(a) - len(b) })
+			f.messages = append(f.messages, fixedMessage{pattern, format.name, message[1]})
+		}
+	}
+	return f, nil
+}
+
+// offer adds a skipped record of a source if it is a fixed message.
+func (f *formatReader) offer(skipped view, source int) {
+	text := cmp.Or(skipped.get(messageField), skipped.Prefix, skipped.Text)
+	for i := range f.messages {
+		m := &f.messages[i]
+		if !strings.Contains(text, m.literal) || len(f.entries) == oplog.MaxRecords {
+			continue
+		}
+		v, ok := m.match(f.schema.view(skipped.Record), text)
+		if !ok {
+			continue
+		}
+		f.source = source
+		addOnce(&f.found, m.format)
+		if err := f.addEvent(v, m.meaning, fromDefinedMessage); err != nil && f.err == nil {
+			f.err = &Error{source, v.Line, err}
+		}
+		return
+	}
+}
+
+// chooseReader returns the reader whose entries make the log.
+func (r *reader) chooseReader() (*reader, error) {
+	f := r.fixed
+	names := strings.Join(f.found, " and ")
+	switch {
+	case len(f.found) == 0:
+		return r, nil
+	case r.schema.definesSomeRecord || slices.ContainsFunc(r.entries, func(e entry) bool { return e.Grants() }):
+		if slices.ContainsFunc(f.entries, func(e entry) bool { return e.Acquired() }) {
+			r.warn("Grants in the format of %s were skipped, because the log has other lock records. Check those lines on their own.", names)
+		}
+		return r, nil
+	case f.err != nil:
+		return nil, f.err
+	case len(f.entries) == oplog.MaxRecords:
+		return nil, errTooManyRecords
+	}
+	f.describe("messages of " + names)
+	f.log.Skipped = r.log.Skipped + len(r.entries) - len(f.entries)
+	f.log.Unreliable, f.log.Warnings, f.isFixed = r.log.Unreliable, r.log.Warnings, true
+	f.schema.captures, f.schema.unusedEvents = r.schema.captures, r.schema.unusedEvents
+	return f.reader, nil
+}
+
+// noteSilentExits looks at the holders that a second grant overtakes. These libraries log nothing
+// when their process is shut down, so only a later record shows that such a holder was still there.
+func (r *reader) noteSilentExits() {
+	overtaken := map[oplog.NameID]map[oplog.NameID]bool{} // by lock and holder
+	anyOvertaken := false
+	for i := range r.entries {
+		e := &r.entries[i]
+		holders := overtaken[e.Lock]
+		if holders == nil {
+			holders = map[oplog.NameID]bool{}
+			overtaken[e.Lock] = holders
+		}
+		wasOvertaken, holds := holders[e.Process]
+		switch {
+		case wasOvertaken && !e.Acquired(): // A new grant may be that of a restarted process.
+			return
+		case !e.Grants():
+			delete(holders, e.Process)
+		case e.Acquired() || !holds:
+			for other := range holders {
+				holders[other], anyOvertaken = true, anyOvertaken || other != e.Process
+			}
+			holders[e.Process] = false
+		}
+	}
+	r.log.SilentExits = anyOvertaken
+}
