@@ -91,7 +91,8 @@ func (s *session) info() Reply {
 	}
 	const format = "# Server\r\nredis_version:%s\r\nredis_mode:%s\r\n\r\n# Memory\r\nmaxmemory_policy:%s\r\n\r\n" +
 		"# Persistence\r\nloading:0\r\n\r\n# Replication\r\nrole:%s\r\nconnected_slaves:%d\r\n\r\n# Cluster\r\ncluster_enabled:%d\r\n"
-	return Reply(resp.Bulk(fmt.Sprintf(format, s.release().Full(), s.mode(), s.node.config.Eviction, role, len(s.node.Replicas(nil)), cluster)))
+	text := fmt.Sprintf(format, s.release().Full(), s.mode(), s.node.config.Eviction, role, len(s.node.Replicas(nil)), cluster)
+	return Reply(resp.Bulk(text))
 }
 
 func (s *session) client(name string, args []string) Reply {

@@ -46,7 +46,7 @@
 //     Redis takes longer for mass expiries. After a pause it checks immediately, the node
 //     at the next tenth of a second.
 //   - An fsync never fails, and takes no time except under the disk-stall fault.
-//   - On a replica, KEYS and SCAN include expired keys. There is no LOADING phase.
+//   - On a replica, KEYS and SCAN include expired keys. LOADING is only an injected error.
 //   - Snapshots take no time, and there is no clean shutdown that saves one.
 //   - WAIT ends exactly at its timeout. Redis notices it at the next command or within 100
 //     ms.

@@ -48,10 +48,12 @@ var grammar = map[string][]string{
 		"ZRANGE <key> 0 -1 WITHSCORES", "ZRANGEBYSCORE <key> <bound> <bound>", "ZREMRANGEBYSCORE <key> <bound> <bound>", "ZPOPMIN <key>",
 		"GET", "SET <key>", "DEL", "EXPIRE <key>", "HSET <key> <member>", "INCR <key> <key>", "SELECT 0", "SELECT 16",
 	},
-	"number": {"0", "3", "-7", "0.1", "2.5", "1e15", "1e14", "1767225600123456", "1767225600123", "2^53", "1/3", "1e21", "(<number> * <number>)"},
-	"text":   {"'1e3'", "'0x10'", "' 7 '", "'010'", "''", "'1.'", "'x'", "'a/b\\n'", "'1_0'", "(<number> .. '')", "tostring(<number>)"},
-	"json":   {`'null'`, `'{}'`, `'[]'`, `'{"a":null}'`, `'[1,null,"x"]'`, `'{"a":{"b":1.5}}'`, `'1767225600123456'`, `'{'`, `'"\\u00e9"'`},
-	"table":  {"{}", "{<number>, <text>}", "{a = <number>}", "{[2] = true}", "{[20] = 1}", "{1, nil, 3}", "{{}}", "cjson.decode(<json>)"},
+	"number": {
+		"0", "3", "-7", "0.1", "2.5", "1e15", "1e14", "1767225600123456", "1767225600123", "2^53", "1/3", "1e21", "(<number> * <number>)",
+	},
+	"text":  {"'1e3'", "'0x10'", "' 7 '", "'010'", "''", "'1.'", "'x'", "'a/b\\n'", "'1_0'", "(<number> .. '')", "tostring(<number>)"},
+	"json":  {`'null'`, `'{}'`, `'[]'`, `'{"a":null}'`, `'[1,null,"x"]'`, `'{"a":{"b":1.5}}'`, `'1767225600123456'`, `'{'`, `'"\\u00e9"'`},
+	"table": {"{}", "{<number>, <text>}", "{a = <number>}", "{[2] = true}", "{[20] = 1}", "{1, nil, 3}", "{{}}", "cjson.decode(<json>)"},
 	"expression": {
 		"<number>", "<text>", "tonumber(<text>)", "tostring(tonumber(<text>))", "<text> + 1", "'t' .. <number> .. <text>",
 		"tostring(<number> % 7)", "tostring(math.floor(<number>))", "table.concat({<number>, <text>}, ',')", "string.len(<number>)",

@@ -44,7 +44,8 @@ func TestNewerRedisIsNamed(t *testing.T) {
 	gaps := func(version string) []explore.Gap {
 		return testRedisJob(t, harness.Deployment{RedisVersion: version}, 10, delex).Gaps
 	}
-	require.Contains(t, gaps(""), explore.Gap{What: "servers before Redis 8.4", Reason: reason + "; state your version with --redis-version"})
+	require.Contains(t, gaps(""),
+		explore.Gap{What: "servers before Redis 8.4", Reason: reason + "; state your version with --redis-version"})
 	require.Contains(t, gaps("7.2"), explore.Gap{What: "the program on Redis 7.2", Reason: reason, Blocking: true})
 	require.False(t, slices.ContainsFunc(gaps("8.4"), isBlocking))
 }

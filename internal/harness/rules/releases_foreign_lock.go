@@ -14,8 +14,9 @@ var releasesForeignLock = Rule{
 
 Taking over the stale key of a paused, partitioned or dead holder is not a finding.`,
 	Causes: []string{"a plain DEL", "GET then DEL", "one token for all clients", "a racy takeover"},
-	Fix:    "use a unique token, and compare and delete in one atomic step (a Lua script, DELEX IFEQ from Redis 8.4 on, or WHERE owner = $1).",
-	check:  checkReleasesForeignLock,
+	Fix: "use a unique token, and compare and delete in one atomic step " +
+		"(a Lua script, DELEX IFEQ from Redis 8.4 on, or WHERE owner = $1).",
+	check: checkReleasesForeignLock,
 }
 
 func checkReleasesForeignLock(run *Run) (found []Violation) {

@@ -262,7 +262,7 @@ func FuzzRead(f *testing.F) {
 		}
 		audit.Remarks(l)
 		for _, r := range []interpret.Reading{{}, {Clocks: time.Second, Expire: true}, {Clocks: time.Second, Worst: true, Counts: true, Effective: true, Term: time.Second}} {
-			audit.Anomalies(l, r)
+			audit.Anomalies(l, r, false)
 			h := logtest.History(l, r)
 			v := verdictsOn(h)
 			require.Contains(t, []check.Status{v.Promise.Status, check.Unknown}, check.Porcupine(h, 10_000))

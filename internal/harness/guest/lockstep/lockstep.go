@@ -88,7 +88,8 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 	if err := x.failure.Load(); err != nil {
 		return guest.Exit{Err: *err}
 	}
-	first := start{File: x.file, Name: host.Name(), PID: host.PID(), Args: host.Args(), Env: host.Env(), Seed: make([]byte, 16), Reuse: x.reuse}
+	first := start{File: x.file, Name: host.Name(), PID: host.PID(), Args: host.Args(), Env: host.Env(), Reuse: x.reuse}
+	first.Seed = make([]byte, 16)
 	host.Random(first.Seed)
 	d := dialogue{program: x, first: first}
 	defer d.end()

@@ -34,8 +34,8 @@ func field(response, path string) gjson.Result {
 
 // lease returns a Lease with the resourceVersion of an earlier response.
 func lease(holder, basedOn string) string {
-	const format = `{"metadata":{"name":"job","resourceVersion":%q},"spec":{"holderIdentity":%q,"leaseDurationSeconds":2,"leaseTransitions":7,` +
-		`"renewTime":"2026-01-01T00:00:00.%06d+00:00"}}`
+	const format = `{"metadata":{"name":"job","resourceVersion":%q},"spec":{"holderIdentity":%q,"leaseDurationSeconds":2,` +
+		`"leaseTransitions":7,"renewTime":"2026-01-01T00:00:00.%06d+00:00"}}`
 	version := field(basedOn, "metadata.resourceVersion")
 	return fmt.Sprintf(format, version.Str, holder, version.Int())
 }
