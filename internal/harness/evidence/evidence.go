@@ -35,6 +35,8 @@ type Log struct {
 	LearnedOptions []string
 	// BrokenInvariants holds the user's checks that failed after the run.
 	BrokenInvariants []Invariant
+	// Paced means that some process was slowed down because it polled.
+	Paced bool
 
 	sequence int
 }

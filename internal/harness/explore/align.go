@@ -112,13 +112,14 @@ func (w *worker) reorderWrites(r *run) {
 
 // kill kills the client at a point. Rivals arrive when its lock should be free.
 func (w *worker) kill(at point) {
-	free := at.expiry()
+	c, free := at.with(fault.Kill(at.client)), at.expiry()
 	if w.sessionLock {
 		free = at.moment.At
 	} else if free == history.Forever {
 		free = at.moment.At + rules.Eternity + w.soloOf(1).lead(at.lock) // A rival may look at the key well before it acquires.
+		c = c.idling(at.client, at.moment.At+w.lease+w.tail, at.moment.At+rules.Eternity)
 	}
-	r := w.try(w.withRivals(at.with(fault.Kill(at.client)), at.lock, free+2*hop))
+	r := w.try(w.withRivals(c, at.lock, free+2*hop))
 	r.contended = r.rivalActive(at.client, at.moment.At, r.End)
 	if next := r.firstHold(func(h *evidence.Hold) bool { return h.From.At > at.moment.At }); next != nil {
 		w.result.Recovery = max(w.result.Recovery, min(free-at.moment.At, w.lease))
@@ -175,6 +176,9 @@ func (w *worker) outlast(at point, action fault.Action) {
 	if rival.Shared && holding { // It writes under a later hold, if at all.
 		r, _ = until(wake + w.tail)
 		rival = cmp.Or(r.firstHold(func(h *evidence.Hold) bool { return h.Client == rival.Client && !h.Shared }), rival)
+	}
+	if at.checksLock() && action.Mode == fault.GC && action.Kind == fault.KindPause && rival.To.Happened() {
+		until(rival.To.At + 5*hop) // The lock is free again, so the client may take it and notice nothing.
 	}
 	if writes := r.Writes(rival); len(writes) > 0 && holding && !r.damaged && at.request.Phase != evidence.Releasing {
 		until(writes[0].Sent.At + hop/2)

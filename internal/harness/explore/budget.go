@@ -11,9 +11,11 @@ const MaxBudget = 1_000_000
 const (
 	// eventsPerRun is how many simulated events each run of a budget is worth.
 	eventsPerRun = 1500
-	// wave is the number of experiments that run between two looks at the budget. It is fixed, so that
-	// the result does not depend on the number of processors.
-	wave = 32
+	// requestEvents is how many events a program's request is worth beyond its own, since it runs real code.
+	requestEvents = 8
+	// A wave is the experiments that run between two looks at the budget. Its size depends on costs
+	// alone, so that the result does not depend on the number of processors.
+	minWave, maxWave = 2, 32
 )
 
 // cost is simulated work. It is counted in runs and events and never in seconds, so that results repeat.
@@ -26,14 +28,19 @@ func (c cost) exceeds(budget int) bool {
 	return budget > 0 && (c.runs >= budget || c.events/eventsPerRun >= budget)
 }
 
-// eventLimit returns the most events for the next run of the current experiment. A whole wave must
-// not cost much more than the budget.
+// waveSize returns the number of experiments that the rest of the budget pays for, if each costs as
+// much as the costliest so far.
+func (e *explorer) waveSize() int {
+	return min(maxWave, max(minWave, (e.Budget*eventsPerRun-e.spent.events)/max(1, e.costliest)))
+}
+
+// eventLimit returns the most events for the next run of the current experiment.
 func (w *worker) eventLimit() int {
 	const enoughToSeeTheFault = maxEvents / 100
 	if w.Budget == 0 {
 		return maxEvents
 	}
-	share := max(maxEvents, w.Budget/wave*eventsPerRun)
+	share := max(maxEvents, w.Budget/maxWave*eventsPerRun)
 	return min(maxEvents, max(enoughToSeeTheFault, share-w.result.cost.events))
 }
 

@@ -22,6 +22,9 @@ const (
 	hop = time.Millisecond
 	// maxEvents ends a run that does not finish.
 	maxEvents = 300_000
+	// defaultPace suits the runs in which it does not matter how often a waiter has tried, and
+	// exhaustingPace those that are meant to use up its retries.
+	defaultPace, exhaustingPace = 50, 4000
 	// absent is the start time of a client that takes no part.
 	absent = -1
 )
@@ -33,12 +36,15 @@ type Case struct {
 	Faults  fault.Schedule
 	Horizon time.Duration
 	// Lateness holds the pauses that time the clients of a program that follows the
-	// wall clock, or that take c1 past a throttle. The rules do not count them as faults.
+	// wall clock, take c1 past a throttle, or skip hours of polling. The rules do not count them as faults.
 	Lateness []Lateness `json:",omitempty"`
 	// OtherWrite is when an unrelated client writes to the servers, or 0.
 	OtherWrite time.Duration `json:",omitempty"`
 	// Varied gives the run another seed and a slower network.
 	Varied bool `json:",omitempty"`
+	// Pace is the number of futile attempts after which a client is slowed down. Zero stands for
+	// defaultPace in a case that is yet to be simulated, and for never in one that is reported.
+	Pace int `json:",omitempty"`
 }
 
 // Lateness makes a client's timer fire late, by a pause just before it is due.
@@ -65,6 +71,17 @@ func (c Case) at(instant time.Duration, action fault.Action) Case {
 	return c.with(fault.At(instant).Do(action))
 }
 
+// idling returns the case with every client but one paused from one time to another. A client that is
+// still polling after a lease and a turn of work would only repeat itself.
+func (c Case) idling(except string, from, to time.Duration) Case {
+	for i, start := range c.Starts {
+		if start != absent && clientName(i) != except && from < to {
+			c.Lateness = append(slices.Clip(c.Lateness), Lateness{i, from, to - from})
+		}
+	}
+	return c
+}
+
 // firstGrant is the moment at which c1 has acquired its first lock.
 var firstGrant = fault.After("c1", "acquire", 1)
 
@@ -76,9 +93,11 @@ func (t *Target) Spec(c Case) (trial.Spec, error) {
 		}
 	}
 	schedule, err := experiment.Compile(c.Faults)
+	program := t.Program
+	program.Pace = c.Pace
 	spec := trial.Spec{
 		System: t.System, Schedule: schedule, Latency: sim.Every(hop), Horizon: c.Horizon,
-		Cast: trial.Cast{Resources: t.Resources, Programs: []trial.Program{t.Program}},
+		Cast: trial.Cast{Resources: t.Resources, Programs: []trial.Program{program}},
 	}
 	if c.Varied {
 		spec.Seed, spec.Latency = spec.Seed+1, sim.Every(2*hop)
@@ -88,7 +107,7 @@ func (t *Target) Spec(c Case) (trial.Spec, error) {
 	}
 	for i, start := range c.Starts {
 		if start != absent {
-			add(clientName(i), start, trial.Line{Verb: "program", Object: t.Program.Name()})
+			add(clientName(i), start, trial.Line{Verb: "program", Object: program.Name()})
 		}
 	}
 	if c.OtherWrite > 0 {
@@ -124,6 +143,7 @@ type run struct {
 
 // simulate runs a case without judging it.
 func (w *worker) simulate(t *Target, c Case, bound int) *run {
+	c.Pace = cmp.Or(c.Pace, defaultPace)
 	spec, err := t.Spec(c)
 	var result trial.Result
 	if spec.Bound = bound; err == nil {
@@ -134,7 +154,10 @@ func (w *worker) simulate(t *Target, c Case, bound int) *run {
 	for _, late := range c.Lateness {
 		recorded.Faults, recorded.Staggered = slices.DeleteFunc(recorded.Faults, late.caused), recorded.Staggered || late.Client == 0
 	}
-	w.result.cost.add(cost{runs: 1, events: result.Events})
+	if !recorded.Paced && c.Pace == defaultPace {
+		c.Pace = 0
+	}
+	w.result.cost.add(cost{runs: 1, events: result.Events + requestEvents*len(recorded.Requests)})
 	recorded.Damage = damagingWrites(recorded, result.Damage.Events)
 	return &run{
 		Run:    recorded,

@@ -33,6 +33,8 @@ type profile struct {
 	// contenders holds the same for c2 and c3, started at time 0. Their timing
 	// differs if the program draws random delays.
 	contenders [2]*run
+	// contended is the solo run with rivals that find the lock taken.
+	contended *run
 	// lease is the baseline's lease, or defaultLease.
 	lease time.Duration
 	// tail is how long a run goes on after its fault and its last arrival.
@@ -162,6 +164,7 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 	e.passThrottle(w, report)
 	e.measure(w)
 	e.study(w, unthrottled, e.contenders[0])
+	e.observeContention(w)
 	w.judge(unthrottled)
 	e.raceOutsideLocks(w, unthrottled)
 	e.describeLock(report)

@@ -75,6 +75,8 @@ type explorer struct {
 	planned int
 	// spent is the cost of the finished waves of experiments.
 	spent cost
+	// costliest is the most events of one experiment, or of an average run of the discovery.
+	costliest int
 }
 
 // Test tests a program. The report does not depend on the number of processors.
@@ -94,6 +96,7 @@ func Test(ctx context.Context, target Target, options Options) (*Report, error) 
 		return nil, err
 	}
 	if report.Program = e.Program.Name(); testable {
+		e.costliest = w.result.cost.events / w.result.cost.runs
 		e.repeatsWithoutFault = len(report.FindingsOf(rules.RepeatedEffect)) > 0
 		e.explore(w, report)
 	}
@@ -163,7 +166,7 @@ func (e *explorer) runAll(experiments []job, depth int) []result {
 		}
 		to := len(experiments)
 		if e.Budget > 0 {
-			to = min(to, from+wave)
+			to = min(to, from+e.waveSize())
 		}
 		if e.Progress != nil {
 			pool.Progress = func(finished int) { e.Progress(earlier+from+finished, e.planned) }
@@ -178,6 +181,7 @@ func (e *explorer) runAll(experiments []job, depth int) []result {
 		})
 		for ; from < to; from++ {
 			e.spent.add(results[from].cost)
+			e.costliest = max(e.costliest, results[from].cost.events)
 		}
 	}
 	return results

@@ -141,7 +141,7 @@ func protectedWrites(r *run, backgrounds map[string]bool) map[string]bool {
 	for _, q := range r.Requests {
 		for _, effect := range q.Effects {
 			switch signature := q.Signature(); {
-			case effect.Kind == evidence.Read && q.Hold != nil && !q.WritesData():
+			case effect.Kind == evidence.Read && q.Hold != nil && !q.Has(evidence.Write): // What a script reads on its way stays on the server.
 				readUnderLock[effect.Key] = true
 			case !effect.Data:
 			case backgrounds[signature] && !effect.Declared:

@@ -47,11 +47,10 @@ func (e *explorer) plan(w *worker, report *Report) []job {
 	}
 	requests := e.distinct(e.solo, func(*evidence.Request) bool { return true })
 	p.addContention(requests)
+	p.addHandovers()
 	p.addStandby()
 
-	// A second scene shows what the program does when the lock is taken.
-	hold := e.solo.Holds[0]
-	contended := w.simulate(&e.Target, w.withRivals(e.solo.source, hold.Lock, hold.From.At), maxEvents)
+	hold, contended := e.solo.Holds[0], e.contended
 	for _, r := range requests {
 		p.addProcessFaults(e.solo, r)
 	}
@@ -163,7 +162,7 @@ func (p *planner) partitionLength(outage time.Duration) (length, recovered time.
 func (p *planner) addOutages() {
 	hold := p.solo.Holds[0]
 	long := p.solo.source
-	long.Horizon = hold.From.At + longOutage
+	long.Horizon, long.Pace = hold.From.At+longOutage, exhaustingPace
 	failing := long
 	for _, server := range p.lockServers {
 		failing = failing.at(max(hold.Attempted.At-hop/2, long.Starts[0]), fault.ErrorReply(server, "c1", longOutage))
@@ -182,6 +181,10 @@ func (p *planner) addOutages() {
 		for _, server := range p.lockServers {
 			taken = taken.at(hold.From.At, fault.ClockStep(server, -longOutage))
 		}
+	}
+	if outlasted := p.contended.source; p.contended.Paced { // The holder's work alone may use up the retries.
+		outlasted.Pace = exhaustingPace
+		cases = append(cases, outlasted)
 	}
 	for _, c := range append(cases, taken) {
 		p.experiments = append(p.experiments, job{run: func(w *worker) { w.try(c) }})

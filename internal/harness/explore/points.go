@@ -52,6 +52,12 @@ func around(scene *run, r *evidence.Request) []point {
 // with returns the scene with a fault at the point.
 func (p point) with(action fault.Action) Case { return p.scene.source.with(p.anchor.Do(action)) }
 
+// checksLock reports whether a holder is about to renew its lock, or to look whether it still has it.
+func (p point) checksLock() bool {
+	r := p.request
+	return p.moment == r.Sent && r.Hold != nil && r.Phase == evidence.Holding && r.Hold.Concerns(r) && !r.Has(evidence.Remove)
+}
+
 // expiry returns when the client's claims lapse if it does nothing after the
 // point. It is the time of the point if there are none, and may be history.Forever.
 func (p point) expiry() time.Duration {

@@ -36,6 +36,8 @@ type Reference struct {
 	Scope
 	// Periods holds, by the shape of an acquire, how often its key changes with the time.
 	Periods map[string]time.Duration
+	// Woken holds the signatures of the attempts after which a refused client sleeps until the release wakes it.
+	Woken map[string]bool
 
 	finite bool
 	masks  masks

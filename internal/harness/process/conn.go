@@ -134,6 +134,7 @@ func (h *host) Received(r *evidence.Request) {
 	r.ReplyNumber, r.Received = h.replies, h.now()
 	h.locks.received(r)
 	h.p.End("reply")
+	h.noteReply(r)
 }
 
 func (h *host) Abandoned(r *evidence.Request) { r.Abandoned = h.now() }

@@ -46,6 +46,7 @@ type host struct {
 
 	// replies counts the replies that it has read.
 	replies int
+	futile  streak
 	// rejections holds the injected errors by server.
 	rejections map[string]rejection
 }
@@ -107,7 +108,8 @@ func (h *host) Random(b []byte)          { h.random.Read(b) }
 func (h *host) Unsupported(what string)  { h.log.AddUnsupported(what) }
 
 func (h *host) Wait(ready func() bool, timeout time.Duration) {
-	h.p.Poll(func() bool { return h.signalled || ready() }, timeout)
+	h.p.Poll(func() bool { return h.signalled || ready() }, h.stretch(timeout))
+	h.futile.slept = h.futile.slept || timeout > 0 && !ready()
 }
 
 // PID implements guest.Host. Seven is what the child of docker run --init usually gets.

@@ -109,7 +109,7 @@ func (t *tracker) settleAttempt(u *use) {
 	case t.hasQuorum(claims):
 		t.acquireShapes[claims[0].Request.Shape] = true
 		for _, r := range t.requests[u.since:] {
-			if slices.Contains(r.Keys, u.Lock) && !r.Has(evidence.Remove) && len(claims) == 1 {
+			if slices.Contains(r.Keys, u.Lock) && !r.Failed && !r.Has(evidence.Remove) && len(claims) == 1 {
 				t.acquireShapes[r.Shape] = true
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"locksim/internal/harness/evidence"
@@ -37,6 +38,8 @@ type Options struct {
 	Native bool
 	// Init means that the program runs under an init process, and not as PID 1.
 	Init bool
+	// Pace is the number of futile attempts after which a process is slowed down, or 0 for never.
+	Pace int
 }
 
 // Judges reports whether the user leaves writes to a key to be checked.
@@ -68,6 +71,9 @@ func formatName(path string, o Options) string {
 			query.Set(name, "true")
 		}
 	}
+	if o.Pace > 0 {
+		query.Set("pace", strconv.Itoa(o.Pace))
+	}
 	encoded := query.Encode()
 	if encoded == "" && !strings.ContainsAny(path, "?;# \t\n") {
 		return path
@@ -94,8 +100,12 @@ func ParseName(name string) (path string, o Options, err error) {
 			*list = query[key]
 		} else if on, ok := o.switches()[key]; ok {
 			*on = query.Get(key) != "false"
+		} else if key == "pace" {
+			if o.Pace, err = strconv.Atoi(query.Get(key)); err != nil || o.Pace < 0 {
+				return "", o, fmt.Errorf("program %s: pace=%q: want a number of attempts, or 0 for none", path, query.Get(key))
+			}
 		} else {
-			known := slices.Concat(slices.Sorted(maps.Keys(o.lists())), slices.Sorted(maps.Keys(o.switches())))
+			known := slices.Concat(slices.Sorted(maps.Keys(o.lists())), slices.Sorted(maps.Keys(o.switches())), []string{"pace"})
 			return "", o, fmt.Errorf("program %s: no option %q: want one of %s", path, key, strings.Join(known, ", "))
 		}
 	}

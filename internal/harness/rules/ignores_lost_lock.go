@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
 )
 
 var ignoresLostLock = Rule{
@@ -11,11 +12,12 @@ var ignoresLostLock = Rule{
 	Level:   Error,
 	Summary: "writes go on after the lock is lost",
 	Doc: `A protected write is accepted after the server told the program that its key is gone. Or
-renewal stops after one error, and writes go on past the expiry.
+renewal stops after one error, and writes go on past the expiry. Or the program sets an expired key
+again after another client has held it, and goes on with data that it read before.
 
 The rule does not apply where the client library retries a refused renewal without telling
 the program, as that of Kubernetes does.`,
-	Causes: []string{"a renewal whose result is only logged"},
+	Causes: []string{"a renewal whose result is only logged", "a renewal that also acquires"},
 	Fix:    "cancel the work when a renewal is refused. After a renewal error, retry or cancel.",
 	check:  checkIgnoresLostLock,
 }
@@ -29,7 +31,7 @@ func checkIgnoresLostLock(run *Run) (found []Violation) {
 		for _, write := range run.Writes(h) {
 			v := Violation{Until: write.Executed}
 			switch {
-			case h.Refusal != nil && run.followsRefusal(write, h.Refusal):
+			case h.Refusal != nil && run.followsReply(write, h.Refusal):
 				v.Request = h.Refusal
 				v.Detail = fmt.Sprintf("The server tells %s that it no longer holds %s, and %s writes %s later.",
 					h.Client, h.Lock, h.Client, Duration(write.Sent.At-h.Refusal.Received.At))
@@ -43,12 +45,40 @@ func checkIgnoresLostLock(run *Run) (found []Violation) {
 			break
 		}
 	}
+	if len(found) > 0 || !run.LockTaken() {
+		return found
+	}
+	for _, u := range run.LostUpdates(run.Log) {
+		if again := run.silentRegrant(u); again != nil {
+			found = append(found, Violation{
+				Request: again, Related: u.Request, Relation: "the write", Until: u.Request.Executed, Keys: []string{u.Key},
+				Detail: fmt.Sprintf("%s takes %s again after %s has held it, goes on as if it had never lost it, and overwrites %s.",
+					again.Client, u.Request.Hold.Lock, u.Missed.Client, u.Key),
+				Fix: "let a renewal fail if the key is gone. After a new acquire, read the data again.",
+			})
+		}
+	}
 	return found
 }
 
-// followsRefusal reports whether a write was begun in the knowledge of a refusal.
-func (run *Run) followsRefusal(write, refusal *evidence.Request) bool {
-	return run.follows(run.callOf(write), refusal.Caller.Thread, refusal.Received) || run.reactsTo(write, refusal)
+// silentRegrant returns the request that got the lock back between a rival's update and the write
+// that has lost it, if the read behind that write was made under the old lease. Otherwise it is nil.
+func (run *Run) silentRegrant(u outcome.LostUpdate) *evidence.Request {
+	old, h := u.Read.Hold, u.Request.Hold
+	if !u.Computed || u.Missed == nil || old == nil || h == nil || old.Lock != h.Lock || !h.LiveAt(u.Request.Executed) {
+		return nil
+	}
+	for _, c := range h.Claims {
+		if again := c.Request; u.Missed.Executed.Before(again.Executed) && run.followsReply(u.Request, again) {
+			return again
+		}
+	}
+	return nil
+}
+
+// followsReply reports whether a write was begun in the knowledge of the reply to a request.
+func (run *Run) followsReply(write, to *evidence.Request) bool {
+	return run.follows(run.callOf(write), to.Caller.Thread, to.Received) || run.reactsTo(write, to)
 }
 
 // abandonedRenewal returns the last request of a hold to its only server, if

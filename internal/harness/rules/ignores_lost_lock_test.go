@@ -13,12 +13,33 @@ var ignoresLostLockCases = cases{
 		"refusal ignored": program{job: recipe.Job{Work: recipe.InSteps(func(p proc) bool {
 			return p.Redis("EVAL", recipe.ExpireIfOwner, 1, recipe.Key, p.Name(), 10000) != guesttest.Failed // BUG refusal ignored
 		})}},
+		"renewal that acquires": blaming{`"EVAL", renewOrAcquire`, program{job: renewsOrAcquires(false)}},
 		"reaction to a refusal": program{main: writesAfterRenewal(true)},
 	},
 	twins: map[string]example{
 		"refusal heeded":             program{job: recipe.Job{Work: recipe.InSteps(recipe.Renew)}},
+		"data read again":            program{job: renewsOrAcquires(true)},
 		"callback already under way": program{main: writesAfterRenewal(false)},
 	},
+}
+
+// renewsOrAcquires returns a read-modify-write with a renewal in its middle that also takes a free lock.
+func renewsOrAcquires(readsAgain bool) recipe.Job {
+	const renewOrAcquire = `local owner = redis.call("get", KEYS[1])
+		if owner and owner ~= ARGV[1] then return 0 end
+		redis.call("set", KEYS[1], ARGV[1], "PX", 10000) return 1`
+	return recipe.Job{Work: func(p proc) {
+		balance := p.Redis("GET", "balance")
+		if p.Sleep(time.Second); p.Redis("EVAL", renewOrAcquire, 1, recipe.Key, p.Name()) != "1" {
+			return
+		}
+		if readsAgain {
+			balance = p.Redis("GET", "balance")
+		}
+		if balance != guesttest.Failed {
+			p.Redis("SET", "balance", balance+"1")
+		}
+	}}
 }
 
 // writesAfterRenewal returns a program on an event loop. Its write comes either

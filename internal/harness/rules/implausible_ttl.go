@@ -12,7 +12,8 @@ var implausibleTTL = Rule{
 	Doc: `A lock that is released has a TTL of over 15 minutes and 100 times the work. Or renewal more
 than quadruples the TTL.
 
-A key that is left to expire on purpose may have any TTL.`,
+It is an error if renewal raises the TTL a thousandfold, from milliseconds to seconds, and the lock is
+released all the same. A key that is left to expire on purpose may have any TTL.`,
 	Causes: []string{"milliseconds given to EX"},
 	Fix:    "check the TTL's unit (EX takes seconds, PX milliseconds), or use a short TTL and renew it.",
 	check:  checkImplausibleTTL,
@@ -33,6 +34,9 @@ func checkImplausibleTTL(run *Run) (found []Violation) {
 			v.Detail, v.Until = fmt.Sprintf("The TTL is %s for %s of work.", Duration(h.TTL), Duration(work)), h.To
 		case h.TTL > 0 && claim.TTL > 4*h.TTL && claim.Refresh.Sent.Before(h.To):
 			v.Detail = fmt.Sprintf("The lock is acquired for %s, but renewal raises its TTL to %s.", Duration(h.TTL), Duration(claim.TTL))
+			if claim.TTL/h.TTL >= time.Second/time.Millisecond && claim.Surrendered() {
+				v.Level = Error
+			}
 		default:
 			continue
 		}

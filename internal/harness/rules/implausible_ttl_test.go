@@ -1,6 +1,13 @@
 package rules_test
 
-import "locksim/internal/testing/recipe"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/rules"
+	"locksim/internal/testing/recipe"
+)
 
 var implausibleTTLCases = cases{
 	bugs: map[string]example{
@@ -13,6 +20,24 @@ var implausibleTTLCases = cases{
 	},
 	twins: map[string]example{
 		"milliseconds given to PX": program{profile: "everyday", job: recipe.Job{Acquire: recipe.SetNX}},
-		"once a day":               program{main: recipe.Daily},
+		"once a day": program{main: recipe.Daily},
 	},
+}
+
+func TestOnlyAThousandfoldRenewalOfAReleasedLockIsAnError(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		milliseconds int
+		release      func(proc)
+		want         rules.Level
+	}{
+		{10_000_000, recipe.Unlock, rules.Error},
+		{600_000, recipe.Unlock, rules.Warning},
+		{86_400_000, recipe.Nothing, rules.Warning}, // The key marks the job as done.
+	} {
+		extend := func(p proc) { p.Redis("EVAL", recipe.ExpireIfOwner, 1, recipe.Key, p.Name(), c.milliseconds) }
+		found := program{profile: "everyday", job: recipe.Job{Unmarked: true, Work: extend, Release: c.release}}.judge(t)
+		require.Equal(t, "implausible-ttl", found[len(found)-1].rule)
+		require.Equal(t, c.want, found[len(found)-1].level, c.milliseconds)
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 )
 
@@ -26,9 +27,16 @@ func (run *Run) victim(r *evidence.Request, e evidence.Effect) *evidence.Hold {
 // releasesOtherThread reports whether a request releases another hold than h,
 // which a different thread of its process is working under.
 func (run *Run) releasesOtherThread(r *evidence.Request, h *evidence.Hold) bool {
-	return r.Phase == evidence.Releasing && !h.To.Before(r.Executed) && slices.ContainsFunc(run.Holds, func(own *evidence.Hold) bool {
+	if h.To.Before(r.Executed) || h.Shared || h.Permits > 1 {
+		return false
+	}
+	if own := r.Hold; own != nil && own.Acquired == nil { // Without markers, the request itself is the release.
+		releasesOwn := own != h && own.Lock == h.Lock && own.To == r.Sent && own.Includes(r.Caller) && !h.Includes(r.Caller)
+		return releasesOwn && slices.ContainsFunc(run.Writes(h), func(w *evidence.Request) bool { return r.Executed.Before(w.Sent) })
+	}
+	return r.Phase == evidence.Releasing && slices.ContainsFunc(run.Holds, func(own *evidence.Hold) bool {
 		return own.Client == r.Client && own.Lock == h.Lock && own.Thread == r.Caller.Thread && own.Thread != h.Thread &&
-			own.To.Before(r.Sent) && r.Sent.Before(own.Done) && !h.Shared && h.Permits <= 1
+			own.To.Before(r.Sent) && r.Sent.Before(own.Done)
 	})
 }
 
@@ -39,10 +47,26 @@ func (run *Run) takesOverStale(r *evidence.Request, e evidence.Effect) bool {
 	if e.Claim.Client() == r.Client {
 		return false
 	}
-	aged := e.Age >= time.Second || run.Lease > 0 && e.Age >= run.Lease/4
+	age := e.Age
+	if r.Hold == nil || r.Phase == evidence.Acquiring {
+		set := e.Claim.Refresh // Its owner may have read its clock before it was held up.
+		age += run.pauseBefore(set) + set.Executed.At - set.Sent.At
+	}
+	aged := age >= time.Second || run.Lease > 0 && age >= run.Lease/4
 	return slices.ContainsFunc(run.Faults, func(f history.Event) bool {
 		return affectsClock(f) || aged && f.Who != r.Client && f.Peer != r.Client
 	})
+}
+
+// pauseBefore returns the length of the pause from which the sender of a request had just woken, or 0.
+func (run *Run) pauseBefore(r *evidence.Request) time.Duration {
+	for _, f := range run.Faults {
+		length := fault.Recorded(f.Value).Duration
+		if f.Kind == history.Fault && f.Who == r.Client && isPause(f) && f.At+length <= r.Sent.At && r.Sent.At <= f.At+length+grace {
+			return length
+		}
+	}
+	return 0
 }
 
 // overwrites reports whether a request puts its own claim in the place of the one that it removes.

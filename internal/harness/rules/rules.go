@@ -80,6 +80,8 @@ func All() []Rule {
 		extraWrites,
 		strandedLock,
 		deadlock,
+		stalledWaiter,
+		crashesAfterRelease,
 		breaksInvariant,
 		overlapAfterFault,
 		staleWrite,

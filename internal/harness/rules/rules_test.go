@@ -40,6 +40,8 @@ var casesByRule = map[string]cases{
 	"reruns-periodic-job":          rerunsPeriodicJobCases,
 	"stranded-lock":                strandedLockCases,
 	"refused-by-own-lock":          refusedByOwnLockCases,
+	"stalled-waiter":               stalledWaiterCases,
+	"crashes-after-release":        crashesAfterReleaseCases,
 	"deadlock":                     deadlockCases,
 	"token-before-grant":           tokenBeforeGrantCases,
 	"overlap-after-fault":          overlapAfterFaultCases,

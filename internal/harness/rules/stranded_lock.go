@@ -13,8 +13,8 @@ var strandedLock = Rule{
 	Level:   Error,
 	Summary: "the lock is left behind, and nobody uses it",
 	Doc: `Without any fault, a client exits or goes idle with a lock that the program releases at other
-times, and has changed nothing under it. Or a session lock survives its unlock, because the
-session has acquired it twice.
+times, and has changed nothing under it. Or a waiter sets the key without noticing, and waits for
+its own key. Or a session lock survives its unlock, because the session has acquired it twice.
 
 A key that is kept after a visible write, as a cooldown is, is accepted. So is a minority of votes.`,
 	Causes: []string{"an early return", "a grant that arrives after the caller has given up", "a stacked advisory lock"},
@@ -42,6 +42,17 @@ func checkStrandedLock(run *Run) (found []Violation) {
 		found = append(found, Violation{Request: c.Request, Until: c.Request.Executed, Detail: fmt.Sprintf(
 			"%s acquires %s, writes nothing and never releases it. That blocks everyone else %s.", c.Client(), c.Key, blocked)})
 	}
+	for _, x := range run.SelfWaits(run.Log) {
+		c := x.By
+		if slices.ContainsFunc(found, func(v Violation) bool { return v.Request == c.Request }) || run.loggedAcquire(c) {
+			continue
+		}
+		found = append(found, Violation{Request: c.Request, Until: x.Request.Executed,
+			Detail: fmt.Sprintf("%s sets %s while it waits, takes that for a refusal, and is still waiting for its own key %s later.",
+				c.Client(), c.Key, Duration(x.Request.Executed.At-c.Request.Executed.At)),
+			Fix: "acquire in one atomic step (SET NX PX), and take every request that sets the key for a grant.",
+		})
+	}
 	if len(run.Processes) > 1 {
 		return found // Only a solo run is certain to last until the outermost unlock.
 	}
@@ -54,6 +65,13 @@ func checkStrandedLock(run *Run) (found []Violation) {
 		})
 	}
 	return found
+}
+
+// loggedAcquire reports whether the program has reported that it knows of a claim.
+func (run *Run) loggedAcquire(c *evidence.Claim) bool {
+	return slices.ContainsFunc(run.Holds, func(h *evidence.Hold) bool {
+		return h.Acquired != nil && slices.Contains(h.Claims, c) && h.From.At-c.Request.Received.At <= grace
+	})
 }
 
 // releasedElsewhere reports whether the owner of a claim has tried to release it on another connection.

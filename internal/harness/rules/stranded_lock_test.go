@@ -5,8 +5,14 @@ import (
 )
 
 var strandedLockCases = cases{
-	bugs:  map[string]example{"early return": program{profile: "everyday", main: unlessDone(recipe.Nothing)}},
-	twins: map[string]example{"release on every path": program{profile: "everyday", main: unlessDone(recipe.Unlock)}},
+	bugs: map[string]example{
+		"early return":    program{profile: "everyday", main: unlessDone(recipe.Nothing)},
+		"unnoticed grant": program{profile: "everyday", job: looksAgain(false)},
+	},
+	twins: map[string]example{
+		"release on every path": program{profile: "everyday", main: unlessDone(recipe.Unlock)},
+		"noticed grant":         program{profile: "everyday", job: looksAgain(true)},
+	},
 }
 
 // unlessDone returns a job that does something else than its work if another copy has done that.
@@ -22,4 +28,15 @@ func unlessDone(instead func(proc)) func(proc) {
 		p.Redis("SET", "done", 1)
 		recipe.Unlock(p)
 	}
+}
+
+// looksAgain returns a job that tries a second time in another way when it is refused.
+func looksAgain(notices bool) recipe.Job {
+	const setIfFree = `return redis.call("set", KEYS[1], ARGV[1], "NX", "PX", 10000)`
+	return recipe.Job{Retries: 15, Acquire: func(p proc) bool {
+		if recipe.SetNX(p) {
+			return true
+		}
+		return p.Redis("EVAL", setIfFree, 1, recipe.Key, p.Name()) == "OK" && notices // BUG unnoticed grant
+	}}
 }

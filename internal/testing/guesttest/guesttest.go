@@ -14,9 +14,6 @@ import (
 	"locksim/internal/harness/guest"
 )
 
-// Timeout is how long a program waits for a reply.
-const Timeout = 3 * time.Second
-
 // Failed is the reply to a request that got an error, or no reply.
 const Failed = "(failed)"
 
@@ -34,7 +31,7 @@ func (f Program) Run(host guest.Host) (exit guest.Exit) {
 			panic(r)
 		}
 	}()
-	f(&Process{Host: host, conns: map[string]guest.Conn{}})
+	f(&Process{Host: host, Timeout: 3 * time.Second, conns: map[string]guest.Conn{}})
 	return exit
 }
 
@@ -47,7 +44,9 @@ func (Program) Close() error { return nil }
 // Process is what a program works with.
 type Process struct {
 	guest.Host
-	conns map[string]guest.Conn
+	// Timeout is how long it waits for a reply.
+	Timeout time.Duration
+	conns   map[string]guest.Conn
 }
 
 // caller returns the frames of the program: those in test files and in package recipe.
@@ -85,7 +84,7 @@ func (p *Process) Exchange(address, request string) string {
 		p.conns[address] = conn
 	}
 	if conn.Write([]byte(request), caller()) == nil {
-		p.wait(conn.Readable, Timeout)
+		p.wait(conn.Readable, p.Timeout)
 		buffer := make([]byte, 512)
 		if n, err := conn.Read(buffer); err == nil {
 			return string(buffer[:n])

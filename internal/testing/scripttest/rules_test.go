@@ -30,7 +30,8 @@ func TestEachRuleFindsItsPlantedBug(t *testing.T) {
 	otherServers := []string{"lost-update", "breaks-invariant", "expires-by-client-clock", "works-after-reconnect",
 		"releases-on-wrong-connection", "shared-session", "outlives-lease"}
 	// These judge outcomes, whatever the language. The tests of package rules plant them.
-	outcomes := []string{"token-before-grant", "extra-writes", "stranded-lock", "deadlock", "overlap-after-fault", "stale-write"}
+	outcomes := []string{"token-before-grant", "extra-writes", "stranded-lock", "deadlock", "overlap-after-fault", "stale-write",
+		"stalled-waiter", "crashes-after-release"}
 	for _, script := range []string{"planted.js", "planted.py"} {
 		for i, rule := range rules.All() {
 			if rule.Level != rules.Error || slices.Contains(otherServers, rule.Name) || slices.Contains(outcomes, rule.Name) {

@@ -1,0 +1,75 @@
+package explore_test
+
+import (
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
+)
+
+// poller tries a lock until it has it, or until it has used up its attempts and works all the same.
+type poller struct {
+	interval, ttl time.Duration
+	attempts      int
+	// twoSteps sets the TTL with a second command.
+	twoSteps bool
+}
+
+// test returns the result, and the number of attempts in all runs together.
+func (x poller) test(t *testing.T) (outcome, int64) {
+	var total atomic.Int64
+	try := func(p proc) bool {
+		if total.Add(1); !x.twoSteps {
+			return p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", x.ttl.Milliseconds()) == "OK"
+		}
+		return p.Redis("SETNX", recipe.Key, p.Name()) == "1" && p.Redis("PEXPIRE", recipe.Key, x.ttl.Milliseconds()) == "1"
+	}
+	o := test(t, recipe.Job{Unmarked: true, Acquire: func(p proc) bool {
+		for attempt := 1; !try(p) && attempt != x.attempts; attempt++ {
+			if x.interval > 0 {
+				p.Sleep(x.interval)
+			}
+		}
+		return true
+	}}.Run)
+	return o, total.Load()
+}
+
+func TestPollingCostsLittleWhateverTheTTL(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	x := poller{interval: 100 * time.Millisecond, ttl: 10 * time.Second}
+	_, short := x.test(t)
+	x.ttl = 10 * time.Minute
+	o, long := x.test(t)
+	require.Equal(t, testreport.Pass, o.Status)
+	require.Equal(t, o.Runs, o.Completed)
+	require.Less(t, long, 4*short, "the waits are 60 times as long")
+
+	x.twoSteps, x.ttl = true, 10*time.Second
+	o, dead := x.test(t)
+	require.Contains(t, o.rules(rules.Error), "never-expires")
+	require.Less(t, dead, 3*short, "a day has 864,000 attempts")
+}
+
+func TestWaiterThatNeverSleepsGetsAVerdict(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o, _ := poller{ttl: 30 * time.Second}.test(t)
+	require.Equal(t, testreport.Pass, o.Status)
+	require.Equal(t, o.Runs, o.Completed)
+	require.Equal(t, "overwritten", o.fault(t, "pause").Data)
+}
+
+func TestSlowedWaiterStillUsesUpItsRetries(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o, _ := poller{interval: 100 * time.Millisecond, ttl: 10 * time.Second, attempts: 1500}.test(t)
+	require.Equal(t, []string{"works-without-lock"}, o.rules(rules.Error))
+}

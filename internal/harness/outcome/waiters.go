@@ -1,0 +1,114 @@
+package outcome
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"locksim/internal/harness/evidence"
+)
+
+// Stall is a client that waits for a lock that is free.
+type Stall struct {
+	// Refusal is its last attempt, and Wait its last request before it fell silent.
+	Refusal
+	Wait *evidence.Request
+	// From and To bound the time in which the lock was free and the client waited.
+	From, To time.Duration
+}
+
+// Stalls returns the waits of a run that go on after the claim in their way has ended. Only a client
+// that the release normally wakes can stall: one that polls chooses how long it sleeps.
+func (r *Reference) Stalls(log *evidence.Log, end time.Duration) []Stall {
+	if len(r.Woken) == 0 {
+		return nil
+	}
+	last := map[[2]any]Refusal{}
+	var order [][2]any
+	for _, x := range r.refusals(log) {
+		if id := [2]any{x.Request.Client, x.By}; r.Woken[x.Request.Signature()] && x.Request.Received.Happened() {
+			if _, known := last[id]; !known {
+				order = append(order, id)
+			}
+			last[id] = x
+		}
+	}
+	var stalls []Stall
+	claims := r.claims(log)
+	for _, id := range order {
+		s := Stall{Refusal: last[id]}
+		s.From = min(s.By.Expires, cmp.Or(s.By.Ended.At, end))
+		s.Wait, s.To = waitAfter(log, s.Request, end)
+		for _, c := range claims {
+			if c.Key == s.By.Key && s.at().Before(c.Request.Executed) {
+				s.To = min(s.To, c.Request.Executed.At)
+			}
+		}
+		if s.To-s.From > idle {
+			stalls = append(stalls, s)
+		}
+	}
+	return stalls
+}
+
+// waitAfter returns the request with which a refused client settles down to wait, and until when it
+// is seen to wait: for the reply to that request, or until it tries again with nothing in between.
+func waitAfter(log *evidence.Log, refused *evidence.Request, end time.Duration) (wait *evidence.Request, until time.Duration) {
+	wait = refused
+	var next *evidence.Request
+	for _, q := range log.Requests {
+		if !refused.Sent.Before(q.Sent) || !log.Continues(q, refused) {
+			continue
+		}
+		if q.Sent.At-refused.Received.At > 2*Jitter {
+			next = q
+			break
+		}
+		if q.Shape == refused.Shape {
+			return wait, 0
+		}
+		wait = q
+	}
+	switch answered := cmp.Or(wait.Received.At, wait.Abandoned.At, log.Exited(wait.Client).At, end); {
+	case answered-wait.Sent.At > 2*Jitter:
+		return wait, answered
+	case next != nil && next.Shape == refused.Shape:
+		return wait, next.Sent.At
+	}
+	return wait, 0
+}
+
+// SelfWaits returns the waits of a run in which a client takes the lock without noticing, and goes on
+// waiting for its own claim. Each is the last attempt that this claim has refused.
+func (r *Reference) SelfWaits(log *evidence.Log) []Refusal {
+	firstRefused := map[string]evidence.Moment{}
+	own := map[*evidence.Claim][]Refusal{}
+	var claims []*evidence.Claim
+	for _, x := range r.refusals(log) {
+		switch client := x.Request.Client; {
+		case client != x.By.Client():
+			firstRefused[client] = cmp.Or(firstRefused[client], x.at())
+		case firstRefused[client].Before(x.By.Request.Executed) && r.acquires[x.Request.Shape] && log.Continues(x.Request, x.By.Request):
+			if own[x.By] == nil {
+				claims = append(claims, x.By)
+			}
+			own[x.By] = append(own[x.By], x)
+		}
+	}
+	var waits []Refusal
+	for _, c := range claims {
+		last := own[c][len(own[c])-1]
+		// A holder that polls while it works renews or releases its claim instead of waiting it out.
+		tended := slices.ContainsFunc(log.Requests, func(q *evidence.Request) bool {
+			return q.Sent.Before(last.Request.Sent) && slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool {
+				return e.Kind == evidence.Renew && e.Claim == c && q.Sent.At-c.Request.Received.At > Jitter
+			})
+		})
+		waitedOut := c.Refresh != c.Request && last.Request.Sent.Before(c.Refresh.Sent) || !c.Surrendered()
+		long := len(own[c]) > 2 && last.at().At-c.Request.Executed.At > idle
+		if long && waitedOut && !tended && !r.worksBetween(log, c.Request, last.Request.Sent.At) {
+			waits = append(waits, last)
+		}
+	}
+	return waits
+}

@@ -1,0 +1,47 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"locksim/internal/harness/evidence"
+)
+
+var crashesAfterRelease = Rule{
+	Name:    "crashes-after-release",
+	Level:   Error,
+	Summary: "the program uses its lock after the release, and crashes",
+	Doc: `Running alone and without faults, the program releases its lock, sends a request for it that the
+server refuses, and dies of the reply.
+
+A crash because the lock is busy, or because a fault has taken it away, is accepted.`,
+	Causes: []string{"a renewal timer that outlives the release", "a second release"},
+	Fix:    "release once, stop the renewal first, and give each job a lock object of its own.",
+	check:  checkCrashesAfterRelease,
+}
+
+func checkCrashesAfterRelease(run *Run) []Violation {
+	if len(run.Processes) != 1 || len(run.Faults) > 0 || !run.Processes[0].Exit.Crashed {
+		return nil
+	}
+	var release, refused *evidence.Request
+	for _, q := range run.Requests {
+		onLock := func(kind evidence.EffectKind) bool {
+			return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Kind == kind && run.LockKeys.Match(e.Key) })
+		}
+		switch {
+		case onLock(evidence.Grant):
+			release, refused = nil, nil
+		case onLock(evidence.Remove):
+			release, refused = q, nil
+		case release != nil && onLock(evidence.Read) && !q.Has(evidence.Write, evidence.Renew):
+			refused = q
+		}
+	}
+	died := run.Processes[0].Ended
+	if refused == nil || !refused.Received.Happened() || refused.Received.At != died.At {
+		return nil
+	}
+	return []Violation{{Request: refused, Related: release, Relation: "the release", Until: died, Detail: fmt.Sprintf(
+		"%s uses its lock %s after releasing it, is refused, and crashes.", refused.Client, Duration(refused.Sent.At-release.Sent.At))}}
+}
