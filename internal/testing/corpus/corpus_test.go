@@ -20,12 +20,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-const (
-	// patience is how long a user would wait for one answer.
-	patience = 150 * time.Second
-	// shortPatience applies to a version that is known to exhaust patience, and keeps the suite short.
-	shortPatience = 40 * time.Second
-)
+// patience is how long a user would wait for one answer.
+const patience = 150 * time.Second
 
 // report is the part of simrun's JSON that is used. It is declared here so that any release can be scored.
 type report struct {
@@ -60,11 +56,7 @@ func TestCorpus(t *testing.T) {
 }
 
 func (b *bug) check(t *testing.T, simrun, version string, want outcome) outcome {
-	limit := patience
-	if want.result == timedOut {
-		limit = shortPatience
-	}
-	r := b.test(t, simrun, version, limit)
+	r := b.test(t, simrun, version)
 	var details strings.Builder
 	for _, f := range r.Findings {
 		fmt.Fprintf(&details, "\n%s %s: %s", f.Level, f.Rule, f.Detail)
@@ -85,13 +77,13 @@ func simrunPath(t *testing.T) string {
 }
 
 // test runs simrun test as a user would, with no flag but the one that locates the library.
-func (b *bug) test(t *testing.T, simrun, version string, limit time.Duration) report {
+func (b *bug) test(t *testing.T, simrun, version string) report {
 	p := b.program(t, version)
 	args := []string{"test", p.script, "--format", "json"}
 	for _, variable := range p.env {
 		args = append(args, "--env", variable)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	command := exec.CommandContext(ctx, simrun, args...)
 	command.Cancel = func() error { return command.Process.Signal(syscall.SIGTERM) }

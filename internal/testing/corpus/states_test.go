@@ -16,6 +16,8 @@ var ruleKinds = map[string]kind{
 	"stale-write":           lostUpdate,
 	"extra-writes":          repeatedEffect,
 	"repeated-effect":       repeatedEffect,
+	"stalled-waiter":        stalledWaiter,
+	"crashes-after-release": spuriousFailure,
 	"stranded-lock":         strandedLock,
 }
 
@@ -50,6 +52,7 @@ const (
 	watchWithoutMulti = "The release sends WATCH, GET and DEL without MULTI, so a pause before the DEL makes it delete the next lock."
 	silentRenewal     = "The renewal thread learns that the lock is gone, and the library never tells the with block."
 	dyingRenewal      = "One error reply ends the renewal thread, and the with block works on past the TTL."
+	checkedByClock    = "The release reads the clock and then sends a plain DEL, and a late GETSET replaces the winner's timestamp."
 	sharedPermit      = "The jobs share one identifier, so the first release removes the permit under which the other still writes."
 )
 
@@ -60,11 +63,9 @@ var states = map[string]state{
 		fixed:   answer{result: pass},
 	},
 	"redis-py-416": {
-		miss: "it fails the test, but blames the other thread's write and not the release",
-		buggy: answer{result: fail, alsoTrue: map[string]string{
-			"works-without-lock": "The second thread writes after the first has deleted its key. That is an effect of the reported bug.",
-		}},
-		fixed: answer{result: pass},
+		foundBy: []string{"releases-foreign-lock"},
+		buggy:   answer{result: fail},
+		fixed:   answer{result: pass},
 	},
 	"redis-py-621": {
 		foundBy: []string{"works-without-lock"},
@@ -79,12 +80,12 @@ var states = map[string]state{
 		fixed: answer{result: pass},
 	},
 	"redis-py-4258": {
-		miss:  "a lock that stays taken until its TTL after a failed release is not a finding",
+		miss:  "it looks like a program that does not retry a failed release, which is correct",
 		buggy: answer{result: pass},
 		fixed: answer{result: pass},
 	},
 	"python-redis-lock-35": {
-		miss: "a waiter's crash is shown, but is not a finding",
+		miss: "the waiter's crash is shown, but it looks like an ordinary timeout",
 		buggy: answer{result: fail, alsoTrue: map[string]string{
 			"ignores-lost-lock":   silentRenewal,
 			"overlap-after-fault": dyingRenewal,
@@ -93,11 +94,9 @@ var states = map[string]state{
 		fixed: answer{result: fail, alsoTrue: map[string]string{"ignores-lost-lock": silentRenewal, "overlap-after-fault": dyingRenewal}},
 	},
 	"python-redis-lock-71": {
-		miss: "no rule covers a waiter that sleeps while the lock is free",
-		buggy: answer{result: fail, falseAlarms: map[string]string{
-			"works-without-lock": "The blamed write is the library's DEL of its wake-up list, which is not protected data.",
-		}},
-		fixed: answer{result: pass},
+		foundBy: []string{"stalled-waiter"},
+		buggy:   answer{result: fail},
+		fixed:   answer{result: pass},
 	},
 	"sherlock-66": {
 		foundBy: []string{"works-without-lock"},
@@ -117,9 +116,9 @@ var states = map[string]state{
 		}},
 	},
 	"walrus-110": {
-		miss:  "no rule covers a waiter that sleeps while the lock is free",
-		buggy: answer{result: pass},
-		fixed: answer{result: pass},
+		foundBy: []string{"stalled-waiter"},
+		buggy:   answer{result: fail},
+		fixed:   answer{result: pass},
 	},
 	"redlock-3": {
 		foundBy: []string{"works-without-lock"},
@@ -132,32 +131,27 @@ var states = map[string]state{
 		fixed: answer{result: inconclusive},
 	},
 	"node-redlock-2": {
-		miss:  "`implausible-ttl` describes it, but is only a warning",
-		buggy: answer{result: pass},
-		fixed: answer{result: pass},
+		foundBy: []string{"implausible-ttl"},
+		buggy:   answer{result: fail},
+		fixed:   answer{result: pass},
 	},
 	"redis-lock-4": {
-		miss:  "no answer within 150 s",
-		buggy: answer{result: timedOut},
-		fixed: answer{result: timedOut},
+		foundBy: []string{"stranded-lock"},
+		buggy:   answer{result: fail, alsoTrue: map[string]string{"releases-foreign-lock": checkedByClock}},
+		fixed:   answer{result: fail, alsoTrue: map[string]string{"releases-foreign-lock": checkedByClock}},
 	},
 	"redis-semaphore-175": {
-		miss:  "the renewal that takes the lock again is not a finding",
-		buggy: answer{result: pass},
-		fixed: answer{result: pass},
+		foundBy: []string{"ignores-lost-lock"},
+		buggy:   answer{result: fail},
+		fixed:   answer{result: pass},
 	},
 	"redis-semaphore-205": {
-		miss:  "the crash without a fault is shown, but is not a finding",
-		buggy: answer{result: fail, alsoTrue: map[string]string{"works-without-lock": sharedPermit}},
-		fixed: answer{
-			result: fail,
-			alsoTrue: map[string]string{
-				"works-without-lock": sharedPermit,
-				"ignores-lost-lock":  "After one job's release, the fix hides a refused renewal from the job that is still working.",
-			},
-			falseAlarms: map[string]string{
-				"releases-foreign-lock": "The removed permit has expired: its client took the timestamp before a long pause.",
-			},
-		},
+		foundBy: []string{"crashes-after-release"},
+		buggy:   answer{result: fail, alsoTrue: map[string]string{"works-without-lock": sharedPermit, "releases-foreign-lock": sharedPermit}},
+		fixed: answer{result: fail, alsoTrue: map[string]string{
+			"works-without-lock":    sharedPermit,
+			"releases-foreign-lock": sharedPermit,
+			"ignores-lost-lock":     "After one job's release, the fix hides a refused renewal from the job that is still working.",
+		}},
 	},
 }
