@@ -12,12 +12,13 @@ var crashesAfterRelease = Rule{
 	Level:   Error,
 	Summary: "the program uses its lock after the release, and crashes",
 	Doc: `Running alone and without faults, the program releases its lock, sends a request for it that the
-server refuses, and dies of the reply.
+server refuses, and dies of the reply. No other rule explains it.
 
 A crash because the lock is busy, or because a fault has taken it away, is accepted.`,
-	Causes: []string{"a renewal timer that outlives the release", "a second release"},
-	Fix:    "release once, stop the renewal first, and give each job a lock object of its own.",
-	check:  checkCrashesAfterRelease,
+	Causes:   []string{"a renewal timer that outlives the release", "a second release"},
+	Fix:      "release once, stop the renewal first, and give each job a lock object of its own.",
+	fallback: true,
+	check:    checkCrashesAfterRelease,
 }
 
 func checkCrashesAfterRelease(run *Run) []Violation {

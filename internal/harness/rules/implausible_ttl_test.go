@@ -20,7 +20,7 @@ var implausibleTTLCases = cases{
 	},
 	twins: map[string]example{
 		"milliseconds given to PX": program{profile: "everyday", job: recipe.Job{Acquire: recipe.SetNX}},
-		"once a day": program{main: recipe.Daily},
+		"once a day":               program{main: recipe.Daily},
 	},
 }
 
