@@ -136,3 +136,19 @@ func TestWakeUpSignalIsNoLock(t *testing.T) {
 	}}
 	require.Equal(t, []string{recipe.Key}, test(t, job.Run).Lock.Keys)
 }
+
+func TestFirstValueOfACounterIsNoLock(t *testing.T) {
+	t.Parallel()
+	sell := func(atomically bool) guesttest.Program {
+		return func(p proc) {
+			p.Redis("SETNX", "stock", 1)
+			if atomically {
+				p.Redis("EVAL", `if redis.call("get", KEYS[1]) == "1" then redis.call("decr", KEYS[1]) end`, 1, "stock")
+			} else if p.Redis("GET", "stock") == "1" {
+				p.Redis("DECR", "stock")
+			}
+		}
+	}
+	require.Equal(t, []string{"extra-writes"}, test(t, sell(false)).rules(rules.Error))
+	require.Equal(t, testreport.Pass, test(t, sell(true)).Status)
+}

@@ -40,7 +40,7 @@ type Report struct {
 }
 
 // plannerVersion is raised when the checks or the numbering of the experiments change.
-const plannerVersion = 1
+const plannerVersion = 2
 
 // Lock describes the lock under test. Keys and Data hold one key of each family.
 type Lock struct {

@@ -49,6 +49,8 @@ type Reference struct {
 	places           map[place]placeHistory
 	// acquires holds the shapes of the requests that acquire a lock, and whether it was ever released.
 	acquires map[string]bool
+	// releases holds the signatures of the requests with which a client frees its lock.
+	releases map[string]bool
 	// refused holds the signatures of the requests that left the data as it was.
 	refused map[string]bool
 }
@@ -57,7 +59,7 @@ type Reference struct {
 func Learn(scope Scope, s Samples) *Reference {
 	r := &Reference{
 		Scope: scope, Periods: map[string]time.Duration{}, finite: s.Finite, masks: masks{},
-		acquires: map[string]bool{}, refused: map[string]bool{}, repeatedInSeries: map[string]bool{},
+		acquires: map[string]bool{}, releases: map[string]bool{}, refused: map[string]bool{}, repeatedInSeries: map[string]bool{},
 	}
 	for _, pair := range s.Varied {
 		r.masks.learn(r.writes(pair[0]), r.writes(pair[1]))
@@ -66,6 +68,9 @@ func Learn(scope Scope, s Samples) *Reference {
 	for _, log := range all {
 		for _, c := range r.claims(log) {
 			r.acquires[c.Request.Shape] = r.acquires[c.Request.Shape] || c.Surrendered()
+			if c.Surrendered() {
+				r.releases[c.EndedBy.Signature()] = true
+			}
 		}
 		for _, q := range log.Requests {
 			if len(q.Effects) > 0 && !q.Has(evidence.Write) {
@@ -88,6 +93,9 @@ func Learn(scope Scope, s Samples) *Reference {
 
 // SeenRefused reports whether a request of this kind has also had no effect without any contention.
 func (r *Reference) SeenRefused(q *evidence.Request) bool { return r.refused[q.Signature()] }
+
+// IsRelease reports whether a request of this kind frees the lock if its sender still has it.
+func (r *Reference) IsRelease(q *evidence.Request) bool { return r.releases[q.Signature()] }
 
 // Unjudged returns the first write of a run that no check could find fault with, or nil. Such a
 // write replaces a value that its client has not read, and every copy makes it.

@@ -52,27 +52,32 @@ func (r *Reference) Stalls(log *evidence.Log, end time.Duration) []Stall {
 }
 
 // waitAfter returns the request with which a refused client settles down to wait, and until when it
-// is seen to wait: for the reply to that request, or until it tries again with nothing in between.
+// is seen to wait: for the reply to that request, or until it wakes to try again.
 func waitAfter(log *evidence.Log, refused *evidence.Request, end time.Duration) (wait *evidence.Request, until time.Duration) {
 	wait = refused
-	var next *evidence.Request
+	var next, retry *evidence.Request
 	for _, q := range log.Requests {
 		if !refused.Sent.Before(q.Sent) || !log.Continues(q, refused) {
 			continue
 		}
 		if q.Sent.At-refused.Received.At > 2*Jitter {
-			next = q
-			break
+			next = cmp.Or(next, q)
 		}
 		if q.Shape == refused.Shape {
-			return wait, 0
+			retry = q
+			break
 		}
-		wait = q
+		if next == nil {
+			wait = q
+		}
+	}
+	if retry != nil && next == nil {
+		return wait, 0
 	}
 	switch answered := cmp.Or(wait.Received.At, wait.Abandoned.At, log.Exited(wait.Client).At, end); {
 	case answered-wait.Sent.At > 2*Jitter:
 		return wait, answered
-	case next != nil && next.Shape == refused.Shape:
+	case retry != nil && retry.Sent.At-next.Sent.At <= Jitter: // It may first unsubscribe, or connect.
 		return wait, next.Sent.At
 	}
 	return wait, 0

@@ -31,7 +31,7 @@ func checkIgnoresLostLock(run *Run) (found []Violation) {
 		for _, write := range run.Writes(h) {
 			v := Violation{Until: write.Executed}
 			switch {
-			case h.Refusal != nil && run.followsReply(write, h.Refusal):
+			case h.Refusal != nil && !run.IsRelease(h.Refusal) && run.followsReply(write, h.Refusal):
 				v.Request = h.Refusal
 				v.Detail = fmt.Sprintf("The server tells %s that it no longer holds %s, and %s writes %s later.",
 					h.Client, h.Lock, h.Client, Duration(write.Sent.At-h.Refusal.Received.At))
@@ -67,6 +67,9 @@ func (run *Run) silentRegrant(u outcome.LostUpdate) *evidence.Request {
 	old, h := u.Read.Hold, u.Request.Hold
 	if !u.Computed || u.Missed == nil || old == nil || h == nil || old.Lock != h.Lock || !h.LiveAt(u.Request.Executed) {
 		return nil
+	}
+	if old.To.Happened() && old != h || old.Refusal != nil && run.IsRelease(old.Refusal) {
+		return nil // It has released the lock on purpose, which is lost-update.
 	}
 	for _, c := range h.Claims {
 		if again := c.Request; u.Missed.Executed.Before(again.Executed) && run.followsReply(u.Request, again) {

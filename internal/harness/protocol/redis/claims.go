@@ -126,14 +126,15 @@ func (c *change) replace(previous []*claim, members []string) {
 	}
 }
 
-// count handles a counter. An increment is a claim, and a decrement gives one back.
+// count handles a counter. An increment is a claim, and a decrement gives one back, but does not
+// undo the setting of a first value.
 func (c *change) count(before, after string, members []string) {
 	if number(after) > number(before) || before == "" {
 		c.grant(members).Counter = len(members) == 0 || before != ""
 		return
 	}
 	for _, x := range slices.Backward(c.present) {
-		if c.owns(x) && (members == nil || slices.Contains(x.members, members[0])) {
+		if c.owns(x) && (members == nil && x.Counter || members != nil && slices.Contains(x.members, members[0])) {
 			c.removeIf(func(other *claim) bool { return other == x })
 			return
 		}
