@@ -180,6 +180,10 @@ func (t *programTest) run(ctx context.Context) error {
 	if err := t.prepareShard(t.search.Shard, t.out, &t.pictures); err != nil {
 		return err
 	}
+	return t.explore(ctx)
+}
+
+func (t *programTest) explore(ctx context.Context) error {
 	deployment, target, err := t.target(ctx)
 	if err != nil {
 		return err
@@ -195,6 +199,8 @@ func (t *programTest) run(ctx context.Context) error {
 	report, err := explore.Test(ctx, target, t.search)
 	bar.clear()
 	switch {
+	case err == nil && t.switchToNative(ctx, target.Program):
+		return t.explore(ctx)
 	case errors.Is(err, trial.ErrSpec):
 		return usage("%s", strings.TrimPrefix(err.Error(), trial.ErrSpec.Error()+": system: "))
 	case err != nil && (!t.search.Shard.IsWhole() || t.show != ""):
@@ -203,6 +209,24 @@ func (t *programTest) run(ctx context.Context) error {
 		return t.writeShard(report)
 	}
 	return cmp.Or(interrupted(err), t.present(ctx, report))
+}
+
+// switchToNative sets --native if the tested program needs it, and reports whether it has.
+func (t *programTest) switchToNative(ctx context.Context, tested process.Program) bool {
+	refused := tested.RefusedCode()
+	if refused == "" {
+		return false
+	}
+	_, err := t.load(ctx, t.path(), process.Options{Native: true})
+	if err == nil {
+		err = t.command.Flags().Set("native", "true")
+	}
+	if err != nil {
+		t.warn("%s needs --native, but %v", t.path(), err)
+		return false
+	}
+	t.warn("%s uses %s, so it is tested with --native, which is slower", t.path(), refused)
+	return true
 }
 
 func (t *programTest) writeShard(report *explore.Report) error {

@@ -30,6 +30,12 @@ type Limited interface {
 	MaxParallel() int
 }
 
+// Restricted is implemented by a [Runtime] that can refuse code which the native runtime would run.
+type Restricted interface {
+	// RefusedCode names what a process has been stopped for, or is "".
+	RefusedCode() string
+}
+
 // Host is the simulated machine of one process. Its methods must be called on
 // the goroutine that called [Runtime.Run].
 type Host interface {

@@ -73,6 +73,14 @@ func Load(ctx context.Context, path string, o Options) (Program, error) {
 	return Program{}, fmt.Errorf("%s %s: want %s", path, problem, strings.Join(wanted, ", or "))
 }
 
+// RefusedCode names the native code that its runtime has refused to run, or is "". With [Options.Native], that would run.
+func (x Program) RefusedCode() string {
+	if restricted, ok := x.Runtime.(guest.Restricted); ok {
+		return restricted.RefusedCode()
+	}
+	return ""
+}
+
 // Name is how a script refers to the program. [ParseName] reverses it.
 func (x Program) Name() string { return formatName(x.Path, x.Options) }
 

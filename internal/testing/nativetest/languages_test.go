@@ -135,3 +135,35 @@ func TestJarHasLinesInItsProject(t *testing.T) {
 	require.Equal(t, filepath.Join(project, "src/planted/WithJedis.java"), site.File)
 	require.Contains(t, sourceLine(t, site.File, site.Line), "BUG "+rules.ReleasesForeignLock)
 }
+
+// Redisson sends from its event loops. A whole test of it takes minutes, so this one looks at single runs.
+func TestRedissonRequestsBelongToTheUsersCalls(t *testing.T) {
+	t.Parallel()
+	for _, version := range javaVersions {
+		program := load(t, java(t, version, "WithRedisson", rules.ReleasesForeignLock)...)
+		first := simulate(t, program, alone)
+		var lines []string
+		var threads []uint64
+		for _, r := range first.Requests {
+			if !strings.Contains(r.Text, "doc") {
+				continue
+			}
+			require.NotEmpty(t, r.Caller.Stack, r.Text)
+			line := strings.TrimSpace(sourceLine(t, r.Caller.Stack[0].File, r.Caller.Stack[0].Line))
+			if len(lines) == 0 || line != lines[len(lines)-1] { // A script is sent again once the server has it.
+				lines, threads = append(lines, line), append(threads, r.Caller.Thread)
+			}
+		}
+		require.Equal(t, []string{
+			"if (!lock.tryLock()) {",
+			"RedissonClient redis = Redisson.create(config);", // The watchdog runs on a thread that this call has started.
+			"if (lock.isHeldByCurrentThread()) {",
+			`redis.getBucket("doc").set(System.getenv("NAME"));`,
+			"lock.forceUnlock(); // BUG releases-foreign-lock",
+		}, lines, version)
+		main := threads[0]
+		require.NotEqual(t, main, threads[1])
+		require.Equal(t, []uint64{main, main, main}, threads[2:])
+		require.Equal(t, first.trace, simulate(t, program, alone).trace)
+	}
+}

@@ -41,6 +41,8 @@ type Program struct {
 	// failure is the first reason to distrust the program. It fails all later
 	// processes, because their cached requests may be wrong.
 	failure atomic.Pointer[error]
+	// refused is the first native code that a bootstrap has stopped a process for.
+	refused atomic.Pointer[string]
 }
 
 // launcher provides the real processes behind dialogues. It is safe for concurrent use.
@@ -100,12 +102,23 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 			x.failure.CompareAndSwap(nil, &err)
 			return guest.Exit{Err: *x.failure.Load()}
 		}
+		if r.Native {
+			x.refused.CompareAndSwap(nil, &r.Text)
+		}
 		reply, exit := m.serve(r)
 		if exit != nil {
 			return *exit
 		}
 		line = encode(reply)
 	}
+}
+
+// RefusedCode implements [guest.Restricted].
+func (x *Program) RefusedCode() string {
+	if what := x.refused.Load(); what != nil {
+		return *what
+	}
+	return ""
 }
 
 // MaxParallel implements [guest.Limited].

@@ -49,6 +49,8 @@ type request struct {
 	Code    int
 	Crashed bool
 	Options map[guest.SocketOption]int
+	// Native means that what is unsupported would run as a native program.
+	Native bool
 
 	// The remaining fields describe the caller, as in [guest.Caller].
 

@@ -12,7 +12,6 @@ _WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
 _AUDIT_EVENTS = {
     "a subprocess": "subprocess.Popen os.system os.exec os.posix_spawn os.fork os.forkpty",
     "a signal to another process": "os.kill os.killpg signal.pthread_kill",
-    "native code through ctypes": "ctypes.dlsym",
     "a real socket": "socket.__new__ syslog.syslog",
     "a DNS query": "socket.gethostbyname socket.gethostbyaddr socket.getnameinfo",
     "a file lock": "fcntl.flock fcntl.lockf",
@@ -33,9 +32,9 @@ _PURE_EXTENSIONS = {
 }
 
 
-def unsupported(what: str) -> NoReturn:
-    """End the process, and make the test inconclusive."""
-    channel.end("unsupported", text=what, **callers.take_step())
+def unsupported(what: str, *, native: bool = False) -> NoReturn:
+    """End the process. The test is inconclusive, or is repeated on the native runtime."""
+    channel.end("unsupported", text=what, native=native, **callers.take_step())
 
 
 def forbid(what: str, target: object, *functions: str) -> None:
@@ -50,12 +49,14 @@ def _check_extension(module: str) -> None:
     allowed = package in os.environ.get("LOCKSIM_ALLOW_NATIVE", "").split(",")
     if not (known or allowed or package.endswith("__mypyc")):
         hint = f"if it only computes, add --env LOCKSIM_ALLOW_NATIVE={package}"
-        unsupported(f"the native extension {module} ({hint})")
+        unsupported(f"the native extension {module} ({hint})", native=True)
 
 
 def _audit(event: str, args: tuple[Any, ...]) -> None:
     if event in _FORBIDDEN and not channel.serving:
         unsupported(_FORBIDDEN[event])
+    elif event == "ctypes.dlsym":
+        unsupported("native code through ctypes", native=True)
     elif event in _FILE_CHANGES or (event == "open" and args[2] & _WRITE_FLAGS):
         if event != "open" or args[0] != os.devnull:
             unsupported(f"write access to the file {args[0]}")

@@ -16,10 +16,5 @@
       <artifactId>redisson</artifactId>
       <version>3.50.0</version>
     </dependency>
-    <dependency>
-      <groupId>org.postgresql</groupId>
-      <artifactId>postgresql</artifactId>
-      <version>42.7.7</version>
-    </dependency>
   </dependencies>
 </project>
