@@ -36,7 +36,7 @@ func (e *explorer) discoverLockFree(w *worker, solo *run, report *Report) bool {
 	e.study(w, solo, e.contenders[0])
 	w.judge(solo)
 	report.addGap(Gap{What: "mutual exclusion, and several faults together",
-		Reason: "no key makes a rival wait or skip, so only the data and the effects are checked, under single faults"})
+		Reason: "no key acts as a lock, so only the data and the effects are checked, under single faults"})
 	if blind := solo.Unjudged(solo.Log); blind != nil && !slices.ContainsFunc(e.Resources, hasInvariants) {
 		report.addGap(Gap{What: "writes without a read", Blocking: true, Output: []string{blind.Text},
 			Reason: "no lock was recognized, so no outcome could be wrong; name the lock with --lock, " +

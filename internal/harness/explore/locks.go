@@ -2,14 +2,17 @@ package explore
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"locksim/internal/harness/evidence"
 )
 
 // Without markers, a lock is whatever makes a rival wait or skip its work. Each key that could do so
-// is probed: c1 is paused just after it has set the key, and c2 arrives. No name plays a part.
+// is probed: c1 is paused just after it has set the key, and c2 arrives. A name only breaks ties, and
+// only in favour of more checks.
 
 // maxProbes is the number of keys that are probed.
 const maxProbes = 12
@@ -21,6 +24,22 @@ type candidate struct {
 	scene *run
 	// released means that the program removes the key again, or tries to.
 	released bool
+}
+
+var lockWord = regexp.MustCompile(`(?i)(^|[^bc])lock|mutex|(^|[^e])lease|leader|semaphore`)
+
+// calledLock reports whether the key's name says that it is a lock. A lock whose release was
+// forgotten behaves exactly like a record that a job is done, so nothing else can tell.
+func (c *candidate) calledLock() bool {
+	return lockWord.MatchString(c.name())
+}
+
+// name returns the part of the key that the program has chosen. That of a row begins with its kind.
+func (c *candidate) name() string {
+	if _, name, found := strings.Cut(c.claim.Key, ":"); found && c.isRow() {
+		return name
+	}
+	return c.claim.Key
 }
 
 func (c *candidate) family() string { return evidence.Family(c.claim.Key) }
@@ -212,7 +231,12 @@ func (w *worker) inferLocks(first, second *run, report *Report) evidence.Pattern
 			locks = append(locks, c)
 		case holdsUp && (c.claim.TTL > 0 || c.claim.Lapses):
 			gates = append(gates, c)
-		case c.actsAsLock():
+		case holdsUp && c.calledLock():
+			gates = append(gates, c)
+		case holdsUp:
+			report.addGap(Gap{What: "the key " + c.claim.Key, Reason: "it makes a rival skip its work, and is neither released nor " +
+				"left to expire, so it is taken for a record that the work is done. If it is a lock, name it with --lock"})
+		case c.actsAsLock(), c.released && c.calledLock() && !c.isRow():
 			others = append(others, c) // It may be a semaphore, or a lock that excludes nobody.
 		}
 	}

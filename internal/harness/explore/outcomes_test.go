@@ -152,3 +152,18 @@ func TestFirstValueOfACounterIsNoLock(t *testing.T) {
 	require.Equal(t, []string{"extra-writes"}, test(t, sell(false)).rules(rules.Error))
 	require.Equal(t, testreport.Pass, test(t, sell(true)).Status)
 }
+
+func TestNameBreaksTheTieBetweenAForgottenReleaseAndARecord(t *testing.T) {
+	t.Parallel()
+	claims := func(key string) guesttest.Program {
+		return func(p proc) {
+			if p.Redis("SETNX", key, 1) == "1" {
+				recipe.Increment(p)
+			}
+		}
+	}
+	require.Equal(t, []string{"never-expires"}, test(t, claims("report:lock")).rules(rules.Error))
+	record := test(t, claims("released:v7"))
+	require.Equal(t, testreport.Pass, record.Status)
+	require.Contains(t, record.text, "the key released:v7: it makes a rival skip its work")
+}

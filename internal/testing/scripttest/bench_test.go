@@ -3,7 +3,9 @@
 package scripttest
 
 import (
+	"cmp"
 	"fmt"
+	"os"
 	"os/exec"
 	"strings"
 	"testing"
@@ -16,11 +18,11 @@ import (
 // ratio to that of Go, and peak memory, all with child processes.
 func BenchmarkDefaultTest(b *testing.B) {
 	programs := map[string]string{"go": "examples/worker", "node": "examples/node/worker.js", "python": "examples/python/worker.py"}
-	measure(b, programs["go"]) // This fills the build cache.
+	measure(b, simrunPath, programs["go"]) // This fills the build cache.
 	cpu, peak := map[string]time.Duration{}, map[string]int{}
 	for b.Loop() {
 		for language, program := range programs {
-			used, resident := measure(b, program)
+			used, resident := measure(b, simrunPath, program)
 			cpu[language] += used
 			peak[language] = max(peak[language], resident)
 		}
@@ -32,8 +34,35 @@ func BenchmarkDefaultTest(b *testing.B) {
 	}
 }
 
-func measure(b *testing.B, program string) (cpu time.Duration, peak int) {
+// BenchmarkAgainstBaseline compares the CPU time of the examples with that under the simrun binary in
+// LOCKSIM_BASELINE, in turn. Without one it compares this build with itself, which shows the noise.
+func BenchmarkAgainstBaseline(b *testing.B) {
+	baseline := cmp.Or(os.Getenv("LOCKSIM_BASELINE"), simrunPath)
+	for _, program := range []string{
+		"examples/worker", "examples/node/worker.js", "examples/node/redlock5.mjs", "examples/python/worker.py", "examples/python/renewing.py",
+	} {
+		b.Run(program, func(b *testing.B) {
+			cpu := func(binary string) time.Duration {
+				used, _ := measure(b, binary, program)
+				return used
+			}
+			if program == "examples/worker" { // This fills the build caches.
+				cpu(simrunPath)
+				cpu(baseline)
+			}
+			var current, before time.Duration
+			for b.Loop() {
+				current, before = current+cpu(simrunPath), before+cpu(baseline)
+			}
+			b.ReportMetric(current.Seconds()/float64(b.N), "cpu-s/op")
+			b.ReportMetric(current.Seconds()/before.Seconds(), "x-baseline")
+		})
+	}
+}
+
+func measure(b *testing.B, binary, program string) (cpu time.Duration, peak int) {
 	command := newest.simrun(b, "test", program)
+	command.Path = binary
 	require.NoError(b, command.Start())
 	done := make(chan error)
 	go func() { done <- command.Wait() }()
