@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/base/resp"
+	"locksim/internal/experiment"
 	"locksim/internal/harness"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
@@ -81,5 +82,19 @@ func TestInjectedRedisErrors(t *testing.T) {
 		_, err = trial.Run(spec)
 		require.NoError(t, err)
 		require.Contains(t, reply, want)
+	}
+}
+
+// Sentinel replaces a partitioned primary after 31 s. In a Cluster it stops granting locks after 15 s.
+func TestSplitBrainIsTimedByTheDeployment(t *testing.T) {
+	thorough.Only(t)
+	for cluster, want := range map[bool]time.Duration{false: 32 * time.Second, true: 15 * time.Second} {
+		d := harness.Deployment{System: redis.SetNX{Replicas: 1}, Cluster: cluster}
+		target := d.Target(process.Program{Path: "job", Runtime: guesttest.Program(recipe.Job{}.Run)})
+		report, err := explore.Test(t.Context(), target, explore.Options{})
+		require.NoError(t, err)
+		row := report.Rows[slices.IndexFunc(report.Rows, func(r explore.Row) bool { return r.Fault == experiment.SplitBrain.Test.ID })]
+		require.True(t, row.Any())
+		require.InDelta(t, want, row.Case.Starts[0], float64(time.Second/2))
 	}
 }

@@ -45,11 +45,23 @@ func TestHowAProcessEndsIsRecorded(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]guest.Exit{
 		"handles_sigterm": {Code: 7},
-		"clocks":          {Code: guest.Terminated},
+		"clocks":          {Code: guest.Terminated, Signalled: true},
 		"aborts":          {Code: 128 + int(syscall.SIGABRT), Crashed: true},
 	} {
 		require.Equal(t, want, simulate(t, load(t, isolation(), name), alone, "at 2s sigterm c1").Processes[0].Exit, name)
 	}
+}
+
+func TestKernelIsThatOfTheOtherRuntimes(t *testing.T) {
+	t.Parallel()
+	program := load(t, isolation(), "raises_sigterm")
+	require.Equal(t, "1 0\n0 s left\n", simulate(t, program, alone, "at 2s sigterm c1 pid1").printed())
+	program.Init = true
+	require.Equal(t, "7 1\n", simulate(t, program, alone).printed())
+
+	partitioned := simulate(t, load(t, isolation(), "loses_its_server"), alone, "at 2s partition c1|r1")
+	require.Contains(t, partitioned.output, "20.002s c1: read(fd, reply, sizeof reply) fails with ETIMEDOUT")
+	require.Equal(t, "20\n", simulate(t, load(t, isolation(), "is_suspended"), alone, "at 2s pause c1 suspend 20s").printed())
 }
 
 func TestNothingReachesTheRealNetwork(t *testing.T) {

@@ -23,9 +23,19 @@ static bool is_wall_clock(clockid_t clock) { return clock == CLOCK_REALTIME || c
 
 bool is_cpu_clock(clockid_t clock) { return clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID; }
 
+// monotonic_start returns what a clock other than the wall clock would read if now were 0. Boot time also counts suspensions.
+static int64_t monotonic_start(clockid_t clock) {
+	if (clock != CLOCK_BOOTTIME && clock != CLOCK_BOOTTIME_ALARM)
+		return UPTIME_AT_START;
+	begin_request("suspended");
+	send_request();
+	const char *value = answer_field("suspended");
+	return UPTIME_AT_START + (value ? atol(value) : 0);
+}
+
 static int64_t read_clock(clockid_t clock) {
 	note_poll();
-	return is_wall_clock(clock) ? wall_time() : UPTIME_AT_START + now;
+	return is_wall_clock(clock) ? wall_time() : monotonic_start(clock) + now;
 }
 
 int64_t microseconds(const struct timespec *t) { return MIN(t->tv_sec, LONGEST_TIMEOUT_SECONDS) * SECOND + (t->tv_nsec + 999) / 1000; }
@@ -38,7 +48,7 @@ int64_t deadline_at(clockid_t clock, const struct timespec *moment) {
 	if (!moment)
 		return NEVER;
 	if (!is_wall_clock(clock))
-		return microseconds(moment) - UPTIME_AT_START;
+		return microseconds(moment) - monotonic_start(clock);
 	int64_t left = microseconds(moment) - wall_time(); // This can advance now.
 	return now + left;
 }

@@ -1,6 +1,7 @@
 // Stream sockets, which are connections to the simulated servers.
 #include "callers.h"
 #include "sockets.h"
+#include <netinet/tcp.h>
 #include <sys/ioctl.h>
 
 static struct socket *connected;
@@ -52,7 +53,40 @@ static void begin_about(const struct socket *s, const char *op) {
 static int answered_error(void) {
 	if (!answer_field("error") || answer_is("error", "EOF") || answer_is("error", "EAGAIN"))
 		return 0;
+	if (answer_is("error", "ETIMEDOUT"))
+		return ETIMEDOUT;
 	return answer_is("error", "EPIPE") ? EPIPE : answer_is("error", "ECONNREFUSED") ? ECONNREFUSED : ECONNRESET;
+}
+
+static const struct {
+	int level, name;
+	char text[20];
+} simulated_options[SIMULATED_OPTIONS] = {
+	{SOL_SOCKET, SO_KEEPALIVE, "SO_KEEPALIVE"},
+	{IPPROTO_TCP, TCP_KEEPIDLE, "TCP_KEEPIDLE"},
+	{IPPROTO_TCP, TCP_KEEPINTVL, "TCP_KEEPINTVL"},
+	{IPPROTO_TCP, TCP_KEEPCNT, "TCP_KEEPCNT"},
+	{IPPROTO_TCP, TCP_USER_TIMEOUT, "TCP_USER_TIMEOUT"},
+};
+
+static void send_options(const struct socket *s) {
+	if (!s->connection || !s->has_options)
+		return;
+	begin_about(s, "setsockopt");
+	for (int i = 0; i < SIMULATED_OPTIONS; i++)
+		add_json("%s\"%s\":%d", i == 0 ? ",\"options\":{" : ",", simulated_options[i].text, s->options[i]);
+	add_json("}");
+	send_request();
+}
+
+void set_stream_option(struct socket *s, int level, int name, const void *value) {
+	for (int i = 0; i < SIMULATED_OPTIONS; i++) {
+		if (simulated_options[i].level == level && simulated_options[i].name == name) {
+			memcpy(&s->options[i], value, sizeof s->options[i]);
+			s->has_options = true;
+			send_options(s);
+		}
+	}
 }
 
 void dial(struct socket *s, const char *address) {
@@ -64,6 +98,7 @@ void dial(struct socket *s, const char *address) {
 	add_json(",");
 	add_string("text", address);
 	send_request();
+	send_options(s);
 	file_changed(&s->file);
 }
 

@@ -75,7 +75,9 @@ long machine_call(const struct call *c) {
 	switch (c->number) {
 	case SYS_getpid: case SYS_getpgrp: case SYS_getpgid: case SYS_getsid: case SYS_setsid:
 		return process_id;
-	case SYS_getppid: case SYS_setpgid:
+	case SYS_getppid:
+		return process_id != 1;
+	case SYS_setpgid:
 		return 0;
 	case SYS_wait4: case SYS_waitid:
 		return -ECHILD;

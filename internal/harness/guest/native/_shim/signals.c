@@ -55,14 +55,24 @@ long signal_thread(struct thread *t, int signal) {
 	return 0;
 }
 
+// is_discarded leaves a request to terminate to the simulator if it has no handler. That ends the process, unless it is PID 1.
+static bool is_discarded(int signal) {
+	if (actions[signal].handler != SIG_DFL || (signal != SIGTERM && signal != SIGINT && signal != SIGHUP && signal != SIGKILL))
+		return false;
+	begin_request("unhandled");
+	add_json(",\"code\":%d", signal);
+	send_request();
+	return true;
+}
+
 void signal_process(int signal) {
 	struct thread *t = threads;
 	while (t && t->mask & SIGNAL_BIT(signal))
 		t = t->next;
-	if (t)
-		signal_thread(t, signal);
-	else
+	if (!t)
 		process_pending |= SIGNAL_BIT(signal);
+	else if (!is_discarded(signal))
+		signal_thread(t, signal);
 }
 
 static long send_to_process(int pid, int signal) {
@@ -83,14 +93,14 @@ void use_mask(const uint64_t *mask) {
 static _Noreturn void take_default_action(int signal) {
 	if (signal == SIGSTOP || signal == SIGTSTP || signal == SIGTTIN || signal == SIGTTOU || signal == SIGSYS)
 		unsupported("the signal %d", signal);
-	exit_process(128 + signal, signal != SIGTERM);
+	exit_process(128 + signal, true);
 }
 
 bool deliver_signals(void) {
 	bool restarts = true;
 	for (uint64_t mask = current->mask; has_due_signal(current); current->mask = mask) {
 		int signal = take_signal(due_signals(current));
-		if (is_ignored(signal))
+		if (is_ignored(signal) || is_discarded(signal))
 			continue;
 		if (actions[signal].handler == SIG_DFL || signal == SIGSYS)
 			take_default_action(signal);

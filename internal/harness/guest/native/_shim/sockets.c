@@ -139,6 +139,8 @@ static long get_option(struct file *f, int level, int name, void *value, socklen
 static long set_option(struct file *f, int level, int name, const struct timeval *value) {
 	if (level == SOL_SOCKET && (name == SO_RCVTIMEO || name == SO_SNDTIMEO))
 		*(name == SO_RCVTIMEO ? &f->read_timeout : &f->write_timeout) = value->tv_sec * SECOND + value->tv_usec;
+	if (f->type == &stream_socket && value)
+		set_stream_option(as_socket(f), level, name, value);
 	return 0;
 }
 

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #define SOCKET_TYPE_MASK 0xf
+#define SIMULATED_OPTIONS 5
 #define MAX_NAME 256
 #define NAME_SERVER "10.0.0.53"
 
@@ -26,12 +27,17 @@ struct socket {
 	bool ended;
 	int error;
 	bool half_closed, listening;
+	// options holds the values of the simulated socket options, and has_options reports that one was set.
+	int options[SIMULATED_OPTIONS];
+	bool has_options;
 };
 
 // connections.c
 
 extern const struct file_type stream_socket;
 void dial(struct socket *s, const char *address);
+// set_stream_option ignores an option that is not simulated.
+void set_stream_option(struct socket *s, int level, int name, const void *value);
 // await_input lets time pass until a connection is readable, SIGTERM arrives or the deadline comes.
 void await_input(int64_t deadline);
 // refresh_connections notices the input that has arrived during a pause.

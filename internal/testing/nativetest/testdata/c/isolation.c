@@ -2,6 +2,7 @@
 #include "cases.h"
 #include <arpa/inet.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
 #include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/shm.h>
@@ -37,6 +38,34 @@ static void say_goodbye(int signal) { _exit(signal == SIGTERM ? 7 : 1); }
 static void handles_sigterm(void) {
 	signal(SIGTERM, say_goodbye);
 	pause();
+}
+
+static void raises_sigterm(void) {
+	printf("%d %d\n", getpid(), getppid());
+	fflush(stdout);
+	raise(SIGTERM);
+	printf("%u s left\n", sleep(3));
+}
+
+static void loses_its_server(void) {
+	const char ping[] = "*1\r\n$4\r\nPING\r\n";
+	char reply[16];
+	struct addrinfo *server;
+	int fd = socket(AF_INET, SOCK_STREAM, 0);
+	MUST(setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &(int){1}, sizeof(int)) == 0);
+	MUST(getaddrinfo("r1", "6379", NULL, &server) == 0 && connect(fd, server->ai_addr, server->ai_addrlen) == 0);
+	MUST(setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &(int){10}, sizeof(int)) == 0);
+	MUST(setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &(int){1}, sizeof(int)) == 0);
+	MUST(write(fd, ping, strlen(ping)) > 0 && read(fd, reply, sizeof reply) > 0);
+	SHOW(read(fd, reply, sizeof reply));
+}
+
+static void is_suspended(void) {
+	struct timespec monotonic, boottime;
+	sleep(2);
+	clock_gettime(CLOCK_MONOTONIC, &monotonic);
+	clock_gettime(CLOCK_BOOTTIME, &boottime);
+	printf("%ld\n", boottime.tv_sec - monotonic.tv_sec);
 }
 
 static void aborts(void) { abort(); }
@@ -80,4 +109,4 @@ static void spins(void) {
 
 MAIN(CASE(identity), CASE(clocks), CASE(handles_sigterm), CASE(aborts), CASE(calls_the_test), CASE(named_call), CASE(unknown_call),
      CASE(forks), CASE(runs_a_shell), CASE(replaces_itself), CASE(shares_a_mapping), CASE(hoards_memory), CASE(reads_the_cycle_counter),
-     CASE(spins))
+     CASE(spins), CASE(raises_sigterm), CASE(loses_its_server), CASE(is_suspended))
