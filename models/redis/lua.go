@@ -109,8 +109,9 @@ func (n *Node) evalLua(from string, c Command) Reply {
 		defer func(selected int) { s.database = selected }(s.database)
 	}
 	return Reply(script.Run(redislua.Server{
-		Call:        func(args ...string) string { return string(n.scriptCall(from, args)) },
-		Unsupported: func(function string) { n.unsupported("the Lua function " + function) },
+		Call:         func(args ...string) string { return string(n.scriptCall(from, args)) },
+		ShortNumbers: n.serving.hasShortNumbers(),
+		Unsupported:  func(function string) { n.unsupported("the Lua function " + function) },
 	}, c[3:3+keys], c[3+keys:]))
 }
 

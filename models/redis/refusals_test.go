@@ -46,6 +46,8 @@ func TestVersions(t *testing.T) {
 		{"7", "DELEX k IFEQ a", "-ERR", "8.4"},
 		{"8.2.1", "EVAL redis.call('set','k','b','ifeq','a') 0", "-ERR", "8.4"},
 		{"8.4", "SET k b IFEQ a", "$-1", ""},
+		{"7.0", "EVAL return(redis.call('echo',0.1)) 0", "$19", ""},
+		{"7.2", "EVAL return(redis.call('echo',0.1)) 0", "$3", ""},
 		{"6.2", "PEXPIRE k 10 GT", "-ERR", "7.0"},
 		{"6.2", "SET k a NX GET", "-ERR", "7.0"},
 		{"6.2", "SET NX GET GET", "$-1", ""},

@@ -85,10 +85,12 @@ func (s *session) checkVersion(name string, c Command) Reply {
 	return ""
 }
 
+func (s *session) hasShortNumbers() bool { return !s.release().Before(redistap.Version{7, 2}) }
+
 // formatScores rewrites the scores in a reply as the server's version prints them: with 17
 // digits before Redis 7.2, and from then on in the shortest form, as miniredis does.
 func (s *session) formatScores(x *execution, reply Reply) Reply {
-	if x.name[0] != 'Z' || !s.release().Before(redistap.Version{7, 2}) {
+	if x.name[0] != 'Z' || s.hasShortNumbers() {
 		return reply
 	}
 	paired := strings.HasPrefix(x.name, "ZPOP") || indexFold(x.args[min(4, len(x.args)):], "WITHSCORES") >= 0

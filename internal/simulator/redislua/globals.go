@@ -170,7 +170,7 @@ func redisLibrary(l *lua.LState, server Server) *lua.LTable {
 	return library
 }
 
-// call executes the command on the stack. Unlike elsewhere, a number keeps 17 digits here.
+// call executes the command on the stack.
 func call(l *lua.LState, server Server) lua.LValue {
 	args := make([]string, l.GetTop())
 	for i := range args {
@@ -178,7 +178,7 @@ func call(l *lua.LState, server Server) lua.LValue {
 		case lua.LString:
 			args[i] = string(arg)
 		case lua.LNumber:
-			args[i] = FormatFloat(float64(arg), 17)
+			args[i] = server.formatArgument(arg)
 		default:
 			return field(l, "err", "ERR Lua redis lib command arguments must be strings or integers")
 		}
@@ -188,6 +188,17 @@ func call(l *lua.LState, server Server) lua.LValue {
 	}
 	value, _ := fromReply(l, server.Call(args...))
 	return value
+}
+
+// formatArgument turns a number into a word of a command. Unlike elsewhere, it loses no digit.
+func (s Server) formatArgument(n lua.LNumber) string {
+	switch whole := truncate(n); {
+	case !s.ShortNumbers:
+		return FormatFloat(float64(n), 17)
+	case lua.LNumber(whole) == n:
+		return strconv.FormatInt(whole, 10)
+	}
+	return FormatFloat(float64(n), -1)
 }
 
 // FormatFloat is the format %g of C with a number of significant digits.

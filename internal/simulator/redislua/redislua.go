@@ -28,6 +28,8 @@ type Script struct {
 type Server struct {
 	// Call executes a command and returns its reply.
 	Call func(args ...string) string
+	// ShortNumbers passes numbers to commands in their shortest exact form, as from Redis 7.2 on.
+	ShortNumbers bool
 	// Unsupported is told of a function of Redis that is not simulated.
 	Unsupported func(function string)
 }
