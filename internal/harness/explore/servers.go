@@ -27,6 +27,8 @@ type serverFault struct {
 	actions []fault.Action
 	// arrival is how long after the fault the rivals come.
 	arrival time.Duration
+	// atGrant means that the fault does not wait for the requests that directly follow the grant.
+	atGrant bool
 }
 
 func (p *planner) addServerFaults(w *worker, report *Report) {
@@ -38,15 +40,15 @@ func (p *planner) addServerFaults(w *worker, report *Report) {
 			actions = append(actions, action(server))
 		}
 		if p.consensus {
-			add(kind, serverFault{setup, actions[:1], arrival})
+			add(kind, serverFault{setup: setup, actions: actions[:1], arrival: arrival})
 		} else if majority := len(actions)/2 + 1; majority < len(actions) {
 			bare := setup
 			for _, server := range p.lockServers[majority:] {
 				bare = bare.at(setup.Starts[0], fault.ErrorReply(server, "c1", observationHorizon))
 			}
-			add(kind, serverFault{bare, actions[:1], arrival})
+			add(kind, serverFault{setup: bare, actions: actions[:1], arrival: arrival})
 		}
-		add(kind, serverFault{setup, actions, arrival})
+		add(kind, serverFault{setup: setup, actions: actions, arrival: arrival})
 	}
 
 	solo, primary := p.solo.source, p.lockServers[0]
@@ -70,6 +72,13 @@ func (p *planner) addServerFaults(w *worker, report *Report) {
 	beyond := p.lease + p.lease/10
 	outage := min(beyond, longOutage)
 	everywhere(experiment.Hang, solo, outage, func(s string) fault.Action { return fault.Pause(s, fault.GC, outage) })
+	if hold := p.solo.exclusiveHold(); p.solo.atWork(hold) > hold.From.At { // A holder that waits out the hang has all its work ahead.
+		early := serverFault{setup: solo, arrival: outage, atGrant: true}
+		for _, server := range p.lockServers {
+			early.actions = append(early.actions, fault.Pause(server, fault.GC, outage))
+		}
+		add(experiment.Hang, early)
+	}
 	everywhere(experiment.ServerClockAhead, solo, 0, func(s string) fault.Action { return fault.ClockStep(s, beyond) })
 	everywhere(experiment.ServerClockBack, solo, 0, func(s string) fault.Action { return fault.ClockStep(s, -beyond) })
 	earlyExpiry := min(p.lease/11*10, longOutage)
@@ -141,6 +150,9 @@ func (w *worker) strikeServers(f serverFault) {
 	// If the setup keeps c1 from acquiring, the fault comes while it tries.
 	if hold := staged.exclusiveHold(); hold != nil {
 		atWork := staged.atWork(hold)
+		if f.atGrant {
+			atWork = hold.From.At
+		}
 		anchor := fault.At(atWork + hop/10)
 		if at = atWork + hop/10; atWork == hold.From.At && hold == staged.Holds[0] {
 			anchor = firstGrant

@@ -69,7 +69,7 @@ func (r *run) wokenRefusal() *evidence.Request {
 	return nil
 }
 
-// addHandovers lets the release fall between a waiter's requests, and kills a holder that has a sleeping waiter.
+// addHandovers lets the release fall between a waiter's requests, and kills a holder that has a waiter.
 func (p *planner) addHandovers() {
 	first, next := p.contended.handover()
 	if next == nil {
@@ -88,12 +88,22 @@ func (p *planner) addHandovers() {
 			r.contended = r.rivalActive(hold.Client, hold.From.At, r.End)
 		})
 	}
-	if len(p.baseline.Woken) > 0 {
-		c := p.contended.source.with(firstGrant.Do(fault.Kill(hold.Client)))
-		c.Horizon = hold.From.At + p.lease + 2*rules.MaxStall(p.lease)
-		p.add(experiment.Kill, func(w *worker) {
-			r := w.try(c)
-			r.contended = r.rivalActive(hold.Client, hold.From.At, r.End)
-		})
+	p.add(experiment.Kill, func(w *worker) { w.killBeforeWaiter(hold) })
+}
+
+// killBeforeWaiter kills a holder while a rival waits, whose requests may keep the dead key alive.
+func (w *worker) killBeforeWaiter(hold *evidence.Hold) {
+	c := w.contended.source.at(w.solo.atWork(hold)+hop/10, fault.Kill(hold.Client))
+	if c.Horizon = hold.From.At + w.lease + w.tail; len(w.baseline.Woken) > 0 {
+		c.Horizon += 2 * rules.MaxStall(w.lease)
+	}
+	r := w.try(c)
+	r.contended = r.rivalActive(hold.Client, hold.From.At, r.End)
+	if len(r.Holds) == 0 || r.Holds[0].Client != hold.Client {
+		return
+	}
+	for _, claim := range r.Holds[0].Claims {
+		keptAlive := claim.TTL > 0 && claim.Expires > claim.Refresh.Executed.At+claim.TTL+w.lease/2
+		w.result.Stuck = w.result.Stuck || keptAlive
 	}
 }

@@ -67,6 +67,29 @@ func TestWaiterThatNeverSleepsGetsAVerdict(t *testing.T) {
 	require.Equal(t, "overwritten", o.fault(t, "pause").Data)
 }
 
+func TestNoRecoveryIsPromisedIfAWaiterKeepsADeadKeyAlive(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	job := recipe.Job{Retries: -1}
+	require.Contains(t, test(t, job.Run).text, "A dead holder blocks the next client for at most 10 s")
+	job.Acquire = func(p proc) bool {
+		acquired := recipe.SetNX(p)
+		p.Redis("EXPIRE", recipe.Key, 10)
+		return acquired
+	}
+	require.Contains(t, test(t, job.Run).text, "the next client did not always get the lock")
+}
+
+func TestHangBeforeTheFirstReadIsALimit(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	patient := func(p proc) {
+		p.Timeout = time.Hour
+		recipe.Job{Work: recipe.Increment}.Run(p)
+	}
+	require.Equal(t, "overwritten", test(t, patient).fault(t, "hang").Data)
+}
+
 func TestSlowedWaiterStillUsesUpItsRetries(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()

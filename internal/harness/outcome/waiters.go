@@ -83,6 +83,31 @@ func waitAfter(log *evidence.Log, refused *evidence.Request, end time.Duration) 
 	return wait, 0
 }
 
+// WaitedOut returns, for each claim that the program never releases, the last attempt of a client that
+// has polled for it long after its owner had exited, and has then acquired the key.
+func (r *Reference) WaitedOut(log *evidence.Log) []Refusal {
+	attempts := map[*evidence.Claim][]Refusal{}
+	for _, x := range r.refusals(log) {
+		if c := x.By; !r.acquires[c.Request.Shape] && c.TTL > 0 && log.Exited(c.Client()).Before(x.at()) {
+			attempts[c] = append(attempts[c], x)
+		}
+	}
+	var waits []Refusal
+	claims := r.claims(log)
+	for i, c := range claims {
+		polls := attempts[c]
+		if len(polls) < 3 || c.Traits.Expiry != evidence.ServerTTL || c.Traits.LibraryRenews {
+			continue
+		}
+		last := polls[len(polls)-1]
+		succeeds := func(next *evidence.Claim) bool { return next.Key == c.Key && next.Client() == last.Request.Client }
+		if last.at().At-polls[0].at().At > idle && slices.ContainsFunc(claims[i+1:], succeeds) {
+			waits = append(waits, last)
+		}
+	}
+	return waits
+}
+
 // SelfWaits returns the waits of a run in which a client takes the lock without noticing, and goes on
 // waiting for its own claim. Each is the last attempt that this claim has refused.
 func (r *Reference) SelfWaits(log *evidence.Log) []Refusal {

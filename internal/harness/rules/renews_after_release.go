@@ -91,8 +91,15 @@ func (run *Run) leaked(r *evidence.Request, released *evidence.Hold) bool {
 	if forNextHold || !r.Executed.Happened() {
 		return false
 	}
-	begunAfter := run.followsRelease(r, released) && !run.reconnected(r, released)
+	begunAfter := run.followsRelease(r, released) && !run.reconnected(r, released) && !awaitsRelease(released, r.Sent)
 	return begunAfter && (!released.Traits().LibraryRenews || run.keptAliveUnused(r, released))
+}
+
+// awaitsRelease reports whether a program without markers had yet to learn at a moment how its release has ended.
+func awaitsRelease(h *evidence.Hold, m evidence.Moment) bool {
+	return h.Release == nil && slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool {
+		return c.Surrendered() && !c.EndedBy.Received.Before(m) && !c.EndedBy.Abandoned.Before(m)
+	})
 }
 
 // reconnected reports whether the call behind a request had begun before the

@@ -16,7 +16,8 @@ var strandedLock = Rule{
 times, and has changed nothing under it. Or a waiter sets the key without noticing, and waits for
 its own key. Or a session lock survives its unlock, because the session has acquired it twice.
 
-A key that is kept after a visible write, as a cooldown is, is accepted. So is a minority of votes.`,
+A key that is kept after a visible write, as a cooldown is, is accepted. So is a minority of votes.
+It is a warning if the program never releases a key that a rival polls for, since a rate limit looks the same.`,
 	Causes: []string{"an early return", "a grant that arrives after the caller has given up", "a stacked advisory lock"},
 	Fix: "release on every path (defer or finally), also when a grant arrives after a timeout. " +
 		"If the key is kept on purpose, pass --allow stranded-lock.",
@@ -52,6 +53,15 @@ func checkStrandedLock(run *Run) (found []Violation) {
 				c.Client(), c.Key, Duration(x.Request.Executed.At-c.Request.Executed.At)),
 			Fix: "acquire in one atomic step (SET NX PX), and take every request that sets the key for a grant.",
 		})
+	}
+	for _, x := range run.WaitedOut(run.Log) {
+		if c := x.By; len(run.Markers) == 0 { // Markers tell a release that fails from none.
+			found = append(found, Violation{Request: c.Request, Level: Warning, Until: x.Request.Executed,
+				Detail: fmt.Sprintf("%s exits without releasing %s, and %s polls for it until its TTL of %s is over.",
+					c.Client(), c.Key, x.Request.Client, Duration(c.TTL)),
+				Fix: "check that the release reaches the server. If the key limits a rate on purpose, pass --allow stranded-lock.",
+			})
+		}
 	}
 	if len(run.Processes) > 1 {
 		return found // Only a solo run is certain to last until the outermost unlock.

@@ -6,11 +6,15 @@ import (
 
 var strandedLockCases = cases{
 	bugs: map[string]example{
-		"early return":    program{profile: "everyday", main: unlessDone(recipe.Nothing)},
+		"early return": program{profile: "everyday", main: unlessDone(recipe.Nothing)},
+		"no release at all": blaming{`"NX", "PX"`, program{profile: "everyday", job: recipe.Job{
+			Unmarked: true, Retries: 15, Release: recipe.Nothing,
+		}}},
 		"unnoticed grant": program{profile: "everyday", job: looksAgain(false)},
 	},
 	twins: map[string]example{
 		"release on every path": program{profile: "everyday", main: unlessDone(recipe.Unlock)},
+		"rivals skip the work":  program{profile: "everyday", job: recipe.Job{Unmarked: true, Release: recipe.Nothing}},
 		"noticed grant":         program{profile: "everyday", job: looksAgain(true)},
 	},
 }
