@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
 )
@@ -166,4 +167,19 @@ func TestRedissonRequestsBelongToTheUsersCalls(t *testing.T) {
 		require.Equal(t, []uint64{main, main, main}, threads[2:])
 		require.Equal(t, first.trace, simulate(t, program, alone).trace)
 	}
+}
+
+func TestVirtualThreadsAreSeparateJobs(t *testing.T) {
+	t.Parallel()
+	callers := map[string][]guest.Caller{}
+	for _, r := range simulate(t, load(t, java(t, javaVersions[1], "Jobs")...), alone).Requests {
+		if key, found := strings.CutPrefix(r.Text, "INCR "); found {
+			callers[key] = append(callers[key], r.Caller)
+		}
+	}
+	first, second := callers["first"], callers["second"]
+	require.Equal(t, []int{2, 2}, []int{len(first), len(second)})
+	require.True(t, first[1].Continues(first[0]) && second[1].Continues(second[0]))
+	require.False(t, second[1].Continues(first[0]) || first[1].Continues(second[0]))
+	require.Contains(t, sourceLine(t, second[0].Stack[0].File, second[0].Stack[0].Line), "redis.incr")
 }
