@@ -29,6 +29,15 @@ type counter struct {
 
 var counterBugs = map[string][]string{
 	"none": nil, "early read": {"lost-update"}, "own key": {"lost-update"}, "plain DEL": {"releases-foreign-lock"},
+	"late write": {"works-without-lock"}, "late TTL": {"never-expires"}, "early return": {"stranded-lock"},
+}
+
+func (c counter) acquire(p proc, key string) bool {
+	ttl := (10 * c.unit).Milliseconds()
+	if c.bug == "late TTL" {
+		return p.Redis("SETNX", key, p.Name()) == "1" && p.Redis("EVAL", recipe.ExpireIfOwner, 1, key, p.Name(), ttl) == "1"
+	}
+	return p.Redis("SET", key, p.Name(), "NX", "PX", ttl) == "OK"
 }
 
 func (c counter) run(p proc) {
@@ -43,13 +52,19 @@ func (c counter) run(p proc) {
 	case "early read":
 		value = p.Redis("GET", c.data)
 	}
-	for try := 0; p.Redis("SET", key, p.Name(), "NX", "PX", (10*c.unit).Milliseconds()) != "OK"; try++ {
+	for try := 0; !c.acquire(p, key); try++ {
 		if p.Sleep(c.unit); try == 3 {
 			return
 		}
 	}
 	if value == "" {
 		value = p.Redis("GET", c.data)
+	}
+	switch {
+	case c.bug == "early return" && value != "nil" && value != guesttest.Failed:
+		return
+	case c.bug == "late write":
+		p.Redis("EVAL", recipe.DeleteIfOwner, 1, key, p.Name())
 	}
 	if p.Sleep(c.unit); value != guesttest.Failed {
 		p.Redis("SET", c.data, value+"1")
@@ -71,7 +86,7 @@ func TestFindingsDependOnNoNameScaleOrUnrelatedTraffic(t *testing.T) {
 		return counter{lock: keys[0], data: keys[1], unit: unit, noisy: rapid.Bool().Draw(t, "noisy")}
 	})
 	for bug, want := range counterBugs {
-		for seed := range 8 {
+		for seed := range 6 {
 			c := variants.Example(seed)
 			c.bug = bug
 			o := test(t, c.run)

@@ -95,7 +95,7 @@ func TestEveryRuleIsDocumentedAndHasCases(t *testing.T) {
 func TestPlantedBugsAreFoundAtTheirLines(t *testing.T) {
 	t.Parallel()
 	for rule, c := range casesByRule {
-		for name, bug := range c.bugs {
+		for name, bug := range sample(c.bugs) {
 			t.Run(rule+"/"+name, func(t *testing.T) {
 				found := relevantTo(rule, bug.judge(t))
 				require.NotEmpty(t, found)
@@ -129,10 +129,19 @@ func TestPlantedBugsAreFoundWithoutMarkers(t *testing.T) {
 func TestTwinsPass(t *testing.T) {
 	t.Parallel()
 	for rule, c := range casesByRule {
-		for name, twin := range c.twins {
+		for name, twin := range sample(c.twins) {
 			t.Run(rule+"/"+name, func(t *testing.T) { require.Empty(t, relevantTo(rule, twin.judge(t))) })
 		}
 	}
+}
+
+// sample returns one of some examples, or all in a thorough test.
+func sample(all map[string]example) map[string]example {
+	if thorough.On() {
+		return all
+	}
+	first := slices.Min(slices.Collect(maps.Keys(all)))
+	return map[string]example{first: all[first]}
 }
 
 // relevantTo leaves out the warnings of other rules.
