@@ -73,3 +73,11 @@ func TestNullDoesNotSelectADefault(t *testing.T) {
 	require.NoError(t, err)
 	assert.ErrorContains(t, own[0].Set("v", "~"), "YAML reads as no value")
 }
+
+func TestProgramWithoutALoaderIsAnError(t *testing.T) {
+	own, err := scenarios.Read("a.txt", "-- spec --\nclients: {c1: program worker.py}\n", nil)
+	if err == nil {
+		_, err = own[0].Spec(0)
+	}
+	require.ErrorContains(t, err, "client c1 runs the program worker.py")
+}

@@ -148,6 +148,9 @@ func (f *File) programs(spec *trial.Spec) error {
 			if l.Verb != "program" || known || !f.own {
 				continue
 			}
+			if f.load == nil {
+				return fmt.Errorf("client %s runs the program %s: want a function that loads programs", c.Name, l.Object)
+			}
 			p, err := f.load(l.Object)
 			if err != nil {
 				return err

@@ -65,6 +65,8 @@ func (p *planner) addServerFaults(w *worker, report *Report) {
 	}
 	if p.sessionLock { // A reset during the work frees the lock, and no request fails.
 		everywhere(experiment.Reset, solo, 0, func(s string) fault.Action { return fault.Reset("c1", s) })
+		// The holder may close its connection after any query that times out, even one without effects.
+		add(experiment.Partition, serverFault{setup: solo, actions: []fault.Action{fault.Isolate("c1", p.lockServers, p.lease+p.lease/2)}})
 	}
 	if can.Fill {
 		everywhere(experiment.FullMemory, solo, 0, func(s string) fault.Action { return fault.Fill(s, 2*time.Second) })

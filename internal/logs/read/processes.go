@@ -183,7 +183,7 @@ func (v view) noProcessError(problem string) error {
 			addOnce(&keys, f.Key)
 		}
 	}
-	return fmt.Errorf("%s: pass %s, or give one file per process", problem, processFlag(keys)+captureHint(v.hasText()))
+	return fmt.Errorf("%s: pass %s, or give two or more files, one for each process", problem, processFlag(keys)+captureHint(v.hasText()))
 }
 
 var (

@@ -173,3 +173,10 @@ func TestEveryProgramHasAnAnswer(t *testing.T) {
 		}
 	}
 }
+
+// The close is lost in the partition. TCP sends it again, and the server then frees the session's lock.
+func TestCloseDuringAPartitionEndsTheSession(t *testing.T) {
+	t.Parallel()
+	result := resultOf(t, "lost-close/worker.js --postgres integer-flag/schema.sql --profile cuts")
+	require.True(t, slices.ContainsFunc(result.Faults, func(f testreport.Fault) bool { return f.ID == "partition" && f.TwoHolders }))
+}
