@@ -126,7 +126,10 @@ const (
 // run is nil if there was nothing to try.
 func (w *worker) probe(c *candidate, rival *run) (reaction, *run) {
 	key := c.claim.Key
-	i := slices.IndexFunc(rival.Requests, func(q *evidence.Request) bool { return touches(q, key) })
+	// A first try that fails alone, as for a script that is not loaded, succeeds once c1 has been there.
+	i := slices.IndexFunc(rival.Requests, func(q *evidence.Request) bool {
+		return touches(q, key) || q.Failed && slices.Contains(q.Keys, key)
+	})
 	if i < 0 || c.scene == rival {
 		return unreached, nil
 	}

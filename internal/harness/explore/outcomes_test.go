@@ -1,6 +1,8 @@
 package explore_test
 
 import (
+	"crypto/sha1"
+	"fmt"
 	"testing"
 	"time"
 
@@ -181,4 +183,31 @@ func TestNameBreaksTheTieBetweenAForgottenReleaseAndARecord(t *testing.T) {
 	record := test(t, claims("released:v7"))
 	require.Equal(t, testreport.Pass, record.Status)
 	require.Contains(t, record.text, "the key released:v7: it makes a rival skip its work")
+}
+
+// The second copy finds the script loaded, so it needs fewer round trips than the first.
+func TestProbeAllowsForAScriptThatIsNotLoadedYet(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const acquire = `return redis.call("set", KEYS[1], ARGV[1], "NX", "PX", 10000)`
+	const release = `if redis.call("get", KEYS[2]) or redis.call("get", KEYS[1]) ~= ARGV[1] then return 0 end
+		redis.call("del", KEYS[1]) redis.call("set", KEYS[2], 1, "PX", 20000) return 1`
+	digest := fmt.Sprintf("%x", sha1.Sum([]byte(acquire)))
+	o := test(t, recipe.Job{
+		Unmarked: true,
+		Acquire: func(p proc) bool {
+			reply := p.Redis("EVALSHA", digest, 1, recipe.Key, p.Name())
+			if reply == guesttest.Failed {
+				p.Redis("SCRIPT", "LOAD", acquire)
+				reply = p.Redis("EVALSHA", digest, 1, recipe.Key, p.Name())
+			}
+			return reply == "OK"
+		},
+		Release: func(p proc) {
+			p.Redis("EVAL", release, 2, recipe.Key, "latch:"+p.Name(), p.Name())
+			p.Redis("DEL", "latch:"+p.Name())
+		},
+	}.Run)
+	require.Equal(t, []string{recipe.Key}, o.Lock.Keys)
+	require.Equal(t, testreport.Pass, o.Status)
 }

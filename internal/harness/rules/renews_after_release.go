@@ -15,7 +15,7 @@ var renewsAfterRelease = Rule{
 	Doc: `A renewal begins after the release has finished. Or after a fault, a job that usually
 releases only renews, for two minutes.
 
-A client library that renews until it is closed may go on for two TTLs after the release.`,
+Without markers, a release has finished when its reply has arrived. A client library that renews until it is closed may go on for two TTLs after the release.`,
 	Causes: []string{"a leaked watchdog"},
 	Fix:    "stop the renewal loop before the release, also when the release fails.",
 	check:  checkRenewsAfterRelease,
@@ -95,10 +95,11 @@ func (run *Run) leaked(r *evidence.Request, released *evidence.Hold) bool {
 	return begunAfter && (!released.Traits().LibraryRenews || run.keptAliveUnused(r, released))
 }
 
-// awaitsRelease reports whether a program without markers had yet to learn at a moment how its release has ended.
+// awaitsRelease reports whether a program without markers had not been told by a moment that its key is
+// gone. It may still be waiting or retrying, and its renewals then find nothing to extend.
 func awaitsRelease(h *evidence.Hold, m evidence.Moment) bool {
 	return h.Release == nil && slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool {
-		return c.Surrendered() && !c.EndedBy.Received.Before(m) && !c.EndedBy.Abandoned.Before(m)
+		return c.Surrendered() && !c.EndedBy.Received.Before(m)
 	})
 }
 

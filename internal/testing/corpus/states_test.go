@@ -151,7 +151,6 @@ var states = map[string]state{
 		fixed: answer{result: fail, alsoTrue: map[string]string{
 			"works-without-lock":    sharedPermit,
 			"releases-foreign-lock": sharedPermit,
-			"ignores-lost-lock":     "After one job's release, the fix hides a refused renewal from the job that is still working.",
 		}},
 	},
 }
