@@ -94,6 +94,12 @@ func Learn(scope Scope, s Samples) *Reference {
 // SeenRefused reports whether a request of this kind has also had no effect without any contention.
 func (r *Reference) SeenRefused(q *evidence.Request) bool { return r.refused[q.Signature()] }
 
+// IsAcquire reports whether the program normally acquires a lock with a request of this shape.
+func (r *Reference) IsAcquire(q *evidence.Request) bool {
+	_, acquires := r.acquires[q.Shape]
+	return acquires
+}
+
 // IsRelease reports whether a request of this kind frees the lock if its sender still has it.
 func (r *Reference) IsRelease(q *evidence.Request) bool { return r.releases[q.Signature()] }
 

@@ -12,8 +12,8 @@ var ignoresLostLock = Rule{
 	Level:   Error,
 	Summary: "writes go on after the lock is lost",
 	Doc: `A protected write is accepted after the server told the program that its key is gone. Or
-renewal stops after one error, and writes go on past the expiry. Or the program sets an expired key
-again after another client has held it, and goes on with data that it read before.
+renewal stops after one error, and writes go on past the expiry. Or a renewal sets an expired key
+again after another client has held it, and the program goes on with data that it read before.
 
 The rule does not apply where the client library retries a refused renewal without telling
 the program, as that of Kubernetes does.`,
@@ -52,8 +52,8 @@ func checkIgnoresLostLock(run *Run) (found []Violation) {
 		if again := run.silentRegrant(u); again != nil {
 			found = append(found, Violation{
 				Request: again, Related: u.Request, Relation: "the write", Until: u.Request.Executed, Keys: []string{u.Key},
-				Detail: fmt.Sprintf("%s takes %s again after %s has held it, goes on as if it had never lost it, and overwrites %s.",
-					again.Client, u.Request.Hold.Lock, u.Missed.Client, u.Key),
+				Detail: fmt.Sprintf("%s takes %s again after another job has held it, goes on as if it had never lost it, and overwrites %s.",
+					again.Client, u.Request.Hold.Lock, u.Key),
 				Fix: "let a renewal fail if the key is gone. After a new acquire, read the data again.",
 			})
 		}
@@ -61,18 +61,15 @@ func checkIgnoresLostLock(run *Run) (found []Violation) {
 	return found
 }
 
-// silentRegrant returns the request that got the lock back between a rival's update and the write
+// silentRegrant returns the renewal that got the lock back between a rival's update and the write
 // that has lost it, if the read behind that write was made under the old lease. Otherwise it is nil.
 func (run *Run) silentRegrant(u outcome.LostUpdate) *evidence.Request {
 	old, h := u.Read.Hold, u.Request.Hold
 	if !u.Computed || u.Missed == nil || old == nil || h == nil || old.Lock != h.Lock || !h.LiveAt(u.Request.Executed) {
 		return nil
 	}
-	if old.To.Happened() && old != h || old.Refusal != nil && run.IsRelease(old.Refusal) {
-		return nil // It has released the lock on purpose, which is lost-update.
-	}
 	for _, c := range h.Claims {
-		if again := c.Request; u.Missed.Executed.Before(again.Executed) && run.followsReply(u.Request, again) {
+		if again := c.Request; !run.IsAcquire(again) && u.Missed.Executed.Before(again.Executed) && run.followsReply(u.Request, again) {
 			return again
 		}
 	}

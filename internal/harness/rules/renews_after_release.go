@@ -15,7 +15,8 @@ var renewsAfterRelease = Rule{
 	Doc: `A renewal begins after the release has finished. Or after a fault, a job that usually
 releases only renews, for two minutes.
 
-Without markers, a release has finished when its reply has arrived. A client library that renews until it is closed may go on for two TTLs after the release.`,
+Without markers, a release has finished when its reply has arrived. A client library that renews
+until it is closed may go on for two TTLs after the release.`,
 	Causes: []string{"a leaked watchdog"},
 	Fix:    "stop the renewal loop before the release, also when the release fails.",
 	check:  checkRenewsAfterRelease,

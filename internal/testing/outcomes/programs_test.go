@@ -156,7 +156,7 @@ func TestUndecidableProgramsGetAdvice(t *testing.T) {
 }
 
 func TestEveryProgramHasAnAnswer(t *testing.T) {
-	answered := map[string]bool{}
+	answered := map[string]bool{lostClose: true}
 	for _, b := range bugs {
 		answered[strings.Fields(b.arguments)[0]] = true
 	}
@@ -174,9 +174,11 @@ func TestEveryProgramHasAnAnswer(t *testing.T) {
 	}
 }
 
+const lostClose = "lost-close/worker.js"
+
 // The close is lost in the partition. TCP sends it again, and the server then frees the session's lock.
 func TestCloseDuringAPartitionEndsTheSession(t *testing.T) {
 	t.Parallel()
-	result := resultOf(t, "lost-close/worker.js --postgres integer-flag/schema.sql --profile cuts")
+	result := resultOf(t, lostClose+" --postgres integer-flag/schema.sql --profile cuts")
 	require.True(t, slices.ContainsFunc(result.Faults, func(f testreport.Fault) bool { return f.ID == "partition" && f.TwoHolders }))
 }
