@@ -34,3 +34,10 @@ func TestFastPathMatchesDispatcher(t *testing.T) {
 		}
 	}
 }
+
+func TestFastPathLeavesOddTTLsToTheDispatcher(t *testing.T) {
+	for ttl, want := range map[string]bool{"10": true, "0": false, "-1": false, "soon": false, "9999999999": false} {
+		x := execution{name: "SET", args: []string{"SET", "k", "b", "NX", "PX", ttl}}
+		require.Equal(t, want, x.plain(), ttl)
+	}
+}

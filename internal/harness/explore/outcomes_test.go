@@ -88,7 +88,7 @@ func TestFindingsDependOnNoNameScaleOrUnrelatedTraffic(t *testing.T) {
 		return counter{lock: keys[0], data: keys[1], unit: unit, noisy: rapid.Bool().Draw(t, "noisy")}
 	})
 	for bug, want := range counterBugs {
-		for seed := range 6 {
+		for seed := range 8 {
 			c := variants.Example(seed)
 			c.bug = bug
 			o := test(t, c.run)

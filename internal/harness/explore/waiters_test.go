@@ -50,7 +50,8 @@ func TestPollingCostsLittleWhateverTheTTL(t *testing.T) {
 	o, long := x.test(t)
 	require.Equal(t, testreport.Pass, o.Status)
 	require.Equal(t, o.Runs, o.Completed)
-	require.Less(t, long, 4*short, "the waits are 60 times as long")
+	// A wait T takes 50 + 20 ln(T / 5 s) attempts: 64 for the short TTL, and 146 for one 60 times as long.
+	require.Less(t, float64(long), 146.0/64*float64(short))
 
 	x.twoSteps, x.ttl = true, 10*time.Second
 	o, dead := x.test(t)

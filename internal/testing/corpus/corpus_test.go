@@ -20,8 +20,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// patience ends a test that hangs. The budget of simrun test ends any other much earlier.
-const patience = 10 * time.Minute
+// patience is how long a user would wait for one answer.
+const patience = 150 * time.Second
 
 // report is the part of simrun's JSON that is used. It is declared here so that any release can be scored.
 type report struct {
