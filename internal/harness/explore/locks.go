@@ -26,12 +26,13 @@ type candidate struct {
 	released bool
 }
 
-var lockWord = regexp.MustCompile(`(?i)(^|[^bc])lock|mutex|(^|[^e])lease|leader|semaphore`)
+// lockWord matches the end of a word, so that a leaderboard is no leader.
+var lockWord = regexp.MustCompile(`(?i:(^|[^bc])lock(ed)?|mutex|(^|[^e])lease|leader|semaphore)s?($|[^a-z])`)
 
 // calledLock reports whether the key's name says that it is a lock. A lock whose release was
 // forgotten behaves exactly like a record that a job is done, so nothing else can tell.
 func (c *candidate) calledLock() bool {
-	return lockWord.MatchString(c.name())
+	return lockWord.MatchString(strings.NewReplacer("unlock", "", "Unlock", "", "UNLOCK", "").Replace(c.name()))
 }
 
 // name returns the part of the key that the program has chosen. That of a row begins with its kind.
@@ -232,9 +233,7 @@ func (w *worker) inferLocks(first, second *run, report *Report) evidence.Pattern
 			locks = append(locks, c)
 		case found == unreached && c.claim.Conditional && c.released && !c.isPrimitive() && !c.isRow():
 			locks = append(locks, c)
-		case holdsUp && (c.claim.TTL > 0 || c.claim.Lapses):
-			gates = append(gates, c)
-		case holdsUp && c.calledLock():
+		case holdsUp && (c.claim.TTL > 0 || c.claim.Lapses || c.calledLock()):
 			gates = append(gates, c)
 		case holdsUp:
 			report.addGap(Gap{What: "the key " + c.claim.Key, Reason: "it makes a rival skip its work, and is neither released nor " +

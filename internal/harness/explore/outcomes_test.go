@@ -180,9 +180,11 @@ func TestNameBreaksTheTieBetweenAForgottenReleaseAndARecord(t *testing.T) {
 		}
 	}
 	require.Equal(t, []string{"never-expires"}, test(t, claims("report:lock")).rules(rules.Error))
-	record := test(t, claims("released:v7"))
-	require.Equal(t, testreport.Pass, record.Status)
-	require.Contains(t, record.text, "the key released:v7: it makes a rival skip its work")
+	for _, key := range []string{"released:v7", "leaderboard:seeded", "unlocked:badge"} {
+		record := test(t, claims(key))
+		require.Equal(t, testreport.Pass, record.Status, key)
+		require.Contains(t, record.text, "the key "+key+": it makes a rival skip its work")
+	}
 }
 
 // The second copy finds the script loaded, so it needs fewer round trips than the first.

@@ -22,8 +22,9 @@ func (e *explorer) observeContention(w *worker) {
 		return
 	}
 	// A client that polls may come just then by chance, but not also for a later release.
-	for _, delay := range []time.Duration{e.lease / 7, e.lease / 11} {
-		c := e.contended.source.with(firstGrant.Do(fault.Pause("c1", fault.GC, min(delay, time.Minute))))
+	span := min(e.lease, time.Minute)
+	for _, delay := range []time.Duration{span / 7, span / 11} {
+		c := e.contended.source.with(firstGrant.Do(fault.Pause("c1", fault.GC, delay)))
 		c.Horizon += delay
 		if w.simulate(&e.Target, c, maxEvents).wokenRefusal() == nil {
 			return
