@@ -1,31 +1,10 @@
 package sim
 
-import "time"
+import (
+	"time"
 
-// The timers of Linux with its default settings.
-const (
-	minRTO = 200 * time.Millisecond
-	// initialRTO applies until the server has accepted the connection.
-	initialRTO = time.Second
-	maxRTO     = 120 * time.Second
-	// openLimit is how long an open socket retransmits (tcp_retries2 = 15).
-	openLimit = 924600 * time.Millisecond
-	// orphanLimit is how long a socket retransmits that its process has closed (tcp_orphan_retries = 8).
-	orphanLimit = 102200 * time.Millisecond
+	"locksim/internal/base/tcp"
 )
-
-// Redelivery returns how long after the start of an outage TCP delivers the data that was
-// lost at that moment. It reports false if TCP may give up first.
-func Redelivery(outage time.Duration) (after time.Duration, delivered bool) {
-	for _, rto := range []time.Duration{minRTO, initialRTO} {
-		var at time.Duration
-		for ; at <= outage && at < openLimit; rto = min(2*rto, maxRTO) {
-			at += rto
-		}
-		after = max(after, at)
-	}
-	return after, after < openLimit
-}
 
 // backlog is what one end of a connection has to send again. One timer serves all of it.
 type backlog struct {
@@ -52,11 +31,11 @@ func (w *World) retransmit(e event) {
 	}
 	switch {
 	case b.rto > 0:
-		b.rto = min(2*b.rto, maxRTO)
+		b.rto = min(2*b.rto, tcp.MaxRTO)
 	case c.state == connNew:
-		b.rto, b.since = initialRTO, w.Now()
+		b.rto, b.since = tcp.InitialRTO, w.Now()
 	default:
-		b.rto, b.since = minRTO, w.Now()
+		b.rto, b.since = tcp.MinRTO, w.Now()
 	}
 	wait := b.rto
 	if e.from == c.client && c.timeouts.User > 0 {
@@ -107,9 +86,9 @@ func (c *Conn) retryLimit(end *Machine) time.Duration {
 	case end == c.client && c.timeouts.User > 0:
 		return c.timeouts.User
 	case end == c.client && c.cut, end != c.client && c.state == connClosed:
-		return orphanLimit
+		return tcp.OrphanLimit
 	}
-	return openLimit
+	return tcp.OpenLimit
 }
 
 // giveUp ends a connection at one end. The peer learns of it only when it next sends or probes.

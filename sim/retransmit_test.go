@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/base/tcp"
 	"locksim/sim"
 )
 
@@ -112,11 +113,13 @@ func TestKeepaliveFindsARebootedServer(t *testing.T) {
 	require.Equal(t, []string{"1m30s db: connection reset"}, got)
 }
 
+// Timeouts that double from 0.2 s end after 0.2 (2^n - 1) s: 51 s, then 102.2 s. From 204.6 s on they are 120 s
+// apart, so the one after 804.6 s is the limit of 924.6 s.
 func TestRedelivery(t *testing.T) {
 	t.Parallel()
-	after, delivered := sim.Redelivery(52500 * ms)
+	after, delivered := tcp.Redelivery(52500 * ms)
 	require.True(t, delivered)
 	require.Equal(t, 102200*ms, after)
-	_, delivered = sim.Redelivery(810 * time.Second)
+	_, delivered = tcp.Redelivery(810 * time.Second)
 	require.False(t, delivered)
 }

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
+	"locksim/internal/base/tcp"
 	"locksim/internal/experiment"
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
-	"locksim/sim"
 )
 
 // MaxClients is the greatest number of copies of a program that contend.
@@ -151,10 +151,10 @@ func (p *planner) addNetworkFaults(scene *run, r *evidence.Request) {
 // that. It also returns when that write arrives.
 func (p *planner) partitionLength(outage time.Duration) (length, recovered time.Duration) {
 	length = max(outage, p.lease+p.lease/100)
-	if _, delivered := sim.Redelivery(length); !delivered {
+	if _, delivered := tcp.Redelivery(length); !delivered {
 		length = outage
 	}
-	recovered, _ = sim.Redelivery(length)
+	recovered, _ = tcp.Redelivery(length)
 	return length, recovered
 }
 

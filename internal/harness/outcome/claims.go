@@ -38,8 +38,7 @@ func (r *Reference) refusals(log *evidence.Log) []Refusal {
 		byKey[id] = append(byKey[id], c)
 	}
 	for _, q := range log.Requests {
-		_, acquires := r.acquires[q.Shape]
-		refused := q.Blocked.Happened() || acquires && q.Executed.Happened() && !q.Failed && !q.Has(evidence.Grant, evidence.Renew)
+		refused := q.Blocked.Happened() || r.IsAcquire(q) && q.Executed.Happened() && !q.Failed && !q.Has(evidence.Grant, evidence.Renew)
 		if !refused {
 			continue
 		}
@@ -87,8 +86,8 @@ func (r *Reference) Stranded(log *evidence.Log, end, usual time.Duration) []*evi
 // walkedAway reports whether the owner of a claim has left it to block others.
 func (r *Reference) walkedAway(log *evidence.Log, c *evidence.Claim, end, usual time.Duration) bool {
 	releasesLater := slices.ContainsFunc(log.Requests, func(q *evidence.Request) bool {
-		_, acquires := r.acquires[q.Shape]
-		return q.Client == c.Client() && c.Refresh.Sent.Before(q.Sent) && q.Sent.At > c.Expires && !acquires && slices.Contains(q.Keys, c.Key)
+		afterExpiry := q.Client == c.Client() && c.Refresh.Sent.Before(q.Sent) && q.Sent.At > c.Expires
+		return afterExpiry && !r.IsAcquire(q) && slices.Contains(q.Keys, c.Key)
 	})
 	exit := log.Exited(c.Client())
 	switch {
@@ -151,15 +150,17 @@ func (r *Reference) Stacked(log *evidence.Log, end time.Duration) []*evidence.Re
 	return releases
 }
 
+// wait is a client with a claim that is in its way.
+type wait struct {
+	client string
+	on     *evidence.Claim
+}
+
 // Deadlock is two attempts, each of which waits for a claim of the other's client.
 type Deadlock [2]Refusal
 
 // Deadlocks returns the cycles of two clients in a run that neither resolves by backing off.
 func (r *Reference) Deadlocks(log *evidence.Log, end time.Duration) []Deadlock {
-	type wait struct {
-		client string
-		on     *evidence.Claim
-	}
 	var order []wait
 	attempts := map[wait][]Refusal{}
 	for _, x := range r.refusals(log) {

@@ -23,10 +23,10 @@ func (r *Reference) Stalls(log *evidence.Log, end time.Duration) []Stall {
 	if len(r.Woken) == 0 {
 		return nil
 	}
-	last := map[[2]any]Refusal{}
-	var order [][2]any
+	last := map[wait]Refusal{}
+	var order []wait
 	for _, x := range r.refusals(log) {
-		if id := [2]any{x.Request.Client, x.By}; r.Woken[x.Request.Signature()] && x.Request.Received.Happened() {
+		if id := (wait{x.Request.Client, x.By}); r.Woken[x.Request.Signature()] && x.Request.Received.Happened() {
 			if _, known := last[id]; !known {
 				order = append(order, id)
 			}
@@ -53,8 +53,8 @@ func (r *Reference) Stalls(log *evidence.Log, end time.Duration) []Stall {
 
 // waitAfter returns the request with which a refused client settles down to wait, and until when it
 // is seen to wait: for the reply to that request, or until it wakes to try again.
-func waitAfter(log *evidence.Log, refused *evidence.Request, end time.Duration) (wait *evidence.Request, until time.Duration) {
-	wait = refused
+func waitAfter(log *evidence.Log, refused *evidence.Request, end time.Duration) (last *evidence.Request, until time.Duration) {
+	last = refused
 	var next, retry *evidence.Request
 	for _, q := range log.Requests {
 		if !refused.Sent.Before(q.Sent) || !log.Continues(q, refused) {
@@ -68,19 +68,19 @@ func waitAfter(log *evidence.Log, refused *evidence.Request, end time.Duration) 
 			break
 		}
 		if next == nil {
-			wait = q
+			last = q
 		}
 	}
 	if retry != nil && next == nil {
-		return wait, 0
+		return last, 0
 	}
-	switch answered := cmp.Or(wait.Received.At, wait.Abandoned.At, log.Exited(wait.Client).At, end); {
-	case answered-wait.Sent.At > 2*Jitter:
-		return wait, answered
+	switch answered := cmp.Or(last.Received.At, last.Abandoned.At, log.Exited(last.Client).At, end); {
+	case answered-last.Sent.At > 2*Jitter:
+		return last, answered
 	case retry != nil && retry.Sent.At-next.Sent.At <= Jitter: // It may first unsubscribe, or connect.
-		return wait, next.Sent.At
+		return last, next.Sent.At
 	}
-	return wait, 0
+	return last, 0
 }
 
 // WaitedOut returns, for each claim that the program never releases, the last attempt of a client that

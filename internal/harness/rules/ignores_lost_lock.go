@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/outcome"
@@ -45,7 +46,7 @@ func checkIgnoresLostLock(run *Run) (found []Violation) {
 			break
 		}
 	}
-	if len(found) > 0 || !run.LockTaken() {
+	if len(found) > 0 || !slices.ContainsFunc(run.Holds, run.hasRegrant) || !run.LockTaken() {
 		return found
 	}
 	for _, u := range run.LostUpdates(run.Log) {
@@ -59,6 +60,11 @@ func checkIgnoresLostLock(run *Run) (found []Violation) {
 		}
 	}
 	return found
+}
+
+// hasRegrant reports whether something other than an acquire has set a key of a hold.
+func (run *Run) hasRegrant(h *evidence.Hold) bool {
+	return slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool { return !run.IsAcquire(c.Request) })
 }
 
 // silentRegrant returns the renewal that got the lock back between a rival's update and the write
