@@ -7,10 +7,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/explore"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
+	"locksim/trial"
 )
 
 // poller tries a lock until it has it, or until it has used up its attempts and works all the same.
@@ -41,6 +43,29 @@ func (x poller) test(t *testing.T) (outcome, int64) {
 	return o, total.Load()
 }
 
+// Fifty attempts take 5 s. Each later one adds a twentieth to the wait, so ten minutes take
+// 50 + ln(600 / 5) / ln(1.05) = 148. At full speed they take 600 s / 102 ms = 5,882.
+func TestSlowedWaitGrowsByATwentieth(t *testing.T) {
+	t.Parallel()
+	for pace, want := range map[int]int{50: 148, 0: 5882} {
+		attempts := 0
+		target := targetOf(func(p proc) {
+			for p.Redis("SET", recipe.Key, p.Name(), "NX", "EX", 600) != "OK" {
+				attempts++
+				p.Sleep(100 * time.Millisecond)
+			}
+		})
+		target.Program.Lock, target.Program.Unmarked = []string{recipe.Key}, true
+		spec, err := target.Spec(explore.Case{Starts: []time.Duration{0, time.Millisecond}, Horizon: time.Hour, Pace: pace})
+		require.NoError(t, err)
+		runner := trial.NewRunner()
+		defer runner.Close()
+		_, err = runner.Run(&spec)
+		require.NoError(t, err)
+		require.InDelta(t, want, attempts, 1, "pace %d", pace)
+	}
+}
+
 func TestPollingCostsLittleWhateverTheTTL(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
@@ -50,8 +75,7 @@ func TestPollingCostsLittleWhateverTheTTL(t *testing.T) {
 	o, long := x.test(t)
 	require.Equal(t, testreport.Pass, o.Status)
 	require.Equal(t, o.Runs, o.Completed)
-	// A wait T takes 50 + 20 ln(T / 5 s) attempts: 64 for the short TTL, and 146 for one 60 times as long.
-	require.Less(t, float64(long), 146.0/64*float64(short))
+	require.Less(t, long, 4*short, "the waits are 60 times as long")
 
 	x.twoSteps, x.ttl = true, 10*time.Second
 	o, dead := x.test(t)
