@@ -92,6 +92,26 @@ func TestWaiterThatNeverSleepsGetsAVerdict(t *testing.T) {
 	require.Equal(t, "overwritten", o.fault(t, "pause").Data)
 }
 
+// Slowing cannot shorten a day for a client that never sleeps, so it is paused instead.
+func TestSpinningBystanderSkipsTheDayBehindADeadKey(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	// Only a client that has waited sets the key without a TTL, so its rival is still there when it dies.
+	job := recipe.Job{Unmarked: true, Acquire: func(p proc) bool {
+		if recipe.SetNX(p) {
+			return true
+		}
+		for p.Redis("SETNX", recipe.Key, p.Name()) != "1" {
+		}
+		return p.Redis("EVAL", recipe.ExpireIfOwner, 1, recipe.Key, p.Name(), 10000) == "1"
+	}}
+	report, err := explore.Test(t.Context(), targetOf(job.Run), explore.Options{Clients: 3, Profile: "everyday"})
+	require.NoError(t, err)
+	o := outcomeOf(t, report)
+	require.Contains(t, o.rules(rules.Error), "never-expires")
+	require.Equal(t, o.Runs, o.Completed)
+}
+
 func TestNoRecoveryIsPromisedIfAWaiterKeepsADeadKeyAlive(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()

@@ -39,6 +39,7 @@ func renewsOrAcquires(readsAgain bool) recipe.Job {
 		if balance != guesttest.Failed {
 			p.Redis("SET", "balance", balance+"1")
 		}
+		p.Sleep(time.Second) // The lock is not free again right after the write.
 	}}
 }
 

@@ -17,8 +17,23 @@ var renewsAfterReleaseCases = cases{
 		"endless renewal after an error": blaming{"ExpireIfOwner", program{main: lingering(-1)}},
 	},
 	twins: map[string]example{
-		"bounded renewal after an error": program{main: lingering(10)},
+		"renewal while the release is unanswered": program{profile: "everyday", main: renewsUntilReleased},
+		"bounded renewal after an error":          program{main: lingering(10)},
 	},
+}
+
+// renewsUntilReleased logs no markers, and stops renewing when its release has been answered.
+func renewsUntilReleased(p proc) {
+	if !recipe.SetNX(p) {
+		return
+	}
+	for range 3 {
+		p.Sleep(time.Second)
+		recipe.Renew(p)
+		if p.Redis("EVAL", recipe.DeleteIfOwner, 1, recipe.Key, p.Name()) != guesttest.Failed {
+			return
+		}
+	}
 }
 
 // lingering returns a job that goes on renewing when its write has failed, so many
