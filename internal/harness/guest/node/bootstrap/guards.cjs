@@ -50,7 +50,6 @@ function guardNetwork() {
   forbid('a DNS query', binding('cares_wrap'), 'getnameinfo');
   for (const { prototype } of [binding('tcp_wrap').TCP, binding('pipe_wrap').Pipe]) {
     forbid('a real socket', prototype, 'open');
-    forbid('the onread option of a socket', prototype, 'useUserBuffer');
   }
   forbid('TLS (turn it off for the test)', binding('tls_wrap'), 'wrap');
   forbid('HTTP/2', binding('http2').Http2Session.prototype, 'consume');

@@ -19,6 +19,8 @@ const connections = new Map();
 const listeners = new Map();
 /** @type {Map<string, string>} The host name behind each address that was handed out. */
 const hosts = new Map();
+/** @type {WeakMap<Handle, Uint8Array>} The buffers of the sockets that have the onread option. */
+const userBuffers = new WeakMap();
 let lastId = 0;
 
 class Connection {
@@ -28,6 +30,8 @@ class Connection {
   shutDown = false;
   /** @type {number[]} The steps that input is taken to answer, because no observer links them to their tasks. */
   unobserved = [];
+  /** The input that did not fit into the buffer of the onread option. */
+  unread = new Uint8Array();
 
   /**
    * @param {Handle} handle
@@ -56,17 +60,39 @@ class Connection {
   }
 
   read() {
-    if (!connections.has(this.handle) || !this.reading) return;
+    if (!connections.has(this.handle) || !this.reading || this.unread.length > 0) return;
     const { data, error } = call({ op: 'read', conn: this.id });
     if (data) {
       const bytes = new Uint8Array(Buffer.from(data, 'base64'));
       state.handlingInput = true;
       this.awaitsReply = false;
       this.finishShutdown();
-      this.deliver(bytes.length, bytes.buffer);
+      if (userBuffers.has(this.handle)) this.fillUserBuffer(bytes);
+      else this.deliver(bytes.length, bytes.buffer);
     } else if (error && error !== 'EAGAIN') {
       this.deliver(uv[`UV_${error}`]);
     }
+  }
+
+  /**
+   * Delivers input piece by piece, until the program pauses the socket.
+   * @param {Uint8Array} bytes
+   */
+  fillUserBuffer(bytes) {
+    if (bytes.length > 0) this.unread = Buffer.concat([this.unread, bytes]);
+    while (this.reading && this.unread.length > 0) {
+      const buffer = /** @type {Uint8Array} */ (userBuffers.get(this.handle));
+      const piece = this.unread.subarray(0, buffer.length);
+      this.unread = this.unread.subarray(piece.length);
+      buffer.set(piece);
+      this.deliver(piece.length);
+    }
+  }
+
+  resume() {
+    this.reading = true;
+    if (this.unread.length > 0) defer(() => this.fillUserBuffer(new Uint8Array()));
+    return 0;
   }
 
   /** The simulation has no half-closed connections, so this hangs up for a server that has replied. */
@@ -83,7 +109,10 @@ class Connection {
     if (lengthOrError < 0) this.reading = false;
     streams.streamBaseState[streams.kReadBytesOrError] = lengthOrError;
     streams.streamBaseState[streams.kArrayBufferOffset] = 0;
-    lineage.answering([...this.unobserved], () => this.handle.onread(buffer));
+    lineage.answering([...this.unobserved], () => {
+      const nextBuffer = this.handle.onread(buffer);
+      if (nextBuffer) userBuffers.set(this.handle, nextBuffer);
+    });
   }
 }
 
@@ -141,7 +170,8 @@ const streamMethods = {
     for (let i = 0; i < chunks.length; i += 2) buffers.push(Buffer.from(chunks[i], chunks[i + 1]));
     return write(handle, Buffer.concat(buffers));
   },
-  readStart: handle => update(connections.get(handle), { reading: true }),
+  useUserBuffer: (handle, buffer) => void userBuffers.set(handle, buffer),
+  readStart: handle => connections.get(handle)?.resume() ?? uv.UV_ENOTCONN,
   readStop: handle => update(connections.get(handle), { reading: false }),
   shutdown(handle, request) {
     complete(request);
