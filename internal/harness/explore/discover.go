@@ -10,6 +10,7 @@ import (
 
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
 	"locksim/trial"
 )
@@ -311,6 +312,10 @@ func (e *explorer) describeLock(report *Report) {
 			`and the program runs on without a release; shorten the work, or log "lock: release NAME" where it ends`, maxEvents)})
 	} else if !released {
 		report.addGap(Gap{What: "a normal release", Reason: "running alone, the program keeps its lock or leaves it to expire"})
+	}
+	if partial, ok := e.Program.Runtime.(guest.Partial); ok && len(partial.Stubbed()) > 0 {
+		report.addGap(Gap{What: "the TCP timeouts and connection checks of " + strings.Join(partial.Stubbed(), ", "),
+			Reason: "the files for Linux do not build for wasip1, so those for other systems ran"})
 	}
 	e.describeExit(report)
 }

@@ -36,6 +36,12 @@ type Restricted interface {
 	RefusedCode() string
 }
 
+// Partial is implemented by a [Runtime] that may run other code than Linux would.
+type Partial interface {
+	// Stubbed lists the packages that run without the socket code that they have on Linux.
+	Stubbed() []string
+}
+
 // Host is the simulated machine of one process. Its methods must be called on
 // the goroutine that called [Runtime.Run].
 type Host interface {

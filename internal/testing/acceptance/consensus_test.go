@@ -65,6 +65,7 @@ func TestConsensusTwins(t *testing.T) {
 			t.Parallel()
 			r := testConsensus(t, 0, c.command, c.args)
 			require.Empty(t, r.Findings)
+			require.NotContains(t, fmt.Sprint(r.NotTested), "TCP timeouts", "gRPC's files for Linux must build")
 			require.False(t, r.fault(t, "sigterm").TwoHolders)
 			require.True(t, r.fault(t, "pause").TwoHolders)
 			require.EqualValues(t, c.dataAfterPause, r.fault(t, "pause").Data)

@@ -59,9 +59,9 @@ func TestFailover(t *testing.T) {
 	}
 }
 
-// runService runs one process under a schedule, and returns its output.
-func runService(t *testing.T, options, schedule string) string {
-	x, err := program.Load(t.Context(), "./service?"+options)
+// runProgram runs one process under a schedule, and returns its output.
+func runProgram(t *testing.T, name, schedule string) string {
+	x, err := program.Load(t.Context(), name)
 	require.NoError(t, err)
 	defer func() { require.NoError(t, x.Close()) }()
 	var output strings.Builder
@@ -76,14 +76,14 @@ func runService(t *testing.T, options, schedule string) string {
 
 func TestConnectedClientsFollowAFailover(t *testing.T) {
 	for _, shape := range []string{"sentinel", "cluster&protocol=cluster"} {
-		output := runService(t, "arg=-shape="+shape, "at 500ms failover r1>r2")
+		output := runProgram(t, "./service?arg=-shape="+shape, "at 500ms failover r1>r2")
 		require.Contains(t, output, "lock: released doc err=<nil>", shape)
 	}
 }
 
 // Simulated time begins on 2026-01-01 at 00:00 UTC.
 func TestProcessEnvironment(t *testing.T) {
-	output := runService(t, "arg=-shape=environment&arg=two+words&env=GREETING=hi&env=TZ=Asia/Tokyo", "at 7s sigterm c1")
+	output := runProgram(t, "./service?arg=-shape=environment&arg=two+words&env=GREETING=hi&env=TZ=Asia/Tokyo", "at 7s sigterm c1")
 	require.Equal(t, "0s c1: c1 [two words] hi true true config.json\n0s c1: 09:00 JST 19:00 EST\n7s c1: context canceled\n", output)
 
 	file := filepath.Join(t.TempDir(), ".env")

@@ -60,9 +60,15 @@ func simrun(t testing.TB, code int, args ...string) string {
 type result struct{ testreport.Result }
 
 // testService tests the service with flags, and with its own after "--".
-func testService(t *testing.T, code int, flags string) (r result) {
+func testService(t *testing.T, code int, flags string) result {
 	t.Helper()
-	require.NoError(t, json.Unmarshal([]byte(simrun(t, code, strings.Fields("test ./service --format json "+flags)...)), &r))
+	return testProgram(t, code, "./service", flags)
+}
+
+func testProgram(t *testing.T, code int, dir, flags string) (r result) {
+	t.Helper()
+	args := append([]string{"test", dir, "--format", "json"}, strings.Fields(flags)...)
+	require.NoError(t, json.Unmarshal([]byte(simrun(t, code, args...)), &r))
 	return r
 }
 

@@ -5,10 +5,12 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"go/version"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -30,6 +32,8 @@ type artifact struct {
 	userFiles map[string]bool
 	// goroot is the Go installation that built it.
 	goroot string
+	// stubbed lists the packages whose socket code for Linux does not build.
+	stubbed []string
 }
 
 // build compiles the Go program in dir. An overlay adapts the standard library,
@@ -39,9 +43,12 @@ func build(ctx context.Context, dir, cache string) (*artifact, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &artifact{goroot: tool.root}
-	var extra []patch
-	if b.userFiles, extra, err = tool.inspect(ctx); err != nil {
+	in, err := tool.inspect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	library, err := overlaySources(filepath.Join(tool.root, "src"), in.patches)
+	if err != nil {
 		return nil, err
 	}
 	work, err := os.MkdirTemp("", "locksim")
@@ -49,10 +56,6 @@ func build(ctx context.Context, dir, cache string) (*artifact, error) {
 		return nil, err
 	}
 	defer os.RemoveAll(work)
-	overlay, err := writeOverlay(filepath.Join(tool.root, "src"), work, extra...)
-	if err != nil {
-		return nil, err
-	}
 
 	// The go command does not link again if its output file is up to date.
 	cached := filepath.Join(cache, fmt.Sprintf("%x.wasm", sha256.Sum256([]byte(dir))))
@@ -64,8 +67,31 @@ func build(ctx context.Context, dir, cache string) (*artifact, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	if _, err := tool.run(ctx, "build", "-buildmode=c-shared", "-overlay", overlay, "-o", out, "."); err != nil {
-		return nil, tool.explain(ctx, err)
+	compile := func(linux []linuxPackage) error {
+		sources, err := tool.linuxOverlay(ctx, linux, in.goMod, cache)
+		if err != nil {
+			return err
+		}
+		maps.Copy(sources, library)
+		overlay, err := writeOverlay(sources, work)
+		if err != nil {
+			return err
+		}
+		_, err = tool.run(ctx, "build", "-buildmode=c-shared", "-overlay", overlay, "-o", out, ".")
+		return err
+	}
+	linux := in.linux
+	for err := compile(linux); err != nil; err = compile(linux) {
+		if len(linux) == 0 {
+			return nil, tool.explain(ctx, err)
+		}
+		linux = withoutFailed(linux, err)
+	}
+	b := &artifact{goroot: tool.root, userFiles: in.userFiles}
+	for _, p := range in.linux {
+		if !slices.ContainsFunc(linux, func(built linuxPackage) bool { return built.ImportPath == p.ImportPath }) {
+			b.stubbed = append(b.stubbed, p.ImportPath)
+		}
 	}
 	if b.code, err = os.ReadFile(out); err != nil || bytes.Equal(b.code, previous) {
 		return b, err
@@ -78,20 +104,25 @@ type toolchain struct {
 	dir string
 	// root is the Go installation. If it is empty, the go command in PATH chooses.
 	root string
+	// modules is the module cache, and workspace the go.work file or "".
+	modules, workspace string
 }
 
 func findToolchain(ctx context.Context, dir, cache string) (toolchain, error) {
 	tool := toolchain{dir: dir}
-	out, err := tool.run(ctx, "env", "GOROOT", "GOVERSION", "GOMODCACHE")
+	out, err := tool.run(ctx, "env", "GOROOT", "GOVERSION", "GOMODCACHE", "GOWORK")
 	if err != nil {
 		return tool, err
 	}
 	root, rest, _ := strings.Cut(strings.TrimSpace(out), "\n")
-	release, modules, _ := strings.Cut(rest, "\n")
+	release, rest, _ := strings.Cut(rest, "\n")
+	if tool.modules, tool.workspace, _ = strings.Cut(rest, "\n"); tool.workspace == "off" {
+		tool.workspace = ""
+	}
 	if version.IsValid(release) && version.Compare(release, minGoVersion) < 0 {
 		return tool, fmt.Errorf("the program builds with %s: want %s or later (set GOTOOLCHAIN)", release, minGoVersion)
 	}
-	if tool.root = root; !strings.HasPrefix(root, modules) {
+	if tool.root = root; !strings.HasPrefix(root, tool.modules) {
 		return tool, nil
 	}
 	// The go command allows no overlay in the module cache, which is where it
@@ -103,43 +134,86 @@ func findToolchain(ctx context.Context, dir, cache string) (toolchain, error) {
 	return tool, nil
 }
 
-// inspect returns the user's source files, and the patches that the program's libraries need.
-func (t toolchain) inspect(ctx context.Context) (files map[string]bool, extra []patch, err error) {
-	const etcdClient = "go.etcd.io/etcd/client/v3"
-	const format = `{{if eq .ImportPath "` + etcdClient + `"}}{{.ImportPath}}{{"\n"}}{{end}}` +
-		`{{with .Module}}{{if or .Main (and .Replace (not .Replace.Version))}}` +
-		`{{range $.GoFiles}}{{$.Dir}}/{{.}}{{"\n"}}{{end}}{{end}}{{end}}{{if not .DepOnly}}{{.Name}}{{end}}`
-	out, err := t.run(ctx, "list", "-deps", "-f", format)
+// inspection is what the build needs to know of a program's packages.
+type inspection struct {
+	userFiles map[string]bool
+	// patches are those that the program's libraries need.
+	patches []patch
+	linux   []linuxPackage
+	// goMod is the file of the program's own module.
+	goMod string
+}
+
+func (t toolchain) inspect(ctx context.Context) (*inspection, error) {
+	out, err := t.run(ctx, "list", "-deps", "-json=ImportPath,Name,Dir,GoFiles,IgnoredGoFiles,Module")
 	if err != nil {
-		return nil, nil, t.explain(ctx, err)
+		return nil, t.explain(ctx, err)
 	}
-	lines := strings.Split(strings.TrimSpace(out), "\n")
-	if name := lines[len(lines)-1]; name != "main" {
-		return nil, nil, fmt.Errorf("%s has package %s: want a program, package main", t.dir, name)
+	tags, err := t.run(ctx, "list", "-f", `{{join context.BuildTags " "}}`, "unsafe")
+	if err != nil {
+		return nil, err
 	}
-	files = map[string]bool{}
-	for _, file := range lines[:len(lines)-1] {
-		if file == etcdClient {
-			extra = grpcPatches
-			continue
+	in := &inspection{userFiles: map[string]bool{}}
+	var p listedPackage // The program comes last.
+	for list := json.NewDecoder(strings.NewReader(out)); list.More(); {
+		p = listedPackage{}
+		if err := list.Decode(&p); err != nil {
+			return nil, fmt.Errorf("go list: %w", err)
 		}
+		if err := in.add(p, strings.Fields(tags)); err != nil {
+			return nil, err
+		}
+	}
+	if p.Name != "main" {
+		return nil, fmt.Errorf("%s has package %s: want a program, package main", t.dir, p.Name)
+	}
+	return in, nil
+}
+
+func (in *inspection) add(p listedPackage, tags []string) error {
+	if p.Module == nil {
+		return nil
+	}
+	in.goMod = p.Module.GoMod
+	if p.ImportPath == "go.etcd.io/etcd/client/v3" {
+		in.patches = grpcPatches
+	}
+	linux, err := selectLinuxFiles(p, tags)
+	if err != nil {
+		return err
+	}
+	files := p.GoFiles
+	if linux != nil {
+		in.linux, files = append(in.linux, *linux), slices.Concat(files, p.IgnoredGoFiles)
+	}
+	if local := p.Module.Replace != nil && p.Module.Replace.Version == ""; !p.Module.Main && !local {
+		return nil
+	}
+	for _, name := range files {
 		// go test notices this call, and reruns a cached test if the file changes.
+		file := filepath.Join(p.Dir, name)
 		if _, err := os.Stat(file); err != nil {
-			return nil, nil, err
+			return err
 		}
-		files[filepath.ToSlash(file)] = true
+		in.userFiles[filepath.ToSlash(file)] = true
 	}
-	return files, extra, nil
+	return nil
 }
 
 // failedPackage matches the go command's two ways to name a package that does not build.
 var failedPackage = regexp.MustCompile(`(?m)^# (\S+)|(\S+): build constraints exclude`)
 
+func failedPackages(failure error) (names []string) {
+	for _, match := range failedPackage.FindAllStringSubmatch(failure.Error(), -1) {
+		names = append(names, match[1]+match[2])
+	}
+	return names
+}
+
 // explain adds the way around to the error of a dependency that does not build.
 func (t toolchain) explain(ctx context.Context, failure error) error {
 	var dependencies []string
-	for _, match := range failedPackage.FindAllStringSubmatch(failure.Error(), -1) {
-		name := match[1] + match[2]
+	for _, name := range failedPackages(failure) {
 		inMain, err := t.run(ctx, "list", "-e", "-f", "{{with .Module}}{{.Main}}{{end}}", name)
 		if err == nil && strings.TrimSpace(inMain) != "true" && !slices.Contains(dependencies, name) {
 			dependencies = append(dependencies, name)

@@ -41,18 +41,16 @@ func TestOverlay(t *testing.T) {
 	t.Parallel()
 	root, err := toolchain{dir: "."}.run(t.Context(), "env", "GOROOT")
 	require.NoError(t, err)
-	library, work := filepath.Join(strings.TrimSpace(root), "src"), t.TempDir()
-	_, err = writeOverlay(library, work)
+	library := filepath.Join(strings.TrimSpace(root), "src")
+	sources, err := overlaySources(library, nil)
 	require.NoError(t, err)
-	text, err := os.ReadFile(filepath.Join(work, "net-dial.go"))
-	require.NoError(t, err)
-	require.Contains(t, string(text), "\nfunc (d *Dialer) originalDialContext(ctx")
+	require.Contains(t, sources[filepath.Join(library, "net", "dial.go")], "\nfunc (d *Dialer) originalDialContext(ctx")
 
 	other := t.TempDir()
 	for _, c := range patches {
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(other, c.file)), 0o700))
 		require.NoError(t, os.WriteFile(filepath.Join(other, c.file), nil, 0o600))
 	}
-	_, err = writeOverlay(other, work)
+	_, err = overlaySources(other, nil)
 	require.ErrorContains(t, err, `its net/dial.go has no "(d *Dialer) DialContext("`)
 }

@@ -42,6 +42,8 @@ var patches = []patch{
 	// Nearly every goroutine would otherwise grow and copy its stack.
 	{"runtime/stack.go", "stackMin = 2048", "stackMin = 16384"},
 	{"syscall/fs_wasip1.go", "func Write(fd int, b []byte) (int, error) {", "func Write(fd int, b []byte) (int, error) { runtime.LocksimNoteCaller(0);"},
+	{"syscall/net_wasip1.go", "func Recvfrom(", "func originalRecvfrom("},
+	{"syscall/net_wasip1.go", "func SetsockoptInt(", "func originalSetsockoptInt("},
 	{"syscall/syscall_wasip1.go", `return "wasip1", nil`, "return locksimHostname(), nil"},
 	{"syscall/syscall_wasip1.go", "func Getpid(", "func originalGetpid("},
 	{"syscall/syscall_wasip1.go", "func Getppid(", "func originalGetppid("},
@@ -61,20 +63,18 @@ var grpcPatches = []patch{
 		`if reflectlite.TypeOf(key).String() == "metadata.mdOutgoingKey" { runtime.LocksimNoteCaller(2) }; return &valueCtx{`},
 }
 
-// writeOverlay writes the changed files of the standard library in library to
-// the folder work, and returns the file to pass to go build -overlay.
-func writeOverlay(library, work string, extra ...patch) (string, error) {
-	sources, err := overlaySources(library, extra)
-	if err != nil {
-		return "", err
-	}
+// writeOverlay writes sources to the folder work, and returns the file to pass to
+// go build -overlay. An empty source removes its file.
+func writeOverlay(sources map[string]string, work string) (string, error) {
 	replace := map[string]string{}
 	for file, source := range sources {
-		written := filepath.Join(work, strings.ReplaceAll(file, "/", "-"))
-		if err := os.WriteFile(written, []byte(source), 0o600); err != nil {
+		if replace[file] = ""; source == "" {
+			continue
+		}
+		replace[file] = filepath.Join(work, fmt.Sprint(len(replace), "-", filepath.Base(file)))
+		if err := os.WriteFile(replace[file], []byte(source), 0o600); err != nil {
 			return "", err
 		}
-		replace[filepath.Join(library, file)] = written
 	}
 	list, err := json.Marshal(map[string]any{"Replace": replace})
 	if err != nil {
@@ -84,7 +84,7 @@ func writeOverlay(library, work string, extra ...patch) (string, error) {
 	return file, os.WriteFile(file, list, 0o600)
 }
 
-// overlaySources returns the added and patched files by their paths in library.
+// overlaySources returns the added and patched files of the standard library in library, by their paths.
 func overlaySources(library string, extra []patch) (map[string]string, error) {
 	sources := map[string]string{}
 	added, err := additions.ReadDir("overlay")
@@ -97,21 +97,22 @@ func overlaySources(library string, extra []patch) (map[string]string, error) {
 			return nil, err
 		}
 		pkg := strings.ReplaceAll(strings.TrimSuffix(file.Name(), ".go.txt"), "-", "/")
-		sources[pkg+"/locksim.go"] = string(source)
+		sources[filepath.Join(library, pkg, "locksim.go")] = string(source)
 	}
 	for _, patch := range slices.Concat(patches, extra) {
-		if _, read := sources[patch.file]; !read {
-			source, err := os.ReadFile(filepath.Join(library, patch.file))
+		file := filepath.Join(library, patch.file)
+		if _, read := sources[file]; !read {
+			source, err := os.ReadFile(file)
 			if err != nil {
 				return nil, err
 			}
-			sources[patch.file] = string(source)
+			sources[file] = string(source)
 		}
-		before, after, found := strings.Cut(sources[patch.file], patch.old)
+		before, after, found := strings.Cut(sources[file], patch.old)
 		if !found {
 			return nil, fmt.Errorf("this Go version is not supported: its %s has no %q", patch.file, patch.old)
 		}
-		sources[patch.file] = before + patch.new + after
+		sources[file] = before + patch.new + after
 	}
 	return sources, nil
 }

@@ -114,6 +114,7 @@ var syscalls = map[string]syscall{
 	// The files in overlay import these.
 	"dial":        (*process).dial,
 	"setsockopt":  (*process).setOption,
+	"peek":        (*process).peek,
 	"signals":     (*process).openSignals,
 	"unhandled":   func(p *process, _ api.Memory, a []uint64) uint32 { p.actOn(byte(a[0])); return 0 },
 	"handler":     (*process).expectSignals,
@@ -228,7 +229,7 @@ func (p *process) descriptor(fd uint64) any {
 
 func (p *process) dial(m api.Memory, a []uint64) uint32 {
 	p.unique = true
-	return p.allocate(p.host.Dial(string(view(m, a[0], a[1]))))
+	return p.allocate(&socket{Socket: p.host.Dial(string(view(m, a[0], a[1])))})
 }
 
 func (p *process) setOption(m api.Memory, a []uint64) uint32 {

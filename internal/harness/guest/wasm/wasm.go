@@ -36,7 +36,11 @@ type Program struct {
 	files   *fileSystem
 	symbols symbolTable
 	pool    pool
+	stubbed []string
 }
+
+// Stubbed implements [guest.Partial].
+func (x *Program) Stubbed() []string { return x.stubbed }
 
 // Load builds the main package in a folder. Build products are cached in the
 // user's cache folder.
@@ -61,7 +65,7 @@ func Load(ctx context.Context, folder string) (guest.Runtime, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := &Program{sum: sha256.Sum256(built.code)}
+	x := &Program{sum: sha256.Sum256(built.code), stubbed: built.stubbed}
 	x.symbols.userFiles = built.userFiles
 	if x.files, err = openFileSystem(folder, built.goroot); err != nil {
 		return nil, err
