@@ -58,6 +58,10 @@ func (j *logJudge) noteLimits() {
 		j.withholdPass("no process ever acquired a lock in this log, so nothing was checked")
 	case log.Unreliable:
 		j.withholdPass("part of the log could not be read reliably; see the notes")
+	case log.FromLibrary && log.Processes() == 1:
+		j.withholdPass("the log has only one process, so mutual exclusion was not tested")
+		j.note("Give the logs of all replicas, one file each. If this file holds several, keep their names, "+
+			"as with kubectl logs --prefix, or pass %s.", log.ProcessFlag())
 	case log.InferredProcesses && reentrant && j.options.Again == "":
 		j.withholdPass("two processes may have been taken for one")
 		j.note("A process acquires a lock that it already holds. If these are different processes, give one file each, "+

@@ -70,6 +70,7 @@ func newFormatReader(options Options, sources []Source) (*formatReader, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.log.FromLibrary = true
 	f := &formatReader{reader: r}
 	for _, format := range formats {
 		for _, message := range format.messages {
@@ -125,7 +126,7 @@ func (r *reader) chooseReader() (*reader, error) {
 	}
 	f.describe("messages of " + names)
 	f.log.Skipped = r.log.Skipped + len(r.entries) - len(f.entries)
-	f.log.Unreliable, f.log.Warnings, f.isFixed = r.log.Unreliable, r.log.Warnings, true
+	f.log.Unreliable, f.log.Warnings = r.log.Unreliable, r.log.Warnings
 	f.schema.captures, f.schema.unusedEvents = r.schema.captures, r.schema.unusedEvents
 	return f.reader, nil
 }

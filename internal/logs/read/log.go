@@ -29,6 +29,8 @@ type Log struct {
 	CutOff []CutOffLine
 	// SkippedWaits holds the last such line of each process.
 	SkippedWaits []SkippedWait
+	// FromLibrary reports that the records are the fixed messages of a known library.
+	FromLibrary bool
 	// SilentExits reports that every holder whom a grant overtakes may have been shut down before.
 	SilentExits bool
 	// hasText reports that some lock record has text outside its fields.

@@ -55,7 +55,7 @@ func (r *reader) resolve() error {
 	// Settle repeated waits and failed renewals by their neighbours, before a wait is paired as an invocation.
 	r.resolveTentative()
 	// Notice overlaps that the shutdown of a known library may explain. It needs the order of time.
-	if r.isFixed {
+	if r.log.FromLibrary {
 		r.noteSilentExits()
 	}
 	// Flag holds that whole seconds cannot order. It needs the file of each entry, which pairing discards.

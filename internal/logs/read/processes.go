@@ -103,6 +103,15 @@ func (r *reader) inferProcess(v view, pid string, isMarker bool) string {
 	return strings.TrimSuffix(origin+"/"+pid, "/")
 }
 
+// fileAsProcess names the process of a library's message in the only file, such as the log of one pod.
+func (r *reader) fileAsProcess(v view) string {
+	if r.fileOnlyError == nil {
+		r.describe("one process per file")
+		r.fileOnlyError = &Error{r.source, v.Line, v.noProcessError("the record has no process")}
+	}
+	return r.labels[r.source]
+}
+
 // distinguish returns name for its first qualified form and for none, and otherwise that form.
 // A name that only one process uses therefore stays as the log has it.
 func (r *reader) distinguish(name, qualified string) string {
@@ -123,7 +132,8 @@ func (r *reader) distinguish(name, qualified string) string {
 }
 
 // resolveProcesses gives the first user of each shared name its qualified form too. It refuses a log
-// whose only identity is a single host, because that does not tell the contenders apart.
+// whose only identity is a single host, because that does not tell the contenders apart. A library's
+// messages need no identity, since one process of theirs never passes, but all or none must have one.
 func (r *reader) resolveProcesses() error {
 	renamed := map[oplog.NameID]oplog.NameID{}
 	for _, name := range r.names.Names() {
@@ -143,6 +153,9 @@ func (r *reader) resolveProcesses() error {
 		e.Process = cmp.Or(renamed[e.Process], e.Process)
 	}
 	if slices.ContainsFunc(r.entries, func(e entry) bool { return e.Process != r.entries[0].Process }) {
+		return r.fileOnlyError
+	}
+	if r.log.FromLibrary {
 		return nil
 	}
 	return r.hostOnlyError

@@ -94,9 +94,8 @@ type reader struct {
 	times   logtime.Parser
 	names   nameTable
 	entries []entry
-	// fixed reads the messages of known libraries. It is nil in its own reader, where isFixed is set once that is chosen.
-	fixed   *formatReader
-	isFixed bool
+	// fixed reads the messages of known libraries. It is nil in its own reader, whose log has FromLibrary set.
+	fixed *formatReader
 
 	sources []Source
 	// labels are the process names of the sources, and source is the index of the current one.
@@ -120,6 +119,8 @@ type reader struct {
 	warnedOfHosts bool
 	// hostOnlyError is set if a host alone named a process. It applies if there is no second process.
 	hostOnlyError error
+	// fileOnlyError is set if the only file had to name a process. It applies if there is a second process.
+	fileOnlyError error
 
 	// usesEvents reports that some record had an event name such as "lock_acquired".
 	usesEvents bool
@@ -168,7 +169,7 @@ func (r *reader) noteEmptySources(mayHide []bool) {
 	for i, source := range r.sources {
 		if !hasEntries[i] {
 			r.warn("%s has no lock records that could be recognized.", source.Name)
-			r.log.Unreliable = r.log.Unreliable || mayHide[i] && !r.isFixed
+			r.log.Unreliable = r.log.Unreliable || mayHide[i] && !r.log.FromLibrary
 		}
 	}
 }

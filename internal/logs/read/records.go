@@ -138,6 +138,9 @@ func (r *reader) addEvent(v view, f string, source provenance) error {
 		return errors.New("the record has no process: " +
 			"pass --field process=NAME, or --field process= with no name if each file is a process")
 	}
+	if process == "" && r.log.FromLibrary && r.schema.mapped[processField] == "" {
+		process = r.fileAsProcess(v)
+	}
 	if process == "" {
 		return v.noProcessError("the record has no process")
 	}
