@@ -75,6 +75,7 @@ func (b *book) words(locks string) template.FuncMap {
 		"anchor":  anchor,
 		"first":   first,
 		"links":   links,
+		"manual":  manual,
 		"because": (*Evidence).because,
 		"outcome": (*Run).outcome,
 	}
@@ -131,5 +132,12 @@ func first(text string) string {
 func links(text string) string {
 	return issue.ReplaceAllString(text, "[$0](https://github.com/$1/issues/$2)")
 }
+
+// manual makes a link of each page of the manual, such as docs/FOUND.md#heading. root leads to the repository's root.
+func manual(root, text string) string {
+	return manualPage.ReplaceAllString(text, "[$1]("+root+"$0)")
+}
+
+var manualPage = regexp.MustCompile(`(docs/[A-Z-]+\.md)(#[\w-]+)?`)
 
 var issue = regexp.MustCompile(`([\w.-]+/[\w.-]+)#(\d+)`)

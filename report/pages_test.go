@@ -45,6 +45,24 @@ func TestLinks(t *testing.T) {
 	}
 }
 
+// An option that fixes a reported failure can have a finding of its own. Then each page must lead to the other.
+func TestFixesLinkToTheFindingsAboutTheirOptions(t *testing.T) {
+	t.Parallel()
+	rows := regexp.MustCompile(`(?m)^\| \[(case-\w+)\].*`).FindAllStringSubmatch(read(t, "../REPORT.md"), -1)
+	omitted := regexp.MustCompile("(?m)^\\|.*\\((#[\\w-]+)\\) \\| omit `(\\w+)`")
+	found, pairs := read(t, "../docs/FOUND.md"), 0
+	for _, finding := range omitted.FindAllStringSubmatch(found, -1) {
+		for _, row := range rows {
+			if strings.Contains(row[0], finding[2]) {
+				pairs++
+				require.Contains(t, row[0], "](docs/FOUND.md"+finding[1]+")")
+				require.Contains(t, found, ".md#"+row[1]+")")
+			}
+		}
+	}
+	require.Positive(t, pairs)
+}
+
 func read(t *testing.T, path string) string {
 	t.Helper()
 	text, err := os.ReadFile(path)

@@ -1,9 +1,12 @@
 package main
 
 import (
+	"encoding/xml"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,6 +60,44 @@ func TestReleasedShardsMergeToTheReleasedResult(t *testing.T) {
 	parts, junit := filepath.Join(released.Copy(t), "parts"), filepath.Join(t.TempDir(), "junit.xml")
 	released.AssertJSON(t, "test.json", outputWithCode(t, 1, "merge", parts, "--format", "json", "--junit", junit))
 	released.AssertJUnit(t, junit)
+}
+
+// The strictest schema is junit-10.xsd of Jenkins's xUnit plugin. Only file and line, which
+// 5dc75cf wrote and other readers show, may go beyond it, and the failure's text must repeat them.
+func TestJUnitKeepsToTheXUnitSchemaButForTheSite(t *testing.T) {
+	type element struct {
+		XMLName    xml.Name
+		Attributes []xml.Attr `xml:",any,attr"`
+		Children   []element  `xml:",any"`
+		Text       string     `xml:",chardata"`
+	}
+	schema := map[string][]string{
+		"testsuites": nil, "testsuite": {"name", "tests", "failures", "errors", "skipped"},
+		"testcase": {"name", "time", "classname", "group"},
+		"failure":  {"type", "message"}, "error": {"type", "message"}, "skipped": {"type", "message"}, "system-out": nil,
+	}
+	junit := filepath.Join(t.TempDir(), "junit.xml")
+	outputWithCode(t, 1, "merge", filepath.Join(released.Copy(t), "parts"), "--junit", junit)
+	text, err := os.ReadFile(junit)
+	require.NoError(t, err)
+	sites, elements := 0, make([]element, 1)
+	require.NoError(t, xml.Unmarshal(text, &elements[0]))
+	for ; len(elements) > 0; elements = append(elements[1:], elements[0].Children...) {
+		e, beyond := elements[0], map[string]string{}
+		require.Contains(t, schema, e.XMLName.Local)
+		for _, a := range e.Attributes {
+			if !slices.Contains(schema[e.XMLName.Local], a.Name.Local) {
+				beyond[a.Name.Local] = a.Value
+			}
+		}
+		if len(beyond) > 0 {
+			sites++
+			require.Equal(t, []string{"file", "line"}, slices.Sorted(maps.Keys(beyond)))
+			require.Equal(t, "failure", e.Children[0].XMLName.Local)
+			require.Contains(t, e.Children[0].Text, beyond["file"]+":"+beyond["line"])
+		}
+	}
+	require.Positive(t, sites)
 }
 
 // namedProgram is a program that cannot run.
