@@ -61,6 +61,8 @@ func TestKernelIsThatOfTheOtherRuntimes(t *testing.T) {
 
 	partitioned := simulate(t, load(t, isolation(), "loses_its_server"), alone, "at 2s partition c1|r1")
 	require.Contains(t, partitioned.output, "20.002s c1: read(fd, reply, sizeof reply) fails with ETIMEDOUT")
+	partitioned = simulate(t, load(t, isolation(), "has_a_user_timeout"), alone, "at 2s partition c1|r1")
+	require.Regexp(t, `^7\.002\d*s c1: read\(fd, reply, sizeof reply\) fails with ETIMEDOUT`, partitioned.output)
 	require.Equal(t, "20\n", simulate(t, load(t, isolation(), "is_suspended"), alone, "at 2s pause c1 suspend 20s").printed())
 }
 

@@ -1,5 +1,6 @@
 // Reading clocks, and sleeping. Every reading of the wall clock is the simulator's, whoever makes it.
 #include "shim.h"
+#include <sys/resource.h>
 #include <sys/times.h>
 
 // The monotonic clock starts at one second, because programs take 0 for "never".
@@ -33,8 +34,22 @@ static int64_t monotonic_start(clockid_t clock) {
 	return UPTIME_AT_START + (value ? atol(value) : 0);
 }
 
+// A negative ID, as from pthread_getcpuclockid, has this flag for a thread, and above it the complement of its ID or of 0.
+#define THREAD_CLOCK 4
+
+// cpu_time passes only in busy loops, because computing takes no time.
+static int64_t cpu_time(clockid_t clock) {
+	if (clock == CLOCK_PROCESS_CPUTIME_ID || (clock < 0 && !(clock & THREAD_CLOCK)))
+		return process_cpu_time;
+	int id = clock < 0 ? ~clock >> 3 : 0;
+	const struct thread *t = id ? find_thread(id) : current;
+	return t ? t->cpu_time : 0;
+}
+
 static int64_t read_clock(clockid_t clock) {
 	note_poll();
+	if (is_cpu_clock(clock))
+		return cpu_time(clock);
 	return is_wall_clock(clock) ? wall_time() : monotonic_start(clock) + now;
 }
 
@@ -98,9 +113,14 @@ long clock_call(const struct call *c) {
 			*(time_t *)a[0].p = time;
 		return time;
 	case SYS_times:
+		time = read_clock(CLOCK_MONOTONIC);
 		if (a[0].p)
-			*(struct tms *)a[0].p = (struct tms){0};
-		return read_clock(CLOCK_MONOTONIC) / (SECOND / HZ);
+			*(struct tms *)a[0].p = (struct tms){.tms_utime = process_cpu_time / (SECOND / HZ)};
+		return time / (SECOND / HZ);
+	case SYS_getrusage:
+		time = a[0].i == RUSAGE_CHILDREN ? 0 : read_clock(a[0].i == RUSAGE_THREAD ? CLOCK_THREAD_CPUTIME_ID : CLOCK_PROCESS_CPUTIME_ID);
+		*(struct rusage *)a[1].p = (struct rusage){.ru_utime = {time / SECOND, time % SECOND}};
+		return 0;
 	case SYS_clock_getres:
 		if (a[1].p)
 			*(struct timespec *)a[1].p = to_timespec(1);

@@ -89,8 +89,6 @@ long machine_call(const struct call *c) {
 	case SYS_sysinfo:
 		*(struct sysinfo *)a[0].p = (struct sysinfo){.totalram = MEMORY_SIZE, .freeram = MEMORY_SIZE / 2, .procs = 1, .mem_unit = 1};
 		return 0;
-	case SYS_getrusage:
-		return clear(a[1].p, sizeof(struct rusage));
 	case SYS_getrlimit:
 		return get_limit(a[0].i, a[1].p);
 	case SYS_prlimit64:

@@ -10,6 +10,7 @@
 #define TIMER_LATENESS 1
 
 static int64_t last_ticket;
+int64_t process_cpu_time;
 
 void enqueue(struct thread *t) {
 	t->blocked = false;
@@ -95,5 +96,7 @@ void note_poll(void) {
 		return;
 	int64_t step = MAX(SHORTEST_STEP, MIN(current->busy / 8, LONGEST_STEP));
 	current->busy += step;
+	current->cpu_time += step;
+	process_cpu_time += step;
 	suspend(now + step);
 }

@@ -144,6 +144,8 @@ struct thread {
 	int64_t ticket;
 	// polls counts clock readings and empty polls since the last wait, and busy is the time that they have taken.
 	int64_t polls, busy;
+	// cpu_time is all the time that it has spent in busy loops.
+	int64_t cpu_time;
 };
 
 extern struct thread *threads, *current;
@@ -163,6 +165,8 @@ void wake(struct thread *t);
 void wake_file_waiters(bool urgently);
 void schedule(void);
 void note_poll(void);
+// process_cpu_time is the cpu_time of all threads, including those that have ended.
+extern int64_t process_cpu_time;
 
 // futex.c
 

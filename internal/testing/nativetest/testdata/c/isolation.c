@@ -60,6 +60,19 @@ static void loses_its_server(void) {
 	SHOW(read(fd, reply, sizeof reply));
 }
 
+static void has_a_user_timeout(void) {
+	const char ping[] = "*1\r\n$4\r\nPING\r\n";
+	char reply[16];
+	struct addrinfo *server;
+	int fd = socket(AF_INET, SOCK_STREAM, 0);
+	MUST(setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &(int){3000}, sizeof(int)) == 0);
+	MUST(getaddrinfo("r1", "6379", NULL, &server) == 0 && connect(fd, server->ai_addr, server->ai_addrlen) == 0);
+	MUST(write(fd, ping, strlen(ping)) > 0 && read(fd, reply, sizeof reply) > 0);
+	sleep(3);
+	MUST(write(fd, ping, strlen(ping)) > 0);
+	SHOW(read(fd, reply, sizeof reply));
+}
+
 static void is_suspended(void) {
 	struct timespec monotonic, boottime;
 	sleep(2);
@@ -109,4 +122,4 @@ static void spins(void) {
 
 MAIN(CASE(identity), CASE(clocks), CASE(handles_sigterm), CASE(aborts), CASE(calls_the_test), CASE(named_call), CASE(unknown_call),
      CASE(forks), CASE(runs_a_shell), CASE(replaces_itself), CASE(shares_a_mapping), CASE(hoards_memory), CASE(reads_the_cycle_counter),
-     CASE(spins), CASE(raises_sigterm), CASE(loses_its_server), CASE(is_suspended))
+     CASE(spins), CASE(raises_sigterm), CASE(loses_its_server), CASE(has_a_user_timeout), CASE(is_suspended))

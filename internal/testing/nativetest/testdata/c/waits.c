@@ -4,9 +4,11 @@
 #include <stdint.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <sys/resource.h>
 #include <sys/select.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
+#include <sys/times.h>
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t condition = PTHREAD_COND_INITIALIZER;
@@ -195,5 +197,42 @@ static void busy_loop_lets_time_pass(void) {
 	pthread_join(other, NULL);
 }
 
+static long milliseconds(clockid_t clock) {
+	struct timespec t;
+	MUST(clock_gettime(clock, &t) == 0);
+	return t.tv_sec * 1000 + t.tv_nsec / 1000000;
+}
+
+static void *compute_for_a_tick(void *unused) {
+	while (milliseconds(CLOCK_THREAD_CPUTIME_ID) < TICK)
+		;
+	return unused;
+}
+
+// show_cpu_times rounds to ticks.
+static void show_cpu_times(void) {
+	clockid_t of_process, of_thread;
+	struct rusage usage;
+	struct tms tms;
+	MUST(clock_getcpuclockid(0, &of_process) == 0 && pthread_getcpuclockid(pthread_self(), &of_thread) == 0);
+	MUST(getrusage(RUSAGE_SELF, &usage) == 0 && times(&tms) != -1);
+	timeradd(&usage.ru_utime, &usage.ru_stime, &usage.ru_utime);
+	long all[] = {milliseconds(CLOCK_PROCESS_CPUTIME_ID), milliseconds(of_process), clock() / (CLOCKS_PER_SEC / 1000),
+		      usage.ru_utime.tv_sec * 1000 + usage.ru_utime.tv_usec / 1000, (tms.tms_utime + tms.tms_stime) * 1000 / sysconf(_SC_CLK_TCK),
+		      milliseconds(CLOCK_THREAD_CPUTIME_ID), milliseconds(of_thread)};
+	for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+		printf("%ld ", (all[i] + TICK / 2) / TICK);
+	puts("ticks");
+}
+
+static void cpu_time_counts_no_sleep(void) {
+	pthread_t other;
+	usleep(TICK * 1000);
+	show_cpu_times();
+	MUST(pthread_create(&other, NULL, compute_for_a_tick, NULL) == 0 && pthread_join(other, NULL) == 0);
+	show_cpu_times();
+}
+
 MAIN(CASE(timeouts_end_in_order), CASE(signal_wakes_the_first_waiter), CASE(handlers_interrupt_or_restart), CASE(blocked_signals_wait),
-     CASE(timers_fire_between_timeouts), CASE(epoll_has_three_modes), CASE(pipes_fill_and_break), CASE(busy_loop_lets_time_pass))
+     CASE(timers_fire_between_timeouts), CASE(epoll_has_three_modes), CASE(pipes_fill_and_break), CASE(busy_loop_lets_time_pass),
+     CASE(cpu_time_counts_no_sleep))
