@@ -30,13 +30,14 @@ import (
 // programTest is one invocation of simrun test.
 type programTest struct {
 	*app
-	command  *cobra.Command
-	servers  serverFlags
-	running  process.Options
-	once     []string
-	envFiles []string
-	search   explore.Options
-	out      string
+	command     *cobra.Command
+	servers     serverFlags
+	running     process.Options
+	application applicationFlags
+	once        []string
+	envFiles    []string
+	search      explore.Options
+	out         string
 	testOutput
 }
 
@@ -52,7 +53,8 @@ func (a *app) newProgramTest() *programTest {
 			"a Node.js script or a Python script. Scripts run on the node or python3 in PATH, or on LOCKSIM_NODE or LOCKSIM_PYTHON. " +
 			"On Linux, it may also be a .jar, .rb or .php file, or any dynamically linked COMMAND: see docs/NATIVE.md. " +
 			"Exit codes: 0 no bug, 1 a bug, 2 bad usage, 3 inconclusive. See docs/YOUR-LOCK.md.",
-		Example: "  simrun test ./cmd/worker\n  simrun test worker.js\n  simrun test worker.py\n  simrun test ./cmd/worker --replicas 1 --env TTL=5s -- -once\n" +
+		Example: "  simrun test ./cmd/worker\n  simrun test worker.js\n  simrun test worker.py\n" +
+			"  simrun test server.js --request 'POST /orders/7/pay' --setup seed.js\n  simrun test ./cmd/worker --replicas 1 --env TTL=5s -- -once\n" +
 			"  simrun test --env TTL=5s -- java -jar target/worker.jar\n" +
 			"  simrun test ./cmd/worker --junit locksim.xml --allow expired-on-arrival\n  simrun test ./cmd/worker --together 2 --shard 3/16 --out parts",
 		Args: func(c *cobra.Command, args []string) error {
@@ -65,6 +67,7 @@ func (a *app) newProgramTest() *programTest {
 	}
 	f := t.command.Flags()
 	f.SortFlags = false
+	t.application.flags(f)
 	f.StringArrayVar(&t.running.Env, "env", nil, "set `NAME=VALUE` in the program's environment; may be repeated")
 	f.StringArrayVar(&t.envFiles, "env-file", nil, "read environment variables from a dotenv `FILE`")
 	f.StringArrayVar((*[]string)(&t.running.Lock), "lock", nil, "the lock is the keys that match `PATTERN`, such as 'lock:*'; may be repeated")
@@ -161,12 +164,18 @@ func (t *programTest) target(ctx context.Context) (deployment harness.Deployment
 	if options.Env, err = t.environment(); err != nil {
 		return deployment, target, err
 	}
+	if options.Requests, err = t.application.readRequests(); err != nil {
+		return deployment, target, err
+	}
 	program, err := t.load(ctx, t.path(), options)
 	if err != nil {
 		return deployment, target, cmp.Or(interrupted(ctx.Err()), usage("%v", err))
 	}
 	target = deployment.Target(program)
 	target.Once = t.once
+	if target.Setup, err = t.loadSetup(ctx, options.Env); err != nil {
+		return deployment, target, cmp.Or(interrupted(ctx.Err()), err)
+	}
 	if _, single := deployment.System.(redis.SetNX); single {
 		target.FailoverHint = " (use --replicas 1)"
 	}

@@ -23,6 +23,10 @@ type Log struct {
 	Requests  []*Request
 	Holds     []*Hold
 	Markers   []*Marker
+	Exchanges []*Exchange
+	// Setup and SetupRequests belong to the set-up programs, and are not in the lists above.
+	Setup         []*Process
+	SetupRequests []*Request
 	// Unsupported names what the programs used that is not simulated.
 	Unsupported []string
 	// Requirements holds what the programs used that older servers lack.
@@ -113,6 +117,10 @@ type Process struct {
 	Exit  guest.Exit
 	// Output holds its last lines of output.
 	Output []string
+	// Listeners holds the ports and Unix sockets that it has listened on.
+	Listeners []string
+	// Visited means that something has connected to one of them.
+	Visited bool
 }
 
 // Marker is a "lock:" line that a program logged.
@@ -144,6 +152,8 @@ type Request struct {
 	// Keys lists the keys that it names.
 	Keys   []string
 	Caller guest.Caller
+	// Handshake means that it only prepares its connection, as by choosing a database.
+	Handshake bool
 	// Connected is when its connection was opened, if connections can hold locks.
 	Connected Moment
 
@@ -263,6 +273,8 @@ type Effect struct {
 	Conditional bool
 	// Appends marks a Write that adds up if it is repeated: a POST, an insert or a push.
 	Appends bool
+	// Takes marks a Write that hands the next item of a collection to the sender, as a queue does with a job.
+	Takes bool
 	// Deletes marks a Write that removes the value.
 	Deletes bool
 	// Value is what a Write has stored or appended, if the protocol knows.

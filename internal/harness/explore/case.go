@@ -40,6 +40,8 @@ type Case struct {
 	Lateness []Lateness `json:",omitempty"`
 	// OtherWrite is when an unrelated client writes to the servers, or 0.
 	OtherWrite time.Duration `json:",omitempty"`
+	// Again is how much later each copy gets its HTTP requests from a second caller, or 0 for never.
+	Again time.Duration `json:",omitempty"`
 	// Varied gives the run another seed and a slower network.
 	Varied bool `json:",omitempty"`
 	// Pace is the number of futile attempts after which a client is slowed down. Zero stands for
@@ -94,7 +96,8 @@ func (t *Target) Spec(c Case) (trial.Spec, error) {
 	}
 	schedule, err := experiment.Compile(c.Faults)
 	program := t.Program
-	program.Pace = c.Pace
+	program.Pace, program.Again = c.Pace, c.Again
+	program.Retry = len(program.Requests) > 0 && len(c.Faults) > len(c.Lateness)
 	spec := trial.Spec{
 		System: t.System, Schedule: schedule, Latency: sim.Every(hop), Horizon: c.Horizon,
 		Cast: trial.Cast{Resources: t.Resources, Programs: []trial.Program{program}},
@@ -102,6 +105,7 @@ func (t *Target) Spec(c Case) (trial.Spec, error) {
 	if c.Varied {
 		spec.Seed, spec.Latency = spec.Seed+1, sim.Every(2*hop)
 	}
+	t.addSetup(&spec)
 	add := func(name string, start time.Duration, action trial.Line) {
 		spec.Cast.Clients = append(spec.Cast.Clients, trial.Client{Name: name, Script: trial.Script{{Verb: "until", For: start}, action}})
 	}

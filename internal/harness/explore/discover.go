@@ -101,10 +101,17 @@ func (r *run) mayOutliveLease() bool {
 // discover fills in the profile, and reports whether there is a lock to test.
 func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 	defer func() { report.Merge(&w.result.Report) }()
+	if prepared, err := e.timeSetup(w, report); !prepared {
+		return false, err
+	}
+	if len(e.Program.Requests) > 0 {
+		e.Program.Idle = firstIdle
+	}
 	r := w.observe(0, 0)
 	if errors.Is(r.err, trial.ErrSpec) {
 		return false, r.err
 	}
+	r = e.chooseListener(w, r)
 	if len(r.WantedOptions) > 0 && !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.Has(evidence.Grant) }) {
 		e.Program.Protocol = slices.Concat(e.Program.Protocol, r.WantedOptions)
 		r = w.observe(0, 0)
@@ -113,6 +120,17 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 		e.Program.Protocol = slices.Concat(e.Program.Protocol, r.LearnedOptions)
 		r = w.observe(0, 0)
 	}
+	if r.err == nil && (e.learnQueue(r, report) || len(r.Exchanges) > 0) {
+		e.learnIdle(r)
+		r = w.observe(0, 0)
+	}
+	testable := e.discoverLock(w, r, report)
+	e.describeRequests(r, testable, report)
+	return testable, nil
+}
+
+// discoverLock is the rest of discover, given a solo run.
+func (e *explorer) discoverLock(w *worker, r *run, report *Report) bool {
 	reason := "the program never acquired a lock when it ran alone"
 	if r.err == nil && !slices.ContainsFunc(r.Markers, func(m *evidence.Marker) bool { return m.Verb == "acquired" }) {
 		if e.Program.Unmarked = true; len(e.Program.Lock) == 0 {
@@ -124,7 +142,7 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 			r, reason = w.observe(0, 0), "the program set no key that matches --lock "+strings.Join(e.Program.Lock, ", ")
 		case len(r.Markers) == 0 && slices.ContainsFunc(r.Requests, (*evidence.Request).WritesData):
 			e.Program.Unmarked = false
-			return e.discoverLockFree(w, r, report), nil
+			return e.discoverLockFree(w, r, report)
 		default:
 			reason = `the program took no lock, wrote no data and logged no "lock: acquired" when it ran alone`
 		}
@@ -134,7 +152,7 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 			w.result.Crash = nil // The gap has the same output.
 			report.addGap(Gap{What: "the lock", Reason: reason + exitNote(r.Processes[0]), Output: r.Processes[0].Output, Blocking: true})
 		}
-		return false, nil
+		return false
 	}
 	e.classifyKeys(w, r, report)
 
@@ -156,7 +174,7 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 	if len(e.solo.Holds) == 0 || w.observe(0, e.solo.source.Starts[0]).fingerprint() != report.Fingerprint {
 		w.judge(e.solo)
 		report.addGap(nondeterminism)
-		return false, nil
+		return false
 	}
 	if shift := e.solo.lead("") - e.solo.source.Starts[0] - r.lead(""); shift.Abs() > 50*hop {
 		e.tick = e.solo.wokeFor(e.solo.lead(""))
@@ -170,7 +188,7 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 	e.raceOutsideLocks(w, unthrottled)
 	e.describeLock(report)
 	e.describeData(unthrottled, report)
-	return e.solo.err == nil, nil
+	return e.solo.err == nil
 }
 
 // fingerprint is a hash of the times, kinds and call sites of a run's requests.
@@ -330,6 +348,10 @@ func (e *explorer) describeData(solo *run, report *Report) {
 }
 
 func (e *explorer) describeExit(report *Report) {
+	if e.Program.Idle > 0 {
+		report.addGap(Gap{What: "work that begins after an idle time",
+			Reason: "a copy is paused for good once it has had nothing to do for " + rules.Duration(e.Program.Idle)})
+	}
 	if p := e.solo.Processes[0]; p.Exit.Code != 0 {
 		report.addGap(Gap{What: "the rest of the program", Reason: "it fails without any fault" + exitNote(p), Output: p.Output, Blocking: true})
 	}

@@ -25,6 +25,8 @@ import (
 // Target is a program and the deployment that it runs against.
 type Target struct {
 	Program process.Program
+	// Setup holds the programs that prepare the servers, in order.
+	Setup []process.Program
 	// System provides the servers. The program brings its own lock.
 	System    models.System
 	Resources []models.Resource

@@ -50,7 +50,7 @@ func (e *explorer) classifyKeys(w *worker, r *run, report *Report) {
 		}
 	})
 	forEachWrite(r, func(_ *evidence.Request, write evidence.Effect) {
-		if data.Match(write.Key) || r.LockKeys.Match(write.Key) {
+		if data.Match(write.Key) || r.LockKeys.Match(write.Key) || e.Program.Queue.Match(write.Key) {
 			return
 		}
 		if e.Program.Helpers = addOnce(e.Program.Helpers, evidence.Family(write.Key)); write.Data {
@@ -80,7 +80,7 @@ func (e *explorer) listIgnored(r *run, report *Report) {
 		judged[write.Key] = judged[write.Key] || r.LockKeys.Match(write.Key) || r.JudgesWrite(q, write)
 	})
 	forEachWrite(r, func(_ *evidence.Request, write evidence.Effect) {
-		if !judged[write.Key] {
+		if !judged[write.Key] && !e.Program.Queue.Match(write.Key) {
 			report.Lock.Ignored = addExample(report.Lock.Ignored, write.Key)
 		}
 	})

@@ -54,13 +54,15 @@ func hasInvariants(r models.Resource) bool {
 
 // addLockFreeFaults interleaves rivals with each kind of request, and lets it fail.
 func (p *planner) addLockFreeFaults(w *worker) {
+	var distinct []*evidence.Request
+	defer func() { p.addSameProcess(distinct) }()
 	seen := map[string]bool{}
 	for _, r := range p.solo.Requests {
 		signature := r.Signature()
 		if len(r.Effects) == 0 || seen[signature] {
 			continue
 		}
-		seen[signature] = true
+		seen[signature], distinct = true, append(distinct, r)
 		add := func(kind *experiment.Class, c Case, start time.Duration) {
 			p.add(kind, func(w *worker) { w.interleave(c, start) })
 		}

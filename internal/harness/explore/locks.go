@@ -72,7 +72,7 @@ func (e *explorer) candidates(solos ...*run) []*candidate {
 		for _, q := range r.Requests {
 			for _, effect := range q.Effects {
 				claim := effect.Claim
-				if effect.Kind != evidence.Grant || claim.Auxiliary || e.Program.Data.Match(claim.Key) {
+				if effect.Kind != evidence.Grant || claim.Auxiliary || e.Program.Data.Match(claim.Key) || e.Program.Queue.Match(claim.Key) {
 					continue
 				}
 				c := &candidate{claim: claim, scene: r, released: claim.Surrendered()}

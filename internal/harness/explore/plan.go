@@ -69,6 +69,7 @@ func (e *explorer) plan(w *worker, report *Report) []job {
 		p.addDataServerFaults(w)
 	}
 	p.addOvertaking()
+	p.addSameProcess(requests)
 	return p.experiments
 }
 

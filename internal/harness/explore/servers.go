@@ -105,7 +105,7 @@ func (p *planner) addServerFaults(w *worker, report *Report) {
 		actions: []fault.Action{fault.Failover(primary, heir, 0)},
 	})
 	if can.Divide {
-		late := solo.at(0, fault.Isolate(primary, can.Heirs, 0))
+		late := solo.at(p.Program.After, fault.Isolate(primary, can.Heirs, 0))
 		late.Starts = []time.Duration{solo.Starts[0] + failoverDelay}
 		if slices.Contains(p.Program.Protocol, "cluster") {
 			late.Starts[0] = max(0, solo.Starts[0]+nodeTimeout-p.solo.exclusiveHold().From.At)

@@ -36,7 +36,7 @@ type entry struct {
 // timeline returns what led to a violation: the faults, the requests for the
 // lock and its data, and what the programs logged.
 func timeline(r *run, v rules.Violation) []Step {
-	entries := slices.Concat(faultEntries(r), requestEntries(r, v), markerEntries(r, v))
+	entries := slices.Concat(faultEntries(r), requestEntries(r, v), markerEntries(r, v), exchangeEntries(r))
 	slices.SortStableFunc(entries, func(a, b entry) int { return cmp.Or(cmp.Compare(a.At, b.At), a.seq-b.seq) })
 	var steps []Step
 	shown := map[string]int{}

@@ -67,8 +67,11 @@ type Host interface {
 	// Dial opens a TCP connection to host:port. That takes no time and cannot
 	// fail: an unreachable server shows on the first write or read.
 	Dial(address string) Socket
+	// Listen opens a listener at host:port, or at the path of a Unix socket. The runtime chooses
+	// a port if the program does not. It takes no time and cannot fail.
+	Listen(address string) Listener
 	// Wait lets virtual time pass until ready reports true, a signal arrives or
-	// timeout is over. A negative timeout means no limit.
+	// timeout is over. It may return earlier. A negative timeout means no limit.
 	Wait(ready func() bool, timeout time.Duration)
 	// TakeSignal reports whether SIGTERM has arrived since the last call.
 	TakeSignal() bool
@@ -99,7 +102,16 @@ type Conn interface {
 	Close()
 }
 
-// Socket is the [Conn] that a process has dialed.
+// Listener is a non-blocking source of incoming connections.
+type Listener interface {
+	// Readable reports whether Accept has a connection to return.
+	Readable() bool
+	// Accept returns the next connection, or nil.
+	Accept() Socket
+	Close()
+}
+
+// Socket is a [Conn] that a process has dialed or accepted.
 type Socket interface {
 	Conn
 	// SetOption is setsockopt(2). It ignores an option that is not simulated.

@@ -53,6 +53,8 @@ type Reference struct {
 	releases map[string]bool
 	// refused holds the signatures of the requests that left the data as it was.
 	refused map[string]bool
+	// acceptsOnce means that of two HTTP requests in series only the first succeeds.
+	acceptsOnce bool
 }
 
 // Learn returns the reference for some samples.
@@ -88,6 +90,7 @@ func Learn(scope Scope, s Samples) *Reference {
 	r.learnDependence(all)
 	r.learnEffects(s)
 	r.learnPlaces(s)
+	r.learnResponses(s)
 	return r
 }
 

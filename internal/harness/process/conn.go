@@ -16,22 +16,32 @@ const tlsHandshake = 0x16
 
 // conn is a connection whose protocol is chosen at its first write.
 type conn struct {
-	host    *host
+	host *host
+	// client is who the protocol reports to.
+	client  protocol.Client
 	address string
 	to      protocol.Address
-	// served is nil until a protocol has taken the connection.
-	served  protocol.Conn
+	// served is nil until a protocol or a listener of the process has taken the connection.
+	served  guest.Conn
 	refused bool
 	// options is nil until the program sets one.
 	options map[guest.SocketOption]int
 }
 
 func (h *host) Dial(address string) guest.Socket {
-	c := &conn{host: h, address: address, to: protocol.Address{Host: address}}
+	if h.program.Setup {
+		return h.dialForSetup(address)
+	}
+	return h.dial(address, h)
+}
+
+func (h *host) dial(address string, client protocol.Client) *conn {
+	c := &conn{host: h, client: client, address: address, to: protocol.Address{Host: address}}
 	if name, port, err := net.SplitHostPort(address); err == nil { // Otherwise it is a Unix socket.
 		c.to = protocol.Address{Host: name, Port: port}
 	}
-	if server, greets := greetingServers[c.to.Port]; greets {
+	c.served = h.loopback(c.to)
+	if server, greets := greetingServers[c.to.Port]; greets && c.served == nil {
 		c.refuse(server)
 	}
 	return c
@@ -43,12 +53,16 @@ func (c *conn) refuse(what string) {
 }
 
 func (c *conn) connect(first []byte) {
+	if c.served = c.host.loopback(c.to); c.served != nil { // Another thread may have been about to listen.
+		return
+	}
 	if first[0] == tlsHandshake {
 		c.refuse("TLS; turn it off for the test")
 		return
 	}
 	for _, p := range protocols {
-		if c.served = p.Connect(c.host, c.to, first); c.served != nil {
+		if served := p.Connect(c.client, c.to, first); served != nil {
+			c.served = served
 			c.applyOptions()
 			return
 		}
@@ -113,6 +127,10 @@ func (h *host) IsLock(key string) bool  { return h.locks.isLockKey(key) }
 func (h *host) Sending(r *evidence.Request) (rejected bool) {
 	h.p.Begin("request")
 	r.Client = h.Name()
+	h.feed(r)
+	if h.program.Idle > 0 {
+		h.idleness.inFlight = append(h.idleness.inFlight, r)
+	}
 	h.locks.sending(r)
 	h.log.Requests = append(h.log.Requests, r)
 	rule := h.rejections[r.Server]
@@ -134,6 +152,9 @@ func (h *host) Received(r *evidence.Request) {
 	r.ReplyNumber, r.Received = h.replies, h.now()
 	h.locks.received(r)
 	h.p.End("reply")
+	if h.program.Idle > 0 && h.program.IsWork(r) {
+		h.noteWork()
+	}
 	h.noteReply(r)
 }
 

@@ -47,6 +47,12 @@ type host struct {
 	// replies counts the replies that it has read.
 	replies int
 	futile  streak
+
+	listeners []*listener
+	visitors  *visitors
+	idleness  idleness
+	// fed means that it has asked its queue for a job.
+	fed bool
 	// rejections holds the injected errors by server.
 	rejections map[string]rejection
 }
@@ -61,8 +67,12 @@ func newHost(x *Program, p *sim.Process, witness *trial.Witness) *host {
 		env: environment(x, p), random: rand.NewChaCha8(seed), born: p.Machine().Read(clock.Monotonic),
 		rejections: map[string]rejection{}, underInit: x.Init,
 	}
-	h.locks = newTracker(h, witness)
-	h.log.Processes = append(h.log.Processes, h.record)
+	h.locks, h.visitors = newTracker(h, witness), newVisitors(h)
+	if x.Setup {
+		h.log.Setup = append(h.log.Setup, h.record)
+	} else {
+		h.log.Processes = append(h.log.Processes, h.record)
+	}
 	return h
 }
 
@@ -108,6 +118,11 @@ func (h *host) Random(b []byte)          { h.random.Read(b) }
 func (h *host) Unsupported(what string)  { h.log.AddUnsupported(what) }
 
 func (h *host) Wait(ready func() bool, timeout time.Duration) {
+	if remaining, limited := h.untilIdle(); limited && remaining <= 0 {
+		ready, timeout = func() bool { return false }, -1
+	} else if limited && timeout > remaining {
+		timeout = -1
+	}
 	h.p.Poll(func() bool { return h.signalled || ready() }, h.stretch(timeout))
 	h.futile.slept = h.futile.slept || timeout > 0 && !ready()
 }
@@ -160,7 +175,7 @@ func (h *host) endLine(from guest.Caller) {
 		fmt.Fprintf(h.program.Output, "%v %s: %s\n", h.p.World().Now(), h.Name(), line)
 	}
 	h.remember(line)
-	if m, ok := marker.Parse(line); ok && !h.program.Unmarked {
+	if m, ok := marker.Parse(line); ok && !h.program.Unmarked && !h.program.Setup {
 		h.locks.marker(m, from)
 	}
 }

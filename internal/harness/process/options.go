@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
+	"locksim/internal/base/limits"
 	"locksim/internal/harness/evidence"
 )
 
@@ -40,23 +42,55 @@ type Options struct {
 	Init bool
 	// Pace is the number of futile attempts after which a process is slowed down, or 0 for never.
 	Pace int
+
+	// Requests holds the HTTP requests that each process is sent, as they go over the wire.
+	Requests []string
+	// Listener is the port or Unix socket for the requests whose Host header names no port. Empty stands for the first.
+	Listener string
+	// Again is how much later a second client sends the same requests to the same process, or 0 for never.
+	Again time.Duration
+	// Retry repeats a request once if it fails.
+	Retry bool
+	// Idle is how long a process may go on without work, or 0 for ever.
+	Idle time.Duration
+
+	// Setup marks a program that prepares the servers for the others.
+	Setup bool
+	// After is how much later than its client a process starts, to let the set-up finish.
+	After time.Duration
+	// Queue selects the keys in which a job queue keeps its own state. They are neither lock nor data.
+	Queue evidence.Patterns
+	// Jobs selects those of them that hold the waiting jobs.
+	Jobs evidence.Patterns
+	// Fetches holds the shapes of the requests with which a worker takes a job that the set-up has added.
+	Fetches []string
 }
 
 // Judges reports whether the user leaves writes to a key to be checked.
 func (o *Options) Judges(key string) bool {
-	return !o.Ignored.MatchData(key) && (len(o.Data) == 0 || o.Data.MatchData(key))
+	if len(o.Data) > 0 {
+		return o.Data.MatchData(key) && !o.Ignored.MatchData(key)
+	}
+	return !o.Ignored.MatchData(key) && !o.Queue.Match(key)
 }
 
 func (o *Options) lists() map[string]*[]string {
 	return map[string]*[]string{
 		"arg": &o.Args, "env": &o.Env, "protocol": &o.Protocol, "voter": &o.Voters,
 		"lock": (*[]string)(&o.Lock), "data": (*[]string)(&o.Data), "helper": (*[]string)(&o.Helpers),
-		"ignore-data": (*[]string)(&o.Ignored),
+		"ignore-data": (*[]string)(&o.Ignored), "request": &o.Requests,
+		"queue": (*[]string)(&o.Queue), "jobs": (*[]string)(&o.Jobs), "fetch": &o.Fetches,
 	}
 }
 
 func (o *Options) switches() map[string]*bool {
-	return map[string]*bool{"unmarked": &o.Unmarked, "careful": &o.Careful, "native": &o.Native, "init": &o.Init}
+	return map[string]*bool{
+		"unmarked": &o.Unmarked, "careful": &o.Careful, "native": &o.Native, "init": &o.Init, "retry": &o.Retry, "setup": &o.Setup,
+	}
+}
+
+func (o *Options) durations() map[string]*time.Duration {
+	return map[string]*time.Duration{"again": &o.Again, "idle": &o.Idle, "after": &o.After}
 }
 
 // formatName writes the options as a URL query behind the path, so that the
@@ -70,6 +104,14 @@ func formatName(path string, o Options) string {
 		if *on {
 			query.Set(name, "true")
 		}
+	}
+	for name, d := range o.durations() {
+		if *d > 0 {
+			query.Set(name, d.String())
+		}
+	}
+	if o.Listener != "" {
+		query.Set("listener", o.Listener)
 	}
 	if o.Pace > 0 {
 		query.Set("pace", strconv.Itoa(o.Pace))
@@ -100,12 +142,19 @@ func ParseName(name string) (path string, o Options, err error) {
 			*list = query[key]
 		} else if on, ok := o.switches()[key]; ok {
 			*on = query.Get(key) != "false"
+		} else if d, ok := o.durations()[key]; ok {
+			if *d, err = time.ParseDuration(query.Get(key)); err != nil || *d < 0 || limits.CheckDuration(*d) != nil {
+				return "", o, fmt.Errorf("program %s: %s=%q: want a duration, such as 5s", path, key, query.Get(key))
+			}
+		} else if key == "listener" {
+			o.Listener = query.Get(key)
 		} else if key == "pace" {
 			if o.Pace, err = strconv.Atoi(query.Get(key)); err != nil || o.Pace < 0 {
 				return "", o, fmt.Errorf("program %s: pace=%q: want a number of attempts, or 0 for none", path, query.Get(key))
 			}
 		} else {
-			known := slices.Concat(slices.Sorted(maps.Keys(o.lists())), slices.Sorted(maps.Keys(o.switches())), []string{"pace"})
+			known := slices.Concat(slices.Sorted(maps.Keys(o.lists())), slices.Sorted(maps.Keys(o.switches())),
+				slices.Sorted(maps.Keys(o.durations())), []string{"listener", "pace"})
 			return "", o, fmt.Errorf("program %s: no option %q: want one of %s", path, key, strings.Join(known, ", "))
 		}
 	}

@@ -87,6 +87,9 @@ func (x Program) Name() string { return formatName(x.Path, x.Options) }
 // Run runs one process. A crash is the death of the process, not an error.
 func (x Program) Run(p *sim.Process, witness *trial.Witness) {
 	witness.Careful = witness.Careful || x.Careful
+	if x.After > 0 {
+		p.Sleep(x.After)
+	}
 	h := newHost(&x, p, witness)
 	inject.Register(p.World(), p.Name(), h)
 	defer func() {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol"
 	"locksim/sim"
 )
 
@@ -19,7 +20,8 @@ func (c *conn) SetOption(option guest.SocketOption, value int) {
 
 // applyOptions passes the options to the simulated kernel, with the defaults of Linux.
 func (c *conn) applyOptions() {
-	if c.served == nil || c.options == nil {
+	served, remote := c.served.(protocol.Conn)
+	if !remote || c.options == nil {
 		return
 	}
 	timeouts := sim.Timeouts{User: time.Duration(c.options[guest.UserTimeout]) * time.Millisecond}
@@ -28,5 +30,5 @@ func (c *conn) applyOptions() {
 		timeouts.Interval = time.Duration(cmp.Or(c.options[guest.KeepInterval], 75)) * time.Second
 		timeouts.Probes = cmp.Or(c.options[guest.KeepCount], 9)
 	}
-	c.served.Stream().SetTimeouts(timeouts)
+	served.Stream().SetTimeouts(timeouts)
 }

@@ -36,6 +36,8 @@ type program struct {
 	profile string
 	// once holds the patterns of --once.
 	once []string
+	// requests holds those of --request.
+	requests []string
 }
 
 func (p program) judge(t *testing.T) (found []finding) {
@@ -53,6 +55,7 @@ func (p program) judge(t *testing.T) (found []finding) {
 	}
 	target := explore.Target{Program: process.Program{Path: "job", Runtime: p.main}, System: p.system,
 		Resources: []models.Resource{resource.Plain("doc")}, OtherTraffic: true, Once: p.once}
+	target.Program.Requests = p.requests
 	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Profile(p.profile)})
 	require.NoError(t, err)
 

@@ -85,6 +85,7 @@ func All() []Rule {
 		breaksInvariant,
 		overlapAfterFault,
 		staleWrite,
+		acceptsTwice,
 		repeatedEffect,
 		rerunsPeriodicJob,
 		refusedByOwnLock,

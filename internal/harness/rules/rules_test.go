@@ -45,6 +45,7 @@ var casesByRule = map[string]cases{
 	"deadlock":                     deadlockCases,
 	"token-before-grant":           tokenBeforeGrantCases,
 	"overlap-after-fault":          overlapAfterFaultCases,
+	"accepts-twice":                acceptsTwiceCases,
 	"stale-write":                  staleWriteCases,
 }
 

@@ -46,14 +46,16 @@ type Process struct {
 	guest.Host
 	// Timeout is how long it waits for a reply.
 	Timeout time.Duration
-	conns   map[string]guest.Conn
+	// Anonymous leaves the call sites out, as for a library that acts on its own.
+	Anonymous bool
+	conns     map[string]guest.Conn
 }
 
 // caller returns the frames of the program: those in test files and in package recipe.
-func caller() guest.Caller {
+func (p *Process) caller() guest.Caller {
 	from, pcs := guest.Caller{Thread: 1}, make([]uintptr, 8)
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs)])
-	for frame, more := frames.Next(); more; frame, more = frames.Next() {
+	for frame, more := frames.Next(); more && !p.Anonymous; frame, more = frames.Next() {
 		if strings.HasSuffix(frame.File, "_test.go") || path.Base(path.Dir(frame.File)) == "recipe" {
 			from.Stack = append(from.Stack, guest.Site{File: frame.File, Line: frame.Line})
 		}
@@ -62,7 +64,7 @@ func caller() guest.Caller {
 }
 
 // Log prints a line.
-func (p *Process) Log(line string) { p.Print([]byte(line+"\n"), caller()) }
+func (p *Process) Log(line string) { p.Print([]byte(line+"\n"), p.caller()) }
 
 // Exit ends the process.
 func (p *Process) Exit(exit guest.Exit) { panic(exit) }
@@ -71,8 +73,13 @@ func (p *Process) Exit(exit guest.Exit) { panic(exit) }
 func (p *Process) Sleep(d time.Duration) { p.wait(func() bool { return false }, d) }
 
 func (p *Process) wait(ready func() bool, d time.Duration) {
-	if p.Wait(ready, d); p.TakeSignal() { // Like a Go program, it ends even as PID 1.
-		p.Exit(guest.Exit{Code: guest.Terminated})
+	for deadline := p.Monotonic() + d; ; d = deadline - p.Monotonic() {
+		if p.Wait(ready, d); p.TakeSignal() { // Like a Go program, it ends even as PID 1.
+			p.Exit(guest.Exit{Code: guest.Terminated})
+		}
+		if ready() || d >= 0 && p.Monotonic() >= deadline {
+			return
+		}
 	}
 }
 
@@ -83,7 +90,7 @@ func (p *Process) Exchange(address, request string) string {
 		conn = p.Dial(address)
 		p.conns[address] = conn
 	}
-	if conn.Write([]byte(request), caller()) == nil {
+	if conn.Write([]byte(request), p.caller()) == nil {
 		p.wait(conn.Readable, p.Timeout)
 		buffer := make([]byte, 512)
 		if n, err := conn.Read(buffer); err == nil {

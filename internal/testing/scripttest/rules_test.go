@@ -30,7 +30,7 @@ func TestEachRuleFindsItsPlantedBug(t *testing.T) {
 	otherServers := []string{"lost-update", "breaks-invariant", "expires-by-client-clock", "works-after-reconnect",
 		"releases-on-wrong-connection", "shared-session", "outlives-lease"}
 	// These judge outcomes, whatever the language. The tests of package rules plant them.
-	outcomes := []string{"token-before-grant", "extra-writes", "stranded-lock", "deadlock", "overlap-after-fault", "stale-write",
+	outcomes := []string{"token-before-grant", "extra-writes", "stranded-lock", "deadlock", "overlap-after-fault", "stale-write", "accepts-twice",
 		"stalled-waiter", "crashes-after-release"}
 	for _, script := range []string{"planted.js", "planted.py"} {
 		for i, rule := range rules.All() {

@@ -95,7 +95,7 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 	host.Random(first.Seed)
 	d := dialogue{program: x, first: first}
 	defer d.end()
-	m := machine{host: host, conns: map[int]guest.Socket{}, bootstrap: []byte(x.bootstrap)}
+	m := machine{host: host, conns: map[int]guest.Socket{}, listeners: map[int]guest.Listener{}, bootstrap: []byte(x.bootstrap)}
 	for line := encode(first); ; {
 		r, err := d.exchange(line)
 		if err != nil {

@@ -39,11 +39,13 @@ type start struct {
 // request is a system call of a process. [machine.serve] lists the operations.
 type request struct {
 	Op string
-	// Conn is a number that the process has chosen when it dialed.
+	// Conn is a number that the process has chosen when it dialed, listened or accepted.
 	Conn  int
 	Conns []int
-	Data  []byte
-	Text  string
+	// Listener is the one to accept Conn from.
+	Listener int
+	Data     []byte
+	Text     string
 	// Timeout is negative for no limit.
 	Timeout int64
 	Code    int
@@ -97,7 +99,7 @@ type answer struct {
 	Data      []byte `json:"data,omitempty"`
 	// Error is the name of an errno, or EOF.
 	Error string `json:"error,omitempty"`
-	// Ready holds the connections that can be read.
+	// Ready holds the connections that can be read, and the listeners that can accept.
 	Ready []int `json:"ready,omitempty"`
 	// Signal reports SIGTERM.
 	Signal bool `json:"signal,omitempty"`
@@ -113,9 +115,10 @@ func encode[Message start | answer](message Message) string {
 
 // machine serves the requests of one process.
 type machine struct {
-	host   guest.Host
-	conns  map[int]guest.Socket
-	buffer [16 << 10]byte
+	host      guest.Host
+	conns     map[int]guest.Socket
+	listeners map[int]guest.Listener
+	buffer    [16 << 10]byte
 	// bootstrap is a temporary path, which printed stack traces must not show.
 	bootstrap []byte
 	lineage   guest.Lineage
@@ -166,6 +169,13 @@ func (m *machine) serve(r *request) (a answer, exit *guest.Exit) {
 		m.host.Print(m.withoutBootstrap(r.Data), from)
 	case r.Op == "dial":
 		m.conns[r.Conn] = m.host.Dial(r.Text)
+	case r.Op == "listen":
+		m.listeners[r.Conn] = m.host.Listen(r.Text)
+	case r.Op == "accept" && m.listeners[r.Listener] != nil:
+		a = m.accept(r)
+	case r.Op == "close" && m.listeners[r.Conn] != nil:
+		m.listeners[r.Conn].Close()
+		delete(m.listeners, r.Conn)
 	case r.Op == "write" && conn != nil:
 		a.Error = errorName(conn.Write(r.Data, from))
 	case r.Op == "read" && conn != nil:
@@ -199,14 +209,30 @@ func (m *machine) withoutBootstrap(output []byte) []byte {
 	return bytes.ReplaceAll(output, m.bootstrap, []byte("<locksim>"))
 }
 
+func (m *machine) readable(id int) bool {
+	if conn := m.conns[id]; conn != nil {
+		return conn.Readable()
+	}
+	return m.listeners[id] != nil && m.listeners[id].Readable()
+}
+
+func (m *machine) accept(r *request) (a answer) {
+	conn := m.listeners[r.Listener].Accept()
+	if conn == nil {
+		return answer{Error: errorName(guest.ErrAgain)}
+	}
+	m.conns[r.Conn] = conn
+	a.Ready = slices.DeleteFunc([]int{r.Listener, r.Conn}, func(id int) bool { return !m.readable(id) })
+	return a
+}
+
 func (m *machine) wait(r *request) (a answer) {
-	readable := func(id int) bool { return m.conns[id] != nil && m.conns[id].Readable() }
-	ready := func() bool { return slices.ContainsFunc(r.Conns, readable) }
+	ready := func() bool { return slices.ContainsFunc(r.Conns, m.readable) }
 	if r.Timeout != 0 && !ready() {
 		m.host.Wait(ready, r.timeout())
 	}
 	for _, id := range r.Conns {
-		if readable(id) {
+		if m.readable(id) {
 			a.Ready = append(a.Ready, id)
 		}
 	}

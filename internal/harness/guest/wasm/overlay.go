@@ -30,6 +30,8 @@ var patches = []patch{
 	{"net/tcpsockopt_stub.go", "func setKeepAliveInterval(", "func originalSetKeepAliveInterval("},
 	{"net/tcpsockopt_stub.go", "func setKeepAliveCount(", "func originalSetKeepAliveCount("},
 	{"net/tcpsock.go", "func DialTCP(", "func originalDialTCP("},
+	{"net/tcpsock.go", "func ListenTCP(", "func originalListenTCP("},
+	{"net/fd_fake.go", "(fd *netFD) accept(", "(fd *netFD) originalAccept("},
 	{"net/http/roundtrip.go", "(t *Transport) RoundTrip(", "(t *Transport) originalRoundTrip("},
 	{"os/exec/exec.go", "(c *Cmd) Start() error {", `(c *Cmd) Start() error { syscall.LocksimUnsupported("the subprocess " + c.Path);`},
 	{"os/signal/signal.go", "\tsignalWaitUntilIdle()", ""},

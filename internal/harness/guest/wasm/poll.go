@@ -6,9 +6,13 @@ import (
 	"time"
 
 	"github.com/tetratelabs/wazero/api"
-
-	"locksim/internal/harness/guest"
 )
+
+// pollable is a connection or a listener.
+type pollable interface {
+	Readable() bool
+	Close()
+}
 
 // subscription is one event that a program waits for, as WASI (preview 1) writes it down.
 type subscription []byte
@@ -73,7 +77,7 @@ func (p *process) poll(m api.Memory, a []uint64) uint32 {
 
 // ready tells whether a program can go on with a connection. It can always write.
 func (p *process) ready(s subscription) bool {
-	c, ok := p.descriptor(s.conn()).(guest.Conn)
+	c, ok := p.descriptor(s.conn()).(pollable)
 	return s.kind() == writable || !ok || c.Readable()
 }
 

@@ -18,7 +18,7 @@ import (
 type process struct {
 	program *Program
 	host    guest.Host
-	// descriptors holds a guest.Conn or an *openFile for each file descriptor
+	// descriptors holds a guest.Conn, a guest.Listener or an *openFile for each file descriptor
 	// from firstDescriptor on, and nil for a closed one.
 	descriptors []any
 	// signals gets the signals once the program has installed a handler.
@@ -88,6 +88,7 @@ var syscalls = map[string]syscall{
 	"random_get":          (*process).random,
 	"poll_oneoff":         (*process).poll,
 	"sched_yield":         returns(0),
+	"sock_accept":         (*process).accept,
 	"sock_shutdown":       returns(0),
 	"fd_sync":             returns(0),
 	"fd_fdstat_set_flags": returns(0),
@@ -113,6 +114,7 @@ var syscalls = map[string]syscall{
 
 	// The files in overlay import these.
 	"dial":        (*process).dial,
+	"listen":      (*process).listen,
 	"setsockopt":  (*process).setOption,
 	"peek":        (*process).peek,
 	"signals":     (*process).openSignals,
@@ -232,6 +234,24 @@ func (p *process) dial(m api.Memory, a []uint64) uint32 {
 	return p.allocate(&socket{Socket: p.host.Dial(string(view(m, a[0], a[1])))})
 }
 
+func (p *process) listen(m api.Memory, a []uint64) uint32 {
+	p.unique = true
+	return p.allocate(p.host.Listen(string(view(m, a[0], a[1]))))
+}
+
+func (p *process) accept(m api.Memory, a []uint64) uint32 {
+	listener, ok := p.descriptor(a[0]).(guest.Listener)
+	if !ok {
+		return errBadFile
+	}
+	conn := listener.Accept()
+	if conn == nil {
+		return errAgain
+	}
+	m.WriteUint32Le(uint32(a[2]), p.allocate(conn))
+	return 0
+}
+
 func (p *process) setOption(m api.Memory, a []uint64) uint32 {
 	socket, ok := p.descriptor(a[0]).(guest.Socket)
 	if !ok {
@@ -245,7 +265,7 @@ func (p *process) close(_ api.Memory, a []uint64) uint32 {
 	switch object := p.descriptor(a[0]).(type) {
 	case nil:
 		return errBadFile
-	case guest.Conn:
+	case pollable:
 		object.Close()
 	}
 	p.descriptors[a[0]-firstDescriptor] = nil
@@ -256,7 +276,7 @@ func (p *process) describe(m api.Memory, a []uint64) uint32 {
 	const nonblocking = 4 << 16
 	var kind uint64
 	switch object := p.descriptor(a[0]).(type) {
-	case guest.Conn:
+	case pollable:
 		kind = typeSocket | nonblocking
 	case *openFile:
 		kind = fileType(object.info.IsDir())

@@ -230,6 +230,11 @@ func (c *change) record(kind evidence.EffectKind, x *claim) {
 	c.request.Effects = append(c.request.Effects, e)
 }
 
+// takes reports whether the command has removed the next item of a list or a set.
+func (c *change) takes() bool {
+	return (strings.Contains(c.Name, "POP") || strings.HasSuffix(c.Name, "LMOVE")) && len(c.After.Members) <= len(c.Before.Members)
+}
+
 // recordWrites describes the access as a change of data.
 func (c *change) recordWrites() {
 	// Only a script can act on what it reads.
@@ -253,6 +258,6 @@ func (c *change) recordWrites() {
 	case "LPUSH", "RPUSH", "XADD":
 		add(evidence.Effect{Relative: true, Appends: true, Value: strings.Join(c.Args[2:], " ")})
 	default:
-		write("", true)
+		add(evidence.Effect{Relative: true, Takes: c.takes(), Value: c.After.Value})
 	}
 }

@@ -19,7 +19,7 @@ import (
 func (c *conn) describe(args []string, from guest.Caller) *evidence.Request {
 	name, keys := strings.ToUpper(args[0]), redis.Command(args).Keys()
 	r := &evidence.Request{Server: c.stream.Server().Name(), Service: c.endpoint.Name, Caller: from,
-		Keys: keys, Text: commandText(args), Shape: name}
+		Keys: keys, Text: commandText(args), Shape: name, Handshake: name == "AUTH" || name == "HELLO" || name == "SELECT"}
 	switch {
 	case name == "AUTH" || name == "HELLO":
 		r.Text = name // Its arguments may hold a password.

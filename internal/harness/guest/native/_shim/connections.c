@@ -1,10 +1,11 @@
-// Stream sockets, which are connections to the simulated servers.
+// Stream sockets: connections to the simulated servers, listeners, and the connections that those accept.
 #include "callers.h"
 #include "sockets.h"
 #include <netinet/tcp.h>
 #include <sys/ioctl.h>
 
 static struct socket *connected;
+static int last_connection;
 static int64_t refreshed_at;
 
 static void mark_readable(void) {
@@ -24,7 +25,7 @@ static void mark_readable(void) {
 
 void await_input(int64_t deadline) {
 	for (struct socket *s = connected; s && deadline > now; s = s->next_connected)
-		if (s->half_closed && !s->ended) // The server would answer with its own end of the stream.
+		if (s->half_closed && !s->ended && !s->accepted && !s->listening) // The server would answer with its own end of the stream.
 			unsupported("a half-closed connection");
 	begin_request("wait");
 	add_json(",\"timeout\":%ld,\"conns\":[", deadline == NEVER ? -1 : MAX(0, deadline - now));
@@ -70,7 +71,7 @@ static const struct {
 };
 
 static void send_options(const struct socket *s) {
-	if (!s->connection || !s->has_options)
+	if (!s->connection || s->listening || !s->has_options)
 		return;
 	begin_about(s, "setsockopt");
 	for (int i = 0; i < SIMULATED_OPTIONS; i++)
@@ -89,22 +90,44 @@ void set_stream_option(struct socket *s, int level, int name, const void *value)
 	}
 }
 
-void dial(struct socket *s, const char *address) {
-	static int dialed;
-	s->connection = ++dialed;
+static void enlist(struct socket *s) {
+	s->connection = ++last_connection;
 	s->next_connected = connected;
 	connected = s;
-	begin_about(s, "dial");
+}
+
+static void open_at(struct socket *s, const char *op, const char *address) {
+	enlist(s);
+	begin_about(s, op);
 	add_json(",");
 	add_string("text", address);
 	send_request();
+}
+
+void dial(struct socket *s, const char *address) {
+	open_at(s, "dial", address);
 	send_options(s);
 	file_changed(&s->file);
 }
 
+void start_listening(struct socket *s, const char *address) {
+	s->listening = true;
+	open_at(s, "listen", address);
+}
+
+void accept_into(struct socket *s, struct socket *listener) {
+	begin_request("accept");
+	add_json(",\"listener\":%d,\"conn\":%d", listener->connection, last_connection + 1);
+	send_request();
+	listener->readable = false;
+	s->accepted = true;
+	enlist(s);
+	mark_readable();
+}
+
 // fetch fills an empty inbox. It is put off until the program asks, because the simulator takes it for the receipt of a reply.
 static void fetch(struct socket *s) {
-	if (s->inbox.size > 0 || s->ended)
+	if (s->inbox.size > 0 || s->ended || s->listening)
 		return;
 	refresh_connections();
 	if (!s->readable)
@@ -120,7 +143,7 @@ static void fetch(struct socket *s) {
 
 static long read_stream(struct file *f, void *to, size_t size, bool peeking) {
 	struct socket *s = (struct socket *)f;
-	if (!s->connection)
+	if (!s->connection || s->listening)
 		return -ENOTCONN;
 	size_t got = 0;
 	do { // A short read tells an edge-triggered reader that nothing is left.
@@ -140,7 +163,7 @@ static long read_stream(struct file *f, void *to, size_t size, bool peeking) {
 
 static long write_stream(struct file *f, const void *data, size_t size) {
 	struct socket *s = (struct socket *)f;
-	if (!s->connection || s->half_closed)
+	if (!s->connection || s->listening || s->half_closed)
 		return -EPIPE;
 	struct caller from = find_caller(ON_SEND);
 	begin_about(s, "write");
@@ -152,8 +175,10 @@ static long write_stream(struct file *f, const void *data, size_t size) {
 
 static int stream_events(struct file *f) {
 	struct socket *s = (struct socket *)f;
+	if (s->listening)
+		return s->ended || s->readable ? POLLIN : 0;
 	if (!s->connection)
-		return (s->ended ? POLLIN : 0) | (s->listening ? 0 : POLLOUT | POLLHUP);
+		return (s->ended ? POLLIN : 0) | POLLOUT | POLLHUP;
 	return POLLOUT | (s->inbox.size > 0 || s->readable ? POLLIN : 0) | (s->ended ? POLLIN | POLLRDHUP : 0) | (s->error ? POLLERR : 0);
 }
 

@@ -1,7 +1,6 @@
-// The socket interface, for IPv4 and Unix sockets. A program may listen, but nobody connects to it.
+// The socket interface, for IPv4 and Unix sockets.
 #include "sockets.h"
 #include <arpa/inet.h>
-#include <sys/un.h>
 
 #define FIRST_LOCAL_PORT 40000
 #define BUFFER_SIZE 65536
@@ -24,17 +23,35 @@ static void choose_port(struct socket *s) {
 		s->local.sin_port = htons(FIRST_LOCAL_PORT + chosen++ % (UINT16_MAX - FIRST_LOCAL_PORT));
 }
 
-static long bind_socket(struct socket *s, const struct sockaddr_in *address) {
+static void copy_path(char *to, size_t room, const struct sockaddr_un *address, socklen_t size) {
+	snprintf(to, room, "%.*s", (int)(size - offsetof(struct sockaddr_un, sun_path)), address->sun_path);
+}
+
+static long bind_socket(struct socket *s, const void *address, socklen_t size) {
 	if (s->family == AF_INET) {
-		s->local = *address;
+		s->local = *(const struct sockaddr_in *)address;
 		choose_port(s);
+	} else {
+		copy_path(s->path, sizeof s->path, address, size);
 	}
+	return 0;
+}
+
+static long listen_on(struct socket *s) {
+	if (!s || s->connection)
+		return s && s->listening ? 0 : -EINVAL;
+	if (s->type != SOCK_STREAM)
+		return -EOPNOTSUPP;
+	choose_port(s);
+	char port[sizeof ":65535"];
+	snprintf(port, sizeof port, ":%d", ntohs(s->local.sin_port));
+	start_listening(s, s->family == AF_INET ? port : s->path);
 	return 0;
 }
 
 static long connect_to_path(struct socket *s, const struct sockaddr_un *address, socklen_t size) {
 	char path[sizeof address->sun_path + 1];
-	snprintf(path, sizeof path, "%.*s", (int)(size - offsetof(struct sockaddr_un, sun_path)), address->sun_path);
+	copy_path(path, sizeof path, address, size);
 	// The C library tries the name cache and the system log, and does without them.
 	if (s->type != SOCK_STREAM || path[0] == 0 || strstr(path, "/nscd/") || has_prefix(path, "/dev/"))
 		return -ENOENT;
@@ -148,18 +165,41 @@ static long shut_down(struct socket *s, int how) {
 	s->half_closed = s->half_closed || how != SHUT_RD;
 	s->ended = s->ended || how != SHUT_WR;
 	file_changed(&s->file);
-	return s->connection || s->listening ? 0 : -ENOTCONN;
+	return s->connection ? 0 : -ENOTCONN;
 }
 
-static long check_ended(void *socket) { return ((struct socket *)socket)->ended ? -EINVAL : 0; }
+// check_backlog returns 1 once the listener has a connection.
+static long check_backlog(void *listener) {
+	const struct socket *s = listener;
+	return s->ended ? -EINVAL : s->readable;
+}
 
-static long accept_nobody(struct socket *s) {
+static long take_connection(struct socket *listener, void *peer, socklen_t *room, int flags) {
+	long descriptor = create_socket(listener->family, SOCK_STREAM | flags);
+	if (descriptor < 0)
+		return descriptor;
+	struct socket *s = as_socket(file_at(descriptor));
+	accept_into(s, listener);
+	s->local.sin_addr = address_of("localhost");
+	choose_port(s);
+	s->peer = s->local;
+	s->local.sin_port = listener->local.sin_port;
+	copy_address(s, true, peer, room);
+	return descriptor;
+}
+
+static long accept_on(struct socket *s, void *peer, socklen_t *room, int flags) {
 	if (!s || !s->listening)
 		return -EINVAL;
 	s->file.references++;
-	long result = await_ready(check_ended, s, s->file.flags & O_NONBLOCK ? now : s->file.read_timeout ? now + s->file.read_timeout : NEVER);
+	int64_t deadline = s->file.flags & O_NONBLOCK ? now : s->file.read_timeout ? now + s->file.read_timeout : NEVER;
+	long result = await_ready(check_backlog, s, deadline);
+	if (result > 0)
+		result = take_connection(s, peer, room, flags);
+	else if (result == 0)
+		result = -EAGAIN;
 	release_file(&s->file);
-	return result == 0 ? -EAGAIN : result == -EINTR ? RESTART : result;
+	return result == -EINTR ? RESTART : result;
 }
 
 static long serve(struct file *f, const struct call *c) {
@@ -171,15 +211,11 @@ static long serve(struct file *f, const struct call *c) {
 	case SYS_connect:
 		return s ? connect_socket(s, a[1].p, a[2].i) : -EISCONN;
 	case SYS_bind:
-		return s ? bind_socket(s, a[1].p) : -EINVAL;
+		return s ? bind_socket(s, a[1].p, a[2].i) : -EINVAL;
 	case SYS_listen:
-		if (!s || s->connection)
-			return -EINVAL;
-		s->listening = true;
-		choose_port(s);
-		return 0;
+		return listen_on(s);
 	case SYS_accept: case SYS_accept4:
-		return accept_nobody(s);
+		return accept_on(s, a[1].p, a[2].p, c->number == SYS_accept4 ? a[3].i : 0);
 	case SYS_shutdown:
 		return s ? shut_down(s, a[1].i) : shut_down_pair(f, a[1].i);
 	case SYS_sendto:

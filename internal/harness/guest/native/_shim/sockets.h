@@ -3,6 +3,7 @@
 #include "files.h"
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 
 #define SOCKET_TYPE_MASK 0xf
 #define SIMULATED_OPTIONS 5
@@ -18,15 +19,17 @@ struct socket {
 
 	// The remaining fields are for streams.
 
-	// connection is the simulator's number for it, or 0 before connect.
+	// connection is the simulator's number for it, or 0 before connect or listen.
 	int connection;
 	struct socket *next_connected;
-	// readable means that the simulator has data or an error for it.
+	// readable means that the simulator has data, an error or a new connection for it.
 	bool readable;
 	// ended means that nothing follows the inbox, except for error, which is reported once.
 	bool ended;
 	int error;
-	bool half_closed, listening;
+	bool half_closed, listening, accepted;
+	// path is what a Unix socket is bound to.
+	char path[sizeof((struct sockaddr_un *)0)->sun_path + 1];
 	// options holds the values of the simulated socket options, and has_options reports that one was set.
 	int options[SIMULATED_OPTIONS];
 	bool has_options;
@@ -36,6 +39,9 @@ struct socket {
 
 extern const struct file_type stream_socket;
 void dial(struct socket *s, const char *address);
+void start_listening(struct socket *s, const char *address);
+// accept_into gives a new socket the next connection of a listener that is readable.
+void accept_into(struct socket *s, struct socket *listener);
 // set_stream_option ignores an option that is not simulated.
 void set_stream_option(struct socket *s, int level, int name, const void *value);
 // await_input lets time pass until a connection is readable, SIGTERM arrives or the deadline comes.

@@ -52,6 +52,8 @@ function connectWithoutTls({ host, port }) {
 
 function install() {
   installWebAssembly();
+  // Node.js caches the Date header, which would pass from one process to the next.
+  Object.defineProperty(http.ServerResponse.prototype, 'sendDate', { get: () => false, set() {} });
   replace(https.Agent.prototype, { createConnection: connectWithoutTls });
   wrap(tls, 'connect', (connect, args) => args[0]?.ALPNProtocols?.includes('http/1.1') ? connectWithoutTls(args[0]) : connect(...args));
   replace(globalThis, { fetch: (/** @type {unknown[]} */ ...args) => loadUndici().fetch(...args) });

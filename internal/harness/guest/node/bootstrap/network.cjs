@@ -7,15 +7,17 @@ const { attribute } = require('./queues.cjs');
 
 /** @typedef {any} Handle A native handle or request. */
 
+const FIRST_LOCAL_PORT = 40000;
+
 const uv = binding('uv');
 const streams = binding('stream_wrap');
-const { TCP } = binding('tcp_wrap');
+const { TCP, constants } = binding('tcp_wrap');
 const closeHandle = TCP.prototype.close;
 const defer = setImmediate;
 
 /** @type {Map<Handle, Connection>} */
 const connections = new Map();
-/** @type {Map<Handle, number>} The ports of the servers, to which nobody connects. */
+/** @type {Map<Handle, Listener>} The handles that are bound to an address. */
 const listeners = new Map();
 /** @type {Map<string, string>} The host name behind each address that was handed out. */
 const hosts = new Map();
@@ -41,8 +43,14 @@ class Connection {
   constructor(handle, address, port) {
     this.handle = handle;
     this.peer = { address, port, family: address.includes(':') ? 'IPv6' : 'IPv4' };
+    this.localPort = FIRST_LOCAL_PORT + this.id;
+  }
+
+  dial() {
+    const { address, port } = this.peer;
     const host = hosts.get(address) ?? (address.includes(':') ? `[${address}]` : address);
     call({ op: 'dial', conn: this.id, text: port === undefined ? address : `${host}:${port}` });
+    return this;
   }
 
   /** @param {Buffer} bytes */
@@ -116,6 +124,39 @@ class Connection {
   }
 }
 
+class Listener {
+  id = ++lastId;
+  reading = false;
+
+  /**
+   * @param {Handle} handle
+   * @param {string} address
+   * @param {number} [port] Absent for a Unix socket.
+   */
+  constructor(handle, address, port) {
+    this.handle = handle;
+    this.localPort = port || FIRST_LOCAL_PORT + this.id;
+    this.address = port === undefined ? address : `:${this.localPort}`;
+  }
+
+  listen() {
+    if (!this.reading) call({ op: 'listen', conn: this.id, text: this.address });
+    this.reading = true;
+    return 0;
+  }
+
+  read() {
+    if (!listeners.has(this.handle)) return;
+    const handle = new this.handle.constructor(constants.SOCKET);
+    const connection = new Connection(handle, '127.0.0.1', FIRST_LOCAL_PORT + lastId);
+    if (call({ op: 'accept', listener: this.id, conn: connection.id }).error) return closeHandle.call(handle);
+    connection.localPort = this.localPort;
+    connections.set(handle, connection);
+    handle._consumed = true; // Otherwise the HTTP parser would read from the real handle.
+    this.handle.onconnection(0, handle);
+  }
+}
+
 /**
  * @param {Handle} request
  * @param {unknown[]} results
@@ -150,12 +191,12 @@ function update(target, values) {
 const streamMethods = {
   connect(handle, request, address, port) {
     listeners.delete(handle);
-    connections.set(handle, new Connection(handle, address, port));
+    connections.set(handle, new Connection(handle, address, port).dial());
     return complete(request, handle, request, true, true);
   },
   connect6: (...args) => streamMethods.connect(...args),
-  bind(handle, _address, port) {
-    listeners.set(handle, port);
+  bind(handle, address, port) {
+    listeners.set(handle, new Listener(handle, address, port));
     return 0;
   },
   bind6: (...args) => streamMethods.bind(...args),
@@ -180,8 +221,8 @@ const streamMethods = {
     return 0;
   },
   close(handle, callback) {
-    const connection = connections.get(handle);
-    if (connection) call({ op: 'close', conn: connection.id });
+    const [connection, listener] = [connections.get(handle), listeners.get(handle)];
+    if (connection || listener?.reading) call({ op: 'close', conn: (connection ?? listener)?.id });
     connections.delete(handle);
     listeners.delete(handle);
     closeHandle.call(handle);
@@ -190,10 +231,10 @@ const streamMethods = {
   reset: (...args) => streamMethods.close(...args),
   getpeername: (handle, out) => update(out, connections.get(handle)?.peer),
   getsockname(handle, out) {
-    const port = listeners.get(handle) || 40000 + (connections.get(handle)?.id ?? 0);
+    const port = (listeners.get(handle) ?? connections.get(handle))?.localPort ?? FIRST_LOCAL_PORT;
     return update(out, { address: '127.0.0.1', port, family: 'IPv4' });
   },
-  listen: () => 0,
+  listen: handle => listeners.get(handle)?.listen() ?? uv.UV_EINVAL,
   setNoDelay: () => 0,
   // The interval and the count are those of libuv, which leaves all to the system if there is no delay.
   setKeepAlive(handle, enable, delay, interval, count) {
@@ -232,9 +273,9 @@ function reset() {
   lastId = 0;
 }
 
-const readers = () => [...connections.values()].filter(connection => connection.reading);
+const readers = () => [...connections.values(), ...listeners.values()].filter(({ reading }) => reading);
 
 /** Reports whether a socket keeps the process alive. */
-const isActive = () => [...readers().map(({ handle }) => handle), ...listeners.keys()].some(handle => handle.hasRef());
+const isActive = () => readers().some(({ handle }) => handle.hasRef());
 
 module.exports = { install, reset, readers, isActive };

@@ -13,7 +13,7 @@ import weakref
 from base64 import b64decode, b64encode
 from collections.abc import Iterable
 from socket import socket as real_socket
-from typing import Any, NoReturn
+from typing import Any
 
 from . import callers, channel, guards, ignore, replace, scheduler
 
@@ -35,7 +35,7 @@ def _error(name: str) -> OSError:
 
 
 class Socket:
-    """A socket.socket. Nobody connects to a listener, and datagrams are discarded."""
+    """A socket.socket. Datagrams are discarded."""
 
     def __init__(
         self, family: int = -1, type: int = -1, proto: int = 0, fileno: int | None = None
@@ -47,7 +47,7 @@ class Socket:
         self.proto = proto
         self.timeout = socket.getdefaulttimeout()
         self.descriptor = next(_descriptors)
-        self.dialed = False  # Whether the simulator has a connection for it.
+        self.dialed = False  # Whether the simulator has a connection or a listener for it.
         self.twin: Socket | None = None  # The other end of a socket pair.
         self.wants_tls = False
         self._local: Any = ("127.0.0.1", 40000 + self.descriptor % 20000)
@@ -76,12 +76,29 @@ class Socket:
         return 0
 
     def bind(self, address: Any) -> None:
-        if address[1]:
+        if not isinstance(address, tuple) or address[1]:
             self._local = address
 
-    def accept(self) -> NoReturn:
-        self._await_input(self.timeout)
-        raise _error("EBADF")  # Only closing it ends the wait.
+    def listen(self, backlog: int = 0) -> None:
+        if not self.dialed:
+            local = self._local
+            address = f":{local[1]}" if isinstance(local, tuple) else os.fsdecode(local)
+            channel.call("listen", conn=self.descriptor, text=address)
+            self.dialed = True
+
+    def accept(self) -> "tuple[Socket, Any]":
+        while True:
+            self._await_input(self.timeout)
+            if self._at_end:
+                raise _error("EBADF")
+            scheduler.readable.discard(self.descriptor)
+            accepted = Socket(self.family)
+            answer = channel.call("accept", listener=self.descriptor, conn=accepted.descriptor)
+            scheduler.readable.update(answer.get("ready", ()))
+            if "error" not in answer:
+                accepted.dialed = True
+                accepted._peer, accepted._local = accepted._local, self._local
+                return accepted, accepted._peer
 
     def send(self, data: bytes, flags: int = 0) -> int:
         data = memoryview(data).tobytes()
@@ -213,7 +230,7 @@ class Socket:
         return lambda *_args, **_options: guards.unsupported(f"socket.{name}")
 
     __del__ = close
-    listen = set_inheritable = ignore
+    set_inheritable = ignore
     makefile = vars(real_socket)["makefile"]
     _decref_socketios = vars(real_socket)["_decref_socketios"]
 

@@ -1,0 +1,46 @@
+package evidence
+
+import (
+	"net/http"
+	"strconv"
+)
+
+// Exchange is an HTTP request that the test has sent to a program, with its response.
+type Exchange struct {
+	// Client is the process that it was sent to.
+	Client string
+	// Position is its place among the user's requests, from 0.
+	Position int
+	// Text is its method and target.
+	Text string
+	// Retry means that it repeats a request that has failed.
+	Retry bool
+	// Answered is when the response began, or the connection ended without one.
+	Sent, Answered Moment
+	// Status is 0 unless there was a response.
+	Status int
+	// Body is the beginning of the response's body.
+	Body string
+}
+
+// Failed reports whether the program gave no response, or reported an error of its own.
+func (x *Exchange) Failed() bool { return x.Status == 0 || x.Status >= http.StatusInternalServerError }
+
+// Accepted reports whether the response is a success or a redirection.
+func (x *Exchange) Accepted() bool { return x.Status != 0 && x.Status < http.StatusBadRequest }
+
+// Spans reports whether the program sent a request while it was handling this one.
+func (x *Exchange) Spans(r *Request) bool {
+	return r.Client == x.Client && x.Sent.Before(r.Sent) && r.Sent.Before(x.Answered)
+}
+
+// Outcome is the response in a few words.
+func (x *Exchange) Outcome() string {
+	if x.Status == 0 {
+		return "no response"
+	}
+	if text := http.StatusText(x.Status); text != "" {
+		return strconv.Itoa(x.Status) + " " + text
+	}
+	return strconv.Itoa(x.Status)
+}

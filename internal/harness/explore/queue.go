@@ -1,0 +1,80 @@
+package explore
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+)
+
+// A worker takes jobs from a queue, whose library has keys and locks of its own. They are told from the
+// application's by who uses them: only the code that adds or takes the job, and no line of the job itself.
+
+// learnQueue finds out whether a solo run is that of a queue worker, and reports whether it is.
+func (e *explorer) learnQueue(solo *run, report *Report) bool {
+	var jobs evidence.Patterns
+	var fetches []string
+	queueCode := map[string]bool{}
+	for _, take := range solo.Requests {
+		for _, effect := range take.Effects {
+			if !effect.Takes {
+				continue
+			}
+			add := firstAddition(slices.Concat(solo.SetupRequests, solo.Requests), effect.Key)
+			bySetup := slices.Contains(solo.SetupRequests, add)
+			if add == nil || !add.Executed.Before(take.Executed) || !bySetup && solo.Processes[0].Ended.Happened() {
+				continue
+			}
+			if jobs, queueCode[callSite(take)] = addOnce(jobs, evidence.Family(effect.Key)), true; bySetup {
+				fetches = addOnce(fetches, take.Shape)
+			} else {
+				queueCode[callSite(add)] = true
+			}
+		}
+	}
+	if len(jobs) == 0 {
+		return false
+	}
+	e.Program.Jobs, e.Program.Fetches, e.Program.Queue = jobs, fetches, e.keysOnlyOf(solo, queueCode)
+	if len(e.Program.Lock) == 0 && !slices.ContainsFunc(e.candidates(solo), func(c *candidate) bool { return c.actsAsLock() || c.isPrimitive() }) {
+		e.Program.Queue = nil // The queue is the only lock that there is.
+		return false
+	}
+	report.addGap(Gap{What: "the queue " + strings.Join(jobs, ", "),
+		Reason: "the keys that only its own code uses are taken for neither lock nor data; name one with --lock or --data if it is"})
+	return true
+}
+
+// firstAddition returns the first request that has put something into a key, or nil.
+func firstAddition(requests []*evidence.Request, key string) *evidence.Request {
+	for _, q := range requests {
+		if slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool {
+			return e.Kind == evidence.Write && e.Key == key && !e.Takes && !e.Deletes
+		}) {
+			return q
+		}
+	}
+	return nil
+}
+
+func callSite(q *evidence.Request) string { return fmt.Sprint(q.Caller.Stack) }
+
+// keysOnlyOf returns the families of the keys that a run uses only from some call sites, or from no line of the user's.
+func (e *explorer) keysOnlyOf(solo *run, sites map[string]bool) (only evidence.Patterns) {
+	var others evidence.Patterns
+	for _, q := range solo.Requests {
+		keys := slices.Clone(q.Keys)
+		for _, effect := range q.Effects {
+			keys = append(keys, effect.Key)
+		}
+		for _, key := range keys {
+			if (sites[callSite(q)] || len(q.Caller.Stack) == 0) && !e.Program.Lock.Match(key) && !e.Program.Data.MatchData(key) {
+				only = addOnce(only, evidence.Family(key))
+			} else {
+				others = addOnce(others, evidence.Family(key))
+			}
+		}
+	}
+	return slices.DeleteFunc(only, func(family string) bool { return slices.Contains(others, family) })
+}

@@ -1,0 +1,134 @@
+package explore
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/rules"
+)
+
+// This file is about programs that serve HTTP requests.
+
+// firstIdle is how long a service is watched after its last work, before it is known how long it can be silent.
+const firstIdle = firstLook / 2
+
+// chooseListener tries a service's other listeners if its first one knows none of the requests, as
+// one for metrics would not. It returns the solo run with the listener that it has chosen.
+func (e *explorer) chooseListener(w *worker, first *run) *run {
+	known := func(x *evidence.Exchange) bool { return x.Status != 0 && x.Status != http.StatusNotFound }
+	if first.err != nil || len(first.Exchanges) == 0 || slices.ContainsFunc(first.Exchanges, known) {
+		return first
+	}
+	for _, e.Program.Listener = range first.Processes[0].Listeners[1:] {
+		if r := w.observe(0, 0); slices.ContainsFunc(r.Exchanges, known) {
+			return r
+		}
+	}
+	e.Program.Listener = ""
+	return first
+}
+
+// learnIdle lets a service or a worker run on after its work for a lease, and for twice its longest silence.
+func (e *explorer) learnIdle(solo *run) {
+	last, silence, lease := e.Program.After, time.Duration(0), time.Duration(0)
+	for _, q := range solo.Requests {
+		if !e.Program.IsWork(q) {
+			continue
+		}
+		silence, last = max(silence, q.Sent.At-last), max(last, q.Sent.At, q.Received.At)
+		for _, effect := range q.Effects {
+			lease = max(lease, effect.TTL)
+		}
+	}
+	e.Program.Idle = (2*silence + min(cmp.Or(lease, defaultLease), time.Minute)).Round(time.Second) + time.Second
+}
+
+// describeRequests reports the requests that have not reached the program's logic, or the lack of any.
+func (e *explorer) describeRequests(solo *run, testable bool, report *Report) {
+	if solo.err != nil {
+		return
+	}
+	p := solo.Processes[0]
+	listens := "it listens on " + strings.Join(p.Listeners, " and ")
+	switch {
+	case len(e.Program.Requests) == 0 && len(p.Listeners) > 0 && !p.Visited:
+		report.addGap(Gap{What: "its request handlers", Blocking: !testable,
+			Reason: listens + ", but got no request; send one with --request 'POST /path'"})
+	case len(e.Program.Requests) > 0 && len(p.Listeners) == 0:
+		report.addGap(Gap{What: "--request", Blocking: true, Reason: "the program never listened" + exitNote(p)})
+	case len(solo.Exchanges) < len(e.Program.Requests) && !slices.ContainsFunc(solo.Exchanges, (*evidence.Exchange).Failed):
+		line, _, _ := strings.Cut(e.Program.Requests[len(solo.Exchanges)], " HTTP/")
+		report.addGap(Gap{What: line, Blocking: true,
+			Reason: "it was not sent: " + listens + ", but not at the port that the request names, or no longer, or an earlier response never ends"})
+	}
+	for _, x := range solo.Exchanges {
+		if x.Accepted() && testable {
+			continue
+		}
+		reachedServer := slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool { return x.Spans(q) && len(q.Effects) > 0 })
+		gap := Gap{What: "the rest of " + x.Text, Reason: "without any fault it gets " + x.Outcome(), Blocking: x.Failed() || !reachedServer || !testable}
+		if body := strings.Join(strings.Fields(x.Body), " "); body != "" {
+			gap.Output = []string{body}
+		}
+		if x.Failed() && testable {
+			gap.Output = append(gap.Output, p.Output...)
+		}
+		report.addGap(gap)
+	}
+}
+
+// addSameProcess sends the requests twice to one copy, where their handlers share variables,
+// connections and a process ID. The second arrives at each of the given requests of the first.
+func (p *planner) addSameProcess(requests []*evidence.Request) {
+	if len(p.solo.Exchanges) == 0 {
+		return
+	}
+	add := func(kind *experiment.Class, c Case, again, horizon time.Duration) {
+		if c.Again, c.Horizon = max(0, again)+hop/10, horizon; p.allows(kind) {
+			// A server may take one request at a time, so these runs count for no row.
+			p.experiments = append(p.experiments, job{run: func(w *worker) { w.try(c) }})
+		}
+	}
+	add(experiment.Contention, p.solo.source, 0, p.solo.Exchanges[0].Sent.At+2*p.tail)
+	paused := map[string]bool{}
+	for _, r := range requests {
+		at, lead := before(p.solo, r), p.solo.Exchanges[0].Sent.At
+		if at.lock != "" {
+			lead = p.solo.lead(at.lock)
+		}
+		if r.Sent.At > lead {
+			add(experiment.Contention, p.solo.source, r.Sent.At-lead, r.Sent.At+2*p.tail)
+		}
+		// Both go on together once the lease has expired.
+		if expiry := at.expiry(); r.Hold != nil && !paused[at.lock] && r.Sent.At < expiry && expiry-r.Sent.At < rules.Eternity {
+			paused[at.lock] = true
+			pause := fault.Pause(r.Client, fault.GC, expiry-r.Sent.At+2*hop)
+			add(experiment.Pause, at.with(pause), r.Sent.At-p.solo.Exchanges[0].Sent.At, expiry+2*p.tail)
+		}
+	}
+}
+
+func exchangeEntries(r *run) []entry {
+	var entries []entry
+	for i, x := range r.Exchanges {
+		label := x.Text
+		switch {
+		case x.Retry:
+			label += " (retry)"
+		case slices.ContainsFunc(r.Exchanges[:i], func(y *evidence.Exchange) bool { return y.Client == x.Client && y.Position == x.Position }):
+			label += " (second caller)"
+		}
+		entries = append(entries, entry{Step{At: x.Sent.At, Who: x.Client, Text: "receives " + label}, x.Sent.Seq, label})
+		if x.Answered.Happened() {
+			text := "answers " + label + " with " + x.Outcome()
+			entries = append(entries, entry{Step{At: x.Answered.At, Who: x.Client, Text: text}, x.Answered.Seq, text})
+		}
+	}
+	return entries
+}

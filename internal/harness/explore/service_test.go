@@ -1,0 +1,177 @@
+package explore_test
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
+)
+
+func requesting(requests ...string) func(*explore.Target) {
+	return func(t *explore.Target) {
+		for _, r := range requests {
+			if !strings.Contains(r, "\n") {
+				r = guesttest.Request(r)
+			}
+			t.Program.Requests = append(t.Program.Requests, r)
+		}
+	}
+}
+
+func plainDelete(p *guesttest.Process) { p.Redis("DEL", recipe.Key) } // plain delete
+
+// service does a job for POST /pay.
+func service(job recipe.Job) guesttest.Program {
+	job.Unmarked = true
+	return func(p *guesttest.Process) {
+		p.Serve(":8080", func(request string) int {
+			if request != "POST /pay" {
+				return http.StatusNotFound
+			}
+			status := http.StatusConflict
+			job := job
+			job.After = func(*guesttest.Process) { status = http.StatusOK }
+			job.Run(p)
+			return status
+		})
+	}
+}
+
+func TestRequestsReachAHandler(t *testing.T) {
+	t.Parallel()
+	o := test(t, service(recipe.Job{Release: plainDelete}), requesting("POST /pay"))
+	o.requireBug(t, rules.ReleasesForeignLock, "plain delete")
+	require.Regexp(t, `c1 receives POST /pay .* c2 receives POST /pay`, o.text)
+	require.Equal(t, testreport.Pass, test(t, service(recipe.Job{}), requesting("POST /pay")).Status)
+}
+
+func TestServiceThatIsNotReachedCannotPass(t *testing.T) {
+	t.Parallel()
+	correct := service(recipe.Job{})
+	for name, c := range map[string]struct {
+		program  guesttest.Program
+		requests []string
+		want     string
+	}{
+		"no request":  {correct, nil, "it listens on 8080, but got no request; send one with --request"},
+		"wrong path":  {correct, []string{"POST /pai"}, "the rest of POST /pai: without any fault it gets 404 Not Found. | c1"},
+		"wrong port":  {correct, []string{"POST /pay HTTP/1.1\r\nHost: localhost:81\r\n\r\n"}, "it was not sent: it listens on 8080"},
+		"no listener": {recipe.Job{}.Run, []string{"POST /pay"}, "--request: the program never listened"},
+		"a background job has the lock": {func(p *guesttest.Process) { recipe.Job{}.Run(p); correct(p) },
+			[]string{"GET /"}, "the rest of GET /: without any fault it gets 404"},
+		"server error": {func(p *guesttest.Process) {
+			p.Serve(":80", func(string) int { recipe.Job{}.Run(p); return http.StatusBadGateway })
+		}, []string{"POST /pay"}, "it gets 502 Bad Gateway"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if name != "no request" && name != "wrong path" {
+				thorough.Only(t)
+			}
+			o := test(t, c.program, requesting(c.requests...))
+			require.Equal(t, testreport.Inconclusive, o.Status)
+			require.Contains(t, o.text, c.want)
+		})
+	}
+}
+
+func TestRequestsGoToTheListenerThatKnowsThem(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := test(t, func(p *guesttest.Process) {
+		metrics := p.Listen(":9090")
+		p.Sleep(time.Millisecond)
+		api := p.Listen(":8080")
+		for !metrics.Readable() && !api.Readable() {
+			p.Wait(func() bool { return metrics.Readable() || api.Readable() }, -1)
+		}
+		status, conn := "404", metrics.Accept()
+		if conn == nil {
+			status, conn = "200", api.Accept()
+			recipe.Job{Release: plainDelete}.Run(p)
+		}
+		require.NoError(t, conn.Write([]byte("HTTP/1.1 "+status+"\r\nContent-Length: 0\r\n\r\n"), guest.Caller{}))
+	}, requesting("POST /pay"))
+	o.requireBug(t, rules.ReleasesForeignLock, "plain delete")
+}
+
+func TestFailedRequestIsRetriedAfterAFault(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	// Only a process that has seen an error goes on without the lock.
+	failsOpen := func(giveUp bool) guesttest.Program {
+		return func(p *guesttest.Process) {
+			degraded := false
+			p.Serve(":80", func(string) int {
+				p.Log("lock: acquire doc")
+				if !degraded {
+					switch p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 10000) {
+					case guesttest.Failed:
+						degraded = giveUp
+						p.Log("lock: acquired doc error")
+						return http.StatusServiceUnavailable
+					case "nil":
+						p.Log("lock: acquired doc busy")
+						return http.StatusConflict
+					}
+				}
+				p.Log("lock: acquired doc")
+				recipe.Write(p)
+				p.Log("lock: release doc")
+				recipe.Unlock(p)
+				p.Log("lock: released doc")
+				return http.StatusOK
+			})
+		}
+	}
+	o := test(t, failsOpen(true), requesting("POST /pay"))
+	require.Contains(t, o.rules(rules.Error), "works-without-lock")
+	require.Contains(t, o.text, "answers POST /pay with 503 Service Unavailable")
+	require.Contains(t, o.text, "receives POST /pay (retry)")
+	require.Equal(t, testreport.Pass, test(t, failsOpen(false), requesting("POST /pay")).Status)
+}
+
+func TestWorkAfterTheResponseIsTested(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := test(t, func(p *guesttest.Process) {
+		listener := p.Listen(":80")
+		for !listener.Readable() {
+			p.Wait(listener.Readable, -1)
+		}
+		require.NoError(t, listener.Accept().Write([]byte("HTTP/1.1 202\r\nContent-Length: 0\r\n\r\n"), guest.Caller{}))
+		for range 90 {
+			p.Sleep(time.Second)
+		}
+		recipe.Job{Release: plainDelete}.Run(p)
+	}, requesting("POST /pay"))
+	o.requireBug(t, rules.ReleasesForeignLock, "plain delete")
+	require.True(t, slices.ContainsFunc(o.NotTested, func(g explore.Gap) bool { return strings.Contains(g.What, "idle time") }))
+}
+
+func TestLoopbackReachesTheOwnListener(t *testing.T) {
+	t.Parallel()
+	var got []string
+	test(t, func(p *guesttest.Process) {
+		listener, buffer := p.Listen("0.0.0.0:3000"), make([]byte, 8)
+		near := p.Dial("127.0.0.1:3000")
+		require.NoError(t, near.Write([]byte("ping"), guest.Caller{}))
+		p.Sleep(time.Millisecond)
+		far := listener.Accept()
+		n, err := far.Read(buffer)
+		require.NoError(t, err)
+		listener.Close()
+		got = []string{string(buffer[:n]), p.Exchange("localhost:3000", "again"), p.Exchange("elsewhere:3000", guesttest.Request("GET /"))[:12]}
+	})
+	require.Equal(t, []string{"ping", guesttest.Failed, "HTTP/1.1 404"}, got)
+}

@@ -1,0 +1,41 @@
+package outcome
+
+import (
+	"slices"
+
+	"locksim/internal/harness/evidence"
+)
+
+// learnResponses notes whether a service accepts its request only once: in series, the second caller
+// is refused. That says nothing about concurrent callers if other requests can come in between, or
+// if the service does its work after it has answered.
+func (r *Reference) learnResponses(s Samples) {
+	r.acceptsOnce = s.Finite && len(s.Serial) > 0
+	for _, log := range s.Serial {
+		if len(log.Exchanges) != 2 {
+			r.acceptsOnce = false
+			return
+		}
+		first, second := log.Exchanges[0], log.Exchanges[1]
+		worksOn := slices.ContainsFunc(r.writes(log), func(w Write) bool {
+			return w.Request.Client == first.Client && first.Answered.Before(w.Request.Executed)
+		})
+		r.acceptsOnce = r.acceptsOnce && first.Accepted() && second.Status != 0 && !second.Accepted() && !worksOn
+	}
+}
+
+// DoubleAcceptance returns two concurrent requests of a run that have both succeeded, although no
+// order of them could have, or nil. The second was answered last.
+func (r *Reference) DoubleAcceptance(log *evidence.Log) (first, second *evidence.Exchange) {
+	if !r.acceptsOnce {
+		return nil, nil
+	}
+	for _, first := range log.Exchanges {
+		for _, second := range log.Exchanges {
+			if first.Accepted() && second.Accepted() && second.Sent.Before(first.Answered) && first.Answered.Before(second.Answered) {
+				return first, second
+			}
+		}
+	}
+	return nil, nil
+}

@@ -1,0 +1,105 @@
+package process
+
+import (
+	"slices"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/sim"
+)
+
+// A set-up program prepares the servers at the start of a run. Its requests are not judged, so they
+// stay out of the evidence. Those that add a job to a queue are sent again for each further worker.
+
+// SetupClient is the client that runs the set-up programs, and the sender of all that they send.
+const SetupClient = "setup"
+
+// stagehand is a process as a [protocol.Client] whose requests nobody judges.
+type stagehand struct {
+	*host
+	// sending is the write that is under way, or nil if that is not recorded.
+	sending *setupWrite
+}
+
+func (s *stagehand) Sending(r *evidence.Request) (rejected bool) {
+	if r.Client, r.Sent = SetupClient, s.now(); s.sending != nil {
+		s.sending.requests = append(s.sending.requests, r)
+		s.idleness.inFlight, s.log.SetupRequests = append(s.idleness.inFlight, r), append(s.log.SetupRequests, r)
+	}
+	return false
+}
+
+func (s *stagehand) Received(r *evidence.Request) {
+	r.Received = s.now()
+	s.noteWork()
+}
+
+func (s *stagehand) Executed(r *evidence.Request)          { r.Executed = s.now() }
+func (*stagehand) Committed(*evidence.Request)             {}
+func (*stagehand) IsLock(string) bool                      { return false }
+func (*stagehand) Protects(string) bool                    { return false }
+func (*stagehand) Writer(*evidence.Request) *evidence.Hold { return nil }
+
+// setupLog holds what the set-up of a run has sent.
+type setupLog struct {
+	conns []*setupConn
+	// claimed means that some worker has asked for the jobs that the set-up has added.
+	claimed bool
+}
+
+// setupConn is a connection of a set-up program.
+type setupConn struct {
+	*conn
+	client *stagehand
+	writes []*setupWrite
+}
+
+type setupWrite struct {
+	data     []byte
+	requests []*evidence.Request
+}
+
+func (h *host) dialForSetup(address string) guest.Socket {
+	client := &stagehand{host: h}
+	c := &setupConn{conn: h.dial(address, client), client: client}
+	log := sim.PerRun[setupLog](h.p.World())
+	log.conns = append(log.conns, c)
+	return c
+}
+
+func (c *setupConn) Write(data []byte, from guest.Caller) error {
+	c.client.sending = &setupWrite{data: slices.Clone(data)}
+	c.writes = append(c.writes, c.client.sending)
+	return c.conn.Write(data, from)
+}
+
+// feed adds the set-up's jobs again just before the process first asks for one, unless it is the
+// first worker to ask. They travel on its own link, so they arrive ahead of that request.
+func (h *host) feed(r *evidence.Request) {
+	if h.fed || !slices.Contains(h.program.Fetches, r.Shape) {
+		return
+	}
+	h.fed = true
+	log := sim.PerRun[setupLog](h.p.World())
+	if !log.claimed {
+		log.claimed = true
+		return
+	}
+	addsJob := func(w *setupWrite) bool { return slices.ContainsFunc(w.requests, h.program.addsJob) }
+	for _, c := range log.conns {
+		if !slices.ContainsFunc(c.writes, addsJob) {
+			continue
+		}
+		again := h.dial(c.address, &stagehand{host: h})
+		for _, w := range c.writes {
+			prepares := !slices.ContainsFunc(w.requests, func(r *evidence.Request) bool { return !r.Handshake })
+			if (prepares || addsJob(w)) && again.Write(w.data, guest.Caller{}) != nil {
+				break // The worker gets no job, so the run counts as one without a contender.
+			}
+		}
+	}
+}
+
+func (o *Options) addsJob(r *evidence.Request) bool {
+	return slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Write && !e.Deletes && o.Jobs.Match(e.Key) })
+}
