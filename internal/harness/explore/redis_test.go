@@ -2,6 +2,7 @@ package explore_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -49,6 +50,17 @@ func TestNewerRedisIsNamed(t *testing.T) {
 		explore.Gap{What: "servers before Redis 8.4", Reason: reason + "; state your version with --redis-version"})
 	require.Contains(t, gaps("7.2"), explore.Gap{What: "the program on Redis 7.2", Reason: reason, Blocking: true})
 	require.False(t, slices.ContainsFunc(gaps("8.4"), isBlocking))
+}
+
+func TestFixesStateTheRedisThatTheyNeed(t *testing.T) {
+	advised := 0
+	for _, rule := range rules.All() {
+		if strings.Contains(rule.Fix, "IFEQ") {
+			advised++
+			require.Contains(t, rule.Fix, "Redis 8.4", rule.Name)
+		}
+	}
+	require.Positive(t, advised)
 }
 
 func TestSelectInAScript(t *testing.T) {

@@ -48,6 +48,10 @@ var formats = []format{
 		{"lost leader before promote", "stepped_down"},
 		{"stopped PostgreSQL while starting up because leader key was lost", "stepped_down"},
 	}},
+	{"Patroni 2.0", [][2]string{ // Its other messages are those of 4.1.
+		{"no action.  i am the *leader with the lock", "renewed"},
+		{"demoting self because i do not have the lock", "stepped_down"},
+	}},
 }
 
 type fixedMessage struct {

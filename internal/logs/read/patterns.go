@@ -18,7 +18,7 @@ type messagePattern struct {
 	// literal is its longest fixed word, which rules out most lines quickly.
 	literal string
 	matcher *regexp.Regexp
-	// spaced also lets a placeholder in square brackets have spaces. It is tried second, and may be nil.
+	// spaced also lets a placeholder in square brackets or single quotes have spaces. It is tried second, and may be nil.
 	spaced *regexp.Regexp
 }
 
@@ -48,27 +48,27 @@ func parsePatterns(meanings map[string]string) ([]messagePattern, error) {
 func parsePattern(name string) (messagePattern, error) {
 	literals := placeholder.Split(name, -1)
 	expression := `(?:^|\W)` + literalExpression(literals[0])
+	spaced := expression
 	for i, hole := range placeholder.FindAllString(name, -1) {
-		switch {
-		case hole == "*":
-			expression += `.*?`
-		case slices.Contains(placeholderNames, hole):
-			expression += ` *(?P<` + strings.Trim(hole, "{}") + `>` + wordBefore(literals[i+1]) + `)`
-		default:
-			return messagePattern{}, fmt.Errorf("%s is no placeholder: want * or one of %s", hole, strings.Join(placeholderNames, ", "))
+		word, words := `.*?`, `.*?`
+		if hole != "*" {
+			if !slices.Contains(placeholderNames, hole) {
+				return messagePattern{}, fmt.Errorf("%s is no placeholder: want * or one of %s", hole, strings.Join(placeholderNames, ", "))
+			}
+			group := ` *(?P<` + strings.Trim(hole, "{}") + `>`
+			word, words = group+wordBefore(literals[i+1])+`)`, group+wordsBetween(literals[i], literals[i+1])+`)`
 		}
-		expression += literalExpression(literals[i+1])
+		after := literalExpression(literals[i+1])
+		expression, spaced = expression+word+after, spaced+words+after
 	}
 	words := strings.Split(strings.Join(literals, " "), " ")
 	p := messagePattern{name: name, literal: slices.MaxFunc(words, func(a, b string) int { return len(a) - len(b) })}
 	var err error
-	if p.matcher, err = regexp.Compile(expression); err == nil && strings.Contains(name, "[{") && strings.Contains(name, "}]") {
-		p.spaced, err = regexp.Compile(strings.ReplaceAll(expression, wordInBrackets, `[^\[\]]*[^\s\[\]]`))
+	if p.matcher, err = regexp.Compile(expression); err == nil && spaced != expression {
+		p.spaced, err = regexp.Compile(spaced)
 	}
 	return p, err
 }
-
-const wordInBrackets = `[^\s\]]+`
 
 // literalExpression lets a space match any padding.
 func literalExpression(text string) string {
@@ -78,9 +78,20 @@ func literalExpression(text string) string {
 // wordBefore returns the expression for a word that the given fixed text follows.
 func wordBefore(text string) string {
 	if strings.HasPrefix(text, "]") {
-		return wordInBrackets
+		return `[^\s\]]+`
 	}
 	return `\S+`
+}
+
+// wordsBetween is wordBefore, but allows spaces if the fixed texts enclose the name.
+func wordsBetween(before, after string) string {
+	switch {
+	case strings.HasSuffix(before, "[") && strings.HasPrefix(after, "]"):
+		return `[^\[\]]*[^\s\[\]]`
+	case strings.HasSuffix(before, "'") && strings.HasPrefix(after, "'"):
+		return `.+?`
+	}
+	return wordBefore(after)
 }
 
 // match returns v with the fields that p captures from text, and whether it matches.
