@@ -39,7 +39,7 @@ func main() {
 	fmt.Fprint(c, "*6\r\n$3\r\nSET\r\n$4\r\nlock\r\n$1\r\nx\r\n$2\r\nNX\r\n$2\r\nEX\r\n$1\r\n9\r\n")
 	io.ReadFull(c, make([]byte, 5))
 }`,
-		"tune_linux.go": "package main\nimport \"syscall\"\nvar _, _ = syscall.IPPROTO_TCP, syscall.EpollWait\n",
+		"tune_linux.go": "package main\nimport \"syscall\"\nvar _, _, _ = syscall.SetsockoptInt, syscall.SOL_TCP, syscall.EpollWait\n",
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}

@@ -21,8 +21,12 @@ import (
 // stub: gRPC would set no TCP_USER_TIMEOUT, and go-redis would not check a pooled
 // connection. Such a package is built from the files that Linux would get.
 
-// socketCode matches a use of the socket options and flags that are simulated.
-var socketCode = regexp.MustCompile(`\.(IPPROTO_TCP|SOL_TCP|SO_KEEPALIVE|MSG_PEEK)\b`)
+var tcpOption = regexp.MustCompile(`\.(IPPROTO_TCP|SOL_TCP|SO_KEEPALIVE)\b`)
+
+// hasSocketCode reports whether a source file sets a TCP option or peeks at a socket.
+func hasSocketCode(source string) bool {
+	return strings.Contains(source, ".SetsockoptInt") && tcpOption.MatchString(source) || strings.Contains(source, ".MSG_PEEK")
+}
 
 var buildConstraint = regexp.MustCompile(`(?m)^//(go:build| \+build) .*`)
 
@@ -71,7 +75,7 @@ func selectLinuxFiles(p listedPackage, tags []string) (*linuxPackage, error) {
 			return nil, err
 		}
 		if text := string(source); !slices.Contains(p.GoFiles, name) || strings.Contains(text, unixImport) {
-			needed = needed || socketCode.MatchString(text)
+			needed = needed || hasSocketCode(text)
 			sources[name] = ""
 			sources[strings.TrimSuffix(name, ".go")+"_locksim.go"] = portable(filepath.Join(p.Dir, name), text)
 		}
