@@ -93,6 +93,7 @@ func newFormatReader(options Options, sources []Source) (*formatReader, error) {
 // offer adds a skipped record of a source if it is a fixed message.
 func (f *formatReader) offer(skipped view, source int) {
 	text := cmp.Or(skipped.get(messageField), skipped.Prefix, skipped.Text)
+	text = strings.ReplaceAll(text, "\u00a0", " ") // A log that was copied from a web page has no-break spaces.
 	for i := range f.messages {
 		m := &f.messages[i]
 		if !strings.Contains(text, m.literal) || len(f.entries) == oplog.MaxRecords {
