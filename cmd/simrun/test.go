@@ -38,6 +38,8 @@ type programTest struct {
 	envFiles    []string
 	search      explore.Options
 	out         string
+	// prepared is nil until the set-up has run.
+	prepared *explore.Target
 	testOutput
 }
 
@@ -159,6 +161,9 @@ func (t *programTest) target(ctx context.Context) (deployment harness.Deployment
 	if deployment, err = t.servers.deployment(); err != nil {
 		return deployment, target, cmp.Or(interrupted(ctx.Err()), err)
 	}
+	if t.prepared != nil {
+		return deployment, *t.prepared, nil
+	}
 	options := t.running
 	options.Args, options.Native = t.command.Flags().Args()[1:], options.Native || t.isCommand()
 	if options.Env, err = t.environment(); err != nil {
@@ -179,7 +184,8 @@ func (t *programTest) target(ctx context.Context) (deployment harness.Deployment
 	if _, single := deployment.System.(redis.SetNX); single {
 		target.FailoverHint = " (use --replicas 1)"
 	}
-	return deployment, target, nil
+	t.prepared = new(explore.Prepare(target))
+	return deployment, *t.prepared, nil
 }
 
 func (t *programTest) run(ctx context.Context) error {
@@ -208,7 +214,8 @@ func (t *programTest) explore(ctx context.Context) error {
 	report, err := explore.Test(ctx, target, t.search)
 	bar.clear()
 	switch {
-	case err == nil && t.switchToNative(ctx, target.Program):
+	case err == nil && (t.switchToNative(ctx, target.Program) || t.addDatabase(report.WantedServer)):
+		t.prepared = nil
 		return t.explore(ctx)
 	case errors.Is(err, trial.ErrSpec):
 		return usage("%s", strings.TrimPrefix(err.Error(), trial.ErrSpec.Error()+": system: "))
@@ -235,6 +242,19 @@ func (t *programTest) switchToNative(ctx context.Context, tested process.Program
 		return false
 	}
 	t.warn("%s uses %s, so it is tested with --native, which is slower", t.path(), refused)
+	return true
+}
+
+// addDatabase sets the flag for an empty database that the program needs, and reports whether it has.
+func (t *programTest) addDatabase(wanted string) bool {
+	if wanted == "" || t.command.Flags().Changed(wanted) {
+		return false
+	}
+	if err := t.servers.addEmpty(wanted); err != nil {
+		t.warn("%s needs --%s, but %v", t.path(), wanted, err)
+		return false
+	}
+	t.warn("%s needs a database, so it is tested with --%s %s; name a schema file unless it creates its tables", t.path(), wanted, emptySchema)
 	return true
 }
 

@@ -97,11 +97,6 @@ func (t *programTest) replay(ctx context.Context, found *explore.Report, example
 	if _, target.Program.Options, err = process.ParseName(found.Program); err != nil {
 		return trial.Spec{}, nil, usage("%v", err)
 	}
-	for i, name := range found.Setup[:min(len(found.Setup), len(target.Setup))] {
-		if _, target.Setup[i].Options, err = process.ParseName(name); err != nil {
-			return trial.Spec{}, nil, usage("%v", err)
-		}
-	}
 	spec, err := target.Spec(example.Case)
 	if err != nil {
 		return spec, nil, usage("%v", err)

@@ -1,6 +1,10 @@
 package main
 
 import (
+	"bufio"
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -9,6 +13,7 @@ import (
 	"locksim/internal/base/textfile"
 	"locksim/internal/harness"
 	"locksim/internal/harness/protocol/postgres"
+	"locksim/internal/harness/protocol/postgres/dump"
 	"locksim/internal/simulator/database"
 	"locksim/internal/simulator/redistap"
 	"locksim/models"
@@ -54,7 +59,8 @@ func (s *serverFlags) flags(f *pflag.FlagSet) {
 			f.Var(&setting{&s.store, o}, "store", "what the HTTP server checks on each write")
 		}
 	}
-	f.StringVar(&s.schemaFile, "postgres", "", "add a private PostgreSQL server with the tables and rows of the SQL `FILE`; see docs/POSTGRES.md")
+	f.StringVar(&s.schemaFile, "postgres", "", "add a private PostgreSQL server with the tables and rows of the SQL `FILE`, or an "+
+		emptySchema+" one; see docs/POSTGRES.md")
 	f.StringArrayVar(&s.invariants, "invariant", nil, "with --postgres: a `QUERY` that must return true after each run; may be repeated")
 }
 
@@ -104,6 +110,45 @@ func (s *serverFlags) redis() (models.System, error) {
 	return many, nil
 }
 
+// emptySchema stands for a schema file without any statement.
+const emptySchema = "empty"
+
+func readSchema(path string) (string, error) {
+	info, err := os.Stat(path)
+	switch {
+	case path == emptySchema && (err != nil || info.IsDir()):
+		return "", nil
+	case err == nil && info.IsDir():
+		if _, err := os.Stat(filepath.Join(path, "toc.dat")); err == nil {
+			return "", fmt.Errorf("%s: %w", path, dump.ErrArchive)
+		}
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	buffered := bufio.NewReader(file)
+	if head, _ := buffered.Peek(8); dump.IsArchive(head) { // The next read repeats any error.
+		return "", fmt.Errorf("%s: %w", path, dump.ErrArchive)
+	}
+	schema, err := textfile.ReadAll(buffered)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
+	}
+	return schema, nil
+}
+
+// addEmpty sets the flag of a database, if that can be started.
+func (s *serverFlags) addEmpty(flag string) error {
+	db := &database.Postgres{}
+	if err := postgres.Check(*db); err != nil {
+		return err
+	}
+	s.postgres = db
+	return s.set.Set(flag, emptySchema)
+}
+
 // readDatabase reads the schema and tries it on a server. It returns nil if the flags ask for no database.
 func (s *serverFlags) readDatabase() (*database.Postgres, error) {
 	switch {
@@ -114,7 +159,7 @@ func (s *serverFlags) readDatabase() (*database.Postgres, error) {
 	case slices.ContainsFunc(s.invariants, func(query string) bool { return strings.TrimSpace(query) == "" }):
 		return nil, usage("--invariant: want a query, such as 'SELECT min(balance) >= 0 FROM accounts'")
 	}
-	schema, err := textfile.ReadFile(s.schemaFile)
+	schema, err := readSchema(s.schemaFile)
 	if err != nil {
 		return nil, usage("--postgres: %v", err)
 	}

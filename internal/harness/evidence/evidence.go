@@ -34,6 +34,8 @@ type Log struct {
 	// WantedOptions names protocol options that would have let a refused request
 	// succeed, such as "cluster".
 	WantedOptions []string
+	// WantedServer names a database that a program has tried to reach and that the run lacks, or is "".
+	WantedServer string
 	// LearnedOptions holds protocol options that pass on what only a whole run shows, such as
 	// the columns in which a table keeps a lease.
 	LearnedOptions []string

@@ -25,11 +25,37 @@ func (e *explorer) withRivals(c Case, lock string, arrival time.Duration) Case {
 			continue
 		}
 		lead := e.soloOf(len(c.Starts)).lead(lock)
-		c.Starts = append(c.Starts, max(0, arrival-lead)+time.Duration(i)*hop/10)
+		start := max(0, arrival-lead)
+		if start+e.headStart > e.solo.lead("") {
+			start += e.headStart
+		}
+		c.Starts = append(c.Starts, start+time.Duration(i)*hop/10)
 		// A periodic program gets a second try.
 		c.Horizon = arrival + lead + e.tail
 	}
 	return c
+}
+
+// measureHeadStart finds how much sooner a rival asks for the lock once c1 has been there, and has
+// loaded the scripts or filled the caches. The experiments have a margin for up to two hops.
+func (e *explorer) measureHeadStart(w *worker) {
+	hold := e.solo.Holds[0]
+	if e.tick > 0 || len(hold.Claims) == 0 {
+		return
+	}
+	lead := e.contenders[0].lead(hold.Lock)
+	arrival := hold.From.At + hop + lead
+	c := e.solo.source.with(firstGrant.Do(fault.Kill("c1")))
+	c.Starts, c.Horizon = []time.Duration{c.Starts[0], arrival - lead}, arrival
+	r := w.simulate(&e.Target, c, maxEvents)
+	asks := func(q *evidence.Request) bool { return q.Client == clientName(1) && hold.Concerns(q) }
+	// A look at the key well before the acquire is not the arrival.
+	usual := slices.IndexFunc(e.contenders[0].Requests, asks)
+	if i := slices.IndexFunc(r.Requests, asks); i >= 0 && usual >= 0 {
+		if gain := c.Starts[1] + e.contenders[0].Requests[usual].Sent.At - r.Requests[i].Sent.At; gain > 2*hop {
+			e.headStart = gain
+		}
+	}
 }
 
 // compete lets rivals arrive without any fault.

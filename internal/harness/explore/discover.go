@@ -43,6 +43,8 @@ type profile struct {
 	// tick is when the timer of a program that follows the wall clock, such as a
 	// cron job, fires in the solo run. It is 0 for any other program.
 	tick time.Duration
+	// headStart is how much sooner than alone a rival reaches the lock if c1 has run before it.
+	headStart time.Duration
 	// rivals is the number of clients that contend with a holder.
 	rivals int
 	// lockServers are the machines that have granted the lock.
@@ -101,9 +103,6 @@ func (r *run) mayOutliveLease() bool {
 // discover fills in the profile, and reports whether there is a lock to test.
 func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 	defer func() { report.Merge(&w.result.Report) }()
-	if prepared, err := e.timeSetup(w, report); !prepared {
-		return false, err
-	}
 	if len(e.Program.Requests) > 0 {
 		e.Program.Idle = firstIdle
 	}
@@ -112,6 +111,7 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 		return false, r.err
 	}
 	r = e.chooseListener(w, r)
+	report.WantedServer = r.WantedServer
 	if len(r.WantedOptions) > 0 && !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.Has(evidence.Grant) }) {
 		e.Program.Protocol = slices.Concat(e.Program.Protocol, r.WantedOptions)
 		r = w.observe(0, 0)
@@ -183,6 +183,7 @@ func (e *explorer) discoverLock(w *worker, r *run, report *Report) bool {
 	e.passThrottle(w, report)
 	e.measure(w)
 	e.study(w, unthrottled, e.contenders[0])
+	e.measureHeadStart(w)
 	e.observeContention(w)
 	w.judge(unthrottled)
 	e.raceOutsideLocks(w, unthrottled)

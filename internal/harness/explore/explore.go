@@ -39,6 +39,10 @@ type Target struct {
 	Once evidence.Patterns
 	// Gaps holds what cannot be tested in this deployment.
 	Gaps []Gap
+
+	// prepared means that it is a result of [Prepare], and failure says what has gone wrong there, or is nil.
+	prepared bool
+	failure  *Report
 }
 
 // Mitigation is a change to the target that is tested against the harmful runs.
@@ -89,10 +93,15 @@ func Test(ctx context.Context, target Target, options Options) (*Report, error) 
 	if options.Budget == 0 && options.Together <= 1 {
 		options.Budget = DefaultBudget
 	}
+	target = Prepare(target)
 	e := &explorer{Target: target, Options: options, ctx: ctx}
 	w := e.newWorker()
 	defer w.runner.Close()
 	report := &Report{Planner: plannerVersion, Gaps: slices.Clone(target.Gaps)}
+	if target.failure != nil {
+		report.Program, report.Gaps, report.WantedServer = e.Program.Name(), target.failure.Gaps, target.failure.WantedServer
+		return report, ctx.Err()
+	}
 	testable, err := e.discover(w, report)
 	if err != nil {
 		return nil, err

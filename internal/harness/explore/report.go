@@ -19,8 +19,8 @@ type Report struct {
 	Planner int `json:",omitempty"`
 	// Program is the program's name in a script, with the options that discovery chose.
 	Program string
-	// Setup holds the same for the set-up programs.
-	Setup []string `json:",omitempty"`
+	// WantedServer names a database that the program needs and the target lacks, or is "".
+	WantedServer string `json:"-"`
 	// Fingerprint identifies what the program did when it ran alone.
 	Fingerprint string
 	Lock        Lock
@@ -157,7 +157,7 @@ func (r *Report) Merge(other *Report) {
 			r.addGap(Gap{What: "some experiments", Blocking: true,
 				Reason: "the shards come from different releases of simrun, which test differently; run them all with one"})
 		}
-		r.Program, r.Setup, r.Lock, r.Planner = other.Program, other.Setup, other.Lock, other.Planner
+		r.Program, r.Lock, r.Planner = other.Program, other.Lock, other.Planner
 	}
 	for _, f := range other.Findings {
 		r.addFinding(f)

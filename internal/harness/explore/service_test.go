@@ -175,3 +175,18 @@ func TestLoopbackReachesTheOwnListener(t *testing.T) {
 	})
 	require.Equal(t, []string{"ping", guesttest.Failed, "HTTP/1.1 404"}, got)
 }
+
+func TestRivalThatFindsWarmCachesIsOnTime(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := test(t, func(p *guesttest.Process) {
+		if p.Redis("EXISTS", "warm") == "0" {
+			p.Sleep(3 * time.Second)
+			p.Redis("SADD", "warm", 1)
+		}
+		recipe.Job{Release: plainDelete, Unmarked: true}.Run(p)
+	})
+	o.requireBug(t, rules.ReleasesForeignLock, "plain delete")
+	require.True(t, o.fault(t, "pause").TwoHolders)
+	require.Contains(t, o.text, "A dead holder blocks the next client for at most 10 s.")
+}

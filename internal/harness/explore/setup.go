@@ -7,15 +7,45 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
+	"locksim/internal/simulator/database"
+	"locksim/models"
 	"locksim/trial"
 )
+
+// Set-up programs run once. What they leave in a real database becomes its schema, and what they
+// have sent to the simulated servers is played back at the start of each run.
 
 const (
 	// setupIdle ends a set-up program that leaves its connections open.
 	setupIdle = time.Minute
 	// settling lets what the set-up has written reach disks and replicas.
 	settling = 2 * time.Second
+	// startUp is how long a program is watched for changes to its schema.
+	startUp = time.Minute
+	// maxCheckpoints is how many commits may follow a program's last schema change as a part of it.
+	maxCheckpoints = 6
 )
+
+// Prepare runs a target's set-up programs, and lets the program create its tables. It returns the
+// target that starts from the result. If that fails, a test of the target says why.
+func Prepare(target Target) Target {
+	if target.prepared {
+		return target
+	}
+	e := &explorer{Target: target}
+	w := e.newWorker()
+	defer w.runner.Close()
+	e.Setup, e.prepared = nil, true
+	for _, setup := range target.Setup {
+		if e.failure = e.runSetup(w, setup); e.failure != nil {
+			return e.Target
+		}
+	}
+	if e.database() != nil {
+		e.adoptOwnSchema(w)
+	}
+	return e.Target
+}
 
 // addSetup adds a client for each set-up program to a spec. They start at once, and wait for one another.
 func (t *Target) addSetup(spec *trial.Spec) {
@@ -24,56 +54,129 @@ func (t *Target) addSetup(spec *trial.Spec) {
 		if i > 0 {
 			name += strconv.Itoa(i + 1)
 		}
-		setup.Setup, setup.Idle, setup.Protocol = true, setupIdle, t.Program.Protocol
+		setup.Setup, setup.Protocol = true, t.Program.Protocol
 		spec.Cast.Programs = append(spec.Cast.Programs, setup)
 		spec.Cast.Clients = append(spec.Cast.Clients, trial.Client{Name: name, Script: trial.Script{{Verb: "program", Object: setup.Name()}}})
 	}
 }
 
-// timeSetup runs the set-up programs alone, and lets each program start after those before it have
-// finished. It returns the error of a bad spec, and reports whether all of them have succeeded.
-func (e *explorer) timeSetup(w *worker, report *Report) (bool, error) {
-	e.Setup = slices.Clone(e.Setup)
-	for i := range e.Setup {
-		e.Setup[i].After = e.Program.After
-		report.Setup = append(report.Setup, e.Setup[i].Name())
-		sofar := e.Target
-		sofar.Setup = e.Setup[:i+1]
-		r := w.simulate(&sofar, Case{Horizon: e.Program.After + firstLook}, maxEvents)
-		if len(r.Setup) <= i {
-			return false, r.err
-		}
-		end, problem := r.setupEnd(r.Setup[i])
-		if problem != "" {
-			report.addGap(Gap{What: "anything", Reason: "the set-up " + e.Setup[i].Path + " " + problem, Output: r.Setup[i].Output, Blocking: true})
-			return false, nil
-		}
-		e.Program.After = end.Truncate(time.Second) + time.Second + settling
+// runSetup adds what a set-up program leaves to the target, or else returns what went wrong.
+func (e *explorer) runSetup(w *worker, setup process.Program) *Report {
+	setup.After, setup.Idle = e.Program.After, setupIdle
+	building := e.building()
+	building.Setup = append(slices.Clip(e.Setup), setup)
+	r := w.simulate(&building, Case{Horizon: setup.After + firstLook}, maxEvents)
+	end, problem, output := r.setupEnd(len(e.Setup))
+	if problem != "" {
+		gap := Gap{What: "anything", Reason: "the set-up " + setup.Path + " " + problem, Output: output, Blocking: true}
+		return &Report{Gaps: []Gap{gap}, WantedServer: r.WantedServer}
 	}
-	return true, nil
+	if playback, needed := process.Playback(w.runner.World(), r.Setup[len(e.Setup)]); needed {
+		e.Setup = append(e.Setup, playback)
+	}
+	e.Target = e.withSchema(w.built().Schema)
+	e.Program.After = end.Truncate(time.Second) + time.Second + settling
+	return nil
 }
 
-// setupEnd returns when the last set-up process of a run has done its work, or else what went wrong.
-func (r *run) setupEnd(p *evidence.Process) (end time.Duration, problem string) {
+// setupEnd returns when a set-up process of a run has done its work, or else what went wrong.
+func (r *run) setupEnd(position int) (end time.Duration, problem string, output []string) {
+	p := &evidence.Process{}
+	if position < len(r.Setup) {
+		p = r.Setup[position]
+	}
 	switch {
 	case p.Exit.Err != nil:
-		return 0, "was stopped: " + p.Exit.Err.Error()
+		return 0, "was stopped: " + p.Exit.Err.Error(), p.Output
 	case r.err != nil:
-		return 0, "could not be run: " + r.err.Error()
+		return 0, "could not be run: " + r.err.Error(), nil
 	case len(r.Unsupported) > 0:
-		return 0, "uses " + r.Unsupported[0] + ", which is not simulated"
+		return 0, "uses " + r.Unsupported[0] + ", which is not simulated", p.Output
 	case p.Exit.Code != 0:
-		return 0, "exited with status " + strconv.Itoa(p.Exit.Code)
+		return 0, "exited with status " + strconv.Itoa(p.Exit.Code), p.Output
 	case p.Ended.Happened():
-		return p.Ended.At, ""
+		return p.Ended.At, "", nil
 	}
 	for _, q := range r.SetupRequests {
-		if len(q.Keys) > 0 || len(q.Effects) > 0 {
-			end = max(end, q.Sent.At, q.Received.At)
+		end = max(end, q.Sent.At, q.Received.At)
+	}
+	if !r.idle {
+		return 0, "does not finish", p.Output
+	}
+	return end, "", nil
+}
+
+// database returns the target's real database, or nil.
+func (t *Target) database() database.Resource {
+	for _, r := range t.Resources {
+		if db, ok := r.(database.Resource); ok {
+			return db
 		}
 	}
-	if !r.idle && r.End-end < setupIdle {
-		return 0, "does not finish"
+	return nil
+}
+
+func (t Target) withDatabase(change func(*database.Setup)) Target {
+	if db := t.database(); db != nil {
+		setup := db.Setup()
+		change(&setup)
+		t.Resources = slices.Clone(t.Resources)
+		t.Resources[slices.IndexFunc(t.Resources, func(r models.Resource) bool { return r.Name() == db.Name() })] = db.With(setup)
 	}
-	return end, ""
+	return t
+}
+
+// building returns the target with a database whose schema may change.
+func (t Target) building() Target {
+	return t.withDatabase(func(s *database.Setup) { s.Building = true })
+}
+
+// withSchema returns the target with another schema, unless that is empty.
+func (t Target) withSchema(schema string) Target {
+	if schema == "" {
+		return t
+	}
+	return t.withDatabase(func(s *database.Setup) { s.Schema = schema })
+}
+
+// built returns what the worker's last run has done to the schema.
+func (w *worker) built() (b database.Built) {
+	if db := w.database(); db != nil {
+		if server := database.Find(w.runner.World(), db.Name()); server != nil {
+			b = server.Built
+		}
+	}
+	return b
+}
+
+// adoptOwnSchema lets a program that migrates its database at start-up find that done. The migration
+// ends with the first commit after which a restart changes no schema, and does all that the first start
+// went on to do. If there is none, the test reports the schema change as not simulated.
+func (e *explorer) adoptOwnSchema(w *worker) {
+	solo := Case{Starts: []time.Duration{0}, Horizon: e.Program.After + startUp}
+	if w.simulate(&e.Target, solo, maxEvents/10); !w.built().Refused {
+		return
+	}
+	building := e.building()
+	first := w.simulate(&building, solo, maxEvents/10)
+	checkpoints := w.built().Checkpoints
+	for _, at := range checkpoints[:min(len(checkpoints), maxCheckpoints)] {
+		w.simulate(&building, Case{Starts: solo.Starts, Horizon: at + hop/2}, maxEvents/10)
+		migrated := e.withSchema(w.built().Schema)
+		if again := w.simulate(&migrated, solo, maxEvents/10); again.err == nil && len(again.Unsupported) == 0 && again.covers(first, at) {
+			e.Target = migrated
+			e.Gaps = append(slices.Clip(e.Gaps), Gap{What: "concurrent migrations", Reason: "every run starts with the schema that one copy has created"})
+			return
+		}
+	}
+}
+
+// covers reports whether a run ends as another does, and sends each kind of request that the other sends after some time.
+func (r *run) covers(other *run, after time.Duration) bool {
+	shapes := map[string]bool{}
+	for _, q := range r.Requests {
+		shapes[q.Shape] = true
+	}
+	missing := func(q *evidence.Request) bool { return q.Sent.At > after && !shapes[q.Shape] }
+	return r.Processes[0].Exit.Code == other.Processes[0].Exit.Code && !slices.ContainsFunc(other.Requests, missing)
 }

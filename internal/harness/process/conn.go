@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"net"
 	"slices"
 	"time"
@@ -48,7 +49,7 @@ func (h *host) dial(address string, client protocol.Client) *conn {
 }
 
 func (c *conn) refuse(what string) {
-	c.refused = true
+	c.refused, c.host.log.WantedServer = true, cmp.Or(c.host.log.WantedServer, databasePorts[c.to.Port])
 	c.host.Unsupported("the connection to " + c.address + " (" + what + ")")
 }
 

@@ -51,6 +51,9 @@ type Program struct {
 
 // Load prepares the program at path with the runtime of its language, or with the native one if the options say so.
 func Load(ctx context.Context, path string, o Options) (Program, error) {
+	if path == playbackPath {
+		return Program{Path: path, Runtime: playback{}, Options: o}, nil
+	}
 	if o.Native {
 		runtime, err := native.Load(ctx, path)
 		return Program{Path: path, Runtime: runtime, Options: o}, err

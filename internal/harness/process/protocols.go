@@ -7,6 +7,7 @@ import (
 	"locksim/internal/harness/protocol/postgres"
 	"locksim/internal/harness/protocol/redis"
 	"locksim/internal/harness/protocol/resource"
+	"locksim/internal/simulator/database"
 )
 
 // This is the only file of the package that names a server.
@@ -26,6 +27,9 @@ var otherServers = map[string]string{
 	"2181": "ZooKeeper", "2379": "etcd; use --etcd", "5432": "PostgreSQL; use --postgres", "5672": "AMQP",
 	"9042": "Cassandra", "9092": "Kafka", "11211": "memcached", "27017": "MongoDB",
 }
+
+// databasePorts names the real databases that a test can add by itself, as their flags do.
+var databasePorts = map[string]string{"5432": database.PostgresName}
 
 // greetingServers are those whose clients wait for the server to speak first.
 var greetingServers = map[string]string{"25": "SMTP", "587": "SMTP", "3306": "MySQL", "4222": "NATS"}

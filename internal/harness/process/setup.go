@@ -30,8 +30,9 @@ func (s *stagehand) Sending(r *evidence.Request) (rejected bool) {
 }
 
 func (s *stagehand) Received(r *evidence.Request) {
-	r.Received = s.now()
-	s.noteWork()
+	if r.Received = s.now(); len(r.Keys) > 0 || r.Connected.Happened() { // A ping is no work.
+		s.noteWork()
+	}
 }
 
 func (s *stagehand) Executed(r *evidence.Request)          { r.Executed = s.now() }
@@ -56,6 +57,7 @@ type setupConn struct {
 
 type setupWrite struct {
 	data     []byte
+	sent     evidence.Moment
 	requests []*evidence.Request
 }
 
@@ -68,7 +70,7 @@ func (h *host) dialForSetup(address string) guest.Socket {
 }
 
 func (c *setupConn) Write(data []byte, from guest.Caller) error {
-	c.client.sending = &setupWrite{data: slices.Clone(data)}
+	c.client.sending = &setupWrite{data: slices.Clone(data), sent: c.host.now()}
 	c.writes = append(c.writes, c.client.sending)
 	return c.conn.Write(data, from)
 }

@@ -25,12 +25,16 @@ type Setup struct {
 	Schema string `yaml:"schema"`
 	// Invariants are queries that must return true after each run.
 	Invariants []string `yaml:"invariants,omitempty"`
+	// Building lets the programs change the schema, and leaves their statements unobserved. [Server.Built] has the result.
+	Building bool `yaml:"-"`
 }
 
 // Resource is a database of any kind. Only programs can use it.
 type Resource interface {
 	models.Resource
 	Setup() Setup
+	// With returns a database of the same kind with another setup.
+	With(Setup) Resource
 }
 
 // PostgresName is the name of [Postgres] in a spec, and of its machine in a run.
@@ -44,6 +48,9 @@ func (Postgres) Name() string { return PostgresName }
 
 // Setup implements [Resource].
 func (d Postgres) Setup() Setup { return Setup(d) }
+
+// With implements [Resource].
+func (Postgres) With(s Setup) Resource { return Postgres(s) }
 
 // Open implements [models.Resource].
 func (d Postgres) Open(w *sim.World) (*sim.Server, error) { return open(w, d), nil }

@@ -1,6 +1,8 @@
 package database
 
 import (
+	"time"
+
 	"locksim/faults"
 	"locksim/models"
 	"locksim/sim"
@@ -22,6 +24,20 @@ type Server struct {
 	Node  *sim.Server
 	// Engine is nil until a protocol sets it. Until then the server has no sessions.
 	Engine Engine
+	Built  Built
+}
+
+// Built is what the programs of a run have done to the schema. The engine fills it in.
+type Built struct {
+	// Refused means that a statement has tried to change the schema, or has not fitted it.
+	Refused bool
+
+	// The remaining fields are for [Setup.Building].
+
+	// Schema gives the tables and rows at the end of the run. It is empty if nobody has connected.
+	Schema string
+	// Checkpoints holds the time of the last change to the schema, and those of the later commits.
+	Checkpoints []time.Duration
 }
 
 func open(w *sim.World, r Resource) *sim.Server {

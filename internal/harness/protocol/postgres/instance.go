@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,9 +18,6 @@ import (
 //go:embed observe.sql
 var observeScript string
 
-// dumpGuard matches the psql commands that pg_dump puts around its output.
-var dumpGuard = regexp.MustCompile(`(?m)^\\(un)?restrict .*$`)
-
 // instance is a cluster with a schema, and a session that observes it.
 type instance struct {
 	cluster      cluster.Cluster
@@ -33,13 +29,21 @@ type instance struct {
 	wall time.Duration
 }
 
-func startInstance(tools cluster.Tools, schema string) (*instance, error) {
+// startInstance returns an instance with a schema. One that is for building may change it, and reports nothing.
+func startInstance(schema string, building bool) (*instance, error) {
+	tools, err := cluster.Find()
+	if err != nil {
+		return nil, err
+	}
 	started, err := cluster.Start(tools)
 	if err != nil {
 		return nil, err
 	}
 	db := &instance{cluster: started, schema: schema, wall: protocol.Epoch}
-	if err := db.load(); err != nil {
+	if err = db.load(); err == nil && !building {
+		err = db.observe()
+	}
+	if err != nil {
 		return nil, errors.Join(err, started.Close())
 	}
 	return db, nil
@@ -49,17 +53,20 @@ func (db *instance) load() (err error) {
 	if db.observer, err = db.cluster.Connect(0); err != nil {
 		return err
 	}
-	if _, err := db.exchange(wire.Startup(wire.Version3, "user", "postgres")); err != nil {
+	if _, err := db.exchange(1, wire.Startup(wire.Version3, "user", "postgres")); err != nil {
 		return err
 	}
 	if _, err := db.query("CREATE ROLE app LOGIN SUPERUSER IN ROLE pg_read_all_data, pg_write_all_data;" +
 		"ALTER DATABASE postgres OWNER TO app; SET ROLE app"); err != nil {
 		return fmt.Errorf("want PostgreSQL 14 or later: %w", err)
 	}
-	for _, script := range []string{dumpGuard.ReplaceAllString(db.schema, ""), "COMMIT", "DISCARD ALL", observeScript} {
-		if _, err := db.query(script); err != nil {
-			return err
-		}
+	return db.loadSchema()
+}
+
+// observe makes the tables report their reads and changes.
+func (db *instance) observe() error {
+	if _, err := db.query(observeScript); err != nil {
+		return err
 	}
 	rows, err := db.query(`SELECT coalesce(json_agg(t ORDER BY oid), '[]') FROM
 		(SELECT id::bigint AS oid, id AS path, name, columns, key, natural_key AS naturalkey FROM locksim.tables WHERE id = root) t`)
@@ -85,11 +92,14 @@ func (db *instance) reset() error {
 
 // query runs SQL in the observer's session, and returns the rows as text.
 func (db *instance) query(sql string) ([][]string, error) {
-	return db.exchange(wire.New(wire.Query, sql))
+	return db.exchange(1, wire.New(wire.Query, sql))
 }
 
-func (db *instance) exchange(request wire.Message) (rows [][]string, err error) {
-	db.observer.Send(request.Bytes())
+// exchange sends a request whose text begins at some line of a file.
+func (db *instance) exchange(line int, request ...wire.Message) (rows [][]string, err error) {
+	for _, m := range request {
+		db.observer.Send(m.Bytes())
+	}
 	turn, err := db.observer.Run(db.wall, 0)
 	if err != nil {
 		return nil, err
@@ -99,7 +109,7 @@ func (db *instance) exchange(request wire.Message) (rows [][]string, err error) 
 		case wire.DataRow:
 			rows = append(rows, body.Values())
 		case wire.ErrorResponse:
-			return nil, locateError(m, string(request.Body))
+			return nil, locateError(m, string(request[0].Body), line)
 		case wire.ReadyForQuery:
 			return rows, nil
 		}
@@ -108,13 +118,16 @@ func (db *instance) exchange(request wire.Message) (rows [][]string, err error) 
 }
 
 // locateError returns the server's error, with the line of sql if that is known.
-func locateError(m wire.Message, sql string) error {
+func locateError(m wire.Message, sql string, line int) error {
 	position, err := strconv.Atoi(m.Field(wire.FieldPosition))
 	if err != nil {
+		if where := m.Field(wire.FieldContext); strings.HasPrefix(where, "COPY ") {
+			return errors.New(shorten(where, 80) + ": " + m.Field(wire.FieldMessage))
+		}
 		return errors.New(m.Field(wire.FieldMessage))
 	}
 	characters := []rune(sql)
-	line := 1 + strings.Count(string(characters[:min(position-1, len(characters))]), "\n")
+	line += strings.Count(string(characters[:min(position-1, len(characters))]), "\n")
 	return fmt.Errorf("line %d: %s", line, m.Field(wire.FieldMessage))
 }
 

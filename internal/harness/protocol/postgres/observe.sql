@@ -63,7 +63,7 @@ BEGIN
         PERFORM FROM pg_event_trigger_ddl_commands() WHERE schema_name IS DISTINCT FROM 'pg_temp';
     END IF;
     IF FOUND THEN
-        RAISE '% during a run (move it to the schema file)', TG_TAG USING ERRCODE = 'LS003';
+        RAISE '% during a run (move it to the schema file or to --setup)', TG_TAG USING ERRCODE = 'LS003';
     END IF;
 END $$;
 

@@ -4,8 +4,6 @@ import (
 	"errors"
 	"slices"
 	"sync"
-
-	"locksim/internal/harness/protocol/postgres/cluster"
 )
 
 // maxInstances bounds the runs that have a server at one time.
@@ -42,11 +40,7 @@ func (p *pool) take(schema string) (db *instance, err error) {
 	if db = p.takeIdle(schema); db != nil {
 		return db, nil
 	}
-	tools, err := cluster.Find()
-	if err == nil {
-		db, err = startInstance(tools, schema)
-	}
-	if err != nil {
+	if db, err = startInstance(schema, false); err != nil {
 		<-p.busy
 	}
 	return db, err

@@ -84,7 +84,9 @@ func (s *server) summarize(c *call, m wire.Message) {
 		code, text := m.Field(wire.FieldCode), m.Field(wire.FieldMessage)
 		c.Reply, c.Failed = "ERROR "+shorten(text, 80), true
 		mismatch := strings.HasPrefix(code, classBadStatement) && !strings.Contains(duplicateCodes, code)
-		if code == codeRefused || code == codeNotSupported || mismatch {
+		s.machine.Built.Refused = s.machine.Built.Refused || code == codeRefused || mismatch
+		// A migration may well try a table to see whether it exists.
+		if !s.Building && (code == codeRefused || code == codeNotSupported || mismatch) {
 			s.log.AddUnsupported("a statement that PostgreSQL refused: " + text)
 		}
 	case c.returnedRows:

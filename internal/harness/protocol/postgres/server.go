@@ -22,10 +22,11 @@ import (
 // server is the [database.Engine] of one run. It schedules the backends.
 type server struct {
 	database.Setup
-	node   *sim.Server
-	log    *evidence.Log
-	random *rand.Rand
-	db     *instance
+	machine *database.Server
+	node    *sim.Server
+	log     *evidence.Log
+	random  *rand.Rand
+	db      *instance
 	// failed means that the real server is in an unknown state.
 	failed bool
 	// sessions holds all sessions of the run. Clients get the position, from 1,
@@ -49,6 +50,8 @@ type server struct {
 	drawn map[string]string
 	// lastWrite is the last committed write of data, or nil.
 	lastWrite *evidence.Request
+	// progress is the last result of progressQuery.
+	progress []string
 }
 
 // session is the server's end of a connection.
@@ -82,14 +85,33 @@ func serverOf(w *sim.World) *server {
 	if s, attached := found.Engine.(*server); attached {
 		return s
 	}
-	s := &server{Setup: found.Setup, node: found.Node, log: sim.PerRun[evidence.Log](w), random: w.Stream(machine),
+	s := &server{Setup: found.Setup, machine: found, node: found.Node, log: sim.PerRun[evidence.Log](w), random: w.Stream(machine),
 		leases: map[string]*evidence.Claim{}, lockKeys: map[string][]string{}, written: map[string]*table{},
 		drawn: map[string]string{}, known: knowledge{views: map[viewKey]view{}, inserted: map[string]insertion{}}}
-	db, err := instances.take(s.Schema)
+	var err error
+	finish := s.finish
+	if s.Building {
+		s.db, err = startInstance(s.Schema, true)
+		finish = s.finishBuilding
+	} else {
+		s.db, err = instances.take(s.Schema)
+	}
 	s.must(err)
-	s.db, found.Engine = db, s
-	w.Defer(s.finish)
+	found.Engine = s
+	if w.Defer(finish); s.Building {
+		s.noteProgress()
+	}
 	return s
+}
+
+// finishBuilding keeps the schema if any program has connected, and stops the real server.
+func (s *server) finishBuilding() (err error) {
+	if !s.failed && len(s.sessions) > 0 {
+		if err = s.terminateAll(); err == nil {
+			s.machine.Built.Schema, err = s.db.currentSchema()
+		}
+	}
+	return errors.Join(err, s.db.cluster.Close())
 }
 
 // must fails the run if the real server has failed. The world turns a panic of
@@ -209,7 +231,10 @@ func (s *server) step(x *session) {
 
 	data, ready := s.filterReply(x, turn.Output)
 	out := output{data: data, closed: turn.Exited}
-	if turn.Exited || x.current != nil && len(x.current.tokens) > 0 {
+	switch executed := x.current != nil && len(x.current.tokens) > 0; {
+	case s.Building && executed && ready && !x.inTransaction:
+		s.noteProgress()
+	case !s.Building && (executed || turn.Exited):
 		s.observeCommits(x, ready)
 		s.observeLocks(x)
 	}

@@ -22,6 +22,8 @@ const Never = time.Duration(math.MaxInt64)
 type Cluster interface {
 	// Connect starts a backend whose random numbers follow from seed.
 	Connect(seed uint64) (Backend, error)
+	// Dump returns the database as SQL. No other backend may be at work. Wall is Unix time.
+	Dump(wall time.Duration) (string, error)
 	// Close stops the server and removes its files.
 	Close() error
 }

@@ -36,7 +36,7 @@ var settings = []string{
 var usableFolder = regexp.MustCompile(`^/[\w./-]{0,60}$`)
 
 type server struct {
-	folder string
+	folder, binaries string
 	// listener is the socket to which each new backend connects for its turns.
 	listener   int
 	supervisor *exec.Cmd
@@ -53,7 +53,7 @@ func Start(tools Tools) (Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &server{folder: folder, listener: -1, backends: map[*backend]bool{}}
+	s := &server{folder: folder, binaries: tools.binaries, listener: -1, backends: map[*backend]bool{}}
 	if err = s.prepare(tools); err == nil {
 		err = s.launch(tools)
 	}

@@ -10,6 +10,8 @@ import (
 // The types of the client's messages.
 const (
 	Bind         = 'B'
+	CopyData     = 'd'
+	CopyDone     = 'c'
 	Execute      = 'E'
 	Flush        = 'H'
 	FunctionCall = 'F'
@@ -42,6 +44,7 @@ const (
 // The fields of an error or a notice.
 const (
 	FieldCode     = 'C'
+	FieldContext  = 'W'
 	FieldMessage  = 'M'
 	FieldPosition = 'P'
 )

@@ -1,0 +1,94 @@
+package postgres
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/protocol/postgres/dump"
+	"locksim/internal/harness/protocol/postgres/wire"
+)
+
+// This file loads a schema into a server, and gets back one that a program has built.
+
+var missingRole = regexp.MustCompile(`role "(.*)" does not exist$`)
+
+// loadSchema runs the schema in one transaction. A dump names roles that it does not create: those
+// are created as they turn up, with the programs' role as their member.
+func (db *instance) loadSchema() error {
+	parts, err := dump.Parse(db.schema, machine)
+	if err != nil {
+		return err
+	}
+	var created []string
+	for {
+		err := db.runParts(parts)
+		if err == nil {
+			return nil
+		}
+		match := missingRole.FindStringSubmatch(err.Error())
+		if match == nil || slices.Contains(created, match[1]) {
+			return err
+		}
+		created = append(created, match[1])
+		if _, failure := db.query(`ROLLBACK; CREATE ROLE "` + strings.ReplaceAll(match[1], `"`, `""`) + `" ROLE ` + role); failure != nil {
+			return errors.Join(err, failure)
+		}
+	}
+}
+
+func (db *instance) runParts(parts []dump.Part) error {
+	for _, part := range slices.Concat([]dump.Part{{SQL: "BEGIN"}}, parts, []dump.Part{{SQL: "COMMIT"}}) {
+		messages := []wire.Message{wire.New(wire.Query, part.SQL)}
+		if part.Copies {
+			messages = append(messages, wire.Message{Type: wire.CopyData, Body: []byte(part.Data)}, wire.Message{Type: wire.CopyDone})
+		}
+		if _, err := db.exchange(part.Line, messages...); err != nil {
+			return err
+		}
+	}
+	_, err := db.query("DISCARD ALL")
+	return err
+}
+
+// progressQuery returns two values. The first changes with the schema, and the second with every commit of a write.
+const progressQuery = `SELECT sum(xmin::text::bigint), pg_snapshot_xmax(pg_current_snapshot()) FROM (
+	SELECT xmin FROM pg_class WHERE relpersistence <> 't' UNION ALL SELECT xmin FROM pg_proc UNION ALL SELECT xmin FROM pg_trigger
+	UNION ALL SELECT xmin FROM pg_enum UNION ALL SELECT xmin FROM pg_namespace WHERE nspname !~ '^pg_') catalog`
+
+// noteProgress adds a checkpoint if something has been committed since the last call.
+func (s *server) noteProgress() {
+	now, built := s.query(progressQuery)[0], &s.machine.Built
+	switch {
+	case s.progress == nil:
+	case now[0] != s.progress[0]:
+		built.Checkpoints = append(built.Checkpoints[:0], s.node.World().Now())
+	case now[1] != s.progress[1] && len(built.Checkpoints) > 0:
+		built.Checkpoints = append(built.Checkpoints, s.node.World().Now())
+	}
+	s.progress = now
+}
+
+// settingsQuery returns statements that restore the server settings of the programs' sessions, which pg_dump leaves out.
+const settingsQuery = `SELECT format('SELECT pg_catalog.set_config(%L, %L, false); ALTER ROLE app SET %s FROM CURRENT;',
+		name, substr(setting, length(name) + 2), name)
+	FROM pg_db_role_setting, unnest(setconfig) setting, split_part(setting, '=', 1) name
+	WHERE setrole IN (0, 'app'::regrole) ORDER BY setrole, name`
+
+// currentSchema returns a schema that gives the tables and rows that the server has now.
+func (db *instance) currentSchema() (string, error) {
+	script, err := db.cluster.Dump(db.wall)
+	if err != nil {
+		return "", err
+	}
+	settings, err := db.query(settingsQuery)
+	if err != nil {
+		return "", fmt.Errorf("reading the settings: %w", err)
+	}
+	// Comments have the server's version, and \restrict a random key.
+	return dumpNoise.ReplaceAllString(script, "") + strings.Join(slices.Concat(settings...), "\n"), nil
+}
+
+var dumpNoise = regexp.MustCompile(`(?m)^(\\(un)?restrict \w+|-- Dumped (from database|by pg_dump) version .*)\n`)
