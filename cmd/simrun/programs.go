@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -20,15 +21,18 @@ type programs struct {
 
 // programKey holds all that selects a runtime.
 type programKey struct {
-	path   string
-	native bool
+	path, args      string
+	native, command bool
 }
 
 // load returns the program at a path, which is built only once.
 func (a *app) load(ctx context.Context, path string, options process.Options) (process.Program, error) {
 	a.programs.Lock()
 	defer a.programs.Unlock()
-	key := programKey{path, options.Native}
+	key := programKey{path: path, native: options.Native, command: options.Command}
+	if options.Command { // Its first arguments may name the program, as in python -m worker.
+		key.args = strings.Join(options.Args, "\x00")
+	}
 	if p, ok := a.programs.loaded[key]; ok {
 		p.Options = options
 		return p, nil

@@ -40,6 +40,8 @@ type programTest struct {
 	out         string
 	// prepared is nil until the set-up has run.
 	prepared *explore.Target
+	// nativeSetups holds the indexes of the set-up programs that have turned out to need the native runtime.
+	nativeSetups []int
 	testOutput
 }
 
@@ -77,7 +79,7 @@ func (a *app) newProgramTest() *programTest {
 	f.StringArrayVar((*[]string)(&t.running.Ignored), "ignore-data", nil,
 		"exempt the keys, rows or URLs that match `PATTERN` from every check; may be repeated")
 	f.StringArrayVar(&t.once, "once", nil, "the HTTP writes, inserts and pushes that match `PATTERN` must not repeat without a fault; may be repeated")
-	f.BoolVar(&t.running.Native, "native", false, "run a Python script as a native program, which is slower but allows any extension")
+	f.BoolVar(&t.running.Native, "native", false, "run Python or Node.js on the native runtime, which is slower but allows more")
 	f.IntVar(&t.search.Clients, "clients", 2, "run `N` copies of the program")
 	f.BoolVar(&t.running.Init, "init", false, "the program runs under an init process, such as tini or systemd, and never as PID 1")
 	t.servers.flags(f)
@@ -165,7 +167,7 @@ func (t *programTest) target(ctx context.Context) (deployment harness.Deployment
 		return deployment, *t.prepared, nil
 	}
 	options := t.running
-	options.Args, options.Native = t.command.Flags().Args()[1:], options.Native || t.isCommand()
+	options.Args, options.Command = t.command.Flags().Args()[1:], t.isCommand()
 	if options.Env, err = t.environment(); err != nil {
 		return deployment, target, err
 	}
@@ -214,7 +216,7 @@ func (t *programTest) explore(ctx context.Context) error {
 	report, err := explore.Test(ctx, target, t.search)
 	bar.clear()
 	switch {
-	case err == nil && (t.switchToNative(ctx, target.Program) || t.addDatabase(report.WantedServer)):
+	case err == nil && (t.switchToNative(ctx, target) || t.addDatabase(report.WantedServer)):
 		t.prepared = nil
 		return t.explore(ctx)
 	case errors.Is(err, trial.ErrSpec):
@@ -225,24 +227,6 @@ func (t *programTest) explore(ctx context.Context) error {
 		return t.writeShard(report)
 	}
 	return cmp.Or(interrupted(err), t.present(ctx, report))
-}
-
-// switchToNative sets --native if the tested program needs it, and reports whether it has.
-func (t *programTest) switchToNative(ctx context.Context, tested process.Program) bool {
-	refused := tested.RefusedCode()
-	if refused == "" {
-		return false
-	}
-	_, err := t.load(ctx, t.path(), process.Options{Native: true})
-	if err == nil {
-		err = t.command.Flags().Set("native", "true")
-	}
-	if err != nil {
-		t.warn("%s needs --native, but %v", t.path(), err)
-		return false
-	}
-	t.warn("%s uses %s, so it is tested with --native, which is slower", t.path(), refused)
-	return true
 }
 
 // addDatabase sets the flag for an empty database that the program needs, and reports whether it has.

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"os"
+	"slices"
 
 	"github.com/mattn/go-shellwords"
 	"github.com/spf13/pflag"
@@ -40,7 +41,7 @@ func (a *applicationFlags) readRequests() ([]string, error) {
 
 // loadSetup returns the set-up programs, with the environment of the program under test.
 func (t *programTest) loadSetup(ctx context.Context, env []string) (programs []process.Program, err error) {
-	for _, argument := range t.application.setups {
+	for i, argument := range t.application.setups {
 		words := []string{argument}
 		if _, err := os.Stat(argument); err != nil {
 			parser := shellwords.NewParser()
@@ -50,7 +51,8 @@ func (t *programTest) loadSetup(ctx context.Context, env []string) (programs []p
 		}
 		_, err := os.Stat(words[0])
 		isCommand := err != nil && len(words) > 1
-		program, err := t.load(ctx, words[0], process.Options{Args: words[1:], Env: env, Native: isCommand})
+		options := process.Options{Args: words[1:], Env: env, Command: isCommand, Native: slices.Contains(t.nativeSetups, i)}
+		program, err := t.load(ctx, words[0], options)
 		if err != nil {
 			return nil, usage("--setup: %v", err)
 		}

@@ -38,6 +38,8 @@ type Options struct {
 	Careful bool
 	// Native selects the native runtime, whatever the path is. It may then be a command in PATH.
 	Native bool
+	// Command means that the path is the first word of a command line, and may be a name in PATH.
+	Command bool
 	// Init means that the program runs under an init process, and not as PID 1.
 	Init bool
 	// Pace is the number of futile attempts after which a process is slowed down, or 0 for never.
@@ -86,6 +88,7 @@ func (o *Options) lists() map[string]*[]string {
 func (o *Options) switches() map[string]*bool {
 	return map[string]*bool{
 		"unmarked": &o.Unmarked, "careful": &o.Careful, "native": &o.Native, "init": &o.Init, "retry": &o.Retry, "setup": &o.Setup,
+		"command": &o.Command,
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,27 +15,10 @@ import (
 	"locksim/internal/base/escape"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
-	"locksim/internal/harness/guest/native"
-	"locksim/internal/harness/guest/node"
-	"locksim/internal/harness/guest/python"
-	"locksim/internal/harness/guest/wasm"
 	"locksim/internal/simulator/inject"
 	"locksim/sim"
 	"locksim/trial"
 )
-
-// runtimes lists the languages.
-var runtimes = []struct {
-	// what describes the paths that it accepts.
-	what    string
-	accepts func(os.FileInfo) bool
-	load    func(ctx context.Context, path string) (guest.Runtime, error)
-}{
-	{"the folder of a Go program", os.FileInfo.IsDir, wasm.Load},
-	{"a Node.js script (.js, .cjs, .mjs, .ts)", node.Accepts, node.Load},
-	{"a Python script (.py)", python.Accepts, python.Load},
-	{"a Java, Ruby or PHP program (.jar, .rb, .php), or an executable", native.Accepts, native.Load},
-}
 
 // Program is a user's program with its options. It implements [trial.Program].
 // Copies share the runtime.
@@ -54,29 +36,11 @@ func Load(ctx context.Context, path string, o Options) (Program, error) {
 	if path == playbackPath {
 		return Program{Path: path, Runtime: playback{}, Options: o}, nil
 	}
-	if o.Native {
-		runtime, err := native.Load(ctx, path)
-		return Program{Path: path, Runtime: runtime, Options: o}, err
-	}
-	info, err := os.Stat(path)
-	var wanted []string
-	for _, language := range runtimes {
-		if err == nil && language.accepts(info) {
-			runtime, err := language.load(ctx, path)
-			return Program{Path: path, Runtime: runtime, Options: o}, err
-		}
-		wanted = append(wanted, language.what)
-	}
-	problem := "is not a program"
-	if os.IsNotExist(err) {
-		problem = "does not exist"
-	} else if err != nil {
-		return Program{}, err
-	}
-	return Program{}, fmt.Errorf("%s %s: want %s", path, problem, strings.Join(wanted, ", or "))
+	runtime, err := loadRuntime(ctx, path, &o)
+	return Program{Path: path, Runtime: runtime, Options: o}, err
 }
 
-// RefusedCode names the native code that its runtime has refused to run, or is "". With [Options.Native], that would run.
+// RefusedCode names what its runtime has refused to run, or is "". With [Options.Native], that would run.
 func (x Program) RefusedCode() string {
 	if restricted, ok := x.Runtime.(guest.Restricted); ok {
 		return restricted.RefusedCode()

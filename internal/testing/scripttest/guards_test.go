@@ -22,8 +22,12 @@ func TestEscapesAreInconclusiveAndNamed(t *testing.T) {
 	forEachScript(t, "escapes.txtar", func(t *testing.T, version installation, path string, source []byte) {
 		command := version.simrun(t, "test", path, "--env", "EXAMPLES="+examples, "--profile", "everyday")
 		command.Env = append(command.Env, directives(source, "env")...)
+		command.Env = append(command.Env, "CC=absent", "XDG_CACHE_HOME="+t.TempDir())
 		output := strings.Join(strings.Fields(outputOf(t, command, inconclusive)), " ")
-		require.Contains(t, output, directives(source, "want")[0])
+		require.NotEmpty(t, directives(source, "want"))
+		for _, want := range directives(source, "want") {
+			require.Contains(t, output, want)
+		}
 		files, err := os.ReadDir(filepath.Dir(path))
 		require.NoError(t, err)
 		require.Len(t, files, 1, "the program has created a file")
@@ -80,6 +84,6 @@ func TestActiveVirtualEnvironmentIsUsedWithoutGo(t *testing.T) {
 	require.Contains(t, output, "No module named 'redis'")
 }
 
-func TestTypeScriptNeedsANewerNode(t *testing.T) {
-	require.Contains(t, outputOf(t, oldest.simrun(t, "test", "examples/node/node-redis.mts"), badUsage), "does not run TypeScript")
+func TestTypeScriptNeedsACompilerOrANewerNode(t *testing.T) {
+	require.Contains(t, outputOf(t, oldest.simrun(t, "test", "examples/node/node-redis.mts"), badUsage), "npm install -D typescript")
 }

@@ -78,6 +78,9 @@ func (t *turn) verify(line string) error {
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("it is not deterministic: the same input led to %v in one run and to %v in another "+
-		"(if state survives in the interpreter, set LOCKSIM_REUSE=off)", &t.request, &other.request)
+	what := "the same input led to " + difference(t, other)
+	return &leak{
+		cause:   "input from outside the simulation (" + what + ")",
+		message: "it is not deterministic: " + what + " (if state survives in the interpreter, set LOCKSIM_REUSE=off)",
+	}
 }

@@ -18,6 +18,9 @@ const (
 	maxDiagnostics = 2000
 )
 
+// nativeCall is what the kernel stops an interpreter for.
+const nativeCall = "native code that opens a real socket, waits or changes a file"
+
 // child is a running interpreter.
 type child struct {
 	command           *exec.Cmd
@@ -94,7 +97,7 @@ func (c *child) explainExit() error {
 	c.kill()
 	switch {
 	case brokeConfinement(c.command.ProcessState):
-		return errors.New("it opens a real socket from native code, which is not simulated")
+		return &leak{cause: nativeCall, message: "it uses " + nativeCall + ", which is not simulated"}
 	case bytes.Contains(c.diagnostics, []byte("out of memory")):
 		return errors.New("it needs more memory than a simulated process may use")
 	case c.status == nil:

@@ -38,12 +38,26 @@ func (v Version) String() string { return fmt.Sprintf("%d.%d", v[0], v[1]) }
 // Before reports whether v is older than other.
 func (v Version) Before(other Version) bool { return slices.Compare(v[:], other[:]) < 0 }
 
+// For returns the search for the interpreter of a command line. Only a usual name without a path yields to the variable.
+func (s Search) For(in Invocation) Search {
+	if in.Executable != "" && !slices.Contains(s.Commands, in.Executable) {
+		s.Variable = ""
+	}
+	if in.Executable != "" {
+		s.Commands = []string{in.Executable}
+	}
+	return s
+}
+
 // Find returns the user's interpreter, or an error that says how to provide one.
 func (s Search) Find(ctx context.Context) (found Interpreter, err error) {
 	if !platformSupported {
 		return found, fmt.Errorf("%s programs cannot run on %s: use WSL or a Linux container", s.Name, runtime.GOOS)
 	}
-	want := fmt.Sprintf("want %s %v or later, in PATH or named by %s", s.Name, s.Oldest, s.Variable)
+	want := fmt.Sprintf("want %s %v or later", s.Name, s.Oldest)
+	if s.Variable != "" {
+		want += ", in PATH or named by " + s.Variable
+	}
 	if chosen := os.Getenv(s.Variable); chosen != "" {
 		s.Commands = []string{chosen}
 	}

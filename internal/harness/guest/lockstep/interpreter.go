@@ -5,19 +5,22 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"locksim/internal/harness/guest"
 )
 
-// Language describes how to run the programs of one interpreter.
-type Language struct {
-	// Bootstrap holds the files that adapt the interpreter.
-	Bootstrap fs.FS
-	// Command returns the command line, given the folder with those files.
-	Command func(bootstrap string) []string
+// Script describes a program that runs on an interpreter with a bootstrap.
+type Script struct {
+	// File is the absolute path of the program, and Folder its working directory.
+	File, Folder string
+	// Skip is the number of a process's arguments that are meant for the interpreter.
+	Skip int
+	// Bootstrap is the folder from [Unpack]. The runtime removes it.
+	Bootstrap string
+	// Command starts the interpreter.
+	Command []string
 	// Env is the interpreter's own environment. The program's variables that
 	// begin with EnvPrefix are added to it.
 	Env       []string
@@ -25,36 +28,38 @@ type Language struct {
 	// Forks means that an interpreter can only repeat its first process: the
 	// same arguments, environment and seed.
 	Forks bool
-	// Sources holds the patterns of the file names that make up a program.
+	// Sources holds the patterns of the file names in Folder that make up the program.
 	Sources []string
 	// MaxParallel is the number of runs whose interpreters fit in 1 GB.
 	MaxParallel int
 }
 
+// Unpack copies the files that adapt an interpreter to a temporary folder.
+func Unpack(files fs.FS) (folder string, err error) {
+	if folder, err = os.MkdirTemp("", "locksim-"); err != nil {
+		return "", err
+	}
+	if err := os.CopyFS(folder, files); err != nil {
+		return "", errors.Join(err, os.RemoveAll(folder))
+	}
+	return folder, nil
+}
+
 // Load prepares a script. Interpreters are started when they are needed.
-func Load(ctx context.Context, path string, language Language) (guest.Runtime, error) {
-	file, err := filepath.Abs(path)
+func Load(ctx context.Context, s Script) (guest.Runtime, error) {
+	x, err := newProgram(ctx, s.File, s.Folder, s.Sources)
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, os.RemoveAll(s.Bootstrap))
 	}
-	x, err := newProgram(ctx, file, filepath.Dir(file), language.Sources)
-	if err != nil {
-		return nil, err
-	}
-	if x.bootstrap, err = os.MkdirTemp("", "locksim-"); err != nil {
-		return nil, err
-	}
-	x.launcher, x.maxParallel = &interpreters{program: x, language: language}, language.MaxParallel
-	if err := os.CopyFS(x.bootstrap, language.Bootstrap); err != nil {
-		return nil, errors.Join(err, x.Close())
-	}
+	x.launcher = &interpreters{program: x, script: s}
+	x.bootstrap, x.skip, x.maxParallel = s.Bootstrap, s.Skip, s.MaxParallel
 	return x, nil
 }
 
 // interpreters is the launcher of a script. Each process runs from its beginning.
 type interpreters struct {
-	program  *Program
-	language Language
+	program *Program
+	script  Script
 	pool
 }
 
@@ -69,19 +74,19 @@ func baseEnvironment() []string {
 }
 
 func (l *interpreters) launch(first start, skipped []step) (process, []step, error) {
-	env := slices.Concat(baseEnvironment(), l.language.Env)
+	env := slices.Concat(baseEnvironment(), l.script.Env)
 	for _, pair := range first.Env {
-		if strings.HasPrefix(pair, l.language.EnvPrefix) || strings.HasPrefix(pair, "TZ=") {
+		if strings.HasPrefix(pair, l.script.EnvPrefix) || strings.HasPrefix(pair, "TZ=") {
 			env = append(env, pair)
 		}
 	}
 	p := &interpreted{launcher: l, key: strings.Join(env, "\x00")}
-	if l.language.Forks {
+	if l.script.Forks {
 		p.key = encode(first)
 	}
 	if p.child = l.take(p.key); p.child == nil {
 		var err error
-		if p.child, err = startChild(l.language.Command(l.program.bootstrap), env, filepath.Dir(l.program.file)); err != nil {
+		if p.child, err = startChild(l.script.Command, env, l.script.Folder); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -90,7 +95,7 @@ func (l *interpreters) launch(first start, skipped []step) (process, []step, err
 
 func (l *interpreters) close() error {
 	l.pool.close()
-	return os.RemoveAll(l.program.bootstrap)
+	return nil
 }
 
 // interpreted is a process on an interpreter.

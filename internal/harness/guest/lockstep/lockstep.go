@@ -12,6 +12,7 @@ package lockstep
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -30,8 +31,12 @@ type Program struct {
 	// file is the absolute path of the script or executable.
 	file string
 	// bootstrap is a temporary folder, or "".
-	bootstrap   string
+	bootstrap string
+	// skip is the number of a process's arguments that its interpreter has taken.
+	skip        int
 	maxParallel int
+	// native means that there is no runtime to fall back on.
+	native bool
 	// reuse is false if every process is to run in full, on a new interpreter.
 	reuse    bool
 	patience patience
@@ -41,9 +46,17 @@ type Program struct {
 	// failure is the first reason to distrust the program. It fails all later
 	// processes, because their cached requests may be wrong.
 	failure atomic.Pointer[error]
-	// refused is the first native code that a bootstrap has stopped a process for.
+	// refused is the first thing that a bootstrap has stopped a process for, and that the native runtime would run.
 	refused atomic.Pointer[string]
 }
+
+// leak is the error of a process that has got around its bootstrap, as it could not around the native runtime.
+type leak struct {
+	// cause is what the process uses.
+	cause, message string
+}
+
+func (l *leak) Error() string { return l.message }
 
 // launcher provides the real processes behind dialogues. It is safe for concurrent use.
 type launcher interface {
@@ -91,6 +104,7 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 		return guest.Exit{Err: *err}
 	}
 	first := start{File: x.file, Name: host.Name(), PID: host.PID(), Args: host.Args(), Env: host.Env(), Reuse: x.reuse}
+	first.Args = first.Args[min(x.skip, len(first.Args)):]
 	first.Seed = make([]byte, 16)
 	host.Random(first.Seed)
 	d := dialogue{program: x, first: first}
@@ -99,6 +113,9 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 	for line := encode(first); ; {
 		r, err := d.exchange(line)
 		if err != nil {
+			if l, ok := errors.AsType[*leak](err); ok {
+				x.refused.CompareAndSwap(nil, &l.cause)
+			}
 			x.failure.CompareAndSwap(nil, &err)
 			return guest.Exit{Err: *x.failure.Load()}
 		}
@@ -115,7 +132,7 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 
 // RefusedCode implements [guest.Restricted].
 func (x *Program) RefusedCode() string {
-	if what := x.refused.Load(); what != nil {
+	if what := x.refused.Load(); what != nil && !x.native {
 		return *what
 	}
 	return ""
@@ -128,4 +145,4 @@ func (x *Program) MaxParallel() int { return x.maxParallel }
 func (x *Program) Sum() [sha256.Size]byte { return x.sum() }
 
 // Close implements [guest.Runtime].
-func (x *Program) Close() error { return x.launcher.close() }
+func (x *Program) Close() error { return errors.Join(x.launcher.close(), os.RemoveAll(x.bootstrap)) }

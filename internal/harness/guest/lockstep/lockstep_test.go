@@ -55,7 +55,7 @@ func TestBadSettingsAreRefused(t *testing.T) {
 	for _, name := range []string{"LOCKSIM_REUSE", "LOCKSIM_COMPUTE_LIMIT"} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv(name, "0")
-			_, err := Load(t.Context(), "job.py", Language{})
+			_, err := Load(t.Context(), Script{})
 			require.ErrorContains(t, err, name+"=0: want")
 		})
 	}

@@ -53,6 +53,8 @@ type request struct {
 	Options map[guest.SocketOption]int
 	// Native means that what is unsupported would run as a native program.
 	Native bool
+	// Remedy is the way around what is refused.
+	Remedy string
 
 	// The remaining fields describe the caller, as in [guest.Caller].
 
@@ -193,6 +195,8 @@ func (m *machine) serve(r *request) (a answer, exit *guest.Exit) {
 		conn.Close()
 	case r.Op == "exit":
 		return a, &guest.Exit{Code: r.Code, Crashed: r.Crashed}
+	case r.Op == "refused": // The process goes on, so that one test shows all that it needs.
+		m.host.Unsupported(fmt.Sprintf("%s%s (%s)", r.Text, r.location(), r.Remedy))
 	case r.Op == "unsupported":
 		return a, &guest.Exit{Err: fmt.Errorf("it uses %s%s, which is not simulated", r.Text, r.location())}
 	default:

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -23,19 +22,6 @@ const (
 	nativeParallel = 4
 )
 
-// Native describes a program that speaks the protocol through a shim, and can be forked at any request.
-type Native struct {
-	// Command is the absolute path of the executable, and the arguments that precede the user's.
-	Command []string
-	// Folder is the working directory. The files in it that match a pattern of Sources make up the program.
-	Folder  string
-	Sources []string
-	// Env completes the environment of a process.
-	Env func(env []string) []string
-	// Files become the descriptors from 4 on. The runtime closes them.
-	Files []*os.File
-}
-
 // LoadNative prepares a native program. Processes are started when they are needed.
 func LoadNative(ctx context.Context, n Native) (guest.Runtime, error) {
 	x, err := newProgram(ctx, n.Command[0], n.Folder, n.Sources)
@@ -46,6 +32,7 @@ func LoadNative(ctx context.Context, n Native) (guest.Runtime, error) {
 	if err != nil {
 		return nil, err
 	}
+	x.bootstrap, x.native = n.Bootstrap, true
 	x.launcher, x.maxParallel = &snapshots{parent: parent, enabled: x.reuse, kept: map[*turn]*snapshot{}}, nativeParallel
 	return x, nil
 }

@@ -1,23 +1,13 @@
 package native
 
 import (
-	"bufio"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"locksim/internal/harness/guest/lockstep"
-	"locksim/internal/harness/guest/python"
 )
-
-// maxShebang is how much of a script's first line the kernel reads.
-const maxShebang = 256
 
 var (
 	ruby = lockstep.Search{
@@ -31,7 +21,7 @@ var (
 )
 
 // interpreters finds the interpreter for each kind of script.
-var interpreters = map[string]func(context.Context) (lockstep.Interpreter, error){".rb": ruby.Find, ".php": php.Find, ".py": python.Find}
+var interpreters = map[string]func(context.Context) (lockstep.Interpreter, error){".rb": ruby.Find, ".php": php.Find}
 
 // command is what a process runs.
 type command struct {
@@ -66,48 +56,15 @@ func commandFor(ctx context.Context, path string) (c command, err error) {
 	return c, err
 }
 
-// resolve does the work of PATH, of a script's #! line and of env(1), because the shim does not survive an exec.
+// resolve returns the binary behind a command and its arguments, because the shim does not survive an exec.
 func resolve(words ...string) ([]string, error) {
-	file, err := lookPath(words[0])
+	in, err := lockstep.CommandInvocation(words[0], words[1:])
 	if err != nil {
 		return nil, err
 	}
-	interpreter, err := readShebang(file)
+	binary, err := lockstep.LookPath(in.Executable)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("the interpreter of %s: %w", words[0], err)
 	}
-	if len(interpreter) > 1 && filepath.Base(interpreter[0]) == "env" {
-		interpreter = slices.DeleteFunc(interpreter[1:], func(word string) bool { return word == "-S" })
-	}
-	if len(interpreter) > 0 {
-		if interpreter[0], err = lookPath(interpreter[0]); err != nil {
-			return nil, fmt.Errorf("the interpreter of %s: %w", words[0], err)
-		}
-	}
-	return slices.Concat(interpreter, []string{file}, words[1:]), nil
-}
-
-func lookPath(name string) (string, error) {
-	file, err := exec.LookPath(name)
-	if err != nil {
-		return "", fmt.Errorf("found no executable %s: want a command in PATH, or the path of one", name)
-	}
-	return filepath.Abs(file)
-}
-
-// readShebang returns the words of a file's #! line, if it has one.
-func readShebang(path string) ([]string, error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	line, err := bufio.NewReader(io.LimitReader(file, maxShebang)).ReadString('\n')
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, err
-	}
-	if rest, found := strings.CutPrefix(line, "#!"); found {
-		return strings.Fields(rest), nil
-	}
-	return nil, nil
+	return append([]string{binary}, in.Line()...), nil
 }

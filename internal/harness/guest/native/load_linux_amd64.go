@@ -19,21 +19,11 @@ import (
 const shimPath = "/proc/self/fd/4"
 
 // code holds the patterns of the files that make up a program.
-var code = []string{"*.jar", "*.class", "*.rb", "Gemfile.lock", "*.php", "composer.lock", "*.py"}
+var code = []string{"*.jar", "*.class", "*.rb", "Gemfile.lock", "*.php", "composer.lock"}
 
-// Load prepares a file that [Accepts] accepts, a Python script, or a command in PATH.
-func Load(ctx context.Context, path string) (_ guest.Runtime, err error) {
-	if err := checkKernel(); err != nil {
-		return nil, err
-	}
+// Load prepares a file that [Accepts] accepts, or a command in PATH.
+func Load(ctx context.Context, path string) (guest.Runtime, error) {
 	c, err := commandFor(ctx, path)
-	if err != nil {
-		return nil, err
-	}
-	if err := checkExecutable(c.words[0]); err != nil {
-		return nil, err
-	}
-	library, err := shimLibrary(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -45,8 +35,26 @@ func Load(ctx context.Context, path string) (_ guest.Runtime, err error) {
 		}
 		c.words, sources = slices.Insert(c.words, 1, jvmFlags...), indexSources(folders...)
 	}
+	return load(ctx, lockstep.Native{Command: c.words, Folder: c.folder, Sources: code}, sources)
+}
 
-	n := lockstep.Native{Command: c.words, Folder: c.folder, Sources: code, Env: withShim}
+// LoadInterpreter prepares a program whose language has a package of its own. It adds the shim.
+func LoadInterpreter(ctx context.Context, n lockstep.Native) (guest.Runtime, error) {
+	return load(ctx, n, nil)
+}
+
+func load(ctx context.Context, n lockstep.Native, sources []byte) (_ guest.Runtime, err error) {
+	if err := checkKernel(); err != nil {
+		return nil, err
+	}
+	if err := checkExecutable(n.Command[0]); err != nil {
+		return nil, err
+	}
+	library, err := shimLibrary(ctx)
+	if err != nil {
+		return nil, err
+	}
+	n.Env = withShim
 	defer func() {
 		for _, file := range n.Files {
 			if err != nil {
@@ -61,7 +69,7 @@ func Load(ctx context.Context, path string) (_ guest.Runtime, err error) {
 		}
 		n.Files = append(n.Files, file)
 	}
-	if err := checkPreload(ctx, c.words[0], n.Files[0]); err != nil {
+	if err := checkPreload(ctx, n.Command[0], n.Files[0]); err != nil {
 		return nil, err
 	}
 	return lockstep.LoadNative(ctx, n)

@@ -1,18 +1,23 @@
 // Package node is the runtime for Node.js programs. Its bootstrap replaces the
 // bindings below Node's own JavaScript, so timers, net, http and fetch are the
-// real ones.
+// real ones. On the native runtime it only tells the shim who makes each request.
 package node
 
 import (
+	"bytes"
 	"context"
 	"embed"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/guest/lockstep"
+	"locksim/internal/harness/guest/native"
 )
 
 //go:embed bootstrap/*.cjs
@@ -21,8 +26,7 @@ var bootstrap embed.FS
 var (
 	javaScript = []string{".js", ".cjs", ".mjs"}
 	typeScript = []string{".ts", ".cts", ".mts"}
-	// stripsTypes is the first version that runs TypeScript.
-	stripsTypes = lockstep.Version{22, 18}
+	sources    = []string{"*.[jt]s", "*.[cm][jt]s", "tsconfig*.json", "package.json", "package-lock.json", "yarn.lock", "pnpm-lock.yaml"}
 )
 
 var search = lockstep.Search{
@@ -45,24 +49,86 @@ func Accepts(info os.FileInfo) bool {
 	return !info.IsDir() && slices.Contains(slices.Concat(javaScript, typeScript), filepath.Ext(info.Name()))
 }
 
-// Load prepares a script for the user's Node.js.
-func Load(ctx context.Context, path string) (guest.Runtime, error) {
-	node, err := search.Find(ctx)
+// IsInterpreter reports whether an executable is Node.js.
+func IsInterpreter(name string) bool { return slices.Contains(search.Commands, filepath.Base(name)) }
+
+// program is a command line, and the bootstrap that is prepared for it.
+type program struct {
+	commandLine
+	node lockstep.Interpreter
+	// folder is temporary.
+	folder string
+}
+
+func (p *program) bootstrapFile(name string) string {
+	return filepath.Join(p.folder, "bootstrap", name)
+}
+
+func prepare(ctx context.Context, in lockstep.Invocation) (p program, err error) {
+	if p.node, err = search.For(in).Find(ctx); err != nil {
+		return p, err
+	}
+	if p.commandLine, err = parseLine(in.Line()); err != nil {
+		return p, err
+	}
+	p.script = in.Path(p.script)
+	settings, err := json.Marshal(p.preloads)
+	if err != nil {
+		return p, err
+	}
+	if p.folder, err = lockstep.Unpack(bootstrap); err != nil {
+		return p, err
+	}
+	err = os.WriteFile(p.bootstrapFile("preloads.json"), settings, 0o600)
+	if err == nil && slices.Contains(typeScript, filepath.Ext(p.script)) {
+		err = p.compile(ctx)
+	}
+	if err != nil {
+		return p, errors.Join(err, os.RemoveAll(p.folder))
+	}
+	return p, nil
+}
+
+// compile leaves the JavaScript of a TypeScript project in the bootstrap's folder.
+func (p *program) compile(ctx context.Context) error {
+	compiler := exec.CommandContext(ctx, p.node.Path, p.bootstrapFile("compile.cjs"), p.script)
+	compiler.Env = append(os.Environ(), "NODE_OPTIONS=")
+	if output, err := compiler.CombinedOutput(); err != nil {
+		return fmt.Errorf("compiling %s: %.2000s (%w)", filepath.Base(p.script), bytes.TrimSpace(output), err)
+	}
+	return nil
+}
+
+// Load prepares a program for the user's Node.js.
+func Load(ctx context.Context, in lockstep.Invocation) (guest.Runtime, error) {
+	p, err := prepare(ctx, in)
 	if err != nil {
 		return nil, err
 	}
-	if slices.Contains(typeScript, filepath.Ext(path)) && node.Version.Before(stripsTypes) {
-		return nil, fmt.Errorf("%s: Node.js %v does not run TypeScript: want %v or later, or the compiled JavaScript", path, node.Version, stripsTypes)
-	}
-	return lockstep.Load(ctx, path, lockstep.Language{
-		Bootstrap: bootstrap,
-		Command: func(folder string) []string {
-			return slices.Concat([]string{node.Path}, flags, []string{filepath.Join(folder, "bootstrap", "main.cjs")})
-		},
-		// With one thread, file reads complete in the order in which they began.
+	return lockstep.Load(ctx, lockstep.Script{
+		File:      p.script,
+		Folder:    in.Folder,
+		Skip:      max(0, p.length-len(in.Words)),
+		Bootstrap: p.folder,
+		Command:   slices.Concat([]string{p.node.Path}, flags, p.options, []string{p.bootstrapFile("main.cjs")}),
+		// With one thread, the pool does its work in the order in which it was queued.
 		Env:         []string{"UV_THREADPOOL_SIZE=1", "UV_USE_IO_URING=0"},
 		EnvPrefix:   "NODE_",
-		Sources:     []string{"*.[jt]s", "*.[cm][jt]s", "package.json", "package-lock.json", "yarn.lock", "pnpm-lock.yaml"},
+		Sources:     sources,
 		MaxParallel: 2,
 	})
+}
+
+// LoadNative prepares it for the native runtime.
+func LoadNative(ctx context.Context, in lockstep.Invocation) (guest.Runtime, error) {
+	p, err := prepare(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	command := slices.Concat([]string{p.node.Path}, flags, []string{"--v8-pool-size=1", "--require", p.bootstrapFile("native.cjs")}, in.Words)
+	runtime, err := native.LoadInterpreter(ctx, lockstep.Native{Command: command, Folder: in.Folder, Sources: sources, Bootstrap: p.folder})
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(p.folder))
+	}
+	return runtime, nil
 }

@@ -25,11 +25,12 @@ def main() -> None:
     signals.install()
     clocks.import_logging()
 
-    from _locksim import guards, program, tasks, tls
+    from _locksim import guards, identity, program, tasks, tls
 
     tasks.install()
     tls.install()
     program.prepare(start)
+    identity.install()
     guards.install()
     program.run(start)
 

@@ -8,9 +8,12 @@ import (
 	"embed"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/guest/lockstep"
+	"locksim/internal/harness/guest/native"
 )
 
 //go:embed __main__.py _locksim/*.py
@@ -20,34 +23,67 @@ const probe = `import json, platform, sys
 if platform.python_implementation() == "CPython":
     print(json.dumps({"path": sys.executable, "version": sys.version_info[:2]}))`
 
+var (
+	executableName = regexp.MustCompile(`^python(3(\.\d+)?)?$`)
+	sources        = []string{"*.py", "requirements*.txt", "pyproject.toml", "uv.lock", "poetry.lock"}
+)
+
 // Accepts reports whether a file is a Python script.
 func Accepts(info os.FileInfo) bool { return !info.IsDir() && filepath.Ext(info.Name()) == ".py" }
 
-// Find returns the user's Python.
-func Find(ctx context.Context) (lockstep.Interpreter, error) {
+// IsInterpreter reports whether an executable is Python.
+func IsInterpreter(name string) bool { return executableName.MatchString(filepath.Base(name)) }
+
+func find(ctx context.Context, in lockstep.Invocation) (lockstep.Interpreter, error) {
 	search := lockstep.Search{
 		Name: "CPython", Variable: "LOCKSIM_PYTHON", Commands: []string{"python3", "python"},
 		Oldest: lockstep.Version{3, 10}, Probe: []string{"-I", "-c", probe},
 	}
-	if active := os.Getenv("VIRTUAL_ENV"); active != "" {
+	active := os.Getenv("VIRTUAL_ENV")
+	if search = search.For(in); active != "" && search.Variable != "" {
 		search.Commands = []string{filepath.Join(active, "bin", "python")}
 	}
 	return search.Find(ctx)
 }
 
-// Load prepares a script for the user's Python.
-func Load(ctx context.Context, path string) (guest.Runtime, error) {
-	python, err := Find(ctx)
+// Load prepares a program for the user's Python.
+func Load(ctx context.Context, in lockstep.Invocation) (guest.Runtime, error) {
+	python, err := find(ctx, in)
 	if err != nil {
 		return nil, err
 	}
-	return lockstep.Load(ctx, path, lockstep.Language{
-		Bootstrap:   bootstrap,
-		Command:     func(folder string) []string { return []string{python.Path, "-B", folder} },
+	line, err := parseLine(in.Line())
+	if err != nil {
+		return nil, err
+	}
+	folder, err := lockstep.Unpack(bootstrap)
+	if err != nil {
+		return nil, err
+	}
+	script := lockstep.Script{
+		File:        in.Path(line.target),
+		Folder:      in.Folder,
+		Skip:        max(0, line.length-len(in.Words)),
+		Bootstrap:   folder,
+		Command:     slices.Concat([]string{python.Path, "-B"}, line.options, []string{folder}),
 		Env:         []string{"PYTHONHASHSEED=0", "PYTHONUTF8=1"},
 		EnvPrefix:   "PYTHON",
 		Forks:       true,
-		Sources:     []string{"*.py", "requirements*.txt", "pyproject.toml", "uv.lock", "poetry.lock"},
+		Sources:     sources,
 		MaxParallel: 4,
-	})
+	}
+	if line.mode != "" {
+		script.File, script.Command = in.Path(line.mode), append(script.Command, line.mode, line.target)
+	}
+	return lockstep.Load(ctx, script)
+}
+
+// LoadNative prepares it for the native runtime.
+func LoadNative(ctx context.Context, in lockstep.Invocation) (guest.Runtime, error) {
+	python, err := find(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	command := slices.Concat([]string{python.Path}, in.Words)
+	return native.LoadInterpreter(ctx, lockstep.Native{Command: command, Folder: in.Folder, Sources: sources})
 }

@@ -24,6 +24,7 @@ static walker *walk;
 void *symbol(const char *name) { return dlsym(RTLD_DEFAULT, name); }
 
 void start_callers(void) {
+	is_node = symbol("napi_module_register");
 	for (size_t i = 0; !walk && i < COUNT(languages); i++)
 		if (symbol(languages[i].function))
 			walk = languages[i].walk;
@@ -90,6 +91,8 @@ struct caller find_caller(enum occasion occasion) {
 
 void add_caller(const struct caller *from) {
 	static int steps;
+	if (add_described_caller(from))
+		return;
 	struct actor *a = from->actor;
 	add_json(",\"stack\":[");
 	for (int i = 0; i < from->stack.depth; i++) {

@@ -54,10 +54,14 @@ void *symbol(const char *name);
 // adopt_waker makes this thread act for the last writer of an eventfd. It ignores other files.
 void adopt_waker(const struct file *f);
 
-// java.c, php.c, python.c and ruby.c are the only code that knows a language.
+// java.c, node.c, php.c, python.c and ruby.c are the only code that knows a language.
 
 // hands_off_writes reports whether the language's libraries let event loops send for other threads.
 bool hands_off_writes(void);
+extern bool is_node;
+extern const struct file_type caller_device;
+// add_described_caller is add_caller for a process that uses caller_device. It reports false for any other.
+bool add_described_caller(const struct caller *from);
 void walk_java(struct caller *c, enum occasion occasion);
 void walk_php(struct caller *c, enum occasion occasion);
 void walk_python(struct caller *c, enum occasion occasion);

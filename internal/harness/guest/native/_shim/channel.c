@@ -82,6 +82,8 @@ void add_json(const char *format, ...) {
 	append(&request, text, strlen(text));
 }
 
+void add_raw(const struct buffer *json) { append(&request, json->data, json->size); }
+
 void add_string(const char *name, const char *text) {
 	add_json("\"%s\":\"", name);
 	for (; *text; text++) {

@@ -23,10 +23,21 @@ static void mark_readable(void) {
 	}
 }
 
+// The simulation has no half-closed connections, so this hangs up for the servers that have replied. It reports whether one has.
+static bool finish_shutdowns(void) {
+	bool finished = false;
+	for (struct socket *s = connected; s; s = s->next_connected) {
+		if (s->half_closed && !s->ended && !s->accepted && !s->listening && !s->awaits_reply && !s->readable) {
+			s->ended = finished = true;
+			file_changed(&s->file);
+		}
+	}
+	return finished;
+}
+
 void await_input(int64_t deadline) {
-	for (struct socket *s = connected; s && deadline > now; s = s->next_connected)
-		if (s->half_closed && !s->ended && !s->accepted && !s->listening) // The server would answer with its own end of the stream.
-			unsupported("a half-closed connection");
+	if (deadline > now && finish_shutdowns())
+		return;
 	begin_request("wait");
 	add_json(",\"timeout\":%ld,\"conns\":[", deadline == NEVER ? -1 : MAX(0, deadline - now));
 	int listed = 0;
@@ -135,7 +146,7 @@ static void fetch(struct socket *s) {
 	begin_about(s, "read");
 	send_request();
 	take_bytes("data", &s->inbox);
-	s->readable = false;
+	s->readable = s->awaits_reply = false;
 	s->error = answered_error();
 	s->ended = s->error || answer_is("error", "EOF");
 	mark_readable();
@@ -166,6 +177,7 @@ static long write_stream(struct file *f, const void *data, size_t size) {
 	if (!s->connection || s->listening || s->half_closed)
 		return -EPIPE;
 	struct caller from = find_caller(ON_SEND);
+	s->awaits_reply = true;
 	begin_about(s, "write");
 	add_bytes(data, size);
 	add_caller(&from);

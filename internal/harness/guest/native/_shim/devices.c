@@ -41,10 +41,10 @@ static int output_events(struct file *f) {
 	return POLLOUT;
 }
 
-// The output is a terminal, so that a marker is not held back in a buffer.
+// The output is a terminal, so that a marker is not held back in a buffer. Node.js has none, and would add colours.
 static long control_output(struct file *f, unsigned request, void *argument) {
 	(void)f;
-	if (request != TCGETS && request != TCGETS2)
+	if ((request != TCGETS && request != TCGETS2) || is_node)
 		return -ENOTTY;
 	memset(argument, 0, request == TCGETS ? sizeof(struct termios) : sizeof(struct termios2));
 	return 0;
@@ -62,7 +62,7 @@ static const struct file_type *device_at(const char *path) {
 	} devices[] = {
 		{"/dev/null", &null},  {"/dev/zero", &zeros},    {"/dev/random", &randomness}, {"/dev/urandom", &randomness},
 		{"/dev/stdin", &null}, {"/dev/stdout", &output}, {"/dev/stderr", &output},
-		{"/dev/fd/1", &output}, {"/dev/fd/2", &output},
+		{"/dev/fd/1", &output}, {"/dev/fd/2", &output}, {"/dev/locksim", &caller_device},
 	};
 	for (size_t i = 0; i < COUNT(devices); i++)
 		if (!strcmp(path, devices[i].path))

@@ -1,6 +1,12 @@
 // The stack of a Python thread, through the stable interface of CPython 3.10 and later.
 #include "callers.h"
 
+// An installer writes such a script for each command of a package.
+static bool is_console_script(const char *path) {
+	const char *name = strrchr(path, '/');
+	return name && name - path >= 4 && has_prefix(name - 4, "/bin/") && !strstr(name, ".py");
+}
+
 static void add_frame(struct stack *s, void *frame) {
 	IMPORT(void *, PyFrame_GetCode, void *frame);
 	IMPORT(int, PyFrame_GetLineNumber, void *frame);
@@ -8,8 +14,9 @@ static void add_frame(struct stack *s, void *frame) {
 	IMPORT(const char *, PyUnicode_AsUTF8AndSize, void *string, long *size);
 	IMPORT(void, Py_DecRef, void *object);
 	void *code = PyFrame_GetCode(frame), *file = PyObject_GetAttrString(code, "co_filename");
-	if (file)
-		add_script_site(s, PyUnicode_AsUTF8AndSize(file, NULL), PyFrame_GetLineNumber(frame));
+	const char *path = file ? PyUnicode_AsUTF8AndSize(file, NULL) : NULL;
+	if (path && !is_console_script(path))
+		add_script_site(s, path, PyFrame_GetLineNumber(frame));
 	Py_DecRef(file);
 	Py_DecRef(code);
 }

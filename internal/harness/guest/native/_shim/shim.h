@@ -105,6 +105,7 @@ extern uint64_t requests;
 void receive_start(void);
 void begin_request(const char *op);
 PRINTF(1) void add_json(const char *format, ...);
+void add_raw(const struct buffer *json);
 void add_string(const char *name, const char *text);
 void add_bytes(const void *data, size_t size);
 // send_request returns when the answer has come.
@@ -119,7 +120,8 @@ _Noreturn void exit_process(int code, bool crashed);
 
 // unsupported stops the process and makes the test inconclusive.
 _Noreturn PRINTF(1) void unsupported(const char *format, ...);
-_Noreturn void refuse_subprocess(void);
+// refuse_subprocess makes the test inconclusive, and returns an error with which the process goes on to show what else it needs.
+long refuse_subprocess(void);
 
 // threads.c
 

@@ -27,7 +27,7 @@ struct socket {
 	// ended means that nothing follows the inbox, except for error, which is reported once.
 	bool ended;
 	int error;
-	bool half_closed, listening, accepted;
+	bool awaits_reply, half_closed, listening, accepted;
 	// path is what a Unix socket is bound to.
 	char path[sizeof((struct sockaddr_un *)0)->sun_path + 1];
 	// options holds the values of the simulated socket options, and has_options reports that one was set.

@@ -67,7 +67,7 @@ static long create_thread(const struct call *c) {
 	static int created;
 	long flags = c->a[0].n;
 	if (!(flags & CLONE_THREAD))
-		refuse_subprocess();
+		return refuse_subprocess();
 	struct caller creator = find_caller(ON_THREAD_START);
 	struct thread *t = allocate(sizeof *t), **end = &threads;
 	t->id = FIRST_ID + ++created;

@@ -20,34 +20,32 @@ static const char *const names[] = {
 	NAME(userfaultfd), NAME(vmsplice),
 };
 
-static _Noreturn void stop(const char *what, const struct caller *from) {
-	begin_request("unsupported");
-	add_json(",");
-	add_string("text", what);
-	if (from)
-		add_caller(from);
-	send_request();
-	give_up(what);
-}
-
 void unsupported(const char *format, ...) {
 	char what[400];
 	va_list values;
 	va_start(values, format);
 	vsnprintf(what, sizeof what, format, values);
 	va_end(values);
-	stop(what, NULL);
+	begin_request("unsupported");
+	add_json(",");
+	add_string("text", what);
+	send_request();
+	give_up(what);
 }
 
-void refuse_subprocess(void) {
+long refuse_subprocess(void) {
 	struct caller from = find_caller(ON_SEND);
-	stop("a subprocess", &from);
+	begin_request("refused");
+	add_json(",\"text\":\"a subprocess\",\"remedy\":\"replace it with a stub for the test\"");
+	add_caller(&from);
+	send_request();
+	return -EACCES;
 }
 
 long unsupported_call(const struct call *c) {
 	switch (c->number) {
 	case SYS_fork: case SYS_vfork:
-		refuse_subprocess();
+		return refuse_subprocess();
 	case SYS_execve:
 		unsupported("exec to start %s", (char *)c->a[0].p);
 	// Libraries fall back to older calls if a kernel lacks these.

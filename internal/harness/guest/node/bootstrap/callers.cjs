@@ -3,11 +3,11 @@
 // awaits and retries.
 'use strict';
 const { createHook, executionAsyncResource } = require('node:async_hooks');
-const { fileURLToPath } = require('node:url');
 const { state } = require('./channel.cjs');
 const lineage = require('./lineage.cjs');
+const { isUserScript, userSite } = require('./sourcemaps.cjs');
 
-/** @typedef {{file: string, line: number}} Site */
+/** @typedef {import('./sourcemaps.cjs').Site} Site */
 /** @typedef {Site & {enclosingFunction: string}} Frame */
 
 const MAX_FRAMES = 40;
@@ -16,30 +16,17 @@ const MAX_CHAIN = 200;
 const ORIGIN = Symbol('origin');
 const { captureStackTrace } = Error;
 
-/** @type {Map<string, string>} The path of each script, or '' if it is not the user's. */
-const userFiles = new Map();
 /** @type {Call | undefined} */
 let imposed;
-
-/** @param {string} script */
-function userFile(script) {
-  let file = userFiles.get(script);
-  if (file === undefined) {
-    file = script.startsWith('file:') ? fileURLToPath(script) : script;
-    if (!file.startsWith('/') || file.includes('/node_modules/') || file.startsWith(__dirname)) file = '';
-    userFiles.set(script, file);
-  }
-  return file;
-}
 
 /** @type {(error: Error, sites: NodeJS.CallSite[]) => Frame[]} */
 function userFrames(_error, sites) {
   const frames = [];
   for (const site of sites) {
-    const file = userFile(site.getFileName() ?? '');
-    if (!file) continue;
-    const enclosingFunction = `${file}:${site.getEnclosingLineNumber()}:${site.getEnclosingColumnNumber()}`;
-    frames.push({ file, line: site.getLineNumber() ?? 0, enclosingFunction });
+    const script = site.getFileName() ?? '';
+    const found = isUserScript(script) && userSite(script, site.getLineNumber() ?? 0, site.getColumnNumber() ?? 0);
+    if (!found) continue;
+    frames.push({ ...found, enclosingFunction: `${script}:${site.getEnclosingLineNumber()}:${site.getEnclosingColumnNumber()}` });
   }
   return frames;
 }

@@ -2,7 +2,7 @@
 'use strict';
 const os = require('node:os');
 const { call, quit, state } = require('./channel.cjs');
-const { unsupported } = require('./guards.cjs');
+const { needsNative } = require('./guards.cjs');
 const { replace, wrap } = require('./internals.cjs');
 const { receiveSignal } = require('./lifecycle.cjs');
 
@@ -105,7 +105,7 @@ function installDate() {
   wrap(formats, 'formatToParts', (format, [date = wallMilliseconds()]) => format(date));
 
   const temporalNow = Reflect.get(globalThis, 'Temporal')?.Now ?? {};
-  for (const name of Object.getOwnPropertyNames(temporalNow)) wrap(temporalNow, name, () => unsupported('Temporal.Now'));
+  for (const name of Object.getOwnPropertyNames(temporalNow)) wrap(temporalNow, name, () => needsNative('Temporal.Now'));
 }
 
 function install() {

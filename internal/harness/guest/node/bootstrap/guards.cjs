@@ -1,4 +1,4 @@
-// Stops a program that reaches outside the simulation. No catch block can hide that.
+// Reports a program that reaches outside the simulation. No catch block can hide that.
 'use strict';
 const { constants } = require('node:fs');
 const vm = require('node:vm');
@@ -11,63 +11,79 @@ const FILE_CHANGES = [
   'writeFileUtf8', 'mkdir', 'mkdtemp', 'rename', 'unlink', 'rmdir', 'rmSync', 'link', 'symlink', 'copyFile',
   'cpSyncCopyDir', 'cpSyncOverrideFile', 'chmod', 'fchmod', 'chown', 'fchown', 'lchown', 'utimes', 'futimes', 'lutimes',
 ];
+const STUB = 'replace it with a stub for the test';
+const TURN_OFF = 'turn it off for the test';
 
 /**
+ * Ends the process over something that only the native runtime can run.
  * @param {string} what
  * @returns {never}
  */
-function unsupported(what) {
+function needsNative(what) {
   state.reusable = false;
-  call({ op: 'unsupported', text: what, ...here().caller() });
+  call({ op: 'unsupported', text: what, native: true, ...here().caller() });
   return quit(0);
 }
 
 /**
+ * Makes the test inconclusive, and lets the program go on with an error to show what else it needs.
  * @param {string} what
+ * @param {string} [remedy]
+ * @returns {never}
+ */
+function refuse(what, remedy = STUB) {
+  call({ op: 'refused', text: what, remedy, ...here().caller() });
+  throw new Error(`${what} is not simulated`);
+}
+
+/**
+ * @param {() => never} stop
  * @param {object} target
  * @param {string[]} methods
  */
-function forbid(what, target, ...methods) {
-  for (const name of methods) wrap(target, name, () => unsupported(what));
+function forbid(stop, target, ...methods) {
+  for (const name of methods) wrap(target, name, stop);
 }
 
 function guardFiles() {
   const files = binding('fs');
   /** @param {unknown} path */
-  const refuse = path => unsupported(`write access to the file ${path}`);
-  for (const name of FILE_CHANGES) wrap(files, name, (_original, [path]) => refuse(path));
+  const change = path => needsNative(`write access to the file ${path}`);
+  for (const name of FILE_CHANGES) wrap(files, name, (_original, [path]) => change(path));
   for (const name of ['open', 'openFileHandle', 'readFileUtf8']) {
-    wrap(files, name, (open, args) => args[1] & WRITE_FLAGS ? refuse(args[0]) : open(...args));
+    wrap(files, name, (open, args) => args[1] & WRITE_FLAGS ? change(args[0]) : open(...args));
   }
-  forbid('a file watcher', binding('fs_event_wrap').FSEvent.prototype, 'start');
-  forbid('a file watcher', files.StatWatcher.prototype, 'start');
-  if (process.versions.sqlite) forbid('SQLite', binding('sqlite'), 'DatabaseSync');
+  forbid(() => refuse('a file watcher', TURN_OFF), binding('fs_event_wrap').FSEvent.prototype, 'start');
+  forbid(() => needsNative('a file watcher'), files.StatWatcher.prototype, 'start');
+  if (process.versions.sqlite) forbid(() => needsNative('SQLite'), binding('sqlite'), 'DatabaseSync');
 }
 
 function guardNetwork() {
   const resolver = binding('cares_wrap').ChannelWrap.prototype;
-  forbid('a DNS query', resolver, ...Object.getOwnPropertyNames(resolver).filter(name => /^(query|getHost)/.test(name)));
-  forbid('a DNS query', binding('cares_wrap'), 'getnameinfo');
+  const query = () => refuse('a DNS query', 'give the server as a host and a port');
+  forbid(query, resolver, ...Object.getOwnPropertyNames(resolver).filter(name => /^(query|getHost)/.test(name)));
+  forbid(query, binding('cares_wrap'), 'getnameinfo');
   for (const { prototype } of [binding('tcp_wrap').TCP, binding('pipe_wrap').Pipe]) {
-    forbid('a real socket', prototype, 'open');
+    forbid(() => needsNative('a real socket'), prototype, 'open');
   }
-  forbid('TLS (turn it off for the test)', binding('tls_wrap'), 'wrap');
-  forbid('HTTP/2', binding('http2').Http2Session.prototype, 'consume');
+  forbid(() => refuse('TLS', TURN_OFF), binding('tls_wrap'), 'wrap');
+  forbid(() => refuse('HTTP/2', 'use HTTP/1.1 for the test'), binding('http2').Http2Session.prototype, 'consume');
 }
 
 function install() {
   guardFiles();
   guardNetwork();
-  forbid('a subprocess', binding('process_wrap').Process.prototype, 'spawn');
-  forbid('a subprocess', binding('spawn_sync'), 'spawn');
-  forbid('a subprocess', process, 'execve');
-  forbid('a worker thread', binding('worker').Worker.prototype, 'startThread');
-  wrap(process, 'dlopen', (_original, [, file]) => unsupported(`the native addon ${file}`));
+  const subprocess = () => refuse('a subprocess');
+  forbid(subprocess, binding('process_wrap').Process.prototype, 'spawn');
+  forbid(subprocess, binding('spawn_sync'), 'spawn');
+  forbid(subprocess, process, 'execve');
+  forbid(() => needsNative('a worker thread'), binding('worker').Worker.prototype, 'startThread');
 
-  const context = 'a vm context (it has a real clock)';
+  // A context has a real clock.
+  const context = () => needsNative('a vm context');
   forbid(context, vm, 'createContext');
   // Node.js itself evaluates "this" to get pristine built-ins.
-  wrap(vm, 'runInNewContext', (run, args) => args[0] === 'this' ? run(...args) : unsupported(context));
+  wrap(vm, 'runInNewContext', (run, args) => args[0] === 'this' ? run(...args) : context());
 }
 
-module.exports = { install, unsupported };
+module.exports = { install, needsNative, refuse };

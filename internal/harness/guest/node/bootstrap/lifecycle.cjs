@@ -4,10 +4,12 @@ const fs = require('node:fs');
 const os = require('node:os');
 const { Writable } = require('node:stream');
 const { inspect } = require('node:util');
+const addons = require('./addons.cjs');
 const { here } = require('./callers.cjs');
 const { call, state } = require('./channel.cjs');
-const { unsupported } = require('./guards.cjs');
+const { refuse } = require('./guards.cjs');
 const { binding, replace, wrap } = require('./internals.cjs');
+const { userSite } = require('./sourcemaps.cjs');
 
 const TERMINATING = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGKILL', 'SIGUSR2', 'SIGTERM'];
 const MAX_CRASH_LINES = 6;
@@ -58,16 +60,25 @@ function exit(crashed = false) {
   call({ op: 'exit', code: Number(process.exitCode ?? 0) & 0xff, crashed });
 }
 
+/** @param {string} frame A line of a stack trace. */
+function inSource(frame) {
+  return frame.replace(/((?:file:)?\/[^()]*):(\d+):(\d+)/, (position, script, line, column) => {
+    const site = userSite(script, Number(line), Number(column));
+    return site && (site.line !== Number(line) || !script.endsWith(site.file)) ? `${site.file}:${site.line}` : position;
+  });
+}
+
 /**
  * Reports an uncaught exception briefly, and without the frames of Node.js,
  * which differ between versions.
  * @param {unknown} error
  */
 function crash(error) {
+  addons.checkFailure();
   const message = error instanceof Error ? `${error.name}: ${error.message}` : `Error: uncaught ${inspect(error)}`;
   const trace = error instanceof Error ? String(error.stack).split('\n') : [];
   const frames = trace.filter(line => /^(\s+at .*)?\/.*:\d+/.test(line) && !line.includes('node:') && !line.includes(__dirname));
-  print(`${[...message.split('\n').slice(0, MAX_CRASH_LINES), ...frames.slice(0, 1)].join('\n')}\n`);
+  print(`${[...message.split('\n').slice(0, MAX_CRASH_LINES), ...frames.slice(0, 1).map(inSource)].join('\n')}\n`);
   process.exitCode = 1;
   exit(true);
 }
@@ -90,7 +101,7 @@ function receiveSignal(number = os.constants.signals.SIGTERM) {
   const name = Object.entries(os.constants.signals).find(([, known]) => known === number)?.[0] ?? '';
   if (process.listenerCount(name) > 0) signals.push([name, number]);
   else if (TERMINATING.includes(name)) call({ op: 'unhandled', code: number });
-  else unsupported(`the signal ${name || number} without a handler`);
+  else refuse(`the signal ${name || number} without a handler`);
 }
 
 const hasSignal = () => signals.length > 0;
@@ -109,7 +120,7 @@ function install(onIdle) {
     /** @type {(pid: number, signal: number) => number} */
     _kill(pid, signal) {
       // Shutdown handlers often end by raising the signal again.
-      if (pid !== process.pid) unsupported('process.kill');
+      if (pid !== process.pid) refuse('a signal to another process');
       if (signal !== 0) receiveSignal(signal);
       return 0;
     },

@@ -4,6 +4,7 @@
 // runs dry, one callback of the virtual loop runs, so the two never race.
 'use strict';
 const { binding } = require('./internals.cjs');
+const addons = require('./addons.cjs');
 const callers = require('./callers.cjs');
 const channel = require('./channel.cjs');
 const clocks = require('./clocks.cjs');
@@ -13,10 +14,12 @@ const http = require('./http.cjs');
 const lifecycle = require('./lifecycle.cjs');
 const lineage = require('./lineage.cjs');
 const loop = require('./loop.cjs');
+const machine = require('./machine.cjs');
 const modules = require('./modules.cjs');
 const network = require('./network.cjs');
 const queues = require('./queues.cjs');
 const random = require('./random.cjs');
+const typescript = require('./typescript.cjs');
 
 /** ES modules are never freed, so an interpreter retires at this many bytes. */
 const RETIREMENT_SIZE = 200 << 20;
@@ -40,6 +43,7 @@ function startProcess() {
 function scheduleCallback() {
   try {
     channel.state.handlingInput = false;
+    addons.reset();
     if (!channel.state.alive) startProcess();
     const callback = callbacks.next().value;
     // Closing a handle is the cheapest way to get one more iteration of the real loop.
@@ -50,8 +54,10 @@ function scheduleCallback() {
 }
 
 try {
+  // The thread pool reads its size from the environment on first use, and a process replaces the environment.
+  require('node:fs').access(__filename, () => {});
   lifecycle.install(scheduleCallback);
-  for (const part of [clocks, random, network, queues, http, loop, guards, modules, lineage]) part.install();
+  for (const part of [clocks, random, machine, network, queues, http, loop, guards, addons, typescript, modules, lineage]) part.install();
   restoreGlobals = globals.save();
   callers.install();
 } catch (error) {

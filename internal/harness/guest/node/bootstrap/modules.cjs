@@ -1,12 +1,19 @@
 // Each process evaluates its modules anew. They are found, read and compiled once.
 'use strict';
+const { existsSync, readFileSync } = require('node:fs');
+const path = require('node:path');
+const { pathToFileURL } = require('node:url');
 const vm = require('node:vm');
+const { requireFromUser } = require('./addons.cjs');
 const { internal, wrap } = require('./internals.cjs');
 const { observe } = require('./queues.cjs');
+const { isUserScript } = require('./sourcemaps.cjs');
 
 /** @type {any} */
 const Module = require('node:module');
 const { makeRequireFunction } = internal('modules/helpers');
+/** @type {Record<'require' | 'import' | 'envFiles' | 'optionalEnvFiles', string[] | null>} The options of the command line. */
+const preloads = JSON.parse(readFileSync(path.join(__dirname, 'preloads.json'), 'utf8'));
 const PARAMETERS = ['exports', 'require', 'module', '__filename', '__dirname'];
 
 /** @type {Map<string, Function>} */
@@ -28,7 +35,8 @@ const resolutionKey = (request, parent) => `${parent?.path}\0${request}`;
  * @param {string} [format]
  */
 function compile(source, filename, format) {
-  if ((format ?? 'commonjs') !== 'commonjs' || !/\.c?js$/.test(filename) || /\bimport\s*\(/.test(source)) return;
+  const isCommonJS = format ? format === 'commonjs' : /\.c?js$/.test(filename);
+  if (!isCommonJS || /\bimport\s*\(/.test(source)) return;
   try {
     compiled.set(filename, vm.compileFunction(source, PARAMETERS, { filename }));
   } catch (error) {
@@ -66,7 +74,8 @@ function install() {
     const cached = file && Module._cache[file];
     if (cached?.loaded) return cached.exports;
     // Node's shortcut for known requests would take a module that an import has only parsed for a cycle.
-    return cached ? load(file, undefined, ...rest) : load(request, parent, ...rest);
+    const evaluate = () => cached ? load(file, undefined, ...rest) : load(request, parent, ...rest);
+    return isUserScript(parent?.filename ?? '') ? requireFromUser(evaluate) : evaluate();
   });
 }
 
@@ -77,6 +86,19 @@ function reset() {
 }
 
 /** @param {string} file */
-const runMain = file => Module.runMain(file);
+function runMain(file) {
+  const envFiles = [...preloads.envFiles ?? [], ...preloads.optionalEnvFiles?.filter(existsSync) ?? []];
+  // A variable keeps its first value, and the last file has priority.
+  for (const envFile of envFiles.reverse()) process.loadEnvFile(envFile);
+  Module._preloadModules(preloads.require);
+  if (preloads.import) importInTurn([...preloads.import, pathToFileURL(Module._findPath(file, null, true) || file).href]);
+  else Module.runMain(file);
+}
+
+/** @param {string[]} specifiers */
+async function importInTurn(specifiers) {
+  const loader = internal('modules/esm/loader').getOrInitializeCascadedLoader();
+  for (const specifier of specifiers) await loader.import(specifier, pathToFileURL(`${process.cwd()}/`).href, {});
+}
 
 module.exports = { install, reset, runMain };

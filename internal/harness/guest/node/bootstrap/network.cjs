@@ -3,7 +3,7 @@
 const { call, state } = require('./channel.cjs');
 const { binding, wrap } = require('./internals.cjs');
 const lineage = require('./lineage.cjs');
-const { attribute } = require('./queues.cjs');
+const { Sender, writeMethods } = require('./writes.cjs');
 
 /** @typedef {any} Handle A native handle or request. */
 
@@ -25,13 +25,10 @@ const hosts = new Map();
 const userBuffers = new WeakMap();
 let lastId = 0;
 
-class Connection {
+class Connection extends Sender {
   id = ++lastId;
   reading = false;
-  awaitsReply = false;
   shutDown = false;
-  /** @type {number[]} The steps that input is taken to answer, because no observer links them to their tasks. */
-  unobserved = [];
   /** The input that did not fit into the buffer of the onread option. */
   unread = new Uint8Array();
 
@@ -41,6 +38,7 @@ class Connection {
    * @param {number} [port] Absent for a Unix socket.
    */
   constructor(handle, address, port) {
+    super();
     this.handle = handle;
     this.peer = { address, port, family: address.includes(':') ? 'IPv6' : 'IPv4' };
     this.localPort = FIRST_LOCAL_PORT + this.id;
@@ -55,13 +53,11 @@ class Connection {
 
   /** @param {Buffer} bytes */
   write(bytes) {
-    for (const { data, origin, observed } of attribute(bytes)) {
-      if (!this.awaitsReply) this.unobserved = [];
-      if (!observed) this.unobserved.push(origin.step);
-      this.awaitsReply = true;
+    const failure = this.send(bytes, (data, origin) => {
       const { error } = call({ op: 'write', conn: this.id, data: data.toString('base64'), ...origin.caller() });
-      if (error) return uv[`UV_${error}`];
-    }
+      return error ? uv[`UV_${error}`] : 0;
+    });
+    if (failure) return failure;
     streams.streamBaseState[streams.kBytesWritten] = bytes.length;
     streams.streamBaseState[streams.kLastWriteWasAsync] = 0;
     return 0;
@@ -200,17 +196,7 @@ const streamMethods = {
     return 0;
   },
   bind6: (...args) => streamMethods.bind(...args),
-  writeBuffer: (handle, _request, data) => write(handle, Buffer.from(data)),
-  writeUtf8String: (handle, _request, text) => write(handle, Buffer.from(text)),
-  writeLatin1String: (handle, _request, text) => write(handle, Buffer.from(text, 'latin1')),
-  writeAsciiString: (handle, _request, text) => write(handle, Buffer.from(text, 'ascii')),
-  writeUcs2String: (handle, _request, text) => write(handle, Buffer.from(text, 'ucs2')),
-  writev(handle, _request, chunks, allBuffers) {
-    if (allBuffers) return write(handle, Buffer.concat(chunks));
-    const buffers = [];
-    for (let i = 0; i < chunks.length; i += 2) buffers.push(Buffer.from(chunks[i], chunks[i + 1]));
-    return write(handle, Buffer.concat(buffers));
-  },
+  ...writeMethods(write),
   useUserBuffer: (handle, buffer) => void userBuffers.set(handle, buffer),
   readStart: handle => connections.get(handle)?.resume() ?? uv.UV_ENOTCONN,
   readStop: handle => update(connections.get(handle), { reading: false }),

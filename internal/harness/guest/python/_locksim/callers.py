@@ -72,7 +72,8 @@ _running = _Running()
 def is_user_file(file: str) -> bool:
     """Report whether a file is neither installed nor part of Python."""
     installed = "/site-packages/" in file or "/dist-packages/" in file
-    return not installed and not file.startswith(("<", *_LIBRARIES))
+    console_script = os.path.dirname(file).endswith("/bin") and not file.endswith(".py")
+    return not (installed or console_script) and not file.startswith(("<", *_LIBRARIES))
 
 
 def _stack() -> list[Site]:

@@ -1,62 +1,71 @@
-"""Stops a program that reaches outside the simulation. No except clause can hide that."""
+"""Reports a program that reaches outside the simulation. No except clause can hide that."""
 
 import _posixsubprocess
 import os
 import sys
+from collections.abc import Callable
+from functools import partial
 from typing import Any, NoReturn
 
-from . import callers, channel
+from . import callers, channel, extensions
 
 _WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
-
-_AUDIT_EVENTS = {
-    "a subprocess": "subprocess.Popen os.system os.exec os.posix_spawn os.fork os.forkpty",
-    "a signal to another process": "os.kill os.killpg signal.pthread_kill",
-    "a real socket": "socket.__new__ syslog.syslog",
-    "a DNS query": "socket.gethostbyname socket.gethostbyaddr socket.getnameinfo",
-    "a file lock": "fcntl.flock fcntl.lockf",
-    "SQLite": "sqlite3.connect",
-}
-_FORBIDDEN = {event: what for what, events in _AUDIT_EVENTS.items() for event in events.split()}
 _FILE_CHANGES = {
     *("os.mkdir", "os.rmdir", "os.remove", "os.rename", "os.link", "os.symlink"),
     *("os.truncate", "os.chmod", "os.chown", "os.utime", "os.setxattr", "os.removexattr"),
 }
 
-# The native code of these packages only computes: it does no I/O and starts no threads.
-_PURE_EXTENSIONS = {
-    *("hiredis", "libvalkey", "xxhash", "msgpack", "orjson", "ujson", "simplejson", "yaml"),
-    *("charset_normalizer", "chardet", "_brotli", "zstandard", "backports", "markupsafe"),
-    *("aiohttp", "multidict", "yarl", "frozenlist", "propcache", "pydantic_core", "wrapt"),
-    *("cryptography", "_cffi_backend"),
-}
 
-
-def unsupported(what: str, *, native: bool = False) -> NoReturn:
-    """End the process. The test is inconclusive, or is repeated on the native runtime."""
+def unsupported(what: str, *, native: bool = True) -> NoReturn:
+    """End the process. The test is repeated on the native runtime, or is inconclusive."""
     channel.end("unsupported", text=what, native=native, **callers.take_step())
 
 
-def forbid(what: str, target: object, *functions: str) -> None:
-    """Make calls of some functions unsupported."""
+def refuse(what: str, remedy: str = "replace it with a stub for the test") -> NoReturn:
+    """Make the test inconclusive, and let the program go on to show what else it needs."""
+    channel.call("refused", text=what, remedy=remedy, **callers.take_step())
+    raise PermissionError(f"{what} is not simulated")
+
+
+def refuse_tls() -> NoReturn:
+    """Refuse TLS for a protocol other than HTTP."""
+    refuse("TLS", "turn it off for the test")
+
+
+def forbid(stop: Callable[[], object], target: object, *functions: str) -> None:
+    """Make calls of some functions end in unsupported or refuse."""
     for name in functions:
-        setattr(target, name, lambda *_args, **_options: unsupported(what))
+        setattr(target, name, lambda *_args, **_options: stop())
+
+
+_subprocess = partial(refuse, "a subprocess")
+_AUDIT_EVENTS: dict[Callable[[], object], str] = {
+    _subprocess: "subprocess.Popen os.system os.exec os.posix_spawn os.fork os.forkpty",
+    partial(refuse, "a signal to another process"): "os.kill os.killpg",
+    partial(unsupported, "a signal to a thread"): "signal.pthread_kill",
+    partial(unsupported, "a real socket"): "socket.__new__ syslog.syslog",
+    partial(
+        unsupported, "a DNS query"
+    ): "socket.gethostbyname socket.gethostbyaddr socket.getnameinfo",
+    partial(unsupported, "a file lock"): "fcntl.flock fcntl.lockf",
+    partial(unsupported, "SQLite"): "sqlite3.connect",
+}
+_FORBIDDEN = {event: stop for stop, events in _AUDIT_EVENTS.items() for event in events.split()}
 
 
 def _check_extension(module: str) -> None:
     package = module.partition(".")[0]
-    known = package in sys.stdlib_module_names or package in _PURE_EXTENSIONS
     allowed = package in os.environ.get("LOCKSIM_ALLOW_NATIVE", "").split(",")
-    if not (known or allowed or package.endswith("__mypyc")):
+    if not (package in sys.stdlib_module_names or allowed or extensions.confine()):
         hint = f"if it only computes, add --env LOCKSIM_ALLOW_NATIVE={package}"
-        unsupported(f"the native extension {module} ({hint})", native=True)
+        unsupported(f"the native extension {module} ({hint})")
 
 
 def _audit(event: str, args: tuple[Any, ...]) -> None:
     if event in _FORBIDDEN and not channel.serving:
-        unsupported(_FORBIDDEN[event])
-    elif event == "ctypes.dlsym":
-        unsupported("native code through ctypes", native=True)
+        _FORBIDDEN[event]()
+    elif event == "ctypes.dlsym" and not extensions.confining:
+        unsupported("native code through ctypes")
     elif event in _FILE_CHANGES or (event == "open" and args[2] & _WRITE_FLAGS):
         if event != "open" or args[0] != os.devnull:
             unsupported(f"write access to the file {args[0]}")
@@ -66,5 +75,5 @@ def _audit(event: str, args: tuple[Any, ...]) -> None:
 
 def install() -> None:
     """Guard the rest of the interpreter's life."""
-    forbid("a subprocess", _posixsubprocess, "fork_exec")
+    forbid(_subprocess, _posixsubprocess, "fork_exec")
     sys.addaudithook(_audit)

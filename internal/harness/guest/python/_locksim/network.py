@@ -121,7 +121,7 @@ class Socket:
         if not self.dialed:
             raise _error("EBADF" if self._closed else "EPIPE")
         if self.wants_tls and not _HTTP_REQUEST.match(data):
-            guards.unsupported("TLS (turn it off for the test)")
+            guards.refuse_tls()
         self.wants_tls = False
         encoded = b64encode(data).decode()
         answer = channel.call("write", conn=self.descriptor, data=encoded, **callers.take_step())

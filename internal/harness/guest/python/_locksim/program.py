@@ -7,6 +7,7 @@ import os
 import platform
 import re
 import resource
+import runpy
 import sys
 import traceback
 import types
@@ -20,6 +21,8 @@ from . import callers, channel, guards, replace, signals, threads
 MEMORY_LIMIT = 2 << 30  # It includes the untouched stacks of threads.
 MAX_CRASH_FRAMES = 3
 _ADDRESS = re.compile(rb"(?<= at 0x)[0-9a-f]{6,}")
+# The option -m or -c with its value, unless the program is a script.
+_MODE, _TARGET = sys.argv[1:] or ("", "")
 
 
 def _print(data: bytes) -> int:
@@ -54,15 +57,15 @@ def _install_output() -> None:
 
 def _kill(pid: int, number: int) -> None:
     if pid != os.getpid():
-        guards.unsupported("a signal to another process")
+        guards.refuse("a signal to another process")
     if number:
         signals.raise_signal(number)
 
 
 def prepare(start: channel.Start) -> None:
     """Give the process its arguments, environment, identity and output."""
-    sys.argv = [start.file, *start.args]
-    sys.path[0] = os.path.dirname(os.path.realpath(start.file))
+    sys.argv = [_MODE or start.file, *start.args]
+    sys.path[0] = os.getcwd() if _MODE else os.path.dirname(os.path.realpath(start.file))
     for name in set(os.environ) - {"TZ"}:
         del os.environ[name]
     for pair in start.env:
@@ -73,6 +76,9 @@ def prepare(start: channel.Start) -> None:
     replace(os, getpid=lambda: start.pid, getppid=lambda: int(start.pid != 1))
     replace(os, uname=lambda: uname, kill=_kill)
     replace(os, _exit=lambda status: channel.end("exit", code=status))
+    idle = resource.struct_rusage((0.0, 0.0, *[0] * 14))
+    replace(resource, getrusage=lambda _who: idle)
+    replace(os, getloadavg=lambda: (0.0, 0.0, 0.0))
     replace(platform, _uname_cache=None)
     replace(uuid, getnode=lambda: zlib.crc32(start.name.encode()))
     _install_output()
@@ -103,14 +109,19 @@ def _exit_status(request: SystemExit) -> int:
 
 
 def run(start: channel.Start) -> NoReturn:
-    """Run the script as the main module, and then shut down as Python does."""
+    """Run the program as the main module, and then shut down as Python does."""
     module = sys.modules["__main__"] = types.ModuleType("__main__")
-    module.__file__ = start.file
 
     def execute() -> None:
-        with open(start.file, "rb") as source:
-            code = compile(source.read(), start.file, "exec")
-        exec(code, vars(module))
+        if _MODE == "-m":
+            vars(runpy)["_run_module_as_main"](_TARGET)
+        elif _MODE == "-c":
+            exec(_TARGET, vars(module))
+        else:
+            module.__file__ = start.file
+            with open(start.file, "rb") as source:
+                code = compile(source.read(), start.file, "exec")
+            exec(code, vars(module))
 
     status, crashed = 0, False
     for stage in execute, threads.shut_down, atexit._run_exitfuncs:
@@ -119,7 +130,7 @@ def run(start: channel.Start) -> NoReturn:
         except SystemExit as request:
             status = _exit_status(request)
         except MemoryError:
-            guards.unsupported(f"more than {MEMORY_LIMIT >> 30} GB of memory")
+            guards.unsupported(f"more than {MEMORY_LIMIT >> 30} GB of memory", native=False)
         except BaseException as error:
             _report_crash(error)
             status, crashed = 1, True

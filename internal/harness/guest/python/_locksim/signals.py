@@ -54,5 +54,6 @@ def install() -> None:
         siginterrupt=ignore,
         raise_signal=raise_signal,
     )
-    guards.forbid("a timer signal", signal, "alarm", "setitimer")
-    guards.forbid("a wait for a signal", signal, "pause", "sigwait", "sigwaitinfo", "sigtimedwait")
+    guards.forbid(lambda: guards.unsupported("a timer signal"), signal, "alarm", "setitimer")
+    waits = "pause", "sigwait", "sigwaitinfo", "sigtimedwait"
+    guards.forbid(lambda: guards.unsupported("a wait for a signal"), signal, *waits)

@@ -133,4 +133,5 @@ def install() -> None:
     )
     # The hook is registered already. It would mark threads that are yet to start as stopped.
     _private._after_fork.__code__ = ignore.__code__
-    guards.forbid("a thread without the threading module", _thread, "start_new_thread")
+    what = "a thread without the threading module"
+    guards.forbid(lambda: guards.unsupported(what), _thread, "start_new_thread")

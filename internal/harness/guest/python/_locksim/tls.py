@@ -33,4 +33,4 @@ def install() -> None:
         set_default_verify_paths=ignore,
     )
     replace(asyncio.selector_events.BaseSelectorEventLoop, _make_ssl_transport=_make_transport)
-    guards.forbid("TLS (turn it off for the test)", ssl.SSLContext, "wrap_bio")
+    guards.forbid(guards.refuse_tls, ssl.SSLContext, "wrap_bio")

@@ -1,0 +1,39 @@
+package main
+
+import (
+	"context"
+
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/process"
+)
+
+// switchToNative moves the programs that have needed it to the native runtime, and reports whether there was one.
+func (t *programTest) switchToNative(ctx context.Context, target explore.Target) (switched bool) {
+	for i, setup := range target.Setup {
+		if t.movesToNative(ctx, setup, "runs on the native runtime") {
+			t.nativeSetups, switched = append(t.nativeSetups, i), true
+		}
+	}
+	if !t.movesToNative(ctx, target.Program, "is tested with --native") {
+		return switched
+	}
+	if err := t.command.Flags().Set("native", "true"); err != nil { // The flag becomes part of each replay command.
+		panic(err)
+	}
+	return true
+}
+
+// movesToNative reports whether a program needs the native runtime and can have it. It tells the user either way.
+func (t *programTest) movesToNative(ctx context.Context, program process.Program, consequence string) bool {
+	refused := program.RefusedCode()
+	if refused == "" {
+		return false
+	}
+	program.Native = true
+	if _, err := t.load(ctx, program.Path, program.Options); err != nil {
+		t.warn("%s needs --native, but %v", program.Path, err)
+		return false
+	}
+	t.warn("%s uses %s, so it %s, which is slower", program.Path, refused, consequence)
+	return true
+}

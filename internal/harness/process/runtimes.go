@@ -1,0 +1,78 @@
+package process
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/guest/lockstep"
+	"locksim/internal/harness/guest/native"
+	"locksim/internal/harness/guest/node"
+	"locksim/internal/harness/guest/python"
+	"locksim/internal/harness/guest/wasm"
+)
+
+const programKinds = "the folder of a Go program, or a Node.js script (.js, .cjs, .mjs, .ts), or a Python script (.py), " +
+	"or a Java, Ruby or PHP program (.jar, .rb, .php), or an executable"
+
+// scriptLanguage is a language that has a fast runtime of its own beside the native one.
+type scriptLanguage struct {
+	accepts          func(os.FileInfo) bool
+	isInterpreter    func(executable string) bool
+	fast, withNative func(context.Context, lockstep.Invocation) (guest.Runtime, error)
+}
+
+var scriptLanguages = []scriptLanguage{
+	{accepts: node.Accepts, isInterpreter: node.IsInterpreter, fast: node.Load, withNative: node.LoadNative},
+	{accepts: python.Accepts, isInterpreter: python.IsInterpreter, fast: python.Load, withNative: python.LoadNative},
+}
+
+func (l scriptLanguage) load(ctx context.Context, in lockstep.Invocation, o *Options) (guest.Runtime, error) {
+	if o.Native {
+		return l.withNative(ctx, in)
+	}
+	return l.fast(ctx, in)
+}
+
+// loadRuntime chooses a runtime by the kind of a file, or else by the executable behind a command.
+func loadRuntime(ctx context.Context, path string, o *Options) (guest.Runtime, error) {
+	info, err := os.Stat(path)
+	for _, language := range scriptLanguages {
+		if err == nil && language.accepts(info) {
+			in, err := lockstep.ScriptInvocation(path)
+			if err != nil {
+				return nil, err
+			}
+			return language.load(ctx, in, o)
+		}
+	}
+	switch {
+	case o.Command || o.Native || err == nil && native.Accepts(info):
+		return loadCommand(ctx, path, o)
+	case err == nil && info.IsDir():
+		return wasm.Load(ctx, path)
+	case err == nil:
+		return nil, fmt.Errorf("%s is not a program: want %s", path, programKinds)
+	case os.IsNotExist(err):
+		return nil, fmt.Errorf("%s does not exist: want %s", path, programKinds)
+	}
+	return nil, err
+}
+
+func loadCommand(ctx context.Context, path string, o *Options) (guest.Runtime, error) {
+	name := path
+	if info, err := os.Stat(path); err == nil && native.Accepts(info) && !strings.ContainsRune(path, '/') {
+		name = "./" + path
+	}
+	// What is no command may still be a file for the native runtime, which also explains the rest.
+	if in, err := lockstep.CommandInvocation(name, o.Args); err == nil {
+		for _, language := range scriptLanguages {
+			if language.isInterpreter(in.Executable) {
+				return language.load(ctx, in, o)
+			}
+		}
+	}
+	return native.Load(ctx, path)
+}
