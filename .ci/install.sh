@@ -20,3 +20,15 @@ install_npm() {
 		find "$1/node_modules" -name '*.go' -delete
 	fi
 }
+
+# install_postgres sets LOCKSIM_POSTGRES to the binaries of PostgreSQL 18, unless it is set, and removes them at exit.
+install_postgres() {
+	if [ -z "${LOCKSIM_POSTGRES:-}" ]; then
+		# Under root the server runs as nobody, who cannot read root's cache folder.
+		postgres_folder=$(mktemp -d /tmp/locksim-ci-XXXXXX)
+		trap 'rm -rf "$postgres_folder"' EXIT
+		chmod 755 "$postgres_folder"
+		install_conda "$postgres_folder/postgres" postgresql=18
+		export LOCKSIM_POSTGRES=$postgres_folder/postgres/bin
+	fi
+}

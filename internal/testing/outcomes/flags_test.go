@@ -8,19 +8,20 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/simruntest"
 )
 
 func TestOnceFillsAColumn(t *testing.T) {
 	t.Parallel()
 	const digest = "flags/digest.py --profile pauses"
-	text := textOf(t, pass, digest+" --once mail/*")
+	text := simruntest.Text(t, simruntest.Pass, digest+" --once mail/*")
 	require.Regexp(t, `Two holders +Data +--once\n`, text)
 	require.Regexp(t, `Holder paused beyond its TTL +yes .* repeated\n`, text)
-	require.NotContains(t, textOf(t, pass, digest), "repeated\n")
-	require.Contains(t, textOf(t, inconclusive, digest+" --once sms/*"), "--once sms/*: running alone")
+	require.NotContains(t, simruntest.Text(t, simruntest.Pass, digest), "repeated\n")
+	require.Contains(t, simruntest.Text(t, simruntest.Inconclusive, digest+" --once sms/*"), "--once sms/*: running alone")
 
 	// A key that is claimed before the payout survives a reset, but not a restart of its server.
-	r := resultOf(t, "idempotency-key/good.py --once *")
+	r := simruntest.Result(t, "idempotency-key/good.py --once *")
 	repeated := map[string]bool{}
 	for _, f := range r.Faults {
 		repeated[f.ID] = f.Repeated
@@ -31,30 +32,30 @@ func TestOnceFillsAColumn(t *testing.T) {
 func TestIgnoreDataExemptsOnlyWhatMatches(t *testing.T) {
 	t.Parallel()
 	const average = "correct/smoothed-duration.py --profile everyday --ignore-data "
-	r := resultOf(t, average+"stats:*")
-	require.Equal(t, testreport.Pass, r.Status, describe(r))
+	r := simruntest.Result(t, average+"stats:*")
+	require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
 	require.Equal(t, []string{"stats:average"}, r.Lock.Ignored)
-	require.Contains(t, textOf(t, fail, average+"other:*"), "[lost-update]")
+	require.Contains(t, simruntest.Text(t, simruntest.Fail, average+"other:*"), "[lost-update]")
 }
 
 func TestRequireDataSafe(t *testing.T) {
 	t.Parallel()
 	const required = " --profile pauses --require data-safe"
-	r := resultOf(t, "flags/guarded.py"+required)
+	r := simruntest.Result(t, "flags/guarded.py"+required)
 	require.Equal(t, testreport.Fail, r.Status)
 	require.Contains(t, r.Unmet, "(overwritten)")
-	textOf(t, pass, "flags/guarded.py"+required+" -- checked")
-	require.Contains(t, resultOf(t, "fail-open/fixed.py"+required).Unmet, "not seen to write any data")
+	simruntest.Text(t, simruntest.Pass, "flags/guarded.py"+required+" -- checked")
+	require.Contains(t, simruntest.Result(t, "fail-open/fixed.py"+required).Unmet, "not seen to write any data")
 }
 
 func TestBudgetEndsTheTestAndRepeats(t *testing.T) {
 	t.Parallel()
 	const short = "flags/guarded.py --budget 1"
-	text := textOf(t, inconclusive, short)
+	text := simruntest.Text(t, simruntest.Inconclusive, short)
 	require.Contains(t, text, "the budget of 1 runs")
-	require.Equal(t, text, textOf(t, inconclusive, short))
-	require.Less(t, resultOf(t, short).Runs, resultOf(t, "flags/guarded.py").Runs)
-	require.Contains(t, textOf(t, fail, "key-name/buggy.py --budget 1"), "[lost-update]", "a bug outweighs what is left")
+	require.Equal(t, text, simruntest.Text(t, simruntest.Inconclusive, short))
+	require.Less(t, simruntest.Result(t, short).Runs, simruntest.Result(t, "flags/guarded.py").Runs)
+	require.Contains(t, simruntest.Text(t, simruntest.Fail, "key-name/buggy.py --budget 1"), "[lost-update]", "a bug outweighs what is left")
 }
 
 func TestBadFlags(t *testing.T) {
@@ -68,8 +69,8 @@ func TestBadFlags(t *testing.T) {
 		"--budget=1000001":  "--budget 1000001: want 1 to",
 		"--budget=infinite": "--budget infinite: want a whole number",
 	} {
-		code, stdout, stderr := simrunTest(t, "flags/guarded.py", flag)
-		require.Equal(t, badUsage, code, flag)
+		code, stdout, stderr := simruntest.Run(t, "flags/guarded.py "+flag)
+		require.Equal(t, simruntest.BadUsage, code, flag)
 		require.Empty(t, stdout, flag)
 		require.Contains(t, stderr, want)
 	}

@@ -3,8 +3,6 @@
 package outcomes
 
 import (
-	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,6 +12,7 @@ import (
 
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/simruntest"
 )
 
 // bug is a program with the finding that describes its bug.
@@ -95,31 +94,17 @@ var undecidable = map[string]string{
 	"correct/shared-memory.mjs": "logs no markers",
 }
 
-func describe(r testreport.Result) string {
-	var text strings.Builder
-	for _, f := range r.Findings {
-		fmt.Fprintf(&text, "%s:%d: %s %s: %s\n", f.File, f.Line, f.Level, f.Rule, f.Detail)
-	}
-	fmt.Fprintf(&text, "%+v", r.NotTested)
-	return text.String()
-}
-
 func TestBugsAreFound(t *testing.T) {
 	t.Parallel()
 	for _, b := range bugs {
 		t.Run(b.arguments, func(t *testing.T) {
 			t.Parallel()
-			r := resultOf(t, b.arguments)
+			r := simruntest.Result(t, b.arguments)
 			want := map[rules.Level]testreport.Status{rules.Error: testreport.Fail, rules.Warning: testreport.Pass}[b.level]
-			require.Equal(t, want, r.Status, describe(r))
-			i := slices.IndexFunc(r.Findings, func(f testreport.Finding) bool { return f.Rule == b.rule })
-			require.NotEqual(t, -1, i, describe(r))
-			found := r.Findings[i]
+			require.Equal(t, want, r.Status, simruntest.Describe(r))
+			found := simruntest.RequireFinding(t, r, b.rule, b.line)
 			require.Equal(t, b.level, found.Level)
 			require.Contains(t, found.Detail, b.detail)
-			source, err := os.ReadFile(filepath.Join("testdata", found.File))
-			require.NoError(t, err)
-			require.Contains(t, strings.Split(string(source), "\n")[found.Line-1], b.line)
 		})
 	}
 }
@@ -129,8 +114,8 @@ func TestCorrectProgramsPass(t *testing.T) {
 	for _, arguments := range correct {
 		t.Run(arguments, func(t *testing.T) {
 			t.Parallel()
-			r := resultOf(t, arguments)
-			require.Equal(t, testreport.Pass, r.Status, describe(r))
+			r := simruntest.Result(t, arguments)
+			require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
 		})
 	}
 }
@@ -140,13 +125,13 @@ func TestUndecidableProgramsGetAdvice(t *testing.T) {
 	for program, caveat := range undecidable {
 		t.Run(program, func(t *testing.T) {
 			t.Parallel()
-			code, stdout, stderr := simrunTest(t, program)
+			code, stdout, stderr := simruntest.Run(t, program)
 			text := strings.Join(strings.Fields(stdout), " ")
-			if code == fail {
+			if code == simruntest.Fail {
 				require.Regexp(t, "--allow|--ignore-data", text)
 				return
 			}
-			require.Contains(t, []int{pass, inconclusive}, code, stderr)
+			require.Contains(t, []int{simruntest.Pass, simruntest.Inconclusive}, code, stderr)
 			require.Contains(t, text, caveat)
 			if strings.Contains(text, "its work is invisible") {
 				require.NotContains(t, text, "Not affected by")
@@ -179,6 +164,6 @@ const lostClose = "lost-close/worker.js"
 // The close is lost in the partition. TCP sends it again, and the server then frees the session's lock.
 func TestCloseDuringAPartitionEndsTheSession(t *testing.T) {
 	t.Parallel()
-	result := resultOf(t, lostClose+" --postgres integer-flag/schema.sql --profile cuts")
+	result := simruntest.Result(t, lostClose+" --postgres integer-flag/schema.sql --profile cuts")
 	require.True(t, slices.ContainsFunc(result.Faults, func(f testreport.Fault) bool { return f.ID == "partition" && f.TwoHolders }))
 }

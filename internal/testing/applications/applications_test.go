@@ -1,0 +1,124 @@
+//go:build applications
+
+package applications
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/simruntest"
+)
+
+func TestMain(m *testing.M) { simruntest.Main(m) }
+
+// application is a program with one bug.
+type application struct {
+	arguments string
+	// rule finds the bug at a line that contains the text of line.
+	rule, line string
+	// fix holds the flags that turn it into its twin. Without any, the twin's file is called fixed.
+	fix string
+}
+
+const (
+	foreign = "releases-foreign-lock"
+	pay     = " --request 'POST /orders/7/pay'"
+	// A profile has the faults that reveal the bug, which keeps the suite short.
+	pauses, everyday = "--profile pauses ", "--profile everyday "
+)
+
+var applications = map[string]application{
+	"Express":             {"express-listens/buggy.js" + pay, foreign, "redis.del(key)", ""},
+	"Express, own client": {pauses + "express-self-request/buggy.js", foreign, "redis.del(key)", ""},
+	"Flask": {everyday + `flask/wallet.py --request 'POST /wallets/7/credit {"amount": 5}'`,
+		"lost-update", "store.set(", "--env OWNER=request"},
+	"Flask, native": {everyday + `flask/wallet.py --native --request 'POST /wallets/7/credit {"amount": 5}'`,
+		"lost-update", "store.set(", "--env OWNER=request"},
+	"FastAPI": {everyday + `--request 'POST /seats/7 {"customer": "a"}' -- uvicorn --app-dir fastapi tickets:api`,
+		"lost-update", "store.exists(", "--env CHECK=late"},
+	"Django": {pauses + "--request 'POST /items/7/restock count=3' -- python django/manage.py runserver --noreload",
+		foreign, "cache.delete(", "--env RELEASE=checked"},
+	"net/http":           {"nethttp --request nethttp/redeem.http", "never-expires", "token, 0)", "--env ACQUIRE=atomic"},
+	"seeded set":         {"pending-items/buggy.py --setup pending-items/setup.py", foreign, "store.delete(key)", ""},
+	"BullMQ":             {pauses + "bullmq-worker/buggy.js", foreign, "redis.del(key)", ""},
+	"BullMQ with set-up": {pauses + "queued/worker.js --setup queued/producer.js", foreign, "redis.del(key)", "--env RELEASE=checked"},
+	"Celery":             {pauses + "celery-worker/buggy.py", foreign, "store.delete(key)", ""},
+	"migration as set-up": {everyday + "migrated/worker.js --setup migrated/seed.js",
+		"lost-update", "UPDATE accounts", "--env READ=late"},
+	"migration at start-up": {everyday + "migrated/worker.js --postgres empty --env MIGRATE=1 --env FEE=5",
+		"lost-update", "UPDATE accounts", "--env READ=late"},
+}
+
+func TestBugsAreFoundAndTwinsPass(t *testing.T) {
+	t.Parallel()
+	for name, a := range applications {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := simruntest.Result(t, a.arguments)
+			require.Equal(t, testreport.Fail, r.Status, simruntest.Describe(r))
+			simruntest.RequireFinding(t, r, a.rule, a.line)
+			r = simruntest.Result(t, a.fix+" "+strings.Replace(a.arguments, "buggy", "fixed", 1))
+			require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
+		})
+	}
+}
+
+func TestServiceWithoutARequestNamesTheFlag(t *testing.T) {
+	t.Parallel()
+	require.Regexp(t, `listens on 3000, but got no request; send one with\s+--request`,
+		simruntest.Text(t, simruntest.Inconclusive, "express-listens/buggy.js"))
+	require.Regexp(t, `401\s+Unauthorized.\s+\| who are you\?`,
+		simruntest.Text(t, simruntest.Inconclusive, "nethttp --request 'POST :8080/coupons/7/redeem'"))
+}
+
+func TestSavedRunNeedsNoSetup(t *testing.T) {
+	t.Parallel()
+	seed, saved := filepath.Join(t.TempDir(), "seed.py"), filepath.Join(t.TempDir(), "run.yaml")
+	source, err := os.ReadFile("testdata/pending-items/setup.py")
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(seed, source, 0o600))
+	shown := simruntest.Text(t, simruntest.Fail, pauses+"pending-items/buggy.py --setup "+seed+" --show "+foreign+" --save "+saved)
+	require.NoError(t, os.Remove(seed))
+
+	code, replayed, stderr := simruntest.Simrun(t, "run", saved)
+	require.Equal(t, simruntest.Pass, code, stderr)
+	verdicts := func(text string) string {
+		return text[strings.Index(text, "\npromise "):strings.Index(text, "\nprogress ")]
+	}
+	require.Contains(t, verdicts(shown), "overlapping")
+	require.Equal(t, verdicts(shown), verdicts(replayed))
+}
+
+func TestDumps(t *testing.T) {
+	t.Parallel()
+	dumps, err := filepath.Glob("testdata/dumps/*.sql")
+	require.NoError(t, err)
+	require.NotEmpty(t, dumps)
+	for _, dump := range dumps {
+		r := simruntest.Result(t, "migrated/worker.js --env FEE=5 --budget 1 --postgres dumps/"+filepath.Base(dump))
+		simruntest.RequireFinding(t, r, "lost-update", "UPDATE accounts")
+	}
+}
+
+func TestBadInput(t *testing.T) {
+	t.Parallel()
+	archive := filepath.Join(t.TempDir(), "shop.dump")
+	require.NoError(t, os.WriteFile(archive, []byte("PGDMP\x01\x10\x00\x04\x08"), 0o600))
+	for flags, want := range map[string]string{
+		"--request pay":          `--request "pay": want a method and a path`,
+		"--request missing.http": "missing.http: no such file",
+		"--setup missing.py":     "--setup: missing.py does not exist",
+		"--setup 'a && b'":       "want one program or command",
+		"--postgres " + archive:  "convert it with pg_restore --file schema.sql",
+	} {
+		code, stdout, stderr := simruntest.Run(t, "express-listens/buggy.js "+flags)
+		require.Equal(t, simruntest.BadUsage, code, flags)
+		require.Empty(t, stdout, flags)
+		require.Contains(t, stderr, want)
+	}
+}
