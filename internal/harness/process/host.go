@@ -180,10 +180,15 @@ func (h *host) endLine(from guest.Caller) {
 	}
 }
 
+func isJavaFrame(line string) bool { return strings.HasPrefix(line, "\tat ") || strings.HasPrefix(line, "\t... ") }
+
 // remember keeps the last lines of output, but never lets a stack dump push out
 // the message above it.
 func (h *host) remember(line string) {
 	lines := h.record.Output
+	if isJavaFrame(line) && len(lines) > 0 && isJavaFrame(lines[len(lines)-1]) {
+		return
+	}
 	if len(lines) == outputLines {
 		if strings.HasPrefix(lines[0], "panic: ") || strings.HasPrefix(lines[0], "fatal error: ") {
 			return
