@@ -89,16 +89,15 @@ func TestTwentyColdRunsGiveOneTrace(t *testing.T) {
 	}
 }
 
-func TestSnapshotsChangeNoTrace(t *testing.T) {
+func TestSnapshotsAndShiftedClocksChangeNoTrace(t *testing.T) {
 	command := java(t, javaVersions[1], "WithJedis", "none")
 	forked := load(t, command...)
 	t.Setenv("LOCKSIM_REUSE", "off")
 	cold := load(t, command...)
-	for range 8 { // These run without the cache.
-		simulate(t, forked, alone)
-	}
-	for _, fault := range []string{"at 2s pause c1 gc 11s", "at 3s reset c1 r1", "at 2s partition c1|r1 5s", "at 2s clock-step c1 -1h"} {
-		want, got := simulate(t, cold, alone, fault), simulate(t, forked, alone, fault)
+	simulate(t, forked, []time.Duration{0})
+	for i, fault := range []string{"at 2s pause c1 gc 11s", "at 3s reset c1 r1", "at 2s partition c1|r1 5s", "at 2s clock-step c1 -1h"} {
+		start := []time.Duration{time.Second + time.Duration(i)*100_100*time.Microsecond}
+		want, got := simulate(t, cold, start, fault), simulate(t, forked, start, fault)
 		require.Equal(t, want.trace, got.trace, fault)
 		require.Equal(t, want.output, got.output, fault)
 	}

@@ -8,7 +8,7 @@ import (
 
 const (
 	// cacheLimit bounds the memory of a program's cache, in bytes.
-	cacheLimit = 48 << 20
+	cacheLimit = 96 << 20
 	// turnOverhead estimates the memory of a turn without its text.
 	turnOverhead = 300
 )
@@ -26,10 +26,12 @@ type edge struct {
 	answer string
 }
 
-// cache is the tree of all known dialogues. It starts over when it is full.
+// cache is the tree of the known dialogues. When it is full, it forgets the edges that have not been used
+// since it was last full. Those near the start, which lead to the most valuable snapshots, therefore stay.
 type cache struct {
 	mu          sync.Mutex
-	next        map[edge]*turn
+	recent, old map[edge]*turn
+	// size is that of recent, which gets half of the limit.
 	size, limit int
 }
 
@@ -37,7 +39,7 @@ type cache struct {
 func (c *cache) lookup(e edge) *turn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.next[e]
+	return c.find(e)
 }
 
 // record notes the request that an edge has led to. It fails if the same edge
@@ -45,20 +47,33 @@ func (c *cache) lookup(e edge) *turn {
 func (c *cache) record(e edge, line string) (*turn, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if known := c.next[e]; known != nil {
+	if known := c.find(e); known != nil {
 		return known, known.verify(line)
 	}
 	t, err := parseTurn(line)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		c.add(e, t)
 	}
-	size := turnOverhead + len(e.answer) + 2*len(line)
-	if c.next == nil || c.size+size > c.limit {
-		c.next, c.size = map[edge]*turn{}, 0
+	return t, err
+}
+
+func (c *cache) find(e edge) *turn {
+	t := c.recent[e]
+	if t == nil {
+		if t = c.old[e]; t != nil {
+			c.add(e, t)
+		}
 	}
-	c.next[e] = t
+	return t
+}
+
+func (c *cache) add(e edge, t *turn) {
+	size := turnOverhead + len(e.answer) + 2*len(t.line)
+	if c.recent == nil || c.size+size > c.limit/2 {
+		c.recent, c.old, c.size = map[edge]*turn{}, c.recent, 0
+	}
+	c.recent[e] = t
 	c.size += size
-	return t, nil
 }
 
 func parseTurn(line string) (*turn, error) {

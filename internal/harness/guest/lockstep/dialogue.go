@@ -18,26 +18,26 @@ type step struct {
 	next   *turn
 }
 
-// exchange gives the process a line and returns its next request.
-func (d *dialogue) exchange(answer string) (*request, error) {
+// send gives the process a line, and makes its next request the last turn.
+func (d *dialogue) send(answer string) error {
 	x, at := d.program, edge{d.last, answer}
 	if d.process == nil {
 		if next := x.cache.lookup(at); next != nil && x.reuse && x.launcher.proven() {
 			d.last, d.skipped = next, append(d.skipped, step{answer, next})
-			return &next.request, nil
+			return nil
 		}
 		if err := d.catchUp(); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	line, err := d.process.exchange(answer)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if d.last, err = x.cache.record(at, line); err != nil {
-		return nil, err
+		return err
 	}
-	return &d.last.request, d.process.reached(d.last, false)
+	return d.process.reached(d.last, false)
 }
 
 // catchUp starts the process and checks that it repeats what was skipped.

@@ -3,10 +3,11 @@
 // sockets with requests over a pipe, and waits for the answer to each. A native
 // program has a shim that does the same with its system calls.
 //
-// Two things make that fast. An interpreter runs one process after another
+// Three things make that fast. An interpreter runs one process after another
 // (pool.go) or a native process begins as a fork of another (snapshots_linux.go),
 // and a process is not run at all for as long as its requests are known from an
-// earlier one (cache.go). Neither changes a result.
+// earlier one (cache.go). Native processes also share their dialogues across start
+// times (bracket.go).
 package lockstep
 
 import (
@@ -43,6 +44,8 @@ type Program struct {
 
 	sum   func() [sha256.Size]byte
 	cache cache
+	// shifts is nil if every process gets the true wall clock.
+	shifts *shifts
 	// failure is the first reason to distrust the program. It fails all later
 	// processes, because their cached requests may be wrong.
 	failure atomic.Pointer[error]
@@ -107,11 +110,10 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 	first.Args = first.Args[min(x.skip, len(first.Args)):]
 	first.Seed = make([]byte, 16)
 	host.Random(first.Seed)
-	d := dialogue{program: x, first: first}
-	defer d.end()
+	b := x.newBracket(first, host.PeekWall())
+	defer b.end()
 	m := machine{host: host, conns: map[int]guest.Socket{}, listeners: map[int]guest.Listener{}, bootstrap: []byte(x.bootstrap)}
-	for line := encode(first); ; {
-		r, err := d.exchange(line)
+	for r, err := b.begin(); ; {
 		if err != nil {
 			if l, ok := errors.AsType[*leak](err); ok {
 				x.refused.CompareAndSwap(nil, &l.cause)
@@ -126,7 +128,7 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 		if exit != nil {
 			return *exit
 		}
-		line = encode(reply)
+		r, err = b.exchange(reply)
 	}
 }
 

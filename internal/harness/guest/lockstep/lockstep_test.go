@@ -31,7 +31,7 @@ func TestCacheStaysWithinItsLimit(t *testing.T) {
 		next, err := c.record(at, `{"op":"wall"}`)
 		require.NoError(t, err)
 		require.Same(t, next, c.lookup(at))
-		require.Less(t, len(c.next), 10)
+		require.Less(t, len(c.recent)+len(c.old), 10)
 		last = next
 	}
 }

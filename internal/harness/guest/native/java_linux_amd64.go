@@ -19,8 +19,12 @@ const maxProjectEntries = 200_000
 // jvmFlags precede the user's own, which override them.
 var jvmFlags = []string{
 	"-agentpath:" + shimPath,
-	// Processes are too short to repay a compiler, and each fork would repeat its work.
-	"-Xint",
+	// Processes are too short to repay the optimizing compiler. The quick one gets to run only if it is waited for.
+	"-XX:TieredStopAtLevel=1", "-Xbatch", "-XX:CompileThresholdScaling=8",
+	// Verifying takes a fifth of a boot, and changes nothing for classes that run outside the simulation.
+	"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
+	// The default seed is the time of day, which would keep copies with different start times from sharing a boot.
+	"-Djava.util.secureRandomSeed=true",
 	// The counters are a shared mapping of a file.
 	"-XX:-UsePerfData",
 }

@@ -8,11 +8,12 @@ typedef void walker(struct caller *c, enum occasion occasion);
 static const struct {
 	const char *function;
 	walker *walk;
+	bool (*crashed)(int status);
 } languages[] = {
-	{"JLI_Launch", walk_java},
-	{"rb_profile_frames", walk_ruby},
-	{"zend_fetch_debug_backtrace", walk_php},
-	{"PyFrame_GetBack", walk_python},
+	{"JLI_Launch", walk_java, java_crashed},
+	{"rb_profile_frames", walk_ruby, ruby_crashed},
+	{"zend_fetch_debug_backtrace", walk_php, php_crashed},
+	{"PyFrame_GetBack", walk_python, python_crashed},
 };
 
 static const char *const package_folders[] = {
@@ -20,15 +21,21 @@ static const char *const package_folders[] = {
 };
 
 static walker *walk;
+static bool (*crashed)(int status);
 
 void *symbol(const char *name) { return dlsym(RTLD_DEFAULT, name); }
 
 void start_callers(void) {
 	is_node = symbol("napi_module_register");
-	for (size_t i = 0; !walk && i < COUNT(languages); i++)
-		if (symbol(languages[i].function))
+	for (size_t i = 0; !walk && i < COUNT(languages); i++) {
+		if (symbol(languages[i].function)) {
 			walk = languages[i].walk;
+			crashed = languages[i].crashed;
+		}
+	}
 }
+
+bool is_crash(int status) { return crashed && crashed(status); }
 
 bool hands_off_writes(void) { return walk == walk_java; }
 

@@ -34,6 +34,8 @@ enum occasion { ON_SEND, ON_PRINT, ON_THREAD_START };
 // callers.c
 
 void start_callers(void);
+// is_crash reports whether the process exits with a status because of an uncaught exception.
+bool is_crash(int status);
 // new_actor takes NULL if the creator is unknown.
 struct actor *new_actor(const struct caller *creator);
 // find_caller may run other threads and make requests, so it must precede begin_request.
@@ -62,6 +64,9 @@ extern bool is_node;
 extern const struct file_type caller_device;
 // add_described_caller is add_caller for a process that uses caller_device. It reports false for any other.
 bool add_described_caller(const struct caller *from);
+// starts_housekeeper reports whether the thread that is being started is the runtime's own.
+bool starts_housekeeper(void);
+bool java_crashed(int status), php_crashed(int status), python_crashed(int status), ruby_crashed(int status);
 void walk_java(struct caller *c, enum occasion occasion);
 void walk_php(struct caller *c, enum occasion occasion);
 void walk_python(struct caller *c, enum occasion occasion);

@@ -68,6 +68,14 @@ int64_t deadline_at(clockid_t clock, const struct timespec *moment) {
 	return now + left;
 }
 
+// This replaces the C library's function. It spares the most frequent reading a signal.
+EXPORT int clock_gettime(clockid_t clock, struct timespec *time) {
+	if (clock != CLOCK_MONOTONIC || !take_free_poll())
+		return syscall(SYS_clock_gettime, clock, time);
+	*time = to_timespec(UPTIME_AT_START + now);
+	return 0;
+}
+
 static long sleep_until(int64_t deadline, struct timespec *left) {
 	if (deadline <= now)
 		note_poll();

@@ -12,7 +12,8 @@ int wake_futex(const int *address, int count) {
 		if (!first)
 			break;
 		first->futex = NULL;
-		wake(first);
+		if (first->blocked)
+			hand_over(first);
 	}
 	return woken;
 }

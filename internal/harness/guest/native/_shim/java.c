@@ -5,6 +5,7 @@
 #include "callers.h"
 #include <dlfcn.h>
 #include <link.h>
+#include <pthread.h>
 
 // The interfaces are tables of functions. These are the positions in their specifications, so that no JDK is needed to build.
 #define FUNCTION(object, index, ...) ((int (*)(void *, __VA_ARGS__))(*(void ***)(object))[index])
@@ -40,7 +41,7 @@ static uintptr_t vm_start, vm_end;
 static struct buffer sources;
 
 #define PER_THREAD static __thread __attribute__((tls_model("initial-exec")))
-PER_THREAD bool writing_from_library;
+PER_THREAD bool writing_from_library, vm_starts_thread;
 // starter is the caller of Thread.start while that is running.
 PER_THREAD const struct caller *starter;
 // Virtual threads share a carrier, whose actor only the first of them gets.
@@ -101,6 +102,8 @@ static struct actor *actor_of_java_thread(void) {
 	return SetThreadLocalStorage(tool, NULL, a) == 0 ? a : current->actor;
 }
 
+bool starts_housekeeper(void) { return vm_starts_thread && !starter; }
+
 void walk_java(struct caller *c, enum occasion occasion) {
 	if (occasion == ON_THREAD_START && starter)
 		*c = *starter;
@@ -140,15 +143,26 @@ EXPORT int Agent_OnLoad(void *loading_vm, char *options, void *reserved) {
 	return GetEnv(vm, &tool, TOOL_VERSION) != 0 ? -1 : AddCapabilities(tool, capabilities);
 }
 
-// This wraps the C library's function, to learn who calls it.
+static bool is_in_vm(const void *code) { return vm_start <= (uintptr_t)code && (uintptr_t)code < vm_end; }
+
+// These wrap the C library's functions, to learn who calls them.
 EXPORT ssize_t write(int fd, const void *data, size_t size) {
 	static ssize_t (*wrapped)(int, const void *, size_t);
-	uintptr_t from = (uintptr_t)__builtin_return_address(0);
 	if (!wrapped)
 		wrapped = dlsym(RTLD_NEXT, "write");
-	writing_from_library = from < vm_start || from >= vm_end;
+	writing_from_library = !is_in_vm(__builtin_return_address(0));
 	ssize_t result = wrapped(fd, data, size);
 	writing_from_library = false;
+	return result;
+}
+
+EXPORT int pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*run)(void *), void *argument) {
+	static int (*wrapped)(pthread_t *, const pthread_attr_t *, void *(*)(void *), void *);
+	if (!wrapped)
+		wrapped = dlsym(RTLD_NEXT, "pthread_create");
+	vm_starts_thread = is_in_vm(__builtin_return_address(0));
+	int result = wrapped(thread, attributes, run, argument);
+	vm_starts_thread = false;
 	return result;
 }
 
@@ -162,3 +176,14 @@ EXPORT void JVM_StartThread(void *jni, void *thread) {
 	wrapped(jni, thread);
 	starter = NULL;
 }
+
+static bool halted;
+
+// This wraps the native method at the end of System.exit, Runtime.halt and the handler of SIGTERM.
+EXPORT void JVM_Halt(int status) {
+	halted = true;
+	((void (*)(int))dlsym(RTLD_NEXT, "JVM_Halt"))(status);
+}
+
+// Without a halt, the launcher exits with 1 if main has thrown.
+bool java_crashed(int status) { return status == 1 && vm && !halted; }

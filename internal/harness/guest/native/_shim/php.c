@@ -39,3 +39,6 @@ void walk_php(struct caller *c, enum occasion occasion) {
 	}
 	zval_ptr_dtor(&trace);
 }
+
+// PHP reserves this status for fatal errors, which include uncaught exceptions.
+bool php_crashed(int status) { return status == 255; }

@@ -21,6 +21,16 @@ static void add_frame(struct stack *s, void *frame) {
 	Py_DecRef(code);
 }
 
+static bool raised;
+
+// The interpreter sets sys.last_value before it prints an uncaught exception.
+static void note_exception(void) {
+	IMPORT(void *, PySys_GetObject, const char *name);
+	raised = raised || PySys_GetObject("last_value");
+}
+
+bool python_crashed(int status) { return status == 1 && raised; }
+
 void walk_python(struct caller *c, enum occasion occasion) {
 	IMPORT(int, Py_IsInitialized, void);
 	IMPORT(void *, PyGILState_GetThisThreadState, void);
@@ -31,12 +41,13 @@ void walk_python(struct caller *c, enum occasion occasion) {
 	IMPORT(void, PyErr_Fetch, void **type, void **value, void **traceback);
 	IMPORT(void, PyErr_Restore, void *type, void *value, void *traceback);
 	IMPORT(void, Py_DecRef, void *object);
-	(void)occasion;
 	if (!Py_IsInitialized() || !PyGILState_GetThisThreadState())
 		return;
 	int state = PyGILState_Ensure();
 	void *type = NULL, *value = NULL, *traceback = NULL;
 	PyErr_Fetch(&type, &value, &traceback);
+	if (occasion == ON_PRINT)
+		note_exception();
 	for (void *frame = PyThreadState_GetFrame(PyGILState_GetThisThreadState()), *outer; frame; frame = outer) {
 		add_frame(&c->stack, frame);
 		outer = PyFrame_GetBack(frame);

@@ -1,5 +1,6 @@
 // The stack of a Ruby thread, through the interface for profilers, which needs no interpreter lock.
 #include "callers.h"
+#include <dlfcn.h>
 
 typedef uintptr_t value;
 
@@ -21,3 +22,22 @@ void walk_ruby(struct caller *c, enum occasion occasion) {
 			add_script_site(&c->stack, rb_string_value_ptr(&path), lines[i]);
 	}
 }
+
+static bool raised;
+
+static void note_exception(value unused) {
+	IMPORT(value, rb_errinfo, void);
+	IMPORT(value, rb_obj_is_kind_of, value object, value class);
+	const value *system_exit = symbol("rb_eSystemExit");
+	(void)unused;
+	raised = is_object(rb_errinfo()) && !rb_obj_is_kind_of(rb_errinfo(), *system_exit);
+}
+
+// This wraps the function with which the interpreter runs a script, to add a handler as at_exit does.
+EXPORT int ruby_run_node(void *script) {
+	IMPORT(void, rb_set_end_proc, void (*handler)(value), value argument);
+	rb_set_end_proc(note_exception, 0);
+	return ((int (*)(void *))dlsym(RTLD_NEXT, "ruby_run_node"))(script);
+}
+
+bool ruby_crashed(int status) { return status == 1 && raised; }

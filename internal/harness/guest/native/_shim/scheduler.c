@@ -8,6 +8,8 @@
 #define LONGEST_STEP 50000
 // A real timer never fires on the dot, and some runtimes spin until the clock is past their deadline.
 #define TIMER_LATENESS 1
+// A housekeeper that waits for so long is idle. It sleeps on until it is needed, so that its timers do not show in the requests.
+#define IDLE_TIMEOUT SECOND
 
 static int64_t last_ticket;
 int64_t process_cpu_time;
@@ -20,6 +22,14 @@ void enqueue(struct thread *t) {
 void wake(struct thread *t) {
 	if (t->blocked)
 		enqueue(t);
+}
+
+// A wait for a housekeeper can begin at any instruction. No other thread of the program runs meanwhile: it might spin on
+// a half-finished update, and the order of requests would depend on when code is compiled or garbage is collected.
+void hand_over(struct thread *t) {
+	enqueue(t);
+	if (t->housekeeper || current->housekeeper)
+		t->ticket += INT64_MIN;
 }
 
 void wake_file_waiters(bool urgently) {
@@ -80,6 +90,8 @@ enum wake_reason block(int64_t deadline) {
 	if (deadline <= now)
 		return suspend(deadline);
 	current->polls = current->busy = 0;
+	if (current->housekeeper && deadline - now >= IDLE_TIMEOUT)
+		deadline = NEVER;
 	return suspend(deadline == NEVER ? NEVER : deadline + TIMER_LATENESS);
 }
 
@@ -90,9 +102,15 @@ enum wake_reason await_files(int64_t deadline) {
 	return reason;
 }
 
+bool take_free_poll(void) {
+	bool is_free = current->polls < FREE_POLLS;
+	current->polls += is_free;
+	return is_free;
+}
+
 // The steps grow, so that a long loop is cheap and still ends at most an eighth late.
 void note_poll(void) {
-	if (++current->polls <= FREE_POLLS || current->polls % POLLS_PER_STEP != 0)
+	if (take_free_poll() || ++current->polls % POLLS_PER_STEP != 0)
 		return;
 	int64_t step = MAX(SHORTEST_STEP, MIN(current->busy / 8, LONGEST_STEP));
 	current->busy += step;

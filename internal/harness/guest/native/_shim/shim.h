@@ -132,6 +132,8 @@ struct thread {
 	struct actor *actor;
 	struct caller *waker;
 	bool finding_caller;
+	// housekeeper means that it works for the language's runtime, as a compiler or a garbage collector does.
+	bool housekeeper;
 	// mask and pending are sets of signals.
 	uint64_t mask, pending;
 
@@ -164,9 +166,13 @@ enum wake_reason block(int64_t deadline);
 enum wake_reason await_files(int64_t deadline);
 void enqueue(struct thread *t);
 void wake(struct thread *t);
+// hand_over is enqueue for a thread that the current one has started or woken.
+void hand_over(struct thread *t);
 void wake_file_waiters(bool urgently);
 void schedule(void);
 void note_poll(void);
+// take_free_poll is note_poll if that would take no time, and reports whether it was.
+bool take_free_poll(void);
 // process_cpu_time is the cpu_time of all threads, including those that have ended.
 extern int64_t process_cpu_time;
 

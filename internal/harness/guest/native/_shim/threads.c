@@ -72,6 +72,7 @@ static long create_thread(const struct call *c) {
 	struct thread *t = allocate(sizeof *t), **end = &threads;
 	t->id = FIRST_ID + ++created;
 	t->actor = new_actor(&creator);
+	t->housekeeper = starts_housekeeper();
 	t->mask = current->mask;
 	t->stack_pointer = copy_frame(c->context, c->a[1].p);
 	t->tls = flags & CLONE_SETTLS ? c->a[4].size : current->tls;
@@ -81,7 +82,7 @@ static long create_thread(const struct call *c) {
 	while (*end)
 		end = &(*end)->next;
 	*end = t;
-	enqueue(t);
+	hand_over(t);
 	return t->id;
 }
 
@@ -115,7 +116,7 @@ long thread_call(const struct call *c) {
 	case SYS_exit:
 		end_thread(c->a[0].i & 255);
 	case SYS_exit_group:
-		exit_process(c->a[0].i & 255, false);
+		exit_process(c->a[0].i & 255, is_crash(c->a[0].i & 255));
 	}
 	return UNHANDLED;
 }

@@ -1,0 +1,195 @@
+package lockstep
+
+import (
+	"fmt"
+	"math"
+	"reflect"
+	"regexp"
+	"sync"
+	"time"
+)
+
+// Most runtimes read the wall clock while they boot, so processes that start at different times share no
+// dialogue, although few programs act on the time of day. A bracket therefore runs two copies in place of a
+// process. One believes that it started in the first microsecond of the day, and the other in the last. Both
+// are the same for all start times, and each true reading lies between theirs, as does its phase within a
+// millisecond, a second or an hour. While the two make the same requests, those are taken for the process's own.
+// Once they differ, fewer readings are shifted, if need be none, and the process is run again up to that point.
+
+const (
+	microsecondsPerDay = int64(24 * time.Hour / time.Microsecond)
+	allReadings        = math.MaxInt
+)
+
+// shifts is what the brackets of a program have learned. It is safe for concurrent use.
+type shifts struct {
+	mu sync.Mutex
+	// readings is how many of its first readings a process may have shifted. It never grows. Unless
+	// it is allReadings, the program depends on the clock, and no reading after a dial is shifted.
+	readings int
+	// firstStart holds the first time of day at which each start line was seen.
+	firstStart map[string]int64
+}
+
+func newShifts() *shifts { return &shifts{readings: allReadings, firstStart: map[string]int64{}} }
+
+// allow returns how many readings of a new process to shift. Nothing is gained for a start line that has only one time.
+// The first process of a test is bracketed even so, to find out whether it repeats itself and depends on the clock.
+func (s *shifts) allow(line string, timeOfDay int64) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	first, seen := s.firstStart[line]
+	if !seen {
+		s.firstStart[line] = timeOfDay
+	}
+	if !seen && len(s.firstStart) == 1 && timeOfDay == 0 || seen && first != timeOfDay {
+		return s.readings
+	}
+	return 0
+}
+
+// limit lowers the number of readings to shift, and returns it.
+func (s *shifts) limit(readings int) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.readings = min(s.readings, readings)
+	return s.readings
+}
+
+// bracket is the exchange with one process, through two copies with shifted clocks or one with the true clock.
+type bracket struct {
+	program *Program
+	first   start
+	// timeOfDay is when the process started, in microseconds.
+	timeOfDay int64
+	// readings is how many to shift.
+	readings int
+	copies   []*clockCopy
+	// past holds the requests that have been answered, if there are two copies.
+	past []served
+	// pending is the request that awaits its answer.
+	pending *turn
+}
+
+type served struct {
+	*turn
+	answer answer
+}
+
+func (x *Program) newBracket(first start, wall time.Duration) *bracket {
+	b := &bracket{program: x, first: first, timeOfDay: wall.Microseconds() % microsecondsPerDay}
+	if x.shifts != nil {
+		b.readings = x.shifts.allow(encode(first), b.timeOfDay)
+	}
+	return b
+}
+
+// begin returns the first request.
+func (b *bracket) begin() (*request, error) { return b.settle(b.rerun()) }
+
+// exchange answers a request and returns the next.
+func (b *bracket) exchange(a answer) (*request, error) {
+	if len(b.copies) > 1 {
+		b.past = append(b.past, served{b.pending, a})
+	}
+	return b.settle(b.step(func(c *clockCopy) error { return c.answer(a) }))
+}
+
+// settle shifts ever fewer readings until the copies agree.
+func (b *bracket) settle(agreed bool, err error) (*request, error) {
+	for fewer := 1; err == nil && !agreed; fewer *= 2 {
+		c := b.copies[0]
+		if b.readings == allReadings && c.shiftedBeforeDial < c.shifted {
+			b.readings = b.program.shifts.limit(c.shiftedBeforeDial)
+		} else {
+			b.readings = b.program.shifts.limit(max(0, c.shifted-fewer))
+		}
+		agreed, err = b.rerun()
+	}
+	if err != nil {
+		return nil, err
+	}
+	b.pending = b.copies[0].last
+	if b.timeOfDay != 0 && b.pending.line != b.copies[len(b.copies)-1].last.line {
+		return withoutTimestamps(b.pending.request), nil
+	}
+	return &b.pending.request, nil
+}
+
+// rerun replaces the copies, and gives the new ones the past answers.
+func (b *bracket) rerun() (agreed bool, err error) {
+	b.end()
+	b.copies = []*clockCopy{b.newCopy(-b.timeOfDay)}
+	if b.readings > 0 {
+		b.copies = append(b.copies, b.newCopy(microsecondsPerDay-1-b.timeOfDay))
+	}
+	agreed, err = b.step(func(c *clockCopy) error { return c.send(encode(b.first)) })
+	for _, old := range b.past {
+		if err != nil || !agreed {
+			break
+		}
+		if now := b.copies[0].last; !alike(now, old.turn) {
+			if b.readings > 0 {
+				return false, nil
+			}
+			return false, fmt.Errorf("it is not deterministic, or depends on the time of day in an irregular way: it made the request "+
+				"%v in one run and %v in another (LOCKSIM_REUSE=off boots it for each start time)", &old.request, &now.request)
+		}
+		agreed, err = b.step(func(c *clockCopy) error { return c.answer(old.answer) })
+	}
+	return agreed, err
+}
+
+// step lets each copy go on to its next request, and reports whether those agree.
+func (b *bracket) step(advance func(*clockCopy) error) (agreed bool, err error) {
+	for _, c := range b.copies {
+		if err := advance(c); err != nil {
+			return false, err
+		}
+	}
+	return len(b.copies) == 1 || alike(b.copies[0].last, b.copies[1].last), nil
+}
+
+// timestamp matches the time of day in a log line, with the date before it.
+var timestamp = regexp.MustCompile(`(\d{4}[-/]\d\d[-/]\d\d[T ]|\w{3} \d\d?, \d{4} )?\d\d?:\d\d:\d\d([.,]\d+)?(\pZ[AP]M)?`)
+
+// withoutTimestamps returns a request to print with ??:??:?? in place of each timestamp.
+func withoutTimestamps(r request) *request {
+	r.Data = timestamp.ReplaceAllLiteral(r.Data, []byte("??:??:??"))
+	return &r
+}
+
+// alike reports whether two requests differ at most in printed timestamps.
+func alike(a, b *turn) bool {
+	return a.line == b.line || a.Op == "print" && reflect.DeepEqual(withoutTimestamps(a.request), withoutTimestamps(b.request))
+}
+
+func (b *bracket) end() {
+	for _, c := range b.copies {
+		c.end()
+	}
+}
+
+// clockCopy is a dialogue whose first readings of the wall clock are shifted.
+type clockCopy struct {
+	dialogue
+	// offset is added to up to limit readings.
+	offset                            int64
+	limit, shifted, shiftedBeforeDial int
+	dialed                            bool
+}
+
+func (b *bracket) newCopy(offset int64) *clockCopy {
+	return &clockCopy{dialogue: dialogue{program: b.program, first: b.first}, offset: offset, limit: b.readings}
+}
+
+func (c *clockCopy) answer(a answer) error {
+	c.dialed = c.dialed || c.last.Op == "dial"
+	if c.last.Op == "wall" && c.shifted < c.limit && (!c.dialed || c.limit == allReadings) {
+		a.Wall += c.offset
+		if c.shifted++; !c.dialed {
+			c.shiftedBeforeDial++
+		}
+	}
+	return c.send(encode(a))
+}

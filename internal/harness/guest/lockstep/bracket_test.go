@@ -1,0 +1,125 @@
+package lockstep
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// story is a program that reads the wall clock before each request. It returns that request for the readings so far.
+type story func(readings []time.Time) request
+
+const storyLength = 4
+
+// teller is the launcher of a story, and counts the processes that it starts.
+type teller struct {
+	story    story
+	launched int
+}
+
+func (l *teller) proven() bool { return true }
+func (l *teller) close() error { return nil }
+
+func (l *teller) launch(_ start, skipped []step) (process, []step, error) {
+	l.launched++
+	return &telling{story: l.story}, skipped, nil
+}
+
+type telling struct {
+	story    story
+	readings []time.Time
+}
+
+func (p *telling) reached(*turn, bool) error { return nil }
+func (p *telling) end()                      {}
+
+func (p *telling) exchange(line string) (string, error) {
+	var a answer
+	if err := json.Unmarshal([]byte(line), &a); err != nil {
+		return "", err
+	}
+	next := request{Op: "wall"}
+	if a.Wall != 0 {
+		p.readings = append(p.readings, time.UnixMicro(a.Wall).UTC())
+		next = p.story(p.readings)
+	}
+	text, err := json.Marshal(next)
+	return string(text), err
+}
+
+// tell returns the requests of a process that starts at a time of day.
+func tell(t *testing.T, x *Program, at time.Duration) (requests []string) {
+	at += 20_000 * 24 * time.Hour
+	b := x.newBracket(start{Name: "c1"}, at)
+	defer b.end()
+	r, err := b.begin()
+	for len(requests) < storyLength {
+		require.NoError(t, err)
+		var a answer
+		if r.Op == "wall" {
+			a.Wall = at.Microseconds()
+		} else {
+			requests, at = append(requests, r.String()), at+1400*time.Millisecond
+		}
+		r, err = b.exchange(a)
+	}
+	return requests
+}
+
+func newStory(s story, bracketed bool) (*Program, *teller) {
+	l := &teller{story: s}
+	x := &Program{launcher: l, reuse: true, cache: cache{limit: cacheLimit}}
+	if bracketed {
+		x.shifts = newShifts()
+	}
+	return x, l
+}
+
+func sends(values ...any) request { return request{Op: "write", Text: fmt.Sprint(values...)} }
+
+var startTimes = []time.Duration{0, 1100 * time.Millisecond, 7 * time.Second, 9700 * time.Millisecond, time.Hour, 25 * time.Hour}
+
+func TestBracketChangesNoRequest(t *testing.T) {
+	for name, s := range map[string]story{
+		"sends the time":          func(r []time.Time) request { return sends(r[len(r)-1]) },
+		"sends its start at last": func(r []time.Time) request { return sends(r[0].Unix() * int64(len(r)/storyLength)) },
+		"counts whole seconds":    func(r []time.Time) request { return sends(r[len(r)-1].Unix() - r[0].Unix()) },
+		"compares with a moment":  func(r []time.Time) request { return sends(r[len(r)-1].Unix()%86400 > 8) },
+		"prints a number":         func(r []time.Time) request { return request{Op: "print", Data: fmt.Append(nil, r[0].Unix())} },
+		"waits for a round time": func(r []time.Time) request {
+			return request{Op: "wait", Timeout: 5_000_000 - r[len(r)-1].UnixMicro()%5_000_000}
+		},
+		"has a deadline from before its dial": func(r []time.Time) request {
+			if len(r) == 2 {
+				return request{Op: "dial"}
+			}
+			return sends(r[len(r)-1].Sub(r[0]) > 3*time.Second, r[len(r)-1].Unix()*int64(len(r)/3))
+		},
+	} {
+		bracketed, _ := newStory(s, true)
+		exact, _ := newStory(s, false)
+		for _, at := range startTimes {
+			require.Equal(t, tell(t, exact, at), tell(t, bracketed, at), "%s, from %v", name, at)
+		}
+	}
+}
+
+func TestBracketRunsTwoProcessesForAllStartTimes(t *testing.T) {
+	x, l := newStory(func(r []time.Time) request {
+		return request{Op: "print", Data: fmt.Append(nil, r[len(r)-1].Format("2006-01-02T15:04:05.000Z after "), r[len(r)-1].Sub(r[0]))}
+	}, true)
+	require.Equal(t, `print "2024-10-04T00:00:01.400Z after 1.4s"`, tell(t, x, 0)[1])
+	for _, at := range startTimes[1 : len(startTimes)-1] { // The last is on another day.
+		require.Equal(t, `print "??:??:??Z after 1.4s"`, tell(t, x, at)[1])
+	}
+	require.Equal(t, 2, l.launched)
+}
+
+func TestBracketStillShiftsTheReadingsBeforeADependence(t *testing.T) {
+	x, _ := newStory(func(r []time.Time) request { return sends(r[len(r)-1].Unix() * int64(len(r)/storyLength)) }, true)
+	tell(t, x, 0)
+	require.Equal(t, storyLength-1, x.shifts.limit(allReadings))
+}
