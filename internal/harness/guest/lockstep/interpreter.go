@@ -2,9 +2,11 @@ package lockstep
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -36,7 +38,9 @@ type Script struct {
 
 // Unpack copies the files that adapt an interpreter to a temporary folder.
 func Unpack(files fs.FS) (folder string, err error) {
-	if folder, err = os.MkdirTemp("", "locksim-"); err != nil {
+	// The length of the name is fixed, because it affects the layout of an interpreter's memory.
+	folder = filepath.Join(os.TempDir(), "locksim-"+rand.Text())
+	if err := os.Mkdir(folder, 0o700); err != nil {
 		return "", err
 	}
 	if err := os.CopyFS(folder, files); err != nil {

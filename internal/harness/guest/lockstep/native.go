@@ -15,4 +15,6 @@ type Native struct {
 	Files []*os.File
 	// Bootstrap is a folder from [Unpack], or "". The runtime removes it.
 	Bootstrap string
+	// Skip is the number of a process's arguments that Command has taken over.
+	Skip int
 }

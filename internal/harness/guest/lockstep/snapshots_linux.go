@@ -34,7 +34,7 @@ func LoadNative(ctx context.Context, n Native) (guest.Runtime, error) {
 	if err != nil {
 		return nil, err
 	}
-	x.bootstrap, x.native = n.Bootstrap, true
+	x.bootstrap, x.skip, x.native = n.Bootstrap, n.Skip, true
 	if x.reuse {
 		x.shifts = newShifts()
 	}

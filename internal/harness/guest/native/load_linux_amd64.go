@@ -40,7 +40,11 @@ func Load(ctx context.Context, path string) (guest.Runtime, error) {
 
 // LoadInterpreter prepares a program whose language has a package of its own. It adds the shim.
 func LoadInterpreter(ctx context.Context, n lockstep.Native) (guest.Runtime, error) {
-	return load(ctx, n, nil)
+	runtime, err := load(ctx, n, nil)
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(n.Bootstrap))
+	}
+	return runtime, nil
 }
 
 func load(ctx context.Context, n lockstep.Native, sources []byte) (_ guest.Runtime, err error) {

@@ -4,7 +4,9 @@ package native
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"runtime"
 
 	"locksim/internal/harness/guest"
@@ -18,5 +20,6 @@ func Load(_ context.Context, path string) (guest.Runtime, error) {
 
 // LoadInterpreter fails on this system.
 func LoadInterpreter(ctx context.Context, n lockstep.Native) (guest.Runtime, error) {
-	return Load(ctx, "the native runtime")
+	_, err := Load(ctx, "the native runtime")
+	return nil, errors.Join(err, os.RemoveAll(n.Bootstrap))
 }

@@ -126,9 +126,5 @@ func LoadNative(ctx context.Context, in lockstep.Invocation) (guest.Runtime, err
 		return nil, err
 	}
 	command := slices.Concat([]string{p.node.Path}, flags, []string{"--v8-pool-size=1", "--require", p.bootstrapFile("native.cjs")}, in.Words)
-	runtime, err := native.LoadInterpreter(ctx, lockstep.Native{Command: command, Folder: in.Folder, Sources: sources, Bootstrap: p.folder})
-	if err != nil {
-		return nil, errors.Join(err, os.RemoveAll(p.folder))
-	}
-	return runtime, nil
+	return native.LoadInterpreter(ctx, lockstep.Native{Command: command, Folder: in.Folder, Sources: sources, Bootstrap: p.folder})
 }

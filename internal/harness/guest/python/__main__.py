@@ -32,7 +32,7 @@ def main() -> None:
     program.prepare(start)
     identity.install()
     guards.install()
-    program.run(start)
+    program.run()
 
 
 main()

@@ -41,11 +41,11 @@ func parseLine(words []string) (line commandLine, err error) {
 				return line, nil
 			case "-W", "-X":
 				line.options = append(line.options, option, value)
-			case "-b", "-B", "-O", "-P", "-q", "-s", "-S", "-u":
+			case "-b", "-B", "-O", "-q", "-s", "-S", "-u":
 				line.options = append(line.options, option)
 			case "-I": // The bootstrap needs its own variables, and the user's are not inherited anyway.
 				line.options = append(line.options, "-s")
-			case "-E":
+			case "-E", "-P":
 			default:
 				return line, fmt.Errorf("python %s is not supported: want the options -b, -B, -E, -I, -O, -P, -q, -s, -S, -u, -W or -X", word)
 			}

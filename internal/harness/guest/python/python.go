@@ -16,7 +16,7 @@ import (
 	"locksim/internal/harness/guest/native"
 )
 
-//go:embed __main__.py _locksim/*.py
+//go:embed __main__.py native.py _locksim/*.py
 var bootstrap embed.FS
 
 const probe = `import json, platform, sys
@@ -46,44 +46,54 @@ func find(ctx context.Context, in lockstep.Invocation) (lockstep.Interpreter, er
 	return search.Find(ctx)
 }
 
-// Load prepares a program for the user's Python.
-func Load(ctx context.Context, in lockstep.Invocation) (guest.Runtime, error) {
+// prepare describes a program, for a bootstrap whose main file is in the folder that it unpacks.
+func prepare(ctx context.Context, in lockstep.Invocation, main string) (s lockstep.Script, err error) {
 	python, err := find(ctx, in)
 	if err != nil {
-		return nil, err
+		return s, err
 	}
 	line, err := parseLine(in.Line())
 	if err != nil {
-		return nil, err
+		return s, err
 	}
 	folder, err := lockstep.Unpack(bootstrap)
 	if err != nil {
-		return nil, err
+		return s, err
 	}
-	script := lockstep.Script{
-		File:        in.Path(line.target),
+	file := in.Path(line.mode)
+	if line.mode == "" {
+		line.target = in.Path(line.target)
+		file = line.target
+	}
+	return lockstep.Script{
+		File:        file,
 		Folder:      in.Folder,
 		Skip:        max(0, line.length-len(in.Words)),
 		Bootstrap:   folder,
-		Command:     slices.Concat([]string{python.Path, "-B"}, line.options, []string{folder}),
+		Command:     slices.Concat([]string{python.Path, "-B"}, line.options, []string{filepath.Join(folder, main), line.mode, line.target}),
 		Env:         []string{"PYTHONHASHSEED=0", "PYTHONUTF8=1"},
 		EnvPrefix:   "PYTHON",
 		Forks:       true,
 		Sources:     sources,
 		MaxParallel: 4,
+	}, nil
+}
+
+// Load prepares a program for the user's Python.
+func Load(ctx context.Context, in lockstep.Invocation) (guest.Runtime, error) {
+	s, err := prepare(ctx, in, "")
+	if err != nil {
+		return nil, err
 	}
-	if line.mode != "" {
-		script.File, script.Command = in.Path(line.mode), append(script.Command, line.mode, line.target)
-	}
-	return lockstep.Load(ctx, script)
+	return lockstep.Load(ctx, s)
 }
 
 // LoadNative prepares it for the native runtime.
 func LoadNative(ctx context.Context, in lockstep.Invocation) (guest.Runtime, error) {
-	python, err := find(ctx, in)
+	s, err := prepare(ctx, in, "native.py")
 	if err != nil {
 		return nil, err
 	}
-	command := slices.Concat([]string{python.Path}, in.Words)
-	return native.LoadInterpreter(ctx, lockstep.Native{Command: command, Folder: in.Folder, Sources: sources})
+	n := lockstep.Native{Command: s.Command, Folder: s.Folder, Skip: s.Skip, Sources: sources, Bootstrap: s.Bootstrap}
+	return native.LoadInterpreter(ctx, n)
 }

@@ -51,19 +51,23 @@ void *symbol(const char *name);
 	static result (*name)(__VA_ARGS__); \
 	name = name ? name : symbol(#name)
 
+// described.c
+
+extern bool is_node;
+extern const struct file_type caller_device;
+long describe_caller(const void *data, size_t size);
+// add_described_caller is add_caller for a process that describes its callers. It reports false for any other.
+bool add_described_caller(const struct caller *from);
+
 // eventfd.c
 
 // adopt_waker makes this thread act for the last writer of an eventfd. It ignores other files.
 void adopt_waker(const struct file *f);
 
-// java.c, node.c, php.c, python.c and ruby.c are the only code that knows a language.
+// java.c, php.c, python.c and ruby.c are the only code that knows a language.
 
 // hands_off_writes reports whether the language's libraries let event loops send for other threads.
 bool hands_off_writes(void);
-extern bool is_node;
-extern const struct file_type caller_device;
-// add_described_caller is add_caller for a process that uses caller_device. It reports false for any other.
-bool add_described_caller(const struct caller *from);
 // starts_housekeeper reports whether the thread that is being started is the runtime's own.
 bool starts_housekeeper(void);
 bool java_crashed(int status), php_crashed(int status), python_crashed(int status), ruby_crashed(int status);

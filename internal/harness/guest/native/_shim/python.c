@@ -1,24 +1,15 @@
-// The stack of a Python thread, through the stable interface of CPython 3.10 and later.
+// The caller in a Python process, from guest/python/native.py, through the stable interface of CPython 3.10 and later.
 #include "callers.h"
 
-// An installer writes such a script for each command of a package.
-static bool is_console_script(const char *path) {
-	const char *name = strrchr(path, '/');
-	return name && name - path >= 4 && has_prefix(name - 4, "/bin/") && !strstr(name, ".py");
-}
-
-static void add_frame(struct stack *s, void *frame) {
-	IMPORT(void *, PyFrame_GetCode, void *frame);
-	IMPORT(int, PyFrame_GetLineNumber, void *frame);
-	IMPORT(void *, PyObject_GetAttrString, void *object, const char *name);
-	IMPORT(const char *, PyUnicode_AsUTF8AndSize, void *string, long *size);
+static void ask_for_caller(void) {
+	IMPORT(void *, PySys_GetObject, const char *name);
+	IMPORT(void *, PyObject_CallNoArgs, void *function);
+	IMPORT(const char *, PyBytes_AsString, void *bytes);
 	IMPORT(void, Py_DecRef, void *object);
-	void *code = PyFrame_GetCode(frame), *file = PyObject_GetAttrString(code, "co_filename");
-	const char *path = file ? PyUnicode_AsUTF8AndSize(file, NULL) : NULL;
-	if (path && !is_console_script(path))
-		add_script_site(s, path, PyFrame_GetLineNumber(frame));
-	Py_DecRef(file);
-	Py_DecRef(code);
+	void *function = PySys_GetObject("_locksim_caller"), *result = function ? PyObject_CallNoArgs(function) : NULL;
+	const char *text = result ? PyBytes_AsString(result) : "\n"; // It can fail at the recursion limit.
+	describe_caller(text, strlen(text));
+	Py_DecRef(result);
 }
 
 static bool raised;
@@ -36,23 +27,17 @@ void walk_python(struct caller *c, enum occasion occasion) {
 	IMPORT(void *, PyGILState_GetThisThreadState, void);
 	IMPORT(int, PyGILState_Ensure, void);
 	IMPORT(void, PyGILState_Release, int state);
-	IMPORT(void *, PyThreadState_GetFrame, void *thread);
-	IMPORT(void *, PyFrame_GetBack, void *frame);
 	IMPORT(void, PyErr_Fetch, void **type, void **value, void **traceback);
 	IMPORT(void, PyErr_Restore, void *type, void *value, void *traceback);
-	IMPORT(void, Py_DecRef, void *object);
-	if (!Py_IsInitialized() || !PyGILState_GetThisThreadState())
+	(void)c;
+	if (occasion == ON_THREAD_START || !Py_IsInitialized() || !PyGILState_GetThisThreadState())
 		return;
 	int state = PyGILState_Ensure();
 	void *type = NULL, *value = NULL, *traceback = NULL;
 	PyErr_Fetch(&type, &value, &traceback);
 	if (occasion == ON_PRINT)
 		note_exception();
-	for (void *frame = PyThreadState_GetFrame(PyGILState_GetThisThreadState()), *outer; frame; frame = outer) {
-		add_frame(&c->stack, frame);
-		outer = PyFrame_GetBack(frame);
-		Py_DecRef(frame);
-	}
+	ask_for_caller();
 	PyErr_Restore(type, value, traceback);
 	PyGILState_Release(state);
 }

@@ -7,22 +7,19 @@ import os
 import platform
 import re
 import resource
-import runpy
 import sys
 import traceback
-import types
 import uuid
 import zlib
 from base64 import b64encode
 from typing import Any, NoReturn
 
 from . import callers, channel, guards, replace, signals, threads
+from .entry import entry
 
 MEMORY_LIMIT = 2 << 30  # It includes the untouched stacks of threads.
 MAX_CRASH_FRAMES = 3
 _ADDRESS = re.compile(rb"(?<= at 0x)[0-9a-f]{6,}")
-# The option -m or -c with its value, unless the program is a script.
-_MODE, _TARGET = sys.argv[1:] or ("", "")
 
 
 def _print(data: bytes) -> int:
@@ -64,8 +61,7 @@ def _kill(pid: int, number: int) -> None:
 
 def prepare(start: channel.Start) -> None:
     """Give the process its arguments, environment, identity and output."""
-    sys.argv = [_MODE or start.file, *start.args]
-    sys.path[0] = os.getcwd() if _MODE else os.path.dirname(os.path.realpath(start.file))
+    entry.prepare(start.args)
     for name in set(os.environ) - {"TZ"}:
         del os.environ[name]
     for pair in start.env:
@@ -108,23 +104,10 @@ def _exit_status(request: SystemExit) -> int:
     return 1
 
 
-def run(start: channel.Start) -> NoReturn:
+def run() -> NoReturn:
     """Run the program as the main module, and then shut down as Python does."""
-    module = sys.modules["__main__"] = types.ModuleType("__main__")
-
-    def execute() -> None:
-        if _MODE == "-m":
-            vars(runpy)["_run_module_as_main"](_TARGET)
-        elif _MODE == "-c":
-            exec(_TARGET, vars(module))
-        else:
-            module.__file__ = start.file
-            with open(start.file, "rb") as source:
-                code = compile(source.read(), start.file, "exec")
-            exec(code, vars(module))
-
     status, crashed = 0, False
-    for stage in execute, threads.shut_down, atexit._run_exitfuncs:
+    for stage in entry.execute, threads.shut_down, atexit._run_exitfuncs:
         try:
             stage()
         except SystemExit as request:

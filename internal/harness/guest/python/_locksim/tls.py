@@ -2,6 +2,8 @@
 
 import asyncio.selector_events
 import importlib.util
+from collections.abc import Callable
+from types import ModuleType
 from typing import Any
 
 from . import guards, ignore, replace
@@ -14,23 +16,39 @@ def _wrap_socket(_context: object, sock: Socket, *_args: object, **_options: obj
     return sock
 
 
-def _make_transport(
-    loop: Any, sock: Socket, protocol: object, context: object, waiter: object = None, **_: object
-) -> Any:
-    return loop._make_socket_transport(_wrap_socket(context, sock), protocol, waiter)
+def _wrap_real_socket(_context: object, sock: Any, *_args: object, **_options: object) -> Any:
+    methods = dict.fromkeys(("selected_alpn_protocol", "getpeercert", "do_handshake"), ignore)
+    sock.__class__ = type("PlainSocket", (type(sock),), {"__slots__": (), **methods})
+    return sock
 
 
-def install() -> None:
-    """Replace the handshake, if this Python has TLS at all."""
+def _replace_handshake(wrap_socket: Callable[..., object]) -> ModuleType | None:
+    """Return the ssl module, if this Python has TLS at all."""
     if importlib.util.find_spec("_ssl") is None:
-        return
+        return None
     import ssl
+
+    def make_transport(
+        loop: Any, sock: Any, protocol: object, context: object, waiter: object = None, **_: object
+    ) -> Any:
+        return loop._make_socket_transport(wrap_socket(context, sock), protocol, waiter)
 
     replace(
         ssl.SSLContext,
-        wrap_socket=_wrap_socket,
+        wrap_socket=wrap_socket,
         load_verify_locations=ignore,
         set_default_verify_paths=ignore,
     )
-    replace(asyncio.selector_events.BaseSelectorEventLoop, _make_ssl_transport=_make_transport)
-    guards.forbid(guards.refuse_tls, ssl.SSLContext, "wrap_bio")
+    replace(asyncio.selector_events.BaseSelectorEventLoop, _make_ssl_transport=make_transport)
+    return ssl
+
+
+def install() -> None:
+    """Replace the handshake of simulated sockets."""
+    if ssl := _replace_handshake(_wrap_socket):
+        guards.forbid(guards.refuse_tls, ssl.SSLContext, "wrap_bio")
+
+
+def install_on_real_sockets() -> None:
+    """Replace the handshake on the native runtime."""
+    _replace_handshake(_wrap_real_socket)

@@ -1,6 +1,10 @@
-// Node.js has no stack to walk: a write leaves long after the call that issued it. A script inside the process
-// (guest/node/bootstrap/native.cjs) follows the calls instead, and describes each to the device /dev/locksim.
+// Node.js and Python leave requests to event loops and tasks, which no walk of a stack can follow. A script inside the
+// process follows them instead, and describes each caller: guest/node/bootstrap/native.cjs through the device
+// /dev/locksim, and guest/python/native.py through python.c.
 #include "callers.h"
+
+// The threads that the script knows nothing of are numbered apart from its own actors.
+#define FIRST_UNDESCRIBED (1 << 30)
 
 // caller holds the JSON fields for the next requests of its thread, and steps those that the simulator has not heard of.
 static struct buffer caller, steps;
@@ -9,8 +13,7 @@ static struct thread *described;
 bool is_node;
 
 // A message is the new steps, a line break, and the fields. Without fields it ends the last description.
-static long describe(struct file *f, const void *data, size_t size) {
-	(void)f;
+long describe_caller(const void *data, size_t size) {
 	const char *end = memchr(data, '\n', size);
 	if (!end)
 		return -EINVAL;
@@ -24,13 +27,18 @@ static long describe(struct file *f, const void *data, size_t size) {
 	return size;
 }
 
-const struct file_type caller_device = {S_IFCHR, .write = describe};
+static long write_description(struct file *f, const void *data, size_t size) {
+	(void)f;
+	return describe_caller(data, size);
+}
+
+const struct file_type caller_device = {S_IFCHR, .write = write_description};
 
 bool add_described_caller(const struct caller *from) {
 	if (!described)
 		return false;
 	if (described != current || caller.size == 0) {
-		add_json(",\"thread\":%d", from->actor->id);
+		add_json(",\"thread\":%d", FIRST_UNDESCRIBED + from->actor->id);
 		return true;
 	}
 	add_json(",");

@@ -1,0 +1,46 @@
+"""Runs a Python program on the native runtime, where clocks, sockets and threads are the shim's.
+
+It tells the shim who makes each request (_shim/python.c), and sends HTTPS as plain HTTP.
+"""
+
+import sys
+
+sys.modules["_asyncio"] = None  # type: ignore[assignment]  # Its tasks cannot be followed.
+
+
+def describe_caller() -> bytes:
+    """Return the caller of a request in the format of _shim/described.c."""
+    fields: dict[str, object] = {**callers.take_step()}
+    steps = fields.pop("newSteps")
+    return f"{json.dumps(steps)[1:-1]}\n{json.dumps(fields)[1:-1]}".encode()
+
+
+def follow_threads() -> None:
+    """Make each thread an actor of its own."""
+    real_start, real_run = threading.Thread.start, vars(threading.Thread)["_bootstrap_inner"]
+
+    def start(thread: threading.Thread) -> None:
+        replace(thread, _locksim_flow=callers.spawn())
+        real_start(thread)
+
+    def run(thread: threading.Thread) -> None:
+        with callers.running(vars(thread)["_locksim_flow"]):
+            real_run(thread)
+
+    replace(threading.Thread, start=start, _bootstrap_inner=run)
+
+
+if __name__ == "__main__":
+    import json
+    import threading
+
+    from _locksim import callers, identity, replace, tasks, tls
+    from _locksim.entry import entry
+
+    follow_threads()
+    tasks.install()
+    tls.install_on_real_sockets()
+    identity.install()
+    replace(sys, _locksim_caller=describe_caller)
+    entry.prepare(sys.argv[3:])
+    entry.execute()

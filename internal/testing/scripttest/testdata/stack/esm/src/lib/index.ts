@@ -1,0 +1,1 @@
+export const key = `lock:${import.meta.url.split('/').at(-1)}`;
