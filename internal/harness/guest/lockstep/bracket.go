@@ -1,6 +1,7 @@
 package lockstep
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 	"reflect"
@@ -90,6 +91,7 @@ func (b *bracket) begin() (*request, error) { return b.settle(b.rerun()) }
 // exchange answers a request and returns the next.
 func (b *bracket) exchange(a answer) (*request, error) {
 	if len(b.copies) > 1 {
+		a.Data = bytes.Clone(a.Data) // The next read uses the same buffer.
 		b.past = append(b.past, served{b.pending, a})
 	}
 	return b.settle(b.step(func(c *clockCopy) error { return c.answer(a) }))
