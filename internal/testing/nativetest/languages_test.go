@@ -94,7 +94,9 @@ func TestSnapshotsAndShiftedClocksChangeNoTrace(t *testing.T) {
 	forked := load(t, command...)
 	t.Setenv("LOCKSIM_REUSE", "off")
 	cold := load(t, command...)
-	simulate(t, forked, []time.Duration{0})
+	for _, start := range []time.Duration{0, time.Minute} { // These get the true clock.
+		simulate(t, forked, []time.Duration{start})
+	}
 	for i, fault := range []string{"at 2s pause c1 gc 11s", "at 3s reset c1 r1", "at 2s partition c1|r1 5s", "at 2s clock-step c1 -1h"} {
 		start := []time.Duration{time.Second + time.Duration(i)*100_100*time.Microsecond}
 		want, got := simulate(t, cold, start, fault), simulate(t, forked, start, fault)
@@ -136,7 +138,7 @@ func TestJarHasLinesInItsProject(t *testing.T) {
 	require.Contains(t, sourceLine(t, site.File, site.Line), "BUG "+rules.ReleasesForeignLock)
 }
 
-// Redisson sends from its event loops. A whole test of it takes minutes, so this one looks at single runs.
+// Redisson sends from its event loops.
 func TestRedissonRequestsBelongToTheUsersCalls(t *testing.T) {
 	t.Parallel()
 	for _, version := range javaVersions {

@@ -1,11 +1,12 @@
 package lockstep
 
 import (
-	"bytes"
+	"cmp"
 	"fmt"
 	"math"
 	"reflect"
 	"regexp"
+	"slices"
 	"sync"
 	"time"
 )
@@ -28,22 +29,25 @@ type shifts struct {
 	// readings is how many of its first readings a process may have shifted. It never grows. Unless
 	// it is allReadings, the program depends on the clock, and no reading after a dial is shifted.
 	readings int
-	// firstStart holds the first time of day at which each start line was seen.
-	firstStart map[string]int64
+	// unshifted holds the times of day at which each start line gets the true clock, and leader is the first such line.
+	unshifted map[string][]int64
+	leader    string
 }
 
-func newShifts() *shifts { return &shifts{readings: allReadings, firstStart: map[string]int64{}} }
+func newShifts() *shifts { return &shifts{readings: allReadings, unshifted: map[string][]int64{}} }
 
-// allow returns how many readings of a new process to shift. Nothing is gained for a start line that has only one time.
-// The first process of a test is bracketed even so, to find out whether it repeats itself and depends on the clock.
+// allow returns how many readings of a new process to shift. One copy is cheaper than two, so the first start time of a
+// start line gets the true clock. So does the second of the leader, which a test uses in most of its runs. The very first
+// process of a test is bracketed even so, to find out whether it repeats itself and depends on the clock.
 func (s *shifts) allow(line string, timeOfDay int64) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	first, seen := s.firstStart[line]
-	if !seen {
-		s.firstStart[line] = timeOfDay
+	first, times := s.leader == "", s.unshifted[line]
+	s.leader = cmp.Or(s.leader, line)
+	if !slices.Contains(times, timeOfDay) && (len(times) == 0 || len(times) == 1 && line == s.leader) {
+		s.unshifted[line] = append(times, timeOfDay)
 	}
-	if !seen && len(s.firstStart) == 1 && timeOfDay == 0 || seen && first != timeOfDay {
+	if first && timeOfDay == 0 || !slices.Contains(s.unshifted[line], timeOfDay) {
 		return s.readings
 	}
 	return 0
@@ -91,7 +95,7 @@ func (b *bracket) begin() (*request, error) { return b.settle(b.rerun()) }
 // exchange answers a request and returns the next.
 func (b *bracket) exchange(a answer) (*request, error) {
 	if len(b.copies) > 1 {
-		a.Data = bytes.Clone(a.Data) // The next read uses the same buffer.
+		a.Data = slices.Clone(a.Data) // The machine reuses its buffer.
 		b.past = append(b.past, served{b.pending, a})
 	}
 	return b.settle(b.step(func(c *clockCopy) error { return c.answer(a) }))

@@ -41,7 +41,7 @@ func (p *telling) exchange(line string) (string, error) {
 	if err := json.Unmarshal([]byte(line), &a); err != nil {
 		return "", err
 	}
-	next := request{Op: "wall"}
+	next := request{Op: "wall", Data: a.Data}
 	if a.Wall != 0 {
 		p.readings = append(p.readings, time.UnixMicro(a.Wall).UTC())
 		next = p.story(p.readings)
@@ -55,10 +55,12 @@ func tell(t *testing.T, x *Program, at time.Duration) (requests []string) {
 	at += 20_000 * 24 * time.Hour
 	b := x.newBracket(start{Name: "c1"}, at)
 	defer b.end()
+	buffer := make([]byte, 1)
 	r, err := b.begin()
 	for len(requests) < storyLength {
 		require.NoError(t, err)
-		var a answer
+		buffer[0]++
+		a := answer{Data: buffer}
 		if r.Op == "wall" {
 			a.Wall = at.Microseconds()
 		} else {
@@ -107,15 +109,16 @@ func TestBracketChangesNoRequest(t *testing.T) {
 	}
 }
 
-func TestBracketRunsTwoProcessesForAllStartTimes(t *testing.T) {
+func TestBracketRunsNoProcessForLaterStartTimes(t *testing.T) {
 	x, l := newStory(func(r []time.Time) request {
 		return request{Op: "print", Data: fmt.Append(nil, r[len(r)-1].Format("2006-01-02T15:04:05.000Z after "), r[len(r)-1].Sub(r[0]))}
 	}, true)
 	require.Equal(t, `print "2024-10-04T00:00:01.400Z after 1.4s"`, tell(t, x, 0)[1])
-	for _, at := range startTimes[1 : len(startTimes)-1] { // The last is on another day.
+	require.Equal(t, `print "2024-10-04T00:00:02.500Z after 1.4s"`, tell(t, x, startTimes[1])[1])
+	for _, at := range startTimes[2 : len(startTimes)-1] { // The last is on another day.
 		require.Equal(t, `print "??:??:??Z after 1.4s"`, tell(t, x, at)[1])
 	}
-	require.Equal(t, 2, l.launched)
+	require.Equal(t, 3, l.launched)
 }
 
 func TestBracketStillShiftsTheReadingsBeforeADependence(t *testing.T) {

@@ -16,7 +16,7 @@ const (
 	// A process is kept as a snapshot once it has computed for so long since its last one:
 	// branchWorth where its dialogue leaves the known ones, and turnWorth anywhere.
 	branchWorth = 10 * time.Millisecond
-	turnWorth   = 100 * time.Millisecond
+	turnWorth   = 250 * time.Millisecond
 	// maxBoots and maxLater bound the snapshots that are the first on their path, and the others. The
 	// former save the most time, but are seldom used while later ones are at hand.
 	maxBoots       = 12

@@ -68,6 +68,7 @@ static void receive_line(void) {
 void receive_start(void) { receive_line(); }
 
 void begin_request(const char *op) {
+	send_closes();
 	request.size = 0;
 	add_json("{\"op\":\"%s\"", op);
 }

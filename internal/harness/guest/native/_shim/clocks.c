@@ -7,10 +7,17 @@
 #define UPTIME_AT_START SECOND
 #define LONGEST_TIMEOUT_SECONDS (1L << 40)
 
+// No time passes between two requests, so one reading of the wall clock would do. But a program that has loaded more code
+// asks again, which lets the simulator share a boot up to the reading that matters (lockstep/bracket.go).
+#define READS_PER_READING 64
+
+uint64_t file_reads;
+
 int64_t wall_time(void) {
 	static int64_t wall;
 	static uint64_t read_at = UINT64_MAX;
-	if (read_at != requests) { // No time passes between two requests.
+	if (read_at != requests || file_reads >= READS_PER_READING) {
+		file_reads = 0;
 		begin_request("wall");
 		send_request();
 		const char *value = answer_field("wall");

@@ -7,6 +7,8 @@
 static struct socket *connected;
 static int last_connection;
 static int64_t refreshed_at;
+// closed holds the numbers of the connections whose close is yet to be sent.
+static struct buffer closed;
 
 static void mark_readable(void) {
 	char *at = (char *)answer_field("ready");
@@ -211,8 +213,22 @@ static void close_stream(struct file *f) {
 	while (*link != s)
 		link = &(*link)->next_connected;
 	*link = s->next_connected;
-	begin_about(s, "close");
-	send_request();
+	append(&closed, &s->connection, sizeof s->connection);
+}
+
+// A pool closes its connections in the order of a hash table, which can depend on the time of day.
+void send_closes(void) {
+	int *numbers = (int *)closed.data;
+	size_t count = closed.size / sizeof *numbers;
+	for (closed.size = 0; count > 0; count--) {
+		int *lowest = numbers;
+		for (size_t i = 1; i < count; i++)
+			lowest = numbers[i] < *lowest ? &numbers[i] : lowest;
+		begin_request("close");
+		add_json(",\"conn\":%d", *lowest);
+		send_request();
+		*lowest = numbers[count - 1];
+	}
 }
 
 const struct file_type stream_socket = {S_IFSOCK, read_stream, write_stream, stream_events, control_stream, .close = close_stream};

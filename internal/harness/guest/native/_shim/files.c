@@ -22,6 +22,7 @@ struct opened {
 
 static long read_at(struct opened *o, void *to, size_t size, off_t offset) {
 	current->polls = 0; // Loading code reads clocks often, but is no busy loop.
+	file_reads++;
 	if (!o->node)
 		return real(SYS_pread64, o->fd, to, size, offset);
 	return S_ISDIR(o->node->mode) ? -EISDIR : offset < 0 ? -EINVAL : (long)peek(&o->node->content, offset, to, size);

@@ -116,6 +116,11 @@ bool answer_is(const char *name, const char *text);
 void take_bytes(const char *name, struct buffer *to);
 _Noreturn void exit_process(int code, bool crashed);
 
+// connections.c
+
+// send_closes tells the simulator of the connections that were closed since the last request, in the order of their numbers.
+void send_closes(void);
+
 // unsupported.c
 
 // unsupported stops the process and makes the test inconclusive.
@@ -182,6 +187,8 @@ int wake_futex(const int *address, int count);
 
 // clocks.c
 
+// file_reads counts the reads of files since the simulator was last asked for the wall clock.
+extern uint64_t file_reads;
 // wall_time counts from the Unix epoch.
 int64_t wall_time(void);
 int64_t microseconds(const struct timespec *t);
