@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/mattn/go-shellwords"
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/testreport"
@@ -25,6 +26,10 @@ type application struct {
 	fix string
 }
 
+func (a application) twin() string {
+	return a.fix + " " + strings.Replace(a.arguments, "buggy", "fixed", 1)
+}
+
 const (
 	foreign = "releases-foreign-lock"
 	pay     = " --request 'POST /orders/7/pay'"
@@ -35,6 +40,7 @@ const (
 var applications = map[string]application{
 	"Express":             {"express-listens/buggy.js" + pay, foreign, "redis.del(key)", ""},
 	"Express, own client": {pauses + "express-self-request/buggy.js", foreign, "redis.del(key)", ""},
+	"NestJS":              {pauses + "nestjs/src/main.ts" + pay, foreign, "redis.del(key)", "--env RELEASE=atomic"},
 	"Flask": {everyday + `flask/wallet.py --request 'POST /wallets/7/credit {"amount": 5}'`,
 		"lost-update", "store.set(", "--env OWNER=request"},
 	"Flask, native": {everyday + `flask/wallet.py --native --request 'POST /wallets/7/credit {"amount": 5}'`,
@@ -62,7 +68,7 @@ func TestBugsAreFoundAndTwinsPass(t *testing.T) {
 			r := simruntest.Result(t, a.arguments)
 			require.Equal(t, testreport.Fail, r.Status, simruntest.Describe(r))
 			simruntest.RequireFinding(t, r, a.rule, a.line)
-			r = simruntest.Result(t, a.fix+" "+strings.Replace(a.arguments, "buggy", "fixed", 1))
+			r = simruntest.Result(t, a.twin())
 			require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
 		})
 	}
@@ -120,5 +126,16 @@ func TestBadInput(t *testing.T) {
 		require.Equal(t, simruntest.BadUsage, code, flags)
 		require.Empty(t, stdout, flags)
 		require.Contains(t, stderr, want)
+	}
+}
+
+// BenchmarkDefaultTest runs the twins with all faults.
+func BenchmarkDefaultTest(b *testing.B) {
+	for _, name := range []string{"Express", "Flask", "NestJS", "Django", "BullMQ", "Celery"} {
+		b.Run(name, func(b *testing.B) {
+			words, err := shellwords.Parse(strings.NewReplacer(pauses, "", everyday, "").Replace(applications[name].twin()))
+			require.NoError(b, err)
+			simruntest.Benchmark(b, words...)
+		})
 	}
 }
