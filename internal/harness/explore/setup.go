@@ -38,6 +38,7 @@ func Prepare(target Target) Target {
 	e.Setup, e.prepared = nil, true
 	for _, setup := range target.Setup {
 		if e.failure = e.runSetup(w, setup); e.failure != nil {
+			e.Setup = target.Setup // The caller may want to ask them why.
 			return e.Target
 		}
 	}

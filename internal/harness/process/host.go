@@ -174,13 +174,15 @@ func (h *host) endLine(from guest.Caller) {
 	if h.program.Output != nil {
 		fmt.Fprintf(h.program.Output, "%v %s: %s\n", h.p.World().Now(), h.Name(), line)
 	}
-	h.remember(line)
+	h.remember(marker.StripColor(line))
 	if m, ok := marker.Parse(line); ok && !h.program.Unmarked && !h.program.Setup {
 		h.locks.marker(m, from)
 	}
 }
 
-func isJavaFrame(line string) bool { return strings.HasPrefix(line, "\tat ") || strings.HasPrefix(line, "\t... ") }
+func isJavaFrame(line string) bool {
+	return strings.HasPrefix(line, "\tat ") || strings.HasPrefix(line, "\t... ")
+}
 
 // remember keeps the last lines of output, but never lets a stack dump push out
 // the message above it.

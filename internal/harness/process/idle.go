@@ -35,9 +35,7 @@ func (h *host) untilIdle() (remaining time.Duration, limited bool) {
 		awaitsJob := len(r.Keys) > 0 && !h.program.IsWork(r)
 		return r.Received.Happened() || r.Abandoned.Happened() || awaitsJob
 	})
-	now := evidence.Moment{At: h.p.World().Now()}
-	busy := func(u *use) bool { return !u.holding() || u.LiveAt(now) }
-	if h.visitors.unfinished > 0 || len(h.idleness.inFlight) > 0 || slices.ContainsFunc(h.locks.active, busy) {
+	if h.visitors.unfinished > 0 || len(h.idleness.inFlight) > 0 || slices.ContainsFunc(h.locks.active, (*use).acquiring) {
 		return 0, false
 	}
 	return h.idleness.lastWork + h.program.Idle - h.Monotonic(), true

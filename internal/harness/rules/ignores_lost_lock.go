@@ -30,12 +30,16 @@ func checkIgnoresLostLock(run *Run) (found []Violation) {
 		}
 		failed := run.abandonedRenewal(h)
 		for _, write := range run.Writes(h) {
-			v := Violation{Until: write.Executed}
+			v := Violation{Until: write.Executed, Related: write, Relation: "the write"}
 			switch {
 			case h.Refusal != nil && !run.IsRelease(h.Refusal) && run.followsReply(write, h.Refusal):
 				v.Request = h.Refusal
 				v.Detail = fmt.Sprintf("The server tells %s that it no longer holds %s, and %s writes %s later.",
 					h.Client, h.Lock, h.Client, Duration(write.Sent.At-h.Refusal.Received.At))
+				if run.isRepeatedBefore(h.Refusal, write) {
+					v.Fix = "the refused renewal is tried again, and the work is not told meanwhile. Cancel it at the first refusal; " +
+						"if a library renews, turn off its retries for renewals."
+				}
 			case failed != nil && failed.Received.Before(write.Sent) && write.Sent.At > h.Claims[0].Expires+grace:
 				v.Request = failed
 				v.Detail = fmt.Sprintf("After one failed renewal %s never renews again, and writes after its lease has expired.", h.Client)
@@ -60,6 +64,13 @@ func checkIgnoresLostLock(run *Run) (found []Violation) {
 		}
 	}
 	return found
+}
+
+// isRepeatedBefore reports whether the client of a request sends it again before another.
+func (run *Run) isRepeatedBefore(r, other *evidence.Request) bool {
+	return slices.ContainsFunc(run.Requests, func(again *evidence.Request) bool {
+		return again.Client == r.Client && again.Shape == r.Shape && r.Received.Before(again.Sent) && again.Sent.Before(other.Sent)
+	})
 }
 
 // hasRegrant reports whether something other than an acquire has set a key of a hold.
