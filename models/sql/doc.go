@@ -32,12 +32,13 @@
 //   - A TIMESTAMP without time zone compares local times.
 //   - GET_LOCK in MySQL: names are case-insensitive, up to 64 characters; an empty name is
 //     error 3057; a negative timeout waits forever; fractions of a second are ignored; a
-//     deadlock is error 3058.
+//     jump of the clock moves the timeout; a deadlock is error 3058.
 //   - GET_LOCK in MariaDB: names are case-sensitive, up to 192 characters; an empty name or
 //     a negative timeout gives NULL; fractions count; a deadlock is error 1213.
 //   - PostgreSQL's advisory locks have 64-bit keys and are reentrant. ROLLBACK frees only
 //     transaction-level ones. An unlock from another session returns false.
 //   - A deadlock is error 1213 immediately, or 40P01 in PostgreSQL after a second.
+//   - InnoDB gives up a wait for a row after 50 s, with error 1205. PostgreSQL waits forever.
 //   - PgBouncer in transaction pooling can put two clients on one session, route an unlock
 //     to another, and keep a lock after all clients have left.
 //

@@ -185,7 +185,13 @@ func (x *running) step() {
 		return
 	}
 	if x.patience >= 0 {
-		x.timer = db.server.After(clock.Monotonic, x.patience, func() { x.giveUp(x.late) })
+		by := clock.Monotonic
+		if db.options.Dialect == MySQL {
+			by = clock.Wall
+		}
+		x.timer = db.server.After(by, x.patience, func() { x.giveUp(x.late) })
+	} else if db.options.Dialect != Postgres && x.circle == deadlock {
+		x.timer = db.server.After(clock.Monotonic, rowLockTimeout, func() { x.giveUp(x.fail(lockTimeout)) })
 	}
 	if db.options.Dialect != Postgres {
 		x.detect()
@@ -193,6 +199,9 @@ func (x *running) step() {
 	}
 	x.check = db.server.After(clock.Monotonic, deadlockTimeout, x.detect)
 }
+
+// rowLockTimeout is the default of innodb_lock_wait_timeout.
+const rowLockTimeout = 50 * time.Second
 
 // deadlockTimeout is how long PostgreSQL lets a statement wait before it looks for
 // a deadlock, once.
