@@ -11,7 +11,7 @@ import (
 	"golang.org/x/term"
 
 	"locksim/internal/base/escape"
-	"locksim/internal/harness/protocol/postgres"
+	"locksim/internal/harness/protocol/sqldb"
 	"locksim/internal/simulator/linearizability"
 	"locksim/report"
 	"locksim/tell"
@@ -58,7 +58,7 @@ func failed(format string, args ...any) error {
 func (a *app) main(ctx context.Context, args []string) int {
 	root := a.root(args)
 	root.SetArgs(args)
-	err := cmp.Or(root.ExecuteContext(ctx), a.programs.close(), postgres.Shutdown())
+	err := cmp.Or(root.ExecuteContext(ctx), a.programs.close(), sqldb.Shutdown())
 	if err == nil {
 		return 0
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // inputFlags are the flags that name a file to read.
-var inputFlags = []string{"scenario", "schedule", "env-file", "request", "setup", "postgres"}
+var inputFlags = []string{"scenario", "schedule", "env-file", "request", "setup", "postgres", "mysql"}
 
 // outputKinds holds the format of each flag that names a file to write.
 var outputKinds = map[string]outfile.Kind{

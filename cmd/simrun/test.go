@@ -229,19 +229,6 @@ func (t *programTest) explore(ctx context.Context) error {
 	return cmp.Or(interrupted(err), t.present(ctx, report))
 }
 
-// addDatabase sets the flag for an empty database that the program needs, and reports whether it has.
-func (t *programTest) addDatabase(wanted string) bool {
-	if wanted == "" || t.command.Flags().Changed(wanted) {
-		return false
-	}
-	if err := t.servers.addEmpty(wanted); err != nil {
-		t.warn("%s needs --%s, but %v", t.path(), wanted, err)
-		return false
-	}
-	t.warn("%s needs a database, so it is tested with --%s %s; name a schema file unless it creates its tables", t.path(), wanted, emptySchema)
-	return true
-}
-
 func (t *programTest) writeShard(report *explore.Report) error {
 	tested := shardfile.Search{File: t.path(), Profile: string(t.search.Profile), Together: t.search.Together, Part: t.search.Shard}
 	test := shardfile.Test{Arguments: t.arguments(), Allow: t.allow, Require: t.require, Report: report}

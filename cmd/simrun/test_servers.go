@@ -1,20 +1,11 @@
 package main
 
 import (
-	"bufio"
-	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/pflag"
 
-	"locksim/internal/base/textfile"
 	"locksim/internal/harness"
-	"locksim/internal/harness/protocol/postgres"
-	"locksim/internal/harness/protocol/postgres/dump"
-	"locksim/internal/simulator/database"
 	"locksim/internal/simulator/redistap"
 	"locksim/models"
 	"locksim/models/etcd"
@@ -36,10 +27,7 @@ type serverFlags struct {
 	cluster, kubernetes, etcd bool
 	store                     resource.Store
 	redisVersion              string
-	schemaFile                string
-	invariants                []string
-	// postgres is nil until the schema has been read. That is done once, since the file may be a pipe.
-	postgres *database.Postgres
+	databaseFlags
 }
 
 func (s *serverFlags) flags(f *pflag.FlagSet) {
@@ -59,18 +47,16 @@ func (s *serverFlags) flags(f *pflag.FlagSet) {
 			f.Var(&setting{&s.store, o}, "store", "what the HTTP server checks on each write")
 		}
 	}
-	f.StringVar(&s.schemaFile, "postgres", "", "add a private PostgreSQL server with the tables and rows of the SQL `FILE`, or an "+
-		emptySchema+" one; see docs/POSTGRES.md")
-	f.StringArrayVar(&s.invariants, "invariant", nil, "with --postgres: a `QUERY` that must return true after each run; may be repeated")
+	s.databaseFlags.flags(f)
 }
 
 func (s *serverFlags) deployment() (harness.Deployment, error) {
 	system, err := s.system()
-	if err == nil && s.postgres == nil {
-		s.postgres, err = s.readDatabase()
+	if err == nil && s.database == nil {
+		err = s.readDatabase(s.set)
 	}
 	return harness.Deployment{
-		System: system, Cluster: s.cluster, RedisVersion: s.redisVersion, StoreCheck: s.store.Check, Postgres: s.postgres,
+		System: system, Cluster: s.cluster, RedisVersion: s.redisVersion, StoreCheck: s.store.Check, Database: s.database,
 	}, err
 }
 
@@ -108,64 +94,4 @@ func (s *serverFlags) redis() (models.System, error) {
 		}
 	}
 	return many, nil
-}
-
-// emptySchema stands for a schema file without any statement.
-const emptySchema = "empty"
-
-func readSchema(path string) (string, error) {
-	info, err := os.Stat(path)
-	switch {
-	case path == emptySchema && (err != nil || info.IsDir()):
-		return "", nil
-	case err == nil && info.IsDir():
-		if _, err := os.Stat(filepath.Join(path, "toc.dat")); err == nil {
-			return "", fmt.Errorf("%s: %w", path, dump.ErrArchive)
-		}
-	}
-	file, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer file.Close()
-	buffered := bufio.NewReader(file)
-	if head, _ := buffered.Peek(8); dump.IsArchive(head) { // The next read repeats any error.
-		return "", fmt.Errorf("%s: %w", path, dump.ErrArchive)
-	}
-	schema, err := textfile.ReadAll(buffered)
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", path, err)
-	}
-	return schema, nil
-}
-
-// addEmpty sets the flag of a database, if that can be started.
-func (s *serverFlags) addEmpty(flag string) error {
-	db := &database.Postgres{}
-	if err := postgres.Check(*db); err != nil {
-		return err
-	}
-	s.postgres = db
-	return s.set.Set(flag, emptySchema)
-}
-
-// readDatabase reads the schema and tries it on a server. It returns nil if the flags ask for no database.
-func (s *serverFlags) readDatabase() (*database.Postgres, error) {
-	switch {
-	case s.schemaFile == "" && (s.set.Changed("postgres") || s.set.Changed("invariant")):
-		return nil, usage("--postgres: want a schema file, such as --postgres schema.sql; --invariant needs one too")
-	case s.schemaFile == "":
-		return nil, nil
-	case slices.ContainsFunc(s.invariants, func(query string) bool { return strings.TrimSpace(query) == "" }):
-		return nil, usage("--invariant: want a query, such as 'SELECT min(balance) >= 0 FROM accounts'")
-	}
-	schema, err := readSchema(s.schemaFile)
-	if err != nil {
-		return nil, usage("--postgres: %v", err)
-	}
-	db := &database.Postgres{Schema: schema, Invariants: s.invariants}
-	if err := postgres.Check(*db); err != nil {
-		return nil, usage("--postgres %s: %v", s.schemaFile, err)
-	}
-	return db, nil
 }

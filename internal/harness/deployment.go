@@ -17,7 +17,10 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/protocol/mysql"
+	"locksim/internal/harness/protocol/postgres"
 	redisprotocol "locksim/internal/harness/protocol/redis"
+	"locksim/internal/harness/protocol/sqldb"
 	"locksim/internal/simulator/database"
 	"locksim/models"
 	"locksim/models/etcd"
@@ -36,9 +39,12 @@ type Deployment struct {
 	RedisVersion string
 	// StoreCheck is what the HTTP store checks on each write.
 	StoreCheck resource.Check
-	// Postgres is a real database beside the system, or nil.
-	Postgres *database.Postgres
+	// Database is a real database beside the system, or nil.
+	Database database.Resource
 }
+
+// Databases holds the real databases by name.
+var Databases = map[string]*sqldb.Product{database.PostgresName: postgres.Product, database.MySQLName: mysql.Product}
 
 // Target returns the target that runs a program in the deployment.
 func (d Deployment) Target(program process.Program) explore.Target {
@@ -56,10 +62,10 @@ func (d Deployment) Target(program process.Program) explore.Target {
 		Resources:    []models.Resource{store},
 		OtherTraffic: !d.systemIs(etcd.Etcd{}, kubernetes.LeaderElection{}), // Consensus syncs every write.
 	}
-	if d.Postgres != nil {
-		target.Resources = append(target.Resources, *d.Postgres)
+	if d.Database != nil {
+		target.Resources = append(target.Resources, d.Database)
 		target.Gaps = append(target.Gaps, explore.Gap{
-			What:   "PostgreSQL failover and crash recovery",
+			What:   Databases[d.Database.Name()].Title + " failover and crash recovery",
 			Reason: "there is no standby, and a restart ends all sessions but keeps every commit",
 		})
 	}

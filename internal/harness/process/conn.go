@@ -41,8 +41,18 @@ func (h *host) dial(address string, client protocol.Client) *conn {
 	if name, port, err := net.SplitHostPort(address); err == nil { // Otherwise it is a Unix socket.
 		c.to = protocol.Address{Host: name, Port: port}
 	}
-	c.served = h.loopback(c.to)
-	if server, greets := greetingServers[c.to.Port]; greets && c.served == nil {
+	if c.served = h.loopback(c.to); c.served != nil {
+		return c
+	}
+	for _, p := range protocols {
+		if greeter, speaksFirst := p.(protocol.Greeter); speaksFirst {
+			if served := greeter.Greet(client, c.to); served != nil {
+				c.served = served
+				return c
+			}
+		}
+	}
+	if server, greets := greetingServers[c.to.Port]; greets {
 		c.refuse(server)
 	}
 	return c

@@ -4,6 +4,7 @@ import (
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/etcd"
 	"locksim/internal/harness/protocol/kubernetes"
+	"locksim/internal/harness/protocol/mysql"
 	"locksim/internal/harness/protocol/postgres"
 	"locksim/internal/harness/protocol/redis"
 	"locksim/internal/harness/protocol/resource"
@@ -15,6 +16,7 @@ import (
 // protocols lists the wire protocols. The first that serves a connection gets it.
 var protocols = []protocol.Protocol{
 	postgres.Protocol{},
+	mysql.Protocol{},
 	etcd.Protocol{},
 	kubernetes.Protocol{},
 	resource.Protocol{},
@@ -29,7 +31,7 @@ var otherServers = map[string]string{
 }
 
 // databasePorts names the real databases that a test can add by itself, as their flags do.
-var databasePorts = map[string]string{"5432": database.PostgresName}
+var databasePorts = map[string]string{"5432": database.PostgresName, "3306": database.MySQLName}
 
 // greetingServers are those whose clients wait for the server to speak first.
-var greetingServers = map[string]string{"25": "SMTP", "587": "SMTP", "3306": "MySQL", "4222": "NATS"}
+var greetingServers = map[string]string{"25": "SMTP", "587": "SMTP", "3306": "MySQL; use --mysql", "4222": "NATS"}

@@ -48,6 +48,12 @@ func ReadError(err error) error {
 	return guest.ErrReset
 }
 
+// Greeter is a protocol whose server speaks first.
+type Greeter interface {
+	// Greet returns a connection that has the greeting to read, or nil if the protocol does not serve this address.
+	Greet(client Client, to Address) Conn
+}
+
 // Mounter is a protocol that gives each process variables and files of its own.
 type Mounter interface {
 	// Mount returns NAME=value pairs, and the files' contents by absolute path.

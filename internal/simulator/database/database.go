@@ -16,6 +16,7 @@ import (
 func Kinds() []catalog.Entry[models.Resource] {
 	return []catalog.Entry[models.Resource]{
 		{Name: PostgresName, New: func() models.Resource { return new(Postgres) }},
+		{Name: MySQLName, New: func() models.Resource { return new(MySQL) }},
 	}
 }
 
@@ -54,3 +55,21 @@ func (Postgres) With(s Setup) Resource { return Postgres(s) }
 
 // Open implements [models.Resource].
 func (d Postgres) Open(w *sim.World) (*sim.Server, error) { return open(w, d), nil }
+
+// MySQLName is the name of [MySQL] in a spec, and of its machine in a run.
+const MySQLName = "mysql"
+
+// MySQL is a MySQL server.
+type MySQL Setup
+
+// Name implements [models.Resource].
+func (MySQL) Name() string { return MySQLName }
+
+// Setup implements [Resource].
+func (d MySQL) Setup() Setup { return Setup(d) }
+
+// With implements [Resource].
+func (MySQL) With(s Setup) Resource { return MySQL(s) }
+
+// Open implements [models.Resource].
+func (d MySQL) Open(w *sim.World) (*sim.Server, error) { return open(w, d), nil }

@@ -1,14 +1,15 @@
 package postgres
 
 import (
-	"errors"
-	"io"
-	"slices"
+	"cmp"
+	"regexp"
+	"strconv"
+	"strings"
 
-	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/postgres/wire"
+	"locksim/internal/harness/protocol/sqldb"
 	"locksim/sim"
 )
 
@@ -17,7 +18,7 @@ type Protocol struct{}
 
 // Env implements [protocol.Protocol].
 func (Protocol) Env(w *sim.World) []string {
-	if serverOf(w) == nil {
+	if Product.ServerOf(w) == nil {
 		return nil
 	}
 	return []string{
@@ -28,54 +29,28 @@ func (Protocol) Env(w *sim.World) []string {
 
 // Connect implements [protocol.Protocol].
 func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) protocol.Conn {
-	s := serverOf(client.Process().World())
+	s := Product.ServerOf(client.Process().World())
 	header := wire.Reader(first)
 	length, code := header.Int32(), header.Int32()
 	greets := length == len(first) && (code>>16 == wire.Version3>>16 || wire.CancelRequest <= code && code <= wire.GSSENCRequest)
 	if s == nil || !greets && to.Port != "5432" {
 		return nil
 	}
-	return &conn{client: client, server: s, stream: client.Process().Dial(s.node), opened: s.now(),
-		statements: map[string]string{}, portals: map[string]statement{}}
-}
-
-// input is a part of a call on its way to the server.
-type input struct {
-	call *call
-	data []byte
-}
-
-func (in input) Label() string { return in.call.verb() }
-
-// cancellation asks the server to cancel the statement of the session with that number.
-type cancellation int
-
-func (cancellation) Label() string { return "CANCEL" }
-
-// output is what the server sends.
-type output struct {
-	data []byte
-	// completed is the call whose reply ends here, or nil.
-	completed *call
-	closed    bool
+	return &conn{Conn: s.Dial(client), statements: map[string]string{}, portals: map[string]statement{}}
 }
 
 // conn is the client's end of a connection. It groups messages into calls.
 type conn struct {
-	client protocol.Client
-	server *server
-	stream *sim.Conn
-	opened evidence.Moment
-	inbox  protocol.Inbox
+	*sqldb.Conn
 	// started means that the startup message has been sent.
 	started bool
 	// partial is the beginning of an incomplete message.
 	partial []byte
 	// current is the call that is being written, and unsent its buffered messages.
-	current *call
+	current *sqldb.Call
 	unsent  []byte
-	// pending holds the calls whose replies the program has not read.
-	pending []*call
+	// opening is the type of its first message.
+	opening byte
 	// statements and portals hold what the client has prepared and bound, by name.
 	statements map[string]string
 	portals    map[string]statement
@@ -118,10 +93,10 @@ func (c *conn) greet(m wire.Message, from guest.Caller) error {
 	code := body.Int32()
 	switch code {
 	case wire.SSLRequest, wire.GSSENCRequest:
-		c.inbox.Data = append(c.inbox.Data, 'N')
+		c.Answer([]byte("N"))
 		return nil
 	case wire.CancelRequest:
-		return c.transmit(cancellation(body.Int32()))
+		return c.Cancel(body.Int32())
 	}
 	parameters := []string{"user", role, "database", machine}
 	for name := body.Text(); name != ""; name = body.Text() {
@@ -137,12 +112,13 @@ func (c *conn) greet(m wire.Message, from guest.Caller) error {
 // add adds a message to the current call.
 func (c *conn) add(m wire.Message, from guest.Caller) {
 	if c.current == nil {
-		c.current = newCall(c.client, m.Type, from, c.opened)
+		purposes := map[byte]string{0: "connect", wire.Terminate: "disconnect"}
+		c.current, c.opening = c.NewCall(cmp.Or(purposes[m.Type], "prepare"), from), m.Type
 	}
 	c.unsent = append(c.unsent, m.Bytes()...)
 	switch body := wire.Reader(m.Body); m.Type {
 	case wire.Query:
-		c.current.add(statement{sql: body.Text()})
+		statement{sql: body.Text()}.addTo(c.current)
 	case wire.Parse:
 		name := body.Text()
 		c.statements[name] = body.Text()
@@ -151,7 +127,7 @@ func (c *conn) add(m wire.Message, from guest.Caller) {
 		body.Take(2 * body.Count()) // These are the formats of the parameters.
 		c.portals[portal] = statement{c.statements[name], body.Values()}
 	case wire.Execute:
-		c.current.add(c.portals[body.Text()])
+		c.portals[body.Text()].addTo(c.current)
 	}
 }
 
@@ -163,76 +139,45 @@ func (c *conn) finishCall() error {
 
 // send sends the buffered messages. Complete means that they end their call.
 func (c *conn) send(complete bool) error {
-	call, data := c.current, c.unsent
-	c.unsent = nil
-	if !call.Sent.Happened() {
-		call.Keys = slices.Clone(c.server.lockKeys[call.identity])
-		c.pending = append(c.pending, call)
-		if c.client.Sending(call.Request) {
-			data = call.reject(data, complete)
+	data := c.unsent
+	if c.unsent = nil; c.Announce(c.current) {
+		data = c.reject(data, complete)
+	}
+	return c.Send(c.current, data)
+}
+
+// reject returns messages that make the real server fail in place of data, so
+// that the transaction is aborted as after any other error.
+func (c *conn) reject(data []byte, complete bool) []byte {
+	const invalid = "injected error"
+	if c.opening == 0 || c.opening == wire.Terminate {
+		return data
+	}
+	switch c.current.Rejected = true; {
+	case complete && c.current.Tokens.EndsTransaction():
+		return wire.New(wire.Query, "ROLLBACK").Bytes()
+	case c.opening == wire.Query || c.opening == wire.FunctionCall:
+		return wire.New(wire.Query, invalid).Bytes()
+	}
+	// After a failed Parse, the server skips all messages up to the Sync.
+	return append(wire.New(wire.Parse, invalid, invalid, "\x00").Bytes(), data...)
+}
+
+// statement is SQL with the values of its parameters.
+type statement struct {
+	sql        string
+	parameters []string
+}
+
+var placeholder = regexp.MustCompile(`\$\d+`)
+
+func (s statement) addTo(c *sqldb.Call) { c.Add(s.sql, s.String()) }
+
+func (s statement) String() string {
+	return placeholder.ReplaceAllStringFunc(strings.Join(strings.Fields(s.sql), " "), func(name string) string {
+		if n, err := strconv.Atoi(name[1:]); err == nil && 1 <= n && n <= len(s.parameters) {
+			return sqldb.Display(s.parameters[n-1])
 		}
-	}
-	return c.transmit(input{call, data})
-}
-
-func (c *conn) transmit(piece any) error {
-	if c.client.Process().Write(c.stream, piece) == nil {
-		return nil
-	}
-	if c.abandon(); c.closedByServer() && c.inbox.Err == nil {
-		return nil
-	}
-	return guest.ErrBrokenPipe
-}
-
-// closedByServer reports whether the server's kernel has closed the connection.
-// Unlike after a reset, a write then succeeds and a read finds the end of the
-// stream. Drivers decide by this whether to reconnect silently.
-func (c *conn) closedByServer() bool {
-	x := c.server.sessionOf(c.stream)
-	return x != nil && x.killed
-}
-
-func (c *conn) Stream() *sim.Conn { return c.stream }
-
-func (c *conn) Readable() bool { return c.inbox.Ready() || c.stream.Readable() }
-
-func (c *conn) Read(buffer []byte) (int, error) {
-	for !c.inbox.Ready() && c.stream.Readable() {
-		c.receive()
-	}
-	return c.inbox.Read(buffer)
-}
-
-func (c *conn) receive() {
-	piece, err := c.client.Process().Read(c.stream)
-	if err != nil {
-		if c.inbox.Err = protocol.ReadError(err); errors.Is(err, sim.ErrReset) && c.closedByServer() {
-			c.inbox.Err = io.EOF
-		}
-		c.abandon()
-		return
-	}
-	out := piece.(output)
-	c.inbox.Data = out.data
-	if len(c.pending) > 0 && c.pending[0] == out.completed {
-		c.pending = c.pending[1:]
-		c.client.Received(out.completed.Request)
-	}
-	if out.closed {
-		c.inbox.Err = io.EOF
-		c.abandon()
-	}
-}
-
-func (c *conn) abandon() {
-	for _, call := range c.pending {
-		c.client.Abandoned(call.Request)
-	}
-	c.pending = nil
-}
-
-func (c *conn) Close() {
-	c.client.Process().Hangup(c.stream)
-	c.abandon()
+		return name
+	})
 }

@@ -1,5 +1,4 @@
-// Package postgres connects user programs to a real PostgreSQL server that runs
-// on virtual time, and reports what their statements did to locks and rows.
+// Package postgres is PostgreSQL as a product of package sqldb.
 //
 // The server itself is the source: pg_locks shows the advisory locks, a row
 // security policy reports reads, and a trigger reports changes (observe.sql).
@@ -7,8 +6,12 @@
 package postgres
 
 import (
-	"errors"
+	_ "embed"
+	"strings"
 
+	"locksim/internal/harness/protocol/sqldb"
+	"locksim/internal/harness/protocol/sqldb/sqltext"
+	"locksim/internal/harness/protocol/sqldb/stepped"
 	"locksim/internal/simulator/database"
 )
 
@@ -19,13 +22,48 @@ const (
 	role = "app"
 )
 
-// Check starts a server, and reports what is wrong with the installation, the
-// schema or the invariants.
-func Check(d database.Postgres) error {
-	db, err := instances.take(d.Schema)
-	if err != nil {
-		return err
-	}
-	_, err = db.brokenInvariants(d.Invariants)
-	return errors.Join(err, instances.put(db))
+// Product is PostgreSQL.
+var Product = &sqldb.Product{
+	Name:          machine,
+	Title:         recipe.Name,
+	Resource:      database.Postgres{}.With,
+	Start:         start,
+	Split:         sqltext.Split,
+	LockPrefix:    "advisory-lock:",
+	LockArguments: advisoryArguments,
+	Unlocks:       []string{"pg_advisory_unlock", "pg_advisory_unlock_shared"},
+}
+
+func advisoryArguments(sql string) string {
+	_, function, _ := strings.Cut(strings.ToLower(sql), "_advisory_")
+	_, rest, _ := strings.Cut(function, "(")
+	arguments, _, _ := strings.Cut(rest, ")")
+	return strings.ReplaceAll(arguments, " ", "")
+}
+
+var (
+	//go:embed step.c.txt
+	library string
+	//go:embed supervise.sh
+	supervisor string
+)
+
+var recipe = stepped.Recipe{
+	Name:     "PostgreSQL",
+	Folder:   "locksim-postgres-",
+	Programs: []string{"postgres", "initdb"},
+	Variable: "LOCKSIM_POSTGRES",
+	Usual:    []string{"/usr/lib/postgresql/??/bin", "/usr/pgsql-??/bin", "/usr/local/pgsql/bin"},
+	Install:  "version 14 or later; install it (apt install postgresql)",
+	Library:  library,
+	Script:   supervisor,
+	// These turn off TCP, durability, and all work outside the backends.
+	Settings: []string{
+		"--listen_addresses=", "--port=5432", "--fsync=off", "--full_page_writes=off", "--wal_level=minimal", "--max_wal_senders=0",
+		"--autovacuum=off", "--track_counts=off", "--jit=off", "--max_worker_processes=0", "--max_parallel_workers_per_gather=0",
+		"--max_parallel_maintenance_workers=0", "--checkpoint_timeout=1d", "--bgwriter_lru_maxpages=0",
+		"--shared_buffers=16MB", "--shared_preload_libraries=plpgsql", "--log_min_messages=log",
+	},
+	Ready:  "ready to accept connections",
+	Socket: ".s.PGSQL.5432",
 }

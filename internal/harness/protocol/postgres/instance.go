@@ -11,35 +11,35 @@ import (
 	"time"
 
 	"locksim/internal/harness/protocol"
-	"locksim/internal/harness/protocol/postgres/cluster"
 	"locksim/internal/harness/protocol/postgres/wire"
+	"locksim/internal/harness/protocol/sqldb"
+	"locksim/internal/harness/protocol/sqldb/stepped"
 )
 
 //go:embed observe.sql
 var observeScript string
 
-// instance is a cluster with a schema, and a session that observes it.
+// instance is a [sqldb.Instance].
 type instance struct {
-	cluster      cluster.Cluster
-	observer     cluster.Backend
+	server       stepped.Server
+	observer     stepped.Backend
 	schema       string
-	tables       []*table
+	tables       []*sqldb.Table
 	hasSequences bool
 	// wall is the observer's clock, as Unix time.
 	wall time.Duration
+	// drivers holds the sessions of the current run.
+	drivers []*driver
+	// drawn holds the last value of each sequence that a client has been given in it.
+	drawn map[string]string
 }
 
-// startInstance returns an instance with a schema. One that is for building may change it, and reports nothing.
-func startInstance(schema string, building bool) (*instance, error) {
-	tools, err := cluster.Find()
+func start(schema string, building bool) (sqldb.Instance, error) {
+	started, err := stepped.Start(&recipe)
 	if err != nil {
 		return nil, err
 	}
-	started, err := cluster.Start(tools)
-	if err != nil {
-		return nil, err
-	}
-	db := &instance{cluster: started, schema: schema, wall: protocol.Epoch}
+	db := &instance{server: started, schema: schema, wall: protocol.Epoch}
 	if err = db.load(); err == nil && !building {
 		err = db.observe()
 	}
@@ -50,7 +50,7 @@ func startInstance(schema string, building bool) (*instance, error) {
 }
 
 func (db *instance) load() (err error) {
-	if db.observer, err = db.cluster.Connect(0); err != nil {
+	if db.observer, err = db.server.Connect(0); err != nil {
 		return err
 	}
 	if _, err := db.exchange(1, wire.Startup(wire.Version3, "user", "postgres")); err != nil {
@@ -80,12 +80,11 @@ func (db *instance) observe() error {
 		return err
 	}
 	db.hasSequences = len(rows) > 0
-	return db.reset()
+	return db.Reset()
 }
 
-// reset restores the initial data.
-func (db *instance) reset() error {
-	db.wall = protocol.Epoch
+func (db *instance) Reset() error {
+	db.wall, db.drivers, db.drawn = protocol.Epoch, nil, map[string]string{}
 	_, err := db.query("CALL locksim.reset()")
 	return err
 }
@@ -122,7 +121,7 @@ func locateError(m wire.Message, sql string, line int) error {
 	position, err := strconv.Atoi(m.Field(wire.FieldPosition))
 	if err != nil {
 		if where := m.Field(wire.FieldContext); strings.HasPrefix(where, "COPY ") {
-			return errors.New(shorten(where, 80) + ": " + m.Field(wire.FieldMessage))
+			return errors.New(sqldb.Shorten(where, 80) + ": " + m.Field(wire.FieldMessage))
 		}
 		return errors.New(m.Field(wire.FieldMessage))
 	}
@@ -131,16 +130,11 @@ func locateError(m wire.Message, sql string, line int) error {
 	return fmt.Errorf("line %d: %s", line, m.Field(wire.FieldMessage))
 }
 
-// brokenInvariants returns the queries that return false, null or no row.
-func (db *instance) brokenInvariants(invariants []string) (broken []string, err error) {
-	for _, invariant := range invariants {
-		rows, err := db.query("SELECT bool_and(holds IS TRUE) FROM unnest(ARRAY(" + strings.TrimRight(invariant, "; \t\r\n") + "\n)) holds")
-		if err != nil {
-			return nil, fmt.Errorf("invariant %q: %w: want one boolean column, as in SELECT count(*) = 0 FROM accounts WHERE balance < 0", invariant, err)
-		}
-		if len(rows) != 1 || !slices.Equal(rows[0], []string{"t"}) {
-			broken = append(broken, invariant)
-		}
-	}
-	return broken, nil
+func (db *instance) Holds(query string, wall time.Duration) (bool, error) {
+	db.wall = wall
+	rows, err := db.query("SELECT bool_and(holds IS TRUE) FROM unnest(ARRAY(" + query + "\n)) holds")
+	return len(rows) == 1 && slices.Equal(rows[0], []string{"t"}), err
 }
+
+func (db *instance) Tables() []*sqldb.Table { return db.tables }
+func (db *instance) Close() error           { return db.server.Close() }

@@ -2,10 +2,12 @@ package postgres
 
 import (
 	"encoding/binary"
-	"slices"
+	"encoding/json"
+	"regexp"
 	"strings"
 
 	"locksim/internal/harness/protocol/postgres/wire"
+	"locksim/internal/harness/protocol/sqldb"
 )
 
 // SQLSTATEs. The first three come from observe.sql.
@@ -24,78 +26,92 @@ var injectedError = wire.New(wire.ErrorResponse, "SERROR", "VERROR", "C53200", "
 
 // filterReply takes the observer's notices and the real process IDs out of a
 // backend's output. Ready means that the output ends the current call.
-func (s *server) filterReply(x *session, raw []byte) (data []byte, ready bool) {
-	x.partial = append(x.partial, raw...)
-	for m, rest, ok := wire.Next(x.partial); ok; m, rest, ok = wire.Next(rest) {
-		x.partial = rest
+func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
+	d.partial = append(d.partial, raw...)
+	for m, rest, ok := wire.Next(d.partial); ok; m, rest, ok = wire.Next(rest) {
+		d.partial = rest
 		switch m.Type {
 		case wire.ReadyForQuery:
-			ready, x.inTransaction = true, m.Body[0] != 'I'
+			ready, d.InTransaction = true, m.Body[0] != 'I'
 		case wire.BackendKeyData:
 			clear(m.Body[4:])
-			s.replacePID(m.Body)
+			d.replacePID(m.Body)
 		case wire.Notification:
-			s.replacePID(m.Body)
+			d.replacePID(m.Body)
 		case wire.CopyInResponse:
-			s.log.AddUnsupported("COPY FROM in PostgreSQL")
+			d.Unsupported("COPY FROM in PostgreSQL")
 		case wire.NoticeResponse:
-			if x.current != nil && s.takeNotice(x, m) {
+			if own, err := d.takeNotice(m); err != nil {
+				return nil, false, err
+			} else if own {
 				continue
 			}
 		case wire.ErrorResponse, wire.CommandComplete, wire.DataRow:
-			if x.current == nil {
+			if d.Current() == nil {
 				break
 			}
-			if x.current.rejected {
+			if d.Current().Rejected {
 				m = injectedError
 			}
-			s.summarize(x.current, m)
+			d.summarize(m)
 		}
 		data = append(data, m.Bytes()...)
 	}
-	return data, ready
+	return data, ready, nil
 }
 
-func (s *server) replacePID(body []byte) {
-	pid := int(binary.BigEndian.Uint32(body))
-	binary.BigEndian.PutUint32(body, uint32(1+slices.IndexFunc(s.sessions, func(x *session) bool { return x.pid == pid })))
+func (d *driver) replacePID(body []byte) {
+	number := 0
+	if x := d.db.sessionOf(int(binary.BigEndian.Uint32(body))); x != nil {
+		number = x.Number()
+	}
+	binary.BigEndian.PutUint32(body, uint32(number))
 }
+
+var innermostStatement = regexp.MustCompile(`(?s)SQL statement "(.*?)"\nPL/pgSQL`)
 
 // takeNotice notes a notice, and reports whether it is the observer's own.
-func (s *server) takeNotice(x *session, m wire.Message) bool {
-	c, text := x.current, m.Field(wire.FieldMessage)
-	switch m.Field(wire.FieldCode) {
-	case codeRead:
-		c.reads = append(c.reads, s.decodeReport(text))
-	case codeChange:
-		c.changedRows = true
-		x.uncommitted = append(x.uncommitted, s.newChange(x, s.decodeReport(text)))
-	default:
-		c.notOwner = c.notOwner || strings.HasPrefix(text, "you don't own a lock")
-		return false
+func (d *driver) takeNotice(m wire.Message) (own bool, err error) {
+	c, code, text := d.Current(), m.Field(wire.FieldCode), m.Field(wire.FieldMessage)
+	if c == nil {
+		return false, nil
 	}
-	return true
+	if code != codeRead && code != codeChange {
+		c.NotOwner = c.NotOwner || strings.HasPrefix(text, "you don't own a lock")
+		return false, nil
+	}
+	var report struct {
+		sqldb.Report
+		// Context is the stack of functions.
+		Context string
+	}
+	if err := json.Unmarshal([]byte(text), &report); err != nil {
+		return true, err
+	}
+	if match := innermostStatement.FindStringSubmatch(report.Context); match != nil {
+		report.Statement = match[1]
+	}
+	if code == codeRead {
+		d.NoteRead(report.Report)
+	} else {
+		d.NoteChange(report.Report)
+	}
+	return true, nil
 }
 
 // summarize keeps the error, or else the first row, or else the command tag.
-func (s *server) summarize(c *call, m wire.Message) {
-	switch body := wire.Reader(m.Body); {
+func (d *driver) summarize(m wire.Message) {
+	switch c, body := d.Current(), wire.Reader(m.Body); {
 	case m.Type == wire.ErrorResponse:
 		code, text := m.Field(wire.FieldCode), m.Field(wire.FieldMessage)
-		c.Reply, c.Failed = "ERROR "+shorten(text, 80), true
+		c.Fail(text)
 		mismatch := strings.HasPrefix(code, classBadStatement) && !strings.Contains(duplicateCodes, code)
-		s.machine.Built.Refused = s.machine.Built.Refused || code == codeRefused || mismatch
-		// A migration may well try a table to see whether it exists.
-		if !s.Building && (code == codeRefused || code == codeNotSupported || mismatch) {
-			s.log.AddUnsupported("a statement that PostgreSQL refused: " + text)
+		if code == codeRefused || code == codeNotSupported || mismatch {
+			d.Refused("a statement that PostgreSQL refused: " + text)
 		}
-	case c.returnedRows:
+	case c.ReturnedRows:
 	case m.Type == wire.DataRow:
-		values := body.Values()
-		for i, value := range values {
-			values[i] = display(value)
-		}
-		c.Reply, c.returnedRows = shorten(strings.Join(values, ", "), 60), true
+		c.ReturnRow(body.Values())
 	default:
 		c.Reply = body.Text()
 	}

@@ -53,22 +53,16 @@ func (db *instance) runParts(parts []dump.Part) error {
 	return err
 }
 
-// progressQuery returns two values. The first changes with the schema, and the second with every commit of a write.
 const progressQuery = `SELECT sum(xmin::text::bigint), pg_snapshot_xmax(pg_current_snapshot()) FROM (
 	SELECT xmin FROM pg_class WHERE relpersistence <> 't' UNION ALL SELECT xmin FROM pg_proc UNION ALL SELECT xmin FROM pg_trigger
 	UNION ALL SELECT xmin FROM pg_enum UNION ALL SELECT xmin FROM pg_namespace WHERE nspname !~ '^pg_') catalog`
 
-// noteProgress adds a checkpoint if something has been committed since the last call.
-func (s *server) noteProgress() {
-	now, built := s.query(progressQuery)[0], &s.machine.Built
-	switch {
-	case s.progress == nil:
-	case now[0] != s.progress[0]:
-		built.Checkpoints = append(built.Checkpoints[:0], s.node.World().Now())
-	case now[1] != s.progress[1] && len(built.Checkpoints) > 0:
-		built.Checkpoints = append(built.Checkpoints, s.node.World().Now())
+func (db *instance) Progress() (schema, commits string, err error) {
+	rows, err := db.query(progressQuery)
+	if err != nil {
+		return "", "", err
 	}
-	s.progress = now
+	return rows[0][0], rows[0][1], nil
 }
 
 // settingsQuery returns statements that restore the server settings of the programs' sessions, which pg_dump leaves out.
@@ -77,9 +71,8 @@ const settingsQuery = `SELECT format('SELECT pg_catalog.set_config(%L, %L, false
 	FROM pg_db_role_setting, unnest(setconfig) setting, split_part(setting, '=', 1) name
 	WHERE setrole IN (0, 'app'::regrole) ORDER BY setrole, name`
 
-// currentSchema returns a schema that gives the tables and rows that the server has now.
-func (db *instance) currentSchema() (string, error) {
-	script, err := db.cluster.Dump(db.wall)
+func (db *instance) Dump() (string, error) {
+	script, err := db.runPgDump()
 	if err != nil {
 		return "", err
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/harness/protocol/postgres"
+	"locksim/internal/harness/protocol/sqldb"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
 )
@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 		log.Panicf("%v: %s", err, out)
 	}
 	m.Run()
-	if err := postgres.Shutdown(); err != nil {
+	if err := sqldb.Shutdown(); err != nil {
 		log.Panic(err)
 	}
 }

@@ -1,0 +1,140 @@
+package mysql
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"strings"
+
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/mysql/dialect"
+	"locksim/internal/harness/protocol/mysql/wire"
+	"locksim/internal/harness/protocol/sqldb"
+	"locksim/sim"
+)
+
+// Protocol is MySQL's wire protocol. It serves the runs that have a database.MySQL.
+type Protocol struct{}
+
+// Env implements [protocol.Protocol].
+func (Protocol) Env(w *sim.World) []string {
+	s := Product.ServerOf(w)
+	if s == nil {
+		return nil
+	}
+	address, name := machine+":"+port, s.Instance().(*instance).home
+	return []string{
+		"DATABASE_URL=mysql://" + user + ":" + user + "@" + address + "/" + name,
+		"MYSQL_DSN=" + user + ":" + user + "@tcp(" + address + ")/" + name,
+		"MYSQL_HOST=" + machine, "MYSQL_PORT=" + port, "MYSQL_DATABASE=" + name, "MYSQL_USER=" + user, "MYSQL_PASSWORD=" + user,
+	}
+}
+
+// Connect implements [protocol.Protocol]. A client of MySQL never speaks first.
+func (Protocol) Connect(protocol.Client, protocol.Address, []byte) protocol.Conn { return nil }
+
+// Greet implements [protocol.Greeter].
+func (Protocol) Greet(client protocol.Client, to protocol.Address) protocol.Conn {
+	s := Product.ServerOf(client.Process().World())
+	if s == nil || to.Port != port && to.Host != machine && !isUsualSocket(to) {
+		return nil
+	}
+	c := &conn{Conn: s.Dial(client), client: client, statements: map[uint64]*wire.Statement{}}
+	c.Answer(wire.Greeting(s.Instance().(*instance).observer.greeting).Bytes())
+	return c
+}
+
+// isUsualSocket reports whether an address is where the C client library goes for "localhost".
+func isUsualSocket(to protocol.Address) bool {
+	name := path.Base(to.Host)
+	return to.Port == "" && (name == "mysql.sock" || name == "mysqld.sock")
+}
+
+// conn is the client's end of a connection. Each packet that it is given is a call.
+type conn struct {
+	*sqldb.Conn
+	client   protocol.Client
+	loggedIn bool
+	// partial is the beginning of an incomplete packet.
+	partial []byte
+	// statements holds what the client has prepared, by ID. The server's end adds to it.
+	statements map[uint64]*wire.Statement
+}
+
+// command is the Detail of a call.
+type command struct {
+	// code is 0 for a login.
+	code byte
+	// sql is the statement that it prepares or executes.
+	sql        string
+	statements map[uint64]*wire.Statement
+}
+
+var purposes = map[byte]string{
+	0: "connect", wire.Quit: "disconnect", wire.InitDB: "use", wire.Query: "query", wire.Ping: "ping", wire.Prepare: "prepare",
+	wire.Execute: "execute", wire.SendLongData: "send", wire.CloseStatement: "close", wire.ResetStatement: "reset",
+	wire.SetOption: "set", wire.Fetch: "fetch", wire.ResetConnection: "reset",
+}
+
+func (c *conn) Write(data []byte, from guest.Caller) error {
+	c.partial = append(c.partial, data...)
+	for p, rest, ok := wire.Next(c.partial); ok; p, rest, ok = wire.Next(rest) {
+		c.partial = rest
+		call, unsupported := c.describe(p, from)
+		if unsupported != "" {
+			c.client.Log().AddUnsupported(unsupported + " in MySQL")
+			return guest.ErrBrokenPipe
+		}
+		// Only a statement can fail by injection.
+		call.Rejected = c.Announce(call) && len(call.Tokens) > 0
+		if err := c.Send(call, p.Bytes()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// describe returns the call for a packet, or else what in it is not simulated.
+func (c *conn) describe(p wire.Packet, from guest.Caller) (call *sqldb.Call, unsupported string) {
+	body, x := wire.Reader(p.Body), &command{statements: c.statements}
+	if c.loggedIn {
+		x.code = cmp.Or(byte(body.Int(1)), 0xff)
+	} else if c.loggedIn = true; wire.ParseLogin(body).Capabilities&wire.SSL != 0 {
+		return nil, "TLS"
+	}
+	call = c.NewCall(purposes[x.code], from)
+	switch call.Detail = x; x.code {
+	case wire.Query:
+		x.sql = string(body)
+		call.Add(x.sql, dialect.Fill(x.sql, nil))
+	case wire.Prepare:
+		x.sql = string(body)
+	case wire.Execute:
+		if s := c.statements[body.Int(4)]; s != nil {
+			x.sql = s.SQL
+			call.Add(s.SQL, dialect.Fill(s.SQL, displayed(s.Arguments(body))))
+		}
+	case wire.SendLongData:
+		if s := c.statements[body.Int(4)]; s != nil {
+			position := int(body.Int(2))
+			s.Streamed[position] += string(body)
+		}
+	}
+	switch {
+	case purposes[x.code] == "":
+		return nil, fmt.Sprintf("the command %#x", x.code)
+	case len(p.Body) == wire.MaxBody:
+		return nil, "a packet of 16 MB"
+	case len(call.Tokens) > 0 && call.Tokens[:1].Has("kill", "xa", "prepare", "handler"):
+		return nil, strings.ToUpper(call.Tokens[0])
+	}
+	return call, ""
+}
+
+func displayed(values []string) []string {
+	for i, value := range values {
+		values[i] = sqldb.Display(value)
+	}
+	return values
+}

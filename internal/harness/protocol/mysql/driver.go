@@ -1,0 +1,200 @@
+package mysql
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"locksim/internal/harness/protocol/mysql/dialect"
+	"locksim/internal/harness/protocol/mysql/wire"
+	"locksim/internal/harness/protocol/sqldb"
+	"locksim/internal/harness/protocol/sqldb/stepped"
+)
+
+// injectedError is a statement that fails as one does when memory is short. As there, a transaction stays open.
+const injectedError = "SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 1041, MESSAGE_TEXT = 'Out of memory'"
+
+// driver is the [sqldb.Driver] of a connection's thread.
+type driver struct {
+	*sqldb.Session
+	db   *instance
+	link *link
+	seed uint64
+	// thread is its number in performance_schema, and database the one that it has begun in.
+	thread, database string
+	// login is the client's until it has been answered.
+	login *wire.Login
+	// reply is that to the current call, and partial the beginning of an incomplete packet of it.
+	reply   wire.Reply
+	partial []byte
+	transaction
+	wait
+	terminated, exited bool
+}
+
+func (db *instance) Open(x *sqldb.Session, seed uint64) (sqldb.Driver, error) {
+	d := &driver{Session: x, db: db, seed: seed}
+	db.drivers = append(db.drivers, d)
+	return d, nil
+}
+
+func (d *driver) command() *command { return d.Current().Detail.(*command) }
+
+func (d *driver) Send(data []byte) {
+	p, _, _ := wire.Next(data)
+	x := d.command()
+	d.reply, d.statementBegins = wire.Reply{Command: x.code}, len(d.open)
+	switch {
+	case x.code == 0:
+		d.login = new(wire.ParseLogin(p.Body))
+		return
+	case d.Current().Rejected:
+		p, d.reply.Command = wire.Command(wire.Query, injectedError), wire.Query
+	case x.code == wire.InitDB:
+		d.database = d.db.databaseFor(string(p.Body[1:]))
+		p = wire.Command(wire.InitDB, d.database)
+	case x.code == wire.Query || x.code == wire.Prepare:
+		p = wire.Command(x.code, dialect.ReportReads(x.sql, func(database, table, alias string) string {
+			return d.db.readCondition(cmp.Or(database, d.database), table, alias)
+		}))
+	}
+	d.reply.Done = x.code == wire.CloseStatement || x.code == wire.SendLongData
+	d.link.Send(p.Bytes())
+}
+
+// logIn starts the thread, and returns the server's answer to the client. Any user and password are accepted.
+func (d *driver) logIn(wall, monotonic time.Duration) (answer []byte, err error) {
+	if d.link, err = connect(d.db.server, d.seed, wall, monotonic); err != nil {
+		return nil, err
+	}
+	d.login.Database = d.db.databaseFor(d.login.Database)
+	d.link.Send(d.login.As(user).Bytes())
+	if answer, err = d.link.runUntilIdle(monotonic); err != nil {
+		return nil, err
+	}
+	const maxSeed = 1<<30 - 1
+	seeding := fmt.Sprintf("SET rand_seed1 = %d, rand_seed2 = %d", d.seed%maxSeed, d.seed>>32%maxSeed)
+	if _, err := d.link.exchange(wire.Query, wire.Command(wire.Query, seeding), monotonic); err != nil {
+		return nil, fmt.Errorf("logging in: %w: %q", err, answer)
+	}
+	rows, err := d.db.observer.queryf("SELECT ps_thread_id(%d)", d.link.id())
+	if err != nil {
+		return nil, err
+	}
+	d.thread, d.database, d.login = rows[0][0], d.login.Database, nil
+	return answer, nil
+}
+
+func (d *driver) Hangup() error {
+	if d.link == nil {
+		return nil
+	}
+	return d.link.Hangup()
+}
+
+func (d *driver) Cancel() error {
+	_, err := d.db.observer.queryf("KILL QUERY %d", d.link.id())
+	return err
+}
+
+func (d *driver) Terminate() (err error) {
+	if d.terminated = true; d.blocked {
+		err = d.Cancel()
+	}
+	return errors.Join(err, d.Hangup())
+}
+
+func (d *driver) Run(wall, monotonic time.Duration) (turn sqldb.Turn, err error) {
+	var answer []byte
+	if d.login != nil {
+		if answer, err = d.logIn(wall, monotonic); err != nil {
+			return turn, err
+		}
+	}
+	before := d.wait
+	ran, err := d.runUntilSettled(wall, monotonic)
+	if d.exited = ran.Exited; err != nil || d.terminated {
+		return sqldb.Turn{Exited: ran.Exited}, err
+	}
+	turn = sqldb.Turn{Deadline: ran.Deadline, ByWallClock: d.blocked && !d.onRow, Exited: ran.Exited}
+	if d.Current() != nil {
+		if err := d.takeNotes(ran.Notes); err != nil {
+			return turn, err
+		}
+		turn.Output, turn.Ready = d.filterReply(append(answer, ran.Output...))
+	} else {
+		turn.Output = ran.Output // It says why the server closes the connection.
+	}
+	if turn.Ready || turn.Exited {
+		d.timedOut = false
+	}
+	// The server does not say whom it wakes, so each waiter gets a look whenever anything has happened.
+	if !d.blocked || d.wait.identity != before.identity {
+		for _, other := range d.db.drivers {
+			if other != d && other.blocked && !other.exited {
+				turn.Woken = append(turn.Woken, other.Session)
+			}
+		}
+	}
+	return turn, nil
+}
+
+// runUntilSettled gives the thread turns until it waits for its client, a timer or another session. A
+// wait for one of the server's own threads takes no simulated time.
+func (d *driver) runUntilSettled(wall, monotonic time.Duration) (all stepped.Turn, err error) {
+	for began := time.Now(); time.Since(began) < patience; {
+		turn, err := d.link.Run(wall, monotonic)
+		turn.Output, turn.Notes = append(all.Output, turn.Output...), append(all.Notes, turn.Notes...)
+		if all = turn; err != nil || !turn.Blocked {
+			d.wait = wait{timedOut: d.timedOut}
+			return all, err
+		}
+		settled, err := d.examineWait(&all, monotonic)
+		if err != nil || settled && !d.terminated {
+			return all, err
+		}
+		if d.terminated {
+			if err := d.Cancel(); err != nil {
+				return all, err
+			}
+		}
+		time.Sleep(nap)
+	}
+	return all, errStuck
+}
+
+func (d *driver) Locks() (locks sqldb.Locks, err error) {
+	rows, err := d.db.observer.query("SELECT object_name, lock_status FROM performance_schema.metadata_locks " +
+		"WHERE object_type = 'USER LEVEL LOCK' AND owner_thread_id = " + d.thread + " ORDER BY 1")
+	for _, row := range rows {
+		if row[1] == "GRANTED" {
+			locks.Named = append(locks.Named, row[0])
+		} else if d.blocked {
+			locks.Awaited = row[0]
+		}
+	}
+	if locks.Waits = d.blocked && (d.onRow || locks.Awaited != ""); d.InTransaction {
+		locks.Transactions = []string{fmt.Sprint("transaction ", d.ended)}
+	}
+	d.named, d.namedBefore = locks.Named, d.named
+	return locks, err
+}
+
+// LockedRows implements [sqldb.Driver]. A locking read reports only the rows that it has locked.
+func (d *driver) LockedRows([]string) (keys []string, err error) {
+	for _, t := range d.db.public {
+		keys = append(keys, d.Current().RowsRead(t)...)
+	}
+	return keys, nil
+}
+
+// Complete implements [sqldb.Driver]. A statement may discard the result of its release.
+func (d *driver) Complete() error {
+	c := d.Current()
+	if c.Tokens.Has("release_lock") && !c.Failed {
+		c.NotOwner = slices.Equal(d.named, d.namedBefore) && (len(d.named) == 0 || c.Reply == "0" || c.Reply == "NULL")
+	}
+	return nil
+}

@@ -1,0 +1,122 @@
+package mysql
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/mysql/dialect"
+	"locksim/internal/harness/protocol/sqldb"
+	"locksim/internal/harness/protocol/sqldb/stepped"
+)
+
+// ofUser is a condition on the name of a database.
+const ofUser = "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema', 'locksim')"
+
+// instance is a [sqldb.Instance].
+type instance struct {
+	server stepped.Server
+	// observer looks at the server. The snapshot of anchor keeps InnoDB from purging deleted rows
+	// during a run, which would decide in real time whether a statement waits.
+	observer, anchor *link
+	// databases holds the user's, of which home is the one that sessions begin in.
+	databases []string
+	home      string
+	tables    []*table
+	public    []*sqldb.Table
+	// rollsBackInside means that a stored routine has a ROLLBACK, which no client sees.
+	rollsBackInside bool
+
+	// The remaining fields are about the current run.
+
+	drivers []*driver
+	// schemaChanges and commits count what the programs have done.
+	schemaChanges, commits int
+}
+
+func start(schema string, building bool) (sqldb.Instance, error) {
+	started, err := stepped.Start(&recipe)
+	if err != nil {
+		return nil, err
+	}
+	db := &instance{server: started}
+	if err = db.load(schema); err == nil && !building {
+		err = db.observe()
+	}
+	if err != nil {
+		return nil, errors.Join(err, started.Close())
+	}
+	return db, nil
+}
+
+func (db *instance) load(schema string) (err error) {
+	if db.observer, err = connectAsRoot(db.server); err != nil {
+		return err
+	}
+	if _, err := db.observer.query("CREATE FUNCTION locksim_report RETURNS INTEGER SONAME 'step.so'; CREATE DATABASE app; CREATE USER app;" +
+		"GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, REFERENCES, INDEX, ALTER, CREATE TEMPORARY TABLES, LOCK TABLES, EXECUTE, " +
+		"CREATE VIEW, SHOW VIEW, CREATE ROUTINE, ALTER ROUTINE, TRIGGER, SESSION_VARIABLES_ADMIN ON *.* TO app;" +
+		"SELECT count(*) FROM performance_schema.data_lock_waits"); err != nil {
+		return fmt.Errorf("want MySQL 8.4 or later: %w", err)
+	}
+	loader, err := connectAsRoot(db.server)
+	if err != nil {
+		return err
+	}
+	for _, s := range append([]dialect.Statement{{SQL: "USE app"}}, dialect.Statements(schema)...) {
+		if _, err := loader.query(s.SQL); err != nil {
+			return fmt.Errorf("line %d: %w", s.Line, err)
+		}
+	}
+	rows, err := loader.query("COMMIT; SELECT coalesce(database(), 'app'); SELECT schema_name FROM information_schema.schemata " +
+		"WHERE schema_name " + ofUser + " ORDER BY 1")
+	if err != nil {
+		return err
+	}
+	db.home, db.databases = rows[0][0], slices.Concat(rows[1:]...)
+	if _, err = db.observer.query("USE " + quote(db.home) + "; SET foreign_key_checks = 0, information_schema_stats_expiry = 0, " +
+		"sql_mode = 'NO_AUTO_VALUE_ON_ZERO', transaction_isolation = 'READ-COMMITTED', group_concat_max_len = 1000000"); err != nil {
+		return err
+	}
+	return loader.close()
+}
+
+// databaseFor returns where a session begins that asks for some database.
+func (db *instance) databaseFor(name string) string {
+	if name == "information_schema" || name != user && slices.Contains(db.databases, name) {
+		return name
+	}
+	return db.home
+}
+
+// databaseNamed returns the database that a token stands for.
+func (db *instance) databaseNamed(token string) string {
+	if i := slices.IndexFunc(db.databases, func(name string) bool { return strings.EqualFold(name, token) }); i >= 0 {
+		return db.databases[i]
+	}
+	return token
+}
+
+func (db *instance) Tables() []*sqldb.Table { return db.public }
+func (db *instance) Close() error           { return db.server.Close() }
+
+func (db *instance) Progress() (schema, commits string, err error) {
+	return strconv.Itoa(db.schemaChanges), strconv.Itoa(db.commits), nil
+}
+
+func (db *instance) Holds(query string, wall time.Duration) (bool, error) {
+	db.observer.wall = wall
+	rows, err := db.observer.query("SELECT min(holds IS TRUE) FROM (" + query + "\n) invariant (holds)")
+	db.observer.wall = protocol.Epoch
+	return err == nil && rows[0][0] == "1", err
+}
+
+func quote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
+
+func literal(text string) string {
+	return "'" + strings.NewReplacer(`\`, `\\`, "'", "''").Replace(text) + "'"
+}

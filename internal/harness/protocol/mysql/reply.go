@@ -1,0 +1,194 @@
+package mysql
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"locksim/internal/harness/protocol/mysql/dialect"
+	"locksim/internal/harness/protocol/mysql/wire"
+	"locksim/internal/harness/protocol/sqldb"
+	"locksim/internal/harness/protocol/sqldb/sqltext"
+)
+
+// The server's error numbers.
+const (
+	errDeadlock    = 1213
+	errInterrupted = 1317
+)
+
+var (
+	errRowTimeout = &wire.Error{Code: 1205, State: "HY000", Message: "Lock wait timeout exceeded; try restarting transaction"}
+	// tolerable holds the errors of class 42 that say that something exists, or that a lock's name is bad.
+	tolerable = []int{1050, 1060, 1061, 1304, 3057}
+)
+
+// transaction follows which changes are committed. The server has no place for that which a rollback would reach.
+type transaction struct {
+	// open holds the XIDs of the changes whose fate is open, and statementBegins is the position of the current statement's first.
+	open            []string
+	statementBegins int
+	committed       []string
+	// savepoints holds positions in open.
+	savepoints map[string]int
+	// changes and ended count the session's changes and transactions.
+	changes, ended int
+	// insertID is the result of LAST_INSERT_ID() at the latest change.
+	insertID uint64
+	// named and namedBefore hold its named locks after this turn and the one before.
+	named, namedBefore []string
+}
+
+func (d *driver) Commits() (xids []string, err error) {
+	xids, d.committed = d.committed, nil
+	return xids, nil
+}
+
+func (d *driver) takeNotes(notes []byte) error {
+	guarded := len(notes) > 0 && dialect.GuardsAssignments(d.command().sql)
+	for decoder := json.NewDecoder(bytes.NewReader(notes)); decoder.More(); {
+		var note struct {
+			sqldb.Report
+			// InsertID is nil for a read.
+			InsertID *uint64
+		}
+		if err := decoder.Decode(&note); err != nil {
+			return err
+		}
+		unchanged := maps.EqualFunc(note.Old, note.New, func(a, b json.RawMessage) bool { return bytes.Equal(a, b) })
+		switch {
+		case note.InsertID == nil && isFiller(note.Old):
+		case note.InsertID == nil, guarded && unchanged:
+			d.NoteRead(note.Report)
+		default:
+			d.changes++
+			note.XID = strconv.Itoa(d.changes)
+			d.open, d.insertID = append(d.open, note.XID), *note.InsertID
+			d.NoteChange(note.Report)
+		}
+	}
+	return nil
+}
+
+// isFiller reports whether a row is the one of nulls that an outer join makes up.
+func isFiller(row sqldb.Row) bool {
+	return !slices.ContainsFunc(slices.Collect(maps.Values(row)), func(value json.RawMessage) bool { return string(value) != "null" })
+}
+
+// filterReply undoes what observing has done to a reply. Ready means that the output ends the current call.
+func (d *driver) filterReply(raw []byte) (data []byte, ready bool) {
+	c := d.Current()
+	d.partial = append(d.partial, raw...)
+	for p, rest, ok := wire.Next(d.partial); ok; p, rest, ok = wire.Next(rest) {
+		d.partial = rest
+		switch isOK := d.reply.Take(p); {
+		case isOK && len(d.open) > d.statementBegins && dialect.SetsInsertID(c.Tokens): // A trigger hides this from the client.
+			p = wire.WithInsertID(p, d.insertID)
+		case d.timedOut && d.reply.Err != nil && d.reply.Err.Code == errInterrupted:
+			d.reply.Err, p = errRowTimeout, errRowTimeout.Packet(p.Sequence)
+		}
+		data = append(data, p.Bytes()...)
+	}
+	if d.reply.Done {
+		d.summarize(c)
+		d.settle(c)
+	}
+	return data, d.reply.Done
+}
+
+// summarize keeps the error, or else the first row, or else the number of rows.
+func (d *driver) summarize(c *sqldb.Call) {
+	switch r, x := &d.reply, d.command(); {
+	case r.Err != nil:
+		if c.Fail(r.Err.Message); strings.HasPrefix(r.Err.State, "42") && !slices.Contains(tolerable, r.Err.Code) {
+			d.Refused("a statement that MySQL refused: " + r.Err.Message)
+		}
+	case x.code == wire.Prepare:
+		x.statements[r.ID] = &wire.Statement{SQL: x.sql, Parameters: int(r.Parameters), Streamed: map[int]string{}}
+	case len(r.Rows) > 0:
+		c.ReturnRow(r.Rows[0])
+	case r.Status&wire.CursorExists != 0:
+		c.Reply, c.ReturnedRows = "a cursor", true
+	case r.HasResult:
+		c.Reply = "no rows"
+	case c.Tokens.Has("insert", "update", "delete", "replace"):
+		c.Reply = fmt.Sprintf("OK, %d affected", r.Affected)
+	}
+}
+
+// settle decides the fate of changes at the end of a call.
+func (d *driver) settle(c *sqldb.Call) {
+	r, wasOpen := &d.reply, d.InTransaction
+	if r.HasStatus {
+		d.InTransaction = r.Status&wire.InTransaction != 0
+	}
+	statements := splitStatements(c.Tokens)
+	undoes := r.Err != nil || c.Tokens.Has("rollback")
+	hidden := len(statements) > 1 && undoes || c.Tokens.Has("call") && (undoes || d.db.rollsBackInside)
+	if hidden && len(d.open) > d.statementBegins {
+		d.Unsupported("a failure or a ROLLBACK inside a procedure, or among several statements in one call, in MySQL")
+	}
+	switch {
+	case r.Err != nil && r.Err.Code == errDeadlock, d.command().code == wire.ResetConnection:
+		d.open, d.InTransaction = nil, false
+	case r.Err != nil:
+		d.open = d.open[:d.statementBegins]
+	default:
+		for _, statement := range statements {
+			d.follow(statement)
+		}
+	}
+	if !d.InTransaction && (wasOpen || len(d.open) > 0 || r.Affected > 0) {
+		d.commit()
+	}
+}
+
+func (d *driver) commit() {
+	d.committed, d.open, d.savepoints = append(d.committed, d.open...), nil, nil
+	d.ended++
+	d.db.commits++
+}
+
+// follow notes what a successful statement does to the transaction and the schema.
+func (d *driver) follow(statement sqltext.Tokens) {
+	switch verb, last := statement[:1], statement[len(statement)-1]; {
+	case verb.Has("savepoint"):
+		if d.savepoints == nil {
+			d.savepoints = map[string]int{}
+		}
+		d.savepoints[last] = len(d.open)
+	case verb.Has("rollback") && statement.Has("to"):
+		d.open = d.open[:min(d.savepoints[last], len(d.open))]
+	case verb.Has("rollback"):
+		d.open = nil
+		d.ended++
+	case verb.Has("begin", "start", "commit") && len(d.open) == d.statementBegins: // Each ends a transaction that is open.
+		d.commit()
+	case verb.Has("use"):
+		d.database = d.db.databaseNamed(last)
+	case verb.Has("create", "alter", "drop", "rename", "truncate") && !statement.Has("temporary"):
+		// IF EXISTS and IF NOT EXISTS warn when there is nothing to do.
+		if !statement.Has("exists") || d.reply.Warnings == 0 {
+			d.db.schemaChanges++
+			d.Refused(strings.ToUpper(verb[0]) + " during a run in MySQL (move it to the schema file or to --setup)")
+		}
+	}
+}
+
+func splitStatements(tokens sqltext.Tokens) (statements []sqltext.Tokens) {
+	for len(tokens) > 0 {
+		end := slices.Index(tokens, ";")
+		if end < 0 {
+			end = len(tokens)
+		}
+		if end > 0 {
+			statements = append(statements, tokens[:end])
+		}
+		tokens = tokens[min(end+1, len(tokens)):]
+	}
+	return statements
+}

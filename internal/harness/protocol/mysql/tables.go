@@ -1,0 +1,208 @@
+package mysql
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/protocol/sqldb"
+)
+
+// This file makes the tables report their changes, and restores them after a run.
+
+// table is a table with what only MySQL needs to know.
+type table struct {
+	sqldb.Table
+	Database, Own string
+	// Bits holds the columns that JSON would not show as numbers, and Bytes those that hold no text.
+	Bits, Bytes []string
+	// Cascades means that a foreign key changes its rows, which fires no trigger.
+	Cascades bool
+	// NextID is its first AUTO_INCREMENT value, or 0.
+	NextID   uint64
+	hasRows  bool
+	triggers []trigger
+}
+
+// trigger is one of the user's.
+type trigger struct{ name, creation string }
+
+// tablesQuery describes each table as JSON. A natural key is one that the server does not generate.
+const tablesQuery = `WITH c AS (SELECT table_schema s, table_name t, lower(column_name) name, ordinal_position n, data_type, extra,
+		generation_expression FROM information_schema.columns WHERE table_schema ` + ofUser + `),
+	k AS (SELECT table_schema s, table_name t, index_name, group_concat(json_quote(name) ORDER BY n) names,
+		max(extra LIKE '%auto_increment%' OR extra LIKE '%DEFAULT_GENERATED%') generated_by_server
+		FROM information_schema.statistics JOIN c ON s = table_schema AND t = table_name AND name = lower(column_name)
+		WHERE non_unique = 0 GROUP BY 1, 2, 3)
+	SELECT json_object('Database', table_schema, 'Own', table_name, 'NextID', auto_increment,
+		'Columns', CAST(concat('[', (SELECT group_concat(json_quote(name) ORDER BY n) FROM c
+			WHERE s = table_schema AND t = table_name AND generation_expression = ''), ']') AS json),
+		'Bits', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND data_type = 'bit'),
+		'Bytes', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND data_type RLIKE 'bit|binary|blob|geom|point'),
+		'Key', CAST(concat('[', (SELECT names FROM k WHERE s = table_schema AND t = table_name
+			ORDER BY index_name <> 'PRIMARY', index_name LIMIT 1), ']') AS json),
+		'NaturalKey', CAST(concat('[', (SELECT names FROM k WHERE s = table_schema AND t = table_name AND NOT generated_by_server
+			ORDER BY index_name <> 'PRIMARY', index_name LIMIT 1), ']') AS json),
+		'Cascades', CAST(if(EXISTS (SELECT 1 FROM information_schema.referential_constraints r WHERE r.constraint_schema = x.table_schema
+			AND r.table_name = x.table_name AND concat(update_rule, delete_rule) RLIKE 'CASCADE|SET'), 'true', 'false') AS json))
+	FROM information_schema.tables x WHERE table_type = 'BASE TABLE' AND table_schema ` + ofUser + ` ORDER BY table_schema, table_name`
+
+func (t *table) fullName() string { return quote(t.Database) + "." + quote(t.Own) }
+
+func (t *table) columnList() string {
+	names := make([]string, len(t.Columns))
+	for i, column := range t.Columns {
+		names[i] = quote(column)
+	}
+	return strings.Join(names, ", ")
+}
+
+// asJSON returns the expression for a row of the table.
+func (t *table) asJSON(alias string) string {
+	var pairs []string
+	for _, column := range t.Columns {
+		pair := literal(column) + ", " + alias + "." + quote(column)
+		if slices.Contains(t.Bits, column) {
+			pair += " + 0"
+		}
+		pairs = append(pairs, pair)
+	}
+	return "json_object(" + strings.Join(pairs, ", ") + ")"
+}
+
+func (db *instance) listTables() (tables []*table, err error) {
+	rows, err := db.observer.query(tablesQuery)
+	if err != nil {
+		return nil, err
+	}
+	for i, row := range rows {
+		t := &table{}
+		if err := json.Unmarshal([]byte(row[0]), t); err != nil {
+			return nil, err
+		}
+		if t.OID, t.Name, t.Path = int64(i), strings.ToLower(t.Own), t.Own; t.Database != db.home {
+			t.Path = t.Database + "." + t.Own
+		}
+		if t.triggers, err = db.triggersOf(t); err != nil {
+			return nil, err
+		}
+		tables = append(tables, t)
+	}
+	return tables, nil
+}
+
+func (db *instance) triggersOf(t *table) (triggers []trigger, err error) {
+	rows, err := db.observer.queryf("SELECT trigger_name "+
+		"FROM information_schema.triggers WHERE event_object_schema = %s AND event_object_table = %s ORDER BY action_order, 1",
+		literal(t.Database), literal(t.Own))
+	for _, row := range rows {
+		shown, err := db.observer.query("SHOW CREATE TRIGGER " + quote(t.Database) + "." + quote(row[0]))
+		if err != nil {
+			return nil, err
+		}
+		triggers = append(triggers, trigger{row[0], shown[0][2]})
+	}
+	return triggers, err
+}
+
+func (db *instance) observe() (err error) {
+	if db.tables, err = db.listTables(); err != nil {
+		return err
+	}
+	rows, err := db.observer.query("CREATE DATABASE locksim; SELECT 1 FROM information_schema.routines " +
+		"WHERE routine_schema " + ofUser + " AND routine_definition RLIKE 'ROLLBACK'")
+	if err != nil {
+		return err
+	}
+	db.rollsBackInside = len(rows) > 0
+	for _, t := range db.tables {
+		db.public = append(db.public, &t.Table)
+		if err := db.observeTable(t); err != nil {
+			return fmt.Errorf("table %s: %w", t.Path, err)
+		}
+	}
+	if db.anchor, err = connectAsRoot(db.server); err != nil {
+		return err
+	}
+	return db.beginRun()
+}
+
+func (db *instance) observeTable(t *table) error {
+	rows, err := db.observer.queryf("SELECT 1 FROM %s LIMIT 1", t.fullName())
+	if err != nil {
+		return err
+	}
+	var script []string
+	if t.hasRows = len(rows) > 0; t.hasRows {
+		script = append(script, fmt.Sprintf("CREATE TABLE locksim.saved_%d AS SELECT %s FROM %s", t.OID, t.columnList(), t.fullName()))
+	}
+	before, after := t.asJSON("OLD"), t.asJSON("NEW")
+	for _, event := range [][3]string{{"INSERT", "NULL", after}, {"UPDATE", before, after}, {"DELETE", before, "NULL"}} {
+		script = append(script, fmt.Sprintf("CREATE TRIGGER %s.locksim_%d_%s AFTER %[3]s ON %s FOR EACH ROW DO locksim_report("+
+			"json_object('Table', %[2]d, 'Old', %[5]s, 'New', %s, 'InsertID', last_insert_id()))",
+			quote(t.Database), t.OID, event[0], t.fullName(), event[1], event[2]))
+	}
+	_, err = db.observer.query(strings.Join(script, "; "))
+	return err
+}
+
+// readCondition returns the condition that reports the rows of a table in a query, or "" if there is no such table.
+func (db *instance) readCondition(database, name, alias string) string {
+	i := slices.IndexFunc(db.tables, func(t *table) bool { return t.Database == database && t.Own == name })
+	if i < 0 {
+		return ""
+	}
+	return fmt.Sprintf("locksim_report(json_object('Table', %d, 'Old', %s))", i, db.tables[i].asJSON(alias))
+}
+
+func (db *instance) Reset() error {
+	if db.schemaChanges > 0 {
+		return sqldb.ErrSpoiled
+	}
+	if len(db.drivers) == 0 {
+		return nil
+	}
+	if _, err := db.anchor.query("COMMIT"); err != nil {
+		return err
+	}
+	// Even an insert that has failed has used up an ID.
+	written, err := db.observer.query("SELECT object_schema, object_name FROM performance_schema.table_io_waits_summary_by_table WHERE count_write > 0")
+	if err != nil {
+		return err
+	}
+	for _, t := range db.tables {
+		isIt := func(row []string) bool { return row[0] == t.Database && row[1] == t.Own }
+		if slices.ContainsFunc(written, isIt) || t.Cascades && t.hasRows && len(written) > 0 {
+			if err := db.restore(t); err != nil {
+				return fmt.Errorf("restoring %s: %w", t.Path, err)
+			}
+		}
+	}
+	return db.beginRun()
+}
+
+// restore uses TRUNCATE, since deleted rows would stay in the way of later locks. The user's triggers must not fire.
+func (db *instance) restore(t *table) error {
+	script := []string{"TRUNCATE " + t.fullName()}
+	if t.hasRows {
+		for _, x := range t.triggers {
+			script = append(script, "DROP TRIGGER "+quote(t.Database)+"."+quote(x.name))
+		}
+		script = append(script, fmt.Sprintf("INSERT INTO %s (%s) SELECT * FROM locksim.saved_%d", t.fullName(), t.columnList(), t.OID))
+		for _, x := range t.triggers {
+			script = append(script, "USE "+quote(t.Database), "SET sql_mode = DEFAULT", x.creation, "SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO'")
+		}
+	}
+	if t.NextID > 1 {
+		script = append(script, fmt.Sprintf("ALTER TABLE %s AUTO_INCREMENT = %d", t.fullName(), t.NextID))
+	}
+	_, err := db.observer.query(strings.Join(append(script, "USE "+quote(db.home)), ";\n"))
+	return err
+}
+
+func (db *instance) beginRun() error {
+	db.drivers, db.commits = nil, 0
+	_, err := db.anchor.query("TRUNCATE performance_schema.table_io_waits_summary_by_table; START TRANSACTION WITH CONSISTENT SNAPSHOT")
+	return err
+}

@@ -1,0 +1,139 @@
+package sqldb
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"locksim/clock"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/sqldb/sqltext"
+)
+
+// Call is one request: what the server answers as a whole.
+type Call struct {
+	*evidence.Request
+	client  protocol.Client
+	product *Product
+	// Tokens holds the statements that it executes, and identity their full text.
+	Tokens   sqltext.Tokens
+	identity string
+	// written is the client's wall clock when the program made the call.
+	written time.Duration
+	// Rejected means that its reply is an injected error.
+	Rejected bool
+	// Detail is for the product.
+	Detail any
+
+	// The remaining fields are what the server has reported so far.
+
+	reads []Report
+	// ReturnedRows and changedRows mean that there was at least one such row.
+	ReturnedRows, changedRows bool
+	// NotOwner means that it released a named lock that its session did not have.
+	NotOwner bool
+}
+
+// NewCall begins a call. Its purpose describes it unless it gets a statement.
+func (c *Conn) NewCall(purpose string, from guest.Caller) *Call {
+	name := c.server.product.Name
+	call := &Call{client: c.client, product: c.server.product, Request: &evidence.Request{
+		Server: name, Service: name, Text: purpose, Shape: purpose, Caller: from, Connected: c.opened,
+	}}
+	call.written = call.clientClock()
+	return call
+}
+
+func (c *Call) clientClock() time.Duration {
+	return protocol.Epoch + c.client.Process().Machine().Read(clock.Wall)
+}
+
+func (c *Call) verb() string {
+	verb, _, _ := strings.Cut(c.Shape, " ")
+	return strings.ToUpper(verb)
+}
+
+// Add adds a statement. Filled is its SQL with the values in place of the parameters.
+func (c *Call) Add(sql, filled string) {
+	if c.identity != "" {
+		c.Tokens, c.identity = append(c.Tokens, ";"), c.identity+"; "
+	}
+	c.Tokens, c.identity = append(c.Tokens, c.product.Split(sql)...), c.identity+filled
+	c.Shape, c.Text = c.Tokens.String(), Shorten(c.identity, 240)
+}
+
+// ReturnRow keeps the first row of the result as the reply.
+func (c *Call) ReturnRow(values []string) {
+	if c.ReturnedRows {
+		return
+	}
+	for i, value := range values {
+		values[i] = Display(value)
+	}
+	c.Reply, c.ReturnedRows = Shorten(strings.Join(values, ", "), 60), true
+}
+
+// Fail keeps an error as the reply.
+func (c *Call) Fail(message string) { c.Reply, c.Failed = "ERROR "+Shorten(message, 80), true }
+
+// RowsRead returns the keys of the rows of a table that the call has read.
+func (c *Call) RowsRead(t *Table) (keys []string) {
+	for _, read := range c.reads {
+		if read.table == t {
+			keys = append(keys, read.key)
+		}
+	}
+	return keys
+}
+
+// names reports whether the call's text has a table's name and each value of a row's key.
+func (c *Call) names(t *Table, key string) bool {
+	_, values, _ := strings.Cut(key, "/")
+	absent := func(value string) bool { return !strings.Contains(c.identity, value) }
+	return c.Tokens.Has(t.Name) && !slices.ContainsFunc(strings.Split(values, ","), absent)
+}
+
+func (c *Call) addKey(key string) {
+	if !slices.Contains(c.Keys, key) {
+		c.Keys = append(c.Keys, key)
+	}
+}
+
+func (c *Call) addEffect(e evidence.Effect) {
+	c.addKey(e.Key)
+	c.Effects = append(c.Effects, e)
+}
+
+// touch adds a Read of a key on which the call has no effect yet.
+func (c *Call) touch(key string) {
+	if !slices.ContainsFunc(c.Effects, func(e evidence.Effect) bool { return e.Key == key }) {
+		c.addEffect(evidence.Effect{Kind: evidence.Read, Key: key})
+	}
+}
+
+// Display formats a value of unknown type. Short binary values appear as integers.
+func Display(value string) string {
+	switch {
+	case utf8.ValidString(value) && !strings.ContainsFunc(value, unicode.IsControl):
+		return value
+	case len(value) <= 8:
+		padded := append(make([]byte, 8-len(value)), value...)
+		return strconv.FormatInt(int64(binary.BigEndian.Uint64(padded)), 10)
+	}
+	return fmt.Sprintf(`\x%x`, value)
+}
+
+// Shorten cuts a text after some characters.
+func Shorten(text string, limit int) string {
+	if utf8.RuneCountInString(text) <= limit {
+		return text
+	}
+	return fmt.Sprintf("%.*s...", limit, text)
+}

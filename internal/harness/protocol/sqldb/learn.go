@@ -1,0 +1,167 @@
+package sqldb
+
+import (
+	"slices"
+
+	"locksim/internal/harness/evidence"
+)
+
+// To the server a lease is an ordinary row, and an acquire an ordinary write. What tells them apart
+// comes later: the client frees the row again, or a rival is held up. So the changes of a finished
+// run nominate one layout for each table. Later runs report claims by it, and the explorer probes them.
+
+// committed is a change, with the call that committed it.
+type committed struct {
+	change
+	by *Call
+	// serialized means that its session held a lock at the commit.
+	serialized bool
+}
+
+// nominee is a change that may have acquired a lease.
+type nominee struct {
+	committed
+	*layout
+	// released means that its client has freed the row again.
+	released bool
+}
+
+// nominateLayouts adds an option for each table whose rows have acted like leases.
+func (s *Server) nominateLayouts() error {
+	best := map[*Table]nominee{}
+	tried := map[string]bool{}
+	for i, ch := range s.changes {
+		kind := ch.table.Path + " " + ch.call.Signature()
+		if tried[kind] {
+			continue
+		}
+		l := layoutTakenBy(ch.change)
+		if l == nil {
+			continue
+		}
+		tried[kind] = true
+		n := nominee{committed: ch, layout: l}
+		n.follow(s.changes[i+1:])
+		if other, found := best[ch.table]; s.actsAsAcquire(n) && (!found || n.rank() > other.rank()) {
+			best[ch.table] = n
+		}
+	}
+	for _, t := range s.db.Tables() {
+		if n, found := best[t]; found {
+			option, err := n.option()
+			if err != nil {
+				return err
+			}
+			s.log.LearnedOptions = append(s.log.LearnedOptions, option)
+		}
+	}
+	return nil
+}
+
+// follow refines the layout by what the client goes on to do to the row, up to its release.
+func (n *nominee) follow(later []committed) {
+	for _, ch := range later {
+		if ch.key != n.key || ch.call.Client != n.call.Client || ch.Old == nil {
+			continue
+		}
+		if freed, releases := n.freedBy(ch.change); releases {
+			n.released, n.Transient = true, ch.by == n.by
+			n.learnRelease(ch.change, freed)
+			return
+		}
+		// What changes during the hold is data.
+		n.Owners = prefer(n.Owners, func(column string) bool { return ch.New.state(column) == n.New.state(column) })
+		if deadlines := filter(ch.table.Columns, ch.setsOnlyFutureTime); !n.Expires && !n.Lapses && len(deadlines) > 0 {
+			n.Times, n.Expires = deadlines[:1], true // The lease gets its expiry in a second step.
+		}
+	}
+	n.Owners = prefer(n.Owners, n.checks)
+}
+
+// setsOnlyFutureTime reports whether a change stores a future time in a column, and nothing but times elsewhere.
+func (ch change) setsOnlyFutureTime(column string) bool {
+	setsValue := func(other string) bool { return ch.sets(other) && !ch.New.hasTime(other) }
+	return ch.sets(column) && ch.setsFutureTime(column) && !slices.ContainsFunc(ch.table.Columns, setsValue)
+}
+
+// freedBy reports whether a later change of the client gives the lease up, and returns the columns that say so.
+func (n *nominee) freedBy(ch change) (freed []string, releases bool) {
+	if ch.New == nil {
+		return nil, true
+	}
+	// A condition such as state <> 'busy' lets any other state pass. So may that of an upsert which found no row.
+	excludesOnlyHeld := func(column string) bool {
+		return slices.Contains(n.Owners, column) && (n.Tokens.Excludes(column) || n.Old == nil && n.checks(column))
+	}
+	freed = filter(n.columns(), func(column string) bool {
+		state := ch.New.state(column)
+		return state != n.New.state(column) && (state == "" || state == n.Old.state(column) || excludesOnlyHeld(column))
+	})
+	// A rival is refused as before unless something changes that the acquire checks.
+	guards := filter(n.columns(), n.checks)
+	admitsRival := len(guards) == 0 || slices.ContainsFunc(guards, ch.sets)
+	expiry, known := n.expiryOf(ch.New)
+	expires := known && ch.sets(n.Times[0]) && expiry <= ch.timeOf(n.Times[0])+rounding && !ch.setsFutureTime(n.Times[0])
+	return freed, len(freed) > 0 && admitsRival || expires
+}
+
+func (n *nominee) learnRelease(release change, freed []string) {
+	isFreed := func(column string) bool { return slices.Contains(freed, column) }
+	n.Owners = prefer(n.Owners, isFreed, release.checks, n.checks)
+	for _, column := range freed {
+		if state := release.New.state(column); !slices.Contains(n.Free[column], state) {
+			n.Free[column] = append(n.Free[column], state)
+		}
+	}
+}
+
+// actsAsAcquire reports whether a nominee is worth a probe.
+func (s *Server) actsAsAcquire(n nominee) bool {
+	guarded := n.canBeRefused() || s.lookedFirst(n.change)
+	switch {
+	case n.Transient:
+		return n.Old != nil && n.call != n.by
+	case n.isWanted(n.layout), n.released && guarded:
+		return true
+	case n.serialized: // The session's lock explains whatever a rival does, unless it guards only a lease.
+		changesMore := slices.ContainsFunc(s.changes, func(ch committed) bool { return ch.by == n.by && ch.key != n.key })
+		return guarded && n.Expires && len(n.Owners) > 0 && !changesMore
+	}
+	return n.Lapses || n.Expires && guarded || n.canBeRefused() && !n.advancesNumber()
+}
+
+// canBeRefused reports whether the server would refuse a rival who sends the same statement.
+func (n nominee) canBeRefused() bool {
+	insertsKey := n.Old == nil && !n.Tokens.Has("set") && len(n.table.NaturalKey) > 0
+	return insertsKey || n.Lapses || slices.ContainsFunc(n.Owners, n.checks)
+}
+
+// advancesNumber reports whether the change looks like a compare-and-set of a version or an amount.
+func (n nominee) advancesNumber() bool {
+	return slices.ContainsFunc(n.Owners, func(column string) bool { return n.Old.isNumber(column) && n.Old.state(column) != "" })
+}
+
+// lookedFirst reports whether the client of a change had read its row, or had searched its table in vain.
+func (s *Server) lookedFirst(ch change) bool {
+	return slices.ContainsFunc(s.log.Requests, func(r *evidence.Request) bool {
+		reads := func(e evidence.Effect) bool {
+			return e.Kind == evidence.Read && (e.Key == ch.key || e.Key == ch.table.Path)
+		}
+		return r.Client == ch.call.Client && r.Sent.Before(ch.call.Sent) && slices.ContainsFunc(r.Effects, reads)
+	})
+}
+
+// isWanted reports whether the user says that a change acquires a lock: by its key, or with markers around it.
+func (ch change) isWanted(l *layout) bool {
+	return ch.call.client.IsLock(l.keyOf(ch.Report)) || ch.call.Phase == evidence.Acquiring
+}
+
+// rank orders the nominees of one table. Each trait outweighs all that follow it.
+func (n nominee) rank() (rank int) {
+	for _, trait := range []bool{n.isWanted(n.layout), n.Lapses, n.released, slices.ContainsFunc(n.Owners, n.checks), n.Expires} {
+		if rank *= 2; trait {
+			rank++
+		}
+	}
+	return rank
+}

@@ -1,0 +1,162 @@
+package sqldb
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/history"
+	"locksim/internal/harness/evidence"
+)
+
+// layoutOf returns how a table keeps leases, or nil.
+func (s *Server) layoutOf(c *Call, t *Table) *layout {
+	if s.layouts == nil {
+		var err error
+		s.layouts, err = parseLayouts(c.client.Options())
+		s.must(err)
+	}
+	return s.layouts[t.Path]
+}
+
+// adoptLayout gives a table without a layout that of a change which the user says is an acquire. A
+// scenario may run a program that no earlier run has learned from.
+func (s *Server) adoptLayout(ch change) {
+	if s.layoutOf(ch.call, ch.table) != nil {
+		return
+	}
+	if l := layoutTakenBy(ch); l != nil && ch.isWanted(l) {
+		l.Owners = prefer(l.Owners, ch.checks)
+		s.layouts[l.Table] = l
+	}
+}
+
+// isUpkeep reports whether a change writes a column only to maintain a lock under test. All else is data.
+func (s *Server) isUpkeep(by *Call, ch change, write evidence.Effect) bool {
+	l := s.layoutOf(ch.call, ch.table)
+	if l == nil || !l.isChangedBy(ch) || !ch.call.client.IsLock(l.keyOf(ch.Report)) {
+		return false
+	}
+	if claim := s.leases[l.keyOf(ch.Report)]; claim != nil && claim.Request == by.Request {
+		return true // Whatever an acquire writes, it writes before the hold.
+	}
+	return ch.New == nil || write.Relative || ch.New.hasTime(write.Field) || slices.Contains(l.columns(), write.Field)
+}
+
+// remaining returns the TTL that a change leaves, by the clock that computed the
+// expiry, or 0 if it is not known. Over means that the expiry was set to the past.
+func (s *Server) remaining(ch change, lease *layout) (ttl time.Duration, over bool) {
+	expiry, known := lease.expiryOf(ch.New)
+	if !known {
+		return 0, false
+	}
+	now := s.wall()
+	if ch.usesClientClock(lease.Times[0]) {
+		now = ch.call.clientClock()
+	}
+	return max(expiry-now, time.Microsecond), expiry <= ch.timeOf(lease.Times[0])
+}
+
+// changeLease reports a committed change as an acquire, a renewal or a release.
+func (s *Server) changeLease(by *Call, ch change) {
+	s.adoptLayout(ch)
+	lease := s.layoutOf(by, ch.table)
+	if lease == nil || lease.Transient || !lease.isChangedBy(ch) {
+		return
+	}
+	now, key := s.node.World().Now(), lease.keyOf(ch.Report)
+	ttl, over := s.remaining(ch, lease)
+	owner := ch.New.join(lease.Owners)
+	newOwner, setsOwner := owner != ch.Old.join(lease.Owners), slices.ContainsFunc(lease.Owners, ch.sets)
+	oldExpiry, known := lease.expiryOf(ch.Old)
+	expired := known && oldExpiry <= s.wall()
+	released := lease.vacant(ch.New) || over && (!newOwner || ch.Old == nil && ch.Tokens.UsesServerClock())
+
+	if claim := s.leases[key]; claim != nil && !claim.Ended.Happened() {
+		own := claim.Client() == by.Client
+		claims := setsOwner || len(lease.Owners) == 0 && (expired || by.Shape == claim.Request.Shape)
+		switch {
+		case !released && !newOwner && (!claims || own && !expired):
+			s.renew(by, claim, ttl)
+			return
+		case expired && !(own && released):
+			s.lose(claim, history.FreedExpired)
+		case released:
+			s.remove(by, claim, history.FreedDeleted)
+		default:
+			s.remove(by, claim, history.FreedOutdated)
+		}
+	} else if len(lease.Owners) > 0 && !setsOwner {
+		released = true // It has extended a lease that nobody holds.
+	}
+	if released {
+		by.touch(key)
+		return
+	}
+	claim := &evidence.Claim{Key: key, Value: owner, Traits: leaseRowTraits, Lapses: lease.Lapses}
+	claim.SetTTL(now, ttl)
+	s.leases[key] = claim
+	s.grant(by, claim)
+}
+
+// flaggedRows returns the rows in which the current call of a session has raised a transient flag.
+func (s *Server) flaggedRows(x *Session) (keys []string) {
+	for _, ch := range x.uncommitted {
+		if lease := s.layoutOf(ch.call, ch.table); lease != nil && lease.Transient && ch.call == x.current && lease.isChangedBy(ch) {
+			if !lease.vacant(ch.New) {
+				keys = append(keys, lease.keyOf(ch.Report))
+			}
+		}
+	}
+	return keys
+}
+
+func (s *Server) renew(by *Call, claim *evidence.Claim, ttl time.Duration) {
+	now := s.node.World().Now()
+	by.addEffect(evidence.Effect{Kind: evidence.Renew, Key: claim.Key, Claim: claim, TTL: ttl, Expires: claim.Expires, Age: now - claim.Refresh.Executed.At})
+	claim.SetTTL(now, ttl)
+	if claim.Client() == by.Client {
+		claim.Refresh = by.Request
+	} else {
+		s.node.Record(history.Event{Kind: history.Prolonged, Peer: by.Client, Lock: claim.Key, Value: claim.Value})
+	}
+}
+
+// namedLeases returns the leases that a call has read, or whose table and key it names.
+func (s *Server) namedLeases(c *Call) (keys []string) {
+	for _, t := range s.db.Tables() {
+		lease := s.layoutOf(c, t)
+		if lease == nil || lease.Transient || c.changedRows || !c.mayCheck(t, lease) {
+			continue
+		}
+		var read []string
+		for _, report := range c.reads {
+			if report.table == t {
+				read = append(read, lease.keyOf(report))
+			}
+		}
+		for _, key := range slices.Sorted(maps.Keys(s.leases)) {
+			path, _, _ := strings.Cut(strings.TrimPrefix(key, leasePrefix), "/")
+			// Until a row is known to be a lock, its owner only reads it back as data.
+			readsBack := s.leases[key].Client() == c.Client && c.verb() == "SELECT" && !c.client.IsLock(key)
+			if path == t.Path && !readsBack && (slices.Contains(read, key) || c.names(t, key)) {
+				keys = append(keys, key)
+			}
+		}
+		// A probe has to know where a client first looks at a free row.
+		if len(read) == 1 && s.leases[read[0]] == nil && !c.client.IsLock(read[0]) {
+			keys = append(keys, read[0])
+		}
+	}
+	return keys
+}
+
+// mayCheck reports whether a call can tell if a row of a table is taken: by the lease's columns, by all
+// of them, or because the row exists.
+func (c *Call) mayCheck(t *Table, lease *layout) bool {
+	isData := func(column string) bool {
+		return !slices.Contains(t.Key, column) && !slices.Contains(lease.Key, column)
+	}
+	return c.Tokens.Has(lease.columns()...) || c.Tokens.Has("insert") || !c.Tokens.Has(filter(t.Columns, isData)...)
+}

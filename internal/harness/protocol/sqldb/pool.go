@@ -1,0 +1,88 @@
+package sqldb
+
+import (
+	"errors"
+	"slices"
+	"sync"
+)
+
+// maxInstances bounds the runs that have a server at one time.
+const maxInstances = 4
+
+// Shutdown stops the servers that are kept between runs, and removes their
+// files. Without it, that happens just after the process has exited.
+func Shutdown() (err error) {
+	instances.Lock()
+	defer instances.Unlock()
+	for _, db := range instances.idle {
+		err = errors.Join(err, db.Close())
+	}
+	instances.idle = nil
+	return err
+}
+
+// pooled is an instance with what it was started from.
+type pooled struct {
+	Instance
+	product *Product
+	schema  string
+}
+
+// pool keeps servers between runs, because starting one takes a second.
+type pool struct {
+	sync.Mutex
+	idle []*pooled
+	// busy holds a token for each instance in use.
+	busy chan struct{}
+}
+
+// instances is shared by all runs of the process, because the bound is on the
+// machine's resources and no value outlives the runs of a library's caller. Every
+// run gets its instance with the initial data, so none can affect another.
+var instances = pool{busy: make(chan struct{}, maxInstances)}
+
+// take returns an instance with the initial data of a schema.
+func (p *pool) take(product *Product, schema string) (*pooled, error) {
+	p.busy <- struct{}{}
+	if db := p.takeIdle(product, schema); db != nil {
+		return db, nil
+	}
+	db, err := product.Start(schema, false)
+	if err != nil {
+		<-p.busy
+		return nil, err
+	}
+	return &pooled{db, product, schema}, nil
+}
+
+func (p *pool) takeIdle(product *Product, schema string) *pooled {
+	p.Lock()
+	defer p.Unlock()
+	for i, db := range p.idle {
+		if db.product == product && db.schema == schema {
+			p.idle = slices.Delete(p.idle, i, i+1)
+			return db
+		}
+	}
+	return nil
+}
+
+// put takes back an instance that has no sessions.
+func (p *pool) put(db *pooled) error {
+	if err := db.Reset(); errors.Is(err, ErrSpoiled) {
+		return p.discard(db)
+	} else if err != nil {
+		return errors.Join(err, p.discard(db))
+	}
+	p.Lock()
+	defer p.Unlock()
+	p.idle = append(p.idle, db)
+	<-p.busy
+	return nil
+}
+
+// discard stops an instance whose state is not known.
+func (p *pool) discard(db *pooled) error {
+	<-p.busy
+	return db.Close()
+}

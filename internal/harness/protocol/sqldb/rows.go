@@ -1,0 +1,180 @@
+package sqldb
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/sqldb/sqltext"
+)
+
+// Table is a table of the user's schema.
+type Table struct {
+	// OID is its number in reports.
+	OID int64
+	// Name is its token. Path is the name in SQL, with quotes and a schema where they are needed.
+	Name, Path string
+	// Key holds the columns of the primary key, or else of a unique index.
+	Columns, Key []string
+	// NaturalKey holds the columns of the first unique key that the server does not generate.
+	NaturalKey []string
+}
+
+// Row holds a row's values by column. It is nil for a row that does not exist.
+type Row map[string]json.RawMessage
+
+// text returns a value without its quotes.
+func (r Row) text(column string) string { return strings.Trim(string(r[column]), `"`) }
+
+func (r Row) join(columns []string) string {
+	values := make([]string, len(columns))
+	for i, column := range columns {
+		values[i] = r.text(column)
+	}
+	return strings.Join(values, ",")
+}
+
+// KeyOf names a row. The rows of a table without a key share one name.
+func (t *Table) KeyOf(r Row) string {
+	if len(t.Key) == 0 {
+		return t.Path
+	}
+	return t.Path + "/" + r.join(t.Key)
+}
+
+// Report is what the server says, in JSON, of a row that was read or changed. A read has only Table and Old.
+type Report struct {
+	Table    int64
+	Old, New Row
+	// XID names the changes that are committed or rolled back together.
+	XID string
+	// Statement is the one that made a change, if that is inside a function.
+	Statement string
+
+	table *Table
+	key   string
+}
+
+// NoteRead adds a row to those that the current call has read.
+func (x *Session) NoteRead(report Report) {
+	x.current.reads = append(x.current.reads, x.locate(report))
+}
+
+// NoteChange adds a row to those that the current call has changed.
+func (x *Session) NoteChange(report Report) {
+	x.current.changedRows = true
+	x.uncommitted = append(x.uncommitted, x.server.newChange(x, x.locate(report)))
+}
+
+func (x *Session) locate(report Report) Report {
+	s := x.server
+	report.table = s.db.Tables()[slices.IndexFunc(s.db.Tables(), func(t *Table) bool { return t.OID == report.Table })]
+	if report.key = report.table.KeyOf(report.Old); report.Old == nil {
+		report.key = report.table.KeyOf(report.New)
+	}
+	return report
+}
+
+// change is an insert, update or delete of a row. It counts once it is committed.
+type change struct {
+	Report
+	call *Call
+	// Tokens is the statement that made it, which may be inside a function.
+	Tokens sqltext.Tokens
+	// wall is the server's clock when it was made.
+	wall   time.Duration
+	writes []evidence.Effect
+}
+
+func (s *Server) newChange(x *Session, report Report) change {
+	c := x.current
+	s.written[c.Shape] = report.table
+	ch := change{Report: report, call: c, Tokens: c.Tokens, wall: s.wall()}
+	if report.Statement != "" {
+		ch.Tokens = s.product.Split(report.Statement)
+	}
+	for _, column := range ch.table.Columns {
+		if ch.sets(column) {
+			ch.writes = append(ch.writes, s.known.writeOf(ch, column, x.uncommitted))
+		}
+	}
+	return ch
+}
+
+// sets reports whether a change writes a column. Comparing values is not enough:
+// in a lost update, both clients often write the same value.
+func (ch change) sets(column string) bool {
+	if ch.Old == nil || ch.New == nil || ch.Old.text(column) != ch.New.text(column) {
+		return true
+	}
+	assigned, _ := ch.Tokens.Assigns(column)
+	hidden := !ch.Tokens.Has("set")
+	return (assigned || hidden) && !slices.Contains(ch.table.Key, column)
+}
+
+// checks reports whether a change depends on the value of a column, other than to find its row.
+func (ch change) checks(column string) bool {
+	return ch.Tokens.Checks(column) && !slices.Contains(ch.table.Key, column)
+}
+
+// noteReads records what a finished call has shown its client.
+func (s *Server) noteReads(c *Call) {
+	s.known.learnFromReads(c)
+	if c.changedRows {
+		return // Its effects come with the commit. A rollback must not look like a refusal.
+	}
+	for _, read := range c.reads {
+		c.touch(read.key)
+	}
+	for _, t := range s.db.Tables() {
+		if len(c.reads) == 0 && c.Tokens.Has(t.Name) {
+			c.touch(t.Path)
+		}
+	}
+	// A write through a view or a function names no table when it is refused.
+	if t := s.written[c.Shape]; t != nil {
+		c.touch(t.Path)
+	}
+}
+
+// observeCommits reports the changes that a session's turn has committed. A
+// write belongs to its statement, and a lease changes hands with the commit.
+func (s *Server) observeCommits(x *Session, ready bool) {
+	if len(x.uncommitted) == 0 {
+		return
+	}
+	commits, err := x.driver.Commits()
+	s.must(err)
+	var open []change
+	for _, ch := range x.uncommitted {
+		if slices.Contains(commits, ch.XID) {
+			s.commit(x, ch)
+		} else if !ready || x.InTransaction {
+			open = append(open, ch)
+		}
+	}
+	x.uncommitted = open
+}
+
+func (s *Server) commit(x *Session, ch change) {
+	by := x.current
+	s.changeLease(by, ch)
+	s.changes = append(s.changes, committed{ch, by, len(x.locks) > 0})
+	if lease := s.layoutOf(by, ch.table); lease != nil && !lease.Transient && slices.Contains(by.Keys, lease.keyOf(ch.Report)) {
+		for _, lock := range x.locks {
+			lock.claim.Auxiliary = lock.claim.Auxiliary || lock.claim.Key == rowPrefix+ch.key
+		}
+	}
+	ch.writes = slices.DeleteFunc(ch.writes, func(write evidence.Effect) bool { return s.isUpkeep(by, ch, write) })
+	for _, write := range ch.writes {
+		ch.call.addEffect(write)
+		s.lastWrite = ch.call.Request
+	}
+	s.known.learnFromCommit(ch, s.now())
+	if ch.call != by {
+		by.touch(ch.key)
+		ch.call.client.Committed(ch.call.Request)
+	}
+}

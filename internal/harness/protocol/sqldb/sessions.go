@@ -1,0 +1,182 @@
+package sqldb
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"locksim/clock"
+	"locksim/faults"
+	"locksim/history"
+	"locksim/internal/harness/protocol/sqldb/stepped"
+	"locksim/sim"
+)
+
+// Session is the server's end of a connection.
+type Session struct {
+	server   *Server
+	conn     *sim.Conn
+	driver   Driver
+	alarm    sim.Alarm
+	runnable bool
+	// current is the call that the driver works on. Later calls wait in queue,
+	// so that every effect belongs to one call.
+	current *Call
+	queue   []input
+	// hungUp means that the client is gone, exited that the driver is, and killed that the server's process is.
+	hungUp, exited, killed bool
+	// InTransaction is for the driver to set.
+	InTransaction bool
+	locks         []sessionLock
+	uncommitted   []change
+}
+
+// Current returns the call that the session works on, or nil.
+func (x *Session) Current() *Call { return x.current }
+
+// Number returns the session's position in the run, from 1. Clients get it in place of a real ID.
+func (x *Session) Number() int { return 1 + slices.Index(x.server.sessions, x) }
+
+// Unsupported makes the test inconclusive.
+func (x *Session) Unsupported(what string) { x.server.log.AddUnsupported(what) }
+
+// Refused reports a statement that does not fit the schema, or would change it. A migration may
+// well try a table to see whether it exists.
+func (x *Session) Refused(what string) {
+	if x.server.machine.Built.Refused = true; !x.server.Building {
+		x.Unsupported(what)
+	}
+}
+
+// Serve implements [database.Engine].
+func (s *Server) Serve(r sim.Request) bool {
+	switch body := r.Body.(type) {
+	case input:
+		x := s.sessionOf(r.Conn())
+		if x == nil {
+			var err error
+			x = &Session{server: s, conn: r.Conn()}
+			x.driver, err = s.db.Open(x, s.random.Uint64())
+			s.must(err)
+			s.sessions = append(s.sessions, x)
+		}
+		x.queue = append(x.queue, body)
+		s.wake(x)
+	case cancellation:
+		if i := int(body) - 1; 0 <= i && i < len(s.sessions) && !s.sessions[i].exited {
+			s.must(s.sessions[i].driver.Cancel())
+			s.wake(s.sessions[i])
+		}
+		r.Conn().Push(output{closed: true})
+	default:
+		return false
+	}
+	return true
+}
+
+// Disconnected implements [database.Engine]. A session that waits for a lock notices it no
+// sooner than on a real server.
+func (s *Server) Disconnected(c *sim.Conn) {
+	if x := s.sessionOf(c); x != nil {
+		x.hungUp = true
+		s.wake(x)
+	}
+}
+
+// wake runs a session and then all that become runnable, the oldest first.
+func (s *Server) wake(x *Session) {
+	x.runnable = true
+	for {
+		i := slices.IndexFunc(s.sessions, func(x *Session) bool { return x.runnable && !x.exited })
+		if i < 0 {
+			return
+		}
+		s.step(s.sessions[i])
+	}
+}
+
+// step gives a session one turn.
+func (s *Server) step(x *Session) {
+	if x.hungUp && len(x.queue) == 0 {
+		s.must(x.driver.Hangup())
+	}
+	delivered := false
+	for len(x.queue) > 0 && (x.current == nil || x.current == x.queue[0].call) {
+		x.current, delivered = x.queue[0].call, true
+		x.driver.Send(x.queue[0].data)
+		x.queue = x.queue[1:]
+	}
+	turn, err := x.driver.Run(s.wall(), s.node.Now(clock.Monotonic))
+	s.must(err)
+	for _, other := range s.sessions {
+		other.runnable = other.runnable || slices.Contains(turn.Woken, other)
+	}
+	x.alarm.Cancel()
+	if x.exited = turn.Exited; !x.exited && turn.Deadline != stepped.Never {
+		by := clock.Monotonic
+		if turn.ByWallClock {
+			by = clock.Wall
+		}
+		x.alarm = s.node.After(by, turn.Deadline-s.node.Now(clock.Monotonic), func() { s.wake(x) })
+	}
+
+	out := output{data: turn.Output, closed: turn.Exited}
+	switch executed := x.current != nil && len(x.current.Tokens) > 0; {
+	case s.Building && executed && turn.Ready && !x.InTransaction:
+		s.noteProgress()
+	case !s.Building && (executed || turn.Exited):
+		s.observeCommits(x, turn.Ready)
+		s.observeLocks(x)
+	}
+	if x.current != nil && (turn.Ready || turn.Exited) {
+		out.completed = x.current
+		s.complete(x)
+	}
+	if len(out.data) > 0 || out.closed || out.completed != nil {
+		x.conn.Push(out)
+	}
+	x.runnable = turn.Ready && len(x.queue) > 0 || delivered && x.hungUp
+}
+
+// complete reports the current call of a session as executed.
+func (s *Server) complete(x *Session) {
+	c := x.current
+	if !c.Rejected {
+		s.must(x.driver.Complete())
+		s.noteReads(c)
+		s.noteLockAttempt(c)
+		c.StillHeld = s.heldAfterUnlock(x)
+	}
+	x.current, c.Reply = nil, cmp.Or(c.Reply, "OK")
+	c.client.Executed(c.Request)
+}
+
+// terminateAll ends all sessions. They are all told before any of them
+// runs, so that no waiter gets a lock and goes on.
+func (s *Server) terminateAll() error {
+	live := slices.DeleteFunc(slices.Clone(s.sessions), func(x *Session) bool { return x.exited })
+	for _, x := range live {
+		if err := x.driver.Terminate(); err != nil {
+			return err
+		}
+	}
+	for _, x := range live {
+		turn, err := x.driver.Run(s.wall(), s.node.Now(clock.Monotonic))
+		if err != nil || !turn.Exited {
+			return errors.Join(errors.New("a session of the server did not end"), err)
+		}
+		x.exited = true
+	}
+	return nil
+}
+
+// Crash implements [database.Engine].
+func (s *Server) Crash(how faults.Crash) {
+	s.must(s.terminateAll())
+	for _, x := range s.sessions {
+		for _, lock := range x.locks {
+			s.lose(lock.claim, history.FreedRestart)
+		}
+		x.locks, x.killed = nil, how == faults.Kill
+	}
+}

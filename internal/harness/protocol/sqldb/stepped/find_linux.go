@@ -1,0 +1,47 @@
+package stepped
+
+import (
+	"cmp"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// tools are the installed programs that a server needs.
+type tools struct{ binaries, compiler string }
+
+// find looks for the tools. Its error says what to install.
+func (r *Recipe) find() (tools, error) {
+	folders := r.binaryFolders()
+	i := slices.IndexFunc(folders, func(folder string) bool {
+		return !slices.ContainsFunc(r.Programs, func(program string) bool {
+			_, err := exec.LookPath(filepath.Join(folder, program))
+			return err != nil
+		})
+	})
+	if i < 0 {
+		return tools{}, r.missing("the server, " + r.Install + ", or set " + r.Variable + " to the folder that has " + strings.Join(r.Programs, " and "))
+	}
+	compiler, err := exec.LookPath(cmp.Or(os.Getenv("CC"), "cc"))
+	if err != nil {
+		return tools{}, r.missing("a C compiler; install one (apt install gcc libc6-dev), or set CC")
+	}
+	binaries, err := filepath.Abs(folders[i])
+	return tools{binaries, compiler}, err
+}
+
+// binaryFolders lists where the server may be, the preferred folder first.
+func (r *Recipe) binaryFolders() []string {
+	if chosen := os.Getenv(r.Variable); chosen != "" {
+		return []string{chosen}
+	}
+	folders := slices.DeleteFunc(filepath.SplitList(os.Getenv("PATH")), func(folder string) bool { return !filepath.IsAbs(folder) })
+	for _, pattern := range r.Usual {
+		versions, _ := filepath.Glob(pattern) // Only a malformed pattern is an error.
+		slices.Reverse(versions)
+		folders = append(folders, versions...)
+	}
+	return folders
+}

@@ -1,0 +1,145 @@
+//go:build mysql
+
+package mysqltest
+
+import (
+	"fmt"
+	"log"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/protocol/mysql/wire"
+	"locksim/internal/harness/protocol/sqldb"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/simulator/database"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/simruntest"
+	"locksim/models/redis"
+	"locksim/trial"
+)
+
+func TestMain(m *testing.M) {
+	simruntest.Main(m)
+	if err := sqldb.Shutdown(); err != nil {
+		log.Panic(err)
+	}
+}
+
+func read(t testing.TB, path string) string {
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	return string(text)
+}
+
+// targetOf runs a program in this process, so that the tests share their servers.
+func targetOf(t testing.TB, program process.Program, schema string) explore.Target {
+	return harness.Deployment{System: redis.SetNX{}, Database: database.MySQL{Schema: read(t, schema)}}.Target(program)
+}
+
+func load(t testing.TB, path string, options process.Options) process.Program {
+	program, err := process.Load(t.Context(), path, options)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, program.Runtime.Close()) })
+	return program
+}
+
+func test(t *testing.T, target explore.Target, profile experiment.Profile) testreport.Result {
+	report, err := explore.Test(t.Context(), target, explore.Options{Profile: profile})
+	require.NoError(t, err)
+	t.Chdir("testdata")
+	defer t.Chdir("..")
+	return *testreport.New(report, testreport.Options{Replay: func(id string) string { return id }})
+}
+
+// simulate runs one case, and returns its result with its evidence.
+func simulate(t *testing.T, target explore.Target, c explore.Case, seed uint64) (trial.Result, *evidence.Log) {
+	spec, err := target.Spec(c)
+	require.NoError(t, err)
+	runner := trial.NewRunner()
+	t.Cleanup(runner.Close)
+	spec.Seed = seed
+	result, err := runner.Run(&spec)
+	require.NoError(t, err)
+	return result, process.Evidence(runner.World())
+}
+
+// session is a minimal driver for programs that are Go functions.
+type session struct {
+	*guesttest.Process
+	conn guest.Conn
+}
+
+func connect(p *guesttest.Process) *session {
+	s := &session{p, p.Dial("db.example:3306")}
+	if _, err := s.conn.Read(make([]byte, 512)); err != nil {
+		p.Exit(guest.Exit{Err: err})
+	}
+	s.exchange(0, wire.Login{Capabilities: wire.MultiStatements | wire.MultiResults, Collation: 255, Database: "anything"}.As("anyone"))
+	return s
+}
+
+// notSent is the reply to a statement on a connection that is known to be broken.
+const notSent = "error 2006"
+
+// try returns the first row, or else the number of affected rows, or "error" and its number.
+func (s *session) try(format string, args ...any) string {
+	return s.exchange(wire.Query, wire.Command(wire.Query, fmt.Sprintf(format, args...)))
+}
+
+func (s *session) exchange(command byte, request wire.Packet) string {
+	reply, buffer := wire.Reply{Command: command}, make([]byte, 1<<16)
+	if s.conn.Write(request.Bytes(), guest.Caller{Thread: 1}) != nil {
+		return notSent
+	}
+	for !reply.Done {
+		s.Wait(s.conn.Readable, -1)
+		n, err := s.conn.Read(buffer)
+		if err != nil {
+			return "error 2013"
+		}
+		for p, rest, ok := wire.Next(buffer[:n]); ok; p, rest, ok = wire.Next(rest) {
+			reply.Take(p)
+		}
+	}
+	switch {
+	case reply.Err != nil:
+		return fmt.Sprint("error ", reply.Err.Code)
+	case len(reply.Rows) > 0:
+		return strings.Join(reply.Rows[0], ",")
+	case reply.HasResult:
+		return "none"
+	}
+	return fmt.Sprint(reply.Affected)
+}
+
+// converse lets client i start at i seconds and send its statements, and returns each reply with the
+// second at which it came. A statement that is a duration is a pause.
+func converse(t *testing.T, scripts ...[]string) (replies [][]string, log *evidence.Log) {
+	replies = make([][]string, len(scripts))
+	c := explore.Case{Horizon: time.Hour}
+	for i := range scripts {
+		c.Starts = append(c.Starts, time.Duration(i)*time.Second)
+	}
+	program := guesttest.Program(func(p *guesttest.Process) {
+		i, s := int(p.Name()[1]-'1'), connect(p)
+		for _, sql := range scripts[i] {
+			if pause, err := time.ParseDuration(sql); err == nil {
+				p.Sleep(pause)
+			} else {
+				replies[i] = append(replies[i], fmt.Sprintf("%s@%d", s.try("%s", sql), i+int(p.Monotonic().Seconds())))
+			}
+		}
+	})
+	_, log = simulate(t, targetOf(t, process.Program{Path: "job", Runtime: program}, "testdata/schema.sql"), c, 0)
+	return replies, log
+}

@@ -1,0 +1,162 @@
+//go:build mysql
+
+package mysqltest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/simruntest"
+)
+
+const example = "../../../examples/mysql"
+
+// requirePair runs a program with the further argument "bug", and then with "twin".
+func requirePair(t *testing.T, program process.Program, profile experiment.Profile, rule, line string, arguments func(string) []string) {
+	program.Args = arguments("bug")
+	r := test(t, targetOf(t, program, "testdata/schema.sql"), profile)
+	require.Equal(t, testreport.Fail, r.Status, simruntest.Describe(r))
+	simruntest.RequireFinding(t, r, rule, line)
+	program.Args = arguments("twin")
+	r = test(t, targetOf(t, program, "testdata/schema.sql"), profile)
+	require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
+	require.NotEmpty(t, r.Lock.Keys)
+}
+
+func TestPlantedBugs(t *testing.T) {
+	program := load(t, "testdata/planted.py", process.Options{})
+	for _, c := range []struct {
+		function, rule, line string
+		profile              experiment.Profile
+	}{
+		{"ignores_result", "works-without-lock", "# withdraws", "everyday"},
+		{"releases_elsewhere", "releases-on-wrong-connection", "# releases_elsewhere", "everyday"},
+		{"reconnects", "works-after-reconnect", "# reconnects", "everyday"},
+		{"releases_any_lease", "releases-foreign-lock", "# releases_any_lease", "pauses"},
+		{"releases_any_claim", "releases-foreign-lock", "# releases_any_claim", "pauses"},
+		{"ignores_duplicate", "lost-update", "# withdraws", "everyday"},
+		{"reads_unlocked", "lost-update", "# reads_unlocked", "everyday"},
+		{"releases_before_commit", "lost-update", "# withdraws", "everyday"},
+		{"snapshot_before_lock", "lost-update", "# withdraws", "everyday"},
+		{"claims_outside_transaction", "lost-update", "# withdraws", "everyday"},
+	} {
+		t.Run(c.function, func(t *testing.T) {
+			requirePair(t, program, c.profile, c.rule, c.line, func(variant string) []string { return []string{c.function, variant} })
+		})
+	}
+}
+
+func TestMysql2WithPreparedStatements(t *testing.T) {
+	requirePair(t, load(t, "testdata/prepared.js", process.Options{}), "everyday", "releases-on-wrong-connection", "// the release",
+		func(variant string) []string { return []string{variant} })
+}
+
+func TestConnectorJ(t *testing.T) {
+	// The bug has text statements, and the twin prepared ones.
+	arguments := func(variant string) []string {
+		return []string{"-cp", os.Getenv("LOCKSIM_CLASSPATH"), "Withdraw", variant, map[string]string{"bug": "false", "twin": "true"}[variant]}
+	}
+	requirePair(t, load(t, "java", process.Options{Command: true, Args: arguments("bug")}), "everyday", "lost-update", "// the write", arguments)
+}
+
+func TestRedisLockAroundMySQLData(t *testing.T) {
+	const flags = " --profile pauses --mysql mysql-data/schema.sql"
+	r := simruntest.Result(t, "mysql-data/buggy.js"+flags)
+	simruntest.RequireFinding(t, r, "releases-foreign-lock", "redis.del(key)")
+	require.Equal(t, []string{"stock/1"}, r.Lock.Data)
+	simruntest.Text(t, simruntest.Pass, "mysql-data/fixed.js"+flags+" --invariant 'SELECT amount BETWEEN 8 AND 10 FROM stock'")
+}
+
+func TestExample(t *testing.T) {
+	target := targetOf(t, load(t, example, process.Options{}), example+"/schema.sql")
+	report, err := explore.Test(t.Context(), target, explore.Options{Profile: "pauses"})
+	require.NoError(t, err)
+	r := testreport.New(report, testreport.Options{Replay: func(id string) string { return id }})
+	require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(*r))
+	require.Equal(t, []string{"lease:leases/report"}, r.Lock.Keys)
+	pause := r.Faults[slices.IndexFunc(r.Faults, func(f testreport.Fault) bool { return f.ID == "pause" })]
+	require.True(t, pause.TwoHolders)
+	require.Equal(t, "safe", pause.Data)
+	_, target.Program.Options, err = process.ParseName(report.Program)
+	require.NoError(t, err)
+
+	// Twenty clients race. The winner is paused during its work, and one more comes when its lease is over.
+	race := explore.Case{Starts: append(make([]time.Duration, 20), 11*time.Second), Horizon: time.Minute}
+	race.Faults = guesttest.Schedule(t, "at 500ms pause c1 gc 20s")
+	traces := map[string]bool{}
+	for seed := range uint64(20) {
+		result, log := simulate(t, target, race, seed)
+		require.Len(t, log.Holds, 2)
+		require.Equal(t, [2]string{"c1", "c21"}, [2]string{log.Holds[0].Client, log.Holds[1].Client})
+		require.Equal(t, []string{"OK, 1 affected", "OK, 0 affected", "OK, 0 affected"}, updatesOf(log, "c1"))
+		require.Equal(t, []string{"OK, 0 affected"}, updatesOf(log, "c20"))
+		trace := result.TraceSHA256()
+		again, _ := simulate(t, target, race, seed)
+		require.Equal(t, trace, again.TraceSHA256(), "seed %d", seed)
+		traces[trace] = true
+	}
+	require.Len(t, traces, 20, "each seed has its own owners")
+}
+
+func updatesOf(log *evidence.Log, client string) (replies []string) {
+	for _, r := range log.Requests {
+		if r.Client == client && strings.HasPrefix(r.Shape, "update") {
+			replies = append(replies, r.Reply)
+		}
+	}
+	return replies
+}
+
+func TestSetupInvariantAndSavedRun(t *testing.T) {
+	saved := filepath.Join(t.TempDir(), "run.yaml")
+	shown := simruntest.Text(t, simruntest.Fail, "planted.py --setup migrate.py --budget 1 --show breaks-invariant --save "+saved+
+		` --invariant "SELECT balance > 85 AND note = x'00ff' FROM accounts" -- ignores_result twin`)
+	code, replayed, stderr := simruntest.Simrun(t, "run", saved)
+	require.Equal(t, simruntest.Pass, code, stderr)
+	for _, text := range []string{shown, replayed} {
+		require.Contains(t, text, "damage    damaged")
+	}
+}
+
+func TestMysqldump(t *testing.T) {
+	target := targetOf(t, process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
+		s := connect(p)
+		p.Log(s.try("CALL refill(5)") + " " + s.try("SELECT database(), name, amount FROM stocked"))
+	})}, "testdata/dump.sql")
+	_, log := simulate(t, target, explore.Case{Starts: []time.Duration{0}}, 0)
+	require.Equal(t, []string{"1 shop,IT'S; A,15"}, log.Processes[0].Output)
+}
+
+func TestMissingServerAndMariaDB(t *testing.T) {
+	folder, err := os.MkdirTemp("/tmp", "server")
+	require.NoError(t, err)
+	defer os.RemoveAll(folder)
+	require.NoError(t, os.Chmod(folder, 0o755))
+	message := func() string {
+		cmd := exec.CommandContext(t.Context(), simruntest.Binary, "test", "testdata/planted.py", "--mysql", "empty")
+		cmd.Env = append(os.Environ(), "LOCKSIM_MYSQL="+folder)
+		output, _ := cmd.CombinedOutput()
+		require.Equal(t, simruntest.BadUsage, cmd.ProcessState.ExitCode())
+		return string(output)
+	}
+	require.Contains(t, message(), "micromamba create")
+	require.NoError(t, os.WriteFile(folder+"/mysqld", []byte("#!/bin/sh\necho 'mysqld  Ver 10.11.19-MariaDB-0+deb12u1'"), 0o755))
+	require.Contains(t, message(), "This is MariaDB")
+}
+
+func BenchmarkExample(b *testing.B) {
+	simruntest.Benchmark(b, "../"+example, "--mysql", "../"+example+"/schema.sql")
+}

@@ -1,0 +1,124 @@
+//go:build mysql
+
+package mysqltest
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/evidence"
+)
+
+// The expected replies are those that MySQL's manual gives, at the second that follows from the timeouts.
+func TestServerOnVirtualTime(t *testing.T) {
+	const lockOne, lockTwo = "SELECT id FROM accounts WHERE id = 1 FOR UPDATE", "SELECT id FROM accounts WHERE id = 2 FOR UPDATE"
+	for name, c := range map[string]struct {
+		scripts [][]string
+		want    []string
+	}{
+		"clock": {
+			[][]string{{"90s", "SELECT NOW(), SYSDATE(), UNIX_TIMESTAMP()", "SELECT SLEEP(600)"}},
+			[]string{"2026-01-01 00:01:30,2026-01-01 00:01:30,1767225690@90 0@690"},
+		},
+		"GET_LOCK waits in order, and times out": {
+			[][]string{{"SELECT GET_LOCK('a', 0)", "20s"}, {"SELECT GET_LOCK('A', 5)"}, {"SELECT GET_LOCK('a', -1)", "3s"}, {"SELECT GET_LOCK('a', 60)"}},
+			[]string{"1@0", "0@6", "1@20", "1@23"},
+		},
+		"wait_timeout frees a lock": {
+			[][]string{{"SET wait_timeout = 30", "SELECT GET_LOCK('a', 0)", "1m", "DO 0"}, {"SELECT GET_LOCK('a', 100)"}},
+			[]string{"0@0 1@0 error 4031@60", "1@30"},
+		},
+		"a row lock times out": {
+			[][]string{{"BEGIN", lockOne, "2m"}, {"BEGIN", lockTwo, lockOne, "SET innodb_lock_wait_timeout = 1", lockOne, "9s"}, {"48s", lockTwo}},
+			[]string{"0@0 1@0", "0@1 2@1 error 1205@51 0@51 error 1205@52", "2@61"},
+		},
+		"SKIP LOCKED and NOWAIT": {
+			[][]string{{"BEGIN", lockOne, "5s"}, {"SELECT id FROM accounts ORDER BY id FOR UPDATE SKIP LOCKED", lockOne + " NOWAIT"}},
+			[]string{"0@0 1@0", "2@1 error 3572@1"},
+		},
+		"a deadlock rolls back the smaller transaction": {
+			[][]string{{"BEGIN", lockOne, "3s", lockTwo}, {"BEGIN", "UPDATE accounts SET balance = 1 WHERE id = 2", "UPDATE leases SET fence = 1", lockOne}},
+			[]string{"0@0 1@0 error 1213@3", "0@1 1@1 1@1 1@3"},
+		},
+		"a duplicate key waits for the commit": {
+			[][]string{{"BEGIN", "INSERT INTO claims VALUES ('a', 'b', NULL)", "5s", "COMMIT"}, {"INSERT INTO claims VALUES ('a', 'c', NULL)"}},
+			[]string{"0@0 1@0 0@5", "error 1062@5"},
+		},
+		"LAST_INSERT_ID(expr)": {
+			[][]string{{"UPDATE leases SET fence = LAST_INSERT_ID(fence + 5)", "SELECT LAST_INSERT_ID(), ROW_COUNT()"}},
+			[]string{"1@0 5,1@0"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			replies, log := converse(t, c.scripts...)
+			require.Empty(t, log.Unsupported)
+			for i, want := range c.want {
+				require.Equal(t, want, strings.Join(replies[i], " "), "c%d", i+1)
+			}
+		})
+	}
+}
+
+func TestEveryRunStartsFromTheSchema(t *testing.T) {
+	const state = "SELECT (SELECT group_concat(id) FROM jobs), (SELECT group_concat(id, ':', job) FROM audit), (SELECT sum(balance) FROM accounts)"
+	for range 2 {
+		replies, _ := converse(t, []string{state, "INSERT INTO jobs (state) VALUES ('a')", "DELETE FROM jobs WHERE id = 1", state})
+		require.Equal(t, []string{"1,1:1,200@0", "1@0", "1@0", "7,2:7,200@0"}, replies[0])
+		replies, _ = converse(t, []string{"DELETE FROM jobs", "INSERT INTO jobs (state) VALUES (NULL)", "BEGIN", "DELETE FROM accounts"})
+		require.Equal(t, []string{"1@0", "error 1048@0", "0@0", "2@0"}, replies[0])
+	}
+}
+
+// keysOf returns the keys of the effects of one kind, in order.
+func keysOf(log *evidence.Log, kind evidence.EffectKind) (keys []string) {
+	for _, r := range log.Requests {
+		for _, e := range r.Effects {
+			if e.Kind == kind {
+				keys = append(keys, strings.TrimSuffix(e.Key+"="+e.Value, "="))
+			}
+		}
+	}
+	return keys
+}
+
+func TestOnlyCommittedWritesCount(t *testing.T) {
+	set := func(value string) string { return "UPDATE accounts SET balance = " + value + " WHERE id = 1" }
+	_, log := converse(t, []string{
+		set("100"), "BEGIN", set("1"), "ROLLBACK",
+		"BEGIN", set("2"), "SAVEPOINT a", set("3"), "ROLLBACK TO a", "UPDATE accounts SET balance = nullif(id, 2)", "BEGIN", set("4"), "ROLLBACK",
+		"SET autocommit = 0", set("5"), "SET autocommit = 1", "BEGIN", set("6"),
+	})
+	require.Equal(t, []string{"accounts/1=100", "accounts/1=2", "accounts/1=5"}, keysOf(log, evidence.Write))
+}
+
+func TestQueriesReportTheirRows(t *testing.T) {
+	for sql, want := range map[string]string{
+		"SELECT balance FROM accounts WHERE id = 2 OR id = 3 -- note":                               "accounts/2",
+		"select * from `app`.`accounts` as `a` force index (primary) where a.id > 1 limit 1;":       "accounts/2",
+		"SELECT state FROM jobs LEFT JOIN claims c ON c.name = state":                               "jobs/1",
+		"SELECT (SELECT owner FROM leases) UNION SELECT max(balance) FROM accounts WHERE id IN (1)": "accounts/1 leases/doc",
+		"WITH accounts AS (SELECT id FROM jobs) SELECT * FROM accounts":                             "jobs/1",
+	} {
+		_, log := converse(t, []string{sql})
+		require.Empty(t, log.Unsupported, sql)
+		require.Equal(t, want, strings.Join(keysOf(log, evidence.Read), " "), sql)
+	}
+}
+
+func TestWhatIsNotSimulatedIsNamed(t *testing.T) {
+	for sql, want := range map[string]string{
+		"CREATE TABLE IF NOT EXISTS jobs (id int)":    "",
+		"CREATE TEMPORARY TABLE t (id int)":           "",
+		"TRUNCATE claims":                             "TRUNCATE during a run",
+		"SELECT * FROM missing":                       "doesn't exist",
+		"KILL 1":                                      "KILL in MySQL",
+		"DELETE FROM accounts; SELECT 1 FROM missing": "several statements",
+		"SET GLOBAL innodb_deadlock_detect = 0":       "Access denied",
+	} {
+		_, log := converse(t, []string{sql})
+		require.Equal(t, want == "", len(log.Unsupported) == 0, sql)
+		require.Contains(t, strings.Join(log.Unsupported, "\n"), want)
+	}
+}
