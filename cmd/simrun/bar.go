@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"sync"
 	"time"
@@ -79,6 +80,25 @@ func (b *bar) draw() {
 			progressbar.OptionClearOnFinish())
 	}
 	b.drawn.Set(b.done) // its error is one of a terminal that is gone
+}
+
+// reportInLog writes a line each minute where there is no terminal for the bar, until stop is called.
+func (b *bar) reportInLog(log io.Writer) (stop func()) {
+	stopped, finished := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(finished)
+		for minutes := time.Tick(time.Minute); b.w == nil; {
+			select {
+			case <-stopped:
+				return
+			case <-minutes:
+				b.mu.Lock()
+				fmt.Fprintf(log, "simrun: %d %% done after %v\n", 100*b.done/b.total, time.Since(b.began).Round(time.Minute))
+				b.mu.Unlock()
+			}
+		}
+	}()
+	return func() { close(stopped); <-finished }
 }
 
 // clear takes the bar away.

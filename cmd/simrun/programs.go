@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"sync"
 	"time"
@@ -38,7 +39,9 @@ func (a *app) load(ctx context.Context, path string, options process.Options) (p
 		return p, nil
 	}
 	defer time.AfterFunc(3*patience, func() {
-		fmt.Fprintf(a.err, "building %s; the first time takes a minute or two\n", escape.Line(path))
+		if info, err := os.Stat(path); err == nil && info.IsDir() {
+			fmt.Fprintf(a.err, "building %s; the first time takes a minute or two\n", escape.Line(path))
+		}
 	}).Stop()
 	p, err := process.Load(ctx, path, options)
 	if err != nil {

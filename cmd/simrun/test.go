@@ -213,8 +213,10 @@ func (t *programTest) explore(ctx context.Context) error {
 	t.search.Progress = func(done, planned int) {
 		bar.show(99 * done / planned) // More experiments may be planned after these.
 	}
+	stop := bar.reportInLog(t.err)
 	report, err := explore.Test(ctx, target, t.search)
 	bar.clear()
+	stop()
 	switch {
 	case err == nil && (t.switchToNative(ctx, target) || t.addDatabase(report.WantedServer)):
 		t.prepared = nil

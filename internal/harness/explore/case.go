@@ -147,6 +147,9 @@ type run struct {
 
 // simulate runs a case without judging it.
 func (w *worker) simulate(t *Target, c Case, bound int) *run {
+	if w.interruptible && w.ctx.Err() != nil {
+		panic(interruption{})
+	}
 	c.Pace = cmp.Or(c.Pace, defaultPace)
 	spec, err := t.Spec(c)
 	var result trial.Result

@@ -102,7 +102,7 @@ func Test(ctx context.Context, target Target, options Options) (*Report, error) 
 		report.Program, report.Gaps, report.WantedServer = e.Program.Name(), target.failure.Gaps, target.failure.WantedServer
 		return report, ctx.Err()
 	}
-	testable, err := e.discover(w, report)
+	testable, err := e.discoverUntilInterrupted(w, report)
 	if err != nil {
 		return nil, err
 	}
@@ -116,6 +116,21 @@ func Test(ctx context.Context, target Target, options Options) (*Report, error) 
 		report.addGap(Gap{What: "the remaining faults", Reason: "interrupted", Blocking: true})
 	}
 	return report, ctx.Err()
+}
+
+// interruption is the panic with which a run leaves the discovery, whose every step needs the one before.
+type interruption struct{}
+
+func (e *explorer) discoverUntilInterrupted(w *worker, report *Report) (testable bool, err error) {
+	defer func() {
+		if w.interruptible = false; e.ctx.Err() != nil {
+			if r := recover(); r != nil && r != (interruption{}) {
+				panic(r)
+			}
+		}
+	}()
+	w.interruptible = true
+	return e.discover(w, report)
 }
 
 // explore runs the single faults, and then second faults at the requests that
@@ -204,6 +219,8 @@ type worker struct {
 	runner *trial.Runner
 	// order is the position of the current experiment among all.
 	order int
+	// interruptible means that no run begins once the context has ended.
+	interruptible bool
 	// result collects what the current experiment finds.
 	result *result
 }

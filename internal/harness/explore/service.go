@@ -16,7 +16,7 @@ import (
 // This file is about programs that serve HTTP requests.
 
 // firstIdle is how long a service is watched after its last work, before it is known how long it can be silent.
-const firstIdle = firstLook / 2
+const firstIdle = 2 * time.Minute
 
 // chooseListener tries a service's other listeners if its first one knows none of the requests, as
 // one for metrics would not. It returns the solo run with the listener that it has chosen.

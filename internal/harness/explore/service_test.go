@@ -1,6 +1,7 @@
 package explore_test
 
 import (
+	"context"
 	"net/http"
 	"slices"
 	"strings"
@@ -189,4 +190,18 @@ func TestRivalThatFindsWarmCachesIsOnTime(t *testing.T) {
 	o.requireBug(t, rules.ReleasesForeignLock, "plain delete")
 	require.True(t, o.fault(t, "pause").TwoHolders)
 	require.Contains(t, o.text, "A dead holder blocks the next client for at most 10 s.")
+}
+
+func TestInterruptionEndsTheDiscovery(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	runs := 0
+	report, err := explore.Test(ctx, targetOf(func(p *guesttest.Process) {
+		runs++
+		cancel()
+		recipe.Job{}.Run(p)
+	}), explore.Options{})
+	require.ErrorIs(t, err, context.Canceled)
+	require.Equal(t, 1, runs)
+	require.Equal(t, testreport.Inconclusive, outcomeOf(t, report).Status)
 }

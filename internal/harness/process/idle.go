@@ -33,7 +33,8 @@ func (h *host) untilIdle() (remaining time.Duration, limited bool) {
 	}
 	h.idleness.inFlight = slices.DeleteFunc(h.idleness.inFlight, func(r *evidence.Request) bool {
 		awaitsJob := len(r.Keys) > 0 && !h.program.IsWork(r)
-		return r.Received.Happened() || r.Abandoned.Happened() || awaitsJob
+		unread := r.Executed.Happened() && !h.program.IsWork(r) // Nobody may care for the reply to a SUBSCRIBE.
+		return r.Received.Happened() || r.Abandoned.Happened() || awaitsJob || unread
 	})
 	if h.visitors.unfinished > 0 || len(h.idleness.inFlight) > 0 || slices.ContainsFunc(h.locks.active, (*use).acquiring) {
 		return 0, false

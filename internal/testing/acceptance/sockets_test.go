@@ -46,3 +46,16 @@ func main() {
 	r := testProgram(t, 0, dir, "--profile pauses --lock lock")
 	require.Contains(t, fmt.Sprint(r.NotTested), "the TCP timeouts and connection checks of app")
 }
+
+// lib/pq 1.10 is such a package.
+func TestPackageThatLeavesOutWasip1IsBuiltAsOnLinux(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"go.mod":  "module app\ngo 1.26\n",
+		"main.go": "package main\nfunc main() { println(system) }\n",
+		"user.go": "//go:build linux || darwin\n\npackage main\nconst system = \"built as on Linux\"\n",
+	} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+	}
+	require.Contains(t, fmt.Sprint(testProgram(t, 3, dir, "").NotTested), "built as on Linux")
+}

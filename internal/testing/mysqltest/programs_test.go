@@ -122,7 +122,7 @@ func updatesOf(log *evidence.Log, client string) (replies []string) {
 
 func TestSetupInvariantAndSavedRun(t *testing.T) {
 	saved := filepath.Join(t.TempDir(), "run.yaml")
-	shown := simruntest.Text(t, simruntest.Fail, "planted.py --setup migrate.py --budget 1 --show breaks-invariant --save "+saved+
+	shown := simruntest.Text(t, simruntest.Fail, "planted.py --mysql empty --setup migrate.py --budget 1 --show breaks-invariant --save "+saved+
 		` --invariant "SELECT balance > 85 AND note = x'00ff' FROM accounts" -- ignores_result twin`)
 	code, replayed, stderr := simruntest.Simrun(t, "run", saved)
 	require.Equal(t, simruntest.Pass, code, stderr)

@@ -80,12 +80,9 @@ func build(ctx context.Context, dir, cache string) (*artifact, error) {
 		_, err = tool.run(ctx, "build", "-buildmode=c-shared", "-overlay", overlay, "-o", out, ".")
 		return err
 	}
-	linux := in.linux
-	for err := compile(linux); err != nil; err = compile(linux) {
-		if len(linux) == 0 {
-			return nil, tool.explain(ctx, err)
-		}
-		linux = withoutFailed(linux, err)
+	linux, err := in.compileSomehow(compile)
+	if err != nil {
+		return nil, tool.explain(ctx, err)
 	}
 	b := &artifact{goroot: tool.root, userFiles: in.userFiles}
 	for _, p := range in.linux {
@@ -140,6 +137,8 @@ type inspection struct {
 	// patches are those that the program's libraries need.
 	patches []patch
 	linux   []linuxPackage
+	// others holds the remaining packages that differ on Linux.
+	others []linuxPackage
 	// goMod is the file of the program's own module.
 	goMod string
 }
@@ -184,7 +183,11 @@ func (in *inspection) add(p listedPackage, tags []string) error {
 	}
 	files := p.GoFiles
 	if linux != nil {
-		in.linux, files = append(in.linux, *linux), slices.Concat(files, p.IgnoredGoFiles)
+		if files = slices.Concat(files, p.IgnoredGoFiles); linux.hasSocketCode {
+			in.linux = append(in.linux, *linux)
+		} else {
+			in.others = append(in.others, *linux)
+		}
 	}
 	if local := p.Module.Replace != nil && p.Module.Replace.Version == ""; !p.Module.Main && !local {
 		return nil

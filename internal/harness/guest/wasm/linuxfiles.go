@@ -19,7 +19,8 @@ import (
 
 // Packages keep their socket code in files for Linux, and give other systems a
 // stub: gRPC would set no TCP_USER_TIMEOUT, and go-redis would not check a pooled
-// connection. Such a package is built from the files that Linux would get.
+// connection. Such a package is built from the files that Linux would get. So is
+// one that does not build at all because its lists of systems leave out wasip1.
 
 var tcpOption = regexp.MustCompile(`\.(IPPROTO_TCP|SOL_TCP|SO_KEEPALIVE)\b`)
 
@@ -50,14 +51,15 @@ type listedModule struct {
 type linuxPackage struct {
 	listedPackage
 	// sources holds the files to add by their names, and "" for those to remove.
-	sources map[string]string
+	sources       map[string]string
+	hasSocketCode bool
 }
 
-// selectLinuxFiles returns nil for a package that loses no socket code under wasip1.
+// selectLinuxFiles returns nil for a package that loses no code under wasip1.
 func selectLinuxFiles(p listedPackage, tags []string) (*linuxPackage, error) {
 	linux := gobuild.Default
 	linux.GOOS, linux.GOARCH, linux.CgoEnabled, linux.BuildTags = "linux", "amd64", false, tags
-	sources, needed := map[string]string{}, false
+	sources, needed, differs := map[string]string{}, false, false
 	for _, name := range slices.Concat(p.GoFiles, p.IgnoredGoFiles) {
 		if strings.HasSuffix(name, "_test.go") {
 			continue
@@ -75,15 +77,15 @@ func selectLinuxFiles(p listedPackage, tags []string) (*linuxPackage, error) {
 			return nil, err
 		}
 		if text := string(source); !slices.Contains(p.GoFiles, name) || strings.Contains(text, unixImport) {
-			needed = needed || hasSocketCode(text)
+			needed, differs = needed || hasSocketCode(text), true
 			sources[name] = ""
 			sources[strings.TrimSuffix(name, ".go")+"_locksim.go"] = portable(filepath.Join(p.Dir, name), text)
 		}
 	}
-	if !needed {
+	if !differs {
 		return nil, nil
 	}
-	return &linuxPackage{p, sources}, nil
+	return &linuxPackage{p, sources, needed}, nil
 }
 
 // portable returns a source file that wasip1 accepts, with the positions of the original.
@@ -138,6 +140,28 @@ func (t toolchain) linuxOverlay(ctx context.Context, packages []linuxPackage, go
 	var err error
 	sources[file], err = t.run(ctx, slices.Concat([]string{command, "edit", "-print"}, replacements, []string{file})...)
 	return sources, err
+}
+
+// compileSomehow compiles with the Linux files of the packages that need and allow that, and returns
+// those packages. Each package changes sides at most twice, so that it ends.
+func (in *inspection) compileSomehow(compile func([]linuxPackage) error) ([]linuxPackage, error) {
+	linux, untried := in.linux, in.others
+	var plain error // This is the last failure of a package with its own files.
+	for err := compile(linux); err != nil; err = compile(linux) {
+		failed := func(p linuxPackage) bool { return slices.Contains(failedPackages(err), p.ImportPath) }
+		if !slices.ContainsFunc(linux, failed) {
+			plain = err
+		}
+		switch i := slices.IndexFunc(untried, failed); {
+		case i >= 0:
+			linux, untried = append(slices.Clip(linux), untried[i]), slices.Delete(slices.Clone(untried), i, i+1)
+		case len(linux) > 0:
+			linux = withoutFailed(linux, err)
+		default:
+			return nil, plain
+		}
+	}
+	return linux, nil
 }
 
 // withoutFailed removes the packages that a failed build names, or all if it names none of them.

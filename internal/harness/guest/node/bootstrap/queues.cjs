@@ -88,9 +88,23 @@ const observers = {
       }
     };
   },
-  'pg-pool/index.js'({ exports }) {
-    let querying = false;
-    wrap(exports.prototype, 'query', (query, args) => {
+  'mysql2/lib/base/connection.js': observeMysqlConnection,
+  'mysql2/lib/connection.js': observeMysqlConnection,
+  'mysql2/lib/base/pool.js': observeMysqlPool,
+  'mysql2/lib/pool.js': observeMysqlPool,
+  'pg-pool/index.js': ({ exports }) => observePool(exports.prototype, 'connect', ['query']),
+};
+
+/**
+ * Attributes a pool's own queries to their callers, although they first wait for a connection.
+ * @param {object} pool
+ * @param {string} connect
+ * @param {string[]} queries
+ */
+function observePool(pool, connect, queries) {
+  let querying = false;
+  for (const name of queries) {
+    wrap(pool, name, (query, args) => {
       querying = true;
       try {
         return query(...args);
@@ -98,13 +112,28 @@ const observers = {
         querying = false;
       }
     });
-    wrap(exports.prototype, 'connect', (connect, [callback]) => {
-      if (!querying) return connect(callback);
-      const origin = here();
-      return connect((/** @type {unknown[]} */ ...results) => within(origin, () => callback(...results)));
-    });
-  },
-};
+  }
+  wrap(pool, connect, (original, [callback]) => {
+    if (!querying) return original(callback);
+    const origin = here();
+    return original((/** @type {unknown[]} */ ...results) => within(origin, () => callback(...results)));
+  });
+}
+
+/** @param {{exports: any}} module */
+function observeMysqlPool({ exports: { prototype } }) {
+  if (Object.hasOwn(prototype, 'getConnection')) observePool(prototype, 'getConnection', ['query', 'execute']);
+}
+
+/** @param {{exports: any}} module */
+function observeMysqlConnection({ exports: { prototype } }) {
+  if (!Object.hasOwn(prototype, 'addCommand')) return; // Later versions have it in a base class.
+  wrap(prototype, 'addCommand', (addCommand, [command]) => {
+    const origin = here();
+    wrap(command, 'start', (start, args) => within(origin, () => start(...args)));
+    return addCommand(command);
+  });
+}
 
 /** @param {{exports: any}} module */
 function observeIoredis({ exports }) {
