@@ -10,7 +10,10 @@ type bug struct {
 	// library is the name in the registry, and buggy and fixed are versions of it.
 	library, buggy, fixed string
 	// with holds the other packages that the driver needs. Those from PyPI have versions, those from npm are in package.json.
-	with    []string
+	// Those from Maven Central are in maven.txt.
+	with []string
+	// profile is empty for all faults. A JVM gets only those that the report describes, to save time.
+	profile string
 	summary string
 	// kinds holds every kind of finding that would truthfully describe the bug.
 	kinds []kind
@@ -19,6 +22,7 @@ type bug struct {
 type runtime string
 
 const (
+	java17    runtime = "java"
 	node24    runtime = "node"
 	python310 runtime = "python3.10"
 	python314 runtime = "python3.14"
@@ -148,5 +152,35 @@ var bugs = []bug{
 		runtime: node24, library: "redis-semaphore", buggy: "5.5.0", fixed: "5.5.1", with: []string{"ioredis"},
 		summary: "With concurrent jobs on one `Semaphore`, a renewal after the release throws `LostLockError` and ends the process.",
 		kinds:   []kind{spuriousFailure},
+	},
+	{
+		id: "shedlock-105", url: "https://github.com/lukas-krecan/ShedLock/issues/105",
+		runtime: java17, library: "shedlock-provider-redis-spring", buggy: "0.18.2", fixed: "1.0.0", profile: "everyday",
+		summary: "A failure between `SETNX` and `PEXPIRE` leaves a lock without a TTL.",
+		kinds:   []kind{neverExpires},
+	},
+	{
+		id: "spring-integration-8699", url: "https://github.com/spring-projects/spring-integration/issues/8699",
+		runtime: java17, library: "spring-integration-redis", buggy: "6.1.2", fixed: "6.1.3", profile: "pauses",
+		summary: "`RedisLockRegistry` releases with `GET` and then `UNLINK`, so it can delete the next holder's lock.",
+		kinds:   []kind{foreignRelease},
+	},
+	{
+		id: "redisson-2172", url: "https://github.com/redisson/redisson/issues/2172",
+		runtime: java17, library: "redisson", buggy: "3.11.0", fixed: "3.11.1", profile: "everyday",
+		summary: "With a lease and no wait, `RedissonMultiLock.tryLock` lets several clients in at once.",
+		kinds:   []kind{twoHolders, unlockedWork, lostUpdate},
+	},
+	{
+		id: "redisson-4197", url: "https://github.com/redisson/redisson/issues/4197",
+		runtime: java17, library: "redisson", buggy: "3.17.0", fixed: "3.17.1", profile: "everyday",
+		summary: "A spin lock's `tryLock` returns false if its last attempt succeeds, and the lock stays taken.",
+		kinds:   []kind{strandedLock},
+	},
+	{
+		id: "redisson-4818", url: "https://github.com/redisson/redisson/issues/4818",
+		runtime: java17, library: "redisson", buggy: "3.19.1", fixed: "3.19.2", profile: "everyday",
+		summary: "An `RLock` without a lease gets that of its previous use, so a crash can block it for that long.",
+		kinds:   []kind{excessiveTTL},
 	},
 }

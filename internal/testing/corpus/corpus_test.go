@@ -48,7 +48,7 @@ func TestCorpus(t *testing.T) {
 		t.Run(b.id, func(t *testing.T) {
 			wantBuggy, wantFixed := states[b.id].outcomes()
 			buggy, fixed := b.check(t, simrun, b.buggy, wantBuggy), b.check(t, simrun, b.fixed, wantFixed)
-			fmt.Printf("%-21s buggy: %s; fixed: %s\n", b.id, buggy, fixed)
+			fmt.Printf("%-23s buggy: %s; fixed: %s\n", b.id, buggy, fixed)
 			total.add(&b, buggy, fixed)
 		})
 	}
@@ -76,13 +76,20 @@ func simrunPath(t *testing.T) string {
 	return path
 }
 
-// test runs simrun test as a user would, with no flag but the one that locates the library.
+// test runs simrun test as a user would, with no flags but the bug's profile and the one that locates the library.
 func (b *bug) test(t *testing.T, simrun, version string) report {
 	p := b.program(t, version)
-	args := []string{"test", p.script, "--format", "json"}
+	args := []string{"test", "--format", "json"}
 	for _, variable := range p.env {
 		args = append(args, "--env", variable)
 	}
+	if b.profile != "" {
+		args = append(args, "--profile", b.profile)
+	}
+	if b.runtime == java17 {
+		args = append(args, "--", p.interpreter)
+	}
+	args = append(args, p.arguments...)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	command := exec.CommandContext(ctx, simrun, args...)

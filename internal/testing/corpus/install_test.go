@@ -13,7 +13,9 @@ import (
 
 // program is a driver with one version of its library, in a folder of its own.
 type program struct {
-	interpreter, script string
+	interpreter string
+	// arguments holds the interpreter's. Except for Java, that is only the script.
+	arguments []string
 	// env holds the variables with which the script finds its packages.
 	env []string
 }
@@ -29,8 +31,13 @@ func installed(t *testing.T, elements ...string) string {
 }
 
 func (b *bug) program(t *testing.T, version string) program {
-	if b.runtime == node24 {
+	switch b.runtime {
+	case node24:
 		return b.nodeProgram(t, version)
+	case java17:
+		b.readDriver(t, ".java")
+		folder := installed(t, "maven", b.id, version)
+		return program{interpreter: "java", arguments: []string{"-cp", folder + ":" + folder + "/*", "Worker"}}
 	}
 	var paths []string
 	for _, pin := range append([]string{b.library + "==" + version}, b.with...) {
@@ -38,7 +45,7 @@ func (b *bug) program(t *testing.T, version string) program {
 	}
 	return program{
 		interpreter: installed(t, string(b.runtime), "bin/python"),
-		script:      b.copyDriver(t, ".py"),
+		arguments:   []string{b.copyDriver(t, ".py")},
 		env:         []string{"PYTHONPATH=" + strings.Join(paths, ":")},
 	}
 }
@@ -55,14 +62,18 @@ func (b *bug) nodeProgram(t *testing.T, version string) program {
 	for _, name := range b.with {
 		link(name, name)
 	}
-	return program{interpreter: installed(t, "node/bin/node"), script: script}
+	return program{interpreter: installed(t, "node/bin/node"), arguments: []string{script}}
 }
 
-func (b *bug) copyDriver(t *testing.T, extension string) string {
+func (b *bug) readDriver(t *testing.T, extension string) []byte {
 	source, err := os.ReadFile(filepath.Join("testdata", b.id+extension))
 	require.NoError(t, err)
 	require.NotRegexp(t, `lock: (acquire|release)`, string(source), "a driver has no markers")
+	return source
+}
+
+func (b *bug) copyDriver(t *testing.T, extension string) string {
 	script := filepath.Join(t.TempDir(), "worker"+extension)
-	require.NoError(t, os.WriteFile(script, source, 0o600))
+	require.NoError(t, os.WriteFile(script, b.readDriver(t, extension), 0o600))
 	return script
 }

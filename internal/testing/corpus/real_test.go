@@ -16,10 +16,11 @@ import (
 
 var redisServer = flag.String("redis", "", "also run each driver on this redis-server, in real time")
 
-// These two need neither a rival nor a fault to go wrong. The values are what the buggy version prints.
+// These need neither a rival nor a fault to go wrong. The values are what the buggy version prints.
 var failsAlone = map[string]string{
 	"sherlock-66":         "lost the lock",
 	"redis-semaphore-205": "LostLockError",
+	"redisson-2172":       "IllegalMonitorStateException",
 }
 
 // TestDriversOnRealRedis shows that a miss is not the fault of a broken driver.
@@ -35,7 +36,7 @@ func TestDriversOnRealRedis(t *testing.T) {
 				t.Parallel()
 				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 				defer cancel()
-				command := exec.CommandContext(ctx, p.interpreter, p.script)
+				command := exec.CommandContext(ctx, p.interpreter, p.arguments...)
 				command.Env = append(p.env, "REDIS_HOST=127.0.0.1", "REDIS_PORT="+server.Port, "REDIS_URL=redis://127.0.0.1:"+server.Port)
 				output, err := command.CombinedOutput()
 				if symptom, fails := failsAlone[b.id]; fails && version == b.buggy {

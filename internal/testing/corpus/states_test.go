@@ -153,4 +153,29 @@ var states = map[string]state{
 			"releases-foreign-lock": sharedPermit,
 		}},
 	},
+	"shedlock-105": {
+		foundBy: []string{"never-expires"},
+		buggy:   answer{result: fail},
+		fixed:   answer{result: pass},
+	},
+	"spring-integration-8699": {
+		foundBy: []string{"releases-foreign-lock"},
+		buggy:   answer{result: fail},
+		fixed:   answer{result: pass},
+	},
+	"redisson-2172": {
+		miss:  "inconclusive: the acquire leaves no key, and the crash at the release is shown",
+		buggy: answer{result: inconclusive},
+		fixed: answer{result: pass},
+	},
+	"redisson-4197": {
+		miss:  "no waiter is timed so that the release falls just before its last attempt",
+		buggy: answer{result: pass},
+		fixed: answer{result: pass},
+	},
+	"redisson-4818": {
+		miss:  "the long TTL is only a warning, which the first use gets in both versions",
+		buggy: answer{result: pass},
+		fixed: answer{result: pass},
+	},
 }
