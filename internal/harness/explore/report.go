@@ -94,6 +94,13 @@ func (f *Finding) Site() guest.Site {
 	return f.Stack[0]
 }
 
+// refines reports whether f is another finding with more frames. A library that sends a command again from
+// its own thread, as after a reconnect, leaves only those that started the thread.
+func (f *Finding) refines(other *Finding) bool {
+	inner := len(f.Stack) - len(other.Stack)
+	return f.Rule == other.Rule && f.Level == other.Level && len(other.Stack) > 0 && inner > 0 && slices.Equal(f.Stack[inner:], other.Stack)
+}
+
 func (f *Finding) same(other *Finding) bool { return f.Rule == other.Rule && f.Site() == other.Site() }
 
 // Row is what one kind of fault did.
@@ -218,7 +225,7 @@ func (r *Report) FindingsOf(rule string) []Finding {
 	findings := slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool {
 		return f.Rule != rule || slices.ContainsFunc(r.Findings, func(cause Finding) bool {
 			follows := rule == rules.ReleasesForeignLock && cause.Site() == f.Site() || rule == rules.OverlapAfterFault || rule == rules.StaleWrite
-			return cause.Rule == rules.OverlapWithoutFault && follows
+			return cause.Rule == rules.OverlapWithoutFault && follows || cause.refines(&f)
 		})
 	})
 	slices.SortFunc(findings, func(a, b Finding) int {
