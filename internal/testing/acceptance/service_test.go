@@ -112,6 +112,10 @@ func TestDependencyThatDoesNotBuildIsNamed(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
 	require.Contains(t, simrun(t, 2, "test", dir), "does not build for wasip1 (WebAssembly): example.com/native\nTest a small main package")
+
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "main.go"), []byte("package main\nimport \"C\"\nfunc main() {}\n"), 0o600))
+	require.Contains(t, simrun(t, 2, "test", dir), "as happens with cgo.\nTest a small main package")
+	require.Contains(t, simrun(t, 2, "test", "--native", dir), "a Go program runs only without --native")
 }
 
 type recordingTB struct {

@@ -222,13 +222,20 @@ func (t toolchain) explain(ctx context.Context, failure error) error {
 			dependencies = append(dependencies, name)
 		}
 	}
+	if len(dependencies) == 0 && strings.Contains(failure.Error(), "build constraints exclude") {
+		return fmt.Errorf(`a package has no files for wasip1 (WebAssembly), as happens with cgo.
+Test a small main package that imports only your lock code, or add a file with
+"//go:build wasip1" that replaces the missing code. --native cannot run Go programs.
+
+%w`, failure)
+	}
 	if len(dependencies) == 0 {
 		return failure
 	}
 	return fmt.Errorf(`a dependency does not build for wasip1 (WebAssembly): %s
 Test a small main package that imports only your lock code, or put the import
 behind "//go:build !wasip1", or replace the module by a patched copy in go.mod.
-"go mod why %s" shows who imports it.
+"go mod why %s" shows who imports it. --native cannot run Go programs.
 
 %w`, strings.Join(dependencies, ", "), dependencies[0], failure)
 }
