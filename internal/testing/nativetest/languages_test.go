@@ -159,7 +159,7 @@ func TestRedissonRequestsBelongToTheUsersCalls(t *testing.T) {
 		require.Equal(t, []string{
 			"if (!lock.tryLock()) {",
 			"RedissonClient redis = Redisson.create(config);", // The watchdog runs on a thread that this call has started.
-			"if (lock.isHeldByCurrentThread()) {",
+			`if (bug.equals("ignores-lost-lock") || lock.isHeldByCurrentThread()) {`,
 			`redis.getBucket("doc").set(System.getenv("NAME"));`,
 			"lock.forceUnlock(); // BUG releases-foreign-lock",
 		}, lines, version)

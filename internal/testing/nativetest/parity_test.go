@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -103,5 +104,29 @@ func TestJavaWaitsEndAsOnLinux(t *testing.T) {
 		want, _ := run(t, command, 0)
 		require.Equal(t, 7, strings.Count(want, "\n"))
 		require.Equal(t, want, simulate(t, load(t, words...), alone).printed(), version)
+	}
+}
+
+// Redisson's watchdog learns that the lock is lost, and tells nobody. So simrun is right to require a check before the write.
+func TestRedissonOnRealRedis(t *testing.T) {
+	for _, c := range []struct {
+		bug          string
+		lost, writes bool
+	}{{"none", false, true}, {"none", true, false}, {"ignores-lost-lock", true, true}} {
+		server, words := startRedis(t), java(t, javaVersions[0], "WithRedisson", c.bug)
+		command := exec.CommandContext(t.Context(), words[0], words[1:]...)
+		command.Env = []string{"NAME=c1", "REDIS_URL=redis://127.0.0.1:" + server.Port}
+		var output strings.Builder
+		command.Stdout = &output
+		require.NoError(t, command.Start())
+		has := func(key string) bool { return strings.Contains(server.Do("EXISTS", key), "1") }
+		require.Eventually(t, func() bool { return has("lock:doc") }, time.Minute, 20*time.Millisecond)
+		if c.lost {
+			server.Do("DEL", "lock:doc")
+		}
+		require.NoError(t, command.Wait())
+		require.Equal(t, c.writes, has("doc"), c)
+		require.Equal(t, c.lost, strings.Contains(output.String(), "IllegalMonitorStateException"), c)
+		require.False(t, has("lock:doc"), c)
 	}
 }

@@ -32,7 +32,7 @@ public final class WithRedisson {
     }
     try {
       TimeUnit.SECONDS.sleep(4);
-      if (lock.isHeldByCurrentThread()) {
+      if (bug.equals("ignores-lost-lock") || lock.isHeldByCurrentThread()) {
         redis.getBucket("doc").set(System.getenv("NAME"));
       }
     } finally {

@@ -1,0 +1,103 @@
+//go:build native && linux && amd64
+
+package nativetest
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/rules"
+)
+
+// example is the Spring Boot project, which .ci/steps/native has built.
+const example = "../../../../examples/java"
+
+// onJava returns the arguments that test a class with some flags.
+func onJava(t testing.TB, flags, class string, args ...string) []string {
+	return slices.Concat(strings.Fields(flags), []string{"--"}, java(t, javaVersions[0], class, args...))
+}
+
+func TestOutcomesInJava(t *testing.T) {
+	t.Parallel()
+	for job, bugs := range map[string][]string{
+		"deposit":  {"lost-update", "crashes-after-release"},
+		"transfer": {"deadlock"},
+		"pay":      {"extra-writes", "stranded-lock"},
+		"snapshot": {"token-before-grant"},
+		"wait":     {"stalled-waiter", "stale-write"},
+		"renew":    {"overlap-after-fault", "implausible-ttl"},
+	} {
+		t.Run(job, func(t *testing.T) {
+			t.Parallel()
+			flags := "--profile everyday"
+			if job == "wait" { // The late write follows the release even in a solo run.
+				flags += " --data doc"
+			}
+			testPairs(t, onJava(t, flags, "Outcomes", job), bugs...)
+		})
+	}
+}
+
+func TestHikari(t *testing.T) {
+	t.Parallel()
+	testPairs(t, onJava(t, "--postgres scripts/schema.sql --profile everyday", "WithJdbc", "advisory"), "releases-on-wrong-connection")
+}
+
+func TestShedLockOnTheClientsClocks(t *testing.T) {
+	t.Parallel()
+	result := test(t, fail, onJava(t, "--postgres scripts/schema.sql --profile clocks", "WithJdbc", "shedlock")...)
+	requirePlantedBug(t, result, "expires-by-client-clock")
+	require.Len(t, result.Findings, 1)
+}
+
+func TestRedisson(t *testing.T) {
+	t.Parallel()
+	testPairs(t, onJava(t, "--profile pauses", "WithRedisson"), rules.ReleasesForeignLock)
+}
+
+func TestSpringBootExampleGivesTheFindingOfItsReadme(t *testing.T) {
+	t.Parallel()
+	readme, err := os.ReadFile(filepath.Join(example, "README.md"))
+	require.NoError(t, err)
+	_, session, _ := strings.Cut(string(readme), "\n$ simrun ")
+	session, _, _ = strings.Cut(session, "\n```")
+	arguments, shown, _ := strings.Cut(session, "\n")
+	require.Contains(t, shown, rules.ReleasesForeignLock)
+
+	command := simrun(t, strings.Fields(arguments)...)
+	command.Dir = example
+	output, _ := run(t, command, fail)
+	for part := range strings.SplitSeq(shown, "\n...") {
+		require.Contains(t, output, part)
+	}
+}
+
+func TestOnlyAnUncaughtExceptionIsACrash(t *testing.T) {
+	t.Parallel()
+	script := func(name, source string) []string {
+		path := filepath.Join(t.TempDir(), name)
+		require.NoError(t, os.WriteFile(path, []byte(source), 0o600))
+		return []string{path}
+	}
+	for name, c := range map[string]struct {
+		throws, exits []string
+		status        int
+	}{
+		"oldest Java": {java(t, javaVersions[0], "Outcomes", "unknown", ""), java(t, javaVersions[0], "Outcomes", "exit", ""), 1},
+		"newest Java": {java(t, javaVersions[1], "Outcomes", "unknown", ""), java(t, javaVersions[1], "Outcomes", "exit", ""), 1},
+		"Ruby":        {script("a.rb", "raise 'unknown'"), script("a.rb", "warn 'bye'; exit 1"), 1},
+		"PHP":         {script("a.php", "<?php throw new Exception('unknown');"), script("a.php", "<?php exit(1);"), 255},
+		"Python":      {script("a.py", "raise ValueError('unknown')"), script("a.py", "raise SystemExit('bye')"), 1},
+	} {
+		crashed := simulate(t, load(t, c.throws...), alone).Processes[0]
+		require.Equal(t, guest.Exit{Code: c.status, Crashed: true}, crashed.Exit, name)
+		require.Contains(t, strings.Join(crashed.Output, "\n"), "unknown", name)
+		require.Equal(t, guest.Exit{Code: 1}, simulate(t, load(t, c.exits...), alone).Processes[0].Exit, name)
+	}
+}
