@@ -178,7 +178,7 @@ static long take_connection(struct socket *listener, void *peer, socklen_t *room
 	long descriptor = create_socket(listener->family, SOCK_STREAM | flags);
 	if (descriptor < 0)
 		return descriptor;
-	struct socket *s = as_socket(file_at(descriptor));
+	struct socket *s = (struct socket *)file_at(descriptor);
 	accept_into(s, listener);
 	s->local.sin_addr = address_of("localhost");
 	choose_port(s);
