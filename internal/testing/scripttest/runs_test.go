@@ -40,18 +40,27 @@ type simulation struct {
 
 func simulate(t *testing.T, program process.Program, clients int, faults ...string) simulation {
 	t.Helper()
+	run, err := trySimulation(t, program, clients, faults...)
+	require.NoError(t, err)
+	require.Empty(t, run.Unsupported)
+	return run
+}
+
+func trySimulation(t *testing.T, program process.Program, clients int, faults ...string) (simulation, error) {
+	t.Helper()
 	var output strings.Builder
 	program.Output = &output
 	target := explore.Target{Program: program, System: redis.SetNX{}, Resources: []models.Resource{resource.Plain("doc")}}
-	spec, err := target.Spec(explore.Case{Starts: []time.Duration{0, 11 * time.Second}[:clients], Faults: guesttest.Schedule(t, faults...), Horizon: time.Minute})
+	starts := []time.Duration{0, 11 * time.Second}[:clients]
+	spec, err := target.Spec(explore.Case{Starts: starts, Faults: guesttest.Schedule(t, faults...), Horizon: time.Minute})
 	require.NoError(t, err)
 	runner := trial.NewRunner()
 	defer runner.Close()
 	result, err := runner.Run(&spec)
-	require.NoError(t, err)
-	log := process.Evidence(runner.World())
-	require.Empty(t, log.Unsupported)
-	return simulation{log, result.TraceSHA256(), output.String()}
+	if err != nil {
+		return simulation{}, err
+	}
+	return simulation{process.Evidence(runner.World()), result.TraceSHA256(), output.String()}, nil
 }
 
 // directives returns the text of each comment such as "# name: text" in a script.

@@ -126,3 +126,16 @@ func TestBracketStillShiftsTheReadingsBeforeADependence(t *testing.T) {
 	tell(t, x, 0)
 	require.Equal(t, storyLength-1, x.shifts.limit(allReadings))
 }
+
+func TestBracketKeepsTheDataOfAReadForARerun(t *testing.T) {
+	x, _ := newStory(func([]time.Time) request { return sends() }, true)
+	b := x.newBracket(start{Name: "c1"}, 0)
+	defer b.end()
+	_, err := b.begin()
+	require.NoError(t, err)
+	buffer := []byte("first")
+	_, err = b.exchange(answer{Data: buffer})
+	require.NoError(t, err)
+	copy(buffer, "later")
+	require.Equal(t, "first", string(b.past[0].answer.Data))
+}

@@ -1,4 +1,4 @@
-"""Releases without an owner check."""
+"""Takes a lock without a TTL."""
 
 import os
 import uuid
@@ -11,11 +11,7 @@ RELEASE = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KE
 
 def export(work: Callable[[], object]) -> None:
     store, key, token = redis.Redis(), "lock:export", uuid.uuid4().hex
-    if not store.set(key, token, ex=10, nx=True):
-        return
-    work()
-    store.set("export", "done")
-    if "FIXED" in os.environ:
+    if store.set(key, token, ex=10 if "FIXED" in os.environ else None, nx=True):  # bug
+        work()
+        store.set("export", "done")
         store.eval(RELEASE, 1, key, token)
-    else:
-        store.delete(key)  # bug

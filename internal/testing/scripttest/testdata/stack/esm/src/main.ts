@@ -1,11 +1,11 @@
 import { Redis } from 'ioredis';
 import { Lock } from '~/lib/lock';
-import { Release } from './lib/release.js';
+import { Expiry } from './lib/settings.js';
 
 const { key } = await import('./lib');
 const redis = new Redis();
 try {
-  await new Lock(redis, process.env.FIXED ? Release.Checked : Release.Plain).run(key, () => redis.set('report', 'done'));
+  await new Lock(redis, process.env.FIXED ? Expiry.Soon : Expiry.Never).run(key, () => redis.set('report', 'done'));
 } finally {
   redis.disconnect();
 }

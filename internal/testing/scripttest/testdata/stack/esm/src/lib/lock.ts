@@ -1,14 +1,16 @@
 import type { Redis } from 'ioredis';
-import { Release, SCRIPT } from './release';
+import { Expiry, RELEASE } from './settings';
 
 export class Lock {
-  constructor(private readonly redis: Redis, private readonly release: Release) {}
+  constructor(private readonly redis: Redis, private readonly expiry: Expiry) {}
 
   async run(key: string, work: () => Promise<unknown>): Promise<void> {
     const token = crypto.randomUUID();
-    if (!(await this.redis.set(key, token, 'EX', 10, 'NX'))) return;
+    const acquired = this.expiry === Expiry.Soon
+      ? await this.redis.set(key, token, 'EX', 10, 'NX')
+      : await this.redis.set(key, token, 'NX'); // bug
+    if (!acquired) return;
     await work();
-    if (this.release === Release.Checked) await this.redis.eval(SCRIPT, 1, key, token);
-    else await this.redis.del(key); // bug
+    await this.redis.eval(RELEASE, 1, key, token);
   }
 }

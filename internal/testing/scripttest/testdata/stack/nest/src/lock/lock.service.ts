@@ -10,12 +10,14 @@ export class LockService {
 
   async exclusively(key: string, work: () => Promise<void>): Promise<void> {
     const token = randomUUID();
-    if (!(await this.redis.set(key, token, 'EX', 10, 'NX'))) throw new ConflictException();
+    const acquired = process.env.FIXED
+      ? await this.redis.set(key, token, 'EX', 10, 'NX')
+      : await this.redis.set(key, token, 'NX'); // bug
+    if (!acquired) throw new ConflictException();
     try {
       await work();
     } finally {
-      if (process.env.FIXED) await this.redis.eval(RELEASE, 1, key, token);
-      else await this.redis.del(key); // bug
+      await this.redis.eval(RELEASE, 1, key, token);
     }
   }
 }
