@@ -167,7 +167,7 @@ func (t *programTest) target(ctx context.Context) (deployment harness.Deployment
 		return deployment, *t.prepared, nil
 	}
 	options := t.running
-	options.Args, options.Command = t.command.Flags().Args()[1:], t.isCommand()
+	options.Args, options.Command = t.programArguments(), t.isCommand()
 	if options.Env, err = t.environment(); err != nil {
 		return deployment, target, err
 	}
@@ -196,6 +196,9 @@ func (t *programTest) run(ctx context.Context) error {
 	}
 	if err := t.prepareShard(t.search.Shard, t.out, &t.pictures); err != nil {
 		return err
+	}
+	if needsSoloPool(t.command.Flags().Args()) {
+		t.warn("Celery's default pool needs subprocesses, so each copy is tested with --pool solo; add --pool threads if you use that")
 	}
 	return t.explore(ctx)
 }

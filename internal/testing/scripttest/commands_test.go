@@ -13,6 +13,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 )
 
@@ -84,4 +85,15 @@ func TestWhatTheBootstrapRefusesRunsNatively(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, files, 1, "the program has created a file")
 	})
+}
+
+func TestUncaughtExceptionIsACrashOnTheNativeRuntime(t *testing.T) {
+	for source, crashes := range map[string]bool{
+		"Promise.reject(new Error('lost'));":                                 true,
+		"process.on('uncaughtException', () => process.exit(1)); throw 'x';": false,
+	} {
+		path := writeScript(t, "job.js", source)
+		exit := simulate(t, newest.loadCommand(t, ".", process.Options{Native: true}, path), 1).Processes[0].Exit
+		require.Equal(t, guest.Exit{Code: 1, Crashed: crashes}, exit)
+	}
 }

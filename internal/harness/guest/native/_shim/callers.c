@@ -35,7 +35,7 @@ void start_callers(void) {
 	}
 }
 
-bool is_crash(int status) { return crashed && crashed(status); }
+bool is_crash(int status) { return described_crash || (crashed && crashed(status)); }
 
 bool hands_off_writes(void) { return walk == walk_java; }
 

@@ -53,7 +53,7 @@ void *symbol(const char *name);
 
 // described.c
 
-extern bool is_node;
+extern bool is_node, described_crash;
 extern const struct file_type caller_device;
 long describe_caller(const void *data, size_t size);
 // add_described_caller is add_caller for a process that describes its callers. It reports false for any other.

@@ -10,7 +10,7 @@
 static struct buffer caller, steps;
 static struct thread *described;
 
-bool is_node;
+bool is_node, described_crash;
 
 // A message is the new steps, a line break, and the fields. Without fields it ends the last description.
 long describe_caller(const void *data, size_t size) {
@@ -27,9 +27,14 @@ long describe_caller(const void *data, size_t size) {
 	return size;
 }
 
+// The device also takes the word "crash", for an uncaught exception.
 static long write_description(struct file *f, const void *data, size_t size) {
+	static const char crash[] = "crash";
 	(void)f;
-	return describe_caller(data, size);
+	if (size != sizeof crash - 1 || memcmp(data, crash, size) != 0)
+		return describe_caller(data, size);
+	described_crash = true;
+	return size;
 }
 
 const struct file_type caller_device = {S_IFCHR, .write = write_description};

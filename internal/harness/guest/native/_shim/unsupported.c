@@ -36,7 +36,7 @@ void unsupported(const char *format, ...) {
 long refuse_subprocess(void) {
 	struct caller from = find_caller(ON_SEND);
 	begin_request("refused");
-	add_json(",\"text\":\"a subprocess\",\"remedy\":\"replace it with a stub for the test\"");
+	add_json(",\"text\":\"a subprocess\",\"remedy\":\"name the command that it starts, or replace it with a stub\"");
 	add_caller(&from);
 	send_request();
 	return -EACCES;

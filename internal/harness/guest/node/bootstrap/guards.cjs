@@ -73,7 +73,7 @@ function guardNetwork() {
 function install() {
   guardFiles();
   guardNetwork();
-  const subprocess = () => refuse('a subprocess');
+  const subprocess = () => refuse('a subprocess', 'name the command that it starts, or replace it with a stub');
   forbid(subprocess, binding('process_wrap').Process.prototype, 'spawn');
   forbid(subprocess, binding('spawn_sync'), 'spawn');
   forbid(subprocess, process, 'execve');

@@ -82,6 +82,14 @@ function observeLoop() {
   }).enable();
 }
 
+function observeCrash() {
+  wrap(process, '_fatalException', (handle, args) => {
+    const handled = handle(...args);
+    if (!handled) writeSync(shim, 'crash');
+    return handled;
+  });
+}
+
 machine.install();
 typescript.install();
 if (isMainThread) {
@@ -93,5 +101,6 @@ if (isMainThread) {
   observeSockets();
   observeOutput();
   observeLoop();
+  observeCrash();
   for (const part of [queues, http, lineage, callers]) part.install();
 }
