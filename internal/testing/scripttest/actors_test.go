@@ -11,21 +11,27 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
 )
 
 func TestRequestsKnowTheirLineage(t *testing.T) {
-	forEachScript(t, "actors.txtar", requireLineage)
+	forEachScript(t, "actors.txtar", func(t *testing.T, version installation, path string, source []byte) {
+		requireLineage(t, version.load(t, path), source)
+		if version == newest {
+			requireLineage(t, version.loadCommand(t, ".", process.Options{Native: true, Env: []string{nodePath}}, path), source)
+		}
+	})
 	t.Run("goroutines", func(t *testing.T) {
 		source, err := os.ReadFile(testdata + "goroutines/main.go")
 		require.NoError(t, err)
-		requireLineage(t, newest, testdata+"goroutines", source)
+		requireLineage(t, newest.load(t, testdata+"goroutines"), source)
 	})
 }
 
 // requireLineage checks the "continues" and "apart" directives of a program.
-func requireLineage(t *testing.T, version installation, path string, source []byte) {
+func requireLineage(t *testing.T, program process.Program, source []byte) {
 	label := regexp.MustCompile(`at-\w+`)
-	run := simulate(t, version.load(t, path), 1)
+	run := simulate(t, program, 1)
 	requests := map[string]*evidence.Request{}
 	for _, r := range run.Requests {
 		requests[label.FindString(r.Text)] = r

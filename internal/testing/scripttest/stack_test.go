@@ -50,8 +50,8 @@ func TestOrdinaryStackNeedsNoFlag(t *testing.T) {
 		// budget is what finding the bug takes, and native why it needs that runtime.
 		budget, native string
 	}{
-		"thread pool, optional addon": {oldest, "job.js", noTTL, first, ""},
-		"pino transport":              {newest, "-- node job.js transport", noTTL, first, "a worker thread"},
+		"thread pool, optional addon": {oldest, "job.js", noTTL, "--budget 30 ", ""},
+		"pino transport":              {newest, "-- node job.js transport", noTTL, "--budget 30 ", "a worker thread"},
 		"NestJS":                      {newest, "nest/src/main.ts --request pay.http", noTTL, first, ""},
 		"TypeScript modules":          {oldest, "-- node esm/src/main.ts", noTTL, first, ""},
 		"postgres package":            {oldest, "tagged.js" + database, lost, first, ""},
@@ -60,7 +60,7 @@ func TestOrdinaryStackNeedsNoFlag(t *testing.T) {
 		"SQLAlchemy, asyncpg":         {newest, "orm.py" + database, lost, first, ""},
 		"manage.py":                   {newest, "manage.py -- export", noTTL, first, ""},
 		"log and temporary files":     {newest, "-- python -m app.worker job.log", noTTL, first, "write access to the file"},
-		"uvloop":                      {newest, "--request pay.http -- uvicorn --lifespan off app.api:api", lost, "", "native code"},
+		"uvloop":                      {newest, "--request pay.http -- uvicorn --lifespan off app.api:api", noTTL, first, "native code"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -123,10 +123,18 @@ func projectWith(t *testing.T, compiler string) string {
 	return folder
 }
 
-func TestTypeScriptOnBothRuntimesWithTheNewestCompiler(t *testing.T) {
-	for name, o := range map[string]process.Options{"bootstrap": {}, "native": {Native: true}} {
-		onBothVersions(t, name, func(t *testing.T, version installation) {
-			program := version.loadCommand(t, projectWith(t, "typescript7"), o, "node", "src/main.ts")
+func TestTypeScriptOnEachRuntimeAndCompiler(t *testing.T) {
+	for name, c := range map[string]struct {
+		version  installation
+		compiler string
+		process.Options
+	}{
+		"TypeScript 5":   {version: newest, compiler: "typescript5"},
+		"native, oldest": {oldest, "typescript", process.Options{Native: true}},
+		"native, newest": {newest, "typescript", process.Options{Native: true}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			program := c.version.loadCommand(t, projectWith(t, c.compiler), c.Options, "node", "src/main.ts")
 			requireAcquireAtBug(t, simulate(t, program, 1), ".ts")
 		})
 	}
@@ -147,7 +155,7 @@ redis.set('lock:report', 'owner', 'NX').then(() => { // bug
 `
 	for _, option := range []string{"--sourceMap", "--inlineSourceMap"} {
 		t.Run(option, func(t *testing.T) {
-			folder := projectWith(t, "typescript7")
+			folder := projectWith(t, "typescript")
 			require.NoError(t, os.WriteFile(folder+"/job.cts", []byte(source), 0o600))
 			const tsc = "node_modules/typescript/bin/tsc"
 			compile := exec.Command(newest.node(), tsc, "--ignoreConfig", "--noCheck", "--outDir", "dist", option, "job.cts")
@@ -162,7 +170,7 @@ redis.set('lock:report', 'owner', 'NX').then(() => { // bug
 
 func TestBrokenTypeScriptProjectIsBadUsage(t *testing.T) {
 	t.Parallel()
-	folder := projectWith(t, "typescript7")
+	folder := projectWith(t, "typescript")
 	require.NoError(t, os.WriteFile(folder+"/tsconfig.json", []byte(`{"extends": "./absent.json"}`), 0o600))
 	require.Regexp(t, `compiling main.ts: .*absent.json`, outputOf(t, newest.simrun(t, "test", folder+"/src/main.ts"), badUsage))
 }

@@ -14,8 +14,8 @@ const project = existsSync(PROJECT_FILE) ? JSON.parse(readFileSync(PROJECT_FILE,
 
 /** @param {string} source */
 const outputOf = source => project?.outputs[source];
-/** @param {string | undefined} url */
-const fileOf = url => url?.startsWith('file:') ? fileURLToPath(url) : '';
+/** @param {string | undefined} url Nearly all are those of packages, which are not worth decoding. */
+const fileOf = url => url?.startsWith('file:') && !url.includes('/node_modules/') ? fileURLToPath(url) : '';
 
 /**
  * Returns the file that TypeScript means by a specifier, unless that is left to Node.js.
