@@ -40,9 +40,10 @@ func (i installation) testStack(t *testing.T, arguments string) (result testrepo
 func TestOrdinaryStackNeedsNoFlag(t *testing.T) {
 	t.Parallel()
 	const (
-		// What these rules report shows in the first runs.
-		noTTL, lost, first = "never-expires", "lost-update", "--budget 1 "
-		database           = " --postgres schema.sql"
+		noTTL, lost = "never-expires", "lost-update"
+		// Most bugs show in the first runs, and some once the holder has been killed at a later place.
+		first, killed = "--budget 1 ", "--budget 30 "
+		database      = " --postgres schema.sql"
 	)
 	for name, c := range map[string]struct {
 		version         installation
@@ -50,8 +51,8 @@ func TestOrdinaryStackNeedsNoFlag(t *testing.T) {
 		// budget is what finding the bug takes, and native why it needs that runtime.
 		budget, native string
 	}{
-		"thread pool, optional addon": {oldest, "job.js", noTTL, "--budget 30 ", ""},
-		"pino transport":              {newest, "-- node job.js transport", noTTL, "--budget 30 ", "a worker thread"},
+		"thread pool, optional addon": {oldest, "job.js", noTTL, killed, ""},
+		"pino transport":              {newest, "-- node job.js transport", noTTL, killed, "a worker thread"},
 		"NestJS":                      {newest, "nest/src/main.ts --request pay.http", noTTL, first, ""},
 		"TypeScript modules":          {oldest, "-- node esm/src/main.ts", noTTL, first, ""},
 		"postgres package":            {oldest, "tagged.js" + database, lost, first, ""},
@@ -60,7 +61,7 @@ func TestOrdinaryStackNeedsNoFlag(t *testing.T) {
 		"SQLAlchemy, asyncpg":         {newest, "orm.py" + database, lost, first, ""},
 		"manage.py":                   {newest, "manage.py -- export", noTTL, first, ""},
 		"log and temporary files":     {newest, "-- python -m app.worker job.log", noTTL, first, "write access to the file"},
-		"uvloop":                      {newest, "--request pay.http -- uvicorn --lifespan off app.api:api", noTTL, first, "native code"},
+		"uvloop":                      {newest, "--request pay.http -- uvicorn --lifespan off app.api:api", noTTL, killed, "native code"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -3,6 +3,7 @@
 // queue. They do not change what a library does.
 'use strict';
 const { subscribe } = require('node:diagnostics_channel');
+const { existsSync, readFileSync } = require('node:fs');
 const { Socket } = require('node:net');
 const { here, isImposed, within } = require('./callers.cjs');
 const { wrap } = require('./internals.cjs');
@@ -157,13 +158,25 @@ function observeRedisEncoder({ exports }) {
   });
 }
 
+const observedPaths = Object.keys(observers);
+/** @type {Map<string, string>} */
+const packageNames = new Map();
+
+/** @param {string} folder It has another name if the package is installed under an alias. */
+function packageName(folder) {
+  const manifest = `${folder}/package.json`;
+  if (!packageNames.has(folder)) packageNames.set(folder, existsSync(manifest) ? JSON.parse(readFileSync(manifest, 'utf8')).name : '');
+  return packageNames.get(folder);
+}
+
 /**
  * Adds an observer to a module that has just been evaluated, if there is one for it.
  * @param {{exports: unknown}} module
  * @param {string} file
  */
 function observe(module, file) {
-  observers[file.split('/node_modules/').at(-1) ?? '']?.(module);
+  const [, folder, rest] = /^(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)(\/.*)/.exec(file) ?? [];
+  if (folder && observedPaths.some(path => path.endsWith(rest))) observers[packageName(folder) + rest]?.(module);
 }
 
 function install() {
