@@ -9,7 +9,9 @@ import (
 // needsSoloPool reports whether a command starts a Celery worker with its default pool, whose subprocesses are not simulated.
 func needsSoloPool(command []string) bool {
 	at := slices.IndexFunc(command, func(word string) bool { return filepath.Base(word) == "celery" })
-	namesPool := func(word string) bool { return strings.HasPrefix(word, "-P") || word == "--pool" || strings.HasPrefix(word, "--pool=") }
+	namesPool := func(word string) bool {
+		return strings.HasPrefix(word, "-P") || word == "--pool" || strings.HasPrefix(word, "--pool=")
+	}
 	return at >= 0 && slices.Contains(command[at:], "worker") && !slices.ContainsFunc(command[at:], namesPool)
 }
 

@@ -38,7 +38,9 @@ def forbid(stop: Callable[[], object], target: object, *functions: str) -> None:
         setattr(target, name, lambda *_args, **_options: stop())
 
 
-_subprocess = partial(refuse, "a subprocess", "name the command that it starts, or replace it with a stub")
+_subprocess = partial(
+    refuse, "a subprocess", "name the command that it starts, or replace it with a stub"
+)
 _AUDIT_EVENTS: dict[Callable[[], object], str] = {
     _subprocess: "subprocess.Popen os.system os.exec os.posix_spawn os.fork os.forkpty",
     partial(refuse, "a signal to another process"): "os.kill os.killpg",
