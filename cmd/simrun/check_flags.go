@@ -14,8 +14,14 @@ import (
 
 func (c *checkCommand) addFlags(f *pflag.FlagSet) {
 	f.SortFlags = false
+	f.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		if name == "ttl" || name == "ttl-unit" {
+			name = strings.Replace(name, "ttl", "term", 1)
+		}
+		return pflag.NormalizedName(name)
+	})
 	f.Var(&parsedFlag{syntax: "duration|none", parse: c.setTerm}, "term",
-		"the TTL where the log gives none, such as 30s, or none if the lock never expires")
+		"the TTL where the log gives none, such as 30s, or none if the lock never expires; also --ttl")
 	f.DurationVar(&c.judging.Clocks, "clocks", 0, "the greatest skew between the clocks that the times come from")
 	f.Var(choiceFlag("held|unknown", func(word string) { c.judging.FailedRelease = word }), "failed-release",
 		"whether a failed release left the lock held, or may have freed it")
@@ -34,7 +40,7 @@ func (c *checkCommand) addFlags(f *pflag.FlagSet) {
 	f.BoolVar(&c.options.MarkerRemarks, "marker-remarks", false,
 		"text after the lock name of a marker is a remark, unless it reads like an error")
 	f.Var(unitFlag("s|ms|us|ns|d", &c.options.TimeUnit), "time-unit", "the unit of times that are bare numbers; d is a spreadsheet's date")
-	f.Var(unitFlag("s|ms|us|ns", &c.options.TermUnit), "term-unit", "the unit of TTLs that are bare numbers")
+	f.Var(unitFlag("s|ms|us|ns", &c.options.TermUnit), "term-unit", "the unit of TTLs that are bare numbers; also --ttl-unit")
 	f.StringVar(&c.options.TimeLayout, "time-layout", "", "the format of times as a Go `LAYOUT`, such as '02/01/2006 15:04:05'")
 	f.Var(&parsedFlag{syntax: "ZONE", parse: c.setZone}, "timezone", "the time zone of times without one, such as Europe/Berlin")
 	f.Var(choiceFlag("time|line", func(word string) { c.options.Order = logbook.Order(word) }), "order",

@@ -53,7 +53,7 @@ func describe(p *tell.Page, f *pflag.Flag) {
 		name += " " + value
 	}
 	_, parameter := f.Value.(*assignment)
-	if f.DefValue != "" && (parameter || !slices.Contains([]string{"0", "0s", "false"}, f.DefValue)) {
+	if f.DefValue != "" && (parameter || !slices.Contains([]string{"0", "0s", "false", "[]"}, f.DefValue)) {
 		about += " (default " + f.DefValue + ")"
 	}
 	if tell.Cells(name) > column-2 {

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 	"time"
 
@@ -36,7 +37,22 @@ func (s *setting) String() string {
 }
 
 // Type is what stands behind the flag in the help.
-func (s *setting) Type() string { return kind(s.Words, s.Usual) }
+func (s *setting) Type() string {
+	what := kind(s.Words, s.Usual)
+	if what != "value" {
+		return what
+	}
+	// An option without a default shows its type by what it accepts.
+	for _, example := range [][2]string{{"1s", "duration"}, {"1", "N"}} {
+		accepts := func(text string) bool {
+			return option.Set(reflect.New(reflect.TypeOf(s.of).Elem()).Interface(), s.Name, text) == nil
+		}
+		if accepts(example[0]) && !accepts("word") {
+			return example[1]
+		}
+	}
+	return what
+}
 
 // kind is what can stand behind a flag: one of the words, or something like what it usually is.
 func kind(words []string, usual string) string {
@@ -53,7 +69,7 @@ func kind(words []string, usual string) string {
 func (s *setting) Set(text string) error {
 	s.Value = text
 	if err := option.Set(s.of, s.Name, text); err != nil {
-		return fmt.Errorf("want %s", s.Type())
+		return fmt.Errorf("want %s", kind(s.Words, s.Usual))
 	}
 	if d, err := time.ParseDuration(text); s.Zero && err == nil && d == 0 {
 		return errZero
