@@ -27,8 +27,8 @@ func (a *app) merge() *cobra.Command {
 				return usage("%v", err)
 			case shards[0].Test != nil:
 				return a.mergeTest(c.Context(), shards, output)
-			case output.junit != "" || len(output.allow) > 0 || output.require != "":
-				return usage("--junit, --allow and --require: want the shards of simrun test")
+			case output.junit != "" || output.sarif != "" || len(output.allow) > 0 || output.require != "":
+				return usage("--sarif, --junit, --allow and --require: want the shards of simrun test")
 			}
 			return a.mergeSearch(c.Context(), shards, output, folders[0])
 		},

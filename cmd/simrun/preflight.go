@@ -19,7 +19,7 @@ var inputFlags = []string{"scenario", "schedule", "env-file", "request", "setup"
 // outputKinds holds the format of each flag that names a file to write.
 var outputKinds = map[string]outfile.Kind{
 	"html": outfile.HTML, "porcupine": outfile.HTML, "svg": outfile.SVG, "junit": outfile.JUnit,
-	"save": outfile.Scenario, "trace": outfile.Trace,
+	"sarif": outfile.SARIF, "save": outfile.Scenario, "trace": outfile.Trace,
 }
 
 // preflight runs before every command. It refuses a duration beyond the limit, and an output that

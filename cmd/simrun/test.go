@@ -108,8 +108,8 @@ func (t *programTest) validate() error {
 		return usage("--once and --ignore-data: want a pattern, such as 'mail.internal/*' or '*'")
 	case t.search.Shard.IsWhole() != (t.out == ""):
 		return usage("--shard and --out: want both, such as --shard 1/16 --out parts")
-	case !t.search.Shard.IsWhole() && (t.show != "" || t.junit != ""):
-		return usage("--show and --junit: a shard has no result of its own; simrun merge has")
+	case !t.search.Shard.IsWhole() && (t.show != "" || t.junit != "" || t.sarif != ""):
+		return usage("--show, --junit and --sarif: a shard has no result of its own; simrun merge has")
 	case f.Changed("save") && (t.save == "" || t.show == ""):
 		return usage("--save: want a file name, and --show to select a run")
 	}
@@ -241,7 +241,7 @@ func (t *programTest) writeShard(report *explore.Report) error {
 }
 
 // outputFlags do not change what a test finds.
-var outputFlags = []string{"html", "svg", "porcupine", "junit", "format", "show", "save", "shard", "out", "allow", "require"}
+var outputFlags = []string{"html", "svg", "porcupine", "junit", "sarif", "verbose", "format", "show", "save", "shard", "out", "allow", "require"}
 
 // arguments returns the words after "simrun test" that repeat the test, with extra flags.
 func (t *programTest) arguments(extra ...string) []string {

@@ -22,11 +22,12 @@ import (
 
 // testOutput says how simrun test and simrun merge present a result.
 type testOutput struct {
-	allow      []string
-	require    string
-	format     format
-	junit      string
-	show, save string
+	allow        []string
+	require      string
+	format       format
+	verbose      bool
+	junit, sarif string
+	show, save   string
 	pictures
 }
 
@@ -34,8 +35,10 @@ func (o *testOutput) flags(f *pflag.FlagSet) {
 	o.format = text
 	f.StringSliceVar(&o.allow, "allow", nil, "accept the findings of `RULE`; may be repeated")
 	f.StringVar(&o.require, "require", "", "with `data-safe`: also fail unless the data is safe under every fault")
+	f.BoolVarP(&o.verbose, "verbose", "v", false, "show every finding, every fault and all that was not tested")
 	f.Var(&o.format, "format", "text or json")
 	f.StringVar(&o.junit, "junit", "", "write the result as JUnit XML to `FILE`")
+	f.StringVar(&o.sarif, "sarif", "", "write the findings as SARIF to `FILE`, for code scanning")
 	o.pictures.flags(f)
 }
 
@@ -68,8 +71,10 @@ func (t *programTest) present(ctx context.Context, found *explore.Report) error 
 		err = t.showExample(ctx, found, result)
 	case t.format == json:
 		err = cmp.Or(wrote(result.WriteJSON(t.app.out)), t.draw(ctx, found, result))
-	default:
+	case t.verbose:
 		err = cmp.Or(wrote(result.WriteText(t.app.out, t.layout())), t.draw(ctx, found, result))
+	default:
+		err = cmp.Or(wrote(result.WriteBrief(t.app.out, t.layout())), t.draw(ctx, found, result))
 	}
 	if err != nil {
 		return err
@@ -77,6 +82,11 @@ func (t *programTest) present(ctx context.Context, found *explore.Report) error 
 	if t.junit != "" {
 		if err := outfile.WriteFunc(t.junit, result.WriteJUnit); err != nil {
 			return usage("--junit: %v", err)
+		}
+	}
+	if t.sarif != "" {
+		if err := outfile.WriteFunc(t.sarif, result.WriteSARIF); err != nil {
+			return usage("--sarif: %v", err)
 		}
 	}
 	switch result.Status {

@@ -41,6 +41,7 @@ var (
 	HTML     = Kind{"an HTML page", ownMarkup, markup("html"), []string{".html", ".htm"}}
 	SVG      = Kind{"an SVG picture", ownMarkup, markup("svg"), []string{".svg"}}
 	JUnit    = Kind{"a JUnit report", ownMarkup, markup("testsuites?"), []string{".xml"}}
+	SARIF    = Kind{name: "a SARIF report", own: regexp.MustCompile(`^\{\s*"(version": "2\.1\.0"|\$schema": "[^"]*sarif)`)}
 	Trace    = Kind{name: "a trace", own: regexp.MustCompile(`^\{"format":"locksim history"`)}
 	Scenario = Kind{name: "a saved scenario", own: regexp.MustCompile(`^(# locksim scenario, format version |-- spec --\s)`)}
 	Shard    = Kind{name: "a shard", own: regexp.MustCompile(`^\{\s*"File":`)}

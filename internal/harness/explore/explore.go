@@ -221,6 +221,8 @@ type worker struct {
 	order int
 	// interruptible means that no run begins once the context has ended.
 	interruptible bool
+	// class is the fault of the current experiment, or nil.
+	class *experiment.Class
 	// result collects what the current experiment finds.
 	result *result
 }
@@ -235,6 +237,7 @@ func (w *worker) conduct(x job, depth int) {
 	if x.run == nil {
 		return
 	}
+	w.class = x.fault
 	x.run(w)
 	w.account(x)
 	if depth == 1 {

@@ -33,7 +33,13 @@ func (w *worker) judge(r *run) {
 	}
 	for _, p := range r.Processes {
 		if p.Exit.Crashed {
-			report.addCrash(Crash{Client: p.Name, Output: p.Output, Runs: 1, Example: Example{r.source, w.order}})
+			crash := Crash{Client: p.Name, Output: p.Output, Runs: 1, Example: Example{r.source, w.order}}
+			if len(r.Faults) > 0 && w.class != nil {
+				crash.Cause = w.class.Test.Title
+			} else if len(r.Faults) == 0 {
+				crash.Telling = r.firstHold(func(h *evidence.Hold) bool { return h.Client == p.Name }) != nil
+			}
+			report.addCrash(crash)
 		}
 	}
 	if len(r.Unsupported) > 0 {

@@ -144,6 +144,11 @@ type Crash struct {
 	Client string
 	Output []string
 	Runs   int
+	// Cause is the title of the fault that led to it, or "".
+	Cause string `json:",omitempty"`
+	// Telling means that no fault did, and that the process had got its lock. Other crashes are
+	// mostly errors, or a busy lock, that the program lets pass on purpose.
+	Telling bool `json:",omitempty"`
 	Example
 }
 
@@ -206,7 +211,7 @@ func (r *Report) addCrash(crash Crash) {
 	if r.Crash != nil {
 		runs += r.Crash.Runs
 	}
-	if r.Crash == nil || crash.Order < r.Crash.Order {
+	if r.Crash == nil || crash.Telling && !r.Crash.Telling || crash.Telling == r.Crash.Telling && crash.Order < r.Crash.Order {
 		r.Crash = &crash
 	}
 	r.Crash.Runs = runs

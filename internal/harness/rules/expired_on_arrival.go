@@ -13,9 +13,10 @@ var expiredOnArrival = Rule{
 
 Runs with a clock fault or a suspended machine do not count, because no check in the program
 would help there.`,
-	Causes: []string{"a pause during the acquire"},
-	Fix:    "read a monotonic clock before each attempt, and stop the work once the TTL has passed since then.",
-	check:  checkExpiredOnArrival,
+	Causes:   []string{"a pause during the acquire"},
+	Fix:      "read a monotonic clock before each attempt, and stop the work once the TTL has passed since then.",
+	Inherent: true,
+	check:    checkExpiredOnArrival,
 }
 
 func checkExpiredOnArrival(run *Run) (found []Violation) {

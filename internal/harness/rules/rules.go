@@ -43,6 +43,9 @@ type Rule struct {
 	// Fix is the usual remedy. A lock's [evidence.Traits] may have a better one.
 	Fix string
 
+	// Inherent marks a warning that holds for nearly every lease, and so is a limit more than a bug.
+	Inherent bool
+
 	// fallback marks a rule for harm that no other error explains.
 	fallback bool
 	// check returns the violations in a run, without their Rule.

@@ -1,11 +1,12 @@
 // Package testreport decides the result of a program's test, and writes it as
-// text, JSON and JUnit XML.
+// text, JSON, JUnit XML and SARIF.
 package testreport
 
 import (
 	"cmp"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -47,6 +48,8 @@ type Result struct {
 	// table holds the faults that do harm.
 	table    experiment.Table
 	recovery string
+	// workUnseen means that nothing shows what the program does under its lock.
+	workUnseen bool
 }
 
 // Finding is a bug in the program.
@@ -63,6 +66,9 @@ type Finding struct {
 	Related  *explore.Related `json:"related,omitempty"`
 	Callers  []guest.Site     `json:"callers,omitempty"`
 	Timeline []explore.Step   `json:"timeline"`
+
+	// inherent is that of its rule.
+	inherent bool
 }
 
 func (f *Finding) fails() bool { return f.Level == rules.Error && !f.Allowed }
@@ -73,6 +79,9 @@ type Crash struct {
 	Faults []string `json:"faults"`
 	Output []string `json:"output"`
 	Replay string   `json:"replay"`
+
+	cause   string
+	telling bool
 }
 
 // Example is a run that shows a finding, a row of the table or a crash.
@@ -97,8 +106,11 @@ type Options struct {
 
 // New returns the result of a complete report.
 func New(report *explore.Report, o Options) *Result {
-	r := &Result{Version: 1, Status: Pass, Program: o.Program, Lock: report.Lock, Findings: []Finding{}, Faults: []Fault{},
+	r := &Result{Version: 1, Status: Pass, Program: Relative(o.Program), Lock: report.Lock, Findings: []Finding{}, Faults: []Fault{},
 		NotTested: append([]explore.Gap{}, report.NotTested()...), Runs: report.Runs, Completed: report.Runs - report.Incomplete}
+	for i := range r.NotTested {
+		r.NotTested[i].Output = relativeOutput(r.NotTested[i].Output)
+	}
 	example := func(id, title string, c explore.Case) string {
 		r.Examples = append(r.Examples, Example{id, title, o.Replay(id), c})
 		return o.Replay(id)
@@ -116,7 +128,7 @@ func New(report *explore.Report, o Options) *Result {
 	}
 	r.addFaults(report, example)
 	if c := report.Crash; c != nil {
-		r.Crash = &Crash{c.Runs, c.Case.Faults.Lines(), c.Output, example("crash", "The program crashes", c.Case)}
+		r.Crash = &Crash{c.Runs, c.Case.Faults.Lines(), relativeOutput(c.Output), example("crash", "The program crashes", c.Case), c.Cause, c.Telling}
 	}
 	if report.Stuck {
 		r.recovery = "After a holder was killed, the next client did not always get the lock."
@@ -135,8 +147,8 @@ func New(report *explore.Report, o Options) *Result {
 }
 
 func newFinding(rule rules.Rule, found explore.Finding, o Options) Finding {
-	f := Finding{Rule: rule.Name, Level: cmp.Or(found.Level, rule.Level), Site: guest.Site{File: o.Program}, Allowed: slices.Contains(o.Allow, rule.Name),
-		Message: rule.Summary, Detail: found.Detail, Fix: cmp.Or(found.Fix, rule.Fix), Timeline: found.Timeline}
+	f := Finding{Rule: rule.Name, Level: cmp.Or(found.Level, rule.Level), Site: guest.Site{File: Relative(o.Program)}, Allowed: slices.Contains(o.Allow, rule.Name),
+		Message: rule.Summary, Detail: found.Detail, Fix: cmp.Or(found.Fix, rule.Fix), Timeline: found.Timeline, inherent: rule.Inherent}
 	if found.Related != nil {
 		f.Related = new(*found.Related)
 		f.Related.File = Relative(f.Related.File)
@@ -151,13 +163,28 @@ func newFinding(rule rules.Rule, found explore.Finding, o Options) Finding {
 	return f
 }
 
-// Relative returns a path relative to the working directory, if it is below it.
+var absolutePath = regexp.MustCompile(`(^|[\s"'(])(/[^\s"':()]+)`)
+
+// relativeOutput makes the paths of files in a program's output relative.
+func relativeOutput(lines []string) []string {
+	lines = slices.Clone(lines)
+	for i, line := range lines {
+		for _, match := range absolutePath.FindAllStringSubmatch(line, -1) {
+			if info, err := os.Stat(match[2]); err == nil && info.Mode().IsRegular() {
+				lines[i] = strings.Replace(lines[i], match[0], match[1]+Relative(match[2]), 1)
+			}
+		}
+	}
+	return lines
+}
+
+// Relative returns an absolute path relative to the working directory.
 func Relative(file string) string {
 	dir, err := os.Getwd()
 	if err != nil {
 		return file
 	}
-	if relative, err := filepath.Rel(dir, file); err == nil && filepath.IsLocal(relative) {
+	if relative, err := filepath.Rel(dir, file); err == nil {
 		return filepath.ToSlash(relative)
 	}
 	return file
@@ -175,22 +202,24 @@ func (r *Result) count(matches func(*Finding) bool) (n int) {
 // Summary says in a few words what the status means.
 func (r *Result) Summary() string {
 	summary := "no bug found in " + r.Program
-	switch bugs := r.count((*Finding).fails); {
+	count := func(matches func(*Finding) bool) int {
+		return len(slices.DeleteFunc(r.bugs(), func(b bug) bool { return !matches(b[0]) }))
+	}
+	switch bugs := count((*Finding).fails); {
 	case bugs > 0:
 		summary = tell.Count(bugs, "bug") + " in " + r.Program
 	case r.Status == Fail:
 		summary = "the data of " + r.Program + " is not known to be safe"
 	case r.Status == Inconclusive:
 		summary = r.Program + " could not be fully tested"
+	case r.workUnseen:
+		summary = "no bug found in the lock commands of " + r.Program + "; its work is invisible"
 	}
 	if n := r.count(func(f *Finding) bool { return f.Allowed }); n > 0 {
 		summary += ", apart from " + tell.Count(n, "allowed finding")
 	}
-	if n := r.count(func(f *Finding) bool { return f.Level == rules.Warning && !f.Allowed }); n > 0 {
+	if n := count(func(f *Finding) bool { return f.Level == rules.Warning && !f.Allowed }); n > 0 {
 		summary += "; " + tell.Count(n, "warning")
-	}
-	if r.Crash != nil {
-		summary += "; it can crash"
 	}
 	return summary
 }
@@ -207,13 +236,18 @@ func (r *Result) Caveat() string {
 }
 
 // headline is the finding in the format of a compiler's message.
-func (f *Finding) headline() string {
-	where, level := f.File, string(f.Level)
+func (f *Finding) headline() string { return f.where() + ": " + f.label() + ": " + f.Message }
+
+func (f *Finding) where() string {
 	if f.Line > 0 {
-		where = f.Site.String()
+		return f.Site.String()
 	}
+	return f.File
+}
+
+func (f *Finding) label() string {
 	if f.Allowed {
-		level = "allowed"
+		return "allowed"
 	}
-	return where + ": " + level + ": " + f.Message
+	return string(f.Level)
 }

@@ -42,12 +42,16 @@ func (s screen) output(lines []string) {
 	}
 }
 
-// WriteText writes the result for a person: the conclusion, the bugs, the limits
+func (s screen) verdict(r *Result) {
+	color := map[Status]tell.Paint{Pass: tell.Green, Fail: tell.Red, Inconclusive: tell.Yellow}[r.Status]
+	s.Line(s.In(color, strings.ToUpper(string(r.Status))), "  ", escape.Line(r.Summary()))
+}
+
+// WriteText writes the whole result for a person: the conclusion, every finding, the limits
 // of the design, and what was not tested.
 func (r *Result) WriteText(w io.Writer, o tell.Options) error {
 	s := screen{tell.NewPage(w, o)}
-	color := map[Status]tell.Paint{Pass: tell.Green, Fail: tell.Red, Inconclusive: tell.Yellow}[r.Status]
-	s.Line(s.In(color, strings.ToUpper(string(r.Status))), "  ", escape.Line(r.Summary()))
+	s.verdict(r)
 	s.lock(r.Lock)
 	if r.Unmet != "" {
 		s.heading("--require data-safe is not met")
@@ -59,8 +63,8 @@ func (r *Result) WriteText(w io.Writer, o tell.Options) error {
 	}
 	if c := r.Crash; c != nil {
 		s.heading("The program crashed in " + tell.Count(c.Runs, "run") + ", each judged as a process that died")
-		for _, fault := range c.Faults {
-			s.hanging("  Fault:  ", fault)
+		if c.cause != "" {
+			s.hanging("  Fault:  ", c.cause)
 		}
 		s.output(c.Output)
 		s.Line("  Replay: ", c.Replay)
@@ -119,9 +123,17 @@ func (s screen) finding(f *Finding) {
 	if f.Allowed {
 		return
 	}
+	s.timeline(f.Timeline, maxSteps)
+	s.references(f, 3)
+	s.hanging("  Fix:    ", f.Fix)
+	s.Line("  Replay: ", f.Replay)
+}
+
+// timeline leaves out the middle of one that is longer than a limit, but for its faults and the blamed step.
+func (s screen) timeline(steps []explore.Step, limit int) {
 	skipped := 0
-	for i, step := range f.Timeline {
-		if i >= maxSteps/3 && i < len(f.Timeline)-2*maxSteps/3 && !step.Blamed && !strings.HasPrefix(step.Text, "FAULT") {
+	for i, step := range steps {
+		if len(steps) > limit+1 && i >= limit/3 && i < len(steps)-(limit-limit/3) && !step.Blamed && !strings.HasPrefix(step.Text, "FAULT") {
 			skipped++
 			continue
 		}
@@ -138,18 +150,20 @@ func (s screen) finding(f *Finding) {
 		}
 		s.hanging(fmt.Sprintf("  %s%7.3f  %-3s ", mark, step.At.Seconds(), step.Who), step.Text)
 	}
+}
+
+// references writes the other line that takes part in a finding, and some of its callers.
+func (s screen) references(f *Finding, maxCallers int) {
 	if f.Related != nil {
 		s.hanging("  See:    ", f.Related.Site.String()+", "+f.Related.Role)
 	}
 	if len(f.Callers) > 0 {
 		var callers []string
-		for _, site := range f.Callers[:min(len(f.Callers), 3)] {
+		for _, site := range f.Callers[:min(len(f.Callers), maxCallers)] {
 			callers = append(callers, site.String())
 		}
 		s.hanging("  Via:    ", strings.Join(callers, ", "))
 	}
-	s.hanging("  Fix:    ", f.Fix)
-	s.Line("  Replay: ", f.Replay)
 }
 
 func (s screen) table(r *Result) {

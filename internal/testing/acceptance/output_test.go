@@ -30,6 +30,7 @@ func TestReadmeShowsTheRealOutput(t *testing.T) {
 	for line := range strings.SplitSeq(output, "\n") {
 		require.LessOrEqual(t, utf8.RuneCountInString(line), 80, line)
 	}
+	require.LessOrEqual(t, strings.Count(output, "\n"), 30)
 }
 
 func TestOutputsForCI(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 
 func TestOnceFillsAColumn(t *testing.T) {
 	t.Parallel()
-	const digest = "flags/digest.py --profile pauses"
+	const digest = "flags/digest.py --profile pauses --verbose"
 	text := simruntest.Text(t, simruntest.Pass, digest+" --once mail/*")
 	require.Regexp(t, `Two holders +Data +--once\n`, text)
 	require.Regexp(t, `Holder paused beyond its TTL +yes .* repeated\n`, text)

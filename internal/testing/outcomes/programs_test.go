@@ -125,7 +125,7 @@ func TestUndecidableProgramsGetAdvice(t *testing.T) {
 	for program, caveat := range undecidable {
 		t.Run(program, func(t *testing.T) {
 			t.Parallel()
-			code, stdout, stderr := simruntest.Run(t, program)
+			code, stdout, stderr := simruntest.Run(t, program+" --verbose")
 			text := strings.Join(strings.Fields(stdout), " ")
 			if code == simruntest.Fail {
 				require.Regexp(t, "--allow|--ignore-data", text)

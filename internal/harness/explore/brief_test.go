@@ -1,0 +1,75 @@
+package explore_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/guest"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
+	"locksim/tell"
+)
+
+func (o outcome) brief(t *testing.T) (text string, lines int) {
+	var out strings.Builder
+	require.NoError(t, o.WriteBrief(&out, tell.Options{}))
+	t.Log(&out)
+	return strings.Join(strings.Fields(out.String()), " "), strings.Count(out.String(), "\n")
+}
+
+func TestBriefTextFitsAScreen(t *testing.T) {
+	t.Parallel()
+	o := test(t, recipe.Job{Release: plainDelete}.Run)
+	text, lines := o.brief(t)
+	require.LessOrEqual(t, lines, 30)
+	require.Regexp(t, `^FAIL 1 bug in job error\[releases-foreign-lock\]: .* service_test.go:\d+ func plainDelete.* > .* DEL lock:doc`, text)
+	require.NotContains(t, text, "expired-on-arrival")
+	require.Contains(t, o.text, "expired-on-arrival")
+
+	var sarif struct {
+		Runs []struct {
+			Results []struct{ RuleID, Level string }
+		}
+	}
+	var out strings.Builder
+	require.NoError(t, o.WriteSARIF(&out))
+	require.NoError(t, json.Unmarshal([]byte(out.String()), &sarif))
+	require.Equal(t, []struct{ RuleID, Level string }{{"releases-foreign-lock", "error"}, {"expired-on-arrival", "note"}}, sarif.Runs[0].Results)
+
+	text, lines = test(t, recipe.Job{}.Run).brief(t)
+	require.LessOrEqual(t, lines, 12)
+	require.Regexp(t, `^PASS no bug found in job Even with correct code, \d+ faults can overwrite .* Not tested: failover`, text)
+}
+
+func TestBriefTextSaysWhatAPassLeavesOut(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	text, _ := test(t, recipe.Job{Unmarked: true, Work: recipe.Nothing}.Run).brief(t)
+	require.Contains(t, text, "PASS no bug found in the lock commands of job; its work is invisible")
+}
+
+func TestOnlyATellingCrashIsMentioned(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	crash := func(p *guesttest.Process) { p.Exit(guest.Exit{Code: 1, Crashed: true}) }
+	o := test(t, recipe.Job{Acquire: func(p *guesttest.Process) bool {
+		if !recipe.SetNX(p) {
+			crash(p)
+		}
+		return true
+	}}.Run)
+	text, _ := o.brief(t)
+	require.NotNil(t, o.Crash)
+	require.NotContains(t, text, "crash")
+
+	text, _ = test(t, recipe.Job{Retries: 3, Work: func(p *guesttest.Process) {
+		if p.Redis("INCR", "turn") == "2" {
+			crash(p)
+		}
+	}}.Run).brief(t)
+	require.Contains(t, text, "crashed after it had acquired the lock")
+}

@@ -1,0 +1,190 @@
+package testreport
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"locksim/internal/base/escape"
+	"locksim/internal/experiment"
+	"locksim/internal/harness/rules"
+	"locksim/tell"
+)
+
+const (
+	// briefSteps is the length of a timeline in the brief text, and briefGaps how many gaps it names.
+	briefSteps, briefGaps = 10, 3
+	// briefOutput is how many lines of a program's output it shows.
+	briefOutput = 4
+)
+
+// WriteBrief writes what a person reads first: the verdict, each bug once, and a few lines on the limits
+// of the design and of the test. [Result.WriteText] has everything.
+func (r *Result) WriteBrief(w io.Writer, o tell.Options) error {
+	s := screen{tell.NewPage(w, o)}
+	s.verdict(r)
+	if r.Unmet != "" {
+		s.Line()
+		s.hanging("", "--require data-safe is not met: "+r.Unmet+".")
+	}
+	for _, g := range r.NotTested {
+		if g.Blocking {
+			s.Line()
+			s.hanging("", "Not tested: "+g.What+": "+g.Reason+".")
+			s.output(g.Output)
+		}
+	}
+	for _, bug := range r.bugs() {
+		s.bug(bug)
+	}
+	if c := r.Crash; c != nil && c.telling {
+		s.heading("A copy crashed after it had acquired the lock, without any fault")
+		s.output(c.Output[max(0, len(c.Output)-briefOutput):])
+		s.Line("  Replay: ", c.Replay)
+	}
+	s.Line()
+	for _, sentence := range []string{r.limits(), r.coverage()} {
+		if sentence != "" {
+			s.hanging("", sentence)
+		}
+	}
+	return s.Err
+}
+
+// bug is findings that a reader would take for one: they have their rule or their line in common.
+type bug []*Finding
+
+// bugs groups the findings, without those that hold for nearly every lease. Errors come first.
+func (r *Result) bugs() (bugs []bug) {
+	for i := range r.Findings {
+		f := &r.Findings[i]
+		same := func(b bug) bool {
+			return b[0].fails() == f.fails() && b[0].Allowed == f.Allowed && (b[0].Rule == f.Rule || b[0].Site == f.Site && f.Line > 0)
+		}
+		if known := slices.IndexFunc(bugs, same); known >= 0 {
+			bugs[known] = append(bugs[known], f)
+		} else if !f.inherent {
+			bugs = append(bugs, bug{f})
+		}
+	}
+	rank := map[bool]int{false: 1}
+	slices.SortStableFunc(bugs, func(a, b bug) int { return rank[a[0].fails()] - rank[b[0].fails()] })
+	return bugs
+}
+
+func (s screen) bug(b bug) {
+	f := b[0]
+	s.heading(f.label() + "[" + f.Rule + "]: " + f.Message)
+	s.source(f)
+	if f.Allowed {
+		return
+	}
+	s.hanging("  ", f.Detail)
+	if f.fails() {
+		s.Line()
+		s.timeline(f.Timeline, briefSteps)
+		s.Line()
+	}
+	s.references(f, 2)
+	var others []string
+	for _, other := range b[1:] {
+		if others = append(others, other.where()); other.Rule != f.Rule {
+			others[len(others)-1] = other.Rule
+		}
+	}
+	if len(others) > 0 {
+		s.hanging("  Also:   ", strings.Join(others, ", "))
+	}
+	s.hanging("  Fix:    ", f.Fix)
+	s.Line("  Replay: ", f.Replay)
+}
+
+// source writes a place with its line of code, which is cut to fit.
+func (s screen) source(f *Finding) {
+	where, code := "  "+escape.Line(f.where()), []rune(escape.Line(sourceLine(f.File, f.Line)))
+	room := s.Width - tell.Cells(where) - 3
+	if len(code) > max(room, 0) { // It gets a line of its own.
+		s.Line(where)
+		where, room = " ", s.Width-4
+	}
+	if len(code) > max(room, 0) {
+		code = append(code[:max(0, room-1)], '…')
+	}
+	s.Line(strings.TrimRight(where+"   "+string(code), " "))
+}
+
+// sourceLine returns a line without its indent. It is "" if the file is not there, as when shards are merged elsewhere.
+func sourceLine(file string, line int) string {
+	text, err := os.ReadFile(file)
+	if lines := strings.Split(string(text), "\n"); err == nil && 0 < line && line <= len(lines) {
+		return strings.TrimSpace(lines[line-1])
+	}
+	return ""
+}
+
+// limits says what the faults do even to a program without bugs, or is "".
+func (r *Result) limits() string {
+	matching := func(matches func(Fault) bool) []Fault {
+		return slices.DeleteFunc(slices.Clone(r.Faults), func(f Fault) bool { return f.Row == 0 || !matches(f) })
+	}
+	sentence := func(faults []Fault, harm, advice string) string {
+		return fmt.Sprintf("Even with correct code, %s can %s, such as: %s.%s", tell.Count(len(faults), "fault"), harm, faults[0].phrase, advice)
+	}
+	const refuse = " The store has to refuse stale writes."
+	if faults := matching(func(f Fault) bool { return f.Data == experiment.Overwritten }); len(faults) > 0 {
+		return sentence(faults, "overwrite "+firstOf(r.Lock.Data, 2), refuse)
+	}
+	if faults := matching(func(f Fault) bool { return f.Repeated }); len(faults) > 0 {
+		return sentence(faults, "repeat an effect of --once", "")
+	}
+	if faults := matching(func(f Fault) bool { return f.Data == experiment.AtRisk }); len(faults) > 0 {
+		return sentence(faults, "give two holders", " The data was intact, but is at risk."+refuse)
+	}
+	if faults := matching(func(f Fault) bool { return f.TwoHolders }); len(faults) > 0 {
+		return sentence(faults, "give two holders", map[string]string{experiment.Safe: " The data is safe."}[faults[0].Data])
+	}
+	return ""
+}
+
+// coverage says what was tested, and names the first things that were not.
+func (r *Result) coverage() string {
+	text := "Tested " + cmp.Or(firstOf(r.Lock.Keys, 3), "no lock")
+	if r.Lock.TTL > 0 {
+		text += " (TTL " + rules.Duration(r.Lock.TTL) + ")"
+	}
+	if text += " in " + tell.Count(r.Runs, "run"); r.Completed < r.Runs {
+		text += fmt.Sprintf(", of which %d completed", r.Completed)
+	}
+	var gaps []string
+	// The gaps that were found last say most about this program.
+	for _, g := range slices.Backward(r.NotTested) {
+		if !g.Blocking {
+			gaps = append(gaps, gapTitle(g.What))
+		}
+	}
+	if len(gaps) > 0 {
+		text += ". Not tested: " + firstOf(gaps, briefGaps)
+	}
+	return text + ". --verbose has the details."
+}
+
+// gapTitle returns the first part of what a gap is about, without its count of places.
+func gapTitle(what string) string {
+	end := strings.IndexAny(what+",", ",(")
+	if strings.HasPrefix(what[end:], "(at ") {
+		return what[:end] + "at some places"
+	}
+	title, _, _ := strings.Cut(what[:end], " after: ")
+	return strings.TrimSpace(title)
+}
+
+// firstOf lists some items, and counts the others.
+func firstOf(items []string, n int) string {
+	if len(items) > n {
+		return strings.Join(items[:n], ", ") + fmt.Sprintf(" and %d more", len(items)-n)
+	}
+	return strings.Join(items, ", ")
+}

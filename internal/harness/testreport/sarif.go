@@ -1,0 +1,135 @@
+package testreport
+
+import (
+	"io"
+	"net/url"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/rules"
+	"locksim/tell"
+)
+
+// The types below are the parts of SARIF 2.1.0 that a result needs.
+
+type sarifText struct {
+	Text string `json:"text"`
+}
+
+type sarifRule struct {
+	ID      string    `json:"id"`
+	Short   sarifText `json:"shortDescription"`
+	Full    sarifText `json:"fullDescription"`
+	Help    sarifText `json:"help"`
+	Default struct {
+		Level rules.Level `json:"level"`
+	} `json:"defaultConfiguration"`
+}
+
+type sarifLocation struct {
+	Physical struct {
+		Artifact struct {
+			URI string `json:"uri"`
+		} `json:"artifactLocation"`
+		Region struct {
+			StartLine int `json:"startLine,omitempty"`
+		} `json:"region,omitzero"`
+	} `json:"physicalLocation"`
+	Message sarifText `json:"message,omitzero"`
+}
+
+type sarifSuppression struct {
+	Kind          string `json:"kind"`
+	Justification string `json:"justification"`
+}
+
+type sarifResult struct {
+	RuleID       string             `json:"ruleId"`
+	RuleIndex    int                `json:"ruleIndex"`
+	Level        string             `json:"level"`
+	Message      sarifText          `json:"message"`
+	Locations    []sarifLocation    `json:"locations"`
+	Related      []sarifLocation    `json:"relatedLocations,omitempty"`
+	Suppressions []sarifSuppression `json:"suppressions,omitempty"`
+}
+
+type sarifNotification struct {
+	Level   string    `json:"level"`
+	Message sarifText `json:"message"`
+}
+
+type sarifInvocation struct {
+	Successful    bool                `json:"executionSuccessful"`
+	Notifications []sarifNotification `json:"toolExecutionNotifications,omitempty"`
+}
+
+type sarifRun struct {
+	Tool struct {
+		Driver struct {
+			Name  string      `json:"name"`
+			Rules []sarifRule `json:"rules"`
+		} `json:"driver"`
+	} `json:"tool"`
+	Invocations []sarifInvocation `json:"invocations"`
+	Results     []sarifResult     `json:"results"`
+}
+
+// WriteSARIF writes the findings for code scanning. What was not tested is a notification, and an
+// inconclusive test is an unsuccessful run, so that an empty list is not taken for a pass.
+func (r *Result) WriteSARIF(w io.Writer) error {
+	run, all := sarifRun{Results: []sarifResult{}}, rules.All()
+	run.Tool.Driver.Name = "locksim"
+	for _, rule := range all {
+		described := sarifRule{ID: rule.Name, Short: sarifText{rule.Summary}, Full: sarifText{rule.Doc}, Help: sarifText{"Fix: " + rule.Fix}}
+		described.Default.Level = rule.Level
+		run.Tool.Driver.Rules = append(run.Tool.Driver.Rules, described)
+	}
+	for i := range r.Findings {
+		result := r.Findings[i].sarif()
+		result.RuleIndex = slices.IndexFunc(all, func(rule rules.Rule) bool { return rule.Name == result.RuleID })
+		run.Results = append(run.Results, result)
+	}
+	invocation := sarifInvocation{Successful: r.Status != Inconclusive}
+	for _, gap := range r.NotTested {
+		level := map[bool]string{true: "error", false: "note"}[gap.Blocking]
+		invocation.Notifications = append(invocation.Notifications, sarifNotification{level, message("Not tested: " + gap.What + ": " + gap.Reason + ".")})
+	}
+	if r.Unmet != "" {
+		invocation.Notifications = append(invocation.Notifications, sarifNotification{"error", message("--require data-safe is not met: " + r.Unmet + ".")})
+	}
+	run.Invocations = []sarifInvocation{invocation}
+	return writeJSON(w, struct {
+		Version string     `json:"version"`
+		Schema  string     `json:"$schema"`
+		Runs    []sarifRun `json:"runs"`
+	}{"2.1.0", "https://json.schemastore.org/sarif-2.1.0.json", []sarifRun{run}})
+}
+
+func (f *Finding) sarif() sarifResult {
+	var timeline strings.Builder
+	screen{tell.NewPage(&timeline, tell.Options{})}.timeline(f.Timeline, briefSteps)
+	result := sarifResult{RuleID: f.Rule, Level: string(f.Level), Locations: []sarifLocation{locate(f.Site, "")},
+		Message: message(f.Detail + "\n\n" + timeline.String() + "\nFix: " + f.Fix + "\nReplay: " + f.Replay)}
+	if f.inherent {
+		result.Level = "note"
+	}
+	if f.Related != nil {
+		result.Related = []sarifLocation{locate(f.Related.Site, f.Related.Role)}
+	}
+	if f.Allowed {
+		result.Suppressions = []sarifSuppression{{"external", "--allow " + f.Rule}}
+	}
+	return result
+}
+
+// message keeps a user's text from being read as a link.
+func message(text string) sarifText {
+	return sarifText{strings.NewReplacer("[", `\[`, "]", `\]`).Replace(text)}
+}
+
+func locate(site guest.Site, role string) (l sarifLocation) {
+	l.Physical.Artifact.URI, l.Physical.Region.StartLine = (&url.URL{Path: site.File}).String(), site.Line
+	l.Message.Text = role
+	return l
+}
