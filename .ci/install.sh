@@ -1,13 +1,26 @@
 # shellcheck shell=bash
 # Installers that the scripts in .ci/steps share.
 
+# exclusively NAME COMMAND... waits for the other steps that run a command under that name.
+exclusively() {
+	flock "${TMPDIR:-/tmp}/locksim-ci-$1.lock" "${@:2}"
+}
+
+# install_debian PACKAGE...
+install_debian() {
+	if [ "$(dpkg-query -W -f '${db:Status-Status}\n' "$@" 2>&1 | sort -u)" != installed ]; then
+		exclusively apt apt-get update -qq
+		DEBIAN_FRONTEND=noninteractive exclusively apt apt-get install -y -qq --no-install-recommends "$@" >/dev/null
+	fi
+}
+
 # install_conda FOLDER PACKAGE...
 install_conda() {
 	local folder=$1
 	shift
 	if [ ! -f "$folder/installed" ] || [ "$(<"$folder/installed")" != "$*" ]; then
 		rm -rf "$folder"
-		micromamba create --yes --quiet --prefix "$folder" --channel conda-forge "$@"
+		exclusively conda micromamba create --yes --quiet --prefix "$folder" --channel conda-forge "$@"
 		echo "$*" >"$folder/installed"
 	fi
 }
