@@ -113,6 +113,7 @@ func (t *programTest) addDatabase(wanted string) bool {
 		t.warn("%s needs --%s, but %v", t.path(), wanted, err)
 		return false
 	}
-	t.warn("%s needs a database, so it is tested with --%s %s; name a schema file unless it creates its tables", t.path(), wanted, emptySchema)
+	t.warn("%s needs a database, so it is tested with --%s %s; name a schema file unless it or --setup creates the tables",
+		t.path(), wanted, emptySchema)
 	return true
 }

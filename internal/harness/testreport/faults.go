@@ -46,6 +46,9 @@ func (r *Result) addFaults(report *explore.Report, example func(id, title string
 		}
 		f := Fault{ID: row.Fault, Title: row.Title, TwoHolders: row.TwoHolders, Data: dataOutcome(report, row),
 			Repeated: row.Repeated, ThroughBug: row.Buggy && !row.WithoutBug, phrase: row.Phrase()}
+		if report.Lock.TTL == 0 {
+			f.phrase = withoutTTL.Replace(f.phrase)
+		}
 		if workUnseen && !row.Any() && !row.Buggy {
 			unseen = append(unseen, f.phrase)
 			continue
@@ -66,6 +69,9 @@ func (r *Result) addFaults(report *explore.Report, example func(id, title string
 			Reason: `its work is invisible; log "lock: acquired NAME" and "lock: release NAME" around it`})
 	}
 }
+
+// withoutTTL rewords a fault for a lock that has none.
+var withoutTTL = strings.NewReplacer("beyond its TTL", "for long", "beyond the TTL", "for long")
 
 func isLimit(row explore.Row) bool { return row.Tested > 0 && row.Any() && row.WithoutBug }
 

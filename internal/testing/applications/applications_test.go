@@ -41,6 +41,7 @@ var applications = map[string]application{
 	"Express":             {"express-listens/buggy.js" + pay, foreign, "redis.del(key)", ""},
 	"Express, own client": {pauses + "express-self-request/buggy.js", foreign, "redis.del(key)", ""},
 	"NestJS":              {pauses + "nestjs/src/main.ts" + pay, foreign, "redis.del(key)", "--env RELEASE=atomic"},
+	"Spring Boot":         {everyday + "spring/target/shop.jar" + pay, foreign, "redis.delete(lock)", "--env RELEASE=checked"},
 	"Flask": {everyday + `flask/wallet.py --request 'POST /wallets/7/credit {"amount": 5}'`,
 		"lost-update", "store.set(", "--env OWNER=request"},
 	"Flask, native": {everyday + `flask/wallet.py --native --request 'POST /wallets/7/credit {"amount": 5}'`,
