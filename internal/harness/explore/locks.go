@@ -213,7 +213,7 @@ func (r *run) afterGrant(key string) (next *evidence.Request, at time.Duration) 
 
 // inferLocks returns the families of the keys that serve as locks in the solo runs of c1 and c2.
 func (w *worker) inferLocks(first, second *run, report *Report) evidence.Patterns {
-	all := w.candidates(first, second)
+	all := withoutStartUp(w.candidates(first, second), report)
 	if len(all) == 1 && (all[0].actsAsLock() || all[0].isPrimitive()) {
 		return evidence.Patterns{all[0].family()}
 	}

@@ -49,6 +49,23 @@ func (e *explorer) learnIdle(solo *run) {
 	e.Program.Idle = (2*silence + min(cmp.Or(lease, defaultLease), time.Minute)).Round(time.Second) + time.Second
 }
 
+// withoutStartUp leaves out the locks that a service has released before its first request, such as that of a migration.
+func withoutStartUp(all []*candidate, report *Report) []*candidate {
+	return slices.DeleteFunc(all, func(c *candidate) bool {
+		if len(c.scene.Exchanges) == 0 || !c.claim.Surrendered() {
+			return false
+		}
+		usedLater := slices.ContainsFunc(c.scene.Requests, func(q *evidence.Request) bool {
+			sameFamily := func(e evidence.Effect) bool { return evidence.Family(e.Key) == c.family() }
+			return c.scene.Exchanges[0].Sent.Before(q.Sent) && slices.ContainsFunc(q.Effects, sameFamily)
+		})
+		if !usedLater {
+			report.addGap(Gap{What: "the key " + c.claim.Key, Reason: "it is taken only at start-up; to test it, name it with --lock"})
+		}
+		return !usedLater
+	})
+}
+
 // describeRequests reports the requests that have not reached the program's logic, or the lack of any.
 func (e *explorer) describeRequests(solo *run, testable bool, report *Report) {
 	if solo.err != nil {

@@ -205,3 +205,17 @@ func TestInterruptionEndsTheDiscovery(t *testing.T) {
 	require.Equal(t, 1, runs)
 	require.Equal(t, testreport.Inconclusive, outcomeOf(t, report).Status)
 }
+
+func TestLockAtStartUpIsNotTheRequestsLock(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := test(t, func(p *guesttest.Process) {
+		if p.Redis("SET", "migration", p.Name(), "NX", "EX", 60) == "OK" {
+			p.Redis("DEL", "migration")
+		}
+		service(recipe.Job{})(p)
+	}, requesting("POST /pay"))
+	require.Equal(t, testreport.Pass, o.Status)
+	require.Equal(t, []string{recipe.Key}, o.Lock.Keys)
+	require.Contains(t, o.text, "the key migration: it is taken only at start-up")
+}
