@@ -30,6 +30,12 @@ type Limited interface {
 	MaxParallel() int
 }
 
+// Inferring is implemented by a [Runtime] that may infer what a process does from copies with other clocks.
+type Inferring interface {
+	// UseTrueClocks makes every process run with its own clock, until the result is called.
+	UseTrueClocks() (undo func())
+}
+
 // Restricted is implemented by a [Runtime] that can refuse code which the native runtime would run.
 type Restricted interface {
 	// RefusedCode names what a process has been stopped for, or is "".

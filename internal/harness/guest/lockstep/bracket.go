@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -32,6 +33,8 @@ type shifts struct {
 	// unshifted holds the times of day at which each start line gets the true clock, and leader is the first such line.
 	unshifted map[string][]int64
 	leader    string
+	// suspensions counts the callers that want no reading shifted.
+	suspensions atomic.Int64
 }
 
 func newShifts() *shifts { return &shifts{readings: allReadings, unshifted: map[string][]int64{}} }
@@ -61,6 +64,15 @@ func (s *shifts) limit(readings int) int {
 	return s.readings
 }
 
+// UseTrueClocks implements [guest.Inferring].
+func (x *Program) UseTrueClocks() (undo func()) {
+	if x.shifts == nil {
+		return func() {}
+	}
+	x.shifts.suspensions.Add(1)
+	return func() { x.shifts.suspensions.Add(-1) }
+}
+
 // bracket is the exchange with one process, through two copies with shifted clocks or one with the true clock.
 type bracket struct {
 	program *Program
@@ -83,7 +95,7 @@ type served struct {
 
 func (x *Program) newBracket(first start, wall time.Duration) *bracket {
 	b := &bracket{program: x, first: first, timeOfDay: wall.Microseconds() % microsecondsPerDay}
-	if x.shifts != nil {
+	if x.shifts != nil && x.shifts.suspensions.Load() == 0 {
 		b.readings = x.shifts.allow(encode(first), b.timeOfDay)
 	}
 	return b

@@ -139,3 +139,13 @@ func TestBracketKeepsTheDataOfAReadForARerun(t *testing.T) {
 	copy(buffer, "later")
 	require.Equal(t, "first", string(b.past[0].answer.Data))
 }
+
+func TestTrueClocksShowWhatABracketMisses(t *testing.T) {
+	x, _ := newStory(func(r []time.Time) request { return sends(r[0].Second() == 7) }, true)
+	tell(t, x, 0)
+	tell(t, x, time.Second)
+	undo := x.UseTrueClocks()
+	require.Equal(t, `write "true"`, tell(t, x, 7*time.Second)[0])
+	undo()
+	require.Equal(t, `write "false"`, tell(t, x, 7*time.Second)[0])
+}
