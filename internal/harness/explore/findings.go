@@ -71,6 +71,10 @@ func skipWrappers(c call, others []call) []guest.Site {
 
 // describeFindings minimizes the example of each finding and writes its timeline.
 func (e *explorer) describeFindings(w *worker, report *Report) {
+	undo := func() {}
+	if runtime, ok := e.Program.Runtime.(guest.Inferring); ok {
+		undo = runtime.UseTrueClocks()
+	}
 	for i := range report.Findings {
 		f := &report.Findings[i]
 		r, v := w.reproduce(f, f.Case)
@@ -98,6 +102,7 @@ func (e *explorer) describeFindings(w *worker, report *Report) {
 		}
 		w.confirm(f.Case, report)
 	}
+	undo()
 	for _, row := range report.Rows {
 		if row.Any() {
 			w.confirm(row.Case, report)
