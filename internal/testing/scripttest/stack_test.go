@@ -105,7 +105,7 @@ func requireAcquireAtBug(t *testing.T, run simulation, extension string) {
 }
 
 func TestCeleryCommandRepeatsItself(t *testing.T) {
-	program := newest.loadCommand(t, stack, process.Options{}, stackCommands()+"/celery", "-q", "-A", "app.tasks", "worker", "--pool=solo")
+	program := newest.loadCommand(t, stack, process.Options{}, stackCommands()+"/celery", "-A", "app.tasks", "worker", "--pool=solo")
 	for range 3 { // The first two are on interpreters of their own.
 		requireAcquireAtBug(t, simulate(t, program, 1), ".py")
 	}

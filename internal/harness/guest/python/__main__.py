@@ -25,10 +25,11 @@ def main() -> None:
     signals.install()
     clocks.import_logging()
 
-    from _locksim import guards, identity, program, tasks, tls
+    from _locksim import guards, identity, machine, program, tasks, tls
 
     tasks.install()
     tls.install()
+    machine.install()
     program.prepare(start)
     identity.install()
     guards.install()

@@ -34,11 +34,12 @@ if __name__ == "__main__":
     import json
     import threading
 
-    from _locksim import callers, identity, replace, tasks, tls
+    from _locksim import callers, identity, machine, replace, tasks, tls
     from _locksim.entry import entry
 
     follow_threads()
     tasks.install()
+    machine.install()
     tls.install_on_real_sockets()
     identity.install()
     replace(sys, _locksim_caller=describe_caller)
