@@ -55,16 +55,20 @@ func (d *databaseFlags) readDatabase(f *pflag.FlagSet) error {
 	if err != nil {
 		return usage("--%s: %v", name, err)
 	}
-	if err := d.use(name, database.Setup{Schema: schema, Invariants: d.invariants}); err != nil {
+	tablesComeLater := schema == "" || f.Changed("setup")
+	if err := d.use(name, database.Setup{Schema: schema, Invariants: d.invariants}, tablesComeLater); err != nil {
 		return usage("--%s %s: %v", name, file, err)
 	}
 	return nil
 }
 
-// use chooses a database, if that can be started.
-func (d *databaseFlags) use(name string, setup database.Setup) error {
-	product := harness.Databases[name]
-	err := product.Check(setup)
+// use chooses a database, if that can be started. An invariant on tables that come later is first tried in a run.
+func (d *databaseFlags) use(name string, setup database.Setup, tablesComeLater bool) error {
+	product, checked := harness.Databases[name], setup
+	if tablesComeLater {
+		checked.Invariants = nil
+	}
+	err := product.Check(checked)
 	if err == nil {
 		d.database = product.Resource(setup)
 	}
@@ -105,7 +109,7 @@ func (t *programTest) addDatabase(wanted string) bool {
 	if wanted == "" || t.servers.database != nil {
 		return false
 	}
-	err := t.servers.use(wanted, database.Setup{})
+	err := t.servers.use(wanted, database.Setup{}, true)
 	if err == nil {
 		err = t.command.Flags().Set(wanted, emptySchema)
 	}
