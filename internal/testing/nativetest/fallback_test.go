@@ -27,7 +27,7 @@ func TestFallbackIsAnnouncedAndReplayed(t *testing.T) {
 	require.NoError(t, os.WriteFile(script, []byte(source), 0o600))
 	output := said(t, simrun(t, "test", script), fail)
 	require.Contains(t, output, "uses native code through ctypes, so it is tested with --native")
-	require.Contains(t, output, "job.py:2: error")
+	require.Contains(t, output, "job.py:2 print(")
 	require.Contains(t, output, "Replay: simrun test "+script+" --native --show overlap-without-fault")
 
 	withoutShim := simrun(t, "test", script)

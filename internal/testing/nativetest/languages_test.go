@@ -113,7 +113,7 @@ func TestFindingCanBeShardedSavedAndReplayed(t *testing.T) {
 		run(t, simrun(t, append(flags, command...)...), pass)
 	}
 	merged := said(t, simrun(t, "merge", folder+"/parts", "--html", folder+"/page.html"), fail)
-	require.Contains(t, merged, "scripts/planted.php:34: error")
+	require.Contains(t, merged, "scripts/planted.php:34 ")
 	replay := "test --profile pauses --show " + rules.ReleasesForeignLock
 	require.Contains(t, merged, "Replay: simrun "+replay+" "+strings.Join(command, " "))
 
