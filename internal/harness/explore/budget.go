@@ -56,7 +56,7 @@ func (e *explorer) skip(jobs []job, results []result) {
 			continue
 		}
 		results[i].addGap(e.budgetGap())
-		if x.fault != nil && !x.damageOnly {
+		if x.fault != nil {
 			row := Row{Fault: x.fault.Test.ID, Title: x.fault.Test.Title}
 			row.Count("the budget is used up", 1)
 			results[i].addRow(row)

@@ -74,7 +74,7 @@ func queueLibrary(process func(*guesttest.Process)) guesttest.Program {
 				library.Redis("DEL", "running:"+p.Name())
 			}
 			library.Redis("SET", "heartbeat", p.Name())
-			p.Sleep(time.Second)
+			library.Redis("BRPOP", "commands", 1)
 		}
 	}
 }

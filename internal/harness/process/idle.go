@@ -14,7 +14,7 @@ import (
 type idleness struct {
 	// lastWork is the process's monotonic time when it last did something.
 	lastWork time.Duration
-	// inFlight holds its requests that may still be unanswered.
+	// inFlight holds its requests that may still be unanswered. A wait for a job, or an unread SUBSCRIBE, is no work.
 	inFlight []*evidence.Request
 }
 
@@ -32,9 +32,8 @@ func (h *host) untilIdle() (remaining time.Duration, limited bool) {
 		return 0, false
 	}
 	h.idleness.inFlight = slices.DeleteFunc(h.idleness.inFlight, func(r *evidence.Request) bool {
-		awaitsJob := len(r.Keys) > 0 && !h.program.IsWork(r)
-		unread := r.Executed.Happened() && !h.program.IsWork(r) // Nobody may care for the reply to a SUBSCRIBE.
-		return r.Received.Happened() || r.Abandoned.Happened() || awaitsJob || unread
+		// The keys of an SQL statement are not known before it has been executed.
+		return r.Received.Happened() || r.Abandoned.Happened() || !h.program.IsWork(r) && !r.Connected.Happened()
 	})
 	if h.visitors.unfinished > 0 || len(h.idleness.inFlight) > 0 || slices.ContainsFunc(h.locks.active, (*use).acquiring) {
 		return 0, false

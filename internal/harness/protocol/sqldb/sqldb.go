@@ -88,7 +88,7 @@ type Turn struct {
 	Deadline time.Duration
 	// ByWallClock means that a jump of the server's clock moves that deadline.
 	ByWallClock bool
-	Exited   bool
+	Exited      bool
 }
 
 // Locks is the state of a session's locks.
