@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
+	"locksim/internal/logs/logtime"
 	"locksim/internal/logs/oplog"
 )
 
@@ -14,6 +16,9 @@ type format struct {
 	name     string
 	messages [][2]string
 }
+
+// keptUntil comes before the time up to which ShedLock keeps a lock after its task, for lockAtLeastFor.
+const keptUntil = "will be released at"
 
 // formats are read in a log that has no other grants. An elector that steps down does so by its
 // own deadline, which says nothing about the lease.
@@ -31,7 +36,7 @@ var formats = []format{
 	{"ShedLock 7.9", [][2]string{ // DefaultLockingTaskExecutor.java, at the level DEBUG
 		{"Locked '{lock}', lock will be held at most until", "acquired"},
 		{"Task finished, lock '{lock}' released", "released"},
-		{"Task finished, lock '{lock}' will be released at", "released"},
+		{"Task finished, lock '{lock}' " + keptUntil, "released"},
 	}},
 	{"Patroni 4.1", [][2]string{ // patroni/ha.py
 		{"promoted self to *leader by acquiring session lock", "acquired"},
@@ -66,6 +71,13 @@ type formatReader struct {
 	// found holds the names of the formats that occur, and err the first unreadable message.
 	found []string
 	err   error
+	// kept holds the releases that take effect later, each with that time.
+	kept []keptLock
+}
+
+type keptLock struct {
+	entry
+	until time.Time
 }
 
 func newFormatReader(options Options, sources []Source) (*formatReader, error) {
@@ -107,8 +119,41 @@ func (f *formatReader) offer(skipped view, source int) {
 		addOnce(&f.found, m.format)
 		if err := f.addEvent(v, m.meaning, fromDefinedMessage); err != nil && f.err == nil {
 			f.err = &Error{source, v.Line, err}
+		} else if err == nil {
+			f.noteKept(text)
 		}
 		return
+	}
+}
+
+// noteKept remembers the last entry if its message names a later time of release. A line without a zone
+// that seems to do so by an hour or more may just be in another zone.
+func (f *formatReader) noteKept(message string) {
+	_, rest, _ := strings.Cut(message, keptUntil+" ")
+	instant, _, _ := strings.Cut(rest, "Z")
+	until, err := time.Parse(time.RFC3339Nano, instant+"Z")
+	if err != nil || len(f.entries) == 0 {
+		return
+	}
+	if e := f.entries[len(f.entries)-1]; e.kind == logtime.ZonedDate || until.Sub(time.Unix(0, e.at)) < time.Hour {
+		f.kept = append(f.kept, keptLock{e, until})
+	}
+}
+
+// checkKept rules out a pass if a lock is granted while another process still keeps it.
+func (f *formatReader) checkKept() {
+	grants := slices.DeleteFunc(slices.Clone(f.entries), func(e entry) bool { return !e.Acquired() })
+	slices.SortFunc(grants, func(a, b entry) int { return cmp.Or(cmp.Compare(a.Lock, b.Lock), cmp.Compare(a.at, b.at)) })
+	for _, k := range f.kept {
+		i, _ := slices.BinarySearchFunc(grants, k, func(e entry, k keptLock) int {
+			return cmp.Or(cmp.Compare(e.Lock, k.Lock), cmp.Compare(e.at, k.at))
+		})
+		if i < len(grants) && grants[i].Lock == k.Lock && grants[i].Process != k.Process && grants[i].at < k.until.UnixNano() {
+			f.log.Unreliable = true
+			f.warn("A lock that was to be kept until %s was granted to another process before then, so the task ran twice, "+
+				"unless the clocks differ by %v.", k.until.Format(time.RFC3339Nano), k.until.Sub(time.Unix(0, grants[i].at)))
+			return
+		}
 	}
 }
 
@@ -132,6 +177,7 @@ func (r *reader) chooseReader() (*reader, error) {
 	f.describe("messages of " + names)
 	f.log.Skipped = r.log.Skipped + len(r.entries) - len(f.entries)
 	f.log.Unreliable, f.log.Warnings = r.log.Unreliable, r.log.Warnings
+	f.checkKept()
 	f.schema.captures, f.schema.unusedEvents = r.schema.captures, r.schema.unusedEvents
 	return f.reader, nil
 }
