@@ -106,7 +106,7 @@ var redisMitigations = []struct {
 // Mitigations returns the changes that can be tested without editing the program.
 func (d Deployment) Mitigations() []explore.Mitigation {
 	list := []explore.Mitigation{{
-		Name:   "Stop working when the lease is over by your own clock",
+		Name:   "Exit, or abort the connections, when the lease is over by your own clock",
 		Faults: []*experiment.Class{experiment.Partition, experiment.Hang, experiment.ErrorOutage, experiment.LateReply},
 		Apply:  func(t *explore.Target) { t.Program.Careful = true },
 	}}

@@ -73,3 +73,14 @@ func TestOnlyATellingCrashIsMentioned(t *testing.T) {
 	}}.Run).brief(t)
 	require.Contains(t, text, "crashed after it had acquired the lock")
 }
+
+func TestWriteAfterTheReleaseIsNotPassedOverInSilence(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	set := func(value string) func(*guesttest.Process) {
+		return func(p *guesttest.Process) { p.Redis("SET", "status", value) }
+	}
+	require.Contains(t, test(t, recipe.Job{Work: set("busy"), After: func(p *guesttest.Process) { p.Redis("SET", "status", "idle") }}.Run).text,
+		"the writes to status outside the lock")
+	require.NotContains(t, test(t, recipe.Job{Work: set("busy")}.Run).text, "outside the lock")
+}

@@ -49,7 +49,11 @@ func (e *explorer) classifyKeys(w *worker, r *run, report *Report) {
 			data, report.Lock.Data = addOnce(data, evidence.Family(write.Key)), addExample(report.Lock.Data, write.Key)
 		}
 	})
-	forEachWrite(r, func(_ *evidence.Request, write evidence.Effect) {
+	forEachWrite(r, func(q *evidence.Request, write evidence.Effect) {
+		if write.Data && data.Match(write.Key) && q.Hold == nil && !r.Protects(q) {
+			report.addGap(Gap{What: "the writes to " + evidence.Family(write.Key) + " outside the lock",
+				Reason: "they are taken to be meant, although others are made under it; if they are not, name the key with --data"})
+		}
 		if data.Match(write.Key) || r.LockKeys.Match(write.Key) || e.Program.Queue.Match(write.Key) {
 			return
 		}
