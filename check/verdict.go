@@ -11,7 +11,7 @@
 //
 // [Verdict] uses an exact, near-linear sweep, and [Porcupine] confirms its promise verdict.
 // Every violation carries the events that prove it and the party to blame; package tell
-// turns them into text. docs/VERDICTS.md is the specification.
+// turns them into text. docs/reference/verdicts.md is the specification.
 package check
 
 import (

@@ -9,8 +9,8 @@ import (
 )
 
 func TestFaultsPageIsCurrent(t *testing.T) {
-	checkSection(t, "FAULTS.md", "actions", actionTable())
-	checkSection(t, "FAULTS.md", "classes", classTable())
+	checkSection(t, "reference/faults.md", "actions", actionTable())
+	checkSection(t, "reference/faults.md", "classes", classTable())
 }
 
 func actionTable() string {

@@ -47,7 +47,7 @@ func TestImportsPointDownTheTableOfPackages(t *testing.T) {
 				}
 			}
 		}
-		require.NotEmpty(t, pattern, "ARCHITECTURE.md does not list %s", pkg)
+		require.NotEmpty(t, pattern, "reference/architecture.md does not list %s", pkg)
 		return layer, pattern
 	}
 	used := map[string]bool{}
@@ -56,12 +56,12 @@ func TestImportsPointDownTheTableOfPackages(t *testing.T) {
 		used[pattern] = true
 		for _, imported := range imports {
 			if below, other := layerOf(imported); other != pattern {
-				require.Greater(t, below, layer, "%s imports %s, which is not below it in ARCHITECTURE.md", pkg, imported)
+				require.Greater(t, below, layer, "%s imports %s, which is not below it in reference/architecture.md", pkg, imported)
 			}
 		}
 	}
 	for _, pattern := range slices.Concat(layers...) {
-		require.True(t, used[pattern], "ARCHITECTURE.md lists %s, which does not exist", pattern)
+		require.True(t, used[pattern], "reference/architecture.md lists %s, which does not exist", pattern)
 	}
 }
 
@@ -104,7 +104,7 @@ func matches(pattern, pkg string) bool {
 
 // documentedLayers returns the patterns in each row of the table of packages.
 func documentedLayers(t *testing.T) [][]string {
-	_, section, _ := strings.Cut(read(t, "ARCHITECTURE.md"), "\n## Packages\n")
+	_, section, _ := strings.Cut(read(t, "reference/architecture.md"), "\n## Packages\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	var layers [][]string
 	for _, cell := range regexp.MustCompile("(?m)^\\| `([^|]+)` \\|").FindAllStringSubmatch(section, -1) {

@@ -45,13 +45,13 @@ var fileOnlyOptions = map[string]string{
 }
 
 func TestGeneratedTablesAreCurrent(t *testing.T) {
-	checkSection(t, "SCENARIOS.md", "verbs", verbTable(t))
-	checkSection(t, "OPTIONS.md", "systems", optionTables(t, catalog.Systems()))
-	checkSection(t, "OPTIONS.md", "resources", optionTables(t, catalog.Resources()))
+	checkSection(t, "reference/scenario-format.md", "verbs", verbTable(t))
+	checkSection(t, "reference/system-options.md", "systems", optionTables(t, catalog.Systems()))
+	checkSection(t, "reference/system-options.md", "resources", optionTables(t, catalog.Resources()))
 }
 
 func TestExampleScenarioMeetsItsExpectations(t *testing.T) {
-	example := strings.Split(read(t, "SCENARIOS.md"), "```\n")[1]
+	example := strings.Split(read(t, "reference/scenario-format.md"), "```\n")[1]
 	file, err := scenarios.ParseFile("example.txt", example)
 	require.NoError(t, err)
 	scenario := file.Scenarios()[0]

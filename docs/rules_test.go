@@ -9,8 +9,8 @@ import (
 )
 
 func TestRulesPageIsCurrent(t *testing.T) {
-	checkSection(t, "RULES.md", "index", ruleIndex())
-	checkSection(t, "RULES.md", "rules", ruleSections())
+	checkSection(t, "reference/rules.md", "index", ruleIndex())
+	checkSection(t, "reference/rules.md", "rules", ruleSections())
 }
 
 func ruleIndex() string {

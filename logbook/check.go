@@ -41,7 +41,7 @@ type Outcome string
 
 const (
 	// Pass means that no reading of the input has a violation, and that it shows no sign of a hidden
-	// one. docs/HISTORIES.md lists what a pass can miss.
+	// one. docs/guide/check-logs.md lists what a pass can miss.
 	Pass Outcome = "pass"
 	// Fail means that the input has a violation however its open questions are answered.
 	Fail Outcome = "fail"

@@ -5,7 +5,7 @@
 //	{"time":"2026-01-31T02:13:07.100Z","process":"w3","type":"invoke","f":"acquire","lock":"invoices"}
 //	{"time":"2026-01-31T02:13:07.104Z","process":"w3","type":"ok","f":"acquire","lock":"invoices","term":"30s"}
 //
-// The fields are those of Jepsen histories. docs/HISTORIES.md lists them, with the file formats,
+// The fields are those of Jepsen histories. docs/guide/check-logs.md lists them, with the file formats,
 // field names and time formats that are recognized.
 //
 // [Read] parses logs, and [Log.Check] gives the answer of simrun check: pass, fail or inconclusive,

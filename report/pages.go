@@ -133,11 +133,11 @@ func links(text string) string {
 	return issue.ReplaceAllString(text, "[$0](https://github.com/$1/issues/$2)")
 }
 
-// manual makes a link of each page of the manual, such as docs/FOUND.md#heading. root leads to the repository's root.
+// manual makes a link of each page of the manual, such as docs/guide/etcd.md#heading. root leads to the repository's root.
 func manual(root, text string) string {
 	return manualPage.ReplaceAllString(text, "[$1]("+root+"$0)")
 }
 
-var manualPage = regexp.MustCompile(`(docs/[A-Z-]+\.md)(#[\w-]+)?`)
+var manualPage = regexp.MustCompile(`(docs/(?:guide|reference)/[a-z-]+\.md)(#[\w-]+)?`)
 
 var issue = regexp.MustCompile(`([\w.-]+/[\w.-]+)#(\d+)`)

@@ -16,8 +16,8 @@ import (
 // and to a heading of it. Each run that a page names can be run.
 func TestLinks(t *testing.T) {
 	t.Parallel()
-	paths := []string{"../README.md", "../REPORT.md"}
-	for _, pattern := range []string{"../docs/*.md", "../docs/runs/*.md"} {
+	paths := []string{"../README.md", "../REPORT.md", "../CONTRIBUTING.md"}
+	for _, pattern := range []string{"../docs/*/*.md", "../examples/*/README.md"} {
 		found, err := filepath.Glob(pattern)
 		require.NoError(t, err)
 		paths = append(paths, found...)
@@ -50,12 +50,12 @@ func TestFixesLinkToTheFindingsAboutTheirOptions(t *testing.T) {
 	t.Parallel()
 	rows := regexp.MustCompile(`(?m)^\| \[(case-\w+)\].*`).FindAllStringSubmatch(read(t, "../REPORT.md"), -1)
 	omitted := regexp.MustCompile("(?m)^\\|.*\\((#[\\w-]+)\\) \\| omit `(\\w+)`")
-	found, pairs := read(t, "../docs/FOUND.md"), 0
+	found, pairs := read(t, "../docs/reference/library-findings.md"), 0
 	for _, finding := range omitted.FindAllStringSubmatch(found, -1) {
 		for _, row := range rows {
 			if strings.Contains(row[0], finding[2]) {
 				pairs++
-				require.Contains(t, row[0], "](docs/FOUND.md"+finding[1]+")")
+				require.Contains(t, row[0], "](docs/reference/library-findings.md"+finding[1]+")")
 				require.Contains(t, found, ".md#"+row[1]+")")
 			}
 		}

@@ -13,7 +13,7 @@ import (
 	"locksim/internal/testing/thorough"
 )
 
-// The example module with a bug in its lock: its test fails as docs/RUNS.md shows, the line that it
+// The example module with a bug in its lock: its test fails as docs/guide/write-scenarios.md shows, the line that it
 // prints shows the same again, and the mended lock passes.
 func TestExample(t *testing.T) {
 	thorough.Only(t)
@@ -42,7 +42,7 @@ func TestExample(t *testing.T) {
 	require.Error(t, err)
 	message, _, _ := strings.Cut(strings.ReplaceAll(first, "\n        ", "\n"), "\n    test.go")
 	_, message, _ = strings.Cut(message, "locksim: ")
-	manual, err := os.ReadFile("../docs/RUNS.md")
+	manual, err := os.ReadFile("../docs/guide/write-scenarios.md")
 	require.NoError(t, err)
 	require.Contains(t, string(manual), "```\nlocksim: "+message+"\n```")
 

@@ -21,7 +21,7 @@ type limitsByClass = map[*experiment.Class]time.Duration
 // Long is a limit for what has none: longer than any term.
 const Long = experiment.Unlimited
 
-// The profiles. docs/FAULTS.md lists the faults of each.
+// The profiles. docs/reference/faults.md lists the faults of each.
 var (
 	// Everyday has no pause or delay over half a second, and no drift over 200 parts per million.
 	// Connections break and clients crash. What breaks here is a bug of the lock.

@@ -39,7 +39,7 @@ func (a *app) check() *cobra.Command {
 		Use:   "check FILE...",
 		Short: "Check logs or a trace for lock violations",
 		Long: "Check logs or a trace for lock violations. It reads JSON, logfmt, CSV, TSV, Jepsen EDN and \"lock:\" marker lines, " +
-			"plain or gzipped; - is standard input. docs/HISTORIES.md says what to log.",
+			"plain or gzipped; - is standard input. docs/guide/check-logs.md says what to log.",
 		Example: "  simrun check night.jsonl\n  simrun check logs/*.log --term 30s --clocks 50ms --html night.html\n" +
 			"  kubectl logs -l app=worker --prefix --tail -1 | simrun check -",
 		RunE: func(command *cobra.Command, paths []string) error {

@@ -13,11 +13,11 @@ import (
 	"locksim/tell"
 )
 
-// TestIncident: docs/HISTORIES.md shows what simrun check says, its picture, and code that compiles. To
+// TestIncident: docs/guide/check-logs.md shows what simrun check says, its picture, and code that compiles. To
 // renew the picture: simrun check docs/incident/night.jsonl --svg docs/incident/night.svg
 func TestIncident(t *testing.T) {
 	t.Chdir("../..")
-	page, err := os.ReadFile("docs/HISTORIES.md")
+	page, err := os.ReadFile("docs/guide/check-logs.md")
 	require.NoError(t, err)
 	picture := filepath.Join(t.TempDir(), "night.svg")
 	var out bytes.Buffer

@@ -1,5 +1,5 @@
 // Command simrun is a deterministic fault-injection simulator for distributed locks.
-// docs/COMMANDS.md is its reference.
+// docs/reference/commands.md is its reference.
 //
 //	simrun list
 //	simrun run redlock-restart

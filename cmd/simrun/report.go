@@ -62,12 +62,16 @@ func (a *app) report() *cobra.Command {
 
 // pagesByHand is the text of all pages that people write. They may show any run.
 func pagesByHand() (string, error) {
-	paths, err := filepath.Glob("docs/*.md")
-	if err != nil {
-		return "", err
+	paths := []string{"README.md"}
+	for _, pattern := range []string{"docs/guide/*.md", "docs/reference/*.md"} {
+		found, err := filepath.Glob(pattern)
+		if err != nil {
+			return "", err
+		}
+		paths = append(paths, found...)
 	}
 	var all strings.Builder
-	for _, path := range append(paths, "README.md") {
+	for _, path := range paths {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			return "", err

@@ -12,7 +12,7 @@ import (
 func TestRenew(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.MkdirAll("docs/runs", 0o755))
-	for _, path := range []string{"REPORT.md", "docs/runs/right.md", "docs/runs/old.md", "docs/LESSON.md"} {
+	for _, path := range []string{"REPORT.md", "docs/runs/right.md", "docs/runs/old.md", "docs/other.md"} {
 		require.NoError(t, os.WriteFile(path, []byte("text"), 0o644))
 	}
 	wanted := map[string]string{"REPORT.md": "new text", "docs/runs/right.md": "text", "docs/pictures/new.svg": ""}
@@ -24,5 +24,5 @@ func TestRenew(t *testing.T) {
 	stale, err := renew(wanted, true)
 	require.NoError(t, err)
 	require.Empty(t, stale)
-	require.FileExists(t, "docs/LESSON.md")
+	require.FileExists(t, "docs/other.md")
 }

@@ -55,8 +55,8 @@ func (a *app) newProgramTest() *programTest {
 		Long: "Run copies of your program, unchanged, against simulated servers, inject faults around each command that it sends, " +
 			"and report the bugs in its lock code with file and line. PROGRAM is the folder of a Go main package, " +
 			"a Node.js script or a Python script. Scripts run on the node or python3 in PATH, or on LOCKSIM_NODE or LOCKSIM_PYTHON. " +
-			"On Linux, it may also be a .jar, .rb or .php file, or any dynamically linked COMMAND: see docs/NATIVE.md. " +
-			"Exit codes: 0 no bug, 1 a bug, 2 bad usage, 3 inconclusive. See docs/YOUR-LOCK.md.",
+			"On Linux, it may also be a .jar, .rb or .php file, or any dynamically linked COMMAND. " +
+			"Exit codes: 0 no bug, 1 a bug, 2 bad usage, 3 inconclusive. See docs/guide/test-a-program.md.",
 		Example: "  simrun test ./cmd/worker\n  simrun test worker.js\n  simrun test worker.py\n" +
 			"  simrun test server.js --request 'POST /orders/7/pay' --setup seed.js\n  simrun test ./cmd/worker --replicas 1 --env TTL=5s -- -once\n" +
 			"  simrun test --env TTL=5s -- java -jar target/worker.jar\n" +

@@ -7,7 +7,7 @@ import Redlock from 'redlock5';
 /** @param {Error} error */
 const log = error => console.error(error.message);
 const addresses = (process.env.REDIS ?? 'localhost:6379').split(',');
-// docs/FOUND.md explains the command timeout and why there are no retries.
+// docs/reference/library-findings.md explains the command timeout and why there are no retries.
 const servers = addresses.map(address => new Redis(`redis://${address}`, { commandTimeout: 500 }).on('error', log));
 const redlock = new Redlock(servers, { retryCount: 0 });
 

@@ -10,7 +10,7 @@ import (
 // Class is a kind of fault as people tell them apart, such as a rolling restart. A planner turns it
 // into the actions of package fault. Classes are compared as pointers, and never modified.
 type Class struct {
-	// Doc says what is injected. docs/FAULTS.md is generated from the classes.
+	// Doc says what is injected. docs/reference/faults.md is generated from the classes.
 	Doc string
 	// Profile is the profile that the class belongs to, besides Anything.
 	Profile Profile

@@ -10,7 +10,7 @@ import (
 	"locksim/internal/fault"
 )
 
-// The texts are those of docs/FAULTS.md. The grammar's errors are tested through package faults.
+// The texts are those of docs/reference/faults.md. The grammar's errors are tested through package faults.
 func TestTextAndValueAgree(t *testing.T) {
 	const s = time.Second
 	actions := map[string]fault.Action{

@@ -34,7 +34,7 @@ const (
 )
 
 // declaration is the syntax of a kind. The parser, its errors, the printer, the help and
-// docs/FAULTS.md all follow from it.
+// docs/reference/faults.md all follow from it.
 type declaration struct {
 	name     string
 	operands []operand

@@ -1,4 +1,4 @@
-// Package limits holds the bounds on input that several packages share. docs/LIMITS.md lists them.
+// Package limits holds the bounds on input that several packages share. docs/reference/limits.md lists them.
 package limits
 
 import (

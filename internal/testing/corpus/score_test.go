@@ -112,7 +112,7 @@ func TestStatesAgreeWithTheKindsChosenInAdvance(t *testing.T) {
 }
 
 func TestPageStatesTheScore(t *testing.T) {
-	content, err := os.ReadFile("../../../docs/REAL-BUGS.md")
+	content, err := os.ReadFile("../../../docs/reference/real-bugs.md")
 	require.NoError(t, err)
 	var total score
 	var want, got []string
@@ -138,6 +138,6 @@ func TestPageStatesTheScore(t *testing.T) {
 		}
 	}
 	if !slices.Equal(want, got) {
-		t.Errorf("docs/REAL-BUGS.md should have this score and these rows:\n%s", strings.Join(want, "\n"))
+		t.Errorf("docs/reference/real-bugs.md should have this score and these rows:\n%s", strings.Join(want, "\n"))
 	}
 }

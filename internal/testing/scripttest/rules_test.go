@@ -99,7 +99,7 @@ func TestThreeLanguagesContendForOneLock(t *testing.T) {
 
 func TestTheManualLeadsToAFinding(t *testing.T) {
 	t.Parallel()
-	manual, err := os.ReadFile("docs/SCRIPTS.md")
+	manual, err := os.ReadFile("docs/guide/nodejs.md")
 	require.NoError(t, err)
 	listings := regexp.MustCompile("(?s)```\\w+\n((?://|#) (worker\\.\\w+)\n.*?)```").FindAllStringSubmatch(string(manual), -1)
 	require.Len(t, listings, 2)

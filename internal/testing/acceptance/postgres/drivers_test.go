@@ -18,7 +18,7 @@ import (
 	"locksim/trial"
 )
 
-// TestExample follows docs/POSTGRES.md.
+// TestExample follows docs/guide/postgresql.md.
 func TestExample(t *testing.T) {
 	t.Parallel()
 	const command = example + " --postgres " + example + "/schema.sql"

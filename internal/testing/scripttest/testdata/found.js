@@ -1,4 +1,4 @@
-// Reproduces the findings of docs/FOUND.md in real time, with a TTL of 2 s.
+// Reproduces the findings of docs/reference/library-findings.md in real time, with a TTL of 2 s.
 // Usage: found.js REDIS_PORT FINDING plain|mitigated
 const { once } = require('node:events');
 const net = require('node:net');

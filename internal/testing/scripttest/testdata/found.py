@@ -1,4 +1,4 @@
-"""Reproduces the redis-py finding of docs/FOUND.md in real time.
+"""Reproduces the redis-py finding of docs/reference/library-findings.md in real time.
 
 Usage: found.py REDIS_PORT FINDING plain|mitigated
 """
