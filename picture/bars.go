@@ -91,6 +91,9 @@ func (c *canvas) stops(r *row) {
 		switch m.is {
 		case injected:
 			c.write(`<path d="M%.1f %.1fv%.1f" stroke="var(--bad)" stroke-width="2.5"/>`, c.x(m.at), r.y-4, r.height+8)
+		case blamed:
+			c.write(`<path d="M%.1f %.1fv%.1fl-5 -9h10l-5 9" fill="var(--bad)" stroke="var(--bad)" stroke-width="2" stroke-linejoin="round"/>`,
+				c.x(m.at), r.y+r.height, -r.height-2)
 		case denied:
 			c.write(`<path class="%s" d="M%.1f %.1fl8 8m0 -8l-8 8" stroke="var(--k)" stroke-width="2"/>`, colour(m.client), c.x(m.at)-4, r.y+r.height/2-4)
 		case renewed:

@@ -83,7 +83,7 @@ func (c *canvas) grounds(rows []*row) {
 			class = "name"
 		}
 		if len(name) > 12 {
-			name = append(name[:11], '…')
+			name = append(name[:10], '…')
 		}
 		c.text(c.left-10, r.y+r.height/2+4, class, "end", string(name))
 	}

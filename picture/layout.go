@@ -97,6 +97,11 @@ func (l *lane) twice() (at time.Duration, yes bool) {
 
 // notes places what is said of faults, writes and refusals.
 func (c *canvas) notes(r *row) {
+	for _, m := range r.marks { // It comes first, so that it always has room.
+		if m.is == blamed {
+			c.note(r, c.x(m.at)+8, m.text, "bad blamed")
+		}
+	}
 	for _, s := range r.spans {
 		if s.is == paused || s.is == off || s.is == cut || s.is == hurry {
 			c.note(r, c.x(s.from), s.texts[0], "what")
@@ -145,8 +150,11 @@ func (c *canvas) note(r *row, x float64, text, class string) {
 	}
 }
 
-// wide is about how many pixels a text takes.
-func wide(text string) float64 { return 6.6 * float64(tell.Cells(text)) }
+// cell is the mean width of a character in pixels, in bold DejaVu Sans, the widest of the usual fonts.
+const cell = 7.4
+
+// wide is about how many pixels a text takes at most.
+func wide(text string) float64 { return cell * float64(tell.Cells(text)) }
 
 // x is where an instant stands.
 func (c *canvas) x(at time.Duration) float64 {

@@ -3,11 +3,14 @@ package picture
 import (
 	_ "embed"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"strings"
+	"time"
 
 	"locksim/check"
 	"locksim/history"
+	"locksim/internal/base/escape"
 	"locksim/tell"
 )
 
@@ -44,27 +47,45 @@ func (p *Picture) AddCaveat(sentence string) {
 	p.Caveat = strings.TrimSpace(p.Caveat + " " + sentence)
 }
 
+// Blame points at what a client did at an instant, and names it. A long name is cut to fit a phone.
+func (p *Picture) Blame(name string, at time.Duration, what string) {
+	const longest = 42
+	if p.scene == nil {
+		return
+	}
+	if runes := []rune(escape.Line(what)); len(runes) > longest {
+		what = string(runes[:longest-1]) + "…"
+	}
+	if who := p.scene.who(name); who >= 0 {
+		p.scene.lane(client, name).mark(blamed, at, who, what)
+		p.scene.end = max(p.scene.end, at)
+	}
+}
+
 // PageWidth is how many pixels wide GitHub shows a page.
 const PageWidth = 860
 
 // SVG is a file that stands alone, so many pixels wide, on a ground of its own. It includes the caveat.
 func (p *Picture) SVG(width int) string {
 	ground := fmt.Sprintf(`<style>%s</style><rect width="100%%" height="100%%" rx="8" fill="var(--bg)"/>`, strings.TrimSpace(Style))
-	return p.draw(width, ground, wrap(p.Caveat, width))
+	return p.draw(width, fmt.Sprint("w", width), ground, wrap(p.Caveat, width))
 }
 
-// Part is the picture in a page that has the [Style] and shows the caveat. Two of one page differ
-// in their width.
-func (p *Picture) Part(width int) string { return p.draw(width, "", nil) }
+// Part is the picture in a page that has the [Style] and shows the caveat.
+func (p *Picture) Part(width int) string {
+	// Pictures must not share IDs: a browser would use the first one's title and patterns, even if that is hidden.
+	content := crc32.ChecksumIEEE([]byte(p.draw(width, "", "", nil)))
+	return p.draw(width, fmt.Sprintf("w%d-%x", width, content), "", nil)
+}
 
 // narrow is up to where names stand above their lanes: on a phone.
 const narrow = 560
 
-func (p *Picture) draw(width int, ground string, caveat []string) string {
+func (p *Picture) draw(width int, id, ground string, caveat []string) string {
 	if p.scene == nil {
-		return p.drawText(width, ground)
+		return p.drawText(width, id, ground)
 	}
-	c := &canvas{width: float64(width), left: 92, right: 18, end: p.scene.end + p.scene.end/40, id: fmt.Sprint("w", width)}
+	c := &canvas{width: float64(width), left: 92, right: 18, end: p.scene.end + p.scene.end/40, id: id}
 	if width < narrow {
 		c.left, c.right = 2, 10
 	}

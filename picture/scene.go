@@ -78,6 +78,7 @@ const (
 	accepted // a write that the resource took
 	harmful  // one that did harm
 	refused  // one that the resource did not take
+	blamed   // the command that a finding is about
 )
 
 // newScene reads a run.

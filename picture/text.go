@@ -1,15 +1,13 @@
 package picture
 
 import (
-	"fmt"
-
 	"locksim/internal/base/escape"
 	"locksim/tell"
 )
 
 // wrap wraps a text to the width of a picture.
 func wrap(text string, width int) []string {
-	const margins, cell = 24, 7.4 // in pixels; bold type is wider than that of a note
+	const margins = 24 // in pixels
 	if text == "" {
 		return nil
 	}
@@ -24,8 +22,8 @@ func (c *canvas) paragraph(y float64, class string, lines []string) {
 }
 
 // drawText draws a picture that has no run: its title and its caveat.
-func (p *Picture) drawText(width int, ground string) string {
-	c := &canvas{width: float64(width), id: fmt.Sprint("w", width)}
+func (p *Picture) drawText(width int, id, ground string) string {
+	c := &canvas{width: float64(width), id: id}
 	title, caveat := wrap(p.Title, width), wrap(p.Caveat, width)
 	c.open(float64(line*(len(title)+len(caveat)+1)), p.Title, ground)
 	c.paragraph(4, "name", title)
