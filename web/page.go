@@ -33,6 +33,9 @@ type Page struct {
 	// Faults is a table above the runs whose rows link to them; nil for none.
 	Faults *FaultTable
 	Runs   []Run
+	// Body is shown instead of the caveat, the lead, the table and the runs, unless it is empty.
+	// [Run.Figure] draws a run for it.
+	Body template.HTML
 }
 
 // Run is a run on a page.
@@ -49,6 +52,13 @@ type Run struct {
 	Again string
 	// History is what the run recorded. It may be nil.
 	History *history.History
+}
+
+// Figure returns the run's picture, its verdicts and its timeline as a part of a page.
+func (r *Run) Figure() (template.HTML, error) {
+	var text strings.Builder
+	err := pages.ExecuteTemplate(&text, "figure", r)
+	return template.HTML(text.String()), err
 }
 
 // Write writes the page.

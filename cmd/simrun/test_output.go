@@ -149,7 +149,9 @@ func (t *programTest) showExample(ctx context.Context, found *explore.Report, re
 	if err != nil {
 		return wrote(err)
 	}
-	return t.pictures.save(&web.Page{Title: "simrun test " + t.path(), Caveat: result.Caveat(), Runs: []web.Run{report.Shown(example.Title, run, example.Replay)}})
+	shown := report.Shown(example.Title, run, example.Replay)
+	result.Blame(i, shown.Picture)
+	return t.pictures.save(&web.Page{Title: "simrun test " + t.path(), Caveat: result.Caveat(), Runs: []web.Run{shown}})
 }
 
 // draw writes the page, with a picture of each example.
@@ -157,19 +159,17 @@ func (t *programTest) draw(ctx context.Context, found *explore.Report, result *t
 	if !t.wanted() {
 		return nil
 	}
-	var lead strings.Builder
-	if err := result.WriteText(&lead, report.Options{}); err != nil {
-		return wrote(err)
-	}
-	page := web.Page{Title: strings.ToUpper(string(result.Status)) + ": " + result.Summary(), Lead: lead.String(), Caveat: result.Caveat()}
+	var runs []web.Run
 	for _, example := range result.Examples {
 		_, run, err := t.replay(ctx, found, example)
 		if err != nil {
 			return err
 		}
-		shown := report.Shown(example.Title, run, example.Replay)
-		shown.Anchors = []string{example.ID}
-		page.Runs = append(page.Runs, shown)
+		runs = append(runs, report.Shown(example.Title, run, example.Replay))
 	}
-	return t.pictures.save(&page)
+	page, err := result.Page(runs)
+	if err != nil {
+		return failed("%v", err)
+	}
+	return t.pictures.save(page)
 }

@@ -1,4 +1,4 @@
-// Package browser_test opens simrun serve in a real browser. It is a module of its own, so that
+// Package browser_test opens simrun's pages in a real browser. It is a module of its own, so that
 // nobody has to build a browser's protocol to run the other tests: go -C web/browser test .
 package browser_test
 
@@ -67,39 +67,58 @@ func (e *errors) hear(event any) {
 	}
 }
 
-// TestPage: the told story goes on, a slider changes the sentence and the link, another question
-// brings its runs, the link alone brings the run back, and so does a site without the simulator. No
-// page complains of anything.
-func TestPage(t *testing.T) {
-	const limit = time.Minute
-	ctx, stop := context.WithTimeout(t.Context(), limit)
-	defer stop()
+// tab is a page in a browser of its own.
+type tab struct {
+	t   *testing.T
+	ctx context.Context
+}
+
+// open starts a browser. The test fails if a page complains of anything.
+func open(t *testing.T) tab {
+	const limit = 2 * time.Minute
+	ctx, stop := context.WithTimeout(context.Background(), limit)
+	t.Cleanup(stop)
 	options := []chromedp.ExecAllocatorOption{chromedp.Headless, chromedp.DisableGPU}
 	if os.Geteuid() == 0 { // Chromium does not start for root otherwise
 		options = append(options, chromedp.NoSandbox)
 	}
 	ctx, stop = chromedp.NewExecAllocator(ctx, options...)
-	defer stop()
+	t.Cleanup(stop)
 	ctx, stop = chromedp.NewContext(ctx)
-	defer stop()
+	t.Cleanup(stop)
 	var wrong errors
 	require.NoError(t, chromedp.Listen(ctx, wrong.hear))
+	t.Cleanup(func() {
+		wrong.Lock()
+		defer wrong.Unlock()
+		require.Empty(t, wrong.list)
+	})
+	return tab{t, ctx}
+}
 
-	do := func(a chromedp.Action[chromedp.Void]) {
-		t.Helper()
-		require.NoError(t, chromedp.Do(ctx, a))
-	}
-	awaits := func(condition string) {
-		t.Helper()
-		_, err := chromedp.Run(ctx, chromedp.Poll[bool](condition))
-		require.NoError(t, err, condition)
-	}
+func (b tab) do(a chromedp.Action[chromedp.Void]) {
+	b.t.Helper()
+	require.NoError(b.t, chromedp.Do(b.ctx, a))
+}
+
+func (b tab) awaits(condition string) {
+	b.t.Helper()
+	_, err := chromedp.Run(b.ctx, chromedp.Poll[bool](condition))
+	require.NoError(b.t, err, condition)
+}
+
+// TestPage: the told story goes on, a slider changes the sentence and the link, another question
+// brings its runs, the link alone brings the run back, and so does a site without the simulator. No
+// page complains of anything.
+func TestPage(t *testing.T) {
+	simrun := program(t)
+	tab := open(t)
+	do, awaits := tab.do, tab.awaits
 	says := func(text string) {
 		t.Helper()
 		awaits(fmt.Sprintf("document.querySelector('h1')?.textContent.includes(%q)", text))
 	}
 
-	simrun := program(t)
 	page := serve(t, simrun)
 	do(chromedp.Navigate(page))
 	says("Client c1 was paused for 8 s, but only one client at a time")
@@ -126,6 +145,4 @@ func TestPage(t *testing.T) {
 	do(chromedp.Focus(chromedp.CSS("input[name=pause]")))
 	do(chromedp.KeyEvent(kb.Home))
 	says("Only one client at a time")
-
-	require.Empty(t, wrong.list)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
@@ -46,7 +45,7 @@ func (r *Result) WriteBrief(w io.Writer, o tell.Options) error {
 		s.Line("  Replay: ", c.Replay)
 	}
 	s.Line()
-	for _, sentence := range []string{r.limits(), r.coverage()} {
+	for _, sentence := range []string{r.limits(), r.coverage() + " --verbose has the details."} {
 		if sentence != "" {
 			s.hanging("", sentence)
 		}
@@ -104,7 +103,10 @@ func (s screen) bug(b bug) {
 
 // source writes a place with its line of code, which is cut to fit.
 func (s screen) source(f *Finding) {
-	where, code := "  "+escape.Line(f.where()), []rune(escape.Line(sourceLine(f.File, f.Line)))
+	where, code := "  "+escape.Line(f.where()), []rune(nil)
+	if lines := f.source(0); len(lines) > 0 {
+		code = []rune(escape.Line(strings.TrimSpace(lines[0].Text)))
+	}
 	room := s.Width - tell.Cells(where) - 3
 	if len(code) > max(room, 0) { // It gets a line of its own.
 		s.Line(where)
@@ -114,15 +116,6 @@ func (s screen) source(f *Finding) {
 		code = append(code[:max(0, room-1)], '…')
 	}
 	s.Line(strings.TrimRight(where+"   "+string(code), " "))
-}
-
-// sourceLine returns a line without its indent. It is "" if the file is not there, as when shards are merged elsewhere.
-func sourceLine(file string, line int) string {
-	text, err := os.ReadFile(file)
-	if lines := strings.Split(string(text), "\n"); err == nil && 0 < line && line <= len(lines) {
-		return strings.TrimSpace(lines[line-1])
-	}
-	return ""
 }
 
 // limits says what the faults do even to a program without bugs, or is "".
@@ -168,7 +161,7 @@ func (r *Result) coverage() string {
 	if len(gaps) > 0 {
 		text += ". Not tested: " + firstOf(gaps, briefGaps)
 	}
-	return text + ". --verbose has the details."
+	return text + "."
 }
 
 // gapTitle returns the first part of what a gap is about, without its count of places.

@@ -1,5 +1,5 @@
 // Package testreport decides the result of a program's test, and writes it as
-// text, JSON, JUnit XML and SARIF.
+// text, HTML, JSON, JUnit XML and SARIF.
 package testreport
 
 import (
@@ -84,6 +84,9 @@ type Crash struct {
 	telling bool
 }
 
+// crashID is the ID of the example that shows the crash.
+const crashID = "crash"
+
 // Example is a run that shows a finding, a row of the table or a crash.
 type Example struct {
 	// ID is the argument of --show.
@@ -128,7 +131,7 @@ func New(report *explore.Report, o Options) *Result {
 	}
 	r.addFaults(report, example)
 	if c := report.Crash; c != nil {
-		r.Crash = &Crash{c.Runs, c.Case.Faults.Lines(), relativeOutput(c.Output), example("crash", "The program crashes", c.Case), c.Cause, c.Telling}
+		r.Crash = &Crash{c.Runs, c.Case.Faults.Lines(), relativeOutput(c.Output), example(crashID, "The program crashes", c.Case), c.Cause, c.Telling}
 	}
 	if report.Stuck {
 		r.recovery = "After a holder was killed, the next client did not always get the lock."
@@ -233,6 +236,26 @@ func (r *Result) Caveat() string {
 		}
 	}
 	return strings.Join(gaps, " ")
+}
+
+// sourceLine is a line of the program.
+type sourceLine struct {
+	Number int
+	Text   string
+}
+
+// source returns the finding's line with some on each side. There are none if the file is not
+// there, as when shards are merged elsewhere.
+func (f *Finding) source(around int) (quoted []sourceLine) {
+	text, err := os.ReadFile(f.File)
+	lines := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
+	if err != nil || f.Line < 1 || f.Line > len(lines) {
+		return nil
+	}
+	for n := max(1, f.Line-around); n <= min(len(lines), f.Line+around); n++ {
+		quoted = append(quoted, sourceLine{n, strings.TrimRight(lines[n-1], "\r")})
+	}
+	return quoted
 }
 
 // headline is the finding in the format of a compiler's message.

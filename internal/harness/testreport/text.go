@@ -186,21 +186,38 @@ func (s screen) table(r *Result) {
 		}
 		tabletext.Faults(s.Page, &r.table, tell.StandardWidth, repeats)
 	}
+	for _, note := range r.tableNotes() {
+		s.hanging("    ", note)
+	}
+}
+
+// tableNotes explains the table's outcomes for the data.
+func (r *Result) tableNotes() (notes []string) {
 	hasData := func(outcome string) bool {
 		return slices.ContainsFunc(r.table.Faults, func(row experiment.Row) bool { return row.Data == outcome })
 	}
 	if hasData(experiment.AtRisk) {
-		s.hanging("    ", "at risk: intact in these runs, but the store may accept a stale write")
+		notes = append(notes, "at risk: intact in these runs, but the store may accept a stale write")
 	}
 	if hasData(experiment.Overwritten) {
-		s.hanging("    ", "No lease alone protects data: the store has to refuse stale writes, "+
+		notes = append(notes, "No lease alone protects data: the store has to refuse stale writes, "+
 			"by a version check, or by a fencing token that reads raise too.")
 	}
+	return notes
 }
 
 // mitigations lists what helps. A matrix would be mostly empty, since each is tried on a few rows only.
 func (s screen) mitigations(t *experiment.Table) {
-	var lines []string
+	lines := mitigationLines(t)
+	if len(lines) > 0 {
+		s.heading("Mitigations (re-tested on the runs behind each row)")
+	}
+	for _, line := range lines {
+		s.hanging("  - ", line)
+	}
+}
+
+func mitigationLines(t *experiment.Table) (lines []string) {
 	for _, m := range t.Mitigations {
 		for _, help := range []struct {
 			effect experiment.Effect
@@ -217,22 +234,21 @@ func (s screen) mitigations(t *experiment.Table) {
 			}
 		}
 	}
-	if len(lines) > 0 {
-		s.heading("Mitigations (re-tested on the runs behind each row)")
-	}
-	for _, line := range lines {
-		s.hanging("  - ", line)
-	}
+	return lines
 }
 
-func (s screen) unaffected(r *Result) {
-	var phrases []string
+// harmless names the faults that did no harm.
+func (r *Result) harmless() (phrases []string) {
 	for _, f := range r.Faults {
 		if f.Row == 0 && !f.ThroughBug {
 			phrases = append(phrases, f.phrase)
 		}
 	}
-	if len(phrases) > 0 {
+	return phrases
+}
+
+func (s screen) unaffected(r *Result) {
+	if phrases := r.harmless(); len(phrases) > 0 {
 		s.Line()
 		s.hanging("", "Not affected by: "+strings.Join(phrases, ", ")+".")
 	}

@@ -1,0 +1,105 @@
+package testreport
+
+import (
+	_ "embed"
+	"html/template"
+	"slices"
+	"strconv"
+	"strings"
+
+	"locksim/internal/harness/explore"
+	"locksim/picture"
+	"locksim/web"
+)
+
+//go:embed page.html
+var pageSource string
+
+var pageTemplate = template.Must(template.New("page").Parse(pageSource))
+
+// sourceContext is how many lines the page quotes on each side of a finding's line.
+const sourceContext = 3
+
+// pageView is what page.html shows.
+type pageView struct {
+	*Result
+	Verdict, Limits, Coverage, Recovery string
+	// Bugs are the groups of [Result.bugs]. Inherent holds the findings that it leaves out.
+	Bugs     [][]findingView
+	Inherent []findingView
+	Rows     []rowView
+	// CrashRun is nil without a crash. CrashCause is empty for one without a fault.
+	CrashRun                     *exampleView
+	CrashCause                   string
+	Notes, Mitigations, Harmless []string
+}
+
+type exampleView struct {
+	ID string
+	*web.Run
+}
+
+type findingView struct {
+	*Finding
+	Label, Where string
+	Source       []sourceLine
+	Example      exampleView
+}
+
+type rowView struct {
+	Fault
+	Example exampleView
+}
+
+// Page returns the result as a web page. Runs holds the replay of each of the [Result.Examples];
+// their pictures get the blamed commands.
+func (r *Result) Page(runs []web.Run) (*web.Page, error) {
+	example := func(id string) exampleView {
+		return exampleView{id, &runs[slices.IndexFunc(r.Examples, func(e Example) bool { return e.ID == id })]}
+	}
+	view := pageView{Result: r, Verdict: strings.ToUpper(string(r.Status)), Limits: r.limits(), Coverage: r.coverage(),
+		Recovery: r.recovery, Notes: r.tableNotes(), Mitigations: mitigationLines(&r.table), Harmless: r.harmless()}
+	findings := map[*Finding]findingView{}
+	for i := range r.Findings {
+		f := &r.Findings[i]
+		r.Blame(i, runs[i].Picture)
+		findings[f] = findingView{f, f.label(), f.where(), f.source(sourceContext), example(r.Examples[i].ID)}
+	}
+	for _, b := range r.bugs() {
+		var group []findingView
+		for _, f := range b {
+			group = append(group, findings[f])
+			delete(findings, f)
+		}
+		view.Bugs = append(view.Bugs, group)
+	}
+	for i := range r.Findings {
+		if f, left := findings[&r.Findings[i]]; left {
+			view.Inherent = append(view.Inherent, f)
+		}
+	}
+	for _, f := range r.Faults {
+		if f.Row > 0 {
+			view.Rows = append(view.Rows, rowView{f, example(strconv.Itoa(f.Row))})
+		}
+	}
+	if r.Crash != nil {
+		view.CrashRun, view.CrashCause = new(example(crashID)), r.Crash.cause
+	}
+	var body strings.Builder
+	if err := pageTemplate.Execute(&body, view); err != nil {
+		return nil, err
+	}
+	return &web.Page{Title: view.Verdict + ": " + r.Summary(), Caveat: r.Caveat(), Runs: runs, Body: template.HTML(body.String())}, nil
+}
+
+// Blame marks the blamed command in the picture of the example with an index, if that shows a finding.
+func (r *Result) Blame(index int, p *picture.Picture) {
+	if index >= len(r.Findings) { // Their examples come first.
+		return
+	}
+	steps := r.Findings[index].Timeline
+	if i := slices.IndexFunc(steps, func(s explore.Step) bool { return s.Blamed }); i >= 0 {
+		p.Blame(steps[i].Who, steps[i].At, steps[i].Text)
+	}
+}
