@@ -4,7 +4,7 @@
 // seed always gives the same trace.
 //
 // [Test] is "simrun test" as a Go test. [Load] gives a program for runs with
-// schedules of your own. docs/guide/test-a-program.md describes the environment that a
+// schedules of your own. docs/reference/program-tests.md describes the environment that a
 // program finds, the optional log markers, and what cannot run.
 package program
 

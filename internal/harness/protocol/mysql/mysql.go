@@ -1,7 +1,7 @@
 // Package mysql is MySQL as a product of package sqldb.
 //
 // The server itself is the source: performance_schema shows the named locks and the waits, triggers
-// report changes, and a condition that is added to each query reports reads. docs/guide/mysql.md describes
+// report changes, and a condition that is added to each query reports reads. docs/reference/sql-databases.md describes
 // the keys under which they appear.
 package mysql
 

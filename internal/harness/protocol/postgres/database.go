@@ -2,7 +2,7 @@
 //
 // The server itself is the source: pg_locks shows the advisory locks, a row
 // security policy reports reads, and a trigger reports changes (observe.sql).
-// docs/guide/postgresql.md describes the keys under which they appear.
+// docs/reference/sql-databases.md describes the keys under which they appear.
 package postgres
 
 import (
