@@ -9,6 +9,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
+
+	"locksim/internal/testing/quoted"
 )
 
 const buggy = root + "/examples/worker/buggy"
@@ -21,11 +23,8 @@ func read(t *testing.T, file string) string {
 
 func TestReadmeShowsTheRealOutput(t *testing.T) {
 	output, _ := simrunIn(t, root, 1, "test", "examples/worker/buggy")
-	_, quoted, found := strings.Cut(read(t, root+"/README.md"), "$ simrun test examples/worker/buggy\n")
-	require.True(t, found)
-	quoted, _, _ = strings.Cut(quoted, "```")
-	for part := range strings.SplitSeq(quoted, "...\n") {
-		require.Contains(t, output, part)
+	for _, page := range []string{"README.md", "docs/guide/test-a-program.md", "docs/guide/go.md"} {
+		quoted.Require(t, filepath.Join(root, page), "simrun test examples/worker/buggy", output)
 	}
 	for line := range strings.SplitSeq(output, "\n") {
 		require.LessOrEqual(t, utf8.RuneCountInString(line), 80, line)

@@ -13,6 +13,7 @@ import (
 
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
+	"locksim/internal/testing/quoted"
 )
 
 // example is the Spring Boot project, which .ci/steps/native has built.
@@ -63,18 +64,12 @@ func TestRedisson(t *testing.T) {
 
 func TestSpringBootExampleGivesTheFindingOfItsReadme(t *testing.T) {
 	t.Parallel()
-	readme, err := os.ReadFile(filepath.Join(example, "README.md"))
-	require.NoError(t, err)
-	_, session, _ := strings.Cut(string(readme), "\n$ simrun ")
-	session, _, _ = strings.Cut(session, "\n```")
-	arguments, shown, _ := strings.Cut(session, "\n")
-	require.Contains(t, shown, rules.ReleasesForeignLock)
-
+	const arguments = "test target/worker.jar --profile pauses"
 	command := simrun(t, strings.Fields(arguments)...)
 	command.Dir = example
 	output, _ := run(t, command, fail)
-	for part := range strings.SplitSeq(shown, "\n...") {
-		require.Contains(t, output, part)
+	for _, page := range []string{"README.md", "../../docs/guide/java.md"} {
+		quoted.Require(t, filepath.Join(example, page), "simrun "+arguments, output)
 	}
 }
 

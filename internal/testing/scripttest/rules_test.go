@@ -14,6 +14,7 @@ import (
 
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/quoted"
 )
 
 // requireBug requires that the first finding is of a rule, at the line with a comment.
@@ -99,15 +100,15 @@ func TestThreeLanguagesContendForOneLock(t *testing.T) {
 
 func TestTheManualLeadsToAFinding(t *testing.T) {
 	t.Parallel()
-	manual, err := os.ReadFile("docs/guide/nodejs.md")
-	require.NoError(t, err)
-	listings := regexp.MustCompile("(?s)```\\w+\n((?://|#) (worker\\.\\w+)\n.*?)```").FindAllStringSubmatch(string(manual), -1)
-	require.Len(t, listings, 2)
-	for _, listing := range listings {
-		path := writeScript(t, listing[2], listing[1])
-		require.NoError(t, os.Symlink(strings.TrimPrefix(nodePath, "NODE_PATH="), filepath.Join(filepath.Dir(path), "node_modules")))
-		found := oldest.test(t, fail, path).Findings[0]
-		require.Equal(t, rules.ReleasesForeignLock, found.Rule)
-		require.Equal(t, 9, found.Line)
+	for page, command := range map[string]string{"docs/guide/nodejs.md": "npx simrun test ", "docs/guide/python.md": "simrun test "} {
+		manual, err := os.ReadFile(page)
+		require.NoError(t, err)
+		listing := regexp.MustCompile("(?s)```\\w+\n((?://|#) (worker\\.\\w+)\n.*?)```").FindStringSubmatch(string(manual))
+		require.NotNil(t, listing, page)
+		source, name := listing[1], listing[2]
+		test := oldest.simrun(t, "test", name)
+		test.Dir = filepath.Dir(writeScript(t, name, source))
+		require.NoError(t, os.Symlink(strings.TrimPrefix(nodePath, "NODE_PATH="), filepath.Join(test.Dir, "node_modules")))
+		quoted.Require(t, page, command+name, outputOf(t, test, fail))
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"locksim/internal/harness/process"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/quoted"
 	"locksim/models"
 	"locksim/trial"
 )
@@ -28,6 +29,11 @@ func TestExample(t *testing.T) {
 		require.Equal(t, "safe", conditional[fault], fault)
 	}
 	require.NotContains(t, slices.Collect(maps.Values(conditional)), "overwritten")
+
+	for _, flags := range []string{" --verbose", " --verbose -- -conditional"} {
+		output := simrun(t, 0, strings.Fields("test "+command+flags)...)
+		quoted.Require(t, root+"/docs/guide/postgresql.md", "simrun test ./examples/postgres --postgres examples/postgres/schema.sql"+flags, output)
+	}
 }
 
 // load prepares a program once, so that its variants share the build and the servers.
