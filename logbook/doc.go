@@ -5,8 +5,8 @@
 //	{"time":"2026-01-31T02:13:07.100Z","process":"w3","type":"invoke","f":"acquire","lock":"invoices"}
 //	{"time":"2026-01-31T02:13:07.104Z","process":"w3","type":"ok","f":"acquire","lock":"invoices","term":"30s"}
 //
-// The fields are those of Jepsen histories. docs/guide/check-logs.md lists them, with the file formats,
-// field names and time formats that are recognized.
+// The fields are those of Jepsen histories. docs/reference/log-format.md lists them, with the file
+// formats, field names and time formats that are recognized.
 //
 // [Read] parses logs, and [Log.Check] gives the answer of simrun check: pass, fail or inconclusive,
 // with the reasons. [CheckTrace] does the same for a simulator trace.

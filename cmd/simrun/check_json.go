@@ -12,7 +12,7 @@ import (
 	"locksim/tell"
 )
 
-// checkJSON is the output of simrun check --format json. docs/guide/check-logs.md describes its fields.
+// checkJSON is the output of simrun check --format json. docs/reference/log-format.md describes its fields.
 type checkJSON struct {
 	Version  int            `json:"version"`
 	Result   string         `json:"result"`
