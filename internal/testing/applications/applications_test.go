@@ -77,7 +77,7 @@ func TestBugsAreFoundAndTwinsPass(t *testing.T) {
 
 func TestServiceWithoutARequestNamesTheFlag(t *testing.T) {
 	t.Parallel()
-	require.Regexp(t, `listens on 3000, but got no request; send one with\s+--request`,
+	require.Regexp(t, `listens on 3000, but got no request; send\s+one\s+with\s+--request`,
 		simruntest.Text(t, simruntest.Inconclusive, "express-listens/buggy.js"))
 	require.Regexp(t, `401\s+Unauthorized.\s+\| who are you\?`,
 		simruntest.Text(t, simruntest.Inconclusive, "nethttp --request 'POST :8080/coupons/7/redeem'"))
