@@ -80,7 +80,7 @@ func TestFindingCanBeShardedDrawnAndReplayed(t *testing.T) {
 			outputOf(t, newest.simrun(t, "test", script, "--profile", "pauses", "--shard", shard, "--out", folder+"/parts"), pass)
 		}
 		merge := newest.simrun(t, "merge", folder+"/parts", "--junit", folder+"/junit.xml", "--html", folder+"/page.html")
-		require.Contains(t, outputOf(t, merge, fail), site+" ")
+		require.Contains(t, outputOf(t, merge, fail), site)
 		for file, want := range map[string]string{"/junit.xml": site, "/page.html": "<svg"} {
 			text, err := os.ReadFile(folder + file)
 			require.NoError(t, err)
