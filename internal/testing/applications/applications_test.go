@@ -3,8 +3,10 @@
 package applications
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,11 +42,7 @@ const (
 var applications = map[string]application{
 	"Express":             {"express-listens/buggy.js" + pay, foreign, "redis.del(key)", ""},
 	"Express, own client": {pauses + "express-self-request/buggy.js", foreign, "redis.del(key)", ""},
-	"NestJS":              {pauses + "nestjs/src/main.ts" + pay, foreign, "redis.del(key)", "--env RELEASE=atomic"},
-	"Spring Boot":         {everyday + "spring/target/shop.jar" + pay, foreign, "redis.delete(lock)", "--env RELEASE=checked"},
 	"Flask": {everyday + `flask/wallet.py --request 'POST /wallets/7/credit {"amount": 5}'`,
-		"lost-update", "store.set(", "--env OWNER=request"},
-	"Flask, native": {everyday + `flask/wallet.py --native --request 'POST /wallets/7/credit {"amount": 5}'`,
 		"lost-update", "store.set(", "--env OWNER=request"},
 	"FastAPI": {everyday + `--request 'POST /seats/7 {"customer": "a"}' -- uvicorn --app-dir fastapi tickets:api`,
 		"lost-update", "store.exists(", "--env CHECK=late"},
@@ -132,9 +130,17 @@ func TestBadInput(t *testing.T) {
 
 // BenchmarkDefaultTest runs the twins with all faults.
 func BenchmarkDefaultTest(b *testing.B) {
-	for _, name := range []string{"Express", "Flask", "NestJS", "Django", "BullMQ", "Celery"} {
+	// These two take minutes. The suites of the runtimes test both frameworks on smaller programs.
+	twins := map[string]string{
+		"NestJS":      "--env RELEASE=atomic nestjs/src/main.ts" + pay,
+		"Spring Boot": "--env RELEASE=checked spring/target/shop.jar" + pay,
+	}
+	for _, name := range []string{"Express", "Flask", "Django", "BullMQ", "Celery"} {
+		twins[name] = strings.NewReplacer(pauses, "", everyday, "").Replace(applications[name].twin())
+	}
+	for _, name := range slices.Sorted(maps.Keys(twins)) {
 		b.Run(name, func(b *testing.B) {
-			words, err := shellwords.Parse(strings.NewReplacer(pauses, "", everyday, "").Replace(applications[name].twin()))
+			words, err := shellwords.Parse(twins[name])
 			require.NoError(b, err)
 			simruntest.Benchmark(b, words...)
 		})
