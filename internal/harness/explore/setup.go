@@ -166,7 +166,8 @@ func (e *explorer) adoptOwnSchema(w *worker) {
 		migrated := e.withSchema(w.built().Schema)
 		if again := w.simulate(&migrated, solo, maxEvents/10); again.err == nil && len(again.Unsupported) == 0 && again.covers(first, at) {
 			e.Target = migrated
-			e.Gaps = append(slices.Clip(e.Gaps), Gap{What: "concurrent migrations", Reason: "every run starts with the schema that one copy has created"})
+			e.Gaps = append(slices.Clip(e.Gaps), Gap{What: "concurrent migrations and the work before them",
+				Reason: "every run starts with the tables and rows that one copy left after its last schema change"})
 			return
 		}
 	}

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -112,13 +113,19 @@ func TestPromiseNeedsTheTTL(t *testing.T) {
 func TestUnobservableStatementsAreInconclusive(t *testing.T) {
 	t.Parallel()
 	const increment = "UPDATE accounts SET balance = balance + 1"
-	for _, sql := range []string{"CREATE TABLE more (id int)", "DROP TABLE jobs", "TRUNCATE jobs", "COPY jobs FROM STDIN", "TABLE missing", write} {
+	for _, sql := range []string{"DROP TABLE jobs", "TRUNCATE jobs", "COPY jobs FROM STDIN", "TABLE missing", write} {
 		r := test(t, targetOf(t, func(s *session) {
 			s.do(increment)
 			s.try("%s", sql)
 		}), "everyday")
 		require.Equal(t, testreport.Inconclusive, r.Status, sql)
 	}
+	migrating := test(t, targetOf(t, func(s *session) {
+		s.try("CREATE TABLE more (id int)")
+		s.do(increment)
+	}), "everyday")
+	require.Equal(t, testreport.Pass, migrating.Status)
+	require.Contains(t, fmt.Sprint(migrating.NotTested), "concurrent migrations")
 	test(t, targetOf(t, func(s *session) {
 		s.do("CREATE TABLE IF NOT EXISTS jobs (id int); CREATE INDEX IF NOT EXISTS jobs_pkey ON jobs (id); CREATE TEMP TABLE scratch (id int)")
 		s.do(increment)
