@@ -52,7 +52,6 @@ var applications = map[string]application{
 	"seeded set":         {"pending-items/buggy.py --setup pending-items/setup.py", foreign, "store.delete(key)", ""},
 	"BullMQ":             {pauses + "bullmq-worker/buggy.js", foreign, "redis.del(key)", ""},
 	"BullMQ with set-up": {pauses + "queued/worker.js --setup queued/producer.js", foreign, "redis.del(key)", "--env RELEASE=checked"},
-	"Celery":             {pauses + "celery-worker/buggy.py", foreign, "store.delete(key)", ""},
 	"migration as set-up": {everyday + "migrated/worker.js --setup migrated/seed.js",
 		"lost-update", "UPDATE accounts", "--env READ=late"},
 	"migration at start-up": {everyday + "migrated/worker.js --postgres empty --env MIGRATE=1 --env FEE=5",
@@ -130,12 +129,13 @@ func TestBadInput(t *testing.T) {
 
 // BenchmarkDefaultTest runs the twins with all faults.
 func BenchmarkDefaultTest(b *testing.B) {
-	// These two take minutes. The suites of the runtimes test both frameworks on smaller programs.
+	// These take minutes. The suites of the runtimes run their frameworks on smaller programs.
 	twins := map[string]string{
+		"Celery":      "celery-worker/fixed.py",
 		"NestJS":      "--env RELEASE=atomic nestjs/src/main.ts" + pay,
 		"Spring Boot": "--env RELEASE=checked spring/target/shop.jar" + pay,
 	}
-	for _, name := range []string{"Express", "Flask", "Django", "BullMQ", "Celery"} {
+	for _, name := range []string{"Express", "Flask", "Django", "BullMQ"} {
 		twins[name] = strings.NewReplacer(pauses, "", everyday, "").Replace(applications[name].twin())
 	}
 	for _, name := range slices.Sorted(maps.Keys(twins)) {
