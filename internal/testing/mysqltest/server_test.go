@@ -5,10 +5,17 @@ package mysqltest
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/process"
+	"locksim/internal/simulator/database"
+	"locksim/internal/testing/guesttest"
+	"locksim/models/redis"
 )
 
 // The expected replies are those that MySQL's manual gives, at the second that follows from the timeouts.
@@ -120,5 +127,20 @@ func TestWhatIsNotSimulatedIsNamed(t *testing.T) {
 		_, log := converse(t, []string{sql})
 		require.Equal(t, want == "", len(log.Unsupported) == 0, sql)
 		require.Contains(t, strings.Join(log.Unsupported, "\n"), want)
+	}
+}
+
+// InnoDB's purge holds a metadata lock on the table whose old rows it removes.
+func TestPurgeDoesNotBlockTheSchemaOrItsRestoration(t *testing.T) {
+	const schema = `CREATE TABLE n (id int PRIMARY KEY, v int, KEY (v)); SET cte_max_recursion_depth = 20000;
+		INSERT INTO n WITH RECURSIVE c (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c WHERE i < 20000) SELECT i, i FROM c;`
+	churn := strings.Repeat("UPDATE n SET v = v + 1; DO (SELECT count(*) FROM n a, n b WHERE a.v = b.id); ALTER TABLE n COMMENT 'a';", 5)
+	program := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
+		p.Log(connect(p).try("DELETE FROM n WHERE id <= 5"))
+	})}
+	target := harness.Deployment{System: redis.SetNX{}, Database: database.MySQL{Schema: schema + churn}}.Target(program)
+	for range 3 {
+		_, log := simulate(t, target, explore.Case{Starts: []time.Duration{0}}, 0)
+		require.Equal(t, []string{"5"}, log.Processes[0].Output)
 	}
 }

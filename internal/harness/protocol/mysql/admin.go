@@ -25,6 +25,8 @@ type link struct {
 	greeting wire.Packet
 	// wall is its clock, as Unix time.
 	wall time.Duration
+	// alone means that a wait can only be for one of the server's own threads, even if it has a deadline.
+	alone bool
 }
 
 // connect opens a connection and reads the greeting.
@@ -66,7 +68,7 @@ func (l *link) runUntilIdle(monotonic time.Duration) (output []byte, err error) 
 		if output = append(output, turn.Output...); err != nil || !turn.Blocked {
 			return output, err
 		}
-		if turn.Deadline != stepped.Never {
+		if turn.Deadline != stepped.Never && !l.alone {
 			break
 		}
 		time.Sleep(nap)

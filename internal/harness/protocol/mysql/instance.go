@@ -20,8 +20,8 @@ const ofUser = "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schem
 // instance is a [sqldb.Instance].
 type instance struct {
 	server stepped.Server
-	// observer looks at the server. The snapshot of anchor keeps InnoDB from purging deleted rows
-	// during a run, which would decide in real time whether a statement waits.
+	// observer looks at the server. The snapshot of anchor keeps InnoDB from purging deleted rows while the
+	// user's SQL runs. The purge locks rows and tables, and would decide in real time whether a statement waits.
 	observer, anchor *link
 	// databases holds the user's, of which home is the one that sessions begin in.
 	databases []string
@@ -62,6 +62,12 @@ func (db *instance) load(schema string) (err error) {
 		"CREATE VIEW, SHOW VIEW, CREATE ROUTINE, ALTER ROUTINE, TRIGGER, SESSION_VARIABLES_ADMIN ON *.* TO app;" +
 		"SELECT count(*) FROM performance_schema.data_lock_waits"); err != nil {
 		return fmt.Errorf("want MySQL 8.4 or later: %w", err)
+	}
+	if db.anchor, err = connectAsRoot(db.server); err != nil {
+		return err
+	}
+	if err := db.beginRun(); err != nil {
+		return err
 	}
 	loader, err := connectAsRoot(db.server)
 	if err != nil {

@@ -122,9 +122,6 @@ func (db *instance) observe() (err error) {
 			return fmt.Errorf("table %s: %w", t.Path, err)
 		}
 	}
-	if db.anchor, err = connectAsRoot(db.server); err != nil {
-		return err
-	}
 	return db.beginRun()
 }
 
@@ -163,9 +160,9 @@ func (db *instance) Reset() error {
 	if len(db.drivers) == 0 {
 		return nil
 	}
-	if _, err := db.anchor.query("COMMIT"); err != nil {
-		return err
-	}
+	// The purge may still be busy with what the schema has deleted.
+	db.observer.alone = true
+	defer func() { db.observer.alone = false }()
 	// Even an insert that has failed has used up an ID.
 	written, err := db.observer.query("SELECT object_schema, object_name FROM performance_schema.table_io_waits_summary_by_table WHERE count_write > 0")
 	if err != nil {
