@@ -20,10 +20,6 @@ const (
 	setupIdle = time.Minute
 	// settling lets what the set-up has written reach disks and replicas.
 	settling = 2 * time.Second
-	// startUp is how long a program is watched for changes to its schema.
-	startUp = time.Minute
-	// maxCheckpoints is how many commits may follow a program's last schema change as a part of it.
-	maxCheckpoints = 6
 )
 
 // Prepare runs a target's set-up programs, and lets the program create its tables. It returns the
@@ -148,37 +144,4 @@ func (w *worker) built() (b database.Built) {
 		}
 	}
 	return b
-}
-
-// adoptOwnSchema lets a program that migrates its database at start-up find that done. The migration
-// ends with the first commit after which a restart changes no schema, and does all that the first start
-// went on to do. If there is none, the test reports the schema change as not simulated.
-func (e *explorer) adoptOwnSchema(w *worker) {
-	solo := Case{Starts: []time.Duration{0}, Horizon: e.Program.After + startUp}
-	if w.simulate(&e.Target, solo, maxEvents/10); !w.built().Refused {
-		return
-	}
-	building := e.building()
-	first := w.simulate(&building, solo, maxEvents/10)
-	checkpoints := w.built().Checkpoints
-	for _, at := range checkpoints[:min(len(checkpoints), maxCheckpoints)] {
-		w.simulate(&building, Case{Starts: solo.Starts, Horizon: at + hop/2}, maxEvents/10)
-		migrated := e.withSchema(w.built().Schema)
-		if again := w.simulate(&migrated, solo, maxEvents/10); again.err == nil && len(again.Unsupported) == 0 && again.covers(first, at) {
-			e.Target = migrated
-			e.Gaps = append(slices.Clip(e.Gaps), Gap{What: "concurrent migrations and the work before them",
-				Reason: "every run starts with the tables and rows that one copy left after its last schema change"})
-			return
-		}
-	}
-}
-
-// covers reports whether a run ends as another does, and sends each kind of request that the other sends after some time.
-func (r *run) covers(other *run, after time.Duration) bool {
-	shapes := map[string]bool{}
-	for _, q := range r.Requests {
-		shapes[q.Shape] = true
-	}
-	missing := func(q *evidence.Request) bool { return q.Sent.At > after && !shapes[q.Shape] }
-	return r.Processes[0].Exit.Code == other.Processes[0].Exit.Code && !slices.ContainsFunc(other.Requests, missing)
 }

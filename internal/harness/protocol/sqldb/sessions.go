@@ -43,7 +43,8 @@ func (x *Session) Unsupported(what string) { x.server.log.AddUnsupported(what) }
 // Refused reports a statement that does not fit the schema, or would change it. A migration may
 // well try a table to see whether it exists.
 func (x *Session) Refused(what string) {
-	if x.server.machine.Built.Refused = true; !x.server.Building {
+	built := &x.server.machine.Built
+	if built.Refused = cmp.Or(built.Refused, x.server.node.World().Now()); !x.server.Building {
 		x.Unsupported(what)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"locksim/check"
 	"locksim/internal/harness/testreport"
+	"locksim/models/redis"
 )
 
 const (
@@ -113,21 +114,56 @@ func TestPromiseNeedsTheTTL(t *testing.T) {
 func TestUnobservableStatementsAreInconclusive(t *testing.T) {
 	t.Parallel()
 	const increment = "UPDATE accounts SET balance = balance + 1"
-	for _, sql := range []string{"DROP TABLE jobs", "TRUNCATE jobs", "COPY jobs FROM STDIN", "TABLE missing", write} {
+	for _, sql := range []string{"CREATE TABLE more (id int)", "DROP TABLE jobs", "TRUNCATE jobs", "COPY jobs FROM STDIN", "TABLE missing", write} {
 		r := test(t, targetOf(t, func(s *session) {
 			s.do(increment)
 			s.try("%s", sql)
 		}), "everyday")
 		require.Equal(t, testreport.Inconclusive, r.Status, sql)
 	}
-	migrating := test(t, targetOf(t, func(s *session) {
-		s.try("CREATE TABLE more (id int)")
-		s.do(increment)
-	}), "everyday")
-	require.Equal(t, testreport.Pass, migrating.Status)
-	require.Contains(t, fmt.Sprint(migrating.NotTested), "concurrent migrations")
 	test(t, targetOf(t, func(s *session) {
 		s.do("CREATE TABLE IF NOT EXISTS jobs (id int); CREATE INDEX IF NOT EXISTS jobs_pkey ON jobs (id); CREATE TEMP TABLE scratch (id int)")
 		s.do(increment)
 	}), "everyday").requireRules(t)
+}
+
+func TestOnlyAMigrationIsLeftOutOfAPass(t *testing.T) {
+	t.Parallel()
+	const increment = "UPDATE accounts SET balance = balance + 1"
+	create := func(s *session) { s.do("CREATE TABLE IF NOT EXISTS more (id int)") }
+	missing := func(s *session) bool { return s.do("SELECT count(*) FROM pg_tables WHERE tablename = 'more'") == "0" }
+	for name, c := range map[string]struct {
+		program func(*session)
+		want    testreport.Status
+		gap     string
+	}{
+		"migration under an advisory lock": {func(s *session) {
+			if missing(s) {
+				s.do("SELECT pg_advisory_lock(7)")
+				create(s)
+				s.do("SELECT pg_advisory_unlock(7)")
+			}
+			s.do(increment)
+		}, testreport.Pass, "concurrent migrations"},
+		"under a Redis lock": {func(s *session) {
+			if missing(s) && s.Redis("SET", "lock", s.Name(), "NX") == "OK" {
+				create(s)
+			}
+			s.do(increment)
+		}, testreport.Inconclusive, "under a lock on another server"},
+		"with a message": {func(s *session) {
+			if missing(s) {
+				s.Redis("RPUSH", "mail", "welcome")
+				create(s)
+			}
+			s.do(increment)
+		}, testreport.Inconclusive, "also writes to another server"},
+		"as the only work": {create, testreport.Inconclusive, "writes nothing once"},
+	} {
+		target := targetOf(t, c.program)
+		target.System = redis.SetNX{}
+		r := test(t, target, "everyday")
+		require.Equal(t, c.want, r.Status, name)
+		require.Contains(t, fmt.Sprint(r.NotTested), c.gap, name)
+	}
 }
