@@ -11,7 +11,66 @@
 //
 // [Verdict] uses an exact, near-linear sweep, and [Porcupine] confirms its promise verdict.
 // Every violation carries the events that prove it and the party to blame; package tell
-// turns them into text. docs/reference/verdicts.md is the specification.
+// turns them into text. docs/reference/verdicts.md defines the verdicts, the violations and
+// the end of a lease. The rest of the specification follows.
+//
+// # The sequential model
+//
+// An operation takes effect between its call and its return, or the sending of the deciding
+// reply where that is known.
+//
+//   - A grant is legal if the holder has no confirmed operation still to come, its lease and
+//     lock-delay are over, and the token exceeds the last one. The new grant then holds.
+//   - A renewal is legal if the grant holds, and replaces its expiry.
+//   - A release is legal if the grant holds, and frees the lock without a lock-delay.
+//   - "Not held" is legal if the grant does not hold, or if its lease is over and it has no
+//     confirmed operation still to come. It then does not hold, but a lock-delay remains.
+//   - A read that names a holder is legal if that grant holds.
+//   - A read that finds the lock free is legal if nobody holds it or the holder's lease is
+//     over. Nobody holds it afterwards.
+//
+// In these examples, c1 has a lease from 0 s to 10 s.
+//
+//   - The identity is the grant, not the client. An earlier grant of c1 whose release timed
+//     out does not excuse granting c2 the lock at 5 s.
+//   - Time never goes back in a linearization. If c2's acquire spans 9 s to 11 s, it takes
+//     effect at 10 s or later, and an operation that returned at 9.5 s cannot follow it.
+//   - A grant precedes the server's record of its expiry or session end (etcd#11456). If c2's
+//     session ends at 6 s while it waits, yet its acquire succeeds at 11 s, the promise is broken.
+//   - A holder that deletes its own key gives up the lock, unless it does so in a refused
+//     release. If c1's delayed cleanup deletes its key at 3 s, a grant to c2 at 4 s is legal.
+//   - A client that is granted the lock again is one holder. Its first grant ends when it
+//     learns of the second.
+//   - Consequences of a violation are not reported again, but independent ones are. If both
+//     releases succeed after a double grant, that is one violation. A token that goes backwards
+//     is a second.
+//
+// # Unknown outcomes
+//
+// A timed-out operation may or may not have happened. Each is folded into the lease, so none
+// stays pending.
+//
+//   - An unknown release ends the lease at its call, unless the grant was already known to be
+//     over. If c1 is told "not held" at 2 s, its release at 3 s does not excuse that lost lease.
+//   - An unknown acquire counts only if a later operation confirms it, and then promises nothing.
+//   - An unknown longer renewal promises nothing.
+//   - An unknown shorter renewal ends the lease at the requested time or at its call, whichever
+//     is later.
+//   - Refusals are dropped, as is "not held" for a grant that never existed. Refusing a free
+//     lock can only affect progress.
+//
+// # Owners of keys
+//
+// A key's owner is the client whose request set it, if the server records that
+// ([history.Event.Set]). Otherwise the value identifies the owner; among clients with the same
+// value, it is the one granted most recently.
+//
+// # Three checkers
+//
+// Tests compare the sweep, porcupine and a brute-force oracle with a ticking clock on random
+// histories. The oracle does not implement shared locks. In a history of more than 4,096
+// operations on several locks, a lock whose operations never overlap may be run through the
+// model without porcupine's search.
 package check
 
 import (

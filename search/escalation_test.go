@@ -20,7 +20,7 @@ import (
 	"locksim/trial"
 )
 
-// The ranges come from the measurements and sources in docs/reference/server-models.md.
+// The ranges come from the measurements in docs/reference/server-models.md and the sources that each model cites.
 func TestLimitsMatchRealSystems(t *testing.T) {
 	t.Parallel()
 	const s, percent = time.Second, 10_000_000

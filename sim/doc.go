@@ -27,4 +27,14 @@
 // A whole machine can be paused (garbage collection, a blocked event loop, a suspend), or a
 // single thread. Messages and timers are held until it resumes, and then delivered in an
 // order that depends on the kind of [Pause].
+//
+// # Time and messages
+//
+// Only the recorder, the faults and tests see true time. A machine has a monotonic clock,
+// which stops during a suspend, a boottime clock, and a wall clock, which can jump. A
+// client's deadline is a timer on one of them, not a thread, so a paused process notices
+// nothing.
+//
+// Messages on a link arrive in order, unless a fault delays one. A message in flight to a
+// server that crashes is lost, even if the server restarts in time.
 package sim

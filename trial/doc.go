@@ -12,5 +12,15 @@
 //	require.Equal(t, check.Kept, r.Promise.Status)
 //
 // This package records the clients' lock operations, so a lock under test cannot misreport
-// them.
+// them:
+//
+//   - Only the outcome of a whole exchange counts. "Refused" and "not held" become unknown if
+//     an earlier request of the same operation may have taken effect, as when a retried SET NX
+//     finds its own key.
+//   - Errors are unknown, unless the request reached nobody.
+//   - Heartbeats and loss notifications, which a lock reports through Grant.Session, are
+//     recorded as renewals and as an instantaneous "not held".
+//   - A reentrant acquire is a renewal, and its release promises nothing new.
+//   - An invalid grant (a negative TTL, an anchor in the future) fails the run and names the
+//     client.
 package trial

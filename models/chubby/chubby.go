@@ -13,7 +13,9 @@
 //
 // # Differences from Chubby
 //
-// A session serves one lock and ends with it. Files, caches and events are not modelled.
+// A session serves one lock and ends with it. Files, caches, events and shared locks are not
+// modelled.
+//
 // The client sends a KeepAlive every third of the lease and the master replies immediately,
 // whereas Chubby's master holds the reply until the lease is almost over. So a pause of 8 s
 // can end a 12 s lease here, against 12 s in Chubby, and a crashed holder blocks others for

@@ -23,7 +23,8 @@
 // Other health checks, the "delete" behaviour and a crash of the agent alone are not
 // modelled. Only the agent waits for a leader (rpc_hold_timeout); in Consul, servers do
 // too. The agent retries a refused connection, which Consul reports to the client
-// immediately (agent/consul/rpc.go: canRetry).
+// immediately (agent/consul/rpc.go: canRetry). Gossip itself is not modelled: detection
+// takes a fixed time, although it grows with a real cluster.
 package consul
 
 import (

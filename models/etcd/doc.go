@@ -31,5 +31,6 @@
 //     (client/v3/concurrency/mutex.go, key.go).
 //
 // Unlike in etcd, a lease ID is the Raft term and log index of its grant, so a log that has
-// lost entries never reuses one.
+// lost entries never reuses one. Lease checkpoints, TCP's retransmission timeout and load
+// balancing per request are not modelled.
 package etcd

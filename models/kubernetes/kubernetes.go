@@ -17,7 +17,7 @@
 //
 // A candidate's retry delay, RetryPeriod plus up to 1.2 times as much (JitterFactor), comes
 // from the script: "acquire every 2s jitter 2400ms". Each server combines an API server
-// with a replica of the store.
+// with a replica of the store. API throttling and coordinated leader election are not modelled.
 package kubernetes
 
 import (

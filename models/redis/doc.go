@@ -60,4 +60,24 @@
 //     never rejoins.
 //   - A primary notices a replica's process crash immediately, and a machine failure only
 //     by its silence.
+//   - With full memory the node follows 7.0 and queues no command, where 8.8 queues reads and
+//     deletions. cjson.encode writes keys in the order of their insertion.
+//
+// # What was only read
+//
+// The Redlock client follows "Distributed Locks with Redis". Sentinel's delay before a
+// failover is its documented default. A partitioned Cluster primary grants locks for the node
+// timeout of 15 s, and answers CLUSTERDOWN once it is replaced (a real one did after 17 s).
+// The release that introduced a command is from the command reference; Valkey numbers its
+// releases differently.
+//
+// # Comparing another version
+//
+// The transcripts are of Redis 7.0.15, and of 8.8.0 for SET IFEQ. With redis-server and a C
+// compiler installed:
+//
+//	go test ./models/redis -run 'TestRecord$' -redis redis-server -scripts 1000
+//	go test ./models/redis -run TestRecordSessions -redis redis-server -update
+//	go test ./models/redis -run TestDifferential -redis redis-server
+//	go test ./scenarios -run OnRealServers -v -redis redis-server # known failures, on real processes
 package redis

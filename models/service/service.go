@@ -1,6 +1,6 @@
 // Package service is a reference design for a consensus-based lock service, built on the
 // sessions and queues of models/session. An acquire is a committed command, and its log
-// index is the fencing token. A release notifies only the next waiter.
+// index is the fencing token. A release notifies only the next waiter. There are no snapshots.
 package service
 
 import (

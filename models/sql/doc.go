@@ -33,8 +33,9 @@
 //   - GET_LOCK in MySQL: names are case-insensitive, up to 64 characters; an empty name is
 //     error 3057; a negative timeout waits forever; fractions of a second are ignored; a
 //     jump of the clock moves the timeout; a deadlock is error 3058.
-//   - GET_LOCK in MariaDB: names are case-sensitive, up to 192 characters; an empty name or
-//     a negative timeout gives NULL; fractions count; a deadlock is error 1213.
+//   - GET_LOCK in MariaDB: names are case-sensitive, although its documentation says
+//     otherwise, and up to 192 characters; an empty name or a negative timeout gives NULL;
+//     fractions count; a deadlock is error 1213.
 //   - PostgreSQL's advisory locks have 64-bit keys and are reentrant. ROLLBACK frees only
 //     transaction-level ones. An unlock from another session returns false.
 //   - A deadlock is error 1213 immediately, or 40P01 in PostgreSQL after a second.
@@ -57,5 +58,12 @@
 //   - GET_LOCK rejects a long name with error 4163 in MariaDB too.
 //   - An acknowledged commit is durable. A standby is promoted only once, and its primary
 //     never returns. Resources stay on the first server.
-//   - PgBouncer runs on the database's machine and adds no latency.
+//   - PgBouncer runs on the database's machine and adds no latency. It reuses connections
+//     last-in, first-out, without a reset query in transaction pooling. Its server_lifetime
+//     (1 h) frees a working holder's locks.
+//   - Not modelled are server_reset_query_always, synchronous replication, statement and
+//     idle-in-transaction timeouts, and innodb_snapshot_isolation, with which recent releases
+//     of MariaDB reject a lost update.
+//   - Failover (except under JobRuns), Galera, the idle timeouts of MariaDB and PgBouncer, and
+//     restarting an unfinished job run follow the documentation and were not measured.
 package sql

@@ -1,5 +1,6 @@
 // Package twophase models a lock replicated by two-phase commit, for comparison with
-// consensus: it needs every node, where consensus needs a majority.
+// consensus: it needs every node, where consensus needs a majority. The coordinator is never
+// replaced.
 package twophase
 
 import (

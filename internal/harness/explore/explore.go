@@ -5,6 +5,10 @@
 // Every run is accounted for: it counts for a fault only if the fault was
 // injected, another client contended, and the run finished. The explorer knows
 // nothing of languages or protocols.
+//
+// [Prepare] runs each set-up program once. What it leaves in a real database
+// becomes the schema, and its writes to simulated servers are played back in
+// every run.
 package explore
 
 import (

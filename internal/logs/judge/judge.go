@@ -3,6 +3,12 @@
 // [Verdicts] judges one history, and blames only as far as a log can show. [Incidents] groups what it
 // found. [Log] compares the verdicts under every reading that a log allows, and adds the doubts of the
 // reader and the audit. [Trace] is its counterpart for a simulated run, which has only one reading.
+//
+// In the favourable readings, one for each combination of answers to the open questions, each client
+// acquires as late and releases as early as possible, and overlapping writes are ordered oldest holder
+// first. The log fails if all of them have a violation. A violation in only some, or only in the
+// unfavourable reading, is inconclusive. A log is checked in batches of locks and never cut by time, so
+// no violation falls between two parts.
 package judge
 
 import (

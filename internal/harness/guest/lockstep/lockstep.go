@@ -8,6 +8,10 @@
 // and a process is not run at all for as long as its requests are known from an
 // earlier one (cache.go). Native processes also share their dialogues across start
 // times (bracket.go).
+//
+// The cache is a tree of requests under the answers that led to them. A process runs
+// only once it gets a new answer, and must then repeat the cached part exactly, which
+// checks determinism.
 package lockstep
 
 import (

@@ -1,6 +1,7 @@
 // Package native is the runtime for any dynamically linked Linux program on amd64, such as a
 // JVM. A preloaded shim (_shim/shim.h) answers its system calls and runs all its threads on
 // one kernel thread, so that it repeats exactly and can be forked at any request.
+// The shim gets the calls through Syscall User Dispatch.
 package native
 
 import (

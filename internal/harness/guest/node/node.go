@@ -1,6 +1,9 @@
 // Package node is the runtime for Node.js programs. Its bootstrap replaces the
 // bindings below Node's own JavaScript, so timers, net, http and fetch are the
 // real ones. On the native runtime it only tells the shim who makes each request.
+//
+// To start another process quickly, an interpreter evaluates all modules again
+// and restores the globals.
 package node
 
 import (

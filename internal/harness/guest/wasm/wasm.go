@@ -1,5 +1,9 @@
 // Package wasm is the runtime for Go programs. It compiles a program to
 // WebAssembly (wasip1) and serves its system calls from a [guest.Host].
+//
+// The program runs on wazero. An overlay of the standard library redirects dialing
+// and signals, and a counter in every loop ends a program that never waits. Each
+// process starts from a snapshot of the memory before main.
 package wasm
 
 import (

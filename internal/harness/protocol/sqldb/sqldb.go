@@ -2,6 +2,9 @@
 // what their statements did to locks and rows. It has all that does not depend on the product: the
 // order in which sessions run, the recognition of leases in rows, what each client knows of a row,
 // and the pool of servers. A [Product] adds the wire protocol, and the means to observe its server.
+//
+// Only a whole run shows that a write to a row was an acquire, so the first solo run nominates each
+// table's lease layout (learn.go).
 package sqldb
 
 import (
