@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// docs/guide/check-logs.md quotes this type verbatim.
+// docs/guide/check-logs.md links to this type.
 
 // Logger records what a process does with a lock, for simrun check.
 type Logger struct {

@@ -49,13 +49,13 @@ func TestLinks(t *testing.T) {
 func TestFixesLinkToTheFindingsAboutTheirOptions(t *testing.T) {
 	t.Parallel()
 	rows := regexp.MustCompile(`(?m)^\| \[(case-\w+)\].*`).FindAllStringSubmatch(read(t, "../REPORT.md"), -1)
-	omitted := regexp.MustCompile("(?m)^\\|.*\\((#[\\w-]+)\\) \\| omit `(\\w+)`")
+	omitted := regexp.MustCompile("(?m)^## (.*)\n\n.* omit `(\\w+)`")
 	found, pairs := read(t, "../docs/reference/library-findings.md"), 0
 	for _, finding := range omitted.FindAllStringSubmatch(found, -1) {
 		for _, row := range rows {
 			if strings.Contains(row[0], finding[2]) {
 				pairs++
-				require.Contains(t, row[0], "](docs/reference/library-findings.md"+finding[1]+")")
+				require.Contains(t, row[0], "](docs/reference/library-findings.md#"+headings("## " + finding[1] + "\n")[0]+")")
 				require.Contains(t, found, ".md#"+row[1]+")")
 			}
 		}
