@@ -45,6 +45,11 @@ func TestOutcomesInJava(t *testing.T) {
 	}
 }
 
+func TestRequestsInJava(t *testing.T) {
+	t.Parallel()
+	testPairs(t, append([]string{"--request", "POST /seat"}, onJava(t, "--profile everyday", "Outcomes", "sell")...), "accepts-twice")
+}
+
 func TestHikari(t *testing.T) {
 	t.Parallel()
 	testPairs(t, onJava(t, "--postgres scripts/schema.sql --profile everyday", "WithJdbc", "advisory"), "releases-on-wrong-connection")

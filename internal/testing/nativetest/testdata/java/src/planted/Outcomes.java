@@ -1,5 +1,8 @@
 package planted;
 
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
@@ -28,7 +31,7 @@ public final class Outcomes {
     this.bug = bug;
   }
 
-  public static void main(String[] args) throws ExecutionException, InterruptedException {
+  public static void main(String[] args) throws ExecutionException, InterruptedException, IOException {
     Outcomes jobs = new Outcomes(args[1]);
     switch (args[0]) {
       case "deposit" -> jobs.deposit();
@@ -37,6 +40,7 @@ public final class Outcomes {
       case "snapshot" -> jobs.snapshot();
       case "wait" -> jobs.await();
       case "renew" -> jobs.renew();
+      case "sell" -> jobs.serve();
       case "exit" -> System.exit(1);
       default -> throw new IllegalArgumentException(args[0]);
     }
@@ -124,6 +128,27 @@ public final class Outcomes {
       upload.get();
     }
     redis.eval(RELEASE_AND_WAKE, 2, KEY, "wake", token);
+  }
+
+  private void serve() throws IOException {
+    HttpServer server = HttpServer.create(new InetSocketAddress(8080), 0);
+    server.createContext("/seat", exchange -> {
+      try (exchange) {
+        exchange.sendResponseHeaders(new Outcomes(bug).sell() ? 201 : 409, -1);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    });
+    server.start();
+  }
+
+  private boolean sell() throws InterruptedException {
+    if (redis.exists("sold") || !acquire(KEY)) { // BUG accepts-twice
+      return false;
+    }
+    boolean sold = redis.setnx("sold", token) == 1 || bug.equals("accepts-twice");
+    release(KEY);
+    return sold;
   }
 
   /** The work lasts a little longer than the TTL. */
