@@ -31,12 +31,16 @@ def follow_threads() -> None:
 
 
 if __name__ == "__main__":
+    import atexit
+    import gc
     import json
     import threading
 
     from _locksim import callers, identity, machine, replace, tasks, tls
     from _locksim.entry import entry
 
+    # Collecting the cycles of all modules at exit would take longer than most runs.
+    atexit.register(gc.freeze)
     follow_threads()
     tasks.install()
     machine.install()

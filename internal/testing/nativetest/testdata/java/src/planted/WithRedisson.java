@@ -14,7 +14,7 @@ public final class WithRedisson {
 
   public static void main(String[] args) throws InterruptedException {
     Config config = new Config().setCodec(StringCodec.INSTANCE).setLockWatchdogTimeout(10_000);
-    config.useSingleServer().setAddress(System.getenv("REDIS_URL")).setConnectionMinimumIdleSize(1);
+    config.useSingleServer().setAddress(System.getenv("REDIS_URL"));
     RedissonClient redis = Redisson.create(config);
     try {
       work(redis, args[0]);
