@@ -124,6 +124,13 @@ type Socket interface {
 	SetOption(option SocketOption, value int)
 }
 
+// Visit is an accepted [Socket] whose other end is the test's own HTTP client.
+// That acts on the status of a response, and only displays the rest.
+type Visit interface {
+	Socket
+	IsVisit()
+}
+
 // SocketOption is the name that Linux has for an option.
 type SocketOption string
 

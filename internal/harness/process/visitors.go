@@ -109,6 +109,7 @@ type exchange struct {
 	over    bool
 }
 
+func (x *exchange) IsVisit()                          {}
 func (x *exchange) Readable() bool                    { return x.inbox.Ready() }
 func (x *exchange) Read(buffer []byte) (int, error)   { return x.inbox.Read(buffer) }
 func (x *exchange) SetOption(guest.SocketOption, int) {}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"reflect"
-	"regexp"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -77,6 +76,8 @@ func (x *Program) UseTrueClocks() (undo func()) {
 type bracket struct {
 	program *Program
 	first   start
+	// onlyDisplays reports whether the timestamps in a request can have no effect on the run.
+	onlyDisplays func(*request) bool
 	// timeOfDay is when the process started, in microseconds.
 	timeOfDay int64
 	// readings is how many to shift.
@@ -93,8 +94,8 @@ type served struct {
 	answer answer
 }
 
-func (x *Program) newBracket(first start, wall time.Duration) *bracket {
-	b := &bracket{program: x, first: first, timeOfDay: wall.Microseconds() % microsecondsPerDay}
+func (x *Program) newBracket(first start, wall time.Duration, onlyDisplays func(*request) bool) *bracket {
+	b := &bracket{program: x, first: first, onlyDisplays: onlyDisplays, timeOfDay: wall.Microseconds() % microsecondsPerDay}
 	if x.shifts != nil && x.shifts.suspensions.Load() == 0 {
 		b.readings = x.shifts.allow(encode(first), b.timeOfDay)
 	}
@@ -146,7 +147,7 @@ func (b *bracket) rerun() (agreed bool, err error) {
 		if err != nil || !agreed {
 			break
 		}
-		if now := b.copies[0].last; !alike(now, old.turn) {
+		if now := b.copies[0].last; !b.alike(now, old.turn) {
 			if b.readings > 0 {
 				return false, nil
 			}
@@ -165,21 +166,12 @@ func (b *bracket) step(advance func(*clockCopy) error) (agreed bool, err error) 
 			return false, err
 		}
 	}
-	return len(b.copies) == 1 || alike(b.copies[0].last, b.copies[1].last), nil
+	return len(b.copies) == 1 || b.alike(b.copies[0].last, b.copies[1].last), nil
 }
 
-// timestamp matches the time of day in a log line, with the date before it.
-var timestamp = regexp.MustCompile(`(\d{4}[-/]\d\d[-/]\d\d[T ]|\w{3} \d\d?, \d{4} )?\d\d?:\d\d:\d\d([.,]\d+)?(\pZ[AP]M)?`)
-
-// withoutTimestamps returns a request to print with ??:??:?? in place of each timestamp.
-func withoutTimestamps(r request) *request {
-	r.Data = timestamp.ReplaceAllLiteral(r.Data, []byte("??:??:??"))
-	return &r
-}
-
-// alike reports whether two requests differ at most in printed timestamps.
-func alike(a, b *turn) bool {
-	return a.line == b.line || a.Op == "print" && reflect.DeepEqual(withoutTimestamps(a.request), withoutTimestamps(b.request))
+// alike reports whether two requests differ at most in timestamps that are only displayed.
+func (b *bracket) alike(x, y *turn) bool {
+	return x.line == y.line || b.onlyDisplays(&x.request) && reflect.DeepEqual(withoutTimestamps(x.request), withoutTimestamps(y.request))
 }
 
 func (b *bracket) end() {

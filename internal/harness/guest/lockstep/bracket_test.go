@@ -3,10 +3,14 @@ package lockstep
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/guest"
 )
 
 // story is a program that reads the wall clock before each request. It returns that request for the readings so far.
@@ -50,10 +54,25 @@ func (p *telling) exchange(line string) (string, error) {
 	return string(text), err
 }
 
+// visit is the connection of an HTTP request of the test, and own one that the program has made to itself.
+const visit, own = 1, 2
+
+type visitSocket struct{ guest.Socket }
+
+func (visitSocket) IsVisit() {}
+
+var onlyDisplays = (&machine{conns: map[int]guest.Socket{visit: visitSocket{}, own: struct{ guest.Socket }{}}}).onlyDisplays
+
+func respondsOn(conn int) story {
+	return func(r []time.Time) request {
+		return request{Op: "write", Conn: conn, Data: []byte("Date: " + r[len(r)-1].Format(http.TimeFormat))}
+	}
+}
+
 // tell returns the requests of a process that starts at a time of day.
 func tell(t *testing.T, x *Program, at time.Duration) (requests []string) {
 	at += 20_000 * 24 * time.Hour
-	b := x.newBracket(start{Name: "c1"}, at)
+	b := x.newBracket(start{Name: "c1"}, at, onlyDisplays)
 	defer b.end()
 	buffer := make([]byte, 1)
 	r, err := b.begin()
@@ -86,6 +105,7 @@ var startTimes = []time.Duration{0, 1100 * time.Millisecond, 7 * time.Second, 97
 
 func TestBracketChangesNoRequest(t *testing.T) {
 	for name, s := range map[string]story{
+		"sends itself the time":   respondsOn(own),
 		"sends the time":          func(r []time.Time) request { return sends(r[len(r)-1]) },
 		"sends its start at last": func(r []time.Time) request { return sends(r[0].Unix() * int64(len(r)/storyLength)) },
 		"counts whole seconds":    func(r []time.Time) request { return sends(r[len(r)-1].Unix() - r[0].Unix()) },
@@ -121,6 +141,16 @@ func TestBracketRunsNoProcessForLaterStartTimes(t *testing.T) {
 	require.Equal(t, 3, l.launched)
 }
 
+func TestBracketRunsNoProcessForTheDateOfAResponse(t *testing.T) {
+	x, l := newStory(respondsOn(visit), true)
+	require.Equal(t, `write "Date: Fri, 04 Oct 2024 00:00:01 GMT"`, tell(t, x, 0)[1])
+	tell(t, x, startTimes[1])
+	for _, at := range startTimes[2 : len(startTimes)-1] {
+		require.Equal(t, `write "Date: `+strings.Repeat("?", len("Fri, 04 Oct 2024 00:00:01"))+` GMT"`, tell(t, x, at)[1])
+	}
+	require.Equal(t, 3, l.launched)
+}
+
 func TestBracketStillShiftsTheReadingsBeforeADependence(t *testing.T) {
 	x, _ := newStory(func(r []time.Time) request { return sends(r[len(r)-1].Unix() * int64(len(r)/storyLength)) }, true)
 	tell(t, x, 0)
@@ -129,7 +159,7 @@ func TestBracketStillShiftsTheReadingsBeforeADependence(t *testing.T) {
 
 func TestBracketKeepsTheDataOfAReadForARerun(t *testing.T) {
 	x, _ := newStory(func([]time.Time) request { return sends() }, true)
-	b := x.newBracket(start{Name: "c1"}, 0)
+	b := x.newBracket(start{Name: "c1"}, 0, onlyDisplays)
 	defer b.end()
 	_, err := b.begin()
 	require.NoError(t, err)

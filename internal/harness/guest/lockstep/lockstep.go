@@ -114,9 +114,9 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 	first.Args = first.Args[min(x.skip, len(first.Args)):]
 	first.Seed = make([]byte, 16)
 	host.Random(first.Seed)
-	b := x.newBracket(first, host.PeekWall())
-	defer b.end()
 	m := machine{host: host, conns: map[int]guest.Socket{}, listeners: map[int]guest.Listener{}, bootstrap: []byte(x.bootstrap)}
+	b := x.newBracket(first, host.PeekWall(), m.onlyDisplays)
+	defer b.end()
 	for r, err := b.begin(); ; {
 		if err != nil {
 			if l, ok := errors.AsType[*leak](err); ok {

@@ -213,6 +213,12 @@ func (m *machine) withoutBootstrap(output []byte) []byte {
 	return bytes.ReplaceAll(output, m.bootstrap, []byte("<locksim>"))
 }
 
+// onlyDisplays reports whether the data of a request reaches nobody but the user.
+func (m *machine) onlyDisplays(r *request) bool {
+	_, visit := m.conns[r.Conn].(guest.Visit)
+	return r.Op == "print" || r.Op == "write" && visit
+}
+
 func (m *machine) readable(id int) bool {
 	if conn := m.conns[id]; conn != nil {
 		return conn.Readable()
