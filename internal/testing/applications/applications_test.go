@@ -48,6 +48,8 @@ var applications = map[string]application{
 		"lost-update", "store.exists(", "--env CHECK=late"},
 	"Django": {pauses + "--request 'POST /items/7/restock count=3' -- python django/manage.py runserver --noreload",
 		foreign, "cache.delete(", "--env RELEASE=checked"},
+	"Spring Boot":        {everyday + "spring/target/shop.jar" + pay, foreign, "redis.delete(lock)", "--env RELEASE=checked"},
+	"Celery":             {pauses + "celery-worker/buggy.py", foreign, "store.delete(key)", ""},
 	"net/http":           {"nethttp --request nethttp/redeem.http", "never-expires", "token, 0)", "--env ACQUIRE=atomic"},
 	"seeded set":         {"pending-items/buggy.py --setup pending-items/setup.py", foreign, "store.delete(key)", ""},
 	"BullMQ":             {pauses + "bullmq-worker/buggy.js", foreign, "redis.del(key)", ""},
@@ -129,13 +131,9 @@ func TestBadInput(t *testing.T) {
 
 // BenchmarkDefaultTest runs the twins with all faults.
 func BenchmarkDefaultTest(b *testing.B) {
-	// These take minutes. The suites of the runtimes run their frameworks on smaller programs.
-	twins := map[string]string{
-		"Celery":      "celery-worker/fixed.py",
-		"NestJS":      "--env RELEASE=atomic nestjs/src/main.ts" + pay,
-		"Spring Boot": "--env RELEASE=checked spring/target/shop.jar" + pay,
-	}
-	for _, name := range []string{"Express", "Flask", "Django", "BullMQ"} {
+	// The suite of the interpreters has the pair for NestJS.
+	twins := map[string]string{"NestJS": "--env RELEASE=atomic nestjs/src/main.ts" + pay}
+	for _, name := range []string{"Express", "Flask", "Django", "Spring Boot", "BullMQ", "Celery"} {
 		twins[name] = strings.NewReplacer(pauses, "", everyday, "").Replace(applications[name].twin())
 	}
 	for _, name := range slices.Sorted(maps.Keys(twins)) {

@@ -10,12 +10,10 @@ type bug struct {
 	// library is the name in the registry, and buggy and fixed are versions of it.
 	library, buggy, fixed string
 	// with holds the other packages that the driver needs. Those from PyPI have versions, those from npm are in package.json.
-	// Those from Maven Central are in maven.txt or maven-slow.txt.
+	// Those from Maven Central are in maven.txt.
 	with []string
 	// profile is empty for all faults. A JVM gets only those that the report describes, to save time.
 	profile string
-	// slow marks a known miss that takes minutes. It runs only with LOCKSIM_SLOW=1.
-	slow    bool
 	summary string
 	// kinds holds every kind of finding that would truthfully describe the bug.
 	kinds []kind
@@ -169,19 +167,19 @@ var bugs = []bug{
 	},
 	{
 		id: "redisson-2172", url: "https://github.com/redisson/redisson/issues/2172",
-		runtime: java17, library: "redisson", buggy: "3.11.0", fixed: "3.11.1", profile: "everyday", slow: true,
+		runtime: java17, library: "redisson", buggy: "3.11.0", fixed: "3.11.1", profile: "everyday",
 		summary: "With a lease and no wait, `RedissonMultiLock.tryLock` lets several clients in at once.",
 		kinds:   []kind{twoHolders, unlockedWork, lostUpdate},
 	},
 	{
 		id: "redisson-4197", url: "https://github.com/redisson/redisson/issues/4197",
-		runtime: java17, library: "redisson", buggy: "3.17.0", fixed: "3.17.1", profile: "everyday", slow: true,
+		runtime: java17, library: "redisson", buggy: "3.17.0", fixed: "3.17.1", profile: "everyday",
 		summary: "A spin lock's `tryLock` returns false if its last attempt succeeds, and the lock stays taken.",
 		kinds:   []kind{strandedLock},
 	},
 	{
 		id: "redisson-4818", url: "https://github.com/redisson/redisson/issues/4818",
-		runtime: java17, library: "redisson", buggy: "3.19.1", fixed: "3.19.2", profile: "everyday", slow: true,
+		runtime: java17, library: "redisson", buggy: "3.19.1", fixed: "3.19.2", profile: "everyday",
 		summary: "An `RLock` without a lease gets that of its previous use, so a crash can block it for that long.",
 		kinds:   []kind{excessiveTTL},
 	},

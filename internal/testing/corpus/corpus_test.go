@@ -46,7 +46,6 @@ func TestCorpus(t *testing.T) {
 	var total score
 	for _, b := range bugs {
 		t.Run(b.id, func(t *testing.T) {
-			b.skipIfSlow(t)
 			wantBuggy, wantFixed := states[b.id].outcomes()
 			buggy, fixed := b.check(t, simrun, b.buggy, wantBuggy), b.check(t, simrun, b.fixed, wantFixed)
 			fmt.Printf("%-23s buggy: %s; fixed: %s\n", b.id, buggy, fixed)
@@ -54,12 +53,6 @@ func TestCorpus(t *testing.T) {
 		})
 	}
 	fmt.Println(total)
-}
-
-func (b *bug) skipIfSlow(t *testing.T) {
-	if b.slow && os.Getenv("LOCKSIM_SLOW") == "" {
-		t.Skip("needs LOCKSIM_SLOW=1")
-	}
 }
 
 func (b *bug) check(t *testing.T, simrun, version string, want outcome) outcome {

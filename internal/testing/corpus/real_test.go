@@ -31,7 +31,6 @@ func TestDriversOnRealRedis(t *testing.T) {
 	for _, b := range bugs {
 		for _, version := range []string{b.buggy, b.fixed} {
 			t.Run(b.id+"/"+version, func(t *testing.T) {
-				b.skipIfSlow(t)
 				// Servers that start at the same time may choose the same port.
 				server, p := realredis.Start(t, *redisServer, nil), b.program(t, version)
 				t.Parallel()
