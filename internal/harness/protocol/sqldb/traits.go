@@ -17,4 +17,7 @@ var leaseRowTraits = evidence.Traits{
 	Expiry:         evidence.StoredTimestamp,
 	Quorum:         evidence.IndependentVotes,
 	DriftAllowance: protocol.StandardDriftAllowance,
+	Fixes: map[string]string{
+		"never-expires": "store an expiry in the row, and let the acquire take over a row whose expiry has passed.",
+	},
 }
