@@ -266,6 +266,8 @@ type Effect struct {
 
 	// Blind marks a Read that does not return the value, such as a refused write.
 	Blind bool
+	// Ambiguous marks a Read that finds the key, and whose reply would be the same whoever owned it.
+	Ambiguous bool
 	// Field narrows a Read or a Write to a part of the key's value.
 	Field string
 	// Relative marks a Write that the server computed from the current value,

@@ -17,8 +17,13 @@ var ignoresLostLockCases = cases{
 		"reaction to a refusal": program{main: writesAfterRenewal(true)},
 	},
 	twins: map[string]example{
-		"refusal heeded":             program{job: recipe.Job{Work: recipe.InSteps(recipe.Renew)}},
-		"data read again":            program{job: renewsOrAcquires(true)},
+		"refusal heeded":  program{job: recipe.Job{Work: recipe.InSteps(recipe.Renew)}},
+		"data read again": program{job: renewsOrAcquires(true)},
+		"a look that cannot tell": program{job: recipe.Job{Work: func(p proc) {
+			if p.Sleep(time.Second); p.Redis("EXISTS", recipe.Key) == "1" {
+				p.Post("doc")
+			}
+		}}},
 		"callback already under way": program{main: writesAfterRenewal(false)},
 	},
 }

@@ -213,10 +213,14 @@ func (c *change) removeIf(removed func(*claim) bool) {
 	c.present = remaining
 }
 
+// ignoreValues holds the commands that look at a key but not at its value.
+var ignoreValues = []string{"EXISTS", "TYPE", "TOUCH", "WATCH", "TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME"}
+
 func (c *change) record(kind evidence.EffectKind, x *claim) {
 	e := evidence.Effect{Kind: kind, Key: c.Key}
 	if kind == evidence.Read {
 		e.Blind = strings.Contains(c.Name, "SET") || strings.Contains(c.Name, "TTL") || c.Name == "WATCH"
+		e.Ambiguous = c.Before.Exists && slices.Contains(ignoreValues, c.Name)
 		if c.Name == "HGET" && len(c.Args) > 2 {
 			e.Field = c.Args[2]
 		}
