@@ -19,6 +19,10 @@ const NONE = [];
 /** Counts the processes. Node.js keeps some promises from one to the next. */
 let generation = 0;
 let lastStep = 0;
+/** @type {number[]} The strand of each step. That is a series in which each step follows the one before, named after its first. */
+let strands = [];
+/** @type {number[]} The last step of each strand. */
+let tips = [];
 /** @type {Steps[]} What each step follows, for those that the simulator has not heard of. */
 let unreported = [];
 /** The steps whose answer is being handled. */
@@ -43,10 +47,16 @@ class Place {
   }
 }
 
-/** @type {(a: Steps, b: Steps) => Steps} */
+/**
+ * Keeps only the last step on each strand, or a loop would collect all of its steps.
+ * @type {(a: Steps, b: Steps) => Steps}
+ */
 function union(a, b) {
   if (a === b || b.length === 0) return a;
-  return a.length === 0 ? b : [...new Set([...a, ...b])];
+  if (a.length === 0) return b;
+  const latest = new Map(a.map(number => [strands[number], number]));
+  for (const number of b) latest.set(strands[number], Math.max(number, latest.get(strands[number]) ?? 0));
+  return [...latest.values()];
 }
 
 /** @type {(resource: any) => Place} */
@@ -64,8 +74,12 @@ function current() {
 
 /** Returns the number of a new step, which the running code has taken. */
 function step() {
-  unreported.push(current());
+  const after = current();
+  unreported.push(after);
   running().reached = [++lastStep];
+  const tip = Math.max(0, ...after.filter(number => tips[strands[number]] === number));
+  strands[lastStep] = tip > 0 ? strands[tip] : lastStep;
+  tips[strands[lastStep]] = lastStep;
   return lastStep;
 }
 
@@ -129,6 +143,8 @@ function install() {
 function reset() {
   generation++;
   lastStep = 0;
+  strands = [];
+  tips = [];
   unreported = [];
 }
 
