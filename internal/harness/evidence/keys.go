@@ -25,7 +25,8 @@ type Patterns []string
 // Match reports whether any pattern matches the whole key.
 func (p Patterns) Match(key string) bool {
 	return slices.ContainsFunc(p, func(pattern string) bool {
-		return glob(pattern, key) || strings.Contains(pattern, "#") && pattern == Family(key)
+		fixed, _, isFamily := strings.Cut(pattern, "#")
+		return glob(pattern, key) || isFamily && strings.HasPrefix(key, fixed) && pattern == Family(key)
 	})
 }
 
@@ -41,10 +42,13 @@ func (p Patterns) MatchData(key string) bool {
 }
 
 func glob(pattern, text string) bool {
+	if !strings.Contains(pattern, "*") {
+		return pattern == text
+	}
 	parts := strings.Split(pattern, "*")
 	text, ok := strings.CutPrefix(text, parts[0])
-	if !ok || len(parts) == 1 {
-		return ok && text == ""
+	if !ok {
+		return false
 	}
 	for _, part := range parts[1 : len(parts)-1] {
 		if _, text, ok = strings.Cut(text, part); !ok {
