@@ -15,8 +15,10 @@ type bar struct {
 	total int
 	began time.Time
 
-	mu    sync.Mutex
-	done  int
+	mu   sync.Mutex
+	done int
+	// note follows the time.
+	note  string
 	drawn *progressbar.ProgressBar
 	// next is the timer of the next frame, or nil if the bar is not animated.
 	next *time.Timer
@@ -45,6 +47,13 @@ func (b *bar) show(done int) {
 	b.draw()
 }
 
+// remark adds a note to what the bar shows.
+func (b *bar) remark(note string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.note = "; " + note
+}
+
 // animate adds the elapsed time to the bar and keeps it moving, also while no
 // run finishes. The caller must call clear.
 func (b *bar) animate() {
@@ -62,7 +71,7 @@ func (b *bar) drawFrame() {
 		return
 	}
 	if b.draw(); b.drawn != nil {
-		b.drawn.Describe(time.Since(b.began).Truncate(time.Second).String())
+		b.drawn.Describe(time.Since(b.began).Truncate(time.Second).String() + b.note)
 	}
 	b.next.Reset(frameTime)
 }
@@ -93,7 +102,7 @@ func (b *bar) reportInLog(log io.Writer) (stop func()) {
 				return
 			case <-minutes:
 				b.mu.Lock()
-				fmt.Fprintf(log, "simrun: %d %% done after %v\n", 100*b.done/b.total, time.Since(b.began).Round(time.Minute))
+				fmt.Fprintf(log, "simrun: %d %% done after %v%s\n", 100*b.done/b.total, time.Since(b.began).Round(time.Minute), b.note)
 				b.mu.Unlock()
 			}
 		}

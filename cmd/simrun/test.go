@@ -216,6 +216,9 @@ func (t *programTest) explore(ctx context.Context) error {
 	t.search.Progress = func(done, planned int) {
 		bar.show(99 * done / planned) // More experiments may be planned after these.
 	}
+	if t.search.Shard.IsWhole() && t.show == "" {
+		t.search.Found = func() { bar.remark("Ctrl-C shows a first finding") }
+	}
 	stop := bar.reportInLog(t.err)
 	report, err := explore.Test(ctx, target, t.search)
 	bar.clear()

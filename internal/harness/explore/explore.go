@@ -73,6 +73,8 @@ type Options struct {
 	Mitigations []Mitigation
 	// Progress is called with the numbers of finished and planned experiments.
 	Progress func(done, planned int)
+	// Found is called, from any goroutine, whenever an experiment has shown a bug.
+	Found func()
 }
 
 // explorer is one test. After discovery, workers only read it.
@@ -244,6 +246,9 @@ func (w *worker) conduct(x job, depth int) {
 	w.class = x.fault
 	x.run(w)
 	w.account(x)
+	if w.Found != nil && slices.ContainsFunc(w.result.Findings, func(f Finding) bool { return f.Level == rules.Error }) {
+		w.Found()
+	}
 	if depth == 1 {
 		return
 	}
