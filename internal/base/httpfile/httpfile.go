@@ -36,7 +36,7 @@ func Read(argument string) ([]string, error) {
 		return nil, err
 	}
 	for i, text := range requests {
-		if _, err := http.ReadRequest(bufio.NewReader(strings.NewReader(text))); err != nil {
+		if _, err := http.ReadRequest(bufio.NewReader(strings.NewReader(From(text, 1)))); err != nil {
 			return nil, fmt.Errorf("request %d: %w", i+1, err)
 		}
 	}
@@ -100,7 +100,7 @@ func (r *request) String() string {
 		}
 	}
 	fallBack("Host", cmp.Or(r.target.Host, "localhost"))
-	if json.Valid([]byte(r.body)) {
+	if json.Valid([]byte(numbered(r.body, 1))) {
 		fallBack("Content-Type", "application/json")
 	} else if r.body != "" {
 		fallBack("Content-Type", "application/x-www-form-urlencoded")
@@ -109,7 +109,8 @@ func (r *request) String() string {
 		fallBack("Content-Length", fmt.Sprint(len(r.body)))
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s %s HTTP/1.1\r\n", r.method, r.target.RequestURI())
+	target := strings.ReplaceAll(r.target.RequestURI(), (&url.URL{Path: Caller}).EscapedPath(), Caller)
+	fmt.Fprintf(&text, "%s %s HTTP/1.1\r\n", r.method, target)
 	for _, h := range headers {
 		fmt.Fprintf(&text, "%s: %s\r\n", h[0], h[1])
 	}
@@ -217,9 +218,12 @@ func (f *file) takeBody(line string) error {
 func (f *file) expand(line string) (expanded string, err error) {
 	return reference.ReplaceAllStringFunc(line, func(match string) string {
 		name := reference.FindStringSubmatch(match)[1]
+		if "{{"+name+"}}" == Caller {
+			return Caller
+		}
 		value, defined := f.variables[name]
 		if !defined {
-			err = fmt.Errorf("%.60s is not defined: want a line such as @name = value above it", match)
+			err = fmt.Errorf("%.60s is not defined: want a line such as @name = value above it, or %s", match, Caller)
 		}
 		return value
 	}), err

@@ -13,6 +13,18 @@ import (
 
 func wire(lines ...string) string { return strings.Join(lines, "\r\n") }
 
+func TestEachCallerHasItsNumber(t *testing.T) {
+	want := wire("PUT /u/12?v=12 HTTP/1.1", "Host: localhost", "Content-Type: application/json", "Content-Length: 9", "", `{"u": 12}`)
+	for _, argument := range []string{
+		`PUT /u/{{$caller}}?v={{$caller}} {"u": {{$caller}}}`,
+		"PUT /u/{{ $caller }}?v={{$caller}}\n\n" + `{"u": {{$caller}}}`,
+	} {
+		got, err := httpfile.Read(argument)
+		require.NoError(t, err, argument)
+		require.Equal(t, want, httpfile.From(got[0], 12))
+	}
+}
+
 func TestOneLine(t *testing.T) {
 	for argument, want := range map[string]string{
 		"POST /orders/7/pay":  wire("POST /orders/7/pay HTTP/1.1", "Host: localhost", "Content-Length: 0", "", ""),

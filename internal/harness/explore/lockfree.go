@@ -42,6 +42,7 @@ func (e *explorer) discoverLockFree(w *worker, solo *run, report *Report) bool {
 			Reason: "no lock was recognized, so no outcome could be wrong; name the lock with --lock, " +
 				"say what is right with --once or --invariant, or exempt them with --ignore-data"})
 	}
+	e.describeSoleOwner(solo, report)
 	e.describeData(solo, report)
 	e.describeExit(report)
 	return true

@@ -3,10 +3,14 @@ package explore
 import (
 	"cmp"
 	"net/http"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
+	"locksim/internal/base/httpfile"
 	"locksim/internal/experiment"
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
@@ -99,6 +103,37 @@ func (e *explorer) describeRequests(solo *run, testable bool, report *Report) {
 		report.addGap(gap)
 	}
 }
+
+// describeSoleOwner reports a key that may be a lock whose owner comes from the request. If all
+// callers send the same, each takes that lock for its own, and nobody is held up.
+func (e *explorer) describeSoleOwner(solo *run, report *Report) {
+	requests := strings.Join(e.Program.Requests, "\n")
+	if strings.Contains(requests, httpfile.Caller) {
+		return
+	}
+	for _, q := range solo.Requests {
+		for _, effect := range q.Effects {
+			c := effect.Claim
+			if effect.Kind != evidence.Grant || c.TTL == 0 || !e.Program.Judges(c.Key) || !hasField(requests, c.Value) {
+				continue
+			}
+			report.addGap(Gap{What: "two owners of " + c.Key, Blocking: true,
+				Reason: "it gets a TTL and the value " + strconv.Quote(c.Value) + " from the request, which is the same for all callers. " +
+					"If it is a lock, put " + httpfile.Caller + " into that part of --request; if not, exempt it with --ignore-data"})
+			return
+		}
+	}
+}
+
+// hasField reports whether a value stands in a request between the delimiters of a path, a header, a form or JSON.
+func hasField(request, value string) bool {
+	const delimiter = `[\s/?&=:,;"\[\]{}]`
+	request = protocolNoise.ReplaceAllString(request, "")
+	return value != "" && utf8.ValidString(value) && regexp.MustCompile(delimiter+regexp.QuoteMeta(value)+`(`+delimiter+`|$)`).MatchString(request)
+}
+
+// protocolNoise matches the numbers in a request that the user has not written.
+var protocolNoise = regexp.MustCompile(`HTTP/1\.1|Content-Length: \d+`)
 
 // addSameProcess sends the requests twice to one copy, where their handlers share variables,
 // connections and a process ID. The second arrives at each of the given requests of the first.

@@ -219,3 +219,47 @@ func TestLockAtStartUpIsNotTheRequestsLock(t *testing.T) {
 	require.Equal(t, []string{recipe.Key}, o.Lock.Keys)
 	require.Contains(t, o.text, "the key migration: it is taken only at start-up")
 }
+
+// reserves gives a seat to the user in the path, who may ask for it again.
+func reserves(atomically bool) guesttest.Program {
+	return func(p *guesttest.Process) {
+		p.Serve(":80", func(request string) int {
+			user := strings.TrimPrefix(request, "POST /seat/")
+			switch owner := p.Redis("GET", "seat"); { // the check
+			case owner == user:
+			case owner != "nil", atomically && p.Redis("SET", "seat", user, "NX", "EX", 600) != "OK":
+				return http.StatusConflict
+			case !atomically:
+				p.Redis("SETEX", "seat", 600, user)
+			}
+			return http.StatusOK
+		})
+	}
+}
+
+func TestOwnerFromTheRequestNeedsSeveralCallers(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	same := test(t, reserves(false), requesting("POST /seat/7"))
+	require.Equal(t, testreport.Inconclusive, same.Status)
+	require.Contains(t, same.text, "put {{$caller}} into")
+	test(t, reserves(false), requesting("POST /seat/{{$caller}}")).requireBug(t, "accepts-twice", "the check")
+	require.Equal(t, testreport.Pass, test(t, reserves(true), requesting("POST /seat/{{$caller}}")).Status)
+}
+
+func TestDatabaseAtItsUsualPlaceIsWanted(t *testing.T) {
+	t.Parallel()
+	for address, want := range map[string]string{
+		"db:5432": "postgres", "/run/postgresql/.s.PGSQL.5432": "postgres", "db:3306": "mysql", "/tmp/mysql.sock": "mysql", "db:9": "",
+	} {
+		program := guesttest.Program(func(p *guesttest.Process) {
+			const startupMessage = "\x00\x00\x00\x08\x00\x03\x00\x00"
+			if err := p.Dial(address).Write([]byte(startupMessage), guest.Caller{}); err != nil {
+				p.Log(err.Error())
+			}
+		})
+		report, err := explore.Test(t.Context(), targetOf(program), explore.Options{})
+		require.NoError(t, err)
+		require.Equal(t, want, report.WantedServer, address)
+	}
+}

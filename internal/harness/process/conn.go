@@ -52,14 +52,14 @@ func (h *host) dial(address string, client protocol.Client) *conn {
 			}
 		}
 	}
-	if server, greets := greetingServers[c.to.Port]; greets {
+	if server, greets := greetingServers[usualPlace(c.to)]; greets {
 		c.refuse(server)
 	}
 	return c
 }
 
 func (c *conn) refuse(what string) {
-	c.refused, c.host.log.WantedServer = true, cmp.Or(c.host.log.WantedServer, databasePorts[c.to.Port])
+	c.refused, c.host.log.WantedServer = true, cmp.Or(c.host.log.WantedServer, usualPlaces[usualPlace(c.to)])
 	c.host.Unsupported("the connection to " + c.address + " (" + what + ")")
 }
 

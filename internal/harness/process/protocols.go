@@ -1,6 +1,9 @@
 package process
 
 import (
+	"cmp"
+	"path"
+
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/etcd"
 	"locksim/internal/harness/protocol/kubernetes"
@@ -30,8 +33,19 @@ var otherServers = map[string]string{
 	"9042": "Cassandra", "9092": "Kafka", "11211": "memcached", "27017": "MongoDB",
 }
 
-// databasePorts names the real databases that a test can add by itself, as their flags do.
-var databasePorts = map[string]string{"5432": database.PostgresName, "3306": database.MySQLName}
+// usualPlaces names the real databases that a test can add by itself, by their default ports and the files of their sockets.
+var usualPlaces = map[string]string{
+	"5432": database.PostgresName, ".s.PGSQL.5432": database.PostgresName,
+	"3306": database.MySQLName, "mysql.sock": database.MySQLName, "mysqld.sock": database.MySQLName,
+}
+
+// usualPlace returns the port of an address, or else the name of its socket.
+func usualPlace(to protocol.Address) string { return cmp.Or(to.Port, path.Base(to.Host)) }
 
 // greetingServers are those whose clients wait for the server to speak first.
-var greetingServers = map[string]string{"25": "SMTP", "587": "SMTP", "3306": "MySQL; use --mysql", "4222": "NATS"}
+var greetingServers = map[string]string{
+	"25": "SMTP", "587": "SMTP", "4222": "NATS",
+	"3306": useMySQL, "mysql.sock": useMySQL, "mysqld.sock": useMySQL,
+}
+
+const useMySQL = "MySQL; use --mysql"

@@ -9,9 +9,11 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
+	"locksim/internal/base/httpfile"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
@@ -38,6 +40,8 @@ type visitors struct {
 
 type visitor struct {
 	*visitors
+	// number is that of the copy, as 2 for c2. A copy's second visitor has the next one.
+	number int
 	// delay is how much later than the first visitor it comes.
 	delay time.Duration
 	// next is the position of the request to send, and retrying reports that it has failed once.
@@ -48,9 +52,13 @@ type visitor struct {
 func newVisitors(h *host) *visitors {
 	all := &visitors{host: h}
 	if len(h.program.Requests) > 0 {
-		all.waiting = append(all.waiting, &visitor{visitors: all})
+		number, err := strconv.Atoi(strings.TrimPrefix(h.Name(), "c"))
+		if err != nil { // A scenario file may name its clients freely.
+			number = len(h.log.Processes) + 1
+		}
+		all.waiting = append(all.waiting, &visitor{visitors: all, number: number})
 		if h.program.Again > 0 {
-			all.waiting = append(all.waiting, &visitor{visitors: all, delay: h.program.Again})
+			all.waiting = append(all.waiting, &visitor{visitors: all, number: number + 1, delay: h.program.Again})
 		}
 	}
 	all.unfinished = len(all.waiting)
@@ -65,7 +73,7 @@ func (all *visitors) noteListener() {
 }
 
 func (v *visitor) send() {
-	h, text := v.host, v.host.program.Requests[v.next]
+	h, text := v.host, httpfile.From(v.host.program.Requests[v.next], v.number)
 	request, err := http.ReadRequest(bufio.NewReader(strings.NewReader(text)))
 	if err != nil {
 		h.Unsupported("a malformed request (" + err.Error() + ")")
