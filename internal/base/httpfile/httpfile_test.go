@@ -17,7 +17,7 @@ func TestEachCallerHasItsNumber(t *testing.T) {
 	want := wire("PUT /u/12?v=12 HTTP/1.1", "Host: localhost", "Content-Type: application/json", "Content-Length: 9", "", `{"u": 12}`)
 	for _, argument := range []string{
 		`PUT /u/{{$caller}}?v={{$caller}} {"u": {{$caller}}}`,
-		"PUT /u/{{ $caller }}?v={{$caller}}\n\n" + `{"u": {{$caller}}}`,
+		"PUT /u/{{$caller}}?v={{$caller}}\n\n" + `{"u": {{ $caller }}}`,
 	} {
 		got, err := httpfile.Read(argument)
 		require.NoError(t, err, argument)
