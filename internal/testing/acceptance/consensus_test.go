@@ -5,6 +5,7 @@ package acceptance
 import (
 	"encoding/json"
 	"fmt"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,6 +19,7 @@ import (
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/quoted"
 	"locksim/models"
 	"locksim/models/etcd"
 	"locksim/models/kubernetes"
@@ -69,6 +71,14 @@ func TestConsensusTwins(t *testing.T) {
 			require.False(t, r.fault(t, "sigterm").TwoHolders)
 			require.True(t, r.fault(t, "pause").TwoHolders)
 			require.EqualValues(t, c.dataAfterPause, r.fault(t, "pause").Data)
+		})
+	}
+}
+
+func TestConsensusGuides(t *testing.T) {
+	for _, guide := range []string{"etcd.md", "kubernetes.md"} {
+		quoted.RequireVerdicts(t, guide, func(t testing.TB, args ...string) *exec.Cmd {
+			return exec.CommandContext(t.Context(), binary, args...)
 		})
 	}
 }

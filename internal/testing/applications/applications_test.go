@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/quoted"
 	"locksim/internal/testing/simruntest"
 )
 
@@ -80,6 +81,11 @@ func TestServiceWithoutARequestNamesTheFlag(t *testing.T) {
 		simruntest.Text(t, simruntest.Inconclusive, "express-listens/buggy.js"))
 	require.Regexp(t, `401\s+Unauthorized.\s+\| who are you\?`,
 		simruntest.Text(t, simruntest.Inconclusive, "nethttp --request 'POST :8080/coupons/7/redeem'"))
+}
+
+func TestGuideStatesTheRealResult(t *testing.T) {
+	t.Parallel()
+	quoted.RequireVerdicts(t, "services-and-workers.md", simruntest.Command)
 }
 
 func TestSavedRunNeedsNoSetup(t *testing.T) {

@@ -19,6 +19,7 @@ import (
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/quoted"
 	"locksim/internal/testing/simruntest"
 )
 
@@ -78,6 +79,10 @@ func TestRedisLockAroundMySQLData(t *testing.T) {
 	simruntest.RequireFinding(t, r, "releases-foreign-lock", "redis.del(key)")
 	require.Equal(t, []string{"stock/1"}, r.Lock.Data)
 	simruntest.Text(t, simruntest.Pass, "mysql-data/fixed.js"+flags+" --invariant 'SELECT amount BETWEEN 8 AND 10 FROM stock'")
+}
+
+func TestGuideStatesTheRealResult(t *testing.T) {
+	quoted.RequireVerdicts(t, "mysql.md", simruntest.Command)
 }
 
 func TestExample(t *testing.T) {

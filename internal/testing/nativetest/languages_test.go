@@ -16,6 +16,7 @@ import (
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/quoted"
 )
 
 // javaVersions holds the variables that name the oldest and the newest JVM.
@@ -65,7 +66,12 @@ func TestRuby(t *testing.T) {
 func TestPHP(t *testing.T) {
 	t.Parallel()
 	testPairs(t, []string{"scripts/planted.php", "--profile", "pauses", "--"}, "releases-foreign-lock", "renews-foreign-lock")
-	testPairs(t, []string{"scripts/setnx.php", "--profile", "pauses", "--"}, "never-expires")
+	requirePlantedBug(t, test(t, fail, "scripts/setnx.php", "--profile", "pauses", "--", "never-expires"), "never-expires")
+}
+
+func TestGuideStatesTheRealResults(t *testing.T) {
+	t.Parallel()
+	quoted.RequireVerdicts(t, "ruby-and-php.md", simrun)
 }
 
 func TestTwentyColdRunsGiveOneTrace(t *testing.T) {

@@ -52,8 +52,8 @@ func TestEachRuleFindsItsPlantedBug(t *testing.T) {
 func TestCorrectExamplesPass(t *testing.T) {
 	t.Parallel()
 	for _, example := range []string{
-		"node/worker.js", "node/redlock5.mjs", "node/node-redis.mts", "node/blocked-loop-fixed.js",
-		"node/worker.js --redis 5 --profile pauses", "node/redlock5.mjs --redis 5 --profile pauses",
+		"node/worker.js", "node/redlock5.mjs", "node/node-redis.mts",
+		"node/worker.js --redis 5 --profile pauses",
 		"node/concurrent.js --profile pauses", "node/concurrent.js --profile pauses -- markers",
 		"python/worker.py", "python/renewing.py", "python/async_worker.py",
 	} {
@@ -96,6 +96,12 @@ func TestThreeLanguagesContendForOneLock(t *testing.T) {
 	t.Parallel()
 	require.Contains(t, outputOf(t, newest.simrun(t, "run", "examples/three-languages.txt"), pass), "overlapping")
 	require.Contains(t, outputOf(t, newest.simrun(t, "run", "examples/three-languages.txt", "--set", "pause=2s"), pass), "exclusive")
+}
+
+func TestGuidesStateTheRealResults(t *testing.T) {
+	t.Parallel()
+	quoted.RequireVerdicts(t, "nodejs.md", newest.simrun)
+	quoted.RequireVerdicts(t, "redis.md", newest.simrun)
 }
 
 func TestTheManualLeadsToAFinding(t *testing.T) {

@@ -44,10 +44,15 @@ func Main(m *testing.M) {
 	m.Run()
 }
 
+// Command returns the command with some arguments.
+func Command(t testing.TB, args ...string) *exec.Cmd {
+	return exec.CommandContext(t.Context(), Binary, args...)
+}
+
 // Simrun runs any subcommand.
 func Simrun(t testing.TB, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), Binary, args...)
+	cmd := Command(t, args...)
 	var messages strings.Builder
 	cmd.Dir, cmd.Stderr = "testdata", &messages
 	out, err := cmd.Output()
