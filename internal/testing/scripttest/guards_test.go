@@ -22,7 +22,8 @@ func TestEscapesAreInconclusiveAndNamed(t *testing.T) {
 	forEachScript(t, "escapes.txtar", func(t *testing.T, version installation, path string, source []byte) {
 		command := version.simrun(t, "test", path, "--env", "EXAMPLES="+examples, "--profile", "everyday")
 		command.Env = append(command.Env, directives(source, "env")...)
-		command.Env = append(command.Env, "CC=absent", "XDG_CACHE_HOME="+t.TempDir())
+		// With one worker, no interpreter is started that the test does not need.
+		command.Env = append(command.Env, "CC=absent", "XDG_CACHE_HOME="+t.TempDir(), "GOMAXPROCS=1")
 		output := strings.Join(strings.Fields(outputOf(t, command, inconclusive)), " ")
 		require.NotEmpty(t, directives(source, "want"))
 		for _, want := range directives(source, "want") {

@@ -88,7 +88,7 @@ func (l *interpreters) launch(first start, skipped []step) (process, []step, err
 	if l.script.Forks {
 		p.key = encode(first)
 	}
-	if p.child = l.take(p.key); p.child == nil {
+	if p.child = l.take(p.key, encode(first)); p.child == nil {
 		var err error
 		if p.child, err = startChild(l.script.Command, env, l.script.Folder); err != nil {
 			return nil, nil, err

@@ -1,6 +1,7 @@
 package lockstep
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 )
@@ -8,8 +9,8 @@ import (
 const (
 	// maxIdle bounds the interpreters that wait for another process.
 	maxIdle = 16
-	// The first processes run on new interpreters, and a few more run without the
-	// cache. Comparing them exposes a program that is not deterministic.
+	// The first process and its first repetition run on new interpreters, and a few processes run
+	// without the cache. Comparing them exposes a program that is not deterministic.
 	freshProcesses    = 2
 	uncachedProcesses = 8
 )
@@ -21,6 +22,9 @@ type pool struct {
 	idle []idleChild
 	// processes counts those that have really run.
 	processes int
+	// first is the start of the first of them, and repetitions counts those that have had it.
+	first       string
+	repetitions int
 }
 
 type idleChild struct {
@@ -36,11 +40,14 @@ func (p *pool) proven() bool {
 }
 
 // take returns an interpreter for a process, or nil if a new one is needed.
-func (p *pool) take(key string) *child {
+func (p *pool) take(key, start string) *child {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.processes++; p.processes <= freshProcesses {
-		return nil
+	p.processes++
+	if p.first = cmp.Or(p.first, start); start == p.first {
+		if p.repetitions++; p.repetitions <= freshProcesses {
+			return nil
+		}
 	}
 	for i, c := range slices.Backward(p.idle) {
 		if c.key == key {
