@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
+	"unicode"
 
 	"locksim/internal/base/httpfile"
 	"locksim/internal/experiment"
@@ -127,9 +127,12 @@ func (e *explorer) describeSoleOwner(solo *run, report *Report) {
 
 // hasField reports whether a value stands in a request between the delimiters of a path, a header, a form or JSON.
 func hasField(request, value string) bool {
-	const delimiter = `[\s/?&=:,;"\[\]{}]`
-	request = protocolNoise.ReplaceAllString(request, "")
-	return value != "" && utf8.ValidString(value) && regexp.MustCompile(delimiter+regexp.QuoteMeta(value)+`(`+delimiter+`|$)`).MatchString(request)
+	fields := func(text string) string {
+		isDelimiter := func(c rune) bool { return unicode.IsSpace(c) || strings.ContainsRune(`/?&=:,;"[]{}`, c) }
+		return " " + strings.Join(strings.FieldsFunc(text, isDelimiter), " ") + " "
+	}
+	wanted := fields(value)
+	return strings.TrimSpace(wanted) != "" && strings.Contains(fields(protocolNoise.ReplaceAllString(request, "")), wanted)
 }
 
 // protocolNoise matches the numbers in a request that the user has not written.
