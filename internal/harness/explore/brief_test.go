@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/explore"
 	"locksim/internal/harness/guest"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
@@ -83,4 +85,17 @@ func TestWriteAfterTheReleaseIsNotPassedOverInSilence(t *testing.T) {
 	require.Contains(t, test(t, recipe.Job{Work: set("busy"), After: func(p *guesttest.Process) { p.Redis("SET", "status", "idle") }}.Run).text,
 		"the writes to status outside the lock")
 	require.NotContains(t, test(t, recipe.Job{Work: set("busy")}.Run).text, "outside the lock")
+}
+
+func TestBugComesBeforeTheBudgetThatRanOut(t *testing.T) {
+	t.Parallel()
+	report, err := explore.Test(t.Context(), targetOf(func(p *guesttest.Process) {
+		p.Redis("SET", recipe.Key, p.Name(), "NX", "EX", 10)
+		p.Log("lock: acquired " + recipe.Key)
+		p.Sleep(time.Second)
+	}), explore.Options{Budget: 1})
+	require.NoError(t, err)
+	var text strings.Builder
+	require.NoError(t, outcomeOf(t, report).WriteBrief(&text, tell.Options{}))
+	require.Regexp(t, `(?s)^FAIL[^\n]*\s+error\[.*the budget`, text.String())
 }

@@ -29,15 +29,15 @@ func (r *Result) WriteBrief(w io.Writer, o tell.Options) error {
 		s.Line()
 		s.hanging("", "--require data-safe is not met: "+r.Unmet+".")
 	}
-	for _, g := range r.NotTested {
-		if g.Blocking {
-			s.Line()
-			s.hanging("", "Not tested: "+g.What+": "+g.Reason+".")
-			s.output(g.Output)
-		}
+	// What has decided the verdict comes first.
+	if r.Status != Fail {
+		s.blockingGaps(r)
 	}
 	for _, bug := range r.bugs() {
 		s.bug(bug)
+	}
+	if r.Status == Fail {
+		s.blockingGaps(r)
 	}
 	if c := r.Crash; c != nil && c.telling {
 		s.heading("A copy crashed after it had acquired the lock, without any fault")
@@ -51,6 +51,16 @@ func (r *Result) WriteBrief(w io.Writer, o tell.Options) error {
 		}
 	}
 	return s.Err
+}
+
+func (s screen) blockingGaps(r *Result) {
+	for _, g := range r.NotTested {
+		if g.Blocking {
+			s.Line()
+			s.hanging("", "Not tested: "+g.What+": "+g.Reason+".")
+			s.output(g.Output)
+		}
+	}
 }
 
 // bug is findings that a reader would take for one: they have their rule or their line in common.
