@@ -171,7 +171,7 @@ func (e *explorer) discoverLock(w *worker, r *run, report *Report) bool {
 		e.solo = w.observe(0, 0)
 	}
 	report.Fingerprint = e.solo.fingerprint()
-	if len(e.solo.Holds) == 0 || w.observe(0, e.solo.source.Starts[0]).fingerprint() != report.Fingerprint {
+	if len(e.solo.Holds) == 0 || !w.repeats(e.solo, report) {
 		w.judge(e.solo)
 		report.addGap(nondeterminism)
 		return false
@@ -190,6 +190,16 @@ func (e *explorer) discoverLock(w *worker, r *run, report *Report) bool {
 	e.describeLock(report)
 	e.describeData(unthrottled, report)
 	return e.solo.err == nil
+}
+
+// repeats reports whether a solo run of c1 gives the same requests again. If the repetition is stopped, it reports why.
+func (w *worker) repeats(solo *run, report *Report) bool {
+	again := w.observe(0, solo.source.Starts[0])
+	same := again.fingerprint() == solo.fingerprint()
+	if !same && again.err != nil {
+		report.addGap(failureGap(again))
+	}
+	return same
 }
 
 // fingerprint is a hash of the times, kinds and call sites of a run's requests.

@@ -28,7 +28,7 @@ func (e *explorer) discoverLockFree(w *worker, solo *run, report *Report) bool {
 		}
 		report.Lock.Data = addExample(report.Lock.Data, write.Key)
 	})
-	if report.Fingerprint = solo.fingerprint(); w.observe(0, 0).fingerprint() != report.Fingerprint {
+	if report.Fingerprint = solo.fingerprint(); !w.repeats(solo, report) {
 		w.judge(solo)
 		report.addGap(nondeterminism)
 		return false
