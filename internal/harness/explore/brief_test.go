@@ -3,6 +3,7 @@ package explore_test
 import (
 	"encoding/json"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -98,4 +99,17 @@ func TestBugComesBeforeTheBudgetThatRanOut(t *testing.T) {
 	var text strings.Builder
 	require.NoError(t, outcomeOf(t, report).WriteBrief(&text, tell.Options{}))
 	require.Regexp(t, `(?s)^FAIL[^\n]*\s+error\[.*the budget`, text.String())
+}
+
+func TestOnlyABugIsAnnouncedDuringATest(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	announces := func(job recipe.Job) bool {
+		var found atomic.Bool
+		_, err := explore.Test(t.Context(), targetOf(job.Run), explore.Options{Profile: "pauses", Found: func() { found.Store(true) }})
+		require.NoError(t, err)
+		return found.Load()
+	}
+	require.True(t, announces(recipe.Job{Release: plainDelete}))
+	require.False(t, announces(recipe.Job{}))
 }

@@ -195,11 +195,10 @@ func (e *explorer) discoverLock(w *worker, r *run, report *Report) bool {
 // repeats reports whether a solo run of c1 gives the same requests again. If the repetition is stopped, it reports why.
 func (w *worker) repeats(solo *run, report *Report) bool {
 	again := w.observe(0, solo.source.Starts[0])
-	same := again.fingerprint() == solo.fingerprint()
-	if !same && again.err != nil {
+	if again.err != nil && solo.err == nil {
 		report.addGap(failureGap(again))
 	}
-	return same
+	return again.fingerprint() == solo.fingerprint()
 }
 
 // fingerprint is a hash of the times, kinds and call sites of a run's requests.

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -20,9 +21,10 @@ const (
 func (e *explorer) adoptOwnSchema(w *worker) {
 	solo := Case{Starts: []time.Duration{0}, Horizon: e.Program.After + startUp}
 	m := migration{refused: w.simulate(&e.Target, solo, maxEvents/10)}
-	if m.refusedAt = w.built().Refused; m.refusedAt == 0 {
+	if !w.built().Refused {
 		return
 	}
+	m.refusedAt = cmp.Or(w.built().FirstChange, m.refused.End)
 	building := e.building()
 	m.first = w.simulate(&building, solo, maxEvents/10)
 	checkpoints := w.built().Checkpoints

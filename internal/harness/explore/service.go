@@ -108,13 +108,11 @@ func (e *explorer) describeRequests(solo *run, testable bool, report *Report) {
 // callers send the same, each takes that lock for its own, and nobody is held up.
 func (e *explorer) describeSoleOwner(solo *run, report *Report) {
 	requests := strings.Join(e.Program.Requests, "\n")
-	if strings.Contains(requests, httpfile.Caller) {
-		return
-	}
 	for _, q := range solo.Requests {
 		for _, effect := range q.Effects {
 			c := effect.Claim
-			if effect.Kind != evidence.Grant || c.TTL == 0 || !e.Program.Judges(c.Key) || !hasField(requests, c.Value) {
+			leased := effect.Kind == evidence.Grant && c.TTL > 0 && e.Program.Judges(c.Key)
+			if !leased || !hasField(requests, c.Value) || !e.contenders[0].repeatsClaim(c) {
 				continue
 			}
 			report.addGap(Gap{What: "two owners of " + c.Key, Blocking: true,
@@ -123,6 +121,14 @@ func (e *explorer) describeSoleOwner(solo *run, report *Report) {
 			return
 		}
 	}
+}
+
+// repeatsClaim reports whether a run sets the key of a claim to the same value.
+func (r *run) repeatsClaim(c *evidence.Claim) bool {
+	same := func(e evidence.Effect) bool {
+		return e.Kind == evidence.Grant && e.Key == c.Key && e.Claim.Value == c.Value
+	}
+	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return slices.ContainsFunc(q.Effects, same) })
 }
 
 // hasField reports whether a value stands in a request between the delimiters of a path, a header, a form or JSON.

@@ -243,6 +243,10 @@ func TestOwnerFromTheRequestNeedsSeveralCallers(t *testing.T) {
 	same := test(t, reserves(false), requesting("POST /seat/7"))
 	require.Equal(t, testreport.Inconclusive, same.Status)
 	require.Contains(t, same.text, "put {{$caller}} into")
+	elsewhere := "POST /seat/7 HTTP/1.1\r\nHost: localhost\r\nRequest-Id: {{$caller}}\r\n\r\n"
+	require.Equal(t, testreport.Inconclusive, test(t, reserves(false), requesting(elsewhere)).Status)
+	alsoOne := "POST /seat/{{$caller}} HTTP/1.1\r\nHost: localhost\r\nRow: 1\r\n\r\n"
+	require.NotContains(t, test(t, reserves(false), requesting(alsoOne)).text, "two owners")
 	test(t, reserves(false), requesting("POST /seat/{{$caller}}")).requireBug(t, "accepts-twice", "the check")
 	require.Equal(t, testreport.Pass, test(t, reserves(true), requesting("POST /seat/{{$caller}}")).Status)
 }

@@ -29,8 +29,10 @@ type Server struct {
 
 // Built is what the programs of a run have done to the schema. The engine fills it in.
 type Built struct {
-	// Refused is when a statement first tried to change the schema or did not fit it, or 0 for never.
-	Refused time.Duration
+	// Refused means that a statement has tried to change the schema, or has not fitted it.
+	Refused bool
+	// FirstChange is when one first tried to change it, or 0 for never.
+	FirstChange time.Duration
 
 	// The remaining fields are for [Setup.Building].
 

@@ -105,7 +105,7 @@ func (d *driver) summarize(c *sqldb.Call) {
 	switch r, x := &d.reply, d.command(); {
 	case r.Err != nil:
 		if c.Fail(r.Err.Message); strings.HasPrefix(r.Err.State, "42") && !slices.Contains(tolerable, r.Err.Code) {
-			d.Refused("a statement that MySQL refused: " + r.Err.Message)
+			d.Refused("a statement that MySQL refused: "+r.Err.Message, false)
 		}
 	case x.code == wire.Prepare:
 		x.statements[r.ID] = &wire.Statement{SQL: x.sql, Parameters: int(r.Parameters), Streamed: map[int]string{}}
@@ -174,7 +174,7 @@ func (d *driver) follow(statement sqltext.Tokens) {
 		// IF EXISTS and IF NOT EXISTS warn when there is nothing to do.
 		if !statement.Has("exists") || d.reply.Warnings == 0 {
 			d.db.schemaChanges++
-			d.Refused(strings.ToUpper(verb[0]) + " during a run in MySQL (move it to the schema file or to --setup)")
+			d.Refused(strings.ToUpper(verb[0])+" during a run in MySQL (move it to the schema file or to --setup)", true)
 		}
 	}
 }

@@ -107,7 +107,7 @@ func (d *driver) summarize(m wire.Message) {
 		c.Fail(text)
 		mismatch := strings.HasPrefix(code, classBadStatement) && !strings.Contains(duplicateCodes, code)
 		if code == codeRefused || code == codeNotSupported || mismatch {
-			d.Refused("a statement that PostgreSQL refused: " + text)
+			d.Refused("a statement that PostgreSQL refused: "+text, code == codeRefused)
 		}
 	case c.ReturnedRows:
 	case m.Type == wire.DataRow:

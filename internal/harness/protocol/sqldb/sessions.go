@@ -42,9 +42,12 @@ func (x *Session) Unsupported(what string) { x.server.log.AddUnsupported(what) }
 
 // Refused reports a statement that does not fit the schema, or would change it. A migration may
 // well try a table to see whether it exists.
-func (x *Session) Refused(what string) {
+func (x *Session) Refused(what string, changesSchema bool) {
 	built := &x.server.machine.Built
-	if built.Refused = cmp.Or(built.Refused, x.server.node.World().Now()); !x.server.Building {
+	if changesSchema {
+		built.FirstChange = cmp.Or(built.FirstChange, x.server.node.World().Now())
+	}
+	if built.Refused = true; !x.server.Building {
 		x.Unsupported(what)
 	}
 }

@@ -158,6 +158,14 @@ func TestOnlyAMigrationIsLeftOutOfAPass(t *testing.T) {
 			}
 			s.do(increment)
 		}, testreport.Inconclusive, "also writes to another server"},
+		"after a look at the missing table": {func(s *session) {
+			if missing(s) {
+				s.try("TABLE more")
+				s.do("UPDATE accounts SET balance = 0")
+				create(s)
+			}
+			s.do(increment)
+		}, testreport.Inconclusive, "changes rows before"},
 		"as the only work": {create, testreport.Inconclusive, "writes nothing once"},
 	} {
 		target := targetOf(t, c.program)
