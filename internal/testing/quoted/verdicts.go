@@ -18,6 +18,7 @@ import (
 
 var (
 	commented = regexp.MustCompile(`(?m)^simrun test (.*?) +# (PASS|FAIL)(?:: (\S+)|, data (\w+))?$`)
+	verdict   = regexp.MustCompile(`# *(PASS|FAIL|INCONCLUSIVE)`)
 	changeDir = regexp.MustCompile(`(?m)^cd (\S+)`)
 	word      = regexp.MustCompile(`'[^']*'|\S+`)
 )
@@ -34,6 +35,7 @@ func RequireVerdicts(t *testing.T, guide string, simrun func(t testing.TB, args 
 	}
 	lines := commented.FindAllStringSubmatch(string(text), -1)
 	require.NotEmpty(t, lines, "%s states no result", guide)
+	require.Len(t, lines, len(verdict.FindAllString(string(text), -1)), "%s states a result in a form that is not run", guide)
 	for _, line := range lines {
 		arguments, status, rule, data := line[1], line[2], line[3], line[4]
 		t.Run(arguments, func(t *testing.T) {
@@ -48,6 +50,9 @@ func RequireVerdicts(t *testing.T, guide string, simrun func(t testing.TB, args 
 			var r testreport.Result
 			require.NoError(t, json.Unmarshal(output, &r), "%v\n%s", err, &messages)
 			require.EqualValues(t, strings.ToLower(status), r.Status, "%+v\n%+v", r.Findings, r.NotTested)
+			if r.Status == testreport.Pass {
+				require.Equal(t, r.Runs, r.Completed)
+			}
 			named := func(f testreport.Finding) bool { return f.Rule == rule }
 			require.True(t, rule == "" || slices.ContainsFunc(r.Findings, named), "%+v", r.Findings)
 			afterPause := func(f testreport.Fault) bool { return f.ID == "pause" && f.Data == data }
