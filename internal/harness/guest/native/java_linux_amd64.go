@@ -23,6 +23,8 @@ var jvmFlags = []string{
 	"-XX:TieredStopAtLevel=1", "-Xbatch", "-XX:CompileThresholdScaling=8",
 	// Verifying takes a fifth of a boot, and changes nothing for classes that run outside the simulation.
 	"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
+	// Every call touches so many pages below it, which a fork then has to copy for each thread. This is the minimum.
+	"-XX:StackShadowPages=10",
 	// The default seed is the time of day, which would keep copies with different start times from sharing a boot.
 	"-Djava.util.secureRandomSeed=true",
 	// The counters are a shared mapping of a file.

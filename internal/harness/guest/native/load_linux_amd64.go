@@ -89,8 +89,9 @@ func withShim(env []string) []string {
 		}
 		return value
 	}
-	// The kernel knows only one thread, so restartable sequences cannot work.
-	return append(env, "LD_PRELOAD="+own("LD_PRELOAD")+shimPath, "GLIBC_TUNABLES="+own("GLIBC_TUNABLES")+"glibc.pthread.rseq=0")
+	// The kernel knows only one thread, so restartable sequences cannot work, and a heap for each thread only slows forks.
+	const tunables = "glibc.pthread.rseq=0:glibc.malloc.arena_max=1"
+	return append(env, "LD_PRELOAD="+own("LD_PRELOAD")+shimPath, "GLIBC_TUNABLES="+own("GLIBC_TUNABLES")+tunables)
 }
 
 func memoryFile(content []byte) (*os.File, error) {
