@@ -148,3 +148,29 @@ func TestVersionsAndReuseGiveTheSameRuns(t *testing.T) {
 		})
 	}
 }
+
+// The script computes for long enough to be kept as a snapshot while it sleeps. Each pause then leads to another fork of that.
+func TestSnapshotsLeaveNothingToTheNextProcess(t *testing.T) {
+	const script = `import mmap, os, threading, time
+time.time()
+%s
+sum(range(3_000_000))
+time.sleep(1)
+%s
+`
+	for name, c := range map[string]struct{ before, after, want string }{
+		"memory":        {"n = 0", "n += 1; print(n)", "1"},
+		"read position": {"fd = os.open(__file__, os.O_RDONLY)", "print(os.read(fd, 6))", "b'import'"},
+		"pipe":          {"r, w = os.pipe()", "os.write(w, b'ab'); print(os.read(r, 1))", "b'a'"},
+		"shared memory": {"m = mmap.mmap(-1, 1)", "m[0] += 1; print(m[0])", "1"},
+		"thread":        {"threading.Timer(2, print, ['late']).start()", "", "late"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			program := newest.load(t, writeScript(t, "job.py", fmt.Sprintf(script, c.before, c.after)))
+			for i := range 11 { // The first eight run without the cache.
+				run := simulate(t, program, 1, fmt.Sprintf("at 500ms pause c1 gc %dms", 600+i))
+				require.Regexp(t, `^\S+ c1: `+regexp.QuoteMeta(c.want)+`$`, strings.TrimSpace(run.output), "run %d", i)
+			}
+		})
+	}
+}

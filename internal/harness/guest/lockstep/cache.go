@@ -84,6 +84,12 @@ func parseTurn(line string) (*turn, error) {
 	return t, nil
 }
 
+// mayBranch reports whether a turn is a place for a snapshot, given whether a dialogue has just left the known ones there.
+// The answers to other requests rarely differ.
+func (t *turn) mayBranch(branches bool) bool {
+	return t.Op == "wait" || t.Op == "write" || t.Op == "read" || t.Op == "wall" && branches
+}
+
 // verify checks that a process has repeated the request of a turn.
 func (t *turn) verify(line string) error {
 	if line == t.line {

@@ -28,7 +28,7 @@ type Script struct {
 	Env       []string
 	EnvPrefix string
 	// Forks means that an interpreter can only repeat its first process: the
-	// same arguments, environment and seed.
+	// same arguments, environment and seed. It can also keep snapshots.
 	Forks bool
 	// Sources holds the patterns of the file names in Folder that make up the program.
 	Sources []string
@@ -60,7 +60,7 @@ func Load(ctx context.Context, s Script) (guest.Runtime, error) {
 	return x, nil
 }
 
-// interpreters is the launcher of a script. Each process runs from its beginning.
+// interpreters is the launcher of a script.
 type interpreters struct {
 	program *Program
 	script  Script
@@ -84,44 +84,23 @@ func (l *interpreters) launch(first start, skipped []step) (process, []step, err
 			env = append(env, pair)
 		}
 	}
-	p := &interpreted{launcher: l, key: strings.Join(env, "\x00")}
+	key := strings.Join(env, "\x00")
 	if l.script.Forks {
-		p.key = encode(first)
+		key = encode(first)
 	}
-	if p.child = l.take(p.key, encode(first)); p.child == nil {
-		var err error
-		if p.child, err = startChild(l.script.Command, env, l.script.Folder); err != nil {
-			return nil, nil, err
+	if p := l.take(key, encode(first), skipped); p != nil {
+		if rest, ok := p.rewind(skipped); ok {
+			return p, rest, nil
 		}
 	}
-	return p, skipped, nil
+	child, err := startChild(l.script.Command, env, l.script.Folder)
+	if err != nil {
+		return nil, nil, err
+	}
+	return &interpreted{launcher: l, key: key, child: child}, skipped, nil
 }
 
 func (l *interpreters) close() error {
 	l.pool.close()
 	return nil
-}
-
-// interpreted is a process on an interpreter.
-type interpreted struct {
-	launcher *interpreters
-	// key selects the processes for which the interpreter can be reused.
-	key   string
-	child *child
-}
-
-func (p *interpreted) exchange(answer string) (string, error) {
-	return p.child.exchange(answer, p.launcher.program.patience)
-}
-
-func (p *interpreted) reached(*turn, bool) error { return nil }
-
-// end stops the process, and keeps its interpreter if that can run another.
-func (p *interpreted) end() {
-	// An interpreter that cannot clean up just exits, so an error is no failure.
-	if line, err := p.child.exchange(stopLine, patience{limit: shortPatience}); err == nil && line == idleLine {
-		p.launcher.put(p.key, p.child)
-	} else {
-		p.child.kill()
-	}
 }

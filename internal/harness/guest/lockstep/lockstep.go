@@ -4,10 +4,10 @@
 // program has a shim that does the same with its system calls.
 //
 // Three things make that fast. An interpreter runs one process after another
-// (pool.go) or a native process begins as a fork of another (snapshots_linux.go),
-// and a process is not run at all for as long as its requests are known from an
-// earlier one (cache.go). Native processes also share their dialogues across start
-// times (bracket.go).
+// (pool.go), a Python or native process begins as a fork of another (interpreted.go,
+// snapshots_linux.go), and a process is not run at all for as long as its requests
+// are known from an earlier one (cache.go). Native processes also share their
+// dialogues across start times (bracket.go).
 //
 // The cache is a tree of requests under the answers that led to them. A process runs
 // only once it gets a new answer, and must then repeat the cached part exactly, which

@@ -19,17 +19,12 @@ const (
 type pool struct {
 	mu sync.Mutex
 	// idle is ordered by last use, the oldest first.
-	idle []idleChild
+	idle []*interpreted
 	// processes counts those that have really run.
 	processes int
 	// first is the start of the first of them, and repetitions counts those that have had it.
 	first       string
 	repetitions int
-}
-
-type idleChild struct {
-	key string
-	*child
 }
 
 // proven reports whether enough processes have run to rely on the cache.
@@ -39,8 +34,8 @@ func (p *pool) proven() bool {
 	return p.processes >= uncachedProcesses
 }
 
-// take returns an interpreter for a process, or nil if a new one is needed.
-func (p *pool) take(key, start string) *child {
+// take returns the interpreter that is furthest along the path of a process, or nil if a new one is needed.
+func (p *pool) take(key, start string, path []step) *interpreted {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.processes++
@@ -49,20 +44,28 @@ func (p *pool) take(key, start string) *child {
 			return nil
 		}
 	}
+	best, least := -1, len(path)+1
 	for i, c := range slices.Backward(p.idle) {
-		if c.key == key {
-			p.idle = slices.Delete(p.idle, i, i+1)
-			return c.child
+		if c.key != key {
+			continue
+		}
+		if _, rest := c.snapshotsOn(path); len(rest) < least {
+			best, least = i, len(rest)
 		}
 	}
-	return nil
+	if best < 0 {
+		return nil
+	}
+	found := p.idle[best]
+	p.idle = slices.Delete(p.idle, best, best+1)
+	return found
 }
 
-func (p *pool) put(key string, c *child) {
+func (p *pool) put(c *interpreted) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.idle = append(p.idle, idleChild{key, c}); len(p.idle) > maxIdle {
-		p.idle[0].kill()
+	if p.idle = append(p.idle, c); len(p.idle) > maxIdle {
+		p.idle[0].child.kill()
 		p.idle = slices.Delete(p.idle, 0, 1)
 	}
 }
@@ -71,7 +74,7 @@ func (p *pool) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, c := range p.idle {
-		c.kill()
+		c.child.kill()
 	}
 	p.idle = nil
 }

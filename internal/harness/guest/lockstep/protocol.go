@@ -21,7 +21,9 @@ import (
 const (
 	// stopLine ends a process. It can take the place of any answer.
 	stopLine = `{"stop":true}`
-	// idleLine is the reply of an interpreter that can take another start.
+	// keepLine asks a process of a script that [Script.Forks] to become a snapshot. It precedes an answer.
+	keepLine = `{"keep":true}`
+	// idleLine is the reply to either, from an interpreter that can take another start or a snapshot that can take another answer.
 	idleLine = "idle"
 )
 

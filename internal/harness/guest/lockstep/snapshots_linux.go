@@ -162,9 +162,7 @@ type resumable struct {
 }
 
 func (p *resumable) reached(t *turn, branches bool) error {
-	// The answers to other requests rarely differ.
-	mayDiffer := t.Op == "wait" || t.Op == "write" || t.Op == "read" || t.Op == "wall" && branches
-	if p.snapshots.shifts == nil || !mayDiffer {
+	if p.snapshots.shifts == nil || !t.mayBranch(branches) {
 		return nil
 	}
 	used, err := p.cpuTime()

@@ -2,22 +2,24 @@
 
 lockstep/protocol.go defines the messages. All processes with the same start are
 alike up to their first request, which usually follows the imports. At that
-point the interpreter becomes a server that forks each of them.
+point the interpreter becomes a server that forks each of them. When asked, a
+fork becomes a server in turn, for the processes that are alike up to there.
 """
 
-import contextlib
 import json
 import os
 from os import _exit, fork, killpg, read, write
 from signal import SIGHUP, SIGKILL, raise_signal, signal
 from typing import Any, NamedTuple, NoReturn
 
+from . import forks
+
 ANSWERS, REQUESTS = 3, 4
 STOPPED = 42  # The exit status of a fork that was told to stop.
 
 now = 0  # The microseconds since the process started.
 wall: int | None = None  # The wall time, if it was read since the last request.
-serving = False  # Whether this is the fork server, which the guards leave alone.
+serving = False  # Whether this is a fork server, which the guards leave alone.
 _must_fork = False
 
 
@@ -38,6 +40,8 @@ def await_start() -> Start:
     signal(SIGHUP, _die_with_simulator)
     message = _receive()
     _must_fork = message.pop("reuse")
+    if _must_fork:
+        forks.note_inherited_files()
     return Start(args=message.pop("args", []), **message)
 
 
@@ -47,6 +51,10 @@ def call(op: str, **fields: object) -> dict[str, Any]:
     ensure_forked()
     _send(json.dumps({"op": op, **fields}))
     answer = _receive()
+    if "keep" in answer:
+        kept = forks.is_self_contained()
+        _send("idle" if kept else "busy")
+        answer = _serve(_receive()) if kept else _receive()
     if "stop" in answer:
         _exit(STOPPED)
     now, wall = answer["now"], answer.get("wall")
@@ -61,37 +69,33 @@ def end(op: str, **fields: object) -> NoReturn:
 
 def ensure_forked() -> None:
     """Start the fork server if that is still to do. Only its forks return."""
-    global _must_fork, serving
-    if not _must_fork:
-        return
-    _must_fork, serving = False, True
-    offsets = _file_offsets()
-    while child := fork():
+    global _must_fork
+    if _must_fork:
+        _must_fork = False
+        _serve({})
+
+
+def _serve(message: dict[str, Any]) -> dict[str, Any]:
+    """Return a message in a fork, and then each further one in another, up to a stop."""
+    global serving
+    serving, offsets = True, forks.file_offsets()
+    while "stop" not in message and (child := fork()):
         status = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
         if status < 0:
             raise_signal(-status)
         if status != STOPPED:
             _exit(status)
-        for descriptor, offset in offsets.items():
-            os.lseek(descriptor, offset, os.SEEK_SET)
+        forks.rewind(offsets)
         _send("idle")
-        _receive()
+        message = _receive()
     serving = False
-
-
-def _file_offsets() -> dict[int, int]:
-    """Return the positions in all open files, which forks share."""
-    offsets = {}
-    for descriptor in map(int, os.listdir("/dev/fd")):
-        with contextlib.suppress(OSError):  # A pipe has no position.
-            offsets[descriptor] = os.lseek(descriptor, 0, os.SEEK_CUR)
-    return offsets
+    return message
 
 
 def _die_with_simulator(*_: object) -> None:
     global serving
     serving = True
-    killpg(0, SIGKILL)  # The group consists of the interpreter and its fork.
+    killpg(0, SIGKILL)  # The group consists of the interpreter and its forks.
 
 
 def _send(line: str) -> None:
