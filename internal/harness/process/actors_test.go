@@ -102,3 +102,23 @@ func TestExpiredHoldKeepsOnlyItsOwnWrites(t *testing.T) {
 	require.Same(t, run.Holds[0], run.Requests[3].Hold)
 	require.Nil(t, run.Requests[5].Hold)
 }
+
+func TestAcquiredAloneFindsItsGrant(t *testing.T) {
+	t.Parallel()
+	const first = "a SET doc a NX PX 9000|a lock: acquired doc|a lock: release doc|"
+	for name, c := range map[string]struct {
+		script  string
+		granted bool
+	}{
+		"after a release that was never reported as done": {first + "a DEL doc|a SET doc b NX PX 9000|a lock: acquired doc", true},
+		"after another job's release":                     {first + "a DEL doc|b SET doc b NX PX 9000|a lock: released doc|b lock: acquired doc", true},
+		"not the one that was released":                   {first + "a DEL doc|a lock: released doc|a lock: acquired doc", false},
+		"not another job's":                               {first + "a DEL doc|b SET doc b NX PX 9000|a lock: released doc|a lock: acquired doc", false},
+	} {
+		for _, threads := range []bool{false, true} {
+			run := evidenceOf(t, tasks(threads, strings.Split(c.script, "|")...), 1, false)
+			require.Len(t, run.Holds, 2, name)
+			require.Equal(t, c.granted, run.Holds[1].Granted, "%s, threads: %t", name, threads)
+		}
+	}
+}

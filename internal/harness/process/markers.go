@@ -31,8 +31,8 @@ func (t *tracker) marker(m marker.Marker, from guest.Caller) {
 		u := in(evidence.Acquiring)
 		if u == nil || m.Verb == marker.Acquire && !u.isActor(from) {
 			u = t.beginAttempt(m.Lock, from)
-			if m.Verb == marker.Acquired && t.idleSince < len(t.requests) {
-				u.since, u.Attempted = t.idleSince, t.requests[t.idleSince].Sent
+			if m.Verb == marker.Acquired {
+				t.backdate(u)
 			}
 		}
 		if u.describe(m); m.Verb == marker.Acquired {
@@ -48,6 +48,26 @@ func (t *tracker) marker(m marker.Marker, from guest.Caller) {
 		} else if u := in(evidence.Holding); u != nil && !t.logsRelease() {
 			t.releasedUnannounced(u, line)
 		}
+	}
+}
+
+// backdate moves the beginning of an attempt that no marker has announced. That is where the last operation ended,
+// unless the grant came before: another job may have ended one since, or the end of a release may only now show.
+func (t *tracker) backdate(u *use) {
+	u.since = t.idleSince
+	var newest *evidence.Claim
+	for _, c := range slices.Backward(t.claims) {
+		if !t.isLockKey(c.Key) || !u.sent(c.Request) {
+			continue
+		}
+		used := slices.ContainsFunc(t.log.Holds, func(h *evidence.Hold) bool { return slices.Contains(h.Claims, c) })
+		if newest = cmp.Or(newest, c); used || c.Surrendered() || !siblings(newest, c) {
+			break
+		}
+		u.since = min(u.since, c.Request.Number-1)
+	}
+	if u.since < len(t.requests) {
+		u.Attempted = t.requests[u.since].Sent
 	}
 }
 
