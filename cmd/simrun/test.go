@@ -79,6 +79,8 @@ func (a *app) newProgramTest() *programTest {
 	f.StringArrayVar((*[]string)(&t.running.Ignored), "ignore-data", nil,
 		"exempt the keys, rows or URLs that match `PATTERN` from every check; may be repeated")
 	f.StringArrayVar(&t.once, "once", nil, "the HTTP writes, inserts and pushes that match `PATTERN` must not repeat without a fault; may be repeated")
+	f.StringArrayVar((*[]string)(&t.running.Phrases), "marker", nil,
+		"with `VERB=TEXT`, output that contains TEXT is the marker acquired, release or released; may be repeated")
 	f.BoolVar(&t.running.Native, "native", false, "run Python or Node.js on the native runtime, which is slower but allows more")
 	f.IntVar(&t.search.Clients, "clients", 2, "run `N` copies of the program")
 	f.BoolVar(&t.running.Init, "init", false, "the program runs under an init process, such as tini or systemd, and never as PID 1")
@@ -121,6 +123,9 @@ func (t *programTest) validate() error {
 		if _, err := rules.Index(rule); err != nil {
 			return usage("--show: %v, or a row from 1", err)
 		}
+	}
+	if err := t.running.Phrases.Validate(); err != nil {
+		return usage("--marker %v", err)
 	}
 	for _, pair := range t.running.Env {
 		if strings.Index(pair, "=") < 1 {

@@ -27,6 +27,8 @@ type Log struct {
 	// Setup and SetupRequests belong to the set-up programs, and are not in the lists above.
 	Setup         []*Process
 	SetupRequests []*Request
+	// Phrases holds each --marker that a line of output has matched.
+	Phrases []string
 	// Unsupported names what the programs used that is not simulated.
 	Unsupported []string
 	// Requirements holds what the programs used that older servers lack.

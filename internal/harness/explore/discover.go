@@ -124,6 +124,7 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 		e.learnIdle(r)
 		r = w.observe(0, 0)
 	}
+	e.checkFirstPhrase(r, report)
 	testable := e.discoverLock(w, r, report)
 	e.describeRequests(r, testable, report)
 	return testable, nil
@@ -132,7 +133,7 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 // discoverLock is the rest of discover, given a solo run.
 func (e *explorer) discoverLock(w *worker, r *run, report *Report) bool {
 	reason := "the program never acquired a lock when it ran alone"
-	if r.err == nil && !slices.ContainsFunc(r.Markers, func(m *evidence.Marker) bool { return m.Verb == "acquired" }) {
+	if r.err == nil && !r.logsAcquired() {
 		if e.Program.Unmarked = true; len(e.Program.Lock) == 0 {
 			e.contenders[0] = w.observe(1, 0)
 			e.Program.Lock = w.inferLocks(r, e.contenders[0], report)
@@ -333,7 +334,7 @@ func (e *explorer) describeLock(report *Report) {
 	}
 	if e.Program.Unmarked && e.solo.Holds[0].Traits().LibraryRenews && len(report.Lock.Data) == 0 {
 		report.addGap(Gap{What: "whether the holder stops in time", Blocking: true,
-			Reason: `its work is not visible; log "lock: acquired NAME" and "lock: release NAME" around it`})
+			Reason: `its work is not visible; log "lock: acquired NAME" and "lock: release NAME" around it, or name its own lines with --marker`})
 	}
 	if e.solo.workUnseen {
 		report.addGap(Gap{What: "the end of the work", Blocking: true, Reason: fmt.Sprintf("after %d events the lease has expired, "+

@@ -16,6 +16,7 @@ import (
 	"context"
 	"iter"
 	"slices"
+	"sync"
 
 	"locksim/internal/experiment"
 	"locksim/internal/harness/evidence"
@@ -89,6 +90,8 @@ type explorer struct {
 	spent cost
 	// costliest is the most events of one experiment, or of an average run of the discovery.
 	costliest int
+	// matched is the set of the phrases that some run has printed. Workers add to it.
+	matched sync.Map
 }
 
 // Test tests a program. The report does not depend on the number of processors.
@@ -116,6 +119,7 @@ func Test(ctx context.Context, target Target, options Options) (*Report, error) 
 		e.costliest = w.result.cost.events / w.result.cost.runs
 		e.repeatsWithoutFault = len(report.FindingsOf(rules.RepeatedEffect)) > 0
 		e.explore(w, report)
+		e.checkPhrases(report)
 	}
 	e.describeFindings(w, report)
 	if ctx.Err() != nil {

@@ -21,6 +21,9 @@ func (w *worker) judge(r *run) {
 			report.Incomplete++
 		}
 	}
+	for _, phrase := range r.Phrases {
+		w.matched.Store(phrase, true)
+	}
 	for _, what := range r.Unsupported {
 		report.addGap(Gap{What: what, Reason: "it is not simulated", Blocking: true})
 	}

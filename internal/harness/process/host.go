@@ -174,9 +174,15 @@ func (h *host) endLine(from guest.Caller) {
 	if h.program.Output != nil {
 		fmt.Fprintf(h.program.Output, "%v %s: %s\n", h.p.World().Now(), h.Name(), line)
 	}
-	h.remember(marker.StripColor(line))
-	if m, ok := marker.Parse(line); ok && !h.program.Unmarked && !h.program.Setup {
+	plain := marker.StripColor(line)
+	h.remember(plain)
+	if h.program.Unmarked || h.program.Setup {
+		return
+	}
+	if m, ok := marker.Parse(line); ok {
 		h.locks.marker(m, from)
+	} else if phrase := h.program.Phrases.match(plain); phrase != "" {
+		h.locks.phrase(phrase, from)
 	}
 }
 

@@ -34,6 +34,8 @@ type Options struct {
 	// Unmarked means that the program logs no markers, so that its holds are
 	// inferred from its requests for the keys in Lock.
 	Unmarked bool
+	// Phrases holds the program's own words for markers.
+	Phrases Phrases
 	// Careful ends a process as soon as its lease is over by its own clock.
 	Careful bool
 	// Native selects the native runtime, whatever the path is. It may then be a command in PATH.
@@ -80,7 +82,7 @@ func (o *Options) lists() map[string]*[]string {
 	return map[string]*[]string{
 		"arg": &o.Args, "env": &o.Env, "protocol": &o.Protocol, "voter": &o.Voters,
 		"lock": (*[]string)(&o.Lock), "data": (*[]string)(&o.Data), "helper": (*[]string)(&o.Helpers),
-		"ignore-data": (*[]string)(&o.Ignored), "request": &o.Requests,
+		"ignore-data": (*[]string)(&o.Ignored), "request": &o.Requests, "marker": (*[]string)(&o.Phrases),
 		"queue": (*[]string)(&o.Queue), "jobs": (*[]string)(&o.Jobs), "fetch": &o.Fetches,
 	}
 }
@@ -160,6 +162,9 @@ func ParseName(name string) (path string, o Options, err error) {
 				slices.Sorted(maps.Keys(o.durations())), []string{"listener", "pace"})
 			return "", o, fmt.Errorf("program %s: no option %q: want one of %s", path, key, strings.Join(known, ", "))
 		}
+	}
+	if err := o.Phrases.Validate(); err != nil {
+		return "", o, fmt.Errorf("program %s: marker %w", path, err)
 	}
 	return path, o, nil
 }

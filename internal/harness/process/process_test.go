@@ -181,4 +181,13 @@ func TestNameSurvivesAScript(t *testing.T) {
 	require.Equal(t, x, Program{Path: path, Options: options})
 	_, _, err = ParseName("./worker?args=1")
 	require.ErrorContains(t, err, `no option "args": want one of arg, data`)
+	for query, want := range map[string]string{
+		"marker=leader":                            `marker "leader": want acquired=TEXT, release=TEXT or released=TEXT`,
+		"marker=acquire=trying":                    "want acquired=TEXT",
+		"marker=acquired=&marker=release=follower": "want acquired=TEXT",
+		"marker=acquired=role=leader":              "want both",
+	} {
+		_, _, err = ParseName("./worker?" + query)
+		require.ErrorContains(t, err, want)
+	}
 }

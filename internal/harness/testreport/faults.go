@@ -66,7 +66,7 @@ func (r *Result) addFaults(report *explore.Report, example func(id, title string
 	}
 	if r.workUnseen = len(unseen) > 0; r.workUnseen {
 		r.NotTested = append(r.NotTested, explore.Gap{What: "whether the program works without its lock after: " + strings.Join(unseen, ", "),
-			Reason: `its work is invisible; log "lock: acquired NAME" and "lock: release NAME" around it`})
+			Reason: `its work is invisible; log "lock: acquired NAME" and "lock: release NAME" around it, or name its own lines with --marker`})
 	}
 }
 
