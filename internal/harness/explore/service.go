@@ -89,7 +89,7 @@ func (e *explorer) describeRequests(solo *run, testable bool, report *Report) {
 			Reason: "it was not sent: " + listens + ", but not at the port that the request names, or no longer, or an earlier response never ends"})
 	}
 	for _, x := range solo.Exchanges {
-		if x.Accepted() && testable {
+		if x.Accepted() && (testable || len(solo.Holds) > 0) {
 			continue
 		}
 		reachedServer := slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool { return x.Spans(q) && len(q.Effects) > 0 })

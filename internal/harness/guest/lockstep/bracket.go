@@ -92,6 +92,8 @@ type bracket struct {
 type served struct {
 	*turn
 	answer answer
+	// displayed is what onlyDisplays said at the time. The connection may have been closed since.
+	displayed bool
 }
 
 func (x *Program) newBracket(first start, wall time.Duration, onlyDisplays func(*request) bool) *bracket {
@@ -109,9 +111,10 @@ func (b *bracket) begin() (*request, error) { return b.settle(b.rerun()) }
 func (b *bracket) exchange(a answer) (*request, error) {
 	if len(b.copies) > 1 {
 		a.Data = slices.Clone(a.Data) // The machine reuses its buffer.
-		b.past = append(b.past, served{b.pending, a})
+		b.past = append(b.past, served{b.pending, a, b.onlyDisplays(&b.pending.request)})
 	}
-	return b.settle(b.step(func(c *clockCopy) error { return c.answer(a) }))
+	err := b.step(func(c *clockCopy) error { return c.answer(a) })
+	return b.settle(err == nil && b.agreeNow(), err)
 }
 
 // settle shifts ever fewer readings until the copies agree.
@@ -142,36 +145,44 @@ func (b *bracket) rerun() (agreed bool, err error) {
 	if b.readings > 0 {
 		b.copies = append(b.copies, b.newCopy(microsecondsPerDay-1-b.timeOfDay))
 	}
-	agreed, err = b.step(func(c *clockCopy) error { return c.send(encode(b.first)) })
+	err = b.step(func(c *clockCopy) error { return c.send(encode(b.first)) })
 	for _, old := range b.past {
-		if err != nil || !agreed {
-			break
+		if err != nil || !b.agree(old.displayed) {
+			return false, err
 		}
-		if now := b.copies[0].last; !b.alike(now, old.turn) {
+		if now := b.copies[0].last; !alike(now, old.turn, old.displayed) {
 			if b.readings > 0 {
 				return false, nil
 			}
 			return false, fmt.Errorf("it is not deterministic, or depends on the time of day in an irregular way: it made the request "+
 				"%v in one run and %v in another (LOCKSIM_REUSE=off boots it for each start time)", &old.request, &now.request)
 		}
-		agreed, err = b.step(func(c *clockCopy) error { return c.answer(old.answer) })
+		err = b.step(func(c *clockCopy) error { return c.answer(old.answer) })
 	}
-	return agreed, err
+	return err == nil && b.agreeNow(), err
 }
 
-// step lets each copy go on to its next request, and reports whether those agree.
-func (b *bracket) step(advance func(*clockCopy) error) (agreed bool, err error) {
+// step lets each copy go on to its next request.
+func (b *bracket) step(advance func(*clockCopy) error) error {
 	for _, c := range b.copies {
 		if err := advance(c); err != nil {
-			return false, err
+			return err
 		}
 	}
-	return len(b.copies) == 1 || b.alike(b.copies[0].last, b.copies[1].last), nil
+	return nil
 }
 
+// agree reports whether the last requests of the copies are alike.
+func (b *bracket) agree(displayed bool) bool {
+	return alike(b.copies[0].last, b.copies[len(b.copies)-1].last, displayed)
+}
+
+// agreeNow is agree for the request that is to be served next.
+func (b *bracket) agreeNow() bool { return b.agree(b.onlyDisplays(&b.copies[0].last.request)) }
+
 // alike reports whether two requests differ at most in timestamps that are only displayed.
-func (b *bracket) alike(x, y *turn) bool {
-	return x.line == y.line || b.onlyDisplays(&x.request) && reflect.DeepEqual(withoutTimestamps(x.request), withoutTimestamps(y.request))
+func alike(x, y *turn, displayed bool) bool {
+	return x.line == y.line || displayed && reflect.DeepEqual(withoutTimestamps(x.request), withoutTimestamps(y.request))
 }
 
 func (b *bracket) end() {

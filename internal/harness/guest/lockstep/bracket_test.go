@@ -151,6 +151,28 @@ func TestBracketRunsNoProcessForTheDateOfAResponse(t *testing.T) {
 	require.Equal(t, 3, l.launched)
 }
 
+func TestBracketRerunsAResponseWhoseConnectionIsClosed(t *testing.T) {
+	x, _ := newStory(func(r []time.Time) request {
+		if len(r) == 1 {
+			return respondsOn(visit)(r)
+		}
+		return sends(r[0].Unix())
+	}, true)
+	x.shifts.allow("another leader", 0)
+	x.shifts.allow(encode(start{Name: "c1"}), 0)
+	open := true
+	b := x.newBracket(start{Name: "c1"}, 7*time.Second, func(r *request) bool { return open && onlyDisplays(r) })
+	defer b.end()
+	r, err := b.begin()
+	for _, a := range []answer{{Wall: 7e6 + microsecondsPerDay}, {}, {Wall: 8e6 + microsecondsPerDay}} {
+		require.NoError(t, err)
+		open = open && a.Wall < 8e6+microsecondsPerDay
+		r, err = b.exchange(a)
+	}
+	require.NoError(t, err)
+	require.Equal(t, "86407", r.Text)
+}
+
 func TestBracketStillShiftsTheReadingsBeforeADependence(t *testing.T) {
 	x, _ := newStory(func(r []time.Time) request { return sends(r[len(r)-1].Unix() * int64(len(r)/storyLength)) }, true)
 	tell(t, x, 0)
