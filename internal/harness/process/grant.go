@@ -47,8 +47,22 @@ type slot struct{ service, key string }
 func slotOf(c *evidence.Claim) slot { return slot{c.Request.Service, c.Key} }
 
 // siblings reports whether two claims can be votes for one grant.
-func siblings(a, b *evidence.Claim) bool {
-	return a.Value == b.Value && (a.Key == b.Key || evidence.Family(a.Key) == evidence.Family(b.Key))
+func (t *tracker) siblings(a, b *evidence.Claim) bool {
+	if a.Value == b.Value {
+		return a.Key == b.Key || evidence.Family(a.Key) == evidence.Family(b.Key)
+	}
+	// Each server may get a token of its own. The votes then come from one round of one actor.
+	first, second := a.Request, b.Request
+	if second.Number < first.Number {
+		first, second = second, first
+	}
+	if a.Key != b.Key || first.Service == second.Service || first.Shape != second.Shape || !t.log.Continues(second, first) {
+		return false
+	}
+	return !slices.ContainsFunc(t.requests[first.Number:second.Number-1], func(r *evidence.Request) bool {
+		sameServer := r.Service == first.Service || r.Service == second.Service
+		return sameServer && r.Shape == first.Shape && !r.Failed && slices.Contains(r.Keys, a.Key)
+	})
 }
 
 // claimsFor returns the claims that support an attempt, at most one for each
@@ -66,7 +80,8 @@ func (t *tracker) claimsFor(u *use) []*evidence.Claim {
 	})
 	var claims []*evidence.Claim
 	for _, c := range candidates {
-		if siblings(candidates[0], c) && !slices.ContainsFunc(claims, func(other *evidence.Claim) bool { return slotOf(other) == slotOf(c) }) {
+		sameSlot := func(other *evidence.Claim) bool { return slotOf(other) == slotOf(c) }
+		if t.siblings(candidates[0], c) && !slices.ContainsFunc(claims, sameSlot) {
 			claims = append(claims, c)
 		}
 	}
@@ -82,8 +97,8 @@ func (t *tracker) holderOf(c *evidence.Claim) *use {
 }
 
 // isLateVote reports whether a claim is a slow server's vote for a hold that has begun without it.
-func (u *use) isLateVote(c *evidence.Claim) bool {
-	if !c.Request.Sent.Before(u.From) || c.Request.Caller.Thread != u.Thread || len(u.Claims) == 0 || !siblings(u.Claims[0], c) {
+func (t *tracker) isLateVote(u *use, c *evidence.Claim) bool {
+	if !c.Request.Sent.Before(u.From) || c.Request.Caller.Thread != u.Thread || len(u.Claims) == 0 || !t.siblings(u.Claims[0], c) {
 		return false
 	}
 	return u.sent(c.Request) || !slices.ContainsFunc(u.Claims, func(own *evidence.Claim) bool { return slotOf(own) == slotOf(c) })

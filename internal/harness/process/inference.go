@@ -29,6 +29,10 @@ func (t *tracker) inferAttempt(r *evidence.Request) {
 			holder.LastActive = t.now() // It renews, checks or releases.
 			continue
 		}
+		if holder != nil && holder.Includes(r.Caller) && t.continuesRound(holder, r) {
+			holder.lastVote = r
+			continue
+		}
 		if holder != nil && holder.Includes(r.Caller) && holder.LiveAt(t.now()) {
 			continue // A nested acquire is part of the hold.
 		}
@@ -40,6 +44,15 @@ func (t *tracker) inferAttempt(r *evidence.Request) {
 			t.beginAttempt(key, r.Caller)
 		}
 	}
+}
+
+// continuesRound reports whether a request asks a voter that the acquire of a hold has not asked yet, before any work.
+func (t *tracker) continuesRound(u *use, r *evidence.Request) bool {
+	asked := func(q *evidence.Request) bool {
+		return q.Service == r.Service && slices.Contains(q.Keys, u.Lock) && q.Shape == r.Shape && !q.Failed
+	}
+	works := func(q *evidence.Request) bool { return q.Hold == u.Hold && q.WritesData() }
+	return t.voters(u.Lock) > 1 && !slices.ContainsFunc(t.requests[u.since:], func(q *evidence.Request) bool { return asked(q) || works(q) })
 }
 
 // knowsAcquire reports whether the process has been seen to acquire a key of this family.
@@ -67,6 +80,9 @@ func (t *tracker) acquiresAgain(u *use, r *evidence.Request) {
 
 func (t *tracker) inferHold(r *evidence.Request) {
 	for _, u := range t.active {
+		if u.lastVote == r { // Only now does the acquire return.
+			u.ExpiredOnArrival = u.TTL > 0 && t.now().At > u.promisedUntil
+		}
 		if u.holding() && u.Refusal == r {
 			u.witness.Abandon(t.p, u.Lock, history.DoubtLost)
 		}

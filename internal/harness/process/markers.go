@@ -61,7 +61,7 @@ func (t *tracker) backdate(u *use) {
 			continue
 		}
 		used := slices.ContainsFunc(t.log.Holds, func(h *evidence.Hold) bool { return slices.Contains(h.Claims, c) })
-		if newest = cmp.Or(newest, c); used || c.Surrendered() || !siblings(newest, c) {
+		if newest = cmp.Or(newest, c); used || c.Surrendered() || !t.siblings(newest, c) {
 			break
 		}
 		u.since = min(u.since, c.Request.Number-1)

@@ -57,6 +57,8 @@ type use struct {
 	reentries int
 	// promisedUntil is the end of the lease that the history has.
 	promisedUntil time.Duration
+	// lastVote is the latest request with which an unmarked acquire has gone on after its majority, or nil.
+	lastVote *evidence.Request
 	// refused holds the slots that have told the program that its claim is gone.
 	refused map[slot]bool
 	// contested means that another job of the process has asked for the lock while the claims were live.
@@ -165,7 +167,7 @@ func (t *tracker) executed(r *evidence.Request) {
 			if t.program.Unmarked && u.Traits().LibraryRenews {
 				continue // The grant begins a new hold.
 			}
-			if u.holding() && (u.isLateVote(e.Claim) || u.Covers(e.Key) && sentAsHolder(r, u.Hold)) {
+			if u.holding() && (t.isLateVote(u, e.Claim) || u.Covers(e.Key) && sentAsHolder(r, u.Hold)) {
 				u.Claims = append(u.Claims, e.Claim)
 			}
 		}

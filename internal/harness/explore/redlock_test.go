@@ -1,0 +1,77 @@
+package explore_test
+
+import (
+	"crypto/sha1"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+	"locksim/models/redis"
+)
+
+// inTurn is an unmarked Redlock that asks all three servers, one after another.
+type inTurn struct {
+	quorum int
+	// ownTokens gives each server another token.
+	ownTokens bool
+	// loadsScript makes the first request to a server fail with NOSCRIPT.
+	loadsScript bool
+	// skipsValidity leaves out the check of the elapsed time.
+	skipsValidity bool
+}
+
+func (l inTurn) run(p proc) {
+	servers, votes, began := []string{"r1", "r2", "r3"}, 0, p.Monotonic()
+	token := func(server string) string {
+		if l.ownTokens {
+			return p.Name() + server
+		}
+		return p.Name()
+	}
+	for _, server := range servers {
+		if l.vote(p, server, token(server)) == "OK" {
+			votes++
+		}
+	}
+	if votes >= l.quorum && (l.skipsValidity || p.Monotonic()-began < 8*time.Second) {
+		recipe.Write(p)
+	}
+	for _, server := range servers {
+		p.RedisAt(server, "EVAL", recipe.DeleteIfOwner, 1, recipe.Key, token(server))
+	}
+}
+
+func (l inTurn) vote(p proc, server, token string) string {
+	if !l.loadsScript {
+		return p.RedisAt(server, "SET", recipe.Key, token, "NX", "PX", 10000)
+	}
+	const script = `return redis.call("set", KEYS[1], ARGV[1], "NX", "PX", 10000)`
+	sum := fmt.Sprintf("%x", sha1.Sum([]byte(script)))
+	if reply := p.RedisAt(server, "EVALSHA", sum, 1, recipe.Key, token); reply != guesttest.Failed {
+		return reply
+	}
+	p.RedisAt(server, "SCRIPT", "LOAD", script)
+	return p.RedisAt(server, "EVALSHA", sum, 1, recipe.Key, token)
+}
+
+func TestRedlockThatAsksInTurn(t *testing.T) {
+	t.Parallel()
+	three := on(redis.Redlock{Nodes: 3})
+	for _, lock := range []inTurn{{quorum: 2}, {quorum: 2, ownTokens: true, loadsScript: true}} {
+		correct := test(t, lock.run, three)
+		require.Equal(t, testreport.Pass, correct.Status)
+		require.Empty(t, correct.Findings)
+		require.Equal(t, "overwritten", correct.fault(t, "pause").Data)
+
+		minority, hasty := lock, lock
+		minority.quorum, hasty.skipsValidity = 1, true
+		require.Contains(t, test(t, minority.run, three).rules(rules.Error), "works-without-lock")
+		require.Equal(t, []string{"expired-on-arrival"}, test(t, hasty.run, three).rules(rules.Warning))
+	}
+}
