@@ -44,3 +44,19 @@ func TestGuardByTheWrongLeaderIsNotSafe(t *testing.T) {
 		}
 	}
 }
+
+// The first write is refused for a client that has lost the lock. That says nothing about the second.
+func TestAGuardOnOneWriteDoesNotCoverAnother(t *testing.T) {
+	t.Parallel()
+	const ifHeld = `if redis.call("get", KEYS[1]) == ARGV[1] then redis.call("rpush", KEYS[2], ARGV[1]) end`
+	push := func(p proc) { p.Redis("EVAL", ifHeld, 2, recipe.Key, "log", p.Name()) }
+	dataAfterPause := func(second func(proc)) string {
+		return test(t, recipe.Job{Work: func(p proc) {
+			push(p)
+			p.Sleep(time.Second)
+			second(p)
+		}}.Run).fault(t, "pause").Data
+	}
+	require.Equal(t, "safe", dataAfterPause(push))
+	require.Equal(t, "at risk", dataAfterPause(func(p proc) { p.Redis("RPUSH", "log", p.Name()) }))
+}

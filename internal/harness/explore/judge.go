@@ -110,7 +110,7 @@ func (r *run) showsWeakGuard() bool {
 		a := fault.Recorded(e.Value)
 		return a.Kind != fault.KindDelay && (a.Kind != fault.KindPause || !r.hasClient(a.Target))
 	})
-	return r.damaged && onlyTiming || r.passedOnForeignLock() || len(r.FencedOut()) > 0
+	return r.damaged && onlyTiming || r.passedOnForeignLock() || r.acceptedUncheckedWrite() || len(r.FencedOut()) > 0
 }
 
 func (r *run) hasClient(name string) bool {
@@ -145,6 +145,34 @@ func (r *run) passedOnForeignLock() bool {
 		return slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
 			return h.Client != q.Client && h.Lock == q.Hold.Lock && h.LiveAt(q.Executed) && slices.ContainsFunc(h.Claims, checked)
 		})
+	})
+}
+
+// acceptedUncheckedWrite reports whether a client without the lock has written to a key after the next holder,
+// and has neither been checked by the store nor seen any data since. A guard on other writes does not cover that one.
+func (r *run) acceptedUncheckedWrite() bool {
+	checked := func(e evidence.Effect) bool { return e.Kind == evidence.Read || e.Conditional }
+	for i, stale := range r.Requests {
+		if stale.Hold == nil || !stale.WritesData() || stale.Hold.LiveAt(stale.Executed) || !r.Protects(stale) {
+			continue
+		}
+		for _, q := range slices.Backward(r.Requests[:i+1]) {
+			if q.Client == stale.Client && (q == stale || !r.IsLockRequest(q)) && slices.ContainsFunc(q.Effects, checked) {
+				break
+			}
+			newer := q.Hold != nil && q.Hold.Lock == stale.Hold.Lock && stale.Hold.From.Before(q.Hold.From)
+			if newer && q.Client != stale.Client && q.Executed.Before(stale.Executed) && writeSameKey(q, stale) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func writeSameKey(a, b *evidence.Request) bool {
+	return slices.ContainsFunc(a.Effects, func(x evidence.Effect) bool {
+		same := func(y evidence.Effect) bool { return y.Kind == evidence.Write && y.Key == x.Key }
+		return x.Kind == evidence.Write && slices.ContainsFunc(b.Effects, same)
 	})
 }
 
