@@ -68,6 +68,9 @@ func (d Deployment) Target(program process.Program) explore.Target {
 			What:   Databases[d.Database.Name()].Title + " failover and crash recovery",
 			Reason: "there is no standby, and a restart ends all sessions but keeps every commit",
 		})
+		if d.Database.Name() == database.PostgresName {
+			target.OtherURL = postgres.LongURL
+		}
 	}
 	return target
 }

@@ -40,6 +40,8 @@ type Target struct {
 	OtherTraffic bool
 	// FailoverHint is added to the reason why failover was not tested.
 	FailoverHint string
+	// OtherURL sets the database's URL in the spelling that some clients insist on, or is "".
+	OtherURL string
 	// Once matches the effects that must happen at most once without faults.
 	Once evidence.Patterns
 	// Gaps holds what cannot be tested in this deployment.

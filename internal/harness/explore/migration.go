@@ -20,7 +20,7 @@ const (
 // went on to do. If there is none, the test reports the schema change as not simulated.
 func (e *explorer) adoptOwnSchema(w *worker) {
 	solo := Case{Starts: []time.Duration{0}, Horizon: e.Program.After + startUp}
-	m := migration{refused: w.simulate(&e.Target, solo, maxEvents/10)}
+	m := migration{refused: e.withEitherURL(&e.Program, func() *run { return w.simulate(&e.Target, solo, maxEvents/10) })}
 	if !w.built().Refused {
 		return
 	}

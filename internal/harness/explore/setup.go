@@ -60,9 +60,11 @@ func (t *Target) addSetup(spec *trial.Spec) {
 // runSetup adds what a set-up program leaves to the target, or else returns what went wrong.
 func (e *explorer) runSetup(w *worker, setup process.Program) *Report {
 	setup.After, setup.Idle = e.Program.After, setupIdle
-	building := e.building()
-	building.Setup = append(slices.Clip(e.Setup), setup)
-	r := w.simulate(&building, Case{Horizon: setup.After + firstLook}, maxEvents)
+	r := e.withEitherURL(&setup, func() *run {
+		building := e.building()
+		building.Setup = append(slices.Clip(e.Setup), setup)
+		return w.simulate(&building, Case{Horizon: setup.After + firstLook}, maxEvents)
+	})
 	end, problem, output := r.setupEnd(len(e.Setup))
 	if problem != "" {
 		gap := Gap{What: "anything", Reason: "the set-up " + setup.Path + " " + problem, Output: output, Blocking: true}

@@ -16,13 +16,18 @@ import (
 // Protocol is PostgreSQL's wire protocol. It serves the runs that have a database.Postgres.
 type Protocol struct{}
 
+const location = role + ":" + role + "@" + machine + ":5432/" + machine + "?sslmode=disable"
+
+// LongURL sets DATABASE_URL with the only scheme that SQLAlchemy knows.
+const LongURL = "DATABASE_URL=postgresql://" + location
+
 // Env implements [protocol.Protocol].
 func (Protocol) Env(w *sim.World) []string {
 	if Product.ServerOf(w) == nil {
 		return nil
 	}
 	return []string{
-		"DATABASE_URL=postgres://" + role + ":" + role + "@" + machine + ":5432/" + machine + "?sslmode=disable",
+		"DATABASE_URL=postgres://" + location,
 		"PGHOST=" + machine, "PGPORT=5432", "PGDATABASE=" + machine, "PGUSER=" + role, "PGPASSWORD=" + role, "PGSSLMODE=disable",
 	}
 }

@@ -16,8 +16,8 @@ class Counter(BaseModel):  # type: ignore[misc]
 
 
 async def main() -> None:
-    url = os.environ["DATABASE_URL"].partition("://")[2].partition("?")[0]
-    engine = create_async_engine(f"postgresql+asyncpg://{url}")
+    url = os.environ["DATABASE_URL"].partition("?")[0]
+    engine = create_async_engine(url.replace("postgresql://", "postgresql+asyncpg://"))
     async with engine.begin() as db:
         if "FIXED" in os.environ:
             await db.execute(LOCK)
