@@ -152,7 +152,13 @@ func TestContenderIsAlignedWithEveryShape(t *testing.T) {
 
 func TestClientClockBreaksALockWithItsExpiryInItsValue(t *testing.T) {
 	t.Parallel()
-	require.True(t, test(t, recipe.Stamped(recipe.DeleteIf)).fault(t, "client-clock").TwoHolders)
+	o := test(t, recipe.Stamped(recipe.DeleteIf))
+	require.True(t, o.fault(t, "client-clock").TwoHolders)
+	require.Equal(t, testreport.Pass, o.Status)
+	require.Contains(t, o.rules(rules.Warning), "expires-by-client-clock")
+
+	takesAnyway := recipe.Job{Acquire: func(p proc) bool { return p.Redis("SET", recipe.Key, p.Name(), "PX", 10000) == "OK" }}
+	require.NotContains(t, test(t, takesAnyway.Run).rules(rules.Warning), "expires-by-client-clock")
 }
 
 func TestOneRestartBreaksABareMajority(t *testing.T) {
