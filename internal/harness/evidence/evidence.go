@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"locksim/history"
+	"locksim/internal/base/limits"
 	"locksim/internal/harness/guest"
 )
 
@@ -330,6 +331,8 @@ type Claim struct {
 	Request, Refresh *Request
 	// TTL is the last TTL that it was given, or 0 for none.
 	TTL time.Duration
+	// StatedTTL is that as well, but also if it is so long that TTL is 0; see [EffectiveTTL].
+	StatedTTL time.Duration
 	// Expires is the true time of its expiry if no clock jumps, or history.Forever.
 	Expires time.Duration
 	// Conditional reports that the request checked the key before it set it.
@@ -357,8 +360,20 @@ func (c *Claim) LiveAt(m Moment) bool { return !c.Ended.Before(m) && m.At <= c.E
 // Surrendered reports whether the claim's owner removed it.
 func (c *Claim) Surrendered() bool { return c.EndedBy != nil && c.EndedBy.Client == c.Client() }
 
+// maxTTL is the longest TTL that counts as one. Faults of twice its length can still be injected.
+const maxTTL = 5 * limits.Year
+
+// EffectiveTTL returns a TTL, or 0 if it is as good as none.
+func EffectiveTTL(ttl time.Duration) time.Duration {
+	if ttl > maxTTL {
+		return 0
+	}
+	return ttl
+}
+
 // SetTTL gives the claim a TTL, or none for 0, at the true time now.
 func (c *Claim) SetTTL(now, ttl time.Duration) {
+	c.StatedTTL, ttl = ttl, EffectiveTTL(ttl)
 	c.TTL, c.Expires = ttl, history.Forever
 	if ttl > 0 && ttl < history.Forever-now {
 		c.Expires = now + ttl
@@ -368,7 +383,7 @@ func (c *Claim) SetTTL(now, ttl time.Duration) {
 // RenewBy gives the claim a new TTL, as an effect of a request.
 func (c *Claim) RenewBy(r *Request, now Moment, ttl time.Duration) {
 	age := now.At - c.Refresh.Executed.At
-	r.Effects = append(r.Effects, Effect{Kind: Renew, Key: c.Key, Claim: c, TTL: ttl, Expires: c.Expires, Age: age})
+	r.Effects = append(r.Effects, Effect{Kind: Renew, Key: c.Key, Claim: c, TTL: EffectiveTTL(ttl), Expires: c.Expires, Age: age})
 	if c.SetTTL(now.At, ttl); r.Client == c.Client() {
 		c.Refresh = r
 	}

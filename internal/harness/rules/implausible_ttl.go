@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
@@ -28,13 +29,14 @@ func checkImplausibleTTL(run *Run) (found []Violation) {
 			continue
 		}
 		claim, work := h.Claims[0], h.To.At-h.From.At
+		acquiredFor, last := cmp.Or(h.TTL, claim.StatedTTL), claim.StatedTTL
 		v := Violation{Request: claim.Refresh, Until: claim.Refresh.Executed}
 		switch {
-		case h.To.Happened() && claim.Surrendered() && h.TTL > max(longTTL, 100*work):
-			v.Detail, v.Until = fmt.Sprintf("The TTL is %s for %s of work.", Duration(h.TTL), Duration(work)), h.To
-		case h.TTL > 0 && claim.TTL > 4*h.TTL && claim.Refresh.Sent.Before(h.To):
-			v.Detail = fmt.Sprintf("The lock is acquired for %s, but renewal raises its TTL to %s.", Duration(h.TTL), Duration(claim.TTL))
-			if claim.TTL/h.TTL >= time.Second/time.Millisecond && claim.Surrendered() {
+		case h.To.Happened() && claim.Surrendered() && acquiredFor > max(longTTL, 100*work):
+			v.Detail, v.Until = fmt.Sprintf("The TTL is %s for %s of work.", Duration(acquiredFor), Duration(work)), h.To
+		case h.TTL > 0 && last > 4*h.TTL && claim.Refresh.Sent.Before(h.To):
+			v.Detail = fmt.Sprintf("The lock is acquired for %s, but renewal raises its TTL to %s.", Duration(h.TTL), Duration(last))
+			if last/h.TTL >= time.Second/time.Millisecond && claim.Surrendered() {
 				v.Level = Error
 			}
 		default:

@@ -12,7 +12,7 @@ var neverExpires = Rule{
 	Name:    "never-expires",
 	Level:   Error,
 	Summary: "a dead client can block the lock for ever",
-	Doc:     `A dead client's key has no TTL, and a contender still finds it a day later.`,
+	Doc:     `A dead client's key has no TTL, and a contender still finds it a day later. A TTL of over five years counts as none.`,
 	Causes:  []string{"SETNX then EXPIRE", "a SET that drops the TTL"},
 	Fix:     "set the key and its TTL in one command (SET NX PX), and keep the TTL in every later write.",
 	check:   checkNeverExpires,
@@ -34,8 +34,12 @@ func checkNeverExpires(run *Run) (found []Violation) {
 				return later.Executed.At >= died.At+Eternity && slices.ContainsFunc(later.Effects, onKey)
 			})
 			if blocked >= 0 {
-				found = append(found, Violation{Request: e.Claim.Refresh, Until: run.Requests[blocked].Executed,
-					Detail: fmt.Sprintf("%s dies while %s has no TTL. A day later the key is still there.", r.Client, e.Key)})
+				ttl, fix := "no TTL", ""
+				if e.Claim.StatedTTL > 0 {
+					ttl, fix = "a TTL of over five years", "use a TTL not much longer than the work, or a short one that is renewed."
+				}
+				found = append(found, Violation{Request: e.Claim.Refresh, Until: run.Requests[blocked].Executed, Fix: fix,
+					Detail: fmt.Sprintf("%s dies while %s has %s. A day later the key is still there.", r.Client, e.Key, ttl)})
 			}
 		}
 	}

@@ -54,7 +54,7 @@ func (c *cluster) record(n *raft.Node, r *evidence.Request, before, after *lease
 		claim := &evidence.Claim{Key: key, Value: after.holder, Traits: electorTraits, Request: r, Refresh: r, Conditional: true}
 		claim.SetTTL(now.At, ttl)
 		c.claims[key] = claim
-		r.Effects = append(r.Effects, evidence.Effect{Kind: evidence.Grant, Key: key, Claim: claim, TTL: ttl})
+		r.Effects = append(r.Effects, evidence.Effect{Kind: evidence.Grant, Key: key, Claim: claim, TTL: claim.TTL})
 	}
 }
 

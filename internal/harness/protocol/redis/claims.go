@@ -226,7 +226,7 @@ func (c *change) record(kind evidence.EffectKind, x *claim) {
 		}
 	}
 	if x != nil {
-		e.Claim, e.TTL, e.Expires = &x.Claim, c.After.TTL, x.Expires
+		e.Claim, e.TTL, e.Expires = &x.Claim, evidence.EffectiveTTL(c.After.TTL), x.Expires
 		if x.Refresh != c.request {
 			e.Age = c.now.At - x.Refresh.Executed.At
 		}

@@ -114,7 +114,8 @@ func (s *Server) flaggedRows(x *Session) (keys []string) {
 
 func (s *Server) renew(by *Call, claim *evidence.Claim, ttl time.Duration) {
 	now := s.node.World().Now()
-	by.addEffect(evidence.Effect{Kind: evidence.Renew, Key: claim.Key, Claim: claim, TTL: ttl, Expires: claim.Expires, Age: now - claim.Refresh.Executed.At})
+	by.addEffect(evidence.Effect{Kind: evidence.Renew, Key: claim.Key, Claim: claim, TTL: evidence.EffectiveTTL(ttl),
+		Expires: claim.Expires, Age: now - claim.Refresh.Executed.At})
 	claim.SetTTL(now, ttl)
 	if claim.Client() == by.Client {
 		claim.Refresh = by.Request
