@@ -20,12 +20,14 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 )
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	// The first Ctrl-C lets the run at hand come to its end, the second does not.
-	context.AfterFunc(ctx, stop)
+	// The first Ctrl-C lets the run at hand come to its end, a later one does not.
+	// timeout(1) sends its signal twice at once, to the process and to its group.
+	context.AfterFunc(ctx, func() { time.AfterFunc(time.Second, stop) })
 	a := &app{in: os.Stdin, out: os.Stdout, err: os.Stderr}
 	os.Exit(a.main(ctx, os.Args[1:]))
 }
