@@ -58,8 +58,12 @@ func (o *testOutput) validate() error {
 
 // present writes all outputs, and returns the exit code for the result.
 func (t *programTest) present(ctx context.Context, found *explore.Report) error {
+	var command []string
+	if t.isCommand() {
+		command = t.command.Flags().Args()
+	}
 	result := testreport.New(found, testreport.Options{
-		Program: t.path(), Allow: t.allow, RequireDataSafe: t.require == dataSafe,
+		Program: t.path(), Command: command, Allow: t.allow, RequireDataSafe: t.require == dataSafe,
 		Replay: func(id string) string { return "simrun test " + escape.Command(t.arguments("--show", id)...) },
 	})
 	if t.save != "" && len(result.Examples) == 0 {

@@ -361,7 +361,7 @@ func (e *explorer) describeData(solo *run, report *Report) {
 func (e *explorer) describeExit(report *Report) {
 	if e.Program.Idle > 0 {
 		report.addGap(Gap{What: "work that begins after an idle time",
-			Reason: "a copy is paused for good once it has had nothing to do for " + rules.Duration(e.Program.Idle)})
+			Reason: "a copy is stopped once it has had nothing to do for " + rules.Duration(e.Program.Idle)})
 	}
 	if p := e.solo.Processes[0]; p.Exit.Code != 0 {
 		report.addGap(Gap{What: "the rest of the program", Reason: "it fails without any fault" + exitNote(p), Output: p.Output, Blocking: true})

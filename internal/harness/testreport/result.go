@@ -50,6 +50,8 @@ type Result struct {
 	recovery string
 	// workUnseen means that nothing shows what the program does under its lock.
 	workUnseen bool
+	// name is what the summary calls the program.
+	name string
 }
 
 // Finding is a bug in the program.
@@ -99,6 +101,8 @@ type Example struct {
 type Options struct {
 	// Program is the path of the program.
 	Program string
+	// Command is its whole command line, if the user has given one.
+	Command []string
 	// Allow names the rules whose findings do not fail the test.
 	Allow []string
 	// RequireDataSafe fails the test unless the data is safe under every fault.
@@ -109,7 +113,7 @@ type Options struct {
 
 // New returns the result of a complete report.
 func New(report *explore.Report, o Options) *Result {
-	r := &Result{Version: 1, Status: Pass, Program: Relative(o.Program), Lock: report.Lock, Findings: []Finding{}, Faults: []Fault{},
+	r := &Result{Version: 1, Status: Pass, Program: Relative(o.Program), name: o.name(), Lock: report.Lock, Findings: []Finding{}, Faults: []Fault{},
 		NotTested: append([]explore.Gap{}, report.NotTested()...), Runs: report.Runs, Completed: report.Runs - report.Incomplete}
 	for i := range r.NotTested {
 		r.NotTested[i].Output = relativeOutput(r.NotTested[i].Output)
@@ -204,19 +208,19 @@ func (r *Result) count(matches func(*Finding) bool) (n int) {
 
 // Summary says in a few words what the status means.
 func (r *Result) Summary() string {
-	summary := "no bug found in " + r.Program
+	summary := "no bug found in " + r.name
 	count := func(matches func(*Finding) bool) int {
 		return len(slices.DeleteFunc(r.bugs(), func(b bug) bool { return !matches(b[0]) }))
 	}
 	switch bugs := count((*Finding).fails); {
 	case bugs > 0:
-		summary = tell.Count(bugs, "bug") + " in " + r.Program
+		summary = tell.Count(bugs, "bug") + " in " + r.name
 	case r.Status == Fail:
-		summary = "the data of " + r.Program + " is not known to be safe"
+		summary = "the data of " + r.name + " is not known to be safe"
 	case r.Status == Inconclusive:
-		summary = r.Program + " could not be fully tested"
+		summary = r.name + " could not be fully tested"
 	case r.workUnseen:
-		summary = "no bug found in the lock commands of " + r.Program + "; its work is invisible"
+		summary = "no bug found in the lock commands of " + r.name + "; its work is invisible"
 	}
 	if n := r.count(func(f *Finding) bool { return f.Allowed }); n > 0 {
 		summary += ", apart from " + tell.Count(n, "allowed finding")

@@ -1,0 +1,32 @@
+package testreport
+
+import (
+	"path/filepath"
+	"strings"
+
+	"locksim/internal/base/escape"
+)
+
+// maxName is the length up to which a command line fits into a headline.
+const maxName = 48
+
+// name returns a short name for the program. The first word of a command, such as java, says little.
+func (o Options) name() string {
+	if len(o.Command) == 0 {
+		if name := Relative(o.Program); name != "." {
+			return name
+		}
+		return "this folder"
+	}
+	first, rest := filepath.Base(o.Command[0]), o.Command[1:]
+	for skipped := range rest {
+		gap := " "
+		if skipped > 0 {
+			gap = " … "
+		}
+		if name := first + gap + strings.Join(rest[skipped:], " "); len(name) <= maxName {
+			return escape.Line(name)
+		}
+	}
+	return first
+}
