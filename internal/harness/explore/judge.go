@@ -4,9 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"locksim/history"
 	"locksim/internal/experiment"
-	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/rules"
 )
@@ -103,88 +101,11 @@ func (w *worker) isLimit(r *run) bool {
 	return !r.buggy() && !w.repeatsWithoutFault
 }
 
-// showsWeakGuard reports whether a run shows that the store's refusal of some stale write proves nothing.
-func (r *run) showsWeakGuard() bool {
-	// A fault of a server may defeat a sound guard, for example by resetting its counter.
-	onlyTiming := !slices.ContainsFunc(r.Faults, func(e history.Event) bool {
-		a := fault.Recorded(e.Value)
-		return a.Kind != fault.KindDelay && (a.Kind != fault.KindPause || !r.hasClient(a.Target))
-	})
-	return r.damaged && onlyTiming || r.passedOnForeignLock() || r.acceptedUncheckedWrite() || len(r.FencedOut()) > 0
-}
-
-func (r *run) hasClient(name string) bool {
-	return slices.ContainsFunc(r.Processes, func(p *evidence.Process) bool { return p.Name == name })
-}
-
 func (r *run) buggy() bool { return r.firstBug.Happened() }
 
 // harmedBeforeBug reports whether the harm of a harmful run cannot be the result of a bug.
 func (r *run) harmedBeforeBug() bool {
 	return !r.buggy() || slices.ContainsFunc(r.Overlaps(), func(o rules.Overlap) bool { return o.Later.From.Before(r.firstBug) })
-}
-
-// rejectedStaleWrite reports whether the store refused a write of a client that
-// no longer had the lock.
-func (r *run) rejectedStaleWrite() bool {
-	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
-		return q.Hold != nil && r.IsRefusedWrite(q) && !q.Hold.LiveAt(q.Executed)
-	})
-}
-
-// passedOnForeignLock reports whether the store accepted a write that checks the
-// lock, while another client had the lock and the writer did not.
-func (r *run) passedOnForeignLock() bool {
-	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
-		if q.Hold == nil || !q.WritesData() || !r.Protects(q) || q.Hold.LiveAt(q.Executed) {
-			return false
-		}
-		checked := func(c *evidence.Claim) bool {
-			return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Read && e.Key == c.Key })
-		}
-		return slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
-			return h.Client != q.Client && h.Lock == q.Hold.Lock && h.LiveAt(q.Executed) && slices.ContainsFunc(h.Claims, checked)
-		})
-	})
-}
-
-// acceptedUncheckedWrite reports whether a client without the lock has written to a key after the next holder,
-// and has neither been checked by the store nor seen any data since. A guard on other writes does not cover that one.
-func (r *run) acceptedUncheckedWrite() bool {
-	checked := func(e evidence.Effect) bool { return e.Kind == evidence.Read || e.Conditional }
-	for i, stale := range r.Requests {
-		if stale.Hold == nil || !stale.WritesData() || stale.Hold.LiveAt(stale.Executed) || !r.Protects(stale) {
-			continue
-		}
-		for _, q := range slices.Backward(r.Requests[:i+1]) {
-			if q.Client == stale.Client && (q == stale || !r.IsLockRequest(q)) && slices.ContainsFunc(q.Effects, checked) {
-				break
-			}
-			newer := q.Hold != nil && q.Hold.Lock == stale.Hold.Lock && stale.Hold.From.Before(q.Hold.From)
-			if newer && q.Client != stale.Client && q.Executed.Before(stale.Executed) && writeSameKey(q, stale) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-func writeSameKey(a, b *evidence.Request) bool {
-	return slices.ContainsFunc(a.Effects, func(x evidence.Effect) bool {
-		same := func(y evidence.Effect) bool { return y.Kind == evidence.Write && y.Key == x.Key }
-		return x.Kind == evidence.Write && slices.ContainsFunc(b.Effects, same)
-	})
-}
-
-// writesInLockSession reports whether all protected writes use the connection
-// that holds their lock. The server cannot commit those once the lock is lost.
-func (r *run) writesInLockSession() bool {
-	return !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
-		sameSession := func(c *evidence.Claim) bool {
-			return c.Traits.Expiry == evidence.SessionEnd && c.Request.Connected == q.Connected
-		}
-		return r.Protects(q) && (q.Hold == nil || !slices.ContainsFunc(q.Hold.Claims, sameSession))
-	})
 }
 
 // account adds the runs of the finished experiment to the row of its fault.

@@ -110,10 +110,10 @@ func TestAcquiredAloneFindsItsGrant(t *testing.T) {
 		script  string
 		granted bool
 	}{
-		"after a release that was never reported as done": {first + "a DEL doc|a SET doc b NX PX 9000|a lock: acquired doc", true},
-		"after another job's release":                     {first + "a DEL doc|b SET doc b NX PX 9000|a lock: released doc|b lock: acquired doc", true},
-		"not the one that was released":                   {first + "a DEL doc|a lock: released doc|a lock: acquired doc", false},
-		"not another job's":                               {first + "a DEL doc|b SET doc b NX PX 9000|a lock: released doc|a lock: acquired doc", false},
+		"after an unfinished release":   {first + "a DEL doc|a SET doc b NX PX 9000|a lock: acquired doc", true},
+		"after another job's release":   {first + "a DEL doc|b SET doc b NX PX 9000|a lock: released doc|b lock: acquired doc", true},
+		"not the one that was released": {first + "a DEL doc|a lock: released doc|a lock: acquired doc", false},
+		"not another job's":             {first + "a DEL doc|b SET doc b NX PX 9000|a lock: released doc|a lock: acquired doc", false},
 	} {
 		for _, threads := range []bool{false, true} {
 			run := evidenceOf(t, tasks(threads, strings.Split(c.script, "|")...), 1, false)

@@ -113,7 +113,8 @@ type Options struct {
 
 // New returns the result of a complete report.
 func New(report *explore.Report, o Options) *Result {
-	r := &Result{Version: 1, Status: Pass, Program: Relative(o.Program), name: o.name(), Lock: report.Lock, Findings: []Finding{}, Faults: []Fault{},
+	r := &Result{Version: 1, Status: Pass, Program: Relative(o.Program), name: o.name(), Lock: report.Lock,
+		Findings: []Finding{}, Faults: []Fault{},
 		NotTested: append([]explore.Gap{}, report.NotTested()...), Runs: report.Runs, Completed: report.Runs - report.Incomplete}
 	for i := range r.NotTested {
 		r.NotTested[i].Output = relativeOutput(r.NotTested[i].Output)
