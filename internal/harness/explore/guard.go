@@ -36,23 +36,35 @@ func (r *run) passedOnForeignLock() bool {
 
 // acceptedUncheckedWrite reports whether a client without the lock has written to a key after the next holder,
 // and has neither been checked by the store nor seen any data since. A guard on other writes does not cover that one.
+// An increment does not count: it overwrites nothing, and is how a fence is raised.
 func (r *run) acceptedUncheckedWrite() bool {
-	checked := func(e evidence.Effect) bool { return e.Kind == evidence.Read || e.Conditional }
-	for i, stale := range r.Requests {
-		if stale.Hold == nil || !stale.WritesData() || stale.Hold.LiveAt(stale.Executed) || !r.Protects(stale) {
+	harms := func(e evidence.Effect) bool { return e.Kind == evidence.Write && (!e.Relative || e.Appends) }
+	return slices.ContainsFunc(r.Requests, func(stale *evidence.Request) bool {
+		if stale.Hold == nil || !slices.ContainsFunc(stale.Effects, harms) || stale.Hold.LiveAt(stale.Executed) || !r.Protects(stale) {
+			return false
+		}
+		checked := r.lastCheckBefore(stale)
+		return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+			newer := q.Hold != nil && q.Client != stale.Client && q.Hold.Lock == stale.Hold.Lock && stale.Hold.From.Before(q.Hold.From)
+			return newer && checked.Before(q.Executed) && q.Executed.Before(stale.Executed) && writeSameKey(q, stale)
+		})
+	})
+}
+
+// lastCheckBefore returns when the holder behind a write has last read data or been checked by the store, up to that write.
+func (r *run) lastCheckBefore(write *evidence.Request) evidence.Moment {
+	checks := func(e evidence.Effect) bool { return e.Kind == evidence.Read || e.Conditional }
+	last := write.Hold.From
+	for _, q := range r.Requests {
+		if q.Client != write.Client || !q.Executed.Happened() || q.Executed.Before(last) || write.Executed.Before(q.Executed) {
 			continue
 		}
-		for _, q := range slices.Backward(r.Requests[:i+1]) {
-			if q.Client == stale.Client && (q == stale || !r.IsLockRequest(q)) && slices.ContainsFunc(q.Effects, checked) {
-				break
-			}
-			newer := q.Hold != nil && q.Hold.Lock == stale.Hold.Lock && stale.Hold.From.Before(q.Hold.From)
-			if newer && q.Client != stale.Client && q.Executed.Before(stale.Executed) && writeSameKey(q, stale) {
-				return true
-			}
+		basedOn := func(e evidence.Effect) bool { return e.Basis != nil && e.Basis.Read == q } // as after UPDATE ... RETURNING
+		if (q == write || !r.IsLockRequest(q)) && slices.ContainsFunc(q.Effects, checks) || slices.ContainsFunc(write.Effects, basedOn) {
+			last = q.Executed
 		}
 	}
-	return false
+	return last
 }
 
 func writeSameKey(a, b *evidence.Request) bool {
