@@ -92,7 +92,7 @@ func (r *run) showsWeakGuard() bool {
 		a := fault.Recorded(e.Value)
 		return a.Kind != fault.KindDelay && (a.Kind != fault.KindPause || !r.hasClient(a.Target))
 	})
-	return r.damaged && onlyTiming || r.passedOnForeignLock() || r.acceptedUncheckedWrite() || len(r.FencedOut()) > 0
+	return onlyTiming && (r.damaged || r.acceptedUncheckedWrite()) || r.passedOnForeignLock() || len(r.FencedOut()) > 0
 }
 
 func (r *run) hasClient(name string) bool {
