@@ -1,0 +1,83 @@
+package evidence
+
+import (
+	"time"
+
+	"locksim/history"
+	"locksim/internal/base/limits"
+)
+
+// Claim is a server's record that a client has a key: a string that it set, its
+// field in a hash, its row, or its session's lock.
+type Claim struct {
+	Key, Value string
+	// Traits is how this kind of lock behaves.
+	Traits Traits
+	// Request created the claim, and Refresh is its owner's last request that
+	// set or renewed it.
+	Request, Refresh *Request
+	// TTL is the last TTL that it was given, or 0 for none.
+	TTL time.Duration
+	// StatedTTL is that as well, but also if it is so long that TTL is 0; see [EffectiveTTL].
+	StatedTTL time.Duration
+	// Expires is the true time of its expiry if no clock jumps, or history.Forever.
+	Expires time.Duration
+	// Conditional reports that the request checked the key before it set it.
+	Conditional bool
+	// Lapses reports that the request would have taken over a claim that is too old.
+	Lapses bool
+	// Counter reports that the claim is an increment of a number.
+	Counter bool
+	// Joined reports that the key had other clients' claims, which stayed.
+	Joined bool
+	// Auxiliary reports that the claim only guarded the change of another claim.
+	Auxiliary bool
+	// Ended is when the claim was removed, or first found to be gone.
+	Ended Moment
+	// EndedBy is the request that removed it, or nil if it expired or was lost.
+	EndedBy *Request
+}
+
+// Client returns the name of the claim's owner.
+func (c *Claim) Client() string { return c.Request.Client }
+
+// LiveAt reports whether the claim existed at a moment after its creation.
+func (c *Claim) LiveAt(m Moment) bool { return !c.Ended.Before(m) && m.At <= c.Expires }
+
+// Surrendered reports whether the claim's owner removed it.
+func (c *Claim) Surrendered() bool { return c.EndedBy != nil && c.EndedBy.Client == c.Client() }
+
+// maxTTL is the longest TTL that counts as one. Faults of twice its length can still be injected.
+const maxTTL = 5 * limits.Year
+
+// EffectiveTTL returns a TTL, or 0 if it is as good as none.
+func EffectiveTTL(ttl time.Duration) time.Duration {
+	if ttl > maxTTL {
+		return 0
+	}
+	return ttl
+}
+
+// SetTTL gives the claim a TTL, or none for 0, at the true time now.
+func (c *Claim) SetTTL(now, ttl time.Duration) {
+	c.StatedTTL, ttl = ttl, EffectiveTTL(ttl)
+	c.TTL, c.Expires = ttl, history.Forever
+	if ttl > 0 && ttl < history.Forever-now {
+		c.Expires = now + ttl
+	}
+}
+
+// RenewBy gives the claim a new TTL, as an effect of a request.
+func (c *Claim) RenewBy(r *Request, now Moment, ttl time.Duration) {
+	age := now.At - c.Refresh.Executed.At
+	r.Effects = append(r.Effects, Effect{Kind: Renew, Key: c.Key, Claim: c, TTL: EffectiveTTL(ttl), Expires: c.Expires, Age: age})
+	if c.SetTTL(now.At, ttl); r.Client == c.Client() {
+		c.Refresh = r
+	}
+}
+
+// RemoveBy ends the claim, as an effect of a request.
+func (c *Claim) RemoveBy(r *Request, now Moment) {
+	r.Effects = append(r.Effects, Effect{Kind: Remove, Key: c.Key, Claim: c, Expires: c.Expires, Age: now.At - c.Refresh.Executed.At})
+	c.Ended, c.EndedBy = now, r
+}
