@@ -17,11 +17,17 @@ func (e *explorer) withEitherURL(program *process.Program, simulate func() *run)
 	own := program.Env
 	program.Env = slices.Concat([]string{e.OtherURL}, own)
 	second := simulate()
-	failed := func(p *evidence.Process) bool { return p.Exit.Code != 0 }
-	if !e.reachesDatabase(second) && !slices.ContainsFunc(slices.Concat(first.Setup, first.Processes), failed) {
-		program.Env = own
+	if e.reachesDatabase(second) || first.exitsWithError() {
+		return second
+	}
+	if program.Env = own; second.err != nil || second.exitsWithError() {
+		return simulate() // The caller looks at the world of the last run.
 	}
 	return second
+}
+
+func (r *run) exitsWithError() bool {
+	return slices.ContainsFunc(slices.Concat(r.Setup, r.Processes), func(p *evidence.Process) bool { return p.Exit.Code != 0 })
 }
 
 func (e *explorer) reachesDatabase(r *run) bool {
