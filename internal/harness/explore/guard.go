@@ -36,11 +36,9 @@ func (r *run) passedOnForeignLock() bool {
 
 // acceptedUncheckedWrite reports whether a client without the lock has written to a key after the next holder,
 // and has neither been checked by the store nor seen any data since. A guard on other writes does not cover that one.
-// An increment does not count: it overwrites nothing, and is how a fence is raised.
-func (r *run) acceptedUncheckedWrite() bool {
-	harms := func(e evidence.Effect) bool { return e.Kind == evidence.Write && (!e.Relative || e.Appends) }
+func (r *run) acceptedUncheckedWrite(solo *run) bool {
 	return slices.ContainsFunc(r.Requests, func(stale *evidence.Request) bool {
-		if stale.Hold == nil || !slices.ContainsFunc(stale.Effects, harms) || stale.Hold.LiveAt(stale.Executed) || !r.Protects(stale) {
+		if stale.Hold == nil || !stale.WritesData() || stale.Hold.LiveAt(stale.Executed) || !r.Protects(stale) || solo.mayRaiseFence(stale) {
 			return false
 		}
 		checked := r.lastCheckBefore(stale)
@@ -49,6 +47,15 @@ func (r *run) acceptedUncheckedWrite() bool {
 			return newer && checked.Before(q.Executed) && q.Executed.Before(stale.Executed) && writeSameKey(q, stale)
 		})
 	})
+}
+
+// mayRaiseFence reports whether a write is an increment that, in this run, comes before another write of its hold.
+func (r *run) mayRaiseFence(write *evidence.Request) bool {
+	other := func(e evidence.Effect) bool { return e.Kind == evidence.Write && (!e.Relative || e.Appends || e.Takes) }
+	signature := write.Signature()
+	i := slices.IndexFunc(r.Requests, func(q *evidence.Request) bool { return q.Hold != nil && q.Signature() == signature })
+	return i >= 0 && !slices.ContainsFunc(write.Effects, other) &&
+		slices.ContainsFunc(r.Requests[i+1:], func(q *evidence.Request) bool { return q.Hold == r.Requests[i].Hold && q.WritesData() })
 }
 
 // lastCheckBefore returns when the holder behind a write has last read data or been checked by the store, up to that write.
@@ -86,13 +93,13 @@ func (r *run) writesInLockSession() bool {
 }
 
 // showsWeakGuard reports whether a run shows that the store's refusal of some stale write proves nothing.
-func (r *run) showsWeakGuard() bool {
+func (r *run) showsWeakGuard(solo *run) bool {
 	// A fault of a server may defeat a sound guard, for example by resetting its counter.
 	onlyTiming := !slices.ContainsFunc(r.Faults, func(e history.Event) bool {
 		a := fault.Recorded(e.Value)
 		return a.Kind != fault.KindDelay && (a.Kind != fault.KindPause || !r.hasClient(a.Target))
 	})
-	return onlyTiming && (r.damaged || r.acceptedUncheckedWrite()) || r.passedOnForeignLock() || len(r.FencedOut()) > 0
+	return onlyTiming && (r.damaged || r.acceptedUncheckedWrite(solo)) || r.passedOnForeignLock() || len(r.FencedOut()) > 0
 }
 
 func (r *run) hasClient(name string) bool {

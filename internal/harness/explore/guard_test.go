@@ -59,4 +59,6 @@ func TestAGuardOnOneWriteDoesNotCoverAnother(t *testing.T) {
 	}
 	require.Equal(t, "safe", dataAfterPause(push))
 	require.Equal(t, "at risk", dataAfterPause(func(p proc) { p.Redis("RPUSH", "log", p.Name()) }))
+	require.Equal(t, "at risk", dataAfterPause(func(p proc) { p.Redis("RPOP", "log") }))
+	require.Equal(t, "at risk", dataAfterPause(func(p proc) { p.Redis("INCRBY", "balance", 100) }))
 }

@@ -112,7 +112,7 @@ func (r *run) harmedBeforeBug() bool {
 func (w *worker) account(x job) {
 	kind, runs := x.fault, w.result.runs
 	for _, r := range runs {
-		if r.untested() == "" && (r.showsWeakGuard() || kind == nil && r.damaged && r.buggy()) {
+		if r.untested() == "" && (r.showsWeakGuard(w.solo) || kind == nil && r.damaged && r.buggy()) {
 			w.result.GuardFailed = true
 		}
 	}
