@@ -23,6 +23,7 @@ import (
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/testreport"
 	"locksim/models/redis"
 	"locksim/trial"
 )
@@ -81,7 +82,7 @@ func (a *app) newProgramTest() *programTest {
 	f.StringArrayVar(&t.once, "once", nil, "the HTTP writes, inserts and pushes that match `PATTERN` must not repeat without a fault; may be repeated")
 	f.StringArrayVar((*[]string)(&t.running.Phrases), "marker", nil,
 		"with `VERB=TEXT`, output that contains TEXT is the marker acquired, release or released; may be repeated")
-	f.BoolVar(&t.running.Native, "native", false, "run Python or Node.js on the native runtime, which is slower but allows more")
+	f.BoolVar(&t.running.Native, "native", false, "run Python or Node.js on the native runtime, which allows more; =false keeps them off it where that is only faster")
 	f.IntVar(&t.search.Clients, "clients", 2, "run `N` copies of the program")
 	f.BoolVar(&t.running.Init, "init", false, "the program runs under an init process, such as tini or systemd, and never as PID 1")
 	t.servers.flags(f)
@@ -90,6 +91,7 @@ func (a *app) newProgramTest() *programTest {
 	f.IntVar(&t.search.Together, "together", 1, "combine up to `N` faults everywhere; 2 takes minutes")
 	f.IntVar(&t.search.Budget, "budget", 0,
 		fmt.Sprintf("stop after about `N` runs, or fewer long ones (default %d; no limit with --together)", explore.DefaultBudget))
+	f.BoolVar(&t.search.FailFast, "fail-fast", false, "stop at the first bug")
 	f.Var(&t.search.Shard, "shard", "run shard I of N, to split the test across machines")
 	f.StringVar(&t.out, "out", "", "with --shard: write the shard's results to `FOLDER`, for simrun merge")
 	f.StringVar(&t.show, "show", "", "replay the run behind a `RULE`, or behind a row of the table by its number")
@@ -112,6 +114,8 @@ func (t *programTest) validate() error {
 		return usage("--shard and --out: want both, such as --shard 1/16 --out parts")
 	case !t.search.Shard.IsWhole() && (t.show != "" || t.junit != "" || t.sarif != ""):
 		return usage("--show, --junit and --sarif: a shard has no result of its own; simrun merge has")
+	case !t.search.Shard.IsWhole() && t.search.FailFast:
+		return usage("--fail-fast and --shard: want one of them; simrun merge needs whole shards")
 	case f.Changed("save") && (t.save == "" || t.show == ""):
 		return usage("--save: want a file name, and --show to select a run")
 	}
@@ -191,7 +195,7 @@ func (t *programTest) target(ctx context.Context) (deployment harness.Deployment
 	if _, single := deployment.System.(redis.SetNX); single {
 		target.FailoverHint = " (use --replicas 1)"
 	}
-	t.prepared = new(explore.Prepare(target))
+	t.prepared = new(explore.Prepare(ctx, target, t.search))
 	return deployment, *t.prepared, nil
 }
 
@@ -205,41 +209,59 @@ func (t *programTest) run(ctx context.Context) error {
 	if needsSoloPool(t.command.Flags().Args()) {
 		t.warn("Celery's default pool needs subprocesses, so each copy is tested with --pool solo; add --pool threads if you use that")
 	}
-	return t.explore(ctx)
-}
-
-func (t *programTest) explore(ctx context.Context) error {
-	deployment, target, err := t.target(ctx)
-	if err != nil {
-		return err
-	}
-	if t.show == "" {
-		t.search.Mitigations = deployment.Mitigations()
-	}
-	bar := newBar(t.err, 100)
-	bar.animate()
-	t.search.Progress = func(done, planned int) {
-		bar.show(99 * done / planned) // More experiments may be planned after these.
-	}
-	if t.search.Shard.IsWhole() && t.show == "" {
-		t.search.Found = func() { bar.remark("Ctrl-C shows a first finding") }
-	}
-	stop := bar.reportInLog(t.err)
-	report, err := explore.Test(ctx, target, t.search)
-	bar.clear()
-	stop()
+	report, err := t.watch(func() (*explore.Report, error) { return t.explore(ctx) })
 	switch {
-	case err == nil && (t.switchToNative(ctx, target) || t.addDatabase(report.WantedServer)):
-		t.prepared = nil
-		return t.explore(ctx)
 	case errors.Is(err, trial.ErrSpec):
 		return usage("%s", strings.TrimPrefix(err.Error(), trial.ErrSpec.Error()+": system: "))
+	case report == nil:
+		return err
 	case err != nil && (!t.search.Shard.IsWhole() || t.show != ""):
 		return &exit{exitInterrupted, "interrupted: nothing was written"}
 	case !t.search.Shard.IsWhole():
 		return t.writeShard(report)
+	case err != nil && t.wanted():
+		t.warn("no picture is drawn after an interruption")
+		t.pictures = pictures{}
 	}
 	return cmp.Or(interrupted(err), t.present(ctx, report))
+}
+
+// watch shows the phases and the findings of a test on the standard error while it runs.
+func (t *programTest) watch(test func() (*explore.Report, error)) (*explore.Report, error) {
+	messages := t.err
+	_, isTerminal := terminal(messages)
+	s := newStatus(messages, isTerminal, "preparing the program")
+	defer func() { s.close(); t.err = messages }()
+	t.err, t.search.Progress = s, s.count
+	t.search.Phase = func(phase explore.Phase) { s.enter(string(phase)) }
+	if t.search.Shard.IsWhole() && t.show == "" {
+		t.search.Found = func(f explore.Finding) {
+			if err := testreport.WriteEarly(s, f, testreport.Options{Program: t.path()}); err != nil {
+				t.warn("%v", err)
+			}
+		}
+	}
+	return test()
+}
+
+// explore tests the program, and starts again if that shows that it needs another runtime or a database.
+func (t *programTest) explore(ctx context.Context) (*explore.Report, error) {
+	deployment, target, err := t.target(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if t.search.Allow = t.allow; t.show == "" {
+		t.search.Mitigations = deployment.Mitigations()
+	}
+	t.search.Reconsider = func(listens bool) bool {
+		return t.switchToNative(ctx, target) || listens && t.switchForSpeed(ctx, target.Program)
+	}
+	report, err := explore.Test(ctx, target, t.search)
+	if errors.Is(err, explore.ErrReconsidered) || err == nil && (t.switchToNative(ctx, target) || t.addDatabase(report.WantedServer)) {
+		t.prepared = nil
+		return t.explore(ctx)
+	}
+	return report, err
 }
 
 func (t *programTest) writeShard(report *explore.Report) error {
@@ -265,7 +287,7 @@ func (t *programTest) arguments(extra ...string) []string {
 		}
 		for _, value := range values {
 			switch {
-			case slices.Contains(outputFlags, f.Name):
+			case slices.Contains(outputFlags, f.Name) && !(f.Name == "allow" && t.search.FailFast):
 			case f.NoOptDefVal == "":
 				words = append(words, "--"+f.Name, value)
 			case f.NoOptDefVal == value:

@@ -122,6 +122,10 @@ type Process struct {
 	Output []string
 	// Listeners holds the ports and Unix sockets that it has listened on.
 	Listeners []string
+	// Listened is when it first began to listen.
+	Listened Moment
+	// Probe is the request that it has got before the user's own, or nil.
+	Probe *Exchange
 	// Visited means that something has connected to one of them.
 	Visited bool
 }

@@ -26,14 +26,22 @@ func (e *explorer) withRivals(c Case, lock string, arrival time.Duration) Case {
 		}
 		lead := e.soloOf(len(c.Starts)).lead(lock)
 		start := max(0, arrival-lead)
-		if start+e.headStart > e.solo.lead("") {
+		if e.comesAfterHolder(start, arrival) {
 			start += e.headStart
 		}
 		c.Starts = append(c.Starts, start+time.Duration(i)*hop/10)
 		// A periodic program gets a second try.
-		c.Horizon = arrival + lead + e.tail
+		c.Horizon = arrival + lead - e.headway + e.tail
 	}
 	return c
+}
+
+// comesAfterHolder reports whether c1 has been at the lock when a rival sets out, so that the rival has its head start.
+func (e *explorer) comesAfterHolder(start, arrival time.Duration) bool {
+	if e.sharesBoots() { // It has booted long before.
+		return arrival > e.solo.lead("")+e.headStart
+	}
+	return start+e.headStart > e.solo.lead("")
 }
 
 // measureHeadStart finds how much sooner a rival asks for the lock once c1 has been there, and has
@@ -44,7 +52,7 @@ func (e *explorer) measureHeadStart(w *worker) {
 		return
 	}
 	lead := e.contenders[0].lead(hold.Lock)
-	arrival := hold.From.At + hop + lead
+	arrival := hold.From.At + hop + lead - e.headway
 	c := e.solo.source.with(firstGrant.Do(fault.Kill("c1")))
 	c.Starts, c.Horizon = []time.Duration{c.Starts[0], arrival - lead}, arrival
 	r := w.simulate(&e.Target, c, maxEvents)

@@ -106,7 +106,7 @@ func TestOnlyABugIsAnnouncedDuringATest(t *testing.T) {
 	t.Parallel()
 	announces := func(job recipe.Job) bool {
 		var found atomic.Bool
-		_, err := explore.Test(t.Context(), targetOf(job.Run), explore.Options{Profile: "pauses", Found: func() { found.Store(true) }})
+		_, err := explore.Test(t.Context(), targetOf(job.Run), explore.Options{Profile: "pauses", Found: func(explore.Finding) { found.Store(true) }})
 		require.NoError(t, err)
 		return found.Load()
 	}

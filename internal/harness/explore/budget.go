@@ -49,16 +49,16 @@ func (e *explorer) budgetGap() Gap {
 	return Gap{What: "the remaining experiments", Reason: reason, Blocking: true}
 }
 
-// skip accounts for the experiments that the budget has left.
-func (e *explorer) skip(jobs []job, results []result) {
+// skip accounts for experiments that are left out.
+func skip(jobs []job, results []result, gap Gap, reason string) {
 	for i, x := range jobs {
 		if x.run == nil {
 			continue
 		}
-		results[i].addGap(e.budgetGap())
+		results[i].addGap(gap)
 		if x.fault != nil {
 			row := Row{Fault: x.fault.Test.ID, Title: x.fault.Test.Title}
-			row.Count("the budget is used up", 1)
+			row.Count(reason, 1)
 			results[i].addRow(row)
 		}
 	}

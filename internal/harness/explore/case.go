@@ -35,6 +35,10 @@ type Case struct {
 	Starts  []time.Duration
 	Faults  fault.Schedule
 	Horizon time.Duration
+	// Headway is how long after its start time a client gets its trigger, or 0 if the start time is that of
+	// its process. Boots then replaces the usual times at which the first processes start.
+	Headway time.Duration   `json:",omitempty"`
+	Boots   []time.Duration `json:",omitempty"`
 	// Lateness holds the pauses that time the clients of a program that follows the
 	// wall clock, take c1 past a throttle, or skip hours of polling. The rules do not count them as faults.
 	Lateness []Lateness `json:",omitempty"`
@@ -100,7 +104,7 @@ func (t *Target) Spec(c Case) (trial.Spec, error) {
 	program.Retry = len(program.Requests) > 0 && len(c.Faults) > len(c.Lateness)
 	spec := trial.Spec{
 		System: t.System, Schedule: schedule, Latency: sim.Every(hop), Horizon: c.Horizon,
-		Cast: trial.Cast{Resources: t.Resources, Programs: []trial.Program{program}},
+		Cast: trial.Cast{Resources: t.Resources},
 	}
 	if c.Varied {
 		spec.Seed, spec.Latency = spec.Seed+1, sim.Every(2*hop)
@@ -110,9 +114,15 @@ func (t *Target) Spec(c Case) (trial.Spec, error) {
 		spec.Cast.Clients = append(spec.Cast.Clients, trial.Client{Name: name, Script: trial.Script{{Verb: "until", For: start}, action}})
 	}
 	for i, start := range c.Starts {
-		if start != absent {
-			add(clientName(i), start, trial.Line{Verb: "program", Object: program.Name()})
+		if start == absent {
+			continue
 		}
+		own := program
+		start, own.Due = c.boot(i)
+		if !slices.ContainsFunc(spec.Cast.Programs, func(p trial.Program) bool { return p.Name() == own.Name() }) {
+			spec.Cast.Programs = append(spec.Cast.Programs, own)
+		}
+		add(clientName(i), start, trial.Line{Verb: "program", Object: own.Name()})
 	}
 	if c.OtherWrite > 0 {
 		add("other", c.OtherWrite, trial.Line{Verb: "try", Key: "unrelated"})
@@ -147,16 +157,22 @@ type run struct {
 
 // simulate runs a case without judging it.
 func (w *worker) simulate(t *Target, c Case, bound int) *run {
-	if w.interruptible && w.ctx.Err() != nil {
-		panic(interruption{})
+	w.leaveIfInterrupted()
+	if c.Pace, c.Headway = cmp.Or(c.Pace, defaultPace), w.headway; !w.sharesBoots() {
+		c.Boots = nil
 	}
-	c.Pace = cmp.Or(c.Pace, defaultPace)
-	spec, err := t.Spec(c)
+	interruptible := *t
+	interruptible.Program.Interrupted = w.ctx.Done()
+	spec, err := interruptible.Spec(c)
 	var result trial.Result
 	if spec.Bound = bound; err == nil {
 		result, err = w.runner.Run(&spec)
 	}
+	w.leaveIfInterrupted() // The run may have been cut short.
 	world := w.runner.World()
+	if w.sharesBoots() {
+		c.sortProcesses(process.Evidence(world))
+	}
 	recorded := rules.NewRun(process.Evidence(world), world.History(), &w.baseline)
 	for _, late := range c.Lateness {
 		recorded.Faults, recorded.Staggered = slices.DeleteFunc(recorded.Faults, late.caused), recorded.Staggered || late.Client == 0

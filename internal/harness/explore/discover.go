@@ -29,6 +29,8 @@ var nondeterminism = Gap{What: "the faults", Reason: "two runs of the program wi
 // profile is what the explorer has learned from watching the program run alone.
 type profile struct {
 	baseline rules.Baseline
+	// headway is that of every [Case].
+	headway time.Duration
 	// solo is a run of c1 alone, late enough for others to arrive before it.
 	solo *run
 	// contenders holds the same for c2 and c3, started at time 0. Their timing
@@ -67,7 +69,7 @@ func (w *worker) observe(client int, start time.Duration) *run {
 
 // observeCase is observe for a case in which only one client takes part.
 func (w *worker) observeCase(c Case, client int) *run {
-	start := c.Starts[client]
+	start := c.Starts[client] + w.headway
 	for _, late := range c.Lateness {
 		start += late.For
 	}
@@ -106,11 +108,18 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 	if len(e.Program.Requests) > 0 {
 		e.Program.Idle = firstIdle
 	}
-	r := w.observe(0, 0)
+	e.enter(Starting)
+	e.assumeRequestTrigger()
+	var r *run
+	e.whileRivalBoots(func() { r = w.observe(0, 0) })
 	if errors.Is(r.err, trial.ErrSpec) {
 		return false, r.err
 	}
-	r = e.chooseListener(w, r)
+	if e.Reconsider != nil && e.Reconsider(len(r.Processes) > 0 && r.Processes[0].Listened.Happened()) {
+		return false, ErrReconsidered
+	}
+	e.enter(Learning)
+	r = e.checkProbe(w, e.chooseListener(w, r))
 	report.WantedServer = r.WantedServer
 	if len(r.WantedOptions) > 0 && !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.Has(evidence.Grant) }) {
 		e.Program.Protocol = slices.Concat(e.Program.Protocol, r.WantedOptions)
@@ -124,6 +133,7 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 		e.learnIdle(r)
 		r = w.observe(0, 0)
 	}
+	r = e.chooseTrigger(w, r)
 	e.checkFirstPhrase(r, report)
 	testable := e.discoverLock(w, r, report)
 	e.describeRequests(r, testable, report)
@@ -157,10 +167,15 @@ func (e *explorer) discoverLock(w *worker, r *run, report *Report) bool {
 	}
 	e.classifyKeys(w, r, report)
 
+	e.Program.Doze = e.sharesBoots() && len(e.Program.Requests) > 0
 	start := time.Duration(0)
 	for i := range e.contenders {
+		if i > 0 && e.sharesBoots() && e.Clients <= 2 && r.Holds[0].Permits <= 1 { // Few runs have c3, which would need a boot.
+			e.contenders[i] = e.contenders[0]
+			break
+		}
 		e.contenders[i] = w.observe(i+1, 0)
-		start = max(start, e.contenders[i].lead(""))
+		start = max(start, e.contenders[i].lead("")-e.headway)
 		for _, h := range e.contenders[i].Holds { // Its locks may have other names.
 			for _, c := range h.Claims {
 				e.addLockKey(c)
@@ -172,7 +187,7 @@ func (e *explorer) discoverLock(w *worker, r *run, report *Report) bool {
 		e.solo = w.observe(0, 0)
 	}
 	report.Fingerprint = e.solo.fingerprint()
-	if len(e.solo.Holds) == 0 || !w.repeats(e.solo, report) {
+	if len(e.solo.Holds) == 0 || !e.sharesBoots() && !w.repeats(e.solo, report) {
 		w.judge(e.solo)
 		report.addGap(nondeterminism)
 		return false
@@ -183,19 +198,25 @@ func (e *explorer) discoverLock(w *worker, r *run, report *Report) bool {
 	unthrottled := e.solo
 	e.passThrottle(w, report)
 	e.measure(w)
-	e.study(w, unthrottled, e.contenders[0])
+	e.describeLock(report)
+	s := e.beginStudy(w, unthrottled, e.contenders[0])
 	e.measureHeadStart(w)
 	e.observeContention(w)
+	e.scout(w, unthrottled)
+	if !e.finishStudy(w, s, report) {
+		return false
+	}
 	w.judge(unthrottled)
 	e.raceOutsideLocks(w, unthrottled)
-	e.describeLock(report)
 	e.describeData(unthrottled, report)
 	return e.solo.err == nil
 }
 
 // repeats reports whether a solo run of c1 gives the same requests again. If the repetition is stopped, it reports why.
 func (w *worker) repeats(solo *run, report *Report) bool {
+	w.Program.Afresh = w.sharesBoots() // Otherwise the runtime sees to that.
 	again := w.observe(0, solo.source.Starts[0])
+	w.Program.Afresh = false
 	if again.err != nil && solo.err == nil {
 		report.addGap(failureGap(again))
 	}
@@ -292,7 +313,7 @@ func (e *explorer) measure(w *worker) {
 func (w *worker) measureLease(h *evidence.Hold) time.Duration {
 	takenOverAfter := func(wait time.Duration) bool {
 		c := w.withRivals(w.solo.source.with(firstGrant.Do(fault.Kill("c1"))), h.Lock, h.From.At+wait)
-		c.Horizon = h.From.At + wait + w.contenders[0].lead(h.Lock) + time.Second/4
+		c.Horizon = h.From.At + wait + w.contenders[0].lead(h.Lock) - w.headway + time.Second/4
 		return len(w.simulate(&w.Target, c, maxEvents).Holds) >= 1+max(1, h.Permits)
 	}
 	for wait := time.Second; wait < rules.Eternity; wait *= 2 {

@@ -14,6 +14,7 @@ package explore
 import (
 	"cmp"
 	"context"
+	"errors"
 	"iter"
 	"slices"
 	"sync"
@@ -74,11 +75,22 @@ type Options struct {
 	// [DefaultBudget], or for no limit if faults are combined.
 	Budget      int
 	Mitigations []Mitigation
+	// FailFast ends the test with the first experiment that shows a bug. The findings of the rules in Allow are none.
+	FailFast bool
+	Allow    []string
+	// Phase is called when the test enters one.
+	Phase func(Phase)
 	// Progress is called with the numbers of finished and planned experiments.
 	Progress func(done, planned int)
-	// Found is called, from any goroutine, whenever an experiment has shown a bug.
-	Found func()
+	// Found is called, from any goroutine, when a run first shows a bug. The finding is not minimized, and has no timeline.
+	Found func(Finding)
+	// Reconsider is called once the program has run alone, with whether it listens. If the result is
+	// true, the caller wants another runtime, and the test ends with [ErrReconsidered].
+	Reconsider func(listens bool) bool
 }
+
+// ErrReconsidered is the error of a test that [Options.Reconsider] has ended.
+var ErrReconsidered = errors.New("the test starts again on another runtime")
 
 // explorer is one test. After discovery, workers only read it.
 type explorer struct {
@@ -94,17 +106,21 @@ type explorer struct {
 	costliest int
 	// matched is the set of the phrases that some run has printed. Workers add to it.
 	matched sync.Map
+	// announced is the set of the findings that Found has got. Workers add to it too.
+	announced sync.Map
+	// scouted is what [explorer.scout] has found.
+	scouted Report
 }
 
 // Test tests a program. The report does not depend on the number of processors.
 // If ctx ends, Test returns an inconclusive report and the error of ctx. Any
-// other error has trial.ErrSpec in its chain, and comes without a report.
+// other error is [ErrReconsidered] or has trial.ErrSpec in its chain, and comes without a report.
 func Test(ctx context.Context, target Target, options Options) (*Report, error) {
 	options.Profile = cmp.Or(options.Profile, experiment.Anything)
 	if options.Budget == 0 && options.Together <= 1 {
 		options.Budget = DefaultBudget
 	}
-	target = Prepare(target)
+	target = Prepare(ctx, target, options)
 	e := &explorer{Target: target, Options: options, ctx: ctx}
 	w := e.newWorker()
 	defer w.runner.Close()
@@ -113,42 +129,42 @@ func Test(ctx context.Context, target Target, options Options) (*Report, error) 
 		report.Program, report.Gaps, report.WantedServer = e.Program.Name(), target.failure.Gaps, target.failure.WantedServer
 		return report, ctx.Err()
 	}
-	testable, err := e.discoverUntilInterrupted(w, report)
+	var testable bool
+	var err error
+	discovered := untilLeft(func() { testable, err = e.discover(w, report) })
 	if err != nil {
 		return nil, err
 	}
-	if report.Program = e.Program.Name(); testable {
+	report.Program = e.Program.Name()
+	complete := discovered && !(testable && e.failsFast(report))
+	if complete && testable {
+		e.enter(Injecting)
 		e.costliest = w.result.cost.events / w.result.cost.runs
 		e.repeatsWithoutFault = len(report.FindingsOf(rules.RepeatedEffect)) > 0
-		e.explore(w, report)
+		complete = e.explore(w, report)
+	}
+	if complete && testable {
 		e.checkPhrases(report)
 	}
-	e.describeFindings(w, report)
-	if ctx.Err() != nil {
-		report.addGap(Gap{What: "the remaining faults", Reason: "interrupted", Blocking: true})
+	if !complete {
+		for _, f := range e.scouted.Findings {
+			report.addFinding(f)
+		}
+		if !discovered {
+			report.Runs, report.Incomplete = report.Runs+e.scouted.Runs, report.Incomplete+e.scouted.Incomplete
+		}
+	}
+	if described := e.describeFindings(w, report); !complete || !described {
+		report.addGap(e.stopGap())
 	}
 	return report, ctx.Err()
-}
-
-// interruption is the panic with which a run leaves the discovery, whose every step needs the one before.
-type interruption struct{}
-
-func (e *explorer) discoverUntilInterrupted(w *worker, report *Report) (testable bool, err error) {
-	defer func() {
-		if w.interruptible = false; e.ctx.Err() != nil {
-			if r := recover(); r != nil && r != (interruption{}) {
-				panic(r)
-			}
-		}
-	}()
-	w.interruptible = true
-	return e.discover(w, report)
 }
 
 // explore runs the single faults, and then second faults at the requests that
 // only a first fault brings out. Every shard runs the single faults, because
 // the plan for the second depends on all of them, but reports only its own.
-func (e *explorer) explore(w *worker, report *Report) {
+// It reports whether it has got to the end.
+func (e *explorer) explore(w *worker, report *Report) (complete bool) {
 	first := e.runAll(e.plan(w, report), 1)
 	var second []job
 	novelty := e.newNovelty()
@@ -160,6 +176,9 @@ func (e *explorer) explore(w *worker, report *Report) {
 			second = append(second, e.followUps(r, novelty)...)
 		}
 	}
+	if e.ctx.Err() != nil || e.failsFast(report) {
+		return false
+	}
 	for i := range second {
 		if !e.Shard.Owns(i) {
 			second[i].run = nil
@@ -168,6 +187,7 @@ func (e *explorer) explore(w *worker, report *Report) {
 	for _, result := range e.runAll(second, 2) {
 		report.Merge(&result.Report)
 	}
+	return e.ctx.Err() == nil && !e.failsFast(report)
 }
 
 // job is one experiment: a fault at one place. It may take a few runs to get the
@@ -188,41 +208,68 @@ type result struct {
 	cost cost
 }
 
-// runAll runs experiments with depth faults in parallel.
+// runAll runs experiments with depth faults, for as long as the test goes on.
 func (e *explorer) runAll(experiments []job, depth int) []result {
 	results := make([]result, len(experiments))
 	earlier := e.planned
 	e.planned += len(experiments)
-	var pool experiment.Pool
-	if limited, ok := e.Program.Runtime.(guest.Limited); ok {
-		pool.MaxWorkers = limited.MaxParallel()
-	}
 	for from := 0; from < len(experiments); {
 		if e.spent.exceeds(e.Budget) {
-			e.skip(experiments[from:], results[from:])
+			skip(experiments[from:], results[from:], e.budgetGap(), "the budget is used up")
 			break
 		}
 		to := len(experiments)
 		if e.Budget > 0 {
 			to = min(to, from+e.waveSize())
 		}
+		var progress func(int)
 		if e.Progress != nil {
-			pool.Progress = func(finished int) { e.Progress(earlier+from+finished, e.planned) }
+			progress = func(finished int) { e.Progress(earlier+from+finished, e.planned) }
 		}
-		pool.Run(e.ctx, to-from, func(jobs iter.Seq[int]) {
-			w := e.newWorker()
-			defer w.runner.Close()
-			for i := range jobs {
-				w.order, w.result = earlier+1+from+i, &results[from+i]
-				w.conduct(experiments[from+i], depth)
-			}
-		})
+		stopped := e.runWave(experiments[from:to], results[from:to], earlier+from, depth, progress)
 		for ; from < to; from++ {
 			e.spent.add(results[from].cost)
 			e.costliest = max(e.costliest, results[from].cost.events)
 		}
+		if stopped {
+			skip(experiments[to:], results[to:], e.stopGap(), e.stopGap().Reason)
+			break
+		}
 	}
 	return results
+}
+
+// runWave runs experiments in parallel, whose order follows earlier. It reports whether the test has to stop.
+func (e *explorer) runWave(experiments []job, results []result, earlier, depth int, progress func(int)) (stopped bool) {
+	pool := experiment.Pool{Progress: progress}
+	if limited, ok := e.Program.Runtime.(guest.Limited); ok {
+		pool.MaxWorkers = limited.MaxParallel()
+	}
+	finished := make([]bool, len(experiments))
+	ctx, stop := context.WithCancel(e.ctx)
+	defer stop()
+	pool.Run(ctx, len(experiments), func(jobs iter.Seq[int]) {
+		w := e.newWorker()
+		defer w.runner.Close()
+		for i := range jobs {
+			w.order, w.result = earlier+1+i, &results[i]
+			if finished[i] = untilLeft(func() { w.conduct(experiments[i], depth) }); e.failsFast(&results[i].Report) {
+				stop()
+			}
+		}
+	})
+	// Experiments begin in order, so all before the first bug have run. Which later ones have depends on the processors.
+	failed := false
+	for i := range results {
+		if failed {
+			results[i] = result{}
+		}
+		if failed || !finished[i] {
+			skip(experiments[i:i+1], results[i:i+1], e.stopGap(), e.stopGap().Reason)
+		}
+		failed = failed || e.ctx.Err() == nil && e.failsFast(&results[i].Report)
+	}
+	return ctx.Err() != nil
 }
 
 // worker runs one experiment after another.
@@ -231,8 +278,6 @@ type worker struct {
 	runner *trial.Runner
 	// order is the position of the current experiment among all.
 	order int
-	// interruptible means that no run begins once the context has ended.
-	interruptible bool
 	// class is the fault of the current experiment, or nil.
 	class *experiment.Class
 	// result collects what the current experiment finds.
@@ -252,9 +297,6 @@ func (w *worker) conduct(x job, depth int) {
 	w.class = x.fault
 	x.run(w)
 	w.account(x)
-	if w.Found != nil && slices.ContainsFunc(w.result.Findings, func(f Finding) bool { return f.Level == rules.Error }) {
-		w.Found()
-	}
 	if depth == 1 {
 		return
 	}
@@ -267,7 +309,7 @@ func (w *worker) conduct(x job, depth int) {
 		for _, deeper := range w.combinations(r) {
 			if w.result.cost.exceeds(w.Budget) {
 				w.result.addGap(w.budgetGap())
-			} else if w.ctx.Err() == nil {
+			} else if !w.failsFast(&w.result.Report) {
 				w.conduct(deeper, depth+1)
 			}
 		}

@@ -69,44 +69,62 @@ func skipWrappers(c call, others []call) []guest.Site {
 	return c.stack[skip:]
 }
 
-// describeFindings minimizes the example of each finding and writes its timeline.
-func (e *explorer) describeFindings(w *worker, report *Report) {
-	undo := func() {}
-	if runtime, ok := e.Program.Runtime.(guest.Inferring); ok {
-		undo = runtime.UseTrueClocks()
+// describeFindings minimizes the example of each finding and writes its timeline. It reports false if an
+// interruption has left some as they were found.
+func (e *explorer) describeFindings(w *worker, report *Report) (finished bool) {
+	if len(report.Findings) > 0 {
+		e.enter(Minimizing)
+	}
+	finished = untilLeft(func() {
+		w.minimizeFindings(report)
+		for _, row := range report.Rows {
+			if row.Any() {
+				w.confirm(row.Case, report)
+			}
+		}
+	})
+	for i := range report.Findings {
+		w.describe(&report.Findings[i])
+	}
+	return finished
+}
+
+func (w *worker) minimizeFindings(report *Report) {
+	if runtime, ok := w.Program.Runtime.(guest.Inferring); ok {
+		defer runtime.UseTrueClocks()()
 	}
 	for i := range report.Findings {
 		f := &report.Findings[i]
-		r, v := w.reproduce(f, f.Case)
-		if r == nil {
+		if f.seen = w.reproduce(f, f.Case); f.seen == nil {
 			report.addGap(Gap{What: "the replay of " + f.Rule, Reason: "the program is not deterministic", Blocking: true})
 			continue
 		}
-		f.Case = experiment.Minimize(f.Case, func(c Case) bool {
+		experiment.Minimize(f.Case, func(c Case) bool {
 			// This rule needs no second holder, but one shows why it matters.
-			keepRival := f.Rule == rules.OutlivesLease && len(r.Overlaps()) > 0
-			again, violation := w.reproduce(f, c)
+			keepRival := f.Rule == rules.OutlivesLease && len(f.seen.Overlaps()) > 0
+			again := w.reproduce(f, c)
 			if again == nil || keepRival && len(again.Overlaps()) == 0 {
 				return false
 			}
-			r, v = again, violation
+			f.seen = again
 			return true
 		}, dropOne)
-		f.Case = r.source
-		f.Detail, f.Fix, f.Timeline = v.Detail, v.Fix, timeline(r, v)
-		if stack := w.locate(r, rules.Violation{Request: v.Related}); len(stack) > 0 && stack[0] != f.Site() {
-			f.Related = &Related{stack[0], v.Relation}
-		}
-		if f.Fix == "" && w.solo != nil && len(w.solo.Holds) > 0 {
-			f.Fix = w.solo.Holds[0].Traits().Fixes[f.Rule]
-		}
-		w.confirm(f.Case, report)
+		w.confirm(f.seen.source, report)
 	}
-	undo()
-	for _, row := range report.Rows {
-		if row.Any() {
-			w.confirm(row.Case, report)
-		}
+}
+
+// describe fills in a finding from the run that shows it, if there is one.
+func (w *worker) describe(f *Finding) {
+	if f.seen == nil {
+		return
+	}
+	r, v := f.seen.run, f.seen.Violation
+	f.Case, f.Detail, f.Fix, f.Timeline, f.seen = r.source, v.Detail, v.Fix, timeline(r, v), nil
+	if stack := w.locate(r, rules.Violation{Request: v.Related}); len(stack) > 0 && stack[0] != f.Site() {
+		f.Related = &Related{stack[0], v.Relation}
+	}
+	if f.Fix == "" && w.solo != nil && len(w.solo.Holds) > 0 {
+		f.Fix = w.solo.Holds[0].Traits().Fixes[f.Rule]
 	}
 }
 
@@ -122,15 +140,15 @@ func (w *worker) confirm(c Case, report *Report) {
 }
 
 // reproduce runs a case, and returns nil unless it shows the finding.
-func (w *worker) reproduce(f *Finding, c Case) (*run, rules.Violation) {
+func (w *worker) reproduce(f *Finding, c Case) *sighting {
 	if r := w.simulate(&w.Target, c, maxEvents); r.err == nil {
 		for _, v := range rules.Check(r.Run) {
 			if v.Level == f.Level && f.same(&Finding{Rule: v.Rule.Name, Stack: w.locate(r, v)}) {
-				return r, v
+				return &sighting{r, v}
 			}
 		}
 	}
-	return nil, rules.Violation{}
+	return nil
 }
 
 // dropOne drops the first fault that a case does not need, or else its last client.

@@ -54,7 +54,7 @@ func (w *worker) judge(r *run) {
 		if v.Level == rules.Error && v.Until.Before(r.firstBug) {
 			r.firstBug = v.Until
 		}
-		report.addFinding(Finding{Rule: v.Rule.Name, Level: v.Level, Stack: w.locate(r, v), Example: Example{r.source, w.order}})
+		w.noteFinding(r, v)
 	}
 }
 

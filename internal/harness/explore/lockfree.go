@@ -28,12 +28,14 @@ func (e *explorer) discoverLockFree(w *worker, solo *run, report *Report) bool {
 		}
 		report.Lock.Data = addExample(report.Lock.Data, write.Key)
 	})
-	if report.Fingerprint = solo.fingerprint(); !w.repeats(solo, report) {
+	if report.Fingerprint = solo.fingerprint(); !e.sharesBoots() && !w.repeats(solo, report) {
 		w.judge(solo)
 		report.addGap(nondeterminism)
 		return false
 	}
-	e.study(w, solo, e.contenders[0])
+	if !e.finishStudy(w, e.beginStudy(w, solo, e.contenders[0]), report) {
+		return false
+	}
 	w.judge(solo)
 	report.addGap(Gap{What: "mutual exclusion, and several faults together",
 		Reason: "no key acts as a lock, so only the data and the effects are checked, under single faults"})
@@ -65,10 +67,10 @@ func (p *planner) addLockFreeFaults(w *worker) {
 		}
 		seen[signature], distinct = true, append(distinct, r)
 		add := func(kind *experiment.Class, c Case, start time.Duration) {
-			p.add(kind, func(w *worker) { w.interleave(c, start) })
+			p.add(kind, func(w *worker) { w.interleave(c, max(0, start-p.headway)) })
 		}
 		at := before(p.solo, r)
-		add(experiment.Contention, p.solo.source, time.Duration(len(seen)-1)*2*hop)
+		add(experiment.Contention, p.solo.source, p.headway+time.Duration(len(seen)-1)*2*hop)
 		add(experiment.Contention, p.solo.source, r.Sent.At)
 		add(experiment.StatementPause, at.with(fault.Pause("c1", fault.GC, p.tail)), r.Sent.At)
 		add(experiment.StatementPause, at.with(fault.Pause("c1", fault.GC, longOutage+p.tail)), r.Sent.At+longOutage)
@@ -89,7 +91,7 @@ func (w *worker) interleave(c Case, start time.Duration) {
 	for i := range w.rivals {
 		c.Starts = append(slices.Clip(c.Starts), start+time.Duration(i+1)*hop/10)
 	}
-	c.Horizon = start + 2*w.tail
+	c.Horizon = start + w.headway + 2*w.tail
 	r := w.try(c)
 	written := map[string]bool{}
 	forEachWrite(w.solo, func(_ *evidence.Request, write evidence.Effect) {

@@ -70,6 +70,7 @@ func (e *explorer) plan(w *worker, report *Report) []job {
 	}
 	p.addOvertaking()
 	p.addSameProcess(requests)
+	p.addStartUp()
 	return p.experiments
 }
 

@@ -42,7 +42,7 @@ type Report struct {
 }
 
 // plannerVersion is raised when the checks or the numbering of the experiments change.
-const plannerVersion = 2
+const plannerVersion = 3
 
 // Lock describes the lock under test. Keys and Data hold one key of each family.
 type Lock struct {
@@ -78,6 +78,9 @@ type Finding struct {
 	// Fix replaces the rule's usual remedy, unless it is empty.
 	Fix string `json:",omitempty"`
 	Example
+
+	// seen is nil once the finding has been described.
+	seen *sighting
 }
 
 // Related is a line, with its part in a finding.

@@ -86,7 +86,7 @@ func (p *planner) addServerFaults(w *worker, report *Report) {
 	earlyExpiry := min(p.lease/11*10, longOutage)
 	everywhere(experiment.Drift, solo, earlyExpiry, func(s string) fault.Action { return fault.ClockRate(s, 10*fault.Percent) })
 	add(experiment.ClientClockAhead, serverFault{setup: solo, actions: []fault.Action{fault.ClockStep("c2", beyond)}})
-	behind := solo.at(0, fault.ClockStep("c1", -beyond))
+	behind := solo.at(p.beforeTrigger(solo, 0), fault.ClockStep("c1", -beyond))
 	add(experiment.ClientClockBack, serverFault{setup: behind, actions: []fault.Action{fault.ClockStep("c1", beyond)}})
 
 	if p.consensus {

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"context"
 	"slices"
 	"strconv"
 	"time"
@@ -24,24 +25,33 @@ const (
 
 // Prepare runs a target's set-up programs, and lets the program create its tables. It returns the
 // target that starts from the result. If that fails, a test of the target says why.
-func Prepare(target Target) Target {
+func Prepare(ctx context.Context, target Target, options Options) Target {
 	if target.prepared {
 		return target
 	}
-	e := &explorer{Target: target}
+	e := &explorer{Target: target, Options: options, ctx: ctx}
 	w := e.newWorker()
 	defer w.runner.Close()
 	e.Setup, e.prepared = nil, true
-	for _, setup := range target.Setup {
+	if !untilLeft(func() { e.prepare(w, target.Setup) }) {
+		e.failure = &Report{Gaps: []Gap{e.stopGap()}}
+	}
+	return e.Target
+}
+
+func (e *explorer) prepare(w *worker, setups []process.Program) {
+	for _, setup := range setups {
+		e.enter(SettingUp)
 		if e.failure = e.runSetup(w, setup); e.failure != nil {
-			e.Setup = target.Setup // The caller may want to ask them why.
-			return e.Target
+			e.Setup = setups // The caller may want to ask them why.
+			return
 		}
 	}
 	if e.database() != nil {
-		e.adoptOwnSchema(w)
+		e.enter(Starting)
+		e.assumeRequestTrigger()
+		e.whileRivalBoots(func() { e.adoptOwnSchema(w) })
 	}
-	return e.Target
 }
 
 // addSetup adds a client for each set-up program to a spec. They start at once, and wait for one another.

@@ -27,9 +27,16 @@ func (r *run) finish() (at time.Duration, finished bool) {
 	return max(last.Sent.At, last.Received.At), r.idle
 }
 
-// study learns the reference from the solo runs of c1 and c2, and judges the serial runs.
-func (e *explorer) study(w *worker, first, second *run) {
-	scope := outcome.Scope{Locks: e.baseline.LockKeys, Judges: e.Program.Judges, Once: e.Once}
+// study is the runs that a reference is learned from.
+type study struct {
+	first  *run
+	serial []*run
+	outcome.Samples
+}
+
+// beginStudy makes the serial runs, given the solo runs of c1 and c2. Until [explorer.finishStudy] has
+// learned what varies, the reference takes every value for random, and no count of effects for final.
+func (e *explorer) beginStudy(w *worker, first, second *run) study {
 	samples := outcome.Samples{Solo: []*evidence.Log{first.Log, second.Log}}
 	start := first.source.Starts[0]
 	firstEnd, firstFinishes := first.finish()
@@ -48,11 +55,6 @@ func (e *explorer) study(w *worker, first, second *run) {
 		return w.simulate(&e.Target, c, maxEvents)
 	}
 	var serial []*run
-	var varied *run
-	if first.writesAnything() {
-		varied = w.observeVaried(first)
-		samples.Varied = append(samples.Varied, [2]*evidence.Log{first.Log, varied.Log})
-	}
 	if samples.Finite || first.replacesWhatItReads() {
 		serial = []*run{
 			inSeries(0, []time.Duration{start, 0}, firstEnd, secondEnd),
@@ -64,20 +66,50 @@ func (e *explorer) study(w *worker, first, second *run) {
 			samples.Serial = append(samples.Serial, r.Log)
 		}
 	}
-	if len(samples.Serial) > 0 && samples.Finite && serial[0].hasOtherWrites(first) {
-		again := w.simulate(&e.Target, serial[0].source.varied(first.shift()), maxEvents)
-		samples.Varied = append(samples.Varied, [2]*evidence.Log{serial[0].Log, again.Log})
+	e.learnReference(outcome.Samples{Solo: samples.Solo, Serial: samples.Serial})
+	return study{first, serial, samples}
+}
+
+func (e *explorer) learnReference(samples outcome.Samples) {
+	woken := e.baseline.Woken
+	e.baseline.Reference = *outcome.Learn(outcome.Scope{Locks: e.baseline.LockKeys, Judges: e.Program.Judges, Once: e.Once}, samples)
+	e.baseline.Woken = woken
+}
+
+// finishStudy completes the reference, and judges the serial runs. A program that shares its boots starts
+// anew here, so this also reports whether it repeats itself.
+func (e *explorer) finishStudy(w *worker, s study, report *Report) (repeats bool) {
+	repetition, wait := &Report{}, func() {}
+	if repeats = !e.sharesBoots(); !repeats {
+		wait = e.inBackground(func(w *worker) { repeats = w.repeats(s.first, repetition) })
+		defer wait()
 	}
-	samples.Finite = samples.Finite && len(samples.Serial) == len(serial)
-	e.baseline.Reference = *outcome.Learn(scope, samples)
-	if samples.Finite && varied != nil {
-		e.learnPeriods(w, first, varied)
+	var varied *run
+	if s.first.writesAnything() {
+		varied = w.observeVaried(s.first)
+		s.Varied = append(s.Varied, [2]*evidence.Log{s.first.Log, varied.Log})
 	}
-	if samples.Finite {
-		for _, r := range serial {
+	if len(s.Serial) > 0 && s.Finite && s.serial[0].hasOtherWrites(s.first) {
+		again := w.simulate(&e.Target, s.serial[0].source.varied(s.first.shift()), maxEvents)
+		s.Varied = append(s.Varied, [2]*evidence.Log{s.serial[0].Log, again.Log})
+	}
+	wait()
+	if w.leaveIfInterrupted(); !repeats {
+		report.Merge(repetition)
+		report.addGap(nondeterminism)
+		return false
+	}
+	s.Finite = s.Finite && len(s.Serial) == len(s.serial)
+	e.learnReference(s.Samples)
+	if s.Finite && varied != nil {
+		e.learnPeriods(w, s.first, varied)
+	}
+	if s.Finite {
+		for _, r := range s.serial {
 			w.judge(r)
 		}
 	}
+	return true
 }
 
 // shift returns how much later a varied run starts. A consensus group is never idle, so it cannot skip hours.
@@ -90,7 +122,8 @@ func (r *run) shift() time.Duration {
 
 // observeVaried repeats a solo run of c1 with another start time, seed and latency.
 func (w *worker) observeVaried(solo *run) *run {
-	return w.observeCase(Case{Starts: []time.Duration{solo.source.Starts[0] + solo.shift()}, Varied: true}, 0)
+	c := Case{Starts: []time.Duration{solo.source.Starts[0] + solo.shift()}, Varied: true}
+	return w.observeCase(c.bootingAt(solo.shift()), 0)
 }
 
 // varied returns a case without faults with another start time, seed and latency. The slower network
@@ -100,7 +133,7 @@ func (c Case) varied(shift time.Duration) Case {
 	for _, start := range c.Starts {
 		later.Starts = append(later.Starts, 2*start+shift)
 	}
-	return later
+	return later.bootingAt(shift)
 }
 
 func (r *run) writesAnything() bool {
@@ -147,8 +180,11 @@ func (e *explorer) learnPeriods(w *worker, solo, varied *run) {
 	if !claim.Surrendered() || !changedIn(varied) {
 		return
 	}
+	later := func(period time.Duration) Case {
+		return Case{Starts: []time.Duration{solo.source.Starts[0] + period}}.bootingAt(period)
+	}
 	for _, period := range []time.Duration{time.Minute, time.Hour, 24 * time.Hour} {
-		if period <= solo.shift() && changedIn(w.observe(0, solo.source.Starts[0]+period)) {
+		if period <= solo.shift() && changedIn(w.observeCase(later(period), 0)) {
 			e.baseline.Periods[claim.Request.Shape] = period
 			return
 		}
@@ -165,7 +201,7 @@ func (e *explorer) raceOutsideLocks(w *worker, solo *run) {
 	start, together := solo.source.Starts[0], false
 	for _, q := range solo.Requests {
 		shared := slices.ContainsFunc(q.Effects, func(effect evidence.Effect) bool { return written[effect.Key] })
-		if !shared || q.Hold != nil || solo.IsLockRequest(q) || seen[q.Signature()] || e.backgrounds[q.Signature()] || e.ctx.Err() != nil {
+		if !shared || q.Hold != nil || solo.IsLockRequest(q) || seen[q.Signature()] || e.backgrounds[q.Signature()] {
 			continue
 		}
 		if seen[q.Signature()] = true; len(seen) > maxProbes {
@@ -173,6 +209,9 @@ func (e *explorer) raceOutsideLocks(w *worker, solo *run) {
 		}
 		race := func(c Case, rivalStart time.Duration) {
 			c.Starts = append(slices.Clip(c.Starts), max(0, rivalStart))
+			if q.Sent.At < e.beforeTrigger(solo.source, 0) { // Only another boot can meet a part of the boot.
+				c.Starts[len(c.Starts)-1], c.Boots = start+hop/10, []time.Duration{0, hop / 10}
+			}
 			c.Horizon = max(start, rivalStart) + max(q.Sent.At-start, e.contenders[0].lead("")) + 2*e.tail
 			w.try(c)
 		}

@@ -118,6 +118,12 @@ func (h *host) Random(b []byte)          { h.random.Read(b) }
 func (h *host) Unsupported(what string)  { h.log.AddUnsupported(what) }
 
 func (h *host) Wait(ready func() bool, timeout time.Duration) {
+	select {
+	case <-h.program.Interrupted:
+		h.p.Abort("was interrupted")
+	default:
+	}
+	timeout = h.doze(timeout)
 	if remaining, limited := h.untilIdle(); limited && remaining <= 0 {
 		ready, timeout = func() bool { return false }, -1
 	} else if limited && timeout > remaining {

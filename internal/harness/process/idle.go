@@ -14,6 +14,8 @@ import (
 type idleness struct {
 	// lastWork is the process's monotonic time when it last did something.
 	lastWork time.Duration
+	// listened is that time when it last began to listen.
+	listened time.Duration
 	// inFlight holds its requests that may still be unanswered. A wait for a job, or an unread SUBSCRIBE, is no work.
 	inFlight []*evidence.Request
 }
@@ -31,12 +33,36 @@ func (h *host) untilIdle() (remaining time.Duration, limited bool) {
 	if h.program.Idle == 0 {
 		return 0, false
 	}
+	if h.awaitsReply() || h.visitors.unfinished > 0 || slices.ContainsFunc(h.locks.active, (*use).acquiring) {
+		return 0, false
+	}
+	return h.idleness.lastWork + h.program.Idle - h.Monotonic(), true
+}
+
+// awaitsReply reports whether some work of the process is at a server.
+func (h *host) awaitsReply() bool {
 	h.idleness.inFlight = slices.DeleteFunc(h.idleness.inFlight, func(r *evidence.Request) bool {
 		// The keys of an SQL statement are not known before it has been executed.
 		return r.Received.Happened() || r.Abandoned.Happened() || !h.program.IsWork(r) && !r.Connected.Happened()
 	})
-	if h.visitors.unfinished > 0 || len(h.idleness.inFlight) > 0 || slices.ContainsFunc(h.locks.active, (*use).acquiring) {
-		return 0, false
+	return len(h.idleness.inFlight) > 0
+}
+
+// The libraries of an idle service wake it up to a hundred times a second, which would be most of the cost of a
+// run. So its timers fire late, as on a loaded machine: by a share of the time for which it has been idle.
+const (
+	dozeShare = 4
+	// maxDoze stays below the 30 s after which connection pools suspect that the clock has jumped.
+	maxDoze = 10 * time.Second
+)
+
+// doze returns the timeout with which a service really waits. No timer is late while it handles a request or uses a lock.
+func (h *host) doze(timeout time.Duration) time.Duration {
+	// Until the test knows the lock, only the wait for the first request is sure to be idle.
+	allowed := h.program.Doze || h.untilDue(OnRequest) > 0
+	if !allowed || timeout <= 0 || len(h.listeners) == 0 || h.visitors.open > 0 || len(h.locks.active) > 0 || h.awaitsReply() {
+		return timeout
 	}
-	return h.idleness.lastWork + h.program.Idle - h.Monotonic(), true
+	idle := h.Monotonic() - max(h.idleness.lastWork, h.idleness.listened+WarmUp)
+	return max(timeout, min(idle/dozeShare, maxDoze))
 }

@@ -25,6 +25,13 @@ type listener struct {
 
 // Listen implements [guest.Host]. A machine has one address, so only the port counts.
 func (h *host) Listen(address string) guest.Listener {
+	if !h.record.Listened.Happened() {
+		h.record.Listened = h.now()
+		if delay := h.untilDue(OnListen); delay > 0 {
+			h.p.Sleep(delay)
+		}
+	}
+	h.idleness.listened = h.Monotonic()
 	l := &listener{name: address}
 	if _, port, err := net.SplitHostPort(address); err == nil {
 		l.name = port

@@ -53,6 +53,13 @@ type Options struct {
 	Listener string
 	// Again is how much later a second client sends the same requests to the same process, or 0 for never.
 	Again time.Duration
+	// Trigger is delayed until the process has run for Due.
+	Trigger Trigger
+	Due     time.Duration
+	// Probe sends each process an OPTIONS request before the first of Requests, as a readiness check would.
+	Probe bool
+	// Doze lets the timers of a service fire late once it has answered its requests.
+	Doze bool
 	// Retry repeats a request once if it fails.
 	Retry bool
 	// Idle is how long a process may go on without work, or 0 for ever.
@@ -90,12 +97,12 @@ func (o *Options) lists() map[string]*[]string {
 func (o *Options) switches() map[string]*bool {
 	return map[string]*bool{
 		"unmarked": &o.Unmarked, "careful": &o.Careful, "native": &o.Native, "init": &o.Init, "retry": &o.Retry, "setup": &o.Setup,
-		"command": &o.Command,
+		"command": &o.Command, "probe": &o.Probe, "doze": &o.Doze,
 	}
 }
 
 func (o *Options) durations() map[string]*time.Duration {
-	return map[string]*time.Duration{"again": &o.Again, "idle": &o.Idle, "after": &o.After}
+	return map[string]*time.Duration{"again": &o.Again, "idle": &o.Idle, "after": &o.After, "due": &o.Due}
 }
 
 // formatName writes the options as a URL query behind the path, so that the
@@ -117,6 +124,9 @@ func formatName(path string, o Options) string {
 	}
 	if o.Listener != "" {
 		query.Set("listener", o.Listener)
+	}
+	if o.Trigger != AtStart {
+		query.Set("trigger", string(o.Trigger))
 	}
 	if o.Pace > 0 {
 		query.Set("pace", strconv.Itoa(o.Pace))
@@ -153,13 +163,17 @@ func ParseName(name string) (path string, o Options, err error) {
 			}
 		} else if key == "listener" {
 			o.Listener = query.Get(key)
+		} else if key == "trigger" {
+			if o.Trigger = Trigger(query.Get(key)); o.Trigger != OnRequest && o.Trigger != OnListen {
+				return "", o, fmt.Errorf("program %s: trigger=%q: want %s or %s", path, o.Trigger, OnRequest, OnListen)
+			}
 		} else if key == "pace" {
 			if o.Pace, err = strconv.Atoi(query.Get(key)); err != nil || o.Pace < 0 {
 				return "", o, fmt.Errorf("program %s: pace=%q: want a number of attempts, or 0 for none", path, query.Get(key))
 			}
 		} else {
 			known := slices.Concat(slices.Sorted(maps.Keys(o.lists())), slices.Sorted(maps.Keys(o.switches())),
-				slices.Sorted(maps.Keys(o.durations())), []string{"listener", "pace"})
+				slices.Sorted(maps.Keys(o.durations())), []string{"listener", "pace", "trigger"})
 			return "", o, fmt.Errorf("program %s: no option %q: want one of %s", path, key, strings.Join(known, ", "))
 		}
 	}

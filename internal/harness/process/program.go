@@ -29,6 +29,10 @@ type Program struct {
 	Options
 	// Output receives every line that its processes print, unless it is nil.
 	Output io.Writer
+	// Afresh takes over nothing from earlier processes, to check that the program repeats itself.
+	Afresh bool
+	// Interrupted fails the current run once it is closed.
+	Interrupted <-chan struct{}
 }
 
 // Load prepares the program at path with the runtime of its language, or with the native one if the options say so.

@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	// warmUp is the time from listening to the first request. Many services connect to their servers only then.
-	warmUp = time.Second
+	// WarmUp is the least time from listening to the first request. Many services connect to their servers only then.
+	WarmUp = time.Second
 	// thinkTime is the time from a response to the next request, and retryDelay that to a retry.
 	thinkTime, retryDelay = time.Millisecond, time.Second
 	// maxBody is how much of a response the evidence keeps.
@@ -34,6 +34,8 @@ type visitors struct {
 	host *host
 	// unfinished counts those that have yet to get their last response.
 	unfinished int
+	// open counts the requests that are yet to be answered.
+	open int
 	// waiting holds those whose next request finds no listener.
 	waiting []*visitor
 }
@@ -47,6 +49,8 @@ type visitor struct {
 	// next is the position of the request to send, and retrying reports that it has failed once.
 	next     int
 	retrying bool
+	// probing means that its only request is that of [Options.Probe].
+	probing bool
 }
 
 func newVisitors(h *host) *visitors {
@@ -62,12 +66,19 @@ func newVisitors(h *host) *visitors {
 		}
 	}
 	all.unfinished = len(all.waiting)
+	if h.program.Probe && all.unfinished > 0 {
+		all.waiting = append(all.waiting, &visitor{visitors: all, number: all.waiting[0].number, probing: true})
+	}
 	return all
 }
 
 func (all *visitors) noteListener() {
 	for _, v := range all.waiting {
-		all.host.after(warmUp+v.delay, v.send)
+		if v.probing {
+			all.host.after(WarmUp/2, v.send)
+		} else {
+			all.host.after(max(WarmUp, all.host.untilDue(OnRequest))+v.delay, v.send)
+		}
 	}
 	all.waiting = nil
 }
@@ -78,6 +89,10 @@ func (v *visitor) send() {
 	if err != nil {
 		h.Unsupported("a malformed request (" + err.Error() + ")")
 		return
+	}
+	if v.probing {
+		text = "OPTIONS " + request.RequestURI + " HTTP/1.1\r\nHost: " + request.Host + "\r\n\r\n"
+		request.Method = http.MethodOptions
 	}
 	name := h.program.Listener
 	if _, port, err := net.SplitHostPort(request.Host); err == nil {
@@ -91,11 +106,21 @@ func (v *visitor) send() {
 	x := &exchange{visitor: v, request: request, inbox: protocol.Inbox{Data: []byte(text)}, Exchange: &evidence.Exchange{
 		Client: h.Name(), Position: v.next, Text: request.Method + " " + request.RequestURI, Retry: v.retrying, Sent: h.now(),
 	}}
-	h.log.Exchanges, h.record.Visited, l.backlog = append(h.log.Exchanges, x.Exchange), true, append(l.backlog, x)
+	v.open++
+	l.backlog = append(l.backlog, x)
+	if v.probing {
+		h.record.Probe = x.Exchange
+	} else {
+		h.log.Exchanges, h.record.Visited = append(h.log.Exchanges, x.Exchange), true
+	}
 }
 
 // proceed goes on after an exchange has ended.
 func (v *visitor) proceed(failed bool) {
+	v.open--
+	if v.probing {
+		return
+	}
 	v.host.noteWork()
 	if v.retrying = failed && v.host.program.Retry && !v.retrying; v.retrying {
 		v.host.after(retryDelay, v.send)

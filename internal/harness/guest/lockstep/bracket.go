@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"locksim/internal/harness/guest"
 )
 
 // Most runtimes read the wall clock while they boot, so processes that start at different times share no
@@ -76,6 +78,7 @@ func (x *Program) UseTrueClocks() (undo func()) {
 type bracket struct {
 	program *Program
 	first   start
+	reuse   guest.Reuse
 	// onlyDisplays reports whether the timestamps in a request can have no effect on the run.
 	onlyDisplays func(*request) bool
 	// timeOfDay is when the process started, in microseconds.
@@ -96,9 +99,9 @@ type served struct {
 	displayed bool
 }
 
-func (x *Program) newBracket(first start, wall time.Duration, onlyDisplays func(*request) bool) *bracket {
-	b := &bracket{program: x, first: first, onlyDisplays: onlyDisplays, timeOfDay: wall.Microseconds() % microsecondsPerDay}
-	if x.shifts != nil && x.shifts.suspensions.Load() == 0 {
+func (x *Program) newBracket(first start, reuse guest.Reuse, wall time.Duration, onlyDisplays func(*request) bool) *bracket {
+	b := &bracket{program: x, first: first, reuse: reuse, onlyDisplays: onlyDisplays, timeOfDay: wall.Microseconds() % microsecondsPerDay}
+	if x.shifts != nil && reuse == guest.ReuseProven && x.shifts.suspensions.Load() == 0 {
 		b.readings = x.shifts.allow(encode(first), b.timeOfDay)
 	}
 	return b
@@ -201,7 +204,7 @@ type clockCopy struct {
 }
 
 func (b *bracket) newCopy(offset int64) *clockCopy {
-	return &clockCopy{dialogue: dialogue{program: b.program, first: b.first}, offset: offset, limit: b.readings}
+	return &clockCopy{dialogue: dialogue{program: b.program, first: b.first, reuse: b.reuse}, offset: offset, limit: b.readings}
 }
 
 func (c *clockCopy) answer(a answer) error {

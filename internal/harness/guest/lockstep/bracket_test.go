@@ -72,7 +72,7 @@ func respondsOn(conn int) story {
 // tell returns the requests of a process that starts at a time of day.
 func tell(t *testing.T, x *Program, at time.Duration) (requests []string) {
 	at += 20_000 * 24 * time.Hour
-	b := x.newBracket(start{Name: "c1"}, at, onlyDisplays)
+	b := x.newBracket(start{Name: "c1"}, guest.ReuseProven, at, onlyDisplays)
 	defer b.end()
 	buffer := make([]byte, 1)
 	r, err := b.begin()
@@ -161,7 +161,7 @@ func TestBracketRerunsAResponseWhoseConnectionIsClosed(t *testing.T) {
 	x.shifts.allow("another leader", 0)
 	x.shifts.allow(encode(start{Name: "c1"}), 0)
 	open := true
-	b := x.newBracket(start{Name: "c1"}, 7*time.Second, func(r *request) bool { return open && onlyDisplays(r) })
+	b := x.newBracket(start{Name: "c1"}, guest.ReuseProven, 7*time.Second, func(r *request) bool { return open && onlyDisplays(r) })
 	defer b.end()
 	r, err := b.begin()
 	for _, a := range []answer{{Wall: 7e6 + microsecondsPerDay}, {}, {Wall: 8e6 + microsecondsPerDay}} {
@@ -181,7 +181,7 @@ func TestBracketStillShiftsTheReadingsBeforeADependence(t *testing.T) {
 
 func TestBracketKeepsTheDataOfAReadForARerun(t *testing.T) {
 	x, _ := newStory(func([]time.Time) request { return sends() }, true)
-	b := x.newBracket(start{Name: "c1"}, 0, onlyDisplays)
+	b := x.newBracket(start{Name: "c1"}, guest.ReuseProven, 0, onlyDisplays)
 	defer b.end()
 	_, err := b.begin()
 	require.NoError(t, err)

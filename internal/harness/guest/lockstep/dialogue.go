@@ -1,10 +1,13 @@
 package lockstep
 
+import "locksim/internal/harness/guest"
+
 // dialogue is the exchange with one process. It follows the cache until it gives
 // an answer that is new. Only then does the process run.
 type dialogue struct {
 	program *Program
 	first   start
+	reuse   guest.Reuse
 	// last is the latest turn, or nil before the first.
 	last *turn
 	// skipped holds the part that was taken from the cache.
@@ -22,7 +25,7 @@ type step struct {
 func (d *dialogue) send(answer string) error {
 	x, at := d.program, edge{d.last, answer}
 	if d.process == nil {
-		if next := x.cache.lookup(at); next != nil && x.reuse && x.launcher.proven() {
+		if next := x.cache.lookup(at); next != nil && d.trustsCache() {
 			d.last, d.skipped = next, append(d.skipped, step{answer, next})
 			return nil
 		}
@@ -38,6 +41,10 @@ func (d *dialogue) send(answer string) error {
 		return err
 	}
 	return d.process.reached(d.last, false)
+}
+
+func (d *dialogue) trustsCache() bool {
+	return d.program.reuse && (d.reuse == guest.ReuseBoot || d.reuse == guest.ReuseProven && d.program.launcher.proven())
 }
 
 // catchUp starts the process and checks that it repeats what was skipped.

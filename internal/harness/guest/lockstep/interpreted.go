@@ -38,6 +38,9 @@ func (p *interpreted) exchange(answer string) (string, error) {
 }
 
 func (p *interpreted) reached(t *turn, branches bool) error {
+	if t.Op == "listen" {
+		p.launcher.program.noteLoaded(p.child.command.Process)
+	}
 	possible := p.launcher.script.Forks && p.launcher.program.reuse && len(p.snapshots) < maxNested
 	worthwhile := p.unsaved >= scriptTurnWorth || branches && p.unsaved >= scriptBranchWorth
 	if !possible || !worthwhile || !t.mayBranch(branches) {

@@ -56,7 +56,7 @@ func Load(ctx context.Context, s Script) (guest.Runtime, error) {
 		return nil, errors.Join(err, os.RemoveAll(s.Bootstrap))
 	}
 	x.launcher = &interpreters{program: x, script: s}
-	x.bootstrap, x.skip, x.maxParallel = s.Bootstrap, s.Skip, s.MaxParallel
+	x.bootstrap, x.skip, x.maxParallel, x.forks = s.Bootstrap, s.Skip, s.MaxParallel, s.Forks
 	return x, nil
 }
 

@@ -42,6 +42,8 @@ type Program struct {
 	maxParallel int
 	// native means that there is no runtime to fall back on.
 	native bool
+	// forks means that its launcher keeps snapshots.
+	forks bool
 	// reuse is false if every process is to run in full, on a new interpreter.
 	reuse    bool
 	patience patience
@@ -50,6 +52,8 @@ type Program struct {
 	cache cache
 	// shifts is nil if every process gets the true wall clock.
 	shifts *shifts
+	// loaded is how many bytes the first interpreter whose program listens has read by then, or 0.
+	loaded atomic.Int64
 	// failure is the first reason to distrust the program. It fails all later
 	// processes, because their cached requests may be wrong.
 	failure atomic.Pointer[error]
@@ -115,7 +119,7 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 	first.Seed = make([]byte, 16)
 	host.Random(first.Seed)
 	m := machine{host: host, conns: map[int]guest.Socket{}, listeners: map[int]guest.Listener{}, bootstrap: []byte(x.bootstrap)}
-	b := x.newBracket(first, host.PeekWall(), m.onlyDisplays)
+	b := x.newBracket(first, reuseOf(host), host.PeekWall(), m.onlyDisplays)
 	defer b.end()
 	for r, err := b.begin(); ; {
 		if err != nil {
@@ -135,6 +139,16 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 		r, err = b.exchange(reply)
 	}
 }
+
+func reuseOf(host guest.Host) guest.Reuse {
+	if reusing, ok := host.(guest.Reusing); ok {
+		return reusing.Reuse()
+	}
+	return guest.ReuseProven
+}
+
+// Forks implements [guest.Forking].
+func (x *Program) Forks() bool { return x.forks }
 
 // RefusedCode implements [guest.Restricted].
 func (x *Program) RefusedCode() string {

@@ -9,6 +9,9 @@ import (
 	"time"
 )
 
+// interruptCheck is how often a wait for a process looks for an interruption.
+const interruptCheck = 250 * time.Millisecond
+
 var errHungUp = errors.New("it has closed its connection to the simulator")
 
 // patience is how long a process may compute, in real time, between two requests.
@@ -21,8 +24,13 @@ type patience struct {
 // readLine reads the next line of a file from its reader.
 func (p patience) readLine(file *os.File, lines *bufio.Reader) (string, error) {
 	line := ""
-	for left := p.limit; left > 0; left -= shortPatience {
-		if err := file.SetReadDeadline(time.Now().Add(min(left, shortPatience))); err != nil {
+	for left := p.limit; left > 0; left -= interruptCheck {
+		select {
+		case <-p.interrupted:
+			return "", errors.New("it was interrupted")
+		default:
+		}
+		if err := file.SetReadDeadline(time.Now().Add(min(left, interruptCheck))); err != nil {
 			return "", err
 		}
 		part, err := lines.ReadString('\n')
@@ -31,11 +39,6 @@ func (p patience) readLine(file *os.File, lines *bufio.Reader) (string, error) {
 		}
 		if !errors.Is(err, os.ErrDeadlineExceeded) {
 			return "", errHungUp
-		}
-		select {
-		case <-p.interrupted:
-			return "", errors.New("it was interrupted")
-		default:
 		}
 	}
 	return "", fmt.Errorf("it loops for ever, or waits for something outside the simulation (LOCKSIM_COMPUTE_LIMIT is %v)", p.limit)

@@ -5,9 +5,11 @@ import (
 	"regexp"
 )
 
-// timestamp matches the time of day in a log line or an HTTP response, with the date before it.
+// timestamp matches the time of day in a log line or an HTTP response, with the date before it, or else Unix time in
+// seconds or in a finer unit.
 var timestamp = regexp.MustCompile(
-	`(\d{4}[-/]\d\d[-/]\d\d[T ]|\w{3} \d\d?, \d{4} |\w{3}, \d\d \w{3} \d{4} )?\d\d?:\d\d:\d\d([.,]\d+)?(\pZ[AP]M)?`)
+	`(\d{4}[-/]\d\d[-/]\d\d[T ]|\w{3} \d\d?, \d{4} |\w{3}, \d\d \w{3} \d{4} )?\d\d?:\d\d:\d\d([.,]\d+)?(\pZ[AP]M)?` +
+		`|\b1\d{9}(\d{3}){0,3}(\.\d+)?\b`)
 
 // withoutTimestamps returns a request with question marks in place of each timestamp. A response keeps the length that it states.
 func withoutTimestamps(r request) *request {

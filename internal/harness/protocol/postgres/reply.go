@@ -63,7 +63,7 @@ func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 func (d *driver) replacePID(body []byte) {
 	number := 0
 	if x := d.db.sessionOf(int(binary.BigEndian.Uint32(body))); x != nil {
-		number = x.Number()
+		number = x.ID()
 	}
 	binary.BigEndian.PutUint32(body, uint32(number))
 }

@@ -19,7 +19,7 @@ type input struct {
 
 func (in input) Label() string { return in.call.verb() }
 
-// cancellation asks the server to cancel the statement of the session with that number.
+// cancellation asks the server to cancel the statement of the session with that ID.
 type cancellation int
 
 func (cancellation) Label() string { return "CANCEL" }
@@ -65,7 +65,7 @@ func (c *Conn) Announce(call *Call) (rejected bool) {
 // Send sends a part of a call that has been announced.
 func (c *Conn) Send(call *Call, data []byte) error { return c.transmit(input{call, data}) }
 
-// Cancel asks the server to cancel the statement of the session with a number.
+// Cancel asks the server to cancel the statement of the session with an ID.
 func (c *Conn) Cancel(number int) error { return c.transmit(cancellation(number)) }
 
 func (c *Conn) transmit(piece any) error {

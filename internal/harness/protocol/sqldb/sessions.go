@@ -3,6 +3,7 @@ package sqldb
 import (
 	"cmp"
 	"errors"
+	"hash/crc32"
 	"slices"
 
 	"locksim/clock"
@@ -15,6 +16,7 @@ import (
 // Session is the server's end of a connection.
 type Session struct {
 	server   *Server
+	id       int
 	conn     *sim.Conn
 	driver   Driver
 	alarm    sim.Alarm
@@ -34,7 +36,27 @@ type Session struct {
 // Current returns the call that the session works on, or nil.
 func (x *Session) Current() *Call { return x.current }
 
-// Number returns the session's position in the run, from 1. Clients get it in place of a real ID.
+// ID returns the number that clients get in place of a real ID.
+func (x *Session) ID() int { return x.id }
+
+// newID numbers the sessions of each client apart, so that what a process is told does not depend on the other copies.
+func (s *Server) newID(client string) int {
+	const ranges, perRange = 20_000, 100_000 // The product fits into 31 bits.
+	id := int(crc32.ChecksumIEEE([]byte(client))%ranges)*perRange + 1
+	for s.sessionWithID(id) != nil {
+		id++
+	}
+	return id
+}
+
+func (s *Server) sessionWithID(id int) *Session {
+	if i := slices.IndexFunc(s.sessions, func(x *Session) bool { return x.id == id }); i >= 0 {
+		return s.sessions[i]
+	}
+	return nil
+}
+
+// Number returns the session's position in the run, from 1.
 func (x *Session) Number() int { return 1 + slices.Index(x.server.sessions, x) }
 
 // Unsupported makes the test inconclusive.
@@ -59,7 +81,7 @@ func (s *Server) Serve(r sim.Request) bool {
 		x := s.sessionOf(r.Conn())
 		if x == nil {
 			var err error
-			x = &Session{server: s, conn: r.Conn()}
+			x = &Session{server: s, id: s.newID(body.call.client.Process().Name()), conn: r.Conn()}
 			x.driver, err = s.db.Open(x, s.random.Uint64())
 			s.must(err)
 			s.sessions = append(s.sessions, x)
@@ -67,9 +89,9 @@ func (s *Server) Serve(r sim.Request) bool {
 		x.queue = append(x.queue, body)
 		s.wake(x)
 	case cancellation:
-		if i := int(body) - 1; 0 <= i && i < len(s.sessions) && !s.sessions[i].exited {
-			s.must(s.sessions[i].driver.Cancel())
-			s.wake(s.sessions[i])
+		if x := s.sessionWithID(int(body)); x != nil && !x.exited {
+			s.must(x.driver.Cancel())
+			s.wake(x)
 		}
 		r.Conn().Push(output{closed: true})
 	default:

@@ -1,0 +1,203 @@
+package explore
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/process"
+)
+
+// A service takes seconds to boot, and milliseconds to do its work. If its runtime can fork, each copy therefore
+// boots at the same time in every run, and the start time of a case delays only its [process.Trigger]. That comes
+// [Case.Headway] after the start time, so a later start still means an equally later lock request.
+
+const (
+	// c2 boots late enough for c1 to have taken the lock first, if a case wants that. No two copies boot
+	// in the same second or at the same fraction of one, because programs derive tokens from the time.
+	secondBoot, bootGap = 2137 * time.Millisecond, 1013 * time.Millisecond
+	// firstHeadway lets three copies boot and warm up, unless they wait for something meanwhile.
+	firstHeadway = 5 * time.Second
+)
+
+// usualBoot returns when a copy boots, unless its case says otherwise.
+func usualBoot(client int) time.Duration {
+	if client == 0 {
+		return 0
+	}
+	return secondBoot + time.Duration(client-1)*bootGap
+}
+
+// boot returns when a client's process starts, and how much later its trigger is due.
+func (c Case) boot(client int) (at, due time.Duration) {
+	if c.Headway == 0 {
+		return c.Starts[client], 0
+	}
+	if at = usualBoot(client); client < len(c.Boots) {
+		at = c.Boots[client]
+	}
+	triggered := c.Starts[client] + c.Headway
+	at = min(at, triggered)
+	return at, triggered - at
+}
+
+// bootingAt returns the case with the boots of all its clients that much later.
+func (c Case) bootingAt(delay time.Duration) Case {
+	c.Boots = nil
+	for i := range c.Starts {
+		c.Boots = append(c.Boots, delay+usualBoot(i))
+	}
+	return c
+}
+
+// sortProcesses puts the processes of a run into the order of their triggers, as if they had started then.
+func (c Case) sortProcesses(log *evidence.Log) {
+	start := map[string]time.Duration{}
+	for i, at := range c.Starts {
+		start[clientName(i)] = at
+	}
+	slices.SortStableFunc(log.Processes, func(a, b *evidence.Process) int { return cmp.Compare(start[a.Name], start[b.Name]) })
+}
+
+func (e *explorer) sharesBoots() bool { return e.headway > 0 }
+
+func (t *Target) forks() bool {
+	runtime, ok := t.Program.Runtime.(guest.Forking)
+	return ok && runtime.Forks()
+}
+
+// setTrigger chooses what the cases delay.
+func (e *explorer) setTrigger(trigger process.Trigger) {
+	e.Program.Trigger, e.Program.Probe = trigger, e.Program.Probe && trigger == process.OnRequest
+	if e.headway = max(e.headway, firstHeadway+usualBoot(max(2, e.Clients-1))-usualBoot(2)); trigger == process.AtStart {
+		e.headway = 0
+	}
+}
+
+// assumeRequestTrigger takes a program that gets requests for a service, until [explorer.chooseTrigger] knows better.
+func (e *explorer) assumeRequestTrigger() {
+	if len(e.Program.Requests) > 0 && e.forks() {
+		e.Program.Probe = true
+		e.setTrigger(process.OnRequest)
+	}
+}
+
+// whileRivalBoots takes some steps while c2 boots on another processor. Only the runtime keeps that boot.
+func (e *explorer) whileRivalBoots(steps func()) {
+	if e.sharesBoots() {
+		wait := e.inBackground(func(w *worker) {
+			w.simulate(&w.Target, Case{Starts: []time.Duration{absent, 0}, Horizon: w.Program.After + w.headway - hop}, maxEvents/10)
+		})
+		defer wait()
+	}
+	steps()
+}
+
+// checkProbe stops probing a service unless it has answered the probe without doing anything, and has gone on
+// to accept the user's requests. The probe only makes it load its request handling before the runs part ways.
+func (e *explorer) checkProbe(w *worker, solo *run) *run {
+	if !e.Program.Probe || solo.err != nil {
+		return solo
+	}
+	probe, served := solo.Processes[0].Probe, len(solo.Exchanges) == len(e.Program.Requests)
+	refused := func(x *evidence.Exchange) bool { return !x.Accepted() }
+	setsOff := func(q *evidence.Request) bool {
+		return len(q.Effects) > 0 && probe.Sent.Before(q.Sent) && q.Sent.Before(solo.Exchanges[0].Sent)
+	}
+	harmless := probe != nil && served && probe.Answered.Before(solo.Exchanges[0].Sent) && !slices.ContainsFunc(solo.Requests, setsOff)
+	if harmless && !slices.ContainsFunc(solo.Exchanges, refused) {
+		return solo
+	}
+	e.Program.Probe = false
+	return w.observe(0, 0)
+}
+
+// chooseTrigger finds the last step of a solo run that all its locking follows, and returns the solo run with that trigger.
+func (e *explorer) chooseTrigger(w *worker, solo *run) *run {
+	if !e.forks() || solo.err != nil {
+		return solo
+	}
+	listened, work := solo.Processes[0].Listened, e.firstWork(solo)
+	trigger, headway := e.Program.Trigger, e.headway
+	switch {
+	case len(solo.Exchanges) > 0 && solo.Exchanges[0].Sent.Before(work):
+		e.setTrigger(process.OnRequest)
+	case listened.Before(work) && work.Happened():
+		e.setTrigger(process.OnListen)
+	default:
+		e.setTrigger(process.AtStart)
+	}
+	if e.sharesBoots() { // The last copy has to be ready for its trigger too.
+		ready := usualBoot(max(2, e.Clients-1)) + listened.At - e.Program.After + process.WarmUp
+		e.headway = max(e.headway, ready.Truncate(time.Second)+time.Second)
+	}
+	if e.Program.Trigger == trigger && e.headway == headway {
+		return solo
+	}
+	triggered := w.observe(0, 0)
+	if e.Program.Trigger != process.OnListen || e.followsDelay(w, solo, triggered) {
+		return triggered
+	}
+	e.setTrigger(process.AtStart)
+	return w.observe(0, 0)
+}
+
+// firstWork returns when a solo run first asks for something that could be its lock, or else first writes data.
+func (e *explorer) firstWork(solo *run) evidence.Moment {
+	if len(solo.Holds) > 0 {
+		return solo.Holds[0].Attempted
+	}
+	if candidates := withoutStartUp(e.candidates(solo), &Report{}); len(candidates) > 0 {
+		return candidates[0].claim.Request.Sent
+	}
+	if i := slices.IndexFunc(solo.Requests, (*evidence.Request).WritesData); i >= 0 {
+		return solo.Requests[i].Sent
+	}
+	return evidence.Moment{}
+}
+
+// followsDelay reports whether a program that is held up in listen does the same work as much later. One that has
+// set its timers by then, or follows the wall clock, does not. Prompt is a solo run that is not held up.
+func (e *explorer) followsDelay(w *worker, prompt, delayed *run) bool {
+	const longer = time.Minute + 7*time.Second // It is no multiple of a usual period, and outlasts the usual timeouts.
+	later := w.observe(0, longer)
+	if delayed.err != nil || later.err != nil || !e.firstWork(delayed).Happened() {
+		return false
+	}
+	wait := e.firstWork(prompt).At - prompt.Processes[0].Listened.At
+	onTime := func(r *run) bool {
+		return (e.firstWork(r).At - e.Program.After - e.headway - r.source.Starts[0] - wait).Abs() <= 2*hop
+	}
+	return onTime(delayed) && onTime(later)
+}
+
+// addStartUp lets the first rival boot while c1 holds the lock, which no other run of a service does.
+func (p *planner) addStartUp() {
+	hold, rival := p.solo.Holds[0], p.contenders[0]
+	if !p.sharesBoots() {
+		return
+	}
+	// A start-up that clears stale locks may look for them at any time until it is ready.
+	length := rival.Processes[0].Listened.At - p.Program.After - secondBoot + process.WarmUp
+	acquiring := hold.From.At - p.Program.After - p.headway - p.solo.source.Starts[0]
+	earliest := p.solo.Processes[0].Listened.At - p.Program.After + process.WarmUp + acquiring + hop
+	boot := max(secondBoot, earliest)
+	pause := fault.Pause("c1", fault.GC, min(length, p.lease/2))
+	c := p.solo.source.with(firstGrant.Do(pause))
+	c.Boots = []time.Duration{0, boot}
+	c.Starts = []time.Duration{boot - hop - acquiring - p.headway, boot - p.headway}
+	c.Horizon = p.Program.After + boot + length + acquiring + 2*p.tail
+	p.experiments = append(p.experiments, job{fault: experiment.ShortPause, damageOnly: true, run: func(w *worker) { w.try(c) }})
+}
+
+// beforeTrigger returns the time until which a client of a case has done no more than boot.
+func (e *explorer) beforeTrigger(c Case, client int) time.Duration {
+	if !e.sharesBoots() {
+		return 0
+	}
+	return e.Program.After + c.Starts[client] + e.headway - hop
+}

@@ -1,0 +1,40 @@
+package process
+
+import (
+	"time"
+
+	"locksim/internal/harness/guest"
+)
+
+// Trigger is what sets off the work of a process that has booted. A test that delays the trigger, and
+// not the start, can use one boot for all its runs.
+type Trigger string
+
+// The triggers.
+const (
+	// AtStart means that nothing can be delayed but the start.
+	AtStart Trigger = ""
+	// OnRequest delays the first HTTP request.
+	OnRequest Trigger = "request"
+	// OnListen holds up the first call of listen, as a slow boot would, and with it the jobs that are scheduled afterwards.
+	OnListen Trigger = "listen"
+)
+
+// Reuse implements [guest.Reusing].
+func (h *host) Reuse() guest.Reuse {
+	switch {
+	case h.program.Afresh:
+		return guest.ReuseNothing
+	case h.program.Trigger != AtStart:
+		return guest.ReuseBoot
+	}
+	return guest.ReuseProven
+}
+
+// untilDue returns how long a trigger is still delayed. It is 0 for any but the program's own.
+func (h *host) untilDue(trigger Trigger) time.Duration {
+	if h.program.Trigger != trigger {
+		return 0
+	}
+	return max(0, h.program.Due-h.Monotonic())
+}
