@@ -124,6 +124,8 @@ type Process struct {
 	Listeners []string
 	// Listened is when it first began to listen.
 	Listened Moment
+	// Loaded lists the code that it has loaded since, if its runtime can load that ahead.
+	Loaded string
 	// Probe is the request that it has got before the user's own, or nil.
 	Probe *Exchange
 	// Visited means that something has connected to one of them.

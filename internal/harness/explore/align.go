@@ -36,6 +36,15 @@ func (e *explorer) withRivals(c Case, lock string, arrival time.Duration) Case {
 	return c
 }
 
+// arrivalOffset lets a rival that follows a fault arrive at the same instant as one that meets the holder's next
+// request. Where runs share their boots, they then also share the rival's way to the lock.
+func (e *explorer) arrivalOffset() time.Duration {
+	if e.sharesBoots() {
+		return contentionOffset
+	}
+	return 0
+}
+
 // comesAfterHolder reports whether c1 has been at the lock when a rival sets out, so that the rival has its head start.
 func (e *explorer) comesAfterHolder(start, arrival time.Duration) bool {
 	if e.sharesBoots() { // It has booted long before.
@@ -87,7 +96,7 @@ func (w *worker) compete(lock string, arrival time.Duration) {
 func (w *worker) disturb(at point, c Case, duration time.Duration) *run {
 	contested := c
 	if contested.Horizon = at.moment.At + w.tail; !at.waiting {
-		contested = w.withRivals(c, at.lock, at.moment.At+2*hop)
+		contested = w.withRivals(c, at.lock, at.moment.At+2*hop+w.arrivalOffset())
 	}
 	contested.Horizon += duration
 	r := w.try(contested)

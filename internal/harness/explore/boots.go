@@ -175,6 +175,27 @@ func (e *explorer) followsDelay(w *worker, prompt, delayed *run) bool {
 	return onTime(delayed) && onTime(later)
 }
 
+// preload lets every copy load the code that a solo run has needed before its runs part ways, unless that changes
+// what the program does. A finding is still confirmed without it, since a saved run has no such list.
+func (e *explorer) preload(w *worker, solo *run) {
+	if !e.sharesBoots() || solo.err != nil || solo.Processes[0].Loaded == "" {
+		return
+	}
+	e.Program.Preload = solo.Processes[0].Loaded
+	e.whileRivalBoots(func() {
+		if again := w.observe(0, 0); again.err != nil || !again.sendsLike(solo) {
+			e.Program.Preload = ""
+		}
+	})
+}
+
+// sendsLike reports whether two runs send the same kinds of request from the same code, in the same order and at about the same times.
+func (r *run) sendsLike(other *run) bool {
+	return slices.EqualFunc(r.Requests, other.Requests, func(a, b *evidence.Request) bool {
+		return a.Signature() == b.Signature() && (a.Sent.At-b.Sent.At).Abs() < hop/10
+	})
+}
+
 // addStartUp lets the first rival boot while c1 holds the lock, which no other run of a service does.
 func (p *planner) addStartUp() {
 	hold, rival := p.solo.Holds[0], p.contenders[0]

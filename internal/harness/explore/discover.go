@@ -134,6 +134,7 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 		r = w.observe(0, 0)
 	}
 	r = e.chooseTrigger(w, r)
+	e.preload(w, r)
 	e.checkFirstPhrase(r, report)
 	testable := e.discoverLock(w, r, report)
 	e.describeRequests(r, testable, report)
@@ -167,7 +168,6 @@ func (e *explorer) discoverLock(w *worker, r *run, report *Report) bool {
 	}
 	e.classifyKeys(w, r, report)
 
-	e.Program.Doze = e.sharesBoots() && len(e.Program.Requests) > 0
 	start := time.Duration(0)
 	for i := range e.contenders {
 		if i > 0 && e.sharesBoots() && e.Clients <= 2 && r.Holds[0].Permits <= 1 { // Few runs have c3, which would need a boot.

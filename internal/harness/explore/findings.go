@@ -96,7 +96,7 @@ func (w *worker) minimizeFindings(report *Report) {
 	for i := range report.Findings {
 		f := &report.Findings[i]
 		if f.seen = w.reproduce(f, f.Case); f.seen == nil {
-			report.addGap(Gap{What: "the replay of " + f.Rule, Reason: "the program is not deterministic", Blocking: true})
+			report.addGap(replayGap(f))
 			continue
 		}
 		experiment.Minimize(f.Case, func(c Case) bool {
@@ -109,8 +109,25 @@ func (w *worker) minimizeFindings(report *Report) {
 			f.seen = again
 			return true
 		}, dropOne)
-		w.confirm(f.seen.source, report)
+		w.confirmWithoutPreload(f, report)
 	}
+}
+
+// confirmWithoutPreload repeats the example of a finding as its replay will run.
+func (w *worker) confirmWithoutPreload(f *Finding, report *Report) {
+	preload := w.Program.Preload
+	defer func() { w.Program.Preload = preload }()
+	if w.Program.Preload = ""; preload != "" {
+		if f.seen = w.reproduce(f, f.seen.source); f.seen == nil {
+			report.addGap(replayGap(f))
+			return
+		}
+	}
+	w.confirm(f.seen.source, report)
+}
+
+func replayGap(f *Finding) Gap {
+	return Gap{What: "the replay of " + f.Rule, Reason: "the program is not deterministic", Blocking: true}
 }
 
 // describe fills in a finding from the run that shows it, if there is one.

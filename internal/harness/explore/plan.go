@@ -19,6 +19,8 @@ const (
 	longOutage = 3 * time.Minute
 	// slowReply outlasts the default timeouts of most client libraries.
 	slowReply = 6 * time.Second
+	// contentionOffset keeps the clocks of two clients from showing the same nanosecond.
+	contentionOffset = hop / 10
 )
 
 // planner collects the experiments that the profile allows.
@@ -79,13 +81,11 @@ func (p *planner) addContention(requests []*evidence.Request) {
 	arrive := func(lock string, at time.Duration) {
 		p.add(experiment.Contention, func(w *worker) { w.compete(lock, at) })
 	}
-	// The offset keeps the clocks of two clients from showing the same nanosecond.
-	const offset = hop / 10
 	for _, r := range requests {
-		arrive(before(p.solo, r).lock, r.Sent.At+offset)
+		arrive(before(p.solo, r).lock, r.Sent.At+contentionOffset)
 	}
 	for _, h := range p.solo.Holds[:min(len(p.solo.Holds), 3)] {
-		arrive(h.Lock, h.From.At+offset)
+		arrive(h.Lock, h.From.At+contentionOffset)
 		if h.To.Happened() {
 			arrive(h.Lock, max(h.From.At, h.To.At-20*hop))
 		}

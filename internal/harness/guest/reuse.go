@@ -29,3 +29,12 @@ type Rebooting interface {
 	// BootIsCostly reports whether it has to, and the first process has loaded so much code that a [Forking] runtime is faster.
 	BootIsCostly() bool
 }
+
+// Preloading is implemented by a [Host] that can tell a process which code it will need after it has begun to listen.
+// A snapshot then has that code loaded. Only the runtime knows the format of a list.
+type Preloading interface {
+	// Preload returns the list to load, or else whether to report one.
+	Preload() (list string, learn bool)
+	// Loaded takes the next part of that report.
+	Loaded(part string)
+}

@@ -56,13 +56,22 @@ const (
 	maxDoze = 10 * time.Second
 )
 
-// doze returns the timeout with which a service really waits. No timer is late while it handles a request or uses a lock.
+// doze returns the timeout with which a service really waits. No timer is late while it handles a request or has a lease.
 func (h *host) doze(timeout time.Duration) time.Duration {
-	// Until the test knows the lock, only the wait for the first request is sure to be idle.
-	allowed := h.program.Doze || h.untilDue(OnRequest) > 0
-	if !allowed || timeout <= 0 || len(h.listeners) == 0 || h.visitors.open > 0 || len(h.locks.active) > 0 || h.awaitsReply() {
+	serves := h.program.Trigger != AtStart && len(h.program.Requests) > 0 && len(h.listeners) > 0
+	if !serves || timeout <= 0 || h.visitors.open > 0 || h.awaitsReply() || h.locks.needsTimers() {
 		return timeout
 	}
 	idle := h.Monotonic() - max(h.idleness.lastWork, h.idleness.listened+WarmUp)
 	return max(timeout, min(idle/dozeShare, maxDoze))
+}
+
+// needsTimers reports whether the process is acquiring a lock, or has one that a late timer could lose. Until
+// the locks are known, every key that it has set on a condition counts as one.
+func (t *tracker) needsTimers() bool {
+	now := t.now()
+	isLive := func(c *evidence.Claim) bool { return c.LiveAt(now) }
+	mayBeLock := func(c *evidence.Claim) bool { return len(t.program.Lock) == 0 && c.Conditional && isLive(c) }
+	inUse := func(u *use) bool { return u.acquiring() || slices.ContainsFunc(u.Claims, isLive) }
+	return slices.ContainsFunc(t.active, inUse) || slices.ContainsFunc(t.claims, mayBeLock)
 }

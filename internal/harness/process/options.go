@@ -58,8 +58,6 @@ type Options struct {
 	Due     time.Duration
 	// Probe sends each process an OPTIONS request before the first of Requests, as a readiness check would.
 	Probe bool
-	// Doze lets the timers of a service fire late once it has answered its requests.
-	Doze bool
 	// Retry repeats a request once if it fails.
 	Retry bool
 	// Idle is how long a process may go on without work, or 0 for ever.
@@ -97,7 +95,7 @@ func (o *Options) lists() map[string]*[]string {
 func (o *Options) switches() map[string]*bool {
 	return map[string]*bool{
 		"unmarked": &o.Unmarked, "careful": &o.Careful, "native": &o.Native, "init": &o.Init, "retry": &o.Retry, "setup": &o.Setup,
-		"command": &o.Command, "probe": &o.Probe, "doze": &o.Doze,
+		"command": &o.Command, "probe": &o.Probe,
 	}
 }
 

@@ -31,6 +31,8 @@ type Program struct {
 	Output io.Writer
 	// Afresh takes over nothing from earlier processes, to check that the program repeats itself.
 	Afresh bool
+	// Preload is the code to load before it listens, from [evidence.Process.Loaded]. It only saves time, and is no part of the name.
+	Preload string
 	// Interrupted fails the current run once it is closed.
 	Interrupted <-chan struct{}
 }

@@ -31,6 +31,14 @@ func (h *host) Reuse() guest.Reuse {
 	return guest.ReuseProven
 }
 
+// Preload implements [guest.Preloading].
+func (h *host) Preload() (list string, learn bool) {
+	return h.program.Preload, h.program.Preload == "" && h.program.Trigger != AtStart
+}
+
+// Loaded implements [guest.Preloading].
+func (h *host) Loaded(part string) { h.record.Loaded += part }
+
 // untilDue returns how long a trigger is still delayed. It is 0 for any but the program's own.
 func (h *host) untilDue(trigger Trigger) time.Duration {
 	if h.program.Trigger != trigger {

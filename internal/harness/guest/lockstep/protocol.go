@@ -107,6 +107,8 @@ type answer struct {
 	Ready []int `json:"ready,omitempty"`
 	// Signal reports SIGTERM.
 	Signal bool `json:"signal,omitempty"`
+	// Learn asks a process to list the code that it loads from now on, in the text of its waits.
+	Learn bool `json:"learn,omitempty"`
 }
 
 func encode[Message start | answer](message Message) string {
@@ -171,6 +173,8 @@ func (m *machine) serve(r *request) (a answer, exit *guest.Exit) {
 		a = m.wait(r)
 	case r.Op == "print":
 		m.host.Print(m.withoutBootstrap(r.Data), from)
+	case r.Op == "preload":
+		a = m.preload()
 	case r.Op == "dial":
 		m.conns[r.Conn] = m.host.Dial(r.Text)
 	case r.Op == "listen":
@@ -238,7 +242,19 @@ func (m *machine) accept(r *request) (a answer) {
 	return a
 }
 
+func (m *machine) preload() answer {
+	host, ok := m.host.(guest.Preloading)
+	if !ok {
+		return answer{}
+	}
+	list, learn := host.Preload()
+	return answer{Data: []byte(list), Learn: learn}
+}
+
 func (m *machine) wait(r *request) (a answer) {
+	if host, ok := m.host.(guest.Preloading); ok && r.Text != "" {
+		host.Loaded(r.Text)
+	}
 	ready := func() bool { return slices.ContainsFunc(r.Conns, m.readable) }
 	if r.Timeout != 0 && !ready() {
 		m.host.Wait(ready, r.timeout())

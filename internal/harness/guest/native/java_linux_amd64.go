@@ -25,6 +25,9 @@ var jvmFlags = []string{
 	"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
 	// Every call touches so many pages below it, which a fork then has to copy for each thread. This is the minimum.
 	"-XX:StackShadowPages=10",
+	// Filling the first metaspace or old generation starts a full collection, which copies the whole heap of a fork. A small
+	// nursery reuses its pages, where a large one would fault new ones in.
+	"-XX:MetaspaceSize=1g", "-XX:InitialRAMPercentage=25", "-XX:NewSize=8m", "-XX:MaxNewSize=8m",
 	// The default seed is the time of day, which would keep copies with different start times from sharing a boot.
 	"-Djava.util.secureRandomSeed=true",
 	// The counters are a shared mapping of a file.

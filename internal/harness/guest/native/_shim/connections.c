@@ -1,5 +1,6 @@
 // Stream sockets: connections to the simulated servers, listeners, and the connections that those accept.
 #include "callers.h"
+#include "java.h"
 #include "sockets.h"
 #include <netinet/tcp.h>
 #include <sys/ioctl.h>
@@ -47,6 +48,7 @@ void await_input(int64_t deadline) {
 		if (!s->readable && !s->ended)
 			add_json("%s%d", listed++ ? "," : "", s->connection);
 	add_json("]");
+	add_loaded_classes();
 	send_request();
 	refreshed_at = now;
 	mark_readable();
@@ -124,6 +126,7 @@ void dial(struct socket *s, const char *address) {
 }
 
 void start_listening(struct socket *s, const char *address) {
+	preload_classes();
 	s->listening = true;
 	open_at(s, "listen", address);
 }

@@ -2,27 +2,13 @@
 //
 // The interface may be used only by a thread that is running a native method. That holds for every write to a socket or
 // an eventfd, but the JVM also prints and starts threads itself.
+#include "java.h"
 #include "callers.h"
 #include <dlfcn.h>
 #include <link.h>
 #include <pthread.h>
 
-// The interfaces are tables of functions. These are the positions in their specifications, so that no JDK is needed to build.
-#define FUNCTION(object, index, ...) ((int (*)(void *, __VA_ARGS__))(*(void ***)(object))[index])
-#define GetEnv FUNCTION(vm, 6, void **, int)
-#define DeleteLocalRef(jni) FUNCTION(jni, 23, void *)
-#define TOOL(position, ...) FUNCTION(tool, position - 1, __VA_ARGS__)
-#define Deallocate TOOL(47, void *)
-#define GetClassSignature TOOL(48, void *, char **, char **)
-#define GetSourceFileName TOOL(50, void *, char **)
-#define GetMethodDeclaringClass TOOL(65, void *, void **)
-#define GetLineNumberTable TOOL(70, void *, int *, struct line_entry **)
-#define GetThreadLocalStorage TOOL(102, void *, struct actor **)
-#define SetThreadLocalStorage TOOL(103, void *, struct actor *)
-#define GetStackTrace TOOL(104, void *, int, int, struct frame *, int *)
-#define AddCapabilities TOOL(142, const uint32_t *)
-
-enum { JNI_VERSION = 0x10008, TOOL_VERSION = 0x30010200, CAN_GET_SOURCE_FILE_NAME = 1 << 11, CAN_GET_LINE_NUMBERS = 1 << 12 };
+enum { TOOL_VERSION = 0x30010200, CAN_GET_SOURCE_FILE_NAME = 1 << 11, CAN_GET_LINE_NUMBERS = 1 << 12 };
 
 struct frame {
 	void *method;
@@ -34,7 +20,7 @@ struct line_entry {
 	int line;
 };
 
-static void *vm, *tool;
+void *vm, *tool;
 // The code of the JVM itself lies between these addresses.
 static uintptr_t vm_start, vm_end;
 // sources holds pairs of strings: a package's path with a file name, and where the user keeps that file.
@@ -60,6 +46,13 @@ static const char *find_source(const char *signature, const char *file) {
 	return NULL;
 }
 
+const char *source_of_class(void *class, const char *signature) {
+	char *file = NULL;
+	const char *source = GetSourceFileName(tool, class, &file) == 0 ? find_source(signature, file) : NULL;
+	Deallocate(tool, file);
+	return source;
+}
+
 // source_of returns NULL for a method of a library.
 static const char *source_of(void *jni, void *method) {
 	static struct known {
@@ -70,13 +63,11 @@ static const char *source_of(void *jni, void *method) {
 	if (k->method == method)
 		return k->source;
 	void *class = NULL;
-	char *signature = NULL, *file = NULL;
-	bool described = GetMethodDeclaringClass(tool, method, &class) == 0 && GetClassSignature(tool, class, &signature, NULL) == 0 &&
-	                 GetSourceFileName(tool, class, &file) == 0;
-	const char *source = described ? find_source(signature, file) : NULL;
+	char *signature = NULL;
+	bool described = GetMethodDeclaringClass(tool, method, &class) == 0 && GetClassSignature(tool, class, &signature, NULL) == 0;
+	const char *source = described ? source_of_class(class, signature) : NULL;
 	DeleteLocalRef(jni)(jni, class);
 	Deallocate(tool, signature);
-	Deallocate(tool, file);
 	*k = (struct known){method, source};
 	return source;
 }
