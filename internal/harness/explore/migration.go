@@ -1,11 +1,12 @@
 package explore
 
 import (
-	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/simulator/database"
 )
 
 const (
@@ -15,29 +16,94 @@ const (
 	maxCheckpoints = 6
 )
 
-// adoptOwnSchema lets a program that migrates its database at start-up find that done. The migration
-// ends with the first commit after which a restart changes no schema, and does all that the first start
-// went on to do. If there is none, the test reports the schema change as not simulated.
+// adoptOwnSchema lets a program that builds its tables at start-up find that done. If no way to do so works, the test
+// reports the schema change as not simulated. A boot may be costly, and is repeated for each new answer that it gets,
+// so the likeliest way comes first.
 func (e *explorer) adoptOwnSchema(w *worker) {
-	solo := Case{Starts: []time.Duration{0}, Horizon: e.Program.After + startUp}
-	m := migration{refused: e.withEitherURL(&e.Program, func() *run { return w.simulate(&e.Target, solo, maxEvents/10) })}
-	if !w.built().Refused {
-		return
-	}
-	m.refusedAt = cmp.Or(w.built().FirstChange, m.refused.End)
-	building := e.building()
-	m.first = w.simulate(&building, solo, maxEvents/10)
-	checkpoints := w.built().Checkpoints
-	for _, m.end = range checkpoints[:min(len(checkpoints), maxCheckpoints)] {
-		w.simulate(&building, Case{Starts: solo.Starts, Horizon: m.end + hop/2}, maxEvents/10)
-		migrated := e.withSchema(w.built().Schema)
-		m.restart = w.simulate(&migrated, solo, maxEvents/10)
-		if m.restart.err == nil && len(m.restart.Unsupported) == 0 && m.restart.covers(m.first, m.end) {
-			e.Target = migrated
-			e.Gaps = append(slices.Clip(e.Gaps), e.migrationGap(m))
+	m := migration{solo: Case{Starts: []time.Duration{0}, Horizon: e.Program.After + startUp}}
+	simulate := func(t Target) *run { return w.simulate(&t, m.solo, maxEvents/10) }
+	if strings.TrimSpace(e.database().Setup().Schema) == "" {
+		m.first = e.withEitherURL(&e.Program, func() *run { return simulate(e.building()) })
+	} else {
+		e.withEitherURL(&e.Program, func() *run { return simulate(e.Target) })
+		if !w.built().Refused && !w.built().Wipes {
 			return
 		}
+		m.first = simulate(e.building())
 	}
+	m.statements, m.checkpoints = statementsOf(m.first, w.built()), w.built().Checkpoints
+	m.rebuild = findRebuild(m.first, m.statements)
+	if m.wipes() && e.adoptRebuild(w, m) || e.adoptMigration(w, m) {
+		return
+	}
+	if !m.wipes() {
+		e.adoptRebuild(w, m)
+	}
+}
+
+// migration is what the runs have shown of a program that changes its schema.
+type migration struct {
+	solo Case
+	// first is the run in which it could. The next three fields are about that.
+	first       *run
+	statements  []statement
+	checkpoints []time.Duration
+	rebuild
+	// restart began with the tables and rows that the first run had at over.
+	restart *run
+	over    time.Duration
+}
+
+// restartAt returns the target that begins with the database of the first run at some time, and whether the program
+// then changes no schema, and does all that the first run went on to do.
+func (e *explorer) restartAt(w *worker, m *migration, over time.Duration, playedBack string) (Target, bool) {
+	building := e.building()
+	w.simulate(&building, Case{Starts: m.solo.Starts, Horizon: over + hop/2}, maxEvents/10)
+	built := e.withSchema(w.built().Schema).withDatabase(func(s *database.Setup) { s.StartUp = playedBack })
+	m.over, m.restart = over, w.simulate(&built, m.solo, maxEvents/10)
+	return built, m.restart.err == nil && len(m.restart.Unsupported) == 0 && m.restart.covers(m.first, over)
+}
+
+// adoptMigration looks for the first commit after which a restart finds nothing to migrate.
+func (e *explorer) adoptMigration(w *worker, m migration) bool {
+	ends := m.checkpoints[:min(len(m.checkpoints), maxCheckpoints)]
+	if len(m.first.Exchanges) > 0 && len(m.startUp) > 0 && slices.Contains(m.checkpoints, m.end()) {
+		// Nothing that a service does before its first request is its work.
+		ends = append([]time.Duration{m.end()}, slices.DeleteFunc(slices.Clone(ends), func(at time.Duration) bool { return at >= m.end() })...)
+	}
+	for _, end := range ends {
+		migrated, works := e.restartAt(w, &m, end, "")
+		if works {
+			e.Target = migrated
+			e.Gaps = append(slices.Clip(e.Gaps), e.migrationGap(m, Gap{What: "concurrent migrations",
+				Reason: "every run starts with the tables and rows that one copy's migration has left"}))
+			return true
+		}
+		// It drops what it finds, or repeats the whole start-up, wherever the migration is taken to end.
+		if w.built().Wipes && len(m.startUp) > 0 && end >= m.end() {
+			break
+		}
+	}
+	return false
+}
+
+// adoptRebuild has the start-up played back to each copy.
+func (e *explorer) adoptRebuild(w *worker, m migration) bool {
+	onlyTruncates := !m.has(database.Drop) && !m.has(database.Define)
+	// A job that only empties a table may do so as a part of its work.
+	if len(m.startUp) == 0 || onlyTruncates && len(m.first.Exchanges) == 0 && !m.has(database.Insert) {
+		return false
+	}
+	rebuilt, works := e.restartAt(w, &m, m.end(), m.script())
+	gap := e.migrationGap(m, Gap{What: "a start or stop beside other copies",
+		Reason: "the program rebuilds or empties its tables whenever it starts, which would wipe the others' data. " +
+			"Every run begins with the result, and those statements are answered but not executed"})
+	if !works || onlyTruncates && gap.Blocking {
+		return false
+	}
+	e.Target = rebuilt
+	e.Gaps = append(slices.Clip(e.Gaps), gap)
+	return true
 }
 
 // covers reports whether a run ends as another does, and sends each kind of request that the other sends after some time.
@@ -50,35 +116,25 @@ func (r *run) sends(shape string) bool {
 	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.Shape == shape })
 }
 
-// migration is what three runs have shown of a program that changes its schema.
-type migration struct {
-	// refused is the run in which it could not, and refusedAt is when it first tried.
-	refused   *run
-	refusedAt time.Duration
-	// first is the run in which it could, and end is when the migration was over.
-	first *run
-	end   time.Duration
-	// restart began with the result.
-	restart *run
-}
-
-// migrationGap says what goes untested. That rules out a pass if it is more than a migration.
-func (e *explorer) migrationGap(m migration) Gap {
+// migrationGap says what goes untested: the usual, or else more than a migration, which rules out a pass.
+func (e *explorer) migrationGap(m migration, usual Gap) Gap {
 	server := e.database().Name()
-	changesRows := func(q *evidence.Request) bool {
-		return q.Server == server && q.Sent.At < m.refusedAt && q.Has(evidence.Write)
+	firstChange := m.over
+	if i := slices.IndexFunc(m.statements, statement.changesSchema); i >= 0 {
+		firstChange = m.statements[i].request.Sent.At
 	}
+	changesRows := func(s statement) bool { return s.changesRows() && s.request.Sent.At < firstChange && !s.request.Failed }
 	actsElsewhere := func(q *evidence.Request) bool {
-		return q.Server != server && q.Sent.At < m.end && q.Has(evidence.Write) && !m.restart.sends(q.Shape)
+		return q.Server != server && q.Sent.At < m.over && q.Has(evidence.Write) && !m.restart.sends(q.Shape)
 	}
 	locksElsewhere := func(q *evidence.Request) bool {
-		return q.Server != server && q.Sent.At < m.end && slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool {
-			return e.Kind == evidence.Grant && e.Claim.Conditional && !(e.Claim.Ended.Happened() && e.Claim.Ended.At < m.refusedAt)
+		return q.Server != server && q.Sent.At < m.over && slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool {
+			return e.Kind == evidence.Grant && e.Claim.Conditional && !(e.Claim.Ended.Happened() && e.Claim.Ended.At < firstChange)
 		})
 	}
 	var sign string
 	switch {
-	case slices.ContainsFunc(m.refused.Requests, changesRows):
+	case slices.ContainsFunc(m.statements, changesRows):
 		sign = "changes rows before it changes the schema"
 	case slices.ContainsFunc(m.first.Requests, locksElsewhere):
 		sign = "changes the schema under a lock on another server"
@@ -87,7 +143,7 @@ func (e *explorer) migrationGap(m migration) Gap {
 	case !slices.ContainsFunc(m.restart.Requests, (*evidence.Request).WritesData):
 		sign = "writes nothing once it has changed the schema"
 	default:
-		return Gap{What: "concurrent migrations", Reason: "every run starts with the tables and rows that one copy's migration has left"}
+		return usual
 	}
 	return Gap{What: "the work up to the program's last schema change", Blocking: true,
 		Reason: "it " + sign + ", which only its first start does; if that is a migration, run it with --setup"}

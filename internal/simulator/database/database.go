@@ -26,6 +26,9 @@ type Setup struct {
 	Schema string `yaml:"schema"`
 	// Invariants are queries that must return true after each run.
 	Invariants []string `yaml:"invariants,omitempty"`
+	// StartUp holds the statements with which a program has built Schema, and would again at each start. They are
+	// answered as they were then, and not executed. [FormatStartUp] writes it.
+	StartUp string `yaml:"start-up,omitempty"`
 	// Building lets the programs change the schema, and leaves their statements unobserved. [Server.Built] has the result.
 	Building bool `yaml:"-"`
 }

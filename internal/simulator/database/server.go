@@ -31,8 +31,8 @@ type Server struct {
 type Built struct {
 	// Refused means that a statement has tried to change the schema, or has not fitted it.
 	Refused bool
-	// FirstChange is when one first tried to change it, or 0 for never.
-	FirstChange time.Duration
+	// Wipes means that one has tried to drop or to truncate something.
+	Wipes bool
 
 	// The remaining fields are for [Setup.Building].
 
@@ -40,6 +40,8 @@ type Built struct {
 	Schema string
 	// Checkpoints holds the time of the last change to the schema, and those of the later commits.
 	Checkpoints []time.Duration
+	// Statements holds what the programs have executed.
+	Statements []*Statement
 }
 
 func open(w *sim.World, r Resource) *sim.Server {

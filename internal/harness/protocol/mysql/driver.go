@@ -16,6 +16,9 @@ import (
 // injectedError is a statement that fails as one does when memory is short. As there, a transaction stays open.
 const injectedError = "SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 1041, MESSAGE_TEXT = 'Out of memory'"
 
+// doNothing takes the place of a statement that is played back.
+const doNothing = "DO 0"
+
 // driver is the [sqldb.Driver] of a connection's thread.
 type driver struct {
 	*sqldb.Session
@@ -52,6 +55,8 @@ func (d *driver) Send(data []byte) {
 		return
 	case d.Current().Rejected:
 		p, d.reply.Command = wire.Command(wire.Query, injectedError), wire.Query
+	case d.Current().Played != nil:
+		p, d.reply.Command = wire.Command(wire.Query, doNothing), wire.Query
 	case x.code == wire.InitDB:
 		d.database = d.db.databaseFor(string(p.Body[1:]))
 		p = wire.Command(wire.InitDB, d.database)
@@ -123,7 +128,9 @@ func (d *driver) Run(wall, monotonic time.Duration) (turn sqldb.Turn, err error)
 		if err := d.takeNotes(ran.Notes); err != nil {
 			return turn, err
 		}
-		turn.Output, turn.Ready = d.filterReply(append(answer, ran.Output...))
+		if turn.Output, turn.Ready, err = d.filterReply(append(answer, ran.Output...)); err != nil {
+			return turn, err
+		}
 	} else {
 		turn.Output = ran.Output // It says why the server closes the connection.
 	}

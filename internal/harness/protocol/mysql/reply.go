@@ -80,7 +80,7 @@ func isFiller(row sqldb.Row) bool {
 }
 
 // filterReply undoes what observing has done to a reply. Ready means that the output ends the current call.
-func (d *driver) filterReply(raw []byte) (data []byte, ready bool) {
+func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 	c := d.Current()
 	d.partial = append(d.partial, raw...)
 	for p, rest, ok := wire.Next(d.partial); ok; p, rest, ok = wire.Next(rest) {
@@ -93,11 +93,11 @@ func (d *driver) filterReply(raw []byte) (data []byte, ready bool) {
 		}
 		data = append(data, p.Bytes()...)
 	}
-	if d.reply.Done {
+	if d.reply.Done && c.Played == nil {
 		d.summarize(c)
-		d.settle(c)
+		err = d.settle(c)
 	}
-	return data, d.reply.Done
+	return data, d.reply.Done, err
 }
 
 // summarize keeps the error, or else the first row, or else the number of rows.
@@ -105,7 +105,7 @@ func (d *driver) summarize(c *sqldb.Call) {
 	switch r, x := &d.reply, d.command(); {
 	case r.Err != nil:
 		if c.Fail(r.Err.Message); strings.HasPrefix(r.Err.State, "42") && !slices.Contains(tolerable, r.Err.Code) {
-			d.Refused("a statement that MySQL refused: "+r.Err.Message, false)
+			d.Refused("a statement that MySQL refused: " + r.Err.Message)
 		}
 	case x.code == wire.Prepare:
 		x.statements[r.ID] = &wire.Statement{SQL: x.sql, Parameters: int(r.Parameters), Streamed: map[int]string{}}
@@ -121,12 +121,12 @@ func (d *driver) summarize(c *sqldb.Call) {
 }
 
 // settle decides the fate of changes at the end of a call.
-func (d *driver) settle(c *sqldb.Call) {
+func (d *driver) settle(c *sqldb.Call) error {
 	r, wasOpen := &d.reply, d.InTransaction
 	if r.HasStatus {
 		d.InTransaction = r.Status&wire.InTransaction != 0
 	}
-	statements := splitStatements(c.Tokens)
+	statements := c.Tokens.Statements()
 	undoes := r.Err != nil || c.Tokens.Has("rollback")
 	hidden := len(statements) > 1 && undoes || c.Tokens.Has("call") && (undoes || d.db.rollsBackInside)
 	if hidden && len(d.open) > d.statementBegins {
@@ -139,12 +139,15 @@ func (d *driver) settle(c *sqldb.Call) {
 		d.open = d.open[:d.statementBegins]
 	default:
 		for _, statement := range statements {
-			d.follow(statement)
+			if err := d.follow(statement); err != nil {
+				return err
+			}
 		}
 	}
 	if !d.InTransaction && (wasOpen || len(d.open) > 0 || r.Affected > 0) {
 		d.commit()
 	}
+	return nil
 }
 
 func (d *driver) commit() {
@@ -154,7 +157,7 @@ func (d *driver) commit() {
 }
 
 // follow notes what a successful statement does to the transaction and the schema.
-func (d *driver) follow(statement sqltext.Tokens) {
+func (d *driver) follow(statement sqltext.Tokens) error {
 	switch verb, last := statement[:1], statement[len(statement)-1]; {
 	case verb.Has("savepoint"):
 		if d.savepoints == nil {
@@ -170,25 +173,15 @@ func (d *driver) follow(statement sqltext.Tokens) {
 		d.commit()
 	case verb.Has("use"):
 		d.database = d.db.databaseNamed(last)
-	case verb.Has("create", "alter", "drop", "rename", "truncate") && !statement.Has("temporary"):
+	case verb.Has("truncate"):
+		d.db.commits++
+		return d.noteTruncate(statement)
+	case verb.Has("create", "alter", "drop", "rename") && !statement.Has("temporary"):
 		// IF EXISTS and IF NOT EXISTS warn when there is nothing to do.
 		if !statement.Has("exists") || d.reply.Warnings == 0 {
 			d.db.schemaChanges++
-			d.Refused(strings.ToUpper(verb[0])+" during a run in MySQL (move it to the schema file or to --setup)", true)
+			d.Refused(strings.ToUpper(verb[0]) + " during a run in MySQL (move it to the schema file or to --setup)")
 		}
 	}
-}
-
-func splitStatements(tokens sqltext.Tokens) (statements []sqltext.Tokens) {
-	for len(tokens) > 0 {
-		end := slices.Index(tokens, ";")
-		if end < 0 {
-			end = len(tokens)
-		}
-		if end > 0 {
-			statements = append(statements, tokens[:end])
-		}
-		tokens = tokens[min(end+1, len(tokens)):]
-	}
-	return statements
+	return nil
 }

@@ -23,6 +23,8 @@ type table struct {
 	NextID   uint64
 	hasRows  bool
 	triggers []trigger
+	// truncated means that the current run has done so, which the server does not count as a write.
+	truncated bool
 }
 
 // trigger is one of the user's.
@@ -170,7 +172,7 @@ func (db *instance) Reset() error {
 	}
 	for _, t := range db.tables {
 		isIt := func(row []string) bool { return row[0] == t.Database && row[1] == t.Own }
-		if slices.ContainsFunc(written, isIt) || t.Cascades && t.hasRows && len(written) > 0 {
+		if t.truncated || slices.ContainsFunc(written, isIt) || t.Cascades && t.hasRows && len(written) > 0 {
 			if err := db.restore(t); err != nil {
 				return fmt.Errorf("restoring %s: %w", t.Path, err)
 			}
@@ -181,6 +183,7 @@ func (db *instance) Reset() error {
 
 // restore uses TRUNCATE, since deleted rows would stay in the way of later locks. The user's triggers must not fire.
 func (db *instance) restore(t *table) error {
+	t.truncated = false
 	script := []string{"TRUNCATE " + t.fullName()}
 	if t.hasRows {
 		for _, x := range t.triggers {

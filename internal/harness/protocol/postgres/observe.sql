@@ -50,9 +50,17 @@ BEGIN
     RETURN NULL;
 END $$;
 
-CREATE FUNCTION locksim.refuse_truncate() RETURNS trigger LANGUAGE plpgsql AS $$
+-- TRUNCATE counts as a delete of each row. The function runs as the superuser, so that its reads are not reported.
+CREATE FUNCTION locksim.report_truncate() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
+DECLARE
+    subtransaction xid;
+    content json;
 BEGIN
-    RAISE 'TRUNCATE (use DELETE)' USING ERRCODE = 'LS003';
+    INSERT INTO locksim.commits DEFAULT VALUES RETURNING xmin INTO subtransaction;
+    FOR content IN EXECUTE format('SELECT to_json(locksim_row.*) FROM ONLY %s locksim_row', TG_RELID::regclass) LOOP
+        RAISE INFO '{"table": %, "xid": "%", "old": %}', TG_ARGV[0], subtransaction, content USING ERRCODE = 'LS002';
+    END LOOP;
+    RETURN NULL;
 END $$;
 
 CREATE FUNCTION locksim.refuse_ddl() RETURNS event_trigger LANGUAGE plpgsql AS $$
@@ -102,7 +110,8 @@ BEGIN
 
         EXECUTE format('CREATE TRIGGER locksim_change AFTER INSERT OR UPDATE OR DELETE ON %s
             FOR EACH ROW EXECUTE FUNCTION locksim.report_change(%s)', t.id, t.root::oid);
-        EXECUTE format('CREATE TRIGGER locksim_truncate BEFORE TRUNCATE ON %s EXECUTE FUNCTION locksim.refuse_truncate()', t.id);
+        EXECUTE format('CREATE TRIGGER locksim_truncate BEFORE TRUNCATE ON %s
+            EXECUTE FUNCTION locksim.report_truncate(%s)', t.id, t.root::oid);
         names := (SELECT string_agg(quote_ident(c), ', ') FROM unnest(t.columns) c);
         EXECUTE format('CREATE TABLE locksim.saved_%s AS SELECT %s FROM ONLY %s', t.id::oid, names, t.id);
         GET DIAGNOSTICS saved = ROW_COUNT;

@@ -47,7 +47,7 @@ func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 				continue
 			}
 		case wire.ErrorResponse, wire.CommandComplete, wire.DataRow:
-			if d.Current() == nil {
+			if d.Current() == nil || d.Current().Played != nil {
 				break
 			}
 			if d.Current().Rejected {
@@ -107,7 +107,7 @@ func (d *driver) summarize(m wire.Message) {
 		c.Fail(text)
 		mismatch := strings.HasPrefix(code, classBadStatement) && !strings.Contains(duplicateCodes, code)
 		if code == codeRefused || code == codeNotSupported || mismatch {
-			d.Refused("a statement that PostgreSQL refused: "+text, code == codeRefused)
+			d.Refused("a statement that PostgreSQL refused: " + text)
 		}
 	case c.ReturnedRows:
 	case m.Type == wire.DataRow:

@@ -53,9 +53,15 @@ func (db *instance) runParts(parts []dump.Part) error {
 	return err
 }
 
-const progressQuery = `SELECT sum(xmin::text::bigint), pg_snapshot_xmax(pg_current_snapshot()) FROM (
-	SELECT xmin FROM pg_class WHERE relpersistence <> 't' UNION ALL SELECT xmin FROM pg_proc UNION ALL SELECT xmin FROM pg_trigger
-	UNION ALL SELECT xmin FROM pg_enum UNION ALL SELECT xmin FROM pg_namespace WHERE nspname !~ '^pg_') catalog`
+// progressQuery does not look at the versions of the rows of pg_class, which TRUNCATE renews too.
+const progressQuery = `WITH class AS (SELECT * FROM pg_class WHERE relpersistence <> 't' AND oid >= 16384)
+	SELECT sum(version::bigint), pg_snapshot_xmax(pg_current_snapshot()) FROM (
+	SELECT hashtext((oid, relname, relnamespace, relrowsecurity, reloptions)::text)::text AS version FROM class
+	UNION ALL SELECT a.xmin::text FROM pg_attribute a JOIN class ON class.oid = attrelid
+	UNION ALL SELECT c.xmin::text FROM pg_constraint c JOIN class ON class.oid = conrelid
+	UNION ALL SELECT r.xmin::text FROM pg_rewrite r JOIN class ON class.oid = ev_class
+	UNION ALL SELECT xmin::text FROM pg_proc UNION ALL SELECT xmin::text FROM pg_trigger
+	UNION ALL SELECT xmin::text FROM pg_enum UNION ALL SELECT xmin::text FROM pg_namespace WHERE nspname !~ '^pg_') catalog`
 
 func (db *instance) Progress() (schema, commits string, err error) {
 	rows, err := db.query(progressQuery)

@@ -15,6 +15,7 @@ import (
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/sqldb/sqltext"
+	"locksim/internal/simulator/database"
 )
 
 // Call is one request: what the server answers as a whole.
@@ -29,6 +30,11 @@ type Call struct {
 	written time.Duration
 	// Rejected means that its reply is an injected error.
 	Rejected bool
+	// Played is the recorded call whose answer it gets without being executed, or nil. playedParts counts what it has got of that.
+	Played      *database.Statement
+	playedParts int
+	// statement is its record in a building run, or nil.
+	statement *database.Statement
 	// Detail is for the product.
 	Detail any
 

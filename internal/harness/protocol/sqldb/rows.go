@@ -68,6 +68,29 @@ func (x *Session) NoteChange(report Report) {
 	x.uncommitted = append(x.uncommitted, x.server.newChange(x, x.locate(report)))
 }
 
+// RowsOf returns the rows that a table has now in the view of the session, given those that the run began with.
+func (x *Session) RowsOf(t *Table, initial []Row) []Row {
+	rows := slices.Clone(initial)
+	apply := func(ch change) {
+		if ch.table != t {
+			return
+		}
+		if i := slices.IndexFunc(rows, func(r Row) bool { return ch.Old != nil && t.KeyOf(r) == ch.key }); i >= 0 {
+			rows = slices.Delete(rows, i, i+1)
+		}
+		if ch.New != nil {
+			rows = append(rows, ch.New)
+		}
+	}
+	for _, ch := range x.server.changes {
+		apply(ch.change)
+	}
+	for _, ch := range x.uncommitted {
+		apply(ch)
+	}
+	return rows
+}
+
 func (x *Session) locate(report Report) Report {
 	s := x.server
 	report.table = s.db.Tables()[slices.IndexFunc(s.db.Tables(), func(t *Table) bool { return t.OID == report.Table })]

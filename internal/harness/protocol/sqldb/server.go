@@ -47,6 +47,9 @@ type Server struct {
 	lastWrite *evidence.Request
 	// progress is the last result of [Instance.Progress].
 	progress []string
+	// startUp holds the statements that are played back, and unplayed those that each process has yet to send.
+	startUp  []*database.Statement
+	unplayed map[protocol.Client][]*database.Statement
 }
 
 // ServerOf returns the run's server of this product, or nil if the run has none.
@@ -75,6 +78,7 @@ func (p *Product) ServerOf(w *sim.World) *Server {
 	if w.Defer(finish); s.Building {
 		s.noteProgress()
 	}
+	s.must(s.loadStartUp())
 	return s
 }
 

@@ -9,6 +9,7 @@ import (
 	"locksim/faults"
 	"locksim/history"
 	"locksim/internal/harness/protocol/sqldb/stepped"
+	"locksim/internal/simulator/database"
 	"locksim/sim"
 )
 
@@ -29,6 +30,8 @@ type Session struct {
 	InTransaction bool
 	locks         []sessionLock
 	uncommitted   []change
+	// lockedRows means that its open transaction has done so. Only a building run keeps it.
+	lockedRows bool
 }
 
 // Current returns the call that the session works on, or nil.
@@ -42,12 +45,8 @@ func (x *Session) Unsupported(what string) { x.server.log.AddUnsupported(what) }
 
 // Refused reports a statement that does not fit the schema, or would change it. A migration may
 // well try a table to see whether it exists.
-func (x *Session) Refused(what string, changesSchema bool) {
-	built := &x.server.machine.Built
-	if changesSchema {
-		built.FirstChange = cmp.Or(built.FirstChange, x.server.node.World().Now())
-	}
-	if built.Refused = true; !x.server.Building {
+func (x *Session) Refused(what string) {
+	if x.server.machine.Built.Refused = true; !x.server.Building {
 		x.Unsupported(what)
 	}
 }
@@ -107,6 +106,7 @@ func (s *Server) step(x *Session) {
 	delivered := false
 	for len(x.queue) > 0 && (x.current == nil || x.current == x.queue[0].call) {
 		x.current, delivered = x.queue[0].call, true
+		s.playBack(x.current)
 		x.driver.Send(x.queue[0].data)
 		x.queue = x.queue[1:]
 	}
@@ -126,8 +126,12 @@ func (s *Server) step(x *Session) {
 
 	out := output{data: turn.Output, closed: turn.Exited}
 	switch executed := x.current != nil && len(x.current.Tokens) > 0; {
-	case s.Building && executed && turn.Ready && !x.InTransaction:
-		s.noteProgress()
+	case executed && x.current.Played != nil && !turn.Exited:
+		out.data = x.current.playedOutput(turn.Ready)
+	case s.Building && executed:
+		if s.record(x, delivered, turn); turn.Ready && !x.InTransaction {
+			s.noteProgress()
+		}
 	case !s.Building && (executed || turn.Exited):
 		s.observeCommits(x, turn.Ready)
 		s.observeLocks(x)
@@ -145,7 +149,9 @@ func (s *Server) step(x *Session) {
 // complete reports the current call of a session as executed.
 func (s *Server) complete(x *Session) {
 	c := x.current
-	if !c.Rejected {
+	if !c.Rejected && c.Played == nil {
+		built := &s.machine.Built
+		built.Wipes = built.Wipes || c.Tokens.Has("drop", "truncate") && (c.kind() == database.Drop || c.Tokens.Has("truncate"))
 		s.must(x.driver.Complete())
 		s.noteReads(c)
 		s.noteLockAttempt(c)

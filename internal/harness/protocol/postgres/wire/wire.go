@@ -10,6 +10,7 @@ import (
 // The types of the client's messages.
 const (
 	Bind         = 'B'
+	Close        = 'C'
 	CopyData     = 'd'
 	CopyDone     = 'c'
 	Execute      = 'E'

@@ -39,6 +39,21 @@ func (t Tokens) Has(words ...string) bool {
 	return slices.ContainsFunc(t, func(token string) bool { return slices.Contains(words, token) })
 }
 
+// Statements splits the tokens at each semicolon. None of the results is empty.
+func (t Tokens) Statements() (statements []Tokens) {
+	for len(t) > 0 {
+		end := slices.Index(t, ";")
+		if end < 0 {
+			end = len(t)
+		}
+		if end > 0 {
+			statements = append(statements, t[:end])
+		}
+		t = t[min(end+1, len(t)):]
+	}
+	return statements
+}
+
 // EndsTransaction reports whether the statement is a COMMIT or a full ROLLBACK.
 func (t Tokens) EndsTransaction() bool {
 	return len(t) > 0 && t[:1].Has("commit", "end", "rollback", "abort") && !t.Has("to")
