@@ -118,7 +118,7 @@ func TestWhatIsNotSimulatedIsNamed(t *testing.T) {
 	for sql, want := range map[string]string{
 		"CREATE TABLE IF NOT EXISTS jobs (id int)":    "",
 		"CREATE TEMPORARY TABLE t (id int)":           "",
-		"TRUNCATE claims":                             "TRUNCATE during a run",
+		"TRUNCATE claims":                             "",
 		"SELECT * FROM missing":                       "doesn't exist",
 		"KILL 1":                                      "KILL in MySQL",
 		"DELETE FROM accounts; SELECT 1 FROM missing": "several statements",

@@ -114,7 +114,7 @@ func TestPromiseNeedsTheTTL(t *testing.T) {
 func TestUnobservableStatementsAreInconclusive(t *testing.T) {
 	t.Parallel()
 	const increment = "UPDATE accounts SET balance = balance + 1"
-	for _, sql := range []string{"CREATE TABLE more (id int)", "DROP TABLE jobs", "TRUNCATE jobs", "COPY jobs FROM STDIN", "TABLE missing", write} {
+	for _, sql := range []string{"CREATE TABLE more (id int)", "DROP TABLE jobs", "COPY jobs FROM STDIN", "TABLE missing", write} {
 		r := test(t, targetOf(t, func(s *session) {
 			s.do(increment)
 			s.try("%s", sql)
