@@ -28,8 +28,12 @@ type Log struct {
 	SetupRequests []*Request
 	// Phrases holds each --marker that a line of output has matched.
 	Phrases []string
-	// Unsupported names what the programs used that is not simulated.
+	// Unsupported names what makes the run unlike any in production, or hides its effects.
 	Unsupported []string
+	// Misses holds the uses of whatever else is not simulated. Those of the set-up programs are included.
+	Misses     []*Miss
+	Complaints []Complaint
+	Files      []FileUse
 	// Requirements holds what the programs used that older servers lack.
 	Requirements []Requirement
 	// WantedOptions names protocol options that would have let a refused request

@@ -93,7 +93,7 @@ func (e *explorer) describeFindings(w *worker, report *Report) {
 			return true
 		}, dropOne)
 		f.Case = r.source
-		f.Detail, f.Fix, f.Timeline = v.Detail, v.Fix, timeline(r, v)
+		f.Detail, f.Fix, f.Timeline = v.Detail+missedIn(r), v.Fix, timeline(r, v)
 		if stack := w.locate(r, rules.Violation{Request: v.Related}); len(stack) > 0 && stack[0] != f.Site() {
 			f.Related = &Related{stack[0], v.Relation}
 		}

@@ -13,18 +13,14 @@ import (
 func (w *worker) judge(r *run) {
 	report := &w.result.Report
 	w.result.runs = append(w.result.runs, r)
-	if w.order > 0 || w.Shard.No <= 1 { // Every shard repeats the discovery.
-		report.Runs++
-		if r.err != nil || r.unfinished {
-			report.Incomplete++
-		}
-	}
+	w.count(r)
 	for _, phrase := range r.Phrases {
 		w.matched.Store(phrase, true)
 	}
 	for _, what := range r.Unsupported {
-		report.addGap(Gap{What: what, Reason: "it is not simulated", Blocking: true})
+		report.addGap(unsupportedGap(what))
 	}
+	w.describeMisses(r, report)
 	for _, need := range r.Requirements {
 		report.addGap(requirementGap(need))
 	}
@@ -43,8 +39,8 @@ func (w *worker) judge(r *run) {
 			report.addCrash(crash)
 		}
 	}
-	if len(r.Unsupported) > 0 {
-		return // The program got an answer that a real server would not give.
+	if r.distorted() {
+		return
 	}
 	if w.Program.Unmarked && len(r.Faults) == 0 && slices.ContainsFunc(r.Overlaps(), rules.Overlap.MayBeShared) {
 		report.addGap(Gap{What: "mutual exclusion", Blocking: true,
@@ -55,6 +51,16 @@ func (w *worker) judge(r *run) {
 			r.firstBug = v.Until
 		}
 		report.addFinding(Finding{Rule: v.Rule.Name, Level: v.Level, Stack: w.locate(r, v), Example: Example{r.source, w.order}})
+	}
+}
+
+// count adds a run to the report's numbers.
+func (w *worker) count(r *run) {
+	if w.order > 0 || w.Shard.No <= 1 { // Every shard repeats the discovery.
+		w.result.Runs++
+		if r.err != nil || r.unfinished {
+			w.result.Incomplete++
+		}
 	}
 }
 
@@ -80,7 +86,7 @@ func (r *run) untested() string {
 	switch {
 	case r.err != nil:
 		return "the run failed"
-	case len(r.Unsupported) > 0:
+	case r.distorted():
 		return "the program used something that is not simulated"
 	case r.breaksLock() && !r.buggy() && !r.LockTaken():
 		return "two clients may have held the lock, but the requests cannot tell; log markers"

@@ -42,7 +42,7 @@ type Report struct {
 }
 
 // plannerVersion is raised when the checks or the numbering of the experiments change.
-const plannerVersion = 2
+const plannerVersion = 3
 
 // Lock describes the lock under test. Keys and Data hold one key of each family.
 type Lock struct {
@@ -217,8 +217,14 @@ func (r *Report) addCrash(crash Crash) {
 	r.Crash.Runs = runs
 }
 
+// addGap adds a gap once. What is missing is listed once too, as needed if any run has needed it.
 func (r *Report) addGap(gap Gap) {
-	if !slices.ContainsFunc(r.Gaps, func(known Gap) bool { return known.What == gap.What && known.Reason == gap.Reason }) {
+	missing := func(g Gap) bool { return g.What == gap.What && strings.HasPrefix(g.Reason, notSimulated) }
+	if i := slices.IndexFunc(r.Gaps, missing); i >= 0 && missing(gap) {
+		if gap.Blocking && !r.Gaps[i].Blocking {
+			r.Gaps[i] = gap
+		}
+	} else if !slices.ContainsFunc(r.Gaps, func(known Gap) bool { return known.What == gap.What && known.Reason == gap.Reason }) {
 		r.Gaps = append(r.Gaps, gap)
 	}
 }

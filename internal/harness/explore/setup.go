@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 	"locksim/internal/simulator/database"
 	"locksim/models"
@@ -70,6 +71,11 @@ func (e *explorer) runSetup(w *worker, setup process.Program) *Report {
 		gap := Gap{What: "anything", Reason: "the set-up " + setup.Path + " " + problem, Output: output, Blocking: true}
 		return &Report{Gaps: []Gap{gap}, WantedServer: r.WantedServer}
 	}
+	for _, m := range firstMisses(r.Misses) {
+		// A command that a simulated server does not know was meant to leave something there.
+		e.Gaps = append(slices.Clip(e.Gaps), Gap{What: m.What + " in the set-up " + setup.Path,
+			Reason: notSimulated + ", and the set-up has gone on without it", Blocking: m.Request != nil && m.Kind == guest.Store})
+	}
 	if playback, needed := process.Playback(w.runner.World(), r.Setup[len(e.Setup)]); needed {
 		e.Setup = append(e.Setup, playback)
 	}
@@ -84,13 +90,15 @@ func (r *run) setupEnd(position int) (end time.Duration, problem string, output 
 	if position < len(r.Setup) {
 		p = r.Setup[position]
 	}
-	switch {
+	switch misses := byBlame(r.Misses, p); {
 	case p.Exit.Err != nil:
 		return 0, "was stopped: " + p.Exit.Err.Error(), p.Output
 	case r.err != nil:
 		return 0, "could not be run: " + r.err.Error(), nil
 	case len(r.Unsupported) > 0:
 		return 0, "uses " + r.Unsupported[0] + ", which is not simulated", p.Output
+	case len(misses) > 0 && r.setupFailsFor(misses[0], p):
+		return 0, "uses " + misses[0].What + ", which is not simulated; " + remedyFor(misses[0].Need), p.Output
 	case p.Exit.Code != 0:
 		return 0, "exited with status " + strconv.Itoa(p.Exit.Code), p.Output
 	case p.Ended.Happened():
@@ -103,6 +111,15 @@ func (r *run) setupEnd(position int) (end time.Duration, problem string, output 
 		return 0, "does not finish", p.Output
 	}
 	return end, "", nil
+}
+
+// setupFailsFor reports whether a set-up process has failed, or has done nothing, for lack of something.
+func (r *run) setupFailsFor(m *evidence.Miss, p *evidence.Process) bool {
+	if p.Exit.Code != 0 {
+		return m.Kind == guest.Store || isBlamed(m, p)
+	}
+	return !slices.ContainsFunc(r.SetupRequests, func(q *evidence.Request) bool { return m.Before(q.Sent) }) && m.Kind == guest.Tool ||
+		len(r.SetupRequests) == 0
 }
 
 // database returns the target's real database, or nil.

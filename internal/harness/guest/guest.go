@@ -86,8 +86,11 @@ type Host interface {
 	DiscardsSignals() bool
 	// Print takes bytes from standard output or standard error.
 	Print(data []byte, from Caller)
-	// Unsupported reports that the program used something that is not simulated,
-	// such as "a subprocess". The test becomes inconclusive.
+	// Lacks reports that something has failed because it is not simulated, with an error that it could have in production.
+	Lacks(need Need, from Caller)
+	// UsesFile reports an access to a file, given by its absolute path. For [Updates], the last read was some time ago.
+	UsesFile(path string, access FileAccess, sinceRead time.Duration)
+	// Unsupported reports that the run is unlike any in production, so that it cannot be judged.
 	Unsupported(what string)
 }
 

@@ -12,8 +12,12 @@ import (
 	"locksim/sim"
 )
 
-// tlsHandshake is the first byte that a TLS client sends.
-const tlsHandshake = 0x16
+const (
+	// tlsHandshake is the first byte that a TLS client sends.
+	tlsHandshake = 0x16
+	// refusalDelay is a round trip. Without it, a client that reconnects at once would keep time from passing.
+	refusalDelay = 2 * time.Millisecond
+)
 
 // conn is a connection whose protocol is chosen at its first write.
 type conn struct {
@@ -23,8 +27,9 @@ type conn struct {
 	address string
 	to      protocol.Address
 	// served is nil until a protocol or a listener of the process has taken the connection.
-	served  guest.Conn
-	refused bool
+	served guest.Conn
+	// refused means that nothing serves it, and down that the program can know that.
+	refused, down bool
 	// options is nil until the program sets one.
 	options map[guest.SocketOption]int
 }
@@ -53,22 +58,24 @@ func (h *host) dial(address string, client protocol.Client) *conn {
 		}
 	}
 	if server, greets := greetingServers[usualPlace(c.to)]; greets {
-		c.refuse(server)
+		c.refuse(server, guest.Caller{})
 	}
 	return c
 }
 
-func (c *conn) refuse(what string) {
+// refuse treats a server that is not simulated as one that is down.
+func (c *conn) refuse(server otherServer, from guest.Caller) {
 	c.refused, c.host.log.WantedServer = true, cmp.Or(c.host.log.WantedServer, usualPlaces[usualPlace(c.to)])
-	c.host.Unsupported("the connection to " + c.address + " (" + what + ")")
+	c.host.Lacks(guest.Need{What: "the connection to " + c.address + " (" + server.name + ")", Remedy: server.remedy, Name: c.address}, from)
+	c.host.after(refusalDelay, func() { c.down = true })
 }
 
-func (c *conn) connect(first []byte) {
+func (c *conn) connect(first []byte, from guest.Caller) {
 	if c.served = c.host.loopback(c.to); c.served != nil { // Another thread may have been about to listen.
 		return
 	}
 	if first[0] == tlsHandshake {
-		c.refuse("TLS; turn it off for the test")
+		c.refuse(otherServer{"TLS", "turn TLS off for the test"}, from)
 		return
 	}
 	for _, p := range protocols {
@@ -78,11 +85,7 @@ func (c *conn) connect(first []byte) {
 			return
 		}
 	}
-	if server, known := otherServers[c.to.Port]; known {
-		c.refuse(server)
-	} else {
-		c.refuse("unknown protocol")
-	}
+	c.refuse(cmp.Or(otherServers[c.to.Port], otherServer{name: "unknown protocol"}), from)
 }
 
 func (c *conn) Write(data []byte, from guest.Caller) error {
@@ -90,7 +93,7 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 		return nil
 	}
 	if c.served == nil && !c.refused {
-		c.connect(data)
+		c.connect(data, from)
 	}
 	if c.refused { // The next read reports it.
 		return nil
@@ -98,11 +101,11 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 	return c.served.Write(data, from)
 }
 
-func (c *conn) Readable() bool { return c.refused || c.served != nil && c.served.Readable() }
+func (c *conn) Readable() bool { return c.down || c.served != nil && c.served.Readable() }
 
 func (c *conn) Read(buffer []byte) (int, error) {
 	switch {
-	case c.refused:
+	case c.down:
 		return 0, guest.ErrRefused
 	case c.served == nil:
 		return 0, guest.ErrAgain

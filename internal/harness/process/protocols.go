@@ -26,11 +26,14 @@ var protocols = []protocol.Protocol{
 	redis.Protocol{},
 }
 
+// otherServer is one that is not simulated, with a way around that other than doing without it.
+type otherServer struct{ name, remedy string }
+
 // otherServers names what usually listens on a port, for the message when no
 // protocol serves a connection.
-var otherServers = map[string]string{
-	"2181": "ZooKeeper", "2379": "etcd; use --etcd", "5432": "PostgreSQL; use --postgres", "5672": "AMQP",
-	"9042": "Cassandra", "9092": "Kafka", "11211": "memcached", "27017": "MongoDB",
+var otherServers = map[string]otherServer{
+	"2181": {name: "ZooKeeper"}, "2379": {"etcd", "use --etcd"}, "5432": {"PostgreSQL", "use --postgres"}, "5672": {name: "AMQP"},
+	"9042": {name: "Cassandra"}, "9092": {name: "Kafka"}, "11211": {name: "memcached"}, "27017": {name: "MongoDB"},
 }
 
 // usualPlaces names the real databases that a test can add by itself, by their default ports and the files of their sockets.
@@ -43,9 +46,9 @@ var usualPlaces = map[string]string{
 func usualPlace(to protocol.Address) string { return cmp.Or(to.Port, path.Base(to.Host)) }
 
 // greetingServers are those whose clients wait for the server to speak first.
-var greetingServers = map[string]string{
-	"25": "SMTP", "587": "SMTP", "4222": "NATS",
+var greetingServers = map[string]otherServer{
+	"25": {name: "SMTP"}, "587": {name: "SMTP"}, "1025": {name: "SMTP"}, "2525": {name: "SMTP"}, "4222": {name: "NATS"},
 	"3306": useMySQL, "mysql.sock": useMySQL, "mysqld.sock": useMySQL,
 }
 
-const useMySQL = "MySQL; use --mysql"
+var useMySQL = otherServer{"MySQL", "use --mysql"}

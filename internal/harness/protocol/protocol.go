@@ -69,6 +69,8 @@ type Address struct{ Host, Port string }
 type Client interface {
 	Process() *sim.Process
 	Log() *evidence.Log
+	// Lacks is that of [guest.Host].
+	Lacks(need guest.Need, from guest.Caller)
 	// Option reports whether a protocol option, such as "cluster", is on.
 	Option(name string) bool
 	// Options returns all protocol options.

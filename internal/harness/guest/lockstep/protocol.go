@@ -55,8 +55,12 @@ type request struct {
 	Options map[guest.SocketOption]int
 	// Native means that what is unsupported would run as a native program.
 	Native bool
-	// Remedy is the way around what is refused.
+	// Remedy is the way around what is refused, and Server means that it is needed to reach one.
 	Remedy string
+	Server bool
+	// Access is to the file at Text, and SinceRead the time since that was last read.
+	Access    guest.FileAccess
+	SinceRead int64
 
 	// The remaining fields describe the caller, as in [guest.Caller].
 
@@ -197,8 +201,14 @@ func (m *machine) serve(r *request) (a answer, exit *guest.Exit) {
 		conn.Close()
 	case r.Op == "exit":
 		return a, &guest.Exit{Code: r.Code, Crashed: r.Crashed}
-	case r.Op == "refused": // The process goes on, so that one test shows all that it needs.
-		m.host.Unsupported(fmt.Sprintf("%s%s (%s)", r.Text, r.location(), r.Remedy))
+	case r.Op == "refused": // The process gets an error, and goes on.
+		need := guest.Need{Kind: guest.Tool, What: r.Text + r.location(), Remedy: r.Remedy}
+		if r.Server {
+			need.Kind = guest.Store
+		}
+		m.host.Lacks(need, from)
+	case r.Op == "file":
+		m.host.UsesFile(r.Text, r.Access, time.Duration(r.SinceRead)*time.Microsecond)
 	case r.Op == "unsupported":
 		return a, &guest.Exit{Err: fmt.Errorf("it uses %s%s, which is not simulated", r.Text, r.location())}
 	default:

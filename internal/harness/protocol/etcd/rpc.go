@@ -5,6 +5,7 @@ import (
 
 	"locksim/clock"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol/pb"
 	"locksim/internal/harness/protocol/raftconn"
 	"locksim/models/raft"
@@ -33,7 +34,9 @@ func (s *stream) dispatch(m pb.Message) {
 	case s.method == "Watch/Watch":
 		s.watch(m)
 	default:
-		s.reject(unimplemented(""))
+		need := guest.Need{What: "the gRPC call " + s.method}
+		s.conn.Client.Lacks(need, s.caller)
+		s.conn.Send(s.method, func() { s.finish(nil, "", unimplemented(need.What+" is not simulated")) })
 	}
 }
 

@@ -90,7 +90,12 @@ func (c *conn) route(request *http.Request, body []byte) {
 			c.send(op)
 			return
 		}
-		c.Client.Log().AddUnsupported(fmt.Sprintf("the Kubernetes request %s %s (%v)", request.Method, request.URL.Path, err))
+		what := fmt.Sprintf("the Kubernetes request %s %s (%v)", request.Method, request.URL.Path, err)
+		if strings.Contains(request.URL.Path, "/leases") { // It may be a part of the lock.
+			c.Client.Log().AddUnsupported(what)
+		} else {
+			c.Client.Lacks(guest.Need{What: what}, c.caller)
+		}
 		answer = failure(http.StatusNotImplemented, "", err.Error())
 	}
 	c.Send("other", func() { c.Reply(nil, func() { c.deliver(answer) }) })

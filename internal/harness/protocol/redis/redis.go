@@ -134,7 +134,7 @@ func (c *conn) executed(r *evidence.Request, args []string, result redistap.Resu
 	log := c.client.Log()
 	r.Reply, r.Failed = summarize(result.Reply), result.Reply[0] == '-'
 	if result.Unsupported != "" {
-		log.AddUnsupported(result.Unsupported)
+		log.MissRequest(r, guest.Need{Kind: needKind(args), What: result.Unsupported}, args[1:])
 	}
 	if result.TooNew != nil {
 		log.AddRequirement(c.requirement(result.TooNew))
@@ -155,6 +155,17 @@ func (c *conn) executed(r *evidence.Request, args []string, result redistap.Resu
 		k.apply(r, access, now)
 	}
 	c.client.Executed(r)
+}
+
+// needKind tells the commands that may keep data or locks from those about the connection or the server.
+func needKind(args []string) guest.NeedKind {
+	switch strings.ToUpper(args[0]) {
+	case "CLIENT", "COMMAND", "READONLY", "READWRITE":
+		return guest.Setting
+	case "ACL", "CLUSTER", "CONFIG", "DEBUG", "LATENCY", "MEMORY", "MODULE", "SLOWLOG":
+		return guest.Tool
+	}
+	return guest.Store
 }
 
 func (c *conn) requirement(f *redistap.Feature) evidence.Requirement {

@@ -25,6 +25,7 @@ static long read_at(struct opened *o, void *to, size_t size, off_t offset) {
 	file_reads++;
 	if (!o->node)
 		return real(SYS_pread64, o->fd, to, size, offset);
+	note_read(o->path, o->node);
 	return S_ISDIR(o->node->mode) ? -EISDIR : offset < 0 ? -EINVAL : (long)peek(&o->node->content, offset, to, size);
 }
 
@@ -43,6 +44,7 @@ static bool is_writable(const struct opened *o) { return o->node && (o->file.fla
 static long write_at(struct opened *o, const void *data, size_t size, off_t offset) {
 	if (!is_writable(o) || offset < 0)
 		return offset < 0 ? -EINVAL : -EBADF;
+	note_write(o->path, o->node, (size_t)offset < o->node->content.size);
 	long result = truncate_node(o->node, MAX(o->node->content.size, offset + size));
 	if (result < 0)
 		return result;
@@ -63,8 +65,10 @@ static long read_opened(struct file *f, void *to, size_t size, bool peeking) {
 
 static long write_opened(struct file *f, const void *data, size_t size) {
 	struct opened *o = (struct opened *)f;
-	if (f->flags & O_APPEND && o->node)
+	if (f->flags & O_APPEND && o->node) {
 		o->offset = o->node->content.size;
+		o->node->appended = true;
+	}
 	return advance(o, write_at(o, data, size, o->offset));
 }
 

@@ -77,6 +77,8 @@ struct node {
 	ino_t number;
 	struct timespec modified;
 	struct buffer content;
+	// The first three mean that the program has done so. A scratch file has a name that no other process would know.
+	bool created, written, appended, scratch;
 };
 
 // A place is what a path leads to.
@@ -121,3 +123,10 @@ void redirect_readers(const struct stat *real_file, struct node *copy);
 const char *path_of(int fd);
 long map_file(int fd, void *address, size_t size, int protection, int flags, off_t offset);
 long truncate_node(struct node *n, off_t size);
+
+// stores.c
+
+// These may make a request, but let no other thread run. A node is NULL if the file is a real one, or missing.
+void note_read(const char *path, const struct node *n);
+void note_write(const char *path, struct node *n, bool replaces);
+void note_removal(const char *path, const struct node *n);

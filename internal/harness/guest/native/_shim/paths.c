@@ -8,6 +8,7 @@ static struct place place, second;
 
 static struct node *create(struct place *p, mode_t format, mode_t permissions) {
 	p->node = new_node(format | (permissions & ALLPERMS & ~creation_mask));
+	p->node->created = true;
 	touch(p->node);
 	set_entry(p->path, p->node);
 	return p->node;
@@ -22,10 +23,13 @@ static long open_path(int folder, const char *path, int flags, mode_t permission
 	mode_t mode = place.info.st_mode;
 	if (result < 0)
 		return result;
+	if ((flags & (O_ACCMODE | O_DIRECTORY | O_PATH)) == O_RDONLY && (!mode || S_ISREG(mode)))
+		note_read(place.path, place.node);
 	if (!mode) {
 		if (!(flags & O_CREAT))
 			return -ENOENT;
-		create(&place, S_IFREG, permissions);
+		create(&place, S_IFREG, permissions)->scratch = exclusive && is_below(place.path, P_tmpdir) && permissions == (S_IRUSR | S_IWUSR);
+		note_write(place.path, place.node, !(flags & O_APPEND));
 		return open_place(&place, flags);
 	}
 	if (exclusive)
@@ -40,8 +44,10 @@ static long open_path(int folder, const char *path, int flags, mode_t permission
 		return open_device(place.path, flags);
 	if (!S_ISREG(mode))
 		unsupported("the special file %s", place.path);
-	if (writes && (result = copy_up(&place, !(flags & O_TRUNC))) == 0 && flags & O_TRUNC)
+	if (writes && (result = copy_up(&place, !(flags & O_TRUNC))) == 0 && flags & O_TRUNC) {
+		note_write(place.path, place.node, true);
 		result = truncate_node(place.node, 0);
+	}
 	return result < 0 ? result : open_place(&place, flags);
 }
 
@@ -94,8 +100,11 @@ static long check_removable(const struct place *p, bool as_folder) {
 
 static long remove_path(int folder, const char *path, bool as_folder) {
 	long result = resolve_existing(&place, folder, path, FOR_CHANGE);
-	if (result == 0 && (result = check_removable(&place, as_folder)) == 0)
+	if (result == 0 && (result = check_removable(&place, as_folder)) == 0) {
+		if (S_ISREG(place.info.st_mode))
+			note_removal(place.path, place.node);
 		set_entry(place.path, NULL);
+	}
 	return result;
 }
 
@@ -109,6 +118,12 @@ static long move(int from_folder, const char *from, int to_folder, const char *t
 	if (is_folder)
 		return is_below(second.path, place.path) ? -EINVAL : move_folder(place.path, second.path);
 	if ((result = copy_up(&place, true)) == 0) {
+		// A log that is rotated was never whole, unlike a new version of a file that takes the place of the old.
+		if (!place.node->appended) {
+			note_removal(place.path, place.node);
+			place.node->scratch = false;
+			note_write(second.path, place.node, true);
+		}
 		set_entry(second.path, place.node);
 		set_entry(place.path, NULL);
 	}

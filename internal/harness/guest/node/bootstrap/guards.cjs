@@ -1,6 +1,7 @@
 // Reports a program that reaches outside the simulation. No catch block can hide that.
 'use strict';
 const { constants } = require('node:fs');
+const { errno } = require('node:os').constants;
 const vm = require('node:vm');
 const { here } = require('./callers.cjs');
 const { call, quit, state } = require('./channel.cjs');
@@ -26,13 +27,24 @@ function needsNative(what) {
 }
 
 /**
- * Makes the test inconclusive, and lets the program go on with an error to show what else it needs.
+ * Tells the simulator of something that is about to fail.
+ * @param {string} what
+ * @param {string} remedy
+ * @param {boolean} server Whether it is needed to reach one.
+ */
+function report(what, remedy, server) {
+  call({ op: 'refused', text: what, remedy, server, ...here().caller() });
+}
+
+/**
+ * Lets the program go on with an error.
  * @param {string} what
  * @param {string} [remedy]
+ * @param {boolean} [server]
  * @returns {never}
  */
-function refuse(what, remedy = STUB) {
-  call({ op: 'refused', text: what, remedy, ...here().caller() });
+function refuse(what, remedy = STUB, server = false) {
+  report(what, remedy, server);
   throw new Error(`${what} is not simulated`);
 }
 
@@ -60,23 +72,32 @@ function guardFiles() {
 
 function guardNetwork() {
   const resolver = binding('cares_wrap').ChannelWrap.prototype;
-  const query = () => refuse('a DNS query', 'give the server as a host and a port');
+  const query = () => refuse('a DNS query', 'give the server as a host and a port', true);
   forbid(query, resolver, ...Object.getOwnPropertyNames(resolver).filter(name => /^(query|getHost)/.test(name)));
   forbid(query, binding('cares_wrap'), 'getnameinfo');
   for (const { prototype } of [binding('tcp_wrap').TCP, binding('pipe_wrap').Pipe]) {
     forbid(() => needsNative('a real socket'), prototype, 'open');
   }
-  forbid(() => refuse('TLS', TURN_OFF), binding('tls_wrap'), 'wrap');
-  forbid(() => refuse('HTTP/2', 'use HTTP/1.1 for the test'), binding('http2').Http2Session.prototype, 'consume');
+  forbid(() => refuse('TLS', TURN_OFF, true), binding('tls_wrap'), 'wrap');
+  forbid(() => refuse('HTTP/2', 'use HTTP/1.1 for the test', true), binding('http2').Http2Session.prototype, 'consume');
+}
+
+// A subprocess fails as one without permission does, so that the error reaches the program's callback.
+function guardSubprocesses() {
+  const remedy = 'name the command that it starts, or replace it with a stub';
+  const fail = () => {
+    report('a subprocess', remedy, false);
+    return -errno.EACCES;
+  };
+  wrap(binding('process_wrap').Process.prototype, 'spawn', fail);
+  wrap(binding('spawn_sync'), 'spawn', () => ({ error: fail(), status: null, signal: null, output: null, pid: 0 }));
+  forbid(() => refuse('a subprocess', remedy), process, 'execve');
 }
 
 function install() {
   guardFiles();
   guardNetwork();
-  const subprocess = () => refuse('a subprocess', 'name the command that it starts, or replace it with a stub');
-  forbid(subprocess, binding('process_wrap').Process.prototype, 'spawn');
-  forbid(subprocess, binding('spawn_sync'), 'spawn');
-  forbid(subprocess, process, 'execve');
+  guardSubprocesses();
   forbid(() => needsNative('a worker thread'), binding('worker').Worker.prototype, 'startThread');
 
   // A context has a real clock.

@@ -1,13 +1,14 @@
 """Reports a program that reaches outside the simulation. No except clause can hide that."""
 
 import _posixsubprocess
+import contextlib
 import os
 import sys
 from collections.abc import Callable
 from functools import partial
 from typing import Any, NoReturn
 
-from . import callers, channel, extensions
+from . import callers, channel, extensions, replace
 
 _WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
 _FILE_CHANGES = {
@@ -21,15 +22,17 @@ def unsupported(what: str, *, native: bool = True) -> NoReturn:
     channel.end("unsupported", text=what, native=native, **callers.take_step())
 
 
-def refuse(what: str, remedy: str = "replace it with a stub for the test") -> NoReturn:
-    """Make the test inconclusive, and let the program go on to show what else it needs."""
-    channel.call("refused", text=what, remedy=remedy, **callers.take_step())
+def refuse(
+    what: str, remedy: str = "replace it with a stub for the test", *, server: bool = False
+) -> NoReturn:
+    """Let the program go on with an error. Server means that it needs this to reach one."""
+    channel.call("refused", text=what, remedy=remedy, server=server, **callers.take_step())
     raise PermissionError(f"{what} is not simulated")
 
 
 def refuse_tls() -> NoReturn:
     """Refuse TLS for a protocol other than HTTP."""
-    refuse("TLS", "turn it off for the test")
+    refuse("TLS", "turn it off for the test", server=True)
 
 
 def forbid(stop: Callable[[], object], target: object, *functions: str) -> None:
@@ -75,7 +78,15 @@ def _audit(event: str, args: tuple[Any, ...]) -> None:
         _check_extension(args[0])
 
 
+def _system(_command: object) -> int:
+    """Fail as os.system does, by its result."""
+    with contextlib.suppress(PermissionError):
+        _subprocess()
+    return -1
+
+
 def install() -> None:
     """Guard the rest of the interpreter's life."""
     forbid(_subprocess, _posixsubprocess, "fork_exec")
+    replace(os, system=_system)
     sys.addaudithook(_audit)
