@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -120,6 +121,9 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 		e.Program.Protocol = slices.Concat(e.Program.Protocol, r.LearnedOptions)
 		r = w.observe(0, 0)
 	}
+	if e.cannotWork(w, r, report) {
+		return false, nil
+	}
 	if r.err == nil && (e.learnQueue(r, report) || len(r.Exchanges) > 0) {
 		e.learnIdle(r)
 		r = w.observe(0, 0)
@@ -127,7 +131,7 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 	e.checkFirstPhrase(r, report)
 	testable := e.discoverLock(w, r, report)
 	e.describeRequests(r, testable, report)
-	return testable, nil
+	return e.describeHiddenNeeds(w, cmp.Or(e.solo, r), report) && testable, nil
 }
 
 // discoverLock is the rest of discover, given a solo run.

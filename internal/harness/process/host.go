@@ -176,6 +176,7 @@ func (h *host) endLine(from guest.Caller) {
 	}
 	plain := marker.StripColor(line)
 	h.remember(plain)
+	h.noteComplaint(plain, from)
 	if h.program.Unmarked || h.program.Setup {
 		return
 	}

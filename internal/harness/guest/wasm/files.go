@@ -111,11 +111,15 @@ func (p *process) resolve(m api.Memory, a []uint64) string {
 }
 
 func (p *process) open(m api.Memory, a []uint64) uint32 {
-	const createOrTruncate, rightToWrite = 1 | 8, 1 << 6
+	const createOrTruncate, rightToWrite, appends = 1 | 8, 1 << 6, 1
 	f := &openFile{path: p.resolve(m, a)}
 	files := p.filesFor(f.path)
 	if a[4]&createOrTruncate != 0 || a[5]&rightToWrite != 0 {
-		p.reportUnsupported("writing to the file /" + f.path)
+		need := guest.Need{What: "writing to the file /" + f.path, Name: "/" + f.path}
+		if a[7]&appends != 0 { // It is a log, unless the locked work opens it.
+			need.Kind = guest.Tool
+		}
+		p.lacks(need, guest.Caller{})
 		return errReadOnly
 	}
 	var data []byte

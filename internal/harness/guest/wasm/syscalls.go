@@ -145,12 +145,18 @@ func returns(errno uint32) syscall {
 }
 
 func (p *process) reportUnsupported(what string) {
+	p.lacks(guest.Need{Kind: guest.Tool, What: what}, guest.Caller{})
+}
+
+// lacks reports something that is about to fail.
+func (p *process) lacks(need guest.Need, from guest.Caller) {
 	p.unique = true
-	p.host.Unsupported(what)
+	p.host.Lacks(need, p.actors.takeStep(from))
 }
 
 func (p *process) unsupported(m api.Memory, a []uint64) uint32 {
-	p.reportUnsupported(string(view(m, a[0], a[1])))
+	p.lacks(guest.Need{Kind: guest.Tool, What: string(view(m, a[0], a[1]))}, p.caller)
+	p.caller = guest.Caller{}
 	return 0
 }
 
