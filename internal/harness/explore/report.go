@@ -78,6 +78,9 @@ type Finding struct {
 	// Fix replaces the rule's usual remedy, unless it is empty.
 	Fix string `json:",omitempty"`
 	Example
+
+	// seen is nil once the finding has been described.
+	seen *sighting
 }
 
 // Related is a line, with its part in a finding.
