@@ -72,7 +72,7 @@ func TestRebuildGetsTheSameAnswersInEveryRun(t *testing.T) {
 		})
 	}))
 	target.Program.Requests, target.Program.Idle = []string{guesttest.Request("POST /sell")}, time.Second
-	run(t, explore.Prepare(target), 5*time.Second)
+	run(t, explore.Prepare(t.Context(), target, explore.Options{}), 5*time.Second)
 	require.Equal(t, map[string]bool{"0 2": true}, boots)
 }
 
