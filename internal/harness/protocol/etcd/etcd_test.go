@@ -25,8 +25,13 @@ func TestOtherCallsAreUnimplemented(t *testing.T) {
 		log := simulate(t, "", func(p *guesttest.Process) {
 			require.Regexp(t, "^12 ", dial(t, p, "n1").call(method, request).failure)
 		})
-		require.Len(t, log.Unsupported, 1)
-		require.Contains(t, log.Unsupported[0], method)
+		named := log.Unsupported
+		if method == "KV/Compact" || method == "Auth/Authenticate" { // The others may be a part of the lock.
+			require.Len(t, log.Misses, 1)
+			named = append(named, log.Misses[0].What)
+		}
+		require.Len(t, named, 1)
+		require.Contains(t, named[0], method)
 	}
 }
 

@@ -82,7 +82,11 @@ func TestOtherRequestsAreUnsupported(t *testing.T) {
 		{"PUT", job, "null"}, {"PUT", job, "k8s\x00\xff"},
 	} {
 		log := simulate(t, func(p *guesttest.Process) { require.Contains(t, send(p, r[0], r[1], r[2]), "501 Not Implemented") })
-		require.Len(t, log.Unsupported, 1)
+		if r[1] == "/api/v1/pods" { // The others may be a part of the lock.
+			require.Len(t, log.Misses, 1)
+		} else {
+			require.Len(t, log.Unsupported, 1)
+		}
 	}
 }
 
