@@ -320,10 +320,10 @@ func (e *explorer) describeFirstCause(solo *run, report *Report) {
 	case symptom != "":
 	case len(e.Program.Requests) > 0 && len(p.Listeners) == 0:
 		symptom = "never listens"
-	case len(solo.Holds) == 0:
+	case !slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool { return q.Has(evidence.Grant) }):
 		symptom = "takes no lock"
 	default:
-		symptom = "cannot use its lock"
+		symptom = "cannot be tested"
 	}
 	var causes []Gap
 	for _, what := range solo.Unsupported {

@@ -89,7 +89,10 @@ function guardSubprocesses() {
     report('a subprocess', remedy, false);
     return -errno.EACCES;
   };
-  wrap(binding('process_wrap').Process.prototype, 'spawn', fail);
+  wrap(binding('process_wrap').Process.prototype, 'spawn', (_spawn, _args, handle) => {
+    Object.assign(/** @type {object} */ (handle), { pid: 0 }); // Node.js then leaves the unconnected pipes alone.
+    return fail();
+  });
   wrap(binding('spawn_sync'), 'spawn', () => ({ error: fail(), status: null, signal: null, output: null, pid: 0 }));
   forbid(() => refuse('a subprocess', remedy), process, 'execve');
 }
