@@ -69,7 +69,8 @@ func (e *explorer) adoptMigration(w *worker, m migration) bool {
 	ends := m.checkpoints[:min(len(m.checkpoints), maxCheckpoints)]
 	if len(m.first.Exchanges) > 0 && len(m.startUp) > 0 && slices.Contains(m.checkpoints, m.end()) {
 		// Nothing that a service does before its first request is its work.
-		ends = append([]time.Duration{m.end()}, slices.DeleteFunc(slices.Clone(ends), func(at time.Duration) bool { return at >= m.end() })...)
+		earlier := slices.DeleteFunc(slices.Clone(ends), func(at time.Duration) bool { return at >= m.end() })
+		ends = append([]time.Duration{m.end()}, earlier...)
 	}
 	for _, end := range ends {
 		migrated, works := e.restartAt(w, &m, end, "")

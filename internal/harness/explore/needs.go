@@ -286,7 +286,7 @@ func (e *explorer) cannotWork(w *worker, solo *run, report *Report) bool {
 }
 
 // refusal matches what programs print when they cannot start a subprocess or use another part of the machine.
-var refusal = regexp.MustCompile(`(?i)not simulated|EACCES|permission denied|spawn|subprocess|exec|fork`)
+var refusal = regexp.MustCompile(`(?i)EACCES|permission denied|spawn|subprocess|exec|fork`)
 
 // isBlamed reports whether the last output of a process tells of a miss.
 func isBlamed(m *evidence.Miss, p *evidence.Process) bool {
@@ -296,6 +296,9 @@ func isBlamed(m *evidence.Miss, p *evidence.Process) bool {
 	}
 	if m.Request != nil {
 		return strings.Contains(strings.ToLower(output), "unknown ")
+	}
+	if thing, _, _ := strings.Cut(m.What, " at "); strings.Contains(output, " is not simulated") { // A bootstrap has named it.
+		return strings.Contains(output, thing+" is not simulated")
 	}
 	return refusal.MatchString(output)
 }

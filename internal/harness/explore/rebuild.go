@@ -134,7 +134,8 @@ func (b rebuild) has(kind database.Kind) bool {
 func (b rebuild) wipes() bool {
 	first := slices.IndexFunc(b.startUp, statement.changesSchema)
 	locks := func(s statement) bool { return s.Kind == database.Lock }
-	return first >= 0 && !slices.ContainsFunc(b.startUp[:first], locks) && (b.startUp[first].Kind == database.Drop || b.has(database.Truncate))
+	return first >= 0 && !slices.ContainsFunc(b.startUp[:first], locks) &&
+		(b.startUp[first].Kind == database.Drop || b.has(database.Truncate))
 }
 
 // script returns the statements to play back.

@@ -22,7 +22,8 @@ func (h *host) Lacks(need guest.Need, from guest.Caller) {
 func (h *host) UsesFile(path string, access guest.FileAccess, sinceRead time.Duration) {
 	if !h.program.Setup {
 		now := h.now()
-		h.log.Files = append(h.log.Files, evidence.FileUse{Moment: now, Client: h.Name(), Path: path, Access: access, ReadAt: now.At - sinceRead})
+		use := evidence.FileUse{Moment: now, Client: h.Name(), Path: path, Access: access, ReadAt: now.At - sinceRead}
+		h.log.Files = append(h.log.Files, use)
 	}
 }
 

@@ -15,7 +15,8 @@ import (
 )
 
 func TestTruncateDeletesEachRowAndIsUndone(t *testing.T) {
-	replies, log := converse(t, []string{"DELETE FROM accounts WHERE id = 2", "INSERT INTO accounts VALUES (3, 0)", "TRUNCATE TABLE app.accounts"})
+	replies, log := converse(t,
+		[]string{"DELETE FROM accounts WHERE id = 2", "INSERT INTO accounts VALUES (3, 0)", "TRUNCATE TABLE app.accounts"})
 	require.Equal(t, []string{"1@0", "1@0", "0@0"}, replies[0])
 	require.Empty(t, log.Unsupported)
 	truncate := log.Requests[len(log.Requests)-1]

@@ -26,7 +26,8 @@ func (s *Server) record(x *Session, delivered bool, turn Turn) {
 	}
 	r.Output[len(r.Output)-1] = append(r.Output[len(r.Output)-1], turn.Output...)
 	r.Shape, r.Kind, r.Reply, r.InTransaction = c.Shape, c.kind(), c.Reply, x.InTransaction
-	r.Table, r.FetchesID = changedTable(c.Tokens), r.Kind == database.Query && c.Tokens.Has("currval", "lastval", "last_insert_id", "@@identity")
+	r.Table = changedTable(c.Tokens)
+	r.FetchesID = r.Kind == database.Query && c.Tokens.Has("currval", "lastval", "last_insert_id", "@@identity")
 	// Copies that draw IDs from a table must not all get the same ones.
 	if x.lockedRows && r.Kind < database.Truncate {
 		r.Kind = database.Lock
