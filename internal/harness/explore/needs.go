@@ -117,6 +117,10 @@ func (r *run) directNeed(works []work, m *evidence.Miss) string {
 		if k.spans(m.Moment) && k.includes(m.Client, m.Caller) {
 			return "the locked work uses it"
 		}
+		crashes := func(p *evidence.Process) bool { return p.Name == m.Client && p.Exit.Crashed && isBlamed(m, p) }
+		if k.spans(m.Moment) && !k.to.Happened() && slices.ContainsFunc(r.Processes, crashes) {
+			return "a holder crashes without it"
+		}
 		// What follows a release is no step towards the next acquire, unless both serve one request.
 		x := r.exchangeAt(m.Client, m.Moment)
 		prepares := first && m.Kind == guest.Store || x != nil && x == r.exchangeAt(k.client, k.from)
