@@ -136,7 +136,7 @@ func (w *worker) describe(f *Finding) {
 		return
 	}
 	r, v := f.seen.run, f.seen.Violation
-	f.Case, f.Detail, f.Fix, f.Timeline, f.seen = r.source, v.Detail, v.Fix, timeline(r, v), nil
+	f.Case, f.Detail, f.Fix, f.Timeline, f.seen = r.source, v.Detail+missedIn(r), v.Fix, timeline(r, v), nil
 	if stack := w.locate(r, rules.Violation{Request: v.Related}); len(stack) > 0 && stack[0] != f.Site() {
 		f.Related = &Related{stack[0], v.Relation}
 	}
