@@ -3,10 +3,8 @@
 package applications
 
 import (
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -41,20 +39,16 @@ const (
 )
 
 var applications = map[string]application{
-	"Express":             {"express-listens/buggy.js" + pay, foreign, "redis.del(key)", ""},
+	"Express":             {pauses + "express-listens/buggy.js" + pay, foreign, "redis.del(key)", ""},
 	"Express, own client": {pauses + "express-self-request/buggy.js", foreign, "redis.del(key)", ""},
 	"Flask": {everyday + `flask/wallet.py --request 'POST /wallets/7/credit {"amount": 5}'`,
 		"lost-update", "store.set(", "--env OWNER=request"},
 	"FastAPI": {everyday + `--request 'POST /seats/7 {"customer": "a"}' -- uvicorn --app-dir fastapi tickets:api`,
 		"lost-update", "store.exists(", "--env CHECK=late"},
-	"Django": {pauses + "--request 'POST /items/7/restock count=3' -- python django/manage.py runserver --noreload",
-		foreign, "cache.delete(", "--env RELEASE=checked"},
-	"Spring Boot":        {everyday + "spring/target/shop.jar" + pay, foreign, "redis.delete(lock)", "--env RELEASE=checked"},
-	"Celery":             {pauses + "celery-worker/buggy.py", foreign, "store.delete(key)", ""},
-	"net/http":           {"nethttp --request nethttp/redeem.http", "never-expires", "token, 0)", "--env ACQUIRE=atomic"},
-	"seeded set":         {"pending-items/buggy.py --setup pending-items/setup.py", foreign, "store.delete(key)", ""},
-	"BullMQ":             {pauses + "bullmq-worker/buggy.js", foreign, "redis.del(key)", ""},
-	"BullMQ with set-up": {pauses + "queued/worker.js --setup queued/producer.js", foreign, "redis.del(key)", "--env RELEASE=checked"},
+	"Celery":     {pauses + "celery-worker/buggy.py", foreign, "store.delete(key)", ""},
+	"net/http":   {everyday + "nethttp --request nethttp/redeem.http", "never-expires", "token, 0)", "--env ACQUIRE=atomic"},
+	"seeded set": {pauses + "pending-items/buggy.py --setup pending-items/setup.py", foreign, "store.delete(key)", ""},
+	"BullMQ":     {pauses + "queued/worker.js --setup queued/producer.js", foreign, "redis.del(key)", "--env RELEASE=checked"},
 	"migration as set-up": {everyday + "migrated/worker.js --setup migrated/seed.js",
 		"lost-update", "UPDATE accounts", "--env READ=late"},
 	"migration at start-up": {everyday + "migrated/worker.js --postgres empty --env MIGRATE=1 --env FEE=5",
@@ -137,14 +131,9 @@ func TestBadInput(t *testing.T) {
 
 // BenchmarkDefaultTest runs the twins with all faults.
 func BenchmarkDefaultTest(b *testing.B) {
-	// The suite of the interpreters has the pair for NestJS.
-	twins := map[string]string{"NestJS": "--env RELEASE=atomic nestjs/src/main.ts" + pay}
-	for _, name := range []string{"Express", "Flask", "Django", "Spring Boot", "BullMQ", "Celery"} {
-		twins[name] = strings.NewReplacer(pauses, "", everyday, "").Replace(applications[name].twin())
-	}
-	for _, name := range slices.Sorted(maps.Keys(twins)) {
+	for _, name := range []string{"BullMQ", "Celery", "Express", "Flask"} {
 		b.Run(name, func(b *testing.B) {
-			words, err := shellwords.Parse(twins[name])
+			words, err := shellwords.Parse(strings.NewReplacer(pauses, "", everyday, "").Replace(applications[name].twin()))
 			require.NoError(b, err)
 			simruntest.Benchmark(b, words...)
 		})

@@ -17,39 +17,70 @@ import (
 // Benchmark runs a test that passes, in turn with the default test of examples/worker, once both
 // programs are built. It reports CPU time, the ratio of the two, and peak memory, all with child processes.
 func Benchmark(b *testing.B, args ...string) {
-	_, source, _, _ := runtime.Caller(0)
-	worker := filepath.Join(filepath.Dir(source), "../../../examples/worker")
-	measure(b, worker)
+	measureWorker(b)
 	if info, err := os.Stat(filepath.Join("testdata", args[0])); err == nil && info.IsDir() {
-		measure(b, args...)
+		measure(b, Pass, args...)
 	}
-	var cpu, reference time.Duration
-	peak := 0
+	var test, worker usage
 	for b.Loop() {
-		used, kilobytes := measure(b, args...)
-		cpu, peak = cpu+used, max(peak, kilobytes)
-		used, _ = measure(b, worker)
-		reference += used
+		test.add(measure(b, Pass, args...))
+		worker.add(measureWorker(b))
 	}
-	b.ReportMetric(cpu.Seconds()/float64(b.N), "cpu-s/op")
-	b.ReportMetric(cpu.Seconds()/reference.Seconds(), "x-worker")
-	b.ReportMetric(float64(peak>>10), "peak-MB")
+	b.ReportMetric(test.cpu.Seconds()/float64(b.N), "cpu-s/op")
+	b.ReportMetric(test.cpu.Seconds()/worker.cpu.Seconds(), "x-worker")
+	b.ReportMetric(float64(test.peakKilobytes>>10), "peak-MB")
 }
 
-func measure(b *testing.B, args ...string) (cpu time.Duration, peakKilobytes int) {
+// BenchmarkExit is like [Benchmark] for a long test of a program that needs no build, with any exit code.
+// It also reports CPU time per wall time, which is the number of cores that the test keeps busy.
+func BenchmarkExit(b *testing.B, code int, args ...string) {
+	measureWorker(b)
+	var test, worker usage
+	for b.Loop() {
+		// The machine's speed drifts during a long test, so the reference is the mean of before and after.
+		worker.add(measureWorker(b))
+		test.add(measure(b, code, args...))
+		worker.add(measureWorker(b))
+	}
+	b.ReportMetric(test.cpu.Seconds()/float64(b.N), "cpu-s/op")
+	b.ReportMetric(test.cpu.Seconds()/(worker.cpu.Seconds()/2), "x-worker")
+	b.ReportMetric(float64(test.peakKilobytes>>10), "peak-MB")
+	b.ReportMetric(test.cpu.Seconds()/test.wall.Seconds(), "cpu/wall")
+}
+
+// usage is what simrun and all its descendants have used, database servers included.
+type usage struct {
+	cpu, wall     time.Duration
+	peakKilobytes int
+}
+
+func (u *usage) add(other usage) {
+	u.cpu += other.cpu
+	u.wall += other.wall
+	u.peakKilobytes = max(u.peakKilobytes, other.peakKilobytes)
+}
+
+func measureWorker(b *testing.B) usage {
+	_, source, _, _ := runtime.Caller(0)
+	return measure(b, Pass, filepath.Join(filepath.Dir(source), "../../../examples/worker"))
+}
+
+func measure(b *testing.B, code int, args ...string) (u usage) {
 	var output bytes.Buffer
 	cmd := exec.CommandContext(b.Context(), Binary, append([]string{"test"}, args...)...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = "testdata", &output, &output
+	began := time.Now()
 	require.NoError(b, cmd.Start())
 	done := make(chan error)
 	go func() { done <- cmd.Wait() }()
 	for samples := time.Tick(250 * time.Millisecond); ; {
 		select {
 		case <-samples:
-			peakKilobytes = max(peakKilobytes, kilobytesOf(fmt.Sprint(cmd.Process.Pid)))
+			u.peakKilobytes = max(u.peakKilobytes, kilobytesOf(fmt.Sprint(cmd.Process.Pid)))
 		case err := <-done:
-			require.NoError(b, err, "%s", &output)
-			return cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), peakKilobytes
+			require.Equal(b, code, cmd.ProcessState.ExitCode(), "%v\n%s", err, &output)
+			u.cpu, u.wall = cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime(), time.Since(began)
+			return u
 		}
 	}
 }

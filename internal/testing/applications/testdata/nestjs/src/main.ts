@@ -1,20 +1,14 @@
-import { ConflictException, Controller, Module, Param, Post } from '@nestjs/common';
+import { ValidationPipe } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
-import { Locks } from '@app/locks';
+import { DocumentBuilder, SwaggerModule } from '@nestjs/swagger';
+import { AppModule } from '@app/app.module';
 
-@Controller('orders')
-class Orders {
-  constructor(private readonly locks: Locks) {}
-
-  @Post(':id/pay')
-  async pay(@Param('id') id: string): Promise<void> {
-    const { redis } = this.locks;
-    const count = async () => redis.set(`paid:${id}`, Number(await redis.get(`paid:${id}`)) + 1);
-    if (!(await this.locks.guard(`lock:order:${id}`, count))) throw new ConflictException();
-  }
+async function bootstrap(): Promise<void> {
+  const app = await NestFactory.create(AppModule);
+  app.useGlobalPipes(new ValidationPipe({ whitelist: true, transform: true }));
+  app.enableShutdownHooks();
+  SwaggerModule.setup('docs', app, SwaggerModule.createDocument(app, new DocumentBuilder().setTitle('Wallets').build()));
+  await app.listen(3000);
 }
 
-@Module({ controllers: [Orders], providers: [Locks] })
-class Shop {}
-
-void NestFactory.create(Shop).then(app => app.listen(3000));
+void bootstrap();
