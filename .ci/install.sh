@@ -1,32 +1,65 @@
 # shellcheck shell=bash
-# Installers that the scripts in .ci/steps share.
+# Installers and linters that the scripts in .ci/steps share. Each server and interpreter is installed once, in $cache.
+
+repository=$PWD
+node_guest=internal/harness/guest/node
+python_guest=internal/harness/guest/python
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/locksim-ci
+if [ "$EUID" -eq 0 ]; then
+	# Under root the database servers run as nobody, who cannot read root's home.
+	cache=/var/cache/locksim-ci
+fi
+mkdir -p "$cache"
+chmod 755 "$cache"
 
 # exclusively NAME COMMAND... waits for the other steps that run a command under that name.
-exclusively() {
-	flock "${TMPDIR:-/tmp}/locksim-ci-$1.lock" "${@:2}"
+exclusively() (
+	flock 9
+	"${@:2}" 9>&-
+) 9>"$cache/${1//\//_}.lock"
+
+# provide FOLDER CONTENT COMMAND... fills the folder by running the command, unless it already has that content.
+provide() { exclusively "$1" refill "$@"; }
+
+refill() {
+	if [ ! -f "$1/installed" ] || [ "$(<"$1/installed")" != "$2" ]; then
+		rm -rf "$1"
+		"${@:3}"
+		echo "$2" >"$1/installed"
+	fi
 }
 
 # install_debian PACKAGE...
 install_debian() {
 	if [ "$(dpkg-query -W -f '${db:Status-Status}\n' "$@" 2>&1 | sort -u)" != installed ]; then
 		exclusively apt apt-get update -qq
-		DEBIAN_FRONTEND=noninteractive exclusively apt apt-get install -y -qq --no-install-recommends "$@" >/dev/null
+		# dpkg would otherwise wait for the disk after each file.
+		DEBIAN_FRONTEND=noninteractive exclusively apt apt-get install -y -qq --no-install-recommends \
+			-o Dpkg::Options::=--force-unsafe-io "$@" >/dev/null
 	fi
 }
 
-# install_conda FOLDER PACKAGE...
+# install_conda NAME PACKAGE... installs into $cache/NAME.
 install_conda() {
-	local folder=$1
-	shift
-	if [ ! -f "$folder/installed" ] || [ "$(<"$folder/installed")" != "$*" ]; then
-		rm -rf "$folder"
-		exclusively conda micromamba create --yes --quiet --prefix "$folder" --channel conda-forge "$@"
-		echo "$*" >"$folder/installed"
+	provide "$cache/$1" "${*:2}" exclusively conda micromamba create --yes --quiet --prefix "$cache/$1" --channel conda-forge "${@:2}"
+}
+
+# install_venv NAME PYTHON [REQUIREMENT]... makes $cache/NAME a virtual environment with only these packages.
+install_venv() {
+	provide "$cache/$1" "${*:2}" create_venv "$cache/$1" "${@:2}"
+}
+
+create_venv() {
+	"$2" -m venv --without-pip "$1"
+	if [ $# -gt 2 ]; then
+		"$2" -m pip --python "$1/bin/python" install --quiet --disable-pip-version-check "${@:3}"
 	fi
 }
 
 # install_npm FOLDER
-install_npm() {
+install_npm() { exclusively "$(realpath "$1")" update_node_modules "$1"; }
+
+update_node_modules() {
 	if [ "$1/package-lock.json" -nt "$1/node_modules/.package-lock.json" ]; then
 		npm ci --prefix "$1" --ignore-scripts --no-audit --no-fund
 		# A dependency of eslint ships Go code, which ./... would take for ours.
@@ -34,14 +67,71 @@ install_npm() {
 	fi
 }
 
-# install_postgres sets LOCKSIM_POSTGRES to the binaries of PostgreSQL 18, unless it is set, and removes them at exit.
+# generate_prisma NPM_FOLDER SCHEMA
+generate_prisma() {
+	# Generating a client needs no engine, but Prisma would download one unless it is named.
+	CHECKPOINT_DISABLE=1 PRISMA_SCHEMA_ENGINE_BINARY=/bin/false "$1/node_modules/.bin/prisma" generate --no-hints --schema "$2" >/dev/null
+}
+
+# maven ARGUMENT... is mvn for short builds, which end before the optimizing compiler pays off.
+# Two builds must not download into Maven's local repository at once.
+maven() {
+	MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}" exclusively maven mvn --quiet --batch-mode "$@" </dev/null
+}
+
+# install_newest puts the newest Node.js and Python, with their linters, first in PATH.
+install_newest() {
+	install_conda newest nodejs=24 python=3.14 pip ruff=0.16 mypy=1.20 \
+		redis-py=7.4.0 hiredis requests=2.34 pg8000=1.31 psycopg2=2.9
+	PATH=$cache/newest/bin:$PATH
+}
+
+# install_oldest fills $cache/oldest. It lacks hiredis, so that both of redis-py's parsers are tested.
+install_oldest() { install_conda oldest nodejs=20 python=3.10 pip redis-py=7.4.0 requests=2.34; }
+
+# install_redis fills $cache/redis with a newer server than Debian's.
+install_redis() { install_conda redis redis-server=8.8.0; }
+
+# install_postgres sets LOCKSIM_POSTGRES to the binaries of PostgreSQL 18, unless it is set.
 install_postgres() {
 	if [ -z "${LOCKSIM_POSTGRES:-}" ]; then
-		# Under root the server runs as nobody, who cannot read root's cache folder.
-		postgres_folder=$(mktemp -d /tmp/locksim-ci-XXXXXX)
-		trap 'rm -rf "$postgres_folder"' EXIT
-		chmod 755 "$postgres_folder"
-		install_conda "$postgres_folder/postgres" postgresql=18
-		export LOCKSIM_POSTGRES=$postgres_folder/postgres/bin
+		install_conda postgres postgresql=18
+		export LOCKSIM_POSTGRES=$cache/postgres/bin
 	fi
 }
+
+# install_mysql sets LOCKSIM_MYSQL to the binaries of MySQL 8.4, unless it is set.
+install_mysql() {
+	if [ -z "${LOCKSIM_MYSQL:-}" ]; then
+		install_conda mysql mysql-server=8.4
+		export LOCKSIM_MYSQL=$cache/mysql/bin
+	fi
+}
+
+# lint_go [FLAG]... PACKAGE... works in any module of the repository.
+lint_go() {
+	go vet "$@"
+	"$(go -C "$repository" tool -n staticcheck)" "$@"
+}
+
+# lint_module FOLDER
+lint_module() (
+	cd "$1"
+	go mod tidy -diff
+	lint_go ./...
+)
+
+# lint_js PATH... and the linters below need install_newest.
+lint_js() {
+	install_npm $node_guest
+	$node_guest/node_modules/.bin/eslint --config $node_guest/eslint.config.cjs "$@"
+}
+
+# lint_python PATH...
+lint_python() {
+	ruff check --no-cache --config $python_guest/pyproject.toml "$@"
+	ruff format --no-cache --diff --config $python_guest/pyproject.toml "$@"
+}
+
+# check_python_types [FLAG]... PATH...
+check_python_types() { exclusively mypy mypy --cache-dir "$cache/mypy" --config-file $python_guest/pyproject.toml "$@"; }

@@ -10,7 +10,7 @@ type bug struct {
 	// library is the name in the registry, and buggy and fixed are versions of it.
 	library, buggy, fixed string
 	// with holds the other packages that the driver needs. Those from PyPI have versions, those from npm are in package.json.
-	// Those from Maven Central are in maven.txt.
+	// Those from Maven Central are in maven.txt, or for a known miss in maven-misses.txt.
 	with []string
 	// profile is empty for all faults. A JVM gets only those that the report describes, to save time.
 	profile string

@@ -15,14 +15,16 @@ import (
 	"locksim/internal/testing/realredis"
 )
 
-func (i installation) startRedis(t *testing.T) *realredis.Server {
-	return realredis.Start(t, string(i)+"/bin/redis-server", nil)
+func startRedis(t *testing.T) *realredis.Server {
+	server := os.Getenv("LOCKSIM_REDIS_SERVER")
+	require.NotEmpty(t, server, "want LOCKSIM_REDIS_SERVER, as .ci/steps/interpreters sets it")
+	return realredis.Start(t, server, nil)
 }
 
 func TestOrderAfterAStallIsThatOfRealNode(t *testing.T) {
 	for _, place := range []string{"nowhere", "input", "immediate", "timer", "pause"} {
 		onBothVersions(t, place, func(t *testing.T, version installation) {
-			server := newest.startRedis(t)
+			server := startRedis(t)
 			var want strings.Builder
 			node := version.native(t, testdata+"stall.js", place)
 			node.Env, node.Stdout = []string{"REDIS_PORT=" + server.Port}, &want
@@ -61,7 +63,7 @@ func TestFindingsOnRealRedis(t *testing.T) {
 	for finding, script := range scripts {
 		for variant, want := range map[string]string{"plain": "affected\n", "mitigated": "not affected\n"} {
 			t.Run(finding+"/"+variant, func(t *testing.T) {
-				require.Equal(t, want, outputOf(t, newest.native(t, testdata+script, newest.startRedis(t).Port, finding, variant), 0))
+				require.Equal(t, want, outputOf(t, newest.native(t, testdata+script, startRedis(t).Port, finding, variant), 0))
 			})
 		}
 	}
