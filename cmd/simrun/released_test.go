@@ -1,6 +1,7 @@
 package main
 
 import (
+	stdjson "encoding/json"
 	"encoding/xml"
 	"maps"
 	"os"
@@ -18,8 +19,8 @@ import (
 	"locksim/trial"
 )
 
-// These tests use the files of 5dc75cf. Those that run its programs are in the
-// suites for the interpreters and for PostgreSQL.
+// These tests use the files of 5dc75cf and 49d372e. Those that run their programs are in
+// the suites for the interpreters, the native runtime, PostgreSQL and MySQL.
 
 // outputWithCode runs simrun, requires an exit code, and returns what it has printed.
 func outputWithCode(t *testing.T, want int, args ...string) string {
@@ -60,6 +61,23 @@ func TestReleasedShardsMergeToTheReleasedResult(t *testing.T) {
 	parts, junit := filepath.Join(released.Copy(t), "parts"), filepath.Join(t.TempDir(), "junit.xml")
 	released.AssertJSON(t, "test.json", outputWithCode(t, 1, "merge", parts, "--format", "json", "--junit", junit))
 	released.AssertJUnit(t, junit)
+}
+
+func TestShardsOf49d372eMergeToItsResult(t *testing.T) {
+	type finding struct {
+		Rule, Level, File string
+		Line              int
+	}
+	var merged struct {
+		Runs     int
+		Findings []finding
+	}
+	parts := filepath.Join(released.CopyOf(t, "49d372e"), "parts")
+	require.NoError(t, stdjson.Unmarshal([]byte(outputWithCode(t, 1, "merge", parts, "--format", "json")), &merged))
+	require.Equal(t, 136, merged.Runs)
+	require.Equal(t, []finding{
+		{"releases-foreign-lock", "error", "worker.py", 10}, {"expired-on-arrival", "warning", "worker.py", 6},
+	}, merged.Findings)
 }
 
 // The strictest schema is junit-10.xsd of Jenkins's xUnit plugin. Only file and line, which
@@ -110,16 +128,27 @@ func (p namedProgram) Name() string { return p.name }
 
 func TestReleasedSavedRunsOpen(t *testing.T) {
 	unloaded := func(name string) (trial.Program, error) { return namedProgram{name: name}, nil }
-	for name, resources := range map[string][]string{"saved-python.txt": {"doc"}, "saved-postgres.txt": {"doc", "postgres"}} {
-		saved, err := scenarios.Read(name, string(released.Read(t, name)), unloaded)
+	older, newer := released.Copy(t), released.CopyOf(t, "49d372e")
+	for _, c := range []struct {
+		folder, name string
+		resources    []string
+		programs     int
+	}{
+		{older, "saved-python.txt", []string{"doc"}, 1},
+		{older, "saved-postgres.txt", []string{"doc", "postgres"}, 1},
+		{newer, "saved-request.txt", []string{"doc"}, 2}, // One plays the set-up back.
+		{newer, "saved-native.txt", []string{"doc"}, 1},
+		{newer, "saved-mysql.txt", []string{"doc", "mysql"}, 1},
+	} {
+		saved, err := scenarios.Open(filepath.Join(c.folder, c.name), unloaded)
 		require.NoError(t, err)
 		spec, err := saved[0].Spec(0)
-		require.NoError(t, err, name)
+		require.NoError(t, err, c.name)
 		var names []string
 		for _, resource := range spec.Cast.Resources {
 			names = append(names, resource.Name())
 		}
-		require.Equal(t, resources, names)
-		require.Len(t, spec.Cast.Programs, 1, name)
+		require.Equal(t, c.resources, names, c.name)
+		require.Len(t, spec.Cast.Programs, c.programs, c.name)
 	}
 }

@@ -1,5 +1,5 @@
-// Package released holds files that release 5dc75cf wrote, and compares today's
-// output with them. testdata/5dc75cf/README.md has the command behind each file.
+// Package released holds files that earlier releases wrote, and compares today's output
+// with those of 5dc75cf. Each folder in testdata has a README.md with the command behind each file.
 package released
 
 import (
@@ -18,20 +18,26 @@ import (
 
 const folder = "testdata/5dc75cf"
 
-//go:embed testdata/5dc75cf
+//go:embed testdata
 var files embed.FS
 
-// Copy returns a temporary folder with all the files.
+// Copy returns a temporary folder with all the files of 5dc75cf.
 func Copy(t *testing.T) string {
 	t.Helper()
-	release, err := fs.Sub(files, folder)
+	return CopyOf(t, "5dc75cf")
+}
+
+// CopyOf returns a temporary folder with all the files of a release.
+func CopyOf(t *testing.T, commit string) string {
+	t.Helper()
+	release, err := fs.Sub(files, "testdata/"+commit)
 	require.NoError(t, err)
 	copied := t.TempDir()
 	require.NoError(t, os.CopyFS(copied, release))
 	return copied
 }
 
-// Read returns one of the files.
+// Read returns one of the files of 5dc75cf.
 func Read(t *testing.T, name string) []byte {
 	t.Helper()
 	content, err := files.ReadFile(folder + "/" + name)

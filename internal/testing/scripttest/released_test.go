@@ -39,6 +39,15 @@ func TestReleasedSavedRunReplays(t *testing.T) {
 	require.Contains(t, simrun(pass, "run saved-python.txt --format json"), `"kind":"wrong-release"`)
 }
 
+func TestReleasedRunWithARequestReplays(t *testing.T) {
+	t.Parallel()
+	released.RequireReplay(t, "saved-request.txt", func(folder string, args ...string) string {
+		command := newest.simrun(t, args...)
+		command.Dir = folder
+		return outputOf(t, command, pass)
+	})
+}
+
 func TestShardMergesWithAReleasedOne(t *testing.T) {
 	t.Parallel()
 	for _, shard := range []string{"1", "2"} {
