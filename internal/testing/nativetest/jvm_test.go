@@ -24,25 +24,11 @@ func onJava(t testing.TB, flags, class string, args ...string) []string {
 	return slices.Concat(strings.Fields(flags), []string{"--"}, java(t, javaVersions[0], class, args...))
 }
 
-func TestOutcomesInJava(t *testing.T) {
+// The tests of package rules prove each rule. This one also needs the JVM to tell which thread has written.
+func TestStaleWriteOfAJavaThread(t *testing.T) {
 	t.Parallel()
-	for job, bugs := range map[string][]string{
-		"deposit":  {"lost-update", "crashes-after-release"},
-		"transfer": {"deadlock"},
-		"pay":      {"extra-writes", "stranded-lock"},
-		"snapshot": {"token-before-grant"},
-		"wait":     {"stalled-waiter", "stale-write"},
-		"renew":    {"overlap-after-fault", "implausible-ttl"},
-	} {
-		t.Run(job, func(t *testing.T) {
-			t.Parallel()
-			flags := "--profile everyday"
-			if job == "wait" { // The late write follows the release even in a solo run.
-				flags += " --data doc"
-			}
-			testPairs(t, onJava(t, flags, "Outcomes", job), bugs...)
-		})
-	}
+	// The late write follows the release even in a solo run, so the data has to be named.
+	testPairs(t, onJava(t, "--profile everyday --data doc", "Outcomes", "wait"), "stale-write")
 }
 
 func TestRequestsInJava(t *testing.T) {

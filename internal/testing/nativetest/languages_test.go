@@ -50,11 +50,11 @@ func testPairs(t *testing.T, args []string, bugs ...string) {
 	})
 }
 
+// One bug is in the main thread, and one in a timer's.
 func TestJedis(t *testing.T) {
 	t.Parallel()
 	testPairs(t, append([]string{"--profile", "pauses", "--"}, java(t, javaVersions[0], "WithJedis")...),
-		"works-without-lock", "overlap-without-fault", "releases-foreign-lock", "renews-foreign-lock", "never-expires",
-		"ignores-lost-lock", "release-not-sent", "renews-after-release")
+		"releases-foreign-lock", "renews-after-release")
 }
 
 func TestRuby(t *testing.T) {

@@ -25,37 +25,29 @@ func requireBug(t *testing.T, result testreport.Result, rule, comment string) {
 	require.Contains(t, sourceLine(t, found.File, found.Line), comment)
 }
 
-func TestEachRuleFindsItsPlantedBug(t *testing.T) {
+// The tests of package rules prove each rule. Here one bug is in the main flow, and one in a timer or thread.
+func TestPlantedBugsAreFoundAtTheirLines(t *testing.T) {
 	t.Parallel()
-	// The tests for PostgreSQL, etcd and Kubernetes plant these.
-	otherServers := []string{"lost-update", "breaks-invariant", "expires-by-client-clock", "works-after-reconnect",
-		"releases-on-wrong-connection", "shared-session", "outlives-lease"}
-	// These judge outcomes, whatever the language. The tests of package rules plant them.
-	outcomes := []string{"token-before-grant", "extra-writes", "stranded-lock", "deadlock", "overlap-after-fault", "stale-write", "accepts-twice",
-		"stalled-waiter", "crashes-after-release"}
 	for _, script := range []string{"planted.js", "planted.py"} {
-		for i, rule := range rules.All() {
-			if rule.Level != rules.Error || slices.Contains(otherServers, rule.Name) || slices.Contains(outcomes, rule.Name) {
-				continue
-			}
-			t.Run(script+"/"+rule.Name, func(t *testing.T) {
+		// The versions take turns. TestVersionsAndReuseGiveTheSameRuns compares them.
+		for rule, version := range map[string]installation{rules.ReleasesForeignLock: oldest, "renews-after-release": newest} {
+			t.Run(script+"/"+rule, func(t *testing.T) {
 				t.Parallel()
-				// The versions take turns. TestVersionsAndReuseGiveTheSameRuns compares them.
-				version := []installation{oldest, newest}[i%2]
-				requireBug(t, version.test(t, fail, testdata+script, "--profile", "pauses", "--", rule.Name), rule.Name, "BUG "+rule.Name)
+				requireBug(t, version.test(t, fail, testdata+script, "--profile", "pauses", "--", rule), rule, "BUG "+rule)
 			})
 		}
-		t.Run(script+"/correct", func(t *testing.T) { oldest.test(t, pass, testdata+script, "--", "none") })
+		t.Run(script+"/correct", func(t *testing.T) { oldest.test(t, pass, testdata+script, "--profile", "pauses", "--", "none") })
 	}
 }
 
 func TestCorrectExamplesPass(t *testing.T) {
 	t.Parallel()
 	for _, example := range []string{
-		"node/worker.js", "node/redlock5.mjs", "node/node-redis.mts",
+		// One example of each language gets all faults. TestGuidesStateTheRealResults runs redlock5.mjs.
+		"node/worker.js", "node/node-redis.mts --profile pauses",
 		"node/worker.js --redis 5 --profile pauses",
 		"node/concurrent.js --profile pauses", "node/concurrent.js --profile pauses -- markers",
-		"python/worker.py", "python/renewing.py", "python/async_worker.py",
+		"python/worker.py", "python/renewing.py --profile pauses", "python/async_worker.py --profile pauses",
 	} {
 		t.Run(filepath.Base(example), func(t *testing.T) {
 			t.Parallel()

@@ -12,41 +12,16 @@ const token = crypto.randomUUID();
 const redis = new Redis().on('error', () => {});
 
 async function acquire() {
-  switch (bug) {
-    case 'works-without-lock':
-      return redis.set(KEY, token, 'PX', TTL, 'NX').catch(() => true); // BUG works-without-lock
-    case 'overlap-without-fault':
-      if (await redis.exists(KEY)) return false;
-      return redis.set(KEY, token, 'PX', TTL); // BUG overlap-without-fault
-    case 'never-expires':
-      if (!await redis.setnx(KEY, token)) return false; // BUG never-expires
-      return redis.pexpire(KEY, TTL);
-    default:
-      return redis.set(KEY, token, 'PX', TTL, 'NX');
-  }
+  return redis.set(KEY, token, 'PX', TTL, 'NX');
 }
 
 async function renew() {
-  switch (bug) {
-    case 'renews-foreign-lock':
-      return redis.pexpire(KEY, TTL); // BUG renews-foreign-lock
-    case 'ignores-lost-lock':
-      await redis.eval(RENEW, 1, KEY, token, TTL); // BUG ignores-lost-lock
-      return true;
-    default:
-      return redis.eval(RENEW, 1, KEY, token, TTL); // BUG renews-after-release
-  }
+  return redis.eval(RENEW, 1, KEY, token, TTL); // BUG renews-after-release
 }
 
 async function release() {
-  switch (bug) {
-    case 'releases-foreign-lock':
-      return redis.del(KEY); // BUG releases-foreign-lock
-    case 'release-not-sent':
-      return redis.eval(RELEASE, 1, KEY, crypto.randomUUID()); // BUG release-not-sent
-    default:
-      return redis.eval(RELEASE, 1, KEY, token);
-  }
+  if (bug === 'releases-foreign-lock') return redis.del(KEY); // BUG releases-foreign-lock
+  return redis.eval(RELEASE, 1, KEY, token);
 }
 
 async function main() {

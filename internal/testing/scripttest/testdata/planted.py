@@ -17,36 +17,24 @@ db = redis.Redis()
 done, lost = threading.Event(), threading.Event()
 
 
-def succeeds(step: Callable[[], object], on_error: bool = False) -> bool:
+def succeeds(step: Callable[[], object]) -> bool:
     try:
         return bool(step())
     except redis.RedisError:
-        return on_error
+        return False
 
 
 def acquire() -> object:
-    if bug == "overlap-without-fault":
-        return not db.exists(KEY) and db.set(KEY, token, px=TTL)  # BUG overlap-without-fault
-    if bug == "never-expires":
-        acquired = db.setnx(KEY, token)  # BUG never-expires
-        return acquired and db.pexpire(KEY, TTL)
-    return db.set(KEY, token, nx=True, px=TTL)  # BUG works-without-lock
+    return db.set(KEY, token, nx=True, px=TTL)
 
 
 def renew() -> object:
-    if bug == "renews-foreign-lock":
-        return db.pexpire(KEY, TTL)  # BUG renews-foreign-lock
-    if bug == "ignores-lost-lock":
-        db.eval(RENEW, 1, KEY, token, TTL)  # BUG ignores-lost-lock
-        return True
     return db.eval(RENEW, 1, KEY, token, TTL)  # BUG renews-after-release
 
 
 def release() -> object:
     if bug == "releases-foreign-lock":
         return db.delete(KEY)  # BUG releases-foreign-lock
-    if bug == "release-not-sent":
-        return db.eval(RELEASE, 1, KEY, secrets.token_hex())  # BUG release-not-sent
     return db.eval(RELEASE, 1, KEY, token)
 
 
@@ -57,7 +45,7 @@ def keep_renewing() -> None:
 
 
 print("lock: acquire doc")
-if not succeeds(acquire, on_error=bug == "works-without-lock"):
+if not succeeds(acquire):
     print("lock: acquired doc failed")
     sys.exit()
 print("lock: acquired doc")

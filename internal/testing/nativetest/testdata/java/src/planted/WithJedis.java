@@ -33,7 +33,7 @@ public final class WithJedis {
   }
 
   /** After an error the connection is replaced, because a late reply would answer the next command. */
-  private synchronized boolean succeeds(BooleanSupplier step, boolean onError) {
+  private synchronized boolean succeeds(BooleanSupplier step) {
     try {
       if (redis == null) {
         redis = new Jedis(System.getenv("REDIS_HOST"), 6379);
@@ -41,30 +41,16 @@ public final class WithJedis {
       return step.getAsBoolean();
     } catch (JedisException e) {
       redis = null;
-      return onError;
+      return false;
     }
   }
 
   private boolean acquire() {
-    if (bug.equals("overlap-without-fault")) {
-      return !redis.exists(KEY) && redis.psetex(KEY, TTL, token) != null; // BUG overlap-without-fault
-    }
-    if (bug.equals("never-expires")) {
-      boolean acquired = redis.setnx(KEY, token) == 1; // BUG never-expires
-      return acquired && redis.pexpire(KEY, TTL) == 1;
-    }
-    return redis.set(KEY, token, SetParams.setParams().nx().px(TTL)) != null; // BUG works-without-lock
+    return redis.set(KEY, token, SetParams.setParams().nx().px(TTL)) != null;
   }
 
   private boolean renew() {
     List<String> arguments = List.of(token, Long.toString(TTL));
-    if (bug.equals("renews-foreign-lock")) {
-      return redis.pexpire(KEY, TTL) == 1; // BUG renews-foreign-lock
-    }
-    if (bug.equals("ignores-lost-lock")) {
-      redis.eval(RENEW, List.of(KEY), arguments); // BUG ignores-lost-lock
-      return true;
-    }
     return redis.eval(RENEW, List.of(KEY), arguments).equals(1L); // BUG renews-after-release
   }
 
@@ -72,33 +58,30 @@ public final class WithJedis {
     if (bug.equals("releases-foreign-lock")) {
       return redis.del(KEY) == 1; // BUG releases-foreign-lock
     }
-    if (bug.equals("release-not-sent")) {
-      return redis.eval(RELEASE, 1, KEY, UUID.randomUUID().toString()).equals(1L); // BUG release-not-sent
-    }
     return redis.eval(RELEASE, 1, KEY, token).equals(1L);
   }
 
   private void run() throws InterruptedException {
     System.out.println("lock: acquire doc");
-    if (!succeeds(this::acquire, bug.equals("works-without-lock"))) {
+    if (!succeeds(this::acquire)) {
       System.out.println("lock: acquired doc failed");
       return;
     }
     System.out.println("lock: acquired doc");
     ScheduledExecutorService watchdog = new ScheduledThreadPoolExecutor(1);
     watchdog.scheduleWithFixedDelay(() -> {
-      if (!succeeds(this::renew, false)) {
+      if (!succeeds(this::renew)) {
         lost.countDown();
       }
     }, 3, 3, TimeUnit.SECONDS);
     if (!lost.await(4, TimeUnit.SECONDS)) {
-      succeeds(() -> redis.set("doc", token) != null, false);
+      succeeds(() -> redis.set("doc", token) != null);
     }
     if (!bug.equals("renews-after-release")) {
       watchdog.shutdown();
     }
     System.out.println("lock: release doc");
-    System.out.println(succeeds(this::release, false) ? "lock: released doc" : "lock: released doc failed");
+    System.out.println(succeeds(this::release) ? "lock: released doc" : "lock: released doc failed");
     Thread.sleep(3000);
     watchdog.shutdown();
   }
