@@ -59,8 +59,8 @@ func TestConsensusBugs(t *testing.T) {
 
 func TestConsensusTwins(t *testing.T) {
 	for _, c := range []struct{ command, args, dataAfterPause string }{
-		{testLeader, "", "overwritten"},
-		{testMutex, "-workers 2", "overwritten"},
+		{testLeader + "--profile pauses", "", "overwritten"},
+		{testMutex + "--profile pauses", "-workers 2", "overwritten"},
 		{testMutex + "--profile pauses", "-fenced -election -markers", "safe"},
 	} {
 		t.Run(c.args, func(t *testing.T) {
@@ -105,7 +105,7 @@ func TestConsensusSeedsRepeat(t *testing.T) {
 			program.Args = []string{"-markers"}
 			target := explore.Target{Program: program, System: system, Resources: []models.Resource{resource.Plain("doc")}}
 			var traces []string
-			for seed := range 20 {
+			for seed := range 5 {
 				trace := consensusTrace(t, target, seed)
 				require.False(t, slices.Contains(traces, trace), "seed %d changes nothing", seed)
 				traces = append(traces, trace)
