@@ -15,3 +15,8 @@ func Accepts(info os.FileInfo) bool {
 	executable := info.Mode()&0o111 != 0
 	return info.Mode().IsRegular() && (executable || slices.Contains([]string{".jar", ".rb", ".php"}, filepath.Ext(info.Name())))
 }
+
+// BuildError is the go command's message about a program that does not build for this machine.
+type BuildError string
+
+func (e BuildError) Error() string { return string(e) }
