@@ -47,6 +47,9 @@ func (a *app) load(ctx context.Context, path string, options process.Options) (p
 	if err != nil {
 		return p, err
 	}
+	if p.Fallback != "" {
+		a.warn("%s runs on the native runtime, because %s", path, p.Fallback)
+	}
 	if a.programs.loaded == nil {
 		a.programs.loaded = map[programKey]process.Program{}
 	}

@@ -27,6 +27,8 @@ type Program struct {
 	Path    string
 	Runtime guest.Runtime
 	Options
+	// Fallback says why a Go program is on the native runtime although the options do not ask for that, or is "".
+	Fallback string
 	// Output receives every line that its processes print, unless it is nil.
 	Output io.Writer
 }
@@ -36,8 +38,10 @@ func Load(ctx context.Context, path string, o Options) (Program, error) {
 	if path == playbackPath {
 		return Program{Path: path, Runtime: playback{}, Options: o}, nil
 	}
-	runtime, err := loadRuntime(ctx, path, &o)
-	return Program{Path: path, Runtime: runtime, Options: o}, err
+	x := Program{Path: path, Options: o}
+	runtime, err := x.loadRuntime(ctx)
+	x.Runtime = runtime
+	return x, err
 }
 
 // RefusedCode names what its runtime has refused to run, or is "". With [Options.Native], that would run.

@@ -2,6 +2,7 @@ package process
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -37,7 +38,8 @@ func (l scriptLanguage) load(ctx context.Context, in lockstep.Invocation, o *Opt
 }
 
 // loadRuntime chooses a runtime by the kind of a file, or else by the executable behind a command.
-func loadRuntime(ctx context.Context, path string, o *Options) (guest.Runtime, error) {
+func (x *Program) loadRuntime(ctx context.Context) (guest.Runtime, error) {
+	path, o := x.Path, &x.Options
 	info, err := os.Stat(path)
 	for _, language := range scriptLanguages {
 		if err == nil && language.accepts(info) {
@@ -49,16 +51,34 @@ func loadRuntime(ctx context.Context, path string, o *Options) (guest.Runtime, e
 		}
 	}
 	switch {
+	case err == nil && info.IsDir() && !o.Command:
+		return x.loadGo(ctx, path, "")
 	case o.Command || o.Native || err == nil && native.Accepts(info):
 		return loadCommand(ctx, path, o)
-	case err == nil && info.IsDir():
-		return wasm.Load(ctx, path)
 	case err == nil:
 		return nil, fmt.Errorf("%s is not a program: want %s", path, programKinds)
 	case os.IsNotExist(err):
 		return nil, fmt.Errorf("%s does not exist: want %s", path, programKinds)
 	}
 	return nil, err
+}
+
+// loadGo prefers WebAssembly, which needs neither Linux nor a C compiler. The choice depends only on the code, so a replay repeats it.
+func (x *Program) loadGo(ctx context.Context, folder, workIn string) (guest.Runtime, error) {
+	if x.Native {
+		return native.LoadGo(ctx, folder, workIn)
+	}
+	runtime, err := wasm.Load(ctx, folder, workIn)
+	unportable, mayBuildNatively := errors.AsType[*wasm.UnportableError](err)
+	if !mayBuildNatively {
+		return runtime, err
+	}
+	runtime, err = native.LoadGo(ctx, folder, workIn)
+	if _, isCompilers := errors.AsType[native.BuildError](err); err != nil && !isCompilers {
+		return nil, fmt.Errorf("%w\n\nThe native runtime cannot take over: %w", unportable, err)
+	}
+	x.Fallback = unportable.Reason
+	return runtime, err
 }
 
 func loadCommand(ctx context.Context, path string, o *Options) (guest.Runtime, error) {

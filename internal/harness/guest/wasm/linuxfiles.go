@@ -38,6 +38,7 @@ const unixImport = `"golang.org/x/sys/unix"`
 type listedPackage struct {
 	ImportPath, Name, Dir   string
 	GoFiles, IgnoredGoFiles []string
+	Imports                 []string
 	Module                  *listedModule
 }
 

@@ -8,6 +8,7 @@ package wasm
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -46,9 +47,9 @@ type Program struct {
 // Stubbed implements [guest.Partial].
 func (x *Program) Stubbed() []string { return x.stubbed }
 
-// Load builds the main package in a folder. Build products are cached in the
-// user's cache folder.
-func Load(ctx context.Context, folder string) (guest.Runtime, error) {
+// Load builds the main package in a folder, or fails with an [UnportableError]. It runs in the folder workIn,
+// or in its own if that is "". Build products are cached in the user's cache folder.
+func Load(ctx context.Context, folder, workIn string) (guest.Runtime, error) {
 	folder, err := filepath.Abs(folder)
 	if err != nil {
 		return nil, err
@@ -71,7 +72,7 @@ func Load(ctx context.Context, folder string) (guest.Runtime, error) {
 	}
 	x := &Program{sum: sha256.Sum256(built.code), stubbed: built.stubbed}
 	x.symbols.userFiles = built.userFiles
-	if x.files, err = openFileSystem(folder, built.goroot); err != nil {
+	if x.files, err = openFileSystem(cmp.Or(workIn, folder), built.goroot); err != nil {
 		return nil, err
 	}
 	config := wazero.NewRuntimeConfig().WithCompilationCache(machineCode).WithMemoryLimitPages(memoryLimit / pageSize)
