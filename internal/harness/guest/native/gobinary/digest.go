@@ -39,6 +39,7 @@ var events = []event{
 	{"google.golang.org/grpc.newClientStream", pushRBP, ""},
 	{"google.golang.org/grpc/internal/transport.(*loopyWriter).run", pushRBP, ""},
 	{"os/exec.(*Cmd).Start", pushRBP, "os/exec.(*Cmd).Wait"},
+	{"runtime.dieFromSignal", pushRBP, "runtime.main"},
 }
 
 // closureInGobuf is the offset of ctxt in runtime.gobuf, after sp, pc and g.
