@@ -11,7 +11,7 @@ static const char *const names[] = {
 	NAME(io_setup), NAME(ioprio_get), NAME(ioprio_set), NAME(kcmp), NAME(keyctl), NAME(link), NAME(linkat), NAME(lremovexattr),
 	NAME(lsetxattr), NAME(memfd_create), NAME(mknod), NAME(mknodat), NAME(modify_ldt), NAME(mount), NAME(mq_open), NAME(mq_unlink),
 	NAME(msgctl), NAME(msgget), NAME(msgrcv), NAME(msgsnd), NAME(name_to_handle_at), NAME(perf_event_open), NAME(personality),
-	NAME(pidfd_open), NAME(pivot_root), NAME(preadv), NAME(preadv2), NAME(process_vm_readv), NAME(process_vm_writev), NAME(ptrace),
+	NAME(pivot_root), NAME(preadv), NAME(preadv2), NAME(process_vm_readv), NAME(process_vm_writev), NAME(ptrace),
 	NAME(pwritev), NAME(pwritev2), NAME(reboot), NAME(recvmmsg), NAME(removexattr), NAME(request_key), NAME(rt_sigqueueinfo),
 	NAME(rt_sigreturn), NAME(rt_tgsigqueueinfo), NAME(sched_getattr), NAME(sched_setattr), NAME(seccomp), NAME(semctl), NAME(semget),
 	NAME(semop), NAME(semtimedop), NAME(setdomainname), NAME(setgid), NAME(setgroups), NAME(sethostname), NAME(setns), NAME(setregid),
@@ -50,7 +50,7 @@ long unsupported_call(const struct call *c) {
 		unsupported("exec to start %s", (char *)c->a[0].p);
 	// Libraries fall back to older calls if a kernel lacks these.
 	case SYS_clone3: case SYS_close_range: case SYS_copy_file_range: case SYS_get_mempolicy: case SYS_io_uring_setup: case SYS_membarrier:
-	case SYS_openat2: case SYS_pkey_alloc: case SYS_rseq: case SYS_statx:
+	case SYS_openat2: case SYS_pidfd_open: case SYS_pkey_alloc: case SYS_rseq: case SYS_statx:
 		return -ENOSYS;
 	case SYS_sendfile:
 		return -EINVAL;
