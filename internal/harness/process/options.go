@@ -42,6 +42,8 @@ type Options struct {
 	Native bool
 	// Command means that the path is the first word of a command line, and may be a name in PATH.
 	Command bool
+	// Step selects one of the commands that a wrapper starts, from 1. With 0 it must start only one.
+	Step int
 	// Init means that the program runs under an init process, and not as PID 1.
 	Init bool
 	// Pace is the number of futile attempts after which a process is slowed down, or 0 for never.
@@ -121,6 +123,9 @@ func formatName(path string, o Options) string {
 	if o.Pace > 0 {
 		query.Set("pace", strconv.Itoa(o.Pace))
 	}
+	if o.Step > 0 {
+		query.Set("step", strconv.Itoa(o.Step))
+	}
 	encoded := query.Encode()
 	if encoded == "" && !strings.ContainsAny(path, "?;# \t\n") {
 		return path
@@ -157,9 +162,13 @@ func ParseName(name string) (path string, o Options, err error) {
 			if o.Pace, err = strconv.Atoi(query.Get(key)); err != nil || o.Pace < 0 {
 				return "", o, fmt.Errorf("program %s: pace=%q: want a number of attempts, or 0 for none", path, query.Get(key))
 			}
+		} else if key == "step" {
+			if o.Step, err = strconv.Atoi(query.Get(key)); err != nil || o.Step < 1 {
+				return "", o, fmt.Errorf("program %s: step=%q: want the number of a command, from 1", path, query.Get(key))
+			}
 		} else {
 			known := slices.Concat(slices.Sorted(maps.Keys(o.lists())), slices.Sorted(maps.Keys(o.switches())),
-				slices.Sorted(maps.Keys(o.durations())), []string{"listener", "pace"})
+				slices.Sorted(maps.Keys(o.durations())), []string{"listener", "pace", "step"})
 			return "", o, fmt.Errorf("program %s: no option %q: want one of %s", path, key, strings.Join(known, ", "))
 		}
 	}
