@@ -24,13 +24,14 @@ type programs struct {
 type programKey struct {
 	path, args      string
 	native, command bool
+	step            int
 }
 
 // load returns the program at a path, which is built only once.
 func (a *app) load(ctx context.Context, path string, options process.Options) (process.Program, error) {
 	a.programs.Lock()
 	defer a.programs.Unlock()
-	key := programKey{path: path, native: options.Native, command: options.Command}
+	key := programKey{path: path, native: options.Native, command: options.Command, step: options.Step}
 	if options.Command { // Its first arguments may name the program, as in python -m worker.
 		key.args = strings.Join(options.Args, "\x00")
 	}

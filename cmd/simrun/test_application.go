@@ -2,7 +2,10 @@ package main
 
 import (
 	"context"
+	"errors"
 	"os"
+	"os/exec"
+	"regexp"
 	"slices"
 
 	"github.com/mattn/go-shellwords"
@@ -40,23 +43,59 @@ func (a *applicationFlags) readRequests() ([]string, error) {
 }
 
 // loadSetup returns the set-up programs, with the environment of the program under test.
+// A wrapper that starts several commands, as in "migrate && seed", counts as one for each.
 func (t *programTest) loadSetup(ctx context.Context, env []string) (programs []process.Program, err error) {
-	for i, argument := range t.application.setups {
-		words := []string{argument}
-		if _, err := os.Stat(argument); err != nil {
-			parser := shellwords.NewParser()
-			if words, err = parser.Parse(argument); err != nil || len(words) == 0 || parser.Position >= 0 {
-				return nil, usage("--setup %q: want one program or command, such as seed.py or 'python manage.py migrate'", argument)
+	for _, argument := range t.application.setups {
+		words, err := setupWords(argument)
+		if err != nil {
+			return nil, err
+		}
+		loadStep := func(step int) error {
+			options := process.Options{Args: words[1:], Env: env, Command: isSetupCommand(words), Step: step}
+			options.Native = slices.Contains(t.nativeSetups, len(programs))
+			program, err := t.load(ctx, words[0], options)
+			if err == nil {
+				programs = append(programs, program)
+			}
+			return err
+		}
+		err = loadStep(0)
+		if several, ok := errors.AsType[*process.SeveralCommandsError](err); ok {
+			err = nil
+			for step := 1; step <= len(several.Commands) && err == nil; step++ {
+				err = loadStep(step)
 			}
 		}
-		_, err := os.Stat(words[0])
-		isCommand := err != nil && len(words) > 1
-		options := process.Options{Args: words[1:], Env: env, Command: isCommand, Native: slices.Contains(t.nativeSetups, i)}
-		program, err := t.load(ctx, words[0], options)
 		if err != nil {
 			return nil, usage("--setup: %v", err)
 		}
-		programs = append(programs, program)
 	}
 	return programs, nil
+}
+
+var setsVariable = regexp.MustCompile(`^\w+=`)
+
+func setupWords(argument string) ([]string, error) {
+	if _, err := os.Stat(argument); err == nil {
+		return []string{argument}, nil
+	}
+	parser := shellwords.NewParser()
+	words, err := parser.Parse(argument)
+	if err != nil || len(words) == 0 || parser.Position >= 0 {
+		return nil, usage("--setup %q: want one program or command, such as seed.py or 'python manage.py migrate'", argument)
+	}
+	if setsVariable.MatchString(words[0]) {
+		words = slices.Insert(words, 0, "env")
+	}
+	return words, nil
+}
+
+// isSetupCommand reports whether the first word is a name in PATH. A folder such as env does not hide one.
+func isSetupCommand(words []string) bool {
+	info, err := os.Stat(words[0])
+	if err == nil && info.IsDir() {
+		_, err := exec.LookPath(words[0])
+		return err == nil && len(words) > 1
+	}
+	return err != nil && len(words) > 1
 }

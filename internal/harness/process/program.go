@@ -31,6 +31,11 @@ type Program struct {
 	Fallback string
 	// Output receives every line that its processes print, unless it is nil.
 	Output io.Writer
+
+	// wrapped is nil unless Path and Args are those of a wrapper.
+	wrapped *wrapped
+	// skip is the number of arguments that only name the program, as in "go run ./worker".
+	skip int
 }
 
 // Load prepares the program at path with the runtime of its language, or with the native one if the options say so.
@@ -62,6 +67,16 @@ func (x Program) Run(p *sim.Process, witness *trial.Witness) {
 		p.Sleep(x.After)
 	}
 	h := newHost(&x, p, witness)
+	if x.wrapped != nil {
+		command, err := x.wrapped.commandFor(x.Args, h.env)
+		if err != nil {
+			h.record.Exit.Err = fmt.Errorf("its wrapper cannot be followed: %w", err)
+			p.Abort(fmt.Sprintf("was stopped: %s", escape.Text(h.record.Exit.Err.Error())))
+			return
+		}
+		x.Args, h.env = command.Args, command.Env
+	}
+	x.Args = x.Args[min(x.skip, len(x.Args)):]
 	inject.Register(p.World(), p.Name(), h)
 	defer func() {
 		inject.Register(p.World(), p.Name(), nil)

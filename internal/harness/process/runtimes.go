@@ -13,6 +13,7 @@ import (
 	"locksim/internal/harness/guest/node"
 	"locksim/internal/harness/guest/python"
 	"locksim/internal/harness/guest/wasm"
+	"locksim/internal/harness/guest/wrapper"
 )
 
 const programKinds = "the folder of a Go program, or a Node.js script (.js, .cjs, .mjs, .ts), or a Python script (.py), " +
@@ -54,7 +55,7 @@ func (x *Program) loadRuntime(ctx context.Context) (guest.Runtime, error) {
 	case err == nil && info.IsDir() && !o.Command:
 		return x.loadGo(ctx, path, "")
 	case o.Command || o.Native || err == nil && native.Accepts(info):
-		return loadCommand(ctx, path, o)
+		return x.loadCommand(ctx)
 	case err == nil:
 		return nil, fmt.Errorf("%s is not a program: want %s", path, programKinds)
 	case os.IsNotExist(err):
@@ -81,18 +82,45 @@ func (x *Program) loadGo(ctx context.Context, folder, workIn string) (guest.Runt
 	return runtime, err
 }
 
-func loadCommand(ctx context.Context, path string, o *Options) (guest.Runtime, error) {
-	name := path
-	if info, err := os.Stat(path); err == nil && native.Accepts(info) && !strings.ContainsRune(path, '/') {
-		name = "./" + path
+func (x *Program) loadCommand(ctx context.Context) (guest.Runtime, error) {
+	name := x.Path
+	if info, err := os.Stat(name); err == nil && native.Accepts(info) && !strings.ContainsRune(name, '/') {
+		name = "./" + name
 	}
-	// What is no command may still be a file for the native runtime, which also explains the rest.
-	if in, err := lockstep.CommandInvocation(name, o.Args); err == nil {
-		for _, language := range scriptLanguages {
-			if language.isInterpreter(in.Executable) {
-				return language.load(ctx, in, o)
-			}
+	in, err := lockstep.CommandInvocation(name, x.Args)
+	if err != nil { // What is no command may still be a file for the native runtime, which also explains the rest.
+		return native.Load(ctx, x.Path)
+	}
+	if languageOf(name) != nil { // It may be a version manager's shim, which the search for the interpreter sees through.
+		in.Executable, in.Words = name, nil
+	}
+	if wrapper.Is(in) {
+		if x.wrapped, err = x.unwrap(ctx, in); err != nil {
+			return nil, err
+		}
+		in = x.wrapped.loaded.Invocation
+	}
+	switch language := languageOf(in.Executable); {
+	case language != nil:
+		return language.load(ctx, in, &x.Options)
+	case isGoRun(in):
+		var folder string
+		if folder, x.skip, err = parseGoRun(in); err != nil {
+			return nil, err
+		}
+		return x.loadGo(ctx, folder, in.Folder)
+	case x.wrapped != nil:
+		return native.LoadExecutable(ctx, in.Executable, in.Folder)
+	}
+	return native.Load(ctx, x.Path)
+}
+
+// languageOf returns nil unless an executable is the interpreter of a script language.
+func languageOf(executable string) *scriptLanguage {
+	for i := range scriptLanguages {
+		if scriptLanguages[i].isInterpreter(executable) {
+			return &scriptLanguages[i]
 		}
 	}
-	return native.Load(ctx, path)
+	return nil
 }

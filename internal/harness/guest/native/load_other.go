@@ -18,6 +18,11 @@ func Load(_ context.Context, path string) (guest.Runtime, error) {
 	return nil, fmt.Errorf("%s cannot run on %s/%s: want Linux on amd64, such as in WSL or a container", path, runtime.GOOS, runtime.GOARCH)
 }
 
+// LoadExecutable fails on this system.
+func LoadExecutable(ctx context.Context, name, _ string) (guest.Runtime, error) {
+	return Load(ctx, name)
+}
+
 // LoadGo fails on this system.
 func LoadGo(ctx context.Context, _, _ string) (guest.Runtime, error) {
 	return Load(ctx, "the native runtime")
