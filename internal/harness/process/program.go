@@ -27,6 +27,8 @@ type Program struct {
 	Path    string
 	Runtime guest.Runtime
 	Options
+	// Fallback says why a Go program is on the native runtime although the options do not ask for that, or is "".
+	Fallback string
 	// Output receives every line that its processes print, unless it is nil.
 	Output io.Writer
 	// Afresh takes over nothing from earlier processes, to check that the program repeats itself.
@@ -35,6 +37,11 @@ type Program struct {
 	Preload string
 	// Interrupted fails the current run once it is closed.
 	Interrupted <-chan struct{}
+
+	// wrapped is nil unless Path and Args are those of a wrapper.
+	wrapped *wrapped
+	// skip is the number of arguments that only name the program, as in "go run ./worker".
+	skip int
 }
 
 // Load prepares the program at path with the runtime of its language, or with the native one if the options say so.
@@ -42,8 +49,10 @@ func Load(ctx context.Context, path string, o Options) (Program, error) {
 	if path == playbackPath {
 		return Program{Path: path, Runtime: playback{}, Options: o}, nil
 	}
-	runtime, err := loadRuntime(ctx, path, &o)
-	return Program{Path: path, Runtime: runtime, Options: o}, err
+	x := Program{Path: path, Options: o}
+	runtime, err := x.loadRuntime(ctx)
+	x.Runtime = runtime
+	return x, err
 }
 
 // RefusedCode names what its runtime has refused to run, or is "". With [Options.Native], that would run.
@@ -64,6 +73,16 @@ func (x Program) Run(p *sim.Process, witness *trial.Witness) {
 		p.Sleep(x.After)
 	}
 	h := newHost(&x, p, witness)
+	if x.wrapped != nil {
+		command, err := x.wrapped.commandFor(x.Args, h.env)
+		if err != nil {
+			h.record.Exit.Err = fmt.Errorf("its wrapper cannot be followed: %w", err)
+			p.Abort(fmt.Sprintf("was stopped: %s", escape.Text(h.record.Exit.Err.Error())))
+			return
+		}
+		x.Args, h.env = command.Args, command.Env
+	}
+	x.Args = x.Args[min(x.skip, len(x.Args)):]
 	inject.Register(p.World(), p.Name(), h)
 	defer func() {
 		inject.Register(p.World(), p.Name(), nil)
