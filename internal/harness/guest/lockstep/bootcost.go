@@ -23,7 +23,5 @@ func (x *Program) noteLoaded(interpreter *os.Process) {
 			x.loaded.CompareAndSwap(0, read)
 		}
 	}
-	if os.Getenv("LOCKSIM_TRACE") != "" {
 		fmt.Fprintln(os.Stderr, "LOADED", read)
-	} //TRACE
 }
