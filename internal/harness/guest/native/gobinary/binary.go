@@ -1,5 +1,5 @@
 // Package gobinary reads the tables that the Go runtime keeps in a linux/amd64 executable, and digests them for the shim.
-// The tables are internal to the runtime, so only the releases that were tested are read.
+// The tables are internal to the runtime, so only the release that is tested is read.
 package gobinary
 
 import (
@@ -11,14 +11,12 @@ import (
 	"go/version"
 )
 
-const oldestRelease, newestRelease = "go1.24", "go1.27"
+const knownRelease = "go1.26"
 
 // CheckRelease refuses a version of Go, such as "go1.26.8", whose executables may not be understood.
 func CheckRelease(release string) error {
-	language := version.Lang(release)
-	if version.Compare(language, oldestRelease) < 0 || version.Compare(language, newestRelease) > 0 {
-		return fmt.Errorf("the program builds with %s, whose runtime this locksim does not know: want %s to %s (set GOTOOLCHAIN)",
-			release, oldestRelease, newestRelease)
+	if version.Lang(release) != knownRelease {
+		return fmt.Errorf("the program builds with %s, whose runtime this locksim does not know: want %s (set GOTOOLCHAIN)", release, knownRelease)
 	}
 	return nil
 }

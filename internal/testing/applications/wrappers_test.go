@@ -1,0 +1,38 @@
+//go:build applications
+
+package applications
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/simruntest"
+)
+
+func TestWrappersStartTheProgramAndItsSetup(t *testing.T) {
+	t.Parallel()
+	const setup = "--fail-fast " + pauses + `--setup "npx -c 'node queued/producer.js'" -- `
+	r := simruntest.Result(t, setup+"sh -c 'exec node queued/worker.js'")
+	simruntest.RequireFinding(t, r, foreign, "redis.del(key)")
+	r = simruntest.Result(t, setup+"sh -c 'RELEASE=checked exec node queued/worker.js'")
+	require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
+}
+
+func TestWrapperThatDoesMoreIsRefusedAndChangesNothing(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "made")
+	for script, want := range map[string]string{
+		"touch " + file + " && node queued/worker.js":  "starts 2 commands",
+		"echo 1 > " + file + "; node queued/worker.js": "it writes to " + file,
+	} {
+		code, _, stderr := simruntest.Simrun(t, "test", "--", "sh", "-c", script)
+		require.Equal(t, simruntest.BadUsage, code, stderr)
+		require.Contains(t, stderr, want)
+		_, err := os.Stat(file)
+		require.ErrorIs(t, err, os.ErrNotExist)
+	}
+}
