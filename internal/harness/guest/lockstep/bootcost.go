@@ -23,5 +23,4 @@ func (x *Program) noteLoaded(interpreter *os.Process) {
 			x.loaded.CompareAndSwap(0, read)
 		}
 	}
-	fmt.Fprintln(os.Stderr, "LOADED", read)
 }
