@@ -116,12 +116,13 @@ func (e *explorer) checkProbe(w *worker, solo *run) *run {
 	return w.observe(0, 0)
 }
 
-// chooseTrigger finds the last step of a solo run that all its locking follows, and returns the solo run with that trigger.
-func (e *explorer) chooseTrigger(w *worker, solo *run) *run {
+// chooseTrigger finds the last step of a solo run that its work follows, and returns the solo run with that trigger.
+// FirstWork finds the beginning of that work in a run.
+func (e *explorer) chooseTrigger(w *worker, solo *run, firstWork func(*run) evidence.Moment) *run {
 	if !e.forks() || solo.err != nil {
 		return solo
 	}
-	listened, work := solo.Processes[0].Listened, e.firstWork(solo)
+	listened, work := solo.Processes[0].Listened, firstWork(solo)
 	trigger, headway := e.Program.Trigger, e.headway
 	switch {
 	case len(solo.Exchanges) > 0 && solo.Exchanges[0].Sent.Before(work):
@@ -139,38 +140,61 @@ func (e *explorer) chooseTrigger(w *worker, solo *run) *run {
 		return solo
 	}
 	triggered := w.observe(0, 0)
-	if e.Program.Trigger != process.OnListen || e.followsDelay(w, solo, triggered) {
+	if e.Program.Trigger != process.OnListen || e.followsDelay(w, solo, triggered, firstWork) {
 		return triggered
 	}
 	e.setTrigger(process.AtStart)
 	return w.observe(0, 0)
 }
 
-// firstWork returns when a solo run first asks for something that could be its lock, or else first writes data.
-func (e *explorer) firstWork(solo *run) evidence.Moment {
-	if len(solo.Holds) > 0 {
-		return solo.Holds[0].Attempted
+// likelyWork returns when a solo run first asks for something that could be its lock, preferably for a request: the
+// libraries of a service set keys of their own while it boots. Once the lock is known, [explorer.reviseTrigger] checks that.
+func (e *explorer) likelyWork(solo *run) evidence.Moment {
+	candidates := withoutStartUp(e.candidates(solo), &Report{})
+	if len(solo.Holds) > 0 || len(candidates) == 0 {
+		return solo.firstWork()
 	}
-	if candidates := withoutStartUp(e.candidates(solo), &Report{}); len(candidates) > 0 {
-		return candidates[0].claim.Request.Sent
+	forRequest := func(c *candidate) bool {
+		return len(solo.Exchanges) > 0 && solo.Exchanges[0].Sent.Before(c.claim.Request.Sent)
 	}
-	if i := slices.IndexFunc(solo.Requests, (*evidence.Request).WritesData); i >= 0 {
-		return solo.Requests[i].Sent
+	return candidates[max(0, slices.IndexFunc(candidates, forRequest))].claim.Request.Sent
+}
+
+// firstWork returns when a solo run first asks for its lock, or else first writes data.
+func (r *run) firstWork() evidence.Moment {
+	if len(r.Holds) > 0 && len(r.Holds[0].Claims) > 0 { // An inferred attempt may begin with any earlier look at the key.
+		return r.Holds[0].Claims[0].Request.Sent
+	}
+	if len(r.Holds) > 0 {
+		return r.Holds[0].Attempted
+	}
+	if i := slices.IndexFunc(r.Requests, (*evidence.Request).WritesData); i >= 0 {
+		return r.Requests[i].Sent
 	}
 	return evidence.Moment{}
 }
 
+// reviseTrigger chooses another trigger if the work has turned out not to wait for a request.
+func (e *explorer) reviseTrigger(w *worker, solo *run) *run {
+	if e.Program.Trigger != process.OnRequest || len(solo.Exchanges) == 0 || !solo.firstWork().Before(solo.Exchanges[0].Sent) {
+		return solo
+	}
+	revised := e.chooseTrigger(w, solo, (*run).firstWork)
+	e.contenders[0] = w.observe(1, 0)
+	return revised
+}
+
 // followsDelay reports whether a program that is held up in listen does the same work as much later. One that has
 // set its timers by then, or follows the wall clock, does not. Prompt is a solo run that is not held up.
-func (e *explorer) followsDelay(w *worker, prompt, delayed *run) bool {
+func (e *explorer) followsDelay(w *worker, prompt, delayed *run, firstWork func(*run) evidence.Moment) bool {
 	const longer = time.Minute + 7*time.Second // It is no multiple of a usual period, and outlasts the usual timeouts.
 	later := w.observe(0, longer)
-	if delayed.err != nil || later.err != nil || !e.firstWork(delayed).Happened() {
+	if delayed.err != nil || later.err != nil || !firstWork(delayed).Happened() {
 		return false
 	}
-	wait := e.firstWork(prompt).At - prompt.Processes[0].Listened.At
+	wait := firstWork(prompt).At - prompt.Processes[0].Listened.At
 	onTime := func(r *run) bool {
-		return (e.firstWork(r).At - e.Program.After - e.headway - r.source.Starts[0] - wait).Abs() <= 2*hop
+		return (firstWork(r).At - e.Program.After - e.headway - r.source.Starts[0] - wait).Abs() <= 2*hop
 	}
 	return onTime(delayed) && onTime(later)
 }

@@ -161,3 +161,28 @@ func TestInterruptedTestDescribesItsFindingWithoutAnotherRun(t *testing.T) {
 	require.NotEmpty(t, o.Findings[0].Timeline)
 	require.Contains(t, o.text, "interrupted")
 }
+
+func TestKeyThatIsSetAtBootDecidesTheTriggerOnlyIfItIsTheLock(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o, report := (&forking{forks: true, Program: func(p *guesttest.Process) {
+		p.Redis("SET", "last-sweep", p.Name(), "NX", "EX", 30)
+		service(recipe.Job{Release: plainDelete})(p)
+	}}).test(t, pauses, "POST /pay")
+	o.requireBug(t, rules.ReleasesForeignLock, "plain delete")
+	require.Contains(t, report.Program, "trigger=request")
+
+	o, report = (&forking{forks: true, Program: func(p *guesttest.Process) {
+		if p.Redis("SET", recipe.Key, p.Name(), "NX") != "OK" { // Only one copy serves.
+			return
+		}
+		p.Serve(":8080", func(request string) int {
+			if request == "POST /pay" {
+				p.Redis("SET", "seen", p.Name(), "NX", "EX", 30)
+			}
+			return http.StatusOK
+		})
+	}}).test(t, pauses, "POST /pay")
+	require.Contains(t, o.Lock.Keys, recipe.Key)
+	require.NotContains(t, report.Program, "trigger")
+}

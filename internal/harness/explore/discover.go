@@ -137,7 +137,7 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 		e.learnIdle(r)
 		r = w.observe(0, 0)
 	}
-	r = e.chooseTrigger(w, r)
+	r = e.chooseTrigger(w, r, e.likelyWork)
 	e.preload(w, r)
 	e.checkFirstPhrase(r, report)
 	testable := e.discoverLock(w, r, report)
@@ -158,12 +158,12 @@ func (e *explorer) discoverLock(w *worker, r *run, report *Report) bool {
 			r, reason = w.observe(0, 0), "the program set no key that matches --lock "+strings.Join(e.Program.Lock, ", ")
 		case len(r.Markers) == 0 && slices.ContainsFunc(r.Requests, (*evidence.Request).WritesData):
 			e.Program.Unmarked = false
-			return e.discoverLockFree(w, r, report)
+			return e.discoverLockFree(w, e.reviseTrigger(w, r), report)
 		default:
 			reason = `the program took no lock, wrote no data and logged no "lock: acquired" when it ran alone`
 		}
 	}
-	if r.err != nil || len(r.Holds) == 0 {
+	if r = e.reviseTrigger(w, r); r.err != nil || len(r.Holds) == 0 {
 		if w.judge(r); r.err == nil {
 			w.result.Crash = nil // The gap has the same output.
 			report.addGap(Gap{What: "the lock", Reason: reason + exitNote(r.Processes[0]), Output: r.Processes[0].Output, Blocking: true})

@@ -141,6 +141,13 @@ func (w *worker) probe(c *candidate, rival *run) (reaction, *run) {
 	start := max(0, rivalLead-lead)
 	arrival, window := start+lead+2*hop, until-asks.Sent.At
 	probed := Case{Starts: []time.Duration{start, arrival - rivalLead}, Horizon: arrival + window + window/10 + time.Second}
+	if asks.Sent.At < w.beforeTrigger(rival.source, 1) { // Both set the key while they boot, which start times do not delay.
+		probed.Boots = []time.Duration{start, probed.Starts[1] + secondBoot}
+		if gap := asks.Sent.At - last.Executed.At; gap > 0 && (c.claim.TTL == 0 || 2*gap < c.claim.TTL) { // The usual boots will do.
+			arrival = asks.Sent.At
+			probed = Case{Starts: []time.Duration{0, 0}, Horizon: arrival + window + window/10 + time.Second}
+		}
+	}
 	r := w.simulate(&w.Target, probed.with(pauseAtReply(last, probed.Horizon)), maxEvents/10)
 
 	var refused []*evidence.Request

@@ -87,7 +87,7 @@ func parseTurn(line string) (*turn, error) {
 // mayBranch reports whether a turn is a place for a snapshot, given whether a dialogue has just left the known ones there.
 // The answers to other requests rarely differ.
 func (t *turn) mayBranch(branches bool) bool {
-	return t.Op == "wait" || t.Op == "write" || t.Op == "read" || t.Op == "preload" || t.Op == "wall" && branches
+	return t.Op == "wait" || t.Op == "write" || t.Op == "read" || t.Op == "preload" || t.Op == "listen" || t.Op == "wall" && branches
 }
 
 // verify checks that a process has repeated the request of a turn.
