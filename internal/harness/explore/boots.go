@@ -239,6 +239,23 @@ func (p *planner) addStartUp() {
 	p.experiments = append(p.experiments, job{fault: experiment.ShortPause, damageOnly: true, run: func(w *worker) { w.try(c) }})
 }
 
+// addFailedStartUp lets the lock's servers fail while c1 boots, and recover before its trigger. A program
+// that finds no server at start-up may decide to do without the lock for good.
+func (p *planner) addFailedStartUp() {
+	ready := p.beforeTrigger(p.solo.source, 0)
+	atStartUp := func(q *evidence.Request) bool { return q.Sent.At < ready && slices.Contains(p.lockServers, q.Server) }
+	i := slices.IndexFunc(p.solo.Requests, atStartUp)
+	if i < 0 || !p.allows(experiment.ErrorOutage) {
+		return
+	}
+	c, hold, first := p.solo.source, p.solo.Holds[0], p.solo.Requests[i]
+	for _, server := range p.lockServers {
+		c = c.with(fault.Before("c1", "request", first.Number).Do(fault.ErrorReply(server, "c1", ready-first.Sent.At)))
+	}
+	c = p.withRivals(c, hold.Lock, p.solo.lead(hold.Lock)+contentionOffset)
+	p.experiments = append(p.experiments, job{run: func(w *worker) { w.try(c) }})
+}
+
 // beforeTrigger returns the time until which a client of a case has done no more than boot.
 func (e *explorer) beforeTrigger(c Case, client int) time.Duration {
 	if !e.sharesBoots() {

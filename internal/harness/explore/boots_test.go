@@ -186,3 +186,20 @@ func TestKeyThatIsSetAtBootDecidesTheTriggerOnlyIfItIsTheLock(t *testing.T) {
 	require.Contains(t, o.Lock.Keys, recipe.Key)
 	require.NotContains(t, report.Program, "trigger")
 }
+
+func TestServiceThatGivesUpItsLockAtStartUpIsFound(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	pinging := func(fallsBack bool) outcome {
+		o, _ := (&forking{forks: true, Program: func(p *guesttest.Process) {
+			job := recipe.Job{}
+			if p.Redis("PING") == guesttest.Failed && fallsBack {
+				job.Acquire, job.Release = func(*guesttest.Process) bool { return true }, recipe.Nothing
+			}
+			service(job)(p)
+		}}).test(t, explore.Options{}, "POST /pay")
+		return o
+	}
+	require.Contains(t, pinging(true).rules(rules.Error), "works-without-lock")
+	require.Equal(t, testreport.Pass, pinging(false).Status)
+}

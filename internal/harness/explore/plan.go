@@ -73,6 +73,7 @@ func (e *explorer) plan(w *worker, report *Report) []job {
 	p.addOvertaking()
 	p.addSameProcess(requests)
 	p.addStartUp()
+	p.addFailedStartUp()
 	return p.experiments
 }
 
