@@ -68,15 +68,30 @@ func trace(ctx context.Context, wrapper *exec.Cmd, scratch string) ([]Command, e
 	ctx, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf("it has not ended after %v", patience))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { t.fail(context.Cause(ctx)) })()
-	done := make(chan error)
-	go func() {
-		runtime.LockOSThread() // It is never unlocked, so that no other goroutine gets its confinement.
-		done <- t.run(wrapper, scratch)
-	}()
-	if err := <-done; err != nil {
+	if err := onChildlessThread(func() error { return t.run(wrapper, scratch) }); err != nil {
 		return nil, withOutput(err, output.Name())
 	}
 	return t.commands, nil
+}
+
+// onChildlessThread runs a job on a thread that has started no process, and that ends with the job. A tracer waits for all
+// children of its thread, and would otherwise wait for a database server that an earlier goroutine has started there.
+func onChildlessThread(job func() error) error {
+	done := make(chan error)
+	go func() {
+		runtime.LockOSThread()
+		const anyChild = unix.WEXITED | unix.WNOHANG | unix.WNOWAIT | unix.WALL | unix.WNOTHREAD
+		if err := unix.Waitid(unix.P_ALL, 0, &unix.Siginfo{}, anyChild, nil); errors.Is(err, unix.ECHILD) {
+			done <- job() // It is never unlocked, so that no other goroutine gets its confinement.
+			return
+		} else if err != nil {
+			done <- fmt.Errorf("looking for child processes: %w", err)
+		} else {
+			done <- onChildlessThread(job) // While this one is locked, the next goroutine gets another.
+		}
+		runtime.UnlockOSThread()
+	}()
+	return <-done
 }
 
 func withOutput(failure error, file string) error {
