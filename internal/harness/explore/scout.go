@@ -13,7 +13,8 @@ const scoutsPerFault = 4
 // scout runs the experiments that find most bugs, before the discovery boots the program again to learn what varies in its
 // writes. They count only if the test ends early. When their turn comes, the runtime has their processes cached.
 func (e *explorer) scout(w *worker, solo *run) {
-	if !e.sharesBoots() || e.Found == nil && !e.FailFast {
+	mayNotGetTheirTurn := e.Budget > 0 && e.Budget < DefaultBudget/10 // The report would lack what they have announced.
+	if !e.sharesBoots() || e.Found == nil && !e.FailFast || mayNotGetTheirTurn {
 		return
 	}
 	p, scouts := &planner{explorer: e}, []job{{run: func(w *worker) { w.judge(new(*solo)) }}}
