@@ -82,7 +82,8 @@ func (a *app) newProgramTest() *programTest {
 	f.StringArrayVar(&t.once, "once", nil, "the HTTP writes, inserts and pushes that match `PATTERN` must not repeat without a fault; may be repeated")
 	f.StringArrayVar((*[]string)(&t.running.Phrases), "marker", nil,
 		"with `VERB=TEXT`, output that contains TEXT is the marker acquired, release or released; may be repeated")
-	f.BoolVar(&t.running.Native, "native", false, "run Go, Python or Node.js on the native runtime, which allows more; =false keeps them off it where that is only faster")
+	f.BoolVar(&t.running.Native, "native", false,
+		"run Go, Python or Node.js on the native runtime, which allows more; =false avoids it where it is only faster")
 	f.IntVar(&t.search.Clients, "clients", 2, "run `N` copies of the program")
 	f.BoolVar(&t.running.Init, "init", false, "the program runs under an init process, such as tini or systemd, and never as PID 1")
 	t.servers.flags(f)

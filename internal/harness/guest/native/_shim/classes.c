@@ -33,7 +33,8 @@ static void on_class_prepare(void *environment, void *jni, void *thread, void *c
 	if (GetClassSignature(tool, class, &signature, NULL) != 0)
 		return;
 	if (!strchr(signature, '.')) { // A hidden class, such as that of a lambda, has no name to load it by.
-		append(&loaded, &(char){source_of_class(class, signature) ? ONLY_LOAD : INITIALIZE}, 1);
+		char mark = source_of_class(class, signature) ? ONLY_LOAD : INITIALIZE;
+		append(&loaded, &mark, 1);
 		append(&loaded, signature + 1, strlen(signature + 1));
 	}
 	Deallocate(tool, signature);

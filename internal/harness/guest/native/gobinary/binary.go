@@ -16,7 +16,8 @@ const knownRelease = "go1.26"
 // CheckRelease refuses a version of Go, such as "go1.26.8", whose executables may not be understood.
 func CheckRelease(release string) error {
 	if version.Lang(release) != knownRelease {
-		return fmt.Errorf("the program builds with %s, whose runtime this locksim does not know: want %s (set GOTOOLCHAIN)", release, knownRelease)
+		return fmt.Errorf("the program builds with %s, whose runtime this locksim does not know: want %s (set GOTOOLCHAIN)",
+			release, knownRelease)
 	}
 	return nil
 }
