@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 
 	"locksim/internal/harness/guest"
@@ -52,7 +54,7 @@ func (x *Program) loadRuntime(ctx context.Context) (guest.Runtime, error) {
 		}
 	}
 	switch {
-	case err == nil && info.IsDir() && !o.Command:
+	case err == nil && info.IsDir() && !o.Command && !(o.Native && hidesCommand(path)):
 		return x.loadGo(ctx, path, "")
 	case o.Command || o.Native || err == nil && native.Accepts(info):
 		return x.loadCommand(ctx)
@@ -62,6 +64,15 @@ func (x *Program) loadRuntime(ctx context.Context) (guest.Runtime, error) {
 		return nil, fmt.Errorf("%s does not exist: want %s", path, programKinds)
 	}
 	return nil, err
+}
+
+// hidesCommand reports whether a folder without Go files has the name of a command in PATH, such as java.
+func hidesCommand(folder string) bool {
+	if _, err := exec.LookPath(folder); err != nil {
+		return false
+	}
+	sources, err := filepath.Glob(filepath.Join(folder, "*.go"))
+	return err == nil && len(sources) == 0
 }
 
 // loadGo prefers WebAssembly, which needs neither Linux nor a C compiler. The choice depends only on the code, so a replay repeats it.

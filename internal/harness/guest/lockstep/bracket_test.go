@@ -110,9 +110,7 @@ func TestBracketChangesNoRequest(t *testing.T) {
 		"sends its start at last": func(r []time.Time) request { return sends(r[0].Unix() * int64(len(r)/storyLength)) },
 		"counts whole seconds":    func(r []time.Time) request { return sends(r[len(r)-1].Unix() - r[0].Unix()) },
 		"compares with a moment":  func(r []time.Time) request { return sends(r[len(r)-1].Unix()%86400 > 8) },
-		"prints a name with the time": func(r []time.Time) request {
-			return request{Op: "print", Data: fmt.Append(nil, "lock: acquire job-", r[0].Unix())}
-		},
+		"prints a number":         func(r []time.Time) request { return request{Op: "print", Data: fmt.Append(nil, r[0].Unix())} },
 		"waits for a round time": func(r []time.Time) request {
 			return request{Op: "wait", Timeout: 5_000_000 - r[len(r)-1].UnixMicro()%5_000_000}
 		},
@@ -139,18 +137,6 @@ func TestBracketRunsNoProcessForLaterStartTimes(t *testing.T) {
 	require.Equal(t, `print "2024-10-04T00:00:02.500Z after 1.4s"`, tell(t, x, startTimes[1])[1])
 	for _, at := range startTimes[2 : len(startTimes)-1] { // The last is on another day.
 		require.Equal(t, `print "??:??:??Z after 1.4s"`, tell(t, x, at)[1])
-	}
-	require.Equal(t, 3, l.launched)
-}
-
-func TestBracketRunsNoProcessForALoggedUnixTime(t *testing.T) {
-	x, l := newStory(func(r []time.Time) request {
-		return request{Op: "print", Data: fmt.Append(nil, r[0].UnixMilli(), " starting")}
-	}, true)
-	require.Equal(t, `print "1728000000000 starting"`, tell(t, x, 0)[1])
-	tell(t, x, startTimes[1])
-	for _, at := range startTimes[2 : len(startTimes)-1] {
-		require.Equal(t, `print "??:??:?? starting"`, tell(t, x, at)[1])
 	}
 	require.Equal(t, 3, l.launched)
 }

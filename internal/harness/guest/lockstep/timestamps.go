@@ -9,9 +9,6 @@ import (
 var timestamp = regexp.MustCompile(
 	`(\d{4}[-/]\d\d[-/]\d\d[T ]|\w{3} \d\d?, \d{4} |\w{3}, \d\d \w{3} \d{4} )?\d\d?:\d\d:\d\d([.,]\d+)?(\pZ[AP]M)?`)
 
-// unixTime matches Unix time in seconds or a finer unit, as a word or a JSON value. As a part of a word it may name a lock.
-var unixTime = regexp.MustCompile(`(^|[\s\[]|":)1\d{9}(\d{3}){0,3}(\.\d+)?\b`)
-
 // withoutTimestamps returns a request with question marks in place of each timestamp. A response keeps the length that it states.
 func withoutTimestamps(r request) *request {
 	r.Data = timestamp.ReplaceAllFunc(r.Data, func(text []byte) []byte {
@@ -20,8 +17,5 @@ func withoutTimestamps(r request) *request {
 		}
 		return []byte("??:??:??")
 	})
-	if r.Op == "print" {
-		r.Data = unixTime.ReplaceAll(r.Data, []byte("${1}??:??:??"))
-	}
 	return &r
 }
