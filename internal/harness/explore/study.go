@@ -76,8 +76,8 @@ func (e *explorer) learnReference(samples outcome.Samples) {
 	e.baseline.Woken = woken
 }
 
-// finishStudy completes the reference, and judges the serial runs. A program that shares its boots starts
-// anew here, so this also reports whether it repeats itself.
+// finishStudy completes the reference, and judges the serial runs. A program that shares its boots is
+// booted again here, so this also reports whether it repeats itself.
 func (e *explorer) finishStudy(w *worker, s study, report *Report) (repeats bool) {
 	repetition, wait := &Report{}, func() {}
 	if repeats = !e.sharesBoots(); !repeats {
