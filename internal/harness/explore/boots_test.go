@@ -193,6 +193,7 @@ func TestServiceThatGivesUpItsLockAtStartUpIsFound(t *testing.T) {
 	pinging := func(fallsBack bool) outcome {
 		o, _ := (&forking{forks: true, Program: func(p *guesttest.Process) {
 			job := recipe.Job{}
+			p.Timeout = time.Hour // With a short one, a partition from the start would show the bug too.
 			if p.Redis("PING") == guesttest.Failed && fallsBack {
 				job.Acquire, job.Release = func(*guesttest.Process) bool { return true }, recipe.Nothing
 			}
