@@ -8,6 +8,7 @@ import (
 	"locksim/history"
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
 	"locksim/internal/harness/rules"
 )
 
@@ -118,7 +119,7 @@ func (w *worker) terminate(at point) {
 // the subject was left without its claim and no rival happened to come, it runs
 // the case again with rivals that come just then.
 func (w *worker) exploit(r *run, alone Case, subject string) {
-	if r.firstHold(func(h *evidence.Hold) bool { return h.Client == subject && r.IdleRenewal(h) > 0 }) != nil {
+	if r.firstHold(func(h *evidence.Hold) bool { return h.Client == subject && rules.IdleRenewal(r.Run, h) > 0 }) != nil {
 		longer := alone // It shows whether the renewals ever end.
 		longer.Horizon = r.End + longOutage
 		w.try(longer).contended = r.contended
@@ -137,7 +138,7 @@ func (w *worker) exploit(r *run, alone Case, subject string) {
 // little slower than usual.
 func (w *worker) reorderWrites(r *run) {
 	overlaps := r.Overlaps()
-	if r.damaged || len(overlaps) == 0 || r.untested() != "" {
+	if r.harms.Damaged() || len(overlaps) == 0 || r.untested() != "" {
 		return
 	}
 	newer := r.Writes(overlaps[0].Later)
@@ -147,7 +148,7 @@ func (w *worker) reorderWrites(r *run) {
 		}
 		if delay := newer[0].Executed.At - write.Executed.At + hop; 0 < delay && delay <= 2*shortPause {
 			reordered := w.try(before(r, write).with(fault.Delay(write.Client, write.Server, delay)))
-			reordered.contended, reordered.followsBug = r.contended, !w.isLimit(r)
+			reordered.contended, reordered.followsBug = r.contended, !r.isLimit()
 			return
 		}
 	}
@@ -159,8 +160,8 @@ func (w *worker) kill(at point) {
 	if w.sessionLock {
 		free = at.moment.At
 	} else if free == history.Forever {
-		free = at.moment.At + rules.Eternity + w.soloOf(1).lead(at.lock) // A rival may look at the key well before it acquires.
-		c = c.idling(at.client, at.moment.At+w.lease+w.tail, at.moment.At+rules.Eternity)
+		free = at.moment.At + judge.Eternity + w.soloOf(1).lead(at.lock) // A rival may look at the key well before it acquires.
+		c = c.idling(at.client, at.moment.At+w.lease+w.tail, at.moment.At+judge.Eternity)
 	}
 	r := w.try(w.withRivals(c, at.lock, free+2*hop))
 	r.contended = r.rivalActive(at.client, at.moment.At, r.End)
@@ -223,14 +224,14 @@ func (w *worker) outlast(at point, action fault.Action) {
 	if at.checksLock() && action.Mode == fault.GC && action.Kind == fault.KindPause && rival.To.Happened() {
 		until(rival.To.At + 5*hop) // The lock is free again, so the client may take it and notice nothing.
 	}
-	if writes := r.Writes(rival); len(writes) > 0 && holding && !r.damaged && at.request.Phase != evidence.Releasing {
+	if writes := r.Writes(rival); len(writes) > 0 && holding && !r.harms.Damaged() && at.request.Phase != evidence.Releasing {
 		until(writes[0].Sent.At + hop/2)
 		// A store may guard one write and not the next.
 		if same := slices.IndexFunc(writes, func(q *evidence.Request) bool { return q.Signature() == at.request.Signature() }); same > 0 {
 			until(writes[same].Sent.At + hop/2)
 		}
 		// The store may have refused the stale write only because the rival had already left.
-		if places := around(r, writes[0]); r.rejectedStaleWrite() {
+		if places := around(r, writes[0]); r.RejectedStaleWrite() {
 			pause := fault.Pause(rival.Client, fault.GC, min(shortPause, w.lease/10))
 			w.try(places[len(places)-1].with(pause)).contended = r.contended
 		}

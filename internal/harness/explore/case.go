@@ -11,8 +11,8 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
 	"locksim/internal/harness/process"
-	"locksim/internal/harness/rules"
 	"locksim/sim"
 	"locksim/trial"
 )
@@ -132,7 +132,7 @@ func (t *Target) Spec(c Case) (trial.Spec, error) {
 
 // run is a case that has been simulated.
 type run struct {
-	*rules.Run
+	*judge.Run
 	source Case
 	// err means that the simulation failed. The evidence ends there.
 	err error
@@ -145,10 +145,9 @@ type run struct {
 	// missed means that a fault was not injected.
 	missed  bool
 	promise check.Status
-	// damaged means that there was a stale write or a lost update.
-	damaged bool
-	// firstBug is when an error-level rule was first broken.
-	firstBug evidence.Moment
+	// harms is nil until the run has been assessed, and buggy then means that it has an error.
+	harms judge.Harms
+	buggy bool
 	// followsBug means that it varies a run whose harm was no limit of the design.
 	followsBug bool
 	// contended means that another client tried the lock while the fault mattered.
@@ -173,7 +172,7 @@ func (w *worker) simulate(t *Target, c Case, bound int) *run {
 	if w.sharesBoots() {
 		c.sortProcesses(process.Evidence(world))
 	}
-	recorded := rules.NewRun(process.Evidence(world), world.History(), &w.baseline)
+	recorded := judge.NewRun(process.Evidence(world), world.History(), result.Damage, &w.baseline)
 	for _, late := range c.Lateness {
 		recorded.Faults, recorded.Staggered = slices.DeleteFunc(recorded.Faults, late.caused), recorded.Staggered || late.Client == 0
 	}
@@ -181,41 +180,13 @@ func (w *worker) simulate(t *Target, c Case, bound int) *run {
 		c.Pace = 0
 	}
 	w.result.cost.add(cost{runs: 1, events: result.Events + requestEvents*len(recorded.Requests)})
-	recorded.Damage = damagingWrites(recorded, result.Damage.Events)
 	return &run{
 		Run:    recorded,
 		source: c, err: err, promise: result.Promise.Status,
 		unfinished: world.History().Stopped == history.Bound,
 		missed:     len(result.Missed) > 0,
 		idle:       world.History().Stopped == history.Quiet,
-		damaged:    len(recorded.Damage) > 0 || len(recorded.BrokenInvariants) > 0,
 	}
-}
-
-// damagingWrites returns the protected writes behind the checker's verdict on the data.
-func damagingWrites(r *rules.Run, harms []check.Harm) (writes []*evidence.Request) {
-	for _, harm := range harms {
-		if harm.Kind != check.StaleWrite && harm.Kind != check.LostUpdate {
-			continue
-		}
-		// A write in a transaction does its harm at the commit, so several may come before it.
-		var latest time.Duration
-		for _, q := range slices.Backward(r.Requests) {
-			if q.Client != harm.Client || !q.WritesData() || q.Executed.At > harm.At {
-				continue
-			}
-			if latest = max(latest, q.Executed.At); q.Executed.At < latest && latest == harm.At {
-				continue
-			}
-			// Without a lock, only a server that tracks reads can tell a loss from a last writer that wins.
-			tracked := slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Basis != nil })
-			if r.Protects(q) && (len(r.Holds) > 0 || tracked) {
-				writes = append(writes, q)
-				break
-			}
-		}
-	}
-	return writes
 }
 
 // pauseAtReply pauses the client of a request just before it reads the reply.
@@ -226,7 +197,7 @@ func pauseAtReply(q *evidence.Request, duration time.Duration) fault.Fault {
 // try runs a case and judges it as a part of the current experiment.
 func (w *worker) try(c Case) *run {
 	r := w.simulate(&w.Target, c, w.eventLimit())
-	w.judge(r)
+	w.assess(r)
 	return r
 }
 

@@ -12,6 +12,7 @@ import (
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/judge"
 	"locksim/internal/harness/rules"
 	"locksim/trial"
 )
@@ -29,7 +30,7 @@ var nondeterminism = Gap{What: "the faults", Reason: "two runs of the program wi
 
 // profile is what the explorer has learned from watching the program run alone.
 type profile struct {
-	baseline rules.Baseline
+	baseline judge.Baseline
 	// headway is that of every [Case].
 	headway time.Duration
 	// solo is a run of c1 alone, late enough for others to arrive before it.
@@ -56,8 +57,6 @@ type profile struct {
 	consensus bool
 	// backgrounds holds the signatures of the writes that do not wait for the lock.
 	backgrounds map[string]bool
-	// repeatsWithoutFault means that a declared effect is repeated even without a fault.
-	repeatsWithoutFault bool
 	// sessionLock means that each of the program's locks ends with its connection.
 	sessionLock bool
 }
@@ -141,6 +140,7 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 	e.preload(w, r)
 	e.checkFirstPhrase(r, report)
 	testable := e.discoverLock(w, r, report)
+	e.baseline.RepeatsUnaided = slices.ContainsFunc(w.result.runs, func(r *run) bool { return r.harms.Repeated() })
 	e.describeRequests(r, testable, report)
 	return e.describeHiddenNeeds(w, cmp.Or(e.solo, r), report) && testable, nil
 }
@@ -164,7 +164,7 @@ func (e *explorer) discoverLock(w *worker, r *run, report *Report) bool {
 		}
 	}
 	if r = e.reviseTrigger(w, r); r.err != nil || len(r.Holds) == 0 {
-		if w.judge(r); r.err == nil {
+		if w.assess(r); r.err == nil {
 			w.result.Crash = nil // The gap has the same output.
 			report.addGap(Gap{What: "the lock", Reason: reason + exitNote(r.Processes[0]), Output: r.Processes[0].Output, Blocking: true})
 		}
@@ -192,7 +192,7 @@ func (e *explorer) discoverLock(w *worker, r *run, report *Report) bool {
 	}
 	report.Fingerprint = e.solo.fingerprint()
 	if len(e.solo.Holds) == 0 || !e.sharesBoots() && !w.repeats(e.solo, report) {
-		w.judge(e.solo)
+		w.assess(e.solo)
 		report.addGap(nondeterminism)
 		return false
 	}
@@ -210,7 +210,7 @@ func (e *explorer) discoverLock(w *worker, r *run, report *Report) bool {
 	if !e.finishStudy(w, s, report) {
 		return false
 	}
-	w.judge(unthrottled)
+	w.assess(unthrottled)
 	e.raceOutsideLocks(w, unthrottled)
 	e.describeData(unthrottled, report)
 	return e.solo.err == nil
@@ -320,7 +320,7 @@ func (w *worker) measureLease(h *evidence.Hold) time.Duration {
 		c.Horizon = h.From.At + wait + w.contenders[0].lead(h.Lock) - w.headway + time.Second/4
 		return len(w.simulate(&w.Target, c, maxEvents).Holds) >= 1+max(1, h.Permits)
 	}
-	for wait := time.Second; wait < rules.Eternity; wait *= 2 {
+	for wait := time.Second; wait < judge.Eternity; wait *= 2 {
 		if takenOverAfter(wait) {
 			return wait
 		}

@@ -23,7 +23,6 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
-	"locksim/internal/harness/rules"
 	"locksim/models"
 	"locksim/trial"
 )
@@ -140,7 +139,6 @@ func Test(ctx context.Context, target Target, options Options) (*Report, error) 
 	if complete && testable {
 		e.enter(Injecting)
 		e.costliest = w.result.cost.events / w.result.cost.runs
-		e.repeatsWithoutFault = len(report.FindingsOf(rules.RepeatedEffect)) > 0
 		complete = e.explore(w, report)
 	}
 	if complete && testable {

@@ -6,6 +6,7 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/judge"
 	"locksim/internal/harness/rules"
 	"locksim/internal/simulator/linearizability"
 )
@@ -159,7 +160,7 @@ func (w *worker) confirm(c Case, report *Report) {
 // reproduce runs a case, and returns nil unless it shows the finding.
 func (w *worker) reproduce(f *Finding, c Case) *sighting {
 	if r := w.simulate(&w.Target, c, maxEvents); r.err == nil {
-		for _, v := range rules.Check(r.Run) {
+		for _, v := range rules.Explain(r.Run, judge.Judge(r.Run)) {
 			if v.Level == f.Level && f.same(&Finding{Rule: v.Rule.Name, Stack: w.locate(r, v)}) {
 				return &sighting{r, v}
 			}

@@ -7,7 +7,7 @@ import (
 
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/rules"
+	"locksim/internal/harness/judge"
 )
 
 func addOnce[S ~[]string](list S, item string) S {
@@ -149,11 +149,11 @@ func protectedWrites(r *run, backgrounds map[string]bool) map[string]bool {
 				readUnderLock[effect.Key] = true
 			case !effect.Data:
 			case backgrounds[signature] && !effect.Declared:
-				unprotected[signature], unprotected[rules.Writer(q, effect)] = true, true
+				unprotected[signature], unprotected[judge.Writer(q, effect)] = true, true
 			case q.Hold != nil || readUnderLock[effect.Key] && !effect.Relative || (effect.Declared || empty) && first.From.Before(q.Sent):
-				protected[signature], protected[rules.Writer(q, effect)] = true, true
+				protected[signature], protected[judge.Writer(q, effect)] = true, true
 			default:
-				unprotected[signature], unprotected[rules.Writer(q, effect)] = true, true
+				unprotected[signature], unprotected[judge.Writer(q, effect)] = true, true
 			}
 		}
 	}

@@ -29,14 +29,14 @@ func (e *explorer) discoverLockFree(w *worker, solo *run, report *Report) bool {
 		report.Lock.Data = addExample(report.Lock.Data, write.Key)
 	})
 	if report.Fingerprint = solo.fingerprint(); !e.sharesBoots() && !w.repeats(solo, report) {
-		w.judge(solo)
+		w.assess(solo)
 		report.addGap(nondeterminism)
 		return false
 	}
 	if !e.finishStudy(w, e.beginStudy(w, solo, e.contenders[0]), report) {
 		return false
 	}
-	w.judge(solo)
+	w.assess(solo)
 	report.addGap(Gap{What: "mutual exclusion, and several faults together",
 		Reason: "no key acts as a lock, so only the data and the effects are checked, under single faults"})
 	if blind := solo.Unjudged(solo.Log); blind != nil && !slices.ContainsFunc(e.Resources, hasInvariants) {

@@ -202,7 +202,7 @@ func (e *explorer) followUps(r *run, seen novelty) []job {
 	}
 	p := &planner{explorer: e}
 	for _, request := range r.Requests {
-		if r.err == nil && !r.buggy() && len(request.Effects) > 0 && r.IsLockRequest(request) && seen.add(request) {
+		if r.err == nil && len(request.Effects) > 0 && r.IsLockRequest(request) && seen.add(request) {
 			p.addProcessFaults(r, request)
 		}
 	}
@@ -218,7 +218,7 @@ func (e *explorer) followUps(r *run, seen novelty) []job {
 // combinations returns the experiments that add each client fault at each kind
 // of request after a run's last fault.
 func (e *explorer) combinations(r *run) []job {
-	if r.err != nil || r.buggy() {
+	if r.err != nil {
 		return nil
 	}
 	p := &planner{explorer: e}

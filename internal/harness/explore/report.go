@@ -9,6 +9,7 @@ import (
 
 	"locksim/internal/experiment"
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/judge"
 	"locksim/internal/harness/rules"
 )
 
@@ -69,6 +70,10 @@ type Finding struct {
 	Rule string
 	// Level replaces that of the rule, unless it is empty.
 	Level rules.Level `json:",omitempty"`
+	// Verdict, Lint and Mechanism are those of its [rules.Violation].
+	Verdict   judge.Verdict `json:",omitempty"`
+	Lint      bool          `json:",omitempty"`
+	Mechanism string        `json:",omitempty"`
 	// Stack holds the line to blame and its callers. It may be empty.
 	Stack []guest.Site
 	// Related is another line that takes part in the bug, or nil.
@@ -102,6 +107,15 @@ func (f *Finding) Site() guest.Site {
 func (f *Finding) refines(other *Finding) bool {
 	inner := len(f.Stack) - len(other.Stack)
 	return f.Rule == other.Rule && f.Level == other.Level && len(other.Stack) > 0 && inner > 0 && slices.Equal(f.Stack[inner:], other.Stack)
+}
+
+// covers reports whether f is an overlap without a fault, and another finding the same bug by another name: a racy
+// acquire also overwrites the other holder's key, and what needs no fault also happens with one. The shards of earlier
+// releases have no mechanisms, and had every stale write for such a consequence.
+func (f *Finding) covers(other *Finding) bool {
+	withFault := other.Rule == rules.OverlapAfterFault || other.Rule == rules.StaleWrite
+	return f.Rule == rules.OverlapWithoutFault &&
+		(withFault && f.Mechanism == other.Mechanism || other.Rule == rules.ReleasesForeignLock && f.Site() == other.Site())
 }
 
 func (f *Finding) same(other *Finding) bool { return f.Rule == other.Rule && f.Site() == other.Site() }
@@ -232,15 +246,10 @@ func (r *Report) addGap(gap Gap) {
 	}
 }
 
-// FindingsOf returns the findings of a rule in a stable order. An overlap that needs no fault is not
-// reported again for what follows from it: a racy acquire also overwrites the other holder's key, and
-// the same overlap occurs with faults.
+// FindingsOf returns the findings of a rule in a stable order, each bug once.
 func (r *Report) FindingsOf(rule string) []Finding {
 	findings := slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool {
-		return f.Rule != rule || slices.ContainsFunc(r.Findings, func(cause Finding) bool {
-			follows := rule == rules.ReleasesForeignLock && cause.Site() == f.Site() || rule == rules.OverlapAfterFault || rule == rules.StaleWrite
-			return cause.Rule == rules.OverlapWithoutFault && follows || cause.refines(&f)
-		})
+		return f.Rule != rule || slices.ContainsFunc(r.Findings, func(other Finding) bool { return other.covers(&f) || other.refines(&f) })
 	})
 	slices.SortFunc(findings, func(a, b Finding) int {
 		return cmp.Or(a.Order-b.Order, strings.Compare(a.Site().String(), b.Site().String()))

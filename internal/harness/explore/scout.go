@@ -17,7 +17,7 @@ func (e *explorer) scout(w *worker, solo *run) {
 	if !e.sharesBoots() || e.Found == nil && !e.FailFast || mayNotGetTheirTurn {
 		return
 	}
-	p, scouts := &planner{explorer: e}, []job{{run: func(w *worker) { w.judge(new(*solo)) }}}
+	p, scouts := &planner{explorer: e}, []job{{run: func(w *worker) { w.assess(new(*solo)) }}}
 	requests := e.distinct(e.solo, func(*evidence.Request) bool { return true })
 	p.addContention(requests)
 	for _, r := range requests {

@@ -14,7 +14,7 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/rules"
+	"locksim/internal/harness/judge"
 )
 
 // This file is about programs that serve HTTP requests.
@@ -167,7 +167,7 @@ func (p *planner) addSameProcess(requests []*evidence.Request) {
 			add(experiment.Contention, p.solo.source, r.Sent.At-lead, r.Sent.At+2*p.tail)
 		}
 		// Both go on together once the lease has expired.
-		if expiry := at.expiry(); r.Hold != nil && !paused[at.lock] && r.Sent.At < expiry && expiry-r.Sent.At < rules.Eternity {
+		if expiry := at.expiry(); r.Hold != nil && !paused[at.lock] && r.Sent.At < expiry && expiry-r.Sent.At < judge.Eternity {
 			paused[at.lock] = true
 			pause := fault.Pause(r.Client, fault.GC, expiry-r.Sent.At+2*hop)
 			add(experiment.Pause, at.with(pause), r.Sent.At-p.solo.Exchanges[0].Sent.At, expiry+2*p.tail)

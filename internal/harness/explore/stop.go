@@ -34,7 +34,8 @@ type sighting struct {
 
 // noteFinding adds a violation to the current experiment, and announces a bug the first time that it shows.
 func (w *worker) noteFinding(r *run, v rules.Violation) {
-	f := Finding{Rule: v.Rule.Name, Level: v.Level, Stack: w.locate(r, v), Example: Example{r.source, w.order}, seen: &sighting{r, v}}
+	f := Finding{Rule: v.Rule.Name, Level: v.Level, Verdict: v.Verdict, Lint: v.Lint, Mechanism: v.Mechanism,
+		Stack: w.locate(r, v), Example: Example{r.source, w.order}, seen: &sighting{r, v}}
 	w.result.addFinding(f)
 	if w.Found == nil || !w.isBug(f) {
 		return

@@ -6,7 +6,7 @@ import (
 
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/outcome"
+	"locksim/internal/harness/judge"
 )
 
 // The outcome checks compare concurrent runs with runs in which no two copies meet. This file makes
@@ -31,13 +31,13 @@ func (r *run) finish() (at time.Duration, finished bool) {
 type study struct {
 	first  *run
 	serial []*run
-	outcome.Samples
+	judge.Samples
 }
 
 // beginStudy makes the serial runs, given the solo runs of c1 and c2. Until [explorer.finishStudy] has
 // learned what varies, the reference takes every value for random, and no count of effects for final.
 func (e *explorer) beginStudy(w *worker, first, second *run) study {
-	samples := outcome.Samples{Solo: []*evidence.Log{first.Log, second.Log}}
+	samples := judge.Samples{Solo: []*evidence.Log{first.Log, second.Log}}
 	start := first.source.Starts[0]
 	firstEnd, firstFinishes := first.finish()
 	secondEnd, secondFinishes := second.finish()
@@ -66,13 +66,13 @@ func (e *explorer) beginStudy(w *worker, first, second *run) study {
 			samples.Serial = append(samples.Serial, r.Log)
 		}
 	}
-	e.learnReference(outcome.Samples{Solo: samples.Solo, Serial: samples.Serial})
+	e.learnReference(judge.Samples{Solo: samples.Solo, Serial: samples.Serial})
 	return study{first, serial, samples}
 }
 
-func (e *explorer) learnReference(samples outcome.Samples) {
+func (e *explorer) learnReference(samples judge.Samples) {
 	woken := e.baseline.Woken
-	e.baseline.Reference = *outcome.Learn(outcome.Scope{Locks: e.baseline.LockKeys, Judges: e.Program.Judges, Once: e.Once}, samples)
+	e.baseline.Reference = *judge.Learn(judge.Scope{Locks: e.baseline.LockKeys, Judges: e.Program.Judges, Once: e.Once}, samples)
 	e.baseline.Woken = woken
 }
 
@@ -106,7 +106,7 @@ func (e *explorer) finishStudy(w *worker, s study, report *Report) (repeats bool
 	}
 	if s.Finite {
 		for _, r := range s.serial {
-			w.judge(r)
+			w.assess(r)
 		}
 	}
 	return true
@@ -226,7 +226,7 @@ func (e *explorer) raceOutsideLocks(w *worker, solo *run) {
 		}
 		// Or it reads just before c1 writes, and goes on once c1 has released the lock.
 		if write := solo.nextWrite(q); twin != nil && write != nil && !q.Has(evidence.Write) {
-			delay := outcome.Jitter
+			delay := judge.Jitter
 			if write.Hold != nil {
 				delay = max(delay, solo.HeldUntil(write.Hold)-write.Sent.At+5*hop)
 			}

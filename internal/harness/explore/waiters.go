@@ -7,8 +7,7 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/outcome"
-	"locksim/internal/harness/rules"
+	"locksim/internal/harness/judge"
 )
 
 // This file tests how the lock passes from its holder to a client that waits for it.
@@ -78,12 +77,12 @@ func (p *planner) addHandovers() {
 	}
 	hold, arrival := p.solo.Holds[0], p.contended.requestedAt(next)
 	attempt := p.distinct(p.contended, func(q *evidence.Request) bool {
-		return q.Client == next.Client && next.Concerns(q) && q.Received.Before(first.Ended) && q.Sent.At-arrival < outcome.Jitter
+		return q.Client == next.Client && next.Concerns(q) && q.Received.Before(first.Ended) && q.Sent.At-arrival < judge.Jitter
 	})
 	for _, q := range attempt {
 		c := p.withRivals(p.solo.source, hold.Lock, max(hold.From.At, first.Ended.At-(q.Received.At-arrival)-2*hop))
 		c.Horizon += p.lease
-		c = c.with(pauseAtReply(q, min(outcome.Jitter, p.lease/10)))
+		c = c.with(pauseAtReply(q, min(judge.Jitter, p.lease/10)))
 		p.add(experiment.Contention, func(w *worker) {
 			r := w.try(c)
 			r.contended = r.rivalActive(hold.Client, hold.From.At, r.End)
@@ -96,7 +95,7 @@ func (p *planner) addHandovers() {
 func (w *worker) killBeforeWaiter(hold *evidence.Hold) {
 	c := w.contended.source.at(w.solo.atWork(hold)+hop/10, fault.Kill(hold.Client))
 	if c.Horizon = hold.From.At + w.lease + w.tail; len(w.baseline.Woken) > 0 {
-		c.Horizon += 2 * rules.MaxStall(w.lease)
+		c.Horizon += 2 * judge.MaxStall(w.lease)
 	}
 	r := w.try(c)
 	r.contended = r.rivalActive(hold.Client, hold.From.At, r.End)

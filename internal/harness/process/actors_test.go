@@ -10,7 +10,7 @@ import (
 	"locksim/internal/base/resp"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
-	"locksim/internal/harness/rules"
+	"locksim/internal/harness/judge"
 	"locksim/internal/testing/guesttest"
 	"locksim/trial"
 )
@@ -49,7 +49,7 @@ func tasks(threads bool, lines ...string) guesttest.Program {
 }
 
 // evidenceOf runs c1, and c2 from 3 s if there are two clients. The lock is "doc".
-func evidenceOf(t *testing.T, program guesttest.Program, clients int, unmarked bool) *rules.Run {
+func evidenceOf(t *testing.T, program guesttest.Program, clients int, unmarked bool) *judge.Run {
 	x := Program{Path: "job", Runtime: program, Options: Options{Lock: evidence.Patterns{"doc"}, Unmarked: unmarked}}
 	spec := specOf(program, clients, "")
 	spec.Cast.Programs[0] = x
@@ -60,7 +60,7 @@ func evidenceOf(t *testing.T, program guesttest.Program, clients int, unmarked b
 	t.Cleanup(runner.Close)
 	result, err := runner.Run(&spec)
 	require.NoError(t, err)
-	return rules.NewRun(Evidence(runner.World()), result.History, &rules.Baseline{})
+	return judge.NewRun(Evidence(runner.World()), result.History, result.Damage, &judge.Baseline{})
 }
 
 func TestJobsOfOneProcessAreRivalsUnlessNested(t *testing.T) {

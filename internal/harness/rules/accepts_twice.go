@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
 )
 
 var acceptsTwice = Rule{
@@ -15,31 +16,26 @@ var acceptsTwice = Rule{
 second is refused if it comes after the first.
 
 It applies to a single --request whose work is done by the time of its response.`,
-	Causes:   []string{"a check before the acquire", "check, then act, without a lock"},
-	Fix:      "check the state after acquiring the lock, or make the write conditional and answer by its result.",
-	fallback: true,
-	check:    checkAcceptsTwice,
+	Causes:  []string{"a check before the acquire", "check, then act, without a lock"},
+	Fix:     "check the state after acquiring the lock, or make the write conditional and answer by its result.",
+	explain: naming(explainDoubleAcceptance),
 }
 
-func checkAcceptsTwice(run *Run) []Violation {
-	first, second := run.DoubleAcceptance(run.Log)
-	if first == nil || !run.undisturbed() {
-		return nil
-	}
-	v := Violation{Until: second.Answered, Detail: fmt.Sprintf("%s answers %s with %s, as %s has. One after the other, the second is refused.",
-		second.Client, second.Text, second.Outcome(), first.Client)}
+func explainDoubleAcceptance(run *judge.Run, d judge.DoubleAcceptance) *Violation {
+	v := &Violation{Detail: fmt.Sprintf("%s answers %s with %s, as %s has. One after the other, the second is refused.",
+		d.Second.Client, d.Second.Text, d.Second.Outcome(), d.First.Client)}
 	// The check that let it pass is its first look at what the other has changed.
 	for _, r := range run.Requests {
-		if key := run.readsWritten(r); second.Spans(r) && key != "" {
+		if key := readsWritten(run, r); d.Second.Spans(r) && key != "" {
 			v.Request, v.Keys = r, []string{key}
 			break
 		}
 	}
-	return []Violation{v}
+	return v
 }
 
 // readsWritten returns a key other than a lock that a request reads and that the run writes, or "".
-func (run *Run) readsWritten(r *evidence.Request) string {
+func readsWritten(run *judge.Run, r *evidence.Request) string {
 	for _, read := range r.Effects {
 		writes := func(e evidence.Effect) bool { return e.Kind == evidence.Write && e.Key == read.Key }
 		written := func(other *evidence.Request) bool { return slices.ContainsFunc(other.Effects, writes) }

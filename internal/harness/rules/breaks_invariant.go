@@ -1,5 +1,7 @@
 package rules
 
+import "locksim/internal/harness/judge"
+
 var breaksInvariant = Rule{
 	Name:    "breaks-invariant",
 	Level:   Error,
@@ -9,13 +11,9 @@ the last write, because invariants are checked only at the end.`,
 	Causes: []string{"unguarded writes", "a retry after a lost COMMIT reply"},
 	Fix: "make related writes in one transaction, and let the database check each of them " +
 		"(a version, a fencing token or a constraint).",
-	check: checkBreaksInvariant,
+	explain: naming(explainBrokenInvariant),
 }
 
-func checkBreaksInvariant(run *Run) (found []Violation) {
-	for _, invariant := range run.BrokenInvariants {
-		found = append(found, Violation{Request: invariant.LastWrite, Until: invariant.Moment,
-			Detail: "After the run, this is not true: " + invariant.Text})
-	}
-	return found
+func explainBrokenInvariant(_ *judge.Run, b judge.BrokenInvariant) *Violation {
+	return &Violation{Request: b.LastWrite, Detail: "After the run, this is not true: " + b.Text}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
 )
 
 var crashesAfterRelease = Rule{
@@ -12,17 +13,17 @@ var crashesAfterRelease = Rule{
 	Level:   Error,
 	Summary: "the program uses its lock after the release, and crashes",
 	Doc: `Running alone and without faults, the program releases its lock, sends a request for it that the
-server refuses, and dies of the reply. No other rule explains it.
+server refuses, and dies of the reply.
 
 A crash because the lock is busy, or because a fault has taken it away, is accepted.`,
-	Causes:   []string{"a renewal timer that outlives the release", "a second release"},
-	Fix:      "release once, stop the renewal first, and give each job a lock object of its own.",
-	fallback: true,
-	check:    checkCrashesAfterRelease,
+	Causes: []string{"a renewal timer that outlives the release", "a second release"},
+	Fix:    "release once, stop the renewal first, and give each job a lock object of its own.",
+	risks:  judge.Progress,
+	lint:   lintCrashesAfterRelease,
 }
 
-func checkCrashesAfterRelease(run *Run) []Violation {
-	if len(run.Processes) != 1 || len(run.Faults) > 0 || !run.Processes[0].Exit.Crashed {
+func lintCrashesAfterRelease(run *judge.Run) []Violation {
+	if len(run.Processes) != 1 || !run.Faultless() || !run.Processes[0].Exit.Crashed {
 		return nil
 	}
 	var release, refused *evidence.Request

@@ -1,8 +1,9 @@
 package rules
 
 import (
-	"cmp"
 	"fmt"
+
+	"locksim/internal/harness/judge"
 )
 
 var deadlock = Rule{
@@ -13,22 +14,14 @@ var deadlock = Rule{
 a TTL ends that.
 
 A client that gives up at once, or frees its lock and starts again, is accepted.`,
-	Causes: []string{"two locks taken in the order of the arguments"},
-	Fix:    "acquire locks in one global order, for example sorted by key.",
-	check:  checkDeadlock,
+	Causes:  []string{"two locks taken in the order of the arguments"},
+	Fix:     "acquire locks in one global order, for example sorted by key.",
+	explain: naming(explainDeadlock),
 }
 
-func checkDeadlock(run *Run) (found []Violation) {
-	if !run.undisturbed() {
-		return nil
-	}
-	for _, d := range run.Deadlocks(run.Log, run.End) {
-		last, first := d[0], d[1]
-		found = append(found, Violation{
-			Request: last.Request, Related: first.Request, Relation: "the other wait", Until: cmp.Or(last.Request.Executed, last.Request.Blocked),
-			Detail: fmt.Sprintf("%s holds %s and waits for %s, while %s holds %s and waits for %s.",
-				first.Request.Client, last.By.Key, first.By.Key, last.Request.Client, first.By.Key, last.By.Key),
-		})
-	}
-	return found
+func explainDeadlock(_ *judge.Run, d judge.Deadlock) *Violation {
+	last, first := d[0], d[1]
+	return &Violation{Request: last.Request, Related: first.Request, Relation: "the other wait",
+		Detail: fmt.Sprintf("%s holds %s and waits for %s, while %s holds %s and waits for %s.",
+			first.Request.Client, last.By.Key, first.By.Key, last.Request.Client, first.By.Key, last.By.Key)}
 }

@@ -2,7 +2,9 @@ package rules
 
 import (
 	"fmt"
-	"slices"
+
+	"locksim/internal/fault"
+	"locksim/internal/harness/judge"
 )
 
 var expiredOnArrival = Rule{
@@ -16,23 +18,25 @@ would help there.`,
 	Causes:   []string{"a pause during the acquire"},
 	Fix:      "read a monotonic clock before each attempt, and stop the work once the TTL has passed since then.",
 	Inherent: true,
-	check:    checkExpiredOnArrival,
+	risks:    judge.Belief,
+	lint:     lintExpiredOnArrival,
 }
 
-func checkExpiredOnArrival(run *Run) (found []Violation) {
+func lintExpiredOnArrival(run *judge.Run) (found []Violation) {
 	// The fix would not help where a clock jumps, or stops with its machine.
-	if slices.ContainsFunc(run.Faults, affectsClock) || slices.ContainsFunc(run.Faults, isSuspension) {
+	if run.HasFault(func(a fault.Action) bool { return a.Kind.AffectsClock() || a.Mode == fault.Suspend }) {
 		return nil
 	}
 	for _, h := range run.Holds {
 		if !h.ExpiredOnArrival || h.Traits().LibraryRenews { // The library hides when the lease began.
 			continue
 		}
-		v := run.atAcquire(h, fmt.Sprintf("The acquire of %s returns after its TTL of %s has passed, and %s goes on as the holder.",
+		v := *atAcquire(run, h, fmt.Sprintf("The acquire of %s returns after its TTL of %s has passed, and %s goes on as the holder.",
 			h.Client, Duration(h.TTL), h.Client))
+		v.Until = h.From
 		if writes := run.Writes(h); len(writes) > 0 {
 			v.Until = writes[0].Executed
-		} else if h.Acquired == nil || run.HeldUntil(h) <= h.From.At+grace {
+		} else if h.Acquired == nil || run.HeldUntil(h) <= h.From.At+judge.Grace {
 			continue
 		}
 		found = append(found, v)

@@ -1,6 +1,10 @@
 package rules
 
-import "fmt"
+import (
+	"fmt"
+
+	"locksim/internal/harness/judge"
+)
 
 var extraWrites = Rule{
 	Name:    "extra-writes",
@@ -11,21 +15,15 @@ leave a result that no serial run has. A second copy leaves that value alone if 
 the first has finished.
 
 Values that expire are not compared, and neither are programs that never finish.`,
-	Causes: []string{"a check before the lock that is not repeated under it", "a job marked as done after the work", "overselling"},
-	Fix:    "claim the work in one atomic step before doing it, or check again under the lock." + ifTolerable,
-	check:  checkExtraWrites,
+	Causes:  []string{"a check before the lock that is not repeated under it", "a job marked as done after the work", "overselling"},
+	Fix:     "claim the work in one atomic step before doing it, or check again under the lock." + ifTolerable,
+	explain: naming(explainExtraWrite),
 }
 
-func checkExtraWrites(run *Run) (found []Violation) {
-	if !run.undisturbed() || len(run.Overlaps()) > 0 {
-		return nil
-	}
-	for _, x := range run.ExtraWrites(run.Log) {
-		found = append(found, Violation{Request: x.Request, Until: x.Request.Executed, Keys: []string{x.Key}, Detail: fmt.Sprintf(
-			"%s is written %d times and ends as %.40q. Copies that run one after the other write it at most %s.",
-			x.Key, x.Writes, x.Value, times(x.Expected))})
-	}
-	return found
+func explainExtraWrite(_ *judge.Run, x judge.ExtraWrite) *Violation {
+	return &Violation{Request: x.Request, Keys: []string{x.Key}, Detail: fmt.Sprintf(
+		"%s is written %d times and ends as %.40q. Copies that run one after the other write it at most %s.",
+		x.Key, x.Writes, x.Value, times(x.Expected))}
 }
 
 func times(n int) string {

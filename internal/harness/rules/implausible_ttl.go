@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"time"
+
+	"locksim/internal/harness/judge"
 )
 
 var implausibleTTL = Rule{
@@ -17,22 +19,20 @@ It is an error if renewal raises the TTL a thousandfold, from milliseconds to se
 released all the same. A key that is left to expire on purpose may have any TTL.`,
 	Causes: []string{"milliseconds given to EX"},
 	Fix:    "check the TTL's unit (EX takes seconds, PX milliseconds), or use a short TTL and renew it.",
-	check:  checkImplausibleTTL,
+	risks:  judge.Progress,
+	lint:   lintImplausibleTTL,
 }
 
-// longTTL is the TTL beyond which a key is more a record than a lease.
-const longTTL = 15 * time.Minute
-
-func checkImplausibleTTL(run *Run) (found []Violation) {
+func lintImplausibleTTL(run *judge.Run) (found []Violation) {
 	for _, h := range run.Holds {
-		if len(run.Faults) > 0 || !h.Granted {
+		if !run.Faultless() || !h.Granted {
 			continue
 		}
 		claim, work := h.Claims[0], h.To.At-h.From.At
 		acquiredFor, last := cmp.Or(h.TTL, claim.StatedTTL), claim.StatedTTL
 		v := Violation{Request: claim.Refresh, Until: claim.Refresh.Executed}
 		switch {
-		case h.To.Happened() && claim.Surrendered() && acquiredFor > max(longTTL, 100*work):
+		case h.To.Happened() && claim.Surrendered() && acquiredFor > max(judge.LongTTL, 100*work):
 			v.Detail, v.Until = fmt.Sprintf("The TTL is %s for %s of work.", Duration(acquiredFor), Duration(work)), h.To
 		case h.TTL > 0 && last > 4*h.TTL && claim.Refresh.Sent.Before(h.To):
 			v.Detail = fmt.Sprintf("The lock is acquired for %s, but renewal raises its TTL to %s.", Duration(h.TTL), Duration(last))

@@ -2,10 +2,8 @@ package rules
 
 import (
 	"fmt"
-	"slices"
-	"time"
 
-	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
 )
 
 var neverExpires = Rule{
@@ -15,33 +13,17 @@ var neverExpires = Rule{
 	Doc:     `A dead client's key has no TTL, and a contender still finds it a day later. A TTL of over five years counts as none.`,
 	Causes:  []string{"SETNX then EXPIRE", "a SET that drops the TTL"},
 	Fix:     "set the key and its TTL in one command (SET NX PX), and keep the TTL in every later write.",
-	check:   checkNeverExpires,
+	explain: naming(explainOrphan),
 }
 
-// Eternity is how long a dead client's lock has to last to count as permanent.
-const Eternity = 24 * time.Hour
-
-func checkNeverExpires(run *Run) (found []Violation) {
-	for _, r := range run.Requests {
-		died := run.Exited(r.Client)
-		for _, e := range r.Effects {
-			permanent := e.Kind == evidence.Grant && e.Claim.TTL <= 0 && !e.Claim.Ended.Happened()
-			if !permanent || !died.Happened() || !run.LockKeys.Match(e.Key) {
-				continue
-			}
-			onKey := func(x evidence.Effect) bool { return x.Key == e.Key }
-			blocked := slices.IndexFunc(run.Requests, func(later *evidence.Request) bool {
-				return later.Executed.At >= died.At+Eternity && slices.ContainsFunc(later.Effects, onKey)
-			})
-			if blocked >= 0 {
-				ttl, fix := "no TTL", ""
-				if e.Claim.StatedTTL > 0 {
-					ttl, fix = "a TTL of over five years", "use a TTL not much longer than the work, or a short one that is renewed."
-				}
-				found = append(found, Violation{Request: e.Claim.Refresh, Until: run.Requests[blocked].Executed, Fix: fix,
-					Detail: fmt.Sprintf("%s dies while %s has %s. A day later the key is still there.", r.Client, e.Key, ttl)})
-			}
-		}
+func explainOrphan(_ *judge.Run, l judge.Leftover) *Violation {
+	if l.How != judge.Orphaned {
+		return nil
 	}
-	return found
+	ttl, fix := "no TTL", ""
+	if l.Claim.StatedTTL > 0 {
+		ttl, fix = "a TTL of over five years", "use a TTL not much longer than the work, or a short one that is renewed."
+	}
+	return &Violation{Request: l.Claim.Refresh, Fix: fix,
+		Detail: fmt.Sprintf("%s dies while %s has %s. A day later the key is still there.", l.Claim.Client(), l.Claim.Key, ttl)}
 }

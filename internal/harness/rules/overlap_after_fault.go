@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
 )
 
 var overlapAfterFault = Rule{
@@ -15,44 +16,30 @@ var overlapAfterFault = Rule{
 neither outlasted the lease, ended its session nor destroyed its key.
 
 Without markers, the earlier holder has to write after the later one has acquired.`,
-	Causes:   []string{"a renewal thread that dies of one error", "renewals so rare that one failure loses the lease"},
-	Fix:      "keep renewing after an error, at least three times per TTL, and stop the work once a TTL has passed without a confirmed renewal.",
-	fallback: true,
-	check:    checkOverlapAfterFault,
+	Causes:  []string{"a renewal thread that dies of one error", "renewals so rare that one failure loses the lease"},
+	Fix:     "keep renewing after an error, at least three times per TTL, and stop the work once a TTL has passed without a confirmed renewal.",
+	explain: naming(explainOverlapAfterFault),
 }
 
-func checkOverlapAfterFault(run *Run) (found []Violation) {
-	if len(run.Faults) == 0 || len(run.Overlaps()) == 0 || run.LockTaken() {
-		return nil
+func explainOverlapAfterFault(run *judge.Run, o judge.Overlap) *Violation {
+	first, second := o.Earlier, o.Later
+	v := atAcquire(run, second, fmt.Sprintf("%s acquires %s while %s holds it.", second.Client, second.Lock, first.Client))
+	v.Related, v.Relation, v.Mechanism = run.LateWrite(o), "the write without the lock", mechanism(o)
+	switch {
+	case releasedEarly(o):
+		v.Request, v.Fix = first.Claims[0].EndedBy, "finish or cancel the work before the release, also when handling an error or a signal."
+		v.Detail += fmt.Sprintf(" %s has deleted its own key too early.", first.Client)
+	case expired(o):
+		v.Request = lastRequestFor(run, first, first.Claims[0])
+		v.Detail += fmt.Sprintf(" The fault is over long before the lease, but %s lets the lease expire and works on.", first.Client)
+	default:
+		v.Fix = "treat an error, a timeout and a refusal alike as \"not acquired\", and acquire in one atomic step."
 	}
-	for _, o := range run.Overlaps() {
-		first, second := o.Earlier, o.Later
-		writes := run.Writes(first)
-		late := slices.IndexFunc(writes, func(w *evidence.Request) bool { return second.From.Before(w.Sent) })
-		if first.Acquired == nil && (late < 0 || o.MayBeShared()) {
-			continue
-		}
-		v := run.atAcquire(second, fmt.Sprintf("%s acquires %s while %s holds it.", second.Client, second.Lock, first.Client))
-		if late >= 0 {
-			v.Related, v.Relation, v.Until = writes[late], "the write without the lock", writes[late].Executed
-		}
-		switch claims := first.Claims; {
-		case len(claims) > 0 && claims[0].Surrendered() && claims[0].Ended.Before(second.From):
-			v.Request, v.Fix = claims[0].EndedBy, "finish or cancel the work before the release, also when handling an error or a signal."
-			v.Detail += fmt.Sprintf(" %s has deleted its own key too early.", first.Client)
-		case len(claims) > 0 && claims[0].Expires < second.From.At:
-			v.Request = run.lastRequestFor(first, claims[0])
-			v.Detail += fmt.Sprintf(" The fault is over long before the lease, but %s lets the lease expire and works on.", first.Client)
-		default:
-			v.Fix = "treat an error, a timeout and a refusal alike as \"not acquired\", and acquire in one atomic step."
-		}
-		found = append(found, v)
-	}
-	return found
+	return v
 }
 
 // lastRequestFor returns the last attempt to set or renew a claim before it expired.
-func (run *Run) lastRequestFor(h *evidence.Hold, c *evidence.Claim) *evidence.Request {
+func lastRequestFor(run *judge.Run, h *evidence.Hold, c *evidence.Claim) *evidence.Request {
 	for _, q := range slices.Backward(run.Requests) {
 		if q.Hold == h && q.Sent.At <= c.Expires && h.Concerns(q) {
 			return q

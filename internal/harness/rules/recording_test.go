@@ -12,6 +12,7 @@ import (
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/judge"
 	"locksim/internal/harness/rules"
 )
 
@@ -20,12 +21,12 @@ import (
 type recording func(*recorder)
 
 func (record recording) judge(t *testing.T) (found []finding) {
-	r := &recorder{Run: rules.Run{
+	r := &recorder{Run: judge.Run{
 		Log:      &evidence.Log{Processes: []*evidence.Process{{Name: "c1"}, {Name: "c2"}}},
-		Baseline: &rules.Baseline{LockKeys: evidence.Patterns{lockKey}},
+		Baseline: &judge.Baseline{LockKeys: evidence.Patterns{lockKey}},
 	}}
 	record(r)
-	for _, v := range rules.Check(&r.Run) {
+	for _, v := range rules.Explain(&r.Run, judge.Judge(&r.Run)) {
 		require.NotEmpty(t, v.Detail)
 		t.Log(v.Rule.Name, v.Detail)
 		found = append(found, finding{v.Rule.Name, v.Rule.Level, v.Request.Caller.Stack[0]})
@@ -47,7 +48,7 @@ var (
 
 // recorder is a run with one server, which lasts until the last thing recorded.
 type recorder struct {
-	rules.Run
+	judge.Run
 	threads uint64
 }
 

@@ -1,6 +1,10 @@
 package rules
 
-import "fmt"
+import (
+	"fmt"
+
+	"locksim/internal/harness/judge"
+)
 
 var refusedByOwnLock = Rule{
 	Name:    "refused-by-own-lock",
@@ -10,19 +14,15 @@ var refusedByOwnLock = Rule{
 never releases.
 
 A throttle that is left to expire looks the same, so this is only a warning.`,
-	Causes: []string{"a release that does nothing", "a nested acquire of a lock that is not re-entrant"},
-	Fix:    "release with the key and token of the acquire. If the key is a throttle, pass --allow refused-by-own-lock.",
-	check:  checkRefusedByOwnLock,
+	Causes:  []string{"a release that does nothing", "a nested acquire of a lock that is not re-entrant"},
+	Fix:     "release with the key and token of the acquire. If the key is a throttle, pass --allow refused-by-own-lock.",
+	explain: naming(explainForgottenLock),
 }
 
-func checkRefusedByOwnLock(run *Run) (found []Violation) {
-	if !run.undisturbed() {
+func explainForgottenLock(_ *judge.Run, l judge.Leftover) *Violation {
+	if l.How != judge.Forgotten {
 		return nil
 	}
-	for _, x := range run.SelfRefusals(run.Log, run.End) {
-		found = append(found, Violation{Request: x.Request, Until: x.Request.Executed, Detail: fmt.Sprintf(
-			"%s is refused %s, which it acquired %s earlier and never releases.",
-			x.Request.Client, x.By.Key, Duration(x.Request.Executed.At-x.By.Request.Executed.At))})
-	}
-	return found
+	return &Violation{Request: l.Request, Detail: fmt.Sprintf("%s is refused %s, which it acquired %s earlier and never releases.",
+		l.Request.Client, l.Claim.Key, Duration(l.Request.Executed.At-l.Claim.Request.Executed.At))}
 }

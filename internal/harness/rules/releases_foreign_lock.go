@@ -3,7 +3,7 @@ package rules
 import (
 	"fmt"
 
-	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
 )
 
 var releasesForeignLock = Rule{
@@ -16,29 +16,19 @@ Taking over the stale key of a paused, partitioned or dead holder is not a findi
 	Causes: []string{"a plain DEL", "GET then DEL", "one token for all clients", "a racy takeover"},
 	Fix: "use a unique token, and compare and delete in one atomic step " +
 		"(a Lua script, DELEX IFEQ from Redis 8.4 on, or WHERE owner = $1).",
-	check: checkReleasesForeignLock,
+	explain: naming(explainForeignRelease),
 }
 
-func checkReleasesForeignLock(run *Run) (found []Violation) {
-	for _, r := range run.Requests {
-		for _, e := range r.Effects {
-			if e.Kind != evidence.Remove || renewsByOverwriting(r, e) {
-				continue
-			}
-			h := run.victim(r, e)
-			if h == nil || run.takesOverStale(r, e) {
-				continue
-			}
-			verb, holder := "deletes", h.Client
-			if holder == r.Client {
-				holder = "another of its threads"
-			}
-			if overwrites(r, e) {
-				verb = "overwrites"
-			}
-			found = append(found, Violation{Request: r, Until: r.Executed,
-				Detail: fmt.Sprintf("%s %s %s while %s holds it.", r.Client, verb, e.Key, holder)})
-		}
+func explainForeignRelease(_ *judge.Run, x judge.Interference) *Violation {
+	if x.Renews {
+		return nil
 	}
-	return found
+	verb, holder := "deletes", x.Victim.Client
+	if holder == x.Request.Client {
+		holder = "another of its threads"
+	}
+	if x.Overwrites {
+		verb = "overwrites"
+	}
+	return &Violation{Request: x.Request, Detail: fmt.Sprintf("%s %s %s while %s holds it.", x.Request.Client, verb, x.Effect.Key, holder)}
 }

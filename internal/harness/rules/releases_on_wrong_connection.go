@@ -1,6 +1,10 @@
 package rules
 
-import "fmt"
+import (
+	"fmt"
+
+	"locksim/internal/harness/judge"
+)
 
 var releasesOnWrongConnection = Rule{
 	Name:    "releases-on-wrong-connection",
@@ -10,10 +14,11 @@ var releasesOnWrongConnection = Rule{
 another of its connections holds it.`,
 	Causes: []string{"lock and unlock through a pool"},
 	Fix:    "take one connection out of the pool and keep it from acquire to release, or use a lock that ends with the transaction.",
-	check:  checkReleasesOnWrongConnection,
+	risks:  judge.Progress,
+	lint:   lintReleasesOnWrongConnection,
 }
 
-func checkReleasesOnWrongConnection(run *Run) (found []Violation) {
+func lintReleasesOnWrongConnection(run *judge.Run) (found []Violation) {
 	for _, r := range run.Requests {
 		if r.Misdirected != nil {
 			found = append(found, Violation{Request: r, Until: r.Executed, Detail: fmt.Sprintf(

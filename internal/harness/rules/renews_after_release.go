@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
 )
 
 var renewsAfterRelease = Rule{
@@ -19,15 +20,16 @@ Without markers, a release has finished when its reply has arrived. A client lib
 until it is closed may go on for two TTLs after the release.`,
 	Causes: []string{"a leaked watchdog"},
 	Fix:    "stop the renewal loop before the release, also when the release fails.",
-	check:  checkRenewsAfterRelease,
+	risks:  judge.Progress,
+	lint:   lintRenewsAfterRelease,
 }
 
 // maxIdleRenewal is how long a holder may back off before it counts as gone.
 const maxIdleRenewal = 2 * time.Minute
 
-func checkRenewsAfterRelease(run *Run) (found []Violation) {
+func lintRenewsAfterRelease(run *judge.Run) (found []Violation) {
 	for _, h := range run.Holds {
-		if idle := run.IdleRenewal(h); idle > maxIdleRenewal {
+		if idle := IdleRenewal(run, h); idle > maxIdleRenewal {
 			last := h.Claims[0].Refresh
 			found = append(found, Violation{Request: last, Until: last.Executed, Detail: fmt.Sprintf(
 				"After an error, %s neither works nor frees %s, and is still renewing it %s later.", h.Client, h.Lock, Duration(idle))})
@@ -35,7 +37,7 @@ func checkRenewsAfterRelease(run *Run) (found []Violation) {
 		if !h.To.Happened() || !h.Granted {
 			continue
 		}
-		if r := run.lateRenewal(h); r != nil {
+		if r := lateRenewal(run, h); r != nil {
 			found = append(found, Violation{Request: r, Until: r.Executed, Detail: fmt.Sprintf(
 				"%s renews %s %s after its release. If the release fails, nobody else gets the lock.",
 				h.Client, h.Lock, Duration(r.Sent.At-h.To.At))})
@@ -47,7 +49,7 @@ func checkRenewsAfterRelease(run *Run) (found []Violation) {
 // IdleRenewal returns for how long a hold was renewed after the program's last
 // other activity, beyond the time that its work takes. It is 0 for a hold that
 // was released, and for a program that holds its lock for ever by design.
-func (run *Run) IdleRenewal(h *evidence.Hold) time.Duration {
+func IdleRenewal(run *judge.Run, h *evidence.Hold) time.Duration {
 	if run.Work == 0 || h.To.Happened() || !h.Granted || len(run.Faults) == 0 || run.Endless {
 		return 0
 	}
@@ -65,7 +67,7 @@ func (run *Run) IdleRenewal(h *evidence.Hold) time.Duration {
 }
 
 // lateRenewal returns the first renewal that a client began after its release, or nil.
-func (run *Run) lateRenewal(h *evidence.Hold) *evidence.Request {
+func lateRenewal(run *judge.Run, h *evidence.Hold) *evidence.Request {
 	renewals := map[string]bool{}
 	retrying := map[string]bool{}
 	for _, r := range run.Requests {
@@ -78,7 +80,7 @@ func (run *Run) lateRenewal(h *evidence.Hold) *evidence.Request {
 		signature := r.Signature()
 		if r.Sent.Before(h.To) {
 			renewals[signature] = renewals[signature] || extends
-		} else if renews := extends || renewals[signature]; renews && !retrying[signature] && run.leaked(r, h) {
+		} else if renews := extends || renewals[signature]; renews && !retrying[signature] && leaked(run, r, h) {
 			return r
 		}
 		retrying[signature] = r.Failed || !r.Received.Happened()
@@ -87,13 +89,13 @@ func (run *Run) lateRenewal(h *evidence.Hold) *evidence.Request {
 }
 
 // leaked reports whether a renewal comes from a loop that a release has not stopped.
-func (run *Run) leaked(r *evidence.Request, released *evidence.Hold) bool {
+func leaked(run *judge.Run, r *evidence.Request, released *evidence.Hold) bool {
 	forNextHold := r.Hold != nil || r.Phase == evidence.Acquiring
 	if forNextHold || !r.Executed.Happened() {
 		return false
 	}
-	begunAfter := run.followsRelease(r, released) && !run.reconnected(r, released) && !awaitsRelease(released, r.Sent)
-	return begunAfter && (!released.Traits().LibraryRenews || run.keptAliveUnused(r, released))
+	begunAfter := run.FollowsRelease(r, released) && !reconnected(run, r, released) && !awaitsRelease(released, r.Sent)
+	return begunAfter && (!released.Traits().LibraryRenews || keptAliveUnused(run, r, released))
 }
 
 // awaitsRelease reports whether a program without markers had not been told by a moment that its key is
@@ -106,18 +108,18 @@ func awaitsRelease(h *evidence.Hold, m evidence.Moment) bool {
 
 // reconnected reports whether the call behind a request had begun before the
 // release and was held up, for example by the handshake of a new connection.
-func (run *Run) reconnected(r *evidence.Request, h *evidence.Hold) bool {
+func reconnected(run *judge.Run, r *evidence.Request, h *evidence.Hold) bool {
 	return slices.ContainsFunc(run.Requests, func(earlier *evidence.Request) bool {
 		return earlier.Client == r.Client && earlier.Caller.Thread == r.Caller.Thread && earlier.Sent.Before(h.To) &&
-			h.To.Before(earlier.Received) && r.Sent.At-max(earlier.Received.At, earlier.Abandoned.At) < grace
+			h.To.Before(earlier.Received) && r.Sent.At-max(earlier.Received.At, earlier.Abandoned.At) < judge.Grace
 	})
 }
 
 // keptAliveUnused reports whether a library's renewal extends a lease that the
 // program has long released. The library rightly runs until it is closed.
-func (run *Run) keptAliveUnused(r *evidence.Request, h *evidence.Hold) bool {
+func keptAliveUnused(run *judge.Run, r *evidence.Request, h *evidence.Hold) bool {
 	reused := slices.ContainsFunc(run.Holds, func(later *evidence.Hold) bool {
 		return h.To.Before(later.From) && slices.Contains(later.Claims, h.Claims[0])
 	})
-	return !reused && h.Affected(r, evidence.Renew) && run.runningTime(h.Client, h.To, r.Sent) > 2*h.TTL
+	return !reused && h.Affected(r, evidence.Renew) && run.RunningTime(h.Client, h.To, r.Sent) > 2*h.TTL
 }

@@ -1,13 +1,9 @@
-// Package rules finds bugs in a user's lock code. Each rule is a pure function
-// of one recorded run. Rules look at effects on the server and never at command
-// text, so they hold for scripts, hashes and unknown libraries.
+// Package rules names the bugs in a user's lock code. Package judge has decided what harm a run has
+// done, and a rule gives such a harm its name, its line and its fix. A few rules are lints, which
+// report a habit that has done no harm yet.
 //
-// Outcomes decide, and rules explain: harm that is no limit of the design is a
-// finding even if only a fallback rule describes it.
-//
-// Each rule has a file of its name, with its declaration and its check, and a
-// test file with planted bugs and their correct twins. To add a rule, write both,
-// list them in [All] and in rules_test.go, and run go test ./docs -update.
+// Each rule has a file of its name, and a test file with planted bugs and their correct twins. To add a
+// rule, write both, list them in [All] and in rules_test.go, and run go test ./docs -update.
 package rules
 
 import (
@@ -17,6 +13,7 @@ import (
 	"strings"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
 )
 
 // Level says whether a finding fails a test.
@@ -46,10 +43,28 @@ type Rule struct {
 	// Inherent marks a warning that holds for nearly every lease, and so is a limit more than a bug.
 	Inherent bool
 
-	// fallback marks a rule for harm that no other error explains.
-	fallback bool
-	// check returns the violations in a run, without their Rule.
-	check func(*Run) []Violation
+	// explain is nil for a rule that is only a lint.
+	explain explainer
+	// lint returns the places of a run that put the verdict risks at risk. It is nil for most rules.
+	lint  func(*judge.Run) []Violation
+	risks judge.Verdict
+}
+
+// explainer returns the violation that a fact is an instance of, or nil if the fact is for another rule.
+type explainer func(*judge.Run, judge.Fact) *Violation
+
+// naming returns the explainer for the facts of one type.
+func naming[F judge.Fact](explain func(*judge.Run, F) *Violation) explainer {
+	return func(run *judge.Run, fact judge.Fact) *Violation {
+		if f, ok := fact.(F); ok {
+			return explain(run, f)
+		}
+		return nil
+	}
+}
+
+func (first explainer) or(second explainer) explainer {
+	return func(run *judge.Run, fact judge.Fact) *Violation { return cmp.Or(first(run, fact), second(run, fact)) }
 }
 
 // The names of the rules that other packages refer to.
@@ -58,11 +73,10 @@ const (
 	ReleasesForeignLock = "releases-foreign-lock"
 	OverlapAfterFault   = "overlap-after-fault"
 	StaleWrite          = "stale-write"
-	RepeatedEffect      = "repeated-effect"
 	OutlivesLease       = "outlives-lease"
 )
 
-// All returns the rules, in the order in which findings are reported.
+// All returns the rules, in the order in which they are asked to name a harm, and findings are reported.
 func All() []Rule {
 	return []Rule{
 		worksWithoutLock,
@@ -112,6 +126,12 @@ func Index(name string) (int, error) {
 // Violation is one place in a run where a rule is broken.
 type Violation struct {
 	Rule Rule
+	// Verdict is the one that it breaks, or that a lint puts at risk.
+	Verdict judge.Verdict
+	// Lint means that it stands for no harm.
+	Lint bool
+	// Mechanism is the same for the violations of several rules that have one cause, or is empty.
+	Mechanism string
 	// Detail says what happened, as a sentence.
 	Detail string
 	// Request or else Marker is the code to blame.
@@ -129,17 +149,38 @@ type Violation struct {
 	Until evidence.Moment
 }
 
-// Check returns the violations of all rules in a run.
-func Check(run *Run) []Violation {
+// Explain returns a violation for each harm of a run that is the program's own, and those of the lints.
+// A bug is an error, and a harm that may be intended a warning.
+func Explain(run *judge.Run, harms judge.Harms) []Violation {
+	unnamed := slices.DeleteFunc(slices.Clone(harms), func(h judge.Harm) bool { return !h.IsFinding() })
 	var all []Violation
 	for _, rule := range All() {
-		if rule.fallback && slices.ContainsFunc(all, func(v Violation) bool { return v.Level == Error }) {
-			continue
+		if rule.explain != nil {
+			unnamed = slices.DeleteFunc(unnamed, func(h judge.Harm) bool {
+				v := rule.explain(run, h.Fact)
+				if v != nil {
+					v.Rule, v.Verdict, v.Level, v.Until = rule, h.Verdict(), levelOf(h.Blame), h.At
+					all = append(all, *v)
+				}
+				return v != nil
+			})
 		}
-		for _, v := range rule.check(run) {
-			v.Rule, v.Level = rule, cmp.Or(v.Level, rule.Level)
-			all = append(all, v)
+		if rule.lint != nil {
+			for _, v := range rule.lint(run) {
+				v.Rule, v.Verdict, v.Level, v.Lint = rule, rule.risks, cmp.Or(v.Level, rule.Level), true
+				all = append(all, v)
+			}
 		}
 	}
+	if len(unnamed) > 0 { // A harm without a name would pass for safe.
+		panic(fmt.Sprintf("no rule explains a %T", unnamed[0].Fact))
+	}
 	return all
+}
+
+func levelOf(blame judge.Blame) Level {
+	if blame == judge.Bug {
+		return Error
+	}
+	return Warning
 }

@@ -2,13 +2,8 @@ package rules
 
 import (
 	"fmt"
-	"math"
-	"slices"
-	"time"
 
-	"locksim/history"
-	"locksim/internal/fault"
-	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
 )
 
 var stalledWaiter = Rule{
@@ -20,41 +15,24 @@ half a TTL. Or it goes on waiting for ten TTLs, and at least a minute, after a d
 expired.
 
 A client that polls is accepted, however long it sleeps.`,
-	Causes: []string{"a wake-up that is sent before the waiter listens", "a blocking pop without a timeout, or with one in the wrong unit"},
-	Fix:    "listen first and then try the lock once more, and never wait for longer than the key's remaining TTL.",
-	check:  checkStalledWaiter,
+	Causes:  []string{"a wake-up that is sent before the waiter listens", "a blocking pop without a timeout, or with one in the wrong unit"},
+	Fix:     "listen first and then try the lock once more, and never wait for longer than the key's remaining TTL.",
+	explain: naming(explainStall),
 }
 
-// MaxStall returns how long a waiter may take to notice that a key with some TTL has expired.
-func MaxStall(ttl time.Duration) time.Duration { return max(10*min(ttl, Eternity), time.Minute) }
-
-func checkStalledWaiter(run *Run) (found []Violation) {
-	for _, s := range run.Stalls(run.Log, run.End) {
-		claim, waiter, length := s.By, s.Request.Client, s.To-s.From
-		v := Violation{Request: s.Wait, Until: evidence.Moment{At: s.To, Seq: math.MaxInt32}}
-		switch {
-		case claim.Surrendered() && length > claim.TTL/2 && run.undisturbed():
-			v.Related, v.Relation = claim.EndedBy, "the release"
-			for _, e := range claim.EndedBy.Effects { // The wake-up is among them.
-				v.Keys = append(v.Keys, e.Key)
-			}
-			v.Detail = fmt.Sprintf("%s releases %s just after it has refused %s, which misses the wake-up and waits for %s more.",
-				claim.Client(), claim.Key, waiter, Duration(length))
-		case claim.EndedBy == nil && length > MaxStall(claim.TTL) && run.onlyKills(claim.Client()):
-			v.Detail = fmt.Sprintf("%s dies, and %s expires after its TTL of %s. %s is still waiting %s later.",
-				claim.Client(), claim.Key, Duration(claim.TTL), waiter, Duration(length))
-			v.Fix = "never wait for longer than the key's remaining TTL: an expiry wakes nobody. Check the timeout's unit."
-		default:
-			continue
-		}
-		found = append(found, v)
+func explainStall(_ *judge.Run, s judge.Stall) *Violation {
+	claim, waiter, length := s.By, s.Request.Client, s.To-s.From
+	if claim.EndedBy == nil {
+		return &Violation{Request: s.Wait,
+			Detail: fmt.Sprintf("%s dies, and %s expires after its TTL of %s. %s is still waiting %s later.",
+				claim.Client(), claim.Key, Duration(claim.TTL), waiter, Duration(length)),
+			Fix: "never wait for longer than the key's remaining TTL: an expiry wakes nobody. Check the timeout's unit."}
 	}
-	return found
-}
-
-// onlyKills reports whether the death of a client is the run's only fault.
-func (run *Run) onlyKills(client string) bool {
-	return len(run.Faults) > 0 && !slices.ContainsFunc(run.Faults, func(e history.Event) bool {
-		return e.Who != client || fault.Recorded(e.Value).Kind != fault.KindKill
-	})
+	v := &Violation{Request: s.Wait, Related: claim.EndedBy, Relation: "the release",
+		Detail: fmt.Sprintf("%s releases %s just after it has refused %s, which misses the wake-up and waits for %s more.",
+			claim.Client(), claim.Key, waiter, Duration(length))}
+	for _, e := range claim.EndedBy.Effects { // The wake-up is among them.
+		v.Keys = append(v.Keys, e.Key)
+	}
+	return v
 }

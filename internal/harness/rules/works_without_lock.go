@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
 )
 
 var worksWithoutLock = Rule{
@@ -16,46 +17,25 @@ protected write while it holds no lock.
 
 Reading back one's own key after a lost reply is a valid acquire. A write by a background thread
 that does not wait for the lock, such as a heartbeat, is not protected.`,
-	Causes: []string{"an error taken as success", "retries that run out", "work after the release"},
-	Fix:    "treat an error, a timeout and a refusal alike as \"not acquired\", and finish all writes before the release.",
-	check:  checkWorksWithoutLock,
+	Causes:  []string{"an error taken as success", "retries that run out", "work after the release"},
+	Fix:     "treat an error, a timeout and a refusal alike as \"not acquired\", and finish all writes before the release.",
+	explain: naming(explainUngranted).or(naming(explainUnlockedWrite)),
 }
 
-func checkWorksWithoutLock(run *Run) (found []Violation) {
-	// Without any known lock key, the lock may be of a kind that is not understood.
-	if len(run.LockKeys) == 0 {
-		return nil
+func explainUngranted(run *judge.Run, u judge.Ungranted) *Violation {
+	h, reason, fix := u.Hold, "no server has granted it", ""
+	if len(h.Claims) > 0 {
+		reason, fix = "only a minority of the servers has granted it", fixQuorum
 	}
-	for _, h := range run.Holds {
-		if h.Granted {
-			continue
-		}
-		reason, fix := "no server has granted it", ""
-		if len(h.Claims) > 0 {
-			reason, fix = "only a minority of the servers has granted it", fixQuorum
-		}
-		v := run.atAcquire(h, fmt.Sprintf("%s reports that it has acquired %s, but %s.", h.Client, h.Lock, reason))
-		v.Fix = fix
-		found = append(found, v)
-	}
-	for _, r := range run.Writes(nil) {
-		if run.writesUnlocked(r) {
-			found = append(found, run.explainUnlockedWrite(r))
-		}
-	}
-	return found
-}
-
-// writesUnlocked reports whether a write without a hold was not already under way at a release.
-func (run *Run) writesUnlocked(r *evidence.Request) bool {
-	return !slices.ContainsFunc(run.Holds, func(h *evidence.Hold) bool {
-		return h.Client == r.Client && h.To.Before(r.Sent) && !run.followsRelease(run.callOf(r), h)
-	})
+	v := atAcquire(run, h, fmt.Sprintf("%s reports that it has acquired %s, but %s.", h.Client, h.Lock, reason))
+	v.Fix = fix
+	return v
 }
 
 // explainUnlockedWrite looks for the cause in the writer's last requests for the lock.
-func (run *Run) explainUnlockedWrite(write *evidence.Request) Violation {
-	v := Violation{Request: write, Until: write.Executed, Detail: fmt.Sprintf("%s writes protected data while it holds no lock.", write.Client)}
+func explainUnlockedWrite(run *judge.Run, u judge.UnlockedWrite) *Violation {
+	write := u.Request
+	v := &Violation{Request: write, Detail: fmt.Sprintf("%s writes protected data while it holds no lock.", write.Client)}
 	var votes []*evidence.Request
 	for _, q := range run.Requests {
 		if q.Client != write.Client || !q.Sent.Before(write.Sent) || !run.IsLockRequest(q) {

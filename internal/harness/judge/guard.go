@@ -1,4 +1,4 @@
-package explore
+package judge
 
 import (
 	"slices"
@@ -10,17 +10,17 @@ import (
 
 // Data is safe despite two holders only if some run shows that the store guards it, and none shows a hole in that guard.
 
-// rejectedStaleWrite reports whether the store refused a write of a client that
+// RejectedStaleWrite reports whether the store refused a write of a client that
 // no longer had the lock.
-func (r *run) rejectedStaleWrite() bool {
+func (r *Run) RejectedStaleWrite() bool {
 	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
-		return q.Hold != nil && r.IsRefusedWrite(q) && !q.Hold.LiveAt(q.Executed)
+		return q.Hold != nil && r.isRefusedWrite(q) && !q.Hold.LiveAt(q.Executed)
 	})
 }
 
 // passedOnForeignLock reports whether the store accepted a write that checks the
 // lock, while another client had the lock and the writer did not.
-func (r *run) passedOnForeignLock() bool {
+func (r *Run) passedOnForeignLock() bool {
 	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
 		if q.Hold == nil || !q.WritesData() || !r.Protects(q) || q.Hold.LiveAt(q.Executed) {
 			return false
@@ -36,7 +36,7 @@ func (r *run) passedOnForeignLock() bool {
 
 // acceptedUncheckedWrite reports whether a client without the lock has written to a key after the next holder,
 // and has neither been checked by the store nor seen any data since. A guard on other writes does not cover that one.
-func (r *run) acceptedUncheckedWrite(solo *run) bool {
+func (r *Run) acceptedUncheckedWrite(solo *Run) bool {
 	return slices.ContainsFunc(r.Requests, func(stale *evidence.Request) bool {
 		if stale.Hold == nil || !stale.WritesData() || stale.Hold.LiveAt(stale.Executed) || !r.Protects(stale) || solo.mayRaiseFence(stale) {
 			return false
@@ -50,7 +50,7 @@ func (r *run) acceptedUncheckedWrite(solo *run) bool {
 }
 
 // mayRaiseFence reports whether a write is an increment that, in this run, comes before another write of its hold.
-func (r *run) mayRaiseFence(write *evidence.Request) bool {
+func (r *Run) mayRaiseFence(write *evidence.Request) bool {
 	other := func(e evidence.Effect) bool { return e.Kind == evidence.Write && (!e.Relative || e.Appends || e.Takes) }
 	signature := write.Signature()
 	i := slices.IndexFunc(r.Requests, func(q *evidence.Request) bool { return q.Hold != nil && q.Signature() == signature })
@@ -59,7 +59,7 @@ func (r *run) mayRaiseFence(write *evidence.Request) bool {
 }
 
 // lastCheckBefore returns when the holder behind a write has last read data or been checked by the store, up to that write.
-func (r *run) lastCheckBefore(write *evidence.Request) evidence.Moment {
+func (r *Run) lastCheckBefore(write *evidence.Request) evidence.Moment {
 	checks := func(e evidence.Effect) bool { return e.Kind == evidence.Read || e.Conditional }
 	last := write.Hold.From
 	for _, q := range r.Requests {
@@ -81,9 +81,9 @@ func writeSameKey(a, b *evidence.Request) bool {
 	})
 }
 
-// writesInLockSession reports whether all protected writes use the connection
+// WritesInLockSession reports whether all protected writes use the connection
 // that holds their lock. The server cannot commit those once the lock is lost.
-func (r *run) writesInLockSession() bool {
+func (r *Run) WritesInLockSession() bool {
 	return !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
 		sameSession := func(c *evidence.Claim) bool {
 			return c.Traits.Expiry == evidence.SessionEnd && c.Request.Connected == q.Connected
@@ -92,16 +92,11 @@ func (r *run) writesInLockSession() bool {
 	})
 }
 
-// showsWeakGuard reports whether a run shows that the store's refusal of some stale write proves nothing.
-func (r *run) showsWeakGuard(solo *run) bool {
+// ShowsWeakGuard reports whether a run with some harms shows that the store's refusal of some stale write proves nothing.
+func (r *Run) ShowsWeakGuard(harms Harms, solo *Run) bool {
 	// A fault of a server may defeat a sound guard, for example by resetting its counter.
-	onlyTiming := !slices.ContainsFunc(r.Faults, func(e history.Event) bool {
-		a := fault.Recorded(e.Value)
-		return a.Kind != fault.KindDelay && (a.Kind != fault.KindPause || !r.hasClient(a.Target))
+	onlyTiming := r.onlyFaults(func(_ history.Event, a fault.Action) bool {
+		return a.Kind == fault.KindDelay || a.Kind == fault.KindPause && r.isClient(a.Target)
 	})
-	return onlyTiming && (r.damaged || r.acceptedUncheckedWrite(solo)) || r.passedOnForeignLock() || len(r.FencedOut()) > 0
-}
-
-func (r *run) hasClient(name string) bool {
-	return slices.ContainsFunc(r.Processes, func(p *evidence.Process) bool { return p.Name == name })
+	return onlyTiming && (harms.Damaged() || r.acceptedUncheckedWrite(solo)) || r.passedOnForeignLock() || len(r.fencedOut()) > 0
 }

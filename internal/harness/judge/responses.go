@@ -1,4 +1,4 @@
-package outcome
+package judge
 
 import (
 	"slices"
@@ -10,7 +10,7 @@ import (
 // is refused. That says nothing about concurrent callers if other requests can come in between, or
 // if the service does its work after it has answered.
 func (r *Reference) learnResponses(s Samples) {
-	r.acceptsOnce = s.Finite && len(s.Serial) > 0
+	r.acceptsOnce, r.decisive = s.Finite && len(s.Serial) > 0, map[string]bool{}
 	for _, log := range s.Serial {
 		if len(log.Exchanges) != 2 {
 			r.acceptsOnce = false
@@ -21,12 +21,20 @@ func (r *Reference) learnResponses(s Samples) {
 			return w.Request.Client == first.Client && first.Answered.Before(w.Request.Executed)
 		})
 		r.acceptsOnce = r.acceptsOnce && first.Accepted() && second.Status != 0 && !second.Accepted() && !worksOn
+		for _, q := range log.Requests {
+			for _, e := range q.Effects {
+				if family := evidence.Family(e.Key); second.Spans(q) {
+					_, seen := r.decisive[family]
+					r.decisive[family] = e.Kind == evidence.Read && (!seen || r.decisive[family])
+				}
+			}
+		}
 	}
 }
 
-// DoubleAcceptance returns two concurrent requests of a run that have both succeeded, although no
+// doubleAcceptance returns two concurrent requests of a run that have both succeeded, although no
 // order of them could have, or nil. The second was answered last.
-func (r *Reference) DoubleAcceptance(log *evidence.Log) (first, second *evidence.Exchange) {
+func (r *Reference) doubleAcceptance(log *evidence.Log) (first, second *evidence.Exchange) {
 	if !r.acceptsOnce {
 		return nil, nil
 	}

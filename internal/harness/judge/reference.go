@@ -1,7 +1,4 @@
-// Package outcome decides whether a run did harm, without asking why. It needs no marker and no
-// name: it compares a run with what the program does alone and in series, which a [Reference] holds.
-// Package rules then names the cause.
-package outcome
+package judge
 
 import (
 	"slices"
@@ -55,6 +52,8 @@ type Reference struct {
 	refused map[string]bool
 	// acceptsOnce means that of two HTTP requests in series only the first succeeds.
 	acceptsOnce bool
+	// decisive holds the families of the keys that the second of them reads, and leaves as they are.
+	decisive map[string]bool
 }
 
 // Learn returns the reference for some samples.
@@ -94,8 +93,8 @@ func Learn(scope Scope, s Samples) *Reference {
 	return r
 }
 
-// SeenRefused reports whether a request of this kind has also had no effect without any contention.
-func (r *Reference) SeenRefused(q *evidence.Request) bool { return r.refused[q.Signature()] }
+// seenRefused reports whether a request of this kind has also had no effect without any contention.
+func (r *Reference) seenRefused(q *evidence.Request) bool { return r.refused[q.Signature()] }
 
 // IsAcquire reports whether the program normally acquires a lock with a request of this shape.
 func (r *Reference) IsAcquire(q *evidence.Request) bool {

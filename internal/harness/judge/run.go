@@ -1,14 +1,15 @@
-package rules
+package judge
 
 import (
 	"fmt"
+	"maps"
+	"math"
 	"slices"
 	"time"
 
+	"locksim/check"
 	"locksim/history"
-	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/outcome"
 )
 
 // Baseline is what a program does when it runs alone and without faults.
@@ -26,8 +27,10 @@ type Baseline struct {
 	// Protected says for the signature of each write whether the lock protects
 	// it. It also holds the [Writer] of each protected write.
 	Protected map[string]bool
+	// RepeatsUnaided means that it repeats a declared effect even without a fault.
+	RepeatsUnaided bool
 	// Reference is what the outcome of a run is compared with.
-	outcome.Reference
+	Reference
 }
 
 // Writer identifies a write by its target and the one line that sends it,
@@ -61,39 +64,29 @@ type Run struct {
 	Faults []history.Event
 	// End is when the run ended.
 	End time.Duration
-	// Damage holds the protected writes that the checker has found stale, or to lose an update.
+	// Damage holds the protected writes that package check has found stale, or to lose an update.
 	Damage []*evidence.Request
 	// Staggered means that a client was held back on purpose until a key had expired.
 	Staggered bool
 
-	// lockTaken caches the answer of LockTaken.
-	lockTaken *bool
+	// taken caches the answer of lockTaken.
+	taken *bool
 }
 
-// LockTaken reports whether a fault has itself taken a lock away; see [outcome.LockTaken].
-func (run *Run) LockTaken() bool {
-	if run.lockTaken == nil {
-		run.lockTaken = new(outcome.LockTaken(run.Log, run.Faults, run.End))
-	}
-	return *run.lockTaken
-}
-
-// undisturbed reports whether a run has no fault, apart from pauses that are too short to count as one.
-func (run *Run) undisturbed() bool {
-	isFault := func(e history.Event) bool { return !isPause(e) || fault.Recorded(e.Value).Duration > outcome.Jitter }
-	return !run.Staggered && !slices.ContainsFunc(run.Faults, isFault) && !run.LockTaken()
-}
-
-// NewRun returns a run that does not refer to the history.
-func NewRun(log *evidence.Log, h *history.History, baseline *Baseline) *Run {
+// NewRun returns a run that does not refer to the history. Damage is the verdict of package check on that.
+func NewRun(log *evidence.Log, h *history.History, damage check.Damage, baseline *Baseline) *Run {
 	run := &Run{Log: log, Baseline: baseline, End: h.End}
 	for i := range h.Events {
 		if e := &h.Events[i]; e.Kind == history.Fault || e.Kind == history.Heal {
 			run.Faults = append(run.Faults, *e)
 		}
 	}
+	run.Damage = damagingWrites(run, damage.Events)
 	return run
 }
+
+// endOfRun is a moment after all others.
+func (run *Run) endOfRun() evidence.Moment { return evidence.Moment{At: run.End, Seq: math.MaxInt} }
 
 // Writes returns the accepted writes to protected data that were sent under a
 // hold, or under none for nil.
@@ -142,64 +135,7 @@ func (run *Run) HeldUntil(h *evidence.Hold) time.Duration {
 	return until
 }
 
-// Overlap is a hold that began while an earlier one should have excluded it.
-type Overlap struct{ Earlier, Later *evidence.Hold }
-
-// MayBeShared reports whether the server had both holders in one key, as it has
-// with a read-write lock or a semaphore.
-func (o Overlap) MayBeShared() bool {
-	joined := func(h *evidence.Hold) bool { return len(h.Claims) > 0 && h.Claims[0].Joined }
-	// A paused client learns of its grant only after one that the server has granted later.
-	return joined(o.Later) || joined(o.Earlier) && len(o.Later.Claims) > 0 &&
-		o.Later.Claims[0].Request.Executed.Before(o.Earlier.Claims[0].Request.Executed)
-}
-
-// Overlaps returns the violations of mutual exclusion.
-func (run *Run) Overlaps() []Overlap {
-	var overlaps []Overlap
-	until := make([]time.Duration, len(run.Holds))
-	for i, later := range run.Holds {
-		if until[i] = run.HeldUntil(later); until[i] == later.From.At {
-			continue
-		}
-		var rivals []*evidence.Hold
-		for j, earlier := range run.Holds[:i] {
-			if earlier.Lock == later.Lock && until[j] > later.From.At && !later.NestedIn(earlier) && !(earlier.Shared && later.Shared) {
-				rivals = append(rivals, earlier)
-			}
-		}
-		if len(rivals) >= max(later.Permits, 1) {
-			overlaps = append(overlaps, Overlap{rivals[0], later})
-		}
-	}
-	return overlaps
-}
-
-// atAcquire returns a violation that blames the request that acquired a hold.
-func (run *Run) atAcquire(h *evidence.Hold, detail string) Violation {
-	v := Violation{Detail: detail, Marker: h.Acquired, Until: h.From}
-	if len(h.Claims) > 0 {
-		v.Request = h.Claims[0].Request
-		return v
-	}
-	for _, r := range run.Requests {
-		during := r.Client == h.Client && h.Attempted.Before(r.Sent) && r.Sent.Before(h.From)
-		if during && (v.Request == nil || run.IsLockRequest(r)) {
-			v.Request = r
-		}
-	}
-	return v
-}
-
-// Duration formats a duration with a unit that suits it.
-func Duration(d time.Duration) string {
-	switch {
-	case d >= 2*time.Hour:
-		return fmt.Sprintf("%g h", d.Round(6*time.Minute).Hours())
-	case d >= 3*time.Minute:
-		return fmt.Sprintf("%.0f min", d.Minutes())
-	case d >= time.Second:
-		return fmt.Sprintf("%.3g s", d.Seconds())
-	}
-	return fmt.Sprintf("%d ms", d.Round(time.Millisecond).Milliseconds())
+// protectsData reports whether the program writes anything that its lock protects.
+func (b *Baseline) protectsData() bool {
+	return slices.Contains(slices.Collect(maps.Values(b.Protected)), true)
 }

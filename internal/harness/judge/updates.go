@@ -1,4 +1,4 @@
-package outcome
+package judge
 
 import (
 	"slices"
@@ -16,6 +16,12 @@ type LostUpdate struct {
 	// Computed means that the value is known to depend on the read. Otherwise the actor may only
 	// have looked, and the last writer may rightly win.
 	Computed bool
+	// Protected means that the lock is meant to protect the value.
+	Protected bool
+	// OtherKey means that the two writers have each held a lock, but not the same.
+	OtherKey bool
+	// ReadEarly means that the writer had the lock for the write, and not for the read.
+	ReadEarly bool
 }
 
 // learnDependence finds the origins whose n-th write by one copy differs between runs, although
@@ -45,8 +51,8 @@ func (r *Reference) learnDependence(logs []*evidence.Log) {
 // access is a read or a write of a key.
 type access = Write
 
-// LostUpdates returns the lost updates of a run.
-func (r *Reference) LostUpdates(log *evidence.Log) []LostUpdate {
+// lostUpdates returns the lost updates of a run.
+func (r *Reference) lostUpdates(log *evidence.Log) []LostUpdate {
 	var candidates []Write
 	byKey := map[[2]string][]access{}
 	for _, w := range r.writes(log) {
@@ -190,9 +196,9 @@ type ExtraWrite struct {
 	Writes, Expected int
 }
 
-// ExtraWrites returns the values that a finished run has written more often than any serial run,
+// extraWrites returns the values that a finished run has written more often than any serial run,
 // with a result that none of those has.
-func (r *Reference) ExtraWrites(log *evidence.Log) []ExtraWrite {
+func (r *Reference) extraWrites(log *evidence.Log) []ExtraWrite {
 	if !r.finite {
 		return nil
 	}

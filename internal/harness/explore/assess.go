@@ -6,11 +6,12 @@ import (
 
 	"locksim/internal/experiment"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
 	"locksim/internal/harness/rules"
 )
 
-// judge applies the rules to a run, and adds it to the current experiment.
-func (w *worker) judge(r *run) {
+// assess has a run judged, and adds it to the current experiment.
+func (w *worker) assess(r *run) {
 	report := &w.result.Report
 	w.result.runs = append(w.result.runs, r)
 	w.count(r)
@@ -42,14 +43,13 @@ func (w *worker) judge(r *run) {
 	if r.distorted() {
 		return
 	}
-	if w.Program.Unmarked && len(r.Faults) == 0 && slices.ContainsFunc(r.Overlaps(), rules.Overlap.MayBeShared) {
+	if w.Program.Unmarked && r.Faultless() && slices.ContainsFunc(r.Overlaps(), judge.Overlap.MayBeShared) {
 		report.addGap(Gap{What: "mutual exclusion", Blocking: true,
 			Reason: "several clients are in the lock's key at once; log markers, with mode=read or permits=N if the lock is shared"})
 	}
-	for _, v := range rules.Check(r.Run) {
-		if v.Level == rules.Error && v.Until.Before(r.firstBug) {
-			r.firstBug = v.Until
-		}
+	r.harms = judge.Judge(r.Run)
+	for _, v := range rules.Explain(r.Run, r.harms) {
+		r.buggy = r.buggy || v.Level == rules.Error
 		w.noteFinding(r, v)
 	}
 }
@@ -88,37 +88,20 @@ func (r *run) untested() string {
 		return "the run failed"
 	case r.distorted():
 		return "the program used something that is not simulated"
-	case r.breaksLock() && !r.buggy() && !r.LockTaken():
+	case r.harms.Undecided() && !r.buggy:
 		return "two clients may have held the lock, but the requests cannot tell; log markers"
 	}
-	return reasons[experiment.Run{Harmful: r.harmful(), Unfinished: r.unfinished, Missed: r.missed, Contended: r.contended}.Flaw()]
+	return reasons[experiment.Run{Harmful: harmOf(r.harms).Any(), Unfinished: r.unfinished, Missed: r.missed, Contended: r.contended}.Flaw()]
 }
-
-// breaksLock reports whether a run has two holders or damaged data.
-func (r *run) breaksLock() bool { return r.damaged || len(r.Overlaps()) > 0 }
-
-func (r *run) harmful() bool { return r.breaksLock() || r.RepeatsDeclaredEffect() }
 
 // isLimit reports whether the harm of a run would also come to a program without its bugs.
-func (w *worker) isLimit(r *run) bool {
-	if r.breaksLock() {
-		return r.LockTaken() && r.harmedBeforeBug() && !r.followsBug
-	}
-	return !r.buggy() && !w.repeatsWithoutFault
-}
-
-func (r *run) buggy() bool { return r.firstBug.Happened() }
-
-// harmedBeforeBug reports whether the harm of a harmful run cannot be the result of a bug.
-func (r *run) harmedBeforeBug() bool {
-	return !r.buggy() || slices.ContainsFunc(r.Overlaps(), func(o rules.Overlap) bool { return o.Later.From.Before(r.firstBug) })
-}
+func (r *run) isLimit() bool { return r.harms.ByDesign() && !r.followsBug }
 
 // account adds the runs of the finished experiment to the row of its fault.
 func (w *worker) account(x job) {
 	kind, runs := x.fault, w.result.runs
 	for _, r := range runs {
-		if r.untested() == "" && (r.showsWeakGuard(w.solo) || kind == nil && r.damaged && r.buggy()) {
+		if r.untested() == "" && (r.ShowsWeakGuard(r.harms, w.solo.Run) || kind == nil && r.harms.Damaged() && r.buggy) {
 			w.result.GuardFailed = true
 		}
 	}
@@ -126,7 +109,7 @@ func (w *worker) account(x job) {
 		if i := slices.IndexFunc(runs, func(r *run) bool { return r.unfinished }); i >= 0 {
 			w.result.addGap(Gap{What: "some long outages and recoveries", Reason: reasons[experiment.Unfinished]})
 		}
-		runs = slices.DeleteFunc(slices.Clone(runs), func(r *run) bool { return !r.damaged || r.untested() != "" })
+		runs = slices.DeleteFunc(slices.Clone(runs), func(r *run) bool { return !r.harms.Damaged() || r.untested() != "" })
 	}
 	if kind == nil || len(runs) == 0 {
 		return
@@ -136,12 +119,12 @@ func (w *worker) account(x job) {
 		if r.untested() != "" {
 			continue
 		}
-		row.Tested, row.Buggy = 1, row.Buggy || r.buggy()
-		w.result.Guarded = w.result.Guarded || r.rejectedStaleWrite() || w.sessionLock && w.solo.writesInLockSession()
-		if !r.harmful() {
+		row.Tested, row.Buggy = 1, row.Buggy || r.buggy
+		w.result.Guarded = w.result.Guarded || r.RejectedStaleWrite() || w.sessionLock && w.solo.WritesInLockSession()
+		if !harmOf(r.harms).Any() {
 			continue
 		}
-		harm := Row{Harm: harmOf(r), WithoutBug: w.isLimit(r), Example: Example{r.source, w.order}}
+		harm := Row{Harm: harmOf(r.harms), WithoutBug: r.isLimit(), Example: Example{r.source, w.order}}
 		if harm.Buggy = !harm.WithoutBug; harm.WithoutBug {
 			harm.Mitigated = w.mitigate(kind, r)
 		}
@@ -153,8 +136,8 @@ func (w *worker) account(x job) {
 	w.result.addRow(row)
 }
 
-func harmOf(r *run) experiment.Harm {
-	return experiment.Harm{TwoHolders: len(r.Overlaps()) > 0, Damaged: r.damaged, Repeated: r.RepeatsDeclaredEffect()}
+func harmOf(harms judge.Harms) experiment.Harm {
+	return experiment.Harm{TwoHolders: harms.TwoHolders(), Damaged: harms.Damaged(), Repeated: harms.Repeated()}
 }
 
 // mitigate repeats a harmful run with each mitigation, and returns the harm that remains.
@@ -170,7 +153,7 @@ func (w *worker) mitigate(kind *experiment.Class, harmful *run) map[string]exper
 		if r.err != nil || r.unfinished {
 			r = harmful // It was not shown to help.
 		}
-		remaining[m.Name] = harmOf(r)
+		remaining[m.Name] = harmOf(judge.Judge(r.Run))
 	}
 	return remaining
 }

@@ -1,4 +1,4 @@
-package rules
+package judge
 
 import (
 	"slices"
@@ -10,15 +10,15 @@ import (
 
 // This file tells what a program knew when it sent a request.
 
-// grace is how long a concurrent thread may take to notice that the lock was
+// Grace is how long a concurrent thread may take to notice that the lock was
 // lost or released. What it sends within that time was already under way.
-const grace = 50 * time.Millisecond
+const Grace = 50 * time.Millisecond
 
 // maxBackoff is the longest that a library is taken to wait before it retries a request.
 const maxBackoff = 10 * time.Second
 
-// runningTime returns how long a client ran between two moments, pauses left out.
-func (run *Run) runningTime(client string, from, to evidence.Moment) time.Duration {
+// RunningTime returns how long a client ran between two moments, pauses left out.
+func (run *Run) RunningTime(client string, from, to evidence.Moment) time.Duration {
 	total, pausedAt := to.At-from.At, time.Duration(0)
 	for _, e := range run.Faults {
 		switch {
@@ -35,11 +35,11 @@ func (run *Run) runningTime(client string, from, to evidence.Moment) time.Durati
 // follows reports whether a request was sent in the knowledge of something that
 // a thread learned at a moment: by that thread, or after the grace period.
 func (run *Run) follows(r *evidence.Request, thread uint64, m evidence.Moment) bool {
-	return m.Before(r.Sent) && (thread != 0 && r.Caller.Thread == thread || run.runningTime(r.Client, m, r.Sent) > grace)
+	return m.Before(r.Sent) && (thread != 0 && r.Caller.Thread == thread || run.RunningTime(r.Client, m, r.Sent) > Grace)
 }
 
-// followsRelease reports whether a request was sent after a release had finished.
-func (run *Run) followsRelease(r *evidence.Request, h *evidence.Hold) bool {
+// FollowsRelease reports whether a request was sent after a release had finished.
+func (run *Run) FollowsRelease(r *evidence.Request, h *evidence.Hold) bool {
 	if slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool { return c.Surrendered() && run.reactsTo(r, c.EndedBy) }) {
 		return true
 	}

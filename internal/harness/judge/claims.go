@@ -1,4 +1,4 @@
-package outcome
+package judge
 
 import (
 	"cmp"
@@ -53,8 +53,8 @@ func (r *Reference) refusals(log *evidence.Log) []Refusal {
 	return refusals
 }
 
-// SelfRefusals returns the attempts that a client's own claim has refused, if it never releases that claim.
-func (r *Reference) SelfRefusals(log *evidence.Log, end time.Duration) []Refusal {
+// selfRefusals returns the attempts that a client's own claim has refused, if it never releases that claim.
+func (r *Reference) selfRefusals(log *evidence.Log, end time.Duration) []Refusal {
 	return slices.DeleteFunc(r.refusals(log), func(x Refusal) bool {
 		c := x.By
 		over := log.Exited(c.Client()).Happened() || c.Expires < end
@@ -62,9 +62,9 @@ func (r *Reference) SelfRefusals(log *evidence.Log, end time.Duration) []Refusal
 	})
 }
 
-// Stranded returns the claims that their owners have walked away from, without having changed anything
+// stranded returns the claims that their owners have walked away from, without having changed anything
 // under them, although the program releases such claims at other times. Usual is how long it holds one.
-func (r *Reference) Stranded(log *evidence.Log, end, usual time.Duration) []*evidence.Claim {
+func (r *Reference) stranded(log *evidence.Log, end, usual time.Duration) []*evidence.Claim {
 	claims := r.claims(log)
 	left := slices.DeleteFunc(slices.Clone(claims), func(c *evidence.Claim) bool {
 		// A stored timestamp may be a seeded row, and a library that renews also ends its own lease.
@@ -119,9 +119,9 @@ func isMinority(c *evidence.Claim, left, all []*evidence.Claim) bool {
 	return 2*votes(left, func(other *evidence.Claim) bool { return sameKey(other) && other.Client() == c.Client() }) <= votes(all, sameKey)
 }
 
-// Stacked returns the releases that have left a session's lock in place for good, because the session
+// stacked returns the releases that have left a session's lock in place for good, because the session
 // had acquired it more often.
-func (r *Reference) Stacked(log *evidence.Log, end time.Duration) []*evidence.Request {
+func (r *Reference) stacked(log *evidence.Log, end time.Duration) []*evidence.Request {
 	freed, last := map[string]bool{}, map[*evidence.Claim]*evidence.Request{}
 	var claims []*evidence.Claim
 	for _, q := range log.Requests {
@@ -159,8 +159,8 @@ type wait struct {
 // Deadlock is two attempts, each of which waits for a claim of the other's client.
 type Deadlock [2]Refusal
 
-// Deadlocks returns the cycles of two clients in a run that neither resolves by backing off.
-func (r *Reference) Deadlocks(log *evidence.Log, end time.Duration) []Deadlock {
+// deadlocks returns the cycles of two clients in a run that neither resolves by backing off.
+func (r *Reference) deadlocks(log *evidence.Log, end time.Duration) []Deadlock {
 	var order []wait
 	attempts := map[wait][]Refusal{}
 	for _, x := range r.refusals(log) {

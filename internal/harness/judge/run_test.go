@@ -1,6 +1,7 @@
-package rules
+package judge
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -45,6 +46,7 @@ func TestLostUpdateIsABugUnlessTheLockFailed(t *testing.T) {
 	for ttl, violations := range map[time.Duration]int{time.Minute: 1, 10 * time.Second: 0} {
 		run, hold := pausedWriter(ttl, outdated)
 		hold.To = at(23)
-		require.Len(t, checkLostUpdate(run), violations, ttl)
+		hold.Granted = true
+		require.Len(t, slices.DeleteFunc(Judge(run), func(h Harm) bool { return !h.IsFinding() }), violations, ttl)
 	}
 }

@@ -1,4 +1,4 @@
-package outcome
+package judge
 
 import (
 	"slices"
@@ -103,8 +103,8 @@ type Repeat struct {
 	Declared bool
 }
 
-// Repeats returns the effects of a run that happen more often than they should.
-func (r *Reference) Repeats(log *evidence.Log) []Repeat {
+// repeats returns the effects of a run that happen more often than they should.
+func (r *Reference) repeats(log *evidence.Log) []Repeat {
 	var repeats []Repeat
 	byKind, byContent := map[string][]*evidence.Request{}, map[string]*evidence.Request{}
 	for _, e := range r.effectsOf(log) {
@@ -136,8 +136,8 @@ type Rerun struct {
 	Period   time.Duration
 }
 
-// Reruns returns the periodic jobs that a run has done twice.
-func (r *Reference) Reruns(log *evidence.Log) []Rerun {
+// reruns returns the periodic jobs that a run has done twice.
+func (r *Reference) reruns(log *evidence.Log) []Rerun {
 	if len(r.Periods) == 0 {
 		return nil
 	}

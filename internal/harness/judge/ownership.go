@@ -1,4 +1,4 @@
-package rules
+package judge
 
 import (
 	"slices"
@@ -9,7 +9,39 @@ import (
 	"locksim/internal/harness/evidence"
 )
 
-// This file tells whose lock a request has interfered with.
+// Interference is a request that has changed the key of another live holder.
+type Interference struct {
+	Request *evidence.Request
+	// Effect has removed the victim's claim, or given it another TTL.
+	Effect evidence.Effect
+	Victim *evidence.Hold
+	// Overwrites means that the sender has put its own claim in that place, and Renews that it meant to renew its own lease.
+	Overwrites, Renews bool
+}
+
+// Verdict implements [Fact].
+func (Interference) Verdict() Verdict { return Damage }
+
+func (c *court) judgeInterference() {
+	for _, r := range c.Requests {
+		// The holders of a shared key share its TTL.
+		sharesKey := slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool {
+			return e.Claim != nil && e.Claim.Client() == r.Client && !e.Claim.Counter
+		})
+		for _, e := range r.Effects {
+			// Giving a TTL to a key that has none repairs it.
+			changesTTL := e.Kind == evidence.Renew && e.Expires != history.Forever && !sharesKey
+			if e.Kind != evidence.Remove && !changesTTL {
+				continue
+			}
+			h := c.victim(r, e)
+			if h == nil || changesTTL && (h.Shared || h.Permits > 1) || !changesTTL && c.takesOverStale(r, e) {
+				continue
+			}
+			c.add(Interference{r, e, h, overwrites(r, e), changesTTL || renewsByOverwriting(r, e)}, Bug, r.Executed)
+		}
+	}
+}
 
 // victim returns the hold of someone else that an effect interferes with, or nil.
 func (run *Run) victim(r *evidence.Request, e evidence.Effect) *evidence.Hold {
@@ -54,7 +86,7 @@ func (run *Run) takesOverStale(r *evidence.Request, e evidence.Effect) bool {
 	}
 	aged := age >= time.Second || run.Lease > 0 && age >= run.Lease/4
 	return slices.ContainsFunc(run.Faults, func(f history.Event) bool {
-		return affectsClock(f) || aged && f.Who != r.Client && f.Peer != r.Client
+		return fault.Recorded(f.Value).Kind.AffectsClock() || aged && f.Who != r.Client && f.Peer != r.Client
 	})
 }
 
@@ -62,7 +94,7 @@ func (run *Run) takesOverStale(r *evidence.Request, e evidence.Effect) bool {
 func (run *Run) pauseBefore(r *evidence.Request) time.Duration {
 	for _, f := range run.Faults {
 		length := fault.Recorded(f.Value).Duration
-		if f.Kind == history.Fault && f.Who == r.Client && isPause(f) && f.At+length <= r.Sent.At && r.Sent.At <= f.At+length+grace {
+		if f.Kind == history.Fault && f.Who == r.Client && isPause(f) && f.At+length <= r.Sent.At && r.Sent.At <= f.At+length+Grace {
 			return length
 		}
 	}
@@ -78,4 +110,31 @@ func overwrites(r *evidence.Request, e evidence.Effect) bool {
 // renewsByOverwriting reports whether the sender overwrites a key that it believes it holds.
 func renewsByOverwriting(r *evidence.Request, e evidence.Effect) bool {
 	return overwrites(r, e) && r.Phase == evidence.Holding && r.Hold.Covers(e.Key)
+}
+
+// SharedSession is an acquire that has taken the key of another thread as its own.
+type SharedSession struct{ Request *evidence.Request }
+
+// Verdict implements [Fact].
+func (SharedSession) Verdict() Verdict { return Belief }
+
+func (c *court) judgeSharedSessions() {
+	for _, r := range c.Requests {
+		if c.Faultless() && adoptsForeignKey(r) { // After a fault, the second acquire may be a retry.
+			c.add(SharedSession{r}, Bug, r.Executed)
+		}
+	}
+}
+
+// adoptsForeignKey reports whether an acquire took another thread's key as its own.
+func adoptsForeignKey(r *evidence.Request) bool {
+	first := r.Adopts
+	return first != nil && !first.Abandoned.Happened() && (first.Caller.Thread != r.Caller.Thread || r.Sent.Before(first.Received))
+}
+
+// sharesSession reports whether a hold's client acquires its lock twice through one session.
+func (run *Run) sharesSession(h *evidence.Hold) bool {
+	return slices.ContainsFunc(run.Requests, func(r *evidence.Request) bool {
+		return adoptsForeignKey(r) && r.Client == h.Client && h.Concerns(r)
+	})
 }

@@ -1,10 +1,13 @@
-package outcome
+package judge
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
+	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 )
 
@@ -17,9 +20,36 @@ type Stall struct {
 	From, To time.Duration
 }
 
-// Stalls returns the waits of a run that go on after the claim in their way has ended. Only a client
+// Verdict implements [Fact].
+func (Stall) Verdict() Verdict { return Progress }
+
+// Verdict implements [Fact].
+func (Deadlock) Verdict() Verdict { return Progress }
+
+// MaxStall returns how long a waiter may take to notice that a key with some TTL has expired.
+func MaxStall(ttl time.Duration) time.Duration { return max(10*min(ttl, Eternity), time.Minute) }
+
+func (c *court) judgeWaits() {
+	for _, s := range c.stalls(c.Log, c.End) {
+		claim, length := s.By, s.To-s.From
+		killsOwner := func(e history.Event, a fault.Action) bool { return e.Who == claim.Client() && a.Kind == fault.KindKill }
+		missesRelease := claim.Surrendered() && length > claim.TTL/2 && c.undisturbed()
+		missesExpiry := claim.EndedBy == nil && length > MaxStall(claim.TTL) && !c.Faultless() && c.onlyFaults(killsOwner)
+		if missesRelease || missesExpiry {
+			c.add(s, Bug, evidence.Moment{At: s.To, Seq: math.MaxInt32})
+		}
+	}
+	if !c.undisturbed() {
+		return
+	}
+	for _, d := range c.deadlocks(c.Log, c.End) {
+		c.add(d, Bug, cmp.Or(d[0].Request.Executed, d[0].Request.Blocked))
+	}
+}
+
+// stalls returns the waits of a run that go on after the claim in their way has ended. Only a client
 // that the release normally wakes can stall: one that polls chooses how long it sleeps.
-func (r *Reference) Stalls(log *evidence.Log, end time.Duration) []Stall {
+func (r *Reference) stalls(log *evidence.Log, end time.Duration) []Stall {
 	if len(r.Woken) == 0 {
 		return nil
 	}
@@ -83,9 +113,9 @@ func waitAfter(log *evidence.Log, refused *evidence.Request, end time.Duration) 
 	return last, 0
 }
 
-// WaitedOut returns, for each claim that the program never releases, the last attempt of a client that
+// waitedOut returns, for each claim that the program never releases, the last attempt of a client that
 // has polled for it long after its owner had exited, and has then acquired the key.
-func (r *Reference) WaitedOut(log *evidence.Log) []Refusal {
+func (r *Reference) waitedOut(log *evidence.Log) []Refusal {
 	attempts := map[*evidence.Claim][]Refusal{}
 	for _, x := range r.refusals(log) {
 		if c := x.By; !r.acquires[c.Request.Shape] && c.TTL > 0 && log.Exited(c.Client()).Before(x.at()) {
@@ -108,9 +138,9 @@ func (r *Reference) WaitedOut(log *evidence.Log) []Refusal {
 	return waits
 }
 
-// SelfWaits returns the waits of a run in which a client takes the lock without noticing, and goes on
+// selfWaits returns the waits of a run in which a client takes the lock without noticing, and goes on
 // waiting for its own claim. Each is the last attempt that this claim has refused.
-func (r *Reference) SelfWaits(log *evidence.Log) []Refusal {
+func (r *Reference) selfWaits(log *evidence.Log) []Refusal {
 	firstRefused := map[string]evidence.Moment{}
 	own := map[*evidence.Claim][]Refusal{}
 	var claims []*evidence.Claim

@@ -1,0 +1,251 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"locksim/internal/harness/evidence"
+)
+
+// This file finds the clients that act as the holder without the lock, and could have known.
+
+// Ungranted is a hold that the program has logged, and that no majority of the servers has granted.
+type Ungranted struct{ Hold *evidence.Hold }
+
+// UnlockedWrite is a protected write of a client that holds no lock.
+type UnlockedWrite struct{ Request *evidence.Request }
+
+// StaleHolder is a client that goes on as the holder after a sign that its lock is gone.
+type StaleHolder struct {
+	Hold *evidence.Hold
+	// Write is what it goes on to do. It is nil if only its markers show its work.
+	Write *evidence.Request
+	Sign  Sign
+	// Signal is the request that gave the sign, or nil.
+	Signal *evidence.Request
+	// Since is how long ago its lease was last confirmed or released, for the signs about that.
+	Since time.Duration
+	// Successor is the hold that has taken over by then, for the same signs. It may be nil.
+	Successor *evidence.Hold
+	// Key is the data that it overwrites after a Regranted.
+	Key string
+}
+
+// Sign is how a holder could have known that its lock is gone.
+type Sign uint8
+
+// The signs.
+const (
+	// Refused means that the server has told it.
+	Refused Sign = iota
+	// RenewalFailed means that it has not renewed again after an error.
+	RenewalFailed
+	// Regranted means that a renewal had to set the key anew.
+	Regranted
+	// Reconnected means that it has replaced the connection that held the lock.
+	Reconnected
+	// Unconfirmed means that it has run for a whole TTL without a renewal, which its library reports.
+	Unconfirmed
+	// Released means that its library has released the lease.
+	Released
+)
+
+// Verdict implements [Fact].
+func (Ungranted) Verdict() Verdict { return Belief }
+
+// Verdict implements [Fact].
+func (UnlockedWrite) Verdict() Verdict { return Belief }
+
+// Verdict implements [Fact].
+func (StaleHolder) Verdict() Verdict { return Belief }
+
+func (c *court) judgeWorkWithoutLock() {
+	// Without any known lock key, the lock may be of a kind that is not understood.
+	if len(c.LockKeys) == 0 {
+		return
+	}
+	for _, h := range c.Holds {
+		if !h.Granted {
+			c.add(Ungranted{h}, Bug, h.From)
+		}
+	}
+	for _, r := range c.Writes(nil) {
+		if c.lacksLock(r) {
+			c.add(UnlockedWrite{r}, Bug, r.Executed)
+		}
+	}
+}
+
+// lacksLock reports whether a write needs a hold, has none, and was not already under way at a release.
+func (run *Run) lacksLock(write *evidence.Request) bool {
+	underWay := func(h *evidence.Hold) bool {
+		return h.Client == write.Client && h.To.Before(write.Sent) && !run.FollowsRelease(run.callOf(write), h)
+	}
+	return write.Hold == nil && len(run.LockKeys) > 0 && run.Protects(write) && !slices.ContainsFunc(run.Holds, underWay)
+}
+
+func (c *court) judgeStaleHolders() {
+	for _, h := range c.Holds {
+		c.judgeWritesAfterSign(h)
+		if h.Traits().LibraryRenews && h.TTL > 0 {
+			c.judgeLibraryLease(h)
+		}
+	}
+	if !slices.ContainsFunc(c.Holds, c.hasRegrant) || !c.lockTaken() {
+		return
+	}
+	for _, u := range c.lostUpdates(c.Log) {
+		known := func(h Harm) bool { return is[StaleHolder](h) && h.Fact.(StaleHolder).Hold.Client == u.Request.Client }
+		if again := c.silentRegrant(u); again != nil && !c.harms.hasBug(known) {
+			c.add(StaleHolder{Hold: u.Request.Hold, Write: u.Request, Sign: Regranted, Signal: again, Key: u.Key}, Bug, u.Request.Executed)
+		}
+	}
+}
+
+// judgeWritesAfterSign finds the first write of a hold after each reply that should have stopped it.
+func (c *court) judgeWritesAfterSign(h *evidence.Hold) {
+	writes := c.Writes(h)
+	addFirst := func(sign Sign, signal *evidence.Request, comesAfter func(write *evidence.Request) bool) bool {
+		i := slices.IndexFunc(writes, comesAfter)
+		if i >= 0 {
+			c.add(StaleHolder{Hold: h, Write: writes[i], Sign: sign, Signal: signal}, Bug, writes[i].Executed)
+		}
+		return i >= 0
+	}
+	if h.Granted && h.Traits().Expiry == evidence.SessionEnd {
+		addFirst(Reconnected, nil, func(w *evidence.Request) bool { return !h.LiveAt(w.Executed) && c.reconnectedBy(w, h.Claims[0]) })
+	}
+	if h.Traits().RetriesRefusal {
+		return
+	}
+	afterRefusal := func(w *evidence.Request) bool { return c.followsReply(w, h.Refusal) }
+	if h.Refusal != nil && !c.IsRelease(h.Refusal) && addFirst(Refused, h.Refusal, afterRefusal) {
+		return
+	}
+	if failed := c.abandonedRenewal(h); failed != nil {
+		addFirst(RenewalFailed, failed, func(w *evidence.Request) bool {
+			return failed.Received.Before(w.Sent) && w.Sent.At > h.Claims[0].Expires+Grace
+		})
+	}
+}
+
+// judgeLibraryLease finds an overdue act of a holder whose library reports the end of its lease. It
+// prefers the first after a rival has taken over, which shows the bug best.
+func (c *court) judgeLibraryLease(h *evidence.Hold) {
+	var found *Harm
+	for _, act := range c.actsOf(h) {
+		stale, isOverdue := c.overdue(h, act.begun)
+		if !isOverdue {
+			continue
+		}
+		for _, other := range slices.Backward(c.Holds) {
+			if other.Client != h.Client && other.Lock == h.Lock && h.From.Before(other.From) && other.From.Before(act.begun) {
+				stale.Successor = other
+			}
+		}
+		stale.Write = act.write
+		if found == nil || stale.Successor != nil {
+			found = &Harm{Fact: stale, Blame: Bug, At: act.done}
+		}
+		if stale.Successor != nil {
+			break
+		}
+	}
+	if found != nil {
+		c.harms = append(c.harms, *found)
+	}
+}
+
+// act is a place at which a program acts as the holder.
+type act struct {
+	// write is nil for the end of a hold by its markers.
+	write       *evidence.Request
+	begun, done evidence.Moment
+}
+
+// actsOf returns the accepted writes of a hold, or for a program without data the end of the hold by its markers.
+func (run *Run) actsOf(h *evidence.Hold) (acts []act) {
+	for _, write := range run.Writes(h) {
+		acts = append(acts, act{write, write.Sent, write.Executed})
+	}
+	if run.protectsData() || h.Acquired == nil {
+		return acts
+	}
+	end := cmp.Or(h.To, run.Exited(h.Client), run.endOfRun())
+	return append(acts, act{begun: end, done: end})
+}
+
+// overdue reports whether a client must know at a moment that its lease is over. Time in which it was paused does not count.
+func (run *Run) overdue(h *evidence.Hold, now evidence.Moment) (StaleHolder, bool) {
+	confirmed, released := h.From, evidence.Moment{}
+	for _, r := range run.Requests {
+		switch {
+		case r.Client != h.Client || !r.Received.Before(now) || r.Received.Before(confirmed):
+		case h.Affected(r, evidence.Renew) || h.Affected(r, evidence.Grant):
+			confirmed, released = r.Received, evidence.Moment{}
+		case h.Affected(r, evidence.Remove) && !run.sharesSession(h):
+			released = r.Received
+		}
+	}
+	if released.Happened() && run.RunningTime(h.Client, released, now) > Grace {
+		return StaleHolder{Hold: h, Sign: Released, Since: now.At - released.At}, true
+	}
+	isOverdue := run.RunningTime(h.Client, confirmed, now) > h.TTL+h.Traits().NoticeDelay+Grace
+	return StaleHolder{Hold: h, Sign: Unconfirmed, Since: now.At - confirmed.At}, isOverdue
+}
+
+// hasRegrant reports whether something other than an acquire has set a key of a hold.
+func (run *Run) hasRegrant(h *evidence.Hold) bool {
+	return slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool { return !run.IsAcquire(c.Request) })
+}
+
+// silentRegrant returns the renewal that got the lock back between a rival's update and the write
+// that has lost it, if the read behind that write was made under the old lease. Otherwise it is nil.
+func (run *Run) silentRegrant(u LostUpdate) *evidence.Request {
+	old, h := u.Read.Hold, u.Request.Hold
+	if !u.Computed || u.Missed == nil || old == nil || h == nil || old.Lock != h.Lock || !h.LiveAt(u.Request.Executed) {
+		return nil
+	}
+	for _, c := range h.Claims {
+		if again := c.Request; !run.IsAcquire(again) && u.Missed.Executed.Before(again.Executed) && run.followsReply(u.Request, again) {
+			return again
+		}
+	}
+	return nil
+}
+
+// followsReply reports whether a write was begun in the knowledge of the reply to a request.
+func (run *Run) followsReply(write, to *evidence.Request) bool {
+	return run.follows(run.callOf(write), to.Caller.Thread, to.Received) || run.reactsTo(write, to)
+}
+
+// abandonedRenewal returns the last request of a hold to its only server, if
+// that was answered with an error although no other fault hindered the client.
+func (run *Run) abandonedRenewal(h *evidence.Hold) *evidence.Request {
+	if len(h.Claims) != 1 || len(run.Faults) != 1 || h.Claims[0].TTL == 0 || h.Traits().LibraryRenews {
+		return nil
+	}
+	var failed *evidence.Request
+	for _, r := range run.Requests {
+		if r.Hold != h || !h.Concerns(r) || r.Sent.At > h.Claims[0].Expires+h.Claims[0].TTL {
+			continue
+		}
+		if failed != nil {
+			return nil
+		}
+		if r.Failed && r.Received.Happened() && r.Sent.At >= run.Faults[0].At {
+			failed = r
+		}
+	}
+	return failed
+}
+
+// reconnectedBy reports whether the client of a write had by then reached the
+// server of a lost claim over a connection that it opened after the loss.
+func (run *Run) reconnectedBy(write *evidence.Request, lost *evidence.Claim) bool {
+	return lost.Ended.Happened() && slices.ContainsFunc(run.Requests, func(r *evidence.Request) bool {
+		fresh := r.Connected.Happened() && r.Connected.At >= lost.Ended.At
+		return fresh && r.Client == write.Client && r.Service == lost.Request.Service && r.Received.Before(write.Sent)
+	})
+}

@@ -1,0 +1,154 @@
+// Package judge decides what harm a run of a program has done, and whose fault that is. It needs no
+// marker and no name: it compares what the servers did with what the program believed, and a run with
+// what the program does alone, in series or without the fault.
+//
+// [Judge] is the only place that tells a bug from a limit of the design. Package explore chooses the
+// runs, and package rules gives each harm its name, its line and its fix.
+package judge
+
+import (
+	"slices"
+
+	"locksim/internal/harness/evidence"
+)
+
+// Verdict is one of the four properties that every run is judged by.
+type Verdict string
+
+// The verdicts, as in package check.
+const (
+	// Promise means that a lease is not granted again before its time.
+	Promise Verdict = "promise"
+	// Belief means that only a client that has the lock acts as its holder.
+	Belief Verdict = "belief"
+	// Damage means that the data is intact, and so is the key of another holder.
+	Damage Verdict = "damage"
+	// Progress means that the work goes on.
+	Progress Verdict = "progress"
+)
+
+// Blame says whose fault a harm is.
+type Blame uint8
+
+// The kinds of blame.
+const (
+	// Bug means that the program could have prevented it.
+	Bug Blame = iota
+	// Limit means that the fault does this to any program with such a lock.
+	Limit
+	// Unknown means that a correct program can send the same requests.
+	Unknown
+)
+
+// Fact is something harmful that has happened in a run, such as an [Overlap] or a [LostUpdate].
+type Fact interface {
+	// Verdict returns the verdict that it breaks.
+	Verdict() Verdict
+}
+
+// Harm is a fact with the ruling on it.
+type Harm struct {
+	Fact
+	Blame Blame
+	// At is the moment by which the run has shown it.
+	At evidence.Moment
+	// Follows means that it is the consequence of another bug in the run, and no bug of its own.
+	Follows bool
+}
+
+// IsFinding reports whether the user has to hear of a harm as of a possible bug. An overlap that the requests
+// cannot prove is none, and leaves its run untested.
+func (h Harm) IsFinding() bool {
+	return !h.Follows && (h.Blame == Bug || h.Blame == Unknown && !is[Overlap](h))
+}
+
+// Harms are those of one run.
+type Harms []Harm
+
+// Judge returns the harms of a run.
+func Judge(run *Run) Harms {
+	c := &court{Run: run}
+	// These stand for themselves.
+	c.judgeInterference()
+	c.judgeSharedSessions()
+	c.judgeWorkWithoutLock()
+	c.judgeStaleHolders()
+	c.judgeEarlyTakeovers()
+	c.judgeLostUpdates()
+	c.judgeExtraWork()
+	c.judgeChecks()
+	c.judgeFencing()
+	c.judgeLeftovers()
+	c.judgeWaits()
+	// These may follow from what comes before them.
+	c.judgeOverlaps()
+	c.judgeStaleWrites()
+	c.judgeAcceptance()
+	c.judgeRepeats()
+	return c.harms
+}
+
+// court is a run while it is judged.
+type court struct {
+	*Run
+	harms Harms
+}
+
+func (c *court) add(fact Fact, blame Blame, at evidence.Moment) {
+	c.harms = append(c.harms, Harm{Fact: fact, Blame: blame, At: at})
+}
+
+// addUnlessCaused adds a harm, as a consequence if some bug so far is its cause.
+func (c *court) addUnlessCaused(fact Fact, blame Blame, at evidence.Moment, causes func(Harm) bool) {
+	if c.harms.hasBug(causes) {
+		c.harms = append(c.harms, Harm{Fact: fact, Blame: Bug, At: at, Follows: true})
+		return
+	}
+	c.add(fact, blame, at)
+}
+
+func (harms Harms) hasBug(matches func(Harm) bool) bool {
+	return slices.ContainsFunc(harms, func(h Harm) bool { return h.Blame == Bug && matches(h) })
+}
+
+func anyHarm(Harm) bool { return true }
+
+func is[F Fact](h Harm) bool {
+	_, matches := h.Fact.(F)
+	return matches
+}
+
+// TwoHolders reports whether two clients held the lock at once.
+func (harms Harms) TwoHolders() bool { return slices.ContainsFunc(harms, is[Overlap]) }
+
+// Damaged reports whether the data ends up wrong.
+func (harms Harms) Damaged() bool { return slices.ContainsFunc(harms, Harm.damagesData) }
+
+func (h Harm) damagesData() bool {
+	switch fact := h.Fact.(type) {
+	case LostUpdate:
+		return fact.Protected
+	case StaleWrite, BrokenInvariant:
+		return true
+	}
+	return false
+}
+
+// Repeated reports whether an effect that the user has declared to happen once has happened again.
+func (harms Harms) Repeated() bool { return slices.ContainsFunc(harms, Harm.repeatsDeclaredEffect) }
+
+func (h Harm) repeatsDeclaredEffect() bool {
+	repeat, ok := h.Fact.(Repeat)
+	return ok && repeat.Declared
+}
+
+// ByDesign reports whether the worst of the harms would also come to a program without bugs.
+func (harms Harms) ByDesign() bool {
+	breaksLock := harms.TwoHolders() || harms.Damaged()
+	return slices.ContainsFunc(harms, func(h Harm) bool { return h.Blame == Limit && is[Repeat](h) != breaksLock })
+}
+
+// Undecided reports whether two clients may have held the lock, and nothing else is known to be wrong.
+func (harms Harms) Undecided() bool {
+	return !harms.hasBug(anyHarm) && slices.ContainsFunc(harms, func(h Harm) bool { return h.Blame == Unknown && is[Overlap](h) })
+}

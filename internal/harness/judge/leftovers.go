@@ -1,0 +1,153 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"locksim/internal/harness/evidence"
+)
+
+// This file finds the locks that stay taken although nobody uses them.
+
+// Eternity is how long a dead client's lock has to last to count as permanent.
+const Eternity = 24 * time.Hour
+
+// LongTTL is the TTL beyond which a key is more a record than a lease.
+const LongTTL = 15 * time.Minute
+
+// Leftover is a claim that its owner has no more use for.
+type Leftover struct {
+	Claim *evidence.Claim
+	How   Neglect
+	// Request shows it: a release without effect, or the last attempt of a client that waits. It may be nil.
+	Request *evidence.Request
+	// Hold is set for an Unreleased.
+	Hold *evidence.Hold
+}
+
+// Neglect is how a claim has been left.
+type Neglect uint8
+
+// The kinds of neglect.
+const (
+	// Orphaned means that its owner has died, and that it does not expire.
+	Orphaned Neglect = iota
+	// Unused means that its owner has walked away without having changed anything.
+	Unused
+	// Unnoticed means that its owner takes it for another's, and waits.
+	Unnoticed
+	// Forgotten means that its owner is refused by it when it comes back.
+	Forgotten
+	// WaitedOut means that its owner has exited, and that a rival polls until it expires.
+	WaitedOut
+	// Stacked means that its session has acquired it more often than released.
+	Stacked
+	// Unreleased means that the release which its owner has logged leaves it in place.
+	Unreleased
+)
+
+// Verdict implements [Fact].
+func (Leftover) Verdict() Verdict { return Progress }
+
+func (c *court) judgeLeftovers() {
+	c.judgeOrphans()
+	if c.Faultless() {
+		c.judgeLoggedReleases()
+	}
+	if !c.undisturbed() {
+		return
+	}
+	unused := slices.DeleteFunc(c.stranded(c.Log, c.End, c.Work), c.triedToRelease)
+	for _, claim := range unused {
+		c.add(Leftover{Claim: claim, How: Unused}, Bug, claim.Request.Executed)
+	}
+	for _, x := range c.selfWaits(c.Log) {
+		if !slices.Contains(unused, x.By) && !c.loggedAcquire(x.By) {
+			c.add(Leftover{Claim: x.By, How: Unnoticed, Request: x.Request}, Bug, x.Request.Executed)
+		}
+	}
+	for _, x := range c.selfRefusals(c.Log, c.End) { // A throttle looks the same.
+		c.add(Leftover{Claim: x.By, How: Forgotten, Request: x.Request}, Unknown, x.Request.Executed)
+	}
+	for _, x := range c.waitedOut(c.Log) {
+		if len(c.Markers) == 0 { // Markers tell a release that fails from none. Without them, a rate limit looks the same.
+			c.add(Leftover{Claim: x.By, How: WaitedOut, Request: x.Request}, Unknown, x.Request.Executed)
+		}
+	}
+	if len(c.Processes) > 1 {
+		return // Only a solo run is certain to last until the outermost unlock.
+	}
+	for _, release := range c.stacked(c.Log, c.End) {
+		c.add(Leftover{Claim: release.StillHeld, How: Stacked, Request: release}, Bug, c.endOfRun())
+	}
+}
+
+// judgeOrphans finds the keys of dead clients that a contender still meets after an eternity.
+func (c *court) judgeOrphans() {
+	for _, claim := range c.claims(c.Log) {
+		died := c.Exited(claim.Client())
+		if claim.TTL > 0 || claim.Ended.Happened() || !died.Happened() {
+			continue
+		}
+		onKey := func(e evidence.Effect) bool { return e.Key == claim.Key }
+		meets := func(q *evidence.Request) bool {
+			return q.Executed.At >= died.At+Eternity && slices.ContainsFunc(q.Effects, onKey)
+		}
+		if i := slices.IndexFunc(c.Requests, meets); i >= 0 {
+			c.add(Leftover{Claim: claim, How: Orphaned, Request: c.Requests[i]}, Bug, c.Requests[i].Executed)
+		}
+	}
+}
+
+// judgeLoggedReleases finds the claims that outlast the release which their program has logged.
+func (c *court) judgeLoggedReleases() {
+	for _, h := range c.Holds {
+		// A release may finish in the background.
+		settled := c.Exited(h.Client).Happened() || c.End > h.To.At+idle
+		if h.Release == nil || h.Traits().OptionalRelease || !settled || !h.LiveAt(evidence.Moment{At: h.To.At + Grace, Seq: h.To.Seq}) {
+			continue
+		}
+		sent, effective := c.releaseRequest(h)
+		misdirected := sent != nil && sent.Misdirected != nil // That is a lint.
+		onPurpose := sent == nil && (h.Released == nil || h.Released.Err == "") && h.TTL > LongTTL
+		if effective || misdirected || onPurpose {
+			continue
+		}
+		at := h.To
+		if h.Released != nil {
+			at = h.Done
+		}
+		c.add(Leftover{Claim: h.Claims[0], How: Unreleased, Request: sent, Hold: h}, Bug, at)
+	}
+}
+
+// releaseRequest returns the last request for any key during the release of a
+// hold, and whether the hold's claims were removed or changed.
+func (run *Run) releaseRequest(h *evidence.Hold) (sent *evidence.Request, effective bool) {
+	for _, r := range run.Requests {
+		if r.Executed.Before(h.To) || r.Sent.Before(h.To) && r.Client == h.Client {
+			continue
+		}
+		during := r.Client == h.Client && r.Sent.Before(h.Done)
+		if h.Affected(r, evidence.Remove) || during && h.Affected(r, evidence.Renew) {
+			return r, true
+		}
+		if during && len(r.Keys) > 0 {
+			sent = r
+		}
+	}
+	return sent, false
+}
+
+// loggedAcquire reports whether the program has reported that it knows of a claim.
+func (run *Run) loggedAcquire(c *evidence.Claim) bool {
+	return slices.ContainsFunc(run.Holds, func(h *evidence.Hold) bool {
+		return h.Acquired != nil && slices.Contains(h.Claims, c) && h.From.At-c.Request.Received.At <= Grace
+	})
+}
+
+// triedToRelease reports whether the owner of a claim has logged its release, or has sent that on another connection.
+func (run *Run) triedToRelease(c *evidence.Claim) bool {
+	return slices.ContainsFunc(run.Holds, func(h *evidence.Hold) bool { return h.Release != nil && slices.Contains(h.Claims, c) }) ||
+		slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool { return q.Misdirected == c })
+}

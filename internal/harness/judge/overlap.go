@@ -1,0 +1,145 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"locksim/history"
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+)
+
+// Overlap is a hold that began while an earlier one should have excluded it.
+type Overlap struct{ Earlier, Later *evidence.Hold }
+
+// MayBeShared reports whether the server had both holders in one key, as it has
+// with a read-write lock or a semaphore.
+func (o Overlap) MayBeShared() bool {
+	joined := func(h *evidence.Hold) bool { return len(h.Claims) > 0 && h.Claims[0].Joined }
+	// A paused client learns of its grant only after one that the server has granted later.
+	return joined(o.Later) || joined(o.Earlier) && len(o.Later.Claims) > 0 &&
+		o.Later.Claims[0].Request.Executed.Before(o.Earlier.Claims[0].Request.Executed)
+}
+
+// Overlaps returns the violations of mutual exclusion.
+func (run *Run) Overlaps() []Overlap {
+	var overlaps []Overlap
+	until := make([]time.Duration, len(run.Holds))
+	for i, later := range run.Holds {
+		if until[i] = run.HeldUntil(later); until[i] == later.From.At {
+			continue
+		}
+		var rivals []*evidence.Hold
+		for j, earlier := range run.Holds[:i] {
+			if earlier.Lock == later.Lock && until[j] > later.From.At && !later.NestedIn(earlier) && !(earlier.Shared && later.Shared) {
+				rivals = append(rivals, earlier)
+			}
+		}
+		if len(rivals) >= max(later.Permits, 1) {
+			overlaps = append(overlaps, Overlap{rivals[0], later})
+		}
+	}
+	return overlaps
+}
+
+// Verdict implements [Fact].
+func (Overlap) Verdict() Verdict { return Belief }
+
+// LateWrite returns the first write of the earlier holder after the later one has acquired, or nil.
+func (run *Run) LateWrite(o Overlap) *evidence.Request {
+	for _, w := range run.Writes(o.Earlier) {
+		if o.Later.From.Before(w.Sent) {
+			return w
+		}
+	}
+	return nil
+}
+
+func (c *court) judgeOverlaps() {
+	for _, o := range c.Overlaps() {
+		at, blame, causes := o.Later.From, Bug, o.isCausedBy
+		switch {
+		case c.Faultless():
+			causes = func(h Harm) bool {
+				return is[Ungranted](h) && h.Fact == Ungranted{o.Later} || is[SharedSession](h) && c.inOneSession(o)
+			}
+			if o.MayBeShared() && o.Later.Acquired == nil {
+				blame = Unknown
+			}
+		case c.lockTaken():
+			blame, causes = Limit, func(h Harm) bool { return !o.Later.From.Before(h.At) }
+		case c.LateWrite(o) != nil && (o.Earlier.Acquired != nil || !o.MayBeShared()):
+			at = c.LateWrite(o).Executed
+		case o.Earlier.Acquired == nil: // Without markers, only a write shows that a client still acts as the holder.
+			blame = Unknown
+		}
+		c.addUnlessCaused(o, blame, at, causes)
+	}
+}
+
+func (run *Run) inOneSession(o Overlap) bool {
+	return o.Earlier.Client == o.Later.Client && run.sharesSession(o.Earlier)
+}
+
+// isCausedBy reports whether a harm has made one of the two holders wrong about its lock.
+func (o Overlap) isCausedBy(h Harm) bool {
+	involves := func(hold *evidence.Hold) bool { return hold == o.Earlier || hold == o.Later }
+	switch fact := h.Fact.(type) {
+	case Interference:
+		return involves(fact.Victim) && h.At.Before(o.Later.From)
+	case Ungranted:
+		return involves(fact.Hold)
+	case StaleHolder:
+		return involves(fact.Hold)
+	}
+	return false
+}
+
+// EarlyTakeover is a lease that a rival has taken for expired, because the clock of a client is wrong.
+type EarlyTakeover struct{ Overlap }
+
+// Verdict implements [Fact].
+func (EarlyTakeover) Verdict() Verdict { return Promise }
+
+func (c *court) judgeEarlyTakeovers() {
+	// The explorer pauses a brief holder so that a rival can meet it, which cannot explain a takeover within a known TTL.
+	onlyClientClocks := c.onlyFaults(func(e history.Event, a fault.Action) bool {
+		return a.Kind == fault.KindPause || a.Kind.AffectsClock() && c.isClient(e.Who)
+	})
+	if !onlyClientClocks || !c.HasFault(func(a fault.Action) bool { return a.Kind.AffectsClock() }) {
+		return
+	}
+	for _, o := range c.Overlaps() {
+		if !o.Earlier.Granted || !o.Later.Granted {
+			continue
+		}
+		lease := o.Earlier.Claims[0]
+		expires := lease.Expires
+		if lease.TTL == 0 { // The baseline's lease is right within a factor of two.
+			expires = lease.Refresh.Executed.At + c.Lease/2
+		}
+		switch early := !lease.Surrendered() && o.Later.From.At < expires; {
+		case !early || !takenAsExpired(lease, o.Later):
+		case lease.Traits.Expiry == evidence.StoredTimestamp: // Its server has a clock that all clients could use.
+			c.add(EarlyTakeover{o}, Bug, o.Later.From)
+		case c.judgedBeforeTakeover(lease):
+			c.add(EarlyTakeover{o}, Unknown, o.Later.From)
+		}
+	}
+}
+
+// takenAsExpired reports whether a lease ended during the acquire of another hold.
+func takenAsExpired(lease *evidence.Claim, by *evidence.Hold) bool {
+	end := lease.EndedBy
+	return lease.Ended.Before(by.From) && (end == nil || end.Client == by.Client && end.Phase != evidence.Releasing)
+}
+
+// judgedBeforeTakeover reports whether the client that has ended a lease had looked at it, rather than overwritten it blindly.
+func (run *Run) judgedBeforeTakeover(lease *evidence.Claim) bool {
+	end := lease.EndedBy
+	reads := func(e evidence.Effect) bool { return e.Kind == evidence.Read && e.Key == lease.Key }
+	return end != nil && slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool {
+		meanwhile := lease.Request.Executed.Before(q.Executed) && !end.Executed.Before(q.Executed)
+		return q.Client == end.Client && meanwhile && slices.ContainsFunc(q.Effects, reads)
+	})
+}
