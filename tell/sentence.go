@@ -12,6 +12,11 @@ import (
 // Sentence says in one sentence what happened in h: what struck, what two clients came to
 // believe, and what became of the data. A cause is in it only where the verdicts v name one.
 func Sentence(h *history.History, v *check.Verdicts) string {
+	for _, c := range v.Charges() {
+		if len(c.Facts) == 0 && c.Cause != "" { // It is known from outside the history.
+			return c.Cause
+		}
+	}
 	s := sentence{read(h), v}
 	text, fault := s.came(), s.fault()
 	switch {
@@ -111,6 +116,8 @@ func (s *sentence) came() string {
 		return text
 	}
 	switch {
+	case s.v.Belief.Status == check.Broken:
+		return "a client acted as the holder without the lock"
 	case s.v.Progress.Status == check.OK && s.v.Progress.Vacant.To > 0:
 		return "the last holder lost the lock and no client requested it again"
 	case s.v.Progress.Status == check.Deadlocked:

@@ -168,6 +168,9 @@ func (b *batch) one(seed uint64) error {
 		}
 		return nil
 	}
+	if err := b.applyFinding(&result); err != nil {
+		return err
+	}
 	b.capped = b.capped || spec.Bound == limits.MaxEvents && result.History.Stopped == history.Bound
 	if b.trace != "" && seed == b.seed {
 		if err := writeTrace(b.trace, result.History); err != nil {

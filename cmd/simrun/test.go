@@ -41,8 +41,8 @@ type programTest struct {
 	out         string
 	// prepared is nil until the set-up has run.
 	prepared *explore.Target
-	// nativeSetups holds the indexes of the set-up programs that have turned out to need the native runtime.
-	nativeSetups []int
+	// nativeHelpers holds the set-up and check programs that have turned out to need the native runtime.
+	nativeHelpers []helper
 	testOutput
 }
 
@@ -190,7 +190,10 @@ func (t *programTest) target(ctx context.Context) (deployment harness.Deployment
 	}
 	target = deployment.Target(program)
 	target.Once = t.once
-	if target.Setup, err = t.loadSetup(ctx, options.Env); err != nil {
+	if target.Checks, err = t.loadHelpers(ctx, checkFlag, t.application.checks, options.Env); err != nil {
+		return deployment, target, cmp.Or(interrupted(ctx.Err()), err)
+	}
+	if target.Setup, err = t.loadHelpers(ctx, setupFlag, t.application.setups, options.Env); err != nil {
 		return deployment, target, cmp.Or(interrupted(ctx.Err()), err)
 	}
 	if _, single := deployment.System.(redis.SetNX); single {

@@ -17,7 +17,7 @@ import (
 
 // applicationFlags are the flags of simrun test that give a program its work.
 type applicationFlags struct {
-	requests, setups []string
+	requests, setups, checks []string
 	// wire holds the requests once they have been read. That is done once, since a file may be a pipe.
 	wire []string
 }
@@ -26,6 +26,8 @@ func (a *applicationFlags) flags(f *pflag.FlagSet) {
 	f.StringArrayVar(&a.requests, "request", nil,
 		"send each copy an HTTP `REQUEST`, such as 'POST /orders/7/pay {\"amount\":5}', or those of a .http file; may be repeated")
 	f.StringArrayVar(&a.setups, "setup", nil, "start each run from the data that a `PROGRAM` or command leaves in the servers; may be repeated")
+	f.StringArrayVar(&a.checks, "check", nil,
+		"run a `PROGRAM` or command after each run; if it exits with an error, the data is damaged; may be repeated")
 }
 
 func (a *applicationFlags) readRequests() ([]string, error) {
@@ -42,17 +44,28 @@ func (a *applicationFlags) readRequests() ([]string, error) {
 	return a.wire, nil
 }
 
-// loadSetup returns the set-up programs, with the environment of the program under test.
+// helperFlag is --setup or --check.
+type helperFlag string
+
+const setupFlag, checkFlag helperFlag = "--setup", "--check"
+
+// helper is one of the programs of such a flag, by its position.
+type helper struct {
+	flag     helperFlag
+	position int
+}
+
+// loadHelpers returns the programs of a flag, with the environment of the program under test.
 // A wrapper that starts several commands, as in "migrate && seed", counts as one for each.
-func (t *programTest) loadSetup(ctx context.Context, env []string) (programs []process.Program, err error) {
-	for _, argument := range t.application.setups {
-		words, err := setupWords(argument)
+func (t *programTest) loadHelpers(ctx context.Context, flag helperFlag, arguments, env []string) (programs []process.Program, err error) {
+	for _, argument := range arguments {
+		words, err := setupWords(flag, argument)
 		if err != nil {
 			return nil, err
 		}
 		loadStep := func(step int) error {
 			options := process.Options{Args: words[1:], Env: env, Command: isSetupCommand(words), Step: step}
-			options.Native = slices.Contains(t.nativeSetups, len(programs))
+			options.Native = slices.Contains(t.nativeHelpers, helper{flag, len(programs)})
 			program, err := t.load(ctx, words[0], options)
 			if err == nil {
 				programs = append(programs, program)
@@ -67,7 +80,7 @@ func (t *programTest) loadSetup(ctx context.Context, env []string) (programs []p
 			}
 		}
 		if err != nil {
-			return nil, usage("--setup: %v", err)
+			return nil, usage("%s: %v", flag, err)
 		}
 	}
 	return programs, nil
@@ -75,14 +88,14 @@ func (t *programTest) loadSetup(ctx context.Context, env []string) (programs []p
 
 var setsVariable = regexp.MustCompile(`^\w+=`)
 
-func setupWords(argument string) ([]string, error) {
+func setupWords(flag helperFlag, argument string) ([]string, error) {
 	if _, err := os.Stat(argument); err == nil {
 		return []string{argument}, nil
 	}
 	parser := shellwords.NewParser()
 	words, err := parser.Parse(argument)
 	if err != nil || len(words) == 0 || parser.Position >= 0 {
-		return nil, usage("--setup %q: want one program or command, such as seed.py or 'python manage.py migrate'", argument)
+		return nil, usage("%s %q: want one program or command, such as seed.py or 'python manage.py migrate'", flag, argument)
 	}
 	if setsVariable.MatchString(words[0]) {
 		words = slices.Insert(words, 0, "env")

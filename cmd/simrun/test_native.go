@@ -9,11 +9,15 @@ import (
 
 // switchToNative moves the programs that have needed it to the native runtime, and reports whether there was one.
 func (t *programTest) switchToNative(ctx context.Context, target explore.Target) (switched bool) {
-	for i, setup := range target.Setup {
-		if t.movesToNative(ctx, setup, "runs on the native runtime") {
-			t.nativeSetups, switched = append(t.nativeSetups, i), true
+	move := func(flag helperFlag, programs []process.Program) {
+		for i, program := range programs {
+			if t.movesToNative(ctx, program, "runs on the native runtime") {
+				t.nativeHelpers, switched = append(t.nativeHelpers, helper{flag, i}), true
+			}
 		}
 	}
+	move(setupFlag, target.Setup)
+	move(checkFlag, target.Checks)
 	if !t.movesToNative(ctx, target.Program, "is tested with --native") {
 		return switched
 	}

@@ -15,7 +15,6 @@ import (
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
 	"locksim/report"
-	"locksim/scenarios"
 	"locksim/trial"
 	"locksim/web"
 )
@@ -136,12 +135,9 @@ func (t *programTest) showExample(ctx context.Context, found *explore.Report, re
 	if err != nil {
 		return err
 	}
+	ruling := amend(result, i, run)
 	if t.save != "" {
-		scenario, err := scenarios.Write(spec)
-		if err == nil {
-			err = outfile.Write(t.save, []byte(scenario))
-		}
-		if err != nil {
+		if err := saveRun(t.save, spec, ruling); err != nil {
 			return usage("--save: %v", err)
 		}
 	}
@@ -164,11 +160,12 @@ func (t *programTest) draw(ctx context.Context, found *explore.Report, result *t
 		return nil
 	}
 	var runs []web.Run
-	for _, example := range result.Examples {
+	for i, example := range result.Examples {
 		_, run, err := t.replay(ctx, found, example)
 		if err != nil {
 			return err
 		}
+		amend(result, i, run)
 		runs = append(runs, report.Shown(example.Title, run, example.Replay))
 	}
 	page, err := result.Page(runs)

@@ -94,6 +94,11 @@ var (
 		Break:   BreakRow{ID: "death", Name: "holder death"},
 		Test:    TestRow{ID: "kill", Title: "Client killed", Essential: true},
 	}
+	ClientRestart = &Class{
+		Doc:     "a program is killed, and starts again a second later under the same host name",
+		Profile: Everyday,
+		Test:    TestRow{ID: "client-restart", Title: "Client restarts under its own name"},
+	}
 	Sigterm = &Class{
 		Doc:     "a program gets SIGTERM",
 		Profile: Everyday,
@@ -261,7 +266,7 @@ var classes = []*Class{
 	Contention, ShortPause, Pause, AcquirePause, StatementPause, Suspend,
 	Restart, PowerLoss, RollingRestart, Blackout, Failover, SplitBrain, ServerPartition, Partition, Hang, ErrorOutage,
 	LateMessage, LateReply, ServerClockAhead, ServerClockBack, Drift, ClientClockAhead, ClientClockBack, FullMemory,
-	Kill, Sigterm, Reset, LostMessage, ServerError, Combined,
+	Kill, ClientRestart, Sigterm, Reset, LostMessage, ServerError, Combined,
 }
 
 // Classes returns the catalogue.

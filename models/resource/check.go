@@ -70,7 +70,7 @@ func (o *object) matches(q models.WriteRequest) (ok bool, why string) {
 		return true, ""
 	case o.now.Version == 0:
 		return false, "404 Not Found"
-	case q.IfMatch != o.now.ETag:
+	case q.IfMatch != o.now.ETag && q.IfMatch != "*":
 		return false, failed
 	}
 	return true, "If-Match"

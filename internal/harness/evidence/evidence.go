@@ -26,6 +26,9 @@ type Log struct {
 	// Setup and SetupRequests belong to the set-up programs, and are not in the lists above.
 	Setup         []*Process
 	SetupRequests []*Request
+	// Checks and CheckRequests belong to the user's check programs, and are not in those lists either.
+	Checks        []*Process
+	CheckRequests []*Request
 	// Phrases holds each --marker that a line of output has matched.
 	Phrases []string
 	// Unsupported names what makes the run unlike any in production, or hides its effects.
@@ -119,6 +122,10 @@ func (l *Log) Exited(client string) Moment {
 // Process is one process of a program.
 type Process struct {
 	Name string
+	// Path is that of its program.
+	Path string
+	// Replaces is the client whose host name it has taken over after a restart, or "".
+	Replaces string
 	// Ended is when it exited or was killed.
 	Ended Moment
 	Exit  guest.Exit
@@ -167,12 +174,18 @@ type Request struct {
 	Caller guest.Caller
 	// Handshake means that it only prepares its connection, as by choosing a database.
 	Handshake bool
+	// Farewell means that it only ends its connection, and with it the locks of that session.
+	Farewell bool
+	// Identity is the same for two requests that a server cannot tell apart. It is empty if libraries never resend such a request.
+	Identity string
 	// Connected is when its connection was opened, if connections can hold locks.
 	Connected Moment
 
 	// The protocol sets the following fields when the server executes it.
 
 	Effects []Effect
+	// Images holds the values that it has stored over others. They rest on no reading of its text.
+	Images []Image
 	// Reply is the server's answer, briefly.
 	Reply string
 	// Failed reports that the answer is an error.
@@ -307,6 +320,9 @@ type Effect struct {
 	// Declared marks a Write to data that the user has declared to be protected.
 	Declared bool
 }
+
+// Image is a value before and after a request has stored it. The two may be equal.
+type Image struct{ Key, Field, Old, New string }
 
 // IsExternal reports whether the effect is on an HTTP host.
 func (e Effect) IsExternal() bool { return strings.HasPrefix(e.Key, "http://") }

@@ -9,7 +9,6 @@ import (
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
-	"locksim/internal/harness/rules"
 )
 
 // soloOf returns the solo run that predicts the timing of a client.
@@ -119,11 +118,6 @@ func (w *worker) terminate(at point) {
 // the subject was left without its claim and no rival happened to come, it runs
 // the case again with rivals that come just then.
 func (w *worker) exploit(r *run, alone Case, subject string) {
-	if r.firstHold(func(h *evidence.Hold) bool { return h.Client == subject && rules.IdleRenewal(r.Run, h) > 0 }) != nil {
-		longer := alone // It shows whether the renewals ever end.
-		longer.Horizon = r.End + longOutage
-		w.try(longer).contended = r.contended
-	}
 	if h, from := r.exposure(subject); h != nil && len(r.Overlaps()) == 0 {
 		c := w.withRivals(alone, h.Lock, from+2*hop)
 		c.Horizon = max(c.Horizon, r.source.Horizon)

@@ -32,8 +32,8 @@ func (w *worker) assess(r *run) {
 	for _, p := range r.Processes {
 		if p.Exit.Crashed {
 			crash := Crash{Client: p.Name, Output: p.Output, Runs: 1, Example: Example{r.source, w.order}}
-			if len(r.Faults) > 0 && w.class != nil {
-				crash.Cause = w.class.Test.Title
+			if len(r.Faults) > 0 && w.result.class != nil {
+				crash.Cause = w.result.class.Test.Title
 			} else if len(r.Faults) == 0 {
 				crash.Telling = r.firstHold(func(h *evidence.Hold) bool { return h.Client == p.Name }) != nil
 			}
@@ -47,9 +47,14 @@ func (w *worker) assess(r *run) {
 		report.addGap(Gap{What: "mutual exclusion", Blocking: true,
 			Reason: "several clients are in the lock's key at once; log markers, with mode=read or permits=N if the lock is shared"})
 	}
+	for _, check := range r.Checks {
+		if reason := r.WhyUnchecked(check); reason != "" && !r.unfinished {
+			report.addGap(checkGap(r, check, reason))
+		}
+	}
 	r.harms = judge.Judge(r.Run)
 	for _, v := range rules.Explain(r.Run, r.harms) {
-		r.buggy = r.buggy || v.Level == rules.Error
+		r.buggy = r.buggy || v.Level == rules.Error || r.Control != nil && !v.Lint
 		w.noteFinding(r, v)
 	}
 }
@@ -64,8 +69,16 @@ func (w *worker) count(r *run) {
 	}
 }
 
+func checkGap(r *run, check *evidence.Process, reason string) Gap {
+	gap := Gap{What: "--check " + check.Path, Reason: reason, Output: check.Output, Blocking: r.Faultless()}
+	if !gap.Blocking {
+		gap.What += " (after some faults)"
+	}
+	return gap
+}
+
 func failureGap(r *run) Gap {
-	for _, p := range r.Processes {
+	for _, p := range slices.Concat(r.Processes, r.Checks) {
 		if p.Exit.Err != nil {
 			return Gap{What: "runs in which the program was stopped", Reason: p.Exit.Err.Error(), Output: p.Output, Blocking: true}
 		}
@@ -105,11 +118,13 @@ func (w *worker) account(x job) {
 			w.result.GuardFailed = true
 		}
 	}
-	if kind == nil || x.damageOnly {
+	if kind == nil || x.counts != nil {
 		if i := slices.IndexFunc(runs, func(r *run) bool { return r.unfinished }); i >= 0 {
 			w.result.addGap(Gap{What: "some long outages and recoveries", Reason: reasons[experiment.Unfinished]})
 		}
-		runs = slices.DeleteFunc(slices.Clone(runs), func(r *run) bool { return !r.harms.Damaged() || r.untested() != "" })
+	}
+	if x.counts != nil {
+		runs = slices.DeleteFunc(slices.Clone(runs), func(r *run) bool { return !x.counts(r) || r.untested() != "" })
 	}
 	if kind == nil || len(runs) == 0 {
 		return

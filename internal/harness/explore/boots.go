@@ -236,7 +236,7 @@ func (p *planner) addStartUp() {
 	c.Boots = []time.Duration{0, boot}
 	c.Starts = []time.Duration{boot - hop - acquiring - p.headway, boot - p.headway}
 	c.Horizon = p.Program.After + boot + length + acquiring + 2*p.tail
-	p.experiments = append(p.experiments, job{fault: experiment.ShortPause, damageOnly: true, run: func(w *worker) { w.try(c) }})
+	p.experiments = append(p.experiments, job{fault: experiment.ShortPause, counts: (*run).damagesData, run: func(w *worker) { w.try(c) }})
 }
 
 // addFailedStartUp lets the lock's servers fail while c1 boots, and recover before its trigger. A program

@@ -8,12 +8,10 @@ import (
 
 	"locksim/check"
 	"locksim/history"
-	"locksim/internal/experiment"
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
 	"locksim/internal/harness/process"
-	"locksim/sim"
 	"locksim/trial"
 )
 
@@ -46,6 +44,14 @@ type Case struct {
 	OtherWrite time.Duration `json:",omitempty"`
 	// Again is how much later each copy gets its HTTP requests from a second caller, or 0 for never.
 	Again time.Duration `json:",omitempty"`
+	// Restart starts c1 again under its own name once it has ended.
+	Restart bool `json:",omitempty"`
+	// Aftermath continues the run until long after its faults, unless it is nil. It may replace Horizon.
+	Aftermath *Aftermath `json:",omitempty"`
+	// Tally is when the work is counted, and compared with that without the faults and that of c1 alone. It may be nil.
+	Tally *judge.Window `json:",omitempty"`
+	// Checked stops the copies at the horizon, and runs the target's checks.
+	Checked bool `json:",omitempty"`
 	// Varied gives the run another seed and a slower network.
 	Varied bool `json:",omitempty"`
 	// Pace is the number of futile attempts after which a client is slowed down. Zero stands for
@@ -91,45 +97,6 @@ func (c Case) idling(except string, from, to time.Duration) Case {
 // firstGrant is the moment at which c1 has acquired its first lock.
 var firstGrant = fault.After("c1", "acquire", 1)
 
-// Spec returns the run of a case.
-func (t *Target) Spec(c Case) (trial.Spec, error) {
-	for _, late := range c.Lateness {
-		if late.Client < len(c.Starts) {
-			c = c.at(late.At, fault.Pause(clientName(late.Client), fault.GC, late.For))
-		}
-	}
-	schedule, err := experiment.Compile(c.Faults)
-	program := t.Program
-	program.Pace, program.Again = c.Pace, c.Again
-	program.Retry = len(program.Requests) > 0 && len(c.Faults) > len(c.Lateness)
-	spec := trial.Spec{
-		System: t.System, Schedule: schedule, Latency: sim.Every(hop), Horizon: c.Horizon,
-		Cast: trial.Cast{Resources: t.Resources},
-	}
-	if c.Varied {
-		spec.Seed, spec.Latency = spec.Seed+1, sim.Every(2*hop)
-	}
-	t.addSetup(&spec)
-	add := func(name string, start time.Duration, action trial.Line) {
-		spec.Cast.Clients = append(spec.Cast.Clients, trial.Client{Name: name, Script: trial.Script{{Verb: "until", For: start}, action}})
-	}
-	for i, start := range c.Starts {
-		if start == absent {
-			continue
-		}
-		own := program
-		start, own.Due = c.boot(i)
-		if !slices.ContainsFunc(spec.Cast.Programs, func(p trial.Program) bool { return p.Name() == own.Name() }) {
-			spec.Cast.Programs = append(spec.Cast.Programs, own)
-		}
-		add(clientName(i), start, trial.Line{Verb: "program", Object: own.Name()})
-	}
-	if c.OtherWrite > 0 {
-		add("other", c.OtherWrite, trial.Line{Verb: "try", Key: "unrelated"})
-	}
-	return spec, err
-}
-
 // run is a case that has been simulated.
 type run struct {
 	*judge.Run
@@ -138,14 +105,12 @@ type run struct {
 	err error
 	// unfinished means that it hit the bound on events.
 	unfinished bool
-	// idle means that it ended because nothing was left to happen.
-	idle bool
 	// workUnseen means that an observation hit that bound while the client may have been working on an expired lease.
 	workUnseen bool
 	// missed means that a fault was not injected.
 	missed  bool
 	promise check.Status
-	// harms is nil until the run has been assessed, and buggy then means that it has an error.
+	// harms is nil until the run has been assessed, and buggy then means that it has an error, or does worse than its control.
 	harms judge.Harms
 	buggy bool
 	// followsBug means that it varies a run whose harm was no limit of the design.
@@ -176,6 +141,10 @@ func (w *worker) simulate(t *Target, c Case, bound int) *run {
 	for _, late := range c.Lateness {
 		recorded.Faults, recorded.Staggered = slices.DeleteFunc(recorded.Faults, late.caused), recorded.Staggered || late.Client == 0
 	}
+	if end := c.staged().Horizon; c.Checked {
+		recorded.End, recorded.Faults = min(recorded.End, end), slices.DeleteFunc(recorded.Faults, func(e history.Event) bool { return e.At >= end })
+	}
+	recorded.Watch, recorded.Tally = c.watch(), c.Tally
 	if !recorded.Paced && c.Pace == defaultPace {
 		c.Pace = 0
 	}
@@ -185,7 +154,6 @@ func (w *worker) simulate(t *Target, c Case, bound int) *run {
 		source: c, err: err, promise: result.Promise.Status,
 		unfinished: world.History().Stopped == history.Bound,
 		missed:     len(result.Missed) > 0,
-		idle:       world.History().Stopped == history.Quiet,
 	}
 }
 
@@ -194,9 +162,42 @@ func pauseAtReply(q *evidence.Request, duration time.Duration) fault.Fault {
 	return fault.Before(q.Client, "reply", max(1, q.ReplyNumber)).Do(fault.Pause(q.Client, fault.GC, duration))
 }
 
-// try runs a case and judges it as a part of the current experiment.
-func (w *worker) try(c Case) *run {
-	r := w.simulate(&w.Target, c, w.eventLimit())
+// examine simulates a case, and those that the judge has to compare it with.
+func (w *worker) examine(c Case, bound int) *run {
+	r := w.simulate(&w.Target, c, bound)
+	control := func(c Case) *judge.Run {
+		if !r.isWhole() {
+			return nil
+		}
+		c.Checked = false
+		control := w.simulate(&w.Target, c, bound)
+		r.unfinished = !control.isWhole() // The run tells nothing without it.
+		if r.unfinished {
+			return nil
+		}
+		return control.Run
+	}
+	switch {
+	case c.Tally != nil:
+		c.Faults = nil
+		r.Control = control(c)
+		c.Starts = c.Starts[:1]
+		r.Alone = control(c)
+	case c.Aftermath != nil && c.Aftermath.Controlled:
+		r.Control = control(c.aftermathControl())
+	}
+	return r
+}
+
+// isWhole reports whether a run has gone to its end as it would have in production.
+func (r *run) isWhole() bool { return r.err == nil && !r.unfinished && !r.distorted() }
+
+// try runs a case and has it judged as a part of the current experiment.
+func (w *worker) try(c Case) *run { return w.tryWithin(c, w.eventLimit()) }
+
+func (w *worker) tryWithin(c Case, bound int) *run {
+	c.Checked = len(w.Checks) > 0
+	r := w.examine(c, bound)
 	w.assess(r)
 	return r
 }
@@ -223,8 +224,13 @@ func (r *run) rivalActive(subject string, from, to time.Duration) bool {
 // exposure returns the first hold of a client that outlasts its claims, and the
 // time from which it does. The hold is nil if there is none.
 func (r *run) exposure(client string) (*evidence.Hold, time.Duration) {
+	return r.firstExposure(func(h *evidence.Hold) bool { return h.Client == client })
+}
+
+// firstExposure is exposure for the holds that match.
+func (r *run) firstExposure(matches func(*evidence.Hold) bool) (*evidence.Hold, time.Duration) {
 	for _, h := range r.Holds {
-		if h.Client != client {
+		if !matches(h) {
 			continue
 		}
 		var ends []time.Duration

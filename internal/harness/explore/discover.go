@@ -40,6 +40,8 @@ type profile struct {
 	contenders [2]*run
 	// contended is the solo run with rivals that find the lock taken.
 	contended *run
+	// series is a run in which c2 works after c1 has finished, or nil.
+	series *run
 	// lease is the baseline's lease, or defaultLease.
 	lease time.Duration
 	// tail is how long a run goes on after its fault and its last arrival.
@@ -107,6 +109,9 @@ func (e *explorer) discover(w *worker, report *Report) (bool, error) {
 	defer func() { report.Merge(&w.result.Report) }()
 	if len(e.Program.Requests) > 0 {
 		e.Program.Idle = firstIdle
+	}
+	for _, resource := range e.Resources {
+		e.baseline.Durable = append(e.baseline.Durable, resource.Name())
 	}
 	e.enter(Starting)
 	e.assumeRequestTrigger()
@@ -290,7 +295,6 @@ func (e *explorer) measure(w *worker) {
 			work = max(work, e.solo.HeldUntil(h)-h.From.At)
 		}
 	}
-	e.baseline.Endless = e.solo.firstHold(func(h *evidence.Hold) bool { return e.solo.HeldUntil(h)-h.From.At > 2*e.baseline.Work }) != nil
 	e.sessionLock = e.solo.firstHold(func(h *evidence.Hold) bool { return h.Traits().Expiry != evidence.SessionEnd }) == nil
 	if e.baseline.Lease == 0 && !e.sessionLock {
 		e.baseline.Lease = w.measureLease(e.solo.Holds[0])
@@ -336,6 +340,9 @@ func (e *explorer) describeLock(report *Report) {
 		released, report.Lock.TTL = released || h.To.Happened(), max(report.Lock.TTL, h.TTL)
 		for _, c := range h.Claims {
 			report.Lock.Keys = addExample(report.Lock.Keys, c.Key)
+			if first := e.solo.Holds[0]; first.To.Happened() && h.From.Before(first.To) && h.Lock != first.Lock { // They are held together.
+				report.Lock.Keys = addOnce(report.Lock.Keys, c.Key)
+			}
 			report.Recovery = max(report.Recovery, c.TTL) // Renewals may have raised it.
 		}
 	}

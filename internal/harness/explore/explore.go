@@ -32,6 +32,8 @@ type Target struct {
 	Program process.Program
 	// Setup holds the programs that prepare the servers, in order.
 	Setup []process.Program
+	// Checks holds the programs that say after each run whether the data is right.
+	Checks []process.Program
 	// System provides the servers. The program brings its own lock.
 	System    models.System
 	Resources []models.Resource
@@ -174,7 +176,7 @@ func (e *explorer) explore(w *worker, report *Report) (complete bool) {
 			second = append(second, e.followUps(r, novelty)...)
 		}
 	}
-	if e.ctx.Err() != nil || e.failsFast(report) {
+	if e.isOver(report) {
 		return false
 	}
 	for i := range second {
@@ -185,7 +187,10 @@ func (e *explorer) explore(w *worker, report *Report) (complete bool) {
 	for _, result := range e.runAll(second, 2) {
 		report.Merge(&result.Report)
 	}
-	return e.ctx.Err() == nil && !e.failsFast(report)
+	if len(e.solo.Holds) > 0 && e.Shard.No <= 1 && !e.isOver(report) { // These depend on one another.
+		e.exploreRecovery(first, report)
+	}
+	return !e.isOver(report)
 }
 
 // job is one experiment: a fault at one place. It may take a few runs to get the
@@ -195,15 +200,21 @@ type job struct {
 	fault *experiment.Class
 	// run is nil if the job belongs to another shard.
 	run func(*worker)
-	// damageOnly means that only the runs that damage the data count for the row.
-	damageOnly bool
+	// counts selects the runs that count for the row, unless it is nil.
+	counts func(*run) bool
 }
+
+func (r *run) damagesData() bool { return r.harms.Damaged() }
 
 // result is what an experiment has found.
 type result struct {
 	Report
-	runs []*run
-	cost cost
+	// class is the fault of its job.
+	class *experiment.Class
+	runs  []*run
+	cost  cost
+	// suspicion is set by a sequel that has to be run again.
+	suspicion *suspicion
 }
 
 // runAll runs experiments with depth faults, for as long as the test goes on.
@@ -276,8 +287,6 @@ type worker struct {
 	runner *trial.Runner
 	// order is the position of the current experiment among all.
 	order int
-	// class is the fault of the current experiment, or nil.
-	class *experiment.Class
 	// result collects what the current experiment finds.
 	result *result
 }
@@ -292,7 +301,7 @@ func (w *worker) conduct(x job, depth int) {
 	if x.run == nil {
 		return
 	}
-	w.class = x.fault
+	w.result.class = x.fault
 	x.run(w)
 	w.account(x)
 	if depth == 1 {

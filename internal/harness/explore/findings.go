@@ -101,8 +101,8 @@ func (w *worker) minimizeFindings(report *Report) {
 			continue
 		}
 		experiment.Minimize(f.Case, func(c Case) bool {
-			// This rule needs no second holder, but one shows why it matters.
-			keepRival := f.Rule == rules.OutlivesLease && len(f.seen.Overlaps()) > 0
+			// A wrong belief needs no second holder, but one shows why it matters.
+			keepRival := f.Verdict == judge.Belief && !f.Lint && len(f.seen.Overlaps()) > 0
 			again := w.reproduce(f, c)
 			if again == nil || keepRival && len(again.Overlaps()) == 0 {
 				return false
@@ -116,13 +116,16 @@ func (w *worker) minimizeFindings(report *Report) {
 
 // confirmWithoutPreload repeats the example of a finding as its replay will run.
 func (w *worker) confirmWithoutPreload(f *Finding, report *Report) {
-	preload := w.Program.Preload
-	defer func() { w.Program.Preload = preload }()
-	if w.Program.Preload = ""; preload != "" {
-		if f.seen = w.reproduce(f, f.seen.source); f.seen == nil {
-			report.addGap(replayGap(f))
-			return
-		}
+	if w.Program.Preload != "" {
+		plain := *w
+		plain.explorer = &explorer{Target: w.Target, Options: w.Options, profile: w.profile, ctx: w.ctx}
+		plain.Program.Preload = ""
+		w = &plain
+		f.seen = w.reproduce(f, f.seen.source)
+	}
+	if f.seen == nil {
+		report.addGap(replayGap(f))
+		return
 	}
 	w.confirm(f.seen.source, report)
 }
@@ -159,7 +162,7 @@ func (w *worker) confirm(c Case, report *Report) {
 
 // reproduce runs a case, and returns nil unless it shows the finding.
 func (w *worker) reproduce(f *Finding, c Case) *sighting {
-	if r := w.simulate(&w.Target, c, maxEvents); r.err == nil {
+	if r := w.examine(c, maxEvents); r.err == nil {
 		for _, v := range rules.Explain(r.Run, judge.Judge(r.Run)) {
 			if v.Level == f.Level && f.same(&Finding{Rule: v.Rule.Name, Stack: w.locate(r, v)}) {
 				return &sighting{r, v}

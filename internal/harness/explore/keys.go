@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -40,7 +41,9 @@ func (e *explorer) classifyKeys(w *worker, r *run, report *Report) {
 		e.lockServers, e.consensus = group, true
 	}
 
-	e.backgrounds = w.backgroundWrites(r)
+	e.backgrounds = map[string]bool{}
+	maps.Copy(e.backgrounds, w.backgroundWrites(r))
+	maps.Copy(e.backgrounds, w.ungatedWrites(r))
 	e.baseline.Protected = protectedWrites(r, e.backgrounds)
 	var data evidence.Patterns
 	var outside []string
@@ -75,6 +78,16 @@ func (e *explorer) classifyKeys(w *worker, r *run, report *Report) {
 
 func (e *explorer) addLockKey(c *evidence.Claim) {
 	e.baseline.LockKeys = addOnce(e.baseline.LockKeys, evidence.Family(c.Key))
+}
+
+// learnLaterWrites adds the writes that only a holder makes who finds data there, such as an update after the first insert.
+func (e *explorer) learnLaterWrites(series *run) {
+	if len(series.Holds) == 0 {
+		return
+	}
+	protected := protectedWrites(series, e.backgrounds)
+	maps.Copy(protected, e.baseline.Protected)
+	e.series, e.baseline.Protected = series, protected
 }
 
 // listIgnored names the keys that a solo run writes and that no check looks at.

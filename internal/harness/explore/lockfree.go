@@ -39,10 +39,10 @@ func (e *explorer) discoverLockFree(w *worker, solo *run, report *Report) bool {
 	w.assess(solo)
 	report.addGap(Gap{What: "mutual exclusion, and several faults together",
 		Reason: "no key acts as a lock, so only the data and the effects are checked, under single faults"})
-	if blind := solo.Unjudged(solo.Log); blind != nil && !slices.ContainsFunc(e.Resources, hasInvariants) {
+	if blind := solo.Unjudged(solo.Log); blind != nil && len(e.Checks) == 0 && !slices.ContainsFunc(e.Resources, hasInvariants) {
 		report.addGap(Gap{What: "writes without a read", Blocking: true, Output: []string{blind.Text},
 			Reason: "no lock was recognized, so no outcome could be wrong; name the lock with --lock, " +
-				"say what is right with --once or --invariant, or exempt them with --ignore-data"})
+				"say what is right with --once, --invariant or --check, or exempt them with --ignore-data"})
 	}
 	e.describeSoleOwner(solo, report)
 	e.describeData(solo, report)

@@ -1,18 +1,15 @@
 package explore
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"locksim/internal/harness/evidence"
 )
 
 // Without markers, a lock is whatever makes a rival wait or skip its work. Each key that could do so
-// is probed: c1 is paused just after it has set the key, and c2 arrives. A name only breaks ties, and
-// only in favour of more checks.
+// is probed. A name only breaks ties, and only in favour of more checks.
 
 // maxProbes is the number of keys that are probed.
 const maxProbes = 12
@@ -24,6 +21,8 @@ type candidate struct {
 	scene *run
 	// released means that the program removes the key again, or tries to.
 	released bool
+	// probed is zero until its probe.
+	probed
 }
 
 // lockWord matches the end of a word, so that a leaderboard is no leader.
@@ -112,112 +111,6 @@ func (r *run) triesToRelease(c *evidence.Claim) bool {
 	return false
 }
 
-// reaction is what a rival does when it finds a key taken.
-type reaction uint8
-
-const (
-	// unreached means that it never asks for the key: another stops it first, or it has one of its own.
-	unreached reaction = iota
-	proceeds
-	skips
-	waits
-)
-
-// probe lets c2 arrive while c1 is paused with a candidate's key. Rival is the solo run of c2. The
-// run is nil if there was nothing to try.
-func (w *worker) probe(c *candidate, rival *run) (reaction, *run) {
-	key := c.claim.Key
-	// A first try that fails alone, as for a script that is not loaded, succeeds once c1 has been there.
-	i := slices.IndexFunc(rival.Requests, func(q *evidence.Request) bool {
-		return touches(q, key) || q.Failed && slices.Contains(q.Keys, key)
-	})
-	if i < 0 || c.scene == rival {
-		return unreached, nil
-	}
-	asks, last := rival.Requests[i], c.scene.lastVote(c.claim)
-	next, until := rival.afterGrant(key)
-	// c1 starts late enough for c2 to come after it.
-	lead, rivalLead := last.Executed.At-c.scene.source.Starts[0], asks.Sent.At-rival.source.Starts[1]
-	start := max(0, rivalLead-lead)
-	arrival, window := start+lead+2*hop, until-asks.Sent.At
-	probed := Case{Starts: []time.Duration{start, arrival - rivalLead}, Horizon: arrival + window + window/10 + time.Second}
-	if asks.Sent.At < w.beforeTrigger(rival.source, 1) { // Both set the key while they boot, which start times do not delay.
-		probed.Boots = []time.Duration{start, probed.Starts[1] + secondBoot}
-		if gap := asks.Sent.At - last.Executed.At; gap > 0 && (c.claim.TTL == 0 || 2*gap < c.claim.TTL) { // The usual boots will do.
-			arrival = asks.Sent.At
-			probed = Case{Starts: []time.Duration{0, 0}, Horizon: arrival + window + window/10 + time.Second}
-		}
-	}
-	r := w.simulate(&w.Target, probed.with(pauseAtReply(last, probed.Horizon)), maxEvents/10)
-
-	var refused []*evidence.Request
-	granted := false
-	for _, q := range r.Requests {
-		switch {
-		case q.Client != clientName(1):
-		case next != nil && q.Shape == next.Shape && (granted || len(refused) > 0) && !(granted && len(refused) > 0 && q.Sent.At > arrival+c.claim.TTL/2):
-			return proceeds, r
-		case hasEffectOn(q, key, evidence.Grant):
-			if granted = true; c.isRow() && hasEffectOn(q, key, evidence.Remove) { // It overwrites the row like any data.
-				return proceeds, r
-			}
-		case touches(q, key) && !granted:
-			refused = append(refused, q)
-		}
-	}
-	exit := r.Exited(clientName(1))
-	leavesEarly := exit.Happened() && exit.At < arrival+window/2 && window > 20*hop
-	switch {
-	case len(refused) == 0 && !granted:
-		return unreached, r
-	case len(refused) == 0:
-		return proceeds, r
-	case len(refused) > 1 && refused[0].Shape == refused[len(refused)-1].Shape && refused[len(refused)-1].Sent.At > arrival+10*hop:
-		return waits, r
-	case next != nil || c.claim.Conditional || c.released && !granted || leavesEarly:
-		return skips, r
-	}
-	return proceeds, r
-}
-
-func touches(q *evidence.Request, key string) bool {
-	return !q.Failed && (len(q.Effects) > 0 || q.Blocked.Happened()) && slices.Contains(q.Keys, key) ||
-		slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Key == key })
-}
-
-func hasEffectOn(q *evidence.Request, key string, kind evidence.EffectKind) bool {
-	return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Kind == kind && e.Key == key })
-}
-
-// lastVote returns the last of the requests that set the same key as a claim on several servers.
-func (r *run) lastVote(c *evidence.Claim) *evidence.Request {
-	last, servers := c.Request, []string{c.Request.Service}
-	for _, q := range r.Requests {
-		if q.Shape == last.Shape && !slices.Contains(servers, q.Service) && q.Has(evidence.Grant) && q.Sent.Before(c.Ended) {
-			last, servers = q, append(servers, q.Service)
-		}
-	}
-	return last
-}
-
-// afterGrant returns the first request that a solo run makes for something else once it has set a
-// key, and when it sends that. Without one, the time is that of the run's end.
-func (r *run) afterGrant(key string) (next *evidence.Request, at time.Duration) {
-	var grant *evidence.Request
-	for _, q := range r.Requests {
-		switch {
-		case grant == nil && hasEffectOn(q, key, evidence.Grant):
-			grant = q
-		case grant != nil && len(q.Effects) > 0 && !touches(q, key) && q.Shape != grant.Shape && r.Continues(q, grant):
-			return q, q.Sent.At
-		}
-	}
-	if at = cmp.Or(r.Processes[0].Ended.At, r.End); grant != nil {
-		at = min(at, grant.Sent.At+time.Minute)
-	}
-	return nil, at
-}
-
 // inferLocks returns the families of the keys that serve as locks in the solo runs of c1 and c2.
 func (w *worker) inferLocks(first, second *run, report *Report) evidence.Patterns {
 	all := withoutStartUp(w.candidates(first, second), report)
@@ -227,18 +120,17 @@ func (w *worker) inferLocks(first, second *run, report *Report) evidence.Pattern
 	// A gate holds up a rival, but is left to expire.
 	var locks, gates, others []*candidate
 	for i, c := range all {
-		found := unreached
 		if i >= maxProbes && c.actsAsLock() {
 			report.addGap(Gap{What: "the key " + c.claim.Key, Reason: "too many keys could be locks; name them with --lock", Blocking: true})
 			continue
 		} else if i < maxProbes && !c.isPrimitive() {
-			found, _ = w.probe(c, second)
+			c.probed = w.probe(c, second)
 		}
-		switch holdsUp := found == skips || found == waits; {
+		switch holdsUp := c.holdsUp(); {
 		case isPartOfRelease(c, locks):
-		case c.isPrimitive() && !guardsTransaction(c, locks), holdsUp && c.released, found == waits && c.claim.TTL == 0:
+		case c.isPrimitive() && !guardsTransaction(c, locks), holdsUp && c.released, c.response == waits && c.claim.TTL == 0:
 			locks = append(locks, c)
-		case found == unreached && c.claim.Conditional && c.released && !c.isPrimitive() && !c.isRow():
+		case c.response <= bypasses && c.claim.Conditional && c.released && !c.isPrimitive() && !c.isRow(), isTakenLike(c, locks):
 			locks = append(locks, c)
 		case holdsUp && (c.claim.TTL > 0 || c.claim.Lapses || c.calledLock()):
 			gates = append(gates, c)
@@ -248,6 +140,10 @@ func (w *worker) inferLocks(first, second *run, report *Report) evidence.Pattern
 		case c.actsAsLock(), c.released && c.calledLock() && !c.isRow():
 			others = append(others, c) // It may be a semaphore, or a lock that excludes nobody.
 		}
+	}
+	// A broken lock keeps nobody out, so the others are dropped only in favour of one that is seen to.
+	if slices.ContainsFunc(locks, func(c *candidate) bool { return c.gates }) {
+		locks = slices.DeleteFunc(locks, (*candidate).gatesNothing)
 	}
 	if len(locks) == 0 {
 		locks = gates
@@ -260,6 +156,19 @@ func (w *worker) inferLocks(first, second *run, report *Report) evidence.Pattern
 		families = append(families, c.family())
 	}
 	return families
+}
+
+// gatesNothing reports whether a rival has met a key and omitted nothing because of it. That is excused
+// in a key that is seen to be released, since its work may be invisible.
+func (c *candidate) gatesNothing() bool {
+	return c.response == bypasses || c.refuted || c.response == skips && !c.gates && !c.claim.Surrendered()
+}
+
+// isTakenLike reports whether a key that an outer lock hides from rivals is taken by the same code as that.
+func isTakenLike(c *candidate, locks []*candidate) bool {
+	return c.response == unreached && c.claim.Conditional && slices.ContainsFunc(locks, func(outer *candidate) bool {
+		return outer.holdsUp() && outer.claim.Request.Shape == c.claim.Request.Shape
+	})
 }
 
 // isPartOfRelease reports whether a key is set by the request that frees a lock, as a wake-up signal is.
@@ -284,9 +193,9 @@ func (e *explorer) passThrottle(w *worker, report *Report) {
 		if c.released || claim.TTL == 0 || e.baseline.LockKeys.Match(claim.Key) || !claim.Request.Received.Before(hold.Claims[0].Request.Sent) {
 			continue
 		}
-		found, r := w.probe(c, e.contenders[0])
-		reachesLock := func(q *evidence.Request) bool { return q.Client == clientName(1) && r.IsLockRequest(q) }
-		if found != skips && found != waits || slices.ContainsFunc(r.Requests, reachesLock) {
+		p := w.probe(c, e.contenders[0])
+		reachesLock := func(q *evidence.Request) bool { return q.Client == clientName(1) && e.baseline.IsLockRequest(q) }
+		if !p.holdsUp() || slices.ContainsFunc(p.run.Requests, reachesLock) {
 			continue
 		}
 		delayed := e.solo.source

@@ -70,6 +70,7 @@ func (e *explorer) plan(w *worker, report *Report) []job {
 		p.addServerFaults(w, report)
 		p.addDataServerFaults(w)
 	}
+	p.addLaterHolder()
 	p.addOvertaking()
 	p.addSameProcess(requests)
 	p.addStartUp()
@@ -114,6 +115,21 @@ func (p *planner) addProcessFaults(scene *run, r *evidence.Request) {
 			p.add(experiment.Suspend, func(w *worker) { w.outlast(at, fault.Pause(at.client, fault.Suspend, 0)) })
 		}
 		p.add(experiment.Sigterm, func(w *worker) { w.terminate(at) })
+	}
+}
+
+// addLaterHolder pauses c2 before each write that c1 has not made before it. A store that guards the creation
+// of the data need not guard its updates.
+func (p *planner) addLaterHolder() {
+	if p.series == nil {
+		return
+	}
+	isNew := func(q *evidence.Request) bool {
+		return q.Hold != nil && p.series.IsWork(q) && p.solo.firstLike(q) == nil
+	}
+	for _, write := range p.distinct(p.series, isNew) {
+		at := before(p.series, write)
+		p.add(experiment.Pause, func(w *worker) { w.outlast(at, fault.Pause(at.client, fault.GC, 0)) })
 	}
 }
 
@@ -208,7 +224,8 @@ func (e *explorer) followUps(r *run, seen novelty) []job {
 	}
 	for i := range p.experiments {
 		// After mere contention the added fault is the only one, so its row must show the damage.
-		if p.experiments[i].damageOnly = true; len(r.Faults) > 0 {
+		p.experiments[i].counts = (*run).damagesData
+		if !r.Faultless() {
 			p.experiments[i].fault = nil
 		}
 	}

@@ -153,7 +153,7 @@ func (p *planner) addSameProcess(requests []*evidence.Request) {
 	add := func(kind *experiment.Class, c Case, again, horizon time.Duration) {
 		if c.Again, c.Horizon = max(0, again)+hop/10, horizon; p.allows(kind) {
 			// A server may take one request at a time, so these runs count for a row only if they do damage.
-			p.experiments = append(p.experiments, job{fault: kind, damageOnly: true, run: func(w *worker) { w.try(c) }})
+			p.experiments = append(p.experiments, job{fault: kind, counts: (*run).damagesData, run: func(w *worker) { w.try(c) }})
 		}
 	}
 	add(experiment.Contention, p.solo.source, 0, p.solo.Exchanges[0].Sent.At+2*p.tail)

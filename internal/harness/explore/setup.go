@@ -117,7 +117,7 @@ func (r *run) setupEnd(position int) (end time.Duration, problem string, output 
 	for _, q := range r.SetupRequests {
 		end = max(end, q.Sent.At, q.Received.At)
 	}
-	if !r.idle {
+	if !r.Quiet {
 		return 0, "does not finish", p.Output
 	}
 	return end, "", nil

@@ -55,6 +55,9 @@ func (e *explorer) failsFast(report *Report) bool {
 	return e.FailFast && slices.ContainsFunc(report.Findings, e.isBug)
 }
 
+// isOver reports whether a test has been interrupted, or fails fast.
+func (e *explorer) isOver(report *Report) bool { return e.ctx.Err() != nil || e.failsFast(report) }
+
 // departure is the panic with which a worker leaves steps that each need the one before.
 type departure struct{}
 

@@ -21,10 +21,10 @@ func (r *run) finish() (at time.Duration, finished bool) {
 		return exit.At, true
 	}
 	if len(r.Requests) == 0 {
-		return r.End, r.idle
+		return r.End, r.Quiet
 	}
 	last := r.Requests[len(r.Requests)-1]
-	return max(last.Sent.At, last.Received.At), r.idle
+	return max(last.Sent.At, last.Received.At), r.Quiet
 }
 
 // study is the runs that a reference is learned from.
@@ -71,8 +71,8 @@ func (e *explorer) beginStudy(w *worker, first, second *run) study {
 }
 
 func (e *explorer) learnReference(samples judge.Samples) {
-	woken := e.baseline.Woken
-	e.baseline.Reference = *judge.Learn(judge.Scope{Locks: e.baseline.LockKeys, Judges: e.Program.Judges, Once: e.Once}, samples)
+	woken, scope := e.baseline.Woken, judge.Scope{Locks: e.baseline.LockKeys, Judges: e.Program.Judges, Once: e.Once, Scheduled: e.tick > 0}
+	e.baseline.Reference = *judge.Learn(scope, samples)
 	e.baseline.Woken = woken
 }
 
@@ -105,6 +105,7 @@ func (e *explorer) finishStudy(w *worker, s study, report *Report) (repeats bool
 		e.learnPeriods(w, s.first, varied)
 	}
 	if s.Finite {
+		e.learnLaterWrites(s.serial[0])
 		for _, r := range s.serial {
 			w.assess(r)
 		}
@@ -140,13 +141,13 @@ func (r *run) writesAnything() bool {
 	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.Has(evidence.Write) && !r.IsLockRequest(q) || q.WritesData() })
 }
 
-// replacesWhatItReads reports whether a run has a read of a key and then a write that could lose an update.
+// replacesWhatItReads reports whether a run has a read of a key and then a write of it.
 func (r *run) replacesWhatItReads() bool {
 	read, replaces := map[string]bool{}, false
 	for _, q := range r.Requests {
 		for _, e := range q.Effects {
 			read[e.Key] = read[e.Key] || e.Kind == evidence.Read && !r.LockKeys.Match(e.Key)
-			replaces = replaces || e.Kind == evidence.Write && !e.Relative && read[e.Key]
+			replaces = replaces || e.Kind == evidence.Write && (!e.Relative || len(q.Images) > 0) && read[e.Key]
 		}
 	}
 	return replaces

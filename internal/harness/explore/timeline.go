@@ -11,6 +11,7 @@ import (
 	"locksim/history"
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
 	"locksim/internal/harness/rules"
 )
 
@@ -36,7 +37,7 @@ type entry struct {
 // timeline returns what led to a violation: the faults, the requests for the
 // lock and its data, and what the programs logged.
 func timeline(r *run, v rules.Violation) []Step {
-	entries := slices.Concat(faultEntries(r), requestEntries(r, v), markerEntries(r, v), exchangeEntries(r))
+	entries := slices.Concat(faultEntries(r), requestEntries(r, v), markerEntries(r, v), exchangeEntries(r), restartEntries(r))
 	slices.SortStableFunc(entries, func(a, b entry) int { return cmp.Or(cmp.Compare(a.At, b.At), a.seq-b.seq) })
 	var steps []Step
 	shown := map[string]int{}
@@ -78,6 +79,16 @@ func faultEntries(r *run) []entry {
 	return entries
 }
 
+func restartEntries(r *run) (entries []entry) {
+	for _, p := range r.Processes {
+		if p.Replaces != "" {
+			step := Step{At: r.Exited(p.Replaces).At + process.RestartDelay, Who: p.Name, Text: "starts with the host name of " + p.Replaces}
+			entries = append(entries, entry{Step: step})
+		}
+	}
+	return entries
+}
+
 func requestEntries(r *run, v rules.Violation) []entry {
 	var entries []entry
 	severalServers := slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
@@ -102,7 +113,7 @@ func requestEntries(r *run, v rules.Violation) []entry {
 			outcome += " on " + q.Server
 		}
 		step := Step{At: at.At, Who: q.Client, Text: q.Text + " -> " + outcome, Blamed: q == v.Request}
-		entries = append(entries, entry{step, at.Seq, q.Shape + outcome})
+		entries = append(entries, entry{step, at.Seq, q.Shape + outcome + strings.Join(r.lockKeysOf(q), " ")})
 		for _, e := range q.Effects {
 			if e.Kind == evidence.Grant && r.LockKeys.Match(e.Key) && (!e.Claim.Ended.Happened() || e.Claim.Ended.At > e.Claim.Expires) {
 				entries = append(entries, entry{Step: Step{At: e.Claim.Expires, Who: q.Server, Text: fmt.Sprintf("%s of %s expires", e.Key, q.Client)}})
@@ -110,6 +121,11 @@ func requestEntries(r *run, v rules.Violation) []entry {
 		}
 	}
 	return entries
+}
+
+// lockKeysOf returns the keys of a request that a run has locked.
+func (r *run) lockKeysOf(q *evidence.Request) []string {
+	return slices.DeleteFunc(slices.Clone(q.Keys), func(key string) bool { return !r.LockKeys.Match(key) })
 }
 
 // informsWrite reports whether a write to data was computed from what a request read.

@@ -13,9 +13,6 @@ import (
 // StaleWrite is a protected write that has replaced that of a later holder.
 type StaleWrite struct{ Request *evidence.Request }
 
-// BrokenInvariant is a check of the user's that has failed after the run.
-type BrokenInvariant struct{ evidence.Invariant }
-
 // DoubleAcceptance is two concurrent HTTP requests that have both succeeded, although no order of them could have.
 type DoubleAcceptance struct {
 	// Second was answered last.
@@ -36,9 +33,6 @@ func (Repeat) Verdict() Verdict { return Damage }
 
 // Verdict implements [Fact].
 func (Rerun) Verdict() Verdict { return Damage }
-
-// Verdict implements [Fact].
-func (BrokenInvariant) Verdict() Verdict { return Damage }
 
 // Verdict implements [Fact].
 func (DoubleAcceptance) Verdict() Verdict { return Damage }
@@ -62,6 +56,8 @@ func (c *court) judgeLostUpdates() {
 		case !u.Computed && !(readEarly && u.Protected): // The last writer may rightly win.
 		case u.OtherKey, !lockFailed && (u.ReadEarly || !unlocked):
 			c.add(u, Bug, write.Executed)
+		case u.Proven && u.Protected && !slices.Contains(c.stale, write):
+			c.stale = append(c.stale, write)
 		}
 	}
 }
@@ -99,12 +95,6 @@ func (c *court) judgeExtraWork() {
 	}
 }
 
-func (c *court) judgeChecks() {
-	for _, invariant := range c.BrokenInvariants {
-		c.add(BrokenInvariant{invariant}, Bug, invariant.Moment)
-	}
-}
-
 // damagingWrites returns the protected writes behind the checker's verdict on the data.
 func damagingWrites(r *Run, harms []check.Harm) (writes []*evidence.Request) {
 	for _, harm := range harms {
@@ -133,7 +123,7 @@ func damagingWrites(r *Run, harms []check.Harm) (writes []*evidence.Request) {
 
 func (c *court) judgeStaleWrites() {
 	overlapsByDesign := slices.ContainsFunc(c.harms, func(h Harm) bool { return h.Blame == Limit && is[Overlap](h) })
-	for _, write := range c.Damage {
+	for _, write := range c.stale {
 		causes := func(h Harm) bool {
 			if u, isLost := h.Fact.(LostUpdate); isLost {
 				return u.Request == write || u.Missed == write || u.Protected && h.At.Before(write.Executed)
@@ -163,7 +153,7 @@ func (c *court) judgeAcceptance() {
 		case ExtraWrite:
 			return c.decisive[evidence.Family(fact.Key)]
 		}
-		return h.Verdict() == Belief || is[Interference](h) || is[StaleWrite](h) || is[BrokenInvariant](h)
+		return h.Verdict() == Belief || is[Interference](h) || is[StaleWrite](h) || is[BrokenInvariant](h) || is[FailedCheck](h)
 	})
 }
 

@@ -111,6 +111,7 @@ func (r *Reference) repeats(log *evidence.Log) []Repeat {
 		counts, earlier := r.effects[e.kind], byKind[e.kind]
 		omittedInSeries := r.finite && counts.inSeries > 0 && counts.inSeries <= counts.alone
 		switch declared := r.declaredOnce(e.Write); {
+		case declared && r.Scheduled && counts.alone > counts.distinct: // It is due at every tick, so only its rate can be wrong.
 		case declared && byContent[e.exact] != nil:
 			repeats = append(repeats, Repeat{e.Write, byContent[e.exact], true})
 		case declared && r.finite && counts.distinct > 0 && len(earlier) >= counts.distinct:

@@ -66,12 +66,17 @@ func (c *court) judgeWorkWithoutLock() {
 		return
 	}
 	for _, h := range c.Holds {
-		if !h.Granted {
+		if !h.Granted && !c.inheritsLock(h.Client, h.From) {
 			c.add(Ungranted{h}, Bug, h.From)
 		}
 	}
 	for _, r := range c.Writes(nil) {
-		if c.lacksLock(r) {
+		if !c.lacksLock(r) {
+			continue
+		}
+		if x, robbed := c.removalByLoser(r); robbed {
+			c.add(x, Bug, x.Request.Executed)
+		} else {
 			c.add(UnlockedWrite{r}, Bug, r.Executed)
 		}
 	}
@@ -82,7 +87,16 @@ func (run *Run) lacksLock(write *evidence.Request) bool {
 	underWay := func(h *evidence.Hold) bool {
 		return h.Client == write.Client && h.To.Before(write.Sent) && !run.FollowsRelease(run.callOf(write), h)
 	}
-	return write.Hold == nil && len(run.LockKeys) > 0 && run.Protects(write) && !slices.ContainsFunc(run.Holds, underWay)
+	needsLock := write.Hold == nil && len(run.LockKeys) > 0 && run.Protects(write)
+	return needsLock && !slices.ContainsFunc(run.Holds, underWay) && !run.inheritsLock(write.Client, write.Sent)
+}
+
+// inheritsLock reports whether a restarted client still has a claim of its former life at some moment.
+func (run *Run) inheritsLock(client string, m evidence.Moment) bool {
+	return slices.ContainsFunc(run.Processes, func(p *evidence.Process) bool {
+		return p.Name == client && p.Replaces != "" &&
+			slices.ContainsFunc(run.claims(run.Log), func(c *evidence.Claim) bool { return c.Client() == p.Replaces && c.LiveAt(m) })
+	})
 }
 
 func (c *court) judgeStaleHolders() {

@@ -67,7 +67,7 @@ type Harms []Harm
 
 // Judge returns the harms of a run.
 func Judge(run *Run) Harms {
-	c := &court{Run: run}
+	c := &court{Run: run, stale: slices.Clone(run.Damage)}
 	// These stand for themselves.
 	c.judgeInterference()
 	c.judgeSharedSessions()
@@ -80,6 +80,8 @@ func Judge(run *Run) Harms {
 	c.judgeFencing()
 	c.judgeLeftovers()
 	c.judgeWaits()
+	c.judgeRecovery()
+	c.judgeRate()
 	// These may follow from what comes before them.
 	c.judgeOverlaps()
 	c.judgeStaleWrites()
@@ -92,6 +94,8 @@ func Judge(run *Run) Harms {
 type court struct {
 	*Run
 	harms Harms
+	// stale holds the protected writes that have replaced a newer value.
+	stale []*evidence.Request
 }
 
 func (c *court) add(fact Fact, blame Blame, at evidence.Moment) {
@@ -128,7 +132,7 @@ func (h Harm) damagesData() bool {
 	switch fact := h.Fact.(type) {
 	case LostUpdate:
 		return fact.Protected
-	case StaleWrite, BrokenInvariant:
+	case StaleWrite, BrokenInvariant, FailedCheck:
 		return true
 	}
 	return false
@@ -138,8 +142,13 @@ func (h Harm) damagesData() bool {
 func (harms Harms) Repeated() bool { return slices.ContainsFunc(harms, Harm.repeatsDeclaredEffect) }
 
 func (h Harm) repeatsDeclaredEffect() bool {
-	repeat, ok := h.Fact.(Repeat)
-	return ok && repeat.Declared
+	switch fact := h.Fact.(type) {
+	case Repeat:
+		return fact.Declared
+	case Overwork:
+		return fact.Declared
+	}
+	return false
 }
 
 // ByDesign reports whether the worst of the harms would also come to a program without bugs.

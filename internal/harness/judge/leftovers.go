@@ -42,6 +42,8 @@ const (
 	WaitedOut
 	// Stacked means that its session has acquired it more often than released.
 	Stacked
+	// Kept means that its owner has done its work and fallen silent, and that it does not expire.
+	Kept
 	// Unreleased means that the release which its owner has logged leaves it in place.
 	Unreleased
 )
@@ -70,7 +72,11 @@ func (c *court) judgeLeftovers() {
 		c.add(Leftover{Claim: x.By, How: Forgotten, Request: x.Request}, Unknown, x.Request.Executed)
 	}
 	for _, x := range c.waitedOut(c.Log) {
-		if len(c.Markers) == 0 { // Markers tell a release that fails from none. Without them, a rate limit looks the same.
+		switch {
+		case slices.Contains(unused, x.By) || c.triedToRelease(x.By):
+		case c.acquires[x.By.Request.Shape]: // The same code takes keys that it does release.
+			c.add(Leftover{Claim: x.By, How: WaitedOut, Request: x.Request}, Bug, x.Request.Executed)
+		case len(c.Markers) == 0: // Markers tell a release that fails from none. Without them, a rate limit looks the same.
 			c.add(Leftover{Claim: x.By, How: WaitedOut, Request: x.Request}, Unknown, x.Request.Executed)
 		}
 	}

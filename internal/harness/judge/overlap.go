@@ -66,6 +66,10 @@ func (c *court) judgeOverlaps() {
 			if o.MayBeShared() && o.Later.Acquired == nil {
 				blame = Unknown
 			}
+		case c.followsRecovery(o):
+			if o.MayBeShared() && o.Later.Acquired == nil {
+				blame = Unknown
+			}
 		case c.lockTaken():
 			blame, causes = Limit, func(h Harm) bool { return !o.Later.From.Before(h.At) }
 		case c.LateWrite(o) != nil && (o.Earlier.Acquired != nil || !o.MayBeShared()):
@@ -75,6 +79,18 @@ func (c *court) judgeOverlaps() {
 		}
 		c.addUnlessCaused(o, blame, at, causes)
 	}
+}
+
+// followsRecovery reports whether both holders have acquired after the faults had healed, and those have left their locks alone.
+func (run *Run) followsRecovery(o Overlap) bool {
+	return !slices.ContainsFunc([]*evidence.Hold{o.Earlier, o.Later}, func(h *evidence.Hold) bool {
+		return !run.BeginsAfterRecovery(h) || run.takenFrom(h)
+	})
+}
+
+// BeginsAfterRecovery reports whether a hold was asked for after the faults of a watched run had healed.
+func (run *Run) BeginsAfterRecovery(h *evidence.Hold) bool {
+	return run.Watch != nil && len(h.Claims) > 0 && h.Claims[0].Request.Sent.At > run.Watch.Healed
 }
 
 func (run *Run) inOneSession(o Overlap) bool {

@@ -72,11 +72,34 @@ func (run *Run) releasesOtherThread(r *evidence.Request, h *evidence.Hold) bool 
 	})
 }
 
+// removalByLoser returns the request with which another job of a writer's process, which was refused the lock, has
+// deleted the writer's key. Without markers that looks like the holder's own release, until the holder works on.
+func (run *Run) removalByLoser(write *evidence.Request) (Interference, bool) {
+	for _, h := range run.Holds {
+		if h.Client != write.Client || h.Acquired != nil || !h.To.Before(write.Sent) || !h.Includes(write.Caller) {
+			continue
+		}
+		for _, c := range h.Claims {
+			removal := c.EndedBy
+			if !c.Surrendered() || h.Includes(removal.Caller) {
+				continue
+			}
+			wasRefused := func(x Refusal) bool { return x.By == c && run.Continues(removal, x.Request) }
+			if slices.ContainsFunc(run.refusals(run.Log), wasRefused) {
+				return Interference{Request: removal, Effect: evidence.Effect{Kind: evidence.Remove, Key: c.Key, Claim: c}, Victim: h}, true
+			}
+		}
+	}
+	return Interference{}, false
+}
+
 // takesOverStale reports whether a removal can be the takeover of a lock that
 // keeps its expiry in its value. It can if a clock is wrong, or if a fault kept
 // the owner from refreshing a claim that is no longer new.
 func (run *Run) takesOverStale(r *evidence.Request, e evidence.Effect) bool {
-	if e.Claim.Client() == r.Client {
+	// A release may sweep out stale entries beside its own, but it is no attempt to take over.
+	removesOwn := func(x evidence.Effect) bool { return x.Kind == evidence.Remove && x.Claim.Client() == r.Client }
+	if e.Claim.Client() == r.Client || run.IsRelease(r) && !slices.ContainsFunc(r.Effects, removesOwn) {
 		return false
 	}
 	age := e.Age

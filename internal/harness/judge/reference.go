@@ -15,6 +15,8 @@ type Scope struct {
 	Judges func(key string) bool
 	// Once matches the effects that the user has declared to happen at most once.
 	Once evidence.Patterns
+	// Scheduled means that the program follows the wall clock.
+	Scheduled bool
 }
 
 // Samples are the runs that a [Reference] is learned from. No copy in them runs beside another.
@@ -44,6 +46,7 @@ type Reference struct {
 	repeatedInSeries map[string]bool
 	effects          map[string]effectCounts
 	places           map[place]placeHistory
+	transitions      map[writer]transitions
 	// acquires holds the shapes of the requests that acquire a lock, and whether it was ever released.
 	acquires map[string]bool
 	// releases holds the signatures of the requests with which a client frees its lock.
@@ -87,6 +90,7 @@ func Learn(scope Scope, s Samples) *Reference {
 		}
 	}
 	r.learnDependence(all)
+	r.learnTransitions(all)
 	r.learnEffects(s)
 	r.learnPlaces(s)
 	r.learnResponses(s)

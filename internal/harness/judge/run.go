@@ -22,8 +22,8 @@ type Baseline struct {
 	Lease time.Duration
 	// Work is the length of its longest hold, or 0 if it never releases one.
 	Work time.Duration
-	// Endless means that it holds some lock for much longer than Work, as a leader does.
-	Endless bool
+	// Durable names the servers that keep their data through a crash.
+	Durable []string
 	// Protected says for the signature of each write whether the lock protects
 	// it. It also holds the [Writer] of each protected write.
 	Protected map[string]bool
@@ -64,10 +64,18 @@ type Run struct {
 	Faults []history.Event
 	// End is when the run ended.
 	End time.Duration
+	// Quiet means that it ended because nothing was left to happen.
+	Quiet bool
 	// Damage holds the protected writes that package check has found stale, or to lose an update.
 	Damage []*evidence.Request
 	// Staggered means that a client was held back on purpose until a key had expired.
 	Staggered bool
+
+	// Watch is set if the run goes on until long after its faults, and Tally if its writes are counted for some time.
+	Watch *Watch
+	Tally *Window
+	// Control is the same run without what may have done harm there, and Alone that with one copy. Each may be nil.
+	Control, Alone *Run
 
 	// taken caches the answer of lockTaken.
 	taken *bool
@@ -75,7 +83,7 @@ type Run struct {
 
 // NewRun returns a run that does not refer to the history. Damage is the verdict of package check on that.
 func NewRun(log *evidence.Log, h *history.History, damage check.Damage, baseline *Baseline) *Run {
-	run := &Run{Log: log, Baseline: baseline, End: h.End}
+	run := &Run{Log: log, Baseline: baseline, End: h.End, Quiet: h.Stopped == history.Quiet}
 	for i := range h.Events {
 		if e := &h.Events[i]; e.Kind == history.Fault || e.Kind == history.Heal {
 			run.Faults = append(run.Faults, *e)

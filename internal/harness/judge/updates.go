@@ -16,6 +16,8 @@ type LostUpdate struct {
 	// Computed means that the value is known to depend on the read. Otherwise the actor may only
 	// have looked, and the last writer may rightly win.
 	Computed bool
+	// Proven means that the stored value itself shows it.
+	Proven bool
 	// Protected means that the lock is meant to protect the value.
 	Protected bool
 	// OtherKey means that the two writers have each held a lock, but not the same.
@@ -73,8 +75,11 @@ func (r *Reference) lostUpdates(log *evidence.Log) []LostUpdate {
 	for _, accesses := range byKey {
 		slices.SortStableFunc(accesses, func(a, b access) int { return a.Request.Executed.Seq - b.Request.Executed.Seq })
 	}
-	var lost []LostUpdate
+	lost := r.outdatedValues(log)
 	for _, w := range candidates {
+		if slices.ContainsFunc(lost, func(u LostUpdate) bool { return u.Proven && u.Request == w.Request && u.Key == w.Key }) {
+			continue
+		}
 		u := LostUpdate{Write: w, Computed: r.dependent[w.origin()]}
 		u.Read, u.Missed = lastReadAndChange(log, byKey[[2]string{w.Request.Service, w.Key}], w)
 		switch {

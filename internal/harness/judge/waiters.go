@@ -113,12 +113,12 @@ func waitAfter(log *evidence.Log, refused *evidence.Request, end time.Duration) 
 	return last, 0
 }
 
-// waitedOut returns, for each claim that the program never releases, the last attempt of a client that
+// waitedOut returns, for each claim that its owner does not release, the last attempt of a client that
 // has polled for it long after its owner had exited, and has then acquired the key.
 func (r *Reference) waitedOut(log *evidence.Log) []Refusal {
 	attempts := map[*evidence.Claim][]Refusal{}
 	for _, x := range r.refusals(log) {
-		if c := x.By; !r.acquires[c.Request.Shape] && c.TTL > 0 && log.Exited(c.Client()).Before(x.at()) {
+		if c := x.By; !c.Surrendered() && c.TTL > 0 && log.Exited(c.Client()).Before(x.at()) {
 			attempts[c] = append(attempts[c], x)
 		}
 	}
@@ -126,7 +126,7 @@ func (r *Reference) waitedOut(log *evidence.Log) []Refusal {
 	claims := r.claims(log)
 	for i, c := range claims {
 		polls := attempts[c]
-		if len(polls) < 3 || c.Traits.Expiry != evidence.ServerTTL || c.Traits.LibraryRenews {
+		if len(polls) < 3 || c.Traits.LibraryRenews {
 			continue
 		}
 		last := polls[len(polls)-1]

@@ -3,6 +3,7 @@ package process
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
@@ -72,5 +73,41 @@ func (t *tracker) exchangeClaims(r *evidence.Request) {
 				break
 			}
 		}
+	}
+}
+
+// A library resends a command when its connection has broken, or when it has waited for a reply for at least minTimeout.
+// It does so within maxResendDelay.
+const minTimeout, maxResendDelay = time.Second, time.Minute
+
+// attributeResend gives a request that a library sends again from a thread of its own the caller of the first. It
+// is the same operation, and neither another job nor another holder.
+func (t *tracker) attributeResend(r *evidence.Request) {
+	now := t.p.World().Now()
+	for _, first := range slices.Backward(t.requests) {
+		if r.Identity == "" || now-first.Sent.At > maxResendDelay {
+			return
+		}
+		if first.Identity != r.Identity || first.Service != r.Service {
+			continue
+		}
+		givenUp := !first.Received.Happened() && (first.Abandoned.Happened() || now-first.Sent.At >= minTimeout)
+		if givenUp && first.Caller.Thread != r.Caller.Thread {
+			r.Caller = first.Caller
+		}
+		return
+	}
+}
+
+// reassign gives a statement to the lease row that it has turned out to concern, of several that its sender holds.
+func (t *tracker) reassign(r *evidence.Request) {
+	if r.Hold == nil || r.Hold.Concerns(r) {
+		return
+	}
+	isRow := func(u *use) bool {
+		return u.holding() && u.Traits().Expiry == evidence.StoredTimestamp && u.Concerns(r)
+	}
+	if u := t.nearest(r.Caller, isRow); u != nil && u.Includes(r.Caller) {
+		r.Hold = u.Hold
 	}
 }

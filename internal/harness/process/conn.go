@@ -38,6 +38,9 @@ func (h *host) Dial(address string) guest.Socket {
 	if h.program.Setup {
 		return h.dialForSetup(address)
 	}
+	if h.program.Check {
+		return h.dial(address, inspector{&stagehand{host: h}})
+	}
 	return h.dial(address, h)
 }
 
@@ -141,6 +144,7 @@ func (h *host) IsLock(key string) bool  { return h.locks.isLockKey(key) }
 func (h *host) Sending(r *evidence.Request) (rejected bool) {
 	h.p.Begin("request")
 	r.Client = h.Name()
+	h.locks.attributeResend(r)
 	h.feed(r)
 	if h.program.Idle > 0 {
 		h.idleness.inFlight = append(h.idleness.inFlight, r)

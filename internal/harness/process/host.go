@@ -2,6 +2,7 @@ package process
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
@@ -34,8 +35,10 @@ type host struct {
 	record  *evidence.Process
 	locks   tracker
 
-	env    []string
-	random *rand.ChaCha8
+	// hostname is what the program takes for its name. It is that of its client, unless that replaces another.
+	hostname string
+	env      []string
+	random   *rand.ChaCha8
 	// born is the machine's monotonic time at the start of the process.
 	born time.Duration
 	// line is the beginning of a line of output.
@@ -62,27 +65,31 @@ func newHost(x *Program, p *sim.Process, witness *trial.Witness) *host {
 	for i := range 4 {
 		binary.LittleEndian.PutUint64(seed[8*i:], p.Rand().Uint64())
 	}
+	hostname := cmp.Or(x.Replaces, p.Name())
 	h := &host{
-		program: x, p: p, log: Evidence(p.World()), record: &evidence.Process{Name: p.Name()},
-		env: environment(x, p), random: rand.NewChaCha8(seed), born: p.Machine().Read(clock.Monotonic),
+		program: x, p: p, log: Evidence(p.World()), record: &evidence.Process{Name: p.Name(), Path: x.Path, Replaces: x.Replaces},
+		hostname: hostname, env: environment(x, p.World(), hostname), random: rand.NewChaCha8(seed), born: p.Machine().Read(clock.Monotonic),
 		rejections: map[string]rejection{}, underInit: x.Init,
 	}
 	h.locks, h.visitors = newTracker(h, witness), newVisitors(h)
-	if x.Setup {
+	switch {
+	case x.Setup:
 		h.log.Setup = append(h.log.Setup, h.record)
-	} else {
+	case x.Check:
+		h.log.Checks = append(h.log.Checks, h.record)
+	default:
 		h.log.Processes = append(h.log.Processes, h.record)
 	}
 	return h
 }
 
 // environment inherits nothing from the real environment.
-func environment(x *Program, p *sim.Process) []string {
-	env := []string{"NAME=" + p.Name(), "HOSTNAME=" + p.Name()}
+func environment(x *Program, w *sim.World, hostname string) []string {
+	env := []string{"NAME=" + hostname, "HOSTNAME=" + hostname}
 	for _, wire := range protocols {
-		env = append(env, wire.Env(p.World())...)
+		env = append(env, wire.Env(w)...)
 		if mounter, ok := wire.(protocol.Mounter); ok {
-			own, _ := mounter.Mount(p)
+			own, _ := mounter.Mount(w, hostname)
 			env = append(env, own...)
 		}
 	}
@@ -97,7 +104,7 @@ func environment(x *Program, p *sim.Process) []string {
 func (h *host) MountedFile(path string) (string, bool) {
 	for _, wire := range protocols {
 		if mounter, ok := wire.(protocol.Mounter); ok {
-			_, files := mounter.Mount(h.p)
+			_, files := mounter.Mount(h.p.World(), h.hostname)
 			if content, ok := files[path]; ok {
 				return content, true
 			}
@@ -183,7 +190,7 @@ func (h *host) endLine(from guest.Caller) {
 	plain := marker.StripColor(line)
 	h.remember(plain)
 	h.noteComplaint(plain, from)
-	if h.program.Unmarked || h.program.Setup {
+	if h.program.Unmarked || h.program.isBackstage() {
 		return
 	}
 	if m, ok := marker.Parse(line); ok {

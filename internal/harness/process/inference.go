@@ -102,7 +102,7 @@ func (t *tracker) inferHold(r *evidence.Request) {
 		u := t.nearest(r.Caller, func(u *use) bool { return u.Lock == key && !u.holding() })
 		// A hold may end while the request waits.
 		unheld := r.Hold == nil || r.Hold.Done.Before(r.Executed)
-		mayAcquire := unheld || !r.Hold.Includes(r.Caller) || r.Hold.Traits().LibraryRenews
+		mayAcquire := unheld || !r.Hold.Includes(r.Caller) || r.Hold.Traits().LibraryRenews || t.takesInnerRow(r, key)
 		if u == nil && mayAcquire && r.Has(evidence.Grant) { // It has another way to acquire.
 			u = t.beginAttempt(key, r.Caller)
 			u.since, u.Attempted = r.Number-1, r.Sent
@@ -114,6 +114,15 @@ func (t *tracker) inferHold(r *evidence.Request) {
 			t.settleAttempt(u)
 		}
 	}
+}
+
+// takesInnerRow reports whether a holder's request has acquired a further lease row. A statement names its key only once it
+// has been executed, so no attempt has begun for it.
+func (t *tracker) takesInnerRow(r *evidence.Request, key string) bool {
+	grantsRow := func(e evidence.Effect) bool {
+		return e.Kind == evidence.Grant && e.Key == key && e.Claim.Traits.Expiry == evidence.StoredTimestamp
+	}
+	return slices.ContainsFunc(r.Effects, grantsRow) && !slices.ContainsFunc(t.active, func(u *use) bool { return u.Lock == key })
 }
 
 // settleAttempt ends an attempt if the replies so far decide it.

@@ -88,7 +88,7 @@ func (h *host) ownListener(to protocol.Address) (name string, found bool) {
 		return to.Host, slices.Contains(h.record.Listeners, to.Host)
 	}
 	ip, err := netip.ParseAddr(to.Host)
-	local := err == nil && (ip.IsLoopback() || ip.IsUnspecified()) || to.Host == "" || to.Host == "localhost" || to.Host == h.Name()
+	local := err == nil && (ip.IsLoopback() || ip.IsUnspecified()) || to.Host == "" || to.Host == "localhost" || to.Host == h.hostname
 	return to.Port, local && slices.Contains(h.record.Listeners, to.Port)
 }
 

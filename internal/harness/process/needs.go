@@ -13,14 +13,14 @@ var complaint = regexp.MustCompile(`(?i)refused|time[d ]*out|unavailable|unreach
 
 func (h *host) Lacks(need guest.Need, from guest.Caller) {
 	client := h.Name()
-	if h.program.Setup {
+	if h.program.isBackstage() {
 		client = SetupClient
 	}
 	h.log.Misses = append(h.log.Misses, &evidence.Miss{Need: need, Moment: h.now(), Client: client, Caller: from})
 }
 
 func (h *host) UsesFile(path string, access guest.FileAccess, sinceRead time.Duration) {
-	if !h.program.Setup {
+	if !h.program.isBackstage() {
 		now := h.now()
 		use := evidence.FileUse{Moment: now, Client: h.Name(), Path: path, Access: access, ReadAt: now.At - sinceRead}
 		h.log.Files = append(h.log.Files, use)

@@ -55,6 +55,8 @@ type Options struct {
 	Listener string
 	// Again is how much later a second client sends the same requests to the same process, or 0 for never.
 	Again time.Duration
+	// Revisits holds the times of the run at which a client sends the requests once more.
+	Revisits []time.Duration
 	// Trigger is delayed until the process has run for Due.
 	Trigger Trigger
 	Due     time.Duration
@@ -65,8 +67,10 @@ type Options struct {
 	// Idle is how long a process may go on without work, or 0 for ever.
 	Idle time.Duration
 
-	// Setup marks a program that prepares the servers for the others.
-	Setup bool
+	// Replaces names a client. The process starts when that has ended, and has its host name.
+	Replaces string
+	// Setup marks a program that prepares the servers for the others, and Check one that looks at what they have left.
+	Setup, Check bool
 	// After is how much later than its client a process starts, to let the set-up finish.
 	After time.Duration
 	// Queue selects the keys in which a job queue keeps its own state. They are neither lock nor data.
@@ -97,13 +101,20 @@ func (o *Options) lists() map[string]*[]string {
 func (o *Options) switches() map[string]*bool {
 	return map[string]*bool{
 		"unmarked": &o.Unmarked, "careful": &o.Careful, "native": &o.Native, "init": &o.Init, "retry": &o.Retry, "setup": &o.Setup,
-		"command": &o.Command, "probe": &o.Probe,
+		"command": &o.Command, "probe": &o.Probe, "check": &o.Check,
 	}
 }
 
 func (o *Options) durations() map[string]*time.Duration {
 	return map[string]*time.Duration{"again": &o.Again, "idle": &o.Idle, "after": &o.After, "due": &o.Due}
 }
+
+func (o *Options) texts() map[string]*string {
+	return map[string]*string{"listener": &o.Listener, "replaces": &o.Replaces}
+}
+
+// isBackstage reports whether a program works for the test, so that nobody judges what it does.
+func (o *Options) isBackstage() bool { return o.Setup || o.Check }
 
 // formatName writes the options as a URL query behind the path, so that the
 // whole is one word of a script.
@@ -122,8 +133,13 @@ func formatName(path string, o Options) string {
 			query.Set(name, d.String())
 		}
 	}
-	if o.Listener != "" {
-		query.Set("listener", o.Listener)
+	for name, text := range o.texts() {
+		if *text != "" {
+			query.Set(name, *text)
+		}
+	}
+	for _, at := range o.Revisits {
+		query.Add("revisit", at.String())
 	}
 	if o.Trigger != AtStart {
 		query.Set("trigger", string(o.Trigger))
@@ -161,11 +177,19 @@ func ParseName(name string) (path string, o Options, err error) {
 		} else if on, ok := o.switches()[key]; ok {
 			*on = query.Get(key) != "false"
 		} else if d, ok := o.durations()[key]; ok {
-			if *d, err = time.ParseDuration(query.Get(key)); err != nil || *d < 0 || limits.CheckDuration(*d) != nil {
-				return "", o, fmt.Errorf("program %s: %s=%q: want a duration, such as 5s", path, key, query.Get(key))
+			if *d, err = parseDuration(path, key, query.Get(key)); err != nil {
+				return "", o, err
 			}
-		} else if key == "listener" {
-			o.Listener = query.Get(key)
+		} else if key == "revisit" {
+			for _, text := range query[key] {
+				at, err := parseDuration(path, key, text)
+				if err != nil {
+					return "", o, err
+				}
+				o.Revisits = append(o.Revisits, at)
+			}
+		} else if text, ok := o.texts()[key]; ok {
+			*text = query.Get(key)
 		} else if key == "trigger" {
 			if o.Trigger = Trigger(query.Get(key)); o.Trigger != OnRequest && o.Trigger != OnListen {
 				return "", o, fmt.Errorf("program %s: trigger=%q: want %s or %s", path, o.Trigger, OnRequest, OnListen)
@@ -180,7 +204,7 @@ func ParseName(name string) (path string, o Options, err error) {
 			}
 		} else {
 			known := slices.Concat(slices.Sorted(maps.Keys(o.lists())), slices.Sorted(maps.Keys(o.switches())),
-				slices.Sorted(maps.Keys(o.durations())), []string{"listener", "pace", "step", "trigger"})
+				slices.Sorted(maps.Keys(o.durations())), slices.Sorted(maps.Keys(o.texts())), []string{"pace", "revisit", "step", "trigger"})
 			return "", o, fmt.Errorf("program %s: no option %q: want one of %s", path, key, strings.Join(known, ", "))
 		}
 	}
@@ -188,4 +212,12 @@ func ParseName(name string) (path string, o Options, err error) {
 		return "", o, fmt.Errorf("program %s: marker %w", path, err)
 	}
 	return path, o, nil
+}
+
+func parseDuration(path, key, text string) (time.Duration, error) {
+	d, err := time.ParseDuration(text)
+	if err != nil || d < 0 || limits.CheckDuration(d) != nil {
+		return 0, fmt.Errorf("program %s: %s=%q: want a duration, such as 5s", path, key, text)
+	}
+	return d, nil
 }

@@ -37,7 +37,8 @@ func (h *host) gap() time.Duration {
 // noteReply extends or ends the streak, and holds up a process that retries without sleeping.
 func (h *host) noteReply(r *evidence.Request) {
 	holds, forLock := h.locks.holdsAny(), slices.ContainsFunc(r.Keys, h.locks.isLockKey)
-	if !r.Failed && holds {
+	// A restarted process may keep the key of its former life, and so hold the lock without an acquire.
+	if !r.Failed && holds || h.program.Replaces != "" && r.Has(evidence.Renew) {
 		h.futile = streak{}
 		return
 	}

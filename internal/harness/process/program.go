@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -72,6 +73,10 @@ func (x Program) Run(p *sim.Process, witness *trial.Witness) {
 	if x.After > 0 {
 		p.Sleep(x.After)
 	}
+	restarts := sim.PerRun[supervisor](p.World())
+	if x.Replaces != "" {
+		restarts.awaitEnd(p, x.Replaces)
+	}
 	h := newHost(&x, p, witness)
 	if x.wrapped != nil {
 		command, err := x.wrapped.commandFor(x.Args, h.env)
@@ -88,10 +93,14 @@ func (x Program) Run(p *sim.Process, witness *trial.Witness) {
 		inject.Register(p.World(), p.Name(), nil)
 		if p.World().History().Stopped == 0 { // The end of the run is not an exit.
 			h.record.Ended = h.now()
+			restarts.noteEnd(p.Name())
 		}
 	}()
-	exit := x.Runtime.Run(h)
+	exit := x.Runtime.Run(asGuestSeesIt{h})
 	h.flushOutput()
+	if x.Check && exit.Err == nil && exit.Code != 0 {
+		p.Record(history.Event{Kind: history.Violated, Value: "of " + filepath.Base(x.Path)})
+	}
 	switch h.record.Exit = exit; {
 	case exit.Err != nil:
 		p.Abort(fmt.Sprintf("was stopped: %v; it printed:\n%s", exit.Err, escape.Text(strings.Join(h.record.Output, "\n"))))

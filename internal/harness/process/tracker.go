@@ -156,6 +156,7 @@ func (t *tracker) sending(r *evidence.Request) {
 func (t *tracker) executed(r *evidence.Request) {
 	if t.program.Unmarked {
 		t.resumeAfterRewrite(r)
+		t.reassign(r)
 	}
 	for _, e := range r.Effects {
 		if e.Kind != evidence.Grant {

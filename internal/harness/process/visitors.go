@@ -46,6 +46,8 @@ type visitor struct {
 	number int
 	// delay is how much later than the first visitor it comes.
 	delay time.Duration
+	// notBefore is the earliest time of the run at which it comes.
+	notBefore time.Duration
 	// next is the position of the request to send, and retrying reports that it has failed once.
 	next     int
 	retrying bool
@@ -56,13 +58,16 @@ type visitor struct {
 func newVisitors(h *host) *visitors {
 	all := &visitors{host: h}
 	if len(h.program.Requests) > 0 {
-		number, err := strconv.Atoi(strings.TrimPrefix(h.Name(), "c"))
+		number, err := strconv.Atoi(strings.TrimPrefix(h.hostname, "c"))
 		if err != nil { // A scenario file may name its clients freely.
 			number = len(h.log.Processes) + 1
 		}
 		all.waiting = append(all.waiting, &visitor{visitors: all, number: number})
 		if h.program.Again > 0 {
 			all.waiting = append(all.waiting, &visitor{visitors: all, number: number + 1, delay: h.program.Again})
+		}
+		for _, at := range h.program.Revisits {
+			all.waiting = append(all.waiting, &visitor{visitors: all, number: number + 1, notBefore: at})
 		}
 	}
 	all.unfinished = len(all.waiting)
@@ -77,7 +82,7 @@ func (all *visitors) noteListener() {
 		if v.probing {
 			all.host.after(WarmUp/2, v.send)
 		} else {
-			all.host.after(max(WarmUp, all.host.untilDue(OnRequest))+v.delay, v.send)
+			all.host.after(max(WarmUp, all.host.untilDue(OnRequest), v.notBefore-all.host.p.World().Now())+v.delay, v.send)
 		}
 	}
 	all.waiting = nil

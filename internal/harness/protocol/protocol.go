@@ -57,7 +57,7 @@ type Greeter interface {
 // Mounter is a protocol that gives each process variables and files of its own.
 type Mounter interface {
 	// Mount returns NAME=value pairs, and the files' contents by absolute path.
-	Mount(p *sim.Process) (env []string, files map[string]string)
+	Mount(w *sim.World, hostname string) (env []string, files map[string]string)
 }
 
 // Address is what a program dialed.

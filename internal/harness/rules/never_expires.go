@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
 )
 
@@ -13,7 +14,7 @@ var neverExpires = Rule{
 	Doc:     `A dead client's key has no TTL, and a contender still finds it a day later. A TTL of over five years counts as none.`,
 	Causes:  []string{"SETNX then EXPIRE", "a SET that drops the TTL"},
 	Fix:     "set the key and its TTL in one command (SET NX PX), and keep the TTL in every later write.",
-	explain: naming(explainOrphan),
+	explain: naming(explainOrphan).or(naming(explainMissingTTL)),
 }
 
 func explainOrphan(_ *judge.Run, l judge.Leftover) *Violation {
@@ -26,4 +27,13 @@ func explainOrphan(_ *judge.Run, l judge.Leftover) *Violation {
 	}
 	return &Violation{Request: l.Claim.Refresh, Fix: fix,
 		Detail: fmt.Sprintf("%s dies while %s has %s. A day later the key is still there.", l.Claim.Client(), l.Claim.Key, ttl)}
+}
+
+// explainMissingTTL names the key that a fault has left without its usual TTL, although its owner lives.
+func explainMissingTTL(run *judge.Run, n judge.NoRecovery) *Violation {
+	c := n.Blocker
+	if c == nil || n.Renewal != nil || c.Traits.Expiry != evidence.ServerTTL || run.Lease == 0 {
+		return nil
+	}
+	return &Violation{Request: c.Refresh, Detail: fmt.Sprintf("A fault leaves %s of %s without a TTL, and it blocks everyone.", c.Key, c.Client())}
 }

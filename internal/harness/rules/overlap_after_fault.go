@@ -12,10 +12,10 @@ var overlapAfterFault = Rule{
 	Name:    OverlapAfterFault,
 	Level:   Error,
 	Summary: "two clients hold the lock after a fault that did not take it away",
-	Doc: `Two clients hold the lock, and no other rule explains it. The run has a fault, but that has
-neither outlasted the lease, ended its session nor destroyed its key.
+	Doc: `Two clients hold the lock, and no other bug has led to that. The run has a fault, but that has
+neither outlasted the lease, ended its session nor destroyed its key. Or both have acquired after it had healed.
 
-Without markers, the earlier holder has to write after the later one has acquired.`,
+In the first case and without markers, the earlier holder has to write after the later one has acquired.`,
 	Causes:  []string{"a renewal thread that dies of one error", "renewals so rare that one failure loses the lease"},
 	Fix:     "keep renewing after an error, at least three times per TTL, and stop the work once a TTL has passed without a confirmed renewal.",
 	explain: naming(explainOverlapAfterFault),
@@ -31,7 +31,11 @@ func explainOverlapAfterFault(run *judge.Run, o judge.Overlap) *Violation {
 		v.Detail += fmt.Sprintf(" %s has deleted its own key too early.", first.Client)
 	case expired(o):
 		v.Request = lastRequestFor(run, first, first.Claims[0])
-		v.Detail += fmt.Sprintf(" The fault is over long before the lease, but %s lets the lease expire and works on.", first.Client)
+		over := "The fault is over long before the lease"
+		if run.BeginsAfterRecovery(first) {
+			over, v.Fix = "The fault was over before this hold began", "keep the state of a hold with that hold, so that the next one starts afresh."
+		}
+		v.Detail += fmt.Sprintf(" %s, but %s lets the lease expire and works on.", over, first.Client)
 	default:
 		v.Fix = "treat an error, a timeout and a refusal alike as \"not acquired\", and acquire in one atomic step."
 	}

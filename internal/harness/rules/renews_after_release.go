@@ -3,7 +3,6 @@ package rules
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
@@ -14,56 +13,38 @@ var renewsAfterRelease = Rule{
 	Level:   Error,
 	Summary: "renewal goes on after the release",
 	Doc: `A renewal begins after the release has finished. Or after a fault, a job that usually
-releases only renews, for two minutes.
+releases only renews for ten minutes, and keeps the other copies out.
 
 Without markers, a release has finished when its reply has arrived. A client library that renews
 until it is closed may go on for two TTLs after the release.`,
-	Causes: []string{"a leaked watchdog"},
-	Fix:    "stop the renewal loop before the release, also when the release fails.",
-	risks:  judge.Progress,
-	lint:   lintRenewsAfterRelease,
+	Causes:  []string{"a leaked watchdog"},
+	Fix:     "stop the renewal loop before the release, also when the release fails.",
+	explain: naming(explainEndlessRenewal),
+	risks:   judge.Progress,
+	lint:    lintRenewsAfterRelease,
 }
 
-// maxIdleRenewal is how long a holder may back off before it counts as gone.
-const maxIdleRenewal = 2 * time.Minute
+func explainEndlessRenewal(run *judge.Run, n judge.NoRecovery) *Violation {
+	if n.Renewal == nil || n.Renewal.Client != n.Blocker.Client() || run.Work == 0 {
+		return nil
+	}
+	return &Violation{Request: n.Renewal, Related: n.Failure, Relation: "the request that failed",
+		Detail: fmt.Sprintf("After a fault, %s does not free %s, and is still renewing it %s later.",
+			n.Renewal.Client, n.Blocker.Key, Duration(n.Renewal.Sent.At-run.Watch.Healed))}
+}
 
 func lintRenewsAfterRelease(run *judge.Run) (found []Violation) {
 	for _, h := range run.Holds {
-		if idle := IdleRenewal(run, h); idle > maxIdleRenewal {
-			last := h.Claims[0].Refresh
-			found = append(found, Violation{Request: last, Until: last.Executed, Detail: fmt.Sprintf(
-				"After an error, %s neither works nor frees %s, and is still renewing it %s later.", h.Client, h.Lock, Duration(idle))})
-		}
 		if !h.To.Happened() || !h.Granted {
 			continue
 		}
 		if r := lateRenewal(run, h); r != nil {
 			found = append(found, Violation{Request: r, Until: r.Executed, Detail: fmt.Sprintf(
 				"%s renews %s %s after its release. If the release fails, nobody else gets the lock.",
-				h.Client, h.Lock, Duration(r.Sent.At-h.To.At))})
+				h.Client, h.Lock, Duration(r.Sent.At-lastReleased(run, h, r).To.At))})
 		}
 	}
 	return found
-}
-
-// IdleRenewal returns for how long a hold was renewed after the program's last
-// other activity, beyond the time that its work takes. It is 0 for a hold that
-// was released, and for a program that holds its lock for ever by design.
-func IdleRenewal(run *judge.Run, h *evidence.Hold) time.Duration {
-	if run.Work == 0 || h.To.Happened() || !h.Granted || len(run.Faults) == 0 || run.Endless {
-		return 0
-	}
-	active := max(h.From.At, run.Faults[len(run.Faults)-1].At)
-	for _, r := range run.Requests {
-		if r.Hold != h || !run.Protects(r) {
-			continue
-		}
-		if !r.Received.Happened() && !r.Abandoned.Happened() {
-			return 0 // The work is waiting for this reply.
-		}
-		active = max(active, r.Received.At, r.Abandoned.At)
-	}
-	return max(0, h.Claims[0].Refresh.Sent.At-active-run.Work)
 }
 
 // lateRenewal returns the first renewal that a client began after its release, or nil.
@@ -80,12 +61,22 @@ func lateRenewal(run *judge.Run, h *evidence.Hold) *evidence.Request {
 		signature := r.Signature()
 		if r.Sent.Before(h.To) {
 			renewals[signature] = renewals[signature] || extends
-		} else if renews := extends || renewals[signature]; renews && !retrying[signature] && leaked(run, r, h) {
+		} else if renews := extends || renewals[signature]; renews && !retrying[signature] && leaked(run, r, lastReleased(run, h, r)) {
 			return r
 		}
 		retrying[signature] = r.Failed || !r.Received.Happened()
 	}
 	return nil
+}
+
+// lastReleased returns the last hold of the same client and lock, from h on, whose release began before a request.
+func lastReleased(run *judge.Run, h *evidence.Hold, r *evidence.Request) *evidence.Hold {
+	for _, later := range run.Holds {
+		if later.Client == h.Client && later.Lock == h.Lock && later.Granted && h.To.Before(later.To) && later.To.Before(r.Sent) {
+			h = later
+		}
+	}
+	return h
 }
 
 // leaked reports whether a renewal comes from a loop that a release has not stopped.

@@ -98,6 +98,7 @@ func All() []Rule {
 		strandedLock,
 		deadlock,
 		stalledWaiter,
+		noRecovery,
 		crashesAfterRelease,
 		breaksInvariant,
 		overlapAfterFault,

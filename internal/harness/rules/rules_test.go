@@ -40,6 +40,7 @@ var casesByRule = map[string]cases{
 	"reruns-periodic-job":          rerunsPeriodicJobCases,
 	"stranded-lock":                strandedLockCases,
 	"refused-by-own-lock":          refusedByOwnLockCases,
+	"no-recovery":                  noRecoveryCases,
 	"stalled-waiter":               stalledWaiterCases,
 	"crashes-after-release":        crashesAfterReleaseCases,
 	"deadlock":                     deadlockCases,

@@ -11,7 +11,7 @@ var staleWrite = Rule{
 	Level:   Error,
 	Summary: "a write replaces that of a later holder",
 	Doc: `A protected write is accepted although a later holder has written since. No fault has taken
-the lock away, and no other rule explains it.`,
+the lock away, and no other bug has led to that.`,
 	Causes:  []string{"a write that is not awaited before the release"},
 	Fix:     "wait for the reply to every write before the release.",
 	explain: naming(explainStaleWrite),

@@ -14,6 +14,7 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/judge"
 	"locksim/internal/harness/rules"
 	"locksim/tell"
 )
@@ -58,6 +59,8 @@ type Result struct {
 type Finding struct {
 	Rule  string      `json:"rule"`
 	Level rules.Level `json:"level"`
+	// Verdict is the one that it breaks, or that a lint puts at risk. The shards of earlier releases have none.
+	Verdict judge.Verdict `json:"verdict,omitempty"`
 	guest.Site
 	// Allowed means that the user has accepted the rule's findings.
 	Allowed  bool             `json:"allowed"`
@@ -71,6 +74,8 @@ type Finding struct {
 
 	// inherent is that of its rule.
 	inherent bool
+	// lint means that its run has done no harm.
+	lint bool
 }
 
 func (f *Finding) fails() bool { return f.Level == rules.Error && !f.Allowed }
@@ -156,7 +161,8 @@ func New(report *explore.Report, o Options) *Result {
 
 func newFinding(rule rules.Rule, found explore.Finding, o Options) Finding {
 	f := Finding{Rule: rule.Name, Level: cmp.Or(found.Level, rule.Level), Site: guest.Site{File: Relative(o.Program)}, Allowed: slices.Contains(o.Allow, rule.Name),
-		Message: rule.Summary, Detail: found.Detail, Fix: cmp.Or(found.Fix, rule.Fix), Timeline: found.Timeline, inherent: rule.Inherent}
+		Message: rule.Summary, Detail: found.Detail, Fix: cmp.Or(found.Fix, rule.Fix), Timeline: found.Timeline, inherent: rule.Inherent,
+		Verdict: found.Verdict, lint: found.Lint}
 	if found.Related != nil {
 		f.Related = new(*found.Related)
 		f.Related.File = Relative(f.Related.File)

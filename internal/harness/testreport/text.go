@@ -124,6 +124,9 @@ func (s screen) finding(f *Finding) {
 		return
 	}
 	s.timeline(f.Timeline, maxSteps)
+	if verdict := f.Breaks(); verdict != "" {
+		s.hanging("  Harm:   ", verdict)
+	}
 	s.references(f, 3)
 	s.hanging("  Fix:    ", f.Fix)
 	s.Line("  Replay: ", f.Replay)

@@ -43,11 +43,11 @@ func (Protocol) Env(w *sim.World) []string {
 }
 
 // Mount implements [protocol.Mounter].
-func (Protocol) Mount(p *sim.Process) (env []string, files map[string]string) {
-	if len(raftconn.Nodes(p.World(), service)) == 0 {
+func (Protocol) Mount(w *sim.World, hostname string) (env []string, files map[string]string) {
+	if len(raftconn.Nodes(w, service)) == 0 {
 		return nil, nil
 	}
-	return []string{"POD_NAME=" + p.Name()}, map[string]string{
+	return []string{"POD_NAME=" + hostname}, map[string]string{
 		kubeconfigPath:               kubeconfig,
 		serviceAccount + "token":     "locksim",
 		serviceAccount + "namespace": "default",

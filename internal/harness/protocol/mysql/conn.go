@@ -72,7 +72,7 @@ type command struct {
 }
 
 var purposes = map[byte]string{
-	0: "connect", wire.Quit: "disconnect", wire.InitDB: "use", wire.Query: "query", wire.Ping: "ping", wire.Prepare: "prepare",
+	0: "connect", wire.Quit: sqldb.Disconnect, wire.InitDB: "use", wire.Query: "query", wire.Ping: "ping", wire.Prepare: "prepare",
 	wire.Execute: "execute", wire.SendLongData: "send", wire.CloseStatement: "close", wire.ResetStatement: "reset",
 	wire.SetOption: "set", wire.Fetch: "fetch", wire.ResetConnection: "reset",
 }

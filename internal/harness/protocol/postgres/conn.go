@@ -117,7 +117,7 @@ func (c *conn) greet(m wire.Message, from guest.Caller) error {
 // add adds a message to the current call.
 func (c *conn) add(m wire.Message, from guest.Caller) {
 	if c.current == nil {
-		purposes := map[byte]string{0: "connect", wire.Terminate: "disconnect"}
+		purposes := map[byte]string{0: "connect", wire.Terminate: sqldb.Disconnect}
 		c.current, c.opening = c.NewCall(cmp.Or(purposes[m.Type], "prepare"), from), m.Type
 	}
 	c.unsent = append(c.unsent, m.Bytes()...)

@@ -102,7 +102,7 @@ func (c *change) increments() bool {
 
 // hasOption reports whether the command has an option, as SET with NX has, and as SETNX does.
 func (c *change) hasOption(option string) bool {
-	return strings.HasSuffix(c.Name, option) || slices.ContainsFunc(c.Args, func(arg string) bool { return strings.EqualFold(arg, option) })
+	return strings.HasSuffix(c.Name, option) || slices.Contains(optionsOf(c.Args), option)
 }
 
 // readBefore reports whether the same script or transaction has already looked at the key.
@@ -248,7 +248,11 @@ func (c *change) recordWrites() {
 		c.request.Effects = append(c.request.Effects, e)
 	}
 	write := func(field string, relative bool) {
-		add(evidence.Effect{Field: field, Relative: relative, Value: cmp.Or(c.After.Members[field], c.After.Value)})
+		old, value := cmp.Or(c.Before.Members[field], c.Before.Value), cmp.Or(c.After.Members[field], c.After.Value)
+		add(evidence.Effect{Field: field, Relative: relative, Value: value})
+		if !c.increments() {
+			c.request.Images = append(c.request.Images, evidence.Image{Key: c.Key, Field: field, Old: old, New: value})
+		}
 	}
 	switch c.Name {
 	case "HSET", "HMSET", "HSETNX", "HINCRBY", "HINCRBYFLOAT", "LSET":

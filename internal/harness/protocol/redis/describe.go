@@ -9,6 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"locksim/internal/base/resp"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/simulator/redistap"
@@ -29,12 +30,15 @@ func (c *conn) describe(args []string, from guest.Caller) *evidence.Request {
 			digest = fmt.Sprintf("%x", sha1.Sum([]byte(args[1])))
 		}
 		r.Shape, r.Text = "EVAL "+digest, name+" "+strings.Join(keys, " ")
-	case name == "SET" && len(args) > 3:
-		for _, option := range args[3:] {
-			if option = strings.ToUpper(option); option == "NX" || option == "XX" || option == "IFEQ" {
+	case name == "SET":
+		for _, option := range optionsOf(args) {
+			if option == "NX" || option == "XX" || option == "IFEQ" {
 				r.Shape += " " + option
 			}
 		}
+	}
+	if len(keys) > 0 {
+		r.Identity = resp.Strings(args...)
 	}
 	for _, key := range keys {
 		r.Shape += " " + evidence.Family(key)
@@ -48,9 +52,32 @@ func (c *conn) describe(args []string, from guest.Caller) *evidence.Request {
 		c.transaction = nil
 	case name == "MULTI" || c.transaction != nil:
 		c.transaction = append(c.transaction, new(*r))
-		r.Keys = nil
+		r.Keys, r.Identity = nil, ""
 	}
 	return r
+}
+
+// optionsOf returns the options of a SET or a ZADD in capitals. It goes by their position, because a key,
+// a field or a value may be spelled like one.
+func optionsOf(args []string) (options []string) {
+	switch strings.ToUpper(args[0]) {
+	case "SET":
+		for i := 3; i < len(args); i++ {
+			option := strings.ToUpper(args[i])
+			options = append(options, option)
+			if !slices.Contains([]string{"NX", "XX", "GET", "KEEPTTL"}, option) {
+				i++ // It has an operand.
+			}
+		}
+	case "ZADD":
+		for _, arg := range args[min(2, len(args)):] {
+			if _, err := strconv.ParseFloat(arg, 64); err == nil { // The first score ends them.
+				break
+			}
+			options = append(options, strings.ToUpper(arg))
+		}
+	}
+	return options
 }
 
 // commandText shows a command with its long arguments cut, but for its keys.

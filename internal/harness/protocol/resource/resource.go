@@ -83,6 +83,20 @@ type call struct {
 	request *evidence.Request
 }
 
+// anyVersion in If-Match requires only that the object exists (RFC 9110, 13.1.1).
+const anyVersion = "*"
+
+// condition names the header that guards a write, since one line often creates an object with one and updates it with another.
+func (x *call) condition() string {
+	switch {
+	case x.write.IfNoneMatch:
+		return " If-None-Match"
+	case x.write.IfMatch != "":
+		return " If-Match"
+	}
+	return ""
+}
+
 type conn struct {
 	client protocol.Client
 	server *sim.Server
@@ -116,7 +130,7 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 
 func (c *conn) send(x *call) {
 	p, name, object := c.client.Process(), c.server.Name(), x.write.Object
-	r := &evidence.Request{Server: name, Service: name, Text: x.text, Shape: evidence.Family(x.text), Caller: c.caller}
+	r := &evidence.Request{Server: name, Service: name, Text: x.text, Shape: evidence.Family(x.text) + x.condition(), Caller: c.caller}
 	x.request = r
 	if c.client.Sending(r) {
 		// The error takes a round trip, like any other reply.
@@ -173,7 +187,7 @@ func (c *conn) served(x *call) {
 		effect.Kind, effect.Data = evidence.Write, c.client.Protects(effect.Key)
 		effect.Value, effect.IdempotencyKey = x.write.Value, x.idempotencyKey
 		effect.Appends, effect.Deletes = x.method == http.MethodPost, x.method == http.MethodDelete
-		effect.Conditional = x.write.IfMatch != "" || x.write.IfNoneMatch
+		effect.Conditional = x.write.IfMatch != "" && x.write.IfMatch != anyVersion || x.write.IfNoneMatch
 		effect.Declared = effect.Data && object == c.server.Name()
 	}
 	effect.Recorded = true

@@ -47,11 +47,15 @@ type Call struct {
 	NotOwner bool
 }
 
+// Disconnect is the purpose of the call with which a client says goodbye.
+const Disconnect = "disconnect"
+
 // NewCall begins a call. Its purpose describes it unless it gets a statement.
 func (c *Conn) NewCall(purpose string, from guest.Caller) *Call {
 	name := c.server.product.Name
 	call := &Call{client: c.client, product: c.server.product, Request: &evidence.Request{
 		Server: name, Service: name, Text: purpose, Shape: purpose, Caller: from, Connected: c.opened,
+		Farewell: purpose == Disconnect,
 	}}
 	call.written = call.clientClock()
 	return call

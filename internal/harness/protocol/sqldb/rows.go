@@ -137,6 +137,17 @@ func (ch change) sets(column string) bool {
 	return (assigned || hidden) && !slices.Contains(ch.table.Key, column)
 }
 
+// images returns every column of an updated row, since only the statement's text tells which of them it has assigned.
+func (ch change) images() (images []evidence.Image) {
+	if ch.Old == nil || ch.New == nil {
+		return nil
+	}
+	for _, column := range ch.table.Columns {
+		images = append(images, evidence.Image{Key: ch.key, Field: column, Old: ch.Old.text(column), New: ch.New.text(column)})
+	}
+	return images
+}
+
 // checks reports whether a change depends on the value of a column, other than to find its row.
 func (ch change) checks(column string) bool {
 	return ch.Tokens.Checks(column) && !slices.Contains(ch.table.Key, column)
@@ -195,6 +206,7 @@ func (s *Server) commit(x *Session, ch change) {
 		ch.call.addEffect(write)
 		s.lastWrite = ch.call.Request
 	}
+	ch.call.Images = append(ch.call.Images, ch.images()...)
 	s.known.learnFromCommit(ch, s.now())
 	if ch.call != by {
 		by.touch(ch.key)

@@ -1,0 +1,247 @@
+package explore
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+)
+
+// A key is a lock if its holder makes a rival omit its work. To find out, c1 is paused just after it has set
+// the key, and c2 arrives. In the control, c1 is killed just before.
+
+// response is what a rival does when a key is taken.
+type response uint8
+
+const (
+	// unreached means that it never asks for the key, because something else stops it first.
+	unreached response = iota
+	// bypasses means that it does its work with a key of its own.
+	bypasses
+	proceeds
+	skips
+	waits
+)
+
+// probed is the result of a probe.
+type probed struct {
+	response
+	// gates means that the rival omits a write which it makes in the control, and refuted that all it omits is missing there too.
+	gates, refuted bool
+	// run is nil if there was nothing to try.
+	run *run
+}
+
+func (p probed) holdsUp() bool { return p.response == skips || p.response == waits }
+
+// probe lets c2 arrive while c1 is paused with a candidate's key. Rival is the solo run of c2.
+func (w *worker) probe(c *candidate, rival *run) probed {
+	key := c.claim.Key
+	// A first try that fails alone, as for a script that is not loaded, succeeds once c1 has been there.
+	i := slices.IndexFunc(rival.Requests, func(q *evidence.Request) bool {
+		return touches(q, key) || q.Failed && slices.Contains(q.Keys, key)
+	})
+	if i < 0 || c.scene == rival {
+		return probed{response: bypasses}
+	}
+	asks, last := rival.Requests[i], c.scene.lastVote(c.claim)
+	work, until := rival.workAfterGrant(key)
+	window := until - asks.Sent.At
+	var meeting Case
+	var arrival time.Duration
+	var r *run
+	// The rival may be faster than alone, since c1 has prepared the way. If it gets ahead, it has to come later.
+	for _, margin := range []time.Duration{2 * hop, min(shortPause, cmp.Or(c.claim.TTL/4, shortPause))} {
+		meeting, arrival = w.meeting(c, last, rival, asks, margin)
+		meeting.Horizon = arrival + window + window/10 + time.Second
+		r = w.simulate(&w.Target, meeting.with(pauseAtReply(last, meeting.Horizon)), maxEvents/10)
+		setter := slices.IndexFunc(r.Requests, func(q *evidence.Request) bool { return hasEffectOn(q, key, evidence.Grant) })
+		if setter >= 0 && r.Requests[setter].Client == last.Client && r.Requests[setter].Number == c.claim.Request.Number {
+			break
+		}
+	}
+
+	v := r.visitOf(c, arrival)
+	omitted := slices.DeleteFunc(slices.Clone(work), func(q *evidence.Request) bool { return v.steps[stepOf(q)] })
+	p := probed{run: r}
+	switch {
+	case v.overwrites || v.granted && len(v.refused) == 0:
+		p.response = proceeds
+	case len(v.refused) == 0 && len(omitted) == 0:
+		p.response = bypasses
+	case len(v.refused) == 0:
+		p.response = unreached
+	default:
+		control := meeting.with(fault.Before(last.Client, "request", c.claim.Request.Number).Do(fault.Kill(last.Client)))
+		confirmed := w.takenIn(control, c, omitted)
+		p.gates = slices.ContainsFunc(confirmed, func(q *evidence.Request) bool { return q.Has(evidence.Write) })
+		p.refuted = len(omitted) > 0 && len(confirmed) == 0
+		// The control may fail for another lock of c1's. The very next step is evidence even so.
+		omits := len(confirmed) > 0 || len(omitted) > 0 && omitted[0] == work[0]
+		exit := r.Exited(clientName(1))
+		leavesEarly := exit.Happened() && exit.At < arrival+window/2 && window > 20*hop
+		switch {
+		case len(work) > 0 && !omits:
+			p.response = proceeds
+		case v.polls(arrival):
+			p.response = waits
+		case omits || c.claim.Conditional || c.released && !v.granted || leavesEarly:
+			p.response = skips
+		default:
+			p.response = proceeds
+		}
+	}
+	return p
+}
+
+// meeting returns the case in which c2 asks for a candidate's key a little after c1 has set it, and when it does.
+func (w *worker) meeting(c *candidate, set *evidence.Request, rival *run, asks *evidence.Request, margin time.Duration) (Case, time.Duration) {
+	// c1 starts late enough for c2 to come after it.
+	lead, rivalLead := set.Executed.At-c.scene.source.Starts[0], asks.Sent.At-rival.source.Starts[1]
+	start := max(0, rivalLead-lead)
+	arrival := start + lead + margin
+	meeting := Case{Starts: []time.Duration{start, arrival - rivalLead}}
+	if asks.Sent.At >= w.beforeTrigger(rival.source, 1) {
+		return meeting, arrival
+	}
+	// Both set the key while they boot, which start times do not delay.
+	if gap := asks.Sent.At - set.Executed.At; gap > 0 && (c.claim.TTL == 0 || 2*gap < c.claim.TTL) { // The usual boots will do.
+		return Case{Starts: []time.Duration{0, 0}}, asks.Sent.At
+	}
+	meeting.Boots = []time.Duration{start, meeting.Starts[1] + secondBoot}
+	return meeting, arrival
+}
+
+// takenIn returns those of some steps that c2 takes in a case.
+func (w *worker) takenIn(control Case, c *candidate, steps []*evidence.Request) []*evidence.Request {
+	if len(steps) == 0 {
+		return nil
+	}
+	v := w.simulate(&w.Target, control, maxEvents/10).visitOf(c, control.Horizon)
+	return slices.DeleteFunc(slices.Clone(steps), func(q *evidence.Request) bool { return !v.steps[stepOf(q)] })
+}
+
+// visit is what c2 does in a probe.
+type visit struct {
+	// refused holds its requests for the key before it is granted.
+	refused []*evidence.Request
+	granted bool
+	// overwrites means that it replaces the row like any data.
+	overwrites bool
+	// steps holds what else it does, unless it has waited for the key to expire first.
+	steps map[string]bool
+}
+
+func (v visit) polls(arrival time.Duration) bool {
+	first, last := v.refused[0], v.refused[len(v.refused)-1]
+	return first != last && first.Shape == last.Shape && last.Sent.At > arrival+10*hop
+}
+
+func (r *run) visitOf(c *candidate, arrival time.Duration) visit {
+	key, v := c.claim.Key, visit{steps: map[string]bool{}}
+	for _, q := range r.Requests {
+		switch {
+		case q.Client != clientName(1):
+		case hasEffectOn(q, key, evidence.Grant):
+			if len(v.refused) > 0 && c.claim.TTL > 0 && q.Sent.At > arrival+c.claim.TTL/2 {
+				return v
+			}
+			v.granted, v.overwrites = true, v.overwrites || c.isRow() && hasEffectOn(q, key, evidence.Remove)
+		case touches(q, key) && !v.granted:
+			v.refused = append(v.refused, q)
+		case len(q.Effects) > 0:
+			v.steps[stepOf(q)] = true
+		}
+	}
+	return v
+}
+
+// stepOf identifies a request by its code and its target, since one line may take several locks.
+func stepOf(q *evidence.Request) string {
+	return q.Signature() + " " + evidence.Family(q.Effects[0].Key)
+}
+
+// workAfterGrant returns each step that a solo run takes on other keys once it has set one, and until when it takes
+// new ones. The first may come at any time, and the others while it has the key. Without any, the time is that of the run's end.
+func (r *run) workAfterGrant(key string) (work []*evidence.Request, until time.Duration) {
+	var claim *evidence.Claim
+	for _, q := range r.Requests {
+		if i := slices.IndexFunc(q.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Grant && e.Key == key }); claim == nil && i >= 0 {
+			claim = q.Effects[i].Claim
+		}
+		if claim == nil || len(q.Effects) == 0 || touches(q, key) || !r.Continues(q, claim.Request) {
+			continue
+		}
+		if len(work) > 0 && (!claim.LiveAt(q.Sent) || q.Sent.At > claim.Request.Sent.At+time.Minute) {
+			break
+		}
+		if !slices.ContainsFunc(work, func(known *evidence.Request) bool { return stepOf(known) == stepOf(q) }) {
+			work, until = append(work, q), q.Sent.At
+		}
+	}
+	if len(work) > 0 {
+		return work, until
+	}
+	until = cmp.Or(r.Processes[0].Ended.At, r.End)
+	if claim != nil {
+		until = min(until, claim.Request.Sent.At+time.Minute)
+	}
+	return nil, until
+}
+
+// ungatedWrites returns the signatures of the writes under the lock that a refused rival makes too, while it omits
+// others. A leader that runs alone makes all its writes under the lock, whether they need it or not.
+func (w *worker) ungatedWrites(solo *run) map[string]bool {
+	hold, underLock := solo.Holds[0], map[string]bool{}
+	for _, q := range solo.Requests {
+		if q.Hold != nil && q.WritesData() {
+			underLock[q.Signature()] = true
+		}
+	}
+	if len(underLock) < 2 {
+		return nil
+	}
+	start := solo.source.Starts[0]
+	c := Case{Starts: []time.Duration{start, start + shortPause}, Horizon: solo.coversAllWrites() + 2*shortPause}
+	r := w.simulate(&w.Target, c.with(firstGrant.Do(fault.Pause(hold.Client, fault.GC, c.Horizon))), maxEvents/10)
+	made, refused := map[string]bool{}, false
+	for _, q := range r.Requests {
+		if q.Client != clientName(1) || q.Hold != nil {
+			continue
+		}
+		if hold.Concerns(q) && q.Has(evidence.Grant) { // What it writes from here on may come after its release.
+			break
+		}
+		refused = refused || hold.Concerns(q)
+		if refused && q.Has(evidence.Write) && underLock[q.Signature()] {
+			made[q.Signature()] = true
+		}
+	}
+	crashes := slices.ContainsFunc(r.Processes, func(p *evidence.Process) bool { return p.Exit.Crashed })
+	if !r.isWhole() || crashes || len(made) == len(underLock) {
+		return nil
+	}
+	return made
+}
+
+func touches(q *evidence.Request, key string) bool {
+	return !q.Failed && (len(q.Effects) > 0 || q.Blocked.Happened()) && slices.Contains(q.Keys, key) ||
+		slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Key == key })
+}
+
+func hasEffectOn(q *evidence.Request, key string, kind evidence.EffectKind) bool {
+	return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Kind == kind && e.Key == key })
+}
+
+// lastVote returns the last of the requests that set the same key as a claim on several servers.
+func (r *run) lastVote(c *evidence.Claim) *evidence.Request {
+	last, servers := c.Request, []string{c.Request.Service}
+	for _, q := range r.Requests {
+		if q.Shape == last.Shape && !slices.Contains(servers, q.Service) && q.Has(evidence.Grant) && q.Sent.Before(c.Ended) {
+			last, servers = q, append(servers, q.Service)
+		}
+	}
+	return last
+}

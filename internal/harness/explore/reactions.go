@@ -1,0 +1,121 @@
+package explore
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/history"
+	"locksim/internal/base/tcp"
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
+)
+
+// sequels returns a sequel for each way in which a copy has reacted to a fault that heals. The first of
+// each class of fault come first, in case not all can be run.
+func (e *explorer) sequels(first []result, usual *run) []sequel {
+	familiar, seen := map[string]bool{}, map[string]bool{"": true}
+	for _, q := range slices.Concat(e.solo.Requests, e.contended.Requests, usual.Requests) {
+		familiar[fate(q)] = true
+	}
+	var rounds [][]sequel
+	perClass := map[*experiment.Class]int{}
+	for _, result := range first {
+		for _, r := range result.runs {
+			c, heals := e.sequelOf(r)
+			if !heals {
+				continue
+			}
+			reaction := r.reaction(c.Aftermath, familiar)
+			if seen[reaction] {
+				continue
+			}
+			seen[reaction] = true
+			round := perClass[result.class]
+			perClass[result.class]++
+			if round == len(rounds) {
+				rounds = append(rounds, nil)
+			}
+			rounds[round] = append(rounds[round], sequel{c, result.class, r.contended})
+		}
+	}
+	return slices.Concat(rounds...)
+}
+
+// fate identifies a request by its code and by what became of it.
+func fate(q *evidence.Request) string {
+	return fmt.Sprint(q.Signature(), q.Failed, q.Abandoned.Happened(),
+		q.Has(evidence.Grant), q.Has(evidence.Renew), q.Has(evidence.Remove), q.Has(evidence.Write))
+}
+
+// reaction sums up what the survivor of a run does that it never does without a fault. It is "" if that is nothing.
+func (r *run) reaction(a *Aftermath, familiar map[string]bool) string {
+	survivor, novel, lastChange := clientName(a.Survivor), map[string]bool{}, ""
+	for _, q := range r.Requests {
+		if q.Client != survivor {
+			continue
+		}
+		if !familiar[fate(q)] {
+			novel[fate(q)] = true
+		}
+		if r.AffectsLock(q, evidence.Grant, evidence.Renew, evidence.Remove) {
+			lastChange = fate(q)
+		}
+	}
+	holds := slices.DeleteFunc(slices.Clone(r.Holds), func(h *evidence.Hold) bool { return h.Client != survivor })
+	holdsAgain := len(holds) > 1 && holds[len(holds)-1].From.At > a.Healed
+	if r.Exited(survivor).Happened() && !holdsAgain { // Only what it has left on the servers can matter.
+		novel = map[string]bool{"it ends after " + lastChange: true}
+	}
+	if r.HasFault(judge.DestroysData) { // What it has loaded into the server may be missed only later.
+		novel["the server restarts"] = true
+	}
+	return strings.Join(slices.Sorted(maps.Keys(novel)), "\n")
+}
+
+// sequelOf returns a run's case with an aftermath, and whether it has faults that all heal.
+func (e *explorer) sequelOf(r *run) (c Case, heals bool) {
+	c = r.source
+	if !r.isWhole() || r.missed || len(c.Faults) == 0 || c.Again > 0 || len(c.Boots) > 0 {
+		return c, false
+	}
+	healed, terminated := time.Duration(0), false
+	for _, event := range r.Faults {
+		a := fault.Recorded(event.Value)
+		switch {
+		case event.Kind != history.Fault:
+			continue
+		case a.Kind.AffectsClock(), a.Mode == fault.Suspend, a.Kind.SplitsNetwork() && a.Duration == 0, a.Duration >= observationHorizon:
+			return c, false
+		case judge.DestroysData(a) && (a.Kind != fault.KindRestart || e.needsDataOf(a.Target)):
+			return c, false
+		case a.Kind.SplitsNetwork():
+			redelivered, _ := tcp.Redelivery(a.Duration)
+			a.Duration = max(a.Duration, redelivered)
+		case a.Kind == fault.KindSigterm && !r.Exited(a.Target).Happened():
+			terminated, a.Duration = true, gracePeriod
+		}
+		healed = max(healed, event.At+a.Duration+hop)
+	}
+	survivor := 0
+	for i := range c.Starts {
+		if hit := c.Faults[0].Action; hit.Target == clientName(i) || hit.Peer == clientName(i) {
+			survivor = i
+		}
+	}
+	// The sequel has no use for the day that a rival has waited for a dead client's key.
+	waitsForADay := r.End > healed+judge.Eternity
+	return e.continued(c, survivor, healed).withAftermath(func(a *Aftermath) { a.Terminated = terminated }), !waitsForADay
+}
+
+// needsDataOf reports whether the work may depend on data that a server loses when it restarts.
+func (e *explorer) needsDataOf(server string) bool {
+	seeds := func(q *evidence.Request) bool {
+		return q.Server == server && q.Has(evidence.Write) && q.Hold == nil && !e.solo.IsLockRequest(q)
+	}
+	return !slices.Contains(e.baseline.Durable, server) && (len(e.Setup) > 0 || slices.ContainsFunc(e.solo.Requests, seeds))
+}

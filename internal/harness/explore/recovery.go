@@ -1,0 +1,244 @@
+package explore
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
+	"locksim/internal/harness/process"
+)
+
+// This file chooses the runs that show whether the work comes back, as in TigerBeetle's liveness mode. Each
+// way in which a copy has reacted to a fault gets a sequel. One that does less than usual is run again with
+// patience and a control of its own, and only that run can give a finding.
+
+const (
+	// patience outlasts the back-off of most programs, and longPatience that of one which is silent meanwhile.
+	patience, longPatience = 10 * time.Minute, time.Hour
+	// gracePeriod is Kubernetes' default time from SIGTERM to SIGKILL.
+	gracePeriod = 30 * time.Second
+	// minSequels are run however long each is. Further ones may add a third to the cost of a test.
+	minSequels = 12
+	// maxConfirmations is the number of sequels with one symptom that are run again.
+	maxConfirmations = 2
+	// sequelEvents bounds a sequel without patience.
+	sequelEvents = maxEvents / 5
+)
+
+// sequel is a case with an aftermath.
+type sequel struct {
+	Case
+	class *experiment.Class
+	// contended is that of the run which it continues.
+	contended bool
+}
+
+// suspicion is a sequel that has done less than usual.
+type suspicion struct {
+	sequel
+	// symptom is the same for those that are likely to have one cause.
+	symptom string
+	silent  bool
+}
+
+// exploreRecovery runs the experiments that compare runs, given the results of the single faults.
+func (e *explorer) exploreRecovery(first []result, report *Report) {
+	runAll := func(jobs []job) []result {
+		results := e.runAll(jobs, 1)
+		for i := range results {
+			report.Merge(&results[i].Report)
+		}
+		return results
+	}
+	if e.lease > judge.Eternity {
+		report.addGap(Gap{What: "recovery", Reason: "the lease lasts for more than a day"})
+		return
+	}
+	var usual *run
+	calm := job{run: func(w *worker) {
+		usual = w.simulate(&w.Target, w.continued(w.solo.source, 0, w.solo.Holds[0].From.At), sequelEvents)
+	}}
+	results := runAll(slices.Concat([]job{calm}, e.keptLockJobs(), e.rateJobs()))
+	if usual == nil || e.isOver(report) {
+		return
+	}
+	if !usual.isWhole() {
+		report.addGap(Gap{What: "recovery", Reason: reasons[experiment.Unfinished]})
+		return
+	}
+	var jobs []job
+	for _, s := range e.affordable(slices.Concat(e.restarts(), e.sequels(first, usual)), results[0].cost, report) {
+		jobs = append(jobs, s.job(func(w *worker) { w.watchSequel(s, usual) }))
+	}
+	results, jobs = runAll(jobs), nil
+	confirmations := map[string]int{}
+	for _, result := range results {
+		if s := result.suspicion; s != nil && confirmations[s.symptom] < maxConfirmations && !e.isOver(report) {
+			confirmations[s.symptom]++
+			jobs = append(jobs, s.job(func(w *worker) { w.confirmSuspicion(s) }))
+		}
+	}
+	runAll(jobs)
+}
+
+// job returns an experiment for the sequel. Its fault has been counted before, so it adds only what it finds.
+func (s sequel) job(steps func(*worker)) job {
+	if s.Restart {
+		return job{fault: s.class, run: steps}
+	}
+	late := func(h judge.Harm) bool { return h.IsFinding() && h.At.At > s.Aftermath.Healed }
+	return job{fault: s.class, run: steps, counts: func(r *run) bool { return slices.ContainsFunc(r.harms, late) }}
+}
+
+// affordable returns the sequels that the test can pay for, if each costs as much as one without a fault.
+func (e *explorer) affordable(all []sequel, each cost, report *Report) []sequel {
+	n := max(minSequels, e.spent.events/3/max(1, each.events))
+	if e.Budget > 0 { // A sequel may take a few runs, and has to leave some of the budget.
+		n = max(0, min(n, (e.Budget-e.spent.runs)/4, (e.Budget*eventsPerRun-e.spent.events)/4/max(1, each.events)))
+	}
+	if n >= len(all) {
+		return all
+	}
+	report.addGap(Gap{What: fmt.Sprintf("recovery (after %d of %d reactions to a fault)", len(all)-n, len(all)), Reason: "those runs are long"})
+	return all[:n]
+}
+
+// continued returns a case with an aftermath.
+func (e *explorer) continued(c Case, survivor int, healed time.Duration) Case {
+	solo := e.solo
+	start := solo.source.Starts[0]
+	end, finishes := solo.finish()
+	a := &Aftermath{Survivor: survivor, Newcomer: len(c.Starts), Copies: len(c.Starts), Healed: healed,
+		Lead: e.Program.After + e.headway, Endless: !finishes}
+	// The copies that wait for the lock get it after a lease, and then do their work. Polling slows them down a little.
+	a.From = healed + e.lease + 2*time.Second
+	if finishes {
+		a.From += end - start - a.Lead
+	}
+	a.From += (a.From - start) / 10
+	a.Shared = 2*solo.longestPause(start+a.Lead) + e.tail
+	a.Alone = a.Shared
+	if a.Endless { // This keeps the newcomer out of step with a periodic survivor.
+		a.Alone += a.Shared / 7
+	}
+	if finishes && len(solo.Exchanges) > 0 && solo.Exchanges[0].Sent.Before(solo.firstWork()) && !solo.Processes[0].Ended.Happened() {
+		a.Revisits, a.Lead = true, solo.Exchanges[0].Sent.At-start
+		if len(c.Starts) > 1 && c.Starts[1-min(survivor, 1)] != absent { // Any other copy will do, and has booted.
+			a.Newcomer = 1 - min(survivor, 1)
+		}
+	}
+	c.Aftermath = a
+	return c
+}
+
+// longestPause returns the longest that a solo run goes without work, from some time on.
+func (r *run) longestPause(last time.Duration) time.Duration {
+	longest, writes := r.Holds[0].From.At-last, slices.ContainsFunc(r.Requests, r.IsWork)
+	for _, q := range r.Requests {
+		if r.IsWork(q) || !writes && r.AffectsLock(q, evidence.Grant, evidence.Renew) {
+			longest, last = max(longest, q.Sent.At-last), q.Sent.At
+		}
+	}
+	return longest
+}
+
+// restarts returns the sequels in which c1 is killed with the lock, and comes back under its own name.
+func (e *explorer) restarts() (all []sequel) {
+	if !e.allows(experiment.ClientRestart) {
+		return nil
+	}
+	hold := e.solo.Holds[0]
+	add := func(kill fault.Fault, at time.Duration) {
+		c := e.withRivals(e.solo.source.with(kill), hold.Lock, at+2*hop+e.arrivalOffset())
+		c.Restart = true
+		lead := hold.From.At - e.solo.source.Starts[0]
+		all = append(all, sequel{Case: e.continued(c, 0, at+process.RestartDelay+lead+e.tail), class: experiment.ClientRestart})
+	}
+	add(firstGrant.Do(fault.Kill(hold.Client)), hold.From.At)
+	// Each restart of a service is another boot.
+	if writes := e.solo.Writes(hold); len(writes) > 0 && writes[0].Received.Happened() && !e.sharesBoots() {
+		after := around(e.solo, writes[0])[1]
+		add(after.anchor.Do(fault.Kill(hold.Client)), after.moment.At)
+	}
+	return all
+}
+
+// watchSequel runs a sequel, and notes whether it has done less than the usual run.
+func (w *worker) watchSequel(s sequel, usual *run) {
+	r := w.trySequel(s, s.Case, sequelEvents)
+	if !r.isWhole() {
+		return
+	}
+	if n, blame := r.Shortfall(usual.Run); blame != judge.Limit {
+		signature := func(q *evidence.Request) string { return cmp.Or(q, &evidence.Request{}).Signature() }
+		speaks := func(q *evidence.Request) bool { return q.Client == n.Idle && q.Sent.At >= n.From }
+		w.result.suspicion = &suspicion{s, fmt.Sprint(blame, n.Blocker != nil, n.Asks, n.Obtains, signature(n.Renewal), signature(n.Attempt)),
+			n.Idle == r.Watch.Survivor && !slices.ContainsFunc(r.Requests, speaks)}
+	}
+	w.challengeLaterHold(s, r)
+}
+
+func (w *worker) trySequel(s sequel, c Case, bound int) *run {
+	r := w.tryWithin(c, min(bound, w.eventLimit()))
+	r.contended = s.contended || slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.Client == restarted && r.IsLockRequest(q) })
+	return r
+}
+
+// challengeLaterHold sends rivals to a hold that begins after the recovery and outlasts its lease.
+func (w *worker) challengeLaterHold(s sequel, r *run) {
+	for _, faultless := range []*run{w.solo, w.contended, cmp.Or(w.series, w.solo)} {
+		if h, _ := faultless.firstExposure(func(*evidence.Hold) bool { return true }); h != nil { // That needs no fault.
+			return
+		}
+	}
+	h, from := r.firstExposure(func(h *evidence.Hold) bool { return r.BeginsAfterRecovery(h) && h.Client != r.Watch.Newcomer })
+	if h == nil {
+		return
+	}
+	c := w.withRivals(s.withAftermath(func(a *Aftermath) { a.Newcomer = absent }), h.Lock, from+2*hop)
+	c.Horizon = max(c.Horizon, r.HeldUntil(h)+time.Second)
+	w.trySequel(s, c, sequelEvents)
+}
+
+// confirmSuspicion runs a sequel with patience and a control.
+func (w *worker) confirmSuspicion(s *suspicion) {
+	patient := func(extra time.Duration) Case {
+		return s.withAftermath(func(a *Aftermath) {
+			a.Alone, a.Controlled = a.Alone+extra, true
+			a.Newcomer = a.Copies // An older copy may have a broken connection of its own.
+		})
+	}
+	if s.silent && !s.Aftermath.Revisits {
+		r := w.simulate(&w.Target, patient(longPatience), sequelEvents)
+		resumes := func(q *evidence.Request) bool {
+			return q.Client == r.Watch.Survivor && q.Sent.At >= r.Watch.Alone.From+patience && r.IsLockRequest(q)
+		}
+		if slices.ContainsFunc(r.Requests, resumes) {
+			return
+		}
+	}
+	w.trySequel(s.sequel, patient(patience), maxEvents)
+}
+
+// keptLockJobs sends a fresh copy to a lock that c1 keeps although it has fallen silent, without any fault.
+func (e *explorer) keptLockJobs() []job {
+	var silent time.Duration
+	for _, q := range e.solo.Requests {
+		if e.solo.IsWork(q) || e.solo.IsLockRequest(q) && !q.Farewell {
+			silent = max(q.Sent.At, q.Received.At) + hop
+		}
+	}
+	c := e.continued(e.solo.source, 0, silent).withAftermath(func(a *Aftermath) {
+		a.From, a.Alone, a.Controlled = max(silent, a.Lead), 0, true
+		a.Shared = 2*(silent-e.solo.source.Starts[0]-a.Lead) + defaultLease
+	})
+	if e.solo.KeptLock(c.watch().Shared) == nil {
+		return nil
+	}
+	return []job{{run: func(w *worker) { w.tryWithin(c, sequelEvents) }}}
+}

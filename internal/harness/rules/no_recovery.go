@@ -1,0 +1,56 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+
+	"locksim/internal/harness/judge"
+)
+
+var noRecovery = Rule{
+	Name:    "no-recovery",
+	Level:   Error,
+	Summary: "the work under the lock does not resume",
+	Doc: `Ten minutes after a fault has healed and the leases have expired, the work under the lock does
+not happen, although it does in the same run without the fault. The copy that was hit has to work again
+if it lives, also for a later request, and so has a fresh copy. A copy that sends nothing gets an hour.
+
+It is a warning if the fault hit the release itself, if the copy gets the lock and then does nothing,
+or if not even a fresh copy asks for it. Work that is done once, or that the data rules out, is exempt.`,
+	Causes:  []string{"a release that is skipped after an error", "a leader that never campaigns again", "a restarted leader that renews its old key"},
+	Fix:     "release on every path, campaign in a loop, and exit if neither is possible.",
+	explain: naming(explainNoRecovery),
+}
+
+func explainNoRecovery(run *judge.Run, n judge.NoRecovery) *Violation {
+	outcome := "nobody does the work"
+	if n.Idle == run.Watch.Newcomer {
+		outcome = "another copy gets no turn"
+	} else if n.Idle != "" {
+		outcome = n.Idle + " does no work"
+	}
+	v := &Violation{Request: cmp.Or(n.Attempt, n.Failure), Related: n.Failure, Relation: "the request that failed",
+		Detail: fmt.Sprintf("%s after the fault has healed, %s, unlike in the same run without it. ", Duration(n.To-run.Watch.Healed), outcome)}
+	switch c := n.Blocker; {
+	case n.Renewal != nil:
+		v.Request = n.Renewal
+		v.Detail += fmt.Sprintf("%s goes on renewing %s, which %s has acquired.", n.Renewal.Client, c.Key, c.Client())
+	case c != nil:
+		v.Request = c.Request
+		v.Detail += fmt.Sprintf("%s still holds %s.", c.Client(), c.Key)
+		if n.Failure != nil && run.IsRelease(n.Failure) {
+			v.Detail += " Its release has failed, and is not tried again."
+			v.Fix = "if the release fails, try it again or close the connection; do not return it to a pool."
+		}
+	case n.Obtains:
+		v.Detail += "It still gets the lock, and a fresh copy works."
+		v.Fix = "reconnect, or reset what the error has left in the process, or exit."
+	case n.Asks:
+		v.Detail += "Nobody holds the lock, but no request for it succeeds."
+	case n.Idle != "":
+		v.Detail += "The lock is free, and it never asks for it again."
+	default:
+		v.Detail += "The lock is free, and nobody asks for it."
+	}
+	return v
+}

@@ -1,0 +1,93 @@
+package testreport
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"time"
+
+	"locksim/check"
+	"locksim/history"
+	"locksim/internal/base/escape"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/judge"
+	"locksim/trial"
+)
+
+// The simulator's verdicts rest on the history of one run, which has neither the requests nor a control. So a
+// replay takes over what only the judge could see.
+
+var standardTerms = map[judge.Verdict]string{
+	judge.Promise: "the lease", judge.Belief: "mutual exclusion", judge.Damage: "data integrity", judge.Progress: "liveness",
+}
+
+// Breaks says which verdict a finding is about, or is "" if that is not known.
+func (f *Finding) Breaks() string {
+	if f.Verdict == "" {
+		return ""
+	}
+	how := "it breaks"
+	if f.lint {
+		how = "none yet; it risks"
+	}
+	return fmt.Sprintf("%s %s (the verdict %s).", how, standardTerms[f.Verdict], f.Verdict)
+}
+
+// Ruling is a finding as a saved run keeps it. Its JSON form is a file format.
+type Ruling struct {
+	Verdict judge.Verdict `json:"verdict"`
+	Rule    string        `json:"rule"`
+	Detail  string        `json:"detail"`
+	// Client and At are those of the blamed step.
+	Client string        `json:"client"`
+	At     time.Duration `json:"at_ns"`
+	// Run is a digest of the history that it holds for.
+	Run string `json:"run"`
+}
+
+// RulingOn returns what the replay of the example with an index does not show by itself, or nil.
+func (r *Result) RulingOn(index int, run *trial.Result) *Ruling {
+	if index >= len(r.Findings) { // Their examples come first.
+		return nil
+	}
+	f := &r.Findings[index]
+	shown := map[judge.Verdict]bool{
+		// A takeover has two holders, which show it even where the promise cannot be checked.
+		judge.Promise: true, judge.Belief: run.Belief.Status == check.Overlapping,
+		judge.Damage: run.Damage.Status == check.Damaged, judge.Progress: run.Progress.Status == check.Stalled || run.Progress.Status == check.Deadlocked,
+	}
+	if f.lint || f.Verdict == "" || shown[f.Verdict] {
+		return nil
+	}
+	ruling := &Ruling{Verdict: f.Verdict, Rule: f.Rule, Detail: f.Detail, At: run.Virtual, Run: digest(run.History)}
+	if i := slices.IndexFunc(f.Timeline, func(s explore.Step) bool { return s.Blamed }); i >= 0 {
+		ruling.Client, ruling.At = f.Timeline[i].Who, f.Timeline[i].At
+	}
+	return ruling
+}
+
+// Amend makes a run's verdicts show the ruling, and reports whether it is a ruling on that run.
+func (x *Ruling) Amend(run *trial.Result) bool {
+	if x.Run != digest(run.History) {
+		return false
+	}
+	charge := check.Charge{Cause: escape.Line(x.Detail), Blame: check.Recipe, Who: escape.Line(x.Client)}
+	switch x.Verdict {
+	case judge.Belief:
+		run.Belief.Status = check.Broken
+	case judge.Damage:
+		harm := check.Harm{Kind: escape.Line(x.Rule), Class: check.Correctness, Client: charge.Who, At: x.At, Charge: charge}
+		run.Damage = check.Damage{Status: check.Damaged, Events: []check.Harm{harm}}
+	case judge.Progress:
+		run.Progress.Status, run.Progress.Charge = check.Stalled, charge
+	}
+	return true
+}
+
+func digest(h *history.History) string {
+	sum := sha256.New()
+	for _, e := range h.Events {
+		fmt.Fprintln(sum, e.At, e.Kind, e.Who, e.Outcome)
+	}
+	return fmt.Sprintf("%.8x", sum.Sum(nil))
+}
