@@ -134,8 +134,9 @@ func (b *bracket) settle(agreed bool, err error) (*request, error) {
 	if err != nil {
 		return nil, err
 	}
-	b.pending = b.copies[0].last
-	if b.timeOfDay != 0 && b.pending.line != b.copies[len(b.copies)-1].last.line {
+	early, late := b.lastTurns(b.onlyDisplays(&b.copies[0].last.request))
+	b.pending = early
+	if b.timeOfDay != 0 && !same(early, late) {
 		return withoutTimestamps(b.pending.request), nil
 	}
 	return &b.pending.request, nil
@@ -153,7 +154,7 @@ func (b *bracket) rerun() (agreed bool, err error) {
 		if err != nil || !b.agree(old.displayed) {
 			return false, err
 		}
-		if now := b.copies[0].last; !alike(now, old.turn, old.displayed) {
+		if now, _ := b.lastTurns(old.displayed); !alike(now, old.turn, old.displayed) {
 			if b.readings > 0 {
 				return false, nil
 			}
@@ -177,7 +178,19 @@ func (b *bracket) step(advance func(*clockCopy) error) error {
 
 // agree reports whether the last requests of the copies are alike.
 func (b *bracket) agree(displayed bool) bool {
-	return alike(b.copies[0].last, b.copies[len(b.copies)-1].last, displayed)
+	early, late := b.lastTurns(displayed)
+	return alike(early, late, displayed)
+}
+
+// lastTurns returns the last requests of the copies. If those are only displayed, their Unix times are the true ones.
+func (b *bracket) lastTurns(displayed bool) (early, late *turn) {
+	early, late = b.copies[0].last, b.copies[len(b.copies)-1].last
+	if !displayed || early.line == late.line {
+		return early, late
+	}
+	early, late = &turn{request: early.request}, &turn{request: late.request}
+	early.Data, late.Data = withTrueUnixTimes(early.Data, late.Data, b.timeOfDay)
+	return early, late
 }
 
 // agreeNow is agree for the request that is to be served next.
@@ -185,7 +198,15 @@ func (b *bracket) agreeNow() bool { return b.agree(b.onlyDisplays(&b.copies[0].l
 
 // alike reports whether two requests differ at most in timestamps that are only displayed.
 func alike(x, y *turn, displayed bool) bool {
-	return x.line == y.line || displayed && reflect.DeepEqual(withoutTimestamps(x.request), withoutTimestamps(y.request))
+	return same(x, y) || displayed && reflect.DeepEqual(withoutTimestamps(x.request), withoutTimestamps(y.request))
+}
+
+// same reports whether two requests are equal. One that [bracket.lastTurns] has rewritten has no line.
+func same(x, y *turn) bool {
+	if x.line == "" || y.line == "" {
+		return reflect.DeepEqual(x.request, y.request)
+	}
+	return x.line == y.line
 }
 
 func (b *bracket) end() {

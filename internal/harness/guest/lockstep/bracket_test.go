@@ -101,6 +101,10 @@ func newStory(s story, bracketed bool) (*Program, *teller) {
 
 func sends(values ...any) request { return request{Op: "write", Text: fmt.Sprint(values...)} }
 
+func prints(value func(readings []time.Time) any) story {
+	return func(r []time.Time) request { return request{Op: "print", Data: fmt.Append(nil, value(r))} }
+}
+
 var startTimes = []time.Duration{0, 1100 * time.Millisecond, 7 * time.Second, 9700 * time.Millisecond, time.Hour, 25 * time.Hour}
 
 func TestBracketChangesNoRequest(t *testing.T) {
@@ -111,6 +115,15 @@ func TestBracketChangesNoRequest(t *testing.T) {
 		"counts whole seconds":    func(r []time.Time) request { return sends(r[len(r)-1].Unix() - r[0].Unix()) },
 		"compares with a moment":  func(r []time.Time) request { return sends(r[len(r)-1].Unix()%86400 > 8) },
 		"prints a number":         func(r []time.Time) request { return request{Op: "print", Data: fmt.Append(nil, r[0].Unix())} },
+		"prints a rounded number": prints(func(r []time.Time) any { return r[len(r)-1].Round(time.Second).Unix() }),
+		"prints a later number":   prints(func(r []time.Time) any { return r[len(r)-1].Unix() }),
+		"prints a multiple":       prints(func(r []time.Time) any { return 2 * r[0].UnixMilli() }),
+		"prints and then sends": func(r []time.Time) request {
+			if len(r) < storyLength {
+				return request{Op: "print", Data: fmt.Append(nil, r[0].UnixMilli())}
+			}
+			return sends(r[0].UnixMilli())
+		},
 		"waits for a round time": func(r []time.Time) request {
 			return request{Op: "wait", Timeout: 5_000_000 - r[len(r)-1].UnixMicro()%5_000_000}
 		},
@@ -137,6 +150,19 @@ func TestBracketRunsNoProcessForLaterStartTimes(t *testing.T) {
 	require.Equal(t, `print "2024-10-04T00:00:02.500Z after 1.4s"`, tell(t, x, startTimes[1])[1])
 	for _, at := range startTimes[2 : len(startTimes)-1] { // The last is on another day.
 		require.Equal(t, `print "??:??:??Z after 1.4s"`, tell(t, x, at)[1])
+	}
+	require.Equal(t, 3, l.launched)
+}
+
+func TestBracketRunsNoProcessForALoggedUnixTime(t *testing.T) {
+	logs := prints(func(r []time.Time) any {
+		last := r[len(r)-1]
+		return fmt.Sprint(r[0].Unix(), last.UnixMilli(), last.Add(time.Minute).UnixMicro(), last.UnixNano())
+	})
+	x, l := newStory(logs, true)
+	exact, _ := newStory(logs, false)
+	for _, at := range append(startTimes[:len(startTimes)-1:len(startTimes)-1], 1234567*time.Microsecond) {
+		require.Equal(t, tell(t, exact, at), tell(t, x, at), "from %v", at)
 	}
 	require.Equal(t, 3, l.launched)
 }
