@@ -26,6 +26,8 @@ type child struct {
 	command           *exec.Cmd
 	answers, requests *os.File
 	lines             *bufio.Reader
+	// aside may be nil.
+	aside Aside
 	// exited is closed once the interpreter is gone. Only then may status and
 	// diagnostics be read.
 	exited      chan struct{}
@@ -79,7 +81,7 @@ func (c *child) exchange(line string, p patience) (string, error) {
 	if _, err := c.answers.WriteString(line + "\n"); err != nil {
 		return "", c.explainExit()
 	}
-	reply, err := p.readLine(c.requests, c.lines)
+	reply, err := p.readRequest(c.requests, c.lines, c.aside, c.answers)
 	if errors.Is(err, errHungUp) {
 		return "", c.explainExit()
 	} else if err != nil {

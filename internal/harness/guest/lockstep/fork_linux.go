@@ -165,7 +165,7 @@ func (f *fork) exchange(answer string) (string, error) {
 	if _, err := f.socket.WriteString(answer + "\n"); err != nil {
 		return "", f.explainExit()
 	}
-	line, err := f.parent.patience.readLine(f.socket, f.lines)
+	line, err := f.parent.patience.readRequest(f.socket, f.lines, f.parent.Aside, f.socket)
 	if errors.Is(err, errHungUp) {
 		return "", f.explainExit()
 	}

@@ -34,6 +34,8 @@ type Script struct {
 	Sources []string
 	// MaxParallel is the number of runs whose interpreters fit in 1 GB.
 	MaxParallel int
+	// Aside may be nil. The runtime closes it.
+	Aside Aside
 }
 
 // Unpack copies the files that adapt an interpreter to a temporary folder.
@@ -56,7 +58,7 @@ func Load(ctx context.Context, s Script) (guest.Runtime, error) {
 		return nil, errors.Join(err, os.RemoveAll(s.Bootstrap))
 	}
 	x.launcher = &interpreters{program: x, script: s}
-	x.bootstrap, x.skip, x.maxParallel, x.forks = s.Bootstrap, s.Skip, s.MaxParallel, s.Forks
+	x.bootstrap, x.skip, x.maxParallel, x.forks, x.aside = s.Bootstrap, s.Skip, s.MaxParallel, s.Forks, s.Aside
 	return x, nil
 }
 
@@ -97,6 +99,7 @@ func (l *interpreters) launch(first start, skipped []step) (process, []step, err
 	if err != nil {
 		return nil, nil, err
 	}
+	child.aside = l.script.Aside
 	return &interpreted{launcher: l, key: key, child: child}, skipped, nil
 }
 

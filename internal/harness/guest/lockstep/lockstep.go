@@ -37,6 +37,8 @@ type Program struct {
 	file string
 	// bootstrap is a temporary folder, or "".
 	bootstrap string
+	// aside may be nil.
+	aside Aside
 	// skip is the number of a process's arguments that its interpreter has taken.
 	skip        int
 	maxParallel int
@@ -165,4 +167,10 @@ func (x *Program) MaxParallel() int { return x.maxParallel }
 func (x *Program) Sum() [sha256.Size]byte { return x.sum() }
 
 // Close implements [guest.Runtime].
-func (x *Program) Close() error { return errors.Join(x.launcher.close(), os.RemoveAll(x.bootstrap)) }
+func (x *Program) Close() error {
+	err := x.launcher.close()
+	if x.aside != nil {
+		err = errors.Join(err, x.aside.Close())
+	}
+	return errors.Join(err, os.RemoveAll(x.bootstrap))
+}

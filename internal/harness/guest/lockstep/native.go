@@ -17,4 +17,6 @@ type Native struct {
 	Bootstrap string
 	// Skip is the number of a process's arguments that Command has taken over.
 	Skip int
+	// Aside may be nil. The runtime closes it.
+	Aside Aside
 }

@@ -23,8 +23,13 @@ type patience struct {
 
 // readLine reads the next line of a file from its reader.
 func (p patience) readLine(file *os.File, lines *bufio.Reader) (string, error) {
+	return p.readLineWithin(p.limit, file, lines)
+}
+
+// readLineWithin is readLine with what is left of the limit.
+func (p patience) readLineWithin(left time.Duration, file *os.File, lines *bufio.Reader) (string, error) {
 	line := ""
-	for left := p.limit; left > 0; left -= interruptCheck {
+	for ; left > 0; left -= interruptCheck {
 		select {
 		case <-p.interrupted:
 			return "", errors.New("it was interrupted")

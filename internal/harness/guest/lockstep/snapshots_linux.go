@@ -34,7 +34,7 @@ func LoadNative(ctx context.Context, n Native) (guest.Runtime, error) {
 	if err != nil {
 		return nil, err
 	}
-	x.bootstrap, x.skip, x.native, x.forks = n.Bootstrap, n.Skip, true, true
+	x.bootstrap, x.skip, x.native, x.forks, x.aside = n.Bootstrap, n.Skip, true, true, n.Aside
 	if x.reuse {
 		x.shifts = newShifts()
 	}

@@ -12,9 +12,10 @@ def main() -> None:
     The order matters: modules keep the clocks, locks and sockets that they find
     when they are imported.
     """
-    from _locksim import channel, clocks, entropy, threads
+    from _locksim import bytecode, channel, clocks, entropy, threads
 
     start = channel.await_start()
+    bytecode.install(channel.ask_aside)
     clocks.install()
     threads.install()
     entropy.install(start)

@@ -15,6 +15,11 @@ def describe_caller() -> bytes:
     return f"{json.dumps(steps)[1:-1]}\n{json.dumps(fields)[1:-1]}".encode()
 
 
+def ask_aside(question: str) -> str:
+    """Return the answer to a question that is no request, through _shim/paths.c."""
+    return os.readlink("/proc/locksim/aside/" + question)
+
+
 def follow_threads() -> None:
     """Make each thread an actor of its own."""
     real_start, real_run = threading.Thread.start, vars(threading.Thread)["_bootstrap_inner"]
@@ -31,6 +36,12 @@ def follow_threads() -> None:
 
 
 if __name__ == "__main__":
+    import os
+
+    from _locksim import bytecode
+
+    bytecode.install(ask_aside)
+
     import atexit
     import gc
     import json

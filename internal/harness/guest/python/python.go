@@ -6,6 +6,7 @@ package python
 import (
 	"context"
 	"embed"
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,7 +17,7 @@ import (
 	"locksim/internal/harness/guest/native"
 )
 
-//go:embed __main__.py native.py _locksim/*.py
+//go:embed __main__.py native.py compiler.py _locksim/*.py
 var bootstrap embed.FS
 
 const probe = `import json, platform, sys
@@ -26,6 +27,7 @@ if platform.python_implementation() == "CPython":
 var (
 	executableName = regexp.MustCompile(`^python(3(\.\d+)?)?$`)
 	sources        = []string{"*.py", "requirements*.txt", "pyproject.toml", "uv.lock", "poetry.lock"}
+	environment    = []string{"PYTHONHASHSEED=0", "PYTHONUTF8=1"}
 )
 
 // Accepts reports whether a file is a Python script.
@@ -60,6 +62,11 @@ func prepare(ctx context.Context, in lockstep.Invocation, main string) (s lockst
 	if err != nil {
 		return s, err
 	}
+	interpreter := slices.Concat([]string{python.Path, "-B"}, line.options)
+	cache, err := newBytecodeCache(interpreter, folder)
+	if err != nil {
+		return s, errors.Join(err, os.RemoveAll(folder))
+	}
 	file := in.Path(line.mode)
 	if line.mode == "" {
 		line.target = in.Path(line.target)
@@ -70,12 +77,13 @@ func prepare(ctx context.Context, in lockstep.Invocation, main string) (s lockst
 		Folder:      in.Folder,
 		Skip:        max(0, line.length-len(in.Words)),
 		Bootstrap:   folder,
-		Command:     slices.Concat([]string{python.Path, "-B"}, line.options, []string{filepath.Join(folder, main), line.mode, line.target}),
-		Env:         []string{"PYTHONHASHSEED=0", "PYTHONUTF8=1"},
+		Command:     slices.Concat(interpreter, []string{filepath.Join(folder, main), line.mode, line.target}),
+		Env:         environment,
 		EnvPrefix:   "PYTHON",
 		Forks:       true,
 		Sources:     sources,
 		MaxParallel: 4,
+		Aside:       cache,
 	}, nil
 }
 
@@ -94,6 +102,6 @@ func LoadNative(ctx context.Context, in lockstep.Invocation) (guest.Runtime, err
 	if err != nil {
 		return nil, err
 	}
-	n := lockstep.Native{Command: s.Command, Folder: s.Folder, Skip: s.Skip, Sources: sources, Bootstrap: s.Bootstrap}
+	n := lockstep.Native{Command: s.Command, Folder: s.Folder, Skip: s.Skip, Sources: sources, Bootstrap: s.Bootstrap, Aside: s.Aside}
 	return native.LoadInterpreter(ctx, n)
 }

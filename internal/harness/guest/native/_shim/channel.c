@@ -120,6 +120,17 @@ void send_request(void) {
 	requests++;
 }
 
+// An aside takes no time and allocates nothing. lockstep/aside.go says what it is for.
+size_t ask_aside(const char *question, char *to, size_t room) {
+	send_all("?", 1);
+	send_all(question, strlen(question));
+	send_all("\n", 1);
+	receive_line();
+	size_t size = MIN(room, strlen(answer) - 1);
+	memcpy(to, answer, size);
+	return size;
+}
+
 // Messages are flat and compact, and a quote inside a string is escaped, so a search cannot go wrong.
 const char *answer_field(const char *name) {
 	char key[32];

@@ -72,6 +72,9 @@ static long check_access(int folder, const char *path, int wanted, int flags) {
 }
 
 static long read_link(int folder, const char *path, char *to, size_t size) {
+	static const char aside[] = "/proc/locksim/aside/"; // A bootstrap cannot call the shim, but it can read a link.
+	if (path && has_prefix(path, aside) && !strchr(path, '\n'))
+		return ask_aside(path + strlen(aside), to, size);
 	long result = resolve_existing(&place, folder, path, 0);
 	if (result < 0 || !S_ISLNK(place.info.st_mode))
 		return result < 0 ? result : -EINVAL;

@@ -61,6 +61,12 @@ def call(op: str, **fields: object) -> dict[str, Any]:
     return answer
 
 
+def ask_aside(question: str) -> str:
+    """Return the answer to a question that is no request (lockstep/aside.go)."""
+    _send("?" + question)
+    return _receive_line().decode().removesuffix("\n")
+
+
 def end(op: str, **fields: object) -> NoReturn:
     """Make the last request of the process."""
     call(op, **fields)
@@ -104,12 +110,16 @@ def _send(line: str) -> None:
         data = data[write(REQUESTS, data) :]
 
 
-def _receive() -> dict[str, Any]:
+def _receive_line() -> bytes:
     line = b""
     while not line.endswith(b"\n"):
         part = read(ANSWERS, 1 << 15)
         if not part:
             _exit(0)
         line += part
-    message: dict[str, Any] = json.loads(line.decode())
+    return line
+
+
+def _receive() -> dict[str, Any]:
+    message: dict[str, Any] = json.loads(_receive_line().decode())
     return message
