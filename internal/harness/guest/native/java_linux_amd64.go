@@ -28,6 +28,8 @@ var jvmFlags = []string{
 	// Filling the first metaspace or old generation starts a full collection, which copies the whole heap of a fork. A small
 	// nursery reuses its pages, where a large one would fault new ones in.
 	"-XX:MetaspaceSize=1g", "-XX:InitialRAMPercentage=25", "-XX:NewSize=8m", "-XX:MaxNewSize=8m",
+	// The table grows only in the background, which gets no turn during a boot. A framework would fill it many times over.
+	"-XX:+UnlockExperimentalVMOptions", "-XX:SymbolTableSize=262144",
 	// The default seed is the time of day, which would keep copies with different start times from sharing a boot.
 	"-Djava.util.secureRandomSeed=true",
 	// The counters are a shared mapping of a file.
