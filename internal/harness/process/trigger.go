@@ -25,7 +25,7 @@ func (h *host) Reuse() guest.Reuse {
 	switch {
 	case h.program.Afresh:
 		return guest.ReuseNothing
-	case h.program.Trigger != AtStart:
+	case h.program.Trigger != AtStart, h.program.Setup: // A set-up has only one start time too.
 		return guest.ReuseBoot
 	}
 	return guest.ReuseProven
