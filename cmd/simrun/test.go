@@ -41,6 +41,8 @@ type programTest struct {
 	out         string
 	// prepared is nil until the set-up has run.
 	prepared *explore.Target
+	// abandoned is the target before the last switch to the native runtime.
+	abandoned explore.Target
 	// nativeSetups holds the indexes of the set-up programs that have turned out to need the native runtime.
 	nativeSetups []int
 	testOutput
@@ -196,7 +198,7 @@ func (t *programTest) target(ctx context.Context) (deployment harness.Deployment
 	if _, single := deployment.System.(redis.SetNX); single {
 		target.FailoverHint = " (use --replicas 1)"
 	}
-	t.prepared = new(explore.Prepare(ctx, target, t.search))
+	t.prepared = new(explore.Prepare(ctx, target.KeepingSetUp(t.abandoned), t.search))
 	return deployment, *t.prepared, nil
 }
 
@@ -258,11 +260,15 @@ func (t *programTest) explore(ctx context.Context) (*explore.Report, error) {
 		return t.switchToNative(ctx, target) || listens && t.switchForSpeed(ctx, target.Program)
 	}
 	report, err := explore.Test(ctx, target, t.search)
-	if errors.Is(err, explore.ErrReconsidered) || err == nil && (t.switchToNative(ctx, target) || t.addDatabase(report.WantedServer)) {
-		t.prepared = nil
-		return t.explore(ctx)
+	switch {
+	case errors.Is(err, explore.ErrReconsidered), err == nil && t.switchToNative(ctx, target):
+		t.prepared, t.abandoned = nil, target
+	case err == nil && t.addDatabase(report.WantedServer):
+		t.prepared, t.abandoned = nil, explore.Target{}
+	default:
+		return report, err
 	}
-	return report, err
+	return t.explore(ctx)
 }
 
 func (t *programTest) writeShard(report *explore.Report) error {

@@ -51,6 +51,8 @@ type Target struct {
 	// prepared means that it is a result of [Prepare], and failure says what has gone wrong there, or is nil.
 	prepared bool
 	failure  *Report
+	// setUp is what the set-up programs that have finished have left.
+	setUp setUp
 }
 
 // Mitigation is a change to the target that is tested against the harmful runs.

@@ -24,6 +24,22 @@ const (
 	settling = 2 * time.Second
 )
 
+// setUp is the result of the first set-up programs of a target.
+type setUp struct {
+	finished  int
+	playbacks []process.Program
+	resources []models.Resource
+	gaps      []Gap
+	end       time.Duration
+}
+
+// KeepingSetUp returns a target that is yet to be prepared, with the work of the set-up programs that have finished for
+// an earlier one. The two may differ only in the runtimes of the program and of the other set-up programs.
+func (t Target) KeepingSetUp(earlier Target) Target {
+	t.setUp = earlier.setUp
+	return t
+}
+
 // Prepare runs a target's set-up programs, and lets the program create its tables. It returns the
 // target that starts from the result. If that fails, a test of the target says why.
 func Prepare(ctx context.Context, target Target, options Options) Target {
@@ -41,12 +57,16 @@ func Prepare(ctx context.Context, target Target, options Options) Target {
 }
 
 func (e *explorer) prepare(w *worker, setups []process.Program) {
-	for _, setup := range setups {
+	if kept := e.setUp; kept.finished > 0 {
+		e.Setup, e.Resources, e.Gaps, e.Program.After = slices.Clip(kept.playbacks), kept.resources, kept.gaps, kept.end
+	}
+	for _, setup := range setups[e.setUp.finished:] {
 		e.enter(SettingUp)
 		if e.failure = e.runSetup(w, setup); e.failure != nil {
 			e.Setup = setups // The caller may want to ask them why.
 			return
 		}
+		e.setUp = setUp{e.setUp.finished + 1, e.Setup, e.Resources, e.Gaps, e.Program.After}
 	}
 	if e.database() != nil {
 		e.enter(Starting)
