@@ -9,25 +9,19 @@ import (
 	"time"
 
 	"locksim/internal/harness/protocol/sqldb"
-	"locksim/internal/harness/protocol/sqldb/stepped"
 )
 
 // driver is the [sqldb.Driver] of a backend process.
 type driver struct {
-	stepped.Backend
+	*lazyBackend
 	*sqldb.Session
-	db *instance
 	// partial is the beginning of an incomplete message from the backend.
 	partial    []byte
 	terminated bool
 }
 
 func (db *instance) Open(x *sqldb.Session, seed uint64) (sqldb.Driver, error) {
-	backend, err := db.server.Connect(seed)
-	if err != nil {
-		return nil, err
-	}
-	d := &driver{Backend: backend, Session: x, db: db}
+	d := &driver{lazyBackend: &lazyBackend{db: db, seed: seed}, Session: x}
 	db.drivers = append(db.drivers, d)
 	return d, nil
 }
@@ -40,15 +34,15 @@ func (db *instance) sessionOf(pid int) *sqldb.Session {
 	return nil
 }
 
-func (d *driver) Cancel() error { return d.Signal(syscall.SIGINT) }
+func (d *driver) Cancel() error { return d.signal(syscall.SIGINT) }
 
 func (d *driver) Terminate() error {
 	d.terminated = true
-	return d.Signal(syscall.SIGTERM)
+	return d.signal(syscall.SIGTERM)
 }
 
 func (d *driver) Run(wall, monotonic time.Duration) (turn sqldb.Turn, err error) {
-	ran, err := d.Backend.Run(wall, monotonic)
+	ran, err := d.lazyBackend.Run(wall, monotonic)
 	if turn.Deadline, turn.Exited = ran.Deadline, ran.Exited; err != nil || d.terminated {
 		return turn, err
 	}
@@ -65,6 +59,9 @@ func (d *driver) Commits() ([]string, error) {
 }
 
 func (d *driver) Locks() (locks sqldb.Locks, err error) {
+	if d.real == nil {
+		return locks, nil
+	}
 	rows, err := d.db.query(fmt.Sprintf("EXECUTE locks(%d)", d.PID()))
 	for _, lock := range rows {
 		switch advisory, granted, id := lock[0] == "advisory", lock[1] == "t", lock[2]; {

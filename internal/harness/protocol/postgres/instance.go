@@ -32,6 +32,9 @@ type instance struct {
 	drivers []*driver
 	// drawn holds the last value of each sequence that a client has been given in it.
 	drawn map[string]string
+	// dormantAnswers holds the last output after each series of inputs, or nil where a session needs a process. It is
+	// nil if no session may be dormant.
+	dormantAnswers map[string][]byte
 }
 
 func start(schema string, building bool) (sqldb.Instance, error) {
@@ -80,6 +83,11 @@ func (db *instance) observe() error {
 		return err
 	}
 	db.hasSequences = len(rows) > 0
+	if allowed, err := db.allowsDormancy(); err != nil {
+		return err
+	} else if allowed {
+		db.dormantAnswers = map[string][]byte{}
+	}
 	return db.Reset()
 }
 

@@ -35,7 +35,7 @@ func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 			ready, d.InTransaction = true, m.Body[0] != 'I'
 		case wire.BackendKeyData:
 			clear(m.Body[4:])
-			d.replacePID(m.Body)
+			binary.BigEndian.PutUint32(m.Body, uint32(d.ID()))
 		case wire.Notification:
 			d.replacePID(m.Body)
 		case wire.CopyInResponse:

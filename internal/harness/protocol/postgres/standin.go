@@ -7,19 +7,19 @@ import "locksim/internal/harness/protocol/postgres/wire"
 func (d *driver) Send(data []byte) {
 	played := d.Current().Played
 	if played == nil {
-		d.Backend.Send(data)
+		d.lazyBackend.Send(data)
 		return
 	}
 	for m, rest, ok := wire.Next(data); ok; m, rest, ok = wire.Next(rest) {
 		switch m.Type {
 		case wire.Parse, wire.Close:
-			d.Backend.Send(m.Bytes())
+			d.lazyBackend.Send(m.Bytes())
 		case wire.Sync, wire.Query:
-			d.Backend.Send(wire.Message{Type: wire.Sync}.Bytes())
+			d.lazyBackend.Send(wire.Message{Type: wire.Sync}.Bytes())
 			if played.InTransaction && !d.InTransaction {
-				d.Backend.Send(wire.New(wire.Query, "BEGIN").Bytes())
+				d.lazyBackend.Send(wire.New(wire.Query, "BEGIN").Bytes())
 			} else if !played.InTransaction && d.InTransaction {
-				d.Backend.Send(wire.New(wire.Query, "COMMIT").Bytes())
+				d.lazyBackend.Send(wire.New(wire.Query, "COMMIT").Bytes())
 			}
 		}
 	}

@@ -1,0 +1,51 @@
+package postgres
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// These tests are not parallel, so that each run gets the server of the one before.
+
+func TestIdleSessionHasNoProcessUntilItIsNeeded(t *testing.T) {
+	// This function is behind pg_stat_activity. Unlike the view, it starts no process for a dormant session.
+	const processes = "SELECT count(*) FROM pg_stat_get_activity(NULL) WHERE application_name = 'pool'"
+	for range 2 { // The second run finds the answers known.
+		var replies []string
+		run(t, targetOf(t, func(s *session) {
+			if s.Name() == "c1" {
+				replies = append(replies, s.try("SET application_name = pool"), s.try("SELECT 1"), s.try("SHOW application_name"))
+				s.Sleep(time.Minute)
+				replies = append(replies, s.try("SELECT current_setting('application_name')"))
+				return
+			}
+			replies = append(replies, s.try(processes), s.try("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'pool'"))
+		}), time.Second)
+		require.Equal(t, []string{"SET", "1", "pool", "0", "1", "pool"}, replies)
+	}
+}
+
+func TestIdleSessionStillTimesOut(t *testing.T) {
+	var reply string
+	run(t, targetOf(t, func(s *session) {
+		s.do("SET idle_session_timeout = '5s'")
+		s.Sleep(6 * time.Second)
+		reply = s.try("SELECT 1")
+	}), time.Second)
+	require.Contains(t, reply, "error")
+}
+
+func TestCatalogHasOneOrderAfterAnyRun(t *testing.T) {
+	var orders []string
+	for _, table := range []string{"locks", "leaders", "leases", "locks"} {
+		run(t, targetOf(t, func(s *session) {
+			orders = append(orders, s.try("SELECT string_agg(relname, ' ') FROM pg_class WHERE relnamespace = 'public'::regnamespace"))
+			s.do("INSERT INTO %s (name) VALUES ('%s')", table, s.Name())
+		}), time.Second)
+	}
+	for _, order := range orders {
+		require.Equal(t, orders[0], order)
+	}
+}
