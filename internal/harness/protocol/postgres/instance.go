@@ -32,6 +32,10 @@ type instance struct {
 	drivers []*driver
 	// drawn holds the last value of each sequence that a client has been given in it.
 	drawn map[string]string
+	// written holds the OIDs of the tables that it has changed, even if that was rolled back. writtenUnseen means that
+	// it may have changed others: a statement reports its changes only if it gets to its end.
+	written       []string
+	writtenUnseen bool
 	// dormantAnswers holds the last output after each series of inputs, or nil where a session needs a process. It is
 	// nil if no session may be dormant.
 	dormantAnswers map[string][]byte
@@ -42,7 +46,7 @@ func start(schema string, building bool) (sqldb.Instance, error) {
 	if err != nil {
 		return nil, err
 	}
-	db := &instance{server: started, schema: schema, wall: protocol.Epoch}
+	db := &instance{server: started, schema: schema, wall: protocol.Epoch, writtenUnseen: true}
 	if err = db.load(); err == nil && !building {
 		err = db.observe()
 	}
@@ -93,7 +97,8 @@ func (db *instance) observe() error {
 
 func (db *instance) Reset() error {
 	db.wall, db.drivers, db.drawn = protocol.Epoch, nil, map[string]string{}
-	_, err := db.query("CALL locksim.reset()")
+	_, err := db.query(fmt.Sprintf("CALL locksim.reset(%t, '{%s}')", db.writtenUnseen, strings.Join(db.written, ",")))
+	db.written, db.writtenUnseen = nil, false
 	return err
 }
 

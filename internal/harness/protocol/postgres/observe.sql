@@ -75,16 +75,17 @@ BEGIN
     END IF;
 END $$;
 
--- TRUNCATE, unlike DELETE, also restores the physical order of the rows.
-CREATE PROCEDURE locksim.reset() LANGUAGE plpgsql AS $$
+-- TRUNCATE, unlike DELETE, also restores the physical order of the rows. It empties the tables that refer to a written one too.
+CREATE PROCEDURE locksim.reset(everything boolean, written oid[]) LANGUAGE plpgsql AS $$
 DECLARE
-    used text := (SELECT string_agg(id::text, ', ') FROM locksim.tables WHERE pg_relation_size(id) > 0);
+    used text := (SELECT string_agg(id::text, ', ') FROM locksim.tables
+                  WHERE (everything OR root = ANY (written)) AND pg_relation_size(id) > 0);
     command text;
 BEGIN
     IF used IS NOT NULL THEN
         EXECUTE format('TRUNCATE %s CASCADE', used);
     END IF;
-    FOR command IN SELECT refill FROM locksim.tables WHERE refill IS NOT NULL LOOP
+    FOR command IN SELECT refill FROM locksim.tables WHERE refill IS NOT NULL AND pg_relation_size(id) = 0 LOOP
         EXECUTE command;
     END LOOP;
     PERFORM setval(id, coalesce(last, start), last IS NOT NULL) FROM locksim.sequences;

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 
 	"locksim/internal/harness/protocol/postgres/wire"
@@ -29,7 +31,7 @@ var injectedError = wire.New(wire.ErrorResponse, "SERROR", "VERROR", "C53200", "
 func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 	d.partial = append(d.partial, raw...)
 	for m, rest, ok := wire.Next(d.partial); ok; m, rest, ok = wire.Next(rest) {
-		d.partial = rest
+		d.partial, d.db.writtenUnseen = rest, d.db.writtenUnseen || m.Type == wire.ErrorResponse
 		switch m.Type {
 		case wire.ReadyForQuery:
 			ready, d.InTransaction = true, m.Body[0] != 'I'
@@ -95,6 +97,9 @@ func (d *driver) takeNotice(m wire.Message) (own bool, err error) {
 		d.NoteRead(report.Report)
 	} else {
 		d.NoteChange(report.Report)
+		if oid := strconv.FormatInt(report.Table, 10); !slices.Contains(d.db.written, oid) {
+			d.db.written = append(d.db.written, oid)
+		}
 	}
 	return true, nil
 }

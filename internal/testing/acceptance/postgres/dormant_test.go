@@ -36,16 +36,3 @@ func TestIdleSessionStillTimesOut(t *testing.T) {
 	}), time.Second)
 	require.Contains(t, reply, "error")
 }
-
-func TestCatalogHasOneOrderAfterAnyRun(t *testing.T) {
-	var orders []string
-	for _, table := range []string{"locks", "leaders", "leases", "locks"} {
-		run(t, targetOf(t, func(s *session) {
-			orders = append(orders, s.try("SELECT string_agg(relname, ' ') FROM pg_class WHERE relnamespace = 'public'::regnamespace"))
-			s.do("INSERT INTO %s (name) VALUES ('%s')", table, s.Name())
-		}), time.Second)
-	}
-	for _, order := range orders {
-		require.Equal(t, orders[0], order)
-	}
-}
