@@ -19,6 +19,9 @@ const injectedError = "SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 1041, MESSAGE_T
 // doNothing takes the place of a statement that is played back.
 const doNothing = "DO 0"
 
+// unknownThread is the error ER_NO_SUCH_THREAD.
+const unknownThread = 1094
+
 // driver is the [sqldb.Driver] of a connection's thread.
 type driver struct {
 	*sqldb.Session
@@ -101,6 +104,10 @@ func (d *driver) Hangup() error {
 
 func (d *driver) Cancel() error {
 	_, err := d.db.observer.queryf("KILL QUERY %d", d.link.id())
+	// A thread that is ending can no longer be named, although it may still wait for one of the server's own.
+	if refusal, ok := errors.AsType[*wire.Error](err); ok && refusal.Code == unknownThread {
+		return nil
+	}
 	return err
 }
 
