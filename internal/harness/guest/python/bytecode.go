@@ -137,13 +137,14 @@ func (c *bytecodeCache) compile(source []byte) ([]byte, error) {
 	return content, err
 }
 
-func (c *bytecodeCache) start() (err error) {
+func (c *bytecodeCache) start() error {
 	if c.running != nil {
 		return nil
 	}
 	command := exec.Command(c.command[0], c.command[1:]...)
 	command.Env, command.Stderr = append(slices.Clip(environment), "LD_LIBRARY_PATH="+os.Getenv("LD_LIBRARY_PATH")), &c.diagnostics
-	if c.sources, err = command.StdinPipe(); err != nil {
+	sources, err := command.StdinPipe()
+	if err != nil {
 		return err
 	}
 	entries, err := command.StdoutPipe()
@@ -153,7 +154,7 @@ func (c *bytecodeCache) start() (err error) {
 	if err := command.Start(); err != nil {
 		return err
 	}
-	c.running, c.entries = command, bufio.NewReader(entries)
+	c.running, c.sources, c.entries = command, sources, bufio.NewReader(entries)
 	return nil
 }
 
