@@ -96,10 +96,9 @@ func (c Case) withAftermath(change func(*Aftermath)) Case {
 	return c
 }
 
-// aftermathControl returns a case without its faults, and without patience. If it has no faults, what is
-// under suspicion is the survivor itself, so the control stops that.
+// aftermathControl returns a case without its faults, and without patience. If the survivor gets no window, what is
+// under suspicion is that it lives, so the control stops it.
 func (c Case) aftermathControl() Case {
-	faultless := len(c.Faults) == 0
 	c.Faults, c.Restart = nil, false
-	return c.withAftermath(func(a *Aftermath) { a.Alone, a.Terminated = min(a.Alone, a.Shared), faultless })
+	return c.withAftermath(func(a *Aftermath) { a.Alone, a.Terminated = min(a.Alone, a.Shared), a.Alone == 0 })
 }

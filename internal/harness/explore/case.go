@@ -101,6 +101,8 @@ var firstGrant = fault.After("c1", "acquire", 1)
 type run struct {
 	*judge.Run
 	source Case
+	// events is its cost.
+	events int
 	// err means that the simulation failed. The evidence ends there.
 	err error
 	// unfinished means that it hit the bound on events.
@@ -148,10 +150,11 @@ func (w *worker) simulate(t *Target, c Case, bound int) *run {
 	if !recorded.Paced && c.Pace == defaultPace {
 		c.Pace = 0
 	}
-	w.result.cost.add(cost{runs: 1, events: result.Events + requestEvents*len(recorded.Requests)})
+	events := result.Events + requestEvents*len(recorded.Requests)
+	w.result.cost.add(cost{runs: 1, events: events})
 	return &run{
 		Run:    recorded,
-		source: c, err: err, promise: result.Promise.Status,
+		source: c, events: events, err: err, promise: result.Promise.Status,
 		unfinished: world.History().Stopped == history.Bound,
 		missed:     len(result.Missed) > 0,
 	}

@@ -40,7 +40,7 @@ func (e *explorer) sequels(first []result, usual *run) []sequel {
 			if round == len(rounds) {
 				rounds = append(rounds, nil)
 			}
-			rounds[round] = append(rounds[round], sequel{c, result.class, r.contended})
+			rounds[round] = append(rounds[round], sequel{c, result.class, r.contended, r.events})
 		}
 	}
 	return slices.Concat(rounds...)

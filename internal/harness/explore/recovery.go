@@ -22,7 +22,7 @@ const (
 	patience, longPatience = 10 * time.Minute, time.Hour
 	// gracePeriod is Kubernetes' default time from SIGTERM to SIGKILL.
 	gracePeriod = 30 * time.Second
-	// minSequels are run however long each is. Further ones may add a third to the cost of a test.
+	// Sequels may add a third to the cost of a test, or as much as minSequels without a fault would.
 	minSequels = 12
 	// maxConfirmations is the number of sequels with one symptom that are run again.
 	maxConfirmations = 2
@@ -34,8 +34,9 @@ const (
 type sequel struct {
 	Case
 	class *experiment.Class
-	// contended is that of the run which it continues.
+	// contended and events are those of the run which it continues.
 	contended bool
+	events    int
 }
 
 // suspicion is a sequel that has done less than usual.
@@ -95,17 +96,22 @@ func (s sequel) job(steps func(*worker)) job {
 	return job{fault: s.class, run: steps, counts: func(r *run) bool { return slices.ContainsFunc(r.harms, late) }}
 }
 
-// affordable returns the sequels that the test can pay for, if each costs as much as one without a fault.
-func (e *explorer) affordable(all []sequel, each cost, report *Report) []sequel {
-	n := max(minSequels, e.spent.events/3/max(1, each.events))
+// affordable returns the sequels that the test can pay for. Each costs as much as its beginning has, or as a calm one.
+func (e *explorer) affordable(all []sequel, calm cost, report *Report) (chosen []sequel) {
+	events, runs := max(minSequels*calm.events, e.spent.events/3), len(all)
 	if e.Budget > 0 { // A sequel may take a few runs, and has to leave some of the budget.
-		n = max(0, min(n, (e.Budget-e.spent.runs)/4, (e.Budget*eventsPerRun-e.spent.events)/4/max(1, each.events)))
+		events, runs = min(events, (e.Budget*eventsPerRun-e.spent.events)/4), (e.Budget-e.spent.runs)/4
 	}
-	if n >= len(all) {
-		return all
+	for _, s := range all {
+		if price := max(calm.events, s.events); price <= events && len(chosen) < runs {
+			events, chosen = events-price, append(chosen, s)
+		}
 	}
-	report.addGap(Gap{What: fmt.Sprintf("recovery (after %d of %d reactions to a fault)", len(all)-n, len(all)), Reason: "those runs are long"})
-	return all[:n]
+	if len(chosen) < len(all) {
+		report.addGap(Gap{What: fmt.Sprintf("recovery (after %d of %d reactions to a fault)", len(all)-len(chosen), len(all)),
+			Reason: "those runs are long"})
+	}
+	return chosen
 }
 
 // continued returns a case with an aftermath.

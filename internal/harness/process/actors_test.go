@@ -122,3 +122,21 @@ func TestAcquiredAloneFindsItsGrant(t *testing.T) {
 		}
 	}
 }
+
+// A library's own thread sends the acquire again, after the connection of the first has been given up.
+func TestResentCommandBelongsToItsFirstSender(t *testing.T) {
+	t.Parallel()
+	for token, wantThread := range map[string]uint64{"mine": 1, "another": 2} {
+		run := evidenceOf(t, func(p *guesttest.Process) {
+			var lineage guest.Lineage
+			for i, token := range []string{"mine", token} {
+				conn, from := p.Dial("localhost:6379"), guest.Caller{Thread: uint64(i + 1)}
+				from.Step = lineage.Add(from.Step)
+				require.NoError(t, conn.Write([]byte(resp.Strings("HINCRBY", "doc", token, "1")), from))
+				p.Sleep(100 * time.Millisecond)
+				conn.Close()
+			}
+		}, 1, true)
+		require.Equal(t, wantThread, run.Requests[1].Caller.Thread, token)
+	}
+}

@@ -1,0 +1,44 @@
+package explore_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
+)
+
+func TestKeyThatKeepsNobodyOutYieldsToOneThatDoes(t *testing.T) {
+	t.Parallel()
+	o := testWith(t, "everyday", func(p proc) {
+		job := "mutex:job:" + p.Redis("INCR", "jobs")
+		p.Redis("SET", job, p.Name(), "NX", "PX", 30000)
+		recipe.Job{Unmarked: true, Work: recipe.Increment}.Run(p)
+		p.Redis("DEL", job)
+	})
+	require.Equal(t, []string{recipe.Key}, o.Lock.Keys)
+	require.Equal(t, testreport.Pass, o.Status)
+}
+
+func TestWriteThatARefusedRivalMakesIsNotProtected(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	leader := func(alwaysCounts bool) func(proc) {
+		return func(p proc) {
+			for ; ; p.Sleep(time.Second) {
+				if recipe.Renew(p) || recipe.SetNX(p) || alwaysCounts {
+					p.Redis("INCR", "ticks")
+				}
+				p.Redis("SET", "seen", p.Name())
+			}
+		}
+	}
+	o := testWith(t, "everyday", leader(false))
+	require.Equal(t, []string{"ticks"}, o.Lock.Data)
+	require.Equal(t, testreport.Pass, o.Status)
+	require.Contains(t, testWith(t, "everyday", leader(true)).rules(rules.Error), "works-without-lock", "it omits nothing")
+}

@@ -1,0 +1,131 @@
+package explore_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/check"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/judge"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
+	"locksim/trial"
+)
+
+// leadsOnce steps down at the first error, and then only idles.
+func leadsOnce(p proc) {
+	for !recipe.SetNX(p) {
+		p.Sleep(3 * time.Second)
+	}
+	for recipe.Renew(p) {
+		p.Redis("SET", "report", p.Name())
+		p.Sleep(3 * time.Second)
+	}
+	p.Sleep(-1)
+}
+
+func TestReplayShowsTheVerdictThatAFindingBreaks(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	target := targetOf(leadsOnce)
+	report, err := explore.Test(t.Context(), target, explore.Options{Profile: "everyday"})
+	require.NoError(t, err)
+	o := outcomeOf(t, report)
+	require.Equal(t, judge.Progress, o.Findings[0].Verdict)
+	require.Contains(t, o.Findings[0].Detail, "The lock is free, and it never asks for it again.")
+	require.True(t, o.fault(t, "server-error").ThroughBug)
+
+	_, target.Program.Options, err = process.ParseName(report.Program)
+	require.NoError(t, err)
+	replay := func(c explore.Case) *trial.Result {
+		spec, err := target.Spec(c)
+		require.NoError(t, err)
+		run, err := trial.Run(spec)
+		require.NoError(t, err)
+		return &run
+	}
+	c := o.Examples[0].Case
+	ruling, again := o.RulingOn(0, replay(c)), replay(c)
+	require.True(t, ruling.Amend(again))
+	require.Equal(t, check.Stalled, again.Progress.Status)
+
+	c.Faults = nil
+	other := replay(c)
+	require.False(t, ruling.Amend(other), "a ruling holds for one run")
+	require.Equal(t, check.OK, other.Progress.Status)
+}
+
+func TestRestartUnderTheSameNameHasARow(t *testing.T) {
+	t.Parallel()
+	names := make(chan string, 1)
+	o := testWith(t, "everyday", func(p proc) {
+		if p.Redis("GET", recipe.Key) == p.Name() {
+			select {
+			case names <- p.Name():
+			default:
+			}
+		}
+		recipe.Job{}.Run(p)
+	})
+	require.Equal(t, testreport.Pass, o.Status)
+	require.False(t, o.fault(t, "client-restart").TwoHolders)
+	require.Len(t, names, 1, "no copy has found its own key at its start")
+}
+
+// threeJobs does long jobs under a lease that it renews. It may stop renewing for good once it has lost one.
+func threeJobs(forgives bool) guesttest.Program {
+	return func(p proc) {
+		renewing := true
+		for range 3 {
+			renewing = renewing || forgives
+			recipe.Job{Unmarked: true, Retries: -1, Work: func(p proc) {
+				for range 4 {
+					p.Sleep(3 * time.Second)
+					if renewing && p.Redis("EVAL", recipe.ExpireIfOwner, 1, recipe.Key, p.Name(), 10000) == "0" {
+						renewing = false
+						return
+					}
+				}
+				p.Redis("EVAL", `if redis.call("get", KEYS[1]) == ARGV[1] then redis.call("incr", KEYS[2]) end`, 2, recipe.Key, "n", p.Name())
+			}}.Run(p)
+			p.Sleep(time.Minute)
+		}
+	}
+}
+
+func TestHoldsAfterTheRecoveryGetARival(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, "pauses", threeJobs(false))
+	require.Equal(t, []string{"overlap-after-fault"}, o.rules(rules.Error))
+	require.Contains(t, o.text, "The fault was over before this hold began")
+	require.Equal(t, testreport.Pass, testWith(t, "pauses", threeJobs(true)).Status)
+}
+
+func TestScheduledJobRunsOncePerTick(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	everyMinute := func(hold time.Duration, retries int) guesttest.Program {
+		return func(p proc) {
+			for {
+				p.Sleep(time.Minute - p.Wall()%time.Minute)
+				recipe.Job{Unmarked: true, Retries: retries, Work: func(p proc) { p.Redis("RPUSH", "fees", 5); p.Sleep(hold) }}.Run(p)
+			}
+		}
+	}
+	once := func(t *explore.Target) { t.Once = evidence.Patterns{"fees"} }
+	const rule = "reruns-periodic-job"
+	brief := testWith(t, "everyday", everyMinute(0, 0))
+	require.Equal(t, testreport.Pass, brief.Status)
+	require.Contains(t, brief.rules(rules.Warning), rule)
+	require.Equal(t, []string{rule}, testWith(t, "everyday", everyMinute(0, 0), once).rules(rules.Error))
+	require.Empty(t, testWith(t, "everyday", everyMinute(5*time.Second, 0), once).Findings, "the lock outlasts the skew")
+	require.Empty(t, testWith(t, "everyday", everyMinute(0, 5)).Findings, "every copy waits for its turn, with any clocks")
+}
