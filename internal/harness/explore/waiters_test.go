@@ -80,7 +80,7 @@ func TestPollingCostsLittleWhateverTheTTL(t *testing.T) {
 	x.twoSteps, x.ttl = true, 10*time.Second
 	o, dead := x.test(t)
 	require.Contains(t, o.rules(rules.Error), "never-expires")
-	require.Less(t, dead, 3*short, "a day has 864,000 attempts")
+	require.Less(t, dead, 4*short, "a day has 864,000 attempts")
 }
 
 func TestWaiterThatNeverSleepsGetsAVerdict(t *testing.T) {

@@ -66,7 +66,12 @@ func (h *host) stretch(timeout time.Duration) time.Duration {
 	return remaining
 }
 
-// holdsAny reports whether the process holds or is releasing some lock.
+// holdsAny reports whether the process holds or is releasing some lock. One that has lost the reply with its grant
+// counts as a holder, but may only be polling for its own key.
 func (t *tracker) holdsAny() bool {
-	return slices.ContainsFunc(t.active, func(u *use) bool { return !u.acquiring() })
+	wasToldOf := func(c *evidence.Claim) bool { return t.confirmed[c].claim != nil }
+	return slices.ContainsFunc(t.active, func(u *use) bool {
+		onlyPolls := u.Acquired == nil && u.LastActive == u.From && !slices.ContainsFunc(u.Claims, wasToldOf)
+		return !u.acquiring() && !onlyPolls
+	})
 }
