@@ -5,7 +5,8 @@
 //	protocol    a protocol turns them into effects on a server
 //	process     joins the two, and follows the program's holds
 //	evidence    records all that
-//	rules       find bugs in one recorded run
+//	judge       finds the harms of a run, and decides whose fault each is
+//	rules       name them
 //	explore     chooses the runs
 //	testreport  decides the result, and writes it
 package harness

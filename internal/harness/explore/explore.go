@@ -1,6 +1,6 @@
 // Package explore tests a user's program. It observes the program running
 // alone, injects faults at the requests that it saw, times a contender to
-// arrive when each fault matters, and applies the rules to every run.
+// arrive when each fault matters, and has every run judged.
 //
 // Every run is accounted for: it counts for a fault only if the fault was
 // injected, another client contended, and the run finished. The explorer knows

@@ -1,0 +1,76 @@
+//go:build outcomes
+
+package outcomes
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/judge"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/simruntest"
+)
+
+// testedByTheJudge holds the folders of the programs in this file.
+var testedByTheJudge = []string{"two-lease-rows", "kept-after-error", "failed-read", "loser-releases"}
+
+const stockSchema = " --postgres two-lease-rows/schema.sql --profile everyday"
+
+func TestInnerLeaseRowIsFollowed(t *testing.T) {
+	t.Parallel()
+	const transfer = "two-lease-rows/transfer.js" + stockSchema
+	twin := simruntest.Result(t, transfer+" --budget 4")
+	require.Equal(t, []string{"lease:holds/left", "lease:holds/right"}, twin.Lock.Keys)
+	require.Empty(t, twin.Findings, simruntest.Describe(twin))
+
+	// The history alone shows only a long wait, so the replay and the saved run need the judge's ruling.
+	saved := filepath.Join(t.TempDir(), "run.txt")
+	shown := simruntest.Text(t, simruntest.Fail, transfer+" --fail-fast --show stranded-lock --save "+saved+" -- bug")
+	const stalled = `progress +stalled.*\s+(.*\s+)?c1 exits without releasing lease:holds/right`
+	require.Regexp(t, stalled, shown)
+	replay := func() string {
+		command := exec.CommandContext(t.Context(), simruntest.Binary, "run", saved)
+		command.Dir = "testdata"
+		output, err := command.CombinedOutput()
+		require.NoError(t, err, "%s", output)
+		return string(output)
+	}
+	require.Regexp(t, stalled, replay())
+
+	text, err := os.ReadFile(saved)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(saved, []byte(strings.ReplaceAll(string(text), "arg=bug", "arg=fixed")), 0o600))
+	require.Regexp(t, `(?s)differs from the one that was saved.*progress +ok`, replay())
+}
+
+func TestSessionLockThatAnErrorLeavesBehind(t *testing.T) {
+	t.Parallel()
+	const service = "kept-after-error/service.js --request kept-after-error/restock.http" + stockSchema
+	r := simruntest.Result(t, service+" -- bug")
+	found := simruntest.RequireFinding(t, r, "no-recovery", "pg_try_advisory_lock")
+	require.Equal(t, judge.Progress, found.Verdict)
+	require.Contains(t, found.Detail, "c1 still holds advisory-lock:7")
+	twin := simruntest.Result(t, service)
+	require.Equal(t, testreport.Pass, twin.Status, simruntest.Describe(twin))
+}
+
+func TestCheckFindsWhatNoComparisonCan(t *testing.T) {
+	t.Parallel()
+	const count = "failed-read/count.js --setup failed-read/seed.js --profile everyday --fail-fast"
+	require.Equal(t, testreport.Pass, simruntest.Result(t, count).Status)
+	r := simruntest.Result(t, count+" --check failed-read/check.js")
+	require.Regexp(t, "It prints: calls is [12]$", simruntest.RequireFinding(t, r, "breaks-invariant", "redis.set('calls'").Detail)
+}
+
+func TestRefusedCallerIsBlamedForTheKeysThatItDeletes(t *testing.T) {
+	t.Parallel()
+	r := simruntest.Result(t, "loser-releases/app.js --request kept-after-error/restock.http --profile everyday")
+	require.Len(t, r.Lock.Keys, 2)
+	require.Len(t, r.Findings, 1, simruntest.Describe(r))
+	simruntest.RequireFinding(t, r, "releases-foreign-lock", "redis.del(")
+}
