@@ -42,7 +42,7 @@ func TestOverlay(t *testing.T) {
 	root, err := toolchain{dir: "."}.run(t.Context(), "env", "GOROOT")
 	require.NoError(t, err)
 	library := filepath.Join(strings.TrimSpace(root), "src")
-	sources, err := overlaySources(library, nil)
+	sources, err := overlaySources(library)
 	require.NoError(t, err)
 	require.Contains(t, sources[filepath.Join(library, "net", "dial.go")], "\nfunc (d *Dialer) originalDialContext(ctx")
 
@@ -51,6 +51,6 @@ func TestOverlay(t *testing.T) {
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(other, c.file)), 0o700))
 		require.NoError(t, os.WriteFile(filepath.Join(other, c.file), nil, 0o600))
 	}
-	_, err = overlaySources(other, nil)
+	_, err = overlaySources(other)
 	require.ErrorContains(t, err, `its net/dial.go has no "(d *Dialer) DialContext("`)
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 )
 
@@ -54,12 +53,8 @@ var patches = []patch{
 	{"time/sleep.go", "f func()) *Timer {", "f func()) *Timer { runtime.LocksimNoteTimer(f);"},
 	{"time/zoneinfo_wasip1.go", "[]string{}", `[]string{"/` + zoneDir + `"}`},
 	{"time/zoneinfo_wasip1.go", "func initLocal() {", "func initLocal() { locksimInitLocal();"},
-}
-
-// grpcPatches note the caller of an RPC, which another goroutine writes, when it
-// attaches its metadata. They slow down every context, so only the programs
-// that import etcd's client get them.
-var grpcPatches = []patch{
+	// Another goroutine writes an RPC, so its caller is noted when gRPC attaches the metadata. Programs without
+	// gRPC get this too: most of the standard library imports context, and would otherwise be compiled twice.
 	{"context/context.go", `"internal/reflectlite"`, `"internal/reflectlite"; "runtime"`},
 	{"context/context.go", "return &valueCtx{",
 		`if reflectlite.TypeOf(key).String() == "metadata.mdOutgoingKey" { runtime.LocksimNoteCaller(2) }; return &valueCtx{`},
@@ -87,7 +82,7 @@ func writeOverlay(sources map[string]string, work string) (string, error) {
 }
 
 // overlaySources returns the added and patched files of the standard library in library, by their paths.
-func overlaySources(library string, extra []patch) (map[string]string, error) {
+func overlaySources(library string) (map[string]string, error) {
 	sources := map[string]string{}
 	added, err := additions.ReadDir("overlay")
 	if err != nil {
@@ -101,7 +96,7 @@ func overlaySources(library string, extra []patch) (map[string]string, error) {
 		pkg := strings.ReplaceAll(strings.TrimSuffix(file.Name(), ".go.txt"), "-", "/")
 		sources[filepath.Join(library, pkg, "locksim.go")] = string(source)
 	}
-	for _, patch := range slices.Concat(patches, extra) {
+	for _, patch := range patches {
 		file := filepath.Join(library, patch.file)
 		if _, read := sources[file]; !read {
 			source, err := os.ReadFile(file)
