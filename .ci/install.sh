@@ -108,6 +108,14 @@ install_mysql() {
 	fi
 }
 
+# run_suite ARGUMENT... is go test for a suite that runs programs. A test binary does not know its version of wazero,
+# and without it would compile each Go program again instead of sharing simrun's cache.
+run_suite() {
+	local wazero=github.com/tetratelabs/wazero version
+	version=$(go -C "$repository" list -m -f '{{.Version}}' $wazero)
+	go test -count=1 -timeout 50m -ldflags "-X $wazero/internal/version.version=$version" "$@"
+}
+
 # lint_go [FLAG]... PACKAGE... works in any module of the repository.
 lint_go() {
 	go vet "$@"

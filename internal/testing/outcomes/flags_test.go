@@ -18,10 +18,11 @@ func TestOnceFillsAColumn(t *testing.T) {
 	require.Regexp(t, `Two holders +Data +--once\n`, text)
 	require.Regexp(t, `Holder paused beyond its TTL +yes .* repeated\n`, text)
 	require.NotContains(t, simruntest.Text(t, simruntest.Pass, digest), "repeated\n")
-	require.Contains(t, simruntest.Text(t, simruntest.Inconclusive, digest+" --once sms/*"), "--once sms/*: running alone")
+	require.Contains(t, simruntest.Text(t, simruntest.Inconclusive, "flags/digest.py --profile everyday --once sms/*"), "--once sms/*: running alone")
 
 	// A key that is claimed before the payout survives a reset, but not a restart of its server.
-	r := simruntest.Result(t, "idempotency-key/good.py --once *")
+	r := simruntest.Result(t, "idempotency-key/good.py --once * --profile crashes")
+	require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
 	repeated := map[string]bool{}
 	for _, f := range r.Faults {
 		repeated[f.ID] = f.Repeated
@@ -35,7 +36,7 @@ func TestIgnoreDataExemptsOnlyWhatMatches(t *testing.T) {
 	r := simruntest.Result(t, average+"stats:*")
 	require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
 	require.Equal(t, []string{"stats:average"}, r.Lock.Ignored)
-	require.Contains(t, simruntest.Text(t, simruntest.Fail, average+"other:*"), "[lost-update]")
+	require.Contains(t, simruntest.Text(t, simruntest.Fail, average+"other:* --fail-fast"), "[lost-update]")
 }
 
 func TestRequireDataSafe(t *testing.T) {
@@ -54,7 +55,7 @@ func TestBudgetEndsTheTestAndRepeats(t *testing.T) {
 	text := simruntest.Text(t, simruntest.Inconclusive, short)
 	require.Contains(t, text, "the budget of 1 runs")
 	require.Equal(t, text, simruntest.Text(t, simruntest.Inconclusive, short))
-	require.Less(t, simruntest.Result(t, short).Runs, simruntest.Result(t, "flags/guarded.py").Runs)
+	require.Less(t, simruntest.Result(t, short).Runs, simruntest.Result(t, "flags/guarded.py --profile everyday").Runs)
 	require.Contains(t, simruntest.Text(t, simruntest.Fail, "key-name/buggy.py --budget 1"), "[lost-update]", "a bug outweighs what is left")
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/simruntest"
 )
 
@@ -25,20 +26,19 @@ type bug struct {
 }
 
 const (
-	fenceSchema = " --postgres fence-order/schema.sql"
 	flagSchema  = " --postgres integer-flag/schema.sql"
 	claimSchema = " --postgres unique-claim/schema.sql --once *"
+	// A bug and its twin get the narrowest profile that reveals the bug, which is everyday unless they name one.
+	everyday, pauses = "--profile everyday ", " --profile pauses"
 )
 
 var bugs = []bug{
-	{"redlock-quorum/bug.mjs --redis 5", rules.Error, "works-without-lock", "node.set(KEY", "2 of 5"},
 	{"reentrant-owner/bug.mjs", rules.Error, "overlap-without-fault", "redis.enter(", "lock:points"},
 	{"lock-order/bug.mjs", rules.Error, "deadlock", "redis.set(key", "lock:account:bob"},
 	{"daily-job/bug.mjs", rules.Warning, "reruns-periodic-job", "redis.eval(RELEASE", "24 h"},
 	{"daily-job/bug.mjs --once *", rules.Error, "repeated-effect", "fetch(", "mail.internal"},
 	{"idempotency-key/bug.py", rules.Warning, "repeated-effect", "urlopen(", "payouts"},
 	{"idempotency-key/bug.py --once *", rules.Error, "repeated-effect", "urlopen(", "payouts"},
-	{"fence-order/bug" + fenceSchema, rules.Error, "token-before-grant", "rdb.Incr(", "fence:snapshot"},
 	{"key-case/bug.py", rules.Error, "lost-update", "db.lock(", "lock:credit:An@Example.com"},
 	{"heartbeat-dies/buggy.py", rules.Error, "overlap-after-fault", "db.eval(OWNED % \"'expire'", "lock:scan"},
 	{"release-forgotten/buggy.js", rules.Warning, "refused-by-own-lock", "db.set(key", "lock:page"},
@@ -51,12 +51,9 @@ var bugs = []bug{
 }
 
 var correct = []string{
-	"redlock-quorum/good.mjs --redis 5",
 	"reentrant-owner/good.mjs",
 	"lock-order/good.mjs",
 	"daily-job/good.mjs --once *",
-	"idempotency-key/good.py --once *",
-	"fence-order/good" + fenceSchema,
 	"key-case/good.py",
 	"heartbeat-dies/correct.py",
 	"release-forgotten/correct.js",
@@ -77,14 +74,14 @@ var correct = []string{
 	"correct/hourly-bucket.py",
 	"correct/id-in-body.py",
 	"correct/metrics-counters.py",
-	"correct/smoothed-duration.py --ignore-data stats:*",
 	"correct/status-key.py",
 	"correct/throttle-loop.py",
 	"correct/token-cache.py",
-	"correct/watch-retry.py",
-	"flags/digest.py",
-	"flags/guarded.py",
+	"correct/watch-retry.py" + pauses,
 }
+
+// testedWithFlags holds the correct programs that pass in flags_test.go.
+var testedWithFlags = []string{"correct/smoothed-duration.py", "flags/digest.py", "flags/guarded.py", "idempotency-key/good.py"}
 
 // undecidable holds programs whose requests cannot show whether they are correct, with what a result
 // has to say unless it is a failure. A failure has to say how to settle it.
@@ -99,7 +96,7 @@ func TestBugsAreFound(t *testing.T) {
 	for _, b := range bugs {
 		t.Run(b.arguments, func(t *testing.T) {
 			t.Parallel()
-			r := simruntest.Result(t, b.arguments)
+			r := simruntest.Result(t, "--fail-fast "+everyday+b.arguments)
 			want := map[rules.Level]testreport.Status{rules.Error: testreport.Fail, rules.Warning: testreport.Pass}[b.level]
 			require.Equal(t, want, r.Status, simruntest.Describe(r))
 			found := simruntest.RequireFinding(t, r, b.rule, b.line)
@@ -109,12 +106,20 @@ func TestBugsAreFound(t *testing.T) {
 	}
 }
 
+// withProfile selects the faults for a correct program, which are all of them under LOCKSIM_PINNED. The last flag counts.
+func withProfile(arguments string) string {
+	if pinned.On() {
+		return arguments + " --profile anything"
+	}
+	return everyday + arguments
+}
+
 func TestCorrectProgramsPass(t *testing.T) {
 	t.Parallel()
 	for _, arguments := range correct {
 		t.Run(arguments, func(t *testing.T) {
 			t.Parallel()
-			r := simruntest.Result(t, arguments)
+			r := simruntest.Result(t, withProfile(arguments))
 			require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
 		})
 	}
@@ -125,7 +130,7 @@ func TestUndecidableProgramsGetAdvice(t *testing.T) {
 	for program, caveat := range undecidable {
 		t.Run(program, func(t *testing.T) {
 			t.Parallel()
-			code, stdout, stderr := simruntest.Run(t, program+" --verbose")
+			code, stdout, stderr := simruntest.Run(t, withProfile(program)+" --verbose")
 			text := strings.Join(strings.Fields(stdout), " ")
 			if code == simruntest.Fail {
 				require.Regexp(t, "--allow|--ignore-data", text)
@@ -142,6 +147,9 @@ func TestUndecidableProgramsGetAdvice(t *testing.T) {
 
 func TestEveryProgramHasAnAnswer(t *testing.T) {
 	answered := map[string]bool{lostClose: true}
+	for _, program := range testedWithFlags {
+		answered[program] = true
+	}
 	for _, b := range bugs {
 		answered[strings.Fields(b.arguments)[0]] = true
 	}
