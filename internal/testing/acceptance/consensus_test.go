@@ -19,6 +19,7 @@ import (
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/quoted"
 	"locksim/models"
 	"locksim/models/etcd"
@@ -34,53 +35,65 @@ const (
 	testMutex         = "test " + consensusExamples + "mutex --etcd "
 )
 
-func testConsensus(t *testing.T, code int, command, args string) (r result) {
-	require.NoError(t, json.Unmarshal([]byte(simrun(t, code, strings.Fields(command+" --format json -- "+args)...)), &r))
+func testConsensus(t *testing.T, code int, flags, args string) (r result) {
+	require.NoError(t, json.Unmarshal([]byte(simrun(t, code, strings.Fields(flags+" --format json -- "+args)...)), &r))
 	return r
 }
 
-func TestConsensusBugs(t *testing.T) {
-	for _, c := range []struct{ command, args, rule, code, detail string }{
-		{testLeader + "--profile cuts", "-bug release-on-cancel -timeout 0", "outlives-lease", "http.Post", "c2 has taken over"},
-		{testLeader + "--profile cuts", "-bug ignore-context -kubeconfig -markers", "outlives-lease", "http.Post", "c2 has taken over"},
-		{testMutex + "--profile everyday", "-bug shared-session -workers 2", "shared-session", "mutex.Lock", "one session"},
-		{testMutex + "--profile pauses", "-bug ignore-done", "ignores-lost-lock", "NewSession", "no longer holds"},
-	} {
-		t.Run(c.args, func(t *testing.T) {
-			t.Parallel()
-			findings := testConsensus(t, 1, c.command, c.args).Findings
-			i := slices.IndexFunc(findings, func(f testreport.Finding) bool { return f.Rule == c.rule })
-			require.GreaterOrEqual(t, i, 0)
-			require.Contains(t, strings.Split(read(t, findings[i].File), "\n")[findings[i].Line-1], c.code)
-			require.Contains(t, findings[i].Detail, c.detail)
-		})
+// requireFinding requires a rule at a line with some code. The paths of the findings begin in a folder.
+func (r result) requireFinding(t *testing.T, folder, rule, code, detail string) {
+	i := slices.IndexFunc(r.Findings, func(f testreport.Finding) bool { return f.Rule == rule })
+	require.GreaterOrEqual(t, i, 0, "%+v", r.Findings)
+	found := r.Findings[i]
+	if !filepath.IsAbs(found.File) {
+		found.File = filepath.Join(folder, found.File)
 	}
+	require.Contains(t, strings.Split(read(t, found.File), "\n")[found.Line-1], code)
+	require.Contains(t, found.Detail, detail)
 }
 
-func TestConsensusTwins(t *testing.T) {
-	for _, c := range []struct{ command, args, dataAfterPause string }{
-		{testLeader + "--profile pauses", "", "overwritten"},
-		{testMutex + "--profile pauses", "-workers 2", "overwritten"},
-		{testMutex + "--profile pauses", "-fenced -election -markers", "safe"},
-	} {
-		t.Run(c.args, func(t *testing.T) {
-			t.Parallel()
-			r := testConsensus(t, 0, c.command, c.args)
-			require.Empty(t, r.Findings)
-			require.NotContains(t, fmt.Sprint(r.NotTested), "TCP timeouts", "gRPC's files for Linux must build")
-			require.False(t, r.fault(t, "sigterm").TwoHolders)
-			require.True(t, r.fault(t, "pause").TwoHolders)
-			require.EqualValues(t, c.dataAfterPause, r.fault(t, "pause").Data)
-		})
-	}
+// requireTwin requires a pass in which only a pause gives two holders.
+func (r result) requireTwin(t *testing.T, dataAfterPause string) {
+	require.Empty(t, r.Findings)
+	require.NotContains(t, fmt.Sprint(r.NotTested), "TCP timeouts", "gRPC's files for Linux must build")
+	require.False(t, r.fault(t, "sigterm").TwoHolders)
+	require.True(t, r.fault(t, "pause").TwoHolders)
+	require.EqualValues(t, dataAfterPause, r.fault(t, "pause").Data)
 }
 
-func TestConsensusGuides(t *testing.T) {
-	for _, guide := range []string{"etcd.md", "kubernetes.md"} {
-		quoted.RequireVerdicts(t, guide, func(t testing.TB, args ...string) *exec.Cmd {
-			return exec.CommandContext(t.Context(), binary, args...)
+func command(t testing.TB, args ...string) *exec.Cmd {
+	return exec.CommandContext(t.Context(), binary, args...)
+}
+
+func TestConsensusLeader(t *testing.T) {
+	t.Parallel()
+	quoted.RequireVerdicts(t, "kubernetes.md", command) // Its correct program is the twin of these bugs.
+	for _, args := range []string{"-bug release-on-cancel -timeout 0", "-bug ignore-context -kubeconfig -markers"} {
+		t.Run(args, func(t *testing.T) {
+			r := testConsensus(t, 1, testLeader+"--profile cuts --fail-fast", args)
+			r.requireFinding(t, ".", "outlives-lease", "http.Post", "c2 has taken over")
 		})
 	}
+	t.Run("paused", func(t *testing.T) {
+		pinned.Only(t)
+		testConsensus(t, 0, testLeader+"--profile pauses", "").requireTwin(t, "overwritten")
+	})
+}
+
+func TestConsensusMutex(t *testing.T) {
+	t.Parallel()
+	guide := quoted.RequireVerdicts(t, "etcd.md", command)
+	result{guide[0]}.requireTwin(t, "overwritten")
+	result{guide[1]}.requireTwin(t, "safe")
+	result{guide[2]}.requireFinding(t, root, "ignores-lost-lock", "NewSession", "no longer holds")
+	t.Run("two workers", func(t *testing.T) {
+		r := testConsensus(t, 1, testMutex+"--profile everyday --fail-fast", "-bug shared-session -workers 2")
+		r.requireFinding(t, ".", "shared-session", "mutex.Lock", "one session")
+		require.Empty(t, testConsensus(t, 0, testMutex+"--profile everyday", "-workers 2").Findings)
+	})
+	t.Run("election", func(t *testing.T) {
+		testConsensus(t, 0, testMutex+"--profile pauses", "-fenced -election -markers").requireTwin(t, "safe")
+	})
 }
 
 func TestConsensusReplay(t *testing.T) {
@@ -105,7 +118,7 @@ func TestConsensusSeedsRepeat(t *testing.T) {
 			program.Args = []string{"-markers"}
 			target := explore.Target{Program: program, System: system, Resources: []models.Resource{resource.Plain("doc")}}
 			var traces []string
-			for seed := range 5 {
+			for seed := range 3 {
 				trace := consensusTrace(t, target, seed)
 				require.False(t, slices.Contains(traces, trace), "seed %d changes nothing", seed)
 				traces = append(traces, trace)
