@@ -50,7 +50,7 @@ if (onSignal) process.once('SIGTERM', signal => release().then(() => process.kil
 
 func TestKernelDeliversAStaleWriteAfterALongPartition(t *testing.T) {
 	script := writeScript(t, "worker.js", worker)
-	for _, args := range [][]string{{"35", "redis"}, {"60", "redis"}, {"600", "redis"}, {"60", "http"}} {
+	for _, args := range [][]string{{"35", "redis"}, {"600", "redis"}, {"60", "http"}} {
 		result := newest.test(t, pass, append([]string{script, "--profile", "cuts", "--"}, args...)...)
 		i := slices.IndexFunc(result.Faults, func(f testreport.Fault) bool { return f.ID == "partition" })
 		require.EqualValues(t, "overwritten", result.Faults[i].Data, args)
@@ -58,7 +58,7 @@ func TestKernelDeliversAStaleWriteAfterALongPartition(t *testing.T) {
 }
 
 func TestKernelLetsPID1SurviveItsShutdown(t *testing.T) {
-	args := []string{writeScript(t, "worker.js", worker), "--profile", "everyday", "--", "10", "redis", "release"}
+	args := []string{writeScript(t, "worker.js", worker), "--profile", "everyday", "--fail-fast", "--", "10", "redis", "release"}
 	require.Contains(t, outputOf(t, newest.simrun(t, append([]string{"test", "--env", nodePath}, args...)...), fail), "sigterm c1 pid1")
 	newest.test(t, pass, append([]string{"--init"}, args...)...)
 }

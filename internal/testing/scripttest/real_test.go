@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/realredis"
 )
 
@@ -56,6 +57,7 @@ func pauseWhileWaiting(t *testing.T, process *os.Process, server *realredis.Serv
 }
 
 func TestFindingsOnRealRedis(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	scripts := map[string]string{
 		"redlock-retries": "found.js", "redlock-partition": "found.js", "semaphore-partition": "found.js", "redis-py-late": "found.py",

@@ -33,7 +33,7 @@ func TestPlantedBugsAreFoundAtTheirLines(t *testing.T) {
 		for rule, version := range map[string]installation{rules.ReleasesForeignLock: oldest, "renews-after-release": newest} {
 			t.Run(script+"/"+rule, func(t *testing.T) {
 				t.Parallel()
-				requireBug(t, version.test(t, fail, testdata+script, "--profile", "pauses", "--", rule), rule, "BUG "+rule)
+				requireBug(t, version.test(t, fail, testdata+script, "--profile", "pauses", "--fail-fast", "--", rule), rule, "BUG "+rule)
 			})
 		}
 		t.Run(script+"/correct", func(t *testing.T) { oldest.test(t, pass, testdata+script, "--profile", "pauses", "--", "none") })
@@ -43,11 +43,10 @@ func TestPlantedBugsAreFoundAtTheirLines(t *testing.T) {
 func TestCorrectExamplesPass(t *testing.T) {
 	t.Parallel()
 	for _, example := range []string{
-		// One example of each language gets all faults. TestGuidesStateTheRealResults runs redlock5.mjs.
-		"node/worker.js", "node/node-redis.mts --profile pauses",
-		"node/worker.js --redis 5 --profile pauses",
+		// The tests of the guides run Redlock, and give each language all faults.
+		"node/worker.js --profile pauses", "node/node-redis.mts --profile pauses",
 		"node/concurrent.js --profile pauses", "node/concurrent.js --profile pauses -- markers",
-		"python/worker.py", "python/renewing.py --profile pauses", "python/async_worker.py --profile pauses",
+		"python/worker.py --profile pauses", "python/renewing.py --profile pauses", "python/async_worker.py --profile pauses",
 	} {
 		t.Run(filepath.Base(example), func(t *testing.T) {
 			t.Parallel()
@@ -59,27 +58,28 @@ func TestCorrectExamplesPass(t *testing.T) {
 	}
 }
 
-func TestBlockedEventLoopLosesTheLockWithoutAFault(t *testing.T) {
+func TestFindingCanBeShardedAndDrawn(t *testing.T) {
 	t.Parallel()
-	requireBug(t, newest.test(t, fail, "examples/node/blocked-loop.js", "--profile", "everyday"), rules.OverlapWithoutFault, "BUG")
+	const script, site = "examples/python/buggy.py", "buggy.py:15"
+	folder := t.TempDir()
+	for _, shard := range []string{"1/2", "2/2"} {
+		outputOf(t, newest.simrun(t, "test", script, "--profile", "pauses", "--shard", shard, "--out", folder+"/parts"), pass)
+	}
+	merge := newest.simrun(t, "merge", folder+"/parts", "--junit", folder+"/junit.xml", "--html", folder+"/page.html")
+	require.Contains(t, outputOf(t, merge, fail), site)
+	for file, want := range map[string]string{"/junit.xml": site, "/page.html": "<svg"} {
+		text, err := os.ReadFile(folder + file)
+		require.NoError(t, err)
+		require.True(t, strings.Contains(string(text), want), file)
+	}
 }
 
-func TestFindingCanBeShardedDrawnAndReplayed(t *testing.T) {
+func TestFindingReplaysOnAnotherVersion(t *testing.T) {
 	t.Parallel()
-	for script, site := range map[string]string{"examples/node/buggy.js": "buggy.js:13", "examples/python/buggy.py": "buggy.py:15"} {
-		folder := t.TempDir()
-		for _, shard := range []string{"1/2", "2/2"} {
-			outputOf(t, newest.simrun(t, "test", script, "--profile", "pauses", "--shard", shard, "--out", folder+"/parts"), pass)
-		}
-		merge := newest.simrun(t, "merge", folder+"/parts", "--junit", folder+"/junit.xml", "--html", folder+"/page.html")
-		require.Contains(t, outputOf(t, merge, fail), site)
-		for file, want := range map[string]string{"/junit.xml": site, "/page.html": "<svg"} {
-			text, err := os.ReadFile(folder + file)
-			require.NoError(t, err)
-			require.True(t, strings.Contains(string(text), want), file)
-		}
-		saved := folder + "/saved.txt"
-		outputOf(t, newest.simrun(t, "test", script, "--profile", "pauses", "--show", rules.ReleasesForeignLock, "--save", saved), fail)
+	for _, script := range []string{"examples/node/buggy.js", "examples/python/buggy.py"} {
+		saved := filepath.Join(t.TempDir(), "saved.txt")
+		save := newest.simrun(t, "test", script, "--profile", "pauses", "--fail-fast", "--show", rules.ReleasesForeignLock, "--save", saved)
+		outputOf(t, save, fail)
 		require.Contains(t, outputOf(t, oldest.simrun(t, "run", saved), pass), "damaged")
 	}
 }
@@ -92,7 +92,8 @@ func TestThreeLanguagesContendForOneLock(t *testing.T) {
 
 func TestGuidesStateTheRealResults(t *testing.T) {
 	t.Parallel()
-	quoted.RequireVerdicts(t, "nodejs.md", newest.simrun)
+	blockedLoop := quoted.RequireVerdicts(t, "nodejs.md", newest.simrun)[0]
+	requireBug(t, blockedLoop, rules.OverlapWithoutFault, "BUG")
 	quoted.RequireVerdicts(t, "redis.md", newest.simrun)
 }
 

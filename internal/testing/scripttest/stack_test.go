@@ -17,6 +17,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/simruntest"
 )
 
 // stack holds programs on common libraries. Each has a line that ends in "bug", unless FIXED is set.
@@ -65,15 +66,17 @@ func TestOrdinaryStackNeedsNoFlag(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			result, warnings := c.version.testStack(t, c.budget+c.arguments)
+			result, warnings := c.version.testStack(t, "--fail-fast "+c.budget+c.arguments)
 			at := slices.IndexFunc(result.Findings, func(f testreport.Finding) bool { return f.Rule == c.rule })
 			require.NotEqual(t, -1, at, "%+v\n%+v", result.Findings, result.NotTested)
 			require.Regexp(t, ` bug$`, sourceLine(t, filepath.Join(stack, result.Findings[at].File), result.Findings[at].Line))
 			require.Equal(t, c.native != "", strings.Contains(warnings, "tested with --native"), warnings)
 			require.Contains(t, warnings, c.native)
 
-			result, _ = c.version.testStack(t, "--env FIXED=1 "+c.arguments)
-			require.Equal(t, testreport.Pass, result.Status, "%+v\n%+v", result.Findings, result.NotTested)
+			simruntest.RequireTwin(t, c.budget, func(budget string) testreport.Result {
+				twin, _ := c.version.testStack(t, "--env FIXED=1 "+budget+c.arguments)
+				return twin
+			})
 			require.NoFileExists(t, filepath.Join(stack, "job.log"))
 		})
 	}

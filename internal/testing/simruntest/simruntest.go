@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/pinned"
 )
 
 // The exit codes of simrun.
@@ -96,6 +97,22 @@ func Describe(r testreport.Result) string {
 	}
 	fmt.Fprintf(&text, "%+v", r.NotTested)
 	return text.String()
+}
+
+// RequireTwin tests the correct twin of a bug that a budget is enough to find. With that budget it must have no finding,
+// and nothing else may keep it from passing. Under [pinned.On] it gets no budget, and must pass.
+func RequireTwin(t testing.TB, budget string, test func(budget string) testreport.Result) {
+	t.Helper()
+	if pinned.On() {
+		r := test("")
+		require.Equal(t, testreport.Pass, r.Status, Describe(r))
+		return
+	}
+	r := test(budget)
+	require.Empty(t, r.Findings, Describe(r))
+	for _, gap := range r.NotTested {
+		require.True(t, !gap.Blocking || strings.HasPrefix(gap.Reason, "the budget "), Describe(r))
+	}
 }
 
 // RequireFinding requires that the first finding of a rule is at a line with some text, and returns it.
