@@ -26,7 +26,7 @@ func TestGoRuntimeWorks(t *testing.T) {
 }
 
 func TestGoBugHasItsLineAndTwinPasses(t *testing.T) {
-	found := test(t, fail, "--native", "--profile", "pauses", goWorker+"/buggy").Findings[0]
+	found := test(t, fail, "--native", "--profile", "pauses", "--fail-fast", goWorker+"/buggy").Findings[0]
 	require.Equal(t, rules.ReleasesForeignLock, found.Rule)
 	require.Contains(t, sourceLine(t, found.File, found.Line), "db.Del(")
 	require.Nil(t, test(t, pass, "--native", "--profile", "everyday", goWorker).Crash)

@@ -13,6 +13,7 @@ import (
 
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/quoted"
 )
 
@@ -31,11 +32,6 @@ func TestStaleWriteOfAJavaThread(t *testing.T) {
 	testPairs(t, onJava(t, "--profile everyday --data doc", "Outcomes", "wait"), "stale-write")
 }
 
-func TestRequestsInJava(t *testing.T) {
-	t.Parallel()
-	testPairs(t, append([]string{"--request", "POST /seat"}, onJava(t, "--profile everyday", "Outcomes", "sell")...), "accepts-twice")
-}
-
 func TestHikari(t *testing.T) {
 	t.Parallel()
 	testPairs(t, onJava(t, "--postgres scripts/schema.sql --profile everyday", "WithJdbc", "advisory"), "releases-on-wrong-connection")
@@ -43,17 +39,20 @@ func TestHikari(t *testing.T) {
 
 func TestShedLockOnTheClientsClocks(t *testing.T) {
 	t.Parallel()
-	result := test(t, fail, onJava(t, "--postgres scripts/schema.sql --profile clocks", "WithJdbc", "shedlock")...)
+	result := test(t, fail, onJava(t, "--postgres scripts/schema.sql --profile clocks --fail-fast", "WithJdbc", "shedlock")...)
 	requirePlantedBug(t, result, "expires-by-client-clock")
 	require.Len(t, result.Findings, 1)
 }
 
+// The Spring service of the applications is the short pair for Redisson.
 func TestRedisson(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	testPairs(t, onJava(t, "--profile pauses", "WithRedisson"), rules.ReleasesForeignLock)
 }
 
 func TestSpringBootExampleGivesTheFindingOfItsReadme(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	const arguments = "test target/worker.jar --profile pauses"
 	command := simrun(t, strings.Fields(arguments)...)

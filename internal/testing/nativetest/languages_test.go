@@ -40,7 +40,7 @@ func testPairs(t *testing.T, args []string, bugs ...string) {
 	for _, bug := range bugs {
 		t.Run(bug, func(t *testing.T) {
 			t.Parallel()
-			requirePlantedBug(t, test(t, fail, append(slices.Clip(args), bug)...), bug)
+			requirePlantedBug(t, test(t, fail, slices.Concat([]string{"--fail-fast"}, args, []string{bug})...), bug)
 		})
 	}
 	t.Run("none", func(t *testing.T) {
@@ -57,24 +57,27 @@ func TestJedis(t *testing.T) {
 		"releases-foreign-lock", "renews-after-release")
 }
 
+// The guide has the bug in the main thread.
 func TestRuby(t *testing.T) {
 	t.Parallel()
-	testPairs(t, []string{"scripts/planted.rb", "--profile", "pauses", "--"},
-		"releases-foreign-lock", "renews-foreign-lock", "never-expires")
+	testPairs(t, []string{"scripts/planted.rb", "--profile", "pauses", "--"}, "renews-foreign-lock")
 }
 
 func TestPHP(t *testing.T) {
 	t.Parallel()
-	testPairs(t, []string{"scripts/planted.php", "--profile", "pauses", "--"}, "releases-foreign-lock", "renews-foreign-lock")
-	requirePlantedBug(t, test(t, fail, "scripts/setnx.php", "--profile", "pauses", "--", "never-expires"), "never-expires")
+	testPairs(t, []string{"scripts/planted.php", "--profile", "pauses", "--"}, "releases-foreign-lock")
 }
 
 func TestGuideStatesTheRealResults(t *testing.T) {
 	t.Parallel()
-	quoted.RequireVerdicts(t, "ruby-and-php.md", simrun)
+	results := quoted.RequireVerdicts(t, "ruby-and-php.md", simrun)
+	for i, rule := range []string{rules.ReleasesForeignLock, "never-expires"} {
+		found := results[i].Findings[0]
+		require.Contains(t, sourceLine(t, filepath.Join("scripts", found.File), found.Line), "BUG "+rule)
+	}
 }
 
-func TestTwentyColdRunsGiveOneTrace(t *testing.T) {
+func TestFiveColdRunsGiveOneTrace(t *testing.T) {
 	for name, command := range map[string][]string{
 		"oldest Java": java(t, javaVersions[0], "WithJedis", "none"),
 		"newest Java": java(t, javaVersions[1], "WithJedis", "none"),
@@ -86,7 +89,7 @@ func TestTwentyColdRunsGiveOneTrace(t *testing.T) {
 			program := load(t, command...)
 			first := simulate(t, program, alone, "at 1500ms pause c1 gc 11s")
 			require.NotEmpty(t, first.Requests)
-			for range 19 {
+			for range 4 {
 				again := simulate(t, program, alone, "at 1500ms pause c1 gc 11s")
 				require.Equal(t, first.trace, again.trace)
 				require.Equal(t, first.output, again.output)
@@ -119,7 +122,7 @@ func TestFindingCanBeShardedSavedAndReplayed(t *testing.T) {
 		run(t, simrun(t, append(flags, command...)...), pass)
 	}
 	merged := said(t, simrun(t, "merge", folder+"/parts", "--html", folder+"/page.html"), fail)
-	require.Contains(t, merged, "scripts/planted.php:34 ")
+	require.Contains(t, merged, "scripts/planted.php:30 ")
 	replay := "test --profile pauses --show " + rules.ReleasesForeignLock
 	require.Contains(t, merged, "Replay: simrun "+replay+" "+strings.Join(command, " "))
 

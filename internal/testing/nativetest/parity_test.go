@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/realredis"
 )
 
@@ -109,6 +110,7 @@ func TestJavaWaitsEndAsOnLinux(t *testing.T) {
 
 // Redisson's watchdog learns that the lock is lost, and tells nobody. So simrun is right to require a check before the write.
 func TestRedissonOnRealRedis(t *testing.T) {
+	pinned.Only(t)
 	for _, c := range []struct {
 		bug          string
 		lost, writes bool

@@ -41,7 +41,7 @@ var outputPrefix = regexp.MustCompile(`(?m)^ *\S+ +c1: `)
 func TestCommandsPrintWhatTheyDoForReal(t *testing.T) {
 	folder, commands := unpack(t, "commands.txtar")
 	for _, line := range commands {
-		onBothVersions(t, line, func(t *testing.T, version installation) {
+		onNewestVersion(t, line, func(t *testing.T, version installation) {
 			t.Setenv("PATH", string(version)+"/bin")
 			words := strings.Fields(line)
 			command := exec.Command(words[0], words[1:]...)
@@ -66,7 +66,7 @@ func TestCommandWithoutAProgramIsBadUsage(t *testing.T) {
 }
 
 func TestWhatTheBootstrapRefusesRunsNatively(t *testing.T) {
-	forEachScript(t, "native.txtar", func(t *testing.T, version installation, path string, source []byte) {
+	forEachScript(t, "native.txtar", onNewestVersion, func(t *testing.T, version installation, path string, source []byte) {
 		modules, err := filepath.Abs(stack + "/node_modules")
 		require.NoError(t, err)
 		options := process.Options{Env: []string{"MODULES=" + modules}}

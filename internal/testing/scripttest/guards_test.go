@@ -19,7 +19,7 @@ func TestEscapesAreInconclusiveAndNamed(t *testing.T) {
 	t.Parallel()
 	examples, err := filepath.Abs("examples")
 	require.NoError(t, err)
-	forEachScript(t, "escapes.txtar", func(t *testing.T, version installation, path string, source []byte) {
+	forEachScript(t, "escapes.txtar", onNewestVersion, func(t *testing.T, version installation, path string, source []byte) {
 		command := version.simrun(t, "test", path, "--env", "EXAMPLES="+examples, "--profile", "everyday")
 		command.Env = append(command.Env, directives(source, "env")...)
 		// With one worker, no interpreter is started that the test does not need.

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/pinned"
 )
 
 // testdata is relative to the root of the repository, where the tests run.
@@ -62,8 +63,20 @@ func setUp(folder string) error {
 func (i installation) node() string   { return string(i) + "/bin/node" }
 func (i installation) python() string { return string(i) + "/bin/python" }
 
+// versions runs a test on some installations.
+type versions func(t *testing.T, name string, test func(*testing.T, installation))
+
 func onBothVersions(t *testing.T, name string, test func(*testing.T, installation)) {
 	t.Run(name+"/oldest", func(t *testing.T) { test(t, oldest) })
+	t.Run(name+"/newest", func(t *testing.T) { test(t, newest) })
+}
+
+// onNewestVersion leaves the oldest to the pinned checks.
+func onNewestVersion(t *testing.T, name string, test func(*testing.T, installation)) {
+	if pinned.On() {
+		onBothVersions(t, name, test)
+		return
+	}
 	t.Run(name+"/newest", func(t *testing.T) { test(t, newest) })
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/quoted"
 )
 
@@ -42,15 +43,15 @@ func TestPlantedBugsAreFoundAtTheirLines(t *testing.T) {
 
 func TestCorrectExamplesPass(t *testing.T) {
 	t.Parallel()
-	for _, example := range []string{
-		// The tests of the guides run Redlock, and give each language all faults.
-		"node/worker.js --profile pauses", "node/node-redis.mts --profile pauses",
-		"node/concurrent.js --profile pauses", "node/concurrent.js --profile pauses -- markers",
-		"python/worker.py --profile pauses", "python/renewing.py --profile pauses", "python/async_worker.py --profile pauses",
-	} {
+	// The tests of the guides run Redlock, and give each language all faults.
+	examples := []string{"node/node-redis.mts", "node/concurrent.js", "python/renewing.py", "python/async_worker.py"}
+	if pinned.On() {
+		examples = append(examples, "node/worker.js", "node/worker.js --redis 5", "node/concurrent.js -- markers", "python/worker.py")
+	}
+	for _, example := range examples {
 		t.Run(filepath.Base(example), func(t *testing.T) {
 			t.Parallel()
-			result := newest.test(t, pass, strings.Fields("examples/"+example)...)
+			result := newest.test(t, pass, strings.Fields("--profile pauses examples/"+example)...)
 			require.Equal(t, result.Runs, result.Completed)
 			// No lease protects data from a long pause, so a test that sees nothing is blind.
 			require.True(t, slices.ContainsFunc(result.Faults, func(f testreport.Fault) bool { return f.ID == "pause" && f.Data == "overwritten" }))

@@ -71,12 +71,12 @@ func directives(source []byte, name string) (values []string) {
 	return values
 }
 
-// forEachScript runs a test for each script in an archive, on both versions.
-func forEachScript(t *testing.T, archive string, test func(t *testing.T, version installation, path string, source []byte)) {
+// forEachScript runs a test for each script in an archive.
+func forEachScript(t *testing.T, archive string, on versions, test func(t *testing.T, version installation, path string, source []byte)) {
 	scripts, err := txtar.ParseFile(testdata + archive)
 	require.NoError(t, err)
 	for _, script := range scripts.Files {
-		onBothVersions(t, script.Name, func(t *testing.T, version installation) {
+		on(t, script.Name, func(t *testing.T, version installation) {
 			test(t, version, writeScript(t, script.Name, string(script.Data)), script.Data)
 		})
 	}
@@ -85,7 +85,7 @@ func forEachScript(t *testing.T, archive string, test func(t *testing.T, version
 func TestEnvironment(t *testing.T) {
 	t.Setenv("REDIS_URL", "redis://production.invalid")
 	t.Setenv("SECRET", "inherited")
-	forEachScript(t, "environment.txtar", func(t *testing.T, version installation, path string, source []byte) {
+	forEachScript(t, "environment.txtar", onBothVersions, func(t *testing.T, version installation, path string, source []byte) {
 		program := version.load(t, path, "-v", "zwölf Uhr")
 		for range 3 { // The third process reuses an interpreter.
 			run := simulate(t, program, 1, directives(source, "fault")...)
@@ -100,7 +100,7 @@ func TestEnvironment(t *testing.T) {
 
 func TestRequestsCarryTheLineThatIssuedThem(t *testing.T) {
 	label := regexp.MustCompile(`at-\w+`)
-	forEachScript(t, "callers.txtar", func(t *testing.T, version installation, path string, source []byte) {
+	forEachScript(t, "callers.txtar", onBothVersions, func(t *testing.T, version installation, path string, source []byte) {
 		first := map[string]*evidence.Request{}
 		for _, r := range simulate(t, version.load(t, path), 1, directives(source, "fault")...).Requests {
 			name := label.FindString(r.Text)

@@ -17,6 +17,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/simruntest"
 )
 
@@ -46,6 +47,7 @@ func TestOrdinaryStackNeedsNoFlag(t *testing.T) {
 		first, killed = "--budget 1 ", "--budget 30 "
 		database      = " --postgres schema.sql"
 	)
+	secondOfTheirKind := []string{"pino transport", "TypeScript modules", "TypeORM", "manage.py"}
 	for name, c := range map[string]struct {
 		version         installation
 		arguments, rule string
@@ -65,6 +67,9 @@ func TestOrdinaryStackNeedsNoFlag(t *testing.T) {
 		"uvloop":                      {newest, "--request pay.http -- uvicorn --lifespan off app.api:api", noTTL, killed, "native code"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if slices.Contains(secondOfTheirKind, name) {
+				pinned.Only(t)
+			}
 			t.Parallel()
 			result, warnings := c.version.testStack(t, "--fail-fast "+c.budget+c.arguments)
 			at := slices.IndexFunc(result.Findings, func(f testreport.Finding) bool { return f.Rule == c.rule })

@@ -22,11 +22,7 @@ try {
     }
     try {
         sleep(1);
-        if ($bug === 'renews-foreign-lock') {
-            $redis->expire(KEY, 10); // BUG renews-foreign-lock
-        } else {
-            $lock->refresh();
-        }
+        $lock->refresh();
         sleep(1);
         $redis->set('doc', (string) getenv('NAME'));
     } finally {

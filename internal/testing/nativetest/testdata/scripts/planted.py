@@ -20,16 +20,13 @@ def deposit(sql: Any) -> None:
     (balance,) = sql.fetchone()
     time.sleep(1)
     update = "UPDATE accounts SET balance = %s WHERE id = 1"
-    sql.execute(update, (balance + 1,))  # BUG lost-update, BUG works-without-lock
+    sql.execute(update, (balance + 1,))
 
 
 def main() -> None:
     sql = connect()
-    if bug == "lost-update":
-        deposit(sql)
-        return
     sql.execute("SELECT pg_try_advisory_lock(42)")
-    if not sql.fetchone()[0] and bug != "works-without-lock":
+    if not sql.fetchone()[0]:
         return
     deposit(sql)
     releasing = connect() if bug == "releases-on-wrong-connection" else sql

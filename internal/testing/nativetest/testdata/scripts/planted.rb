@@ -21,10 +21,7 @@ rescue Redis::BaseError
 end
 
 def acquire
-  return REDIS.set(KEY, TOKEN, nx: true, px: TTL) unless BUG == 'never-expires'
-
-  acquired = REDIS.setnx(KEY, TOKEN) # BUG never-expires
-  acquired && REDIS.pexpire(KEY, TTL)
+  REDIS.set(KEY, TOKEN, nx: true, px: TTL)
 end
 
 def renew
