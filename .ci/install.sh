@@ -116,10 +116,13 @@ run_suite() {
 	go test -count=1 -timeout 50m -ldflags "-X $wazero/internal/version.version=$version" "$@"
 }
 
-# lint_go [FLAG]... PACKAGE... works in any module of the repository.
+# lint_go PACKAGE... works in any module of the repository.
+# It always has the build tags of all suites: for each other list, go vet would analyze every dependency again.
 lint_go() {
-	go vet "$@"
-	"$(go -C "$repository" tool -n staticcheck)" "$@"
+	local tags
+	tags=$(<"$repository/.ci/tags")
+	go vet -tags "$tags" "$@"
+	"$(go -C "$repository" tool -n staticcheck)" -tags "$tags" "$@"
 }
 
 # lint_module FOLDER
