@@ -30,3 +30,9 @@ require (
 )
 
 replace locksim => ../..
+
+// With the versions that locksim itself has, the tests reuse its compiled packages.
+replace (
+	golang.org/x/net => golang.org/x/net v0.59.0
+	golang.org/x/text => golang.org/x/text v0.42.0
+)

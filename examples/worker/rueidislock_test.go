@@ -140,9 +140,9 @@ func TestRueidislock(t *testing.T) {
 	}})
 }
 
-// TestPrefix: c1 reads a key, and c2 changes it. Where the key is called as those of the locks begin, the
+// TestRueidislockPrefix: c1 reads a key, and c2 changes it. Where the key is called as those of the locks begin, the
 // library ends c1 with a panic.
-func TestPrefix(t *testing.T) {
+func TestRueidislockPrefix(t *testing.T) {
 	x := load(t, "./rueidislock")
 	for _, c := range []struct{ prefix, want string }{{"jobs", "slice bounds out of range"}, {"locks", ""}} {
 		var printed strings.Builder

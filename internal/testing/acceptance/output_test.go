@@ -33,9 +33,10 @@ func TestReadmeShowsTheRealOutput(t *testing.T) {
 }
 
 func TestOutputsForCI(t *testing.T) {
+	const pauses = "--profile=pauses"
 	dir := t.TempDir()
 	junit, page, saved := filepath.Join(dir, "out.xml"), filepath.Join(dir, "out.html"), filepath.Join(dir, "saved.txt")
-	whole := simrun(t, 1, "test", buggy, "--junit", junit, "--html", page)
+	whole := simrun(t, 1, "test", buggy, pauses, "--junit", junit, "--html", page)
 	var report struct {
 		Failures []string `xml:"testsuite>testcase>failure"`
 	}
@@ -43,14 +44,14 @@ func TestOutputsForCI(t *testing.T) {
 	require.Len(t, report.Failures, 1)
 	require.Contains(t, report.Failures[0], "[releases-foreign-lock]")
 	require.Contains(t, read(t, page), `id="releases-foreign-lock"`)
-	require.Contains(t, simrun(t, 0, "test", buggy, "--allow", "releases-foreign-lock"), "1 allowed finding")
+	require.Contains(t, simrun(t, 0, "test", buggy, pauses, "--allow", "releases-foreign-lock"), "1 allowed finding")
 
-	require.Contains(t, simrun(t, 1, "test", buggy, "--show", "releases-foreign-lock", "--save", saved), "wrong-release by c1")
+	require.Contains(t, simrun(t, 1, "test", buggy, pauses, "--show", "releases-foreign-lock", "--save", saved), "wrong-release by c1")
 	require.Contains(t, simrun(t, 0, "run", saved), "wrong-release by c1")
 
 	shards := filepath.Join(dir, "shards")
-	simrun(t, 0, "test", buggy, "--shard", "1/2", "--out", shards)
+	simrun(t, 0, "test", buggy, pauses, "--shard", "1/2", "--out", shards)
 	require.Contains(t, simrun(t, 3, "merge", shards, "--allow", "releases-foreign-lock"), "2 is missing")
-	simrun(t, 0, "test", buggy, "--shard", "2/2", "--out", shards)
+	simrun(t, 0, "test", buggy, pauses, "--shard", "2/2", "--out", shards)
 	require.Equal(t, whole, simrun(t, 1, "merge", shards))
 }

@@ -64,7 +64,7 @@ func job(ctx context.Context, db redis.UniversalClient) error {
 func (l lock) acquire(ctx context.Context) error {
 	for range 30 {
 		ok, err := l.try(ctx)
-		if ok && err == nil || err != nil && *bug == "fail-open" {
+		if ok && err == nil {
 			return nil
 		}
 		if *shape == "ticker" || l.wait(ctx) != nil {
@@ -75,21 +75,13 @@ func (l lock) acquire(ctx context.Context) error {
 }
 
 func (l lock) try(ctx context.Context) (bool, error) {
-	switch {
-	case *bug == "setnx-expire":
-		if ok, err := l.db.SetNX(ctx, key, l.token, 0).Result(); !ok { // BUG setnx-expire
-			return false, err
-		}
-		return l.renew(ctx)
-	case *bug == "short-ttl":
-		return l.db.SetNX(ctx, key, l.token, ttl/1000).Result() // BUG short-ttl
-	case *shape == "sentinel-wait":
+	if *shape == "sentinel-wait" {
 		pipe := l.db.Pipeline()
 		set, replicas := pipe.SetNX(ctx, key, l.token, ttl), pipe.Do(ctx, "WAIT", 1, 100)
 		_, err := pipe.Exec(ctx)
 		return set.Val() && replicas.Val() == int64(1), err
 	}
-	return l.db.SetNX(ctx, key, l.token, ttl).Result() // BUG fail-open
+	return l.db.SetNX(ctx, key, l.token, ttl).Result()
 }
 
 func (l lock) wait(ctx context.Context) error {
