@@ -3,8 +3,10 @@
 package applications
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -48,7 +50,6 @@ var applications = map[string]application{
 	"Celery":     {pauses + "celery-worker/buggy.py", foreign, "store.delete(key)", ""},
 	"net/http":   {everyday + "nethttp --request nethttp/redeem.http", "never-expires", "token, 0)", "--env ACQUIRE=atomic"},
 	"seeded set": {pauses + "pending-items/buggy.py --setup pending-items/setup.py", foreign, "store.delete(key)", ""},
-	"BullMQ":     {pauses + "queued/worker.js --setup queued/producer.js", foreign, "redis.del(key)", "--env RELEASE=checked"},
 	"migration as set-up": {everyday + "migrated/worker.js --setup migrated/seed.js",
 		"lost-update", "UPDATE accounts", "--env READ=late"},
 	"migration at start-up": {everyday + "migrated/worker.js --postgres empty --env MIGRATE=1 --env FEE=5",
@@ -60,7 +61,7 @@ func TestBugsAreFoundAndTwinsPass(t *testing.T) {
 	for name, a := range applications {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := simruntest.Result(t, a.arguments)
+			r := simruntest.Result(t, "--fail-fast "+a.arguments)
 			require.Equal(t, testreport.Fail, r.Status, simruntest.Describe(r))
 			simruntest.RequireFinding(t, r, a.rule, a.line)
 			r = simruntest.Result(t, a.twin())
@@ -88,7 +89,7 @@ func TestSavedRunNeedsNoSetup(t *testing.T) {
 	source, err := os.ReadFile("testdata/pending-items/setup.py")
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(seed, source, 0o600))
-	shown := simruntest.Text(t, simruntest.Fail, pauses+"pending-items/buggy.py --setup "+seed+" --show "+foreign+" --save "+saved)
+	shown := simruntest.Text(t, simruntest.Fail, pauses+"--fail-fast pending-items/buggy.py --setup "+seed+" --show "+foreign+" --save "+saved)
 	require.NoError(t, os.Remove(seed))
 
 	code, replayed, stderr := simruntest.Simrun(t, "run", saved)
@@ -131,9 +132,13 @@ func TestBadInput(t *testing.T) {
 
 // BenchmarkDefaultTest runs the twins with all faults.
 func BenchmarkDefaultTest(b *testing.B) {
-	for _, name := range []string{"BullMQ", "Celery", "Express", "Flask"} {
+	twins := map[string]string{"BullMQ": "--env RELEASE=checked queued/worker.js --setup queued/producer.js"}
+	for _, name := range []string{"Celery", "Express", "Flask"} {
+		twins[name] = applications[name].twin()
+	}
+	for _, name := range slices.Sorted(maps.Keys(twins)) {
 		b.Run(name, func(b *testing.B) {
-			words, err := shellwords.Parse(strings.NewReplacer(pauses, "", everyday, "").Replace(applications[name].twin()))
+			words, err := shellwords.Parse(strings.NewReplacer(pauses, "", everyday, "").Replace(twins[name]))
 			require.NoError(b, err)
 			simruntest.Benchmark(b, words...)
 		})

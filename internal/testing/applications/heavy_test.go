@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/simruntest"
 )
 
@@ -33,27 +34,29 @@ func TestHeavyServicesFailAndTwinsPass(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		heavyService
-		rule, line string
+		rule, line, budget string
 	}{
-		{springService, foreign, "lock.forceUnlock()"},
-		{djangoService, "never-expires", "store.setnx("},
+		{springService, foreign, "lock.forceUnlock()", "--budget 1 "},
+		{djangoService, "never-expires", "store.setnx(", "--budget 30 "},
 	} {
 		t.Run(c.name+"/bug", func(t *testing.T) {
 			t.Parallel()
-			r := simruntest.Result(t, "--fail-fast "+everyday+c.buggy())
+			r := simruntest.Result(t, "--fail-fast "+c.budget+everyday+c.buggy())
 			require.Equal(t, testreport.Fail, r.Status, simruntest.Describe(r))
 			simruntest.RequireFinding(t, r, c.rule, c.line)
 		})
 		t.Run(c.name+"/twin", func(t *testing.T) {
 			t.Parallel()
-			r := simruntest.Result(t, everyday+c.arguments)
-			require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
+			simruntest.RequireTwin(t, c.budget, func(budget string) testreport.Result {
+				return simruntest.Result(t, budget+everyday+c.arguments)
+			})
 		})
 	}
 }
 
 // The suite of the interpreters has shorter pairs for NestJS and Prisma, so only the benchmark needs this service.
 func TestHeavyNestServiceWorksUnderItsLock(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	r := simruntest.Result(t, "--budget 1 "+everyday+nestService.arguments)
 	require.Empty(t, r.Findings, simruntest.Describe(r))

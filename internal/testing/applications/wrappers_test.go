@@ -13,6 +13,7 @@ import (
 	"locksim/internal/testing/simruntest"
 )
 
+// This is also the pair for BullMQ.
 func TestWrappersStartTheProgramAndItsSetup(t *testing.T) {
 	t.Parallel()
 	const setup = "--fail-fast " + pauses + `--setup "npx -c 'node queued/producer.js'" -- `
