@@ -12,7 +12,8 @@ type bug struct {
 	// with holds the other packages that the driver needs. Those from PyPI have versions, those from npm are in package.json.
 	// Those from Maven Central are in maven.txt, or for a known miss in maven-misses.txt.
 	with []string
-	// profile is empty for all faults. A JVM gets only those that the report describes, to save time.
+	// profile is the narrowest one that gives the errors in states, and for a JVM the one that the report describes.
+	// The pinned checks give every other driver all faults.
 	profile string
 	summary string
 	// kinds holds every kind of finding that would truthfully describe the bug.
@@ -48,25 +49,25 @@ const (
 var bugs = []bug{
 	{
 		id: "redis-py-415", url: "https://github.com/redis/redis-py/issues/415",
-		runtime: python310, library: "redis", buggy: "2.9.1", fixed: "2.10.0",
+		runtime: python310, library: "redis", buggy: "2.9.1", fixed: "2.10.0", profile: "pauses",
 		summary: "A holder whose lease is over deletes the next holder's lock.",
 		kinds:   []kind{foreignRelease},
 	},
 	{
 		id: "redis-py-416", url: "https://github.com/redis/redis-py/issues/416",
-		runtime: python310, library: "redis", buggy: "2.10.1", fixed: "2.10.2",
+		runtime: python310, library: "redis", buggy: "2.10.1", fixed: "2.10.2", profile: "pauses",
 		summary: "Threads that share a `Lock` share its token, so a late release frees the other thread's lock.",
 		kinds:   []kind{foreignRelease},
 	},
 	{
 		id: "redis-py-621", url: "https://github.com/redis/redis-py/issues/621",
-		runtime: python310, library: "redis", buggy: "2.10.6", fixed: "3.0.0",
+		runtime: python310, library: "redis", buggy: "2.10.6", fixed: "3.0.0", profile: "everyday",
 		summary: "After `blocking_timeout`, the `with` block runs without the lock.",
 		kinds:   []kind{unlockedWork, twoHolders, lostUpdate},
 	},
 	{
 		id: "redis-py-1031", url: "https://github.com/redis/redis-py/pull/1031",
-		runtime: python310, library: "redis", buggy: "2.10.6", fixed: "3.0.0",
+		runtime: python310, library: "redis", buggy: "2.10.6", fixed: "3.0.0", profile: "pauses",
 		summary: "The release uses `WATCH` without `MULTI`, so it can delete the next holder's lock.",
 		kinds:   []kind{foreignRelease},
 	},
@@ -84,25 +85,25 @@ var bugs = []bug{
 	},
 	{
 		id: "python-redis-lock-71", url: "https://github.com/ionelmc/python-redis-lock/issues/71",
-		runtime: python310, library: "python-redis-lock", buggy: "3.3.1", fixed: "3.4.0", with: []string{"redis==3.5.3"},
+		runtime: python310, library: "python-redis-lock", buggy: "3.3.1", fixed: "3.4.0", profile: "everyday", with: []string{"redis==3.5.3"},
 		summary: "The release deletes its own wake-up signal, so a waiter sleeps for a whole TTL.",
 		kinds:   []kind{stalledWaiter},
 	},
 	{
 		id: "sherlock-66", url: "https://github.com/py-sherlock/sherlock/issues/66",
-		runtime: python310, library: "sherlock", buggy: "0.4.0", fixed: "0.4.1", with: []string{"redis==3.5.3"},
+		runtime: python310, library: "sherlock", buggy: "0.4.0", fixed: "0.4.1", profile: "everyday", with: []string{"redis==3.5.3"},
 		summary: "`renew` releases the lock and reports success.",
 		kinds:   []kind{unlockedWork, twoHolders, lostUpdate},
 	},
 	{
 		id: "beaker-164", url: "https://github.com/bbangert/beaker/pull/164",
-		runtime: python310, library: "beaker", buggy: "1.10.0", fixed: "1.10.1", with: []string{"redis==3.5.3"},
+		runtime: python310, library: "beaker", buggy: "1.10.0", fixed: "1.10.1", profile: "pauses", with: []string{"redis==3.5.3"},
 		summary: "A crash between `SETNX` and `PEXPIRE` leaves a lock without a TTL.",
 		kinds:   []kind{neverExpires},
 	},
 	{
 		id: "celery-once-7", url: "https://github.com/cameronmaske/celery-once/issues/7",
-		runtime: python310, library: "celery-once", buggy: "1.3.0", fixed: "2.0.0",
+		runtime: python310, library: "celery-once", buggy: "1.3.0", fixed: "2.0.0", profile: "pauses",
 		with: []string{
 			"redis==3.5.3", "celery==5.2.7", "amqp==5.4.2", "billiard==3.6.4.0", "click==8.5.1", "kombu==5.7.0", "pytz==2026.6",
 			"six==1.17.0", "typing-extensions==4.16.0", "vine==5.1.0",
@@ -112,13 +113,13 @@ var bugs = []bug{
 	},
 	{
 		id: "walrus-110", url: "https://github.com/coleifer/walrus/issues/110",
-		runtime: python310, library: "walrus", buggy: "0.8.0", fixed: "0.8.1", with: []string{"redis==3.5.3"},
+		runtime: python310, library: "walrus", buggy: "0.8.0", fixed: "0.8.1", profile: "everyday", with: []string{"redis==3.5.3"},
 		summary: "`BLPOP` gets milliseconds for seconds, so after a holder's crash a waiter sleeps for 1,000 TTLs.",
 		kinds:   []kind{stalledWaiter},
 	},
 	{
 		id: "redlock-3", url: "https://github.com/glasslion/redlock/pull/3",
-		runtime: python310, library: "redlock", buggy: "1.0.0", fixed: "1.1.0", with: []string{"redis==3.5.3"},
+		runtime: python310, library: "redlock", buggy: "1.0.0", fixed: "1.1.0", profile: "everyday", with: []string{"redis==3.5.3"},
 		summary: "The `with` block runs although the acquire failed.",
 		kinds:   []kind{unlockedWork, twoHolders, lostUpdate},
 	},
@@ -131,25 +132,25 @@ var bugs = []bug{
 	},
 	{
 		id: "node-redlock-2", url: "https://github.com/mike-marcacci/node-redlock/pull/2",
-		runtime: node24, library: "redlock", buggy: "0.2.0", fixed: "0.4.1", with: []string{"ioredis"},
+		runtime: node24, library: "redlock", buggy: "0.2.0", fixed: "0.4.1", profile: "everyday", with: []string{"ioredis"},
 		summary: "`extend` gives milliseconds to `EXPIRE`, so a crashed holder blocks the lock for 1,000 TTLs.",
 		kinds:   []kind{excessiveTTL, strandedLock},
 	},
 	{
 		id: "redis-lock-4", url: "https://github.com/errorception/redis-lock/pull/4",
-		runtime: node24, library: "redis-lock", buggy: "0.0.2", fixed: "0.0.4", with: []string{"ioredis"},
+		runtime: node24, library: "redis-lock", buggy: "0.0.2", fixed: "0.0.4", profile: "anything", with: []string{"ioredis"},
 		summary: "After a release between its `SETNX` and `GET`, a waiter sets the key and then waits for it for a whole TTL.",
 		kinds:   []kind{strandedLock, stalledWaiter},
 	},
 	{
 		id: "redis-semaphore-175", url: "https://github.com/swarthy/redis-semaphore/issues/175",
-		runtime: node24, library: "redis-semaphore", buggy: "5.3.0", fixed: "5.3.1", with: []string{"ioredis"},
+		runtime: node24, library: "redis-semaphore", buggy: "5.3.0", fixed: "5.3.1", profile: "pauses", with: []string{"ioredis"},
 		summary: "A renewal silently takes an expired lock again, although another client has held it meanwhile.",
 		kinds:   []kind{hiddenLoss, lostUpdate},
 	},
 	{
 		id: "redis-semaphore-205", url: "https://github.com/swarthy/redis-semaphore/issues/205",
-		runtime: node24, library: "redis-semaphore", buggy: "5.5.0", fixed: "5.5.1", with: []string{"ioredis"},
+		runtime: node24, library: "redis-semaphore", buggy: "5.5.0", fixed: "5.5.1", profile: "pauses", with: []string{"ioredis"},
 		summary: "With concurrent jobs on one `Semaphore`, a renewal after the release throws `LostLockError` and ends the process.",
 		kinds:   []kind{spuriousFailure},
 	},

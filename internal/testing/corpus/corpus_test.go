@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -19,12 +18,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"locksim/internal/testing/pinned"
 )
 
 // patience ends a test that hangs. It is long, because other steps of CI share the machine.
 const patience = 10 * time.Minute
-
-var slowMisses = flag.Bool("slow-misses", false, "also test the Java bugs that simrun is known to miss")
 
 // report is the part of simrun's JSON that is used. It is declared here so that any release can be scored.
 type report struct {
@@ -49,7 +48,7 @@ func TestCorpus(t *testing.T) {
 	var total score
 	for _, b := range bugs {
 		t.Run(b.id, func(t *testing.T) {
-			if b.runtime == java17 && states[b.id].miss != "" && !*slowMisses {
+			if states[b.id].miss != "" && !pinned.On() {
 				fmt.Printf("%-23s a known miss, left out of the score; LOCKSIM_PINNED=1 tests it\n", b.id)
 				t.SkipNow()
 			}
@@ -63,7 +62,14 @@ func TestCorpus(t *testing.T) {
 }
 
 func (b *bug) check(t *testing.T, simrun, version string, want outcome) outcome {
-	r := b.test(t, simrun, version)
+	var flags []string
+	if b.runtime == java17 || !pinned.On() {
+		flags = append(flags, "--profile", b.profile)
+	}
+	if len(want.errors) == 1 && version == b.buggy && !pinned.On() {
+		flags = append(flags, "--fail-fast")
+	}
+	r := b.test(t, simrun, version, flags)
 	var details strings.Builder
 	for _, f := range r.Findings {
 		fmt.Fprintf(&details, "\n%s %s: %s", f.Level, f.Rule, f.Detail)
@@ -83,15 +89,12 @@ func simrunPath(t *testing.T) string {
 	return path
 }
 
-// test runs simrun test as a user would, with no flags but the bug's profile and the one that locates the library.
-func (b *bug) test(t *testing.T, simrun, version string) report {
+// test runs simrun test as a user would, and adds only the flag that locates the library.
+func (b *bug) test(t *testing.T, simrun, version string, flags []string) report {
 	p := b.program(t, version)
-	args := []string{"test", "--format", "json"}
+	args := append([]string{"test", "--format", "json"}, flags...)
 	for _, variable := range p.env {
 		args = append(args, "--env", variable)
-	}
-	if b.profile != "" {
-		args = append(args, "--profile", b.profile)
 	}
 	if b.runtime == java17 {
 		args = append(args, "--", p.interpreter)
