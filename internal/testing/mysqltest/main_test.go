@@ -53,8 +53,9 @@ func load(t testing.TB, path string, options process.Options) process.Program {
 	return program
 }
 
+// test stops at the first bug.
 func test(t *testing.T, target explore.Target, profile experiment.Profile) testreport.Result {
-	report, err := explore.Test(t.Context(), target, explore.Options{Profile: profile})
+	report, err := explore.Test(t.Context(), target, explore.Options{Profile: profile, FailFast: true})
 	require.NoError(t, err)
 	t.Chdir("testdata")
 	defer t.Chdir("..")

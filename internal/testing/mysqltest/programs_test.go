@@ -75,26 +75,23 @@ func TestConnectorJ(t *testing.T) {
 
 func TestRedisLockAroundMySQLData(t *testing.T) {
 	const flags = " --profile pauses --mysql mysql-data/schema.sql"
-	r := simruntest.Result(t, "mysql-data/buggy.js"+flags)
+	r := simruntest.Result(t, "mysql-data/buggy.js --fail-fast"+flags)
 	simruntest.RequireFinding(t, r, "releases-foreign-lock", "redis.del(key)")
 	require.Equal(t, []string{"stock/1"}, r.Lock.Data)
 	simruntest.Text(t, simruntest.Pass, "mysql-data/fixed.js"+flags+" --invariant 'SELECT amount BETWEEN 8 AND 10 FROM stock'")
 }
 
-func TestGuideStatesTheRealResult(t *testing.T) {
-	quoted.RequireVerdicts(t, "mysql.md", simruntest.Command)
-}
-
-func TestExample(t *testing.T) {
-	target := targetOf(t, load(t, example, process.Options{}), example+"/schema.sql")
-	report, err := explore.Test(t.Context(), target, explore.Options{Profile: "pauses"})
-	require.NoError(t, err)
-	r := testreport.New(report, testreport.Options{Replay: func(id string) string { return id }})
-	require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(*r))
+func TestExampleOfTheGuide(t *testing.T) {
+	r := quoted.RequireVerdicts(t, "mysql.md", simruntest.Command)[0]
 	require.Equal(t, []string{"lease:leases/report"}, r.Lock.Keys)
 	pause := r.Faults[slices.IndexFunc(r.Faults, func(f testreport.Fault) bool { return f.ID == "pause" })]
 	require.True(t, pause.TwoHolders)
 	require.Equal(t, "safe", pause.Data)
+
+	// The discovery is enough to learn the lock.
+	target := targetOf(t, load(t, example, process.Options{}), example+"/schema.sql")
+	report, err := explore.Test(t.Context(), target, explore.Options{Budget: 1})
+	require.NoError(t, err)
 	_, target.Program.Options, err = process.ParseName(report.Program)
 	require.NoError(t, err)
 

@@ -100,10 +100,10 @@ func Describe(r testreport.Result) string {
 }
 
 // RequireTwin tests the correct twin of a bug that a budget is enough to find. With that budget it must have no finding,
-// and nothing else may keep it from passing. Under [pinned.On] it gets no budget, and must pass.
+// and nothing else may keep it from passing. Without a budget, and under [pinned.On], it must pass.
 func RequireTwin(t testing.TB, budget string, test func(budget string) testreport.Result) {
 	t.Helper()
-	if pinned.On() {
+	if budget == "" || pinned.On() {
 		r := test("")
 		require.Equal(t, testreport.Pass, r.Status, Describe(r))
 		return

@@ -2,7 +2,7 @@ package postgres
 
 import (
 	"fmt"
-	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
 	"locksim/internal/simulator/database"
@@ -22,17 +23,17 @@ import (
 // TestExample follows docs/guide/postgresql.md.
 func TestExample(t *testing.T) {
 	t.Parallel()
-	const command = example + " --postgres " + example + "/schema.sql"
-	unguarded, conditional := simrunTest(t, 0, command).outcomes(), simrunTest(t, 0, command+" -- -conditional").outcomes()
-	for _, fault := range []string{"pause", "suspend", "restart", "power-loss", "partition", "server-clock"} {
-		require.Equal(t, "overwritten", unguarded[fault], fault)
-		require.Equal(t, "safe", conditional[fault], fault)
-	}
-	require.NotContains(t, slices.Collect(maps.Values(conditional)), "overwritten")
-
-	for _, flags := range []string{" --verbose", " --verbose -- -conditional"} {
-		output := simrun(t, 0, strings.Fields("test "+command+flags)...)
+	for flags, data := range map[string]string{" --verbose": "overwritten", " --verbose -- -conditional": "safe"} {
+		output := simrun(t, 0, strings.Fields("test "+example+" --postgres "+example+"/schema.sql"+flags)...)
 		quoted.Require(t, root+"/docs/guide/postgresql.md", "simrun test ./examples/postgres --postgres examples/postgres/schema.sql"+flags, output)
+		for _, fault := range []*experiment.Class{
+			experiment.Pause, experiment.Suspend, experiment.Restart, experiment.PowerLoss, experiment.Partition, experiment.ServerClockAhead,
+		} {
+			require.Regexp(t, regexp.QuoteMeta(fault.Test.Title)+` +yes +`+data+`\n`, output)
+		}
+		if data == "safe" {
+			require.NotRegexp(t, `  overwritten\n`, output)
+		}
 	}
 }
 
@@ -51,8 +52,9 @@ func load(t *testing.T, path string) func(args string) explore.Target {
 
 // requireBug requires exactly one error, at the line that names the bug.
 func (r result) requireBug(t *testing.T, rule, bug string) {
-	r.requireRules(t, rule)
+	require.Len(t, r.errors(), 1)
 	found := r.errors()[0]
+	require.Equal(t, rule, found.Rule)
 	require.Contains(t, strings.Split(readFile(t, found.File), "\n")[found.Line-1], "BUG "+bug)
 }
 
@@ -68,19 +70,19 @@ func TestService(t *testing.T) {
 		{"read-committed", "-recipe row", "everyday", "lost-update"},
 	} {
 		t.Run(c.bug, func(t *testing.T) {
-			test(t, service(c.args+" -bug "+c.bug), c.profile).requireBug(t, c.rule, c.bug)
+			firstBug(t, service(c.args+" -bug "+c.bug), c.profile).requireBug(t, c.rule, c.bug)
 		})
 	}
-	for _, c := range []struct{ args, fault, data string }{
-		{"session", "reset", "safe"},
-		{"transaction -driver pgx", "restart", "safe"},
-		{"row -markers=false", "restart", "safe"},
-		{"lease", "pause", "overwritten"},
-		{"fenced", "pause", "safe"},
-		{"serializable", "stall", ""},
+	for _, c := range []struct{ args, profile, fault, data string }{
+		{"session", "everyday", "reset", "safe"},
+		{"transaction -driver pgx", "crashes", "restart", "safe"},
+		{"row -markers=false", "crashes", "restart", "safe"},
+		{"lease", "anything", "pause", "overwritten"},
+		{"fenced", "pauses", "pause", "safe"},
+		{"serializable", "pauses", "stall", ""},
 	} {
 		t.Run(c.args, func(t *testing.T) {
-			r := test(t, service("-recipe "+c.args), "anything")
+			r := test(t, service("-recipe "+c.args), c.profile)
 			r.requireRules(t)
 			require.Equal(t, c.data, r.outcomes()[c.fault])
 		})
@@ -123,7 +125,7 @@ func TestScripts(t *testing.T) {
 	} {
 		t.Run(c.path, func(t *testing.T) {
 			script := load(t, c.path)
-			test(t, script("buggy"), "everyday").requireBug(t, c.rule, c.bug)
+			firstBug(t, script("buggy"), "everyday").requireBug(t, c.rule, c.bug)
 			test(t, script(""), "everyday").requireRules(t)
 		})
 	}

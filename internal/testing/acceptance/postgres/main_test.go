@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"encoding/json"
 	"errors"
 	"log"
 	"os"
@@ -59,12 +58,6 @@ func simrun(t testing.TB, code int, args ...string) string {
 }
 
 type result struct{ *testreport.Result }
-
-func simrunTest(t *testing.T, code int, arguments string) (r result) {
-	t.Helper()
-	require.NoError(t, json.Unmarshal([]byte(simrun(t, code, strings.Fields("test --format json "+arguments)...)), &r))
-	return r
-}
 
 // errors returns the findings that fail the test.
 func (r result) errors() []testreport.Finding {

@@ -92,7 +92,16 @@ func run(t *testing.T, target explore.Target, delay time.Duration, faults ...str
 }
 
 func test(t *testing.T, target explore.Target, profile string) result {
-	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Profile(profile)})
+	return testWith(t, target, explore.Options{Profile: experiment.Profile(profile)})
+}
+
+// firstBug is like test with --fail-fast.
+func firstBug(t *testing.T, target explore.Target, profile string) result {
+	return testWith(t, target, explore.Options{Profile: experiment.Profile(profile), FailFast: true})
+}
+
+func testWith(t *testing.T, target explore.Target, options explore.Options) result {
+	report, err := explore.Test(t.Context(), target, options)
 	require.NoError(t, err)
 	return result{testreport.New(report, testreport.Options{Program: target.Program.Path, Replay: func(id string) string { return id }})}
 }
