@@ -14,7 +14,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/testreport"
-	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/quoted"
 	"locksim/internal/testing/simruntest"
 )
@@ -48,10 +47,9 @@ var applications = map[string]application{
 		"lost-update", "store.set(", "--env OWNER=request"},
 	"FastAPI": {everyday + `--request 'POST /seats/7 {"customer": "a"}' -- uvicorn --app-dir fastapi tickets:api`,
 		"lost-update", "store.exists(", "--env CHECK=late"},
-	"Celery":             {pauses + "celery-worker/buggy.py", foreign, "store.delete(key)", ""},
-	"Celery, early read": {everyday + "celery-worker/early.py", "lost-update", "store.get(", "--env READ=late"},
-	"net/http":           {everyday + "nethttp --request nethttp/redeem.http", "never-expires", "token, 0)", "--env ACQUIRE=atomic"},
-	"seeded set":         {pauses + "pending-items/buggy.py --setup pending-items/setup.py", foreign, "store.delete(key)", ""},
+	"Celery":     {pauses + "celery-worker/buggy.py", foreign, "store.delete(key)", ""},
+	"net/http":   {everyday + "nethttp --request nethttp/redeem.http", "never-expires", "token, 0)", "--env ACQUIRE=atomic"},
+	"seeded set": {pauses + "pending-items/buggy.py --setup pending-items/setup.py", foreign, "store.delete(key)", ""},
 	"migration as set-up": {everyday + "migrated/worker.js --setup migrated/seed.js",
 		"lost-update", "UPDATE accounts", "--env READ=late"},
 	"migration at start-up": {everyday + "migrated/worker.js --postgres empty --env MIGRATE=1 --env FEE=5",
@@ -62,9 +60,6 @@ func TestBugsAreFoundAndTwinsPass(t *testing.T) {
 	t.Parallel()
 	for name, a := range applications {
 		t.Run(name, func(t *testing.T) {
-			if name == "Celery" { // Its pair with an early read is much shorter.
-				pinned.Only(t)
-			}
 			t.Parallel()
 			budget := ""
 			if a.rule == "lost-update" && name != "Flask" { // A read before the lock shows in the first runs.
