@@ -108,10 +108,21 @@ install_mysql() {
 	fi
 }
 
-# lint_go [FLAG]... PACKAGE... works in any module of the repository.
+# run_suite ARGUMENT... is go test for a suite that runs programs. A test binary does not know its version of wazero,
+# and without it would compile each Go program again instead of sharing simrun's cache.
+run_suite() {
+	local wazero=github.com/tetratelabs/wazero version
+	version=$(go -C "$repository" list -m -f '{{.Version}}' $wazero)
+	go test -count=1 -timeout 50m -ldflags "-X $wazero/internal/version.version=$version" "$@"
+}
+
+# lint_go PACKAGE... works in any module of the repository.
+# It always has the build tags of all suites: for each other list, go vet would analyze every dependency again.
 lint_go() {
-	go vet "$@"
-	"$(go -C "$repository" tool -n staticcheck)" "$@"
+	local tags
+	tags=$(<"$repository/.ci/tags")
+	go vet -tags "$tags" "$@"
+	"$(go -C "$repository" tool -n staticcheck)" -tags "$tags" "$@"
 }
 
 # lint_module FOLDER
