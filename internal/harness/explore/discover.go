@@ -94,14 +94,15 @@ func (w *worker) observeCase(c Case, client int) *run {
 }
 
 // mayOutliveLease reports whether a run ends with its client still running, after the only lock
-// that it took has expired unreleased. A later release would show that it was still at work.
+// that it took has expired unreleased. A later release would show that it was still at work, unless a write has.
 func (r *run) mayOutliveLease() bool {
 	if len(r.Holds) != 1 {
 		return false
 	}
 	h := r.Holds[0]
 	expired := slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool { return c.Expires < r.End })
-	return expired && !h.To.Happened() && !r.Exited(h.Client).Happened()
+	showsItsWork := slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.Hold == h && q.WritesData() && !h.LiveAt(q.Sent) })
+	return expired && !showsItsWork && !h.To.Happened() && !r.Exited(h.Client).Happened()
 }
 
 // discover fills in the profile, and reports whether there is a lock to test.

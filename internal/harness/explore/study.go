@@ -50,6 +50,8 @@ func (e *explorer) beginStudy(w *worker, first, second *run) study {
 		if starts[1-ahead] = end + 10*hop; !samples.Finite {
 			c = c.at(end, fault.Kill(clientName(ahead)))
 			starts[1-ahead] += e.lease
+		} else if len(e.Program.Jobs) > 0 { // An idle worker would take the next one's job, and never do it.
+			c = c.at(end, fault.Kill(clientName(ahead)))
 		}
 		c.Horizon = starts[1-ahead] + 2*length + e.tail
 		return w.simulate(&e.Target, c, maxEvents)

@@ -1,9 +1,12 @@
 package judge
 
 import (
+	"math"
 	"slices"
 	"time"
 
+	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 )
 
@@ -19,7 +22,7 @@ const LongTTL = 15 * time.Minute
 type Leftover struct {
 	Claim *evidence.Claim
 	How   Neglect
-	// Request shows it: a release without effect, or the last attempt of a client that waits. It may be nil.
+	// Request shows it: a release without effect, the request that has failed, or the last attempt of a client that waits. It may be nil.
 	Request *evidence.Request
 	// Hold is set for an Unreleased.
 	Hold *evidence.Hold
@@ -42,6 +45,8 @@ const (
 	WaitedOut
 	// Stacked means that its session has acquired it more often than released.
 	Stacked
+	// Skipped means that an error in its owner's work has led past the release.
+	Skipped
 	// Kept means that its owner has done its work and fallen silent, and that it does not expire.
 	Kept
 	// Unreleased means that the release which its owner has logged leaves it in place.
@@ -53,6 +58,7 @@ func (Leftover) Verdict() Verdict { return Progress }
 
 func (c *court) judgeLeftovers() {
 	c.judgeOrphans()
+	c.judgeSkippedReleases()
 	if c.Faultless() {
 		c.judgeLoggedReleases()
 	}
@@ -101,6 +107,40 @@ func (c *court) judgeOrphans() {
 		}
 		if i := slices.IndexFunc(c.Requests, meets); i >= 0 {
 			c.add(Leftover{Claim: claim, How: Orphaned, Request: c.Requests[i]}, Bug, c.Requests[i].Executed)
+		}
+	}
+}
+
+// judgeSkippedReleases finds the leases that are left to expire because one request of the work has got an error. The
+// lock's server was within reach all along. A process that dies of the error is judged as one that was killed.
+func (c *court) judgeSkippedReleases() {
+	oneError := func(_ history.Event, a fault.Action) bool { return a.Kind == fault.KindErrorReply && a.Duration == 0 }
+	if len(c.Faults) != 1 || !c.onlyFaults(oneError) {
+		return
+	}
+	for _, h := range c.Holds {
+		if !h.Granted || h.To.Happened() || h.Traits().LibraryRenews || h.Traits().OptionalRelease {
+			continue
+		}
+		claim := h.Claims[0]
+		failed := slices.IndexFunc(c.Requests, func(q *evidence.Request) bool { return q.Hold == h && q.Failed && q.Sent.At >= c.Faults[0].At })
+		if failed < 0 || !c.acquires[claim.Request.Shape] || claim.EndedBy != nil || claim.TTL <= 2*c.Work {
+			continue
+		}
+		tends := func(q *evidence.Request) bool {
+			return q.Client == h.Client && (h.Concerns(q) && !c.IsAcquire(q) || c.IsRelease(q))
+		}
+		if slices.ContainsFunc(c.Requests[failed:], tends) || h.Concerns(c.Requests[failed]) {
+			continue
+		}
+		skipped := Leftover{Claim: claim, How: Skipped, Request: c.Requests[failed]}
+		exitsInError := func(p *evidence.Process) bool { return p.Name == h.Client && (p.Exit.Code != 0 || p.Exit.Crashed) }
+		switch exit := c.Exited(h.Client); {
+		case slices.ContainsFunc(c.Processes, exitsInError):
+		case c.endedBy(h.Client, claim.Expires): // It may be meant to die of the error.
+			c.add(skipped, Unknown, exit)
+		case claim.Expires < c.End:
+			c.add(skipped, Bug, evidence.Moment{At: claim.Expires, Seq: math.MaxInt})
 		}
 	}
 }

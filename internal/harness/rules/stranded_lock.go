@@ -14,11 +14,11 @@ var strandedLock = Rule{
 	Doc: `Without any fault, a client exits or goes idle with a lock that the program releases at other
 times, and has changed nothing under it. Or a waiter sets the key without noticing, and waits for
 its own key. Or a session lock survives its unlock, because the session has acquired it twice,
-or outlasts the request that has taken it.
+or outlasts the request that has taken it. Or a client survives an error in its work, and does not try to release.
 
 A key that is kept after a visible write, as a cooldown is, is accepted. So is a minority of votes.
 It is a warning if the program never releases a key that a rival polls for, since a rate limit looks the same,
-and if it falls silent with a session lock, as a singleton does.`,
+if it falls silent with a session lock, as a singleton does, and if it exits normally after the error.`,
 	Causes: []string{"an early return", "a grant that arrives after the caller has given up", "a stacked advisory lock"},
 	Fix: "release on every path (defer or finally), also when a grant arrives after a timeout. " +
 		"If the key is kept on purpose, pass --allow stranded-lock.",
@@ -44,6 +44,11 @@ func explainLeftover(_ *judge.Run, l judge.Leftover) *Violation {
 		v.Detail = fmt.Sprintf("%s exits without releasing %s, and %s polls for it until its TTL of %s is over.",
 			c.Client(), c.Key, l.Request.Client, Duration(c.TTL))
 		v.Fix = "check that the release reaches the server. If the key limits a rate on purpose, pass --allow stranded-lock."
+	case judge.Skipped:
+		v.Related, v.Relation = l.Request, "the request that failed"
+		v.Detail = fmt.Sprintf("After an error in its work, %s does not release %s. That blocks everyone else for up to %s.",
+			c.Client(), c.Key, Duration(c.TTL))
+		v.Fix = "release on every path (defer or finally). If the key is kept as a back-off on purpose, pass --allow stranded-lock."
 	case judge.Kept:
 		v.Detail = fmt.Sprintf("%s does its work and keeps %s, so another copy works only once %[1]s has ended.", c.Client(), c.Key)
 		v.Fix = "release when the work is done. If the lock is meant to last as long as the process, pass --allow stranded-lock."

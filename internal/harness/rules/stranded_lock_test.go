@@ -1,6 +1,7 @@
 package rules_test
 
 import (
+	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 )
 
@@ -10,12 +11,14 @@ var strandedLockCases = cases{
 		"no release at all": blaming{`"NX", "PX"`, program{profile: "everyday", job: recipe.Job{
 			Unmarked: true, Retries: 15, Release: recipe.Nothing,
 		}}},
-		"unnoticed grant": program{profile: "everyday", job: looksAgain(false)},
+		"no release after an error": program{profile: "everyday", main: servesUnderLock(recipe.Nothing), requests: []string{guesttest.Request("POST /")}},
+		"unnoticed grant":           program{profile: "everyday", job: looksAgain(false)},
 	},
 	twins: map[string]example{
-		"release on every path": program{profile: "everyday", main: unlessDone(recipe.Unlock)},
-		"rivals skip the work":  program{profile: "everyday", job: recipe.Job{Unmarked: true, Release: recipe.Nothing}},
-		"noticed grant":         program{profile: "everyday", job: looksAgain(true)},
+		"release on every path":  program{profile: "everyday", main: unlessDone(recipe.Unlock)},
+		"rivals skip the work":   program{profile: "everyday", job: recipe.Job{Unmarked: true, Release: recipe.Nothing}},
+		"release after an error": program{profile: "everyday", main: servesUnderLock(recipe.Unlock), requests: []string{guesttest.Request("POST /")}},
+		"noticed grant":          program{profile: "everyday", job: looksAgain(true)},
 	},
 }
 
@@ -43,4 +46,21 @@ func looksAgain(notices bool) recipe.Job {
 		}
 		return p.Redis("EVAL", setIfFree, 1, recipe.Key, p.Name()) == "OK" && notices // BUG unnoticed grant
 	}}
+}
+
+// servesUnderLock returns a service that takes some step, and answers, if its write fails.
+func servesUnderLock(onError func(proc)) guesttest.Program {
+	return func(p proc) {
+		p.Serve(":80", func(string) int {
+			if p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 10000) != "OK" { // BUG no release after an error
+				return 409
+			}
+			if p.Redis("INCR", "orders") == guesttest.Failed {
+				onError(p)
+				return 500
+			}
+			recipe.Unlock(p)
+			return 200
+		})
+	}
 }

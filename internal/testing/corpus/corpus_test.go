@@ -4,6 +4,7 @@ package corpus
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -28,7 +29,24 @@ const patience = 10 * time.Minute
 // report is the part of simrun's JSON that is used. It is declared here so that any release can be scored.
 type report struct {
 	Result   result
-	Findings []struct{ Rule, Level, Detail string }
+	Findings []finding
+}
+
+type finding struct {
+	Rule, Level, Detail string
+	Line                int
+	// source is the text of that line.
+	source string
+}
+
+// rulesInPlace returns the rules that have an error at one of some lines.
+func (r report) rulesInPlace(lines []string) (rules []string) {
+	for _, f := range r.Findings {
+		if f.Level == "error" && slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(f.source, line) }) {
+			rules = append(rules, f.Rule)
+		}
+	}
+	return rules
 }
 
 func (r report) outcome() outcome {
@@ -72,10 +90,19 @@ func (b *bug) check(t *testing.T, simrun, version string, want outcome) outcome 
 	r := b.test(t, simrun, version, flags)
 	var details strings.Builder
 	for _, f := range r.Findings {
-		fmt.Fprintf(&details, "\n%s %s: %s", f.Level, f.Rule, f.Detail)
+		fmt.Fprintf(&details, "\n%s %s at %q: %s", f.Level, f.Rule, f.source, f.Detail)
 	}
-	assert.Equal(t, want.String(), r.outcome().String(), "%s %s differs from states_test.go%s", b.library, version, &details)
-	return r.outcome()
+	got := r.outcome()
+	assert.Equal(t, want.String(), got.String(), "%s %s differs from states_test.go%s", b.library, version, &details)
+	if version == b.buggy {
+		got.misplaced = slices.DeleteFunc(slices.Clone(got.errors), func(rule string) bool {
+			return slices.Contains(r.rulesInPlace(places[b.id]), rule)
+		})
+		for _, rule := range states[b.id].foundBy {
+			assert.NotContains(t, got.misplaced, rule, "%s is at none of %q%s", rule, places[b.id], &details)
+		}
+	}
+	return got
 }
 
 func simrunPath(t *testing.T) string {
@@ -117,8 +144,19 @@ func (b *bug) test(t *testing.T, simrun, version string, flags []string) report 
 	}
 	var r report
 	require.NoError(t, json.Unmarshal(stdout.Bytes(), &r), "%v\n%s", err, &stderr)
+	for i, f := range r.Findings {
+		r.Findings[i].source = b.driverLine(t, f.Line)
+	}
 	exitCodes := map[result]int{pass: 0, fail: 1, inconclusive: 3}
 	require.Contains(t, exitCodes, r.Result)
 	require.Equal(t, exitCodes[r.Result], command.ProcessState.ExitCode(), "%v\n%s", err, &stderr)
 	return r
+}
+
+// driverLine returns a line of the bug's driver, which is its only source file, or "" for 0.
+func (b *bug) driverLine(t *testing.T, number int) string {
+	extension := cmp.Or(map[runtime]string{node24: ".js", java17: ".java"}[b.runtime], ".py")
+	lines := strings.Split("\n"+string(b.readDriver(t, extension)), "\n")
+	require.Less(t, number, len(lines))
+	return strings.TrimSpace(lines[number])
 }

@@ -20,6 +20,8 @@ type outcome struct {
 	result result
 	// errors holds the rules of the error-level findings, sorted and each once.
 	errors []string
+	// misplaced holds those of them that have no finding at one of the bug's places.
+	misplaced []string
 }
 
 func (o outcome) String() string {
@@ -36,13 +38,13 @@ func (s state) outcomes() (buggy, fixed outcome) {
 	return s.buggy.outcome(s.foundBy), s.fixed.outcome(nil)
 }
 
-// foundBy returns the rules that make a hit: they fail the buggy version, describe the bug, and are silent on the fixed one.
+// foundBy returns the rules that make a hit: they fail the buggy version, describe the bug at its place, and are silent on the fixed one.
 func (b *bug) foundBy(buggy, fixed outcome) (rules []string) {
 	if buggy.result != fail || fixed.result == timedOut {
 		return nil
 	}
 	for _, rule := range buggy.errors {
-		if slices.Contains(b.kinds, ruleKinds[rule]) && !slices.Contains(fixed.errors, rule) {
+		if slices.Contains(b.kinds, ruleKinds[rule]) && !slices.Contains(buggy.misplaced, rule) && !slices.Contains(fixed.errors, rule) {
 			rules = append(rules, rule)
 		}
 	}
@@ -97,6 +99,7 @@ func TestWhatCountsAsAHit(t *testing.T) {
 	assert.Equal(t, described.errors, b.foundBy(described, outcome{result: pass}))
 	assert.Equal(t, described.errors, b.foundBy(described, unrelated), "the fixed version may have another bug")
 	assert.Empty(t, b.foundBy(unrelated, outcome{result: pass}))
+	assert.Empty(t, b.foundBy(outcome{result: fail, errors: described.errors, misplaced: described.errors}, outcome{result: pass}))
 	assert.Empty(t, b.foundBy(described, described))
 	assert.Empty(t, b.foundBy(described, outcome{result: timedOut}))
 }
@@ -108,6 +111,7 @@ func TestStatesAgreeWithTheKindsChosenInAdvance(t *testing.T) {
 		s := states[b.id]
 		assert.ElementsMatch(t, b.foundBy(s.outcomes()), s.foundBy, b.id)
 		assert.NotEqual(t, len(s.foundBy) > 0, s.miss != "", "%s needs either foundBy or miss", b.id)
+		assert.Equal(t, len(s.foundBy) > 0, len(places[b.id]) > 0, "%s needs places if it is found", b.id)
 	}
 }
 

@@ -19,6 +19,7 @@ var ruleKinds = map[string]kind{
 	"stalled-waiter":        stalledWaiter,
 	"crashes-after-release": spuriousFailure,
 	"stranded-lock":         strandedLock,
+	"no-recovery":           strandedLock,
 }
 
 // state is what simrun test now says about a bug. Exactly one of foundBy and miss is set.

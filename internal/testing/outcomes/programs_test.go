@@ -161,6 +161,9 @@ func TestEveryProgramHasAnAnswer(t *testing.T) {
 	require.NotEmpty(t, paths)
 	for _, path := range paths {
 		program := strings.TrimPrefix(path, "testdata/")
+		if slices.Contains(testedByTheJudge, filepath.Dir(program)) {
+			continue
+		}
 		if !strings.HasPrefix(program, "node_modules/") && !strings.HasSuffix(program, ".sql") && !strings.HasSuffix(program, "__pycache__") {
 			require.True(t, answered[program] || undecidable[program] != "", program)
 		}
