@@ -167,7 +167,7 @@ func (c *candidate) gatesNothing() bool {
 // isTakenLike reports whether a key that an outer lock hides from rivals is taken by the same code as that.
 func isTakenLike(c *candidate, locks []*candidate) bool {
 	return c.response == unreached && c.claim.Conditional && slices.ContainsFunc(locks, func(outer *candidate) bool {
-		return outer.holdsUp() && outer.claim.Request.Shape == c.claim.Request.Shape
+		return (outer.holdsUp() || outer.isPrimitive()) && outer.claim.Request.Shape == c.claim.Request.Shape
 	})
 }
 

@@ -124,11 +124,11 @@ func (c *court) judgeSkippedReleases() {
 		}
 		claim := h.Claims[0]
 		failed := slices.IndexFunc(c.Requests, func(q *evidence.Request) bool { return q.Hold == h && q.Failed && q.Sent.At >= c.Faults[0].At })
-		if failed < 0 || !c.acquires[claim.Request.Shape] || claim.EndedBy != nil || claim.TTL <= 2*c.Work {
+		if failed < 0 || !c.acquires[claim.Request.Shape] || claim.Surrendered() || claim.TTL <= 2*c.Work {
 			continue
 		}
 		tends := func(q *evidence.Request) bool {
-			return q.Client == h.Client && (h.Concerns(q) && !c.IsAcquire(q) || c.IsRelease(q))
+			return q.Client == h.Client && q.Sent.At <= claim.Expires && (h.Concerns(q) && !c.IsAcquire(q) || c.IsRelease(q))
 		}
 		if slices.ContainsFunc(c.Requests[failed:], tends) || h.Concerns(c.Requests[failed]) {
 			continue

@@ -3,6 +3,7 @@ package judge
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"locksim/internal/harness/evidence"
 )
@@ -77,7 +78,7 @@ func (r *Reference) outdatedValues(log *evidence.Log) (lost []LostUpdate) {
 			if !t.isOutdated(x) || x.old == x.stored && isRetried(log, q) {
 				continue
 			}
-			read, missed := lastRead(log, x.Write), lastOtherWriter(log, x.Write)
+			read, missed := t.lastRead(log, x), lastOtherWriter(log, x.Write)
 			if read != nil && missed != nil {
 				x.Basis = t.sample.Basis
 				lost = append(lost, LostUpdate{Write: x.Write, Read: read, Missed: missed, Computed: true, Proven: true})
@@ -94,12 +95,14 @@ func isRetried(log *evidence.Log, write *evidence.Request) bool {
 	})
 }
 
-// lastRead returns the last request with which the client of a write has looked at its key, or nil.
-func lastRead(log *evidence.Log, w Write) *evidence.Request {
-	reads := func(e evidence.Effect) bool { return e.Kind == evidence.Read && !e.Blind && e.Key == w.Key }
+// lastRead returns the last request with which the client of an outdated write has seen its key, or nil. If the
+// protocol could not tell what a query has read, it counts if its reply is the value that the write fits.
+func (t transitions) lastRead(log *evidence.Log, x image) *evidence.Request {
+	reads := func(e evidence.Effect) bool { return e.Kind == evidence.Read && !e.Blind && e.Key == x.Key }
+	fits := func(value string) bool { return slices.Contains(t.results[value], x.stored) }
 	for _, q := range slices.Backward(log.Requests) {
-		shown := q.Client == w.Request.Client && q.Received.Before(w.Request.Sent) && !q.Has(evidence.Write)
-		if shown && q.Service == w.Request.Service && slices.ContainsFunc(q.Effects, reads) {
+		shown := q.Client == x.Request.Client && q.Service == x.Request.Service && q.Received.Before(x.Request.Sent) && !q.Has(evidence.Write)
+		if shown && (slices.ContainsFunc(q.Effects, reads) || len(q.Effects) == 0 && slices.ContainsFunc(strings.Split(q.Reply, ", "), fits)) {
 			return q
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
 )
 
@@ -33,7 +34,7 @@ func explainNoRecovery(run *judge.Run, n judge.NoRecovery) *Violation {
 		Detail: fmt.Sprintf("%s after the fault has healed, %s, unlike in the same run without it. ", Duration(n.To-run.Watch.Healed), outcome)}
 	switch c := n.Blocker; {
 	case n.Renewal != nil:
-		v.Request = n.Renewal
+		v.Request = keeper(run, n)
 		v.Detail += fmt.Sprintf("%s goes on renewing %s, which %s has acquired.", n.Renewal.Client, c.Key, c.Client())
 	case c != nil:
 		v.Request = c.Request
@@ -53,4 +54,13 @@ func explainNoRecovery(run *judge.Run, n judge.NoRecovery) *Violation {
 		v.Detail += "The lock is free, and nobody asks for it."
 	}
 	return v
+}
+
+// keeper returns the request to blame for a claim that is renewed without end. A library's watchdog has no line of its own, so
+// that is the acquire unless the renewal descends from it or comes from another client.
+func keeper(run *judge.Run, n judge.NoRecovery) *evidence.Request {
+	if acquire := n.Blocker.Request; n.Renewal.Client == acquire.Client && !run.Continues(n.Renewal, acquire) {
+		return acquire
+	}
+	return n.Renewal
 }

@@ -28,7 +28,7 @@ func explainEndlessRenewal(run *judge.Run, n judge.NoRecovery) *Violation {
 	if n.Renewal == nil || n.Renewal.Client != n.Blocker.Client() || run.Work == 0 {
 		return nil
 	}
-	return &Violation{Request: n.Renewal, Related: n.Failure, Relation: "the request that failed",
+	return &Violation{Request: keeper(run, n), Related: n.Failure, Relation: "the request that failed",
 		Detail: fmt.Sprintf("After a fault, %s does not free %s, and is still renewing it %s later.",
 			n.Renewal.Client, n.Blocker.Key, Duration(n.Renewal.Sent.At-run.Watch.Healed))}
 }
