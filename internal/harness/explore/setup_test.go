@@ -41,6 +41,25 @@ func TestEachRunStartsFromTheSetup(t *testing.T) {
 	require.Equal(t, testreport.Inconclusive, test(t, job, setUpBy(slow)).Status)
 }
 
+func TestFinishedSetupIsKeptForAnotherRuntime(t *testing.T) {
+	t.Parallel()
+	starts := 0
+	first := func(p *guesttest.Process) { starts++; p.Redis("SET", "enabled", 41) }
+	refused := func(p *guesttest.Process) { p.Unsupported("a file") }
+	next := func(p *guesttest.Process) { p.Redis("INCR", "enabled") }
+	job := func(p *guesttest.Process) {
+		if p.Redis("GET", "enabled") == "42" {
+			recipe.Job{Release: plainDelete, Unmarked: true}.Run(p)
+		}
+	}
+	earlier := targetOf(job)
+	setUpBy(first, refused)(&earlier)
+	earlier = explore.Prepare(t.Context(), earlier, explore.Options{})
+	o := test(t, job, setUpBy(first, next), func(target *explore.Target) { *target = target.KeepingSetUp(earlier) })
+	o.requireBug(t, rules.ReleasesForeignLock, "plain delete")
+	require.Equal(t, 1, starts)
+}
+
 func TestFailedSetupIsReported(t *testing.T) {
 	t.Parallel()
 	for want, setup := range map[string]guesttest.Program{

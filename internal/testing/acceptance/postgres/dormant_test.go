@@ -28,11 +28,11 @@ func TestIdleSessionHasNoProcessUntilItIsNeeded(t *testing.T) {
 }
 
 func TestIdleSessionStillTimesOut(t *testing.T) {
-	var reply string
+	var closedAfter time.Duration
 	run(t, targetOf(t, func(s *session) {
 		s.do("SET idle_session_timeout = '5s'")
-		s.Sleep(6 * time.Second)
-		reply = s.try("SELECT 1")
+		s.Wait(s.conn.Readable, time.Minute)
+		closedAfter = s.Monotonic()
 	}), time.Second)
-	require.Contains(t, reply, "error")
+	require.Equal(t, 5*time.Second, closedAfter.Truncate(time.Second))
 }
