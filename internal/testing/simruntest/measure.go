@@ -73,10 +73,14 @@ func measure(b *testing.B, code int, args ...string) (u usage) {
 	require.NoError(b, cmd.Start())
 	done := make(chan error)
 	go func() { done <- cmd.Wait() }()
-	for samples := time.Tick(250 * time.Millisecond); ; {
+	// A sample walks the page tables of every fork. With dozens of JVMs that would keep a core busy.
+	const shortestPause, pausePerWork = 250 * time.Millisecond, 10
+	for pause := shortestPause; ; {
 		select {
-		case <-samples:
+		case <-time.After(pause):
+			sampled := time.Now()
 			u.peakKilobytes = max(u.peakKilobytes, kilobytesOf(fmt.Sprint(cmd.Process.Pid)))
+			pause = max(shortestPause, pausePerWork*time.Since(sampled))
 		case err := <-done:
 			require.Equal(b, code, cmd.ProcessState.ExitCode(), "%v\n%s", err, &output)
 			u.cpu, u.wall = cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime(), time.Since(began)
