@@ -17,7 +17,7 @@ import (
 
 // The lists are those of 5dc75cf, whose JSON has these IDs.
 func TestProfilesKeepTheirReleasedFaults(t *testing.T) {
-	everyday := []string{"contention", "short-pause", "kill", "sigterm", "reset", "lost-reply", "server-error", "together"}
+	everyday := []string{"contention", "short-pause", "kill", "client-restart", "sigterm", "reset", "lost-reply", "server-error", "together"}
 	want := map[experiment.Profile]struct{ search, test []string }{
 		experiment.Everyday: {[]string{"pause", "hang", "late", "lost", "death", "drift"}, nil},
 		experiment.Pauses:   {[]string{"pause", "suspend", "late"}, []string{"pause", "stall", "suspend", "late-request", "late-reply"}},

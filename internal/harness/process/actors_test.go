@@ -48,9 +48,9 @@ func tasks(threads bool, lines ...string) guesttest.Program {
 	}
 }
 
-// evidenceOf runs c1, and c2 from 3 s if there are two clients. The lock is "doc".
+// evidenceOf runs c1, and c2 from 3 s if there are two clients. The locks begin with "doc".
 func evidenceOf(t *testing.T, program guesttest.Program, clients int, unmarked bool) *judge.Run {
-	x := Program{Path: "job", Runtime: program, Options: Options{Lock: evidence.Patterns{"doc"}, Unmarked: unmarked}}
+	x := Program{Path: "job", Runtime: program, Options: Options{Lock: evidence.Patterns{"doc*"}, Unmarked: unmarked}}
 	spec := specOf(program, clients, "")
 	spec.Cast.Programs[0] = x
 	for _, client := range spec.Cast.Clients {
@@ -138,5 +138,15 @@ func TestResentCommandBelongsToItsFirstSender(t *testing.T) {
 			}
 		}, 1, true)
 		require.Equal(t, wantThread, run.Requests[1].Caller.Thread, token)
+	}
+}
+
+func TestOneRequestReleasesSeveralLocks(t *testing.T) {
+	t.Parallel()
+	x := tasks(true, "a SET doc a NX PX 9000", "a SET doc2 a NX PX 9000", "a DEL doc doc2")
+	run := evidenceOf(t, x, 1, true)
+	require.Len(t, run.Holds, 2)
+	for _, h := range run.Holds {
+		require.True(t, h.To.Happened(), h.Lock)
 	}
 }

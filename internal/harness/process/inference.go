@@ -154,7 +154,7 @@ func (t *tracker) inferRelease(r *evidence.Request) {
 			return c.Request.Service == r.Service && c.LiveAt(r.Executed) // A re-entrant holder has several.
 		})
 		foreign := slices.ContainsFunc(r.Effects, removes) && !u.LiveAt(r.Executed.Next())
-		otherHolder := r.Hold != nil && r.Hold != u.Hold && r.Hold.Includes(r.Caller)
+		otherHolder := r.Hold != nil && r.Hold != u.Hold && r.Hold.Lock == u.Lock && r.Hold.Includes(r.Caller)
 		if u.holding() && (own && !otherHolder || foreign && r.Hold == u.Hold) {
 			u.To, t.released[u.Lock] = r.Sent, u
 			t.end(u)
