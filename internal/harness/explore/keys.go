@@ -44,6 +44,9 @@ func (e *explorer) classifyKeys(w *worker, r *run, report *Report) {
 	e.backgrounds = map[string]bool{}
 	maps.Copy(e.backgrounds, w.backgroundWrites(r))
 	maps.Copy(e.backgrounds, w.ungatedWrites(r))
+	if rival := e.contenders[0]; rival != nil {
+		maps.Copy(e.backgrounds, privateWrites(r, rival))
+	}
 	e.baseline.Protected = protectedWrites(r, e.backgrounds)
 	var data evidence.Patterns
 	var outside []string
@@ -133,6 +136,40 @@ func (w *worker) backgroundWrites(r *run) map[string]bool {
 		}
 	}
 	return backgrounds
+}
+
+// privateWrites returns the signatures of the writes that go only to a copy's record of itself: a key that expires, that
+// it sets again and again, and in whose place a rival has another. No lock is needed for what nobody else writes.
+func privateWrites(solo, rival *run) map[string]bool {
+	const often = 3
+	writes, expires := map[string]int{}, map[string]bool{}
+	for _, q := range solo.Requests {
+		for _, e := range q.Effects {
+			expires[e.Key] = expires[e.Key] || e.TTL > 0
+		}
+	}
+	var last *evidence.Request
+	forEachWrite(solo, func(q *evidence.Request, write evidence.Effect) {
+		if q != last { // The fields of one request count once.
+			writes[write.Key]++
+		}
+		last = q
+	})
+	rivalKeys, rivalFamilies := map[string]bool{}, map[string]bool{}
+	forEachWrite(rival, func(_ *evidence.Request, write evidence.Effect) {
+		rivalKeys[write.Key], rivalFamilies[evidence.Family(write.Key)] = true, true
+	})
+	isShared := func(e evidence.Effect) bool {
+		private := writes[e.Key] >= often && expires[e.Key] && !rivalKeys[e.Key] && rivalFamilies[evidence.Family(e.Key)]
+		return e.Data && !private
+	}
+	private := map[string]bool{}
+	for _, q := range solo.Requests {
+		if q.WritesData() && !slices.ContainsFunc(q.Effects, isShared) {
+			private[q.Signature()] = true
+		}
+	}
+	return private
 }
 
 func forEachWrite(r *run, f func(*evidence.Request, evidence.Effect)) {

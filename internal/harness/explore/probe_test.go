@@ -8,6 +8,7 @@ import (
 
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
 )
@@ -41,4 +42,26 @@ func TestWriteThatARefusedRivalMakesIsNotProtected(t *testing.T) {
 	require.Equal(t, []string{"ticks"}, o.Lock.Data)
 	require.Equal(t, testreport.Pass, o.Status)
 	require.Contains(t, testWith(t, "everyday", leader(true)).rules(rules.Error), "works-without-lock", "it omits nothing")
+}
+
+func TestLeadersRecordOfItselfIsNotProtected(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	leader := func(record func(proc) string) guesttest.Program {
+		return func(p proc) {
+			if !recipe.SetNX(p) {
+				return
+			}
+			for ; ; p.Sleep(3 * time.Second) {
+				if recipe.Renew(p) {
+					p.Redis("INCR", "ticks")
+				}
+				p.Redis("SET", record(p), 1, "EX", 60)
+			}
+		}
+	}
+	own := testWith(t, "pauses", leader(func(p proc) string { return "alive:" + p.Name() }))
+	require.Equal(t, []string{"ticks"}, own.Lock.Data)
+	require.Empty(t, own.rules(rules.Error))
+	require.Contains(t, testWith(t, "pauses", leader(func(proc) string { return "alive" })).rules(rules.Error), "ignores-lost-lock")
 }

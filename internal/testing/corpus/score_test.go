@@ -136,7 +136,8 @@ func TestPageStatesTheScore(t *testing.T) {
 		want = append(want, fmt.Sprintf("| %s | %s, %s | %s | %s |", link, b.buggy, b.fixed, b.summary, verdict))
 	}
 	want = slices.Insert(want, 0, "**"+total.String()+"**")
-	for line := range strings.SplitSeq(string(content), "\n") {
+	_, suite, _ := strings.Cut(string(content), "\n## Regression suite\n")
+	for line := range strings.SplitSeq(suite, "\n") {
 		if strings.HasPrefix(line, "**Bugs found") || strings.HasPrefix(line, "| [") {
 			got = append(got, line)
 		}
