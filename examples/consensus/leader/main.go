@@ -36,7 +36,7 @@ func main() {
 	config.Timeout = *timeout
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
-	leaderelection.RunOrDie(ctx, leaderelection.LeaderElectionConfig{
+	election := leaderelection.LeaderElectionConfig{
 		Lock: &resourcelock.LeaseLock{
 			LeaseMeta:  metav1.ObjectMeta{Namespace: "default", Name: "report"},
 			Client:     coordination.NewForConfigOrDie(config),
@@ -48,10 +48,12 @@ func main() {
 		ReleaseOnCancel: *bug == "release-on-cancel",
 		Callbacks: leaderelection.LeaderCallbacks{
 			OnStartedLeading: lead,
-			OnStoppedLeading: func() { log.Print("no longer a candidate") },
+			OnStoppedLeading: func() { log.Print("no longer the leader") },
 		},
-	})
-	<-ctx.Done() // The rest of the service runs on.
+	}
+	for ctx.Err() == nil { // RunOrDie returns when the lease is lost.
+		leaderelection.RunOrDie(ctx, election)
+	}
 }
 
 func loadConfig() (*rest.Config, error) {

@@ -111,6 +111,8 @@ func (t *tracker) supports(c *evidence.Claim, u *use) bool {
 		return false
 	case t.program.Unmarked && c.Key != u.Lock:
 		return false
+	case c.Traits.LibraryRenews && !c.Request.Received.Happened() && !u.sent(c.Request): // Another job's session has lost that reply.
+		return false
 	case len(t.program.Lock) > 0 && !t.program.Lock.Match(c.Key) || t.program.Helpers.Match(c.Key):
 		return false
 	case slices.ContainsFunc(t.active, func(other *use) bool { return other.Lock != u.Lock && slices.Contains(other.Claims, c) }):

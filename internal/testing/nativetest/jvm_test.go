@@ -40,8 +40,11 @@ func TestHikari(t *testing.T) {
 func TestShedLockOnTheClientsClocks(t *testing.T) {
 	t.Parallel()
 	result := test(t, fail, onJava(t, "--postgres scripts/schema.sql --profile clocks --fail-fast", "WithJdbc", "shedlock")...)
+	// Its unlock has no owner check either, so the holder that was taken over goes on to free its successor's lease.
+	require.Len(t, result.Findings, 2)
+	require.Equal(t, rules.ReleasesForeignLock, result.Findings[0].Rule)
+	result.Findings = result.Findings[1:]
 	requirePlantedBug(t, result, "expires-by-client-clock")
-	require.Len(t, result.Findings, 1)
 }
 
 // The Spring service of the applications is the short pair for Redisson.
