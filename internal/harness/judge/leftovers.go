@@ -112,7 +112,7 @@ func (c *court) judgeOrphans() {
 }
 
 // judgeSkippedReleases finds the leases that are left to expire because one request of the work has got an error. The
-// lock's server was within reach all along. A process that dies of the error is judged as one that was killed.
+// lock's server was within reach all along. But the TTL bounds the harm as it does after a crash, so a program may rely on it.
 func (c *court) judgeSkippedReleases() {
 	oneError := func(_ history.Event, a fault.Action) bool { return a.Kind == fault.KindErrorReply && a.Duration == 0 }
 	if len(c.Faults) != 1 || !c.onlyFaults(oneError) {
@@ -133,14 +133,8 @@ func (c *court) judgeSkippedReleases() {
 		if slices.ContainsFunc(c.Requests[failed:], tends) || h.Concerns(c.Requests[failed]) {
 			continue
 		}
-		skipped := Leftover{Claim: claim, How: Skipped, Request: c.Requests[failed]}
-		exitsInError := func(p *evidence.Process) bool { return p.Name == h.Client && (p.Exit.Code != 0 || p.Exit.Crashed) }
-		switch exit := c.Exited(h.Client); {
-		case slices.ContainsFunc(c.Processes, exitsInError):
-		case c.endedBy(h.Client, claim.Expires): // It may be meant to die of the error.
-			c.add(skipped, Unknown, exit)
-		case claim.Expires < c.End:
-			c.add(skipped, Bug, evidence.Moment{At: claim.Expires, Seq: math.MaxInt})
+		if claim.Expires < c.End && !c.endedBy(h.Client, claim.Expires) {
+			c.add(Leftover{Claim: claim, How: Skipped, Request: c.Requests[failed]}, Unknown, evidence.Moment{At: claim.Expires, Seq: math.MaxInt})
 		}
 	}
 }

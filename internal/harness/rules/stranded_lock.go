@@ -14,11 +14,11 @@ var strandedLock = Rule{
 	Doc: `Without any fault, a client exits or goes idle with a lock that the program releases at other
 times, and has changed nothing under it. Or a waiter sets the key without noticing, and waits for
 its own key. Or a session lock survives its unlock, because the session has acquired it twice,
-or outlasts the request that has taken it. Or a client survives an error in its work, and does not try to release.
+or outlasts the request that has taken it.
 
 A key that is kept after a visible write, as a cooldown is, is accepted. So is a minority of votes.
 It is a warning if the program never releases a key that a rival polls for, since a rate limit looks the same,
-if it falls silent with a session lock, as a singleton does, and if it exits normally after the error.`,
+if it falls silent with a session lock, as a singleton does, and if it survives an error in its work and leaves its lease to expire.`,
 	Causes: []string{"an early return", "a grant that arrives after the caller has given up", "a stacked advisory lock"},
 	Fix: "release on every path (defer or finally), also when a grant arrives after a timeout. " +
 		"If the key is kept on purpose, pass --allow stranded-lock.",
@@ -48,7 +48,7 @@ func explainLeftover(_ *judge.Run, l judge.Leftover) *Violation {
 		v.Related, v.Relation = l.Request, "the request that failed"
 		v.Detail = fmt.Sprintf("After an error in its work, %s does not release %s. That blocks everyone else for up to %s.",
 			c.Client(), c.Key, Duration(c.TTL))
-		v.Fix = "release on every path (defer or finally). If the key is kept as a back-off on purpose, pass --allow stranded-lock."
+		v.Fix = "release on every path (defer or finally), unless the key is meant as a back-off."
 	case judge.Kept:
 		v.Detail = fmt.Sprintf("%s does its work and keeps %s, so another copy works only once %[1]s has ended.", c.Client(), c.Key)
 		v.Fix = "release when the work is done. If the lock is meant to last as long as the process, pass --allow stranded-lock."
