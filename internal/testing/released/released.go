@@ -52,7 +52,7 @@ var wording = []string{"because", "cause", "detail", "fix", "message", "reason",
 var effort = []string{"completed", "runs"}
 
 // AssertJSON asserts that today's output has every field of a released file, with
-// the same value unless that is wording or effort. It may have more fields.
+// the same value unless that is wording or effort. It may have more fields, and test more faults.
 func AssertJSON(t *testing.T, name, today string) {
 	t.Helper()
 	var want, got any
@@ -77,14 +77,26 @@ func assertKept(t *testing.T, path string, want, got any) {
 			}
 		}
 	case []any:
-		if assert.Len(t, got, len(want), path) {
-			for i, now := range got.([]any) {
+		items := withoutNewFaults(want, got.([]any))
+		if assert.Len(t, items, len(want), path) {
+			for i, now := range items {
 				assertKept(t, fmt.Sprintf("%s[%d]", path, i), want[i], now)
 			}
 		}
 	default:
 		assert.Equal(t, want, got, path)
 	}
+}
+
+// withoutNewFaults leaves out the rows of the faults that a release did not test yet.
+func withoutNewFaults(released, today []any) []any {
+	fault := func(item any) any {
+		row, _ := item.(map[string]any)
+		return row["fault"]
+	}
+	return slices.DeleteFunc(slices.Clone(today), func(row any) bool {
+		return fault(row) != nil && !slices.ContainsFunc(released, func(old any) bool { return fault(old) == fault(row) })
+	})
 }
 
 // testSuite is what a CI server reads in a JUnit report, without the wording.
