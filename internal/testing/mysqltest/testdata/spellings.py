@@ -1,4 +1,4 @@
-"""Releases its lock before COMMIT, so that an increment is lost. The arguments are the read and the write."""
+"""Releases its lock before COMMIT, and so loses an update. It is given the read and the write."""
 
 import os
 import sys
@@ -6,7 +6,11 @@ import time
 
 import pymysql
 
-db = pymysql.connect(host=os.environ["MYSQL_HOST"], user=os.environ["MYSQL_USER"], database=os.environ["MYSQL_DATABASE"])
+db = pymysql.connect(
+    host=os.environ["MYSQL_HOST"],
+    user=os.environ["MYSQL_USER"],
+    database=os.environ["MYSQL_DATABASE"],
+)
 cursor = db.cursor()
 cursor.execute("SET sql_mode = 'ANSI,TRADITIONAL'")
 cursor.execute("SELECT GET_LOCK('counter', 30)")
