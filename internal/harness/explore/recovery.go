@@ -191,7 +191,8 @@ func (w *worker) watchSequel(s sequel, usual *run) {
 
 func (w *worker) trySequel(s sequel, c Case, bound int) *run {
 	r := w.tryWithin(c, min(bound, w.eventLimit()))
-	r.contended = s.contended || slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.Client == restarted && r.IsLockRequest(q) })
+	asksAgain := func(q *evidence.Request) bool { return q.Client == restarted && r.IsLockRequest(q) }
+	r.contended = s.contended || slices.ContainsFunc(r.Requests, asksAgain)
 	return r
 }
 

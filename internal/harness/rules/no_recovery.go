@@ -18,7 +18,9 @@ if it lives, also for a later request, and so has a fresh copy. A copy that send
 
 It is a warning if the fault hit the release itself, if the copy gets the lock and then does nothing,
 or if not even a fresh copy asks for it. Work that is done once, or that the data rules out, is exempt.`,
-	Causes:  []string{"a release that is skipped after an error", "a leader that never campaigns again", "a restarted leader that renews its old key"},
+	Causes: []string{
+		"a release that is skipped after an error", "a leader that never campaigns again", "a restarted leader that renews its old key",
+	},
 	Fix:     "release on every path, campaign in a loop, and exit if neither is possible.",
 	explain: naming(explainNoRecovery),
 }

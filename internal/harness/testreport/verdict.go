@@ -54,7 +54,8 @@ func (r *Result) RulingOn(index int, run *trial.Result) *Ruling {
 	shown := map[judge.Verdict]bool{
 		// A takeover has two holders, which show it even where the promise cannot be checked.
 		judge.Promise: true, judge.Belief: run.Belief.Status == check.Overlapping,
-		judge.Damage: run.Damage.Status == check.Damaged, judge.Progress: run.Progress.Status == check.Stalled || run.Progress.Status == check.Deadlocked,
+		judge.Damage:   run.Damage.Status == check.Damaged,
+		judge.Progress: run.Progress.Status == check.Stalled || run.Progress.Status == check.Deadlocked,
 	}
 	if f.lint || f.Verdict == "" || shown[f.Verdict] {
 		return nil
