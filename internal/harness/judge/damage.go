@@ -51,7 +51,7 @@ func (c *court) judgeLostUpdates() {
 		u.ReadEarly = readEarly && u.Basis == nil
 		needsLock := hold != nil || rival != nil || u.Protected
 		lockFailed := c.lockTaken() || needsLock && len(c.Overlaps()) > 0
-		unlocked := c.lacksLock(write) || u.Missed != nil && c.lacksLock(u.Missed)
+		unlocked := c.LacksLock(write) || u.Missed != nil && c.LacksLock(u.Missed)
 		switch {
 		case !u.Computed && !(readEarly && u.Protected): // The last writer may rightly win.
 		case u.OtherKey, !lockFailed && (u.ReadEarly || !unlocked):

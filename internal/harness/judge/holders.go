@@ -71,7 +71,7 @@ func (c *court) judgeWorkWithoutLock() {
 		}
 	}
 	for _, r := range c.Writes(nil) {
-		if !c.lacksLock(r) {
+		if !c.LacksLock(r) {
 			continue
 		}
 		if x, robbed := c.removalByLoser(r); robbed {
@@ -82,8 +82,8 @@ func (c *court) judgeWorkWithoutLock() {
 	}
 }
 
-// lacksLock reports whether a write needs a hold, has none, and was not already under way at a release.
-func (run *Run) lacksLock(write *evidence.Request) bool {
+// LacksLock reports whether a write needs a hold, has none, and was not already under way at a release.
+func (run *Run) LacksLock(write *evidence.Request) bool {
 	underWay := func(h *evidence.Hold) bool {
 		return h.Client == write.Client && h.To.Before(write.Sent) && !run.FollowsRelease(run.callOf(write), h)
 	}

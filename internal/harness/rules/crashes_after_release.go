@@ -44,6 +44,10 @@ func lintCrashesAfterRelease(run *judge.Run) []Violation {
 	if refused == nil || !refused.Received.Happened() || refused.Received.At != died.At {
 		return nil
 	}
+	// If the work has gone on meanwhile, the bug is the early release, and the crash follows from it.
+	if slices.ContainsFunc(run.Writes(nil), func(w *evidence.Request) bool { return release.Sent.Before(w.Sent) && run.LacksLock(w) }) {
+		return nil
+	}
 	return []Violation{{Request: refused, Related: release, Relation: "the release", Until: died, Detail: fmt.Sprintf(
 		"%s uses its lock %s after releasing it, is refused, and crashes.", refused.Client, Duration(refused.Sent.At-release.Sent.At))}}
 }

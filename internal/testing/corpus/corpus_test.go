@@ -131,7 +131,7 @@ func (b *bug) test(t *testing.T, simrun, version string, flags []string) report 
 	defer cancel()
 	command := exec.CommandContext(ctx, simrun, args...)
 	command.Cancel = func() error { return command.Process.Signal(syscall.SIGTERM) }
-	command.WaitDelay = 10 * time.Second
+	command.Dir, command.WaitDelay = p.sources, 10*time.Second
 	command.Env = append(os.Environ(), "LOCKSIM_NODE="+p.interpreter, "LOCKSIM_PYTHON="+p.interpreter)
 	var stdout, stderr bytes.Buffer
 	command.Stdout, command.Stderr = &stdout, &stderr

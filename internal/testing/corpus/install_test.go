@@ -18,6 +18,8 @@ type program struct {
 	arguments []string
 	// env holds the variables with which the script finds its packages.
 	env []string
+	// sources is the folder in which simrun has to run to find the lines of a Java driver, or "".
+	sources string
 }
 
 // installed returns a path in the folder that .ci/steps/corpus fills.
@@ -35,9 +37,9 @@ func (b *bug) program(t *testing.T, version string) program {
 	case node24:
 		return b.nodeProgram(t, version)
 	case java17:
-		b.readDriver(t, ".java")
+		sources := filepath.Dir(b.copyDriver(t, ".java"))
 		folder := installed(t, "maven", b.id, version)
-		return program{interpreter: "java", arguments: []string{"-cp", folder + ":" + folder + "/*", "Worker"}}
+		return program{interpreter: "java", arguments: []string{"-cp", folder + ":" + folder + "/*", "Worker"}, sources: sources}
 	}
 	var paths []string
 	for _, pin := range append([]string{b.library + "==" + version}, b.with...) {
