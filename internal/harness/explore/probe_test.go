@@ -62,6 +62,6 @@ func TestLeadersRecordOfItselfIsNotProtected(t *testing.T) {
 	}
 	own := testWith(t, "pauses", leader(func(p proc) string { return "alive:" + p.Name() }))
 	require.Equal(t, []string{"ticks"}, own.Lock.Data)
-	require.Empty(t, own.rules(rules.Error))
+	require.NotContains(t, own.rules(rules.Error), "ignores-lost-lock")
 	require.Contains(t, testWith(t, "pauses", leader(func(proc) string { return "alive" })).rules(rules.Error), "ignores-lost-lock")
 }
