@@ -52,6 +52,9 @@ type Case struct {
 	Tally *judge.Window `json:",omitempty"`
 	// Checked stops the copies at the horizon, and runs the target's checks.
 	Checked bool `json:",omitempty"`
+	// Extra means that more copies or requests work than the user has asked for. The user's invariants
+	// and checks may count them, and so do not apply.
+	Extra bool `json:",omitempty"`
 	// Varied gives the run another seed and a slower network.
 	Varied bool `json:",omitempty"`
 	// Pace is the number of futile attempts after which a client is slowed down. Zero stands for
@@ -146,6 +149,9 @@ func (w *worker) simulate(t *Target, c Case, bound int) *run {
 	if end := c.staged().Horizon; c.Checked {
 		recorded.End, recorded.Faults = min(recorded.End, end), slices.DeleteFunc(recorded.Faults, func(e history.Event) bool { return e.At >= end })
 	}
+	if c.Extra {
+		recorded.BrokenInvariants = nil
+	}
 	recorded.Watch, recorded.Tally = c.watch(), c.Tally
 	if !recorded.Paced && c.Pace == defaultPace {
 		c.Pace = 0
@@ -199,7 +205,7 @@ func (r *run) isWhole() bool { return r.err == nil && !r.unfinished && !r.distor
 func (w *worker) try(c Case) *run { return w.tryWithin(c, w.eventLimit()) }
 
 func (w *worker) tryWithin(c Case, bound int) *run {
-	c.Checked = len(w.Checks) > 0
+	c.Checked = len(w.Checks) > 0 && !c.Extra
 	r := w.examine(c, bound)
 	w.assess(r)
 	return r

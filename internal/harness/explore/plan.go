@@ -127,8 +127,10 @@ func (p *planner) addLaterHolder() {
 	isNew := func(q *evidence.Request) bool {
 		return q.Hold != nil && p.series.IsWork(q) && p.solo.firstLike(q) == nil
 	}
-	for _, write := range p.distinct(p.series, isNew) {
-		at := before(p.series, write)
+	scene := new(*p.series)
+	scene.source.Extra = true // The rival is a third copy.
+	for _, write := range p.distinct(scene, isNew) {
+		at := before(scene, write)
 		p.add(experiment.Pause, func(w *worker) { w.outlast(at, fault.Pause(at.client, fault.GC, 0)) })
 	}
 }

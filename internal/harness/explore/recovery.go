@@ -138,7 +138,7 @@ func (e *explorer) continued(c Case, survivor int, healed time.Duration) Case {
 			a.Newcomer = 1 - min(survivor, 1)
 		}
 	}
-	c.Aftermath = a
+	c.Aftermath, c.Extra = a, true
 	return c
 }
 
