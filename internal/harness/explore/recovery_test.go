@@ -129,3 +129,18 @@ func TestScheduledJobRunsOncePerTick(t *testing.T) {
 	require.Empty(t, testWith(t, "everyday", everyMinute(5*time.Second, 0), once).Findings, "the lock outlasts the skew")
 	require.Empty(t, testWith(t, "everyday", everyMinute(0, 5)).Findings, "every copy waits for its turn, with any clocks")
 }
+
+func TestRestartWaitsForItsOwnClient(t *testing.T) {
+	t.Parallel()
+	target := targetOf(func(p proc) { p.Sleep(-1) })
+	for killed, processes := range map[string]int{"c1": 3, "c2": 2} {
+		spec, err := target.Spec(explore.Case{Starts: []time.Duration{0, 0}, Restart: true, Horizon: time.Minute,
+			Faults: guesttest.Schedule(t, "at 5s kill "+killed)})
+		require.NoError(t, err)
+		runner := trial.NewRunner()
+		t.Cleanup(runner.Close)
+		_, err = runner.Run(&spec)
+		require.NoError(t, err)
+		require.Len(t, process.Evidence(runner.World()).Processes, processes, killed)
+	}
+}

@@ -20,7 +20,10 @@ type supervisor struct {
 // awaitEnd holds up a process until it is time to replace a client.
 func (s *supervisor) awaitEnd(p *sim.Process, client string) {
 	s.waiting = append(s.waiting, p)
-	p.Poll(func() bool { return slices.Contains(s.ended, client) }, -1)
+	hasEnded := func() bool { return slices.Contains(s.ended, client) }
+	for !hasEnded() { // The end of any other client interrupts the wait too.
+		p.Poll(hasEnded, -1)
+	}
 	s.waiting = slices.DeleteFunc(s.waiting, func(other *sim.Process) bool { return other == p })
 	p.Sleep(RestartDelay)
 }
