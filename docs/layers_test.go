@@ -25,7 +25,10 @@ var boundaries = []struct {
 	{packages: []string{"trial", "scenarios", "search", "web", "report", "logbook"}, mustNotUse: []string{"internal/harness/..."}, indirect: true},
 	{packages: []string{"logbook"}, mustNotUse: []string{"sim"}, indirect: true},
 	{packages: []string{"internal/harness/guest/..."}, mustNotUse: []string{"history", "sim"}, indirect: true},
-	{packages: []string{"internal/harness/rules", "internal/harness/judge"}, mustNotUse: []string{"sim", "internal/harness/protocol/..."}, indirect: true},
+	{
+		packages:   []string{"internal/harness/rules", "internal/harness/judge"},
+		mustNotUse: []string{"sim", "internal/harness/protocol/..."}, indirect: true,
+	},
 	{
 		packages:   []string{"internal/harness/protocol/...", "internal/harness/explore", "internal/harness/testreport"},
 		mustNotUse: []string{"internal/harness/guest/*"},

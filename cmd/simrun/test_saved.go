@@ -47,7 +47,8 @@ func (b *batch) applyFinding(run *trial.Result) error {
 		return usage("%s: finding: %v: want the line as simrun test --save has written it, or none", b.scenario.File(), err)
 	}
 	if !ruling.Amend(run) && b.runs == 1 {
-		b.warn("this run differs from the one that was saved for %s, and only simrun test can tell whether that is fixed", escape.Line(ruling.Rule))
+		b.warn("this run differs from the one that was saved for %s, and only simrun test can tell whether that is fixed",
+			escape.Line(ruling.Rule))
 	}
 	return nil
 }

@@ -62,7 +62,8 @@ func (c Case) staged() Case {
 	}
 	shared := c.watch().Shared
 	if a.Newcomer >= len(c.Starts) {
-		c.Starts = slices.Concat(c.Starts, slices.Repeat([]time.Duration{absent}, a.Newcomer-len(c.Starts)), []time.Duration{shared.From - a.Lead})
+		dropped := slices.Repeat([]time.Duration{absent}, a.Newcomer-len(c.Starts))
+		c.Starts = slices.Concat(c.Starts, dropped, []time.Duration{shared.From - a.Lead})
 		c.Aftermath = new(*a)
 		c.Aftermath.Newcomer = absent // It needs no second request.
 	}

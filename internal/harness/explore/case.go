@@ -147,7 +147,8 @@ func (w *worker) simulate(t *Target, c Case, bound int) *run {
 		recorded.Faults, recorded.Staggered = slices.DeleteFunc(recorded.Faults, late.caused), recorded.Staggered || late.Client == 0
 	}
 	if end := c.staged().Horizon; c.Checked {
-		recorded.End, recorded.Faults = min(recorded.End, end), slices.DeleteFunc(recorded.Faults, func(e history.Event) bool { return e.At >= end })
+		stopsForCheck := func(e history.Event) bool { return e.At >= end }
+		recorded.End, recorded.Faults = min(recorded.End, end), slices.DeleteFunc(recorded.Faults, stopsForCheck)
 	}
 	if c.Extra {
 		recorded.BrokenInvariants = nil

@@ -101,7 +101,8 @@ func (r *run) mayOutliveLease() bool {
 	}
 	h := r.Holds[0]
 	expired := slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool { return c.Expires < r.End })
-	showsItsWork := slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.Hold == h && q.WritesData() && !h.LiveAt(q.Sent) })
+	writesLate := func(q *evidence.Request) bool { return q.Hold == h && q.WritesData() && !h.LiveAt(q.Sent) }
+	showsItsWork := slices.ContainsFunc(r.Requests, writesLate)
 	return expired && !showsItsWork && !h.To.Happened() && !r.Exited(h.Client).Happened()
 }
 

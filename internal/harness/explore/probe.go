@@ -54,7 +54,7 @@ func (w *worker) probe(c *candidate, rival *run) probed {
 	var r *run
 	// The rival may be faster than alone, since c1 has prepared the way. If it gets ahead, it has to come later.
 	for _, margin := range []time.Duration{2 * hop, min(shortPause, cmp.Or(c.claim.TTL/4, shortPause))} {
-		meeting, arrival = w.meeting(c, last, rival, asks, margin)
+		meeting, arrival = w.meeting(c, rival, last, asks, margin)
 		meeting.Horizon = arrival + window + window/10 + time.Second
 		r = w.simulate(&w.Target, meeting.with(pauseAtReply(last, meeting.Horizon)), maxEvents/10)
 		setter := slices.IndexFunc(r.Requests, func(q *evidence.Request) bool { return hasEffectOn(q, key, evidence.Grant) })
@@ -97,7 +97,7 @@ func (w *worker) probe(c *candidate, rival *run) probed {
 }
 
 // meeting returns the case in which c2 asks for a candidate's key a little after c1 has set it, and when it does.
-func (w *worker) meeting(c *candidate, set *evidence.Request, rival *run, asks *evidence.Request, margin time.Duration) (Case, time.Duration) {
+func (w *worker) meeting(c *candidate, rival *run, set, asks *evidence.Request, margin time.Duration) (Case, time.Duration) {
 	// c1 starts late enough for c2 to come after it.
 	lead, rivalLead := set.Executed.At-c.scene.source.Starts[0], asks.Sent.At-rival.source.Starts[1]
 	start := max(0, rivalLead-lead)
@@ -167,8 +167,9 @@ func stepOf(q *evidence.Request) string {
 // new ones. The first may come at any time, and the others while it has the key. Without any, the time is that of the run's end.
 func (r *run) workAfterGrant(key string) (work []*evidence.Request, until time.Duration) {
 	var claim *evidence.Claim
+	grantsKey := func(e evidence.Effect) bool { return e.Kind == evidence.Grant && e.Key == key }
 	for _, q := range r.Requests {
-		if i := slices.IndexFunc(q.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Grant && e.Key == key }); claim == nil && i >= 0 {
+		if i := slices.IndexFunc(q.Effects, grantsKey); claim == nil && i >= 0 {
 			claim = q.Effects[i].Claim
 		}
 		if claim == nil || len(q.Effects) == 0 || touches(q, key) || !r.Continues(q, claim.Request) {

@@ -229,7 +229,17 @@ func (w *worker) confirmSuspicion(s *suspicion) {
 			return
 		}
 	}
-	w.trySequel(s.sequel, patient(patience), maxEvents)
+	if r := w.trySequel(s.sequel, patient(patience), maxEvents); r.unfinished && !r.resumesAt(r.Watch.Alone.From) {
+		w.result.addGap(Gap{What: "whether the work resumes after a fault", Blocking: true,
+			Reason: "it seemed not to, and " + reasons[experiment.Unfinished]})
+	}
+}
+
+// resumesAt reports whether a run works or acquires its lock from some time on.
+func (r *run) resumesAt(from time.Duration) bool {
+	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+		return q.Sent.At >= from && (r.IsWork(q) || r.AffectsLock(q, evidence.Grant))
+	})
 }
 
 // keptLockJobs sends a fresh copy to a lock that c1 keeps although it has fallen silent, without any fault.

@@ -62,7 +62,10 @@ func TestALookAtTheKeyExcusesNoLostUpdate(t *testing.T) {
 		})
 	}
 	require.Equal(t, []string{"lost-update"}, testWith(t, "everyday", script(`redis.call("set", KEYS[1], ARGV[1])`)).rules(rules.Error))
-	for _, twin := range []string{`redis.call("set", KEYS[1], old .. "1")`, `if old .. "1" == ARGV[1] then redis.call("set", KEYS[1], ARGV[1]) end`} {
+	for _, twin := range []string{
+		`redis.call("set", KEYS[1], old .. "1")`,
+		`if old .. "1" == ARGV[1] then redis.call("set", KEYS[1], ARGV[1]) end`,
+	} {
 		require.Equal(t, testreport.Pass, testWith(t, "everyday", script(twin)).Status, twin)
 	}
 

@@ -41,7 +41,7 @@ const (
 	Refused Sign = iota
 	// RenewalFailed means that it has not renewed again after an error.
 	RenewalFailed
-	// Regranted means that a renewal had to set the key anew.
+	// Regranted means that a renewal had to set the key again.
 	Regranted
 	// Reconnected means that it has replaced the connection that held the lock.
 	Reconnected

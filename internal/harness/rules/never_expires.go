@@ -35,5 +35,6 @@ func explainMissingTTL(run *judge.Run, n judge.NoRecovery) *Violation {
 	if c == nil || n.Renewal != nil || c.Traits.Expiry != evidence.ServerTTL || run.Lease == 0 {
 		return nil
 	}
-	return &Violation{Request: c.Refresh, Detail: fmt.Sprintf("A fault leaves %s of %s without a TTL, and it blocks everyone.", c.Key, c.Client())}
+	return &Violation{Request: c.Refresh,
+		Detail: fmt.Sprintf("A fault leaves %s of %s without a TTL, and it blocks everyone.", c.Key, c.Client())}
 }

@@ -16,7 +16,7 @@ var noRecoveryCases = cases{
 			}
 		})}},
 		"renews the key of its former life": blaming{"ExpireIfOwner", program{profile: "everyday", main: namedLeader(false)}},
-		"busy flag stays up":                program{profile: "everyday", main: guardedHandler(false), requests: []string{guesttest.Request("POST /")}},
+		"busy flag stays up":                program{profile: "everyday", main: guardedHandler(false), requests: onePost},
 	},
 	twins: map[string]example{
 		"campaigns again":                   program{profile: "everyday", main: leader(recipe.Nothing)},
@@ -24,7 +24,7 @@ var noRecoveryCases = cases{
 		"backs off for half an hour":        program{profile: "everyday", main: leader(func(p proc) { p.Sleep(30 * time.Minute) })},
 		"exits when it cannot lead":         program{profile: "everyday", main: leader(func(p proc) { p.Exit(guest.Exit{Code: 1}) })},
 		"adopts the key of its former life": program{profile: "everyday", main: namedLeader(true)},
-		"busy flag comes down":              program{profile: "everyday", main: guardedHandler(true), requests: []string{guesttest.Request("POST /")}},
+		"busy flag comes down":              program{profile: "everyday", main: guardedHandler(true), requests: onePost},
 		"work that is tried only once": program{profile: "everyday", job: recipe.Job{Unmarked: true, Work: func(p proc) {
 			if p.Redis("GET", "state") != "sending" && p.Redis("SET", "state", "sending") == "OK" {
 				recipe.Write(p)
@@ -33,6 +33,8 @@ var noRecoveryCases = cases{
 		}}},
 	},
 }
+
+var onePost = []string{guesttest.Request("POST /")}
 
 // leader returns a program that leads for as long as it can renew its lease, and takes some steps before it campaigns again.
 func leader(afterLoss func(proc)) guesttest.Program {

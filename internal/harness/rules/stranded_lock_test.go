@@ -11,13 +11,13 @@ var strandedLockCases = cases{
 		"no release at all": blaming{`"NX", "PX"`, program{profile: "everyday", job: recipe.Job{
 			Unmarked: true, Retries: 15, Release: recipe.Nothing,
 		}}},
-		"no release after an error": program{profile: "everyday", main: servesUnderLock(recipe.Nothing), requests: []string{guesttest.Request("POST /")}},
+		"no release after an error": program{profile: "everyday", main: servesUnderLock(recipe.Nothing), requests: onePost},
 		"unnoticed grant":           program{profile: "everyday", job: looksAgain(false)},
 	},
 	twins: map[string]example{
 		"release on every path":  program{profile: "everyday", main: unlessDone(recipe.Unlock)},
 		"rivals skip the work":   program{profile: "everyday", job: recipe.Job{Unmarked: true, Release: recipe.Nothing}},
-		"release after an error": program{profile: "everyday", main: servesUnderLock(recipe.Unlock), requests: []string{guesttest.Request("POST /")}},
+		"release after an error": program{profile: "everyday", main: servesUnderLock(recipe.Unlock), requests: onePost},
 		"noticed grant":          program{profile: "everyday", job: looksAgain(true)},
 	},
 }

@@ -18,7 +18,8 @@ func TestOnceFillsAColumn(t *testing.T) {
 	require.Regexp(t, `Two holders +Data +--once\n`, text)
 	require.Regexp(t, `Holder paused beyond its TTL +yes .* repeated\n`, text)
 	require.NotContains(t, simruntest.Text(t, simruntest.Pass, digest), "repeated\n")
-	require.Contains(t, simruntest.Text(t, simruntest.Inconclusive, "flags/digest.py --profile everyday --once sms/*"), "--once sms/*: running alone")
+	unmatched := simruntest.Text(t, simruntest.Inconclusive, "flags/digest.py --profile everyday --once sms/*")
+	require.Contains(t, unmatched, "--once sms/*: running alone")
 
 	// A key that is claimed before the payout survives a reset, but not a restart of its server.
 	r := simruntest.Result(t, "idempotency-key/good.py --once * --profile crashes")
