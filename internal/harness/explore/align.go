@@ -12,65 +12,65 @@ import (
 )
 
 // soloOf returns the solo run that predicts the timing of a client.
-func (e *explorer) soloOf(client int) *run { return e.contenders[min(client, len(e.contenders))-1] }
+func (s *subject) soloOf(client int) *run { return s.contenders[min(client, len(s.contenders))-1] }
 
 // withRivals adds clients whose first request for a lock is sent at a given time.
-func (e *explorer) withRivals(c Case, lock string, arrival time.Duration) Case {
+func (s *subject) withRivals(c Case, lock string, arrival time.Duration) Case {
 	c.Starts = slices.Clone(c.Starts)
-	for i := range e.rivals {
-		if e.tick > 0 { // A later start would not make the client come later.
-			late := max(0, arrival-e.solo.lead(lock)) + time.Duration(i)*hop/10
-			c.Lateness = append(slices.Clip(c.Lateness), Lateness{len(c.Starts), e.tick - hop, late + hop})
-			c.Starts, c.Horizon = append(c.Starts, e.solo.source.Starts[0]), arrival+e.tail
+	for i := range s.rivals {
+		if s.tick > 0 { // A later start would not make the client come later.
+			late := max(0, arrival-s.solo.lead(lock)) + time.Duration(i)*hop/10
+			c.Lateness = append(slices.Clip(c.Lateness), Lateness{len(c.Starts), s.tick - hop, late + hop})
+			c.Starts, c.Horizon = append(c.Starts, s.solo.source.Starts[0]), arrival+s.tail
 			continue
 		}
-		lead := e.soloOf(len(c.Starts)).lead(lock)
+		lead := s.soloOf(len(c.Starts)).lead(lock)
 		start := max(0, arrival-lead)
-		if e.comesAfterHolder(start, arrival) {
-			start += e.headStart
+		if s.comesAfterHolder(start, arrival) {
+			start += s.headStart
 		}
 		c.Starts = append(c.Starts, start+time.Duration(i)*hop/10)
 		// A periodic program gets a second try.
-		c.Horizon = arrival + lead - e.headway + e.tail
+		c.Horizon = arrival + lead - s.headway + s.tail
 	}
 	return c
 }
 
 // arrivalOffset lets a rival that follows a fault arrive at the same instant as one that meets the holder's next
 // request. Where runs share their boots, they then also share the rival's way to the lock.
-func (e *explorer) arrivalOffset() time.Duration {
-	if e.sharesBoots() {
+func (s *subject) arrivalOffset() time.Duration {
+	if s.sharesBoots() {
 		return contentionOffset
 	}
 	return 0
 }
 
 // comesAfterHolder reports whether c1 has been at the lock when a rival sets out, so that the rival has its head start.
-func (e *explorer) comesAfterHolder(start, arrival time.Duration) bool {
-	if e.sharesBoots() { // It has booted long before.
-		return arrival > e.solo.lead("")+e.headStart
+func (s *subject) comesAfterHolder(start, arrival time.Duration) bool {
+	if s.sharesBoots() { // It has booted long before.
+		return arrival > s.solo.lead("")+s.headStart
 	}
-	return start+e.headStart > e.solo.lead("")
+	return start+s.headStart > s.solo.lead("")
 }
 
 // measureHeadStart finds how much sooner a rival asks for the lock once c1 has been there, and has
 // loaded the scripts or filled the caches. The experiments have a margin for up to two hops.
-func (e *explorer) measureHeadStart(w *worker) {
-	hold := e.solo.Holds[0]
-	if e.tick > 0 || len(hold.Claims) == 0 {
+func (d *discovery) measureHeadStart() {
+	hold := d.solo.Holds[0]
+	if d.tick > 0 || len(hold.Claims) == 0 {
 		return
 	}
-	lead := e.contenders[0].lead(hold.Lock)
-	arrival := hold.From.At + hop + lead - e.headway
-	c := e.solo.source.with(firstGrant.Do(fault.Kill("c1")))
+	lead := d.contenders[0].lead(hold.Lock)
+	arrival := hold.From.At + hop + lead - d.headway
+	c := d.solo.source.with(firstGrant.Do(fault.Kill("c1")))
 	c.Starts, c.Horizon = []time.Duration{c.Starts[0], arrival - lead}, arrival
-	r := w.simulate(&e.Target, c, maxEvents)
+	r := d.simulate(&d.Target, c, maxEvents)
 	asks := func(q *evidence.Request) bool { return q.Client == clientName(1) && hold.Concerns(q) }
 	// A look at the key well before the acquire is not the arrival.
-	usual := slices.IndexFunc(e.contenders[0].Requests, asks)
+	usual := slices.IndexFunc(d.contenders[0].Requests, asks)
 	if i := slices.IndexFunc(r.Requests, asks); i >= 0 && usual >= 0 {
-		if gain := c.Starts[1] + e.contenders[0].Requests[usual].Sent.At - r.Requests[i].Sent.At; gain > 2*hop {
-			e.headStart = gain
+		if gain := c.Starts[1] + d.contenders[0].Requests[usual].Sent.At - r.Requests[i].Sent.At; gain > 2*hop {
+			d.headStart = gain
 		}
 	}
 }

@@ -63,7 +63,7 @@ func (c Case) sortProcesses(log *evidence.Log) {
 	slices.SortStableFunc(log.Processes, func(a, b *evidence.Process) int { return cmp.Compare(start[a.Name], start[b.Name]) })
 }
 
-func (e *explorer) sharesBoots() bool { return e.headway > 0 }
+func (s *subject) sharesBoots() bool { return s.headway > 0 }
 
 func (t *Target) forks() bool {
 	runtime, ok := t.Program.Runtime.(guest.Forking)
@@ -71,25 +71,25 @@ func (t *Target) forks() bool {
 }
 
 // setTrigger chooses what the cases delay.
-func (e *explorer) setTrigger(trigger process.Trigger) {
-	e.Program.Trigger, e.Program.Probe = trigger, e.Program.Probe && trigger == process.OnRequest
-	if e.headway = max(e.headway, firstHeadway+usualBoot(max(2, e.Clients-1))-usualBoot(2)); trigger == process.AtStart {
-		e.headway = 0
+func (d *discovery) setTrigger(trigger process.Trigger) {
+	d.Program.Trigger, d.Program.Probe = trigger, d.Program.Probe && trigger == process.OnRequest
+	if d.headway = max(d.headway, firstHeadway+usualBoot(max(2, d.Clients-1))-usualBoot(2)); trigger == process.AtStart {
+		d.headway = 0
 	}
 }
 
-// assumeRequestTrigger takes a program that gets requests for a service, until [explorer.chooseTrigger] knows better.
-func (e *explorer) assumeRequestTrigger() {
-	if len(e.Program.Requests) > 0 && e.forks() {
-		e.Program.Probe = true
-		e.setTrigger(process.OnRequest)
+// assumeRequestTrigger takes a program that gets requests for a service, until [discovery.chooseTrigger] knows better.
+func (d *discovery) assumeRequestTrigger() {
+	if len(d.Program.Requests) > 0 && d.forks() {
+		d.Program.Probe = true
+		d.setTrigger(process.OnRequest)
 	}
 }
 
 // whileRivalBoots takes some steps while c2 boots on another processor. Only the runtime keeps that boot.
-func (e *explorer) whileRivalBoots(steps func()) {
-	if e.sharesBoots() {
-		wait := e.inBackground(func(w *worker) {
+func (d *discovery) whileRivalBoots(steps func()) {
+	if d.sharesBoots() {
+		wait := d.inBackground(func(w *worker) {
 			w.simulate(&w.Target, Case{Starts: []time.Duration{absent, 0}, Horizon: w.Program.After + w.headway - hop}, maxEvents/10)
 		})
 		defer wait()
@@ -99,11 +99,11 @@ func (e *explorer) whileRivalBoots(steps func()) {
 
 // checkProbe stops probing a service unless it has answered the probe without doing anything, and has gone on
 // to accept the user's requests. The probe only makes it load its request handling before the runs part ways.
-func (e *explorer) checkProbe(w *worker, solo *run) *run {
-	if !e.Program.Probe || solo.err != nil {
+func (d *discovery) checkProbe(solo *run) *run {
+	if !d.Program.Probe || solo.err != nil {
 		return solo
 	}
-	probe, served := solo.Processes[0].Probe, len(solo.Exchanges) == len(e.Program.Requests)
+	probe, served := solo.Processes[0].Probe, len(solo.Exchanges) == len(d.Program.Requests)
 	refused := func(x *evidence.Exchange) bool { return !x.Accepted() }
 	setsOff := func(q *evidence.Request) bool {
 		return len(q.Effects) > 0 && probe.Sent.Before(q.Sent) && q.Sent.Before(solo.Exchanges[0].Sent)
@@ -112,45 +112,45 @@ func (e *explorer) checkProbe(w *worker, solo *run) *run {
 	if harmless && !slices.ContainsFunc(solo.Exchanges, refused) {
 		return solo
 	}
-	e.Program.Probe = false
-	return w.observe(0, 0)
+	d.Program.Probe = false
+	return d.observe(0, 0)
 }
 
 // chooseTrigger finds the last step of a solo run that its work follows, and returns the solo run with that trigger.
 // FirstWork finds the beginning of that work in a run.
-func (e *explorer) chooseTrigger(w *worker, solo *run, firstWork func(*run) evidence.Moment) *run {
-	if !e.forks() || solo.err != nil {
+func (d *discovery) chooseTrigger(solo *run, firstWork func(*run) evidence.Moment) *run {
+	if !d.forks() || solo.err != nil {
 		return solo
 	}
 	listened, work := solo.Processes[0].Listened, firstWork(solo)
-	trigger, headway := e.Program.Trigger, e.headway
+	trigger, headway := d.Program.Trigger, d.headway
 	switch {
 	case len(solo.Exchanges) > 0 && solo.Exchanges[0].Sent.Before(work):
-		e.setTrigger(process.OnRequest)
+		d.setTrigger(process.OnRequest)
 	case listened.Before(work) && work.Happened():
-		e.setTrigger(process.OnListen)
+		d.setTrigger(process.OnListen)
 	default:
-		e.setTrigger(process.AtStart)
+		d.setTrigger(process.AtStart)
 	}
-	if e.sharesBoots() { // The last copy has to be ready for its trigger too.
-		ready := usualBoot(max(2, e.Clients-1)) + listened.At - e.Program.After + process.WarmUp
-		e.headway = max(e.headway, ready.Truncate(time.Second)+time.Second)
+	if d.sharesBoots() { // The last copy has to be ready for its trigger too.
+		ready := usualBoot(max(2, d.Clients-1)) + listened.At - d.Program.After + process.WarmUp
+		d.headway = max(d.headway, ready.Truncate(time.Second)+time.Second)
 	}
-	if e.Program.Trigger == trigger && e.headway == headway {
+	if d.Program.Trigger == trigger && d.headway == headway {
 		return solo
 	}
-	triggered := w.observe(0, 0)
-	if e.Program.Trigger != process.OnListen || e.followsDelay(w, solo, triggered, firstWork) {
+	triggered := d.observe(0, 0)
+	if d.Program.Trigger != process.OnListen || d.followsDelay(solo, triggered, firstWork) {
 		return triggered
 	}
-	e.setTrigger(process.AtStart)
-	return w.observe(0, 0)
+	d.setTrigger(process.AtStart)
+	return d.observe(0, 0)
 }
 
 // likelyWork returns when a solo run first asks for something that could be its lock, preferably for a request: the
-// libraries of a service set keys of their own while it boots. Once the lock is known, [explorer.reviseTrigger] checks that.
-func (e *explorer) likelyWork(solo *run) evidence.Moment {
-	candidates := withoutStartUp(e.candidates(solo), &Report{})
+// libraries of a service set keys of their own while it boots. Once the lock is known, [discovery.reviseTrigger] checks that.
+func (d *discovery) likelyWork(solo *run) evidence.Moment {
+	candidates := withoutStartUp(d.candidates(solo), &Report{})
 	if len(solo.Holds) > 0 || len(candidates) == 0 {
 		return solo.firstWork()
 	}
@@ -175,40 +175,40 @@ func (r *run) firstWork() evidence.Moment {
 }
 
 // reviseTrigger chooses another trigger if the work has turned out not to wait for a request.
-func (e *explorer) reviseTrigger(w *worker, solo *run) *run {
-	if e.Program.Trigger != process.OnRequest || len(solo.Exchanges) == 0 || !solo.firstWork().Before(solo.Exchanges[0].Sent) {
+func (d *discovery) reviseTrigger(solo *run) *run {
+	if d.Program.Trigger != process.OnRequest || len(solo.Exchanges) == 0 || !solo.firstWork().Before(solo.Exchanges[0].Sent) {
 		return solo
 	}
-	revised := e.chooseTrigger(w, solo, (*run).firstWork)
-	e.contenders[0] = w.observe(1, 0)
+	revised := d.chooseTrigger(solo, (*run).firstWork)
+	d.contenders[0] = d.observe(1, 0)
 	return revised
 }
 
 // followsDelay reports whether a program that is held up in listen does the same work as much later. One that has
 // set its timers by then, or follows the wall clock, does not. Prompt is a solo run that is not held up.
-func (e *explorer) followsDelay(w *worker, prompt, delayed *run, firstWork func(*run) evidence.Moment) bool {
+func (d *discovery) followsDelay(prompt, delayed *run, firstWork func(*run) evidence.Moment) bool {
 	const longer = time.Minute + 7*time.Second // It is no multiple of a usual period, and outlasts the usual timeouts.
-	later := w.observe(0, longer)
+	later := d.observe(0, longer)
 	if delayed.err != nil || later.err != nil || !firstWork(delayed).Happened() {
 		return false
 	}
 	wait := firstWork(prompt).At - prompt.Processes[0].Listened.At
 	onTime := func(r *run) bool {
-		return (firstWork(r).At - e.Program.After - e.headway - r.source.Starts[0] - wait).Abs() <= 2*hop
+		return (firstWork(r).At - d.Program.After - d.headway - r.source.Starts[0] - wait).Abs() <= 2*hop
 	}
 	return onTime(delayed) && onTime(later)
 }
 
 // preload lets every copy load the code that a solo run has needed before its runs part ways, unless that changes
 // what the program does. A finding is still confirmed without it, since a saved run has no such list.
-func (e *explorer) preload(w *worker, solo *run) {
-	if !e.sharesBoots() || solo.err != nil || solo.Processes[0].Loaded == "" {
+func (d *discovery) preload(solo *run) {
+	if !d.sharesBoots() || solo.err != nil || solo.Processes[0].Loaded == "" {
 		return
 	}
-	e.Program.Preload = solo.Processes[0].Loaded
-	e.whileRivalBoots(func() {
-		if again := w.observe(0, 0); again.err != nil || !again.sendsLike(solo) {
-			e.Program.Preload = ""
+	d.Program.Preload = solo.Processes[0].Loaded
+	d.whileRivalBoots(func() {
+		if again := d.observe(0, 0); again.err != nil || !again.sendsLike(solo) {
+			d.Program.Preload = ""
 		}
 	})
 }
@@ -257,9 +257,9 @@ func (p *planner) addFailedStartUp() {
 }
 
 // beforeTrigger returns the time until which a client of a case has done no more than boot.
-func (e *explorer) beforeTrigger(c Case, client int) time.Duration {
-	if !e.sharesBoots() {
+func (s *subject) beforeTrigger(c Case, client int) time.Duration {
+	if !s.sharesBoots() {
 		return 0
 	}
-	return e.Program.After + c.Starts[client] + e.headway - hop
+	return s.Program.After + c.Starts[client] + s.headway - hop
 }

@@ -44,8 +44,8 @@ func (w *worker) eventLimit() int {
 	return min(maxEvents, max(enoughToSeeTheFault, share-w.result.cost.events))
 }
 
-func (e *explorer) budgetGap() Gap {
-	reason := fmt.Sprintf("the budget of %d runs or %d events is used up; raise it with --budget", e.Budget, e.Budget*eventsPerRun)
+func (s *session) budgetGap() Gap {
+	reason := fmt.Sprintf("the budget of %d runs or %d events is used up; raise it with --budget", s.Budget, s.Budget*eventsPerRun)
 	return Gap{What: "the remaining experiments", Reason: reason, Blocking: true}
 }
 

@@ -95,24 +95,31 @@ type Options struct {
 // ErrReconsidered is the error of a test that [Options.Reconsider] has ended.
 var ErrReconsidered = errors.New("the test starts again on another runtime")
 
-// explorer is one test. After discovery, workers only read it.
-type explorer struct {
-	Target
+// session is what all steps of one test share, whatever they know of the program.
+type session struct {
 	Options
-	profile
 	ctx context.Context
+	// matched is the set of the phrases that some run has printed. Workers add to it.
+	matched sync.Map
+	// announced is the set of the findings that Found has got. Workers add to it too.
+	announced sync.Map
+}
+
+// testbed is a session with the program that it tests.
+type testbed struct {
+	*session
+	*subject
+}
+
+// explorer runs the experiments of one test, and keeps its budget.
+type explorer struct {
+	testbed
 	// planned counts the experiments so far.
 	planned int
 	// spent is the cost of the finished waves of experiments.
 	spent cost
 	// costliest is the most events of one experiment, or of an average run of the discovery.
 	costliest int
-	// matched is the set of the phrases that some run has printed. Workers add to it.
-	matched sync.Map
-	// announced is the set of the findings that Found has got. Workers add to it too.
-	announced sync.Map
-	// scouted is what [explorer.scout] has found.
-	scouted Report
 }
 
 // Test tests a program. The report does not depend on the number of processors.
@@ -124,40 +131,35 @@ func Test(ctx context.Context, target Target, options Options) (*Report, error) 
 		options.Budget = DefaultBudget
 	}
 	target = Prepare(ctx, target, options)
-	e := &explorer{Target: target, Options: options, ctx: ctx}
-	w := e.newWorker()
-	defer w.runner.Close()
 	report := &Report{Planner: plannerVersion, Gaps: slices.Clone(target.Gaps)}
 	if target.failure != nil {
-		report.Program, report.Gaps, report.WantedServer = e.Program.Name(), target.failure.Gaps, target.failure.WantedServer
+		report.Program, report.Gaps, report.WantedServer = target.Program.Name(), target.failure.Gaps, target.failure.WantedServer
 		return report, ctx.Err()
 	}
-	var testable bool
-	var err error
-	discovered := untilLeft(func() { testable, err = e.discover(w, report) })
+	s := &session{Options: options, ctx: ctx}
+	found, err := discover(s, target, report)
 	if err != nil {
 		return nil, err
 	}
-	report.Program = e.Program.Name()
-	complete := discovered && !(testable && e.failsFast(report))
-	if complete && testable {
-		e.enter(Injecting)
-		e.costliest = w.result.cost.events / w.result.cost.runs
-		complete = e.explore(w, report)
-	}
-	if complete && testable {
-		e.checkPhrases(report)
+	report.Program = found.Program.Name()
+	e := &explorer{testbed: testbed{s, &found.subject}, costliest: found.eventsPerRun}
+	complete := found.finished && !(found.testable && s.failsFast(report))
+	if complete && found.testable {
+		s.enter(Injecting)
+		if complete = e.explore(report); complete {
+			e.checkPhrases(report)
+		}
 	}
 	if !complete {
-		for _, f := range e.scouted.Findings {
+		for _, f := range found.scouted.Findings {
 			report.addFinding(f)
 		}
-		if !discovered {
-			report.Runs, report.Incomplete = report.Runs+e.scouted.Runs, report.Incomplete+e.scouted.Incomplete
+		if !found.finished {
+			report.Runs, report.Incomplete = report.Runs+found.scouted.Runs, report.Incomplete+found.scouted.Incomplete
 		}
 	}
-	if described := e.describeFindings(w, report); !complete || !described {
-		report.addGap(e.stopGap())
+	if described := e.describeFindings(report); !complete || !described {
+		report.addGap(s.stopGap())
 	}
 	return report, ctx.Err()
 }
@@ -166,8 +168,8 @@ func Test(ctx context.Context, target Target, options Options) (*Report, error) 
 // only a first fault brings out. Every shard runs the single faults, because
 // the plan for the second depends on all of them, but reports only its own.
 // It reports whether it has got to the end.
-func (e *explorer) explore(w *worker, report *Report) (complete bool) {
-	first := e.runAll(e.plan(w, report), 1)
+func (e *explorer) explore(report *Report) (complete bool) {
+	first := e.runAll(e.plan(report), 1)
 	var second []job
 	novelty := e.newNovelty()
 	for i, result := range first {
@@ -251,20 +253,20 @@ func (e *explorer) runAll(experiments []job, depth int) []result {
 }
 
 // runWave runs experiments in parallel, whose order follows earlier. It reports whether the test has to stop.
-func (e *explorer) runWave(experiments []job, results []result, earlier, depth int, progress func(int)) (stopped bool) {
+func (t *testbed) runWave(experiments []job, results []result, earlier, depth int, progress func(int)) (stopped bool) {
 	pool := experiment.Pool{Progress: progress}
-	if limited, ok := e.Program.Runtime.(guest.Limited); ok {
+	if limited, ok := t.Program.Runtime.(guest.Limited); ok {
 		pool.MaxWorkers = limited.MaxParallel()
 	}
 	finished := make([]bool, len(experiments))
-	ctx, stop := context.WithCancel(e.ctx)
+	ctx, stop := context.WithCancel(t.ctx)
 	defer stop()
 	pool.Run(ctx, len(experiments), func(jobs iter.Seq[int]) {
-		w := e.newWorker()
+		w := t.newWorker()
 		defer w.runner.Close()
 		for i := range jobs {
 			w.order, w.result = earlier+1+i, &results[i]
-			if finished[i] = untilLeft(func() { w.conduct(experiments[i], depth) }); e.failsFast(&results[i].Report) {
+			if finished[i] = untilLeft(func() { w.conduct(experiments[i], depth) }); t.failsFast(&results[i].Report) {
 				stop()
 			}
 		}
@@ -276,16 +278,16 @@ func (e *explorer) runWave(experiments []job, results []result, earlier, depth i
 			results[i] = result{}
 		}
 		if failed || !finished[i] {
-			skip(experiments[i:i+1], results[i:i+1], e.stopGap(), e.stopGap().Reason)
+			skip(experiments[i:i+1], results[i:i+1], t.stopGap(), t.stopGap().Reason)
 		}
-		failed = failed || e.ctx.Err() == nil && e.failsFast(&results[i].Report)
+		failed = failed || t.ctx.Err() == nil && t.failsFast(&results[i].Report)
 	}
 	return ctx.Err() != nil
 }
 
 // worker runs one experiment after another.
 type worker struct {
-	*explorer
+	testbed
 	runner *trial.Runner
 	// order is the position of the current experiment among all.
 	order int
@@ -293,8 +295,9 @@ type worker struct {
 	result *result
 }
 
-func (e *explorer) newWorker() *worker {
-	return &worker{explorer: e, runner: trial.NewRunner(), result: &result{}}
+// newWorker returns a worker with a copy of the subject as it is now.
+func (t *testbed) newWorker() *worker {
+	return &worker{testbed: testbed{t.session, new(*t.subject)}, runner: trial.NewRunner(), result: &result{}}
 }
 
 // conduct runs an experiment. From the second fault on it goes deeper by

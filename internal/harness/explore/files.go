@@ -12,7 +12,7 @@ import (
 // Each copy has files of its own, so no run can show what two of them would do to one that they share.
 
 // describeFiles reports the files in which the locked work of a solo run keeps data.
-func (e *explorer) describeFiles(solo *run, works []work, withoutWork func() *run, report *Report) {
+func (d *discovery) describeFiles(solo *run, works []work, withoutWork func() *run) {
 	var seen []string
 	for i, use := range solo.Files {
 		discards := func(later evidence.FileUse) bool { return later.Path == use.Path && later.Access == guest.Discards }
@@ -32,7 +32,7 @@ func (e *explorer) describeFiles(solo *run, works []work, withoutWork func() *ru
 		}
 		gap := Gap{What: "the data in the file " + use.Path}
 		switch {
-		case matchesPath(e.Program.Ignored, use.Path):
+		case matchesPath(d.Program.Ignored, use.Path):
 			gap.Reason = "--ignore-data exempts it"
 		case use.Access == guest.Replaces && slices.ContainsFunc(withoutWork().Files, inBackground):
 			continue
@@ -40,7 +40,7 @@ func (e *explorer) describeFiles(solo *run, works []work, withoutWork func() *ru
 			gap.Blocking, gap.Reason = true, "the locked work uses it, but each copy has its own files, so no lost update or stale write "+
 				"could show; keep the data in Redis, PostgreSQL or MySQL for the test, or pass --ignore-data "+path.Base(use.Path)
 		}
-		report.addGap(gap)
+		d.report.addGap(gap)
 	}
 }
 

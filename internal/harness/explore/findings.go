@@ -72,9 +72,11 @@ func skipWrappers(c call, others []call) []guest.Site {
 
 // describeFindings minimizes the example of each finding and writes its timeline. It reports false if an
 // interruption has left some as they were found.
-func (e *explorer) describeFindings(w *worker, report *Report) (finished bool) {
+func (t *testbed) describeFindings(report *Report) (finished bool) {
+	w := t.newWorker()
+	defer w.runner.Close()
 	if len(report.Findings) > 0 {
-		e.enter(Minimizing)
+		t.enter(Minimizing)
 	}
 	finished = untilLeft(func() {
 		w.minimizeFindings(report)
@@ -118,7 +120,7 @@ func (w *worker) minimizeFindings(report *Report) {
 func (w *worker) confirmWithoutPreload(f *Finding, report *Report) {
 	if w.Program.Preload != "" {
 		plain := *w
-		plain.explorer = &explorer{Target: w.Target, Options: w.Options, profile: w.profile, ctx: w.ctx}
+		plain.subject = new(*w.subject)
 		plain.Program.Preload = ""
 		w = &plain
 		f.seen = w.reproduce(f, f.seen.source)

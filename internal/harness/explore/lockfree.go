@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"locksim/faults"
 	"locksim/internal/experiment"
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
@@ -16,37 +15,37 @@ import (
 // A program may take no lock, and leave concurrency to transactions, optimistic retries or unique
 // keys. Then there are no holds to time a rival by, so the rival is timed by the requests.
 
-// discoverLockFree is discover for a program without a lock.
-func (e *explorer) discoverLockFree(w *worker, solo *run, report *Report) bool {
-	e.solo, e.rivals, e.lease, e.baseline.Protected = solo, max(1, e.Clients-1), defaultLease, map[string]bool{}
+// discoverLockFree is discoverLock for a program without a lock.
+func (d *discovery) discoverLockFree(solo *run) bool {
+	d.solo, d.rivals, d.lease, d.baseline.Protected = solo, max(1, d.Clients-1), defaultLease, map[string]bool{}
 	forEachWrite(solo, func(q *evidence.Request, write evidence.Effect) {
 		if !write.Data {
 			return
 		}
-		if signature := q.Signature(); !e.baseline.Protected[signature] {
-			e.baseline.Protected[signature], e.tail = true, q.Executed.At+defaultLease
+		if signature := q.Signature(); !d.baseline.Protected[signature] {
+			d.baseline.Protected[signature], d.tail = true, q.Executed.At+defaultLease
 		}
-		report.Lock.Data = addExample(report.Lock.Data, write.Key)
+		d.report.Lock.Data = addExample(d.report.Lock.Data, write.Key)
 	})
-	if report.Fingerprint = solo.fingerprint(); !e.sharesBoots() && !w.repeats(solo, report) {
-		w.assess(solo)
-		report.addGap(nondeterminism)
+	if d.report.Fingerprint = solo.fingerprint(); !d.sharesBoots() && !d.repeats(solo, d.report) {
+		d.assess(solo)
+		d.report.addGap(nondeterminism)
 		return false
 	}
-	if !e.finishStudy(w, e.beginStudy(w, solo, e.contenders[0]), report) {
+	if !d.finishStudy(d.beginStudy(solo, d.contenders[0])) {
 		return false
 	}
-	w.assess(solo)
-	report.addGap(Gap{What: "mutual exclusion, and several faults together",
+	d.assess(solo)
+	d.report.addGap(Gap{What: "mutual exclusion, and several faults together",
 		Reason: "no key acts as a lock, so only the data and the effects are checked, under single faults"})
-	if blind := solo.Unjudged(solo.Log); blind != nil && len(e.Checks) == 0 && !slices.ContainsFunc(e.Resources, hasInvariants) {
-		report.addGap(Gap{What: "writes without a read", Blocking: true, Output: []string{blind.Text},
+	if blind := solo.Unjudged(solo.Log); blind != nil && len(d.Checks) == 0 && !slices.ContainsFunc(d.Resources, hasInvariants) {
+		d.report.addGap(Gap{What: "writes without a read", Blocking: true, Output: []string{blind.Text},
 			Reason: "no lock was recognized, so no outcome could be wrong; name the lock with --lock, " +
 				"say what is right with --once, --invariant or --check, or exempt them with --ignore-data"})
 	}
-	e.describeSoleOwner(solo, report)
-	e.describeData(solo, report)
-	e.describeExit(report)
+	d.describeSoleOwner(solo)
+	d.describeData(solo)
+	d.describeExit()
 	return true
 }
 
@@ -56,7 +55,7 @@ func hasInvariants(r models.Resource) bool {
 }
 
 // addLockFreeFaults interleaves rivals with each kind of request, and lets it fail.
-func (p *planner) addLockFreeFaults(w *worker) {
+func (p *planner) addLockFreeFaults() {
 	var distinct []*evidence.Request
 	defer func() { p.addSameProcess(distinct) }()
 	seen := map[string]bool{}
@@ -79,7 +78,7 @@ func (p *planner) addLockFreeFaults(w *worker) {
 		add(experiment.Reset, at.with(fault.Reset("c1", r.Server)), r.Sent.At)
 		add(experiment.LostMessage, p.solo.source.at(r.Executed.At+hop/2, fault.Reset("c1", r.Server)), r.Sent.At)
 		add(experiment.Partition, at.with(fault.Isolate("c1", []string{r.Server}, defaultLease)), r.Sent.At)
-		if faults.Of(w.runner.World().Machine(r.Server)).Restart {
+		if p.abilities[r.Server].Restart {
 			add(experiment.Restart, at.with(fault.Restart(r.Server, fault.ProcessCrash, 0)), r.Sent.At)
 		}
 		add(experiment.ServerClockAhead, at.with(fault.ClockStep(r.Server, longOutage)), r.Sent.At)

@@ -64,14 +64,14 @@ func (c *candidate) actsAsLock() bool {
 }
 
 // candidates returns the keys of some solo runs that could hold up a rival, in the order of their first use.
-func (e *explorer) candidates(solos ...*run) []*candidate {
+func (s *subject) candidates(solos ...*run) []*candidate {
 	var all []*candidate
 	for _, r := range solos {
 		var previous *evidence.Request
 		for _, q := range r.Requests {
 			for _, effect := range q.Effects {
 				claim := effect.Claim
-				if effect.Kind != evidence.Grant || claim.Auxiliary || e.Program.Data.Match(claim.Key) || e.Program.Queue.Match(claim.Key) {
+				if effect.Kind != evidence.Grant || claim.Auxiliary || s.Program.Data.Match(claim.Key) || s.Program.Queue.Match(claim.Key) {
 					continue
 				}
 				c := &candidate{claim: claim, scene: r, released: claim.Surrendered()}
@@ -112,8 +112,8 @@ func (r *run) triesToRelease(c *evidence.Claim) bool {
 }
 
 // inferLocks returns the families of the keys that serve as locks in the solo runs of c1 and c2.
-func (w *worker) inferLocks(first, second *run, report *Report) evidence.Patterns {
-	all := withoutStartUp(w.candidates(first, second), report)
+func (d *discovery) inferLocks(first, second *run) evidence.Patterns {
+	all := withoutStartUp(d.candidates(first, second), d.report)
 	if len(all) == 1 && (all[0].actsAsLock() || all[0].isPrimitive()) {
 		return evidence.Patterns{all[0].family()}
 	}
@@ -121,10 +121,10 @@ func (w *worker) inferLocks(first, second *run, report *Report) evidence.Pattern
 	var locks, gates, others []*candidate
 	for i, c := range all {
 		if i >= maxProbes && c.actsAsLock() {
-			report.addGap(Gap{What: "the key " + c.claim.Key, Reason: "too many keys could be locks; name them with --lock", Blocking: true})
+			d.report.addGap(Gap{What: "the key " + c.claim.Key, Reason: "too many keys could be locks; name them with --lock", Blocking: true})
 			continue
 		} else if i < maxProbes && !c.isPrimitive() {
-			c.probed = w.probe(c, second)
+			c.probed = d.probe(c, second)
 		}
 		switch holdsUp := c.holdsUp(); {
 		case isPartOfRelease(c, locks):
@@ -135,7 +135,7 @@ func (w *worker) inferLocks(first, second *run, report *Report) evidence.Pattern
 		case holdsUp && (c.claim.TTL > 0 || c.claim.Lapses || c.calledLock()):
 			gates = append(gates, c)
 		case holdsUp:
-			report.addGap(Gap{What: "the key " + c.claim.Key, Reason: "it makes a rival skip its work, and is neither released nor " +
+			d.report.addGap(Gap{What: "the key " + c.claim.Key, Reason: "it makes a rival skip its work, and is neither released nor " +
 				"left to expire, so it is taken for a record that the work is done. If it is a lock, name it with --lock"})
 		case c.actsAsLock(), c.released && c.calledLock() && !c.isRow():
 			others = append(others, c) // It may be a semaphore, or a lock that excludes nobody.
@@ -186,23 +186,23 @@ func guardsTransaction(c *candidate, locks []*candidate) bool {
 
 // passThrottle looks for a key that keeps rivals from reaching the lock, and that is left to expire.
 // From then on c1 is delayed until that key has expired, so that a rival can get past it too.
-func (e *explorer) passThrottle(w *worker, report *Report) {
-	hold := e.solo.Holds[0]
-	for _, c := range e.candidates(e.solo) {
+func (d *discovery) passThrottle() {
+	hold := d.solo.Holds[0]
+	for _, c := range d.candidates(d.solo) {
 		claim := c.claim
-		if c.released || claim.TTL == 0 || e.baseline.LockKeys.Match(claim.Key) || !claim.Request.Received.Before(hold.Claims[0].Request.Sent) {
+		if c.released || claim.TTL == 0 || d.baseline.LockKeys.Match(claim.Key) || !claim.Request.Received.Before(hold.Claims[0].Request.Sent) {
 			continue
 		}
-		p := w.probe(c, e.contenders[0])
-		reachesLock := func(q *evidence.Request) bool { return q.Client == clientName(1) && e.baseline.IsLockRequest(q) }
+		p := d.probe(c, d.contenders[0])
+		reachesLock := func(q *evidence.Request) bool { return q.Client == clientName(1) && d.baseline.IsLockRequest(q) }
 		if !p.holdsUp() || slices.ContainsFunc(p.run.Requests, reachesLock) {
 			continue
 		}
-		delayed := e.solo.source
+		delayed := d.solo.source
 		delayed.Lateness = []Lateness{{At: claim.Refresh.Executed.At + hop/2, For: claim.TTL + 20*hop}}
-		if solo := w.observeCase(delayed, 0); len(solo.Holds) > 0 {
-			e.solo = solo
-			report.addGap(Gap{What: "the key " + claim.Key, Reason: "it is left to expire, so it is taken for a throttle. " +
+		if solo := d.observeCase(delayed, 0); len(solo.Holds) > 0 {
+			d.solo = solo
+			d.report.addGap(Gap{What: "the key " + claim.Key, Reason: "it is left to expire, so it is taken for a throttle. " +
 				"The lock behind it is tested with a client that is delayed until then"})
 		}
 		return

@@ -19,25 +19,25 @@ const (
 // adoptOwnSchema lets a program that builds its tables at start-up find that done. If no way to do so works, the test
 // reports the schema change as not simulated. A boot may be costly, and is repeated for each new answer that it gets,
 // so the likeliest way comes first.
-func (e *explorer) adoptOwnSchema(w *worker) {
-	m := migration{solo: Case{Starts: []time.Duration{0}, Horizon: e.Program.After + startUp}}
-	simulate := func(t Target) *run { return w.simulate(&t, m.solo, maxEvents/10) }
-	if strings.TrimSpace(e.database().Setup().Schema) == "" {
-		m.first = e.withEitherURL(&e.Program, func() *run { return simulate(e.building()) })
+func (d *discovery) adoptOwnSchema() {
+	m := migration{solo: Case{Starts: []time.Duration{0}, Horizon: d.Program.After + startUp}}
+	simulate := func(t Target) *run { return d.simulate(&t, m.solo, maxEvents/10) }
+	if strings.TrimSpace(d.database().Setup().Schema) == "" {
+		m.first = d.withEitherURL(&d.Program, func() *run { return simulate(d.building()) })
 	} else {
-		e.withEitherURL(&e.Program, func() *run { return simulate(e.Target) })
-		if !w.built().Refused && !w.built().Wipes {
+		d.withEitherURL(&d.Program, func() *run { return simulate(d.Target) })
+		if !d.built().Refused && !d.built().Wipes {
 			return
 		}
-		m.first = simulate(e.building())
+		m.first = simulate(d.building())
 	}
-	m.statements, m.checkpoints = statementsOf(m.first, w.built()), w.built().Checkpoints
+	m.statements, m.checkpoints = statementsOf(m.first, d.built()), d.built().Checkpoints
 	m.rebuild = findRebuild(m.first, m.statements)
-	if m.wipes() && e.adoptRebuild(w, m) || e.adoptMigration(w, m) {
+	if m.wipes() && d.adoptRebuild(m) || d.adoptMigration(m) {
 		return
 	}
 	if !m.wipes() {
-		e.adoptRebuild(w, m)
+		d.adoptRebuild(m)
 	}
 }
 
@@ -56,16 +56,16 @@ type migration struct {
 
 // restartAt returns the target that begins with the database of the first run at some time, and whether the program
 // then changes no schema, and does all that the first run went on to do.
-func (e *explorer) restartAt(w *worker, m *migration, over time.Duration, playedBack string) (Target, bool) {
-	building := e.building()
-	w.simulate(&building, Case{Starts: m.solo.Starts, Horizon: over + hop/2}, maxEvents/10)
-	built := e.withSchema(w.built().Schema).withDatabase(func(s *database.Setup) { s.StartUp = playedBack })
-	m.over, m.restart = over, w.simulate(&built, m.solo, maxEvents/10)
+func (d *discovery) restartAt(m *migration, over time.Duration, playedBack string) (Target, bool) {
+	building := d.building()
+	d.simulate(&building, Case{Starts: m.solo.Starts, Horizon: over + hop/2}, maxEvents/10)
+	built := d.withSchema(d.built().Schema).withDatabase(func(s *database.Setup) { s.StartUp = playedBack })
+	m.over, m.restart = over, d.simulate(&built, m.solo, maxEvents/10)
 	return built, m.restart.err == nil && len(m.restart.Unsupported) == 0 && m.restart.covers(m.first, over)
 }
 
 // adoptMigration looks for the first commit after which a restart finds nothing to migrate.
-func (e *explorer) adoptMigration(w *worker, m migration) bool {
+func (d *discovery) adoptMigration(m migration) bool {
 	ends := m.checkpoints[:min(len(m.checkpoints), maxCheckpoints)]
 	if len(m.first.Exchanges) > 0 && len(m.startUp) > 0 && slices.Contains(m.checkpoints, m.end()) {
 		// Nothing that a service does before its first request is its work.
@@ -73,15 +73,15 @@ func (e *explorer) adoptMigration(w *worker, m migration) bool {
 		ends = append([]time.Duration{m.end()}, earlier...)
 	}
 	for _, end := range ends {
-		migrated, works := e.restartAt(w, &m, end, "")
+		migrated, works := d.restartAt(&m, end, "")
 		if works {
-			e.Target = migrated
-			e.Gaps = append(slices.Clip(e.Gaps), e.migrationGap(m, Gap{What: "concurrent migrations",
+			d.Target = migrated
+			d.Gaps = append(slices.Clip(d.Gaps), d.migrationGap(m, Gap{What: "concurrent migrations",
 				Reason: "every run starts with the tables and rows that one copy's migration has left"}))
 			return true
 		}
 		// It drops what it finds, or repeats the whole start-up, wherever the migration is taken to end.
-		if w.built().Wipes && len(m.startUp) > 0 && end >= m.end() {
+		if d.built().Wipes && len(m.startUp) > 0 && end >= m.end() {
 			break
 		}
 	}
@@ -89,21 +89,21 @@ func (e *explorer) adoptMigration(w *worker, m migration) bool {
 }
 
 // adoptRebuild has the start-up played back to each copy.
-func (e *explorer) adoptRebuild(w *worker, m migration) bool {
+func (d *discovery) adoptRebuild(m migration) bool {
 	onlyTruncates := !m.has(database.Drop) && !m.has(database.Define)
 	// A job that only empties a table may do so as a part of its work.
 	if len(m.startUp) == 0 || onlyTruncates && len(m.first.Exchanges) == 0 && !m.has(database.Insert) {
 		return false
 	}
-	rebuilt, works := e.restartAt(w, &m, m.end(), m.script())
-	gap := e.migrationGap(m, Gap{What: "a start or stop beside other copies",
+	rebuilt, works := d.restartAt(&m, m.end(), m.script())
+	gap := d.migrationGap(m, Gap{What: "a start or stop beside other copies",
 		Reason: "the program rebuilds or empties its tables whenever it starts, which would wipe the others' data. " +
 			"Every run begins with the result, and those statements are answered but not executed"})
 	if !works || onlyTruncates && gap.Blocking {
 		return false
 	}
-	e.Target = rebuilt
-	e.Gaps = append(slices.Clip(e.Gaps), gap)
+	d.Target = rebuilt
+	d.Gaps = append(slices.Clip(d.Gaps), gap)
 	return true
 }
 
@@ -118,8 +118,8 @@ func (r *run) sends(shape string) bool {
 }
 
 // migrationGap says what goes untested: the usual, or else more than a migration, which rules out a pass.
-func (e *explorer) migrationGap(m migration, usual Gap) Gap {
-	server := e.database().Name()
+func (d *discovery) migrationGap(m migration, usual Gap) Gap {
+	server := d.database().Name()
 	firstChange := m.over
 	if i := slices.IndexFunc(m.statements, statement.changesSchema); i >= 0 {
 		firstChange = m.statements[i].request.Sent.At

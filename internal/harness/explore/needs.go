@@ -133,19 +133,19 @@ func (r *run) directNeed(works []work, m *evidence.Miss) string {
 }
 
 // describeMisses lists what a run has missed.
-func (e *explorer) describeMisses(r *run, report *Report) {
+func (s *subject) describeMisses(r *run, report *Report) {
 	works := r.works()
 	for _, m := range r.misses() {
 		if !slices.ContainsFunc(report.Gaps, func(g Gap) bool { return g.What == m.What && g.Blocking }) {
-			report.addGap(e.missGap(r, m, r.directNeed(works, m)))
+			report.addGap(s.missGap(r, m, r.directNeed(works, m)))
 		}
 	}
 }
 
 // missGap returns the gap for a miss, given how the locked work depends on it.
-func (e *explorer) missGap(r *run, m *evidence.Miss, dependence string) Gap {
+func (s *subject) missGap(r *run, m *evidence.Miss, dependence string) Gap {
 	switch {
-	case e.exempts(m.Need) && !r.isLockCommand(m):
+	case s.exempts(m.Need) && !r.isLockCommand(m):
 		return Gap{What: m.What, Reason: notSimulated + " and fails in every run, and --ignore-data exempts it"}
 	case dependence == "":
 		return Gap{What: m.What, Reason: notSimulated + " and fails in every run, but the locked work does not use it"}
@@ -161,38 +161,38 @@ func remedyFor(need guest.Need) string {
 	return cmp.Or(need.Remedy, "turn it off or replace it with a stub for the test")
 }
 
-func (e *explorer) exempts(need guest.Need) bool {
+func (s *subject) exempts(need guest.Need) bool {
 	if host, _, err := net.SplitHostPort(need.Name); err == nil {
-		return e.Program.Ignored.Match(need.Name) || e.Program.Ignored.Match(host)
+		return s.Program.Ignored.Match(need.Name) || s.Program.Ignored.Match(host)
 	}
-	return need.Name != "" && matchesPath(e.Program.Ignored, need.Name)
+	return need.Name != "" && matchesPath(s.Program.Ignored, need.Name)
 }
 
 // describeHiddenNeeds reports what the locked work needs although other threads or tasks use it, as those of a
 // client library do, and the files that it keeps data in. It reports whether the test can go on.
-func (e *explorer) describeHiddenNeeds(w *worker, solo *run, report *Report) bool {
+func (d *discovery) describeHiddenNeeds(solo *run) bool {
 	misses, works := solo.misses(), solo.works()
 	if solo.err != nil || len(misses) == 0 && len(solo.Files) == 0 {
 		return true
 	}
-	needed := func(m *evidence.Miss) bool { return !e.exempts(m.Need) && solo.directNeed(works, m) != "" }
+	needed := func(m *evidence.Miss) bool { return !d.exempts(m.Need) && solo.directNeed(works, m) != "" }
 	if len(works) == 0 || solo.distorted() || solo.failure() != "" && slices.ContainsFunc(misses, needed) {
-		e.describeFirstCause(solo, report)
+		d.describeFirstCause(solo)
 		return false
 	}
 	var control *run
 	withoutWork := func() *run {
 		if control == nil {
-			control = w.withoutWork(solo, works[0])
+			control = d.withoutWork(solo, works[0])
 		}
 		return control
 	}
 	for _, m := range firstMisses(misses) {
 		if dependence := solo.hiddenNeed(works, m, withoutWork); dependence != "" && !needed(m) {
-			report.addGap(e.missGap(solo, m, dependence))
+			d.report.addGap(d.missGap(solo, m, dependence))
 		}
 	}
-	e.describeFiles(solo, works, withoutWork, report)
+	d.describeFiles(solo, works, withoutWork)
 	return true
 }
 
@@ -240,7 +240,7 @@ func (r *run) longestSilence(k work) (longest time.Duration) {
 
 // withoutWork repeats a solo run without its work: a service gets no request, and a job no answer to the first of its work.
 // What the program still does then, it does in the background.
-func (w *worker) withoutWork(solo *run, first work) *run {
+func (d *discovery) withoutWork(solo *run, first work) *run {
 	last := first.held.At
 	for _, m := range firstMisses(solo.misses()) {
 		last = max(last, m.At)
@@ -248,17 +248,17 @@ func (w *worker) withoutWork(solo *run, first work) *run {
 	for _, use := range solo.Files {
 		last = max(last, use.At)
 	}
-	t, c := w.Target, solo.source
+	t, c := d.Target, solo.source
 	c.Horizon = min(last+time.Second, first.held.At+firstLook)
 	if len(solo.Exchanges) > 0 && solo.Exchanges[0].Sent.Before(first.from) {
 		t.Program.Requests, t.Program.Idle = nil, 0
 	} else if i := slices.IndexFunc(solo.Requests, func(q *evidence.Request) bool { return !q.Sent.Before(first.from) }); i >= 0 {
 		q := solo.Requests[i]
-		for _, server := range addOnce(w.lockServers, q.Server) {
+		for _, server := range addOnce(d.lockServers, q.Server) {
 			c = c.with(fault.Before(q.Client, "request", q.Number).Do(fault.Delay(q.Client, server, c.Horizon)))
 		}
 	}
-	return w.simulate(&t, c, maxEvents)
+	return d.simulate(&t, c, maxEvents)
 }
 
 // failure says how a solo run has gone wrong, or is "".
@@ -273,19 +273,19 @@ func (r *run) failure() string {
 }
 
 // cannotWork reports whether a first solo run already shows that no later one would say anything, and then says why.
-func (e *explorer) cannotWork(w *worker, solo *run, report *Report) bool {
+func (d *discovery) cannotWork(solo *run) bool {
 	if solo.err != nil {
 		return false
 	}
-	lacksDatabase := solo.WantedServer != "" && e.database() == nil
+	lacksDatabase := solo.WantedServer != "" && d.database() == nil
 	blamed := solo.failure() != "" && slices.ContainsFunc(solo.misses(), func(m *evidence.Miss) bool {
-		return m.Kind == guest.Store && !e.exempts(m.Need) && isBlamed(m, solo.Processes[0]) && solo.Processes[0].Exit.Crashed
+		return m.Kind == guest.Store && !d.exempts(m.Need) && isBlamed(m, solo.Processes[0]) && solo.Processes[0].Exit.Crashed
 	})
 	if len(solo.Unsupported) == 0 && !lacksDatabase && !blamed {
 		return false
 	}
-	w.count(solo)
-	e.describeFirstCause(solo, report)
+	d.count(solo)
+	d.describeFirstCause(solo)
 	return true
 }
 
@@ -321,11 +321,11 @@ func byBlame(misses []*evidence.Miss, p *evidence.Process) []*evidence.Miss {
 }
 
 // describeFirstCause reports what keeps a solo run from working, in place of all that follows from it.
-func (e *explorer) describeFirstCause(solo *run, report *Report) {
+func (d *discovery) describeFirstCause(solo *run) {
 	p, symptom := solo.Processes[0], solo.failure()
 	switch {
 	case symptom != "":
-	case len(e.Program.Requests) > 0 && len(p.Listeners) == 0:
+	case len(d.Program.Requests) > 0 && len(p.Listeners) == 0:
 		symptom = "never listens"
 	case !slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool { return q.Has(evidence.Grant) }):
 		symptom = "takes no lock"
@@ -350,15 +350,15 @@ func (e *explorer) describeFirstCause(solo *run, report *Report) {
 		return
 	}
 	// Without a cause that is certain, what else went wrong may matter more.
-	others := slices.DeleteFunc(slices.Clone(report.Gaps), func(g Gap) bool {
+	others := slices.DeleteFunc(slices.Clone(d.report.Gaps), func(g Gap) bool {
 		return g.Blocking && certain || slices.ContainsFunc(causes, func(cause Gap) bool { return cause.What == g.What })
 	})
 	if !certain {
-		report.Gaps = slices.Concat(others, causes)
+		d.report.Gaps = slices.Concat(others, causes)
 		return
 	}
 	causes[0].Output = p.Output
-	report.Gaps = slices.Concat(causes, others)
+	d.report.Gaps = slices.Concat(causes, others)
 }
 
 func unsupportedGap(what string) Gap { return Gap{What: what, Reason: notSimulated, Blocking: true} }

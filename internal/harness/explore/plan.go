@@ -25,11 +25,11 @@ const (
 
 // planner collects the experiments that the profile allows.
 type planner struct {
-	*explorer
+	testbed
 	experiments []job
 }
 
-func (e *explorer) allows(kind *experiment.Class) bool { return e.Profile.AllowsInTest(kind) }
+func (s *session) allows(kind *experiment.Class) bool { return s.Profile.AllowsInTest(kind) }
 
 func (p *planner) add(kind *experiment.Class, run func(*worker)) {
 	if p.allows(kind) {
@@ -38,37 +38,37 @@ func (p *planner) add(kind *experiment.Class, run func(*worker)) {
 }
 
 // plan returns the experiments with at most one fault, the simplest first.
-func (e *explorer) plan(w *worker, report *Report) []job {
-	p := &planner{explorer: e}
-	if e.Profile != experiment.Anything {
-		defer report.addGap(Gap{What: "other faults", Reason: "the profile " + string(e.Profile) + " leaves them out"})
+func (t *testbed) plan(report *Report) []job {
+	p := &planner{testbed: *t}
+	if t.Profile != experiment.Anything {
+		defer report.addGap(Gap{What: "other faults", Reason: "the profile " + string(t.Profile) + " leaves them out"})
 	}
-	if len(e.solo.Holds) == 0 {
-		p.addLockFreeFaults(w)
+	if len(t.solo.Holds) == 0 {
+		p.addLockFreeFaults()
 		return p.experiments
 	}
-	requests := e.distinct(e.solo, func(*evidence.Request) bool { return true })
+	requests := t.distinct(t.solo, func(*evidence.Request) bool { return true })
 	p.addContention(requests)
 	p.addHandovers()
 	p.addStandby()
 
-	hold, contended := e.solo.Holds[0], e.contended
+	hold, contended := t.solo.Holds[0], t.contended
 	for _, r := range requests {
-		p.addProcessFaults(e.solo, r)
+		p.addProcessFaults(t.solo, r)
 	}
-	for _, r := range e.distinct(contended, func(r *evidence.Request) bool {
-		return r.Client == clientName(e.rivals) && r.Hold == nil && r.Sent.At <= e.solo.HeldUntil(hold)
+	for _, r := range t.distinct(contended, func(r *evidence.Request) bool {
+		return r.Client == clientName(t.rivals) && r.Hold == nil && r.Sent.At <= t.solo.HeldUntil(hold)
 	}) {
 		p.addProcessFaults(contended, r)
 		p.addNetworkFaults(contended, r)
 	}
 	for _, r := range requests {
-		p.addNetworkFaults(e.solo, r)
+		p.addNetworkFaults(t.solo, r)
 	}
-	if len(e.lockServers) > 0 {
+	if len(t.lockServers) > 0 {
 		p.addOutages()
-		p.addServerFaults(w, report)
-		p.addDataServerFaults(w)
+		p.addServerFaults(report)
+		p.addDataServerFaults()
 	}
 	p.addLaterHolder()
 	p.addOvertaking()
@@ -214,11 +214,11 @@ func (p *planner) addOutages() {
 
 // followUps returns the experiments that add a second fault to a run. Recovery
 // code, such as the takeover of a stale lock, runs only after a first fault.
-func (e *explorer) followUps(r *run, seen novelty) []job {
-	if e.Together > 1 && len(e.solo.Holds) > 0 {
-		return e.combinations(r)
+func (t *testbed) followUps(r *run, seen novelty) []job {
+	if t.Together > 1 && len(t.solo.Holds) > 0 {
+		return t.combinations(r)
 	}
-	p := &planner{explorer: e}
+	p := &planner{testbed: *t}
 	for _, request := range r.Requests {
 		if r.err == nil && len(request.Effects) > 0 && r.IsLockRequest(request) && seen.add(request) {
 			p.addProcessFaults(r, request)
@@ -236,12 +236,12 @@ func (e *explorer) followUps(r *run, seen novelty) []job {
 
 // combinations returns the experiments that add each client fault at each kind
 // of request after a run's last fault.
-func (e *explorer) combinations(r *run) []job {
+func (t *testbed) combinations(r *run) []job {
 	if r.err != nil {
 		return nil
 	}
-	p := &planner{explorer: e}
-	for _, request := range e.distinct(r, func(q *evidence.Request) bool { return q.Sent.At > r.lastFault() }) {
+	p := &planner{testbed: *t}
+	for _, request := range t.distinct(r, func(q *evidence.Request) bool { return q.Sent.At > r.lastFault() }) {
 		p.addProcessFaults(r, request)
 		p.addNetworkFaults(r, request)
 	}

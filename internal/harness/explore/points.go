@@ -99,12 +99,12 @@ func takeoverSlack(c *evidence.Claim) time.Duration {
 // that concerns the lock or is sent under it. Requests are of one kind if the
 // same code sends them with the same effects. With several servers, the first
 // and the last of them stand for all.
-func (e *explorer) distinct(scene *run, wanted func(*evidence.Request) bool) []*evidence.Request {
+func (s *subject) distinct(scene *run, wanted func(*evidence.Request) bool) []*evidence.Request {
 	var chosen []*evidence.Request
 	seen := map[string]bool{}
 	for _, r := range scene.Requests {
 		relevant := scene.IsLockRequest(r) || scene.Protects(r) || r.Phase != evidence.Idle && len(r.Effects) > 0
-		if i := slices.Index(e.lockServers, r.Server); !relevant || r.Failed || !wanted(r) || !e.consensus && 0 < i && i < len(e.lockServers)-1 {
+		if i := slices.Index(s.lockServers, r.Server); !relevant || r.Failed || !wanted(r) || !s.consensus && 0 < i && i < len(s.lockServers)-1 {
 			continue
 		}
 		kind := fmt.Sprint(r.Signature(), r.Server, r.Phase, r.Hold != nil && r.Hold.Shared, r.Has(evidence.Grant), r.Has(evidence.Renew), r.Has(evidence.Remove))
@@ -127,9 +127,9 @@ func (n novelty) add(r *evidence.Request) bool {
 	return !known
 }
 
-func (e *explorer) newNovelty() novelty {
+func (s *subject) newNovelty() novelty {
 	n := novelty{}
-	for _, r := range e.solo.Requests {
+	for _, r := range s.solo.Requests {
 		n.add(r)
 	}
 	return n

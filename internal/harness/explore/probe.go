@@ -37,7 +37,7 @@ type probed struct {
 func (p probed) holdsUp() bool { return p.response == skips || p.response == waits }
 
 // probe lets c2 arrive while c1 is paused with a candidate's key. Rival is the solo run of c2.
-func (w *worker) probe(c *candidate, rival *run) probed {
+func (d *discovery) probe(c *candidate, rival *run) probed {
 	key := c.claim.Key
 	// A first try that fails alone, as for a script that is not loaded, succeeds once c1 has been there.
 	i := slices.IndexFunc(rival.Requests, func(q *evidence.Request) bool {
@@ -54,9 +54,9 @@ func (w *worker) probe(c *candidate, rival *run) probed {
 	var r *run
 	// The rival may be faster than alone, since c1 has prepared the way. If it gets ahead, it has to come later.
 	for _, margin := range []time.Duration{2 * hop, min(shortPause, cmp.Or(c.claim.TTL/4, shortPause))} {
-		meeting, arrival = w.meeting(c, rival, last, asks, margin)
+		meeting, arrival = d.meeting(c, rival, last, asks, margin)
 		meeting.Horizon = arrival + window + window/10 + time.Second
-		r = w.simulate(&w.Target, meeting.with(pauseAtReply(last, meeting.Horizon)), maxEvents/10)
+		r = d.simulate(&d.Target, meeting.with(pauseAtReply(last, meeting.Horizon)), maxEvents/10)
 		setter := slices.IndexFunc(r.Requests, func(q *evidence.Request) bool { return hasEffectOn(q, key, evidence.Grant) })
 		if setter >= 0 && r.Requests[setter].Client == last.Client && r.Requests[setter].Number == c.claim.Request.Number {
 			break
@@ -75,7 +75,7 @@ func (w *worker) probe(c *candidate, rival *run) probed {
 		p.response = unreached
 	default:
 		control := meeting.with(fault.Before(last.Client, "request", c.claim.Request.Number).Do(fault.Kill(last.Client)))
-		confirmed := w.takenIn(control, c, omitted)
+		confirmed := d.takenIn(control, c, omitted)
 		p.gates = slices.ContainsFunc(confirmed, func(q *evidence.Request) bool { return q.Has(evidence.Write) })
 		p.refuted = len(omitted) > 0 && len(confirmed) == 0
 		// The control may fail for another lock of c1's. The very next step is evidence even so.
@@ -97,13 +97,13 @@ func (w *worker) probe(c *candidate, rival *run) probed {
 }
 
 // meeting returns the case in which c2 asks for a candidate's key a little after c1 has set it, and when it does.
-func (w *worker) meeting(c *candidate, rival *run, set, asks *evidence.Request, margin time.Duration) (Case, time.Duration) {
+func (d *discovery) meeting(c *candidate, rival *run, set, asks *evidence.Request, margin time.Duration) (Case, time.Duration) {
 	// c1 starts late enough for c2 to come after it.
 	lead, rivalLead := set.Executed.At-c.scene.source.Starts[0], asks.Sent.At-rival.source.Starts[1]
 	start := max(0, rivalLead-lead)
 	arrival := start + lead + margin
 	meeting := Case{Starts: []time.Duration{start, arrival - rivalLead}}
-	if asks.Sent.At >= w.beforeTrigger(rival.source, 1) {
+	if asks.Sent.At >= d.beforeTrigger(rival.source, 1) {
 		return meeting, arrival
 	}
 	// Both set the key while they boot, which start times do not delay.
@@ -115,11 +115,11 @@ func (w *worker) meeting(c *candidate, rival *run, set, asks *evidence.Request, 
 }
 
 // takenIn returns those of some steps that c2 takes in a case.
-func (w *worker) takenIn(control Case, c *candidate, steps []*evidence.Request) []*evidence.Request {
+func (d *discovery) takenIn(control Case, c *candidate, steps []*evidence.Request) []*evidence.Request {
 	if len(steps) == 0 {
 		return nil
 	}
-	v := w.simulate(&w.Target, control, maxEvents/10).visitOf(c, control.Horizon)
+	v := d.simulate(&d.Target, control, maxEvents/10).visitOf(c, control.Horizon)
 	return slices.DeleteFunc(slices.Clone(steps), func(q *evidence.Request) bool { return !v.steps[stepOf(q)] })
 }
 
@@ -190,41 +190,6 @@ func (r *run) workAfterGrant(key string) (work []*evidence.Request, until time.D
 		until = min(until, claim.Request.Sent.At+time.Minute)
 	}
 	return nil, until
-}
-
-// ungatedWrites returns the signatures of the writes under the lock that a refused rival makes too, while it omits
-// others. A leader that runs alone makes all its writes under the lock, whether they need it or not.
-func (w *worker) ungatedWrites(solo *run) map[string]bool {
-	hold, underLock := solo.Holds[0], map[string]bool{}
-	for _, q := range solo.Requests {
-		if q.Hold != nil && q.WritesData() {
-			underLock[q.Signature()] = true
-		}
-	}
-	if len(underLock) < 2 {
-		return nil
-	}
-	start := solo.source.Starts[0]
-	c := Case{Starts: []time.Duration{start, start + shortPause}, Horizon: solo.coversAllWrites() + 2*shortPause}
-	r := w.simulate(&w.Target, c.with(firstGrant.Do(fault.Pause(hold.Client, fault.GC, c.Horizon))), maxEvents/10)
-	made, refused := map[string]bool{}, false
-	for _, q := range r.Requests {
-		if q.Client != clientName(1) || q.Hold != nil {
-			continue
-		}
-		if hold.Concerns(q) && q.Has(evidence.Grant) { // What it writes from here on may come after its release.
-			break
-		}
-		refused = refused || hold.Concerns(q)
-		if refused && q.Has(evidence.Write) && underLock[q.Signature()] {
-			made[q.Signature()] = true
-		}
-	}
-	crashes := slices.ContainsFunc(r.Processes, func(p *evidence.Process) bool { return p.Exit.Crashed })
-	if !r.isWhole() || crashes || len(made) == len(underLock) {
-		return nil
-	}
-	return made
 }
 
 func touches(q *evidence.Request, key string) bool {

@@ -12,7 +12,7 @@ import (
 // application's by who uses them: only the code that adds or takes the job, and no line of the job itself.
 
 // learnQueue finds out whether a solo run is that of a queue worker, and reports whether it is.
-func (e *explorer) learnQueue(solo *run, report *Report) bool {
+func (d *discovery) learnQueue(solo *run) bool {
 	var jobs evidence.Patterns
 	var fetches []string
 	queueCode := map[string]bool{}
@@ -36,12 +36,12 @@ func (e *explorer) learnQueue(solo *run, report *Report) bool {
 	if len(jobs) == 0 {
 		return false
 	}
-	e.Program.Jobs, e.Program.Fetches, e.Program.Queue = jobs, fetches, e.keysOnlyOf(solo, queueCode)
-	if len(e.Program.Lock) == 0 && !slices.ContainsFunc(e.candidates(solo), func(c *candidate) bool { return c.actsAsLock() || c.isPrimitive() }) {
-		e.Program.Queue = nil // The queue is the only lock that there is.
+	d.Program.Jobs, d.Program.Fetches, d.Program.Queue = jobs, fetches, d.keysOnlyOf(solo, queueCode)
+	if len(d.Program.Lock) == 0 && !slices.ContainsFunc(d.candidates(solo), func(c *candidate) bool { return c.actsAsLock() || c.isPrimitive() }) {
+		d.Program.Queue = nil // The queue is the only lock that there is.
 		return false
 	}
-	report.addGap(Gap{What: "the queue " + strings.Join(jobs, ", "),
+	d.report.addGap(Gap{What: "the queue " + strings.Join(jobs, ", "),
 		Reason: "the keys that only its own code uses are taken for neither lock nor data; name one with --lock or --data if it is"})
 	return true
 }
@@ -61,7 +61,7 @@ func firstAddition(requests []*evidence.Request, key string) *evidence.Request {
 func callSite(q *evidence.Request) string { return fmt.Sprint(q.Caller.Stack) }
 
 // keysOnlyOf returns the families of the keys that a run uses only from some call sites, or from no line of the user's.
-func (e *explorer) keysOnlyOf(solo *run, sites map[string]bool) (only evidence.Patterns) {
+func (d *discovery) keysOnlyOf(solo *run, sites map[string]bool) (only evidence.Patterns) {
 	var others evidence.Patterns
 	for _, q := range solo.Requests {
 		keys := slices.Clone(q.Keys)
@@ -69,7 +69,7 @@ func (e *explorer) keysOnlyOf(solo *run, sites map[string]bool) (only evidence.P
 			keys = append(keys, effect.Key)
 		}
 		for _, key := range keys {
-			if (sites[callSite(q)] || len(q.Caller.Stack) == 0) && !e.Program.Lock.Match(key) && !e.Program.Data.MatchData(key) {
+			if (sites[callSite(q)] || len(q.Caller.Stack) == 0) && !d.Program.Lock.Match(key) && !d.Program.Data.MatchData(key) {
 				only = addOnce(only, evidence.Family(key))
 			} else {
 				others = addOnce(others, evidence.Family(key))

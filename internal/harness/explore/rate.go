@@ -16,35 +16,35 @@ const (
 )
 
 // rateJobs lets two copies of a scheduled job run with clocks that differ a little.
-func (e *explorer) rateJobs() []job {
-	first := e.solo.Holds[0]
-	if e.tick == 0 || len(first.Claims) == 0 {
+func (t *testbed) rateJobs() []job {
+	first := t.solo.Holds[0]
+	if t.tick == 0 || len(first.Claims) == 0 {
 		return nil
 	}
 	var ticks []time.Duration
-	for _, h := range e.solo.Holds {
+	for _, h := range t.solo.Holds {
 		if len(h.Claims) > 0 && h.Claims[0].Request.Signature() == first.Claims[0].Request.Signature() {
 			ticks = append(ticks, h.Attempted.At)
 		}
 	}
 	skew, tally := clockSkew, &judge.Window{}
-	switch end, finishes := e.solo.finish(); {
+	switch end, finishes := t.solo.finish(); {
 	case len(ticks) >= 3: // The first may not be one of the schedule's.
 		period := ticks[2] - ticks[1]
 		skew, tally.From = min(skew, period/4), ticks[1]-period/4
 		tally.To = tally.From + ticksCounted*period
 	case finishes:
-		tally.To = end + skew + e.tail
+		tally.To = end + skew + t.tail
 	default:
 		return nil
 	}
-	start := e.solo.source.Starts[0]
+	start := t.solo.source.Starts[0]
 	c := Case{Starts: []time.Duration{start, start}, Horizon: tally.To, Tally: tally}.at(0, fault.ClockStep(clientName(1), -skew))
 	x := job{counts: func(r *run) bool { return r.buggy }, run: func(w *worker) {
 		r := w.tryWithin(c, sequelEvents)
 		r.contended = r.rivalActive(clientName(0), tally.From, tally.To)
 	}}
-	if e.allows(experiment.ClientClockBack) {
+	if t.allows(experiment.ClientClockBack) {
 		x.fault = experiment.ClientClockBack
 	}
 	return []job{x}

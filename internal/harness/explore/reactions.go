@@ -17,16 +17,16 @@ import (
 
 // sequels returns a sequel for each way in which a copy has reacted to a fault that heals. The first of
 // each class of fault come first, in case not all can be run.
-func (e *explorer) sequels(first []result, usual *run) []sequel {
+func (s *subject) sequels(first []result, usual *run) []sequel {
 	familiar, seen := map[string]bool{}, map[string]bool{"": true}
-	for _, q := range slices.Concat(e.solo.Requests, e.contended.Requests, usual.Requests) {
+	for _, q := range slices.Concat(s.solo.Requests, s.contended.Requests, usual.Requests) {
 		familiar[fate(q)] = true
 	}
 	var rounds [][]sequel
 	perClass := map[*experiment.Class]int{}
 	for _, result := range first {
 		for _, r := range result.runs {
-			c, heals := e.sequelOf(r)
+			c, heals := s.sequelOf(r)
 			if !heals {
 				continue
 			}
@@ -78,7 +78,7 @@ func (r *run) reaction(a *Aftermath, familiar map[string]bool) string {
 }
 
 // sequelOf returns a run's case with an aftermath, and whether it has faults that all heal.
-func (e *explorer) sequelOf(r *run) (c Case, heals bool) {
+func (s *subject) sequelOf(r *run) (c Case, heals bool) {
 	c = r.source
 	if !r.isWhole() || r.missed || len(c.Faults) == 0 || c.Again > 0 || len(c.Boots) > 0 {
 		return c, false
@@ -91,7 +91,7 @@ func (e *explorer) sequelOf(r *run) (c Case, heals bool) {
 			continue
 		case a.Kind.AffectsClock(), a.Mode == fault.Suspend, a.Kind.SplitsNetwork() && a.Duration == 0, a.Duration >= observationHorizon:
 			return c, false
-		case judge.DestroysData(a) && (a.Kind != fault.KindRestart || e.needsDataOf(a.Target)):
+		case judge.DestroysData(a) && (a.Kind != fault.KindRestart || s.needsDataOf(a.Target)):
 			return c, false
 		case a.Kind.SplitsNetwork():
 			redelivered, _ := tcp.Redelivery(a.Duration)
@@ -109,13 +109,13 @@ func (e *explorer) sequelOf(r *run) (c Case, heals bool) {
 	}
 	// The sequel has no use for the day that a rival has waited for a dead client's key.
 	waitsForADay := r.End > healed+judge.Eternity
-	return e.continued(c, survivor, healed).withAftermath(func(a *Aftermath) { a.Terminated = terminated }), !waitsForADay
+	return s.continued(c, survivor, healed).withAftermath(func(a *Aftermath) { a.Terminated = terminated }), !waitsForADay
 }
 
 // needsDataOf reports whether the work may depend on data that a server loses when it restarts.
-func (e *explorer) needsDataOf(server string) bool {
+func (s *subject) needsDataOf(server string) bool {
 	seeds := func(q *evidence.Request) bool {
-		return q.Server == server && q.Has(evidence.Write) && q.Hold == nil && !e.solo.IsLockRequest(q)
+		return q.Server == server && q.Has(evidence.Write) && q.Hold == nil && !s.solo.IsLockRequest(q)
 	}
-	return !slices.Contains(e.baseline.Durable, server) && (len(e.Setup) > 0 || slices.ContainsFunc(e.solo.Requests, seeds))
+	return !slices.Contains(s.baseline.Durable, server) && (len(s.Setup) > 0 || slices.ContainsFunc(s.solo.Requests, seeds))
 }

@@ -115,19 +115,19 @@ func (e *explorer) affordable(all []sequel, calm cost, report *Report) (chosen [
 }
 
 // continued returns a case with an aftermath.
-func (e *explorer) continued(c Case, survivor int, healed time.Duration) Case {
-	solo := e.solo
+func (s *subject) continued(c Case, survivor int, healed time.Duration) Case {
+	solo := s.solo
 	start := solo.source.Starts[0]
 	end, finishes := solo.finish()
 	a := &Aftermath{Survivor: survivor, Newcomer: len(c.Starts), Copies: len(c.Starts), Healed: healed,
-		Lead: e.Program.After + e.headway, Endless: !finishes}
+		Lead: s.Program.After + s.headway, Endless: !finishes}
 	// The copies that wait for the lock get it after a lease, and then do their work. Polling slows them down a little.
-	a.From = healed + e.lease + 2*time.Second
+	a.From = healed + s.lease + 2*time.Second
 	if finishes {
 		a.From += end - start - a.Lead
 	}
 	a.From += (a.From - start) / 10
-	a.Shared = 2*solo.longestPause(start+a.Lead) + e.tail
+	a.Shared = 2*solo.longestPause(start+a.Lead) + s.tail
 	a.Alone = a.Shared
 	if a.Endless { // This keeps the newcomer out of step with a periodic survivor.
 		a.Alone += a.Shared / 7
@@ -154,21 +154,21 @@ func (r *run) longestPause(last time.Duration) time.Duration {
 }
 
 // restarts returns the sequels in which c1 is killed with the lock, and comes back under its own name.
-func (e *explorer) restarts() (all []sequel) {
-	if !e.allows(experiment.ClientRestart) {
+func (t *testbed) restarts() (all []sequel) {
+	if !t.allows(experiment.ClientRestart) {
 		return nil
 	}
-	hold := e.solo.Holds[0]
+	hold := t.solo.Holds[0]
 	add := func(kill fault.Fault, at time.Duration) {
-		c := e.withRivals(e.solo.source.with(kill), hold.Lock, at+2*hop+e.arrivalOffset())
+		c := t.withRivals(t.solo.source.with(kill), hold.Lock, at+2*hop+t.arrivalOffset())
 		c.Restart = true
-		lead := hold.From.At - e.solo.source.Starts[0]
-		all = append(all, sequel{Case: e.continued(c, 0, at+process.RestartDelay+lead+e.tail), class: experiment.ClientRestart})
+		lead := hold.From.At - t.solo.source.Starts[0]
+		all = append(all, sequel{Case: t.continued(c, 0, at+process.RestartDelay+lead+t.tail), class: experiment.ClientRestart})
 	}
 	add(firstGrant.Do(fault.Kill(hold.Client)), hold.From.At)
 	// Each restart of a service is another boot.
-	if writes := e.solo.Writes(hold); len(writes) > 0 && writes[0].Received.Happened() && !e.sharesBoots() {
-		after := around(e.solo, writes[0])[1]
+	if writes := t.solo.Writes(hold); len(writes) > 0 && writes[0].Received.Happened() && !t.sharesBoots() {
+		after := around(t.solo, writes[0])[1]
 		add(after.anchor.Do(fault.Kill(hold.Client)), after.moment.At)
 	}
 	return all
@@ -243,18 +243,18 @@ func (r *run) resumesAt(from time.Duration) bool {
 }
 
 // keptLockJobs sends a fresh copy to a lock that c1 keeps although it has fallen silent, without any fault.
-func (e *explorer) keptLockJobs() []job {
+func (s *subject) keptLockJobs() []job {
 	var silent time.Duration
-	for _, q := range e.solo.Requests {
-		if e.solo.IsWork(q) || e.solo.IsLockRequest(q) && !q.Farewell {
+	for _, q := range s.solo.Requests {
+		if s.solo.IsWork(q) || s.solo.IsLockRequest(q) && !q.Farewell {
 			silent = max(q.Sent.At, q.Received.At) + hop
 		}
 	}
-	c := e.continued(e.solo.source, 0, silent).withAftermath(func(a *Aftermath) {
+	c := s.continued(s.solo.source, 0, silent).withAftermath(func(a *Aftermath) {
 		a.From, a.Alone, a.Controlled = max(silent, a.Lead), 0, true
-		a.Shared = 2*(silent-e.solo.source.Starts[0]-a.Lead) + defaultLease
+		a.Shared = 2*(silent-s.solo.source.Starts[0]-a.Lead) + defaultLease
 	})
-	if e.solo.KeptLock(c.watch().Shared) == nil {
+	if s.solo.KeptLock(c.watch().Shared) == nil {
 		return nil
 	}
 	return []job{{run: func(w *worker) { w.tryWithin(c, sequelEvents) }}}

@@ -9,15 +9,15 @@ import (
 
 // withEitherURL simulates a program, and once more with [Target.OtherURL] if it has not reached the database.
 // The program keeps that setting if it helps, or cannot do harm. The user's own comes later, and wins.
-func (e *explorer) withEitherURL(program *process.Program, simulate func() *run) *run {
+func (d *discovery) withEitherURL(program *process.Program, simulate func() *run) *run {
 	first := simulate()
-	if e.OtherURL == "" || first.err != nil || e.reachesDatabase(first) {
+	if d.OtherURL == "" || first.err != nil || d.reachesDatabase(first) {
 		return first
 	}
 	own := program.Env
-	program.Env = slices.Concat([]string{e.OtherURL}, own)
+	program.Env = slices.Concat([]string{d.OtherURL}, own)
 	second := simulate()
-	if e.reachesDatabase(second) || first.exitsWithError() {
+	if d.reachesDatabase(second) || first.exitsWithError() {
 		return second
 	}
 	if program.Env = own; second.err != nil || second.exitsWithError() {
@@ -30,7 +30,7 @@ func (r *run) exitsWithError() bool {
 	return slices.ContainsFunc(slices.Concat(r.Setup, r.Processes), func(p *evidence.Process) bool { return p.Exit.Code != 0 })
 }
 
-func (e *explorer) reachesDatabase(r *run) bool {
-	toDatabase := func(q *evidence.Request) bool { return q.Server == e.database().Name() }
+func (d *discovery) reachesDatabase(r *run) bool {
+	toDatabase := func(q *evidence.Request) bool { return q.Server == d.database().Name() }
 	return slices.ContainsFunc(r.Requests, toDatabase) || slices.ContainsFunc(r.SetupRequests, toDatabase)
 }

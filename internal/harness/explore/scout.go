@@ -12,27 +12,29 @@ const scoutsPerFault = 4
 
 // scout runs the experiments that find most bugs, before the discovery boots the program again to learn what varies in its
 // writes. They count only if the test ends early. When their turn comes, the runtime has their processes cached.
-func (e *explorer) scout(w *worker, solo *run) {
-	mayNotGetTheirTurn := e.Budget > 0 && e.Budget < DefaultBudget/10 // The report would lack what they have announced.
-	if !e.sharesBoots() || e.Found == nil && !e.FailFast || mayNotGetTheirTurn {
+func (d *discovery) scout(solo *run) {
+	mayNotGetTheirTurn := d.Budget > 0 && d.Budget < DefaultBudget/10 // The report would lack what they have announced.
+	if !d.sharesBoots() || d.Found == nil && !d.FailFast || mayNotGetTheirTurn {
 		return
 	}
-	p, scouts := &planner{explorer: e}, []job{{run: func(w *worker) { w.assess(new(*solo)) }}}
-	requests := e.distinct(e.solo, func(*evidence.Request) bool { return true })
+	p, scouts := &planner{testbed: d.testbed}, []job{{run: func(w *worker) { w.assess(new(*solo)) }}}
+	requests := d.distinct(d.solo, func(*evidence.Request) bool { return true })
 	p.addContention(requests)
 	for _, r := range requests {
-		p.addProcessFaults(e.solo, r)
+		p.addProcessFaults(d.solo, r)
 	}
 	for _, class := range []*experiment.Class{experiment.Contention, experiment.Pause, experiment.Kill} {
 		others := func(x job) bool { return x.fault != class }
 		scouts = append(scouts, fromBothEnds(slices.DeleteFunc(slices.Clone(p.experiments), others), scoutsPerFault)...)
 	}
 	results := make([]result, len(scouts))
-	e.runWave(scouts, results, 0, 1, nil)
+	d.runWave(scouts, results, 0, 1, nil)
 	for i := range results {
-		e.scouted.Merge(&results[i].Report)
+		d.scouted.Merge(&results[i].Report)
 	}
-	w.leaveIfOver()
+	if d.leaveIfInterrupted(); d.failsFast(&d.scouted) {
+		panic(departure{})
+	}
 }
 
 // fromBothEnds returns the first item, the last, the second and so on. The acquire and the release are where most bugs are.

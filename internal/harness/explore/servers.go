@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"locksim/faults"
 	"locksim/history"
 	"locksim/internal/experiment"
 	"locksim/internal/fault"
@@ -31,7 +30,7 @@ type serverFault struct {
 	atGrant bool
 }
 
-func (p *planner) addServerFaults(w *worker, report *Report) {
+func (p *planner) addServerFaults(report *Report) {
 	add := func(kind *experiment.Class, f serverFault) { p.add(kind, func(w *worker) { w.strikeServers(f) }) }
 	// On several servers, a fault hits them all, or else the leader or one of a bare majority.
 	everywhere := func(kind *experiment.Class, setup Case, arrival time.Duration, action func(server string) fault.Action) {
@@ -52,7 +51,7 @@ func (p *planner) addServerFaults(w *worker, report *Report) {
 	}
 
 	solo, primary := p.solo.source, p.lockServers[0]
-	can := faults.Of(w.runner.World().Machine(primary))
+	can := p.abilities[primary]
 	if can.Restart {
 		everywhere(experiment.Restart, solo, 0, func(s string) fault.Action { return fault.Restart(s, fault.ProcessCrash, 0) })
 		busy := solo
@@ -120,11 +119,11 @@ func (t *Target) isResource(server string) bool {
 }
 
 // addDataServerFaults injects faults into the databases that have the data but not the lock.
-func (p *planner) addDataServerFaults(w *worker) {
+func (p *planner) addDataServerFaults() {
 	for _, resource := range p.Resources {
 		server := resource.Name()
 		used := slices.ContainsFunc(p.solo.Requests, func(r *evidence.Request) bool { return r.Server == server })
-		if !used || slices.Contains(p.lockServers, server) || !faults.Of(w.runner.World().Machine(server)).Restart {
+		if !used || slices.Contains(p.lockServers, server) || !p.abilities[server].Restart {
 			continue
 		}
 		add := func(kind *experiment.Class, action fault.Action) {

@@ -24,25 +24,25 @@ const firstIdle = 2 * time.Minute
 
 // chooseListener tries a service's other listeners if its first one knows none of the requests, as
 // one for metrics would not. It returns the solo run with the listener that it has chosen.
-func (e *explorer) chooseListener(w *worker, first *run) *run {
+func (d *discovery) chooseListener(first *run) *run {
 	known := func(x *evidence.Exchange) bool { return x.Status != 0 && x.Status != http.StatusNotFound }
 	if first.err != nil || len(first.Exchanges) == 0 || slices.ContainsFunc(first.Exchanges, known) {
 		return first
 	}
-	for _, e.Program.Listener = range first.Processes[0].Listeners[1:] {
-		if r := w.observe(0, 0); slices.ContainsFunc(r.Exchanges, known) {
+	for _, d.Program.Listener = range first.Processes[0].Listeners[1:] {
+		if r := d.observe(0, 0); slices.ContainsFunc(r.Exchanges, known) {
 			return r
 		}
 	}
-	e.Program.Listener = ""
+	d.Program.Listener = ""
 	return first
 }
 
 // learnIdle lets a service or a worker run on after its work for a lease, and for twice its longest silence.
-func (e *explorer) learnIdle(solo *run) {
-	last, silence, lease := e.Program.After, time.Duration(0), time.Duration(0)
+func (d *discovery) learnIdle(solo *run) {
+	last, silence, lease := d.Program.After, time.Duration(0), time.Duration(0)
 	for _, q := range solo.Requests {
-		if !e.Program.IsWork(q) {
+		if !d.Program.IsWork(q) {
 			continue
 		}
 		silence, last = max(silence, q.Sent.At-last), max(last, q.Sent.At, q.Received.At)
@@ -50,7 +50,7 @@ func (e *explorer) learnIdle(solo *run) {
 			lease = max(lease, effect.TTL)
 		}
 	}
-	e.Program.Idle = (2*silence + min(cmp.Or(lease, defaultLease), time.Minute)).Round(time.Second) + time.Second
+	d.Program.Idle = (2*silence + min(cmp.Or(lease, defaultLease), time.Minute)).Round(time.Second) + time.Second
 }
 
 // withoutStartUp leaves out the locks that a service has released before its first request, such as that of a migration.
@@ -71,21 +71,21 @@ func withoutStartUp(all []*candidate, report *Report) []*candidate {
 }
 
 // describeRequests reports the requests that have not reached the program's logic, or the lack of any.
-func (e *explorer) describeRequests(solo *run, testable bool, report *Report) {
+func (d *discovery) describeRequests(solo *run, testable bool) {
 	if solo.err != nil {
 		return
 	}
 	p := solo.Processes[0]
 	listens := "it listens on " + strings.Join(p.Listeners, " and ")
 	switch {
-	case len(e.Program.Requests) == 0 && len(p.Listeners) > 0 && !p.Visited:
-		report.addGap(Gap{What: "its request handlers", Blocking: !testable,
+	case len(d.Program.Requests) == 0 && len(p.Listeners) > 0 && !p.Visited:
+		d.report.addGap(Gap{What: "its request handlers", Blocking: !testable,
 			Reason: listens + ", but got no request; send one with --request 'POST /path'"})
-	case len(e.Program.Requests) > 0 && len(p.Listeners) == 0:
-		report.addGap(Gap{What: "--request", Blocking: true, Reason: "the program never listened" + exitNote(p)})
-	case len(solo.Exchanges) < len(e.Program.Requests) && !slices.ContainsFunc(solo.Exchanges, (*evidence.Exchange).Failed):
-		line, _, _ := strings.Cut(e.Program.Requests[len(solo.Exchanges)], " HTTP/")
-		report.addGap(Gap{What: line, Blocking: true,
+	case len(d.Program.Requests) > 0 && len(p.Listeners) == 0:
+		d.report.addGap(Gap{What: "--request", Blocking: true, Reason: "the program never listened" + exitNote(p)})
+	case len(solo.Exchanges) < len(d.Program.Requests) && !slices.ContainsFunc(solo.Exchanges, (*evidence.Exchange).Failed):
+		line, _, _ := strings.Cut(d.Program.Requests[len(solo.Exchanges)], " HTTP/")
+		d.report.addGap(Gap{What: line, Blocking: true,
 			Reason: "it was not sent: " + listens + ", but not at the port that the request names, or no longer, or an earlier response never ends"})
 	}
 	for _, x := range solo.Exchanges {
@@ -100,22 +100,22 @@ func (e *explorer) describeRequests(solo *run, testable bool, report *Report) {
 		if x.Failed() && testable {
 			gap.Output = append(gap.Output, p.Output...)
 		}
-		report.addGap(gap)
+		d.report.addGap(gap)
 	}
 }
 
 // describeSoleOwner reports a key that may be a lock whose owner comes from the request. If all
 // callers send the same, each takes that lock for its own, and nobody is held up.
-func (e *explorer) describeSoleOwner(solo *run, report *Report) {
-	requests := strings.Join(e.Program.Requests, "\n")
+func (d *discovery) describeSoleOwner(solo *run) {
+	requests := strings.Join(d.Program.Requests, "\n")
 	for _, q := range solo.Requests {
 		for _, effect := range q.Effects {
 			c := effect.Claim
-			leased := effect.Kind == evidence.Grant && c.TTL > 0 && e.Program.Judges(c.Key)
-			if !leased || !hasField(requests, c.Value) || !e.contenders[0].repeatsClaim(c) {
+			leased := effect.Kind == evidence.Grant && c.TTL > 0 && d.Program.Judges(c.Key)
+			if !leased || !hasField(requests, c.Value) || !d.contenders[0].repeatsClaim(c) {
 				continue
 			}
-			report.addGap(Gap{What: "two owners of " + c.Key, Blocking: true,
+			d.report.addGap(Gap{What: "two owners of " + c.Key, Blocking: true,
 				Reason: "it gets a TTL and the value " + strconv.Quote(c.Value) + " from the request, which is the same for all callers. " +
 					"If it is a lock, put " + httpfile.Caller + " into that part of --request; if not, exempt it with --ignore-data"})
 			return

@@ -46,32 +46,31 @@ func Prepare(ctx context.Context, target Target, options Options) Target {
 	if target.prepared {
 		return target
 	}
-	e := &explorer{Target: target, Options: options, ctx: ctx}
-	w := e.newWorker()
-	defer w.runner.Close()
-	e.Setup, e.prepared = nil, true
-	if !untilLeft(func() { e.prepare(w, target.Setup) }) {
-		e.failure = &Report{Gaps: []Gap{e.stopGap()}}
+	d := newDiscovery(&session{Options: options, ctx: ctx}, target, &Report{})
+	defer d.runner.Close()
+	d.Setup, d.prepared = nil, true
+	if !untilLeft(func() { d.prepare(target.Setup) }) {
+		d.failure = &Report{Gaps: []Gap{d.stopGap()}}
 	}
-	return e.Target
+	return d.Target
 }
 
-func (e *explorer) prepare(w *worker, setups []process.Program) {
-	if kept := e.setUp; kept.finished > 0 {
-		e.Setup, e.Resources, e.Gaps, e.Program.After = slices.Clip(kept.playbacks), kept.resources, kept.gaps, kept.end
+func (d *discovery) prepare(setups []process.Program) {
+	if kept := d.setUp; kept.finished > 0 {
+		d.Setup, d.Resources, d.Gaps, d.Program.After = slices.Clip(kept.playbacks), kept.resources, kept.gaps, kept.end
 	}
-	for _, setup := range setups[e.setUp.finished:] {
-		e.enter(SettingUp)
-		if e.failure = e.runSetup(w, setup); e.failure != nil {
-			e.Setup = setups // The caller may want to ask them why.
+	for _, setup := range setups[d.setUp.finished:] {
+		d.enter(SettingUp)
+		if d.failure = d.runSetup(setup); d.failure != nil {
+			d.Setup = setups // The caller may want to ask them why.
 			return
 		}
-		e.setUp = setUp{e.setUp.finished + 1, e.Setup, e.Resources, e.Gaps, e.Program.After}
+		d.setUp = setUp{d.setUp.finished + 1, d.Setup, d.Resources, d.Gaps, d.Program.After}
 	}
-	if e.database() != nil {
-		e.enter(Starting)
-		e.assumeRequestTrigger()
-		e.whileRivalBoots(func() { e.adoptOwnSchema(w) })
+	if d.database() != nil {
+		d.enter(Starting)
+		d.assumeRequestTrigger()
+		d.whileRivalBoots(func() { d.adoptOwnSchema() })
 	}
 }
 
@@ -89,28 +88,28 @@ func (t *Target) addSetup(spec *trial.Spec) {
 }
 
 // runSetup adds what a set-up program leaves to the target, or else returns what went wrong.
-func (e *explorer) runSetup(w *worker, setup process.Program) *Report {
-	setup.After, setup.Idle = e.Program.After, setupIdle
-	r := e.withEitherURL(&setup, func() *run {
-		building := e.building()
-		building.Setup = append(slices.Clip(e.Setup), setup)
-		return w.simulate(&building, Case{Horizon: setup.After + firstLook}, maxEvents)
+func (d *discovery) runSetup(setup process.Program) *Report {
+	setup.After, setup.Idle = d.Program.After, setupIdle
+	r := d.withEitherURL(&setup, func() *run {
+		building := d.building()
+		building.Setup = append(slices.Clip(d.Setup), setup)
+		return d.simulate(&building, Case{Horizon: setup.After + firstLook}, maxEvents)
 	})
-	end, problem, output := r.setupEnd(len(e.Setup))
+	end, problem, output := r.setupEnd(len(d.Setup))
 	if problem != "" {
 		gap := Gap{What: "anything", Reason: "the set-up " + setup.Path + " " + problem, Output: output, Blocking: true}
 		return &Report{Gaps: []Gap{gap}, WantedServer: r.WantedServer}
 	}
 	for _, m := range firstMisses(r.Misses) {
 		// A command that a simulated server does not know was meant to leave something there.
-		e.Gaps = append(slices.Clip(e.Gaps), Gap{What: m.What + " in the set-up " + setup.Path,
+		d.Gaps = append(slices.Clip(d.Gaps), Gap{What: m.What + " in the set-up " + setup.Path,
 			Reason: notSimulated + ", and the set-up has gone on without it", Blocking: m.Request != nil && m.Kind == guest.Store})
 	}
-	if playback, needed := process.Playback(w.runner.World(), r.Setup[len(e.Setup)]); needed {
-		e.Setup = append(e.Setup, playback)
+	if playback, needed := process.Playback(d.runner.World(), r.Setup[len(d.Setup)]); needed {
+		d.Setup = append(d.Setup, playback)
 	}
-	e.Target = e.withSchema(w.built().Schema)
-	e.Program.After = end.Truncate(time.Second) + time.Second + settling
+	d.Target = d.withSchema(d.built().Schema)
+	d.Program.After = end.Truncate(time.Second) + time.Second + settling
 	return nil
 }
 
@@ -186,9 +185,9 @@ func (t Target) withSchema(schema string) Target {
 }
 
 // built returns what the worker's last run has done to the schema.
-func (w *worker) built() (b database.Built) {
-	if db := w.database(); db != nil {
-		if server := database.Find(w.runner.World(), db.Name()); server != nil {
+func (d *discovery) built() (b database.Built) {
+	if db := d.database(); db != nil {
+		if server := database.Find(d.runner.World(), db.Name()); server != nil {
 			b = server.Built
 		}
 	}

@@ -20,9 +20,9 @@ const (
 	Minimizing Phase = "minimizing the findings"
 )
 
-func (e *explorer) enter(phase Phase) {
-	if e.Phase != nil {
-		e.Phase(phase)
+func (s *session) enter(phase Phase) {
+	if s.Phase != nil {
+		s.Phase(phase)
 	}
 }
 
@@ -46,17 +46,17 @@ func (w *worker) noteFinding(r *run, v rules.Violation) {
 	}
 }
 
-func (e *explorer) isBug(f Finding) bool {
-	return f.Level == rules.Error && !slices.Contains(e.Allow, f.Rule)
+func (s *session) isBug(f Finding) bool {
+	return f.Level == rules.Error && !slices.Contains(s.Allow, f.Rule)
 }
 
 // failsFast reports whether a test has to end with what a report holds.
-func (e *explorer) failsFast(report *Report) bool {
-	return e.FailFast && slices.ContainsFunc(report.Findings, e.isBug)
+func (s *session) failsFast(report *Report) bool {
+	return s.FailFast && slices.ContainsFunc(report.Findings, s.isBug)
 }
 
 // isOver reports whether a test has been interrupted, or fails fast.
-func (e *explorer) isOver(report *Report) bool { return e.ctx.Err() != nil || e.failsFast(report) }
+func (s *session) isOver(report *Report) bool { return s.ctx.Err() != nil || s.failsFast(report) }
 
 // departure is the panic with which a worker leaves steps that each need the one before.
 type departure struct{}
@@ -64,13 +64,6 @@ type departure struct{}
 // leaveIfInterrupted ends the steps of the enclosing [untilLeft] if the test has been interrupted.
 func (w *worker) leaveIfInterrupted() {
 	if w.ctx.Err() != nil {
-		panic(departure{})
-	}
-}
-
-// leaveIfOver also ends them at the first bug of a test that fails fast.
-func (w *worker) leaveIfOver() {
-	if w.leaveIfInterrupted(); w.failsFast(&w.scouted) {
 		panic(departure{})
 	}
 }
@@ -87,18 +80,18 @@ func untilLeft(steps func()) (finished bool) {
 }
 
 // stopGap says why a test has ended early.
-func (e *explorer) stopGap() Gap {
+func (s *session) stopGap() Gap {
 	reason := "--fail-fast stops at the first bug"
-	if e.ctx.Err() != nil {
+	if s.ctx.Err() != nil {
 		reason = "interrupted"
 	}
 	return Gap{What: "the remaining faults", Reason: reason, Blocking: true}
 }
 
 // inBackground runs some steps on a worker of their own, and returns a function that waits for them.
-// They see the explorer as it is now, and must leave their results in variables of the caller.
-func (e *explorer) inBackground(steps func(*worker)) (wait func()) {
-	w := (&explorer{Target: e.Target, profile: e.profile, ctx: e.ctx}).newWorker()
+// They see the subject as it is now, and must leave their results in variables of the caller.
+func (t *testbed) inBackground(steps func(*worker)) (wait func()) {
+	w := t.newWorker()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

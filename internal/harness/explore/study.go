@@ -34,9 +34,9 @@ type study struct {
 	judge.Samples
 }
 
-// beginStudy makes the serial runs, given the solo runs of c1 and c2. Until [explorer.finishStudy] has
+// beginStudy makes the serial runs, given the solo runs of c1 and c2. Until [discovery.finishStudy] has
 // learned what varies, the reference takes every value for random, and no count of effects for final.
-func (e *explorer) beginStudy(w *worker, first, second *run) study {
+func (d *discovery) beginStudy(first, second *run) study {
 	samples := judge.Samples{Solo: []*evidence.Log{first.Log, second.Log}}
 	start := first.source.Starts[0]
 	firstEnd, firstFinishes := first.finish()
@@ -49,12 +49,12 @@ func (e *explorer) beginStudy(w *worker, first, second *run) study {
 		c := Case{Starts: starts}
 		if starts[1-ahead] = end + 10*hop; !samples.Finite {
 			c = c.at(end, fault.Kill(clientName(ahead)))
-			starts[1-ahead] += e.lease
-		} else if len(e.Program.Jobs) > 0 { // An idle worker would take the next one's job, and never do it.
+			starts[1-ahead] += d.lease
+		} else if len(d.Program.Jobs) > 0 { // An idle worker would take the next one's job, and never do it.
 			c = c.at(end, fault.Kill(clientName(ahead)))
 		}
-		c.Horizon = starts[1-ahead] + 2*length + e.tail
-		return w.simulate(&e.Target, c, maxEvents)
+		c.Horizon = starts[1-ahead] + 2*length + d.tail
+		return d.simulate(&d.Target, c, maxEvents)
 	}
 	var serial []*run
 	if samples.Finite || first.replacesWhatItReads() {
@@ -68,48 +68,48 @@ func (e *explorer) beginStudy(w *worker, first, second *run) study {
 			samples.Serial = append(samples.Serial, r.Log)
 		}
 	}
-	e.learnReference(judge.Samples{Solo: samples.Solo, Serial: samples.Serial})
+	d.learnReference(judge.Samples{Solo: samples.Solo, Serial: samples.Serial})
 	return study{first, serial, samples}
 }
 
-func (e *explorer) learnReference(samples judge.Samples) {
-	woken, scope := e.baseline.Woken, judge.Scope{Locks: e.baseline.LockKeys, Judges: e.Program.Judges, Once: e.Once, Scheduled: e.tick > 0}
-	e.baseline.Reference = *judge.Learn(scope, samples)
-	e.baseline.Woken = woken
+func (d *discovery) learnReference(samples judge.Samples) {
+	woken, scope := d.baseline.Woken, judge.Scope{Locks: d.baseline.LockKeys, Judges: d.Program.Judges, Once: d.Once, Scheduled: d.tick > 0}
+	d.baseline.Reference = *judge.Learn(scope, samples)
+	d.baseline.Woken = woken
 }
 
 // finishStudy completes the reference, and judges the serial runs. A program that shares its boots is
 // booted again here, so this also reports whether it repeats itself.
-func (e *explorer) finishStudy(w *worker, s study, report *Report) (repeats bool) {
+func (d *discovery) finishStudy(s study) (repeats bool) {
 	repetition, wait := &Report{}, func() {}
-	if repeats = !e.sharesBoots(); !repeats {
-		wait = e.inBackground(func(w *worker) { repeats = w.repeats(s.first, repetition) })
+	if repeats = !d.sharesBoots(); !repeats {
+		wait = d.inBackground(func(w *worker) { repeats = w.repeats(s.first, repetition) })
 		defer wait()
 	}
 	var varied *run
 	if s.first.writesAnything() {
-		varied = w.observeVaried(s.first)
+		varied = d.observeVaried(s.first)
 		s.Varied = append(s.Varied, [2]*evidence.Log{s.first.Log, varied.Log})
 	}
 	if len(s.Serial) > 0 && s.Finite && s.serial[0].hasOtherWrites(s.first) {
-		again := w.simulate(&e.Target, s.serial[0].source.varied(s.first.shift()), maxEvents)
+		again := d.simulate(&d.Target, s.serial[0].source.varied(s.first.shift()), maxEvents)
 		s.Varied = append(s.Varied, [2]*evidence.Log{s.serial[0].Log, again.Log})
 	}
 	wait()
-	if w.leaveIfInterrupted(); !repeats {
-		report.Merge(repetition)
-		report.addGap(nondeterminism)
+	if d.leaveIfInterrupted(); !repeats {
+		d.report.Merge(repetition)
+		d.report.addGap(nondeterminism)
 		return false
 	}
 	s.Finite = s.Finite && len(s.Serial) == len(s.serial)
-	e.learnReference(s.Samples)
+	d.learnReference(s.Samples)
 	if s.Finite && varied != nil {
-		e.learnPeriods(w, s.first, varied)
+		d.learnPeriods(s.first, varied)
 	}
 	if s.Finite {
-		e.learnLaterWrites(s.serial[0])
+		d.learnLaterWrites(s.serial[0])
 		for _, r := range s.serial {
-			w.assess(r)
+			d.assess(r)
 		}
 	}
 	return true
@@ -124,9 +124,9 @@ func (r *run) shift() time.Duration {
 }
 
 // observeVaried repeats a solo run of c1 with another start time, seed and latency.
-func (w *worker) observeVaried(solo *run) *run {
+func (d *discovery) observeVaried(solo *run) *run {
 	c := Case{Starts: []time.Duration{solo.source.Starts[0] + solo.shift()}, Varied: true}
-	return w.observeCase(c.bootingAt(solo.shift()), 0)
+	return d.observeCase(c.bootingAt(solo.shift()), 0)
 }
 
 // varied returns a case without faults with another start time, seed and latency. The slower network
@@ -174,7 +174,7 @@ func (r *run) hasOtherWrites(than *run) bool {
 }
 
 // learnPeriods finds out whether the key of a released lock changes every minute, hour or day.
-func (e *explorer) learnPeriods(w *worker, solo, varied *run) {
+func (d *discovery) learnPeriods(solo, varied *run) {
 	if len(solo.Holds) == 0 || len(solo.Holds[0].Claims) == 0 {
 		return
 	}
@@ -187,8 +187,8 @@ func (e *explorer) learnPeriods(w *worker, solo, varied *run) {
 		return Case{Starts: []time.Duration{solo.source.Starts[0] + period}}.bootingAt(period)
 	}
 	for _, period := range []time.Duration{time.Minute, time.Hour, 24 * time.Hour} {
-		if period <= solo.shift() && changedIn(w.observeCase(later(period), 0)) {
-			e.baseline.Periods[claim.Request.Shape] = period
+		if period <= solo.shift() && changedIn(d.observeCase(later(period), 0)) {
+			d.baseline.Periods[claim.Request.Shape] = period
 			return
 		}
 	}
@@ -196,15 +196,15 @@ func (e *explorer) learnPeriods(w *worker, solo, varied *run) {
 
 // raceOutsideLocks lets a rival meet each kind of access to data that is made without the lock. The
 // experiments with faults cover what is done under it.
-func (e *explorer) raceOutsideLocks(w *worker, solo *run) {
+func (d *discovery) raceOutsideLocks(solo *run) {
 	written, seen := map[string]bool{}, map[string]bool{}
 	forEachWrite(solo, func(_ *evidence.Request, write evidence.Effect) {
-		written[write.Key] = e.Program.Judges(write.Key) && !solo.LockKeys.Match(write.Key)
+		written[write.Key] = d.Program.Judges(write.Key) && !solo.LockKeys.Match(write.Key)
 	})
 	start, together := solo.source.Starts[0], false
 	for _, q := range solo.Requests {
 		shared := slices.ContainsFunc(q.Effects, func(effect evidence.Effect) bool { return written[effect.Key] })
-		if !shared || q.Hold != nil || solo.IsLockRequest(q) || seen[q.Signature()] || e.backgrounds[q.Signature()] {
+		if !shared || q.Hold != nil || solo.IsLockRequest(q) || seen[q.Signature()] || d.backgrounds[q.Signature()] {
 			continue
 		}
 		if seen[q.Signature()] = true; len(seen) > maxProbes {
@@ -212,18 +212,18 @@ func (e *explorer) raceOutsideLocks(w *worker, solo *run) {
 		}
 		race := func(c Case, rivalStart time.Duration) {
 			c.Starts = append(slices.Clip(c.Starts), max(0, rivalStart))
-			if q.Sent.At < e.beforeTrigger(solo.source, 0) { // Only another boot can meet a part of the boot.
+			if q.Sent.At < d.beforeTrigger(solo.source, 0) { // Only another boot can meet a part of the boot.
 				c.Starts[len(c.Starts)-1], c.Boots = start+hop/10, []time.Duration{0, hop / 10}
 			}
-			c.Horizon = max(start, rivalStart) + max(q.Sent.At-start, e.contenders[0].lead("")) + 2*e.tail
-			w.try(c)
+			c.Horizon = max(start, rivalStart) + max(q.Sent.At-start, d.contenders[0].lead("")) + 2*d.tail
+			d.try(c)
 		}
 		if !together {
 			race(solo.source, start+hop/10)
 			together = true
 		}
 		// The rival sends the same request just after c1.
-		twin := e.contenders[0].firstLike(q)
+		twin := d.contenders[0].firstLike(q)
 		if twin != nil && q.Sent.At-twin.Sent.At != start {
 			race(solo.source, q.Sent.At-twin.Sent.At+hop/10)
 		}

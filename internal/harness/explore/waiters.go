@@ -13,26 +13,26 @@ import (
 // This file tests how the lock passes from its holder to a client that waits for it.
 
 // observeContention lets rivals find the lock taken, and learns whether its release wakes them.
-func (e *explorer) observeContention(w *worker) {
-	hold := e.solo.Holds[0]
-	e.contended = w.simulate(&e.Target, w.withRivals(e.solo.source, hold.Lock, hold.From.At), maxEvents)
-	refusal := e.contended.wokenRefusal()
+func (d *discovery) observeContention() {
+	hold := d.solo.Holds[0]
+	d.contended = d.simulate(&d.Target, d.withRivals(d.solo.source, hold.Lock, hold.From.At), maxEvents)
+	refusal := d.contended.wokenRefusal()
 	if refusal == nil {
 		return
 	}
 	// A client that polls may come just then by chance, but not also for a later release.
-	span := min(e.lease, time.Minute)
+	span := min(d.lease, time.Minute)
 	for _, delay := range []time.Duration{span / 7, span / 11} {
-		c := e.contended.source.with(firstGrant.Do(fault.Pause("c1", fault.GC, delay)))
+		c := d.contended.source.with(firstGrant.Do(fault.Pause("c1", fault.GC, delay)))
 		c.Horizon += delay
-		if w.simulate(&e.Target, c, maxEvents).wokenRefusal() == nil {
+		if d.simulate(&d.Target, c, maxEvents).wokenRefusal() == nil {
 			return
 		}
 	}
-	e.baseline.Woken = map[string]bool{}
-	for _, q := range e.contended.Requests {
+	d.baseline.Woken = map[string]bool{}
+	for _, q := range d.contended.Requests {
 		if q.Client == refusal.Client && q.Shape == refusal.Shape {
-			e.baseline.Woken[q.Signature()] = true
+			d.baseline.Woken[q.Signature()] = true
 		}
 	}
 }

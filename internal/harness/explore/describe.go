@@ -1,0 +1,96 @@
+package explore
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/rules"
+)
+
+// This file reports what the discovery has found, and what the program has not let it see.
+
+// describeLock reports what is tested, and what the program does not let us see.
+func (d *discovery) describeLock() {
+	d.report.Lock = Lock{Inferred: d.Program.Unmarked, Data: d.report.Lock.Data}
+	released := false
+	for _, h := range d.solo.Holds {
+		released, d.report.Lock.TTL = released || h.To.Happened(), max(d.report.Lock.TTL, h.TTL)
+		for _, c := range h.Claims {
+			d.report.Lock.Keys = addExample(d.report.Lock.Keys, c.Key)
+			if first := d.solo.Holds[0]; first.To.Happened() && h.From.Before(first.To) && h.Lock != first.Lock { // They are held together.
+				d.report.Lock.Keys = addOnce(d.report.Lock.Keys, c.Key)
+			}
+			d.report.Recovery = max(d.report.Recovery, c.TTL) // Renewals may have raised it.
+		}
+	}
+	if len(d.baseline.LockKeys) == 0 {
+		d.report.addGap(Gap{What: "the lock's key", Blocking: true, Output: d.solo.Processes[0].Output,
+			Reason: "the program logs that it acquired a lock, but no simulated server granted it a matching key"})
+	}
+	if d.Program.Unmarked {
+		d.report.addGap(Gap{What: "what the program believes", Reason: "it logs no markers. They would add release-not-sent, " +
+			"shared locks, and the other rules for work that writes no data"})
+	}
+	unknownTTL := func(h *evidence.Hold) bool {
+		return h.Granted && h.Traits().Expiry == evidence.StoredTimestamp && h.TTL == 0
+	}
+	if d.solo.firstHold(unknownTTL) != nil {
+		d.report.addGap(Gap{What: "the promise", Reason: "it is not checked, because the lease's TTL cannot be observed; state it with ttl=10s on a marker"})
+	}
+	if d.sessionLock {
+		d.report.addGap(Gap{What: "pauses over " + rules.Duration(longOutage) + ", and partitions that outlast TCP keepalive",
+			Reason: "a server or a proxy may then end the session, which acts like a connection reset that the holder does not notice"})
+	}
+	if d.Program.Unmarked && d.solo.Holds[0].Traits().LibraryRenews && len(d.report.Lock.Data) == 0 {
+		d.report.addGap(Gap{What: "whether the holder stops in time", Blocking: true,
+			Reason: `its work is not visible; log "lock: acquired NAME" and "lock: release NAME" around it, or name its own lines with --marker`})
+	}
+	if d.solo.workUnseen {
+		d.report.addGap(Gap{What: "the end of the work", Blocking: true, Reason: fmt.Sprintf("after %d events the lease has expired, "+
+			`and the program runs on without a release; shorten the work, or log "lock: release NAME" where it ends`, maxEvents)})
+	} else if !released {
+		d.report.addGap(Gap{What: "a normal release", Reason: "running alone, the program keeps its lock or leaves it to expire"})
+	}
+	if partial, ok := d.Program.Runtime.(guest.Partial); ok && len(partial.Stubbed()) > 0 {
+		d.report.addGap(Gap{What: "the TCP timeouts and connection checks of " + strings.Join(partial.Stubbed(), ", "),
+			Reason: "the files for Linux do not build for wasip1, so those for other systems ran"})
+	}
+	d.describeExit()
+}
+
+// describeData reports what the checks on data leave out.
+func (d *discovery) describeData(solo *run) {
+	d.listIgnored(solo)
+	if d.report.Lock.Once = d.Once; len(d.Once) > 0 && !solo.HasDeclaredEffect(solo.Log) {
+		d.report.addGap(Gap{What: "--once " + strings.Join(d.Once, ", "), Blocking: true,
+			Reason: "running alone, the program sent no HTTP write, inserted no row and pushed no item that matches"})
+	}
+}
+
+func (d *discovery) describeExit() {
+	if d.Program.Idle > 0 {
+		d.report.addGap(Gap{What: "work that begins after an idle time",
+			Reason: "a copy is stopped once it has had nothing to do for " + rules.Duration(d.Program.Idle)})
+	}
+	if p := d.solo.Processes[0]; p.Exit.Code != 0 {
+		d.report.addGap(Gap{What: "the rest of the program", Reason: "it fails without any fault" + exitNote(p), Output: p.Output, Blocking: true})
+	}
+}
+
+func exitNote(p *evidence.Process) string {
+	if p.Exit.Code == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; it exited with status %d", p.Exit.Code)
+}
+
+// addExample adds a key to a list, unless that has one of its family.
+func addExample(keys []string, key string) []string {
+	if slices.ContainsFunc(keys, func(other string) bool { return evidence.Family(other) == evidence.Family(key) }) {
+		return keys
+	}
+	return append(keys, key)
+}

@@ -1,0 +1,168 @@
+package explore
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
+)
+
+// A copy that runs alone makes some writes under its lock only by coincidence. The lock protects a write if its
+// holder makes a rival omit it. A rival that is refused may leave before it shows that, so the holder is also
+// watched while its own acquire is held up. And what no rival ever writes needs no lock.
+
+// learnProtection finds out which writes of a solo run the lock protects.
+func (d *discovery) learnProtection(solo *run) {
+	d.backgrounds = map[string]bool{}
+	maps.Copy(d.backgrounds, d.backgroundWrites(solo))
+	maps.Copy(d.backgrounds, d.ungatedWrites(solo))
+	if rival := d.contenders[0]; rival != nil {
+		maps.Copy(d.backgrounds, privateWrites(solo, rival))
+	}
+	d.baseline.Protected = protectedWrites(solo, d.backgrounds)
+}
+
+// protectedWrites returns the signatures of the writes that the lock is meant
+// to protect: those that a solo run makes only under the lock, those to data
+// that it has read under the lock, and those to declared data.
+func protectedWrites(r *run, backgrounds map[string]bool) map[string]bool {
+	protected, unprotected := map[string]bool{}, map[string]bool{}
+	readUnderLock := map[string]bool{}
+	// A lock that is released at once, with nothing written, was meant for what follows.
+	first := r.Holds[0]
+	empty := first.To.Happened() && first.To.At-first.From.At <= 10*hop &&
+		!slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.Hold != nil && q.WritesData() })
+	for _, q := range r.Requests {
+		for _, effect := range q.Effects {
+			switch signature := q.Signature(); {
+			case effect.Kind == evidence.Read && q.Hold != nil && !q.Has(evidence.Write): // What a script reads on its way stays on the server.
+				readUnderLock[effect.Key] = true
+			case !effect.Data:
+			case backgrounds[signature] && !effect.Declared:
+				unprotected[signature], unprotected[judge.Writer(q, effect)] = true, true
+			case q.Hold != nil || readUnderLock[effect.Key] && !effect.Relative || (effect.Declared || empty) && first.From.Before(q.Sent):
+				protected[signature], protected[judge.Writer(q, effect)] = true, true
+			default:
+				unprotected[signature], unprotected[judge.Writer(q, effect)] = true, true
+			}
+		}
+	}
+	for signature := range unprotected {
+		protected[signature] = false
+	}
+	return protected
+}
+
+// ungatedWrites returns the signatures of the writes under the lock that a refused rival makes too, while it omits
+// others. A leader that runs alone makes all its writes under the lock, whether they need it or not.
+func (d *discovery) ungatedWrites(solo *run) map[string]bool {
+	hold, underLock := solo.Holds[0], map[string]bool{}
+	for _, q := range solo.Requests {
+		if q.Hold != nil && q.WritesData() {
+			underLock[q.Signature()] = true
+		}
+	}
+	if len(underLock) < 2 {
+		return nil
+	}
+	start := solo.source.Starts[0]
+	c := Case{Starts: []time.Duration{start, start + shortPause}, Horizon: solo.coversAllWrites() + 2*shortPause}
+	r := d.simulate(&d.Target, c.with(firstGrant.Do(fault.Pause(hold.Client, fault.GC, c.Horizon))), maxEvents/10)
+	made, refused := map[string]bool{}, false
+	for _, q := range r.Requests {
+		if q.Client != clientName(1) || q.Hold != nil {
+			continue
+		}
+		if hold.Concerns(q) && q.Has(evidence.Grant) { // What it writes from here on may come after its release.
+			break
+		}
+		refused = refused || hold.Concerns(q)
+		if refused && q.Has(evidence.Write) && underLock[q.Signature()] {
+			made[q.Signature()] = true
+		}
+	}
+	crashes := slices.ContainsFunc(r.Processes, func(p *evidence.Process) bool { return p.Exit.Crashed })
+	if !r.isWhole() || crashes || len(made) == len(underLock) {
+		return nil
+	}
+	return made
+}
+
+// backgroundWrites returns the signatures of the writes that a solo run makes under the lock only by
+// coincidence, as a heartbeat does: their actor does not descend from the acquire, and makes them
+// even while the acquire is held up.
+func (d *discovery) backgroundWrites(r *run) map[string]bool {
+	hold := r.Holds[0]
+	if len(hold.Claims) == 0 {
+		return nil
+	}
+	acquire := hold.Claims[0].Request
+	suspects, window := map[string]bool{}, time.Duration(0)
+	for _, q := range r.Requests {
+		if q.Hold != nil && len(q.Hold.Claims) > 0 && q.WritesData() && !suspects[q.Signature()] && !r.Continues(q, q.Hold.Claims[0].Request) {
+			suspects[q.Signature()], window = true, 2*(q.Sent.At-acquire.Sent.At)+time.Second
+		}
+	}
+	if len(suspects) == 0 {
+		return nil
+	}
+	c := r.source
+	for _, server := range d.lockServers {
+		c = c.with(fault.Before(acquire.Client, "request", acquire.Number).Do(fault.Delay(acquire.Client, server, window)))
+	}
+	c.Horizon = acquire.Sent.At + window
+	backgrounds := map[string]bool{}
+	for _, q := range d.simulate(&d.Target, c, maxEvents).Requests {
+		if q.Hold == nil && suspects[q.Signature()] {
+			backgrounds[q.Signature()] = true
+		}
+	}
+	return backgrounds
+}
+
+// privateWrites returns the signatures of the writes that go only to a copy's record of itself: a key that expires, that
+// it sets again and again, and in whose place a rival has another. No lock is needed for what nobody else writes.
+func privateWrites(solo, rival *run) map[string]bool {
+	const often = 3
+	writes, expires := map[string]int{}, map[string]bool{}
+	for _, q := range solo.Requests {
+		for _, e := range q.Effects {
+			expires[e.Key] = expires[e.Key] || e.TTL > 0
+		}
+	}
+	var last *evidence.Request
+	forEachWrite(solo, func(q *evidence.Request, write evidence.Effect) {
+		if q != last { // The fields of one request count once.
+			writes[write.Key]++
+		}
+		last = q
+	})
+	rivalKeys, rivalFamilies := map[string]bool{}, map[string]bool{}
+	forEachWrite(rival, func(_ *evidence.Request, write evidence.Effect) {
+		rivalKeys[write.Key], rivalFamilies[evidence.Family(write.Key)] = true, true
+	})
+	isShared := func(e evidence.Effect) bool {
+		private := writes[e.Key] >= often && expires[e.Key] && !rivalKeys[e.Key] && rivalFamilies[evidence.Family(e.Key)]
+		return e.Data && !private
+	}
+	private := map[string]bool{}
+	for _, q := range solo.Requests {
+		if q.WritesData() && !slices.ContainsFunc(q.Effects, isShared) {
+			private[q.Signature()] = true
+		}
+	}
+	return private
+}
+
+// learnLaterWrites adds the writes that only a holder makes who finds data there, such as an update after the first insert.
+func (d *discovery) learnLaterWrites(series *run) {
+	if len(series.Holds) == 0 {
+		return
+	}
+	protected := protectedWrites(series, d.backgrounds)
+	maps.Copy(protected, d.baseline.Protected)
+	d.series, d.baseline.Protected = series, protected
+}
