@@ -25,6 +25,8 @@ type Aftermath struct {
 	Endless bool `json:",omitempty"`
 	// Terminated means that the survivor is stopped too, since it has got SIGTERM.
 	Terminated bool `json:",omitempty"`
+	// Standby means that the survivor has only waited, while c1 had the lock. Its control has no c1.
+	Standby bool `json:",omitempty"`
 	// Revisits means that a copy works only on request, and gets one in its window.
 	Revisits bool `json:",omitempty"`
 	// Controlled means that the judge gets a control to compare the run with.
@@ -40,6 +42,7 @@ func (c Case) watch() *judge.Watch {
 	arrival := a.From + a.Alone
 	w := &judge.Watch{Healed: a.Healed, Survivor: clientName(a.Survivor), Newcomer: clientName(a.Newcomer),
 		Alone: judge.Window{From: a.From, To: arrival}, Shared: judge.Window{From: arrival, To: arrival + a.Shared}}
+	w.Standby = a.Standby
 	if c.Restart {
 		w.Survivor = restarted
 	}
@@ -101,5 +104,8 @@ func (c Case) withAftermath(change func(*Aftermath)) Case {
 // under suspicion is that it lives, so the control stops it.
 func (c Case) aftermathControl() Case {
 	c.Faults, c.Restart = nil, false
+	if c.Aftermath.Standby {
+		c.Starts = slices.Concat([]time.Duration{absent}, c.Starts[1:])
+	}
 	return c.withAftermath(func(a *Aftermath) { a.Alone, a.Terminated = min(a.Alone, a.Shared), a.Alone == 0 })
 }

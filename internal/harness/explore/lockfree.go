@@ -36,7 +36,7 @@ func (d *discovery) discoverLockFree(solo *run) bool {
 		return false
 	}
 	d.assess(solo)
-	d.report.addGap(Gap{What: "mutual exclusion, and several faults together",
+	d.report.addGap(Gap{What: "mutual exclusion, recovery, and several faults together",
 		Reason: "no key acts as a lock, so only the data and the effects are checked, under single faults"})
 	if blind := solo.Unjudged(solo.Log); blind != nil && len(d.Checks) == 0 && !slices.ContainsFunc(d.Resources, hasInvariants) {
 		d.report.addGap(Gap{What: "writes without a read", Blocking: true, Output: []string{blind.Text},

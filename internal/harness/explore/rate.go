@@ -16,7 +16,7 @@ const (
 )
 
 // rateJobs lets two copies of a scheduled job run with clocks that differ a little.
-func (t *testbed) rateJobs() []job {
+func (t *testbed) rateJobs(report *Report) []job {
 	first := t.solo.Holds[0]
 	if t.tick == 0 || len(first.Claims) == 0 {
 		return nil
@@ -36,6 +36,7 @@ func (t *testbed) rateJobs() []job {
 	case finishes:
 		tally.To = end + skew + t.tail
 	default:
+		report.addGap(Gap{What: "two copies with skewed clocks", Reason: "running alone, the scheduled job did not show its period"})
 		return nil
 	}
 	start := t.solo.source.Starts[0]

@@ -46,6 +46,32 @@ func (s *subject) sequels(first []result, usual *run) []sequel {
 	return slices.Concat(rounds...)
 }
 
+// lastingFaults returns a gap that names the faults of which no run can have a sequel, if there are any.
+func (s *subject) lastingFaults(first []result) (gap Gap, found bool) {
+	var classes []*experiment.Class
+	heals := map[*experiment.Class]bool{}
+	for _, result := range first {
+		for _, r := range result.runs {
+			if result.class == nil || len(r.source.Faults) == 0 || r.untested() != "" {
+				continue
+			}
+			if _, known := heals[result.class]; !known {
+				classes = append(classes, result.class)
+			}
+			_, healed := s.sequelOf(r)
+			heals[result.class] = heals[result.class] || healed
+		}
+	}
+	var names []string
+	for _, class := range classes {
+		if !heals[class] && class != experiment.Contention {
+			names = addOnce(names, (&Row{Title: class.Test.Title}).Phrase())
+		}
+	}
+	return Gap{What: "recovery from some faults (" + strings.Join(names, ", ") + ")",
+		Reason: "they change clocks or data for good, so a run without them cannot tell what should follow"}, len(names) > 0
+}
+
 // fate identifies a request by its code and by what became of it.
 func fate(q *evidence.Request) string {
 	return fmt.Sprint(q.Signature(), q.Failed, q.Abandoned.Happened(),

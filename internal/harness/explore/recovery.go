@@ -60,11 +60,14 @@ func (e *explorer) exploreRecovery(first []result, report *Report) {
 		report.addGap(Gap{What: "recovery", Reason: "the lease lasts for more than a day"})
 		return
 	}
+	if gap, found := e.lastingFaults(first); found {
+		report.addGap(gap)
+	}
 	var usual *run
 	calm := job{run: func(w *worker) {
 		usual = w.simulate(&w.Target, w.continued(w.solo.source, 0, w.solo.Holds[0].From.At), sequelEvents)
 	}}
-	results := runAll(slices.Concat([]job{calm}, e.keptLockJobs(), e.rateJobs()))
+	results := runAll(slices.Concat([]job{calm}, e.keptLockJobs(), e.rateJobs(report)))
 	if usual == nil || e.isOver(report) {
 		return
 	}
@@ -73,7 +76,7 @@ func (e *explorer) exploreRecovery(first []result, report *Report) {
 		return
 	}
 	var jobs []job
-	for _, s := range e.affordable(slices.Concat(e.restarts(), e.sequels(first, usual)), results[0].cost, report) {
+	for _, s := range e.affordable(slices.Concat(e.restarts(), e.standby(), e.sequels(first, usual)), results[0].cost, report) {
 		jobs = append(jobs, s.job(func(w *worker) { w.watchSequel(s, usual) }))
 	}
 	results, jobs = runAll(jobs), nil
@@ -172,6 +175,27 @@ func (t *testbed) restarts() (all []sequel) {
 		add(after.anchor.Do(fault.Kill(hold.Client)), after.moment.At)
 	}
 	return all
+}
+
+// standby returns the sequel in which c2 is refused for minutes before c1 is killed, if c1 can keep its lock for so long. A
+// program that never finishes has to take over however often it has asked: its retries and its pool must not run out.
+func (t *testbed) standby() []sequel {
+	hold, c := t.solo.Holds[0], t.solo.source
+	death := hold.From.At + longOutage
+	if _, finishes := t.solo.finish(); finishes || !t.allows(experiment.Kill) || hold.Shared || hold.Permits > 1 {
+		return nil
+	}
+	switch leads := len(t.solo.Holds) == 1 && !hold.To.Happened(); {
+	case leads && hold.LiveAt(evidence.Moment{At: min(death, t.solo.End)}):
+	case t.sessionLock && t.allows(experiment.Pause):
+		c = c.with(firstGrant.Do(fault.Pause(hold.Client, fault.GC, longOutage+shortPause)))
+	default:
+		return nil
+	}
+	c = t.withRivals(c.at(death, fault.Kill(hold.Client)), hold.Lock, hold.From.At+2*hop+t.arrivalOffset())
+	c = t.continued(c, 1, death+hop).withAftermath(func(a *Aftermath) { a.Standby = true })
+	events := int(float64(t.solo.events) * min(1, longOutage.Seconds()/t.solo.End.Seconds()))
+	return []sequel{{Case: c, class: experiment.Kill, contended: true, events: events}}
 }
 
 // watchSequel runs a sequel, and notes whether it has done less than the usual run.

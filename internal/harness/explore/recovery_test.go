@@ -1,6 +1,8 @@
 package explore_test
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -143,4 +145,57 @@ func TestRestartWaitsForItsOwnClient(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, process.Evidence(runner.World()).Processes, processes, killed)
 	}
+}
+
+// standsBy waits for the lock, and then leads for ever. It gives up after so many attempts, and idles.
+func standsBy(attempts int) guesttest.Program {
+	return func(p proc) {
+		for attempt := 1; !recipe.SetNX(p); attempt++ {
+			if attempt == attempts {
+				p.Sleep(-1)
+			}
+			p.Sleep(3 * time.Second)
+		}
+		for recipe.Renew(p) {
+			p.Redis("SET", "report", p.Name())
+			p.Sleep(3 * time.Second)
+		}
+	}
+}
+
+func TestStandbyTakesOverHoweverLongItHasWaited(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	// Twenty attempts outlast the TTL and every fault of the profile, but not the three minutes.
+	o := testWith(t, "everyday", standsBy(20))
+	require.Equal(t, []string{"no-recovery"}, o.rules(rules.Error))
+	require.Contains(t, o.text, "c2 has waited for minutes when the holder dies")
+	require.Equal(t, testreport.Pass, testWith(t, "everyday", standsBy(0)).Status)
+}
+
+func TestResultNamesTheFaultsThatGetNoSequel(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	gapOf := func(o outcome) string {
+		i := slices.IndexFunc(o.NotTested, func(g explore.Gap) bool { return strings.HasPrefix(g.What, "recovery from") })
+		if i < 0 {
+			return ""
+		}
+		return o.NotTested[i].What
+	}
+	all := gapOf(test(t, recipe.Job{}.Run))
+	require.Contains(t, all, "server clock jumps")
+	require.NotContains(t, all, "client killed")
+	require.Empty(t, gapOf(testWith(t, "everyday", recipe.Job{}.Run)))
+}
+
+func TestRequestThatAlwaysFailsIsNotBlamedForAStall(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, "everyday", func(p proc) {
+		p.Redis("CLIENT", "SETINFO", "LIB-NAME", "job")
+		standsBy(1)(p)
+	})
+	require.Equal(t, []string{"no-recovery"}, o.rules(rules.Error))
+	require.NotContains(t, o.text, "the request that failed")
 }

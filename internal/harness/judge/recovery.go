@@ -25,6 +25,8 @@ type Watch struct {
 	Healed time.Duration
 	// Survivor is the copy that was hit, and Newcomer the one that joins it for the Shared window.
 	Survivor, Newcomer string
+	// Standby means that the survivor has waited for a copy that the fault has hit, and that the control lacks.
+	Standby bool
 	// Alone may be longer than Shared, to give the survivor more time.
 	Alone, Shared Window
 }
@@ -79,7 +81,7 @@ func (run *Run) Shortfall(control *Run) (NoRecovery, Blame) {
 	}
 	// Of a long window, the end is the part that counts.
 	last := Window{n.To - (run.Watch.Shared.To - run.Watch.Shared.From), n.To}
-	run.noteAttempts(&n, last)
+	run.noteAttempts(&n, last, control)
 	freshWorks := run.activity(run.Watch.Shared, run.Watch.Newcomer) >= due
 	if inTheWay := run.claimsAt(last.From); len(inTheWay) > 0 && !freshWorks {
 		return n, run.blameBlocker(&n, inTheWay, last)
@@ -89,6 +91,8 @@ func (run *Run) Shortfall(control *Run) (NoRecovery, Blame) {
 	case n.Idle == run.Watch.Newcomer: // It may lose every race to a copy that works.
 		return n, Limit
 	case freshWorks && n.Obtains: // The lock works, and something else in the process does not.
+		return n, Unknown
+	case freshWorks && run.Watch.Standby && run.asksOnce(n.Idle): // It may leave the takeover to a restart of the holder.
 		return n, Unknown
 	case freshWorks:
 		return n, Bug
@@ -167,12 +171,22 @@ func (run *Run) obtains(w Window, client string) bool {
 	})
 }
 
-func (run *Run) noteAttempts(n *NoRecovery, last Window) {
+// asksOnce reports whether a client has sent all its requests for the lock at about one time.
+func (run *Run) asksOnce(client string) bool {
+	asks := slices.DeleteFunc(slices.Clone(run.Requests), func(q *evidence.Request) bool { return q.Client != client || !run.IsLockRequest(q) })
+	return len(asks) == 0 || asks[len(asks)-1].Sent.At-asks[0].Sent.At < Grace
+}
+
+func (run *Run) noteAttempts(n *NoRecovery, last Window, control *Run) {
+	failsAnyway := map[string]bool{} // A handshake may try commands that the server lacks.
+	for _, q := range control.Requests {
+		failsAnyway[q.Shape] = failsAnyway[q.Shape] || q.Failed && len(q.Keys) == 0
+	}
 	n.Obtains = run.obtains(last, n.Idle)
 	for _, q := range run.Requests {
 		ofSurvivor := q.Client == run.Watch.Survivor
 		hit := !run.Faultless() && max(q.Received.At, q.Abandoned.At) >= run.Faults[0].At && (q.Failed || q.Abandoned.Happened())
-		if ofSurvivor && hit {
+		if ofSurvivor && hit && !failsAnyway[q.Shape] {
 			n.Failure = cmp.Or(n.Failure, q)
 		}
 		asks := last.has(q.Sent) && (n.Idle == "" || q.Client == n.Idle)

@@ -14,12 +14,15 @@ var noRecovery = Rule{
 	Summary: "the work under the lock does not resume",
 	Doc: `Ten minutes after a fault has healed and the leases have expired, the work under the lock does
 not happen, although it does in the same run without the fault. The copy that was hit has to work again
-if it lives, also for a later request, and so has a fresh copy. A copy that sends nothing gets an hour.
+if it lives, also for a later request, and so has a fresh copy. So has a standby whose holder dies after
+three minutes. A copy that sends nothing gets an hour.
 
 It is a warning if the fault hit the release itself, if the copy gets the lock and then does nothing,
-or if not even a fresh copy asks for it. Work that is done once, or that the data rules out, is exempt.`,
+if a standby has asked only once, or if not even a fresh copy asks. Work that is done once, or that the
+data rules out, is exempt.`,
 	Causes: []string{
 		"a release that is skipped after an error", "a leader that never campaigns again", "a restarted leader that renews its old key",
+		"a standby that uses up its retries or its connections",
 	},
 	Fix:     "release on every path, campaign in a loop, and exit if neither is possible.",
 	explain: naming(explainNoRecovery),
@@ -34,6 +37,10 @@ func explainNoRecovery(run *judge.Run, n judge.NoRecovery) *Violation {
 	}
 	v := &Violation{Request: cmp.Or(n.Attempt, n.Failure), Related: n.Failure, Relation: "the request that failed",
 		Detail: fmt.Sprintf("%s after the fault has healed, %s, unlike in the same run without it. ", Duration(n.To-run.Watch.Healed), outcome)}
+	if run.Watch.Standby {
+		v.Detail = fmt.Sprintf("%s has waited for minutes when the holder dies, and %s later %s. ",
+			run.Watch.Survivor, Duration(n.To-run.Watch.Healed), outcome)
+	}
 	switch c := n.Blocker; {
 	case n.Renewal != nil:
 		v.Request = keeper(run, n)
