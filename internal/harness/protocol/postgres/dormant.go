@@ -91,6 +91,9 @@ func (b *lazyBackend) Run(wall, monotonic time.Duration) (stepped.Turn, error) {
 			return stepped.Turn{}, err
 		}
 	}
+	if err := b.db.sortCatalogBefore(now.input); err != nil {
+		return stepped.Turn{}, err
+	}
 	b.real.Send(now.input)
 	return b.real.Run(wall, monotonic)
 }

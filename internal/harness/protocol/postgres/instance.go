@@ -39,6 +39,9 @@ type instance struct {
 	// dormantAnswers holds the last output after each series of inputs, or nil where a session needs a process. It is
 	// nil if no session may be dormant.
 	dormantAnswers map[string][]byte
+	// unsortedRuns counts the runs since pg_class was sorted. sortsOnDemand means that the current run has yet to ask for that.
+	unsortedRuns                      int
+	sortsOnDemand, schemaReadsCatalog bool
 }
 
 func start(schema string, building bool) (sqldb.Instance, error) {
@@ -46,7 +49,7 @@ func start(schema string, building bool) (sqldb.Instance, error) {
 	if err != nil {
 		return nil, err
 	}
-	db := &instance{server: started, schema: schema, wall: protocol.Epoch, writtenUnseen: true}
+	db := &instance{server: started, schema: schema, wall: protocol.Epoch, writtenUnseen: true, schemaReadsCatalog: mayReadCatalog(schema)}
 	if err = db.load(); err == nil && !building {
 		err = db.observe()
 	}
@@ -99,7 +102,10 @@ func (db *instance) Reset() error {
 	db.wall, db.drivers, db.drawn = protocol.Epoch, nil, map[string]string{}
 	_, err := db.query(fmt.Sprintf("CALL locksim.reset(%t, '{%s}')", db.writtenUnseen, strings.Join(db.written, ",")))
 	db.written, db.writtenUnseen = nil, false
-	return err
+	if err != nil {
+		return err
+	}
+	return db.sortCatalogAfterRun()
 }
 
 // query runs SQL in the observer's session, and returns the rows as text.

@@ -92,8 +92,6 @@ BEGIN
     IF pg_relation_size('locksim.commits') > 8192 THEN
         TRUNCATE locksim.commits;
     END IF;
-    -- TRUNCATE moves a table's row in the catalog, and frameworks list the tables without an ORDER BY.
-    CLUSTER pg_class USING pg_class_oid_index;
 END $$;
 
 DO $$
