@@ -65,7 +65,9 @@ func command(t testing.TB, args ...string) *exec.Cmd {
 	return exec.CommandContext(t.Context(), binary, args...)
 }
 
+// Compiling client-go takes minutes. The tests of package protocol/kubernetes have a short pair for the Lease API.
 func TestConsensusLeader(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	quoted.RequireVerdicts(t, "kubernetes.md", command) // Its correct program is the twin of these bugs.
 	for _, args := range []string{"-bug release-on-cancel -timeout 0", "-bug ignore-context -kubeconfig -markers"} {
@@ -75,7 +77,6 @@ func TestConsensusLeader(t *testing.T) {
 		})
 	}
 	t.Run("paused", func(t *testing.T) {
-		pinned.Only(t)
 		testConsensus(t, 0, testLeader+"--profile pauses", "").requireTwin(t, "overwritten")
 	})
 }
@@ -111,6 +112,9 @@ func TestConsensusFlags(t *testing.T) {
 func TestConsensusSeedsRepeat(t *testing.T) {
 	for name, system := range map[string]models.System{"leader": kubernetes.LeaderElection{}, "mutex": etcd.Etcd{}} {
 		t.Run(name, func(t *testing.T) {
+			if name == "leader" {
+				pinned.Only(t)
+			}
 			t.Parallel()
 			program, err := process.Load(t.Context(), consensusExamples+name, process.Options{})
 			require.NoError(t, err)

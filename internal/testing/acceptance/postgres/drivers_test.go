@@ -15,13 +15,23 @@ import (
 	"locksim/internal/harness/process"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/quoted"
 	"locksim/models"
 	"locksim/trial"
 )
 
-// TestExample follows docs/guide/postgresql.md.
+func TestExampleLosesUpdatesUnlessItsWriteIsConditional(t *testing.T) {
+	t.Parallel()
+	for flags, data := range map[string]string{"": "overwritten", " -- -conditional": "safe"} {
+		output := simrun(t, 0, strings.Fields("test "+example+" --postgres "+example+"/schema.sql --profile pauses --verbose"+flags)...)
+		require.Regexp(t, regexp.QuoteMeta(experiment.Pause.Test.Title)+` +yes +`+data+`\n`, output)
+	}
+}
+
+// TestExample follows docs/guide/postgresql.md, with all faults.
 func TestExample(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	for flags, data := range map[string]string{" --verbose": "overwritten", " --verbose -- -conditional": "safe"} {
 		output := simrun(t, 0, strings.Fields("test "+example+" --postgres "+example+"/schema.sql"+flags)...)
