@@ -192,6 +192,8 @@ type Request struct {
 	Failed bool
 	// Adopts is the earlier acquire whose key this one took as its own, or nil.
 	Adopts *Request
+	// Commits holds the earlier statements whose changes to a lease take effect with it.
+	Commits []*Request
 	// Blocked is when it began to wait in the server for another session's lock.
 	Blocked Moment
 	// Misdirected is the claim that it failed to release, because that was granted to

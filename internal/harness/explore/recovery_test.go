@@ -199,3 +199,17 @@ func TestRequestThatAlwaysFailsIsNotBlamedForAStall(t *testing.T) {
 	require.Equal(t, []string{"no-recovery"}, o.rules(rules.Error))
 	require.NotContains(t, o.text, "the request that failed")
 }
+
+func TestWatchdogThatOutlivesAnErrorGetsTheRightFix(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, "everyday", recipe.Job{Work: func(p proc) {
+		if strings.Contains(p.Post("doc"), "503") {
+			for recipe.Renew(p) {
+				p.Sleep(3 * time.Second)
+			}
+		}
+	}}.Run)
+	require.Equal(t, []string{"renews-after-release"}, o.rules(rules.Error))
+	require.Contains(t, o.Findings[0].Fix, "release in a finally block")
+}

@@ -112,8 +112,12 @@ func requestEntries(r *run, v rules.Violation) []entry {
 		if severalServers {
 			outcome += " on " + q.Server
 		}
-		step := Step{At: at.At, Who: q.Client, Text: q.Text + " -> " + outcome, Blamed: q == v.Request}
-		entries = append(entries, entry{step, at.Seq, q.Shape + outcome + strings.Join(r.lockKeysOf(q), " ")})
+		text, shape := q.Text, q.Shape
+		for _, statement := range slices.Backward(q.Commits) {
+			text, shape = statement.Text+"; "+text, statement.Shape+shape
+		}
+		step := Step{At: at.At, Who: q.Client, Text: text + " -> " + outcome, Blamed: q == v.Request}
+		entries = append(entries, entry{step, at.Seq, shape + outcome + strings.Join(r.lockKeysOf(q), " ")})
 		for _, e := range q.Effects {
 			if e.Kind == evidence.Grant && r.LockKeys.Match(e.Key) && (!e.Claim.Ended.Happened() || e.Claim.Ended.At > e.Claim.Expires) {
 				entries = append(entries, entry{Step: Step{At: e.Claim.Expires, Who: q.Server, Text: fmt.Sprintf("%s of %s expires", e.Key, q.Client)}})

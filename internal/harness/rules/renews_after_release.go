@@ -28,9 +28,17 @@ func explainEndlessRenewal(run *judge.Run, n judge.NoRecovery) *Violation {
 	if n.Renewal == nil || n.Renewal.Client != n.Blocker.Client() || run.Work == 0 {
 		return nil
 	}
-	return &Violation{Request: keeper(run, n), Related: n.Failure, Relation: "the request that failed",
+	v := &Violation{Request: keeper(run, n), Related: n.Failure, Relation: "the request that failed",
 		Detail: fmt.Sprintf("After a fault, %s does not free %s, and is still renewing it %s later.",
 			n.Renewal.Client, n.Blocker.Key, Duration(n.Renewal.Sent.At-run.Watch.Healed))}
+	releases := func(q *evidence.Request) bool {
+		return q.Client == n.Blocker.Client() && n.Blocker.Request.Sent.Before(q.Sent) && q.Sent.At <= run.Watch.Healed && run.IsRelease(q)
+	}
+	if n.Failure != nil && !run.IsLockRequest(n.Failure) && !slices.ContainsFunc(run.Requests, releases) {
+		v.Detail += " An error in its work has skipped the release."
+		v.Fix = "release in a finally block or a deferred call, so that no error can skip it."
+	}
+	return v
 }
 
 func lintRenewsAfterRelease(run *judge.Run) (found []Violation) {

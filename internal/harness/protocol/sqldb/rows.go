@@ -194,7 +194,11 @@ func (s *Server) observeCommits(x *Session, ready bool) {
 
 func (s *Server) commit(x *Session, ch change) {
 	by := x.current
+	effects := len(by.Effects)
 	s.changeLease(by, ch)
+	if ch.call != by && len(by.Effects) > effects && !slices.Contains(by.Commits, ch.call.Request) {
+		by.Commits = append(by.Commits, ch.call.Request)
+	}
 	s.changes = append(s.changes, committed{ch, by, len(x.locks) > 0})
 	if lease := s.layoutOf(by, ch.table); lease != nil && !lease.Transient && slices.Contains(by.Keys, lease.keyOf(ch.Report)) {
 		for _, lock := range x.locks {

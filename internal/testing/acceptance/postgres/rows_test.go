@@ -160,3 +160,12 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 		})
 	}
 }
+
+func TestTimelineShowsTheStatementThatACommitMakesEffective(t *testing.T) {
+	t.Parallel()
+	const release = "UPDATE t SET o = NULL WHERE k = 1"
+	r := test(t, neutralTarget(t, script("UPDATE t SET o = NAME, at = now() + '10s' WHERE k = 1 AND (o IS NULL OR at < now())",
+		"WORK", "BEGIN", release, "COMMIT")), "pauses")
+	steps := r.errors()[0].Timeline
+	require.Contains(t, steps[len(steps)-1].Text, release+"; COMMIT -> ")
+}
