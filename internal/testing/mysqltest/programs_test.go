@@ -19,6 +19,7 @@ import (
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/quoted"
 	"locksim/internal/testing/simruntest"
 )
@@ -39,6 +40,7 @@ func requirePair(t *testing.T, program process.Program, profile experiment.Profi
 
 func TestPlantedBugs(t *testing.T) {
 	program := load(t, "testdata/planted.py", process.Options{})
+	secondOfTheirKind := []string{"releases_any_claim", "reads_unlocked", "claims_outside_transaction"}
 	for _, c := range []struct {
 		function, rule, line string
 		profile              experiment.Profile
@@ -55,6 +57,9 @@ func TestPlantedBugs(t *testing.T) {
 		{"claims_outside_transaction", "lost-update", "# withdraws", "everyday"},
 	} {
 		t.Run(c.function, func(t *testing.T) {
+			if slices.Contains(secondOfTheirKind, c.function) {
+				pinned.Only(t)
+			}
 			requirePair(t, program, c.profile, c.rule, c.line, func(variant string) []string { return []string{c.function, variant} })
 		})
 	}

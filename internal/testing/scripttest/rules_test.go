@@ -44,9 +44,10 @@ func TestPlantedBugsAreFoundAtTheirLines(t *testing.T) {
 func TestCorrectExamplesPass(t *testing.T) {
 	t.Parallel()
 	// The tests of the guides run Redlock, and give each language all faults.
-	examples := []string{"node/node-redis.mts", "node/concurrent.js", "python/renewing.py", "python/async_worker.py"}
+	examples := []string{"node/node-redis.mts", "python/async_worker.py"}
 	if pinned.On() {
-		examples = append(examples, "node/worker.js", "node/worker.js --redis 5", "node/concurrent.js -- markers", "python/worker.py")
+		examples = append(examples, "node/worker.js", "node/worker.js --redis 5", "node/concurrent.js", "node/concurrent.js -- markers",
+			"python/worker.py", "python/renewing.py")
 	}
 	for _, example := range examples {
 		t.Run(filepath.Base(example), func(t *testing.T) {
