@@ -212,6 +212,8 @@ type Request struct {
 	// Sent, Executed and Received are its stages. Abandoned is when the client
 	// stopped waiting, because the connection broke or it closed the connection.
 	Sent, Executed, Received, Abandoned Moment
+	// Resends is the unanswered request that it repeats, or nil.
+	Resends *Request
 	// Hold is the hold under which it was sent, or nil.
 	Hold *Hold
 	// Phase is what the sender was doing with the lock.

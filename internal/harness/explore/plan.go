@@ -70,6 +70,7 @@ func (t *testbed) plan(report *Report) []job {
 		p.addServerFaults(report)
 		p.addDataServerFaults()
 	}
+	p.addTimeout()
 	p.addLaterHolder()
 	p.addOvertaking()
 	p.addSameProcess(requests)
@@ -116,6 +117,17 @@ func (p *planner) addProcessFaults(scene *run, r *evidence.Request) {
 		}
 		p.add(experiment.Sigterm, func(w *worker) { w.terminate(at) })
 	}
+}
+
+// addTimeout pauses the holder for half of a long lease. That outlasts its own deadlines, and leaves it a lock to release.
+func (p *planner) addTimeout() {
+	hold, pause := p.solo.Holds[0], min(p.lease/2, longOutage)
+	if hold.TTL == 0 || pause <= slowReply || !hold.To.Happened() || !p.allows(experiment.Pause) {
+		return
+	}
+	c := p.solo.source.at(p.solo.atWork(hold)+hop/10, fault.Pause(hold.Client, fault.GC, pause))
+	c.Horizon = hold.From.At + min(p.lease, pause+time.Minute) + p.tail
+	p.experiments = append(p.experiments, job{run: func(w *worker) { w.try(c) }})
 }
 
 // addLaterHolder pauses c2 before each write that c1 has not made before it. A store that guards the creation

@@ -213,3 +213,29 @@ func TestWatchdogThatOutlivesAnErrorGetsTheRightFix(t *testing.T) {
 	require.Equal(t, []string{"renews-after-release"}, o.rules(rules.Error))
 	require.Contains(t, o.Findings[0].Fix, "release in a finally block")
 }
+
+// withDeadline gives its work ten seconds of a lease of a minute. Its release may have the same deadline.
+func withDeadline(coversRelease bool) guesttest.Program {
+	return func(p proc) {
+		if p.Redis("SET", recipe.Key, p.Name(), "NX", "EX", 60) == "OK" {
+			deadline := p.Wall() + 10*time.Second
+			p.Sleep(time.Second)
+			if p.Wall() < deadline {
+				p.Redis("INCR", "jobs")
+			}
+			if p.Wall() < deadline || !coversRelease {
+				p.Redis("EVAL", recipe.DeleteIfOwner, 1, recipe.Key, p.Name())
+			}
+		}
+		p.Sleep(10 * time.Minute)
+	}
+}
+
+func TestReleaseThatATimeoutSkipsIsReported(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, "pauses", withDeadline(true))
+	require.Contains(t, o.rules(rules.Warning), "stranded-lock")
+	require.Contains(t, strings.Join(strings.Fields(o.text), " "), "After a pause well within its TTL, c1 does not release")
+	require.NotContains(t, testWith(t, "pauses", withDeadline(false)).rules(rules.Warning), "stranded-lock")
+}

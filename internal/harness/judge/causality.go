@@ -66,6 +66,9 @@ func (run *Run) reactsTo(r, cause *evidence.Request) bool {
 // callOf returns the first request of the call that has led to r. A library may
 // connect, or retry, long after the program has decided to send something.
 func (run *Run) callOf(r *evidence.Request) *evidence.Request {
+	for r.Resends != nil {
+		r = r.Resends
+	}
 	first := r
 	for _, q := range slices.Backward(run.Requests) {
 		sameCaller := q.Client == r.Client && q.Caller.Thread == r.Caller.Thread && slices.Equal(q.Caller.Stack, r.Caller.Stack)

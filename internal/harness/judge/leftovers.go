@@ -45,7 +45,7 @@ const (
 	WaitedOut
 	// Stacked means that its session has acquired it more often than released.
 	Stacked
-	// Skipped means that an error in its owner's work has led past the release.
+	// Skipped means that an error or a timeout in its owner's work has led past the release.
 	Skipped
 	// Kept means that its owner has done its work and fallen silent, and that it does not expire.
 	Kept
@@ -111,32 +111,54 @@ func (c *court) judgeOrphans() {
 	}
 }
 
-// judgeSkippedReleases finds the leases that are left to expire because one request of the work has got an error. The
+// judgeSkippedReleases finds the leases that are left to expire because the work has met one error, or has run into a timeout. The
 // lock's server was within reach all along. But the TTL bounds the harm as it does after a crash, so a program may rely on it.
 func (c *court) judgeSkippedReleases() {
 	oneError := func(_ history.Event, a fault.Action) bool { return a.Kind == fault.KindErrorReply && a.Duration == 0 }
-	if len(c.Faults) != 1 || !c.onlyFaults(oneError) {
+	paused := len(c.Faults) == 2 && isPause(c.Faults[0]) && isPause(c.Faults[1])
+	if !paused && (len(c.Faults) != 1 || !c.onlyFaults(oneError)) {
 		return
 	}
+	began, healed := c.Faults[0].At, c.Faults[len(c.Faults)-1].At
 	for _, h := range c.Holds {
 		if !h.Granted || h.To.Happened() || h.Traits().LibraryRenews || h.Traits().OptionalRelease {
 			continue
 		}
-		claim := h.Claims[0]
-		failed := slices.IndexFunc(c.Requests, func(q *evidence.Request) bool { return q.Hold == h && q.Failed && q.Sent.At >= c.Faults[0].At })
-		if failed < 0 || !c.acquires[claim.Request.Shape] || claim.Surrendered() || claim.TTL <= 2*c.Work {
+		claim, skipped := h.Claims[0], Leftover{Claim: h.Claims[0], How: Skipped}
+		if !c.acquires[claim.Request.Shape] || claim.Surrendered() || claim.TTL <= 2*c.Work {
+			continue
+		}
+		failed := slices.IndexFunc(c.Requests, func(q *evidence.Request) bool { return q.Hold == h && q.Failed && q.Sent.At >= began })
+		switch {
+		case paused && c.Faults[0].Who == h.Client && h.From.At <= began && claim.Expires-healed > 2*c.Work+claim.TTL/4:
+		case !paused && failed >= 0 && !h.Concerns(c.Requests[failed]):
+			skipped.Request = c.Requests[failed]
+		default:
 			continue
 		}
 		tends := func(q *evidence.Request) bool {
-			return q.Client == h.Client && q.Sent.At <= claim.Expires && (h.Concerns(q) && !c.IsAcquire(q) || c.IsRelease(q))
+			meanwhile := q.Client == h.Client && began <= q.Sent.At && q.Sent.At <= claim.Expires
+			return meanwhile && (h.Concerns(q) && !c.IsAcquire(q) || c.IsRelease(q))
 		}
-		if slices.ContainsFunc(c.Requests[failed:], tends) || h.Concerns(c.Requests[failed]) {
-			continue
-		}
-		if claim.Expires < c.End && !c.endedBy(h.Client, claim.Expires) {
-			c.add(Leftover{Claim: claim, How: Skipped, Request: c.Requests[failed]}, Unknown, evidence.Moment{At: claim.Expires, Seq: math.MaxInt})
+		if at := c.movedOnFrom(claim); at.Happened() && !slices.ContainsFunc(c.Requests, tends) {
+			c.add(skipped, Unknown, at)
 		}
 	}
+}
+
+// movedOnFrom returns when the owner of a claim is seen to be done with it, and alive: it has answered the request for which it
+// acquired it, well before the run's end, or it has outlived it.
+func (run *Run) movedOnFrom(claim *evidence.Claim) evidence.Moment {
+	for _, x := range run.Exchanges {
+		if x.Spans(claim.Request) && x.Answered.Happened() && !run.endedBy(x.Client, x.Answered.At+maxBackoff) &&
+			(run.Quiet || x.Answered.At+maxBackoff < run.End) {
+			return x.Answered
+		}
+	}
+	if claim.Expires < run.End && !run.endedBy(claim.Client(), claim.Expires) {
+		return evidence.Moment{At: claim.Expires, Seq: math.MaxInt}
+	}
+	return evidence.Moment{}
 }
 
 // judgeLoggedReleases finds the claims that outlast the release which their program has logged.

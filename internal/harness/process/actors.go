@@ -77,21 +77,28 @@ func (t *tracker) exchangeClaims(r *evidence.Request) {
 }
 
 // A library resends a command when its connection has broken, or when it has waited for a reply for at least minTimeout.
-// It does so within maxResendDelay.
+// It does so within maxResendDelay, or else before the server has answered any later command.
 const minTimeout, maxResendDelay = time.Second, time.Minute
 
-// attributeResend gives a request that a library sends again from a thread of its own the caller of the first. It
-// is the same operation, and neither another job nor another holder.
+// attributeResend recognizes a request that a library sends again. It is the same operation, and neither another job nor
+// another holder. So if it comes from a thread of the library's own, it gets the caller of the first.
 func (t *tracker) attributeResend(r *evidence.Request) {
-	now := t.p.World().Now()
+	now, answeredSince := t.p.World().Now(), false
 	for _, first := range slices.Backward(t.requests) {
-		if r.Identity == "" || now-first.Sent.At > maxResendDelay {
+		if r.Identity == "" || answeredSince && now-first.Sent.At > maxResendDelay {
 			return
 		}
-		if first.Identity != r.Identity || first.Service != r.Service {
+		if first.Service != r.Service {
+			continue
+		}
+		if first.Identity != r.Identity {
+			answeredSince = answeredSince || len(first.Keys) > 0 && first.Received.Happened()
 			continue
 		}
 		givenUp := !first.Received.Happened() && (first.Abandoned.Happened() || now-first.Sent.At >= minTimeout)
+		if givenUp && (first.Caller.Thread != r.Caller.Thread || !answeredSince) {
+			r.Resends = first
+		}
 		if givenUp && first.Caller.Thread != r.Caller.Thread {
 			r.Caller = first.Caller
 		}

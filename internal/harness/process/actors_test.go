@@ -141,6 +141,25 @@ func TestResentCommandBelongsToItsFirstSender(t *testing.T) {
 	}
 }
 
+// An outage may last for minutes. The command is another operation only if the server has answered something else meanwhile.
+func TestCommandIsResentAfterALongOutage(t *testing.T) {
+	t.Parallel()
+	for _, answered := range []bool{false, true} {
+		run := evidenceOf(t, func(p *guesttest.Process) {
+			for i := range 2 {
+				conn := p.Dial("localhost:6379")
+				require.NoError(t, conn.Write([]byte(resp.Strings("SET", "cursor", "1")), guest.Caller{Thread: 1}))
+				conn.Close()
+				p.Sleep(2 * time.Minute)
+				if answered && i == 0 {
+					p.Redis("GET", "cursor")
+				}
+			}
+		}, 1, true)
+		require.Equal(t, !answered, run.Requests[len(run.Requests)-1].Resends == run.Requests[0], answered)
+	}
+}
+
 func TestOneRequestReleasesSeveralLocks(t *testing.T) {
 	t.Parallel()
 	x := tasks(true, "a SET doc a NX PX 9000", "a SET doc2 a NX PX 9000", "a DEL doc doc2")

@@ -20,11 +20,17 @@ another of its connections holds it.`,
 
 func lintReleasesOnWrongConnection(run *judge.Run) (found []Violation) {
 	for _, r := range run.Requests {
-		if r.Misdirected != nil {
-			found = append(found, Violation{Request: r, Until: r.Executed, Detail: fmt.Sprintf(
-				"%s releases %s on a connection that has not acquired it. "+
-					"Such a release fails, and a lock lasts until its own connection closes.", r.Client, r.Misdirected.Key)})
+		if r.Misdirected == nil {
+			continue
 		}
+		v := Violation{Request: r, Until: r.Executed, Detail: fmt.Sprintf(
+			"%s releases %s on a connection that has not acquired it. "+
+				"Such a release fails, and a lock lasts until its own connection closes.", r.Client, r.Misdirected.Key)}
+		if !r.Misdirected.LiveAt(r.Executed) {
+			v.Detail += " Here a fault has closed that, and a pool has replaced it. If the pool never has a second connection, " +
+				"pass --allow releases-on-wrong-connection."
+		}
+		found = append(found, v)
 	}
 	return found
 }

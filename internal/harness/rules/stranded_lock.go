@@ -18,7 +18,8 @@ or outlasts the request that has taken it.
 
 A key that is kept after a visible write, as a cooldown is, is accepted. So is a minority of votes.
 It is a warning if the program never releases a key that a rival polls for, since a rate limit looks the same,
-if it falls silent with a session lock, as a singleton does, and if it survives an error in its work and leaves its lease to expire.`,
+if it falls silent with a session lock, as a singleton does, and if it survives an error or a timeout in its work
+and leaves its lease to expire.`,
 	Causes: []string{"an early return", "a grant that arrives after the caller has given up", "a stacked advisory lock"},
 	Fix: "release on every path (defer or finally), also when a grant arrives after a timeout. " +
 		"If the key is kept on purpose, pass --allow stranded-lock.",
@@ -49,6 +50,11 @@ func explainLeftover(_ *judge.Run, l judge.Leftover) *Violation {
 		v.Detail = fmt.Sprintf("After an error in its work, %s does not release %s. That blocks everyone else for up to %s.",
 			c.Client(), c.Key, Duration(c.TTL))
 		v.Fix = "release on every path (defer or finally), unless the key is meant as a back-off."
+		if l.Request == nil {
+			v.Detail = fmt.Sprintf("After a pause well within its TTL, %s does not release %s. That blocks everyone else for up to %s.",
+				c.Client(), c.Key, Duration(c.TTL))
+			v.Fix = "release after a timeout too, and not with the deadline or context of the work."
+		}
 	case judge.Kept:
 		v.Detail = fmt.Sprintf("%s does its work and keeps %s, so another copy works only once %[1]s has ended.", c.Client(), c.Key)
 		v.Fix = "release when the work is done. If the lock is meant to last as long as the process, pass --allow stranded-lock."
