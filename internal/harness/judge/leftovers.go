@@ -49,6 +49,8 @@ const (
 	Skipped
 	// Kept means that its owner has done its work and fallen silent, and that it does not expire.
 	Kept
+	// Retaken means that its session acquires it again for each job, and never releases it.
+	Retaken
 	// Unreleased means that the release which its owner has logged leaves it in place.
 	Unreleased
 )
@@ -91,6 +93,24 @@ func (c *court) judgeLeftovers() {
 	}
 	for _, release := range c.stacked(c.Log, c.End) {
 		c.add(Leftover{Claim: release.StillHeld, How: Stacked, Request: release}, Bug, c.endOfRun())
+	}
+	c.judgeRetakenLocks()
+}
+
+// judgeRetakenLocks finds the session locks that a program takes for every job and never gives up. No other copy ever works,
+// which a leader may intend.
+func (c *court) judgeRetakenLocks() {
+	for _, claim := range c.claims(c.Log) {
+		first := claim.Request
+		retakes := func(q *evidence.Request) bool {
+			again := first.Received.Before(q.Sent) && q.Connected == first.Connected && q.Signature() == first.Signature()
+			return again && q.Reply == first.Reply && slices.Contains(q.Keys, claim.Key) && q.Executed.Happened() && claim.LiveAt(q.Executed)
+		}
+		releases := func(q *evidence.Request) bool { return q.StillHeld == claim }
+		givenUp := claim.Surrendered() && !claim.EndedBy.Farewell || slices.ContainsFunc(c.Requests, releases) || c.triedToRelease(claim)
+		if i := slices.IndexFunc(c.Requests, retakes); claim.Traits.Expiry == evidence.SessionEnd && !givenUp && i >= 0 {
+			c.add(Leftover{Claim: claim, How: Retaken, Request: c.Requests[i]}, Unknown, c.Requests[i].Executed)
+		}
 	}
 }
 

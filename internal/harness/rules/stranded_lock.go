@@ -18,8 +18,8 @@ or outlasts the request that has taken it.
 
 A key that is kept after a visible write, as a cooldown is, is accepted. So is a minority of votes.
 It is a warning if the program never releases a key that a rival polls for, since a rate limit looks the same,
-if it falls silent with a session lock, as a singleton does, and if it survives an error or a timeout in its work
-and leaves its lease to expire.`,
+if it falls silent with a session lock or takes that again for each job, as a singleton does, and if it survives
+an error or a timeout in its work and leaves its lease to expire.`,
 	Causes: []string{"an early return", "a grant that arrives after the caller has given up", "a stacked advisory lock"},
 	Fix: "release on every path (defer or finally), also when a grant arrives after a timeout. " +
 		"If the key is kept on purpose, pass --allow stranded-lock.",
@@ -58,6 +58,11 @@ func explainLeftover(_ *judge.Run, l judge.Leftover) *Violation {
 	case judge.Kept:
 		v.Detail = fmt.Sprintf("%s does its work and keeps %s, so another copy works only once %[1]s has ended.", c.Client(), c.Key)
 		v.Fix = "release when the work is done. If the lock is meant to last as long as the process, pass --allow stranded-lock."
+	case judge.Retaken:
+		v.Request = l.Request
+		v.Detail = fmt.Sprintf("%s acquires %s again without having released it, so no other copy works while its connection lasts.",
+			c.Client(), c.Key)
+		v.Fix = "unlock after each job, or use a lock that ends with the transaction. Neither a commit nor a pool frees a session's lock."
 	case judge.Stacked:
 		v.Request, v.Related, v.Relation = l.Request, c.Request, "the first acquire"
 		v.Detail = fmt.Sprintf("%s still holds %s after its unlock, because its session has acquired it more than once.", c.Client(), c.Key)

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -168,4 +169,14 @@ func TestTimelineShowsTheStatementThatACommitMakesEffective(t *testing.T) {
 		"WORK", "BEGIN", release, "COMMIT")), "pauses")
 	steps := r.errors()[0].Timeline
 	require.Contains(t, steps[len(steps)-1].Text, release+"; COMMIT -> ")
+}
+
+func TestSessionLockThatEachJobTakesAgainGetsAWarning(t *testing.T) {
+	t.Parallel()
+	for function, warned := range map[string]bool{"pg_try_advisory_lock": true, "pg_try_advisory_xact_lock": false} {
+		job := script("BEGIN", "SELECT "+function+"(1)", "WORK", "COMMIT")
+		r := test(t, neutralTarget(t, func(s *session) { job(s); job(s) }), "everyday")
+		require.Equal(t, testreport.Pass, r.Status, function)
+		require.Equal(t, warned, slices.ContainsFunc(r.Findings, func(f testreport.Finding) bool { return f.Rule == "stranded-lock" }), function)
+	}
 }
