@@ -247,6 +247,10 @@ type (
 		// that there is no such object. Neither for a blind write.
 		IfMatch     string
 		IfNoneMatch bool
+		// Strict has a store of objects apply these two conditions besides its own check.
+		Strict bool
+		// Delete has a store of objects remove the object. That is a version like any other.
+		Delete bool
 		// Base is the version that the writer had read, -1 for a blind write. It is for
 		// the record alone: no resource may look at it to decide.
 		Base int64
@@ -301,10 +305,12 @@ type (
 	// Object is the state of an object.
 	Object struct {
 		Value string
-		// Version counts the writes; 0 where there is no such object.
+		// Version counts the writes; 0 where there has never been such an object.
 		Version int64
 		// ETag is the entity tag of the value, of a store that has them.
 		ETag string
+		// Deleted means that the last write has removed it.
+		Deleted bool
 	}
 	// Minted is a token greater than every one that was minted before.
 	Minted struct{ Token int64 }
@@ -314,3 +320,6 @@ type (
 		Why string
 	}
 )
+
+// Exists reports whether the object has been written, and not deleted since.
+func (o Object) Exists() bool { return o.Version > 0 && !o.Deleted }

@@ -43,6 +43,11 @@ func (checkWords) Words() []string { return []string{"none", ">=", ">", "cas", "
 // accepts tells whether a write to o may be applied, and of a conditional one which
 // condition held, or what S3 answers.
 func (o *object) accepts(c Check, q models.WriteRequest) (ok bool, why string) {
+	if c == IfMatch || q.Strict {
+		if ok, why = o.matches(q); !ok {
+			return false, why
+		}
+	}
 	switch c {
 	case AtLeast:
 		return q.Token > 0 && q.Token >= o.token, ""
@@ -50,27 +55,25 @@ func (o *object) accepts(c Check, q models.WriteRequest) (ok bool, why string) {
 		return q.Token > o.token, ""
 	case Compare:
 		return q.Mark != "" && q.Mark == o.mark, ""
-	case IfMatch:
-		return o.matches(q)
 	case Equal:
 		return o.now.Version == 0 || q.Token == o.token, ""
 	}
-	return true, ""
+	return true, why
 }
 
 // matches is the check of a conditional write.
 func (o *object) matches(q models.WriteRequest) (ok bool, why string) {
 	const failed = "412 Precondition Failed"
 	switch {
-	case q.IfNoneMatch && o.now.Version == 0:
+	case q.IfNoneMatch && !o.now.Exists():
 		return true, "If-None-Match"
 	case q.IfNoneMatch:
 		return false, failed
 	case q.IfMatch == "":
 		return true, ""
-	case o.now.Version == 0:
+	case !o.now.Exists():
 		return false, "404 Not Found"
-	case q.IfMatch != o.now.ETag && q.IfMatch != "*":
+	case q.IfMatch != Tag(o.now.Value) && q.IfMatch != "*":
 		return false, failed
 	}
 	return true, "If-Match"

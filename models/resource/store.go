@@ -125,11 +125,18 @@ func (s *store) apply(server *sim.Server, r sim.Request, q models.WriteRequest, 
 }
 
 func (o *object) set(q models.WriteRequest, c Check) {
-	o.now.Value = q.Value
-	o.now.Version++
+	o.now = models.Object{Version: o.now.Version + 1, Deleted: q.Delete}
 	o.token = q.Token
-	if c == IfMatch {
-		sum := md5.Sum([]byte(q.Value))
-		o.now.ETag = hex.EncodeToString(sum[:])
+	if !q.Delete {
+		o.now.Value = q.Value
 	}
+	if c == IfMatch && !q.Delete {
+		o.now.ETag = Tag(q.Value)
+	}
+}
+
+// Tag returns the entity tag of a value, without quotes.
+func Tag(value string) string {
+	sum := md5.Sum([]byte(value))
+	return hex.EncodeToString(sum[:])
 }

@@ -311,6 +311,8 @@ type Effect struct {
 	Deletes bool
 	// Value is what a Write has stored or appended, if the protocol knows.
 	Value string
+	// API names the kind of API, such as GraphQL, if the meaning of the request is in a body that nothing here understands.
+	API string
 	// IdempotencyKey is what lets the receiver drop a repeat of the Write, or empty.
 	IdempotencyKey string
 	// Basis is set for a Write by a protocol that tracks the values that clients

@@ -31,14 +31,15 @@ func (p Patterns) Match(key string) bool {
 }
 
 // MatchData is Match for application data. A pattern for a URL may have either scheme, or none, and
-// may be just the host.
+// may be just the host, or lack the query.
 func (p Patterns) MatchData(key string) bool {
 	address, isURL := strings.CutPrefix(key, "http://")
 	if !isURL || len(p) == 0 {
 		return p.Match(key)
 	}
 	host, _, _ := strings.Cut(address, "/")
-	return slices.ContainsFunc([]string{key, address, host, key + "/", "https://" + address}, p.Match)
+	path, _, hasQuery := strings.Cut(key, "?")
+	return slices.ContainsFunc([]string{key, address, host, key + "/", "https://" + address}, p.Match) || hasQuery && p.MatchData(path)
 }
 
 func glob(pattern, text string) bool {

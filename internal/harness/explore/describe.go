@@ -64,6 +64,10 @@ func (d *discovery) describeLock() {
 // describeData reports what the checks on data leave out.
 func (d *discovery) describeData(solo *run) {
 	d.listIgnored(solo)
+	for _, call := range d.opaqueCalls(solo) {
+		d.report.addGap(opaqueGap(call, "so they count only as effects"))
+		d.report.GuardFailed = true // Whatever else is guarded, nothing shows that they are.
+	}
 	if d.report.Lock.Once = d.Once; len(d.Once) > 0 && !solo.HasDeclaredEffect(solo.Log) {
 		d.report.addGap(Gap{What: "--once " + strings.Join(d.Once, ", "), Blocking: true,
 			Reason: "running alone, the program sent no HTTP write, inserted no row and pushed no item that matches"})
@@ -93,4 +97,20 @@ func addExample(keys []string, key string) []string {
 		return keys
 	}
 	return append(keys, key)
+}
+
+// opaqueCalls returns the first request of a run to each API whose meaning is in the body, unless the user has exempted it.
+func (d *discovery) opaqueCalls(solo *run) (calls []evidence.Effect) {
+	forEachWrite(solo, func(_ *evidence.Request, write evidence.Effect) {
+		known := func(e evidence.Effect) bool { return e.Key == write.Key }
+		if write.API != "" && d.Program.Judges(write.Key) && !slices.ContainsFunc(calls, known) {
+			calls = append(calls, write)
+		}
+	})
+	return calls
+}
+
+func opaqueGap(call evidence.Effect, consequence string) Gap {
+	return Gap{What: "what the calls to " + call.Key + " do (" + call.API + ")",
+		Reason: "their meaning is in the body, and each gets an empty answer, " + consequence}
 }

@@ -17,6 +17,14 @@ import (
 
 // discoverLockFree is discoverLock for a program without a lock.
 func (d *discovery) discoverLockFree(solo *run) bool {
+	if calls := slices.DeleteFunc(d.opaqueCalls(solo), d.isDeclaredOnce); len(calls) > 0 {
+		gap := opaqueGap(calls[0], "so a lock or a condition there would let every copy through; "+
+			"if they are neither, name them with --once or --ignore-data")
+		gap.Blocking = true
+		d.count(solo)
+		d.report.addGap(gap)
+		return false
+	}
 	d.solo, d.rivals, d.lease, d.baseline.Protected = solo, max(1, d.Clients-1), defaultLease, map[string]bool{}
 	forEachWrite(solo, func(q *evidence.Request, write evidence.Effect) {
 		if !write.Data {
@@ -48,6 +56,8 @@ func (d *discovery) discoverLockFree(solo *run) bool {
 	d.describeExit()
 	return true
 }
+
+func (d *discovery) isDeclaredOnce(write evidence.Effect) bool { return d.Once.MatchData(write.Key) }
 
 func hasInvariants(r models.Resource) bool {
 	db, ok := r.(database.Resource)

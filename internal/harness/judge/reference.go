@@ -120,6 +120,7 @@ func (r *Reference) Unjudged(log *evidence.Log) *evidence.Request {
 				read[e.Key] = true
 			case e.Kind == evidence.Write:
 				judged[q] = judged[q] || q.BasedOn(e) != nil || e.Basis == nil && read[e.Key]
+				read[e.Key] = read[e.Key] || e.Conditional && e.IsExternal() // It has learned what the object is.
 			}
 		}
 	}

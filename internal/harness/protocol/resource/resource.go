@@ -3,6 +3,8 @@
 package resource
 
 import (
+	"fmt"
+	"io"
 	"net/http"
 	"regexp"
 
@@ -29,7 +31,7 @@ func (Protocol) Env(*sim.World) []string { return nil }
 // Connect implements [protocol.Protocol].
 func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) protocol.Conn {
 	w := client.Process().World()
-	c := &conn{client: client, server: store(w, to.Host), host: to.Host, reads: sim.PerRun[reads](w)}
+	c := &conn{client: client, server: store(w, to.Host), host: to.Host, state: stateOf(w)}
 	switch {
 	case c.server != nil && to.Port == "6379":
 		c.parse = c.parseRESP
@@ -57,8 +59,23 @@ func store(w *sim.World, name string) *sim.Server {
 	return m.Server()
 }
 
-// reads holds the version of each object that each client has read and not yet written.
-type reads struct{ versions map[reader]version }
+// state is what all connections of a run share.
+type state struct {
+	// versions holds the version of each object that each client has read and not yet written.
+	versions map[reader]version
+	// readWith is the set of the arguments of reads.
+	readWith map[argument]bool
+	// metadata holds the headers that come with each object of S3.
+	metadata map[string]http.Header
+}
+
+func stateOf(w *sim.World) *state {
+	s := sim.PerRun[state](w)
+	if s.versions == nil {
+		*s = state{map[reader]version{}, map[argument]bool{}, map[string]http.Header{}}
+	}
+	return s
+}
 
 type reader struct{ client, object string }
 
@@ -70,8 +87,15 @@ type version struct {
 // call is one parsed request.
 type call struct {
 	text string
-	// These describe an HTTP request.
-	method, path, idempotencyKey string
+	// http is nil for a Redis command. The next four fields are about it.
+	http           *http.Request
+	idempotencyKey string
+	// api is the result of [opaqueAPI].
+	api string
+	// closes means that the connection ends after the response.
+	closes bool
+	// metadata is that of the object when it was read.
+	metadata http.Header
 	// write.Object is the object, or empty for a call that needs no server.
 	write    models.WriteRequest
 	readOnly bool
@@ -102,10 +126,12 @@ type conn struct {
 	server *sim.Server
 	stream *sim.Conn
 	host   string
-	reads  *reads
+	state  *state
 	// parse takes the next complete call from partial, or returns nil.
 	parse   func() *call
 	partial []byte
+	// continued means that the client has been asked for the body of the request in partial.
+	continued bool
 	// caller wrote the first byte of partial.
 	caller  guest.Caller
 	pending []*call
@@ -113,6 +139,9 @@ type conn struct {
 }
 
 func (c *conn) Write(data []byte, from guest.Caller) error {
+	if c.inbox.Err == io.EOF {
+		return guest.ErrBrokenPipe
+	}
 	if len(c.partial) == 0 {
 		c.caller = from
 	}
@@ -128,10 +157,19 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 	return nil
 }
 
+// describe returns a call with the beginning of its query, unless that is only a signature.
+func (x *call) describe() string {
+	if x.http == nil || x.http.URL.RawQuery == "" || x.write.Strict {
+		return x.text
+	}
+	return fmt.Sprintf("%s?%.60s", x.text, x.http.URL.RawQuery)
+}
+
 func (c *conn) send(x *call) {
 	p, name, object := c.client.Process(), c.server.Name(), x.write.Object
-	r := &evidence.Request{Server: name, Service: name, Text: x.text, Shape: evidence.Family(x.text) + x.condition(), Caller: c.caller}
+	r := &evidence.Request{Server: name, Service: name, Text: x.describe(), Shape: evidence.Family(x.text) + x.condition(), Caller: c.caller}
 	x.request = r
+	c.learnNames(x)
 	if c.client.Sending(r) {
 		// The error takes a round trip, like any other reply.
 		c.transmit(&sim.Observed{Body: models.ReadRequest{Object: object}, Served: func() { c.client.Executed(r) }})
@@ -140,7 +178,7 @@ func (c *conn) send(x *call) {
 	}
 	step, message := "read", &sim.Observed{Body: models.ReadRequest{Object: object, Token: x.write.Token}}
 	if !x.readOnly {
-		step, message.Body = "write", c.attribute(x.write, r)
+		step, message.Body = "write", c.attribute(x)
 	}
 	message.Served = func() { c.served(x) }
 	p.Begin(step)
@@ -155,7 +193,8 @@ func (c *conn) transmit(message *sim.Observed) {
 }
 
 // attribute adds the grant and the version that a write is based on.
-func (c *conn) attribute(write models.WriteRequest, r *evidence.Request) models.WriteRequest {
+func (c *conn) attribute(x *call) models.WriteRequest {
+	write, r := x.write, x.request
 	write.Mark, write.Base = r.Client, -1
 	if !c.client.Protects(keyOf(write.Object)) {
 		return write
@@ -167,10 +206,10 @@ func (c *conn) attribute(write models.WriteRequest, r *evidence.Request) models.
 	}
 	// What was read under an earlier hold belongs to an earlier job.
 	id := reader{r.Client, write.Object}
-	if read, ok := c.reads.versions[id]; ok && (read.hold == nil || r.Hold == nil || read.hold == r.Hold) {
+	if read, ok := c.state.versions[id]; ok && x.api == "" && (read.hold == nil || r.Hold == nil || read.hold == r.Hold) {
 		write.Base = read.number
 	}
-	delete(c.reads.versions, id)
+	delete(c.state.versions, id)
 	return write
 }
 
@@ -180,31 +219,43 @@ func keyOf(object string) string { return "http://" + object }
 // served runs on the server, after it has handled a call.
 func (c *conn) served(x *call) {
 	r, object := x.request, x.write.Object
-	effect := evidence.Effect{Kind: evidence.Read, Key: keyOf(object), Field: x.path, Blind: !x.readOnly}
-	if r.Reply = "OK"; c.refused() {
+	effect := evidence.Effect{Kind: evidence.Read, Key: keyOf(object), Blind: !x.readOnly, Recorded: true}
+	if x.http != nil {
+		effect.Field, effect.API = x.http.URL.Path, x.api
+	}
+	switch written := c.lastWrite(); {
+	case x.readOnly:
+		r.Reply, x.metadata = "OK", c.state.metadata[object]
+	case written != nil && written.Outcome != history.OK:
 		r.Reply = "refused"
-	} else if !x.readOnly {
+	default:
+		r.Reply = "OK"
+		if x.condition() != "" && written != nil && written.Why == "" && !x.write.Strict {
+			r.Reply += " (only --store if-match checks" + x.condition() + ")"
+		}
 		effect.Kind, effect.Data = evidence.Write, c.client.Protects(effect.Key)
 		effect.Value, effect.IdempotencyKey = x.write.Value, x.idempotencyKey
-		effect.Appends, effect.Deletes = x.method == http.MethodPost, x.method == http.MethodDelete
+		effect.Appends, effect.Deletes = x.http != nil && x.http.Method == http.MethodPost, x.write.Delete
 		effect.Conditional = x.write.IfMatch != "" && x.write.IfMatch != anyVersion || x.write.IfNoneMatch
 		effect.Declared = effect.Data && object == c.server.Name()
+		if delete(c.state.metadata, object); x.write.Strict {
+			c.state.metadata[object] = c.s3Metadata(x)
+		}
 	}
-	effect.Recorded = true
 	r.Effects = []evidence.Effect{effect}
 	c.client.Executed(r)
 }
 
-// refused reports whether the server has just recorded a refused write.
-func (c *conn) refused() bool {
+// lastWrite returns the write that the server has just recorded, or nil. A store with a gap records it later.
+func (c *conn) lastWrite() *history.Event {
 	w := c.server.World()
 	events := w.History().Events
 	for i := len(events) - 1; i >= 0 && events[i].Because == w.Because(); i-- {
 		if events[i].Kind == history.Write {
-			return events[i].Outcome != history.OK
+			return &events[i]
 		}
 	}
-	return false
+	return nil
 }
 
 // answered reports whether the next reply, or the end of the connection, has arrived.
@@ -239,12 +290,13 @@ func (c *conn) receive() {
 		}
 	}
 	if object, ok := answer.(models.Object); ok {
-		if c.reads.versions == nil {
-			c.reads.versions = map[reader]version{}
-		}
-		c.reads.versions[reader{x.request.Client, x.write.Object}] = version{object.Version, x.request.Hold}
+		c.state.versions[reader{x.request.Client, x.write.Object}] = version{object.Version, x.request.Hold}
 	}
 	c.pending, c.inbox.Data = c.pending[1:], []byte(x.format(answer))
+	if x.closes { // The client may read up to the end (RFC 9112, 9.6).
+		c.Close()
+		c.inbox.Err = io.EOF
+	}
 }
 
 func (c *conn) Close() {

@@ -1,0 +1,73 @@
+package explore_test
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+	"locksim/models"
+	"locksim/models/resource"
+)
+
+func conditionalStore(t *explore.Target) {
+	t.Resources = []models.Resource{resource.Store{Called: "doc", Check: resource.IfMatch}}
+}
+
+// increment reads a counter, lets something happen, and writes the counter a second later.
+func increment(p proc, meanwhile func()) {
+	n, err := strconv.Atoi(strings.Replace(p.Redis("GET", "n"), "nil", "0", 1))
+	meanwhile()
+	if p.Sleep(time.Second); err == nil {
+		p.Redis("SET", "n", n+1)
+	}
+}
+
+// lockedByAnObject takes an object for its lock, and may delete that before its write.
+func lockedByAnObject(releasesEarly bool) guesttest.Program {
+	return func(p proc) {
+		send := func(method, header string) string {
+			return p.Exchange("store:80", method+" /job HTTP/1.1\r\nHost: store\r\n"+header+"\r\n")
+		}
+		for range 5 {
+			if strings.Contains(send("PUT", "If-None-Match: *\r\n"), "200 OK") {
+				if releasesEarly {
+					increment(p, func() { send("DELETE", "") })
+				} else {
+					increment(p, func() {})
+					send("DELETE", "")
+				}
+				return
+			}
+			p.Sleep(700 * time.Millisecond)
+		}
+	}
+}
+
+func TestLockInAnObjectStoreIsJudgedByItsData(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, []string{"lost-update"}, testWith(t, "everyday", lockedByAnObject(true), conditionalStore).rules(rules.Error))
+	require.Equal(t, testreport.Pass, testWith(t, "everyday", lockedByAnObject(false), conditionalStore).Status)
+}
+
+func TestAPIWithItsMeaningInTheBodyIsNeitherBlamedNorTrusted(t *testing.T) {
+	t.Parallel()
+	call := func(p proc) { p.Post("dynamo", "X-Amz-Target: DynamoDB_20120810.PutItem\r\n") }
+	asLock := testWith(t, "everyday", func(p proc) {
+		call(p)
+		increment(p, func() {})
+	})
+	require.Equal(t, testreport.Inconclusive, asLock.Status)
+	require.Empty(t, asLock.Findings)
+
+	underLock := testWith(t, "everyday", recipe.Job{Work: call}.Run)
+	require.Equal(t, testreport.Pass, underLock.Status)
+	require.Contains(t, underLock.text, "what the calls to http://dynamo/ do (DynamoDB)")
+}

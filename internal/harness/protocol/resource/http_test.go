@@ -1,0 +1,166 @@
+package resource_test
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/process"
+	"locksim/internal/testing/guesttest"
+	"locksim/models"
+	"locksim/models/redis"
+	"locksim/models/resource"
+	"locksim/sim"
+	"locksim/trial"
+)
+
+const (
+	host   = "store.example:80"
+	signed = "Authorization: AWS4-HMAC-SHA256 Credential=key/20260101/us-east-1/s3/aws4_request, SignedHeaders=host, Signature=00"
+	// tagOfA is the MD5 digest of "a", from RFC 1321, A.5.
+	tagOfA = `"0cc175b9c0f1b6a831c399e269772661"`
+)
+
+// simulate runs a program against a store with some check, and returns the evidence.
+func simulate(t *testing.T, check resource.Check, program guesttest.Program, options ...string) *evidence.Log {
+	x, runner := process.Program{Path: "job", Runtime: program, Options: process.Options{Protocol: options}}, trial.NewRunner()
+	t.Cleanup(runner.Close)
+	_, err := runner.Run(&trial.Spec{System: redis.SetNX{}, Latency: sim.Every(time.Millisecond), Cast: trial.Cast{
+		Resources: []models.Resource{resource.Store{Called: "doc", Check: check}},
+		Programs:  []trial.Program{x},
+		Clients:   []trial.Client{{Name: "c1", Script: trial.MustScript("program " + x.Name())}},
+	}})
+	require.NoError(t, err)
+	return process.Evidence(runner.World())
+}
+
+// request returns the bytes of a request, given its method and target.
+func request(line, body string, headers ...string) string {
+	headers = append(headers, "Host: store.example", fmt.Sprint("Content-Length: ", len(body)))
+	return line + " HTTP/1.1\r\n" + strings.Join(headers, "\r\n") + "\r\n\r\n" + body
+}
+
+// answers returns the responses to some requests on one connection.
+func answers(t *testing.T, check resource.Check, requests ...string) (responses []string) {
+	simulate(t, check, func(p *guesttest.Process) {
+		for _, r := range requests {
+			responses = append(responses, p.Exchange(host, r))
+		}
+	})
+	return responses
+}
+
+func statuses(responses []string) string {
+	var codes []string
+	for _, response := range responses {
+		codes = append(codes, strings.Fields(response)[1])
+	}
+	return strings.Join(codes, " ")
+}
+
+// RFC 9110, 9.3.5 and 13.1.
+func TestDeletedObjectIsGone(t *testing.T) {
+	t.Parallel()
+	create := request("PUT /o", "a", "If-None-Match: *")
+	responses := answers(t, resource.IfMatch, create, create, request("GET /o", "", "If-None-Match: "+tagOfA),
+		request("DELETE /o", "", `If-Match: "other"`), request("DELETE /o", "", "If-Match: "+tagOfA),
+		request("GET /o", ""), request("HEAD /o", ""), request("PUT /o", "a", "If-Match: *"), create)
+	require.Equal(t, "200 412 304 412 204 404 404 404 200", statuses(responses))
+	require.Equal(t, "HTTP/1.1 200 OK\r\nETag: "+tagOfA+"\r\nContent-Length: 0\r\n\r\n", responses[0])
+}
+
+func TestConditionsCountForS3WithAnyStore(t *testing.T) {
+	t.Parallel()
+	plain, forS3 := request("PUT /b/o", "a", "If-None-Match: *"), request("PUT /b/o", "a", "If-None-Match: *", signed)
+	responses := answers(t, resource.Unchecked, plain, plain, forS3)
+	require.Equal(t, "200 200 412", statuses(responses))
+	require.Contains(t, responses[2], "<Code>PreconditionFailed</Code>")
+
+	log := simulate(t, resource.Unchecked, func(p *guesttest.Process) { p.Exchange(host, plain) })
+	require.Equal(t, "OK (only --store if-match checks If-None-Match)", log.Requests[0].Reply)
+}
+
+func TestS3KeepsAnUploadWithItsMetadata(t *testing.T) {
+	t.Parallel()
+	const chunks = "1;chunk-signature=00\r\na\r\n0\r\nx-amz-checksum-crc32:6Le+Qw==\r\n\r\n"
+	upload := request("PUT /b/o?x-id=PutObject", chunks, signed, "X-Amz-Content-Sha256: STREAMING-UNSIGNED-PAYLOAD-TRAILER", "X-Amz-Meta-Owner: c1")
+	got := answers(t, resource.Unchecked, upload, request("GET /b/o", "", signed))[1]
+	require.Equal(t, "HTTP/1.1 200 OK\r\nETag: "+tagOfA+"\r\nLast-Modified: Thu, 01 Jan 2026 00:00:00 GMT\r\nx-amz-meta-owner: c1\r\n"+
+		"Content-Length: 1\r\n\r\na", got)
+}
+
+func TestOtherOperationsOfS3AreMissed(t *testing.T) {
+	t.Parallel()
+	var response string
+	log := simulate(t, resource.Unchecked, func(p *guesttest.Process) {
+		response = p.Exchange(host, request("GET /b?list-type=2&prefix=locks", "", signed))
+	})
+	require.Contains(t, response, "<Code>NotImplemented</Code>")
+	require.Empty(t, log.Requests)
+	require.Equal(t, "GET ?list-type&prefix in S3", log.Misses[0].What)
+}
+
+// RFC 9110, 10.1.1.
+func TestClientIsAskedForItsBody(t *testing.T) {
+	t.Parallel()
+	head := strings.TrimSuffix(request("PUT /o", "a", "Expect: 100-continue"), "a")
+	require.Equal(t, "100 200 100 200", statuses(answers(t, resource.Unchecked, head, "a", head, "a")))
+}
+
+// RFC 9112, 9.3 and 9.6.
+func TestServerClosesWhenItIsAskedTo(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]error{
+		request("GET /o", "", "Connection: close"): io.EOF, "GET /o HTTP/1.0\r\n\r\n": io.EOF, request("GET /o", ""): guest.ErrAgain,
+	} {
+		var errs []error
+		simulate(t, resource.Unchecked, func(p *guesttest.Process) {
+			conn := p.Dial(host)
+			errs = append(errs, conn.Write([]byte(text), guest.Caller{}))
+			for range 2 {
+				p.Sleep(time.Second)
+				_, err := conn.Read(make([]byte, 512))
+				errs = append(errs, err)
+			}
+		})
+		require.Equal(t, []error{nil, nil, want}, errs, text)
+	}
+}
+
+func TestQueryNamesAnObjectIfReadsAndWritesShareIt(t *testing.T) {
+	t.Parallel()
+	program := func(p *guesttest.Process) {
+		p.Exchange(host, request("GET /accounts?id=7&select=n", ""))
+		p.Exchange(host, request("PATCH /accounts?id=7&token=3", "1"))
+	}
+	first := simulate(t, resource.Unchecked, program)
+	require.Equal(t, "PATCH http://store.example/accounts?id=7&token=3", first.Requests[1].Text)
+	for _, q := range simulate(t, resource.Unchecked, program, first.LearnedOptions...).Requests {
+		require.Equal(t, "http://store.example/accounts?id=7", q.Effects[0].Key)
+	}
+}
+
+func TestWritesSayWhatTheyAre(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ header, body, key, api string }{
+		{header: "X-Idempotency-Key: k", key: "k"},
+		{header: "PayPal-Request-Id: k", key: "k"},
+		{header: "X-Request-Id: k"},
+		{header: "X-Amz-Target: DynamoDB_20120810.PutItem", api: "DynamoDB"},
+		{body: `{"query": "mutation { lock }"}`, api: "GraphQL"},
+		{body: `{"query": "red shoes"}`},
+		{body: `{"jsonrpc": "2.0", "method": "lock"}`, api: "JSON-RPC"},
+		{body: "Action=SendMessage&Version=2012-11-05", api: "AWS"},
+	} {
+		post := request("POST /", c.body, cmp.Or(c.header, "Accept: */*"))
+		write := simulate(t, resource.Unchecked, func(p *guesttest.Process) { p.Exchange(host, post) }).Requests[0].Effects[0]
+		require.Equal(t, []string{c.key, c.api}, []string{write.IdempotencyKey, write.API}, post)
+	}
+}

@@ -1,0 +1,83 @@
+package resource
+
+import (
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httputil"
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/clock"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol"
+)
+
+// A request that is signed for S3 gets what S3 adds to HTTP: its conditions always count, an object keeps its
+// metadata, and an error has a code in XML. Operations on anything but a whole object are not simulated.
+
+// isForS3 reports whether the scope of a request's signature names S3.
+func isForS3(r *http.Request) bool {
+	return strings.Contains(r.Header.Get("Authorization")+r.URL.Query().Get("X-Amz-Credential"), "/s3/aws4_request")
+}
+
+// isS3Noise reports whether a query parameter leaves the operation as it is.
+func isS3Noise(name string) bool { return name == "x-id" || strings.HasPrefix(name, "X-Amz-") }
+
+// adaptToS3 completes a call that is signed for S3.
+func (c *conn) adaptToS3(x *call) *call {
+	if what := otherS3Operation(x.http); what != "" {
+		c.client.Lacks(guest.Need{What: what + " in S3", Name: c.host}, c.caller)
+		x.write.Object, x.format = "", func(any) string { return x.httpResponse(refusal{http.StatusNotImplemented}) }
+		return x
+	}
+	x.write.Strict = true
+	if strings.HasPrefix(x.http.Header.Get("X-Amz-Content-Sha256"), "STREAMING-") { // The body has chunks of its own, with checksums.
+		value, err := io.ReadAll(httputil.NewChunkedReader(strings.NewReader(x.write.Value)))
+		if err != nil {
+			return c.fail("a malformed upload to S3 (" + err.Error() + ")")
+		}
+		x.write.Value = string(value)
+	}
+	return x
+}
+
+// otherS3Operation names what a request asks for beyond reading, writing or deleting one whole object, or is "".
+func otherS3Operation(r *http.Request) string {
+	if names := slices.DeleteFunc(slices.Sorted(maps.Keys(r.URL.Query())), isS3Noise); len(names) > 0 {
+		return r.Method + " ?" + strings.Join(names, "&")
+	}
+	for _, name := range []string{"X-Amz-Copy-Source", "Range", "If-Modified-Since", "If-Unmodified-Since"} {
+		if r.Header.Get(name) != "" {
+			return "the header " + name
+		}
+	}
+	if tag := r.Header.Get("If-None-Match"); r.Method == http.MethodPut && tag != "" && tag != anyVersion {
+		return "a PUT with a tag in If-None-Match"
+	}
+	return ""
+}
+
+// s3Metadata returns the headers that S3 returns with the object that a call has just written.
+func (c *conn) s3Metadata(x *call) http.Header {
+	written := time.Unix(0, int64(protocol.Epoch+c.server.Now(clock.Wall)))
+	metadata := http.Header{"Last-Modified": {written.UTC().Format(http.TimeFormat)}}
+	for name, values := range x.http.Header {
+		if lower := strings.ToLower(name); strings.HasPrefix(lower, "x-amz-meta-") { // S3 stores these names in lower case.
+			metadata[lower] = values
+		} else if name == "Content-Type" {
+			metadata[name] = values
+		}
+	}
+	return metadata
+}
+
+// s3Error returns the body from which the SDKs take the code of an error.
+func s3Error(status int) string {
+	code := map[int]string{
+		http.StatusNotFound: "NoSuchKey", http.StatusPreconditionFailed: "PreconditionFailed",
+		http.StatusNotImplemented: "NotImplemented", http.StatusServiceUnavailable: "ServiceUnavailable",
+	}[status]
+	return `<?xml version="1.0" encoding="UTF-8"?><Error><Code>` + code + "</Code><Message>" + http.StatusText(status) + "</Message></Error>"
+}
