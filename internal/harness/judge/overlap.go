@@ -90,7 +90,18 @@ func (run *Run) followsRecovery(o Overlap) bool {
 
 // BeginsAfterRecovery reports whether a hold was asked for after the faults of a watched run had healed.
 func (run *Run) BeginsAfterRecovery(h *evidence.Hold) bool {
-	return run.Watch != nil && len(h.Claims) > 0 && h.Claims[0].Request.Sent.At > run.Watch.Healed
+	if run.Watch == nil || len(h.Claims) == 0 {
+		return false
+	}
+	asked := h.Claims[0].Request.Sent.At
+	if h.Traits().Expiry == evidence.StoredTimestamp { // Its expiry may be as old as the requests that have led up to it without a break.
+		for _, q := range slices.Backward(run.Requests) {
+			if q.Client == h.Client && q.Sent.At < asked && q.Received.At >= asked-Grace {
+				asked = q.Sent.At
+			}
+		}
+	}
+	return asked > run.Watch.Healed
 }
 
 func (run *Run) inOneSession(o Overlap) bool {

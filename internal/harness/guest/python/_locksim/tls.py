@@ -10,14 +10,23 @@ from . import guards, ignore, replace
 from .network import Socket
 
 
-def _wrap_socket(_context: object, sock: Socket, *_args: object, **_options: object) -> Socket:
+def _certificate_for(host: object) -> Callable[..., object]:
+    """Return a getpeercert for clients that check the host name themselves, as botocore does."""
+    is_address = ":" in str(host) or str(host).replace(".", "").isdigit()
+    certificate = {"subjectAltName": (("IP Address" if is_address else "DNS", host),)}
+    return lambda *_args, binary_form=False: None if binary_form else certificate
+
+
+def _wrap_socket(_context: object, sock: Socket, *_args: object, **options: object) -> Socket:
     sock.wants_tls = True  # Its first write shows whether the protocol is HTTP.
-    replace(sock, selected_alpn_protocol=ignore, getpeercert=ignore, do_handshake=ignore)
+    getpeercert = _certificate_for(options.get("server_hostname"))
+    replace(sock, selected_alpn_protocol=ignore, getpeercert=getpeercert, do_handshake=ignore)
     return sock
 
 
-def _wrap_real_socket(_context: object, sock: Any, *_args: object, **_options: object) -> Any:
-    methods = dict.fromkeys(("selected_alpn_protocol", "getpeercert", "do_handshake"), ignore)
+def _wrap_real_socket(_context: object, sock: Any, *_args: object, **options: object) -> Any:
+    methods: dict[str, object] = dict.fromkeys(("selected_alpn_protocol", "do_handshake"), ignore)
+    methods["getpeercert"] = _certificate_for(options.get("server_hostname"))
     sock.__class__ = type("PlainSocket", (type(sock),), {"__slots__": (), **methods})
     return sock
 
