@@ -49,7 +49,8 @@ func TestMain(m *testing.M) {
 	}
 	commands := [][]string{{"go", "build", "-o", built, "locksim/cmd/simrun"}}
 	for _, name := range []string{"waits", "sockets", "files", "isolation"} {
-		commands = append(commands, []string{"cc", "-Wall", "-Wextra", "-Werror", "-o", filepath.Join(built, name), "c/" + name + ".c"})
+		compile := []string{"cc", "-Wall", "-Wextra", "-Werror", "-fexceptions", "-o", filepath.Join(built, name), "c/" + name + ".c"}
+		commands = append(commands, compile)
 	}
 	for _, words := range commands {
 		if output, err := exec.Command(words[0], words[1:]...).CombinedOutput(); err != nil {

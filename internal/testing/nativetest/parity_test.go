@@ -9,11 +9,13 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/guest"
 	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/realredis"
 )
@@ -50,6 +52,24 @@ func TestWaitsEndAsOnLinux(t *testing.T) {
 	forEachCase(t, "waits", func(t *testing.T, program, name string) {
 		require.Equal(t, forReal(t, program, name), simulate(t, load(t, program, name), alone).printed())
 	})
+}
+
+func TestPID1SurvivesSignalsAsOnLinux(t *testing.T) {
+	const name = "leaves_signals_unhandled"
+	program := load(t, isolation(), name)
+	simulated := simulate(t, program, alone).printed()
+	require.Contains(t, simulated, "fails with EPIPE")
+	program.Init = true
+	require.Equal(t, guest.Exit{Code: 128 + int(syscall.SIGALRM), Crashed: true}, simulate(t, program, alone).Processes[0].Exit)
+
+	command := exec.CommandContext(t.Context(), isolation(), name)
+	command.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWUSER | syscall.CLONE_NEWPID}
+	want, err := command.Output()
+	if command.Process == nil {
+		t.Skipf("this system allows no PID namespace: %v", err)
+	}
+	require.NoError(t, err)
+	require.Equal(t, string(want), simulated)
 }
 
 func TestSocketsBehaveAsOnLinux(t *testing.T) {

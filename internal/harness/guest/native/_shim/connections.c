@@ -53,7 +53,7 @@ void await_input(int64_t deadline) {
 	refreshed_at = now;
 	mark_readable();
 	if (answer_field("signal"))
-		signal_process(SIGTERM);
+		signal_process((siginfo_t){.si_signo = SIGTERM, .si_code = SI_USER}); // The sender is outside the container.
 }
 
 void refresh_connections(void) {

@@ -9,9 +9,14 @@ __asm__(".text\n"
 	".hidden gate, return_from_signal\n"
 	"gate_start:\n"
 	"gate:\n"
+	// A cancelled thread unwinds from its signal handler through the shim, to run its destructors.
+	"	.cfi_startproc\n"
 	"	mov %rdi, %rax; mov %rsi, %rdi; mov %rdx, %rsi; mov %rcx, %rdx; mov %r8, %r10; mov %r9, %r8; mov 8(%rsp), %r9\n"
 	"	syscall\n"
 	"	ret\n"
+	"	.cfi_endproc\n"
+	// Unwinders look up the byte before a return address, which must not belong to gate.
+	"	nop\n"
 	// Unwinders recognize a signal frame by exactly these two instructions.
 	"return_from_signal:\n"
 	"	movq $15, %rax\n"

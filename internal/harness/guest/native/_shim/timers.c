@@ -13,6 +13,9 @@ struct timer {
 	uint64_t expirations;
 	// signal goes to a thread, or to the process if thread is 0. It is 0 for none.
 	int signal, thread;
+	// code and value are the signal's si_code and si_value.
+	int code;
+	union sigval value;
 };
 
 static struct timer *timers;
@@ -20,7 +23,7 @@ static struct timer *timers;
 static struct timer *new_timer(clockid_t clock, int signal) {
 	static int created;
 	struct timer *t = allocate(sizeof *t);
-	*t = (struct timer){.next = timers, .id = created++, .clock = clock, .deadline = NEVER, .signal = signal};
+	*t = (struct timer){.next = timers, .id = created++, .clock = clock, .deadline = NEVER, .signal = signal, .code = SI_KERNEL};
 	return timers = t;
 }
 
@@ -31,6 +34,16 @@ static void unlink_timer(struct file *f) {
 	*link = (*link)->next;
 }
 
+static siginfo_t signal_of(const struct timer *t, int64_t periods) {
+	siginfo_t info = {.si_signo = t->signal, .si_code = t->code};
+	if (t->code == SI_TIMER) {
+		info.si_timerid = t->id;
+		info.si_overrun = MIN(periods - 1, INT_MAX);
+		info.si_value = t->value;
+	}
+	return info;
+}
+
 static void fire(struct timer *t) {
 	int64_t periods = t->interval ? 1 + (now - t->deadline) / t->interval : 1;
 	t->deadline = t->interval ? t->deadline + periods * t->interval : NEVER;
@@ -38,9 +51,9 @@ static void fire(struct timer *t) {
 	if (t->file.type)
 		file_changed(&t->file);
 	else if (t->signal && t->thread)
-		signal_thread(find_thread(t->thread), t->signal);
+		signal_thread(find_thread(t->thread), signal_of(t, periods));
 	else if (t->signal)
-		signal_process(t->signal);
+		signal_process(signal_of(t, periods));
 }
 
 int64_t fire_timers(void) {
@@ -96,11 +109,12 @@ static long set_alarm(unsigned seconds) {
 }
 
 static long create_signal_timer(clockid_t clock, const struct sigevent *event, int *id) {
-	// The C library needs the details of the signal to run a callback, and signals.c does not carry them.
-	if (event && event->sigev_notify == SIGEV_THREAD_ID && event->sigev_signo == __SIGRTMIN)
-		unsupported("a timer with SIGEV_THREAD");
+	if (event && event->sigev_notify != SIGEV_NONE && (event->sigev_signo < 1 || event->sigev_signo >= NSIG))
+		return -EINVAL;
 	struct timer *t = new_timer(clock, !event ? SIGALRM : event->sigev_notify == SIGEV_NONE ? 0 : event->sigev_signo);
 	t->thread = event && event->sigev_notify == SIGEV_THREAD_ID ? event->_sigev_un._tid : 0;
+	t->code = SI_TIMER;
+	t->value = event ? event->sigev_value : (union sigval){.sival_int = t->id};
 	*id = t->id;
 	return 0;
 }

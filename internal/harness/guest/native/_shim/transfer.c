@@ -43,7 +43,7 @@ static long write_from(struct file *f, const char *data, size_t size, int flags)
 				break;
 	} while (result > 0 && (done += result) < size);
 	if (result == -EPIPE && !(flags & MSG_NOSIGNAL))
-		signal_thread(current, SIGPIPE);
+		signal_thread(current, own_signal(SIGPIPE, SI_USER));
 	return done > 0 ? (long)done : result;
 }
 

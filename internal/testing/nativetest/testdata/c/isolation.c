@@ -120,6 +120,18 @@ static void spins(void) {
 		;
 }
 
+static void leaves_signals_unhandled(void) {
+	int ends[2];
+	ualarm(1000, 0);
+	SHOW(usleep(20000));
+	SHOW(raise(SIGQUIT));
+	SHOW(kill(getpid(), SIGUSR1));
+	SHOW(kill(getpid(), SIGRTMIN));
+	MUST(pipe(ends) == 0 && close(ends[0]) == 0);
+	SHOW(write(ends[1], "x", 1));
+}
+
 MAIN(CASE(identity), CASE(clocks), CASE(handles_sigterm), CASE(aborts), CASE(calls_the_test), CASE(named_call), CASE(unknown_call),
      CASE(forks), CASE(runs_a_shell), CASE(replaces_itself), CASE(shares_a_mapping), CASE(hoards_memory), CASE(reads_the_cycle_counter),
-     CASE(spins), CASE(raises_sigterm), CASE(loses_its_server), CASE(has_a_user_timeout), CASE(is_suspended))
+     CASE(spins), CASE(raises_sigterm), CASE(loses_its_server), CASE(has_a_user_timeout), CASE(is_suspended),
+     CASE(leaves_signals_unhandled))

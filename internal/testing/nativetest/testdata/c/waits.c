@@ -1,6 +1,7 @@
 // Timers, timeouts, wake-ups and signals.
 #include "cases.h"
 #include <semaphore.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
@@ -233,6 +234,97 @@ static void cpu_time_counts_no_sleep(void) {
 	show_cpu_times();
 }
 
+static void say(const char **text) { puts(*text); }
+
+// With -fexceptions the cleanup is run by the unwinder, as a destructor of C++ is.
+static void *wait_for_ever(void *way) {
+	__attribute__((cleanup(say))) const char *farewell = "cleaned up";
+	char byte;
+	sem_t semaphore;
+	sem_init(&semaphore, 0, 0);
+	switch ((intptr_t)way) {
+	case 0: SHOW(sleep(100)); break;
+	case 1: SHOW(read(ends[0], &byte, 1)); break;
+	default: SHOW(sem_wait(&semaphore));
+	}
+	return NULL;
+}
+
+static void cancellation_ends_a_wait(void) {
+	pthread_t threads[3];
+	MUST(pipe(ends) == 0);
+	for (intptr_t n = 0; n < 3; n++)
+		threads[n] = spawn(wait_for_ever, (void *)n);
+	sleep_ticks(1);
+	for (int n = 0; n < 3; n++) {
+		void *result = NULL;
+		struct timespec limit = ticks_from_now(CLOCK_REALTIME, 50);
+		MUST(pthread_cancel(threads[n]) == 0);
+		SHOW(pthread_timedjoin_np(threads[n], &result, &limit));
+		SHOW(result == PTHREAD_CANCELED);
+	}
+}
+
+static void describe_signal(int signal, siginfo_t *info, void *context) {
+	(void)context;
+	bool has_value = info->si_code == SI_TIMER || info->si_code == SI_QUEUE;
+	printf("signal %d, code %d, value %d, own %d\n", signal, info->si_code, has_value ? info->si_value.sival_int : 0,
+	       info->si_code != SI_TIMER && info->si_pid == getpid());
+}
+
+static void post(union sigval semaphore) { sem_post(semaphore.sival_ptr); }
+
+static void signals_say_where_they_come_from(void) {
+	const int handled_signals[] = {SIGUSR1, SIGALRM, SIGPIPE, SIGRTMIN};
+	sigset_t all, none;
+	sigfillset(&all);
+	sigemptyset(&none);
+	for (int i = 0; i < 4; i++)
+		sigaction(handled_signals[i], &(struct sigaction){.sa_sigaction = describe_signal, .sa_flags = SA_SIGINFO, .sa_mask = all}, NULL);
+	raise(SIGUSR1);
+	kill(getpid(), SIGUSR1);
+	MUST(pipe(ends) == 0 && close(ends[0]) == 0 && write(ends[1], "x", 1) < 0);
+
+	sigprocmask(SIG_SETMASK, &all, NULL);
+	timer_t timer;
+	struct itimerspec soon = {.it_value.tv_nsec = 1000000};
+	struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGUSR1, .sigev_value.sival_int = 42};
+	MUST(timer_create(CLOCK_MONOTONIC, &event, &timer) == 0 && timer_settime(timer, 0, &soon, NULL) == 0);
+	sigsuspend(&none);
+	ualarm(1000, 0);
+	sigsuspend(&none);
+	for (int value = 1; value <= 2; value++) { // Only real-time signals queue up.
+		sigqueue(getpid(), SIGUSR1, (union sigval){.sival_int = value});
+		sigqueue(getpid(), SIGRTMIN, (union sigval){.sival_int = value});
+	}
+	sigprocmask(SIG_SETMASK, &none, NULL);
+
+	sem_t called;
+	sem_init(&called, 0, 0);
+	event = (struct sigevent){.sigev_notify = SIGEV_THREAD, .sigev_notify_function = post, .sigev_value.sival_ptr = &called};
+	MUST(timer_create(CLOCK_MONOTONIC, &event, &timer) == 0 && timer_settime(timer, 0, &soon, NULL) == 0);
+	SHOW(sem_wait(&called));
+}
+
+static void sigwait_takes_signals_without_a_handler(void) {
+	const int signals[] = {SIGTERM, SIGALRM, SIGCHLD};
+	for (int i = 0; i < 3; i++) {
+		sigset_t set;
+		siginfo_t info = {0};
+		timer_t timer;
+		struct timespec limit = ticks(50);
+		sigemptyset(&set);
+		sigaddset(&set, signals[i]);
+		sigprocmask(SIG_BLOCK, &set, NULL);
+		struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = signals[i], .sigev_value.sival_int = 7};
+		MUST(timer_create(CLOCK_MONOTONIC, &event, &timer) == 0);
+		timer_settime(timer, 0, &(struct itimerspec){.it_value.tv_nsec = 1000000}, NULL);
+		SHOW(sigtimedwait(&set, &info, &limit));
+		describe_signal(info.si_signo, &info, NULL);
+	}
+}
+
 MAIN(CASE(timeouts_end_in_order), CASE(signal_wakes_the_first_waiter), CASE(handlers_interrupt_or_restart), CASE(blocked_signals_wait),
      CASE(timers_fire_between_timeouts), CASE(epoll_has_three_modes), CASE(pipes_fill_and_break), CASE(busy_loop_lets_time_pass),
-     CASE(cpu_time_counts_no_sleep))
+     CASE(cpu_time_counts_no_sleep), CASE(cancellation_ends_a_wait), CASE(signals_say_where_they_come_from),
+     CASE(sigwait_takes_signals_without_a_handler))
