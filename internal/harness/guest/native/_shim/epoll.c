@@ -1,4 +1,4 @@
-// epoll. Events are reported in the order in which their files were added.
+// epoll. Events are reported in the order in which their files were added, unless they have to take turns.
 #include "callers.h"
 #include "files.h"
 #include <sys/epoll.h>
@@ -66,6 +66,16 @@ void forget_watches(const struct file *f) {
 				link = &(*link)->next;
 }
 
+// reaches reports whether f is e, or watches it through any number of others.
+static bool reaches(const struct file *f, const struct epoll *e) {
+	if (f->type != &epoll_type)
+		return false;
+	for (const struct watch *w = ((const struct epoll *)f)->watches; w; w = w->next)
+		if (reaches(w->file, e))
+			return true;
+	return f == &e->file;
+}
+
 static long change_watch(struct epoll *e, int operation, int fd, const struct epoll_event *interest) {
 	struct file *f = file_at(fd);
 	if (!e || !f)
@@ -74,6 +84,8 @@ static long change_watch(struct epoll *e, int operation, int fd, const struct ep
 		return -EPERM;
 	if (f == &e->file)
 		return -EINVAL;
+	if (operation == EPOLL_CTL_ADD && reaches(f, e))
+		return -ELOOP;
 	if (f->type == &epoll_type && operation != EPOLL_CTL_DEL && interest->events & EPOLLET)
 		unsupported("an edge-triggered epoll inside another");
 	struct watch **link = &e->watches;
@@ -92,10 +104,26 @@ static long change_watch(struct epoll *e, int operation, int fd, const struct ep
 	return 0;
 }
 
+// give_turn makes the first ready watch from a link on the head of the list, so that a full harvest starves none.
+static void give_turn(struct epoll *e, struct watch **link) {
+	while (*link && !unreported_events(*link))
+		link = &(*link)->next;
+	struct watch *head = *link, *last = head;
+	if (!head)
+		return;
+	while (last->next)
+		last = last->next;
+	*link = NULL;
+	last->next = e->watches;
+	e->watches = head;
+}
+
 static long collect(void *subject) {
 	const struct harvest *h = subject;
 	int count = 0;
-	for (struct watch *w = h->epoll->watches; w && count < h->limit; w = w->next) {
+	struct watch **link = &h->epoll->watches;
+	for (; *link && count < h->limit; link = &(*link)->next) {
+		struct watch *w = *link;
 		uint32_t events = unreported_events(w);
 		if (!events)
 			continue;
@@ -104,6 +132,7 @@ static long collect(void *subject) {
 		w->disabled = w->interest.events & EPOLLONESHOT;
 		adopt_waker(w->file);
 	}
+	give_turn(h->epoll, link);
 	return count;
 }
 

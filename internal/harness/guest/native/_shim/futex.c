@@ -27,7 +27,9 @@ static long await_futex(const int *address, int expected, int64_t deadline) {
 	enum wake_reason reason = block(deadline);
 	bool woken = !current->futex || reason == WOKEN;
 	current->futex = NULL;
-	return woken ? 0 : reason == INTERRUPTED ? -EINTR : -ETIMEDOUT;
+	if (woken)
+		return 0;
+	return reason == INTERRUPTED ? interruption(deadline) : -ETIMEDOUT;
 }
 
 static long await_futex_until(const int *address, int expected, clockid_t clock, const struct timespec *moment) {

@@ -199,7 +199,7 @@ static long accept_on(struct socket *s, void *peer, socklen_t *room, int flags) 
 	else if (result == 0)
 		result = -EAGAIN;
 	release_file(&s->file);
-	return result == -EINTR ? RESTART : result;
+	return result == -EINTR ? interruption(deadline) : result;
 }
 
 static long serve(struct file *f, const struct call *c) {

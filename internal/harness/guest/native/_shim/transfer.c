@@ -17,7 +17,7 @@ static long await_turn(const struct file *f, int flags, int64_t deadline) {
 	}
 	if (await_files(deadline) != INTERRUPTED)
 		return 0;
-	return deadline == NEVER ? RESTART : -EINTR;
+	return interruption(deadline);
 }
 
 static long read_into(struct file *f, char *to, size_t size, int flags) {

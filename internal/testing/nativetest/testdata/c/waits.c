@@ -324,7 +324,48 @@ static void sigwait_takes_signals_without_a_handler(void) {
 	}
 }
 
+static void *post_later(void *semaphore) {
+	sleep_ticks(2);
+	sem_post(semaphore);
+	return NULL;
+}
+
+static void only_waits_without_a_timeout_restart(void) {
+	static sem_t semaphore;
+	sem_init(&semaphore, 0, 0);
+	alarm_in_a_tick(SA_RESTART);
+	pthread_t poster = spawn(post_later, &semaphore);
+	SHOW(sem_wait(&semaphore));
+	pthread_join(poster, NULL);
+	struct timespec limit = ticks_from_now(CLOCK_REALTIME, 10);
+	alarm_in_a_tick(SA_RESTART);
+	SHOW(sem_timedwait(&semaphore, &limit));
+	alarm_in_a_tick(0);
+	SHOW(sem_wait(&semaphore));
+}
+
+static void ready_descriptors_take_turns(void) {
+	int epoll = epoll_create1(0);
+	struct epoll_event events[2];
+	for (int i = 0; i < 4; i++)
+		MUST(epoll_ctl(epoll, EPOLL_CTL_ADD, eventfd(i != 2, 0), &(struct epoll_event){EPOLLIN, {.u32 = i}}) == 0);
+	for (int i = 0; i < 4; i++) {
+		MUST(epoll_wait(epoll, events, 2, 0) == 2);
+		printf("%u %u\n", events[0].data.u32, events[1].data.u32);
+	}
+}
+
+static void epolls_form_no_cycle(void) {
+	int epolls[] = {epoll_create1(0), epoll_create1(0), epoll_create1(0)};
+	struct epoll_event event = {EPOLLIN, {0}};
+	for (int i = 0; i < 3; i++)
+		SHOW(epoll_ctl(epolls[i], EPOLL_CTL_ADD, epolls[(i + 1) % 3], &event));
+	SHOW(epoll_ctl(epolls[0], EPOLL_CTL_ADD, epolls[2], &event));
+	SHOW(epoll_wait(epolls[0], &event, 1, 0));
+}
+
 MAIN(CASE(timeouts_end_in_order), CASE(signal_wakes_the_first_waiter), CASE(handlers_interrupt_or_restart), CASE(blocked_signals_wait),
      CASE(timers_fire_between_timeouts), CASE(epoll_has_three_modes), CASE(pipes_fill_and_break), CASE(busy_loop_lets_time_pass),
      CASE(cpu_time_counts_no_sleep), CASE(cancellation_ends_a_wait), CASE(signals_say_where_they_come_from),
-     CASE(sigwait_takes_signals_without_a_handler))
+     CASE(sigwait_takes_signals_without_a_handler), CASE(only_waits_without_a_timeout_restart), CASE(ready_descriptors_take_turns),
+     CASE(epolls_form_no_cycle))
