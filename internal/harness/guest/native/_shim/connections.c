@@ -26,12 +26,25 @@ static void mark_readable(void) {
 	}
 }
 
+static void release(struct socket *s) {
+	if (!s->released)
+		append(&closed, &s->connection, sizeof s->connection);
+	s->released = true;
+}
+
+void release_if_shut_down(struct socket *s) {
+	if (s->connection && !s->listening && s->half_closed && s->ended)
+		release(s);
+}
+
 // The simulation has no half-closed connections, so this hangs up for the servers that have replied. It reports whether one has.
 static bool finish_shutdowns(void) {
 	bool finished = false;
 	for (struct socket *s = connected; s; s = s->next_connected) {
-		if (s->half_closed && !s->ended && !s->accepted && !s->listening && !s->awaits_reply && !s->readable) {
-			s->ended = finished = true;
+		if (s->half_closed && !s->ended && !s->accepted && !s->listening && (!s->awaits_reply || s->readable)) {
+			look_for_hangup(&s->file);
+			s->ended = s->peer_closed = finished = true;
+			release(s);
 			file_changed(&s->file);
 		}
 	}
@@ -86,7 +99,7 @@ static const struct {
 };
 
 static void send_options(const struct socket *s) {
-	if (!s->connection || s->listening || !s->has_options)
+	if (!s->connection || s->listening || s->released || !s->has_options)
 		return;
 	begin_about(s, "setsockopt");
 	for (int i = 0; i < SIMULATED_OPTIONS; i++)
@@ -141,20 +154,41 @@ void accept_into(struct socket *s, struct socket *listener) {
 	mark_readable();
 }
 
-// fetch fills an empty inbox. It is put off until the program asks, because the simulator takes it for the receipt of a reply.
-static void fetch(struct socket *s) {
-	if (s->inbox.size > 0 || s->ended || s->listening)
-		return;
-	refresh_connections();
-	if (!s->readable)
-		return;
+static void receive_more(struct socket *s) {
 	begin_about(s, "read");
 	send_request();
 	take_bytes("data", &s->inbox);
 	s->readable = s->awaits_reply = false;
 	s->error = answered_error();
-	s->ended = s->error || answer_is("error", "EOF");
+	s->broken = s->error;
+	s->peer_closed = answer_is("error", "EOF");
+	s->ended = s->broken || s->peer_closed;
 	mark_readable();
+}
+
+// fetch fills an empty inbox. It is put off until the program asks, because the simulator takes it for the receipt of a reply.
+static void fetch(struct socket *s) {
+	if (s->inbox.size > 0 || s->ended || s->listening)
+		return;
+	refresh_connections();
+	if (s->readable)
+		receive_more(s);
+}
+
+void look_for_hangup(struct file *f) {
+	struct socket *s = (struct socket *)f;
+	while (f->type == &stream_socket && s->readable && !s->ended && !s->listening)
+		receive_more(s);
+}
+
+int tcp_state(struct socket *s) {
+	if (!s->connection || s->listening)
+		return s->listening ? TCP_LISTEN : TCP_CLOSE;
+	refresh_connections();
+	look_for_hangup(&s->file);
+	if (s->broken || (s->half_closed && s->ended))
+		return TCP_CLOSE;
+	return s->peer_closed ? TCP_CLOSE_WAIT : s->half_closed ? TCP_FIN_WAIT2 : TCP_ESTABLISHED;
 }
 
 static long read_stream(struct file *f, void *to, size_t size, bool peeking) {
@@ -196,7 +230,8 @@ static int stream_events(struct file *f) {
 		return s->ended || s->readable ? POLLIN : 0;
 	if (!s->connection)
 		return (s->ended ? POLLIN : 0) | POLLOUT | POLLHUP;
-	return POLLOUT | (s->inbox.size > 0 || s->readable ? POLLIN : 0) | (s->ended ? POLLIN | POLLRDHUP : 0) | (s->error ? POLLERR : 0);
+	int ending = !s->ended ? 0 : POLLIN | POLLRDHUP | (s->half_closed || s->broken ? POLLHUP : 0);
+	return POLLOUT | (s->inbox.size > 0 || s->readable ? POLLIN : 0) | (s->error ? POLLERR : 0) | ending;
 }
 
 static long control_stream(struct file *f, unsigned request, void *argument) {
@@ -216,7 +251,7 @@ static void close_stream(struct file *f) {
 	while (*link != s)
 		link = &(*link)->next_connected;
 	*link = s->next_connected;
-	append(&closed, &s->connection, sizeof s->connection);
+	release(s);
 }
 
 // A pool closes its connections in the order of a hash table, which can depend on the time of day.

@@ -29,6 +29,7 @@ void release_file(struct file *f) {
 	forget_watches(f);
 	if (f->type->close)
 		f->type->close(f);
+	deallocate(f->settings.data);
 	deallocate(f);
 }
 

@@ -30,6 +30,10 @@ static struct epoll *epolls;
 static uint32_t unreported_events(const struct watch *w) {
 	if (w->disabled || (w->interest.events & EPOLLET && w->reported == w->file->changes))
 		return 0;
+	// An edge-triggered reader has to read all that has arrived, and finds the end in that way.
+	bool reads_all = w->interest.events & EPOLLIN && w->interest.events & EPOLLET;
+	if (w->interest.events & EPOLLRDHUP && !reads_all)
+		look_for_hangup(w->file);
 	return file_events(w->file) & (w->interest.events | EPOLLHUP | EPOLLERR);
 }
 

@@ -19,6 +19,8 @@ struct file {
 	uint64_t changes;
 	// The timeouts of a socket are 0 for none.
 	int64_t read_timeout, write_timeout;
+	// settings holds the options that were set on a socket, for getsockopt.
+	struct buffer settings;
 };
 
 // Any function may be NULL. None waits for data or space: read and write fail with EAGAIN instead.
@@ -61,6 +63,11 @@ int64_t deadline_after_ms(int timeout);
 // epoll.c
 
 void forget_watches(const struct file *f);
+
+// connections.c
+
+// look_for_hangup fetches all that has arrived on a connection, because its end shows only behind that. It ignores other files.
+void look_for_hangup(struct file *f);
 
 // devices.c
 

@@ -29,6 +29,8 @@ static long check_list(void *subject) {
 	long ready = 0;
 	for (struct pollfd *p = list->entries; p < list->entries + list->count; p++) {
 		struct file *f = file_at(p->fd);
+		if (f && p->events & POLLRDHUP)
+			look_for_hangup(f);
 		int events = f ? file_events(f) : 0;
 		events |= (events & POLLIN ? POLLRDNORM : 0) | (events & POLLOUT ? POLLWRNORM : 0);
 		p->revents = p->fd >= 0 && !f ? POLLNVAL : events & (p->events | POLLHUP | POLLERR);

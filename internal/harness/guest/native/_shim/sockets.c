@@ -1,6 +1,7 @@
 // The socket interface, for IPv4 and Unix sockets.
 #include "sockets.h"
 #include <arpa/inet.h>
+#include <netinet/tcp.h>
 
 #define FIRST_LOCAL_PORT 40000
 #define BUFFER_SIZE 65536
@@ -124,16 +125,58 @@ static long receive(struct file *f, const struct iovec *parts, size_t count, int
 	return read_file(f, parts, count, flags);
 }
 
+struct setting {
+	int level, name;
+	socklen_t size;
+	// value has room for the longest that is usual, the name of a network interface or of a congestion control.
+	int value[4];
+};
+
+// The defaults of Linux that are not an int of 0.
+static const struct setting defaults[] = {
+	{SOL_SOCKET, SO_LINGER, sizeof(struct linger), {0}}, {SOL_SOCKET, SO_RCVLOWAT, sizeof(int), {1}},
+	{SOL_SOCKET, SO_SNDLOWAT, sizeof(int), {1}},         {IPPROTO_IP, IP_TTL, sizeof(int), {64}},
+	{IPPROTO_TCP, TCP_KEEPIDLE, sizeof(int), {7200}},    {IPPROTO_TCP, TCP_KEEPINTVL, sizeof(int), {75}},
+	{IPPROTO_TCP, TCP_KEEPCNT, sizeof(int), {9}},
+};
+
+static struct setting *find_setting(const struct file *f, int level, int name) {
+	struct setting *list = (struct setting *)f->settings.data;
+	for (size_t i = 0; i < f->settings.size / sizeof *list; i++)
+		if (list[i].level == level && list[i].name == name)
+			return &list[i];
+	return NULL;
+}
+
+static long copy_setting(const struct file *f, int level, int name, void *value, socklen_t *room) {
+	const struct setting *found = find_setting(f, level, name);
+	for (size_t i = 0; !found && i < COUNT(defaults); i++)
+		if (defaults[i].level == level && defaults[i].name == name)
+			found = &defaults[i];
+	return found ? copy_out(value, room, found->value, MIN(*room, found->size)) : copy_out(value, room, &(int){0}, sizeof(int));
+}
+
 static long get_option(struct file *f, int level, int name, void *value, socklen_t *room) {
 	struct socket *s = as_socket(f);
 	int number = 0;
+	if (!room)
+		return -EFAULT;
+	if (level == IPPROTO_TCP && name == TCP_INFO) {
+		if (!s || s->type != SOCK_STREAM || s->family != AF_INET)
+			return -EOPNOTSUPP;
+		return copy_out(value, room, &(struct tcp_info){.tcpi_state = tcp_state(s)}, MIN(*room, sizeof(struct tcp_info)));
+	}
 	switch (level == SOL_SOCKET ? name : 0) {
 	case SO_RCVTIMEO: case SO_SNDTIMEO: {
 		int64_t timeout = name == SO_RCVTIMEO ? f->read_timeout : f->write_timeout;
 		return copy_out(value, room, &(struct timeval){timeout / SECOND, timeout % SECOND}, sizeof(struct timeval));
 	}
-	case SO_LINGER:
-		return copy_out(value, room, &(struct linger){0}, sizeof(struct linger));
+	case SO_ACCEPTCONN:
+		number = s && s->listening;
+		break;
+	case SO_PROTOCOL:
+		number = !s || s->family != AF_INET ? 0 : s->type == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP;
+		break;
 	case SO_TYPE:
 		number = s ? s->type : SOCK_STREAM;
 		break;
@@ -149,14 +192,24 @@ static long get_option(struct file *f, int level, int name, void *value, socklen
 			s->error = 0;
 		}
 		break;
+	default:
+		return copy_setting(f, level, name, value, room);
 	}
 	return copy_out(value, room, &number, sizeof number);
 }
 
-static long set_option(struct file *f, int level, int name, const struct timeval *value) {
+static long set_option(struct file *f, int level, int name, const struct timeval *value, socklen_t size) {
+	if (!value)
+		return size > 0 ? -EFAULT : 0;
+	struct setting new = {level, name, MIN(size, sizeof new.value), {0}}, *old = find_setting(f, level, name);
+	memcpy(new.value, value, new.size);
+	if (old)
+		*old = new;
+	else
+		append(&f->settings, &new, sizeof new);
 	if (level == SOL_SOCKET && (name == SO_RCVTIMEO || name == SO_SNDTIMEO))
 		*(name == SO_RCVTIMEO ? &f->read_timeout : &f->write_timeout) = value->tv_sec * SECOND + value->tv_usec;
-	if (f->type == &stream_socket && value)
+	if (f->type == &stream_socket)
 		set_stream_option(as_socket(f), level, name, value);
 	return 0;
 }
@@ -164,6 +217,7 @@ static long set_option(struct file *f, int level, int name, const struct timeval
 static long shut_down(struct socket *s, int how) {
 	s->half_closed = s->half_closed || how != SHUT_RD;
 	s->ended = s->ended || how != SHUT_WR;
+	release_if_shut_down(s);
 	file_changed(&s->file);
 	return s->connection ? 0 : -ENOTCONN;
 }
@@ -234,7 +288,7 @@ static long serve(struct file *f, const struct call *c) {
 	case SYS_getsockopt:
 		return get_option(f, a[1].i, a[2].i, a[3].p, a[4].p);
 	default:
-		return set_option(f, a[1].i, a[2].i, a[3].p);
+		return set_option(f, a[1].i, a[2].i, a[3].p, a[4].i);
 	}
 }
 

@@ -27,6 +27,8 @@ struct socket {
 	// ended means that nothing follows the inbox, except for error, which is reported once.
 	bool ended;
 	int error;
+	// peer_closed and broken say why it has ended, if not by shutdown. released means that the simulator has closed it.
+	bool peer_closed, broken, released;
 	bool awaits_reply, half_closed, listening, accepted;
 	// path is what a Unix socket is bound to.
 	char path[sizeof((struct sockaddr_un *)0)->sun_path + 1];
@@ -42,6 +44,10 @@ void dial(struct socket *s, const char *address);
 void start_listening(struct socket *s, const char *address);
 // accept_into gives a new socket the next connection of a listener that is readable.
 void accept_into(struct socket *s, struct socket *listener);
+// release_if_shut_down ends the peer's session once the program has shut down both directions.
+void release_if_shut_down(struct socket *s);
+// tcp_state returns a value such as TCP_ESTABLISHED.
+int tcp_state(struct socket *s);
 // set_stream_option ignores an option that is not simulated.
 void set_stream_option(struct socket *s, int level, int name, const void *value);
 // await_input lets time pass until a connection is readable, SIGTERM arrives or the deadline comes.
