@@ -18,6 +18,8 @@ struct opened {
 	struct buffer names;
 	// lock is LOCK_SH, LOCK_EX or 0.
 	int lock;
+	// unlinked means that path no longer leads to it.
+	bool unlinked;
 };
 
 static long read_at(struct opened *o, void *to, size_t size, off_t offset) {
@@ -34,6 +36,7 @@ long truncate_node(struct node *n, off_t size) {
 		return -EINVAL;
 	if (size > MAX_FILE_SIZE)
 		unsupported("a file of more than %ld MB", MAX_FILE_SIZE >> 20);
+	require_unmapped(n);
 	resize(&n->content, size);
 	touch(n);
 	return 0;
@@ -74,10 +77,19 @@ static long write_opened(struct file *f, const void *data, size_t size) {
 
 static long describe_opened(struct file *f, struct stat *info) {
 	struct opened *o = (struct opened *)f;
-	if (!o->node)
-		return real(SYS_fstat, o->fd, info);
-	describe_node(o->node, info);
-	return 0;
+	long result = 0;
+	if (o->node)
+		describe_node(o->node, info);
+	else
+		result = real(SYS_fstat, o->fd, info);
+	if (result == 0 && o->unlinked)
+		info->st_nlink = S_ISDIR(info->st_mode) ? 0 : info->st_nlink - 1;
+	return result;
+}
+
+static bool is_open_on(struct opened *o, const struct stat *file) {
+	struct stat info = {0};
+	return describe_opened(&o->file, &info) == 0 && is_same_file(&info, file);
 }
 
 static long size_of(struct opened *o) {
@@ -125,13 +137,43 @@ long open_place(struct place *p, int flags) {
 void redirect_readers(const struct stat *real_file, struct node *copy) {
 	for (int fd = 0; fd < MAX_DESCRIPTORS; fd++) {
 		struct opened *o = file_of_type(fd, &opened_file);
-		struct stat info = {0};
-		bool is_real = o && !o->node && describe_opened(&o->file, &info) == 0;
-		if (is_real && info.st_dev == real_file->st_dev && info.st_ino == real_file->st_ino) {
+		if (o && !o->node && is_open_on(o, real_file)) {
 			real(SYS_close, o->fd);
 			o->node = copy;
 		}
 	}
+}
+
+void unlink_descriptors(const struct stat *file) {
+	for (int fd = 0; fd < MAX_DESCRIPTORS; fd++) {
+		struct opened *o = file_of_type(fd, &opened_file);
+		if (o && is_open_on(o, file))
+			o->unlinked = true;
+	}
+}
+
+void move_descriptors(const struct stat *file, const char *from, const char *to) {
+	for (int fd = 0; fd < MAX_DESCRIPTORS; fd++) {
+		struct opened *o = file_of_type(fd, &opened_file);
+		if (!o || o->unlinked)
+			continue;
+		// The path of a file that was opened for reading may contain links.
+		const char *moved = is_open_on(o, file) ? to : moved_path(o->path, from, to);
+		if (moved) {
+			deallocate(o->path);
+			o->path = copy_string(moved);
+		}
+	}
+}
+
+bool is_unlinked(int fd) {
+	const struct opened *o = file_of_type(fd, &opened_file);
+	return o && o->unlinked;
+}
+
+struct node *node_of(int fd) {
+	struct opened *o = file_of_type(fd, &opened_file);
+	return o ? o->node : NULL;
 }
 
 const char *path_of(int fd) {
@@ -163,6 +205,8 @@ static long seek(struct opened *o, off_t offset, int whence) {
 static long read_names(struct opened *o, char *to, size_t room) {
 	if (o->node && !S_ISDIR(o->node->mode))
 		return -ENOTDIR;
+	if (o->unlinked)
+		return -ENOENT;
 	if (o->offset == 0) {
 		o->names.size = 0;
 		long result = list_folder(o->path, &o->names);
@@ -187,9 +231,11 @@ static long read_names(struct opened *o, char *to, size_t room) {
 // No other process sees the file, so only the program's own descriptors can conflict.
 static long lock_file(struct opened *o, int operation) {
 	int wanted = operation & (LOCK_SH | LOCK_EX);
+	struct stat file = {0};
+	describe_opened(&o->file, &file);
 	for (int fd = 0; wanted && fd < MAX_DESCRIPTORS; fd++) {
-		const struct opened *other = file_of_type(fd, &opened_file);
-		if (!other || other == o || !other->lock || !((other->lock | wanted) & LOCK_EX) || strcmp(other->path, o->path))
+		struct opened *other = file_of_type(fd, &opened_file);
+		if (!other || other == o || !other->lock || !((other->lock | wanted) & LOCK_EX) || !is_open_on(other, &file))
 			continue;
 		if (!(operation & LOCK_NB))
 			unsupported("a wait for the lock of the file %s", o->path);

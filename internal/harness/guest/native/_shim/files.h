@@ -102,6 +102,9 @@ enum { FOLLOW_LINK = 1, FOR_CHANGE = 2 };
 extern char working_folder[PATH_MAX];
 void start_layer(void);
 bool is_below(const char *path, const char *folder);
+bool is_same_file(const struct stat *a, const struct stat *b);
+// moved_path returns where a path is after a rename, or NULL if that does not affect it. The next call overwrites the result.
+const char *moved_path(const char *path, const char *from, const char *to);
 long resolve(struct place *p, int folder, const char *path, int how);
 long resolve_existing(struct place *p, int folder, const char *path, int how);
 void describe_node(const struct node *n, struct stat *info);
@@ -126,10 +129,23 @@ long list_folder(const char *path, struct buffer *names);
 long open_place(struct place *p, int flags);
 // redirect_readers makes the descriptors of a real file see its changes.
 void redirect_readers(const struct stat *real_file, struct node *copy);
+// These keep descriptors attached to a file or folder that is about to be unlinked, or that has got another path.
+void unlink_descriptors(const struct stat *file);
+void move_descriptors(const struct stat *file, const char *from, const char *to);
+bool is_unlinked(int fd);
+// node_of returns NULL unless the descriptor is a file or folder of the layer.
+struct node *node_of(int fd);
 // path_of returns NULL unless the descriptor is a regular file or a folder.
 const char *path_of(int fd);
 long map_file(int fd, void *address, size_t size, int protection, int flags, off_t offset);
 long truncate_node(struct node *n, off_t size);
+
+// memory.c
+
+// redirect_mappings is redirect_readers for shared mappings.
+void redirect_mappings(const struct stat *real_file, const struct node *copy);
+// require_unmapped refuses a change that a shared mapping would have to show.
+void require_unmapped(const struct node *n);
 
 // stores.c
 

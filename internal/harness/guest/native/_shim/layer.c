@@ -39,6 +39,17 @@ static struct entry *find_entry(const char *path) {
 
 bool is_below(const char *path, const char *folder) { return has_prefix(path, folder) && path[strlen(folder)] == '/'; }
 
+bool is_same_file(const struct stat *a, const struct stat *b) { return a->st_dev == b->st_dev && a->st_ino == b->st_ino; }
+
+const char *moved_path(const char *path, const char *from, const char *to) {
+	static char moved[PATH_MAX];
+	if (strcmp(path, from) && !is_below(path, from))
+		return NULL;
+	if (snprintf(moved, sizeof moved, "%s%s", to, path + strlen(from)) >= PATH_MAX)
+		unsupported("a path of more than %d bytes", PATH_MAX);
+	return moved;
+}
+
 static bool is_system_path(const char *path) { return is_below(path, "/proc") || is_below(path, "/sys") || is_below(path, "/dev"); }
 
 static bool is_revealed(const char *path) {
@@ -180,6 +191,8 @@ long resolve(struct place *p, int folder, const char *path, int how) {
 	const char *base = *path == '/' ? "" : folder == AT_FDCWD ? working_folder : path_of(folder);
 	if (!base)
 		return file_at(folder) ? -ENOTDIR : -EBADF;
+	if (*path != '/' && is_unlinked(folder))
+		return -ENOENT;
 	bool needs_slash = *base && strcmp(base, "/");
 	if (snprintf(whole, sizeof whole, "%s%s%s", base, needs_slash ? "/" : "", path) >= PATH_MAX)
 		return -ENAMETOOLONG;
@@ -218,22 +231,25 @@ long copy_up(struct place *p, bool with_content) {
 		return result;
 	put_entry(p->path, p->node = n)->opaque = false;
 	redirect_readers(&p->info, n);
+	redirect_mappings(&p->info, n);
+	describe_node(n, &p->info);
 	return 0;
 }
 
 long move_folder(const char *from, const char *to) {
-	static char moved[PATH_MAX];
 	struct entry *folder = find_entry(from);
 	if (!folder || !folder->opaque)
 		return -EXDEV; // As on overlayfs. Callers then copy.
 	for (struct entry *e = entries; e; e = e->next) {
-		if (!e->node || (e != folder && !is_below(e->path, from)))
+		const char *moved = e->node ? moved_path(e->path, from, to) : NULL;
+		if (!moved)
 			continue;
-		if (snprintf(moved, sizeof moved, "%s%s", to, e->path + strlen(from)) >= PATH_MAX)
-			unsupported("a path of more than %d bytes", PATH_MAX);
 		set_entry(moved, e->node);
 		e->node = NULL;
 	}
+	const char *moved = moved_path(working_folder, from, to);
+	if (moved)
+		strcpy(working_folder, moved);
 	return 0;
 }
 

@@ -106,9 +106,25 @@ static long remove_path(int folder, const char *path, bool as_folder) {
 	if (result == 0 && (result = check_removable(&place, as_folder)) == 0) {
 		if (S_ISREG(place.info.st_mode))
 			note_removal(place.path, place.node);
+		unlink_descriptors(&place.info);
 		set_entry(place.path, NULL);
 	}
 	return result;
+}
+
+static long move_file(struct place *from, const char *to) {
+	long result = copy_up(from, true);
+	if (result < 0)
+		return result;
+	// A log that is rotated was never whole, unlike a new version of a file that takes the place of the old.
+	if (!from->node->appended) {
+		note_removal(from->path, from->node);
+		from->node->scratch = false;
+		note_write(to, from->node, true);
+	}
+	set_entry(to, from->node);
+	set_entry(from->path, NULL);
+	return 0;
 }
 
 static long move(int from_folder, const char *from, int to_folder, const char *to, int flags) {
@@ -118,23 +134,25 @@ static long move(int from_folder, const char *from, int to_folder, const char *t
 	bool is_folder = S_ISDIR(place.info.st_mode);
 	if (second.info.st_mode && (result = flags ? -EEXIST : check_removable(&second, is_folder)) < 0)
 		return result;
-	if (is_folder)
-		return is_below(second.path, place.path) ? -EINVAL : move_folder(place.path, second.path);
-	if ((result = copy_up(&place, true)) == 0) {
-		// A log that is rotated was never whole, unlike a new version of a file that takes the place of the old.
-		if (!place.node->appended) {
-			note_removal(place.path, place.node);
-			place.node->scratch = false;
-			note_write(second.path, place.node, true);
-		}
-		set_entry(second.path, place.node);
-		set_entry(place.path, NULL);
-	}
-	return result;
+	if (is_folder && is_below(second.path, place.path))
+		return -EINVAL;
+	result = is_folder ? move_folder(place.path, second.path) : move_file(&place, second.path);
+	if (result < 0)
+		return result;
+	if (second.info.st_mode)
+		unlink_descriptors(&second.info);
+	move_descriptors(&place.info, place.path, second.path);
+	return 0;
 }
 
 // prepare_change leaves a node in place. A NULL path means the descriptor itself.
 static long prepare_change(int folder, const char *path, int flags) {
+	if (!path && node_of(folder)) {
+		place.node = node_of(folder);
+		return 0;
+	}
+	if (!path && is_unlinked(folder))
+		unsupported("a change of the deleted file %s", path_of(folder));
 	if (!path && !(path = path_of(folder)))
 		return file_at(folder) ? -EPERM : -EBADF;
 	long result = resolve_existing(&place, folder, path, how_of(flags) | FOR_CHANGE);

@@ -87,4 +87,65 @@ static void locks_exclude_own_descriptors(void) {
 	SHOW(flock(second, LOCK_SH | LOCK_NB));
 }
 
-MAIN(CASE(new_file_can_be_read_back), CASE(old_file_can_be_changed), CASE(folders_come_and_go), CASE(locks_exclude_own_descriptors))
+static int links(int fd) {
+	struct stat info;
+	return fstat(fd, &info) < 0 ? -1 : (int)info.st_nlink;
+}
+
+static int permissions(const char *path) {
+	struct stat info;
+	return stat(path, &info) < 0 ? -1 : (int)(info.st_mode & ALLPERMS);
+}
+
+static void descriptors_follow_their_files(void) {
+	int moved = open("link/inner.txt", O_RDONLY), replaced = open("old.txt", O_RDONLY);
+	SHOW(rename("folder/inner.txt", "old.txt"));
+	SHOW(fchmod(moved, 0640));
+	SHOW(permissions("old.txt"));
+	SHOW(links(moved));
+	SHOW(links(replaced));
+	SHOW(unlink("old.txt"));
+	MUST(creat("old.txt", 0600) >= 0);
+	SHOW(links(moved));
+	SHOW(futimens(moved, NULL));
+	SHOW(fchmod(moved, 0400));
+	SHOW(permissions("old.txt"));
+}
+
+static void descriptors_follow_their_folders(void) {
+	MUST(mkdir("a", 0700) == 0 && mkdir("a/b", 0700) == 0);
+	int inner = open("a/b", O_RDONLY);
+	MUST(chdir("a") == 0);
+	SHOW(rename("../a", "../c"));
+	SHOW(mkdirat(inner, "made", 0700));
+	SHOW(rmdir("b/made"));
+	SHOW(rmdir("b"));
+	SHOW(mkdir("b", 0700));
+	SHOW(mkdirat(inner, "made", 0700));
+	SHOW(links(inner));
+}
+
+static void locks_belong_to_files_and_not_to_names(void) {
+	SHOW(flock(open("old.txt", O_RDONLY), LOCK_EX));
+	SHOW(rename("old.txt", "renamed"));
+	SHOW(flock(open("renamed", O_RDONLY), LOCK_EX | LOCK_NB));
+	SHOW(flock(creat("old.txt", 0600), LOCK_EX | LOCK_NB));
+	SHOW(unlink("old.txt"));
+	SHOW(flock(creat("old.txt", 0600), LOCK_EX | LOCK_NB));
+}
+
+static void file_can_change_after_it_was_mapped(void) {
+	long page = sysconf(_SC_PAGESIZE);
+	int fd = open("old.txt", O_RDWR);
+	char *mapped = mmap(NULL, 4 * page, PROT_READ, MAP_SHARED, fd, 0);
+	SHOW(madvise(mapped, page, MADV_DONTNEED));
+	printf("%.3s\n", mapped);
+	SHOW(munmap(mapped + page, page));
+	SHOW(munmap(mapped + 3 * page, page));
+	SHOW(munmap(mapped, 3 * page));
+	SHOW(write(fd, "new", 3));
+}
+
+MAIN(CASE(new_file_can_be_read_back), CASE(old_file_can_be_changed), CASE(folders_come_and_go), CASE(locks_exclude_own_descriptors),
+     CASE(descriptors_follow_their_files), CASE(descriptors_follow_their_folders), CASE(locks_belong_to_files_and_not_to_names),
+     CASE(file_can_change_after_it_was_mapped))

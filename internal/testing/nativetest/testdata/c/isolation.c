@@ -131,7 +131,16 @@ static void leaves_signals_unhandled(void) {
 	SHOW(write(ends[1], "x", 1));
 }
 
+static void unprotects_a_map(void) {
+	SHOW(mprotect(mmap(NULL, 1, PROT_READ, MAP_SHARED, open("shared", O_RDWR | O_CREAT, 0600), 0), 1, PROT_WRITE));
+}
+
+static void changes_a_map(void) {
+	MUST(mmap(NULL, 1, PROT_READ, MAP_SHARED, open("c/cases.h", O_RDONLY), 0) != MAP_FAILED);
+	SHOW(write(open("c/cases.h", O_WRONLY), "/", 1));
+}
+
 MAIN(CASE(identity), CASE(clocks), CASE(handles_sigterm), CASE(aborts), CASE(calls_the_test), CASE(named_call), CASE(unknown_call),
      CASE(forks), CASE(runs_a_shell), CASE(replaces_itself), CASE(shares_a_mapping), CASE(hoards_memory), CASE(reads_the_cycle_counter),
      CASE(spins), CASE(raises_sigterm), CASE(loses_its_server), CASE(has_a_user_timeout), CASE(is_suspended),
-     CASE(leaves_signals_unhandled))
+     CASE(leaves_signals_unhandled), CASE(unprotects_a_map), CASE(changes_a_map))
