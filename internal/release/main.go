@@ -25,7 +25,8 @@ import (
 
 const description = "Finds the bugs in your distributed lock code"
 
-// platforms holds what npm and pip call each target.
+// platforms holds what npm and pip call each target. A wheel's tag covers simrun and the bootstraps.
+// The native runtime needs a later glibc, and says so when it is used.
 var platforms = map[string]struct{ os, cpu, wheel string }{
 	"linux/amd64":   {"linux", "x64", "manylinux_2_17_x86_64"},
 	"linux/arm64":   {"linux", "arm64", "manylinux_2_17_aarch64"},
