@@ -35,11 +35,14 @@ func TestDifferential(t *testing.T) {
 	if *fromReal == "" {
 		t.Skip("needs -redis redis-server")
 	}
-	for _, mode := range []string{"standalone", "full", "cluster"} {
+	for _, mode := range []string{"standalone", "full", "cluster", "resp3"} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			real, w := dialReal(t, startForMode(t, mode+":")), sim.New()
+			real, w := dialReal(t, startForMode(t, strings.Replace(mode, "resp3", "standalone", 1)+":")), sim.New()
 			defer w.Close()
+			if mode == "resp3" {
+				real.do([]Command{{"HELLO", "3"}})
+			}
 			const maxReported = 8
 			failures := 0
 			for seed := *firstSeed; seed < *firstSeed+*caseCount && failures < maxReported; seed++ {
@@ -75,6 +78,9 @@ func compare(t *testing.T, w *sim.World, real *realClient, mode string, commands
 			piece, err := p.Read(conn)
 			require.NoError(t, err)
 			return readReply(t, bufio.NewReader(strings.NewReader(string(piece.(redistap.Output).Data))))
+		}
+		if mode == "resp3" {
+			model(Command{"HELLO", "3"})
 		}
 		var played strings.Builder
 		for i, c := range all {
@@ -163,8 +169,8 @@ func readReply(t *testing.T, in *bufio.Reader) any {
 		_, err := io.ReadFull(in, text)
 		require.NoError(t, err)
 		return strconv.Quote(string(text[:n]))
-	case line[0] == '*' && n >= 0:
-		list := make([]any, n)
+	case strings.IndexByte("*~%", line[0]) >= 0 && n >= 0:
+		list := make([]any, n*int64(1+strings.Count(line, "%")))
 		for i := range list {
 			list[i] = readReply(t, in)
 		}

@@ -46,6 +46,7 @@ var grammar = map[string][]string{
 		"ZADD <key> <score> <member>", "ZADD <key> <when> <score> <member>", "ZADD <key> XX CH <score> <member>", "ZREM <key> <member>",
 		"ZSCORE <key> <member>", "ZRANK <key> <member>", "ZCARD <key>", "ZCOUNT <key> <bound> <bound>", "ZINCRBY <key> 0.1 <member>",
 		"ZRANGE <key> 0 -1 WITHSCORES", "ZRANGEBYSCORE <key> <bound> <bound>", "ZREMRANGEBYSCORE <key> <bound> <bound>", "ZPOPMIN <key>",
+		"ZPOPMAX <key> 2", "ZADD <key> INCR 0.5 <member>", "ZREVRANGEBYSCORE <key> +inf -inf WITHSCORES", "ZMSCORE <key> <member> <member>",
 		"GET", "SET <key>", "DEL", "EXPIRE <key>", "HSET <key> <member>", "INCR <key> <key>", "SELECT 0", "SELECT 16",
 	},
 	"number": {

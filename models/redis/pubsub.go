@@ -38,7 +38,7 @@ func (s *session) unsubscribe(name string, channels []string) (reply Reply) {
 		channels = slices.Clone(*list)
 	}
 	if len(channels) == 0 {
-		return s.confirm(name, string(s.encode(null)))
+		return s.confirm(name, string(s.encode(Command{name}, null)))
 	}
 	for _, channel := range channels {
 		*list = slices.DeleteFunc(*list, func(other string) bool { return other == channel })

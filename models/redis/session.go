@@ -91,7 +91,7 @@ func (s *session) serve(f func() Reply) Reply {
 
 // complete finishes the first command of the queue.
 func (s *session) complete(reply Reply) {
-	reply = s.encode(reply)
+	reply = s.encode(s.queue[0].Args, reply)
 	s.result.Reply = string(reply)
 	if done := s.queue[0].Done; done != nil {
 		done(s.result)
@@ -100,14 +100,6 @@ func (s *session) complete(reply Reply) {
 	s.queue, s.result, s.news = s.queue[1:], redistap.Result{}, nil
 	s.completed++
 	s.offset = s.node.group.sent
-}
-
-// encode translates the nil replies to RESP 3, if the client has asked for it.
-func (s *session) encode(reply Reply) Reply {
-	if s.resp3 && (reply == null || reply == nullArray) {
-		return null3
-	}
-	return reply
 }
 
 // takeAnswer returns the replies that are not sent yet.
@@ -161,7 +153,7 @@ func (s *session) execute(c Command) Reply {
 		return handler(name, c[1:])
 	}
 	// The node itself inspects the replies to writes, and scripts expect RESP 2.
-	if info, basic := commands()[name]; basic && !info.writes && s.resp3 {
+	if info, basic := commands()[name]; basic && !info.writes && s.resp3 && scoresOf(c) == noScores {
 		s.node.engine.peer.Resp3 = true
 		defer func() { s.node.engine.peer.Resp3 = false }()
 	}

@@ -110,7 +110,7 @@ func (s *session) exec() Reply {
 	}
 	var replies []string
 	for _, c := range tx.queued {
-		replies = append(replies, string(s.encode(s.execute(c))))
+		replies = append(replies, string(s.encode(c, s.execute(c))))
 	}
 	return Reply(resp.Array(replies...))
 }
