@@ -78,10 +78,12 @@ func simulate(t *testing.T, target explore.Target, c explore.Case, seed uint64) 
 type session struct {
 	*guesttest.Process
 	conn guest.Conn
+	// insertID is that of the last reply.
+	insertID uint64
 }
 
 func connect(p *guesttest.Process) *session {
-	s := &session{p, p.Dial("db.example:3306")}
+	s := &session{Process: p, conn: p.Dial("db.example:3306")}
 	if _, err := s.conn.Read(make([]byte, 512)); err != nil {
 		p.Exit(guest.Exit{Err: err})
 	}
@@ -112,6 +114,7 @@ func (s *session) exchange(command byte, request wire.Packet) string {
 			reply.Take(p)
 		}
 	}
+	s.insertID = reply.InsertID
 	switch {
 	case reply.Err != nil:
 		return fmt.Sprint("error ", reply.Err.Code)

@@ -144,3 +144,34 @@ func TestPurgeDoesNotBlockTheSchemaOrItsRestoration(t *testing.T) {
 		require.Equal(t, []string{"5"}, log.Processes[0].Output)
 	}
 }
+
+// onSchema runs one client on a schema of its own.
+func onSchema(t *testing.T, schema string, program func(*session)) *evidence.Log {
+	job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) { program(connect(p)) })}
+	target := harness.Deployment{System: redis.SetNX{}, Database: database.MySQL{Schema: schema}}.Target(job)
+	_, log := simulate(t, target, explore.Case{Starts: []time.Duration{0}}, 0)
+	return log
+}
+
+const tokensSchema = `CREATE TABLE tokens (id int AUTO_INCREMENT PRIMARY KEY, name varchar(9) UNIQUE, n int);
+	INSERT INTO tokens (name, n) VALUES ('job', 10);
+	CREATE TABLE locks (name varchar(9) PRIMARY KEY);
+	CREATE EVENT sweep ON SCHEDULE EVERY 1 SECOND DO DELETE FROM locks;`
+
+// The manual, "mysql_insert_id()": it is the argument of LAST_INSERT_ID, unless an AUTO_INCREMENT value was generated.
+func TestUpsertReportsItsToken(t *testing.T) {
+	var ids []uint64
+	onSchema(t, tokensSchema, func(s *session) {
+		for range 2 {
+			s.try("INSERT INTO tokens (name, n) VALUES ('job', LAST_INSERT_ID(1)) ON DUPLICATE KEY UPDATE n = LAST_INSERT_ID(n + 1)")
+			ids = append(ids, s.insertID)
+		}
+	})
+	require.Equal(t, []uint64{11, 12}, ids)
+}
+
+func TestEventMattersOnlyToItsTables(t *testing.T) {
+	require.Empty(t, onSchema(t, tokensSchema, func(s *session) { s.try("SELECT n FROM tokens") }).Unsupported)
+	log := onSchema(t, tokensSchema, func(s *session) { s.try("INSERT INTO locks VALUES ('job')") })
+	require.Contains(t, strings.Join(log.Unsupported, ""), "MySQL's event sweep")
+}

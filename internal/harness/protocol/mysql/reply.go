@@ -37,8 +37,9 @@ type transaction struct {
 	savepoints map[string]int
 	// changes and ended count the session's changes and transactions.
 	changes, ended int
-	// insertID is the result of LAST_INSERT_ID() at the latest change.
+	// insertID is the result of LAST_INSERT_ID() at the latest change, and updated means that this was no insert.
 	insertID uint64
+	updated  bool
 	// named and namedBefore hold its named locks after this turn and the one before.
 	named, namedBefore []string
 }
@@ -67,7 +68,7 @@ func (d *driver) takeNotes(notes []byte) error {
 		default:
 			d.changes++
 			note.XID = strconv.Itoa(d.changes)
-			d.open, d.insertID = append(d.open, note.XID), *note.InsertID
+			d.open, d.insertID, d.updated = append(d.open, note.XID), *note.InsertID, note.Old != nil
 			d.NoteChange(note.Report)
 		}
 	}
@@ -87,7 +88,7 @@ func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 		d.partial = rest
 		switch isOK := d.reply.Take(p); {
 		case isOK && len(d.open) > d.statementBegins && dialect.SetsInsertID(c.Tokens): // A trigger hides this from the client.
-			p = wire.WithInsertID(p, d.insertID)
+			p = wire.WithInsertID(p, d.insertID, d.updated)
 		case d.timedOut && d.reply.Err != nil && d.reply.Err.Code == errInterrupted:
 			d.reply.Err, p = errRowTimeout, errRowTimeout.Packet(p.Sequence)
 		}
@@ -95,9 +96,19 @@ func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 	}
 	if d.reply.Done && c.Played == nil {
 		d.summarize(c)
+		d.reportEvents(c)
 		err = d.settle(c)
 	}
 	return data, d.reply.Done, err
+}
+
+// reportEvents makes the test inconclusive if a call uses a table that would not stay as it is.
+func (d *driver) reportEvents(c *sqldb.Call) {
+	for _, t := range d.db.tables {
+		if t.event != "" && (c.Tokens.Has(t.Name) || len(c.RowsRead(&t.Table)) > 0) {
+			d.Unsupported("MySQL's event " + t.event + ", which uses the table " + t.Own + " (remove it from the schema to test without it)")
+		}
+	}
 }
 
 // summarize keeps the error, or else the first row, or else the number of rows.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/internal/harness/protocol/mysql/dialect"
 	"locksim/internal/harness/protocol/sqldb"
 )
 
@@ -20,8 +21,10 @@ type table struct {
 	// Cascades means that a foreign key changes its rows, which fires no trigger.
 	Cascades bool
 	// NextID is its first AUTO_INCREMENT value, or 0.
-	NextID   uint64
-	hasRows  bool
+	NextID  uint64
+	hasRows bool
+	// event names a scheduled event that may change it, or is "".
+	event    string
 	triggers []trigger
 	// truncated means that the current run has done so, which the server does not count as a write.
 	truncated bool
@@ -124,7 +127,25 @@ func (db *instance) observe() (err error) {
 			return fmt.Errorf("table %s: %w", t.Path, err)
 		}
 	}
+	if err := db.findEvents(); err != nil {
+		return err
+	}
 	return db.beginRun()
+}
+
+// findEvents notes the tables that the schema's events would change, if the scheduler ran. A routine may change any.
+func (db *instance) findEvents() error {
+	events, err := db.observer.query("SELECT event_name, event_definition FROM information_schema.events " +
+		"WHERE status = 'ENABLED' ORDER BY 1 DESC")
+	for _, event := range events {
+		body := dialect.Split(event[1])
+		for _, t := range db.tables {
+			if body.Has(t.Name, "call") {
+				t.event = event[0]
+			}
+		}
+	}
+	return err
 }
 
 func (db *instance) observeTable(t *table) error {

@@ -32,8 +32,8 @@ type Reply struct {
 	// Status is the session's latest, if HasStatus.
 	Status    uint16
 	HasStatus bool
-	// Affected and Warnings are those of the last statement.
-	Affected, Warnings uint64
+	// Affected, InsertID and Warnings are those of the last statement.
+	Affected, InsertID, Warnings uint64
 	// ID and Parameters describe a statement that was prepared.
 	ID, Parameters uint64
 	Err            *Error
@@ -70,8 +70,7 @@ func (r *Reply) Take(p Packet) (isOK bool) {
 		r.definitions = int(min(columns, 1) + min(r.Parameters, 1))
 		r.Done = r.definitions == 0
 	case header == headerOK:
-		r.Affected = body.Number()
-		body.Number()
+		r.Affected, r.InsertID = body.Number(), body.Number()
 		r.Status, r.HasStatus, r.Warnings = uint16(body.Int(2)), true, body.Int(2)
 		r.Done = r.Status&MoreResults == 0
 		return true
@@ -122,12 +121,13 @@ func (r *Reply) takeRow(row Reader) {
 	r.Rows = append(r.Rows, values)
 }
 
-// WithInsertID returns an OK packet with an insert ID, unless it has one.
-func WithInsertID(ok Packet, id uint64) Packet {
+// WithInsertID returns an OK packet with an insert ID. One that it has is replaced only after an update, since an insert
+// rightly reports the key that it has generated.
+func WithInsertID(ok Packet, id uint64, updated bool) Packet {
 	rest := Reader(ok.Body[1:])
 	rest.Number()
 	head := ok.Body[: len(ok.Body)-len(rest) : len(ok.Body)-len(rest)]
-	if rest.Number() != 0 {
+	if rest.Number() != 0 && !updated {
 		return ok
 	}
 	return Packet{ok.Sequence, append(binary.LittleEndian.AppendUint64(append(head, 0xfe), id), rest...)}
