@@ -192,6 +192,8 @@ type Request struct {
 	Failed bool
 	// Adopts is the earlier acquire whose key this one took as its own, or nil.
 	Adopts *Request
+	// Compound means that a real server runs its check and its write as two steps, between which another request can come.
+	Compound bool
 	// Commits holds the earlier statements whose changes to a lease take effect with it.
 	Commits []*Request
 	// Blocked is when it began to wait in the server for another session's lock.

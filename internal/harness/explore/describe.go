@@ -64,6 +64,7 @@ func (d *discovery) describeLock() {
 // describeData reports what the checks on data leave out.
 func (d *discovery) describeData(solo *run) {
 	d.listIgnored(solo)
+	d.describeCompounds(solo)
 	for _, call := range d.opaqueCalls(solo) {
 		d.report.addGap(opaqueGap(call, "so they count only as effects"))
 		d.report.GuardFailed = true // Whatever else is guarded, nothing shows that they are.
@@ -113,4 +114,14 @@ func (d *discovery) opaqueCalls(solo *run) (calls []evidence.Effect) {
 func opaqueGap(call evidence.Effect, consequence string) Gap {
 	return Gap{What: "what the calls to " + call.Key + " do (" + call.API + ")",
 		Reason: "their meaning is in the body, and each gets an empty answer, " + consequence}
+}
+
+// describeCompounds reports the first statement whose own steps could race with another's. Without a lock, it may be the lock.
+func (d *discovery) describeCompounds(solo *run) {
+	unlocked := func(q *evidence.Request) bool { return q.Compound && q.Hold == nil }
+	if i := slices.IndexFunc(solo.Requests, unlocked); i >= 0 {
+		d.report.addGap(Gap{What: "races within one statement", Output: []string{solo.Requests[i].Text}, Blocking: len(solo.Holds) == 0,
+			Reason: "a routine or a conditional insert runs as one step here, but two can interleave on a real server; " +
+				"to test it, wrap it in a transaction or send its statements one by one"})
+	}
 }

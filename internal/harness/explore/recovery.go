@@ -60,9 +60,6 @@ func (e *explorer) exploreRecovery(first []result, report *Report) {
 		report.addGap(Gap{What: "recovery", Reason: "the lease lasts for more than a day"})
 		return
 	}
-	if gap, found := e.lastingFaults(first); found {
-		report.addGap(gap)
-	}
 	var usual *run
 	calm := job{run: func(w *worker) {
 		usual = w.simulate(&w.Target, w.continued(w.solo.source, 0, w.solo.Holds[0].From.At), sequelEvents)
@@ -74,6 +71,9 @@ func (e *explorer) exploreRecovery(first []result, report *Report) {
 	if !usual.isWhole() {
 		report.addGap(Gap{What: "recovery", Reason: reasons[experiment.Unfinished]})
 		return
+	}
+	if gap, found := e.lastingFaults(first); found {
+		report.addGap(gap)
 	}
 	var jobs []job
 	for _, s := range e.affordable(slices.Concat(e.restarts(), e.standby(), e.sequels(first, usual)), results[0].cost, report) {
@@ -111,7 +111,7 @@ func (e *explorer) affordable(all []sequel, calm cost, report *Report) (chosen [
 		}
 	}
 	if len(chosen) < len(all) {
-		report.addGap(Gap{What: fmt.Sprintf("recovery (after %d of %d reactions to a fault)", len(all)-len(chosen), len(all)),
+		report.addGap(Gap{What: fmt.Sprintf("recovery in long runs (after %d of %d reactions to a fault)", len(all)-len(chosen), len(all)),
 			Reason: "those runs are long"})
 	}
 	return chosen

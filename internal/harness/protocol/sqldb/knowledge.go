@@ -75,6 +75,8 @@ func (k *knowledge) writeOf(ch change, column string, earlier []change) evidence
 	switch seen, known := k.views[viewKey{ch.call.Client, ch.key, column}]; {
 	case ch.Old == nil || computed || byTrigger:
 		write.Relative = true
+	case ch.New == nil && len(ch.table.Key) == 0: // Nothing tells whether it is the row that the client has read.
+		write.Relative = true
 	case known:
 		replacesSeen := func(own change) bool { return own.key == ch.key && own.Old.text(column) == seen.value }
 		write.Basis = &evidence.Basis{Read: seen.read, Outdated: !replacesSeen(ch) && !slices.ContainsFunc(earlier, replacesSeen)}

@@ -210,10 +210,18 @@ func (s *Server) commit(x *Session, ch change) {
 		ch.call.addEffect(write)
 		s.lastWrite = ch.call.Request
 	}
+	ch.call.Compound = ch.call.Compound || ch.isCompound(by)
 	ch.call.Images = append(ch.call.Images, ch.images()...)
 	s.known.learnFromCommit(ch, s.now())
 	if ch.call != by {
 		by.touch(ch.key)
 		ch.call.client.Committed(ch.call.Request)
 	}
+}
+
+// isCompound reports whether a change may follow a check within its own statement, which has also committed it.
+func (ch change) isCompound(by *Call) bool {
+	inRoutine := slices.Contains([]string{"SELECT", "CALL", "DO"}, ch.call.verb()) && !ch.call.Tokens.Has("insert", "update", "delete")
+	insertsIfAbsent := ch.Old == nil && ch.Tokens.Has("exists") && len(ch.table.NaturalKey) == 0
+	return ch.call == by && (inRoutine || insertsIfAbsent)
 }

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -179,4 +180,25 @@ func TestSessionLockThatEachJobTakesAgainGetsAWarning(t *testing.T) {
 		require.Equal(t, testreport.Pass, r.Status, function)
 		require.Equal(t, warned, slices.ContainsFunc(r.Findings, func(f testreport.Finding) bool { return f.Rule == "stranded-lock" }), function)
 	}
+}
+
+func TestTableWithoutAKey(t *testing.T) {
+	t.Parallel()
+	const (
+		schema = "CREATE TABLE present (who text);"
+		claim  = "INSERT INTO present SELECT NAME WHERE NOT EXISTS (SELECT FROM present)"
+	)
+	result := func(statements ...string) testreport.Result {
+		target := targetOf(t, script(statements...))
+		target.Resources = []models.Resource{database.Postgres{Schema: readFile(t, "schema.sql") + schema}}
+		return *test(t, target, "everyday").Result
+	}
+	ownRow := result("INSERT INTO present VALUES (NAME)", "SELECT who FROM present", "SLEEP", "DELETE FROM present WHERE who = NAME")
+	require.Empty(t, ownRow.Findings)
+
+	// Two such inserts both succeed on a real server, if they run at once.
+	inOneStatement := result(claim, "WORK")
+	require.Equal(t, testreport.Inconclusive, inOneStatement.Status)
+	require.Contains(t, fmt.Sprint(inOneStatement.NotTested), "races within one statement")
+	require.Equal(t, testreport.Fail, result("BEGIN", claim, "COMMIT", "WORK").Status)
 }
