@@ -59,6 +59,12 @@ func (a *app) main(ctx context.Context, args []string) int {
 	root := a.root(args)
 	root.SetArgs(args)
 	err := cmp.Or(root.ExecuteContext(ctx), a.programs.close(), sqldb.Shutdown())
+	if out, ok := a.out.(*expendable); ok && out.failure() != nil {
+		if err != nil && err.Error() != "" {
+			a.warn("%v", err)
+		}
+		err = wrote(out.failure())
+	}
 	if err == nil {
 		return 0
 	}

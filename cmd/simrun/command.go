@@ -60,7 +60,7 @@ func (a *app) root(args []string) *cobra.Command {
 		}
 		return scenario(c, args)
 	}
-	c.Version, c.PersistentPreRunE = versionText(), preflight
+	c.Version, c.PersistentPreRunE = versionText(), a.preflight
 	c.SuggestionsMinimumDistance = 2
 	c.SilenceErrors, c.SilenceUsage = true, true
 	c.SetIn(a.in)

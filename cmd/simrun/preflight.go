@@ -16,6 +16,9 @@ import (
 // inputFlags are the flags that name a file to read.
 var inputFlags = []string{"scenario", "schedule", "env-file", "request", "setup", "postgres", "mysql"}
 
+// folderCommands write files without a flag that names them.
+var folderCommands = []string{"page", "report"}
+
 // outputKinds holds the format of each flag that names a file to write.
 var outputKinds = map[string]outfile.Kind{
 	"html": outfile.HTML, "porcupine": outfile.HTML, "svg": outfile.SVG, "junit": outfile.JUnit,
@@ -23,8 +26,8 @@ var outputKinds = map[string]outfile.Kind{
 }
 
 // preflight runs before every command. It refuses a duration beyond the limit, and an output that
-// would destroy an input, another output or an unrelated file.
-func preflight(c *cobra.Command, args []string) error {
+// cannot be written or would destroy an input, another output or an unrelated file.
+func (a *app) preflight(c *cobra.Command, args []string) error {
 	var given []*pflag.Flag
 	c.Flags().Visit(func(f *pflag.Flag) { given = append(given, f) })
 	inputs := inputFiles(c, args, given)
@@ -41,11 +44,18 @@ func preflight(c *cobra.Command, args []string) error {
 		if err := kind.Guard(value, inputs...); err != nil {
 			return usage("--%s: %v", f.Name, err)
 		}
+		// A shard writes none of these files, and their folder may be the one that it creates.
+		if err := outfile.Check(value); err != nil && !c.Flags().Changed("out") {
+			return usage("--%s: %v", f.Name, err)
+		}
 		target := outfile.Target(value)
 		if other, taken := writtenBy[target]; taken {
 			return usage("--%s and --%s name the same file, %s", other, f.Name, value)
 		}
 		writtenBy[target] = f.Name
+	}
+	if len(writtenBy) > 0 || c.Flags().Changed("out") || slices.Contains(folderCommands, c.Name()) {
+		a.outliveOutput()
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	codec "encoding/json" // json is a format here
 	"fmt"
 
@@ -15,7 +16,8 @@ func (a *app) prepareShard(shard experiment.Shard, folder string, requested *pic
 	if shard.IsWhole() {
 		return nil
 	}
-	if err := outfile.Shard.Guard(shardfile.Path(folder, shard)); err != nil {
+	path := shardfile.Path(folder, shard)
+	if err := cmp.Or(outfile.Shard.Guard(path), outfile.CheckCreating(path)); err != nil {
 		return usage("--out: %v", err)
 	}
 	for _, file := range []string{requested.html, requested.svg, requested.porcupine} {

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"io"
 	"slices"
 	"strings"
 
@@ -79,24 +80,26 @@ func (t *programTest) present(ctx context.Context, found *explore.Report) error 
 	default:
 		err = cmp.Or(wrote(result.WriteBrief(t.app.out, t.layout())), t.draw(ctx, found, result))
 	}
-	if err != nil {
+	// One output that fails must not cost the others.
+	if err := cmp.Or(err, writeReport("--junit", t.junit, result.WriteJUnit), writeReport("--sarif", t.sarif, result.WriteSARIF)); err != nil {
 		return err
-	}
-	if t.junit != "" {
-		if err := outfile.WriteFunc(t.junit, result.WriteJUnit); err != nil {
-			return usage("--junit: %v", err)
-		}
-	}
-	if t.sarif != "" {
-		if err := outfile.WriteFunc(t.sarif, result.WriteSARIF); err != nil {
-			return usage("--sarif: %v", err)
-		}
 	}
 	switch result.Status {
 	case testreport.Fail:
 		return &exit{code: exitUnexpected}
 	case testreport.Inconclusive:
 		return &exit{code: exitUndecided}
+	}
+	return nil
+}
+
+// writeReport writes the file that a flag names, if any.
+func writeReport(flag, path string, write func(io.Writer) error) error {
+	if path == "" {
+		return nil
+	}
+	if err := outfile.WriteFunc(path, write); err != nil {
+		return usage("%s: %v", flag, err)
 	}
 	return nil
 }

@@ -102,3 +102,20 @@ func TestTargetFollowsLinks(t *testing.T) {
 	}
 	require.NotEqual(t, Target("a/b/x"), Target("x"))
 }
+
+func TestCheckPredictsAWriteAndLeavesNothing(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, Write("file", []byte("old")))
+	for _, path := range []string{"file", "new", os.DevNull} {
+		require.NoError(t, Check(path))
+	}
+	for _, path := range []string{".", "missing/new", "file/new"} {
+		require.ErrorContains(t, Check(path), "cannot write "+path)
+	}
+	require.NoError(t, CheckCreating("missing/too/new"))
+	require.ErrorContains(t, CheckCreating("file/missing/new"), "cannot write file/missing/new")
+	requireContent(t, "file", "old")
+	entries, err := os.ReadDir(".")
+	require.NoError(t, err)
+	require.Len(t, entries, 1)
+}
