@@ -83,20 +83,8 @@ func FromSearch(s Search, found *search.Report) *File {
 // FromTest returns the file for a shard of a program's test.
 func FromTest(s Search, test Test) *File {
 	// Other shards may have their sources in another folder.
-	report := *test.Report
-	report.Findings = slices.Clone(report.Findings)
-	for i := range report.Findings {
-		stack := slices.Clone(report.Findings[i].Stack)
-		for j := range stack {
-			stack[j].File = testreport.Relative(stack[j].File)
-		}
-		report.Findings[i].Stack = stack
-		if related := report.Findings[i].Related; related != nil {
-			report.Findings[i].Related = new(*related)
-			report.Findings[i].Related.File = testreport.Relative(related.File)
-		}
-	}
-	test.Report = &report
+	report := testreport.WithRelativePaths(test.Report)
+	test.Report = report
 	// The observed requests stand for the program, whose build depends on its folder.
 	s.Text = fmt.Sprintf("%q %s", slices.Sorted(slices.Values(test.Arguments)), report.Fingerprint)
 	return &File{Search: s, Runs: report.Runs, Version: version, Test: &test}

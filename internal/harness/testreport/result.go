@@ -5,8 +5,6 @@ package testreport
 import (
 	"cmp"
 	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -118,12 +116,10 @@ type Options struct {
 
 // New returns the result of a complete report.
 func New(report *explore.Report, o Options) *Result {
+	report = WithRelativePaths(report)
 	r := &Result{Version: 1, Status: Pass, Program: Relative(o.Program), name: o.name(), Lock: report.Lock,
 		Findings: []Finding{}, Faults: []Fault{},
 		NotTested: append([]explore.Gap{}, report.NotTested()...), Runs: report.Runs, Completed: report.Runs - report.Incomplete}
-	for i := range r.NotTested {
-		r.NotTested[i].Output = relativeOutput(r.NotTested[i].Output)
-	}
 	example := func(id, title string, c explore.Case) string {
 		r.Examples = append(r.Examples, Example{id, title, o.Replay(id), c})
 		return o.Replay(id)
@@ -141,7 +137,7 @@ func New(report *explore.Report, o Options) *Result {
 	}
 	r.addFaults(report, example)
 	if c := report.Crash; c != nil {
-		r.Crash = &Crash{c.Runs, c.Case.Faults.Lines(), relativeOutput(c.Output), example(crashID, "The program crashes", c.Case), c.Cause, c.Telling}
+		r.Crash = &Crash{c.Runs, c.Case.Faults.Lines(), c.Output, example(crashID, "The program crashes", c.Case), c.Cause, c.Telling}
 	}
 	if report.Stuck {
 		r.recovery = "After a holder was killed, the next client did not always get the lock."
@@ -165,43 +161,15 @@ func newFinding(rule rules.Rule, found explore.Finding, o Options) Finding {
 		Verdict: found.Verdict, lint: found.Lint}
 	if found.Related != nil {
 		f.Related = new(*found.Related)
-		f.Related.File = Relative(f.Related.File)
 	}
 	for i, site := range found.Stack {
-		if site.File = Relative(site.File); i == 0 {
+		if i == 0 {
 			f.Site = site
 		} else {
 			f.Callers = append(f.Callers, site)
 		}
 	}
 	return f
-}
-
-var absolutePath = regexp.MustCompile(`(^|[\s"'(])(/[^\s"':()]+)`)
-
-// relativeOutput makes the paths of files in a program's output relative.
-func relativeOutput(lines []string) []string {
-	lines = slices.Clone(lines)
-	for i, line := range lines {
-		for _, match := range absolutePath.FindAllStringSubmatch(line, -1) {
-			if info, err := os.Stat(match[2]); err == nil && info.Mode().IsRegular() {
-				lines[i] = strings.Replace(lines[i], match[0], match[1]+Relative(match[2]), 1)
-			}
-		}
-	}
-	return lines
-}
-
-// Relative returns an absolute path relative to the working directory.
-func Relative(file string) string {
-	dir, err := os.Getwd()
-	if err != nil {
-		return file
-	}
-	if relative, err := filepath.Rel(dir, file); err == nil {
-		return filepath.ToSlash(relative)
-	}
-	return file
 }
 
 func (r *Result) count(matches func(*Finding) bool) (n int) {
