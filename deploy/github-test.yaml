@@ -3,7 +3,8 @@
 # two steps for your application. LOCKSIM_REF optionally pins a commit or tag.
 name: locks
 on: pull_request
-permissions: {contents: read, security-events: write}
+# In a private repository, upload-sarif needs actions: read.
+permissions: {actions: read, contents: read, security-events: write}
 jobs:
   test:
     runs-on: ubuntu-latest

@@ -33,8 +33,8 @@ type sarifLocation struct {
 			URI string `json:"uri"`
 		} `json:"artifactLocation"`
 		Region struct {
-			StartLine int `json:"startLine,omitempty"`
-		} `json:"region,omitzero"`
+			StartLine int `json:"startLine"`
+		} `json:"region"`
 	} `json:"physicalLocation"`
 	Message sarifText `json:"message,omitzero"`
 }
@@ -81,7 +81,7 @@ func (r *Result) WriteSARIF(w io.Writer) error {
 	run, all := sarifRun{Results: []sarifResult{}}, rules.All()
 	run.Tool.Driver.Name = "locksim"
 	for _, rule := range all {
-		described := sarifRule{ID: rule.Name, Short: sarifText{rule.Summary}, Full: sarifText{rule.Doc}, Help: sarifText{"Fix: " + rule.Fix}}
+		described := sarifRule{ID: rule.Name, Short: literal(rule.Summary), Full: literal(rule.Doc), Help: literal("Fix: " + rule.Fix)}
 		described.Default.Level = rule.Level
 		run.Tool.Driver.Rules = append(run.Tool.Driver.Rules, described)
 	}
@@ -111,7 +111,8 @@ func (f *Finding) sarif() sarifResult {
 	screen{tell.NewPage(&timeline, tell.Options{})}.timeline(f.Timeline, briefSteps)
 	result := sarifResult{RuleID: f.Rule, Level: string(f.Level), Locations: []sarifLocation{locate(f.Site, "")},
 		Message: message(f.Detail + "\n\n" + timeline.String() + "\nFix: " + f.Fix + "\nReplay: " + f.Replay)}
-	if f.inherent {
+	// GitHub ignores suppressions, so only the level keeps an allowed finding from failing a pull request.
+	if f.inherent || f.Allowed {
 		result.Level = "note"
 	}
 	if f.Related != nil {
@@ -125,11 +126,17 @@ func (f *Finding) sarif() sarifResult {
 
 // message keeps a user's text from being read as a link.
 func message(text string) sarifText {
-	return sarifText{strings.NewReplacer("[", `\[`, "]", `\]`).Replace(text)}
+	return literal(strings.NewReplacer("[", `\[`, "]", `\]`).Replace(text))
 }
 
+// literal keeps braces from being read as placeholders (SARIF 3.11.5).
+func literal(text string) sarifText {
+	return sarifText{strings.NewReplacer("{", "{{", "}", "}}").Replace(text)}
+}
+
+// locate gives a site without a line the first, because GitHub requires one.
 func locate(site guest.Site, role string) (l sarifLocation) {
-	l.Physical.Artifact.URI, l.Physical.Region.StartLine = (&url.URL{Path: site.File}).String(), site.Line
-	l.Message.Text = role
+	l.Physical.Artifact.URI, l.Physical.Region.StartLine = (&url.URL{Path: site.File}).String(), max(site.Line, 1)
+	l.Message = message(role)
 	return l
 }
