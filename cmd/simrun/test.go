@@ -5,16 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/joho/godotenv"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"locksim/internal/base/envfile"
 	"locksim/internal/base/escape"
 	"locksim/internal/base/textfile"
 	"locksim/internal/experiment"
@@ -150,13 +149,11 @@ func (t *programTest) environment() ([]string, error) {
 		if err != nil {
 			return nil, usage("--env-file: %v", err)
 		}
-		values, err := godotenv.Unmarshal(text + "\n")
+		variables, err := envfile.Parse(text)
 		if err != nil {
-			return nil, usage("--env-file %s: %.80s: want lines such as NAME=VALUE", file, err)
+			return nil, usage("--env-file %s: %v", file, err)
 		}
-		for _, name := range slices.Sorted(maps.Keys(values)) {
-			env = append(env, name+"="+values[name])
-		}
+		env = append(env, variables...)
 	}
 	return append(env, t.running.Env...), nil
 }

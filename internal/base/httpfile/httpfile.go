@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/internal/base/limits"
 	"locksim/internal/base/textfile"
 )
 
@@ -133,6 +134,16 @@ type file struct {
 	current *request
 	// body is nil until the headers of the current request have ended.
 	body []string
+	// added counts the bytes that variables and included files have added.
+	added int
+}
+
+// grow accounts for text that is about to be added.
+func (f *file) grow(text string) error {
+	if f.added += len(text); f.added > limits.MaxExpansion {
+		return fmt.Errorf("variables and included files add more than the limit of %d MiB", limits.MaxExpansion>>20)
+	}
+	return nil
 }
 
 func readFile(path string) ([]string, error) {
@@ -203,11 +214,11 @@ func (f *file) takeBody(line string) error {
 		if name = strings.TrimSpace(name); !filepath.IsAbs(name) {
 			name = filepath.Join(f.folder, name)
 		}
-		content, err := os.ReadFile(name)
-		if err != nil {
+		content, err := textfile.ReadVerbatim(name)
+		if err := cmp.Or(err, f.grow(content)); err != nil {
 			return err
 		}
-		line = string(content)
+		line = content
 	}
 	if len(f.body) > 0 || strings.TrimSpace(line) != "" {
 		f.body = append(f.body, line)
@@ -216,7 +227,7 @@ func (f *file) takeBody(line string) error {
 }
 
 func (f *file) expand(line string) (expanded string, err error) {
-	return reference.ReplaceAllStringFunc(line, func(match string) string {
+	expanded = reference.ReplaceAllStringFunc(line, func(match string) string {
 		name := reference.FindStringSubmatch(match)[1]
 		if "{{"+name+"}}" == Caller {
 			return Caller
@@ -225,8 +236,12 @@ func (f *file) expand(line string) (expanded string, err error) {
 		if !defined {
 			err = fmt.Errorf("%.60s is not defined: want a line such as @name = value above it, or %s", match, Caller)
 		}
+		if err = cmp.Or(err, f.grow(value)); err != nil {
+			return ""
+		}
 		return value
-	}), err
+	})
+	return expanded, err
 }
 
 func (f *file) endRequest() {

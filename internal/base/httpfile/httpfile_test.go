@@ -109,3 +109,18 @@ func TestBadInput(t *testing.T) {
 		require.ErrorContains(t, err, want, argument)
 	}
 }
+
+func TestLimits(t *testing.T) {
+	read := func(text string, included int) error {
+		path := write(t, text)
+		require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(path), "big"), make([]byte, included), 0o600))
+		_, err := httpfile.Read(path)
+		return err
+	}
+	require.NoError(t, read("POST /x\n\n< big", 1<<20))
+	require.ErrorContains(t, read("POST /x\n\n< big", 1<<20+1), "larger than the limit of 1 MiB")
+	require.ErrorContains(t, read("POST /x\n\n"+strings.Repeat("< big\n", 17), 1<<20), "line 19: variables and included files add more")
+	text := "@a = " + strings.Repeat("x", 1<<14) + "\nPOST /x\n\n" + strings.Repeat("{{a}}", 1<<10)
+	require.NoError(t, read(text, 0))
+	require.ErrorContains(t, read(text+"{{a}}", 0), "line 4: variables and included files add more than the limit of 16 MiB")
+}

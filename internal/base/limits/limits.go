@@ -14,6 +14,9 @@ const (
 	MaxDuration = 10_000 * time.Hour
 	// MaxEvents caps the bound in the text of a spec. A run of this length takes 3 to 4 GB.
 	MaxEvents = 5_000_000
+	// MaxExpansion bounds the bytes that variables and included files add to a .http or .env file.
+	// Ten lines that each repeat the last ten times would otherwise fill the memory.
+	MaxExpansion = 16 << 20
 )
 
 // CheckDuration returns an error if d, of either sign, exceeds MaxDuration.

@@ -22,7 +22,7 @@ import (
 
 const (
 	bufferSize = 64 << 10
-	// MaxSize is the size limit, in bytes, of a scenario or schedule file.
+	// MaxSize is the size limit, in bytes, of a file that is read whole.
 	MaxSize = 1 << 20
 )
 
@@ -144,7 +144,11 @@ func ReadAll(r io.Reader) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text, err := io.ReadAll(io.LimitReader(decoded, MaxSize+1))
+	return readLimited(decoded)
+}
+
+func readLimited(r io.Reader) (string, error) {
+	text, err := io.ReadAll(io.LimitReader(r, MaxSize+1))
 	if len(text) > MaxSize {
 		return "", fmt.Errorf("the file is larger than the limit of %d MiB", MaxSize>>20)
 	}
@@ -152,13 +156,18 @@ func ReadAll(r io.Reader) (string, error) {
 }
 
 // ReadFile is ReadAll for the file at path.
-func ReadFile(path string) (string, error) {
+func ReadFile(path string) (string, error) { return readFile(path, ReadAll) }
+
+// ReadVerbatim is ReadFile without any decoding, for a file that may be binary.
+func ReadVerbatim(path string) (string, error) { return readFile(path, readLimited) }
+
+func readFile(path string, read func(io.Reader) (string, error)) (string, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return "", err
 	}
 	defer file.Close()
-	text, err := ReadAll(file)
+	text, err := read(file)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", path, err)
 	}
