@@ -75,6 +75,7 @@ func ends(t *testing.T, look *program.Program) {
 		"gives up": "",
 		"panics":   "",
 		"loops":    "it loops for ever",
+		"prints":   "it prints more than the limit of 64 MiB",
 		"asks":     "",
 	} {
 		if _, err := looked(look.With("END="+end), 0, ""); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {

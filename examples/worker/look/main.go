@@ -40,6 +40,10 @@ func main() {
 		//lint:ignore SA5002 The test is about a program that spins.
 		for {
 		}
+	case "prints":
+		for line := strings.Repeat("x", 1<<20); ; {
+			fmt.Println(line)
+		}
 	case "collects":
 		time.Sleep(2 * time.Second)
 		for range 3 {

@@ -101,7 +101,7 @@ func (c *child) explainExit() error {
 	case brokeConfinement(c.command.ProcessState):
 		return &leak{cause: nativeCall, message: "it uses " + nativeCall + ", which is not simulated"}
 	case bytes.Contains(c.diagnostics, []byte("out of memory")):
-		return errors.New("it needs more memory than a simulated process may use")
+		return errors.New("it needs more memory than a simulated process may use: 2 GB, of which 512 MB for the heap of Node.js")
 	case c.status == nil:
 		return fmt.Errorf("its interpreter exited unexpectedly: %s", bytes.TrimSpace(c.diagnostics))
 	}

@@ -29,12 +29,32 @@ var socketFilter = []unix.SockFilter{
 	{Code: unix.BPF_RET | unix.BPF_K, K: unix.SECCOMP_RET_ERRNO | uint32(unix.EACCES)},
 }
 
-// startConfined is confineThread and startTied.
+// interpreterMemory bounds what an interpreter allocates, on its heap or beside it. The messages of both bootstraps state it.
+const interpreterMemory = 2 << 30
+
+// startConfined is confineThread, startTied and limitMemory.
 func startConfined(command *exec.Cmd) error {
 	if err := confineThread(); err != nil {
 		return err
 	}
-	return startTied(command)
+	if err := startTied(command); err != nil {
+		return err
+	}
+	if err := limitMemory(command.Process.Pid, interpreterMemory); err != nil {
+		killGroup(command.Process)
+		return errors.Join(fmt.Errorf("limiting its memory: %w", err), command.Wait())
+	}
+	return nil
+}
+
+// limitMemory bounds the private, writable mappings of a process, unless simrun itself has a lower limit.
+func limitMemory(pid int, bytes uint64) error {
+	var limit unix.Rlimit
+	if err := unix.Getrlimit(unix.RLIMIT_DATA, &limit); err != nil {
+		return err
+	}
+	limit.Cur = min(limit.Cur, bytes)
+	return unix.Prlimit(pid, unix.RLIMIT_DATA, &limit, nil)
 }
 
 // confineThread puts socketFilter on the calling thread for good. The processes that it starts inherit that.

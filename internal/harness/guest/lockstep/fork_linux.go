@@ -106,22 +106,13 @@ func (p *parent) boot(first start) (*fork, error) {
 	command.Stdout, command.Stderr, command.ExtraFiles = p.diagnostics, p.diagnostics, append([]*os.File{theirs}, p.Files...)
 	if err = p.do(func() error { return startTied(command) }); err == nil {
 		f.pid = command.Process.Pid
-		err = errors.Join(command.Process.Release(), limitMemory(f.pid))
+		err = errors.Join(command.Process.Release(), limitMemory(f.pid, nativeMemory))
 	}
 	if err != nil {
 		f.end()
 		return nil, fmt.Errorf("it did not start: %w", err)
 	}
 	return f, nil
-}
-
-func limitMemory(pid int) error {
-	var limit unix.Rlimit
-	if err := unix.Getrlimit(unix.RLIMIT_DATA, &limit); err != nil {
-		return err
-	}
-	limit.Cur = min(limit.Cur, nativeMemory)
-	return unix.Prlimit(pid, unix.RLIMIT_DATA, &limit, nil)
 }
 
 // duplicate returns a copy that awaits the same answer. In place of that answer

@@ -123,7 +123,11 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 	m := machine{host: host, conns: map[int]guest.Socket{}, listeners: map[int]guest.Listener{}, bootstrap: []byte(x.bootstrap)}
 	b := x.newBracket(first, reuseOf(host), host.PeekWall(), m.onlyDisplays)
 	defer b.end()
+	watch := watchdog{limit: x.patience.limit}
 	for r, err := b.begin(); ; {
+		if err == nil {
+			err = watch.check(r, host.Monotonic())
+		}
 		if err != nil {
 			if l, ok := errors.AsType[*leak](err); ok {
 				x.refused.CompareAndSwap(nil, &l.cause)
@@ -138,7 +142,9 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 		if exit != nil {
 			return *exit
 		}
+		began := time.Now()
 		r, err = b.exchange(reply)
+		watch.busy += time.Since(began)
 	}
 }
 

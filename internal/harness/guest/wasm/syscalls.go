@@ -25,6 +25,10 @@ type process struct {
 	signals        signalPipe
 	handlesSignals bool
 
+	output guest.OutputMeter
+	// stopped is the limit that has ended the process, or nil.
+	stopped error
+
 	// goroutines holds the last known position of each goroutine.
 	goroutines map[uint64]guest.Caller
 	actors     actors
@@ -311,6 +315,9 @@ func (p *process) write(m api.Memory, a []uint64) uint32 {
 	p.caller = guest.Caller{} // The runtime's own output does not note a caller.
 	m.WriteUint32Le(uint32(a[3]), uint32(len(data)))
 	if a[0] < rootDescriptor {
+		if p.stopped = p.output.Add(data, p.host.Monotonic()); p.stopped != nil {
+			panic(sys.NewExitError(0))
+		}
 		p.outOfMemory = p.outOfMemory || reportsOutOfMemory(data)
 		p.host.Print(data, p.actors.takeStep(from))
 		return 0

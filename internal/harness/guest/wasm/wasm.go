@@ -149,6 +149,8 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 	}
 	var exit *sys.ExitError
 	switch {
+	case p.stopped != nil:
+		return guest.Exit{Err: p.stopped}
 	case !errors.As(err, &exit):
 		return guest.Exit{Err: err}
 	case exit.ExitCode() == panicStatus && p.outOfMemory:

@@ -83,8 +83,12 @@ function crash(error) {
   exit(true);
 }
 
+/** @param {unknown} error A buffer that does not fit the limit that lockstep sets is no crash of the program. */
+const isOutOfMemory = error => error instanceof Error && /^(Array buffer allocation failed|Failed to allocate memory)/.test(error.message);
+
 /** @param {unknown[]} args The arguments of the uncaughtException event. */
 function handleUncaught(args) {
+  if (isOutOfMemory(args[0])) call({ op: 'unsupported', text: 'more than 2 GB of memory' });
   try {
     if (state.alive && !emit('uncaughtException', ...args)) crash(args[0]);
   } catch (error) {

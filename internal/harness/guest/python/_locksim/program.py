@@ -17,7 +17,7 @@ from typing import Any, NoReturn
 from . import callers, channel, guards, replace, signals, threads
 from .entry import entry
 
-MEMORY_LIMIT = 2 << 30  # It includes the untouched stacks of threads.
+MEMORY_LIMIT = 2 << 30  # lockstep sets it. It includes the untouched stacks of threads.
 MAX_CRASH_FRAMES = 3
 _ADDRESS = re.compile(rb"(?<= at 0x)[0-9a-f]{6,}")
 
@@ -78,10 +78,6 @@ def prepare(start: channel.Start) -> None:
     replace(platform, _uname_cache=None)
     replace(uuid, getnode=lambda: zlib.crc32(start.name.encode()))
     _install_output()
-
-    soft, hard = resource.getrlimit(resource.RLIMIT_DATA)
-    if sys.platform == "linux" and soft == resource.RLIM_INFINITY:
-        resource.setrlimit(resource.RLIMIT_DATA, (MEMORY_LIMIT, hard))
 
 
 def _report_crash(error: BaseException) -> None:

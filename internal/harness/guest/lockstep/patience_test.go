@@ -1,0 +1,45 @@
+//go:build unix
+
+package lockstep
+
+import (
+	"bufio"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/guest"
+)
+
+func TestWatchdogTellsALoopFromABoot(t *testing.T) {
+	// stopsAt returns how many requests pass, up to a million, if each takes some real and some virtual time.
+	stopsAt := func(real, virtual time.Duration) (passed time.Duration) {
+		w := watchdog{limit: time.Minute}
+		for ; passed < 1e6 && w.check(&request{Op: "file"}, passed*virtual) == nil; passed++ {
+			w.busy += real
+		}
+		return passed
+	}
+	require.EqualValues(t, 60_001, stopsAt(time.Millisecond, 0))
+	require.EqualValues(t, spinRequests, stopsAt(10*time.Millisecond, 0))
+	require.EqualValues(t, 601, stopsAt(time.Second, 0))
+	require.EqualValues(t, 1e6, stopsAt(time.Second, time.Microsecond))
+
+	w := watchdog{limit: time.Minute}
+	require.ErrorContains(t, w.check(&request{Op: "print", Data: make([]byte, guest.MaxOutput+1)}, 0), "limit of 64 MiB")
+}
+
+type endlessLine struct{}
+
+func (endlessLine) Read(buffer []byte) (int, error) { return len(buffer), nil }
+
+func TestEndlessRequestIsRefused(t *testing.T) {
+	file, other, err := os.Pipe()
+	require.NoError(t, err)
+	defer file.Close()
+	defer other.Close()
+	_, err = patience{limit: time.Hour}.readLine(file, bufio.NewReaderSize(endlessLine{}, maxRequest/2+1))
+	require.ErrorContains(t, err, "limit of 64 MiB at once")
+}
