@@ -81,7 +81,8 @@ func (t *programTest) present(ctx context.Context, found *explore.Report) error 
 		err = cmp.Or(wrote(result.WriteBrief(t.app.out, t.layout())), t.draw(ctx, found, result))
 	}
 	// One output that fails must not cost the others.
-	if err := cmp.Or(err, writeReport("--junit", t.junit, result.WriteJUnit), writeReport("--sarif", t.sarif, result.WriteSARIF)); err != nil {
+	err = cmp.Or(err, writeReport("--junit", t.junit, result.WriteJUnit), writeReport("--sarif", t.sarif, result.WriteSARIF))
+	if err != nil {
 		return err
 	}
 	switch result.Status {
