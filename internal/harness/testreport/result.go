@@ -161,9 +161,10 @@ func newFinding(rule rules.Rule, found explore.Finding, o Options) Finding {
 		Verdict: found.Verdict, lint: found.Lint}
 	if found.Related != nil {
 		f.Related = new(*found.Related)
+		f.Related.File = Relative(f.Related.File)
 	}
 	for i, site := range found.Stack {
-		if i == 0 {
+		if site.File = Relative(site.File); i == 0 {
 			f.Site = site
 		} else {
 			f.Callers = append(f.Callers, site)

@@ -1,0 +1,22 @@
+package testreport
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/rules"
+)
+
+func TestEarlyFindingHasARelativePath(t *testing.T) {
+	file, err := filepath.Abs("job.py")
+	require.NoError(t, err)
+	var out strings.Builder
+	found := explore.Finding{Rule: rules.ReleasesForeignLock, Stack: []guest.Site{{File: file, Line: 7}}}
+	require.NoError(t, WriteEarly(&out, found, Options{}))
+	require.Contains(t, out.String(), " at job.py:7: ")
+}
