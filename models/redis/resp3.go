@@ -1,7 +1,9 @@
 package redis
 
 import (
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"locksim/internal/base/resp"
@@ -12,8 +14,8 @@ type scores uint8
 
 const (
 	noScores scores = iota
-	// onlyScore is the whole reply, and lastScore the last item of a list.
-	onlyScore
+	// onlyScores are all the strings of the reply, and lastScore is the last item of a list.
+	onlyScores
 	lastScore
 	// pairedScores follow their members. RESP 3 makes a list of each pair.
 	pairedScores
@@ -24,8 +26,8 @@ func scoresOf(c Command) scores {
 		return slices.ContainsFunc(words, func(word string) bool { return strings.EqualFold(word, option) })
 	}
 	switch strings.ToUpper(c[0]) {
-	case "ZSCORE", "ZINCRBY", "ZADD": // ZADD has a score to return only with INCR.
-		return onlyScore
+	case "ZSCORE", "ZMSCORE", "ZINCRBY", "ZADD": // ZADD has a score to return only with INCR.
+		return onlyScores
 	case "BZPOPMIN", "BZPOPMAX":
 		return lastScore
 	case "ZPOPMIN", "ZPOPMAX":
@@ -41,20 +43,22 @@ func scoresOf(c Command) scores {
 	return noScores
 }
 
+var bulkHeader = regexp.MustCompile(`\$\d+\r\n`)
+
 // encode translates the nils and the scores in the reply to a command to RESP 3, if the client has asked for it.
 func (s *session) encode(c Command, reply Reply) Reply {
 	if !s.resp3 {
 		return reply
 	}
-	if reply == null || reply == nullArray {
-		return null3
+	if strings.Contains(string(reply), "-1\r\n") {
+		reply = withNull3(reply)
 	}
 	double := func(score string) string { return "," + score + "\r\n" }
 	kind := scoresOf(c)
-	if kind == onlyScore && reply[0] == '$' {
-		return Reply(double(strings.Fields(string(reply))[1]))
+	if kind == onlyScores {
+		return Reply(bulkHeader.ReplaceAllString(string(reply), ","))
 	}
-	if kind < lastScore || reply[0] != '*' || reply == "*0\r\n" {
+	if kind < lastScore || !strings.HasPrefix(string(reply), "*") || reply == "*0\r\n" {
 		return reply
 	}
 	texts, _, _ := resp.Next([]byte(reply))
@@ -70,4 +74,23 @@ func (s *session) encode(c Command, reply Reply) Reply {
 		}
 	}
 	return Reply(resp.Array(items...))
+}
+
+// withNull3 replaces the nils of a reply, at any depth.
+func withNull3(reply Reply) Reply {
+	var translated strings.Builder
+	for rest := string(reply); rest != ""; {
+		header, _, _ := strings.Cut(rest, "\r\n")
+		length := len(header) + 2
+		if size, err := strconv.Atoi(header[1:]); header[0] == '$' && err == nil && size >= 0 {
+			length += size + 2
+		}
+		item := Reply(rest[:length])
+		if item == null || item == nullArray {
+			item = null3
+		}
+		translated.WriteString(string(item))
+		rest = rest[length:]
+	}
+	return Reply(translated.String())
 }
