@@ -38,7 +38,8 @@ func (d *discovery) describeLock() {
 		return h.Granted && h.Traits().Expiry == evidence.StoredTimestamp && h.TTL == 0
 	}
 	if d.solo.firstHold(unknownTTL) != nil {
-		d.report.addGap(Gap{What: "the promise", Reason: "it is not checked, because the lease's TTL cannot be observed; state it with ttl=10s on a marker"})
+		d.report.addGap(Gap{What: "the promise",
+			Reason: "it is not checked, because the lease's TTL cannot be observed; state it with ttl=10s on a marker"})
 	}
 	if d.sessionLock {
 		d.report.addGap(Gap{What: "pauses over " + rules.Duration(longOutage) + ", and partitions that outlast TCP keepalive",
@@ -81,7 +82,8 @@ func (d *discovery) describeExit() {
 			Reason: "a copy is stopped once it has had nothing to do for " + rules.Duration(d.Program.Idle)})
 	}
 	if p := d.solo.Processes[0]; p.Exit.Code != 0 {
-		d.report.addGap(Gap{What: "the rest of the program", Reason: "it fails without any fault" + exitNote(p), Output: p.Output, Blocking: true})
+		d.report.addGap(Gap{What: "the rest of the program", Reason: "it fails without any fault" + exitNote(p),
+			Output: p.Output, Blocking: true})
 	}
 }
 

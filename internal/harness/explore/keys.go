@@ -24,7 +24,8 @@ func (d *discovery) classifyKeys(r *run) {
 			if first := r.Holds[0]; len(first.Claims) == 0 || d.isResource(c.Request.Server) == d.isResource(first.Claims[0].Request.Server) {
 				d.lockServers = addOnce(d.lockServers, c.Request.Server)
 			} else {
-				d.report.addGap(Gap{What: "some faults of the server of " + c.Key, Reason: "another lock comes first; choose this one with --lock"})
+				d.report.addGap(Gap{What: "some faults of the server of " + c.Key,
+					Reason: "another lock comes first; choose this one with --lock"})
 			}
 			if h == r.Holds[0] {
 				services = addOnce(services, c.Request.Service)
@@ -63,9 +64,11 @@ func (d *discovery) classifyKeys(r *run) {
 				"if it should, name them with --data"})
 	}
 	if len(data) == 0 && len(d.Program.Data) > 0 {
-		d.report.addGap(Gap{What: "data", Reason: "the program wrote nothing that matches --data " + strings.Join(d.Program.Data, ", "), Blocking: true})
+		d.report.addGap(Gap{What: "data",
+			Reason: "the program wrote nothing that matches --data " + strings.Join(d.Program.Data, ", "), Blocking: true})
 	} else if len(data) == 0 {
-		d.report.addGap(Gap{What: "data, and ignores-lost-lock", Reason: "the program writes to no simulated server while it holds the lock"})
+		d.report.addGap(Gap{What: "data, and ignores-lost-lock",
+			Reason: "the program writes to no simulated server while it holds the lock"})
 	}
 }
 

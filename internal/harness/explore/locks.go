@@ -121,7 +121,8 @@ func (d *discovery) inferLocks(first, second *run) evidence.Patterns {
 	var locks, gates, others []*candidate
 	for i, c := range all {
 		if i >= maxProbes && c.actsAsLock() {
-			d.report.addGap(Gap{What: "the key " + c.claim.Key, Reason: "too many keys could be locks; name them with --lock", Blocking: true})
+			d.report.addGap(Gap{What: "the key " + c.claim.Key,
+				Reason: "too many keys could be locks; name them with --lock", Blocking: true})
 			continue
 		} else if i < maxProbes && !c.isPrimitive() {
 			c.probed = d.probe(c, second)

@@ -104,7 +104,8 @@ func (c *court) judgeRetakenLocks() {
 		first := claim.Request
 		retakes := func(q *evidence.Request) bool {
 			again := first.Received.Before(q.Sent) && q.Connected == first.Connected && q.Signature() == first.Signature()
-			return again && q.Reply == first.Reply && slices.Contains(q.Keys, claim.Key) && q.Executed.Happened() && claim.LiveAt(q.Executed)
+			granted := q.Executed.Happened() && q.Reply == first.Reply && slices.Contains(q.Keys, claim.Key)
+			return again && granted && claim.LiveAt(q.Executed)
 		}
 		releases := func(q *evidence.Request) bool { return q.StillHeld == claim }
 		givenUp := claim.Surrendered() && !claim.EndedBy.Farewell || slices.ContainsFunc(c.Requests, releases) || c.triedToRelease(claim)

@@ -173,7 +173,8 @@ func (run *Run) obtains(w Window, client string) bool {
 
 // asksOnce reports whether a client has sent all its requests for the lock at about one time.
 func (run *Run) asksOnce(client string) bool {
-	asks := slices.DeleteFunc(slices.Clone(run.Requests), func(q *evidence.Request) bool { return q.Client != client || !run.IsLockRequest(q) })
+	other := func(q *evidence.Request) bool { return q.Client != client || !run.IsLockRequest(q) }
+	asks := slices.DeleteFunc(slices.Clone(run.Requests), other)
 	return len(asks) == 0 || asks[len(asks)-1].Sent.At-asks[0].Sent.At < Grace
 }
 

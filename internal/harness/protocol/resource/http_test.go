@@ -90,7 +90,8 @@ func TestConditionsCountForS3WithAnyStore(t *testing.T) {
 func TestS3KeepsAnUploadWithItsMetadata(t *testing.T) {
 	t.Parallel()
 	const chunks = "1;chunk-signature=00\r\na\r\n0\r\nx-amz-checksum-crc32:6Le+Qw==\r\n\r\n"
-	upload := request("PUT /b/o?x-id=PutObject", chunks, signed, "X-Amz-Content-Sha256: STREAMING-UNSIGNED-PAYLOAD-TRAILER", "X-Amz-Meta-Owner: c1")
+	upload := request("PUT /b/o?x-id=PutObject", chunks, signed,
+		"X-Amz-Content-Sha256: STREAMING-UNSIGNED-PAYLOAD-TRAILER", "X-Amz-Meta-Owner: c1")
 	got := answers(t, resource.Unchecked, upload, request("GET /b/o", "", signed))[1]
 	require.Equal(t, "HTTP/1.1 200 OK\r\nETag: "+tagOfA+"\r\nLast-Modified: Thu, 01 Jan 2026 00:00:00 GMT\r\nx-amz-meta-owner: c1\r\n"+
 		"Content-Length: 1\r\n\r\na", got)

@@ -32,7 +32,8 @@ func randomRequest(random *rand.Rand) string {
 	line := pick("GET", "HEAD", "PUT", "PUT", "DELETE") + " /bucket/" + pick("x", "folder/y")
 	switch strings.Fields(line)[0] {
 	case "PUT":
-		return request(line, value(), pick("Accept: */*", "If-None-Match: *", "If-Match: *", "If-Match: "+tag), "X-Amz-Meta-Owner: "+pick("c1", "c2"))
+		return request(line, value(), pick("Accept: */*", "If-None-Match: *", "If-Match: *", "If-Match: "+tag),
+			"X-Amz-Meta-Owner: "+pick("c1", "c2"))
 	case "DELETE":
 		return request(line, "", pick("Accept: */*", "If-Match: *", "If-Match: "+tag))
 	}

@@ -167,7 +167,8 @@ func (x *call) describe() string {
 
 func (c *conn) send(x *call) {
 	p, name, object := c.client.Process(), c.server.Name(), x.write.Object
-	r := &evidence.Request{Server: name, Service: name, Text: x.describe(), Shape: evidence.Family(x.text) + x.condition(), Caller: c.caller}
+	r := &evidence.Request{Server: name, Service: name, Text: x.describe(),
+		Shape: evidence.Family(x.text) + x.condition(), Caller: c.caller}
 	x.request = r
 	c.learnNames(x)
 	if c.client.Sending(r) {

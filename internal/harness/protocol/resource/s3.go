@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"encoding/xml"
 	"io"
 	"maps"
 	"net/http"
@@ -79,5 +80,5 @@ func s3Error(status int) string {
 		http.StatusNotFound: "NoSuchKey", http.StatusPreconditionFailed: "PreconditionFailed",
 		http.StatusNotImplemented: "NotImplemented", http.StatusServiceUnavailable: "ServiceUnavailable",
 	}[status]
-	return `<?xml version="1.0" encoding="UTF-8"?><Error><Code>` + code + "</Code><Message>" + http.StatusText(status) + "</Message></Error>"
+	return xml.Header + "<Error><Code>" + code + "</Code><Message>" + http.StatusText(status) + "</Message></Error>"
 }

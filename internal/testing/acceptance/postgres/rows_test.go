@@ -178,7 +178,8 @@ func TestSessionLockThatEachJobTakesAgainGetsAWarning(t *testing.T) {
 		job := script("BEGIN", "SELECT "+function+"(1)", "WORK", "COMMIT")
 		r := test(t, neutralTarget(t, func(s *session) { job(s); job(s) }), "everyday")
 		require.Equal(t, testreport.Pass, r.Status, function)
-		require.Equal(t, warned, slices.ContainsFunc(r.Findings, func(f testreport.Finding) bool { return f.Rule == "stranded-lock" }), function)
+		stranded := func(f testreport.Finding) bool { return f.Rule == "stranded-lock" }
+		require.Equal(t, warned, slices.ContainsFunc(r.Findings, stranded), function)
 	}
 }
 
