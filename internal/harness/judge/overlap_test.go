@@ -12,7 +12,9 @@ import (
 // The fault holds up one request of an attempt, and the next is granted. Only a server's TTL starts afresh then.
 func TestExpiryThatTheClientComputesMayBeOlderThanTheRecovery(t *testing.T) {
 	t.Parallel()
-	at := func(seconds int) evidence.Moment { return evidence.Moment{At: time.Duration(seconds) * time.Second, Seq: seconds} }
+	at := func(seconds int) evidence.Moment {
+		return evidence.Moment{At: time.Duration(seconds) * time.Second, Seq: seconds}
+	}
 	for _, c := range []struct {
 		expiry  evidence.Expiry
 		granted int
