@@ -3,6 +3,7 @@
 package released
 
 import (
+	"cmp"
 	"embed"
 	"encoding/json"
 	"encoding/xml"
@@ -52,7 +53,7 @@ var wording = []string{"because", "cause", "detail", "fix", "message", "reason",
 var effort = []string{"completed", "runs"}
 
 // AssertJSON asserts that today's output has every field of a released file, with
-// the same value unless that is wording or effort. It may have more fields, and test more faults.
+// the same value unless that is wording or effort. It may have more fields, faults and gaps.
 func AssertJSON(t *testing.T, name, today string) {
 	t.Helper()
 	var want, got any
@@ -77,7 +78,7 @@ func assertKept(t *testing.T, path string, want, got any) {
 			}
 		}
 	case []any:
-		items := withoutNewFaults(want, got.([]any))
+		items := withoutNewRows(want, got.([]any))
 		if assert.Len(t, items, len(want), path) {
 			for i, now := range items {
 				assertKept(t, fmt.Sprintf("%s[%d]", path, i), want[i], now)
@@ -88,14 +89,14 @@ func assertKept(t *testing.T, path string, want, got any) {
 	}
 }
 
-// withoutNewFaults leaves out the rows of the faults that a release did not test yet.
-func withoutNewFaults(released, today []any) []any {
-	fault := func(item any) any {
+// withoutNewRows leaves out the faults that a release did not test yet, and what it did not list as not tested.
+func withoutNewRows(released, today []any) []any {
+	name := func(item any) any {
 		row, _ := item.(map[string]any)
-		return row["fault"]
+		return cmp.Or(row["fault"], row["what"])
 	}
 	return slices.DeleteFunc(slices.Clone(today), func(row any) bool {
-		return fault(row) != nil && !slices.ContainsFunc(released, func(old any) bool { return fault(old) == fault(row) })
+		return name(row) != nil && !slices.ContainsFunc(released, func(old any) bool { return name(old) == name(row) })
 	})
 }
 
