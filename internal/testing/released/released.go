@@ -3,7 +3,6 @@
 package released
 
 import (
-	"cmp"
 	"embed"
 	"encoding/json"
 	"encoding/xml"
@@ -11,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -53,7 +53,7 @@ var wording = []string{"because", "cause", "detail", "fix", "message", "reason",
 var effort = []string{"completed", "runs"}
 
 // AssertJSON asserts that today's output has every field of a released file, with
-// the same value unless that is wording or effort. It may have more fields, faults and gaps.
+// the same value unless that is wording or effort. It may have more fields, and test more faults.
 func AssertJSON(t *testing.T, name, today string) {
 	t.Helper()
 	var want, got any
@@ -89,11 +89,14 @@ func assertKept(t *testing.T, path string, want, got any) {
 	}
 }
 
-// withoutNewRows leaves out the faults that a release did not test yet, and what it did not list as not tested.
+// withoutNewRows leaves out the faults that a release did not test yet, and the entry on the faults that get no sequel.
 func withoutNewRows(released, today []any) []any {
 	name := func(item any) any {
 		row, _ := item.(map[string]any)
-		return cmp.Or(row["fault"], row["what"])
+		if what, _ := row["what"].(string); strings.HasPrefix(what, "recovery from some faults") && row["inconclusive"] == false {
+			return what
+		}
+		return row["fault"]
 	}
 	return slices.DeleteFunc(slices.Clone(today), func(row any) bool {
 		return name(row) != nil && !slices.ContainsFunc(released, func(old any) bool { return name(old) == name(row) })
