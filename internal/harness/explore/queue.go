@@ -37,7 +37,8 @@ func (d *discovery) learnQueue(solo *run) bool {
 		return false
 	}
 	d.Program.Jobs, d.Program.Fetches, d.Program.Queue = jobs, fetches, d.keysOnlyOf(solo, queueCode)
-	if len(d.Program.Lock) == 0 && !slices.ContainsFunc(d.candidates(solo), func(c *candidate) bool { return c.actsAsLock() || c.isPrimitive() }) {
+	isLock := func(c *candidate) bool { return c.actsAsLock() || c.isPrimitive() }
+	if len(d.Program.Lock) == 0 && !slices.ContainsFunc(d.candidates(solo), isLock) {
 		d.Program.Queue = nil // The queue is the only lock that there is.
 		return false
 	}
