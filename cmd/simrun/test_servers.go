@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"locksim/internal/harness"
+	"locksim/internal/simulator/ensemble"
 	"locksim/internal/simulator/redistap"
 	"locksim/models"
 	"locksim/models/etcd"
@@ -25,6 +26,7 @@ type serverFlags struct {
 	nodes                     int
 	single                    redis.SetNX
 	cluster, kubernetes, etcd bool
+	zookeeper, consul         bool
 	store                     resource.Store
 	redisVersion              string
 	databaseFlags
@@ -42,6 +44,8 @@ func (s *serverFlags) flags(f *pflag.FlagSet) {
 	}
 	f.BoolVar(&s.kubernetes, "kubernetes", false, "serve the Kubernetes Lease API instead of Redis")
 	f.BoolVar(&s.etcd, "etcd", false, "serve a three-node etcd instead of Redis")
+	f.BoolVar(&s.zookeeper, "zookeeper", false, "serve a three-node ZooKeeper beside Redis")
+	f.BoolVar(&s.consul, "consul", false, "serve a three-node Consul beside Redis")
 	for _, o := range option.Flags(&s.store) {
 		if o.Name == "check" {
 			f.Var(&setting{&s.store, o}, "store", "what the HTTP server checks on each write")
@@ -57,10 +61,25 @@ func (s *serverFlags) deployment() (harness.Deployment, error) {
 	}
 	return harness.Deployment{
 		System: system, Cluster: s.cluster, RedisVersion: s.redisVersion, StoreCheck: s.store.Check, Database: s.database,
+		Ensemble: s.ensemble(),
 	}, err
 }
 
+func (s *serverFlags) ensemble() models.Resource {
+	switch {
+	case s.zookeeper:
+		return ensemble.ZooKeeper{}
+	case s.consul:
+		return ensemble.Consul{}
+	}
+	return nil
+}
+
 func (s *serverFlags) system() (models.System, error) {
+	isOff := func(name string) bool { return s.set.Lookup(name).Value.String() == "false" }
+	if groups := slices.DeleteFunc([]string{"kubernetes", "etcd", "zookeeper", "consul"}, isOff); len(groups) > 1 {
+		return nil, usage("--%s and --%s: want one of them", groups[0], groups[1])
+	}
 	if !s.kubernetes && !s.etcd {
 		return s.redis()
 	}
@@ -69,10 +88,7 @@ func (s *serverFlags) system() (models.System, error) {
 			return nil, usage("--%s describes Redis: want it without --kubernetes and --etcd", name)
 		}
 	}
-	switch {
-	case s.kubernetes && s.etcd:
-		return nil, usage("--kubernetes and --etcd: want one of them")
-	case s.etcd:
+	if s.etcd {
 		return etcd.Etcd{}, nil
 	}
 	return kubernetes.LeaderElection{}, nil

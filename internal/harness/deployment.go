@@ -40,6 +40,8 @@ type Deployment struct {
 	RedisVersion string
 	// StoreCheck is what the HTTP store checks on each write.
 	StoreCheck resource.Check
+	// Ensemble is a coordination service beside the system, or nil.
+	Ensemble models.Resource
 	// Database is a real database beside the system, or nil.
 	Database database.Resource
 }
@@ -62,6 +64,9 @@ func (d Deployment) Target(program process.Program) explore.Target {
 		System:       d.System,
 		Resources:    []models.Resource{store},
 		OtherTraffic: !d.systemIs(etcd.Etcd{}, kubernetes.LeaderElection{}), // Consensus syncs every write.
+	}
+	if d.Ensemble != nil {
+		target.Resources = append(target.Resources, d.Ensemble)
 	}
 	if d.Database != nil {
 		target.Resources = append(target.Resources, d.Database)

@@ -15,6 +15,8 @@ type lock struct {
 	Lock
 	group *raft.Group
 	tries map[string]*try // by their sessions
+	// mayIdle means that the servers are there for user programs.
+	mayIdle bool
 }
 
 // try is one attempt at a lock, the session that was made for it, and the grant

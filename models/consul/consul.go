@@ -90,8 +90,7 @@ func (o Lock) Open(w *sim.World) (models.Lock, error) {
 		o.Delay = 0
 	}
 	l := &lock{Lock: o, tries: map[string]*try{}}
-	servers := func() []*raft.Node { return l.group.Nodes() }
-	l.group = raft.Open(w, o.Config, func(*raft.Node) raft.Replica { return &replica{servers: servers} })
+	l.group = raft.Open(w, o.Config, func(*raft.Node) raft.Replica { return &replica{lock: l} })
 	return l, nil
 }
 

@@ -26,6 +26,7 @@ func (x *replica) probe(n *raft.Node, s *session, missed int) {
 	s.health.Cancel()
 	s.health = n.Server().After(clock.Monotonic, probeInterval, func() {
 		switch {
+		case x.staysHealthy(s):
 		case x.reachable(n.Server().World().Machine(s.agent)):
 			x.probe(n, s, 0)
 		case missed+1 < probesToFail:
@@ -37,7 +38,7 @@ func (x *replica) probe(n *raft.Node, s *session, missed int) {
 }
 
 func (x *replica) reachable(agent *sim.Machine) bool {
-	return slices.ContainsFunc(x.servers(), func(n *raft.Node) bool {
+	return slices.ContainsFunc(x.lock.group.Nodes(), func(n *raft.Node) bool {
 		return !n.Server().Down() && agent.ReachableFrom(n.Server().Machine())
 	})
 }

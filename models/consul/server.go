@@ -30,10 +30,12 @@ func (get) Label() string   { return "get" }
 // replica is the state on one server: what the log says, and beside it what only
 // this server has.
 type replica struct {
-	servers  func() []*raft.Node // all servers of the cluster
+	lock     *lock
 	sessions []*session
 	entries  keyed.List[entry]
 	watches  []*watch // of this server alone
+	// invalidated is the function that OnInvalidation has set, or nil.
+	invalidated func(id, why string, e raft.Entry)
 }
 
 // watch is a blocking query that waits for a key to change.
@@ -139,7 +141,7 @@ func (x *replica) arm(n *raft.Node, id string) bool {
 		return false
 	}
 	s.timer.Cancel()
-	if n.Leads() {
+	if n.Leads() && s.ttl > 0 {
 		s.timer = n.Server().After(clock.Monotonic, multiplier*s.ttl, func() {
 			n.Propose(destroy{session: id, term: n.Term()}, nil)
 		})

@@ -114,6 +114,9 @@ func (x *replica) destroy(n *raft.Node, e raft.Entry, c destroy) {
 		why = history.FreedExpired
 	}
 	x.sessions = slices.DeleteFunc(x.sessions, func(o *session) bool { return o == s })
+	if x.invalidated != nil && c.client == "" {
+		x.invalidated(s.id, why, e)
+	}
 	for key, k := range x.entries.All() {
 		if k.session != c.session {
 			continue

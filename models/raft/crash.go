@@ -18,6 +18,7 @@ import (
 // Crash takes what the crash takes from the disk, and everything from memory. It
 // is a method of faults.Restarter.
 func (n *Node) Crash(_ *sim.Server, how faults.Crash) string {
+	n.use()
 	lost := n.disk.crash(how)
 	n.stop()
 	if lost == 0 {

@@ -69,6 +69,8 @@ func (n *Node) ring() {
 	t := &n.timer
 	silence := n.server.Now(clock.Monotonic) - t.heard
 	switch {
+	case n.state == raft.StateLeader && n.group.fallsDormant(n):
+		return
 	case n.state == raft.StateLeader:
 		n.raw.Tick()
 		n.work()

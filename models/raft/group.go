@@ -2,6 +2,7 @@ package raft
 
 import (
 	"strconv"
+	"time"
 
 	"go.etcd.io/raft/v3/raftpb"
 
@@ -21,6 +22,9 @@ type Group struct {
 	// mail is what the nodes have sent each other before the run begins.
 	mail    []*raftpb.Message
 	booting bool
+	// used is the true time at which a node last had something to do. A dormant group has no timers.
+	used    time.Duration
+	dormant bool
 }
 
 // Open puts a group into w: servers n1, n2 and so on. n1 has been elected, in term

@@ -123,6 +123,7 @@ func (n *Node) Serve(_ *sim.Server, r sim.Request) {
 		n.receive(m)
 		return
 	}
+	n.use()
 	if request, ok := r.Body.(wireRequest); ok {
 		request.ServeOn(n)
 		return

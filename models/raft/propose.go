@@ -56,6 +56,7 @@ func (n *Node) Read(then func()) {
 
 // pass brings a proposal or a read to the leader, once there is one.
 func (n *Node) pass(kind raftpb.MessageType, data []byte) {
+	n.use()
 	n.sendOn(&raftpb.Message{Type: &kind, From: &n.id, Entries: []*raftpb.Entry{{Data: data}}})
 }
 

@@ -123,7 +123,8 @@ func (c *client) connect(p *sim.Process) bool {
 		watches = append(watches, w.watch)
 	}
 	sent, anchor, session := monotonic(p), p.World().Now(), c.session
-	r, err := sim.Call[reply](p, c.servers[c.at], connect{on{c.session, c.link}, c.timeout, c.zxid, watches}, c.connectTimeout())
+	request := connect{on: on{c.session, c.link}, Timeout: c.timeout, Zxid: c.zxid, Watches: watches}
+	r, err := sim.Call[reply](p, c.servers[c.at], request, c.connectTimeout())
 	switch {
 	case err != nil || r.Code == connectionLoss:
 		return false

@@ -16,6 +16,7 @@ type lock struct {
 	*Mutex
 	servers func(client string) []*sim.Server
 	clients keyed.List[client] // by the names of their processes
+	mayIdle *bool              // shared with the servers
 }
 
 // client is the session of p's process, which begins with its first use.

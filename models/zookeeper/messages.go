@@ -17,6 +17,8 @@ type connect struct {
 	Timeout time.Duration
 	Zxid    int64
 	Watches []watch
+	// closed ends the connection of a user's program, and is nil for any other.
+	closed func()
 }
 
 // request is what a client asks on a connection. A server that does not know that answers

@@ -142,10 +142,11 @@ func (o Mutex) Open(w *sim.World) (models.Lock, error) {
 	if err := option.Complete(&o); err != nil {
 		return nil, fmt.Errorf("zookeeper: %w", err)
 	}
-	group := raft.Open(w, o.Config, func(n *raft.Node) raft.Replica { return newServer(&o, n) })
+	mayIdle := new(bool)
+	group := raft.Open(w, o.Config, func(n *raft.Node) raft.Replica { return newServer(&o, n, mayIdle) })
 	servers, err := group.Lists(o.Servers)
 	if err != nil {
 		return nil, fmt.Errorf("zookeeper: %w", err)
 	}
-	return &lock{Mutex: &o, servers: servers}, nil
+	return &lock{Mutex: &o, servers: servers, mayIdle: mayIdle}, nil
 }

@@ -18,6 +18,9 @@ type server struct {
 	links   []*link
 	watches []set
 	tracker tracker
+	// wire is nil until a user's program has used the server.
+	wire    wireTree
+	mayIdle *bool
 }
 
 // link is a client's connection to this server.
@@ -27,6 +30,9 @@ type link struct {
 	events    []watch
 	listening bool
 	listener  sim.Request
+	// closed is that of its connect, and term the server's at that time.
+	closed func()
+	term   int64
 }
 
 // set is a watch of a session: it fires once, and only here.
@@ -35,8 +41,8 @@ type set struct {
 	watch
 }
 
-func newServer(options *Mutex, n *raft.Node) *server {
-	s := &server{options: options, tree: newTree()}
+func newServer(options *Mutex, n *raft.Node, mayIdle *bool) *server {
+	s := &server{options: options, tree: newTree(), mayIdle: mayIdle}
 	s.tick(n)
 	return s
 }
@@ -53,7 +59,7 @@ func (s *server) Serve(n *raft.Node, r sim.Request) {
 	case validated:
 		s.admitted(n, q)
 	case connect:
-		s.connect(n, r, q)
+		s.connect(n, r.From(), q, func(a reply) { r.Reply(a) })
 	case request:
 		s.serve(n, r, q)
 	}
@@ -122,6 +128,7 @@ func (s *server) Apply(n *raft.Node, e raft.Entry) any {
 	switch c := e.Command.(type) {
 	case createSession:
 		s.tree.sessions = append(s.tree.sessions, &session{id: e.Index, client: c.Client, timeout: c.Timeout})
+		s.resumeTimers(n)
 		if n.Leads() {
 			s.prolong(n, e.Index)
 		}
@@ -130,6 +137,9 @@ func (s *server) Apply(n *raft.Node, e raft.Entry) any {
 		s.hangUp(c.ID)
 		for _, z := range s.tree.end(e.Index, c.ID) {
 			s.gone(n, e, z, history.FreedExpired, "")
+		}
+		if s.wire != nil {
+			s.wire.Expire(c.ID, e)
 		}
 		return reply{}
 	case request:
@@ -205,9 +215,16 @@ func (s *server) tell(n *raft.Node, session int64, w watch) {
 
 // hangUp closes the connection of a session, and with 0 all of them.
 func (s *server) hangUp(id int64) {
+	s.closeLinks(func(l *link) bool { return id == 0 || l.Session == id })
+}
+
+func (s *server) closeLinks(matches func(*link) bool) {
 	s.links = slices.DeleteFunc(s.links, func(l *link) bool {
-		if id != 0 && l.Session != id {
+		if !matches(l) {
 			return false
+		}
+		if l.closed != nil {
+			l.closed()
 		}
 		if l.listening {
 			l.listener.Reply(reply{Code: connectionLoss})

@@ -21,10 +21,12 @@ type tracker struct {
 	asking []asking
 	// sweep is the leader's next look for containers that are empty.
 	sweep sim.Alarm
+	// stopped means that the server has found itself idle, and has no timers.
+	stopped bool
 }
 
 type asking struct {
-	request sim.Request
+	answer  func(reply)
 	connect connect
 }
 
@@ -87,11 +89,17 @@ func (s *server) Follow(*raft.Node) { s.tracker.sweep.Cancel() }
 
 func (s *server) sweepLater(n *raft.Node) {
 	s.tracker.sweep.Cancel()
+	if s.tracker.stopped {
+		return
+	}
 	s.tracker.sweep = n.Server().After(clock.Monotonic, sweepEvery, func() {
 		for _, z := range s.tree.nodes["/"].children {
 			if z.container && len(z.children) == 0 {
 				n.Propose(removeContainer{z.path}, nil)
 			}
+		}
+		if s.wire != nil {
+			s.wire.Sweep()
 		}
 		s.sweepLater(n)
 	})
@@ -103,19 +111,37 @@ func (s *server) tick(n *raft.Node) {
 	s.tracker.next = (now/half + 1) * half
 	n.Server().Machine().SetAlarm(clock.Monotonic, s.tracker.next, func() {
 		s.halfTick(n)
+		if s.Idle() {
+			s.tracker.stopped = true
+			s.tracker.sweep.Cancel()
+			return
+		}
 		s.tick(n)
 	})
+}
+
+func (s *server) resumeTimers(n *raft.Node) {
+	if !s.tracker.stopped {
+		return
+	}
+	s.tracker.stopped = false
+	s.tick(n)
+	if n.Leads() {
+		s.sweepLater(n)
+	}
 }
 
 // halfTick is what happens twice a tick. The leader ends sessions at whole ticks; a
 // follower tells it of whom it has heard, as in its answer to the leader's ping
 // (Leader.lead, Learner.ping); who knows of no leader serves nobody.
 func (s *server) halfTick(n *raft.Node) {
+	// An election ends every connection, and with it the requests that the old leader has lost.
+	s.closeLinks(func(l *link) bool { return l.closed != nil && l.term != n.Term() })
 	switch {
 	case n.Leader() == nil:
 		s.hangUp(0)
 		for _, a := range s.tracker.asking {
-			a.request.Reply(reply{Code: connectionLoss})
+			a.answer(reply{Code: connectionLoss})
 		}
 		s.tracker.asking = nil
 	case n.Leads():
@@ -140,19 +166,21 @@ func (s *server) expire(n *raft.Node) {
 }
 
 // connect opens a session, or goes on with one if the leader says that it stands.
-func (s *server) connect(n *raft.Node, r sim.Request, q connect) {
+func (s *server) connect(n *raft.Node, client string, q connect, answer func(reply)) {
+	s.resumeTimers(n)
 	switch {
 	case n.Leader() == nil || q.Zxid > n.Applied():
 		// "as it has seen zxid ... client must try another server" (ZooKeeperServer)
-		r.Reply(reply{Code: connectionLoss})
+		answer(reply{Code: connectionLoss})
 	case q.Session == 0:
 		timeout := min(max(q.Timeout, minTicks*s.options.Tick), maxTicks*s.options.Tick)
-		n.Propose(createSession{r.From(), timeout}, func(result any) {
-			s.attach(on{result.(reply).Session, q.Link})
-			r.Reply(s.stamped(n, result.(reply)))
+		n.Propose(createSession{client, timeout}, func(result any) {
+			q.Session = result.(reply).Session
+			s.attach(n, q)
+			answer(s.stamped(n, result.(reply)))
 		})
 	default:
-		s.tracker.asking = append(s.tracker.asking, asking{r, q})
+		s.tracker.asking = append(s.tracker.asking, asking{answer, q})
 		s.ask(n)
 	}
 }
@@ -182,20 +210,20 @@ func (s *server) admitted(n *raft.Node, v validated) {
 		}
 		x := s.tree.session(v.Session)
 		if !v.OK || x == nil {
-			a.request.Reply(reply{Code: sessionExpired})
+			a.answer(reply{Code: sessionExpired})
 			return true
 		}
-		s.attach(a.connect.on)
-		a.request.Reply(s.stamped(n, reply{Session: x.id, Timeout: x.timeout}))
+		s.attach(n, a.connect)
+		a.answer(s.stamped(n, reply{Session: x.id, Timeout: x.timeout}))
 		s.rewatch(n, x.id, a.connect)
 		return true
 	})
 }
 
 // attach opens a connection for a session.
-func (s *server) attach(o on) {
-	s.hangUp(o.Session)
-	s.links = append(s.links, &link{on: o})
+func (s *server) attach(n *raft.Node, q connect) {
+	s.hangUp(q.Session)
+	s.links = append(s.links, &link{on: q.on, closed: q.closed, term: n.Term()})
 }
 
 // rewatch sets a client's watches anew; those that have missed something fire.

@@ -22,6 +22,10 @@ type Claim struct {
 	StatedTTL time.Duration
 	// Expires is the true time of its expiry if no clock jumps, or history.Forever.
 	Expires time.Duration
+	// Lingers is how much longer the server may keep it, without promising that.
+	Lingers time.Duration
+	// Embargo is how long the server refuses everyone once it has taken the claim from its owner.
+	Embargo time.Duration
 	// Conditional reports that the request checked the key before it set it.
 	Conditional bool
 	// Lapses reports that the request would have taken over a claim that is too old.

@@ -250,7 +250,7 @@ func (r *run) firstExposure(matches func(*evidence.Hold) bool) (*evidence.Hold, 
 				end = c.Refresh.Executed.At + r.Lease
 			}
 			if c.Ended.Happened() {
-				end = min(end, c.Ended.At)
+				end = min(end, c.Ended.At+c.Embargo)
 			}
 			ends = append(ends, end)
 		}

@@ -45,7 +45,10 @@ func (d *discovery) describeLock() {
 		d.report.addGap(Gap{What: "pauses over " + rules.Duration(longOutage) + ", and partitions that outlast TCP keepalive",
 			Reason: "a server or a proxy may then end the session, which acts like a connection reset that the holder does not notice"})
 	}
-	if d.Program.Unmarked && d.solo.Holds[0].Traits().LibraryRenews && len(d.report.Lock.Data) == 0 {
+	// Work that the program ends well within one TTL is over before the lease can be.
+	first := d.solo.Holds[0]
+	isBrief := first.To.Happened() && first.To.At-first.From.At < first.TTL/2
+	if d.Program.Unmarked && first.Traits().LibraryRenews && len(d.report.Lock.Data) == 0 && !isBrief {
 		d.report.addGap(Gap{What: "whether the holder stops in time", Blocking: true,
 			Reason: `its work is not visible; log "lock: acquired NAME" and "lock: release NAME" around it, or name its own lines with --marker`})
 	}

@@ -85,6 +85,9 @@ func (d *discovery) learn() (bool, error) {
 	d.enter(Learning)
 	r = d.checkProbe(d.chooseListener(r))
 	d.report.WantedServer = r.WantedServer
+	if i := slices.IndexFunc(r.Requests, (*evidence.Request).ToConsensusGroup); i >= 0 {
+		d.baseline.Durable = append(d.baseline.Durable, r.Requests[i].Group...)
+	}
 	if len(r.WantedOptions) > 0 && !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.Has(evidence.Grant) }) {
 		d.Program.Protocol = slices.Concat(d.Program.Protocol, r.WantedOptions)
 		r = d.observe(0, 0)

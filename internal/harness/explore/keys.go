@@ -21,7 +21,7 @@ func (d *discovery) classifyKeys(r *run) {
 		for _, c := range h.Claims {
 			d.addLockKey(c)
 			// Server faults are planned for the kind of server that has the first lock.
-			if first := r.Holds[0]; len(first.Claims) == 0 || d.isResource(c.Request.Server) == d.isResource(first.Claims[0].Request.Server) {
+			if first := r.Holds[0]; len(first.Claims) == 0 || d.reachSameKind(c.Request, first.Claims[0].Request) {
 				d.lockServers = addOnce(d.lockServers, c.Request.Server)
 			} else {
 				d.report.addGap(Gap{What: "some faults of the server of " + c.Key,
@@ -70,6 +70,11 @@ func (d *discovery) classifyKeys(r *run) {
 		d.report.addGap(Gap{What: "data, and ignores-lost-lock",
 			Reason: "the program writes to no simulated server while it holds the lock"})
 	}
+}
+
+// reachSameKind reports whether two requests go to the same kind of server: the system, a database or a consensus group.
+func (t *Target) reachSameKind(a, b *evidence.Request) bool {
+	return t.isResource(a.Server) == t.isResource(b.Server) && a.ToConsensusGroup() == b.ToConsensusGroup()
 }
 
 func (d *discovery) addLockKey(c *evidence.Claim) {

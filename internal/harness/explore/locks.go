@@ -53,7 +53,7 @@ func (c *candidate) isPrimitive() bool {
 	if c.isRow() {
 		return c.claim.Lapses && (c.released || c.claim.Refresh != c.claim.Request)
 	}
-	return c.claim.Traits.Expiry != evidence.ServerTTL || c.claim.Traits.LibraryRenews
+	return c.claim.Traits.Expiry != evidence.ServerTTL || c.claim.Traits.LibraryRenews && !c.claim.Traits.MayBeData
 }
 
 // actsAsLock reports whether the key has two of the three marks of a lock: it is set on a condition,

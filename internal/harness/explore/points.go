@@ -92,6 +92,9 @@ func takeoverSlack(c *evidence.Claim) time.Duration {
 	if c.Traits.Expiry == evidence.StoredTimestamp && c.TTL > 0 {
 		return 20 * hop
 	}
+	if c.Lingers > 0 { // The servers have to agree that it is over.
+		return c.Lingers + c.Embargo + 20*hop
+	}
 	return 0
 }
 

@@ -102,7 +102,9 @@ func (run *Run) inheritsLock(client string, m evidence.Moment) bool {
 func (c *court) judgeStaleHolders() {
 	for _, h := range c.Holds {
 		c.judgeWritesAfterSign(h)
-		if h.Traits().LibraryRenews && h.TTL > 0 {
+		// A server that keeps a lease for longer than it has promised hides an overrun from every rival.
+		lingers := h.Granted && h.Claims[0].Lingers > 0 && c.undisturbed()
+		if h.TTL > 0 && (h.Traits().LibraryRenews || lingers) {
 			c.judgeLibraryLease(h)
 		}
 	}

@@ -87,6 +87,11 @@ func (c *conn) connect(first []byte, from guest.Caller) {
 			c.applyOptions()
 			return
 		}
+		if optional, ok := p.(protocol.Optional); ok && optional.Recognizes(c.to, first) {
+			name, flag := optional.Server()
+			c.refuse(otherServer{name, "use " + flag}, from)
+			return
+		}
 	}
 	c.refuse(cmp.Or(otherServers[c.to.Port], otherServer{name: "unknown protocol"}), from)
 }

@@ -5,12 +5,14 @@ import (
 	"path"
 
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/consul"
 	"locksim/internal/harness/protocol/etcd"
 	"locksim/internal/harness/protocol/kubernetes"
 	"locksim/internal/harness/protocol/mysql"
 	"locksim/internal/harness/protocol/postgres"
 	"locksim/internal/harness/protocol/redis"
 	"locksim/internal/harness/protocol/resource"
+	"locksim/internal/harness/protocol/zookeeper"
 	"locksim/internal/simulator/database"
 )
 
@@ -22,6 +24,8 @@ var protocols = []protocol.Protocol{
 	mysql.Protocol{},
 	etcd.Protocol{},
 	kubernetes.Protocol{},
+	zookeeper.Protocol{},
+	consul.Protocol{},
 	resource.Protocol{},
 	redis.Protocol{},
 }
@@ -32,7 +36,7 @@ type otherServer struct{ name, remedy string }
 // otherServers names what usually listens on a port, for the message when no
 // protocol serves a connection.
 var otherServers = map[string]otherServer{
-	"2181": {name: "ZooKeeper"}, "2379": {"etcd", "use --etcd"}, "5432": {"PostgreSQL", "use --postgres"}, "5672": {name: "AMQP"},
+	"2379": {"etcd", "use --etcd"}, "5432": {"PostgreSQL", "use --postgres"}, "5672": {name: "AMQP"},
 	"9042": {name: "Cassandra"}, "9092": {name: "Kafka"}, "11211": {name: "memcached"}, "27017": {name: "MongoDB"},
 }
 

@@ -54,6 +54,14 @@ type Greeter interface {
 	Greet(client Client, to Address) Conn
 }
 
+// Optional is a protocol whose servers a test has only on request. Without them, its clients find the server down.
+type Optional interface {
+	// Recognizes reports whether a connection is meant for such a server.
+	Recognizes(to Address, first []byte) bool
+	// Server returns the name of the product, and the flag that adds it.
+	Server() (name, flag string)
+}
+
 // Mounter is a protocol that gives each process variables and files of its own.
 type Mounter interface {
 	// Mount returns NAME=value pairs, and the files' contents by absolute path.

@@ -1,5 +1,5 @@
 // Package raftconn is the connection between a program and a node of a simulated
-// Raft group. The Kubernetes and etcd protocols are built on it.
+// Raft group. The protocols of all consensus services are built on it.
 package raftconn
 
 import (
@@ -107,6 +107,31 @@ func (c *Conn) Reply(r *evidence.Request, receive func()) {
 		}
 		receive()
 	}})
+}
+
+// Announce sends a message that the client has not asked for, but that changes what it may do. It counts as a
+// request that is executed and answered at the moment when the program reads it.
+func (c *Conn) Announce(r *evidence.Request, execute, receive func()) {
+	c.Reply(nil, func() {
+		if c.Begin(r) {
+			c.Close()
+			return
+		}
+		execute()
+		c.Client.Executed(r)
+		c.settle(r)
+		c.Client.Received(r)
+		receive()
+	})
+}
+
+// Relay calls serve on another node, once a message from this one has reached it.
+func Relay(from, to *raft.Node, serve func()) {
+	if from == to {
+		serve()
+		return
+	}
+	from.Server().Whisper(to.Server(), message{"relay", serve})
 }
 
 // Abandon reports that the program will not learn the outcome of a request.

@@ -1,0 +1,82 @@
+package consul
+
+import (
+	"slices"
+	"time"
+
+	"locksim/history"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/session"
+)
+
+// ledger turns committed changes into claims: a key that a session has acquired, or that was created with cas=0.
+type ledger struct {
+	sessions map[string]*session.Session
+	// claims holds the latest of each key.
+	claims map[string]*evidence.Claim
+}
+
+func (l *ledger) hasBeenLocked(key string) bool {
+	c := l.claims[key]
+	return c != nil && l.sessions[c.Value] != nil
+}
+
+func (l *ledger) recordSession(r *evidence.Request, info sessionInfo, ttl time.Duration, isLock func(string) bool) {
+	if l.sessions == nil {
+		l.sessions = map[string]*session.Session{}
+	}
+	// The servers wait for twice the TTL.
+	l.sessions[info.ID] = &session.Session{TTL: ttl, Lingers: ttl, Embargo: min(info.LockDelay, maxLockDelay), Refresh: r, IsLock: isLock}
+}
+
+func (l *ledger) recordTransaction(m *member, r *evidence.Request, ops []operation, changes []change) {
+	for _, op := range ops {
+		tookEffect := func(c change) bool { return c.by.Key == op.Key && c.by.Verb == op.Verb }
+		if !slices.ContainsFunc(changes, tookEffect) {
+			session.Read(r, op.Key, op.Verb != "get" && op.Verb != "get-tree")
+		}
+	}
+	for _, c := range changes {
+		isChecked := func(op operation) bool {
+			return op.Key == c.after.Key && op.Verb != "set" && op.Verb != "delete" && op.Verb != "get"
+		}
+		r.Effects = append(r.Effects, evidence.Effect{
+			Kind: evidence.Write, Key: c.after.Key, Value: string(c.after.Value), Deletes: !c.after.exists(),
+			Conditional: slices.ContainsFunc(ops, isChecked),
+		})
+		l.recordChange(m, r, c)
+	}
+}
+
+func (l *ledger) recordChange(m *member, r *evidence.Request, c change) {
+	key, old := c.after.Key, l.claims[c.after.Key]
+	switch replacesValue := c.before.Session == "" && old != nil && old.Client() != r.Client; {
+	case old == nil || old.Ended.Happened():
+	case !c.after.exists() || c.before.Session != c.after.Session:
+		session.End(old, r, history.FreedDeleted, m.now(), m.node.Server())
+	case replacesValue:
+		session.End(old, r, history.FreedOverwritten, m.now(), m.node.Server())
+	case c.by.Verb == "lock":
+		r.Adopts = old.Request
+	}
+	claim := &evidence.Claim{Key: key, Request: r, Conditional: true}
+	switch {
+	case c.after.Session != "" && c.before.Session == "":
+		claim.Value, claim.Traits = c.after.Session, lockTraits
+	case c.by.Verb == "cas" && !c.before.exists():
+		claim.Value, claim.Traits = string(c.after.Value), plainTraits
+	default:
+		return
+	}
+	if l.claims == nil {
+		l.claims = map[string]*evidence.Claim{}
+	}
+	l.claims[key] = claim
+	l.sessions[c.after.Session].Grant(claim)
+}
+
+func (l *ledger) recordInvalidation(m *member, changes []change, why string) {
+	for _, c := range changes {
+		session.End(l.claims[c.after.Key], nil, why, m.now(), m.node.Server())
+	}
+}

@@ -1,0 +1,270 @@
+package consul
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"locksim/clock"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol/httpwire"
+	"locksim/internal/harness/protocol/raftconn"
+	"locksim/models/raft"
+	"locksim/sim"
+)
+
+type conn struct {
+	*raftconn.Conn
+	cluster  *cluster
+	requests httpwire.Reader
+	// queue holds the calls that have reached the node. It serves them in order, and is at the first.
+	queue []*call
+}
+
+// call is one request.
+type call struct {
+	*httpwire.Request
+	conn *conn
+	// evidence is nil if the call concerns no session and no key.
+	evidence *evidence.Request
+	// serve runs on the node, and leads to one reply.
+	serve func()
+	// deadline ends the call if the servers do not agree in time.
+	deadline sim.Alarm
+	answered bool
+}
+
+type response struct {
+	status int
+	// index is that of a query's result, or 0.
+	index     uint64
+	mediaType string
+	body      string
+}
+
+func failure(status int, format string, args ...any) response {
+	return response{status: status, mediaType: "text/plain; charset=utf-8", body: fmt.Sprintf(format, args...)}
+}
+
+func success(value any) response {
+	body, err := json.Marshal(value)
+	if err != nil {
+		panic(err) // Every response has an encoding.
+	}
+	return response{status: http.StatusOK, mediaType: "application/json", body: string(body)}
+}
+
+func (r response) at(index uint64) response {
+	r.index = index
+	return r
+}
+
+var noLeader = failure(http.StatusInternalServerError, "No cluster leader")
+
+func (c *conn) Write(data []byte, from guest.Caller) error {
+	if c.Inbox.Err == io.EOF {
+		return guest.ErrBrokenPipe
+	}
+	c.requests.Add(data, from)
+	for c.Inbox.Err == nil {
+		request, err := c.requests.Next()
+		if err != nil {
+			c.Refuse("a malformed request to Consul (" + err.Error() + ")")
+		}
+		if request == nil {
+			break
+		}
+		c.send(&call{Request: request, conn: c})
+	}
+	if c.requests.NeedsContinue() {
+		c.Inbox.Data = append(c.Inbox.Data, httpwire.Continue...)
+	}
+	return nil
+}
+
+func (c *conn) send(x *call) {
+	switch path := x.URL.Path; {
+	case strings.HasPrefix(path, keysPath):
+		x.routeKey(path[len(keysPath):])
+	case path == "/v1/txn" && x.Method == http.MethodPut:
+		x.routeTransaction()
+	case strings.HasPrefix(path, sessionsPath):
+		x.routeSession(path[len(sessionsPath):])
+	default:
+		x.routeAgent()
+	}
+	if x.evidence != nil && c.Begin(x.evidence) {
+		x.serve = func() { x.finish(noLeader) }
+	}
+	c.Send(x.Method, func() {
+		if c.queue = append(c.queue, x); len(c.queue) == 1 {
+			x.serve()
+		}
+	})
+}
+
+// describe gives a call its evidence.
+func (x *call) describe(text string, keys ...string) {
+	x.evidence = &evidence.Request{Text: text, Shape: evidence.Family(text), Keys: keys, Caller: x.Caller}
+}
+
+// answerWith lets the agent answer by itself.
+func (x *call) answerWith(r response) { x.serve = func() { x.reply(r) } }
+
+// lack answers a request that is not simulated as a failed server would.
+func (x *call) lack(what string) {
+	x.conn.Client.Lacks(guest.Need{What: "the Consul request " + what}, x.Caller)
+	x.answerWith(failure(http.StatusInternalServerError, "%s is not simulated", what))
+}
+
+// startDeadline ends the call after rpc_hold_timeout. A write may still be committed later.
+func (x *call) startDeadline() {
+	c := x.conn
+	x.deadline = c.Node.Server().After(clock.Monotonic, raftconn.RequestTimeout, func() {
+		unknown := x.evidence
+		x.evidence = nil
+		c.Reply(nil, func() { c.Abandon(unknown) })
+		x.reply(noLeader)
+	})
+}
+
+// propose has every node apply a write. The evidence that apply gets is nil on all but the first.
+func (x *call) propose(apply func(m *member, e raft.Entry, r *evidence.Request) (response, []change)) {
+	c, r := x.conn, x.evidence
+	origin := c.member(c.Node)
+	x.startDeadline()
+	c.Node.Propose(raftconn.Command(func(n *raft.Node, e raft.Entry) any {
+		m, recorded := c.member(n), r
+		if !e.First {
+			recorded = nil
+		}
+		answer, changes := apply(m, e, recorded)
+		x.executed(recorded, answer)
+		if m == origin {
+			x.reply(answer)
+		}
+		m.notify(changes)
+		return nil
+	}), nil)
+}
+
+// query answers a read once the node has all that is committed, or at once if it may be stale. With an index,
+// it waits until the result has a greater one. Covers selects the keys that can change the result.
+func (x *call) query(covers func(key string) bool, evaluate func(m *member) response, record func(r *evidence.Request, changed bool)) {
+	const defaultWait, maxWait = 5 * time.Minute, 10 * time.Minute
+	c, arguments, wait := x.conn, x.URL.Query(), defaultWait
+	seen, err := strconv.ParseUint(arguments.Get("index"), 10, 64)
+	if err != nil && arguments.Get("index") != "" {
+		x.finish(failure(http.StatusBadRequest, "Invalid index"))
+		return
+	}
+	if asked, err := time.ParseDuration(arguments.Get("wait")); err != nil && arguments.Get("wait") != "" {
+		x.finish(failure(http.StatusBadRequest, "Invalid wait time"))
+		return
+	} else if asked > 0 {
+		wait = min(asked, maxWait)
+	}
+	m := c.member(c.Node)
+	look := func(timedOut bool) (answered bool) {
+		answer := evaluate(m)
+		changed := answer.index > seen
+		if (changed || timedOut) && !x.answered && c.Stream().Open() {
+			if x.evidence != nil {
+				record(x.evidence, changed)
+			}
+			x.finish(answer)
+		}
+		return changed || timedOut
+	}
+	begin := func() {
+		x.deadline.Cancel()
+		if !x.answered && !look(false) {
+			m.watches = append(m.watches, &watch{covers, func() bool { return look(false) }})
+			x.deadline = c.Node.Server().After(clock.Monotonic, wait, func() { look(true) })
+		}
+	}
+	if arguments.Has("stale") {
+		begin()
+		return
+	}
+	x.startDeadline()
+	c.Node.Read(begin)
+}
+
+// onLeader runs serve on the leader, and passes its response back.
+func (x *call) onLeader(serve func(m *member, r *evidence.Request) response) {
+	c, r := x.conn, x.evidence
+	x.startDeadline()
+	c.Node.Read(func() { // The node then knows of a leader that has a majority.
+		leader := c.Node.Leader()
+		respond := func() {
+			if !leader.Leads() || r.Executed.Happened() { // The network may duplicate a message.
+				return
+			}
+			answer := serve(c.member(leader), r)
+			x.executed(r, answer)
+			raftconn.Relay(leader, c.Node, func() { x.reply(answer) })
+		}
+		if leader != nil {
+			raftconn.Relay(c.Node, leader, respond)
+		}
+	})
+}
+
+func (x *call) executed(r *evidence.Request, answer response) {
+	if r == nil {
+		return
+	}
+	if r.Failed = answer.status >= http.StatusInternalServerError && len(r.Effects) == 0; r.Reply == "" {
+		r.Reply = answer.summary()
+	}
+	x.conn.Client.Executed(r)
+}
+
+func (r response) summary() string {
+	switch {
+	case r.body == "true" || r.body == "false":
+		return r.body
+	case r.status == http.StatusOK:
+		return "OK"
+	}
+	return strconv.Itoa(r.status) + " " + http.StatusText(r.status)
+}
+
+// finish ends a call that its node has executed.
+func (x *call) finish(answer response) {
+	x.executed(x.evidence, answer)
+	x.reply(answer)
+}
+
+func (x *call) reply(answer response) {
+	if x.answered {
+		return
+	}
+	c, header := x.conn, http.Header{}
+	x.answered = true
+	x.deadline.Cancel()
+	if answer.mediaType != "" {
+		header.Set("Content-Type", answer.mediaType)
+	}
+	if answer.index > 0 {
+		header.Set("X-Consul-Index", strconv.FormatUint(answer.index, 10))
+		header.Set("X-Consul-Knownleader", strconv.FormatBool(c.Node.Leader() != nil))
+		header.Set("X-Consul-Lastcontact", "0")
+	}
+	c.Reply(x.evidence, func() {
+		c.Inbox.Data = append(c.Inbox.Data, httpwire.Response(x.Request.Request, answer.status, header, answer.body)...)
+		if x.Close { // The client may read up to the end (RFC 9112, 9.6).
+			c.Close()
+			c.Inbox.Err = io.EOF
+		}
+	})
+	if c.queue = c.queue[1:]; len(c.queue) > 0 {
+		c.queue[0].serve()
+	}
+}

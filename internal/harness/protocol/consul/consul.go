@@ -1,0 +1,56 @@
+// Package consul serves Consul's HTTP API for sessions and keys to user programs, on the Raft group and the
+// sessions of the Consul model.
+//
+// A request passes through conn.go (order and consensus), and then kv.go or sessions.go. The keys are in store.go.
+// The ledger in claims.go reports what a change meant for the locks.
+package consul
+
+import (
+	"regexp"
+
+	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/raftconn"
+	"locksim/sim"
+)
+
+const (
+	service  = "consul"
+	httpPort = "8500"
+)
+
+// Other products have paths such as /v1/kv too, so most tell only in a test that has a Consul.
+var (
+	anyRequest = regexp.MustCompile(`^[A-Z]+ /`)
+	ownRequest = regexp.MustCompile(`^PUT /v1/(session/create|agent/service/register)\b`)
+	apiRequest = regexp.MustCompile(`^[A-Z]+ /v1/((kv|session|agent|status|catalog|health)/|txn\b)`)
+)
+
+// Protocol is the HTTP API of a Consul agent.
+type Protocol struct{}
+
+// Env implements [protocol.Protocol].
+func (Protocol) Env(w *sim.World) []string {
+	nodes := raftconn.Nodes(w, service)
+	if nodes == nil {
+		return nil
+	}
+	return []string{"CONSUL_HTTP_ADDR=" + nodes[0].Name() + ":" + httpPort}
+}
+
+// Server implements [protocol.Optional].
+func (Protocol) Server() (name, flag string) { return "Consul", "--consul" }
+
+// Recognizes implements [protocol.Optional].
+func (Protocol) Recognizes(to protocol.Address, first []byte) bool {
+	return ownRequest.Match(first) || to.Port == httpPort && apiRequest.Match(first)
+}
+
+// Connect implements [protocol.Protocol].
+func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) protocol.Conn {
+	w := client.Process().World()
+	nodes := raftconn.Nodes(w, service)
+	if len(nodes) == 0 || !apiRequest.Match(first) && (to.Port != httpPort || !anyRequest.Match(first)) {
+		return nil
+	}
+	return &conn{Conn: raftconn.Dial(client, nodes, to), cluster: sim.PerRun[cluster](w)}
+}

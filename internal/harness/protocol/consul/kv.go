@@ -1,0 +1,203 @@
+package consul
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/session"
+	"locksim/models/raft"
+)
+
+const (
+	keysPath = "/v1/kv/"
+	// maxValue is kv_max_value_size.
+	maxValue = 512 << 10
+)
+
+func (x *call) routeKey(key string) {
+	arguments := x.URL.Query()
+	switch isTree := arguments.Has("recurse") || arguments.Has("keys"); {
+	case key == "" && (!isTree || x.Method == http.MethodPut):
+		x.answerWith(failure(http.StatusBadRequest, "Missing key name"))
+	case x.Method == http.MethodGet:
+		x.routeRead(key, isTree)
+	case x.Method != http.MethodPut && x.Method != http.MethodDelete:
+		x.answerWith(failure(http.StatusMethodNotAllowed, "method %s not allowed", x.Method))
+	case len(x.Content) > maxValue:
+		x.answerWith(failure(http.StatusRequestEntityTooLarge, "Value exceeds %d byte limit", maxValue))
+	default:
+		x.routeWrite(key)
+	}
+}
+
+func (x *call) routeRead(key string, isTree bool) {
+	arguments, text := x.URL.Query(), "GET "+key
+	for _, name := range []string{"recurse", "keys", "consistent", "stale"} {
+		if arguments.Has(name) {
+			text += " " + name
+		}
+	}
+	// A program that only watches its configuration is not at work until that changes.
+	blocks := strings.Trim(arguments.Get("index"), "0") != ""
+	isUpkeep := blocks && !x.conn.Client.IsLock(key)
+	if blocks {
+		text += ", blocking"
+	}
+	if x.describe(text); !isUpkeep {
+		x.evidence.Keys = []string{key}
+	}
+	var found []entry
+	covers := func(other string) bool { return other == key || isTree && strings.HasPrefix(other, key) }
+	evaluate := func(m *member) response {
+		index := m.keysIndex
+		if e := m.keys[key]; isTree {
+			found, index = m.list(key)
+		} else if found = nil; e.exists() {
+			found, index = []entry{e}, e.ModifyIndex
+		}
+		return x.format(key, found).at(index)
+	}
+	record := func(r *evidence.Request, changed bool) {
+		if len(found) == 1 && !isTree && x.conn.cluster.hasBeenLocked(key) {
+			r.Reply = map[bool]string{true: "free", false: "locked"}[found[0].Session == ""]
+		}
+		if isUpkeep && !changed {
+			return
+		}
+		session.Read(r, key, false)
+		for _, e := range found {
+			session.Read(r, e.Key, arguments.Has("keys"))
+		}
+	}
+	x.serve = func() { x.query(covers, evaluate, record) }
+}
+
+// format returns the response with some keys under a prefix.
+func (x *call) format(prefix string, found []entry) response {
+	switch arguments := x.URL.Query(); {
+	case len(found) == 0 && (prefix != "" || !arguments.Has("keys")):
+		return response{status: http.StatusNotFound}
+	case arguments.Has("keys"):
+		names, separator := []string{}, arguments.Get("separator")
+		for _, e := range found {
+			if i := strings.Index(e.Key[len(prefix):], separator); separator != "" && i >= 0 {
+				e.Key = e.Key[:len(prefix)+i+len(separator)]
+			}
+			names = append(names, e.Key)
+		}
+		return success(slices.Compact(names))
+	case arguments.Has("raw") && !arguments.Has("recurse"):
+		return response{status: http.StatusOK, mediaType: "text/plain; charset=utf-8", body: string(found[0].Value)}
+	}
+	return success(found)
+}
+
+// verbsByArgument holds the verbs of PUT and DELETE for each argument that selects one.
+var verbsByArgument = map[string]map[string]string{
+	http.MethodPut:    {"": "set", "cas": "cas", "acquire": "lock", "release": "unlock"},
+	http.MethodDelete: {"": "delete", "cas": "delete-cas", "recurse": "delete-tree"},
+}
+
+func (x *call) routeWrite(key string) {
+	arguments, choices := x.URL.Query(), verbsByArgument[x.Method]
+	op := operation{Verb: choices[""], Key: key, Session: arguments.Get("acquire") + arguments.Get("release")}
+	chosen := slices.DeleteFunc([]string{"recurse", "cas", "acquire", "release"}, func(name string) bool {
+		return choices[name] == "" || !arguments.Has(name)
+	})
+	if len(chosen) > 1 {
+		x.answerWith(failure(http.StatusBadRequest, "Conflicting flags: %s", arguments.Encode()))
+		return
+	}
+	for name, field := range map[string]*uint64{"flags": &op.Flags, "cas": &op.Index} {
+		var err error
+		if *field, err = strconv.ParseUint(arguments.Get(name), 10, 64); err != nil && arguments.Has(name) {
+			x.answerWith(failure(http.StatusInternalServerError, "flags and cas: want whole numbers"))
+			return
+		}
+	}
+	if len(x.Content) > 0 && x.Method == http.MethodPut {
+		op.Value = x.Content
+	}
+	text := x.Method + " " + key
+	if len(chosen) == 1 {
+		op.Verb, text = choices[chosen[0]], text+" "+chosen[0]
+	}
+	x.transact(text, []operation{op}, func(_ []entry, refusals []*refusal) response {
+		if len(refusals) > 0 && refusals[0].fatal {
+			return failure(http.StatusInternalServerError, "%s", refusals[0].What)
+		}
+		return success(len(refusals) == 0)
+	})
+}
+
+func (x *call) routeTransaction() {
+	var steps []struct{ KV *operation }
+	if err := json.Unmarshal(x.Content, &steps); err != nil {
+		x.answerWith(failure(http.StatusBadRequest, "Failed to parse body: %v", err))
+		return
+	}
+	var ops []operation
+	var texts []string
+	for _, step := range steps {
+		if step.KV == nil {
+			x.lack("PUT /v1/txn about the catalog")
+			return
+		}
+		if _, known := verbs[step.KV.Verb]; !known {
+			x.conn.Refuse(fmt.Sprintf("the verb %.40q in a transaction of Consul", step.KV.Verb))
+			x.answerWith(noLeader)
+			return
+		}
+		ops, texts = append(ops, *step.KV), append(texts, step.KV.Verb+" "+step.KV.Key)
+	}
+	x.transact("txn {"+strings.Join(texts, "; ")+"}", ops, func(found []entry, refusals []*refusal) response {
+		var outcome struct {
+			Results []struct{ KV entry }
+			Errors  []*refusal
+		}
+		for _, e := range found {
+			outcome.Results = append(outcome.Results, struct{ KV entry }{e})
+		}
+		outcome.Errors = refusals
+		answer := success(outcome)
+		if len(refusals) > 0 {
+			answer.status = http.StatusConflict
+		}
+		return answer
+	})
+}
+
+// transact sends some operations that succeed or fail together.
+func (x *call) transact(text string, ops []operation, format func([]entry, []*refusal) response) {
+	var keys []string
+	for _, op := range ops {
+		if !slices.Contains(keys, op.Key) {
+			keys = append(keys, op.Key)
+		}
+	}
+	c := x.conn
+	x.describe(text, keys...)
+	x.serve = func() {
+		// Each node times a lock-delay by itself, so the log must not depend on it.
+		isDelayed := func(op operation) bool { return op.Verb == "lock" && c.member(c.Node).isDelayed(op.Key) }
+		if i := slices.IndexFunc(ops, isDelayed); i >= 0 {
+			session.Read(x.evidence, ops[i].Key, true)
+			x.evidence.Reply = "false (lock-delay)"
+			x.finish(format(nil, []*refusal{{OpIndex: i, What: fmt.Sprintf("failed to lock key %q due to lock delay", ops[i].Key)}}))
+			return
+		}
+		x.propose(func(m *member, e raft.Entry, r *evidence.Request) (response, []change) {
+			t := transaction{store: &m.store, index: uint64(e.Index)}
+			found, refusals := t.applyAll(ops)
+			if r != nil {
+				c.cluster.recordTransaction(m, r, ops, t.changes)
+			}
+			return format(found, refusals), t.changes
+		})
+	}
+}

@@ -1,0 +1,86 @@
+package consul
+
+import (
+	"slices"
+	"time"
+
+	"locksim/clock"
+	"locksim/internal/harness/evidence"
+	"locksim/models/raft"
+)
+
+// sessionTimers is the replica of the Consul model, which ends a session after twice its TTL, or when its agent fails.
+type sessionTimers interface {
+	CreateSession(n *raft.Node, id string, ttl time.Duration, agent string)
+	RenewSession(n *raft.Node, id string) bool
+	DestroySession(n *raft.Node, e raft.Entry, id, client string)
+	OnInvalidation(func(id, why string, e raft.Entry))
+}
+
+// cluster is the state of a run.
+type cluster struct {
+	members map[raft.Replica]*member
+	ledger
+}
+
+// member is the state of one node. After a restart it is rebuilt from the log.
+type member struct {
+	sessionTimers
+	store
+	node *raft.Node
+	now  func() evidence.Moment
+	// delayed holds for each key the end of its lock-delay, by the node's monotonic clock.
+	delayed map[string]time.Duration
+	// watches holds the blocking queries.
+	watches []*watch
+}
+
+func (c *conn) member(n *raft.Node) *member {
+	if m := c.cluster.members[n.Replica()]; m != nil {
+		return m
+	}
+	m := &member{sessionTimers: n.Replica().(sessionTimers), store: newStore(), node: n, now: c.Now, delayed: map[string]time.Duration{}}
+	m.OnInvalidation(func(id, why string, e raft.Entry) {
+		changes := m.endSession(id, e)
+		if e.First {
+			c.cluster.recordInvalidation(m, changes, why)
+		}
+		m.notify(changes)
+	})
+	if c.cluster.members == nil {
+		c.cluster.members = map[raft.Replica]*member{}
+	}
+	c.cluster.members[n.Replica()] = m
+	return m
+}
+
+// endSession frees the keys of a session, and begins their lock-delay.
+func (m *member) endSession(id string, e raft.Entry) []change {
+	info, exists := m.session(id)
+	if !exists {
+		return nil
+	}
+	t := transaction{store: &m.store, index: uint64(e.Index)}
+	t.endSession(info)
+	for _, freed := range t.changes {
+		m.delayed[freed.before.Key] = m.node.Server().Now(clock.Monotonic) + min(info.LockDelay, maxLockDelay)
+	}
+	return t.changes
+}
+
+func (m *member) isDelayed(key string) bool {
+	return m.delayed[key] > m.node.Server().Now(clock.Monotonic)
+}
+
+// watch is a blocking query.
+type watch struct {
+	// covers reports whether the query is about a key, and look answers it if its index has passed.
+	covers func(key string) bool
+	look   func() (answered bool)
+}
+
+func (m *member) notify(changes []change) {
+	m.watches = slices.DeleteFunc(m.watches, func(w *watch) bool {
+		return slices.ContainsFunc(changes, func(c change) bool { return w.covers(c.after.Key) }) && w.look()
+	})
+}

@@ -1,0 +1,167 @@
+package consul
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/internal/harness/evidence"
+	"locksim/models/raft"
+)
+
+const (
+	sessionsPath = "/v1/session/"
+	// The defaults and limits are those of agent/session_endpoint.go and agent/structs.
+	defaultLockDelay, maxLockDelay = 15 * time.Second, time.Minute
+	minTTL, maxTTL                 = 10 * time.Second, 24 * time.Hour
+	// serfHealth is the check that fails when the agent's machine cannot be reached. All others always pass.
+	serfHealth = "serfHealth"
+)
+
+func (x *call) routeSession(path string) {
+	verb, id, _ := strings.Cut(path, "/")
+	switch x.Method + " " + verb {
+	case "PUT create":
+		x.createSession()
+	case "PUT renew":
+		x.renewSession(id)
+	case "PUT destroy":
+		x.destroySession(id)
+	case "GET info":
+		x.listSessions(path, id, func(info sessionInfo) bool { return info.ID == id })
+	case "GET node":
+		x.listSessions(path, "", func(info sessionInfo) bool { return info.Node == id })
+	case "GET list":
+		x.listSessions(path, "", func(sessionInfo) bool { return true })
+	default:
+		x.lack(x.Method + " " + x.URL.Path)
+	}
+}
+
+// lockDelay is a duration, or a number: of seconds if it is small, and otherwise of nanoseconds.
+type lockDelay time.Duration
+
+func (d *lockDelay) UnmarshalJSON(text []byte) error {
+	const mostSeconds = 1000
+	var written string
+	if json.Unmarshal(text, &written) == nil {
+		parsed, err := time.ParseDuration(written)
+		*d = lockDelay(parsed)
+		return err
+	}
+	err := json.Unmarshal(text, (*time.Duration)(d))
+	if *d < mostSeconds {
+		*d *= lockDelay(time.Second)
+	}
+	return err
+}
+
+// parseSession returns the session that a request asks for with its TTL, or else the response that refuses it.
+func (x *call) parseSession() (sessionInfo, time.Duration, *response) {
+	asked := struct {
+		Name, Node, Behavior, TTL string
+		LockDelay                 lockDelay
+		Checks, NodeChecks        *[]string
+	}{LockDelay: lockDelay(defaultLockDelay)}
+	if err := json.NewDecoder(bytes.NewReader(x.Content)).Decode(&asked); err != nil && len(x.Content) > 0 {
+		return sessionInfo{}, 0, new(failure(http.StatusBadRequest, "Request decode failed: %v", err))
+	}
+	info := sessionInfo{
+		Name: asked.Name, Node: cmp.Or(asked.Node, x.conn.agent()), LockDelay: time.Duration(asked.LockDelay), TTL: asked.TTL,
+		Behavior: cmp.Or(asked.Behavior, "release"), NodeChecks: *cmp.Or(asked.NodeChecks, asked.Checks, &[]string{serfHealth}),
+	}
+	ttl, err := time.ParseDuration(cmp.Or(asked.TTL, "0s"))
+	switch {
+	case info.Behavior != "release" && info.Behavior != "delete":
+		return info, 0, new(failure(http.StatusInternalServerError, "Invalid Behavior setting '%s'", info.Behavior))
+	case err != nil:
+		return info, 0, new(failure(http.StatusInternalServerError, "Session TTL '%s' invalid: %v", asked.TTL, err))
+	case ttl != 0 && (ttl < minTTL || ttl > maxTTL):
+		return info, 0, new(failure(http.StatusInternalServerError, "Invalid Session TTL '%d', must be between [%v=%v]", ttl, minTTL, maxTTL))
+	}
+	return info, ttl, nil
+}
+
+// agent is the machine of the program's agent. That is the program's own, as Consul is meant to be deployed.
+func (c *conn) agent() string { return c.Client.Process().Name() }
+
+func (x *call) createSession() {
+	info, ttl, refused := x.parseSession()
+	if refused != nil {
+		x.answerWith(*refused)
+		return
+	}
+	agent := ""
+	if slices.Contains(info.NodeChecks, serfHealth) {
+		agent = x.conn.agent()
+	}
+	x.describe("session create, TTL " + cmp.Or(info.TTL, "none"))
+	x.serve = func() {
+		x.propose(func(m *member, e raft.Entry, r *evidence.Request) (response, []change) {
+			created := info
+			created.ID = fmt.Sprintf("%08x-0000-4000-8000-%012x", e.Index, e.Term)
+			created.CreateIndex, created.ModifyIndex = uint64(e.Index), uint64(e.Index)
+			m.sessions, m.sessionsIndex = append(m.sessions, created), created.CreateIndex
+			m.CreateSession(m.node, created.ID, ttl, agent)
+			if r != nil {
+				x.conn.cluster.recordSession(r, created, ttl, x.conn.Client.IsLock)
+			}
+			return success(struct{ ID string }{created.ID}), nil
+		})
+	}
+}
+
+func (x *call) renewSession(id string) {
+	lease := x.conn.cluster.sessions[id]
+	x.describe("session renew", lease.Locks()...)
+	if len(x.Caller.Stack) == 0 && lease != nil { // A library sends it for the code that has made the session.
+		x.evidence.Caller.Stack = lease.Refresh.Caller.Stack
+	}
+	x.serve = func() {
+		x.onLeader(func(m *member, r *evidence.Request) response {
+			info, exists := m.session(id)
+			if !exists || !m.RenewSession(m.node, id) {
+				lease.Refuse(r)
+				return failure(http.StatusNotFound, "Session id '%s' not found", id)
+			}
+			x.conn.cluster.sessions[id].Renew(r, m.now())
+			return success([]sessionInfo{info})
+		})
+	}
+}
+
+func (x *call) destroySession(id string) {
+	c := x.conn
+	x.describe("session destroy", c.cluster.sessions[id].Locks()...)
+	x.serve = func() {
+		x.propose(func(m *member, e raft.Entry, r *evidence.Request) (response, []change) {
+			changes := m.endSession(id, e)
+			m.DestroySession(m.node, e, id, c.agent())
+			if r != nil {
+				c.cluster.recordTransaction(m, r, nil, changes)
+			}
+			return success(true), changes
+		})
+	}
+}
+
+// listSessions answers a query for the sessions that match. ID is the only one that can, or "".
+func (x *call) listSessions(path, id string, matches func(sessionInfo) bool) {
+	lease, found := x.conn.cluster.sessions[id], []sessionInfo{}
+	x.describe("session "+path, lease.Locks()...)
+	evaluate := func(m *member) response {
+		found = slices.DeleteFunc(append([]sessionInfo{}, m.sessions...), func(info sessionInfo) bool { return !matches(info) })
+		return success(found).at(m.sessionsIndex)
+	}
+	record := func(r *evidence.Request, _ bool) {
+		if len(found) == 0 {
+			lease.Refuse(r)
+		}
+	}
+	x.serve = func() { x.query(func(string) bool { return true }, evaluate, record) }
+}

@@ -1,0 +1,32 @@
+package consul
+
+import (
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
+)
+
+// lockTraits describes a key that a session has acquired. The official client renews the session, but has no deadline
+// of its own: during a partition it reports nothing.
+var lockTraits = evidence.Traits{
+	Expiry:         evidence.ServerTTL,
+	Quorum:         evidence.Consensus,
+	DriftAllowance: protocol.StandardDriftAllowance,
+	Fixes: map[string]string{
+		"works-without-lock":    "read the body of the response: a refused acquire is 200 OK with false.",
+		"ignores-lost-lock":     "stop the work when a renewal gets 404, or when the channel that Lock has returned is closed.",
+		"outlives-lease":        renewSession,
+		"overlap-without-fault": renewSession,
+		"releases-foreign-lock": "release with ?release=SESSION, and delete the key only with ?cas.",
+		"never-expires":         "give the session a TTL and renew it. Its agent stays healthy when only the program dies.",
+	},
+}
+
+const renewSession = "renew the session at half its TTL, as RenewPeriodic does, and stop the work if that fails."
+
+// plainTraits describes a key that was created on the condition that it did not exist.
+var plainTraits = evidence.Traits{
+	Expiry:         evidence.ServerTTL,
+	Quorum:         evidence.Consensus,
+	DriftAllowance: protocol.StandardDriftAllowance,
+	Fixes:          map[string]string{"never-expires": "acquire the key with a session that has a TTL."},
+}

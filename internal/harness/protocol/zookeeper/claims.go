@@ -1,0 +1,260 @@
+package zookeeper
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/history"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol/session"
+)
+
+// directoryOption is a learned option. It names a family of nodes that get children, and so are neither locks nor data.
+const directoryOption = "zookeeper-directory="
+
+// ledger turns committed changes into claims.
+//
+// A sequential node is a ticket in a queue, and the lock is named after its parent. The owner is granted it
+// when it can first know that it is its turn. Any other node is a claim from its creation.
+type ledger struct {
+	sessions map[int64]*session.Session
+	// entries holds all nodes that could become claims, the oldest first.
+	entries []*entry
+}
+
+// entry is a node from its creation until it is deleted.
+type entry struct {
+	path, key string
+	// session has created it with the operation op.
+	session int64
+	op      operation
+	create  *evidence.Request
+	// claim is nil while a ticket waits.
+	claim *evidence.Claim
+	ended evidence.Moment
+}
+
+// find returns the latest entry of a path, or nil.
+func (l *ledger) find(name string) *entry {
+	for _, e := range slices.Backward(l.entries) {
+		if e.path == name {
+			return e
+		}
+	}
+	return nil
+}
+
+// keyOf returns the lock of a ticket, and the path of any other node.
+func (l *ledger) keyOf(op operation) string {
+	if op.isSequential() {
+		return op.parent()
+	}
+	if e := l.find(op.path); e != nil {
+		return e.key
+	}
+	return op.path
+}
+
+// describe returns the evidence of a request, or nil for the ping of a session that has nothing at stake.
+func (l *ledger) describe(op operation, id int64, from guest.Caller) *evidence.Request {
+	r := &evidence.Request{Text: op.String(), Caller: from, Farewell: op.code == opClose}
+	r.Shape = evidence.Family(r.Text)
+	for _, step := range op.steps() {
+		if key := l.keyOf(step); !slices.Contains(r.Keys, key) {
+			r.Keys = append(r.Keys, key)
+		}
+	}
+	switch op.code {
+	case opClose:
+		r.Keys = l.sessions[id].Locks()
+	case opPing:
+		if r.Keys, r.Caller = l.sessions[id].Locks(), l.onBehalfOf(id); l.stakeOf(id) == nil {
+			return nil
+		}
+	}
+	return r
+}
+
+// stakeOf returns the latest node of a session that is a lock, or a ticket for one. It may be nil.
+func (l *ledger) stakeOf(id int64) *entry {
+	for _, e := range slices.Backward(l.entries) {
+		released := e.ended.Happened() && (e.claim == nil || e.claim.Surrendered())
+		if e.session == id && e.op.isEphemeral() && !released && (e.op.isSequential() || l.sessions[id].IsLock(e.key)) {
+			return e
+		}
+	}
+	return nil
+}
+
+// onBehalfOf returns the code for which a library keeps a session alive.
+func (l *ledger) onBehalfOf(id int64) guest.Caller {
+	if e := l.stakeOf(id); e != nil {
+		return guest.Caller{Stack: e.create.Caller.Stack}
+	}
+	return guest.Caller{}
+}
+
+// recordHandshake records the answer to a client that has asked for a session, or for a new one with 0.
+func (l *ledger) recordHandshake(c *conn, r *evidence.Request, asked int64, timeout time.Duration) {
+	r.Reply = fmt.Sprint("timeout ", timeout)
+	switch {
+	case c.session == 0:
+		r.Reply = outcomes[errSessionExpired]
+		l.sessions[asked].Refuse(r)
+	case asked != 0:
+		l.sessions[asked].Renew(r, c.Now())
+	default:
+		if l.sessions == nil {
+			l.sessions = map[int64]*session.Session{}
+		}
+		l.sessions[c.session] = &session.Session{TTL: timeout, Lingers: lingers, Refresh: r, IsLock: c.Client.IsLock}
+	}
+}
+
+// record adds the effects of an operation to its request. Whatever a client sends renews its session.
+func (l *ledger) record(c *conn, m *member, r *evidence.Request, op operation, outcome result, changes []change) {
+	if outcome.code == errSessionExpired {
+		l.sessions[c.session].Refuse(r)
+		return
+	}
+	for _, step := range op.steps() {
+		if writes := step.code.writesNode(); !writes || step.code == opCheck || outcome.failure() != ok {
+			session.Read(r, l.keyOf(step), writes)
+		}
+	}
+	for _, change := range changes {
+		l.recordChange(c, m, r, change)
+	}
+	if len(changes) == 0 {
+		for _, key := range r.Keys {
+			l.recordLook(c, m, r, key)
+		}
+	}
+	l.sessions[c.session].Renew(r, m.now())
+}
+
+func (l *ledger) recordChange(c *conn, m *member, r *evidence.Request, change change) {
+	op, old := change.by, l.find(change.path)
+	if change.kind == created {
+		l.learnDirectory(c, path.Dir(change.path))
+	}
+	isDirectory := change.node.container || c.Client.Option(directoryOption+evidence.Family(change.path))
+	if isDirectory && len(change.node.data) == 0 {
+		session.Read(r, change.path, true)
+		return
+	}
+	if op.path == "" { // The session is closed.
+		op.path = change.path
+	}
+	key := l.keyOf(op)
+	r.Effects = append(r.Effects, evidence.Effect{
+		Kind: evidence.Write, Key: key, Value: string(op.data), Deletes: change.kind == deleted,
+		Conditional: op.hasVersion() || op.code.creates() && !op.isSequential(), Appends: op.isSequential(), Relative: key != change.path,
+	})
+	switch {
+	case change.kind == deleted && old != nil:
+		old.end(m, r, history.FreedDeleted)
+	case change.kind == created && !isDirectory:
+		e := &entry{path: change.path, key: key, session: c.session, op: op, create: r}
+		if l.entries = append(l.entries, e); !op.isSequential() {
+			l.grant(r, e, m.now())
+		}
+	}
+}
+
+func (l *ledger) learnDirectory(c *conn, name string) {
+	log, option := c.Client.Log(), directoryOption+evidence.Family(name)
+	if l.find(name) != nil && !c.Client.Option(option) && !slices.Contains(log.LearnedOptions, option) {
+		log.LearnedOptions = append(log.LearnedOptions, option)
+	}
+}
+
+// recordLook grants a lock to a client that looks at its queue when it is its turn.
+func (l *ledger) recordLook(c *conn, m *member, r *evidence.Request, lock string) {
+	tickets := l.queue(m.tree, lock)
+	mine := slices.DeleteFunc(slices.Clone(tickets), func(e *entry) bool { return e.create.Client != r.Client || e.isOrphan(l) })
+	for i, e := range tickets {
+		// Among several jobs of a process, only the ticket's own learns of its turn.
+		isOwn := slices.Contains(mine, e) && (len(mine) == 1 || c.Client.Log().Continues(r, e.create))
+		switch {
+		case i > 0 && (!e.isReader() || !tickets[i-1].isReader()):
+			return
+		case isOwn && e.awaitsGrant():
+			l.grant(r, e, m.now())
+			e.claim.Joined = i > 0
+		case e.claim == nil && e.create.Abandoned.Happened(): // It blocks the queue, although its owner may never know.
+			l.grant(e.create, e, m.now())
+		}
+	}
+}
+
+// queue returns the tickets under a parent, in the order of their numbers.
+func (l *ledger) queue(t tree, parent string) (tickets []*entry) {
+	for _, child := range t[parent].children {
+		if e := l.find(path.Join(parent, child)); e != nil && e.op.isSequential() {
+			tickets = append(tickets, e)
+		}
+	}
+	return tickets
+}
+
+// head returns the first ticket under a parent, or nil.
+func (l *ledger) head(t tree, parent string) *entry {
+	if tickets := l.queue(t, parent); len(tickets) > 0 {
+		return tickets[0]
+	}
+	return nil
+}
+
+// readerMarks are the parts of a name by which the recipes of Curator, kazoo and ZooKeeper's manual tell readers from writers.
+var readerMarks = []string{"__READ__", "__rlock__", "/read-"}
+
+func (e *entry) isReader() bool {
+	return slices.ContainsFunc(readerMarks, func(mark string) bool { return strings.Contains(e.path[len(e.key):], mark) })
+}
+
+// awaitsGrant reports whether the owner of a ticket has yet to be told of its turn.
+func (e *entry) awaitsGrant() bool { return e.claim == nil || e.claim.Request.Abandoned.Happened() }
+
+// isOrphan reports whether the owner of a ticket has missed the reply, and has drawn another in its place.
+func (e *entry) isOrphan(l *ledger) bool {
+	replaces := func(later *entry) bool {
+		sameJob := later.op.path == e.op.path || later.create.Caller.Continues(e.create.Caller)
+		return later.key == e.key && later.create.Client == e.create.Client && e.create.Sent.Before(later.create.Sent) && sameJob
+	}
+	return e.create.Abandoned.Happened() && slices.ContainsFunc(l.entries, replaces)
+}
+
+// grant makes an entry a claim, in place of one that its owner has not heard of.
+func (l *ledger) grant(r *evidence.Request, e *entry, now evidence.Moment) {
+	if e.claim != nil && !e.claim.Ended.Happened() {
+		e.claim.Ended = now
+	}
+	e.claim = &evidence.Claim{Key: e.key, Value: string(e.op.data), Traits: persistentTraits, Request: r, Conditional: true, Ended: e.ended}
+	var lease *session.Session
+	if e.op.isEphemeral() {
+		lease, e.claim.Traits, e.claim.Value = l.sessions[e.session], ephemeralTraits, fmt.Sprintf("%#x", publicID(e.session))
+	}
+	if e.op.isSequential() {
+		e.claim.Value = e.path
+	}
+	lease.Grant(e.claim)
+}
+
+func (l *ledger) recordExpiry(m *member, changes []change) {
+	for _, change := range changes {
+		if e := l.find(change.path); e != nil && !e.ended.Happened() {
+			e.end(m, nil, history.FreedExpired)
+		}
+	}
+}
+
+func (e *entry) end(m *member, r *evidence.Request, why string) {
+	if e.ended = m.now(); e.claim != nil {
+		session.End(e.claim, r, why, e.ended, m.node.Server())
+	}
+}
