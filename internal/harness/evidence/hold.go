@@ -49,6 +49,14 @@ func (h *Hold) Covers(key string) bool {
 	return slices.ContainsFunc(h.Claims, func(c *Claim) bool { return c.Key == key })
 }
 
+// Outlives returns the longest that the lock keeps others out once its holder has stopped, or 0 if it has no TTL.
+func (h *Hold) Outlives() time.Duration {
+	if h.TTL == 0 {
+		return 0
+	}
+	return h.TTL + h.Claims[0].Lingers + h.Claims[0].Embargo
+}
+
 // Concerns reports whether a request names or touches one of the hold's keys.
 func (h *Hold) Concerns(r *Request) bool {
 	return slices.ContainsFunc(r.Keys, h.Covers) || slices.ContainsFunc(r.Effects, func(e Effect) bool { return h.Covers(e.Key) })

@@ -21,6 +21,9 @@ type Traits struct {
 	LibraryRenews bool
 	// NoticeDelay is how long after the TTL that library may tell the program.
 	NoticeDelay time.Duration
+	// ReactionTime is how long the work may go on once a thread of the library has learned that the lock is lost, if that
+	// tells only those who listen. A step that is under way does the same harm as one that a pause holds up.
+	ReactionTime time.Duration
 	// RetriesRefusal means that the library retries a refused renewal until its
 	// deadline, so the program does not learn of the refusal.
 	RetriesRefusal bool

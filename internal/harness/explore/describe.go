@@ -23,7 +23,7 @@ func (d *discovery) describeLock() {
 			if first := d.solo.Holds[0]; first.To.Happened() && h.From.Before(first.To) && h.Lock != first.Lock { // They are held together.
 				d.report.Lock.Keys = addOnce(d.report.Lock.Keys, c.Key)
 			}
-			d.report.Recovery = max(d.report.Recovery, c.TTL) // Renewals may have raised it.
+			d.report.Recovery = max(d.report.Recovery, c.TTL+c.Lingers+c.Embargo) // Renewals may have raised it.
 		}
 	}
 	if len(d.baseline.LockKeys) == 0 {

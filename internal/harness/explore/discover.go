@@ -188,7 +188,7 @@ func (d *discovery) measure() {
 	d.rivals, d.lease = max(1, d.Clients-1), defaultLease
 	work := time.Duration(0)
 	for _, h := range d.solo.Holds {
-		d.rivals, d.baseline.Lease = max(d.rivals, min(h.Permits, MaxClients)), max(d.baseline.Lease, h.TTL)
+		d.rivals, d.baseline.Lease = max(d.rivals, min(h.Permits, MaxClients)), max(d.baseline.Lease, h.Outlives())
 		if h.To.Happened() {
 			d.baseline.Work = max(d.baseline.Work, h.To.At-h.From.At, hop)
 		}

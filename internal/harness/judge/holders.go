@@ -124,10 +124,15 @@ func (c *court) judgeWritesAfterSign(h *evidence.Hold) {
 	writes := c.Writes(h)
 	addFirst := func(sign Sign, signal *evidence.Request, comesAfter func(write *evidence.Request) bool) bool {
 		i := slices.IndexFunc(writes, comesAfter)
-		if i >= 0 {
-			c.add(StaleHolder{Hold: h, Write: writes[i], Sign: sign, Signal: signal}, Bug, writes[i].Executed)
+		if i < 0 {
+			return false
 		}
-		return i >= 0
+		blame := Bug
+		if sign == Refused && c.finishesStep(writes[len(writes)-1], signal) {
+			blame = Unknown
+		}
+		c.add(StaleHolder{Hold: h, Write: writes[i], Sign: sign, Signal: signal}, blame, writes[i].Executed)
+		return true
 	}
 	if h.Granted && h.Traits().Expiry == evidence.SessionEnd {
 		addFirst(Reconnected, nil, func(w *evidence.Request) bool { return !h.LiveAt(w.Executed) && c.reconnectedBy(w, h.Claims[0]) })
@@ -144,6 +149,12 @@ func (c *court) judgeWritesAfterSign(h *evidence.Hold) {
 			return failed.Received.Before(w.Sent) && w.Sent.At > h.Claims[0].Expires+Grace
 		})
 	}
+}
+
+// finishesStep reports whether the last write of a hold comes soon after a refusal that its own thread has not seen.
+func (run *Run) finishesStep(last, refusal *evidence.Request) bool {
+	allowed := last.Hold.Traits().ReactionTime
+	return refusal.Caller.Thread != last.Caller.Thread && allowed > 0 && run.RunningTime(last.Client, refusal.Received, last.Sent) <= allowed
 }
 
 // judgeLibraryLease finds an overdue act of a holder whose library reports the end of its lease. It

@@ -37,8 +37,11 @@ func (h *host) gap() time.Duration {
 // noteReply extends or ends the streak, and holds up a process that retries without sleeping.
 func (h *host) noteReply(r *evidence.Request) {
 	holds, forLock := h.locks.holdsAny(), slices.ContainsFunc(r.Keys, h.locks.isLockKey)
-	// A restarted process may keep the key of its former life, and so hold the lock without an acquire.
-	if !r.Failed && holds || h.program.Replaces != "" && r.Has(evidence.Renew) {
+	// A claim can be kept alive without a hold: that of a restarted process's former life, or one that only its library knows of.
+	keepsAlive := func(e evidence.Effect) bool {
+		return e.Kind == evidence.Renew && (h.program.Replaces != "" || e.Claim.Traits.LibraryRenews)
+	}
+	if !r.Failed && holds || slices.ContainsFunc(r.Effects, keepsAlive) {
 		h.futile = streak{}
 		return
 	}

@@ -22,7 +22,7 @@ if a standby has asked only once, or if not even a fresh copy asks. Work that is
 data rules out, is exempt.`,
 	Causes: []string{
 		"a release that is skipped after an error", "a leader that never campaigns again", "a restarted leader that renews its old key",
-		"a standby that uses up its retries or its connections",
+		"a standby that uses up its retries or its connections", "a node that a lost reply has orphaned",
 	},
 	Fix:     "release on every path, campaign in a loop, and exit if neither is possible.",
 	explain: naming(explainNoRecovery),
@@ -42,6 +42,10 @@ func explainNoRecovery(run *judge.Run, n judge.NoRecovery) *Violation {
 			run.Watch.Survivor, Duration(n.To-run.Watch.Healed), outcome)
 	}
 	switch c := n.Blocker; {
+	case n.Renewal != nil && isUnheardOf(c):
+		v.Request, v.Related = c.Request, nil
+		v.Detail += fmt.Sprintf("%s has missed the reply to this request. What it has created blocks %s while its session lasts.", c.Client(), c.Key)
+		v.Fix = "after a lost reply, look for what you may have created, by a unique name or by its owner, and use or delete it."
 	case n.Renewal != nil:
 		v.Request = keeper(run, n)
 		v.Detail += fmt.Sprintf("%s goes on renewing %s, which %s has acquired.", n.Renewal.Client, c.Key, c.Client())
@@ -63,6 +67,11 @@ func explainNoRecovery(run *judge.Run, n judge.NoRecovery) *Violation {
 		v.Detail += "The lock is free, and nobody asks for it."
 	}
 	return v
+}
+
+// isUnheardOf reports whether a library keeps a claim alive with its session, although the program has not learned of it.
+func isUnheardOf(c *evidence.Claim) bool {
+	return c.Traits.LibraryRenews && c.Request.Abandoned.Happened()
 }
 
 // keeper returns the request to blame for a claim that is renewed without end. A library's watchdog has no line of its own, so

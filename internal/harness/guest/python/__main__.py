@@ -26,8 +26,9 @@ def main() -> None:
     signals.install()
     clocks.import_logging()
 
-    from _locksim import guards, identity, machine, program, tasks, tls
+    from _locksim import guards, identity, machine, program, tasks, tls, wakers
 
+    wakers.install()
     tasks.install()
     tls.install()
     machine.install()

@@ -25,7 +25,7 @@ def follow_threads() -> None:
     real_start, real_run = threading.Thread.start, vars(threading.Thread)["_bootstrap_inner"]
 
     def start(thread: threading.Thread) -> None:
-        replace(thread, _locksim_flow=callers.spawn())
+        replace(thread, _locksim_flow=callers.spawn(thread=True))
         real_start(thread)
 
     def run(thread: threading.Thread) -> None:
@@ -47,13 +47,14 @@ if __name__ == "__main__":
     import json
     import threading
 
-    from _locksim import callers, identity, machine, replace, tasks, tls
+    from _locksim import callers, identity, machine, replace, tasks, tls, wakers
     from _locksim.entry import entry
 
     # Collecting the cycles of all modules at exit would take longer than most runs.
     atexit.register(gc.freeze)
     follow_threads()
     tasks.install()
+    wakers.install()
     machine.install()
     tls.install_on_real_sockets()
     identity.install()

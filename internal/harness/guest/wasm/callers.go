@@ -29,6 +29,10 @@ type frame struct {
 const (
 	handoffHTTP = 1
 	handoffRPC  = 2
+	// handoffWrite is a write. A handoffWake may follow: the goroutine that has woken the writer through a
+	// channel, and now waits for its answer.
+	handoffWrite = 3
+	handoffWake  = 4
 )
 
 // writerOf returns the user code on whose behalf data is written to a connection.
@@ -41,6 +45,8 @@ func (p *process) writerOf(conn guest.Conn, data []byte, from guest.Caller) gues
 	}
 	if p.indirect && p.handoff.Stack != nil {
 		from, p.handoff = p.handoff, guest.Caller{}
+	} else if p.indirect && p.waker.Stack != nil {
+		from = p.waker
 	}
 	return from
 }
@@ -66,6 +72,13 @@ func (p *process) noteCaller(m api.Memory, a []uint64) uint32 {
 		caller.Stack = append(caller.Stack, f.lines...)
 		pc, _ = m.ReadUint64Le(uint32(sp) + uint32(f.size))
 		sp += uint64(f.size) + 8
+	}
+	switch handoff {
+	case handoffWake:
+		p.waker = caller
+		return 0
+	case handoffWrite:
+		p.waker = guest.Caller{}
 	}
 	p.goroutines[caller.Thread] = caller
 	p.indirect = caller.Stack == nil

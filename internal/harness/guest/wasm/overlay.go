@@ -36,13 +36,18 @@ var patches = []patch{
 	{"os/signal/signal.go", "\tsignalWaitUntilIdle()", ""},
 	{"os/signal/signal.go", "go watchSignalLoop()", "locksimHandler(); go watchSignalLoop()"},
 	{"os/signal/signal_unix.go", "watchSignalLoop = loop", "watchSignalLoop = locksimLoop"},
+	{"runtime/chan.go", channelSend, channelSend + " locksimWakes(sg.g);"},
+	{"runtime/chan.go", "c.sendx++", "locksimBuffers(c); c.sendx++"},
+	{"runtime/chan.go", "typedmemclr(c.elemtype, qp)", "typedmemclr(c.elemtype, qp); locksimTakes(c)"},
+	{"runtime/select.go", "c.sendx++", "locksimBuffers(c); c.sendx++"},
+	{"runtime/select.go", "c.recvx++", "locksimTakes(c); c.recvx++"},
 	{"runtime/proc.go", "func newproc(fn *funcval) {", "func newproc(fn *funcval) { LocksimNoteCaller(0);"},
 	{"runtime/proc.go", "runqput(pp, newg, true)", "locksimStarted(newg.goid, gp.goid, unsafe.Pointer(fn)); runqput(pp, newg, true)"},
 	// A panic exits with status 2, as in any program, and does not abort as in a library.
 	{"runtime/runtime1.go", "if islibrary || isarchive {", "if false {"},
 	// Nearly every goroutine would otherwise grow and copy its stack.
 	{"runtime/stack.go", "stackMin = 2048", "stackMin = 16384"},
-	{"syscall/fs_wasip1.go", "func Write(fd int, b []byte) (int, error) {", "func Write(fd int, b []byte) (int, error) { runtime.LocksimNoteCaller(0);"},
+	{"syscall/fs_wasip1.go", "func Write(fd int, b []byte) (int, error) {", "func Write(fd int, b []byte) (int, error) { runtime.LocksimNoteCaller(3);"},
 	{"syscall/net_wasip1.go", "func Recvfrom(", "func originalRecvfrom("},
 	{"syscall/net_wasip1.go", "func SetsockoptInt(", "func originalSetsockoptInt("},
 	{"syscall/syscall_wasip1.go", `return "wasip1", nil`, "return locksimHostname(), nil"},
@@ -59,6 +64,9 @@ var patches = []patch{
 	{"context/context.go", "return &valueCtx{",
 		`if reflectlite.TypeOf(key).String() == "metadata.mdOutgoingKey" { runtime.LocksimNoteCaller(2) }; return &valueCtx{`},
 }
+
+// channelSend begins the function that hands a value to a waiting goroutine.
+const channelSend = "func send(c *hchan, sg *sudog, ep unsafe.Pointer, unlockf func(), skip int) {"
 
 // writeOverlay writes sources to the folder work, and returns the file to pass to
 // go build -overlay. An empty source removes its file.

@@ -38,6 +38,8 @@ type process struct {
 	indirect bool
 	// handoff is the caller of an HTTP request that is not written yet.
 	handoff guest.Caller
+	// waker is the caller that waits for the current write, if one does.
+	waker guest.Caller
 	// rpcCaller is the caller of the latest RPC, and rpcConns holds the gRPC connections.
 	rpcCaller guest.Caller
 	rpcConns  []guest.Conn

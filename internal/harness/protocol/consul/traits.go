@@ -1,6 +1,8 @@
 package consul
 
 import (
+	"time"
+
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
 )
@@ -11,6 +13,7 @@ var lockTraits = evidence.Traits{
 	Expiry:         evidence.ServerTTL,
 	Quorum:         evidence.Consensus,
 	DriftAllowance: protocol.StandardDriftAllowance,
+	ReactionTime:   time.Second,
 	Fixes: map[string]string{
 		"works-without-lock":    "read the body of the response: a refused acquire is 200 OK with false.",
 		"ignores-lost-lock":     "stop the work when a renewal gets 404, or when the channel that Lock has returned is closed.",

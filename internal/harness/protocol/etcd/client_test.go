@@ -14,12 +14,10 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
-	"locksim/faults"
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/guest"
-	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/pb"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
 	"locksim/models/etcd"
 	"locksim/trial"
 )
@@ -90,35 +88,10 @@ func (c *client) call(method string, m pb.Message) response {
 	return c.receive(stream)
 }
 
-// blockingConn adapts a simulated connection.
-type blockingConn struct {
-	host guest.Host
-	conn guest.Conn
-}
-
-func (c blockingConn) Write(data []byte) (int, error) {
-	return len(data), c.conn.Write(data, guest.Caller{})
-}
-
-func (c blockingConn) Read(buffer []byte) (int, error) {
-	c.host.Wait(c.conn.Readable, time.Minute)
-	return c.conn.Read(buffer)
-}
-
 func dial(t *testing.T, p *guesttest.Process, node string) *client {
-	return newClient(t, blockingConn{p, p.Dial(node + ":2379")})
+	return newClient(t, wiretest.Dial(p, node+":2379"))
 }
 
-// simulate runs a program to its end against a simulated cluster.
 func simulate(t *testing.T, schedule string, program guesttest.Program) *evidence.Log {
-	runner := trial.NewRunner()
-	defer runner.Close()
-	_, err := runner.Run(&trial.Spec{System: etcd.Etcd{}, Horizon: 30 * time.Second, Schedule: faults.MustParse(schedule), Cast: trial.Cast{
-		Programs: []trial.Program{process.Program{Path: "job", Runtime: program}},
-		Clients:  []trial.Client{{Name: "c1", Script: trial.MustScript("program job")}},
-	}})
-	require.NoError(t, err)
-	log := process.Evidence(runner.World())
-	require.True(t, log.Processes[0].Ended.Happened())
-	return log
+	return wiretest.Simulate(t, trial.Spec{System: etcd.Etcd{}, Horizon: 30 * time.Second}, schedule, program)
 }

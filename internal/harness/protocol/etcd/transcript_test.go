@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"net"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -16,6 +15,7 @@ import (
 
 	"locksim/internal/harness/protocol/pb"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
 )
 
 var (
@@ -30,7 +30,7 @@ func TestSimulatedServerMatchesTranscript(t *testing.T) {
 		var got string
 		log := simulate(t, "", func(p *guesttest.Process) { got = converse(dial(t, p, node)) })
 		require.Empty(t, log.Unsupported)
-		requireTranscript(t, got)
+		wiretest.RequireTranscript(t, transcriptFile, got, false)
 	}
 }
 
@@ -38,17 +38,7 @@ func TestRealServerMatchesTranscript(t *testing.T) {
 	if *realEtcd == "" {
 		t.Skip("it needs -etcd BINARY")
 	}
-	got := converse(newClient(t, startEtcd(t)))
-	if *update {
-		require.NoError(t, os.WriteFile(transcriptFile, []byte(got), 0o644))
-	}
-	requireTranscript(t, got)
-}
-
-func requireTranscript(t *testing.T, got string) {
-	want, err := os.ReadFile(transcriptFile)
-	require.NoError(t, err)
-	require.Equal(t, string(want), got)
+	wiretest.RequireTranscript(t, transcriptFile, converse(newClient(t, startEtcd(t))), *update)
 }
 
 // startEtcd connects to a new server, which listens on Unix sockets in a temporary folder.

@@ -33,7 +33,9 @@ func (s *Session) Grant(c *evidence.Claim) {
 		if s.Refresh.Client == r.Client && s.TTL > 0 {
 			c.Refresh, effect.Since = s.Refresh, s.Refresh
 		}
-		s.claims = append(s.claims, c)
+		if !slices.Contains(s.claims, c) {
+			s.claims = append(s.claims, c)
+		}
 	}
 	r.Effects = append(r.Effects, effect)
 }

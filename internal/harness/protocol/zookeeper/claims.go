@@ -60,10 +60,10 @@ func (l *ledger) keyOf(op operation) string {
 }
 
 // describe returns the evidence of a request, or nil for the ping of a session that has nothing at stake.
-func (l *ledger) describe(op operation, id int64, from guest.Caller) *evidence.Request {
-	r := &evidence.Request{Text: op.String(), Caller: from, Farewell: op.code == opClose}
+func (l *ledger) describe(c *conn, op operation) *evidence.Request {
+	r, id := &evidence.Request{Text: op.String(), Caller: c.caller, Farewell: op.code == opClose}, c.session
 	r.Shape = evidence.Family(r.Text)
-	for _, step := range op.steps() {
+	for _, step := range c.stepsOf(op) {
 		if key := l.keyOf(step); !slices.Contains(r.Keys, key) {
 			r.Keys = append(r.Keys, key)
 		}
@@ -77,6 +77,18 @@ func (l *ledger) describe(op operation, id int64, from guest.Caller) *evidence.R
 		}
 	}
 	return r
+}
+
+func (c *conn) isDirectory(name string) bool {
+	return c.Client.Option(directoryOption + evidence.Family(name))
+}
+
+// stepsOf returns the steps of an operation, without those that only make sure that a directory exists.
+func (c *conn) stepsOf(op operation) []operation {
+	return slices.DeleteFunc(slices.Clone(op.steps()), func(step operation) bool {
+		createsEmpty := step.code.creates() && len(step.data) == 0 && !step.isSequential()
+		return createsEmpty && step.mode == modeContainer || (createsEmpty || step.code == opExists) && c.isDirectory(step.path)
+	})
 }
 
 // stakeOf returns the latest node of a session that is a lock, or a ticket for one. It may be nil.
@@ -121,7 +133,7 @@ func (l *ledger) record(c *conn, m *member, r *evidence.Request, op operation, o
 		l.sessions[c.session].Refuse(r)
 		return
 	}
-	for _, step := range op.steps() {
+	for _, step := range c.stepsOf(op) {
 		if writes := step.code.writesNode(); !writes || step.code == opCheck || outcome.failure() != ok {
 			session.Read(r, l.keyOf(step), writes)
 		}
@@ -142,9 +154,8 @@ func (l *ledger) recordChange(c *conn, m *member, r *evidence.Request, change ch
 	if change.kind == created {
 		l.learnDirectory(c, path.Dir(change.path))
 	}
-	isDirectory := change.node.container || c.Client.Option(directoryOption+evidence.Family(change.path))
+	isDirectory := change.node.container || c.isDirectory(change.path)
 	if isDirectory && len(change.node.data) == 0 {
-		session.Read(r, change.path, true)
 		return
 	}
 	if op.path == "" { // The session is closed.
@@ -161,7 +172,7 @@ func (l *ledger) recordChange(c *conn, m *member, r *evidence.Request, change ch
 	case change.kind == created && !isDirectory:
 		e := &entry{path: change.path, key: key, session: c.session, op: op, create: r}
 		if l.entries = append(l.entries, e); !op.isSequential() {
-			l.grant(r, e, m.now())
+			l.grant(r, e)
 		}
 	}
 }
@@ -184,10 +195,10 @@ func (l *ledger) recordLook(c *conn, m *member, r *evidence.Request, lock string
 		case i > 0 && (!e.isReader() || !tickets[i-1].isReader()):
 			return
 		case isOwn && e.awaitsGrant():
-			l.grant(r, e, m.now())
+			l.grant(r, e)
 			e.claim.Joined = i > 0
 		case e.claim == nil && e.create.Abandoned.Happened(): // It blocks the queue, although its owner may never know.
-			l.grant(e.create, e, m.now())
+			l.grant(e.create, e)
 		}
 	}
 }
@@ -229,17 +240,19 @@ func (e *entry) isOrphan(l *ledger) bool {
 	return e.create.Abandoned.Happened() && slices.ContainsFunc(l.entries, replaces)
 }
 
-// grant makes an entry a claim, in place of one that its owner has not heard of.
-func (l *ledger) grant(r *evidence.Request, e *entry, now evidence.Moment) {
-	if e.claim != nil && !e.claim.Ended.Happened() {
-		e.claim.Ended = now
+// grant makes an entry a claim. If it is one already, its owner has not heard of that, and learns of it from this request.
+func (l *ledger) grant(r *evidence.Request, e *entry) {
+	if e.claim == nil {
+		e.claim = &evidence.Claim{Key: e.key, Value: string(e.op.data), Traits: persistentTraits, Conditional: true, Ended: e.ended}
+	} else {
+		unheard := e.claim.Request
+		unheard.Effects = slices.DeleteFunc(unheard.Effects, func(effect evidence.Effect) bool { return effect.Claim == e.claim })
 	}
-	e.claim = &evidence.Claim{Key: e.key, Value: string(e.op.data), Traits: persistentTraits, Request: r, Conditional: true, Ended: e.ended}
 	var lease *session.Session
 	if e.op.isEphemeral() {
 		lease, e.claim.Traits, e.claim.Value = l.sessions[e.session], ephemeralTraits, fmt.Sprintf("%#x", publicID(e.session))
 	}
-	if e.op.isSequential() {
+	if e.claim.Request = r; e.op.isSequential() {
 		e.claim.Value = e.path
 	}
 	lease.Grant(e.claim)

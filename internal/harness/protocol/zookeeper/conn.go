@@ -90,7 +90,7 @@ func (c *conn) dispatch(message *reader) {
 		c.Client.Lacks(guest.Need{What: "the ZooKeeper operation " + cmp.Or(unserved[op.code], fmt.Sprint(op.code))}, c.caller)
 		c.enqueue(nil, func() { c.answer(nil, xid, op, result{code: errUnimplemented}) })
 	default:
-		r, from := c.ensemble.describe(op, c.session, c.caller), c.caller
+		r, from := c.ensemble.describe(c, op), c.caller
 		c.enqueue(r, func() { c.serve(r, xid, op, from) })
 	}
 }

@@ -183,7 +183,10 @@ func (op operation) encodeParts(r result) (body record) {
 			body = body.int32(int32(opError)).flag(false).int32(code).int32(code)
 			continue
 		}
-		if part.code == opCreateContainer {
+		switch part.code { // Here only a container comes with its stat.
+		case opCreate2:
+			part.code = opCreate
+		case opCreateContainer:
 			part.code = opCreate2
 		}
 		body = append(body.int32(int32(part.code)).flag(false).int32(int32(ok)), part.encode(r.parts[i])...)

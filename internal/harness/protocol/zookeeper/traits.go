@@ -18,11 +18,11 @@ var ephemeralTraits = evidence.Traits{
 	Quorum:         evidence.Consensus,
 	DriftAllowance: protocol.StandardDriftAllowance,
 	LibraryRenews:  true,
+	ReactionTime:   time.Second,
 	MayBeData:      true,
 	Fixes: map[string]string{
 		"outlives-lease":        heedConnection,
 		"ignores-lost-lock":     heedConnection,
-		"no-recovery":           "after a lost reply, look for your own node by a unique prefix or by its owner, and use or delete it.",
 		"renews-after-release":  "if the delete fails, try it again or close the session.",
 		"releases-foreign-lock": "do not delete the node once its session is lost, or use sequential nodes, as the lock recipe does.",
 	},

@@ -156,5 +156,5 @@ func (c *conn) sendEvent(kind eventKind, name string, from guest.Caller) {
 	}
 	r := &evidence.Request{Text: "watch " + name, Keys: []string{next.key}, Caller: from, Reply: "deleted"}
 	r.Shape = evidence.Family(r.Text)
-	c.Announce(r, func() { ledger.grant(r, next, c.Now()) }, func() { c.deliver(event) })
+	c.Announce(r, func() { ledger.grant(r, next) }, func() { c.deliver(event) })
 }

@@ -5,6 +5,7 @@ import itertools
 import os
 import sys
 from _thread import _local
+from collections import deque
 from collections.abc import Iterator
 from contextlib import contextmanager
 from types import FrameType
@@ -51,6 +52,8 @@ class Flow(NamedTuple):
     origin: list[Site]
     # Whether it is a mere call, which its actor waits for.
     inline: bool = False
+    # Whether it is a thread, which may do the work of others.
+    serves: bool = False
 
 
 _main = Flow(Actor(None), [])
@@ -66,6 +69,8 @@ class _Running(_local):
 
 
 _running = _Running()
+# For each socket pair, the flows that have woken a thread through it and are not yet served.
+wakers: dict[int, deque[Flow]] = {}
 
 
 @functools.cache
@@ -76,11 +81,10 @@ def is_user_file(file: str) -> bool:
     return not (installed or console_script) and not file.startswith(("<", *_LIBRARIES))
 
 
-def _stack() -> list[Site]:
-    """Return the user's frames. A flow without any is attributed to what started it."""
+def _own_frames() -> list[Site]:
     stack = []
     frame: FrameType | None = sys._getframe(1)
-    flow, base = _running.flow, _running.base
+    base = _running.base
     in_comprehension = False  # Before Python 3.12, one has a frame of its own.
     while frame is not None and frame is not base:
         code = frame.f_code
@@ -88,21 +92,28 @@ def _stack() -> list[Site]:
             stack.append(Site(file=os.path.abspath(code.co_filename), line=frame.f_lineno))
         in_comprehension = code.co_name in _COMPREHENSIONS
         frame = frame.f_back
+    return stack
+
+
+def _stack() -> list[Site]:
+    """Return the user's frames. A flow without any is attributed to what started it."""
+    stack, flow = _own_frames(), _running.flow
     return stack + flow.origin if flow.inline or not stack else stack
 
 
 def take_step() -> Caller:
     """Return the caller of a request, which must be sent next."""
-    actor, step = _running.flow.actor, next(_steps)
+    actor, stack, step = _running.flow.actor, _stack(), next(_steps)
+    waker = next((flows[0] for flows in wakers.values() if flows), None)
+    if waker and waker.origin and _running.flow.serves and not _own_frames():
+        actor, stack = waker.actor, waker.origin
     after, actor.steps = actor.steps, [step]
-    return Caller(
-        stack=_stack(), thread=actor.id, parent=actor.parent_id, step=step, newSteps=[after]
-    )
+    return Caller(stack=stack, thread=actor.id, parent=actor.parent_id, step=step, newSteps=[after])
 
 
-def spawn() -> Flow:
+def spawn(*, thread: bool = False) -> Flow:
     """Return the flow of a new actor that the running one starts."""
-    return Flow(Actor(_running.flow.actor), _stack())
+    return Flow(Actor(_running.flow.actor), _stack(), serves=thread)
 
 
 def delegate() -> Flow:

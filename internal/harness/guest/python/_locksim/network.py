@@ -1,6 +1,7 @@
 """Simulated sockets, name resolution and select."""
 
 import errno
+import fcntl
 import ipaddress
 import itertools
 import os
@@ -12,6 +13,7 @@ import sys
 import weakref
 from base64 import b64decode, b64encode
 from collections.abc import Iterable
+from fcntl import fcntl as real_fcntl
 from socket import socket as real_socket
 from typing import Any
 
@@ -288,6 +290,15 @@ def _select(
     return readable(), writable, []
 
 
+def _fcntl(file: Any, command: int, argument: Any = 0) -> Any:
+    """Let a simulated socket be closed on exec, which never happens."""
+    if (file if isinstance(file, int) else file.fileno()) not in sockets:
+        return real_fcntl(file, command, argument)
+    if command not in (fcntl.F_GETFD, fcntl.F_SETFD):
+        guards.unsupported("fcntl on a socket")
+    return fcntl.FD_CLOEXEC if command == fcntl.F_GETFD else 0
+
+
 def install(start: channel.Start) -> None:
     """Replace sockets, and leave select as the only way to poll them."""
     replace(
@@ -299,6 +310,7 @@ def install(start: channel.Start) -> None:
         gethostname=lambda: start.name,
         getfqdn=lambda name="": name or start.name,
     )
+    replace(fcntl, fcntl=_fcntl)
     replace(select, select=_select)
     replace(selectors.SelectSelector, _select=staticmethod(_select))
     replace(selectors, DefaultSelector=selectors.SelectSelector)

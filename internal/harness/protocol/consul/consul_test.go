@@ -1,0 +1,54 @@
+package consul_test
+
+import (
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/testing/guesttest"
+)
+
+func TestLockIsFreeAfterTwiceItsTTLAndItsLockDelay(t *testing.T) {
+	simulate(t, "", func(p *guesttest.Process) {
+		c := dial(t, p, "n2")
+		require.Equal(t, "true", c.call("PUT /v1/kv/lock?acquire="+c.newSession(`{"TTL":"10s"}`)))
+		rival := "PUT /v1/kv/lock?acquire=" + c.newSession("")
+		p.Sleep(34 * time.Second)
+		require.Equal(t, "false", c.call(rival))
+		p.Sleep(2 * time.Second)
+		require.Equal(t, "true", c.call(rival))
+	})
+}
+
+func TestPartitionEndsOnlySessionsWithTheAgentsCheck(t *testing.T) {
+	simulate(t, "at 1s partition c1|n1,n2,n3 9s", func(p *guesttest.Process) {
+		c := dial(t, p, "n1")
+		checked, unchecked := c.newSession(""), c.newSession(`{"Checks":[]}`)
+		p.Sleep(11 * time.Second)
+		require.Equal(t, "[]", c.call("GET /v1/session/info/"+checked))
+		require.Contains(t, c.call("GET /v1/session/info/"+unchecked), unchecked)
+	})
+}
+
+func TestMinorityServesOnlyStaleReads(t *testing.T) {
+	log := simulate(t, "at 0s partition n3|n1,n2", func(p *guesttest.Process) {
+		require.Equal(t, "true", dial(t, p, "n1").call("PUT /v1/kv/a 1"))
+		isolated := dial(t, p, "n3")
+		require.Equal(t, "No cluster leader", isolated.call("PUT /v1/kv/a 2"))
+		isolated.call("GET /v1/kv/a?stale")
+		require.Equal(t, http.StatusNotFound, isolated.status)
+	})
+	require.True(t, log.Requests[1].Abandoned.Happened(), "the outcome of the write is unknown")
+}
+
+func TestOtherRequestsAreNamed(t *testing.T) {
+	log := simulate(t, "", func(p *guesttest.Process) {
+		c := dial(t, p, "n1")
+		c.call("GET /v1/health/service/api")
+		require.Equal(t, http.StatusInternalServerError, c.status)
+	})
+	require.Len(t, log.Misses, 1)
+	require.Equal(t, "the Consul request GET /v1/health/service/api", log.Misses[0].What)
+}

@@ -1,0 +1,204 @@
+package consul_test
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/simulator/ensemble"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
+	"locksim/models"
+	"locksim/models/redis"
+	"locksim/trial"
+)
+
+var (
+	realConsul = flag.String("consul", "", "the consul binary to check the transcript against")
+	update     = flag.Bool("update", false, "with -consul: record the transcript")
+)
+
+const transcriptFile = "testdata/transcript.txt"
+
+func TestSimulatedServerMatchesTranscript(t *testing.T) {
+	for _, node := range []string{"n1", "n2"} {
+		var got string
+		log := simulate(t, "", func(p *guesttest.Process) { got = converse(dial(t, p, node)) })
+		require.Empty(t, log.Unsupported)
+		require.Empty(t, log.Misses)
+		wiretest.RequireTranscript(t, transcriptFile, got, false)
+	}
+}
+
+func TestRealServerMatchesTranscript(t *testing.T) {
+	if *realConsul == "" {
+		t.Skip("it needs -consul BINARY")
+	}
+	port := wiretest.FreePort(t)
+	settings := fmt.Sprintf("disable_update_check=true ports{http=%s,server=%s,serf_lan=%s,serf_wan=-1,dns=-1,grpc=-1}",
+		port, wiretest.FreePort(t), wiretest.FreePort(t))
+	wiretest.StartServer(t, "marking health alive", *realConsul, "agent", "-dev", "-bind=127.0.0.1", "-node=c1", "-hcl", settings)
+	c := newClient(t, wiretest.DialServer(t, port))
+	for c.call("GET /v1/health/node/c1?index=" + c.index); !strings.Contains(c.body, "serfHealth"); { // Each query blocks until a change.
+		c.call("GET /v1/health/node/c1?index=" + c.index)
+	}
+	wiretest.RequireTranscript(t, transcriptFile, converse(c), *update)
+}
+
+func simulate(t *testing.T, schedule string, program guesttest.Program) *evidence.Log {
+	servers := trial.Spec{System: redis.SetNX{}, Horizon: 48 * time.Hour, Cast: trial.Cast{Resources: []models.Resource{ensemble.Consul{}}}}
+	return wiretest.Simulate(t, servers, schedule, program)
+}
+
+// client speaks plain HTTP, to a real server and a simulated one alike.
+type client struct {
+	t      *testing.T
+	conn   io.Writer
+	reader *bufio.Reader
+	// status, index and body are those of the last response.
+	status      int
+	index, body string
+}
+
+func newClient(t *testing.T, conn io.ReadWriter) *client {
+	return &client{t: t, conn: conn, reader: bufio.NewReader(conn)}
+}
+
+func dial(t *testing.T, p *guesttest.Process, node string) *client {
+	return newClient(t, wiretest.Dial(p, node+":8500"))
+}
+
+// call sends "METHOD TARGET BODY", and returns the body of the response.
+func (c *client) call(request string) string {
+	words := append(strings.SplitN(request, " ", 3), "")
+	_, err := fmt.Fprintf(c.conn, "%s %s HTTP/1.1\r\nHost: consul\r\nContent-Length: %d\r\n\r\n%s", words[0], words[1], len(words[2]), words[2])
+	require.NoError(c.t, err)
+	response, err := http.ReadResponse(c.reader, nil)
+	require.NoError(c.t, err)
+	body, err := io.ReadAll(response.Body)
+	require.NoError(c.t, err)
+	var compact bytes.Buffer
+	if json.Compact(&compact, body) == nil { // An agent in development mode indents.
+		body = compact.Bytes()
+	}
+	c.status, c.index, c.body = response.StatusCode, response.Header.Get("X-Consul-Index"), string(body)
+	return c.body
+}
+
+var sessionID = regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f-]{27}`)
+
+func (c *client) newSession(settings string) string {
+	return sessionID.FindString(c.call("PUT /v1/session/create " + settings))
+}
+
+// recorder writes a transcript.
+type recorder struct {
+	*client
+	text strings.Builder
+	// names numbers the indexes and sessions, which differ between servers.
+	names map[string]string
+}
+
+var varying = regexp.MustCompile(sessionID.String() + `|(CreateIndex":|ModifyIndex":|"Index":|index[ =]|cas=)\d+`)
+
+func (r *recorder) note(request string) {
+	line := fmt.Sprintf("%s\n\t%d", request, r.status)
+	if r.index != "" {
+		line += " index " + r.index
+	}
+	r.text.WriteString(varying.ReplaceAllStringFunc(strings.TrimSpace(line+" "+r.body)+"\n", func(match string) string {
+		label := ""
+		if !sessionID.MatchString(match) {
+			label = strings.TrimRight(match, "0123456789")
+		}
+		value := match[len(label):]
+		if r.names[value] == "" {
+			r.names[value] = fmt.Sprint("#", len(r.names))
+		}
+		return label + r.names[value]
+	}))
+}
+
+func (r *recorder) do(requests ...string) {
+	for _, request := range requests {
+		r.call(request)
+		r.note(request)
+	}
+}
+
+func (r *recorder) session(settings string) string {
+	r.do("PUT /v1/session/create " + settings)
+	return sessionID.FindString(r.body)
+}
+
+// transaction sends operations, each given as the fields of its JSON object.
+func (r *recorder) transaction(ops ...string) {
+	r.do(`PUT /v1/txn [{"KV":{` + strings.Join(ops, `}},{"KV":{`) + `}}]`)
+}
+
+func converse(c *client) string {
+	r := &recorder{client: c, names: map[string]string{"0": "0"}}
+	r.keys()
+	r.locks()
+	r.transactions()
+	r.expiry()
+	r.do(`PUT /v1/agent/service/register {"Name":"api","Check":{"TTL":"30s"}}`, "PUT /v1/agent/check/pass/service:api",
+		"PUT /v1/agent/service/deregister/api")
+	return r.text.String()
+}
+
+func (r *recorder) keys() {
+	r.do("GET /v1/kv/a", "GET /v1/kv/?keys", "PUT /v1/kv/", "PUT /v1/kv/a?flags=7 one", "GET /v1/kv/a", "GET /v1/kv/a?raw",
+		"PUT /v1/kv/a?flags=7 one", "GET /v1/kv/a?stale", "PUT /v1/kv/a?cas=0 two", "PUT /v1/kv/b?cas=999999 two", "GET /v1/kv/a?consistent")
+	r.do("PUT /v1/kv/a?cas="+r.index+" two", "PUT /v1/kv/a?cas="+r.index+" three", "DELETE /v1/kv/a?cas="+r.index, "GET /v1/kv/a")
+	r.do("GET /v1/kv/a?wait=100ms&index="+r.index, "GET /v1/kv/a?index=x", "GET /v1/kv/a?index=1&wait=x", "DELETE /v1/kv/a?cas="+r.index)
+	r.do("GET /v1/kv/a", "DELETE /v1/kv/a", "DELETE /v1/kv/a?cas=999999",
+		"PUT /v1/kv/d/x?cas=0", "PUT /v1/kv/d/e/y 1", "PUT /v1/kv/d/e/z 2", "PUT /v1/kv/other 3",
+		"GET /v1/kv/d/?recurse", "GET /v1/kv/d/?keys", "GET /v1/kv/d/?keys&separator=/", "GET /v1/kv/none/?keys",
+		"DELETE /v1/kv/d/e/?recurse", "GET /v1/kv/d/?recurse")
+}
+
+func (r *recorder) locks() {
+	const unknown = "00000000-0000-0000-0000-000000000000"
+	for _, bad := range []string{`{"TTL":"5s"}`, `{"TTL":"25h"}`, `{"Behavior":"keep"}`} {
+		r.session(bad)
+	}
+	first, second := r.session(""), r.session(`{"name":"job","TTL":"60s","LockDelay":"0s","Behavior":"delete"}`)
+	r.do("GET /v1/session/info/"+first, "PUT /v1/session/renew/"+second, "PUT /v1/session/renew/"+unknown, "GET /v1/session/info/"+unknown,
+		"GET /v1/session/info/"+r.session(`{"LockDelay":5}`),
+		"PUT /v1/kv/lock?acquire="+unknown, "PUT /v1/kv/lock?release="+first, "PUT /v1/kv/lock?acquire="+first+" mine", "GET /v1/kv/lock",
+		"PUT /v1/kv/lock?acquire="+first+" again", "PUT /v1/kv/lock?acquire="+second, "PUT /v1/kv/lock?release="+second, "GET /v1/kv/lock",
+		"PUT /v1/kv/lock plain", "GET /v1/kv/lock", "PUT /v1/kv/lock?release="+first, "GET /v1/kv/lock",
+		"PUT /v1/kv/lock?acquire="+second, "DELETE /v1/kv/lock", "PUT /v1/kv/lock?acquire="+first+" kept",
+		"PUT /v1/session/destroy/"+first, "PUT /v1/session/destroy/"+first, "GET /v1/kv/lock", "PUT /v1/kv/lock?acquire="+second,
+		"PUT /v1/kv/brief?acquire="+second, "PUT /v1/session/destroy/"+second, "GET /v1/kv/brief", "PUT /v1/kv/brief?acquire="+r.session(""))
+}
+
+func (r *recorder) transactions() {
+	own, other := `,"Session":"`+r.session("")+`"`, `,"Session":"`+r.session("")+`"`
+	r.transaction(`"Verb":"lock","Key":"t"`+own, `"Verb":"set","Key":"u","Value":"MQ=="`, `"Verb":"get","Key":"u"`,
+		`"Verb":"check-session","Key":"t"`+own, `"Verb":"check-not-exists","Key":"v"`)
+	r.transaction(`"Verb":"delete","Key":"u"`, `"Verb":"check-session","Key":"t"`+other, `"Verb":"lock","Key":"t"`+other,
+		`"Verb":"unlock","Key":"t"`+other, `"Verb":"cas","Key":"t","Index":0`, `"Verb":"delete-cas","Key":"t","Index":0`, `"Verb":"get","Key":"v"`,
+		`"Verb":"check-not-exists","Key":"t"`, `"Verb":"check-session","Key":"v"`+own, `"Verb":"check-index","Key":"t","Index":0`)
+	r.do("GET /v1/kv/u")
+	r.transaction(`"Verb":"check-index","Key":"u","Index":`+r.index, `"Verb":"cas","Key":"u","Index":`+r.index,
+		`"Verb":"unlock","Key":"t"`+own, `"Verb":"get-tree","Key":"d/"`, `"Verb":"delete-tree","Key":"d/"`)
+}
+
+func (r *recorder) expiry() {
+	session := r.session(`{"TTL":"10s"}`)
+	r.do("PUT /v1/kv/expires?acquire="+session, "GET /v1/kv/expires")
+	r.do("GET /v1/kv/expires?wait=12s&index="+r.index, "GET /v1/kv/expires?index="+r.index, "PUT /v1/session/renew/"+session)
+}

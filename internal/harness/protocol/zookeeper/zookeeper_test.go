@@ -1,0 +1,107 @@
+package zookeeper_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
+)
+
+const longTimeout = 40 * time.Second
+
+// grants describes the claims of a run on one key, by the requests that were granted them.
+func grants(log *evidence.Log, key string) (found []string) {
+	for _, r := range log.Requests {
+		for _, e := range r.Effects {
+			if e.Kind == evidence.Grant && e.Key == key {
+				found = append(found, fmt.Sprintf("%s: %s, TTL %s", r.Text, e.Claim.Value, e.TTL))
+			}
+		}
+	}
+	return found
+}
+
+func TestTicketIsGrantedWhenItsOwnerCanKnowOfItsTurn(t *testing.T) {
+	log := simulate(t, "", func(p *guesttest.Process) {
+		first, second := connect(t, p, "n1", 4*time.Second), connect(t, p, "n2", longTimeout)
+		first.call(creation(createContainer, "/lock", "", container))
+		first.call(creation(create, "/lock/a-", "", ephemeral|sequential))
+		first.call(request{getChildren, "/lock", false})
+		second.call(creation(create, "/lock/b-", "", ephemeral|sequential))
+		second.call(request{exists, "/lock/a-0000000000", true})
+		second.read(0)
+	})
+	require.Equal(t, []string{
+		"list /lock: /lock/a-0000000000, TTL 4s", "watch /lock/a-0000000000: /lock/b-0000000001, TTL 40s",
+	}, grants(log, "/lock"))
+}
+
+func TestReadersShareTheHeadOfAQueue(t *testing.T) {
+	log := simulate(t, "", func(p *guesttest.Process) {
+		c := connect(t, p, "n1", longTimeout)
+		c.call(creation(createContainer, "/lock", "", container))
+		for _, kind := range []string{"__READ__", "__READ__", "__WRIT__", "__READ__"} {
+			c.call(creation(create, "/lock/"+kind, "", ephemeral|sequential))
+		}
+		c.call(request{getChildren, "/lock", false})
+	})
+	require.Equal(t, []string{
+		"list /lock: /lock/__READ__0000000000, TTL 40s", "list /lock: /lock/__READ__0000000001, TTL 40s",
+	}, grants(log, "/lock"))
+}
+
+func TestTicketWhoseReplyIsLostBlocksTheQueue(t *testing.T) {
+	log := simulate(t, "at 1.0015s reset c1 n1", func(p *guesttest.Process) {
+		c := connect(t, p, "n1", longTimeout)
+		c.call(creation(createContainer, "/lock", "", container))
+		p.Sleep(time.Second - p.Monotonic())
+		require.Equal(t, connectionLoss, c.call(creation(create, "/lock/a-", "", ephemeral|sequential)))
+		c.conn = wiretest.Dial(p, "n2:2181")
+		require.Equal(t, longTimeout, c.greet(longTimeout))
+		c.call(creation(create, "/lock/a-", "", ephemeral|sequential))
+		c.call(request{getChildren, "/lock", false})
+	})
+	require.Equal(t, []string{"create /lock/a- ephemeral sequential: /lock/a-0000000000, TTL 40s"}, grants(log, "/lock"))
+}
+
+func TestSessionAndNodesSurviveAChangeOfLeader(t *testing.T) {
+	simulate(t, "at 1s partition n1|n2,n3", func(p *guesttest.Process) {
+		c := connect(t, p, "n2", longTimeout)
+		c.call(creation(create, "/lock", "", ephemeral))
+		require.Nil(t, c.receive(), "an election ends the connection")
+		require.Less(t, p.Monotonic(), 5*time.Second)
+		p.Sleep(2 * time.Second)
+		c.conn = wiretest.Dial(p, "n3:2181")
+		require.Equal(t, longTimeout, c.greet(longTimeout))
+		require.Equal(t, "error -110", c.call(creation(create, "/lock", "", ephemeral)))
+	})
+}
+
+// Without dormancy, the heartbeats of a day would exceed the bound on events.
+func TestIdleEnsembleSweepsContainersAndWakesUpADayLater(t *testing.T) {
+	simulate(t, "at 1h restart n1 power-loss", func(p *guesttest.Process) {
+		for range 2 {
+			c := connect(t, p, "n2", longTimeout)
+			require.Regexp(t, `^"/lock"`, c.call(creation(createContainer, "/lock", "", container)))
+			require.Equal(t, "/lock/0000000000", c.call(creation(create, "/lock/", "", ephemeral|sequential)))
+			p.Sleep(23 * time.Hour)
+		}
+	})
+}
+
+func TestOtherOperationsAreNamed(t *testing.T) {
+	log := simulate(t, "", func(p *guesttest.Process) {
+		const getACL = 6
+		c := connect(t, p, "n1", longTimeout)
+		require.Equal(t, "error -6", c.call(request{getACL, "/"}))
+		require.Equal(t, connectionLoss, c.call(request{getData}))
+	})
+	require.Len(t, log.Misses, 1)
+	require.Equal(t, "the ZooKeeper operation getACL", log.Misses[0].What)
+	require.Equal(t, []string{"a malformed request to ZooKeeper"}, log.Unsupported)
+}

@@ -1,0 +1,114 @@
+// Package wiretest holds the conversation of a wire protocol to that of a real server.
+package wiretest
+
+import (
+	"bufio"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/faults"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/process"
+	"locksim/internal/testing/guesttest"
+	"locksim/trial"
+)
+
+// Simulate runs a program to its end as the only client of a spec's servers, and returns the evidence.
+func Simulate(t *testing.T, servers trial.Spec, schedule string, program guesttest.Program) *evidence.Log {
+	t.Helper()
+	runner := trial.NewRunner()
+	defer runner.Close()
+	servers.Schedule = faults.MustParse(schedule)
+	servers.Cast.Programs = []trial.Program{process.Program{Path: "job", Runtime: program}}
+	servers.Cast.Clients = []trial.Client{{Name: "c1", Script: trial.MustScript("program job")}}
+	_, err := runner.Run(&servers)
+	require.NoError(t, err)
+	log := process.Evidence(runner.World())
+	require.True(t, log.Processes[0].Ended.Happened())
+	return log
+}
+
+// Dial returns a simulated connection whose reads wait for up to a minute.
+func Dial(p *guesttest.Process, address string) io.ReadWriter {
+	return blockingConn{p, p.Dial(address)}
+}
+
+type blockingConn struct {
+	host guest.Host
+	conn guest.Conn
+}
+
+func (c blockingConn) Write(data []byte) (int, error) {
+	return len(data), c.conn.Write(data, guest.Caller{})
+}
+
+func (c blockingConn) Read(buffer []byte) (int, error) {
+	for {
+		c.host.Wait(c.conn.Readable, time.Minute)
+		arrived := c.conn.Readable()
+		if n, err := c.conn.Read(buffer); !arrived || !errors.Is(err, guest.ErrAgain) { // Not all that arrives is data.
+			return n, err
+		}
+	}
+}
+
+// RequireTranscript compares a conversation with the one in a file. With record, it first writes the file.
+func RequireTranscript(t *testing.T, file, got string, record bool) {
+	t.Helper()
+	if record {
+		require.NoError(t, os.WriteFile(file, []byte(got), 0o644))
+	}
+	want, err := os.ReadFile(file)
+	require.NoError(t, err)
+	require.Equal(t, string(want), got)
+}
+
+// FreePort returns a port of the loopback interface that nothing listens on.
+func FreePort(t *testing.T) string {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	_, port, err := net.SplitHostPort(listener.Addr().String())
+	require.NoError(t, err)
+	require.NoError(t, listener.Close())
+	return port
+}
+
+// StartServer runs a real server until the test ends, and returns once it has printed a line with some text.
+func StartServer(t *testing.T, ready string, command ...string) {
+	t.Helper()
+	server := exec.CommandContext(t.Context(), command[0], command[1:]...)
+	server.Dir = t.TempDir()
+	output, err := server.StdoutPipe()
+	require.NoError(t, err)
+	server.Stderr = server.Stdout
+	require.NoError(t, server.Start())
+	t.Cleanup(func() { require.Error(t, server.Wait(), "the server runs until it is killed") })
+	for lines := bufio.NewScanner(output); lines.Scan(); {
+		if strings.Contains(lines.Text(), ready) {
+			go io.Copy(io.Discard, output) // It ends with the server.
+			return
+		}
+		t.Log(lines.Text())
+	}
+	require.Fail(t, "the server has ended before it was ready")
+}
+
+// DialServer connects to a port of a real server for at most two minutes.
+func DialServer(t *testing.T, port string) io.ReadWriter {
+	t.Helper()
+	conn, err := net.Dial("tcp", "127.0.0.1:"+port)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, conn.Close()) })
+	require.NoError(t, conn.SetDeadline(time.Now().Add(2*time.Minute)))
+	return conn
+}
