@@ -51,9 +51,9 @@ func (s *session) pop(name string, args []string) Reply {
 	if moves {
 		sources = args[:1]
 	}
-	s.expire(sources)
+	s.expire(qualifyAll(s.database, sources))
 	for _, key := range sources {
-		if _, exists := s.node.keys[key]; !exists {
+		if _, exists := s.node.keys[qualify(s.database, key)]; !exists {
 			continue
 		}
 		if moves {

@@ -47,6 +47,8 @@ const (
 	one       Reply = ":1\r\n"
 )
 
+func integer(n int64) Reply { return Reply(":" + strconv.FormatInt(n, 10) + "\r\n") }
+
 // boxed is a Reply as the body of a message. The most frequent cost no memory.
 func boxed(text []byte) any {
 	switch string(text) {

@@ -43,7 +43,7 @@ func (s *session) hello(_ string, args []string) Reply {
 		text("role"), text(role), text("modules"), resp.Array()))
 }
 
-// connectionCommand accepts every password, and all databases share their keys.
+// connectionCommand accepts every password.
 func (s *session) connectionCommand(name string, args []string) Reply {
 	switch name {
 	case "PING":
@@ -64,20 +64,6 @@ func (s *session) connectionCommand(name string, args []string) Reply {
 		return Reply(resp.Array(resp.Bulk("slave"), resp.Bulk(s.node.primaryName()), resp.Int(port), resp.Bulk("connected"), resp.Int(0)))
 	}
 	return okay
-}
-
-func (s *session) selectDatabase(index string) Reply {
-	switch n, ok := parseInteger(index); {
-	case !ok:
-		return notInteger
-	case s.cluster && n != 0:
-		return "-ERR SELECT is not allowed in cluster mode\r\n"
-	case n < 0 || n > 15:
-		return "-ERR DB index is out of range\r\n"
-	default:
-		s.database = int(n)
-		return okay
-	}
 }
 
 // info returns the fields of INFO that client libraries read.
@@ -112,11 +98,11 @@ func (s *session) client(name string, args []string) Reply {
 		// Libraries try these on connecting, and expect Redis 7.0 to refuse them.
 		return unknownSubcommand(name, args[0])
 	}
-	return s.unsupportedSubcommand(name, args[0])
+	return s.node.unsupportedSubcommand(name, args[0])
 }
 
-func (s *session) unsupportedSubcommand(name, subcommand string) Reply {
-	s.node.unsupported("the Redis command " + name + " " + strings.ToUpper(subcommand))
+func (n *Node) unsupportedSubcommand(name, subcommand string) Reply {
+	n.unsupported("the Redis command " + name + " " + strings.ToUpper(subcommand))
 	return unknownSubcommand(name, subcommand)
 }
 

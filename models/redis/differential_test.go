@@ -28,7 +28,7 @@ var (
 )
 
 // TestDifferential sends generated commands to the model and to a real server, and compares
-// every reply and the final content of every key. Of an error only the code counts.
+// every reply and the final content of three databases. Of an error only the code counts.
 //
 //	go test ./models/redis -run TestDifferential -redis redis-server -seed 1 -cases 1000
 func TestDifferential(t *testing.T) {
@@ -60,12 +60,14 @@ func TestDifferential(t *testing.T) {
 func compare(t *testing.T, w *sim.World, real *realClient, mode string, commands []Command) (difference string) {
 	real.server.Do("CONFIG", "SET", "maxmemory", "0")
 	real.server.Do("FLUSHALL")
-	half, all := len(commands)/2, slices.Concat(commands, inspections())
-	replies := real.do(all[:half])
+	half := len(commands) / 2
+	replies := real.do(commands[:half])
 	if mode == "full" {
 		real.server.Do("CONFIG", "SET", "maxmemory", "1")
 	}
-	replies = append(replies, real.do(all[half:])...)
+	replies = append(replies, real.do(commands[half:])...)
+	all := slices.Concat(commands, inspections(real))
+	replies = append(replies, real.do(all[len(commands):])...)
 	w.Reset(sim.Config{})
 	n := openNode(w, "r1", Config{}, nil)
 	n.server.Machine().StepClock(time.Duration(time.Now().UnixNano()) - Epoch)
@@ -102,23 +104,37 @@ func compare(t *testing.T, w *sim.World, real *realClient, mode string, commands
 	return difference
 }
 
-func inspections() (commands []Command) {
-	for _, key := range generatedKeys {
-		commands = append(commands, Command{"TYPE", key}, Command{"GET", key}, Command{"HGETALL", key}, Command{"SMEMBERS", key},
-			Command{"LRANGE", key, "0", "-1"}, Command{"ZRANGE", key, "0", "-1", "WITHSCORES"}, Command{"PTTL", key}, Command{"TTL", key})
+// inspections returns the commands that list the keys of each database, and read those that the real server has.
+func inspections(real *realClient) (commands []Command) {
+	var listings []Command
+	for _, database := range generatedDatabases {
+		listings = append(listings, Command{"SELECT", database}, Command{"KEYS", "*"})
 	}
-	return commands
+	listed := real.do(listings)
+	for i, database := range generatedDatabases {
+		commands = append(commands, Command{"SELECT", database})
+		present := listed[2*i+1].([]any)
+		for _, key := range generatedKeys {
+			if !slices.Contains(present, any(strconv.Quote(key))) {
+				continue
+			}
+			commands = append(commands, Command{"TYPE", key}, Command{"GET", key}, Command{"HGETALL", key}, Command{"SMEMBERS", key},
+				Command{"LRANGE", key, "0", "-1"}, Command{"ZRANGE", key, "0", "-1", "WITHSCORES"}, Command{"PTTL", key}, Command{"TTL", key})
+		}
+		commands = append(commands, Command{"KEYS", "*"}, Command{"SCAN", "0", "COUNT", "1000"}, Command{"DBSIZE"})
+	}
+	return append(commands, Command{"UNWATCH"}, Command{"SELECT", "0"}) // The real connection serves the next case too.
 }
 
 // sameContent compares the replies to an inspection, except for their order and the time that has passed.
 func sameContent(c Command, want, got any) bool {
-	if ttl, ok := want.(int64); ok && ttl > 0 {
+	if ttl, ok := want.(int64); ok && ttl > 0 && strings.HasSuffix(c[0], "TTL") {
 		other, _ := got.(int64)
 		return max(ttl-other, other-ttl) <= time.Minute.Milliseconds()/timeArguments[c[0]].unit
 	}
 	words := func(reply any) []string {
-		list := strings.Fields(strings.Trim(fmt.Sprint(reply), "[]"))
-		if c[0] == "HGETALL" || c[0] == "SMEMBERS" {
+		list := strings.FieldsFunc(fmt.Sprint(reply), func(r rune) bool { return strings.ContainsRune("[ ]", r) })
+		if slices.Contains([]string{"HGETALL", "SMEMBERS", "KEYS", "SCAN"}, c[0]) {
 			slices.Sort(list)
 		}
 		return list

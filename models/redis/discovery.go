@@ -40,7 +40,7 @@ func (s *session) sentinel(name string, args []string) Reply {
 	case "SENTINELS":
 		return Reply(resp.Array())
 	}
-	return s.unsupportedSubcommand(name, args[0])
+	return s.node.unsupportedSubcommand(name, args[0])
 }
 
 func (s *session) describeInstance(name, host, flags string) string {
@@ -76,7 +76,7 @@ func (s *session) clusterCommand(name string, args []string) Reply {
 	case "KEYSLOT":
 		return Reply(resp.Int(hashSlot(args[len(args)-1])))
 	}
-	return s.unsupportedSubcommand(name, args[0])
+	return s.node.unsupportedSubcommand(name, args[0])
 }
 
 func nodeID(host string) string { return fmt.Sprintf("%x", sha1.Sum([]byte(host))) }

@@ -53,9 +53,9 @@
 //   - A replica detects a gap from the primary's next message. There are no pings and no
 //     partial resynchronization, and a snapshot is a single message.
 //   - Transactions, pub/sub, blocking pops and the other commands that need a connection
-//     work with [Bytes] only. Every password is accepted, all databases share their keys,
-//     and messages are not forwarded to replicas. Randomized commands are unsupported. In
-//     RESP3, writes and scripts answer as in RESP2, except for nil.
+//     work with [Bytes] only. Every password is accepted, and messages are not forwarded to
+//     replicas. Randomized commands and those that span databases (MOVE, COPY, SWAPDB) are
+//     unsupported. In RESP3, writes and scripts answer as in RESP2, except for nil and scores.
 //   - There is no WAITAOF and no chained replication. A crashed primary that was replaced
 //     never rejoins.
 //   - A primary notices a replica's process crash immediately, and a machine failure only

@@ -21,12 +21,14 @@ import (
 // miniredis keeps with a key, and moves or drops as Redis would, holds its item.when.
 type engine struct {
 	keyBuffer
-	mini    *miniredis.Miniredis
-	db      *miniredis.RedisDB // Use database, which includes the buffered keys.
-	server  *server.Server
-	peer    *server.Peer
-	out     bytes.Buffer
-	scripts map[string]*redislua.Script // by their SHA-1 digests
+	mini *miniredis.Miniredis
+	db   *miniredis.RedisDB // Use database, which includes the buffered keys.
+	// selected is the number of db. Only database 0 has buffered keys.
+	selected int
+	server   *server.Server
+	peer     *server.Peer
+	out      bytes.Buffer
+	scripts  map[string]*redislua.Script // by their SHA-1 digests
 	// compiled holds scripts by their text. Unlike scripts, it survives restarts and runs.
 	compiled map[string]*redislua.Script
 }
@@ -64,9 +66,10 @@ func (e *engine) setExpiry(key string, when int64) {
 	e.database().SetTTL(key, time.Duration(when))
 }
 
-// look is the value and the expiry of a key, if it is there. Of a key that is no string, such
+// look is the value and the expiry of a qualified key, if it is there. Of a key that is no string, such
 // as a hash, the value is not known.
 func (e *engine) look(key string) item {
+	key = e.locate(key)
 	value, err := e.database().Get(key)
 	if err == miniredis.ErrKeyNotFound {
 		return item{}
@@ -89,8 +92,8 @@ type command struct {
 // has, as Redis itself describes them (COMMAND).
 var commands = sync.OnceValue(func() map[string]command {
 	all := map[string]command{}
-	// There is one database, nothing is left to chance, and nobody counts connections.
-	without := []string{"SELECT", "MOVE", "SWAPDB", "SPOP", "SRANDMEMBER", "RANDOMKEY", "INFO", "PUBSUB", "DUMP", "RESTORE"}
+	// A command stays within one database, nothing is left to chance, and INFO and SELECT need a session.
+	without := []string{"SELECT", "MOVE", "SWAPDB", "SPOP", "SRANDMEMBER", "RANDOMKEY", "INFO", "DUMP", "RESTORE"}
 	e := newEngine()
 	list, _ := server.ParseReply(bufio.NewReader(strings.NewReader(string(e.run("COMMAND")))))
 	for _, entry := range list.([]any) {
@@ -112,5 +115,7 @@ var commands = sync.OnceValue(func() map[string]command {
 		all[name] = command{first: 1, last: 1, arity: arity}
 	}
 	all["LMOVE"] = command{writes: true, grows: true, first: 1, last: 2, arity: 5}
+	all["BITFIELD"] = command{writes: true, grows: true, first: 1, last: 1, arity: -2}
+	all["BITFIELD_RO"] = command{first: 1, last: 1, arity: -2}
 	return all
 })

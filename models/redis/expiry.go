@@ -3,7 +3,6 @@ package redis
 import (
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"locksim/internal/base/resp"
@@ -114,7 +113,7 @@ func (n *Node) set(x *execution, value string, options []string, now int64) Repl
 		return syntaxError
 	}
 	key := x.args[1]
-	current := n.keys[key].when
+	current := n.keys[x.key()].when
 	when, failure := o.when(x, current, now)
 	if failure != "" {
 		return failure
@@ -176,7 +175,7 @@ func (n *Node) expireCommand(x *execution, now int64) Reply {
 		return "-ERR GT and LT options at the same time are not compatible\r\n"
 	}
 	when, failure := x.deadline(x.name, x.args[2], now)
-	switch current := n.keys[x.args[1]].when; {
+	switch current := n.keys[x.key()].when; {
 	case failure != "":
 		return failure
 	case current == 0, has("NX") && current != never, has("XX") && current == never:
@@ -190,7 +189,7 @@ func (n *Node) expireCommand(x *execution, now int64) Reply {
 
 // timeToLive serves TTL and its variants.
 func (n *Node) timeToLive(x *execution, now int64) Reply {
-	when, format := n.keys[x.args[1]].when, timeArguments[x.name]
+	when, format := n.keys[x.key()].when, timeArguments[x.name]
 	switch when {
 	case 0:
 		return Reply(resp.Int(-2))
@@ -202,5 +201,5 @@ func (n *Node) timeToLive(x *execution, now int64) Reply {
 		amount += x.date
 	}
 	rounded := amount/format.unit + amount%format.unit*2/format.unit
-	return Reply(":" + strconv.FormatInt(rounded, 10) + "\r\n")
+	return integer(rounded)
 }

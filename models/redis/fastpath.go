@@ -118,7 +118,7 @@ func (n *Node) releasePlain(from, key, owner string) (Reply, bool) {
 	if !exists {
 		return zero, true
 	}
-	value, err := n.engine.get(key)
+	value, err := n.engine.get(n.engine.locate(key))
 	if err != nil || stored.over(n.now()) {
 		return "", false
 	}

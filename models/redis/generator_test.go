@@ -12,7 +12,10 @@ import (
 // for one of the alternatives of that name.
 type generator struct{ *rand.Rand }
 
-var generatedKeys = []string{"{a}1", "{a}2", "{a}3", "b"}
+var (
+	generatedKeys      = []string{"{a}1", "{a}2", "{a}3", "b"}
+	generatedDatabases = []string{"0", "1", "15"}
+)
 
 var grammar = map[string][]string{
 	"key":    generatedKeys,
@@ -48,7 +51,17 @@ var grammar = map[string][]string{
 		"ZRANGE <key> 0 -1 WITHSCORES", "ZRANGEBYSCORE <key> <bound> <bound>", "ZREMRANGEBYSCORE <key> <bound> <bound>", "ZPOPMIN <key>",
 		"ZPOPMAX <key> 2", "ZADD <key> INCR 0.5 <member>", "ZREVRANGEBYSCORE <key> +inf -inf WITHSCORES", "ZMSCORE <key> <member> <member>",
 		"GET", "SET <key>", "DEL", "EXPIRE <key>", "HSET <key> <member>", "INCR <key> <key>", "SELECT 0", "SELECT 16",
+		"BITFIELD <key> <bits> <bits> <bits>", "BITFIELD <key> <bits>", "BITFIELD_RO <key> GET <type> <offset> <bits>",
+		"SELECT <database>", "SELECT <database>", "SELECT <database>", "SELECT <database>", "SELECT <database>", "SELECT <database>",
+		"FLUSHDB <flush>", "FLUSHALL <flush>", "DBSIZE", "KEYS b*", "WATCH <key>",
 	},
+	"database": generatedDatabases,
+	"flush":    {"", "", "SYNC", "async", "x"},
+	"type":     {"u8", "u16", "i5", "u1", "i64", "u63", "u16", "i8", "u64"},
+	"offset":   {"0", "3", "#0", "#1", "#2", "9", "0", "#1", "-1"},
+	"amount":   {"1", "1", "-1", "100", "-100", "65535", "4611686018427387904", "-4611686018427387904", "x"},
+	"overflow": {"", "OVERFLOW SAT", "overflow fail", "OVERFLOW WRAP"},
+	"bits":     {"", "GET <type> <offset>", "<overflow> SET <type> <offset> <amount>", "<overflow> INCRBY <type> <offset> <amount>"},
 	"number": {
 		"0", "3", "-7", "0.1", "2.5", "1e15", "1e14", "1767225600123456", "1767225600123", "2^53", "1/3", "1e21", "(<number> * <number>)",
 	},
@@ -63,6 +76,7 @@ var grammar = map[string][]string{
 		"cjson.decode('{\"a\":null}').a == nil", "<table>", "cmsgpack.unpack(cmsgpack.pack(<text>))", "bit.band(<int>, 6)",
 		"redis.call('ECHO', <number>)", "redis.sha1hex(<number>)", "redis.status_reply('A')", "redis.error_reply('B c')",
 		"undefined", "type(select(2, pcall(redis.call, 'GET')))", "true", "false", "nil",
+		"redis.REDIS_VERSION", "redis.REDIS_VERSION_NUM",
 	},
 }
 

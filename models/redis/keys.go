@@ -47,6 +47,8 @@ type execution struct {
 	sent int32    // its request, as in history.Event
 	date int64    // by the node's wall clock, in milliseconds
 	told bool     // it has been recorded what became of locks
+
+	database int
 }
 
 // The errors that a node answers by itself, as Redis 7.0.15 does.
@@ -80,6 +82,10 @@ func (n *Node) do(from, name string, args []string) Reply {
 		return wrongArity(name)
 	case name == "PUBLISH":
 		return n.publish(args[1], args[2])
+	case name == "PUBSUB":
+		return n.pubsub(args[1], args[2:])
+	case name == "COMMAND" && len(args) > 1: // miniredis would answer with its whole table.
+		return n.unsupportedSubcommand(name, args[1])
 	}
 	if n.serving != nil && n.script.running { // Outside a script the session has checked.
 		if refusal := n.serving.checkVersion(name, args); refusal != "" {
@@ -94,6 +100,7 @@ func (n *Node) do(from, name string, args []string) Reply {
 		return n.setIf(from, args, setCondition(args))
 	}
 	x := execution{command: c, name: name, args: args, by: from, sent: n.server.World().Because(), date: n.date(clock.Wall)}
+	x.database = n.serving.selected()
 	now := x.date + n.lead()
 	touched := n.touched(&x)
 	if n.serves() {
@@ -101,7 +108,7 @@ func (n *Node) do(from, name string, args []string) Reply {
 			n.lapse(key, now)
 		}
 	} else {
-		x.args = n.unexpired(args, now)
+		x.args = n.unexpired(&x, now)
 	}
 	if !c.writes && c.first > 0 {
 		n.hasRead(touched)
@@ -136,11 +143,11 @@ func (n *Node) refusal(c command) Reply {
 // has changed anything.
 func (n *Node) execute(x *execution) (reply Reply, changed bool) {
 	keys, now, plain := n.touched(x), x.date+n.lead(), x.plain()
+	n.engine.use(x.database)
 	if plain {
 		reply = n.engine.runPlain(x.name, x.args, now)
 	} else if reply = cmp.Or(n.checkIntegers(x), n.runTimed(x, now)); reply == "" {
-		n.engine.setDate(x.date)
-		reply = n.engine.run(x.args...)
+		reply = n.runUntimed(x)
 	}
 	if !x.writes || reply[0] == '-' || plain && !reply.Yes() {
 		return reply, false
@@ -171,6 +178,18 @@ func (n *Node) execute(x *execution) (reply Reply, changed bool) {
 		}
 	}
 	return reply, changed
+}
+
+// runUntimed executes a command that concerns no expiry.
+func (n *Node) runUntimed(x *execution) Reply {
+	switch x.name {
+	case "BITFIELD", "BITFIELD_RO":
+		return n.bitfield(x)
+	case "FLUSHDB", "FLUSHALL":
+		return n.engine.flush(x)
+	}
+	n.engine.setDate(x.date)
+	return n.engine.run(x.args...)
 }
 
 // left is what a command has left of a key. Of a plain one its words say it.
@@ -212,12 +231,21 @@ func (x *execution) replaces() bool {
 	return x.name == "SET" && !slices.ContainsFunc(x.args[3:], func(a string) bool { return strings.EqualFold(a, "NX") })
 }
 
-// touched are the keys that a command may touch.
+// touched are the qualified keys that a command may touch.
 func (n *Node) touched(x *execution) []string {
 	if x.first > 0 {
-		return x.keysIn(x.name, x.args)
+		return qualifyAll(x.database, x.keysIn(x.name, x.args))
 	}
-	all := slices.Concat(x.args[1:], slices.Collect(maps.Keys(n.keys)))
+	var all []string
+	if !strings.HasPrefix(x.name, "FLUSH") {
+		all = slices.Clone(qualifyAll(x.database, x.args[1:]))
+	}
+	for key := range n.keys {
+		// A command that only reads is an occasion to expire the keys of every database.
+		if database, _ := unqualify(key); database == x.database || !x.writes || x.name == "FLUSHALL" {
+			all = append(all, key)
+		}
+	}
 	slices.Sort(all)
 	return slices.Compact(all)
 }
@@ -231,7 +259,7 @@ func (n *Node) tell(key string, was, is item, x *execution) {
 	case is.by != was.by:
 		n.free(key, was, history.FreedOverwritten, x.by)
 	case was.by != x.by && was.when != is.when && !was.counts():
-		n.server.Record(history.Event{Kind: history.Prolonged, Lock: key, Value: was.value, Set: was.set, Why: x.name, Peer: x.by})
+		n.server.Record(history.Event{Kind: history.Prolonged, Lock: nameOf(key), Value: was.value, Set: was.set, Why: x.name, Peer: x.by})
 	}
 }
 
@@ -240,7 +268,7 @@ func (n *Node) free(key string, i item, why, by string) {
 	if i.counts() {
 		return
 	}
-	n.server.Record(history.Event{Kind: history.Freed, Lock: key, Value: i.value, Set: i.set, Why: why, Peer: by})
+	n.server.Record(history.Event{Kind: history.Freed, Lock: nameOf(key), Value: i.value, Set: i.set, Why: why, Peer: by})
 }
 
 // lapse deletes a key that is past its expiry, as Redis does before every command on it.
@@ -275,17 +303,19 @@ func (n *Node) beforeStep() {
 // drop deletes a key that no client has asked to delete.
 func (n *Node) drop(key, why string) {
 	n.free(key, n.keys[key], why, "")
-	x := execution{command: commands()["DEL"], name: "DEL", args: []string{"DEL", key}, date: n.date(clock.Wall), told: true}
+	database, name := unqualify(key)
+	x := execution{command: commands()["DEL"], name: "DEL", args: []string{"DEL", name}, date: n.date(clock.Wall), told: true}
+	x.database = database
 	n.execute(&x)
 	n.log(&x)
 }
 
 // unexpired is a command as a replica takes it: one whose time is over by its own clock
 // does not exist for clients (since Redis 3.2), though it stays until the primary deletes it.
-func (n *Node) unexpired(args []string, now int64) []string {
-	args = slices.Clone(args)
-	for i, key := range args {
-		if n.keys[key].over(now) {
+func (n *Node) unexpired(x *execution, now int64) []string {
+	args := slices.Clone(x.args)
+	for i, name := range args {
+		if n.keys[qualify(x.database, name)].over(now) {
 			args[i] = "(expired)"
 		}
 	}

@@ -110,6 +110,7 @@ func (n *Node) evalLua(from string, c Command) Reply {
 	}
 	return Reply(script.Run(redislua.Server{
 		Call:         func(args ...string) string { return string(n.scriptCall(from, args)) },
+		Version:      n.serving.release(),
 		ShortNumbers: n.serving.hasShortNumbers(),
 		Unsupported:  func(function string) { n.unsupported("the Lua function " + function) },
 	}, c[3:3+keys], c[3+keys:]))

@@ -25,7 +25,7 @@ type Node struct {
 	alone  group  // that of a node without replicas
 	follower
 	engine   *engine
-	keys     map[string]item // what the engine holds
+	keys     map[string]item // what the engine holds, by qualified name
 	journal  []execution
 	fsyncs   fsyncs
 	stall    stall
@@ -91,8 +91,9 @@ func openNode(w *sim.World, name string, c Config, g *group) *Node {
 // empty deletes every key, and every script.
 func (n *Node) empty() {
 	for key := range n.keys {
-		n.engine.del(key)
+		n.engine.del(n.engine.locate(key))
 	}
+	n.engine.use(0)
 	n.engine.spilled = false
 	clear(n.keys)
 	clear(n.engine.scripts)

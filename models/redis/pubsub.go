@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -70,6 +71,36 @@ func (n *Node) publish(channel, message string) Reply {
 		}
 	}
 	return Reply(resp.Int(receivers))
+}
+
+// pubsub serves PUBSUB, which knows only the subscribers on this node.
+func (n *Node) pubsub(subcommand string, args []string) Reply {
+	channels, patterns := map[string]int{}, map[string]bool{}
+	for _, s := range n.sessions {
+		if !s.conn.Open() || s.quit {
+			continue
+		}
+		for _, channel := range s.channels {
+			channels[channel]++
+		}
+		for _, pattern := range s.patterns {
+			patterns[pattern] = true
+		}
+	}
+	switch word := strings.ToUpper(subcommand); {
+	case word == "NUMSUB":
+		var counts []string
+		for _, channel := range args {
+			counts = append(counts, resp.Bulk(channel), resp.Int(channels[channel]))
+		}
+		return Reply(resp.Array(counts...))
+	case word == "NUMPAT" && len(args) == 0:
+		return Reply(resp.Int(len(patterns)))
+	case word == "CHANNELS" && len(args) <= 1:
+		maps.DeleteFunc(channels, func(channel string, _ int) bool { return len(args) == 1 && !matchChannel(args[0], channel) })
+		return Reply(resp.Strings(slices.Sorted(maps.Keys(channels))...))
+	}
+	return n.unsupportedSubcommand("PUBSUB", subcommand)
 }
 
 // matchChannel is path.Match without a special meaning for the slash. A

@@ -32,7 +32,7 @@ type session struct {
 	cluster bool
 	// version is zero unless the client has set one.
 	version redistap.Version
-	// database is the selected one. All databases share their keys.
+	// database is the selected one.
 	database int
 	resp3    bool
 	name     string

@@ -52,7 +52,7 @@ func (n *Node) checkIntegers(x *execution) Reply {
 	var counter string
 	switch x.name {
 	case "INCR", "DECR", "INCRBY", "DECRBY":
-		counter = n.keys[x.args[1]].value
+		counter = n.keys[x.key()].value
 	case "HINCRBY":
 		counter = n.engine.database().HGet(x.args[1], x.args[2])
 	}

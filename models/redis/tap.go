@@ -19,12 +19,13 @@ func (n *Node) executeTapped(x *execution, keys []string) (Reply, bool) {
 	}
 	accesses := make([]redistap.Access, len(keys))
 	for i, key := range keys {
-		accesses[i] = redistap.Access{Name: x.name, Args: x.args, Key: key, Database: n.serving.database, Before: n.state(key)}
+		database, name := unqualify(key)
+		accesses[i] = redistap.Access{Name: x.name, Args: x.args, Key: name, Database: database, Before: n.state(key)}
 	}
 	reply, changed := n.execute(x)
-	for _, access := range accesses {
+	for i, access := range accesses {
 		if access.After = access.Before; x.writes {
-			access.After, access.Modified = n.state(access.Key), x.modifies(reply)
+			access.After, access.Modified = n.state(keys[i]), x.modifies(reply)
 		}
 		n.serving.result.Accesses = append(n.serving.result.Accesses, access)
 	}
@@ -39,6 +40,8 @@ func (x *execution) modifies(reply Reply) bool {
 		return reply[0] != '-'
 	case "SET": // With GET it answers the old value, whether or not it has set a new one.
 		return reply == okay || reply.Yes() && x.replaces()
+	case "BITFIELD":
+		return reply[0] != '-' && (indexFold(x.args[2:], "SET") >= 0 || indexFold(x.args[2:], "INCRBY") >= 0)
 	case "GETEX":
 		return reply.Yes() && len(x.args) > 2
 	}
@@ -57,8 +60,9 @@ func (n *Node) state(key string) redistap.State {
 	return state
 }
 
-// members returns the content of a collection, or nil for any other key.
+// members returns the content of a collection, or nil for any other qualified key.
 func (e *engine) members(key string) map[string]string {
+	key = e.locate(key)
 	query, width := Command(nil), 1
 	switch e.database().Type(key) {
 	case "hash":

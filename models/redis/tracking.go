@@ -48,13 +48,14 @@ func (n *Node) hasRead(keys []string) {
 func (n *Node) invalidate(key string) {
 	for _, s := range n.sessions {
 		s.dirty = s.dirty || slices.Contains(s.watched, key)
-		i := slices.Index(s.read, key)
-		if i < 0 {
+		// Tracking goes by the name alone, whatever the database.
+		isNamesake := func(read string) bool { return nameOf(read) == nameOf(key) }
+		if !slices.ContainsFunc(s.read, isNamesake) {
 			continue
 		}
-		s.read = slices.Delete(s.read, i, i+1)
+		s.read = slices.DeleteFunc(s.read, isNamesake)
 		if s.resp3 && (s != n.serving || !s.noLoop) {
-			s.push(Reply(resp.Push(true, resp.Array(resp.Bulk("invalidate"), resp.Strings(key)))))
+			s.push(Reply(resp.Push(true, resp.Array(resp.Bulk("invalidate"), resp.Strings(nameOf(key))))))
 		}
 	}
 }

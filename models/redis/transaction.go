@@ -23,6 +23,8 @@ type transaction struct {
 // after MULTI. It returns "" for a command that is to be executed now.
 func (s *session) transactionCommand(name string, c Command) Reply {
 	switch {
+	case (name == "MULTI" || name == "WATCH") && s.multi && s.node.fills > 0:
+		return s.refuse(name, oom)
 	case name == "MULTI" && s.multi:
 		return "-ERR MULTI calls can not be nested\r\n"
 	case name == "WATCH" && s.multi:
@@ -38,8 +40,9 @@ func (s *session) transactionCommand(name string, c Command) Reply {
 	case s.multi:
 		return s.enqueue(name, c)
 	case name == "WATCH":
-		s.expire(c[1:])
-		s.watched = append(s.watched, c[1:]...)
+		keys := qualifyAll(s.database, c[1:])
+		s.expire(keys)
+		s.watched = append(s.watched, keys...)
 	case name == "UNWATCH":
 		s.watched, s.dirty = nil, false
 	default:
@@ -115,7 +118,7 @@ func (s *session) exec() Reply {
 	return Reply(resp.Array(replies...))
 }
 
-// expire deletes those of the keys that are past their expiry, which counts as
+// expire deletes those of the qualified keys that are past their expiry, which counts as
 // a modification for everyone who already watches them.
 func (s *session) expire(keys []string) {
 	if !s.node.serves() {

@@ -68,20 +68,21 @@ func (n *Node) read(r sim.Request) {
 		s.drain()
 		replies := s.takeAnswer().Replies
 		if a.Replies = append(a.Replies, replies...); len(replies) > 0 && replies[0].empty() {
-			a.Vain = append(a.Vain, slices.DeleteFunc(slices.Clone(c[1:]), func(key string) bool { return n.keys[key].by == s.conn.Client() })...)
+			isOwn := func(name string) bool { return n.keys[qualify(s.database, name)].by == s.conn.Client() }
+			a.Vain = append(a.Vain, slices.DeleteFunc(slices.Clone(c[1:]), isOwn)...)
 		}
 		rest = after
 	}
 	s.unread = rest
 	for _, name := range slices.Sorted(maps.Keys(n.keys)) {
 		if i := n.keys[name]; i != before[name] && !i.counter {
-			a.Keys = append(a.Keys, Key{Name: name, Value: i.value, Term: n.term(i)})
+			a.Keys = append(a.Keys, Key{Name: nameOf(name), Value: i.value, Term: n.term(i)})
 		}
 		delete(before, name)
 	}
 	for _, name := range slices.Sorted(maps.Keys(before)) {
 		if i := before[name]; !i.counter && !i.over(n.now()) {
-			a.Keys = append(a.Keys, Key{Name: name, Value: i.value, Gone: true})
+			a.Keys = append(a.Keys, Key{Name: nameOf(name), Value: i.value, Gone: true})
 		}
 	}
 	n.reply(r, a)

@@ -8,6 +8,8 @@ import (
 	"sync"
 
 	lua "github.com/yuin/gopher-lua"
+
+	"locksim/internal/simulator/redistap"
 )
 
 var (
@@ -166,6 +168,10 @@ func redisLibrary(l *lua.LState, server Server) *lua.LTable {
 	}
 	for mask, name := range []string{"REPL_NONE", "REPL_AOF", "REPL_REPLICA", "REPL_ALL"} {
 		library.RawSetString(name, lua.LNumber(mask))
+	}
+	if v := server.Version; !v.Before(redistap.Version{7, 0}) {
+		library.RawSetString("REDIS_VERSION", lua.LString(v.Full()))
+		library.RawSetString("REDIS_VERSION_NUM", lua.LNumber(v[0]<<16|v[1]<<8|v[2]))
 	}
 	return library
 }

@@ -13,6 +13,8 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 	"github.com/yuin/gopher-lua/parse"
+
+	"locksim/internal/simulator/redistap"
 )
 
 // Script is a compiled script. It is immutable.
@@ -28,6 +30,8 @@ type Script struct {
 type Server struct {
 	// Call executes a command and returns its reply.
 	Call func(args ...string) string
+	// Version is what scripts read in redis.REDIS_VERSION, from Redis 7.0 on.
+	Version redistap.Version
 	// ShortNumbers passes numbers to commands in their shortest exact form, as from Redis 7.2 on.
 	ShortNumbers bool
 	// Unsupported is told of a function of Redis that is not simulated.

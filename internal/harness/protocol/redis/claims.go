@@ -263,6 +263,12 @@ func (c *change) recordWrites() {
 		write(c.Args[len(c.Args)-1], c.increments())
 	case "SET", "SETEX", "PSETEX", "GETSET", "MSET", "SETRANGE", "RENAME", "DEL", "UNLINK":
 		write("", false)
+	case "BITFIELD": // Only SET and INCRBY are followed by a type, an offset and a value.
+		for i := 2; i+3 < len(c.Args); i++ {
+			if verb := strings.ToUpper(c.Args[i]); verb == "SET" || verb == "INCRBY" {
+				add(evidence.Effect{Field: c.Args[i+2], Relative: verb == "INCRBY", Value: c.Args[i+3]})
+			}
+		}
 	case "LPUSH", "RPUSH", "XADD":
 		add(evidence.Effect{Relative: true, Appends: true, Value: strings.Join(c.Args[2:], " ")})
 	default:
