@@ -37,11 +37,13 @@ type driver struct {
 	partial []byte
 	transaction
 	wait
+	// statementDeadline is when max_execution_time ends the current statement, or stepped.Never.
+	statementDeadline  time.Duration
 	terminated, exited bool
 }
 
 func (db *instance) Open(x *sqldb.Session, seed uint64) (sqldb.Driver, error) {
-	d := &driver{Session: x, db: db, seed: seed}
+	d := &driver{Session: x, db: db, seed: seed, statementDeadline: stepped.Never}
 	db.drivers = append(db.drivers, d)
 	return d, nil
 }
@@ -140,6 +142,9 @@ func (d *driver) Run(wall, monotonic time.Duration) (turn sqldb.Turn, err error)
 		}
 	} else {
 		turn.Output = ran.Output // It says why the server closes the connection.
+	}
+	if d.blocked && d.statementDeadline < turn.Deadline {
+		turn.Deadline, turn.ByWallClock = d.statementDeadline, false
 	}
 	if turn.Ready || turn.Exited {
 		d.timedOut = false

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"locksim/internal/harness/protocol/mysql/dialect"
 	"locksim/internal/harness/protocol/mysql/wire"
@@ -56,12 +57,16 @@ func (d *driver) takeNotes(notes []byte) error {
 			sqldb.Report
 			// InsertID is nil for a read.
 			InsertID *uint64
+			// StatementDeadline is set in a note that is about no row.
+			StatementDeadline *time.Duration
 		}
 		if err := decoder.Decode(&note); err != nil {
 			return err
 		}
 		unchanged := maps.EqualFunc(note.Old, note.New, func(a, b json.RawMessage) bool { return bytes.Equal(a, b) })
 		switch {
+		case note.StatementDeadline != nil:
+			d.statementDeadline = *note.StatementDeadline
 		case note.InsertID == nil && isFiller(note.Old):
 		case note.InsertID == nil, guarded && unchanged:
 			d.NoteRead(note.Report)

@@ -3,6 +3,7 @@
 package dialect
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,7 +23,7 @@ var (
 // value is the word of each literal and parameter.
 const value = "?"
 
-// token is a piece of a statement other than a comment.
+// token is a piece of a statement other than a comment. What /*! ... */ encloses is no comment.
 type token struct {
 	// word is a name or keyword in lower case and without quotes, or else value, or a sign.
 	word string
@@ -37,11 +38,22 @@ type token struct {
 func (t token) is(words ...string) bool { return !t.quoted && slices.Contains(words, t.word) }
 
 func lex(sql string) (tokens []token) {
-	depth := 0
-	for _, match := range lexeme.FindAllStringSubmatchIndex(sql, -1) {
-		text := sql[match[0]:match[1]]
-		t := token{word: strings.ToLower(text), from: match[0], to: match[1], depth: depth}
-		switch {
+	depth, inVersioned := 0, false
+	for at := 0; ; {
+		match := lexeme.FindStringSubmatchIndex(sql[at:])
+		if match == nil {
+			return tokens
+		}
+		text := sql[at+match[0] : at+match[1]]
+		t := token{word: strings.ToLower(text), from: at + match[0], to: at + match[1], depth: depth}
+		at = t.to
+		switch opening := versionedOpening(text); {
+		case opening > 0:
+			at, inVersioned = t.from+opening, true
+			continue
+		case inVersioned && strings.HasPrefix(sql[t.from:], "*/"):
+			at, inVersioned = t.from+len("*/"), false
+			continue
 		case match[2] >= 0:
 			continue
 		case match[4] >= 0:
@@ -56,7 +68,24 @@ func lex(sql string) (tokens []token) {
 		}
 		tokens = append(tokens, t)
 	}
-	return tokens
+}
+
+// oldestServer is MySQL 8.4.0, as a versioned comment writes it.
+const oldestServer = "080400"
+
+// versioned matches the beginning of a comment that MySQL executes, unless it names a later version.
+var versioned = regexp.MustCompile(`^/\*!(?:(\d{6})\s|(\d{5}))?`)
+
+// versionedOpening returns the length of that beginning, or 0 if the text is not executed by every supported server.
+func versionedOpening(text string) int {
+	if !strings.HasPrefix(text, "/*!") {
+		return 0
+	}
+	match := versioned.FindStringSubmatch(text)
+	if cmp.Or(match[1], "0"+match[2]) > oldestServer {
+		return 0
+	}
+	return len(match[0])
 }
 
 // extent returns how many tokens come before the first of some keywords that is not in brackets, or

@@ -22,13 +22,10 @@ func ReportReads(sql string, report func(database, table, alias string) string) 
 	}
 	var insertions []insertion
 	tokens, isQuery := lex(sql), false
-	var common []string // The names that WITH defines hide tables.
+	common := commonTables(tokens)
 	for i, t := range tokens {
 		if i == 0 || tokens[i-1].is(";") {
 			isQuery = t.is("select", "with", "(")
-		}
-		if startsWith(tokens[i:], "", "as", "(") {
-			common = append(common, t.word)
 		}
 		rest := tokens[i+1:]
 		start := extent(rest, t.depth, "from", "union", "except", "intersect")
@@ -68,7 +65,7 @@ func clauseLength(block []token) int {
 }
 
 // conditionsFor returns the conditions for the tables in a FROM clause, without those of its subqueries.
-func conditionsFor(sql string, clause []token, common []string, report func(database, table, alias string) string) (conditions []string) {
+func conditionsFor(sql string, clause []token, common []commonTable, report func(database, table, alias string) string) (conditions []string) {
 	text := func(t token) string { return sql[t.from:t.to] }
 	for i, t := range clause {
 		if t.depth != clause[0].depth || !t.is("from", "join", "straight_join", ",") || i+1 == len(clause) || clause[i+1].is("(") {
@@ -77,7 +74,7 @@ func conditionsFor(sql string, clause []token, common []string, report func(data
 		database, table, rest := "", clause[i+1], clause[i+2:]
 		if startsWith(rest, ".", "") {
 			database, table, rest = inQuote.Replace(text(table)), rest[1], rest[2:]
-		} else if slices.Contains(common, table.word) {
+		} else if slices.ContainsFunc(common, func(c commonTable) bool { return c.hides(table) }) {
 			continue
 		}
 		if startsWith(rest, "partition", "(") {

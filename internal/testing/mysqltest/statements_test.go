@@ -1,0 +1,40 @@
+//go:build mysql
+
+package mysqltest
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/evidence"
+)
+
+// The expected replies and times are those of MySQL 8.4.2 on the real clock.
+func TestMaxExecutionTimeIsOnVirtualTime(t *testing.T) {
+	const lockRow = "SELECT id FROM accounts WHERE id = 1 FOR UPDATE"
+	replies, log := converse(t, []string{"SELECT GET_LOCK('a', 0)", "BEGIN", lockRow, "20s"}, []string{
+		"SELECT /*+ MAX_EXECUTION_TIME(1000) */ GET_LOCK('a', 5)",
+		"SET max_execution_time = 2000", lockRow, "SELECT GET_LOCK('a', 1)", "SELECT SLEEP(9)",
+		"DO GET_LOCK('a', 3)", // Only a SELECT is limited.
+		"SET max_execution_time = 60000", "SELECT GET_LOCK('a', 30)",
+	})
+	require.Empty(t, log.Unsupported)
+	require.Equal(t, "error 3024@2 0@2 error 3024@4 0@5 1@7 0@10 0@10 1@20", strings.Join(replies[1], " "))
+}
+
+func TestRewrittenQueriesKeepTheirMeaning(t *testing.T) {
+	// A query that names a table and reads none of its rows counts as a read of the table.
+	for sql, want := range map[string]struct{ reply, reads string }{
+		"WITH accounts (id) AS (SELECT 7) SELECT id FROM accounts":                        {"7@0", "accounts"},
+		"WITH accounts AS (SELECT id FROM accounts WHERE id = 2) SELECT id FROM accounts": {"2@0", "accounts/2"},
+		"SELECT id FROM accounts /*!50000 WHERE id = 2 */":                                {"2@0", "accounts/2"},
+		"SELECT id /*! FROM accounts WHERE id = 1*/ AND id > 0 /*!99999 OR id = 2 */":     {"1@0", "accounts/1"},
+	} {
+		replies, log := converse(t, []string{sql})
+		require.Empty(t, log.Unsupported, sql)
+		require.Equal(t, []string{want.reply}, replies[0], sql)
+		require.Equal(t, want.reads, strings.Join(keysOf(log, evidence.Read), " "), sql)
+	}
+}
