@@ -194,3 +194,15 @@ type Exit struct {
 
 // Terminated is the exit status of a process that did not handle SIGTERM.
 const Terminated = 128 + 15
+
+// Interruptible is a [Host] whose run the user can interrupt. Its Wait notices that by itself.
+type Interruptible interface {
+	// AbortIfInterrupted does not return after an interruption.
+	AbortIfInterrupted()
+}
+
+// Skimming is a [Host] that may not need to know who prints each line.
+type Skimming interface {
+	// OnlyMarkersMatter reports whether a line without a marker has no effect on the locks of a process.
+	OnlyMarkersMatter() bool
+}

@@ -1,6 +1,7 @@
 package guest
 
 import (
+	"bytes"
 	"fmt"
 	"time"
 )
@@ -8,15 +9,16 @@ import (
 const (
 	// MaxOutput is how many bytes one process may print.
 	MaxOutput = 64 << 20
-	// maxBurst is how many times a process may print while no virtual time passes. Each write is
-	// a request that takes about 0.1 ms, so this many already cost seconds in every run.
-	maxBurst = 25_000
+	// maxBurst is how many lines a process may print while no virtual time passes. This many cost seconds in every run.
+	maxBurst = 250_000
+	// floodBurst is more lines than a program logs in one step of its work.
+	floodBurst = 1000
 )
 
 // OutputMeter holds a process to the limits on its output. The zero value is ready to use.
 type OutputMeter struct {
 	bytes int
-	// burst counts the writes at the virtual time last.
+	// burst counts the lines at the virtual time last. A write without a newline counts as one.
 	burst int
 	last  time.Duration
 }
@@ -26,12 +28,15 @@ func (m *OutputMeter) Add(data []byte, now time.Duration) error {
 	if now != m.last {
 		m.burst, m.last = 0, now
 	}
-	m.bytes, m.burst = m.bytes+len(data), m.burst+1
+	m.bytes, m.burst = m.bytes+len(data), m.burst+max(1, bytes.Count(data, []byte("\n")))
 	switch {
 	case m.bytes > MaxOutput:
 		return fmt.Errorf("it prints more than the limit of %d MiB", MaxOutput>>20)
 	case m.burst > maxBurst:
-		return fmt.Errorf("it loops for ever, or logs too much: it prints more than the limit of %d times without waiting", maxBurst)
+		return fmt.Errorf("it loops for ever, or logs too much: it prints more than the limit of %d lines without waiting", maxBurst)
 	}
 	return nil
 }
+
+// Floods reports whether the process prints so much at once that a request for each line would slow the test down.
+func (m *OutputMeter) Floods() bool { return m.burst > floodBurst }

@@ -124,12 +124,17 @@ func (h *host) PeekWall() time.Duration  { return protocol.Epoch + h.p.Machine()
 func (h *host) Random(b []byte)          { h.random.Read(b) }
 func (h *host) Unsupported(what string)  { h.log.AddUnsupported(what) }
 
-func (h *host) Wait(ready func() bool, timeout time.Duration) {
+// AbortIfInterrupted implements guest.Interruptible.
+func (h *host) AbortIfInterrupted() {
 	select {
 	case <-h.program.Interrupted:
 		h.p.Abort("was interrupted")
 	default:
 	}
+}
+
+func (h *host) Wait(ready func() bool, timeout time.Duration) {
+	h.AbortIfInterrupted()
 	timeout = h.doze(timeout)
 	if remaining, limited := h.untilIdle(); limited && remaining <= 0 {
 		ready, timeout = func() bool { return false }, -1
@@ -174,6 +179,9 @@ func (h *host) Print(data []byte, from guest.Caller) {
 		}
 	}
 }
+
+// OnlyMarkersMatter implements guest.Skimming.
+func (h *host) OnlyMarkersMatter() bool { return len(h.program.Phrases) == 0 }
 
 func (h *host) flushOutput() {
 	if len(h.line) > 0 {

@@ -172,6 +172,10 @@ func (b *bracket) step(advance func(*clockCopy) error) error {
 		if err := advance(c); err != nil {
 			return err
 		}
+		if c.last.Op == "exhausted" { // The other copy would fill as much memory again.
+			b.endAllBut(c)
+			break
+		}
 	}
 	return nil
 }
@@ -213,6 +217,12 @@ func (b *bracket) end() {
 	for _, c := range b.copies {
 		c.end()
 	}
+}
+
+func (b *bracket) endAllBut(survivor *clockCopy) {
+	b.copies = slices.DeleteFunc(b.copies, func(c *clockCopy) bool { return c == survivor })
+	b.end()
+	b.copies = []*clockCopy{survivor}
 }
 
 // clockCopy is a dialogue whose first readings of the wall clock are shifted.

@@ -142,6 +142,7 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 		if exit != nil {
 			return *exit
 		}
+		reply.Batch = watch.output.Floods() && m.mayBatchAfter(r)
 		began := time.Now()
 		r, err = b.exchange(reply)
 		watch.busy += time.Since(began)

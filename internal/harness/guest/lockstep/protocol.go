@@ -113,6 +113,9 @@ type answer struct {
 	Signal bool `json:"signal,omitempty"`
 	// Learn asks a process to list the code that it loads from now on, in the text of its waits.
 	Learn bool `json:"learn,omitempty"`
+	// Batch lets a process collect the writes that end a line and lack "lock: ", which every marker has. It prints
+	// them, without a caller, once they have 64 KiB and before any other request. The permission ends with that.
+	Batch bool `json:"batch,omitempty"`
 }
 
 func encode[Message start | answer](message Message) string {
@@ -213,6 +216,8 @@ func (m *machine) serve(r *request) (a answer, exit *guest.Exit) {
 		m.host.Lacks(need, from)
 	case r.Op == "file":
 		m.host.UsesFile(r.Text, r.Access, time.Duration(r.SinceRead)*time.Microsecond)
+	case r.Op == "exhausted": // Text is the limit.
+		return a, &guest.Exit{Err: fmt.Errorf("it uses more than %s of memory, the limit for a simulated process", r.Text)}
 	case r.Op == "unsupported":
 		return a, &guest.Exit{Err: fmt.Errorf("it uses %s%s, which is not simulated", r.Text, r.location())}
 	default:
@@ -220,6 +225,12 @@ func (m *machine) serve(r *request) (a answer, exit *guest.Exit) {
 	}
 	a.Now = m.host.Monotonic().Microseconds()
 	return a, nil
+}
+
+// mayBatchAfter reports whether the lines that follow a request can do without their callers.
+func (m *machine) mayBatchAfter(r *request) bool {
+	host, ok := m.host.(guest.Skimming)
+	return ok && host.OnlyMarkersMatter() && r.Op == "print" && bytes.HasSuffix(r.Data, []byte("\n"))
 }
 
 func (m *machine) withoutBootstrap(output []byte) []byte {

@@ -20,7 +20,11 @@ func TestAdapted(t *testing.T) {
 	variable := []byte{0x7f, 1, 0x41, 0, 0x0b}                 // i32, i32.const 0
 	start := []byte{1, 1, 0x7f, 0x23, 0, 0x21, 1}              // one more i32; global.get 0, local.set 1
 	loop, turn := []byte{3, 0x40}, []byte{0x0c, 0, 0x0b, 0x0b} // br 0, end, end
-	countdown := []byte{0x23, 2, 0x45, 4, 0x40, 0, 0x0b, 0x23, 2, 0x41, 1, 0x6b, 0x24, 2}
+	countdown := []byte{
+		0x23, 2, 0x41, 0xff, 0xff, 0x3f, 0x71, 0x45, 4, 0x40, 0x23, 2, 0x45, 4, 0x40, 0, 0x0b, 0x10, 1, 0x1a, 0x0b,
+		0x23, 2, 0x41, 1, 0x6b, 0x24, 2,
+	}
+	header = append(header, section(2, []byte("\x02\x01m\x01f\x00\x00\x01m\x0bsched_yield\x00\x01")...)...) // two imported functions
 
 	globals := section(6, slices.Concat([]byte{2}, variable, variable)...)
 	straight := function(append(start, 0x0b)...)

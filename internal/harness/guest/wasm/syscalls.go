@@ -93,7 +93,7 @@ var syscalls = map[string]syscall{
 	"clock_time_get":      (*process).readClock,
 	"random_get":          (*process).random,
 	"poll_oneoff":         (*process).poll,
-	"sched_yield":         returns(0),
+	"sched_yield":         (*process).yield,
 	"sock_accept":         (*process).accept,
 	"sock_shutdown":       returns(0),
 	"fd_sync":             returns(0),
@@ -144,6 +144,14 @@ func lookupSyscall(name string) syscall {
 		p.reportUnsupported("the system call " + name)
 		return errNotSupported
 	}
+}
+
+// yield ends the run if the test has been interrupted. [adapt] makes every loop call it now and then.
+func (p *process) yield(api.Memory, []uint64) uint32 {
+	if host, ok := p.host.(guest.Interruptible); ok {
+		host.AbortIfInterrupted()
+	}
+	return 0
 }
 
 func returns(errno uint32) syscall {

@@ -7,7 +7,10 @@
 int64_t now;
 uint64_t requests;
 
-static struct buffer request;
+enum { BATCH_SIZE = 1 << 16 };
+
+static struct buffer request, batch;
+static bool may_batch;
 // The size is fixed, so that the way in which an answer is split cannot affect the layout of memory.
 static char answer[4 << 20];
 static const char base64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
@@ -67,7 +70,28 @@ static void receive_line(void) {
 
 void receive_start(void) { receive_line(); }
 
+static void print_batch(void) {
+	size_t size = batch.size;
+	if (size == 0)
+		return;
+	batch.size = 0;
+	begin_request("print");
+	add_bytes(batch.data, size);
+	send_request();
+}
+
+bool add_to_batch(const char *output, size_t size) {
+	static const char marker[] = "lock: ";
+	if (!may_batch || size == 0 || output[size - 1] != '\n' || memmem(output, size, marker, strlen(marker)))
+		return false;
+	append(&batch, output, size);
+	if (batch.size >= BATCH_SIZE)
+		print_batch();
+	return true;
+}
+
 void begin_request(const char *op) {
+	print_batch();
 	send_closes();
 	request.size = 0;
 	add_json("{\"op\":\"%s\"", op);
@@ -117,6 +141,7 @@ void send_request(void) {
 	if (!time)
 		vanish();
 	now = atol(time);
+	may_batch = answer_field("batch");
 	requests++;
 }
 

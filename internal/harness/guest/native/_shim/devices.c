@@ -28,6 +28,8 @@ static long discard(struct file *f, const void *data, size_t size) {
 
 static long print(struct file *f, const void *data, size_t size) {
 	(void)f;
+	if (add_to_batch(data, size))
+		return size;
 	struct caller from = find_caller(ON_PRINT);
 	begin_request("print");
 	add_bytes(data, size);

@@ -1,6 +1,7 @@
 // Mappings. All are private, because forks must share nothing and files must not change.
 #include "files.h"
 #include <sys/mman.h>
+#include <sys/resource.h>
 
 // A view is a range that the program has mapped from a file as shared. It is a copy, so neither side may change while it exists.
 static struct view {
@@ -64,9 +65,16 @@ void require_unmapped(const struct node *n) {
 
 // within_limit keeps a program from taking the limit of the simulator for its own lack of memory.
 static long within_limit(long result, int protection) {
-	if (result == -ENOMEM && protection & PROT_WRITE)
-		unsupported("more memory than a simulated process may have");
-	return result;
+	if (result != -ENOMEM || !(protection & PROT_WRITE))
+		return result;
+	struct rlimit limit; // lockstep sets it, and keeps a lower one of simrun's own.
+	if (real(SYS_getrlimit, RLIMIT_DATA, &limit) < 0)
+		give_up("the limit on memory cannot be read");
+	begin_request("exhausted");
+	unsigned long tenths = (limit.rlim_cur * 10 + (1 << 29)) >> 30;
+	add_json(",\"text\":\"%lu.%lu GB\"", tenths / 10, tenths % 10);
+	send_request();
+	give_up("out of memory");
 }
 
 static long map(const union argument *a) {

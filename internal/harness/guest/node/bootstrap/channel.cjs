@@ -29,6 +29,9 @@ const state = {
   wall: undefined,
 };
 
+const BATCH_SIZE = 1 << 16;
+const batch = { allowed: false, size: 0, writes: /** @type {Buffer[]} */ ([]) };
+
 /** @returns {any} */
 function receive() {
   for (let line = Buffer.alloc(0); ;) {
@@ -58,9 +61,11 @@ function awaitStart() {
  * @returns {Answer}
  */
 function call(request) {
+  printBatch();
   if (!state.alive) return {};
   send(stringify(request));
   const answer = receive();
+  batch.allowed = answer.batch === true;
   if (answer.stop) {
     if (!state.reusable) quit(0);
     state.alive = false;
@@ -69,6 +74,24 @@ function call(request) {
   state.now = answer.now;
   state.wall = answer.wall;
   return answer;
+}
+
+/**
+ * Holds output back, if the last answer allows that.
+ * @param {Buffer} output
+ */
+function addToBatch(output) {
+  if (!batch.allowed || output.at(-1) !== 0x0a || output.includes('lock: ')) return false;
+  batch.writes.push(output);
+  batch.size += output.length;
+  if (batch.size >= BATCH_SIZE) printBatch();
+  return true;
+}
+
+function printBatch() {
+  if (batch.size === 0) return;
+  batch.size = 0;
+  call({ op: 'print', data: Buffer.concat(batch.writes.splice(0)).toString('base64') });
 }
 
 /**
@@ -82,4 +105,4 @@ function fail(error) {
   quit(70);
 }
 
-module.exports = { state, awaitStart, call, quit, fail };
+module.exports = { state, addToBatch, awaitStart, call, quit, fail };

@@ -6,7 +6,7 @@ const { Writable } = require('node:stream');
 const { inspect } = require('node:util');
 const addons = require('./addons.cjs');
 const { here } = require('./callers.cjs');
-const { call, state } = require('./channel.cjs');
+const { addToBatch, call, state } = require('./channel.cjs');
 const { refuse } = require('./guards.cjs');
 const { binding, replace, wrap } = require('./internals.cjs');
 const { userSite } = require('./sourcemaps.cjs');
@@ -24,7 +24,7 @@ let signals = [];
 /** @param {string | Uint8Array} text */
 function print(text) {
   const data = Buffer.from(text);
-  if (data.length > 0) call({ op: 'print', data: data.toString('base64'), ...here().caller() });
+  if (data.length > 0 && !addToBatch(data)) call({ op: 'print', data: data.toString('base64'), ...here().caller() });
   return data.length;
 }
 
@@ -88,7 +88,7 @@ const isOutOfMemory = error => error instanceof Error && /^(Array buffer allocat
 
 /** @param {unknown[]} args The arguments of the uncaughtException event. */
 function handleUncaught(args) {
-  if (isOutOfMemory(args[0])) call({ op: 'unsupported', text: 'more than 2 GB of memory' });
+  if (isOutOfMemory(args[0])) call({ op: 'exhausted', text: '2 GB' });
   try {
     if (state.alive && !emit('uncaughtException', ...args)) crash(args[0]);
   } catch (error) {

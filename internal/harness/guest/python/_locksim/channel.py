@@ -8,6 +8,7 @@ fork becomes a server in turn, for the processes that are alike up to there.
 
 import json
 import os
+from base64 import b64encode
 from os import _exit, fork, killpg, read, write
 from signal import SIGHUP, SIGKILL, raise_signal, signal
 from typing import Any, NamedTuple, NoReturn
@@ -15,12 +16,15 @@ from typing import Any, NamedTuple, NoReturn
 from . import forks
 
 ANSWERS, REQUESTS = 3, 4
+BATCH_SIZE = 1 << 16
 STOPPED = 42  # The exit status of a fork that was told to stop.
 
 now = 0  # The microseconds since the process started.
 wall: int | None = None  # The wall time, if it was read since the last request.
 serving = False  # Whether this is a fork server, which the guards leave alone.
 _must_fork = False
+_may_batch = False
+_batch = bytearray()
 
 
 class Start(NamedTuple):
@@ -47,8 +51,9 @@ def await_start() -> Start:
 
 def call(op: str, **fields: object) -> dict[str, Any]:
     """Make a request, and return its answer unless the process is stopped."""
-    global now, wall
+    global now, wall, _may_batch
     ensure_forked()
+    _print_batch()
     _send(json.dumps({"op": op, **fields}))
     answer = _receive()
     if "keep" in answer:
@@ -58,7 +63,25 @@ def call(op: str, **fields: object) -> dict[str, Any]:
     if "stop" in answer:
         _exit(STOPPED)
     now, wall = answer["now"], answer.get("wall")
+    _may_batch = "batch" in answer
     return answer
+
+
+def add_to_batch(output: bytes) -> bool:
+    """Hold output back, if the last answer allows that."""
+    if not _may_batch or not output.endswith(b"\n") or b"lock: " in output:
+        return False
+    _batch.extend(output)
+    if len(_batch) >= BATCH_SIZE:
+        _print_batch()
+    return True
+
+
+def _print_batch() -> None:
+    if _batch:
+        data = b64encode(_batch).decode()
+        _batch.clear()
+        call("print", data=data)
 
 
 def ask_aside(question: str) -> str:

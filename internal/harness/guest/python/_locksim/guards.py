@@ -17,9 +17,9 @@ _FILE_CHANGES = {
 }
 
 
-def unsupported(what: str, *, native: bool = True) -> NoReturn:
-    """End the process. The test is repeated on the native runtime, or is inconclusive."""
-    channel.end("unsupported", text=what, native=native, **callers.take_step())
+def unsupported(what: str) -> NoReturn:
+    """End the process. The test is repeated on the native runtime."""
+    channel.end("unsupported", text=what, native=True, **callers.take_step())
 
 
 def refuse(

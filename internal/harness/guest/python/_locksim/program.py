@@ -25,7 +25,8 @@ _ADDRESS = re.compile(rb"(?<= at 0x)[0-9a-f]{6,}")
 def _print(data: bytes) -> int:
     # The addresses in default reprs differ from one interpreter to the next.
     text = _ADDRESS.sub(b"0", data)
-    channel.call("print", data=b64encode(text).decode(), **callers.take_step())
+    if not channel.add_to_batch(text):
+        channel.call("print", data=b64encode(text).decode(), **callers.take_step())
     return len(data)
 
 
@@ -109,7 +110,7 @@ def run() -> NoReturn:
         except SystemExit as request:
             status = _exit_status(request)
         except MemoryError:
-            guards.unsupported(f"more than {MEMORY_LIMIT >> 30} GB of memory", native=False)
+            channel.end("exhausted", text=f"{MEMORY_LIMIT >> 30} GB")
         except BaseException as error:
             _report_crash(error)
             status, crashed = 1, True
