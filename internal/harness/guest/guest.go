@@ -197,8 +197,8 @@ const Terminated = 128 + 15
 
 // Interruptible is a [Host] whose run the user can interrupt. Its Wait notices that by itself.
 type Interruptible interface {
-	// AbortIfInterrupted does not return after an interruption.
-	AbortIfInterrupted()
+	// Interrupted reports whether the runtime should stop the process.
+	Interrupted() bool
 }
 
 // Skimming is a [Host] that may not need to know who prints each line.

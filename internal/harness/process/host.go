@@ -124,17 +124,20 @@ func (h *host) PeekWall() time.Duration  { return protocol.Epoch + h.p.Machine()
 func (h *host) Random(b []byte)          { h.random.Read(b) }
 func (h *host) Unsupported(what string)  { h.log.AddUnsupported(what) }
 
-// AbortIfInterrupted implements guest.Interruptible.
-func (h *host) AbortIfInterrupted() {
+// Interrupted implements guest.Interruptible.
+func (h *host) Interrupted() bool {
 	select {
 	case <-h.program.Interrupted:
-		h.p.Abort("was interrupted")
+		return true
 	default:
+		return false
 	}
 }
 
 func (h *host) Wait(ready func() bool, timeout time.Duration) {
-	h.AbortIfInterrupted()
+	if h.Interrupted() {
+		h.p.Abort("was interrupted")
+	}
 	timeout = h.doze(timeout)
 	if remaining, limited := h.untilIdle(); limited && remaining <= 0 {
 		ready, timeout = func() bool { return false }, -1

@@ -17,10 +17,9 @@ type impatientHost struct {
 	asked int
 }
 
-func (h *impatientHost) AbortIfInterrupted() {
-	if h.asked++; h.asked == 3 {
-		panic("interrupted")
-	}
+func (h *impatientHost) Interrupted() bool {
+	h.asked++
+	return h.asked == 3
 }
 
 func TestLoopWithoutSystemCallsIsInterrupted(t *testing.T) {
@@ -42,6 +41,6 @@ func TestLoopWithoutSystemCallsIsInterrupted(t *testing.T) {
 	p := &process{host: &impatientHost{}}
 	_, err = spinner.ExportedFunction("spin").Call(context.WithValue(t.Context(), processKey{}, p))
 	require.Error(t, err)
-	require.Equal(t, "interrupted", p.thrown)
+	require.EqualError(t, p.stopped, "it was interrupted")
 	require.EqualValues(t, turns-2<<20, spinner.ExportedGlobal("1").Get())
 }

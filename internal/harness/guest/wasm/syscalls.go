@@ -26,7 +26,7 @@ type process struct {
 	handlesSignals bool
 
 	output guest.OutputMeter
-	// stopped is the limit that has ended the process, or nil.
+	// stopped is the limit or the interruption that has ended the process, or nil.
 	stopped error
 
 	// goroutines holds the last known position of each goroutine.
@@ -146,10 +146,11 @@ func lookupSyscall(name string) syscall {
 	}
 }
 
-// yield ends the run if the test has been interrupted. [adapt] makes every loop call it now and then.
+// yield ends the process if the test has been interrupted. [adapt] makes every loop call it now and then.
 func (p *process) yield(api.Memory, []uint64) uint32 {
-	if host, ok := p.host.(guest.Interruptible); ok {
-		host.AbortIfInterrupted()
+	if host, ok := p.host.(guest.Interruptible); ok && host.Interrupted() {
+		p.stopped = errors.New("it was interrupted")
+		panic(sys.NewExitError(0))
 	}
 	return 0
 }
