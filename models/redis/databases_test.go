@@ -33,7 +33,9 @@ func TestDatabasesStayApartThroughExpiryAndRestart(t *testing.T) {
 func TestWhatIsRefusedIsNamed(t *testing.T) {
 	s := newStage(t, SetNX{})
 	s.client("c1", 0, func(p *sim.Process) {
-		for _, command := range []string{"COMMAND COUNT", "COMMAND DOCS", "CLIENT LIST", "PUBSUB SHARDNUMSUB", "SORT", "MOVE", "SWAPDB", "COPY"} {
+		for _, command := range []string{
+			"COMMAND COUNT", "COMMAND DOCS", "CLIENT LIST", "PUBSUB SHARDNUMSUB", "SORT", "MOVE", "SWAPDB", "COPY",
+		} {
 			label, result := sendBatch(t, p, redistap.Batch{}, command)
 			require.Equal(t, "-ERR", label, command)
 			require.Equal(t, "the Redis command "+command, result.Unsupported)

@@ -14,14 +14,18 @@ import (
 )
 
 func TestFloodOfOutputLosesNoLineAndNoCallerOfAMarker(t *testing.T) {
-	const lines = 30_000
+	const (
+		lines  = 30_000
+		python = "for i in range(%d): print(i)\nprint('lock: acquire job')\nprint('last')\n"
+		node   = "for (let i = 0; i < %d; i++) console.log(`${i}`);\nconsole.log('lock: acquire job');\nconsole.log('last');\n"
+	)
 	for _, c := range []struct {
 		interpreter, file, source string
 		native                    bool
 	}{
-		{"python", "flood.py", "for i in range(%d): print(i)\nprint('lock: acquire job')\nprint('last')\n", false},
-		{"python", "flood.py", "for i in range(%d): print(i)\nprint('lock: acquire job')\nprint('last')\n", true},
-		{"node", "flood.js", "for (let i = 0; i < %d; i++) console.log(`${i}`);\nconsole.log('lock: acquire job');\nconsole.log('last');", false},
+		{"python", "flood.py", python, false},
+		{"python", "flood.py", python, true},
+		{"node", "flood.js", node, false},
 	} {
 		onNewestVersion(t, fmt.Sprint(c.file, " native=", c.native), func(t *testing.T, version installation) {
 			script := writeScript(t, c.file, fmt.Sprintf(c.source, lines))

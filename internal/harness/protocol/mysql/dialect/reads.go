@@ -65,7 +65,8 @@ func clauseLength(block []token) int {
 }
 
 // conditionsFor returns the conditions for the tables in a FROM clause, without those of its subqueries.
-func conditionsFor(sql string, clause []token, common []commonTable, report func(database, table, alias string) string) (conditions []string) {
+func conditionsFor(sql string, clause []token, common []commonTable, report func(database, table, alias string) string) []string {
+	var conditions []string
 	text := func(t token) string { return sql[t.from:t.to] }
 	for i, t := range clause {
 		if t.depth != clause[0].depth || !t.is("from", "join", "straight_join", ",") || i+1 == len(clause) || clause[i+1].is("(") {
