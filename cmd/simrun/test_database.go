@@ -22,6 +22,7 @@ type databaseFlags struct {
 	invariants []string
 	// database is nil until the schema has been read. That is done once, since the file may be a pipe.
 	database database.Resource
+	topologyFlags
 }
 
 func databaseNames() []string { return slices.Sorted(maps.Keys(harness.Databases)) }
@@ -32,14 +33,18 @@ func (d *databaseFlags) flags(f *pflag.FlagSet) {
 			harness.Databases[name].Title, emptySchema))
 	}
 	f.StringArrayVar(&d.invariants, "invariant", nil, "with a database: a `QUERY` that must return true after each run; may be repeated")
+	d.topologyFlags.flags(f)
 }
 
 // readDatabase reads the schema and tries it on a server, if the flags ask for a database.
 func (d *databaseFlags) readDatabase(f *pflag.FlagSet) error {
 	given := slices.DeleteFunc(databaseNames(), func(name string) bool { return !f.Changed(name) })
+	setup, err := d.topology(f, strings.Join(given, ""))
 	switch {
 	case len(given) > 1:
 		return usage("--%s: want one of them", strings.Join(given, " and --"))
+	case err != nil:
+		return err
 	case len(given) == 0 && len(d.invariants) > 0:
 		return usage("--invariant: want a schema file too, such as --postgres schema.sql or --mysql schema.sql")
 	case len(given) == 0:
@@ -56,7 +61,8 @@ func (d *databaseFlags) readDatabase(f *pflag.FlagSet) error {
 		return usage("--%s: %v", name, err)
 	}
 	tablesComeLater := schema == "" || f.Changed("setup")
-	if err := d.use(name, database.Setup{Schema: schema, Invariants: d.invariants}, tablesComeLater); err != nil {
+	setup.Schema, setup.Invariants = schema, d.invariants
+	if err := d.use(name, setup, tablesComeLater); err != nil {
 		return usage("--%s %s: %v", name, file, err)
 	}
 	return nil

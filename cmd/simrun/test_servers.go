@@ -84,7 +84,7 @@ func (s *serverFlags) system() (models.System, error) {
 		return s.redis()
 	}
 	for _, name := range append([]string{"redis", "cluster", "redis-version"}, redisOptions...) {
-		if s.set.Changed(name) {
+		if s.describesRedis(name) {
 			return nil, usage("--%s describes Redis: want it without --kubernetes and --etcd", name)
 		}
 	}
@@ -101,11 +101,11 @@ func (s *serverFlags) redis() (models.System, error) {
 	case s.nodes < 1:
 		return nil, usage("--redis %d: want 1 or more", s.nodes)
 	case s.nodes == 1:
-		return s.single, nil
+		return s.singleRedis(), nil
 	}
 	many := redis.Redlock{Nodes: s.nodes}
 	for _, name := range redisOptions {
-		if value := s.set.Lookup(name).Value.String(); s.set.Changed(name) && option.Set(&many, name, value) != nil {
+		if value := s.set.Lookup(name).Value.String(); s.describesRedis(name) && option.Set(&many, name, value) != nil {
 			return nil, usage("--%s %s: want it with one Redis", name, value)
 		}
 	}

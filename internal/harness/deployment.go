@@ -70,10 +70,7 @@ func (d Deployment) Target(program process.Program) explore.Target {
 	}
 	if d.Database != nil {
 		target.Resources = append(target.Resources, d.Database)
-		target.Gaps = append(target.Gaps, explore.Gap{
-			What:   Databases[d.Database.Name()].Title + " failover and crash recovery",
-			Reason: "there is no standby, and a restart ends all sessions but keeps every commit",
-		})
+		target.Gaps = append(target.Gaps, databaseGap(d.Database))
 		if d.Database.Name() == database.PostgresName {
 			target.OtherURL = postgres.LongURL
 		}

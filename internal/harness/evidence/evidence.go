@@ -196,10 +196,14 @@ type Request struct {
 	Compound bool
 	// Commits holds the earlier statements whose changes to a lease take effect with it.
 	Commits []*Request
+	// CommittedBy is the request that has committed its changes, which may be itself. It is nil on a server without transactions.
+	CommittedBy *Request
+	// Undone is when the server lost what it had changed or committed.
+	Undone Moment
 	// Blocked is when it began to wait in the server for another session's lock.
 	Blocked Moment
 	// Misdirected is the claim that it failed to release, because that was granted to
-	// another connection of the same client.
+	// another session of the same client.
 	Misdirected *Claim
 	// Sequence names the sequence whose next value it has returned, or is empty.
 	Sequence string

@@ -31,6 +31,9 @@ type Traits struct {
 	MayBeData bool
 	// OptionalRelease means that a correct holder may leave its lease to expire.
 	OptionalRelease bool
+	// Pooled means that the lock's session is a pooler's. That lends it to other clients, may serve the holder's
+	// next request with another, and keeps it when the holder disconnects.
+	Pooled bool
 
 	// Fixes holds advice for this kind of lock by rule name, in place of the rule's own.
 	Fixes map[string]string

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -136,6 +137,7 @@ func (w *worker) account(x job) {
 		}
 		row.Tested, row.Buggy = 1, row.Buggy || r.buggy
 		w.result.Guarded = w.result.Guarded || r.RejectedStaleWrite() || w.sessionLock && w.solo.WritesInLockSession()
+		row.Reissue = cmp.Or(row.Reissue, w.reissueIn(r))
 		if !harmOf(r.harms).Any() {
 			continue
 		}

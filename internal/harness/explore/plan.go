@@ -45,6 +45,7 @@ func (t *testbed) plan(report *Report) []job {
 	}
 	if len(t.solo.Holds) == 0 {
 		p.addLockFreeFaults()
+		p.addResourceFailovers(report)
 		return p.experiments
 	}
 	requests := t.distinct(t.solo, func(*evidence.Request) bool { return true })
@@ -70,6 +71,7 @@ func (t *testbed) plan(report *Report) []job {
 		p.addServerFaults(report)
 		p.addDataServerFaults()
 	}
+	p.addResourceFailovers(report)
 	p.addTimeout()
 	p.addLaterHolder()
 	p.addOvertaking()

@@ -133,11 +133,16 @@ type Row struct {
 	Example
 	// Mitigated holds the harm that remains with each mitigation that was tried.
 	Mitigated map[string]experiment.Harm
+	// Reissue is the first token that it has granted twice, or nil.
+	Reissue *Reissue `json:",omitempty"`
 }
 
 func (r *Row) merge(other Row) {
 	r.Merge(other.Coverage)
 	r.Buggy = r.Buggy || other.Buggy
+	if other.Reissue != nil && (r.Reissue == nil || other.Reissue.Order < r.Reissue.Order) {
+		r.Reissue = other.Reissue
+	}
 	// Harm through a bug must not be mixed into a limit.
 	if other.WithoutBug && !r.WithoutBug {
 		r.Harm, r.Mitigated = experiment.Harm{}, nil

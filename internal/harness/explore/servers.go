@@ -92,7 +92,7 @@ func (p *planner) addServerFaults(report *Report) {
 		p.addLeaderLoss()
 		return
 	}
-	if len(can.Heirs) == 0 {
+	if len(can.Heirs) == 0 || p.isResource(primary) { // That is left to addResourceFailovers.
 		if p.allows(experiment.Failover) && !p.isResource(primary) {
 			report.addGap(Gap{What: "failover", Reason: "the deployment has no replica" + p.FailoverHint})
 		}

@@ -28,14 +28,18 @@ func (FailedCheck) Verdict() Verdict { return Damage }
 
 func (c *court) judgeChecks() {
 	for _, invariant := range c.BrokenInvariants {
-		c.add(BrokenInvariant{invariant}, Bug, invariant.Moment)
+		blame := Bug
+		if c.losesCommits() {
+			blame = Limit
+		}
+		c.add(BrokenInvariant{invariant}, blame, invariant.Moment)
 	}
 	for _, p := range c.Checks {
 		if p.Exit.Code == 0 || c.WhyUnchecked(p) != "" {
 			continue
 		}
 		blame := Bug
-		if c.losesCheckedData() {
+		if c.losesCheckedData() || c.losesCommits() {
 			blame = Limit
 		}
 		c.add(FailedCheck{p, c.lastCheckedWrite()}, blame, p.Ended)

@@ -51,7 +51,7 @@ func (run *Run) lockTaken() bool {
 // unsettlesAllLeases reports whether the servers and the holders no longer agree on the time, or on who grants the lock.
 func (run *Run) unsettlesAllLeases() bool {
 	consensus := slices.ContainsFunc(run.Holds, func(h *evidence.Hold) bool { return h.Traits().Quorum == evidence.Consensus })
-	return run.HasFault(func(a fault.Action) bool {
+	return run.losesCommits() || run.HasFault(func(a fault.Action) bool {
 		return a.Kind.AffectsClock() || a.Kind == fault.KindTakeover || a.Kind.CrashesServer() && consensus
 	})
 }

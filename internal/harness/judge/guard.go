@@ -86,7 +86,7 @@ func writeSameKey(a, b *evidence.Request) bool {
 func (r *Run) WritesInLockSession() bool {
 	return !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
 		sameSession := func(c *evidence.Claim) bool {
-			return c.Traits.Expiry == evidence.SessionEnd && c.Request.Connected == q.Connected
+			return c.Traits.Expiry == evidence.SessionEnd && !c.Traits.Pooled && c.Request.Connected == q.Connected
 		}
 		return r.Protects(q) && (q.Hold == nil || !slices.ContainsFunc(q.Hold.Claims, sameSession))
 	})

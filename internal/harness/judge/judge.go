@@ -77,6 +77,7 @@ func Judge(run *Run) Harms {
 	c.judgeLostUpdates()
 	c.judgeExtraWork()
 	c.judgeChecks()
+	c.judgeLostCommits()
 	c.judgeFencing()
 	c.judgeLeftovers()
 	c.judgeWaits()
@@ -132,7 +133,7 @@ func (h Harm) damagesData() bool {
 	switch fact := h.Fact.(type) {
 	case LostUpdate:
 		return fact.Protected
-	case StaleWrite, BrokenInvariant, FailedCheck:
+	case StaleWrite, LostCommit, BrokenInvariant, FailedCheck:
 		return true
 	}
 	return false

@@ -240,7 +240,7 @@ func (run *Run) blameBlocker(n *NoRecovery, claims []*evidence.Claim, last Windo
 
 // hasHungUp reports whether the owner of a session's lock has given up that connection, which the server may learn late.
 func (run *Run) hasHungUp(c *evidence.Claim) bool {
-	return c.Traits.Expiry == evidence.SessionEnd && slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool {
+	return c.Traits.Expiry == evidence.SessionEnd && !c.Traits.Pooled && slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool {
 		return q.Client == c.Client() && q.Connected == c.Request.Connected && (q.Farewell || q.Abandoned.Happened())
 	})
 }

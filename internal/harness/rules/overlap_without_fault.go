@@ -30,6 +30,9 @@ func explainOverlapWithoutFault(run *judge.Run, o judge.Overlap) *Violation {
 	switch {
 	case len(first.Claims) == 0 || len(second.Claims) == 0:
 		v.Detail += " No server has granted it."
+	case first.Traits().Pooled && first.Claims[0].Value == second.Claims[0].Value:
+		v.Detail += " The pooler has handed it the server connection that holds the lock, and a session may take its own lock again."
+		v.Fix = first.Traits().Fixes[OverlapWithoutFault]
 	case expired(o):
 		v.Request = first.Claims[0].Refresh
 		v.Detail += fmt.Sprintf(" The TTL is %s, and %s works for %s.",

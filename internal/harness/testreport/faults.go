@@ -22,6 +22,8 @@ type Fault struct {
 	Data string `json:"data"`
 	// Repeated means that it repeats an effect that --once names.
 	Repeated bool `json:"repeated,omitempty"`
+	// TokenTwice says which fencing token it has granted to two clients, unless it is empty.
+	TokenTwice string `json:"token_twice,omitempty"`
 	// ThroughBug means that it brings out a finding, and does no harm without one.
 	ThroughBug bool   `json:"through_bug,omitempty"`
 	Replay     string `json:"replay,omitempty"`
@@ -46,6 +48,9 @@ func (r *Result) addFaults(report *explore.Report, example func(id, title string
 		}
 		f := Fault{ID: row.Fault, Title: row.Title, TwoHolders: row.TwoHolders, Data: dataOutcome(report, row),
 			Repeated: row.Repeated, ThroughBug: row.Buggy && !row.WithoutBug, phrase: row.Phrase()}
+		if row.Reissue != nil {
+			f.TokenTwice = row.Reissue.Text
+		}
 		if report.Lock.TTL == 0 {
 			f.phrase = withoutTTL.Replace(f.phrase)
 		}
@@ -68,6 +73,16 @@ func (r *Result) addFaults(report *explore.Report, example func(id, title string
 		r.NotTested = append(r.NotTested, explore.Gap{What: "whether the program works without its lock after: " + strings.Join(unseen, ", "),
 			Reason: `its work is invisible; log "lock: acquired NAME" and "lock: release NAME" around it, or name its own lines with --marker`})
 	}
+}
+
+// reissues says for each fault that grants a token twice which one.
+func (r *Result) reissues() (notes []string) {
+	for _, f := range r.Faults {
+		if f.TokenTwice != "" {
+			notes = append(notes, f.Title+". "+f.TokenTwice+" No fence can tell them apart; only synchronous replication prevents it.")
+		}
+	}
+	return notes
 }
 
 // withoutTTL rewords a fault for a lock that has none.
@@ -97,7 +112,7 @@ func dataOutcome(report *explore.Report, row explore.Row) string {
 		return experiment.Overwritten
 	case len(report.Lock.Data) == 0:
 		return experiment.Unobserved
-	case row.TwoHolders && (!report.Guarded || report.GuardFailed):
+	case row.Reissue != nil, row.TwoHolders && (!report.Guarded || report.GuardFailed):
 		return experiment.AtRisk
 	}
 	return experiment.Safe

@@ -206,7 +206,7 @@ func (r *Result) tableNotes() (notes []string) {
 		notes = append(notes, "No lease alone protects data: the store has to refuse stale writes, "+
 			"by a version check, or by a fencing token that reads raise too.")
 	}
-	return notes
+	return append(notes, r.reissues()...)
 }
 
 // mitigations lists what helps. A matrix would be mostly empty, since each is tried on a few rows only.

@@ -7,6 +7,9 @@
 package database
 
 import (
+	"fmt"
+	"time"
+
 	"locksim/models"
 	"locksim/models/catalog"
 	"locksim/sim"
@@ -29,8 +32,26 @@ type Setup struct {
 	// StartUp holds the statements with which a program has built Schema, and would again at each start. They are
 	// answered as they were then, and not executed. [FormatStartUp] writes it.
 	StartUp string `yaml:"start-up,omitempty"`
+	// Pooler is [TransactionMode] if the programs connect through a pooler, or else empty.
+	Pooler string `yaml:"pooler,omitempty"`
+	// Standby means that a replica can take over, without the commits of the last Lag.
+	Standby bool          `yaml:"standby,omitempty"`
+	Lag     time.Duration `yaml:"lag,omitempty"`
 	// Building lets the programs change the schema, and leaves their statements unobserved. [Server.Built] has the result.
 	Building bool `yaml:"-"`
+}
+
+// TransactionMode is the [Setup.Pooler] that lends a session for one transaction at a time.
+const TransactionMode = "transaction"
+
+func (s Setup) check(product string) error {
+	switch {
+	case s.Pooler != "" && (s.Pooler != TransactionMode || product != PostgresName):
+		return fmt.Errorf("%s: pooler %.200q: want %s, and only with %s", product, s.Pooler, TransactionMode, PostgresName)
+	case s.Lag < 0 || s.Lag > 0 && !s.Standby:
+		return fmt.Errorf("%s: lag %v: want 0s or more, and only with standby: true", product, s.Lag)
+	}
+	return nil
 }
 
 // Resource is a database of any kind. Only programs can use it.
@@ -57,7 +78,7 @@ func (d Postgres) Setup() Setup { return Setup(d) }
 func (Postgres) With(s Setup) Resource { return Postgres(s) }
 
 // Open implements [models.Resource].
-func (d Postgres) Open(w *sim.World) (*sim.Server, error) { return open(w, d), nil }
+func (d Postgres) Open(w *sim.World) (*sim.Server, error) { return open(w, d) }
 
 // MySQLName is the name of [MySQL] in a spec, and of its machine in a run.
 const MySQLName = "mysql"
@@ -75,4 +96,4 @@ func (d MySQL) Setup() Setup { return Setup(d) }
 func (MySQL) With(s Setup) Resource { return MySQL(s) }
 
 // Open implements [models.Resource].
-func (d MySQL) Open(w *sim.World) (*sim.Server, error) { return open(w, d), nil }
+func (d MySQL) Open(w *sim.World) (*sim.Server, error) { return open(w, d) }

@@ -16,6 +16,8 @@ type Engine interface {
 	Disconnected(c *sim.Conn)
 	// Crash ends all sessions, and keeps what they have committed.
 	Crash(how faults.Crash)
+	// FailOver ends all sessions, and loses the commits after a true time. It returns their number.
+	FailOver(standby *sim.Server, replicated time.Duration) int
 }
 
 // Server is the machine of a database in one run.
@@ -44,10 +46,16 @@ type Built struct {
 	Statements []*Statement
 }
 
-func open(w *sim.World, r Resource) *sim.Server {
+func open(w *sim.World, r Resource) (*sim.Server, error) {
 	s := &Server{Setup: r.Setup()}
+	if err := s.Setup.check(r.Name()); err != nil {
+		return nil, err
+	}
 	s.Node = w.Server(r.Name(), s)
-	return s.Node
+	if s.Setup.Standby {
+		w.Server(standbyName(r.Name()), standby{})
+	}
+	return s.Node, nil
 }
 
 // Find returns the database of that name in the current run, or nil.

@@ -207,19 +207,24 @@ func (db *instance) restore(t *table) error {
 	t.truncated = false
 	script := []string{"TRUNCATE " + t.fullName()}
 	if t.hasRows {
-		for _, x := range t.triggers {
-			script = append(script, "DROP TRIGGER "+quote(t.Database)+"."+quote(x.name))
-		}
-		script = append(script, fmt.Sprintf("INSERT INTO %s (%s) SELECT * FROM locksim.saved_%d", t.fullName(), t.columnList(), t.OID))
-		for _, x := range t.triggers {
-			script = append(script, "USE "+quote(t.Database), "SET sql_mode = DEFAULT", x.creation, "SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO'")
-		}
+		drop, create := db.triggerScripts(t)
+		refill := fmt.Sprintf("INSERT INTO %s (%s) SELECT * FROM locksim.saved_%d", t.fullName(), t.columnList(), t.OID)
+		script = slices.Concat(script, drop, []string{refill}, create)
 	}
 	if t.NextID > 1 {
 		script = append(script, fmt.Sprintf("ALTER TABLE %s AUTO_INCREMENT = %d", t.fullName(), t.NextID))
 	}
-	_, err := db.observer.query(strings.Join(append(script, "USE "+quote(db.home)), ";\n"))
+	_, err := db.observer.query(strings.Join(script, ";\n"))
 	return err
+}
+
+// triggerScripts returns the statements that remove the user's triggers from a table, and those that bring them back.
+func (db *instance) triggerScripts(t *table) (drop, create []string) {
+	for _, x := range t.triggers {
+		drop = append(drop, "DROP TRIGGER "+quote(t.Database)+"."+quote(x.name))
+		create = append(create, "USE "+quote(t.Database), "SET sql_mode = DEFAULT", x.creation, "SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO'")
+	}
+	return drop, append(create, "USE "+quote(db.home))
 }
 
 func (db *instance) beginRun() error {

@@ -18,10 +18,14 @@ type driver struct {
 	// partial is the beginning of an incomplete message from the backend.
 	partial    []byte
 	terminated bool
+	// state and awaited are for a pooler.
+	state   sessionState
+	awaited []awaited
 }
 
 func (db *instance) Open(x *sqldb.Session, seed uint64) (sqldb.Driver, error) {
 	d := &driver{lazyBackend: &lazyBackend{db: db, seed: seed}, Session: x}
+	d.state = sessionState{parameters: map[string]string{}, statements: map[string][]byte{}}
 	db.drivers = append(db.drivers, d)
 	return d, nil
 }
@@ -42,6 +46,9 @@ func (d *driver) Terminate() error {
 }
 
 func (d *driver) Run(wall, monotonic time.Duration) (turn sqldb.Turn, err error) {
+	if err := d.adoptClient(wall, monotonic); err != nil {
+		return turn, err
+	}
 	ran, err := d.lazyBackend.Run(wall, monotonic)
 	if turn.Deadline, turn.Exited = ran.Deadline, ran.Exited; err != nil || d.terminated {
 		return turn, err
@@ -105,6 +112,9 @@ func (d *driver) LockedRows(transactions []string) (keys []string, err error) {
 // Complete records that a call has returned the newest value of a sequence, as a fencing token is
 // drawn. No trigger reports that. A draw under a lock is in the order of that lock, so it is left out.
 func (d *driver) Complete() error {
+	if err := d.noteSequences(); err != nil {
+		return err
+	}
 	c := d.Current()
 	if !d.db.hasSequences || !c.ReturnedRows || c.Hold != nil {
 		return nil

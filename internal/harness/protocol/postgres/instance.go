@@ -32,6 +32,8 @@ type instance struct {
 	drivers []*driver
 	// drawn holds the last value of each sequence that a client has been given in it.
 	drawn map[string]string
+	// sequenceStates holds their values after each call, if the run has a standby.
+	sequenceStates []sequenceState
 	// written holds the OIDs of the tables that it has changed, even if that was rolled back. writtenUnseen means that
 	// it may have changed others: a statement reports its changes only if it gets to its end.
 	written       []string
@@ -99,7 +101,7 @@ func (db *instance) observe() error {
 }
 
 func (db *instance) Reset() error {
-	db.wall, db.drivers, db.drawn = protocol.Epoch, nil, map[string]string{}
+	db.wall, db.drivers, db.drawn, db.sequenceStates = protocol.Epoch, nil, map[string]string{}, nil
 	_, err := db.query(fmt.Sprintf("CALL locksim.reset(%t, '{%s}')", db.writtenUnseen, strings.Join(db.written, ",")))
 	db.written, db.writtenUnseen = nil, false
 	if err != nil {

@@ -12,11 +12,12 @@ import (
 	"locksim/internal/harness/protocol/sqldb"
 )
 
-// SQLSTATEs. The first three come from observe.sql.
+// SQLSTATEs. The first four come from observe.sql and pooled.sql.
 const (
 	codeRead         = "LS001"
 	codeChange       = "LS002"
 	codeRefused      = "LS003"
+	codeGrant        = "LS004"
 	codeNotSupported = "0A000"
 	// classBadStatement covers syntax errors, unknown names and missing privileges.
 	classBadStatement = "42"
@@ -32,6 +33,9 @@ func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 	d.partial = append(d.partial, raw...)
 	for m, rest, ok := wire.Next(d.partial); ok; m, rest, ok = wire.Next(rest) {
 		d.partial, d.db.writtenUnseen = rest, d.db.writtenUnseen || m.Type == wire.ErrorResponse
+		if d.track(m) {
+			continue
+		}
 		switch m.Type {
 		case wire.ReadyForQuery:
 			ready, d.InTransaction = true, m.Body[0] != 'I'
@@ -77,6 +81,12 @@ func (d *driver) takeNotice(m wire.Message) (own bool, err error) {
 	c, code, text := d.Current(), m.Field(wire.FieldCode), m.Field(wire.FieldMessage)
 	if c == nil {
 		return false, nil
+	}
+	if code == codeGrant {
+		var grant sqldb.Grant
+		err := json.Unmarshal([]byte(text), &grant)
+		d.NoteGrant(grant)
+		return true, err
 	}
 	if code != codeRead && code != codeChange {
 		c.NotOwner = c.NotOwner || strings.HasPrefix(text, "you don't own a lock")

@@ -7,19 +7,19 @@ import "locksim/internal/harness/protocol/postgres/wire"
 func (d *driver) Send(data []byte) {
 	played := d.Current().Played
 	if played == nil {
-		d.lazyBackend.Send(data)
+		d.forward(data)
 		return
 	}
 	for m, rest, ok := wire.Next(data); ok; m, rest, ok = wire.Next(rest) {
 		switch m.Type {
 		case wire.Parse, wire.Close:
-			d.lazyBackend.Send(m.Bytes())
+			d.forward(m.Bytes())
 		case wire.Sync, wire.Query:
-			d.lazyBackend.Send(wire.Message{Type: wire.Sync}.Bytes())
+			d.forward(wire.Message{Type: wire.Sync}.Bytes())
 			if played.InTransaction && !d.InTransaction {
-				d.lazyBackend.Send(wire.New(wire.Query, "BEGIN").Bytes())
+				d.forward(wire.New(wire.Query, "BEGIN").Bytes())
 			} else if !played.InTransaction && d.InTransaction {
-				d.lazyBackend.Send(wire.New(wire.Query, "COMMIT").Bytes())
+				d.forward(wire.New(wire.Query, "COMMIT").Bytes())
 			}
 		}
 	}

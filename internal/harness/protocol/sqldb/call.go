@@ -40,7 +40,8 @@ type Call struct {
 
 	// The remaining fields are what the server has reported so far.
 
-	reads []Report
+	reads  []Report
+	grants []Grant
 	// ReturnedRows and changedRows mean that there was at least one such row.
 	ReturnedRows, changedRows bool
 	// NotOwner means that it released a named lock that its session did not have.

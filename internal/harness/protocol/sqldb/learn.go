@@ -2,6 +2,7 @@ package sqldb
 
 import (
 	"slices"
+	"time"
 
 	"locksim/internal/harness/evidence"
 )
@@ -16,6 +17,8 @@ type committed struct {
 	by *Call
 	// serialized means that its session held a lock at the commit.
 	serialized bool
+	// at is the true time of the commit.
+	at time.Duration
 }
 
 // nominee is a change that may have acquired a lease.

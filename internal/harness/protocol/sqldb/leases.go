@@ -94,7 +94,7 @@ func (s *Server) changeLease(by *Call, ch change) {
 		by.touch(key)
 		return
 	}
-	claim := &evidence.Claim{Key: key, Value: owner, Traits: leaseRowTraits, Lapses: lease.Lapses}
+	claim := &evidence.Claim{Key: key, Value: owner, Traits: leaseRowTraits, Lapses: lease.Lapses, Token: lease.tokenOf(ch)}
 	claim.SetTTL(now, ttl)
 	s.leases[key] = claim
 	s.grant(by, claim)

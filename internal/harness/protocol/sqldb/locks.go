@@ -8,6 +8,7 @@ import (
 
 	"locksim/history"
 	"locksim/internal/harness/evidence"
+	"locksim/sim"
 )
 
 // The prefixes of the keys of locks.
@@ -21,6 +22,10 @@ type sessionLock struct {
 	claim *evidence.Claim
 	// entry is what the server lists while it is held: its key, or its transaction.
 	entry string
+	// borrower is the client of a pooler that has taken it, or nil. untilCommit means that it ends with that
+	// client's transaction, although the server goes on listing it for another.
+	borrower    *Session
+	untilCommit bool
 }
 
 // observeLocks compares a session's locks with those before its turn.
@@ -41,8 +46,9 @@ func (s *Server) observeLocks(x *Session) {
 	transactions := now.Transactions
 	var kept []sessionLock
 	for _, lock := range x.locks {
+		listed := slices.Contains(advisory, lock.entry) || slices.Contains(transactions, lock.entry)
 		switch {
-		case slices.Contains(advisory, lock.entry) || slices.Contains(transactions, lock.entry):
+		case listed && (x.InTransaction || !lock.untilCommit):
 			kept = append(kept, lock)
 		case x.current == nil:
 			s.lose(lock.claim, history.FreedSession)
@@ -54,6 +60,7 @@ func (s *Server) observeLocks(x *Session) {
 	for _, key := range advisory {
 		s.grantToSession(x, key, key)
 	}
+	s.grantToBorrower(x)
 	if len(transactions) == 0 {
 		return
 	}
@@ -110,14 +117,20 @@ func (x *Session) holds(key string) bool {
 }
 
 func (s *Server) grantToSession(x *Session, key, entry string) {
-	if x.holds(key) {
-		return
+	if !x.holds(key) {
+		s.addLock(x, key, entry)
 	}
-	owner := fmt.Sprint("session ", x.Number())
-	claim := &evidence.Claim{Key: key, Value: owner, Traits: advisoryTraits, Expires: history.Forever}
-	claim.Joined = slices.ContainsFunc(s.sessions, func(other *Session) bool { return other.holds(key) })
-	x.locks = append(x.locks, sessionLock{claim, entry})
+}
+
+// name is the value of the session's claims.
+func (x *Session) name() string { return fmt.Sprint("session ", x.Number()) }
+
+func (s *Server) addLock(x *Session, key, entry string) *sessionLock {
+	claim := &evidence.Claim{Key: key, Value: x.name(), Traits: x.traitsOf(key), Expires: history.Forever}
+	claim.Joined = slices.ContainsFunc(s.sessions, func(other *Session) bool { return other != x && other.holds(key) })
+	x.locks = append(x.locks, sessionLock{claim: claim, entry: entry, borrower: x.borrower})
 	s.grant(x.current, claim)
+	return &x.locks[len(x.locks)-1]
 }
 
 func (s *Server) grant(c *Call, claim *evidence.Claim) {
@@ -140,9 +153,11 @@ func (s *Server) remove(c *Call, claim *evidence.Claim, why string) {
 }
 
 // lose ends a claim that no call has removed.
-func (s *Server) lose(claim *evidence.Claim, why string) {
+func (s *Server) lose(claim *evidence.Claim, why string) { s.loseAt(s.node, claim, why) }
+
+func (s *Server) loseAt(node *sim.Server, claim *evidence.Claim, why string) {
 	claim.Ended = s.now()
-	s.node.Record(history.Event{Kind: history.Freed, Why: why, Lock: claim.Key, Value: claim.Value})
+	node.Record(history.Event{Kind: history.Freed, Why: why, Lock: claim.Key, Value: claim.Value})
 }
 
 // noteLockAttempt adds the locks that a finished call has looked at or tried in
@@ -168,13 +183,14 @@ func (s *Server) noteLockAttempt(c *Call) {
 }
 
 // grantedElsewhere returns the lock that a failed unlock was meant for, if its
-// client has acquired that on another connection and has not released it.
+// client has acquired that in another session and has not released it.
 func (s *Server) grantedElsewhere(c *Call) *evidence.Claim {
 	for _, claim := range slices.Backward(s.advisory) {
 		if claim.Client() != c.Client || len(c.Keys) > 0 && !slices.Contains(c.Keys, claim.Key) {
 			continue
 		}
-		if claim.Request.Connected != c.Connected && claim.Request.Received.Happened() && !claim.Surrendered() {
+		elsewhere := claim.Request.Connected != c.Connected || claim.Traits.Pooled
+		if elsewhere && claim.Request.Received.Happened() && !claim.Surrendered() {
 			return claim
 		}
 		break

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 	"sync"
+
+	"locksim/internal/simulator/database"
 )
 
 // maxInstances bounds the runs that have a server at one time.
@@ -26,6 +28,7 @@ type pooled struct {
 	Instance
 	product *Product
 	schema  string
+	pooler  string
 }
 
 // pool keeps servers between runs, because starting one takes a second.
@@ -42,24 +45,30 @@ type pool struct {
 var instances = pool{busy: make(chan struct{}, maxInstances)}
 
 // take returns an instance with the initial data of a schema.
-func (p *pool) take(product *Product, schema string) (*pooled, error) {
+func (p *pool) take(product *Product, setup database.Setup) (*pooled, error) {
 	p.busy <- struct{}{}
-	if db := p.takeIdle(product, schema); db != nil {
+	if db := p.takeIdle(product, setup); db != nil {
 		return db, nil
 	}
-	db, err := product.Start(schema, false)
+	db, err := product.Start(setup.Schema, false)
 	if err != nil {
 		<-p.busy
 		return nil, err
 	}
-	return &pooled{db, product, schema}, nil
+	started := &pooled{db, product, setup.Schema, setup.Pooler}
+	if poolable, ok := db.(Poolable); ok && setup.Pooler != "" {
+		if err := poolable.ReportGrants(); err != nil {
+			return nil, errors.Join(err, p.discard(started))
+		}
+	}
+	return started, nil
 }
 
-func (p *pool) takeIdle(product *Product, schema string) *pooled {
+func (p *pool) takeIdle(product *Product, setup database.Setup) *pooled {
 	p.Lock()
 	defer p.Unlock()
 	for i, db := range p.idle {
-		if db.product == product && db.schema == schema {
+		if db.product == product && db.schema == setup.Schema && db.pooler == setup.Pooler {
 			p.idle = slices.Delete(p.idle, i, i+1)
 			return db
 		}

@@ -199,7 +199,8 @@ func (s *Server) commit(x *Session, ch change) {
 	if ch.call != by && len(by.Effects) > effects && !slices.Contains(by.Commits, ch.call.Request) {
 		by.Commits = append(by.Commits, ch.call.Request)
 	}
-	s.changes = append(s.changes, committed{ch, by, len(x.locks) > 0})
+	s.changes = append(s.changes, committed{ch, by, len(x.locks) > 0, x.Now()})
+	ch.call.CommittedBy = by.Request
 	if lease := s.layoutOf(by, ch.table); lease != nil && !lease.Transient && slices.Contains(by.Keys, lease.keyOf(ch.Report)) {
 		for _, lock := range x.locks {
 			lock.claim.Auxiliary = lock.claim.Auxiliary || lock.claim.Key == rowPrefix+ch.key

@@ -29,6 +29,8 @@ type Server struct {
 	failed bool
 	// sessions holds all sessions of the run.
 	sessions []*Session
+	// idle holds those that a pooler can lend, the most recently used last.
+	idle []*Session
 
 	// layouts holds the tables that keep leases, by path. It is nil before the first statement.
 	layouts map[string]*layout
@@ -71,7 +73,7 @@ func (p *Product) ServerOf(w *sim.World) *Server {
 		s.db, finish = &pooled{}, s.finishBuilding
 		s.db.Instance, err = p.Start(s.Schema, true)
 	} else {
-		s.db, err = instances.take(p, s.Schema)
+		s.db, err = instances.take(p, s.Setup)
 	}
 	s.must(err)
 	found.Engine = s

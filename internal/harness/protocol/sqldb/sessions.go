@@ -9,6 +9,7 @@ import (
 	"locksim/clock"
 	"locksim/faults"
 	"locksim/history"
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/sqldb/stepped"
 	"locksim/internal/simulator/database"
 	"locksim/sim"
@@ -34,6 +35,12 @@ type Session struct {
 	uncommitted   []change
 	// lockedRows means that its open transaction has done so. Only a building run keeps it.
 	lockedRows bool
+
+	// atPooler means that the session has only answered a login, and its client is now served by a pooler.
+	atPooler bool
+	// borrower is the client that a pooler has lent it to, or nil. Such a session has no conn.
+	borrower  *Session
+	idleAlarm sim.Alarm
 }
 
 // Current returns the call that the session works on, or nil.
@@ -79,18 +86,21 @@ func (s *Server) Serve(r sim.Request) bool {
 	case input:
 		x := s.sessionOf(r.Conn())
 		if x == nil {
-			var err error
-			x = &Session{server: s, id: s.newID(body.call.client.Process().Name()), conn: r.Conn()}
-			x.driver, err = s.db.Open(x, s.random.Uint64())
-			s.must(err)
-			s.sessions = append(s.sessions, x)
+			x = s.open(body.call.client.Process().Name(), r.Conn())
+		}
+		if x.atPooler {
+			s.forward(x, body)
+			break
 		}
 		x.queue = append(x.queue, body)
 		s.wake(x)
+		if s.pools() {
+			s.endLogin(x)
+		}
 	case cancellation:
-		if x := s.sessionWithID(int(body)); x != nil && !x.exited {
-			s.must(x.driver.Cancel())
-			s.wake(x)
+		if x := s.sessionWithID(int(body)); x != nil && !s.lentTo(x).exited {
+			s.must(s.lentTo(x).driver.Cancel())
+			s.wake(s.lentTo(x))
 		}
 		r.Conn().Push(output{closed: true})
 	default:
@@ -99,10 +109,19 @@ func (s *Server) Serve(r sim.Request) bool {
 	return true
 }
 
+func (s *Server) open(client string, conn *sim.Conn) *Session {
+	x := &Session{server: s, id: s.newID(client), conn: conn}
+	driver, err := s.db.Open(x, s.random.Uint64())
+	s.must(err)
+	x.driver, s.sessions = driver, append(s.sessions, x)
+	return x
+}
+
 // Disconnected implements [database.Engine]. A session that waits for a lock notices it no
 // sooner than on a real server.
 func (s *Server) Disconnected(c *sim.Conn) {
 	if x := s.sessionOf(c); x != nil {
+		x = s.lentTo(x)
 		x.hungUp = true
 		s.wake(x)
 	}
@@ -162,9 +181,10 @@ func (s *Server) step(x *Session) {
 		out.completed = x.current
 		s.complete(x)
 	}
-	if len(out.data) > 0 || out.closed || out.completed != nil {
-		x.conn.Push(out)
+	if conn := x.clientConn(); conn != nil && (len(out.data) > 0 || out.closed || out.completed != nil) {
+		conn.Push(out)
 	}
+	s.takeBack(x)
 	x.runnable = turn.Ready && len(x.queue) > 0 || delivered && x.hungUp
 }
 
@@ -183,10 +203,13 @@ func (s *Server) complete(x *Session) {
 	c.client.Executed(c.Request)
 }
 
-// terminateAll ends all sessions. They are all told before any of them
-// runs, so that no waiter gets a lock and goes on.
 func (s *Server) terminateAll() error {
-	live := slices.DeleteFunc(slices.Clone(s.sessions), func(x *Session) bool { return x.exited })
+	return s.terminate(slices.DeleteFunc(slices.Clone(s.sessions), func(x *Session) bool { return x.exited }))
+}
+
+// terminate ends some sessions. They are all told before any of them
+// runs, so that no waiter gets a lock and goes on.
+func (s *Server) terminate(live []*Session) error {
 	for _, x := range live {
 		if err := x.driver.Terminate(); err != nil {
 			return err
@@ -204,11 +227,16 @@ func (s *Server) terminateAll() error {
 
 // Crash implements [database.Engine].
 func (s *Server) Crash(how faults.Crash) {
+	s.endSessions(how == faults.Kill, func(claim *evidence.Claim) { s.lose(claim, history.FreedRestart) })
+}
+
+// endSessions ends all sessions and their locks. Killed means that the kernel has closed their connections.
+func (s *Server) endSessions(killed bool, lose func(*evidence.Claim)) {
 	s.must(s.terminateAll())
 	for _, x := range s.sessions {
 		for _, lock := range x.locks {
-			s.lose(lock.claim, history.FreedRestart)
+			lose(lock.claim)
 		}
-		x.locks, x.killed = nil, how == faults.Kill
+		x.locks, x.killed = nil, killed
 	}
 }

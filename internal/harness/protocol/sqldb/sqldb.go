@@ -49,6 +49,9 @@ type Instance interface {
 	Progress() (schema, commits string, err error)
 	// Dump returns a schema that gives the tables and rows that the server has now.
 	Dump() (string, error)
+	// Rewind takes back some changes, the newest first, and sets the generators of numbers back to a true time. All sessions
+	// have ended. It may fail with [ErrCannotUndo].
+	Rewind(undos []Undo, to time.Duration) error
 	// Reset restores the initial data once all sessions have ended. It may fail with [ErrSpoiled].
 	Reset() error
 	// Close stops the server and removes its files.
@@ -107,7 +110,7 @@ type Locks struct {
 
 // Check starts a server, and reports what is wrong with the installation, the schema or the invariants.
 func (p *Product) Check(setup database.Setup) error {
-	db, err := instances.take(p, setup.Schema)
+	db, err := instances.take(p, setup)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,22 @@ var advisoryTraits = evidence.Traits{
 	DriftAllowance: protocol.StandardDriftAllowance,
 }
 
+// pooledTraits describes a lock that outlasts its transaction, in a session that a pooler lends.
+var pooledTraits = evidence.Traits{
+	Expiry:         evidence.SessionEnd,
+	Quorum:         evidence.IndependentVotes,
+	DriftAllowance: protocol.StandardDriftAllowance,
+	Pooled:         true,
+	Fixes: map[string]string{
+		"overlap-without-fault": pooledFix, "overlap-after-fault": pooledFix, "releases-on-wrong-connection": pooledFix,
+		"releases-foreign-lock": pooledFix, "stranded-lock": pooledFix, "never-expires": pooledFix, "no-recovery": pooledFix,
+		"stalled-waiter": pooledFix, "works-after-reconnect": pooledFix, "release-not-sent": pooledFix,
+	},
+}
+
+const pooledFix = "behind a pooler in transaction mode, such as PgBouncer, use pg_advisory_xact_lock and work in that transaction, " +
+	"or a lease row. A session's lock needs a connection that bypasses the pooler."
+
 // leaseRowTraits describes a lease in a row of a table.
 var leaseRowTraits = evidence.Traits{
 	Expiry:         evidence.StoredTimestamp,

@@ -13,6 +13,7 @@ const (
 	Close        = 'C'
 	CopyData     = 'd'
 	CopyDone     = 'c'
+	Describe     = 'D'
 	Execute      = 'E'
 	Flush        = 'H'
 	FunctionCall = 'F'
@@ -25,12 +26,15 @@ const (
 // The types of the server's messages.
 const (
 	BackendKeyData  = 'K'
+	CloseComplete   = '3'
 	CommandComplete = 'C'
 	CopyInResponse  = 'G'
 	DataRow         = 'D'
 	ErrorResponse   = 'E'
 	NoticeResponse  = 'N'
 	Notification    = 'A'
+	ParameterStatus = 'S'
+	ParseComplete   = '1'
 	ReadyForQuery   = 'Z'
 )
 

@@ -1,0 +1,16 @@
+package harness
+
+import (
+	"locksim/internal/harness/explore"
+	"locksim/internal/simulator/database"
+)
+
+// databaseGap returns what cannot be tested of a real database.
+func databaseGap(db database.Resource) explore.Gap {
+	const restart = "a restart ends all sessions but keeps every commit"
+	title := Databases[db.Name()].Title
+	if db.Setup().Standby {
+		return explore.Gap{What: title + " crash recovery", Reason: restart}
+	}
+	return explore.Gap{What: title + " failover and crash recovery", Reason: "there is no standby (use --sql-failover), and " + restart}
+}

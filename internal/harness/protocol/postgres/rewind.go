@@ -1,0 +1,89 @@
+package postgres
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/internal/harness/protocol/sqldb"
+)
+
+// sequenceState is the result of the statement "sequences" at some true time.
+type sequenceState struct {
+	at       time.Duration
+	advanced [][]string
+}
+
+// noteSequences keeps the values of the sequences, if a failover may go back to them. No trigger reports a draw.
+func (d *driver) noteSequences() error {
+	if !d.db.hasSequences || !d.HasStandby() || len(d.Current().Tokens) == 0 {
+		return nil
+	}
+	advanced, err := d.db.query("EXECUTE sequences")
+	d.db.sequenceStates = append(d.db.sequenceStates, sequenceState{d.Now(), advanced})
+	return err
+}
+
+// Rewind implements [sqldb.Instance]. The observer fires no trigger, and the changes of triggers and cascades have their own reports.
+func (db *instance) Rewind(undos []sqldb.Undo, to time.Duration) error {
+	for _, u := range undos {
+		if err := db.undo(u); err != nil {
+			return fmt.Errorf("%w in the table %s: %v", sqldb.ErrCannotUndo, u.Table.Path, err)
+		}
+	}
+	// A real sequence is logged up to 32 values ahead, so it repeats a value only if that record is lost too. This is that case.
+	db.sequenceStates = slices.DeleteFunc(db.sequenceStates, func(s sequenceState) bool { return s.at > to })
+	script := "SELECT setval(id, coalesce(last, start), last IS NOT NULL) FROM locksim.sequences;"
+	if n := len(db.sequenceStates); n > 0 {
+		for _, sequence := range db.sequenceStates[n-1].advanced {
+			if name, value := sequence[0], sequence[1]; value != "NULL" {
+				script += fmt.Sprintf("SELECT setval(%s, %s);", literal(name), value)
+			}
+		}
+	}
+	clear(db.drawn)
+	_, err := db.query(script)
+	return err
+}
+
+func (db *instance) undo(u sqldb.Undo) error {
+	record := func(r sqldb.Row) (string, error) {
+		text, err := json.Marshal(r)
+		return fmt.Sprintf("json_populate_record(NULL::%s, %s)", u.Table.Path, literal(string(text))), err
+	}
+	if u.New != nil {
+		row, err := record(u.New)
+		if err != nil {
+			return err
+		}
+		// Whole rows are compared, since a table may have no key, and as text, since a type may have no equality.
+		deleted, err := db.query(fmt.Sprintf("DELETE FROM %s WHERE (tableoid, ctid) = "+
+			"(SELECT tableoid, ctid FROM %[1]s t WHERE (t.*)::text = %s::text LIMIT 1) RETURNING 1", u.Table.Path, row))
+		if err != nil {
+			return err
+		}
+		if len(deleted) == 0 {
+			return sqldb.ErrRowDiffers
+		}
+	}
+	if u.Old == nil {
+		return nil
+	}
+	row, err := record(u.Old)
+	if err != nil {
+		return err
+	}
+	columns := make([]string, len(u.Table.Columns))
+	for i, column := range u.Table.Columns {
+		columns[i] = `"` + strings.ReplaceAll(column, `"`, `""`) + `"`
+	}
+	list := strings.Join(columns, ", ")
+	_, err = db.query(fmt.Sprintf("INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE SELECT %[2]s FROM %s", u.Table.Path, list, row))
+	return err
+}
+
+func literal(text string) string {
+	return "E'" + strings.NewReplacer(`\`, `\\`, "'", "''").Replace(text) + "'"
+}
