@@ -137,7 +137,7 @@ func (w *worker) account(x job) {
 		}
 		row.Tested, row.Buggy = 1, row.Buggy || r.buggy
 		w.result.Guarded = w.result.Guarded || r.RejectedStaleWrite() || w.sessionLock && w.solo.WritesInLockSession()
-		row.Reissue = cmp.Or(row.Reissue, w.reissueIn(r))
+		row.Reissue, row.LostCommits = cmp.Or(row.Reissue, w.reissueIn(r)), row.LostCommits || r.harms.LostCommits()
 		if !harmOf(r.harms).Any() {
 			continue
 		}

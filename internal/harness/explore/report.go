@@ -133,13 +133,15 @@ type Row struct {
 	Example
 	// Mitigated holds the harm that remains with each mitigation that was tried.
 	Mitigated map[string]experiment.Harm
+	// LostCommits means that it has lost protected writes that were committed.
+	LostCommits bool `json:",omitempty"`
 	// Reissue is the first token that it has granted twice, or nil.
 	Reissue *Reissue `json:",omitempty"`
 }
 
 func (r *Row) merge(other Row) {
 	r.Merge(other.Coverage)
-	r.Buggy = r.Buggy || other.Buggy
+	r.Buggy, r.LostCommits = r.Buggy || other.Buggy, r.LostCommits || other.LostCommits
 	if other.Reissue != nil && (r.Reissue == nil || other.Reissue.Order < r.Reissue.Order) {
 		r.Reissue = other.Reissue
 	}

@@ -11,7 +11,7 @@ import (
 
 // Reissue is a fencing token that two clients were granted.
 type Reissue struct {
-	// Text says which, as a sentence.
+	// Text says which, as a clause.
 	Text string
 	// Order is that of an [Example].
 	Order int
@@ -55,6 +55,6 @@ func (w *worker) reissueIn(r *run) *Reissue {
 	if first == nil {
 		return nil
 	}
-	return &Reissue{Order: w.order, Text: fmt.Sprintf("A token is granted twice: %s and then %s acquire %s with %s.",
+	return &Reissue{Order: w.order, Text: fmt.Sprintf("a token is granted twice (%s and then %s acquire %s with %s)",
 		first.Client(), second.Client(), first.Key, first.Token)}
 }

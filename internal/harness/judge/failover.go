@@ -22,6 +22,9 @@ func (c *court) judgeLostCommits() {
 	}
 }
 
+// LostCommits reports whether the damage includes writes that a server has lost.
+func (harms Harms) LostCommits() bool { return slices.ContainsFunc(harms, is[LostCommit]) }
+
 // losesCommits reports whether a server has lost anything that it had committed.
 func (run *Run) losesCommits() bool {
 	return slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool { return q.Undone.Happened() })

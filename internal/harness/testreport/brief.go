@@ -45,7 +45,7 @@ func (r *Result) WriteBrief(w io.Writer, o tell.Options) error {
 		s.Line("  Replay: ", c.Replay)
 	}
 	s.Line()
-	for _, sentence := range slices.Concat([]string{r.limits()}, r.reissues(), []string{r.coverage() + " --verbose has the details."}) {
+	for _, sentence := range slices.Concat([]string{r.limits()}, r.fencingNotes(), []string{r.coverage() + " --verbose has the details."}) {
 		if sentence != "" {
 			s.hanging("", sentence)
 		}
@@ -131,7 +131,7 @@ func (s screen) source(f *Finding) {
 // limits says what the faults do even to a program without bugs, or is "".
 func (r *Result) limits() string {
 	matching := func(matches func(Fault) bool) []Fault {
-		return slices.DeleteFunc(slices.Clone(r.Faults), func(f Fault) bool { return f.Row == 0 || !matches(f) })
+		return slices.DeleteFunc(slices.Clone(r.Faults), func(f Fault) bool { return f.Row == 0 || f.beyondFencing() || !matches(f) })
 	}
 	sentence := func(faults []Fault, harm, advice string) string {
 		return fmt.Sprintf("Even with correct code, %s can %s, such as: %s.%s", tell.Count(len(faults), "fault"), harm, faults[0].phrase, advice)

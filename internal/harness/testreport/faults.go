@@ -22,6 +22,8 @@ type Fault struct {
 	Data string `json:"data"`
 	// Repeated means that it repeats an effect that --once names.
 	Repeated bool `json:"repeated,omitempty"`
+	// LostCommits means that it loses protected writes after their commit.
+	LostCommits bool `json:"lost_commits,omitempty"`
 	// TokenTwice says which fencing token it has granted to two clients, unless it is empty.
 	TokenTwice string `json:"token_twice,omitempty"`
 	// ThroughBug means that it brings out a finding, and does no harm without one.
@@ -47,7 +49,7 @@ func (r *Result) addFaults(report *explore.Report, example func(id, title string
 			continue
 		}
 		f := Fault{ID: row.Fault, Title: row.Title, TwoHolders: row.TwoHolders, Data: dataOutcome(report, row),
-			Repeated: row.Repeated, ThroughBug: row.Buggy && !row.WithoutBug, phrase: row.Phrase()}
+			Repeated: row.Repeated, LostCommits: row.LostCommits, ThroughBug: row.Buggy && !row.WithoutBug, phrase: row.Phrase()}
 		if row.Reissue != nil {
 			f.TokenTwice = row.Reissue.Text
 		}
@@ -75,12 +77,23 @@ func (r *Result) addFaults(report *explore.Report, example func(id, title string
 	}
 }
 
-// reissues says for each fault that grants a token twice which one.
-func (r *Result) reissues() (notes []string) {
+// beyondFencing reports whether a store that refuses stale writes would not help against the fault.
+func (f Fault) beyondFencing() bool { return f.LostCommits || f.TokenTwice != "" }
+
+// fencingNotes says what those faults do.
+func (r *Result) fencingNotes() (notes []string) {
 	for _, f := range r.Faults {
-		if f.TokenTwice != "" {
-			notes = append(notes, f.Title+". "+f.TokenTwice+" No fence can tell them apart; only synchronous replication prevents it.")
+		if !f.beyondFencing() {
+			continue
 		}
+		var harms []string
+		if f.TokenTwice != "" {
+			harms = append(harms, f.TokenTwice)
+		}
+		if f.LostCommits {
+			harms = append(harms, "committed writes are lost")
+		}
+		notes = append(notes, f.Title+": "+strings.Join(harms, ", and ")+". No fence prevents that; synchronous replication does.")
 	}
 	return notes
 }

@@ -197,7 +197,7 @@ func (s screen) table(r *Result) {
 // tableNotes explains the table's outcomes for the data.
 func (r *Result) tableNotes() (notes []string) {
 	hasData := func(outcome string) bool {
-		return slices.ContainsFunc(r.table.Faults, func(row experiment.Row) bool { return row.Data == outcome })
+		return slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.Row > 0 && f.Data == outcome && !f.beyondFencing() })
 	}
 	if hasData(experiment.AtRisk) {
 		notes = append(notes, "at risk: intact in these runs, but the store may accept a stale write")
@@ -206,7 +206,7 @@ func (r *Result) tableNotes() (notes []string) {
 		notes = append(notes, "No lease alone protects data: the store has to refuse stale writes, "+
 			"by a version check, or by a fencing token that reads raise too.")
 	}
-	return append(notes, r.reissues()...)
+	return append(notes, r.fencingNotes()...)
 }
 
 // mitigations lists what helps. A matrix would be mostly empty, since each is tried on a few rows only.

@@ -70,12 +70,8 @@ func (db *instance) rewindTable(t *table, undos []sqldb.Undo) error {
 func (db *instance) undo(t *table, columns [][]string, u sqldb.Undo) error {
 	// Whole rows are compared, as they were reported, since a table may have no key.
 	requireRow := func(row sqldb.Row) (where string, err error) {
-		text, err := json.Marshal(row)
-		if err != nil {
-			return "", err
-		}
 		where = fmt.Sprintf("FROM %s WHERE CAST(CAST(%s AS char) AS json) = CAST(%s AS json) LIMIT 1",
-			t.fullName(), t.asJSON(quote(t.Own)), literal(string(text)))
+			t.fullName(), t.asJSON(quote(t.Own)), literal(row.JSON()))
 		found, err := db.observer.query("SELECT 1 " + where)
 		if err == nil && len(found) == 0 {
 			err = sqldb.ErrRowDiffers

@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -49,18 +48,13 @@ func (db *instance) Rewind(undos []sqldb.Undo, to time.Duration) error {
 }
 
 func (db *instance) undo(u sqldb.Undo) error {
-	record := func(r sqldb.Row) (string, error) {
-		text, err := json.Marshal(r)
-		return fmt.Sprintf("json_populate_record(NULL::%s, %s)", u.Table.Path, literal(string(text))), err
+	record := func(r sqldb.Row) string {
+		return fmt.Sprintf("json_populate_record(NULL::%s, %s)", u.Table.Path, literal(r.JSON()))
 	}
 	if u.New != nil {
-		row, err := record(u.New)
-		if err != nil {
-			return err
-		}
 		// Whole rows are compared, since a table may have no key, and as text, since a type may have no equality.
 		deleted, err := db.query(fmt.Sprintf("DELETE FROM %s WHERE (tableoid, ctid) = "+
-			"(SELECT tableoid, ctid FROM %[1]s t WHERE (t.*)::text = %s::text LIMIT 1) RETURNING 1", u.Table.Path, row))
+			"(SELECT tableoid, ctid FROM %[1]s t WHERE (t.*)::text = %s::text LIMIT 1) RETURNING 1", u.Table.Path, record(u.New)))
 		if err != nil {
 			return err
 		}
@@ -71,16 +65,12 @@ func (db *instance) undo(u sqldb.Undo) error {
 	if u.Old == nil {
 		return nil
 	}
-	row, err := record(u.Old)
-	if err != nil {
-		return err
-	}
 	columns := make([]string, len(u.Table.Columns))
 	for i, column := range u.Table.Columns {
 		columns[i] = `"` + strings.ReplaceAll(column, `"`, `""`) + `"`
 	}
 	list := strings.Join(columns, ", ")
-	_, err = db.query(fmt.Sprintf("INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE SELECT %[2]s FROM %s", u.Table.Path, list, row))
+	_, err := db.query(fmt.Sprintf("INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE SELECT %[2]s FROM %s", u.Table.Path, list, record(u.Old)))
 	return err
 }
 

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"locksim/history"
@@ -22,6 +23,15 @@ var ErrRowDiffers = errors.New("a row is not as it was reported")
 type Undo struct {
 	Table    *Table
 	Old, New Row
+}
+
+// JSON returns the row as it was reported. Marshalling would change the spaces within a value.
+func (r Row) JSON() string {
+	var pairs []string
+	for _, column := range slices.Sorted(maps.Keys(r)) {
+		pairs = append(pairs, `"`+strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(column)+`":`+string(r[column]))
+	}
+	return "{" + strings.Join(pairs, ",") + "}"
 }
 
 // HasStandby reports whether the run can have a failover.
