@@ -11,8 +11,6 @@ import (
 // field in a hash, its row, or its session's lock.
 type Claim struct {
 	Key, Value string
-	// Token describes the fencing token that came with it, or is empty if none is known.
-	Token string
 	// Traits is how this kind of lock behaves.
 	Traits Traits
 	// Request created the claim, and Refresh is its owner's last request that

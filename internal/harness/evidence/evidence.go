@@ -198,7 +198,9 @@ type Request struct {
 	Commits []*Request
 	// CommittedBy is the request that has committed its changes, which may be itself. It is nil on a server without transactions.
 	CommittedBy *Request
-	// Undone is when the server lost what it had changed or committed.
+	// Token is a number that the server has advanced for it, or zero. It is only sure to be set where a server can lose that.
+	Token Token
+	// Undone is when the server lost what it had changed, committed or drawn.
 	Undone Moment
 	// Blocked is when it began to wait in the server for another session's lock.
 	Blocked Moment
@@ -227,6 +229,9 @@ type Request struct {
 
 	signature string
 }
+
+// Token is a value of a counter, which may serve as a fencing token.
+type Token struct{ Counter, Value string }
 
 // Phase is a stage in the use of a lock.
 type Phase uint8

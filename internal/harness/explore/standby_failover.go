@@ -55,6 +55,6 @@ func (w *worker) reissueIn(r *run) *Reissue {
 	if first == nil {
 		return nil
 	}
-	return &Reissue{Order: w.order, Text: fmt.Sprintf("a token is granted twice (%s and then %s acquire %s with %s)",
-		first.Client(), second.Client(), first.Key, first.Token)}
+	return &Reissue{Order: w.order, Text: fmt.Sprintf("a token is granted twice (%s and %s both get %s from %s)",
+		first.Client, second.Client, first.Token.Value, first.Token.Counter)}
 }

@@ -2,6 +2,8 @@ package judge
 
 import (
 	"slices"
+	"strings"
+	"unicode"
 
 	"locksim/internal/harness/evidence"
 )
@@ -30,19 +32,35 @@ func (run *Run) losesCommits() bool {
 	return slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool { return q.Undone.Happened() })
 }
 
-// ReissuedToken returns two claims that were granted with one fencing token, because the server had lost the first, or nils.
-func (run *Run) ReissuedToken() (first, second *evidence.Claim) {
+// ReissuedToken returns the requests with which two clients have got one fencing token, because the server
+// had lost the first, or nils.
+func (run *Run) ReissuedToken() (first, second *evidence.Request) {
 	if !run.losesCommits() {
 		return nil, nil
 	}
-	claims := run.claims(run.Log)
-	for i, later := range claims {
-		for _, earlier := range claims[:i] {
-			lost := earlier.Request.Received.Happened() && earlier.Request.Undone.Before(later.Request.Executed)
-			if lost && earlier.Token != "" && earlier.Token == later.Token && earlier.Key == later.Key && earlier.Client() != later.Client() {
+	draws := slices.DeleteFunc(slices.Clone(run.Requests), func(q *evidence.Request) bool {
+		return q.Token.Value == "" || !q.Received.Happened()
+	})
+	for _, later := range draws {
+		for _, earlier := range draws {
+			again := earlier.Token == later.Token && earlier.Undone.Before(later.Executed) && earlier.Client != later.Client
+			if again && run.servesAsToken(later) {
 				return earlier, later
 			}
 		}
 	}
 	return nil, nil
+}
+
+// servesAsToken reports whether a request's number comes with the lock, or goes into a later protected write.
+func (run *Run) servesAsToken(draw *evidence.Request) bool {
+	grantsLock := func(e evidence.Effect) bool { return e.Kind == evidence.Grant && run.Locks.Match(e.Key) }
+	return slices.ContainsFunc(draw.Effects, grantsLock) || slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool {
+		return q.Client == draw.Client && draw.Received.Before(q.Sent) && run.Protects(q) && Carries(q, draw.Token.Value)
+	})
+}
+
+// Carries reports whether a request has a number in its text.
+func Carries(q *evidence.Request, number string) bool {
+	return slices.Contains(strings.FieldsFunc(q.Text, func(r rune) bool { return !unicode.IsDigit(r) }), number)
 }

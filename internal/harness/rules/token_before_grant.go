@@ -2,11 +2,7 @@ package rules
 
 import (
 	"fmt"
-	"slices"
-	"strings"
-	"unicode"
 
-	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
 )
 
@@ -26,7 +22,7 @@ func explainOvertaken(_ *judge.Run, o judge.Overtaken) *Violation {
 	// Of several counters, the token is the last that the write carries.
 	chosen := len(o.Draws) - 1
 	for i, draw := range o.Draws {
-		if carries(o.Write, draw.Request) {
+		if judge.Carries(o.Write, draw.Reply) {
 			chosen = i
 		}
 	}
@@ -34,9 +30,4 @@ func explainOvertaken(_ *judge.Run, o judge.Overtaken) *Violation {
 	return &Violation{Request: draw.Request, Related: o.Write, Relation: "the refused write", Keys: []string{draw.Counter},
 		Detail: fmt.Sprintf("%s increments %s before %s does, but gets the lock after it. The store refuses the write of %s "+
 			"although it holds the lock.", draw.Client, draw.Counter, o.Rivals[chosen].Client, draw.Client)}
-}
-
-// carries reports whether a write has the number that an earlier request returned.
-func carries(write, draw *evidence.Request) bool {
-	return slices.Contains(strings.FieldsFunc(write.Text, func(r rune) bool { return !unicode.IsDigit(r) }), draw.Reply)
 }

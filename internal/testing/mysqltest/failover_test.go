@@ -80,5 +80,5 @@ func TestFailoverGrantsATokenTwice(t *testing.T) {
 	i := slices.IndexFunc(r.Faults, func(f testreport.Fault) bool { return f.ID == "failover" })
 	require.GreaterOrEqual(t, i, 0)
 	require.Equal(t, "overwritten", r.Faults[i].Data)
-	require.Contains(t, r.Faults[i].TokenTwice, "lease:leases/report with fence = 1")
+	require.Contains(t, r.Faults[i].TokenTwice, "both get 1 from leases/report.fence")
 }

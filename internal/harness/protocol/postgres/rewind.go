@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/sqldb"
 )
 
@@ -21,8 +22,23 @@ func (d *driver) noteSequences() error {
 		return nil
 	}
 	advanced, err := d.db.query("EXECUTE sequences")
+	c, before := d.Current(), d.db.advancedSequences()
+	for _, sequence := range advanced {
+		isNew := !slices.ContainsFunc(before, func(old []string) bool { return slices.Equal(old, sequence) })
+		if name, value := sequence[0], sequence[1]; isNew && c.Token.Value == "" && slices.Contains(strings.Split(c.Reply, ", "), value) {
+			c.Token = evidence.Token{Counter: name, Value: value}
+		}
+	}
 	d.db.sequenceStates = append(d.db.sequenceStates, sequenceState{d.Now(), advanced})
 	return err
+}
+
+// advancedSequences returns the name and value of each sequence that had left its initial value at the last note.
+func (db *instance) advancedSequences() [][]string {
+	if len(db.sequenceStates) == 0 {
+		return nil
+	}
+	return db.sequenceStates[len(db.sequenceStates)-1].advanced
 }
 
 // Rewind implements [sqldb.Instance]. The observer fires no trigger, and the changes of triggers and cascades have their own reports.
@@ -35,11 +51,9 @@ func (db *instance) Rewind(undos []sqldb.Undo, to time.Duration) error {
 	// A real sequence is logged up to 32 values ahead, so it repeats a value only if that record is lost too. This is that case.
 	db.sequenceStates = slices.DeleteFunc(db.sequenceStates, func(s sequenceState) bool { return s.at > to })
 	script := "SELECT setval(id, coalesce(last, start), last IS NOT NULL) FROM locksim.sequences;"
-	if n := len(db.sequenceStates); n > 0 {
-		for _, sequence := range db.sequenceStates[n-1].advanced {
-			if name, value := sequence[0], sequence[1]; value != "NULL" {
-				script += fmt.Sprintf("SELECT setval(%s, %s);", literal(name), value)
-			}
+	for _, sequence := range db.advancedSequences() {
+		if name, value := sequence[0], sequence[1]; value != "NULL" {
+			script += fmt.Sprintf("SELECT setval(%s, %s);", literal(name), value)
 		}
 	}
 	clear(db.drawn)

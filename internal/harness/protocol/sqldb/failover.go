@@ -1,6 +1,7 @@
 package sqldb
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"slices"
@@ -55,6 +56,11 @@ func (s *Server) FailOver(standby *sim.Server, replicated time.Duration) (lostCo
 		undos = append(undos, Undo{ch.table, ch.Old, ch.New})
 		ch.call.Undone, ch.by.Undone, commits[ch.by.Request] = now, now, true
 	}
+	for _, q := range s.log.Requests {
+		if q.Server == s.product.Name && q.Token.Value != "" && q.Executed.At > replicated {
+			q.Undone = cmp.Or(q.Undone, now)
+		}
+	}
 	if err := s.db.Rewind(undos, replicated); errors.Is(err, ErrCannotUndo) {
 		s.log.AddUnsupported(err.Error())
 	} else {
@@ -69,8 +75,8 @@ func (s *Server) FailOver(standby *sim.Server, replicated time.Duration) (lostCo
 	return len(commits)
 }
 
-// tokenOf returns the number that an acquire has advanced in its row, such as "fence = 7", or "".
-func (l *layout) tokenOf(ch change) string {
+// tokenOf returns the number that an acquire has advanced in its row, or zero.
+func (l *layout) tokenOf(ch change) evidence.Token {
 	for _, column := range ch.table.Columns {
 		value, err := strconv.ParseInt(string(ch.New[column]), 10, 64)
 		if err != nil || ch.New.hasTime(column) || slices.Contains(ch.table.Key, column) || slices.Contains(l.Key, column) {
@@ -81,8 +87,8 @@ func (l *layout) tokenOf(ch change) string {
 		// A flag also rises, but it is lowered again.
 		risesForGood := err == nil && old < value && len(l.Free[column]) == 0
 		if computed || risesForGood {
-			return column + " = " + ch.New.text(column)
+			return evidence.Token{Counter: ch.key + "." + column, Value: ch.New.text(column)}
 		}
 	}
-	return ""
+	return evidence.Token{}
 }

@@ -1,6 +1,7 @@
 package sqldb
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -94,9 +95,9 @@ func (s *Server) changeLease(by *Call, ch change) {
 		by.touch(key)
 		return
 	}
-	claim := &evidence.Claim{Key: key, Value: owner, Traits: leaseRowTraits, Lapses: lease.Lapses, Token: lease.tokenOf(ch)}
+	claim := &evidence.Claim{Key: key, Value: owner, Traits: leaseRowTraits, Lapses: lease.Lapses}
 	claim.SetTTL(now, ttl)
-	s.leases[key] = claim
+	s.leases[key], by.Token = claim, cmp.Or(lease.tokenOf(ch), by.Token)
 	s.grant(by, claim)
 }
 

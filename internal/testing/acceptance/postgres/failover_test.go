@@ -39,9 +39,24 @@ func TestFailoverGrantsATokenTwice(t *testing.T) {
 	r := test(t, lagging, "crashes")
 	r.requireRules(t)
 	require.Equal(t, map[string]string{"failover": "overwritten"}, r.outcomes())
-	require.Contains(t, r.row(t, experiment.Failover).TokenTwice, "c1 and then c2 acquire lease:leases/account with fence = 1")
+	require.Contains(t, r.row(t, experiment.Failover).TokenTwice, "c1 and c2 both get 1 from leases/account.fence")
 	require.True(t, r.row(t, experiment.Failover).LostCommits)
 	require.Equal(t, "safe", test(t, lagging, "pauses").outcomes()["pause"])
+}
+
+func TestFailoverRepeatsATokenFromASequence(t *testing.T) {
+	pinned.Only(t)
+	target := targetOf(t, func(s *session) {
+		s.do("SELECT pg_advisory_lock(1)")
+		token := s.do("SELECT nextval('tokens')")
+		s.Sleep(time.Second)
+		s.do("UPDATE accounts SET balance = 0, fence = %s WHERE id = 1 AND fence <= %[1]s", token)
+		s.do("SELECT pg_advisory_unlock(1)")
+	})
+	db := database.Postgres{Schema: "CREATE SEQUENCE tokens START 70", Standby: true, Lag: time.Second}
+	r := test(t, deployed(t, target, db), "crashes")
+	r.requireRules(t)
+	require.Contains(t, r.row(t, experiment.Failover).TokenTwice, "both get 70 from tokens")
 }
 
 func TestSynchronousStandbyLosesNothing(t *testing.T) {
@@ -57,7 +72,8 @@ func TestFailoverLosesExactlyTheCommitsOfTheLag(t *testing.T) {
 			list text[], ratio float8, twice float8 GENERATED ALWAYS AS (2 * ratio) STORED);
 		CREATE TABLE keyless (kind int REFERENCES kinds ON DELETE CASCADE);`
 	const insert = `INSERT INTO kinds VALUES (DEFAULT, '\x00ff', '{"a":  ["it''s <\\"]}', now(), '{x,NULL}', 0.1);`
-	const state = "SELECT (SELECT string_agg(k::text, ' ' ORDER BY id) FROM kinds k), (SELECT count(*) FROM keyless), sum(balance) FROM accounts"
+	const state = "SELECT (SELECT string_agg(k::text, ' ' ORDER BY id) FROM kinds k), " +
+		"(SELECT count(*) FROM keyless), sum(balance) FROM accounts"
 	var replicated, latest, after, next, old string
 	target := targetOf(t, func(s *session) {
 		s.do("%s", insert+"INSERT INTO keyless VALUES (1), (1)")

@@ -1,0 +1,19 @@
+package harness_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness"
+	"locksim/internal/harness/process"
+	"locksim/internal/simulator/database"
+)
+
+func TestFailoverOfADatabaseIsNotTestedWithoutAStandby(t *testing.T) {
+	without := harness.Deployment{Database: database.MySQL{}}.Target(process.Program{}).Gaps[0]
+	require.Contains(t, without.What, "failover")
+	require.Contains(t, without.Reason, "--sql-failover")
+	with := harness.Deployment{Database: database.MySQL{Standby: true}}.Target(process.Program{}).Gaps[0]
+	require.Equal(t, "MySQL crash recovery", with.What)
+}
