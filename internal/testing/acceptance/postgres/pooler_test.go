@@ -174,7 +174,11 @@ func TestSessionLockBehindThePooler(t *testing.T) {
 }
 
 func TestLocksThatSuitThePooler(t *testing.T) {
-	for lock, program := range map[string]func(*session){"advisory-lock:42": underTransactionLock, "lease:leases/account": underFencedLease} {
+	programs := map[string]func(*session){"advisory-lock:42": underTransactionLock}
+	if pinned.On() {
+		programs["lease:leases/account"] = underFencedLease
+	}
+	for lock, program := range programs {
 		r := test(t, deployed(t, targetOf(t, program), pooler), "everyday")
 		r.requireRules(t)
 		require.Equal(t, []string{lock}, r.Lock.Keys)
