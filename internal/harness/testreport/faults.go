@@ -65,7 +65,7 @@ func (r *Result) addFaults(report *explore.Report, example func(id, title string
 		}
 		if isLimit(row) {
 			f.Row = len(r.table.Faults) + 1
-			f.Replay = example(strconv.Itoa(f.Row), fmt.Sprintf("%d. %s", f.Row, f.Title), row.Case)
+			f.Replay = example(strconv.Itoa(f.Row), fmt.Sprintf("%d. %s", f.Row, f.headline()), row.Case)
 			f.PreventedBy, f.DataSavedBy = r.mitigatedBy(f.Row, experiment.Prevented), r.mitigatedBy(f.Row, experiment.DataSafe)
 			r.table.Faults = append(r.table.Faults, f.tableRow())
 		}
@@ -80,20 +80,27 @@ func (r *Result) addFaults(report *explore.Report, example func(id, title string
 // beyondFencing reports whether a store that refuses stale writes would not help against the fault.
 func (f Fault) beyondFencing() bool { return f.LostCommits || f.TokenTwice != "" }
 
+// headline is the title, with the harms that neither the table nor a timeline has a place for.
+func (f Fault) headline() string {
+	var harms []string
+	if f.TokenTwice != "" {
+		harms = append(harms, f.TokenTwice)
+	}
+	if f.LostCommits {
+		harms = append(harms, "committed writes are lost")
+	}
+	if len(harms) == 0 {
+		return f.Title
+	}
+	return f.Title + ": " + strings.Join(harms, ", and ")
+}
+
 // fencingNotes says what those faults do.
 func (r *Result) fencingNotes() (notes []string) {
 	for _, f := range r.Faults {
-		if !f.beyondFencing() {
-			continue
+		if f.beyondFencing() {
+			notes = append(notes, f.headline()+". No fence prevents that; synchronous replication does.")
 		}
-		var harms []string
-		if f.TokenTwice != "" {
-			harms = append(harms, f.TokenTwice)
-		}
-		if f.LostCommits {
-			harms = append(harms, "committed writes are lost")
-		}
-		notes = append(notes, f.Title+": "+strings.Join(harms, ", and ")+". No fence prevents that; synchronous replication does.")
 	}
 	return notes
 }

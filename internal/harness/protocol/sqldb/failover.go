@@ -51,10 +51,10 @@ func (s *Server) FailOver(standby *sim.Server, replicated time.Duration) (lostCo
 	}
 	lost, now := s.changes[first:], s.now()
 	var undos []Undo
-	commits := map[*evidence.Request]bool{}
+	commits := map[*evidence.Request]*Call{}
 	for _, ch := range slices.Backward(lost) {
 		undos = append(undos, Undo{ch.table, ch.Old, ch.New})
-		ch.call.Undone, ch.by.Undone, commits[ch.by.Request] = now, now, true
+		ch.call.Undone, ch.by.Undone, commits[ch.by.Request] = now, now, ch.by
 	}
 	for _, q := range s.log.Requests {
 		if q.Server == s.product.Name && q.Token.Value != "" && q.Executed.At > replicated {
@@ -67,8 +67,12 @@ func (s *Server) FailOver(standby *sim.Server, replicated time.Duration) (lostCo
 		s.must(err)
 	}
 	for _, key := range slices.Sorted(maps.Keys(s.leases)) {
-		if claim := s.leases[key]; commits[claim.Request] && !claim.Ended.Happened() {
+		switch claim := s.leases[key]; {
+		case commits[claim.Request] == nil || claim.Ended.Happened():
+		case commits[claim.Request].client.IsLock(key):
 			s.loseAt(standby, claim, history.FreedFailover)
+		default: // It is data that only looks like a lease, and has no place in the timeline.
+			claim.Ended = now
 		}
 	}
 	s.changes = s.changes[:first]
