@@ -190,7 +190,7 @@ func TestDriversWorkBehindThePooler(t *testing.T) {
 		path    string
 		options process.Options
 	}{
-		{"scripts/topology.py", process.Options{Args: []string{"transaction_lock", "pg8000"}}},
+		{"scripts/topology.py", process.Options{Args: []string{"fenced_lease", "pg8000"}}},
 		{"scripts/topology.py", process.Options{Args: []string{"transaction_lock", "psycopg2"}, Native: true}},
 		{"scripts/worker.js", process.Options{}},
 		{"./service", process.Options{Args: strings.Fields("-recipe fenced -driver pgx")}},
@@ -202,9 +202,12 @@ func TestDriversWorkBehindThePooler(t *testing.T) {
 			program, err := process.Load(t.Context(), c.path, c.options)
 			require.NoError(t, err)
 			defer func() { require.NoError(t, program.Runtime.Close()) }()
-			db := database.Postgres{Schema: readFile(t, "schema.sql"), Pooler: database.TransactionMode}
-			target := explore.Target{Program: program, Resources: []models.Resource{db}}
-			log, _ := observe(t, target, []time.Duration{0, time.Millisecond, 5 * time.Second})
+			target := deployed(t, explore.Target{Program: program}, pooler)
+			if c.path == "./service" {
+				target.Resources = []models.Resource{database.Postgres{Schema: readFile(t, "schema.sql"), Pooler: database.TransactionMode}}
+			}
+			// The second copy is a few requests behind the first, so that their statements alternate on one server connection.
+			log, _ := observe(t, target, []time.Duration{0, 5 * time.Millisecond, 5 * time.Second})
 			writers := map[string]bool{}
 			for _, q := range log.Requests {
 				require.False(t, q.Failed, "%s -> %s", q.Text, q.Reply)

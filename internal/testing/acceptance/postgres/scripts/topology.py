@@ -8,13 +8,14 @@ from typing import Any
 
 OWNER = uuid.uuid4().hex
 TAKE_LEASE = """INSERT INTO leases VALUES ('account', %s, now() + '10s', 1)
-    ON CONFLICT (name) DO UPDATE SET owner = excluded.owner, expires_at = excluded.expires_at, fence = leases.fence + 1
+    ON CONFLICT (name) DO UPDATE
+    SET owner = excluded.owner, expires_at = excluded.expires_at, fence = leases.fence + 1
     WHERE leases.expires_at <= now() RETURNING fence"""
 
 if sys.argv[2] == "pg8000":
     import pg8000.dbapi as driver  # type: ignore[import-untyped]
 else:
-    import psycopg2 as driver  # type: ignore[import-untyped, no-redef]
+    import psycopg2 as driver  # type: ignore[import-untyped]
 
 
 def run(sql: str, *values: object) -> Any:
@@ -32,9 +33,9 @@ def deposit() -> None:
 
 
 def session_lock() -> None:
-    if run("SELECT pg_try_advisory_lock(%s)", 42):  # BUG shared-connection
+    if run("SELECT pg_try_advisory_lock(%s)", 42):
         deposit()
-        run("SELECT pg_advisory_unlock(%s)", 42)  # BUG other-connection
+        run("SELECT pg_advisory_unlock(%s)", 42)
 
 
 def transaction_lock() -> None:
@@ -48,11 +49,18 @@ def fenced_lease() -> None:
     token = run(TAKE_LEASE, OWNER)
     if token is None:
         return
-    balance = run("UPDATE accounts SET fence = %s WHERE id = 1 AND fence <= %s RETURNING balance", token, token)
+    balance = run(
+        "UPDATE accounts SET fence = %s WHERE id = 1 AND fence <= %s RETURNING balance",
+        token,
+        token,
+    )
     if balance is not None:
         time.sleep(1)
         run("UPDATE accounts SET balance = %s WHERE id = 1 AND fence <= %s", balance + 10, token)
-    run("UPDATE leases SET owner = NULL, expires_at = now() WHERE name = 'account' AND owner = %s", OWNER)
+    run(
+        "UPDATE leases SET owner = NULL, expires_at = now() WHERE name = 'account' AND owner = %s",
+        OWNER,
+    )
 
 
 try:
