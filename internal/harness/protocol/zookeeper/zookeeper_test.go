@@ -105,3 +105,23 @@ func TestOtherOperationsAreNamed(t *testing.T) {
 	require.Equal(t, "the ZooKeeper operation getACL", log.Misses[0].What)
 	require.Equal(t, []string{"a malformed request to ZooKeeper"}, log.Unsupported)
 }
+
+func TestSemaphoreIsNamedOnceItHasASecondHolder(t *testing.T) {
+	for holders, want := range map[int][]string{1: nil, 2: {"a ZooKeeper semaphore with several holders"}} {
+		log := simulate(t, "", func(p *guesttest.Process) {
+			for range holders {
+				c := connect(t, p, "n1", longTimeout)
+				enter := func(queue string) (ticket string) {
+					c.call(creation(createContainer, queue, "", container))
+					ticket = c.call(creation(create, queue+"/", "", ephemeral|sequential))
+					c.call(request{getChildren, queue, false})
+					return ticket
+				}
+				mutex := enter("/locks")
+				enter("/leases")
+				c.call(request{remove, mutex, -1})
+			}
+		})
+		require.Equal(t, want, log.Unsupported)
+	}
+}

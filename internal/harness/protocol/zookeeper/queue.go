@@ -1,0 +1,78 @@
+package zookeeper
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+)
+
+// This file decides whose turn it is among the sequential nodes under one parent.
+
+// guardsSemaphore reports whether a job gives up its ticket for a mutex while it keeps one that it has drawn under that, in the
+// queue beside it, and whose turn has not come. That is how a semaphore is entered, and its limit is known only to the clients.
+func (l *ledger) guardsSemaphore(mutex *entry, release *evidence.Request) bool {
+	return mutex.claim != nil && mutex.op.isSequential() && !release.Farewell && slices.ContainsFunc(l.entries, func(e *entry) bool {
+		isBeside := e.key != mutex.key && path.Dir(e.key) == path.Dir(mutex.key)
+		waits := e.op.isEphemeral() && e.claim == nil && !e.ended.Happened() && e.create.Received.Happened()
+		sameJob := e.session == mutex.session && release.Caller.Continues(e.create.Caller)
+		return isBeside && waits && sameJob && mutex.claim.Request.Sent.Before(e.create.Sent)
+	})
+}
+
+// recordLook grants a lock to a client that looks at its queue when it is its turn.
+func (l *ledger) recordLook(c *conn, m *member, r *evidence.Request, lock string) {
+	tickets := l.queue(m.tree, lock)
+	mine := slices.DeleteFunc(slices.Clone(tickets), func(e *entry) bool { return e.create.Client != r.Client || e.isOrphan(l) })
+	for i, e := range tickets {
+		// Among several jobs of a process, only the ticket's own learns of its turn.
+		isOwn := slices.Contains(mine, e) && (len(mine) == 1 || c.Client.Log().Continues(r, e.create))
+		switch {
+		case i > 0 && (!e.isReader() || !tickets[i-1].isReader()):
+			return
+		case isOwn && e.awaitsGrant():
+			l.grant(r, e)
+			e.claim.Joined = i > 0
+		case e.claim == nil && e.create.Abandoned.Happened(): // It blocks the queue, although its owner may never know.
+			l.grant(e.create, e)
+		}
+	}
+}
+
+// queue returns the tickets under a parent, in the order of their numbers.
+func (l *ledger) queue(t tree, parent string) (tickets []*entry) {
+	for _, child := range t[parent].children {
+		if e := l.find(path.Join(parent, child)); e != nil && e.op.isSequential() {
+			tickets = append(tickets, e)
+		}
+	}
+	return tickets
+}
+
+// head returns the first ticket under a parent, or nil.
+func (l *ledger) head(t tree, parent string) *entry {
+	if tickets := l.queue(t, parent); len(tickets) > 0 {
+		return tickets[0]
+	}
+	return nil
+}
+
+// readerMarks are the parts of a name by which the recipes of Curator, kazoo and ZooKeeper's manual tell readers from writers.
+var readerMarks = []string{"__READ__", "__rlock__", "/read-"}
+
+func (e *entry) isReader() bool {
+	return slices.ContainsFunc(readerMarks, func(mark string) bool { return strings.Contains(e.path[len(e.key):], mark) })
+}
+
+// awaitsGrant reports whether the owner of a ticket has yet to be told of its turn.
+func (e *entry) awaitsGrant() bool { return e.claim == nil || e.claim.Request.Abandoned.Happened() }
+
+// isOrphan reports whether the owner of a ticket has missed the reply, and has drawn another in its place.
+func (e *entry) isOrphan(l *ledger) bool {
+	replaces := func(later *entry) bool {
+		sameJob := later.op.path == e.op.path || later.create.Caller.Continues(e.create.Caller)
+		return later.key == e.key && later.create.Client == e.create.Client && e.create.Sent.Before(later.create.Sent) && sameJob
+	}
+	return e.create.Abandoned.Happened() && slices.ContainsFunc(l.entries, replaces)
+}
