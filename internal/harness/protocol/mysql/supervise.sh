@@ -15,7 +15,10 @@ case $("$bin/mysqld" --no-defaults --version) in
 	;;
 esac
 set -- --no-defaults --datadir="$folder/data" --tmpdir="$folder" --plugin-dir="$folder" "$@"
-"$bin/mysqld" "$@" --initialize-insecure || exit
+if [ ! -d "$folder/data" ]; then
+	"$bin/mysqld" "$@" --initialize-insecure || exit
+	cp -R "$folder/data" "$folder/pristine" || exit
+fi
 LD_PRELOAD="$folder/step.so" LOCKSIM_CONTROL="$folder/control" "$bin/mysqld" "$@" --socket="$folder/socket" &
 server=$!
 exec 2>/dev/null # Standard error now ends when the server does.

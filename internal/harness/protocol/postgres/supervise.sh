@@ -8,7 +8,10 @@ shift 2
 trap 'rm -rf "$folder"' EXIT
 trap '' PIPE
 
-"$bin/initdb" -D "$folder/data" --no-sync --auth=trust --username=postgres --encoding=UTF8 --no-locale >/dev/null || exit
+if [ ! -d "$folder/data" ]; then
+	"$bin/initdb" -D "$folder/data" --no-sync --auth=trust --username=postgres --encoding=UTF8 --no-locale >/dev/null || exit
+	cp -R "$folder/data" "$folder/pristine" || exit
+fi
 if [ "$(cat "$folder/data/PG_VERSION")" -ge 18 ]; then
 	set -- "$@" --io_method=sync
 fi

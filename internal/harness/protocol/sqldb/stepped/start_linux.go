@@ -44,13 +44,27 @@ func Start(recipe *Recipe) (Server, error) {
 		return nil, err
 	}
 	s := &server{Recipe: recipe, tools: found, folder: folder, listener: -1, backends: map[*backend]bool{}}
-	if err = s.prepare(); err == nil {
-		err = s.launch()
-	}
-	if err != nil {
+	if err := s.start(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
+}
+
+func (s *server) start() error {
+	template, err := s.template()
+	if err != nil {
+		return err
+	}
+	if err := s.unpack(template); err != nil {
+		return err
+	}
+	if err := s.prepare(); err != nil {
+		return err
+	}
+	if err := s.launch(); err != nil {
+		return err
+	}
+	return s.keep(template)
 }
 
 // temporaryFolder returns TMPDIR if the server can use it, or else /tmp.
@@ -78,10 +92,10 @@ func (s *server) prepare() (err error) {
 		return err
 	}
 	err = errors.Join(syscall.Bind(s.listener, &syscall.SockaddrUnix{Name: control}), syscall.Listen(s.listener, 1), limitWait(s.listener))
-	if err != nil || os.Geteuid() != 0 {
+	if err != nil {
 		return err
 	}
-	return errors.Join(os.Chown(library, nobody, nobody), os.Chown(control, nobody, nobody), os.Chown(s.folder, nobody, nobody))
+	return errors.Join(handOver(library), handOver(control), handOver(s.folder))
 }
 
 // launch starts the server and waits until it accepts connections.
