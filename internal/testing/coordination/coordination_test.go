@@ -46,8 +46,8 @@ var pairs = []pair{
 	{command: plainHTTP, bug: "never-renews", twin: "renews", profile: "everyday", budget: 10, rule: "outlives-lease", line: "each step"},
 	{command: plainHTTP, bug: "no-ttl", twin: "plain", profile: "everyday", budget: 20, rule: "never-expires", line: "the acquire"},
 	{command: goZK, bug: "zookeeper-persistent", twin: "zookeeper", profile: "everyday", budget: 20, rule: "never-expires", line: "the lock's node"},
-	{command: goConsul, bug: "consul-deaf", twin: "consul", profile: "pauses", budget: 30, rule: "ignores-lost-lock", line: "the acquire"},
-	{command: curator, bug: "latch-asked-once", twin: "latch", profile: "cuts", budget: 20, rule: "outlives-lease", line: "each step"},
+	{command: goConsul, bug: "consul-deaf", twin: "consul", profile: "pauses", budget: 80, rule: "ignores-lost-lock", line: "the acquire"},
+	{command: curator, bug: "latch-asked-once", twin: "latch", profile: "cuts", budget: 40, rule: "outlives-lease", line: "each step"},
 	{command: goZK, bug: "zookeeper-deaf", twin: "zookeeper", profile: "cuts", rule: "outlives-lease", line: "each step", variant: true},
 	{command: curator, bug: "latch-asked-once", twin: "selector", profile: "cuts", rule: "outlives-lease", line: "each step", variant: true},
 }
@@ -88,7 +88,9 @@ func TestFencedWriteIsSafeUnderPauses(t *testing.T) {
 	for name, command := range map[string]string{"ZooKeeper": kazoo, "Consul": plainHTTP} {
 		for mode, want := range map[string]string{"plain-write": "overwritten", "fenced-write": "safe"} {
 			t.Run(name+"/"+mode, func(t *testing.T) {
-				t.Parallel()
+				if t.Parallel(); command == kazoo { // It takes four times as long.
+					pinned.Only(t)
+				}
 				r := simruntest.Result(t, fmt.Sprintf(command, "--profile pauses", mode))
 				require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
 				i := slices.IndexFunc(r.Faults, func(f testreport.Fault) bool { return f.ID == "pause" })

@@ -65,6 +65,9 @@ func (r *Reader) Next() (*Request, error) {
 	return request, nil
 }
 
+// IsEmpty reports whether Next has returned all that was added.
+func (r *Reader) IsEmpty() bool { return len(r.partial) == 0 }
+
 // NeedsContinue reports, once for each request, that the client waits for [Continue].
 func (r *Reader) NeedsContinue() bool {
 	needs := r.waits && !r.invited

@@ -3,11 +3,8 @@
 package kubernetes
 
 import (
-	"bufio"
 	"bytes"
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"regexp"
 	"strings"
@@ -16,6 +13,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/httpwire"
 	"locksim/internal/harness/protocol/raftconn"
 	"locksim/models/raft"
 	"locksim/sim"
@@ -50,33 +48,20 @@ func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byt
 
 type conn struct {
 	*raftconn.Conn
-	cluster *cluster
-	// partial is the beginning of an incomplete request, and caller wrote its first byte.
-	partial []byte
-	caller  guest.Caller
+	cluster  *cluster
+	requests httpwire.Reader
+	// caller has sent the latest request.
+	caller guest.Caller
 }
 
 func (c *conn) Write(data []byte, from guest.Caller) error {
-	if len(c.partial) == 0 {
-		c.caller = from
-	}
-	c.partial = append(c.partial, data...)
-	if !bytes.Contains(c.partial, []byte("\r\n\r\n")) {
-		return nil
-	}
-	var body []byte
-	reader := bufio.NewReaderSize(bytes.NewReader(c.partial), len(c.partial))
-	request, err := http.ReadRequest(reader)
-	if err == nil {
-		body, err = io.ReadAll(request.Body)
-	}
-	switch {
-	case errors.Is(err, io.ErrUnexpectedEOF): // The rest is still to come.
-	case err != nil || reader.Buffered() > 0:
+	c.requests.Add(data, from)
+	switch request, err := c.requests.Next(); {
+	case err != nil || request != nil && !c.requests.IsEmpty():
 		c.Refuse("a malformed or pipelined request to Kubernetes")
-	default:
-		c.partial = nil
-		c.route(request, body)
+	case request != nil:
+		c.caller = request.Caller
+		c.route(request.Request, request.Content)
 	}
 	return nil
 }

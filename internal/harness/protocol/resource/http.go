@@ -1,12 +1,8 @@
 package resource
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
 	"slices"
@@ -14,6 +10,7 @@ import (
 	"strings"
 
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol/httpwire"
 	"locksim/models"
 	"locksim/models/resource"
 )
@@ -54,29 +51,22 @@ func (c *conn) parseHTTP() *call {
 	return x
 }
 
-// nextRequest takes the next complete request from partial, or returns nil.
+// nextRequest returns the next complete request, or nil.
 func (c *conn) nextRequest() (*http.Request, []byte) {
-	if !bytes.Contains(c.partial, []byte("\r\n\r\n")) {
-		return nil, nil
-	}
-	tail := bytes.NewReader(c.partial)
-	buffered := bufio.NewReader(tail)
-	request, err := http.ReadRequest(buffered)
+	c.requests.Add(c.partial, c.caller)
+	c.partial = nil
+	request, err := c.requests.Next()
 	if err != nil {
-		if !errors.Is(err, io.ErrUnexpectedEOF) {
-			c.fail("a malformed HTTP request (" + err.Error() + ")")
-		}
-		return nil, nil
+		c.fail("a malformed HTTP request (" + err.Error() + ")")
 	}
-	body, err := io.ReadAll(request.Body)
-	if err != nil { // The rest is still to come, and the client may wait until it is asked for (RFC 9110, 10.1.1).
-		if strings.EqualFold(request.Header.Get("Expect"), "100-continue") && !c.continued && len(c.pending) == 0 {
-			c.continued, c.inbox.Data = true, append(c.inbox.Data, "HTTP/1.1 100 Continue\r\n\r\n"...)
-		}
-		return nil, nil
+	if request != nil {
+		c.caller = request.Caller
+		return request.Request, request.Content
 	}
-	c.continued, c.partial = false, c.partial[len(c.partial)-tail.Len()-buffered.Buffered():]
-	return request, body
+	if len(c.pending) == 0 && c.requests.NeedsContinue() {
+		c.inbox.Data = append(c.inbox.Data, httpwire.Continue...)
+	}
+	return nil, nil
 }
 
 // fail breaks the connection because of something that is not simulated.
@@ -122,20 +112,7 @@ func (x *call) httpResponse(answer any) string {
 		header.Set("Content-Type", "application/xml")
 		body = s3Error(status)
 	}
-	if x.closes {
-		header.Set("Connection", "close")
-	}
-	response := fmt.Sprintf("HTTP/1.1 %d %s\r\n", status, http.StatusText(status))
-	for _, name := range slices.Sorted(maps.Keys(header)) {
-		response += name + ": " + strings.Join(header[name], ",") + "\r\n"
-	}
-	if status != http.StatusNoContent && status != http.StatusNotModified {
-		response += "Content-Length: " + strconv.Itoa(len(body)) + "\r\n"
-	}
-	if x.http.Method == http.MethodHead {
-		body = ""
-	}
-	return response + "\r\n" + body
+	return httpwire.Response(x.http, status, header, body)
 }
 
 // refusal is the answer to a request that does not reach the store.

@@ -12,6 +12,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/httpwire"
 	"locksim/models"
 	"locksim/models/redis"
 	"locksim/sim"
@@ -130,8 +131,8 @@ type conn struct {
 	// parse takes the next complete call from partial, or returns nil.
 	parse   func() *call
 	partial []byte
-	// continued means that the client has been asked for the body of the request in partial.
-	continued bool
+	// requests takes over partial on a connection that speaks HTTP.
+	requests httpwire.Reader
 	// caller wrote the first byte of partial.
 	caller  guest.Caller
 	pending []*call

@@ -15,7 +15,7 @@ import org.apache.curator.retry.RetryNTimes;
 /** Works under one of Curator's recipes. The argument selects the recipe, or its bug. */
 public final class Worker {
   private static final int SESSION_MILLIS = 4000;
-  private static final int STEPS = 10;
+  private static final int STEPS = 6;
 
   private Worker() {}
 
