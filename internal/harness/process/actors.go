@@ -99,7 +99,9 @@ func (t *tracker) attributeResend(r *evidence.Request) {
 		if givenUp && (first.Caller.Thread != r.Caller.Thread || !answeredSince) {
 			r.Resends = first
 		}
-		if givenUp && first.Caller.Thread != r.Caller.Thread {
+		// After an error it is a new attempt. Another job would come from the same code, and a library's timer does not.
+		retried := first.Failed && first.Received.Happened() && !answeredSince && !slices.Equal(first.Caller.Stack, r.Caller.Stack)
+		if (givenUp || retried) && first.Caller.Thread != r.Caller.Thread {
 			r.Caller = first.Caller
 		}
 		return

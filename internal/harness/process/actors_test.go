@@ -141,6 +141,23 @@ func TestResentCommandBelongsToItsFirstSender(t *testing.T) {
 	}
 }
 
+func TestRetryFromALibrarysTimerBelongsToTheCallThatHasFailed(t *testing.T) {
+	t.Parallel()
+	call := []guest.Site{{File: "job.go", Line: 1}}
+	for wantThread, stack := range map[uint64][]guest.Site{1: {{File: "main.go", Line: 1}}, 2: call} {
+		run := evidenceOf(t, func(p *guesttest.Process) {
+			conn := p.Dial("localhost:6379")
+			for _, from := range []guest.Caller{{Thread: 1, Stack: call}, {Thread: 2, Stack: stack}} {
+				require.NoError(t, conn.Write([]byte(resp.Strings("EVALSHA", strings.Repeat("0", 40), "1", "doc")), from))
+				p.Sleep(100 * time.Millisecond)
+				_, err := conn.Read(make([]byte, 512))
+				require.NoError(t, err)
+			}
+		}, 1, true)
+		require.Equal(t, wantThread, run.Requests[1].Caller.Thread)
+	}
+}
+
 // An outage may last for minutes. The command is another operation only if the server has answered something else meanwhile.
 func TestCommandIsResentAfterALongOutage(t *testing.T) {
 	t.Parallel()

@@ -3,7 +3,6 @@ package lockstep
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -58,40 +57,6 @@ type snapshots struct {
 	boots, later shelf
 }
 
-// shelf holds a bounded number of snapshots, by the GreedyDual policy.
-type shelf struct {
-	limit int
-	kept  map[*turn]*snapshot
-	// floor is the rank of the last snapshot that was dropped. It ages the others.
-	floor time.Duration
-}
-
-type snapshot struct {
-	*fork
-	// cost is the CPU time that it saves. The lowest rank is dropped first.
-	cost, rank time.Duration
-}
-
-// use returns the snapshot at a turn, or nil.
-func (s *shelf) use(at *turn) *snapshot {
-	found := s.kept[at]
-	if found != nil {
-		found.rank = s.floor + found.cost
-	}
-	return found
-}
-
-func (s *shelf) add(at *turn, f *fork, cost time.Duration) {
-	if len(s.kept) == s.limit {
-		byRank := func(a, b *turn) int { return cmp.Compare(s.kept[a].rank, s.kept[b].rank) }
-		least := slices.MinFunc(slices.Collect(maps.Keys(s.kept)), byRank)
-		s.floor = s.kept[least].rank
-		s.kept[least].end()
-		delete(s.kept, least)
-	}
-	s.kept[at] = &snapshot{f, cost, s.floor + cost}
-}
-
 // proven takes the two copies of a bracket for proof, unless they never agree.
 func (s *snapshots) proven() bool {
 	booted := s.booted.Load()
@@ -99,26 +64,28 @@ func (s *snapshots) proven() bool {
 }
 
 func (s *snapshots) launch(first start, skipped []step) (process, []step, error) {
-	f, rest, err := s.resume(skipped)
-	booting := f == nil && err == nil
-	if booting {
+	p, rest, err := s.resume(skipped)
+	if p == nil {
 		s.booted.Add(1)
-		f, err = s.parent.boot(first)
+		p = &resumable{snapshots: s, booting: true}
+		p.fork, err = s.parent.boot(first)
 	}
 	if err != nil {
 		return nil, nil, err
 	}
-	return &resumable{fork: f, snapshots: s, booting: booting}, rest, nil
+	return p, rest, nil
 }
 
 // resume forks the last snapshot on a path, if there is one, and returns the steps after it.
-func (s *snapshots) resume(path []step) (f *fork, rest []step, err error) {
+func (s *snapshots) resume(path []step) (p *resumable, rest []step, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, step := range slices.Backward(path) {
-		if last := cmp.Or(s.later.use(step.next), s.boots.use(step.next)); last != nil {
-			f, err = last.duplicate()
-			return f, path[i+1:], err
+		later := s.later.use(step.next)
+		if last := cmp.Or(later, s.boots.use(step.next)); last != nil {
+			p = &resumable{snapshots: s, latest: later}
+			p.fork, err = last.duplicate()
+			return p, path[i+1:], err
 		}
 	}
 	return nil, path, nil
@@ -134,10 +101,12 @@ func (s *snapshots) keep(at *turn, p *resumable, cost time.Duration) error {
 	if err != nil {
 		return err
 	}
-	if p.booting {
-		s.boots.add(at, twin, cost)
-	} else {
-		s.later.add(at, twin, cost)
+	added, onto := &snapshot{fork: twin, earlier: p.latest, cost: cost}, &s.boots
+	if !p.booting {
+		p.latest, onto = added, &s.later
+	}
+	if dropped := onto.add(at, added); dropped != nil {
+		dropped.end()
 	}
 	return nil
 }
@@ -157,6 +126,8 @@ type resumable struct {
 	snapshots *snapshots
 	// booting means that there is no snapshot on its path.
 	booting bool
+	// latest is the last of the later snapshots on its path, or nil.
+	latest *snapshot
 	// saved is its CPU time at its last snapshot.
 	saved time.Duration
 }
