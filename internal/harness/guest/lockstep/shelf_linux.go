@@ -32,10 +32,11 @@ func (s *shelf) use(at *turn) *snapshot {
 	if found != nil {
 		found.resumed = true
 	}
-	for on := found; on != nil; on = on.earlier {
+	for on, parting := found, found; on != nil; on = on.earlier {
 		if on.resumed {
-			on.rank = s.floor + on.cost
+			parting, on.rank = on, s.floor
 		}
+		parting.rank += on.cost // Those in between will age and be dropped.
 	}
 	return found
 }
@@ -54,9 +55,6 @@ func (s *shelf) add(at *turn, added *snapshot) (dropped *snapshot) {
 		for each.earlier != nil && each.earlier.dropped {
 			gone := each.earlier
 			each.earlier, each.cost = gone.earlier, each.cost+gone.cost
-			if each.resumed {
-				each.rank += gone.cost
-			}
 		}
 	}
 	return dropped

@@ -22,6 +22,6 @@ func TestShelfKeepsTheEndOfABootWhileRunsResumeBehindIt(t *testing.T) {
 	for range 200 {
 		add(s.use(atWork), time.Second/10)
 	}
-	require.Contains(t, s.kept, booted)
+	require.NotNil(t, s.kept[booted])
 	require.Equal(t, 5*time.Second, s.kept[booted].cost, "it stands for the whole boot")
 }
