@@ -24,7 +24,11 @@ func (x *replica) probe(n *raft.Node, s *session, missed int) {
 		return
 	}
 	s.health.Cancel()
-	s.health = n.Server().After(clock.Monotonic, probeInterval, func() {
+	interval := probeInterval
+	if missed == 0 && x.isQuiet(s) {
+		interval = time.Minute
+	}
+	s.health = n.Server().After(clock.Monotonic, interval, func() {
 		switch {
 		case x.staysHealthy(s):
 		case x.reachable(n.Server().World().Machine(s.agent)):

@@ -141,6 +141,7 @@ func (x *replica) arm(n *raft.Node, id string) bool {
 		return false
 	}
 	s.timer.Cancel()
+	s.used = n.Server().World().Now()
 	if n.Leads() && s.ttl > 0 {
 		s.timer = n.Server().After(clock.Monotonic, multiplier*s.ttl, func() {
 			n.Propose(destroy{session: id, term: n.Term()}, nil)

@@ -64,9 +64,10 @@ func (c put) Label() string   { return [...]string{"put", "acquire", "release"}[
 type session struct {
 	id         string
 	ttl, delay time.Duration
-	timer      sim.Alarm // the leader's
-	agent      string    // the machine whose health the session is tied to, if any
-	health     sim.Alarm // the leader's next probe of that machine
+	timer      sim.Alarm     // the leader's
+	agent      string        // the machine whose health the session is tied to, if any
+	health     sim.Alarm     // the leader's next probe of that machine
+	used       time.Duration // the true time at which its TTL last began
 }
 
 // entry is a key, as structs.DirEntry.

@@ -5,26 +5,36 @@ import (
 	"time"
 
 	"locksim/models/raft"
+	"locksim/sim"
 )
 
 // The wire protocol for user programs keeps keys of its own, and shares the model's sessions through the methods
 // in this file. Its sessions may have no TTL.
 
-// ServePrograms lets the servers stop their timers while no session can expire.
+// ServePrograms lets the servers stop their timers while no session is in use.
 func (l *lock) ServePrograms() { l.mayIdle = true }
 
 // Service tells the wire protocol that it can use this node.
 func (*replica) Service() string { return "consul" }
 
-// Idle reports whether nothing on the server waits for a timer.
+// Idle reports whether the server can do without heartbeats.
 func (x *replica) Idle() bool {
-	mayEnd := func(s *session) bool { return s.ttl > 0 || s.agent != "" && !x.staysHealthy(s) }
-	return x.lock.mayIdle && !slices.ContainsFunc(x.sessions, mayEnd)
+	return x.lock.mayIdle && !slices.ContainsFunc(x.sessions, func(s *session) bool { return !x.isQuiet(s) })
 }
+
+// quietAfter is how long a session has to go unused until its heartbeats and probes are not worth their cost. It can last for days.
+const quietAfter = 2 * time.Minute
+
+// isQuiet reports whether a program's session has gone unused for long. Its timers still end it, and wake the servers for that.
+func (x *replica) isQuiet(s *session) bool {
+	return x.lock.mayIdle && x.world().Now()-s.used > quietAfter
+}
+
+func (x *replica) world() *sim.World { return x.lock.group.Nodes()[0].Server().World() }
 
 // staysHealthy reports whether nothing more can happen to the agent of a session, because the program beside it has ended.
 func (x *replica) staysHealthy(s *session) bool {
-	agent := x.lock.group.Nodes()[0].Server().World().Machine(s.agent)
+	agent := x.world().Machine(s.agent)
 	return x.lock.mayIdle && agent.Dead() && x.reachable(agent)
 }
 
@@ -36,7 +46,12 @@ func (x *replica) CreateSession(n *raft.Node, id string, ttl time.Duration, agen
 }
 
 // RenewSession restarts the TTL of a session on the leader, and reports whether the session exists.
-func (x *replica) RenewSession(n *raft.Node, id string) bool { return x.arm(n, id) }
+func (x *replica) RenewSession(n *raft.Node, id string) bool {
+	if s := x.session(id); s != nil && x.isQuiet(s) {
+		defer x.probe(n, s, 0)
+	}
+	return x.arm(n, id)
+}
 
 // DestroySession applies a client's request to end a session.
 func (x *replica) DestroySession(n *raft.Node, e raft.Entry, id, client string) {

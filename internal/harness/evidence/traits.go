@@ -27,6 +27,8 @@ type Traits struct {
 	// RetriesRefusal means that the library retries a refused renewal until its
 	// deadline, so the program does not learn of the refusal.
 	RetriesRefusal bool
+	// Watched means that a holder may watch its key with the same reads as a waiter, so that those are no acquire.
+	Watched bool
 	// MayBeData means that programs also make such claims for other ends, as when they register themselves.
 	MayBeData bool
 	// OptionalRelease means that a correct holder may leave its lease to expire.

@@ -159,12 +159,13 @@ func (w *worker) kill(at point) {
 	}
 	r := w.try(w.withRivals(c, at.lock, free+2*hop))
 	r.contended = r.rivalActive(at.client, at.moment.At, r.End)
+	comesTooSoon := w.consensus && free == at.moment.At // The session may have a place in a queue, which is no claim yet.
 	if next := r.firstHold(func(h *evidence.Hold) bool { return h.From.At > at.moment.At }); next != nil {
 		w.result.Recovery = max(w.result.Recovery, min(free-at.moment.At, w.lease))
 		if next.Traits().Expiry == evidence.ObservedTTL && len(r.source.Faults) == 1 { // The rival's wait begins only when it arrives.
 			w.result.Recovery = max(w.result.Recovery, next.From.At-free)
 		}
-	} else if r.contended && !at.waiting && len(r.source.Faults) == 1 {
+	} else if r.contended && !at.waiting && len(r.source.Faults) == 1 && !comesTooSoon {
 		w.result.Stuck = true
 	}
 }

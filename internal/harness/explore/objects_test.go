@@ -1,6 +1,7 @@
 package explore_test
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 	"testing"
@@ -70,4 +71,45 @@ func TestAPIWithItsMeaningInTheBodyIsNeitherBlamedNorTrusted(t *testing.T) {
 	underLock := testWith(t, "everyday", recipe.Job{Work: call}.Run)
 	require.Equal(t, testreport.Pass, underLock.Status)
 	require.Contains(t, underLock.text, "what the calls to http://dynamo/ do (DynamoDB)")
+}
+
+func TestTakeoverOfAnExpiredObjectIsALimit(t *testing.T) {
+	t.Parallel()
+	for ttl, want := range map[time.Duration]testreport.Status{time.Minute: testreport.Pass, 0: testreport.Fail} {
+		r := testWith(t, "pauses", func(p proc) {
+			send := func(method, header, body string) string {
+				return p.Exchange("store:80", fmt.Sprintf("%s /job HTTP/1.1\r\nHost: store\r\n%sContent-Length: %d\r\n\r\n%s", method, header, len(body), body))
+			}
+			condition := "If-None-Match: *\r\n"
+			if head, taken, _ := strings.Cut(send("GET", "", ""), "\r\n\r\n"); taken != "" {
+				if since, err := time.ParseDuration(taken); err != nil || p.Wall() < since+ttl {
+					return
+				}
+				_, tag, _ := strings.Cut(head, "ETag: ")
+				condition = "If-Match: " + strings.Fields(tag)[0] + "\r\n"
+			}
+			if strings.Contains(send("PUT", condition, p.Wall().String()), "200 OK") {
+				increment(p, func() {})
+				send("DELETE", "", "")
+			}
+		}, conditionalStore)
+		require.Equal(t, want, r.Status, r.text)
+	}
+}
+
+func TestKeyThatAnnouncesAWaiterNeedsNoLock(t *testing.T) {
+	t.Parallel()
+	r := testWith(t, "everyday", func(p proc) {
+		own := "waiting:" + p.Name()
+		withdraw := func() { p.Redis("DEL", own) }
+		p.Redis("SET", own, 1)
+		if p.Redis("SET", "lock", p.Name(), "NX", "PX", 60_000) != "OK" {
+			withdraw()
+			return
+		}
+		withdraw()
+		increment(p, func() {})
+		p.Redis("DEL", "lock")
+	})
+	require.NotContains(t, r.rules(rules.Error), "works-without-lock")
 }

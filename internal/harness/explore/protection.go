@@ -123,8 +123,8 @@ func (d *discovery) backgroundWrites(r *run) map[string]bool {
 	return backgrounds
 }
 
-// privateWrites returns the signatures of the writes that go only to a copy's record of itself: a key that expires, that
-// it sets again and again, and in whose place a rival has another. No lock is needed for what nobody else writes.
+// privateWrites returns the signatures of the writes that go only to a copy's record of itself: a key in whose place a
+// rival has another, and that expires and is set again and again, or that announces the copy while it waits. No lock is needed for what nobody else writes.
 func privateWrites(solo, rival *run) map[string]bool {
 	const often = 3
 	writes, expires := map[string]int{}, map[string]bool{}
@@ -134,7 +134,9 @@ func privateWrites(solo, rival *run) map[string]bool {
 		}
 	}
 	var last *evidence.Request
+	announces := map[string]bool{}
 	forEachWrite(solo, func(q *evidence.Request, write evidence.Effect) {
+		announces[write.Key] = announces[write.Key] || !write.Deletes && q.Sent.Before(solo.Holds[0].From)
 		if q != last { // The fields of one request count once.
 			writes[write.Key]++
 		}
@@ -145,8 +147,8 @@ func privateWrites(solo, rival *run) map[string]bool {
 		rivalKeys[write.Key], rivalFamilies[evidence.Family(write.Key)] = true, true
 	})
 	isShared := func(e evidence.Effect) bool {
-		private := writes[e.Key] >= often && expires[e.Key] && !rivalKeys[e.Key] && rivalFamilies[evidence.Family(e.Key)]
-		return e.Data && !private
+		isRecord := writes[e.Key] >= often && expires[e.Key] || e.Deletes && announces[e.Key]
+		return e.Data && !(isRecord && !rivalKeys[e.Key] && rivalFamilies[evidence.Family(e.Key)])
 	}
 	private := map[string]bool{}
 	for _, q := range solo.Requests {

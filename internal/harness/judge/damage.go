@@ -54,12 +54,47 @@ func (c *court) judgeLostUpdates() {
 		unlocked := c.LacksLock(write) || u.Missed != nil && c.LacksLock(u.Missed)
 		switch {
 		case !u.Computed && !(readEarly && u.Protected): // The last writer may rightly win.
+		case len(c.Holds) == 0 && !c.undisturbed() && c.losesLockObject(u):
+			c.add(StaleWrite{write}, Limit, write.Executed)
 		case u.OtherKey, !lockFailed && (u.ReadEarly || !unlocked):
 			c.add(u, Bug, write.Executed)
 		case u.Proven && u.Protected && !slices.Contains(c.stale, write):
 			c.stale = append(c.stale, write)
 		}
 	}
+}
+
+// losesLockObject reports whether an update is lost under a lock in an object, which is not recognized as one: the writer
+// had set another object on a condition when it read, and the rival had taken that over when it wrote. A release that comes
+// too early, or a takeover that does, shows in the runs without faults.
+func (run *Run) losesLockObject(u LostUpdate) bool {
+	if u.Missed == nil {
+		return false
+	}
+	later := run.objectOwners(u.Missed.Executed)
+	for key, owner := range run.objectOwners(u.Read.Executed) {
+		if key != u.Key && owner == u.Request.Client && later[key] == u.Missed.Client {
+			return true
+		}
+	}
+	return false
+}
+
+// objectOwners returns for each object the client whose conditional write is the last before a moment.
+func (run *Run) objectOwners(at evidence.Moment) map[string]string {
+	owners, latest := map[string]string{}, map[string]evidence.Moment{}
+	for _, q := range run.Requests {
+		for _, e := range q.Effects {
+			if e.Kind != evidence.Write || !e.IsExternal() || !q.Executed.Before(at) || q.Executed.Seq < latest[e.Key].Seq {
+				continue
+			}
+			owners[e.Key], latest[e.Key] = "", q.Executed
+			if e.Conditional && !e.Deletes {
+				owners[e.Key] = q.Client
+			}
+		}
+	}
+	return owners
 }
 
 // lockDifferentKeys reports whether two holds were granted at the same time for different keys, and

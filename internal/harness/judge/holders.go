@@ -128,8 +128,11 @@ func (c *court) judgeWritesAfterSign(h *evidence.Hold) {
 			return false
 		}
 		blame := Bug
-		if sign == Refused && c.finishesStep(writes[len(writes)-1], signal) {
-			blame = Unknown
+		if sign == Refused {
+			later := slices.IndexFunc(writes[i:], func(w *evidence.Request) bool { return !c.finishesStep(w, signal) })
+			if i += max(0, later); later < 0 {
+				blame = Unknown
+			}
 		}
 		c.add(StaleHolder{Hold: h, Write: writes[i], Sign: sign, Signal: signal}, blame, writes[i].Executed)
 		return true
@@ -151,10 +154,11 @@ func (c *court) judgeWritesAfterSign(h *evidence.Hold) {
 	}
 }
 
-// finishesStep reports whether the last write of a hold comes soon after a refusal that its own thread has not seen.
-func (run *Run) finishesStep(last, refusal *evidence.Request) bool {
-	allowed := last.Hold.Traits().ReactionTime
-	return refusal.Caller.Thread != last.Caller.Thread && allowed > 0 && run.RunningTime(last.Client, refusal.Received, last.Sent) <= allowed
+// finishesStep reports whether a write comes soon after a refusal that its own thread has not seen.
+func (run *Run) finishesStep(write, refusal *evidence.Request) bool {
+	allowed := write.Hold.Traits().ReactionTime
+	soon := allowed > 0 && run.RunningTime(write.Client, refusal.Received, write.Sent) <= allowed
+	return soon && refusal.Caller.Thread != write.Caller.Thread
 }
 
 // judgeLibraryLease finds an overdue act of a holder whose library reports the end of its lease. It

@@ -134,7 +134,8 @@ func (t *tracker) settleAttempt(u *use) {
 	case t.hasQuorum(claims):
 		t.acquireShapes[claims[0].Request.Shape] = true
 		for _, r := range t.requests[u.since:] {
-			if slices.Contains(r.Keys, u.Lock) && !r.Failed && !r.Has(evidence.Remove) && len(claims) == 1 {
+			leadsUp := slices.Contains(r.Keys, u.Lock) && !r.Failed && !r.Has(evidence.Remove)
+			if leadsUp && len(claims) == 1 && !claims[0].Traits.Watched {
 				t.acquireShapes[r.Shape] = true
 			}
 		}

@@ -156,8 +156,13 @@ func (t *tracker) releasedUnannounced(u *use, line *evidence.Marker) {
 		return
 	}
 	u.Release, u.Released, u.To = line, line, line.Moment
-	if last := len(t.requests) - 1; last >= 0 && t.requests[last].Hold == u.Hold && u.Concerns(t.requests[last]) {
-		u.To = t.requests[last].Sent
+	for _, r := range slices.Backward(t.requests) {
+		if r.Hold == u.Hold && u.Concerns(r) {
+			u.To = r.Sent
+		}
+		if !r.Farewell || u.Concerns(r) { // It may have closed its session before it logs.
+			break
+		}
 	}
 	t.end(u)
 	u.witness.Abandon(t.p, u.Lock, history.DoubtRelease)

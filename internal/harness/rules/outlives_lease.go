@@ -15,8 +15,9 @@ has released the lease. Without data, the markers count instead. Time in which t
 paused does not count.
 
 The rule applies where the client library renews the lease and reports its loss, even during
-a partition, as those of Kubernetes and etcd do.`,
-	Causes:  []string{"an ignored context or Session.Done", "ReleaseOnCancel"},
+a partition, as those of Kubernetes, etcd and ZooKeeper do. Without a fault it also applies to Consul,
+which keeps a session for longer than it promises.`,
+	Causes:  []string{"an ignored context or Session.Done", "ReleaseOnCancel", "work after SUSPENDED", "a session that is never renewed"},
 	Fix:     "end the work as soon as the client library gives up the lease, and before any release.",
 	explain: naming(explainOverdueHolder),
 }

@@ -13,7 +13,8 @@ var repeatedEffect = Rule{
 	Doc: `Without any fault, concurrent copies repeat a POST, an insert or a push that a second copy
 omits if it starts after the first has finished.
 
-With --once PATTERN, any repeat of a matching effect is an error. Effects count as the same if
+With --once PATTERN, any such repeat of a matching effect is an error, and the result has a
+column for the faults that repeat it. Effects count as the same if
 they differ only in times, random numbers and the sender's name. Requests with the same
 Idempotency-Key count once.`,
 	Causes:  []string{"check, act, then record", "a key that is released although the job is done"},

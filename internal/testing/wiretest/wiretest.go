@@ -25,11 +25,18 @@ import (
 // Simulate runs a program to its end as the only client of a spec's servers, and returns the evidence.
 func Simulate(t *testing.T, servers trial.Spec, schedule string, program guesttest.Program) *evidence.Log {
 	t.Helper()
+	return SimulateWith(t, servers, schedule, process.Options{}, program)
+}
+
+// SimulateWith is [Simulate] for a program with options.
+func SimulateWith(t *testing.T, servers trial.Spec, schedule string, o process.Options, program guesttest.Program) *evidence.Log {
+	t.Helper()
 	runner := trial.NewRunner()
 	defer runner.Close()
 	servers.Schedule = faults.MustParse(schedule)
-	servers.Cast.Programs = []trial.Program{process.Program{Path: "job", Runtime: program}}
-	servers.Cast.Clients = []trial.Client{{Name: "c1", Script: trial.MustScript("program job")}}
+	job := process.Program{Path: "job", Runtime: program, Options: o}
+	servers.Cast.Programs = []trial.Program{job}
+	servers.Cast.Clients = []trial.Client{{Name: "c1", Script: trial.Script{{Verb: "program", Object: job.Name()}}}}
 	_, err := runner.Run(&servers)
 	require.NoError(t, err)
 	log := process.Evidence(runner.World())

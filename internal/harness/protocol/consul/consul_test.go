@@ -7,7 +7,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
 )
 
 func TestLockIsFreeAfterTwiceItsTTLAndItsLockDelay(t *testing.T) {
@@ -19,6 +22,18 @@ func TestLockIsFreeAfterTwiceItsTTLAndItsLockDelay(t *testing.T) {
 		require.Equal(t, "false", c.call(rival))
 		p.Sleep(2 * time.Second)
 		require.Equal(t, "true", c.call(rival))
+	})
+}
+
+// Heartbeats and probes for two days would exceed the bound on events.
+func TestSessionOfADayExpires(t *testing.T) {
+	simulate(t, "", func(p *guesttest.Process) {
+		c := dial(t, p, "n1")
+		session := c.newSession(`{"TTL":"23h"}`)
+		p.Sleep(46*time.Hour - time.Second)
+		require.Contains(t, c.call("GET /v1/session/info/"+session), session)
+		p.Sleep(2 * time.Second)
+		require.Equal(t, "[]", c.call("GET /v1/session/info/"+session))
 	})
 }
 
@@ -51,4 +66,18 @@ func TestOtherRequestsAreNamed(t *testing.T) {
 	})
 	require.Len(t, log.Misses, 1)
 	require.Equal(t, "the Consul request GET /v1/health/service/api", log.Misses[0].What)
+}
+
+func TestHolderThatLooksAtItsKeyDoesNotAcquireAgain(t *testing.T) {
+	options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
+	log := wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+		c := dial(t, p, "n1")
+		session := c.newSession(`{"TTL":"10s"}`)
+		c.call("GET /v1/kv/lock")
+		c.call("PUT /v1/kv/lock?acquire=" + session)
+		p.Sleep(11 * time.Second)
+		c.call("GET /v1/kv/lock")
+		c.call("PUT /v1/kv/count 1")
+	})
+	require.Same(t, log.Holds[0], log.Requests[len(log.Requests)-1].Hold)
 }

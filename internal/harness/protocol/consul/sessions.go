@@ -138,6 +138,7 @@ func (x *call) renewSession(id string) {
 func (x *call) destroySession(id string) {
 	c := x.conn
 	x.describe("session destroy", c.cluster.sessions[id].Locks()...)
+	x.evidence.Farewell = true
 	x.serve = func() {
 		x.propose(func(m *member, e raft.Entry, r *evidence.Request) (response, []change) {
 			changes := m.endSession(id, e)

@@ -13,9 +13,10 @@ var lockTraits = evidence.Traits{
 	Expiry:         evidence.ServerTTL,
 	Quorum:         evidence.Consensus,
 	DriftAllowance: protocol.StandardDriftAllowance,
+	Watched:        true,
 	ReactionTime:   time.Second,
 	Fixes: map[string]string{
-		"works-without-lock":    "read the body of the response: a refused acquire is 200 OK with false.",
+		"works-without-lock":    "work only if the acquire has answered true. A refusal is 200 OK too, with false.",
 		"ignores-lost-lock":     "stop the work when a renewal gets 404, or when the channel that Lock has returned is closed.",
 		"outlives-lease":        renewSession,
 		"overlap-without-fault": renewSession,

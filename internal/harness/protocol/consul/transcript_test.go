@@ -56,8 +56,9 @@ func TestRealServerMatchesTranscript(t *testing.T) {
 	wiretest.RequireTranscript(t, transcriptFile, converse(c), *update)
 }
 
+var servers = trial.Spec{System: redis.SetNX{}, Horizon: 48 * time.Hour, Cast: trial.Cast{Resources: []models.Resource{ensemble.Consul{}}}}
+
 func simulate(t *testing.T, schedule string, program guesttest.Program) *evidence.Log {
-	servers := trial.Spec{System: redis.SetNX{}, Horizon: 48 * time.Hour, Cast: trial.Cast{Resources: []models.Resource{ensemble.Consul{}}}}
 	return wiretest.Simulate(t, servers, schedule, program)
 }
 

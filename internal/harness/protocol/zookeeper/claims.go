@@ -161,10 +161,14 @@ func (l *ledger) recordChange(c *conn, m *member, r *evidence.Request, change ch
 		op.path = change.path
 	}
 	key := l.keyOf(op)
-	r.Effects = append(r.Effects, evidence.Effect{
+	write := evidence.Effect{
 		Kind: evidence.Write, Key: key, Value: string(op.data), Deletes: change.kind == deleted,
-		Conditional: op.hasVersion() || op.code.creates() && !op.isSequential(), Appends: op.isSequential(), Relative: key != change.path,
-	})
+		Conditional: op.hasVersion() || op.code.creates() && !op.isSequential(), Appends: op.isSequential(), Relative: op.isSequential(),
+	}
+	if key != change.path && !op.isSequential() { // It concerns one node of a queue.
+		write.Field = path.Base(change.path)
+	}
+	r.Effects = append(r.Effects, write)
 	switch {
 	case change.kind == deleted && old != nil:
 		if l.guardsSemaphore(old, r) {

@@ -201,7 +201,8 @@ func connect(t *testing.T, p *guesttest.Process, node string, timeout time.Durat
 	return c
 }
 
+var servers = trial.Spec{System: redis.SetNX{}, Horizon: 48 * time.Hour, Cast: trial.Cast{Resources: []models.Resource{ensemble.ZooKeeper{}}}}
+
 func simulate(t *testing.T, schedule string, program guesttest.Program) *evidence.Log {
-	servers := trial.Spec{System: redis.SetNX{}, Horizon: 48 * time.Hour, Cast: trial.Cast{Resources: []models.Resource{ensemble.ZooKeeper{}}}}
 	return wiretest.Simulate(t, servers, schedule, program)
 }

@@ -23,10 +23,13 @@ var ephemeralTraits = evidence.Traits{
 	Fixes: map[string]string{
 		"outlives-lease":        heedConnection,
 		"ignores-lost-lock":     heedConnection,
-		"renews-after-release":  "if the delete fails, try it again or close the session.",
+		"renews-after-release":  endTicket,
 		"releases-foreign-lock": "do not delete the node once its session is lost, or use sequential nodes, as the lock recipe does.",
 	},
 }
+
+const endTicket = "delete the node or close the session on every path, also if a delete has failed. " +
+	"A waiter must not wait if its predecessor is already gone when it sets the watch."
 
 const heedConnection = "stop the work as soon as the connection is SUSPENDED. LOST comes after the session has expired."
 

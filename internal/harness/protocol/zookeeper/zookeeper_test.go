@@ -2,12 +2,14 @@ package zookeeper_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
 )
@@ -123,5 +125,26 @@ func TestSemaphoreIsNamedOnceItHasASecondHolder(t *testing.T) {
 			}
 		})
 		require.Equal(t, want, log.Unsupported)
+	}
+}
+
+func TestHoldEndsWithTheDeleteWhateverTheSessionSendsNext(t *testing.T) {
+	for _, unmarked := range []bool{true, false} {
+		options := process.Options{Lock: evidence.Patterns{"/lock"}, Unmarked: unmarked}
+		log := wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+			c := connect(t, p, "n1", longTimeout)
+			c.call(creation(createContainer, "/lock", "", container))
+			ticket := c.call(creation(create, "/lock/", "", ephemeral|sequential))
+			c.call(request{getChildren, "/lock", false})
+			p.Log("lock: acquired job")
+			c.call(request{remove, ticket, -1})
+			if unmarked {
+				c.call(request{exists, ticket, false})
+			}
+			c.call(request{closeSession})
+			p.Log("lock: released job")
+		})
+		i := slices.IndexFunc(log.Requests, func(r *evidence.Request) bool { return r.Has(evidence.Remove) })
+		require.Equal(t, log.Requests[i].Sent, log.Holds[0].To, "unmarked: %t", unmarked)
 	}
 }
