@@ -17,7 +17,7 @@ func onPostgres(t *testing.T, driver string) []string {
 
 func TestPsycopg2(t *testing.T) {
 	t.Parallel()
-	testPairs(t, onPostgres(t, "psycopg2"), "releases-on-wrong-connection")
+	testPairs(t, first, onPostgres(t, "psycopg2"), "releases-on-wrong-connection")
 }
 
 func TestFallbackIsAnnouncedAndReplayed(t *testing.T) {

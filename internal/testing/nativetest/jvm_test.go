@@ -29,15 +29,17 @@ func onJava(t testing.TB, flags, class string, args ...string) []string {
 func TestStaleWriteOfAJavaThread(t *testing.T) {
 	t.Parallel()
 	// The late write follows the release even in a solo run, so the data has to be named.
-	testPairs(t, onJava(t, "--profile everyday --data doc", "Outcomes", "wait"), "stale-write")
+	testPairs(t, first, onJava(t, "--profile everyday --data doc", "Outcomes", "wait"), "stale-write")
 }
 
 func TestHikari(t *testing.T) {
 	t.Parallel()
-	testPairs(t, onJava(t, "--postgres scripts/schema.sql --profile everyday", "WithJdbc", "advisory"), "releases-on-wrong-connection")
+	testPairs(t, first, onJava(t, "--postgres scripts/schema.sql --profile everyday", "WithJdbc", "advisory"), "releases-on-wrong-connection")
 }
 
+// The suite of PostgreSQL has this bug in Go, and TestHikari is the short pair for JDBC.
 func TestShedLockOnTheClientsClocks(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	result := test(t, fail, onJava(t, "--postgres scripts/schema.sql --profile clocks --fail-fast", "WithJdbc", "shedlock")...)
 	// Its unlock has no owner check either, so the holder that was taken over goes on to free its successor's lease.
@@ -51,7 +53,7 @@ func TestShedLockOnTheClientsClocks(t *testing.T) {
 func TestRedisson(t *testing.T) {
 	pinned.Only(t)
 	t.Parallel()
-	testPairs(t, onJava(t, "--profile pauses", "WithRedisson"), rules.ReleasesForeignLock)
+	testPairs(t, "", onJava(t, "--profile pauses", "WithRedisson"), rules.ReleasesForeignLock)
 }
 
 func TestSpringBootExampleGivesTheFindingOfItsReadme(t *testing.T) {

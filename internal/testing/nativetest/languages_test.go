@@ -3,6 +3,7 @@
 package nativetest
 
 import (
+	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +18,7 @@ import (
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/quoted"
+	"locksim/internal/testing/simruntest"
 )
 
 // javaVersions holds the variables that name the oldest and the newest JVM.
@@ -35,37 +37,44 @@ func requirePlantedBug(t *testing.T, result testreport.Result, rule string) {
 	require.Contains(t, sourceLine(t, found.File, found.Line), "BUG "+rule)
 }
 
-// testPairs tests a program whose last argument is the rule of the bug to plant, or "none".
-func testPairs(t *testing.T, args []string, bugs ...string) {
+// These budgets find a bug that shows without a fault, and one that shows after a pause.
+const first, paused = "--budget 1", "--budget 10"
+
+// testPairs tests a program whose last argument is the rule of the bug to plant, or "none". The budget has to find each bug.
+func testPairs(t *testing.T, budget string, args []string, bugs ...string) {
 	for _, bug := range bugs {
 		t.Run(bug, func(t *testing.T) {
 			t.Parallel()
-			requirePlantedBug(t, test(t, fail, slices.Concat([]string{"--fail-fast"}, args, []string{bug})...), bug)
+			requirePlantedBug(t, test(t, fail, slices.Concat(strings.Fields("--fail-fast "+budget), args, []string{bug})...), bug)
 		})
 	}
 	t.Run("none", func(t *testing.T) {
 		t.Parallel()
-		result := test(t, pass, append(slices.Clip(args), "none")...)
-		require.Equal(t, result.Runs, result.Completed)
+		simruntest.RequireTwin(t, budget, func(budget string) (result testreport.Result) {
+			output, err := simrun(t, slices.Concat(strings.Fields("test --format json "+budget), args, []string{"none"})...).Output()
+			require.NoError(t, json.Unmarshal(output, &result), "%v", err)
+			require.Equal(t, result.Runs, result.Completed)
+			return result
+		})
 	})
 }
 
 // One bug is in the main thread, and one in a timer's.
 func TestJedis(t *testing.T) {
 	t.Parallel()
-	testPairs(t, append([]string{"--profile", "pauses", "--"}, java(t, javaVersions[0], "WithJedis")...),
+	testPairs(t, paused, append([]string{"--profile", "pauses", "--"}, java(t, javaVersions[0], "WithJedis")...),
 		"releases-foreign-lock", "renews-after-release")
 }
 
 // The guide has the bug in the main thread.
 func TestRuby(t *testing.T) {
 	t.Parallel()
-	testPairs(t, []string{"scripts/planted.rb", "--profile", "pauses", "--"}, "renews-foreign-lock")
+	testPairs(t, paused, []string{"scripts/planted.rb", "--profile", "pauses", "--"}, "renews-foreign-lock")
 }
 
 func TestPHP(t *testing.T) {
 	t.Parallel()
-	testPairs(t, []string{"scripts/planted.php", "--profile", "pauses", "--"}, "releases-foreign-lock")
+	testPairs(t, paused, []string{"scripts/planted.php", "--profile", "pauses", "--"}, "releases-foreign-lock")
 }
 
 func TestGuideStatesTheRealResults(t *testing.T) {
@@ -127,7 +136,7 @@ func TestFindingCanBeShardedSavedAndReplayed(t *testing.T) {
 	require.Contains(t, merged, "Replay: simrun "+replay+" "+strings.Join(command, " "))
 
 	saved := filepath.Join(folder, "saved.txt")
-	run(t, simrun(t, slices.Concat(strings.Fields(replay), []string{"--save", saved}, command)...), fail)
+	run(t, simrun(t, slices.Concat(strings.Fields(replay), []string{"--fail-fast", "--save", saved}, command)...), fail)
 	require.Contains(t, said(t, simrun(t, "run", saved), pass), "overlapping")
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/mattn/go-shellwords"
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/pinned"
 )
@@ -99,8 +100,9 @@ func Describe(r testreport.Result) string {
 	return text.String()
 }
 
-// RequireTwin tests the correct twin of a bug that a budget is enough to find. With that budget it must have no finding,
-// and nothing else may keep it from passing. Without a budget, and under [pinned.On], it must pass.
+// RequireTwin tests the correct twin of a bug that a budget is enough to find. With that budget it must have no finding
+// but the warning that a pause during the acquire gives most locks, and nothing else may keep it from passing.
+// Without a budget, and under [pinned.On], it must pass.
 func RequireTwin(t testing.TB, budget string, test func(budget string) testreport.Result) {
 	t.Helper()
 	if budget == "" || pinned.On() {
@@ -109,7 +111,9 @@ func RequireTwin(t testing.TB, budget string, test func(budget string) testrepor
 		return
 	}
 	r := test(budget)
-	require.Empty(t, r.Findings, Describe(r))
+	for _, f := range r.Findings {
+		require.True(t, f.Rule == "expired-on-arrival" && f.Level == rules.Warning, Describe(r))
+	}
 	for _, gap := range r.NotTested {
 		require.True(t, !gap.Blocking || strings.HasPrefix(gap.Reason, "the budget "), Describe(r))
 	}
