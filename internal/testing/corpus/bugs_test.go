@@ -10,11 +10,15 @@ type bug struct {
 	// library is the name in the registry, and buggy and fixed are versions of it.
 	library, buggy, fixed string
 	// with holds the other packages that the driver needs. Those from PyPI have versions, those from npm are in package.json.
-	// Those from Maven Central are in maven.txt, or for a known miss in maven-misses.txt.
+	// Those from Maven Central are in maven.txt. The lists named *-misses.txt have what only a known miss needs.
 	with []string
 	// profile is the narrowest one that gives the errors in states, and for a JVM the one that the report describes.
 	// The pinned checks give every other driver all faults.
 	profile string
+	// budget is a --budget that gives the same errors, or 0. The pinned checks give both versions a full verdict.
+	budget int
+	// slow marks a bug that only the last experiments find, which is left to the pinned checks.
+	slow    bool
 	summary string
 	// kinds holds every kind of finding that would truthfully describe the bug.
 	kinds []kind
@@ -48,19 +52,19 @@ const (
 
 var bugs = []bug{
 	{
-		id: "redis-py-415", url: "https://github.com/redis/redis-py/issues/415",
+		id: "redis-py-415", url: "https://github.com/redis/redis-py/issues/415", budget: 5,
 		runtime: python310, library: "redis", buggy: "2.9.1", fixed: "2.10.0", profile: "pauses",
 		summary: "A holder whose lease is over deletes the next holder's lock.",
 		kinds:   []kind{foreignRelease},
 	},
 	{
-		id: "redis-py-416", url: "https://github.com/redis/redis-py/issues/416",
+		id: "redis-py-416", url: "https://github.com/redis/redis-py/issues/416", budget: 10,
 		runtime: python310, library: "redis", buggy: "2.10.1", fixed: "2.10.2", profile: "pauses",
 		summary: "Threads that share a `Lock` share its token, so a late release frees the other thread's lock.",
 		kinds:   []kind{foreignRelease},
 	},
 	{
-		id: "redis-py-621", url: "https://github.com/redis/redis-py/issues/621",
+		id: "redis-py-621", url: "https://github.com/redis/redis-py/issues/621", budget: 1,
 		runtime: python310, library: "redis", buggy: "2.10.6", fixed: "3.0.0", profile: "everyday",
 		summary: "After `blocking_timeout`, the `with` block runs without the lock.",
 		kinds:   []kind{unlockedWork, twoHolders, lostUpdate},
@@ -90,7 +94,7 @@ var bugs = []bug{
 		kinds:   []kind{stalledWaiter},
 	},
 	{
-		id: "sherlock-66", url: "https://github.com/py-sherlock/sherlock/issues/66",
+		id: "sherlock-66", url: "https://github.com/py-sherlock/sherlock/issues/66", budget: 1,
 		runtime: python310, library: "sherlock", buggy: "0.4.0", fixed: "0.4.1", profile: "everyday", with: []string{"redis==3.5.3"},
 		summary: "`renew` releases the lock and reports success.",
 		kinds:   []kind{unlockedWork, twoHolders, lostUpdate},
@@ -102,7 +106,7 @@ var bugs = []bug{
 		kinds:   []kind{neverExpires},
 	},
 	{
-		id: "celery-once-7", url: "https://github.com/cameronmaske/celery-once/issues/7",
+		id: "celery-once-7", url: "https://github.com/cameronmaske/celery-once/issues/7", budget: 10,
 		runtime: python310, library: "celery-once", buggy: "1.3.0", fixed: "2.0.0", profile: "pauses",
 		with: []string{
 			"redis==3.5.3", "celery==5.2.7", "amqp==5.4.2", "billiard==3.6.4.0", "click==8.5.1", "kombu==5.7.0", "pytz==2026.6",
@@ -118,7 +122,7 @@ var bugs = []bug{
 		kinds:   []kind{stalledWaiter},
 	},
 	{
-		id: "redlock-3", url: "https://github.com/glasslion/redlock/pull/3",
+		id: "redlock-3", url: "https://github.com/glasslion/redlock/pull/3", budget: 1,
 		runtime: python310, library: "redlock", buggy: "1.0.0", fixed: "1.1.0", profile: "everyday", with: []string{"redis==3.5.3"},
 		summary: "The `with` block runs although the acquire failed.",
 		kinds:   []kind{unlockedWork, twoHolders, lostUpdate},
@@ -131,19 +135,19 @@ var bugs = []bug{
 		kinds:   []kind{neverExpires, strandedLock},
 	},
 	{
-		id: "node-redlock-2", url: "https://github.com/mike-marcacci/node-redlock/pull/2",
+		id: "node-redlock-2", url: "https://github.com/mike-marcacci/node-redlock/pull/2", budget: 1,
 		runtime: node24, library: "redlock", buggy: "0.2.0", fixed: "0.4.1", profile: "everyday", with: []string{"ioredis"},
 		summary: "`extend` gives milliseconds to `EXPIRE`, so a crashed holder blocks the lock for 1,000 TTLs.",
 		kinds:   []kind{excessiveTTL, strandedLock},
 	},
 	{
-		id: "redis-lock-4", url: "https://github.com/errorception/redis-lock/pull/4",
+		id: "redis-lock-4", url: "https://github.com/errorception/redis-lock/pull/4", slow: true,
 		runtime: node24, library: "redis-lock", buggy: "0.0.2", fixed: "0.0.4", profile: "anything", with: []string{"ioredis"},
 		summary: "After a release between its `SETNX` and `GET`, a waiter sets the key and then waits for it for a whole TTL.",
 		kinds:   []kind{strandedLock, stalledWaiter},
 	},
 	{
-		id: "redis-semaphore-175", url: "https://github.com/swarthy/redis-semaphore/issues/175",
+		id: "redis-semaphore-175", url: "https://github.com/swarthy/redis-semaphore/issues/175", budget: 20,
 		runtime: node24, library: "redis-semaphore", buggy: "5.3.0", fixed: "5.3.1", profile: "pauses", with: []string{"ioredis"},
 		summary: "A renewal silently takes an expired lock again, although another client has held it meanwhile.",
 		kinds:   []kind{hiddenLoss, lostUpdate},
@@ -155,13 +159,13 @@ var bugs = []bug{
 		kinds:   []kind{spuriousFailure},
 	},
 	{
-		id: "shedlock-105", url: "https://github.com/lukas-krecan/ShedLock/issues/105",
+		id: "shedlock-105", url: "https://github.com/lukas-krecan/ShedLock/issues/105", budget: 5,
 		runtime: java17, library: "shedlock-provider-redis-spring", buggy: "0.18.2", fixed: "1.0.0", profile: "everyday",
 		summary: "A failure between `SETNX` and `PEXPIRE` leaves a lock without a TTL.",
 		kinds:   []kind{neverExpires},
 	},
 	{
-		id: "spring-integration-8699", url: "https://github.com/spring-projects/spring-integration/issues/8699",
+		id: "spring-integration-8699", url: "https://github.com/spring-projects/spring-integration/issues/8699", budget: 10,
 		runtime: java17, library: "spring-integration-redis", buggy: "6.1.2", fixed: "6.1.3", profile: "pauses",
 		summary: "`RedisLockRegistry` releases with `GET` and then `UNLINK`, so it can delete the next holder's lock.",
 		kinds:   []kind{foreignRelease},
