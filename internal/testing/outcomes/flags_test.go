@@ -56,7 +56,7 @@ func TestBudgetEndsTheTestAndRepeats(t *testing.T) {
 	text := simruntest.Text(t, simruntest.Inconclusive, short)
 	require.Contains(t, text, "the budget of 1 runs")
 	require.Equal(t, text, simruntest.Text(t, simruntest.Inconclusive, short))
-	require.Less(t, simruntest.Result(t, short).Runs, simruntest.Result(t, "flags/guarded.py --profile everyday").Runs)
+	require.Less(t, simruntest.Result(t, short).Runs, simruntest.Result(t, "flags/guarded.py --budget 2").Runs)
 	require.Contains(t, simruntest.Text(t, simruntest.Fail, "key-name/buggy.py --budget 1"), "[lost-update]", "a bug outweighs what is left")
 }
 

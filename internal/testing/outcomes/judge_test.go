@@ -51,7 +51,7 @@ func TestInnerLeaseRowIsFollowed(t *testing.T) {
 func TestSessionLockThatAnErrorLeavesBehind(t *testing.T) {
 	t.Parallel()
 	const service = "kept-after-error/service.js --request kept-after-error/restock.http" + stockSchema
-	r := simruntest.Result(t, service+" -- bug")
+	r := simruntest.Result(t, service+" --fail-fast -- bug")
 	found := simruntest.RequireFinding(t, r, "no-recovery", "pg_try_advisory_lock")
 	require.Equal(t, judge.Progress, found.Verdict)
 	require.Contains(t, found.Detail, "c1 still holds advisory-lock:7")
@@ -69,7 +69,7 @@ func TestCheckFindsWhatNoComparisonCan(t *testing.T) {
 
 func TestRefusedCallerIsBlamedForTheKeysThatItDeletes(t *testing.T) {
 	t.Parallel()
-	r := simruntest.Result(t, "loser-releases/app.js --request kept-after-error/restock.http --profile everyday")
+	r := simruntest.Result(t, "loser-releases/app.js --request kept-after-error/restock.http --profile everyday --fail-fast")
 	require.Len(t, r.Lock.Keys, 2)
 	require.Len(t, r.Findings, 1, simruntest.Describe(r))
 	simruntest.RequireFinding(t, r, "releases-foreign-lock", "redis.del(")

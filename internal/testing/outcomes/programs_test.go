@@ -30,6 +30,8 @@ const (
 	claimSchema = " --postgres unique-claim/schema.sql --once *"
 	// A bug and its twin get the narrowest profile that reveals the bug, which is everyday unless they name one.
 	everyday, pauses = "--profile everyday ", " --profile pauses"
+	// Most bugs show under plain contention, which comes first, and some once the holder has been killed.
+	first, killed = "--budget 1 ", "--budget 5 "
 )
 
 var bugs = []bug{
@@ -48,6 +50,17 @@ var bugs = []bug{
 	{"random-key/buggy.py", rules.Error, "lost-update", "lock.acquire(", ":stock and"},
 	{"key-name/buggy.py", rules.Error, "lost-update", "store.get(", "before it has the lock"},
 	{"unique-claim/buggy.js" + claimSchema, rules.Error, "repeated-effect", "fetch(", "mail/statements"},
+}
+
+// budgets holds, by folder, a budget that finds the bug. Its twin gets the same, except in the pinned checks.
+var budgets = map[string]string{
+	"reentrant-owner": first, "lock-order": first, "key-case": first, "integer-flag": first, "random-key": first, "key-name": first,
+	"unique-claim": first, "daily-job": killed, "waiter-behind-dead-key": killed,
+}
+
+func budgetOf(arguments string) string {
+	folder, _, _ := strings.Cut(arguments, "/")
+	return budgets[folder]
 }
 
 var correct = []string{
@@ -80,6 +93,16 @@ var correct = []string{
 	"correct/watch-retry.py" + pauses,
 }
 
+// secondOfTheirKind holds the programs that are left to the pinned checks, each for a cheaper one that is like it.
+var secondOfTheirKind = []string{
+	"daily-job/bug.mjs",       // the same with --once
+	"correct/back-off.py",     // lock-order/good.mjs
+	"correct/cooldown.py",     // correct/throttle-loop.py
+	"correct/each-in-turn.py", // correct/hourly-bucket.py
+	"correct/heartbeat.py",    // correct/status-key.py
+	"correct/token-cache.py",  // correct/cache-fill.py
+}
+
 // testedWithFlags holds the correct programs that pass in flags_test.go.
 var testedWithFlags = []string{"correct/smoothed-duration.py", "flags/digest.py", "flags/guarded.py", "idempotency-key/good.py"}
 
@@ -95,8 +118,15 @@ func TestBugsAreFound(t *testing.T) {
 	t.Parallel()
 	for _, b := range bugs {
 		t.Run(b.arguments, func(t *testing.T) {
+			if slices.Contains(secondOfTheirKind, b.arguments) {
+				pinned.Only(t)
+			}
 			t.Parallel()
-			r := simruntest.Result(t, "--fail-fast "+everyday+b.arguments)
+			budget := ""
+			if b.level == rules.Error { // A warning needs a verdict.
+				budget = budgetOf(b.arguments)
+			}
+			r := simruntest.Result(t, "--fail-fast "+budget+everyday+b.arguments)
 			want := map[rules.Level]testreport.Status{rules.Error: testreport.Fail, rules.Warning: testreport.Pass}[b.level]
 			require.Equal(t, want, r.Status, simruntest.Describe(r))
 			found := simruntest.RequireFinding(t, r, b.rule, b.line)
@@ -119,8 +149,12 @@ func TestCorrectProgramsPass(t *testing.T) {
 	for _, arguments := range correct {
 		t.Run(arguments, func(t *testing.T) {
 			t.Parallel()
-			r := simruntest.Result(t, withProfile(arguments))
-			require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
+			if slices.Contains(secondOfTheirKind, arguments) {
+				pinned.Only(t)
+			}
+			simruntest.RequireTwin(t, budgetOf(arguments), func(budget string) testreport.Result {
+				return simruntest.Result(t, budget+withProfile(arguments))
+			})
 		})
 	}
 }
