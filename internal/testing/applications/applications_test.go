@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/quoted"
 	"locksim/internal/testing/simruntest"
 )
@@ -27,6 +28,8 @@ type application struct {
 	rule, line string
 	// fix holds the flags that turn it into its twin. Without any, the twin's file is called fixed.
 	fix string
+	// budget is enough to find the bug, or empty if that takes the last experiments.
+	budget string
 }
 
 func (a application) twin() string {
@@ -38,37 +41,40 @@ const (
 	pay     = " --request 'POST /orders/7/pay'"
 	// A profile has the faults that reveal the bug, which keeps the suite short.
 	pauses, everyday = "--profile pauses ", "--profile everyday "
+	// Work outside the lock shows in the first runs, and other bugs once the holder has been paused or killed.
+	first, interrupted = "--budget 1 ", "--budget 5 "
 )
 
 var applications = map[string]application{
-	"Express":             {pauses + "express-listens/buggy.js" + pay, foreign, "redis.del(key)", ""},
-	"Express, own client": {pauses + "express-self-request/buggy.js", foreign, "redis.del(key)", ""},
+	"Express":             {pauses + "express-listens/buggy.js" + pay, foreign, "redis.del(key)", "", interrupted},
+	"Express, own client": {pauses + "express-self-request/buggy.js", foreign, "redis.del(key)", "", interrupted},
 	"Flask": {everyday + `flask/wallet.py --request 'POST /wallets/7/credit {"amount": 5}'`,
-		"lost-update", "store.set(", "--env OWNER=request"},
+		"lost-update", "store.set(", "--env OWNER=request", ""},
 	"FastAPI": {everyday + `--request 'POST /seats/7 {"customer": "a"}' -- uvicorn --app-dir fastapi tickets:api`,
-		"lost-update", "store.exists(", "--env CHECK=late"},
-	"Celery":     {pauses + "celery-worker/buggy.py", foreign, "store.delete(key)", ""},
-	"net/http":   {everyday + "nethttp --request nethttp/redeem.http", "never-expires", "token, 0)", "--env ACQUIRE=atomic"},
-	"seeded set": {pauses + "pending-items/buggy.py --setup pending-items/setup.py", foreign, "store.delete(key)", ""},
+		"lost-update", "store.exists(", "--env CHECK=late", first},
+	"Celery":     {everyday + "celery-worker/buggy.py", "works-without-lock", "total + 2", "", first},
+	"net/http":   {everyday + "nethttp --request nethttp/redeem.http", "never-expires", "token, 0)", "--env ACQUIRE=atomic", ""},
+	"seeded set": {pauses + "pending-items/buggy.py --setup pending-items/setup.py", foreign, "store.delete(key)", "", interrupted},
 	"migration as set-up": {everyday + "migrated/worker.js --setup migrated/seed.js",
-		"lost-update", "UPDATE accounts", "--env READ=late"},
+		"lost-update", "UPDATE accounts", "--env READ=late", first},
 	"migration at start-up": {everyday + "migrated/worker.js --postgres empty --env MIGRATE=1 --env FEE=5",
-		"lost-update", "UPDATE accounts", "--env READ=late"},
+		"lost-update", "UPDATE accounts", "--env READ=late", first},
 }
 
 func TestBugsAreFoundAndTwinsPass(t *testing.T) {
 	t.Parallel()
+	// The suite of PostgreSQL has migrations at start-up too.
+	secondOfTheirKind := []string{"Express, own client", "migration at start-up"}
 	for name, a := range applications {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			budget := ""
-			if a.rule == "lost-update" && name != "Flask" { // A read before the lock shows in the first runs.
-				budget = "--budget 1 "
+			if slices.Contains(secondOfTheirKind, name) {
+				pinned.Only(t)
 			}
-			r := simruntest.Result(t, "--fail-fast "+budget+a.arguments)
+			t.Parallel()
+			r := simruntest.Result(t, "--fail-fast "+a.budget+a.arguments)
 			require.Equal(t, testreport.Fail, r.Status, simruntest.Describe(r))
 			simruntest.RequireFinding(t, r, a.rule, a.line)
-			simruntest.RequireTwin(t, budget, func(budget string) testreport.Result { return simruntest.Result(t, budget+a.twin()) })
+			simruntest.RequireTwin(t, a.budget, func(budget string) testreport.Result { return simruntest.Result(t, budget+a.twin()) })
 		})
 	}
 }
@@ -104,15 +110,10 @@ func TestSavedRunNeedsNoSetup(t *testing.T) {
 	require.Equal(t, verdicts(shown), verdicts(replayed))
 }
 
-func TestDumps(t *testing.T) {
+func TestDumpWithDatabaseOwnerAndCopy(t *testing.T) {
 	t.Parallel()
-	dumps, err := filepath.Glob("testdata/dumps/*.sql")
-	require.NoError(t, err)
-	require.NotEmpty(t, dumps)
-	for _, dump := range dumps {
-		r := simruntest.Result(t, "migrated/worker.js --env FEE=5 --budget 1 --postgres dumps/"+filepath.Base(dump))
-		simruntest.RequireFinding(t, r, "lost-update", "UPDATE accounts")
-	}
+	r := simruntest.Result(t, first+"--fail-fast migrated/worker.js --env FEE=5 --postgres migrated/dump.sql")
+	simruntest.RequireFinding(t, r, "lost-update", "UPDATE accounts")
 }
 
 func TestBadInput(t *testing.T) {

@@ -41,7 +41,12 @@ func TestHeavyServicesFailAndTwinsPass(t *testing.T) {
 	} {
 		t.Run(c.name+"/bug", func(t *testing.T) {
 			t.Parallel()
-			r := simruntest.Result(t, "--fail-fast "+c.budget+everyday+c.buggy())
+			// Without a budget the likeliest experiments come before the further boots. The pinned checks show that it is enough.
+			budget := ""
+			if pinned.On() {
+				budget = c.budget
+			}
+			r := simruntest.Result(t, "--fail-fast "+budget+everyday+c.buggy())
 			require.Equal(t, testreport.Fail, r.Status, simruntest.Describe(r))
 			simruntest.RequireFinding(t, r, c.rule, c.line)
 		})

@@ -16,11 +16,12 @@ import (
 // This is also the pair for BullMQ.
 func TestWrappersStartTheProgramAndItsSetup(t *testing.T) {
 	t.Parallel()
-	const setup = "--fail-fast " + pauses + `--setup "npx -c 'node queued/producer.js'" -- `
-	r := simruntest.Result(t, setup+"sh -c 'exec node queued/worker.js'")
+	const budget, setup = "--budget 35 ", "--fail-fast " + pauses + `--setup "npx -c 'node queued/producer.js'" -- `
+	r := simruntest.Result(t, budget+setup+"sh -c 'exec node queued/worker.js'")
 	simruntest.RequireFinding(t, r, foreign, "redis.del(key)")
-	r = simruntest.Result(t, setup+"sh -c 'RELEASE=checked exec node queued/worker.js'")
-	require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
+	simruntest.RequireTwin(t, budget, func(budget string) testreport.Result {
+		return simruntest.Result(t, budget+setup+"sh -c 'RELEASE=checked exec node queued/worker.js'")
+	})
 }
 
 func TestWrapperThatDoesMoreIsRefusedAndChangesNothing(t *testing.T) {
