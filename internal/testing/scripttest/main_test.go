@@ -17,6 +17,7 @@ import (
 
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/pinned"
+	"locksim/internal/testing/simruntest"
 )
 
 // testdata is relative to the root of the repository, where the tests run.
@@ -122,6 +123,18 @@ func (i installation) test(t *testing.T, status int, args ...string) (result tes
 	t.Helper()
 	command := i.simrun(t, append([]string{"test", "--format", "json", "--env", nodePath}, args...)...)
 	require.NoError(t, json.Unmarshal([]byte(outputOf(t, command, status)), &result))
+	return result
+}
+
+// requireCorrect tests a correct program as [simruntest.RequireTwin] does, and returns the result.
+func (i installation) requireCorrect(t *testing.T, budget string, args ...string) (result testreport.Result) {
+	t.Helper()
+	simruntest.RequireTwin(t, budget, func(budget string) testreport.Result {
+		flags := append([]string{"test", "--format", "json", "--env", nodePath}, strings.Fields(budget)...)
+		output, err := i.simrun(t, append(flags, args...)...).Output()
+		require.NoError(t, json.Unmarshal(output, &result), "%v", err)
+		return result
+	})
 	return result
 }
 

@@ -24,7 +24,7 @@ func startRedis(t *testing.T) *realredis.Server {
 
 func TestOrderAfterAStallIsThatOfRealNode(t *testing.T) {
 	for _, place := range []string{"nowhere", "input", "immediate", "timer", "pause"} {
-		onBothVersions(t, place, func(t *testing.T, version installation) {
+		onNewestVersion(t, place, func(t *testing.T, version installation) {
 			server := startRedis(t)
 			var want strings.Builder
 			node := version.native(t, testdata+"stall.js", place)

@@ -29,15 +29,18 @@ func requireBug(t *testing.T, result testreport.Result, rule, comment string) {
 // The tests of package rules prove each rule. Here one bug is in the main flow, and one in a timer or thread.
 func TestPlantedBugsAreFoundAtTheirLines(t *testing.T) {
 	t.Parallel()
+	const budget = "--budget=10"
 	for _, script := range []string{"planted.js", "planted.py"} {
 		// The versions take turns. TestVersionsAndReuseGiveTheSameRuns compares them.
 		for rule, version := range map[string]installation{rules.ReleasesForeignLock: oldest, "renews-after-release": newest} {
 			t.Run(script+"/"+rule, func(t *testing.T) {
 				t.Parallel()
-				requireBug(t, version.test(t, fail, testdata+script, "--profile", "pauses", "--fail-fast", "--", rule), rule, "BUG "+rule)
+				requireBug(t, version.test(t, fail, testdata+script, "--profile", "pauses", "--fail-fast", budget, "--", rule), rule, "BUG "+rule)
 			})
 		}
-		t.Run(script+"/correct", func(t *testing.T) { oldest.test(t, pass, testdata+script, "--profile", "pauses", "--", "none") })
+		t.Run(script+"/correct", func(t *testing.T) {
+			oldest.requireCorrect(t, budget, testdata+script, "--profile", "pauses", "--", "none")
+		})
 	}
 }
 
@@ -52,7 +55,7 @@ func TestCorrectExamplesPass(t *testing.T) {
 	for _, example := range examples {
 		t.Run(filepath.Base(example), func(t *testing.T) {
 			t.Parallel()
-			result := newest.test(t, pass, strings.Fields("--profile pauses examples/"+example)...)
+			result := newest.requireCorrect(t, "--budget=5", strings.Fields("--profile pauses examples/"+example)...)
 			require.Equal(t, result.Runs, result.Completed)
 			// No lease protects data from a long pause, so a test that sees nothing is blind.
 			require.True(t, slices.ContainsFunc(result.Faults, func(f testreport.Fault) bool { return f.ID == "pause" && f.Data == "overwritten" }))
@@ -102,6 +105,9 @@ func TestGuidesStateTheRealResults(t *testing.T) {
 func TestTheManualLeadsToAFinding(t *testing.T) {
 	t.Parallel()
 	for page, command := range map[string]string{"docs/guide/nodejs.md": "npx simrun test ", "docs/guide/python.md": "simrun test "} {
+		if strings.HasSuffix(page, "nodejs.md") && !pinned.On() {
+			continue // .ci/steps/install finds the bug in that listing.
+		}
 		manual, err := os.ReadFile(page)
 		require.NoError(t, err)
 		listing := regexp.MustCompile("(?s)```\\w+\n((?://|#) (worker\\.\\w+)\n.*?)```").FindStringSubmatch(string(manual))

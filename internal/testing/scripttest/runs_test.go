@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 	"locksim/models"
 	"locksim/models/redis"
 	"locksim/models/resource"
@@ -85,7 +87,15 @@ func forEachScript(t *testing.T, archive string, on versions, test func(t *testi
 func TestEnvironment(t *testing.T) {
 	t.Setenv("REDIS_URL", "redis://production.invalid")
 	t.Setenv("SECRET", "inherited")
-	forEachScript(t, "environment.txtar", onBothVersions, func(t *testing.T, version installation, path string, source []byte) {
+	// These scripts use what differs most between the versions.
+	on := func(t *testing.T, name string, test func(*testing.T, installation)) {
+		if slices.Contains([]string{"identity.js", "clock.mjs", "https.mjs", "identity.py", "clock.py", "threads.py", "tasks.py"}, name) {
+			onBothVersions(t, name, test)
+		} else {
+			onNewestVersion(t, name, test)
+		}
+	}
+	forEachScript(t, "environment.txtar", on, func(t *testing.T, version installation, path string, source []byte) {
 		program := version.load(t, path, "-v", "zwölf Uhr")
 		for range 3 { // The third process reuses an interpreter.
 			run := simulate(t, program, 1, directives(source, "fault")...)
@@ -135,7 +145,11 @@ func TestVersionsAndReuseGiveTheSameRuns(t *testing.T) {
 		}
 		return lines
 	}
-	for _, script := range []string{"node/worker.js", "node/redlock5.mjs", "python/renewing.py", "python/async_worker.py"} {
+	scripts := []string{"node/worker.js", "python/renewing.py"}
+	if pinned.On() {
+		scripts = append(scripts, "node/redlock5.mjs", "python/async_worker.py")
+	}
+	for _, script := range scripts {
 		t.Run(filepath.Base(script), func(t *testing.T) {
 			reused := []process.Program{newest.load(t, "examples/"+script), oldest.load(t, "examples/"+script)}
 			t.Setenv("LOCKSIM_REUSE", "off")

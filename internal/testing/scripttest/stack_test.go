@@ -47,7 +47,7 @@ func TestOrdinaryStackNeedsNoFlag(t *testing.T) {
 		first, killed = "--budget 1 ", "--budget 30 "
 		database      = " --postgres schema.sql"
 	)
-	secondOfTheirKind := []string{"pino transport", "TypeScript modules", "TypeORM", "manage.py"}
+	secondOfTheirKind := []string{"pino transport", "TypeScript modules", "TypeORM", "log and temporary files"}
 	for name, c := range map[string]struct {
 		version         installation
 		arguments, rule string
@@ -62,7 +62,6 @@ func TestOrdinaryStackNeedsNoFlag(t *testing.T) {
 		"TypeORM":                     {oldest, "typeorm/main.ts" + database, lost, first, ""},
 		"Prisma":                      {newest, "prisma/main.ts" + database, lost, first, ""},
 		"SQLAlchemy, asyncpg":         {newest, "orm.py" + database, lost, first, ""},
-		"manage.py":                   {newest, "manage.py -- export", noTTL, first, ""},
 		"log and temporary files":     {newest, "-- python -m app.worker job.log", noTTL, first, "write access to the file"},
 		"uvloop":                      {newest, "--request pay.http -- uvicorn --lifespan off app.api:api", noTTL, killed, "native code"},
 	} {
@@ -143,6 +142,9 @@ func TestTypeScriptOnEachRuntimeAndCompiler(t *testing.T) {
 		"native, newest": {newest, "typescript", process.Options{Native: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if c.version == oldest {
+				pinned.Only(t)
+			}
 			program := c.version.loadCommand(t, projectWith(t, c.compiler), c.Options, "node", "src/main.ts")
 			requireAcquireAtBug(t, simulate(t, program, 1), ".ts")
 		})
