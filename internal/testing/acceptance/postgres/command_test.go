@@ -19,7 +19,7 @@ func testSaveAndShards(t *testing.T) {
 			[]string{"--invariant", "SELECT balance < 120\nFROM accounts;"}, flags, strings.Fields("-- -recipe serializable"))
 	}
 	saved, page := filepath.Join(folder, "run.txt"), filepath.Join(folder, "run.html")
-	require.Contains(t, simrun(t, 1, command("--show", "breaks-invariant", "--save", saved, "--html", page)...), "broken-invariant")
+	require.Contains(t, simrun(t, 1, command("--fail-fast", "--show", "breaks-invariant", "--save", saved, "--html", page)...), "broken-invariant")
 	require.Contains(t, readFile(t, page), "invariant")
 	require.Contains(t, simrun(t, 0, "run", saved), "broken-invariant")
 

@@ -21,14 +21,6 @@ import (
 	"locksim/trial"
 )
 
-func TestExampleLosesUpdatesUnlessItsWriteIsConditional(t *testing.T) {
-	t.Parallel()
-	for flags, data := range map[string]string{"": "overwritten", " -- -conditional": "safe"} {
-		output := simrun(t, 0, strings.Fields("test "+example+" --postgres "+example+"/schema.sql --profile pauses --verbose"+flags)...)
-		require.Regexp(t, regexp.QuoteMeta(experiment.Pause.Test.Title)+` +yes +`+data+`\n`, output)
-	}
-}
-
 // TestExample follows docs/guide/postgresql.md, with all faults.
 func TestExample(t *testing.T) {
 	pinned.Only(t)
@@ -80,7 +72,7 @@ func TestService(t *testing.T) {
 		{"read-committed", "-recipe row", "everyday", "lost-update"},
 	} {
 		t.Run(c.bug, func(t *testing.T) {
-			firstBug(t, service(c.args+" -bug "+c.bug), c.profile).requireBug(t, c.rule, c.bug)
+			firstBug(t, service(c.args+" -bug "+c.bug), c.profile, unlimited).requireBug(t, c.rule, c.bug)
 		})
 	}
 	for _, c := range []struct{ args, profile, fault, data string }{
@@ -135,8 +127,8 @@ func TestScripts(t *testing.T) {
 	} {
 		t.Run(c.path, func(t *testing.T) {
 			script := load(t, c.path)
-			firstBug(t, script("buggy"), "everyday").requireBug(t, c.rule, c.bug)
-			test(t, script(""), "everyday").requireRules(t)
+			firstBug(t, script("buggy"), "everyday", first).requireBug(t, c.rule, c.bug)
+			requireCorrect(t, script(""), "everyday", first)
 		})
 	}
 }

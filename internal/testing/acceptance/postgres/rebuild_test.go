@@ -47,13 +47,16 @@ func withEmptyDatabase(target explore.Target) explore.Target {
 
 func TestRebuildAtEachStartWipesNoOtherCopy(t *testing.T) {
 	t.Parallel()
-	for bug, want := range map[bool][]string{true: {"lost-update"}, false: nil} {
-		r := test(t, withEmptyDatabase(targetOf(t, func(s *session) {
+	rebuilding := func(bug bool) explore.Target {
+		return withEmptyDatabase(targetOf(t, func(s *session) {
 			rebuildShelf(s)
 			sell(s, bug)
 			s.do("DROP TABLE shelf")
-		})), "everyday")
-		r.requireRules(t, want...)
+		}))
+	}
+	bug := firstBug(t, rebuilding(true), "everyday", first)
+	bug.requireErrors(t, "lost-update")
+	for _, r := range []result{bug, requireCorrect(t, rebuilding(false), "everyday", first)} {
 		require.Contains(t, fmt.Sprint(r.NotTested), "a start or stop beside other copies")
 	}
 }
@@ -78,8 +81,8 @@ func TestRebuildGetsTheSameAnswersInEveryRun(t *testing.T) {
 
 func TestTruncateDeletesEachRow(t *testing.T) {
 	t.Parallel()
-	for bug, want := range map[bool][]string{true: {"lost-update"}, false: nil} {
-		test(t, targetOf(t, func(s *session) {
+	truncating := func(bug bool) explore.Target {
+		return targetOf(t, func(s *session) {
 			const look = "SELECT balance FROM accounts WHERE id = 1"
 			if bug {
 				s.do(look)
@@ -91,6 +94,8 @@ func TestTruncateDeletesEachRow(t *testing.T) {
 			s.do("TRUNCATE accounts")
 			s.do("INSERT INTO accounts VALUES (1, %s)", s.Name()[1:])
 			s.do("SELECT pg_advisory_unlock(1)")
-		}), "everyday").requireRules(t, want...)
+		})
 	}
+	firstBug(t, truncating(true), "everyday", first).requireErrors(t, "lost-update")
+	requireCorrect(t, truncating(false), "everyday", first)
 }

@@ -16,6 +16,7 @@ import (
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol/postgres/wire"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/pinned"
 	"locksim/models/redis"
 )
 
@@ -47,6 +48,8 @@ func TestRecipes(t *testing.T) {
 		claimJob   = "INSERT INTO jobs VALUES (1, 0, NAME, " + millis + " + 10000) ON CONFLICT (id) " +
 			"DO UPDATE SET locked_by = NAME, locked_until = excluded.locked_until WHERE jobs.locked_by IS NULL OR jobs.locked_until < " + millis
 	)
+	// TestRowsAreLocksByBehaviour has rows like these.
+	secondOfTheirKind := []string{"lease in a data row", "row without expiry", "lease under a row lock"}
 	for name, c := range map[string]struct {
 		program       func(*session)
 		profile, rule string
@@ -80,6 +83,9 @@ func TestRecipes(t *testing.T) {
 		}, "pauses", "", "overwritten"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if slices.Contains(secondOfTheirKind, name) {
+				pinned.Only(t)
+			}
 			r := test(t, targetOf(t, c.program), c.profile)
 			r.requireRules(t, append([]string(nil), strings.Fields(c.rule)...)...)
 			require.Equal(t, c.paused, r.outcomes()["pause"])
@@ -153,8 +159,8 @@ func TestFencingToken(t *testing.T) {
 // A session that has acquired an advisory lock twice keeps it until the second unlock.
 func TestStackedAdvisoryLock(t *testing.T) {
 	t.Parallel()
-	unlocking := func(times int) result {
-		return test(t, targetOf(t, func(s *session) {
+	unlocking := func(times int) explore.Target {
+		return targetOf(t, func(s *session) {
 			s.do("SELECT pg_advisory_lock(1)")
 			s.do("SELECT pg_advisory_lock(1)")
 			s.deposit()
@@ -162,10 +168,10 @@ func TestStackedAdvisoryLock(t *testing.T) {
 				s.do("SELECT pg_advisory_unlock(1)") // BUG stacked
 			}
 			s.Sleep(time.Minute) // The connection idles in its pool.
-		}), "everyday")
+		})
 	}
-	unlocking(1).requireBug(t, "stranded-lock", "stacked")
-	unlocking(2).requireRules(t)
+	firstBug(t, unlocking(1), "everyday", first).requireBug(t, "stranded-lock", "stacked")
+	requireCorrect(t, unlocking(2), "everyday", first)
 }
 
 // After a timeout, a pool asks again on a new connection while the old one,

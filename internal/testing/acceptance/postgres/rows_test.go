@@ -12,6 +12,7 @@ import (
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
+	"locksim/internal/testing/pinned"
 	"locksim/models"
 )
 
@@ -67,6 +68,20 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 		stuck = "never-expires"
 		racy  = "overlap-without-fault never-expires"
 	)
+	// Each line has variants of the case in its comment.
+	secondOfTheirKind := []string{
+		"inverted boolean", "seeded word", "third word", "flag, owner and time", // integer flag
+		"boolean, slow steps", "lease in two steps", // integer flag, two steps
+		"flag in a transaction, with markers", // flag in a transaction
+		"unique key beside a serial one",      // swept lease
+		"lease", "lease, unchecked release",   // release by expiry, in TestRecipes
+		"unchecked renewal",                                                                   // foreign-renewal, in TestService
+		"lease, never released",                                                               // heartbeat, never released
+		"lease by version", "lease shorter than the work", "progress in the row of the lease", // data in the row of the lease
+		"write after the release",                       // data read before the lease in its row
+		"date under a row lock",                         // queue under a row lock
+		"cleanup under a lock", "own row beside a lock", // status under a lock
+	}
 	for name, c := range map[string]struct{ script, profile, lock, rules string }{
 		"integer flag": {"UPDATE t SET i = 1 WHERE k = 1 AND i = 0|WORK|UPDATE t SET i = 0 WHERE k = 1", "everyday", "lease:t/1", stuck},
 		"integer flag, two steps": {"SELECT i = 0 FROM t WHERE k = 1|UPDATE t SET i = 1 WHERE k = 1|WORK|UPDATE t SET i = 0 WHERE k = 1",
@@ -151,6 +166,9 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 			"UPDATE t SET w = 'blue' WHERE k = 1 AND w = 'red'|COMMIT", "everyday", "row:t/1", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if slices.Contains(secondOfTheirKind, name) {
+				pinned.Only(t)
+			}
 			r := test(t, neutralTarget(t, script(strings.Split(c.script, "|")...)), c.profile)
 			require.Equal(t, c.lock, strings.Join(r.Lock.Keys, " "))
 			var broken []string
@@ -166,8 +184,8 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 func TestTimelineShowsTheStatementThatACommitMakesEffective(t *testing.T) {
 	t.Parallel()
 	const release = "UPDATE t SET o = NULL WHERE k = 1"
-	r := test(t, neutralTarget(t, script("UPDATE t SET o = NAME, at = now() + '10s' WHERE k = 1 AND (o IS NULL OR at < now())",
-		"WORK", "BEGIN", release, "COMMIT")), "pauses")
+	r := firstBug(t, neutralTarget(t, script("UPDATE t SET o = NAME, at = now() + '10s' WHERE k = 1 AND (o IS NULL OR at < now())",
+		"WORK", "BEGIN", release, "COMMIT")), "pauses", unlimited)
 	steps := r.errors()[0].Timeline
 	require.Contains(t, steps[len(steps)-1].Text, release+"; COMMIT -> ")
 }

@@ -3,6 +3,7 @@ package postgres
 import (
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 	"locksim/models"
 	"locksim/trial"
 )
@@ -95,9 +97,26 @@ func test(t *testing.T, target explore.Target, profile string) result {
 	return testWith(t, target, explore.Options{Profile: experiment.Profile(profile)})
 }
 
-// firstBug is like test with --fail-fast.
-func firstBug(t *testing.T, target explore.Target, profile string) result {
-	return testWith(t, target, explore.Options{Profile: experiment.Profile(profile), FailFast: true})
+// These are budgets: for a bug that shows under plain contention, and for one that may take any experiment.
+const first, unlimited = 1, 0
+
+// firstBug is like test with --fail-fast and a budget.
+func firstBug(t *testing.T, target explore.Target, profile string, budget int) result {
+	return testWith(t, target, explore.Options{Profile: experiment.Profile(profile), FailFast: true, Budget: budget})
+}
+
+// requireCorrect requires that nothing but the budget keeps a program from passing. The pinned checks lift the budget.
+func requireCorrect(t *testing.T, target explore.Target, profile string, budget int) result {
+	t.Helper()
+	if pinned.On() {
+		budget = 0
+	}
+	r := testWith(t, target, explore.Options{Profile: experiment.Profile(profile), Budget: budget})
+	if budget > 0 {
+		r.NotTested = slices.DeleteFunc(r.NotTested, func(gap explore.Gap) bool { return strings.HasPrefix(gap.Reason, "the budget ") })
+	}
+	r.requireRules(t)
+	return r
 }
 
 func testWith(t *testing.T, target explore.Target, options explore.Options) result {
@@ -106,14 +125,20 @@ func testWith(t *testing.T, target explore.Target, options explore.Options) resu
 	return result{testreport.New(report, testreport.Options{Program: target.Program.Path, Replay: func(id string) string { return id }})}
 }
 
-// requireRules requires that exactly these rules are broken, and nothing is inconclusive.
-func (r result) requireRules(t *testing.T, want ...string) {
+// requireErrors requires that exactly these rules are broken.
+func (r result) requireErrors(t *testing.T, want ...string) {
 	t.Helper()
 	var broken []string
 	for _, f := range r.errors() {
 		broken = append(broken, f.Rule)
 	}
 	require.Equal(t, want, broken, "%+v", r.errors())
+}
+
+// requireRules also requires that nothing is inconclusive.
+func (r result) requireRules(t *testing.T, want ...string) {
+	t.Helper()
+	r.requireErrors(t, want...)
 	for _, gap := range r.NotTested {
 		require.False(t, gap.Blocking, "%+v", gap)
 	}
