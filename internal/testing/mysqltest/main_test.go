@@ -3,9 +3,11 @@
 package mysqltest
 
 import (
+	"cmp"
 	"fmt"
 	"log"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -53,9 +55,11 @@ func load(t testing.TB, path string, options process.Options) process.Program {
 	return program
 }
 
-// test stops at the first bug.
-func test(t *testing.T, target explore.Target, profile experiment.Profile) testreport.Result {
-	report, err := explore.Test(t.Context(), target, explore.Options{Profile: profile, FailFast: true})
+// test stops at the first bug. The budget is a number of runs, or empty.
+func test(t *testing.T, target explore.Target, profile experiment.Profile, budget string) testreport.Result {
+	runs, err := strconv.Atoi(cmp.Or(budget, "0"))
+	require.NoError(t, err)
+	report, err := explore.Test(t.Context(), target, explore.Options{Profile: profile, FailFast: true, Budget: runs})
 	require.NoError(t, err)
 	t.Chdir("testdata")
 	defer t.Chdir("..")

@@ -14,60 +14,75 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/experiment"
+	"locksim/internal/harness"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/quoted"
 	"locksim/internal/testing/simruntest"
+	"locksim/models/redis"
 )
 
 const example = "../../../examples/mysql"
 
+// These budgets find a bug that shows under plain contention, and one that shows after a pause.
+const first, paused = "1", "10"
+
+// pair is how a bug is found: by a rule at a line with some text, within a profile and a budget.
+type pair struct {
+	rule, line string
+	profile    experiment.Profile
+	budget     string
+}
+
 // requirePair runs a program with the further argument "bug", and then with "twin".
-func requirePair(t *testing.T, program process.Program, profile experiment.Profile, rule, line string, arguments func(string) []string) {
+func requirePair(t *testing.T, program process.Program, p pair, arguments func(string) []string) {
 	program.Args = arguments("bug")
-	r := test(t, targetOf(t, program, "testdata/schema.sql"), profile)
+	r := test(t, targetOf(t, program, "testdata/schema.sql"), p.profile, p.budget)
 	require.Equal(t, testreport.Fail, r.Status, simruntest.Describe(r))
-	simruntest.RequireFinding(t, r, rule, line)
+	simruntest.RequireFinding(t, r, p.rule, p.line)
 	program.Args = arguments("twin")
-	r = test(t, targetOf(t, program, "testdata/schema.sql"), profile)
-	require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
-	require.NotEmpty(t, r.Lock.Keys)
+	simruntest.RequireTwin(t, p.budget, func(budget string) testreport.Result {
+		twin := test(t, targetOf(t, program, "testdata/schema.sql"), p.profile, budget)
+		require.NotEmpty(t, twin.Lock.Keys)
+		return twin
+	})
 }
 
 func TestPlantedBugs(t *testing.T) {
 	program := load(t, "testdata/planted.py", process.Options{})
 	secondOfTheirKind := []string{"releases_any_claim", "reads_unlocked", "claims_outside_transaction"}
 	for _, c := range []struct {
-		function, rule, line string
-		profile              experiment.Profile
+		function string
+		pair
 	}{
-		{"ignores_result", "works-without-lock", "# withdraws", "everyday"},
-		{"releases_elsewhere", "releases-on-wrong-connection", "# releases_elsewhere", "everyday"},
-		{"reconnects", "works-after-reconnect", "# reconnects", "everyday"},
-		{"releases_any_lease", "releases-foreign-lock", "# releases_any_lease", "pauses"},
-		{"releases_any_claim", "releases-foreign-lock", "# releases_any_claim", "pauses"},
-		{"ignores_duplicate", "lost-update", "# withdraws", "everyday"},
-		{"reads_unlocked", "lost-update", "# reads_unlocked", "everyday"},
-		{"releases_before_commit", "lost-update", "# withdraws", "everyday"},
-		{"snapshot_before_lock", "lost-update", "# withdraws", "everyday"},
-		{"claims_outside_transaction", "lost-update", "# withdraws", "everyday"},
+		{"ignores_result", pair{"works-without-lock", "# withdraws", "everyday", first}},
+		{"releases_elsewhere", pair{"releases-on-wrong-connection", "# releases_elsewhere", "everyday", first}},
+		{"reconnects", pair{"works-after-reconnect", "# reconnects", "everyday", ""}},
+		{"releases_any_lease", pair{"releases-foreign-lock", "# releases_any_lease", "pauses", paused}},
+		{"releases_any_claim", pair{"releases-foreign-lock", "# releases_any_claim", "pauses", ""}},
+		{"ignores_duplicate", pair{"lost-update", "# withdraws", "everyday", first}},
+		{"reads_unlocked", pair{"lost-update", "# reads_unlocked", "everyday", ""}},
+		{"releases_before_commit", pair{"lost-update", "# withdraws", "everyday", ""}},
+		{"snapshot_before_lock", pair{"lost-update", "# withdraws", "everyday", first}},
+		{"claims_outside_transaction", pair{"lost-update", "# withdraws", "everyday", ""}},
 	} {
 		t.Run(c.function, func(t *testing.T) {
 			if slices.Contains(secondOfTheirKind, c.function) {
 				pinned.Only(t)
 			}
-			requirePair(t, program, c.profile, c.rule, c.line, func(variant string) []string { return []string{c.function, variant} })
+			requirePair(t, program, c.pair, func(variant string) []string { return []string{c.function, variant} })
 		})
 	}
 }
 
 func TestMysql2WithPreparedStatements(t *testing.T) {
-	requirePair(t, load(t, "testdata/prepared.js", process.Options{}), "everyday", "releases-on-wrong-connection", "// the release",
-		func(variant string) []string { return []string{variant} })
+	p := pair{"releases-on-wrong-connection", "// the release", "everyday", first}
+	requirePair(t, load(t, "testdata/prepared.js", process.Options{}), p, func(variant string) []string { return []string{variant} })
 }
 
 func TestConnectorJ(t *testing.T) {
@@ -75,15 +90,20 @@ func TestConnectorJ(t *testing.T) {
 	arguments := func(variant string) []string {
 		return []string{"-cp", os.Getenv("LOCKSIM_CLASSPATH"), "Withdraw", variant, map[string]string{"bug": "false", "twin": "true"}[variant]}
 	}
-	requirePair(t, load(t, "java", process.Options{Command: true, Args: arguments("bug")}), "everyday", "lost-update", "// the write", arguments)
+	program := load(t, "java", process.Options{Command: true, Args: arguments("bug")})
+	requirePair(t, program, pair{"lost-update", "// the write", "everyday", first}, arguments)
 }
 
 func TestRedisLockAroundMySQLData(t *testing.T) {
-	const flags = " --profile pauses --mysql mysql-data/schema.sql"
-	r := simruntest.Result(t, "mysql-data/buggy.js --fail-fast"+flags)
+	db := database.MySQL{Schema: read(t, "testdata/schema.sql"), Invariants: []string{"SELECT min(balance) BETWEEN 98 AND 100 FROM accounts"}}
+	testScript := func(name, budget string) testreport.Result {
+		program := load(t, "testdata/mysql-data/"+name, process.Options{})
+		return test(t, harness.Deployment{System: redis.SetNX{}, Database: db}.Target(program), "pauses", budget)
+	}
+	r := testScript("buggy.js", paused)
 	simruntest.RequireFinding(t, r, "releases-foreign-lock", "redis.del(key)")
-	require.Equal(t, []string{"stock/1"}, r.Lock.Data)
-	simruntest.Text(t, simruntest.Pass, "mysql-data/fixed.js"+flags+" --invariant 'SELECT amount BETWEEN 8 AND 10 FROM stock'")
+	require.Equal(t, []string{"accounts/1"}, r.Lock.Data)
+	simruntest.RequireTwin(t, paused, func(budget string) testreport.Result { return testScript("fixed.js", budget) })
 }
 
 func TestExampleOfTheGuide(t *testing.T) {
@@ -104,7 +124,11 @@ func TestExampleOfTheGuide(t *testing.T) {
 	race := explore.Case{Starts: append(make([]time.Duration, 20), 11*time.Second), Horizon: time.Minute}
 	race.Faults = guesttest.Schedule(t, "at 500ms pause c1 gc 20s")
 	traces := map[string]bool{}
-	for seed := range uint64(20) {
+	seeds := 3
+	if pinned.On() {
+		seeds = 20
+	}
+	for seed := range uint64(seeds) {
 		result, log := simulate(t, target, race, seed)
 		require.Len(t, log.Holds, 2)
 		require.Equal(t, [2]string{"c1", "c21"}, [2]string{log.Holds[0].Client, log.Holds[1].Client})
@@ -115,7 +139,7 @@ func TestExampleOfTheGuide(t *testing.T) {
 		require.Equal(t, trace, again.TraceSHA256(), "seed %d", seed)
 		traces[trace] = true
 	}
-	require.Len(t, traces, 20, "each seed has its own owners")
+	require.Len(t, traces, seeds, "each seed has its own owners")
 }
 
 func updatesOf(log *evidence.Log, client string) (replies []string) {
@@ -129,7 +153,7 @@ func updatesOf(log *evidence.Log, client string) (replies []string) {
 
 func TestSetupInvariantAndSavedRun(t *testing.T) {
 	saved := filepath.Join(t.TempDir(), "run.yaml")
-	shown := simruntest.Text(t, simruntest.Fail, "planted.py --mysql empty --setup migrate.py --budget 1 --show breaks-invariant --save "+saved+
+	shown := simruntest.Text(t, simruntest.Fail, "planted.py --mysql empty --setup migrate.py --budget 1 --fail-fast --show breaks-invariant --save "+saved+
 		` --invariant "SELECT balance > 85 AND note = x'00ff' FROM accounts" -- ignores_result twin`)
 	code, replayed, stderr := simruntest.Simrun(t, "run", saved)
 	require.Equal(t, simruntest.Pass, code, stderr)
