@@ -46,7 +46,7 @@ func TestOutputsForCI(t *testing.T) {
 	require.Contains(t, read(t, page), `id="releases-foreign-lock"`)
 	require.Contains(t, simrun(t, 0, "test", buggy, pauses, "--allow", "releases-foreign-lock"), "1 allowed finding")
 
-	require.Contains(t, simrun(t, 1, "test", buggy, pauses, "--show", "releases-foreign-lock", "--save", saved), "wrong-release by c1")
+	require.Contains(t, simrun(t, 1, "test", buggy, pauses, "--fail-fast", "--show", "releases-foreign-lock", "--save", saved), "wrong-release by c1")
 	require.Contains(t, simrun(t, 0, "run", saved), "wrong-release by c1")
 
 	shards := filepath.Join(dir, "shards")

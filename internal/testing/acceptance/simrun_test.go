@@ -65,6 +65,16 @@ func testService(t *testing.T, code int, flags string) result {
 	return testProgram(t, code, "./service", flags)
 }
 
+// requireTwin tests the service with a budget. It must have no error, and nothing else may keep it from passing.
+func requireTwin(t *testing.T, flags string) result {
+	t.Helper()
+	r := testService(t, 3, flags)
+	for _, gap := range r.NotTested {
+		require.True(t, !gap.Blocking || strings.HasPrefix(gap.Reason, "the budget "), "%+v", gap)
+	}
+	return r
+}
+
 func testProgram(t *testing.T, code int, dir, flags string) (r result) {
 	t.Helper()
 	args := append([]string{"test", dir, "--format", "json"}, strings.Fields(flags)...)
