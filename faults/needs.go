@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"locksim/internal/fault"
+	"locksim/internal/simulator/inject"
 	"locksim/sim"
 )
 
@@ -76,7 +77,7 @@ func (n *need) in(w *sim.World, first []*sim.Machine) []*sim.Machine {
 func (n *need) find(w *sim.World, kind fault.Kind, named []string, first []*sim.Machine) ([]*sim.Machine, error) {
 	found := make([]*sim.Machine, len(named))
 	for i, name := range named {
-		if found[i] = w.Machine(name); found[i] == nil || !n.fits(found[i], first) {
+		if found[i] = inject.Machine(w, name); found[i] == nil || !n.fits(found[i], first) {
 			return nil, n.unmet(w, kind, name, first)
 		}
 	}

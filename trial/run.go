@@ -148,6 +148,11 @@ func (r *Runner) prepare(spec *Spec) error {
 		}
 		w.Go(c.Name, (&client{recorder: rec, script: c.Script, resources: servers, programs: spec.Cast.Programs}).run)
 	}
+	for _, program := range spec.Cast.Programs {
+		if provider, ok := program.(inject.Provider); ok {
+			inject.AddProvider(w, provider)
+		}
+	}
 	if err := links(w, spec.Latency.Links); err != nil {
 		return err
 	}

@@ -37,6 +37,8 @@ type Log struct {
 	Misses     []*Miss
 	Complaints []Complaint
 	Files      []FileUse
+	// Omissions holds what the servers in use do not simulate, although nothing fails for it.
+	Omissions []Omission
 	// Requirements holds what the programs used that older servers lack.
 	Requirements []Requirement
 	// WantedOptions names protocol options that would have let a refused request
@@ -318,6 +320,8 @@ type Effect struct {
 	Appends bool
 	// Takes marks a Write that hands the next item of a collection to the sender, as a queue does with a job.
 	Takes bool
+	// Upkeep marks what a consumer does to its queue besides taking jobs: it declares it, polls it or acknowledges a job.
+	Upkeep bool
 	// Deletes marks a Write that removes the value.
 	Deletes bool
 	// Value is what a Write has stored or appended, if the protocol knows.

@@ -30,9 +30,16 @@ func (p Patterns) Match(key string) bool {
 	})
 }
 
+// MessageScheme begins the key for the messages that are published to EXCHANGE/ROUTING-KEY, or straight to QUEUE.
+const MessageScheme = "amqp://"
+
 // MatchData is Match for application data. A pattern for a URL may have either scheme, or none, and
-// may be just the host, or lack the query.
+// may be just the host, or lack the query. One for messages may lack the scheme, and the routing key.
 func (p Patterns) MatchData(key string) bool {
+	if destination, isMessage := strings.CutPrefix(key, MessageScheme); isMessage {
+		exchange, _, _ := strings.Cut(destination, "/")
+		return slices.ContainsFunc([]string{key, destination, exchange, MessageScheme + exchange}, p.Match)
+	}
 	address, isURL := strings.CutPrefix(key, "http://")
 	if !isURL || len(p) == 0 {
 		return p.Match(key)

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"slices"
 	"time"
 
 	"locksim/internal/harness/guest"
@@ -21,6 +22,16 @@ type Miss struct {
 // MissRequest adds a command that its server does not know to Misses.
 func (l *Log) MissRequest(r *Request, need guest.Need, words []string) {
 	l.Misses = append(l.Misses, &Miss{Need: need, Moment: r.Sent, Client: r.Client, Caller: r.Caller, Request: r, Words: words})
+}
+
+// Omission is a behaviour of a real server that no run has.
+type Omission struct{ What, Reason string }
+
+// AddOmission adds to Omissions, once.
+func (l *Log) AddOmission(o Omission) {
+	if !slices.Contains(l.Omissions, o) {
+		l.Omissions = append(l.Omissions, o)
+	}
 }
 
 // Complaint is a line of output, after a miss, that tells of a server which does not answer.

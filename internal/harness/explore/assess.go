@@ -23,6 +23,9 @@ func (w *worker) assess(r *run) {
 		report.addGap(unsupportedGap(what))
 	}
 	w.describeMisses(r, report)
+	for _, omission := range r.Omissions {
+		report.addGap(Gap{What: omission.What, Reason: omission.Reason})
+	}
 	for _, need := range r.Requirements {
 		report.addGap(requirementGap(need))
 	}

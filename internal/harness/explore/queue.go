@@ -61,7 +61,8 @@ func firstAddition(requests []*evidence.Request, key string) *evidence.Request {
 
 func callSite(q *evidence.Request) string { return fmt.Sprint(q.Caller.Stack) }
 
-// keysOnlyOf returns the families of the keys that a run uses only from some call sites, or from no line of the user's.
+// keysOnlyOf returns the families of the keys that a run uses only from some call sites, from no line of the user's,
+// or for the upkeep of a queue.
 func (d *discovery) keysOnlyOf(solo *run, sites map[string]bool) (only evidence.Patterns) {
 	var others evidence.Patterns
 	for _, q := range solo.Requests {
@@ -70,7 +71,8 @@ func (d *discovery) keysOnlyOf(solo *run, sites map[string]bool) (only evidence.
 			keys = append(keys, effect.Key)
 		}
 		for _, key := range keys {
-			if (sites[callSite(q)] || len(q.Caller.Stack) == 0) && !d.Program.Lock.Match(key) && !d.Program.Data.MatchData(key) {
+			isUpkeep := slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Upkeep && e.Key == key })
+			if (sites[callSite(q)] || len(q.Caller.Stack) == 0 || isUpkeep) && !d.Program.Lock.Match(key) && !d.Program.Data.MatchData(key) {
 				only = addOnce(only, evidence.Family(key))
 			} else {
 				others = addOnce(others, evidence.Family(key))

@@ -146,6 +146,16 @@ func (h *host) Option(name string) bool { return slices.Contains(h.program.Proto
 func (h *host) Options() []string       { return h.program.Protocol }
 func (h *host) IsLock(key string) bool  { return h.locks.isLockKey(key) }
 
+func (h *host) Role() protocol.Role {
+	switch {
+	case h.program.Setup:
+		return protocol.Preparer
+	case h.program.Check:
+		return protocol.Checker
+	}
+	return protocol.Subject
+}
+
 func (h *host) Sending(r *evidence.Request) (rejected bool) {
 	h.p.Begin("request")
 	r.Client = h.Name()

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -16,6 +17,8 @@ type idleness struct {
 	lastWork time.Duration
 	// listened is that time when it last began to listen.
 	listened time.Duration
+	// heartbeat is the shortest silence after which a server ends one of its connections, or 0.
+	heartbeat time.Duration
 	// inFlight holds its requests that may still be unanswered. A wait for a job, or an unread SUBSCRIBE, is no work.
 	inFlight []*evidence.Request
 }
@@ -24,8 +27,9 @@ func (h *host) noteWork() { h.idleness.lastWork = h.Monotonic() }
 
 // IsWork reports whether a request is more than a ping, or a worker's upkeep of its queue.
 func (o *Options) IsWork(r *evidence.Request) bool {
+	isPoll := func(e evidence.Effect) bool { return e.Upkeep && e.Kind == evidence.Read }
 	return slices.ContainsFunc(r.Keys, func(key string) bool { return !o.Queue.Match(key) }) ||
-		slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool { return !o.Queue.Match(e.Key) })
+		slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool { return !o.Queue.Match(e.Key) && !isPoll(e) })
 }
 
 // untilIdle returns how long the process still runs if it does no more work, and whether there is such a limit.
@@ -63,7 +67,13 @@ func (h *host) doze(timeout time.Duration) time.Duration {
 		return timeout
 	}
 	idle := h.Monotonic() - max(h.idleness.lastWork, h.idleness.listened+WarmUp)
-	return max(timeout, min(idle/dozeShare, maxDoze))
+	return max(timeout, min(idle/dozeShare, maxDoze, cmp.Or(h.idleness.heartbeat/2, maxDoze)))
+}
+
+func (h *host) SendsHeartbeats(timeout time.Duration) {
+	if timeout > 0 {
+		h.idleness.heartbeat = min(timeout, cmp.Or(h.idleness.heartbeat, timeout))
+	}
 }
 
 // needsTimers reports whether the process is acquiring a lock, or has one that a late timer could lose. Until

@@ -16,6 +16,7 @@ import (
 	"locksim/internal/base/escape"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol"
 	"locksim/internal/simulator/inject"
 	"locksim/sim"
 	"locksim/trial"
@@ -66,6 +67,15 @@ func (x Program) RefusedCode() string {
 
 // Name is how a script refers to the program. [ParseName] reverses it.
 func (x Program) Name() string { return formatName(x.Path, x.Options) }
+
+// StartServer implements [inject.Provider].
+func (Program) StartServer(w *sim.World, name string) {
+	for _, p := range protocols {
+		if onDemand, ok := p.(protocol.OnDemand); ok {
+			onDemand.StartServer(w, name)
+		}
+	}
+}
 
 // Run runs one process. A crash is the death of the process, not an error.
 func (x Program) Run(p *sim.Process, witness *trial.Witness) {

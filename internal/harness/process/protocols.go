@@ -5,6 +5,7 @@ import (
 	"path"
 
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/amqp"
 	"locksim/internal/harness/protocol/consul"
 	"locksim/internal/harness/protocol/etcd"
 	"locksim/internal/harness/protocol/kubernetes"
@@ -20,6 +21,7 @@ import (
 
 // protocols lists the wire protocols. The first that serves a connection gets it.
 var protocols = []protocol.Protocol{
+	amqp.Protocol{},
 	postgres.Protocol{},
 	mysql.Protocol{},
 	etcd.Protocol{},
@@ -36,7 +38,7 @@ type otherServer struct{ name, remedy string }
 // otherServers names what usually listens on a port, for the message when no
 // protocol serves a connection.
 var otherServers = map[string]otherServer{
-	"2379": {"etcd", "use --etcd"}, "5432": {"PostgreSQL", "use --postgres"}, "5672": {name: "AMQP"},
+	"2379": {"etcd", "use --etcd"}, "5432": {"PostgreSQL", "use --postgres"}, "5672": {name: "AMQP other than 0-9-1"},
 	"9042": {name: "Cassandra"}, "9092": {name: "Kafka"}, "11211": {name: "memcached"}, "27017": {name: "MongoDB"},
 }
 

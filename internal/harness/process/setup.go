@@ -2,9 +2,11 @@ package process
 
 import (
 	"slices"
+	"time"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol"
 	"locksim/sim"
 )
 
@@ -40,6 +42,12 @@ func (*stagehand) Committed(*evidence.Request)             {}
 func (*stagehand) IsLock(string) bool                      { return false }
 func (*stagehand) Protects(string) bool                    { return false }
 func (*stagehand) Writer(*evidence.Request) *evidence.Hold { return nil }
+
+// feeder is a worker's process while it adds the set-up's jobs again.
+type feeder struct{ *stagehand }
+
+func (feeder) Role() protocol.Role           { return protocol.Feeder }
+func (feeder) SendsHeartbeats(time.Duration) {}
 
 // setupLog holds what the set-up of a run has sent.
 type setupLog struct {
@@ -92,12 +100,17 @@ func (h *host) feed(r *evidence.Request) {
 		if !slices.ContainsFunc(c.writes, addsJob) {
 			continue
 		}
-		again := h.dial(c.address, &stagehand{host: h})
+		again := h.dial(c.address, feeder{&stagehand{host: h}})
+		var data []byte
 		for _, w := range c.writes {
+			if data = append(data, w.data...); len(w.requests) == 0 { // It begins a request that a later write completes.
+				continue
+			}
 			prepares := !slices.ContainsFunc(w.requests, func(r *evidence.Request) bool { return !r.Handshake })
-			if (prepares || addsJob(w)) && again.Write(w.data, guest.Caller{}) != nil {
+			if (prepares || addsJob(w)) && again.Write(data, guest.Caller{}) != nil {
 				break // The worker gets no job, so the run counts as one without a contender.
 			}
+			data = nil
 		}
 	}
 }

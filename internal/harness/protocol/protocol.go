@@ -9,6 +9,7 @@ package protocol
 
 import (
 	"errors"
+	"time"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
@@ -62,6 +63,15 @@ type Optional interface {
 	Server() (name, flag string)
 }
 
+// OnDemand is a protocol whose server needs no flag. A run has that only once a program dials it or a fault names it.
+type OnDemand interface {
+	// StartServer adds the server if it has that name, and w has no such machine yet.
+	StartServer(w *sim.World, name string)
+}
+
+// OnDemandServer is the handler of such a server. No other protocol may send it anything, whatever host was dialed.
+type OnDemandServer interface{ ServesOnDemand() }
+
 // Mounter is a protocol that gives each process variables and files of its own.
 type Mounter interface {
 	// Mount returns NAME=value pairs, and the files' contents by absolute path.
@@ -71,12 +81,28 @@ type Mounter interface {
 // Address is what a program dialed.
 type Address struct{ Host, Port string }
 
+// Role is what a connection does for the test.
+type Role uint8
+
+const (
+	// Subject is a copy of the tested program, and Preparer a set-up program.
+	Subject Role = iota
+	Preparer
+	// Feeder adds the set-up's jobs again, from the process of the worker that is to get them.
+	Feeder
+	// Checker looks at what the copies have left, once they are stopped.
+	Checker
+)
+
 // Client is the process at the near end of a connection. A protocol calls
 // Sending for each request, then Executed if it reaches the server, and either
 // Received or Abandoned.
 type Client interface {
 	Process() *sim.Process
 	Log() *evidence.Log
+	Role() Role
+	// SendsHeartbeats tells that a server ends the connection if the process is silent for that long. Zero is never.
+	SendsHeartbeats(timeout time.Duration)
 	// Lacks is that of [guest.Host].
 	Lacks(need guest.Need, from guest.Caller)
 	// Option reports whether a protocol option, such as "cluster", is on.

@@ -63,6 +63,9 @@ func (p *Process) caller() guest.Caller {
 	return from
 }
 
+// Caller returns the lines of the program that are running, for a client that writes to a connection itself.
+func (p *Process) Caller() guest.Caller { return p.caller() }
+
 // Log prints a line.
 func (p *Process) Log(line string) { p.Print([]byte(line+"\n"), p.caller()) }
 

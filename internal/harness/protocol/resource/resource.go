@@ -48,13 +48,16 @@ func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byt
 	return c
 }
 
-// store returns the server with a name, unless there is none or it is a Redis node.
+// store returns the server with a name, unless there is none or it speaks another protocol.
 func store(w *sim.World, name string) *sim.Server {
 	m := w.Machine(name)
 	if m == nil || m.Server() == nil {
 		return nil
 	}
 	if _, isRedis := m.Server().Handler().(*redis.Node); isRedis {
+		return nil
+	}
+	if _, onDemand := m.Server().Handler().(protocol.OnDemandServer); onDemand {
 		return nil
 	}
 	return m.Server()

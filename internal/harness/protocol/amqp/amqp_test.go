@@ -1,0 +1,111 @@
+package amqp_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/amqp/wire"
+	"locksim/internal/testing/amqptest"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
+	"locksim/models"
+	"locksim/models/redis"
+	"locksim/models/resource"
+	"locksim/trial"
+)
+
+func simulate(t *testing.T, schedule string, program guesttest.Program) *evidence.Log {
+	servers := trial.Spec{System: redis.SetNX{}, Cast: trial.Cast{Resources: []models.Resource{resource.Plain("doc")}}}
+	return wiretest.Simulate(t, servers, schedule, program)
+}
+
+func TestOnlyAUserOfTheBrokerHasOne(t *testing.T) {
+	for _, dials := range []bool{false, true} {
+		var exists bool
+		log := simulate(t, "", func(p *guesttest.Process) {
+			if p.Redis("PING"); dials {
+				amqptest.Dial(p, 0)
+			}
+			exists = p.Post("amqp") != guesttest.Failed
+		})
+		require.True(t, exists, "a host of the same name still serves HTTP")
+		require.Equal(t, dials, len(log.Omissions) > 0)
+	}
+}
+
+func TestWhatIsNotSimulatedIsNamed(t *testing.T) {
+	for want, c := range map[string]wire.Command{
+		"method tx.select":                {Name: "tx.select"},
+		"method exchange.bind":            {Name: "exchange.bind"},
+		"exchange type headers":           {Name: "exchange.declare", Fields: fields{"exchange": "e", "type": "headers"}},
+		"exchange type x-delayed-message": {Name: "exchange.declare", Fields: fields{"exchange": "e", "type": "x-delayed-message"}},
+		"queue argument x-max-length":     {Name: "queue.declare", Fields: fields{"arguments": wire.Table{"x-max-length": wire.Long(1)}}},
+		"queue argument x-queue-type":     {Name: "queue.declare", Fields: fields{"arguments": wire.Table{"x-queue-type": wire.Text("stream")}}},
+		"routing by CC and BCC":           {Name: "basic.publish", Properties: fields{"headers": wire.Table{"CC": wire.Array()}}},
+		"exchange argument alternate-exchange": {Name: "exchange.declare", Fields: fields{"exchange": "e", "type": "topic",
+			"arguments": wire.Table{"alternate-exchange": wire.Text("other")}}},
+	} {
+		var answer wire.Command
+		log := simulate(t, "", func(p *guesttest.Process) {
+			client := amqptest.Dial(p, 0)
+			c.Channel = client.Channel
+			client.Write(c.Encode(wire.MaxFrame))
+			answer = client.Receive()
+		})
+		require.Equal(t, 540, answer.Int("code"), want)
+		require.Len(t, log.Misses, 1)
+		require.Equal(t, "the AMQP "+want, log.Misses[0].What)
+	}
+	log := simulate(t, "", func(p *guesttest.Process) {
+		amqptest.Dial(p, 0).Call("queue.declare", fields{"arguments": wire.Table{"x-max-priority": wire.Long(9)}})
+	})
+	require.Empty(t, log.Misses)
+	require.Equal(t, "the AMQP queue argument x-max-priority", log.Omissions[1].What)
+}
+
+func TestMalformedFrameEndsTheConnection(t *testing.T) {
+	for _, frame := range []string{
+		"\x01\x00\x01\xff\xff\xff\xff", "\x08\x00\x00\x00\x00\x00\x00\x00", "\x03\x00\x01\x00\x00\x00\x00\xce",
+		"\x01\x00\x01\x00\x00\x00\x05\x00\x32\x00\x0a\x00\xce",
+	} {
+		var err error
+		log := simulate(t, "", func(p *guesttest.Process) {
+			c := amqptest.Dial(p, 0)
+			c.Write([]byte(frame))
+			err = c.Err
+		})
+		require.Error(t, err)
+		require.Len(t, log.Unsupported, 1)
+	}
+}
+
+func TestFaultsReachTheBroker(t *testing.T) {
+	for schedule, want := range map[string]string{
+		"":                            "basic.ack",
+		"at 1s error-reply amqp>c1":   "basic.nack",
+		"at 1s reset c1 amqp":         amqptest.Ended,
+		"at 1s pause c1 gc 5s":        "basic.ack",
+		"at 1s pause c1 gc 31s":       amqptest.Ended,
+		"at 1s partition c1|amqp 40s": amqptest.Ended,
+	} {
+		var answer wire.Command
+		log := simulate(t, schedule, func(p *guesttest.Process) {
+			c := amqptest.Dial(p, 10)
+			c.Call("confirm.select", nil)
+			p.Sleep(2 * time.Second)
+			c.Publish(fields{"exchange": "amq.topic", "key": "order.paid"}, nil, "7")
+			answer = c.Receive()
+		})
+		require.Equal(t, want, answer.Name, schedule)
+		effects := log.Requests[len(log.Requests)-1].Effects
+		if want != "basic.ack" {
+			require.Empty(t, effects, schedule)
+			continue
+		}
+		require.Equal(t, "amqp://amq.topic/order.paid", effects[0].Key)
+		require.True(t, effects[0].Appends)
+	}
+}

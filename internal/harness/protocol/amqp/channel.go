@@ -1,0 +1,297 @@
+package amqp
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/amqp/wire"
+)
+
+// directReplyTo is the pseudo-queue from which an RPC client gets its answers.
+const directReplyTo = "amq.rabbitmq.reply-to"
+
+// channel is the broker's state of a channel. This file has what concerns messages, and declare.go the rest.
+type channel struct {
+	*session
+	number int
+	// closing means that the broker has closed it, and waits for the client to agree.
+	closing bool
+	// confirms means that it answers each publish, and published counts those.
+	confirms  bool
+	published int
+	// prefetch limits each later consumer, and sharedPrefetch all of them together. Zero is no limit.
+	prefetch, sharedPrefetch int
+	consumers                []*consumer
+	// unacked is in the order of the tags, of which lastTag is the highest so far.
+	unacked []delivery
+	lastTag int
+	// lastQueue is what an empty name stands for, and replyQueue what directReplyTo does.
+	lastQueue, replyQueue string
+}
+
+type consumer struct {
+	channel          *channel
+	queue            *queue
+	tag              string
+	noAck, exclusive bool
+	prefetch         int
+	subscription     *evidence.Request
+}
+
+// delivery is a message that waits for its acknowledgement.
+type delivery struct {
+	tag     int
+	message *message
+	queue   *queue
+	// consumer is nil after basic.get.
+	consumer *consumer
+}
+
+func (ch *channel) serve(x *call) *failure {
+	switch x.Name {
+	case "channel.close", "channel.close-ok":
+		ch.release()
+		delete(ch.channels, ch.number)
+		ch.answer(x, nil)
+	case "confirm.select":
+		ch.confirms = true
+		ch.answer(x, nil)
+	case "basic.qos":
+		return ch.qos(x)
+	case "basic.publish":
+		return ch.publish(x)
+	case "basic.consume":
+		return ch.consume(x)
+	case "basic.cancel":
+		if c := ch.consumer(x.Text("consumer")); c != nil {
+			c.cancel()
+		}
+		ch.answer(x, wire.Fields{"consumer": x.Text("consumer")})
+	case "basic.cancel-ok": // Some clients answer the broker's notice.
+	case "basic.get":
+		return ch.get(x)
+	case "basic.ack", "basic.nack", "basic.reject":
+		return ch.settle(x)
+	case "basic.recover":
+		if !x.Is("requeue") {
+			return notImplemented.because("requeue=false")
+		}
+		ch.requeueAll()
+		ch.answer(x, nil)
+	default:
+		return ch.declare(x)
+	}
+	return nil
+}
+
+func (ch *channel) qos(x *call) *failure {
+	switch {
+	case x.Int("size") != 0:
+		return notImplemented.because("prefetch_size!=0 (%d)", x.Int("size"))
+	case x.Is("global"):
+		ch.sharedPrefetch = x.Int("count")
+	default:
+		ch.prefetch = x.Int("count")
+	}
+	ch.answer(x, nil)
+	return nil
+}
+
+func (ch *channel) publish(x *call) *failure {
+	m := &message{exchange: x.Text("exchange"), key: x.Text("key"), properties: x.Properties, body: x.Body, origin: x.request.Keys[0]}
+	if f := ch.checkPublish(x); f != nil {
+		return f
+	}
+	if m.properties.Text("reply-to") == directReplyTo {
+		m.properties["reply-to"] = ch.replyQueue
+	}
+	if ch.client.Role() == protocol.Feeder {
+		m.reservedFor = ch.client.Process().Machine()
+	}
+	queues := ch.host.route(m)
+	for _, q := range queues {
+		q.add(*m)
+	}
+	if len(queues) == 0 && x.Is("mandatory") { // The sender learns that nobody has got it, so it has had no effect.
+		x.request.Reply = "returned"
+		ch.push(ch.encode(m.command(ch.number, "basic.return", wire.Fields{"code": noRoute.number, "text": noRoute.name})))
+	} else {
+		x.request.Effects = []evidence.Effect{{Kind: evidence.Write, Key: m.origin, Relative: true, Appends: true, Value: m.body}}
+	}
+	if ch.confirms {
+		ch.confirm(x, "basic.ack")
+	}
+	return nil
+}
+
+func (ch *channel) checkPublish(x *call) *failure {
+	name, headers := x.Text("exchange"), x.Properties.Table("headers")
+	expiration, expires := x.Properties["expiration"].(string)
+	ttl, err := strconv.Atoi(expiration)
+	switch e := ch.host.exchanges[name]; {
+	case x.Is("immediate"):
+		return notImplemented.because("immediate=true")
+	case e == nil:
+		return ch.host.missing("exchange", name)
+	case e.internal:
+		return accessRefused.because("cannot publish to internal %s", ch.host.title("exchange", name))
+	case expires && (err != nil || ttl < 0 || ttl > maxTTL):
+		return preconditionFailed.because("invalid expiration '%s'", expiration)
+	case x.Properties.Text("reply-to") == directReplyTo && ch.replyQueue == "":
+		return preconditionFailed.because("fast reply consumer does not exist")
+	case headers["CC"].Type != 0 || headers["BCC"].Type != 0:
+		return ch.lacks(x, "routing by CC and BCC")
+	}
+	return nil
+}
+
+func (ch *channel) confirm(x *call, method string) {
+	ch.published++
+	ch.reply(x, wire.Command{Name: method, Fields: wire.Fields{"tag": ch.published}})
+}
+
+func (ch *channel) consumer(tag string) *consumer {
+	if i := slices.IndexFunc(ch.consumers, func(c *consumer) bool { return c.tag == tag }); i >= 0 {
+		return ch.consumers[i]
+	}
+	return nil
+}
+
+func (ch *channel) consume(x *call) *failure {
+	name := x.Text("queue")
+	if name == directReplyTo {
+		if !x.Is("no-ack") {
+			return preconditionFailed.because("reply consumer cannot acknowledge")
+		}
+		name = ch.broker.newName(directReplyTo + ".")
+		ch.replyQueue = name
+		ch.host.queues = append(ch.host.queues, &queue{host: ch.host, name: name, owner: ch.session, autoDelete: true})
+	}
+	q, f := ch.queue(name)
+	switch {
+	case f != nil:
+		return f
+	case ch.consumer(x.Text("consumer")) != nil:
+		return notAllowed.because("attempt to reuse consumer tag '%s'", x.Text("consumer"))
+	case len(q.consumers) > 0 && (x.Is("exclusive") || q.consumers[0].exclusive):
+		return accessRefused.because("%s in exclusive use", ch.host.title("queue", q.name))
+	}
+	for _, argument := range slices.Sorted(maps.Keys(x.Table("arguments"))) {
+		ch.ignores("consumer argument " + argument)
+	}
+	c := &consumer{channel: ch, queue: q, tag: cmp.Or(x.Text("consumer"), ch.broker.newName("amq.ctag-")),
+		noAck: x.Is("no-ack"), exclusive: x.Is("exclusive"), prefetch: ch.prefetch, subscription: x.request}
+	ch.consumers, q.consumers = append(ch.consumers, c), append(q.consumers, c)
+	ch.answer(x, wire.Fields{"consumer": c.tag})
+	q.dispatch()
+	q.unreserve(ch.session)
+	return nil
+}
+
+func (ch *channel) get(x *call) *failure {
+	q, f := ch.queue(x.Text("queue"))
+	if f != nil {
+		return f
+	}
+	q.unreserve(ch.session)
+	i := slices.IndexFunc(q.ready, func(m *message) bool { return m.isFor(ch.session) })
+	if i < 0 {
+		x.request.Reply = "empty"
+		noteLook(x.request, q)
+		ch.reply(x, wire.Command{Name: "basic.get-empty"})
+		return nil
+	}
+	m := q.remove(i)
+	noteTake(x.request, m)
+	fields := ch.track(delivery{message: m, queue: q}, x.Is("no-ack"))
+	fields["messages"] = len(q.ready)
+	ch.reply(x, m.command(ch.number, "basic.get-ok", fields))
+	return nil
+}
+
+// track gives a delivery its tag, and returns the fields that tell the client of it.
+func (ch *channel) track(d delivery, noAck bool) wire.Fields {
+	ch.lastTag++
+	if !noAck {
+		d.tag = ch.lastTag
+		ch.unacked = append(ch.unacked, d)
+	}
+	return wire.Fields{"tag": ch.lastTag, "redelivered": d.message.redelivered}
+}
+
+// settle handles an ack, a nack or a reject.
+func (ch *channel) settle(x *call) *failure {
+	tag := x.Int("tag")
+	last := slices.IndexFunc(ch.unacked, func(d delivery) bool { return d.tag == tag })
+	first := last
+	switch {
+	case x.Is("multiple") && tag == 0:
+		first, last = 0, len(ch.unacked)-1
+	case last < 0:
+		return preconditionFailed.because("unknown delivery tag %d", tag)
+	case x.Is("multiple"):
+		first = 0
+	}
+	for _, d := range ch.unacked[first : last+1] {
+		if x.Is("requeue") {
+			d.queue.requeue(d.message)
+		} else if x.Name != "basic.ack" {
+			d.queue.deadLetter(d.message, rejected)
+		}
+	}
+	ch.unacked = slices.Delete(ch.unacked, first, last+1)
+	return nil
+}
+
+func (ch *channel) requeueAll() {
+	for _, d := range ch.unacked {
+		d.queue.requeue(d.message)
+	}
+	ch.unacked = nil
+}
+
+func (ch *channel) release() {
+	ch.closing = true
+	ch.requeueAll()
+	for len(ch.consumers) > 0 {
+		ch.consumers[0].cancel()
+	}
+}
+
+// hasRoom reports whether the prefetch limits let the consumer have another message.
+func (c *consumer) hasRoom() bool {
+	own, shared := 0, 0
+	for _, d := range c.channel.unacked {
+		if d.consumer == c {
+			own++
+		}
+		if d.consumer != nil {
+			shared++
+		}
+	}
+	below := func(count, limit int) bool { return limit == 0 || count < limit }
+	return c.noAck || below(own, c.prefetch) && below(shared, c.channel.sharedPrefetch)
+}
+
+func (c *consumer) deliver(m *message) {
+	ch := c.channel
+	fields := ch.track(delivery{message: m, queue: c.queue, consumer: c}, c.noAck)
+	fields["consumer"] = c.tag
+	out := ch.encode(m.command(ch.number, "basic.deliver", fields))
+	out.delivery = describeDelivery(c.subscription, c.queue, m)
+	ch.push(out)
+}
+
+// cancel ends the subscription. Its messages stay with the channel.
+func (c *consumer) cancel() {
+	ch, q := c.channel, c.queue
+	isIt := func(other *consumer) bool { return other == c }
+	ch.consumers, q.consumers = slices.DeleteFunc(ch.consumers, isIt), slices.DeleteFunc(q.consumers, isIt)
+	if q.autoDelete && len(q.consumers) == 0 {
+		q.host.deleteQueue(q)
+	}
+}

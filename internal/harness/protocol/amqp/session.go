@@ -1,0 +1,208 @@
+package amqp
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"locksim/clock"
+	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/amqp/wire"
+	"locksim/sim"
+)
+
+// RabbitMQ's defaults, and the smallest frame that the specification allows.
+const defaultHeartbeat, maxChannels, minFrame = 60, 2047, 4096
+
+var serverProperties = wire.Table{
+	"product": wire.Text("RabbitMQ"), "version": wire.Text("3.10.8"),
+	"capabilities": wire.Table{
+		"publisher_confirms": wire.True, "exchange_exchange_bindings": wire.True, "basic.nack": wire.True,
+		"consumer_cancel_notify": wire.True, "connection.blocked": wire.True, "consumer_priorities": wire.True,
+		"authentication_failure_close": wire.True, "per_consumer_qos": wire.True, "direct_reply_to": wire.True,
+	}.Value(),
+}
+
+// session is the broker's end of a connection.
+type session struct {
+	broker *broker
+	conn   *sim.Conn
+	client protocol.Client
+	// host is nil until the connection is open.
+	host     *vhost
+	channels map[int]*channel
+	maxFrame int
+	// hearsOfCancels means that the client wants to know when a consumer's queue is deleted.
+	hearsOfCancels bool
+	// closing means that it holds nothing any more, and ignores all but the end of the closing handshake.
+	closing bool
+	// heard and spoke mean that there was traffic since the heartbeat timers last looked.
+	heard, spoke bool
+	timers       [2]sim.Alarm
+}
+
+// serve handles a call, and reports it as executed unless it is discarded.
+func (s *session) serve(x *call) {
+	ch := s.channels[x.Channel]
+	ends := x.Name == "connection.close" || x.Name == "connection.close-ok"
+	endsChannel := x.Name == "channel.close" || x.Name == "channel.close-ok"
+	if s.closing && !ends || ch != nil && ch.closing && !endsChannel {
+		if !x.oneWay {
+			s.client.Abandoned(x.request)
+		}
+		return
+	}
+	x.request.Reply = "OK"
+	var f *failure
+	switch {
+	case x.rejected && x.Name == "basic.publish" && ch != nil && ch.confirms:
+		ch.confirm(x, "basic.nack")
+		x.request.Reply, x.request.Failed = "nack", true
+	case x.rejected && !ends:
+		f = injectedFailure
+	case x.Channel == 0:
+		f = s.control(x)
+	case s.host == nil:
+		f = channelError.because("the connection is not open")
+	case x.Name == "channel.open" && ch != nil:
+		f = channelError.because("second 'channel.open' seen")
+	case x.Name == "channel.open":
+		s.channels[x.Channel] = &channel{session: s, number: x.Channel}
+		s.answer(x, nil)
+	case ch != nil:
+		f = ch.serve(x)
+	case x.Name != "channel.close-ok": // Both ends may have closed the channel at once.
+		f = channelError.because("expected 'channel.open'")
+	}
+	if f != nil {
+		x.request.Reply, x.request.Failed = "error "+f.name, true
+		s.fail(x, f)
+	}
+	s.client.Executed(x.request)
+}
+
+// control handles the methods of the connection itself. Every password is accepted.
+func (s *session) control(x *call) *failure {
+	switch x.Name {
+	case greeting:
+		s.reply(x, wire.Command{Name: "connection.start",
+			Fields: wire.Fields{"minor": 9, "properties": serverProperties, "mechanisms": "PLAIN AMQPLAIN", "locales": "en_US"}})
+	case "connection.start-ok":
+		s.hearsOfCancels = x.Table("properties")["capabilities"].Table()["consumer_cancel_notify"] == wire.True
+		s.reply(x, wire.Command{Name: "connection.tune",
+			Fields: wire.Fields{"channel-max": maxChannels, "frame-max": wire.MaxFrame, "heartbeat": defaultHeartbeat}})
+	case "connection.tune-ok":
+		s.maxFrame = max(minFrame, cmp.Or(x.Int("frame-max"), wire.MaxFrame))
+		if timeout := time.Duration(x.Int("heartbeat")) * time.Second; timeout > 0 {
+			s.beat(timeout / 2)
+			s.listen(timeout, 0)
+		}
+	case "connection.open":
+		s.host = s.broker.host(x.Text("vhost"))
+		s.answer(x, nil)
+	case "connection.close":
+		s.answer(x, nil)
+		s.release()
+	case "connection.close-ok":
+		s.hangUp()
+	default:
+		return s.lacks(x, "method "+x.Name)
+	}
+	return nil
+}
+
+// beat sends a heartbeat after each period without other output.
+func (s *session) beat(period time.Duration) {
+	s.timers[0] = s.broker.server.After(clock.Monotonic, period, func() {
+		if s.spoke {
+			s.spoke = false
+		} else {
+			s.push(output{name: "heartbeat", data: []byte(wire.Heartbeat)})
+		}
+		s.beat(period)
+	})
+}
+
+// listen ends the connection after two whole periods without input, as rabbit_heartbeat.erl does.
+func (s *session) listen(period time.Duration, silent int) {
+	s.timers[1] = s.broker.server.After(clock.Monotonic, period, func() {
+		switch {
+		case s.heard:
+			s.heard = false
+			s.listen(period, 0)
+		case silent == 0:
+			s.listen(period, 1)
+		default:
+			s.hangUp()
+			s.broker.dispatch()
+		}
+	})
+}
+
+// answer sends the method that confirms a call.
+func (s *session) answer(x *call, fields wire.Fields) {
+	if !x.oneWay {
+		s.reply(x, wire.Command{Name: x.Name + "-ok", Fields: fields})
+	}
+}
+
+func (s *session) reply(x *call, c wire.Command) {
+	c.Channel = x.Channel
+	out := s.encode(c)
+	out.answers = x.request
+	s.push(out)
+}
+
+func (s *session) encode(c wire.Command) output {
+	return output{name: c.Name, data: c.Encode(max(minFrame, s.maxFrame))}
+}
+
+func (s *session) push(out output) {
+	s.spoke = true
+	s.conn.Push(out)
+}
+
+// fail closes the channel or the connection of a call, which is nil if the failure has no cause.
+func (s *session) fail(x *call, f *failure) {
+	if s.closing {
+		return
+	}
+	x = cmp.Or(x, &call{})
+	class, method := wire.ID(x.Name)
+	c := wire.Command{Name: "connection.close", Fields: wire.Fields{"code": f.number, "text": f.text, "class": class, "method": method}}
+	if f.hard {
+		s.release()
+	} else {
+		c.Name, c.Channel = "channel.close", x.Channel
+		s.channels[x.Channel].release()
+	}
+	out := s.encode(c)
+	out.answers = x.request
+	s.push(out)
+}
+
+func (s *session) hangUp() {
+	s.release()
+	s.push(output{name: "close", last: true})
+	s.conn.Close()
+}
+
+// release requeues what the client has not acknowledged, and deletes what only lives as long as the connection.
+func (s *session) release() {
+	s.closing = true
+	for _, timer := range s.timers {
+		timer.Cancel()
+	}
+	for _, number := range slices.Sorted(maps.Keys(s.channels)) {
+		s.channels[number].release()
+	}
+	if s.host == nil {
+		return
+	}
+	for _, q := range slices.Clone(s.host.queues) {
+		if q.owner == s {
+			s.host.deleteQueue(q)
+		}
+	}
+}
