@@ -14,7 +14,7 @@ import (
 
 // blockedCommand is a command that waits in virtual time.
 type blockedCommand struct {
-	// retry returns the reply of a blocking pop, or "" while there is nothing to pop.
+	// retry returns the reply of a blocking pop or read, or "" while there is nothing for it.
 	retry   func() Reply
 	timeout sim.Alarm
 }
@@ -34,15 +34,24 @@ func (s *session) blockingPop(name string, args []string) Reply {
 	if s.executing {
 		return nullArray
 	}
+	timeout := time.Duration(seconds * float64(time.Second))
+	if seconds > 0 {
+		timeout = max(timeout, time.Nanosecond)
+	}
+	s.block(timeout, retry)
+	return ""
+}
+
+// block lets the current command wait until retry has a reply, or for a timeout unless that is 0.
+func (s *session) block(timeout time.Duration, retry func() Reply) {
 	s.blocked = &blockedCommand{retry: retry}
 	s.node.blocked = append(s.node.blocked, s)
-	if seconds > 0 {
-		s.blocked.timeout = s.node.server.After(clock.Wall, time.Duration(seconds*float64(time.Second)), func() {
+	if timeout > 0 {
+		s.blocked.timeout = s.node.server.After(clock.Wall, timeout, func() {
 			s.unblock(nullArray)
 			s.node.retryBlocked()
 		})
 	}
-	return ""
 }
 
 // pop pops from the first of the keys that is not empty, and returns "" if all are.
@@ -70,7 +79,7 @@ func (s *session) pop(name string, args []string) Reply {
 	return ""
 }
 
-// retryBlocked serves the blocked pops that can go on, the oldest first.
+// retryBlocked serves the blocked commands that can go on, the oldest first.
 func (n *Node) retryBlocked() {
 	for i := 0; i < len(n.blocked); i++ {
 		if s := n.blocked[i]; s.conn.Open() {

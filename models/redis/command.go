@@ -24,7 +24,7 @@ func (c Command) Label() string {
 // Keys returns the keys that the command names, or that its script declares.
 func (c Command) Keys() []string {
 	name := strings.ToUpper(c[0])
-	if info := commands()[name]; info.first > 0 {
+	if info, _ := describe(name, c); info.first > 0 {
 		return info.keysIn(name, c)
 	}
 	if strings.HasPrefix(name, "EVAL") && len(c) > 3 {

@@ -46,7 +46,7 @@ func TestDifferential(t *testing.T) {
 			const maxReported = 8
 			failures := 0
 			for seed := *firstSeed; seed < *firstSeed+*caseCount && failures < maxReported; seed++ {
-				if difference := compare(t, w, real, mode, generator{rand.New(rand.NewPCG(seed, 0))}.sequence()); difference != "" {
+				if difference := compare(t, w, real, mode, generator{rand.New(rand.NewPCG(seed, 0))}.sequenceFor(seed)); difference != "" {
 					t.Errorf("-seed %d -cases 1:\n%s", seed, difference)
 					failures++
 				}
@@ -90,7 +90,7 @@ func compare(t *testing.T, w *sim.World, real *realClient, mode string, commands
 				n.Fill(n.server)
 				played.WriteString("(the memory is full)\n")
 			}
-			want, got := replies[i], model(c)
+			want, got := roundIdleTimes(c, replies[i]), roundIdleTimes(c, model(c))
 			if i >= len(commands) && sameContent(c, want, got) {
 				continue
 			}
@@ -119,11 +119,25 @@ func inspections(real *realClient) (commands []Command) {
 				continue
 			}
 			commands = append(commands, Command{"TYPE", key}, Command{"GET", key}, Command{"HGETALL", key}, Command{"SMEMBERS", key},
-				Command{"LRANGE", key, "0", "-1"}, Command{"ZRANGE", key, "0", "-1", "WITHSCORES"}, Command{"PTTL", key}, Command{"TTL", key})
+				Command{"LRANGE", key, "0", "-1"}, Command{"ZRANGE", key, "0", "-1", "WITHSCORES"}, Command{"PTTL", key}, Command{"TTL", key},
+				Command{"XRANGE", key, "-", "+"}, Command{"XINFO", "GROUPS", key}, Command{"XPENDING", key, "g", "-", "+", "99"})
 		}
 		commands = append(commands, Command{"KEYS", "*"}, Command{"SCAN", "0", "COUNT", "1000"}, Command{"DBSIZE"})
 	}
 	return append(commands, Command{"UNWATCH"}, Command{"SELECT", "0"}) // The real connection serves the next case too.
+}
+
+// roundIdleTimes hides the test's own duration in a list of pending entries or of consumers.
+func roundIdleTimes(c Command, reply any) any {
+	column := map[string]int{"XPENDING": 2, "XINFO": 5}[c[0]]
+	rows, _ := reply.([]any)
+	if column == 0 || c[0] == "XINFO" && c[1] != "CONSUMERS" || len(c) == 3 {
+		return reply
+	}
+	for _, row := range rows {
+		row.([]any)[column] = row.([]any)[column].(int64) / time.Hour.Milliseconds()
+	}
+	return reply
 }
 
 // sameContent compares the replies to an inspection, except for their order and the time that has passed.

@@ -103,7 +103,8 @@ func (s *session) checkSlots(batch ...Command) Reply {
 	writes := false
 	for _, c := range batch {
 		name := strings.ToUpper(c[0])
-		keys, writes = append(keys, c.Keys()...), writes || commands()[name].writes || isScripting(name)
+		info, _ := describe(name, c)
+		keys, writes = append(keys, c.Keys()...), writes || info.writes || isScripting(name)
 		if name == "WATCH" {
 			keys = append(keys, c[1:]...)
 		}

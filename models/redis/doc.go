@@ -9,6 +9,8 @@
 // times slower, and a test checks that both agree. testdata records the replies of a real
 // redis-server 7.0.15 and marks the differences.
 //
+// Streams are the exception: package redisstream executes their commands.
+//
 // # Expiry
 //
 // Redis stores an absolute expiry in milliseconds and drops a key on access when now >

@@ -14,6 +14,7 @@ import (
 	"github.com/alicebob/miniredis/v2/server"
 
 	"locksim/internal/simulator/redislua"
+	"locksim/internal/simulator/redisstream"
 )
 
 // engine executes commands on a miniredis of its own, by function calls. It has
@@ -29,6 +30,7 @@ type engine struct {
 	peer     *server.Peer
 	out      bytes.Buffer
 	scripts  map[string]*redislua.Script // by their SHA-1 digests
+	streams  []*redisstream.Stream
 	// compiled holds scripts by their text. Unlike scripts, it survives restarts and runs.
 	compiled map[string]*redislua.Script
 }
@@ -86,6 +88,17 @@ type command struct {
 	first, last int
 	// arity is the number of its words, or minus their minimum.
 	arity int
+	// onStreams means that package redisstream executes it.
+	onStreams bool
+}
+
+// describe returns what is known of a command, given its name in capitals, and whether a node executes it.
+func describe(name string, args []string) (command, bool) {
+	if c, known := redisstream.Describe(args); known {
+		return command{writes: c.Writes, grows: c.Grows, first: c.Key, arity: c.Arity, onStreams: true}, true
+	}
+	c, known := commands()[name]
+	return c, known
 }
 
 // commands are the commands that a node executes, by their names: those that miniredis
@@ -99,11 +112,14 @@ var commands = sync.OnceValue(func() map[string]command {
 	for _, entry := range list.([]any) {
 		c := entry.([]any) // name, number of arguments, flags, first key, last key, step
 		name, flags := strings.ToUpper(c[0].(string)), fmt.Sprint(c[2])
+		if name[0] == 'X' { // miniredis must not touch the stub of a stream.
+			continue
+		}
 		// What scripts may not call waits, or is about the connection.
 		if !e.server.IsRegisteredCommand(name) || strings.Contains(flags, "noscript") || slices.Contains(without, name) {
 			continue
 		}
-		all[name] = command{strings.Contains(flags, "write"), strings.Contains(flags, "denyoom"), c[3].(int), c[4].(int), c[1].(int)}
+		all[name] = command{strings.Contains(flags, "write"), strings.Contains(flags, "denyoom"), c[3].(int), c[4].(int), c[1].(int), false}
 	}
 	// That description is of Redis 5. These commands are newer, or have gained arguments.
 	for name, arity := range map[string]int{

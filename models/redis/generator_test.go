@@ -55,6 +55,36 @@ var grammar = map[string][]string{
 		"SELECT <database>", "SELECT <database>", "SELECT <database>", "SELECT <database>", "SELECT <database>", "SELECT <database>",
 		"FLUSHDB <flush>", "FLUSHALL <flush>", "DBSIZE", "KEYS b*", "WATCH <key>",
 	},
+	"stream":   {"{a}1", "{a}1", "{a}1", "{a}1", "{a}1", "{a}2"},
+	"group":    {"g", "g", "g", "g", "h"},
+	"consumer": {"c", "d"},
+	"id":       {"0", "1", "1-1", "2-0", "2", "3", "4-0", "1-0", "9", "x"},
+	"edge":     {"<id>", "(<id>", "-", "+"},
+	"range":    {"- +", "- +", "<edge> <edge>"},
+	"count":    {"", "", "COUNT 1", "count 2", "COUNT <int>"},
+	"idle":     {"0", "0", "3600000"},
+	"from":     {">", ">", ">", "0", "<id>", "$"},
+	"trim":     {"MAXLEN <int>", "MAXLEN = 2", "MAXLEN ~ 1000", "MINID <id>", "MAXLEN 1 LIMIT 1"},
+	"claim":    {"", "", "JUSTID", "FORCE", "IDLE 7200000", "IDLE 7200000", "RETRYCOUNT 5", "LASTID <id>"},
+	"streaming": {
+		"XADD <stream> <id> f <value>", "XADD <stream> 5-* f 1 g 2", "XADD <stream> <trim> 6-* f 1", "XADD <stream> NOMKSTREAM 7-* f <flush>",
+		"XDEL <stream> <id> <id>", "XTRIM <stream> <trim>", "XLEN <stream>", "XRANGE <stream> <range> <count>",
+		"XREVRANGE <stream> + <edge> <count>", "XREAD <count> STREAMS <stream> <from>", "XREAD STREAMS {a}1 {a}2 <id> <id>",
+		"XREADGROUP GROUP <group> <consumer> <count> STREAMS <stream> <from>", "XREADGROUP GROUP g <consumer> <count> STREAMS {a}1 >",
+		"XREADGROUP GROUP g <consumer> NOACK STREAMS {a}1 >", "XREADGROUP GROUP g <consumer> STREAMS {a}1 {a}2 <from> <from>",
+		"XACK <stream> <group> <id> <id>", "XPENDING <stream> <group>", "XCLAIM <stream> <group> <consumer> <idle> <id> <id> <claim> <claim>",
+		"XCLAIM {a}1 g <consumer> <idle> 1 2 3 <claim>", "XAUTOCLAIM <stream> <group> <consumer> <idle> <edge> <count>",
+		"XAUTOCLAIM {a}1 g <consumer> <idle> 0 JUSTID", "XGROUP CREATE <stream> <group> <from> MKSTREAM", "XGROUP CREATE <stream> <group> <id>",
+		"XGROUP SETID <stream> <group> <id>", "XGROUP DESTROY <stream> h", "XGROUP CREATECONSUMER <stream> <group> <consumer>",
+		"XGROUP DELCONSUMER <stream> <group> <consumer>", "XINFO STREAM <stream>", "XINFO GROUPS <stream>", "<foreign>",
+	},
+	"foreign": {
+		"DEL <stream>", "RENAME <stream> <stream>", "SET {a}2 x", "TYPE <stream>", "EXPIRE <stream> <seconds>", "LLEN <stream>", "WATCH <stream>",
+	},
+	// The replies to these hold times, which are rounded only outside transactions and scripts.
+	"timed": {
+		"XPENDING <stream> <group> <range> <int>", "XPENDING {a}1 g IDLE <idle> - + 9 <consumer>", "XINFO CONSUMERS <stream> <group>",
+	},
 	"database": generatedDatabases,
 	"flush":    {"", "", "SYNC", "async", "x"},
 	"type":     {"u8", "u16", "i5", "u1", "i64", "u63", "u16", "i8", "u64"},
@@ -127,6 +157,28 @@ func (g generator) sequence() (commands []Command) {
 			commands = append(commands, g.script())
 		default:
 			commands = append(commands, g.command())
+		}
+	}
+	return commands
+}
+
+// sequenceFor devotes every fourth seed to streams.
+func (g generator) sequenceFor(seed uint64) []Command {
+	if seed%4 != 0 {
+		return g.sequence()
+	}
+	one := func(template string) Command { return strings.Fields(g.expand(template)) }
+	commands := []Command{one("XGROUP CREATE {a}1 g 0 MKSTREAM"), one("XADD {a}1 1 f x"), one("XADD {a}1 2 f y"), one("XADD {a}1 3 f z")}
+	for range 24 {
+		switch g.IntN(10) {
+		case 0:
+			commands = append(commands, Command{"MULTI"}, one("<streaming>"), one("<streaming>"), Command{"EXEC"})
+		case 1:
+			commands = append(commands, Command{"EVAL", "return redis.pcall('" + strings.Join(one("<streaming>"), "', '") + "')", "1", "{a}1"})
+		case 2:
+			commands = append(commands, one("<timed>"))
+		default:
+			commands = append(commands, one("<streaming>"))
 		}
 	}
 	return commands

@@ -12,6 +12,7 @@ import (
 
 	"locksim/clock"
 	"locksim/history"
+	"locksim/internal/simulator/redisstream"
 )
 
 // item is what a node knows of a key. The zero item stands for a key that is not there.
@@ -74,12 +75,14 @@ func unknownCommand(args []string) Reply {
 
 // do executes one command of from's. The commands of a script come here one by one.
 func (n *Node) do(from, name string, args []string) Reply {
-	c, ok := commands()[name]
+	c, ok := describe(name, args)
 	switch {
 	case !ok:
 		return n.unknown(args)
 	case !fits(c.arity, args):
 		return wrongArity(name)
+	case c.onStreams && n.script.running && blocks(args):
+		return Reply("-ERR " + name + " command is not allowed with BLOCK option from scripts\r\n")
 	case name == "PUBLISH":
 		return n.publish(args[1], args[2])
 	case name == "PUBSUB":
@@ -146,6 +149,10 @@ func (n *Node) execute(x *execution) (reply Reply, changed bool) {
 	n.engine.use(x.database)
 	if plain {
 		reply = n.engine.runPlain(x.name, x.args, now)
+	} else if x.onStreams {
+		if reply, changed = n.runStream(x, keys); !changed { // A poll must not reach the disk or the replicas.
+			return reply, false
+		}
 	} else if reply = cmp.Or(n.checkIntegers(x), n.runTimed(x, now)); reply == "" {
 		reply = n.runUntimed(x)
 	}
@@ -324,6 +331,9 @@ func (n *Node) unexpired(x *execution, now int64) []string {
 
 // keysIn returns the keys among the arguments of a command whose first is not 0.
 func (c command) keysIn(name string, args []string) (keys []string) {
+	if c.onStreams {
+		return redisstream.Keys(args)
+	}
 	if name == "MSET" || name == "MSETNX" {
 		for i := 1; i < len(args); i += 2 {
 			keys = append(keys, args[i])

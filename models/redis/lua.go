@@ -120,7 +120,7 @@ func (n *Node) evalLua(from string, c Command) Reply {
 func (n *Node) scriptCall(from string, args []string) Reply {
 	name := strings.ToUpper(args[0])
 	args[0] = name
-	c, basic := commands()[name]
+	c, basic := describe(name, args)
 	switch {
 	case name == "SELECT" && len(args) == 2 && n.serving != nil:
 		return n.serving.selectDatabase(args[1])

@@ -95,6 +95,7 @@ func (n *Node) empty() {
 	}
 	n.engine.use(0)
 	n.engine.spilled = false
+	n.engine.streams = nil
 	clear(n.keys)
 	clear(n.engine.scripts)
 }

@@ -186,6 +186,8 @@ func (s *session) handler(name string) func(name string, args []string) Reply {
 		return s.unsubscribe
 	case "BLPOP", "BRPOP", "BZPOPMIN", "BZPOPMAX", "BRPOPLPUSH", "BLMOVE":
 		return s.blockingPop
+	case "XREAD", "XREADGROUP":
+		return s.readStreams
 	case "WAIT":
 		return s.wait
 	case "SENTINEL":

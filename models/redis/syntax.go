@@ -16,7 +16,7 @@ var sessionArities = map[string]int{
 // hasArity reports whether a command has a possible number of words. As in the reply to
 // COMMAND, a negative arity is a minimum.
 func hasArity(name string, c Command) bool {
-	if info, basic := commands()[name]; basic {
+	if info, basic := describe(name, c); basic {
 		return fits(info.arity, c)
 	}
 	return fits(sessionArities[name], c)

@@ -42,6 +42,8 @@ func (x *execution) modifies(reply Reply) bool {
 		return reply == okay || reply.Yes() && x.replaces()
 	case "BITFIELD":
 		return reply[0] != '-' && (indexFold(x.args[2:], "SET") >= 0 || indexFold(x.args[2:], "INCRBY") >= 0)
+	case "XREADGROUP", "XACK", "XCLAIM", "XAUTOCLAIM": // For WATCH, what a group does is no change.
+		return false
 	case "GETEX":
 		return reply.Yes() && len(x.args) > 2
 	}
@@ -54,6 +56,9 @@ func (n *Node) state(key string) redistap.State {
 		return redistap.State{}
 	}
 	state := redistap.State{Exists: true, Generation: stored.set, Value: stored.value, Members: n.engine.members(key)}
+	if stored.value == "" && state.Members == nil {
+		state.Deliveries = n.engine.stream(key).Deliveries
+	}
 	if stored.when != never {
 		state.TTL = max(n.term(stored), time.Nanosecond)
 	}

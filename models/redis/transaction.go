@@ -52,7 +52,7 @@ func (s *session) transactionCommand(name string, c Command) Reply {
 }
 
 func (s *session) enqueue(name string, c Command) Reply {
-	info, basic := commands()[name]
+	info, basic := describe(name, c)
 	if !basic && s.handler(name) == nil && !isScripting(name) && name != "UNWATCH" {
 		return s.refuse(name, s.node.unknown(c))
 	}
@@ -98,7 +98,7 @@ func (s *session) exec() Reply {
 	defer func() { s.executing = false }()
 	var whole command
 	for _, c := range tx.queued {
-		info := commands()[strings.ToUpper(c[0])]
+		info, _ := describe(strings.ToUpper(c[0]), c)
 		whole.writes, whole.grows = whole.writes || info.writes, whole.grows || info.grows
 	}
 	switch misplaced, refusal := s.checkSlots(tx.queued...), s.node.refusal(whole); {

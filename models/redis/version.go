@@ -35,7 +35,7 @@ var features = []feature{
 	{expireCommands, []string{"XX"}, 3, redistap.Version{7, 0}},
 	{expireCommands, []string{"GT"}, 3, redistap.Version{7, 0}},
 	{expireCommands, []string{"LT"}, 3, redistap.Version{7, 0}},
-	{commands: []string{"GETDEL", "GETEX", "LMOVE", "BLMOVE", "SMISMEMBER", "ZMSCORE"}, since: redistap.Version{6, 2}},
+	{commands: []string{"GETDEL", "GETEX", "LMOVE", "BLMOVE", "SMISMEMBER", "ZMSCORE", "XAUTOCLAIM"}, since: redistap.Version{6, 2}},
 	{[]string{"SET"}, []string{"GET"}, 3, redistap.Version{6, 2}},
 	{[]string{"SET"}, []string{"EXAT"}, 3, redistap.Version{6, 2}},
 	{[]string{"SET"}, []string{"PXAT"}, 3, redistap.Version{6, 2}},
@@ -44,6 +44,8 @@ var features = []feature{
 	{[]string{"ZRANGE"}, []string{"BYSCORE"}, 4, redistap.Version{6, 2}},
 	{[]string{"ZRANGE"}, []string{"BYLEX"}, 4, redistap.Version{6, 2}},
 	{[]string{"ZRANGE"}, []string{"REV"}, 4, redistap.Version{6, 2}},
+	{[]string{"XPENDING"}, []string{"IDLE"}, 3, redistap.Version{6, 2}},
+	{[]string{"XGROUP"}, []string{"CREATECONSUMER"}, 1, redistap.Version{6, 2}},
 	{commands: []string{"LPOS"}, since: redistap.Version{6, 0, 6}},
 }
 

@@ -69,6 +69,10 @@ func (k *key) apply(r *evidence.Request, access redistap.Access, now evidence.Mo
 			known.Ended = now
 		}
 	}
+	if isGroupCommand(c.Name) {
+		c.recordDelivery()
+		return
+	}
 	contentChanged := c.Before.Exists != c.After.Exists || c.Before.Value != c.After.Value || !maps.Equal(c.Before.Members, c.After.Members)
 	setsTTL := strings.Contains(c.Name, "EXPIRE") || c.Name == "PERSIST" || c.Name == "GETEX"
 	switch {
@@ -220,6 +224,7 @@ func (c *change) record(kind evidence.EffectKind, x *claim) {
 	e := evidence.Effect{Kind: kind, Key: c.Key}
 	if kind == evidence.Read {
 		e.Blind = strings.Contains(c.Name, "SET") || strings.Contains(c.Name, "TTL") || c.Name == "WATCH"
+		e.Upkeep = c.Name == "XLEN" || c.Name == "XDEL" || c.Name == "XTRIM"
 		e.Ambiguous = c.Before.Exists && slices.Contains(ignoreValues, c.Name)
 		if c.Name == "HGET" && len(c.Args) > 2 {
 			e.Field = c.Args[2]
@@ -272,6 +277,6 @@ func (c *change) recordWrites() {
 	case "LPUSH", "RPUSH", "XADD":
 		add(evidence.Effect{Relative: true, Appends: true, Value: strings.Join(c.Args[2:], " ")})
 	default:
-		add(evidence.Effect{Relative: true, Takes: c.takes(), Value: c.After.Value})
+		add(evidence.Effect{Relative: true, Takes: c.takes(), Upkeep: c.Name == "XDEL" || c.Name == "XTRIM", Value: c.After.Value})
 	}
 }

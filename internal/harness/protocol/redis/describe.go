@@ -43,6 +43,9 @@ func (c *conn) describe(args []string, from guest.Caller) *evidence.Request {
 	for _, key := range keys {
 		r.Shape += " " + evidence.Family(key)
 	}
+	if isGroupCommand(name) { // A consumer that waits for an entry is idle.
+		r.Keys, r.Identity = nil, ""
+	}
 	switch {
 	case name == "EXEC" || name == "DISCARD":
 		for _, queued := range c.transaction {
