@@ -178,6 +178,8 @@ type Request struct {
 	Handshake bool
 	// Farewell means that it only ends its connection, and with it the locks of that session.
 	Farewell bool
+	// Acknowledges means that it tells a queue that a job is done. Without it, the job is delivered again.
+	Acknowledges bool
 	// Identity is the same for two requests that a server cannot tell apart. It is empty if libraries never resend such a request.
 	Identity string
 	// Connected is when its connection was opened, if connections can hold locks.

@@ -99,14 +99,14 @@ func takeoverSlack(c *evidence.Claim) time.Duration {
 }
 
 // distinct returns the requests that are worth a fault: the first of each kind
-// that concerns the lock or is sent under it. Requests are of one kind if the
+// that concerns the lock, is sent under it or acknowledges a job. Requests are of one kind if the
 // same code sends them with the same effects. With several servers, the first
 // and the last of them stand for all.
 func (s *subject) distinct(scene *run, wanted func(*evidence.Request) bool) []*evidence.Request {
 	var chosen []*evidence.Request
 	seen := map[string]bool{}
 	for _, r := range scene.Requests {
-		relevant := scene.IsLockRequest(r) || scene.Protects(r) || r.Phase != evidence.Idle && len(r.Effects) > 0
+		relevant := scene.IsLockRequest(r) || scene.Protects(r) || r.Acknowledges || r.Phase != evidence.Idle && len(r.Effects) > 0
 		if i := slices.Index(s.lockServers, r.Server); !relevant || r.Failed || !wanted(r) || !s.consensus && 0 < i && i < len(s.lockServers)-1 {
 			continue
 		}

@@ -44,7 +44,7 @@ func (c *conn) describe(args []string, from guest.Caller) *evidence.Request {
 		r.Shape += " " + evidence.Family(key)
 	}
 	if isGroupCommand(name) { // A consumer that waits for an entry is idle.
-		r.Keys, r.Identity = nil, ""
+		r.Keys, r.Identity, r.Acknowledges = nil, "", name == "XACK"
 	}
 	switch {
 	case name == "EXEC" || name == "DISCARD":

@@ -1,0 +1,52 @@
+//go:build queues
+
+package queuetest
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/simruntest"
+	"locksim/models/redis"
+)
+
+func load(t *testing.T, path string, options process.Options) process.Program {
+	program, err := process.Load(t.Context(), path, options)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, program.Runtime.Close()) })
+	return program
+}
+
+// requirePair requires the finding that BUG=1 plants, and none without it. The budget is enough to find it.
+func requirePair(t *testing.T, twin explore.Target, budget int, rule, line string) {
+	bug := twin
+	bug.Program.Env = []string{"BUG=1"}
+	requireFinding(t, test(t, bug, explore.Options{Profile: experiment.Everyday, FailFast: true, Budget: budget}), rule, line)
+	simruntest.RequireTwin(t, "narrow", func(narrow string) testreport.Result {
+		if narrow == "" {
+			return test(t, twin, everyday)
+		}
+		return test(t, twin, explore.Options{Profile: experiment.Everyday, Budget: budget})
+	})
+}
+
+func TestPikaConsumer(t *testing.T) {
+	orders := func(role string) process.Program {
+		return load(t, "testdata/orders.py", process.Options{Args: []string{role}})
+	}
+	target := harness.Deployment{System: redis.SetNX{}}.Target(orders("work"))
+	target.Setup, target.Checks = []process.Program{orders("enqueue")}, []process.Program{orders("check")}
+	requirePair(t, target, 4, "breaks-invariant", `store.incr("done")`)
+}
+
+func TestAmqplibPublisher(t *testing.T) {
+	program := load(t, "testdata/sell.js", process.Options{Requests: []string{guesttest.Request("POST /sell")}})
+	requirePair(t, harness.Deployment{System: redis.SetNX{}}.Target(program), 4, "releases-foreign-lock", "redis.del")
+}
