@@ -33,7 +33,7 @@ func (w *worker) observeCase(c Case, client int) *run {
 	c.Horizon = start + firstLook
 	for bound := maxEvents / 100; ; bound *= 10 {
 		r := w.simulate(&w.Target, c, bound)
-		if r.End == start+firstLook && len(r.Holds) <= 2 && !r.Exited(clientName(client)).Happened() {
+		if r.End == start+firstLook && len(r.Holds) <= 2 && !r.Exited(clientName(client)).Happened() && !r.awaitsNextJob() {
 			c.Horizon = start + observationHorizon
 			r = w.simulate(&w.Target, c, bound)
 		}

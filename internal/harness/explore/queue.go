@@ -47,6 +47,16 @@ func (d *discovery) learnQueue(solo *run) bool {
 	return true
 }
 
+// awaitsNextJob reports whether a solo run has taken a job, holds no lock, and has been silent for the second half of
+// the first look. A consumer to which jobs are pushed only sends heartbeats from then on, and two days of them cost seconds.
+func (r *run) awaitsNextJob() bool {
+	takes := func(q *evidence.Request) bool {
+		return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Takes })
+	}
+	holds := slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool { return !h.To.Happened() })
+	return slices.ContainsFunc(r.Requests, takes) && !holds && r.Requests[len(r.Requests)-1].Sent.At < r.End-firstLook/2
+}
+
 // firstAddition returns the first request that has put something into a key, or nil.
 func firstAddition(requests []*evidence.Request, key string) *evidence.Request {
 	for _, q := range requests {

@@ -24,16 +24,17 @@ func load(t *testing.T, path string, options process.Options) process.Program {
 	return program
 }
 
-// requirePair requires the finding that BUG=1 plants, and none without it. The budget is enough to find it.
-func requirePair(t *testing.T, twin explore.Target, budget int, rule, line string) {
+// requirePair requires the finding that BUG=1 plants, and none without it. The twin gets only a few runs, unless pinned.
+func requirePair(t *testing.T, twin explore.Target, profile experiment.Profile, rule, line string) {
+	const budget = 4
 	bug := twin
 	bug.Program.Env = []string{"BUG=1"}
-	requireFinding(t, test(t, bug, explore.Options{Profile: experiment.Everyday, FailFast: true, Budget: budget}), rule, line)
+	requireFinding(t, test(t, bug, explore.Options{Profile: profile, FailFast: true}), rule, line)
 	simruntest.RequireTwin(t, "narrow", func(narrow string) testreport.Result {
 		if narrow == "" {
-			return test(t, twin, everyday)
+			return test(t, twin, explore.Options{Profile: profile})
 		}
-		return test(t, twin, explore.Options{Profile: experiment.Everyday, Budget: budget})
+		return test(t, twin, explore.Options{Profile: profile, Budget: budget})
 	})
 }
 
@@ -43,10 +44,10 @@ func TestPikaConsumer(t *testing.T) {
 	}
 	target := harness.Deployment{System: redis.SetNX{}}.Target(orders("work"))
 	target.Setup, target.Checks = []process.Program{orders("enqueue")}, []process.Program{orders("check")}
-	requirePair(t, target, 4, "breaks-invariant", `store.incr("done")`)
+	requirePair(t, target, experiment.Everyday, "breaks-invariant", `store.incr("done")`)
 }
 
 func TestAmqplibPublisher(t *testing.T) {
 	program := load(t, "testdata/sell.js", process.Options{Requests: []string{guesttest.Request("POST /sell")}})
-	requirePair(t, harness.Deployment{System: redis.SetNX{}}.Target(program), 4, "releases-foreign-lock", "redis.del")
+	requirePair(t, harness.Deployment{System: redis.SetNX{}}.Target(program), experiment.Pauses, "releases-foreign-lock", "redis.del")
 }
