@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/amqp/wire"
 	"locksim/internal/testing/amqptest"
 	"locksim/internal/testing/guesttest"
@@ -17,22 +18,30 @@ import (
 	"locksim/trial"
 )
 
+var servers = trial.Spec{System: redis.SetNX{}, Cast: trial.Cast{Resources: []models.Resource{resource.Plain("doc")}}}
+
 func simulate(t *testing.T, schedule string, program guesttest.Program) *evidence.Log {
-	servers := trial.Spec{System: redis.SetNX{}, Cast: trial.Cast{Resources: []models.Resource{resource.Plain("doc")}}}
 	return wiretest.Simulate(t, servers, schedule, program)
 }
 
 func TestOnlyAUserOfTheBrokerHasOne(t *testing.T) {
-	for _, dials := range []bool{false, true} {
-		var exists bool
-		log := simulate(t, "", func(p *guesttest.Process) {
-			if p.Redis("PING"); dials {
+	runner := trial.NewRunner()
+	defer runner.Close()
+	for _, dials := range []bool{true, false} {
+		var response string
+		program := guesttest.Program(func(p *guesttest.Process) {
+			if dials {
 				amqptest.Dial(p, 0)
 			}
-			exists = p.Post("amqp") != guesttest.Failed
+			response = p.Post("amqp")
 		})
-		require.True(t, exists, "a host of the same name still serves HTTP")
-		require.Equal(t, dials, len(log.Omissions) > 0)
+		spec := servers
+		spec.Cast.Programs = []trial.Program{process.Program{Path: "job", Runtime: program}}
+		spec.Cast.Clients = []trial.Client{{Name: "c1", Script: trial.MustScript("program job")}}
+		_, err := runner.Run(&spec)
+		require.NoError(t, err)
+		require.Equal(t, dials, runner.World().Machine("amqp") != nil)
+		require.Contains(t, response, "200 OK", "a host of the same name still serves HTTP")
 	}
 }
 

@@ -14,8 +14,10 @@ async function main() {
 
   async function sell() {
     const token = randomUUID();
+    const deadline = performance.now() + 10_000;
     if (!(await redis.set('lock:stock', token, 'EX', 10, 'NX'))) return 409;
     try {
+      if (performance.now() > deadline) return 503;
       channel.publish('shop', 'sold', Buffer.from('one more'));
       await channel.waitForConfirms();
       return 200;
