@@ -82,7 +82,8 @@ func (d *discovery) keysOnlyOf(solo *run, sites map[string]bool) (only evidence.
 		}
 		for _, key := range keys {
 			isUpkeep := slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Upkeep && e.Key == key })
-			if (sites[callSite(q)] || len(q.Caller.Stack) == 0 || isUpkeep) && !d.Program.Lock.Match(key) && !d.Program.Data.MatchData(key) {
+			byQueue := sites[callSite(q)] || len(q.Caller.Stack) == 0 || isUpkeep
+			if byQueue && !d.Program.Lock.Match(key) && !d.Program.Data.MatchData(key) {
 				only = addOnce(only, evidence.Family(key))
 			} else {
 				others = addOnce(others, evidence.Family(key))

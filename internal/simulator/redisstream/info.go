@@ -91,7 +91,8 @@ func (c *call) describeGroups() string {
 			read = s.rank(g.last)
 		}
 		list = append(list, c.record("name", resp.Bulk(name), "consumers", integer(len(g.consumers)), "pending", integer(len(g.pending)),
-			"last-delivered-id", g.last.reply(), "entries-read", orNull(g.read, g.read != unknown), "lag", orNull(s.added-read, read != unknown)))
+			"last-delivered-id", g.last.reply(), "entries-read", orNull(g.read, g.read != unknown),
+			"lag", orNull(s.added-read, read != unknown)))
 	}
 	return resp.Array(list...)
 }

@@ -162,7 +162,8 @@ func (c *call) readPending(s *Stream, r Read, after id) string {
 	g := s.groups[r.group]
 	s.see(g, r.consumer, c.now)
 	var list []string
-	for _, p := range limit(g.selectPending(func(p *pending) bool { return p.consumer == r.consumer && p.id.compare(after) > 0 }), r.count) {
+	wanted := func(p *pending) bool { return p.consumer == r.consumer && p.id.compare(after) > 0 }
+	for _, p := range limit(g.selectPending(wanted), r.count) {
 		i, exists := s.search(p.id)
 		if !exists {
 			list = append(list, resp.Array(p.id.reply(), Nothing))

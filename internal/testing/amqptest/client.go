@@ -90,7 +90,8 @@ func (c *Client) Call(name string, fields wire.Fields) wire.Command {
 
 // Publish sends a message in two writes, as clients do that write each frame by itself.
 func (c *Client) Publish(fields, properties wire.Fields, body string) {
-	data := wire.Command{Channel: c.Channel, Name: "basic.publish", Fields: fields, Properties: properties, Body: body}.Encode(wire.MaxFrame)
+	message := wire.Command{Channel: c.Channel, Name: "basic.publish", Fields: fields, Properties: properties, Body: body}
+	data := message.Encode(wire.MaxFrame)
 	c.Write(data[:len(data)/2])
 	c.Write(data[len(data)/2:])
 }

@@ -52,8 +52,9 @@ func TestWhatIsNotSimulatedIsNamed(t *testing.T) {
 		"exchange type headers":           {Name: "exchange.declare", Fields: fields{"exchange": "e", "type": "headers"}},
 		"exchange type x-delayed-message": {Name: "exchange.declare", Fields: fields{"exchange": "e", "type": "x-delayed-message"}},
 		"queue argument x-max-length":     {Name: "queue.declare", Fields: fields{"arguments": wire.Table{"x-max-length": wire.Long(1)}}},
-		"queue argument x-queue-type":     {Name: "queue.declare", Fields: fields{"arguments": wire.Table{"x-queue-type": wire.Text("stream")}}},
-		"routing by CC and BCC":           {Name: "basic.publish", Properties: fields{"headers": wire.Table{"CC": wire.Array()}}},
+		"queue argument x-queue-type": {Name: "queue.declare",
+			Fields: fields{"arguments": wire.Table{"x-queue-type": wire.Text("stream")}}},
+		"routing by CC and BCC": {Name: "basic.publish", Properties: fields{"headers": wire.Table{"CC": wire.Array()}}},
 		"exchange argument alternate-exchange": {Name: "exchange.declare", Fields: fields{"exchange": "e", "type": "topic",
 			"arguments": wire.Table{"alternate-exchange": wire.Text("other")}}},
 	} {

@@ -76,7 +76,8 @@ func (ch *channel) declareExchange(x *call) *failure {
 	case len(arguments) > 0:
 		return ch.lacks(x, "exchange argument "+arguments[0])
 	case e != nil:
-		f := requireSame(ch.host.title("exchange", name), setting{"type", e.kind == kind}, setting{"durable", e.durable == x.Is("durable")},
+		f := requireSame(ch.host.title("exchange", name),
+			setting{"type", e.kind == kind}, setting{"durable", e.durable == x.Is("durable")},
 			setting{"auto_delete", e.autoDelete == x.Is("auto-delete")}, setting{"internal", e.internal == x.Is("internal")})
 		if f != nil {
 			return f
@@ -84,7 +85,8 @@ func (ch *channel) declareExchange(x *call) *failure {
 	case isReserved(name):
 		return accessRefused.because("exchange name '%s' contains reserved prefix 'amq.*'", name)
 	default:
-		ch.host.exchanges[name] = &exchange{kind: kind, durable: x.Is("durable"), autoDelete: x.Is("auto-delete"), internal: x.Is("internal")}
+		ch.host.exchanges[name] = &exchange{kind: kind, durable: x.Is("durable"),
+			autoDelete: x.Is("auto-delete"), internal: x.Is("internal")}
 	}
 	ch.answer(x, nil)
 	return nil

@@ -37,7 +37,8 @@ var routers = map[string]func(bound, key string) bool{
 func newHost(b *broker, name string) *vhost {
 	v := &vhost{broker: b, name: name, exchanges: map[string]*exchange{}}
 	for name, kind := range map[string]string{
-		"": "direct", "amq.direct": "direct", "amq.fanout": "fanout", "amq.topic": "topic", "amq.headers": "headers", "amq.match": "headers",
+		"": "direct", "amq.direct": "direct", "amq.fanout": "fanout", "amq.topic": "topic",
+		"amq.headers": "headers", "amq.match": "headers",
 	} {
 		v.exchanges[name] = &exchange{kind: kind, durable: true}
 	}
@@ -125,7 +126,8 @@ func (v *vhost) deleteQueue(q *queue) {
 		c := q.consumers[0]
 		c.cancel()
 		if ch := c.channel; ch.hearsOfCancels {
-			ch.push(ch.encode(wire.Command{Channel: ch.number, Name: "basic.cancel", Fields: wire.Fields{"consumer": c.tag, "no-wait": true}}))
+			notice := wire.Fields{"consumer": c.tag, "no-wait": true}
+			ch.push(ch.encode(wire.Command{Channel: ch.number, Name: "basic.cancel", Fields: notice}))
 		}
 	}
 }

@@ -196,7 +196,8 @@ func (r *recorder) declarations() {
 func (r *recorder) routing() {
 	keys := []string{"", "a", "b", "a.b", "a.c", "a.b.c", "x.b", "a..c"}
 	for i, b := range [][2]string{
-		{"direct", "a"}, {"fanout", "z"}, {"topic", "a.*"}, {"topic", "a.#"}, {"topic", "#"}, {"topic", "*"}, {"topic", "#.b.#"}, {"topic", "a.*.c"},
+		{"direct", "a"}, {"fanout", "z"}, {"topic", "a.*"}, {"topic", "a.#"}, {"topic", "#"},
+		{"topic", "*"}, {"topic", "#.b.#"}, {"topic", "a.*.c"},
 	} {
 		queue, exchange := fmt.Sprint(b[0], ":", b[1]), fmt.Sprint("e", i)
 		r.declare(queue, nil)
@@ -218,8 +219,10 @@ func (r *recorder) routing() {
 func (r *recorder) confirms() {
 	r.declare("c", nil)
 	r.do("select", "confirm.select", nil)
-	r.Publish(fields{"key": "c"}, fields{"content-type": "text/plain", "delivery-mode": 2, "priority": 3, "message-id": "m", "timestamp": 7,
-		"headers": wire.Table{"n": {Type: 's', Raw: "\xff\xfe"}, "list": wire.Array(wire.True, wire.Text("x"))}}, strings.Repeat("large", 60_000))
+	r.Publish(fields{"key": "c"}, fields{"content-type": "text/plain", "delivery-mode": 2, "priority": 3,
+		"message-id": "m", "timestamp": 7,
+		"headers": wire.Table{"n": {Type: 's', Raw: "\xff\xfe"}, "list": wire.Array(wire.True, wire.Text("x"))}},
+		strings.Repeat("large", 60_000))
 	r.expect("confirm")
 	r.send("nowhere", "dropped")
 	r.expect("confirm without a route")
