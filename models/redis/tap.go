@@ -42,7 +42,7 @@ func (x *execution) modifies(reply Reply) bool {
 		return reply == okay || reply.Yes() && x.replaces()
 	case "BITFIELD":
 		return reply[0] != '-' && (indexFold(x.args[2:], "SET") >= 0 || indexFold(x.args[2:], "INCRBY") >= 0)
-	case "XREADGROUP", "XACK", "XCLAIM", "XAUTOCLAIM": // For WATCH, what a group does is no change.
+	case "XREADGROUP", "XACK", "XCLAIM", "XAUTOCLAIM", "XGROUP": // For WATCH, what a group does is no change.
 		return false
 	case "GETEX":
 		return reply.Yes() && len(x.args) > 2
