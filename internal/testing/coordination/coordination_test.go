@@ -58,7 +58,7 @@ func TestBugsAreFoundAndTwinsPass(t *testing.T) {
 			if t.Parallel(); p.variant {
 				pinned.Only(t)
 			}
-			flags, budget := "--profile "+p.profile+" --allow expired-on-arrival ", ""
+			flags, budget := "--profile "+p.profile+" ", ""
 			if p.budget > 0 {
 				budget = fmt.Sprint("--budget ", p.budget)
 			}
@@ -66,10 +66,7 @@ func TestBugsAreFoundAndTwinsPass(t *testing.T) {
 			require.Equal(t, testreport.Fail, bug.Status, simruntest.Describe(bug))
 			requireFinding(t, bug, p.rule, p.line)
 			simruntest.RequireTwin(t, budget, func(budget string) testreport.Result {
-				r := simruntest.Result(t, fmt.Sprintf(p.command, flags+budget, p.twin))
-				// A pause right after the grant gives this warning for every program without a deadline of its own.
-				r.Findings = slices.DeleteFunc(r.Findings, func(f testreport.Finding) bool { return f.Rule == "expired-on-arrival" })
-				return r
+				return simruntest.Result(t, fmt.Sprintf(p.command, flags+budget, p.twin))
 			})
 		})
 	}
