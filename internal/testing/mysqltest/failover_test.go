@@ -75,7 +75,7 @@ func TestFailoverGrantsATokenTwice(t *testing.T) {
 		s.try("UPDATE reports SET author = '%s', fence = %s WHERE id = 1 AND fence <= %[2]s", owner, token)
 		s.try("UPDATE leases SET owner = NULL, expires_at = now(3) WHERE name = 'report' AND owner = '%s'", owner)
 	}
-	r := test(t, withStandby(time.Second, program), "crashes")
+	r := test(t, withStandby(time.Second, program), "crashes", "")
 	require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
 	i := slices.IndexFunc(r.Faults, func(f testreport.Fault) bool { return f.ID == "failover" })
 	require.GreaterOrEqual(t, i, 0)
