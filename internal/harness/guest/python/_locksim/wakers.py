@@ -45,7 +45,7 @@ def install() -> None:
     plain_pair = socket.socketpair
 
     def socketpair(*arguments: Any) -> tuple[Any, Any]:
-        ends = plain_pair(*arguments)
+        ends: tuple[Any, Any] = plain_pair(*arguments)
         for end in ends:
             end.__class__, _pairs[id(end)] = _watched(type(end)), id(ends[0])
         return ends
