@@ -93,7 +93,6 @@ func TestConsensusMutex(t *testing.T) {
 		require.Empty(t, testConsensus(t, 0, testMutex+"--profile everyday", "-workers 2").Findings)
 	})
 	t.Run("election", func(t *testing.T) {
-		pinned.Only(t)
 		testConsensus(t, 0, testMutex+"--profile pauses", "-fenced -election -markers").requireTwin(t, "safe")
 	})
 }

@@ -17,7 +17,9 @@ store = redis.Redis()
 
 
 def call(method: str, path: str, body: object = None) -> Any:
-    request = urllib.request.Request(f"{AGENT}/v1/{path}", json.dumps(body).encode() if body else None, method=method)
+    request = urllib.request.Request(
+        f"{AGENT}/v1/{path}", json.dumps(body).encode() if body else None, method=method
+    )
     with urllib.request.urlopen(request, timeout=3) as response:
         return json.loads(response.read() or "null")
 
@@ -46,12 +48,18 @@ def increment_in_consul(session: str) -> None:
     time.sleep(0.1)
     write = {"Verb": "set", "Key": "count", "Value": base64.b64encode(b"%d" % (count + 1)).decode()}
     check = {"Verb": "check-session", "Key": "locks/report", "Session": session}
-    call("PUT", "txn", [{"KV": step} for step in ([check, write] if MODE == "fenced-write" else [write])])
+    call(
+        "PUT",
+        "txn",
+        [{"KV": step} for step in ([check, write] if MODE == "fenced-write" else [write])],
+    )
 
 
 def main() -> None:
     call("PUT", "agent/service/register", {"Name": "worker", "Port": 8080})
-    session = call("PUT", "session/create", {"Name": "report"} if MODE == "no-ttl" else {"TTL": "10s"})["ID"]
+    session = call(
+        "PUT", "session/create", {"Name": "report"} if MODE == "no-ttl" else {"TTL": "10s"}
+    )["ID"]
     try:
         acquired = call("PUT", f"kv/locks/report?acquire={session}")  # the acquire
         if not acquired and MODE != "ignores-false":

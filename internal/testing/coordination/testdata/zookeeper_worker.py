@@ -1,5 +1,6 @@
 """Adds to a counter in Redis under a ZooKeeper lock. The argument selects the lock, or its bug."""
 
+import contextlib
 import os
 import sys
 import threading
@@ -56,10 +57,14 @@ def own_recipe(finds_own_node: bool) -> None:
     prefix, mine = uuid.uuid4().hex + "-", None
     while mine is None:
         try:
-            mine = zk.create(f"{LOCKS}/{prefix}", ephemeral=True, sequence=True).split("/")[-1]  # the ticket
+            path = zk.create(f"{LOCKS}/{prefix}", ephemeral=True, sequence=True)  # the ticket
+            mine = path.split("/")[-1]
         except ConnectionLoss:
             if finds_own_node:
-                mine = next((name for name in zk.retry(zk.get_children, LOCKS) if name.startswith(prefix)), None)
+                mine = next(
+                    (name for name in zk.retry(zk.get_children, LOCKS) if name.startswith(prefix)),
+                    None,
+                )
     while True:
         changed = threading.Event()
         queue = zk.retry(zk.get_children, LOCKS, watch=lambda _, changed=changed: changed.set())
@@ -73,10 +78,8 @@ def own_recipe(finds_own_node: bool) -> None:
 
 
 def counter_in_zookeeper(fenced: bool) -> None:
-    try:
+    with contextlib.suppress(NodeExistsError):
         zk.create("/count", b"0")
-    except NodeExistsError:
-        pass
     with zk.Lock(LOCKS):
         value, stat = zk.get("/count")
         time.sleep(0.1)

@@ -45,9 +45,10 @@ def install() -> None:
     plain_pair = socket.socketpair
 
     def socketpair(*arguments: Any) -> tuple[Any, Any]:
-        ends: tuple[Any, Any] = plain_pair(*arguments)
+        ends = plain_pair(*arguments)
+        kind: Any = type(ends[0])
         for end in ends:
-            end.__class__, _pairs[id(end)] = _watched(type(end)), id(ends[0])
+            end.__class__, _pairs[id(end)] = _watched(kind), id(ends[0])
         return ends
 
     replace(socket, socketpair=socketpair)
