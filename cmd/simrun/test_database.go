@@ -1,19 +1,16 @@
 package main
 
 import (
-	"bufio"
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
 
-	"locksim/internal/base/textfile"
 	"locksim/internal/harness"
-	"locksim/internal/harness/protocol/postgres/dump"
+	"locksim/internal/harness/protocol/sqldb/schemafile"
 	"locksim/internal/simulator/database"
 )
 
@@ -22,6 +19,7 @@ type databaseFlags struct {
 	invariants []string
 	// database is nil until the schema has been read. That is done once, since the file may be a pipe.
 	database database.Resource
+	warn     func(format string, args ...any)
 	topologyFlags
 }
 
@@ -29,8 +27,8 @@ func databaseNames() []string { return slices.Sorted(maps.Keys(harness.Databases
 
 func (d *databaseFlags) flags(f *pflag.FlagSet) {
 	for _, name := range databaseNames() {
-		f.String(name, "", fmt.Sprintf("add a private %s server with the tables and rows of the SQL `FILE`, or an %s one",
-			harness.Databases[name].Title, emptySchema))
+		f.StringArray(name, nil, fmt.Sprintf("add a private %s server with the tables and rows of a SQL `FILE` or a folder of migrations, "+
+			"or an %s one; may be repeated", harness.Databases[name].Title, emptySchema))
 	}
 	f.StringArrayVar(&d.invariants, "invariant", nil, "with a database: a `QUERY` that must return true after each run; may be repeated")
 	d.topologyFlags.flags(f)
@@ -52,18 +50,22 @@ func (d *databaseFlags) readDatabase(f *pflag.FlagSet) error {
 	case slices.ContainsFunc(d.invariants, func(query string) bool { return strings.TrimSpace(query) == "" }):
 		return usage("--invariant: want a query, such as 'SELECT min(balance) >= 0 FROM accounts'")
 	}
-	name, file := given[0], f.Lookup(given[0]).Value.String()
-	if file == "" {
+	name, files := given[0], f.Lookup(given[0]).Value.(pflag.SliceValue).GetSlice()
+	if slices.Contains(files, "") {
 		return usage("--%s: want a schema file, such as --%[1]s schema.sql", name)
 	}
-	schema, err := readSchema(file)
+	reader := schemafile.Reader{Decode: harness.Databases[name].Decode, Skipped: func(path, why string) { d.warn("%s is left out: %s", path, why) }}
+	schema, err := reader.Read(slices.DeleteFunc(slices.Clone(files), isEmptySchema))
 	if err != nil {
 		return usage("--%s: %v", name, err)
 	}
 	tablesComeLater := schema == "" || f.Changed("setup")
 	setup.Schema, setup.Invariants = schema, d.invariants
 	if err := d.use(name, setup, tablesComeLater); err != nil {
-		return usage("--%s %s: %v", name, file, err)
+		if len(files) > 1 { // The error names the file.
+			return usage("--%s: %v", name, err)
+		}
+		return usage("--%s %s: %v", name, files[0], err)
 	}
 	return nil
 }
@@ -84,30 +86,9 @@ func (d *databaseFlags) use(name string, setup database.Setup, tablesComeLater b
 // emptySchema stands for a schema file without any statement.
 const emptySchema = "empty"
 
-func readSchema(path string) (string, error) {
+func isEmptySchema(path string) bool {
 	info, err := os.Stat(path)
-	switch {
-	case path == emptySchema && (err != nil || info.IsDir()):
-		return "", nil
-	case err == nil && info.IsDir():
-		if _, err := os.Stat(filepath.Join(path, "toc.dat")); err == nil {
-			return "", fmt.Errorf("%s: %w", path, dump.ErrArchive)
-		}
-	}
-	file, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer file.Close()
-	buffered := bufio.NewReader(file)
-	if head, _ := buffered.Peek(8); dump.IsArchive(head) { // The next read repeats any error.
-		return "", fmt.Errorf("%s: %w", path, dump.ErrArchive)
-	}
-	schema, err := textfile.ReadAll(buffered)
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", path, err)
-	}
-	return schema, nil
+	return path == emptySchema && (err != nil || info.IsDir())
 }
 
 // addDatabase sets the flag for an empty database that the program needs, and reports whether it has.

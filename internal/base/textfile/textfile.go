@@ -40,7 +40,15 @@ func NewReader(r io.Reader) (*Reader, error) {
 	if decoded, ok := r.(*Reader); ok {
 		return decoded, nil
 	}
-	var layers []string
+	r, layers, err := unwrap(r)
+	if err != nil {
+		return nil, err
+	}
+	return &Reader{bufio.NewReaderSize(transform.NewReader(r, normalizer{}), bufferSize), layers}, nil
+}
+
+// unwrap removes the compression and a wide encoding, and names them.
+func unwrap(r io.Reader) (_ io.Reader, layers []string, _ error) {
 	head, r, err := peek(r)
 	if err == nil && strings.HasPrefix(head, "\x1f\x8b") {
 		layers = append(layers, "gzip")
@@ -50,15 +58,15 @@ func NewReader(r io.Reader) (*Reader, error) {
 		err = explainGzip(err)
 	}
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if format := unsupportedArchives[head]; format != "" {
-		return nil, fmt.Errorf("this is a %s file: want text or gzip, so unpack or export it first", format)
+		return nil, nil, fmt.Errorf("this is a %s file: want text or gzip, so unpack or export it first", format)
 	}
 	if name, wide := wideEncoding(head); wide != nil {
 		layers, r = append(layers, name), wide.NewDecoder().Reader(r)
 	}
-	return &Reader{bufio.NewReaderSize(transform.NewReader(r, normalizer{}), bufferSize), layers}, nil
+	return r, layers, nil
 }
 
 // ErrTruncated reports a compressed file that ends too early.
@@ -144,10 +152,11 @@ func ReadAll(r io.Reader) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return readLimited(decoded)
+	return ReadLimited(decoded)
 }
 
-func readLimited(r io.Reader) (string, error) {
+// ReadLimited reads at most MaxSize bytes, without any decoding.
+func ReadLimited(r io.Reader) (string, error) {
 	text, err := io.ReadAll(io.LimitReader(r, MaxSize+1))
 	if len(text) > MaxSize {
 		return "", fmt.Errorf("the file is larger than the limit of %d MiB", MaxSize>>20)
@@ -159,7 +168,27 @@ func readLimited(r io.Reader) (string, error) {
 func ReadFile(path string) (string, error) { return readFile(path, ReadAll) }
 
 // ReadVerbatim is ReadFile without any decoding, for a file that may be binary.
-func ReadVerbatim(path string) (string, error) { return readFile(path, readLimited) }
+func ReadVerbatim(path string) (string, error) { return readFile(path, ReadLimited) }
+
+// ReadFileWith is ReadFile for a format that can declare its encoding, or hold binary values. The function gets the bytes
+// before those that are not UTF-8 are taken for Windows-1252, and before line ends are converted.
+func ReadFileWith(path string, decode func(content string) (string, error)) (string, error) {
+	return readFile(path, func(r io.Reader) (string, error) {
+		r, _, err := unwrap(r)
+		if err != nil {
+			return "", err
+		}
+		content, err := ReadLimited(r)
+		if err != nil {
+			return "", err
+		}
+		decoded, err := decode(strings.TrimPrefix(content, "\ufeff"))
+		if err != nil {
+			return "", err
+		}
+		return ReadLimited(transform.NewReader(strings.NewReader(decoded), normalizer{}))
+	})
+}
 
 func readFile(path string, read func(io.Reader) (string, error)) (string, error) {
 	file, err := os.Open(path)

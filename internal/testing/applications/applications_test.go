@@ -125,7 +125,7 @@ func TestBadInput(t *testing.T) {
 		"--request missing.http": "missing.http: no such file",
 		"--setup missing.py":     "--setup: missing.py does not exist",
 		"--setup 'a && b'":       "want one program or command",
-		"--postgres " + archive:  "convert it with pg_restore --file schema.sql",
+		"--postgres " + archive:  "shop.dump: this archive of pg_dump cannot be read",
 	} {
 		code, stdout, stderr := simruntest.Run(t, "express-listens/buggy.js "+flags)
 		require.Equal(t, simruntest.BadUsage, code, flags)

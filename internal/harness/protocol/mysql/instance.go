@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"locksim/internal/harness/protocol"
-	"locksim/internal/harness/protocol/mysql/dialect"
 	"locksim/internal/harness/protocol/sqldb"
 	"locksim/internal/harness/protocol/sqldb/stepped"
 )
@@ -69,26 +68,17 @@ func (db *instance) load(schema string) (err error) {
 	if err := db.beginRun(); err != nil {
 		return err
 	}
-	loader, err := connectAsRoot(db.server)
+	if err := db.loadSchema(schema); err != nil {
+		return err
+	}
+	rows, err := db.observer.query("SELECT schema_name FROM information_schema.schemata WHERE schema_name " + ofUser + " ORDER BY 1")
 	if err != nil {
 		return err
 	}
-	for _, s := range append([]dialect.Statement{{SQL: "USE app"}}, dialect.Statements(schema)...) {
-		if _, err := loader.query(s.SQL); err != nil {
-			return fmt.Errorf("line %d: %w", s.Line, err)
-		}
-	}
-	rows, err := loader.query("COMMIT; SELECT coalesce(database(), 'app'); SELECT schema_name FROM information_schema.schemata " +
-		"WHERE schema_name " + ofUser + " ORDER BY 1")
-	if err != nil {
-		return err
-	}
-	db.home, db.databases = rows[0][0], slices.Concat(rows[1:]...)
-	if _, err = db.observer.query("USE " + quote(db.home) + "; SET foreign_key_checks = 0, information_schema_stats_expiry = 0, " +
-		"sql_mode = 'NO_AUTO_VALUE_ON_ZERO', transaction_isolation = 'READ-COMMITTED', group_concat_max_len = 1000000"); err != nil {
-		return err
-	}
-	return loader.close()
+	db.databases = slices.Concat(rows...)
+	_, err = db.observer.query("USE " + quote(db.home) + "; SET foreign_key_checks = 0, information_schema_stats_expiry = 0, " +
+		"sql_mode = 'NO_AUTO_VALUE_ON_ZERO', transaction_isolation = 'READ-COMMITTED', group_concat_max_len = 1000000")
+	return err
 }
 
 // databaseFor returns where a session begins that asks for some database.

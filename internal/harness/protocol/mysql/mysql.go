@@ -28,6 +28,7 @@ var Product = &sqldb.Product{
 	Title:           recipe.Name,
 	Resource:        database.MySQL{}.With,
 	Start:           start,
+	Decode:          dialect.Decode,
 	Split:           dialect.Split,
 	LockPrefix:      "named-lock:",
 	LockArguments:   dialect.LockName,

@@ -28,6 +28,7 @@ var Product = &sqldb.Product{
 	Title:         recipe.Name,
 	Resource:      database.Postgres{}.With,
 	Start:         start,
+	Decode:        decode,
 	Split:         sqltext.Split,
 	LockPrefix:    "advisory-lock:",
 	LockArguments: advisoryArguments,

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -28,6 +27,8 @@ type instance struct {
 	hasSequences bool
 	// wall is the observer's clock, as Unix time.
 	wall time.Duration
+	// inTransaction is the state of the observer's session after its last successful query.
+	inTransaction bool
 	// drivers holds the sessions of the current run.
 	drivers []*driver
 	// drawn holds the last value of each sequence that a client has been given in it.
@@ -65,11 +66,11 @@ func (db *instance) load() (err error) {
 	if db.observer, err = db.server.Connect(0); err != nil {
 		return err
 	}
-	if _, err := db.exchange(1, wire.Startup(wire.Version3, "user", "postgres")); err != nil {
+	if _, err := db.exchange(wire.Startup(wire.Version3, "user", "postgres")); err != nil {
 		return err
 	}
 	if _, err := db.query("CREATE ROLE app LOGIN SUPERUSER IN ROLE pg_read_all_data, pg_write_all_data;" +
-		"ALTER DATABASE postgres OWNER TO app; SET ROLE app"); err != nil {
+		"ALTER DATABASE postgres OWNER TO app"); err != nil {
 		return fmt.Errorf("want PostgreSQL 14 or later: %w", err)
 	}
 	return db.loadSchema()
@@ -112,11 +113,10 @@ func (db *instance) Reset() error {
 
 // query runs SQL in the observer's session, and returns the rows as text.
 func (db *instance) query(sql string) ([][]string, error) {
-	return db.exchange(1, wire.New(wire.Query, sql))
+	return db.exchange(wire.New(wire.Query, sql))
 }
 
-// exchange sends a request whose text begins at some line of a file.
-func (db *instance) exchange(line int, request ...wire.Message) (rows [][]string, err error) {
+func (db *instance) exchange(request ...wire.Message) (rows [][]string, err error) {
 	for _, m := range request {
 		db.observer.Send(m.Bytes())
 	}
@@ -129,27 +129,19 @@ func (db *instance) exchange(line int, request ...wire.Message) (rows [][]string
 		case wire.DataRow:
 			rows = append(rows, body.Values())
 		case wire.ErrorResponse:
-			return nil, locateError(m, string(request[0].Body), line)
+			return nil, &serverError{m}
 		case wire.ReadyForQuery:
+			db.inTransaction = string(m.Body) != "I"
 			return rows, nil
 		}
 	}
 	return nil, errors.New("a statement waits for a lock, a timer or COPY data: want SQL that finishes by itself")
 }
 
-// locateError returns the server's error, with the line of sql if that is known.
-func locateError(m wire.Message, sql string, line int) error {
-	position, err := strconv.Atoi(m.Field(wire.FieldPosition))
-	if err != nil {
-		if where := m.Field(wire.FieldContext); strings.HasPrefix(where, "COPY ") {
-			return errors.New(sqldb.Shorten(where, 80) + ": " + m.Field(wire.FieldMessage))
-		}
-		return errors.New(m.Field(wire.FieldMessage))
-	}
-	characters := []rune(sql)
-	line += strings.Count(string(characters[:min(position-1, len(characters))]), "\n")
-	return fmt.Errorf("line %d: %s", line, m.Field(wire.FieldMessage))
-}
+// serverError is an ErrorResponse.
+type serverError struct{ wire.Message }
+
+func (e *serverError) Error() string { return e.Field(wire.FieldMessage) }
 
 func (db *instance) Holds(query string, wall time.Duration) (bool, error) {
 	db.wall = wall

@@ -1,57 +1,13 @@
 package postgres
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
-
-	"locksim/internal/harness/protocol/postgres/dump"
-	"locksim/internal/harness/protocol/postgres/wire"
 )
 
-// This file loads a schema into a server, and gets back one that a program has built.
-
-var missingRole = regexp.MustCompile(`role "(.*)" does not exist$`)
-
-// loadSchema runs the schema in one transaction. A dump names roles that it does not create: those
-// are created as they turn up, with the programs' role as their member.
-func (db *instance) loadSchema() error {
-	parts, err := dump.Parse(db.schema, machine)
-	if err != nil {
-		return err
-	}
-	var created []string
-	for {
-		err := db.runParts(parts)
-		if err == nil {
-			return nil
-		}
-		match := missingRole.FindStringSubmatch(err.Error())
-		if match == nil || slices.Contains(created, match[1]) {
-			return err
-		}
-		created = append(created, match[1])
-		if _, failure := db.query(`ROLLBACK; CREATE ROLE "` + strings.ReplaceAll(match[1], `"`, `""`) + `" ROLE ` + role); failure != nil {
-			return errors.Join(err, failure)
-		}
-	}
-}
-
-func (db *instance) runParts(parts []dump.Part) error {
-	for _, part := range slices.Concat([]dump.Part{{SQL: "BEGIN"}}, parts, []dump.Part{{SQL: "COMMIT"}}) {
-		messages := []wire.Message{wire.New(wire.Query, part.SQL)}
-		if part.Copies {
-			messages = append(messages, wire.Message{Type: wire.CopyData, Body: []byte(part.Data)}, wire.Message{Type: wire.CopyDone})
-		}
-		if _, err := db.exchange(part.Line, messages...); err != nil {
-			return err
-		}
-	}
-	_, err := db.query("DISCARD ALL")
-	return err
-}
+// This file gets back a schema that a program has built.
 
 // progressQuery does not look at the versions of the rows of pg_class, which TRUNCATE renews too.
 const progressQuery = `WITH class AS (SELECT * FROM pg_class WHERE relpersistence <> 't' AND oid >= 16384)

@@ -24,6 +24,8 @@ type Product struct {
 	Resource func(database.Setup) database.Resource
 	// Start starts a server with a schema. One that is for building lets the programs change that, and reports nothing.
 	Start func(schema string, building bool) (Instance, error)
+	// Decode returns SQL for the bytes of a dump or script.
+	Decode func(content string) (string, error)
 	// Split returns the tokens of its dialect.
 	Split func(sql string) sqltext.Tokens
 

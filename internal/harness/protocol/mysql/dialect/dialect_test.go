@@ -60,3 +60,28 @@ func TestLockNameIsTheSameInEveryFunction(t *testing.T) {
 	require.Equal(t, "concat(job,7)", dialect.LockName(`DO release_lock(concat("Job", 7))`))
 	require.Empty(t, dialect.LockName("SELECT 'GET_LOCK(a)'"))
 }
+
+func TestDecodeSpellsInHexWhatIsNotText(t *testing.T) {
+	const utf8, latin1 = "/*!50503 SET NAMES utf8mb4 */;\n", "/*!40101 SET NAMES latin1 */;\n"
+	for script, want := range map[string]string{
+		utf8 + "INSERT t VALUES (_binary '\x9f\\0\\'\\\\','Zoë');":  utf8 + "INSERT t VALUES (_binary x'9f00275c','Zoë');",
+		utf8 + "-- it's\nINSERT t VALUES ('\x9f''\n');":             utf8 + "-- it's\nINSERT t VALUES ( _binary x'9f270a'\n);",
+		utf8 + "INSERT t VALUES (_binary 'a\ufeff', _binary 'ab');": utf8 + "INSERT t VALUES (_binary x'61efbbbf', _binary 'ab');",
+		latin1 + "CREATE TABLE t (a int COMMENT '\xe9'); INSERT t VALUES ('\xe9');": "/*!40101 SET NAMES utf8mb4 */;\n" +
+			"CREATE TABLE t (a int COMMENT '\xe9'); INSERT t VALUES ( _latin1 x'e9');",
+		latin1 + "INSERT t VALUES ('é');":               latin1 + "INSERT t VALUES ('é');",
+		"SET NAMES gbk;\nINSERT t VALUES ('\xd5\x5c');": "SET NAMES utf8mb4;\nINSERT t VALUES ('誠');",
+	} {
+		got, err := dialect.Decode(script)
+		require.NoError(t, err)
+		require.Equal(t, want, got)
+	}
+	for script, want := range map[string]string{
+		"SET NAMES gbk;\nINSERT t VALUES (_binary '\xd5\x5c');": "want a dump made with --hex-blob",
+		"SET NAMES gbk;\nINSERT t VALUES ('\xff\xff');":         "some bytes are not gbk",
+		"SET NAMES keybcs2;\nINSERT t VALUES ('\xff');":         "keybcs2 is not known",
+	} {
+		_, err := dialect.Decode(script)
+		require.ErrorContains(t, err, want)
+	}
+}

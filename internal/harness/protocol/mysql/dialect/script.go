@@ -20,12 +20,15 @@ var (
 	delimiter = regexp.MustCompile(`^(?i)delimiter[ \t]+(\S+)`)
 	definer   = regexp.MustCompile(`(?i)\bDEFINER\s*=\s*` + account + `@` + account)
 	inserts   = regexp.MustCompile(`^(?i)(INSERT|REPLACE)\s`)
+	// These match what old servers wrote, and MySQL 8 refuses.
+	oldMode   = regexp.MustCompile(`(?i)NO_AUTO_CREATE_USER,|,?NO_AUTO_CREATE_USER`)
+	oldEngine = regexp.MustCompile(`(?i)(\)\s*)TYPE(\s*=\s*(?:MyISAM|InnoDB|HEAP|MEMORY)\b)`)
 	// replication matches what mysqldump writes for a replica.
 	replication = regexp.MustCompile(`^(?i)(SET\s+@@GLOBAL\.GTID_PURGED|CHANGE\s+(MASTER|REPLICATION))`)
 )
 
 // Statements splits a script, such as the output of mysqldump, as the mysql command does. It leaves
-// out the definers of views, triggers and routines, and the state of replication.
+// out the definers of views, triggers and routines, and the state of replication, and updates the spellings of old servers.
 func Statements(script string) (all []Statement) {
 	end, line := ";", 1
 	consume := func(length int) string {
@@ -47,7 +50,7 @@ func Statements(script string) (all []Statement) {
 		}
 		s := Statement{Line: line}
 		if s.SQL = consume(length); !inserts.MatchString(s.SQL) {
-			s.SQL = definer.ReplaceAllString(s.SQL, "")
+			s.SQL = oldEngine.ReplaceAllString(oldMode.ReplaceAllString(definer.ReplaceAllString(s.SQL, ""), ""), "${1}ENGINE${2}")
 		}
 		if consume(min(len(end), len(script))); strings.TrimSpace(s.SQL) != "" && !replication.MatchString(s.SQL) {
 			all = append(all, s)

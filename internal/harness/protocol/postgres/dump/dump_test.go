@@ -9,32 +9,53 @@ import (
 	"locksim/internal/harness/protocol/postgres/dump"
 )
 
+func texts(t *testing.T, script string, empty bool) (all []string) {
+	statements, err := dump.Parse(script, "db", empty)
+	require.NoError(t, err)
+	for _, s := range statements {
+		all = append(all, s.SQL)
+	}
+	return all
+}
+
 func TestWhatIsLeftOut(t *testing.T) {
-	const quoted = `CREATE FUNCTION f() AS $a$ ; DROP DATABASE x; $$ \connect y $a$; SELECT ';CREATE DATABASE y;', E'\';', "a;b", a$b$;`
 	for script, want := range map[string]string{
-		"\\restrict abc\nCREATE DATABASE shop;\n\\connect shop\nSELECT 1":                       "SELECT 1",
-		`ALTER TABLE a OWNER TO "the shop"; GRANT ALL ON DATABASE x TO y; GRANT ALL ON a TO y;`: "GRANT ALL ON a TO y;",
-		`ALTER DATABASE "a b" SET x TO 1; ALTER DATABASE a OWNER TO b;`:                         "ALTER DATABASE db SET x TO 1;",
-		"ALTER TABLE ONLY a DROP CONSTRAINT b; DROP TABLE a; CREATE TABLE a (); DROP TABLE a;":  "CREATE TABLE a (); DROP TABLE a;",
-		"DROP SCHEMA public; SET transaction_timeout = 0; -- DROP\nSET a = 1;":                  "DROP SCHEMA public; SET a = 1;",
-		quoted: quoted,
+		"\\restrict abc\nCREATE DATABASE shop;\n\\connect shop\nSELECT 1":                         "SELECT 1",
+		`ALTER TABLE a OWNER TO "the shop"; GRANT ALL ON DATABASE x TO y; GRANT ALL ON a TO y;`:   "GRANT ALL ON a TO y;",
+		`ALTER DATABASE "a b" SET x TO 1; ALTER DATABASE a OWNER TO b;`:                           "ALTER DATABASE db SET x TO 1;",
+		"ALTER TABLE ONLY a DROP CONSTRAINT b; DROP TABLE a; CREATE TABLE a (); DROP TABLE a;":    "CREATE TABLE a (); DROP TABLE a;",
+		"DROP SCHEMA public; SET transaction_timeout = 0; -- DROP\nCREATE SCHEMA public;":         "DROP SCHEMA public; CREATE SCHEMA public;",
+		"CREATE SCHEMA public; SET default_with_oids = true; CREATE PROCEDURAL LANGUAGE plpgsql;": "",
 	} {
-		parts, err := dump.Parse(script, "db")
-		require.NoError(t, err)
-		require.Len(t, parts, 1)
-		require.Equal(t, want, strings.Join(strings.Fields(parts[0].SQL), " "))
-		require.Equal(t, strings.Count(script, "\n"), strings.Count(parts[0].SQL, "\n"), "lines keep their numbers")
+		require.Equal(t, want, strings.Join(texts(t, script, true), " "))
 	}
 }
 
+func TestALaterFileMayBeginWithADrop(t *testing.T) {
+	require.Equal(t, []string{"ALTER TABLE a DROP b;", "DROP TABLE c;"}, texts(t, "ALTER TABLE a DROP b; DROP TABLE c;", false))
+}
+
+func TestSemicolonsThatEndNoStatement(t *testing.T) {
+	statements := []string{
+		`CREATE FUNCTION f() AS $a$ ; DROP DATABASE x; $$ \connect y $a$;`,
+		`SELECT ';CREATE DATABASE y;', E'\';', "a;b", a$b$;`,
+		"SELECT 1 /* a /* nested; */ it's; */ -- and;\n;",
+		"CREATE RULE r AS ON INSERT TO a DO (NOTIFY b; NOTIFY c);",
+		"CREATE FUNCTION g() RETURNS int BEGIN ATOMIC SELECT CASE WHEN true THEN 1 END; SELECT 2; END;",
+		"BEGIN;", "SELECT CASE WHEN true THEN 1 END;", "END;", "/* never closed",
+	}
+	require.Equal(t, statements, texts(t, strings.Join(statements, "\n"), true))
+}
+
 func TestCopy(t *testing.T) {
-	parts, err := dump.Parse("SELECT 1;\nCOPY a (b) FROM stdin;\nit's;\n\\N\n\\.\nCOPY c FROM stdin;\n\\.\n\nSELECT 2;", "db")
+	statements, err := dump.Parse("SELECT 1;\nCOPY a (b) FROM stdin;\nit's;\n\\N\n\\.\nCOPY c FROM stdin;\n\\.\n\nSELECT 2;", "db", true)
 	require.NoError(t, err)
-	require.Equal(t, []dump.Part{
-		{Line: 1, SQL: " SELECT 1; \nCOPY a (b) FROM stdin;", Copies: true, Data: "it's;\n\\N\n"},
-		{Line: 5, SQL: " \nCOPY c FROM stdin;", Copies: true},
-		{Line: 7, SQL: " \n\nSELECT 2; "},
-	}, parts)
+	require.Equal(t, []dump.Statement{
+		{Line: 1, SQL: "SELECT 1;"},
+		{Line: 2, SQL: "COPY a (b) FROM stdin;", Copies: true, Data: "it's;\n\\N\n"},
+		{Line: 6, SQL: "COPY c FROM stdin;", Copies: true},
+		{Line: 9, SQL: "SELECT 2;"},
+	}, statements)
 }
 
 func TestBadScripts(t *testing.T) {
@@ -42,7 +63,7 @@ func TestBadScripts(t *testing.T) {
 		"SELECT 1;\n\\i other.sql":  `line 2: \i other.sql is a command of psql`,
 		"\nCOPY a FROM stdin;\n1\n": "line 2: the data of COPY does not end",
 	} {
-		_, err := dump.Parse(script, "db")
+		_, err := dump.Parse(script, "db", true)
 		require.ErrorContains(t, err, want)
 	}
 }

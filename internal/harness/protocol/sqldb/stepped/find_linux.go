@@ -45,3 +45,9 @@ func (r *Recipe) binaryFolders() []string {
 	}
 	return folders
 }
+
+// Binaries returns the folder of the server's programs.
+func (r *Recipe) Binaries() (string, error) {
+	found, err := r.find()
+	return found.binaries, err
+}

@@ -1,0 +1,59 @@
+package mysql
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+
+	"locksim/internal/harness/protocol/mysql/dialect"
+	"locksim/internal/harness/protocol/mysql/wire"
+	"locksim/internal/harness/protocol/sqldb/schemafile"
+)
+
+// allowZeroDates lets the tables of a server before 5.7, whose default allowed such dates, be created and filled.
+const allowZeroDates = "SET sql_mode = replace(replace(@@sql_mode, 'NO_ZERO_IN_DATE', ''), 'NO_ZERO_DATE', '')"
+
+// loadSchema runs each file in a session of its own, which begins in the database that the last has used.
+func (db *instance) loadSchema(schema string) error {
+	db.home = user
+	for _, file := range schemafile.Split(schema) {
+		loader, err := connectAsRoot(db.server)
+		if err != nil {
+			return err
+		}
+		if _, err := loader.query("USE " + quote(db.home) + "; " + allowZeroDates); err != nil {
+			return err
+		}
+		if err := loader.runScript(dialect.Statements(file.SQL)); err != nil {
+			return file.Locate(err)
+		}
+		rows, err := loader.query("COMMIT; SELECT coalesce(database(), 'app')")
+		if err != nil {
+			return err
+		}
+		db.home = rows[0][0]
+		if err := loader.close(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// endsTooEarly matches the syntax error for a statement that is not complete.
+var endsTooEarly = regexp.MustCompile(`near '' at line \d+$`)
+
+// runScript runs statements in order. Migration tools need no DELIMITER around the body of a trigger or routine, so a
+// statement that the server finds incomplete is tried again together with the next.
+func (l *link) runScript(statements []dialect.Statement) error {
+	const syntaxError = 1064
+	for i, s := range statements {
+		_, err := l.query(s.SQL)
+		refusal, refused := errors.AsType[*wire.Error](err)
+		if refused && refusal.Code == syntaxError && endsTooEarly.MatchString(refusal.Message) && i+1 < len(statements) {
+			statements[i+1] = dialect.Statement{Line: s.Line, SQL: s.SQL + ";\n" + statements[i+1].SQL}
+		} else if err != nil {
+			return fmt.Errorf("line %d: %w", s.Line, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,93 @@
+package schemafile_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/protocol/sqldb/schemafile"
+)
+
+func asIs(content string) (string, error) { return content, nil }
+
+// inFolder writes files with one content into the folder m, below a new current one.
+func inFolder(t *testing.T, content string, names ...string) {
+	t.Chdir(t.TempDir())
+	for _, name := range names {
+		path := filepath.Join("m", name)
+		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
+		require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
+	}
+}
+
+func TestFoldersAreAppliedInTheOrderOfTheirTool(t *testing.T) {
+	for tool, c := range map[string]struct{ applied, leftOut, reported string }{
+		"Flyway": {
+			"beforeMigrate.sql V1__a.sql z/V1.1__b.sql V1_2__c.sql V1.10__d.sql V2__e.sql a/V10__f.sql R__a_b.sql R__ab.sql afterMigrate.sql",
+			"U2__e.sql README.md .hidden/V3__g.sql", "V4_one_underscore.sql",
+		},
+		"Flyway's baseline": {"B2__all.sql V2.1__b.sql", "B1__all.sql V1__a.sql V2.0__a.sql", ""},
+		"Prisma":            {"0_init/migration.sql 20260102_b/migration.sql", "migration_lock.toml 20260102_b/down.sql", ""},
+		"golang-migrate":    {"1_a.up.sql 000002_b.up.sql 10_c.up.sql", "1_a.down.sql embed.go", ""},
+		"goose":             {"00009_lockdown.sql 00010_b.sql 20260101120000_c.sql", "", ""},
+		"Diesel":            {"2026-01-01-090000_a/up.sql 2026-01-01-100000_b/up.sql", "2026-01-01-090000_a/down.sql", ""},
+	} {
+		t.Run(tool, func(t *testing.T) {
+			inFolder(t, "SELECT 1", strings.Fields(c.applied+" "+c.leftOut+" "+c.reported)...)
+			var applied, reported []string
+			short := func(path string) string { return strings.TrimPrefix(filepath.ToSlash(path), "m/") }
+			skipped := func(path, _ string) { reported = append(reported, short(path)) }
+			schema, err := schemafile.Reader{Decode: asIs, Skipped: skipped}.Read([]string{"m"})
+			require.NoError(t, err)
+			for _, file := range schemafile.Split(schema) {
+				applied = append(applied, short(file.Name))
+				require.Equal(t, "SELECT 1", file.SQL)
+			}
+			require.Equal(t, c.applied, strings.Join(applied, " "))
+			require.Equal(t, c.reported, strings.Join(reported, " "))
+		})
+	}
+}
+
+func TestFoldersThatCannotBeApplied(t *testing.T) {
+	for names, want := range map[string]string{
+		"1_a.sql 2_b.go":                   "2_b.go is a migration that is not SQL: want empty in place of the folder, and --setup",
+		"20260101-create-user.js":          "is a migration that is not SQL",
+		"mysql/V1__a.sql pg/V1.0__a.sql":   "have the same version: want the folder of one database",
+		"schema.prisma migrations/.keep":   "m has no .sql file",
+		"toc.dat 3456.dat.gz schema.1.sql": "convert it with pg_restore",
+	} {
+		inFolder(t, "", strings.Fields(names)...)
+		_, err := schemafile.Reader{Decode: asIs}.Read([]string{"m"})
+		require.ErrorContains(t, err, want)
+	}
+}
+
+func TestDownPartsAreBlanked(t *testing.T) {
+	for script, want := range map[string]string{
+		"-- +goose Up\nA;\n-- +goose Down\nB;\n":                      "\nA;\n\n\n",
+		"-- +goose down\r\nB;\r\n--+goose up\r\nA;":                   "\n\n\nA;",
+		"-- migrate:up transaction:false\nA;\n-- migrate:down\nB;":    "\nA;\n\n",
+		"-- +migrate Up\nA;\n-- +migrate Down\nB;":                    "\nA;\n\n",
+		"# --- !Ups\nA;\n# --- !Downs\nB;":                            "\nA;\n\n",
+		"A;\n-- //@UNDO\nB;":                                          "A;\n\n",
+		"A;\n---- create above / drop below ----\nB;":                 "A;\n\n",
+		"A;--> statement-breakpoint\nB;\n--> statement-breakpoint\n":  "A;\nB;\n\n",
+		"-- down to business\nA; -- +goose Down is not a marker here": "-- down to business\nA; -- +goose Down is not a marker here",
+	} {
+		inFolder(t, script, "1.sql")
+		schema, err := schemafile.Reader{Decode: asIs}.Read([]string{"m/1.sql"})
+		require.NoError(t, err)
+		require.Equal(t, []schemafile.File{{SQL: want}}, schemafile.Split(schema))
+	}
+}
+
+func TestTheLimitIsOnAllFilesTogether(t *testing.T) {
+	inFolder(t, strings.Repeat(" ", 400<<10), "1.sql")
+	_, err := schemafile.Reader{Decode: asIs}.Read(slices.Repeat([]string{"m/1.sql"}, 3))
+	require.ErrorContains(t, err, "with m/1.sql, the files are larger than the limit of 1 MiB")
+}
