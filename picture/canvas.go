@@ -13,9 +13,9 @@ import (
 // canvas is an SVG while it is written.
 type canvas struct {
 	strings.Builder
-	width, left, right float64 // and the margins beside the bars
-	end                time.Duration
-	id                 string // what its patterns are called by: two pictures of a page must not share them
+	width, left, right float64       // and the margins beside the bars
+	start, end, step   time.Duration // of the axis
+	id                 string        // what its patterns are called by: two pictures of a page must not share them
 	inner              []label
 }
 
@@ -48,22 +48,40 @@ func (c *canvas) patterns() {
 	c.write(`<defs>`+stripes+stripes+`</defs>`, c.id, "still", "2.4", "bg", ".62", c.id, "off", "1.6", "mute", ".55")
 }
 
-// axis draws the time from 0 on, with a round figure at each line.
-func (c *canvas) axis(height float64) {
+// scale fits the axis to a period. It begins at the last round figure before that.
+func (c *canvas) scale(first, last time.Duration) {
+	// The figures of an axis that begins late have more digits.
+	const room, lateRoom = 62, 100
+	c.end = last + last/40
+	if c.step = c.roundStep(c.end, room); first < c.step {
+		return
+	}
+	length := max(last-first, time.Millisecond)
+	c.step = c.roundStep(length, lateRoom)
+	c.start, c.end = first.Truncate(c.step), first+length+length/40
+}
+
+// roundStep is the shortest step of 1, 2 or 5 times a power of ten that gets some pixels on an axis of some length.
+func (c *canvas) roundStep(length time.Duration, pixels float64) time.Duration {
 	step := time.Nanosecond
-	for i := 0; float64(c.end)/float64(step) > (c.width-c.left)/62; i++ {
+	for i := 0; float64(length)/float64(step) > (c.width-c.left)/pixels; i++ {
 		step = step * []time.Duration{2, 5, 2}[i%3] / []time.Duration{1, 2, 1}[i%3]
 	}
+	return step
+}
+
+// axis draws the time, with a round figure at each line.
+func (c *canvas) axis(height float64) {
 	unit, name := time.Second, " s"
 	if c.end < 2*time.Second {
 		unit, name = time.Millisecond, " ms"
 	}
 	bottom := height - 24
-	for t := time.Duration(0); t <= c.end; t += step {
+	for t := c.start; t <= c.end; t += c.step {
 		x := c.x(t)
 		c.write(`<path d="M%.1f 4V%.0f" stroke="var(--grid)"/>`, x, bottom+2)
 		figure := strconv.FormatFloat(float64(t)/float64(unit), 'f', -1, 64)
-		if t == 0 {
+		if t == c.start {
 			c.text(x, bottom+17, "mute", "start", figure+name)
 			continue
 		}

@@ -1,6 +1,7 @@
 package picture
 
 import (
+	"slices"
 	"time"
 
 	"locksim/tell"
@@ -38,7 +39,9 @@ func (c *canvas) layout(s *scene) (rows []*row, height float64) {
 		y = 26 // for what stands above them
 	}
 	for i, l := range s.lanes[:min(most, len(s.lanes))] {
-		r := &row{lane: l, height: heights[l.role], tracks: 1}
+		shown := *l
+		shown.marks = slices.DeleteFunc(slices.Clone(l.marks), func(m mark) bool { return m.at < c.start })
+		r := &row{lane: &shown, height: heights[l.role], tracks: 1}
 		if l.role == promise {
 			r.tracks = l.together()
 			r.height *= float64(r.tracks)
@@ -158,5 +161,5 @@ func wide(text string) float64 { return cell * float64(tell.Cells(text)) }
 
 // x is where an instant stands.
 func (c *canvas) x(at time.Duration) float64 {
-	return c.left + (c.width-c.left-c.right)*float64(min(at, c.end))/float64(c.end)
+	return c.left + (c.width-c.left-c.right)*float64(min(max(at, c.start), c.end)-c.start)/float64(c.end-c.start)
 }

@@ -85,10 +85,11 @@ func (p *Picture) draw(width int, id, ground string, caveat []string) string {
 	if p.scene == nil {
 		return p.drawText(width, id, ground)
 	}
-	c := &canvas{width: float64(width), left: 92, right: 18, end: p.scene.end + p.scene.end/40, id: id}
+	c := &canvas{width: float64(width), left: 92, right: 18, id: id}
 	if width < narrow {
 		c.left, c.right = 2, 10
 	}
+	c.scale(p.scene.first(), p.scene.end)
 	rows, height := c.layout(p.scene)
 	total := height
 	if len(caveat) > 0 {

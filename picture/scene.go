@@ -173,3 +173,21 @@ func (s *scene) frame() {
 	}
 	s.end = max(s.end, time.Millisecond)
 }
+
+// first is when the first thing that matters happens. A harmless write before anybody has asked for the lock does not,
+// such as one of a service that is starting.
+func (s *scene) first() time.Duration {
+	first := s.end
+	locks := slices.ContainsFunc(s.lanes, func(l *lane) bool { return l.role == client && len(l.spans) > 0 })
+	for _, l := range s.lanes {
+		for _, span := range l.spans {
+			first = min(first, span.from)
+		}
+		for _, m := range l.marks {
+			if m.is != accepted || !locks {
+				first = min(first, m.at)
+			}
+		}
+	}
+	return first
+}

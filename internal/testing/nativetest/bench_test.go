@@ -26,7 +26,7 @@ func BenchmarkDefaultTest(b *testing.B) {
 	}{
 		{"Jedis", onJava(b, "", "WithJedis", "none")},
 		{"PHP", []string{"scripts/planted.php", "--", "none"}},
-		{"Ruby", []string{"scripts/planted.rb", "--", "none"}},
+		{"Ruby", []string{rubyExample, "--", "none"}},
 		{"Redisson", onJava(b, "", "WithRedisson", "none")},
 		{"SpringBoot", []string{example + "/target/worker.jar", "--", "--fixed"}},
 	} {

@@ -69,7 +69,7 @@ func TestJedis(t *testing.T) {
 // The guide has the bug in the main thread.
 func TestRuby(t *testing.T) {
 	t.Parallel()
-	testPairs(t, paused, []string{"scripts/planted.rb", "--profile", "pauses", "--"}, "renews-foreign-lock")
+	testPairs(t, paused, []string{rubyExample, "--profile", "pauses", "--"}, "renews-foreign-lock")
 }
 
 func TestPHP(t *testing.T) {
@@ -77,12 +77,18 @@ func TestPHP(t *testing.T) {
 	testPairs(t, paused, []string{"scripts/planted.php", "--profile", "pauses", "--"}, "releases-foreign-lock")
 }
 
+// These paths are relative to testdata.
+const (
+	repository  = "../../../.."
+	rubyExample = repository + "/examples/ruby/planted.rb"
+)
+
 func TestGuideStatesTheRealResults(t *testing.T) {
 	t.Parallel()
 	results := quoted.RequireVerdicts(t, "ruby-and-php.md", simrun)
 	for i, rule := range []string{rules.ReleasesForeignLock, "never-expires"} {
 		found := results[i].Findings[0]
-		require.Contains(t, sourceLine(t, filepath.Join("scripts", found.File), found.Line), "BUG "+rule)
+		require.Contains(t, sourceLine(t, filepath.Join(repository, found.File), found.Line), "BUG "+rule)
 	}
 }
 
@@ -90,7 +96,7 @@ func TestFiveColdRunsGiveOneTrace(t *testing.T) {
 	for name, command := range map[string][]string{
 		"oldest Java": java(t, javaVersions[0], "WithJedis", "none"),
 		"newest Java": java(t, javaVersions[1], "WithJedis", "none"),
-		"Ruby":        {"scripts/planted.rb", "none"},
+		"Ruby":        {rubyExample, "none"},
 		"PHP":         {"scripts/planted.php", "none"},
 	} {
 		t.Run(name, func(t *testing.T) {
