@@ -13,7 +13,8 @@ import (
 func (a *app) outliveOutput() {
 	// Unlike signal.Ignore, this is not inherited by the programs under test.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	if _, isTerminal := terminal(a.out); !isTerminal {
+	_, isExpendable := a.out.(*expendable)
+	if _, isTerminal := terminal(a.out); !isTerminal && !isExpendable {
 		a.out = &expendable{to: a.out}
 	}
 }

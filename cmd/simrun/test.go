@@ -11,10 +11,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"locksim/internal/base/envfile"
-	"locksim/internal/base/escape"
 	"locksim/internal/base/textfile"
 	"locksim/internal/experiment"
 	"locksim/internal/experiment/shardfile"
@@ -45,31 +43,44 @@ type programTest struct {
 	// nativeHelpers holds the set-up and check programs that have turned out to need the native runtime.
 	nativeHelpers []helper
 	testOutput
+	project projectFlags
+	// replayWords returns the words after "simrun test" that a reader is given to repeat the test, with extra flags.
+	replayWords func(extra ...string) []string
+	// quiet means that the caller prints the result, which is nil until there is one.
+	quiet  bool
+	result *testreport.Result
 }
 
 func (a *app) test() *cobra.Command { return a.newProgramTest().command }
 
 func (a *app) newProgramTest() *programTest {
 	t := &programTest{app: a}
+	t.servers.warn, t.replayWords = a.warn, t.arguments
 	t.command = &cobra.Command{
-		Use:   "test PROGRAM [-- ARGUMENTS] | test -- COMMAND [ARGUMENTS]",
+		Use:   "test PROGRAM [-- ARGUMENTS] | test -- COMMAND [ARGUMENTS] | test [--only NAME]",
 		Short: "Find the bugs in your own lock code",
 		Long: "Run copies of your program, unchanged, against simulated servers, inject faults around each command that it sends, " +
 			"and report the bugs in its lock code with file and line. PROGRAM is the folder of a Go main package, " +
 			"a Node.js script or a Python script. Scripts run on the node or python3 in PATH, or on LOCKSIM_NODE or LOCKSIM_PYTHON. " +
 			"On Linux, it may also be a .jar, .rb or .php file, or any dynamically linked COMMAND. " +
+			"Without either, it runs the tests of locksim.yaml. " +
 			"Exit codes: 0 no bug, 1 a bug, 2 bad usage, 3 inconclusive. See docs/guide/test-a-program.md.",
 		Example: "  simrun test ./cmd/worker\n  simrun test worker.js\n  simrun test worker.py\n" +
 			"  simrun test server.js --request 'POST /orders/7/pay' --setup seed.js\n  simrun test ./cmd/worker --replicas 1 --env TTL=5s -- -once\n" +
 			"  simrun test --env TTL=5s -- java -jar target/worker.jar\n" +
 			"  simrun test ./cmd/worker --junit locksim.xml --allow expired-on-arrival\n  simrun test ./cmd/worker --together 2 --shard 3/16 --out parts",
 		Args: func(c *cobra.Command, args []string) error {
-			if dash := c.ArgsLenAtDash(); dash > 1 || len(args) == 0 || dash < 0 && len(args) > 1 {
+			if dash := c.ArgsLenAtDash(); dash > 1 || dash == 0 && len(args) == 0 || dash < 0 && len(args) > 1 {
 				return usage("test: want one program, such as simrun test ./cmd/worker; its own arguments follow --")
 			}
 			return nil
 		},
-		RunE: func(c *cobra.Command, _ []string) error { return t.run(c.Context()) },
+		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return t.runProject(c.Context())
+			}
+			return t.run(c.Context())
+		},
 	}
 	f := t.command.Flags()
 	f.SortFlags = false
@@ -99,6 +110,7 @@ func (a *app) newProgramTest() *programTest {
 	f.StringVar(&t.show, "show", "", "replay the run behind a `RULE`, or behind a row of the table by its number")
 	f.StringVar(&t.save, "save", "", "with --show: save that run to `FILE`, to replay with simrun run FILE")
 	t.testOutput.flags(f)
+	t.project.flags(f)
 	return t
 }
 
@@ -120,6 +132,12 @@ func (t *programTest) validate() error {
 		return usage("--fail-fast and --shard: want one of them; simrun merge needs whole shards")
 	case f.Changed("save") && (t.save == "" || t.show == ""):
 		return usage("--save: want a file name, and --show to select a run")
+	case f.Changed("only") || f.Changed("config") && !f.Changed("save-test"):
+		return usage("--only and --config: want no program, since they select tests that are saved")
+	case f.Changed("save-test"):
+		if _, _, err := t.withThisTest(); err != nil {
+			return err
+		}
 	}
 	if _, err := experiment.ParseProfile(string(t.search.Profile)); err != nil {
 		return usage("%v", err)
@@ -221,12 +239,12 @@ func (t *programTest) run(ctx context.Context) error {
 	case err != nil && (!t.search.Shard.IsWhole() || t.show != ""):
 		return &exit{exitInterrupted, "interrupted: nothing was written"}
 	case !t.search.Shard.IsWhole():
-		return t.writeShard(report)
+		return cmp.Or(t.saveTest(), t.writeShard(report))
 	case err != nil && t.wanted():
 		t.warn("no picture is drawn after an interruption")
 		t.pictures = pictures{}
 	}
-	return cmp.Or(interrupted(err), t.present(ctx, report))
+	return cmp.Or(interrupted(err), t.saveTest(), t.present(ctx, report))
 }
 
 // watch shows the phases and the findings of a test on the standard error while it runs.
@@ -275,38 +293,4 @@ func (t *programTest) writeShard(report *explore.Report) error {
 	tested := shardfile.Search{File: t.path(), Profile: string(t.search.Profile), Together: t.search.Together, Part: t.search.Shard}
 	test := shardfile.Test{Arguments: t.arguments(), Allow: t.allow, Require: t.require, Report: report}
 	return t.saveShard(t.out, shardfile.FromTest(tested, test), t.format)
-}
-
-// outputFlags do not change what a test finds.
-var outputFlags = []string{"html", "svg", "porcupine", "junit", "sarif", "verbose", "format", "show", "save", "shard", "out", "allow", "require"}
-
-// arguments returns the words after "simrun test" that repeat the test, with extra flags.
-func (t *programTest) arguments(extra ...string) []string {
-	var words []string
-	afterDash := t.command.Flags().Args()
-	if !t.isCommand() {
-		words, afterDash = []string{escape.Operand(t.path())}, afterDash[1:]
-	}
-	t.command.Flags().Visit(func(f *pflag.Flag) {
-		values := []string{f.Value.String()}
-		if list, repeated := f.Value.(pflag.SliceValue); repeated {
-			values = list.GetSlice()
-		}
-		for _, value := range values {
-			switch {
-			case slices.Contains(outputFlags, f.Name) && !(f.Name == "allow" && t.search.FailFast):
-			case f.NoOptDefVal == "":
-				words = append(words, "--"+f.Name, value)
-			case f.NoOptDefVal == value:
-				words = append(words, "--"+f.Name)
-			default:
-				words = append(words, "--"+f.Name+"="+value)
-			}
-		}
-	})
-	words = append(words, extra...)
-	if len(afterDash) > 0 {
-		words = append(append(words, "--"), afterDash...)
-	}
-	return words
 }

@@ -64,8 +64,9 @@ func (t *programTest) present(ctx context.Context, found *explore.Report) error 
 	}
 	result := testreport.New(found, testreport.Options{
 		Program: t.path(), Command: command, Allow: t.allow, RequireDataSafe: t.require == dataSafe,
-		Replay: func(id string) string { return "simrun test " + escape.Command(t.arguments("--show", id)...) },
+		Replay: func(id string) string { return "simrun test " + escape.Command(t.replayWords("--show", id)...) },
 	})
+	t.result = result
 	if t.save != "" && len(result.Examples) == 0 {
 		t.warn("%s is not written: the test found no run to save", t.save)
 	}
@@ -73,6 +74,8 @@ func (t *programTest) present(ctx context.Context, found *explore.Report) error 
 	switch {
 	case t.show != "" && len(result.Examples) > 0:
 		err = t.showExample(ctx, found, result)
+	case t.quiet:
+		err = t.draw(ctx, found, result)
 	case t.format == json:
 		err = cmp.Or(wrote(result.WriteJSON(t.app.out)), t.draw(ctx, found, result))
 	case t.verbose:

@@ -12,8 +12,8 @@ var renewsAfterRelease = Rule{
 	Name:    "renews-after-release",
 	Level:   Error,
 	Summary: "renewal goes on after the release",
-	Doc: `A renewal begins after the release has finished. Or after a fault, a job that usually
-releases only renews for ten minutes, and keeps the other copies out.
+	Doc: `A renewal begins after the release has finished. The rule also reports a job that skips its
+release after a fault: it goes on renewing for ten minutes, and keeps the other copies out.
 
 Without markers, a release has finished when its reply has arrived. A client library that renews
 until it is closed may go on for two TTLs after the release.`,

@@ -47,7 +47,9 @@ type junitProblem struct {
 
 // WriteJUnit writes a test case for each rule, and one for each gap: an error if
 // the gap makes the result inconclusive, and otherwise skipped.
-func (r *Result) WriteJUnit(w io.Writer) error {
+func (r *Result) WriteJUnit(w io.Writer) error { return writeJUnit(w, r.junitSuite()) }
+
+func (r *Result) junitSuite() junitSuite {
 	suite := junitSuite{Name: "simrun test " + r.Program}
 	for _, rule := range rules.All() {
 		c := r.junitCase(rule.Name)
@@ -73,10 +75,14 @@ func (r *Result) WriteJUnit(w io.Writer) error {
 		suite.Cases = append(suite.Cases, c)
 	}
 	suite.Tests = len(suite.Cases)
+	return suite
+}
+
+func writeJUnit(w io.Writer, suites ...junitSuite) error {
 	text, err := xml.MarshalIndent(struct {
-		XMLName xml.Name   `xml:"testsuites"`
-		Suite   junitSuite `xml:"testsuite"`
-	}{Suite: suite}, "", "  ")
+		XMLName xml.Name     `xml:"testsuites"`
+		Suites  []junitSuite `xml:"testsuite"`
+	}{Suites: suites}, "", "  ")
 	if err == nil {
 		_, err = io.WriteString(w, xml.Header+string(text)+"\n")
 	}

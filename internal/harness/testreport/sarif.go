@@ -77,46 +77,65 @@ type sarifRun struct {
 
 // WriteSARIF writes the findings for code scanning. What was not tested is a notification, and an
 // inconclusive test is an unsuccessful run, so that an empty list is not taken for a pass.
-func (r *Result) WriteSARIF(w io.Writer) error {
-	run, all := sarifRun{Results: []sarifResult{}}, rules.All()
+func (r *Result) WriteSARIF(w io.Writer) error { return Suite{{Result: r}}.WriteSARIF(w) }
+
+func newSARIFRun() *sarifRun {
+	run := &sarifRun{Results: []sarifResult{}, Invocations: []sarifInvocation{{Successful: true}}}
 	run.Tool.Driver.Name = "locksim"
-	for _, rule := range all {
+	for _, rule := range rules.All() {
 		described := sarifRule{ID: rule.Name, Short: literal(rule.Summary), Full: literal(rule.Doc), Help: literal("Fix: " + rule.Fix)}
 		described.Default.Level = rule.Level
 		run.Tool.Driver.Rules = append(run.Tool.Driver.Rules, described)
 	}
-	for i := range r.Findings {
-		result := r.Findings[i].sarif()
-		result.RuleIndex = slices.IndexFunc(all, func(rule rules.Rule) bool { return rule.Name == result.RuleID })
-		run.Results = append(run.Results, result)
-	}
-	invocation := sarifInvocation{Successful: r.Status != Inconclusive}
-	for _, gap := range r.NotTested {
-		level := map[bool]string{true: "error", false: "note"}[gap.Blocking]
-		invocation.Notifications = append(invocation.Notifications, sarifNotification{level, message("Not tested: " + gap.What + ": " + gap.Reason + ".")})
-	}
-	if r.Unmet != "" {
-		invocation.Notifications = append(invocation.Notifications, sarifNotification{"error", message("--require data-safe is not met: " + r.Unmet + ".")})
-	}
-	run.Invocations = []sarifInvocation{invocation}
-	return writeJSON(w, struct {
-		Version string     `json:"version"`
-		Schema  string     `json:"$schema"`
-		Runs    []sarifRun `json:"runs"`
-	}{"2.1.0", "https://json.schemastore.org/sarif-2.1.0.json", []sarifRun{run}})
+	return run
 }
 
-func (f *Finding) sarif() sarifResult {
+func (run *sarifRun) add(m Member) {
+	invocation := &run.Invocations[0]
+	notify := func(level, text string) {
+		if m.Name != "" {
+			text = m.Name + ": " + text
+		}
+		invocation.Notifications = append(invocation.Notifications, sarifNotification{level, message(text + ".")})
+	}
+	if m.Result == nil {
+		invocation.Successful = false
+		notify("error", "Not tested: "+m.Error)
+		return
+	}
+	for i := range m.Findings {
+		result := m.Findings[i].sarif(m)
+		result.RuleIndex = slices.IndexFunc(run.Tool.Driver.Rules, func(rule sarifRule) bool { return rule.ID == result.RuleID })
+		run.Results = append(run.Results, result)
+	}
+	invocation.Successful = invocation.Successful && m.Status != Inconclusive
+	for _, gap := range m.NotTested {
+		notify(map[bool]string{true: "error", false: "note"}[gap.Blocking], "Not tested: "+gap.What+": "+gap.Reason)
+	}
+	if m.Unmet != "" {
+		notify("error", "--require data-safe is not met: "+m.Unmet)
+	}
+}
+
+func (run *sarifRun) write(w io.Writer) error {
+	return writeJSON(w, struct {
+		Version string      `json:"version"`
+		Schema  string      `json:"$schema"`
+		Runs    []*sarifRun `json:"runs"`
+	}{"2.1.0", "https://json.schemastore.org/sarif-2.1.0.json", []*sarifRun{run}})
+}
+
+func (f *Finding) sarif(of Member) sarifResult {
 	var timeline strings.Builder
 	screen{tell.NewPage(&timeline, tell.Options{})}.timeline(f.Timeline, briefSteps)
-	result := sarifResult{RuleID: f.Rule, Level: string(f.Level), Locations: []sarifLocation{locate(f.Site, "")},
+	result := sarifResult{RuleID: f.Rule, Level: string(f.Level), Locations: []sarifLocation{of.sarifLocation(f.Site, "")},
 		Message: message(f.Detail + "\n\n" + timeline.String() + "\nFix: " + f.Fix + "\nReplay: " + f.Replay)}
 	// GitHub ignores suppressions, so only the level keeps an allowed finding from failing a pull request.
 	if f.inherent || f.Allowed {
 		result.Level = "note"
 	}
 	if f.Related != nil {
-		result.Related = []sarifLocation{locate(f.Related.Site, f.Related.Role)}
+		result.Related = []sarifLocation{of.sarifLocation(f.Related.Site, f.Related.Role)}
 	}
 	if f.Allowed {
 		result.Suppressions = []sarifSuppression{{"external", "--allow " + f.Rule}}
@@ -134,9 +153,9 @@ func literal(text string) sarifText {
 	return sarifText{strings.NewReplacer("{", "{{", "}", "}}").Replace(text)}
 }
 
-// locate gives a site without a line the first, because GitHub requires one.
-func locate(site guest.Site, role string) (l sarifLocation) {
-	l.Physical.Artifact.URI, l.Physical.Region.StartLine = (&url.URL{Path: site.File}).String(), max(site.Line, 1)
+// sarifLocation gives a site without a line the first, because GitHub requires one.
+func (m Member) sarifLocation(site guest.Site, role string) (l sarifLocation) {
+	l.Physical.Artifact.URI, l.Physical.Region.StartLine = (&url.URL{Path: m.locate(site.File)}).String(), max(site.Line, 1)
 	l.Message = message(role)
 	return l
 }
