@@ -198,6 +198,8 @@ type Request struct {
 	Adopts *Request
 	// Compound means that a real server runs its check and its write as two steps, between which another request can come.
 	Compound bool
+	// Census means that it asks which other clients are there. A program can use its own presence as a lock.
+	Census bool
 	// Commits holds the earlier statements whose changes to a lease take effect with it.
 	Commits []*Request
 	// CommittedBy is the request that has committed its changes, which may be itself. It is nil on a server without transactions.

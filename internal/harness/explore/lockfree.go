@@ -51,6 +51,10 @@ func (d *discovery) discoverLockFree(solo *run) bool {
 			Reason: "no lock was recognized, so no outcome could be wrong; name the lock with --lock, " +
 				"say what is right with --once, --invariant or --check, or exempt them with --ignore-data"})
 	}
+	if i := slices.IndexFunc(solo.Requests, func(r *evidence.Request) bool { return r.Census }); i >= 0 {
+		d.report.addGap(Gap{What: "a connection or subscription as a lock", Blocking: true, Output: []string{solo.Requests[i].Text},
+			Reason: "the program takes no key as a lock, but asks which other clients are there, so a dead or paused holder may go unnoticed"})
+	}
 	d.describeSoleOwner(solo)
 	d.describeData(solo)
 	d.describeExit()

@@ -73,6 +73,18 @@ func TestAPIWithItsMeaningInTheBodyIsNeitherBlamedNorTrusted(t *testing.T) {
 	require.Contains(t, underLock.text, "what the calls to http://dynamo/ do (DynamoDB)")
 }
 
+func TestASubscriptionAsALockIsNoPass(t *testing.T) {
+	t.Parallel()
+	countsSubscribers := func(p proc) { p.Redis("PUBSUB", "NUMSUB", "job") }
+	asLock := testWith(t, "everyday", func(p proc) {
+		countsSubscribers(p)
+		p.Redis("INCR", "n")
+	})
+	require.Equal(t, testreport.Inconclusive, asLock.Status)
+	require.Contains(t, asLock.text, "a connection or subscription as a lock")
+	require.Equal(t, testreport.Pass, testWith(t, "everyday", recipe.Job{Work: countsSubscribers}.Run).Status)
+}
+
 func TestTakeoverOfAnExpiredObjectIsALimit(t *testing.T) {
 	t.Parallel()
 	for ttl, want := range map[time.Duration]testreport.Status{time.Minute: testreport.Pass, 0: testreport.Fail} {

@@ -127,7 +127,7 @@ var states = map[string]state{
 		fixed:   answer{result: pass},
 	},
 	"portalocker-4.0.0": {
-		miss:  "inconclusive: the import calls `tempfile.gettempdir`, which writes a file",
+		miss:  "inconclusive: its lock is a subscription, counted with `PUBSUB NUMSUB`",
 		buggy: answer{result: inconclusive},
 		fixed: answer{result: inconclusive},
 	},
