@@ -85,3 +85,9 @@ func TestDecodeSpellsInHexWhatIsNotText(t *testing.T) {
 		require.ErrorContains(t, err, want)
 	}
 }
+
+func TestOnlyTheProgramsAccountIsManaged(t *testing.T) {
+	require.Equal(t, []dialect.Statement{{Line: 2, SQL: "GRANT PROCESS ON *.* TO 'app'@'%'"}}, dialect.Statements(
+		"CREATE USER app IDENTIFIED BY 'x'; ALTER USER root ACCOUNT LOCK; GRANT ALL ON shop.* TO 'shop'@'%' IDENTIFIED BY 'x';\n"+
+			"GRANT PROCESS ON *.* TO 'app'@'%';"))
+}

@@ -23,12 +23,16 @@ var (
 	// These match what old servers wrote, and MySQL 8 refuses.
 	oldMode   = regexp.MustCompile(`(?i)NO_AUTO_CREATE_USER,|,?NO_AUTO_CREATE_USER`)
 	oldEngine = regexp.MustCompile(`(?i)(\)\s*)TYPE(\s*=\s*(?:MyISAM|InnoDB|HEAP|MEMORY)\b)`)
+	// accounts matches the management of users. Every program logs in as app, so only what is granted to that counts.
+	accounts    = regexp.MustCompile(`^(?i)((CREATE|ALTER|DROP|RENAME)\s+USER|GRANT|REVOKE|SET\s+PASSWORD)\s`)
+	concernsApp = regexp.MustCompile("^(?is)(GRANT|REVOKE)\\s.*\\s(TO|FROM)\\s+['`]?app['`]?(@['`]%['`])?\\s*$")
 	// replication matches what mysqldump writes for a replica.
 	replication = regexp.MustCompile(`^(?i)(SET\s+@@GLOBAL\.GTID_PURGED|CHANGE\s+(MASTER|REPLICATION))`)
 )
 
 // Statements splits a script, such as the output of mysqldump, as the mysql command does. It leaves
-// out the definers of views, triggers and routines, and the state of replication, and updates the spellings of old servers.
+// out the definers of views, triggers and routines, other accounts and the state of replication, and updates the
+// spellings of old servers.
 func Statements(script string) (all []Statement) {
 	end, line := ";", 1
 	consume := func(length int) string {
@@ -52,7 +56,9 @@ func Statements(script string) (all []Statement) {
 		if s.SQL = consume(length); !inserts.MatchString(s.SQL) {
 			s.SQL = oldEngine.ReplaceAllString(oldMode.ReplaceAllString(definer.ReplaceAllString(s.SQL, ""), ""), "${1}ENGINE${2}")
 		}
-		if consume(min(len(end), len(script))); strings.TrimSpace(s.SQL) != "" && !replication.MatchString(s.SQL) {
+		consume(min(len(end), len(script)))
+		elsewhere := replication.MatchString(s.SQL) || accounts.MatchString(s.SQL) && !concernsApp.MatchString(s.SQL)
+		if strings.TrimSpace(s.SQL) != "" && !elsewhere {
 			all = append(all, s)
 		}
 	}

@@ -30,10 +30,11 @@ var (
 	dropsPublic   = regexp.MustCompile(`(?i)^DROP\s+SCHEMA\s+(IF\s+EXISTS\s+)?"?public\b`)
 	createsPublic = regexp.MustCompile(`(?i)^CREATE\s+SCHEMA\s+"?public"?\s*(AUTHORIZATION\s+` + name + `\s*)?;?$`)
 	setsDatabase  = regexp.MustCompile(`(?i)^(ALTER\s+DATABASE\s+)` + name + `(\s+SET\s)`)
-	// elsewhere matches what concerns other databases, owners and tablespaces. Only PostgreSQL 17 and later know
-	// transaction_timeout, and only old servers need default_with_oids or have to be given PL/pgSQL.
+	// elsewhere matches what concerns other databases, owners and tablespaces, and creates a role that is there. Only
+	// PostgreSQL 17 and later know transaction_timeout, and only old servers need default_with_oids or have to be given PL/pgSQL.
 	elsewhere = regexp.MustCompile(`(?is)^((CREATE|DROP|ALTER|COMMENT\s+ON)\s+DATABASE\s|(GRANT|REVOKE)\s[\w\s,]+\sON\s+DATABASE\s|` +
 		`ALTER\s.*\sOWNER\s+TO\s+` + name + `\s*;?$|CREATE\s+(OR\s+REPLACE\s+)?(PROCEDURAL\s+)?LANGUAGE\s+"?plpgsql\b|` +
+		`CREATE\s+(ROLE|USER)\s+"?(app|postgres)"?[\s;]|` +
 		`SET\s+(SESSION\s+AUTHORIZATION|default_tablespace|transaction_timeout|default_with_oids)\b)`)
 )
 

@@ -25,6 +25,7 @@ func TestWhatIsLeftOut(t *testing.T) {
 		`ALTER DATABASE "a b" SET x TO 1; ALTER DATABASE a OWNER TO b;`:                           "ALTER DATABASE db SET x TO 1;",
 		"ALTER TABLE ONLY a DROP CONSTRAINT b; DROP TABLE a; CREATE TABLE a (); DROP TABLE a;":    "CREATE TABLE a (); DROP TABLE a;",
 		"DROP SCHEMA public; SET transaction_timeout = 0; -- DROP\nCREATE SCHEMA public;":         "DROP SCHEMA public; CREATE SCHEMA public;",
+		"CREATE USER app PASSWORD 'x'; CREATE ROLE postgres; CREATE ROLE apps;":                   "CREATE ROLE apps;",
 		"CREATE SCHEMA public; SET default_with_oids = true; CREATE PROCEDURAL LANGUAGE plpgsql;": "",
 	} {
 		require.Equal(t, want, strings.Join(texts(t, script, true), " "))
