@@ -89,11 +89,12 @@ func within(t *testing.T, svg string, width float64) {
 func TestAPictureStartsAtTheFirstEventThatMatters(t *testing.T) {
 	t.Parallel()
 	for script, firstFigure := range map[string]string{
-		"acquire; work 10s; write doc; release":                  ">0 s<",
+		"acquire; work 10s; write doc; release":                      ">0 s<",
 		"write doc; work 60s; acquire; work 10s; write doc; release": ">60 s<",
-		"work 3100ms; acquire; work 4ms; write doc; release":     ">3.1 s<",
+		"work 3100ms; acquire; work 4ms; write doc; release":         ">3.1 s<",
 	} {
-		files, err := scenarios.Read("late.txt", "-- spec --\nsystem: {lease: {}}\nresources: [store: {name: doc}]\nclients:\n  c1: "+script+"\nlatency: {default: [1ms]}\n", nil)
+		const spec = "-- spec --\nsystem: {lease: {}}\nresources: [store: {name: doc}]\nlatency: {default: [1ms]}\nclients:\n  c1: "
+		files, err := scenarios.Read("late.txt", spec+script, nil)
 		require.NoError(t, err)
 		svg := draw(t, files[0]).SVG(860)
 		require.Contains(t, svg, firstFigure, script)

@@ -10,7 +10,9 @@ import (
 )
 
 // outputFlags do not change what a test finds.
-var outputFlags = []string{"html", "svg", "porcupine", "junit", "sarif", "verbose", "format", "show", "save", "shard", "out", "allow", "require"}
+var outputFlags = []string{
+	"html", "svg", "porcupine", "junit", "sarif", "verbose", "format", "show", "save", "shard", "out", "allow", "require",
+}
 
 // givenFlags returns the flags that have been set, in that order.
 func (t *programTest) givenFlags() (given []testfile.Flag) {

@@ -54,7 +54,8 @@ func (d *databaseFlags) readDatabase(f *pflag.FlagSet) error {
 	if slices.Contains(files, "") {
 		return usage("--%s: want a schema file, such as --%[1]s schema.sql", name)
 	}
-	reader := schemafile.Reader{Decode: harness.Databases[name].Decode, Skipped: func(path, why string) { d.warn("%s is left out: %s", path, why) }}
+	reader := schemafile.Reader{Decode: harness.Databases[name].Decode}
+	reader.Skipped = func(path, why string) { d.warn("%s is left out: %s", path, why) }
 	schema, err := reader.Read(slices.DeleteFunc(slices.Clone(files), isEmptySchema))
 	if err != nil {
 		return usage("--%s: %v", name, err)

@@ -180,7 +180,9 @@ func (r *reader) entries(node ast.Node, want string) ([]entry, error) {
 }
 
 func without(entries, others []entry) []entry {
-	return slices.DeleteFunc(entries, func(e entry) bool { return slices.ContainsFunc(others, func(o entry) bool { return o.name == e.name }) })
+	return slices.DeleteFunc(entries, func(e entry) bool {
+		return slices.ContainsFunc(others, func(o entry) bool { return o.name == e.name })
+	})
 }
 
 func (r *reader) scalar(e entry) (string, error) {

@@ -17,7 +17,8 @@ import (
 func TestOldDumpsAndMigrationsKeepTheirValues(t *testing.T) {
 	folder := t.TempDir()
 	for name, content := range map[string]string{
-		"1_binary.sql": "/*!50503 SET NAMES utf8mb4 */;\nCREATE DATABASE shop; USE shop;\nCREATE TABLE a (id binary(4) PRIMARY KEY, name text);\n" +
+		"1_binary.sql": "/*!50503 SET NAMES utf8mb4 */;\nCREATE DATABASE shop; USE shop;\n" +
+			"CREATE TABLE a (id binary(4) PRIMARY KEY, name text);\n" +
 			"INSERT INTO a VALUES (_binary '\x9f\xe2\x81A','Zoë'),('\xff\\0\\r\\'','old');",
 		"2_latin1.sql": "/*!40101 SET NAMES latin1 */;\nCREATE TABLE b (name text COMMENT '\xe9', bytes blob) TYPE=MyISAM;\n" +
 			"INSERT INTO b VALUES ('Zo\xeb','\xeb\x81');\n/*!50003 SET sql_mode = 'STRICT_TRANS_TABLES,NO_AUTO_CREATE_USER' */;",

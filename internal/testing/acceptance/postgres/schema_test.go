@@ -33,7 +33,8 @@ func TestEachFileRunsAsItsToolWouldRunIt(t *testing.T) {
 	db, err := migrated(t, map[string]string{
 		"1_archive.sql": readFile(t, "testdata/orders.pgdump"),
 		"2_old.sql": "SET client_encoding = 'LATIN2';\nSET default_with_oids = true;\nCREATE SCHEMA public;\nSET search_path = '';\n" +
-			"CREATE TABLE public.people (name text, spare int);\nGRANT ALL ON public.people TO reader;\nCOPY public.people FROM stdin;\n\xa3ada\t1\n\\.\n",
+			"CREATE TABLE public.people (name text, spare int);\nGRANT ALL ON public.people TO reader;\n" +
+			"COPY public.people FROM stdin;\n\xa3ada\t1\n\\.\n",
 		"3_drop.sql": "-- +goose Up\nALTER TABLE people DROP spare; CREATE TYPE mood AS ENUM ('sad');\n-- +goose Down\nDROP TABLE people;",
 		"4_enum.sql": "ALTER TYPE mood ADD VALUE 'glad'; ALTER TABLE people ADD mood mood DEFAULT 'glad';",
 		"5_index.sql": "BEGIN; CREATE TABLE once (n int); COMMIT; INSERT INTO once VALUES (1); GRANT ALL ON once TO writer;" +

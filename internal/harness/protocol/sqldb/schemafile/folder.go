@@ -36,7 +36,8 @@ func (r Reader) migrations(folder string) ([]string, error) {
 		case name == "toc.dat":
 			return fmt.Errorf("%s is a folder of pg_dump, not SQL: convert it with pg_restore --file schema.sql FOLDER", filepath.Dir(path))
 		case programmed.MatchString(name):
-			return fmt.Errorf("%s is a migration that is not SQL: want empty in place of the folder, and --setup with the command that migrates", path)
+			return fmt.Errorf("%s is a migration that is not SQL: want empty in place of the folder, "+
+				"and --setup with the command that migrates", path)
 		case sqlFile.MatchString(name) && !undoes.MatchString(name):
 			files = append(files, path)
 		}
