@@ -13,9 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"locksim/internal/base/envfile"
 	"locksim/internal/base/escape"
-	"locksim/internal/base/textfile"
 	"locksim/internal/experiment"
 	"locksim/internal/experiment/shardfile"
 	"locksim/internal/harness"
@@ -141,23 +139,6 @@ func (t *programTest) validate() error {
 	return t.testOutput.validate()
 }
 
-// environment returns the variables of the files, and then those of --env.
-func (t *programTest) environment() ([]string, error) {
-	var env []string
-	for _, file := range t.envFiles {
-		text, err := textfile.ReadFile(file)
-		if err != nil {
-			return nil, usage("--env-file: %v", err)
-		}
-		variables, err := envfile.Parse(text)
-		if err != nil {
-			return nil, usage("--env-file %s: %v", file, err)
-		}
-		env = append(env, variables...)
-	}
-	return append(env, t.running.Env...), nil
-}
-
 func (t *programTest) path() string { return t.command.Flags().Arg(0) }
 
 // isCommand reports whether the words after -- are a whole command line. A single word that is a path names a program.
@@ -180,7 +161,7 @@ func (t *programTest) target(ctx context.Context) (deployment harness.Deployment
 	if options.Env, err = t.environment(); err != nil {
 		return deployment, target, err
 	}
-	if options.Requests, err = t.application.readRequests(); err != nil {
+	if options.Requests, err = t.readRequests(); err != nil {
 		return deployment, target, err
 	}
 	program, err := t.load(ctx, t.path(), options)

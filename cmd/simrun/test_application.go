@@ -11,37 +11,69 @@ import (
 	"github.com/mattn/go-shellwords"
 	"github.com/spf13/pflag"
 
+	"locksim/internal/base/envfile"
 	"locksim/internal/base/httpfile"
+	"locksim/internal/base/textfile"
 	"locksim/internal/harness/process"
 )
 
 // applicationFlags are the flags of simrun test that give a program its work.
 type applicationFlags struct {
 	requests, setups, checks []string
-	// wire holds the requests once they have been read. That is done once, since a file may be a pipe.
-	wire []string
+	// wire holds the requests and variables those of --env-file. Each is read once, since a file may be a pipe.
+	wire      []string
+	variables *envfile.Environment
 }
 
 func (a *applicationFlags) flags(f *pflag.FlagSet) {
 	f.StringArrayVar(&a.requests, "request", nil,
-		"send each copy an HTTP `REQUEST`, such as 'POST /orders/7/pay {\"amount\":5}', or those of a .http file; may be repeated")
+		"send each copy an HTTP `REQUEST`, such as 'POST /orders/7/pay {\"amount\":5}' or a curl command, or those of a .http file; "+
+			"may be repeated")
 	f.StringArrayVar(&a.setups, "setup", nil, "start each run from the data that a `PROGRAM` or command leaves in the servers; may be repeated")
 	f.StringArrayVar(&a.checks, "check", nil,
 		"run a `PROGRAM` or command after each run; if it exits with an error, the data is damaged; may be repeated")
 }
 
-func (a *applicationFlags) readRequests() ([]string, error) {
+func (t *programTest) readRequests() ([]string, error) {
+	a := &t.application
 	if a.wire != nil {
 		return a.wire, nil
 	}
+	var reader httpfile.Reader
 	for _, argument := range a.requests {
-		requests, err := httpfile.Read(argument)
-		if err != nil {
+		if err := reader.Read(argument); err != nil {
 			return nil, usage("--request %.80q: %v", argument, err)
 		}
-		a.wire = append(a.wire, requests...)
+		for _, note := range reader.Notes {
+			t.warn("--request %.80q: %s", argument, note)
+		}
+		reader.Notes = nil
 	}
+	a.wire = reader.Requests()
 	return a.wire, nil
+}
+
+// environment returns the variables of the files, and then those of --env.
+func (t *programTest) environment() ([]string, error) {
+	a := &t.application
+	if a.variables == nil {
+		variables := envfile.New(t.running.Env)
+		for _, file := range t.envFiles {
+			text, err := textfile.ReadFile(file)
+			if err != nil {
+				return nil, usage("--env-file: %v", err)
+			}
+			notes, err := variables.Add(text)
+			if err != nil {
+				return nil, usage("--env-file %s: %v", file, err)
+			}
+			for _, note := range notes {
+				t.warn("--env-file %s: %s", file, note)
+			}
+		}
+		a.variables = variables
+	}
+	return append(a.variables.Pairs(), t.running.Env...), nil
 }
 
 // helperFlag is --setup or --check.

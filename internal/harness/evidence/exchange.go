@@ -21,6 +21,14 @@ type Exchange struct {
 	Status int
 	// Body is the beginning of the response's body.
 	Body string
+	// Location is where the response redirects to, if it does.
+	Location string
+	// Login means that it lets later requests in: it hands out a cookie or a token, or has the path of a login.
+	Login bool
+	// HTTP2 means that the program has answered with a frame of HTTP/2, and GRPC that it has answered as a gRPC server.
+	HTTP2, GRPC bool
+	// Lacks is what a later request needs from the response and does not get, as in "has no header Location".
+	Lacks string
 }
 
 // Failed reports whether the program gave no response, or reported an error of its own.

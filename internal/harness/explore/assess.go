@@ -47,6 +47,7 @@ func (w *worker) assess(r *run) {
 	if r.distorted() {
 		return
 	}
+	w.describeRivalsLogin(r)
 	if w.Program.Unmarked && r.Faultless() && slices.ContainsFunc(r.Overlaps(), judge.Overlap.MayBeShared) {
 		report.addGap(Gap{What: "mutual exclusion", Blocking: true,
 			Reason: "several clients are in the lock's key at once; log markers, with mode=read or permits=N if the lock is shared"})

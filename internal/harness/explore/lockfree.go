@@ -46,7 +46,8 @@ func (d *discovery) discoverLockFree(solo *run) bool {
 	d.assess(solo)
 	d.report.addGap(Gap{What: "mutual exclusion, recovery, and several faults together",
 		Reason: "no key acts as a lock, so only the data and the effects are checked, under single faults"})
-	if blind := solo.Unjudged(solo.Log); blind != nil && len(d.Checks) == 0 && !slices.ContainsFunc(d.Resources, hasInvariants) {
+	blind := solo.Unjudged(d.withoutLogins(solo, d.contenders[0]))
+	if blind != nil && len(d.Checks) == 0 && !slices.ContainsFunc(d.Resources, hasInvariants) {
 		d.report.addGap(Gap{What: "writes without a read", Blocking: true, Output: []string{blind.Text},
 			Reason: "no lock was recognized, so no outcome could be wrong; name the lock with --lock, " +
 				"say what is right with --once, --invariant or --check, or exempt them with --ignore-data"})
@@ -103,7 +104,10 @@ func (w *worker) interleave(c Case, start time.Duration) {
 	c.Horizon = start + w.headway + 2*w.tail
 	r := w.try(c)
 	written := map[string]bool{}
-	forEachWrite(w.solo, func(_ *evidence.Request, write evidence.Effect) {
+	forEachWrite(w.solo, func(q *evidence.Request, write evidence.Effect) {
+		if w.solo.loginDuring(q) != nil { // Callers who share only an account do not contend.
+			return
+		}
 		written[write.Key] = true
 		if table, _, isRow := strings.Cut(write.Key, "/"); isRow && write.Basis != nil {
 			written[table] = true // A statement that finds or inserts no row names only its table.

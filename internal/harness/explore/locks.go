@@ -74,6 +74,9 @@ func (s *subject) candidates(solos ...*run) []*candidate {
 				if effect.Kind != evidence.Grant || claim.Auxiliary || s.Program.Data.Match(claim.Key) || s.Program.Queue.Match(claim.Key) {
 					continue
 				}
+				if isSession(claim, r, solos) {
+					continue
+				}
 				c := &candidate{claim: claim, scene: r, released: claim.Surrendered()}
 				if i := slices.IndexFunc(all, func(known *candidate) bool { return known.family() == c.family() }); i >= 0 {
 					all[i].released = all[i].released || c.released

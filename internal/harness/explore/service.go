@@ -75,6 +75,9 @@ func (d *discovery) describeRequests(solo *run, testable bool) {
 	if solo.err != nil {
 		return
 	}
+	if d.describeHTTP2(solo) || d.describeLogin(solo) {
+		return
+	}
 	p := solo.Processes[0]
 	listens := "it listens on " + strings.Join(p.Listeners, " and ")
 	switch {
@@ -84,19 +87,17 @@ func (d *discovery) describeRequests(solo *run, testable bool) {
 	case len(d.Program.Requests) > 0 && len(p.Listeners) == 0:
 		d.report.addGap(Gap{What: "--request", Blocking: true, Reason: "the program never listened" + exitNote(p)})
 	case len(solo.Exchanges) < len(d.Program.Requests) && !slices.ContainsFunc(solo.Exchanges, (*evidence.Exchange).Failed):
-		line, _, _ := strings.Cut(d.Program.Requests[len(solo.Exchanges)], " HTTP/")
-		d.report.addGap(Gap{What: line, Blocking: true,
+		d.report.addGap(Gap{What: d.template(len(solo.Exchanges)).Title(), Blocking: true,
 			Reason: "it was not sent: " + listens + ", but not at the port that the request names, or no longer, or an earlier response never ends"})
 	}
-	for _, x := range solo.Exchanges {
-		if x.Accepted() && (testable || len(solo.Holds) > 0) {
+	for i, x := range solo.Exchanges {
+		d.describeRedirect(solo, i)
+		if x.Accepted() && (testable || len(solo.Holds) > 0 || x.Login) {
 			continue
 		}
 		reachedServer := slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool { return x.Spans(q) && len(q.Effects) > 0 })
 		gap := Gap{What: "the rest of " + x.Text, Reason: "without any fault it gets " + x.Outcome(), Blocking: x.Failed() || !reachedServer || !testable}
-		if body := strings.Join(strings.Fields(x.Body), " "); body != "" {
-			gap.Output = []string{body}
-		}
+		gap.Output = bodyOf(x)
 		if x.Failed() && testable {
 			gap.Output = append(gap.Output, p.Output...)
 		}
@@ -104,20 +105,34 @@ func (d *discovery) describeRequests(solo *run, testable bool) {
 	}
 }
 
+// maxOwnerLength tells the name or ID of a user from a cached document.
+const maxOwnerLength = 64
+
 // describeSoleOwner reports a key that may be a lock whose owner comes from the request. If all
 // callers send the same, each takes that lock for its own, and nobody is held up.
 func (d *discovery) describeSoleOwner(solo *run) {
-	requests := strings.Join(d.Program.Requests, "\n")
+	var requests string
+	for i := range d.Program.Requests {
+		requests += d.template(i).Constant() + "\n"
+	}
+	logsIn := slices.ContainsFunc(solo.Exchanges, func(x *evidence.Exchange) bool { return x.Login })
 	for _, q := range solo.Requests {
 		for _, effect := range q.Effects {
 			c := effect.Claim
 			leased := effect.Kind == evidence.Grant && c.TTL > 0 && d.Program.Judges(c.Key)
-			if !leased || !hasField(requests, c.Value) || !d.contenders[0].repeatsClaim(c) {
+			if !leased || solo.loginDuring(q) != nil || !d.contenders[0].repeatsClaim(c) {
 				continue
 			}
+			origin, place := " from the request", "that part of --request"
+			if !hasField(requests, c.Value) {
+				if !logsIn || len(c.Value) > maxOwnerLength {
+					continue
+				}
+				origin, place = ", perhaps the user who has logged in", "the user's name"
+			}
 			d.report.addGap(Gap{What: "two owners of " + c.Key, Blocking: true,
-				Reason: "it gets a TTL and the value " + strconv.Quote(c.Value) + " from the request, which is the same for all callers. " +
-					"If it is a lock, put " + httpfile.Caller + " into that part of --request; if not, exempt it with --ignore-data"})
+				Reason: "it gets a TTL and the value " + strconv.Quote(c.Value) + origin + ", which is the same for all callers. " +
+					"If it is a lock, put " + httpfile.Caller + " into " + place + "; if not, exempt it with --ignore-data"})
 			return
 		}
 	}
@@ -170,7 +185,12 @@ func (p *planner) addSameProcess(requests []*evidence.Request) {
 		if expiry := at.expiry(); r.Hold != nil && !paused[at.lock] && r.Sent.At < expiry && expiry-r.Sent.At < judge.Eternity {
 			paused[at.lock] = true
 			pause := fault.Pause(r.Client, fault.GC, expiry-r.Sent.At+2*hop)
-			add(experiment.Pause, at.with(pause), r.Sent.At-p.solo.Exchanges[0].Sent.At, expiry+2*p.tail)
+			c, x := at.with(pause), p.solo.Exchanges[0]
+			// The second caller has to log in before the pause. That shifts the numbers of the requests, so the time places the fault.
+			if work := p.solo.exchangeAt(r.Client, r.Sent); work != nil && work.Position > 0 && p.solo.Exchanges[work.Position-1].Login {
+				c, x = p.solo.source.at(r.Sent.At-hop/10, pause), work
+			}
+			add(experiment.Pause, c, r.Sent.At-x.Sent.At, expiry+2*p.tail)
 		}
 	}
 }

@@ -128,10 +128,11 @@ type Socket interface {
 }
 
 // Visit is an accepted [Socket] whose other end is the test's own HTTP client.
-// That acts on the status of a response, and only displays the rest.
+// That acts on the status of a response, on its cookies, and on what a later request takes from it.
 type Visit interface {
 	Socket
-	IsVisit()
+	// OnlyDisplays reports whether a part of the response reaches nobody but the user.
+	OnlyDisplays(data []byte) bool
 }
 
 // SocketOption is the name that Linux has for an option.

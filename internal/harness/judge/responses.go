@@ -12,11 +12,12 @@ import (
 func (r *Reference) learnResponses(s Samples) {
 	r.acceptsOnce, r.decisive = s.Finite && len(s.Serial) > 0, map[string]bool{}
 	for _, log := range s.Serial {
-		if len(log.Exchanges) != 2 {
+		exchanges := withoutLogins(log)
+		if len(exchanges) != 2 {
 			r.acceptsOnce = false
 			return
 		}
-		first, second := log.Exchanges[0], log.Exchanges[1]
+		first, second := exchanges[0], exchanges[1]
 		worksOn := slices.ContainsFunc(r.writes(log), func(w Write) bool {
 			return w.Request.Client == first.Client && first.Answered.Before(w.Request.Executed)
 		})
@@ -32,14 +33,20 @@ func (r *Reference) learnResponses(s Samples) {
 	}
 }
 
+// withoutLogins returns the exchanges of a run that are its work.
+func withoutLogins(log *evidence.Log) []*evidence.Exchange {
+	return slices.DeleteFunc(slices.Clone(log.Exchanges), func(x *evidence.Exchange) bool { return x.Login })
+}
+
 // doubleAcceptance returns two concurrent requests of a run that have both succeeded, although no
 // order of them could have, or nil. The second was answered last.
 func (r *Reference) doubleAcceptance(log *evidence.Log) (first, second *evidence.Exchange) {
 	if !r.acceptsOnce {
 		return nil, nil
 	}
-	for _, first := range log.Exchanges {
-		for _, second := range log.Exchanges {
+	exchanges := withoutLogins(log)
+	for _, first := range exchanges {
+		for _, second := range exchanges {
 			if first.Accepted() && second.Accepted() && second.Sent.Before(first.Answered) && first.Answered.Before(second.Answered) {
 				return first, second
 			}

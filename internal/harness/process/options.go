@@ -49,7 +49,7 @@ type Options struct {
 	// Pace is the number of futile attempts after which a process is slowed down, or 0 for never.
 	Pace int
 
-	// Requests holds the HTTP requests that each process is sent, as they go over the wire.
+	// Requests holds the HTTP requests that each process is sent, as texts of an httpfile.Template.
 	Requests []string
 	// Listener is the port or Unix socket for the requests whose Host header names no port. Empty stands for the first.
 	Listener string

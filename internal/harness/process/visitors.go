@@ -1,21 +1,15 @@
 package process
 
 import (
-	"bufio"
-	"bytes"
-	"cmp"
 	"errors"
-	"io"
 	"net"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"locksim/internal/base/httpfile"
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
 )
 
@@ -24,8 +18,6 @@ const (
 	WarmUp = time.Second
 	// thinkTime is the time from a response to the next request, and retryDelay that to a retry.
 	thinkTime, retryDelay = time.Millisecond, time.Second
-	// maxBody is how much of a response the evidence keeps.
-	maxBody = 200
 )
 
 // visitors are the HTTP clients of one process. Each sends [Options.Requests] in order, every
@@ -42,8 +34,11 @@ type visitors struct {
 
 type visitor struct {
 	*visitors
-	// number is that of the copy, as 2 for c2. A copy's second visitor has the next one.
-	number int
+	// session has the number of the copy, as 2 for c2. A copy's second visitor has the next one.
+	session httpfile.Session
+	// exchanges holds its last attempt at each request so far, and sent the bytes of the latest.
+	exchanges []*evidence.Exchange
+	sent      string
 	// delay is how much later than the first visitor it comes.
 	delay time.Duration
 	// notBefore is the earliest time of the run at which it comes.
@@ -62,19 +57,33 @@ func newVisitors(h *host) *visitors {
 		if err != nil { // A scenario file may name its clients freely.
 			number = len(h.log.Processes) + 1
 		}
-		all.waiting = append(all.waiting, &visitor{visitors: all, number: number})
+		all.add(number)
 		if h.program.Again > 0 {
-			all.waiting = append(all.waiting, &visitor{visitors: all, number: number + 1, delay: h.program.Again})
+			all.add(number + 1).delay = h.program.Again
 		}
 		for _, at := range h.program.Revisits {
-			all.waiting = append(all.waiting, &visitor{visitors: all, number: number + 1, notBefore: at})
+			all.add(number + 1).notBefore = at
 		}
 	}
 	all.unfinished = len(all.waiting)
 	if h.program.Probe && all.unfinished > 0 {
-		all.waiting = append(all.waiting, &visitor{visitors: all, number: all.waiting[0].number, probing: true})
+		all.add(all.waiting[0].session.Caller).probing = true
 	}
 	return all
+}
+
+// add gives a visitor a random stream of its own, so that it changes none of the program's random values.
+func (all *visitors) add(number int) *visitor {
+	h := all.host
+	random := h.p.World().Stream(h.Name() + "/visitor " + strconv.Itoa(len(all.waiting)))
+	v := &visitor{visitors: all, session: httpfile.Session{Caller: number, Seed: random.Uint64()}}
+	all.waiting = append(all.waiting, v)
+	return v
+}
+
+// clock is the callers' wall clock, which no fault changes.
+func (all *visitors) clock() time.Time {
+	return time.Unix(0, int64(protocol.Epoch+all.host.p.World().Now()))
 }
 
 func (all *visitors) noteListener() {
@@ -88,13 +97,30 @@ func (all *visitors) noteListener() {
 	all.waiting = nil
 }
 
+// prepare fills in the next request. A retry has the same bytes, as it must if there is an idempotency key.
+func (v *visitor) prepare(t httpfile.Template) (request *http.Request, err error) {
+	if !v.retrying {
+		v.sent, err = v.session.Prepare(t, v.clock())
+		if err != nil {
+			return nil, err
+		}
+	}
+	return httpfile.ParseWire(v.sent)
+}
+
 func (v *visitor) send() {
-	h, text := v.host, httpfile.From(v.host.program.Requests[v.next], v.number)
-	request, err := http.ReadRequest(bufio.NewReader(strings.NewReader(text)))
+	h, template := v.host, httpfile.ParseTemplate(v.host.program.Requests[v.next])
+	request, err := v.prepare(template)
+	if missing, ok := errors.AsType[*httpfile.MissingError](err); ok && missing.Position >= 0 && missing.Position < len(v.exchanges) {
+		v.exchanges[missing.Position].Lacks = missing.Problem
+		v.unfinished-- // A client that gets no token gives up.
+		return
+	}
 	if err != nil {
 		h.Unsupported("a malformed request (" + err.Error() + ")")
 		return
 	}
+	text := v.sent
 	if v.probing {
 		text = "OPTIONS " + request.RequestURI + " HTTP/1.1\r\nHost: " + request.Host + "\r\n\r\n"
 		request.Method = http.MethodOptions
@@ -108,9 +134,11 @@ func (v *visitor) send() {
 		v.waiting = append(v.waiting, v)
 		return
 	}
-	x := &exchange{visitor: v, request: request, inbox: protocol.Inbox{Data: []byte(text)}, Exchange: &evidence.Exchange{
+	x := &exchange{visitor: v, template: template, request: request, inbox: protocol.Inbox{Data: []byte(text)}, Exchange: &evidence.Exchange{
 		Client: h.Name(), Position: v.next, Text: request.Method + " " + request.RequestURI, Retry: v.retrying, Sent: h.now(),
+		Login: template.Login,
 	}}
+	v.exchanges = append(v.exchanges[:v.next], x.Exchange)
 	v.open++
 	l.backlog = append(l.backlog, x)
 	if v.probing {
@@ -134,59 +162,4 @@ func (v *visitor) proceed(failed bool) {
 	} else {
 		v.unfinished--
 	}
-}
-
-// exchange is the connection of one request, as the program sees it.
-type exchange struct {
-	*evidence.Exchange
-	visitor *visitor
-	request *http.Request
-	inbox   protocol.Inbox
-	// written is the response so far.
-	written []byte
-	over    bool
-}
-
-func (x *exchange) IsVisit()                          {}
-func (x *exchange) Readable() bool                    { return x.inbox.Ready() }
-func (x *exchange) Read(buffer []byte) (int, error)   { return x.inbox.Read(buffer) }
-func (x *exchange) SetOption(guest.SocketOption, int) {}
-func (x *exchange) Close()                            { x.end() }
-
-func (x *exchange) Write(data []byte, _ guest.Caller) error {
-	if x.over {
-		return nil
-	}
-	x.written = append(x.written, data...)
-	if x.parse() {
-		x.end()
-	}
-	return nil
-}
-
-// parse notes what has arrived, and reports whether the client has no more to wait for.
-func (x *exchange) parse() (complete bool) {
-	reader := bufio.NewReader(bytes.NewReader(x.written))
-	response, err := http.ReadResponse(reader, x.request)
-	for err == nil && response.StatusCode < http.StatusOK && response.StatusCode != http.StatusSwitchingProtocols {
-		response, err = http.ReadResponse(reader, x.request)
-	}
-	if err != nil {
-		return !errors.Is(err, io.ErrUnexpectedEOF) && bytes.HasSuffix(x.written, []byte("\n"))
-	}
-	x.Status, x.Answered = response.StatusCode, cmp.Or(x.Answered, x.visitor.host.now())
-	body, err := io.ReadAll(response.Body)
-	x.Body = string(body[:min(len(body), maxBody)])
-	endsAtClose := response.ContentLength < 0 && !slices.Contains(response.TransferEncoding, "chunked") && response.Body != http.NoBody
-	return err == nil && !endsAtClose
-}
-
-func (x *exchange) end() {
-	if x.over {
-		return
-	}
-	h := x.visitor.host
-	x.over, x.Answered = true, cmp.Or(x.Answered, h.now())
-	h.after(thinkTime/2, func() { x.inbox.Err = io.EOF })
-	x.visitor.proceed(x.Failed())
 }

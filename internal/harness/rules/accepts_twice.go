@@ -15,7 +15,7 @@ var acceptsTwice = Rule{
 	Doc: `Without any fault, two overlapping HTTP requests both get a status below 400, although the
 second is refused if it comes after the first.
 
-It applies to a single --request whose work is done by the time of its response.`,
+It applies to a single --request, or one after a login, whose work is done by the time of its response.`,
 	Causes:  []string{"a check before the acquire", "check, then act, without a lock"},
 	Fix:     "check the state after acquiring the lock, or make the write conditional and answer by its result.",
 	explain: naming(explainDoubleAcceptance),

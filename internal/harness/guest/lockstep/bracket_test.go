@@ -59,7 +59,7 @@ const visit, own = 1, 2
 
 type visitSocket struct{ guest.Socket }
 
-func (visitSocket) IsVisit() {}
+func (visitSocket) OnlyDisplays([]byte) bool { return true }
 
 var onlyDisplays = (&machine{conns: map[int]guest.Socket{visit: visitSocket{}, own: struct{ guest.Socket }{}}}).onlyDisplays
 

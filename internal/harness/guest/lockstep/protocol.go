@@ -242,8 +242,8 @@ func (m *machine) withoutBootstrap(output []byte) []byte {
 
 // onlyDisplays reports whether the data of a request reaches nobody but the user.
 func (m *machine) onlyDisplays(r *request) bool {
-	_, visit := m.conns[r.Conn].(guest.Visit)
-	return r.Op == "print" || r.Op == "write" && visit
+	visit, isVisit := m.conns[r.Conn].(guest.Visit)
+	return r.Op == "print" || r.Op == "write" && isVisit && visit.OnlyDisplays(r.Data)
 }
 
 func (m *machine) readable(id int) bool {
