@@ -161,7 +161,7 @@ func (t *programTest) target(ctx context.Context) (deployment harness.Deployment
 	if options.Env, err = t.environment(); err != nil {
 		return deployment, target, err
 	}
-	if options.Requests, err = t.readRequests(); err != nil {
+	if options.Requests, err = t.readRequests(options.Env); err != nil {
 		return deployment, target, err
 	}
 	program, err := t.load(ctx, t.path(), options)

@@ -34,12 +34,12 @@ func (a *applicationFlags) flags(f *pflag.FlagSet) {
 		"run a `PROGRAM` or command after each run; if it exits with an error, the data is damaged; may be repeated")
 }
 
-func (t *programTest) readRequests() ([]string, error) {
+func (t *programTest) readRequests(env []string) ([]string, error) {
 	a := &t.application
 	if a.wire != nil {
 		return a.wire, nil
 	}
-	var reader httpfile.Reader
+	reader := httpfile.Reader{Env: env}
 	for _, argument := range a.requests {
 		if err := reader.Read(argument); err != nil {
 			return nil, usage("--request %.80q: %v", argument, err)

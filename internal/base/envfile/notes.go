@@ -10,9 +10,9 @@ import (
 const maxNamed = 5
 
 var (
-	expands     = regexp.MustCompile(`\$[\w{$(@*#?!-]`)
+	expands     = regexp.MustCompile(`\$[\w{$(\[@*#?!-]`)
 	shellName   = regexp.MustCompile(`^[A-Za-z_]\w*$`)
-	shellSyntax = regexp.MustCompile("[\\s;&|<>()\"'`]|(^|:)~")
+	shellSyntax = regexp.MustCompile("[\\s\\pZ;&|<>()\"'`]|(^|:)~")
 )
 
 // differences lists where Docker Compose, python-dotenv, Node.js (dotenv and --env-file) and bash disagree.

@@ -82,7 +82,7 @@ func cutStatement(text string) (s *statement, rest string, err error) {
 			s.value = ""
 		}
 		s.value, _, _ = strings.Cut(s.value, " #")
-		s.value = strings.TrimSpace(s.value)
+		s.value = strings.TrimRight(s.value, " \t")
 	}
 	return s, rest, nil
 }

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -20,7 +21,7 @@ const (
 	maxRandomLength = 256
 	letters         = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	isoLayout       = "YYYY-MM-DDTHH:mm:ss.SSS[Z]"
-	wantDynamic     = "want $caller, $guid, $uuid, $randomInt, $timestamp, $isoTimestamp, $datetime, $localDatetime, $dotenv, " +
+	wantDynamic     = "want $caller, $guid, $uuid, $randomInt, $timestamp, $isoTimestamp, $datetime, $localDatetime, $dotenv, $processEnv, " +
 		"or $random.uuid, .integer, .email, .alphabetic, .alphanumeric or .hexadecimal"
 )
 
@@ -74,14 +75,22 @@ func (s *source) placeholderFor(name string, args []string) (string, error) {
 			layout = "YYYY-MM-DDTHH:mm:ssZ"
 		}
 		return newPlaceholder("time", append([]string{layout}, args[1:]...)...), nil
-	case name == "$dotenv" && len(args) == 1:
-		value, err := s.fromDotenv(args[0])
-		if err != nil {
-			return "", fmt.Errorf("cannot be read: %w", err)
-		}
-		return value, nil
+	case (name == "$dotenv" || name == "$processEnv") && len(args) == 1:
+		return s.fromEnv(args[0])
+	case strings.HasPrefix(name, "$env.") && len(args) == 0:
+		return s.fromEnv(strings.TrimPrefix(name, "$env."))
 	}
 	return "", fmt.Errorf("%w: %s", errUndefined, wantDynamic)
+}
+
+// fromEnv takes a variable from the environment of the program, so that a test does not depend on who runs it.
+func (s *source) fromEnv(name string) (string, error) {
+	for _, pair := range slices.Backward(s.Env) {
+		if value, found := strings.CutPrefix(pair, name+"="); found {
+			return literal(value), nil
+		}
+	}
+	return "", errors.New("is not set: want it in --env or --env-file")
 }
 
 // randomValue returns a value that depends only on a seed and on the number of the draw, which is the first argument.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"locksim/internal/base/envfile"
 	"locksim/internal/base/textfile"
 )
 
@@ -75,29 +74,4 @@ func (s *source) readEnvironment() error {
 		maps.Copy(s.environment, all[name])
 	}
 	return nil
-}
-
-// fromDotenv is VS Code's {{$dotenv NAME}}.
-func (s *source) fromDotenv(name string) (string, error) {
-	path := s.beside(".env")
-	text, err := textfile.ReadFile(path)
-	if err != nil {
-		return "", err
-	}
-	variables := envfile.New(nil)
-	notes, err := variables.Add(text)
-	if err == nil {
-		err = s.grow(text)
-	}
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", path, err)
-	}
-	for _, note := range notes {
-		s.note("%s: %s", path, note)
-	}
-	value, found := variables.Lookup(name)
-	if !found {
-		return "", fmt.Errorf("%s does not set %.60s", path, name)
-	}
-	return literal(value), nil
 }

@@ -18,6 +18,8 @@ import (
 
 // Reader collects the requests of several arguments. A request may use the response to any earlier one.
 type Reader struct {
+	// Env holds the NAME=value pairs for {{$dotenv NAME}} and its relatives. A later one replaces an earlier one.
+	Env []string
 	// Notes says which reading was used wherever there was a choice.
 	Notes    []string
 	requests []*request

@@ -18,7 +18,7 @@ func wire(lines ...string) string { return strings.Join(lines, "\r\n") }
 var noon = time.Date(2026, time.January, 1, 12, 0, 0, 0, time.UTC)
 
 func templates(arguments ...string) (all []httpfile.Template, notes string, err error) {
-	var r httpfile.Reader
+	r := httpfile.Reader{Env: []string{"D=0", "D=4"}}
 	for _, argument := range arguments {
 		if err := r.Read(argument); err != nil {
 			return nil, "", err
@@ -200,7 +200,7 @@ func TestFilesBesideIt(t *testing.T) {
 		}
 		return read(path)
 	}
-	got, err := with("POST /x\n\n{{a}} {{b}} {{c}} {{$dotenv D}}\n< raw\n<@ raw", ".env", "D='4'", "raw", "{{$timestamp}}{{a}}",
+	got, err := with("POST /x\n\n{{a}} {{b}} {{c}} {{$dotenv D}}\n< raw\n<@ raw", "raw", "{{$timestamp}}{{a}}",
 		"http-client.env.json", `{"prod": {"a": 0}, "dev": {"a": 1, "b": 0}, "$shared": {"c": 3}}`,
 		"http-client.private.env.json", `{"dev": {"b": "2"}}`)
 	require.NoError(t, err)
@@ -221,7 +221,8 @@ func TestBadInput(t *testing.T) {
 		"GET /x\n> {% %}\nGET /y":            "line 3: \"GET /y\" follows the end of a request",
 		"GET /x\n\n> missing.js":             "line 3: open ",
 		"@a = {{b}}\n@b = {{a}}\nGET /{{a}}": "line 3: {{a}} is defined by itself",
-		"GET /{{$processEnv A}}":             "line 1: {{$processEnv A}} is not defined: want $caller, $guid",
+		"GET /{{$processEnv A}}":             "line 1: {{$processEnv A}} is not set: want it in --env",
+		"GET /{{$aadToken}}":                 "line 1: {{$aadToken}} is not defined: want $caller, $guid",
 		"GET /{{$randomInt 5 5}}":            "has bad arguments",
 		"GET /{{$timestamp 1 day}}":          "has a bad offset",
 		"GET /{{$datetime 'yyyy'}}":          "has the unknown field y",

@@ -34,11 +34,14 @@ func explainDoubleAcceptance(run *judge.Run, d judge.DoubleAcceptance) *Violatio
 	return v
 }
 
-// readsWritten returns a key other than a lock that a request reads and that the run writes, or "".
+// readsWritten returns a key other than a lock that a request reads and that the run writes outside its logins, or "".
 func readsWritten(run *judge.Run, r *evidence.Request) string {
 	for _, read := range r.Effects {
 		writes := func(e evidence.Effect) bool { return e.Kind == evidence.Write && e.Key == read.Key }
-		written := func(other *evidence.Request) bool { return slices.ContainsFunc(other.Effects, writes) }
+		written := func(other *evidence.Request) bool {
+			logsIn := slices.ContainsFunc(run.Exchanges, func(x *evidence.Exchange) bool { return x.Login && x.Spans(other) })
+			return !logsIn && slices.ContainsFunc(other.Effects, writes)
+		}
 		if read.Kind == evidence.Read && !run.LockKeys.Match(read.Key) && slices.ContainsFunc(run.Requests, written) {
 			return read.Key
 		}
