@@ -27,8 +27,8 @@ type applicationFlags struct {
 
 func (a *applicationFlags) flags(f *pflag.FlagSet) {
 	f.StringArrayVar(&a.requests, "request", nil,
-		"send each copy an HTTP `REQUEST`, such as 'POST /orders/7/pay {\"amount\":5}' or a curl command, or those of a .http file; "+
-			"may be repeated")
+		"send each copy an HTTP `REQUEST`, such as 'POST /orders/7/pay {\"amount\":5}' or a curl command, "+
+			"or those of a .http file; may be repeated")
 	f.StringArrayVar(&a.setups, "setup", nil, "start each run from the data that a `PROGRAM` or command leaves in the servers; may be repeated")
 	f.StringArrayVar(&a.checks, "check", nil,
 		"run a `PROGRAM` or command after each run; if it exits with an error, the data is damaged; may be repeated")

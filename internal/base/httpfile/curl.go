@@ -12,6 +12,7 @@ import (
 
 var (
 	curlCommand = regexp.MustCompile(`^\s*(\$ )?(?i:curl(\.exe)?)([\s\x{a0}]|$)`)
+	anyScheme   = regexp.MustCompile(`^[\w+]+://`)
 	curlMethod  = regexp.MustCompile(`^[\w-]+$`)
 	// glob matches what makes curl send several requests, or drop the braces.
 	glob        = regexp.MustCompile(`(^|[^\\])(\{|\[\w+-\w+(:\d+)?\])`)
@@ -58,7 +59,8 @@ func (s *source) readCurl(text string) error {
 			words = words[1:]
 		}
 		if !curlCommand.MatchString(words[0]) {
-			return fmt.Errorf("%.40q follows a curl command: want \\ at the end of a line that goes on, and ### before another request", words[0])
+			return fmt.Errorf("%.40q follows a curl command: want \\ at the end of a line that goes on, and ### before another request",
+				words[0])
 		}
 		c := &curl{source: s}
 		if err := c.read(words[1:]); err != nil {
@@ -219,7 +221,7 @@ func (c *curl) finish() error {
 		}
 		c.address = escapedGlob.Replace(c.address)
 	}
-	if strings.Contains(c.address, "://") && !scheme.MatchString(c.address) && !strings.ContainsAny(strings.Split(c.address, "://")[0], "/?") {
+	if anyScheme.MatchString(c.address) && !scheme.MatchString(c.address) {
 		return errors.New("the URL has another scheme: want http or https")
 	}
 	if err := cmp.Or(c.setAddress(c.address), c.setBody()); err != nil {

@@ -17,8 +17,8 @@ var (
 	formExtra = regexp.MustCompile(`^;\s*(type|filename)=("(?:\\.|[^"\\])*"|[^;]*(?:;\s*charset=[^;]*)?)`)
 	// fileTypes are those that curl knows.
 	fileTypes = map[string]string{
-		".gif": "image/gif", ".jpg": "image/jpeg", ".jpeg": "image/jpeg", ".png": "image/png", ".svg": "image/svg+xml", ".txt": "text/plain",
-		".htm": "text/html", ".html": "text/html", ".pdf": "application/pdf", ".xml": "application/xml",
+		".gif": "image/gif", ".jpg": "image/jpeg", ".jpeg": "image/jpeg", ".png": "image/png", ".svg": "image/svg+xml",
+		".txt": "text/plain", ".htm": "text/html", ".html": "text/html", ".pdf": "application/pdf", ".xml": "application/xml",
 	}
 	quotedName = strings.NewReplacer(`"`, "%22", "\r", "%0D", "\n", "%0A")
 )
@@ -80,7 +80,8 @@ func (c *curl) addPart(field string, isLiteral bool) (err error) {
 	}
 	extras := map[string]string{}
 	if kind == "@" {
-		extras["filename"], extras["type"] = path.Base(content), cmp.Or(fileTypes[strings.ToLower(path.Ext(content))], "application/octet-stream")
+		extras["filename"] = path.Base(content)
+		extras["type"] = cmp.Or(fileTypes[strings.ToLower(path.Ext(content))], "application/octet-stream")
 	}
 	for rest != "" {
 		extra := formExtra.FindStringSubmatch(rest)

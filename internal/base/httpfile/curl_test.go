@@ -26,13 +26,14 @@ const (
 // curlCases holds commands with the summary of what curl sends for each. TestCurlCasesAgainstCurl checks them.
 var curlCases = map[string]string{
 	// Chrome
-	"curl 'HOST/pay?a\\[0\\]=1' \\\n  -H 'content-type: text/plain' \\\n  -b 'a=1; b=2' \\\n  --data-raw $'it\\'s\\u0021\\r\\n\\xe4\\101'": "" +
+	"curl 'HOST/pay?a\\[0\\]=1' \\\n  -H 'content-type: text/plain' \\\n  -b 'a=1; b=2' \\\n" +
+		"  --data-raw $'it\\'s\\u0021\\r\\n\\xe4\\101'": "" +
 		"POST /pay?a[0]=1|Content-Type: text/plain|Cookie: a=1; b=2|it's!\r\n\xe4A",
 	// Firefox and Safari
 	"curl 'HOST/pay' --compressed -X POST -H 'Accept-Encoding: gzip' -H 'X-Empty;'":  "POST /pay|Accept-Encoding: gzip|X-Empty: |",
 	"curl 'HOST/pay' \\\n-X 'PUT' \\\n-H 'Content-Length: 2' \\\n--data-binary '{}'": "PUT /pay" + formHeader + "{}",
 	// Postman
-	"curl --location --globoff 'HOST/pay?a[1-2]' \\\n--data-urlencode 'a=b c&d' \\\n--data-urlencode '=ä' --data-urlencode e@lines.txt": "" +
+	"curl -L --globoff 'HOST/pay?a[1-2]' \\\n--data-urlencode 'a=b c&d' \\\n--data-urlencode '=ä' --data-urlencode e@lines.txt": "" +
 		"POST /pay?a[1-2]" + formHeader + "a=b+c%26d&%C3%A4&e=a%0Ab%0A",
 	`curl --location --request PATCH 'HOST' --form 'a="b;\"c"' --form 'f=@"lines.txt"'`: "PATCH /" + multipart +
 		"--B\r\nContent-Disposition: form-data; name=\"a\"\r\n\r\nb;\"c\r\n" +
@@ -43,7 +44,8 @@ var curlCases = map[string]string{
 		"--B\r\nContent-Disposition: form-data; name=\"b\"\r\n\r\n@c;d\r\n--B--\r\n",
 	"curl HOST/pay # a comment":                                      "GET /pay|",
 	`curl -sSkXDELETE --url HOST/a -u 'a b:c d' -o /dev/null -e ref`: "DELETE /a|Authorization: Basic YSBiOmMgZA==|Referer: ref|",
-	`curl HOST --json "{\"a\": \"\$\n\"" --json }`:                   `POST /|Accept: application/json|Content-Type: application/json|{"a": "$\n"}`,
+	`curl HOST --json "{\"a\": \"\$\n\"" --json }`: "" +
+		`POST /|Accept: application/json|Content-Type: application/json|{"a": "$\n"}`,
 	"curl HOST -d @lines.txt --data-binary @lines.txt --data-raw @c": "POST /" + formHeader + "ab&a\nb\n&@c",
 	"curl -G 'HOST/a?b' -d c=1 --data-urlencode 'd=a b'":             "GET /a?b&c=1&d=a+b|",
 	"curl HOST -d '' -H 'Content-Type:' --oauth2-bearer t":           "POST /|Authorization: Bearer t|",
@@ -94,7 +96,8 @@ func TestCurl(t *testing.T) {
 	for command, want := range curlCases {
 		requireSends(t, strings.Replace(command, "HOST", "http://localhost:8080", 1), want)
 	}
-	requireSends(t, "curl localhost/a -c jar ;\ncurl localhost/b\n  -b jar --compressed", "GET /a|", "GET /b|Accept-Encoding: deflate, gzip|")
+	requireSends(t, "curl localhost/a -c jar ;\ncurl localhost/b\n  -b jar --compressed",
+		"GET /a|", "GET /b|Accept-Encoding: deflate, gzip|")
 }
 
 func TestCurlCasesAgainstCurl(t *testing.T) {

@@ -21,8 +21,8 @@ const (
 	maxRandomLength = 256
 	letters         = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	isoLayout       = "YYYY-MM-DDTHH:mm:ss.SSS[Z]"
-	wantDynamic     = "want $caller, $guid, $uuid, $randomInt, $timestamp, $isoTimestamp, $datetime, $localDatetime, $dotenv, $processEnv, " +
-		"or $random.uuid, .integer, .email, .alphabetic, .alphanumeric or .hexadecimal"
+	wantDynamic     = "want $caller, $guid, $uuid, $randomInt, $timestamp, $isoTimestamp, $datetime, $localDatetime, " +
+		"$dotenv, $processEnv, or $random.uuid, .integer, .email, .alphabetic, .alphanumeric or .hexadecimal"
 )
 
 var (
@@ -134,8 +134,10 @@ var (
 	// layoutPart matches literal text in brackets, or a field of Day.js, whose layouts VS Code uses.
 	layoutPart = regexp.MustCompile(`\[[^\]]*\]|Y+|M+|D+|d+|H+|h+|m+|s+|S+|Z+|[AaXxy]`)
 	goLayouts  = map[string]string{
-		"YYYY": "2006", "YY": "06", "MMMM": "January", "MMM": "Jan", "MM": "01", "M": "1", "DD": "02", "D": "2", "dddd": "Monday", "ddd": "Mon",
-		"HH": "15", "hh": "03", "h": "3", "mm": "04", "m": "4", "ss": "05", "s": "5", "A": "PM", "a": "pm", "Z": "-07:00", "ZZ": "-0700",
+		"YYYY": "2006", "YY": "06", "MMMM": "January", "MMM": "Jan", "MM": "01", "M": "1", "DD": "02", "D": "2",
+		"dddd": "Monday", "ddd": "Mon",
+		"HH": "15", "hh": "03", "h": "3", "mm": "04", "m": "4", "ss": "05", "s": "5", "A": "PM", "a": "pm",
+		"Z": "-07:00", "ZZ": "-0700",
 	}
 )
 

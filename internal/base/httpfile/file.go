@@ -176,7 +176,8 @@ func (s *source) readRequestLine(lines []line) (q *request, rest []line, err err
 			continue
 		}
 		part := strings.TrimSpace(rest[0].text)
-		isAnnounced := strings.ContainsAny(text[len(text)-1:], "/?&") && !strings.HasPrefix(rest[0].text, part) && !headerLine.MatchString(part)
+		isIndented := !strings.HasPrefix(rest[0].text, part)
+		isAnnounced := strings.ContainsAny(text[len(text)-1:], "/?&") && isIndented && !headerLine.MatchString(part)
 		if !isAnnounced && !strings.ContainsAny(part[:1], "/?&") {
 			break
 		}

@@ -144,7 +144,8 @@ func TestBodies(t *testing.T) {
 		"POST /x\nContent-Type: application/x-ndjson\n\n{}\n{}":                           "{}\n{}\n",
 		"POST /x\nContent-Type: multipart/mixed; boundary=b\n\n--b\n\n< body.json\n--b--": "--b\r\n\r\n[1]\r\n--b--",
 		"POST /x\nX-REQUEST-TYPE: GraphQL\n\nmutation { pay }":                            `{"query":"mutation { pay }","variables":{}}`,
-		"GRAPHQL /x\n\nquery A { b }\n\n{\"c\": {{$caller}}}":                             `{"query":"query A { b }","operationName":"A","variables":{"c": 12}}`,
+		"GRAPHQL /x\n\nquery A { b }\n\n{\"c\": {{$caller}}}": "" +
+			`{"query":"query A { b }","operationName":"A","variables":{"c": 12}}`,
 	} {
 		got, err := read(write(t, text))
 		require.NoError(t, err, text)

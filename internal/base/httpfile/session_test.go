@@ -129,7 +129,8 @@ func TestRandomValuesFollowTheSeed(t *testing.T) {
 	draw := func(seed uint64) []string {
 		sent, err := (&httpfile.Session{Seed: seed}).Prepare(all[0], noon)
 		require.NoError(t, err)
-		require.Regexp(t, `^([0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12} ){4}\d{1,3} 7 -2 [0-9a-f]{4}$`, bodyOf(sent))
+		require.Regexp(t, `^([0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12} ){4}\d{1,3} 7 -2 [0-9a-f]{4}$`,
+			bodyOf(sent))
 		return strings.Fields(bodyOf(sent))
 	}
 	values := draw(1)

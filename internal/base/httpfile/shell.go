@@ -111,7 +111,7 @@ func (c *commands) takeBash(text string) (rest string, err error) {
 // takeCharacter takes a byte at which bash would substitute, or a whole {{variable}}.
 func (c *commands) takeCharacter(text string) (rest string, err error) {
 	if substitution.MatchString(text) {
-		return "", fmt.Errorf("%.20q needs a shell: want the value itself or a {{variable}}, and the bash or cmd form, not PowerShell's", text)
+		return "", fmt.Errorf("%.20q needs a shell: want the value or a {{variable}}, in the form of bash or cmd, not PowerShell", text)
 	}
 	size := max(1, len(wordReference.FindString(text)))
 	c.write(text[:size])

@@ -5,8 +5,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"locksim/internal/base/httpfile"
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 )
 
@@ -34,7 +37,8 @@ func (r *run) locksFor(x *evidence.Exchange) bool {
 // worksAfter reports whether a solo run changes anything once a request has been sent, and before a moment if that has happened.
 func (r *run) worksAfter(x *evidence.Exchange, until evidence.Moment) bool {
 	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
-		return x.Sent.Before(q.Sent) && (!until.Happened() || q.Sent.Before(until)) && (q.WritesData() || q.Hold != nil || r.IsLockRequest(q))
+		inTime := x.Sent.Before(q.Sent) && (!until.Happened() || q.Sent.Before(until))
+		return inTime && (q.WritesData() || q.Hold != nil || r.IsLockRequest(q))
 	})
 }
 
@@ -134,6 +138,27 @@ func (d *discovery) describeRedirect(solo *run, i int) {
 			Reason:   "redirects are not followed; send that address with --request",
 			Blocking: repeatsRequest && !solo.locksFor(x) || !solo.worksAfter(solo.Exchanges[0], until)})
 	}
+}
+
+// addPauseAfterLogin lets a second caller log in to the same copy, so that its next request arrives just as that is paused before q.
+func (p *planner) addPauseAfterLogin(q *evidence.Request, pause fault.Action, horizon time.Duration) {
+	work := p.solo.exchangeAt(q.Client, q.Sent)
+	if work == nil || work.Position == 0 || !p.solo.Exchanges[work.Position-1].Login || !p.allows(experiment.Pause) {
+		return
+	}
+	c := p.solo.source.at(q.Sent.At-hop/10, pause) // The login shifts the numbers of the requests, so the time places the fault.
+	c.Again, c.Horizon = q.Sent.At-work.Sent.At+hop/10, horizon
+	isEarly := func(x *evidence.Exchange) bool {
+		return x.Position == work.Position && work.Sent.At < x.Sent.At && x.Sent.At < q.Sent.At
+	}
+	p.experiments = append(p.experiments, job{fault: experiment.Pause, counts: (*run).damagesData, run: func(w *worker) {
+		r := w.try(c)
+		if i := slices.IndexFunc(r.Exchanges, isEarly); i >= 0 { // A second login is faster, since it finds the connections open.
+			later := c
+			later.Again += q.Sent.At - r.Exchanges[i].Sent.At + hop/10
+			w.try(later)
+		}
+	}})
 }
 
 // isSession reports whether a login has set a key that outlasts it, and that no other caller uses.

@@ -29,24 +29,27 @@ func typing(t *testing.T, arguments ...string) func(*explore.Target) {
 	return func(target *explore.Target) { target.Program.Requests = reader.Requests() }
 }
 
-// serveBytes answers each connection once, and then closes it.
 func serveBytes(p *guesttest.Process, answer func(request string) string) {
-	listener, buffer := p.Listen(":80"), make([]byte, 1024)
-	for {
-		conn := listener.Accept()
-		if conn == nil {
-			p.Wait(listener.Readable, 5*time.Second)
-			if p.TakeSignal() {
-				p.Exit(guest.Exit{Code: guest.Terminated})
-			}
-			continue
-		}
-		if n, err := conn.Read(buffer); err == nil {
-			if err := conn.Write([]byte(answer(string(buffer[:n]))), guest.Caller{}); err != nil {
-				p.Log(err.Error())
-			}
-		}
-		conn.Close()
+	listener := p.Listen(":80")
+	for !p.TakeSignal() {
+		p.Wait(listener.Readable, 5*time.Second)
+		answerOne(p, listener, answer)
+	}
+}
+
+// answerOne answers a connection if one is waiting, and then closes it.
+func answerOne(p *guesttest.Process, listener guest.Listener, answer func(request string) string) {
+	conn, buffer := listener.Accept(), make([]byte, 1024)
+	if conn == nil {
+		return
+	}
+	defer conn.Close()
+	n, err := conn.Read(buffer)
+	if err == nil {
+		err = conn.Write([]byte(answer(string(buffer[:n]))), guest.Caller{})
+	}
+	if err != nil {
+		p.Log(err.Error())
 	}
 }
 
@@ -105,7 +108,8 @@ func locked(job recipe.Job) func(*guesttest.Process, string) int {
 const (
 	// The path does not give the login away.
 	enter     = "POST /enter user=ann&password=right"
-	withToken = "# @name in\n# @no-cookie-jar\nPOST /enter\n\nuser=ann&password=right\n###\nPOST /pay\nAuthorization: {{in.response.body.$.token}}"
+	withToken = "# @name in\n# @no-cookie-jar\nPOST /enter\n\nuser=ann&password=right\n###\n" +
+		"POST /pay\nAuthorization: {{in.response.body.$.token}}"
 )
 
 func TestLockBehindALogin(t *testing.T) {
@@ -132,11 +136,13 @@ func TestFailedLoginCannotPass(t *testing.T) {
 		"401":       {"", []string{wrong, "POST /pay"}, "the rest of POST /login: without any fault it gets 401"},
 		"no cookie": {"", []string{enter, "# @no-cookie-jar\nPOST /pay"}, "the rest of POST /pay: without any fault it gets 401"},
 		"403":       {response(403, "", ""), []string{strings.Replace(enter, "right", "wrong", 1), "POST /pay"}, "it gets 403"},
-		"redirect":  {response(302, "Location: /login?next=/\r\n", ""), []string{enter, "# @no-cookie-jar\nPOST /pay"}, "Found to /login?next=/"},
-		"200":       {response(200, "", "denied"), []string{wrong, "POST /pay"}, "no lock is taken and no data written after the login"},
+		"redirect": {response(302, "Location: /login?next=/\r\n", ""), []string{enter, "# @no-cookie-jar\nPOST /pay"},
+			"Found to /login?next=/"},
+		"200": {response(200, "", "denied"), []string{wrong, "POST /pay"}, "no lock is taken and no data written after the login"},
 		"no token": {response(200, "", "{}"), []string{strings.Replace(withToken, "right", "wrong", 1)},
 			"the requests that use the response to POST /enter: without any fault it gets 200 OK, and that has no JSON value $.token"},
-		"trailing slash": {response(307, "Location: /pay/\r\n", ""), []string{"POST /a user=ann", "POST /pay"}, "redirects are not followed"},
+		"trailing slash": {response(307, "Location: /pay/\r\n", ""), []string{"POST /a user=ann", "POST /pay"},
+			"redirects are not followed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := test(t, shop{work: locked(recipe.Job{}), refusal: c.refusal}.run, typing(t, c.requests...))
@@ -237,4 +243,40 @@ func TestHTTP2IsNamed(t *testing.T) {
 	require.Contains(t, test(t, speaks(settings, grpc, grpc), pay).text, named)
 	require.NotContains(t, test(t, speaks(settings, response(200, "", ""), ""), pay).text, named)
 	require.NotContains(t, test(t, speaks("", "", ""), pay).text, named)
+}
+
+func TestSecondCallerLogsInBeforeAPause(t *testing.T) {
+	t.Parallel()
+	met := false
+	test(t, func(p *guesttest.Process) {
+		listener, logins := p.Listen(":80"), 0
+		var serve func(limit time.Duration)
+		serve = func(limit time.Duration) {
+			p.Wait(listener.Readable, limit)
+			if p.TakeSignal() {
+				p.Exit(guest.Exit{Code: guest.Terminated})
+			}
+			answerOne(p, listener, func(request string) string {
+				if strings.HasPrefix(request, "POST /login") {
+					logins++
+					if logins == 1 {
+						p.Sleep(20 * time.Millisecond) // It connects to its database.
+					}
+				} else if p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 10000) == "OK" {
+					began := p.Monotonic()
+					for end := began + 200*time.Millisecond; p.Monotonic() < end; {
+						serve(end - p.Monotonic())
+					}
+					p.Redis("INCR", "paid")
+					met = met || logins == 2 && listener.Readable() && p.Monotonic() > began+10*time.Second
+					recipe.Unlock(p)
+				}
+				return response(http.StatusOK, "", "")
+			})
+		}
+		for {
+			serve(5 * time.Second)
+		}
+	}, typing(t, "POST /login", "POST /pay"))
+	require.True(t, met, "no second caller waited with its work for a copy whose lease had expired")
 }

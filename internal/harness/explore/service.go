@@ -185,12 +185,8 @@ func (p *planner) addSameProcess(requests []*evidence.Request) {
 		if expiry := at.expiry(); r.Hold != nil && !paused[at.lock] && r.Sent.At < expiry && expiry-r.Sent.At < judge.Eternity {
 			paused[at.lock] = true
 			pause := fault.Pause(r.Client, fault.GC, expiry-r.Sent.At+2*hop)
-			c, x := at.with(pause), p.solo.Exchanges[0]
-			// The second caller has to log in before the pause. That shifts the numbers of the requests, so the time places the fault.
-			if work := p.solo.exchangeAt(r.Client, r.Sent); work != nil && work.Position > 0 && p.solo.Exchanges[work.Position-1].Login {
-				c, x = p.solo.source.at(r.Sent.At-hop/10, pause), work
-			}
-			add(experiment.Pause, c, r.Sent.At-x.Sent.At, expiry+2*p.tail)
+			add(experiment.Pause, at.with(pause), r.Sent.At-p.solo.Exchanges[0].Sent.At, expiry+2*p.tail)
+			p.addPauseAfterLogin(r, pause, expiry+2*p.tail)
 		}
 	}
 }

@@ -53,7 +53,8 @@ func (x *exchange) mayBeLogin() bool {
 	changes := func(title string) bool {
 		return !strings.HasPrefix(title, "GET ") && !strings.HasPrefix(title, "HEAD ")
 	}
-	isLoggedIn := slices.ContainsFunc(x.visitor.exchanges[:x.Position], func(y *evidence.Exchange) bool { return y.Login && changes(y.Text) })
+	logsIn := func(earlier *evidence.Exchange) bool { return earlier.Login && changes(earlier.Text) }
+	isLoggedIn := slices.ContainsFunc(x.visitor.exchanges[:x.Position], logsIn)
 	return !isLoggedIn && slices.ContainsFunc(x.visitor.host.program.Requests[x.Position+1:], func(text string) bool {
 		return changes(httpfile.ParseTemplate(text).Wire)
 	})

@@ -134,10 +134,11 @@ func (v *visitor) send() {
 		v.waiting = append(v.waiting, v)
 		return
 	}
-	x := &exchange{visitor: v, template: template, request: request, inbox: protocol.Inbox{Data: []byte(text)}, Exchange: &evidence.Exchange{
+	x := &exchange{visitor: v, template: template, request: request, inbox: protocol.Inbox{Data: []byte(text)}}
+	x.Exchange = &evidence.Exchange{
 		Client: h.Name(), Position: v.next, Text: request.Method + " " + request.RequestURI, Retry: v.retrying, Sent: h.now(),
 		Login: template.Login,
-	}}
+	}
 	v.exchanges = append(v.exchanges[:v.next], x.Exchange)
 	v.open++
 	l.backlog = append(l.backlog, x)
