@@ -15,7 +15,7 @@ var acceptsTwice = Rule{
 	Doc: `Without any fault, two overlapping HTTP requests both get a status below 400, although the
 second is refused if it comes after the first.
 
-It applies to a single --request whose work is done by the time of its response.`,
+It applies to a single --request, or one after a login, whose work is done by the time of its response.`,
 	Causes:  []string{"a check before the acquire", "check, then act, without a lock"},
 	Fix:     "check the state after acquiring the lock, or make the write conditional and answer by its result.",
 	explain: naming(explainDoubleAcceptance),
@@ -34,11 +34,14 @@ func explainDoubleAcceptance(run *judge.Run, d judge.DoubleAcceptance) *Violatio
 	return v
 }
 
-// readsWritten returns a key other than a lock that a request reads and that the run writes, or "".
+// readsWritten returns a key other than a lock that a request reads and that the run writes outside its logins, or "".
 func readsWritten(run *judge.Run, r *evidence.Request) string {
 	for _, read := range r.Effects {
 		writes := func(e evidence.Effect) bool { return e.Kind == evidence.Write && e.Key == read.Key }
-		written := func(other *evidence.Request) bool { return slices.ContainsFunc(other.Effects, writes) }
+		written := func(other *evidence.Request) bool {
+			logsIn := slices.ContainsFunc(run.Exchanges, func(x *evidence.Exchange) bool { return x.Login && x.Spans(other) })
+			return !logsIn && slices.ContainsFunc(other.Effects, writes)
+		}
 		if read.Kind == evidence.Read && !run.LockKeys.Match(read.Key) && slices.ContainsFunc(run.Requests, written) {
 			return read.Key
 		}
