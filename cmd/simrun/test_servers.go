@@ -27,6 +27,7 @@ type serverFlags struct {
 	single                    redis.SetNX
 	cluster, kubernetes, etcd bool
 	zookeeper, consul         bool
+	mongodb                   bool
 	store                     resource.Store
 	redisVersion              string
 	databaseFlags
@@ -46,6 +47,7 @@ func (s *serverFlags) flags(f *pflag.FlagSet) {
 	f.BoolVar(&s.etcd, "etcd", false, "serve a three-node etcd instead of Redis")
 	f.BoolVar(&s.zookeeper, "zookeeper", false, "serve a three-node ZooKeeper beside Redis")
 	f.BoolVar(&s.consul, "consul", false, "serve a three-node Consul beside Redis")
+	f.BoolVar(&s.mongodb, "mongodb", false, "add a private, empty MongoDB server; --setup fills it")
 	for _, o := range option.Flags(&s.store) {
 		if o.Name == "check" {
 			f.Var(&setting{&s.store, o}, "store", "what the HTTP server checks on each write")
@@ -56,7 +58,11 @@ func (s *serverFlags) flags(f *pflag.FlagSet) {
 
 func (s *serverFlags) deployment() (harness.Deployment, error) {
 	system, err := s.system()
-	if err == nil && s.database == nil {
+	switch {
+	case err != nil || s.database != nil:
+	case s.mongodb:
+		err = s.useMongoDB()
+	default:
 		err = s.readDatabase(s.set)
 	}
 	return harness.Deployment{

@@ -7,6 +7,10 @@ import (
 
 // databaseGap returns what cannot be tested of a real database.
 func databaseGap(db database.Resource) explore.Gap {
+	if db.Name() == database.MongoDBName {
+		return explore.Gap{What: "MongoDB failover and reads from secondaries",
+			Reason: "the replica set has one member, so no write is rolled back and no read is stale, whatever their concerns"}
+	}
 	const restart = "a restart ends all sessions but keeps every commit"
 	title := Databases[db.Name()].Title
 	if db.Setup().Standby {

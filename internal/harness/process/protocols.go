@@ -9,6 +9,7 @@ import (
 	"locksim/internal/harness/protocol/consul"
 	"locksim/internal/harness/protocol/etcd"
 	"locksim/internal/harness/protocol/kubernetes"
+	"locksim/internal/harness/protocol/mongodb"
 	"locksim/internal/harness/protocol/mysql"
 	"locksim/internal/harness/protocol/postgres"
 	"locksim/internal/harness/protocol/redis"
@@ -22,6 +23,7 @@ import (
 // protocols lists the wire protocols. The first that serves a connection gets it.
 var protocols = []protocol.Protocol{
 	amqp.Protocol{},
+	mongodb.Protocol{},
 	postgres.Protocol{},
 	mysql.Protocol{},
 	etcd.Protocol{},
@@ -39,7 +41,7 @@ type otherServer struct{ name, remedy string }
 // protocol serves a connection.
 var otherServers = map[string]otherServer{
 	"2379": {"etcd", "use --etcd"}, "5432": {"PostgreSQL", "use --postgres"}, "5672": {name: "AMQP other than 0-9-1"},
-	"9042": {name: "Cassandra"}, "9092": {name: "Kafka"}, "11211": {name: "memcached"}, "27017": {name: "MongoDB"},
+	"9042": {name: "Cassandra"}, "9092": {name: "Kafka"}, "11211": {name: "memcached"}, "27017": {"MongoDB", "use --mongodb"},
 }
 
 // usualPlaces names the real databases that a test can add by itself, by their default ports and the files of their sockets.

@@ -20,12 +20,13 @@ func Kinds() []catalog.Entry[models.Resource] {
 	return []catalog.Entry[models.Resource]{
 		{Name: PostgresName, New: func() models.Resource { return new(Postgres) }},
 		{Name: MySQLName, New: func() models.Resource { return new(MySQL) }},
+		{Name: MongoDBName, New: func() models.Resource { return new(MongoDB) }},
 	}
 }
 
 // Setup is the data that each run starts with, and the checks that it ends with.
 type Setup struct {
-	// Schema is the SQL that creates and fills the tables.
+	// Schema is the SQL that creates and fills the tables. For MongoDB it is commands in Extended JSON, one on each line.
 	Schema string `yaml:"schema"`
 	// Invariants are queries that must return true after each run.
 	Invariants []string `yaml:"invariants,omitempty"`
@@ -48,6 +49,8 @@ func (s Setup) check(product string) error {
 	switch {
 	case s.Pooler != "" && (s.Pooler != TransactionMode || product != PostgresName):
 		return fmt.Errorf("%s: pooler %.200q: want %s, and only with %s", product, s.Pooler, TransactionMode, PostgresName)
+	case product == MongoDBName && (s.Standby || len(s.Invariants) > 0):
+		return fmt.Errorf("%s: want neither standby nor invariants, which are for SQL databases", product)
 	case s.Lag < 0 || s.Lag > 0 && !s.Standby:
 		return fmt.Errorf("%s: lag %v: want 0s or more, and only with standby: true", product, s.Lag)
 	}
@@ -97,3 +100,21 @@ func (MySQL) With(s Setup) Resource { return MySQL(s) }
 
 // Open implements [models.Resource].
 func (d MySQL) Open(w *sim.World) (*sim.Server, error) { return open(w, d) }
+
+// MongoDBName is the name of [MongoDB] in a spec, and of its machine in a run.
+const MongoDBName = "mongodb"
+
+// MongoDB is a replica set of one member.
+type MongoDB Setup
+
+// Name implements [models.Resource].
+func (MongoDB) Name() string { return MongoDBName }
+
+// Setup implements [Resource].
+func (d MongoDB) Setup() Setup { return Setup(d) }
+
+// With implements [Resource].
+func (MongoDB) With(s Setup) Resource { return MongoDB(s) }
+
+// Open implements [models.Resource].
+func (d MongoDB) Open(w *sim.World) (*sim.Server, error) { return open(w, d) }

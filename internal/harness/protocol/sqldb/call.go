@@ -30,6 +30,8 @@ type Call struct {
 	written time.Duration
 	// Rejected means that its reply is an injected error.
 	Rejected bool
+	// Background means that a driver sends it to watch the server. It crosses the network, but is no request of the program.
+	Background bool
 	// Played is the recorded call whose answer it gets without being executed, or nil. playedParts counts what it has got of that.
 	Played      *database.Statement
 	playedParts int
@@ -72,11 +74,14 @@ func (c *Call) verb() string {
 }
 
 // Add adds a statement. Filled is its SQL with the values in place of the parameters.
-func (c *Call) Add(sql, filled string) {
+func (c *Call) Add(sql, filled string) { c.AddTokens(c.product.Split(sql), filled) }
+
+// AddTokens is Add for a statement that has been split already.
+func (c *Call) AddTokens(tokens sqltext.Tokens, filled string) {
 	if c.identity != "" {
 		c.Tokens, c.identity = append(c.Tokens, ";"), c.identity+"; "
 	}
-	c.Tokens, c.identity = append(c.Tokens, c.product.Split(sql)...), c.identity+filled
+	c.Tokens, c.identity = append(c.Tokens, tokens...), c.identity+filled
 	c.Shape, c.Text = c.Tokens.String(), Shorten(c.identity, 240)
 }
 

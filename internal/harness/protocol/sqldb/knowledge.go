@@ -2,6 +2,7 @@ package sqldb
 
 import (
 	"slices"
+	"strings"
 
 	"locksim/internal/harness/evidence"
 )
@@ -12,6 +13,8 @@ type knowledge struct {
 	views map[viewKey]view
 	// misses holds the queries that found no row.
 	misses []*Call
+	// readers holds the calls that have returned each row of a schemaless table, under keys without a column.
+	readers map[viewKey][]*Call
 	// inserted holds the last committed insert of each row.
 	inserted map[string]insertion
 }
@@ -39,6 +42,9 @@ func (k *knowledge) learnFromReads(c *Call) {
 		return
 	}
 	for _, read := range c.reads {
+		if id := (viewKey{client: c.Client, row: read.key}); read.table.Schemaless {
+			k.readers[id] = append(k.readers[id], c)
+		}
 		for _, column := range read.table.Columns {
 			id := viewKey{c.Client, read.key, column}
 			// A total does not update what the client has read of a single row.
@@ -46,6 +52,23 @@ func (k *knowledge) learnFromReads(c *Call) {
 			summary := known && seen.read.Shape != c.Shape && c.Tokens.Aggregates()
 			if !summary && c.Tokens.Returns(read.table.Name, column) {
 				k.views[id] = view{read.Old.text(column), c.Request}
+			}
+		}
+	}
+}
+
+// learnAbsence notes that a client has seen a row without a column, if it read the row before any row had that.
+func (k *knowledge) learnAbsence(ch change, column string) {
+	id := viewKey{ch.call.Client, ch.key, column}
+	if _, known := k.views[id]; known {
+		return
+	}
+	for _, c := range slices.Backward(k.readers[viewKey{client: id.client, row: id.row}]) {
+		// A call that has returned a nested document has returned all that it may come to contain.
+		for end := len(column); end > 0; end = strings.LastIndex(column[:end], ".") {
+			if c.Tokens.Returns(ch.table.Name, column[:end]) {
+				k.views[id] = view{read: c.Request}
+				return
 			}
 		}
 	}

@@ -20,6 +20,8 @@ type layout struct {
 	Times []string `json:"times,omitempty"`
 	// Expires means that the only one of Times is the end of the lease. Otherwise they are heartbeats.
 	Expires bool `json:"expires,omitempty"`
+	// Lifetime is how long after that time the lease ends, because the server deletes its row.
+	Lifetime time.Duration `json:"lifetime,omitempty"`
 	// Free holds, by column, the states of which any one means that nobody has the lease.
 	Free map[string][]string `json:"free,omitempty"`
 	// Lapses means that the acquire compares one of Times, and so takes over an old lease.
@@ -78,7 +80,8 @@ func (l *layout) expiryOf(r Row) (expiry time.Duration, known bool) {
 	if !l.Expires || len(l.Times) == 0 {
 		return 0, false
 	}
-	return r.time(l.Times[0])
+	stored, known := r.time(l.Times[0])
+	return stored + l.Lifetime, known
 }
 
 // isChangedBy reports whether a change may acquire, renew or release the lease.
@@ -117,6 +120,9 @@ func layoutTakenBy(ch change) *layout {
 	}
 	l.Times = prefer(l.Times, ch.Tokens.Orders)
 	l.Lapses = slices.ContainsFunc(l.Times, ch.Tokens.Orders)
+	if !l.Expires && !l.Lapses && slices.Contains(l.Times, ch.table.Swept) {
+		l.Times, l.Expires, l.Lifetime = []string{ch.table.Swept}, true, ch.table.Lifetime
+	}
 	if len(l.Owners) == 0 && !l.Expires && !l.Lapses { // Beside an owner, a number that changes is a version.
 		l.Owners = filter(numbers, ch.checks)
 	}
@@ -159,7 +165,8 @@ func (ch change) timeOf(column string) time.Duration {
 }
 
 func (ch change) usesClientClock(column string) bool {
-	return ch.Tokens.Has(column) && !ch.Tokens.UsesServerClock() && slices.Equal(ch.Tokens, ch.call.Tokens)
+	sentByClient := ch.Translation != nil || slices.Equal(ch.Tokens, ch.call.Tokens)
+	return ch.Tokens.Has(column) && !ch.Tokens.UsesServerClock() && sentByClient
 }
 
 func filter(all []string, keep func(string) bool) []string {

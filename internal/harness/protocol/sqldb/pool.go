@@ -50,6 +50,13 @@ func (p *pool) take(product *Product, setup database.Setup) (*pooled, error) {
 	if db := p.takeIdle(product, setup); db != nil {
 		return db, nil
 	}
+	if db := p.takeReloadable(product); db != nil {
+		db.schema = setup.Schema
+		if err := db.Instance.(Reloadable).Load(setup.Schema); err != nil {
+			return nil, errors.Join(err, p.discard(db))
+		}
+		return db, nil
+	}
 	db, err := product.Start(setup.Schema, false)
 	if err != nil {
 		<-p.busy
@@ -62,6 +69,27 @@ func (p *pool) take(product *Product, setup database.Setup) (*pooled, error) {
 		}
 	}
 	return started, nil
+}
+
+// takeForBuilding returns an instance whose schema may change. It is the pool's only if its product reloads.
+func (p *pool) takeForBuilding(product *Product, setup database.Setup) (*pooled, error) {
+	if product.Reloads {
+		return p.take(product, setup)
+	}
+	db, err := product.Start(setup.Schema, true)
+	return &pooled{Instance: db}, err
+}
+
+func (p *pool) takeReloadable(product *Product) *pooled {
+	p.Lock()
+	defer p.Unlock()
+	i := slices.IndexFunc(p.idle, func(db *pooled) bool { return db.product == product })
+	if i < 0 || !product.Reloads {
+		return nil
+	}
+	db := p.idle[i]
+	p.idle = slices.Delete(p.idle, i, i+1)
+	return db
 }
 
 func (p *pool) takeIdle(product *Product, setup database.Setup) *pooled {

@@ -20,6 +20,11 @@ type Table struct {
 	Columns, Key []string
 	// NaturalKey holds the columns of the first unique key that the server does not generate.
 	NaturalKey []string
+	// Schemaless means that each row has its own columns. Columns then grows, and holds those of all rows reported so far.
+	Schemaless bool
+	// Swept is the column by which the server deletes rows, Lifetime after the time in it, or "".
+	Swept    string
+	Lifetime time.Duration
 }
 
 // Row holds a row's values by column. It is nil for a row that does not exist.
@@ -52,6 +57,8 @@ type Report struct {
 	XID string
 	// Statement is the one that made a change, if that is inside a function.
 	Statement string
+	// Translation is the statement that made a change, if the server's language is not SQL. It names the columns of this row.
+	Translation sqltext.Tokens `json:"-"`
 
 	table *Table
 	key   string
@@ -117,6 +124,11 @@ func (s *Server) newChange(x *Session, report Report) change {
 	ch := change{Report: report, call: c, Tokens: c.Tokens, wall: s.wall()}
 	if report.Statement != "" {
 		ch.Tokens = s.product.Split(report.Statement)
+	} else if report.Translation != nil {
+		ch.Tokens = report.Translation
+	}
+	for _, column := range ch.table.Columns {
+		s.known.learnAbsence(ch, column)
 	}
 	for _, column := range ch.table.Columns {
 		if ch.sets(column) {
@@ -129,6 +141,9 @@ func (s *Server) newChange(x *Session, report Report) change {
 // sets reports whether a change writes a column. Comparing values is not enough:
 // in a lost update, both clients often write the same value.
 func (ch change) sets(column string) bool {
+	if ch.table.Schemaless && ch.Old[column] == nil && ch.New[column] == nil {
+		return false
+	}
 	if ch.Old == nil || ch.New == nil || ch.Old.text(column) != ch.New.text(column) {
 		return true
 	}
@@ -143,6 +158,9 @@ func (ch change) images() (images []evidence.Image) {
 		return nil
 	}
 	for _, column := range ch.table.Columns {
+		if ch.table.Schemaless && ch.Old[column] == nil && ch.New[column] == nil {
+			continue
+		}
 		images = append(images, evidence.Image{Key: ch.key, Field: column, Old: ch.Old.text(column), New: ch.New.text(column)})
 	}
 	return images

@@ -66,12 +66,12 @@ func (p *Product) ServerOf(w *sim.World) *Server {
 	}
 	s := &Server{Setup: found.Setup, product: p, machine: found, node: found.Node, log: sim.PerRun[evidence.Log](w),
 		random: w.Stream(p.Name), leases: map[string]*evidence.Claim{}, lockKeys: map[string][]string{}, written: map[string]*Table{},
-		known: knowledge{views: map[viewKey]view{}, inserted: map[string]insertion{}}}
+		known: knowledge{views: map[viewKey]view{}, readers: map[viewKey][]*Call{}, inserted: map[string]insertion{}}}
 	var err error
 	finish := s.finish
 	if s.Building {
-		s.db, finish = &pooled{}, s.finishBuilding
-		s.db.Instance, err = p.Start(s.Schema, true)
+		finish = s.finishBuilding
+		s.db, err = instances.takeForBuilding(p, s.Setup)
 	} else {
 		s.db, err = instances.take(p, s.Setup)
 	}
@@ -101,14 +101,20 @@ func (s *Server) noteProgress() {
 	s.progress = []string{schema, commits}
 }
 
-// finishBuilding keeps the schema if any program has connected, and stops the real server.
+// finishBuilding keeps the schema if any program has connected, and stops the real server unless it can be loaded again.
 func (s *Server) finishBuilding() (err error) {
 	if !s.failed && len(s.sessions) > 0 {
 		if err = s.terminateAll(); err == nil {
 			s.machine.Built.Schema, err = s.db.Dump()
 		}
 	}
-	return errors.Join(err, s.db.Close())
+	switch {
+	case !s.product.Reloads:
+		return errors.Join(err, s.db.Close())
+	case s.failed || err != nil:
+		return errors.Join(err, instances.discard(s.db))
+	}
+	return instances.put(s.db)
 }
 
 // must fails the run if the real server has failed. The world turns a panic of

@@ -200,7 +200,9 @@ func (s *Server) complete(x *Session) {
 		c.StillHeld = s.heldAfterUnlock(x)
 	}
 	x.current, c.Reply = nil, cmp.Or(c.Reply, "OK")
-	c.client.Executed(c.Request)
+	if !c.Background {
+		c.client.Executed(c.Request)
+	}
 }
 
 func (s *Server) terminateAll() error {
@@ -233,6 +235,9 @@ func (s *Server) Crash(how faults.Crash) {
 // endSessions ends all sessions and their locks. Killed means that the kernel has closed their connections.
 func (s *Server) endSessions(killed bool, lose func(*evidence.Claim)) {
 	s.must(s.terminateAll())
+	if db, ok := s.db.Instance.(Restartable); ok {
+		s.must(db.Restart())
+	}
 	for _, x := range s.sessions {
 		for _, lock := range x.locks {
 			lose(lock.claim)

@@ -35,6 +35,8 @@ type Product struct {
 	Unlocks []string
 	// HidesLockedRows means that a row is not reported as read while a statement waits for it, or skips it.
 	HidesLockedRows bool
+	// Reloads means that its instances are [Reloadable], and can undo whatever a building run does.
+	Reloads bool
 }
 
 // Instance is a running server with a schema, and a session that observes it. It is for one goroutine at a time.

@@ -25,7 +25,7 @@ func (r *Recipe) find() (tools, error) {
 		return tools{}, r.missing("the server, " + r.Install + ", or set " + r.Variable + " to the folder that has " + strings.Join(r.Programs, " and "))
 	}
 	compiler, err := exec.LookPath(cmp.Or(os.Getenv("CC"), "cc"))
-	if err != nil {
+	if err != nil && r.Library != "" {
 		return tools{}, r.missing("a C compiler; install one (apt install gcc libc6-dev), or set CC")
 	}
 	binaries, err := filepath.Abs(folders[i])

@@ -82,6 +82,9 @@ func temporaryFolder() string {
 
 // prepare compiles the library and opens the control socket.
 func (s *server) prepare() (err error) {
+	if s.Library == "" {
+		return handOver(s.folder)
+	}
 	library, control := filepath.Join(s.folder, "step.so"), filepath.Join(s.folder, "control")
 	compile := exec.Command(s.compiler, "-shared", "-fPIC", "-pthread", "-o", library, "-xc", "-", "-ldl")
 	compile.Stdin = strings.NewReader(s.Library)

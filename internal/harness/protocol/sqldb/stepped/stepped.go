@@ -23,6 +23,7 @@ type Recipe struct {
 	// Install says which versions work, and how to get one.
 	Install string
 	// Library is C source. It is compiled to step.so, and speaks the protocol of backend_linux.go over the socket "control".
+	// A server without one has no backends: its product dials Socket, and sends only what cannot block.
 	Library string
 	// Script is run by sh with the folders of the programs and of the server, and then the Settings.
 	// It has to run the server until its standard input ends, and then to remove the folder.

@@ -1,0 +1,100 @@
+package mongodb
+
+import (
+	"slices"
+	"time"
+
+	"go.mongodb.org/mongo-driver/v2/bson"
+
+	"locksim/internal/harness/protocol/mongodb/dialect"
+	"locksim/internal/harness/protocol/mongodb/document"
+	"locksim/internal/harness/protocol/sqldb"
+)
+
+// collection is one that the current run has named. It need not exist.
+type collection struct {
+	*sqldb.Table
+	definition
+	// known holds the table's columns.
+	known map[string]bool
+	// written and redefined tell what a reset has to undo.
+	written, redefined bool
+}
+
+func (db *instance) collectionNamed(table string) *collection {
+	if i := slices.IndexFunc(db.collections, func(c *collection) bool { return c.Path == table }); i >= 0 {
+		return db.collections[i]
+	}
+	c := &collection{known: map[string]bool{"_id": true}, Table: &sqldb.Table{
+		OID: int64(len(db.tables)), Name: table, Path: table, Columns: []string{"_id"}, Key: []string{"_id"}, Schemaless: true,
+	}}
+	c.define(db.initial[table].definition)
+	db.collections, db.tables = append(db.collections, c), append(db.tables, c.Table)
+	return c
+}
+
+func (c *collection) define(d definition) {
+	c.definition, c.Swept, c.NaturalKey = d, "", nil
+	if keys := c.uniqueKeys(); len(keys) > 1 {
+		for _, path := range keys[1] {
+			c.NaturalKey = append(c.NaturalKey, dialect.Column(path))
+		}
+	}
+	if expiring := c.ttlIndexes(); len(expiring) > 0 {
+		c.Swept, c.Lifetime = dialect.Column(expiring[0].path), expiring[0].lifetime
+	}
+}
+
+// uniqueKeys returns the paths of each unique index, that of _id first.
+func (c *collection) uniqueKeys() [][]string {
+	keys := [][]string{{"_id"}}
+	for _, index := range c.indexes {
+		if document.Int(index, "unique") == 0 {
+			continue
+		}
+		var paths []string
+		for _, e := range document.Get[bson.D](index, "key") {
+			paths = append(paths, e.Key)
+		}
+		keys = append(keys, paths)
+	}
+	return keys
+}
+
+// uniqueKeyIn returns those of some fields that identify one document, or nil.
+func (c *collection) uniqueKeyIn(fields bson.D) bson.D {
+	for _, paths := range c.uniqueKeys() {
+		if !slices.ContainsFunc(paths, func(path string) bool { return !document.Has(fields, path) }) {
+			return document.Only(fields, paths...)
+		}
+	}
+	return nil
+}
+
+// noteInsert makes _id the natural key if a client has chosen it, so that a rival's insert may collide.
+func (c *collection) noteInsert(doc bson.D, now time.Duration) {
+	const freshness = 2 * time.Second // An ID has whole seconds, and has to travel.
+	id, isObjectID := document.Get[any](doc, "_id").(bson.ObjectID)
+	generated := isObjectID && (now-time.Duration(id.Timestamp().UnixNano())).Abs() <= freshness
+	if c.NaturalKey == nil && !generated {
+		c.NaturalKey = c.Key
+	}
+}
+
+// rowOf returns a document as a row, and adds its columns to the table.
+func (c *collection) rowOf(doc bson.D) sqldb.Row {
+	if doc == nil {
+		return nil
+	}
+	row := sqldb.Row{}
+	for _, leaf := range document.Leaves(doc) {
+		column := dialect.Column(leaf.Path)
+		if !c.known[column] {
+			c.known[column], c.Columns = true, append(c.Columns, column)
+		}
+		row[column] = leaf.Text
+	}
+	return row
+}
+
+func idOf(doc bson.D) string { return document.Text(document.Get[any](doc, "_id")) }
