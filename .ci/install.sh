@@ -108,6 +108,14 @@ install_mysql() {
 	fi
 }
 
+# install_mongodb sets LOCKSIM_MONGODB to the binaries of MongoDB 8.0, unless it is set.
+install_mongodb() {
+	if [ -z "${LOCKSIM_MONGODB:-}" ]; then
+		install_conda mongodb mongodb=8.0
+		export LOCKSIM_MONGODB=$cache/mongodb/bin
+	fi
+}
+
 # run_suite ARGUMENT... is go test for a suite that runs programs. A test binary does not know its version of wazero,
 # and without it would compile each Go program again instead of sharing simrun's cache.
 run_suite() {

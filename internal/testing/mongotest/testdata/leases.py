@@ -18,8 +18,15 @@ mine = {"_id": "report"} if os.environ.get("BUG") else {"_id": "report", "by": m
 def by_server_clock():
     lapsed = {"$lt": ["$until", "$$NOW"]}
     fields = {"by": me, "until": {"$add": ["$$NOW", TTL * 1000]}}
-    take = [{"$set": {name: {"$cond": [lapsed, value, "$" + name]} for name, value in fields.items()}}]
-    return db.turns.find_one_and_update({"_id": "report"}, take, upsert=True, return_document=True)["by"] == me
+    take = [
+        {"$set": {name: {"$cond": [lapsed, value, "$" + name]} for name, value in fields.items()}}
+    ]
+    return (
+        db.turns.find_one_and_update({"_id": "report"}, take, upsert=True, return_document=True)[
+            "by"
+        ]
+        == me
+    )
 
 
 def by_client_clock():

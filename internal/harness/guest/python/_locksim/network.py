@@ -26,6 +26,9 @@ _OPTIONS = {(socket.SOL_SOCKET, socket.SO_KEEPALIVE): "SO_KEEPALIVE"} | {
     for name in ("TCP_KEEPIDLE", "TCP_KEEPINTVL", "TCP_KEEPCNT", "TCP_USER_TIMEOUT")
     if hasattr(socket, name)
 }
+# Linux takes these flags as a part of a socket's type.
+_CLOEXEC: int = getattr(socket, "SOCK_CLOEXEC", 0)
+_NONBLOCK: int = getattr(socket, "SOCK_NONBLOCK", 0)
 _descriptors = itertools.count(1000)
 _hosts: dict[str, str] = {}  # The host name behind each address that was handed out.
 sockets: "weakref.WeakValueDictionary[int, Socket]" = weakref.WeakValueDictionary()
@@ -45,9 +48,9 @@ class Socket:
         if fileno is not None:
             guards.unsupported("a real socket")
         self.family = socket.AF_INET if family == -1 else family
-        self.type = socket.SOCK_STREAM if type == -1 else type
+        self.type = socket.SOCK_STREAM if type == -1 else type & ~(_CLOEXEC | _NONBLOCK)
         self.proto = proto
-        self.timeout = socket.getdefaulttimeout()
+        self.timeout = 0.0 if type != -1 and type & _NONBLOCK else socket.getdefaulttimeout()
         self.descriptor = next(_descriptors)
         self.dialed = False  # Whether the simulator has a connection or a listener for it.
         self.twin: Socket | None = None  # The other end of a socket pair.

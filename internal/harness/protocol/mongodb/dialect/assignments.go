@@ -135,8 +135,14 @@ func (s Statement) TokensFor(before, after Row, columns []string) sqltext.Tokens
 	if s.Verb == Delete {
 		return s.Tokens(columns)
 	}
+	all := s.assignments()
+	if before == nil { // A new document begins with the values that the filter asks for.
+		for _, e := range Equalities(s.Filter) {
+			all = append(all, assignment{path: e.Key})
+		}
+	}
 	var items []tokens
-	for _, a := range s.assignments() {
+	for _, a := range all {
 		if before == nil || !a.onInsert {
 			for _, column := range a.targets(before, after, columns) {
 				items = append(items, a.tokens(column))
