@@ -51,3 +51,7 @@ func TestAmqplibPublisher(t *testing.T) {
 	program := load(t, "testdata/sell.js", process.Options{Requests: []string{guesttest.Request("POST /sell")}})
 	requirePair(t, harness.Deployment{System: redis.SetNX{}}.Target(program), experiment.Pauses, "releases-foreign-lock", "redis.del")
 }
+
+func BenchmarkPika(b *testing.B) {
+	simruntest.Benchmark(b, "orders.py", "--setup", "python3 orders.py enqueue", "--", "work")
+}

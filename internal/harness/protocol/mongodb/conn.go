@@ -110,11 +110,16 @@ func (c *conn) describe(m wire.Message, from guest.Caller) *sqldb.Call {
 	r, name := &request{Message: m, conn: c, statements: dialect.Statements(m.Body)}, dialect.Name(m.Body)
 	call := c.NewCall(m.Body[0].Key, from)
 	call.Detail, call.Background = r, isMonitoring(m.Body)
-	for _, s := range r.statements {
-		call.AddTokens(s.Tokens(nil), s.Text())
+	if len(r.statements) > 0 {
+		var texts []string
+		for _, s := range r.statements {
+			texts = append(texts, s.Text())
+		}
+		// A batch has the same purpose whatever its size, and each of its changes is reported with tokens of its own.
+		call.AddTokens(r.statements[0].Tokens(nil), strings.Join(texts, "; "))
 	}
-	if len(r.statements) > 1 { // A batch has the same purpose whatever its size.
-		call.Shape = r.statements[0].Tokens(nil).String() + " ; ..."
+	if document.Has(m.Body, "txnNumber") && !document.Has(m.Body, "autocommit") { // The driver may send it again.
+		call.Identity = document.Text(document.Only(m.Body, "lsid", "txnNumber"))
 	}
 	if verb, known := verbs[name]; known {
 		tokens, text := sqltext.Tokens(strings.Fields(verb)), m.Body[0].Key

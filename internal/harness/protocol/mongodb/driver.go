@@ -139,12 +139,7 @@ func (d *driver) answer() (bson.D, error) {
 	case x.deadline <= d.monotonic:
 		return errorReply(maxTimeExpired, "MaxTimeMSExpired", "operation exceeded time limit"), nil
 	}
-	reply, err := d.dispatch()
-	// A query of the observer fails for the same reason as the command would.
-	if refused, ok := errors.AsType[*refusal](err); ok {
-		return refused.reply, nil
-	}
-	return reply, err
+	return d.dispatch()
 }
 
 // refuse makes the test inconclusive.

@@ -2,6 +2,7 @@ package mongodb
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 
@@ -77,7 +78,9 @@ func (d *driver) redefine(c *collection) error {
 func (d *driver) list() (bson.D, error) {
 	x := d.execution
 	entries, err := d.db.all(document.Without(x.command, "cursor"))
-	if err != nil {
+	if refused, ok := errors.AsType[*refusal](err); ok {
+		return refused.reply, nil
+	} else if err != nil {
 		return nil, err
 	}
 	namespace := dialect.Table(x.Body)

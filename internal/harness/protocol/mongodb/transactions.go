@@ -21,6 +21,8 @@ type session struct {
 	id   bson.D
 	// number is its newest txnNumber.
 	number int64
+	// written is the call that has last changed a document outside a transaction, or nil.
+	written *sqldb.Call
 	// open is its transaction, or nil.
 	open *transaction
 }

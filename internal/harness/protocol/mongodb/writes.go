@@ -2,6 +2,7 @@ package mongodb
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -78,7 +79,12 @@ func (d *driver) writeOne(c *collection, s dialect.Statement, command bson.D) (r
 	x, rewritten := d.execution, dialect.Statements(command)[0]
 	var candidates []bson.D
 	if s.Verb != dialect.Insert {
-		if candidates, err = d.find(c, rewritten.Filter, rewritten.Options); err != nil {
+		candidates, err = d.find(c, rewritten.Filter, rewritten.Options)
+		// If the filter is at fault, the server says so in its reply to the write, unless the query has ended the transaction.
+		switch refused, isRefusal := errors.AsType[*refusal](err); {
+		case isRefusal && x.inTransaction:
+			return refused.reply, nil
+		case !isRefusal && err != nil:
 			return nil, err
 		}
 	}
@@ -105,9 +111,13 @@ func (d *driver) writeOne(c *collection, s dialect.Statement, command bson.D) (r
 	}
 	outcome := document.Get[bson.D](reply, "lastErrorObject")
 	count := document.Int(reply, "n") + document.Int(outcome, "n")
-	if count > 0 && !x.inTransaction {
+	retried := document.Has(reply, "retriedStmtIds") || document.Has(reply, "retriedStmtId")
+	if count > 0 && !x.inTransaction && !retried {
 		c.exists = true
 		d.db.commits++
+		if x.session != nil {
+			x.session.written = d.Current()
+		}
 	}
 	if value := document.Get[bson.D](reply, "value"); value != nil {
 		d.Current().ReturnRow([]string{document.Text(value)})
@@ -117,8 +127,9 @@ func (d *driver) writeOne(c *collection, s dialect.Statement, command bson.D) (r
 	switch {
 	case !d.Observed():
 		return reply, nil
-	case document.Has(reply, "retriedStmtIds") || document.Has(reply, "retriedStmtId"):
-		return reply, d.noteRetry(c, rewritten)
+	case retried:
+		d.Current().Repeats = x.session.written
+		return reply, nil
 	case count == 0:
 		return reply, d.noteFailure(c, rewritten, reply, candidates)
 	}
@@ -233,17 +244,8 @@ func (d *driver) noteFailure(c *collection, s dialect.Statement, reply bson.D, c
 			return err
 		}
 	}
-	target := targetOf(c, s)
-	if refused != nil && document.Has(refused.detail, "keyValue") {
-		target = document.Get[bson.D](refused.detail, "keyValue")
-	}
-	return d.noteTarget(c, target)
-}
-
-// noteRetry reports the document of a write that the server had executed before, and has only answered again.
-func (d *driver) noteRetry(c *collection, s dialect.Statement) error {
-	if doc, _ := s.Change.(bson.D); s.Verb == dialect.Insert {
-		return d.noteTarget(c, document.Only(doc, "_id"))
+	if refused != nil { // A duplicate key names the other document.
+		return d.noteTarget(c, document.Get[bson.D](refused.detail, "keyValue"))
 	}
 	return d.noteTarget(c, targetOf(c, s))
 }

@@ -32,6 +32,8 @@ type Call struct {
 	Rejected bool
 	// Background means that a driver sends it to watch the server. It crosses the network, but is no request of the program.
 	Background bool
+	// Repeats is the earlier call whose reply the server has only sent again, or nil.
+	Repeats *Call
 	// Played is the recorded call whose answer it gets without being executed, or nil. playedParts counts what it has got of that.
 	Played      *database.Statement
 	playedParts int

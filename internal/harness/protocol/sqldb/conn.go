@@ -111,6 +111,10 @@ func (c *Conn) receive() {
 	c.inbox.Data = out.data
 	if len(c.pending) > 0 && c.pending[0] == out.completed {
 		c.pending = c.pending[1:]
+		// Only now does the program learn what the first attempt has done, such as acquiring a lease.
+		if first := out.completed.Repeats; first != nil && !first.Received.Happened() {
+			c.client.Received(first.Request)
+		}
 		c.client.Received(out.completed.Request)
 	}
 	if out.closed {

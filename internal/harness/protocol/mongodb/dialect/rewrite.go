@@ -128,10 +128,10 @@ func (r rewriter) expression(value any) any {
 		switch name {
 		case "$literal":
 			return operand
-		case "$match":
+		case "$match", "restrictSearchWithMatch":
 			return r.filter(operand)
-		case "pipeline":
-			return r.pipeline(operand)
+		case "$lookup", "$unionWith":
+			return mapValues(operand, r.argument)
 		case "$facet":
 			return mapValues(operand, func(_ string, stages any) any { return r.pipeline(stages) })
 		}
