@@ -41,7 +41,7 @@ func protectedWrites(r *run, backgrounds map[string]bool) map[string]bool {
 			case effect.Kind == evidence.Read && q.Hold != nil && !q.Has(evidence.Write): // What a script reads on its way stays on the server.
 				readUnderLock[effect.Key] = true
 			case !effect.Data:
-			case backgrounds[signature] && !effect.Declared:
+			case (backgrounds[signature] || r.isOwnJob(q, effect.Key)) && !effect.Declared:
 				unprotected[signature], unprotected[judge.Writer(q, effect)] = true, true
 			case q.Hold != nil || readUnderLock[effect.Key] && !effect.Relative || (effect.Declared || empty) && first.From.Before(q.Sent):
 				protected[signature], protected[judge.Writer(q, effect)] = true, true
@@ -54,6 +54,22 @@ func protectedWrites(r *run, backgrounds map[string]bool) map[string]bool {
 		protected[signature] = false
 	}
 	return protected
+}
+
+// isOwnJob reports whether a write of a service is that of a timer or a consumer: it is part of no request and of no hold, and
+// its actor has read the key for itself. So it owes nothing to what a request has read under the lock.
+func (r *run) isOwnJob(write *evidence.Request, key string) bool {
+	isApart := func(q *evidence.Request) bool {
+		return q.Hold == nil && !slices.ContainsFunc(r.Exchanges, func(x *evidence.Exchange) bool { return x.Spans(q) }) &&
+			!slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool { return h.Client == q.Client && h.Includes(q.Caller) })
+	}
+	if len(r.Exchanges) == 0 || !isApart(write) {
+		return false
+	}
+	reads := func(e evidence.Effect) bool { return e.Kind == evidence.Read && e.Key == key }
+	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+		return q.Sent.Before(write.Sent) && slices.ContainsFunc(q.Effects, reads) && r.Continues(write, q) && isApart(q)
+	})
 }
 
 // ungatedWrites returns the signatures of the writes under the lock that a refused rival makes too, while it omits

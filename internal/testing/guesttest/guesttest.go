@@ -48,12 +48,17 @@ type Process struct {
 	Timeout time.Duration
 	// Anonymous leaves the call sites out, as for a library that acts on its own.
 	Anonymous bool
-	conns     map[string]guest.Conn
+	// Background makes its calls those of another thread.
+	Background bool
+	conns      map[string]guest.Conn
 }
 
 // caller returns the frames of the program: those in test files and in package recipe.
 func (p *Process) caller() guest.Caller {
 	from, pcs := guest.Caller{Thread: 1}, make([]uintptr, 8)
+	if p.Background {
+		from.Thread++
+	}
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs)])
 	for frame, more := frames.Next(); more && !p.Anonymous; frame, more = frames.Next() {
 		if strings.HasSuffix(frame.File, "_test.go") || path.Base(path.Dir(frame.File)) == "recipe" {

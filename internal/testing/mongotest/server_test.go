@@ -85,6 +85,12 @@ func TestAbandonedTransactionEndsAfterAMinute(t *testing.T) {
 	require.Equal(t, []string{"c2 shop.c/1 n=1"}, writes(log))
 }
 
+func TestTransactionThatBeginsAfterItsAbortEndsToo(t *testing.T) {
+	converse(t, nil,
+		[]step{{`'abortTransaction': 1, '$db': 'admin'` + inTransaction(1), "error 251 @0"}, {increment + beginning(1), "1 @0"}},
+		[]step{{increment, "1 @60"}})
+}
+
 func TestRestartAbortsTransactionsAndRemembersRetryableWrites(t *testing.T) {
 	log := converse(t, []string{"at 1s restart mongodb kill"}, []step{
 		{increment + retryable(1), "1 @0"}, {increment + beginning(2), "1 @0"}, {"10s"}, {"reconnect"},

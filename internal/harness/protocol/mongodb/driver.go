@@ -41,6 +41,8 @@ type execution struct {
 	session       *session
 	inTransaction bool
 	transaction   *transaction
+	// superseded means that its session has gone on to a later write or transaction.
+	superseded bool
 	batch
 }
 
@@ -136,6 +138,8 @@ func (d *driver) answer() (bson.D, error) {
 		return errorReply(exceededMemoryLimit, "ExceededMemoryLimit", "Out of memory"), nil
 	case what != "":
 		return d.refuse(what), nil
+	case x.superseded:
+		return errorReply(transactionTooOld, "TransactionTooOld", "a newer transaction has already started on this session"), nil
 	case x.deadline <= d.monotonic:
 		return errorReply(maxTimeExpired, "MaxTimeMSExpired", "operation exceeded time limit"), nil
 	}

@@ -19,13 +19,15 @@ const patience = time.Minute
 
 // The server's error codes that matter here.
 const (
-	namespaceNotFound   = 26
-	cursorNotFound      = 43
-	maxTimeExpired      = 50
-	writeConflict       = 112
-	commandNotSupported = 115
-	exceededMemoryLimit = 146
-	noSuchTransaction   = 251
+	namespaceNotFound    = 26
+	cursorNotFound       = 43
+	maxTimeExpired       = 50
+	writeConflict        = 112
+	commandNotSupported  = 115
+	exceededMemoryLimit  = 146
+	transactionTooOld    = 225
+	transactionCommitted = 256
+	noSuchTransaction    = 251
 )
 
 // link is the only connection to the real server. Sessions and cursors are not bound to a connection.

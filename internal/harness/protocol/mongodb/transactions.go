@@ -55,7 +55,8 @@ func (db *instance) abort(s *session) error {
 		return nil
 	}
 	s.open = nil
-	_, err := db.run(append(document.Of("abortTransaction", 1, "$db", "admin", "writeConcern", unreplicated), s.fields()...), noSuchTransaction)
+	command := append(document.Of("abortTransaction", 1, "$db", "admin", "writeConcern", unreplicated), s.fields()...)
+	_, err := db.run(command, noSuchTransaction, transactionCommitted)
 	return err
 }
 
@@ -117,13 +118,16 @@ func (d *driver) join() error {
 			return err
 		}
 		s.number = number
-		if x.inTransaction && document.Has(body, "startTransaction") {
-			s.open = &transaction{deadline: d.monotonic + transactionLifetime}
-		}
 	}
-	if x.inTransaction && number == s.number {
-		x.transaction = s.open
+	x.superseded = number < s.number
+	if x.superseded || !x.inTransaction {
+		return nil
 	}
+	// It may come after the client's abort, on another connection. The server then begins it all the same.
+	if s.open == nil && document.Has(body, "startTransaction") {
+		s.open = &transaction{deadline: d.monotonic + transactionLifetime}
+	}
+	x.transaction = s.open
 	return nil
 }
 
