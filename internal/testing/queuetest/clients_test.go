@@ -3,6 +3,7 @@
 package queuetest
 
 import (
+	"flag"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -16,6 +17,16 @@ import (
 	"locksim/internal/testing/simruntest"
 	"locksim/models/redis"
 )
+
+// TestMain builds the command only for a benchmark, since no test runs it.
+func TestMain(m *testing.M) {
+	flag.Parse()
+	if flag.Lookup("test.bench").Value.String() == "" {
+		m.Run()
+		return
+	}
+	simruntest.Main(m)
+}
 
 func load(t *testing.T, path string, options process.Options) process.Program {
 	program, err := process.Load(t.Context(), path, options)

@@ -128,7 +128,8 @@ func (db *instance) Dump() (string, error) {
 			if err != nil {
 				return "", err
 			}
-			text.Write(append(line, '\n'))
+			// A saved run would take $name for a parameter.
+			text.WriteString(strings.ReplaceAll(string(line), "$", `\u0024`) + "\n")
 		}
 	}
 	return cmp.Or(text.String(), "\n"), nil // An empty schema would mean that nobody has connected.
