@@ -3,6 +3,7 @@
 package queuetest
 
 import (
+	"flag"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -16,6 +17,16 @@ import (
 	"locksim/internal/testing/simruntest"
 	"locksim/models/redis"
 )
+
+// TestMain builds the command only for a benchmark, since no test runs it.
+func TestMain(m *testing.M) {
+	flag.Parse()
+	if flag.Lookup("test.bench").Value.String() == "" {
+		m.Run()
+		return
+	}
+	simruntest.Main(m)
+}
 
 func load(t *testing.T, path string, options process.Options) process.Program {
 	program, err := process.Load(t.Context(), path, options)
@@ -50,4 +61,8 @@ func TestPikaConsumer(t *testing.T) {
 func TestAmqplibPublisher(t *testing.T) {
 	program := load(t, "testdata/sell.js", process.Options{Requests: []string{guesttest.Request("POST /sell")}})
 	requirePair(t, harness.Deployment{System: redis.SetNX{}}.Target(program), experiment.Pauses, "releases-foreign-lock", "redis.del")
+}
+
+func BenchmarkPika(b *testing.B) {
+	simruntest.Benchmark(b, "orders.py", "--setup", "python3 orders.py enqueue", "--", "work")
 }
