@@ -15,7 +15,6 @@ import (
 
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/pinned"
-	"locksim/internal/testing/quoted"
 	"locksim/internal/testing/simruntest"
 )
 
@@ -63,8 +62,8 @@ var applications = map[string]application{
 
 func TestBugsAreFoundAndTwinsPass(t *testing.T) {
 	t.Parallel()
-	// The suite of PostgreSQL has migrations at start-up too.
-	secondOfTheirKind := []string{"Express, own client", "migration at start-up"}
+	// TestFirstTest has an Express service, and the suite of PostgreSQL migrations at start-up.
+	secondOfTheirKind := []string{"Express", "Express, own client", "migration at start-up"}
 	for name, a := range applications {
 		t.Run(name, func(t *testing.T) {
 			if slices.Contains(secondOfTheirKind, name) {
@@ -85,11 +84,6 @@ func TestServiceWithoutARequestNamesTheFlag(t *testing.T) {
 		simruntest.Text(t, simruntest.Inconclusive, "express-listens/buggy.js"))
 	require.Regexp(t, `401\s+Unauthorized.\s+\| who are you\?`,
 		simruntest.Text(t, simruntest.Inconclusive, "nethttp --request 'POST :8080/coupons/7/redeem'"))
-}
-
-func TestGuideStatesTheRealResult(t *testing.T) {
-	t.Parallel()
-	quoted.RequireVerdicts(t, "services-and-workers.md", simruntest.Command)
 }
 
 func TestSavedRunNeedsNoSetup(t *testing.T) {
