@@ -113,6 +113,7 @@ func (x *Program) loadCommand(ctx context.Context) (guest.Runtime, error) {
 	}
 	switch language := languageOf(in.Executable); {
 	case language != nil:
+		in, x.skip = node.WithoutTSX(in)
 		return language.load(ctx, in, &x.Options)
 	case isGoRun(in):
 		var folder string
