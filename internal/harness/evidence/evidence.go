@@ -313,6 +313,8 @@ type Effect struct {
 	Blind bool
 	// Ambiguous marks a Read that finds the key, and whose reply would be the same whoever owned it.
 	Ambiguous bool
+	// Absent marks a Read that finds no such key, if the protocol knows.
+	Absent bool
 	// Field narrows a Read or a Write to a part of the key's value.
 	Field string
 	// Relative marks a Write that the server computed from the current value,

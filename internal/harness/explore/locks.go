@@ -74,7 +74,7 @@ func (s *subject) candidates(solos ...*run) []*candidate {
 				if effect.Kind != evidence.Grant || claim.Auxiliary || s.Program.Data.Match(claim.Key) || s.Program.Queue.Match(claim.Key) {
 					continue
 				}
-				if isSession(claim, r, solos) {
+				if isSession(claim, r, solos) || r.isCached(claim) {
 					continue
 				}
 				c := &candidate{claim: claim, scene: r, released: claim.Surrendered()}

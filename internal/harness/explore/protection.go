@@ -34,14 +34,15 @@ func protectedWrites(r *run, backgrounds map[string]bool) map[string]bool {
 	// A lock that is released at once, with nothing written, was meant for what follows.
 	first := r.Holds[0]
 	empty := first.To.Happened() && first.To.At-first.From.At <= 10*hop &&
-		!slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.Hold != nil && q.WritesData() })
+		!slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.Hold != nil && q.WritesData() }) &&
+		!r.updatesFileDuring(first)
 	for _, q := range r.Requests {
 		for _, effect := range q.Effects {
 			switch signature := q.Signature(); {
 			case effect.Kind == evidence.Read && q.Hold != nil && !q.Has(evidence.Write): // What a script reads on its way stays on the server.
 				readUnderLock[effect.Key] = true
 			case !effect.Data:
-			case (backgrounds[signature] || r.isOwnJob(q, effect.Key)) && !effect.Declared:
+			case (backgrounds[signature] || r.isOwnJob(q, effect.Key) || r.evictsCache(effect)) && !effect.Declared:
 				unprotected[signature], unprotected[judge.Writer(q, effect)] = true, true
 			case q.Hold != nil || readUnderLock[effect.Key] && !effect.Relative || (effect.Declared || empty) && first.From.Before(q.Sent):
 				protected[signature], protected[judge.Writer(q, effect)] = true, true

@@ -27,27 +27,47 @@ type LostUpdate struct {
 }
 
 // learnDependence finds the origins whose n-th write by one copy differs between runs, although
-// time and chance are masked. What differs then is the data that the copy found.
+// time and chance are masked. What differs then is the data that the copy found. It is not the key's own
+// if that was absent both times, as when a cache is filled.
 func (r *Reference) learnDependence(logs []*evidence.Log) {
 	type turn struct {
 		client, origin string
 		n              int
 	}
 	r.dependent = map[string]bool{}
-	values := map[turn]string{}
+	type stored struct {
+		value string
+		fills bool
+	}
+	values := map[turn]stored{}
 	for _, log := range logs {
-		counts := map[turn]int{}
+		counts, fills := map[turn]int{}, fillsOf(log)
 		for _, w := range r.writes(log) {
 			t := turn{client: w.Request.Client, origin: w.origin()}
 			counts[t]++
 			t.n = counts[t]
-			value := r.masks.apply(w, valuePart)
-			if before, seen := values[t]; seen && before != value {
+			now := stored{r.masks.apply(w, valuePart), fills[w.Request]}
+			if before, seen := values[t]; seen && before.value != now.value && !(before.fills && now.fills) {
 				r.dependent[t.origin] = true
 			}
-			values[t] = value
+			values[t] = now
 		}
 	}
+}
+
+// fillsOf returns the requests that write only to keys which their client has just found absent.
+func fillsOf(log *evidence.Log) map[*evidence.Request]bool {
+	fills, absent := map[*evidence.Request]bool{}, map[[2]string]bool{}
+	for _, q := range log.Requests {
+		writes := q.Has(evidence.Write)
+		fills[q] = writes && !slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool {
+			return e.Kind == evidence.Write && !absent[[2]string{q.Client, e.Key}]
+		})
+		for _, e := range q.Effects {
+			absent[[2]string{q.Client, e.Key}] = e.Absent && !writes
+		}
+	}
+	return fills
 }
 
 // access is a read or a write of a key.
