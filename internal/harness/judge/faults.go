@@ -17,9 +17,12 @@ import (
 func (run *Run) Faultless() bool { return len(run.Faults) == 0 }
 
 // undisturbed reports whether a run has no fault, apart from pauses that are too short to count as one.
-func (run *Run) undisturbed() bool {
+func (run *Run) undisturbed() bool { return run.OnlyJitters() && !run.lockTaken() }
+
+// OnlyJitters is undisturbed, but also if such a pause has outlasted a lease.
+func (run *Run) OnlyJitters() bool {
 	isJitter := func(_ history.Event, a fault.Action) bool { return a.Kind == fault.KindPause && a.Duration <= Jitter }
-	return !run.Staggered && run.onlyFaults(isJitter) && !run.lockTaken()
+	return !run.Staggered && run.onlyFaults(isJitter)
 }
 
 // onlyFaults reports whether every fault of a run matches.

@@ -70,6 +70,8 @@ func (c *court) judgeOverlaps() {
 			if o.MayBeShared() && o.Later.Acquired == nil {
 				blame = Unknown
 			}
+		case c.lockTaken() && c.OnlyJitters() && c.LateWrite(o) != nil: // No TTL should be so short.
+			at = c.LateWrite(o).Executed
 		case c.lockTaken():
 			blame, causes = Limit, func(h Harm) bool { return !o.Later.From.Before(h.At) }
 		case c.LateWrite(o) != nil && (o.Earlier.Acquired != nil || !o.MayBeShared()):

@@ -10,7 +10,7 @@ var overlapWithoutFault = Rule{
 	Name:    OverlapWithoutFault,
 	Level:   Error,
 	Summary: "two clients hold the lock without any fault",
-	Doc: `Two clients hold the lock in a run without faults.
+	Doc: `Two clients hold the lock in a run without faults. A pause of up to 50 ms is none, if the holder writes after it.
 
 Readers may hold it together, and so may as many clients as a semaphore has permits, if the
 markers say so with mode=read or permits=N.`,
@@ -22,7 +22,7 @@ markers say so with mode=read or permits=N.`,
 
 func explainOverlapWithoutFault(run *judge.Run, o judge.Overlap) *Violation {
 	first, second := o.Earlier, o.Later
-	if !run.Faultless() {
+	if !run.Faultless() && !(run.OnlyJitters() && expired(o)) {
 		return nil
 	}
 	v := atAcquire(run, second, fmt.Sprintf("%s acquires %s while %s holds it.", second.Client, second.Lock, first.Client))
@@ -33,6 +33,10 @@ func explainOverlapWithoutFault(run *judge.Run, o judge.Overlap) *Violation {
 	case first.Traits().Pooled && first.Claims[0].Value == second.Claims[0].Value:
 		v.Detail += " The pooler has handed it the server connection that holds the lock, and a session may take its own lock again."
 		v.Fix = first.Traits().Fixes[OverlapWithoutFault]
+	case expired(o) && !run.Faultless():
+		v.Request, v.Fix = first.Claims[0].Refresh, "check the TTL's unit, and make it outlast the work by seconds."
+		v.Detail += fmt.Sprintf(" The TTL is %s, so a delay of %s outlasts it, as any scheduler or garbage collector causes.",
+			Duration(first.Claims[0].TTL), Duration(run.Faults[len(run.Faults)-1].At-run.Faults[0].At))
 	case expired(o):
 		v.Request = first.Claims[0].Refresh
 		v.Detail += fmt.Sprintf(" The TTL is %s, and %s works for %s.",

@@ -15,6 +15,9 @@ var overlapWithoutFaultCases = cases{
 			return p.Redis("GET", recipe.Key) == "nil" &&
 				p.Redis("SET", recipe.Key, p.Name(), "PX", 10000) == "OK" // BUG GET then SET
 		}}},
+		"seconds for milliseconds": program{job: recipe.Job{Work: postAtOnce, Acquire: func(p proc) bool {
+			return p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 30) == "OK" // BUG seconds for milliseconds
+		}}},
 		"one permit too many": blaming{`"EVAL", script`, program{
 			job: recipe.Job{Acquire: recipe.Enter(3), Release: recipe.Leave, Fields: "permits=2"},
 		}},
@@ -22,11 +25,16 @@ var overlapWithoutFaultCases = cases{
 		"inner release frees the lock": blaming{`DeleteIfOwner`, program{job: reentrant(recipe.Unlock)}},
 	},
 	twins: map[string]example{
-		"two permits":                  program{job: semaphore("permits=2")},
+		"two permits": program{job: semaphore("permits=2")},
+		"room for jitter": program{job: recipe.Job{Work: postAtOnce, Acquire: func(p proc) bool {
+			return p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 300) == "OK"
+		}}},
 		"readers":                      program{job: semaphore("mode=read")},
 		"inner release keeps the lock": program{job: reentrant(recipe.Nothing)},
 	},
 }
+
+func postAtOnce(p proc) { p.Post("doc") }
 
 func idle(p proc) { p.Sleep(time.Second) }
 
