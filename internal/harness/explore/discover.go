@@ -108,6 +108,9 @@ func (d *discovery) learn() (bool, error) {
 	d.checkFirstPhrase(r)
 	testable := d.discoverLock(r)
 	d.baseline.RepeatsUnaided = slices.ContainsFunc(d.result.runs, func(r *run) bool { return r.harms.Repeated() })
+	if !testable && d.solo != nil { // It shows that the requests have got as far as the lock.
+		r = d.solo
+	}
 	d.describeRequests(r, testable)
 	return d.describeHiddenNeeds(cmp.Or(d.solo, r)) && testable, nil
 }
@@ -172,7 +175,9 @@ func (d *discovery) discoverLock(r *run) bool {
 	d.describeLock()
 	s := d.beginStudy(unthrottled, d.contenders[0])
 	d.measureHeadStart()
-	d.observeContention()
+	if d.observeContention(); d.describeSharedReservation() {
+		return false
+	}
 	d.scout(unthrottled)
 	if !d.finishStudy(s) {
 		return false

@@ -3,14 +3,10 @@ package explore
 import (
 	"cmp"
 	"net/http"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
-	"locksim/internal/base/httpfile"
 	"locksim/internal/experiment"
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
@@ -104,60 +100,6 @@ func (d *discovery) describeRequests(solo *run, testable bool) {
 		d.report.addGap(gap)
 	}
 }
-
-// maxOwnerLength tells the name or ID of a user from a cached document.
-const maxOwnerLength = 64
-
-// describeSoleOwner reports a key that may be a lock whose owner comes from the request. If all
-// callers send the same, each takes that lock for its own, and nobody is held up.
-func (d *discovery) describeSoleOwner(solo *run) {
-	var requests string
-	for i := range d.Program.Requests {
-		requests += d.template(i).Constant() + "\n"
-	}
-	logsIn := slices.ContainsFunc(solo.Exchanges, func(x *evidence.Exchange) bool { return x.Login })
-	for _, q := range solo.Requests {
-		for _, effect := range q.Effects {
-			c := effect.Claim
-			leased := effect.Kind == evidence.Grant && c.TTL > 0 && d.Program.Judges(c.Key)
-			if !leased || solo.loginDuring(q) != nil || !d.contenders[0].repeatsClaim(c) {
-				continue
-			}
-			origin, place := " from the request", "that part of --request"
-			if !hasField(requests, c.Value) {
-				if !logsIn || len(c.Value) > maxOwnerLength {
-					continue
-				}
-				origin, place = ", perhaps the user who has logged in", "the user's name"
-			}
-			d.report.addGap(Gap{What: "two owners of " + c.Key, Blocking: true,
-				Reason: "it gets a TTL and the value " + strconv.Quote(c.Value) + origin + ", which is the same for all callers. " +
-					"If it is a lock, put " + httpfile.Caller + " into " + place + "; if not, exempt it with --ignore-data"})
-			return
-		}
-	}
-}
-
-// repeatsClaim reports whether a run sets the key of a claim to the same value.
-func (r *run) repeatsClaim(c *evidence.Claim) bool {
-	same := func(e evidence.Effect) bool {
-		return e.Kind == evidence.Grant && e.Key == c.Key && e.Claim.Value == c.Value
-	}
-	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return slices.ContainsFunc(q.Effects, same) })
-}
-
-// hasField reports whether a value stands in a request between the delimiters of a path, a header, a form or JSON.
-func hasField(request, value string) bool {
-	fields := func(text string) string {
-		isDelimiter := func(c rune) bool { return unicode.IsSpace(c) || strings.ContainsRune(`/?&=:,;"[]{}`, c) }
-		return " " + strings.Join(strings.FieldsFunc(text, isDelimiter), " ") + " "
-	}
-	wanted := fields(value)
-	return strings.TrimSpace(wanted) != "" && strings.Contains(fields(protocolNoise.ReplaceAllString(request, "")), wanted)
-}
-
-// protocolNoise matches the numbers in a request that the user has not written.
-var protocolNoise = regexp.MustCompile(`HTTP/1\.1|Content-Length: \d+`)
 
 // addSameProcess sends the requests twice to one copy, where their handlers share variables,
 // connections and a process ID. The second arrives at each of the given requests of the first.
