@@ -50,6 +50,8 @@ type Case struct {
 	Aftermath *Aftermath `json:",omitempty"`
 	// Tally is when the work is counted, and compared with that without the faults and that of c1 alone. It may be nil.
 	Tally *judge.Window `json:",omitempty"`
+	// Assented means that the run is compared with one in which a release without the lock seems to succeed; see [judge.Stray].
+	Assented bool `json:",omitempty"`
 	// Checked stops the copies at the horizon, and runs the target's checks.
 	Checked bool `json:",omitempty"`
 	// Extra means that more copies or requests work than the user has asked for. The user's invariants
@@ -195,8 +197,24 @@ func (w *worker) examine(c Case, bound int) *run {
 		r.Alone = control(c)
 	case c.Aftermath != nil && c.Aftermath.Controlled:
 		r.Control = control(c.aftermathControl())
+	case c.Assented && r.isWhole():
+		r.Assented = w.assented(r, bound)
 	}
 	return r
+}
+
+// assented repeats a run with the holder's reply to its first release without the lock. It returns nil if that tells nothing.
+func (w *worker) assented(r *run, bound int) *judge.Run {
+	stray, found := r.FirstStray()
+	if !found {
+		return nil
+	}
+	target := w.Target
+	target.Program = target.Program.Answered(stray.Release, stray.Assent)
+	if control := w.simulate(&target, r.source, bound); control.isWhole() {
+		return control.Run
+	}
+	return nil
 }
 
 // isWhole reports whether a run has gone to its end as it would have in production.

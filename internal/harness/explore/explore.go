@@ -170,7 +170,7 @@ func Test(ctx context.Context, target Target, options Options) (*Report, error) 
 // It reports whether it has got to the end.
 func (e *explorer) explore(report *Report) (complete bool) {
 	first := e.runAll(e.plan(report), 1)
-	var second []job
+	second := strays(first)
 	novelty := e.newNovelty()
 	for i, result := range first {
 		if e.Shard.Owns(i) {

@@ -248,6 +248,24 @@ func (t *testbed) followUps(r *run, seen novelty) []job {
 	return p.experiments
 }
 
+// strays returns an experiment for the first run in which each line releases a lock that it was refused.
+func strays(first []result) (experiments []job) {
+	seen := map[string]bool{}
+	for _, result := range first {
+		for _, r := range result.runs {
+			if !r.isWhole() {
+				continue
+			}
+			if stray, found := r.FirstStray(); found && !seen[stray.Release.Signature()] {
+				c := r.source
+				seen[stray.Release.Signature()], c.Assented = true, true
+				experiments = append(experiments, job{run: func(w *worker) { w.try(c) }})
+			}
+		}
+	}
+	return experiments
+}
+
 // combinations returns the experiments that add each client fault at each kind
 // of request after a run's last fault.
 func (t *testbed) combinations(r *run) []job {

@@ -23,6 +23,7 @@ func (d *discovery) learnProtection(solo *run) {
 		maps.Copy(d.backgrounds, privateWrites(solo, rival))
 	}
 	d.baseline.Protected = protectedWrites(solo, d.backgrounds)
+	d.baseline.LearnWork(solo.Log)
 }
 
 // protectedWrites returns the signatures of the writes that the lock is meant
@@ -30,7 +31,8 @@ func (d *discovery) learnProtection(solo *run) {
 // that it has read under the lock, and those to declared data.
 func protectedWrites(r *run, backgrounds map[string]bool) map[string]bool {
 	protected, unprotected := map[string]bool{}, map[string]bool{}
-	readUnderLock := map[string]bool{}
+	// What a job reads back after it has stored it, as an ORM does with a new row, tells it nothing of other jobs.
+	readUnderLock, read, created := map[string]bool{}, map[string]bool{}, map[[2]string]bool{}
 	// A lock that is released at once, with nothing written, was meant for what follows.
 	first := r.Holds[0]
 	empty := first.To.Happened() && first.To.At-first.From.At <= 10*hop &&
@@ -38,9 +40,15 @@ func protectedWrites(r *run, backgrounds map[string]bool) map[string]bool {
 		!r.updatesFileDuring(first)
 	for _, q := range r.Requests {
 		for _, effect := range q.Effects {
+			isRead := effect.Kind == evidence.Read && !q.Has(evidence.Write) // What a script reads on its way stays on the server.
+			read[effect.Key] = read[effect.Key] || isRead
+			inserts, stores := effect.Appends && effect.Basis != nil, q.Hold != nil && !effect.Relative && !effect.Conditional
+			if effect.Data && (inserts || stores && !read[effect.Key]) {
+				created[[2]string{q.Client, effect.Key}] = true
+			}
 			switch signature := q.Signature(); {
-			case effect.Kind == evidence.Read && q.Hold != nil && !q.Has(evidence.Write): // What a script reads on its way stays on the server.
-				readUnderLock[effect.Key] = true
+			case isRead && q.Hold != nil:
+				readUnderLock[effect.Key] = readUnderLock[effect.Key] || !created[[2]string{q.Client, effect.Key}]
 			case !effect.Data:
 			case (backgrounds[signature] || r.isOwnJob(q, effect.Key) || r.evictsCache(effect)) && !effect.Declared:
 				unprotected[signature], unprotected[judge.Writer(q, effect)] = true, true
@@ -58,18 +66,18 @@ func protectedWrites(r *run, backgrounds map[string]bool) map[string]bool {
 }
 
 // isOwnJob reports whether a write of a service is that of a timer or a consumer: it is part of no request and of no hold, and
-// its actor has read the key for itself. So it owes nothing to what a request has read under the lock.
+// its actor reads the key for itself. So it owes nothing to what a request has read under the lock.
 func (r *run) isOwnJob(write *evidence.Request, key string) bool {
 	isApart := func(q *evidence.Request) bool {
-		return q.Hold == nil && !slices.ContainsFunc(r.Exchanges, func(x *evidence.Exchange) bool { return x.Spans(q) }) &&
+		return (q.Hold == nil || r.isReservation(q.Hold)) && r.exchangeAt(q.Client, q.Sent) == nil &&
 			!slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool { return h.Client == q.Client && h.Includes(q.Caller) })
 	}
 	if len(r.Exchanges) == 0 || !isApart(write) {
 		return false
 	}
-	reads := func(e evidence.Effect) bool { return e.Kind == evidence.Read && e.Key == key }
+	reads := func(e evidence.Effect) bool { return (e.Kind == evidence.Read || e.Takes) && e.Key == key }
 	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
-		return q.Sent.Before(write.Sent) && slices.ContainsFunc(q.Effects, reads) && r.Continues(write, q) && isApart(q)
+		return !write.Sent.Before(q.Sent) && slices.ContainsFunc(q.Effects, reads) && r.Continues(write, q) && isApart(q)
 	})
 }
 

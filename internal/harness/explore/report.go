@@ -43,7 +43,7 @@ type Report struct {
 }
 
 // plannerVersion is raised when the checks or the numbering of the experiments change.
-const plannerVersion = 5
+const plannerVersion = 6
 
 // Lock describes the lock under test. Keys and Data hold one key of each family.
 type Lock struct {

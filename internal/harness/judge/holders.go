@@ -87,7 +87,7 @@ func (run *Run) LacksLock(write *evidence.Request) bool {
 	underWay := func(h *evidence.Hold) bool {
 		return h.Client == write.Client && h.To.Before(write.Sent) && !run.FollowsRelease(run.callOf(write), h)
 	}
-	needsLock := write.Hold == nil && len(run.LockKeys) > 0 && run.Protects(write)
+	needsLock := write.Hold == nil && len(run.LockKeys) > 0 && run.Protects(write) && !run.keepsBooks(write)
 	return needsLock && !slices.ContainsFunc(run.Holds, underWay) && !run.inheritsLock(write.Client, write.Sent)
 }
 

@@ -83,6 +83,7 @@ func Judge(run *Run) Harms {
 	c.judgeWaits()
 	c.judgeRecovery()
 	c.judgeRate()
+	c.judgeStray()
 	// These may follow from what comes before them.
 	c.judgeOverlaps()
 	c.judgeStaleWrites()

@@ -51,6 +51,8 @@ type Reference struct {
 	acquires map[string]bool
 	// releases holds the signatures of the requests with which a client frees its lock.
 	releases map[string]bool
+	// assents holds, by the shape of such a request, its reply.
+	assents map[string]string
 	// refused holds the signatures of the requests that left the data as it was.
 	refused map[string]bool
 	// acceptsOnce means that of two HTTP requests in series only the first succeeds.
@@ -64,6 +66,7 @@ func Learn(scope Scope, s Samples) *Reference {
 	r := &Reference{
 		Scope: scope, Periods: map[string]time.Duration{}, finite: s.Finite, masks: masks{},
 		acquires: map[string]bool{}, releases: map[string]bool{}, refused: map[string]bool{}, repeatedInSeries: map[string]bool{},
+		assents: map[string]string{},
 	}
 	for _, pair := range s.Varied {
 		r.masks.learn(r.writes(pair[0]), r.writes(pair[1]))
@@ -73,7 +76,7 @@ func Learn(scope Scope, s Samples) *Reference {
 		for _, c := range r.claims(log) {
 			r.acquires[c.Request.Shape] = r.acquires[c.Request.Shape] || c.Surrendered()
 			if c.Surrendered() {
-				r.releases[c.EndedBy.Signature()] = true
+				r.releases[c.EndedBy.Signature()], r.assents[c.EndedBy.Shape] = true, c.EndedBy.Reply
 			}
 		}
 		for _, q := range log.Requests {

@@ -27,6 +27,8 @@ type Baseline struct {
 	// Protected says for the signature of each write whether the lock protects
 	// it. It also holds the [Writer] of each protected write.
 	Protected map[string]bool
+	// works holds the steps of each kind of hold; see [Baseline.LearnWork].
+	works []work
 	// RepeatsUnaided means that it repeats a declared effect even without a fault.
 	RepeatsUnaided bool
 	// Reference is what the outcome of a run is compared with.
@@ -76,6 +78,8 @@ type Run struct {
 	Tally *Window
 	// Control is the same run without what may have done harm there, and Alone that with one copy. Each may be nil.
 	Control, Alone *Run
+	// Assented is the same run in which its first [Stray] seems to succeed, or nil.
+	Assented *Run
 
 	// taken caches the answer of lockTaken.
 	taken *bool

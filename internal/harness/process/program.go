@@ -68,6 +68,12 @@ func (x Program) RefusedCode() string {
 // Name is how a script refers to the program. [ParseName] reverses it.
 func (x Program) Name() string { return formatName(x.Path, x.Options) }
 
+// Answered returns the program for a run in which one request of an earlier run gets another reply, and has no effect.
+func (x Program) Answered(r *evidence.Request, reply string) Program {
+	x.Protocol = append(slices.Clip(x.Protocol), protocol.AssentOption(r, reply))
+	return x
+}
+
 // StartServer implements [inject.Provider].
 func (Program) StartServer(w *sim.World, name string) {
 	for _, p := range protocols {

@@ -100,6 +100,7 @@ func All() []Rule {
 		stalledWaiter,
 		noRecovery,
 		crashesAfterRelease,
+		releasesWithoutLock,
 		breaksInvariant,
 		overlapAfterFault,
 		staleWrite,

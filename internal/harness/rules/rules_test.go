@@ -43,6 +43,7 @@ var casesByRule = map[string]cases{
 	"no-recovery":                  noRecoveryCases,
 	"stalled-waiter":               stalledWaiterCases,
 	"crashes-after-release":        crashesAfterReleaseCases,
+	"releases-without-lock":        releasesWithoutLockCases,
 	"deadlock":                     deadlockCases,
 	"token-before-grant":           tokenBeforeGrantCases,
 	"overlap-after-fault":          overlapAfterFaultCases,

@@ -115,6 +115,9 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 		c.pending = append(c.pending, r)
 		done := func(result redistap.Result) { c.executed(r, args, result) }
 		command := redistap.Command{Args: args, Rejected: c.client.Sending(r), Done: done}
+		if reply, found := protocol.Assent(c.client, r); found {
+			command.Args = answering(reply, args)
+		}
 		command.Loading = c.client.RejectsAsLoading(r.Server)
 		batch.Commands = append(batch.Commands, command)
 	}
@@ -127,6 +130,14 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 		return guest.ErrBrokenPipe
 	}
 	return nil
+}
+
+// answering returns a command that has only a reply, if that is a number as after nearly every release, and otherwise args.
+func answering(reply string, args []string) []string {
+	if _, err := strconv.Atoi(reply); err != nil {
+		return args
+	}
+	return []string{"EVAL", "return " + reply, "0"}
 }
 
 // executed runs on the server, when it has the reply to a request.
