@@ -145,6 +145,9 @@ func damagingWrites(r *Run, harms []check.Harm) (writes []*evidence.Request) {
 			if latest = max(latest, q.Executed.At); q.Executed.At < latest && latest == harm.At {
 				continue
 			}
+			if by := q.CommittedBy; by != nil && by.Received.Happened() && by.Received.At < harm.At {
+				continue // Its transaction was over by then.
+			}
 			// Without a lock, only a server that tracks reads can tell a loss from a last writer that wins.
 			tracked := slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Basis != nil })
 			if r.Protects(q) && (len(r.Holds) > 0 || tracked) {
