@@ -4,6 +4,7 @@ package queuetest
 
 import (
 	"flag"
+	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,6 +15,7 @@ import (
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/simruntest"
 	"locksim/models/redis"
 )
@@ -61,6 +63,14 @@ func TestPikaConsumer(t *testing.T) {
 func TestAmqplibPublisher(t *testing.T) {
 	program := load(t, "testdata/sell.js", process.Options{Requests: []string{guesttest.Request("POST /sell")}})
 	requirePair(t, harness.Deployment{System: redis.SetNX{}}.Target(program), experiment.Pauses, "releases-foreign-lock", "redis.del")
+}
+
+func TestSpringAMQPConsumer(t *testing.T) {
+	pinned.Only(t)
+	program := load(t, "java", process.Options{Command: true, Args: []string{"-cp", os.Getenv("LOCKSIM_CLASSPATH"), "Orders"}})
+	target := harness.Deployment{System: redis.SetNX{}}.Target(program)
+	target.Setup = []process.Program{load(t, "testdata/orders.py", process.Options{Args: []string{"enqueue"}})}
+	requirePair(t, target, experiment.Pauses, "releases-foreign-lock", "redis.del")
 }
 
 func BenchmarkPika(b *testing.B) {
