@@ -94,6 +94,14 @@ func TestSavedRunReplays(t *testing.T) {
 	}
 }
 
+func TestServiceWithMongooseBootsOnce(t *testing.T) {
+	pinned.Only(t)
+	code, _, stderr := simruntest.Run(t, "sell.js --mongodb --setup 'node sell.js seed' --request 'POST /sell' --env BUG=1 "+
+		"--profile everyday --fail-fast")
+	require.Equal(t, simruntest.Fail, code, stderr)
+	require.Contains(t, stderr, "it is tested with --native")
+}
+
 func TestUsage(t *testing.T) {
 	t.Setenv("LOCKSIM_MONGODB", t.TempDir())
 	for flags, want := range map[string]string{

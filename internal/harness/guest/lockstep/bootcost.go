@@ -7,7 +7,8 @@ import (
 
 // costlyBoot is the amount of code, in bytes, above which evaluating it for each process costs more than the native
 // runtime's slower requests. The choice must repeat, so it cannot rest on a measured time.
-const costlyBoot = 6 << 20
+// Express with Mongoose loads 4.4 MiB, and its test takes half the CPU time with forks.
+const costlyBoot = 4 << 20
 
 // BootIsCostly implements [guest.Rebooting].
 func (x *Program) BootIsCostly() bool { return !x.forks && x.reuse && x.loaded.Load() > costlyBoot }
