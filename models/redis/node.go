@@ -36,6 +36,8 @@ type Node struct {
 	script   scriptRun
 	serving  *session  // whose command is being executed
 	next     sim.Alarm // when a key that somebody tracks may have expired
+
+	notifications string // the value of notify-keyspace-events
 }
 
 // Config is the options of a node. The zero value is a Redis without persistence.

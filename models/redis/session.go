@@ -178,6 +178,8 @@ func (s *session) handler(name string) func(name string, args []string) Reply {
 		return s.hello
 	case "PING", "QUIT", "INFO", "ROLE", "AUTH", "SELECT":
 		return s.connectionCommand
+	case "CONFIG":
+		return s.configure
 	case "CLIENT":
 		return s.client
 	case "SUBSCRIBE", "PSUBSCRIBE":

@@ -9,7 +9,7 @@ import (
 var sessionArities = map[string]int{
 	"EVAL": -3, "EVALSHA": -3, "EVAL_RO": -3, "EVALSHA_RO": -3, "SCRIPT": -2,
 	"MULTI": 1, "EXEC": 1, "DISCARD": 1, "WATCH": -2, "UNWATCH": 1,
-	"AUTH": -2, "SELECT": 2, "CLIENT": -2, "SUBSCRIBE": -2, "PSUBSCRIBE": -2, "WAIT": 3, "SENTINEL": -2,
+	"AUTH": -2, "SELECT": 2, "CLIENT": -2, "CONFIG": -2, "SUBSCRIBE": -2, "PSUBSCRIBE": -2, "WAIT": 3, "SENTINEL": -2,
 	"BLPOP": -3, "BRPOP": -3, "BZPOPMIN": -3, "BZPOPMAX": -3, "BRPOPLPUSH": 4, "BLMOVE": 6,
 }
 

@@ -14,7 +14,11 @@ import (
 
 // keyspace tracks which client has what in each key of a run. It compares the
 // states of keys, so it works for any script and library.
-type keyspace struct{ keys map[[2]string]*key }
+type keyspace struct {
+	keys map[[2]string]*key
+	// notifies means that a program has turned keyspace notifications on.
+	notifies bool
+}
 
 type key struct {
 	// database is the Redis database in which the key was first used.

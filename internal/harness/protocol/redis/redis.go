@@ -136,6 +136,7 @@ func (c *conn) executed(r *evidence.Request, args []string, result redistap.Resu
 	if result.Unsupported != "" {
 		log.MissRequest(r, guest.Need{Kind: needKind(args), What: result.Unsupported}, args[1:])
 	}
+	c.noteNotifications(r, args)
 	if result.TooNew != nil {
 		log.AddRequirement(c.requirement(result.TooNew))
 	}
