@@ -12,6 +12,8 @@ func TestName(t *testing.T) {
 	for want, command := range map[string][]string{
 		"uvicorn app:api":        {"uvicorn", "app:api"},
 		"java … acme.Main daily": {"/usr/lib/jvm/bin/java", "-cp", classPath, "acme.Main", "daily"},
+		"shop.jar":               {"java", "-jar", strings.Repeat("folder/", 9) + "shop.jar"},
+		"java … Main":            {"java", "-cp", classPath, strings.Repeat("acme.", 9) + "Main"},
 		"java":                   {"java", classPath},
 		`node -e a\nb`:           {"node", "-e", "a\nb"},
 	} {
