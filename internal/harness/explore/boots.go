@@ -201,16 +201,20 @@ func (d *discovery) followsDelay(prompt, delayed *run, firstWork func(*run) evid
 
 // preload lets every copy load the code that a solo run has needed before its runs part ways, unless that changes
 // what the program does. A finding is still confirmed without it, since a saved run has no such list.
-func (d *discovery) preload(solo *run) {
+// It returns the solo run that later ones will repeat: preloading may shift a request by microseconds.
+func (d *discovery) preload(solo *run) *run {
 	if !d.sharesBoots() || solo.err != nil || solo.Processes[0].Loaded == "" {
-		return
+		return solo
 	}
 	d.Program.Preload = solo.Processes[0].Loaded
 	d.whileRivalBoots(func() {
 		if again := d.observe(0, 0); again.err != nil || !again.sendsLike(solo) {
 			d.Program.Preload = ""
+		} else {
+			solo = again
 		}
 	})
+	return solo
 }
 
 // sendsLike reports whether two runs send the same kinds of request from the same code, in the same order and at about the same times.

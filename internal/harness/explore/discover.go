@@ -17,8 +17,6 @@ import (
 // defaultLease sizes the faults for a lock that never expires.
 const defaultLease = 10 * time.Second
 
-var nondeterminism = Gap{What: "the faults", Reason: "two runs of the program with the same inputs differ", Blocking: true}
-
 // discovery learns what a program does. It revises its worker's subject as it goes.
 type discovery struct {
 	*worker
@@ -104,7 +102,7 @@ func (d *discovery) learn() (bool, error) {
 		r = d.observe(0, 0)
 	}
 	r = d.chooseTrigger(r, d.likelyWork)
-	d.preload(r)
+	r = d.preload(r)
 	d.checkFirstPhrase(r)
 	testable := d.discoverLock(r)
 	d.baseline.RepeatsUnaided = slices.ContainsFunc(d.result.runs, func(r *run) bool { return r.harms.Repeated() })
@@ -158,9 +156,13 @@ func (d *discovery) discoverLock(r *run) bool {
 		d.solo = d.observe(0, 0)
 	}
 	d.report.Fingerprint = d.solo.fingerprint()
-	if len(d.solo.Holds) == 0 || !d.sharesBoots() && !d.repeats(d.solo, d.report) {
+	if len(d.solo.Holds) == 0 {
 		d.assess(d.solo)
-		d.report.addGap(nondeterminism)
+		d.report.addGap(nondeterminism(r, d.solo))
+		return false
+	}
+	if !d.sharesBoots() && !d.repeats(d.solo, d.report) {
+		d.assess(d.solo)
 		return false
 	}
 	if shift := d.solo.lead("") - d.solo.source.Starts[0] - r.lead(""); shift.Abs() > 50*hop {

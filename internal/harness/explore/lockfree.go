@@ -37,7 +37,6 @@ func (d *discovery) discoverLockFree(solo *run) bool {
 	})
 	if d.report.Fingerprint = solo.fingerprint(); !d.sharesBoots() && !d.repeats(solo, d.report) {
 		d.assess(solo)
-		d.report.addGap(nondeterminism)
 		return false
 	}
 	if !d.finishStudy(d.beginStudy(solo, d.contenders[0])) {

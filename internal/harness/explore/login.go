@@ -62,6 +62,14 @@ func bodyOf(x *evidence.Exchange) []string {
 	return nil
 }
 
+// responsesOf returns a line for each request of a run, with its status and the beginning of its body.
+func responsesOf(r *run) (lines []string) {
+	for _, x := range r.Exchanges {
+		lines = append(lines, strings.Join(append([]string{x.Text, "->", outcomeWithLocation(x)}, bodyOf(x)...), " "))
+	}
+	return lines
+}
+
 func (t *Target) template(position int) httpfile.Template {
 	return httpfile.ParseTemplate(t.Program.Requests[position])
 }
@@ -106,7 +114,7 @@ func (t *Target) onlyLoginGap(solo *run) (gap Gap, found bool) {
 		return gap, false
 	}
 	last := after[len(after)-1]
-	return Gap{What: "the rest of " + t.template(last.Position).Title(), Blocking: true, Output: bodyOf(last),
+	return Gap{What: "the rest of " + t.template(last.Position).Title(), Blocking: true, Output: responsesOf(solo),
 		Reason: "it gets " + outcomeWithLocation(last) + ", but no lock is taken and no data written after the login, " +
 			t.template(after[0].Position-1).Title() + ". If that is the request to test, leave out those after it"}, true
 }

@@ -61,7 +61,7 @@ func (r *run) mayOutliveLease() bool {
 	return expired && !showsItsWork && !h.To.Happened() && !r.Exited(h.Client).Happened()
 }
 
-// repeats reports whether a solo run of c1 gives the same requests again. If the repetition is stopped, it reports why.
+// repeats reports whether a solo run of c1 gives the same requests again. If not, it adds the reason to the report.
 func (w *worker) repeats(solo *run, report *Report) bool {
 	w.Program.Afresh = w.sharesBoots() // Otherwise the runtime sees to that.
 	again := w.observe(0, solo.source.Starts[0])
@@ -69,7 +69,39 @@ func (w *worker) repeats(solo *run, report *Report) bool {
 	if again.err != nil && solo.err == nil {
 		report.addGap(failureGap(again))
 	}
-	return again.fingerprint() == solo.fingerprint()
+	if again.fingerprint() != solo.fingerprint() {
+		report.addGap(nondeterminism(solo, again))
+		return false
+	}
+	return true
+}
+
+// nondeterminism returns the gap for two runs that should have been the same, with the first request in which they differ.
+func nondeterminism(first, second *run) Gap {
+	same := 0
+	for same < min(len(first.Requests), len(second.Requests)) {
+		a, b := first.Requests[same], second.Requests[same]
+		if a.Sent.At != b.Sent.At || a.Signature() != b.Signature() {
+			break
+		}
+		same++
+	}
+	describe := func(r *run) string {
+		if same == len(r.Requests) {
+			return fmt.Sprintf("no further request until %.6f", r.End.Seconds())
+		}
+		q := r.Requests[same]
+		text := fmt.Sprintf("%.6f %.200s", q.Sent.At.Seconds(), q.Text)
+		if len(q.Caller.Stack) > 0 {
+			text += " at " + q.Caller.Stack[0].String()
+		}
+		return text
+	}
+	return Gap{What: "the faults", Blocking: true,
+		Reason: fmt.Sprintf("two runs of the program with the same inputs differ, first at request %d. ", same+1) +
+			"If that code depends on something outside the simulation, such as a file that changes or the address of an object, " +
+			"fix its value or turn it off for the test; otherwise try LOCKSIM_REUSE=off",
+		Output: []string{"one run: " + describe(first), "another: " + describe(second)}}
 }
 
 // fingerprint is a hash of the times, kinds and call sites of a run's requests.

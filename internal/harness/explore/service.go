@@ -90,6 +90,9 @@ func (d *discovery) describeRequests(solo *run, testable bool) {
 		d.report.addGap(Gap{What: d.template(len(solo.Exchanges)).Title(), Blocking: true,
 			Reason: "it was not sent: " + listens + ", but not at the port that the request names, or no longer, or an earlier response never ends"})
 	}
+	if testable {
+		d.describeIdleRequests(solo)
+	}
 	for i, x := range solo.Exchanges {
 		d.describeRedirect(solo, i)
 		if x.Accepted() && (testable || len(solo.Holds) > 0 || x.Login) {
@@ -102,6 +105,33 @@ func (d *discovery) describeRequests(solo *run, testable bool) {
 			gap.Output = append(gap.Output, p.Output...)
 		}
 		d.report.addGap(gap)
+	}
+}
+
+// describeIdleRequests reports requests that all succeed without any work, as on a catch-all route, while
+// the lock of a timer or of the start-up gives the test something to judge.
+func (d *discovery) describeIdleRequests(solo *run) {
+	refused := func(x *evidence.Exchange) bool { return !x.Accepted() || x.Location != "" }
+	if len(solo.Exchanges) == 0 || slices.ContainsFunc(solo.Exchanges, refused) {
+		return
+	}
+	first, last := solo.Exchanges[0], solo.Exchanges[len(solo.Exchanges)-1]
+	if slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool { return first.Sent.Before(q.Sent) && q.Sent.Before(last.Answered) }) {
+		return
+	}
+	// A handler may leave its work for later. Then the program sends less if it gets no request.
+	unvisited := d.Target
+	unvisited.Program.Requests, unvisited.Program.Idle = nil, 0
+	c := solo.source
+	c.Horizon = solo.End + hop
+	control := d.simulate(&unvisited, c, maxEvents)
+	followsRequest := func(q *evidence.Request) bool {
+		return first.Sent.Before(q.Sent) && len(q.Effects) > 0 && control.firstLike(q) == nil
+	}
+	if control.err == nil && !slices.ContainsFunc(solo.Requests, followsRequest) {
+		d.report.addGap(Gap{What: "the handler of " + last.Text, Blocking: true, Output: responsesOf(solo),
+			Reason: "no request makes the program use a server, so only its background work was tested; " +
+				"check the path and the response, or leave out --request"})
 	}
 }
 

@@ -98,7 +98,6 @@ func (d *discovery) finishStudy(s study) (repeats bool) {
 	wait()
 	if d.leaveIfInterrupted(); !repeats {
 		d.report.Merge(repetition)
-		d.report.addGap(nondeterminism)
 		return false
 	}
 	s.Finite = s.Finite && len(s.Serial) == len(s.serial)

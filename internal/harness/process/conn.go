@@ -3,6 +3,7 @@ package process
 import (
 	"cmp"
 	"net"
+	"regexp"
 	"slices"
 	"time"
 
@@ -18,6 +19,10 @@ const (
 	// refusalDelay is a round trip. Without it, a client that reconnects at once would keep time from passing.
 	refusalDelay = 2 * time.Millisecond
 )
+
+// optionalDaemon matches the sockets of the system's daemons that keep no data of a program, and that a container lacks too.
+// Behaviour cannot tell them from a store: a program may shrug off the failure of either.
+var optionalDaemon = regexp.MustCompile(`^(/dev/log|(/var)?/run/(syslog|(uuidd|nscd|systemd/(journal|userdb))/[^/]+|systemd/notify))$`)
 
 // conn is a connection whose protocol is chosen at its first write.
 type conn struct {
@@ -69,7 +74,11 @@ func (h *host) dial(address string, client protocol.Client) *conn {
 // refuse treats a server that is not simulated as one that is down.
 func (c *conn) refuse(server otherServer, from guest.Caller) {
 	c.refused, c.host.log.WantedServer = true, cmp.Or(c.host.log.WantedServer, usualPlaces[usualPlace(c.to)])
-	c.host.Lacks(guest.Need{What: "the connection to " + c.address + " (" + server.name + ")", Remedy: server.remedy, Name: c.address}, from)
+	need := guest.Need{What: "the connection to " + c.address + " (" + server.name + ")", Remedy: server.remedy, Name: c.address}
+	if optionalDaemon.MatchString(c.address) {
+		need.Kind, need.What = guest.Setting, "the system daemon at "+c.address
+	}
+	c.host.Lacks(need, from)
 	c.host.after(refusalDelay, func() { c.down = true })
 }
 
