@@ -66,7 +66,7 @@ func (d *driver) Send(data []byte) {
 		d.database = d.db.databaseFor(string(p.Body[1:]))
 		p = wire.Command(wire.InitDB, d.database)
 	case x.code == wire.Query || x.code == wire.Prepare:
-		p = wire.Command(x.code, dialect.ReportReads(x.sql, func(database, table, alias string) string {
+		p = wire.Command(x.code, dialect.ReportReads(dialect.ForOldDrivers(x.sql), func(database, table, alias string) string {
 			return d.db.readCondition(cmp.Or(database, d.database), table, alias)
 		}))
 	}
