@@ -37,7 +37,7 @@ func (s *source) dynamic(text string) (string, error) {
 	words := dynamicWord.FindAllString(text, -1)
 	value, err := s.placeholderFor(words[0], words[1:])
 	if err == nil {
-		_, err = new(Session).fill(value, time.Time{}, unchanged) // Bad arguments are refused now, with their line.
+		_, err = (&Session{Caller: 1}).fill(value, time.Time{}, unchanged) // Bad arguments are refused now, with their line.
 	}
 	if err != nil {
 		return "", fmt.Errorf("{{%.60s}} %w", text, err)
@@ -77,6 +77,8 @@ func (s *source) placeholderFor(name string, args []string) (string, error) {
 		return newPlaceholder("time", append([]string{layout}, args[1:]...)...), nil
 	case (name == "$dotenv" || name == "$processEnv") && len(args) == 1:
 		return s.fromEnv(args[0])
+	case name == "$callerEnv" && len(args) == 1 && strings.Contains(args[0], "#"):
+		return s.fromCallersEnv(args[0])
 	case strings.HasPrefix(name, "$env.") && len(args) == 0:
 		return s.fromEnv(strings.TrimPrefix(name, "$env."))
 	}
@@ -85,12 +87,35 @@ func (s *source) placeholderFor(name string, args []string) (string, error) {
 
 // fromEnv takes a variable from the environment of the program, so that a test does not depend on who runs it.
 func (s *source) fromEnv(name string) (string, error) {
-	for _, pair := range slices.Backward(s.Env) {
-		if value, found := strings.CutPrefix(pair, name+"="); found {
-			return literal(value), nil
-		}
+	if value, found := s.envValue(name); found {
+		return literal(value), nil
 	}
 	return "", errors.New("is not set: want it in --env or --env-file")
+}
+
+func (s *source) envValue(name string) (string, bool) {
+	for _, pair := range slices.Backward(s.Env) {
+		if value, found := strings.CutPrefix(pair, name+"="); found {
+			return value, true
+		}
+	}
+	return "", false
+}
+
+// fromCallersEnv returns a placeholder with the value for each caller of a variable whose name has # for their number.
+func (s *source) fromCallersEnv(pattern string) (string, error) {
+	args := []string{pattern}
+	for {
+		value, found := s.envValue(nameFor(pattern, len(args)))
+		if !found {
+			return newPlaceholder("each", args...), nil
+		}
+		args = append(args, value)
+	}
+}
+
+func nameFor(pattern string, caller int) string {
+	return strings.Replace(pattern, "#", strconv.Itoa(caller), 1)
 }
 
 // randomValue returns a value that depends only on a seed and on the number of the draw, which is the first argument.

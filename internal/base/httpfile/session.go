@@ -147,6 +147,14 @@ func (s *Session) value(name string, args []string, now time.Time) (_ string, er
 	switch name {
 	case "caller":
 		return strconv.Itoa(s.Caller), nil
+	case "each":
+		if len(args) == 0 {
+			break
+		}
+		if s.Caller < 1 || s.Caller >= len(args) {
+			return "", fmt.Errorf("caller %d needs %s in --env or --env-file", s.Caller, nameFor(args[0], s.Caller))
+		}
+		return args[s.Caller], nil
 	case "braces":
 		return "{{", nil
 	case "time":

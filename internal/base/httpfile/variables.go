@@ -13,6 +13,10 @@ var (
 	// reference leaves out a brace of JSON that comes directly before it.
 	reference    = regexp.MustCompile(`\{\{\s*([^{}\s][^{}\n]*?)\s*\}\}`)
 	fromResponse = regexp.MustCompile(`^([\w-]+)\.(request|response)\.(body|headers)(?:\.(.*))?$`)
+	// perCaller matches a variable of the environment with the number of the caller in its name.
+	perCaller = regexp.MustCompile(`\{\{\s*\$(?:dotenv\s+|processEnv\s+|env\.)(\w*)\{\{\s*\$caller\s*\}\}(\w*)\s*\}\}`)
+	// nested matches a variable within the name or the arguments of a dynamic one.
+	nested       = regexp.MustCompile(`\{\{\s*\$[^{}\n]*\{\{[^{}\n]*\}\}[^{}\n]*\}\}`)
 	errUndefined = errors.New("is not defined")
 )
 
@@ -31,6 +35,10 @@ func (s *source) expand(text string) (string, error) { return s.expandAt(text, s
 func (s *source) expandKnown(text string) (string, error) { return s.expandAt(text, s.line, true) }
 
 func (s *source) expandAt(text string, line int, keepUndefined bool) (expanded string, err error) {
+	text = perCaller.ReplaceAllString(text, "{{$$callerEnv $1#$2}}")
+	if match := nested.FindString(text); match != "" {
+		return "", fmt.Errorf("%.60s has a variable inside a variable: want that only as in {{$dotenv TOKEN%s}}", match, Caller)
+	}
 	expanded = reference.ReplaceAllStringFunc(text, func(match string) string {
 		if err != nil {
 			return ""
