@@ -77,3 +77,11 @@ func TestRequestWithoutWorkIsShown(t *testing.T) {
 	require.Equal(t, testreport.Inconclusive, o.Status)
 	require.Regexp(t, `no request makes the program use a server.* POST /pay -> 200 OK`, o.text)
 }
+
+func TestResponsesAreShownIfNoLockIsTaken(t *testing.T) {
+	t.Parallel()
+	o, _ := (&forking{Program: func(p *guesttest.Process) {
+		p.Serve(":80", func(string) int { p.Redis("SET", "session", p.Name()); return http.StatusOK })
+	}}).test(t, pauses, "POST /pay")
+	require.Regexp(t, `no request took one.* POST /pay -> 200 OK`, o.text)
+}

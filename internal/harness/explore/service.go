@@ -93,6 +93,7 @@ func (d *discovery) describeRequests(solo *run, testable bool) {
 	if testable {
 		d.describeIdleRequests(solo)
 	}
+	d.describeLocklessResponses(solo, testable)
 	for i, x := range solo.Exchanges {
 		d.describeRedirect(solo, i)
 		if x.Accepted() && (testable || len(solo.Holds) > 0 || x.Login) {
@@ -105,6 +106,17 @@ func (d *discovery) describeRequests(solo *run, testable bool) {
 			gap.Output = append(gap.Output, p.Output...)
 		}
 		d.report.addGap(gap)
+	}
+}
+
+// describeLocklessResponses shows the responses of a service that has taken no lock and cannot pass. The cause is often an
+// error in the body of a 200, as from a login. A service that is not testable has a gap for each request but its logins.
+func (d *discovery) describeLocklessResponses(solo *run, testable bool) {
+	tookLock := len(solo.Holds) > 0 || len(d.Program.Lock) > 0
+	hidden := slices.ContainsFunc(solo.Exchanges, func(x *evidence.Exchange) bool { return testable || x.Login })
+	if !tookLock && hidden && slices.ContainsFunc(d.report.Gaps, func(g Gap) bool { return g.Blocking }) {
+		d.report.Gaps = slices.Insert(d.report.Gaps, 0, Gap{What: "a lock", Blocking: true, Output: responsesOf(solo),
+			Reason: "no request took one; if one should have, look for an error in these responses"})
 	}
 }
 
