@@ -128,7 +128,8 @@ func (d *discovery) describeIdleRequests(solo *run) {
 		return
 	}
 	first, last := solo.Exchanges[0], solo.Exchanges[len(solo.Exchanges)-1]
-	if slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool { return first.Sent.Before(q.Sent) && q.Sent.Before(last.Answered) }) {
+	meanwhile := func(q *evidence.Request) bool { return first.Sent.Before(q.Sent) && q.Sent.Before(last.Answered) }
+	if slices.ContainsFunc(solo.Requests, meanwhile) {
 		return
 	}
 	// A handler may leave its work for later. Then the program sends less if it gets no request.
