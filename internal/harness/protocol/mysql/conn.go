@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"regexp"
 	"strings"
 
 	"locksim/internal/harness/guest"
@@ -37,13 +38,16 @@ func (Protocol) Connect(protocol.Client, protocol.Address, []byte) protocol.Conn
 // Greet implements [protocol.Greeter].
 func (Protocol) Greet(client protocol.Client, to protocol.Address) protocol.Conn {
 	s := Product.ServerOf(client.Process().World())
-	if s == nil || to.Port != port && to.Host != machine && !isUsualSocket(to) {
+	if s == nil || !usualPort.MatchString(to.Port) && to.Host != machine && !isUsualSocket(to) {
 		return nil
 	}
 	c := &conn{Conn: s.Dial(client), client: client, statements: map[uint64]*wire.Statement{}}
 	c.Answer(wire.Greeting(s.Instance().(*instance).observer.greeting).Bytes())
 	return c
 }
+
+// usualPort matches MySQL's port, and those to which projects move it so as not to clash with a local server.
+var usualPort = regexp.MustCompile(`^(330[2-9]|\d330[67]|3306[1-9])$`)
 
 // isUsualSocket reports whether an address is where the C client library goes for "localhost".
 func isUsualSocket(to protocol.Address) bool {
