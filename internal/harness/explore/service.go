@@ -86,6 +86,10 @@ func (d *discovery) describeRequests(solo *run, testable bool) {
 		d.report.addGap(Gap{What: d.template(len(solo.Exchanges)).Title(), Blocking: true,
 			Reason: "it was not sent: " + listens + ", but not at the port that the request names, or no longer, or an earlier response never ends"})
 	}
+	if testable {
+		d.describeIdleRequests(solo)
+	}
+	d.describeLocklessResponses(solo, testable)
 	for i, x := range solo.Exchanges {
 		d.describeRedirect(solo, i)
 		if x.Accepted() && (testable || len(solo.Holds) > 0 || x.Login) {
@@ -98,6 +102,45 @@ func (d *discovery) describeRequests(solo *run, testable bool) {
 			gap.Output = append(gap.Output, p.Output...)
 		}
 		d.report.addGap(gap)
+	}
+}
+
+// describeLocklessResponses shows the responses of a service that has taken no lock and cannot pass. The cause is often an
+// error in the body of a 200, as from a login. A service that is not testable has a gap for each request but its logins.
+func (d *discovery) describeLocklessResponses(solo *run, testable bool) {
+	tookLock := len(solo.Holds) > 0 || len(d.Program.Lock) > 0
+	hidden := slices.ContainsFunc(solo.Exchanges, func(x *evidence.Exchange) bool { return testable || x.Login })
+	if !tookLock && hidden && slices.ContainsFunc(d.report.Gaps, func(g Gap) bool { return g.Blocking }) {
+		d.report.Gaps = slices.Insert(d.report.Gaps, 0, Gap{What: "a lock", Blocking: true, Output: responsesOf(solo),
+			Reason: "no request took one; if one should have, look for an error in these responses"})
+	}
+}
+
+// describeIdleRequests reports requests that all succeed without any work, as on a catch-all route, while
+// the lock of a timer or of the start-up gives the test something to judge.
+func (d *discovery) describeIdleRequests(solo *run) {
+	refused := func(x *evidence.Exchange) bool { return !x.Accepted() || x.Location != "" }
+	if len(solo.Exchanges) == 0 || slices.ContainsFunc(solo.Exchanges, refused) {
+		return
+	}
+	first, last := solo.Exchanges[0], solo.Exchanges[len(solo.Exchanges)-1]
+	meanwhile := func(q *evidence.Request) bool { return first.Sent.Before(q.Sent) && q.Sent.Before(last.Answered) }
+	if slices.ContainsFunc(solo.Requests, meanwhile) {
+		return
+	}
+	// A handler may leave its work for later. Then the program sends less if it gets no request.
+	unvisited := d.Target
+	unvisited.Program.Requests, unvisited.Program.Idle = nil, 0
+	c := solo.source
+	c.Horizon = solo.End + hop
+	control := d.simulate(&unvisited, c, maxEvents)
+	followsRequest := func(q *evidence.Request) bool {
+		return first.Sent.Before(q.Sent) && len(q.Effects) > 0 && control.firstLike(q) == nil
+	}
+	if control.err == nil && !slices.ContainsFunc(solo.Requests, followsRequest) {
+		d.report.addGap(Gap{What: "the handler of " + last.Text, Blocking: true, Output: responsesOf(solo),
+			Reason: "no request makes the program use a server, so only its background work was tested; " +
+				"check the path and the response, or leave out --request"})
 	}
 }
 
