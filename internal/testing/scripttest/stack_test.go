@@ -118,6 +118,13 @@ func TestCeleryCommandRepeatsItself(t *testing.T) {
 	}
 }
 
+// The pinned uvloop buffers a write until its task has yielded. With 0.24, which sends at once, this would test nothing.
+func TestBufferedWriteOfUvloopHasItsLine(t *testing.T) {
+	const source = "import asyncio, uvloop, app.api; uvloop.run(app.api.api(None, None, asyncio.Queue().put))"
+	program := newest.loadCommand(t, stack, process.Options{Native: true}, stackCommands()+"/python", "-c", source)
+	requireAcquireAtBug(t, simulate(t, program, 1), ".py")
+}
+
 // projectWith returns a copy of the TypeScript project with ES modules, which has one of the installed compilers.
 func projectWith(t *testing.T, compiler string) string {
 	folder := t.TempDir()

@@ -47,13 +47,14 @@ if __name__ == "__main__":
     import json
     import threading
 
-    from _locksim import callers, identity, machine, replace, tasks, tls, wakers
+    from _locksim import callers, identity, machine, replace, tasks, tls, transports, wakers
     from _locksim.entry import entry
 
     # Collecting the cycles of all modules at exit would take longer than most runs.
     atexit.register(gc.freeze)
     follow_threads()
     tasks.install()
+    transports.install()
     wakers.install()
     machine.install()
     tls.install_on_real_sockets()
