@@ -89,7 +89,9 @@ func (c *client) receive() *message {
 
 // greet opens the session, or resumes it. It returns the timeout, which is 0 for a session that has expired.
 func (c *client) greet(timeout time.Duration) time.Duration {
-	c.send(0, int64(0), int(timeout.Milliseconds()), c.session, fmt.Sprintf("%-16s", c.password), false)
+	var password [16]byte // A real one is random bytes, which a format would pad by characters.
+	copy(password[:], c.password)
+	c.send(0, int64(0), int(timeout.Milliseconds()), c.session, string(password[:]), false)
 	m := c.receive()
 	require.NotNil(c.t, m)
 	version, granted := next[int32](m), next[int32](m)
