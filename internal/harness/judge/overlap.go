@@ -21,6 +21,17 @@ func (o Overlap) MayBeShared() bool {
 		o.Later.Claims[0].Request.Executed.Before(o.Earlier.Claims[0].Request.Executed)
 }
 
+// Lapsed returns the lease of either holder that had expired when the later one acquired, or nil.
+// That is the later one's own if it has learned of its grant too late.
+func (o Overlap) Lapsed() *evidence.Claim {
+	for _, h := range []*evidence.Hold{o.Earlier, o.Later} {
+		if len(h.Claims) > 0 && h.Claims[0].Expires < o.Later.From.At {
+			return h.Claims[0]
+		}
+	}
+	return nil
+}
+
 // Overlaps returns the violations of mutual exclusion.
 func (run *Run) Overlaps() []Overlap {
 	var overlaps []Overlap
@@ -70,7 +81,7 @@ func (c *court) judgeOverlaps() {
 			if o.MayBeShared() && o.Later.Acquired == nil {
 				blame = Unknown
 			}
-		case c.lockTaken() && c.OnlyJitters() && c.LateWrite(o) != nil: // No TTL should be so short.
+		case c.lockTaken() && c.OnlyJitters() && o.Lapsed() != nil && c.LateWrite(o) != nil: // No TTL should be so short.
 			at = c.LateWrite(o).Executed
 		case c.lockTaken():
 			blame, causes = Limit, func(h Harm) bool { return !o.Later.From.Before(h.At) }

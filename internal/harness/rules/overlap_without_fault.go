@@ -22,7 +22,8 @@ markers say so with mode=read or permits=N.`,
 
 func explainOverlapWithoutFault(run *judge.Run, o judge.Overlap) *Violation {
 	first, second := o.Earlier, o.Later
-	if !run.Faultless() && !(run.OnlyJitters() && expired(o)) {
+	outlasted := !run.Faultless() && run.OnlyJitters() && o.Lapsed() != nil
+	if !run.Faultless() && !outlasted {
 		return nil
 	}
 	v := atAcquire(run, second, fmt.Sprintf("%s acquires %s while %s holds it.", second.Client, second.Lock, first.Client))
@@ -33,10 +34,10 @@ func explainOverlapWithoutFault(run *judge.Run, o judge.Overlap) *Violation {
 	case first.Traits().Pooled && first.Claims[0].Value == second.Claims[0].Value:
 		v.Detail += " The pooler has handed it the server connection that holds the lock, and a session may take its own lock again."
 		v.Fix = first.Traits().Fixes[OverlapWithoutFault]
-	case expired(o) && !run.Faultless():
-		v.Request, v.Fix = first.Claims[0].Refresh, "check the TTL's unit, and make it outlast the work by seconds."
+	case outlasted:
+		v.Request, v.Fix = o.Lapsed().Refresh, "check the TTL's unit, and make it outlast the work by seconds."
 		v.Detail += fmt.Sprintf(" The TTL is %s, so a delay of %s outlasts it, as any scheduler or garbage collector causes.",
-			Duration(first.Claims[0].TTL), Duration(run.Faults[len(run.Faults)-1].At-run.Faults[0].At))
+			Duration(o.Lapsed().TTL), Duration(run.Faults[len(run.Faults)-1].At-run.Faults[0].At))
 	case expired(o):
 		v.Request = first.Claims[0].Refresh
 		v.Detail += fmt.Sprintf(" The TTL is %s, and %s works for %s.",

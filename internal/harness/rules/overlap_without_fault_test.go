@@ -18,6 +18,12 @@ var overlapWithoutFaultCases = cases{
 		"seconds for milliseconds": program{job: recipe.Job{Work: postAtOnce, Acquire: func(p proc) bool {
 			return p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 30) == "OK" // BUG seconds for milliseconds
 		}}},
+		"late grant": program{job: recipe.Job{Work: postSoon, Acquire: func(p proc) bool {
+			for p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 30) != "OK" { // BUG late grant
+				p.Sleep(time.Millisecond)
+			}
+			return true
+		}}},
 		"one permit too many": blaming{`"EVAL", script`, program{
 			job: recipe.Job{Acquire: recipe.Enter(3), Release: recipe.Leave, Fields: "permits=2"},
 		}},
@@ -35,6 +41,12 @@ var overlapWithoutFaultCases = cases{
 }
 
 func postAtOnce(p proc) { p.Post("doc") }
+
+// postSoon lets a rival that learns of its grant late wake up between the acquire and the write.
+func postSoon(p proc) {
+	p.Sleep(15 * time.Millisecond)
+	p.Post("doc")
+}
 
 func idle(p proc) { p.Sleep(time.Second) }
 

@@ -31,7 +31,7 @@ func mechanism(o judge.Overlap) string {
 	how := "granted twice"
 	if releasedEarly(o) {
 		how = "released"
-	} else if expired(o) {
+	} else if o.Lapsed() != nil {
 		how = "expired"
 	}
 	return evidence.Family(o.Later.Lock) + " " + how
