@@ -70,3 +70,26 @@ func TestRecordThatAJobHasOnlyReadBackNeedsNoLock(t *testing.T) {
 		p.Redis("HSET", "order:"+caller, "status", "new")
 	}, rests, notify).requireBug(t, "works-without-lock", "notifies")
 }
+
+// Without a fault, only a later holder comes to the first HINCRBY. It does there what the first holder does after its release.
+func TestCleanUpAfterTheReleaseNeedsNoLockAtAnotherLine(t *testing.T) {
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		p.Serve(":80", func(request string) int {
+			reply := p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 10000)
+			if reply == "nil" {
+				return http.StatusConflict
+			}
+			if reply != "OK" || p.Redis("HGET", "sales", "buyer") != "nil" {
+				p.Redis("HINCRBY", "sales", "closed", 1)
+				recipe.Unlock(p)
+				return http.StatusConflict
+			}
+			p.Redis("HSET", "sales", "buyer", request)
+			recipe.Unlock(p)
+			p.Redis("HINCRBY", "sales", "closed", 1)
+			return http.StatusOK
+		})
+	}, typing(t, "POST /{{$caller}}"))
+	require.Equal(t, testreport.Pass, o.Status, o.text)
+}

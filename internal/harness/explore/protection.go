@@ -69,7 +69,7 @@ func protectedWrites(r *run, backgrounds map[string]bool) map[string]bool {
 // its actor reads the key for itself. So it owes nothing to what a request has read under the lock.
 func (r *run) isOwnJob(write *evidence.Request, key string) bool {
 	isApart := func(q *evidence.Request) bool {
-		return (q.Hold == nil || r.isReservation(q.Hold)) && r.exchangeAt(q.Client, q.Sent) == nil &&
+		return (q.Hold == nil || r.isReservation(q.Hold)) && r.servesNoCaller(q) &&
 			!slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool { return h.Client == q.Client && h.Includes(q.Caller) })
 	}
 	if len(r.Exchanges) == 0 || !isApart(write) {
@@ -79,6 +79,28 @@ func (r *run) isOwnJob(write *evidence.Request, key string) bool {
 	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
 		return !write.Sent.Before(q.Sent) && slices.ContainsFunc(q.Effects, reads) && r.Continues(write, q) && isApart(q)
 	})
+}
+
+// servesNoCaller reports whether a request is sent while no caller waits, or by a poll that falls into a caller's wait by
+// coincidence: its thread sends some of the same requests at quite another time, when nobody waits.
+func (r *run) servesNoCaller(q *evidence.Request) bool {
+	x := r.exchangeAt(q.Client, q.Sent)
+	if x == nil {
+		return true
+	}
+	during, idle := map[string]bool{}, []string{}
+	for _, other := range r.Requests {
+		if other.Client != q.Client || q.Caller.Thread == 0 || other.Caller.Thread != q.Caller.Thread {
+			continue
+		}
+		switch at := r.exchangeAt(other.Client, other.Sent); {
+		case at == x:
+			during[other.Shape] = true
+		case at == nil && (other.Sent.At < x.Sent.At-judge.Grace || other.Sent.At > x.Answered.At+judge.Grace):
+			idle = append(idle, other.Shape)
+		}
+	}
+	return slices.ContainsFunc(idle, func(shape string) bool { return during[shape] })
 }
 
 // ungatedWrites returns the signatures of the writes under the lock that a refused rival makes too, while it omits
@@ -190,6 +212,18 @@ func (d *discovery) learnLaterWrites(series *run) {
 		return
 	}
 	protected := protectedWrites(series, d.backgrounds)
+	// What the first holder rightly does after its release needs no lock at another line either.
+	needless := map[[2]string]bool{}
+	forEachWrite(d.solo, func(q *evidence.Request, e evidence.Effect) {
+		if q.Hold == nil && d.solo.Holds[0].To.Before(q.Sent) && !d.baseline.Protects(q) {
+			needless[[2]string{q.Shape, evidence.Family(e.Key)}] = true
+		}
+	})
+	forEachWrite(series, func(q *evidence.Request, e evidence.Effect) {
+		if needless[[2]string{q.Shape, evidence.Family(e.Key)}] && !e.Declared {
+			protected[q.Signature()], protected[judge.Writer(q, e)] = false, false
+		}
+	})
 	maps.Copy(protected, d.baseline.Protected)
 	d.series, d.baseline.Protected = series, protected
 }

@@ -45,3 +45,35 @@ func TestReservationNeedsCallersWhoAreDifferentUsers(t *testing.T) {
 	require.Equal(t, testreport.Pass, o.Status, o.text)
 	testWith(t, experiment.Everyday, holdsSeat(false), several).requireBug(t, "works-without-lock", "pays")
 }
+
+// The sweeper's tick falls into a request, and it finds something to do only while a seat is held.
+func TestSweeperOfReservationsNeedsNoLock(t *testing.T) {
+	t.Parallel()
+	sweep := func(p proc) {
+		p.Background = true
+		if p.Redis("EXISTS", "due") == "1" {
+			p.Redis("ZPOPMIN", "due")
+		}
+		p.Background = false
+	}
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		sweep(p)
+		p.Serve(":80", func(request string) int {
+			action, user, _ := strings.Cut(strings.TrimPrefix(request, "POST /"), "/")
+			status := http.StatusOK
+			switch {
+			case action == "hold" && p.Redis("SET", "seat", user, "NX", "PX", 10000) == "OK":
+				p.Redis("ZADD", "due", 1, "a", 2, "b", 3, "c")
+			case action == "pay" && p.Redis("GET", "seat") == user:
+				p.Redis("INCR", "paid")
+				p.Redis("EVAL", recipe.DeleteIfOwner, 1, "seat", user)
+				return status
+			default:
+				status = http.StatusConflict
+			}
+			sweep(p)
+			return status
+		})
+	}, typing(t, "POST /hold/u{{$caller}}", "POST /pay/u{{$caller}}"))
+	require.Equal(t, testreport.Pass, o.Status, o.text)
+}

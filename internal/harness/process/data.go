@@ -117,7 +117,7 @@ func (k *dataKey) write(r *evidence.Request, e evidence.Effect, hold *evidence.H
 			event.Base = max(0, event.Base-1)
 		}
 	case e.Basis != nil: // It is known to be a blind write.
-	case read != nil && (read.Hold == nil || read.Hold == hold):
+	case read != nil && (read.Hold == hold || read.Hold == nil && r.Caller.Continues(read.Caller)):
 		// The write is based on the version before the other clients' latest
 		// writes, as far as they came after the read.
 		event.Base = event.Version - 1
