@@ -18,6 +18,14 @@ var releasesForeignLockCases = cases{
 				p.Redis("DEL", recipe.Key) // BUG GET then DEL
 			}
 		}}},
+		"cleared flag": program{job: recipe.Job{
+			Acquire: func(p proc) bool {
+				const set = `if redis.call("get", KEYS[1]) == "1" then return 0 end
+					redis.call("set", KEYS[1], "1", "PX", 10000) return 1`
+				return p.Redis("EVAL", set, 1, recipe.Key) == "1"
+			},
+			Release: func(p proc) { p.Redis("SET", recipe.Key, 0, "PX", 10000) }, // BUG cleared flag
+		}},
 		"DEL of a hash": program{job: recipe.Job{Acquire: recipe.Enter(1), Release: func(p proc) {
 			p.Redis("DEL", recipe.Key) // BUG DEL of a hash
 		}}},

@@ -98,6 +98,8 @@ func (k *key) apply(r *evidence.Request, access redistap.Access, now evidence.Mo
 		c.changeMembers()
 	case c.increments():
 		c.count(c.Before.Value, c.After.Value, nil)
+	case c.Before.Value == "1" && c.After.Value == "0": // A flag is cleared, or the client itself counts down.
+		c.removeIf(func(*claim) bool { return true })
 	default:
 		c.replace(c.present, nil)
 	}
