@@ -84,7 +84,7 @@ func (run *Run) takenFrom(h *evidence.Hold) bool {
 		}
 	}
 	needed := cmp.Or(h.To.At, run.Exited(h.Client).At, run.End)
-	return slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool { return taken(run.Log, h, c, needed, hindered) })
+	return slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool { return run.endedByFault(h, c, needed, hindered) })
 }
 
 // Jitter is the longest delay that is no fault: any scheduler or network causes as much.
@@ -100,9 +100,9 @@ func lateFor(h *evidence.Hold, q *evidence.Request) bool {
 	return arrived.At-q.Sent.At > Jitter && !h.Concerns(q) && (h.To.Before(arrived) || !h.LiveAt(arrived))
 }
 
-// taken reports whether a claim that was needed until some time ended earlier because of a fault.
+// endedByFault reports whether a claim that was needed until some time ended earlier because of a fault.
 // Hindered holds the periods in which the holder could not act.
-func taken(log *evidence.Log, h *evidence.Hold, c *evidence.Claim, needed time.Duration, hindered []period) bool {
+func (run *Run) endedByFault(h *evidence.Hold, c *evidence.Claim, needed time.Duration, hindered []period) bool {
 	lapsed := c.Expires
 	if c.Ended.Happened() && c.Ended.At < c.Expires {
 		if c.EndedBy == nil || c.Surrendered() {
@@ -115,14 +115,18 @@ func taken(log *evidence.Log, h *evidence.Hold, c *evidence.Claim, needed time.D
 	}
 	// Without the fault, the holder's next renewal or its release would have come that much earlier.
 	next := needed
-	for _, q := range log.Requests {
+	for _, q := range run.Requests {
 		if q.Client == h.Client && q.Sent.At > lapsed && h.Concerns(q) {
 			next = min(next, q.Sent.At)
 		}
 	}
+	began := c.Refresh.Sent.At
+	if c.Traits.Expiry == evidence.StoredTimestamp { // The client may have computed it long before it could send it.
+		began = min(began, c.Expires-run.Lease)
+	}
 	var lost time.Duration
 	for _, p := range hindered {
-		if p.from > lapsed || p.to < c.Refresh.Sent.At {
+		if p.from > lapsed || p.to < began {
 			continue
 		}
 		if lost += p.length(); p.to >= lapsed || lost >= next-lapsed {

@@ -15,7 +15,7 @@ is taken over before its time.
 
 It is a warning for a timestamp in a key's value or score, which well-known Redis recipes use on purpose.`,
 	Causes:  []string{"the client's time as an SQL parameter", "SETNX and GETSET with a timestamp"},
-	Fix:     "compute and compare the expiry on the server (now() in SQL, a TTL or TIME in Redis), and pass only the duration.",
+	Fix:     "compute and compare the expiry on the server (now() in SQL, $$NOW in MongoDB, a TTL or TIME in Redis), and pass the duration.",
 	explain: naming(explainEarlyTakeover),
 }
 
