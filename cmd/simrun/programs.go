@@ -32,7 +32,8 @@ func (a *app) load(ctx context.Context, path string, options process.Options) (p
 	a.programs.Lock()
 	defer a.programs.Unlock()
 	key := programKey{path: path, native: options.Native, command: options.Command, step: options.Step}
-	if options.Command { // Its first arguments may name the program, as in python -m worker.
+	// The first arguments of a command or an executable may name the program, as in .venv/bin/python -m worker.
+	if info, err := os.Stat(path); options.Command || err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0 {
 		key.args = strings.Join(options.Args, "\x00")
 	}
 	if p, ok := a.programs.loaded[key]; ok {

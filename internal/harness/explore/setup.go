@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"locksim/internal/harness/evidence"
@@ -95,14 +96,15 @@ func (d *discovery) runSetup(setup process.Program) *Report {
 		building.Setup = append(slices.Clip(d.Setup), setup)
 		return d.simulate(&building, Case{Horizon: setup.After + firstLook}, maxEvents)
 	})
+	name := strings.Join(slices.Concat([]string{setup.Path}, setup.Args), " ")
 	end, problem, output := r.setupEnd(len(d.Setup))
 	if problem != "" {
-		gap := Gap{What: "anything", Reason: "the set-up " + setup.Path + " " + problem, Output: output, Blocking: true}
+		gap := Gap{What: "anything", Reason: "the set-up " + name + " " + problem, Output: output, Blocking: true}
 		return &Report{Gaps: []Gap{gap}, WantedServer: r.WantedServer}
 	}
 	for _, m := range firstMisses(r.Misses) {
 		// A command that a simulated server does not know was meant to leave something there.
-		d.Gaps = append(slices.Clip(d.Gaps), Gap{What: m.What + " in the set-up " + setup.Path,
+		d.Gaps = append(slices.Clip(d.Gaps), Gap{What: m.What + " in the set-up " + name,
 			Reason: notSimulated + ", and the set-up has gone on without it", Blocking: m.Request != nil && m.Kind == guest.Store})
 	}
 	if playback, needed := process.Playback(d.runner.World(), r.Setup[len(d.Setup)]); needed {

@@ -67,6 +67,15 @@ func TestCheckFindsWhatNoComparisonCan(t *testing.T) {
 	require.Regexp(t, "It prints: calls is [12]$", simruntest.RequireFinding(t, r, "breaks-invariant", "redis.set('calls'").Detail)
 }
 
+func TestOneInterpreterGivenByItsPathRunsEachOfItsPrograms(t *testing.T) {
+	t.Parallel()
+	node, err := exec.LookPath("node")
+	require.NoError(t, err)
+	r := simruntest.Result(t, "failed-read/count.js --profile everyday --fail-fast"+
+		" --setup '"+node+" failed-read/seed.js' --check '"+node+" failed-read/check.js'")
+	simruntest.RequireFinding(t, r, "breaks-invariant", "redis.set('calls'")
+}
+
 func TestRefusedCallerIsBlamedForTheKeysThatItDeletes(t *testing.T) {
 	t.Parallel()
 	r := simruntest.Result(t, "loser-releases/app.js --request kept-after-error/restock.http --profile everyday --fail-fast")
