@@ -142,6 +142,24 @@ func TestFailFastStopsAtTheFirstBugThatIsNotAllowed(t *testing.T) {
 	}
 }
 
+func TestFailFastAnnouncesOnlyWhatItReports(t *testing.T) {
+	t.Parallel()
+	twoBugs := recipe.Job{Release: plainDelete, Acquire: func(p proc) bool {
+		return p.Redis("SETNX", recipe.Key, p.Name()) == "1" && p.Redis("EXPIRE", recipe.Key, 10) == "1"
+	}}
+	var announced, reported []string
+	options := explore.Options{FailFast: true, Found: func(f explore.Finding) { announced = append(announced, f.Rule) }}
+	report, err := explore.Test(t.Context(), targetOf(twoBugs.Run), options)
+	require.NoError(t, err)
+	for _, f := range report.Findings {
+		if f.Level == rules.Error {
+			reported = append(reported, f.Rule)
+		}
+	}
+	require.NotEmpty(t, reported)
+	require.ElementsMatch(t, reported, announced)
+}
+
 func TestInterruptedTestDescribesItsFindingWithoutAnotherRun(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())

@@ -75,6 +75,9 @@ func skipWrappers(c call, others []call) []guest.Site {
 func (t *testbed) describeFindings(report *Report) (finished bool) {
 	w := t.newWorker()
 	defer w.runner.Close()
+	for _, f := range report.Findings {
+		t.announce(f)
+	}
 	if len(report.Findings) > 0 {
 		t.enter(Minimizing)
 	}

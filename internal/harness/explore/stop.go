@@ -37,12 +37,20 @@ func (w *worker) noteFinding(r *run, v rules.Violation) {
 	f := Finding{Rule: v.Rule.Name, Level: v.Level, Verdict: v.Verdict, Lint: v.Lint, Mechanism: v.Mechanism,
 		Stack: w.locate(r, v), Example: Example{r.source, w.order}, seen: &sighting{r, v}}
 	w.result.addFinding(f)
-	if w.Found == nil || !w.isBug(f) {
+	if !w.FailFast { // That discards the experiments behind the first bug, so only its report says what to announce.
+		w.announce(f)
+	}
+}
+
+func (s *session) announce(f Finding) {
+	if s.Found == nil || !s.isBug(f) {
 		return
 	}
-	if _, known := w.announced.LoadOrStore([2]any{f.Rule, f.Site()}, true); !known {
-		f.Detail = v.Detail
-		w.Found(f)
+	if _, known := s.announced.LoadOrStore([2]any{f.Rule, f.Site()}, true); !known {
+		if f.seen != nil {
+			f.Detail = f.seen.Detail
+		}
+		s.Found(f)
 	}
 }
 
