@@ -1,8 +1,11 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
 )
 
@@ -59,5 +62,29 @@ func explainLostUpdate(run *judge.Run, u judge.LostUpdate) *Violation {
 		v.Fix = "hold one lock from the read to the write, or update atomically (INCR, a script, WATCH or If-Match)." + ifTolerable
 	}
 	v.Detail = fmt.Sprintf("%s reads %s, %s changes it, and %s stores a value that ignores the change.", client, what, other, client)
+	if release := releaseBeforeCommit(run, u); release != nil {
+		v.Related, v.Relation = release, "the release"
+		v.Detail += fmt.Sprintf(" %s releases the lock before its transaction commits.", release.Client)
+		v.Fix = "commit, then release: take the lock outside the transaction (in Spring, outside the @Transactional method)."
+	}
 	return v
+}
+
+// releaseBeforeCommit returns the release with which either writer has given up its lock before its write was committed, or nil.
+func releaseBeforeCommit(run *judge.Run, u judge.LostUpdate) *evidence.Request {
+	early := func(write *evidence.Request, h *evidence.Hold) bool {
+		return h != nil && h.Granted && h.Claims[0].Surrendered() && write.CommittedBy != nil && write.CommittedBy != write &&
+			h.Claims[0].EndedBy.Sent.Before(write.CommittedBy.Sent)
+	}
+	writesKey := func(e evidence.Effect) bool { return e.Kind == evidence.Write && e.Key == u.Key }
+	for _, q := range run.Requests {
+		isEarlier := q.Executed.Before(u.Request.Executed) && slices.ContainsFunc(q.Effects, writesKey)
+		if isEarlier && early(q, q.Hold) && u.Read.Executed.Before(q.CommittedBy.Executed) {
+			return q.Hold.Claims[0].EndedBy
+		}
+	}
+	if h := cmp.Or(u.Request.Hold, u.Read.Hold); early(u.Request, h) { // An ORM sends the write only with the commit.
+		return h.Claims[0].EndedBy
+	}
+	return nil
 }

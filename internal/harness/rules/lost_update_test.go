@@ -1,8 +1,14 @@
 package rules_test
 
 import (
+	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
+	"locksim/internal/harness/rules"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 )
@@ -39,4 +45,22 @@ func readsEarly(field string, work func(proc)) guesttest.Program {
 func overwriteBalance(p proc) {
 	p.Sleep(time.Second)
 	p.Redis("HSET", "account", "balance", 1)
+}
+
+func TestLostUpdateNamesAReleaseBeforeTheCommit(t *testing.T) {
+	t.Parallel()
+	r := &recorder{Run: judge.Run{Log: &evidence.Log{}, Baseline: &judge.Baseline{LockKeys: evidence.Patterns{lockKey}}}}
+	first, second := r.connect("c1"), r.connect("c2")
+	lease := first.acquire(leaseRow, 10*time.Second)
+	missed := first.write(first.read())
+	first.release(lease)
+	second.acquire(leaseRow, 10*time.Second)
+	read := second.read()
+	missed.CommittedBy = first.send("commit", "")
+	second.write(read).Effects[0].Basis.Outdated = true
+
+	found := rules.Explain(&r.Run, judge.Judge(&r.Run))
+	require.Equal(t, "lost-update", found[0].Rule.Name)
+	require.Same(t, lease.EndedBy, found[0].Related)
+	require.Contains(t, found[0].Fix, "commit, then release")
 }
