@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"net/http"
+	"slices"
 	"strconv"
 )
 
@@ -51,4 +52,19 @@ func (x *Exchange) Outcome() string {
 		return strconv.Itoa(x.Status) + " " + text
 	}
 	return strconv.Itoa(x.Status)
+}
+
+// ExchangeAt returns the request that a client is handling at some moment, or nil.
+func (l *Log) ExchangeAt(client string, m Moment) *Exchange {
+	handles := func(x *Exchange) bool { return x.Client == client && x.Sent.Before(m) && m.Before(x.Answered) }
+	if i := slices.IndexFunc(l.Exchanges, handles); i >= 0 {
+		return l.Exchanges[i]
+	}
+	return nil
+}
+
+// IsReservation reports whether a hold begins during one request, and is left to expire or to another request.
+func (l *Log) IsReservation(h *Hold) bool {
+	x := l.ExchangeAt(h.Client, h.From)
+	return x != nil && x.Answered.Before(h.To) && (!h.To.Happened() || l.ExchangeAt(h.Client, h.To) != nil)
 }

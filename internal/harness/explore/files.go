@@ -24,7 +24,7 @@ func (d *discovery) describeFiles(solo *run, works []work, withoutWork func() *r
 		seen = append(seen, use.Path)
 		// Only what follows the start of the work counts, since the program may prepare the file before it.
 		begun := works[0].from.At
-		if x := solo.exchangeAt(use.Client, works[0].from); x != nil {
+		if x := solo.ExchangeAt(use.Client, works[0].from); x != nil {
 			begun = x.Sent.At
 		}
 		inBackground := func(other evidence.FileUse) bool {
@@ -47,9 +47,9 @@ func (d *discovery) describeFiles(solo *run, works []work, withoutWork func() *r
 // touchesWork reports whether an access is made under a lock, or writes what was read there or in the same request.
 func touchesWork(solo *run, works []work, use evidence.FileUse) bool {
 	return slices.ContainsFunc(works, func(k work) bool {
-		x := solo.exchangeAt(use.Client, use.Moment)
+		x := solo.ExchangeAt(use.Client, use.Moment)
 		readUnderLock := k.held.Before(use.Moment) && k.held.At <= use.ReadAt && (!k.to.Happened() || use.ReadAt < k.to.At)
-		inRequest := x != nil && x == solo.exchangeAt(k.client, k.from)
+		inRequest := x != nil && x == solo.ExchangeAt(k.client, k.from)
 		return k.spans(use.Moment) && k.held.Before(use.Moment) || use.Access == guest.Updates && (readUnderLock || inRequest)
 	})
 }

@@ -23,7 +23,7 @@ var loginPage = regexp.MustCompile(`(?i)^[^?]*\b((log|sign)[-_]?(in|on)(\.\w+)?/
 
 // loginDuring returns the login that a program was handling when it sent a request, or nil.
 func (r *run) loginDuring(q *evidence.Request) *evidence.Exchange {
-	if x := r.exchangeAt(q.Client, q.Sent); x != nil && x.Login {
+	if x := r.ExchangeAt(q.Client, q.Sent); x != nil && x.Login {
 		return x
 	}
 	return nil
@@ -150,7 +150,7 @@ func (d *discovery) describeRedirect(solo *run, i int) {
 
 // addPauseAfterLogin lets a second caller log in to the same copy, so that its next request arrives just as that is paused before q.
 func (p *planner) addPauseAfterLogin(q *evidence.Request, pause fault.Action, horizon time.Duration) {
-	work := p.solo.exchangeAt(q.Client, q.Sent)
+	work := p.solo.ExchangeAt(q.Client, q.Sent)
 	if work == nil || work.Position == 0 || !p.solo.Exchanges[work.Position-1].Login || !p.allows(experiment.Pause) {
 		return
 	}

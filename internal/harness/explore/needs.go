@@ -95,15 +95,6 @@ func (r *run) inWork(m *evidence.Miss) bool {
 	return slices.ContainsFunc(r.works(), func(k work) bool { return k.spans(m.Moment) && k.includes(m.Client, m.Caller) })
 }
 
-// exchangeAt returns the request that a client is handling at some moment, or nil.
-func (r *run) exchangeAt(client string, m evidence.Moment) *evidence.Exchange {
-	handles := func(x *evidence.Exchange) bool { return x.Client == client && x.Sent.Before(m) && m.Before(x.Answered) }
-	if i := slices.IndexFunc(r.Exchanges, handles); i >= 0 {
-		return r.Exchanges[i]
-	}
-	return nil
-}
-
 // directNeed says how the locked work itself has come to miss something, or is "".
 func (r *run) directNeed(works []work, m *evidence.Miss) string {
 	if r.isLockCommand(m) {
@@ -122,8 +113,8 @@ func (r *run) directNeed(works []work, m *evidence.Miss) string {
 			return "a holder crashes without it"
 		}
 		// What follows a release is no step towards the next acquire, unless both serve one request.
-		x := r.exchangeAt(m.Client, m.Moment)
-		prepares := first && m.Kind == guest.Store || x != nil && x == r.exchangeAt(k.client, k.from)
+		x := r.ExchangeAt(m.Client, m.Moment)
+		prepares := first && m.Kind == guest.Store || x != nil && x == r.ExchangeAt(k.client, k.from)
 		if prepares && m.Before(k.from) && slices.ContainsFunc(k.actors, func(c guest.Caller) bool { return c.Continues(m.Caller) }) {
 			return "the program uses it on its way to the lock, and may leave out work without it"
 		}
@@ -199,7 +190,7 @@ func (d *discovery) describeHiddenNeeds(solo *run) bool {
 // hiddenNeed says what shows that the locked work depends on something that others have missed, or is "".
 func (r *run) hiddenNeed(works []work, first *evidence.Miss, withoutWork func() *run) string {
 	followsRelease := func(k work) bool { return k.to.Before(first.Moment) && k.includes(first.Client, first.Caller) }
-	x := r.exchangeAt(first.Client, first.Moment)
+	x := r.ExchangeAt(first.Client, first.Moment)
 	inSameRequest := func(k work) bool { return followsRelease(k) && (x == nil || x.Sent.Before(k.to)) }
 	if first.Kind == guest.Setting || slices.ContainsFunc(works, inSameRequest) {
 		return ""

@@ -69,7 +69,7 @@ func protectedWrites(r *run, backgrounds map[string]bool) map[string]bool {
 // its actor reads the key for itself. So it owes nothing to what a request has read under the lock.
 func (r *run) isOwnJob(write *evidence.Request, key string) bool {
 	isApart := func(q *evidence.Request) bool {
-		return (q.Hold == nil || r.isReservation(q.Hold)) && r.servesNoCaller(q) &&
+		return (q.Hold == nil || r.IsReservation(q.Hold)) && r.servesNoCaller(q) &&
 			!slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool { return h.Client == q.Client && h.Includes(q.Caller) })
 	}
 	if len(r.Exchanges) == 0 || !isApart(write) {
@@ -84,7 +84,7 @@ func (r *run) isOwnJob(write *evidence.Request, key string) bool {
 // servesNoCaller reports whether a request is sent while no caller waits, or by a poll that falls into a caller's wait by
 // coincidence: its thread sends some of the same requests at quite another time, when nobody waits.
 func (r *run) servesNoCaller(q *evidence.Request) bool {
-	x := r.exchangeAt(q.Client, q.Sent)
+	x := r.ExchangeAt(q.Client, q.Sent)
 	if x == nil {
 		return true
 	}
@@ -93,7 +93,7 @@ func (r *run) servesNoCaller(q *evidence.Request) bool {
 		if other.Client != q.Client || q.Caller.Thread == 0 || other.Caller.Thread != q.Caller.Thread {
 			continue
 		}
-		switch at := r.exchangeAt(other.Client, other.Sent); {
+		switch at := r.ExchangeAt(other.Client, other.Sent); {
 		case at == x:
 			during[other.Shape] = true
 		case at == nil && (other.Sent.At < x.Sent.At-judge.Grace || other.Sent.At > x.Answered.At+judge.Grace):

@@ -14,16 +14,10 @@ import (
 // A reservation, such as that of a seat, is a lock that belongs to a caller and not to a process. Callers who are all
 // the same user may share it, so they can show neither that it works nor that it does not.
 
-// isReservation reports whether a hold begins during one request, and is left to expire or to another request.
-func (r *run) isReservation(h *evidence.Hold) bool {
-	x := r.exchangeAt(h.Client, h.From)
-	return x != nil && x.Answered.Before(h.To) && (!h.To.Happened() || r.exchangeAt(h.Client, h.To) != nil)
-}
-
 // describeSharedReservation reports a rival that finds its own name in a reservation and goes on, and returns whether it has.
 func (d *discovery) describeSharedReservation() bool {
 	hold, r := d.solo.Holds[0], d.contended
-	if !d.solo.isReservation(hold) || len(r.Holds) == 0 || len(r.Holds[0].Claims) == 0 {
+	if !d.solo.IsReservation(hold) || len(r.Holds) == 0 || len(r.Holds[0].Claims) == 0 {
 		return false
 	}
 	claim, sawOwner := r.Holds[0].Claims[0], false

@@ -46,7 +46,7 @@ func (c *court) judgeLostUpdates() {
 			rival = u.Missed.Hold
 		}
 		u.Protected = c.Protects(write) && len(c.Holds) > 0
-		u.OtherKey = hold != nil && rival != nil && c.lockDifferentKeys(hold, rival)
+		u.OtherKey = hold != nil && rival != nil && c.LockDifferentKeys(hold, rival)
 		readEarly := hold != nil && u.Read.Hold == nil && u.Read.Sent.Before(hold.From)
 		u.ReadEarly = readEarly && u.Basis == nil
 		needsLock := hold != nil || rival != nil || u.Protected
@@ -97,9 +97,9 @@ func (run *Run) objectOwners(at evidence.Moment) map[string]string {
 	return owners
 }
 
-// lockDifferentKeys reports whether two holds were granted at the same time for different keys, and
+// LockDifferentKeys reports whether two holds were granted at the same time for different keys, and
 // their clients had no other lock in common then.
-func (run *Run) lockDifferentKeys(a, b *evidence.Hold) bool {
+func (run *Run) LockDifferentKeys(a, b *evidence.Hold) bool {
 	concurrent := func(x, y *evidence.Hold) bool { return x.From.Before(y.To) && y.From.Before(x.To) }
 	if !a.Granted || !b.Granted || !concurrent(a, b) {
 		return false

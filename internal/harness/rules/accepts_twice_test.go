@@ -13,6 +13,7 @@ var booking = []string{guesttest.Request("POST /seat")}
 var acceptsTwiceCases = cases{
 	bugs: map[string]example{
 		"checked before the lock": program{profile: "everyday", requests: booking, main: sellsSeat(false)},
+		"key of the dates":        program{profile: "everyday", requests: booking, main: booksRoom},
 	},
 	twins: map[string]example{
 		"answered by the write": program{profile: "everyday", requests: booking, main: sellsSeat(true)},
@@ -36,6 +37,23 @@ func sellsSeat(heedsResult bool) guesttest.Program {
 			return status
 		})
 	}
+}
+
+// Each copy asks for other dates, which overlap.
+func booksRoom(p proc) {
+	key := "lock:room:" + map[bool]string{true: "10-12", false: "11-13"}[p.Name() == "c1"]
+	p.Serve(":80", func(string) int {
+		if p.Redis("SET", key, p.Name(), "NX", "PX", 10000) != "OK" { // BUG key of the dates
+			return http.StatusConflict
+		}
+		status := http.StatusConflict
+		if p.Redis("LLEN", "bookings") == "0" {
+			status = http.StatusCreated
+			p.Redis("RPUSH", "bookings", key)
+		}
+		p.Redis("EVAL", recipe.DeleteIfOwner, 1, key, p.Name())
+		return status
+	})
 }
 
 // In series the second caller finds the cart closed. Together, both may add to it first.

@@ -16,7 +16,8 @@ var implausibleTTL = Rule{
 than quadruples the TTL.
 
 It is an error if renewal raises the TTL a thousandfold, from milliseconds to seconds, and the lock is
-released all the same. A key that is left to expire on purpose may have any TTL.`,
+released all the same. A key that is left to expire on purpose may have any TTL, and so may one that is held from
+one HTTP request to a later one.`,
 	Causes: []string{"milliseconds given to EX"},
 	Fix:    "check the TTL's unit (EX takes seconds, PX milliseconds), or use a short TTL and renew it.",
 	risks:  judge.Progress,
@@ -32,7 +33,7 @@ func lintImplausibleTTL(run *judge.Run) (found []Violation) {
 		acquiredFor, last := cmp.Or(h.TTL, claim.StatedTTL), claim.StatedTTL
 		v := Violation{Request: claim.Refresh, Until: claim.Refresh.Executed}
 		switch {
-		case h.To.Happened() && claim.Surrendered() && acquiredFor > max(judge.LongTTL, 100*work):
+		case h.To.Happened() && claim.Surrendered() && !run.IsReservation(h) && acquiredFor > max(judge.LongTTL, 100*work):
 			v.Detail, v.Until = fmt.Sprintf("The TTL is %s for %s of work.", Duration(acquiredFor), Duration(work)), h.To
 		case h.TTL > 0 && last > 4*h.TTL && claim.Refresh.Sent.Before(h.To):
 			v.Detail = fmt.Sprintf("The lock is acquired for %s, but renewal raises its TTL to %s.", Duration(h.TTL), Duration(last))

@@ -1,11 +1,13 @@
 package rules_test
 
 import (
+	"net/http"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/rules"
+	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 )
 
@@ -21,7 +23,23 @@ var implausibleTTLCases = cases{
 	twins: map[string]example{
 		"milliseconds given to PX": program{profile: "everyday", job: recipe.Job{Acquire: recipe.SetNX}},
 		"once a day":               program{main: recipe.Daily},
+		"held while a person edits": program{profile: "everyday", main: lendsDocument,
+			requests: []string{guesttest.Request("POST /open"), guesttest.Request("POST /save")}},
 	},
+}
+
+func lendsDocument(p proc) {
+	p.Serve(":80", func(request string) int {
+		switch {
+		case request == "POST /open" && p.Redis("SET", recipe.Key, p.Name(), "NX", "EX", 3600) == "OK":
+		case request == "POST /save" && p.Redis("GET", recipe.Key) == p.Name():
+			p.Post("doc")
+			recipe.Unlock(p)
+		default:
+			return http.StatusConflict
+		}
+		return http.StatusOK
+	})
 }
 
 func TestOnlyAThousandfoldRenewalOfAReleasedLockIsAnError(t *testing.T) {
