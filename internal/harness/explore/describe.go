@@ -30,6 +30,10 @@ func (d *discovery) describeLock() {
 		d.report.addGap(Gap{What: "the lock's key", Blocking: true, Output: d.solo.Processes[0].Output,
 			Reason: "the program logs that it acquired a lock, but no simulated server granted it a matching key"})
 	}
+	if len(d.solo.Exchanges) > 0 {
+		d.report.addGap(Gap{What: "other requests that conflict with these",
+			Reason: "a lock key that is too narrow, such as one for exact dates, shows only if the callers ask for things that overlap"})
+	}
 	if d.Program.Unmarked {
 		d.report.addGap(Gap{What: "what the program believes", Reason: "it logs no markers. They would add release-not-sent, " +
 			"shared locks, and the other rules for work that writes no data"})

@@ -43,6 +43,7 @@ func TestReservationNeedsCallersWhoAreDifferentUsers(t *testing.T) {
 	several := typing(t, "POST /hold/u{{$caller}}", "POST /pay/u{{$caller}}")
 	o := testWith(t, experiment.Everyday, holdsSeat(true), several)
 	require.Equal(t, testreport.Pass, o.Status, o.text)
+	require.Contains(t, o.text, "other requests that conflict with these")
 	testWith(t, experiment.Everyday, holdsSeat(false), several).requireBug(t, "works-without-lock", "pays")
 }
 
