@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"locksim/internal/testing/thorough"
 )
 
 func read(text string, given ...string) (pairs []string, notes string, err error) {
@@ -70,6 +72,7 @@ func TestErrorsHaveALineAndNoValue(t *testing.T) {
 func manyDefaults(n int) string { return strings.Repeat("${B:-x}", n) }
 
 func TestExpansionIsLimited(t *testing.T) {
+	thorough.Only(t)
 	doubled := func(line string) error {
 		_, _, err := read("A=" + strings.Repeat("x", 1<<10) + "\n" + strings.Repeat(line+"\n", 15))
 		return err

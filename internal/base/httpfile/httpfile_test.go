@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/base/httpfile"
+	"locksim/internal/testing/thorough"
 )
 
 func wire(lines ...string) string { return strings.Join(lines, "\r\n") }
@@ -245,6 +246,7 @@ func TestBadInput(t *testing.T) {
 }
 
 func TestLimits(t *testing.T) {
+	thorough.Only(t)
 	try := func(text string, included int) error {
 		path := write(t, text)
 		require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(path), "big"), make([]byte, included), 0o600))

@@ -10,6 +10,7 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
 )
 
 func audit(p proc, event string) {
@@ -44,6 +45,7 @@ func handling(t *testing.T, underLock, ifRefused, afterRelease func(p proc, call
 func rests(proc, string) {}
 
 func TestRefusedClientMayRecordThatWithTheHoldersHelper(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	sale := func(p proc, _ string) { sell(p); audit(p, "sold") }
 	o := handling(t, sale, func(p proc, _ string) { audit(p, "busy") }, rests)

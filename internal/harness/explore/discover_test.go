@@ -23,6 +23,7 @@ func busyFor(total, step time.Duration) recipe.Job {
 }
 
 func TestBusyWorkBeyondTheTTLFails(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	for _, unmarked := range []bool{false, true} {
 		job := busyFor(8*time.Minute, 120*time.Millisecond)

@@ -12,6 +12,7 @@ import (
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
 )
 
 func TestPreloadIsNoNondeterminism(t *testing.T) {
@@ -45,6 +46,7 @@ func TestNondeterminismShowsBothRequests(t *testing.T) {
 }
 
 func TestWhatAStartUpAsksFor(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	notify := func(p *guesttest.Process, channel string) {
 		p.Redis("CONFIG", "SET", "notify-keyspace-events", "KEA")

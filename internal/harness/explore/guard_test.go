@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
 )
 
 // writeIfHeldBy works, and then writes on condition that the lock has a given owner.
@@ -47,6 +48,7 @@ func TestGuardByTheWrongLeaderIsNotSafe(t *testing.T) {
 
 // The first write is refused for a client that has lost the lock. That says nothing about the second.
 func TestAGuardOnOneWriteDoesNotCoverAnother(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	const ifHeld = `if redis.call("get", KEYS[1]) == ARGV[1] then redis.call("rpush", KEYS[2], ARGV[1]) end`
 	push := func(p proc) { p.Redis("EVAL", ifHeld, 2, recipe.Key, "log", p.Name()) }

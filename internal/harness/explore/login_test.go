@@ -113,6 +113,7 @@ const (
 )
 
 func TestLockBehindALogin(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	for name, requests := range map[string][]string{"cookie": {enter, "POST /pay"}, "token": {withToken}} {
 		t.Run(name, func(t *testing.T) {

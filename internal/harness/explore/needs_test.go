@@ -10,9 +10,11 @@ import (
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/thorough"
 )
 
 func TestPassNeedsWorkThatMissesNothing(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	type step = func(*guesttest.Process)
 	nothing := func(*guesttest.Process) {}

@@ -12,6 +12,7 @@ import (
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
 	"locksim/models/redis"
 )
 
@@ -61,6 +62,7 @@ func (l inTurn) vote(p proc, server, token string) string {
 }
 
 func TestRedlockThatAsksInTurn(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	three := on(redis.Redlock{Nodes: 3})
 	for _, lock := range []inTurn{{quorum: 2}, {quorum: 2, ownTokens: true, loadsScript: true}} {

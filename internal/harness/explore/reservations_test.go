@@ -11,6 +11,7 @@ import (
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
 )
 
 // holdsSeat keeps a seat for a user from one request to the next. That user may ask again.
@@ -35,6 +36,7 @@ func holdsSeat(checksOwner bool) guesttest.Program {
 }
 
 func TestReservationNeedsCallersWhoAreDifferentUsers(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	same := testWith(t, experiment.Everyday, holdsSeat(true), typing(t, "POST /hold/ann", "POST /pay/ann"))
 	require.Equal(t, testreport.Inconclusive, same.Status, same.text)
@@ -49,6 +51,7 @@ func TestReservationNeedsCallersWhoAreDifferentUsers(t *testing.T) {
 
 // The sweeper's tick falls into a request, and it finds something to do only while a seat is held.
 func TestSweeperOfReservationsNeedsNoLock(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	sweep := func(p proc) {
 		p.Background = true

@@ -26,6 +26,7 @@ import (
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/simruntest"
+	"locksim/internal/testing/thorough"
 	"locksim/models/redis"
 	"locksim/tell"
 	"locksim/trial"
@@ -173,6 +174,7 @@ func receipts(isNew func(proc) bool, after func(proc)) explore.Target {
 }
 
 func TestRedeliveredJobRepeatsItsPublish(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	marksLate := test(t, receipts(func(p proc) bool { return p.Redis("SISMEMBER", "sent", 7) == "0" },
 		func(p proc) { p.Redis("SADD", "sent", 7) }), everyday)
@@ -230,6 +232,7 @@ func streamWorker(job recipe.Job) explore.Target {
 }
 
 func TestStreamConsumerIsAWorker(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	bug := test(t, streamWorker(recipe.Job{Release: func(p proc) {
 		p.Redis("DEL", recipe.Key) // plain delete

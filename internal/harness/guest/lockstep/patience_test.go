@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/guest"
+	"locksim/internal/testing/thorough"
 )
 
 func TestWatchdogTellsALoopFromABoot(t *testing.T) {
@@ -36,6 +37,7 @@ type endlessLine struct{}
 func (endlessLine) Read(buffer []byte) (int, error) { return len(buffer), nil }
 
 func TestEndlessRequestIsRefused(t *testing.T) {
+	thorough.Only(t)
 	file, other, err := os.Pipe()
 	require.NoError(t, err)
 	defer file.Close()

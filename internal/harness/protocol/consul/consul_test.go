@@ -10,6 +10,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/thorough"
 	"locksim/internal/testing/wiretest"
 )
 
@@ -48,6 +49,7 @@ func TestPartitionEndsOnlySessionsWithTheAgentsCheck(t *testing.T) {
 }
 
 func TestMinorityServesOnlyStaleReads(t *testing.T) {
+	thorough.Only(t)
 	log := simulate(t, "at 0s partition n3|n1,n2", func(p *guesttest.Process) {
 		require.Equal(t, "true", dial(t, p, "n1").call("PUT /v1/kv/a 1"))
 		isolated := dial(t, p, "n3")

@@ -11,6 +11,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/thorough"
 	"locksim/internal/testing/wiretest"
 )
 
@@ -72,6 +73,7 @@ func TestTicketWhoseReplyIsLostBlocksTheQueue(t *testing.T) {
 }
 
 func TestSessionAndNodesSurviveAChangeOfLeader(t *testing.T) {
+	thorough.Only(t)
 	simulate(t, "at 1s partition n1|n2,n3", func(p *guesttest.Process) {
 		c := connect(t, p, "n2", longTimeout)
 		c.call(creation(create, "/lock", "", ephemeral))
