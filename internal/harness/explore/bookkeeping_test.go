@@ -73,25 +73,30 @@ func TestRecordThatAJobHasOnlyReadBackNeedsNoLock(t *testing.T) {
 	}, rests, notify).requireBug(t, "works-without-lock", "notifies")
 }
 
-// Without a fault, only a later holder comes to the first HINCRBY. It does there what the first holder does after its release.
+// Without a fault, only a later holder comes to the first write of "closed". The first holder makes the same after its release.
 func TestCleanUpAfterTheReleaseNeedsNoLockAtAnotherLine(t *testing.T) {
 	t.Parallel()
-	o := testWith(t, experiment.Everyday, func(p proc) {
-		p.Serve(":80", func(request string) int {
-			reply := p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 10000)
-			if reply == "nil" {
-				return http.StatusConflict
-			}
-			if reply != "OK" || p.Redis("HGET", "sales", "buyer") != "nil" {
-				p.Redis("HINCRBY", "sales", "closed", 1)
+	closingBy := func(command string) outcome {
+		return testWith(t, experiment.Everyday, func(p proc) {
+			p.Serve(":80", func(request string) int {
+				reply := p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 10000)
+				if reply == "nil" {
+					return http.StatusConflict
+				}
+				if reply != "OK" || p.Redis("EXISTS", "sold") != "0" {
+					p.Redis(command, "sales", "closed", p.Name()[1:2]) // closes
+					recipe.Unlock(p)
+					return http.StatusConflict
+				}
+				sell(p)
+				p.Redis("HSETNX", "sales", "buyer", request)
 				recipe.Unlock(p)
-				return http.StatusConflict
-			}
-			p.Redis("HSET", "sales", "buyer", request)
-			recipe.Unlock(p)
-			p.Redis("HINCRBY", "sales", "closed", 1)
-			return http.StatusOK
-		})
-	}, typing(t, "POST /{{$caller}}"))
+				p.Redis(command, "sales", "closed", p.Name()[1:2])
+				return http.StatusOK
+			})
+		}, typing(t, "POST /{{$caller}}"))
+	}
+	o := closingBy("HINCRBY")
 	require.Equal(t, testreport.Pass, o.Status, o.text)
+	closingBy("HSET").requireBug(t, "works-without-lock", "closes")
 }

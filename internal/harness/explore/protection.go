@@ -212,7 +212,7 @@ func (d *discovery) learnLaterWrites(series *run) {
 		return
 	}
 	protected := protectedWrites(series, d.backgrounds)
-	// What the first holder rightly does after its release needs no lock at another line either.
+	// A relative write that the first holder rightly makes after its release needs no lock at another line either.
 	needless := map[[2]string]bool{}
 	forEachWrite(d.solo, func(q *evidence.Request, e evidence.Effect) {
 		if q.Hold == nil && d.solo.Holds[0].To.Before(q.Sent) && !d.baseline.Protects(q) {
@@ -220,7 +220,7 @@ func (d *discovery) learnLaterWrites(series *run) {
 		}
 	})
 	forEachWrite(series, func(q *evidence.Request, e evidence.Effect) {
-		if needless[[2]string{q.Shape, evidence.Family(e.Key)}] && !e.Declared {
+		if needless[[2]string{q.Shape, evidence.Family(e.Key)}] && e.Relative && !e.Declared {
 			protected[q.Signature()], protected[judge.Writer(q, e)] = false, false
 		}
 	})
