@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/base/httpfile"
+	"locksim/internal/testing/thorough"
 )
 
 const (
@@ -102,6 +103,7 @@ func TestCurl(t *testing.T) {
 
 func TestCurlCasesAgainstCurl(t *testing.T) {
 	if err := exec.Command("bash", "-c", "curl --help all | grep -q -e --json").Run(); err != nil {
+		require.False(t, thorough.On(), "a thorough test needs bash and curl 7.82: %v", err)
 		t.Skip("needs bash and curl 7.82")
 	}
 	inFolderWithLines(t)
