@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/explore"
@@ -148,7 +149,18 @@ func TestFailFastAnnouncesOnlyWhatItReports(t *testing.T) {
 		return p.Redis("SETNX", recipe.Key, p.Name()) == "1" && p.Redis("EXPIRE", recipe.Key, 10) == "1"
 	}}
 	var announced, reported []string
-	options := explore.Options{FailFast: true, Found: func(f explore.Finding) { announced = append(announced, f.Rule) }}
+	var mutex sync.Mutex
+	options := explore.Options{FailFast: true}
+	options.Found = func(f explore.Finding) {
+		mutex.Lock()
+		defer mutex.Unlock()
+		announced = append(announced, f.Rule)
+	}
+	options.Progress = func(int, int) {
+		mutex.Lock()
+		defer mutex.Unlock()
+		assert.Empty(t, announced, "while experiments run, it is not known which of them count")
+	}
 	report, err := explore.Test(t.Context(), targetOf(twoBugs.Run), options)
 	require.NoError(t, err)
 	for _, f := range report.Findings {

@@ -25,7 +25,7 @@ func explainDoubleAcceptance(run *judge.Run, d judge.DoubleAcceptance) *Violatio
 	v := &Violation{Detail: fmt.Sprintf("%s answers %s with %s, as %s has. One after the other, the second is refused.",
 		d.Second.Client, d.Second.Text, d.Second.Outcome(), d.First.Client)}
 	if own, other := holdOf(run, d.Second), holdOf(run, d.First); own != nil && other != nil && run.LockDifferentKeys(own, other) {
-		v.Request, v.Fix = own.Claims[0].Request, "lock a key that all conflicting requests share, such as the room's and not the dates'."
+		v.Request, v.Fix = own.Claims[0].Request, "lock a key that all conflicting requests share, such as the ID of the resource alone."
 		v.Detail += fmt.Sprintf(" They lock different keys: %s and %s.", own.Claims[0].Key, other.Claims[0].Key)
 		return v
 	}

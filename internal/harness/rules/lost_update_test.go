@@ -16,6 +16,12 @@ import (
 var lostUpdateCases = cases{
 	bugs: map[string]example{
 		"read before the lock": program{main: readsEarly("balance", overwriteBalance)},
+		"read by another thread": program{main: func(p proc) {
+			p.Background = true
+			p.Redis("HGET", "account", "balance") // BUG read by another thread
+			p.Background = false
+			recipe.Job{Retries: 3, Work: overwriteBalance}.Run(p)
+		}},
 		"SELECT then UPDATE": recording(func(r *recorder) {
 			first, second := r.connect("c1"), r.connect("c2")
 			read := first.read()
