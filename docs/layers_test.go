@@ -14,6 +14,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// testers are the packages that test a program, whatever its language and its servers.
+var testers = []string{
+	"internal/harness/runner", "internal/harness/findings", "internal/harness/discover", "internal/harness/plan",
+	"internal/harness/explore", "internal/harness/testreport",
+}
+
 // boundaries are the separations that the order of the packages does not imply. Indirect ones also
 // hold through any chain of imports.
 var boundaries = []struct {
@@ -30,11 +36,11 @@ var boundaries = []struct {
 		mustNotUse: []string{"sim", "internal/harness/protocol/..."}, indirect: true,
 	},
 	{
-		packages:   []string{"internal/harness/protocol/...", "internal/harness/explore", "internal/harness/testreport"},
+		packages:   append([]string{"internal/harness/protocol/..."}, testers...),
 		mustNotUse: []string{"internal/harness/guest/*"},
 	},
 	{
-		packages:   []string{"internal/harness/explore", "internal/harness/testreport"},
+		packages:   testers,
 		mustNotUse: []string{"internal/harness/protocol/...", "models/*"},
 	},
 }

@@ -3,12 +3,12 @@ package main
 import (
 	"context"
 
-	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 )
 
 // switchToNative moves the programs that have needed it to the native runtime, and reports whether there was one.
-func (t *programTest) switchToNative(ctx context.Context, target explore.Target) (switched bool) {
+func (t *programTest) switchToNative(ctx context.Context, target runner.Target) (switched bool) {
 	move := func(flag helperFlag, programs []process.Program) {
 		for i, program := range programs {
 			if t.movesToNative(ctx, program, "runs on the native runtime") {

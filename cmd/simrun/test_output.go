@@ -11,7 +11,7 @@ import (
 
 	"locksim/internal/base/escape"
 	"locksim/internal/base/outfile"
-	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
@@ -57,7 +57,7 @@ func (o *testOutput) validate() error {
 }
 
 // present writes all outputs, and returns the exit code for the result.
-func (t *programTest) present(ctx context.Context, found *explore.Report) error {
+func (t *programTest) present(ctx context.Context, found *findings.Report) error {
 	var command []string
 	if t.isCommand() {
 		command = t.command.Flags().Args()
@@ -109,7 +109,7 @@ func writeReport(flag, path string, write func(io.Writer) error) error {
 }
 
 // replay runs an example again, with the options that the explorer has chosen.
-func (t *programTest) replay(ctx context.Context, found *explore.Report, example testreport.Example) (trial.Spec, *trial.Result, error) {
+func (t *programTest) replay(ctx context.Context, found *findings.Report, example testreport.Example) (trial.Spec, *trial.Result, error) {
 	_, target, err := t.target(ctx)
 	if err != nil {
 		return trial.Spec{}, nil, err
@@ -128,7 +128,7 @@ func (t *programTest) replay(ctx context.Context, found *explore.Report, example
 	return spec, &run, nil
 }
 
-func (t *programTest) showExample(ctx context.Context, found *explore.Report, result *testreport.Result) error {
+func (t *programTest) showExample(ctx context.Context, found *findings.Report, result *testreport.Result) error {
 	var ids []string
 	for _, example := range result.Examples {
 		ids = append(ids, example.ID)
@@ -162,7 +162,7 @@ func (t *programTest) showExample(ctx context.Context, found *explore.Report, re
 }
 
 // draw writes the page, with a picture of each example.
-func (t *programTest) draw(ctx context.Context, found *explore.Report, result *testreport.Result) error {
+func (t *programTest) draw(ctx context.Context, found *findings.Report, result *testreport.Result) error {
 	if !t.wanted() {
 		return nil
 	}

@@ -1,20 +1,20 @@
 package harness
 
 import (
-	"locksim/internal/harness/explore"
+	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
 )
 
 // databaseGap returns what cannot be tested of a real database.
-func databaseGap(db database.Resource) explore.Gap {
+func databaseGap(db database.Resource) runner.Gap {
 	if db.Name() == database.MongoDBName {
-		return explore.Gap{What: "MongoDB failover and reads from secondaries",
+		return runner.Gap{What: "MongoDB failover and reads from secondaries",
 			Reason: "the replica set has one member, so no write is rolled back and no read is stale, whatever their concerns"}
 	}
 	const restart = "a restart ends all sessions but keeps every commit"
 	title := Databases[db.Name()].Title
 	if db.Setup().Standby {
-		return explore.Gap{What: title + " crash recovery", Reason: restart}
+		return runner.Gap{What: title + " crash recovery", Reason: restart}
 	}
-	return explore.Gap{What: title + " failover and crash recovery", Reason: "there is no standby (use --sql-failover), and " + restart}
+	return runner.Gap{What: title + " failover and crash recovery", Reason: "there is no standby (use --sql-failover), and " + restart}
 }

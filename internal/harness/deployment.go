@@ -7,7 +7,10 @@
 //	evidence    records all that
 //	judge       finds the harms of a run, and decides whose fault each is
 //	rules       name them
-//	explore     chooses the runs
+//	runner      simulates a case
+//	discover    learns what the program does without faults
+//	plan        chooses the cases
+//	explore     runs them within a budget, and collects the findings
 //	testreport  decides the result, and writes it
 package harness
 
@@ -22,6 +25,7 @@ import (
 	"locksim/internal/harness/protocol/postgres"
 	redisprotocol "locksim/internal/harness/protocol/redis"
 	"locksim/internal/harness/protocol/sqldb"
+	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
 	"locksim/models"
 	"locksim/models/etcd"
@@ -50,7 +54,7 @@ type Deployment struct {
 var Databases = map[string]*sqldb.Product{database.PostgresName: postgres.Product, database.MySQLName: mysql.Product}
 
 // Target returns the target that runs a program in the deployment.
-func (d Deployment) Target(program process.Program) explore.Target {
+func (d Deployment) Target(program process.Program) runner.Target {
 	store := resource.Plain("doc")
 	store.Check, store.Reads = d.StoreCheck, d.StoreCheck == resource.AtLeast
 	if d.Cluster {
@@ -59,7 +63,7 @@ func (d Deployment) Target(program process.Program) explore.Target {
 	if d.RedisVersion != "" {
 		program.Protocol = append(slices.Clip(program.Protocol), redisprotocol.VersionSetting+"="+d.RedisVersion)
 	}
-	target := explore.Target{
+	target := runner.Target{
 		Program:      program,
 		System:       d.System,
 		Resources:    []models.Resource{store},
@@ -114,7 +118,7 @@ func (d Deployment) Mitigations() []explore.Mitigation {
 	list := []explore.Mitigation{{
 		Name:   "Exit, or abort the connections, when the lease is over by your own clock",
 		Faults: []*experiment.Class{experiment.Partition, experiment.Hang, experiment.ErrorOutage, experiment.LateReply},
-		Apply:  func(t *explore.Target) { t.Program.Careful = true },
+		Apply:  func(t *runner.Target) { t.Program.Careful = true },
 	}}
 	if !d.systemIs(redis.SetNX{}, redis.Redlock{}) {
 		return list
@@ -127,7 +131,7 @@ func (d Deployment) Mitigations() []explore.Mitigation {
 		list = append(list, explore.Mitigation{
 			Name:   m.setting.Name + " (" + m.setting.Flag() + ")",
 			Faults: m.faults,
-			Apply:  func(t *explore.Target) { t.System = changed },
+			Apply:  func(t *runner.Target) { t.System = changed },
 		})
 	}
 	return list

@@ -12,7 +12,8 @@ import (
 
 	"locksim/faults"
 	"locksim/internal/experiment"
-	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
+	"locksim/internal/harness/runner"
 	"locksim/search"
 	"locksim/trial"
 )
@@ -125,13 +126,13 @@ func (s Set) SearchReport(spec trial.Spec) (search.Report, error) {
 }
 
 // TestReport merges the shards of a program's test. Without all of them it is inconclusive.
-func (s Set) TestReport() *explore.Report {
-	whole := &explore.Report{}
+func (s Set) TestReport() *findings.Report {
+	whole := &findings.Report{}
 	for _, f := range s {
 		whole.Merge(f.Test.Report)
 	}
 	if missing := s.Missing(); missing != "" {
-		whole.Gaps = append(whole.Gaps, explore.Gap{What: "some shards", Reason: missing, Blocking: true})
+		whole.Gaps = append(whole.Gaps, runner.Gap{What: "some shards", Reason: missing, Blocking: true})
 	}
 	return whole
 }

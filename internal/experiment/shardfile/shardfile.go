@@ -11,7 +11,7 @@ import (
 
 	"locksim/internal/base/outfile"
 	"locksim/internal/experiment"
-	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/testreport"
 	"locksim/search"
 )
@@ -57,7 +57,7 @@ type Test struct {
 	Arguments, Allow []string
 	// Require is the value of its --require flag.
 	Require string `json:",omitempty"`
-	Report  *explore.Report
+	Report  *findings.Report
 }
 
 // Slices returns the slices of a search.Deal that belong to a shard.

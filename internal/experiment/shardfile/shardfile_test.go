@@ -11,8 +11,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/runner"
 )
 
 func TestShardHasNoAbsolutePaths(t *testing.T) {
@@ -22,10 +23,10 @@ func TestShardHasNoAbsolutePaths(t *testing.T) {
 	file := filepath.Join(folder, "job.py")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
 	output := []string{`File "` + file + `", line 3`, "at (" + (&url.URL{Scheme: "file", Path: file}).String() + ":3:1)", "POST /orders/7"}
-	report := &explore.Report{
-		Findings: []explore.Finding{{Stack: []guest.Site{{File: file}}, Detail: "It prints: " + output[0]}},
-		Crash:    &explore.Crash{Output: output},
-		Gaps:     []explore.Gap{{Reason: "its interpreter failed: " + file + ":3", Output: output}},
+	report := &findings.Report{
+		Findings: []findings.Finding{{Stack: []guest.Site{{File: file}}, Detail: "It prints: " + output[0]}},
+		Crash:    &findings.Crash{Output: output},
+		Gaps:     []runner.Gap{{Reason: "its interpreter failed: " + file + ":3", Output: output}},
 	}
 	shard := FromTest(Search{}, Test{Report: report})
 	text, err := json.Marshal(shard)

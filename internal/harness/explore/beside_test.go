@@ -6,9 +6,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/experiment"
-	"locksim/internal/harness/explore"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/recipe"
 )
@@ -30,7 +30,7 @@ func TestInvalidatingACacheLosesNoUpdate(t *testing.T) {
 	require.Empty(t, o.rules(rules.Error), o.text)
 	require.Equal(t, []string{recipe.Key}, o.Lock.Keys)
 
-	declared := func(target *explore.Target) { target.Program.Data = []string{"listing"} }
+	declared := func(target *runner.Target) { target.Program.Data = []string{"listing"} }
 	require.NotEmpty(t, testWith(t, experiment.Everyday, listsThenSells, declared).rules(rules.Error))
 }
 

@@ -11,7 +11,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/discover"
 	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
@@ -41,7 +43,7 @@ func (f *forking) distinctBoots() (count int) {
 	return count
 }
 
-func (f *forking) test(t *testing.T, options explore.Options, requests ...string) (outcome, *explore.Report) {
+func (f *forking) test(t *testing.T, options explore.Options, requests ...string) (outcome, *findings.Report) {
 	target := targetOf(nil)
 	target.Program.Runtime = f
 	requesting(requests...)(&target)
@@ -151,7 +153,7 @@ func TestFailFastAnnouncesOnlyWhatItReports(t *testing.T) {
 	var announced, reported []string
 	var mutex sync.Mutex
 	options := explore.Options{FailFast: true}
-	options.Found = func(f explore.Finding) {
+	options.Found = func(f findings.Finding) {
 		mutex.Lock()
 		defer mutex.Unlock()
 		announced = append(announced, f.Rule)
@@ -181,8 +183,8 @@ func TestInterruptedTestDescribesItsFindingWithoutAnotherRun(t *testing.T) {
 		recipe.Job{Release: plainDelete}.Run(p)
 	})
 	report, err := explore.Test(ctx, target, explore.Options{
-		Found: func(explore.Finding) { cancel() },
-		Phase: func(phase explore.Phase) { minimizing.Store(phase == explore.Minimizing) },
+		Found: func(findings.Finding) { cancel() },
+		Phase: func(phase discover.Phase) { minimizing.Store(phase == explore.Minimizing) },
 	})
 	require.ErrorIs(t, err, context.Canceled)
 	require.False(t, ranAgain.Load())

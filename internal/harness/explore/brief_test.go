@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
@@ -107,7 +108,7 @@ func TestOnlyABugIsAnnouncedDuringATest(t *testing.T) {
 	t.Parallel()
 	announces := func(job recipe.Job) bool {
 		var found atomic.Bool
-		_, err := explore.Test(t.Context(), targetOf(job.Run), explore.Options{Profile: "pauses", Found: func(explore.Finding) { found.Store(true) }})
+		_, err := explore.Test(t.Context(), targetOf(job.Run), explore.Options{Profile: "pauses", Found: func(findings.Finding) { found.Store(true) }})
 		require.NoError(t, err)
 		return found.Load()
 	}

@@ -6,9 +6,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/harness/explore"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
@@ -26,8 +26,8 @@ func countsCalls(resets bool) guesttest.Program {
 }
 
 // checkedBy starts the counter at 9.
-func checkedBy(check guesttest.Program) func(*explore.Target) {
-	return func(t *explore.Target) {
+func checkedBy(check guesttest.Program) func(*runner.Target) {
+	return func(t *runner.Target) {
 		setUpBy(func(p proc) { p.Redis("SET", "calls", 9) })(t)
 		t.Checks = []process.Program{{Path: "tests/verify", Runtime: check}}
 	}

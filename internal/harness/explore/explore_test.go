@@ -14,9 +14,11 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
@@ -27,8 +29,8 @@ import (
 	"locksim/tell"
 )
 
-func targetOf(program guesttest.Program) explore.Target {
-	return explore.Target{Program: process.Program{Path: "job", Runtime: program}, System: redis.SetNX{},
+func targetOf(program guesttest.Program) runner.Target {
+	return runner.Target{Program: process.Program{Path: "job", Runtime: program}, System: redis.SetNX{},
 		Resources: []models.Resource{resource.Plain("doc")}, OtherTraffic: true}
 }
 
@@ -38,7 +40,7 @@ type outcome struct {
 	text string
 }
 
-func outcomeOf(t *testing.T, report *explore.Report) outcome {
+func outcomeOf(t *testing.T, report *findings.Report) outcome {
 	result := testreport.New(report, testreport.Options{Program: "job", Replay: func(id string) string { return id }})
 	var text strings.Builder
 	require.NoError(t, result.WriteText(&text, tell.Options{}))
@@ -46,7 +48,7 @@ func outcomeOf(t *testing.T, report *explore.Report) outcome {
 	return outcome{result, strings.Join(strings.Fields(text.String()), " ")}
 }
 
-func test(t *testing.T, program guesttest.Program, changes ...func(*explore.Target)) outcome {
+func test(t *testing.T, program guesttest.Program, changes ...func(*runner.Target)) outcome {
 	target := targetOf(program)
 	for _, change := range changes {
 		change(&target)
@@ -56,8 +58,8 @@ func test(t *testing.T, program guesttest.Program, changes ...func(*explore.Targ
 	return outcomeOf(t, report)
 }
 
-func on(system models.System) func(*explore.Target) {
-	return func(t *explore.Target) { t.System = system }
+func on(system models.System) func(*runner.Target) {
+	return func(t *runner.Target) { t.System = system }
 }
 
 func (o outcome) rules(level rules.Level) (names []string) {
@@ -91,7 +93,7 @@ func TestCorrectRecipesPass(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				o := test(t, r.Run)
 				require.Equal(t, testreport.Pass, o.Status)
-				lock := explore.Lock{Keys: []string{recipe.Key}, Data: []string{"http://doc"}, TTL: 10 * time.Second, Inferred: r.Unmarked}
+				lock := findings.Lock{Keys: []string{recipe.Key}, Data: []string{"http://doc"}, TTL: 10 * time.Second, Inferred: r.Unmarked}
 				require.Equal(t, lock, o.Lock)
 				require.True(t, o.fault(t, "restart").TwoHolders)
 				require.Equal(t, "overwritten", o.fault(t, "pause").Data)
@@ -215,7 +217,7 @@ func TestData(t *testing.T) {
 			Work: func(p proc) { p.Sleep(time.Second); p.Post("api.example.com", "Fencing-Token: "+token+"\r\n") },
 		}.Run(p)
 	}
-	checked := func(t *explore.Target) { t.Resources = []models.Resource{resource.Fenced("doc")} }
+	checked := func(t *runner.Target) { t.Resources = []models.Resource{resource.Fenced("doc")} }
 	require.Equal(t, "overwritten", test(t, fenced).fault(t, "pause").Data)
 	require.Equal(t, "safe", test(t, fenced, checked).fault(t, "pause").Data)
 	require.Equal(t, "not tested", test(t, recipe.Job{Work: recipe.Nothing}.Run).fault(t, "pause").Data)
@@ -234,7 +236,7 @@ func TestData(t *testing.T) {
 	require.Equal(t, []string{"account", "runs"}, o.Lock.Data)
 	require.Equal(t, "overwritten", o.fault(t, "pause").Data)
 	require.Equal(t, "overwritten", o.fault(t, "late-request").Data)
-	narrowed := test(t, both.Run, func(t *explore.Target) { t.Program.Data = evidence.Patterns{"ru*"} })
+	narrowed := test(t, both.Run, func(t *runner.Target) { t.Program.Data = evidence.Patterns{"ru*"} })
 	require.Equal(t, "at risk", narrowed.fault(t, "pause").Data, "an increment loses no update")
 }
 
@@ -287,7 +289,7 @@ func TestShardsAddUpToTheWhole(t *testing.T) {
 	for _, options := range tests {
 		whole, err := explore.Test(t.Context(), target, options)
 		require.NoError(t, err)
-		merged := &explore.Report{}
+		merged := &findings.Report{}
 		for options.Shard = (experiment.Shard{No: 3, Of: 3}); options.Shard.No > 0; options.Shard.No-- {
 			shard, err := explore.Test(t.Context(), target, options)
 			require.NoError(t, err)

@@ -11,9 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/base/httpfile"
-	"locksim/internal/harness/explore"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
@@ -21,12 +21,12 @@ import (
 )
 
 // typing gives a target its requests as --request does.
-func typing(t *testing.T, arguments ...string) func(*explore.Target) {
+func typing(t *testing.T, arguments ...string) func(*runner.Target) {
 	var reader httpfile.Reader
 	for _, argument := range arguments {
 		require.NoError(t, reader.Read(argument))
 	}
-	return func(target *explore.Target) { target.Program.Requests = reader.Requests() }
+	return func(target *runner.Target) { target.Program.Requests = reader.Requests() }
 }
 
 func serveBytes(p *guesttest.Process, answer func(request string) string) {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/harness/explore"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
@@ -18,7 +18,7 @@ import (
 	"locksim/models/resource"
 )
 
-func conditionalStore(t *explore.Target) {
+func conditionalStore(t *runner.Target) {
 	t.Resources = []models.Resource{resource.Store{Called: "doc", Check: resource.IfMatch}}
 }
 

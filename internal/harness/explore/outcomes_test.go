@@ -13,6 +13,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
@@ -107,7 +108,7 @@ func TestHarmThroughABugIsNoLimit(t *testing.T) {
 	require.True(t, o.fault(t, "contention").ThroughBug)
 	require.Zero(t, o.fault(t, "contention").Row)
 
-	exempt := test(t, buggy.run, func(t *explore.Target) { t.Program.Ignored = evidence.Patterns{"geo*"} })
+	exempt := test(t, buggy.run, func(t *runner.Target) { t.Program.Ignored = evidence.Patterns{"geo*"} })
 	require.Empty(t, exempt.rules(rules.Error))
 	require.Equal(t, []string{"geofence:count"}, exempt.Lock.Ignored)
 	require.NotContains(t, exempt.text, "Not affected by", "its work is invisible")

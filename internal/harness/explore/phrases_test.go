@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/harness/explore"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
@@ -30,8 +30,8 @@ func shifts(acquire func(proc) bool) guesttest.Program {
 	}
 }
 
-func withPhrases(phrases ...string) func(*explore.Target) {
-	return func(t *explore.Target) { t.Program.Phrases = phrases }
+func withPhrases(phrases ...string) func(*runner.Target) {
+	return func(t *runner.Target) { t.Program.Phrases = phrases }
 }
 
 func TestOwnLogLinesShowWhatAProgramBelieves(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"locksim/internal/harness/judge"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
@@ -46,7 +47,7 @@ func TestReplayShowsTheVerdictThatAFindingBreaks(t *testing.T) {
 
 	_, target.Program.Options, err = process.ParseName(report.Program)
 	require.NoError(t, err)
-	replay := func(c explore.Case) *trial.Result {
+	replay := func(c runner.Case) *trial.Result {
 		spec, err := target.Spec(c)
 		require.NoError(t, err)
 		run, err := trial.Run(spec)
@@ -122,7 +123,7 @@ func TestScheduledJobRunsOncePerTick(t *testing.T) {
 			}
 		}
 	}
-	once := func(t *explore.Target) { t.Once = evidence.Patterns{"fees"} }
+	once := func(t *runner.Target) { t.Once = evidence.Patterns{"fees"} }
 	const rule = "reruns-periodic-job"
 	brief := testWith(t, "everyday", everyMinute(0, 0))
 	require.Equal(t, testreport.Pass, brief.Status)
@@ -136,7 +137,7 @@ func TestRestartWaitsForItsOwnClient(t *testing.T) {
 	t.Parallel()
 	target := targetOf(func(p proc) { p.Sleep(-1) })
 	for killed, processes := range map[string]int{"c1": 3, "c2": 2} {
-		spec, err := target.Spec(explore.Case{Starts: []time.Duration{0, 0}, Restart: true, Horizon: time.Minute,
+		spec, err := target.Spec(runner.Case{Starts: []time.Duration{0, 0}, Restart: true, Horizon: time.Minute,
 			Faults: guesttest.Schedule(t, "at 5s kill "+killed)})
 		require.NoError(t, err)
 		runner := trial.NewRunner()
@@ -177,7 +178,7 @@ func TestResultNamesTheFaultsThatGetNoSequel(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
 	gapOf := func(o outcome) string {
-		i := slices.IndexFunc(o.NotTested, func(g explore.Gap) bool { return strings.HasPrefix(g.What, "recovery from") })
+		i := slices.IndexFunc(o.NotTested, func(g runner.Gap) bool { return strings.HasPrefix(g.What, "recovery from") })
 		if i < 0 {
 			return ""
 		}

@@ -12,8 +12,10 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/harness"
 	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
@@ -22,7 +24,7 @@ import (
 )
 
 // testRedisJob tests a job that takes its lock for so many seconds, and releases it with a command.
-func testRedisJob(t *testing.T, d harness.Deployment, seconds int64, release func(owner string) []any) *explore.Report {
+func testRedisJob(t *testing.T, d harness.Deployment, seconds int64, release func(owner string) []any) *findings.Report {
 	d.System = redis.SetNX{}
 	job := guesttest.Program(func(p *guesttest.Process) {
 		if p.Redis("SET", "lock", p.Name(), "NX", "EX", seconds) == "OK" {
@@ -38,17 +40,17 @@ func testRedisJob(t *testing.T, d harness.Deployment, seconds int64, release fun
 
 func delex(owner string) []any { return []any{"DELEX", "lock", "IFEQ", owner} }
 
-func isBlocking(gap explore.Gap) bool { return gap.Blocking }
+func isBlocking(gap runner.Gap) bool { return gap.Blocking }
 
 func TestNewerRedisIsNamed(t *testing.T) {
 	thorough.Only(t)
 	const reason = "the program uses DELEX, which needs Redis 8.4"
-	gaps := func(version string) []explore.Gap {
+	gaps := func(version string) []runner.Gap {
 		return testRedisJob(t, harness.Deployment{RedisVersion: version}, 10, delex).Gaps
 	}
 	require.Contains(t, gaps(""),
-		explore.Gap{What: "servers before Redis 8.4", Reason: reason + "; state your version with --redis-version"})
-	require.Contains(t, gaps("7.2"), explore.Gap{What: "the program on Redis 7.2", Reason: reason, Blocking: true})
+		runner.Gap{What: "servers before Redis 8.4", Reason: reason + "; state your version with --redis-version"})
+	require.Contains(t, gaps("7.2"), runner.Gap{What: "the program on Redis 7.2", Reason: reason, Blocking: true})
 	require.False(t, slices.ContainsFunc(gaps("8.4"), isBlocking))
 }
 
@@ -89,7 +91,7 @@ func TestInjectedRedisErrors(t *testing.T) {
 			reply = p.Exchange("r1:6379", resp.Strings("GET", "k"))
 		})
 		target := harness.Deployment{System: redis.SetNX{}}.Target(process.Program{Path: "job", Runtime: job})
-		spec, err := target.Spec(explore.Case{Starts: []time.Duration{time.Millisecond}, Faults: guesttest.Schedule(t, line)})
+		spec, err := target.Spec(runner.Case{Starts: []time.Duration{time.Millisecond}, Faults: guesttest.Schedule(t, line)})
 		require.NoError(t, err)
 		_, err = trial.Run(spec)
 		require.NoError(t, err)
@@ -105,7 +107,7 @@ func TestSplitBrainIsTimedByTheDeployment(t *testing.T) {
 		target := d.Target(process.Program{Path: "job", Runtime: guesttest.Program(recipe.Job{}.Run)})
 		report, err := explore.Test(t.Context(), target, explore.Options{})
 		require.NoError(t, err)
-		row := report.Rows[slices.IndexFunc(report.Rows, func(r explore.Row) bool { return r.Fault == experiment.SplitBrain.Test.ID })]
+		row := report.Rows[slices.IndexFunc(report.Rows, func(r findings.Row) bool { return r.Fault == experiment.SplitBrain.Test.ID })]
 		require.True(t, row.Any())
 		require.InDelta(t, want, row.Case.Starts[0], float64(time.Second/2))
 	}

@@ -13,14 +13,15 @@ import (
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
 )
 
-func requesting(requests ...string) func(*explore.Target) {
-	return func(t *explore.Target) {
+func requesting(requests ...string) func(*runner.Target) {
+	return func(t *runner.Target) {
 		for _, r := range requests {
 			if !strings.Contains(r, "\n") {
 				r = guesttest.Request(r)
@@ -157,7 +158,7 @@ func TestWorkAfterTheResponseIsTested(t *testing.T) {
 		recipe.Job{Release: plainDelete}.Run(p)
 	}, requesting("POST /pay"))
 	o.requireBug(t, rules.ReleasesForeignLock, "plain delete")
-	require.True(t, slices.ContainsFunc(o.NotTested, func(g explore.Gap) bool { return strings.Contains(g.What, "idle time") }))
+	require.True(t, slices.ContainsFunc(o.NotTested, func(g runner.Gap) bool { return strings.Contains(g.What, "idle time") }))
 }
 
 func TestLoopbackReachesTheOwnListener(t *testing.T) {

@@ -9,17 +9,19 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
 )
 
-func setUpBy(programs ...guesttest.Program) func(*explore.Target) {
-	return func(t *explore.Target) {
+func setUpBy(programs ...guesttest.Program) func(*runner.Target) {
+	return func(t *runner.Target) {
 		for i, program := range programs {
 			t.Setup = append(t.Setup, process.Program{Path: fmt.Sprint("seed", i+1), Runtime: program})
 		}
@@ -55,7 +57,7 @@ func TestFinishedSetupIsKeptForAnotherRuntime(t *testing.T) {
 	earlier := targetOf(job)
 	setUpBy(first, refused)(&earlier)
 	earlier = explore.Prepare(t.Context(), earlier, explore.Options{})
-	o := test(t, job, setUpBy(first, next), func(target *explore.Target) { *target = target.KeepingSetUp(earlier) })
+	o := test(t, job, setUpBy(first, next), func(target *runner.Target) { *target = target.KeepingSetUp(earlier) })
 	o.requireBug(t, rules.ReleasesForeignLock, "plain delete")
 	require.Equal(t, 1, starts)
 }
@@ -117,7 +119,7 @@ func TestEachWorkerGetsAJob(t *testing.T) {
 
 	o = test(t, queueLibrary(recipe.Job{Work: charge, Unmarked: true}.Run), producer)
 	require.Equal(t, testreport.Pass, o.Status)
-	require.Equal(t, explore.Lock{Keys: []string{recipe.Key}, Data: []string{"total"}, TTL: 10 * time.Second, Inferred: true}, o.Lock)
+	require.Equal(t, findings.Lock{Keys: []string{recipe.Key}, Data: []string{"total"}, TTL: 10 * time.Second, Inferred: true}, o.Lock)
 	require.True(t, o.fault(t, "pause").TwoHolders, "the rival had a job")
 	require.False(t, o.fault(t, "contention").TwoHolders, "FLUSHALL is not repeated with the job")
 	require.Contains(t, o.text, "the queue jobs")

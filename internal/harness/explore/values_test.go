@@ -11,6 +11,7 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
@@ -20,7 +21,7 @@ import (
 )
 
 // testWith is test with only the faults of a profile.
-func testWith(t *testing.T, profile experiment.Profile, program guesttest.Program, changes ...func(*explore.Target)) outcome {
+func testWith(t *testing.T, profile experiment.Profile, program guesttest.Program, changes ...func(*runner.Target)) outcome {
 	target := targetOf(program)
 	for _, change := range changes {
 		change(&target)
@@ -91,7 +92,7 @@ func TestAGuardOnTheCreationDoesNotCoverTheUpdates(t *testing.T) {
 		}}
 		store := resource.Plain("doc")
 		store.Check = resource.IfMatch
-		return testWith(t, "pauses", job.Run, func(t *explore.Target) { t.Resources = []models.Resource{store} }).fault(t, "pause").Data
+		return testWith(t, "pauses", job.Run, func(t *runner.Target) { t.Resources = []models.Resource{store} }).fault(t, "pause").Data
 	}
 	require.Equal(t, "safe", dataAfterPause(func(etag string) string { return "If-Match: " + etag + "\r\n" }))
 	require.Equal(t, "overwritten", dataAfterPause(func(string) string { return "If-Match: *\r\n" }))

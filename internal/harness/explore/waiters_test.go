@@ -9,6 +9,7 @@ import (
 
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
@@ -56,7 +57,7 @@ func TestSlowedWaitGrowsByATwentieth(t *testing.T) {
 			}
 		})
 		target.Program.Lock, target.Program.Unmarked = []string{recipe.Key}, true
-		spec, err := target.Spec(explore.Case{Starts: []time.Duration{0, time.Millisecond}, Horizon: time.Hour, Pace: pace})
+		spec, err := target.Spec(runner.Case{Starts: []time.Duration{0, time.Millisecond}, Horizon: time.Hour, Pace: pace})
 		require.NoError(t, err)
 		runner := trial.NewRunner()
 		defer runner.Close()

@@ -10,6 +10,7 @@ import (
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
@@ -53,7 +54,7 @@ func (p program) judge(t *testing.T) (found []finding) {
 	case p.profile == "":
 		p.profile = "pauses"
 	}
-	target := explore.Target{Program: process.Program{Path: "job", Runtime: p.main}, System: p.system,
+	target := runner.Target{Program: process.Program{Path: "job", Runtime: p.main}, System: p.system,
 		Resources: []models.Resource{resource.Plain("doc")}, OtherTraffic: true, Once: p.once}
 	target.Program.Requests = p.requests
 	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Profile(p.profile)})

@@ -5,12 +5,12 @@ import (
 	"io"
 
 	"locksim/internal/base/escape"
-	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/rules"
 )
 
 // WriteEarly announces a finding of a test that is still running, in one write.
-func WriteEarly(w io.Writer, found explore.Finding, o Options) error {
+func WriteEarly(w io.Writer, found findings.Finding, o Options) error {
 	i, err := rules.Index(found.Rule)
 	if err != nil {
 		return err

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
 )
@@ -16,7 +16,7 @@ func TestEarlyFindingHasARelativePath(t *testing.T) {
 	file, err := filepath.Abs("job.py")
 	require.NoError(t, err)
 	var out strings.Builder
-	found := explore.Finding{Rule: rules.ReleasesForeignLock, Stack: []guest.Site{{File: file, Line: 7}}}
+	found := findings.Finding{Rule: rules.ReleasesForeignLock, Stack: []guest.Site{{File: file, Line: 7}}}
 	require.NoError(t, WriteEarly(&out, found, Options{}))
 	require.Contains(t, out.String(), " at job.py:7: ")
 }

@@ -8,7 +8,8 @@ import (
 	"strings"
 
 	"locksim/internal/experiment"
-	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
+	"locksim/internal/harness/runner"
 )
 
 // Fault is what one kind of fault does to the program.
@@ -39,7 +40,7 @@ type Fault struct {
 
 // addFaults builds the table of the design's limits, and lists every fault that was tested.
 // Example registers a run, and returns the command that replays it.
-func (r *Result) addFaults(report *explore.Report, example func(id, title string, c explore.Case) string) {
+func (r *Result) addFaults(report *findings.Report, example func(id, title string, c runner.Case) string) {
 	r.table.Mitigations = mitigations(report.Rows)
 	// Without data or markers, a program that works without its lock looks like one that skips its work.
 	workUnseen := report.Lock.Inferred && len(report.Lock.Data) == 0
@@ -72,7 +73,7 @@ func (r *Result) addFaults(report *explore.Report, example func(id, title string
 		r.Faults = append(r.Faults, f)
 	}
 	if r.workUnseen = len(unseen) > 0; r.workUnseen {
-		r.NotTested = append(r.NotTested, explore.Gap{What: "whether the program works without its lock after: " + strings.Join(unseen, ", "),
+		r.NotTested = append(r.NotTested, runner.Gap{What: "whether the program works without its lock after: " + strings.Join(unseen, ", "),
 			Reason: `its work is invisible; log "lock: acquired NAME" and "lock: release NAME" around it, or name its own lines with --marker`})
 	}
 }
@@ -108,10 +109,10 @@ func (r *Result) fencingNotes() (notes []string) {
 // withoutTTL rewords a fault for a lock that has none.
 var withoutTTL = strings.NewReplacer("beyond its TTL", "for long", "beyond the TTL", "for long")
 
-func isLimit(row explore.Row) bool { return row.Tested > 0 && row.Any() && row.WithoutBug }
+func isLimit(row findings.Row) bool { return row.Tested > 0 && row.Any() && row.WithoutBug }
 
 // whyDataIsNotSafe returns "" if every fault was tested, and left the data safe.
-func (r *Result) whyDataIsNotSafe(report *explore.Report) string {
+func (r *Result) whyDataIsNotSafe(report *findings.Report) string {
 	if len(report.Lock.Data) == 0 {
 		return "the program was not seen to write any data"
 	}
@@ -126,7 +127,7 @@ func (r *Result) whyDataIsNotSafe(report *explore.Report) string {
 	return strings.Join(unsafe, ", ")
 }
 
-func dataOutcome(report *explore.Report, row explore.Row) string {
+func dataOutcome(report *findings.Report, row findings.Row) string {
 	switch {
 	case row.Damaged:
 		return experiment.Overwritten
@@ -147,8 +148,8 @@ func (f *Fault) tableRow() experiment.Row {
 }
 
 // mitigations returns each mitigation that was tried, by name, with its effect on each harmful row.
-func mitigations(rows []explore.Row) []experiment.Mitigation {
-	harmful := slices.DeleteFunc(slices.Clone(rows), func(row explore.Row) bool { return !isLimit(row) })
+func mitigations(rows []findings.Row) []experiment.Mitigation {
+	harmful := slices.DeleteFunc(slices.Clone(rows), func(row findings.Row) bool { return !isLimit(row) })
 	tried := map[string]experiment.Harm{}
 	for _, row := range harmful {
 		maps.Copy(tried, row.Mitigated)

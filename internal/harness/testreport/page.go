@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/picture"
 	"locksim/web"
 )
@@ -99,7 +99,7 @@ func (r *Result) Blame(index int, p *picture.Picture) {
 		return
 	}
 	steps := r.Findings[index].Timeline
-	if i := slices.IndexFunc(steps, func(s explore.Step) bool { return s.Blamed }); i >= 0 {
+	if i := slices.IndexFunc(steps, func(s findings.Step) bool { return s.Blamed }); i >= 0 {
 		p.Blame(steps[i].Who, steps[i].At, steps[i].Text)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 )
 
 // Relative returns an absolute path relative to the working directory.
@@ -25,7 +25,7 @@ func Relative(file string) string {
 
 // WithRelativePaths returns a copy of a report that does not depend on the folder of the sources.
 // What the user has typed stays, because it repeats the test.
-func WithRelativePaths(original *explore.Report) *explore.Report {
+func WithRelativePaths(original *findings.Report) *findings.Report {
 	report, paths := *original, newPathFinder()
 	report.Findings, report.Gaps = slices.Clone(report.Findings), slices.Clone(report.Gaps)
 	for i := range report.Findings {

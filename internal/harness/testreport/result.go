@@ -10,10 +10,11 @@ import (
 	"strings"
 
 	"locksim/internal/experiment"
-	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/judge"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/tell"
 )
 
@@ -32,11 +33,11 @@ type Result struct {
 	Version   int           `json:"version"`
 	Status    Status        `json:"result"`
 	Program   string        `json:"program"`
-	Lock      explore.Lock  `json:"lock"`
+	Lock      findings.Lock `json:"lock"`
 	Findings  []Finding     `json:"findings"`
 	Faults    []Fault       `json:"faults"`
 	Crash     *Crash        `json:"crash,omitempty"`
-	NotTested []explore.Gap `json:"not_tested"`
+	NotTested []runner.Gap  `json:"not_tested"`
 	Runs      int           `json:"runs"`
 	Completed int           `json:"completed"`
 	// Unmet says why a requirement of --require is not met, unless it is empty.
@@ -61,14 +62,14 @@ type Finding struct {
 	Verdict judge.Verdict `json:"verdict,omitempty"`
 	guest.Site
 	// Allowed means that the user has accepted the rule's findings.
-	Allowed  bool             `json:"allowed"`
-	Message  string           `json:"message"`
-	Detail   string           `json:"detail"`
-	Fix      string           `json:"fix"`
-	Replay   string           `json:"replay"`
-	Related  *explore.Related `json:"related,omitempty"`
-	Callers  []guest.Site     `json:"callers,omitempty"`
-	Timeline []explore.Step   `json:"timeline"`
+	Allowed  bool              `json:"allowed"`
+	Message  string            `json:"message"`
+	Detail   string            `json:"detail"`
+	Fix      string            `json:"fix"`
+	Replay   string            `json:"replay"`
+	Related  *findings.Related `json:"related,omitempty"`
+	Callers  []guest.Site      `json:"callers,omitempty"`
+	Timeline []findings.Step   `json:"timeline"`
 
 	// inherent is that of its rule.
 	inherent bool
@@ -97,7 +98,7 @@ type Example struct {
 	// ID is the argument of --show.
 	ID            string
 	Title, Replay string
-	Case          explore.Case
+	Case          runner.Case
 }
 
 // Options say how a report is read.
@@ -115,12 +116,12 @@ type Options struct {
 }
 
 // New returns the result of a complete report.
-func New(report *explore.Report, o Options) *Result {
+func New(report *findings.Report, o Options) *Result {
 	report = WithRelativePaths(report)
 	r := &Result{Version: 1, Status: Pass, Program: Relative(o.Program), name: o.name(), Lock: report.Lock,
 		Findings: []Finding{}, Faults: []Fault{},
-		NotTested: append([]explore.Gap{}, report.NotTested()...), Runs: report.Runs, Completed: report.Runs - report.Incomplete}
-	example := func(id, title string, c explore.Case) string {
+		NotTested: append([]runner.Gap{}, report.NotTested()...), Runs: report.Runs, Completed: report.Runs - report.Incomplete}
+	example := func(id, title string, c runner.Case) string {
 		r.Examples = append(r.Examples, Example{id, title, o.Replay(id), c})
 		return o.Replay(id)
 	}
@@ -149,13 +150,13 @@ func New(report *explore.Report, o Options) *Result {
 	}
 	if r.count((*Finding).fails) > 0 || r.Unmet != "" {
 		r.Status = Fail
-	} else if slices.ContainsFunc(r.NotTested, func(g explore.Gap) bool { return g.Blocking }) {
+	} else if slices.ContainsFunc(r.NotTested, func(g runner.Gap) bool { return g.Blocking }) {
 		r.Status = Inconclusive
 	}
 	return r
 }
 
-func newFinding(rule rules.Rule, found explore.Finding, o Options) Finding {
+func newFinding(rule rules.Rule, found findings.Finding, o Options) Finding {
 	f := Finding{Rule: rule.Name, Level: cmp.Or(found.Level, rule.Level), Site: guest.Site{File: Relative(o.Program)}, Allowed: slices.Contains(o.Allow, rule.Name),
 		Message: rule.Summary, Detail: found.Detail, Fix: cmp.Or(found.Fix, rule.Fix), Timeline: found.Timeline, inherent: rule.Inherent,
 		Verdict: found.Verdict, lint: found.Lint}

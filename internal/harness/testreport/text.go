@@ -11,8 +11,9 @@ import (
 	"locksim/internal/base/escape"
 	"locksim/internal/experiment"
 	"locksim/internal/experiment/tabletext"
-	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/tell"
 )
 
@@ -96,7 +97,7 @@ func (r *Result) WriteExample(w io.Writer, index int, o tell.Options) error {
 	return s.Err
 }
 
-func (s screen) lock(lock explore.Lock) {
+func (s screen) lock(lock findings.Lock) {
 	if len(lock.Keys) == 0 && len(lock.Data) == 0 {
 		return
 	}
@@ -133,7 +134,7 @@ func (s screen) finding(f *Finding) {
 }
 
 // timeline leaves out the middle of one that is longer than a limit, but for its faults and the blamed step.
-func (s screen) timeline(steps []explore.Step, limit int) {
+func (s screen) timeline(steps []findings.Step, limit int) {
 	skipped := 0
 	for i, step := range steps {
 		if len(steps) > limit+1 && i >= limit/3 && i < len(steps)-(limit-limit/3) && !step.Blamed && !strings.HasPrefix(step.Text, "FAULT") {
@@ -260,8 +261,8 @@ func (s screen) unaffected(r *Result) {
 	}
 }
 
-func (s screen) gaps(heading string, gaps []explore.Gap, blocking bool) {
-	gaps = slices.DeleteFunc(slices.Clone(gaps), func(g explore.Gap) bool { return g.Blocking != blocking })
+func (s screen) gaps(heading string, gaps []runner.Gap, blocking bool) {
+	gaps = slices.DeleteFunc(slices.Clone(gaps), func(g runner.Gap) bool { return g.Blocking != blocking })
 	if len(gaps) > 0 {
 		s.heading(heading)
 	}

@@ -9,7 +9,7 @@ import (
 	"locksim/check"
 	"locksim/history"
 	"locksim/internal/base/escape"
-	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/judge"
 	"locksim/trial"
 )
@@ -61,7 +61,7 @@ func (r *Result) RulingOn(index int, run *trial.Result) *Ruling {
 		return nil
 	}
 	ruling := &Ruling{Verdict: f.Verdict, Rule: f.Rule, Detail: f.Detail, At: run.Virtual, Run: digest(run.History)}
-	if i := slices.IndexFunc(f.Timeline, func(s explore.Step) bool { return s.Blamed }); i >= 0 {
+	if i := slices.IndexFunc(f.Timeline, func(s findings.Step) bool { return s.Blamed }); i >= 0 {
 		ruling.Client, ruling.At = f.Timeline[i].Who, f.Timeline[i].At
 	}
 	return ruling

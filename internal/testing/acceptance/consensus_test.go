@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/check"
-	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/pinned"
@@ -120,7 +120,7 @@ func TestConsensusSeedsRepeat(t *testing.T) {
 			require.NoError(t, err)
 			defer func() { require.NoError(t, program.Runtime.Close()) }()
 			program.Args = []string{"-markers"}
-			target := explore.Target{Program: program, System: system, Resources: []models.Resource{resource.Plain("doc")}}
+			target := runner.Target{Program: program, System: system, Resources: []models.Resource{resource.Plain("doc")}}
 			var traces []string
 			for seed := range 3 {
 				trace := consensusTrace(t, target, seed)
@@ -135,10 +135,10 @@ func TestConsensusSeedsRepeat(t *testing.T) {
 }
 
 // consensusTrace returns the output and history of a run with a paused holder and a restart.
-func consensusTrace(t *testing.T, target explore.Target, seed int) string {
+func consensusTrace(t *testing.T, target runner.Target, seed int) string {
 	var trace strings.Builder
 	target.Program.Output = &trace
-	spec, err := target.Spec(explore.Case{
+	spec, err := target.Spec(runner.Case{
 		Starts: []time.Duration{0, time.Second}, Horizon: 45 * time.Second,
 		Faults: guesttest.Schedule(t, "at 2s pause c1 gc 35s", "at 4s restart n1 kill"),
 	})

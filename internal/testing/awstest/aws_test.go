@@ -14,6 +14,7 @@ import (
 	"locksim/internal/harness"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/simruntest"
@@ -22,7 +23,7 @@ import (
 )
 
 // pair returns a program with its planted bug, and its correct twin.
-func pair(t *testing.T, path string) (bug, twin explore.Target) {
+func pair(t *testing.T, path string) (bug, twin runner.Target) {
 	program, err := process.Load(t.Context(), path, process.Options{})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, program.Runtime.Close()) })
@@ -34,7 +35,7 @@ func pair(t *testing.T, path string) (bug, twin explore.Target) {
 
 func TestLockInS3WithTheSDKForJavaScript(t *testing.T) {
 	t.Chdir("testdata")
-	test := func(target explore.Target) testreport.Result {
+	test := func(target runner.Target) testreport.Result {
 		report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Everyday, FailFast: true, Budget: 4})
 		require.NoError(t, err)
 		return *testreport.New(report, testreport.Options{Replay: func(id string) string { return id }})
@@ -49,10 +50,10 @@ func TestLockInS3WithTheSDKForJavaScript(t *testing.T) {
 // A whole test of pauses would take over 100 runs of boto3, so this is only the one that needs the fence:
 // c1 creates the counter, c2 is paused beyond its TTL after reading it, and c3 increments it meanwhile.
 func TestIfMatchFencesAPausedHolderWithBoto3(t *testing.T) {
-	run := func(target explore.Target) (trial.Result, string) {
+	run := func(target runner.Target) (trial.Result, string) {
 		var output strings.Builder
 		target.Program.Output = &output
-		spec, err := target.Spec(explore.Case{
+		spec, err := target.Spec(runner.Case{
 			Starts:  []time.Duration{0, 2 * time.Second, 13 * time.Second},
 			Faults:  guesttest.Schedule(t, "at 2500ms pause c2 gc 15s"),
 			Horizon: time.Minute,

@@ -20,6 +20,7 @@ import (
 	"locksim/internal/harness/protocol/mongodb/document"
 	"locksim/internal/harness/protocol/mongodb/wire"
 	"locksim/internal/harness/protocol/sqldb"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
@@ -40,11 +41,11 @@ const schema = `{"insert": "c", "$db": "shop", "documents": [{"_id": 1, "n": 0, 
 {"insert": "turns", "$db": "shop", "documents": [{"name": "report", "_id": 7}]}`
 
 // targetOf runs a program in this process, so that the tests share their servers.
-func targetOf(program process.Program, schema string) explore.Target {
+func targetOf(program process.Program, schema string) runner.Target {
 	return harness.Deployment{System: redis.SetNX{}, Database: database.MongoDB{Schema: schema}}.Target(program)
 }
 
-func test(t *testing.T, target explore.Target, options explore.Options) testreport.Result {
+func test(t *testing.T, target runner.Target, options explore.Options) testreport.Result {
 	report, err := explore.Test(t.Context(), target, options)
 	require.NoError(t, err)
 	t.Chdir("testdata")
@@ -53,7 +54,7 @@ func test(t *testing.T, target explore.Target, options explore.Options) testrepo
 }
 
 // simulate runs one case, and returns the hash of its trace with its evidence.
-func simulate(t *testing.T, target explore.Target, c explore.Case, seed uint64) (string, *evidence.Log) {
+func simulate(t *testing.T, target runner.Target, c runner.Case, seed uint64) (string, *evidence.Log) {
 	spec, err := target.Spec(c)
 	require.NoError(t, err)
 	runner := trial.NewRunner()
@@ -124,7 +125,7 @@ type step [2]string
 // converse lets client i start at i seconds, and requires the replies to its steps.
 func converse(t *testing.T, faults []string, scripts ...[]step) *evidence.Log {
 	got := make([][]step, len(scripts))
-	c := explore.Case{Horizon: time.Hour, Faults: guesttest.Schedule(t, faults...)}
+	c := runner.Case{Horizon: time.Hour, Faults: guesttest.Schedule(t, faults...)}
 	for i := range scripts {
 		c.Starts = append(c.Starts, time.Duration(i)*time.Second)
 	}

@@ -14,6 +14,7 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/pinned"
@@ -34,8 +35,8 @@ type pair struct {
 	budget           string
 }
 
-func requirePair(t *testing.T, twin explore.Target, p pair) {
-	testWithin := func(target explore.Target, budget string) testreport.Result {
+func requirePair(t *testing.T, twin runner.Target, p pair) {
+	testWithin := func(target runner.Target, budget string) testreport.Result {
 		runs, err := strconv.Atoi(cmp.Or(budget, "0"))
 		require.NoError(t, err)
 		r := test(t, target, explore.Options{Profile: p.profile, FailFast: true, Budget: runs})

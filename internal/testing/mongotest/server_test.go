@@ -11,10 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/mongodb/document"
 	"locksim/internal/harness/protocol/sqldb"
+	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
 )
 
@@ -171,7 +171,7 @@ func TestTwentySeedsRepeatByteForByte(t *testing.T) {
 	pass := func() (traces []string, replies []string) {
 		transcript = nil
 		for seed := range uint64(20) {
-			race := explore.Case{Starts: make([]time.Duration, 4), Horizon: time.Minute}
+			race := runner.Case{Starts: make([]time.Duration, 4), Horizon: time.Minute}
 			trace, _ := simulate(t, targetOf(process.Program{Path: "job", Runtime: program}, schema), race, seed)
 			traces = append(traces, trace)
 		}

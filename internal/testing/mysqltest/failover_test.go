@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness"
-	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
@@ -28,7 +28,7 @@ const failoverSchema = `CREATE TABLE kinds (id int AUTO_INCREMENT PRIMARY KEY, b
 	CREATE TABLE leases (name varchar(64) PRIMARY KEY, owner varchar(64), expires_at datetime(3) NOT NULL, fence bigint NOT NULL);
 	INSERT INTO leases VALUES ('report', NULL, '2000-01-01', 0);`
 
-func withStandby(lag time.Duration, main func(*guesttest.Process)) explore.Target {
+func withStandby(lag time.Duration, main func(*guesttest.Process)) runner.Target {
 	db := database.MySQL{Schema: failoverSchema, Standby: true, Lag: lag}
 	return harness.Deployment{System: redis.SetNX{}, Database: db}.Target(process.Program{Path: "program", Runtime: guesttest.Program(main)})
 }
@@ -52,7 +52,7 @@ func TestFailoverLosesExactlyTheCommitsOfTheLag(t *testing.T) {
 		s.try("%s", insert)
 		next = s.try("SELECT concat(max(id), '/', (SELECT count(*) FROM keyless)) FROM kinds")
 	}
-	c := explore.Case{Starts: []time.Duration{0}, Faults: guesttest.Schedule(t, "at 2500ms  failover mysql>mysql-standby")}
+	c := runner.Case{Starts: []time.Duration{0}, Faults: guesttest.Schedule(t, "at 2500ms  failover mysql>mysql-standby")}
 	_, log := simulate(t, withStandby(time.Second, program), c, 1)
 	require.Empty(t, log.Unsupported)
 	require.NotEqual(t, replicated, latest)

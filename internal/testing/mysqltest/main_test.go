@@ -22,6 +22,7 @@ import (
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/mysql/wire"
 	"locksim/internal/harness/protocol/sqldb"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
@@ -44,7 +45,7 @@ func read(t testing.TB, path string) string {
 }
 
 // targetOf runs a program in this process, so that the tests share their servers.
-func targetOf(t testing.TB, program process.Program, schema string) explore.Target {
+func targetOf(t testing.TB, program process.Program, schema string) runner.Target {
 	return harness.Deployment{System: redis.SetNX{}, Database: database.MySQL{Schema: read(t, schema)}}.Target(program)
 }
 
@@ -56,7 +57,7 @@ func load(t testing.TB, path string, options process.Options) process.Program {
 }
 
 // test stops at the first bug. The budget is a number of runs, or empty.
-func test(t *testing.T, target explore.Target, profile experiment.Profile, budget string) testreport.Result {
+func test(t *testing.T, target runner.Target, profile experiment.Profile, budget string) testreport.Result {
 	runs, err := strconv.Atoi(cmp.Or(budget, "0"))
 	require.NoError(t, err)
 	report, err := explore.Test(t.Context(), target, explore.Options{Profile: profile, FailFast: true, Budget: runs})
@@ -67,7 +68,7 @@ func test(t *testing.T, target explore.Target, profile experiment.Profile, budge
 }
 
 // simulate runs one case, and returns its result with its evidence.
-func simulate(t *testing.T, target explore.Target, c explore.Case, seed uint64) (trial.Result, *evidence.Log) {
+func simulate(t *testing.T, target runner.Target, c runner.Case, seed uint64) (trial.Result, *evidence.Log) {
 	spec, err := target.Spec(c)
 	require.NoError(t, err)
 	runner := trial.NewRunner()
@@ -134,7 +135,7 @@ func (s *session) exchange(command byte, request wire.Packet) string {
 // second at which it came. A statement that is a duration is a pause.
 func converse(t *testing.T, scripts ...[]string) (replies [][]string, log *evidence.Log) {
 	replies = make([][]string, len(scripts))
-	c := explore.Case{Horizon: time.Hour}
+	c := runner.Case{Horizon: time.Hour}
 	for i := range scripts {
 		c.Starts = append(c.Starts, time.Duration(i)*time.Second)
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/history"
-	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
 	"locksim/trial"
 )
@@ -80,7 +80,7 @@ func (r recipe) onServer(t *testing.T, schedule string) string {
 			}
 		}
 	})
-	c := explore.Case{Starts: starts, Horizon: 3 * time.Minute, Faults: guesttest.Schedule(t, schedule)}
+	c := runner.Case{Starts: starts, Horizon: 3 * time.Minute, Faults: guesttest.Schedule(t, schedule)}
 	simulate(t, targetOf(t, process.Program{Path: "job", Runtime: program}, "testdata/schema.sql"), c, 0)
 	return strings.Join(grants, " ")
 }

@@ -18,6 +18,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
@@ -121,7 +122,7 @@ func TestExampleOfTheGuide(t *testing.T) {
 	require.NoError(t, err)
 
 	// Twenty clients race. The winner is paused during its work, and one more comes when its lease is over.
-	race := explore.Case{Starts: append(make([]time.Duration, 20), 11*time.Second), Horizon: time.Minute}
+	race := runner.Case{Starts: append(make([]time.Duration, 20), 11*time.Second), Horizon: time.Minute}
 	race.Faults = guesttest.Schedule(t, "at 500ms pause c1 gc 20s")
 	traces := map[string]bool{}
 	seeds := 3
@@ -167,7 +168,7 @@ func TestMysqldump(t *testing.T) {
 		s := connect(p)
 		p.Log(s.try("CALL refill(5)") + " " + s.try("SELECT database(), name, amount FROM stocked"))
 	})}, "testdata/dump.sql")
-	_, log := simulate(t, target, explore.Case{Starts: []time.Duration{0}}, 0)
+	_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0}}, 0)
 	require.Equal(t, []string{"1 shop,IT'S; A,15"}, log.Processes[0].Output)
 }
 

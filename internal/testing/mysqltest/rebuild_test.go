@@ -11,6 +11,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
 )
 
@@ -40,7 +41,7 @@ func TestRebuildAtEachStartWipesNoOtherCopy(t *testing.T) {
 	})
 	target := targetOf(t, process.Program{Path: "job", Runtime: program}, "testdata/schema.sql")
 	target = explore.Prepare(t.Context(), target, explore.Options{})
-	_, log := simulate(t, target, explore.Case{Starts: []time.Duration{0, time.Second}}, 0)
+	_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0, time.Second}}, 0)
 	require.Empty(t, log.Unsupported)
 	require.Equal(t, []string{"1", "8"}, log.Processes[1].Output)
 }

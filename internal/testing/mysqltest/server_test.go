@@ -11,8 +11,8 @@ import (
 
 	"locksim/internal/harness"
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
 	"locksim/models/redis"
@@ -140,7 +140,7 @@ func TestPurgeDoesNotBlockTheSchemaOrItsRestoration(t *testing.T) {
 	})}
 	target := harness.Deployment{System: redis.SetNX{}, Database: database.MySQL{Schema: schema + churn}}.Target(program)
 	for range 3 {
-		_, log := simulate(t, target, explore.Case{Starts: []time.Duration{0}}, 0)
+		_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0}}, 0)
 		require.Equal(t, []string{"5"}, log.Processes[0].Output)
 	}
 }
@@ -149,7 +149,7 @@ func TestPurgeDoesNotBlockTheSchemaOrItsRestoration(t *testing.T) {
 func onSchema(t *testing.T, schema string, program func(*session)) *evidence.Log {
 	job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) { program(connect(p)) })}
 	target := harness.Deployment{System: redis.SetNX{}, Database: database.MySQL{Schema: schema}}.Target(job)
-	_, log := simulate(t, target, explore.Case{Starts: []time.Duration{0}}, 0)
+	_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0}}, 0)
 	return log
 }
 

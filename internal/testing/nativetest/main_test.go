@@ -17,8 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/models"
@@ -124,8 +124,8 @@ func simulate(t *testing.T, program process.Program, starts []time.Duration, fau
 func trySimulation(t *testing.T, program process.Program, starts []time.Duration, faults ...string) (simulation, error) {
 	var output strings.Builder
 	program.Output = &output
-	target := explore.Target{Program: program, System: redis.SetNX{}, Resources: []models.Resource{resource.Plain("doc")}}
-	spec, err := target.Spec(explore.Case{Starts: starts, Faults: guesttest.Schedule(t, faults...), Horizon: time.Minute})
+	target := runner.Target{Program: program, System: redis.SetNX{}, Resources: []models.Resource{resource.Plain("doc")}}
+	spec, err := target.Spec(runner.Case{Starts: starts, Faults: guesttest.Schedule(t, faults...), Horizon: time.Minute})
 	require.NoError(t, err)
 	runner := trial.NewRunner()
 	defer runner.Close()

@@ -13,6 +13,7 @@ import (
 	"locksim/internal/harness"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/pinned"
@@ -38,7 +39,7 @@ func load(t *testing.T, path string, options process.Options) process.Program {
 }
 
 // requirePair requires the finding that BUG=1 plants, and none without it. The twin gets only a few runs, unless pinned.
-func requirePair(t *testing.T, twin explore.Target, profile experiment.Profile, rule, line string) {
+func requirePair(t *testing.T, twin runner.Target, profile experiment.Profile, rule, line string) {
 	const budget = 4
 	bug := twin
 	bug.Program.Env = []string{"BUG=1"}

@@ -21,6 +21,7 @@ import (
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/amqp/wire"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/amqptest"
 	"locksim/internal/testing/guesttest"
@@ -37,13 +38,13 @@ type (
 	fields = wire.Fields
 )
 
-func targetOf(worker, setup guesttest.Program) explore.Target {
+func targetOf(worker, setup guesttest.Program) runner.Target {
 	target := harness.Deployment{System: redis.SetNX{}}.Target(process.Program{Path: "worker", Runtime: worker})
 	target.Setup = []process.Program{{Path: "enqueue", Runtime: setup}}
 	return target
 }
 
-func test(t *testing.T, target explore.Target, options explore.Options) testreport.Result {
+func test(t *testing.T, target runner.Target, options explore.Options) testreport.Result {
 	report, err := explore.Test(t.Context(), target, options)
 	require.NoError(t, err)
 	result := testreport.New(report, testreport.Options{Program: "worker", Replay: func(id string) string { return id }})
@@ -134,7 +135,7 @@ func noJobIsLost(p proc) {
 
 func TestAcknowledgingBeforeTheLockLosesAJob(t *testing.T) {
 	t.Parallel()
-	checked := func(handle func(proc, *amqptest.Client, int)) explore.Target {
+	checked := func(handle func(proc, *amqptest.Client, int)) runner.Target {
 		target := targetOf(consumer(handle), enqueue)
 		target.Checks = []process.Program{{Path: "check", Runtime: guesttest.Program(noJobIsLost)}}
 		return target
@@ -159,7 +160,7 @@ func TestAcknowledgingBeforeTheLockLosesAJob(t *testing.T) {
 }
 
 // receipts publishes a receipt for each job that a function finds new.
-func receipts(isNew func(proc) bool, after func(proc)) explore.Target {
+func receipts(isNew func(proc) bool, after func(proc)) runner.Target {
 	target := targetOf(consumer(func(p proc, c *amqptest.Client, tag int) {
 		settle(p, c, tag, locked(p, func() bool {
 			if p.Sleep(time.Second); isNew(p) {
@@ -192,7 +193,7 @@ func TestLostConnectionRedeliversAndRepeatsItself(t *testing.T) {
 	t.Parallel()
 	target := explore.Prepare(t.Context(), receipts(func(proc) bool { return true }, recipe.Nothing), explore.Options{})
 	run := func(seed uint64, faults ...string) (published int, trace string) {
-		spec, err := target.Spec(explore.Case{Starts: []time.Duration{0}, Faults: guesttest.Schedule(t, faults...), Horizon: time.Minute})
+		spec, err := target.Spec(runner.Case{Starts: []time.Duration{0}, Faults: guesttest.Schedule(t, faults...), Horizon: time.Minute})
 		require.NoError(t, err)
 		spec.Seed = seed
 		runner := trial.NewRunner()
@@ -217,7 +218,7 @@ func TestLostConnectionRedeliversAndRepeatsItself(t *testing.T) {
 	}
 }
 
-func streamWorker(job recipe.Job) explore.Target {
+func streamWorker(job recipe.Job) runner.Target {
 	job.Work, job.Unmarked = recipe.Increment, true
 	return targetOf(func(p proc) {
 		p.Redis("XGROUP", "CREATE", "jobs", "workers", 0, "MKSTREAM")

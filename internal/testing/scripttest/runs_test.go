@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/pinned"
 	"locksim/models"
@@ -52,9 +52,9 @@ func trySimulation(t *testing.T, program process.Program, clients int, faults ..
 	t.Helper()
 	var output strings.Builder
 	program.Output = &output
-	target := explore.Target{Program: program, System: redis.SetNX{}, Resources: []models.Resource{resource.Plain("doc")}}
+	target := runner.Target{Program: program, System: redis.SetNX{}, Resources: []models.Resource{resource.Plain("doc")}}
 	starts := []time.Duration{0, 11 * time.Second}[:clients]
-	spec, err := target.Spec(explore.Case{Starts: starts, Faults: guesttest.Schedule(t, faults...), Horizon: time.Minute})
+	spec, err := target.Spec(runner.Case{Starts: starts, Faults: guesttest.Schedule(t, faults...), Horizon: time.Minute})
 	require.NoError(t, err)
 	runner := trial.NewRunner()
 	defer runner.Close()

@@ -11,8 +11,10 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
 	"locksim/models/kubernetes"
 	"locksim/trial"
@@ -40,12 +42,12 @@ func lease(holder, basedOn string) string {
 	return fmt.Sprintf(format, version.Str, holder, version.Int())
 }
 
-func targetOf(program guesttest.Program) *explore.Target {
-	return &explore.Target{System: kubernetes.LeaderElection{}, Program: process.Program{Path: "job", Runtime: program}}
+func targetOf(program guesttest.Program) *runner.Target {
+	return &runner.Target{System: kubernetes.LeaderElection{}, Program: process.Program{Path: "job", Runtime: program}}
 }
 
 func simulate(t *testing.T, program guesttest.Program) *evidence.Log {
-	spec, err := targetOf(program).Spec(explore.Case{Starts: []time.Duration{0}, Horizon: time.Second})
+	spec, err := targetOf(program).Spec(runner.Case{Starts: []time.Duration{0}, Horizon: time.Second})
 	require.NoError(t, err)
 	runner := trial.NewRunner()
 	defer runner.Close()
@@ -91,7 +93,7 @@ func TestOtherRequestsAreUnsupported(t *testing.T) {
 }
 
 // testHolder tests a program that takes a lease of 2 s, and writes no data.
-func testHolder(t *testing.T, work func(*guesttest.Process)) *explore.Report {
+func testHolder(t *testing.T, work func(*guesttest.Process)) *findings.Report {
 	report, err := explore.Test(t.Context(), *targetOf(func(p *guesttest.Process) {
 		if field(send(p, "POST", leases, lease(p.Name(), "")), "spec").Exists() {
 			work(p)

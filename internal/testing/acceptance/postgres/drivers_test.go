@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/experiment"
-	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/pinned"
@@ -40,15 +40,15 @@ func TestExample(t *testing.T) {
 }
 
 // load prepares a program once, so that its variants share the build and the servers.
-func load(t *testing.T, path string) func(args string) explore.Target {
+func load(t *testing.T, path string) func(args string) runner.Target {
 	program, err := process.Load(t.Context(), path, process.Options{})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, program.Runtime.Close()) })
 	db := database.Postgres{Schema: readFile(t, "schema.sql")}
-	return func(args string) explore.Target {
+	return func(args string) runner.Target {
 		variant := program
 		variant.Args = strings.Fields(args)
-		return explore.Target{Program: variant, Resources: []models.Resource{db}}
+		return runner.Target{Program: variant, Resources: []models.Resource{db}}
 	}
 }
 
@@ -97,11 +97,11 @@ func TestService(t *testing.T) {
 }
 
 // requireRepeatable runs twenty seeds, and then again in reverse on another cluster.
-func requireRepeatable(t *testing.T, target explore.Target) {
+func requireRepeatable(t *testing.T, target runner.Target) {
 	trace := func(seed int) string {
 		var output strings.Builder
 		target.Program.Output = &output
-		spec, err := target.Spec(explore.Case{Starts: make([]time.Duration, 3), Faults: guesttest.Schedule(t, "at 1500ms  reset c1 postgres")})
+		spec, err := target.Spec(runner.Case{Starts: make([]time.Duration, 3), Faults: guesttest.Schedule(t, "at 1500ms  reset c1 postgres")})
 		require.NoError(t, err)
 		spec.Seed, spec.Latency.Default = uint64(seed), []time.Duration{time.Millisecond, 2 * time.Millisecond, 5 * time.Millisecond}
 		run, err := trial.Run(spec)

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/trial"
 )
 
@@ -21,7 +21,7 @@ func requestsOf(t *testing.T, statements ...string) []*evidence.Request {
 			s.do("%s", statement)
 		}
 	})
-	spec, err := target.Spec(explore.Case{Starts: []time.Duration{0}})
+	spec, err := target.Spec(runner.Case{Starts: []time.Duration{0}})
 	require.NoError(t, err)
 	runner := trial.NewRunner()
 	defer runner.Close()

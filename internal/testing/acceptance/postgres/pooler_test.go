@@ -10,10 +10,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/explore"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/postgres/wire"
+	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/pinned"
@@ -22,7 +22,7 @@ import (
 )
 
 // deployed gives a target the database of topology.sql.
-func deployed(t *testing.T, target explore.Target, db database.Postgres) explore.Target {
+func deployed(t *testing.T, target runner.Target, db database.Postgres) runner.Target {
 	db.Schema = readFile(t, "topology.sql") + db.Schema
 	target.Resources = []models.Resource{db}
 	return target
@@ -31,8 +31,8 @@ func deployed(t *testing.T, target explore.Target, db database.Postgres) explore
 var pooler = database.Postgres{Pooler: database.TransactionMode}
 
 // observe runs a case, and returns its evidence and the hash of its trace.
-func observe(t *testing.T, target explore.Target, starts []time.Duration, faults ...string) (*evidence.Log, string) {
-	spec, err := target.Spec(explore.Case{Starts: starts, Faults: guesttest.Schedule(t, faults...)})
+func observe(t *testing.T, target runner.Target, starts []time.Duration, faults ...string) (*evidence.Log, string) {
+	spec, err := target.Spec(runner.Case{Starts: starts, Faults: guesttest.Schedule(t, faults...)})
 	require.NoError(t, err)
 	runner := trial.NewRunner()
 	t.Cleanup(runner.Close)
@@ -202,7 +202,7 @@ func TestDriversWorkBehindThePooler(t *testing.T) {
 			program, err := process.Load(t.Context(), c.path, c.options)
 			require.NoError(t, err)
 			defer func() { require.NoError(t, program.Runtime.Close()) }()
-			target := deployed(t, explore.Target{Program: program}, pooler)
+			target := deployed(t, runner.Target{Program: program}, pooler)
 			if c.path == "./service" {
 				target.Resources = []models.Resource{database.Postgres{Schema: readFile(t, "schema.sql"), Pooler: database.TransactionMode}}
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/explore"
+	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
 	"locksim/models"
@@ -40,14 +41,14 @@ func rebuildShelf(s *session) {
 	s.do("COMMIT")
 }
 
-func withEmptyDatabase(target explore.Target) explore.Target {
+func withEmptyDatabase(target runner.Target) runner.Target {
 	target.Resources = []models.Resource{database.Postgres{}}
 	return target
 }
 
 func TestRebuildAtEachStartWipesNoOtherCopy(t *testing.T) {
 	t.Parallel()
-	rebuilding := func(bug bool) explore.Target {
+	rebuilding := func(bug bool) runner.Target {
 		return withEmptyDatabase(targetOf(t, func(s *session) {
 			rebuildShelf(s)
 			sell(s, bug)
@@ -81,7 +82,7 @@ func TestRebuildGetsTheSameAnswersInEveryRun(t *testing.T) {
 
 func TestTruncateDeletesEachRow(t *testing.T) {
 	t.Parallel()
-	truncating := func(bug bool) explore.Target {
+	truncating := func(bug bool) runner.Target {
 		return targetOf(t, func(s *session) {
 			const look = "SELECT balance FROM accounts WHERE id = 1"
 			if bug {

@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/history"
-	"locksim/internal/harness/explore"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol/postgres/wire"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/pinned"
 	"locksim/models/redis"
@@ -119,7 +119,7 @@ func TestLostCommitReply(t *testing.T) {
 
 // fenced returns a program that takes a Redis try-lock and writes its token through a view. With an empty
 // draw, the token comes with the grant.
-func fenced(t *testing.T, draw, condition string) explore.Target {
+func fenced(t *testing.T, draw, condition string) runner.Target {
 	const acquire = `if redis.call("set", KEYS[1], ARGV[1], "NX", "PX", 10000) then return redis.call("incr", KEYS[2]) end return 0`
 	target := targetOf(t, func(s *session) {
 		token := ""
@@ -159,7 +159,7 @@ func TestFencingToken(t *testing.T) {
 // A session that has acquired an advisory lock twice keeps it until the second unlock.
 func TestStackedAdvisoryLock(t *testing.T) {
 	t.Parallel()
-	unlocking := func(times int) explore.Target {
+	unlocking := func(times int) runner.Target {
 		return targetOf(t, func(s *session) {
 			s.do("SELECT pg_advisory_lock(1)")
 			s.do("SELECT pg_advisory_lock(1)")

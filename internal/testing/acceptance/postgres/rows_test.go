@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/harness/explore"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/pinned"
@@ -51,7 +51,7 @@ func script(statements ...string) func(*session) {
 	}
 }
 
-func neutralTarget(t *testing.T, program func(*session)) explore.Target {
+func neutralTarget(t *testing.T, program func(*session)) runner.Target {
 	target := targetOf(t, program)
 	target.Resources = []models.Resource{database.Postgres{Schema: readFile(t, "schema.sql") + neutralSchema}}
 	return target

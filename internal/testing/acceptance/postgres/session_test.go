@@ -15,6 +15,7 @@ import (
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/postgres/wire"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
@@ -74,26 +75,26 @@ func (s *session) exchange(request wire.Message) (reply string) {
 }
 
 // targetOf returns a target whose clients connect and then call a function.
-func targetOf(t *testing.T, program func(*session), invariants ...string) explore.Target {
+func targetOf(t *testing.T, program func(*session), invariants ...string) runner.Target {
 	main := guesttest.Program(func(p *guesttest.Process) {
 		s := &session{Process: p}
 		s.connect()
 		program(s)
 	})
 	db := database.Postgres{Schema: readFile(t, "schema.sql"), Invariants: invariants}
-	return explore.Target{Program: process.Program{Path: "program", Runtime: main}, Resources: []models.Resource{db}}
+	return runner.Target{Program: process.Program{Path: "program", Runtime: main}, Resources: []models.Resource{db}}
 }
 
 // run runs two clients, the second after a delay.
-func run(t *testing.T, target explore.Target, delay time.Duration, faults ...string) trial.Result {
-	spec, err := target.Spec(explore.Case{Starts: []time.Duration{0, delay}, Faults: guesttest.Schedule(t, faults...)})
+func run(t *testing.T, target runner.Target, delay time.Duration, faults ...string) trial.Result {
+	spec, err := target.Spec(runner.Case{Starts: []time.Duration{0, delay}, Faults: guesttest.Schedule(t, faults...)})
 	require.NoError(t, err)
 	verdicts, err := trial.Run(spec)
 	require.NoError(t, err)
 	return verdicts
 }
 
-func test(t *testing.T, target explore.Target, profile string) result {
+func test(t *testing.T, target runner.Target, profile string) result {
 	return testWith(t, target, explore.Options{Profile: experiment.Profile(profile)})
 }
 
@@ -101,25 +102,25 @@ func test(t *testing.T, target explore.Target, profile string) result {
 const first, unlimited = 1, 0
 
 // firstBug is like test with --fail-fast and a budget.
-func firstBug(t *testing.T, target explore.Target, profile string, budget int) result {
+func firstBug(t *testing.T, target runner.Target, profile string, budget int) result {
 	return testWith(t, target, explore.Options{Profile: experiment.Profile(profile), FailFast: true, Budget: budget})
 }
 
 // requireCorrect requires that nothing but the budget keeps a program from passing. The pinned checks lift the budget.
-func requireCorrect(t *testing.T, target explore.Target, profile string, budget int) result {
+func requireCorrect(t *testing.T, target runner.Target, profile string, budget int) result {
 	t.Helper()
 	if pinned.On() {
 		budget = 0
 	}
 	r := testWith(t, target, explore.Options{Profile: experiment.Profile(profile), Budget: budget})
 	if budget > 0 {
-		r.NotTested = slices.DeleteFunc(r.NotTested, func(gap explore.Gap) bool { return strings.HasPrefix(gap.Reason, "the budget ") })
+		r.NotTested = slices.DeleteFunc(r.NotTested, func(gap runner.Gap) bool { return strings.HasPrefix(gap.Reason, "the budget ") })
 	}
 	r.requireRules(t)
 	return r
 }
 
-func testWith(t *testing.T, target explore.Target, options explore.Options) result {
+func testWith(t *testing.T, target runner.Target, options explore.Options) result {
 	report, err := explore.Test(t.Context(), target, options)
 	require.NoError(t, err)
 	return result{testreport.New(report, testreport.Options{Program: target.Program.Path, Replay: func(id string) string { return id }})}

@@ -1,0 +1,138 @@
+package discover
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/findings"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
+)
+
+// This file reports what the discovery has found, and what the program has not let it see.
+
+// describeLock reports what is tested, and what the program does not let us see.
+func (d *discovery) describeLock() {
+	d.report.Lock = findings.Lock{Inferred: d.Program.Unmarked, Data: d.report.Lock.Data}
+	released := false
+	for _, h := range d.Solo.Holds {
+		released, d.report.Lock.TTL = released || h.To.Happened(), max(d.report.Lock.TTL, h.TTL)
+		for _, c := range h.Claims {
+			d.report.Lock.Keys = addExample(d.report.Lock.Keys, c.Key)
+			if first := d.Solo.Holds[0]; first.To.Happened() && h.From.Before(first.To) && h.Lock != first.Lock { // They are held together.
+				d.report.Lock.Keys = AddOnce(d.report.Lock.Keys, c.Key)
+			}
+			d.report.Recovery = max(d.report.Recovery, c.TTL+c.Lingers+c.Embargo) // Renewals may have raised it.
+		}
+	}
+	if len(d.Baseline.LockKeys) == 0 {
+		d.report.AddGap(runner.Gap{What: "the lock's key", Blocking: true, Output: d.Solo.Processes[0].Output,
+			Reason: "the program logs that it acquired a lock, but no simulated server granted it a matching key"})
+	}
+	if len(d.Solo.Exchanges) > 0 {
+		d.report.AddGap(runner.Gap{What: "other requests that conflict with these",
+			Reason: "a lock key that is too narrow, such as one for exact dates, shows only if the callers ask for things that overlap"})
+	}
+	if d.Program.Unmarked {
+		d.report.AddGap(runner.Gap{What: "what the program believes", Reason: "it logs no markers. They would add release-not-sent, " +
+			"shared locks, and the other rules for work that writes no data"})
+	}
+	unknownTTL := func(h *evidence.Hold) bool {
+		return h.Granted && h.Traits().Expiry == evidence.StoredTimestamp && h.TTL == 0
+	}
+	if d.Solo.FirstHold(unknownTTL) != nil {
+		d.report.AddGap(runner.Gap{What: "the promise",
+			Reason: "it is not checked, because the lease's TTL cannot be observed; state it with ttl=10s on a marker"})
+	}
+	if d.SessionLock {
+		d.report.AddGap(runner.Gap{What: "pauses over " + rules.Duration(runner.LongOutage) + ", and partitions that outlast TCP keepalive",
+			Reason: "a server or a proxy may then end the session, which acts like a connection reset that the holder does not notice"})
+	}
+	// Work that the program ends well within one TTL is over before the lease can be.
+	first := d.Solo.Holds[0]
+	isBrief := first.To.Happened() && first.To.At-first.From.At < first.TTL/2
+	if d.Program.Unmarked && first.Traits().LibraryRenews && len(d.report.Lock.Data) == 0 && !isBrief {
+		d.report.AddGap(runner.Gap{What: "whether the holder stops in time", Blocking: true,
+			Reason: `its work is not visible; log "lock: acquired NAME" and "lock: release NAME" around it, or name its own lines with --marker`})
+	}
+	if d.Solo.WorkUnseen {
+		d.report.AddGap(runner.Gap{What: "the end of the work", Blocking: true, Reason: fmt.Sprintf("after %d events the lease has expired, "+
+			`and the program runs on without a release; shorten the work, or log "lock: release NAME" where it ends`, runner.MaxEvents)})
+	} else if !released {
+		d.report.AddGap(runner.Gap{What: "a normal release", Reason: "running alone, the program keeps its lock or leaves it to expire"})
+	}
+	if partial, ok := d.Program.Runtime.(guest.Partial); ok && len(partial.Stubbed()) > 0 {
+		d.report.AddGap(runner.Gap{What: "the TCP timeouts and connection checks of " + strings.Join(partial.Stubbed(), ", "),
+			Reason: "the files for Linux do not build for wasip1, so those for other systems ran"})
+	}
+	d.describeExit()
+}
+
+// describeData reports what the checks on data leave out.
+func (d *discovery) describeData(solo *runner.Run) {
+	d.listIgnored(solo)
+	d.describeCompounds(solo)
+	for _, call := range d.opaqueCalls(solo) {
+		d.report.AddGap(opaqueGap(call, "so they count only as effects"))
+		d.report.GuardFailed = true // Whatever else is guarded, nothing shows that they are.
+	}
+	if d.report.Lock.Once = d.Once; len(d.Once) > 0 && !solo.HasDeclaredEffect(solo.Log) {
+		d.report.AddGap(runner.Gap{What: "--once " + strings.Join(d.Once, ", "), Blocking: true,
+			Reason: "running alone, the program sent no HTTP write, inserted no row and pushed no item that matches"})
+	}
+}
+
+func (d *discovery) describeExit() {
+	if d.Program.Idle > 0 {
+		d.report.AddGap(runner.Gap{What: "work that begins after an idle time",
+			Reason: "a copy is stopped once it has had nothing to do for " + rules.Duration(d.Program.Idle)})
+	}
+	if p := d.Solo.Processes[0]; p.Exit.Code != 0 {
+		d.report.AddGap(runner.Gap{What: "the rest of the program", Reason: "it fails without any fault" + exitNote(p),
+			Output: p.Output, Blocking: true})
+	}
+}
+
+func exitNote(p *evidence.Process) string {
+	if p.Exit.Code == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; it exited with status %d", p.Exit.Code)
+}
+
+// addExample adds a key to a list, unless that has one of its family.
+func addExample(keys []string, key string) []string {
+	if slices.ContainsFunc(keys, func(other string) bool { return evidence.Family(other) == evidence.Family(key) }) {
+		return keys
+	}
+	return append(keys, key)
+}
+
+// opaqueCalls returns the first request of a run to each API whose meaning is in the body, unless the user has exempted it.
+func (d *discovery) opaqueCalls(solo *runner.Run) (calls []evidence.Effect) {
+	runner.ForEachWrite(solo, func(_ *evidence.Request, write evidence.Effect) {
+		known := func(e evidence.Effect) bool { return e.Key == write.Key }
+		if write.API != "" && d.Program.Judges(write.Key) && !slices.ContainsFunc(calls, known) {
+			calls = append(calls, write)
+		}
+	})
+	return calls
+}
+
+func opaqueGap(call evidence.Effect, consequence string) runner.Gap {
+	return runner.Gap{What: "what the calls to " + call.Key + " do (" + call.API + ")",
+		Reason: "their meaning is in the body, and each gets an empty answer, " + consequence}
+}
+
+// describeCompounds reports the first statement whose own steps could race with another's. Without a lock, it may be the lock.
+func (d *discovery) describeCompounds(solo *runner.Run) {
+	unlocked := func(q *evidence.Request) bool { return q.Compound && q.Hold == nil }
+	if i := slices.IndexFunc(solo.Requests, unlocked); i >= 0 {
+		d.report.AddGap(runner.Gap{What: "races within one statement", Output: []string{solo.Requests[i].Text}, Blocking: len(solo.Holds) == 0,
+			Reason: "a routine or a conditional insert runs as one step here, but two can interleave on a real server; " +
+				"to test it, wrap it in a transaction or send its statements one by one"})
+	}
+}

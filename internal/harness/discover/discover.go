@@ -1,0 +1,320 @@
+// Package discover watches a program run alone and in series, without faults, and returns a [Profile] of it: its lock, its
+// data and its timing. It also says what keeps a program from being tested.
+//
+// [SetUp] runs each set-up program once. What it leaves in a real database becomes the schema, and its writes to
+// simulated servers are played back in every run.
+package discover
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/faults"
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/findings"
+	"locksim/internal/harness/judge"
+	"locksim/internal/harness/runner"
+	"locksim/trial"
+)
+
+// DefaultLease sizes the faults for a lock that never expires.
+const DefaultLease = 10 * time.Second
+
+// Phase is a stage of a test, in words for the user.
+type Phase string
+
+// The phases of a discovery, in their order.
+const (
+	SettingUp Phase = "running the set-up"
+	Starting  Phase = "starting the program"
+	Learning  Phase = "finding the lock"
+)
+
+// Options control a discovery. Each function may be nil.
+type Options struct {
+	// Clients is the number of copies of the program.
+	Clients int
+	// Phase is called when the discovery enters one.
+	Phase func(Phase)
+	// Reconsider is called once the program has run alone, with whether it listens. If the result is
+	// true, the caller wants another runtime, and the discovery ends with [ErrReconsidered].
+	Reconsider func(listens bool) bool
+	// Preview is called with a solo run and a draft of the profile, before a program that shares its boots is booted again to
+	// learn what varies. If the result is true, the discovery ends there.
+	Preview func(draft *Profile, solo *runner.Run) (enough bool)
+}
+
+// discovery learns what a program does. It revises its profile as it goes.
+type discovery struct {
+	*Profile
+	*runner.Runner
+	Options
+	ctx context.Context
+	// report gets what cannot be tested.
+	report *findings.Report
+	found  Result
+}
+
+func newDiscovery(ctx context.Context, target runner.Target, options Options, report *findings.Report) *discovery {
+	target.Baseline = &judge.Baseline{}
+	return &discovery{Profile: &Profile{Target: target}, Runner: runner.NewRunner(ctx), Options: options, ctx: ctx, report: report}
+}
+
+// Result is the result of a discovery.
+type Result struct {
+	*Profile
+	// Finished means that it was not ended early, and testable that there is something to test.
+	Finished, Testable bool
+	// ToJudge holds the runs without faults that may show a bug by themselves, and toCount those that only explain a gap.
+	ToJudge, ToCount []*runner.Run
+	// Plain is the solo run that no throttle delays, or nil.
+	Plain *runner.Run
+	// OutputShown means that a gap has the output of the program's crash.
+	OutputShown bool
+	// EventsPerRun is the average cost of its runs.
+	EventsPerRun int
+}
+
+// Program watches a program run alone and in series. It adds to the report what it cannot test.
+func Program(ctx context.Context, target runner.Target, options Options, report *findings.Report) (Result, error) {
+	draft := *report
+	draft.Gaps = slices.Clone(report.Gaps)
+	d := newDiscovery(ctx, target, options, &draft)
+	defer d.Close()
+	d.found.Profile, d.found.Finished = d.Profile, true
+	testable, err := d.learn()
+	if ctx.Err() != nil { // The runs have failed since, so the gaps are not the program's.
+		return Result{Profile: d.Profile}, nil
+	}
+	*report = draft
+	if d.found.Testable = testable && d.found.Finished; d.found.Testable {
+		d.learnAbilities()
+		d.found.EventsPerRun = d.Spent.Events / d.Spent.Runs
+	}
+	return d.found, err
+}
+
+func (d *discovery) enter(phase Phase) {
+	if d.Phase != nil && d.ctx.Err() == nil {
+		d.Phase(phase)
+	}
+}
+
+func (d *discovery) assess(r *runner.Run) { d.found.ToJudge = append(d.found.ToJudge, r) }
+
+func (d *discovery) count(r *runner.Run) { d.found.ToCount = append(d.found.ToCount, r) }
+
+// inBackground takes some steps beside the discovery, and returns a function that waits for them.
+// They see the profile as it is now, and must leave their results in variables of the caller.
+func (d *discovery) inBackground(steps func(*discovery)) (wait func()) {
+	beside := &discovery{Profile: d.snapshot(), Runner: runner.NewRunner(d.ctx), ctx: d.ctx}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		defer beside.Close()
+		steps(beside)
+	}()
+	return func() { <-done }
+}
+
+// learnAbilities asks the machines of the last run which faults they can have.
+func (d *discovery) learnAbilities() {
+	d.Abilities = map[string]faults.Can{}
+	for _, m := range d.World().Machines() {
+		d.Abilities[m.Name()] = faults.Of(m)
+	}
+}
+
+// learn fills in the profile, and reports whether there is a lock to test.
+func (d *discovery) learn() (bool, error) {
+	if len(d.Program.Requests) > 0 {
+		d.Program.Idle = firstIdle
+	}
+	for _, resource := range d.Resources {
+		d.Baseline.Durable = append(d.Baseline.Durable, resource.Name())
+	}
+	d.enter(Starting)
+	d.assumeRequestTrigger()
+	var r *runner.Run
+	d.whileRivalBoots(func() { r = d.observe(0, 0) })
+	if errors.Is(r.Err, trial.ErrSpec) {
+		return false, r.Err
+	}
+	if d.ctx.Err() != nil {
+		return false, nil
+	}
+	if d.Reconsider != nil && d.Reconsider(len(r.Processes) > 0 && r.Processes[0].Listened.Happened()) {
+		return false, ErrReconsidered
+	}
+	d.enter(Learning)
+	r = d.checkProbe(d.chooseListener(r))
+	d.report.WantedServer = r.WantedServer
+	if i := slices.IndexFunc(r.Requests, (*evidence.Request).ToConsensusGroup); i >= 0 {
+		d.Baseline.Durable = append(d.Baseline.Durable, r.Requests[i].Group...)
+	}
+	if len(r.WantedOptions) > 0 && !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.Has(evidence.Grant) }) {
+		d.Program.Protocol = slices.Concat(d.Program.Protocol, r.WantedOptions)
+		r = d.observe(0, 0)
+	}
+	if len(r.LearnedOptions) > 0 {
+		d.Program.Protocol = slices.Concat(d.Program.Protocol, r.LearnedOptions)
+		r = d.observe(0, 0)
+	}
+	if d.cannotWork(r) {
+		return false, nil
+	}
+	if r.Err == nil && (d.learnQueue(r) || len(r.Exchanges) > 0) {
+		d.learnIdle(r)
+		r = d.observe(0, 0)
+	}
+	r = d.chooseTrigger(r, d.likelyWork)
+	r = d.preload(r)
+	d.checkFirstPhrase(r)
+	testable := d.discoverLock(r)
+	if !d.found.Finished {
+		return false, nil
+	}
+	if !testable && d.Solo != nil { // It shows that the requests have got as far as the lock.
+		r = d.Solo
+	}
+	d.describeRequests(r, testable)
+	return d.describeHiddenNeeds(cmp.Or(d.Solo, r)) && testable, nil
+}
+
+// discoverLock is the rest of learn, given a solo run.
+func (d *discovery) discoverLock(r *runner.Run) bool {
+	reason := "the program never acquired a lock when it ran alone"
+	if r.Err == nil && !logsAcquired(r) {
+		if d.Program.Unmarked = true; len(d.Program.Lock) == 0 {
+			d.Contenders[0] = d.observe(1, 0)
+			d.Program.Lock = d.inferLocks(r, d.Contenders[0])
+		}
+		switch {
+		case len(d.Program.Lock) > 0:
+			r, reason = d.observe(0, 0), "the program set no key that matches --lock "+strings.Join(d.Program.Lock, ", ")
+		case len(r.Markers) == 0 && slices.ContainsFunc(r.Requests, (*evidence.Request).WritesData):
+			d.Program.Unmarked = false
+			return d.discoverLockFree(d.reviseTrigger(r))
+		default:
+			reason = `the program took no lock, wrote no data and logged no "lock: acquired" when it ran alone`
+		}
+	}
+	if r = d.reviseTrigger(r); r.Err != nil || len(r.Holds) == 0 {
+		if d.assess(r); r.Err == nil {
+			d.found.OutputShown = true
+			d.report.AddGap(runner.Gap{What: "the lock", Reason: reason + exitNote(r.Processes[0]), Output: r.Processes[0].Output, Blocking: true})
+		}
+		return false
+	}
+	d.classifyKeys(r)
+
+	start := time.Duration(0)
+	for i := range d.Contenders {
+		if i > 0 && d.SharesBoots() && d.Clients <= 2 && r.Holds[0].Permits <= 1 { // Few runs have c3, which would need a boot.
+			d.Contenders[i] = d.Contenders[0]
+			break
+		}
+		d.Contenders[i] = d.observe(i+1, 0)
+		start = max(start, d.Contenders[i].Lead("")-d.TriggerDelay)
+		for _, h := range d.Contenders[i].Holds { // Its locks may have other names.
+			for _, c := range h.Claims {
+				d.addLockKey(c)
+			}
+		}
+	}
+	d.Solo = d.observe(0, start.Truncate(time.Second)+time.Second+100*time.Millisecond)
+	if len(d.Solo.Holds) == 0 { // It acquires only when started at the very beginning.
+		d.Solo = d.observe(0, 0)
+	}
+	d.report.Fingerprint = fingerprint(d.Solo)
+	if len(d.Solo.Holds) == 0 {
+		d.assess(d.Solo)
+		d.report.AddGap(nondeterminism(r, d.Solo))
+		return false
+	}
+	if !d.SharesBoots() && !d.repeats(d.Solo, d.report) {
+		d.assess(d.Solo)
+		return false
+	}
+	if shift := d.Solo.Lead("") - d.Solo.Case.Starts[0] - r.Lead(""); shift.Abs() > 50*runner.Hop {
+		d.Tick = d.Solo.WokeFor(d.Solo.Lead(""))
+	}
+	unthrottled := d.Solo
+	d.passThrottle()
+	d.measure()
+	d.describeLock()
+	s := d.beginStudy(unthrottled, d.Contenders[0])
+	d.measureHeadStart()
+	if d.observeContention(); d.describeSharedReservation() {
+		return false
+	}
+	if d.SharesBoots() && d.Preview != nil && d.Preview(d.snapshot(), unthrottled) {
+		d.found.Finished = false
+		return false
+	}
+	if !d.finishStudy(s) {
+		return false
+	}
+	d.assess(unthrottled)
+	d.found.Plain = unthrottled
+	d.describeData(unthrottled)
+	return d.Solo.Err == nil
+}
+
+// measure derives the time scales of the experiments.
+func (d *discovery) measure() {
+	d.Rivals, d.Lease = max(1, d.Clients-1), DefaultLease
+	work := time.Duration(0)
+	for _, h := range d.Solo.Holds {
+		d.Rivals, d.Baseline.Lease = max(d.Rivals, min(h.Permits, runner.MaxClients)), max(d.Baseline.Lease, h.Outlives())
+		if h.To.Happened() {
+			d.Baseline.Work = max(d.Baseline.Work, h.To.At-h.From.At, runner.Hop)
+		}
+		if h.To.Happened() || d.Solo.Exited(h.Client).Happened() {
+			work = max(work, d.Solo.HeldUntil(h)-h.From.At)
+		}
+	}
+	d.SessionLock = d.Solo.FirstHold(func(h *evidence.Hold) bool { return h.Traits().Expiry != evidence.SessionEnd }) == nil
+	if d.Baseline.Lease == 0 && !d.SessionLock {
+		d.Baseline.Lease = d.measureLease(d.Solo.Holds[0])
+	}
+	if d.Baseline.Lease > 0 {
+		d.Lease = d.Baseline.Lease
+	}
+	if work == 0 { // It holds for ever, or leaves its key to expire.
+		work = min(d.Lease, time.Minute)
+	}
+	// Work that renews its lease many times repeats itself.
+	if len(d.Solo.Requests) > 30*len(d.Solo.Holds) {
+		work = min(work, 3*d.Lease)
+	}
+	d.Tail = work + min(d.Lease, time.Minute) + time.Second
+	if d.Solo.Holds[0].Traits().Expiry == evidence.ObservedTTL { // A rival first watches the lease for a TTL.
+		d.Tail = max(d.Tail, 2*d.Lease)
+	}
+}
+
+// measureLease finds how long a lock without a TTL outlives its holder, within a
+// factor of two. Its expiry may be in its value, or tied to a session. The
+// result is 0 if it never expires.
+func (d *discovery) measureLease(h *evidence.Hold) time.Duration {
+	takenOverAfter := func(wait time.Duration) bool {
+		c := d.WithRivals(d.Solo.Case.With(runner.FirstGrant.Do(fault.Kill("c1"))), h.Lock, h.From.At+wait)
+		c.Horizon = h.From.At + wait + d.Contenders[0].Lead(h.Lock) - d.TriggerDelay + time.Second/4
+		return len(d.Simulate(&d.Target, c, runner.MaxEvents).Holds) >= 1+max(1, h.Permits)
+	}
+	for wait := time.Second; wait < judge.Eternity; wait *= 2 {
+		if takenOverAfter(wait) {
+			return wait
+		}
+	}
+	return 0
+}
+
+// ErrReconsidered is the error of a test that [Options.Reconsider] has ended.
+var ErrReconsidered = errors.New("the test starts again on another runtime")

@@ -1,0 +1,104 @@
+package discover
+
+import (
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/runner"
+)
+
+// groupOf returns the consensus group that has granted a hold, or nil.
+func groupOf(h *evidence.Hold) []string {
+	if h.Traits().Quorum != evidence.Consensus || len(h.Claims[0].Request.Group) < 2 {
+		return nil
+	}
+	return slices.Clone(h.Claims[0].Request.Group)
+}
+
+func AddOnce[S ~[]string](list S, item string) S {
+	if slices.Contains(list, item) {
+		return list
+	}
+	return append(slices.Clip(list), item)
+}
+
+// classifyKeys sorts the keys of a solo run into lock, data and helpers.
+func (d *discovery) classifyKeys(r *runner.Run) {
+	var services []string
+	for _, h := range r.Holds {
+		for _, c := range h.Claims {
+			d.addLockKey(c)
+			// Server faults are planned for the kind of server that has the first lock.
+			if first := r.Holds[0]; len(first.Claims) == 0 || reachSameKind(&d.Target, c.Request, first.Claims[0].Request) {
+				d.LockServers = AddOnce(d.LockServers, c.Request.Server)
+			} else {
+				d.report.AddGap(runner.Gap{What: "some faults of the server of " + c.Key,
+					Reason: "another lock comes first; choose this one with --lock"})
+			}
+			if h == r.Holds[0] {
+				services = AddOnce(services, c.Request.Service)
+			}
+		}
+	}
+	if slices.Sort(d.LockServers); len(services) > 1 {
+		d.Program.Voters, d.Baseline.Voters = services, len(services)
+	} else if group := groupOf(r.Holds[0]); group != nil {
+		d.LockServers, d.Consensus = group, true
+	}
+
+	d.learnProtection(r)
+	var data evidence.Patterns
+	var outside []string
+	runner.ForEachWrite(r, func(q *evidence.Request, write evidence.Effect) {
+		if write.Data && r.Protects(q) {
+			data, d.report.Lock.Data = AddOnce(data, evidence.Family(write.Key)), addExample(d.report.Lock.Data, write.Key)
+		}
+	})
+	runner.ForEachWrite(r, func(q *evidence.Request, write evidence.Effect) {
+		if write.Data && data.Match(write.Key) && q.Hold == nil && !r.Protects(q) {
+			d.report.AddGap(runner.Gap{What: "the writes to " + evidence.Family(write.Key) + " outside the lock",
+				Reason: "they are taken to be meant, although others are made under it; if they are not, name the key with --data"})
+		}
+		if data.Match(write.Key) || r.LockKeys.Match(write.Key) || d.Program.Queue.Match(write.Key) {
+			return
+		}
+		if d.Program.Helpers = AddOnce(d.Program.Helpers, evidence.Family(write.Key)); write.Data {
+			outside = addExample(outside, write.Key)
+		}
+	})
+	if len(outside) > 0 {
+		d.report.AddGap(runner.Gap{What: "writes to " + strings.Join(outside, ", "),
+			Reason: "the lock does not cover them, so they are checked only for lost updates and repeats; " +
+				"if it should, name them with --data"})
+	}
+	if len(data) == 0 && len(d.Program.Data) > 0 {
+		d.report.AddGap(runner.Gap{What: "data",
+			Reason: "the program wrote nothing that matches --data " + strings.Join(d.Program.Data, ", "), Blocking: true})
+	} else if len(data) == 0 {
+		d.report.AddGap(runner.Gap{What: "data, and ignores-lost-lock",
+			Reason: "the program writes to no simulated server while it holds the lock"})
+	}
+}
+
+// reachSameKind reports whether two requests go to the same kind of server: the system, a database or a consensus group.
+func reachSameKind(t *runner.Target, a, b *evidence.Request) bool {
+	return t.IsResource(a.Server) == t.IsResource(b.Server) && a.ToConsensusGroup() == b.ToConsensusGroup()
+}
+
+func (d *discovery) addLockKey(c *evidence.Claim) {
+	d.Baseline.LockKeys = AddOnce(d.Baseline.LockKeys, evidence.Family(c.Key))
+}
+
+// listIgnored names the keys that a solo run writes and that no check looks at.
+func (d *discovery) listIgnored(r *runner.Run) {
+	judged := map[string]bool{}
+	runner.ForEachWrite(r, func(q *evidence.Request, write evidence.Effect) {
+		judged[write.Key] = judged[write.Key] || r.LockKeys.Match(write.Key) || r.JudgesWrite(q, write)
+	})
+	runner.ForEachWrite(r, func(_ *evidence.Request, write evidence.Effect) {
+		if !judged[write.Key] && !d.Program.Queue.Match(write.Key) {
+			d.report.Lock.Ignored = addExample(d.report.Lock.Ignored, write.Key)
+		}
+	})
+}

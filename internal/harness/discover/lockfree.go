@@ -1,0 +1,66 @@
+package discover
+
+import (
+	"slices"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/runner"
+	"locksim/internal/simulator/database"
+	"locksim/models"
+)
+
+// A program may take no lock, and leave concurrency to transactions, optimistic retries or unique
+// keys. Then there are no holds to time a rival by, so the rival is timed by the requests.
+
+// discoverLockFree is discoverLock for a program without a lock.
+func (d *discovery) discoverLockFree(solo *runner.Run) bool {
+	if calls := slices.DeleteFunc(d.opaqueCalls(solo), d.isDeclaredOnce); len(calls) > 0 {
+		gap := opaqueGap(calls[0], "so a lock or a condition there would let every copy through; "+
+			"if they are neither, name them with --once or --ignore-data")
+		gap.Blocking = true
+		d.count(solo)
+		d.report.AddGap(gap)
+		return false
+	}
+	d.Solo, d.Rivals, d.Lease, d.Baseline.Protected = solo, max(1, d.Clients-1), DefaultLease, map[string]bool{}
+	runner.ForEachWrite(solo, func(q *evidence.Request, write evidence.Effect) {
+		if !write.Data {
+			return
+		}
+		if signature := q.Signature(); !d.Baseline.Protected[signature] {
+			d.Baseline.Protected[signature], d.Tail = true, q.Executed.At+DefaultLease
+		}
+		d.report.Lock.Data = addExample(d.report.Lock.Data, write.Key)
+	})
+	if d.report.Fingerprint = fingerprint(solo); !d.SharesBoots() && !d.repeats(solo, d.report) {
+		d.assess(solo)
+		return false
+	}
+	if !d.finishStudy(d.beginStudy(solo, d.Contenders[0])) {
+		return false
+	}
+	d.assess(solo)
+	d.report.AddGap(runner.Gap{What: "mutual exclusion, recovery, and several faults together",
+		Reason: "no key acts as a lock, so only the data and the effects are checked, under single faults"})
+	blind := solo.Unjudged(withoutLogins(&d.Target, solo, d.Contenders[0]))
+	if blind != nil && len(d.Checks) == 0 && !slices.ContainsFunc(d.Resources, hasInvariants) {
+		d.report.AddGap(runner.Gap{What: "writes without a read", Blocking: true, Output: []string{blind.Text},
+			Reason: "no lock was recognized, so no outcome could be wrong; name the lock with --lock, " +
+				"say what is right with --once, --invariant or --check, or exempt them with --ignore-data"})
+	}
+	if i := slices.IndexFunc(solo.Requests, func(r *evidence.Request) bool { return r.Census }); i >= 0 {
+		d.report.AddGap(runner.Gap{What: "a connection or subscription as a lock", Blocking: true, Output: []string{solo.Requests[i].Text},
+			Reason: "the program takes no key as a lock, but asks which other clients are there, so a dead or paused holder may go unnoticed"})
+	}
+	d.describeSoleOwner(solo)
+	d.describeData(solo)
+	d.describeExit()
+	return true
+}
+
+func (d *discovery) isDeclaredOnce(write evidence.Effect) bool { return d.Once.MatchData(write.Key) }
+
+func hasInvariants(r models.Resource) bool {
+	db, ok := r.(database.Resource)
+	return ok && len(db.Setup().Invariants) > 0
+}

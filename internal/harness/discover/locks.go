@@ -1,0 +1,252 @@
+package discover
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/runner"
+)
+
+// A cache is filled without the lock after a miss, and evicted under it. Neither is locked work, nor is its key a lock.
+
+// evictsCache reports whether a write deletes a key of a family that the program fills without the lock.
+func evictsCache(r *runner.Run, write evidence.Effect) bool {
+	if !write.Deletes {
+		return false
+	}
+	missed := map[string]bool{}
+	for _, q := range r.Requests {
+		for _, e := range q.Effects {
+			switch {
+			case q.Hold != nil || e.Kind != evidence.Read && e.Kind != evidence.Write || evidence.Family(e.Key) != evidence.Family(write.Key):
+			case e.Kind == evidence.Read && !q.Has(evidence.Write):
+				missed[e.Key] = e.Absent
+			case e.Kind == evidence.Write && missed[e.Key] && !e.Relative && !e.Appends && !e.Conditional && !e.Deletes:
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// isCached reports whether a key is set without a condition, and deleted under a lock that is taken after that and released
+// later. If it were an outer lock, it would be the last to go.
+func isCached(r *runner.Run, c *evidence.Claim) bool {
+	if c.Conditional || !c.Surrendered() || c.EndedBy == nil {
+		return false
+	}
+	encloses := func(e evidence.Effect) bool {
+		lock := e.Claim
+		return e.Kind == evidence.Grant && lock.Conditional && c.Request.Received.Before(lock.Request.Sent) &&
+			lock.Request.Received.Before(c.EndedBy.Sent) && lock.Surrendered() &&
+			lock.EndedBy != nil && c.EndedBy.Received.Before(lock.EndedBy.Sent)
+	}
+	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return slices.ContainsFunc(q.Effects, encloses) })
+}
+
+// Without markers, a lock is whatever makes a rival wait or skip its work. Each key that could do so
+// is probed. A name only breaks ties, and only in favour of more checks.
+
+// MaxProbes is the number of keys that are probed.
+const MaxProbes = 12
+
+// candidate is a family of keys that a solo run sets.
+type candidate struct {
+	// claim is the first, and scene the solo run that has it.
+	claim *evidence.Claim
+	scene *runner.Run
+	// released means that the program removes the key again, or tries to.
+	released bool
+	// probed is zero until its probe.
+	probed
+}
+
+// lockWord matches the end of a word, so that a leaderboard is no leader.
+var lockWord = regexp.MustCompile(`(?i:(^|[^bc])lock(ed)?|mutex|(^|[^e])lease|leader|semaphore)s?($|[^a-z])`)
+
+// calledLock reports whether the key's name says that it is a lock. A lock whose release was
+// forgotten behaves exactly like a record that a job is done, so nothing else can tell.
+func (c *candidate) calledLock() bool {
+	return lockWord.MatchString(strings.NewReplacer("unlock", "", "Unlock", "", "UNLOCK", "").Replace(c.name()))
+}
+
+// name returns the part of the key that the program has chosen. That of a row begins with its kind.
+func (c *candidate) name() string {
+	if _, name, found := strings.Cut(c.claim.Key, ":"); found && c.isRow() {
+		return name
+	}
+	return c.claim.Key
+}
+
+func (c *candidate) family() string { return evidence.Family(c.claim.Key) }
+
+// isRow reports whether the server takes the key for data, and leaves its expiry to the clients.
+func (c *candidate) isRow() bool { return c.claim.Traits.Expiry == evidence.StoredTimestamp }
+
+// isPrimitive reports whether the key is a lock without a probe: the server offers it as one, or it is
+// a row that its owner gives up or renews, and that others take over once it is old.
+func (c *candidate) isPrimitive() bool {
+	if c.isRow() {
+		return c.claim.Lapses && (c.released || c.claim.Refresh != c.claim.Request)
+	}
+	return c.claim.Traits.Expiry != evidence.ServerTTL || c.claim.Traits.LibraryRenews && !c.claim.Traits.MayBeData
+}
+
+// actsAsLock reports whether the key has two of the three marks of a lock: it is set on a condition,
+// it expires, and it is removed again.
+func (c *candidate) actsAsLock() bool {
+	expires := c.claim.TTL > 0
+	return !c.isRow() && (c.claim.Conditional && (expires || c.released) || expires && c.released)
+}
+
+// candidates returns the keys of some solo runs that could hold up a rival, in the order of their first use.
+func (s *Profile) candidates(solos ...*runner.Run) []*candidate {
+	var all []*candidate
+	for _, r := range solos {
+		var previous *evidence.Request
+		for _, q := range r.Requests {
+			for _, effect := range q.Effects {
+				claim := effect.Claim
+				if effect.Kind != evidence.Grant || claim.Auxiliary || s.Program.Data.Match(claim.Key) || s.Program.Queue.Match(claim.Key) {
+					continue
+				}
+				if isSession(claim, r, solos) || isCached(r, claim) {
+					continue
+				}
+				c := &candidate{claim: claim, scene: r, released: claim.Surrendered()}
+				if i := slices.IndexFunc(all, func(known *candidate) bool { return known.family() == c.family() }); i >= 0 {
+					all[i].released = all[i].released || c.released
+					continue
+				}
+				c.released = c.released || claim.Conditional && triesToRelease(r, claim)
+				if claim.Conditional || c.released || c.isPrimitive() || checksFirst(previous, q, claim.Key) && claim.TTL > 0 {
+					all = append(all, c)
+				}
+			}
+			if len(q.Effects) > 0 {
+				previous = q
+			}
+		}
+	}
+	return all
+}
+
+// checksFirst reports whether a request for a key directly follows a read of it.
+func checksFirst(previous, q *evidence.Request, key string) bool {
+	return previous != nil && slices.Contains(previous.Keys, key) && !previous.Has(evidence.Write) && q.Sent.At-previous.Received.At <= 5*runner.Hop
+}
+
+// triesToRelease reports whether the last request for a claim's key is a later call that changes nothing.
+// That is a release which has no effect, or one that comes after the TTL.
+func triesToRelease(r *runner.Run, c *evidence.Claim) bool {
+	for _, q := range slices.Backward(r.Requests) {
+		if q.Service == c.Request.Service && slices.Contains(q.Keys, c.Key) && len(q.Effects) > 0 {
+			sameCode := slices.ContainsFunc(r.Requests, func(earlier *evidence.Request) bool {
+				return earlier.Shape == q.Shape && !c.Request.Sent.Before(earlier.Sent)
+			})
+			return !sameCode && !q.Has(evidence.Write, evidence.Renew) && q.Sent.At-c.Request.Received.At > 5*runner.Hop
+		}
+	}
+	return false
+}
+
+// inferLocks returns the families of the keys that serve as locks in the solo runs of c1 and c2.
+func (d *discovery) inferLocks(first, second *runner.Run) evidence.Patterns {
+	all := withoutStartUp(d.candidates(first, second), d.report)
+	if len(all) == 1 && (all[0].actsAsLock() || all[0].isPrimitive()) {
+		return evidence.Patterns{all[0].family()}
+	}
+	// A gate holds up a rival, but is left to expire.
+	var locks, gates, others []*candidate
+	for i, c := range all {
+		if i >= MaxProbes && c.actsAsLock() {
+			d.report.AddGap(runner.Gap{What: "the key " + c.claim.Key,
+				Reason: "too many keys could be locks; name them with --lock", Blocking: true})
+			continue
+		} else if i < MaxProbes && !c.isPrimitive() {
+			c.probed = d.probe(c, second)
+		}
+		switch holdsUp := c.holdsUp(); {
+		case isPartOfRelease(c, locks):
+		case c.isPrimitive() && !guardsTransaction(c, locks), holdsUp && c.released, c.response == waits && c.claim.TTL == 0:
+			locks = append(locks, c)
+		case c.response <= bypasses && c.claim.Conditional && c.released && !c.isPrimitive() && !c.isRow(), isTakenLike(c, locks):
+			locks = append(locks, c)
+		case holdsUp && (c.claim.TTL > 0 || c.claim.Lapses || c.calledLock()):
+			gates = append(gates, c)
+		case holdsUp:
+			d.report.AddGap(runner.Gap{What: "the key " + c.claim.Key, Reason: "it makes a rival skip its work, and is neither released nor " +
+				"left to expire, so it is taken for a record that the work is done. If it is a lock, name it with --lock"})
+		case c.actsAsLock(), c.released && c.calledLock() && !c.isRow():
+			others = append(others, c) // It may be a semaphore, or a lock that excludes nobody.
+		}
+	}
+	// A broken lock keeps nobody out, so the others are dropped only in favour of one that is seen to.
+	if slices.ContainsFunc(locks, func(c *candidate) bool { return c.gates }) {
+		locks = slices.DeleteFunc(locks, (*candidate).gatesNothing)
+	}
+	if len(locks) == 0 {
+		locks = gates
+	}
+	if len(locks) == 0 && len(others) > 0 {
+		locks = others[:1]
+	}
+	var families evidence.Patterns
+	for _, c := range locks {
+		families = append(families, c.family())
+	}
+	return families
+}
+
+// gatesNothing reports whether a rival has met a key and omitted nothing because of it. That is excused
+// in a key that is seen to be released, since its work may be invisible.
+func (c *candidate) gatesNothing() bool {
+	return c.response == bypasses || c.refuted || c.response == skips && !c.gates && !c.claim.Surrendered()
+}
+
+// isTakenLike reports whether a key that an outer lock hides from rivals is taken by the same code as that.
+func isTakenLike(c *candidate, locks []*candidate) bool {
+	return c.response == unreached && c.claim.Conditional && slices.ContainsFunc(locks, func(outer *candidate) bool {
+		return (outer.holdsUp() || outer.isPrimitive()) && outer.claim.Request.Shape == c.claim.Request.Shape
+	})
+}
+
+// isPartOfRelease reports whether a key is set by the request that frees a lock, as a wake-up signal is.
+func isPartOfRelease(c *candidate, locks []*candidate) bool {
+	return !c.isPrimitive() && slices.ContainsFunc(locks, func(lock *candidate) bool { return lock.claim.EndedBy == c.claim.Request })
+}
+
+// guardsTransaction reports whether a candidate is a session's lock that is taken under a lock of
+// another kind, as a row is locked on the way to its update.
+func guardsTransaction(c *candidate, locks []*candidate) bool {
+	return c.claim.Traits.Expiry == evidence.SessionEnd && slices.ContainsFunc(locks, func(outer *candidate) bool {
+		return outer.scene == c.scene && outer.claim.Traits.Expiry != evidence.SessionEnd && outer.claim.LiveAt(c.claim.Request.Executed)
+	})
+}
+
+// passThrottle looks for a key that keeps rivals from reaching the lock, and that is left to expire.
+// From then on c1 is delayed until that key has expired, so that a rival can get past it too.
+func (d *discovery) passThrottle() {
+	hold := d.Solo.Holds[0]
+	for _, c := range d.candidates(d.Solo) {
+		claim := c.claim
+		if c.released || claim.TTL == 0 || d.Baseline.LockKeys.Match(claim.Key) || !claim.Request.Received.Before(hold.Claims[0].Request.Sent) {
+			continue
+		}
+		p := d.probe(c, d.Contenders[0])
+		reachesLock := func(q *evidence.Request) bool { return q.Client == runner.ClientName(1) && d.Baseline.IsLockRequest(q) }
+		if !p.holdsUp() || slices.ContainsFunc(p.run.Requests, reachesLock) {
+			continue
+		}
+		delayed := d.Solo.Case
+		delayed.Lateness = []runner.Lateness{{At: claim.Refresh.Executed.At + runner.Hop/2, For: claim.TTL + 20*runner.Hop}}
+		if solo := d.observeCase(delayed, 0); len(solo.Holds) > 0 {
+			d.Solo = solo
+			d.report.AddGap(runner.Gap{What: "the key " + claim.Key, Reason: "it is left to expire, so it is taken for a throttle. " +
+				"The lock behind it is tested with a client that is delayed until then"})
+		}
+		return
+	}
+}

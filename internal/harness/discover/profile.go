@@ -1,0 +1,51 @@
+package discover
+
+import (
+	"time"
+
+	"locksim/faults"
+	"locksim/internal/harness/runner"
+)
+
+// Profile is a target, with the options that discovery has chosen for its program, and what the program does without faults.
+// Only discovery changes one.
+type Profile struct {
+	runner.Target
+	// Solo is a run of c1 alone, late enough for others to arrive before it.
+	Solo *runner.Run
+	// Contenders holds the same for c2 and c3, started at time 0. Their timing
+	// differs if the program draws random delays.
+	Contenders [2]*runner.Run
+	// Contended is the solo run with rivals that find the lock taken.
+	Contended *runner.Run
+	// Series is a run in which c2 works after c1 has finished, or nil.
+	Series *runner.Run
+	// Lease is the baseline's lease, or defaultLease.
+	Lease time.Duration
+	// Tail is how long a run goes on after its fault and its last arrival.
+	Tail time.Duration
+	// Tick is when the timer of a program that follows the wall clock, such as a
+	// cron job, fires in the solo run. It is 0 for any other program.
+	Tick time.Duration
+	// headStart is how much sooner than alone a rival reaches the lock if c1 has run before it.
+	headStart time.Duration
+	// Rivals is the number of clients that contend with a holder.
+	Rivals int
+	// LockServers are the machines that have granted the lock.
+	LockServers []string
+	// Consensus means that lockServers is a whole consensus group, its first leader first.
+	Consensus bool
+	// Backgrounds holds the signatures of the writes that do not wait for the lock.
+	Backgrounds map[string]bool
+	// SessionLock means that each of the program's locks ends with its connection.
+	SessionLock bool
+	// Abilities says for each machine which faults it can have.
+	Abilities map[string]faults.Can
+}
+
+// snapshot returns a copy that the rest of the discovery does not change.
+func (s *Profile) snapshot() *Profile {
+	own := *s
+	own.Baseline = new(*s.Baseline)
+	return &own
+}

@@ -1,0 +1,69 @@
+package explore
+
+import (
+	"slices"
+
+	"locksim/internal/harness/discover"
+	"locksim/internal/harness/findings"
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
+)
+
+// This file is about what a test shows while it runs, and how it ends early.
+
+// The phases that follow those of the discovery.
+const (
+	Injecting  discover.Phase = "injecting faults"
+	Minimizing discover.Phase = "minimizing the findings"
+)
+
+func (s *session) enter(phase discover.Phase) {
+	if s.Phase != nil {
+		s.Phase(phase)
+	}
+}
+
+// noteFinding adds a violation to the current experiment, and announces a bug the first time that it shows.
+func (w *worker) noteFinding(r *runner.Run, v rules.Violation) {
+	f := findings.Finding{Rule: v.Rule.Name, Level: v.Level, Verdict: v.Verdict, Lint: v.Lint, Mechanism: v.Mechanism,
+		Stack: findings.Locate(r, w.Solo, v), Example: findings.Example{Case: r.Case, Order: w.order}, Seen: &findings.Occurrence{Run: r, Violation: v}}
+	w.result.AddFinding(f)
+	if !w.FailFast { // That discards the experiments behind the first bug, so only its report says what to announce.
+		w.announce(f)
+	}
+}
+
+func (s *session) announce(f findings.Finding) {
+	if s.Found == nil || !s.isBug(f) {
+		return
+	}
+	if _, known := s.announced.LoadOrStore([2]any{f.Rule, f.Site()}, true); !known {
+		if f.Seen != nil {
+			f.Detail = f.Seen.Detail
+		}
+		s.Found(f)
+	}
+}
+
+func (s *session) isBug(f findings.Finding) bool {
+	return f.Level == rules.Error && !slices.Contains(s.Allow, f.Rule)
+}
+
+// failsFast reports whether a test has to end with what a report holds.
+func (s *session) failsFast(report *findings.Report) bool {
+	return s.FailFast && slices.ContainsFunc(report.Findings, s.isBug)
+}
+
+// isOver reports whether a test has been interrupted, or fails fast.
+func (s *session) isOver(report *findings.Report) bool {
+	return s.ctx.Err() != nil || s.failsFast(report)
+}
+
+// stopGap says why a test has ended early.
+func (s *session) stopGap() runner.Gap {
+	reason := "--fail-fast stops at the first bug"
+	if s.ctx.Err() != nil {
+		reason = "interrupted"
+	}
+	return runner.Gap{What: "the remaining faults", Reason: reason, Blocking: true}
+}

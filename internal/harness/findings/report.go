@@ -1,0 +1,302 @@
+// Package findings is what a test of a program has found: its bugs with their lines and timelines, what each fault does,
+// and what was not tested. Shard files store a [Report] as JSON, so the names of its fields are a file format.
+package findings
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/judge"
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
+)
+
+// Report is the outcome of a test, or of one shard of it. Shard files store it
+// as JSON, so its field names are a file format.
+type Report struct {
+	// Planner is the plannerVersion that made it. It is 0 in the shards of 5dc75cf.
+	Planner int `json:",omitempty"`
+	// Program is the program's name in a script, with the options that discovery chose.
+	Program string
+	// WantedServer names a database that the program needs and the target lacks, or is "".
+	WantedServer string `json:"-"`
+	// Fingerprint identifies what the program did when it ran alone.
+	Fingerprint string
+	Lock        Lock
+	Findings    []Finding
+	Rows        []Row
+	// Crash is the first crash of the program, or nil.
+	Crash *Crash
+	Gaps  []runner.Gap
+	// Runs counts the judged runs, and Incomplete those that did not finish.
+	Runs, Incomplete int
+	// Guarded means that the store was seen to refuse a stale write.
+	Guarded bool
+	// GuardFailed means that the store was also seen to accept one, so Guarded proves nothing.
+	GuardFailed bool `json:",omitempty"`
+	// Recovery is the longest that a killed client's lock stayed taken.
+	Recovery time.Duration
+	// Stuck means that after some kill, nobody got the lock again.
+	Stuck bool
+}
+
+// PlannerVersion is raised when the checks or the numbering of the experiments change.
+const PlannerVersion = 6
+
+// Lock describes the lock under test. Keys and Data hold one key of each family.
+type Lock struct {
+	Keys     []string      `json:"keys"`
+	Data     []string      `json:"data"`
+	TTL      time.Duration `json:"ttl_ns"`
+	Inferred bool          `json:"inferred"`
+	// Ignored holds the keys that are written, and that no check looks at.
+	Ignored []string `json:"ignored,omitempty"`
+	// Once holds the patterns of the effects that must not repeat.
+	Once []string `json:"once,omitempty"`
+}
+
+// Example is a run that shows something.
+type Example struct {
+	Case runner.Case
+	// Order is the position of its experiment. Of equal examples the first counts,
+	// so that the report does not depend on processors or shards.
+	Order int
+}
+
+// Finding is a rule that is broken at one line.
+type Finding struct {
+	Rule string
+	// Level replaces that of the rule, unless it is empty.
+	Level rules.Level `json:",omitempty"`
+	// Verdict, Lint and Mechanism are those of its [rules.Violation].
+	Verdict   judge.Verdict `json:",omitempty"`
+	Lint      bool          `json:",omitempty"`
+	Mechanism string        `json:",omitempty"`
+	// Stack holds the line to blame and its callers. It may be empty.
+	Stack []guest.Site
+	// Related is another line that takes part in the bug, or nil.
+	Related  *Related `json:",omitempty"`
+	Detail   string
+	Timeline []Step
+	// Fix replaces the rule's usual remedy, unless it is empty.
+	Fix string `json:",omitempty"`
+	Example
+
+	// Seen is nil once the finding has been described.
+	Seen *Occurrence `json:"-"`
+}
+
+// Related is a line, with its part in a finding.
+type Related struct {
+	guest.Site
+	Role string `json:"role"`
+}
+
+// Site returns the line to blame, or the zero Site.
+func (f *Finding) Site() guest.Site {
+	if len(f.Stack) == 0 {
+		return guest.Site{}
+	}
+	return f.Stack[0]
+}
+
+// refines reports whether f is another finding with more frames. A library that sends a command again from
+// its own thread, as after a reconnect, leaves only those that started the thread.
+func (f *Finding) refines(other *Finding) bool {
+	inner := len(f.Stack) - len(other.Stack)
+	return f.Rule == other.Rule && f.Level == other.Level && len(other.Stack) > 0 && inner > 0 && slices.Equal(f.Stack[inner:], other.Stack)
+}
+
+// covers reports whether f is an overlap without a fault, and another finding the same bug by another name: a racy
+// acquire also overwrites the other holder's key, and what needs no fault also happens with one. The shards of earlier
+// releases have no mechanisms, and had every stale write for such a consequence.
+func (f *Finding) covers(other *Finding) bool {
+	withFault := other.Rule == rules.OverlapAfterFault || other.Rule == rules.StaleWrite
+	return f.Rule == rules.OverlapWithoutFault &&
+		(withFault && f.Mechanism == other.Mechanism || other.Rule == rules.ReleasesForeignLock && f.Site() == other.Site())
+}
+
+func (f *Finding) Same(other *Finding) bool { return f.Rule == other.Rule && f.Site() == other.Site() }
+
+// Row is what one kind of fault did.
+type Row struct {
+	Fault, Title string
+	// Coverage counts the places at which it was tested, and the others by reason.
+	experiment.Coverage
+	experiment.Harm
+	// Buggy means that some run broke an error-level rule. WithoutBug means that the harm is a
+	// limit of the design. Otherwise it comes from a bug.
+	Buggy, WithoutBug bool
+	// Example shows damage if any run does.
+	Example
+	// Mitigated holds the harm that remains with each mitigation that was tried.
+	Mitigated map[string]experiment.Harm
+	// LostCommits means that it has lost protected writes that were committed.
+	LostCommits bool `json:",omitempty"`
+	// Reissue is the first token that it has granted twice, or nil.
+	Reissue *Reissue `json:",omitempty"`
+}
+
+func (r *Row) Add(other Row) {
+	r.Merge(other.Coverage)
+	r.Buggy, r.LostCommits = r.Buggy || other.Buggy, r.LostCommits || other.LostCommits
+	if other.Reissue != nil && (r.Reissue == nil || other.Reissue.Order < r.Reissue.Order) {
+		r.Reissue = other.Reissue
+	}
+	// Harm through a bug must not be mixed into a limit.
+	if other.WithoutBug && !r.WithoutBug {
+		r.Harm, r.Mitigated = experiment.Harm{}, nil
+	} else if r.WithoutBug && !other.WithoutBug {
+		return
+	}
+	if other.Any() && (!r.Any() || other.Damaged && !r.Damaged || other.Damaged == r.Damaged && other.Order < r.Order) {
+		r.Example = other.Example
+	}
+	r.Harm, r.WithoutBug = r.Or(other.Harm), r.WithoutBug || other.WithoutBug
+	if r.Mitigated == nil {
+		r.Mitigated = map[string]experiment.Harm{}
+	}
+	for name, harm := range other.Mitigated {
+		r.Mitigated[name] = r.Mitigated[name].Or(harm)
+	}
+}
+
+// Crash is a panic or an uncaught exception of the program.
+type Crash struct {
+	Client string
+	Output []string
+	Runs   int
+	// Cause is the title of the fault that led to it, or "".
+	Cause string `json:",omitempty"`
+	// Telling means that no fault did, and that the process had got its lock. Other crashes are
+	// mostly errors, or a busy lock, that the program lets pass on purpose.
+	Telling bool `json:",omitempty"`
+	Example
+}
+
+// Merge adds the report of another experiment or shard.
+func (r *Report) Merge(other *Report) {
+	if other.Program != "" {
+		if r.Program != "" && r.Planner != other.Planner {
+			r.AddGap(runner.Gap{What: "some experiments", Blocking: true,
+				Reason: "the shards come from different releases of simrun, which test differently; run them all with one"})
+		}
+		r.Program, r.Lock, r.Planner = other.Program, other.Lock, other.Planner
+	}
+	for _, f := range other.Findings {
+		r.AddFinding(f)
+	}
+	for _, row := range other.Rows {
+		r.AddRow(row)
+	}
+	if other.Crash != nil {
+		r.AddCrash(*other.Crash)
+	}
+	for _, gap := range other.Gaps {
+		r.AddGap(gap)
+	}
+	r.Runs, r.Incomplete = r.Runs+other.Runs, r.Incomplete+other.Incomplete
+	r.GuardFailed = r.GuardFailed || other.GuardFailed
+	r.Guarded, r.Stuck, r.Recovery = r.Guarded || other.Guarded, r.Stuck || other.Stuck, max(r.Recovery, other.Recovery)
+}
+
+func (r *Report) AddFinding(f Finding) {
+	if i := slices.IndexFunc(r.Findings, func(known Finding) bool { return known.Same(&f) }); i < 0 {
+		r.Findings = append(r.Findings, f)
+	} else if known := &r.Findings[i]; f.Level == known.Level && f.Order < known.Order || f.Level == rules.Error && known.Level == rules.Warning {
+		r.Findings[i] = f
+	}
+}
+
+func (r *Report) AddRow(row Row) {
+	position := func(row Row) int { return experiment.ByTestID(row.Fault).Position() }
+	i, found := slices.BinarySearchFunc(r.Rows, row, func(a, b Row) int { return position(a) - position(b) })
+	if !found {
+		r.Rows = slices.Insert(r.Rows, i, Row{Fault: row.Fault, Title: row.Title})
+	}
+	r.Rows[i].Add(row)
+}
+
+// AddCrash keeps the first crash and counts the others.
+func (r *Report) AddCrash(crash Crash) {
+	runs := crash.Runs
+	if r.Crash != nil {
+		runs += r.Crash.Runs
+	}
+	if r.Crash == nil || crash.Telling && !r.Crash.Telling || crash.Telling == r.Crash.Telling && crash.Order < r.Crash.Order {
+		r.Crash = &crash
+	}
+	r.Crash.Runs = runs
+}
+
+// AddGap adds a gap once. What is missing is listed once too, as needed if any run has needed it.
+func (r *Report) AddGap(gap runner.Gap) {
+	missing := func(g runner.Gap) bool { return g.What == gap.What && strings.HasPrefix(g.Reason, NotSimulated) }
+	if i := slices.IndexFunc(r.Gaps, missing); i >= 0 && missing(gap) {
+		if gap.Blocking && !r.Gaps[i].Blocking {
+			r.Gaps[i] = gap
+		}
+	} else if !slices.ContainsFunc(r.Gaps, func(known runner.Gap) bool { return known.What == gap.What && known.Reason == gap.Reason }) {
+		r.Gaps = append(r.Gaps, gap)
+	}
+}
+
+// FindingsOf returns the findings of a rule in a stable order, each bug once.
+func (r *Report) FindingsOf(rule string) []Finding {
+	findings := slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool {
+		return f.Rule != rule || slices.ContainsFunc(r.Findings, func(other Finding) bool { return other.covers(&f) || other.refines(&f) })
+	})
+	slices.SortFunc(findings, func(a, b Finding) int {
+		return cmp.Or(a.Order-b.Order, strings.Compare(a.Site().String(), b.Site().String()))
+	})
+	return findings
+}
+
+// NotTested returns all gaps, those of the table's rows included. The test is
+// inconclusive if a fault that the rules depend on could not be tested anywhere.
+func (r *Report) NotTested() []runner.Gap {
+	var gaps []runner.Gap
+	for _, row := range r.Rows {
+		class := experiment.ByTestID(row.Fault)
+		essential := class != nil && class.Test.Essential
+		for _, untested := range row.Untested {
+			what, reason := row.Phrase(), untested.Reason
+			if row.Tested > 0 {
+				what += fmt.Sprintf(" (at %d of %d places)", untested.Runs, row.Tested+untested.Runs)
+			}
+			i := slices.IndexFunc(gaps, func(g runner.Gap) bool { return g.Reason == reason })
+			if i < 0 {
+				i, gaps = len(gaps), append(gaps, runner.Gap{What: what, Reason: reason})
+			} else {
+				gaps[i].What += ", " + what
+			}
+			gaps[i].Blocking = gaps[i].Blocking || essential && row.Tested == 0
+		}
+	}
+	return slices.Concat(r.Gaps, gaps)
+}
+
+// Phrase returns the row's title for use inside a sentence.
+func (r *Row) Phrase() string {
+	first := min(1, len(r.Title))
+	return strings.ToLower(r.Title[:first]) + r.Title[first:]
+}
+
+// Reissue is a fencing token that two clients were granted.
+type Reissue struct {
+	// Text says which, as a clause.
+	Text string
+	// Order is that of an [Example].
+	Order int
+}
+
+// Occurrence is the run in which a finding was seen.
+type Occurrence struct {
+	*runner.Run
+	rules.Violation
+}

@@ -1,0 +1,172 @@
+package findings
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/history"
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
+)
+
+func exchangeEntries(r *runner.Run) []entry {
+	var entries []entry
+	for i, x := range r.Exchanges {
+		label := x.Text
+		switch {
+		case x.Retry:
+			label += " (retry)"
+		case slices.ContainsFunc(r.Exchanges[:i], func(y *evidence.Exchange) bool { return y.Client == x.Client && y.Position == x.Position }):
+			label += " (second caller)"
+		}
+		entries = append(entries, entry{Step{At: x.Sent.At, Who: x.Client, Text: "receives " + label}, x.Sent.Seq, label})
+		if x.Answered.Happened() {
+			text := "answers " + label + " with " + x.Outcome()
+			entries = append(entries, entry{Step{At: x.Answered.At, Who: x.Client, Text: text}, x.Answered.Seq, text})
+		}
+	}
+	return entries
+}
+
+// Step is a line of a finding's timeline.
+type Step struct {
+	At   time.Duration `json:"at_ns"`
+	Who  string        `json:"who"`
+	Text string        `json:"text"`
+	// Repeats counts the later steps like it that are left out.
+	Repeats int `json:"repeats,omitempty"`
+	// Blamed marks the step that the finding's file and line refer to.
+	Blamed bool `json:"blamed,omitempty"`
+}
+
+// entry is a step while the timeline is put together.
+type entry struct {
+	Step
+	seq int
+	// kind is equal for steps that repeat each other.
+	kind string
+}
+
+// Timeline returns what led to a violation: the faults, the requests for the
+// lock and its data, and what the programs logged.
+func Timeline(r *runner.Run, v rules.Violation) []Step {
+	entries := slices.Concat(faultEntries(r), requestEntries(r, v), markerEntries(r, v), exchangeEntries(r), restartEntries(r))
+	slices.SortStableFunc(entries, func(a, b entry) int { return cmp.Or(cmp.Compare(a.At, b.At), a.seq-b.seq) })
+	var steps []Step
+	shown := map[string]int{}
+	for i, e := range entries {
+		if e.At > v.Until.At || e.At == v.Until.At && e.seq > v.Until.Seq {
+			break
+		}
+		decisive := e.Blamed || i+1 == len(entries) || e.seq == v.Until.Seq
+		if first, repeats := shown[e.Who+e.kind]; repeats && !decisive {
+			steps[first].Repeats++
+			continue
+		}
+		if e.kind == "" { // After a fault or a change of holder, nothing is a repetition.
+			clear(shown)
+		} else {
+			shown[e.Who+e.kind] = len(steps)
+		}
+		steps = append(steps, e.Step)
+	}
+	return steps
+}
+
+func faultEntries(r *runner.Run) []entry {
+	var entries []entry
+	for _, e := range r.Faults {
+		action, text := fault.Recorded(e.Value), e.Value
+		if action.HasDuration() && !action.Kind.AffectsClock() {
+			text = action.Head() + " for " + rules.Duration(action.Duration)
+		}
+		next := entry{Step: Step{At: e.At, Who: e.Who, Text: "FAULT " + text}}
+		switch {
+		case e.Kind == history.Heal:
+			next.Text = "the " + action.Kind.String() + " ends"
+		case action.Kind == fault.KindPause || action.Kind == fault.KindKill:
+			next.seq = math.MaxInt32 // Whatever the client did in this instant came first.
+		}
+		entries = append(entries, next)
+	}
+	return entries
+}
+
+func restartEntries(r *runner.Run) (entries []entry) {
+	for _, p := range r.Processes {
+		if p.Replaces != "" {
+			step := Step{At: r.Exited(p.Replaces).At + process.RestartDelay, Who: p.Name, Text: "starts with the host name of " + p.Replaces}
+			entries = append(entries, entry{Step: step})
+		}
+	}
+	return entries
+}
+
+func requestEntries(r *runner.Run, v rules.Violation) []entry {
+	var entries []entry
+	severalServers := slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
+		return len(h.Claims) > 1 && h.Claims[0].Request.Server != h.Claims[1].Request.Server
+	})
+	for i, q := range r.Requests {
+		// A library that repeats a failed request at once, as after NOSCRIPT, only adds noise.
+		repeated := q.Failed && slices.ContainsFunc(r.Requests[i+1:], func(next *evidence.Request) bool {
+			return next.Client == q.Client && next.Shape == q.Shape && next.Sent.At == q.Received.At
+		})
+		named := slices.ContainsFunc(v.Keys, func(key string) bool { return runner.Touches(q, key) })
+		if q != v.Request && q != v.Related && (repeated || !named && !r.IsLockRequest(q) && !r.Protects(q) && !informsWrite(r, q)) {
+			continue
+		}
+		at, outcome := q.Executed, q.Reply
+		if !at.Before(v.Until.Next()) {
+			at, outcome = q.Sent, "no reply"
+		} else if q.Abandoned.Happened() {
+			outcome += " (reply lost)"
+		}
+		if severalServers {
+			outcome += " on " + q.Server
+		}
+		text, shape := q.Text, q.Shape
+		for _, statement := range slices.Backward(q.Commits) {
+			text, shape = statement.Text+"; "+text, statement.Shape+shape
+		}
+		step := Step{At: at.At, Who: q.Client, Text: text + " -> " + outcome, Blamed: q == v.Request}
+		entries = append(entries, entry{step, at.Seq, shape + outcome + strings.Join(lockKeysOf(r, q), " ")})
+		for _, e := range q.Effects {
+			if e.Kind == evidence.Grant && r.LockKeys.Match(e.Key) && (!e.Claim.Ended.Happened() || e.Claim.Ended.At > e.Claim.Expires) {
+				entries = append(entries, entry{Step: Step{At: e.Claim.Expires, Who: q.Server, Text: fmt.Sprintf("%s of %s expires", e.Key, q.Client)}})
+			}
+		}
+	}
+	return entries
+}
+
+// lockKeysOf returns the keys of a request that a run has locked.
+func lockKeysOf(r *runner.Run, q *evidence.Request) []string {
+	return slices.DeleteFunc(slices.Clone(q.Keys), func(key string) bool { return !r.LockKeys.Match(key) })
+}
+
+// informsWrite reports whether a write to data was computed from what a request read.
+func informsWrite(r *runner.Run, read *evidence.Request) bool {
+	return read.Has(evidence.Read) && slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+		return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Data && q.BasedOn(e) == read })
+	})
+}
+
+func markerEntries(r *runner.Run, v rules.Violation) []entry {
+	var entries []entry
+	for _, m := range r.Markers {
+		if m.Verb == "acquire" || m.Verb == "released" && m.Err == "" {
+			continue
+		}
+		text := strings.TrimSpace("logs: " + m.Verb + " " + m.Lock + " " + m.Err)
+		entries = append(entries, entry{Step{At: m.At, Who: m.Client, Text: text, Blamed: v.Request == nil && m == v.Marker}, m.Seq, m.Err})
+	}
+	return entries
+}

@@ -1,0 +1,171 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"locksim/history"
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
+	"locksim/internal/harness/runner"
+)
+
+// compete lets rivals arrive without any fault.
+func (w *tester) compete(lock string, arrival time.Duration) {
+	c := w.WithRivals(w.Solo.Case, lock, arrival)
+	if h, _ := w.Solo.Exposure("c1"); h != nil && h.To.Happened() {
+		c.Horizon = max(c.Horizon, h.To.At+time.Second)
+	}
+	r := w.Try(c)
+	r.Contended = len(r.Overlaps()) > 0 || slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
+		return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+			arrived := cmp.Or(q.Blocked, q.Executed)
+			return q.Client != h.Client && h.Concerns(q) && h.Attempted.Before(arrived) && arrived.Happened() && !h.Done.Before(arrived)
+		})
+	})
+	w.reorderWrites(r)
+}
+
+// disturb runs a case whose fault at a point lasts for duration, with rivals
+// that arrive right after it has begun.
+func (w *tester) disturb(at point, c runner.Case, duration time.Duration) *runner.Run {
+	contested := c
+	if contested.Horizon = at.moment.At + w.Tail; !at.waiting {
+		contested = w.WithRivals(c, at.lock, at.moment.At+2*runner.Hop+w.ArrivalOffset())
+	}
+	contested.Horizon += duration
+	r := w.Try(contested)
+	r.Contended = r.RivalActive(at.client, at.moment.At, r.End)
+	w.exploit(r, c, at.client)
+	return r
+}
+
+// terminate sends SIGTERM at a point. If the kernel ends the process, it does so again for a
+// program that may be PID 1 and would survive.
+func (w *tester) terminate(at point) {
+	r := w.disturb(at, at.with(fault.Sigterm(at.client)), 0)
+	if !w.Program.Init && slices.ContainsFunc(r.Processes, func(p *evidence.Process) bool { return p.Exit.Signalled }) {
+		w.disturb(at, at.with(fault.SigtermAsPID1(at.client)), 0)
+	}
+}
+
+// exploit makes the most of a run, whose case without the rivals is alone. If
+// the subject was left without its claim and no rival happened to come, it runs
+// the case again with rivals that come just then.
+func (w *tester) exploit(r *runner.Run, alone runner.Case, subject string) {
+	if h, from := r.Exposure(subject); h != nil && len(r.Overlaps()) == 0 {
+		c := w.WithRivals(alone, h.Lock, from+2*runner.Hop)
+		c.Horizon = max(c.Horizon, r.Case.Horizon)
+		r = w.Try(c)
+		r.Contended = r.RivalActive(subject, from, r.End)
+	}
+	w.reorderWrites(r)
+}
+
+// reorderWrites follows up a run with two holders and intact data. Both copies
+// work equally long, so the earlier holder writes first, unless its write is a
+// little slower than usual.
+func (w *tester) reorderWrites(r *runner.Run) {
+	overlaps := r.Overlaps()
+	if r.Harms.Damaged() || len(overlaps) == 0 || r.WhyUntested() != "" {
+		return
+	}
+	newer := r.Writes(overlaps[0].Later)
+	for _, write := range slices.Backward(r.Writes(overlaps[0].Earlier)) {
+		if len(newer) == 0 {
+			return
+		}
+		if delay := newer[0].Executed.At - write.Executed.At + runner.Hop; 0 < delay && delay <= 2*runner.ShortPause {
+			reordered := w.Try(before(r, write).with(fault.Delay(write.Client, write.Server, delay)))
+			reordered.Contended, reordered.FollowsBug = r.Contended, !r.IsLimit()
+			return
+		}
+	}
+}
+
+// kill kills the client at a point. Rivals arrive when its lock should be free.
+func (w *tester) kill(at point) {
+	c, free := at.with(fault.Kill(at.client)), at.expiry()
+	if w.SessionLock {
+		free = at.moment.At
+	} else if free == history.Forever {
+		free = at.moment.At + judge.Eternity + w.SoloOf(1).Lead(at.lock) // A rival may look at the key well before it acquires.
+		c = c.Idling(at.client, at.moment.At+w.Lease+w.Tail, at.moment.At+judge.Eternity)
+	}
+	r := w.Try(w.WithRivals(c, at.lock, free+2*runner.Hop))
+	r.Contended = r.RivalActive(at.client, at.moment.At, r.End)
+	comesTooSoon := w.Consensus && free == at.moment.At // The session may have a place in a queue, which is no claim yet.
+	if next := r.FirstHold(func(h *evidence.Hold) bool { return h.From.At > at.moment.At }); next != nil {
+		w.report.Recovery = max(w.report.Recovery, min(free-at.moment.At, w.Lease))
+		if next.Traits().Expiry == evidence.ObservedTTL && len(r.Case.Faults) == 1 { // The rival's wait begins only when it arrives.
+			w.report.Recovery = max(w.report.Recovery, next.From.At-free)
+		}
+	} else if r.Contended && !at.waiting && len(r.Case.Faults) == 1 && !comesTooSoon {
+		w.report.Stuck = true
+	}
+}
+
+// outlast holds up a client or its request at a point until a rival has the
+// lock. It chooses the action's duration. The delay ends once
+// early in the rival's hold, and once just after the rival's first write.
+func (w *tester) outlast(at point, action fault.Action) {
+	arrival := at.expiry()
+	if arrival == history.Forever && w.SessionLock {
+		arrival = at.moment.At + runner.LongOutage // The server may end an idle session.
+	} else if arrival == history.Forever {
+		arrival = at.moment.At + w.Lease
+	}
+	arrival += 2 * runner.Hop
+	until := func(wake time.Duration) (*runner.Run, *evidence.Hold) {
+		c := w.WithRivals(at.with(action.For(max(runner.Hop, wake-at.moment.At))), at.lock, arrival)
+		c.Horizon = max(c.Horizon, wake+w.Tail)
+		r := w.Try(c)
+		r.Contended = r.RivalActive(at.client, arrival-runner.Hop, wake)
+		return r, r.FirstHold(func(h *evidence.Hold) bool {
+			return h.Client != at.client && h.From.At <= wake && r.HeldUntil(h) >= arrival && (at.lock == "" || evidence.Family(h.Lock) == evidence.Family(at.lock))
+		})
+	}
+	early := func(r *runner.Run, h *evidence.Hold) time.Duration {
+		return h.From.At + min((r.HeldUntil(h)-h.From.At)/4, w.Lease/8, 100*runner.Hop)
+	}
+
+	model := w.SoloOf(len(at.scene.Case.Starts))
+	wake := arrival
+	if h := model.HoldOf(at.lock); h != nil {
+		wake += early(model, h) - model.Lead(at.lock)
+	}
+	r, rival := until(wake)
+	holding := at.expiry() > at.moment.At
+	if rival == nil && (holding || len(at.scene.Faults) > 0) { // The rival is slower than predicted.
+		wake += model.Lead(at.lock) + w.Tail
+		r, rival = until(wake)
+	}
+	if rival == nil {
+		return
+	}
+	if wake >= r.HeldUntil(rival) || wake > early(r, rival)+runner.ShortPause {
+		// Half a hop earlier, the client's request gets ahead of an immediate release.
+		until(early(r, rival) - runner.Hop/2)
+	}
+	if rival.Shared && holding { // It writes under a later hold, if at all.
+		r, _ = until(wake + w.Tail)
+		rival = cmp.Or(r.FirstHold(func(h *evidence.Hold) bool { return h.Client == rival.Client && !h.Shared }), rival)
+	}
+	if at.checksLock() && action.Mode == fault.GC && action.Kind == fault.KindPause && rival.To.Happened() {
+		until(rival.To.At + 5*runner.Hop) // The lock is free again, so the client may take it and notice nothing.
+	}
+	if writes := r.Writes(rival); len(writes) > 0 && holding && !r.Harms.Damaged() && at.request.Phase != evidence.Releasing {
+		until(writes[0].Sent.At + runner.Hop/2)
+		// A store may guard one write and not the next.
+		if same := slices.IndexFunc(writes, func(q *evidence.Request) bool { return q.Signature() == at.request.Signature() }); same > 0 {
+			until(writes[same].Sent.At + runner.Hop/2)
+		}
+		// The store may have refused the stale write only because the rival had already left.
+		if places := around(r, writes[0]); r.RejectedStaleWrite() {
+			pause := fault.Pause(rival.Client, fault.GC, min(runner.ShortPause, w.Lease/10))
+			w.Try(places[len(places)-1].with(pause)).Contended = r.Contended
+		}
+	}
+}

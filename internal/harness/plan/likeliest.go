@@ -1,0 +1,36 @@
+package plan
+
+import (
+	"slices"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness/evidence"
+)
+
+// Likeliest returns a few experiments for each of the faults that find most bugs.
+func (t *Planner) Likeliest() (chosen []Experiment) {
+	const perFault = 4
+	p := &collector{Planner: *t}
+	requests := distinct(t.Profile, t.Solo, func(*evidence.Request) bool { return true })
+	p.addContention(requests)
+	for _, r := range requests {
+		p.addProcessFaults(t.Solo, r)
+	}
+	for _, class := range []*experiment.Class{experiment.Contention, experiment.Pause, experiment.Kill} {
+		others := func(x Experiment) bool { return x.Class != class }
+		chosen = append(chosen, fromBothEnds(slices.DeleteFunc(slices.Clone(p.experiments), others), perFault)...)
+	}
+	return chosen
+}
+
+// fromBothEnds returns the first item, the last, the second and so on. The acquire and the release are where most bugs are.
+func fromBothEnds[T any](items []T, limit int) (chosen []T) {
+	for len(items) > 0 && len(chosen) < limit {
+		if len(chosen)%2 == 0 {
+			chosen, items = append(chosen, items[0]), items[1:]
+		} else {
+			chosen, items = append(chosen, items[len(items)-1]), items[:len(items)-1]
+		}
+	}
+	return chosen
+}

@@ -1,0 +1,275 @@
+// Package plan turns the profile of a program into experiments. Each injects a fault at one of the program's requests,
+// and times a rival to arrive when that matters. It may take a few runs to get that right, and judges none of them.
+package plan
+
+import (
+	"slices"
+	"time"
+
+	"locksim/internal/base/tcp"
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/findings"
+	"locksim/internal/harness/runner"
+)
+
+// collector collects the experiments that the profile allows.
+type collector struct {
+	Planner
+	experiments []Experiment
+}
+
+func (t *Planner) allows(kind *experiment.Class) bool { return t.Faults.AllowsInTest(kind) }
+
+func (p *collector) add(kind *experiment.Class, run func(*tester)) {
+	if p.allows(kind) {
+		p.experiments = append(p.experiments, Experiment{Class: kind, run: run})
+	}
+}
+
+// SingleFaults returns the experiments with at most one fault, the simplest first.
+func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
+	p := &collector{Planner: *t}
+	if t.Faults != experiment.Anything {
+		defer report.AddGap(runner.Gap{What: "other faults", Reason: "the profile " + string(t.Faults) + " leaves them out"})
+	}
+	if len(t.Solo.Holds) == 0 {
+		p.addLockFreeFaults()
+		p.addResourceFailovers(report)
+		return p.experiments
+	}
+	requests := distinct(t.Profile, t.Solo, func(*evidence.Request) bool { return true })
+	p.addContention(requests)
+	p.addHandovers()
+	p.addStandby()
+
+	hold, contended := t.Solo.Holds[0], t.Contended
+	for _, r := range requests {
+		p.addProcessFaults(t.Solo, r)
+	}
+	for _, r := range distinct(t.Profile, contended, func(r *evidence.Request) bool {
+		return r.Client == runner.ClientName(t.Rivals) && r.Hold == nil && r.Sent.At <= t.Solo.HeldUntil(hold)
+	}) {
+		p.addProcessFaults(contended, r)
+		p.addNetworkFaults(contended, r)
+	}
+	for _, r := range requests {
+		p.addNetworkFaults(t.Solo, r)
+	}
+	if len(t.LockServers) > 0 {
+		p.addOutages()
+		p.addServerFaults(report)
+		p.addDataServerFaults()
+	}
+	p.addResourceFailovers(report)
+	p.addTimeout()
+	p.addLaterHolder()
+	p.addOvertaking()
+	p.addSameProcess(requests)
+	p.addStartUp()
+	p.addFailedStartUp()
+	return p.experiments
+}
+
+// addContention lets rivals arrive at each request of the holder, without a fault.
+func (p *collector) addContention(requests []*evidence.Request) {
+	arrive := func(lock string, at time.Duration) {
+		p.add(experiment.Contention, func(w *tester) { w.compete(lock, at) })
+	}
+	for _, r := range requests {
+		arrive(before(p.Solo, r).lock, r.Sent.At+runner.ContentionOffset)
+	}
+	for _, h := range p.Solo.Holds[:min(len(p.Solo.Holds), 3)] {
+		arrive(h.Lock, h.From.At+runner.ContentionOffset)
+		if h.To.Happened() {
+			arrive(h.Lock, max(h.From.At, h.To.At-20*runner.Hop))
+		}
+	}
+	if h, from := p.Solo.Exposure(runner.ClientName(0)); h != nil {
+		arrive(h.Lock, from+runner.Hop)
+	}
+}
+
+// addProcessFaults pauses, kills and terminates the client around a request.
+func (p *collector) addProcessFaults(scene *runner.Run, r *evidence.Request) {
+	for i, at := range around(scene, r) {
+		pause := fault.Pause(at.client, fault.GC, min(runner.ShortPause, p.Lease/10))
+		if at.expiry() > at.moment.At || r.Hold != nil {
+			p.add(experiment.Pause, func(w *tester) { w.outlast(at, pause) })
+			p.add(experiment.ShortPause, func(w *tester) { w.disturb(at, at.with(pause), 0) })
+		} else {
+			// The client has nothing that could expire, so a rival gets ahead at once.
+			p.add(experiment.ShortPause, func(w *tester) { w.outlast(at, pause) })
+		}
+		p.add(experiment.Kill, func(w *tester) { w.kill(at) })
+		// A library may notice a suspension during its own call, but not one during the work.
+		granted := i == 1 && r.Has(evidence.Grant, evidence.Renew) && scene.IsLockRequest(r)
+		if granted || i == 0 && r.Hold != nil {
+			p.add(experiment.Suspend, func(w *tester) { w.outlast(at, fault.Pause(at.client, fault.Suspend, 0)) })
+		}
+		p.add(experiment.Sigterm, func(w *tester) { w.terminate(at) })
+	}
+}
+
+// addTimeout pauses the holder for half of a long lease. That outlasts its own deadlines, and leaves it a lock to release.
+func (p *collector) addTimeout() {
+	hold, pause := p.Solo.Holds[0], min(p.Lease/2, runner.LongOutage)
+	if hold.TTL == 0 || pause <= runner.SlowReply || !hold.To.Happened() || !p.allows(experiment.Pause) {
+		return
+	}
+	c := p.Solo.Case.At(p.Solo.AtWork(hold)+runner.Hop/10, fault.Pause(hold.Client, fault.GC, pause))
+	c.Horizon = hold.From.At + min(p.Lease, pause+time.Minute) + p.Tail
+	p.experiments = append(p.experiments, Experiment{run: func(w *tester) { w.Try(c) }})
+}
+
+// addLaterHolder pauses c2 before each write that c1 has not made before it. A store that guards the creation
+// of the data need not guard its updates.
+func (p *collector) addLaterHolder() {
+	if p.Series == nil {
+		return
+	}
+	isNew := func(q *evidence.Request) bool {
+		return q.Hold != nil && p.Series.IsWork(q) && p.Solo.FirstLike(q) == nil
+	}
+	scene := new(*p.Series)
+	scene.Case.Extra = true // The rival is a third copy.
+	for _, write := range distinct(p.Profile, scene, isNew) {
+		at := before(scene, write)
+		p.add(experiment.Pause, func(w *tester) { w.outlast(at, fault.Pause(at.client, fault.GC, 0)) })
+	}
+}
+
+// addNetworkFaults lets a request fail in each way.
+func (p *collector) addNetworkFaults(scene *runner.Run, r *evidence.Request) {
+	at := before(scene, r)
+	outage := min(p.Lease+p.Lease/2, runner.LongOutage)
+	inject := func(kind *experiment.Class, c runner.Case, duration time.Duration) {
+		p.add(kind, func(w *tester) { w.disturb(at, c, duration) })
+	}
+	servers := []string{r.Server}
+	if slices.Contains(p.LockServers, r.Server) {
+		servers = p.LockServers
+	}
+	split, recovered := p.partitionLength(outage)
+	reset, partition := fault.Reset(r.Client, r.Server), fault.Isolate(r.Client, servers, split)
+	inject(experiment.ServerError, at.with(fault.ErrorReply(r.Server, r.Client, 0)), 0)
+	inject(experiment.Reset, at.with(reset), 0)
+	inject(experiment.Partition, at.with(partition), recovered)
+	if r.Executed.Happened() {
+		inject(experiment.LostMessage, scene.Case.At(r.Executed.At+runner.Hop/2, reset), 0)
+		// The request is on its way when this partition begins, and its reply is not.
+		inject(experiment.Partition, scene.Case.At(r.Sent.At+runner.Hop/2, partition), recovered)
+	}
+	if scene.IsLockRequest(r) {
+		inject(experiment.ErrorOutage, at.with(fault.ErrorReply(r.Server, r.Client, outage)), outage)
+		if !p.Consensus && !p.IsResource(r.Server) { // Unlike BUSY, this error reaches the retries of Redis clients.
+			inject(experiment.ServerError, at.with(fault.LoadingReply(r.Server, r.Client, runner.Hop)), runner.Hop)
+		}
+		inject(experiment.LateReply, at.with(fault.Delay(r.Server, r.Client, runner.SlowReply)), runner.SlowReply)
+	}
+	if at.expiry() > at.moment.At {
+		p.add(experiment.LateMessage, func(w *tester) { w.outlast(at, fault.Delay(r.Client, r.Server, 0)) })
+	}
+}
+
+// partitionLength extends an outage beyond the lease if TCP still delivers a stale write after
+// that. It also returns when that write arrives.
+func (p *collector) partitionLength(outage time.Duration) (length, recovered time.Duration) {
+	length = max(outage, p.Lease+p.Lease/100)
+	if _, delivered := tcp.Redelivery(length); !delivered {
+		length = outage
+	}
+	recovered, _ = tcp.Redelivery(length)
+	return length, recovered
+}
+
+// addOutages keeps the lock out of reach until the program has given up.
+func (p *collector) addOutages() {
+	hold := p.Solo.Holds[0]
+	long := p.Solo.Case
+	long.Horizon, long.Pace = hold.From.At+runner.LongOutage, runner.ExhaustingPace
+	failing := long
+	for _, server := range p.LockServers {
+		failing = failing.At(max(hold.Attempted.At-runner.Hop/2, long.Starts[0]), fault.ErrorReply(server, "c1", runner.LongOutage))
+	}
+	cases := []runner.Case{failing, long.At(0, fault.Isolate("c1", p.LockServers, 0))}
+	for reachable := 1; 2*reachable <= len(p.LockServers); reachable++ {
+		cases = append(cases, long.At(0, fault.Isolate("c1", p.LockServers[reachable:], 0)))
+	}
+	if !p.allows(experiment.Partition) {
+		cases = nil
+	}
+	// A dead holder keeps the lock for its TTL, and for longer if a clock jumps back.
+	taken := p.WithRivals(long.With(runner.FirstGrant.Do(fault.Kill("c1"))), hold.Lock, hold.From.At)
+	taken.Horizon = long.Horizon
+	if p.allows(experiment.ServerClockBack) {
+		for _, server := range p.LockServers {
+			taken = taken.At(hold.From.At, fault.ClockStep(server, -runner.LongOutage))
+		}
+	}
+	if outlasted := p.Contended.Case; p.Contended.Paced { // The holder's work alone may use up the retries.
+		outlasted.Pace = runner.ExhaustingPace
+		cases = append(cases, outlasted)
+	}
+	for _, c := range append(cases, taken) {
+		p.experiments = append(p.experiments, Experiment{run: func(w *tester) { w.Try(c) }})
+	}
+}
+
+// FollowUps returns the experiments that add a second fault to a run. Recovery
+// code, such as the takeover of a stale lock, runs only after a first fault.
+func (t *Planner) FollowUps(r *runner.Run, seen novelty) []Experiment {
+	if t.Together > 1 && len(t.Solo.Holds) > 0 {
+		return t.Combinations(r)
+	}
+	p := &collector{Planner: *t}
+	for _, request := range r.Requests {
+		if r.Err == nil && len(request.Effects) > 0 && r.IsLockRequest(request) && seen.add(request) {
+			p.addProcessFaults(r, request)
+		}
+	}
+	for i := range p.experiments {
+		// After mere contention the added fault is the only one, so its row must show the damage.
+		p.experiments[i].Counts = (*runner.Run).DamagesData
+		if !r.Faultless() {
+			p.experiments[i].Class = nil
+		}
+	}
+	return p.experiments
+}
+
+// ReleasesWithoutLock returns an experiment for the first run in which each line releases a lock that it was refused.
+func ReleasesWithoutLock(first []Outcome) (experiments []Experiment) {
+	seen := map[string]bool{}
+	for _, result := range first {
+		for _, r := range result.Runs {
+			if !r.IsWhole() {
+				continue
+			}
+			if stray, found := r.FirstStray(); found && !seen[stray.Release.Signature()] {
+				c := r.Case
+				seen[stray.Release.Signature()], c.Assented = true, true
+				experiments = append(experiments, Experiment{run: func(w *tester) { w.Try(c) }})
+			}
+		}
+	}
+	return experiments
+}
+
+// Combinations returns the experiments that add each client fault at each kind
+// of request after a run's last fault.
+func (t *Planner) Combinations(r *runner.Run) []Experiment {
+	if r.Err != nil {
+		return nil
+	}
+	p := &collector{Planner: *t}
+	for _, request := range distinct(t.Profile, r, func(q *evidence.Request) bool { return q.Sent.At > r.LastFault() }) {
+		p.addProcessFaults(r, request)
+		p.addNetworkFaults(r, request)
+	}
+	for i := range p.experiments {
+		p.experiments[i].Class = experiment.Combined
+	}
+	return p.experiments
+}

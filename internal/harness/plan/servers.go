@@ -1,0 +1,178 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
+	"locksim/internal/harness/discover"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/findings"
+	"locksim/internal/harness/runner"
+)
+
+const (
+	// failoverDelay is how long a primary is silent before Sentinel replaces it.
+	failoverDelay = 31 * time.Second
+	// nodeTimeout is how long a partitioned primary of a Redis Cluster goes on granting locks.
+	nodeTimeout = 15 * time.Second
+)
+
+// serverFault is injected just after c1 has acquired the lock.
+type serverFault struct {
+	// setup is the run up to then, with the conditions under which the fault is worst.
+	setup   runner.Case
+	actions []fault.Action
+	// arrival is how long after the fault the rivals come.
+	arrival time.Duration
+	// atGrant means that the fault does not wait for the requests that directly follow the grant.
+	atGrant bool
+}
+
+func (p *collector) addServerFaults(report *findings.Report) {
+	add := func(kind *experiment.Class, f serverFault) { p.add(kind, func(w *tester) { w.injectIntoServers(f) }) }
+	// On several servers, a fault hits them all, or else the leader or one of a bare majority.
+	everywhere := func(kind *experiment.Class, setup runner.Case, arrival time.Duration, action func(server string) fault.Action) {
+		var actions []fault.Action
+		for _, server := range p.LockServers {
+			actions = append(actions, action(server))
+		}
+		if p.Consensus {
+			add(kind, serverFault{setup: setup, actions: actions[:1], arrival: arrival})
+		} else if majority := len(actions)/2 + 1; majority < len(actions) {
+			bare := setup
+			for _, server := range p.LockServers[majority:] {
+				bare = bare.At(setup.Starts[0], fault.ErrorReply(server, "c1", discover.ObservationHorizon))
+			}
+			add(kind, serverFault{setup: bare, actions: actions[:1], arrival: arrival})
+		}
+		add(kind, serverFault{setup: setup, actions: actions, arrival: arrival})
+	}
+
+	solo, primary := p.Solo.Case, p.LockServers[0]
+	can := p.Abilities[primary]
+	if can.Restart {
+		everywhere(experiment.Restart, solo, 0, func(s string) fault.Action { return fault.Restart(s, fault.ProcessCrash, 0) })
+		busy := solo
+		if p.OtherTraffic {
+			busy.OtherWrite = p.Solo.RequestedAt(p.Solo.ExclusiveHold()) - 20*runner.Hop
+		}
+		everywhere(experiment.PowerLoss, busy, 0, func(s string) fault.Action { return fault.Restart(s, fault.PowerLoss, 0) })
+	} else if p.allows(experiment.Restart) {
+		report.AddGap(runner.Gap{What: "server restart", Reason: "it is not modelled for this server"})
+	}
+	if p.SessionLock { // A reset during the work frees the lock, and no request fails.
+		everywhere(experiment.Reset, solo, 0, func(s string) fault.Action { return fault.Reset("c1", s) })
+		// The holder may close its connection after any query that times out, even one without effects.
+		add(experiment.Partition, serverFault{setup: solo, actions: []fault.Action{fault.Isolate("c1", p.LockServers, p.Lease+p.Lease/2)}})
+	}
+	if can.Fill {
+		everywhere(experiment.FullMemory, solo, 0, func(s string) fault.Action { return fault.Fill(s, 2*time.Second) })
+	}
+	beyond := p.Lease + p.Lease/10
+	outage := min(beyond, runner.LongOutage)
+	everywhere(experiment.Hang, solo, outage, func(s string) fault.Action { return fault.Pause(s, fault.GC, outage) })
+	if hold := p.Solo.ExclusiveHold(); p.Solo.AtWork(hold) > hold.From.At { // A holder that waits out the hang has all its work ahead.
+		early := serverFault{setup: solo, arrival: outage, atGrant: true}
+		for _, server := range p.LockServers {
+			early.actions = append(early.actions, fault.Pause(server, fault.GC, outage))
+		}
+		add(experiment.Hang, early)
+	}
+	everywhere(experiment.ServerClockAhead, solo, 0, func(s string) fault.Action { return fault.ClockStep(s, beyond) })
+	everywhere(experiment.ServerClockBack, solo, 0, func(s string) fault.Action { return fault.ClockStep(s, -beyond) })
+	earlyExpiry := min(p.Lease/11*10, runner.LongOutage)
+	everywhere(experiment.Drift, solo, earlyExpiry, func(s string) fault.Action { return fault.ClockRate(s, 10*fault.Percent) })
+	add(experiment.ClientClockAhead, serverFault{setup: solo, actions: []fault.Action{fault.ClockStep("c2", beyond)}})
+	behind := solo.At(p.BeforeTrigger(solo, 0), fault.ClockStep("c1", -beyond))
+	add(experiment.ClientClockBack, serverFault{setup: behind, actions: []fault.Action{fault.ClockStep("c1", beyond)}})
+
+	if p.Consensus {
+		p.addLeaderLoss()
+		return
+	}
+	if len(can.Heirs) == 0 || p.IsResource(primary) { // That is left to addResourceFailovers.
+		if p.allows(experiment.Failover) && !p.IsResource(primary) {
+			report.AddGap(runner.Gap{What: "failover", Reason: "the deployment has no replica" + p.FailoverHint})
+		}
+		return
+	}
+	heir := can.Heirs[len(can.Heirs)-1]
+	add(experiment.Failover, serverFault{
+		setup:   solo.At(p.Solo.RequestedAt(p.Solo.ExclusiveHold()), fault.Cut(primary, heir, 2*time.Second)),
+		actions: []fault.Action{fault.Failover(primary, heir, 0)},
+	})
+	if can.Divide {
+		late := solo.At(p.Program.After, fault.Isolate(primary, can.Heirs, 0))
+		late.Starts = []time.Duration{solo.Starts[0] + failoverDelay}
+		if slices.Contains(p.Program.Protocol, "cluster") {
+			late.Starts[0] = max(0, solo.Starts[0]+nodeTimeout-p.Solo.ExclusiveHold().From.At)
+		}
+		add(experiment.SplitBrain, serverFault{setup: late, actions: []fault.Action{fault.Takeover(primary, heir)}})
+	}
+}
+
+// addDataServerFaults injects faults into the databases that have the data but not the lock.
+func (p *collector) addDataServerFaults() {
+	for _, resource := range p.Resources {
+		server := resource.Name()
+		used := slices.ContainsFunc(p.Solo.Requests, func(r *evidence.Request) bool { return r.Server == server })
+		if !used || slices.Contains(p.LockServers, server) || !p.Abilities[server].Restart {
+			continue
+		}
+		add := func(kind *experiment.Class, action fault.Action) {
+			p.add(kind, func(w *tester) { w.injectIntoServers(serverFault{setup: p.Solo.Case, actions: []fault.Action{action}}) })
+		}
+		add(experiment.Restart, fault.Restart(server, fault.ProcessCrash, 0))
+		add(experiment.ServerClockAhead, fault.ClockStep(server, 2*p.Lease))
+	}
+}
+
+// injectIntoServers injects a server fault while c1 holds the lock.
+func (w *tester) injectIntoServers(f serverFault) {
+	const (
+		// minHold gives a rival the time to connect and acquire.
+		minHold = 200 * time.Millisecond
+		// handshake is the most that a client usually needs to connect.
+		handshake = 20 * runner.Hop
+	)
+	c, staged := f.setup, w.Solo
+	at := w.Solo.ExclusiveHold().From.At + c.Starts[0] - w.Solo.Case.Starts[0]
+	if len(c.Faults) > 0 {
+		c.Horizon = at + w.Tail
+		staged = w.Observe(c, runner.MaxEvents)
+	}
+	// If the setup keeps c1 from acquiring, the fault comes while it tries.
+	if hold := staged.ExclusiveHold(); hold != nil {
+		atWork := staged.AtWork(hold)
+		if f.atGrant {
+			atWork = hold.From.At
+		}
+		anchor := fault.At(atWork + runner.Hop/10)
+		if at = atWork + runner.Hop/10; atWork == hold.From.At && hold == staged.Holds[0] {
+			anchor = runner.FirstGrant
+		}
+		if staged.HeldUntil(hold)-at < minHold {
+			c = c.With(anchor.Do(fault.Pause("c1", fault.GC, min(minHold, w.Lease/2))))
+		}
+	}
+	for _, action := range f.actions {
+		c = c.At(at, action)
+	}
+	// The rivals come early enough to find the holder at work, if they can.
+	for _, delay := range []time.Duration{handshake, runner.ShortPause} {
+		r := w.Try(w.WithRivals(c, "", at+f.arrival+delay))
+		until := r.End
+		hold := r.FirstHold(func(h *evidence.Hold) bool {
+			return h.Client == "c1" && h.From.At <= at && (!h.Shared || r.HeldUntil(h) > at)
+		})
+		if hold != nil && f.arrival == 0 {
+			until = max(r.HeldUntil(hold), at+minHold)
+		}
+		if r.Contended = r.RivalActive("c1", at, until); r.Contended {
+			w.exploit(r, c, "c1")
+			return
+		}
+	}
+}

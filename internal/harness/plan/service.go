@@ -1,0 +1,65 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
+	"locksim/internal/harness/runner"
+)
+
+// addPauseAfterLogin lets a second caller log in to the same copy, so that its next request arrives just as that is paused before q.
+func (p *collector) addPauseAfterLogin(q *evidence.Request, pause fault.Action, horizon time.Duration) {
+	work := p.Solo.ExchangeAt(q.Client, q.Sent)
+	if work == nil || work.Position == 0 || !p.Solo.Exchanges[work.Position-1].Login || !p.allows(experiment.Pause) {
+		return
+	}
+	c := p.Solo.Case.At(q.Sent.At-runner.Hop/10, pause) // The login shifts the numbers of the requests, so the time places the fault.
+	c.Again, c.Horizon = q.Sent.At-work.Sent.At+runner.Hop/10, horizon
+	isEarly := func(x *evidence.Exchange) bool {
+		return x.Position == work.Position && work.Sent.At < x.Sent.At && x.Sent.At < q.Sent.At
+	}
+	p.experiments = append(p.experiments, Experiment{Class: experiment.Pause, Counts: (*runner.Run).DamagesData, run: func(w *tester) {
+		r := w.Try(c)
+		if i := slices.IndexFunc(r.Exchanges, isEarly); i >= 0 { // A second login is faster, since it finds the connections open.
+			later := c
+			later.Again += q.Sent.At - r.Exchanges[i].Sent.At + runner.Hop/10
+			w.Try(later)
+		}
+	}})
+}
+
+// addSameProcess sends the requests twice to one copy, where their handlers share variables,
+// connections and a process ID. The second arrives at each of the given requests of the first.
+func (p *collector) addSameProcess(requests []*evidence.Request) {
+	if len(p.Solo.Exchanges) == 0 {
+		return
+	}
+	add := func(kind *experiment.Class, c runner.Case, again, horizon time.Duration) {
+		if c.Again, c.Horizon = max(0, again)+runner.Hop/10, horizon; p.allows(kind) {
+			// A server may take one request at a time, so these runs count for a row only if they do damage.
+			p.experiments = append(p.experiments, Experiment{Class: kind, Counts: (*runner.Run).DamagesData, run: func(w *tester) { w.Try(c) }})
+		}
+	}
+	add(experiment.Contention, p.Solo.Case, 0, p.Solo.Exchanges[0].Sent.At+2*p.Tail)
+	paused := map[string]bool{}
+	for _, r := range requests {
+		at, lead := before(p.Solo, r), p.Solo.Exchanges[0].Sent.At
+		if at.lock != "" {
+			lead = p.Solo.Lead(at.lock)
+		}
+		if r.Sent.At > lead {
+			add(experiment.Contention, p.Solo.Case, r.Sent.At-lead, r.Sent.At+2*p.Tail)
+		}
+		// Both go on together once the lease has expired.
+		if expiry := at.expiry(); r.Hold != nil && !paused[at.lock] && r.Sent.At < expiry && expiry-r.Sent.At < judge.Eternity {
+			paused[at.lock] = true
+			pause := fault.Pause(r.Client, fault.GC, expiry-r.Sent.At+2*runner.Hop)
+			add(experiment.Pause, at.with(pause), r.Sent.At-p.Solo.Exchanges[0].Sent.At, expiry+2*p.Tail)
+			p.addPauseAfterLogin(r, pause, expiry+2*p.Tail)
+		}
+	}
+}

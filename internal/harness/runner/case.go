@@ -1,0 +1,128 @@
+package runner
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"locksim/history"
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
+)
+
+const (
+	// Hop is the time that each message takes.
+	Hop = time.Millisecond
+	// MaxEvents ends a run that does not finish.
+	MaxEvents = 300_000
+	// defaultPace suits the runs in which it does not matter how often a waiter has tried, and
+	// ExhaustingPace those that are meant to use up its retries.
+	defaultPace, ExhaustingPace = 50, 4000
+	// Absent is the start time of a client that takes no part.
+	Absent = -1
+)
+
+// Case is one run of a target.
+type Case struct {
+	// Starts holds the start times of c1, c2 and so on.
+	Starts  []time.Duration
+	Faults  fault.Schedule
+	Horizon time.Duration
+	// Headway is how long after its start time a client gets its trigger, or 0 if the start time is that of
+	// its process. Boots then replaces the usual times at which the first processes start.
+	Headway time.Duration   `json:",omitempty"`
+	Boots   []time.Duration `json:",omitempty"`
+	// Lateness holds the pauses that time the clients of a program that follows the
+	// wall clock, take c1 past a throttle, or skip hours of polling. The rules do not count them as faults.
+	Lateness []Lateness `json:",omitempty"`
+	// OtherWrite is when an unrelated client writes to the servers, or 0.
+	OtherWrite time.Duration `json:",omitempty"`
+	// Again is how much later each copy gets its HTTP requests from a second caller, or 0 for never.
+	Again time.Duration `json:",omitempty"`
+	// Restart starts c1 again under its own name once it has ended.
+	Restart bool `json:",omitempty"`
+	// Aftermath continues the run until long after its faults, unless it is nil. It may replace Horizon.
+	Aftermath *Recovery `json:",omitempty"`
+	// Tally is when the work is counted, and compared with that without the faults and that of c1 alone. It may be nil.
+	Tally *judge.Window `json:",omitempty"`
+	// Assented means that the run is compared with one in which a release without the lock seems to succeed; see [judge.Stray].
+	Assented bool `json:",omitempty"`
+	// Checked stops the copies at the horizon, and runs the target's checks.
+	Checked bool `json:",omitempty"`
+	// Extra means that more copies or requests work than the user has asked for. The user's invariants
+	// and checks may count them, and so do not apply.
+	Extra bool `json:",omitempty"`
+	// Varied gives the run another seed and a slower network.
+	Varied bool `json:",omitempty"`
+	// Pace is the number of futile attempts after which a client is slowed down. Zero stands for
+	// defaultPace in a case that is yet to be simulated, and for never in one that is reported.
+	Pace int `json:",omitempty"`
+}
+
+// Lateness makes a client's timer fire late, by a pause just before it is due.
+type Lateness struct {
+	Client  int
+	At, For time.Duration
+}
+
+func (l Lateness) caused(e history.Event) bool {
+	return e.Who == ClientName(l.Client) && fault.Recorded(e.Value).Kind == fault.KindPause &&
+		(e.Kind == history.Fault && e.At == l.At || e.Kind == history.Heal && e.At == l.At+l.For)
+}
+
+func ClientName(index int) string { return "c" + strconv.Itoa(index+1) }
+
+// With returns the case with one more fault.
+func (c Case) With(f fault.Fault) Case {
+	c.Faults = append(slices.Clip(c.Faults), f)
+	return c
+}
+
+// At returns the case with one more fault, at a time.
+func (c Case) At(instant time.Duration, action fault.Action) Case {
+	return c.With(fault.At(instant).Do(action))
+}
+
+// Idling returns the case with every client but one paused from one time to another. A client that is
+// still polling after a lease and a turn of work would only repeat itself.
+func (c Case) Idling(except string, from, to time.Duration) Case {
+	for i, start := range c.Starts {
+		if start != Absent && ClientName(i) != except && from < to {
+			c.Lateness = append(slices.Clip(c.Lateness), Lateness{i, from, to - from})
+		}
+	}
+	return c
+}
+
+// FirstGrant is the moment at which c1 has acquired its first lock.
+var FirstGrant = fault.After("c1", "acquire", 1)
+
+// PauseAtReply pauses the client of a request just before it reads the reply.
+func PauseAtReply(q *evidence.Request, duration time.Duration) fault.Fault {
+	return fault.Before(q.Client, "reply", max(1, q.ReplyNumber)).Do(fault.Pause(q.Client, fault.GC, duration))
+}
+
+// MaxClients is the greatest number of copies of a program that contend.
+const MaxClients = 16
+
+const (
+	ShortPause = experiment.BriefDelay
+	// LongOutage outlasts the retries of most programs.
+	LongOutage = 3 * time.Minute
+	// SlowReply outlasts the default timeouts of most client libraries.
+	SlowReply = 6 * time.Second
+	// ContentionOffset keeps the clocks of two clients from showing the same nanosecond.
+	ContentionOffset = Hop / 10
+)
+
+// VariedBy returns a case without faults with another start time, seed and latency. The slower network
+// needs longer gaps between its clients.
+func (c Case) VariedBy(shift time.Duration) Case {
+	later := Case{Horizon: 2*c.Horizon + shift, Varied: true}
+	for _, start := range c.Starts {
+		later.Starts = append(later.Starts, 2*start+shift)
+	}
+	return later.BootingAt(shift)
+}

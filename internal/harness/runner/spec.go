@@ -1,0 +1,112 @@
+package runner
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
+	"locksim/internal/harness/process"
+	"locksim/sim"
+	"locksim/trial"
+)
+
+// addSetup adds a client for each set-up program to a spec. They start at once, and wait for one another.
+func (t *Target) addSetup(spec *trial.Spec) {
+	for i, setup := range t.Setup {
+		name := process.SetupClient
+		if i > 0 {
+			name += strconv.Itoa(i + 1)
+		}
+		setup.Setup, setup.Protocol = true, t.Program.Protocol
+		spec.Cast.Programs = append(spec.Cast.Programs, setup)
+		spec.Cast.Clients = append(spec.Cast.Clients, trial.Client{Name: name, Script: trial.Script{{Verb: "program", Object: setup.Name()}}})
+	}
+}
+
+const (
+	// Restarted is the client that replaces c1.
+	Restarted = "c1-2"
+	// checkClient runs the first check program, and checkTime is how long that may take.
+	checkClient, checkTime = "check", 30 * time.Second
+)
+
+// Spec returns the run of a case.
+func (t *Target) Spec(c Case) (trial.Spec, error) {
+	c = c.staged()
+	program := t.Program
+	program.Pace, program.Again = c.Pace, c.Again
+	program.Retry = len(program.Requests) > 0 && len(c.Faults) > 0
+	if c.Aftermath != nil && c.Aftermath.Endless {
+		program.Idle = 0 // It may back off for longer.
+	}
+	for _, late := range c.Lateness {
+		if late.Client < len(c.Starts) {
+			c = c.At(late.At, fault.Pause(ClientName(late.Client), fault.GC, late.For))
+		}
+	}
+	spec := trial.Spec{System: t.System, Latency: sim.Every(Hop), Horizon: c.Horizon, Cast: trial.Cast{Resources: t.Resources}}
+	if c.Varied {
+		spec.Seed, spec.Latency = spec.Seed+1, sim.Every(2*Hop)
+	}
+	t.addSetup(&spec)
+	copies := addCopies(&spec, c, program)
+	if c.OtherWrite > 0 {
+		addClient(&spec, "other", c.OtherWrite, trial.Line{Verb: "try", Key: "unrelated"})
+	}
+	if c.Checked && len(t.Checks) > 0 {
+		for _, name := range copies {
+			c = c.At(c.Horizon, fault.Pause(name, fault.GC, 2*checkTime))
+		}
+		t.addChecks(&spec)
+	}
+	var err error
+	spec.Schedule, err = experiment.Compile(c.Faults)
+	return spec, err
+}
+
+// addCopies adds the clients that run the program, and returns their names.
+func addCopies(spec *trial.Spec, c Case, program process.Program) (names []string) {
+	add := func(name string, start time.Duration, own process.Program) {
+		own.Revisits = c.revisits(name)
+		addProgram(spec, name, start, own)
+		names = append(names, name)
+	}
+	for i, start := range c.Starts {
+		if start != Absent {
+			own := program
+			start, own.Due = c.boot(i)
+			add(ClientName(i), start, own)
+		}
+	}
+	if c.Restart {
+		program.Replaces, program.After = ClientName(0), 0
+		add(Restarted, 0, program)
+	}
+	return names
+}
+
+// addChecks lets the check programs run at the horizon of a spec, once the requests that are under way have arrived.
+func (t *Target) addChecks(spec *trial.Spec) {
+	for i, check := range t.Checks {
+		name := checkClient
+		if i > 0 {
+			name += strconv.Itoa(i + 1)
+		}
+		check.Check, check.Protocol = true, t.Program.Protocol
+		addProgram(spec, name, spec.Horizon+ShortPause, check)
+	}
+	spec.Horizon += checkTime
+}
+
+func addProgram(spec *trial.Spec, client string, start time.Duration, program process.Program) {
+	if !slices.ContainsFunc(spec.Cast.Programs, func(p trial.Program) bool { return p.Name() == program.Name() }) {
+		spec.Cast.Programs = append(spec.Cast.Programs, program)
+	}
+	addClient(spec, client, start, trial.Line{Verb: "program", Object: program.Name()})
+}
+
+func addClient(spec *trial.Spec, name string, start time.Duration, action trial.Line) {
+	spec.Cast.Clients = append(spec.Cast.Clients, trial.Client{Name: name, Script: trial.Script{{Verb: "until", For: start}, action}})
+}

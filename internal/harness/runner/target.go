@@ -1,0 +1,130 @@
+package runner
+
+import (
+	"slices"
+	"time"
+
+	"locksim/internal/base/httpfile"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/judge"
+	"locksim/internal/harness/process"
+	"locksim/internal/simulator/database"
+	"locksim/models"
+)
+
+// SharesBoots reports whether start times delay only the triggers of the copies.
+func (t *Target) SharesBoots() bool { return t.TriggerDelay > 0 }
+
+func (t *Target) Forks() bool {
+	runtime, ok := t.Program.Runtime.(guest.Forking)
+	return ok && runtime.Forks()
+}
+
+// Target is a program and the deployment that it runs against.
+type Target struct {
+	Program process.Program
+	// Setup holds the programs that prepare the servers, in order.
+	Setup []process.Program
+	// Checks holds the programs that say after each run whether the data is right.
+	Checks []process.Program
+	// System provides the servers. The program brings its own lock.
+	System    models.System
+	Resources []models.Resource
+	// OtherTraffic means that a scripted client of System can stand for the
+	// unrelated writes that decide what a power loss leaves on disk.
+	OtherTraffic bool
+	// FailoverHint is added to the reason why failover was not tested.
+	FailoverHint string
+	// OtherURL sets the database's URL in the spelling that some clients insist on, or is "".
+	OtherURL string
+	// Once matches the effects that must happen at most once without faults.
+	Once evidence.Patterns
+	// Gaps holds what cannot be tested in this deployment.
+	Gaps []Gap
+
+	// Baseline is what the judge compares a run with, and headway that of every [Case]. Discovery sets both.
+	Baseline     *judge.Baseline
+	TriggerDelay time.Duration
+
+	// Prepared means that it is a result of [Prepare], and failure says what has gone wrong there, or is nil.
+	Prepared bool
+	Failure  *SetUpFailure
+	// SetUp is what the set-up programs that have finished have left.
+	SetUp SetUp
+}
+
+func (t *Target) Template(position int) httpfile.Template {
+	return httpfile.ParseTemplate(t.Program.Requests[position])
+}
+
+// Gap is something that was not tested.
+type Gap struct {
+	What   string `json:"what"`
+	Reason string `json:"reason"`
+	// Output is the program's last output, if that helps to explain the gap.
+	Output []string `json:"output,omitempty"`
+	// Blocking makes the test inconclusive.
+	Blocking bool `json:"inconclusive"`
+}
+
+// IsResource reports whether a server stands beside the target's system.
+func (t *Target) IsResource(server string) bool {
+	return slices.ContainsFunc(t.Resources, func(r models.Resource) bool { return r.Name() == server })
+}
+
+// SetUp is the result of the first set-up programs of a target.
+type SetUp struct {
+	Finished  int
+	Playbacks []process.Program
+	Resources []models.Resource
+	Gaps      []Gap
+	End       time.Duration
+}
+
+// KeepingSetUp returns a target that is yet to be prepared, with the work of the set-up programs that have finished for
+// an earlier one. The two may differ only in the runtimes of the program and of the other set-up programs.
+func (t Target) KeepingSetUp(earlier Target) Target {
+	t.SetUp = earlier.SetUp
+	return t
+}
+
+// SetUpFailure says why a set-up program has failed.
+type SetUpFailure struct {
+	Gap Gap
+	// WantedServer names a database that it needs and the target lacks, or is "".
+	WantedServer string
+}
+
+// Database returns the target's real database, or nil.
+func (t *Target) Database() database.Resource {
+	for _, r := range t.Resources {
+		if db, ok := r.(database.Resource); ok {
+			return db
+		}
+	}
+	return nil
+}
+
+func (t Target) WithDatabase(change func(*database.Setup)) Target {
+	if db := t.Database(); db != nil {
+		setup := db.Setup()
+		change(&setup)
+		t.Resources = slices.Clone(t.Resources)
+		t.Resources[slices.IndexFunc(t.Resources, func(r models.Resource) bool { return r.Name() == db.Name() })] = db.With(setup)
+	}
+	return t
+}
+
+// Building returns the target with a database whose schema may change.
+func (t Target) Building() Target {
+	return t.WithDatabase(func(s *database.Setup) { s.Building = true })
+}
+
+// WithSchema returns the target with another schema, unless that is empty.
+func (t Target) WithSchema(schema string) Target {
+	if schema == "" {
+		return t
+	}
+	return t.WithDatabase(func(s *database.Setup) { s.Schema = schema })
+}
