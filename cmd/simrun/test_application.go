@@ -12,16 +12,15 @@ import (
 	"github.com/spf13/pflag"
 
 	"locksim/internal/base/envfile"
-	"locksim/internal/base/httpfile"
 	"locksim/internal/base/textfile"
 	"locksim/internal/harness/process"
 )
 
 // applicationFlags are the flags of simrun test that give a program its work.
 type applicationFlags struct {
-	requests, setups, checks []string
+	requests, races, setups, checks []string
 	// wire holds the requests and variables those of --env-file. Each is read once, since a file may be a pipe.
-	wire      []string
+	wire      *requestList
 	variables *envfile.Environment
 }
 
@@ -29,28 +28,11 @@ func (a *applicationFlags) flags(f *pflag.FlagSet) {
 	f.StringArrayVar(&a.requests, "request", nil,
 		"send each copy an HTTP `REQUEST`, such as 'POST /orders/7/pay {\"amount\":5}' or a curl command, "+
 			"or those of a .http file; may be repeated")
+	f.StringArrayVar(&a.races, "race", nil,
+		"race a `REQUEST`, written as for --request, against itself and the others of --race; those of --request come first; may be repeated")
 	f.StringArrayVar(&a.setups, "setup", nil, "start each run from the data that a `PROGRAM` or command leaves in the servers; may be repeated")
 	f.StringArrayVar(&a.checks, "check", nil,
 		"run a `PROGRAM` or command after each run; if it exits with an error, the data is damaged; may be repeated")
-}
-
-func (t *programTest) readRequests(env []string) ([]string, error) {
-	a := &t.application
-	if a.wire != nil {
-		return a.wire, nil
-	}
-	reader := httpfile.Reader{Env: env}
-	for _, argument := range a.requests {
-		if err := reader.Read(argument); err != nil {
-			return nil, usage("--request %.80q: %v", argument, err)
-		}
-		for _, note := range reader.Notes {
-			t.warn("--request %.80q: %s", argument, note)
-		}
-		reader.Notes = nil
-	}
-	a.wire = reader.Requests()
-	return a.wire, nil
 }
 
 // environment returns the variables of the files, and then those of --env.

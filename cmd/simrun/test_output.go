@@ -114,7 +114,7 @@ func (t *programTest) replay(ctx context.Context, found *findings.Report, exampl
 	if err != nil {
 		return trial.Spec{}, nil, err
 	}
-	if _, target.Program.Options, err = process.ParseName(found.Program); err != nil {
+	if _, target.Program.Options, err = process.ParseName(found.ProgramOf(example.Case)); err != nil {
 		return trial.Spec{}, nil, usage("%v", err)
 	}
 	spec, err := target.Spec(example.Case)

@@ -56,6 +56,9 @@ func (n *Node) state(key string) redistap.State {
 		return redistap.State{}
 	}
 	state := redistap.State{Exists: true, Generation: stored.set, Value: stored.value, Members: n.engine.members(key)}
+	if state.Members != nil {
+		state.Items = n.engine.items(key)
+	}
 	if stored.value == "" && state.Members == nil {
 		state.Deliveries = n.engine.stream(key).Deliveries
 	}
@@ -92,6 +95,16 @@ func (e *engine) members(key string) map[string]string {
 		members[entry[0].(string)] = entry[width-1].(string)
 	}
 	return members
+}
+
+// items returns the content of a list, or nil for any other qualified key.
+func (e *engine) items(key string) []string {
+	key = e.locate(key)
+	items, err := e.database().List(key)
+	if err != nil { // It has another type.
+		return nil
+	}
+	return items
 }
 
 // unsupported tells the session that is being served of something that is not simulated.

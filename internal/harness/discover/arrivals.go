@@ -27,7 +27,7 @@ func (s *Profile) WithRivals(c runner.Case, lock string, arrival time.Duration) 
 		lead := s.SoloOf(len(c.Starts)).Lead(lock)
 		start := max(0, arrival-lead)
 		if s.comesAfterHolder(start, arrival) {
-			start += s.headStart
+			start += s.HeadStart
 		}
 		c.Starts = append(c.Starts, start+time.Duration(i)*runner.Hop/10)
 		// A periodic program gets a second try.
@@ -48,9 +48,9 @@ func (s *Profile) ArrivalOffset() time.Duration {
 // comesAfterHolder reports whether c1 has been at the lock when a rival sets out, so that the rival has its head start.
 func (s *Profile) comesAfterHolder(start, arrival time.Duration) bool {
 	if s.SharesBoots() { // It has booted long before.
-		return arrival > s.Solo.Lead("")+s.headStart
+		return arrival > s.Solo.Lead("")+s.HeadStart
 	}
-	return start+s.headStart > s.Solo.Lead("")
+	return start+s.HeadStart > s.Solo.Lead("")
 }
 
 // measureHeadStart finds how much sooner a rival asks for the lock once c1 has been there, and has
@@ -70,7 +70,7 @@ func (d *discovery) measureHeadStart() {
 	usual := slices.IndexFunc(d.Contenders[0].Requests, asks)
 	if i := slices.IndexFunc(r.Requests, asks); i >= 0 && usual >= 0 {
 		if gain := c.Starts[1] + d.Contenders[0].Requests[usual].Sent.At - r.Requests[i].Sent.At; gain > 2*runner.Hop {
-			d.headStart = gain
+			d.HeadStart = gain
 		}
 	}
 }

@@ -34,7 +34,7 @@ func (d *discovery) describeLock() {
 	}
 	if len(d.Solo.Exchanges) > 0 {
 		d.report.AddGap(runner.Gap{What: "other requests that conflict with these",
-			Reason: "a lock key that is too narrow, such as one for exact dates, shows only if the callers ask for things that overlap"})
+			Reason: "an operation that skips the lock, or locks another key for the same data, shows only if --race names it"})
 	}
 	if d.Program.Unmarked {
 		d.report.AddGap(runner.Gap{What: "what the program believes", Reason: "it logs no markers. They would add release-not-sent, " +
@@ -75,6 +75,9 @@ func (d *discovery) describeLock() {
 func (d *discovery) describeData(solo *runner.Run) {
 	d.listIgnored(solo)
 	d.describeCompounds(solo)
+	if !d.raced {
+		d.describeOutcome()
+	}
 	for _, call := range d.opaqueCalls(solo) {
 		d.report.AddGap(opaqueGap(call, "so they count only as effects"))
 		d.report.GuardFailed = true // Whatever else is guarded, nothing shows that they are.
@@ -83,6 +86,32 @@ func (d *discovery) describeData(solo *runner.Run) {
 		d.report.AddGap(runner.Gap{What: "--once " + strings.Join(d.Once, ", "), Blocking: true,
 			Reason: "running alone, the program sent no HTTP write, inserted no row and pushed no item that matches"})
 	}
+}
+
+// describeOutcome reports the protected data that cannot be compared between runs.
+func (d *discovery) describeOutcome() {
+	spec := &d.Baseline.Spec
+	if names, others := spec.Uncompared(); len(names) > 0 && spec.Finite() {
+		d.report.AddGap(runner.Gap{What: "the value of " + strings.Join(names, ", "), Blocking: !others && d.readsAny(names),
+			Reason: "all of it differs whenever a serial run is repeated, so a lost update would not show; say what is right with --check"})
+	}
+	if places := spec.Unsteady(); len(places) > 0 {
+		d.report.AddGap(runner.Gap{What: "races on " + strings.Join(places, ", "),
+			Reason: "a repeat of a serial run changes other rows there, so a difference is at most a warning"})
+	}
+}
+
+// readsAny reports whether the program reads one of some records, and no check of the user's looks at the result.
+func (d *discovery) readsAny(names []string) bool {
+	reads := func(q *evidence.Request) bool {
+		return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool {
+			place := d.Baseline.Spec.PlaceOf(q, e.Key)
+			isPart := func(name string) bool { return name == place || strings.HasPrefix(name, place+" ") }
+			return e.Kind == evidence.Read && !e.Blind && slices.ContainsFunc(names, isPart)
+		})
+	}
+	hasRead := func(log *evidence.Log) bool { return slices.ContainsFunc(log.Requests, reads) }
+	return len(d.Checks) == 0 && slices.ContainsFunc(d.samples.Solo, hasRead)
 }
 
 func (d *discovery) describeExit() {

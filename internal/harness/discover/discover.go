@@ -18,6 +18,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/judge"
+	"locksim/internal/harness/outcome"
 	"locksim/internal/harness/runner"
 	"locksim/trial"
 )
@@ -58,6 +59,15 @@ type discovery struct {
 	// report gets what cannot be tested.
 	report *findings.Report
 	found  Result
+	// raced means that the program's one request is raced against others, which may have the lock that it lacks.
+	raced bool
+	// repeatable means that the program is already known to repeat itself.
+	repeatable bool
+	// ungated holds the signatures of the writes that do not wait for the lock.
+	ungated map[string]bool
+	// samples holds the runs that the baseline is learned from, and shift how much later they are repeated.
+	samples outcome.Samples
+	shift   time.Duration
 }
 
 func newDiscovery(ctx context.Context, target runner.Target, options Options, report *findings.Report) *discovery {
@@ -72,12 +82,21 @@ type Result struct {
 	Finished, Testable bool
 	// ToJudge holds the runs without faults that may show a bug by themselves, and toCount those that only explain a gap.
 	ToJudge, ToCount []*runner.Run
-	// Plain is the solo run that no throttle delays, or nil.
-	Plain *runner.Run
+	// Roles holds a profile for each raced operation that takes a lock or writes data. They are for the faults, and
+	// the Profile only for the interleavings. It is empty unless several are raced.
+	Roles []*Profile
 	// OutputShown means that a gap has the output of the program's crash.
 	OutputShown bool
 	// EventsPerRun is the average cost of its runs.
 	EventsPerRun int
+}
+
+// ProfileOf returns the profile whose target runs a case.
+func (r Result) ProfileOf(c runner.Case) *Profile {
+	if i := slices.IndexFunc(r.Roles, func(role *Profile) bool { return role.Role == c.Role }); i >= 0 {
+		return r.Roles[i]
+	}
+	return r.Profile
 }
 
 // Program watches a program run alone and in series. It adds to the report what it cannot test.
@@ -87,13 +106,16 @@ func Program(ctx context.Context, target runner.Target, options Options, report 
 	d := newDiscovery(ctx, target, options, &draft)
 	defer d.Close()
 	d.found.Profile, d.found.Finished = d.Profile, true
-	testable, err := d.learn()
+	learn := d.learn
+	if target.Raced && len(target.Program.Requests)-target.Program.Prelude > 1 {
+		learn = d.learnRoles
+	}
+	testable, err := learn()
 	if ctx.Err() != nil { // The runs have failed since, so the gaps are not the program's.
 		return Result{Profile: d.Profile}, nil
 	}
 	*report = draft
 	if d.found.Testable = testable && d.found.Finished; d.found.Testable {
-		d.learnAbilities()
 		d.found.EventsPerRun = d.Spent.Events / d.Spent.Runs
 	}
 	return d.found, err
@@ -112,7 +134,7 @@ func (d *discovery) count(r *runner.Run) { d.found.ToCount = append(d.found.ToCo
 // inBackground takes some steps beside the discovery, and returns a function that waits for them.
 // They see the profile as it is now, and must leave their results in variables of the caller.
 func (d *discovery) inBackground(steps func(*discovery)) (wait func()) {
-	beside := &discovery{Profile: d.snapshot(), Runner: runner.NewRunner(d.ctx), ctx: d.ctx}
+	beside := &discovery{Profile: d.snapshot(), Runner: runner.NewRunner(d.ctx), ctx: d.ctx, repeatable: d.repeatable}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -172,6 +194,7 @@ func (d *discovery) learn() (bool, error) {
 		d.learnIdle(r)
 		r = d.observe(0, 0)
 	}
+	d.learnBackground(r)
 	r = d.chooseTrigger(r, d.likelyWork)
 	r = d.preload(r)
 	d.checkFirstPhrase(r)
@@ -181,6 +204,9 @@ func (d *discovery) learn() (bool, error) {
 	}
 	if !testable && d.Solo != nil { // It shows that the requests have got as far as the lock.
 		r = d.Solo
+	}
+	if testable {
+		d.learnAbilities()
 	}
 	d.describeRequests(r, testable)
 	return d.describeHiddenNeeds(cmp.Or(d.Solo, r)) && testable, nil
@@ -200,16 +226,27 @@ func (d *discovery) discoverLock(r *runner.Run) bool {
 		case len(r.Markers) == 0 && slices.ContainsFunc(r.Requests, (*evidence.Request).WritesData):
 			d.Program.Unmarked = false
 			return d.discoverLockFree(d.reviseTrigger(r))
+		case d.raced && len(r.Markers) == 0: // It only reads.
+			d.Program.Unmarked, d.Solo = false, r
+			return false
 		default:
 			reason = `the program took no lock, wrote no data and logged no "lock: acquired" when it ran alone`
 		}
 	}
-	if r = d.reviseTrigger(r); r.Err != nil || len(r.Holds) == 0 {
+	if r = d.reviseTrigger(r); r.Err == nil && len(r.Holds) == 0 && d.raced { // The lock that the user has named is another operation's.
+		d.Contenders[0] = d.observe(1, 0)
+		d.Solo = r
+		return slices.ContainsFunc(r.Requests, (*evidence.Request).WritesData) && d.discoverLockFree(r)
+	}
+	if r.Err != nil || len(r.Holds) == 0 {
 		if d.assess(r); r.Err == nil {
 			d.found.OutputShown = true
 			d.report.AddGap(runner.Gap{What: "the lock", Reason: reason + exitNote(r.Processes[0]), Output: r.Processes[0].Output, Blocking: true})
 		}
 		return false
+	}
+	if scope := &d.Baseline.Spec.Scope; !d.raced && !slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool { return isForRequest(r, h) }) {
+		scope.Serves, scope.Background = false, nil // The lock is a timer's, so that is the work.
 	}
 	d.classifyKeys(r)
 
@@ -261,7 +298,7 @@ func (d *discovery) discoverLock(r *runner.Run) bool {
 		return false
 	}
 	d.assess(unthrottled)
-	d.found.Plain = unthrottled
+	d.findOperations(unthrottled)
 	d.describeData(unthrottled)
 	return d.Solo.Err == nil
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
 	"locksim/internal/harness/runner"
 )
 
@@ -48,18 +49,16 @@ func (d *discovery) classifyKeys(r *runner.Run) {
 	}
 
 	d.learnProtection(r)
+	d.learnReference(outcome.Samples{Solo: []*evidence.Log{r.Log}})
 	var data evidence.Patterns
 	var outside []string
 	runner.ForEachWrite(r, func(q *evidence.Request, write evidence.Effect) {
-		if write.Data && r.Protects(q) {
+		isGuarded := r.Spec.Guards(q, write.Key) && !d.ungated[q.Signature()] && !r.Spec.InBackground(q)
+		if write.Data && (r.Protects(q) || isGuarded) {
 			data, d.report.Lock.Data = AddOnce(data, evidence.Family(write.Key)), addExample(d.report.Lock.Data, write.Key)
 		}
 	})
 	runner.ForEachWrite(r, func(q *evidence.Request, write evidence.Effect) {
-		if write.Data && data.Match(write.Key) && q.Hold == nil && !r.Protects(q) {
-			d.report.AddGap(runner.Gap{What: "the writes to " + evidence.Family(write.Key) + " outside the lock",
-				Reason: "they are taken to be meant, although others are made under it; if they are not, name the key with --data"})
-		}
 		if data.Match(write.Key) || r.LockKeys.Match(write.Key) || d.Program.Queue.Match(write.Key) {
 			return
 		}
@@ -67,9 +66,9 @@ func (d *discovery) classifyKeys(r *runner.Run) {
 			outside = addExample(outside, write.Key)
 		}
 	})
-	if len(outside) > 0 {
+	if len(outside) > 0 && len(data) > 0 {
 		d.report.AddGap(runner.Gap{What: "writes to " + strings.Join(outside, ", "),
-			Reason: "the lock does not cover them, so they are checked only for lost updates and repeats; " +
+			Reason: "the lock does not cover them, so a race on them is at most a warning; " +
 				"if it should, name them with --data"})
 	}
 	if len(data) == 0 && len(d.Program.Data) > 0 {
@@ -94,7 +93,7 @@ func (d *discovery) addLockKey(c *evidence.Claim) {
 func (d *discovery) listIgnored(r *runner.Run) {
 	judged := map[string]bool{}
 	runner.ForEachWrite(r, func(q *evidence.Request, write evidence.Effect) {
-		judged[write.Key] = judged[write.Key] || r.LockKeys.Match(write.Key) || r.JudgesWrite(q, write)
+		judged[write.Key] = judged[write.Key] || r.LockKeys.Match(write.Key) || r.Spec.JudgesWrite(q, write)
 	})
 	runner.ForEachWrite(r, func(_ *evidence.Request, write evidence.Effect) {
 		if !judged[write.Key] && !d.Program.Queue.Match(write.Key) {

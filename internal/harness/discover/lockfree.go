@@ -40,6 +40,11 @@ func (d *discovery) discoverLockFree(solo *runner.Run) bool {
 		return false
 	}
 	d.assess(solo)
+	d.findOperations(solo)
+	if d.raced { // Other operations may have the lock, and read what it writes.
+		d.describeData(solo)
+		return true
+	}
 	d.report.AddGap(runner.Gap{What: "mutual exclusion, recovery, and several faults together",
 		Reason: "no key acts as a lock, so only the data and the effects are checked, under single faults"})
 	blind := solo.Unjudged(withoutLogins(&d.Target, solo, d.Contenders[0]))

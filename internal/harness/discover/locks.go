@@ -1,35 +1,11 @@
 package discover
 
 import (
-	"regexp"
 	"slices"
-	"strings"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/runner"
 )
-
-// A cache is filled without the lock after a miss, and evicted under it. Neither is locked work, nor is its key a lock.
-
-// evictsCache reports whether a write deletes a key of a family that the program fills without the lock.
-func evictsCache(r *runner.Run, write evidence.Effect) bool {
-	if !write.Deletes {
-		return false
-	}
-	missed := map[string]bool{}
-	for _, q := range r.Requests {
-		for _, e := range q.Effects {
-			switch {
-			case q.Hold != nil || e.Kind != evidence.Read && e.Kind != evidence.Write || evidence.Family(e.Key) != evidence.Family(write.Key):
-			case e.Kind == evidence.Read && !q.Has(evidence.Write):
-				missed[e.Key] = e.Absent
-			case e.Kind == evidence.Write && missed[e.Key] && !e.Relative && !e.Appends && !e.Conditional && !e.Deletes:
-				return true
-			}
-		}
-	}
-	return false
-}
 
 // isCached reports whether a key is set without a condition, and deleted under a lock that is taken after that and released
 // later. If it were an outer lock, it would be the last to go.
@@ -47,7 +23,7 @@ func isCached(r *runner.Run, c *evidence.Claim) bool {
 }
 
 // Without markers, a lock is whatever makes a rival wait or skip its work. Each key that could do so
-// is probed. A name only breaks ties, and only in favour of more checks.
+// is probed. Its name plays no part.
 
 // MaxProbes is the number of keys that are probed.
 const MaxProbes = 12
@@ -61,23 +37,6 @@ type candidate struct {
 	released bool
 	// probed is zero until its probe.
 	probed
-}
-
-// lockWord matches the end of a word, so that a leaderboard is no leader.
-var lockWord = regexp.MustCompile(`(?i:(^|[^bc])lock(ed)?|mutex|(^|[^e])lease|leader|semaphore)s?($|[^a-z])`)
-
-// calledLock reports whether the key's name says that it is a lock. A lock whose release was
-// forgotten behaves exactly like a record that a job is done, so nothing else can tell.
-func (c *candidate) calledLock() bool {
-	return lockWord.MatchString(strings.NewReplacer("unlock", "", "Unlock", "", "UNLOCK", "").Replace(c.name()))
-}
-
-// name returns the part of the key that the program has chosen. That of a row begins with its kind.
-func (c *candidate) name() string {
-	if _, name, found := strings.Cut(c.claim.Key, ":"); found && c.isRow() {
-		return name
-	}
-	return c.claim.Key
 }
 
 func (c *candidate) family() string { return evidence.Family(c.claim.Key) }
@@ -154,7 +113,7 @@ func triesToRelease(r *runner.Run, c *evidence.Claim) bool {
 
 // inferLocks returns the families of the keys that serve as locks in the solo runs of c1 and c2.
 func (d *discovery) inferLocks(first, second *runner.Run) evidence.Patterns {
-	all := withoutStartUp(d.candidates(first, second), d.report)
+	all := d.ofOperations(d.candidates(first, second), d.report)
 	if len(all) == 1 && (all[0].actsAsLock() || all[0].isPrimitive()) {
 		return evidence.Patterns{all[0].family()}
 	}
@@ -174,18 +133,24 @@ func (d *discovery) inferLocks(first, second *runner.Run) evidence.Patterns {
 			locks = append(locks, c)
 		case c.response <= bypasses && c.claim.Conditional && c.released && !c.isPrimitive() && !c.isRow(), isTakenLike(c, locks):
 			locks = append(locks, c)
-		case holdsUp && (c.claim.TTL > 0 || c.claim.Lapses || c.calledLock()):
+		case holdsUp && (c.claim.TTL > 0 || c.claim.Lapses):
 			gates = append(gates, c)
 		case holdsUp:
+			if !c.isRow() && !isWrittenAgain(c) {
+				d.Baseline.Records = append(d.Baseline.Records, c.family())
+			}
 			d.report.AddGap(runner.Gap{What: "the key " + c.claim.Key, Reason: "it makes a rival skip its work, and is neither released nor " +
 				"left to expire, so it is taken for a record that the work is done. If it is a lock, name it with --lock"})
-		case c.actsAsLock(), c.released && c.calledLock() && !c.isRow():
+		case c.actsAsLock(), c.released && !c.isRow() && enclosesWork(c):
 			others = append(others, c) // It may be a semaphore, or a lock that excludes nobody.
 		}
 	}
 	// A broken lock keeps nobody out, so the others are dropped only in favour of one that is seen to.
 	if slices.ContainsFunc(locks, func(c *candidate) bool { return c.gates }) {
 		locks = slices.DeleteFunc(locks, (*candidate).gatesNothing)
+	}
+	if len(locks) > 0 || len(gates) > 0 { // Beside a lock, such a key is what it seems.
+		d.Baseline.Records = nil
 	}
 	if len(locks) == 0 {
 		locks = gates
@@ -198,6 +163,18 @@ func (d *discovery) inferLocks(first, second *runner.Run) evidence.Patterns {
 		families = append(families, c.family())
 	}
 	return families
+}
+
+// enclosesWork reports whether a key is set before a run's first write to another, and removed after its last.
+func enclosesWork(c *candidate) bool {
+	inside, outside := false, false
+	runner.ForEachWrite(c.scene, func(q *evidence.Request, write evidence.Effect) {
+		if evidence.Family(write.Key) != c.family() {
+			during := c.claim.Request.Received.Before(q.Sent) && q.Sent.Before(c.claim.Ended)
+			inside, outside = inside || during, outside || !during && q.Sent.Before(c.claim.Request.Sent)
+		}
+	})
+	return inside && !outside
 }
 
 // gatesNothing reports whether a rival has met a key and omitted nothing because of it. That is excused
@@ -249,4 +226,11 @@ func (d *discovery) passThrottle() {
 		}
 		return
 	}
+}
+
+// isWrittenAgain reports whether a solo run goes on to use a key as data.
+func isWrittenAgain(c *candidate) bool {
+	return slices.ContainsFunc(c.scene.Requests, func(q *evidence.Request) bool {
+		return q != c.claim.Request && runner.HasEffectOn(q, c.claim.Key, evidence.Write)
+	})
 }

@@ -169,7 +169,7 @@ func (d *discovery) withoutWork(solo *runner.Run, first runner.Work) *runner.Run
 	t, c := d.Target, solo.Case
 	c.Horizon = min(last+time.Second, first.Held.At+firstLook)
 	if len(solo.Exchanges) > 0 && solo.Exchanges[0].Sent.Before(first.From) {
-		t.Program.Requests, t.Program.Idle = nil, 0
+		t.Program.Requests, t.Program.Prelude, t.Program.Idle = nil, 0, 0
 	} else if i := slices.IndexFunc(solo.Requests, func(q *evidence.Request) bool { return !q.Sent.Before(first.From) }); i >= 0 {
 		q := solo.Requests[i]
 		for _, server := range AddOnce(d.LockServers, q.Server) {

@@ -83,6 +83,9 @@ func mayOutliveLease(r *runner.Run) bool {
 
 // repeats reports whether a solo run of c1 gives the same requests again. If not, it adds the reason to the report.
 func (d *discovery) repeats(solo *runner.Run, report *findings.Report) bool {
+	if d.repeatable {
+		return true
+	}
 	d.Program.Afresh = d.SharesBoots() // Otherwise the runtime sees to that.
 	again := d.observe(0, solo.Case.Starts[0])
 	d.Program.Afresh = false
@@ -128,7 +131,11 @@ func nondeterminism(first, second *runner.Run) runner.Gap {
 func fingerprint(r *runner.Run) string {
 	sum := sha256.New()
 	for _, q := range r.Requests {
-		fmt.Fprintln(sum, q.Sent.At, q.Signature())
+		words := []any{q.Sent.At, q.Shape}
+		for _, site := range q.Caller.Stack { // The files may be elsewhere on the machine of another shard.
+			words = append(words, site.Line)
+		}
+		fmt.Fprintln(sum, words...)
 	}
 	return fmt.Sprintf("%.8x", sum.Sum(nil))
 }

@@ -18,8 +18,10 @@ type Profile struct {
 	Contenders [2]*runner.Run
 	// Contended is the solo run with rivals that find the lock taken.
 	Contended *runner.Run
-	// Series is a run in which c2 works after c1 has finished, or nil.
-	Series *runner.Run
+	// InSeries is a run in which c2 works after c1 has finished, or nil.
+	InSeries *runner.Run
+	// Operations holds what is raced: each against itself and each other.
+	Operations []Operation
 	// Lease is the baseline's lease, or defaultLease.
 	Lease time.Duration
 	// Tail is how long a run goes on after its fault and its last arrival.
@@ -27,20 +29,21 @@ type Profile struct {
 	// Tick is when the timer of a program that follows the wall clock, such as a
 	// cron job, fires in the solo run. It is 0 for any other program.
 	Tick time.Duration
-	// headStart is how much sooner than alone a rival reaches the lock if c1 has run before it.
-	headStart time.Duration
+	// HeadStart is how much sooner than alone a rival reaches the lock if c1 has run before it.
+	HeadStart time.Duration
 	// Rivals is the number of clients that contend with a holder.
 	Rivals int
 	// LockServers are the machines that have granted the lock.
 	LockServers []string
 	// Consensus means that lockServers is a whole consensus group, its first leader first.
 	Consensus bool
-	// Backgrounds holds the signatures of the writes that do not wait for the lock.
-	Backgrounds map[string]bool
 	// SessionLock means that each of the program's locks ends with its connection.
 	SessionLock bool
 	// Abilities says for each machine which faults it can have.
 	Abilities map[string]faults.Can
+
+	// otherRoles holds the solo runs of all raced operations, if the profile is that of one.
+	otherRoles []*runner.Run
 }
 
 // snapshot returns a copy that the rest of the discovery does not change.
@@ -48,4 +51,15 @@ func (s *Profile) snapshot() *Profile {
 	own := *s
 	own.Baseline = new(*s.Baseline)
 	return &own
+}
+
+// SoloRuns returns the runs in which the program, or one of its operations, is alone.
+func (s *Profile) SoloRuns() (runs []*runner.Run) {
+	if s.Solo != nil {
+		runs = append(runs, s.Solo)
+	}
+	for _, o := range s.Operations {
+		runs = append(runs, o.Alone)
+	}
+	return append(runs, s.otherRoles...)
 }

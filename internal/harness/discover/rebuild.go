@@ -107,7 +107,7 @@ scan:
 func isSeed(all []statement, i int) bool {
 	s := all[i]
 	releases := func(later statement) bool { return later.Kind == database.Delete && later.Table == s.Table }
-	return s.Kind == database.Insert && s.request.Phase == evidence.Idle && !lockWord.MatchString(s.Table) &&
+	return s.Kind == database.Insert && s.request.Phase == evidence.Idle &&
 		!slices.ContainsFunc(all[i:], releases)
 }
 

@@ -1,74 +1,78 @@
 package discover
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/findings"
-	"locksim/internal/harness/judge"
+	"locksim/internal/harness/outcome"
 	"locksim/internal/harness/runner"
 )
 
-// The outcome checks compare concurrent runs with runs in which no two copies meet. This file makes
-// the latter, and the concurrent runs around data that no lock covers.
+// The outcome of a run is compared with those of runs in which no two operations meet. This file makes the first of them,
+// and repeats them to learn what varies by itself.
 
 // elsewhen changes every part of a timestamp from the day down.
 const elsewhen = 25*time.Hour + 7*time.Minute + 11*time.Second + 137*time.Millisecond
 
-// study is the runs that a reference is learned from.
+// study is the runs that a baseline is learned from.
 type study struct {
 	first  *runner.Run
 	serial []*runner.Run
-	judge.Samples
+	finite bool
 }
 
 // beginStudy makes the serial runs, given the solo runs of c1 and c2. Until [discovery.finishStudy] has
-// learned what varies, the reference takes every value for random, and no count of effects for final.
+// learned what varies, the baseline takes every value for random, and no run for comparable.
 func (d *discovery) beginStudy(first, second *runner.Run) study {
-	samples := judge.Samples{Solo: []*evidence.Log{first.Log, second.Log}}
 	start := first.Case.Starts[0]
 	firstEnd, firstFinishes := first.Finish()
 	secondEnd, secondFinishes := second.Finish()
+	s := study{first: first, finite: firstFinishes && secondFinishes}
 	// Work that is never seen to finish is cut off by a crash, after it has written everything once.
-	if samples.Finite = firstFinishes && secondFinishes; !samples.Finite {
+	if !s.finite {
 		firstEnd, secondEnd = coversAllWrites(first), coversAllWrites(second)
 	}
 	inSeries := func(ahead int, starts []time.Duration, end, length time.Duration) *runner.Run {
 		c := runner.Case{Starts: starts}
-		if starts[1-ahead] = end + 10*runner.Hop; !samples.Finite {
+		starts[1-ahead] = end + 10*runner.Hop
+		if !s.finite || len(d.Program.Jobs) > 0 { // An idle worker would take the next one's job, and never do it.
 			c = c.At(end, fault.Kill(runner.ClientName(ahead)))
+		}
+		if !s.finite {
 			starts[1-ahead] += d.Lease
-		} else if len(d.Program.Jobs) > 0 { // An idle worker would take the next one's job, and never do it.
-			c = c.At(end, fault.Kill(runner.ClientName(ahead)))
 		}
 		c.Horizon = starts[1-ahead] + 2*length + d.Tail
 		return d.Simulate(&d.Target, c, runner.MaxEvents)
 	}
-	var serial []*runner.Run
-	if samples.Finite || replacesWhatItReads(first) {
-		serial = []*runner.Run{
+	if s.finite || replacesWhatItReads(first) {
+		s.serial = []*runner.Run{
 			inSeries(0, []time.Duration{start, 0}, firstEnd, secondEnd),
 			inSeries(1, []time.Duration{0, 0}, secondEnd, firstEnd),
 		}
 	}
-	for _, r := range serial {
+	d.samples = outcome.Samples{Solo: []*evidence.Log{first.Log, second.Log}}
+	for _, r := range s.serial {
 		if r.Err == nil && !r.Unfinished {
-			samples.Serial = append(samples.Serial, r.Log)
+			d.samples.Serial = append(d.samples.Serial, r.Log)
 		}
 	}
-	d.learnReference(judge.Samples{Solo: samples.Solo, Serial: samples.Serial})
-	return study{first, serial, samples}
+	s.finite = s.finite && len(d.samples.Serial) == len(s.serial)
+	d.learnReference(d.samples)
+	return s
 }
 
-func (d *discovery) learnReference(samples judge.Samples) {
-	woken, scope := d.Baseline.Woken, judge.Scope{Locks: d.Baseline.LockKeys, Judges: d.Program.Judges, Once: d.Once, Scheduled: d.Tick > 0}
-	d.Baseline.Reference = *judge.Learn(scope, samples)
-	d.Baseline.Woken = woken
+func (d *discovery) learnReference(samples outcome.Samples) {
+	scope, options := d.Baseline.Spec.Scope, d.Program.Options
+	scope.Locks, scope.Judges, scope.Declared = d.Baseline.LockKeys, options.Judges, len(options.Data) > 0
+	d.Baseline.Once, d.Baseline.Scheduled = d.Once, d.Tick > 0
+	d.Baseline.Learn(scope, samples)
 }
 
-// finishStudy completes the reference, and judges the serial runs. A program that shares its boots is
+// finishStudy completes the baseline, and has the serial runs judged. A program that shares its boots is
 // booted again here, so this also reports whether it repeats itself.
 func (d *discovery) finishStudy(s study) (repeats bool) {
 	repetition, wait := &findings.Report{}, func() {}
@@ -77,26 +81,25 @@ func (d *discovery) finishStudy(s study) (repeats bool) {
 		defer wait()
 	}
 	var varied *runner.Run
-	if writesAnything(s.first) {
-		varied = d.observeVaried(s.first)
-		s.Varied = append(s.Varied, [2]*evidence.Log{s.first.Log, varied.Log})
+	if d.shift = shiftFor(s.first); writesAnything(s.first) {
+		varied = d.varySolo(s.first)
 	}
-	if len(s.Serial) > 0 && s.Finite && hasOtherWrites(s.serial[0], s.first) {
-		again := d.Simulate(&d.Target, s.serial[0].Case.VariedBy(shift(s.first)), runner.MaxEvents)
-		s.Varied = append(s.Varied, [2]*evidence.Log{s.serial[0].Log, again.Log})
+	if s.finite {
+		d.varySerial(s.serial[0])
 	}
 	wait()
 	if !repeats {
 		d.report.Merge(repetition)
 		return false
 	}
-	s.Finite = s.Finite && len(s.Serial) == len(s.serial)
-	d.learnReference(s.Samples)
-	if s.Finite && varied != nil {
+	d.samples.Finite = s.finite
+	d.learnReference(d.samples)
+	if s.finite && varied != nil {
 		d.learnPeriods(s.first, varied)
 	}
-	if s.Finite {
+	if s.finite {
 		d.learnLaterWrites(s.serial[0])
+		d.InSeries = s.serial[0]
 		for _, r := range s.serial {
 			d.assess(r)
 		}
@@ -104,18 +107,89 @@ func (d *discovery) finishStudy(s study) (repeats bool) {
 	return true
 }
 
-// shift returns how much later a varied run starts. A consensus group is never idle, so it cannot skip hours.
-func shift(r *runner.Run) time.Duration {
+// shiftFor returns how much later a varied run starts. A consensus group is never idle, so it cannot skip hours.
+func shiftFor(r *runner.Run) time.Duration {
 	if slices.ContainsFunc(r.Requests, (*evidence.Request).ToConsensusGroup) {
 		return elsewhen % time.Minute
 	}
 	return elsewhen
 }
 
-// observeVaried repeats a solo run of c1 with another start time, seed and latency.
-func (d *discovery) observeVaried(solo *runner.Run) *runner.Run {
-	c := runner.Case{Starts: []time.Duration{solo.Case.Starts[0] + shift(solo)}, Varied: true}
-	return d.observeCase(c.BootingAt(shift(solo)), 0)
+// varySolo repeats a solo run of c1 with another start time, seed and latency. If it does less a day
+// later, as when a token has expired, it is repeated a minute later too.
+func (d *discovery) varySolo(solo *runner.Run) *runner.Run {
+	repeat := func() *runner.Run {
+		c := runner.Case{Starts: []time.Duration{solo.Case.Starts[0] + d.shift}, Varied: true}
+		again := d.observeCase(c.BootingAt(d.shift), 0)
+		d.samples.Varied = append(d.samples.Varied, outcome.Pair{First: solo.Log, Again: again.Log})
+		return again
+	}
+	varied := repeat()
+	if d.shift > time.Hour && hasOtherSteps(solo.Log, varied.Log) {
+		d.shift = time.Minute + elsewhen%time.Minute
+		return repeat()
+	}
+	return varied
+}
+
+// varySerial repeats a serial run if it has writes or answers that no repeat has had, and with other generated IDs if it uses any.
+func (d *discovery) varySerial(serial *runner.Run) {
+	var repeated []*evidence.Log
+	for _, pair := range d.samples.Varied {
+		repeated = append(repeated, pair.Again)
+	}
+	if hasOtherSteps(serial.Log, repeated...) {
+		again := d.Simulate(&d.Target, serial.Case.VariedBy(d.shift), runner.MaxEvents)
+		d.samples.Varied = append(d.samples.Varied, outcome.Pair{First: serial.Log, Again: again.Log})
+	}
+	inserts, counters := d.generatedIDs(serial)
+	for _, counters := range slices.CompactFunc([][]string{counters, nil}, slices.Equal) {
+		if len(counters) == 0 && !inserts {
+			continue
+		}
+		c := serial.Case
+		c.SkipsIDs, c.Counters = true, counters
+		// A counter may be a limit, and a request may name an ID.
+		if again := d.Simulate(&d.Target, c, runner.MaxEvents); again.IsWhole() && !hasOtherSteps(serial.Log, again.Log) {
+			d.samples.Varied = append(d.samples.Varied, outcome.Pair{First: serial.Log, Again: again.Log, Counters: counters})
+			return
+		}
+	}
+}
+
+// generatedIDs reports whether a run inserts rows, and returns the counters that it draws from without a lock.
+func (d *discovery) generatedIDs(r *runner.Run) (inserts bool, counters []string) {
+	for _, q := range r.Requests {
+		for _, c := range q.Changes {
+			inserts = inserts || c.Kind == evidence.Row && c.Old == nil
+			if c.Increments && q.Hold == nil && len(q.Changes) == 1 && !r.LockKeys.Match(c.Key) {
+				counters = AddOnce(counters, c.Key)
+			}
+		}
+	}
+	return inserts, counters
+}
+
+// hasOtherSteps reports whether a run has a kind of write, or a status for a request, that some others lack.
+func hasOtherSteps(log *evidence.Log, others ...*evidence.Log) bool {
+	stepsOf := func(log *evidence.Log) (steps []string) {
+		for _, q := range log.Requests {
+			if q.Has(evidence.Write) {
+				steps = append(steps, q.Signature())
+			}
+		}
+		for _, x := range log.Exchanges {
+			steps = append(steps, fmt.Sprint(x.Status, x.Template))
+		}
+		return steps
+	}
+	known := map[string]bool{}
+	for _, other := range others {
+		for _, step := range stepsOf(other) {
+			known[step] = true
+		}
+	}
+	return slices.ContainsFunc(stepsOf(log), func(step string) bool { return !known[step] })
 }
 
 func writesAnything(r *runner.Run) bool {
@@ -128,7 +202,7 @@ func replacesWhatItReads(r *runner.Run) bool {
 	for _, q := range r.Requests {
 		for _, e := range q.Effects {
 			read[e.Key] = read[e.Key] || e.Kind == evidence.Read && !r.LockKeys.Match(e.Key)
-			replaces = replaces || e.Kind == evidence.Write && (!e.Relative || len(q.Images) > 0) && read[e.Key]
+			replaces = replaces || e.Kind == evidence.Write && (!e.Relative || len(q.Scans) > 0) && read[e.Key]
 		}
 	}
 	return replaces
@@ -145,13 +219,6 @@ func coversAllWrites(r *runner.Run) time.Duration {
 	return end
 }
 
-// hasOtherWrites reports whether a run has a kind of write that another lacks.
-func hasOtherWrites(r *runner.Run, than *runner.Run) bool {
-	known := map[string]bool{}
-	runner.ForEachWrite(than, func(q *evidence.Request, _ evidence.Effect) { known[q.Signature()] = true })
-	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.Has(evidence.Write) && !known[q.Signature()] })
-}
-
 // learnPeriods finds out whether the key of a released lock changes every minute, hour or day.
 func (d *discovery) learnPeriods(solo, varied *runner.Run) {
 	if len(solo.Holds) == 0 || len(solo.Holds[0].Claims) == 0 {
@@ -166,8 +233,8 @@ func (d *discovery) learnPeriods(solo, varied *runner.Run) {
 		return runner.Case{Starts: []time.Duration{solo.Case.Starts[0] + period}}.BootingAt(period)
 	}
 	for _, period := range []time.Duration{time.Minute, time.Hour, 24 * time.Hour} {
-		if period <= shift(solo) && changedIn(d.observeCase(later(period), 0)) {
-			d.Baseline.Periods[claim.Request.Shape] = period
+		if period <= d.shift && changedIn(d.observeCase(later(period), 0)) {
+			d.Baseline.Periods = map[string]time.Duration{claim.Request.Shape: period}
 			return
 		}
 	}

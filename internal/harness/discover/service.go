@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/findings"
 	"locksim/internal/harness/runner"
 )
 
@@ -48,29 +47,12 @@ func (d *discovery) learnIdle(solo *runner.Run) {
 	d.Program.Idle = (2*silence + min(cmp.Or(lease, DefaultLease), time.Minute)).Round(time.Second) + time.Second
 }
 
-// withoutStartUp leaves out the locks that a service has released before its first request, such as that of a migration.
-func withoutStartUp(all []*candidate, report *findings.Report) []*candidate {
-	return slices.DeleteFunc(all, func(c *candidate) bool {
-		if len(c.scene.Exchanges) == 0 || !c.claim.Surrendered() {
-			return false
-		}
-		usedLater := slices.ContainsFunc(c.scene.Requests, func(q *evidence.Request) bool {
-			sameFamily := func(e evidence.Effect) bool { return evidence.Family(e.Key) == c.family() }
-			return c.scene.Exchanges[0].Sent.Before(q.Sent) && slices.ContainsFunc(q.Effects, sameFamily)
-		})
-		if !usedLater {
-			report.AddGap(runner.Gap{What: "the key " + c.claim.Key, Reason: "it is taken only at start-up; to test it, name it with --lock"})
-		}
-		return !usedLater
-	})
-}
-
 // describeRequests reports the requests that have not reached the program's logic, or the lack of any.
 func (d *discovery) describeRequests(solo *runner.Run, testable bool) {
 	if solo.Err != nil {
 		return
 	}
-	if d.describeHTTP2(solo) || d.describeLogin(solo) {
+	if d.describeHTTP2(solo) || d.describePrelude(solo) || d.describeLogin(solo) {
 		return
 	}
 	p := solo.Processes[0]
@@ -81,14 +63,18 @@ func (d *discovery) describeRequests(solo *runner.Run, testable bool) {
 			Reason: listens + ", but got no request; send one with --request 'POST /path'"})
 	case len(d.Program.Requests) > 0 && len(p.Listeners) == 0:
 		d.report.AddGap(runner.Gap{What: "--request", Blocking: true, Reason: "the program never listened" + exitNote(p)})
-	case len(solo.Exchanges) < len(d.Program.Requests) && !slices.ContainsFunc(solo.Exchanges, (*evidence.Exchange).Failed):
-		d.report.AddGap(runner.Gap{What: d.Template(len(solo.Exchanges)).Title(), Blocking: true,
+	case d.Program.Prelude+len(solo.Exchanges) < len(d.Program.Requests) && !slices.ContainsFunc(solo.Exchanges, (*evidence.Exchange).Failed):
+		d.report.AddGap(runner.Gap{What: d.Template(d.Program.Prelude + len(solo.Exchanges)).Title(), Blocking: true,
 			Reason: "it was not sent: " + listens + ", but not at the port that the request names, or no longer, or an earlier response never ends"})
 	}
 	if testable {
 		d.describeIdleRequests(solo)
 	}
-	d.describeLocklessResponses(solo, testable)
+	if d.raced { // It may only read, or work only after another.
+		testable = true
+	} else {
+		d.describeLocklessResponses(solo, testable)
+	}
 	for i, x := range solo.Exchanges {
 		d.describeRedirect(solo, i)
 		if x.Accepted() && (testable || len(solo.Holds) > 0 || x.Login) {
@@ -102,6 +88,21 @@ func (d *discovery) describeRequests(solo *runner.Run, testable bool) {
 		}
 		d.report.AddGap(gap)
 	}
+}
+
+// describePrelude reports a request that was to prepare the raced ones and has failed, and returns whether it has.
+func (d *discovery) describePrelude(solo *runner.Run) bool {
+	i := slices.IndexFunc(solo.Preludes, func(x *evidence.Exchange) bool { return !x.Accepted() || x.Lacks != "" })
+	if i < 0 {
+		return false
+	}
+	x := solo.Preludes[i]
+	gap := runner.Gap{What: "the operations after " + x.Text, Reason: "without any fault it gets " + outcomeWithLocation(x), Output: bodyOf(x), Blocking: true}
+	if x.Lacks != "" {
+		gap.Reason += ", and that " + x.Lacks
+	}
+	d.report.Gaps = slices.Insert(d.report.Gaps, 0, gap) // The other gaps follow from it.
+	return true
 }
 
 // describeLocklessResponses shows the responses of a service that has taken no lock and cannot pass. The cause is often an
@@ -129,7 +130,7 @@ func (d *discovery) describeIdleRequests(solo *runner.Run) {
 	}
 	// A handler may leave its work for later. Then the program sends less if it gets no request.
 	unvisited := d.Target
-	unvisited.Program.Requests, unvisited.Program.Idle = nil, 0
+	unvisited.Program.Requests, unvisited.Program.Prelude, unvisited.Program.Idle = nil, 0, 0
 	c := solo.Case
 	c.Horizon = solo.End + runner.Hop
 	control := d.Simulate(&unvisited, c, runner.MaxEvents)

@@ -10,6 +10,9 @@ import (
 	"locksim/internal/harness/runner"
 )
 
+// delaysTrigger reports whether the copies boot ahead of their work: to share the boots, or to finish their preludes.
+func (d *discovery) delaysTrigger() bool { return d.Forks() || d.Program.Prelude > 0 }
+
 // setTrigger chooses what the cases delay.
 func (d *discovery) setTrigger(trigger process.Trigger) {
 	d.Program.Trigger, d.Program.Probe = trigger, d.Program.Probe && trigger == process.OnRequest
@@ -20,8 +23,8 @@ func (d *discovery) setTrigger(trigger process.Trigger) {
 
 // assumeRequestTrigger takes a program that gets requests for a service, until [discovery.chooseTrigger] knows better.
 func (d *discovery) assumeRequestTrigger() {
-	if len(d.Program.Requests) > 0 && d.Forks() {
-		d.Program.Probe = true
+	if len(d.Program.Requests) > 0 && d.delaysTrigger() {
+		d.Program.Probe = d.Forks()
 		d.setTrigger(process.OnRequest)
 	}
 }
@@ -43,12 +46,17 @@ func (d *discovery) checkProbe(solo *runner.Run) *runner.Run {
 	if !d.Program.Probe || solo.Err != nil {
 		return solo
 	}
-	probe, served := solo.Processes[0].Probe, len(solo.Exchanges) == len(d.Program.Requests)
+	probe, served := solo.Processes[0].Probe, len(solo.Exchanges) == len(d.Program.Requests)-d.Program.Prelude
 	refused := func(x *evidence.Exchange) bool { return !x.Accepted() }
-	setsOff := func(q *evidence.Request) bool {
-		return len(q.Effects) > 0 && probe.Sent.Before(q.Sent) && q.Sent.Before(solo.Exchanges[0].Sent)
+	if !served {
+		d.Program.Probe = false
+		return d.observe(0, 0)
 	}
-	harmless := probe != nil && served && probe.Answered.Before(solo.Exchanges[0].Sent) && !slices.ContainsFunc(solo.Requests, setsOff)
+	first := slices.Concat(solo.Preludes, solo.Exchanges)[0]
+	setsOff := func(q *evidence.Request) bool {
+		return len(q.Effects) > 0 && probe.Sent.Before(q.Sent) && q.Sent.Before(first.Sent)
+	}
+	harmless := probe != nil && probe.Answered.Before(first.Sent) && !slices.ContainsFunc(solo.Requests, setsOff)
 	if harmless && !slices.ContainsFunc(solo.Exchanges, refused) {
 		return solo
 	}
@@ -59,13 +67,13 @@ func (d *discovery) checkProbe(solo *runner.Run) *runner.Run {
 // chooseTrigger finds the last step of a solo run that its work follows, and returns the solo run with that trigger.
 // FirstWork finds the beginning of that work in a run.
 func (d *discovery) chooseTrigger(solo *runner.Run, firstWork func(*runner.Run) evidence.Moment) *runner.Run {
-	if !d.Forks() || solo.Err != nil {
+	if !d.delaysTrigger() || solo.Err != nil {
 		return solo
 	}
 	listened, work := solo.Processes[0].Listened, firstWork(solo)
 	trigger, headway := d.Program.Trigger, d.TriggerDelay
 	switch {
-	case len(solo.Exchanges) > 0 && solo.Exchanges[0].Sent.Before(work):
+	case d.Raced || len(solo.Exchanges) > 0 && solo.Exchanges[0].Sent.Before(work):
 		d.setTrigger(process.OnRequest)
 	case listened.Before(work) && work.Happened():
 		d.setTrigger(process.OnListen)
@@ -74,6 +82,9 @@ func (d *discovery) chooseTrigger(solo *runner.Run, firstWork func(*runner.Run) 
 	}
 	if d.SharesBoots() { // The last copy has to be ready for its trigger too.
 		ready := runner.UsualBoot(max(2, d.Clients-1)) + listened.At - d.Program.After + process.WarmUp
+		if n := len(solo.Preludes); n > 0 { // So has its second caller.
+			ready += process.WarmUp/2 + 2*(solo.Preludes[n-1].Answered.At-solo.Preludes[0].Sent.At)
+		}
 		d.TriggerDelay = max(d.TriggerDelay, ready.Truncate(time.Second)+time.Second)
 	}
 	if d.Program.Trigger == trigger && d.TriggerDelay == headway {
@@ -90,7 +101,7 @@ func (d *discovery) chooseTrigger(solo *runner.Run, firstWork func(*runner.Run) 
 // likelyWork returns when a solo run first asks for something that could be its lock, preferably for a request: the
 // libraries of a service set keys of their own while it boots. Once the lock is known, [discovery.reviseTrigger] checks that.
 func (d *discovery) likelyWork(solo *runner.Run) evidence.Moment {
-	candidates := withoutStartUp(d.candidates(solo), &findings.Report{})
+	candidates := d.ofOperations(d.candidates(solo), &findings.Report{})
 	if len(solo.Holds) > 0 || len(candidates) == 0 {
 		return solo.FirstWork()
 	}
@@ -102,7 +113,7 @@ func (d *discovery) likelyWork(solo *runner.Run) evidence.Moment {
 
 // reviseTrigger chooses another trigger if the work has turned out not to wait for a request.
 func (d *discovery) reviseTrigger(solo *runner.Run) *runner.Run {
-	if d.Program.Trigger != process.OnRequest || len(solo.Exchanges) == 0 || !solo.FirstWork().Before(solo.Exchanges[0].Sent) {
+	if d.Raced || d.Program.Trigger != process.OnRequest || len(solo.Exchanges) == 0 || !solo.FirstWork().Before(solo.Exchanges[0].Sent) {
 		return solo
 	}
 	revised := d.chooseTrigger(solo, (*runner.Run).FirstWork)

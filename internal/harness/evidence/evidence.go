@@ -8,6 +8,7 @@
 package evidence
 
 import (
+	"hash/crc32"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,6 +30,8 @@ type Log struct {
 	// Checks and CheckRequests belong to the user's check programs, and are not in those lists either.
 	Checks        []*Process
 	CheckRequests []*Request
+	// Preludes holds the HTTP requests that come before those under test, and is no part of Exchanges. What the programs send for them is in no list.
+	Preludes []*Exchange
 	// Phrases holds each --marker that a line of output has matched.
 	Phrases []string
 	// Unsupported names what makes the run unlike any in production, or hides its effects.
@@ -188,8 +191,12 @@ type Request struct {
 	// The protocol sets the following fields when the server executes it.
 
 	Effects []Effect
-	// Images holds the values that it has stored over others. They rest on no reading of its text.
-	Images []Image
+	// Changes holds the records that it has written, if its server tells their old values. They rest on no reading of its text.
+	Changes []Change
+	// Scans holds the tables or key prefixes that it may have searched, whatever it has found there.
+	Scans []string
+	// Snapshot is the earliest state that it may have read, if that is older than the request.
+	Snapshot Moment
 	// Reply is the server's answer, briefly.
 	Reply string
 	// Failed reports that the answer is an error.
@@ -232,6 +239,8 @@ type Request struct {
 	Hold *Hold
 	// Phase is what the sender was doing with the lock.
 	Phase Phase
+	// HeldBack is how long its reply was kept from the program, to let another operation get ahead. That is no fault.
+	HeldBack time.Duration
 
 	signature string
 }
@@ -260,7 +269,8 @@ func (r *Request) Signature() string {
 	if r.signature == "" {
 		text := []byte(r.Shape)
 		for _, site := range r.Caller.Stack {
-			text = strconv.AppendInt(append(text, ' '), int64(site.Line), 10)
+			text = strconv.AppendUint(append(text, ' '), uint64(crc32.ChecksumIEEE([]byte(site.File))), 36)
+			text = strconv.AppendInt(append(text, ':'), int64(site.Line), 10)
 		}
 		r.signature = string(text)
 	}
@@ -347,9 +357,6 @@ type Effect struct {
 	// Declared marks a Write to data that the user has declared to be protected.
 	Declared bool
 }
-
-// Image is a value before and after a request has stored it. The two may be equal.
-type Image struct{ Key, Field, Old, New string }
 
 // IsExternal reports whether the effect is on an HTTP host.
 func (e Effect) IsExternal() bool { return strings.HasPrefix(e.Key, "http://") }

@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+
+	"locksim/internal/harness/guest"
 )
 
 // Exchange is an HTTP request that the test has sent to a program, with its response.
@@ -12,6 +14,10 @@ type Exchange struct {
 	Client string
 	// Position is its place among the user's requests, from 0.
 	Position int
+	// Visitor tells apart those who send requests to one process, from 0.
+	Visitor int
+	// Template is the request as the user has written it, which is the same for all callers.
+	Template string
 	// Text is its method and target.
 	Text string
 	// Retry means that it repeats a request that has failed.
@@ -22,6 +28,9 @@ type Exchange struct {
 	Status int
 	// Body is the beginning of the response's body.
 	Body string
+	// Content is all of it, and Responder the code that has begun the response.
+	Content   []byte
+	Responder guest.Caller
 	// Location is where the response redirects to, if it does.
 	Location string
 	// Login means that it lets later requests in: it hands out a cookie or a token, or has the path of a login.

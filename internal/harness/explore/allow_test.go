@@ -25,7 +25,11 @@ var independentBugs = map[string]string{
 
 // withBugs returns a job that renews its lease while it works, with some bugs.
 func withBugs(bugs ...string) guesttest.Program {
-	has := func(bug string) bool { return slices.Contains(bugs, bug) }
+	return func(p proc) { runWithBugs(p, func(bug string) bool { return slices.Contains(bugs, bug) }) }
+}
+
+func runWithBugs(p proc, has func(bug string) bool) {
+	var report string
 	job := recipe.Job{
 		Acquire: func(p proc) bool {
 			if has("late TTL") {
@@ -34,7 +38,7 @@ func withBugs(bugs ...string) guesttest.Program {
 			return recipe.SetNX(p)
 		},
 		Work: func(p proc) {
-			p.Redis("GET", "report")
+			report = p.Redis("GET", "report")
 			renewing := true
 			for range 4 {
 				p.Sleep(3 * time.Second)
@@ -57,7 +61,7 @@ func withBugs(bugs ...string) guesttest.Program {
 		},
 		After: func(p proc) {
 			if has("write after the release") {
-				p.Redis("SET", "report", p.Name())
+				p.Redis("SET", "report", report+"1")
 			}
 			if has("leaked renewal") {
 				p.Sleep(3 * time.Second)
@@ -65,12 +69,10 @@ func withBugs(bugs ...string) guesttest.Program {
 			}
 		},
 	}
-	return func(p proc) {
-		if has("unlocked counter") {
-			p.Redis("SET", "starts", p.Redis("GET", "starts")+"1")
-		}
-		job.Run(p)
+	if has("unlocked counter") {
+		p.Redis("SET", "starts", p.Redis("GET", "starts")+"1")
 	}
+	job.Run(p)
 }
 
 func TestAllowingOneBugHidesNoOther(t *testing.T) {

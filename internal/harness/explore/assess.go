@@ -66,7 +66,7 @@ func (w *worker) assess(r *runner.Run) {
 	}
 	r.Harms = judge.Judge(r.Run)
 	for _, v := range rules.Explain(r.Run, r.Harms) {
-		r.Buggy = r.Buggy || v.Level == rules.Error || r.Control != nil && !v.Lint
+		r.Buggy = r.Buggy || v.Level == rules.Error && !v.Limit || r.Control != nil && !v.Lint
 		w.noteFinding(r, v)
 	}
 }
@@ -75,6 +75,9 @@ func (w *worker) assess(r *runner.Run) {
 func (w *worker) count(r *runner.Run) {
 	if w.order > 0 || w.Shard.No <= 1 { // Every shard repeats the discovery.
 		w.result.Report.Runs++
+		if len(r.Case.HoldBacks) > 0 && len(r.Case.Faults) == 0 {
+			w.result.Interleavings++
+		}
 		if r.Err != nil || r.Unfinished {
 			w.result.Incomplete++
 		}
@@ -141,7 +144,7 @@ func (w *worker) mitigate(kind *experiment.Class, harmful *runner.Run) map[strin
 		target := w.Target
 		m.Apply(&target)
 		r := w.runner.Simulate(&target, harmful.Case, w.EventLimit())
-		if r.Err != nil || r.Unfinished {
+		if w.runner.Compare(&target, r); r.Err != nil || r.Unfinished {
 			r = harmful // It was not shown to help.
 		}
 		remaining[m.Name] = runner.HarmOf(judge.Judge(r.Run))
@@ -165,16 +168,13 @@ func (t *testbed) assessDiscovery(found discover.Result, report *findings.Report
 		w.count(r)
 	}
 	for _, r := range found.ToJudge {
+		w.Profile = found.ProfileOf(r.Case)
 		w.assess(r)
-	}
-	if found.Plain != nil {
-		plan.OutsideLocks(found.Plain).Conduct(w.Profile, w, &w.result.Report)
 	}
 	if found.OutputShown {
 		w.result.Crash = nil
 	}
 	report.Merge(&w.result.Report)
-	t.Baseline.RepeatsUnaided = slices.ContainsFunc(w.result.Outcome.Runs, func(r *runner.Run) bool { return r.Harms.Repeated() })
 }
 
 // Observe runs a case of the current experiment without judging it.

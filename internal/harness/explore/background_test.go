@@ -44,8 +44,8 @@ func booksThenExpires(readsAgain bool) guesttest.Program {
 
 func TestBackgroundJobOfAServiceThatReadsForItselfNeedsNoLock(t *testing.T) {
 	t.Parallel()
-	testWith(t, experiment.Everyday, booksThenExpires(false), requesting("POST /book")).requireBug(t, "works-without-lock", "frees the seat")
+	testWith(t, experiment.Everyday, booksThenExpires(false), requesting("POST /book")).requireWarning(t, "works-without-lock", "frees the seat")
 	o := testWith(t, experiment.Everyday, booksThenExpires(true), requesting("POST /book"))
 	require.Equal(t, testreport.Pass, o.Status, o.text)
-	require.Contains(t, o.text, "the writes to seat outside the lock")
+	require.Empty(t, o.Findings)
 }

@@ -41,7 +41,7 @@ func TestLockAroundAFileIsNotMeantForWhatFollows(t *testing.T) {
 			p.Redis("SADD", "notified", p.Name()) // notifies
 		}}.Run
 	}
-	testWith(t, experiment.Everyday, thenNotifies(recipe.Nothing)).requireBug(t, "works-without-lock", "notifies")
+	testWith(t, experiment.Everyday, thenNotifies(recipe.Nothing)).requireWarning(t, "works-without-lock", "notifies")
 
 	o := testWith(t, experiment.Everyday, thenNotifies(func(p proc) { p.UsesFile("/data/shop.db", guest.Updates, 0) }))
 	require.Equal(t, testreport.Inconclusive, o.Status, o.text)

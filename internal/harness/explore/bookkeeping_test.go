@@ -51,7 +51,7 @@ func TestRefusedClientMayRecordThatWithTheHoldersHelper(t *testing.T) {
 	o := handling(t, sale, func(p proc, _ string) { audit(p, "busy") }, rests)
 	require.Equal(t, testreport.Pass, o.Status, o.text)
 
-	handling(t, sale, sale, rests).requireBug(t, "works-without-lock", "audits")
+	handling(t, sale, sale, rests).requireWarning(t, "works-without-lock", "sells")
 	update := func(p proc, _ string) { restock(p); audit(p, "restocked") }
 	handling(t, update, func(p proc, _ string) { restock(p) }, rests).requireBug(t, "works-without-lock", "restocks")
 }
@@ -70,7 +70,7 @@ func TestRecordThatAJobHasOnlyReadBackNeedsNoLock(t *testing.T) {
 	handling(t, func(p proc, caller string) {
 		p.Redis("HGETALL", "order:"+caller)
 		p.Redis("HSET", "order:"+caller, "status", "new")
-	}, rests, notify).requireBug(t, "works-without-lock", "notifies")
+	}, rests, notify).requireWarning(t, "works-without-lock", "notifies")
 }
 
 // Without a fault, only a later holder comes to the first write of "closed". The first holder makes the same after its release.
@@ -84,14 +84,14 @@ func TestCleanUpAfterTheReleaseNeedsNoLockAtAnotherLine(t *testing.T) {
 					return http.StatusConflict
 				}
 				if reply != "OK" || p.Redis("EXISTS", "sold") != "0" {
-					p.Redis(command, "sales", "closed", p.Name()[1:2]) // closes
+					p.Redis(command, "sales", "closed", p.Name()[1:2])
 					recipe.Unlock(p)
 					return http.StatusConflict
 				}
 				sell(p)
 				p.Redis("HSETNX", "sales", "buyer", request)
 				recipe.Unlock(p)
-				p.Redis(command, "sales", "closed", p.Name()[1:2])
+				p.Redis(command, "sales", "closed", p.Name()[1:2]) // closes
 				return http.StatusOK
 			})
 		}, typing(t, "POST /{{$caller}}"))

@@ -102,7 +102,7 @@ func TestHandlerForEveryMethodIsNotProbed(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
 	o, report := (&forking{forks: true, Program: func(p *guesttest.Process) {
-		p.Serve(":8080", func(string) int { recipe.Job{Unmarked: true}.Run(p); return http.StatusOK })
+		p.Serve(":8080", func(string) int { recipe.Job{Unmarked: true, Retries: -1}.Run(p); return http.StatusOK })
 	}}).test(t, pauses, "POST /pay")
 	require.Equal(t, testreport.Pass, o.Status)
 	require.Contains(t, report.Program, "trigger=request")
@@ -194,7 +194,7 @@ func TestInterruptedTestDescribesItsFindingWithoutAnotherRun(t *testing.T) {
 	require.Contains(t, o.text, "interrupted")
 }
 
-func TestKeyThatIsSetAtBootDecidesTheTriggerOnlyIfItIsTheLock(t *testing.T) {
+func TestKeyThatIsSetAtBootIsOnlyListed(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
 	o, report := (&forking{forks: true, Program: func(p *guesttest.Process) {
@@ -204,7 +204,7 @@ func TestKeyThatIsSetAtBootDecidesTheTriggerOnlyIfItIsTheLock(t *testing.T) {
 	o.requireBug(t, rules.ReleasesForeignLock, "plain delete")
 	require.Contains(t, report.Program, "trigger=request")
 
-	o, report = (&forking{forks: true, Program: func(p *guesttest.Process) {
+	o, _ = (&forking{forks: true, Program: func(p *guesttest.Process) {
 		if p.Redis("SET", recipe.Key, p.Name(), "NX") != "OK" { // Only one copy serves.
 			return
 		}
@@ -215,8 +215,8 @@ func TestKeyThatIsSetAtBootDecidesTheTriggerOnlyIfItIsTheLock(t *testing.T) {
 			return http.StatusOK
 		})
 	}}).test(t, pauses, "POST /pay")
-	require.Contains(t, o.Lock.Keys, recipe.Key)
-	require.NotContains(t, report.Program, "trigger")
+	require.Equal(t, []string{"seen"}, o.Lock.Keys)
+	require.Contains(t, o.text, "the key lock:doc: it is taken only at start-up")
 }
 
 func TestServiceThatGivesUpItsLockAtStartUpIsFound(t *testing.T) {
@@ -233,6 +233,6 @@ func TestServiceThatGivesUpItsLockAtStartUpIsFound(t *testing.T) {
 		}}).test(t, explore.Options{}, "POST /pay")
 		return o
 	}
-	require.Contains(t, pinging(true).rules(rules.Error), "works-without-lock")
+	require.Contains(t, pinging(true).rules(rules.Warning), "works-without-lock")
 	require.Equal(t, testreport.Pass, pinging(false).Status)
 }

@@ -69,7 +69,8 @@ func TestOnlyATellingCrashIsMentioned(t *testing.T) {
 	}}.Run)
 	text, _ := o.brief(t)
 	require.NotNil(t, o.Crash)
-	require.NotContains(t, text, "crash")
+	require.NotContains(t, text, "crashed after")
+	require.Contains(t, text, "warning[fails-under-contention]")
 
 	text, _ = test(t, recipe.Job{Retries: 3, Work: func(p *guesttest.Process) {
 		if p.Redis("INCR", "turn") == "2" {
@@ -77,17 +78,6 @@ func TestOnlyATellingCrashIsMentioned(t *testing.T) {
 		}
 	}}.Run).brief(t)
 	require.Contains(t, text, "crashed after it had acquired the lock")
-}
-
-func TestWriteAfterTheReleaseIsNotPassedOverInSilence(t *testing.T) {
-	thorough.Only(t)
-	t.Parallel()
-	set := func(value string) func(*guesttest.Process) {
-		return func(p *guesttest.Process) { p.Redis("SET", "status", value) }
-	}
-	require.Contains(t, test(t, recipe.Job{Work: set("busy"), After: func(p *guesttest.Process) { p.Redis("SET", "status", "idle") }}.Run).text,
-		"the writes to status outside the lock")
-	require.NotContains(t, test(t, recipe.Job{Work: set("busy")}.Run).text, "outside the lock")
 }
 
 func TestBugComesBeforeTheBudgetThatRanOut(t *testing.T) {

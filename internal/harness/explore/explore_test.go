@@ -81,9 +81,21 @@ func (o outcome) fault(t *testing.T, id string) testreport.Fault {
 func (o outcome) requireBug(t *testing.T, rule, comment string) {
 	require.Equal(t, testreport.Fail, o.Status)
 	require.Equal(t, []string{rule}, o.rules(rules.Error))
-	source, err := os.ReadFile(o.Findings[0].File)
+	o.requireLine(t, rule, comment)
+}
+
+// requireWarning requires a pass with a warning, first at the line with a comment.
+func (o outcome) requireWarning(t *testing.T, rule, comment string) {
+	require.Equal(t, testreport.Pass, o.Status)
+	require.Contains(t, o.rules(rules.Warning), rule)
+	o.requireLine(t, rule, comment)
+}
+
+func (o outcome) requireLine(t *testing.T, rule, comment string) {
+	f := o.Findings[slices.IndexFunc(o.Findings, func(f testreport.Finding) bool { return f.Rule == rule })]
+	source, err := os.ReadFile(f.File)
 	require.NoError(t, err)
-	require.Contains(t, strings.Split(string(source), "\n")[o.Findings[0].Line-1], comment)
+	require.Contains(t, strings.Split(string(source), "\n")[f.Line-1], comment)
 }
 
 func TestCorrectRecipesPass(t *testing.T) {

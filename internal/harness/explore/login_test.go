@@ -165,7 +165,9 @@ func TestCallersWhoNeverMeetCannotPass(t *testing.T) {
 	ownLock := func(p *guesttest.Process) {
 		p.Serve(":80", func(request string) int {
 			key := "lock:" + strings.TrimPrefix(request, "POST /pay/")
-			p.Redis("SET", key, 1, "NX", "EX", 10)
+			if p.Redis("SET", key, 1, "NX", "EX", 10) != "OK" {
+				return http.StatusConflict
+			}
 			p.Redis("INCR", "paid")
 			p.Redis("DEL", key)
 			return http.StatusOK

@@ -13,34 +13,35 @@ import (
 
 // describeFindings minimizes the example of each finding and writes its timeline. It reports false if an
 // interruption has left some as they were found.
-func (t *testbed) describeFindings(report *findings.Report) (finished bool) {
-	w := t.newWorker()
+func (s *session) describeFindings(found discover.Result, report *findings.Report) (finished bool) {
+	w := (&testbed{s, found.Profile}).newWorker()
 	defer w.runner.Close()
 	for _, f := range report.Findings {
-		t.announce(f)
+		s.announce(f)
 	}
 	if len(report.Findings) > 0 {
-		t.enter(Minimizing)
+		s.enter(Minimizing)
 	}
-	w.minimizeFindings(report)
+	w.minimizeFindings(found, report)
 	for _, row := range report.Rows {
-		if row.Any() {
+		if w.Profile = found.ProfileOf(row.Case); row.Any() {
 			w.confirm(row.Case, report)
 		}
 	}
 	for i := range report.Findings {
+		w.Profile = found.ProfileOf(report.Findings[i].Case)
 		w.describe(&report.Findings[i])
 	}
-	return t.ctx.Err() == nil
+	return s.ctx.Err() == nil
 }
 
-func (w *worker) minimizeFindings(report *findings.Report) {
+func (w *worker) minimizeFindings(found discover.Result, report *findings.Report) {
 	if runtime, ok := w.Program.Runtime.(guest.Inferring); ok {
 		defer runtime.UseTrueClocks()()
 	}
 	for i := range report.Findings {
 		f := &report.Findings[i]
-		if !w.repeat(f, f.Case, report) {
+		if w.Profile = found.ProfileOf(f.Case); !w.repeat(f, f.Case, report) {
 			continue
 		}
 		experiment.Minimize(f.Case, func(c runner.Case) bool {
@@ -90,7 +91,8 @@ func (w *worker) describe(f *findings.Finding) {
 	}
 	r, v := f.Seen.Run, f.Seen.Violation
 	f.Case, f.Detail, f.Fix, f.Timeline, f.Seen = r.Case, v.Detail+discover.MissedIn(r), v.Fix, findings.Timeline(r, v), nil
-	if stack := findings.Locate(r, w.Solo, rules.Violation{Request: v.Related}); len(stack) > 0 && stack[0] != f.Site() {
+	f.Race = findings.RaceOf(r, w.SoloRuns(), v)
+	if stack := findings.Locate(r, w.SoloRuns(), rules.Violation{Request: v.Related, Related: v.Request, Race: v.Race}); len(stack) > 0 && stack[0] != f.Site() {
 		f.Related = &findings.Related{Site: stack[0], Role: v.Relation}
 	}
 	if f.Fix == "" && w.Solo != nil && len(w.Solo.Holds) > 0 {
@@ -113,7 +115,7 @@ func (w *worker) confirm(c runner.Case, report *findings.Report) {
 func (w *worker) reproduce(f *findings.Finding, c runner.Case) *findings.Occurrence {
 	if r := w.runner.Examine(&w.Target, c, runner.MaxEvents); r.Err == nil {
 		for _, v := range rules.Explain(r.Run, judge.Judge(r.Run)) {
-			if v.Level == f.Level && f.Same(&findings.Finding{Rule: v.Rule.Name, Stack: findings.Locate(r, w.Solo, v)}) {
+			if v.Level == f.Level && v.Limit == f.Limit && f.Same(&findings.Finding{Rule: v.Rule.Name, Stack: findings.Locate(r, w.SoloRuns(), v)}) {
 				return &findings.Occurrence{Run: r, Violation: v}
 			}
 		}
@@ -121,11 +123,16 @@ func (w *worker) reproduce(f *findings.Finding, c runner.Case) *findings.Occurre
 	return nil
 }
 
-// dropOne drops the first fault that a case does not need, or else its last client.
+// dropOne drops the first fault that a case does not need, or else its last hold-back, or its last client.
 func dropOne(c runner.Case, try func(runner.Case) bool) {
 	for i := range c.Faults {
 		without := c
 		if without.Faults = experiment.Without(c.Faults, i); try(without) {
+			return
+		}
+	}
+	if without := c; len(c.HoldBacks) > 0 {
+		if without.HoldBacks = c.HoldBacks[:len(c.HoldBacks)-1]; try(without) {
 			return
 		}
 	}

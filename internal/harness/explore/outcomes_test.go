@@ -104,7 +104,7 @@ func TestHarmThroughABugIsNoLimit(t *testing.T) {
 	buggy := counter{lock: "lock", data: "geofence:count", unit: time.Second, bug: "own key"}
 	o := test(t, buggy.run)
 	require.Contains(t, o.Findings[0].Detail, "locks lock:c2")
-	require.Equal(t, "the write", o.Findings[0].Related.Role)
+	require.Equal(t, "lost-update", o.Findings[0].Rule)
 	require.True(t, o.fault(t, "contention").ThroughBug)
 	require.Zero(t, o.fault(t, "contention").Row)
 
@@ -167,11 +167,11 @@ func TestFirstValueOfACounterIsNoLock(t *testing.T) {
 			}
 		}
 	}
-	require.Equal(t, []string{"extra-writes"}, test(t, sell(false)).rules(rules.Error))
+	require.Equal(t, []string{"not-serializable"}, test(t, sell(false)).rules(rules.Error))
 	require.Equal(t, testreport.Pass, test(t, sell(true)).Status)
 }
 
-func TestNameBreaksTheTieBetweenAForgottenReleaseAndARecord(t *testing.T) {
+func TestKeyThatStaysForEverGetsAWarningByAnyName(t *testing.T) {
 	t.Parallel()
 	claims := func(key string) guesttest.Program {
 		return func(p proc) {
@@ -180,9 +180,11 @@ func TestNameBreaksTheTieBetweenAForgottenReleaseAndARecord(t *testing.T) {
 			}
 		}
 	}
-	require.Equal(t, []string{"never-expires"}, test(t, claims("report:lock")).rules(rules.Error))
-	for _, key := range []string{"released:v7", "leaderboard:seeded", "unlocked:badge"} {
+	named := test(t, claims("report"), func(t *runner.Target) { t.Program.Lock = evidence.Patterns{"report"} })
+	require.Equal(t, []string{"never-expires"}, named.rules(rules.Error))
+	for _, key := range []string{"report:lock", "leaderboard:seeded"} {
 		record := test(t, claims(key))
+		require.Equal(t, []string{"never-expires"}, record.rules(rules.Warning), key)
 		require.Equal(t, testreport.Pass, record.Status, key)
 		require.Contains(t, record.text, "the key "+key+": it makes a rival skip its work")
 	}

@@ -41,7 +41,7 @@ func TestWriteThatARefusedRivalMakesIsNotProtected(t *testing.T) {
 	o := testWith(t, "everyday", leader(false))
 	require.Equal(t, []string{"ticks"}, o.Lock.Data)
 	require.Equal(t, testreport.Pass, o.Status)
-	require.Contains(t, testWith(t, "everyday", leader(true)).rules(rules.Error), "works-without-lock", "it omits nothing")
+	require.Contains(t, testWith(t, "everyday", leader(true)).rules(rules.Warning), "works-without-lock", "it omits nothing")
 }
 
 func TestLeadersRecordOfItselfIsNotProtected(t *testing.T) {

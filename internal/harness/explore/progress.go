@@ -13,8 +13,9 @@ import (
 
 // The phases that follow those of the discovery.
 const (
-	Injecting  discover.Phase = "injecting faults"
-	Minimizing discover.Phase = "minimizing the findings"
+	Interleaving discover.Phase = "interleaving the operations"
+	Injecting    discover.Phase = "injecting faults"
+	Minimizing   discover.Phase = "minimizing the findings"
 )
 
 func (s *session) enter(phase discover.Phase) {
@@ -25,8 +26,8 @@ func (s *session) enter(phase discover.Phase) {
 
 // noteFinding adds a violation to the current experiment, and announces a bug the first time that it shows.
 func (w *worker) noteFinding(r *runner.Run, v rules.Violation) {
-	f := findings.Finding{Rule: v.Rule.Name, Level: v.Level, Verdict: v.Verdict, Lint: v.Lint, Mechanism: v.Mechanism,
-		Stack: findings.Locate(r, w.Solo, v), Example: findings.Example{Case: r.Case, Order: w.order}, Seen: &findings.Occurrence{Run: r, Violation: v}}
+	f := findings.Finding{Rule: v.Rule.Name, Level: v.Level, Verdict: v.Verdict, Lint: v.Lint, Mechanism: v.Mechanism, Limit: v.Limit,
+		Stack: findings.Locate(r, w.SoloRuns(), v), Example: findings.Example{Case: r.Case, Order: w.order}, Seen: &findings.Occurrence{Run: r, Violation: v}}
 	w.result.AddFinding(f)
 	if !w.FailFast { // That discards the experiments behind the first bug, so only its report says what to announce.
 		w.announce(f)
@@ -46,7 +47,7 @@ func (s *session) announce(f findings.Finding) {
 }
 
 func (s *session) isBug(f findings.Finding) bool {
-	return f.Level == rules.Error && !slices.Contains(s.Allow, f.Rule)
+	return f.Level == rules.Error && !f.Limit && !slices.Contains(s.Allow, f.Rule)
 }
 
 // failsFast reports whether a test has to end with what a report holds.

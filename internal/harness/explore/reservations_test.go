@@ -46,7 +46,7 @@ func TestReservationNeedsCallersWhoAreDifferentUsers(t *testing.T) {
 	o := testWith(t, experiment.Everyday, holdsSeat(true), several)
 	require.Equal(t, testreport.Pass, o.Status, o.text)
 	require.Contains(t, o.text, "other requests that conflict with these")
-	testWith(t, experiment.Everyday, holdsSeat(false), several).requireBug(t, "works-without-lock", "pays")
+	testWith(t, experiment.Everyday, holdsSeat(false), several).requireWarning(t, "works-without-lock", "pays")
 }
 
 // The sweeper's tick falls into a request, and it finds something to do only while a seat is held.

@@ -99,8 +99,8 @@ func TestRequestsGoToTheListenerThatKnowsThem(t *testing.T) {
 		}
 		status, conn := "404", metrics.Accept()
 		if conn == nil {
-			status, conn = "200", api.Accept()
-			recipe.Job{Release: plainDelete}.Run(p)
+			status, conn = "409", api.Accept()
+			recipe.Job{Release: plainDelete, After: func(proc) { status = "200" }}.Run(p)
 		}
 		require.NoError(t, conn.Write([]byte("HTTP/1.1 "+status+"\r\nContent-Length: 0\r\n\r\n"), guest.Caller{}))
 	}, requesting("POST /pay"))

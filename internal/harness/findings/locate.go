@@ -28,27 +28,39 @@ func callsOf(log *evidence.Log) []call {
 	return calls
 }
 
-// skipWrappers drops the innermost frames that a call shares with calls for
-// another purpose from elsewhere, such as a helper that sends every command.
+// sharedFrames returns how many of their innermost frames two stacks have in common.
+func sharedFrames(a, b []guest.Site) (n int) {
+	for n < min(len(a), len(b)) && a[n] == b[n] {
+		n++
+	}
+	return n
+}
+
+// skipWrappers drops the innermost frames that a call shares with calls for another purpose from elsewhere, such as a helper
+// that sends every command. With them go the helpers of the same file that other files call from several places.
 func skipWrappers(c call, others []call) []guest.Site {
-	skip := 0
+	skip, common := 0, 0
 	for _, other := range others {
-		shared := 0
-		for shared < min(len(c.stack), len(other.stack)) && c.stack[shared] == other.stack[shared] {
-			shared++
+		shared := sharedFrames(c.stack, other.stack)
+		if shared == len(c.stack) {
+			continue
 		}
 		// One line can have several purposes, as the call of a library does.
 		alsoFromHere := func(x call) bool { return x.purpose == other.purpose && slices.Equal(x.stack, c.stack) }
-		if shared > skip && shared < len(c.stack) && other.purpose != c.purpose && !slices.ContainsFunc(others, alsoFromHere) {
+		if shared > skip && other.purpose != c.purpose && !slices.ContainsFunc(others, alsoFromHere) {
 			skip = shared
 		}
+		common = max(common, shared)
+	}
+	if outside := slices.IndexFunc(c.stack, func(s guest.Site) bool { return s.File != c.stack[0].File }); 0 < skip && outside <= common {
+		skip = max(skip, outside)
 	}
 	return c.stack[skip:]
 }
 
-// Locate returns the user's code behind a violation, the line to blame first. Usual is a run with more of the
-// program's calls, or nil.
-func Locate(r, usual *runner.Run, v rules.Violation) []guest.Site {
+// Locate returns the user's code behind a violation, the line to blame first. Usual holds runs with more of the
+// program's calls.
+func Locate(r *runner.Run, usual []*runner.Run, v rules.Violation) []guest.Site {
 	var blamed call
 	switch {
 	case v.Request != nil && len(v.Request.Caller.Stack) > 0:
@@ -63,8 +75,14 @@ func Locate(r, usual *runner.Run, v rules.Violation) []guest.Site {
 		}
 	}
 	others := callsOf(r.Log)
-	if usual != nil {
-		others = append(others, callsOf(usual.Log)...)
+	for _, other := range usual {
+		others = append(others, callsOf(other.Log)...)
 	}
-	return skipWrappers(blamed, others)
+	stack := skipWrappers(blamed, others)
+	if v.Race != nil && v.Request != nil && v.Related != nil && v.Related.Shape == v.Request.Shape { // Two callers of one helper disagree.
+		if own := blamed.stack[sharedFrames(blamed.stack, v.Related.Caller.Stack):]; 0 < len(own) && len(own) < len(stack) {
+			return own
+		}
+	}
+	return stack
 }

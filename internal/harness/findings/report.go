@@ -23,6 +23,9 @@ type Report struct {
 	Planner int `json:",omitempty"`
 	// Program is the program's name in a script, with the options that discovery chose.
 	Program string
+	// Roles holds the same for each [runner.Target.Role], and Operations the requests that were raced.
+	Roles      []string `json:",omitempty"`
+	Operations []string `json:",omitempty"`
 	// WantedServer names a database that the program needs and the target lacks, or is "".
 	WantedServer string `json:"-"`
 	// Fingerprint identifies what the program did when it ran alone.
@@ -35,6 +38,8 @@ type Report struct {
 	Gaps  []runner.Gap
 	// Runs counts the judged runs, and Incomplete those that did not finish.
 	Runs, Incomplete int
+	// Interleavings counts those of them in which two operations were interleaved.
+	Interleavings int `json:",omitempty"`
 	// Guarded means that the store was seen to refuse a stale write.
 	Guarded bool
 	// GuardFailed means that the store was also seen to accept one, so Guarded proves nothing.
@@ -46,7 +51,7 @@ type Report struct {
 }
 
 // PlannerVersion is raised when the checks or the numbering of the experiments change.
-const PlannerVersion = 6
+const PlannerVersion = 7
 
 // Lock describes the lock under test. Keys and Data hold one key of each family.
 type Lock struct {
@@ -58,6 +63,15 @@ type Lock struct {
 	Ignored []string `json:"ignored,omitempty"`
 	// Once holds the patterns of the effects that must not repeat.
 	Once []string `json:"once,omitempty"`
+}
+
+// Join adds the lock of another operation.
+func (l *Lock) Join(other Lock) {
+	join := func(keys, more []string) []string {
+		return slices.Concat(keys, slices.DeleteFunc(slices.Clone(more), func(key string) bool { return slices.Contains(keys, key) }))
+	}
+	l.Keys, l.Data, l.Ignored = join(l.Keys, other.Keys), join(l.Data, other.Data), join(l.Ignored, other.Ignored)
+	l.TTL, l.Inferred, l.Once = max(l.TTL, other.TTL), l.Inferred || other.Inferred, join(l.Once, other.Once)
 }
 
 // Example is a run that shows something.
@@ -83,6 +97,10 @@ type Finding struct {
 	Related  *Related `json:",omitempty"`
 	Detail   string
 	Timeline []Step
+	// Race is the evidence of a wrong outcome, or nil.
+	Race *Race `json:",omitempty"`
+	// Limit is that of its [rules.Violation].
+	Limit bool `json:",omitempty"`
 	// Fix replaces the rule's usual remedy, unless it is empty.
 	Fix string `json:",omitempty"`
 	Example
@@ -186,7 +204,7 @@ func (r *Report) Merge(other *Report) {
 			r.AddGap(runner.Gap{What: "some experiments", Blocking: true,
 				Reason: "the shards come from different releases of simrun, which test differently; run them all with one"})
 		}
-		r.Program, r.Lock, r.Planner = other.Program, other.Lock, other.Planner
+		r.Program, r.Lock, r.Planner, r.Roles, r.Operations = other.Program, other.Lock, other.Planner, other.Roles, other.Operations
 	}
 	for _, f := range other.Findings {
 		r.AddFinding(f)
@@ -201,6 +219,7 @@ func (r *Report) Merge(other *Report) {
 		r.AddGap(gap)
 	}
 	r.Runs, r.Incomplete = r.Runs+other.Runs, r.Incomplete+other.Incomplete
+	r.Interleavings += other.Interleavings
 	r.GuardFailed = r.GuardFailed || other.GuardFailed
 	r.Guarded, r.Stuck, r.Recovery = r.Guarded || other.Guarded, r.Stuck || other.Stuck, max(r.Recovery, other.Recovery)
 }
@@ -208,9 +227,28 @@ func (r *Report) Merge(other *Report) {
 func (r *Report) AddFinding(f Finding) {
 	if i := slices.IndexFunc(r.Findings, func(known Finding) bool { return known.Same(&f) }); i < 0 {
 		r.Findings = append(r.Findings, f)
-	} else if known := &r.Findings[i]; f.Level == known.Level && f.Order < known.Order || f.Level == rules.Error && known.Level == rules.Warning {
+	} else if known := &r.Findings[i]; cmp.Or(known.weight()-f.weight(), f.Order-known.Order) < 0 {
 		r.Findings[i] = f
 	}
+}
+
+// weight is higher for a bug than for a limit of the design that fails the test, and lowest for a warning.
+func (f *Finding) weight() int {
+	switch {
+	case f.Level == rules.Warning:
+		return 0
+	case f.Limit:
+		return 1
+	}
+	return 2
+}
+
+// ProgramOf returns the name of the program that a case of the report runs.
+func (r *Report) ProgramOf(c runner.Case) string {
+	if c.Role > 0 && c.Role <= len(r.Roles) {
+		return r.Roles[c.Role-1]
+	}
+	return r.Program
 }
 
 func (r *Report) AddRow(row Row) {

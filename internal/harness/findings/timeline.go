@@ -18,12 +18,12 @@ import (
 
 func exchangeEntries(r *runner.Run) []entry {
 	var entries []entry
-	for i, x := range r.Exchanges {
+	for _, x := range r.Exchanges {
 		label := x.Text
 		switch {
 		case x.Retry:
 			label += " (retry)"
-		case slices.ContainsFunc(r.Exchanges[:i], func(y *evidence.Exchange) bool { return y.Client == x.Client && y.Position == x.Position }):
+		case x.Visitor > 0:
 			label += " (second caller)"
 		}
 		entries = append(entries, entry{Step{At: x.Sent.At, Who: x.Client, Text: "receives " + label}, x.Sent.Seq, label})
@@ -120,7 +120,7 @@ func requestEntries(r *runner.Run, v rules.Violation) []entry {
 			return next.Client == q.Client && next.Shape == q.Shape && next.Sent.At == q.Received.At
 		})
 		named := slices.ContainsFunc(v.Keys, func(key string) bool { return runner.Touches(q, key) })
-		if q != v.Request && q != v.Related && (repeated || !named && !r.IsLockRequest(q) && !r.Protects(q) && !informsWrite(r, q)) {
+		if q != v.Request && q != v.Related && q.HeldBack == 0 && (repeated || !named && !r.IsLockRequest(q) && !r.Protects(q) && !informsWrite(r, q)) {
 			continue
 		}
 		at, outcome := q.Executed, q.Reply
@@ -128,6 +128,9 @@ func requestEntries(r *runner.Run, v rules.Violation) []entry {
 			at, outcome = q.Sent, "no reply"
 		} else if q.Abandoned.Happened() {
 			outcome += " (reply lost)"
+		}
+		if q.HeldBack > 0 {
+			outcome += " (reply " + rules.Duration(q.HeldBack) + " late)"
 		}
 		if severalServers {
 			outcome += " on " + q.Server

@@ -27,22 +27,22 @@ func (BrokenInvariant) Verdict() Verdict { return Damage }
 func (FailedCheck) Verdict() Verdict { return Damage }
 
 func (c *court) judgeChecks() {
-	for _, invariant := range c.BrokenInvariants {
-		blame := Bug
-		if c.losesCommits() {
-			blame = Limit
+	// What the user requires fails the test even if it is a limit of the design, unless a server has lost the data.
+	byDesign := func(h Harm) bool { return h.Blame == Limit && (is[Overlap](h) || h.damagesData()) }
+	add := func(fact Fact, lost bool, at evidence.Moment) {
+		harm := Harm{Fact: fact, Blame: Bug, At: at, Required: !lost}
+		if lost || c.harms.has(byDesign) && !c.harms.hasBug(anyHarm) {
+			harm.Blame = Limit
 		}
-		c.add(BrokenInvariant{invariant}, blame, invariant.Moment)
+		c.harms = append(c.harms, harm)
+	}
+	for _, invariant := range c.BrokenInvariants {
+		add(BrokenInvariant{invariant}, c.losesCommits(), invariant.Moment)
 	}
 	for _, p := range c.Checks {
-		if p.Exit.Code == 0 || c.WhyUnchecked(p) != "" {
-			continue
+		if p.Exit.Code != 0 && c.WhyUnchecked(p) == "" {
+			add(FailedCheck{p, c.lastCheckedWrite()}, c.losesCheckedData() || c.losesCommits(), p.Ended)
 		}
-		blame := Bug
-		if c.losesCheckedData() || c.losesCommits() {
-			blame = Limit
-		}
-		c.add(FailedCheck{p, c.lastCheckedWrite()}, blame, p.Ended)
 	}
 }
 

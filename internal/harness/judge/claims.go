@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
 )
 
 // claims returns the claims of a run on lock keys.
@@ -13,7 +14,7 @@ func (r *Reference) claims(log *evidence.Log) []*evidence.Claim {
 	var claims []*evidence.Claim
 	for _, q := range log.Requests {
 		for _, e := range q.Effects {
-			if e.Kind == evidence.Grant && !e.Claim.Auxiliary && r.Locks.Match(e.Key) {
+			if e.Kind == evidence.Grant && !e.Claim.Auxiliary && r.Spec.Locks.Match(e.Key) {
 				claims = append(claims, e.Claim)
 			}
 		}
@@ -76,7 +77,7 @@ func (r *Reference) stranded(log *evidence.Log, end, usual time.Duration) []*evi
 	}
 	writes := r.writes(log)
 	return slices.DeleteFunc(slices.Clone(left), func(c *evidence.Claim) bool {
-		worked := slices.ContainsFunc(writes, func(w Write) bool {
+		worked := slices.ContainsFunc(writes, func(w outcome.Write) bool {
 			return w.Request.Client == c.Client() && c.Request.Sent.Before(w.Request.Sent) && w.Request.Sent.At <= c.Expires
 		})
 		return worked || isMinority(c, left, claims)
@@ -202,7 +203,7 @@ func (r *Reference) deadlocks(log *evidence.Log, end time.Duration) []Deadlock {
 
 // worksBetween reports whether the client of a request writes after it and before a time.
 func (r *Reference) worksBetween(log *evidence.Log, from *evidence.Request, to time.Duration) bool {
-	return slices.ContainsFunc(r.writes(log), func(w Write) bool {
+	return slices.ContainsFunc(r.writes(log), func(w outcome.Write) bool {
 		return w.Request.Client == from.Client && from.Sent.Before(w.Request.Sent) && w.Request.Sent.At < to
 	})
 }

@@ -54,7 +54,7 @@ func (run *Run) ReissuedToken() (first, second *evidence.Request) {
 
 // servesAsToken reports whether a request's number comes with the lock, or goes into a later protected write.
 func (run *Run) servesAsToken(draw *evidence.Request) bool {
-	grantsLock := func(e evidence.Effect) bool { return e.Kind == evidence.Grant && run.Locks.Match(e.Key) }
+	grantsLock := func(e evidence.Effect) bool { return e.Kind == evidence.Grant && run.Spec.Locks.Match(e.Key) }
 	return slices.ContainsFunc(draw.Effects, grantsLock) || slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool {
 		return q.Client == draw.Client && draw.Received.Before(q.Sent) && run.Protects(q) && Carries(q, draw.Token.Value)
 	})

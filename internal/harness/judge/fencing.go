@@ -54,7 +54,7 @@ func (run *Run) fencedOut() (writes []*evidence.Request) {
 		if q.Hold == nil || !run.isRefusedWrite(q) || !q.Hold.LiveAt(q.Executed) || run.seenRefused(q) || run.readsFirst(q) {
 			continue
 		}
-		if !run.lockTaken() && !slices.ContainsFunc(run.Requests, func(other *evidence.Request) bool { return isEarlierAttempt(other, q) }) {
+		if !run.concerning(q.Executed.At, run.holdersBefore(q.Hold)...).lockTaken() && !slices.ContainsFunc(run.Requests, func(other *evidence.Request) bool { return isEarlierAttempt(other, q) }) {
 			writes = append(writes, q)
 		}
 	}
@@ -116,4 +116,14 @@ func (run *Run) DrawsBefore(h *evidence.Hold) (draws []Draw) {
 		}
 	}
 	return draws
+}
+
+// holdersBefore returns the client of a hold, and those who have asked for its lock before it was over.
+func (run *Run) holdersBefore(h *evidence.Hold) (clients []string) {
+	for _, other := range run.Holds {
+		if other.Lock == h.Lock && other.Attempted.Before(h.To) {
+			clients = append(clients, other.Client)
+		}
+	}
+	return clients
 }

@@ -1,18 +1,24 @@
-// Package judge decides what harm a run of a program has done, and whose fault that is. It needs no
-// marker and no name: it compares what the servers did with what the program believed, and a run with
-// what the program does alone, in series or without the fault.
+// Package judge decides what harm a run of a program has done, and whose fault that is. It needs no marker and no name.
+// A run is in error if it breaks one of five properties, and for nothing else:
 //
-// [Judge] is the only place that tells a bug from a limit of the design. Package explore chooses the
+//	outcome    protected data, external effects and the kinds of response equal those of some serial order
+//	exclusion  no two exclusive holds overlap, and nobody acts as the holder who could know better
+//	ownership  nobody removes or renews another live holder's claim
+//	progress   once the faults have healed, the work of the control happens again
+//	the user's own checks and invariants hold, and what must happen once does
+//
+// [Judge] is the only place that tells a bug from a limit of the design. Package plan chooses the
 // runs, and package rules gives each harm its name, its line and its fix.
 package judge
 
 import (
 	"slices"
+	"time"
 
 	"locksim/internal/harness/evidence"
 )
 
-// Verdict is one of the four properties that every run is judged by.
+// Verdict is one of the four that every run gets.
 type Verdict string
 
 // The verdicts, as in package check.
@@ -54,50 +60,71 @@ type Harm struct {
 	At evidence.Moment
 	// Follows means that it is the consequence of another bug in the run, and no bug of its own.
 	Follows bool
+	// Required means that it fails the test whoever is to blame, because the user has said what must hold.
+	Required bool
+	// Delay is how long a holder has to be held up for it, if that is so long that it is no error. Otherwise it is 0.
+	Delay time.Duration
 }
 
 // IsFinding reports whether the user has to hear of a harm as of a possible bug. An overlap that the requests
 // cannot prove is none, and leaves its run untested.
 func (h Harm) IsFinding() bool {
-	return !h.Follows && (h.Blame == Bug || h.Blame == Unknown && !is[Overlap](h))
+	return !h.Follows && (h.Blame == Bug || h.Required || h.Blame == Unknown && !is[Overlap](h))
 }
 
 // Harms are those of one run.
 type Harms []Harm
 
-// Judge returns the harms of a run.
+// Judge returns the harms of a run. Each may be the consequence of those before it.
 func Judge(run *Run) Harms {
-	c := &court{Run: run, stale: slices.Clone(run.Damage)}
-	// These stand for themselves.
-	c.judgeInterference()
+	c := &court{Run: run}
+	for _, property := range []func(){c.judgeOwnership, c.judgeProgress, c.judgeExclusion, c.judgeData, c.judgeRequirements} {
+		property()
+	}
+	for i, h := range c.harms {
+		if h.Blame == Bug && h.Verdict() != Progress {
+			c.harms[i].Delay = run.delayBefore(h.At)
+		}
+	}
+	return c.harms
+}
+
+func (c *court) judgeOwnership() { c.judgeInterference() }
+
+func (c *court) judgeExclusion() {
 	c.judgeSharedSessions()
 	c.judgeWorkWithoutLock()
 	c.judgeStaleHolders()
 	c.judgeEarlyTakeovers()
-	c.judgeLostUpdates()
-	c.judgeExtraWork()
-	c.judgeChecks()
-	c.judgeLostCommits()
+	c.judgeOverlaps()
+}
+
+func (c *court) judgeProgress() {
 	c.judgeFencing()
 	c.judgeLeftovers()
 	c.judgeWaits()
 	c.judgeRecovery()
-	c.judgeRate()
 	c.judgeStray()
-	// These may follow from what comes before them.
-	c.judgeOverlaps()
+}
+
+// judgeData is the outcome property.
+func (c *court) judgeData() {
+	c.judgeLostCommits()
+	c.judgeOutcome()
 	c.judgeStaleWrites()
-	c.judgeAcceptance()
+	c.judgeRate()
+	c.judgeFailures()
+}
+
+func (c *court) judgeRequirements() {
+	c.judgeChecks()
 	c.judgeRepeats()
-	return c.harms
 }
 
 // court is a run while it is judged.
 type court struct {
 	*Run
 	harms Harms
-	// stale holds the protected writes that have replaced a newer value.
-	stale []*evidence.Request
 }
 
 func (c *court) add(fact Fact, blame Blame, at evidence.Moment) {
@@ -112,6 +139,8 @@ func (c *court) addUnlessCaused(fact Fact, blame Blame, at evidence.Moment, caus
 	}
 	c.add(fact, blame, at)
 }
+
+func (harms Harms) has(matches func(Harm) bool) bool { return slices.ContainsFunc(harms, matches) }
 
 func (harms Harms) hasBug(matches func(Harm) bool) bool {
 	return slices.ContainsFunc(harms, func(h Harm) bool { return h.Blame == Bug && matches(h) })
@@ -131,9 +160,9 @@ func (harms Harms) TwoHolders() bool { return slices.ContainsFunc(harms, is[Over
 func (harms Harms) Damaged() bool { return slices.ContainsFunc(harms, Harm.damagesData) }
 
 func (h Harm) damagesData() bool {
-	switch fact := h.Fact.(type) {
-	case LostUpdate:
-		return fact.Protected
+	switch h.Fact.(type) {
+	case NotSerializable, LostUpdate:
+		return h.Blame != Unknown
 	case StaleWrite, LostCommit, BrokenInvariant, FailedCheck:
 		return true
 	}
@@ -146,7 +175,7 @@ func (harms Harms) Repeated() bool { return slices.ContainsFunc(harms, Harm.repe
 func (h Harm) repeatsDeclaredEffect() bool {
 	switch fact := h.Fact.(type) {
 	case Repeat:
-		return fact.Declared
+		return true
 	case Overwork:
 		return fact.Declared
 	}

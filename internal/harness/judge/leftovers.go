@@ -61,40 +61,44 @@ func (Leftover) Verdict() Verdict { return Progress }
 func (c *court) judgeLeftovers() {
 	c.judgeOrphans()
 	c.judgeSkippedReleases()
-	if c.Faultless() {
-		c.judgeLoggedReleases()
-	}
-	if !c.undisturbed() {
-		return
+	c.judgeLoggedReleases()
+	// add leaves out what a fault of the claim's owner, or of the client that waits for it, may have caused.
+	add := func(l Leftover, blame Blame, shows *evidence.Request) {
+		if c.concerning(min(l.Claim.Expires, c.End), l.Claim.Client(), shows.Client).undisturbed() {
+			c.add(l, blame, shows.Executed)
+		}
 	}
 	unused := slices.DeleteFunc(c.stranded(c.Log, c.End, c.Work), c.triedToRelease)
 	for _, claim := range unused {
-		c.add(Leftover{Claim: claim, How: Unused}, Bug, claim.Request.Executed)
+		// A client may give up on a grant that comes late, and a reservation waits for another request.
+		if claim.Request.HeldBack <= Jitter && !c.reserves[claim.Request.Shape] {
+			add(Leftover{Claim: claim, How: Unused}, Bug, claim.Request)
+		}
 	}
 	for _, x := range c.selfWaits(c.Log) {
 		if !slices.Contains(unused, x.By) && !c.loggedAcquire(x.By) {
-			c.add(Leftover{Claim: x.By, How: Unnoticed, Request: x.Request}, Bug, x.Request.Executed)
+			add(Leftover{Claim: x.By, How: Unnoticed, Request: x.Request}, Bug, x.Request)
 		}
 	}
 	for _, x := range c.selfRefusals(c.Log, c.End) { // A throttle looks the same.
-		c.add(Leftover{Claim: x.By, How: Forgotten, Request: x.Request}, Unknown, x.Request.Executed)
+		add(Leftover{Claim: x.By, How: Forgotten, Request: x.Request}, Unknown, x.Request)
 	}
 	for _, x := range c.waitedOut(c.Log) {
-		switch {
+		switch waitedOut := (Leftover{Claim: x.By, How: WaitedOut, Request: x.Request}); {
 		case slices.Contains(unused, x.By) || c.triedToRelease(x.By):
 		case c.acquires[x.By.Request.Shape]: // The same code takes keys that it does release.
-			c.add(Leftover{Claim: x.By, How: WaitedOut, Request: x.Request}, Bug, x.Request.Executed)
+			add(waitedOut, Bug, x.Request)
 		case len(c.Markers) == 0: // Markers tell a release that fails from none. Without them, a rate limit looks the same.
-			c.add(Leftover{Claim: x.By, How: WaitedOut, Request: x.Request}, Unknown, x.Request.Executed)
+			add(waitedOut, Unknown, x.Request)
 		}
 	}
-	if len(c.Processes) > 1 {
-		return // Only a solo run is certain to last until the outermost unlock.
+	// Only a solo run is certain to last until the outermost unlock.
+	if len(c.Processes) == 1 && c.undisturbed() {
+		for _, release := range c.stacked(c.Log, c.End) {
+			c.add(Leftover{Claim: release.StillHeld, How: Stacked, Request: release}, Bug, c.endOfRun())
+		}
+		c.judgeRetakenLocks()
 	}
-	for _, release := range c.stacked(c.Log, c.End) {
-		c.add(Leftover{Claim: release.StillHeld, How: Stacked, Request: release}, Bug, c.endOfRun())
-	}
-	c.judgeRetakenLocks()
 }
 
 // judgeRetakenLocks finds the session locks that a program takes for every job and never gives up. No other copy ever works,
@@ -136,22 +140,23 @@ func (c *court) judgeOrphans() {
 // lock's server was within reach all along. But the TTL bounds the harm as it does after a crash, so a program may rely on it.
 func (c *court) judgeSkippedReleases() {
 	oneError := func(_ history.Event, a fault.Action) bool { return a.Kind == fault.KindErrorReply && a.Duration == 0 }
-	paused := len(c.Faults) == 2 && isPause(c.Faults[0]) && isPause(c.Faults[1])
-	if !paused && (len(c.Faults) != 1 || !c.onlyFaults(oneError)) {
-		return
-	}
-	began, healed := c.Faults[0].At, c.Faults[len(c.Faults)-1].At
 	for _, h := range c.Holds {
 		if !h.Granted || h.To.Happened() || h.Traits().LibraryRenews || h.Traits().OptionalRelease {
 			continue
 		}
+		view := c.concerning(min(h.Claims[0].Expires, c.End), h.Client)
+		paused := len(view.Faults) == 2 && isPause(view.Faults[0]) && isPause(view.Faults[1])
+		if !paused && (len(view.Faults) != 1 || !view.onlyFaults(oneError)) {
+			continue
+		}
+		began, healed := view.Faults[0].At, view.Faults[len(view.Faults)-1].At
 		claim, skipped := h.Claims[0], Leftover{Claim: h.Claims[0], How: Skipped}
 		if !c.acquires[claim.Request.Shape] || claim.Surrendered() || claim.TTL <= 2*c.Work {
 			continue
 		}
 		failed := slices.IndexFunc(c.Requests, func(q *evidence.Request) bool { return q.Hold == h && q.Failed && q.Sent.At >= began })
 		switch {
-		case paused && c.Faults[0].Who == h.Client && h.From.At <= began && claim.Expires-healed > 2*c.Work+claim.TTL/4:
+		case paused && view.Faults[0].Who == h.Client && h.From.At <= began && claim.Expires-healed > 2*c.Work+claim.TTL/4:
 		case !paused && failed >= 0 && !h.Concerns(c.Requests[failed]):
 			skipped.Request = c.Requests[failed]
 		default:
@@ -188,6 +193,9 @@ func (c *court) judgeLoggedReleases() {
 		// A release may finish in the background.
 		settled := c.Exited(h.Client).Happened() || c.End > h.To.At+idle
 		if h.Release == nil || h.Traits().OptionalRelease || !settled || !h.LiveAt(evidence.Moment{At: h.To.At + Grace, Seq: h.To.Seq}) {
+			continue
+		}
+		if !c.concerning(max(h.To.At, h.Done.At)+idle, h.Client).Faultless() {
 			continue
 		}
 		sent, effective := c.releaseRequest(h)

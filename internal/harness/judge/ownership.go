@@ -108,7 +108,7 @@ func (run *Run) takesOverStale(r *evidence.Request, e evidence.Effect) bool {
 		age += run.pauseBefore(set) + set.Executed.At - set.Sent.At
 	}
 	aged := age >= time.Second || run.Lease > 0 && age >= run.Lease/4
-	return slices.ContainsFunc(run.Faults, func(f history.Event) bool {
+	return slices.ContainsFunc(run.concerning(r.Executed.At, r.Client, e.Claim.Client()).Faults, func(f history.Event) bool {
 		return fault.Recorded(f.Value).Kind.AffectsClock() || aged && f.Who != r.Client && f.Peer != r.Client
 	})
 }
@@ -143,7 +143,7 @@ func (SharedSession) Verdict() Verdict { return Belief }
 
 func (c *court) judgeSharedSessions() {
 	for _, r := range c.Requests {
-		if c.Faultless() && adoptsForeignKey(r) { // After a fault, the second acquire may be a retry.
+		if adoptsForeignKey(r) && c.concerning(r.Executed.At, r.Client).Faultless() { // After a fault, the second acquire may be a retry.
 			c.add(SharedSession{r}, Bug, r.Executed)
 		}
 	}

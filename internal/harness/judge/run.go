@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -9,7 +10,9 @@ import (
 
 	"locksim/check"
 	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
 )
 
 // Baseline is what a program does when it runs alone and without faults.
@@ -24,13 +27,13 @@ type Baseline struct {
 	Work time.Duration
 	// Durable names the servers that keep their data through a crash.
 	Durable []string
-	// Protected says for the signature of each write whether the lock protects
-	// it. It also holds the [Writer] of each protected write.
+	// Protected says for the signature of each write whether only a holder makes
+	// it. It also holds the [Writer] of each such write.
 	Protected map[string]bool
-	// works holds the steps of each kind of hold; see [Baseline.LearnWork].
-	works []work
-	// RepeatsUnaided means that it repeats a declared effect even without a fault.
-	RepeatsUnaided bool
+	// works holds the writers of each kind of hold; see [Baseline.LearnWork].
+	works [][]string
+	// Records matches the keys that make a rival skip its work, and that neither expire nor are released.
+	Records evidence.Patterns
 	// Reference is what the outcome of a run is compared with.
 	Reference
 }
@@ -69,7 +72,9 @@ type Run struct {
 	// Quiet means that it ended because nothing was left to happen.
 	Quiet bool
 	// Damage holds the protected writes that package check has found stale, or to lose an update.
-	Damage []*evidence.Request
+	Damage []DamagingWrite
+	// Comparison is how its outcome compares with the serial ones; see [Run.Compare].
+	Comparison outcome.Comparison
 	// Staggered means that a client was held back on purpose until a key had expired.
 	Staggered bool
 
@@ -81,8 +86,13 @@ type Run struct {
 	// Assented is the same run in which its first [Stray] seems to succeed, or nil.
 	Assented *Run
 
-	// taken caches the answer of lockTaken.
-	taken *bool
+	// whole is nil unless the run is a view of that for some clients, the parties, until some time.
+	whole   *Run
+	parties []string
+	until   time.Duration
+	// taken caches the answers of takenFrom, and trace that of Trace.
+	taken map[*evidence.Hold]bool
+	trace *outcome.Trace
 }
 
 // NewRun returns a run that does not refer to the history. Damage is the verdict of package check on that.
@@ -94,7 +104,24 @@ func NewRun(log *evidence.Log, h *history.History, damage check.Damage, baseline
 		}
 	}
 	run.Damage = damagingWrites(run, damage.Events)
+	run.noteHarmfulHoldBacks()
 	return run
+}
+
+// noteHarmfulHoldBacks counts a reply that is held back as a fault, if its client has given up on it or has lost a lease meanwhile.
+func (run *Run) noteHarmfulHoldBacks() {
+	for _, q := range run.Requests {
+		lapses := func(h *evidence.Hold) bool {
+			return h.Client == q.Client && slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool {
+				return q.Sent.At < c.Expires && c.Expires <= max(q.Received.At, h.To.At) && !(c.Surrendered() && c.Ended.At < c.Expires)
+			})
+		}
+		if q.HeldBack > Jitter && (q.Abandoned.Happened() || slices.ContainsFunc(run.Holds, lapses)) {
+			delay := fault.Delay(q.Server, q.Client, q.HeldBack).String()
+			run.Faults = append(run.Faults, history.Event{At: q.Sent.At, Kind: history.Fault, Who: q.Server, Peer: q.Client, Value: delay})
+		}
+	}
+	slices.SortStableFunc(run.Faults, func(a, b history.Event) int { return cmp.Compare(a.At, b.At) })
 }
 
 // endOfRun is a moment after all others.

@@ -33,17 +33,19 @@ func (c *court) judgeWaits() {
 	for _, s := range c.stalls(c.Log, c.End) {
 		claim, length := s.By, s.To-s.From
 		killsOwner := func(e history.Event, a fault.Action) bool { return e.Who == claim.Client() && a.Kind == fault.KindKill }
-		missesRelease := claim.Surrendered() && length > claim.TTL/2 && c.undisturbed()
-		missesExpiry := claim.EndedBy == nil && length > MaxStall(claim.TTL) && !c.Faultless() && c.onlyFaults(killsOwner)
+		view := c.concerning(s.To, claim.Client(), s.Request.Client)
+		missesRelease := claim.Surrendered() && length > claim.TTL/2 && view.undisturbed()
+		missesExpiry := claim.EndedBy == nil && length > MaxStall(claim.TTL) && !view.Faultless() && view.onlyFaults(killsOwner)
 		if missesRelease || missesExpiry {
 			c.add(s, Bug, evidence.Moment{At: s.To, Seq: math.MaxInt32})
 		}
 	}
-	if !c.undisturbed() {
-		return
-	}
 	for _, d := range c.deadlocks(c.Log, c.End) {
-		c.add(d, Bug, cmp.Or(d[0].Request.Executed, d[0].Request.Blocked))
+		// A fault may be why one of them stays silent.
+		until := max(d[0].at().At, d[1].at().At) + idle
+		if c.concerning(until, d[0].Request.Client, d[1].Request.Client).undisturbed() {
+			c.add(d, Bug, cmp.Or(d[0].Request.Executed, d[0].Request.Blocked))
+		}
 	}
 }
 

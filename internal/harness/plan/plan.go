@@ -126,13 +126,13 @@ func (p *collector) addTimeout() {
 // addLaterHolder pauses c2 before each write that c1 has not made before it. A store that guards the creation
 // of the data need not guard its updates.
 func (p *collector) addLaterHolder() {
-	if p.Series == nil {
+	if p.InSeries == nil {
 		return
 	}
 	isNew := func(q *evidence.Request) bool {
-		return q.Hold != nil && p.Series.IsWork(q) && p.Solo.FirstLike(q) == nil
+		return q.Hold != nil && p.InSeries.IsWork(q) && p.Solo.FirstLike(q) == nil
 	}
-	scene := new(*p.Series)
+	scene := new(*p.InSeries)
 	scene.Case.Extra = true // The rival is a third copy.
 	for _, write := range distinct(p.Profile, scene, isNew) {
 		at := before(scene, write)

@@ -223,7 +223,7 @@ func (w *tester) tryRecovery(s recoveryCase, c runner.Case, bound int) *runner.R
 
 // challengeLaterHold sends rivals to a hold that begins after the recovery and outlasts its lease.
 func (w *tester) challengeLaterHold(s recoveryCase, r *runner.Run) {
-	for _, faultless := range []*runner.Run{w.Solo, w.Contended, cmp.Or(w.Series, w.Solo)} {
+	for _, faultless := range []*runner.Run{w.Solo, w.Contended, cmp.Or(w.InSeries, w.Solo)} {
 		if h, _ := faultless.FirstExposure(func(*evidence.Hold) bool { return true }); h != nil { // That needs no fault.
 			return
 		}

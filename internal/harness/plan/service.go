@@ -33,7 +33,7 @@ func (p *collector) addPauseAfterLogin(q *evidence.Request, pause fault.Action, 
 }
 
 // addSameProcess sends the requests twice to one copy, where their handlers share variables,
-// connections and a process ID. The second arrives at each of the given requests of the first.
+// connections and a process ID. The second arrives at once, or while the first is paused with its lock.
 func (p *collector) addSameProcess(requests []*evidence.Request) {
 	if len(p.Solo.Exchanges) == 0 {
 		return
@@ -47,13 +47,7 @@ func (p *collector) addSameProcess(requests []*evidence.Request) {
 	add(experiment.Contention, p.Solo.Case, 0, p.Solo.Exchanges[0].Sent.At+2*p.Tail)
 	paused := map[string]bool{}
 	for _, r := range requests {
-		at, lead := before(p.Solo, r), p.Solo.Exchanges[0].Sent.At
-		if at.lock != "" {
-			lead = p.Solo.Lead(at.lock)
-		}
-		if r.Sent.At > lead {
-			add(experiment.Contention, p.Solo.Case, r.Sent.At-lead, r.Sent.At+2*p.Tail)
-		}
+		at := before(p.Solo, r)
 		// Both go on together once the lease has expired.
 		if expiry := at.expiry(); r.Hold != nil && !paused[at.lock] && r.Sent.At < expiry && expiry-r.Sent.At < judge.Eternity {
 			paused[at.lock] = true

@@ -35,6 +35,8 @@ type conn struct {
 	served guest.Conn
 	// refused means that nothing serves it, and down that the program can know that.
 	refused, down bool
+	// heldBack counts the replies that keep it from delivering anything.
+	heldBack int
 	// options is nil until the program sets one.
 	options map[guest.SocketOption]int
 }
@@ -115,16 +117,19 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 	if c.refused { // The next read reports it.
 		return nil
 	}
+	c.host.writing = c
 	return c.served.Write(data, from)
 }
 
-func (c *conn) Readable() bool { return c.down || c.served != nil && c.served.Readable() }
+func (c *conn) Readable() bool {
+	return c.down || c.served != nil && c.heldBack == 0 && c.served.Readable()
+}
 
 func (c *conn) Read(buffer []byte) (int, error) {
 	switch {
 	case c.down:
 		return 0, guest.ErrRefused
-	case c.served == nil:
+	case c.served == nil || c.heldBack > 0:
 		return 0, guest.ErrAgain
 	}
 	return c.served.Read(buffer)
@@ -169,12 +174,17 @@ func (h *host) Sending(r *evidence.Request) (rejected bool) {
 	h.p.Begin("request")
 	r.Client = h.Name()
 	h.locks.attributeResend(r)
+	writing := h.writing
 	h.feed(r)
+	h.writing = writing
 	if h.program.Idle > 0 {
 		h.idleness.inFlight = append(h.idleness.inFlight, r)
 	}
 	h.locks.sending(r)
-	h.log.Requests = append(h.log.Requests, r)
+	h.holdBack(r)
+	if !h.locks.preludes[r] {
+		h.log.Requests = append(h.log.Requests, r)
+	}
 	rule := h.rejections[r.Server]
 	h.rejections[r.Server] = rejection{until: rule.until, loading: rule.loading}
 	return rule.next || r.Sent.At < rule.until
@@ -189,6 +199,7 @@ func (h *host) Executed(r *evidence.Request) {
 func (h *host) Committed(r *evidence.Request) { h.recordData(r) }
 
 func (h *host) Received(r *evidence.Request) {
+	h.awaitHoldBack(r)
 	h.p.Begin("reply")
 	h.replies++
 	r.ReplyNumber, r.Received = h.replies, h.now()

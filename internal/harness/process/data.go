@@ -76,6 +76,9 @@ func (h *host) isData(r *evidence.Request, write evidence.Effect) bool {
 
 // recordData adds the data writes of an executed request to the history.
 func (h *host) recordData(r *evidence.Request) {
+	if h.locks.preludes[r] {
+		return
+	}
 	w := h.p.World()
 	data := sim.PerRun[dataLog](w)
 	for i := range r.Effects {

@@ -53,16 +53,23 @@ func (x *exchange) mayBeLogin() bool {
 	changes := func(title string) bool {
 		return !strings.HasPrefix(title, "GET ") && !strings.HasPrefix(title, "HEAD ")
 	}
-	logsIn := func(earlier *evidence.Exchange) bool { return earlier.Login && changes(earlier.Text) }
-	isLoggedIn := slices.ContainsFunc(x.visitor.exchanges[:x.Position], logsIn)
-	return !isLoggedIn && slices.ContainsFunc(x.visitor.host.program.Requests[x.Position+1:], func(text string) bool {
-		return changes(httpfile.ParseTemplate(text).Wire)
+	v := x.visitor
+	for position, earlier := range v.exchanges {
+		if position < x.Position && earlier.Login && changes(earlier.Text) {
+			return false
+		}
+	}
+	return slices.ContainsFunc(v.turns, func(later Turn) bool {
+		return later.Position > x.Position && changes(httpfile.ParseTemplate(v.host.program.Requests[later.Position]).Wire)
 	})
 }
 
-func (x *exchange) Write(data []byte, _ guest.Caller) error {
+func (x *exchange) Write(data []byte, from guest.Caller) error {
 	if x.over {
 		return nil
+	}
+	if len(x.written) == 0 {
+		x.Responder = from
 	}
 	x.written = append(x.written, data...)
 	x.HTTP2 = beginsHTTP2(x.written)
@@ -96,6 +103,7 @@ func (x *exchange) parse() (complete bool) {
 		!strings.HasPrefix(x.request.Header.Get("Content-Type"), "application/grpc") // gRPC-Web works over HTTP/1.1.
 	body, err := io.ReadAll(response.Body)
 	x.Body, x.response = string(body[:min(len(body), maxBody)]), httpfile.Response{Header: response.Header, Body: body}
+	x.Content = body
 	endsAtClose := response.ContentLength < 0 && !slices.Contains(response.TransferEncoding, "chunked") && response.Body != http.NoBody
 	return err == nil && !endsAtClose
 }

@@ -50,6 +50,8 @@ type host struct {
 	// replies counts the replies that it has read.
 	replies int
 	futile  streak
+	// writing is the connection that it has last written to.
+	writing *conn
 
 	listeners []*listener
 	visitors  *visitors
@@ -201,7 +203,7 @@ func (h *host) endLine(from guest.Caller) {
 	plain := marker.StripColor(line)
 	h.remember(plain)
 	h.noteComplaint(plain, from)
-	if h.program.Unmarked || h.program.isBackstage() {
+	if h.program.Unmarked || h.program.isBackstage() || h.visitors.inPrelude > 0 {
 		return
 	}
 	if m, ok := marker.Parse(line); ok {

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"net/url"
@@ -51,6 +52,12 @@ type Options struct {
 
 	// Requests holds the HTTP requests that each process is sent, as texts of an httpfile.Template.
 	Requests []string
+	// Prelude is the number of them that only prepare the others. They are sent as soon as the process is ready, and nobody judges their work.
+	Prelude int
+	// Turns says which of the others are sent, by whom and when, unless it is empty.
+	Turns []Turn
+	// HoldBacks holds the replies that reach the process late.
+	HoldBacks []HoldBack
 	// Listener is the port or Unix socket for the requests whose Host header names no port. Empty stands for the first.
 	Listener string
 	// Again is how much later a second client sends the same requests to the same process, or 0 for never.
@@ -141,6 +148,15 @@ func formatName(path string, o Options) string {
 	for _, at := range o.Revisits {
 		query.Add("revisit", at.String())
 	}
+	for _, b := range o.HoldBacks {
+		query.Add("hold-back", b.String())
+	}
+	for _, turn := range o.Turns {
+		query.Add("turn", turn.String())
+	}
+	if o.Prelude > 0 {
+		query.Set("prelude", strconv.Itoa(o.Prelude))
+	}
 	if o.Trigger != AtStart {
 		query.Set("trigger", string(o.Trigger))
 	}
@@ -172,41 +188,12 @@ func ParseName(name string) (path string, o Options, err error) {
 		return "", o, fmt.Errorf("program %s: %w", name, err)
 	}
 	for _, key := range slices.Sorted(maps.Keys(query)) {
-		if list, ok := o.lists()[key]; ok {
-			*list = query[key]
-		} else if on, ok := o.switches()[key]; ok {
-			*on = query.Get(key) != "false"
-		} else if d, ok := o.durations()[key]; ok {
-			if *d, err = parseDuration(path, key, query.Get(key)); err != nil {
-				return "", o, err
-			}
-		} else if key == "revisit" {
-			for _, text := range query[key] {
-				at, err := parseDuration(path, key, text)
-				if err != nil {
-					return "", o, err
-				}
-				o.Revisits = append(o.Revisits, at)
-			}
-		} else if text, ok := o.texts()[key]; ok {
-			*text = query.Get(key)
-		} else if key == "trigger" {
-			if o.Trigger = Trigger(query.Get(key)); o.Trigger != OnRequest && o.Trigger != OnListen {
-				return "", o, fmt.Errorf("program %s: trigger=%q: want %s or %s", path, o.Trigger, OnRequest, OnListen)
-			}
-		} else if key == "pace" {
-			if o.Pace, err = strconv.Atoi(query.Get(key)); err != nil || o.Pace < 0 {
-				return "", o, fmt.Errorf("program %s: pace=%q: want a number of attempts, or 0 for none", path, query.Get(key))
-			}
-		} else if key == "step" {
-			if o.Step, err = strconv.Atoi(query.Get(key)); err != nil || o.Step < 1 {
-				return "", o, fmt.Errorf("program %s: step=%q: want the number of a command, from 1", path, query.Get(key))
-			}
-		} else {
-			known := slices.Concat(slices.Sorted(maps.Keys(o.lists())), slices.Sorted(maps.Keys(o.switches())),
-				slices.Sorted(maps.Keys(o.durations())), slices.Sorted(maps.Keys(o.texts())), []string{"pace", "revisit", "step", "trigger"})
-			return "", o, fmt.Errorf("program %s: no option %q: want one of %s", path, key, strings.Join(known, ", "))
+		if err := o.set(key, query[key]); err != nil {
+			return "", o, fmt.Errorf("program %s: %w", path, err)
 		}
+	}
+	if err := o.validateTurns(); err != nil {
+		return "", o, fmt.Errorf("program %s: %w", path, err)
 	}
 	if err := o.Phrases.Validate(); err != nil {
 		return "", o, fmt.Errorf("program %s: marker %w", path, err)
@@ -214,10 +201,79 @@ func ParseName(name string) (path string, o Options, err error) {
 	return path, o, nil
 }
 
-func parseDuration(path, key, text string) (time.Duration, error) {
+// parsers returns how to read one value of each option that is more than a text or a switch.
+func (o *Options) parsers() map[string]func(text string) error {
+	number := func(n *int, least int, want string) func(string) error {
+		return func(text string) (err error) {
+			if *n, err = strconv.Atoi(text); err != nil || *n < least {
+				return errors.New("want " + want)
+			}
+			return nil
+		}
+	}
+	parsers := map[string]func(string) error{
+		"pace":    number(&o.Pace, 0, "a number of attempts, or 0 for none"),
+		"step":    number(&o.Step, 1, "the number of a command, from 1"),
+		"prelude": number(&o.Prelude, 0, "a number of requests"),
+		"trigger": func(text string) error {
+			if o.Trigger = Trigger(text); o.Trigger != OnRequest && o.Trigger != OnListen {
+				return fmt.Errorf("want %s or %s", OnRequest, OnListen)
+			}
+			return nil
+		},
+		"revisit": func(text string) error {
+			at, err := parseDuration(text)
+			o.Revisits = append(o.Revisits, at)
+			return err
+		},
+		"hold-back": func(text string) error {
+			b, err := parseHoldBack(text)
+			o.HoldBacks = append(o.HoldBacks, b)
+			return err
+		},
+		"turn": func(text string) error {
+			turn, err := parseTurn(text)
+			o.Turns = append(o.Turns, turn)
+			return err
+		},
+	}
+	for name, d := range o.durations() {
+		parsers[name] = func(text string) (err error) {
+			*d, err = parseDuration(text)
+			return err
+		}
+	}
+	return parsers
+}
+
+// set gives an option the values of a query.
+func (o *Options) set(key string, values []string) error {
+	list, on, text, parse := o.lists()[key], o.switches()[key], o.texts()[key], o.parsers()[key]
+	switch {
+	case list != nil:
+		*list = values
+	case on != nil:
+		*on = values[0] != "false"
+	case text != nil:
+		*text = values[0]
+	case parse != nil:
+		for _, value := range values {
+			if err := parse(value); err != nil {
+				return fmt.Errorf("%s=%q: %w", key, value, err)
+			}
+		}
+	default:
+		known := slices.Concat(slices.Sorted(maps.Keys(o.lists())), slices.Sorted(maps.Keys(o.switches())),
+			slices.Sorted(maps.Keys(o.texts())), slices.Sorted(maps.Keys(o.parsers())))
+		return fmt.Errorf("no option %q: want one of %s", key, strings.Join(known, ", "))
+	}
+	return nil
+}
+
+func parseDuration(text string) (time.Duration, error) {
 	d, err := time.ParseDuration(text)
 	if err != nil || d < 0 || limits.CheckDuration(d) != nil {
-		return 0, fmt.Errorf("program %s: %s=%q: want a duration, such as 5s", path, key, text)
+		return 0, errors.New("want a duration, such as 5s")
 	}
 	return d, nil
 }

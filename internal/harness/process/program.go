@@ -74,6 +74,15 @@ func (x Program) Answered(r *evidence.Request, reply string) Program {
 	return x
 }
 
+// SkippingIDs returns the program for a run in which the servers' sequences, and the counters in some keys, skip numbers.
+func (x Program) SkippingIDs(counters []string) Program {
+	x.Protocol = append(slices.Clip(x.Protocol), protocol.SkipIDs)
+	for _, key := range counters {
+		x.Protocol = append(x.Protocol, protocol.SkipIDsOf(key))
+	}
+	return x
+}
+
 // StartServer implements [inject.Provider].
 func (Program) StartServer(w *sim.World, name string) {
 	for _, p := range protocols {

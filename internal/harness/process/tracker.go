@@ -37,6 +37,8 @@ type tracker struct {
 	// released holds the last hold of each lock that an unmarked program seems
 	// to have released, until it acquires that lock again.
 	released map[string]*use
+	// preludes is the set of the requests that it has sent during a prelude, whose locks are not followed.
+	preludes map[*evidence.Request]bool
 }
 
 // use is one attempt to acquire a lock, and the hold that follows if it succeeds.
@@ -70,7 +72,8 @@ type use struct {
 
 func newTracker(h *host, witness *trial.Witness) tracker {
 	return tracker{host: h, witness: witness, keys: sim.PerRun[lockKeys](h.p.World()),
-		confirmed: map[*evidence.Claim]lease{}, acquireShapes: map[string]bool{}, released: map[string]*use{}}
+		confirmed: map[*evidence.Claim]lease{}, acquireShapes: map[string]bool{}, released: map[string]*use{},
+		preludes: map[*evidence.Request]bool{}}
 }
 
 func (u *use) acquiring() bool { return u.phase == evidence.Acquiring }
@@ -135,7 +138,9 @@ func (t *tracker) beginHold(u *use, claims []*evidence.Claim) {
 }
 
 func (t *tracker) sending(r *evidence.Request) {
-	if t.program.Unmarked {
+	if t.visitors.inPrelude > 0 {
+		t.preludes[r] = true
+	} else if t.program.Unmarked {
 		t.inferAttempt(r)
 	}
 	t.requests, t.sentAt = append(t.requests, r), append(t.sentAt, t.p.Machine().Read(clock.Monotonic))
@@ -159,7 +164,7 @@ func (t *tracker) executed(r *evidence.Request) {
 		t.reassign(r)
 	}
 	for _, e := range r.Effects {
-		if e.Kind != evidence.Grant {
+		if e.Kind != evidence.Grant || t.preludes[r] {
 			continue
 		}
 		t.claims = append(t.claims, e.Claim)
@@ -199,7 +204,7 @@ func (t *tracker) received(r *evidence.Request) {
 			t.noteRefusal(u, r)
 		}
 	}
-	if t.program.Unmarked {
+	if t.program.Unmarked && !t.preludes[r] {
 		t.inferHold(r)
 	}
 }

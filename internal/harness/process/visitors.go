@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -20,64 +21,92 @@ const (
 	thinkTime, retryDelay = time.Millisecond, time.Second
 )
 
-// visitors are the HTTP clients of one process. Each sends [Options.Requests] in order, every
+// visitors are the HTTP clients of one process. Each sends its requests in order, every
 // request on a new connection and after the response to the one before.
 type visitors struct {
 	host *host
 	// unfinished counts those that have yet to get their last response.
 	unfinished int
-	// open counts the requests that are yet to be answered.
-	open int
+	// open counts the requests that are yet to be answered, and inPrelude those of them that belong to a prelude.
+	open, inPrelude int
 	// waiting holds those whose next request finds no listener.
 	waiting []*visitor
 }
 
 type visitor struct {
 	*visitors
-	// session has the number of the copy, as 2 for c2. A copy's second visitor has the next one.
+	number int
+	// session has the number of the copy, as 2 for c2. A copy's other visitors have the next one.
 	session httpfile.Session
-	// exchanges holds its last attempt at each request so far, and sent the bytes of the latest.
-	exchanges []*evidence.Exchange
+	// turns holds the requests that it has yet to finish, the current one first.
+	turns []Turn
+	// exchanges holds its last attempt at each request so far, by position, and sent the bytes of the latest.
+	exchanges map[int]*evidence.Exchange
 	sent      string
-	// delay is how much later than the first visitor it comes.
-	delay time.Duration
 	// notBefore is the earliest time of the run at which it comes.
 	notBefore time.Duration
-	// next is the position of the request to send, and retrying reports that it has failed once.
-	next     int
+	// trigger is the process's monotonic time from which the delays of its turns count.
+	trigger time.Duration
+	// retrying reports that it sends the same bytes again.
 	retrying bool
 	// probing means that its only request is that of [Options.Probe].
 	probing bool
 }
 
 func newVisitors(h *host) *visitors {
-	all := &visitors{host: h}
-	if len(h.program.Requests) > 0 {
-		number, err := strconv.Atoi(strings.TrimPrefix(h.hostname, "c"))
-		if err != nil { // A scenario file may name its clients freely.
-			number = len(h.log.Processes) + 1
+	all, o := &visitors{host: h}, &h.program.Options
+	if len(o.Requests) == 0 {
+		return all
+	}
+	caller, err := strconv.Atoi(strings.TrimPrefix(h.hostname, "c"))
+	if err != nil { // A scenario file may name its clients freely.
+		caller = len(h.log.Processes) + 1
+	}
+	first := all.add(caller)
+	if len(o.Turns) > 0 {
+		for _, turn := range o.Turns {
+			for len(all.waiting) <= turn.Visitor {
+				all.add(caller + 1)
+			}
+			all.waiting[turn.Visitor].turns = append(all.waiting[turn.Visitor].turns, turn)
 		}
-		all.add(number)
-		if h.program.Again > 0 {
-			all.add(number + 1).delay = h.program.Again
+	} else {
+		first.sendAll(0)
+		if o.Again > 0 {
+			all.add(caller + 1).sendAll(o.Again)
 		}
-		for _, at := range h.program.Revisits {
-			all.add(number + 1).notBefore = at
+		for _, at := range o.Revisits {
+			all.add(caller + 1).sendAll(0).notBefore = at
 		}
 	}
-	all.unfinished = len(all.waiting)
-	if h.program.Probe && all.unfinished > 0 {
-		all.add(all.waiting[0].session.Caller).probing = true
+	if o.Probe {
+		probe := all.add(caller)
+		probe.probing, probe.turns = true, []Turn{{}}
+		all.unfinished--
 	}
+	all.waiting = slices.DeleteFunc(all.waiting, func(v *visitor) bool { return len(v.turns) == 0 })
+	all.unfinished += len(all.waiting)
 	return all
 }
 
-// add gives a visitor a random stream of its own, so that it changes none of the program's random values.
-func (all *visitors) add(number int) *visitor {
-	h := all.host
-	random := h.p.World().Stream(h.Name() + "/visitor " + strconv.Itoa(len(all.waiting)))
-	v := &visitor{visitors: all, session: httpfile.Session{Caller: number, Seed: random.Uint64()}}
+// add gives a visitor its prelude, and a random stream of its own, so that it changes none of the program's random values.
+func (all *visitors) add(caller int) *visitor {
+	h, number := all.host, len(all.waiting)
+	random := h.p.World().Stream(h.Name() + "/visitor " + strconv.Itoa(number))
+	v := &visitor{visitors: all, number: number, session: httpfile.Session{Caller: caller, Seed: random.Uint64()},
+		exchanges: map[int]*evidence.Exchange{}}
+	for position := range h.program.Prelude {
+		v.turns = append(v.turns, Turn{Position: position})
+	}
 	all.waiting = append(all.waiting, v)
+	return v
+}
+
+// sendAll gives a visitor every request after the prelude.
+func (v *visitor) sendAll(delay time.Duration) *visitor {
+	for position := v.host.program.Prelude; position < len(v.host.program.Requests); position++ {
+		v.turns = append(v.turns, Turn{Position: position, Delay: delay})
+	}
 	return v
 }
 
@@ -86,12 +115,23 @@ func (all *visitors) clock() time.Time {
 	return time.Unix(0, int64(protocol.Epoch+all.host.p.World().Now()))
 }
 
+func (v *visitor) position() int { return v.turns[0].Position }
+
+func (v *visitor) isInPrelude() bool { return !v.probing && v.position() < v.host.program.Prelude }
+
 func (all *visitors) noteListener() {
+	h := all.host
 	for _, v := range all.waiting {
-		if v.probing {
-			all.host.after(WarmUp/2, v.send)
-		} else {
-			all.host.after(max(WarmUp, all.host.untilDue(OnRequest), v.notBefore-all.host.p.World().Now())+v.delay, v.send)
+		comes := max(WarmUp, v.notBefore-h.p.World().Now())
+		wait := max(comes, h.untilDue(OnRequest))
+		v.trigger = h.Monotonic() + wait
+		switch {
+		case v.probing:
+			h.after(WarmUp/2, v.send)
+		case v.isInPrelude() && v.notBefore == 0:
+			h.after(comes+time.Duration(v.number)*WarmUp/2, v.send)
+		default:
+			h.after(wait+v.turns[0].Delay, v.send)
 		}
 	}
 	all.waiting = nil
@@ -109,9 +149,9 @@ func (v *visitor) prepare(t httpfile.Template) (request *http.Request, err error
 }
 
 func (v *visitor) send() {
-	h, template := v.host, httpfile.ParseTemplate(v.host.program.Requests[v.next])
+	h, template := v.host, httpfile.ParseTemplate(v.host.program.Requests[v.position()])
 	request, err := v.prepare(template)
-	if missing, ok := errors.AsType[*httpfile.MissingError](err); ok && missing.Position >= 0 && missing.Position < len(v.exchanges) {
+	if missing, ok := errors.AsType[*httpfile.MissingError](err); ok && v.exchanges[missing.Position] != nil {
 		v.exchanges[missing.Position].Lacks = missing.Problem
 		v.unfinished-- // A client that gets no token gives up.
 		return
@@ -136,15 +176,19 @@ func (v *visitor) send() {
 	}
 	x := &exchange{visitor: v, template: template, request: request, inbox: protocol.Inbox{Data: []byte(text)}}
 	x.Exchange = &evidence.Exchange{
-		Client: h.Name(), Position: v.next, Text: request.Method + " " + request.RequestURI, Retry: v.retrying, Sent: h.now(),
-		Login: template.Login,
+		Client: h.Name(), Visitor: v.number, Position: v.position(), Template: template.Wire, Text: request.Method + " " + request.RequestURI,
+		Retry: v.retrying, Sent: h.now(), Login: template.Login,
 	}
-	v.exchanges = append(v.exchanges[:v.next], x.Exchange)
+	v.exchanges[x.Position] = x.Exchange
 	v.open++
 	l.backlog = append(l.backlog, x)
-	if v.probing {
+	switch {
+	case v.probing:
 		h.record.Probe = x.Exchange
-	} else {
+	case v.isInPrelude():
+		h.log.Preludes, h.record.Visited = append(h.log.Preludes, x.Exchange), true
+		v.inPrelude++
+	default:
 		h.log.Exchanges, h.record.Visited = append(h.log.Exchanges, x.Exchange), true
 	}
 }
@@ -155,12 +199,24 @@ func (v *visitor) proceed(failed bool) {
 	if v.probing {
 		return
 	}
-	v.host.noteWork()
-	if v.retrying = failed && v.host.program.Retry && !v.retrying; v.retrying {
-		v.host.after(retryDelay, v.send)
-	} else if v.next++; v.next < len(v.host.program.Requests) {
-		v.host.after(thinkTime, v.send)
-	} else {
-		v.unfinished--
+	if v.isInPrelude() {
+		v.inPrelude--
 	}
+	h, finished := v.host, v.position()
+	h.noteWork()
+	if failed && h.program.Retry && !v.retrying {
+		v.retrying = true
+		h.after(retryDelay, v.send)
+		return
+	}
+	v.turns = v.turns[1:]
+	if len(v.turns) == 0 {
+		v.unfinished--
+		return
+	}
+	wait := thinkTime
+	if v.retrying = v.position() == finished; !v.isInPrelude() && (finished < h.program.Prelude || len(h.program.Turns) > 0) {
+		wait = max(wait, v.trigger+v.turns[0].Delay-h.Monotonic())
+	}
+	h.after(wait, v.send)
 }

@@ -15,7 +15,8 @@ var breaksInvariant = Rule{
 	Doc: `A query of --invariant is not true after a run, or a program of --check exits with an error, with or
 without faults. The finding is at the last write, because both run only at the end.
 
-A check that fails because Redis has lost its data shows a limit of the design, and is no finding.`,
+If a fault has taken a lock away, it fails the test as a limit of the design. A check that fails because a
+server has lost its data is no finding.`,
 	Causes: []string{"unguarded writes", "a retry after a lost COMMIT reply"},
 	Fix: "make related writes in one transaction, and let the database check each of them " +
 		"(a version, a fencing token or a constraint).",

@@ -28,6 +28,7 @@ var expiresByClientClockCases = cases{
 			holder := r.connect("c1")
 			lease := holder.acquire(leaseRow, 10*time.Second)
 			r.inject(fault.ClockStep("c2", time.Minute))
+			r.inject(fault.Pause("c1", fault.GC, 11*time.Second))
 			r.wait(11 * time.Second)
 			lease.Ended = r.now()
 			r.connect("c2").acquire(leaseRow, 10*time.Second)

@@ -10,20 +10,19 @@ var extraWrites = Rule{
 	Name:    "extra-writes",
 	Level:   Error,
 	Summary: "concurrent copies do work that only one should do",
-	Doc: `Without any fault, concurrent copies write a value more often than in any serial run, and
-leave a result that no serial run has. A second copy leaves that value alone if it starts after
-the first has finished.
-
-Values that expire are not compared, and neither are programs that never finish.`,
+	Doc: `Concurrent copies both change the data, and leave a result that no serial run has. A second copy changes
+nothing if it starts after the first has finished.`,
 	Causes:  []string{"a check before the lock that is not repeated under it", "a job marked as done after the work", "overselling"},
 	Fix:     "claim the work in one atomic step before doing it, or check again under the lock." + ifTolerable,
 	explain: naming(explainExtraWrite),
 }
 
-func explainExtraWrite(_ *judge.Run, x judge.ExtraWrite) *Violation {
-	return &Violation{Request: x.Request, Keys: []string{x.Key}, Detail: fmt.Sprintf(
-		"%s is written %d times and ends as %.40q. Copies that run one after the other write it at most %s.",
-		x.Key, x.Writes, x.Value, times(x.Expected))}
+func explainExtraWrite(run *judge.Run, n judge.NotSerializable) *Violation {
+	if len(n.Extra) < 2 || n.Conflict == nil || n.Conflict.Act.Operation.Exchange != nil || addsExternally(n) {
+		return nil
+	}
+	return explainRace(run, n, fmt.Sprintf("%s and %s both do the work. One after the other, the second leaves it.",
+		n.Conflict.Change.Operation.Title(), n.Conflict.Act.Operation.Title()))
 }
 
 func times(n int) string {

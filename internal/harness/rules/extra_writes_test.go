@@ -7,9 +7,9 @@ import (
 var extraWritesCases = cases{
 	bugs: map[string]example{
 		"check only before the lock": program{profile: "everyday", main: func(p proc) {
-			if p.Redis("EXISTS", "paid") == "0" {
+			if p.Redis("EXISTS", "paid") == "0" { // BUG check only before the lock
 				recipe.Job{Retries: 3, Work: func(p proc) {
-					p.Redis("INCRBY", "payouts", 50) // BUG check only before the lock
+					p.Redis("INCRBY", "payouts", 50)
 					p.Redis("SETNX", "paid", 1)
 				}}.Run(p)
 			}

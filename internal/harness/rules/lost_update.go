@@ -7,84 +7,82 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
+	"locksim/internal/harness/outcome"
 )
 
 var lostUpdate = Rule{
 	Name:    "lost-update",
 	Level:   Error,
 	Summary: "a write overwrites an update that it has not seen",
-	Doc: `A thread or task reads a value, another changes it, and the first replaces it with one that
-depends on its read. No fault has taken a lock away. The rule needs no lock, and holds for any key,
-row or URL.
+	Doc: `An operation reads a value, another changes it, and the first replaces it with one that depends on its read, so that
+the outcome is that of no serial order. No fault has taken a lock away. The rule needs no lock, and holds for any key, row or URL.
 
-A value depends on the read if it differs when another copy has run first, apart from times and
-random numbers. So a cache fill or a status key, where the last writer may win, is accepted. In
-SQL, and for a write under the lock, the read alone counts. Exempt data whose updates may be lost
-with --ignore-data.`,
+Where there is no serial run to compare with, as for a program that never ends or the threads of one operation, the order of
+the requests decides. The value then has to differ when another copy has run first, apart from times and random numbers; in SQL
+the read alone counts. It is a warning if no lock covers the data, or if the outcome is a serial one all the same.`,
 	Causes: []string{
 		"a read before the acquire", "copies that lock different keys", "SELECT then UPDATE at read committed", "an unlock before COMMIT",
 	},
 	Fix: "read under the lock or with SELECT ... FOR UPDATE, compute the value in the UPDATE, or " +
 		"check a version in its WHERE clause.",
-	explain: naming(explainLostUpdate),
+	explain: naming(explainLostRace).or(naming(explainLostUpdate)),
 }
 
-const (
-	ifTolerable = " If this is intended, exempt the key with --ignore-data."
-	fixKeys     = "make every copy derive the same lock key from the data that it protects: no random part, no host name, one spelling."
-)
+const ifTolerable = " If this is intended, exempt the key with --ignore-data."
 
-func explainLostUpdate(run *judge.Run, u judge.LostUpdate) *Violation {
-	write, client := u.Request, u.Request.Client
-	if u.OtherKey {
-		hold, rival := write.Hold, u.Missed.Hold
-		v := atAcquire(run, hold, fmt.Sprintf("%s locks %s and %s locks %s, so both update %s at once, and one update is lost.",
-			client, hold.Claims[0].Key, rival.Client, rival.Claims[0].Key, u.Key))
-		v.Related, v.Relation, v.Fix, v.Keys = write, "the write", fixKeys, []string{u.Key}
-		return v
+func explainLostRace(run *judge.Run, n judge.NotSerializable) *Violation {
+	x := n.Conflict
+	if x == nil || n.Update == nil && !overwritesChange(run, x) {
+		return nil
 	}
-	if u.ReadEarly {
-		return &Violation{Request: u.Read, Related: write, Relation: "the write", Fix: "read after the acquire.", Keys: []string{u.Key},
-			Detail: fmt.Sprintf("%s reads %s before it has the lock, another client changes it, and %s overwrites that change.",
-				client, u.Key, client)}
+	name, what := names(n.Comparison), x.Act.Key
+	victim, rival := x.Act.Operation, x.Change.Operation
+	if u := n.Update; u != nil {
+		if what = fieldOf(u.Write); run.Trace().OperationOf(u.Request) == rival {
+			victim, rival = rival, victim
+		}
 	}
-	v := &Violation{Request: write, Related: u.Read, Relation: "the read", Keys: []string{u.Key}}
-	what := u.Key
-	if u.Field != "" && !u.IsExternal() {
-		what = u.Field + " of " + u.Key
-	}
-	other := "another client"
-	switch {
-	case u.Missed != nil && u.Missed.Client == client:
-		other = "another of its threads or tasks"
-		v.Fix = "give each thread or task a lock owner of its own, or take a local mutex too." + ifTolerable
-	case u.Basis == nil:
-		v.Fix = "hold one lock from the read to the write, or update atomically (INCR, a script, WATCH or If-Match)." + ifTolerable
-	}
-	v.Detail = fmt.Sprintf("%s reads %s, %s changes it, and %s stores a value that ignores the change.", client, what, other, client)
-	if release := releaseBeforeCommit(run, u); release != nil {
-		v.Related, v.Relation = release, "the release"
-		v.Detail += fmt.Sprintf(" %s releases the lock before its transaction commits.", release.Client)
-		v.Fix = "commit, then release: take the lock outside the transaction (in Spring, outside the @Transactional method)."
+	v := explainRace(run, n, fmt.Sprintf("%s reads %s, %s changes it, and %[1]s stores a value that ignores the change.", name(victim), what, name(rival)))
+	if v.Fix == "" && len(x.Act.Request.Scans) == 0 {
+		v.Fix = fixAtomically
 	}
 	return v
 }
 
-// releaseBeforeCommit returns the release with which either writer has given up its lock before its write was committed, or nil.
-func releaseBeforeCommit(run *judge.Run, u judge.LostUpdate) *evidence.Request {
-	early := func(write *evidence.Request, h *evidence.Hold) bool {
-		return h != nil && h.Granted && h.Claims[0].Surrendered() && write.CommittedBy != nil && write.CommittedBy != write &&
-			h.Claims[0].EndedBy.Sent.Before(write.CommittedBy.Sent)
+// overwritesChange reports whether a conflict ends with a value that is computed from an old one, in the place of the rival's.
+func overwritesChange(run *judge.Run, x *outcome.Conflict) bool {
+	computes := func(e evidence.Effect) bool {
+		return e.Kind == evidence.Write && e.Key == x.Act.Key && !e.Appends && run.Spec.Computes(outcome.Write{Effect: e, Request: x.Act.Request})
 	}
-	writesKey := func(e evidence.Effect) bool { return e.Kind == evidence.Write && e.Key == u.Key }
-	for _, q := range run.Requests {
-		isEarlier := q.Executed.Before(u.Request.Executed) && slices.ContainsFunc(q.Effects, writesKey)
-		if isEarlier && early(q, q.Hold) && u.Read.Executed.Before(q.CommittedBy.Executed) {
-			return q.Hold.Claims[0].EndedBy
+	reads := !x.Check.Writes && x.Check.Request != x.Act.Request && x.Check.Place == x.Act.Place
+	return reads && x.Change.Key == x.Act.Key && slices.ContainsFunc(x.Act.Request.Effects, computes)
+}
+
+const fixAtomically = "hold one lock from the read to the write, or update atomically (INCR, a script, WATCH or If-Match)." + ifTolerable
+
+func fieldOf(w outcome.Write) string {
+	if w.Field != "" && !w.IsExternal() {
+		return w.Field + " of " + w.Key
+	}
+	return w.Key
+}
+
+func explainLostUpdate(run *judge.Run, u judge.LostUpdate) *Violation {
+	write, client := u.Request, u.Request.Client
+	v := &Violation{Request: write, Related: u.Read, Relation: "the read", Keys: []string{u.Key}}
+	other := "another client"
+	if u.Basis == nil {
+		v.Fix = fixAtomically
+	}
+	if u.Missed != nil && u.Missed.Client == client {
+		other, v.Fix = "another of its threads or tasks", "give each thread or task a lock owner of its own, or take a local mutex too."+ifTolerable
+	}
+	v.Detail = fmt.Sprintf("%s reads %s, %s changes it, and %s stores a value that ignores the change.", client, fieldOf(u.Write), other, client)
+	if x := run.Trace().ConflictOf(u.LostUpdate); x != nil {
+		if d := diagnose(run, x, (*outcome.Operation).Client); d.flaw != noLock && d.flaw != sameLock && d.flaw != unlockedRead {
+			v.Request, v.Related, v.Relation, v.Fix = d.Request, d.Related, d.Relation, cmp.Or(d.Fix, v.Fix)
+			v.Detail += " " + d.Detail
 		}
 	}
-	if h := cmp.Or(u.Request.Hold, u.Read.Hold); early(u.Request, h) { // An ORM sends the write only with the commit.
-		return h.Claims[0].EndedBy
-	}
-	return nil
+	return v
 }

@@ -55,7 +55,8 @@ func overwriteBalance(p proc) {
 
 func TestLostUpdateNamesAReleaseBeforeTheCommit(t *testing.T) {
 	t.Parallel()
-	r := &recorder{Run: judge.Run{Log: &evidence.Log{}, Baseline: &judge.Baseline{LockKeys: evidence.Patterns{lockKey}}}}
+	r := &recorder{Run: judge.Run{Log: &evidence.Log{Processes: []*evidence.Process{{Name: "c1"}, {Name: "c2"}}},
+		Baseline: &judge.Baseline{LockKeys: evidence.Patterns{lockKey}}}}
 	first, second := r.connect("c1"), r.connect("c2")
 	lease := first.acquire(leaseRow, 10*time.Second)
 	missed := first.write(first.read())

@@ -11,10 +11,28 @@ var neverExpires = Rule{
 	Name:    "never-expires",
 	Level:   Error,
 	Summary: "a dead client can block the lock for ever",
-	Doc:     `A dead client's key has no TTL, and a contender still finds it a day later. A TTL of over five years counts as none.`,
+	Doc: `A dead client's key has no TTL, and a contender still finds it a day later. A TTL of over five years counts as none.
+
+It is a warning for a key that makes a rival skip its work, has no TTL and is never released, since a record that a job is
+done looks the same. Name such a key with --lock to test it as one.`,
 	Causes:  []string{"SETNX then EXPIRE", "a SET that drops the TTL"},
 	Fix:     "set the key and its TTL in one command (SET NX PX), and keep the TTL in every later write.",
 	explain: naming(explainOrphan).or(naming(explainMissingTTL)),
+	risks:   judge.Progress,
+	lint:    lintPermanentGate,
+}
+
+func lintPermanentGate(run *judge.Run) []Violation {
+	for _, q := range run.Requests {
+		for _, e := range q.Effects {
+			if e.Kind == evidence.Grant && len(run.Processes) == 1 && run.Faultless() && run.Records.Match(e.Key) {
+				return []Violation{{Request: q, Until: q.Executed, Keys: []string{e.Key}, Level: Warning,
+					Detail: fmt.Sprintf("%s keeps every later copy from working. It has no TTL, and is never released.", e.Key),
+					Fix:    "if it is a lock, give it a TTL and release it. If it records that the work is done, pass --allow never-expires."}}
+			}
+		}
+	}
+	return nil
 }
 
 func explainOrphan(_ *judge.Run, l judge.Leftover) *Violation {

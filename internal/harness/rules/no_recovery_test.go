@@ -84,11 +84,12 @@ func guardedHandler(resets bool) guesttest.Program {
 			if reply == guesttest.Failed && !resets {
 				return 500
 			}
-			if reply == "OK" {
-				recipe.Write(p)
-				recipe.Unlock(p)
-			}
 			busy = false
+			if reply != "OK" {
+				return 409
+			}
+			recipe.Write(p)
+			recipe.Unlock(p)
 			return 200
 		})
 	}

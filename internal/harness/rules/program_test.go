@@ -39,6 +39,8 @@ type program struct {
 	once []string
 	// requests holds those of --request.
 	requests []string
+	// raced makes them those of --race.
+	raced bool
 }
 
 func (p program) judge(t *testing.T) (found []finding) {
@@ -56,7 +58,7 @@ func (p program) judge(t *testing.T) (found []finding) {
 	}
 	target := runner.Target{Program: process.Program{Path: "job", Runtime: p.main}, System: p.system,
 		Resources: []models.Resource{resource.Plain("doc")}, OtherTraffic: true, Once: p.once}
-	target.Program.Requests = p.requests
+	target.Program.Requests, target.Raced = p.requests, p.raced
 	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Profile(p.profile)})
 	require.NoError(t, err)
 

@@ -8,29 +8,37 @@ import (
 
 var repeatedEffect = Rule{
 	Name:    "repeated-effect",
-	Level:   Warning,
+	Level:   Error,
 	Summary: "an external effect happens twice",
-	Doc: `Without any fault, concurrent copies repeat a POST, an insert or a push that a second copy
+	Doc: `Concurrent copies repeat a POST, an insert or a push that a second copy
 omits if it starts after the first has finished.
 
-With --once PATTERN, any such repeat of a matching effect is an error, and the result has a
+With --once PATTERN, any repeat of a matching effect without a fault is an error, even in a serial run, and the result has a
 column for the faults that repeat it. Effects count as the same if
 they differ only in times, random numbers and the sender's name. Requests with the same
 Idempotency-Key count once.`,
 	Causes:  []string{"check, act, then record", "a key that is released although the job is done"},
-	Fix:     fixRepeat + " --once makes this an error.",
-	explain: naming(explainRepeat),
+	Fix:     "claim the work before the effect (SET NX, or an INSERT with a unique key) and keep the claim, or send an idempotency key.",
+	explain: naming(explainRepeat).or(naming(explainSurplus)),
 }
 
-const fixRepeat = "claim the work before the effect (SET NX, or an INSERT with a unique key) and keep the claim, or send an idempotency key."
-
 func explainRepeat(_ *judge.Run, r judge.Repeat) *Violation {
-	v := &Violation{Request: r.Request, Keys: []string{r.Key},
-		Detail: fmt.Sprintf("%s repeats what %s has done: %s.", r.Request.Client, r.Earlier.Client, r.Request.Text)}
-	if r.Declared {
-		v.Detail, v.Fix = v.Detail+" --once allows it only once.", fixRepeat
-	} else {
-		v.Detail += " It would not, had it started later."
+	return &Violation{Request: r.Request, Keys: []string{r.Key},
+		Detail: fmt.Sprintf("%s repeats what %s has done: %s. --once allows it only once.", r.Request.Client, r.Earlier.Client, r.Request.Text)}
+}
+
+// addsExternally reports whether a run has sent more to a host or a queue than any serial one.
+func addsExternally(n judge.NotSerializable) bool {
+	return n.Surplus != nil && len(n.Surplus.Changes) == 0
+}
+
+func explainSurplus(run *judge.Run, n judge.NotSerializable) *Violation {
+	if n.Surplus == nil || n.Conflict == nil || len(n.Places) > 1 && !addsExternally(n) {
+		return nil
+	}
+	v := explainRace(run, n, fmt.Sprintf("%s sends %s, which it would not, had it started later.", n.Surplus.Client, n.Surplus.Text))
+	if v.Fix == "" {
+		v.Request = n.Surplus
 	}
 	return v
 }

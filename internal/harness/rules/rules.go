@@ -106,6 +106,8 @@ func All() []Rule {
 		staleWrite,
 		acceptsTwice,
 		repeatedEffect,
+		notSerializable,
+		failsUnderContention,
 		rerunsPeriodicJob,
 		refusedByOwnLock,
 		expiredOnArrival,
@@ -144,6 +146,10 @@ type Violation struct {
 	Relation string
 	// Keys names the keys other than the lock and its data that the timeline has to show.
 	Keys []string
+	// Race is the evidence of a wrong outcome, or nil.
+	Race *Race
+	// Limit means that it breaks what the user requires, as it would in any program with such a lock.
+	Limit bool
 	// Level and Fix replace those of the rule, unless they are empty.
 	Level Level
 	Fix   string
@@ -161,8 +167,7 @@ func Explain(run *judge.Run, harms judge.Harms) []Violation {
 			unnamed = slices.DeleteFunc(unnamed, func(h judge.Harm) bool {
 				v := rule.explain(run, h.Fact)
 				if v != nil {
-					v.Rule, v.Verdict, v.Level, v.Until = rule, h.Verdict(), levelOf(h.Blame), h.At
-					all = append(all, *v)
+					all = append(all, v.of(rule, h))
 				}
 				return v != nil
 			})
@@ -180,9 +185,17 @@ func Explain(run *judge.Run, harms judge.Harms) []Violation {
 	return all
 }
 
-func levelOf(blame judge.Blame) Level {
-	if blame == judge.Bug {
-		return Error
+// of returns the violation with the ruling on its harm.
+func (v Violation) of(rule Rule, h judge.Harm) Violation {
+	v.Rule, v.Verdict, v.Level, v.Until, v.Limit = rule, h.Verdict(), Error, h.At, h.Blame == judge.Limit
+	switch {
+	case h.Delay > 0:
+		v.Level = Warning
+		v.Detail += fmt.Sprintf(" It needs a pause of %s, so it is only a warning.", Duration(h.Delay))
+	case h.Blame == judge.Unknown:
+		v.Level = Warning
+	case v.Limit:
+		v.Detail += " A fault has taken the lock from its holder, which no client can prevent."
 	}
-	return Warning
+	return v
 }

@@ -48,6 +48,8 @@ var casesByRule = map[string]cases{
 	"token-before-grant":           tokenBeforeGrantCases,
 	"overlap-after-fault":          overlapAfterFaultCases,
 	"accepts-twice":                acceptsTwiceCases,
+	"not-serializable":             notSerializableCases,
+	"fails-under-contention":       failsUnderContentionCases,
 	"stale-write":                  staleWriteCases,
 }
 

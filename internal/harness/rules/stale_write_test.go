@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"locksim/internal/fault"
+	"locksim/internal/harness/judge"
 )
 
 var staleWriteCases = cases{
@@ -11,7 +12,7 @@ var staleWriteCases = cases{
 		"damage without a fault": recording(func(r *recorder) {
 			c := r.connect("c1")
 			claim := c.acquire(sessionLock, 0)
-			r.Damage = append(r.Damage, c.write(nil)) // BUG damage without a fault
+			r.Damage = append(r.Damage, judge.DamagingWrite{Request: c.write(nil), Stale: true}) // BUG damage without a fault
 			c.release(claim)
 		}),
 	},
@@ -21,7 +22,7 @@ var staleWriteCases = cases{
 			c.acquire(leaseRow, time.Second)
 			r.inject(fault.Pause("c1", fault.GC, time.Minute))
 			r.wait(time.Minute)
-			r.Damage = append(r.Damage, c.write(nil))
+			r.Damage = append(r.Damage, judge.DamagingWrite{Request: c.write(nil), Stale: true})
 		}),
 	},
 }

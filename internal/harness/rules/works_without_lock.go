@@ -6,20 +6,67 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
+	"locksim/internal/harness/outcome"
 )
 
 var worksWithoutLock = Rule{
 	Name:    "works-without-lock",
 	Level:   Error,
 	Summary: "the program works without holding the lock",
-	Doc: `The program logs a successful acquire that no majority of servers granted, or makes a
-protected write while it holds no lock.
+	Doc: `The program logs a successful acquire that no majority of servers granted. Or it writes protected data while it
+holds no lock, and the outcome is that of no serial order. Or it fails to acquire and does a holder's work while another client has the lock,
+with a minority of the votes, or on an HTTP host or the keys of --data.
 
-Reading back one's own key after a lost reply is a valid acquire. A write by a background thread
-that does not wait for the lock, such as a heartbeat, is not protected.`,
-	Causes:  []string{"an error taken as success", "retries that run out", "work after the release"},
+Other work of a holder without the lock is a warning, and so is a write after the release if nothing was sent under the lock, or if it
+replaces what was read there. Reading back one's own
+key after a lost reply is a valid acquire.`,
+	Causes:  []string{"an error taken as success", "retries that run out", "work after the release", "an operation that skips the lock"},
 	Fix:     "treat an error, a timeout and a refusal alike as \"not acquired\", and finish all writes before the release.",
-	explain: naming(explainUngranted).or(naming(explainUnlockedWrite)),
+	explain: naming(explainUngranted).or(naming(explainUnlockedWrite)).or(naming(explainUnlockedRace)).or(naming(explainUnlockedUpdate)),
+	risks:   judge.Damage,
+	lint:    lintLateWrite,
+}
+
+// lintLateWrite finds the first write of a solo run that comes after a release, and seems to belong before it.
+func lintLateWrite(run *judge.Run) []Violation {
+	if len(run.Processes) != 1 || !run.Faultless() {
+		return nil
+	}
+	for _, w := range run.Spec.Writes(run.Log) {
+		if w.Request.Hold != nil || run.Spec.InBackground(w.Request) {
+			continue
+		}
+		if why := whyItNeedsLock(run, w); why != "" {
+			v := explainUnlockedWrite(run, judge.UnlockedWrite{Request: w.Request})
+			v.Level, v.Until = Warning, w.Request.Executed
+			v.Detail = fmt.Sprintf("%s writes %s after the release, %s.", w.Request.Client, w.Key, why)
+			return []Violation{*v}
+		}
+	}
+	return nil
+}
+
+// whyItNeedsLock says as a clause why a write without a lock may be meant to have one, or is "".
+func whyItNeedsLock(run *judge.Run, w outcome.Write) string {
+	released := func(h *evidence.Hold) bool { return h.Granted && h.To.Before(w.Request.Sent) }
+	works := func(q *evidence.Request) bool { return q.Hold != nil && len(q.Effects) > 0 && !run.IsLockRequest(q) }
+	if !slices.ContainsFunc(run.Holds, released) {
+		return ""
+	}
+	if !slices.ContainsFunc(run.Requests, works) {
+		return "and sends nothing while it has the lock"
+	}
+	var uses []*evidence.Request
+	for _, q := range run.Requests {
+		if q.Sent.Before(w.Request.Sent) && slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Key == w.Key }) {
+			uses = append(uses, q)
+		}
+	}
+	replaces := !w.Relative && !w.Conditional && !w.Deletes && !w.Appends
+	if replaces && len(uses) > 0 && !uses[0].Has(evidence.Write) && uses[len(uses)-1].Hold != nil {
+		return "and has last seen it under the lock"
+	}
+	return ""
 }
 
 func explainUngranted(run *judge.Run, u judge.Ungranted) *Violation {
@@ -30,6 +77,22 @@ func explainUngranted(run *judge.Run, u judge.Ungranted) *Violation {
 	v := atAcquire(run, h, fmt.Sprintf("%s reports that it has acquired %s, but %s.", h.Client, h.Lock, reason))
 	v.Fix = fix
 	return v
+}
+
+func explainUnlockedRace(run *judge.Run, n judge.NotSerializable) *Violation {
+	if n.Conflict == nil || n.Doubt != 0 || diagnose(run, n.Conflict, names(n.Comparison)).flaw != unlockedWrite {
+		return nil
+	}
+	return explainRace(run, n, "")
+}
+
+func explainUnlockedUpdate(run *judge.Run, u judge.LostUpdate) *Violation {
+	if x := run.Trace().ConflictOf(u.LostUpdate); x != nil && u.Protected {
+		if d := diagnose(run, x, (*outcome.Operation).Client); d.flaw == unlockedWrite {
+			return &d.Violation
+		}
+	}
+	return nil
 }
 
 // explainUnlockedWrite looks for the cause in the writer's last requests for the lock.

@@ -3,6 +3,7 @@ package runner
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"locksim/history"
@@ -10,6 +11,7 @@ import (
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
+	"locksim/internal/harness/process"
 )
 
 const (
@@ -54,11 +56,44 @@ type Case struct {
 	// Extra means that more copies or requests work than the user has asked for. The user's invariants
 	// and checks may count them, and so do not apply.
 	Extra bool `json:",omitempty"`
+	// Role is that of its [Target].
+	Role int `json:",omitempty"`
+	// Turns holds the HTTP requests that the copies get. One without any gets all, in their order.
+	Turns []Turn `json:",omitempty"`
+	// HoldBacks holds the replies that wait while another operation gets ahead. They are no faults.
+	HoldBacks []HoldBack `json:",omitempty"`
+	// SkipsIDs makes the servers' sequences skip numbers, and so it does the counters in Counters.
+	SkipsIDs bool     `json:",omitempty"`
+	Counters []string `json:",omitempty"`
 	// Varied gives the run another seed and a slower network.
 	Varied bool `json:",omitempty"`
 	// Pace is the number of futile attempts after which a client is slowed down. Zero stands for
 	// defaultPace in a case that is yet to be simulated, and for never in one that is reported.
 	Pace int `json:",omitempty"`
+}
+
+// Turn is an HTTP request to a copy, which is counted from 0.
+type Turn struct {
+	Client int
+	process.Turn
+}
+
+// HoldBack is a late reply to a copy, which is counted from 0.
+type HoldBack struct {
+	Client int
+	process.HoldBack
+}
+
+// Never is the delay of a turn that does not come. Its caller only sends the prelude.
+const Never = 1000 * time.Hour
+
+// ClientIndex reverses [ClientName]. It is negative for any other name.
+func ClientIndex(name string) int {
+	number, err := strconv.Atoi(strings.TrimPrefix(name, "c"))
+	if err != nil {
+		return -1
+	}
+	return number - 1
 }
 
 // Lateness makes a client's timer fire late, by a pause just before it is due.
@@ -72,6 +107,7 @@ func (l Lateness) caused(e history.Event) bool {
 		(e.Kind == history.Fault && e.At == l.At || e.Kind == history.Heal && e.At == l.At+l.For)
 }
 
+// ClientName returns the name of a copy, which is counted from 0.
 func ClientName(index int) string { return "c" + strconv.Itoa(index+1) }
 
 // With returns the case with one more fault.
@@ -118,11 +154,16 @@ const (
 )
 
 // VariedBy returns a case without faults with another start time, seed and latency. The slower network
-// needs longer gaps between its clients.
+// needs longer gaps between its operations.
 func (c Case) VariedBy(shift time.Duration) Case {
-	later := Case{Horizon: 2*c.Horizon + shift, Varied: true}
-	for _, start := range c.Starts {
-		later.Starts = append(later.Starts, 2*start+shift)
+	later := Case{Horizon: 2*c.Horizon + shift, Varied: true, Starts: slices.Clone(c.Starts), Turns: slices.Clone(c.Turns)}
+	for i, start := range c.Starts {
+		if start != Absent {
+			later.Starts[i] = 2*start + shift
+		}
+	}
+	for i := range later.Turns {
+		later.Turns[i].Delay *= 2
 	}
 	return later.BootingAt(shift)
 }

@@ -48,7 +48,8 @@ func (x *Runner) World() *sim.World { return x.worlds.World() }
 
 // Simulate runs a case for at most some events, without judging it.
 func (x *Runner) Simulate(t *Target, c Case, bound int) *Run {
-	if c.Pace, c.Headway = cmp.Or(c.Pace, defaultPace), t.TriggerDelay; !t.SharesBoots() {
+	c.Pace, c.Headway, c.Role = cmp.Or(c.Pace, defaultPace), t.TriggerDelay, t.Role
+	if !t.SharesBoots() {
 		c.Boots = nil
 	}
 	if x.ctx.Err() != nil {
@@ -107,6 +108,7 @@ func (x *Runner) interruptedRun(t *Target, c Case) *Run {
 // Examine simulates a case, and those that the judge has to compare it with.
 func (x *Runner) Examine(t *Target, c Case, bound int) *Run {
 	r := x.Simulate(t, c, bound)
+	x.Compare(t, r)
 	control := func(c Case) *judge.Run {
 		if !r.IsWhole() {
 			return nil

@@ -37,7 +37,10 @@ func (t *Target) Spec(c Case) (trial.Spec, error) {
 	c = c.staged()
 	program := t.Program
 	program.Pace, program.Again = c.Pace, c.Again
-	program.Retry = len(program.Requests) > 0 && len(c.Faults) > 0
+	program.Retry = len(program.Requests) > 0 && len(c.Faults) > 0 && len(c.Turns) == 0
+	if c.SkipsIDs {
+		program = program.SkippingIDs(c.Counters)
+	}
 	if c.Aftermath != nil && c.Aftermath.Endless {
 		program.Idle = 0 // It may back off for longer.
 	}
@@ -77,6 +80,7 @@ func addCopies(spec *trial.Spec, c Case, program process.Program) (names []strin
 		if start != Absent {
 			own := program
 			start, own.Due = c.boot(i)
+			own.Turns, own.HoldBacks = c.turnsOf(i), c.holdBacksOf(i)
 			add(ClientName(i), start, own)
 		}
 	}
@@ -109,4 +113,22 @@ func addProgram(spec *trial.Spec, client string, start time.Duration, program pr
 
 func addClient(spec *trial.Spec, name string, start time.Duration, action trial.Line) {
 	spec.Cast.Clients = append(spec.Cast.Clients, trial.Client{Name: name, Script: trial.Script{{Verb: "until", For: start}, action}})
+}
+
+func (c Case) turnsOf(client int) (turns []process.Turn) {
+	for _, turn := range c.Turns {
+		if turn.Client == client {
+			turns = append(turns, turn.Turn)
+		}
+	}
+	return turns
+}
+
+func (c Case) holdBacksOf(client int) (holdBacks []process.HoldBack) {
+	for _, b := range c.HoldBacks {
+		if b.Client == client {
+			holdBacks = append(holdBacks, b.HoldBack)
+		}
+	}
+	return holdBacks
 }

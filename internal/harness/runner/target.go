@@ -40,12 +40,20 @@ type Target struct {
 	OtherURL string
 	// Once matches the effects that must happen at most once without faults.
 	Once evidence.Patterns
+	// Raced means that each request of the program after its prelude is an operation that can happen beside any other.
+	Raced bool
 	// Gaps holds what cannot be tested in this deployment.
 	Gaps []Gap
 
-	// Baseline is what the judge compares a run with, and headway that of every [Case]. Discovery sets both.
-	Baseline     *judge.Baseline
+	// Discovery sets the next four fields.
+
+	// Baseline is what the judge compares a run with, and Series makes the serial runs for that.
+	Baseline *judge.Baseline
+	Series   *Series
+	// TriggerDelay is the [Case.Headway] of every case.
 	TriggerDelay time.Duration
+	// Role is the number of the one raced operation that its program gets, from 1, or 0 if that gets all.
+	Role int
 
 	// Prepared means that it is a result of [Prepare], and failure says what has gone wrong there, or is nil.
 	Prepared bool

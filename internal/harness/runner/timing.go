@@ -7,6 +7,7 @@ import (
 
 	"locksim/history"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
 )
 
 // FirstWork returns when a solo run first asks for its lock, or else first writes data.
@@ -159,11 +160,32 @@ func (r *Run) Finish() (at time.Duration, finished bool) {
 	if exit := r.Processes[0].Ended; exit.Happened() {
 		return exit.At, true
 	}
-	if len(r.Requests) == 0 {
-		return r.End, r.Quiet
+	if r.Quiet || !r.Spec.Serves || len(r.Exchanges) == 0 {
+		if len(r.Requests) == 0 {
+			return r.End, r.Quiet
+		}
+		last := r.Requests[len(r.Requests)-1]
+		return max(last.Sent.At, last.Received.At), r.Quiet
 	}
-	last := r.Requests[len(r.Requests)-1]
-	return max(last.Sent.At, last.Received.At), r.Quiet
+	// The timers of a service go on, but its requests may be done with.
+	for _, o := range r.Trace().Operations {
+		if !o.Ended().Happened() {
+			return r.End, false
+		}
+		at = max(at, EndOf(o))
+	}
+	return at, r.End-at > at-r.Exchanges[0].Sent.At+time.Minute
+}
+
+// EndOf returns when an operation has answered, and has done what it goes on to do after that.
+func EndOf(o *outcome.Operation) time.Duration {
+	end := o.Ended().At
+	for _, q := range o.Requests {
+		if len(q.Effects) > 0 {
+			end = max(end, q.Sent.At, q.Received.At)
+		}
+	}
+	return end
 }
 
 // Handover returns the first claim of a run and the hold of the client that has waited for it, or nil.

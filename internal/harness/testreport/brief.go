@@ -63,7 +63,7 @@ func (s screen) blockingGaps(r *Result) {
 	}
 }
 
-// bug is findings that a reader would take for one: they have their rule or their line in common.
+// bug is findings that a reader would take for one: they have their rule, their line or their race in common.
 type bug []*Finding
 
 // bugs groups the findings, without those that hold for nearly every lease. Errors come first.
@@ -71,7 +71,8 @@ func (r *Result) bugs() (bugs []bug) {
 	for i := range r.Findings {
 		f := &r.Findings[i]
 		same := func(b bug) bool {
-			return b[0].fails() == f.fails() && b[0].Allowed == f.Allowed && (b[0].Rule == f.Rule || b[0].Site == f.Site && f.Line > 0)
+			return b[0].fails() == f.fails() && b[0].Allowed == f.Allowed &&
+				(b[0].Rule == f.Rule || b[0].Site == f.Site && f.Line > 0 || inOneRace(b[0].Race, f.Race))
 		}
 		if known := slices.IndexFunc(bugs, same); known >= 0 {
 			bugs[known] = append(bugs[known], f)
@@ -94,7 +95,11 @@ func (s screen) bug(b bug) {
 	s.hanging("  ", f.Detail)
 	if f.fails() {
 		s.Line()
-		s.timeline(f.Timeline, briefSteps)
+		if f.Race != nil {
+			s.race(f.Race, true)
+		} else {
+			s.timeline(f.Timeline, briefSteps)
+		}
 		s.Line()
 	}
 	s.references(f, 2)
@@ -161,6 +166,9 @@ func (r *Result) coverage() string {
 	}
 	if text += " in " + tell.Count(r.Runs, "run"); r.Completed < r.Runs {
 		text += fmt.Sprintf(", of which %d completed", r.Completed)
+	}
+	if interleavings := r.interleavings(); interleavings != "" {
+		text += ", with " + interleavings
 	}
 	var gaps []string
 	// The gaps that were found last say most about this program.

@@ -34,6 +34,14 @@ func WithRelativePaths(original *findings.Report) *findings.Report {
 		for j := range f.Stack {
 			f.Stack[j].File = Relative(f.Stack[j].File)
 		}
+		if f.Race != nil {
+			f.Race = &findings.Race{Steps: slices.Clone(f.Race.Steps), Outcomes: f.Race.Outcomes}
+			for j, step := range f.Race.Steps {
+				if step.File != "" {
+					f.Race.Steps[j].File = Relative(step.File)
+				}
+			}
+		}
 		if f.Related != nil {
 			f.Related = new(*f.Related)
 			f.Related.File = Relative(f.Related.File)

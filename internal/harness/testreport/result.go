@@ -40,6 +40,9 @@ type Result struct {
 	NotTested []runner.Gap  `json:"not_tested"`
 	Runs      int           `json:"runs"`
 	Completed int           `json:"completed"`
+	// Interleavings counts the runs in which two operations were interleaved, and Operations names the requests that were raced.
+	Interleavings int      `json:"interleavings"`
+	Operations    []string `json:"operations,omitempty"`
 	// Unmet says why a requirement of --require is not met, unless it is empty.
 	Unmet string `json:"unmet_requirement,omitempty"`
 
@@ -70,6 +73,10 @@ type Finding struct {
 	Related  *findings.Related `json:"related,omitempty"`
 	Callers  []guest.Site      `json:"callers,omitempty"`
 	Timeline []findings.Step   `json:"timeline"`
+	// Race is the evidence of a wrong outcome.
+	Race *findings.Race `json:"race,omitempty"`
+	// Limit means that it is no bug: a fault breaks what the user requires, as it would with any such lock.
+	Limit bool `json:"limit_of_design,omitempty"`
 
 	// inherent is that of its rule.
 	inherent bool
@@ -120,7 +127,8 @@ func New(report *findings.Report, o Options) *Result {
 	report = WithRelativePaths(report)
 	r := &Result{Version: 1, Status: Pass, Program: Relative(o.Program), name: o.name(), Lock: report.Lock,
 		Findings: []Finding{}, Faults: []Fault{},
-		NotTested: append([]runner.Gap{}, report.NotTested()...), Runs: report.Runs, Completed: report.Runs - report.Incomplete}
+		NotTested: append([]runner.Gap{}, report.NotTested()...), Runs: report.Runs, Completed: report.Runs - report.Incomplete,
+		Interleavings: report.Interleavings, Operations: report.Operations}
 	example := func(id, title string, c runner.Case) string {
 		r.Examples = append(r.Examples, Example{id, title, o.Replay(id), c})
 		return o.Replay(id)
@@ -159,7 +167,7 @@ func New(report *findings.Report, o Options) *Result {
 func newFinding(rule rules.Rule, found findings.Finding, o Options) Finding {
 	f := Finding{Rule: rule.Name, Level: cmp.Or(found.Level, rule.Level), Site: guest.Site{File: Relative(o.Program)}, Allowed: slices.Contains(o.Allow, rule.Name),
 		Message: rule.Summary, Detail: found.Detail, Fix: cmp.Or(found.Fix, rule.Fix), Timeline: found.Timeline, inherent: rule.Inherent,
-		Verdict: found.Verdict, lint: found.Lint}
+		Verdict: found.Verdict, lint: found.Lint, Race: found.Race, Limit: found.Limit}
 	if found.Related != nil {
 		f.Related = new(*found.Related)
 		f.Related.File = Relative(f.Related.File)
@@ -189,9 +197,11 @@ func (r *Result) Summary() string {
 	count := func(matches func(*Finding) bool) int {
 		return len(slices.DeleteFunc(r.bugs(), func(b bug) bool { return !matches(b[0]) }))
 	}
-	switch bugs := count((*Finding).fails); {
+	switch bugs := count(func(f *Finding) bool { return f.fails() && !f.Limit }); {
 	case bugs > 0:
 		summary = tell.Count(bugs, "bug") + " in " + r.name
+	case count((*Finding).fails) > 0:
+		summary = "your check of " + r.name + " fails, by a limit of the design"
 	case r.Status == Fail:
 		summary = "the data of " + r.name + " is not known to be safe"
 	case r.Status == Inconclusive:

@@ -128,6 +128,9 @@ func (run *sarifRun) write(w io.Writer) error {
 func (f *Finding) sarif(of Member) sarifResult {
 	var timeline strings.Builder
 	screen{tell.NewPage(&timeline, tell.Options{})}.timeline(f.Timeline, briefSteps)
+	if f.Race != nil {
+		screen{tell.NewPage(&timeline, tell.Options{})}.race(f.Race, false)
+	}
 	result := sarifResult{RuleID: f.Rule, Level: string(f.Level), Locations: []sarifLocation{of.sarifLocation(f.Site, "")},
 		Message: message(f.Detail + "\n\n" + timeline.String() + "\nFix: " + f.Fix + "\nReplay: " + f.Replay)}
 	// GitHub ignores suppressions, so only the level keeps an allowed finding from failing a pull request.

@@ -79,6 +79,9 @@ func (r *Result) WriteText(w io.Writer, o tell.Options) error {
 		completed = strconv.Itoa(r.Completed)
 	}
 	s.Line()
+	if interleavings := r.interleavings(); interleavings != "" {
+		s.hanging("Raced:  ", interleavings+".")
+	}
 	s.Line("Tested: ", tell.Count(r.Runs, "run"), ", ", completed, " completed.")
 	return s.Err
 }
@@ -125,6 +128,11 @@ func (s screen) finding(f *Finding) {
 		return
 	}
 	s.timeline(f.Timeline, maxSteps)
+	if f.Race != nil {
+		s.Line()
+		s.race(f.Race, false)
+		s.Line()
+	}
 	if verdict := f.Breaks(); verdict != "" {
 		s.hanging("  Harm:   ", verdict)
 	}

@@ -63,6 +63,8 @@ type State struct {
 	// Members holds the fields of a hash, or the members of a set, sorted set or
 	// list. It is nil for a string.
 	Members map[string]string
+	// Items holds the items of a list, with their repeats.
+	Items []string
 	// Deliveries counts the entries that the consumer groups of a stream have handed out.
 	Deliveries int
 	// TTL is the remaining time, or 0 if the key does not expire.

@@ -35,6 +35,8 @@ type instance struct {
 	drivers []*driver
 	// schemaChanges and commits count what the programs have done.
 	schemaChanges, commits int
+	// skipsIDs means that the current run has changed the step of AUTO_INCREMENT.
+	skipsIDs bool
 }
 
 func start(schema string, building bool) (sqldb.Instance, error) {

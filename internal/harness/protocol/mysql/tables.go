@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/mysql/dialect"
 	"locksim/internal/harness/protocol/sqldb"
 )
@@ -229,6 +230,22 @@ func (db *instance) triggerScripts(t *table) (drop, create []string) {
 
 func (db *instance) beginRun() error {
 	db.drivers, db.commits = nil, 0
+	if db.skipsIDs {
+		db.skipsIDs = false
+		if _, err := db.observer.query("SET GLOBAL auto_increment_increment = 1"); err != nil {
+			return err
+		}
+	}
 	_, err := db.anchor.query("TRUNCATE performance_schema.table_io_waits_summary_by_table; START TRANSACTION WITH CONSISTENT SNAPSHOT")
+	return err
+}
+
+// SkipIDs implements [sqldb.Skipping]. It takes effect in the sessions that begin later, as those of the second copy do.
+func (db *instance) SkipIDs() error {
+	if db.skipsIDs {
+		return nil
+	}
+	db.skipsIDs = true
+	_, err := db.observer.queryf("SET GLOBAL auto_increment_increment = %d", protocol.SkippedIDs)
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/sqldb"
 )
 
@@ -90,4 +91,16 @@ func (db *instance) undo(u sqldb.Undo) error {
 
 func literal(text string) string {
 	return "E'" + strings.NewReplacer(`\`, `\\`, "'", "''").Replace(text) + "'"
+}
+
+// SkipIDs implements [sqldb.Skipping].
+func (db *instance) SkipIDs() error {
+	if !db.hasSequences {
+		return nil
+	}
+	// A sequence stays at a multiple until its next draw.
+	_, err := db.query(fmt.Sprintf(`SELECT setval(id, (value / %[1]d + 1) * %[1]d) FROM locksim.sequences, pg_sequence_last_value(id) value
+		WHERE value IS DISTINCT FROM last AND value %% %[1]d <> 0 AND value > 0
+		AND value + %[1]d < (SELECT seqmax FROM pg_sequence WHERE seqrelid = id)`, protocol.SkippedIDs))
+	return err
 }

@@ -18,6 +18,8 @@ type keyspace struct {
 	keys map[[2]string]*key
 	// notifies means that a program has turned keyspace notifications on.
 	notifies bool
+	// drawn is the set of the counters that skip numbers from now on.
+	drawn map[string]bool
 }
 
 type key struct {
@@ -104,6 +106,7 @@ func (k *key) apply(r *evidence.Request, access redistap.Access, now evidence.Mo
 		c.replace(c.present, nil)
 	}
 	c.recordWrites()
+	c.recordChanges()
 }
 
 func (c *change) increments() bool {
@@ -260,11 +263,7 @@ func (c *change) recordWrites() {
 		c.request.Effects = append(c.request.Effects, e)
 	}
 	write := func(field string, relative bool) {
-		old, value := cmp.Or(c.Before.Members[field], c.Before.Value), cmp.Or(c.After.Members[field], c.After.Value)
-		add(evidence.Effect{Field: field, Relative: relative, Value: value})
-		if !c.increments() {
-			c.request.Images = append(c.request.Images, evidence.Image{Key: c.Key, Field: field, Old: old, New: value})
-		}
+		add(evidence.Effect{Field: field, Relative: relative, Value: cmp.Or(c.After.Members[field], c.After.Value)})
 	}
 	switch c.Name {
 	case "HSET", "HMSET", "HSETNX", "HINCRBY", "HINCRBYFLOAT", "LSET":

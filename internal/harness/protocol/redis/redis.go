@@ -114,7 +114,7 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 		c.observeSentinel(args)
 		c.pending = append(c.pending, r)
 		done := func(result redistap.Result) { c.executed(r, args, result) }
-		command := redistap.Command{Args: args, Rejected: c.client.Sending(r), Done: done}
+		command := redistap.Command{Args: c.skippingIDs(args), Rejected: c.client.Sending(r), Done: done}
 		if reply, found := protocol.Assent(c.client, r); found {
 			command.Args = answering(reply, args)
 		}
@@ -156,6 +156,8 @@ func (c *conn) executed(r *evidence.Request, args []string, result redistap.Resu
 		log.WantedOptions = append(log.WantedOptions, clusterOption)
 	case (name == "EXEC" || strings.HasPrefix(name, "EVAL")) && len(result.Accesses) > 0:
 		r.Text = name + " " + listAccesses(result.Accesses)
+	case scansKeys(name):
+		r.Scans = []string{""}
 	}
 	now := log.Stamp(c.client.Process().World().Now())
 	for _, access := range result.Accesses {

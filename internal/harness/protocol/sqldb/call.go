@@ -48,6 +48,8 @@ type Call struct {
 	grants []Grant
 	// ReturnedRows and changedRows mean that there was at least one such row.
 	ReturnedRows, changedRows bool
+	// replacedRows means that it has updated or deleted one.
+	replacedRows bool
 	// NotOwner means that it released a named lock that its session did not have.
 	NotOwner bool
 }

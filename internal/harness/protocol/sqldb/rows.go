@@ -2,6 +2,7 @@ package sqldb
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -71,7 +72,7 @@ func (x *Session) NoteRead(report Report) {
 
 // NoteChange adds a row to those that the current call has changed.
 func (x *Session) NoteChange(report Report) {
-	x.current.changedRows = true
+	x.current.changedRows, x.current.replacedRows = true, x.current.replacedRows || report.Old != nil
 	x.uncommitted = append(x.uncommitted, x.server.newChange(x, x.locate(report)))
 }
 
@@ -152,18 +153,19 @@ func (ch change) sets(column string) bool {
 	return (assigned || hidden) && !slices.Contains(ch.table.Key, column)
 }
 
-// images returns every column of an updated row, since only the statement's text tells which of them it has assigned.
-func (ch change) images() (images []evidence.Image) {
-	if ch.Old == nil || ch.New == nil {
-		return nil
-	}
-	for _, column := range ch.table.Columns {
-		if ch.table.Schemaless && ch.Old[column] == nil && ch.New[column] == nil {
-			continue
+// record returns a change for the evidence, without the columns that it writes only for a lease's sake.
+func (ch change) record(upkeep []string) evidence.Change {
+	text := func(r Row) *string {
+		if r == nil {
+			return nil
 		}
-		images = append(images, evidence.Image{Key: ch.key, Field: column, Old: ch.Old.text(column), New: ch.New.text(column)})
+		r = maps.Clone(r)
+		for _, column := range upkeep {
+			delete(r, column)
+		}
+		return new(r.JSON())
 	}
-	return images
+	return evidence.Change{Kind: evidence.Row, Key: ch.key, Old: text(ch.Old), New: text(ch.New)}
 }
 
 // checks reports whether a change depends on the value of a column, other than to find its row.
@@ -224,13 +226,22 @@ func (s *Server) commit(x *Session, ch change) {
 			lock.claim.Auxiliary = lock.claim.Auxiliary || lock.claim.Key == rowPrefix+ch.key
 		}
 	}
-	ch.writes = slices.DeleteFunc(ch.writes, func(write evidence.Effect) bool { return s.isUpkeep(by, ch, write) })
+	var upkeep []string
+	ch.writes = slices.DeleteFunc(ch.writes, func(write evidence.Effect) bool {
+		isUpkeep := s.isUpkeep(by, ch, write)
+		if isUpkeep {
+			upkeep = append(upkeep, write.Field)
+		}
+		return isUpkeep
+	})
 	for _, write := range ch.writes {
 		ch.call.addEffect(write)
 		s.lastWrite = ch.call.Request
 	}
+	if len(ch.writes) > 0 {
+		ch.call.Changes = append(ch.call.Changes, ch.record(upkeep))
+	}
 	ch.call.Compound = ch.call.Compound || ch.isCompound(by)
-	ch.call.Images = append(ch.call.Images, ch.images()...)
 	s.known.learnFromCommit(ch, s.now())
 	if ch.call != by {
 		by.touch(ch.key)

@@ -31,8 +31,12 @@ type Session struct {
 	hungUp, exited, killed bool
 	// InTransaction is for the driver to set.
 	InTransaction bool
-	locks         []sessionLock
-	uncommitted   []change
+	// snapshot is when the first statement of its open transaction was sent, after BEGIN.
+	snapshot evidence.Moment
+	// begun means that its last call has left a transaction open.
+	begun       bool
+	locks       []sessionLock
+	uncommitted []change
 	// lockedRows means that its open transaction has done so. Only a building run keeps it.
 	lockedRows bool
 
@@ -196,6 +200,8 @@ func (s *Server) complete(x *Session) {
 		built.Wipes = built.Wipes || c.Tokens.Has("drop", "truncate") && (c.kind() == database.Drop || c.Tokens.Has("truncate"))
 		s.must(x.driver.Complete())
 		s.noteReads(c)
+		s.noteScans(x, c)
+		s.skipIDs(c)
 		s.noteLockAttempt(c)
 		c.StillHeld = s.heldAfterUnlock(x)
 	}

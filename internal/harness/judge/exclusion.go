@@ -69,29 +69,55 @@ func (run *Run) LateWrite(o Overlap) *evidence.Request {
 func (c *court) judgeOverlaps() {
 	for _, o := range c.Overlaps() {
 		at, blame, causes := o.Later.From, Bug, o.isCausedBy
-		switch {
-		case c.Faultless():
+		view, lateWrite := c.viewOf(o), c.LateWrite(o)
+		switch taken := view.takesPartIn(o); {
+		case o.MayBeShared() && o.Later.Acquired == nil && (!taken || view.Faultless()):
+			blame = Unknown
+		case view.Faultless() && !taken:
 			causes = func(h Harm) bool {
-				return is[Ungranted](h) && h.Fact == Ungranted{o.Later} || is[SharedSession](h) && c.inOneSession(o)
-			}
-			if o.MayBeShared() && o.Later.Acquired == nil {
-				blame = Unknown
+				misleads := is[Ungranted](h) && h.Fact == Ungranted{o.Later} || is[SharedSession](h) && c.inOneSession(o)
+				return misleads || !c.Faultless() && o.isCausedBy(h)
 			}
 		case c.followsRecovery(o):
-			if o.MayBeShared() && o.Later.Acquired == nil {
-				blame = Unknown
-			}
-		case c.lockTaken() && c.OnlyJitters() && o.Lapsed() != nil && c.LateWrite(o) != nil: // No TTL should be so short.
-			at = c.LateWrite(o).Executed
-		case c.lockTaken():
+		case taken && view.OnlyJitters() && !view.Faultless() && o.Lapsed() != nil && lateWrite != nil: // No TTL should be so short.
+			at = lateWrite.Executed
+		case taken:
 			blame, causes = Limit, func(h Harm) bool { return !o.Later.From.Before(h.At) }
-		case c.LateWrite(o) != nil && (o.Earlier.Acquired != nil || !o.MayBeShared()):
-			at = c.LateWrite(o).Executed
+		case lateWrite != nil:
+			at = lateWrite.Executed
 		case o.Earlier.Acquired == nil: // Without markers, only a write shows that a client still acts as the holder.
 			blame = Unknown
 		}
 		c.addUnlessCaused(o, blame, at, causes)
 	}
+}
+
+// viewOf returns the run as it concerns the holders of an overlap's lock. A semaphore has more than two.
+func (run *Run) viewOf(o Overlap) *Run {
+	clients := []string{o.Earlier.Client, o.Later.Client}
+	for _, h := range run.Holds {
+		if h.Lock == o.Later.Lock && h.From.Before(o.Later.From) && run.HeldUntil(h) > o.Later.From.At {
+			clients = append(clients, h.Client)
+		}
+	}
+	until := o.Later.From.At
+	if write := run.LateWrite(o); write != nil {
+		until = max(until, write.Sent.At)
+	}
+	return run.concerning(until, clients...)
+}
+
+// takesPartIn reports whether a fault has taken one of the holds of an overlap, or another that their clients have relied on meanwhile.
+// A clock that jumps also takes a lock whose key is made from the date.
+func (run *Run) takesPartIn(o Overlap) bool {
+	jumps := func(a fault.Action) bool { return a.Kind.AffectsClock() }
+	if o.Earlier.Granted && o.Later.Granted && !o.Earlier.Covers(o.Later.Claims[0].Key) && run.HasFault(jumps) {
+		return true
+	}
+	return slices.ContainsFunc(run.Holds, func(h *evidence.Hold) bool {
+		meanwhile := h.Attempted.At <= o.Later.From.At && run.HeldUntil(h) >= o.Earlier.Attempted.At
+		return meanwhile && slices.Contains(run.parties, h.Client) && run.takenFrom(h)
+	})
 }
 
 // followsRecovery reports whether both holders have acquired after the faults had healed, and those have left their locks alone.
@@ -142,15 +168,16 @@ type EarlyTakeover struct{ Overlap }
 func (EarlyTakeover) Verdict() Verdict { return Promise }
 
 func (c *court) judgeEarlyTakeovers() {
-	// The explorer pauses a brief holder so that a rival can meet it, which cannot explain a takeover within a known TTL.
-	onlyClientClocks := c.onlyFaults(func(e history.Event, a fault.Action) bool {
+	// A brief holder is paused so that a rival can meet it, which cannot explain a takeover within a known TTL.
+	isClientClock := func(e history.Event, a fault.Action) bool {
 		return a.Kind == fault.KindPause || a.Kind.AffectsClock() && c.isClient(e.Who)
-	})
-	if !onlyClientClocks || !c.HasFault(func(a fault.Action) bool { return a.Kind.AffectsClock() }) {
+	}
+	jumps := func(a fault.Action) bool { return a.Kind.AffectsClock() }
+	if !c.HasFault(jumps) {
 		return
 	}
 	for _, o := range c.Overlaps() {
-		if !o.Earlier.Granted || !o.Later.Granted {
+		if view := c.viewOf(o); !o.Earlier.Granted || !o.Later.Granted || !view.onlyFaults(isClientClock) || !view.HasFault(jumps) {
 			continue
 		}
 		lease := o.Earlier.Claims[0]

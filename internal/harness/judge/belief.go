@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
 )
 
 // This file finds the clients that act as the holder without the lock, and could have known.
@@ -13,7 +14,7 @@ import (
 // Ungranted is a hold that the program has logged, and that no majority of the servers has granted.
 type Ungranted struct{ Hold *evidence.Hold }
 
-// UnlockedWrite is a protected write of a client that holds no lock.
+// UnlockedWrite is part of a holder's work, done by a client that holds no lock.
 type UnlockedWrite struct{ Request *evidence.Request }
 
 // StaleHolder is a client that goes on as the holder after a sign that its lock is gone.
@@ -76,10 +77,35 @@ func (c *court) judgeWorkWithoutLock() {
 		}
 		if x, robbed := c.removalByLoser(r); robbed {
 			c.add(x, Bug, x.Request.Executed)
-		} else {
-			c.add(UnlockedWrite{r}, Bug, r.Executed)
+		} else if c.doesWholeWork(r) && !c.harms.has(is[Ungranted]) {
+			blame := Unknown // Only the outcome can tell whether it matters.
+			if c.intrudes(r) {
+				blame = Bug
+			}
+			c.add(UnlockedWrite{r}, blame, r.Executed)
 		}
 	}
+}
+
+// intrudes reports whether a client has failed to acquire, and has done a holder's work all the same while another had the lock.
+// That breaks exclusion if it has relied on a minority, or if the write goes where its outcome cannot be seen.
+func (run *Run) intrudes(write *evidence.Request) bool {
+	var attempt *evidence.Request
+	for _, q := range run.Requests {
+		if q.Client == write.Client && q.Sent.Before(write.Sent) && run.IsLockRequest(q) {
+			attempt = q
+		}
+	}
+	if attempt == nil || run.IsRelease(attempt) || attempt.Hold != nil || !run.Protected[write.Signature()] {
+		return false
+	}
+	isOpaque := func(e evidence.Effect) bool { return e.Kind == evidence.Write && (e.IsExternal() || e.Declared) }
+	meanwhile := func(h *evidence.Hold) bool {
+		return h.Client != write.Client && h.Granted && !h.Shared && h.From.Before(write.Sent) && attempt.Sent.Before(h.To)
+	}
+	hasVote := func(c *evidence.Claim) bool { return c.Client() == write.Client && c.LiveAt(write.Sent) }
+	return slices.ContainsFunc(run.Holds, meanwhile) &&
+		(slices.ContainsFunc(write.Effects, isOpaque) || run.Voters > 0 && slices.ContainsFunc(run.claims(run.Log), hasVote))
 }
 
 // LacksLock reports whether a write needs a hold, has none, and was not already under way at a release.
@@ -87,8 +113,44 @@ func (run *Run) LacksLock(write *evidence.Request) bool {
 	underWay := func(h *evidence.Hold) bool {
 		return h.Client == write.Client && h.To.Before(write.Sent) && !run.FollowsRelease(run.callOf(write), h)
 	}
-	needsLock := write.Hold == nil && len(run.LockKeys) > 0 && run.Protects(write) && !run.keepsBooks(write)
+	needsLock := write.Hold == nil && len(run.LockKeys) > 0 && run.Protects(write)
 	return needsLock && !slices.ContainsFunc(run.Holds, underWay) && !run.inheritsLock(write.Client, write.Sent)
+}
+
+// LearnWork notes what the holds of a solo run write. It needs Protected.
+func (b *Baseline) LearnWork(solo *evidence.Log) {
+	b.works = nil
+	for _, h := range solo.Holds {
+		work := writersOf(solo, func(q *evidence.Request) bool { return q.Hold == h && b.Protects(q) })
+		if len(work) > 0 && !slices.ContainsFunc(b.works, func(known []string) bool { return slices.Equal(known, work) }) {
+			b.works = append(b.works, work)
+		}
+	}
+}
+
+// writersOf returns the [Writer]s of the requests that match, sorted.
+func writersOf(log *evidence.Log, matches func(*evidence.Request) bool) (writers []string) {
+	for _, q := range log.Requests {
+		for _, e := range q.Effects {
+			if (e.Data || e.Kind == evidence.Write && q.Hold == nil) && matches(q) { // After a refusal, no write counts as data.
+				writers = append(writers, Writer(q, e))
+			}
+		}
+	}
+	slices.Sort(writers)
+	return slices.Compact(writers)
+}
+
+// doesWholeWork reports whether the sender of a write comes by a holder's own path, or makes all the writes of some hold
+// without the lock. A client that is refused may well record that with the same helper as a holder records its success.
+func (run *Run) doesWholeWork(write *evidence.Request) bool {
+	if run.Protected[write.Signature()] || len(run.works) == 0 {
+		return true
+	}
+	made := writersOf(run.Log, func(q *evidence.Request) bool { return q.Client == write.Client && q.Hold == nil })
+	return slices.ContainsFunc(run.works, func(work []string) bool {
+		return !slices.ContainsFunc(work, func(writer string) bool { return !slices.Contains(made, writer) })
+	})
 }
 
 // inheritsLock reports whether a restarted client still has a claim of its former life at some moment.
@@ -103,7 +165,7 @@ func (c *court) judgeStaleHolders() {
 	for _, h := range c.Holds {
 		c.judgeWritesAfterSign(h)
 		// A server that keeps a lease for longer than it has promised hides an overrun from every rival.
-		lingers := h.Granted && h.Claims[0].Lingers > 0 && c.undisturbed()
+		lingers := h.Granted && h.Claims[0].Lingers > 0 && c.concerning(c.HeldUntil(h), h.Client).undisturbed()
 		if h.TTL > 0 && (h.Traits().LibraryRenews || lingers) {
 			c.judgeLibraryLease(h)
 		}
@@ -111,7 +173,7 @@ func (c *court) judgeStaleHolders() {
 	if !slices.ContainsFunc(c.Holds, c.hasRegrant) || !c.lockTaken() {
 		return
 	}
-	for _, u := range c.lostUpdates(c.Log) {
+	for _, u := range c.Trace().LostUpdates() {
 		known := func(h Harm) bool { return is[StaleHolder](h) && h.Fact.(StaleHolder).Hold.Client == u.Request.Client }
 		if again := c.silentRegrant(u); again != nil && !c.harms.hasBug(known) {
 			c.add(StaleHolder{Hold: u.Request.Hold, Write: u.Request, Sign: Regranted, Signal: again, Key: u.Key}, Bug, u.Request.Executed)
@@ -147,7 +209,7 @@ func (c *court) judgeWritesAfterSign(h *evidence.Hold) {
 	if h.Refusal != nil && !c.IsRelease(h.Refusal) && addFirst(Refused, h.Refusal, afterRefusal) {
 		return
 	}
-	if failed := c.abandonedRenewal(h); failed != nil {
+	if failed := c.concerning(c.HeldUntil(h), h.Client).abandonedRenewal(h); failed != nil {
 		addFirst(RenewalFailed, failed, func(w *evidence.Request) bool {
 			return failed.Received.Before(w.Sent) && w.Sent.At > h.Claims[0].Expires+Grace
 		})
@@ -233,7 +295,7 @@ func (run *Run) hasRegrant(h *evidence.Hold) bool {
 
 // silentRegrant returns the renewal that got the lock back between a rival's update and the write
 // that has lost it, if the read behind that write was made under the old lease. Otherwise it is nil.
-func (run *Run) silentRegrant(u LostUpdate) *evidence.Request {
+func (run *Run) silentRegrant(u outcome.LostUpdate) *evidence.Request {
 	old, h := u.Read.Hold, u.Request.Hold
 	if !u.Computed || u.Missed == nil || old == nil || h == nil || old.Lock != h.Lock || !h.LiveAt(u.Request.Executed) {
 		return nil

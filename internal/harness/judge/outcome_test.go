@@ -26,7 +26,7 @@ func TestDamageBelongsToTheTransactionThatCommits(t *testing.T) {
 	harms := []check.Harm{{Kind: check.StaleWrite, Client: "c1", At: second.Executed.At}}
 
 	protected.CommittedBy, unprotected.CommittedBy = second, second
-	require.Equal(t, []*evidence.Request{protected}, damagingWrites(run, harms))
+	require.Equal(t, []DamagingWrite{{protected, true}}, damagingWrites(run, harms))
 
 	protected.CommittedBy = first
 	require.Empty(t, damagingWrites(run, harms))

@@ -1,0 +1,100 @@
+package discover
+
+import (
+	"slices"
+	"time"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/findings"
+	"locksim/internal/harness/outcome"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
+)
+
+// A service or a worker has more locks than that of its work: one for its start-up, and those of its libraries' timers.
+// The test is about the lock that a request or a job takes.
+
+// backgroundWatch is the longest that a service is watched without a request.
+const backgroundWatch = 2 * time.Minute
+
+// learnBackground finds out what a service does even if it gets no request, and whether its requests do anything else.
+func (d *discovery) learnBackground(solo *runner.Run) {
+	if solo.Err != nil || len(solo.Exchanges) == 0 {
+		return
+	}
+	first, scope := solo.Exchanges[0].Sent, &d.Baseline.Spec.Scope
+	scope.Background = map[string]bool{}
+	unasked := func(q *evidence.Request) bool { return len(q.Effects) > 0 && solo.ExchangeAt(q.Client, q.Sent) == nil }
+	if slices.ContainsFunc(solo.Requests, unasked) {
+		c := solo.Case
+		c.Horizon = min(solo.End+runner.Hop, first.At+backgroundWatch)
+		c.Turns = []runner.Turn{{Turn: process.Turn{Position: d.Program.Prelude, Delay: runner.Never}}}
+		for _, q := range d.Simulate(&d.Target, c, runner.MaxEvents/10).Requests {
+			if len(q.Effects) > 0 && q.Sent.At >= first.At {
+				scope.Background[outcome.Step(q)] = true
+			}
+		}
+	}
+	scope.Serves = slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool {
+		return first.Before(q.Sent) && q.Has(evidence.Write, evidence.Grant) && !scope.InBackground(q)
+	}) || d.raced
+}
+
+// workBegins returns when a solo run gets its first request or job, or the zero Moment.
+func (d *discovery) workBegins(solo *runner.Run) evidence.Moment {
+	if len(solo.Exchanges) > 0 {
+		return solo.Exchanges[0].Sent
+	}
+	for _, q := range solo.Requests {
+		if slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Takes && d.Program.Jobs.Match(e.Key) }) {
+			return q.Executed
+		}
+	}
+	return evidence.Moment{}
+}
+
+// ofOperations returns the candidates that a request or a job takes, and lists the others. If that takes none, a timer's
+// lock is tested, unless only a library uses it. So is the start-up's, if the requests do nothing and it is kept.
+func (d *discovery) ofOperations(all []*candidate, report *findings.Report) []*candidate {
+	scope := &d.Baseline.Spec.Scope
+	isTaken := func(c *candidate, matches func(*evidence.Request) bool) bool {
+		begins := d.workBegins(c.scene)
+		grants := func(e evidence.Effect) bool { return e.Kind == evidence.Grant && evidence.Family(e.Key) == c.family() }
+		return !begins.Happened() || slices.ContainsFunc(c.scene.Requests, func(q *evidence.Request) bool {
+			return begins.Before(q.Sent) && slices.ContainsFunc(q.Effects, grants) && matches(q)
+		})
+	}
+	byOperation := func(c *candidate) bool {
+		return isTaken(c, func(q *evidence.Request) bool { return !scope.InBackground(q) })
+	}
+	hasOwn := slices.ContainsFunc(all, func(c *candidate) bool { return byOperation(c) && (c.actsAsLock() || c.isPrimitive()) })
+	return slices.DeleteFunc(all, func(c *candidate) bool {
+		who := "only at start-up"
+		switch byTimer := isTaken(c, func(*evidence.Request) bool { return true }); {
+		case byOperation(c):
+			return false
+		case byTimer && !hasOwn && (!scope.Serves || guardsOwnCode(c)):
+			return false
+		case byTimer:
+			who = "by a timer, and not by a request"
+		case !hasOwn && !scope.Serves && (!c.claim.Surrendered() || !c.claim.Ended.Before(d.workBegins(c.scene))):
+			return false
+		}
+		report.AddGap(runner.Gap{What: "the key " + c.claim.Key, Reason: "it is taken " + who + "; to test it, name it with --lock"})
+		return true
+	})
+}
+
+// guardsOwnCode reports whether a line of the program takes a key, or sends anything for the actor that has it.
+func guardsOwnCode(c *candidate) bool {
+	return slices.ContainsFunc(c.scene.Requests, func(q *evidence.Request) bool {
+		during := !q.Sent.Before(c.claim.Request.Sent) && c.claim.LiveAt(q.Sent)
+		return during && len(q.Caller.Stack) > 0 && c.scene.Continues(q, c.claim.Request)
+	})
+}
+
+// isForRequest reports whether a solo run has a hold only because it has got a request.
+func isForRequest(solo *runner.Run, h *evidence.Hold) bool {
+	byTimer := len(h.Claims) > 0 && solo.Spec.InBackground(h.Claims[0].Request)
+	return len(solo.Exchanges) > 0 && solo.Exchanges[0].Sent.Before(h.From) && !byTimer
+}

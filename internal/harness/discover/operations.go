@@ -1,0 +1,154 @@
+package discover
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/runner"
+)
+
+// Operation is something that can happen beside another: some HTTP requests of one caller, or else a whole process.
+type Operation struct {
+	// Positions holds those of its requests, its logins included. It is empty for a process.
+	Positions []int
+	// Alone is a run in which c1 does it, and c2 at most its prelude. In Beside, the other caller is one of c1's too.
+	Alone, Beside *runner.Run
+	// Rival is a run in which c2 does it, or else Alone.
+	Rival *runner.Run
+	// Group is the same for those that are raced against each other.
+	Group int
+}
+
+// Title is what a report calls it, or "" for a process.
+func (o Operation) Title() string {
+	var titles []string
+	for _, x := range o.Alone.Exchanges {
+		if !x.Login {
+			titles = append(titles, x.Text)
+		}
+	}
+	return strings.Join(titles, ", then ")
+}
+
+// slotMargin keeps operations in series apart.
+const slotMargin = 20 * runner.Hop
+
+// newSeries sizes the serial runs by the longest operation of some solo runs.
+func (d *discovery) newSeries(start time.Duration, solos ...*runner.Run) {
+	var longest time.Duration
+	for _, r := range solos {
+		if !d.Baseline.Spec.Serves {
+			end, _ := r.Finish()
+			longest = max(longest, end-slices.Max(r.Case.Starts)-d.Program.After-d.TriggerDelay)
+			continue
+		}
+		for _, o := range d.Baseline.Spec.Trace(r.Log).Operations {
+			longest = max(longest, runner.EndOf(o)-o.Exchange.Sent.At)
+		}
+	}
+	slot := longest + longest/2 + slotMargin
+	if len(solos[0].Exchanges) > 0 && !d.SharesBoots() { // A run's horizon counts from the start of a process.
+		d.Series = runner.NewSeries(d.Target, start, slot, d.Tail+solos[0].Exchanges[0].Sent.At)
+		return
+	}
+	d.Series = runner.NewSeries(d.Target, start, slot, d.Tail)
+}
+
+// findOperations sets up the races of a program with itself. Those of its requests that work without the others are raced too.
+func (d *discovery) findOperations(solo *runner.Run) {
+	d.newSeries(solo.Case.Starts[0], solo, d.Contenders[0])
+	if !d.Baseline.Spec.Serves {
+		d.Operations = []Operation{{Alone: solo, Rival: d.Contenders[0]}}
+		return
+	}
+	if d.raced {
+		return
+	}
+	var all, logins []int
+	for _, x := range solo.Exchanges {
+		all = append(all, x.Position)
+		if x.Login || d.Template(x.Position).Used && len(logins) == len(all)-1 {
+			logins = append(logins, x.Position)
+		}
+	}
+	d.Operations = []Operation{d.observeOperation(all, solo)}
+	if len(all)-len(logins) < 2 || !d.Baseline.Spec.Finite() {
+		return
+	}
+	var independent []Operation
+	for _, x := range solo.Exchanges {
+		if slices.Contains(logins, x.Position) {
+			continue
+		}
+		before := slices.DeleteFunc(slices.Clone(logins), func(position int) bool { return position > x.Position })
+		if o := d.observeOperation(append(before, x.Position), nil); worksAlone(o, x) {
+			o.Group, independent = 1, append(independent, o)
+		}
+	}
+	if len(independent) > 1 {
+		d.Operations = append(d.Operations, independent...)
+		d.studyPairs(independent)
+	}
+}
+
+// worksAlone reports whether the last request of an operation is accepted and reaches a server, or fares as it does after the others.
+func worksAlone(o Operation, inSequence *evidence.Exchange) bool {
+	r := o.Alone
+	if !r.IsWhole() || len(r.Exchanges) != len(o.Positions) {
+		return false
+	}
+	x := r.Exchanges[len(r.Exchanges)-1]
+	reaches := slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return x.Spans(q) && len(q.Effects) > 0 })
+	return reaches && (x.Accepted() || x.Status == inSequence.Status && !x.Failed())
+}
+
+func stepsOf(client, visitor int, positions []int) (steps []runner.Step) {
+	for _, position := range positions {
+		steps = append(steps, runner.Step{Client: client, Visitor: visitor, Position: position})
+	}
+	return steps
+}
+
+// observeOperation runs some requests alone, unless a solo run has just those.
+func (d *discovery) observeOperation(positions []int, solo *runner.Run) Operation {
+	c := d.Series.Case(stepsOf(0, 0, positions), 0)
+	c.Horizon += time.Duration(len(positions)) * d.Series.Slot
+	if solo != nil && d.Program.Prelude == 0 {
+		scene := *solo
+		scene.Case.Turns = c.Turns
+		return Operation{Positions: positions, Alone: &scene, Beside: &scene, Rival: &scene}
+	}
+	o := Operation{Positions: positions, Alone: d.Simulate(&d.Target, d.Series.WithCaller(c, 1, 0), runner.MaxEvents)}
+	o.Beside, o.Rival = o.Alone, o.Alone
+	if d.Program.Prelude > 0 {
+		o.Beside = d.Simulate(&d.Target, d.Series.WithCaller(c, 0, 1), runner.MaxEvents)
+	}
+	return o
+}
+
+// studyPairs adds to the baseline what some operations do alone, and each after each other.
+func (d *discovery) studyPairs(operations []Operation) {
+	var serials []*runner.Run
+	for _, first := range operations {
+		d.samples.Solo = append(d.samples.Solo, first.Alone.Log)
+		for _, second := range operations {
+			if d.raced && slices.Equal(first.Positions, second.Positions) {
+				continue // Its role has that run.
+			}
+			c := d.Series.Case(slices.Concat(stepsOf(0, 0, first.Positions), stepsOf(1, 0, second.Positions)), d.Series.Slot)
+			if r := d.Series.Run(d.Runner, c); r.IsWhole() {
+				d.samples.Serial, serials = append(d.samples.Serial, r.Log), append(serials, r)
+			}
+		}
+	}
+	for _, r := range serials {
+		d.varySerial(r)
+		d.learnLaterWrites(r)
+	}
+	d.learnReference(d.samples)
+	for _, r := range serials {
+		d.assess(r)
+	}
+}

@@ -1,0 +1,137 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
+)
+
+// This file is about the effects that must not repeat, because the user says so or because the lock's key stands for a period.
+
+// Repeat is an effect that has happened before, although the user has declared it to happen at most once.
+type Repeat struct {
+	outcome.Effect
+	Earlier *evidence.Request
+}
+
+// Verdict implements [Fact].
+func (Repeat) Verdict() Verdict { return Damage }
+
+// Verdict implements [Fact].
+func (Rerun) Verdict() Verdict { return Damage }
+
+func (c *court) judgeRepeats() {
+	for _, r := range c.repeats(c.Log) {
+		switch at := r.Request.Executed; {
+		case c.concerning(at.At, r.Request.Client, r.Earlier.Client).undisturbed():
+			c.add(r, Bug, at)
+		case c.repeatsUnaided:
+			c.harms = append(c.harms, Harm{Fact: r, Blame: Bug, At: at, Follows: true})
+		default:
+			c.addUnlessCaused(r, Limit, at, anyHarm)
+		}
+	}
+	for _, r := range c.reruns(c.Log) {
+		if at := r.Effect.Executed; c.concerning(at.At, r.Released.Client(), r.Effect.Client).undisturbed() {
+			c.add(r, Unknown, at)
+		}
+	}
+}
+
+func (r *Reference) declares(e outcome.Effect) bool {
+	return r.Once.MatchData(e.Key) || r.Once.Match(e.Place)
+}
+
+func (r *Reference) declaresWrite(w outcome.Write) bool {
+	return (w.Appends || w.IsExternal()) && r.declares(outcome.Effect{Key: w.Key, Place: r.Spec.PlaceOf(w.Request, w.Key)})
+}
+
+// declaredEffects returns the effects of a run that [Reference.Once] matches.
+func (r *Reference) declaredEffects(log *evidence.Log) []outcome.Effect {
+	if len(r.Once) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(r.Spec.Trace(log).Effects(), func(e outcome.Effect) bool { return !r.declares(e) })
+}
+
+// HasDeclaredEffect reports whether a run has an effect that [Reference.Once] matches.
+func (r *Reference) HasDeclaredEffect(log *evidence.Log) bool { return len(r.declaredEffects(log)) > 0 }
+
+// effectCounts is the most effects of one kind in a run of one copy: in all, and with different contents.
+type effectCounts struct{ total, distinct int }
+
+func (r *Reference) learnEffects(s outcome.Samples) {
+	r.effects = map[string]effectCounts{}
+	for _, log := range s.Solo {
+		counts, seen := map[string]effectCounts{}, map[string]bool{}
+		for _, e := range r.declaredEffects(log) {
+			n := counts[e.Kind]
+			if n.total++; !seen[e.Exact] {
+				n.distinct++
+			}
+			counts[e.Kind], seen[e.Exact] = n, true
+			r.effects[e.Kind] = effectCounts{max(r.effects[e.Kind].total, n.total), max(r.effects[e.Kind].distinct, n.distinct)}
+		}
+	}
+	r.repeatsUnaided = slices.ContainsFunc(slices.Concat(s.Solo, s.Serial), func(log *evidence.Log) bool { return len(r.repeats(log)) > 0 })
+}
+
+// repeats returns the declared effects of a run that happen more often than in a run of one copy, or with the same content.
+func (r *Reference) repeats(log *evidence.Log) (repeats []Repeat) {
+	byKind, byContent := map[string][]*evidence.Request{}, map[string]*evidence.Request{}
+	for _, e := range r.declaredEffects(log) {
+		counts, earlier := r.effects[e.Kind], byKind[e.Kind]
+		switch {
+		case r.Scheduled && counts.total > counts.distinct: // It is due at every tick, so only its rate can be wrong.
+		case byContent[e.Exact] != nil:
+			repeats = append(repeats, Repeat{e, byContent[e.Exact]})
+		case r.Spec.Finite() && counts.distinct > 0 && len(earlier) >= counts.distinct:
+			repeats = append(repeats, Repeat{e, earlier[0]})
+		}
+		byKind[e.Kind], byContent[e.Exact] = append(earlier, e.Request), e.Request
+	}
+	return repeats
+}
+
+// Rerun is a job that a second copy has done again within the period that its key stands for.
+type Rerun struct {
+	// Released is the first copy's claim, and Effect what the second has repeated.
+	Released *evidence.Claim
+	Effect   *evidence.Request
+	Period   time.Duration
+}
+
+// reruns returns the periodic jobs that a run has done twice.
+func (r *Reference) reruns(log *evidence.Log) []Rerun {
+	if len(r.Periods) == 0 {
+		return nil
+	}
+	var reruns []Rerun
+	claims, effects := r.claims(log), r.Spec.Trace(log).Effects()
+	under := func(c *evidence.Claim) []outcome.Effect {
+		return slices.DeleteFunc(slices.Clone(effects), func(e outcome.Effect) bool {
+			return !e.Adds || e.Request.Client != c.Client() || !c.Request.Executed.Before(e.Request.Sent) || !c.LiveAt(e.Request.Sent)
+		})
+	}
+	for i, first := range claims {
+		// A shorter TTL shows that the key is not meant to last for its period.
+		period := r.Periods[first.Request.Shape]
+		if period == 0 || first.TTL < period/2 || !first.Surrendered() {
+			continue
+		}
+		done := under(first)
+		for _, second := range claims[i+1:] {
+			if second.Key != first.Key || second.Client() == first.Client() {
+				continue
+			}
+			for _, e := range under(second) {
+				if slices.ContainsFunc(done, func(earlier outcome.Effect) bool { return earlier.Kind == e.Kind }) {
+					reruns = append(reruns, Rerun{first, e.Request, period})
+				}
+			}
+		}
+	}
+	return reruns
+}

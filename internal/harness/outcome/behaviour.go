@@ -1,0 +1,170 @@
+package outcome
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+)
+
+// behaviour is what one operation does in the samples.
+type behaviour struct {
+	// successes is the set of its answers when it has an effect, and refusals of the others. Each has the exact answers and their kinds.
+	successes, refusals map[string]bool
+	// usual is the set of the kinds of its successes when it runs alone. Others may be refusals that it records.
+	usual map[string]bool
+	// alwaysSucceeds means that it has an effect and does not fail, whatever has come before it.
+	alwaysSucceeds bool
+	// answersFirst means that it has answered before its first change, so that the answer cannot tell of that.
+	answersFirst bool
+	// paths is the set of its [Spec.pathOf].
+	paths map[string]bool
+	// writers is the set of the signatures with which it changes data, or commits that.
+	writers map[string]bool
+	// uses says of each place that it reads or writes whether it writes.
+	uses map[string]bool
+}
+
+func (s *Spec) behaviourOf(o *Operation) *behaviour {
+	if b := s.behaviours[o.Name()]; b != nil {
+		return b
+	}
+	return &behaviour{}
+}
+
+func (s *Spec) learnBehaviours(t *Trace, solo bool) {
+	for _, o := range t.Operations {
+		b := s.behaviours[o.Name()]
+		if b == nil {
+			b = &behaviour{successes: map[string]bool{}, refusals: map[string]bool{}, usual: map[string]bool{}, alwaysSucceeds: true,
+				paths: map[string]bool{}, writers: map[string]bool{}, uses: map[string]bool{}}
+			s.behaviours[o.Name()] = b
+		}
+		answers := b.refusals
+		if s.hasEffect(o) {
+			answers = b.successes
+			if solo {
+				b.usual[s.kindOf(o)] = true
+			}
+			b.answersFirst = b.answersFirst || o.Exchange != nil && o.Exchange.Answered.Before(o.changes[0].request.Sent)
+		}
+		answers[s.answerOf(o)], answers[s.kindOf(o)] = true, true
+		b.alwaysSucceeds = b.alwaysSucceeds && s.hasEffect(o) && !o.Failed()
+		b.paths[s.pathOf(o)] = true
+		for _, c := range o.changes {
+			b.writers[c.request.Signature()] = true
+			if commit := c.request.CommittedBy; commit != nil {
+				b.writers[commit.Signature()] = true
+			}
+		}
+	}
+	for _, a := range t.accesses() {
+		if o := a.Operation; o != nil {
+			uses := s.behaviours[o.Name()].uses
+			uses[a.Place] = uses[a.Place] || a.Writes
+		}
+	}
+}
+
+// pathOf is the same for two operations that have changed protected data by the same code, equally often.
+func (s *Spec) pathOf(o *Operation) string {
+	var steps []string
+	for _, c := range o.changes {
+		if s.Protects(c.place) {
+			steps = append(steps, c.request.Signature())
+		}
+	}
+	slices.Sort(steps)
+	return strings.Join(steps, "\n")
+}
+
+func answerClass(o *Operation) string { return fmt.Sprint(o.Exchange.Status, " to ", o.Name()) }
+
+func bodyOf(o *Operation) any {
+	body := decode(new(strings.TrimSpace(string(o.Exchange.Content))))
+	if o.Exchange.Location != "" {
+		return map[string]any{"location": o.Exchange.Location, "body": body}
+	}
+	return body
+}
+
+// answerOf returns the response to an operation without its volatile parts. A process has none.
+func (s *Spec) answerOf(o *Operation) string {
+	switch {
+	case o.Exchange == nil:
+		return ""
+	case o.Exchange.Status == 0:
+		return o.Exchange.Outcome()
+	}
+	return strings.TrimSpace(fmt.Sprint(o.Exchange.Status, " ", format(s.masks.apply(answerClass(o), bodyOf(o)))))
+}
+
+// figure matches a number or a time. A runtime that shifts the clock writes question marks for a time.
+var figure = regexp.MustCompile(`-?[0-9?]([0-9?:.TZ+ -]*[0-9?Z])?`)
+
+// kindOf returns a response without the figures in its body, which may rightly include a rival's change.
+func (s *Spec) kindOf(o *Operation) string {
+	status, body, _ := strings.Cut(s.answerOf(o), " ")
+	return "like " + status + " " + figure.ReplaceAllString(body, "#")
+}
+
+// claimsSuccess reports whether an operation answers as it does only when it has an effect. The status code does not decide.
+func (s *Spec) claimsSuccess(o *Operation) bool {
+	b, exact, kind := s.behaviourOf(o), s.answerOf(o), s.kindOf(o)
+	switch {
+	case o.Exchange == nil || o.Exchange.Failed() || b.refusals[exact]:
+		return false
+	case !s.hasEffect(o) && (b.answersFirst || len(b.usual) > 0 && !b.usual[kind]):
+		return false
+	case b.successes[exact]:
+		return true
+	}
+	return b.successes[kind] && !b.refusals[kind] && s.hasEffect(o)
+}
+
+// isRefused reports whether an operation may be left out of the order: it has no net effect, and does not claim one.
+func (s *Spec) isRefused(o *Operation) bool {
+	return !s.claimsSuccess(o) && (o.sharesProcess || !s.hasEffect(o))
+}
+
+// givesUp reports whether a request gets no answer that it has in any serial run with an effect.
+func (s *Spec) givesUp(o *Operation) bool {
+	return o.Exchange != nil && !s.behaviourOf(o).successes[s.kindOf(o)]
+}
+
+// isTraceOfAttempt reports whether a change may be the record of an attempt that has failed: it is made without a lock,
+// and adds something, or comes from code that no serial run reaches. No serial run can show what it should be.
+func (s *Spec) isTraceOfAttempt(c *change) bool {
+	o := c.operation
+	isNew := c.Old == nil || !s.behaviourOf(o).writers[c.request.Signature()]
+	return isNew && !isLocked(c.request) && (s.givesUp(o) || o.Exchange == nil && !s.behaviourOf(o).paths[s.pathOf(o)])
+}
+
+// Failure is an operation that succeeds in every serial run, and has crashed or answered with an error of its own.
+type Failure struct {
+	Operation *Operation
+	// Rejected is a write that a server has answered with an error, or nil.
+	Rejected *evidence.Request
+}
+
+// Failures returns those of a run.
+func (t *Trace) Failures() (failures []Failure) {
+	for _, o := range t.Operations {
+		b := t.spec.behaviourOf(o)
+		if !b.alwaysSucceeds || !o.Failed() {
+			continue
+		}
+		f := Failure{Operation: o}
+		for _, q := range o.Requests {
+			if q.Failed && b.writers[q.Signature()] {
+				f.Rejected = q
+			} else if len(q.Changes) > 0 && f.Rejected != nil && q.Signature() == f.Rejected.Signature() {
+				f.Rejected = nil // It has tried again.
+			}
+		}
+		failures = append(failures, f)
+	}
+	return failures
+}

@@ -1,0 +1,350 @@
+package outcome
+
+import (
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+)
+
+// Mode is how a serial run is made.
+type Mode uint8
+
+const (
+	// BackToBack has no fault, and each operation begins when the one before has ended.
+	BackToBack Mode = iota
+	// Spaced leaves as much time between them as the observed run has, in which keys may expire.
+	Spaced
+	// WithFaults has the faults of the observed run. Its first operation keeps its time, and the others come after its end.
+	WithFaults
+)
+
+// Serial runs some operations one at a time. It returns nil if it cannot, or if the mode would make no difference.
+type Serial func(Order, Mode) *evidence.Log
+
+// Result is how a run compares with the serial ones.
+type Result uint8
+
+const (
+	// Undecided means that no serial run can stand for it.
+	Undecided Result = iota
+	// Same means that it is equivalent to one.
+	Same
+	// Doubtful means that it differs from each, but as a correct program may.
+	Doubtful
+	// Different means that it differs from each in protected data, external effects or the kinds of response.
+	Different
+)
+
+// Doubt is why a difference need not be a bug.
+type Doubt uint8
+
+const (
+	// Unprotected means that it is in data that no lock covers.
+	Unprotected Doubt = iota + 1
+	// Attempt means that it is what a refused operation has added without a lock.
+	Attempt
+	// Sections means that each critical section is atomic, and only the whole operation is not.
+	Sections
+	// Unexplained means that the operations have used the data one after the other.
+	Unexplained
+)
+
+// Comparison is a run beside the serial ones.
+type Comparison struct {
+	Result Result
+	// Doubt is set for a result that is Doubtful. The remaining fields are set for that, and for one that is Different.
+	Doubt Doubt
+	// Conflict is the cycle behind it, or nil.
+	Conflict *Conflict
+	// Misreported is an operation that claims an effect and has none, or gives up and has one. It may be nil.
+	Misreported *Operation
+	// Dropped means that it is the former.
+	Dropped bool
+	// Extra holds the operations that succeed, although one of them has no effect in each serial order. It may be empty.
+	Extra []*Operation
+	// Places holds those that differ from the nearest serial run.
+	Places []string
+	// Surplus is a write whose place has more records than in any serial run, or nil.
+	Surplus *evidence.Request
+	// Observed is the outcome of the run, and Expected that of each order of all its operations.
+	Observed Summary
+	Expected []Summary
+}
+
+// Summary is an outcome for a reader.
+type Summary struct {
+	// Order is nil for the observed run.
+	Order   Order
+	Answers []Answer
+	// Data holds what has changed, in the places that differ.
+	Data []string
+}
+
+// Answer is the response to an operation of the observed run, or to its counterpart.
+type Answer struct {
+	Operation *Operation
+	Text      string
+}
+
+// reference is a serial run.
+type reference struct {
+	order Order
+	// counterparts holds its operation for each of the observed run that it has.
+	counterparts map[*Operation]*Operation
+	state        []Line
+}
+
+// comparison is a [Comparison] while it is made.
+type comparison struct {
+	*Trace
+	serial Serial
+	// disturbed reports whether a fault may have changed what an operation does.
+	disturbed  func(*Operation) bool
+	state      []Line
+	references []reference
+}
+
+// Compare compares a run with as few serial runs as it can. Disturbed reports whether a fault may have changed what an operation does.
+func (t *Trace) Compare(serial Serial, disturbed func(*Operation) bool) Comparison {
+	s := t.spec
+	if len(keep(t.Operations, func(o *Operation) bool { return len(o.Requests) > 0 && !isLogin(o) })) < 2 {
+		return Comparison{Result: Same}
+	}
+	if !s.finite {
+		return Comparison{}
+	}
+	c := &comparison{Trace: t, serial: serial, disturbed: disturbed, state: s.state(t.ownChanges())}
+	calm, whole := !slices.ContainsFunc(t.Operations, disturbed), t.graph(false)
+	found := Comparison{Conflict: whole.conflict(s.Protects)}
+	if calm {
+		found.Misreported = t.misreported()
+		found.Dropped = found.Misreported != nil && !s.hasEffect(found.Misreported)
+	}
+	if found.Conflict == nil && !calm {
+		return Comparison{Result: Same}
+	}
+	switch found.Result, found.Doubt = c.search(calm); {
+	case found.Result == Undecided && found.Conflict == nil:
+		return Comparison{Result: Same}
+	case found.Result == Undecided || found.Result == Same:
+		return Comparison{Result: found.Result}
+	}
+	c.describe(&found)
+	differs := func(place string) bool { return slices.Contains(found.Places, place) }
+	sections := t.graph(true)
+	inSection := sections.conflict(differs)
+	switch {
+	case found.Conflict == nil && found.Misreported == nil && (found.Doubt == Unprotected || sections.alternates()):
+		return Comparison{Result: Same}
+	case found.Result == Doubtful || found.Misreported != nil:
+	case found.Conflict == nil:
+		found.Result, found.Doubt = Doubtful, Unexplained
+	case inSection == nil || sections.alternates():
+		found.Result, found.Doubt = Doubtful, Sections
+	}
+	if found.Conflict = inSection; inSection == nil {
+		found.Conflict = whole.conflict(differs)
+	}
+	return found
+}
+
+// misreported returns an operation whose answer does not fit its effect, or nil.
+func (t *Trace) misreported() *Operation {
+	s := t.spec
+	for _, o := range t.Operations {
+		kept := func(c *change) bool { return s.Protects(c.place) && !s.isTraceOfAttempt(c) }
+		isDropped := s.claimsSuccess(o) && !s.hasEffect(o)
+		isHalfDone := s.givesUp(o) && o.Ended().Happened() && s.hasEffect(o) && slices.ContainsFunc(o.changes, kept) &&
+			!s.behaviourOf(o).paths[s.pathOf(o)]
+		if (isDropped || isHalfDone) && !isLogin(o) && !o.sharesProcess {
+			return o
+		}
+	}
+	return nil
+}
+
+// search tries the serial orders until one matches.
+func (c *comparison) search(calm bool) (Result, Doubt) {
+	s := c.spec
+	unfinished := func(o *Operation) bool { return o.Exchange != nil && !o.Ended().Happened() }
+	isCutShort := func(o *Operation) bool {
+		return (c.disturbed(o) || unfinished(o)) && s.pathOf(o) != "" && !s.behaviourOf(o).paths[s.pathOf(o)]
+	}
+	orders := c.orders(func(o *Operation) bool { return s.isRefused(o) || !calm && !s.hasEffect(o) })
+	modes := []Mode{BackToBack, Spaced}
+	if slices.ContainsFunc(c.Operations, isCutShort) { // Only the same fault can give the same part of its work.
+		modes = nil
+	}
+	if !calm {
+		modes = append(modes, WithFaults)
+	}
+	unprotectedDiffers := false
+	for _, mode := range modes {
+		for _, order := range orders {
+			r, usable := c.run(order, mode, isCutShort)
+			if !usable && mode == BackToBack {
+				return Undecided, 0 // It may be the one that matches.
+			}
+			if !usable {
+				continue
+			}
+			c.references = append(c.references, r)
+			if !c.matches(r, c.state) {
+				continue
+			}
+			// What is not protected may count attempts, or record that a fault has hit.
+			if !calm || len(order) < len(c.Operations) || slices.ContainsFunc(order, s.isRefused) || slices.Equal(r.state, c.state) {
+				return Same, 0
+			}
+			unprotectedDiffers = true
+		}
+	}
+	switch {
+	case unprotectedDiffers:
+		return Doubtful, Unprotected
+	case len(c.references) == 0:
+		return Undecided, 0
+	case c.matchesWithoutAttempts(modes, isCutShort):
+		return Doubtful, Attempt
+	}
+	return Different, 0
+}
+
+// run makes a serial run, and reports whether the observed one can be compared with it.
+func (c *comparison) run(order Order, mode Mode, isCutShort func(*Operation) bool) (reference, bool) {
+	log := c.serial(order, mode)
+	if log == nil {
+		return reference{}, false
+	}
+	s := c.spec
+	t := s.Trace(log)
+	r := reference{order, order.counterparts(t), s.state(t.ownChanges())}
+	differs := func(o *Operation) bool { return isCutShort(o) && s.pathOf(o) != s.pathOf(r.counterparts[o]) }
+	return r, r.counterparts != nil && !slices.ContainsFunc(order, differs)
+}
+
+// matches reports whether a serial run has the protected part of a state, and lets all succeed that have.
+func (c *comparison) matches(r reference, state []Line) bool {
+	isProtected := func(l Line) bool { return c.spec.Protects(l.Place) }
+	return slices.Equal(keep(r.state, isProtected), keep(state, isProtected)) && !slices.ContainsFunc(r.order, func(o *Operation) bool {
+		serial := r.counterparts[o]
+		return c.spec.claimsSuccess(o) && !c.spec.hasEffect(serial) && c.spec.kindOf(serial) != c.spec.kindOf(o)
+	})
+}
+
+// matchesWithoutAttempts reports whether the run is a serial one but for the traces of the operations that have given up.
+func (c *comparison) matchesWithoutAttempts(modes []Mode, isCutShort func(*Operation) bool) bool {
+	s, gaveUp := c.spec, map[*Operation]bool{}
+	// A record that an attempt has added may be updated when it fails.
+	added := map[[2]string]*Operation{}
+	rest := keep(c.ownChanges(), func(x *change) bool {
+		id := [2]string{x.Key, x.Member}
+		if s.isTraceOfAttempt(x) && x.Old == nil {
+			added[id] = x.operation
+		}
+		isTrace := s.isTraceOfAttempt(x) || added[id] == x.operation && !isLocked(x.request)
+		gaveUp[x.operation] = gaveUp[x.operation] || isTrace
+		return !isTrace
+	})
+	if len(rest) == len(c.ownChanges()) {
+		return false
+	}
+	onlyTried := func(o *Operation) bool {
+		works := func(x *change) bool { return x.operation == o && s.Protects(x.place) }
+		return s.isRefused(o) || gaveUp[o] && !slices.ContainsFunc(rest, works)
+	}
+	for _, mode := range modes {
+		for _, order := range c.orders(onlyTried) {
+			if r, usable := c.run(order, mode, isCutShort); usable && c.matches(r, s.state(rest)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// describe puts the outcome beside those of the longest orders.
+func (c *comparison) describe(found *Comparison) {
+	s := c.spec
+	longest := keep(c.references, func(r reference) bool { return len(r.order) == len(c.references[0].order) })
+	longest = slices.CompactFunc(longest, func(a, b reference) bool { return slices.Equal(a.order, b.order) })
+	counts := func(place string) bool { return s.Protects(place) != (found.Doubt == Unprotected) }
+	shown := map[string]bool{}
+	for i, r := range longest {
+		places := keep(differingPlaces(c.state, r.state), counts)
+		if i == 0 || len(places) < len(found.Places) {
+			found.Places = places
+		}
+		for _, place := range places {
+			shown[place] = true
+		}
+	}
+	operations := keep(c.Operations, func(o *Operation) bool { return slices.Contains(longest[0].order, o) && !isLogin(o) })
+	summarize := func(order Order, state []Line, counterpart func(*Operation) *Operation) Summary {
+		summary := Summary{Order: keep(order, func(o *Operation) bool { return !isLogin(o) })}
+		answered := summary.Order
+		if order == nil {
+			answered = operations
+		}
+		for _, o := range keep(answered, func(o *Operation) bool { return o.Exchange != nil && counterpart(o) != nil }) {
+			summary.Answers = append(summary.Answers, Answer{o, s.answerOf(counterpart(o))})
+		}
+		for _, line := range keep(state, func(l Line) bool { return shown[l.Place] }) {
+			summary.Data = append(summary.Data, line.Text)
+		}
+		return summary
+	}
+	found.Observed = summarize(nil, c.state, func(o *Operation) *Operation { return o })
+	for _, r := range longest {
+		if !slices.ContainsFunc(found.Expected, func(known Summary) bool {
+			return slices.Equal(known.Order, keep(r.order, func(o *Operation) bool { return !isLogin(o) }))
+		}) {
+			found.Expected = append(found.Expected, summarize(r.order, r.state, func(o *Operation) *Operation { return r.counterparts[o] }))
+		}
+	}
+	found.Extra, found.Surplus = c.extra(longest), c.surplus(longest)
+}
+
+// differingPlaces returns the places whose lines differ between two states.
+func differingPlaces(a, b []Line) (places []string) {
+	counts := map[Line]int{}
+	for _, line := range a {
+		counts[line]++
+	}
+	for _, line := range b {
+		counts[line]--
+	}
+	for _, line := range slices.Concat(a, b) {
+		if counts[line] != 0 && !slices.Contains(places, line.Place) {
+			places = append(places, line.Place)
+		}
+	}
+	return places
+}
+
+// extra returns the operations that succeed, if each of some serial runs lets fewer of them have an effect.
+func (c *comparison) extra(references []reference) []*Operation {
+	effective := keep(c.Operations, func(o *Operation) bool { return (c.spec.hasEffect(o) || c.spec.claimsSuccess(o)) && !isLogin(o) })
+	for _, r := range references {
+		isRefused := func(o *Operation) bool { return r.counterparts[o] != nil && !c.spec.hasEffect(r.counterparts[o]) }
+		if !slices.ContainsFunc(effective, isRefused) {
+			return nil
+		}
+	}
+	return effective
+}
+
+// surplus returns the last write that has added to a protected place which gets less in each of some serial runs, or nil.
+func (c *comparison) surplus(references []reference) *evidence.Request {
+	size := func(state []Line, place string) int {
+		return len(keep(state, func(l Line) bool { return l.Place == place && !strings.HasSuffix(l.Text, " is deleted") }))
+	}
+	for _, x := range slices.Backward(c.ownChanges()) {
+		asMany := func(r reference) bool { return size(r.state, x.place) >= size(c.state, x.place) }
+		if x.Old == nil && c.spec.Protects(x.place) && !slices.ContainsFunc(references, asMany) {
+			return x.request
+		}
+	}
+	return nil
+}

@@ -1,0 +1,290 @@
+package outcome
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+)
+
+// Access is a read or a write of data.
+type Access struct {
+	Request *evidence.Request
+	// Operation is nil for the work of a timer, and for what comes before the first request.
+	Operation  *Operation
+	Key, Place string
+	Writes     bool
+
+	locked bool
+	// scans means that it reads all keys that begin with Key.
+	scans bool
+	// commutes means that its order among others of its kind does not matter, as for increments and appends.
+	commutes bool
+	// It has taken effect at some moment between from and to.
+	from, to evidence.Moment
+}
+
+// Locked reports whether its sender holds a lock, or gets one with it.
+func (a Access) Locked() bool { return a.locked }
+
+// accesses returns what a run reads and writes apart from its locks. In doubt, a request reads more.
+func (t *Trace) accesses() []Access {
+	if t.accessed != nil {
+		return t.accessed
+	}
+	s, commits := t.spec, map[*evidence.Request]bool{}
+	add := func(a Access) {
+		takesLock := func(e evidence.Effect) bool { return e.Kind == evidence.Grant && s.Locks.Match(e.Key) }
+		a.Operation, a.locked = t.owners[a.Request], isLocked(a.Request) || slices.ContainsFunc(a.Request.Effects, takesLock)
+		t.accessed = append(t.accessed, a)
+	}
+	for _, c := range t.changes {
+		if q := c.request; q.CommittedBy != q {
+			commits[q.CommittedBy] = true
+		}
+		// Where no lock is involved, a time stamp is no reason to look further.
+		if at := c.request.Visible(); s.Protects(c.place) || !s.masks.isStamp(c.Change) {
+			add(Access{Request: c.request, Key: c.Key, Place: c.place, Writes: true,
+				commutes: c.Increments || c.Old == nil && c.Kind != evidence.Value, from: at, to: at})
+		}
+	}
+	for _, q := range t.log.Requests {
+		if !q.Executed.Happened() || q.Handshake || s.servesLock(q) {
+			continue
+		}
+		read := func(key, place string, scans bool) {
+			if !s.Locks.Match(key) && (s.Judges == nil || s.Declared || s.Judges(key)) {
+				add(Access{Request: q, Key: key, Place: place, scans: scans, from: cmp.Or(q.Snapshot, q.Blocked, q.Executed), to: q.Executed})
+			}
+		}
+		for _, e := range q.Effects {
+			if e.Kind == evidence.Read && (!commits[q] || len(q.Scans) > 0) { // A commit only names the rows of its transaction.
+				read(e.Key, s.PlaceOf(q, e.Key), false)
+			}
+		}
+		for _, table := range slices.Concat(q.Scans, s.scans[q.Shape]) {
+			read(table, table, true)
+		}
+	}
+	return t.accessed
+}
+
+// servesLock reports whether a request to a key-value store changes a lock, and no data.
+func (s *Spec) servesLock(q *evidence.Request) bool {
+	changesLock := func(e evidence.Effect) bool { return e.Claim != nil && s.Locks.Match(e.Key) }
+	return len(q.Scans) == 0 && slices.ContainsFunc(q.Effects, changesLock) && !q.WritesData()
+}
+
+// isStamp reports whether a change replaces only what is volatile.
+func (m *masks) isStamp(c evidence.Change) bool {
+	if c.Kind != evidence.Row || c.Old == nil || c.New == nil {
+		return c.Kind == evidence.Value && c.New != nil && m.hidesAll(c)
+	}
+	before, after := fieldsOf(m.valueOf(c, c.Old)), fieldsOf(m.valueOf(c, c.New))
+	for column, text := range after {
+		if text != before[column] && text != volatile {
+			return false
+		}
+	}
+	return true
+}
+
+// sees reports whether a read may depend on a write.
+func (a Access) sees(write Access) bool {
+	prefix, _, _ := strings.Cut(a.Key, "?")
+	rest, below := strings.CutPrefix(write.Key, strings.TrimSuffix(prefix, "/"))
+	everything := a.scans && a.Key == "" && a.Request.Service == write.Request.Service
+	return a.Key == write.Key || everything || a.Key != "" && below && (rest == "" || rest[0] == '/')
+}
+
+// precedes reports whether two accesses conflict, and the first may have taken effect before the second.
+func (a Access) precedes(b Access) bool {
+	switch {
+	case a.from.Seq >= b.to.Seq:
+		return false
+	case a.Writes && b.Writes:
+		return a.Key == b.Key && !(a.commutes && b.commutes)
+	case a.Writes:
+		return b.sees(a)
+	}
+	return b.Writes && a.sees(b)
+}
+
+// Conflict is two operations of which neither has come first: Check precedes Change, and Other precedes Act.
+// Check and Act belong to one of them. In a longer cycle, Change and Other belong to two others.
+type Conflict struct{ Check, Change, Other, Act Access }
+
+// node is an operation, or a section of one.
+type node struct {
+	operation *Operation
+	section   int
+}
+
+type edge struct{ from, to Access }
+
+// graph holds the order that the accesses of a run impose on its operations.
+type graph struct {
+	nodes []node
+	edges map[[2]node][]edge
+}
+
+// graph returns the order among the operations, or among their sections.
+func (t *Trace) graph(bySection bool) graph {
+	g, accesses := graph{edges: map[[2]node][]edge{}}, map[node][]Access{}
+	sections := map[*Operation]map[*evidence.Request]int{}
+	all := keep(t.accesses(), func(a Access) bool { return a.Operation != nil })
+	slices.SortStableFunc(all, func(a, b Access) int { return a.to.Seq - b.to.Seq })
+	for _, a := range all {
+		if bySection && sections[a.Operation] == nil {
+			sections[a.Operation] = a.Operation.sections()
+		}
+		n := node{a.Operation, sections[a.Operation][a.Request]}
+		if accesses[n] == nil {
+			g.nodes = append(g.nodes, n)
+		}
+		accesses[n] = addAccess(accesses[n], a)
+	}
+	for _, from := range g.nodes {
+		for _, to := range g.nodes {
+			if from.operation != to.operation {
+				g.edges[[2]node{from, to}] = edgesBetween(accesses[from], accesses[to])
+			}
+		}
+	}
+	return g
+}
+
+// addAccess keeps only the first and the last access of each kind, which impose the same order as all.
+func addAccess(accesses []Access, a Access) []Access {
+	repeats := 0
+	for i, known := range accesses {
+		if known.Key == a.Key && known.Writes == a.Writes && known.scans == a.scans && known.Request.Signature() == a.Request.Signature() {
+			if repeats++; repeats == 2 {
+				accesses[i] = a
+				return accesses
+			}
+		}
+	}
+	return append(accesses, a)
+}
+
+func edgesBetween(from, to []Access) (edges []edge) {
+	for _, a := range from {
+		for _, b := range to {
+			if a.precedes(b) {
+				edges = append(edges, edge{a, b})
+			}
+		}
+	}
+	return edges
+}
+
+// reaches reports whether a path leads from one node to another that avoids a third.
+func (g graph) reaches(from, to, avoided node) bool {
+	seen := map[node]bool{from: true, avoided: true}
+	for queue := []node{from}; len(queue) > 0; queue = queue[1:] {
+		if queue[0] == to {
+			return true
+		}
+		for _, next := range g.nodes {
+			if !seen[next] && len(g.edges[[2]node{queue[0], next}]) > 0 {
+				seen[next], queue = true, append(queue, next)
+			}
+		}
+	}
+	return false
+}
+
+// conflict returns the cycle that best explains a difference in some places, or nil if the graph has none.
+func (g graph) conflict(differs func(place string) bool) *Conflict {
+	var best *Conflict
+	bestScore := -1
+	for _, n := range g.nodes {
+		for _, next := range g.nodes {
+			for _, previous := range g.nodes {
+				out, in := g.edges[[2]node{n, next}], g.edges[[2]node{previous, n}]
+				if len(out) == 0 || len(in) == 0 || !g.reaches(next, previous, n) {
+					continue
+				}
+				for _, c := range explanations(out, in, differs) {
+					if score := c.score(differs); score >= bestScore {
+						best, bestScore = &c, score
+					}
+				}
+			}
+		}
+	}
+	return best
+}
+
+// explanations combines each edge out of a node with the likeliest edge into it.
+func explanations(out, in []edge, differs func(place string) bool) (all []Conflict) {
+	for _, first := range out {
+		best := Conflict{first.from, first.to, in[0].from, in[0].to}
+		for _, second := range in[1:] {
+			if c := (Conflict{first.from, first.to, second.from, second.to}); c.score(differs) > best.score(differs) {
+				best = c
+			}
+		}
+		all = append(all, best)
+	}
+	return all
+}
+
+// score says how much a cycle looks like "check, then act" on what has ended up wrong. Each trait outweighs all that follow it.
+func (c Conflict) score(differs func(place string) bool) (score int) {
+	for _, trait := range []bool{
+		c.Change.Operation == c.Other.Operation,
+		!c.Check.Writes && (c.Act.Writes || c.Act.locked),
+		c.Act.Writes,
+		c.Check.from.Seq <= c.Act.to.Seq && c.Change.to.Seq < c.Act.to.Seq,
+		differs(c.Act.Place),
+		differs(c.Change.Place),
+		c.Check.Request != c.Act.Request,
+		c.Check.Request.Executed.Before(c.Change.to),
+		c.Act.Key == c.Change.Key,
+		c.Check.Key == c.Change.Key,
+	} {
+		if score *= 2; trait {
+			score++
+		}
+	}
+	return score
+}
+
+// alternates reports whether a section of one operation comes between two of another.
+func (g graph) alternates() bool {
+	order := make([]*Operation, len(g.nodes))
+	for i, n := range g.nodes {
+		order[i] = n.operation
+	}
+	order = slices.Compact(order)
+	for i, o := range order {
+		if slices.Contains(order[:i], o) {
+			return true
+		}
+	}
+	return false
+}
+
+// Conflicting returns the requests of an operation that use a lock, or data in conflict with the operation of some name.
+// A commit counts as the write.
+func (t *Trace) Conflicting(o *Operation, rivals ...string) []*evidence.Request {
+	conflicts := map[*evidence.Request]bool{}
+	for _, a := range t.accesses() {
+		for _, rival := range rivals {
+			writes, uses := cmp.Or(t.spec.behaviours[rival], &behaviour{}).uses[a.Place]
+			if a.Operation != o || !(uses && (writes || a.Writes) || a.Key == "") {
+				continue
+			}
+			if commit := a.Request.CommittedBy; a.Writes && commit != nil {
+				conflicts[commit] = true
+			} else {
+				conflicts[a.Request] = true
+			}
+		}
+	}
+	isLock := func(e evidence.Effect) bool { return t.spec.Locks.Match(e.Key) }
+	return keep(o.Requests, func(q *evidence.Request) bool { return conflicts[q] || slices.ContainsFunc(q.Effects, isLock) })
+}

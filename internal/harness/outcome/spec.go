@@ -1,0 +1,176 @@
+// Package outcome decides whether operations that ran at once have done what they do one at a time. The program's
+// own serial runs are the specification, as in Line-Up (PLDI 2010).
+//
+// A difference counts only with its cause, as in Elle: a cycle of conflicting requests, or an operation whose answer
+// does not fit its effect. Without either, the run is a serial one but for its timing, and what differs is chance.
+//
+// Nothing here reads a status code, a statement or a name for its meaning. Which values vary by themselves, which
+// data the lock covers and how an operation answers when it succeeds are all learned from runs.
+package outcome
+
+import (
+	"maps"
+	"slices"
+
+	"locksim/internal/harness/evidence"
+)
+
+// Scope says which keys and requests are which.
+type Scope struct {
+	// Locks matches the keys that serve as locks.
+	Locks evidence.Patterns
+	// Judges reports whether the user leaves writes to a key to be checked. If it is nil, only [evidence.Effect.Data] tells.
+	Judges func(key string) bool
+	// Declared means that the user has named the data, so that all which is judged is protected.
+	Declared bool
+	// Serves means that each HTTP request is an operation. Otherwise each process is one.
+	Serves bool
+	// Background is the set of the [Step]s that a service also takes if it gets no request.
+	Background map[string]bool
+}
+
+// Step identifies a request by its code and its target, since one line may serve several purposes. The request must have an effect.
+func Step(q *evidence.Request) string { return q.Signature() + " " + evidence.Family(q.Effects[0].Key) }
+
+// InBackground reports whether a request is one that a service also sends if it gets no HTTP request.
+func (s *Scope) InBackground(q *evidence.Request) bool {
+	return len(s.Background) > 0 && len(q.Effects) > 0 && s.Background[Step(q)]
+}
+
+// Samples are the runs that a [Spec] is learned from. No two operations in them run at once.
+type Samples struct {
+	// Solo holds runs of one copy, and Serial runs of one after another.
+	Solo, Serial []*evidence.Log
+	// Varied holds pairs of runs that differ only in their time, speed, random numbers or generated IDs.
+	Varied []Pair
+	// Finite means that an operation comes to the end of its work.
+	Finite bool
+}
+
+// Pair is a run and its repeat.
+type Pair struct {
+	First, Again *evidence.Log
+	// Counters holds the keys that were made to differ. What they hold is still compared.
+	Counters []string
+}
+
+// Spec is what a program does when no two operations run at once. The zero value knows nothing.
+type Spec struct {
+	Scope
+	finite bool
+	masks  masks
+	// guarded is the set of the places that some operation uses while it holds a lock, and written of those that it writes.
+	guarded, written map[string]bool
+	// guardsNothing means that the two have none in common.
+	guardsNothing bool
+	// behaviours holds that of each operation, by [Operation.Name].
+	behaviours map[string]*behaviour
+	// scans holds, by the shape of a request, the tables in which it has found rows. Its text need not name them.
+	scans map[string][]string
+	// dependent is the set of the origins that compute their value from what they find.
+	dependent map[origin]bool
+	// uncompared holds the protected records that are volatile as a whole, and compares means that there are others.
+	uncompared []string
+	compares   bool
+}
+
+// Learn returns the specification that some samples give.
+func Learn(scope Scope, samples Samples) *Spec {
+	s := &Spec{Scope: scope, finite: samples.Finite, masks: newMasks(), guarded: map[string]bool{}, written: map[string]bool{},
+		behaviours: map[string]*behaviour{}, scans: map[string][]string{}}
+	s.learnMasks(samples)
+	var traces []*Trace
+	logs := slices.Concat(samples.Solo, samples.Serial)
+	expiring := s.expiringPlaces(logs)
+	for _, log := range logs {
+		traces = append(traces, s.Trace(log))
+		s.learnPlaces(traces[len(traces)-1], expiring)
+	}
+	s.guardsNothing = true
+	for place := range s.written {
+		s.guardsNothing = s.guardsNothing && !s.guarded[place]
+	}
+	for i, t := range traces {
+		t.accessed = nil // They depend on what is protected.
+		s.learnBehaviours(t, i < len(samples.Solo))
+		s.learnUncompared(t)
+	}
+	s.learnDependence(traces)
+	return s
+}
+
+func (s *Spec) learnPlaces(t *Trace, expiring map[string]bool) {
+	for _, q := range t.log.Requests {
+		for _, e := range q.Effects {
+			if table, isRow := tableOf(q, e.Key); isRow && e.Kind == evidence.Read && !slices.Contains(s.scans[q.Shape], table) {
+				s.scans[q.Shape] = append(s.scans[q.Shape], table)
+			}
+		}
+	}
+	for _, c := range t.changes {
+		if !s.InBackground(c.request) {
+			s.written[c.place] = true
+		}
+	}
+	guard := func(q *evidence.Request, key, place string) {
+		// To evict a key that expires anyway only shortens the time for which it may be stale.
+		evicts := func(e evidence.Effect) bool { return e.Key == key && e.Deletes && expiring[place] }
+		s.guarded[place] = s.guarded[place] || !s.InBackground(q) && !slices.ContainsFunc(q.Effects, evicts)
+	}
+	for _, c := range keep(t.changes, func(c *change) bool { return isLocked(c.request) }) {
+		guard(c.request, c.Key, c.place)
+	}
+	for _, a := range keep(t.accesses(), Access.Locked) {
+		guard(a.Request, a.Key, a.Place)
+	}
+}
+
+// expiringPlaces returns the set of the places to which some runs give a TTL.
+func (s *Spec) expiringPlaces(logs []*evidence.Log) map[string]bool {
+	expiring := map[string]bool{}
+	for _, log := range logs {
+		for _, q := range log.Requests {
+			for _, e := range keep(q.Effects, func(e evidence.Effect) bool { return e.TTL > 0 }) {
+				expiring[s.PlaceOf(q, e.Key)] = true
+			}
+		}
+	}
+	return expiring
+}
+
+// Protects reports whether a difference in a place is an error. The lock states the author's intent: what an operation
+// uses while it holds one is protected. So are external effects, and everything if no lock covers any data that is written.
+func (s *Spec) Protects(place string) bool {
+	switch {
+	case s.masks.unsteady[place]:
+		return false
+	case s.Declared || s.behaviours == nil || isExternal(place):
+		return true
+	}
+	return s.guarded[place] || s.guardsNothing && s.written[place]
+}
+
+// Guards reports whether some operation uses the place of a key while it holds a lock.
+func (s *Spec) Guards(q *evidence.Request, key string) bool { return s.guarded[s.PlaceOf(q, key)] }
+
+// Finite reports whether an operation comes to the end of its work, so that a run has a final state.
+func (s *Spec) Finite() bool { return s.finite }
+
+// Unsteady returns the places in which a repeat of a serial run changes other records.
+func (s *Spec) Unsteady() []string { return slices.Sorted(maps.Keys(s.masks.unsteady)) }
+
+// Uncompared returns the protected records whose whole value differs from run to run, and whether anything else is compared.
+func (s *Spec) Uncompared() (names []string, others bool) { return s.uncompared, s.compares }
+
+func (s *Spec) learnUncompared(t *Trace) {
+	for _, r := range fold(t.ownChanges()) {
+		name := s.masks.nameOf(r.Change)
+		switch opaque := r.Kind == evidence.Value && r.New != nil && s.masks.hidesAll(r.Change); {
+		case !s.Protects(r.place):
+		case !opaque:
+			s.compares = true
+		case !slices.Contains(s.uncompared, name):
+			s.uncompared = append(s.uncompared, name)
+		}
+	}
+}

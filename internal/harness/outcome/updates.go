@@ -1,0 +1,203 @@
+package outcome
+
+import (
+	"cmp"
+	"slices"
+
+	"locksim/internal/harness/evidence"
+)
+
+// Some runs have no serial counterpart: a program that never ends has no final state, and the threads of one operation
+// race in its serial runs too. One anomaly shows without a comparison, and needs only the order of reads and writes.
+
+// LostUpdate is a write that replaces a change which its actor has not seen.
+type LostUpdate struct {
+	Write
+	// Read is where the actor last saw the value.
+	Read *evidence.Request
+	// Missed is the change, or nil if only the server knows it.
+	Missed *evidence.Request
+	// Computed means that the value is known to depend on the read. Otherwise the actor may only
+	// have looked, and the last writer may rightly win.
+	Computed bool
+	// Protected means that the place is.
+	Protected bool
+}
+
+// origin is the code that writes a value, and the kind of value.
+type origin struct{ signature, class, column string }
+
+// learnDependence finds the origins whose n-th write by one copy differs between runs, although time and chance are
+// masked. What differs then is the data that the copy found. It is not the record's own if that was absent both times.
+func (s *Spec) learnDependence(traces []*Trace) {
+	type turn struct {
+		origin
+		client, operation string
+		n                 int
+	}
+	type stored struct {
+		value string
+		isNew bool
+	}
+	s.dependent = map[origin]bool{}
+	values := map[turn]stored{}
+	for _, t := range traces {
+		counts := map[turn]int{}
+		for _, c := range t.changes {
+			for column, value := range s.masks.columnsOf(c.Change) {
+				id := turn{origin: origin{c.request.Signature(), s.masks.classOf(c.Change), column}, client: c.request.Client}
+				if c.operation != nil {
+					id.operation = c.operation.Name()
+				}
+				counts[id]++
+				id.n = counts[id]
+				if before, seen := values[id]; seen && before.value != value && !(before.isNew && c.Old == nil) {
+					s.dependent[id.origin] = true
+				}
+				values[id] = stored{value, c.Old == nil}
+			}
+		}
+	}
+}
+
+// columnsOf returns the masked columns of a changed row, or any other value under the name "".
+func (m *masks) columnsOf(c evidence.Change) map[string]string {
+	if value := m.valueOf(c, c.New); c.Kind != evidence.Row {
+		return map[string]string{"": format(value)}
+	}
+	return fieldsOf(m.valueOf(c, c.New))
+}
+
+// valueOf says of a write whether it is known to depend on the data, and whether it is volatile as a whole.
+func (s *Spec) valueOf(w Write) (dependent, isVolatile bool) {
+	for _, c := range s.changesOf(w.Request) {
+		column := ""
+		if c.Kind == evidence.Row {
+			column = w.Field
+		}
+		if c.Key == w.Key && (c.Member == "" || c.Member == w.Field) {
+			class := s.masks.classOf(c)
+			return s.dependent[origin{w.Request.Signature(), class, column}], s.masks.repeated[class] && s.masks.columnsOf(c)[column] == volatile
+		}
+	}
+	return false, false
+}
+
+// Computes reports whether a write is known to depend on the data that its sender has found.
+func (s *Spec) Computes(w Write) bool {
+	dependent, _ := s.valueOf(w)
+	return dependent
+}
+
+// LostUpdates returns those of a run, but for time stamps and other values that are volatile anyway.
+func (t *Trace) LostUpdates() (lost []LostUpdate) {
+	s := t.spec
+	var candidates []Write
+	byKey := map[[2]string][]Write{}
+	for _, w := range s.Writes(t.log) {
+		if !w.Relative && !w.Appends && (w.Basis != nil || !w.Conditional) {
+			candidates, byKey[[2]string{w.Request.Service, w.Key}] = append(candidates, w), nil
+		}
+	}
+	for _, q := range t.log.Requests {
+		for _, e := range q.Effects {
+			id := [2]string{q.Service, e.Key}
+			// What a script reads on its way to a write does not reach the client.
+			shown := e.Kind == evidence.Read && !e.Blind && !q.Has(evidence.Write)
+			if accesses, wanted := byKey[id]; wanted && (shown || e.Kind == evidence.Write) {
+				byKey[id] = append(accesses, Write{e, q})
+			}
+		}
+	}
+	for _, accesses := range byKey {
+		slices.SortStableFunc(accesses, func(a, b Write) int { return a.Request.Executed.Seq - b.Request.Executed.Seq })
+	}
+	for _, w := range candidates {
+		u := LostUpdate{Write: w}
+		u.Read, u.Missed = lastReadAndChange(t.log, byKey[[2]string{w.Request.Service, w.Key}], w)
+		dependent, isVolatile := s.valueOf(w)
+		switch {
+		case isVolatile:
+			continue
+		case w.Basis != nil && w.Basis.Outdated && (dependent || w.Request.BasedOn(w.Effect) != nil): // The server has compared the values.
+			u.Read, u.Computed = w.Basis.Read, true
+			u.Missed = cmp.Or(u.Missed, committedMeanwhile(byKey[[2]string{w.Request.Service, w.Key}], u))
+		case u.Read == nil || u.Missed == nil || mayBeHandedOver(u, byKey[[2]string{w.Request.Service, w.Key}]):
+			continue
+		case w.Basis != nil && (w.Conditional || w.Basis.Read == nil || u.Missed.Client != w.Request.Client):
+			continue // The server tells clients apart, but not the actors of one.
+		}
+		u.Computed, u.Protected = u.Computed || dependent, s.Protects(s.PlaceOf(w.Request, w.Key))
+		lost = append(lost, u)
+	}
+	return lost
+}
+
+// mayBeHandedOver reports whether some thread of one hold has seen the change that another seems to have missed.
+// The threads of a holder pass values to each other, which no request shows.
+func mayBeHandedOver(u LostUpdate, accesses []Write) bool {
+	return u.Request.Hold != nil && u.Request.Hold == u.Missed.Hold && slices.ContainsFunc(accesses, func(a Write) bool {
+		q := a.Request
+		return a.Kind == evidence.Read && q.Hold == u.Request.Hold && u.Missed.Executed.Before(q.Executed) && q.Received.Before(u.Request.Sent)
+	})
+}
+
+// sameActor reports whether a request comes from the very thread of an earlier one. On an event loop,
+// that is whatever descends from it.
+func sameActor(log *evidence.Log, later, earlier *evidence.Request) bool {
+	return later.Caller.Thread == earlier.Caller.Thread && log.Continues(later, earlier)
+}
+
+// lookback is how many accesses to a key are searched for the read behind a write.
+const lookback = 256
+
+// lastReadAndChange returns the request with which the actor of a write last read the value, and the
+// last change by another actor that it has neither read nor replaced since. Each may be nil.
+func lastReadAndChange(log *evidence.Log, accesses []Write, w Write) (read, missed *evidence.Request) {
+	end, _ := slices.BinarySearchFunc(accesses, w.Request.Executed.Seq, func(a Write, seq int) int { return a.Request.Executed.Seq - seq })
+	nearby := accesses[max(0, end-lookback):min(len(accesses), end+lookback)]
+	// A read by another actor of the process was made for the writer, unless that actor writes too.
+	readsForItself := func(q *evidence.Request) bool {
+		return slices.ContainsFunc(nearby, func(a Write) bool {
+			return a.Kind == evidence.Write && a.Request != w.Request && q.Sent.Before(a.Request.Sent) && sameActor(log, a.Request, q)
+		})
+	}
+	replaced := false
+	for _, a := range slices.Backward(accesses[max(0, end-lookback):end]) {
+		switch q := a.Request; {
+		case a.Field != "" && w.Field != "" && a.Field != w.Field:
+		case a.Kind == evidence.Read:
+			if q.Received.Before(w.Request.Sent) && (sameActor(log, w.Request, q) || q.Client == w.Request.Client && !readsForItself(q)) {
+				return q, missed
+			}
+		case sameActor(log, w.Request, q):
+			replaced = replaced || !a.Relative
+		case missed == nil && !replaced:
+			missed = q
+		}
+	}
+	return nil, missed
+}
+
+// ConflictOf returns a lost update as a conflict, or nil unless the change and the write belong to operations.
+func (t *Trace) ConflictOf(u LostUpdate) *Conflict {
+	access := func(q *evidence.Request, writes bool) Access {
+		return Access{Request: q, Operation: t.owners[q], Key: u.Key, Place: t.spec.PlaceOf(q, u.Key), Writes: writes, locked: isLocked(q)}
+	}
+	if t.owners[u.Request] == nil || t.owners[u.Missed] == nil || t.owners[u.Read] == nil {
+		return nil
+	}
+	return &Conflict{Check: access(u.Read, false), Change: access(u.Missed, true), Other: access(u.Missed, true), Act: access(u.Request, true)}
+}
+
+// committedMeanwhile returns a write of another client that has become visible between the read and the write of an update, or nil.
+func committedMeanwhile(accesses []Write, u LostUpdate) *evidence.Request {
+	for _, a := range slices.Backward(accesses) {
+		q := a.Request
+		isRival := a.Kind == evidence.Write && q.Client != u.Request.Client && u.Read != nil
+		if isRival && u.Read.Executed.Before(q.Visible()) && q.Visible().Before(u.Request.Executed) {
+			return q
+		}
+	}
+	return nil
+}

@@ -1,0 +1,330 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/internal/experiment"
+	"locksim/internal/fault"
+	"locksim/internal/harness/discover"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
+)
+
+// Two operations are interleaved by holding back a reply to one, while the other runs until it ends or has to wait. That is
+// one switch. For a second, a reply to the other is held back in turn, and the first goes on. Only the requests that
+// conflict with the other operation are places for a switch, since no order of the rest makes a difference.
+
+const (
+	// switchMargin is added to the time that an operation is predicted to take.
+	switchMargin = 20 * runner.Hop
+	// approach is how long before its first conflicting request a rival may still be on its way when the switch comes.
+	approach = 30 * runner.Hop
+	// keysPerLine is for how many keys one line of a program gets a switch.
+	keysPerLine = 3
+)
+
+// pairing is two operations, and whether they meet in one copy.
+type pairing struct {
+	first, second discover.Operation
+	together      bool
+}
+
+// Interleavings returns the experiments with one switch. Each returns those with a second through more, once it has run.
+func (t *Planner) Interleavings(more func(experiment int, next []Experiment)) (all []Experiment) {
+	for _, together := range []bool{false, true} {
+		for _, first := range t.Operations {
+			for _, second := range t.Operations {
+				if first.Group != second.Group || together && len(first.Positions) == 0 {
+					continue
+				}
+				p := pairing{first, second, together}
+				scene := p.scene()
+				for _, places := range byHold(scene, placesOf(scene, 0, 0, second)) {
+					i := len(all)
+					all = append(all, interleaving(func(w *tester) { more(i, w.switchOnce(p, places)) }))
+				}
+			}
+		}
+	}
+	return all
+}
+
+func interleaving(run func(*tester)) Experiment {
+	// A server may take one request at a time.
+	return Experiment{Class: experiment.Contention, run: run, Counts: func(r *runner.Run) bool { return r.Contended }}
+}
+
+func (p pairing) scene() *runner.Run {
+	if p.together {
+		return p.first.Beside
+	}
+	return p.first.Alone
+}
+
+// rival returns the copy and the visitor of the second operation.
+func (p pairing) rival() (client, visitor int) {
+	if p.together {
+		return 0, 1
+	}
+	return 1, 0
+}
+
+// conflicting returns the requests of one caller in a run that use a lock, or data in conflict with an operation.
+func conflicting(r *runner.Run, client, visitor int, rival discover.Operation) (requests []*evidence.Request) {
+	names := []string{""}
+	for _, x := range rival.Alone.Exchanges {
+		names = append(names, x.Template)
+	}
+	trace := r.Spec.Trace(r.Log)
+	for _, o := range trace.Operations {
+		ofCaller := o.Client() == runner.ClientName(client) && (o.Exchange == nil || o.Exchange.Visitor == visitor && !o.Exchange.Login)
+		if ofCaller {
+			requests = append(requests, trace.Conflicting(o, names...)...)
+		}
+	}
+	return requests
+}
+
+// placesOf returns the requests of a caller after which a switch makes a difference: the first of each kind, but not the very last.
+func placesOf(r *runner.Run, client, visitor int, rival discover.Operation) (places []*evidence.Request) {
+	requests := conflicting(r, client, visitor, rival)
+	keys := map[string][]string{}
+	for _, q := range requests[:max(0, len(requests)-1)] {
+		kind, key := fmt.Sprint(q.Signature(), q.Has(evidence.Grant), q.Has(evidence.Write)), fmt.Sprint(q.Keys, q.Scans)
+		// The votes of a quorum and the renewals of a lease have their own experiments.
+		isUpkeep := r.IsLockRequest(q) && q.Has(evidence.Renew) && !q.WritesData()
+		if q.Received.Happened() && !isUpkeep && !slices.Contains(keys[kind], key) && len(keys[kind]) < keysPerLine {
+			keys[kind], places = append(keys[kind], key), append(places, q)
+		}
+	}
+	return places
+}
+
+// heldAfter returns the holds that the sender of a request has once the server has executed that.
+func heldAfter(r *runner.Run, q *evidence.Request) []*evidence.Hold {
+	return slices.DeleteFunc(slices.Clone(r.Holds), func(h *evidence.Hold) bool {
+		return h.Client != q.Client || !h.LiveAt(q.Executed.Next())
+	})
+}
+
+// byHold groups the places at which a client has the same locks. Each of the others is a group of its own.
+func byHold(r *runner.Run, places []*evidence.Request) (groups [][]*evidence.Request) {
+	var previous []*evidence.Hold
+	for _, q := range places {
+		held := heldAfter(r, q)
+		if len(held) > 0 && slices.Equal(held, previous) {
+			groups[len(groups)-1] = append(groups[len(groups)-1], q)
+		} else {
+			groups = append(groups, []*evidence.Request{q})
+		}
+		previous = held
+	}
+	return groups
+}
+
+// holdBack returns how long the reply to a request waits for something that takes some time. That is well within its sender's leases.
+func holdBack(r *runner.Run, q *evidence.Request, needed time.Duration) runner.HoldBack {
+	needed += needed/4 + switchMargin
+	for _, h := range heldAfter(r, q) {
+		for _, c := range h.Claims {
+			if c.TTL > 0 && c.Surrendered() {
+				needed = min(needed, (c.Expires-c.Ended.At)/2)
+			}
+			if lease := cmp.Or(c.TTL, r.Lease); lease > 0 {
+				needed = min(needed, lease/4)
+			}
+		}
+	}
+	wait := max(needed, runner.Hop) + q.Executed.At - q.Sent.At
+	return runner.HoldBack{Client: runner.ClientIndex(q.Client), HoldBack: process.HoldBack{Request: q.Number, For: wait}}
+}
+
+// timing is when an operation begins in a run of its own, sends its first conflicting request, and has sent its last of a new kind.
+type timing struct{ start, begin, conflict, end time.Duration }
+
+func timingOf(o, rival discover.Operation) timing {
+	r := o.Rival
+	client := len(r.Case.Starts) - 1
+	if len(o.Positions) > 0 {
+		client = 0
+	}
+	x := timing{start: r.Case.Starts[client], begin: r.Case.Starts[client]}
+	if len(o.Positions) > 0 {
+		x.begin = r.Exchanges[0].Sent.At
+	}
+	x.conflict, x.end = x.begin, x.begin
+	seen := map[string]bool{}
+	for i, q := range conflicting(r, client, 0, rival) {
+		if i == 0 {
+			x.conflict = q.Sent.At
+		}
+		if r.Spec.Finite() || !seen[q.Signature()] {
+			seen[q.Signature()], x.end = true, max(q.Sent.At, q.Received.At)
+		}
+	}
+	return x
+}
+
+// withSecond adds the second operation of a pairing to its scene, so that it comes to its first conflict just after some time.
+// It also returns how long after that time it ends.
+func (w *tester) withSecond(p pairing, at time.Duration) (c runner.Case, needed time.Duration) {
+	scene, x := p.scene(), timingOf(p.second, p.first)
+	lead := min(x.conflict-x.begin, approach)
+	begin := at + runner.ContentionOffset + lead - (x.conflict - x.begin)
+	c, needed = scene.Case, lead+x.end-x.conflict+w.HeadStart
+	client, visitor := p.rival()
+	c.Turns = slices.DeleteFunc(slices.Clone(c.Turns), func(t runner.Turn) bool { return t.Client == client && t.Visitor == visitor })
+	delay := time.Duration(0)
+	switch {
+	case p.together:
+		delay = max(0, begin-scene.Exchanges[0].Sent.At)
+	case w.Tick > 0:
+		c = w.WithRivals(c, "", at+runner.ContentionOffset+lead+p.second.Rival.Lead("")-x.conflict)
+	default:
+		c.Starts = []time.Duration{c.Starts[0], max(0, begin-(x.begin-x.start))}
+		needed += c.Starts[1] - (begin - (x.begin - x.start))
+	}
+	for _, position := range p.second.Positions {
+		c.Turns = append(c.Turns, runner.Turn{Client: client, Turn: process.Turn{Visitor: visitor, Position: position, Delay: delay}})
+	}
+	own := timingOf(p.first, p.second)
+	c.Horizon = at + 3*needed + 2*(own.end-own.conflict) + w.Tail
+	return c, needed
+}
+
+// switchOnce runs a pairing with a switch at each of some places, and returns the experiments that add a second switch.
+func (w *tester) switchOnce(p pairing, places []*evidence.Request) (next []Experiment) {
+	client, visitor := p.rival()
+	for _, q := range places {
+		c, needed := w.withSecond(p, q.Executed.At)
+		c.HoldBacks = []runner.HoldBack{holdBack(p.scene(), q, needed)}
+		r, held := w.tryHeldBack(c, p.together)
+		if held == nil {
+			return next
+		}
+		meanwhile := func(x *evidence.Request) bool {
+			return held.Executed.Before(x.Executed) && x.Executed.Before(held.Received)
+		}
+		r.Contended = slices.ContainsFunc(conflicting(r, client, visitor, p.first), func(x *evidence.Request) bool {
+			return held.Executed.Before(cmp.Or(x.Blocked, x.Executed)) && x.Sent.Before(held.Received)
+		})
+		r.Contended = r.Contended && (w.Raced || sharesLock(r))
+		own := timingOf(p.first, p.second)
+		progress := slices.DeleteFunc(placesOf(r, client, visitor, p.first), func(x *evidence.Request) bool {
+			return !meanwhile(x) || isRefused(r, x)
+		})
+		for _, group := range byHold(r, progress) {
+			next = append(next, interleaving(func(w *tester) { w.switchBack(p, r, held, group, own.end-q.Sent.At) }))
+		}
+		if !usesData(r, conflicting(r, client, visitor, p.first), meanwhile) { // It waits for the lock, as it would at the other places.
+			break
+		}
+	}
+	return next
+}
+
+// switchBack continues a run with one switch: the reply that was held goes on once the other operation has got to one of some places.
+func (w *tester) switchBack(p pairing, once *runner.Run, held *evidence.Request, places []*evidence.Request, remaining time.Duration) {
+	for _, q := range places {
+		c, first := once.Case, once.Case.HoldBacks[0]
+		first.For = q.Executed.At - held.Sent.At + runner.Hop/2
+		c.HoldBacks = []runner.HoldBack{first, holdBack(once, q, remaining)}
+		r, second := w.tryHeldBack(c, p.together)
+		if second == nil {
+			return
+		}
+		r.Contended = once.Contended
+		meanwhile := func(x *evidence.Request) bool {
+			return second.Executed.Before(x.Executed) && x.Executed.Before(second.Received)
+		}
+		if !usesData(r, conflicting(r, 0, 0, p.second), meanwhile) {
+			return
+		}
+	}
+}
+
+// tryHeldBack runs a case, and returns the request of its last hold-back, or nil if that has not come. If a client
+// does not wait that long for a reply, its whole process is paused instead.
+func (w *tester) tryHeldBack(c runner.Case, together bool) (*runner.Run, *evidence.Request) {
+	r := w.Try(c)
+	givenUp := func(q *evidence.Request) bool { return q.HeldBack > 0 && q.Abandoned.Happened() }
+	if slices.ContainsFunc(r.Requests, givenUp) && !together {
+		c.HoldBacks = slices.Clone(c.HoldBacks)
+		for i := range c.HoldBacks {
+			c.HoldBacks[i].Pauses = true
+		}
+		r = w.Try(c)
+	}
+	last := c.HoldBacks[len(c.HoldBacks)-1]
+	for _, q := range r.Requests {
+		if q.Client == runner.ClientName(last.Client) && q.Number == last.Request && q.Executed.Happened() && r.IsWhole() {
+			return r, q
+		}
+	}
+	return r, nil
+}
+
+// isRefused reports whether a request has asked for a lock that another has.
+func isRefused(r *runner.Run, q *evidence.Request) bool {
+	return r.IsLockRequest(q) && !q.Has(evidence.Grant, evidence.Remove, evidence.Write) && slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
+		return h.Concerns(q) && h.LiveAt(q.Executed) && q.Hold != h
+	})
+}
+
+// usesData reports whether any of some requests that match is more than one for a lock.
+func usesData(r *runner.Run, requests []*evidence.Request, matches func(*evidence.Request) bool) bool {
+	return slices.ContainsFunc(requests, func(q *evidence.Request) bool { return matches(q) && (!r.IsLockRequest(q) || q.WritesData()) })
+}
+
+// UnlockedWork returns experiments for the first run in which each line does a holder's work without the lock. Only another
+// client can show whether that matters, so one does its work just before each such write.
+func (t *Planner) UnlockedWork(first []Outcome) (experiments []Experiment) {
+	seen := map[string]bool{}
+	for _, result := range first {
+		for _, r := range result.Runs {
+			if !r.IsWhole() || r.Buggy || len(r.Case.Turns) > 0 || r.Case.Again > 0 {
+				continue
+			}
+			var previous *evidence.Request
+			for _, q := range r.Requests {
+				if q.Client != runner.ClientName(0) || !q.Received.Happened() {
+					continue
+				}
+				if scene, before := r, previous; before != nil && q.Has(evidence.Write) && r.LacksLock(q) && !seen[q.Signature()] {
+					seen[q.Signature()] = true
+					experiments = append(experiments, Experiment{run: func(w *tester) { w.overtakeWrite(scene, before) }})
+				}
+				previous = q
+			}
+		}
+	}
+	return experiments
+}
+
+// overtakeWrite lets a rival do its work while c1 waits for the reply to a request of a run.
+func (w *tester) overtakeWrite(r *runner.Run, q *evidence.Request) {
+	c := r.Case
+	c.Starts = c.Starts[:1]
+	if slices.ContainsFunc(c.Faults, func(f fault.Fault) bool { return strings.Contains(f.String(), runner.ClientName(1)) }) {
+		c.Starts = r.Case.Starts
+	}
+	c = w.WithRivals(c, "", q.Executed.At+2*runner.Hop)
+	wait := process.HoldBack{Request: q.Number, For: q.Executed.At - q.Sent.At + 2*w.Baseline.Work + runner.ShortPause, Pauses: true}
+	c.HoldBacks, c.Horizon = []runner.HoldBack{{HoldBack: wait}}, c.Horizon+wait.For+w.Tail
+	w.Try(c)
+}
+
+// sharesLock reports whether a run has no lock, or one that two operations ask for. Otherwise it has not tested the lock.
+func sharesLock(r *runner.Run) bool {
+	trace := r.Trace()
+	return len(r.Holds) == 0 || slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
+		return len(h.Claims) > 0 && slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+			return h.Concerns(q) && trace.OperationOf(q) != trace.OperationOf(h.Claims[0].Request)
+		})
+	})
+}

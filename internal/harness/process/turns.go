@@ -1,0 +1,103 @@
+package process
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"locksim/internal/harness/evidence"
+)
+
+// maxVisitors bounds the visitors of one process.
+const maxVisitors = 32
+
+// Turn is one of the HTTP requests that a process gets after its prelude.
+type Turn struct {
+	// Visitor sends it, from 0. The first has the number of the copy for its caller, and the others the next number.
+	Visitor int
+	// Position is its place in [Options.Requests]. A visitor that sends one twice in a row retries it.
+	Position int
+	// Delay is how long after the trigger it is sent, or as soon after that as its visitor has the previous response.
+	Delay time.Duration
+}
+
+func (t Turn) String() string { return fmt.Sprintf("%d_%d_%v", t.Visitor, t.Position, t.Delay) }
+
+func parseTurn(text string) (t Turn, err error) {
+	var delay string
+	if _, err = fmt.Sscanf(strings.ReplaceAll(text, "_", " "), "%d %d %s", &t.Visitor, &t.Position, &delay); err == nil {
+		t.Delay, err = parseDuration(delay)
+	}
+	if err != nil || t.Visitor < 0 || t.Visitor >= maxVisitors {
+		return t, fmt.Errorf("want a visitor below %d, a request and a delay, such as 0_1_20ms", maxVisitors)
+	}
+	return t, nil
+}
+
+// validateTurns reports a prelude or a turn that names a request which the options lack.
+func (o *Options) validateTurns() error {
+	if o.Prelude > len(o.Requests) {
+		return fmt.Errorf("prelude=%d: want at most %d, the number of requests", o.Prelude, len(o.Requests))
+	}
+	for _, turn := range o.Turns {
+		if turn.Position < o.Prelude || turn.Position >= len(o.Requests) {
+			return fmt.Errorf("turn=%v: want a request from %d to %d", turn, o.Prelude, len(o.Requests)-1)
+		}
+	}
+	return nil
+}
+
+// HoldBack delays one reply, and with it what follows on its connection, as a slow network would. The rest of the process goes on.
+type HoldBack struct {
+	// Request is the number of the request among those of the process, from 1.
+	Request int
+	// For counts from when it is sent.
+	For time.Duration
+	// Pauses means that the whole process waits for it, so that its timeout does not fire first.
+	Pauses bool `json:",omitempty"`
+}
+
+const pauseSuffix = "_paused"
+
+func (b HoldBack) String() string {
+	text := fmt.Sprintf("%d_%v", b.Request, b.For)
+	if b.Pauses {
+		return text + pauseSuffix
+	}
+	return text
+}
+
+func parseHoldBack(text string) (b HoldBack, err error) {
+	text, b.Pauses = strings.CutSuffix(text, pauseSuffix)
+	request, delay, _ := strings.Cut(text, "_")
+	if b.Request, err = strconv.Atoi(request); err == nil {
+		b.For, err = parseDuration(delay)
+	}
+	if err != nil || b.Request < 1 {
+		return b, errors.New("want the number of a request and a delay, such as 7_20ms")
+	}
+	return b, nil
+}
+
+// holdBack keeps the connection that is being written from delivering anything, if the options say so for a request.
+func (h *host) holdBack(r *evidence.Request) {
+	for _, b := range h.program.HoldBacks {
+		if c := h.writing; b.Request == r.Number && !b.Pauses {
+			r.HeldBack = b.For
+			c.heldBack++
+			h.after(b.For, func() { c.heldBack-- })
+		}
+	}
+}
+
+// awaitHoldBack pauses the process before it reads a reply, if the options say so.
+func (h *host) awaitHoldBack(r *evidence.Request) {
+	for _, b := range h.program.HoldBacks {
+		if b.Request == r.Number && b.Pauses {
+			r.HeldBack = b.For
+			h.p.Sleep(max(0, r.Sent.At+b.For-h.p.World().Now()))
+		}
+	}
+}

@@ -1,0 +1,13 @@
+package protocol
+
+// Which of two operations gets which generated ID says nothing about either. To see where such IDs end up,
+// a run is repeated with servers that skip some. They hand out the first as usual, since a request may name it.
+
+// SkipIDs is the protocol option with which a database's sequences skip numbers.
+const SkipIDs = "skip-ids"
+
+// SkippedIDs is about how many they skip at a time.
+const SkippedIDs = 101
+
+// SkipIDsOf returns the protocol option with which the counter in a key does so.
+func SkipIDsOf(key string) string { return SkipIDs + "=" + key }

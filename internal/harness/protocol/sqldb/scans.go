@@ -1,0 +1,40 @@
+package sqldb
+
+import (
+	"slices"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
+)
+
+// noteScans records what a finished call may depend on, beyond the rows that it has found: any row that another session
+// adds to those tables or changes there, since the beginning of its transaction. It errs towards too much.
+func (s *Server) noteScans(x *Session, c *Call) {
+	onlyInserts := c.changedRows && !c.replacedRows && len(c.reads) == 0 && !c.Tokens.Has("select")
+	for _, t := range s.db.Tables() {
+		reads := func(r Report) bool { return r.table == t }
+		if !onlyInserts && c.Tokens.Has(t.Name) || slices.ContainsFunc(c.reads, reads) {
+			c.Scans = append(c.Scans, t.Path)
+		}
+	}
+	if !x.snapshot.Happened() && (x.begun || len(c.Scans) > 0) {
+		x.snapshot = c.Sent
+	}
+	c.Snapshot, x.begun = x.snapshot, x.InTransaction
+	if !x.InTransaction {
+		x.snapshot = evidence.Moment{}
+	}
+}
+
+// Skipping is an [Instance] that generates IDs.
+type Skipping interface {
+	// SkipIDs makes every generator skip some numbers before its next, unless that is its first of the run.
+	SkipIDs() error
+}
+
+// skipIDs implements [protocol.SkipIDs].
+func (s *Server) skipIDs(c *Call) {
+	if db, generates := s.db.Instance.(Skipping); generates && c.client.Option(protocol.SkipIDs) {
+		s.must(db.SkipIDs())
+	}
+}

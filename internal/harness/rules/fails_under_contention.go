@@ -1,0 +1,41 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"locksim/internal/harness/judge"
+)
+
+var failsUnderContention = Rule{
+	Name:    "fails-under-contention",
+	Level:   Error,
+	Summary: "an operation fails only because another runs beside it",
+	Doc: `An operation that succeeds in every serial order crashes or gets a 5xx without any fault, after a server has
+rejected one of its writes.
+
+It is a warning if no write was rejected, since a program may say in this way that its lock is busy.`,
+	Causes:  []string{"a number that is drawn outside the lock and hits a unique index", "a serialization failure that is not retried"},
+	Fix:     "compute the value under a lock that all writers share, or catch the error and try again.",
+	explain: naming(explainFailure),
+}
+
+func explainFailure(_ *judge.Run, f judge.Failure) *Violation {
+	o := f.Operation
+	how := o.Client() + " crashes"
+	if o.Exchange != nil {
+		how = fmt.Sprintf("%s answers %s with %s", o.Client(), o.Title(), o.Exchange.Outcome())
+	}
+	if q := f.Rejected; q != nil {
+		return &Violation{Request: q, Keys: q.Scans, Detail: fmt.Sprintf("The server rejects a write (%s), and %s. In every serial order it succeeds.", q.Reply, how)}
+	}
+	v := &Violation{Detail: how + " beside another operation, and succeeds in every serial order.",
+		Fix: "if it only finds the lock busy, wait longer or answer with a status below 500, or pass --allow fails-under-contention."}
+	for _, q := range slices.Backward(o.Requests) {
+		if len(q.Effects) > 0 && q.Sent.Before(o.Ended()) {
+			v.Request = q
+			break
+		}
+	}
+	return v
+}

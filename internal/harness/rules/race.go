@@ -1,0 +1,207 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
+	"locksim/internal/harness/outcome"
+)
+
+// This file has what the rules for a wrong outcome share: why the lock has not kept two operations apart, and the evidence.
+
+// Race is the evidence that an outcome is that of no serial order.
+type Race struct {
+	// Steps holds the requests of the two operations that decide it, in their order.
+	Steps []RaceStep
+	// Outcomes holds the observed one first.
+	Outcomes []Outcome
+}
+
+// RaceStep is a request of an operation.
+type RaceStep struct {
+	Operation string
+	Request   *evidence.Request
+}
+
+// Outcome is what a run has answered, and what it has changed in the places that differ.
+type Outcome struct {
+	// Order names the operations of a serial run, and is empty for the observed one.
+	Order []string `json:"order,omitempty"`
+	// Answers holds the response to each operation, behind its name.
+	Answers []string `json:"answers,omitempty"`
+	Data    []string `json:"data"`
+}
+
+// names returns what a report calls the operations of a comparison: by their requests if those differ, and else by their callers.
+func names(compared *outcome.Comparison) func(*outcome.Operation) string {
+	operations := compared.Expected[0].Order
+	return func(o *outcome.Operation) string {
+		same := func(other *outcome.Operation) bool { return other != o && other.Title() == o.Title() }
+		switch {
+		case !slices.ContainsFunc(operations, same):
+			return o.Title()
+		case o.Exchange.Retry:
+			return o.Client() + "'s retry"
+		case o.Exchange.Visitor > 0:
+			return fmt.Sprintf("%s's caller %d", o.Client(), o.Exchange.Visitor+1)
+		}
+		return o.Client()
+	}
+}
+
+func raceOf(compared *outcome.Comparison) *Race {
+	race, name := &Race{}, names(compared)
+	if x := compared.Conflict; x != nil {
+		for _, a := range []outcome.Access{x.Check, x.Other, x.Change, x.Act} {
+			if !slices.ContainsFunc(race.Steps, func(s RaceStep) bool { return s.Request == a.Request }) {
+				race.Steps = append(race.Steps, RaceStep{name(a.Operation), a.Request})
+			}
+		}
+		slices.SortFunc(race.Steps, func(a, b RaceStep) int { return a.Request.Executed.Seq - b.Request.Executed.Seq })
+	}
+	for _, summary := range append([]outcome.Summary{compared.Observed}, compared.Expected...) {
+		shown := Outcome{Data: append([]string{}, summary.Data...)}
+		for _, o := range summary.Order {
+			shown.Order = append(shown.Order, name(o))
+		}
+		for _, answer := range summary.Answers {
+			shown.Answers = append(shown.Answers, name(answer.Operation)+" -> "+answer.Text)
+		}
+		race.Outcomes = append(race.Outcomes, shown)
+	}
+	return race
+}
+
+// flaw is how the locking has let two accesses conflict.
+type flaw uint8
+
+const (
+	noLock flaw = iota
+	otherKey
+	unlockedWrite
+	earlyRead
+	earlyRelease
+	twoSections
+	unlockedRead
+	sameLock
+)
+
+// diagnosis is a flaw with the lines to show for it.
+type diagnosis struct {
+	flaw flaw
+	// Violation has the lines, the fix, and the cause as its detail.
+	Violation
+}
+
+const fixKeys = "make every operation derive the same lock key from the data that it protects: no random part, no host name, one spelling."
+
+// lockOf returns the hold under which an access is made, or nil.
+func lockOf(a outcome.Access) *evidence.Hold {
+	if h := a.Request.Hold; a.Locked() && h != nil && len(h.Claims) > 0 {
+		return h
+	}
+	return nil
+}
+
+// diagnose says why the lock has not prevented a conflict.
+func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation) string) diagnosis {
+	victim, rival := name(x.Act.Operation), name(x.Change.Operation)
+	own, other := cmp.Or(lockOf(x.Act), lockOf(x.Check)), cmp.Or(lockOf(x.Change), lockOf(x.Other))
+	blame := func(f flaw, q, related *evidence.Request, relation, fix, format string, args ...any) diagnosis {
+		return diagnosis{f, Violation{Request: q, Related: related, Relation: relation, Fix: fix, Detail: fmt.Sprintf(format, args...)}}
+	}
+	write, writer := unlockedOf(run, x)
+	switch release := releaseBeforeCommit(x); {
+	case own != nil && other != nil && !shareKey(x.Act.Operation, x.Change.Operation):
+		return blame(otherKey, own.Claims[0].Request, other.Claims[0].Request, "the other acquire", fixKeys,
+			"%s locks %s, and %s locks %s.", victim, own.Claims[0].Key, rival, other.Claims[0].Key)
+	case release != nil:
+		return blame(earlyRelease, x.Act.Request, release, "the release",
+			"commit, then release: take the lock outside the transaction (in Spring, outside the @Transactional method).",
+			"%s releases the lock before its transaction commits.", name(run.Trace().OperationOf(release)))
+	case write != nil && len(writer.Holds()) == 0 && !slices.ContainsFunc(writer.Requests, run.IsLockRequest):
+		held, holder := other, rival
+		if writer != x.Act.Operation {
+			held, holder = own, victim
+		}
+		if held != nil {
+			return blame(unlockedWrite, write, held.Claims[0].Request, "the other operation's acquire", "take the same lock in every operation that writes this data.",
+				"%s takes no lock, and %s locks %s.", name(writer), holder, held.Claims[0].Key)
+		}
+	case write != nil:
+		return diagnosis{unlockedWrite, *explainUnlockedWrite(run, judge.UnlockedWrite{Request: write})}
+	case lockOf(x.Check) == nil && lockOf(x.Act) != nil && x.Check.Request.Sent.Before(own.From):
+		return blame(earlyRead, x.Check.Request, x.Act.Request, "the write", "read after the acquire, or check again under the lock.",
+			"%s reads %s before it has the lock.", victim, x.Check.Key)
+	case own != nil && lockOf(x.Check) != nil && x.Check.Request.Snapshot.Before(own.From) && x.Check.Request.Snapshot.Before(x.Change.Request.Visible()):
+		return blame(earlyRead, x.Check.Request, own.Claims[0].Request, "the acquire", "acquire the lock before the transaction's first query.",
+			"%s reads %s in a transaction that has begun before it had the lock.", victim, x.Check.Key)
+	case lockOf(x.Check) != nil && lockOf(x.Act) != nil && lockOf(x.Check).To.Before(x.Act.Request.Sent):
+		return blame(twoSections, x.Act.Request, x.Check.Request, "the read", "hold the lock from the read to the write, or read again under the second lock.",
+			"%s releases the lock between this and its use of %s.", victim, x.Check.Key)
+	case own != nil && other != nil:
+		return blame(sameLock, x.Act.Request, x.Check.Request, "the earlier access", "", "Both lock %s.", own.Claims[0].Key)
+	}
+	if own != nil || other != nil {
+		return blame(unlockedRead, x.Check.Request, x.Act.Request, "the write", "", "The lock does not cover what %s does with %s.", victim, x.Check.Key)
+	}
+	return blame(noLock, x.Act.Request, x.Check.Request, "the read", "", "No lock covers %s.", x.Check.Key)
+}
+
+// unlockedOf returns a write of a conflict that lacks the lock which is meant for it, and its operation.
+func unlockedOf(run *judge.Run, x *outcome.Conflict) (*evidence.Request, *outcome.Operation) {
+	for _, a := range []outcome.Access{x.Act, x.Change} {
+		released := slices.ContainsFunc(a.Operation.Holds(), func(h *evidence.Hold) bool { return h.To.Before(a.Request.Sent) })
+		if a.Writes && !a.Locked() && (released || run.Spec.Guards(a.Request, a.Key)) {
+			return a.Request, a.Operation
+		}
+	}
+	return nil, nil
+}
+
+// shareKey reports whether two operations have locked one key.
+func shareKey(a, b *outcome.Operation) bool {
+	return slices.ContainsFunc(a.Holds(), func(own *evidence.Hold) bool {
+		return slices.ContainsFunc(b.Holds(), func(other *evidence.Hold) bool { return len(other.Claims) > 0 && own.Covers(other.Claims[0].Key) })
+	})
+}
+
+// releaseBeforeCommit returns the release with which either writer has given up its lock before its write was committed, or nil.
+func releaseBeforeCommit(x *outcome.Conflict) *evidence.Request {
+	for _, a := range []outcome.Access{x.Change, x.Act} {
+		write := a.Request
+		for _, h := range slices.Backward(a.Operation.Holds()) {
+			// An ORM sends the write only with the commit, but its transaction has begun under the lock.
+			inTransaction := write.CommittedBy != nil && write.CommittedBy != write && (write.Hold == h || write.Snapshot.Before(h.To))
+			if inTransaction && h.Granted && h.Claims[0].Surrendered() && h.Claims[0].EndedBy.Sent.Before(write.CommittedBy.Sent) {
+				return h.Claims[0].EndedBy
+			}
+		}
+	}
+	return nil
+}
+
+// doubts says for each doubt why its finding is only a warning.
+var doubts = map[outcome.Doubt]string{
+	outcome.Unprotected: "No lock covers that data, so it may not matter; --data makes this an error.",
+	outcome.Attempt:     "It is what a refused operation has added without a lock, which may be meant.",
+	outcome.Sections:    "Each critical section is atomic by itself, which may be enough.",
+	outcome.Unexplained: "They use the data one after the other, so it may depend on chance or on time.",
+}
+
+// explainRace returns the violation for a wrong outcome. What says what has happened, as sentences.
+func explainRace(run *judge.Run, n judge.NotSerializable, what string) *Violation {
+	v := &Violation{Request: n.Surplus}
+	if n.Conflict != nil {
+		d := diagnose(run, n.Conflict, names(n.Comparison))
+		v = &d.Violation
+		v.Keys = []string{n.Conflict.Check.Key, n.Conflict.Change.Key, n.Conflict.Act.Key}
+	}
+	v.Detail = strings.Join(strings.Fields(what+" "+v.Detail+" "+doubts[n.Doubt]), " ")
+	v.Race = raceOf(n.Comparison)
+	return v
+}

@@ -1,0 +1,211 @@
+package runner
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
+	"locksim/internal/harness/process"
+)
+
+// Series makes the runs of a target in which operations take place one at a time. It keeps those without faults,
+// and is safe for concurrent use.
+type Series struct {
+	// Start is when the first operation begins, and Slot how long each may take.
+	Start, Slot time.Duration
+	// Tail is how long a run goes on after that.
+	Tail time.Duration
+
+	target Target
+	// runs holds a *keptRun for each case.
+	runs sync.Map
+}
+
+type keptRun struct {
+	once sync.Once
+	run  *Run
+}
+
+// NewSeries returns the series of a target as it is now.
+func NewSeries(t Target, start, slot, tail time.Duration) *Series {
+	return &Series{Start: start, Slot: slot, Tail: tail, target: t}
+}
+
+// Step is an operation: a request to a copy, or else that copy's process.
+type Step struct {
+	// Client counts the copies from 0.
+	Client            int
+	Visitor, Position int
+}
+
+// Case returns the run in which some operations begin a gap apart.
+func (s *Series) Case(steps []Step, gap time.Duration) Case {
+	begins := make([]time.Duration, len(steps))
+	for i := range steps {
+		begins[i] = s.Start + time.Duration(i)*gap
+	}
+	return s.caseAt(steps, begins)
+}
+
+// caseAt returns the run in which each operation begins at a start time of its own.
+func (s *Series) caseAt(steps []Step, begins []time.Duration) (c Case) {
+	t := &s.target
+	for i, step := range steps {
+		for len(c.Starts) <= step.Client {
+			c.Starts = append(c.Starts, Absent)
+		}
+		if c.Starts[step.Client] == Absent {
+			c.Starts[step.Client] = begins[i]
+		}
+		end := t.Program.After + t.TriggerDelay + begins[i] + s.Slot
+		switch {
+		case t.Baseline.Spec.Serves:
+			turn := process.Turn{Visitor: step.Visitor, Position: step.Position, Delay: begins[i] - c.Starts[step.Client]}
+			c.Turns = append(c.Turns, Turn{step.Client, turn})
+		case len(t.Program.Jobs) > 0 && i < len(steps)-1: // An idle worker would take the next one's job, and never do it.
+			c = c.At(end-Hop, fault.Kill(ClientName(step.Client)))
+		}
+		c.Horizon = end + s.Slot + s.Tail
+	}
+	return c
+}
+
+// WithCaller returns a case in which a visitor of a copy sends at least the prelude, since that may change the data.
+func (s *Series) WithCaller(c Case, client, visitor int) Case {
+	prelude := s.target.Program.Prelude
+	if prelude == 0 || slices.ContainsFunc(c.Turns, func(t Turn) bool { return t.Client == client && t.Visitor == visitor }) {
+		return c
+	}
+	c.Starts = slices.Clone(c.Starts)
+	for len(c.Starts) <= client {
+		c.Starts = append(c.Starts, Absent)
+	}
+	if c.Starts[client] == Absent {
+		c.Starts[client] = s.Start
+	}
+	c.Turns = append(slices.Clip(c.Turns), Turn{client, process.Turn{Visitor: visitor, Position: prelude, Delay: Never}})
+	return c
+}
+
+// Run returns the run of a case without faults. Whoever asks first makes it, so it counts for no experiment's cost.
+func (s *Series) Run(x *Runner, c Case) *Run {
+	entry, _ := s.runs.LoadOrStore(fmt.Sprint(c.Starts, c.Turns, c.Horizon), &keptRun{})
+	kept := entry.(*keptRun)
+	kept.once.Do(func() {
+		spent := x.Spent
+		kept.run = x.Simulate(&s.target, c, MaxEvents)
+		x.Spent = spent
+	})
+	return kept.run
+}
+
+// Compare has a run compared with the serial ones of its target, if that has any.
+func (x *Runner) Compare(t *Target, r *Run) {
+	if t.Series == nil || !r.IsWhole() {
+		return
+	}
+	r.Compare(func(order outcome.Order, mode outcome.Mode) *evidence.Log {
+		if len(order) == 0 {
+			return &evidence.Log{}
+		}
+		c, possible := t.Series.counterpart(r, order, mode)
+		if !possible {
+			return nil
+		}
+		var serial *Run
+		if mode == outcome.WithFaults {
+			serial = x.Simulate(t, c, MaxEvents)
+		} else {
+			serial = t.Series.Run(x, c)
+		}
+		if !serial.IsWhole() {
+			return nil
+		}
+		return serial.Log
+	})
+}
+
+// counterpart returns the case that has some operations of a run one at a time, and whether there is such a case.
+func (s *Series) counterpart(r *Run, order outcome.Order, mode outcome.Mode) (c Case, possible bool) {
+	steps := make([]Step, len(order))
+	for i, o := range order {
+		if steps[i] = stepOf(o); steps[i].Client < 0 {
+			return c, false
+		}
+	}
+	switch mode {
+	case outcome.BackToBack:
+		c, possible = s.Case(steps, s.Slot), true
+	case outcome.Spaced:
+		gap := spread(r.Trace().Operations).Truncate(time.Second) + time.Second
+		c, possible = s.Case(steps, gap), gap > 3*s.Slot+time.Second
+	case outcome.WithFaults:
+		c, possible = s.withFaults(r, order, steps)
+	}
+	for _, o := range r.Trace().Operations {
+		if step := stepOf(o); step.Client >= 0 {
+			c = s.WithCaller(c, step.Client, step.Visitor)
+		}
+	}
+	return c, possible
+}
+
+func stepOf(o *outcome.Operation) Step {
+	step := Step{Client: ClientIndex(o.Client())}
+	if x := o.Exchange; x != nil {
+		step.Visitor, step.Position = x.Visitor, x.Position
+	}
+	return step
+}
+
+// spread returns the time between the first and the last of some operations' last writes.
+func spread(operations []*outcome.Operation) time.Duration {
+	var ends []time.Duration
+	for _, o := range operations {
+		for _, q := range slices.Backward(o.Requests) {
+			if q.Has(evidence.Write) {
+				ends = append(ends, q.Executed.At)
+				break
+			}
+		}
+	}
+	if len(ends) == 0 {
+		return 0
+	}
+	return slices.Max(ends) - slices.Min(ends)
+}
+
+// withFaults returns a run's case in which the first caller meets the faults at its own time, and the others come after the end.
+func (s *Series) withFaults(r *Run, order outcome.Order, steps []Step) (c Case, possible bool) {
+	first := stepOf(r.Trace().Operations[0])
+	if len(r.Case.Faults) == 0 || steps[0] != first {
+		return c, false
+	}
+	begins, later := make([]time.Duration, len(steps)), r.End
+	for i, step := range steps {
+		retries := order[i].Exchange != nil && order[i].Exchange.Retry
+		if later == r.End && step.Client == first.Client && step.Visitor == first.Visitor && !retries {
+			begins[i] = r.Case.Starts[first.Client]
+		} else {
+			later += s.Slot
+			begins[i] = later
+		}
+	}
+	c = s.caseAt(steps, begins)
+	c.Faults, c.Horizon = slices.Concat(r.Case.Faults, c.Faults), max(c.Horizon, r.End+Hop)
+	for _, f := range r.Case.Faults { // A fault cannot name a copy that takes no part.
+		for _, name := range slices.Concat(f.Action.Targets(), f.Action.Peers(), []string{f.Anchor.Process}) {
+			for i := ClientIndex(name); i >= len(c.Starts); {
+				c.Starts = append(c.Starts, Absent)
+			}
+			if i := ClientIndex(name); i >= 0 && c.Starts[i] == Absent {
+				c.Starts[i] = c.Horizon
+			}
+		}
+	}
+	return c, true
+}

@@ -1,0 +1,114 @@
+package testreport
+
+import (
+	"cmp"
+	"math"
+	"path"
+	"slices"
+	"strings"
+
+	"locksim/internal/base/escape"
+	"locksim/internal/harness/findings"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/rules"
+	"locksim/tell"
+)
+
+// briefOutcomes is how many outcomes the brief text shows, the observed one included.
+const briefOutcomes = 3
+
+// race writes the requests that decide a wrong outcome, and that outcome beside the serial ones. Cut
+// keeps each request to one line, and the responses and the data of an outcome to two each.
+func (s screen) race(race *findings.Race, cut bool) {
+	write := func(prefix, text string, lines int) {
+		if cut {
+			text = shortened(escape.Line(text), lines*max(s.Width-tell.Cells(prefix), 20)-(lines-1)*s.Width/8)
+		}
+		s.hanging(prefix, text)
+	}
+	operations, sites := 0, 0
+	for _, step := range race.Steps {
+		operations, sites = max(operations, tell.Cells(s.label(step.Operation))), max(sites, tell.Cells(s.placeOf(step)))
+	}
+	for _, step := range race.Steps {
+		write("    "+tell.Pad(s.label(step.Operation), operations+2)+tell.Pad(s.placeOf(step), sites+2), step.Text, 1)
+	}
+	if len(race.Steps) > 0 {
+		s.Line()
+	}
+	outcomes := race.Outcomes
+	if cut {
+		outcomes = outcomes[:min(len(outcomes), briefOutcomes)]
+	}
+	differs := slices.ContainsFunc(outcomes, func(o rules.Outcome) bool { return len(o.Data) > 0 })
+	for _, o := range outcomes {
+		room := math.MaxInt
+		if cut {
+			room = (s.Width - len("    In series: ")) / max(1, len(o.Answers))
+		}
+		write("    ", outcomeTitle(o, room), 2)
+		if differs {
+			write("      ", outcomeText(o), 2)
+		}
+	}
+}
+
+// inOneRace reports whether two races have a line in common that decides them. Each may be nil.
+func inOneRace(a, b *findings.Race) bool {
+	return a != nil && b != nil && slices.ContainsFunc(a.Steps, func(x findings.RaceStep) bool {
+		return x.Line > 0 && slices.ContainsFunc(b.Steps, func(y findings.RaceStep) bool { return x.Site == y.Site })
+	})
+}
+
+// label cuts a name in a column to a third of the screen.
+func (s screen) label(text string) string { return shortened(escape.Line(text), s.Width/3) }
+
+func shortened(text string, cells int) string {
+	if tell.Cells(text) <= cells {
+		return text
+	}
+	runes := []rune(text)
+	runes = runes[:min(len(runes), cells)]
+	for len(runes) > 0 && tell.Cells(string(runes)) >= cells {
+		runes = runes[:len(runes)-1]
+	}
+	return string(runes) + "…"
+}
+
+// placeOf returns the line of a step without its folder, or "".
+func (s screen) placeOf(step findings.RaceStep) string {
+	if step.Line == 0 {
+		return ""
+	}
+	return guest.Site{File: s.label(path.Base(step.File)), Line: step.Line}.String()
+}
+
+// outcomeTitle names the order of an outcome, with the responses. Each of those is cut to some cells, but never in its status.
+func outcomeTitle(o rules.Outcome, cells int) string {
+	title, separator, parts := "In series: ", ", then ", o.Order
+	if len(o.Order) == 0 {
+		title, separator = "Observed:  ", ", "
+	}
+	if len(o.Answers) > 0 {
+		parts = nil
+	}
+	for _, answer := range o.Answers {
+		name, _, _ := strings.Cut(answer, " -> ")
+		parts = append(parts, shortened(escape.Line(answer), max(cells-len(separator)/2-1, tell.Cells(name+" -> 200…"))))
+	}
+	return strings.TrimSpace(title + strings.Join(parts, separator))
+}
+
+func outcomeText(o rules.Outcome) string { return cmp.Or(strings.Join(o.Data, "; "), "no change") }
+
+// interleavings says how many there were, and of what, or is "".
+func (r *Result) interleavings() string {
+	if r.Interleavings == 0 && len(r.Operations) == 0 {
+		return ""
+	}
+	text := tell.Count(r.Interleavings, "interleaving")
+	if len(r.Operations) > 0 {
+		text += " of " + firstOf(r.Operations, 3)
+	}
+	return text
+}
