@@ -1,6 +1,7 @@
 package program
 
 import (
+	"context"
 	"strings"
 	"testing"
 
@@ -8,6 +9,7 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/harness"
 	"locksim/internal/harness/explore"
+	"locksim/internal/harness/process"
 	"locksim/internal/harness/testreport"
 	"locksim/models"
 	"locksim/search"
@@ -22,21 +24,30 @@ import (
 // Redis or redis.Redlock{Nodes: 5} for five.
 func Test(t testing.TB, folder string, servers models.System, p search.Profile) {
 	t.Helper()
-	x, err := Load(t.Context(), folder)
-	if err != nil {
-		t.Fatalf("locksim: %v", err)
-	}
-	defer func() {
-		if err := x.Close(); err != nil {
-			t.Errorf("locksim: %v", err)
+	load := func(ctx context.Context, path string, o process.Options) (process.Program, error) {
+		loaded, err := process.Load(ctx, path, o)
+		if err == nil {
+			t.Cleanup(func() {
+				if err := loaded.Runtime.Close(); err != nil {
+					t.Errorf("locksim: %v", err)
+				}
+			})
 		}
-	}()
-	target := harness.Deployment{System: servers}.Target(x.loaded)
-	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Profile(p.Name)})
+		return loaded, err
+	}
+	test := harness.Test{Deployment: harness.Deployment{System: servers}, Load: load, Tell: func(message string) { t.Logf("locksim: %s", message) }}
+	path, options, err := process.ParseName(folder)
+	if err == nil {
+		test.Program, err = load(t.Context(), path, options)
+	}
 	if err != nil {
 		t.Fatalf("locksim: %v", err)
 	}
-	result := testreport.New(report, testreport.Options{Program: x.loaded.Path, Replay: func(string) string {
+	report, err := test.Run(t.Context(), explore.Options{Profile: experiment.Profile(p.Name)})
+	if err != nil {
+		t.Fatalf("locksim: %v", err)
+	}
+	result := testreport.New(report, testreport.Options{Program: path, Replay: func(string) string {
 		return escape.Command("go", "test", "-run", "^"+t.Name()+"$")
 	}})
 	var text strings.Builder

@@ -141,7 +141,7 @@ func (b *batch) each(ctx context.Context) (done int, err error) {
 		if ctx.Err() != nil {
 			return done, nil
 		}
-		if err := b.one(b.seed + uint64(done)); err != nil {
+		if err := b.one(ctx, b.seed+uint64(done)); err != nil {
 			return done, err
 		}
 		bar.show(done + 1)
@@ -150,7 +150,7 @@ func (b *batch) each(ctx context.Context) (done int, err error) {
 }
 
 // one does the run with a seed.
-func (b *batch) one(seed uint64) error {
+func (b *batch) one(ctx context.Context, seed uint64) error {
 	spec, err := b.scenario.Spec(seed)
 	if err != nil {
 		return usage("%v", err)
@@ -168,7 +168,7 @@ func (b *batch) one(seed uint64) error {
 		}
 		return nil
 	}
-	if err := b.applyFinding(&result); err != nil {
+	if err := b.applyFinding(ctx, spec, &result); err != nil {
 		return err
 	}
 	b.capped = b.capped || spec.Bound == limits.MaxEvents && result.History.Stopped == history.Bound

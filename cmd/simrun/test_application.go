@@ -63,12 +63,6 @@ type helperFlag string
 
 const setupFlag, checkFlag helperFlag = "--setup", "--check"
 
-// helper is one of the programs of such a flag, by its position.
-type helper struct {
-	flag     helperFlag
-	position int
-}
-
 // loadHelpers returns the programs of a flag, with the environment of the program under test.
 // A wrapper that starts several commands, as in "migrate && seed", counts as one for each.
 func (t *programTest) loadHelpers(ctx context.Context, flag helperFlag, arguments, env []string) (programs []process.Program, err error) {
@@ -79,7 +73,6 @@ func (t *programTest) loadHelpers(ctx context.Context, flag helperFlag, argument
 		}
 		loadStep := func(step int) error {
 			options := process.Options{Args: words[1:], Env: env, Command: isSetupCommand(words), Step: step}
-			options.Native = slices.Contains(t.nativeHelpers, helper{flag, len(programs)})
 			program, err := t.load(ctx, words[0], options)
 			if err == nil {
 				programs = append(programs, program)

@@ -91,21 +91,3 @@ func isEmptySchema(path string) bool {
 	info, err := os.Stat(path)
 	return path == emptySchema && (err != nil || info.IsDir())
 }
-
-// addDatabase sets the flag for an empty database that the program needs, and reports whether it has.
-func (t *programTest) addDatabase(wanted string) bool {
-	if wanted == "" || t.servers.database != nil {
-		return false
-	}
-	err := t.servers.use(wanted, database.Setup{}, true)
-	if err == nil {
-		err = t.command.Flags().Set(wanted, emptySchema)
-	}
-	if err != nil {
-		t.warn("%s needs --%s, but %v", t.path(), wanted, err)
-		return false
-	}
-	t.warn("%s needs a database, so it is tested with --%s %s; name a schema file unless it or --setup creates the tables",
-		t.path(), wanted, emptySchema)
-	return true
-}

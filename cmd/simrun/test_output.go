@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	jsonencoding "encoding/json"
 	"io"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"locksim/internal/base/escape"
 	"locksim/internal/base/outfile"
+	"locksim/internal/harness"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/rules"
@@ -108,24 +110,41 @@ func writeReport(flag, path string, write func(io.Writer) error) error {
 	return nil
 }
 
-// replay runs an example again, with the options that the explorer has chosen.
-func (t *programTest) replay(ctx context.Context, found *findings.Report, example testreport.Example) (trial.Spec, *trial.Result, error) {
-	_, target, err := t.target(ctx)
+// replayed is an example that has been run again.
+type replayed struct {
+	spec trial.Spec
+	run  *trial.Result
+	// ruling is nil unless it is the example of a finding.
+	ruling *testreport.Ruling
+}
+
+// replay runs an example again, with the options that the explorer has chosen, and makes it show the verdict that its finding breaks.
+func (t *programTest) replay(ctx context.Context, found *findings.Report, result *testreport.Result, index int) (x replayed, err error) {
+	test, err := t.loaded(ctx)
 	if err != nil {
-		return trial.Spec{}, nil, err
+		return x, err
 	}
-	if _, target.Program.Options, err = process.ParseName(found.ProgramOf(example.Case)); err != nil {
-		return trial.Spec{}, nil, usage("%v", err)
+	target, example := test.Prepared(ctx, t.search), result.Examples[index].Case
+	saved := harness.Save(target, t.search, example)
+	if _, target.Program.Options, err = process.ParseName(found.ProgramOf(example)); err != nil {
+		return x, usage("%v", err)
 	}
-	spec, err := target.Spec(example.Case)
+	if x.spec, err = target.Spec(example); err != nil {
+		return x, usage("%v", err)
+	}
+	var own lab
+	defer own.close()
+	run, err := own.run(&x.spec)
 	if err != nil {
-		return spec, nil, usage("%v", err)
+		return x, failed("%v", err)
 	}
-	run, err := trial.Run(spec)
-	if err != nil {
-		return spec, nil, failed("%v", err)
+	run.Explain()
+	if x.run, x.ruling = &run, result.RulingOn(index, &run); x.ruling != nil {
+		x.ruling.Amend(x.run)
+		saved.Evidence = harness.Digest(own.runner.World())
+		x.ruling.Test, err = jsonencoding.Marshal(saved)
 	}
-	return spec, &run, nil
+	return x, err
 }
 
 func (t *programTest) showExample(ctx context.Context, found *findings.Report, result *testreport.Result) error {
@@ -138,13 +157,13 @@ func (t *programTest) showExample(ctx context.Context, found *findings.Report, r
 		return usage("--show %s: this test has no such finding or row: want one of %s", t.show, strings.Join(ids, ", "))
 	}
 	example := result.Examples[i]
-	spec, run, err := t.replay(ctx, found, example)
+	x, err := t.replay(ctx, found, result, i)
 	if err != nil {
 		return err
 	}
-	ruling := amend(result, i, run)
+	run := x.run
 	if t.save != "" {
-		if err := saveRun(t.save, spec, ruling); err != nil {
+		if err := saveRun(t.save, x.spec, x.ruling); err != nil {
 			return usage("--save: %v", err)
 		}
 	}
@@ -168,12 +187,11 @@ func (t *programTest) draw(ctx context.Context, found *findings.Report, result *
 	}
 	var runs []web.Run
 	for i, example := range result.Examples {
-		_, run, err := t.replay(ctx, found, example)
+		x, err := t.replay(ctx, found, result, i)
 		if err != nil {
 			return err
 		}
-		amend(result, i, run)
-		runs = append(runs, report.Shown(example.Title, run, example.Replay))
+		runs = append(runs, report.Shown(example.Title, x.run, example.Replay))
 	}
 	page, err := result.Page(runs)
 	if err != nil {

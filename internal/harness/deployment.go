@@ -1,10 +1,11 @@
-// Package harness is "simrun test". This package builds the target of a test, for the command and
-// for package program alike. The packages below it pass data one way:
+// Package harness is "simrun test". This package conducts a test for the command, for package program and for a
+// saved run alike. The packages below it pass data one way:
 //
 //	guest       a runtime yields a program's bytes and call sites
 //	protocol    a protocol turns them into effects on a server
 //	process     joins the two, and follows the program's holds
 //	evidence    records all that
+//	outcome     compares a run with the serial ones
 //	judge       finds the harms of a run, and decides whose fault each is
 //	rules       name them
 //	runner      simulates a case

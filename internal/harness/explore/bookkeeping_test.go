@@ -51,7 +51,7 @@ func TestRefusedClientMayRecordThatWithTheHoldersHelper(t *testing.T) {
 	o := handling(t, sale, func(p proc, _ string) { audit(p, "busy") }, rests)
 	require.Equal(t, testreport.Pass, o.Status, o.text)
 
-	handling(t, sale, sale, rests).requireWarning(t, "works-without-lock", "sells")
+	handling(t, sale, sale, rests).requireWarning(t, "works-without-lock", "audits")
 	update := func(p proc, _ string) { restock(p); audit(p, "restocked") }
 	handling(t, update, func(p proc, _ string) { restock(p) }, rests).requireBug(t, "works-without-lock", "restocks")
 }

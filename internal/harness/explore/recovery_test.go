@@ -56,12 +56,13 @@ func TestReplayShowsTheVerdictThatAFindingBreaks(t *testing.T) {
 	}
 	c := o.Examples[0].Case
 	ruling, again := o.RulingOn(0, replay(c)), replay(c)
-	require.True(t, ruling.Amend(again))
+	require.True(t, ruling.IsOn(again))
+	ruling.Amend(again)
 	require.Equal(t, check.Stalled, again.Progress.Status)
 
 	c.Faults = nil
 	other := replay(c)
-	require.False(t, ruling.Amend(other), "a ruling holds for one run")
+	require.False(t, ruling.IsOn(other), "a ruling holds for one run")
 	require.Equal(t, check.OK, other.Progress.Status)
 }
 

@@ -75,7 +75,7 @@ func (c *court) judgeOverlaps() {
 			blame = Unknown
 		case view.Faultless() && !taken:
 			causes = func(h Harm) bool {
-				misleads := is[Ungranted](h) && h.Fact == Ungranted{o.Later} || is[SharedSession](h) && c.inOneSession(o)
+				misleads := is[Ungranted](h) && h.Fact == Ungranted{o.Later} || is[SharedSession](h) && c.inOneSession(o) || o.endsDeadlock(h)
 				return misleads || !c.Faultless() && o.isCausedBy(h)
 			}
 		case c.followsRecovery(o):
@@ -158,7 +158,12 @@ func (o Overlap) isCausedBy(h Harm) bool {
 	case StaleHolder:
 		return involves(fact.Hold)
 	}
-	return false
+	return o.endsDeadlock(h)
+}
+
+// endsDeadlock reports whether a harm is a deadlock in which the earlier holder has waited until its lease ran out.
+func (o Overlap) endsDeadlock(h Harm) bool {
+	return is[Deadlock](h) && o.Earlier.From.Before(h.At) && h.At.Before(o.Later.From) && o.Lapsed() != nil
 }
 
 // EarlyTakeover is a lease that a rival has taken for expired, because the clock of a client is wrong.

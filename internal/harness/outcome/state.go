@@ -45,6 +45,14 @@ func fold(changes []*change) []*record {
 	return keep(all, func(r *record) bool { return r.Old != nil || r.New != nil })
 }
 
+// Net returns what all of a run has made of each record that it has changed, without any mask.
+func (t *Trace) Net() (changes []evidence.Change) {
+	for _, r := range fold(t.changes) {
+		changes = append(changes, r.Change)
+	}
+	return changes
+}
+
 // Line is one difference between the first data of a run and its last.
 type Line struct{ Place, Text string }
 

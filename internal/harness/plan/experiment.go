@@ -70,3 +70,6 @@ type Scheduler interface {
 	// Budget returns what the test has spent, and what it may. The limit is zero if there is none.
 	Budget() (spent, limit runner.Cost)
 }
+
+// Repeat returns the experiment that tries a case of an earlier test.
+func Repeat(c runner.Case) Experiment { return Experiment{run: func(w *tester) { w.Try(c) }} }

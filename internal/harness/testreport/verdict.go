@@ -2,6 +2,7 @@ package testreport
 
 import (
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -43,9 +44,13 @@ type Ruling struct {
 	At     time.Duration `json:"at_ns"`
 	// Run is a digest of the history that it holds for.
 	Run string `json:"run"`
+	// Shown means that the history shows the verdict by itself, or that the finding has done no harm.
+	Shown bool `json:"shown,omitempty"`
+	// Test is what it takes to test the program again. The files of earlier releases have none.
+	Test json.RawMessage `json:"test,omitempty"`
 }
 
-// RulingOn returns what the replay of the example with an index does not show by itself, or nil.
+// RulingOn returns the finding behind the replay of the example with an index, or nil if it stands for none.
 func (r *Result) RulingOn(index int, run *trial.Result) *Ruling {
 	if index >= len(r.Findings) { // Their examples come first.
 		return nil
@@ -57,20 +62,21 @@ func (r *Result) RulingOn(index int, run *trial.Result) *Ruling {
 		judge.Damage:   run.Damage.Status == check.Damaged,
 		judge.Progress: run.Progress.Status == check.Stalled || run.Progress.Status == check.Deadlocked,
 	}
-	if f.lint || f.Verdict == "" || shown[f.Verdict] {
-		return nil
-	}
-	ruling := &Ruling{Verdict: f.Verdict, Rule: f.Rule, Detail: f.Detail, At: run.Virtual, Run: digest(run.History)}
+	ruling := &Ruling{Verdict: f.Verdict, Rule: f.Rule, Detail: f.Detail, At: run.Virtual, Run: digest(run.History),
+		Shown: f.lint || f.Verdict == "" || shown[f.Verdict]}
 	if i := slices.IndexFunc(f.Timeline, func(s findings.Step) bool { return s.Blamed }); i >= 0 {
 		ruling.Client, ruling.At = f.Timeline[i].Who, f.Timeline[i].At
 	}
 	return ruling
 }
 
-// Amend makes a run's verdicts show the ruling, and reports whether it is a ruling on that run.
-func (x *Ruling) Amend(run *trial.Result) bool {
-	if x.Run != digest(run.History) {
-		return false
+// IsOn reports whether a run has the history that the ruling was made on.
+func (x *Ruling) IsOn(run *trial.Result) bool { return x.Run == digest(run.History) }
+
+// Amend makes a run's verdicts show the ruling.
+func (x *Ruling) Amend(run *trial.Result) {
+	if x.Shown {
+		return
 	}
 	charge := check.Charge{Cause: escape.Line(x.Detail), Blame: check.Recipe, Who: escape.Line(x.Client)}
 	switch x.Verdict {
@@ -82,7 +88,6 @@ func (x *Ruling) Amend(run *trial.Result) bool {
 	case judge.Progress:
 		run.Progress.Status, run.Progress.Charge = check.Stalled, charge
 	}
-	return true
 }
 
 func digest(h *history.History) string {

@@ -73,7 +73,7 @@ func TestBugsAreFoundAndTwinsPass(t *testing.T) {
 			r := simruntest.Result(t, "--fail-fast "+a.budget+a.arguments)
 			require.Equal(t, testreport.Fail, r.Status, simruntest.Describe(r))
 			simruntest.RequireFinding(t, r, a.rule, a.line)
-			simruntest.RequireTwin(t, a.budget, func(budget string) testreport.Result { return simruntest.Result(t, budget+a.twin()) })
+			simruntest.RequireTwin(t, simruntest.Result(t, a.twin()))
 		})
 	}
 }

@@ -52,9 +52,7 @@ func TestHeavyServicesFailAndTwinsPass(t *testing.T) {
 		})
 		t.Run(c.name+"/twin", func(t *testing.T) {
 			t.Parallel()
-			simruntest.RequireTwin(t, c.budget, func(budget string) testreport.Result {
-				return simruntest.Result(t, budget+everyday+c.arguments)
-			})
+			simruntest.RequireTwin(t, simruntest.Result(t, everyday+c.arguments))
 		})
 	}
 }

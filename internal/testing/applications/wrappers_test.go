@@ -9,7 +9,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/simruntest"
 )
 
@@ -19,9 +18,7 @@ func TestWrappersStartTheProgramAndItsSetup(t *testing.T) {
 	const budget, setup = "--budget 35 ", "--fail-fast " + pauses + `--setup "npx -c 'node queued/producer.js'" -- `
 	r := simruntest.Result(t, budget+setup+"sh -c 'exec node queued/worker.js'")
 	simruntest.RequireFinding(t, r, foreign, "redis.del(key)")
-	simruntest.RequireTwin(t, budget, func(budget string) testreport.Result {
-		return simruntest.Result(t, budget+setup+"sh -c 'RELEASE=checked exec node queued/worker.js'")
-	})
+	simruntest.RequireTwin(t, simruntest.Result(t, setup+"sh -c 'RELEASE=checked exec node queued/worker.js'"))
 }
 
 func TestWrapperThatDoesMoreIsRefusedAndChangesNothing(t *testing.T) {

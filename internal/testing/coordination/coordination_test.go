@@ -65,9 +65,7 @@ func TestBugsAreFoundAndTwinsPass(t *testing.T) {
 			bug := simruntest.Result(t, fmt.Sprintf(p.command, flags+budget+" --fail-fast", p.bug))
 			require.Equal(t, testreport.Fail, bug.Status, simruntest.Describe(bug))
 			requireFinding(t, bug, p.rule, p.line)
-			simruntest.RequireTwin(t, budget, func(budget string) testreport.Result {
-				return simruntest.Result(t, fmt.Sprintf(p.command, flags+budget, p.twin))
-			})
+			simruntest.RequireTwin(t, simruntest.Result(t, fmt.Sprintf(p.command, flags, p.twin)))
 		})
 	}
 }

@@ -46,7 +46,7 @@ func requirePair(t *testing.T, twin runner.Target, p pair) {
 	bug := twin
 	bug.Program.Env = []string{"BUG=1"}
 	simruntest.RequireFinding(t, testWithin(bug, p.budget), p.rule, p.line)
-	simruntest.RequireTwin(t, p.budget, func(budget string) testreport.Result { return testWithin(twin, budget) })
+	simruntest.RequireTwin(t, testWithin(twin, ""))
 }
 
 func ownerless(line, lock string) pair {

@@ -47,11 +47,9 @@ func requirePair(t *testing.T, program process.Program, p pair, arguments func(s
 	require.Equal(t, testreport.Fail, r.Status, simruntest.Describe(r))
 	simruntest.RequireFinding(t, r, p.rule, p.line)
 	program.Args = arguments("twin")
-	simruntest.RequireTwin(t, p.budget, func(budget string) testreport.Result {
-		twin := test(t, targetOf(t, program, "testdata/schema.sql"), p.profile, budget)
-		require.NotEmpty(t, twin.Lock.Keys)
-		return twin
-	})
+	twin := test(t, targetOf(t, program, "testdata/schema.sql"), p.profile, "")
+	require.NotEmpty(t, twin.Lock.Keys)
+	simruntest.RequireTwin(t, twin)
 }
 
 func TestPlantedBugs(t *testing.T) {
@@ -104,7 +102,7 @@ func TestRedisLockAroundMySQLData(t *testing.T) {
 	r := testScript("buggy.js", paused)
 	simruntest.RequireFinding(t, r, "releases-foreign-lock", "redis.del(key)")
 	require.Equal(t, []string{"accounts/1"}, r.Lock.Data)
-	simruntest.RequireTwin(t, paused, func(budget string) testreport.Result { return testScript("fixed.js", budget) })
+	simruntest.RequireTwin(t, testScript("fixed.js", ""))
 }
 
 func TestExampleOfTheGuide(t *testing.T) {

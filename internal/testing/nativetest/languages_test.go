@@ -50,12 +50,11 @@ func testPairs(t *testing.T, budget string, args []string, bugs ...string) {
 	}
 	t.Run("none", func(t *testing.T) {
 		t.Parallel()
-		simruntest.RequireTwin(t, budget, func(budget string) (result testreport.Result) {
-			output, err := simrun(t, slices.Concat(strings.Fields("test --format json "+budget), args, []string{"none"})...).Output()
-			require.NoError(t, json.Unmarshal(output, &result), "%v", err)
-			require.Equal(t, result.Runs, result.Completed)
-			return result
-		})
+		var result testreport.Result
+		output, err := simrun(t, slices.Concat(strings.Fields("test --format json"), args, []string{"none"})...).Output()
+		require.NoError(t, json.Unmarshal(output, &result), "%v", err)
+		require.Equal(t, result.Runs, result.Completed)
+		simruntest.RequireTwin(t, result)
 	})
 }
 

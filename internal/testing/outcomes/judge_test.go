@@ -16,8 +16,8 @@ import (
 	"locksim/internal/testing/simruntest"
 )
 
-// testedByTheJudge holds the folders of the programs in this file.
-var testedByTheJudge = []string{"two-lease-rows", "kept-after-error", "failed-read", "loser-releases"}
+// testedByTheJudge holds the folders of the programs in this file and in races_test.go.
+var testedByTheJudge = []string{"two-lease-rows", "kept-after-error", "failed-read", "loser-releases", "races"}
 
 const stockSchema = " --postgres two-lease-rows/schema.sql --profile everyday"
 
@@ -45,7 +45,7 @@ func TestInnerLeaseRowIsFollowed(t *testing.T) {
 	text, err := os.ReadFile(saved)
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(saved, []byte(strings.ReplaceAll(string(text), "arg=bug", "arg=fixed")), 0o600))
-	require.Regexp(t, `(?s)differs from the one that was saved.*progress +ok`, replay())
+	require.Regexp(t, `(?s)differs from the one that was saved.*stranded-lock is fixed.*progress +ok`, replay())
 }
 
 func TestSessionLockThatAnErrorLeavesBehind(t *testing.T) {

@@ -52,7 +52,7 @@ var bugs = []bug{
 	{"unique-claim/buggy.js" + claimSchema, rules.Error, "repeated-effect", "fetch(", "mail/statements"},
 }
 
-// budgets holds, by folder, a budget that finds the bug. Its twin gets the same, except in the pinned checks.
+// budgets holds, by folder, a budget that finds the bug.
 var budgets = map[string]string{
 	"reentrant-owner": first, "lock-order": first, "key-case": first, "integer-flag": first, "random-key": first, "key-name": first,
 	"unique-claim": first, "daily-job": killed, "waiter-behind-dead-key": killed,
@@ -152,9 +152,7 @@ func TestCorrectProgramsPass(t *testing.T) {
 			if slices.Contains(secondOfTheirKind, arguments) {
 				pinned.Only(t)
 			}
-			simruntest.RequireTwin(t, budgetOf(arguments), func(budget string) testreport.Result {
-				return simruntest.Result(t, budget+withProfile(arguments))
-			})
+			simruntest.RequireTwin(t, simruntest.Result(t, withProfile(arguments)))
 		})
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/runner"
-	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/simruntest"
@@ -38,18 +37,12 @@ func load(t *testing.T, path string, options process.Options) process.Program {
 	return program
 }
 
-// requirePair requires the finding that BUG=1 plants, and none without it. The twin gets only a few runs, unless pinned.
+// requirePair requires the finding that BUG=1 plants, and none without it.
 func requirePair(t *testing.T, twin runner.Target, profile experiment.Profile, rule, line string) {
-	const budget = 4
 	bug := twin
 	bug.Program.Env = []string{"BUG=1"}
 	requireFinding(t, test(t, bug, explore.Options{Profile: profile, FailFast: true}), rule, line)
-	simruntest.RequireTwin(t, "narrow", func(narrow string) testreport.Result {
-		if narrow == "" {
-			return test(t, twin, explore.Options{Profile: profile})
-		}
-		return test(t, twin, explore.Options{Profile: profile, Budget: budget})
-	})
+	simruntest.RequireTwin(t, test(t, twin, explore.Options{Profile: profile}))
 }
 
 func TestPikaConsumer(t *testing.T) {

@@ -127,14 +127,11 @@ func (i installation) test(t *testing.T, status int, args ...string) (result tes
 }
 
 // requireCorrect tests a correct program as [simruntest.RequireTwin] does, and returns the result.
-func (i installation) requireCorrect(t *testing.T, budget string, args ...string) (result testreport.Result) {
+func (i installation) requireCorrect(t *testing.T, args ...string) (result testreport.Result) {
 	t.Helper()
-	simruntest.RequireTwin(t, budget, func(budget string) testreport.Result {
-		flags := append([]string{"test", "--format", "json", "--env", nodePath}, strings.Fields(budget)...)
-		output, err := i.simrun(t, append(flags, args...)...).Output()
-		require.NoError(t, json.Unmarshal(output, &result), "%v", err)
-		return result
-	})
+	output, err := i.simrun(t, append([]string{"test", "--format", "json", "--env", nodePath}, args...)...).Output()
+	require.NoError(t, json.Unmarshal(output, &result), "%v", err)
+	simruntest.RequireTwin(t, result)
 	return result
 }
 

@@ -39,7 +39,7 @@ func TestPlantedBugsAreFoundAtTheirLines(t *testing.T) {
 			})
 		}
 		t.Run(script+"/correct", func(t *testing.T) {
-			oldest.requireCorrect(t, budget, testdata+script, "--profile", "pauses", "--", "none")
+			oldest.requireCorrect(t, testdata+script, "--profile", "pauses", "--", "none")
 		})
 	}
 }
@@ -55,7 +55,7 @@ func TestCorrectExamplesPass(t *testing.T) {
 	for _, example := range examples {
 		t.Run(filepath.Base(example), func(t *testing.T) {
 			t.Parallel()
-			result := newest.requireCorrect(t, "--budget=5", strings.Fields("--profile pauses examples/"+example)...)
+			result := newest.requireCorrect(t, strings.Fields("--profile pauses examples/"+example)...)
 			require.Equal(t, result.Runs, result.Completed)
 			// No lease protects data from a long pause, so a test that sees nothing is blind.
 			require.True(t, slices.ContainsFunc(result.Faults, func(f testreport.Fault) bool { return f.ID == "pause" && f.Data == "overwritten" }))

@@ -77,10 +77,8 @@ func TestOrdinaryStackNeedsNoFlag(t *testing.T) {
 			require.Equal(t, c.native != "", strings.Contains(warnings, "tested with --native"), warnings)
 			require.Contains(t, warnings, c.native)
 
-			simruntest.RequireTwin(t, c.budget, func(budget string) testreport.Result {
-				twin, _ := c.version.testStack(t, "--env FIXED=1 "+budget+c.arguments)
-				return twin
-			})
+			twin, _ := c.version.testStack(t, "--env FIXED=1 "+c.arguments)
+			simruntest.RequireTwin(t, twin)
 			require.NoFileExists(t, filepath.Join(stack, "job.log"))
 		})
 	}

@@ -1,7 +1,6 @@
 package simruntest
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"os/exec"
@@ -34,12 +33,22 @@ func Benchmark(b *testing.B, args ...string) {
 // BenchmarkExit is like [Benchmark] for a long test of a program that needs no build, with any exit code.
 // It also reports CPU time per wall time, which is the number of cores that the test keeps busy.
 func BenchmarkExit(b *testing.B, code int, args ...string) {
+	benchmarkLong(b, func() usage { return measure(b, code, args...) })
+}
+
+// BenchmarkUntil is like [BenchmarkExit] for a test that is interrupted once it says that it is in a phase.
+func BenchmarkUntil(b *testing.B, phase string, args ...string) {
+	const interrupted = 130
+	benchmarkLong(b, func() usage { return measureUntil(b, phase, interrupted, args...) })
+}
+
+func benchmarkLong(b *testing.B, run func() usage) {
 	measureWorker(b)
 	var test, worker usage
 	for b.Loop() {
 		// The machine's speed drifts during a long test, so the reference is the mean of before and after.
 		worker.add(measureWorker(b))
-		test.add(measure(b, code, args...))
+		test.add(run())
 		worker.add(measureWorker(b))
 	}
 	b.ReportMetric(test.cpu.Seconds()/float64(b.N), "cpu-s/op")
@@ -65,9 +74,27 @@ func measureWorker(b *testing.B) usage {
 	return measure(b, Pass, filepath.Join(filepath.Dir(source), "../../../examples/worker"))
 }
 
-func measure(b *testing.B, code int, args ...string) (u usage) {
-	var output bytes.Buffer
+// watcher collects the output of a command, and interrupts that at a text unless it is empty.
+type watcher struct {
+	strings.Builder
+	cmd  *exec.Cmd
+	text string
+}
+
+func (w *watcher) Write(p []byte) (int, error) {
+	w.Builder.Write(p)
+	if w.text == "" || !strings.Contains(w.String(), w.text) {
+		return len(p), nil
+	}
+	w.text = ""
+	return len(p), w.cmd.Process.Signal(os.Interrupt)
+}
+
+func measure(b *testing.B, code int, args ...string) usage { return measureUntil(b, "", code, args...) }
+
+func measureUntil(b *testing.B, text string, code int, args ...string) (u usage) {
 	cmd := exec.CommandContext(b.Context(), Binary, append([]string{"test"}, args...)...)
+	output := watcher{cmd: cmd, text: text}
 	cmd.Dir, cmd.Stdout, cmd.Stderr = "testdata", &output, &output
 	began := time.Now()
 	require.NoError(b, cmd.Start())

@@ -16,9 +16,7 @@ import (
 	"github.com/mattn/go-shellwords"
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
-	"locksim/internal/testing/pinned"
 )
 
 // The exit codes of simrun.
@@ -100,23 +98,10 @@ func Describe(r testreport.Result) string {
 	return text.String()
 }
 
-// RequireTwin tests the correct twin of a bug that a budget is enough to find. With that budget it must have no finding
-// but the warning that a pause during the acquire gives most locks, and nothing else may keep it from passing.
-// Without a budget, and under [pinned.On], it must pass.
-func RequireTwin(t testing.TB, budget string, test func(budget string) testreport.Result) {
+// RequireTwin requires a full verdict for the correct twin of a bug, and that it is a pass.
+func RequireTwin(t testing.TB, r testreport.Result) {
 	t.Helper()
-	if budget == "" || pinned.On() {
-		r := test("")
-		require.Equal(t, testreport.Pass, r.Status, Describe(r))
-		return
-	}
-	r := test(budget)
-	for _, f := range r.Findings {
-		require.True(t, f.Rule == "expired-on-arrival" && f.Level == rules.Warning, Describe(r))
-	}
-	for _, gap := range r.NotTested {
-		require.True(t, !gap.Blocking || strings.HasPrefix(gap.Reason, "the budget "), Describe(r))
-	}
+	require.Equal(t, testreport.Pass, r.Status, Describe(r))
 }
 
 // RequireFinding requires that the first finding of a rule is at a line with some text, and returns it.

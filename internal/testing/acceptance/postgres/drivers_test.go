@@ -128,7 +128,7 @@ func TestScripts(t *testing.T) {
 		t.Run(c.path, func(t *testing.T) {
 			script := load(t, c.path)
 			firstBug(t, script("buggy"), "everyday", first).requireBug(t, c.rule, c.bug)
-			requireCorrect(t, script(""), "everyday", first)
+			requireCorrect(t, script(""), "everyday")
 		})
 	}
 }

@@ -57,7 +57,7 @@ func TestRebuildAtEachStartWipesNoOtherCopy(t *testing.T) {
 	}
 	bug := firstBug(t, rebuilding(true), "everyday", first)
 	bug.requireErrors(t, "lost-update")
-	for _, r := range []result{bug, requireCorrect(t, rebuilding(false), "everyday", first)} {
+	for _, r := range []result{bug, requireCorrect(t, rebuilding(false), "everyday")} {
 		require.Contains(t, fmt.Sprint(r.NotTested), "a start or stop beside other copies")
 	}
 }
@@ -98,5 +98,5 @@ func TestTruncateDeletesEachRow(t *testing.T) {
 		})
 	}
 	firstBug(t, truncating(true), "everyday", first).requireErrors(t, "lost-update")
-	requireCorrect(t, truncating(false), "everyday", first)
+	requireCorrect(t, truncating(false), "everyday")
 }

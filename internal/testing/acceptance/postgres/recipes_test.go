@@ -171,7 +171,7 @@ func TestStackedAdvisoryLock(t *testing.T) {
 		})
 	}
 	firstBug(t, unlocking(1), "everyday", first).requireBug(t, "stranded-lock", "stacked")
-	requireCorrect(t, unlocking(2), "everyday", first)
+	requireCorrect(t, unlocking(2), "everyday")
 }
 
 // After a timeout, a pool asks again on a new connection while the old one,

@@ -33,5 +33,5 @@ func TestEachProgramGetsTheSchemeThatItCanUse(t *testing.T) {
 		insistsOn("postgres", func(*session) {}),
 		insistsOn("postgresql", func(s *session) { s.connect(); s.do(read) }),
 	}
-	requireCorrect(t, target, "everyday", first)
+	requireCorrect(t, target, "everyday")
 }

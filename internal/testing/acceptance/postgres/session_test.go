@@ -3,7 +3,6 @@ package postgres
 import (
 	"fmt"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,7 +18,6 @@ import (
 	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
-	"locksim/internal/testing/pinned"
 	"locksim/models"
 	"locksim/trial"
 )
@@ -106,16 +104,10 @@ func firstBug(t *testing.T, target runner.Target, profile string, budget int) re
 	return testWith(t, target, explore.Options{Profile: experiment.Profile(profile), FailFast: true, Budget: budget})
 }
 
-// requireCorrect requires that nothing but the budget keeps a program from passing. The pinned checks lift the budget.
-func requireCorrect(t *testing.T, target runner.Target, profile string, budget int) result {
+// requireCorrect requires that a program passes.
+func requireCorrect(t *testing.T, target runner.Target, profile string) result {
 	t.Helper()
-	if pinned.On() {
-		budget = 0
-	}
-	r := testWith(t, target, explore.Options{Profile: experiment.Profile(profile), Budget: budget})
-	if budget > 0 {
-		r.NotTested = slices.DeleteFunc(r.NotTested, func(gap runner.Gap) bool { return strings.HasPrefix(gap.Reason, "the budget ") })
-	}
+	r := testWith(t, target, explore.Options{Profile: experiment.Profile(profile)})
 	r.requireRules(t)
 	return r
 }

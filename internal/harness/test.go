@@ -1,0 +1,134 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"locksim/internal/harness/discover"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
+	"locksim/internal/simulator/database"
+	"locksim/models/redis"
+)
+
+// Loader prepares a program, as [process.Load] does. Whoever provides it closes the runtimes that it returns.
+type Loader func(ctx context.Context, path string, o process.Options) (process.Program, error)
+
+// Test is a program with all that its test needs. [Test.Run] changes it to what has turned out to work.
+type Test struct {
+	Deployment
+	Program process.Program
+	// Setup, Checks, Once and Raced are those of a [runner.Target].
+	Setup, Checks []process.Program
+	Once          []string
+	Raced         bool
+	// KeepsRuntime forbids a move to the native runtime that would only save time.
+	KeepsRuntime bool
+	Load         Loader
+	// Tell is called with each change, and with why one is not possible.
+	Tell func(message string)
+
+	// prepared is nil until the set-up has run, and abandoned is the target before the last move to the native runtime.
+	prepared  *runner.Target
+	abandoned runner.Target
+}
+
+// Run tests the program as [explore.Test] does, and starts again if that shows that it needs another runtime or a database.
+func (t *Test) Run(ctx context.Context, options explore.Options) (*findings.Report, error) {
+	for {
+		target := t.Prepared(ctx, options)
+		options.Reconsider = func(listens bool) bool { return t.moveToNative(ctx) || listens && t.moveForSpeed(ctx) }
+		report, err := explore.Test(ctx, target, options)
+		switch {
+		case errors.Is(err, discover.ErrReconsidered), err == nil && t.moveToNative(ctx):
+			t.prepared, t.abandoned = nil, target
+		case err == nil && t.addDatabase(report.WantedServer):
+			t.prepared, t.abandoned = nil, runner.Target{}
+		default:
+			return report, err
+		}
+	}
+}
+
+// Prepared returns the target that starts from the result of the set-up. It runs that only once.
+func (t *Test) Prepared(ctx context.Context, options explore.Options) runner.Target {
+	if t.prepared == nil {
+		target := t.Target(t.Program)
+		target.Setup, target.Checks, target.Once, target.Raced = slices.Clone(t.Setup), slices.Clone(t.Checks), t.Once, t.Raced
+		if _, single := t.System.(redis.SetNX); single {
+			target.FailoverHint = " (use --replicas 1)"
+		}
+		t.prepared = new(explore.Prepare(ctx, target.KeepingSetUp(t.abandoned), options))
+	}
+	return *t.prepared
+}
+
+func (t *Test) tell(format string, args ...any) { t.Tell(fmt.Sprintf(format, args...)) }
+
+// moveToNative moves the programs whose runtime has refused some code, and reports whether there was one.
+func (t *Test) moveToNative(ctx context.Context) (moved bool) {
+	move := func(program *process.Program, consequence string) {
+		refused := program.RefusedCode()
+		if refused == "" {
+			return
+		}
+		if err := t.loadNatively(ctx, program); err != nil {
+			t.tell("%s needs --native, but %v", program.Path, err)
+			return
+		}
+		t.tell("%s uses %s, so it %s, which is slower", program.Path, refused, consequence)
+		moved = true
+	}
+	for _, helpers := range [][]process.Program{t.Setup, t.Checks} {
+		for i := range helpers {
+			move(&helpers[i], "runs on the native runtime")
+		}
+	}
+	move(&t.Program, "is tested with --native")
+	return moved
+}
+
+// moveForSpeed moves a service with a costly boot to the native runtime, which can fork it. It reports whether it has.
+func (t *Test) moveForSpeed(ctx context.Context) bool {
+	runtime, measures := t.Program.Runtime.(guest.Rebooting)
+	if !measures || !runtime.BootIsCostly() || t.KeepsRuntime {
+		return false
+	}
+	if err := t.loadNatively(ctx, &t.Program); err != nil {
+		t.tell("%s would be tested faster with --native, but %v", t.Program.Path, err)
+		return false
+	}
+	t.tell("%s loads much code, so it is tested with --native, which boots each copy once", t.Program.Path)
+	return true
+}
+
+func (t *Test) loadNatively(ctx context.Context, program *process.Program) error {
+	options := program.Options
+	options.Native = true
+	native, err := t.Load(ctx, program.Path, options)
+	if err == nil {
+		*program = native
+	}
+	return err
+}
+
+// addDatabase adds an empty database that the program needs, and reports whether it has.
+func (t *Test) addDatabase(wanted string) bool {
+	if wanted == "" || t.Database != nil {
+		return false
+	}
+	product := Databases[wanted]
+	if err := product.Check(database.Setup{}); err != nil {
+		t.tell("%s needs --%s, but %v", t.Program.Path, wanted, err)
+		return false
+	}
+	t.Database = product.Resource(database.Setup{})
+	t.tell("%s needs a database, so it is tested with --%s empty; name a schema file unless it or --setup creates the tables",
+		t.Program.Path, wanted)
+	return true
+}
