@@ -55,13 +55,6 @@ func touchesWork(solo *runner.Run, works []runner.Work, use evidence.FileUse) bo
 	})
 }
 
-// updatesFileDuring reports whether a holder changes a file that it has read, such as a database of SQLite.
-func updatesFileDuring(r *runner.Run, h *evidence.Hold) bool {
-	return slices.ContainsFunc(r.Files, func(use evidence.FileUse) bool {
-		return use.Client == h.Client && use.Access == guest.Updates && h.From.Before(use.Moment) && use.Before(h.To)
-	})
-}
-
 // matchesPath reports whether a pattern matches a path, or any end of it that begins with a name.
 func matchesPath(patterns evidence.Patterns, file string) bool {
 	for rest, more := file, true; more; _, rest, more = strings.Cut(rest, "/") {
