@@ -26,7 +26,10 @@ func (c *court) judgeRepeats() {
 	for _, r := range c.repeats(c.Log) {
 		switch at := r.Request.Executed; {
 		case c.concerning(at.At, r.Request.Client, r.Earlier.Client).undisturbed():
-			c.add(r, Bug, at)
+			// The run for another client's fault may wait until the record of the first effect has expired.
+			if c.undisturbed() || !hasExpired(r.Earlier.Hold, at) {
+				c.add(r, Bug, at)
+			}
 		case c.repeatsUnaided:
 			c.harms = append(c.harms, Harm{Fact: r, Blame: Bug, At: at, Follows: true})
 		default:
@@ -38,6 +41,11 @@ func (c *court) judgeRepeats() {
 			c.add(r, Unknown, at)
 		}
 	}
+}
+
+// hasExpired reports whether a hold was left to expire, and has done so by some moment. It may be nil.
+func hasExpired(h *evidence.Hold, by evidence.Moment) bool {
+	return h != nil && !h.LiveAt(by) && !slices.ContainsFunc(h.Claims, (*evidence.Claim).Surrendered)
 }
 
 func (r *Reference) declares(e outcome.Effect) bool {

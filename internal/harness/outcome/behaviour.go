@@ -19,6 +19,8 @@ type behaviour struct {
 	alwaysSucceeds bool
 	// answersFirst means that it has answered before its first change, so that the answer cannot tell of that.
 	answersFirst bool
+	// locks means that it takes a lock.
+	locks bool
 	// paths is the set of its [Spec.pathOf].
 	paths map[string]bool
 	// writers is the set of the signatures with which it changes data, or commits that.
@@ -52,7 +54,7 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 		}
 		answers[s.answerOf(o)], answers[s.kindOf(o)] = true, true
 		b.alwaysSucceeds = b.alwaysSucceeds && s.hasEffect(o) && !o.Failed()
-		b.paths[s.pathOf(o)] = true
+		b.paths[s.pathOf(o)], b.locks = true, b.locks || len(o.holds) > 0
 		for _, c := range o.changes {
 			b.writers[c.request.Signature()] = true
 			if commit := c.request.CommittedBy; commit != nil {
@@ -132,14 +134,6 @@ func (s *Spec) isRefused(o *Operation) bool {
 // givesUp reports whether a request gets no answer that it has in any serial run with an effect.
 func (s *Spec) givesUp(o *Operation) bool {
 	return o.Exchange != nil && !s.behaviourOf(o).successes[s.kindOf(o)]
-}
-
-// isTraceOfAttempt reports whether a change may be the record of an attempt that has failed: it is made without a lock,
-// and adds something, or comes from code that no serial run reaches. No serial run can show what it should be.
-func (s *Spec) isTraceOfAttempt(c *change) bool {
-	o := c.operation
-	isNew := c.Old == nil || !s.behaviourOf(o).writers[c.request.Signature()]
-	return isNew && !isLocked(c.request) && (s.givesUp(o) || o.Exchange == nil && !s.behaviourOf(o).paths[s.pathOf(o)])
 }
 
 // Failure is an operation that succeeds in every serial run, and has crashed or answered with an error of its own.

@@ -92,6 +92,7 @@ type reference struct {
 	order Order
 	// counterparts holds its operation for each of the observed run that it has.
 	counterparts map[*Operation]*Operation
+	changes      []*change
 	state        []Line
 }
 
@@ -115,13 +116,14 @@ func (t *Trace) Compare(serial Serial, disturbed func(*Operation) bool) Comparis
 		return Comparison{}
 	}
 	c := &comparison{Trace: t, serial: serial, disturbed: disturbed, state: s.state(t.ownChanges())}
-	calm, whole := !slices.ContainsFunc(t.Operations, disturbed), t.graph(false)
+	calm, whole := !slices.ContainsFunc(t.Operations, disturbed), t.graph(t.accesses(), false)
 	found := Comparison{Conflict: whole.conflict(s.Protects)}
 	if calm {
 		found.Misreported = t.misreported()
 		found.Dropped = found.Misreported != nil && !s.hasEffect(found.Misreported)
 	}
-	if found.Conflict == nil && !calm {
+	// After a fault, an operation that finds its data changed and stops has done a part of its work, as a killed one has.
+	if !calm && (found.Conflict == nil || t.graph(t.upToLastWrites(), false).conflict(s.Protects) == nil) {
 		return Comparison{Result: Same}
 	}
 	switch found.Result, found.Doubt = c.search(calm); {
@@ -132,10 +134,13 @@ func (t *Trace) Compare(serial Serial, disturbed func(*Operation) bool) Comparis
 	}
 	c.describe(&found)
 	differs := func(place string) bool { return slices.Contains(found.Places, place) }
-	sections := t.graph(true)
+	sections := t.graph(t.accesses(), true)
 	inSection := sections.conflict(differs)
+	// A process that is refused some of its locks does less than in any serial run.
+	skipsJobs := func(o *Operation) bool { return o.Exchange == nil && !s.behaviourOf(o).paths[s.pathOf(o)] && len(o.holds) > 0 }
+	hasCause := found.Conflict != nil || found.Misreported != nil
 	switch {
-	case found.Conflict == nil && found.Misreported == nil && (found.Doubt == Unprotected || sections.alternates()):
+	case !hasCause && (found.Doubt == Unprotected || sections.alternates() || slices.ContainsFunc(t.Operations, skipsJobs)):
 		return Comparison{Result: Same}
 	case found.Result == Doubtful || found.Misreported != nil:
 	case found.Conflict == nil:
@@ -205,10 +210,8 @@ func (c *comparison) search(calm bool) (Result, Doubt) {
 		return Doubtful, Unprotected
 	case len(c.references) == 0:
 		return Undecided, 0
-	case c.matchesWithoutAttempts(modes, isCutShort):
-		return Doubtful, Attempt
 	}
-	return Different, 0
+	return c.searchWithoutAttempts(modes, isCutShort)
 }
 
 // run makes a serial run, and reports whether the observed one can be compared with it.
@@ -219,7 +222,7 @@ func (c *comparison) run(order Order, mode Mode, isCutShort func(*Operation) boo
 	}
 	s := c.spec
 	t := s.Trace(log)
-	r := reference{order, order.counterparts(t), s.state(t.ownChanges())}
+	r := reference{order, order.counterparts(t), t.ownChanges(), s.state(t.ownChanges())}
 	differs := func(o *Operation) bool { return isCutShort(o) && s.pathOf(o) != s.pathOf(r.counterparts[o]) }
 	return r, r.counterparts != nil && !slices.ContainsFunc(order, differs)
 }
@@ -231,37 +234,6 @@ func (c *comparison) matches(r reference, state []Line) bool {
 		serial := r.counterparts[o]
 		return c.spec.claimsSuccess(o) && !c.spec.hasEffect(serial) && c.spec.kindOf(serial) != c.spec.kindOf(o)
 	})
-}
-
-// matchesWithoutAttempts reports whether the run is a serial one but for the traces of the operations that have given up.
-func (c *comparison) matchesWithoutAttempts(modes []Mode, isCutShort func(*Operation) bool) bool {
-	s, gaveUp := c.spec, map[*Operation]bool{}
-	// A record that an attempt has added may be updated when it fails.
-	added := map[[2]string]*Operation{}
-	rest := keep(c.ownChanges(), func(x *change) bool {
-		id := [2]string{x.Key, x.Member}
-		if s.isTraceOfAttempt(x) && x.Old == nil {
-			added[id] = x.operation
-		}
-		isTrace := s.isTraceOfAttempt(x) || added[id] == x.operation && !isLocked(x.request)
-		gaveUp[x.operation] = gaveUp[x.operation] || isTrace
-		return !isTrace
-	})
-	if len(rest) == len(c.ownChanges()) {
-		return false
-	}
-	onlyTried := func(o *Operation) bool {
-		works := func(x *change) bool { return x.operation == o && s.Protects(x.place) }
-		return s.isRefused(o) || gaveUp[o] && !slices.ContainsFunc(rest, works)
-	}
-	for _, mode := range modes {
-		for _, order := range c.orders(onlyTried) {
-			if r, usable := c.run(order, mode, isCutShort); usable && c.matches(r, s.state(rest)) {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // describe puts the outcome beside those of the longest orders.

@@ -28,7 +28,7 @@ type Access struct {
 // Locked reports whether its sender holds a lock, or gets one with it.
 func (a Access) Locked() bool { return a.locked }
 
-// accesses returns what a run reads and writes apart from its locks. In doubt, a request reads more.
+// accesses returns what a run reads and writes apart from the locks that it releases. In doubt, a request reads more.
 func (t *Trace) accesses() []Access {
 	if t.accessed != nil {
 		return t.accessed
@@ -49,12 +49,22 @@ func (t *Trace) accesses() []Access {
 				commutes: c.Increments || c.Old == nil && c.Kind != evidence.Value, from: at, to: at})
 		}
 	}
+	// A lock that stays is also a record that the work is done, and may be checked like any other.
+	kept := map[string]bool{}
+	for _, q := range t.log.Requests {
+		for _, e := range q.Effects {
+			if e.Kind == evidence.Grant && s.Locks.Match(e.Key) && !e.Claim.Surrendered() && e.Claim.Traits.Expiry != evidence.SessionEnd {
+				kept[e.Key] = true
+				add(Access{Request: q, Key: e.Key, Place: e.Key, Writes: true, from: q.Executed, to: q.Executed})
+			}
+		}
+	}
 	for _, q := range t.log.Requests {
 		if !q.Executed.Happened() || q.Handshake || s.servesLock(q) {
 			continue
 		}
 		read := func(key, place string, scans bool) {
-			if !s.Locks.Match(key) && (s.Judges == nil || s.Declared || s.Judges(key)) {
+			if kept[key] && q.Hold == nil || !s.Locks.Match(key) && (s.Judges == nil || s.Declared || s.Judges(key)) {
 				add(Access{Request: q, Key: key, Place: place, scans: scans, from: cmp.Or(q.Snapshot, q.Blocked, q.Executed), to: q.Executed})
 			}
 		}
@@ -129,11 +139,22 @@ type graph struct {
 	edges map[[2]node][]edge
 }
 
-// graph returns the order among the operations, or among their sections.
-func (t *Trace) graph(bySection bool) graph {
+// upToLastWrites returns the accesses of a run without the reads that no write of their operation follows.
+func (t *Trace) upToLastWrites() []Access {
+	last := map[*Operation]evidence.Moment{}
+	for _, a := range t.accesses() {
+		if a.Writes && last[a.Operation].Seq < a.Request.Sent.Seq {
+			last[a.Operation] = a.Request.Sent
+		}
+	}
+	return keep(t.accesses(), func(a Access) bool { return a.Request.Sent.Seq <= last[a.Operation].Seq })
+}
+
+// graph returns the order that some accesses impose on the operations, or on their sections.
+func (t *Trace) graph(of []Access, bySection bool) graph {
 	g, accesses := graph{edges: map[[2]node][]edge{}}, map[node][]Access{}
 	sections := map[*Operation]map[*evidence.Request]int{}
-	all := keep(t.accesses(), func(a Access) bool { return a.Operation != nil })
+	all := keep(of, func(a Access) bool { return a.Operation != nil })
 	slices.SortStableFunc(all, func(a, b Access) int { return a.to.Seq - b.to.Seq })
 	for _, a := range all {
 		if bySection && sections[a.Operation] == nil {

@@ -61,6 +61,8 @@ type Spec struct {
 	masks  masks
 	// guarded is the set of the places that some operation uses while it holds a lock, and written of those that it writes.
 	guarded, written map[string]bool
+	// maintained is the set of the cells that some operation changes while it holds a lock.
+	maintained map[cell]bool
 	// guardsNothing means that the two have none in common.
 	guardsNothing bool
 	// behaviours holds that of each operation, by [Operation.Name].
@@ -77,7 +79,7 @@ type Spec struct {
 // Learn returns the specification that some samples give.
 func Learn(scope Scope, samples Samples) *Spec {
 	s := &Spec{Scope: scope, finite: samples.Finite, masks: newMasks(), guarded: map[string]bool{}, written: map[string]bool{},
-		behaviours: map[string]*behaviour{}, scans: map[string][]string{}}
+		maintained: map[cell]bool{}, behaviours: map[string]*behaviour{}, scans: map[string][]string{}}
 	s.learnMasks(samples)
 	var traces []*Trace
 	logs := slices.Concat(samples.Solo, samples.Serial)
@@ -119,6 +121,9 @@ func (s *Spec) learnPlaces(t *Trace, expiring map[string]bool) {
 	}
 	for _, c := range keep(t.changes, func(c *change) bool { return isLocked(c.request) }) {
 		guard(c.request, c.Key, c.place)
+		for _, changed := range s.masks.cellsOf(c.Change) {
+			s.maintained[changed] = true
+		}
 	}
 	for _, a := range keep(t.accesses(), Access.Locked) {
 		guard(a.Request, a.Key, a.Place)

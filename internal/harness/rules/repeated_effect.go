@@ -39,6 +39,9 @@ func explainSurplus(run *judge.Run, n judge.NotSerializable) *Violation {
 	v := explainRace(run, n, fmt.Sprintf("%s sends %s, which it would not, had it started later.", n.Surplus.Client, n.Surplus.Text))
 	if v.Fix == "" {
 		v.Request = n.Surplus
+		if other := n.Conflict.Other; !other.Writes && other.Request.Client == n.Surplus.Client {
+			v.Related = other.Request
+		}
 	}
 	return v
 }

@@ -98,7 +98,7 @@ func explainUnlockedUpdate(run *judge.Run, u judge.LostUpdate) *Violation {
 // explainUnlockedWrite looks for the cause in the writer's last requests for the lock.
 func explainUnlockedWrite(run *judge.Run, u judge.UnlockedWrite) *Violation {
 	write := u.Request
-	v := &Violation{Request: write, Detail: fmt.Sprintf("%s writes protected data while it holds no lock.", write.Client)}
+	v := &Violation{Request: write, Detail: fmt.Sprintf("%s writes while it holds no lock.", write.Client)}
 	var votes []*evidence.Request
 	for _, q := range run.Requests {
 		if q.Client != write.Client || !q.Sent.Before(write.Sent) || !run.IsLockRequest(q) {

@@ -2,7 +2,6 @@ package testreport
 
 import (
 	"cmp"
-	"math"
 	"path"
 	"slices"
 	"strings"
@@ -18,7 +17,7 @@ import (
 const briefOutcomes = 3
 
 // race writes the requests that decide a wrong outcome, and that outcome beside the serial ones. Cut
-// keeps each request to one line, and the responses and the data of an outcome to two each.
+// keeps each request and response to one line, and the data of an outcome to two.
 func (s screen) race(race *findings.Race, cut bool) {
 	write := func(prefix, text string, lines int) {
 		if cut {
@@ -42,11 +41,14 @@ func (s screen) race(race *findings.Race, cut bool) {
 	}
 	differs := slices.ContainsFunc(outcomes, func(o rules.Outcome) bool { return len(o.Data) > 0 })
 	for _, o := range outcomes {
-		room := math.MaxInt
-		if cut {
-			room = (s.Width - len("    In series: ")) / max(1, len(o.Answers))
+		title, parts, separator := headingOf(o)
+		if whole := title + strings.Join(parts, separator); len(o.Answers) == 0 || tell.Cells("    "+whole) <= s.Width {
+			parts = []string{strings.Join(parts, separator)}
 		}
-		write("    ", outcomeTitle(o, room), 2)
+		for _, part := range parts {
+			write("    "+title, part, 1)
+			title = strings.Repeat(" ", len(title))
+		}
 		if differs {
 			write("      ", outcomeText(o), 2)
 		}
@@ -83,20 +85,16 @@ func (s screen) placeOf(step findings.RaceStep) string {
 	return guest.Site{File: s.label(path.Base(step.File)), Line: step.Line}.String()
 }
 
-// outcomeTitle names the order of an outcome, with the responses. Each of those is cut to some cells, but never in its status.
-func outcomeTitle(o rules.Outcome, cells int) string {
-	title, separator, parts := "In series: ", ", then ", o.Order
+// headingOf returns the title of an outcome, its responses or else its order, and what comes between those.
+func headingOf(o rules.Outcome) (title string, parts []string, separator string) {
+	title, parts, separator = "In series: ", o.Order, ", then "
 	if len(o.Order) == 0 {
 		title, separator = "Observed:  ", ", "
 	}
 	if len(o.Answers) > 0 {
-		parts = nil
+		parts = o.Answers
 	}
-	for _, answer := range o.Answers {
-		name, _, _ := strings.Cut(answer, " -> ")
-		parts = append(parts, shortened(escape.Line(answer), max(cells-len(separator)/2-1, tell.Cells(name+" -> 200…"))))
-	}
-	return strings.TrimSpace(title + strings.Join(parts, separator))
+	return title, parts, separator
 }
 
 func outcomeText(o rules.Outcome) string { return cmp.Or(strings.Join(o.Data, "; "), "no change") }

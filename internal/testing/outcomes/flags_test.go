@@ -37,7 +37,9 @@ func TestIgnoreDataExemptsOnlyWhatMatches(t *testing.T) {
 	r := simruntest.Result(t, average+"stats:*")
 	require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
 	require.Equal(t, []string{"stats:average"}, r.Lock.Ignored)
-	require.Contains(t, simruntest.Text(t, simruntest.Fail, average+"other:* --fail-fast"), "[lost-update]")
+	require.Empty(t, r.Findings)
+	require.Contains(t, simruntest.Text(t, simruntest.Pass, average+"other:*"), "warning[lost-update]")
+	require.Contains(t, simruntest.Text(t, simruntest.Fail, average+"other:* --data stats:* --fail-fast"), "error[lost-update]")
 }
 
 func TestRequireDataSafe(t *testing.T) {

@@ -39,7 +39,7 @@ var bugs = []bug{
 	{"lock-order/bug.mjs", rules.Error, "deadlock", "redis.set(key", "lock:account:bob"},
 	{"daily-job/bug.mjs", rules.Warning, "reruns-periodic-job", "redis.eval(RELEASE", "24 h"},
 	{"daily-job/bug.mjs --once *", rules.Error, "repeated-effect", "fetch(", "mail.internal"},
-	{"idempotency-key/bug.py", rules.Warning, "repeated-effect", "urlopen(", "payouts"},
+	{"idempotency-key/bug.py", rules.Error, "repeated-effect", "urlopen(", "payouts"},
 	{"idempotency-key/bug.py --once *", rules.Error, "repeated-effect", "urlopen(", "payouts"},
 	{"key-case/bug.py", rules.Error, "lost-update", "db.lock(", "lock:credit:An@Example.com"},
 	{"heartbeat-dies/buggy.py", rules.Error, "overlap-after-fault", "db.eval(OWNED % \"'expire'", "lock:scan"},
@@ -47,7 +47,7 @@ var bugs = []bug{
 	{"grant-after-giving-up/buggy.js", rules.Error, "stranded-lock", "db.set('lock:mail'", "never releases"},
 	{"integer-flag/buggy.js" + flagSchema, rules.Error, "overlap-without-fault", "SET is_locked = 1", "lease:job_lock/1"},
 	{"waiter-behind-dead-key/buggy.py", rules.Error, "never-expires", `db.set("lock:job"`, "no TTL"},
-	{"random-key/buggy.py", rules.Error, "lost-update", "lock.acquire(", ":stock and"},
+	{"random-key/buggy.py", rules.Error, "lost-update", "lock.acquire(", ":stock, and"},
 	{"key-name/buggy.py", rules.Error, "lost-update", "store.get(", "before it has the lock"},
 	{"unique-claim/buggy.js" + claimSchema, rules.Error, "repeated-effect", "fetch(", "mail/statements"},
 }

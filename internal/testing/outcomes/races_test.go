@@ -25,11 +25,11 @@ const (
 func TestRacesBetweenOperations(t *testing.T) {
 	t.Parallel()
 	for name, b := range map[string]bug{
-		"write skew": {rests, rules.Error, "accepts-twice", "locked(", "locks guard:2"},
+		"write skew": {rests, rules.Error, "accepts-twice", "redis.set(", "locks guard:2"},
 		"phantom":    {packs, rules.Error, "works-without-lock", "INSERT INTO boxes", "POST /box takes no lock"},
 		"duplicate key": {" --race 'POST /label/a' --race 'POST /label/b'", rules.Error, "fails-under-contention",
 			"INSERT INTO labels", "rejects a write"},
-		"plain requests": {" --request 'POST /rest/1' --request 'POST /rest/2'", rules.Error, "accepts-twice", "locked(", "locks guard:2"},
+		"plain requests": {" --request 'POST /rest/1' --request 'POST /rest/2'", rules.Error, "accepts-twice", "redis.set(", "locks guard:2"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -70,7 +70,7 @@ func TestRaceIsShownInEveryFormat(t *testing.T) {
 		fmt.Sprintf("--config %s/locksim.yaml --only rest --fail-fast --html %[1]s/r.html --junit %[1]s/r.xml --sarif %[1]s/r.sarif", folder))
 	finding := text[strings.Index(text, "error["):strings.Index(text, "Replay:")]
 	require.LessOrEqual(t, strings.Count(finding, "\n"), 30, text)
-	require.Regexp(t, `Observed: .*\n\s+guards/1 = \{awake: \S+\}; guards/2 = `, finding)
+	require.Regexp(t, `Observed: .*"done"\}\n.*"done"\}\n\s+guards/1 = \{awake: \S+\}; guards/2 = `, finding)
 	require.Equal(t, 2, strings.Count(finding, "In series:"))
 	for _, file := range []string{"r.html", "r.xml", "r.sarif"} {
 		report, err := os.ReadFile(filepath.Join(folder, file))

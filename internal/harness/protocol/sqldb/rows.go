@@ -153,8 +153,9 @@ func (ch change) sets(column string) bool {
 	return (assigned || hidden) && !slices.Contains(ch.table.Key, column)
 }
 
-// record returns a change for the evidence, without the columns that it writes only for a lease's sake.
-func (ch change) record(upkeep []string) evidence.Change {
+// record returns a change for the evidence, without the columns that only serve a lease.
+// A row that gets another key is deleted and inserted.
+func (ch change) record(upkeep []string) []evidence.Change {
 	text := func(r Row) *string {
 		if r == nil {
 			return nil
@@ -165,7 +166,12 @@ func (ch change) record(upkeep []string) evidence.Change {
 		}
 		return new(r.JSON())
 	}
-	return evidence.Change{Kind: evidence.Row, Key: ch.key, Old: text(ch.Old), New: text(ch.New)}
+	if ch.New != nil && ch.table.KeyOf(ch.New) != ch.key {
+		return []evidence.Change{
+			{Kind: evidence.Row, Key: ch.key, Old: text(ch.Old)}, {Kind: evidence.Row, Key: ch.table.KeyOf(ch.New), New: text(ch.New)},
+		}
+	}
+	return []evidence.Change{{Kind: evidence.Row, Key: ch.key, Old: text(ch.Old), New: text(ch.New)}}
 }
 
 // checks reports whether a change depends on the value of a column, other than to find its row.
@@ -227,6 +233,9 @@ func (s *Server) commit(x *Session, ch change) {
 		}
 	}
 	var upkeep []string
+	if lease := s.layoutOf(by, ch.table); lease != nil && ch.call.client.IsLock(lease.keyOf(ch.Report)) {
+		upkeep = lease.columns()
+	}
 	ch.writes = slices.DeleteFunc(ch.writes, func(write evidence.Effect) bool {
 		isUpkeep := s.isUpkeep(by, ch, write)
 		if isUpkeep {
@@ -239,7 +248,7 @@ func (s *Server) commit(x *Session, ch change) {
 		s.lastWrite = ch.call.Request
 	}
 	if len(ch.writes) > 0 {
-		ch.call.Changes = append(ch.call.Changes, ch.record(upkeep))
+		ch.call.Changes = append(ch.call.Changes, ch.record(upkeep)...)
 	}
 	ch.call.Compound = ch.call.Compound || ch.isCompound(by)
 	s.known.learnFromCommit(ch, s.now())

@@ -21,9 +21,24 @@ func (s *Server) noteScans(x *Session, c *Call) {
 		x.snapshot = c.Sent
 	}
 	c.Snapshot, x.begun = x.snapshot, x.InTransaction
+	if s.seesLaterCommit(c) {
+		c.Snapshot = c.Sent
+	}
 	if !x.InTransaction {
 		x.snapshot = evidence.Moment{}
 	}
+}
+
+// seesLaterCommit reports whether a call has read a row that did not exist in that form at its Snapshot, which it then does not use.
+func (s *Server) seesLaterCommit(c *Call) bool {
+	if !c.Snapshot.Happened() || c.Snapshot == c.Sent {
+		return false
+	}
+	return slices.ContainsFunc(c.reads, func(read Report) bool {
+		isLater := func(ch committed) bool { return ch.key == read.key && c.Snapshot.Before(ch.by.Sent) }
+		i := slices.IndexFunc(s.changes, isLater)
+		return i >= 0 && len(read.table.Key) > 0 && s.changes[i].Old.JSON() != read.Old.JSON()
+	})
 }
 
 // Skipping is an [Instance] that generates IDs.

@@ -85,15 +85,16 @@ func TestTruncateDeletesEachRow(t *testing.T) {
 	truncating := func(bug bool) runner.Target {
 		return targetOf(t, func(s *session) {
 			const look = "SELECT balance FROM accounts WHERE id = 1"
+			balance := ""
 			if bug {
-				s.do(look)
+				balance = s.do(look)
 			}
 			s.do("SELECT pg_advisory_lock(1)")
 			if !bug {
-				s.do(look)
+				balance = s.do(look)
 			}
 			s.do("TRUNCATE accounts")
-			s.do("INSERT INTO accounts VALUES (1, %s)", s.Name()[1:])
+			s.do("INSERT INTO accounts VALUES (1, %s + 10)", balance)
 			s.do("SELECT pg_advisory_unlock(1)")
 		})
 	}

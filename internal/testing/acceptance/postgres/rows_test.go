@@ -27,13 +27,13 @@ INSERT INTO door_locks VALUES (1, 'ann', '2030-01-01', 7);
 `
 
 // script returns a program that sends statements, and stops at a refusal. WORK stands for a deposit,
-// SLEEP for a second, NAME for the client's name, and LAST for the last reply. A statement that begins
-// with "?" may be refused.
+// SLEEP for a second, NAME for the client's name, READ for the reply to the last SELECT, and LAST for the last reply.
+// A statement that begins with "?" may be refused.
 func script(statements ...string) func(*session) {
 	return func(s *session) {
-		last := ""
+		read, last := "", ""
 		for _, statement := range statements {
-			sql, optional := strings.CutPrefix(strings.NewReplacer("NAME", "'"+s.Name()+"'", "LAST", last).Replace(statement), "?")
+			sql, optional := strings.CutPrefix(strings.NewReplacer("NAME", "'"+s.Name()+"'", "READ", read, "LAST", last).Replace(statement), "?")
 			switch {
 			case sql == "WORK":
 				s.deposit()
@@ -43,6 +43,9 @@ func script(statements ...string) func(*session) {
 				s.Log(sql)
 			default:
 				last = s.try("%s", sql)
+				if strings.HasPrefix(sql, "SELECT") {
+					read = last
+				}
 				if strings.HasPrefix(last, "error") || !optional && (last == "f" || strings.HasSuffix(last, " 0")) {
 					return
 				}
@@ -102,7 +105,7 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 			"BEGIN|lock: acquire job|UPDATE t SET b = false WHERE k = 1 AND b|lock: acquired job|WORK|" +
 				"lock: release job|UPDATE t SET b = true WHERE k = 1|COMMIT|lock: released job", "pauses", "row:t/1", ""},
 		"read before a flag in a transaction": {read + "|BEGIN|UPDATE t SET i = 1 WHERE k = 1 AND i = 0|SLEEP|" +
-			"UPDATE accounts SET balance = 110 WHERE id = 1|UPDATE t SET i = 0 WHERE k = 1|COMMIT", "everyday", "row:t/1", "lost-update"},
+			"UPDATE accounts SET balance = READ + 10 WHERE id = 1|UPDATE t SET i = 0 WHERE k = 1|COMMIT", "everyday", "row:t/1", "lost-update"},
 		"unique key beside a serial one": {
 			"INSERT INTO s (k, o) VALUES ('a', NAME)|WORK|DELETE FROM s WHERE k = 'a'", "everyday", "lease:s/a", stuck},
 		"swept lease": {
@@ -117,7 +120,7 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 			"pauses", "lease:t/1", ""},
 		"data in the row of the lease": {"UPDATE t SET w = NAME WHERE k = 1|" + takeRow + "|SELECT n FROM t WHERE k = 1|SLEEP|" +
 			"UPDATE t SET n = LAST + 1 WHERE k = 1|" + freeRow + " AND o = NAME", "pauses", "lease:t/1", ""},
-		"data read before the lease in its row": {"SELECT n FROM t WHERE k = 1|" + takeRow + "|SLEEP|UPDATE t SET n = 6 WHERE k = 1|" +
+		"data read before the lease in its row": {"SELECT n FROM t WHERE k = 1|" + takeRow + "|SLEEP|UPDATE t SET n = READ + 1 WHERE k = 1|" +
 			freeRow + " AND o = NAME", "pauses", "lease:t/1", "lost-update"},
 		"flag, owner and time": {"BEGIN|UPDATE t SET i = 1, o = NAME, at = now() WHERE k = 1 AND i = 0|COMMIT|WORK|" +
 			"UPDATE t SET i = 0, o = NULL, at = NULL WHERE k = 1", "everyday", "lease:t/1", stuck},
@@ -141,7 +144,7 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 			"lock: acquire job|" + seed + "|UPDATE u SET w = 'blue' WHERE k = 'a' AND w = 'red'|lock: acquired job|WORK|" +
 				"lock: release job|UPDATE u SET w = 'red' WHERE k = 'a'|lock: released job", "everyday", "lease:u/a", stuck},
 		"write after the release": {
-			takeRow + "|SELECT n FROM t WHERE k = 1|" + freeRow + " AND o = NAME|SLEEP|UPDATE t SET n = 6 WHERE k = 1",
+			takeRow + "|SELECT n FROM t WHERE k = 1|" + freeRow + " AND o = NAME|SLEEP|UPDATE t SET n = READ + 1 WHERE k = 1",
 			"everyday", "lease:t/1", "works-without-lock"},
 
 		"ignored refusal": {"?UPDATE t SET i = 1 WHERE k = 1 AND i = 0|WORK|UPDATE t SET i = 0 WHERE k = 1", "everyday", "", "lost-update"},

@@ -19,6 +19,7 @@ import (
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
 	"locksim/models"
+	"locksim/tell"
 	"locksim/trial"
 )
 
@@ -115,7 +116,13 @@ func requireCorrect(t *testing.T, target runner.Target, profile string) result {
 func testWith(t *testing.T, target runner.Target, options explore.Options) result {
 	report, err := explore.Test(t.Context(), target, options)
 	require.NoError(t, err)
-	return result{testreport.New(report, testreport.Options{Program: target.Program.Path, Replay: func(id string) string { return id }})}
+	r := testreport.New(report, testreport.Options{Program: target.Program.Path, Replay: func(id string) string { return id }})
+	t.Cleanup(func() {
+		if t.Failed() {
+			require.NoError(t, r.WriteText(t.Output(), tell.Options{Width: 140}))
+		}
+	})
+	return result{r}
 }
 
 // requireErrors requires that exactly these rules are broken.

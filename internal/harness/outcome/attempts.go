@@ -1,0 +1,116 @@
+package outcome
+
+import (
+	"encoding/json"
+	"slices"
+
+	"locksim/internal/harness/evidence"
+)
+
+// No operation of a serial run finds a lock busy, so none shows what an attempt may leave behind: an audit row, a
+// counter, a token that it has drawn, a row that it has created for whoever comes first.
+
+// cell is a column of a row, or else a whole value.
+type cell struct{ key, part string }
+
+// cellsOf returns the cells of which a change alters more than what is volatile.
+func (m *masks) cellsOf(c evidence.Change) (cells []cell) {
+	if c.Kind != evidence.Row {
+		return []cell{{c.Key, c.Member}}
+	}
+	before := fieldsOf(m.valueOf(c, c.Old))
+	for column, text := range fieldsOf(m.valueOf(c, c.New)) {
+		if text != before[column] {
+			cells = append(cells, cell{c.Key, column})
+		}
+	}
+	return cells
+}
+
+// isTraceOfAttempt reports whether a change may be the record of an attempt that has failed. It is made without a lock, and adds
+// something, or comes from code that no serial run reaches. Or its operation never gets its lock, and no holder changes those cells.
+func (s *Spec) isTraceOfAttempt(c *change) bool {
+	o, b := c.operation, s.behaviourOf(c.operation)
+	if isLocked(c.request) || !s.givesUp(o) && (o.Exchange != nil || b.paths[s.pathOf(o)]) {
+		return false
+	}
+	isMaintained := func(changed cell) bool { return s.maintained[changed] }
+	isAside := b.locks && len(o.holds) == 0 && c.New != nil && !slices.ContainsFunc(s.masks.cellsOf(c.Change), isMaintained)
+	return c.Old == nil || !b.writers[c.request.Signature()] || isAside
+}
+
+// searchWithoutAttempts tries the orders that lack the operations which have only tried.
+func (c *comparison) searchWithoutAttempts(modes []Mode, isCutShort func(*Operation) bool) (Result, Doubt) {
+	s, gaveUp, marked := c.spec, map[*Operation]bool{}, map[cell]bool{}
+	// A record that an attempt has added may be updated when it fails.
+	added := map[[2]string]*Operation{}
+	rest := keep(c.ownChanges(), func(x *change) bool {
+		id := [2]string{x.Key, x.Member}
+		isTrace := s.isTraceOfAttempt(x)
+		if isTrace && x.Old == nil {
+			added[id] = x.operation
+		}
+		for _, changed := range s.masks.cellsOf(x.Change) {
+			marked[changed] = marked[changed] || isTrace && x.Kind != evidence.Item && !s.maintained[changed] &&
+				(x.Old != nil || x.Kind == evidence.Value)
+		}
+		isTrace = isTrace || added[id] == x.operation && !isLocked(x.request)
+		gaveUp[x.operation] = gaveUp[x.operation] || isTrace
+		return !isTrace
+	})
+	if len(rest) == len(c.ownChanges()) {
+		return Different, 0
+	}
+	onlyTried := func(o *Operation) bool {
+		works := func(x *change) bool { return x.operation == o && s.Protects(x.place) }
+		return s.isRefused(o) || gaveUp[o] && !slices.ContainsFunc(rest, works)
+	}
+	result, doubt, state := Different, Doubt(0), s.state(without(rest, marked))
+	for _, mode := range modes {
+		for _, order := range c.orders(onlyTried) {
+			r, usable := c.run(order, mode, isCutShort)
+			if usable && c.matches(r, c.state) { // The others would have done the same, as with "create if missing".
+				return Same, 0
+			}
+			if r.state = s.state(without(r.changes, marked)); usable && c.matches(r, state) {
+				result, doubt = Doubtful, Attempt
+			}
+		}
+		if result != Different {
+			break
+		}
+	}
+	return result, doubt
+}
+
+// without returns some changes as if some cells did not exist.
+func without(changes []*change, cells map[cell]bool) (rest []*change) {
+	for _, c := range changes {
+		if c.Kind == evidence.Row {
+			narrowed := *c
+			narrowed.Old, narrowed.New = withoutColumns(c.Key, c.Old, cells), withoutColumns(c.Key, c.New, cells)
+			rest = append(rest, &narrowed)
+		} else if !cells[cell{c.Key, c.Member}] {
+			rest = append(rest, c)
+		}
+	}
+	return rest
+}
+
+// withoutColumns returns the text of a row without some cells. One that is no JSON object has no columns, and stays as it is.
+func withoutColumns(key string, row *string, cells map[cell]bool) *string {
+	var columns map[string]json.RawMessage
+	if row == nil || json.Unmarshal([]byte(*row), &columns) != nil {
+		return row
+	}
+	for name := range columns {
+		if cells[cell{key, name}] {
+			delete(columns, name)
+		}
+	}
+	text, err := json.Marshal(columns)
+	if err != nil {
+		panic(err) // Each part has just been decoded.
+	}
+	return new(string(text))
+}
