@@ -35,7 +35,8 @@ func Test(t testing.TB, folder string, servers models.System, p search.Profile) 
 		}
 		return loaded, err
 	}
-	test := harness.Test{Deployment: harness.Deployment{System: servers}, Load: load, Tell: func(message string) { t.Logf("locksim: %s", message) }}
+	test := harness.Test{Deployment: harness.Deployment{System: servers}, Load: load,
+		Tell: func(message string) { t.Logf("locksim: %s", message) }}
 	path, options, err := process.ParseName(folder)
 	if err == nil {
 		test.Program, err = load(t.Context(), path, options)

@@ -37,6 +37,7 @@ func (d *discovery) answersOnlyHTTP2() bool {
 	target := d.Target
 	target.Program.Requests, target.Program.Probe, target.Program.Idle = []string{harmlessRequest, http2Preface}, false, firstIdle
 	target.Program.Prelude = 0
-	r := d.Simulate(&target, runner.Case{Starts: []time.Duration{0}, Horizon: target.Program.After + d.TriggerDelay + firstIdle}, runner.MaxEvents/10)
+	r := d.Simulate(&target, runner.Case{Starts: []time.Duration{0}, Horizon: target.Program.After + d.TriggerDelay + firstIdle},
+		runner.MaxEvents/10)
 	return slices.ContainsFunc(r.Exchanges, func(x *evidence.Exchange) bool { return x.HTTP2 }) && r.Exchanges[0].Status == 0
 }

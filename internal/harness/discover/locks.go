@@ -94,7 +94,8 @@ func (s *Profile) candidates(solos ...*runner.Run) []*candidate {
 
 // checksFirst reports whether a request for a key directly follows a read of it.
 func checksFirst(previous, q *evidence.Request, key string) bool {
-	return previous != nil && slices.Contains(previous.Keys, key) && !previous.Has(evidence.Write) && q.Sent.At-previous.Received.At <= 5*runner.Hop
+	return previous != nil && slices.Contains(previous.Keys, key) && !previous.Has(evidence.Write) &&
+		q.Sent.At-previous.Received.At <= 5*runner.Hop
 }
 
 // triesToRelease reports whether the last request for a claim's key is a later call that changes nothing.

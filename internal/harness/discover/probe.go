@@ -98,7 +98,9 @@ func (d *discovery) probe(c *candidate, rival *runner.Run) probed {
 }
 
 // meeting returns the case in which c2 asks for a candidate's key a little after c1 has set it, and when it does.
-func (d *discovery) meeting(c *candidate, rival *runner.Run, set, asks *evidence.Request, margin time.Duration) (runner.Case, time.Duration) {
+func (d *discovery) meeting(
+	c *candidate, rival *runner.Run, set, asks *evidence.Request, margin time.Duration,
+) (runner.Case, time.Duration) {
 	// c1 starts late enough for c2 to come after it.
 	lead, rivalLead := set.Executed.At-c.scene.Case.Starts[0], asks.Sent.At-rival.Case.Starts[1]
 	start := max(0, rivalLead-lead)

@@ -193,7 +193,9 @@ func hasOtherSteps(log *evidence.Log, others ...*evidence.Log) bool {
 }
 
 func writesAnything(r *runner.Run) bool {
-	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return q.Has(evidence.Write) && !r.IsLockRequest(q) || q.WritesData() })
+	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+		return q.Has(evidence.Write) && !r.IsLockRequest(q) || q.WritesData()
+	})
 }
 
 // replacesWhatItReads reports whether a run has a read of a key and then a write of it.

@@ -81,7 +81,8 @@ func (d *discovery) describeRequests(solo *runner.Run, testable bool) {
 			continue
 		}
 		reachedServer := slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool { return x.Spans(q) && len(q.Effects) > 0 })
-		gap := runner.Gap{What: "the rest of " + x.Text, Reason: "without any fault it gets " + x.Outcome(), Blocking: x.Failed() || !reachedServer || !testable}
+		gap := runner.Gap{What: "the rest of " + x.Text, Reason: "without any fault it gets " + x.Outcome(),
+			Blocking: x.Failed() || !reachedServer || !testable}
 		gap.Output = bodyOf(x)
 		if x.Failed() && testable {
 			gap.Output = append(gap.Output, p.Output...)
@@ -97,7 +98,8 @@ func (d *discovery) describePrelude(solo *runner.Run) bool {
 		return false
 	}
 	x := solo.Preludes[i]
-	gap := runner.Gap{What: "the operations after " + x.Text, Reason: "without any fault it gets " + outcomeWithLocation(x), Output: bodyOf(x), Blocking: true}
+	gap := runner.Gap{What: "the operations after " + x.Text, Reason: "without any fault it gets " + outcomeWithLocation(x),
+		Output: bodyOf(x), Blocking: true}
 	if x.Lacks != "" {
 		gap.Reason += ", and that " + x.Lacks
 	}

@@ -16,7 +16,8 @@ func (d *discovery) delaysTrigger() bool { return d.Forks() || d.Program.Prelude
 // setTrigger chooses what the cases delay.
 func (d *discovery) setTrigger(trigger process.Trigger) {
 	d.Program.Trigger, d.Program.Probe = trigger, d.Program.Probe && trigger == process.OnRequest
-	if d.TriggerDelay = max(d.TriggerDelay, runner.FirstHeadway+runner.UsualBoot(max(2, d.Clients-1))-runner.UsualBoot(2)); trigger == process.AtStart {
+	d.TriggerDelay = max(d.TriggerDelay, runner.FirstHeadway+runner.UsualBoot(max(2, d.Clients-1))-runner.UsualBoot(2))
+	if trigger == process.AtStart {
 		d.TriggerDelay = 0
 	}
 }
@@ -33,7 +34,8 @@ func (d *discovery) assumeRequestTrigger() {
 func (d *discovery) whileRivalBoots(steps func()) {
 	if d.SharesBoots() {
 		wait := d.inBackground(func(beside *discovery) {
-			beside.Simulate(&beside.Target, runner.Case{Starts: []time.Duration{runner.Absent, 0}, Horizon: beside.Program.After + beside.TriggerDelay - runner.Hop}, runner.MaxEvents/10)
+			beside.Simulate(&beside.Target, runner.Case{Starts: []time.Duration{runner.Absent, 0},
+				Horizon: beside.Program.After + beside.TriggerDelay - runner.Hop}, runner.MaxEvents/10)
 		})
 		defer wait()
 	}

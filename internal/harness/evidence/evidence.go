@@ -30,7 +30,8 @@ type Log struct {
 	// Checks and CheckRequests belong to the user's check programs, and are not in those lists either.
 	Checks        []*Process
 	CheckRequests []*Request
-	// Preludes holds the HTTP requests that come before those under test, and is no part of Exchanges. What the programs send for them is in no list.
+	// Preludes holds the HTTP requests that come before those under test, and is no part of Exchanges. What the
+	// programs send for them is in no list.
 	Preludes []*Exchange
 	// Phrases holds each --marker that a line of output has matched.
 	Phrases []string

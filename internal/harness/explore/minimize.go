@@ -92,7 +92,8 @@ func (w *worker) describe(f *findings.Finding) {
 	r, v := f.Seen.Run, f.Seen.Violation
 	f.Case, f.Detail, f.Fix, f.Timeline, f.Seen = r.Case, v.Detail+discover.MissedIn(r), v.Fix, findings.Timeline(r, v), nil
 	f.Race = findings.RaceOf(r, w.SoloRuns(), v)
-	if stack := findings.Locate(r, w.SoloRuns(), rules.Violation{Request: v.Related, Related: v.Request, Race: v.Race}); len(stack) > 0 && stack[0] != f.Site() {
+	stack := findings.Locate(r, w.SoloRuns(), rules.Violation{Request: v.Related, Related: v.Request, Race: v.Race})
+	if len(stack) > 0 && stack[0] != f.Site() {
 		f.Related = &findings.Related{Site: stack[0], Role: v.Relation}
 	}
 	if f.Fix == "" && w.Solo != nil && len(w.Solo.Holds) > 0 {

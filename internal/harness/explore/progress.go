@@ -27,7 +27,8 @@ func (s *session) enter(phase discover.Phase) {
 // noteFinding adds a violation to the current experiment, and announces a bug the first time that it shows.
 func (w *worker) noteFinding(r *runner.Run, v rules.Violation) {
 	f := findings.Finding{Rule: v.Rule.Name, Level: v.Level, Verdict: v.Verdict, Lint: v.Lint, Mechanism: v.Mechanism, Limit: v.Limit,
-		Stack: findings.Locate(r, w.SoloRuns(), v), Example: findings.Example{Case: r.Case, Order: w.order}, Seen: &findings.Occurrence{Run: r, Violation: v}}
+		Stack: findings.Locate(r, w.SoloRuns(), v), Example: findings.Example{Case: r.Case, Order: w.order},
+		Seen: &findings.Occurrence{Run: r, Violation: v}}
 	w.result.AddFinding(f)
 	if !w.FailFast { // That discards the experiments behind the first bug, so only its report says what to announce.
 		w.announce(f)

@@ -120,7 +120,8 @@ func requestEntries(r *runner.Run, v rules.Violation) []entry {
 			return next.Client == q.Client && next.Shape == q.Shape && next.Sent.At == q.Received.At
 		})
 		named := slices.ContainsFunc(v.Keys, func(key string) bool { return runner.Touches(q, key) })
-		if q != v.Request && q != v.Related && q.HeldBack == 0 && (repeated || !named && !r.IsLockRequest(q) && !r.Protects(q) && !informsWrite(r, q)) {
+		if q != v.Request && q != v.Related && q.HeldBack == 0 &&
+			(repeated || !named && !r.IsLockRequest(q) && !r.Protects(q) && !informsWrite(r, q)) {
 			continue
 		}
 		at, outcome := q.Executed, q.Reply

@@ -61,7 +61,7 @@ func (UnlockedWrite) Verdict() Verdict { return Belief }
 // Verdict implements [Fact].
 func (StaleHolder) Verdict() Verdict { return Belief }
 
-func (c *court) judgeWorkWithoutLock() {
+func (c *assessment) judgeWorkWithoutLock() {
 	// Without any known lock key, the lock may be of a kind that is not understood.
 	if len(c.LockKeys) == 0 {
 		return
@@ -161,7 +161,7 @@ func (run *Run) inheritsLock(client string, m evidence.Moment) bool {
 	})
 }
 
-func (c *court) judgeStaleHolders() {
+func (c *assessment) judgeStaleHolders() {
 	for _, h := range c.Holds {
 		c.judgeWritesAfterSign(h)
 		// A server that keeps a lease for longer than it has promised hides an overrun from every rival.
@@ -182,7 +182,7 @@ func (c *court) judgeStaleHolders() {
 }
 
 // judgeWritesAfterSign finds the first write of a hold after each reply that should have stopped it.
-func (c *court) judgeWritesAfterSign(h *evidence.Hold) {
+func (c *assessment) judgeWritesAfterSign(h *evidence.Hold) {
 	writes := c.Writes(h)
 	addFirst := func(sign Sign, signal *evidence.Request, comesAfter func(write *evidence.Request) bool) bool {
 		i := slices.IndexFunc(writes, comesAfter)
@@ -225,7 +225,7 @@ func (run *Run) finishesStep(write, refusal *evidence.Request) bool {
 
 // judgeLibraryLease finds an overdue act of a holder whose library reports the end of its lease. It
 // prefers the first after a rival has taken over, which shows the bug best.
-func (c *court) judgeLibraryLease(h *evidence.Hold) {
+func (c *assessment) judgeLibraryLease(h *evidence.Hold) {
 	var found *Harm
 	for _, act := range c.actsOf(h) {
 		stale, isOverdue := c.overdue(h, act.begun)

@@ -26,7 +26,7 @@ func (BrokenInvariant) Verdict() Verdict { return Damage }
 // Verdict implements [Fact].
 func (FailedCheck) Verdict() Verdict { return Damage }
 
-func (c *court) judgeChecks() {
+func (c *assessment) judgeChecks() {
 	// What the user requires fails the test even if it is a limit of the design, unless a server has lost the data.
 	byDesign := func(h Harm) bool { return h.Blame == Limit && (is[Overlap](h) || h.damagesData()) }
 	add := func(fact Fact, lost bool, at evidence.Moment) {

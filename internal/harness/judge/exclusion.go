@@ -66,7 +66,7 @@ func (run *Run) LateWrite(o Overlap) *evidence.Request {
 	return nil
 }
 
-func (c *court) judgeOverlaps() {
+func (c *assessment) judgeOverlaps() {
 	for _, o := range c.Overlaps() {
 		at, blame, causes := o.Later.From, Bug, o.isCausedBy
 		view, lateWrite := c.viewOf(o), c.LateWrite(o)
@@ -172,7 +172,7 @@ type EarlyTakeover struct{ Overlap }
 // Verdict implements [Fact].
 func (EarlyTakeover) Verdict() Verdict { return Promise }
 
-func (c *court) judgeEarlyTakeovers() {
+func (c *assessment) judgeEarlyTakeovers() {
 	// A brief holder is paused so that a rival can meet it, which cannot explain a takeover within a known TTL.
 	isClientClock := func(e history.Event, a fault.Action) bool {
 		return a.Kind == fault.KindPause || a.Kind.AffectsClock() && c.isClient(e.Who)

@@ -16,7 +16,7 @@ type LostCommit struct{ Request *evidence.Request }
 // Verdict implements [Fact].
 func (LostCommit) Verdict() Verdict { return Damage }
 
-func (c *court) judgeLostCommits() {
+func (c *assessment) judgeLostCommits() {
 	for _, q := range c.Requests {
 		if q.Undone.Happened() && q.WritesData() && c.Protects(q) && q.CommittedBy.Received.Happened() {
 			c.add(LostCommit{q}, Limit, q.Undone)

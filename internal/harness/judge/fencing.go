@@ -20,7 +20,7 @@ type Overtaken struct {
 // Verdict implements [Fact].
 func (Overtaken) Verdict() Verdict { return Progress }
 
-func (c *court) judgeFencing() {
+func (c *assessment) judgeFencing() {
 	for _, write := range c.fencedOut() {
 		o := Overtaken{Write: write}
 		for _, draw := range c.DrawsBefore(write.Hold) {
@@ -54,7 +54,8 @@ func (run *Run) fencedOut() (writes []*evidence.Request) {
 		if q.Hold == nil || !run.isRefusedWrite(q) || !q.Hold.LiveAt(q.Executed) || run.seenRefused(q) || run.readsFirst(q) {
 			continue
 		}
-		if !run.concerning(q.Executed.At, run.holdersBefore(q.Hold)...).lockTaken() && !slices.ContainsFunc(run.Requests, func(other *evidence.Request) bool { return isEarlierAttempt(other, q) }) {
+		if !run.concerning(q.Executed.At, run.holdersBefore(q.Hold)...).lockTaken() &&
+			!slices.ContainsFunc(run.Requests, func(other *evidence.Request) bool { return isEarlierAttempt(other, q) }) {
 			writes = append(writes, q)
 		}
 	}

@@ -77,7 +77,7 @@ type Harms []Harm
 
 // Judge returns the harms of a run. Each may be the consequence of those before it.
 func Judge(run *Run) Harms {
-	c := &court{Run: run}
+	c := &assessment{Run: run}
 	for _, property := range []func(){c.judgeOwnership, c.judgeProgress, c.judgeExclusion, c.judgeData, c.judgeRequirements} {
 		property()
 	}
@@ -89,9 +89,9 @@ func Judge(run *Run) Harms {
 	return c.harms
 }
 
-func (c *court) judgeOwnership() { c.judgeInterference() }
+func (c *assessment) judgeOwnership() { c.judgeInterference() }
 
-func (c *court) judgeExclusion() {
+func (c *assessment) judgeExclusion() {
 	c.judgeSharedSessions()
 	c.judgeWorkWithoutLock()
 	c.judgeStaleHolders()
@@ -99,7 +99,7 @@ func (c *court) judgeExclusion() {
 	c.judgeOverlaps()
 }
 
-func (c *court) judgeProgress() {
+func (c *assessment) judgeProgress() {
 	c.judgeFencing()
 	c.judgeLeftovers()
 	c.judgeWaits()
@@ -108,7 +108,7 @@ func (c *court) judgeProgress() {
 }
 
 // judgeData is the outcome property.
-func (c *court) judgeData() {
+func (c *assessment) judgeData() {
 	c.judgeLostCommits()
 	c.judgeOutcome()
 	c.judgeStaleWrites()
@@ -116,23 +116,23 @@ func (c *court) judgeData() {
 	c.judgeFailures()
 }
 
-func (c *court) judgeRequirements() {
+func (c *assessment) judgeRequirements() {
 	c.judgeChecks()
 	c.judgeRepeats()
 }
 
-// court is a run while it is judged.
-type court struct {
+// assessment is a run while it is judged.
+type assessment struct {
 	*Run
 	harms Harms
 }
 
-func (c *court) add(fact Fact, blame Blame, at evidence.Moment) {
+func (c *assessment) add(fact Fact, blame Blame, at evidence.Moment) {
 	c.harms = append(c.harms, Harm{Fact: fact, Blame: blame, At: at})
 }
 
 // addUnlessCaused adds a harm, as a consequence if some bug so far is its cause.
-func (c *court) addUnlessCaused(fact Fact, blame Blame, at evidence.Moment, causes func(Harm) bool) {
+func (c *assessment) addUnlessCaused(fact Fact, blame Blame, at evidence.Moment, causes func(Harm) bool) {
 	if c.harms.hasBug(causes) {
 		c.harms = append(c.harms, Harm{Fact: fact, Blame: Bug, At: at, Follows: true})
 		return

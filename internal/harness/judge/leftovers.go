@@ -58,7 +58,7 @@ const (
 // Verdict implements [Fact].
 func (Leftover) Verdict() Verdict { return Progress }
 
-func (c *court) judgeLeftovers() {
+func (c *assessment) judgeLeftovers() {
 	c.judgeOrphans()
 	c.judgeSkippedReleases()
 	c.judgeLoggedReleases()
@@ -103,7 +103,7 @@ func (c *court) judgeLeftovers() {
 
 // judgeRetakenLocks finds the session locks that a program takes for every job and never gives up. No other copy ever works,
 // which a leader may intend.
-func (c *court) judgeRetakenLocks() {
+func (c *assessment) judgeRetakenLocks() {
 	for _, claim := range c.claims(c.Log) {
 		first := claim.Request
 		retakes := func(q *evidence.Request) bool {
@@ -120,7 +120,7 @@ func (c *court) judgeRetakenLocks() {
 }
 
 // judgeOrphans finds the keys of dead clients that a contender still meets after an eternity.
-func (c *court) judgeOrphans() {
+func (c *assessment) judgeOrphans() {
 	for _, claim := range c.claims(c.Log) {
 		died := c.Exited(claim.Client())
 		if claim.TTL > 0 || claim.Ended.Happened() || !died.Happened() {
@@ -138,7 +138,7 @@ func (c *court) judgeOrphans() {
 
 // judgeSkippedReleases finds the leases that are left to expire because the work has met one error, or has run into a timeout. The
 // lock's server was within reach all along. But the TTL bounds the harm as it does after a crash, so a program may rely on it.
-func (c *court) judgeSkippedReleases() {
+func (c *assessment) judgeSkippedReleases() {
 	oneError := func(_ history.Event, a fault.Action) bool { return a.Kind == fault.KindErrorReply && a.Duration == 0 }
 	for _, h := range c.Holds {
 		if !h.Granted || h.To.Happened() || h.Traits().LibraryRenews || h.Traits().OptionalRelease {
@@ -188,7 +188,7 @@ func (run *Run) movedOnFrom(claim *evidence.Claim) evidence.Moment {
 }
 
 // judgeLoggedReleases finds the claims that outlast the release which their program has logged.
-func (c *court) judgeLoggedReleases() {
+func (c *assessment) judgeLoggedReleases() {
 	for _, h := range c.Holds {
 		// A release may finish in the background.
 		settled := c.Exited(h.Client).Happened() || c.End > h.To.At+idle

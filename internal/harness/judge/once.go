@@ -22,7 +22,7 @@ func (Repeat) Verdict() Verdict { return Damage }
 // Verdict implements [Fact].
 func (Rerun) Verdict() Verdict { return Damage }
 
-func (c *court) judgeRepeats() {
+func (c *assessment) judgeRepeats() {
 	for _, r := range c.repeats(c.Log) {
 		switch at := r.Request.Executed; {
 		case c.concerning(at.At, r.Request.Client, r.Earlier.Client).undisturbed():

@@ -50,7 +50,7 @@ func damagingWrites(r *Run, harms []check.Harm) (writes []DamagingWrite) {
 	return writes
 }
 
-func (c *court) judgeStaleWrites() {
+func (c *assessment) judgeStaleWrites() {
 	overlapsByDesign := slices.ContainsFunc(c.harms, func(h Harm) bool { return h.Blame == Limit && is[Overlap](h) })
 	for _, w := range c.Damage {
 		write, at := w.Request, w.Request.Executed

@@ -54,7 +54,7 @@ func (run *Run) disturbs(o *outcome.Operation) bool {
 	return !run.concerning(until, o.Client()).undisturbed()
 }
 
-func (c *court) judgeOutcome() {
+func (c *assessment) judgeOutcome() {
 	updates := c.Trace().LostUpdates()
 	compared := &c.Comparison
 	switch n := (NotSerializable{compared, updateBehind(compared, updates)}); {
@@ -74,7 +74,7 @@ func (c *court) judgeOutcome() {
 }
 
 // judgeLostUpdate lets the serial runs decide where they can. If they see no harm in it, other data might show some.
-func (c *court) judgeLostUpdate(u outcome.LostUpdate) {
+func (c *assessment) judgeLostUpdate(u outcome.LostUpdate) {
 	at, clients := u.Request.Executed, []string{u.Request.Client}
 	writer, rival := c.Trace().OperationOf(u.Request), c.Trace().OperationOf(u.Missed)
 	if u.Missed != nil {
@@ -86,7 +86,8 @@ func (c *court) judgeLostUpdate(u outcome.LostUpdate) {
 	case u.Computed && u.Protected && !compared:
 		c.addDamage(LostUpdate{u}, at, []string{u.Key}, clients...)
 	case !u.Computed && !ReadsEarly(u.Read, u.Request): // The last writer may rightly win.
-	case betweenOperations && c.Comparison.Result != outcome.Same && c.Comparison.Result != outcome.Undecided && c.harms.has(is[NotSerializable]):
+	case betweenOperations && c.Comparison.Result != outcome.Same && c.Comparison.Result != outcome.Undecided &&
+		c.harms.has(is[NotSerializable]):
 	case c.concerning(at.At, clients...).undisturbed() && !c.harms.hasBug(misleadsHolder):
 		c.add(LostUpdate{u}, Unknown, at)
 	}
@@ -132,8 +133,9 @@ func partiesOf(compared *outcome.Comparison) (clients []string, at evidence.Mome
 	return clients, cmp.Or(at, operations[0].Ended())
 }
 
-// addDamage adds wrong data in some places. It is a limit of the design if a fault has taken a lock from one of the clients that have caused it.
-func (c *court) addDamage(fact Fact, at evidence.Moment, places []string, clients ...string) {
+// addDamage adds wrong data in some places. It is a limit of the design if a fault has taken a lock from one
+// of the clients that have caused it.
+func (c *assessment) addDamage(fact Fact, at evidence.Moment, places []string, clients ...string) {
 	view := c.concerning(at.At, clients...)
 	switch {
 	case c.harms.has(func(h Harm) bool { return h.Blame == Limit && is[Overlap](h) }) && view.lockTaken():
@@ -150,7 +152,7 @@ func misleadsHolder(h Harm) bool {
 	return h.Verdict() == Belief || is[Interference](h) || is[EarlyTakeover](h)
 }
 
-func (c *court) judgeFailures() {
+func (c *assessment) judgeFailures() {
 	if !c.Spec.Finite() || len(c.Trace().Operations) < 2 || slices.ContainsFunc(c.Trace().Operations, c.disturbs) || c.harms.hasBug(anyHarm) {
 		return
 	}

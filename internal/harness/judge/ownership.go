@@ -22,7 +22,7 @@ type Interference struct {
 // Verdict implements [Fact].
 func (Interference) Verdict() Verdict { return Damage }
 
-func (c *court) judgeInterference() {
+func (c *assessment) judgeInterference() {
 	for _, r := range c.Requests {
 		// The holders of a shared key share its TTL.
 		sharesKey := slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool {
@@ -141,7 +141,7 @@ type SharedSession struct{ Request *evidence.Request }
 // Verdict implements [Fact].
 func (SharedSession) Verdict() Verdict { return Belief }
 
-func (c *court) judgeSharedSessions() {
+func (c *assessment) judgeSharedSessions() {
 	for _, r := range c.Requests {
 		if adoptsForeignKey(r) && c.concerning(r.Executed.At, r.Client).Faultless() { // After a fault, the second acquire may be a retry.
 			c.add(SharedSession{r}, Bug, r.Executed)

@@ -19,7 +19,7 @@ type Overwork struct {
 // Verdict implements [Fact].
 func (Overwork) Verdict() Verdict { return Damage }
 
-func (c *court) judgeRate() {
+func (c *assessment) judgeRate() {
 	if c.Tally == nil || c.Control == nil || c.Alone == nil {
 		return
 	}

@@ -58,7 +58,7 @@ const (
 	writing
 )
 
-func (c *court) judgeRecovery() {
+func (c *assessment) judgeRecovery() {
 	if c.Watch == nil || c.Control == nil {
 		return
 	}
@@ -256,7 +256,7 @@ func (run *Run) KeptLock(w Window) *evidence.Claim {
 }
 
 // judgeKeptLock rules on a lock that keeps out a fresh copy without any fault, and only for as long as its silent owner lives.
-func (c *court) judgeKeptLock(claim *evidence.Claim, at evidence.Moment) {
+func (c *assessment) judgeKeptLock(claim *evidence.Claim, at evidence.Moment) {
 	kept, blame := Leftover{Claim: claim, How: Kept}, Unknown // A singleton keeps its lock on purpose.
 	for _, q := range c.Requests {
 		if q.StillHeld == claim {

@@ -61,7 +61,7 @@ func (run *Run) wasGranted(release *evidence.Request) bool {
 	})
 }
 
-func (c *court) judgeStray() {
+func (c *assessment) judgeStray() {
 	if c.Assented == nil {
 		return
 	}

@@ -29,7 +29,7 @@ func (Deadlock) Verdict() Verdict { return Progress }
 // MaxStall returns how long a waiter may take to notice that a key with some TTL has expired.
 func MaxStall(ttl time.Duration) time.Duration { return max(10*min(ttl, Eternity), time.Minute) }
 
-func (c *court) judgeWaits() {
+func (c *assessment) judgeWaits() {
 	for _, s := range c.stalls(c.Log, c.End) {
 		claim, length := s.By, s.To-s.From
 		killsOwner := func(e history.Event, a fault.Action) bool { return e.Who == claim.Client() && a.Kind == fault.KindKill }

@@ -137,7 +137,9 @@ func (t *Trace) Compare(serial Serial, disturbed func(*Operation) bool) Comparis
 	sections := t.graph(t.accesses(), true)
 	inSection := sections.conflict(differs)
 	// A process that is refused some of its locks does less than in any serial run.
-	skipsJobs := func(o *Operation) bool { return o.Exchange == nil && !s.behaviourOf(o).paths[s.pathOf(o)] && len(o.holds) > 0 }
+	skipsJobs := func(o *Operation) bool {
+		return o.Exchange == nil && !s.behaviourOf(o).paths[s.pathOf(o)] && len(o.holds) > 0
+	}
 	hasCause := found.Conflict != nil || found.Misreported != nil
 	switch {
 	case !hasCause && (found.Doubt == Unprotected || sections.alternates() || slices.ContainsFunc(t.Operations, skipsJobs)):

@@ -21,7 +21,8 @@ func (p *collector) addResourceFailovers(report *findings.Report) {
 		}
 		used := slices.ContainsFunc(p.Solo.Requests, func(q *evidence.Request) bool { return q.Server == server })
 		if !used || len(p.LockServers) == 0 {
-			report.AddGap(runner.Gap{What: "failover of " + server, Reason: "it is only injected into a program that takes a lock and uses that server"})
+			report.AddGap(runner.Gap{What: "failover of " + server,
+				Reason: "it is only injected into a program that takes a lock and uses that server"})
 			continue
 		}
 		failover := fault.Failover(server, heirs[0], 0)

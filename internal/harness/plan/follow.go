@@ -124,7 +124,8 @@ func (w *tester) outlast(at point, action fault.Action) {
 		r := w.Try(c)
 		r.Contended = r.RivalActive(at.client, arrival-runner.Hop, wake)
 		return r, r.FirstHold(func(h *evidence.Hold) bool {
-			return h.Client != at.client && h.From.At <= wake && r.HeldUntil(h) >= arrival && (at.lock == "" || evidence.Family(h.Lock) == evidence.Family(at.lock))
+			return h.Client != at.client && h.From.At <= wake && r.HeldUntil(h) >= arrival &&
+				(at.lock == "" || evidence.Family(h.Lock) == evidence.Family(at.lock))
 		})
 	}
 	early := func(r *runner.Run, h *evidence.Hold) time.Duration {

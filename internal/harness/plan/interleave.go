@@ -271,9 +271,10 @@ func (w *tester) tryHeldBack(c runner.Case, together bool) (*runner.Run, *eviden
 
 // isRefused reports whether a request has asked for a lock that another has.
 func isRefused(r *runner.Run, q *evidence.Request) bool {
-	return r.IsLockRequest(q) && !q.Has(evidence.Grant, evidence.Remove, evidence.Write) && slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
-		return h.Concerns(q) && h.LiveAt(q.Executed) && q.Hold != h
-	})
+	return r.IsLockRequest(q) && !q.Has(evidence.Grant, evidence.Remove, evidence.Write) &&
+		slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
+			return h.Concerns(q) && h.LiveAt(q.Executed) && q.Hold != h
+		})
 }
 
 // usesData reports whether any of some requests that match is more than one for a lock.

@@ -42,7 +42,8 @@ func (t *Planner) rateJobs(report *findings.Report) []Experiment {
 		return nil
 	}
 	start := t.Solo.Case.Starts[0]
-	c := runner.Case{Starts: []time.Duration{start, start}, Horizon: tally.To, Tally: tally}.At(0, fault.ClockStep(runner.ClientName(1), -skew))
+	c := runner.Case{Starts: []time.Duration{start, start}, Horizon: tally.To, Tally: tally}
+	c = c.At(0, fault.ClockStep(runner.ClientName(1), -skew))
 	x := Experiment{Counts: func(r *runner.Run) bool { return r.Buggy }, run: func(w *tester) {
 		r := w.TryWithin(c, recoveryEvents)
 		r.Contended = r.RivalActive(runner.ClientName(0), tally.From, tally.To)

@@ -18,7 +18,7 @@ import (
 	"locksim/internal/harness/runner"
 )
 
-// recoveryCases returns a sequel for each way in which a copy has reacted to a fault that heals. The first of
+// recoveryCases returns a recovery run for each way in which a copy has reacted to a fault that heals. The first of
 // each class of fault come first, in case not all can be run.
 func recoveryCases(s *discover.Profile, first []Outcome, usual *runner.Run) []recoveryCase {
 	familiar, seen := map[string]bool{}, map[string]bool{"": true}
@@ -49,7 +49,7 @@ func recoveryCases(s *discover.Profile, first []Outcome, usual *runner.Run) []re
 	return slices.Concat(rounds...)
 }
 
-// lastingFaults returns a gap that names the faults of which no run can have a sequel, if there are any.
+// lastingFaults returns a gap that names the faults of which no run can have a recovery run, if there are any.
 func lastingFaults(s *discover.Profile, first []Outcome) (gap runner.Gap, found bool) {
 	var classes []*experiment.Class
 	heals := map[*experiment.Class]bool{}
@@ -136,7 +136,7 @@ func recoveryCaseOf(s *discover.Profile, r *runner.Run) (c runner.Case, heals bo
 			survivor = i
 		}
 	}
-	// The sequel has no use for the day that a rival has waited for a dead client's key.
+	// The recovery run has no use for the day that a rival has waited for a dead client's key.
 	waitsForADay := r.End > healed+judge.Eternity
 	return continued(s, c, survivor, healed).WithRecovery(func(a *runner.Recovery) { a.Terminated = terminated }), !waitsForADay
 }

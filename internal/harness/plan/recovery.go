@@ -17,7 +17,7 @@ import (
 )
 
 // This file chooses the runs that show whether the work comes back, as in TigerBeetle's liveness mode. Each
-// way in which a copy has reacted to a fault gets a sequel. One that does less than usual is run again with
+// way in which a copy has reacted to a fault gets a recovery run. One that does less than usual is run again with
 // patience and a control of its own, and only that run can give a finding.
 
 const (
@@ -25,11 +25,11 @@ const (
 	patience, longPatience = 10 * time.Minute, time.Hour
 	// gracePeriod is Kubernetes' default time from SIGTERM to SIGKILL.
 	gracePeriod = 30 * time.Second
-	// Sequels may add a third to the cost of a test, or as much as minSequels without a fault would.
+	// Recovery runs may add a third to the cost of a test, or as much as minRecoveries without a fault would.
 	minRecoveryRuns = 12
-	// maxConfirmations is the number of sequels with one symptom that are run again.
+	// maxConfirmations is the number of recovery runs with one symptom that are run again.
 	maxConfirmations = 2
-	// recoveryEvents bounds a sequel without patience.
+	// recoveryEvents bounds a recovery run without patience.
 	recoveryEvents = runner.MaxEvents / 5
 )
 
@@ -42,7 +42,7 @@ type recoveryCase struct {
 	events    int
 }
 
-// suspicion is a sequel that has done less than usual.
+// suspicion is a recovery run that has done less than usual.
 type suspicion struct {
 	recoveryCase
 	// symptom is the same for those that are likely to have one cause.
@@ -71,10 +71,10 @@ func (t *Planner) Recovery(first []Outcome, scheduler Scheduler, report *finding
 	if gap, found := lastingFaults(t.Profile, first); found {
 		report.AddGap(gap)
 	}
-	sequels := affordable(slices.Concat(t.restarts(), t.standby(), recoveryCases(t.Profile, first, usual)), results[0].Cost, scheduler, report)
-	suspicions := make([]*suspicion, len(sequels))
+	cases := affordable(slices.Concat(t.restarts(), t.standby(), recoveryCases(t.Profile, first, usual)), results[0].Cost, scheduler, report)
+	suspicions := make([]*suspicion, len(cases))
 	var jobs []Experiment
-	for i, s := range sequels {
+	for i, s := range cases {
 		jobs = append(jobs, s.experiment(func(w *tester) { suspicions[i] = w.watchRecovery(s, usual) }))
 	}
 	scheduler.RunAll(jobs)
@@ -89,7 +89,7 @@ func (t *Planner) Recovery(first []Outcome, scheduler Scheduler, report *finding
 	scheduler.RunAll(jobs)
 }
 
-// experiment returns an experiment for the sequel. Its fault has been counted before, so it adds only what it finds.
+// experiment returns an experiment for the recovery run. Its fault has been counted before, so it adds only what it finds.
 func (s recoveryCase) experiment(steps func(*tester)) Experiment {
 	if s.Restart {
 		return Experiment{Class: s.class, run: steps}
@@ -98,11 +98,11 @@ func (s recoveryCase) experiment(steps func(*tester)) Experiment {
 	return Experiment{Class: s.class, run: steps, Counts: func(r *runner.Run) bool { return slices.ContainsFunc(r.Harms, late) }}
 }
 
-// affordable returns the sequels that the test can pay for. Each costs as much as its beginning has, or as a calm one.
+// affordable returns the recovery runs that the test can pay for. Each costs as much as its beginning has, or as a calm one.
 func affordable(all []recoveryCase, calm runner.Cost, scheduler Scheduler, report *findings.Report) (chosen []recoveryCase) {
 	spent, limit := scheduler.Budget()
 	events, runs := max(minRecoveryRuns*calm.Events, spent.Events/3), len(all)
-	if limit.Runs > 0 { // A sequel may take a few runs, and has to leave some of the budget.
+	if limit.Runs > 0 { // Each may take a few runs, and has to leave some of the budget.
 		events, runs = min(events, (limit.Events-spent.Events)/4), (limit.Runs-spent.Runs)/4
 	}
 	for _, s := range all {
@@ -156,7 +156,7 @@ func longestPause(r *runner.Run, last time.Duration) time.Duration {
 	return longest
 }
 
-// restarts returns the sequels in which c1 is killed with the lock, and comes back under its own name.
+// restarts returns the recovery runs in which c1 is killed with the lock, and comes back under its own name.
 func (t *Planner) restarts() (all []recoveryCase) {
 	if !t.allows(experiment.ClientRestart) {
 		return nil
@@ -177,7 +177,7 @@ func (t *Planner) restarts() (all []recoveryCase) {
 	return all
 }
 
-// standby returns the sequel in which c2 is refused for minutes before c1 is killed, if c1 can keep its lock for so long. A
+// standby returns the recovery run in which c2 is refused for minutes before c1 is killed, if c1 can keep its lock for so long. A
 // program that never finishes has to take over however often it has asked: its retries and its pool must not run out.
 func (t *Planner) standby() []recoveryCase {
 	hold, c := t.Solo.Holds[0], t.Solo.Case
@@ -198,7 +198,7 @@ func (t *Planner) standby() []recoveryCase {
 	return []recoveryCase{{Case: c, class: experiment.Kill, contended: true, events: events}}
 }
 
-// watchRecovery runs a sequel, and returns nil unless it has done less than the usual run.
+// watchRecovery makes a recovery run, and returns nil unless it has done less than the usual run.
 func (w *tester) watchRecovery(s recoveryCase, usual *runner.Run) (found *suspicion) {
 	r := w.tryRecovery(s, s.Case, recoveryEvents)
 	if !r.IsWhole() {
@@ -237,7 +237,7 @@ func (w *tester) challengeLaterHold(s recoveryCase, r *runner.Run) {
 	w.tryRecovery(s, c, recoveryEvents)
 }
 
-// confirmSuspicion runs a sequel with patience and a control.
+// confirmSuspicion repeats a recovery run with patience and a control.
 func (w *tester) confirmSuspicion(s *suspicion) {
 	patient := func(extra time.Duration) runner.Case {
 		return s.WithRecovery(func(a *runner.Recovery) {

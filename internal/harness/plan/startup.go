@@ -27,7 +27,8 @@ func (p *collector) addStartUp() {
 	c.Boots = []time.Duration{0, boot}
 	c.Starts = []time.Duration{boot - runner.Hop - acquiring - p.TriggerDelay, boot - p.TriggerDelay}
 	c.Horizon = p.Program.After + boot + length + acquiring + 2*p.Tail
-	p.experiments = append(p.experiments, Experiment{Class: experiment.ShortPause, Counts: (*runner.Run).DamagesData, run: func(w *tester) { w.Try(c) }})
+	p.experiments = append(p.experiments, Experiment{Class: experiment.ShortPause, Counts: (*runner.Run).DamagesData,
+		run: func(w *tester) { w.Try(c) }})
 }
 
 // addFailedStartUp lets the lock's servers fail while c1 boots, and recover before its trigger. A program

@@ -27,7 +27,8 @@ func explainFailure(_ *judge.Run, f judge.Failure) *Violation {
 		how = fmt.Sprintf("%s answers %s with %s", o.Client(), o.Title(), o.Exchange.Outcome())
 	}
 	if q := f.Rejected; q != nil {
-		return &Violation{Request: q, Keys: q.Scans, Detail: fmt.Sprintf("The server rejects a write (%s), and %s. In every serial order it succeeds.", q.Reply, how)}
+		return &Violation{Request: q, Keys: q.Scans,
+			Detail: fmt.Sprintf("The server rejects a write (%s), and %s. In every serial order it succeeds.", q.Reply, how)}
 	}
 	v := &Violation{Detail: how + " beside another operation, and succeeds in every serial order.",
 		Fix: "if it only finds the lock busy, wait longer or answer with a status below 500, or pass --allow fails-under-contention."}

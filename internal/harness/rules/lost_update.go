@@ -42,7 +42,8 @@ func explainLostRace(run *judge.Run, n judge.NotSerializable) *Violation {
 			victim, rival = rival, victim
 		}
 	}
-	v := explainRace(run, n, fmt.Sprintf("%s reads %s, %s changes it, and %[1]s stores a value that ignores the change.", name(victim), what, name(rival)))
+	v := explainRace(run, n, fmt.Sprintf("%s reads %s, %s changes it, and %[1]s stores a value that ignores the change.", name(victim),
+		what, name(rival)))
 	if v.Fix == "" && len(x.Act.Request.Scans) == 0 {
 		v.Fix = fixAtomically
 	}
@@ -75,9 +76,11 @@ func explainLostUpdate(run *judge.Run, u judge.LostUpdate) *Violation {
 		v.Fix = fixAtomically
 	}
 	if u.Missed != nil && u.Missed.Client == client {
-		other, v.Fix = "another of its threads or tasks", "give each thread or task a lock owner of its own, or take a local mutex too."+ifTolerable
+		other, v.Fix = "another of its threads or tasks",
+			"give each thread or task a lock owner of its own, or take a local mutex too."+ifTolerable
 	}
-	v.Detail = fmt.Sprintf("%s reads %s, %s changes it, and %s stores a value that ignores the change.", client, fieldOf(u.Write), other, client)
+	v.Detail = fmt.Sprintf("%s reads %s, %s changes it, and %s stores a value that ignores the change.", client, fieldOf(u.Write), other,
+		client)
 	if x := run.Trace().ConflictOf(u.LostUpdate); x != nil {
 		if d := diagnose(run, x, (*outcome.Operation).Client); d.flaw != noLock && d.flaw != sameLock && d.flaw != unlockedRead {
 			v.Request, v.Related, v.Relation, v.Fix = d.Request, d.Related, d.Relation, cmp.Or(d.Fix, v.Fix)

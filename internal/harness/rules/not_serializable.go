@@ -19,7 +19,8 @@ no effect, and one that is refused and leaves a part of its work behind.
 
 It is a warning if the data is not protected, if a refused operation has only added something without a lock, if
 each of several critical sections of a request is atomic by itself, or if no conflicting requests explain the difference.`,
-	Causes:  []string{"write skew under locks that are too narrow", "a cache that is filled without the lock", "a busy lock that is taken for a success"},
+	Causes: []string{"write skew under locks that are too narrow", "a cache that is filled without the lock",
+		"a busy lock that is taken for a success"},
 	Fix:     "hold one lock, the same in every operation, from the first read to the last write." + ifTolerable,
 	explain: naming(explainNotSerializable),
 }

@@ -129,7 +129,8 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 			held, holder = own, victim
 		}
 		if held != nil {
-			return blame(unlockedWrite, write, held.Claims[0].Request, "the other operation's acquire", "take the same lock in every operation that writes this data.",
+			return blame(unlockedWrite, write, held.Claims[0].Request, "the other operation's acquire",
+				"take the same lock in every operation that writes this data.",
 				"%s takes no lock, and %s locks %s.", name(writer), holder, held.Claims[0].Key)
 		}
 	case write != nil:
@@ -137,17 +138,20 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 	case lockOf(x.Check) == nil && lockOf(x.Act) != nil && x.Check.Request.Sent.Before(own.From):
 		return blame(earlyRead, x.Check.Request, x.Act.Request, "the write", "read after the acquire, or check again under the lock.",
 			"%s reads %s before it has the lock.", victim, x.Check.Key)
-	case own != nil && lockOf(x.Check) != nil && x.Check.Request.Snapshot.Before(own.From) && x.Check.Request.Snapshot.Before(x.Change.Request.Visible()):
+	case own != nil && lockOf(x.Check) != nil && x.Check.Request.Snapshot.Before(own.From) &&
+		x.Check.Request.Snapshot.Before(x.Change.Request.Visible()):
 		return blame(earlyRead, x.Check.Request, own.Claims[0].Request, "the acquire", "acquire the lock before the transaction's first query.",
 			"%s reads %s in a transaction that has begun before it had the lock.", victim, x.Check.Key)
 	case lockOf(x.Check) != nil && lockOf(x.Act) != nil && lockOf(x.Check).To.Before(x.Act.Request.Sent):
-		return blame(twoSections, x.Act.Request, x.Check.Request, "the read", "hold the lock from the read to the write, or read again under the second lock.",
+		return blame(twoSections, x.Act.Request, x.Check.Request, "the read",
+			"hold the lock from the read to the write, or read again under the second lock.",
 			"%s releases the lock between this and its use of %s.", victim, x.Check.Key)
 	case own != nil && other != nil:
 		return blame(sameLock, x.Act.Request, x.Check.Request, "the earlier access", "", "Both lock %s.", own.Claims[0].Key)
 	}
 	if own != nil || other != nil {
-		return blame(unlockedRead, x.Check.Request, x.Act.Request, "the write", "", "The lock does not cover what %s does with %s.", victim, x.Check.Key)
+		return blame(unlockedRead, x.Check.Request, x.Act.Request, "the write", "", "The lock does not cover what %s does with %s.", victim,
+			x.Check.Key)
 	}
 	return blame(noLock, x.Act.Request, x.Check.Request, "the read", "", "No lock covers %s.", x.Check.Key)
 }

@@ -66,7 +66,8 @@ func scansKeys(name string) bool {
 	return name == "KEYS" || name == "SCAN" || name == "DBSIZE" || name == "RANDOMKEY"
 }
 
-// skippingIDs returns the command to execute in a run with [protocol.SkipIDs]. Each draw from one of its counters but the first skips some numbers.
+// skippingIDs returns the command to execute in a run with [protocol.SkipIDs]. Each draw from one of its
+// counters but the first skips some numbers.
 func (c *conn) skippingIDs(args []string) []string {
 	name := strings.ToUpper(args[0])
 	draws := name == "INCR" && len(args) == 2 || name == "INCRBY" && len(args) == 3 && args[2] == "1"
