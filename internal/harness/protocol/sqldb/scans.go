@@ -35,7 +35,7 @@ func (s *Server) seesLaterCommit(c *Call) bool {
 		return false
 	}
 	return slices.ContainsFunc(c.reads, func(read Report) bool {
-		isLater := func(ch committed) bool { return ch.key == read.key && c.Snapshot.Before(ch.by.Sent) }
+		isLater := func(ch committed) bool { return ch.key == read.key && c.Snapshot.Before(ch.by.Executed) }
 		i := slices.IndexFunc(s.changes, isLater)
 		return i >= 0 && len(read.table.Key) > 0 && s.changes[i].Old.JSON() != read.Old.JSON()
 	})

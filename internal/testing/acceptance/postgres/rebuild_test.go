@@ -84,7 +84,7 @@ func TestTruncateDeletesEachRow(t *testing.T) {
 	t.Parallel()
 	truncating := func(bug bool) runner.Target {
 		return targetOf(t, func(s *session) {
-			const look = "SELECT balance FROM accounts WHERE id = 1"
+			const look = "SELECT coalesce(max(balance), 0) FROM accounts WHERE id = 1"
 			balance := ""
 			if bug {
 				balance = s.do(look)
