@@ -141,7 +141,9 @@ func (t *Trace) Compare(serial Serial, disturbed func(*Operation) bool) Comparis
 		return o.Exchange == nil && !s.behaviourOf(o).paths[s.pathOf(o)] && len(o.holds) > 0
 	}
 	hasCause := found.Conflict != nil || found.Misreported != nil
-	switch {
+	switch x := whole.conflict(differs); {
+	case found.Doubt == Unprotected && x != nil && !differs(x.Change.Place) && !differs(x.Act.Place) && !differs(x.Other.Place):
+		return Comparison{Result: Same}
 	case !hasCause && (found.Doubt == Unprotected || sections.alternates() || slices.ContainsFunc(t.Operations, skipsJobs)):
 		return Comparison{Result: Same}
 	case found.Result == Doubtful || found.Misreported != nil:

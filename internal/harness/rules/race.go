@@ -119,6 +119,9 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 	case own != nil && other != nil && !shareKey(x.Act.Operation, x.Change.Operation):
 		return blame(otherKey, own.Claims[0].Request, other.Claims[0].Request, "the other acquire", fixKeys,
 			"%s locks %s, and %s locks %s.", victim, own.Claims[0].Key, rival, other.Claims[0].Key)
+	case release != nil && lockOf(x.Check) == nil && precedesLock(x.Check):
+		return blame(earlyRead, x.Check.Request, release, "the release", "read after the acquire, and commit before the release.",
+			"%s reads %s before it has the lock, which is also released before the commit.", victim, x.Check.Key)
 	case release != nil:
 		return blame(earlyRelease, x.Act.Request, release, "the release",
 			"commit, then release: take the lock outside the transaction (in Spring, outside the @Transactional method).",
@@ -128,7 +131,7 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 		if writer != x.Act.Operation {
 			held, holder = own, victim
 		}
-		if held != nil {
+		if held != nil && (writer.Exchange == nil || x.Act.Operation.Name() != x.Change.Operation.Name()) {
 			return blame(unlockedWrite, write, held.Claims[0].Request, "the other operation's acquire",
 				"take the same lock in every operation that writes this data.",
 				"%s takes no lock, and %s locks %s.", name(writer), holder, held.Claims[0].Key)
@@ -154,6 +157,12 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 			x.Check.Key)
 	}
 	return blame(noLock, x.Act.Request, x.Check.Request, "the read", "", "No lock covers %s.", x.Check.Key)
+}
+
+// precedesLock reports whether an access comes before the first hold of its operation.
+func precedesLock(a outcome.Access) bool {
+	holds := a.Operation.Holds()
+	return len(holds) > 0 && a.Request.Sent.Before(holds[0].From)
 }
 
 // unlockedOf returns a write of a conflict that lacks the lock which is meant for it, and its operation.

@@ -3,6 +3,7 @@ package testreport
 import (
 	"cmp"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -15,6 +16,9 @@ import (
 
 // briefOutcomes is how many outcomes the brief text shows, the observed one included.
 const briefOutcomes = 3
+
+// selectList matches the columns of a query, which say less than its table and its condition.
+var selectList = regexp.MustCompile(`(?is)^SELECT\s.*?,.*?\sFROM\b`)
 
 // race writes the requests that decide a wrong outcome, and that outcome beside the serial ones. Cut
 // keeps each request and response to one line, and the data of an outcome to two.
@@ -30,7 +34,11 @@ func (s screen) race(race *findings.Race, cut bool) {
 		operations, sites = max(operations, tell.Cells(s.label(step.Operation))), max(sites, tell.Cells(s.placeOf(step)))
 	}
 	for _, step := range race.Steps {
-		write("    "+tell.Pad(s.label(step.Operation), operations+2)+tell.Pad(s.placeOf(step), sites+2), step.Text, 1)
+		prefix, text := "    "+tell.Pad(s.label(step.Operation), operations+2)+tell.Pad(s.placeOf(step), sites+2), step.Text
+		if cut && tell.Cells(prefix+text) > s.Width {
+			text = selectList.ReplaceAllString(text, "SELECT … FROM")
+		}
+		write(prefix, text, 1)
 	}
 	if len(race.Steps) > 0 {
 		s.Line()
@@ -50,7 +58,7 @@ func (s screen) race(race *findings.Race, cut bool) {
 			title = strings.Repeat(" ", len(title))
 		}
 		if differs {
-			write("      ", outcomeText(o), 2)
+			write("      ", outcomeText(o, race.Outcomes, cut), 2)
 		}
 	}
 }
@@ -97,7 +105,25 @@ func headingOf(o rules.Outcome) (title string, parts []string, separator string)
 	return title, parts, separator
 }
 
-func outcomeText(o rules.Outcome) string { return cmp.Or(strings.Join(o.Data, "; "), "no change") }
+// outcomeText returns the changes of an outcome. If it may be cut, it begins with what tells it from the others.
+func outcomeText(o rules.Outcome, all []rules.Outcome, cut bool) string {
+	if !cut || len(o.Data) < 2 {
+		return cmp.Or(strings.Join(o.Data, "; "), "no change")
+	}
+	var own, common []string
+	for _, line := range o.Data {
+		if slices.ContainsFunc(all, func(other rules.Outcome) bool { return !slices.Contains(other.Data, line) }) {
+			own = append(own, line)
+		} else {
+			common = append(common, line)
+		}
+	}
+	count := ""
+	if slices.ContainsFunc(all, func(other rules.Outcome) bool { return len(other.Data) != len(o.Data) }) {
+		count = tell.Count(len(o.Data), "change") + ": "
+	}
+	return count + strings.Join(append(own, common...), "; ")
+}
 
 // interleavings says how many there were, and of what, or is "".
 func (r *Result) interleavings() string {

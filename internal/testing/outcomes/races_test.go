@@ -70,7 +70,7 @@ func TestRaceIsShownInEveryFormat(t *testing.T) {
 		fmt.Sprintf("--config %s/locksim.yaml --only rest --fail-fast --html %[1]s/r.html --junit %[1]s/r.xml --sarif %[1]s/r.sarif", folder))
 	finding := text[strings.Index(text, "error["):strings.Index(text, "Replay:")]
 	require.LessOrEqual(t, strings.Count(finding, "\n"), 30, text)
-	require.Regexp(t, `Observed: .*"done"\}\n.*"done"\}\n\s+guards/1 = \{awake: \S+\}; guards/2 = `, finding)
+	require.Regexp(t, `Observed: .*"done"\}\n.*"done"\}\n\s+2 changes: guards/1 = \{awake: \S+\}; guards/2 = `, finding)
 	require.Equal(t, 2, strings.Count(finding, "In series:"))
 	for _, file := range []string{"r.html", "r.xml", "r.sarif"} {
 		report, err := os.ReadFile(filepath.Join(folder, file))
