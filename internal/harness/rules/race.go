@@ -119,6 +119,10 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 	case own != nil && other != nil && !shareKey(x.Act.Operation, x.Change.Operation):
 		return blame(otherKey, own.Claims[0].Request, other.Claims[0].Request, "the other acquire", fixKeys,
 			"%s locks %s, and %s locks %s.", victim, own.Claims[0].Key, rival, other.Claims[0].Key)
+	case own != nil && own == other && x.Act.Operation != x.Change.Operation:
+		return blame(sameLock, x.Act.Request, own.Claims[0].Request, "the acquire",
+			"give each request a lock owner of its own, or take a local mutex too.",
+			"Both are let into %s, since they run in one process and count as one owner.", own.Claims[0].Key)
 	case release != nil && lockOf(x.Check) == nil && precedesLock(x.Check):
 		return blame(earlyRead, x.Check.Request, release, "the release", "read after the acquire, and commit before the release.",
 			"%s reads %s before it has the lock, which is also released before the commit.", victim, x.Check.Key)

@@ -173,8 +173,8 @@ func (r *Result) coverage() string {
 	var gaps []string
 	// The gaps that were found last say most about this program.
 	for _, g := range slices.Backward(r.NotTested) {
-		if !g.Blocking {
-			gaps = append(gaps, gapTitle(g.What))
+		if title := gapTitle(g.What); !g.Blocking && !slices.Contains(gaps, title) {
+			gaps = append(gaps, title)
 		}
 	}
 	if len(gaps) > 0 {

@@ -27,8 +27,6 @@ type application struct {
 	rule, line string
 	// fix holds the flags that turn it into its twin. Without any, the twin's file is called fixed.
 	fix string
-	// budget is enough to find the bug, or empty if that takes the last experiments.
-	budget string
 }
 
 func (a application) twin() string {
@@ -40,24 +38,22 @@ const (
 	pay     = " --request 'POST /orders/7/pay'"
 	// A profile has the faults that reveal the bug, which keeps the suite short.
 	pauses, everyday = "--profile pauses ", "--profile everyday "
-	// Work outside the lock shows in the first runs, and other bugs once the holder has been paused or killed.
-	first, interrupted = "--budget 1 ", "--budget 5 "
 )
 
 var applications = map[string]application{
-	"Express":             {pauses + "express-listens/buggy.js" + pay, foreign, "redis.del(key)", "", interrupted},
-	"Express, own client": {pauses + "express-self-request/buggy.js", foreign, "redis.del(key)", "", interrupted},
+	"Express":             {pauses + "express-listens/buggy.js" + pay, foreign, "redis.del(key)", ""},
+	"Express, own client": {pauses + "express-self-request/buggy.js", foreign, "redis.del(key)", ""},
 	"Flask": {everyday + `flask/wallet.py --request 'POST /wallets/7/credit {"amount": 5}'`,
-		"lost-update", "store.set(", "--env OWNER=request", ""},
+		"lost-update", "store.set(", "--env OWNER=request"},
 	"FastAPI": {everyday + `--request 'POST /seats/7 {"customer": "a"}' -- uvicorn --app-dir fastapi tickets:api`,
-		"lost-update", "store.exists(", "--env CHECK=late", first},
-	"Celery":     {everyday + "celery-worker/buggy.py", "works-without-lock", "total + 2", "", first},
-	"net/http":   {everyday + "nethttp --request nethttp/redeem.http", "never-expires", "token, 0)", "--env ACQUIRE=atomic", ""},
-	"seeded set": {pauses + "pending-items/buggy.py --setup pending-items/setup.py", foreign, "store.delete(key)", "", interrupted},
+		"accepts-twice", "store.exists(", "--env CHECK=late"},
+	"Celery":     {everyday + "celery-worker/buggy.py", "works-without-lock", "total + 2", ""},
+	"net/http":   {everyday + "nethttp --request nethttp/redeem.http", "never-expires", "token, 0)", "--env ACQUIRE=atomic"},
+	"seeded set": {pauses + "pending-items/buggy.py --setup pending-items/setup.py", foreign, "store.delete(key)", ""},
 	"migration as set-up": {everyday + "migrated/worker.js --setup migrated/seed.js",
-		"lost-update", "UPDATE accounts", "--env READ=late", first},
+		"lost-update", "SELECT balance", "--env READ=late"},
 	"migration at start-up": {everyday + "migrated/worker.js --postgres empty --env MIGRATE=1 --env FEE=5",
-		"lost-update", "UPDATE accounts", "--env READ=late", first},
+		"lost-update", "SELECT balance", "--env READ=late"},
 }
 
 func TestBugsAreFoundAndTwinsPass(t *testing.T) {
@@ -70,7 +66,7 @@ func TestBugsAreFoundAndTwinsPass(t *testing.T) {
 				pinned.Only(t)
 			}
 			t.Parallel()
-			r := simruntest.Result(t, "--fail-fast "+a.budget+a.arguments)
+			r := simruntest.Result(t, "--fail-fast "+a.arguments)
 			require.Equal(t, testreport.Fail, r.Status, simruntest.Describe(r))
 			simruntest.RequireFinding(t, r, a.rule, a.line)
 			simruntest.RequireTwin(t, simruntest.Result(t, a.twin()))
@@ -106,8 +102,8 @@ func TestSavedRunNeedsNoSetup(t *testing.T) {
 
 func TestDumpWithDatabaseOwnerAndCopy(t *testing.T) {
 	t.Parallel()
-	r := simruntest.Result(t, first+"--fail-fast migrated/worker.js --env FEE=5 --postgres migrated/dump.sql")
-	simruntest.RequireFinding(t, r, "lost-update", "UPDATE accounts")
+	r := simruntest.Result(t, "--fail-fast migrated/worker.js --env FEE=5 --postgres migrated/dump.sql")
+	simruntest.RequireFinding(t, r, "lost-update", "SELECT balance")
 }
 
 func TestBadInput(t *testing.T) {
