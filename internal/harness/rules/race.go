@@ -119,7 +119,7 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 	case own != nil && other != nil && !shareKey(x.Act.Operation, x.Change.Operation):
 		return blame(otherKey, own.Claims[0].Request, other.Claims[0].Request, "the other acquire", fixKeys,
 			"%s locks %s, and %s locks %s.", victim, own.Claims[0].Key, rival, other.Claims[0].Key)
-	case own != nil && own == other && x.Act.Operation != x.Change.Operation:
+	case own != nil && x.Act.Operation != x.Change.Operation && joins(x.Change.Operation, own):
 		return blame(sameLock, x.Act.Request, own.Claims[0].Request, "the acquire",
 			"give each request a lock owner of its own, or take a local mutex too.",
 			"Both are let into %s, since they run in one process and count as one owner.", own.Claims[0].Key)
@@ -161,6 +161,13 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 			x.Check.Key)
 	}
 	return blame(noLock, x.Act.Request, x.Check.Request, "the read", "", "No lock covers %s.", x.Check.Key)
+}
+
+// joins reports whether an operation has acquired a lock that another in its process had, so that the server took it for a renewal.
+func joins(o *outcome.Operation, h *evidence.Hold) bool {
+	return o.Client() == h.Client && slices.ContainsFunc(o.Requests, func(q *evidence.Request) bool {
+		return q.Shape == h.Claims[0].Request.Shape && h.Concerns(q) && q.Has(evidence.Renew) && h.LiveAt(q.Executed)
+	})
 }
 
 // precedesLock reports whether an access comes before the first hold of its operation.
