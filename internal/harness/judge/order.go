@@ -62,10 +62,16 @@ func (c *assessment) judgeStaleWrites() {
 			c.add(StaleWrite{write}, Limit, at)
 		case c.concerning(at.At, c.writersBefore(write)...).lockTaken():
 			c.addUnlessCaused(StaleWrite{write}, Limit, at, anyHarm)
-		case w.Stale && write.Hold != nil || c.harms.hasBug(causes): // The outcome decides about the rest.
+		case w.Stale && c.hasHeld(write) || c.harms.hasBug(causes): // The outcome decides about the rest.
 			c.addUnlessCaused(StaleWrite{write}, Bug, at, causes)
 		}
 	}
+}
+
+// hasHeld reports whether the sender of a write has a hold, or has had one.
+func (run *Run) hasHeld(write *evidence.Request) bool {
+	own := func(h *evidence.Hold) bool { return h.Client == write.Client && h.Granted && h.From.Before(write.Sent) }
+	return write.Hold != nil || slices.ContainsFunc(run.Holds, own)
 }
 
 // writersBefore returns the sender of a write, and those who have written the same key before.

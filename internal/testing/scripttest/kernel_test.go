@@ -63,7 +63,7 @@ func TestKernelDeliversAStaleWriteAfterALongPartition(t *testing.T) {
 }
 
 func TestKernelLetsPID1SurviveItsShutdown(t *testing.T) {
-	args := []string{writeScript(t, "worker.js", worker), "--profile", "everyday", "--data", "report", "--fail-fast", "--", "10", "redis", "release"}
+	args := []string{writeScript(t, "worker.js", worker), "--profile", "everyday", "--fail-fast", "--", "10", "redis", "release"}
 	require.Contains(t, outputOf(t, newest.simrun(t, append([]string{"test", "--env", nodePath}, args...)...), fail), "sigterm c1 pid1")
 	newest.test(t, pass, append([]string{"--init"}, args...)...)
 }

@@ -21,10 +21,10 @@ async def main() -> None:
     async with engine.begin() as db:
         if "FIXED" in os.environ:
             await db.execute(LOCK)
-        counter = Counter(total=await db.scalar(text("SELECT total FROM counters WHERE id = 1")))
+        counter = Counter(total=await db.scalar(text("SELECT total FROM counters WHERE id = 1")))  # bug
         if "FIXED" not in os.environ:
             await db.execute(LOCK)
-        await db.execute(UPDATE, {"total": counter.total + 1})  # bug
+        await db.execute(UPDATE, {"total": counter.total + 1})
     await engine.dispose()
 
 

@@ -10,9 +10,9 @@ async function main(): Promise<void> {
   await source.transaction(async manager => {
     const counters = manager.getRepository<Counter>('Counter');
     if (process.env.FIXED) await manager.query('SELECT pg_advisory_xact_lock(7)');
-    const { total } = await counters.findOneByOrFail({ id: 1 });
+    const { total } = await counters.findOneByOrFail({ id: 1 }); // bug
     if (!process.env.FIXED) await manager.query('SELECT pg_advisory_xact_lock(7)');
-    await counters.update(1, { total: total + 1 }); // bug
+    await counters.update(1, { total: total + 1 });
   });
 }
 
