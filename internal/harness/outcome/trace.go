@@ -89,7 +89,7 @@ func (s *Spec) changesOf(q *evidence.Request) (changes []evidence.Change) {
 		changes = append(changes, c)
 	}
 	for _, c := range q.Changes {
-		if judged[c.Key] || c.Kind == evidence.Row && len(judged) > 0 && s.Judges != nil && s.Judges(c.Key) { // It may have a new key.
+		if judged[c.Key] || c.Kind == evidence.Row && s.Judges != nil && s.Judges(c.Key) { // It may have a new key, or no new value.
 			changes = append(changes, c)
 		}
 	}

@@ -136,12 +136,23 @@ func holdBack(r *runner.Run, q *evidence.Request, needed time.Duration) runner.H
 				needed = min(needed, (c.Expires-c.Ended.At)/2)
 			}
 			if lease := cmp.Or(c.TTL, r.Lease); lease > 0 {
-				needed = min(needed, lease/4)
+				needed = min(needed, lease/4, leadOfRenewals(r, c, lease)/2)
 			}
 		}
 	}
 	wait := max(needed, runner.Hop) + q.Executed.At - q.Sent.At
 	return runner.HoldBack{Client: runner.ClientIndex(q.Client), HoldBack: process.HoldBack{Request: q.Number, For: wait}}
+}
+
+// leadOfRenewals returns the least time that a lease has had left when it was renewed.
+func leadOfRenewals(r *runner.Run, c *evidence.Claim, lease time.Duration) time.Duration {
+	lead, refreshed := lease, c.Request.Executed.At
+	for _, q := range r.Requests {
+		if slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Renew && e.Claim == c }) {
+			lead, refreshed = min(lead, refreshed+lease-q.Executed.At), q.Executed.At
+		}
+	}
+	return lead
 }
 
 // timing is when an operation begins in a run of its own, sends its first conflicting request, and has sent its last of a new kind.

@@ -52,13 +52,13 @@ const (
 
 var bugs = []bug{
 	{
-		id: "redis-py-415", url: "https://github.com/redis/redis-py/issues/415", budget: 5,
+		id: "redis-py-415", url: "https://github.com/redis/redis-py/issues/415",
 		runtime: python310, library: "redis", buggy: "2.9.1", fixed: "2.10.0", profile: "pauses",
 		summary: "A holder whose lease is over deletes the next holder's lock.",
 		kinds:   []kind{foreignRelease},
 	},
 	{
-		id: "redis-py-416", url: "https://github.com/redis/redis-py/issues/416", budget: 10,
+		id: "redis-py-416", url: "https://github.com/redis/redis-py/issues/416",
 		runtime: python310, library: "redis", buggy: "2.10.1", fixed: "2.10.2", profile: "pauses",
 		summary: "Threads that share a `Lock` share its token, so a late release frees the other thread's lock.",
 		kinds:   []kind{foreignRelease},
@@ -94,7 +94,7 @@ var bugs = []bug{
 		kinds:   []kind{stalledWaiter},
 	},
 	{
-		id: "sherlock-66", url: "https://github.com/py-sherlock/sherlock/issues/66", budget: 1,
+		id: "sherlock-66", url: "https://github.com/py-sherlock/sherlock/issues/66",
 		runtime: python310, library: "sherlock", buggy: "0.4.0", fixed: "0.4.1", profile: "everyday", with: []string{"redis==3.5.3"},
 		summary: "`renew` releases the lock and reports success.",
 		kinds:   []kind{unlockedWork, twoHolders, lostUpdate},

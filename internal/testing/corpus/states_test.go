@@ -148,11 +148,8 @@ var states = map[string]state{
 	},
 	"redis-semaphore-205": {
 		foundBy: []string{"crashes-after-release"},
-		buggy:   answer{result: fail, alsoTrue: map[string]string{"works-without-lock": sharedPermit, "releases-foreign-lock": sharedPermit}},
-		fixed: answer{result: fail, alsoTrue: map[string]string{
-			"works-without-lock":    sharedPermit,
-			"releases-foreign-lock": sharedPermit,
-		}},
+		buggy:   answer{result: fail, alsoTrue: map[string]string{"releases-foreign-lock": sharedPermit}},
+		fixed:   answer{result: fail, alsoTrue: map[string]string{"releases-foreign-lock": sharedPermit}},
 	},
 	"shedlock-105": {
 		foundBy: []string{"never-expires"},

@@ -67,7 +67,7 @@ func TestPlantedBugs(t *testing.T) {
 		{"ignores_duplicate", pair{"lost-update", "# withdraws", "everyday", first}},
 		{"reads_unlocked", pair{"lost-update", "# reads_unlocked", "everyday", ""}},
 		{"releases_before_commit", pair{"lost-update", "# withdraws", "everyday", ""}},
-		{"snapshot_before_lock", pair{"lost-update", "# withdraws", "everyday", first}},
+		{"snapshot_before_lock", pair{"lost-update", "run(BALANCE)", "everyday", first}},
 		{"claims_outside_transaction", pair{"lost-update", "# withdraws", "everyday", ""}},
 	} {
 		t.Run(c.function, func(t *testing.T) {

@@ -232,6 +232,8 @@ func (s *Server) commit(x *Session, ch change) {
 			lock.claim.Auxiliary = lock.claim.Auxiliary || lock.claim.Key == rowPrefix+ch.key
 		}
 	}
+	// An update that leaves its row as it was is a change too, even if its text does not show which column it sets.
+	unexplained := len(ch.writes) == 0
 	var upkeep []string
 	if lease := s.layoutOf(by, ch.table); lease != nil && ch.call.client.IsLock(lease.keyOf(ch.Report)) {
 		upkeep = lease.columns()
@@ -247,7 +249,7 @@ func (s *Server) commit(x *Session, ch change) {
 		ch.call.addEffect(write)
 		s.lastWrite = ch.call.Request
 	}
-	if len(ch.writes) > 0 {
+	if len(ch.writes) > 0 || unexplained && upkeep == nil {
 		ch.call.Changes = append(ch.call.Changes, ch.record(upkeep)...)
 	}
 	ch.call.Compound = ch.call.Compound || ch.isCompound(by)
