@@ -56,7 +56,8 @@ func overwritesChange(run *judge.Run, x *outcome.Conflict) bool {
 		return e.Kind == evidence.Write && e.Key == x.Act.Key && !e.Appends && run.Spec.Computes(outcome.Write{Effect: e, Request: x.Act.Request})
 	}
 	reads := !x.Check.Writes && x.Check.Request != x.Act.Request && x.Check.Place == x.Act.Place
-	return reads && x.Change.Key == x.Act.Key && slices.ContainsFunc(x.Act.Request.Effects, computes)
+	storesTheSame := x.Act.Writes && !x.Act.Request.Has(evidence.Write)
+	return reads && x.Change.Key == x.Act.Key && (storesTheSame || slices.ContainsFunc(x.Act.Request.Effects, computes))
 }
 
 const fixAtomically = "hold one lock from the read to the write, or update atomically (INCR, a script, WATCH or If-Match)." + ifTolerable

@@ -69,7 +69,7 @@ func TestLeaseReleasedWithoutOwnerCheck(t *testing.T) {
 func TestLostUpdateUnderRedisLock(t *testing.T) {
 	target := targetOf(load(t, "testdata/sell.js", process.Options{Requests: []string{guesttest.Request("POST /sell")}}), "")
 	target.Setup = []process.Program{load(t, "testdata/sell.js", process.Options{Args: []string{"seed"}})}
-	requirePair(t, target, pair{"lost-update", "item.save()", "lock:pen", experiment.Everyday, "10"})
+	requirePair(t, target, pair{"lost-update", "const early", "lock:pen", experiment.Everyday, "10"})
 }
 
 func TestGoDriver(t *testing.T) {
