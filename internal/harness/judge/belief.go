@@ -87,8 +87,8 @@ func (c *assessment) judgeWorkWithoutLock() {
 	}
 }
 
-// intrudes reports whether a client has failed to acquire, and has done a holder's work all the same while another had the lock.
-// That breaks exclusion if it has relied on a minority, or if the write goes where its outcome cannot be seen.
+// intrudes reports whether a client has failed to acquire or has released, and has done a holder's work all the same while
+// another had the lock. That breaks exclusion if it has relied on a minority, or if the write's outcome cannot be seen.
 func (run *Run) intrudes(write *evidence.Request) bool {
 	var attempt *evidence.Request
 	for _, q := range run.Requests {
@@ -96,10 +96,12 @@ func (run *Run) intrudes(write *evidence.Request) bool {
 			attempt = q
 		}
 	}
-	if attempt == nil || run.IsRelease(attempt) || attempt.Hold != nil || !run.Protected[write.Signature()] {
+	if attempt == nil || attempt.Hold != nil && !attempt.Has(evidence.Remove) || !run.Protected[write.Signature()] {
 		return false
 	}
-	isOpaque := func(e evidence.Effect) bool { return e.Kind == evidence.Write && (e.IsExternal() || e.Declared) }
+	isOpaque := func(e evidence.Effect) bool {
+		return e.Kind == evidence.Write && (e.IsExternal() || e.Declared || run.Spec.Varies(outcome.Write{Effect: e, Request: write}))
+	}
 	meanwhile := func(h *evidence.Hold) bool {
 		return h.Client != write.Client && h.Granted && !h.Shared && h.From.Before(write.Sent) && attempt.Sent.Before(h.To)
 	}

@@ -53,7 +53,7 @@ func (t *Trace) accesses() []Access {
 	kept := map[string]bool{}
 	for _, q := range t.log.Requests {
 		for _, e := range q.Effects {
-			if e.Kind == evidence.Grant && s.Locks.Match(e.Key) && !e.Claim.Surrendered() && e.Claim.Traits.Expiry != evidence.SessionEnd {
+			if e.Kind == evidence.Grant && s.stays[evidence.Family(e.Key)] {
 				kept[e.Key] = true
 				add(Access{Request: q, Key: e.Key, Place: e.Key, Writes: true, from: q.Executed, to: q.Executed})
 			}

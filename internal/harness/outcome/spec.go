@@ -63,6 +63,8 @@ type Spec struct {
 	guarded, written map[string]bool
 	// maintained is the set of the cells that some operation changes while it holds a lock.
 	maintained map[cell]bool
+	// stays says of the family of each lock's key whether it is always left on the server.
+	stays map[string]bool
 	// guardsNothing means that the two have none in common.
 	guardsNothing bool
 	// behaviours holds that of each operation, by [Operation.Name].
@@ -84,6 +86,7 @@ func Learn(scope Scope, samples Samples) *Spec {
 	var traces []*Trace
 	logs := slices.Concat(samples.Solo, samples.Serial)
 	expiring := s.expiringPlaces(logs)
+	s.stays = s.stayingLocks(logs)
 	for _, log := range logs {
 		traces = append(traces, s.Trace(log))
 		s.learnPlaces(traces[len(traces)-1], expiring)
@@ -128,6 +131,19 @@ func (s *Spec) learnPlaces(t *Trace, expiring map[string]bool) {
 	for _, a := range keep(t.accesses(), Access.Locked) {
 		guard(a.Request, a.Key, a.Place)
 	}
+}
+
+func (s *Spec) stayingLocks(logs []*evidence.Log) map[string]bool {
+	stays := map[string]bool{}
+	for _, log := range logs {
+		for _, q := range log.Requests {
+			for _, e := range keep(q.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Grant && s.Locks.Match(e.Key) }) {
+				always, seen := stays[evidence.Family(e.Key)]
+				stays[evidence.Family(e.Key)] = (always || !seen) && !e.Claim.Surrendered() && e.Claim.Traits.Expiry != evidence.SessionEnd
+			}
+		}
+	}
+	return stays
 }
 
 // expiringPlaces returns the set of the places to which some runs give a TTL.

@@ -89,7 +89,7 @@ func (s *Spec) changesOf(q *evidence.Request) (changes []evidence.Change) {
 		changes = append(changes, c)
 	}
 	for _, c := range q.Changes {
-		if judged[c.Key] || c.Kind == evidence.Row && s.Judges != nil && s.Judges(c.Key) { // It may have a new key, or no new value.
+		if judged[c.Key] || c.Kind == evidence.Row && s.judgesRow(q, c.Key) { // It may have a new key, or no new value.
 			changes = append(changes, c)
 		}
 	}
@@ -101,11 +101,19 @@ func (s *Scope) JudgesWrite(q *evidence.Request, write evidence.Effect) bool {
 	if write.Data || s.Judges == nil {
 		return write.Data
 	}
-	if _, isRow := tableOf(q, write.Key); isRow { // Its server reports no write for the upkeep of a lease.
-		return s.Judges(write.Key)
+	if _, isRow := tableOf(q, write.Key); isRow {
+		return s.judgesRow(q, write.Key)
 	}
 	changesLock := slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Kind != evidence.Read && s.Locks.Match(e.Key) })
 	return s.Judges(write.Key) && !changesLock && !slices.ContainsFunc(q.Keys, s.Locks.Match)
+}
+
+// judgesRow reports whether a row is data for a request. It is none if the request takes, renews or frees a lease in it.
+func (s *Scope) judgesRow(q *evidence.Request, key string) bool {
+	leases := func(e evidence.Effect) bool {
+		return e.Claim != nil && e.Claim.Traits.Expiry == evidence.StoredTimestamp && s.Locks.Match(e.Key) && strings.HasSuffix(e.Key, ":"+key)
+	}
+	return s.Judges != nil && s.Judges(key) && !slices.ContainsFunc(q.Effects, leases)
 }
 
 // Writes returns the writes of a run that are data, in the order of their execution.

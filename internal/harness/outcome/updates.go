@@ -89,6 +89,12 @@ func (s *Spec) Computes(w Write) bool {
 	return dependent
 }
 
+// Varies reports whether all of a value differs from run to run, so that no comparison shows whose it is. A column is only part of one.
+func (s *Spec) Varies(w Write) bool {
+	_, isVolatile := s.valueOf(w)
+	return isVolatile && len(w.Request.Scans) == 0
+}
+
 // LostUpdates returns those of a run, but for time stamps and other values that are volatile anyway.
 func (t *Trace) LostUpdates() (lost []LostUpdate) {
 	s := t.spec

@@ -14,8 +14,8 @@ var worksWithoutLock = Rule{
 	Level:   Error,
 	Summary: "the program works without holding the lock",
 	Doc: `The program logs a successful acquire that no majority of servers granted. Or it writes protected data while it
-holds no lock, and the outcome is that of no serial order. Or it fails to acquire and does a holder's work
-while another client has the lock, with a minority of the votes, or on an HTTP host or the keys of --data.
+holds no lock, and the outcome is that of no serial order. Or it does a holder's work while another client has the lock:
+with a minority of the votes, on an HTTP host or the keys of --data, or with a value that serial runs cannot compare.
 
 Other work of a holder without the lock is a warning, and so is a write after the release if nothing was sent under the lock, or if it
 replaces what was read there. Reading back one's own

@@ -101,8 +101,10 @@ var states = map[string]state{
 	},
 	"sherlock-66": {
 		foundBy: []string{"works-without-lock"},
-		buggy:   answer{result: fail},
-		fixed:   answer{result: pass},
+		buggy: answer{result: fail, alsoTrue: map[string]string{
+			"crashes-after-release": "The first renewal has released the lock, so the second is refused, and the block ends with an exception.",
+		}},
+		fixed: answer{result: pass},
 	},
 	"beaker-164": {
 		foundBy: []string{"never-expires"},

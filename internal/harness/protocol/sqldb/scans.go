@@ -2,6 +2,7 @@ package sqldb
 
 import (
 	"slices"
+	"strings"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
@@ -13,7 +14,8 @@ func (s *Server) noteScans(x *Session, c *Call) {
 	onlyInserts := c.changedRows && !c.replacedRows && len(c.reads) == 0 && !c.Tokens.Has("select")
 	for _, t := range s.db.Tables() {
 		reads := func(r Report) bool { return r.table == t }
-		if !onlyInserts && c.Tokens.Has(t.Name) || slices.ContainsFunc(c.reads, reads) {
+		named := c.Tokens.Has(t.Name) || strings.Contains(c.Text, `"`+t.Name+`"`) // MySQL takes that for a name under ANSI_QUOTES.
+		if !onlyInserts && named || slices.ContainsFunc(c.reads, reads) {
 			c.Scans = append(c.Scans, t.Path)
 		}
 	}
