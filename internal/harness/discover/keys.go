@@ -93,7 +93,9 @@ func (d *discovery) addLockKey(c *evidence.Claim) {
 func (d *discovery) listIgnored(r *runner.Run) {
 	judged := map[string]bool{}
 	runner.ForEachWrite(r, func(q *evidence.Request, write evidence.Effect) {
-		judged[write.Key] = judged[write.Key] || r.LockKeys.Match(write.Key) || r.Spec.JudgesWrite(q, write)
+		holdsLease := func(key string) bool { return r.LockKeys.Match(key) && strings.HasSuffix(key, ":"+write.Key) }
+		judged[write.Key] = judged[write.Key] || r.LockKeys.Match(write.Key) || slices.ContainsFunc(q.Keys, holdsLease) ||
+			r.Spec.JudgesWrite(q, write)
 	})
 	runner.ForEachWrite(r, func(_ *evidence.Request, write evidence.Effect) {
 		if !judged[write.Key] && !d.Program.Queue.Match(write.Key) {

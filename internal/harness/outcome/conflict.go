@@ -65,7 +65,7 @@ func (t *Trace) accesses() []Access {
 		}
 		read := func(key, place string, scans bool) {
 			if kept[key] && q.Hold == nil || !s.Locks.Match(key) && (s.Judges == nil || s.Declared || s.Judges(key)) {
-				add(Access{Request: q, Key: key, Place: place, scans: scans, from: cmp.Or(q.Snapshot, q.Blocked, q.Executed), to: q.Executed})
+				add(Access{Request: q, Key: key, Place: place, scans: scans, from: readsFrom(q), to: q.Executed})
 			}
 		}
 		for _, e := range q.Effects {
@@ -78,6 +78,14 @@ func (t *Trace) accesses() []Access {
 		}
 	}
 	return t.accessed
+}
+
+// readsFrom returns the moment of the oldest data that a request may see. One that takes a snapshot does so when it arrives.
+func readsFrom(q *evidence.Request) evidence.Moment {
+	if q.Snapshot == q.Sent {
+		return cmp.Or(q.Blocked, q.Executed)
+	}
+	return cmp.Or(q.Snapshot, q.Blocked, q.Executed)
 }
 
 // servesLock reports whether a request to a key-value store changes a lock, and no data.
