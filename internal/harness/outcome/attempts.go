@@ -34,6 +34,9 @@ func (s *Spec) isTraceOfAttempt(c *change) bool {
 	if isLocked(c.request) || !s.givesUp(o) && (o.Exchange != nil || b.paths[s.pathOf(o)]) {
 		return false
 	}
+	if b.writers[c.request.Signature()] && slices.ContainsFunc(o.changes, func(x *change) bool { return isLocked(x.request) }) {
+		return false // It belongs to the work, even if a fault has cut off the answer.
+	}
 	isMaintained := func(changed cell) bool { return s.maintained[changed] }
 	isAside := b.locks && len(o.holds) == 0 && c.New != nil && !slices.ContainsFunc(s.masks.cellsOf(c.Change), isMaintained)
 	return c.Old == nil || !b.writers[c.request.Signature()] || isAside

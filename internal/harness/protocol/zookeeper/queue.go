@@ -33,7 +33,8 @@ func (l *ledger) recordLook(c *conn, m *member, r *evidence.Request, lock string
 			return
 		case isOwn && e.awaitsGrant():
 			l.grant(r, e)
-			e.claim.Joined = i > 0
+			// A reader behind it may have looked first.
+			e.claim.Joined = i > 0 || e.isReader() && slices.ContainsFunc(tickets[1:], func(next *entry) bool { return next.claim != nil })
 		case e.claim == nil && e.create.Abandoned.Happened(): // It blocks the queue, although its owner may never know.
 			l.grant(e.create, e)
 		}
