@@ -13,6 +13,7 @@ import (
 
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/quoted"
 	"locksim/internal/testing/simruntest"
 )
 
@@ -55,19 +56,22 @@ func TestOperationsUnderOneLockPass(t *testing.T) {
 func TestRaceIsShownInEveryFormat(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
-	here, err := filepath.Abs("testdata")
+	here, err := filepath.Abs("testdata/races")
 	require.NoError(t, err)
 	config := fmt.Sprintf(`tests:
   rest:
     dir: %s
-    program: races/depot.js
+    program: depot.js
     args: [bug]
-    postgres: races/schema.sql
+    postgres: schema.sql
     race: [POST /rest/1, POST /rest/2]
 `, here)
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "locksim.yaml"), []byte(config), 0o600))
 	text := simruntest.Text(t, simruntest.Fail,
 		fmt.Sprintf("--config %s/locksim.yaml --only rest --fail-fast --html %[1]s/r.html --junit %[1]s/r.xml --sarif %[1]s/r.sarif", folder))
+	quoted.Require(t, "../../../docs/guide/services-and-workers.md",
+		"simrun test depot.js --postgres schema.sql --race 'POST /rest/1' --race 'POST /rest/2' --fail-fast -- bug",
+		strings.ReplaceAll(text, "races/", ""))
 	finding := text[strings.Index(text, "error["):strings.Index(text, "Replay:")]
 	require.LessOrEqual(t, strings.Count(finding, "\n"), 30, text)
 	require.Regexp(t, `Observed: .*"done"\}\n.*"done"\}\n\s+2 changes: guards/1 = \{awake: \S+\}; guards/2 = `, finding)
