@@ -79,7 +79,7 @@ func (c *assessment) judgeWorkWithoutLock() {
 			c.add(x, Bug, x.Request.Executed)
 		} else if c.doesWholeWork(r) && !c.harms.has(is[Ungranted]) {
 			blame := Unknown // Only the outcome can tell whether it matters.
-			if c.intrudes(r) {
+			if c.intrudes(r) || slices.Contains(c.Damage, DamagingWrite{r, true}) && c.continuesHold(r) {
 				blame = Bug
 			}
 			c.add(UnlockedWrite{r}, blame, r.Executed)

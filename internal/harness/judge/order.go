@@ -62,16 +62,21 @@ func (c *assessment) judgeStaleWrites() {
 			c.add(StaleWrite{write}, Limit, at)
 		case c.concerning(at.At, c.writersBefore(write)...).lockTaken():
 			c.addUnlessCaused(StaleWrite{write}, Limit, at, anyHarm)
-		case w.Stale && c.hasHeld(write) || c.harms.hasBug(causes): // The outcome decides about the rest.
+		case w.Stale && c.continuesHold(write) || c.harms.hasBug(causes): // The outcome decides about the rest.
 			c.addUnlessCaused(StaleWrite{write}, Bug, at, causes)
 		}
 	}
 }
 
-// hasHeld reports whether the sender of a write has a hold, or has had one.
-func (run *Run) hasHeld(write *evidence.Request) bool {
-	own := func(h *evidence.Hold) bool { return h.Client == write.Client && h.Granted && h.From.Before(write.Sent) }
-	return write.Hold != nil || slices.ContainsFunc(run.Holds, own)
+// continuesHold reports whether a write is made under a hold, or after one and without a new look at its data.
+func (run *Run) continuesHold(write *evidence.Request) bool {
+	return write.Hold != nil || slices.ContainsFunc(run.Holds, func(h *evidence.Hold) bool {
+		looksAgain := func(q *evidence.Request) bool {
+			readsKey := func(e evidence.Effect) bool { return e.Kind == evidence.Read && slices.Contains(write.Keys, e.Key) }
+			return q.Client == write.Client && h.To.Before(q.Sent) && q.Sent.Before(write.Sent) && slices.ContainsFunc(q.Effects, readsKey)
+		}
+		return h.Client == write.Client && h.Granted && h.From.Before(write.Sent) && !slices.ContainsFunc(run.Requests, looksAgain)
+	})
 }
 
 // writersBefore returns the sender of a write, and those who have written the same key before.

@@ -29,7 +29,7 @@ func (record recording) judge(t *testing.T) (found []finding) {
 	for _, v := range rules.Explain(&r.Run, judge.Judge(&r.Run)) {
 		require.NotEmpty(t, v.Detail)
 		t.Log(v.Rule.Name, v.Detail)
-		found = append(found, finding{v.Rule.Name, v.Rule.Level, v.Request.Caller.Stack[0]})
+		found = append(found, finding{v.Rule.Name, v.Level, v.Request.Caller.Stack[0]})
 	}
 	return found
 }

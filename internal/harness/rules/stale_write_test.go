@@ -1,10 +1,14 @@
 package rules_test
 
 import (
+	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"locksim/internal/fault"
 	"locksim/internal/harness/judge"
+	"locksim/internal/harness/rules"
 )
 
 var staleWriteCases = cases{
@@ -25,4 +29,19 @@ var staleWriteCases = cases{
 			r.Damage = append(r.Damage, judge.DamagingWrite{Request: c.write(nil), Stale: true})
 		}),
 	},
+}
+
+func TestWriteAfterTheReleaseIsStaleUnlessItReadsAgain(t *testing.T) {
+	t.Parallel()
+	for readsAgain, want := range map[bool]rules.Level{false: rules.Error, true: rules.Warning} {
+		found := recording(func(r *recorder) {
+			c := r.connect("c1")
+			if c.release(c.acquire(sessionLock, 0)); readsAgain {
+				c.read()
+			}
+			r.Damage = append(r.Damage, judge.DamagingWrite{Request: c.write(nil), Stale: true})
+		}).judge(t)
+		require.Len(t, found, 1)
+		require.Equal(t, want, found[0].level)
+	}
 }
