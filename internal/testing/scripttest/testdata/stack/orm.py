@@ -21,7 +21,8 @@ async def main() -> None:
     async with engine.begin() as db:
         if "FIXED" in os.environ:
             await db.execute(LOCK)
-        counter = Counter(total=await db.scalar(text("SELECT total FROM counters WHERE id = 1")))  # bug
+        total = await db.scalar(text("SELECT total FROM counters WHERE id = 1"))  # bug
+        counter = Counter(total=total)
         if "FIXED" not in os.environ:
             await db.execute(LOCK)
         await db.execute(UPDATE, {"total": counter.total + 1})
