@@ -39,7 +39,7 @@ func TestIgnoreDataExemptsOnlyWhatMatches(t *testing.T) {
 	require.Equal(t, []string{"stats:average"}, r.Lock.Ignored)
 	require.Empty(t, r.Findings)
 	require.Contains(t, simruntest.Text(t, simruntest.Pass, average+"other:*"), "warning[lost-update]")
-	require.Contains(t, simruntest.Text(t, simruntest.Fail, average+"other:* --data stats:* --fail-fast"), "GET stats:average")
+	require.Contains(t, simruntest.Text(t, simruntest.Fail, average+"other:* --data stats:* --fail-fast"), "error[works-without-lock]")
 }
 
 func TestRequireDataSafe(t *testing.T) {
