@@ -41,7 +41,7 @@ type Log struct {
 	Misses     []*Miss
 	Complaints []Complaint
 	Files      []FileUse
-	// Omissions holds what the servers in use do not simulate, although nothing fails for it.
+	// Omissions holds what the servers and runtimes in use do not simulate, although nothing fails for it.
 	Omissions []Omission
 	// Requirements holds what the programs used that older servers lack.
 	Requirements []Requirement

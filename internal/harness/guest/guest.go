@@ -84,6 +84,8 @@ type Host interface {
 	// DiscardsSignals reports whether the kernel discards a signal that has no handler, as it
 	// does for PID 1. Otherwise such a signal ends the process.
 	DiscardsSignals() bool
+	// BecomeWorker reports that the process is a server which goes on as its first worker. Its master runs no further.
+	BecomeWorker()
 	// Print takes bytes from standard output or standard error.
 	Print(data []byte, from Caller)
 	// Lacks reports that something has failed because it is not simulated, with an error that it could have in production.

@@ -46,6 +46,8 @@ type host struct {
 	signalled bool
 	// underInit means that a signal without a handler ends the process.
 	underInit bool
+	// isWorker means that it has gone on as its own child, which is never PID 1.
+	isWorker bool
 
 	// replies counts the replies that it has read.
 	replies int
@@ -163,7 +165,7 @@ func (h *host) Suspended() time.Duration {
 	return m.Read(clock.Boottime) - m.Read(clock.Monotonic)
 }
 
-func (h *host) DiscardsSignals() bool { return !h.underInit }
+func (h *host) DiscardsSignals() bool { return !h.underInit && !h.isWorker }
 
 func (h *host) Terminate(asPID1 bool) {
 	h.signalled, h.underInit = true, !asPID1

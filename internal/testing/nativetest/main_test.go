@@ -48,7 +48,7 @@ func TestMain(m *testing.M) {
 		log.Panic(err)
 	}
 	commands := [][]string{{"go", "build", "-o", built, "locksim/cmd/simrun"}}
-	for _, name := range []string{"waits", "sockets", "files", "isolation"} {
+	for _, name := range []string{"waits", "sockets", "files", "commands", "isolation"} {
 		compile := []string{"cc", "-Wall", "-Wextra", "-Werror", "-fexceptions", "-o", filepath.Join(built, name), "c/" + name + ".c"}
 		commands = append(commands, compile)
 	}

@@ -96,13 +96,17 @@ func (p *parent) newFork() (*fork, *os.File, error) {
 
 // boot starts a process, which awaits its start.
 func (p *parent) boot(first start) (*fork, error) {
+	command := exec.Command(p.Command[0], slices.Concat(p.Command[1:], first.Args)...)
+	command.Env, command.Dir = p.Env(slices.Concat(baseEnvironment(), first.Env)), p.Folder
+	return p.start(command)
+}
+
+func (p *parent) start(command *exec.Cmd) (*fork, error) {
 	f, theirs, err := p.newFork()
 	if err != nil {
 		return nil, err
 	}
 	defer theirs.Close()
-	command := exec.Command(p.Command[0], slices.Concat(p.Command[1:], first.Args)...)
-	command.Env, command.Dir = p.Env(slices.Concat(baseEnvironment(), first.Env)), p.Folder
 	command.Stdout, command.Stderr, command.ExtraFiles = p.diagnostics, p.diagnostics, append([]*os.File{theirs}, p.Files...)
 	if err = p.do(func() error { return startTied(command) }); err == nil {
 		f.pid = command.Process.Pid

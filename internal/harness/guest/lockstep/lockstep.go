@@ -50,6 +50,10 @@ type Program struct {
 	reuse    bool
 	patience patience
 
+	// commands runs its subprocesses, and worker is [Native.workerStart]. Both are nil unless it is native.
+	commands *Program
+	worker   func(master start, r *request) (start, bool)
+
 	sum   func() [sha256.Size]byte
 	cache cache
 	// shifts is nil if every process gets the true wall clock.
@@ -118,9 +122,21 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 	}
 	first := start{File: x.file, Name: host.Name(), PID: host.PID(), Args: host.Args(), Env: host.Env(), Reuse: x.reuse}
 	first.Args = first.Args[min(x.skip, len(first.Args)):]
-	first.Seed = make([]byte, 16)
-	host.Random(first.Seed)
-	m := machine{host: host, conns: map[int]guest.Socket{}, listeners: map[int]guest.Listener{}, bootstrap: []byte(x.bootstrap)}
+	m := &machine{host: host, conns: map[int]guest.Socket{}, listeners: map[int]guest.Listener{}, bootstrap: []byte(x.bootstrap)}
+	m.subprocesses = newSubprocesses(x.commands, host)
+	return x.run(first, m)
+}
+
+func drawSeed(host guest.Host) []byte {
+	seed := make([]byte, 16)
+	host.Random(seed)
+	return seed
+}
+
+// run serves a process, and then the worker that may take its place.
+func (x *Program) run(first start, m *machine) guest.Exit {
+	host := m.host
+	first.Seed = drawSeed(host)
 	b := x.newBracket(first, reuseOf(host), host.PeekWall(), m.onlyDisplays)
 	defer b.end()
 	watch := watchdog{limit: x.patience.limit}
@@ -137,6 +153,13 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 		}
 		if r.Native {
 			x.refused.CompareAndSwap(nil, &r.Text)
+		}
+		if x.worker != nil && first.PID == host.PID() {
+			if worker, ok := x.worker(first, r); ok {
+				host.BecomeWorker()
+				m.forgetMaster()
+				return x.run(worker, m)
+			}
 		}
 		reply, exit := m.serve(r)
 		if exit != nil {

@@ -36,6 +36,9 @@ type start struct {
 	Env   []string `json:"env"`
 	Seed  []byte   `json:"seed"`
 	Reuse bool     `json:"reuse"`
+	// Command is set for a subprocess, and Static is the path of its executable if the shim has to load that.
+	Command *command `json:"command,omitempty"`
+	Static  []byte   `json:"static,omitempty"`
 }
 
 // request is a system call of a process. [machine.serve] lists the operations.
@@ -53,7 +56,7 @@ type request struct {
 	Code    int
 	Crashed bool
 	Options map[guest.SocketOption]int
-	// Native means that what is unsupported would run as a native program.
+	// Native means that what is unsupported or refused may run as a native program.
 	Native bool
 	// Remedy is the way around what is refused, and Server means that it is needed to reach one.
 	Remedy string
@@ -61,6 +64,10 @@ type request struct {
 	// Access is to the file at Text, and SinceRead the time since that was last read.
 	Access    guest.FileAccess
 	SinceRead int64
+	// PID is that of a subprocess, which runs Command. Complete means that Data is all of its input.
+	PID      int
+	Command  *command
+	Complete bool
 
 	// The remaining fields describe the caller, as in [guest.Caller].
 
@@ -105,6 +112,9 @@ type answer struct {
 	// Suspended is the time that the machine has spent in suspension, on demand.
 	Suspended int64  `json:"suspended,omitempty"`
 	Data      []byte `json:"data,omitempty"`
+	// Code is the exit status of a subprocess, whose output is in Data and Stderr.
+	Code   int    `json:"code,omitempty"`
+	Stderr []byte `json:"stderr,omitempty"`
 	// Error is the name of an errno, or EOF.
 	Error string `json:"error,omitempty"`
 	// Ready holds the connections that can be read, and the listeners that can accept.
@@ -136,7 +146,21 @@ type machine struct {
 	bootstrap []byte
 	lineage   guest.Lineage
 	// steps holds the steps that the process has declared.
-	steps []*guest.Step
+	steps        []*guest.Step
+	subprocesses *subprocesses
+	// born is the host's monotonic time at the start of the process. It is 0 unless that has replaced its master.
+	born time.Duration
+}
+
+// forgetMaster prepares for a worker that starts as a new program. The master's connections stay open, but nobody serves its ports.
+func (m *machine) forgetMaster() {
+	for _, id := range slices.Sorted(maps.Keys(m.listeners)) {
+		m.listeners[id].Close()
+	}
+	clear(m.listeners)
+	clear(m.conns)
+	m.subprocesses.abandon()
+	m.steps, m.born = nil, m.host.Monotonic()
 }
 
 // caller adds a request's new steps to the lineage and returns who has made it.
@@ -206,7 +230,12 @@ func (m *machine) serve(r *request) (a answer, exit *guest.Exit) {
 	case r.Op == "close" && conn != nil:
 		delete(m.conns, r.Conn)
 		conn.Close()
+	case r.Op == "worker":
+		m.host.BecomeWorker()
+	case m.subprocesses.serves(r):
+		a = m.subprocesses.serve(r, from)
 	case r.Op == "exit":
+		m.subprocesses.abandon()
 		return a, &guest.Exit{Code: r.Code, Crashed: r.Crashed}
 	case r.Op == "refused": // The process gets an error, and goes on.
 		need := guest.Need{Kind: guest.Tool, What: r.Text + r.location(), Remedy: r.Remedy}
@@ -223,7 +252,7 @@ func (m *machine) serve(r *request) (a answer, exit *guest.Exit) {
 	default:
 		return a, &guest.Exit{Err: fmt.Errorf("its interpreter sent an invalid request: %v", r)}
 	}
-	a.Now = m.host.Monotonic().Microseconds()
+	a.Now = (m.host.Monotonic() - m.born).Microseconds()
 	return a, nil
 }
 

@@ -42,6 +42,7 @@ func LoadNative(ctx context.Context, n Native) (guest.Runtime, error) {
 		parent: parent, shifts: x.shifts,
 		boots: shelf{limit: maxBoots, kept: map[*turn]*snapshot{}}, later: shelf{limit: maxLater, kept: map[*turn]*snapshot{}},
 	}
+	x.commands, x.worker = newCommands(x, parent), n.workerStart
 	return x, nil
 }
 

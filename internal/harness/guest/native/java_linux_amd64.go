@@ -32,6 +32,8 @@ var jvmFlags = []string{
 	"-XX:+UnlockExperimentalVMOptions", "-XX:SymbolTableSize=262144",
 	// The default seed is the time of day, which would keep copies with different start times from sharing a boot.
 	"-Djava.util.secureRandomSeed=true",
+	// By default a helper starts each subprocess, and gets its orders through further descriptors.
+	"-Djdk.lang.Process.launchMechanism=FORK",
 	// The counters are a shared mapping of a file.
 	"-XX:-UsePerfData",
 }

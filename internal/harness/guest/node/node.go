@@ -129,5 +129,6 @@ func LoadNative(ctx context.Context, in lockstep.Invocation) (guest.Runtime, err
 		return nil, err
 	}
 	command := slices.Concat([]string{p.node.Path}, flags, []string{"--v8-pool-size=1", "--require", p.bootstrapFile("native.cjs")}, in.Words)
-	return native.LoadInterpreter(ctx, lockstep.Native{Command: command, Folder: in.Folder, Sources: sources, Bootstrap: p.folder})
+	n := lockstep.Native{Command: command, Folder: in.Folder, Sources: sources, Bootstrap: p.folder, Worker: clusterWorker}
+	return native.LoadInterpreter(ctx, n)
 }

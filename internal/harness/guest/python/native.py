@@ -47,7 +47,7 @@ if __name__ == "__main__":
     import json
     import threading
 
-    from _locksim import callers, identity, machine, replace, tasks, tls, transports, wakers
+    from _locksim import callers, identity, machine, replace, tasks, tls, transports, wakers, workers
     from _locksim.entry import entry
 
     # Collecting the cycles of all modules at exit would take longer than most runs.
@@ -56,6 +56,7 @@ if __name__ == "__main__":
     tasks.install()
     transports.install()
     wakers.install()
+    workers.install()
     machine.install()
     tls.install_on_real_sockets()
     identity.install()

@@ -91,6 +91,7 @@ bool add_to_batch(const char *output, size_t size) {
 }
 
 void begin_request(const char *op) {
+	end_if_probe();
 	print_batch();
 	send_closes();
 	request.size = 0;
@@ -120,9 +121,11 @@ void add_string(const char *name, const char *text) {
 	add_json("\"");
 }
 
-void add_bytes(const void *data, size_t size) {
+void add_bytes(const void *data, size_t size) { add_named_bytes("data", data, size); }
+
+void add_named_bytes(const char *name, const void *data, size_t size) {
 	const unsigned char *b = data;
-	add_json(",\"data\":\"");
+	add_json(",\"%s\":\"", name);
 	for (size_t i = 0; i < size; i += 3) {
 		unsigned group = b[i] << 16 | (i + 1 < size ? b[i + 1] << 8 : 0) | (i + 2 < size ? b[i + 2] : 0);
 		char digits[4];
@@ -147,6 +150,7 @@ void send_request(void) {
 
 // An aside takes no time and allocates nothing. lockstep/aside.go says what it is for.
 size_t ask_aside(const char *question, char *to, size_t room) {
+	end_if_probe();
 	send_all("?", 1);
 	send_all(question, strlen(question));
 	send_all("\n", 1);
@@ -156,7 +160,7 @@ size_t ask_aside(const char *question, char *to, size_t room) {
 	return size;
 }
 
-// Messages are flat and compact, and a quote inside a string is escaped, so a search cannot go wrong.
+// Messages are compact, their names are unique, and a quote inside a string is escaped, so a search cannot go wrong.
 const char *answer_field(const char *name) {
 	char key[32];
 	int length = snprintf(key, sizeof key, "\"%s\":", name);

@@ -226,8 +226,10 @@ static long write_stream(struct file *f, const void *data, size_t size) {
 
 static int stream_events(struct file *f) {
 	struct socket *s = (struct socket *)f;
-	if (s->listening)
+	if (s->listening) {
+		s->watched = true;
 		return s->ended || s->readable ? POLLIN : 0;
+	}
 	if (!s->connection)
 		return (s->ended ? POLLIN : 0) | POLLOUT | POLLHUP;
 	int ending = !s->ended ? 0 : POLLIN | POLLRDHUP | (s->half_closed || s->broken ? POLLHUP : 0);

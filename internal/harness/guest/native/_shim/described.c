@@ -27,13 +27,17 @@ long describe_caller(const void *data, size_t size) {
 	return size;
 }
 
-// The device also takes the word "crash", for an uncaught exception.
+static bool is_word(const void *data, size_t size, const char *word) { return size == strlen(word) && !memcmp(data, word, size); }
+
+// The device also takes the word "crash" for an uncaught exception, and "message" for one from a worker to its master.
 static long write_description(struct file *f, const void *data, size_t size) {
-	static const char crash[] = "crash";
 	(void)f;
-	if (size != sizeof crash - 1 || memcmp(data, crash, size) != 0)
+	if (is_word(data, size, "crash"))
+		described_crash = true;
+	else if (is_word(data, size, "message"))
+		report_refusal("a message to the cluster's primary", "", &(struct caller){.actor = current->actor});
+	else
 		return describe_caller(data, size);
-	described_crash = true;
 	return size;
 }
 

@@ -11,6 +11,8 @@ static struct descriptor {
 
 struct file *file_at(int fd) { return fd >= 0 && fd < MAX_DESCRIPTORS ? table[fd].file : NULL; }
 
+bool survives_exec(int fd) { return file_at(fd) && !table[fd].close_on_exec; }
+
 void *file_of_type(int fd, const struct file_type *type) {
 	struct file *f = file_at(fd);
 	return f && f->type == type ? f : NULL;
@@ -33,7 +35,7 @@ void release_file(struct file *f) {
 	deallocate(f);
 }
 
-static long assign(int fd, struct file *f, bool close_on_exec) {
+long assign_descriptor(int fd, struct file *f, bool close_on_exec) {
 	struct file *replaced = table[fd].file;
 	table[fd] = (struct descriptor){f, close_on_exec};
 	if (f)
@@ -52,19 +54,19 @@ static int free_descriptor(int lowest) {
 
 long install_file(struct file *f, const struct file_type *type, int flags) {
 	*f = (struct file){.type = type, .flags = flags & (O_ACCMODE | STATUS_FLAGS), .changes = 1};
-	return assign(free_descriptor(0), f, flags & O_CLOEXEC);
+	return assign_descriptor(free_descriptor(0), f, flags & O_CLOEXEC);
 }
 
 long duplicate_descriptor(int fd, int lowest, bool close_on_exec) {
 	if (!file_at(fd))
 		return -EBADF;
-	return lowest < 0 || lowest >= MAX_DESCRIPTORS ? -EINVAL : assign(free_descriptor(lowest), file_at(fd), close_on_exec);
+	return lowest < 0 || lowest >= MAX_DESCRIPTORS ? -EINVAL : assign_descriptor(free_descriptor(lowest), file_at(fd), close_on_exec);
 }
 
 static long duplicate_onto(int fd, int target, bool close_on_exec) {
 	if (!file_at(fd) || target < 0 || target >= MAX_DESCRIPTORS)
 		return -EBADF;
-	return fd == target ? fd : assign(target, file_at(fd), close_on_exec);
+	return fd == target ? fd : assign_descriptor(target, file_at(fd), close_on_exec);
 }
 
 long describe_file(struct file *f, struct stat *info) {
@@ -124,7 +126,7 @@ long descriptor_call(const struct call *c) {
 	case SYS_close:
 		if (!file_at(a[0].i))
 			return -EBADF;
-		assign(a[0].i, NULL, false);
+		assign_descriptor(a[0].i, NULL, false);
 		return 0;
 	case SYS_dup:
 		return duplicate_descriptor(a[0].i, 0, false);

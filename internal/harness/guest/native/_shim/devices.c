@@ -1,6 +1,5 @@
 // Standard input, output and error, and the files under /dev.
-#include "callers.h"
-#include "files.h"
+#include "processes.h"
 #include <asm/termbits.h>
 #include <sys/ioctl.h>
 
@@ -74,7 +73,20 @@ static const struct file_type *device_at(const char *path) {
 
 bool is_device(const char *path) { return device_at(path); }
 
-long open_device(const char *path, int flags) { return install_file(allocate(sizeof(struct file)), device_at(path), flags); }
+bool is_null_device(const struct file *f) { return f->type == &null; }
+
+// stream_at returns the standard descriptor that a path stands for, or -1.
+static int stream_at(const char *path) {
+	if (device_at(path) == &output)
+		return strcmp(path, "/dev/stdout") && strcmp(path, "/dev/fd/1") ? STDERR_FILENO : STDOUT_FILENO;
+	return strcmp(path, "/dev/stdin") ? -1 : STDIN_FILENO;
+}
+
+long open_device(const char *path, int flags) {
+	if (is_subprocess && stream_at(path) >= 0)
+		return duplicate_descriptor(stream_at(path), 0, flags & O_CLOEXEC);
+	return install_file(allocate(sizeof(struct file)), device_at(path), flags);
+}
 
 void start_devices(void) {
 	open_device("/dev/stdin", O_RDONLY);

@@ -39,6 +39,9 @@ struct file_type {
 
 // install_file returns the new descriptor of a file. Its flags may include O_CLOEXEC.
 long install_file(struct file *f, const struct file_type *type, int flags);
+// assign_descriptor closes what the descriptor was before, and returns it.
+long assign_descriptor(int fd, struct file *f, bool close_on_exec);
+bool survives_exec(int fd);
 long duplicate_descriptor(int fd, int lowest, bool close_on_exec);
 // file_at and file_of_type return NULL if there is no such file.
 struct file *file_at(int fd);
@@ -75,6 +78,7 @@ void start_devices(void);
 // open_device and is_device know the paths under /dev.
 long open_device(const char *path, int flags);
 bool is_device(const char *path);
+bool is_null_device(const struct file *f);
 
 // layer.c
 
@@ -115,6 +119,10 @@ void set_entry(const char *path, struct node *n);
 // copy_up gives a place a node in place of its real file.
 long copy_up(struct place *p, bool with_content);
 long move_folder(const char *from, const char *to);
+// mark_foreign refuses every use of a path, because the parent of this process has changed it in its own layer.
+void mark_foreign(const char *path);
+// list_changes appends the paths at which the program has made the layer differ from the real files, each with its zero byte.
+void list_changes(struct buffer *paths, bool with_foreign);
 
 struct listed_name {
 	unsigned char type;

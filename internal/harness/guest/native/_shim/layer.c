@@ -11,6 +11,7 @@ static struct entry {
 	char *path;
 	struct node *node;
 	bool opaque;
+	enum { BY_PROGRAM, BY_SHIM, BY_PARENT } made;
 } *entries;
 
 char working_folder[PATH_MAX];
@@ -78,6 +79,7 @@ void describe_node(const struct node *n, struct stat *info) {
 }
 
 static struct entry *put_entry(const char *path, struct node *n) {
+	end_if_probe();
 	struct entry *e = find_entry(path);
 	if (!e) {
 		e = allocate(sizeof *e);
@@ -86,6 +88,7 @@ static struct entry *put_entry(const char *path, struct node *n) {
 	}
 	e->node = n;
 	e->opaque = true;
+	e->made = BY_PROGRAM;
 	changed = true;
 	return e;
 }
@@ -106,7 +109,25 @@ void start_layer(void) {
 	provide("/etc/hostname", host_name);
 	set_entry("/dev/shm", new_node(S_IFDIR | S_ISVTX | 0777));
 	put_entry("/proc/self", new_node(S_IFDIR | 0555))->opaque = false;
+	for (struct entry *e = entries; e; e = e->next)
+		e->made = BY_SHIM;
 	changed = false;
+}
+
+void mark_foreign(const char *path) { put_entry(path, NULL)->made = BY_PARENT; }
+
+static void refuse_foreign(const struct entry *e) {
+	if (e && e->made == BY_PARENT)
+		unsupported("its parent's changes to %s", e->path);
+}
+
+void list_changes(struct buffer *paths, bool with_foreign) {
+	for (const struct entry *e = entries; e; e = e->next) {
+		struct stat hidden;
+		bool is_own = e->made == BY_PROGRAM && (e->node || real(SYS_lstat, e->path, &hidden) == 0);
+		if (is_own || (with_foreign && e->made == BY_PARENT))
+			append(paths, e->path, strlen(e->path) + 1);
+	}
 }
 
 static bool is_hidden(const char *path) {
@@ -119,6 +140,7 @@ static bool is_hidden(const char *path) {
 // look_up fills in a place from its path.
 static long look_up(struct place *p, bool follows_link) {
 	struct entry *e = find_entry(p->path);
+	refuse_foreign(e);
 	p->node = e ? e->node : NULL;
 	p->info = (struct stat){0};
 	if (p->node)
@@ -293,9 +315,13 @@ long list_folder(const char *path, struct buffer *names) {
 	const struct entry *own = find_entry(path);
 	const char *folder = strcmp(path, "/") ? path : "";
 	long result = own && own->opaque ? 0 : list_real_names(folder, names);
-	for (struct entry *e = entries; e; e = e->next)
-		if (e->node && is_below(e->path, folder) && !strchr(e->path + strlen(folder) + 1, '/'))
+	for (struct entry *e = entries; e; e = e->next) {
+		if (!is_below(e->path, folder) || strchr(e->path + strlen(folder) + 1, '/'))
+			continue;
+		refuse_foreign(e);
+		if (e->node)
 			add_name(names, e->path + strlen(folder) + 1, IFTODT(e->node->mode));
+	}
 	add_name(names, ".", DT_DIR);
 	add_name(names, "..", DT_DIR);
 	sort_names((struct listed_name *)names->data, names->size / sizeof(struct listed_name));

@@ -7,7 +7,7 @@
 
 #define MEMORY_SIZE (2UL << 30)
 
-int process_id;
+int process_id, parent_id;
 char host_name[65];
 static uint64_t random_state;
 
@@ -20,6 +20,7 @@ void start_machine(void) {
 		give_up("the simulator has sent no name");
 	snprintf(host_name, sizeof host_name, "%.*s", (int)strcspn(name + 1, "\""), name + 1);
 	process_id = pid ? atoi(pid) : 1;
+	parent_id = process_id != 1;
 }
 
 // This is SplitMix64.
@@ -76,11 +77,9 @@ long machine_call(const struct call *c) {
 	case SYS_getpid: case SYS_getpgrp: case SYS_getpgid: case SYS_getsid: case SYS_setsid:
 		return process_id;
 	case SYS_getppid:
-		return process_id != 1;
+		return parent_id;
 	case SYS_setpgid:
 		return 0;
-	case SYS_wait4: case SYS_waitid:
-		return -ECHILD;
 	case SYS_getrandom:
 		fill_random(a[0].p, a[1].size);
 		return a[1].n;

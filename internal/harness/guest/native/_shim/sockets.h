@@ -30,12 +30,19 @@ struct socket {
 	// peer_closed and broken say why it has ended, if not by shutdown. released means that the simulator has closed it.
 	bool peer_closed, broken, released;
 	bool awaits_reply, half_closed, listening, accepted;
+	// watched means that the program has looked for a connection to accept.
+	bool watched;
 	// path is what a Unix socket is bound to.
 	char path[sizeof((struct sockaddr_un *)0)->sun_path + 1];
 	// options holds the values of the simulated socket options, and has_options reports that one was set.
 	int options[SIMULATED_OPTIONS];
 	bool has_options;
 };
+
+// sockets.c
+
+// is_unserved reports whether a socket has an address for clients, and the process has never looked for one.
+bool is_unserved(const struct socket *s);
 
 // connections.c
 

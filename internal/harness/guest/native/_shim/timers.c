@@ -56,6 +56,12 @@ static void fire(struct timer *t) {
 		signal_process(signal_of(t, periods));
 }
 
+void disarm_signal_timers(void) {
+	for (struct timer *t = timers; t; t = t->next)
+		if (!t->file.type)
+			t->deadline = NEVER;
+}
+
 int64_t fire_timers(void) {
 	int64_t next = NEVER;
 	for (struct timer *t = timers; t; t = t->next) {

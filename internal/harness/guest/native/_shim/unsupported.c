@@ -33,19 +33,18 @@ void unsupported(const char *format, ...) {
 	give_up(what);
 }
 
-long refuse_subprocess(void) {
-	struct caller from = find_caller(ON_SEND);
+void report_refusal(const char *what, const char *remedy, const struct caller *from) {
 	begin_request("refused");
-	add_json(",\"text\":\"a subprocess\",\"remedy\":\"name the command that it starts, or replace it with a stub\"");
-	add_caller(&from);
+	add_json(",");
+	add_string("text", what);
+	add_json(",");
+	add_string("remedy", remedy);
+	add_caller(from);
 	send_request();
-	return -EACCES;
 }
 
 long unsupported_call(const struct call *c) {
 	switch (c->number) {
-	case SYS_fork: case SYS_vfork:
-		return refuse_subprocess();
 	case SYS_execve:
 		unsupported("exec to start %s", (char *)c->a[0].p);
 	// Libraries fall back to older calls if a kernel lacks these.

@@ -27,24 +27,14 @@ function needsNative(what) {
 }
 
 /**
- * Tells the simulator of something that is about to fail.
- * @param {string} what
- * @param {string} remedy
- * @param {boolean} server Whether it is needed to reach one.
- */
-function report(what, remedy, server) {
-  call({ op: 'refused', text: what, remedy, server, ...here().caller() });
-}
-
-/**
  * Lets the program go on with an error.
  * @param {string} what
  * @param {string} [remedy]
- * @param {boolean} [server]
+ * @param {boolean} [server] Whether it is needed to reach one.
  * @returns {never}
  */
 function refuse(what, remedy = STUB, server = false) {
-  report(what, remedy, server);
+  call({ op: 'refused', text: what, remedy, server, ...here().caller() });
   throw new Error(`${what} is not simulated`);
 }
 
@@ -83,10 +73,11 @@ function guardNetwork() {
 }
 
 // A subprocess fails as one without permission does, so that the error reaches the program's callback.
+// The test is repeated on the native runtime if there is one.
 function guardSubprocesses() {
   const remedy = 'name the command that it starts, or replace it with a stub';
   const fail = () => {
-    report('a subprocess', remedy, false);
+    call({ op: 'refused', text: 'a subprocess', remedy, native: true, ...here().caller() });
     return -errno.EACCES;
   };
   wrap(binding('process_wrap').Process.prototype, 'spawn', (_spawn, _args, handle) => {

@@ -7,6 +7,7 @@ const { isMainThread } = require('node:worker_threads');
 const { binding, wrap } = require('./internals.cjs');
 const callers = require('./callers.cjs');
 const { state } = require('./channel.cjs');
+const cluster = require('./cluster.cjs');
 const http = require('./http.cjs');
 const lineage = require('./lineage.cjs');
 const machine = require('./machine.cjs');
@@ -72,6 +73,12 @@ function observeOutput() {
   }
 }
 
+function observeSubprocesses() {
+  for (const starter of [binding('process_wrap').Process.prototype, binding('spawn_sync')]) {
+    wrap(starter, 'spawn', (spawn, args) => onBehalfOf(callers.here(), () => spawn(...args)));
+  }
+}
+
 /** The reaction to input ends when the event loop runs its next timer or immediate. */
 function observeLoop() {
   createHook({
@@ -100,7 +107,9 @@ if (isMainThread) {
   });
   observeSockets();
   observeOutput();
+  observeSubprocesses();
   observeLoop();
   observeCrash();
+  cluster.install(() => onBehalfOf(callers.here(), () => writeSync(shim, 'message')));
   for (const part of [queues, http, lineage, callers]) part.install();
 }

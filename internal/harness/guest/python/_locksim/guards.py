@@ -41,9 +41,13 @@ def forbid(stop: Callable[[], object], target: object, *functions: str) -> None:
         setattr(target, name, lambda *_args, **_options: stop())
 
 
-_subprocess = partial(
-    refuse, "a subprocess", "name the command that it starts, or replace it with a stub"
-)
+def _subprocess() -> NoReturn:
+    """Fail, and have the test repeated on the native runtime if there is one."""
+    remedy = "name the command that it starts, or replace it with a stub"
+    channel.call("refused", text="a subprocess", remedy=remedy, native=True, **callers.take_step())
+    raise PermissionError("a subprocess is not simulated")
+
+
 _AUDIT_EVENTS: dict[Callable[[], object], str] = {
     _subprocess: "subprocess.Popen os.system os.exec os.posix_spawn os.fork os.forkpty",
     partial(refuse, "a signal to another process"): "os.kill os.killpg",

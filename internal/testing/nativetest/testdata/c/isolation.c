@@ -102,7 +102,48 @@ static void unknown_call(void) { SHOW(syscall(9999)); }
 
 static void forks(void) { SHOW(fork()); }
 
-static void runs_a_shell(void) { SHOW(system("true")); }
+static int open_port(void) {
+	int fd = socket(AF_INET, SOCK_STREAM, 0);
+	MUST(listen(fd, 1) == 0);
+	return fd;
+}
+
+static void forks_a_worker(void) {
+	int lifeline[2], master = getpid();
+	MUST(pipe(lifeline) == 0);
+	open_port();
+	SHOW(system("true"));
+	forks();
+	close(lifeline[1]);
+	SHOW(getppid() == master && getpid() != master);
+	SHOW(poll_now(lifeline[0]));
+	forks();
+	raise(SIGTERM);
+}
+
+static void forks_while_serving(void) {
+	poll_now(open_port());
+	forks();
+}
+
+static void forks_while_holding(void) {
+	puts("lock: acquire doc\nlock: acquired doc");
+	open_port();
+	forks();
+}
+
+static void runs_a_shell(void) { SHOW(system(getenv("LINE"))); }
+
+static void leaves_a_shell(void) {
+	static FILE *input;
+	input = popen(getenv("LINE"), "w");
+	MUST(input);
+}
+
+static void keeps_a_shell(void) {
+	leaves_a_shell();
+	pause();
+}
 
 static void replaces_itself(void) { SHOW(execl("/bin/true", "true", NULL)); }
 
@@ -143,4 +184,5 @@ static void changes_a_map(void) {
 MAIN(CASE(identity), CASE(clocks), CASE(handles_sigterm), CASE(aborts), CASE(calls_the_test), CASE(named_call), CASE(unknown_call),
      CASE(forks), CASE(runs_a_shell), CASE(replaces_itself), CASE(shares_a_mapping), CASE(hoards_memory), CASE(reads_the_cycle_counter),
      CASE(spins), CASE(raises_sigterm), CASE(loses_its_server), CASE(has_a_user_timeout), CASE(is_suspended),
-     CASE(leaves_signals_unhandled), CASE(unprotects_a_map), CASE(changes_a_map))
+     CASE(leaves_signals_unhandled), CASE(unprotects_a_map), CASE(changes_a_map), CASE(forks_a_worker), CASE(forks_while_serving),
+     CASE(forks_while_holding), CASE(leaves_a_shell), CASE(keeps_a_shell))
