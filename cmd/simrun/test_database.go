@@ -4,21 +4,26 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
 
 	"locksim/internal/harness"
+	"locksim/internal/harness/protocol/mongodb"
 	"locksim/internal/harness/protocol/sqldb/schemafile"
 	"locksim/internal/simulator/database"
 )
 
-// databaseFlags are the flags of simrun test that add a real database. Each product has one of its name.
+// databaseFlags are the flags of simrun test that add real databases. Each product has one of its name.
 type databaseFlags struct {
 	invariants []string
-	// database is nil until the schema has been read. That is done once, since the file may be a pipe.
-	database database.Resource
+	mongodb    bool
+	// databases is nil until the schemas have been read. That is done once, since a file may be a pipe.
+	databases []database.Resource
+	// unplaced holds the invariants that are in none of them yet.
+	unplaced []string
 	warn     func(format string, args ...any)
 	topologyFlags
 }
@@ -30,58 +35,110 @@ func (d *databaseFlags) flags(f *pflag.FlagSet) {
 		f.StringArray(name, nil, fmt.Sprintf("add a private %s server with the tables and rows of a SQL `FILE` or a folder of migrations, "+
 			"or an %s one; may be repeated", harness.Databases[name].Title, emptySchema))
 	}
+	f.BoolVar(&d.mongodb, "mongodb", false, "add a private, empty MongoDB server; --setup fills it")
 	f.StringArrayVar(&d.invariants, "invariant", nil, "with a database: a `QUERY` that must return true after each run; may be repeated")
 	d.topologyFlags.flags(f)
 }
 
-// readDatabase reads the schema and tries it on a server, if the flags ask for a database.
-func (d *databaseFlags) readDatabase(f *pflag.FlagSet) error {
+// readDatabases reads the schema of each database that the flags ask for, and tries it on a server.
+func (d *databaseFlags) readDatabases(f *pflag.FlagSet) error {
 	given := slices.DeleteFunc(databaseNames(), func(name string) bool { return !f.Changed(name) })
-	setup, err := d.topology(f, strings.Join(given, ""))
-	switch {
-	case len(given) > 1:
-		return usage("--%s: want one of them", strings.Join(given, " and --"))
-	case err != nil:
-		return err
-	case len(given) == 0 && len(d.invariants) > 0:
-		return usage("--invariant: want a schema file too, such as --postgres schema.sql or --mysql schema.sql")
-	case len(given) == 0:
-		return nil
-	case slices.ContainsFunc(d.invariants, func(query string) bool { return strings.TrimSpace(query) == "" }):
-		return usage("--invariant: want a query, such as 'SELECT min(balance) >= 0 FROM accounts'")
+	if d.mongodb && d.sqlFailover && len(given) == 0 {
+		return usage("--sql-failover: want it with --postgres or --mysql; a failover of MongoDB cannot be tested")
 	}
-	name, files := given[0], f.Lookup(given[0]).Value.(pflag.SliceValue).GetSlice()
-	if slices.Contains(files, "") {
-		return usage("--%s: want a schema file, such as --%[1]s schema.sql", name)
-	}
-	reader := schemafile.Reader{Decode: harness.Databases[name].Decode}
-	reader.Skipped = func(path, why string) { d.warn("%s is left out: %s", path, why) }
-	schema, err := reader.Read(slices.DeleteFunc(slices.Clone(files), isEmptySchema))
+	topology, err := d.topology(f, given)
 	if err != nil {
-		return usage("--%s: %v", name, err)
+		return err
 	}
-	tablesComeLater := schema == "" || f.Changed("setup")
-	setup.Schema, setup.Invariants = schema, d.invariants
-	if err := d.use(name, setup, tablesComeLater); err != nil {
-		if len(files) > 1 { // The error names the file.
-			return usage("--%s: %v", name, err)
+	invariants, err := d.sortInvariants(given)
+	if err != nil {
+		return err
+	}
+	var databases []database.Resource
+	for _, name := range given {
+		setup := topology
+		setup.Invariants = invariants[name]
+		if name != database.PostgresName {
+			setup.Pooler = ""
 		}
-		return usage("--%s %s: %v", name, files[0], err)
+		db, err := d.readSQL(f, name, setup)
+		if err != nil {
+			return err
+		}
+		databases = append(databases, db)
 	}
+	// The test places them after its set-up, but bad usage is best told now.
+	if !slices.ContainsFunc(databases, func(db database.Resource) bool { return tablesComeLater(f, db.Setup()) }) {
+		if _, err := harness.PlaceInvariants(databases, invariants[""]); err != nil {
+			return usage("%v", err)
+		}
+	}
+	if d.mongodb {
+		if err := mongodb.Product.Check(database.Setup{}); err != nil {
+			return usage("--mongodb: %v", err)
+		}
+		databases = append(databases, database.MongoDB{})
+	}
+	d.databases, d.unplaced = databases, invariants[""]
 	return nil
 }
 
-// use chooses a database, if that can be started. An invariant on tables that come later is first tried in a run.
-func (d *databaseFlags) use(name string, setup database.Setup, tablesComeLater bool) error {
-	product, checked := harness.Databases[name], setup
-	if tablesComeLater {
+// invariantServer matches the server before a query. No query begins with a word and a colon.
+var invariantServer = regexp.MustCompile(`^\s*(\w+):\s*`)
+
+// sortInvariants returns the queries for each of the given SQL databases, and under "" those that could be for either.
+func (d *databaseFlags) sortInvariants(given []string) (map[string][]string, error) {
+	sorted := map[string][]string{}
+	for _, query := range d.invariants {
+		server := ""
+		if match := invariantServer.FindStringSubmatch(query); match != nil {
+			server, query = match[1], query[len(match[0]):]
+		} else if len(given) == 1 {
+			server = given[0]
+		}
+		switch {
+		case server == database.MongoDBName, len(given) == 0 && d.mongodb:
+			return nil, usage("--invariant is a SQL query: for MongoDB, want a program that checks the data, as in --check check.js")
+		case len(given) == 0:
+			return nil, usage("--invariant: want a schema file too, such as --postgres schema.sql or --mysql schema.sql")
+		case server != "" && !slices.Contains(given, server):
+			return nil, usage("--invariant: the test has no database %q: want %s", server, strings.Join(given, " or "))
+		case strings.TrimSpace(query) == "":
+			return nil, usage("--invariant: want a query, such as 'SELECT min(balance) >= 0 FROM accounts'")
+		}
+		sorted[server] = append(sorted[server], query)
+	}
+	return sorted, nil
+}
+
+// readSQL returns a SQL database with the schema that its flag names, if that can be started.
+func (d *databaseFlags) readSQL(f *pflag.FlagSet, name string, setup database.Setup) (db database.Resource, err error) {
+	product, files := harness.Databases[name], f.Lookup(name).Value.(pflag.SliceValue).GetSlice()
+	if slices.Contains(files, "") {
+		return nil, usage("--%s: want a schema file, such as --%[1]s schema.sql", name)
+	}
+	reader := schemafile.Reader{Decode: product.Decode}
+	reader.Skipped = func(path, why string) { d.warn("%s is left out: %s", path, why) }
+	setup.Schema, err = reader.Read(slices.DeleteFunc(slices.Clone(files), isEmptySchema))
+	if err != nil {
+		return nil, usage("--%s: %v", name, err)
+	}
+	checked := setup
+	if tablesComeLater(f, setup) { // An invariant on them is first tried in a run.
 		checked.Invariants = nil
 	}
-	err := product.Check(checked)
-	if err == nil {
-		d.database = product.Resource(setup)
+	switch err := product.Check(checked); {
+	case err == nil:
+		return product.Resource(setup), nil
+	case len(files) > 1: // The error names the file.
+		return nil, usage("--%s: %v", name, err)
+	default:
+		return nil, usage("--%s %s: %v", name, files[0], err)
 	}
-	return err
+}
+
+func tablesComeLater(f *pflag.FlagSet, setup database.Setup) bool {
+	return setup.Schema == "" || f.Changed("setup")
 }
 
 // emptySchema stands for a schema file without any statement.

@@ -27,7 +27,6 @@ type serverFlags struct {
 	single                    redis.SetNX
 	cluster, kubernetes, etcd bool
 	zookeeper, consul         bool
-	mongodb                   bool
 	store                     resource.Store
 	redisVersion              string
 	databaseFlags
@@ -47,7 +46,6 @@ func (s *serverFlags) flags(f *pflag.FlagSet) {
 	f.BoolVar(&s.etcd, "etcd", false, "serve a three-node etcd instead of Redis")
 	f.BoolVar(&s.zookeeper, "zookeeper", false, "serve a three-node ZooKeeper beside Redis")
 	f.BoolVar(&s.consul, "consul", false, "serve a three-node Consul beside Redis")
-	f.BoolVar(&s.mongodb, "mongodb", false, "add a private, empty MongoDB server; --setup fills it")
 	for _, o := range option.Flags(&s.store) {
 		if o.Name == "check" {
 			f.Var(&setting{&s.store, o}, "store", "what the HTTP server checks on each write")
@@ -58,16 +56,12 @@ func (s *serverFlags) flags(f *pflag.FlagSet) {
 
 func (s *serverFlags) deployment() (harness.Deployment, error) {
 	system, err := s.system()
-	switch {
-	case err != nil || s.database != nil:
-	case s.mongodb:
-		err = s.useMongoDB()
-	default:
-		err = s.readDatabase(s.set)
+	if err == nil && s.databases == nil {
+		err = s.readDatabases(s.set)
 	}
 	return harness.Deployment{
-		System: system, Cluster: s.cluster, RedisVersion: s.redisVersion, StoreCheck: s.store.Check, Database: s.database,
-		Ensemble: s.ensemble(),
+		System: system, Cluster: s.cluster, RedisVersion: s.redisVersion, StoreCheck: s.store.Check,
+		Ensemble: s.ensemble(), Databases: s.databases, Invariants: s.unplaced,
 	}, err
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -27,8 +28,8 @@ func (t *topologyFlags) flags(f *pflag.FlagSet) {
 	f.BoolVar(&t.sqlFailover, "sql-failover", false, "with a database: fail over to a standby that lacks the commits of the last --lag (1s)")
 }
 
-// topology returns the part of the setup that the flags describe. Product is the database's flag, or "".
-func (t *topologyFlags) topology(f *pflag.FlagSet, product string) (setup database.Setup, err error) {
+// topology returns the part of the setup that the flags describe. Products holds the SQL databases of the test.
+func (t *topologyFlags) topology(f *pflag.FlagSet, products []string) (setup database.Setup, err error) {
 	setup = database.Setup{Pooler: t.pooler, Standby: t.sqlFailover}
 	if t.sqlFailover {
 		setup.Lag = defaultSQLLag
@@ -43,9 +44,9 @@ func (t *topologyFlags) topology(f *pflag.FlagSet, product string) (setup databa
 	switch {
 	case f.Changed("pooler") && t.pooler != database.TransactionMode:
 		err = usage("--pooler %q: want %s; for session mode, leave the flag out", t.pooler, database.TransactionMode)
-	case t.pooler != "" && product != database.PostgresName:
+	case t.pooler != "" && !slices.Contains(products, database.PostgresName):
 		err = usage("--pooler: want it with PostgreSQL, such as --postgres schema.sql")
-	case t.sqlFailover && product == "":
+	case t.sqlFailover && len(products) == 0:
 		err = usage("--sql-failover: want a database too, such as --postgres schema.sql or --mysql schema.sql")
 	}
 	return setup, err

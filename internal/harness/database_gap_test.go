@@ -11,9 +11,9 @@ import (
 )
 
 func TestFailoverOfADatabaseIsNotTestedWithoutAStandby(t *testing.T) {
-	without := harness.Deployment{Database: database.MySQL{}}.Target(process.Program{}).Gaps[0]
+	without := harness.Deployment{Databases: []database.Resource{database.MySQL{}}}.Target(process.Program{}).Gaps[0]
 	require.Contains(t, without.What, "failover")
 	require.Contains(t, without.Reason, "--sql-failover")
-	with := harness.Deployment{Database: database.MySQL{Standby: true}}.Target(process.Program{}).Gaps[0]
+	with := harness.Deployment{Databases: []database.Resource{database.MySQL{Standby: true}}}.Target(process.Program{}).Gaps[0]
 	require.Equal(t, "MySQL crash recovery", with.What)
 }

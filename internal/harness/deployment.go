@@ -47,11 +47,13 @@ type Deployment struct {
 	StoreCheck resource.Check
 	// Ensemble is a coordination service beside the system, or nil.
 	Ensemble models.Resource
-	// Database is a real database beside the system, or nil.
-	Database database.Resource
+	// Databases holds the real databases beside the system, at most one of each product.
+	Databases []database.Resource
+	// Invariants holds those that have yet to find their database, because its tables come later. See [PlaceInvariants].
+	Invariants []string
 }
 
-// Databases holds the real databases by name.
+// Databases holds the SQL databases by name.
 var Databases = map[string]*sqldb.Product{database.PostgresName: postgres.Product, database.MySQLName: mysql.Product}
 
 // Target returns the target that runs a program in the deployment.
@@ -73,10 +75,10 @@ func (d Deployment) Target(program process.Program) runner.Target {
 	if d.Ensemble != nil {
 		target.Resources = append(target.Resources, d.Ensemble)
 	}
-	if d.Database != nil {
-		target.Resources = append(target.Resources, d.Database)
-		target.Gaps = append(target.Gaps, databaseGap(d.Database))
-		if d.Database.Name() == database.PostgresName {
+	for _, db := range d.Databases {
+		target.Resources = append(target.Resources, db)
+		target.Gaps = append(target.Gaps, databaseGap(db))
+		if db.Name() == database.PostgresName {
 			target.OtherURL = postgres.LongURL
 		}
 	}

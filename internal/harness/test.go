@@ -63,7 +63,7 @@ func (t *Test) Prepared(ctx context.Context, options explore.Options) runner.Tar
 		if _, single := t.System.(redis.SetNX); single {
 			target.FailoverHint = " (use --replicas 1)"
 		}
-		t.prepared = new(explore.Prepare(ctx, target.KeepingSetUp(t.abandoned), options))
+		t.prepared = new(withInvariants(explore.Prepare(ctx, target.KeepingSetUp(t.abandoned), options), t.Invariants))
 	}
 	return *t.prepared
 }
@@ -117,9 +117,10 @@ func (t *Test) loadNatively(ctx context.Context, program *process.Program) error
 	return err
 }
 
-// addDatabase adds an empty database that the program needs, and reports whether it has.
+// addDatabase adds an empty database that the program needs, and reports whether it has. It adds no second one,
+// which would rename the keys of the first and might take DATABASE_URL from it.
 func (t *Test) addDatabase(wanted string) bool {
-	if wanted == "" || t.Database != nil {
+	if wanted == "" || len(t.Databases) > 0 {
 		return false
 	}
 	product := Databases[wanted]
@@ -127,7 +128,7 @@ func (t *Test) addDatabase(wanted string) bool {
 		t.tell("%s needs --%s, but %v", t.Program.Path, wanted, err)
 		return false
 	}
-	t.Database = product.Resource(database.Setup{})
+	t.Databases = []database.Resource{product.Resource(database.Setup{})}
 	t.tell("%s needs a database, so it is tested with --%s empty; name a schema file unless it or --setup creates the tables",
 		t.Program.Path, wanted)
 	return true

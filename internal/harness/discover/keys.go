@@ -80,9 +80,12 @@ func (d *discovery) classifyKeys(r *runner.Run) {
 	}
 }
 
-// reachSameKind reports whether two requests go to the same kind of server: the system, a database or a consensus group.
+// reachSameKind reports whether two requests go to the same kind of server: the system, one database or a consensus group.
 func reachSameKind(t *runner.Target, a, b *evidence.Request) bool {
-	return t.IsResource(a.Server) == t.IsResource(b.Server) && a.ToConsensusGroup() == b.ToConsensusGroup()
+	if t.IsResource(a.Server) || t.IsResource(b.Server) {
+		return a.Server == b.Server
+	}
+	return a.ToConsensusGroup() == b.ToConsensusGroup()
 }
 
 func (d *discovery) addLockKey(c *evidence.Claim) {

@@ -5,8 +5,6 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/runner"
-	"locksim/internal/simulator/database"
-	"locksim/models"
 )
 
 // A program may take no lock, and leave concurrency to transactions, optimistic retries or unique
@@ -47,8 +45,8 @@ func (d *discovery) discoverLockFree(solo *runner.Run) bool {
 	}
 	d.report.AddGap(runner.Gap{What: "mutual exclusion, recovery, and several faults together",
 		Reason: "no key acts as a lock, so only the data and the effects are checked, under single faults"})
-	blind := solo.Unjudged(withoutLogins(&d.Target, solo, d.Contenders[0]))
-	if blind != nil && len(d.Checks) == 0 && !slices.ContainsFunc(d.Resources, hasInvariants) {
+	blind := solo.Unjudged(d.beyondInvariants(withoutLogins(&d.Target, solo, d.Contenders[0])))
+	if blind != nil && len(d.Checks) == 0 {
 		d.report.AddGap(runner.Gap{What: "writes without a read", Blocking: true, Output: []string{blind.Text},
 			Reason: "no lock was recognized, so no outcome could be wrong; name the lock with --lock, " +
 				"say what is right with --once, --invariant or --check, or exempt them with --ignore-data"})
@@ -65,7 +63,19 @@ func (d *discovery) discoverLockFree(solo *runner.Run) bool {
 
 func (d *discovery) isDeclaredOnce(write evidence.Effect) bool { return d.Once.MatchData(write.Key) }
 
-func hasInvariants(r models.Resource) bool {
-	db, ok := r.(database.Resource)
-	return ok && len(db.Setup().Invariants) > 0
+// beyondInvariants returns the part of a log that the user's invariants leave open. They speak for the whole program,
+// except for a database that has none.
+func (d *discovery) beyondInvariants(log *evidence.Log) *evidence.Log {
+	var unchecked []string
+	for _, db := range d.Databases() {
+		if len(db.Setup().Invariants) == 0 {
+			unchecked = append(unchecked, db.Name())
+		}
+	}
+	if len(unchecked) == len(d.Databases()) {
+		return log
+	}
+	rest := *log
+	rest.Requests = slices.DeleteFunc(slices.Clone(log.Requests), func(q *evidence.Request) bool { return !slices.Contains(unchecked, q.Server) })
+	return &rest
 }

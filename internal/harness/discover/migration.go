@@ -22,15 +22,8 @@ const (
 // so the likeliest way comes first.
 func (d *discovery) adoptOwnSchema() {
 	m := migration{solo: runner.Case{Starts: []time.Duration{0}, Horizon: d.Program.After + startUp}}
-	simulate := func(t runner.Target) *runner.Run { return d.Simulate(&t, m.solo, runner.MaxEvents/10) }
-	if strings.TrimSpace(d.Database().Setup().Schema) == "" {
-		m.first = d.withEitherURL(&d.Program, func() *runner.Run { return simulate(d.Building()) })
-	} else {
-		d.withEitherURL(&d.Program, func() *runner.Run { return simulate(d.Target) })
-		if !d.built().Refused && !d.built().Wipes {
-			return
-		}
-		m.first = simulate(d.Building())
+	if !d.observeMigration(&m) {
+		return
 	}
 	m.statements, m.checkpoints = statementsOf(m.first, d.built()), d.built().Checkpoints
 	m.rebuild = findRebuild(m.first, m.statements)
@@ -42,9 +35,35 @@ func (d *discovery) adoptOwnSchema() {
 	}
 }
 
+// observeMigration makes the first run of a migration, and reports whether there is one. Only the databases that the program
+// migrates may change in it: the others stay observed, so that work on them is not taken for a part of the migration.
+func (d *discovery) observeMigration(m *migration) bool {
+	for _, db := range d.Databases() {
+		if strings.TrimSpace(db.Setup().Schema) == "" {
+			m.servers = append(m.servers, db.Name())
+		}
+	}
+	simulate := func() *runner.Run { return d.Simulate(new(d.building(m.servers)), m.solo, runner.MaxEvents/10) }
+	m.first = d.withEitherURL(&d.Program, simulate)
+	for range d.Databases() { // A program that one database has refused may not have come to the next.
+		migrated := d.migrated()
+		if len(migrated) == 0 {
+			return false
+		}
+		if slices.Equal(migrated, m.servers) {
+			break
+		}
+		m.servers = migrated
+		m.first = simulate()
+	}
+	return true
+}
+
 // migration is what the runs have shown of a program that changes its schema.
 type migration struct {
 	solo runner.Case
+	// servers holds the databases whose schemas it changes.
+	servers []string
 	// first is the run in which it could. The next three fields are about that.
 	first       *runner.Run
 	statements  []statement
@@ -55,12 +74,12 @@ type migration struct {
 	over    time.Duration
 }
 
-// restartAt returns the target that begins with the database of the first run at some time, and whether the program
+// restartAt returns the target that begins with the databases of the first run at some time, and whether the program
 // then changes no schema, and does all that the first run went on to do.
-func (d *discovery) restartAt(m *migration, over time.Duration, playedBack string) (runner.Target, bool) {
-	building := d.Building()
+func (d *discovery) restartAt(m *migration, over time.Duration, playedBack rebuild) (runner.Target, bool) {
+	building := d.building(m.servers)
 	d.Simulate(&building, runner.Case{Starts: m.solo.Starts, Horizon: over + runner.Hop/2}, runner.MaxEvents/10)
-	built := d.WithSchema(d.built().Schema).WithDatabase(func(s *database.Setup) { s.StartUp = playedBack })
+	built := d.withBuiltSchemas().WithDatabases(func(server string, s *database.Setup) { s.StartUp = playedBack.script(server) })
 	m.over, m.restart = over, d.Simulate(&built, m.solo, runner.MaxEvents/10)
 	return built, m.restart.Err == nil && len(m.restart.Unsupported) == 0 && covers(m.restart, m.first, over)
 }
@@ -74,7 +93,7 @@ func (d *discovery) adoptMigration(m migration) bool {
 		ends = append([]time.Duration{m.end()}, earlier...)
 	}
 	for _, end := range ends {
-		migrated, works := d.restartAt(&m, end, "")
+		migrated, works := d.restartAt(&m, end, rebuild{})
 		if works {
 			d.Target = migrated
 			d.Gaps = append(slices.Clip(d.Gaps), d.migrationGap(m, runner.Gap{What: "concurrent migrations",
@@ -96,7 +115,7 @@ func (d *discovery) adoptRebuild(m migration) bool {
 	if len(m.startUp) == 0 || onlyTruncates && len(m.first.Exchanges) == 0 && !m.has(database.Insert) {
 		return false
 	}
-	rebuilt, works := d.restartAt(&m, m.end(), m.script())
+	rebuilt, works := d.restartAt(&m, m.end(), m.rebuild)
 	gap := d.migrationGap(m, runner.Gap{What: "a start or stop beside other copies",
 		Reason: "the program rebuilds or empties its tables whenever it starts, which would wipe the others' data. " +
 			"Every run begins with the result, and those statements are answered but not executed"})
@@ -120,17 +139,17 @@ func sends(r *runner.Run, shape string) bool {
 
 // migrationGap says what goes untested: the usual, or else more than a migration, which rules out a pass.
 func (d *discovery) migrationGap(m migration, usual runner.Gap) runner.Gap {
-	server := d.Database().Name()
+	isElsewhere := func(q *evidence.Request) bool { return !slices.Contains(m.servers, q.Server) && q.Sent.At < m.over }
 	firstChange := m.over
 	if i := slices.IndexFunc(m.statements, statement.changesSchema); i >= 0 {
 		firstChange = m.statements[i].request.Sent.At
 	}
 	changesRows := func(s statement) bool { return s.changesRows() && s.request.Sent.At < firstChange && !s.request.Failed }
 	actsElsewhere := func(q *evidence.Request) bool {
-		return q.Server != server && q.Sent.At < m.over && q.Has(evidence.Write) && !sends(m.restart, q.Shape)
+		return isElsewhere(q) && q.Has(evidence.Write) && !sends(m.restart, q.Shape)
 	}
 	locksElsewhere := func(q *evidence.Request) bool {
-		return q.Server != server && q.Sent.At < m.over && slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool {
+		return isElsewhere(q) && slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool {
 			return e.Kind == evidence.Grant && e.Claim.Conditional && !(e.Claim.Ended.Happened() && e.Claim.Ended.At < firstChange)
 		})
 	}

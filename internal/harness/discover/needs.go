@@ -195,7 +195,7 @@ func (d *discovery) cannotWork(solo *runner.Run) bool {
 	if solo.Err != nil {
 		return false
 	}
-	lacksDatabase := solo.WantedServer != "" && d.Database() == nil
+	lacksDatabase := solo.WantedServer != "" && len(d.Databases()) == 0
 	blamed := failure(solo) != "" && slices.ContainsFunc(solo.OwnMisses(), func(m *evidence.Miss) bool {
 		return m.Kind == guest.Store && !d.exempts(m.Need) && isBlamed(m, solo.Processes[0]) && solo.Processes[0].Exit.Crashed
 	})

@@ -139,15 +139,18 @@ func (b rebuild) wipes() bool {
 		(b.startUp[first].Kind == database.Drop || b.has(database.Truncate))
 }
 
-// script returns the statements to play back.
-func (b rebuild) script() string {
+// script returns the statements that a server plays back.
+func (b rebuild) script(server string) string {
 	var played []*database.Statement
 	for _, s := range b.startUp {
-		if s.Kind != database.Plain && s.Kind != database.Lock {
+		if s.request.Server == server && s.Kind != database.Plain && s.Kind != database.Lock {
 			played = append(played, s.Statement)
 		}
 	}
 	for _, s := range b.teardown {
+		if s.request.Server != server {
+			continue
+		}
 		atExit := *s.Statement
 		atExit.AtExit = true
 		played = append(played, &atExit)

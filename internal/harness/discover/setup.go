@@ -15,17 +15,17 @@ import (
 	"locksim/internal/simulator/database"
 )
 
-// withEitherURL simulates a program, and once more with [Target.OtherURL] if it has not reached the database.
+// withEitherURL simulates a program, and once more with [Target.OtherURL] if it has not reached PostgreSQL.
 // The program keeps that setting if it helps, or cannot do harm. The user's own comes later, and wins.
 func (d *discovery) withEitherURL(program *process.Program, simulate func() *runner.Run) *runner.Run {
 	first := simulate()
-	if d.OtherURL == "" || first.Err != nil || d.reachesDatabase(first) {
+	if d.OtherURL == "" || first.Err != nil || reachesPostgres(first) {
 		return first
 	}
 	own := program.Env
 	program.Env = slices.Concat([]string{d.OtherURL}, own)
 	second := simulate()
-	if d.reachesDatabase(second) || exitsWithError(first) {
+	if reachesPostgres(second) || exitsWithError(first) {
 		return second
 	}
 	if program.Env = own; second.Err != nil || exitsWithError(second) {
@@ -38,8 +38,8 @@ func exitsWithError(r *runner.Run) bool {
 	return slices.ContainsFunc(slices.Concat(r.Setup, r.Processes), func(p *evidence.Process) bool { return p.Exit.Code != 0 })
 }
 
-func (d *discovery) reachesDatabase(r *runner.Run) bool {
-	toDatabase := func(q *evidence.Request) bool { return q.Server == d.Database().Name() }
+func reachesPostgres(r *runner.Run) bool {
+	toDatabase := func(q *evidence.Request) bool { return q.Server == database.PostgresName }
 	return slices.ContainsFunc(r.Requests, toDatabase) || slices.ContainsFunc(r.SetupRequests, toDatabase)
 }
 
@@ -78,7 +78,7 @@ func (d *discovery) prepare(setups []process.Program) {
 		}
 		d.SetUp = runner.SetUp{Finished: d.SetUp.Finished + 1, Playbacks: d.Setup, Resources: d.Resources, Gaps: d.Gaps, End: d.Program.After}
 	}
-	if d.Database() != nil {
+	if len(d.Databases()) > 0 {
 		d.enter(Starting)
 		d.assumeRequestTrigger()
 		d.whileRivalBoots(func() { d.adoptOwnSchema() })
@@ -89,7 +89,7 @@ func (d *discovery) prepare(setups []process.Program) {
 func (d *discovery) runSetup(setup process.Program) *runner.SetUpFailure {
 	setup.After, setup.Idle = d.Program.After, setupIdle
 	r := d.withEitherURL(&setup, func() *runner.Run {
-		building := d.Building()
+		building := d.WithDatabases(func(_ string, s *database.Setup) { s.Building = true })
 		building.Setup = append(slices.Clip(d.Setup), setup)
 		return d.Simulate(&building, runner.Case{Horizon: setup.After + firstLook}, runner.MaxEvents)
 	})
@@ -107,7 +107,7 @@ func (d *discovery) runSetup(setup process.Program) *runner.SetUpFailure {
 	if playback, needed := process.Playback(d.World(), r.Setup[len(d.Setup)]); needed {
 		d.Setup = append(d.Setup, playback)
 	}
-	d.Target = d.WithSchema(d.built().Schema)
+	d.Target = d.withBuiltSchemas()
 	d.Program.After = end.Truncate(time.Second) + time.Second + settling
 	return nil
 }
@@ -148,14 +148,4 @@ func setupFailsFor(r *runner.Run, m *evidence.Miss, p *evidence.Process) bool {
 	}
 	return !slices.ContainsFunc(r.SetupRequests, func(q *evidence.Request) bool { return m.Before(q.Sent) }) && m.Kind == guest.Tool ||
 		len(r.SetupRequests) == 0
-}
-
-// built returns what the worker's last run has done to the schema.
-func (d *discovery) built() (b database.Built) {
-	if db := d.Database(); db != nil && d.ctx.Err() == nil {
-		if server := database.Find(d.World(), db.Name()); server != nil {
-			b = server.Built
-		}
-	}
-	return b
 }

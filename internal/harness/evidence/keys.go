@@ -18,12 +18,21 @@ func Family(key string) string {
 	return variablePart.ReplaceAllLiteralString(key, "#")
 }
 
+// OnServer returns the name of a table in a run with several databases, whose tables may have equal names.
+func OnServer(table, server string) string { return table + "@" + server }
+
+var tableOnServer = regexp.MustCompile(`^([^/]+)@(?:postgres|mysql|mongodb)(/|$)`)
+
 // Patterns selects keys. In a pattern "*" matches any text, and a result of
-// [Family] matches all keys of that family.
+// [Family] matches all keys of that family. A table without the server that [OnServer] adds stands for that of any server.
 type Patterns []string
 
 // Match reports whether any pattern matches the whole key.
 func (p Patterns) Match(key string) bool {
+	return p.matchExactly(key) || len(p) > 0 && strings.Contains(key, "@") && p.matchExactly(tableOnServer.ReplaceAllString(key, "$1$2"))
+}
+
+func (p Patterns) matchExactly(key string) bool {
 	return slices.ContainsFunc(p, func(pattern string) bool {
 		fixed, _, isFamily := strings.Cut(pattern, "#")
 		return glob(pattern, key) || isFamily && strings.HasPrefix(key, fixed) && pattern == Family(key)

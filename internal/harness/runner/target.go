@@ -36,7 +36,7 @@ type Target struct {
 	OtherTraffic bool
 	// FailoverHint is added to the reason why failover was not tested.
 	FailoverHint string
-	// OtherURL sets the database's URL in the spelling that some clients insist on, or is "".
+	// OtherURL sets PostgreSQL's URL in the spelling that some clients insist on, or is "".
 	OtherURL string
 	// Once matches the effects that must happen at most once without faults.
 	Once evidence.Patterns
@@ -104,35 +104,25 @@ type SetUpFailure struct {
 	WantedServer string
 }
 
-// Database returns the target's real database, or nil.
-func (t *Target) Database() database.Resource {
+// Databases returns the target's real databases.
+func (t *Target) Databases() (all []database.Resource) {
 	for _, r := range t.Resources {
 		if db, ok := r.(database.Resource); ok {
-			return db
+			all = append(all, db)
 		}
 	}
-	return nil
+	return all
 }
 
-func (t Target) WithDatabase(change func(*database.Setup)) Target {
-	if db := t.Database(); db != nil {
-		setup := db.Setup()
-		change(&setup)
-		t.Resources = slices.Clone(t.Resources)
-		t.Resources[slices.IndexFunc(t.Resources, func(r models.Resource) bool { return r.Name() == db.Name() })] = db.With(setup)
+// WithDatabases returns the target with a change to the setup of each database.
+func (t Target) WithDatabases(change func(server string, setup *database.Setup)) Target {
+	t.Resources = slices.Clone(t.Resources)
+	for i, r := range t.Resources {
+		if db, ok := r.(database.Resource); ok {
+			setup := db.Setup()
+			change(db.Name(), &setup)
+			t.Resources[i] = db.With(setup)
+		}
 	}
 	return t
-}
-
-// Building returns the target with a database whose schema may change.
-func (t Target) Building() Target {
-	return t.WithDatabase(func(s *database.Setup) { s.Building = true })
-}
-
-// WithSchema returns the target with another schema, unless that is empty.
-func (t Target) WithSchema(schema string) Target {
-	if schema == "" {
-		return t
-	}
-	return t.WithDatabase(func(s *database.Setup) { s.Schema = schema })
 }

@@ -68,6 +68,16 @@ func Find(w *sim.World, name string) *Server {
 	return s
 }
 
+// Count returns the number of databases in the current run.
+func Count(w *sim.World) (n int) {
+	for _, kind := range Kinds() {
+		if Find(w, kind.Name) != nil {
+			n++
+		}
+	}
+	return n
+}
+
 // Serve implements [sim.Handler]. It refuses the reads and writes of scripts.
 func (s *Server) Serve(_ *sim.Server, r sim.Request) {
 	if s.Engine == nil || !s.Engine.Serve(r) {

@@ -42,7 +42,7 @@ const schema = `{"insert": "c", "$db": "shop", "documents": [{"_id": 1, "n": 0, 
 
 // targetOf runs a program in this process, so that the tests share their servers.
 func targetOf(program process.Program, schema string) runner.Target {
-	return harness.Deployment{System: redis.SetNX{}, Database: database.MongoDB{Schema: schema}}.Target(program)
+	return harness.Deployment{System: redis.SetNX{}, Databases: []database.Resource{database.MongoDB{Schema: schema}}}.Target(program)
 }
 
 func test(t *testing.T, target runner.Target, options explore.Options) testreport.Result {

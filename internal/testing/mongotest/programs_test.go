@@ -107,9 +107,9 @@ func TestUsage(t *testing.T) {
 	t.Setenv("LOCKSIM_MONGODB", t.TempDir())
 	for flags, want := range map[string]string{
 		"":                       "micromamba create -p /opt/mongodb -c conda-forge mongodb",
-		"--mysql empty":          "--mongodb and --mysql: want one of them",
 		"--invariant 'SELECT 1'": "--check",
-		"--sql-failover":         "a failover of MongoDB cannot be tested",
+		"--mysql empty --invariant 'postgres: SELECT 1'": `the test has no database "postgres": want mysql`,
+		"--sql-failover": "a failover of MongoDB cannot be tested",
 	} {
 		code, _, stderr := simruntest.Run(t, "leases.py --mongodb "+flags)
 		require.Equal(t, simruntest.BadUsage, code)

@@ -30,7 +30,7 @@ const failoverSchema = `CREATE TABLE kinds (id int AUTO_INCREMENT PRIMARY KEY, b
 
 func withStandby(lag time.Duration, main func(*guesttest.Process)) runner.Target {
 	db := database.MySQL{Schema: failoverSchema, Standby: true, Lag: lag}
-	return harness.Deployment{System: redis.SetNX{}, Database: db}.Target(process.Program{Path: "program", Runtime: guesttest.Program(main)})
+	return harness.Deployment{System: redis.SetNX{}, Databases: []database.Resource{db}}.Target(process.Program{Path: "program", Runtime: guesttest.Program(main)})
 }
 
 func TestFailoverLosesExactlyTheCommitsOfTheLag(t *testing.T) {

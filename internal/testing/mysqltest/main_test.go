@@ -46,7 +46,7 @@ func read(t testing.TB, path string) string {
 
 // targetOf runs a program in this process, so that the tests share their servers.
 func targetOf(t testing.TB, program process.Program, schema string) runner.Target {
-	return harness.Deployment{System: redis.SetNX{}, Database: database.MySQL{Schema: read(t, schema)}}.Target(program)
+	return harness.Deployment{System: redis.SetNX{}, Databases: []database.Resource{database.MySQL{Schema: read(t, schema)}}}.Target(program)
 }
 
 func load(t testing.TB, path string, options process.Options) process.Program {

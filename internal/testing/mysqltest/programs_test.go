@@ -97,7 +97,7 @@ func TestRedisLockAroundMySQLData(t *testing.T) {
 	db := database.MySQL{Schema: read(t, "testdata/schema.sql"), Invariants: []string{"SELECT min(balance) BETWEEN 98 AND 100 FROM accounts"}}
 	testScript := func(name, budget string) testreport.Result {
 		program := load(t, "testdata/mysql-data/"+name, process.Options{})
-		return test(t, harness.Deployment{System: redis.SetNX{}, Database: db}.Target(program), "pauses", budget)
+		return test(t, harness.Deployment{System: redis.SetNX{}, Databases: []database.Resource{db}}.Target(program), "pauses", budget)
 	}
 	r := testScript("buggy.js", paused)
 	simruntest.RequireFinding(t, r, "releases-foreign-lock", "redis.del(key)")

@@ -89,7 +89,7 @@ func TestRunThatSkipsIDsMayKeepTheFirst(t *testing.T) {
 		db.try("INSERT INTO n VALUES ()")
 		p.Log(db.try("SELECT LAST_INSERT_ID()"))
 	})}
-	target := harness.Deployment{System: redis.SetNX{}, Database: database.MySQL{Schema: "CREATE TABLE n (id serial)"}}.Target(job)
+	target := harness.Deployment{System: redis.SetNX{}, Databases: []database.Resource{database.MySQL{Schema: "CREATE TABLE n (id serial)"}}}.Target(job)
 	for want, c := range map[string]runner.Case{"101 202": {SkipsIDs: true}, "1 102": {SkipsIDs: true, KeepsFirstID: true}, "1 2": {}} {
 		c.Starts = []time.Duration{0, time.Second}
 		_, log := simulate(t, target, c, 0)
@@ -167,7 +167,7 @@ func TestPurgeDoesNotBlockTheSchemaOrItsRestoration(t *testing.T) {
 	program := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
 		p.Log(connect(p).try("DELETE FROM n WHERE id <= 5"))
 	})}
-	target := harness.Deployment{System: redis.SetNX{}, Database: database.MySQL{Schema: schema + churn}}.Target(program)
+	target := harness.Deployment{System: redis.SetNX{}, Databases: []database.Resource{database.MySQL{Schema: schema + churn}}}.Target(program)
 	for range 3 {
 		_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0}}, 0)
 		require.Equal(t, []string{"5"}, log.Processes[0].Output)
@@ -177,7 +177,7 @@ func TestPurgeDoesNotBlockTheSchemaOrItsRestoration(t *testing.T) {
 // onSchema runs one client on a schema of its own.
 func onSchema(t *testing.T, schema string, program func(*session)) *evidence.Log {
 	job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) { program(connect(p)) })}
-	target := harness.Deployment{System: redis.SetNX{}, Database: database.MySQL{Schema: schema}}.Target(job)
+	target := harness.Deployment{System: redis.SetNX{}, Databases: []database.Resource{database.MySQL{Schema: schema}}}.Target(job)
 	_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0}}, 0)
 	return log
 }

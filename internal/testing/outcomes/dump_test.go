@@ -32,7 +32,7 @@ func TestChangesAddUpToWhatPostgreSQLHolds(t *testing.T) {
 	defer runs.Close()
 	for seed := 1; seed <= 5; seed++ {
 		program.Args = []string{strconv.Itoa(seed)}
-		target := harness.Deployment{System: redis.SetNX{}, Database: db}.Target(program)
+		target := harness.Deployment{System: redis.SetNX{}, Databases: []database.Resource{db}}.Target(program)
 		target.Baseline = &judge.Baseline{}
 		r := runs.Simulate(&target, runner.Case{Starts: []time.Duration{0}, Horizon: time.Minute}, runner.MaxEvents)
 		require.NoError(t, r.Err)

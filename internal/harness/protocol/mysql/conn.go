@@ -12,6 +12,7 @@ import (
 	"locksim/internal/harness/protocol/mysql/dialect"
 	"locksim/internal/harness/protocol/mysql/wire"
 	"locksim/internal/harness/protocol/sqldb"
+	"locksim/internal/simulator/database"
 	"locksim/sim"
 )
 
@@ -25,11 +26,16 @@ func (Protocol) Env(w *sim.World) []string {
 		return nil
 	}
 	address, name := machine+":"+port, s.Instance().(*instance).home
-	return []string{
-		"DATABASE_URL=mysql://" + user + ":" + user + "@" + address + "/" + name,
-		"MYSQL_DSN=" + user + ":" + user + "@tcp(" + address + ")/" + name,
-		"MYSQL_HOST=" + machine, "MYSQL_PORT=" + port, "MYSQL_DATABASE=" + name, "MYSQL_USER=" + user, "MYSQL_PASSWORD=" + user,
+	url := "mysql://" + user + ":" + user + "@" + address + "/" + name
+	var env []string
+	if database.Find(w, database.PostgresName) == nil {
+		env = append(env, "DATABASE_URL="+url)
 	}
+	if s.HasPeers() {
+		env = append(env, "MYSQL_URL="+url)
+	}
+	return append(env, "MYSQL_DSN="+user+":"+user+"@tcp("+address+")/"+name,
+		"MYSQL_HOST="+machine, "MYSQL_PORT="+port, "MYSQL_DATABASE="+name, "MYSQL_USER="+user, "MYSQL_PASSWORD="+user)
 }
 
 // Connect implements [protocol.Protocol]. A client of MySQL never speaks first.

@@ -23,13 +23,18 @@ const LongURL = "DATABASE_URL=postgresql://" + location
 
 // Env implements [protocol.Protocol].
 func (Protocol) Env(w *sim.World) []string {
-	if Product.ServerOf(w) == nil {
+	s := Product.ServerOf(w)
+	if s == nil {
 		return nil
 	}
-	return []string{
+	env := []string{
 		"DATABASE_URL=postgres://" + location,
 		"PGHOST=" + machine, "PGPORT=5432", "PGDATABASE=" + machine, "PGUSER=" + role, "PGPASSWORD=" + role, "PGSSLMODE=disable",
 	}
+	if s.HasPeers() {
+		env = append(env, "POSTGRES_URL=postgresql://"+location)
+	}
+	return env
 }
 
 // Connect implements [protocol.Protocol].

@@ -101,8 +101,8 @@ func (d *driver) LockedRows(transactions []string) (keys []string, err error) {
 			if err := json.Unmarshal([]byte(found[0]), &locked); err != nil {
 				return nil, err
 			}
-			if slices.Contains(read, t.KeyOf(locked)) {
-				keys = append(keys, t.KeyOf(locked))
+			if slices.Contains(read, d.KeyOf(t, locked)) {
+				keys = append(keys, d.KeyOf(t, locked))
 			}
 		}
 	}

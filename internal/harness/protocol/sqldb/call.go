@@ -21,8 +21,8 @@ import (
 // Call is one request: what the server answers as a whole.
 type Call struct {
 	*evidence.Request
-	client  protocol.Client
-	product *Product
+	client protocol.Client
+	server *Server
 	// Tokens holds the statements that it executes, and identity their full text.
 	Tokens   sqltext.Tokens
 	identity string
@@ -60,7 +60,7 @@ const Disconnect = "disconnect"
 // NewCall begins a call. Its purpose describes it unless it gets a statement.
 func (c *Conn) NewCall(purpose string, from guest.Caller) *Call {
 	name := c.server.product.Name
-	call := &Call{client: c.client, product: c.server.product, Request: &evidence.Request{
+	call := &Call{client: c.client, server: c.server, Request: &evidence.Request{
 		Server: name, Service: name, Text: purpose, Shape: purpose, Caller: from, Connected: c.opened,
 		Farewell: purpose == Disconnect,
 	}}
@@ -78,7 +78,7 @@ func (c *Call) verb() string {
 }
 
 // Add adds a statement. Filled is its SQL with the values in place of the parameters.
-func (c *Call) Add(sql, filled string) { c.AddTokens(c.product.Split(sql), filled) }
+func (c *Call) Add(sql, filled string) { c.AddTokens(c.server.product.Split(sql), filled) }
 
 // AddTokens is Add for a statement that has been split already.
 func (c *Call) AddTokens(tokens sqltext.Tokens, filled string) {
@@ -87,6 +87,9 @@ func (c *Call) AddTokens(tokens sqltext.Tokens, filled string) {
 	}
 	c.Tokens, c.identity = append(c.Tokens, tokens...), c.identity+filled
 	c.Shape, c.Text = c.Tokens.String(), Shorten(c.identity, 240)
+	if c.server.hasPeers { // One line may send the same statement to each database.
+		c.Shape += " @" + c.Server
+	}
 }
 
 // ReturnRow keeps the first row of the result as the reply.

@@ -9,7 +9,7 @@ import (
 
 // kind returns what a call does, as far as its text tells.
 func (c *Call) kind() (kind database.Kind) {
-	if c.Tokens.LocksRows() || c.product.LockArguments(c.identity) != "" {
+	if c.Tokens.LocksRows() || c.server.product.LockArguments(c.identity) != "" {
 		return database.Lock
 	}
 	for _, statement := range c.Tokens.Statements() {

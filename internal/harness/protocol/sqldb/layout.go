@@ -95,7 +95,7 @@ func layoutTakenBy(ch change) *layout {
 	if ch.New == nil {
 		return nil
 	}
-	l := &layout{Table: ch.table.Path, Key: ch.table.Key, Free: map[string][]string{}}
+	l := &layout{Table: ch.place, Key: ch.table.Key, Free: map[string][]string{}}
 	if ch.Old == nil && len(ch.table.NaturalKey) > 0 {
 		l.Key = ch.table.NaturalKey
 	}

@@ -34,7 +34,7 @@ func (s *Server) nominateLayouts() error {
 	best := map[*Table]nominee{}
 	tried := map[string]bool{}
 	for i, ch := range s.changes {
-		kind := ch.table.Path + " " + ch.call.Signature()
+		kind := ch.place + " " + ch.call.Signature()
 		if tried[kind] {
 			continue
 		}
@@ -148,7 +148,7 @@ func (n nominee) advancesNumber() bool {
 func (s *Server) lookedFirst(ch change) bool {
 	return slices.ContainsFunc(s.log.Requests, func(r *evidence.Request) bool {
 		reads := func(e evidence.Effect) bool {
-			return e.Kind == evidence.Read && (e.Key == ch.key || e.Key == ch.table.Path)
+			return e.Kind == evidence.Read && (e.Key == ch.key || e.Key == ch.place)
 		}
 		return r.Client == ch.call.Client && r.Sent.Before(ch.call.Sent) && slices.ContainsFunc(r.Effects, reads)
 	})

@@ -18,7 +18,7 @@ func (s *Server) layoutOf(c *Call, t *Table) *layout {
 		s.layouts, err = parseLayouts(c.client.Options())
 		s.must(err)
 	}
-	return s.layouts[t.Path]
+	return s.layouts[s.placeOf(t)]
 }
 
 // adoptLayout gives a table without a layout that of a change which the user says is an acquire. A
@@ -142,7 +142,7 @@ func (s *Server) namedLeases(c *Call) (keys []string) {
 			path, _, _ := strings.Cut(strings.TrimPrefix(key, leasePrefix), "/")
 			// Until a row is known to be a lock, its owner only reads it back as data.
 			readsBack := s.leases[key].Client() == c.Client && c.verb() == "SELECT" && !c.client.IsLock(key)
-			if path == t.Path && !readsBack && (slices.Contains(read, key) || c.names(t, key)) {
+			if path == s.placeOf(t) && !readsBack && (slices.Contains(read, key) || c.names(t, key)) {
 				keys = append(keys, key)
 			}
 		}

@@ -101,7 +101,7 @@ func (s *Server) wantedRows(c *Call) (keys []string) {
 		for _, lock := range other.locks {
 			row, onRow := strings.CutPrefix(lock.claim.Key, rowPrefix)
 			hidden := func(t *Table) bool {
-				return (row == t.Path || strings.HasPrefix(row, t.Path+"/")) && c.Tokens.Has(t.Name)
+				return (row == s.placeOf(t) || strings.HasPrefix(row, s.placeOf(t)+"/")) && c.Tokens.Has(t.Name)
 			}
 			read := slices.ContainsFunc(c.reads, func(read Report) bool { return read.key == row })
 			if onRow && (read || s.product.HidesLockedRows && slices.ContainsFunc(s.db.Tables(), hidden)) {

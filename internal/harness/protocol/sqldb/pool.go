@@ -8,7 +8,7 @@ import (
 	"locksim/internal/simulator/database"
 )
 
-// maxInstances bounds the runs that have a server at one time.
+// maxInstances bounds the runs that have a server of one product at one time.
 const maxInstances = 4
 
 // Shutdown stops the servers that are kept between runs, and removes their
@@ -35,18 +35,27 @@ type pooled struct {
 type pool struct {
 	sync.Mutex
 	idle []*pooled
-	// busy holds a token for each instance in use.
-	busy chan struct{}
+	// busy holds a token for each instance in use. Every run takes its products in the same order, so none waits in a cycle.
+	busy map[*Product]chan struct{}
 }
 
 // instances is shared by all runs of the process, because the bound is on the
 // machine's resources and no value outlives the runs of a library's caller. Every
 // run gets its instance with the initial data, so none can affect another.
-var instances = pool{busy: make(chan struct{}, maxInstances)}
+var instances = pool{busy: map[*Product]chan struct{}{}}
+
+func (p *pool) tokens(product *Product) chan struct{} {
+	p.Lock()
+	defer p.Unlock()
+	if p.busy[product] == nil {
+		p.busy[product] = make(chan struct{}, maxInstances)
+	}
+	return p.busy[product]
+}
 
 // take returns an instance with the initial data of a schema.
 func (p *pool) take(product *Product, setup database.Setup) (*pooled, error) {
-	p.busy <- struct{}{}
+	p.tokens(product) <- struct{}{}
 	if db := p.takeIdle(product, setup); db != nil {
 		return db, nil
 	}
@@ -59,7 +68,7 @@ func (p *pool) take(product *Product, setup database.Setup) (*pooled, error) {
 	}
 	db, err := product.Start(setup.Schema, false)
 	if err != nil {
-		<-p.busy
+		<-p.tokens(product)
 		return nil, err
 	}
 	started := &pooled{db, product, setup.Schema, setup.Pooler}
@@ -114,12 +123,12 @@ func (p *pool) put(db *pooled) error {
 	p.Lock()
 	defer p.Unlock()
 	p.idle = append(p.idle, db)
-	<-p.busy
+	<-p.busy[db.product]
 	return nil
 }
 
 // discard stops an instance whose state is not known.
 func (p *pool) discard(db *pooled) error {
-	<-p.busy
+	<-p.tokens(db.product)
 	return db.Close()
 }

@@ -42,12 +42,22 @@ func (r Row) join(columns []string) string {
 	return strings.Join(values, ",")
 }
 
-// KeyOf names a row. The rows of a table without a key share one name.
-func (t *Table) KeyOf(r Row) string {
-	if len(t.Key) == 0 {
-		return t.Path
+// placeOf names a table in keys.
+func (s *Server) placeOf(t *Table) string {
+	if s.hasPeers {
+		return evidence.OnServer(t.Path, s.product.Name)
 	}
-	return t.Path + "/" + r.join(t.Key)
+	return t.Path
+}
+
+// KeyOf names a row. The rows of a table without a key share one name.
+func (x *Session) KeyOf(t *Table, r Row) string { return t.keyIn(x.server.placeOf(t), r) }
+
+func (t *Table) keyIn(place string, r Row) string {
+	if len(t.Key) == 0 {
+		return place
+	}
+	return place + "/" + r.join(t.Key)
 }
 
 // Report is what the server says, in JSON, of a row that was read or changed. A read has only Table and Old.
@@ -62,7 +72,8 @@ type Report struct {
 	Translation sqltext.Tokens `json:"-"`
 
 	table *Table
-	key   string
+	// place and key name the table and the row.
+	place, key string
 }
 
 // NoteRead adds a row to those that the current call has read.
@@ -83,7 +94,7 @@ func (x *Session) RowsOf(t *Table, initial []Row) []Row {
 		if ch.table != t {
 			return
 		}
-		if i := slices.IndexFunc(rows, func(r Row) bool { return ch.Old != nil && t.KeyOf(r) == ch.key }); i >= 0 {
+		if i := slices.IndexFunc(rows, func(r Row) bool { return ch.Old != nil && x.KeyOf(t, r) == ch.key }); i >= 0 {
 			rows = slices.Delete(rows, i, i+1)
 		}
 		if ch.New != nil {
@@ -102,8 +113,9 @@ func (x *Session) RowsOf(t *Table, initial []Row) []Row {
 func (x *Session) locate(report Report) Report {
 	s := x.server
 	report.table = s.db.Tables()[slices.IndexFunc(s.db.Tables(), func(t *Table) bool { return t.OID == report.Table })]
-	if report.key = report.table.KeyOf(report.Old); report.Old == nil {
-		report.key = report.table.KeyOf(report.New)
+	report.place, report.key = s.placeOf(report.table), x.KeyOf(report.table, report.Old)
+	if report.Old == nil {
+		report.key = x.KeyOf(report.table, report.New)
 	}
 	return report
 }
@@ -166,9 +178,9 @@ func (ch change) record(upkeep []string) []evidence.Change {
 		}
 		return new(r.JSON())
 	}
-	if ch.New != nil && ch.table.KeyOf(ch.New) != ch.key {
+	if key := ch.table.keyIn(ch.place, ch.New); ch.New != nil && key != ch.key {
 		return []evidence.Change{
-			{Kind: evidence.Row, Key: ch.key, Old: text(ch.Old)}, {Kind: evidence.Row, Key: ch.table.KeyOf(ch.New), New: text(ch.New)},
+			{Kind: evidence.Row, Key: ch.key, Old: text(ch.Old)}, {Kind: evidence.Row, Key: key, New: text(ch.New)},
 		}
 	}
 	return []evidence.Change{{Kind: evidence.Row, Key: ch.key, Old: text(ch.Old), New: text(ch.New)}}
@@ -190,12 +202,12 @@ func (s *Server) noteReads(c *Call) {
 	}
 	for _, t := range s.db.Tables() {
 		if len(c.reads) == 0 && c.Tokens.Has(t.Name) {
-			c.touch(t.Path)
+			c.touch(s.placeOf(t))
 		}
 	}
 	// A write through a view or a function names no table when it is refused.
 	if t := s.written[c.Shape]; t != nil {
-		c.touch(t.Path)
+		c.touch(s.placeOf(t))
 	}
 }
 

@@ -16,7 +16,7 @@ func (s *Server) noteScans(x *Session, c *Call) {
 		reads := func(r Report) bool { return r.table == t }
 		named := c.Tokens.Has(t.Name) || strings.Contains(c.Text, `"`+t.Name+`"`) // MySQL takes that for a name under ANSI_QUOTES.
 		if !onlyInserts && named || slices.ContainsFunc(c.reads, reads) {
-			c.Scans = append(c.Scans, t.Path)
+			c.Scans = append(c.Scans, s.placeOf(t))
 		}
 	}
 	if !x.snapshot.Happened() && (x.begun || len(c.Scans) > 0) {

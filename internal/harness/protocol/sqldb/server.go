@@ -25,6 +25,8 @@ type Server struct {
 	log     *evidence.Log
 	random  *rand.Rand
 	db      *pooled
+	// hasPeers means that the run has other databases too.
+	hasPeers bool
 	// failed means that the real server is in an unknown state.
 	failed bool
 	// sessions holds all sessions of the run.
@@ -32,7 +34,7 @@ type Server struct {
 	// idle holds those that a pooler can lend, the most recently used last.
 	idle []*Session
 
-	// layouts holds the tables that keep leases, by path. It is nil before the first statement.
+	// layouts holds the tables that keep leases, by place. It is nil before the first statement.
 	layouts map[string]*layout
 	// changes holds all committed changes of the run.
 	changes []committed
@@ -67,6 +69,7 @@ func (p *Product) ServerOf(w *sim.World) *Server {
 	s := &Server{Setup: found.Setup, product: p, machine: found, node: found.Node, log: sim.PerRun[evidence.Log](w),
 		random: w.Stream(p.Name), leases: map[string]*evidence.Claim{}, lockKeys: map[string][]string{}, written: map[string]*Table{},
 		known: knowledge{views: map[viewKey]view{}, readers: map[viewKey][]*Call{}, inserted: map[string]insertion{}}}
+	s.hasPeers = database.Count(w) > 1
 	var err error
 	finish := s.finish
 	if s.Building {
@@ -86,6 +89,9 @@ func (p *Product) ServerOf(w *sim.World) *Server {
 
 // Instance returns the real server.
 func (s *Server) Instance() Instance { return s.db.Instance }
+
+// HasPeers reports whether the run has other databases too.
+func (s *Server) HasPeers() bool { return s.hasPeers }
 
 // noteProgress adds a checkpoint if something has been committed since the last call.
 func (s *Server) noteProgress() {
@@ -151,6 +157,9 @@ func (s *Server) finish() error {
 	broken, err := brokenInvariants(s.db, s.Invariants, s.wall())
 	recorded := s.node.World().History()
 	for _, query := range broken {
+		if s.hasPeers {
+			query = s.product.Name + ": " + query
+		}
 		s.log.BrokenInvariants = append(s.log.BrokenInvariants, evidence.Invariant{Moment: s.now(), Text: query, LastWrite: s.lastWrite})
 		event := history.Event{At: recorded.End, Kind: history.Violated, Who: s.product.Name, Value: query}
 		if s.lastWrite != nil {
