@@ -160,6 +160,8 @@ func (h *host) Option(name string) bool { return slices.Contains(h.program.Proto
 func (h *host) Options() []string       { return h.program.Protocol }
 func (h *host) IsLock(key string) bool  { return h.locks.isLockKey(key) }
 
+func (h *host) CommandLine() []string { return append([]string{h.program.Path}, h.program.Args...) }
+
 func (h *host) Role() protocol.Role {
 	switch {
 	case h.program.Setup:

@@ -101,6 +101,9 @@ type Client interface {
 	Process() *sim.Process
 	Log() *evidence.Log
 	Role() Role
+	// CommandLine returns the path of its program and the arguments, and Env is that of [guest.Host].
+	CommandLine() []string
+	Env() []string
 	// SendsHeartbeats tells that a server ends the connection if the process is silent for that long. Zero is never.
 	SendsHeartbeats(timeout time.Duration)
 	// Lacks is that of [guest.Host].

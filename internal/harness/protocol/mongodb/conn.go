@@ -131,9 +131,9 @@ func (c *conn) describe(m wire.Message, from guest.Caller) *sqldb.Call {
 	return call
 }
 
-// isMonitoring reports whether a command is a driver's handshake or heartbeat. Those of a program are in a session.
+// isMonitoring reports whether a command is a driver's handshake, login or heartbeat. Those of a program are in a session.
 func isMonitoring(command bson.D) bool {
-	return slices.Contains([]string{"hello", "ismaster"}, dialect.Name(command)) && !document.Has(command, "lsid")
+	return slices.Contains([]string{"hello", "ismaster", "saslstart", "saslcontinue"}, dialect.Name(command)) && !document.Has(command, "lsid")
 }
 
 func (c *conn) Readable() bool { return len(c.unread) > 0 || c.Conn.Readable() }

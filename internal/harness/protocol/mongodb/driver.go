@@ -9,8 +9,10 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/mongodb/dialect"
 	"locksim/internal/harness/protocol/mongodb/document"
+	"locksim/internal/harness/protocol/mongodb/scram"
 	"locksim/internal/harness/protocol/mongodb/wire"
 	"locksim/internal/harness/protocol/sqldb"
 	"locksim/internal/harness/protocol/sqldb/stepped"
@@ -25,6 +27,7 @@ type driver struct {
 	wall, monotonic time.Duration
 	// execution is the command that it works on, or nil. One that outlasts its turn is blocked.
 	execution          *execution
+	login              *login
 	hungUp, terminated bool
 }
 
@@ -166,7 +169,15 @@ func (d *driver) dispatch() (bson.D, error) {
 	case "endsessions":
 		return d.endSessions()
 	case "saslstart", "authenticate":
-		return d.refuse("authentication (take the user and the password out of the connection string)"), nil
+		return d.beginLogin(), nil
+	case "saslcontinue":
+		return d.continueLogin(), nil
+	case "logout":
+		return document.Of("ok", 1.0), nil
+	case "createuser", "grantrolestouser":
+		if x.conn.client.Role() == protocol.Preparer { // Every user exists already. Copies could race to create one.
+			return document.Of("ok", 1.0), nil
+		}
 	}
 	if _, known := verbs[x.name]; !known && len(x.statements) == 0 && x.name != "killcursors" {
 		return d.refuse("the command " + x.Body[0].Key), nil
@@ -232,6 +243,9 @@ func (d *driver) hello() bson.D {
 			"connectionId", int32(d.ID())),
 		document.Only(d.db.greeting, "setName", "setVersion", "secondary", "maxBsonObjectSize", "maxMessageSizeBytes", "maxWriteBatchSize",
 			"logicalSessionTimeoutMinutes", "minWireVersion", "maxWireVersion", "readOnly", "ok"))
+	if document.Has(x.Body, "saslSupportedMechs") {
+		reply = document.With(reply, "saslSupportedMechs", bson.A{scram.SHA1, scram.SHA256})
+	}
 	if !d.Current().Background {
 		reply = document.With(reply, "localTime", dateOf(d.wall))
 	}

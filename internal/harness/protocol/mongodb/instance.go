@@ -12,6 +12,8 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"locksim/internal/harness/protocol/mongodb/document"
+	"locksim/internal/harness/protocol/mongodb/passwords"
+	"locksim/internal/harness/protocol/mongodb/scram"
 	"locksim/internal/harness/protocol/sqldb"
 	"locksim/internal/harness/protocol/sqldb/stepped"
 )
@@ -29,6 +31,9 @@ type instance struct {
 	initial map[string]contents
 	// lastSession numbers the real sessions. The programs' own IDs are the same in every run, and the server remembers them.
 	lastSession uint64
+	// passwords and keys spare later logins the search.
+	passwords passwords.Finder
+	keys      scram.Keys
 	runState
 }
 
@@ -54,7 +59,7 @@ func start(schema string, _ bool) (sqldb.Instance, error) {
 	if err != nil {
 		return nil, errors.Join(err, started.Close())
 	}
-	db := &instance{server: started, link: link{conn}}
+	db := &instance{server: started, link: link{conn}, passwords: passwords.Finder{}, keys: scram.Keys{}}
 	if err = db.becomePrimary(); err == nil {
 		err = db.Load(schema)
 	}

@@ -24,7 +24,7 @@ async function sell(redis) {
 }
 
 async function main() {
-  await mongoose.connect('mongodb://localhost/shop');
+  await mongoose.connect('mongodb://localhost/shop', { user: 'clerk', pass: 'n0t:secret', authMechanism: 'SCRAM-SHA-1' });
   await Item.init();
   if (process.argv[2] === 'seed') {
     await Item.create({ sku: 'pen', left: 100 });
