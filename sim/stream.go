@@ -120,7 +120,10 @@ func (m *Machine) pushed(e *event, f *frame) *Process {
 }
 
 // Readable tells whether there is something to read on c, or the news that nothing will come.
-func (c *Conn) Readable() bool { return len(c.stream.came) > 0 || c.stream.over }
+func (c *Conn) Readable() bool { return c.ReadableAfter(0) }
+
+// ReadableAfter tells whether c would still be readable without its next n pieces.
+func (c *Conn) ReadableAfter(n int) bool { return len(c.stream.came) > n || c.stream.over }
 
 // Read takes the next piece that the server has sent on c, which is [Conn.Readable]. Where nothing
 // comes any more it is ErrReset, ErrTimeout if p's kernel has given up, or ErrRefused if the

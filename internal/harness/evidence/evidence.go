@@ -204,6 +204,8 @@ type Request struct {
 	Failed bool
 	// Adopts is the earlier acquire whose key this one took as its own, or nil.
 	Adopts *Request
+	// OneWay means that it has ended without a reply, as the closing of a statement does in MySQL. It is received with the next one.
+	OneWay bool
 	// Compound means that a real server runs its check and its write as two steps, between which another request can come.
 	Compound bool
 	// Census means that it asks which other clients are there. A program can use its own presence as a lock.

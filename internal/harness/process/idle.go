@@ -47,7 +47,7 @@ func (h *host) untilIdle() (remaining time.Duration, limited bool) {
 func (h *host) awaitsReply() bool {
 	h.idleness.inFlight = slices.DeleteFunc(h.idleness.inFlight, func(r *evidence.Request) bool {
 		// The keys of an SQL statement are not known before it has been executed.
-		return r.Received.Happened() || r.Abandoned.Happened() || !h.program.IsWork(r) && !r.Connected.Happened()
+		return r.Received.Happened() || r.Abandoned.Happened() || r.OneWay || !h.program.IsWork(r) && !r.Connected.Happened()
 	})
 	return len(h.idleness.inFlight) > 0
 }

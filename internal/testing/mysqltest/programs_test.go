@@ -84,6 +84,24 @@ func TestMysql2WithPreparedStatements(t *testing.T) {
 	requirePair(t, load(t, "testdata/prepared.js", process.Options{}), p, func(variant string) []string { return []string{variant} })
 }
 
+func TestPHP(t *testing.T) {
+	program := load(t, "testdata/withdraw.php", process.Options{})
+	p := pair{"works-without-lock", "UPDATE accounts", "everyday", first}
+	for _, driver := range []string{"mysqli", "pdo_mysql"} {
+		requirePair(t, program, p, func(variant string) []string { return []string{driver, variant} })
+	}
+}
+
+func TestPHPWithPostgres(t *testing.T) {
+	pinned.Only(t)
+	db := database.Postgres{Schema: "CREATE TABLE accounts (id int PRIMARY KEY, balance int); INSERT INTO accounts VALUES (1, 100)"}
+	program := load(t, "testdata/withdraw.php", process.Options{Args: []string{"pdo_pgsql", "bug"}})
+	target := harness.Deployment{System: redis.SetNX{}, Databases: []database.Resource{db}}.Target(program)
+	simruntest.RequireFinding(t, test(t, target, "everyday", first), "works-without-lock", "UPDATE accounts")
+	target.Program.Args = []string{"pdo_pgsql", "twin"}
+	simruntest.RequireTwin(t, test(t, target, "everyday", ""))
+}
+
 func TestConnectorJ(t *testing.T) {
 	// The bug has text statements, and the twin prepared ones.
 	arguments := func(variant string) []string {

@@ -93,6 +93,9 @@ func (d *driver) logIn(wall, monotonic time.Duration) (answer []byte, err error)
 	if err != nil {
 		return nil, err
 	}
+	if d.login.Scrambled {
+		answer = wire.AcceptScramble(answer)
+	}
 	d.thread, d.database, d.login = rows[0][0], d.login.Database, nil
 	return answer, nil
 }

@@ -89,7 +89,14 @@ func (c *Conn) closedByServer() bool {
 // Stream implements [protocol.Conn], as do Readable, Read and Close.
 func (c *Conn) Stream() *sim.Conn { return c.stream }
 
-func (c *Conn) Readable() bool { return c.inbox.Ready() || c.stream.Readable() }
+func (c *Conn) Readable() bool {
+	// A client that polls for a reply takes it for an error if there are then no bytes to read.
+	empty := 0
+	for empty < len(c.pending) && c.pending[empty].OneWay {
+		empty++
+	}
+	return c.inbox.Ready() || c.stream.ReadableAfter(empty)
+}
 
 func (c *Conn) Read(buffer []byte) (int, error) {
 	for !c.inbox.Ready() && c.stream.Readable() {

@@ -183,7 +183,7 @@ func (s *Server) step(x *Session) {
 		s.observeLocks(x)
 	}
 	if x.current != nil && (turn.Ready || turn.Exited) {
-		out.completed = x.current
+		out.completed, x.current.OneWay = x.current, len(out.data) == 0 && !out.closed
 		s.complete(x)
 	}
 	if conn := x.clientConn(); conn != nil && (len(out.data) > 0 || out.closed || out.completed != nil) {

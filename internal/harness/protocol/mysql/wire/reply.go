@@ -61,7 +61,7 @@ func (r *Reply) Take(p Packet) (isOK bool) {
 		r.endList()
 	case r.definitions > 0:
 		r.columns = append(r.columns, columnType(p.Body))
-	case r.Command == Fetch:
+	case r.Command == Fetch, r.Command == 0 && header != headerOK:
 	case r.inRows:
 		r.takeRow(p.Body)
 	case header == headerOK && r.Command == Prepare:

@@ -4,7 +4,9 @@ package wire
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/binary"
+	"slices"
 )
 
 // The commands.
@@ -133,6 +135,8 @@ type Login struct {
 	Capabilities uint32
 	Collation    byte
 	Database     string
+	// Scrambled means that it has a password in the form of caching_sha2_password.
+	Scrambled bool
 }
 
 // ParseLogin reads a client's first packet.
@@ -142,15 +146,27 @@ func ParseLogin(body Reader) (l Login) {
 	l.Collation = byte(body.Int(1))
 	body.Take(23)
 	body.Terminated()
+	var password []byte
 	if l.Capabilities&LongAuth != 0 {
-		body.Take(body.Number())
+		password = body.Take(body.Number())
 	} else {
-		body.Take(body.Int(1))
+		password = body.Take(body.Int(1))
 	}
 	if l.Capabilities&ConnectWithDB != 0 {
 		l.Database = body.Terminated()
 	}
+	l.Scrambled = len(password) == sha256.Size && body.Terminated() == authPlugin
 	return l
+}
+
+const authPlugin = "caching_sha2_password"
+
+// AcceptScramble returns the answer to a [Login] that is Scrambled, given that to one without a password. A server first says
+// that it has found the password in its cache, and PHP's driver and the C library wait for that.
+func AcceptScramble(answer []byte) []byte {
+	const moreData, fastAuthSuccess = 1, 3
+	ok, rest, _ := Next(answer)
+	return slices.Concat(Packet{ok.Sequence, []byte{moreData, fastAuthSuccess}}.Bytes(), Packet{ok.Sequence + 1, ok.Body}.Bytes(), rest)
 }
 
 // As returns the login of a user who has no password.
@@ -159,7 +175,7 @@ func (l Login) As(user string) Packet {
 	body := binary.LittleEndian.AppendUint32(nil, capabilities)
 	body = append(binary.LittleEndian.AppendUint32(body, MaxBody), l.Collation)
 	body = append(body, make([]byte, 23)...)
-	return Packet{1, append(body, user+"\x00\x00"+l.Database+"\x00caching_sha2_password\x00"...)}
+	return Packet{1, append(body, user+"\x00\x00"+l.Database+"\x00"+authPlugin+"\x00"...)}
 }
 
 // Greeting returns a server's first packet without what differs between connections, and without the withheld capabilities.
