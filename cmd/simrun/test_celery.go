@@ -6,16 +6,32 @@ import (
 	"strings"
 )
 
-// needsSoloPool reports whether a command starts a Celery worker with its default pool, whose subprocesses are not simulated.
-func needsSoloPool(command []string) bool {
+// celeryPool reports whether a command starts a Celery worker, and returns the pool that it names, or "".
+func celeryPool(command []string) (pool string, isWorker bool) {
 	at := slices.IndexFunc(command, func(word string) bool { return filepath.Base(word) == "celery" })
-	namesPool := func(word string) bool {
-		return strings.HasPrefix(word, "-P") || word == "--pool" || strings.HasPrefix(word, "--pool=")
+	if at < 0 {
+		return "", false
 	}
-	return at >= 0 && slices.Contains(command[at:], "worker") && !slices.ContainsFunc(command[at:], namesPool)
+	for i, word := range command[at+1:] {
+		if option := command[at+i]; option == "-P" || option == "--pool" {
+			pool = word
+		} else if value, found := strings.CutPrefix(word, "--pool="); found {
+			pool = value
+		} else if value, found := strings.CutPrefix(word, "-P"); found {
+			pool = value
+		}
+	}
+	return pool, slices.Contains(command[at:], "worker")
 }
 
-// programArguments returns the arguments of the tested program.
+// needsSoloPool reports whether a command starts a Celery worker with its default pool, prefork. Unlike
+// the master of a web server, its parent process takes the jobs itself, so no child can stand for it.
+func needsSoloPool(command []string) bool {
+	pool, isWorker := celeryPool(command)
+	return isWorker && (pool == "" || pool == "prefork" || pool == "processes")
+}
+
+// programArguments returns the arguments of the tested program. Of several pools, Celery takes the last.
 func (t *programTest) programArguments() []string {
 	command := t.command.Flags().Args()
 	if needsSoloPool(command) {

@@ -10,7 +10,7 @@ sys.modules["_asyncio"] = None  # type: ignore[assignment]  # Its tasks cannot b
 
 def describe_caller() -> bytes:
     """Return the caller of a request in the format of _shim/described.c."""
-    fields: dict[str, object] = {**callers.take_step()}
+    fields: dict[str, object] = {**callers.take_step(greenlets.current_actor())}
     steps = fields.pop("newSteps")
     return f"{json.dumps(steps)[1:-1]}\n{json.dumps(fields)[1:-1]}".encode()
 
@@ -47,7 +47,18 @@ if __name__ == "__main__":
     import json
     import threading
 
-    from _locksim import callers, identity, machine, replace, tasks, tls, transports, wakers, workers
+    from _locksim import (
+        callers,
+        greenlets,
+        identity,
+        machine,
+        replace,
+        tasks,
+        tls,
+        transports,
+        wakers,
+        workers,
+    )
     from _locksim.entry import entry
 
     # Collecting the cycles of all modules at exit would take longer than most runs.

@@ -55,6 +55,8 @@ long futex_call(const struct call *c) {
 		return await_futex(a[0].p, a[2].i, deadline_after(a[3].p));
 	case FUTEX_WAIT_BITSET:
 		return await_futex_until(a[0].p, a[2].i, a[1].i & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC, a[3].p);
+	case FUTEX_UNLOCK_PI: // The C library tries this, and then offers no mutexes with priority inheritance.
+		return -ENOSYS;
 	}
 	unsupported("the futex operation %d", operation);
 }

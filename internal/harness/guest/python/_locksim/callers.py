@@ -101,9 +101,9 @@ def _stack() -> list[Site]:
     return stack + flow.origin if flow.inline or not stack else stack
 
 
-def take_step() -> Caller:
-    """Return the caller of a request, which must be sent next."""
-    actor, stack, step = _running.flow.actor, _stack(), next(_steps)
+def take_step(actor: Actor | None = None) -> Caller:
+    """Return the caller of a request, which must be sent next. The default actor is the flow's."""
+    actor, stack, step = actor or _running.flow.actor, _stack(), next(_steps)
     waker = next((flows[0] for flows in wakers.values() if flows), None)
     if waker and waker.origin and _running.flow.serves and not _own_frames():
         actor, stack = waker.actor, waker.origin
