@@ -96,6 +96,11 @@ type Host interface {
 	Unsupported(what string)
 }
 
+// Restarting is implemented by a [Host] whose process may take the place, and so the name, of an earlier one.
+type Restarting interface {
+	IsRestart() bool
+}
+
 // Mounts is implemented by a [Host] that provides files, such as a kubeconfig.
 type Mounts interface {
 	// MountedFile returns the content of the file at an absolute path.

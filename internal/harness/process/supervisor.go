@@ -39,3 +39,6 @@ func (s *supervisor) noteEnd(client string) {
 type asGuestSeesIt struct{ *host }
 
 func (h asGuestSeesIt) Name() string { return h.hostname }
+
+// IsRestart implements guest.Restarting.
+func (h asGuestSeesIt) IsRestart() bool { return h.program.Replaces != "" }

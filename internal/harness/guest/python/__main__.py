@@ -16,7 +16,7 @@ def main() -> None:
 
     start = channel.await_start()
     bytecode.install(channel.ask_aside)
-    clocks.install()
+    clocks.install(start)
     threads.install()
     entropy.install(start)
 

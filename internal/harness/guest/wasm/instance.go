@@ -13,6 +13,8 @@ import (
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
+
+	"locksim/internal/harness/guest"
 )
 
 // snapshot is the state of a process just before main. Initializing packages
@@ -26,7 +28,7 @@ type snapshot struct {
 
 // snapshotKey is everything that a snapshot depends on.
 type snapshotKey struct {
-	command string // The PID, the arguments and the environment.
+	command string // The identity, the PID, the arguments and the environment.
 	// wall is the wall time that initialization saw, or 0 if it did not look.
 	wall time.Duration
 }
@@ -88,9 +90,17 @@ func (s *pool) save(key snapshotKey, snap *snapshot) {
 	s.snapshots[key] = snap
 }
 
+// identityOf tells the processes of a run apart, and is the same in every run.
+func identityOf(host guest.Host) string {
+	if h, ok := host.(guest.Restarting); ok && h.IsRestart() {
+		return host.Name() + " restarted"
+	}
+	return host.Name()
+}
+
 // execute runs a process to its end. A normal exit is a *sys.ExitError.
 func (x *Program) execute(ctx context.Context, p *process) (err error) {
-	command := fmt.Sprintf("%d %q %q", p.host.PID(), p.args(), p.env())
+	command := fmt.Sprintf("%s %d %q %q", identityOf(p.host), p.host.PID(), p.args(), p.env())
 	i, snap := x.pool.take(command, p.host.PeekWall())
 	if i == nil {
 		if i, err = x.instantiate(ctx); err != nil {

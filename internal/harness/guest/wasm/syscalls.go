@@ -217,12 +217,12 @@ func (p *process) readClock(m api.Memory, a []uint64) uint32 {
 	return 0
 }
 
-// random derives the runtime's initial seed from the name of the process alone,
+// random derives the runtime's initial seed from the identity of the process alone,
 // so that a snapshot stays valid. The runtime is reseeded before main.
 func (p *process) random(m api.Memory, a []uint64) uint32 {
 	b := view(m, a[0], a[1])
 	if !p.inMain && !p.seeded {
-		seed := sha256.Sum256([]byte(p.host.Name()))
+		seed := sha256.Sum256([]byte(identityOf(p.host)))
 		copy(b, seed[:])
 		p.seeded = true
 		return 0

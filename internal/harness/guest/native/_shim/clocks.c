@@ -1,10 +1,9 @@
 // Reading clocks, and sleeping. Every reading of the wall clock is the simulator's, whoever makes it.
-#include "shim.h"
+#include "callers.h"
 #include <sys/resource.h>
 #include <sys/times.h>
 
-// The monotonic clock starts at one second, because programs take 0 for "never".
-#define UPTIME_AT_START SECOND
+#define DAY (86400 * SECOND)
 #define LONGEST_TIMEOUT_SECONDS (1L << 40)
 
 // No time passes between two requests, so one reading of the wall clock would do. But a program that has loaded more code
@@ -12,6 +11,17 @@
 #define READS_PER_READING 64
 
 uint64_t file_reads;
+
+// The monotonic clock starts at one second, because programs take 0 for "never". They also seed generators
+// with it, so each process has a phase of its own. That is in nanoseconds, below the resolution of any timer.
+static int64_t uptime_at_start = SECOND, phase;
+
+void start_clocks(void) {
+	phase = clock_seed % 1000;
+	// java.util.Random hardly mixes its seed, so close ones would begin with almost the same number.
+	if (is_java())
+		uptime_at_start = DAY + clock_seed / 1000 % (100 * DAY / SECOND) * SECOND;
+}
 
 int64_t wall_time(void) {
 	static int64_t wall;
@@ -34,11 +44,11 @@ bool is_cpu_clock(clockid_t clock) { return clock < 0 || clock == CLOCK_PROCESS_
 // monotonic_start returns what a clock other than the wall clock would read if now were 0. Boot time also counts suspensions.
 static int64_t monotonic_start(clockid_t clock) {
 	if (clock != CLOCK_BOOTTIME && clock != CLOCK_BOOTTIME_ALARM)
-		return UPTIME_AT_START;
+		return uptime_at_start;
 	begin_request("suspended");
 	send_request();
 	const char *value = answer_field("suspended");
-	return UPTIME_AT_START + (value ? atol(value) : 0);
+	return uptime_at_start + (value ? atol(value) : 0);
 }
 
 // A negative ID, as from pthread_getcpuclockid, has this flag for a thread, and above it the complement of its ID or of 0.
@@ -70,16 +80,23 @@ int64_t deadline_at(clockid_t clock, const struct timespec *moment) {
 	if (!moment)
 		return NEVER;
 	if (!is_wall_clock(clock))
-		return microseconds(moment) - monotonic_start(clock);
+		return microseconds(&(struct timespec){moment->tv_sec, moment->tv_nsec - phase}) - monotonic_start(clock);
 	int64_t left = microseconds(moment) - wall_time(); // This can advance now.
 	return now + left;
+}
+
+static struct timespec to_reading(clockid_t clock, int64_t time) {
+	struct timespec reading = to_timespec(time);
+	if (!is_wall_clock(clock) && !is_cpu_clock(clock))
+		reading.tv_nsec += phase;
+	return reading;
 }
 
 // This replaces the C library's function. It spares the most frequent reading a signal.
 EXPORT int clock_gettime(clockid_t clock, struct timespec *time) {
 	if (clock != CLOCK_MONOTONIC || !take_free_poll())
 		return syscall(SYS_clock_gettime, clock, time);
-	*time = to_timespec(UPTIME_AT_START + now);
+	*time = to_reading(clock, uptime_at_start + now);
 	return 0;
 }
 
@@ -113,7 +130,7 @@ long clock_call(const struct call *c) {
 	int64_t time;
 	switch (c->number) {
 	case SYS_clock_gettime:
-		*(struct timespec *)a[1].p = to_timespec(read_clock(a[0].i));
+		*(struct timespec *)a[1].p = to_reading(a[0].i, read_clock(a[0].i));
 		return 0;
 	case SYS_gettimeofday:
 		time = read_clock(CLOCK_REALTIME);

@@ -9,12 +9,14 @@
 
 int process_id, parent_id;
 char host_name[65];
+uint64_t clock_seed;
 static uint64_t random_state;
 
 void start_machine(void) {
 	struct buffer seed = {0};
 	take_bytes("seed", &seed);
 	peek(&seed, 0, &random_state, sizeof random_state);
+	peek(&seed, sizeof random_state, &clock_seed, sizeof clock_seed);
 	const char *name = answer_field("name"), *pid = answer_field("pid");
 	if (!name)
 		give_up("the simulator has sent no name");

@@ -14,6 +14,8 @@ const BOOT_MICROSECONDS = 1e6;
 let readings = 0;
 let busyMilliseconds = 0;
 let lastWall = 0;
+/** Programs seed generators with hrtime, so its nanoseconds differ between processes. */
+let phase = 0;
 /** @type {number | undefined} */
 let timeOrigin;
 
@@ -81,10 +83,10 @@ function wallMilliseconds() {
 }
 
 function hrtime([seconds, nanoseconds] = [0, 0]) {
-  const elapsed = monotonicMicroseconds() * 1000 - seconds * 1e9 - nanoseconds;
+  const elapsed = monotonicMicroseconds() * 1000 + phase - seconds * 1e9 - nanoseconds;
   return [Math.floor(elapsed / 1e9), elapsed % 1e9];
 }
-hrtime.bigint = () => BigInt(monotonicMicroseconds()) * 1000n;
+hrtime.bigint = () => BigInt(monotonicMicroseconds()) * 1000n + BigInt(phase);
 
 function installDate() {
   const VirtualDate = new Proxy(Date, {
@@ -128,7 +130,9 @@ function install() {
   replace(console, { time: (label = 'default') => void started.set(label, loopTime()), timeLog, timeEnd: timeLog });
 }
 
-function reset() {
+/** @param {import('./channel.cjs').Start} start */
+function reset(start) {
+  phase = Number(Buffer.from(start.seed, 'base64').readBigUInt64LE(8) % 1000n);
   endBusyLoop();
   timeOrigin = undefined;
 }

@@ -5,6 +5,7 @@ import gc
 import importlib
 import sys
 import time
+from base64 import b64decode
 from collections.abc import Callable
 
 from . import channel, replace, scheduler
@@ -14,6 +15,9 @@ BOOT_MICROSECONDS = 10**6
 # The wall time at which every simulation begins: 2026-01-01T00:00:00Z.
 EPOCH_MICROSECONDS = 1_767_225_600 * 10**6
 
+# Programs seed generators with the monotonic clock, so its nanoseconds differ between processes.
+_phase = 0
+
 
 def _wall_ns() -> int:
     scheduler.note_poll()
@@ -22,7 +26,7 @@ def _wall_ns() -> int:
 
 def _monotonic_ns() -> int:
     scheduler.note_poll()
-    return 1000 * (BOOT_MICROSECONDS + channel.now)
+    return 1000 * (BOOT_MICROSECONDS + channel.now) + _phase
 
 
 def _boottime_ns() -> int:
@@ -89,8 +93,10 @@ def _install_datetime() -> None:
     (getattr(sys, "_clear_internal_caches", None) or sys._clear_type_cache)()
 
 
-def install() -> None:
+def install(start: channel.Start) -> None:
     """Replace the clocks of the time and datetime modules."""
+    global _phase
+    _phase = int.from_bytes(b64decode(start.seed)[8:], "little") % 1000
     strftime, asctime = time.strftime, time.asctime
     functions: dict[str, Callable[..., object]] = {
         "clock_gettime": lambda clock: _clock_ns(clock) / 10**9,
@@ -107,6 +113,8 @@ def install() -> None:
         ("thread_time", _thread_ns),
     ):
         functions[name], functions[name + "_ns"] = _in_seconds(read), read
+    # Timeouts are rounded up from this one, so a phase would give each process another timing.
+    functions["monotonic"] = lambda: (_monotonic_ns() - _phase) / 10**9
     for name in "gmtime", "localtime", "ctime":
         functions[name] = _defaulting_to_now(getattr(time, name))
     replace(time, **{name: _Builtin(name, function) for name, function in functions.items()})
