@@ -9,7 +9,6 @@ import (
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/findings"
-	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
@@ -40,12 +39,15 @@ type Test struct {
 
 // Run tests the program as [explore.Test] does, and starts again if that shows that it needs another runtime or a database.
 func (t *Test) Run(ctx context.Context, options explore.Options) (*findings.Report, error) {
+	if t.prepared == nil {
+		t.chooseRuntimes(ctx)
+	}
 	for {
 		target := t.Prepared(ctx, options)
-		options.Reconsider = func(listens bool) bool { return t.moveToNative(ctx) || listens && t.moveForSpeed(ctx) }
+		options.Reconsider = func(listens bool) bool { return t.reconsider(ctx, listens) }
 		report, err := explore.Test(ctx, target, options)
 		switch {
-		case errors.Is(err, discover.ErrReconsidered), err == nil && t.moveToNative(ctx):
+		case errors.Is(err, discover.ErrReconsidered), err == nil && len(t.moveRefused(ctx)) > 0:
 			t.prepared, t.abandoned = nil, target
 		case err == nil && t.addDatabase(report.WantedServer):
 			t.prepared, t.abandoned = nil, runner.Target{}
@@ -69,53 +71,6 @@ func (t *Test) Prepared(ctx context.Context, options explore.Options) runner.Tar
 }
 
 func (t *Test) tell(format string, args ...any) { t.Tell(fmt.Sprintf(format, args...)) }
-
-// moveToNative moves the programs whose runtime has refused some code, and reports whether there was one.
-func (t *Test) moveToNative(ctx context.Context) (moved bool) {
-	move := func(program *process.Program, consequence string) {
-		refused := program.RefusedCode()
-		if refused == "" {
-			return
-		}
-		if err := t.loadNatively(ctx, program); err != nil {
-			t.tell("%s needs --native, but %v", program.Path, err)
-			return
-		}
-		t.tell("%s uses %s, so it %s, which is slower", program.Path, refused, consequence)
-		moved = true
-	}
-	for _, helpers := range [][]process.Program{t.Setup, t.Checks} {
-		for i := range helpers {
-			move(&helpers[i], "runs on the native runtime")
-		}
-	}
-	move(&t.Program, "is tested with --native")
-	return moved
-}
-
-// moveForSpeed moves a service with a costly boot to the native runtime, which can fork it. It reports whether it has.
-func (t *Test) moveForSpeed(ctx context.Context) bool {
-	runtime, measures := t.Program.Runtime.(guest.Rebooting)
-	if !measures || !runtime.BootIsCostly() || t.KeepsRuntime {
-		return false
-	}
-	if err := t.loadNatively(ctx, &t.Program); err != nil {
-		t.tell("%s would be tested faster with --native, but %v", t.Program.Path, err)
-		return false
-	}
-	t.tell("%s loads much code, so it is tested with --native, which boots each copy once", t.Program.Path)
-	return true
-}
-
-func (t *Test) loadNatively(ctx context.Context, program *process.Program) error {
-	options := program.Options
-	options.Native = true
-	native, err := t.Load(ctx, program.Path, options)
-	if err == nil {
-		*program = native
-	}
-	return err
-}
 
 // addDatabase adds an empty database that the program needs, and reports whether it has. It adds no second one,
 // which would rename the keys of the first and might take DATABASE_URL from it.

@@ -38,8 +38,10 @@ type Inferring interface {
 
 // Restricted is implemented by a [Runtime] that can refuse code which the native runtime would run.
 type Restricted interface {
-	// RefusedCode names what a process has been stopped for, or is "".
+	// RefusedCode names what a process has been refused, or is "".
 	RefusedCode() string
+	// RefuseEarly stops later processes as soon as they load a library that they would be stopped for using.
+	RefuseEarly()
 }
 
 // Partial is implemented by a [Runtime] that may run other code than Linux would.

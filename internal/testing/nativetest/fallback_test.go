@@ -36,3 +36,40 @@ func TestFallbackIsAnnouncedAndReplayed(t *testing.T) {
 	require.Contains(t, output, "needs --native, but found no C compiler absent")
 	require.Contains(t, output, "it uses native code through ctypes")
 }
+
+func TestRuntimeIsChosenEarlyAndRemembered(t *testing.T) {
+	t.Parallel()
+	folder := t.TempDir()
+	write := func(name, content string) {
+		require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(content), 0o600))
+	}
+	output := func(flags ...string) string {
+		return said(t, simrun(t, append([]string{"test", filepath.Join(folder, "job.py")}, flags...)...), inconclusive)
+	}
+	const source, moved = "exec(open('hidden.txt').read())\n", "uses native code in psycopg2, so it is tested with --native"
+	write("job.py", source)
+	write("hidden.txt", "import psycopg2")
+	require.Contains(t, output(), moved)
+	require.NotContains(t, output("--native=false"), moved)
+
+	write("hidden.txt", "") // Only another boot could notice this.
+	require.Contains(t, output(), moved)
+	write("job.py", source+"# An edit.\n")
+	require.NotContains(t, output(), moved)
+}
+
+func TestSubprocessUnderTheLockNeedsNoFlag(t *testing.T) {
+	t.Parallel()
+	script := filepath.Join(t.TempDir(), "job.py")
+	source := `import redis, subprocess, sys
+db = redis.Redis()
+with db.lock("lock:job", timeout=10):
+    subprocess.call(sys.argv[1:])
+    db.incr("jobs")
+`
+	require.NoError(t, os.WriteFile(script, []byte(source), 0o600))
+	output := said(t, simrun(t, "test", script, "--profile", "pauses", "--", "uname", "-p"), pass)
+	require.Contains(t, output, "uses a subprocess, so it is tested with --native")
+	output = said(t, simrun(t, "test", script, "--profile", "pauses", "--", "sleep", "1"), inconclusive)
+	require.Contains(t, output, "the subprocess sleep at job.py:4, which waits: it is not simulated")
+}

@@ -77,3 +77,20 @@ func TestOtherServersThatFork(t *testing.T) {
 		t.Run(name, func(t *testing.T) { testServer(t, line) })
 	}
 }
+
+func TestGreenletsAreJobsOfTheirOwn(t *testing.T) {
+	t.Parallel()
+	const source = `import gevent.monkey
+gevent.monkey.patch_all()
+import redis
+db = redis.Redis()
+gevent.joinall([gevent.spawn(lambda key: (db.incr(key), db.incr(key)), key) for key in "ab"])`
+	threads := map[string][]uint64{}
+	for _, r := range simulate(t, load(t, installed(t, "LOCKSIM_SERVERS")+"/python", "-c", source), alone).Requests {
+		threads[r.Text] = append(threads[r.Text], r.Caller.Thread)
+	}
+	a, b := threads["INCRBY a 1"], threads["INCRBY b 1"]
+	require.Len(t, a, 2)
+	require.Equal(t, a[0], a[1])
+	require.NotContains(t, b, a[0])
+}

@@ -63,8 +63,9 @@ type Program struct {
 	// failure is the first reason to distrust the program. It fails all later
 	// processes, because their cached requests may be wrong.
 	failure atomic.Pointer[error]
-	// refused is the first thing that a bootstrap has stopped a process for, and that the native runtime would run.
-	refused atomic.Pointer[string]
+	// refused is the first thing that a bootstrap has refused, and that the native runtime would run.
+	refused      atomic.Pointer[string]
+	refusesEarly atomic.Bool
 }
 
 // leak is the error of a process that has got around its bootstrap, as it could not around the native runtime.
@@ -122,6 +123,7 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 	}
 	first := start{File: x.file, Name: host.Name(), PID: host.PID(), Args: host.Args(), Env: host.Env(), Reuse: x.reuse}
 	first.Args = first.Args[min(x.skip, len(first.Args)):]
+	first.Early = x.refusesEarly.Load()
 	m := &machine{host: host, conns: map[int]guest.Socket{}, listeners: map[int]guest.Listener{}, bootstrap: []byte(x.bootstrap)}
 	m.subprocesses = newSubprocesses(x.commands, host)
 	return x.run(first, m)
@@ -189,6 +191,9 @@ func (x *Program) RefusedCode() string {
 	}
 	return ""
 }
+
+// RefuseEarly implements [guest.Restricted].
+func (x *Program) RefuseEarly() { x.refusesEarly.Store(!x.native) }
 
 // MaxParallel implements [guest.Limited].
 func (x *Program) MaxParallel() int { return x.maxParallel }

@@ -36,6 +36,8 @@ type start struct {
 	Env   []string `json:"env"`
 	Seed  []byte   `json:"seed"`
 	Reuse bool     `json:"reuse"`
+	// Early is set after [Program.RefuseEarly].
+	Early bool `json:"early,omitempty"`
 	// Command is set for a subprocess, and Static is the path of its executable if the shim has to load that.
 	Command *command `json:"command,omitempty"`
 	Static  []byte   `json:"static,omitempty"`

@@ -34,7 +34,7 @@ def main() -> None:
     machine.install()
     program.prepare(start)
     identity.install()
-    guards.install()
+    guards.install(start)
     program.run()
 
 

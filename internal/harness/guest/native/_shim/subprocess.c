@@ -55,14 +55,21 @@ static void install_stream(int number, const struct file_type *type, int access)
 	assign_descriptor(number, &s->file, false);
 }
 
+static void install_inherited(void) {
+	char *at = (char *)answer_field("inherited");
+	if (!at)
+		return;
+	while (*at != ']')
+		install_stream(strtol(at + 1, &at, 10), &parents_file, O_RDWR);
+}
+
 void start_subprocess(void) {
 	is_subprocess = answer_field("command");
 	if (!is_subprocess)
 		return;
 	for (int fd = 0; fd < STANDARD_STREAMS; fd++)
 		install_stream(fd, &standard_stream, fd == STDIN_FILENO ? O_RDONLY : O_WRONLY);
-	for (char *at = (char *)answer_field("inherited"); at && *at != ']';)
-		install_stream(strtol(at + 1, &at, 10), &parents_file, O_RDWR);
+	install_inherited();
 	struct buffer changed = {0};
 	take_bytes("changed", &changed);
 	for (size_t at = 0; at < changed.size; at += strlen(changed.data + at) + 1)

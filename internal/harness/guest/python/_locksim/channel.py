@@ -36,6 +36,7 @@ class Start(NamedTuple):
     args: list[str]
     env: list[str]
     seed: str
+    early: bool = False
 
 
 def await_start() -> Start:

@@ -15,6 +15,9 @@ _FILE_CHANGES = {
     *("os.mkdir", "os.rmdir", "os.remove", "os.rename", "os.link", "os.symlink"),
     *("os.truncate", "os.chmod", "os.chown", "os.utime", "os.setxattr", "os.removexattr"),
 }
+# An application imports these early in its boot, and would be stopped at its first query.
+_NATIVE_DRIVERS = {"psycopg2._psycopg", "psycopg_binary.pq", "psycopg_c.pq", "MySQLdb._mysql"}
+_refused_modules: set[str] = set()
 
 
 def unsupported(what: str) -> NoReturn:
@@ -64,6 +67,8 @@ _FORBIDDEN = {event: stop for stop, events in _AUDIT_EVENTS.items() for event in
 
 def _check_extension(module: str) -> None:
     package = module.partition(".")[0]
+    if module in _refused_modules:
+        unsupported(f"native code in {package}")
     allowed = package in os.environ.get("LOCKSIM_ALLOW_NATIVE", "").split(",")
     if not (package in sys.stdlib_module_names or allowed or extensions.confine()):
         hint = f"if it only computes, add --env LOCKSIM_ALLOW_NATIVE={package}"
@@ -89,8 +94,10 @@ def _system(_command: object) -> int:
     return -1
 
 
-def install() -> None:
+def install(start: channel.Start) -> None:
     """Guard the rest of the interpreter's life."""
+    if start.early:
+        _refused_modules.update(_NATIVE_DRIVERS)
     forbid(_subprocess, _posixsubprocess, "fork_exec")
     replace(os, system=_system)
     sys.addaudithook(_audit)
