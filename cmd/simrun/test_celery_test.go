@@ -7,13 +7,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestOnlyACeleryWorkerWithoutAPoolGetsOne(t *testing.T) {
+func TestOnlyACeleryWorkerThatWouldForkGetsTheSoloPool(t *testing.T) {
 	for command, want := range map[string]bool{
 		"celery -A tasks worker":                true,
 		"python -P -m celery -A tasks worker":   true,
 		".venv/bin/celery worker -l info":       true,
 		"celery -A tasks worker --pool=threads": false,
 		"celery -A tasks worker -P threads":     false,
+		"celery -A tasks worker --pool prefork": true,
+		"celery -A tasks worker -Pprefork":      true,
 		"celery -A tasks beat":                  false,
 		"python manage.py worker":               false,
 	} {

@@ -68,8 +68,9 @@ with db.lock("lock:job", timeout=10):
     db.incr("jobs")
 `
 	require.NoError(t, os.WriteFile(script, []byte(source), 0o600))
-	output := said(t, simrun(t, "test", script, "--profile", "pauses", "--", "uname", "-p"), pass)
+	output := said(t, simrun(t, "test", script, "--budget", "1", "--verbose", "--", "uname", "-p"), inconclusive)
 	require.Contains(t, output, "uses a subprocess, so it is tested with --native")
-	output = said(t, simrun(t, "test", script, "--profile", "pauses", "--", "sleep", "1"), inconclusive)
+	require.NotContains(t, output, "the subprocess")
+	output = said(t, simrun(t, "test", script, "--budget", "1", "--native", "--", "sleep", "1"), inconclusive)
 	require.Contains(t, output, "the subprocess sleep at job.py:4, which waits: it is not simulated")
 }

@@ -227,7 +227,7 @@ static long write_stream(struct file *f, const void *data, size_t size) {
 static int stream_events(struct file *f) {
 	struct socket *s = (struct socket *)f;
 	if (s->listening) {
-		s->watched = true;
+		note_watch(s);
 		return s->ended || s->readable ? POLLIN : 0;
 	}
 	if (!s->connection)

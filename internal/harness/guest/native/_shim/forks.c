@@ -3,7 +3,8 @@
 #include "sockets.h"
 #include <sched.h>
 
-static bool is_worker;
+// A new worker has yet to look for a client.
+static enum { ORIGINAL, NEW_WORKER, SERVING_WORKER } role;
 
 pid_t __fork(void);
 
@@ -44,9 +45,15 @@ static long enter_child(const struct call *c) {
 	return 0;
 }
 
+// is_unserved reports whether a socket has an address for clients, and the process has never looked for one.
+static bool is_unserved(const struct socket *s) {
+	bool is_bound = s->local.sin_port != 0 || s->path[0] != 0;
+	return s->listening ? !s->watched : is_bound && !s->connection;
+}
+
 // A master opens a port and leaves it to its children. A worker inherits such a port, but its own children are only helpers.
 static bool is_master(void) {
-	if (is_worker || is_subprocess)
+	if (role != ORIGINAL || is_subprocess)
 		return false;
 	for (int fd = 0; fd < MAX_DESCRIPTORS; fd++) {
 		const struct socket *s = file_of_type(fd, &stream_socket);
@@ -60,13 +67,19 @@ static bool is_master(void) {
 static long become_worker(const struct call *c) {
 	begin_request("worker");
 	send_request();
-	is_worker = true;
+	role = NEW_WORKER;
 	for (int fd = 0; fd < MAX_DESCRIPTORS; fd++) {
 		struct file *f = file_at(fd);
 		if (f && !(f->type == &stream_socket && is_unserved((struct socket *)f)))
 			f->references++;
 	}
 	return enter_child(c);
+}
+
+void note_watch(struct socket *listener) {
+	listener->watched = true;
+	if (role == NEW_WORKER)
+		role = SERVING_WORKER;
 }
 
 static long act_on(const struct probe *child, const struct call *c, const struct caller *from) {
@@ -87,7 +100,7 @@ static long act_on(const struct probe *child, const struct call *c, const struct
 	return -EACCES;
 }
 
-long fork_process(const struct call *c) {
+static long fork_process(const struct call *c) {
 	if (is_go) // See COMMAND_STARTED in go.c.
 		return refuse_subprocess();
 	struct caller from = current->forker ? *current->forker : find_caller(ON_SEND);
@@ -97,4 +110,12 @@ long fork_process(const struct call *c) {
 	long result = act_on(child, c, &from);
 	deallocate(child);
 	return result;
+}
+
+long fork_call(const struct call *c) {
+	// The child was only a helper, and the dropped parent had the work. A failure speaks for itself.
+	if (c->number == SYS_exit_group && c->a[0].i == 0 && role == NEW_WORKER)
+		unsupported("a fork whose child does not serve the program's port");
+	bool forks = c->number == SYS_fork || c->number == SYS_vfork || (c->number == SYS_clone && !(c->a[0].n & CLONE_THREAD));
+	return forks ? fork_process(c) : UNHANDLED;
 }

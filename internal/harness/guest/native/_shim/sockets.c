@@ -38,11 +38,6 @@ static long bind_socket(struct socket *s, const void *address, socklen_t size) {
 	return 0;
 }
 
-bool is_unserved(const struct socket *s) {
-	bool is_bound = s->local.sin_port != 0 || s->path[0] != 0;
-	return s->listening ? !s->watched : is_bound && !s->connection;
-}
-
 static long listen_on(struct socket *s) {
 	if (!s || s->connection)
 		return s && s->listening ? 0 : -EINVAL;
@@ -250,7 +245,7 @@ static long take_connection(struct socket *listener, void *peer, socklen_t *room
 static long accept_on(struct socket *s, void *peer, socklen_t *room, int flags) {
 	if (!s || !s->listening)
 		return -EINVAL;
-	s->watched = true;
+	note_watch(s);
 	s->file.references++;
 	int64_t deadline = s->file.flags & O_NONBLOCK ? now : s->file.read_timeout ? now + s->file.read_timeout : NEVER;
 	long result = await_ready(check_backlog, s, deadline);

@@ -39,10 +39,10 @@ struct socket {
 	bool has_options;
 };
 
-// sockets.c
+// forks.c
 
-// is_unserved reports whether a socket has an address for clients, and the process has never looked for one.
-bool is_unserved(const struct socket *s);
+// note_watch notes that the program looks for a connection to accept.
+void note_watch(struct socket *listener);
 
 // connections.c
 

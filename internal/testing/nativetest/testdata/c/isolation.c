@@ -128,6 +128,12 @@ static void forks_while_serving(void) {
 
 static void forks_while_holding(void) {
 	puts("lock: acquire doc\nlock: acquired doc");
+	int port = open_port();
+	forks();
+	poll_now(port);
+}
+
+static void forks_a_helper(void) {
 	open_port();
 	forks();
 }
@@ -185,4 +191,4 @@ MAIN(CASE(identity), CASE(clocks), CASE(handles_sigterm), CASE(aborts), CASE(cal
      CASE(forks), CASE(runs_a_shell), CASE(replaces_itself), CASE(shares_a_mapping), CASE(hoards_memory), CASE(reads_the_cycle_counter),
      CASE(spins), CASE(raises_sigterm), CASE(loses_its_server), CASE(has_a_user_timeout), CASE(is_suspended),
      CASE(leaves_signals_unhandled), CASE(unprotects_a_map), CASE(changes_a_map), CASE(forks_a_worker), CASE(forks_while_serving),
-     CASE(forks_while_holding), CASE(leaves_a_shell), CASE(keeps_a_shell))
+     CASE(forks_while_holding), CASE(forks_a_helper), CASE(leaves_a_shell), CASE(keeps_a_shell))
