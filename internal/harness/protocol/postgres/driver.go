@@ -41,7 +41,7 @@ func (db *instance) sessionOf(pid int) *sqldb.Session {
 func (d *driver) Cancel() error { return d.signal(syscall.SIGINT) }
 
 func (d *driver) Terminate() error {
-	d.terminated, d.db.writtenUnseen = true, d.db.writtenUnseen || d.Current() != nil
+	d.terminated = true
 	return d.signal(syscall.SIGTERM)
 }
 

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -35,10 +37,8 @@ type instance struct {
 	drawn map[string]string
 	// sequenceStates holds their values after each call, if the run has a standby.
 	sequenceStates []sequenceState
-	// written holds the OIDs of the tables that it has changed, even if that was rolled back. writtenUnseen means that
-	// it may have changed others: a statement reports its changes only if it gets to its end.
-	written       []string
-	writtenUnseen bool
+	// written is the set of the OIDs of the tables that it has tried to change.
+	written map[string]bool
 	// dormantAnswers holds the last output after each series of inputs, or nil where a session needs a process. It is
 	// nil if no session may be dormant.
 	dormantAnswers map[string][]byte
@@ -52,7 +52,7 @@ func start(schema string, building bool) (sqldb.Instance, error) {
 	if err != nil {
 		return nil, err
 	}
-	db := &instance{server: started, schema: schema, wall: protocol.Epoch, writtenUnseen: true, schemaReadsCatalog: mayReadCatalog(schema)}
+	db := &instance{server: started, schema: schema, wall: protocol.Epoch, schemaReadsCatalog: mayReadCatalog(schema)}
 	if err = db.load(); err == nil && !building {
 		err = db.observe()
 	}
@@ -98,13 +98,17 @@ func (db *instance) observe() error {
 	} else if allowed {
 		db.dormantAnswers = map[string][]byte{}
 	}
+	db.written = map[string]bool{}
+	for _, t := range db.tables { // The first run has to find each table as a reset leaves it.
+		db.written[strconv.FormatInt(t.OID, 10)] = true
+	}
 	return db.Reset()
 }
 
 func (db *instance) Reset() error {
 	db.wall, db.drivers, db.drawn, db.sequenceStates = protocol.Epoch, nil, map[string]string{}, nil
-	_, err := db.query(fmt.Sprintf("CALL locksim.reset(%t, '{%s}')", db.writtenUnseen, strings.Join(db.written, ",")))
-	db.written, db.writtenUnseen = nil, false
+	_, err := db.query(fmt.Sprintf("CALL locksim.reset('{%s}')", strings.Join(slices.Sorted(maps.Keys(db.written)), ",")))
+	clear(db.written)
 	if err != nil {
 		return err
 	}

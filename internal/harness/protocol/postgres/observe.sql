@@ -1,6 +1,6 @@
 -- This script runs after the user's schema. It makes backends report the rows
 -- that they read and change, as notices that never reach the program, and saves
--- the initial data. The SQLSTATEs LS001 to LS003 are constants in reply.go.
+-- the initial data. The SQLSTATEs that begin with LS are constants in reply.go.
 CREATE SCHEMA locksim;
 GRANT USAGE ON SCHEMA locksim TO PUBLIC;
 
@@ -36,6 +36,13 @@ CREATE FUNCTION locksim.report_read(root oid, content json) RETURNS boolean LANG
 BEGIN
     RAISE INFO '{"table": %, "old": %}', root, content USING ERRCODE = 'LS001';
     RETURN true;
+END $$;
+
+-- A statement reports its changes only if it gets to its end, but one that fails leaves dead rows too.
+CREATE FUNCTION locksim.report_target() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+    RAISE INFO '%', TG_ARGV[0] USING ERRCODE = 'LS005';
+    RETURN NULL;
 END $$;
 
 CREATE FUNCTION locksim.report_change() RETURNS trigger LANGUAGE plpgsql AS $$
@@ -75,15 +82,19 @@ BEGIN
     END IF;
 END $$;
 
--- TRUNCATE, unlike DELETE, also restores the physical order of the rows. It empties the tables that refer to a written one too.
-CREATE PROCEDURE locksim.reset(everything boolean, written oid[]) LANGUAGE plpgsql AS $$
+-- TRUNCATE, unlike DELETE, also restores the physical order of the rows. It would insist on emptying every table that refers
+-- to a written one, which in a large schema is most of a run's cost. But it looks for those only if a table has triggers.
+CREATE PROCEDURE locksim.reset(written oid[]) LANGUAGE plpgsql AS $$
 DECLARE
-    used text := (SELECT string_agg(id::text, ', ') FROM locksim.tables
-                  WHERE (everything OR root = ANY (written)) AND pg_relation_size(id) > 0);
+    used regclass[] := ARRAY(
+        WITH RECURSIVE family(id) AS (SELECT unnest(written) UNION SELECT inhrelid FROM pg_inherits JOIN family ON inhparent = id)
+        SELECT id FROM family WHERE pg_relation_size(id) > 0 ORDER BY id);
     command text;
 BEGIN
-    IF used IS NOT NULL THEN
-        EXECUTE format('TRUNCATE %s CASCADE', used);
+    IF used <> '{}' THEN
+        UPDATE pg_class SET relhastriggers = false WHERE oid = ANY (used);
+        EXECUTE 'TRUNCATE ONLY ' || array_to_string(used, ', ONLY ');
+        UPDATE pg_class SET relhastriggers = true WHERE oid = ANY (used);
     END IF;
     FOR command IN SELECT refill FROM locksim.tables WHERE refill IS NOT NULL AND pg_relation_size(id) = 0 LOOP
         EXECUTE command;
@@ -107,12 +118,16 @@ BEGIN
         END IF;
         EXECUTE format('CREATE POLICY locksim_read ON %s AS RESTRICTIVE FOR SELECT USING (locksim.report_read(%s, to_json(%I.*)))',
             t.id, t.root::oid, t.name);
+        EXECUTE format('CREATE TRIGGER locksim_target BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON %s
+            EXECUTE FUNCTION locksim.report_target(%s)', t.id, t.root::oid);
         CONTINUE WHEN NOT t.stores_rows;
 
         EXECUTE format('CREATE TRIGGER locksim_change AFTER INSERT OR UPDATE OR DELETE ON %s
             FOR EACH ROW EXECUTE FUNCTION locksim.report_change(%s)', t.id, t.root::oid);
         EXECUTE format('CREATE TRIGGER locksim_truncate BEFORE TRUNCATE ON %s
             EXECUTE FUNCTION locksim.report_truncate(%s)', t.id, t.root::oid);
+        CONTINUE WHEN pg_relation_size(t.id) = 0;
+
         names := (SELECT string_agg(quote_ident(c), ', ') FROM unnest(t.columns) c);
         EXECUTE format('CREATE TABLE locksim.saved_%s AS SELECT %s FROM ONLY %s', t.id::oid, names, t.id);
         GET DIAGNOSTICS saved = ROW_COUNT;

@@ -4,20 +4,19 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"regexp"
-	"slices"
-	"strconv"
 	"strings"
 
 	"locksim/internal/harness/protocol/postgres/wire"
 	"locksim/internal/harness/protocol/sqldb"
 )
 
-// SQLSTATEs. The first four come from observe.sql and pooled.sql.
+// SQLSTATEs. Those that begin with LS come from observe.sql and pooled.sql.
 const (
 	codeRead         = "LS001"
 	codeChange       = "LS002"
 	codeRefused      = "LS003"
 	codeGrant        = "LS004"
+	codeTarget       = "LS005"
 	codeNotSupported = "0A000"
 	// classBadStatement covers syntax errors, unknown names and missing privileges.
 	classBadStatement = "42"
@@ -32,7 +31,7 @@ var injectedError = wire.New(wire.ErrorResponse, "SERROR", "VERROR", "C53200", "
 func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 	d.partial = append(d.partial, raw...)
 	for m, rest, ok := wire.Next(d.partial); ok; m, rest, ok = wire.Next(rest) {
-		d.partial, d.db.writtenUnseen = rest, d.db.writtenUnseen || m.Type == wire.ErrorResponse
+		d.partial = rest
 		if d.track(m) {
 			continue
 		}
@@ -79,6 +78,10 @@ var innermostStatement = regexp.MustCompile(`(?s)SQL statement "(.*?)"\nPL/pgSQL
 // takeNotice notes a notice, and reports whether it is the observer's own.
 func (d *driver) takeNotice(m wire.Message) (own bool, err error) {
 	c, code, text := d.Current(), m.Field(wire.FieldCode), m.Field(wire.FieldMessage)
+	if code == codeTarget {
+		d.db.written[text] = true
+		return true, nil
+	}
 	if c == nil {
 		return false, nil
 	}
@@ -107,9 +110,6 @@ func (d *driver) takeNotice(m wire.Message) (own bool, err error) {
 		d.NoteRead(report.Report)
 	} else {
 		d.NoteChange(report.Report)
-		if oid := strconv.FormatInt(report.Table, 10); !slices.Contains(d.db.written, oid) {
-			d.db.written = append(d.db.written, oid)
-		}
 	}
 	return true, nil
 }
