@@ -19,19 +19,19 @@ type Aside interface {
 }
 
 // readRequest is readLine for a process that may first ask questions, whose answers go to a file. Aside may be nil.
-func (p patience) readRequest(file *os.File, lines *bufio.Reader, aside Aside, answers *os.File) (string, error) {
-	for left := p.limit; ; {
-		began := time.Now()
-		line, err := p.readLineWithin(left, file, lines)
+func (a *allowance) readRequest(file *os.File, lines *bufio.Reader, aside Aside, answers *os.File) (string, error) {
+	for {
+		line, err := a.readLine(file, lines)
 		question, asks := strings.CutPrefix(line, asidePrefix)
 		if err != nil || !asks || aside == nil {
 			return line, err
 		}
-		left -= time.Since(began)
+		began := time.Now()
 		answer, err := aside.Answer(question)
 		if err != nil {
 			return "", err
 		}
+		a.checked = a.checked.Add(time.Since(began)) // That work is not the process's.
 		if _, err := answers.WriteString(answer + "\n"); err != nil {
 			return "", errHungUp
 		}

@@ -81,7 +81,7 @@ func (c *child) exchange(line string, p patience) (string, error) {
 	if _, err := c.answers.WriteString(line + "\n"); err != nil {
 		return "", c.explainExit()
 	}
-	reply, err := p.readRequest(c.requests, c.lines, c.aside, c.answers)
+	reply, err := p.of(c.command.Process.Pid).readRequest(c.requests, c.lines, c.aside, c.answers)
 	if errors.Is(err, errHungUp) {
 		return "", c.explainExit()
 	} else if err != nil {

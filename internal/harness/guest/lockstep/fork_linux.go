@@ -146,7 +146,7 @@ func (f *fork) forkOnto(socket *os.File) (pid int, err error) {
 	if err = errors.Join(err, sent); err != nil {
 		return 0, err
 	}
-	line, err := patience{limit: f.parent.patience.limit}.readLine(f.socket, f.lines)
+	line, err := patience{limit: f.parent.patience.limit}.of(f.pid).readLine(f.socket, f.lines)
 	if err != nil {
 		return 0, err
 	}
@@ -160,7 +160,7 @@ func (f *fork) exchange(answer string) (string, error) {
 	if _, err := f.socket.WriteString(answer + "\n"); err != nil {
 		return "", f.explainExit()
 	}
-	line, err := f.parent.patience.readRequest(f.socket, f.lines, f.parent.Aside, f.socket)
+	line, err := f.parent.patience.of(f.pid).readRequest(f.socket, f.lines, f.parent.Aside, f.socket)
 	if errors.Is(err, errHungUp) {
 		return "", f.explainExit()
 	}

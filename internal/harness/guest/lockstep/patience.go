@@ -18,28 +18,54 @@ const maxRequest = guest.MaxOutput/3*4 + 1<<20
 
 var errHungUp = errors.New("it has closed its connection to the simulator")
 
-// patience is how long a process may compute, in real time, between two requests.
+// patience is how long a process may compute, or wait for something real, between two requests.
 type patience struct {
 	limit time.Duration
 	// interrupted cuts it short once it is closed.
 	interrupted <-chan struct{}
 }
 
-// readLine reads the next line of a file from its reader.
-func (p patience) readLine(file *os.File, lines *bufio.Reader) (string, error) {
-	return p.readLineWithin(p.limit, file, lines)
+// allowance is what a process has left of its patience. Waiting for a processor uses none of it.
+type allowance struct {
+	patience
+	observe func() activity
+	used    time.Duration
+	// checked is the time of the last look at the process. last is what that has seen, or nil before the first.
+	checked time.Time
+	last    *activity
 }
 
-// readLineWithin is readLine with what is left of the limit.
-func (p patience) readLineWithin(left time.Duration, file *os.File, lines *bufio.Reader) (string, error) {
+// of starts the wait for a process.
+func (p patience) of(pid int) *allowance {
+	return &allowance{patience: p, observe: func() activity { return activityOf(pid) }, checked: time.Now()}
+}
+
+func (a *allowance) interval() time.Duration { return min(a.limit, interruptCheck) }
+
+// lasts charges the time since the last look, if another is due, and reports whether any is left.
+func (a *allowance) lasts() bool {
+	if passed := time.Since(a.checked); passed >= a.interval() {
+		now := a.observe()
+		if !now.runnable {
+			a.used += passed
+		} else if a.last != nil {
+			a.used += max(0, now.cpu-a.last.cpu) // It shrinks if a child has ended.
+		}
+		a.checked, a.last = time.Now(), &now
+	}
+	return a.used < a.limit
+}
+
+// readLine reads the next line of a file from its reader.
+func (a *allowance) readLine(file *os.File, lines *bufio.Reader) (string, error) {
 	var line []byte
-	for ; left > 0; left -= interruptCheck {
+	for a.lasts() {
 		select {
-		case <-p.interrupted:
+		case <-a.interrupted:
 			return "", errors.New("it was interrupted")
 		default:
 		}
-		if err := file.SetReadDeadline(time.Now().Add(min(left, interruptCheck))); err != nil {
+		if err := file.SetReadDeadline(time.Now().Add(a.interval())); err != nil {
 			return "", err
 		}
 		err := bufio.ErrBufferFull
@@ -57,7 +83,7 @@ func (p patience) readLineWithin(left time.Duration, file *os.File, lines *bufio
 			return "", errHungUp
 		}
 	}
-	return "", endless(p.limit)
+	return "", endless(a.limit)
 }
 
 func endless(limit time.Duration) error {
