@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// shelf holds a bounded number of snapshots, by the GreedyDual policy.
+// shelf holds a bounded number of snapshots, by the GreedyDual policy with frequencies.
 type shelf struct {
 	limit int
 	kept  map[*turn]*snapshot
@@ -21,22 +21,27 @@ type snapshot struct {
 	earlier *snapshot
 	// cost is the CPU time that it saves over that one. The lowest rank is dropped first.
 	cost, rank time.Duration
-	// resumed means that some process has begun here, and dropped that it is no longer on its shelf.
-	resumed, dropped bool
+	// uses counts the processes that have begun here, up to maxUses.
+	uses int
+	// dropped means that it is no longer on its shelf.
+	dropped bool
 }
+
+// maxUses bounds how long a snapshot outlasts its last use. Most are never used, and must not push out the few that most runs need.
+const maxUses = 8
 
 // use returns the snapshot at a turn, or nil. The places where earlier runs have parted from its path stay
 // valuable too: the next run may part there again, and the way to them may be most of a boot.
 func (s *shelf) use(at *turn) *snapshot {
 	found := s.kept[at]
 	if found != nil {
-		found.resumed = true
+		found.uses = min(found.uses+1, maxUses)
 	}
 	for on, parting := found, found; on != nil; on = on.earlier {
-		if on.resumed {
+		if on.uses > 0 {
 			parting, on.rank = on, s.floor
 		}
-		parting.rank += on.cost // Those in between will age and be dropped.
+		parting.rank += on.cost * time.Duration(1+parting.uses) // Those in between will age and be dropped.
 	}
 	return found
 }
