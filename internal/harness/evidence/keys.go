@@ -12,7 +12,7 @@ var variablePart = regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f-]{27}|[0-9a-f]{16,}|[
 
 // Family returns a key with "#" in place of its variable parts.
 func Family(key string) string {
-	if !strings.ContainsAny(key, "0123456789") && len(key) < 16 {
+	if !strings.ContainsAny(key, "0123456789") && !hasLongWord(key) {
 		return key
 	}
 	return variablePart.ReplaceAllLiteralString(key, "#")
@@ -22,6 +22,23 @@ func Family(key string) string {
 func OnServer(table, server string) string { return table + "@" + server }
 
 var tableOnServer = regexp.MustCompile(`^([^/]+)@(?:postgres|mysql|mongodb)(/|$)`)
+
+// hasLongWord reports whether a key has enough letters and hyphens in a row for a token without a digit.
+func hasLongWord(key string) bool {
+	const shortestToken = 16
+	length := 0
+	for _, c := range []byte(key) {
+		if 'a' <= c && c <= 'f' || 'A' <= c && c <= 'Z' || c == '-' {
+			length++
+		} else {
+			length = 0
+		}
+		if length == shortestToken {
+			return true
+		}
+	}
+	return false
+}
 
 // Patterns selects keys. In a pattern "*" matches any text, and a result of
 // [Family] matches all keys of that family. A table without the server that [OnServer] adds stands for that of any server.

@@ -45,6 +45,9 @@ func (d *driver) expireDocuments() error {
 		}
 	}
 	for _, c := range d.db.collections {
+		if isEmpty := !c.written && !c.redefined && len(d.db.initial[c.Path].docs) == 0; isEmpty {
+			continue
+		}
 		for _, index := range c.ttlIndexes() {
 			if err := d.expireBy(c, index); err != nil {
 				return err
