@@ -28,13 +28,50 @@ func (t *Trace) orders(optional func(*Operation) bool) []Order {
 			return nil
 		}
 	}
-	var all []Order
+	var all, others []Order
+	rounds := roundsOf(likeliest)
 	for _, subset := range subsets {
-		if all = permute(logins, subset, all); len(all) > maxOrders {
+		permutations := rounds.permute(logins, subset, nil)
+		all, others = append(all, permutations[0]), append(others, permutations[1:]...)
+		if len(all)+len(others) > maxOrders {
 			return nil
 		}
 	}
-	return all
+	return append(all, others...)
+}
+
+// rounds numbers the stretches of a run between the moments at which no operation is under way. A serial order
+// keeps those apart, as a linearization does: nothing in a later one can have caused what an earlier one has done.
+type rounds map[*Operation]int
+
+func roundsOf(operations []*Operation) rounds {
+	numbers, current, busyUntil := rounds{}, 0, 0
+	for _, o := range slices.SortedFunc(slices.Values(operations), func(a, b *Operation) int { return a.firstStep() - b.firstStep() }) {
+		if o.firstStep() > busyUntil {
+			current++
+		}
+		numbers[o], busyUntil = current, max(busyUntil, o.lastStep())
+	}
+	return numbers
+}
+
+// firstStep and lastStep return positions in the order of a run's moments.
+func (o *Operation) firstStep() int {
+	if o.Exchange != nil {
+		return o.Exchange.Sent.Seq
+	}
+	if len(o.Requests) > 0 {
+		return o.Requests[0].Sent.Seq
+	}
+	return 0
+}
+
+func (o *Operation) lastStep() int {
+	last := max(o.firstStep(), o.Ended().Seq)
+	for _, q := range o.Requests {
+		last = max(last, q.Sent.Seq, q.Executed.Seq, q.Visible().Seq) // A request may arrive after its sender's death.
+	}
+	return last
 }
 
 func isLogin(o *Operation) bool { return o.Exchange != nil && o.Exchange.Login }
@@ -46,14 +83,15 @@ func firstChange(o *Operation) int {
 	return o.changes[0].request.Visible().Seq
 }
 
-// permute adds each order that begins with done, and in which every caller sends its requests in the order in which it has.
-func permute(done, rest Order, all []Order) []Order {
+// permute adds each order that begins with done, and keeps the order of the rounds and of each caller's requests.
+func (r rounds) permute(done, rest Order, all []Order) []Order {
 	if len(rest) == 0 {
 		return append(all, done)
 	}
 	for i, next := range rest {
-		if !slices.ContainsFunc(rest, next.follows) && len(all) <= maxOrders {
-			all = permute(append(slices.Clip(done), next), slices.Concat(rest[:i], rest[i+1:]), all)
+		isEarlier := func(other *Operation) bool { return r[other] < r[next] || next.follows(other) }
+		if !slices.ContainsFunc(rest, isEarlier) && len(all) <= maxOrders {
+			all = r.permute(append(slices.Clip(done), next), slices.Concat(rest[:i], rest[i+1:]), all)
 		}
 	}
 	return all
