@@ -169,7 +169,14 @@ func (c *comparison) differsBesideLocks(places []string) bool {
 		return false
 	}
 	protected := keep(t.accesses(), func(a Access) bool { return narrow.Protects(a.Place) || narrow.Locks.Match(a.Key) })
-	return t.graph(protected, false).conflict(narrow.Protects) == nil && t.Compare(c.serial, c.disturbed).Result != Different
+	if t.graph(protected, false).conflict(narrow.Protects) != nil {
+		return false
+	}
+	result := t.Compare(c.serial, c.disturbed).Result
+	if result == Undecided { // Then only the nearest serial run can vouch for the rest of the outcome.
+		return !slices.ContainsFunc(places, narrow.Protects)
+	}
+	return result != Different
 }
 
 // misreported returns an operation whose answer does not fit its effect, or nil.
