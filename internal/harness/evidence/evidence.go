@@ -8,6 +8,7 @@
 package evidence
 
 import (
+	"fmt"
 	"hash/crc32"
 	"slices"
 	"strconv"
@@ -214,6 +215,8 @@ type Request struct {
 	Commits []*Request
 	// CommittedBy is the request that has committed its changes, which may be itself. It is nil on a server without transactions.
 	CommittedBy *Request
+	// LeavesTransactionOpen means that its session is in a transaction afterwards.
+	LeavesTransactionOpen bool
 	// Token is a number that the server has advanced for it, or zero. It is only sure to be set where a server can lose that.
 	Token Token
 	// Undone is when the server lost what it had changed, committed or drawn.
@@ -278,6 +281,11 @@ func (r *Request) Signature() string {
 		r.signature = string(text)
 	}
 	return r.signature
+}
+
+// Fate identifies a request by its code and by what became of it.
+func (r *Request) Fate() string {
+	return fmt.Sprint(r.Signature(), r.Failed, r.Abandoned.Happened(), r.Has(Grant), r.Has(Renew), r.Has(Remove), r.Has(Write))
 }
 
 // ToConsensusGroup reports whether the request was sent to a member of a consensus group.

@@ -45,6 +45,11 @@ func (run *Run) Compare(serial outcome.Serial) {
 	run.Comparison = run.Trace().Compare(serial, run.disturbs)
 }
 
+// OverlapsByDesign reports whether a run has two holders because a fault has taken the lock from the first.
+func (run *Run) OverlapsByDesign() bool {
+	return slices.ContainsFunc(run.Overlaps(), func(o Overlap) bool { return run.takenFrom(o.Earlier) })
+}
+
 // disturbs reports whether a fault may have changed what an operation does.
 func (run *Run) disturbs(o *outcome.Operation) bool {
 	until := cmp.Or(o.Ended().At, run.End)

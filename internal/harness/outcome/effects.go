@@ -22,9 +22,9 @@ func (t *Trace) Effects() (effects []Effect) {
 	m, seen := &t.spec.masks, map[[2]string]bool{}
 	for _, c := range t.changes {
 		id := [2]string{c.Key, c.Member}
-		hasIdempotencyKey := isExternal(c.Key) && c.Member != ""
+		hasIdempotencyKey := IsExternal(c.Key) && c.Member != ""
 		adds := c.Old == nil && c.Kind != evidence.Value || hasIdempotencyKey
-		if !adds && !isExternal(c.Key) || hasIdempotencyKey && seen[id] {
+		if !adds && !IsExternal(c.Key) || hasIdempotencyKey && seen[id] {
 			continue
 		}
 		seen[id] = true

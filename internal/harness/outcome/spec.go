@@ -173,7 +173,7 @@ func (s *Spec) Protects(place string) bool {
 	switch {
 	case s.masks.unsteady[place]:
 		return false
-	case s.Declared || s.behaviours == nil || isExternal(place) && !s.onlyGuardedEffects:
+	case s.Declared || s.behaviours == nil || IsExternal(place) && !s.onlyGuardedEffects:
 		return true
 	}
 	return s.guarded[place] || s.guardsNothing && s.written[place]
@@ -181,6 +181,31 @@ func (s *Spec) Protects(place string) bool {
 
 // Guards reports whether some operation uses the place of a key while it holds a lock.
 func (s *Spec) Guards(q *evidence.Request, key string) bool { return s.guarded[s.PlaceOf(q, key)] }
+
+// ReadsConstants reports whether a request only reads, and only what no operation writes.
+func (s *Spec) ReadsConstants(q *evidence.Request) bool {
+	isWritten := func(place string) bool { return place == "" || s.written[place] }
+	mayVary := func(e evidence.Effect) bool {
+		return e.Kind != evidence.Read || e.IsExternal() || isWritten(s.PlaceOf(q, e.Key))
+	}
+	return !slices.ContainsFunc(q.Effects, mayVary) && !slices.ContainsFunc(slices.Concat(q.Scans, s.scans[q.Shape]), isWritten)
+}
+
+// MeetsOperations reports whether a request uses a place that some operation uses too, and one of the two writes it.
+func (s *Spec) MeetsOperations(q *evidence.Request) bool {
+	places := slices.Clone(q.Scans)
+	for _, e := range q.Effects {
+		places = append(places, s.PlaceOf(q, e.Key))
+	}
+	for _, b := range s.behaviours {
+		for _, place := range places {
+			if writes, uses := b.uses[place]; place == "" || writes || uses && q.Has(evidence.Write) {
+				return true
+			}
+		}
+	}
+	return false
+}
 
 // Finite reports whether an operation comes to the end of its work, so that a run has a final state.
 func (s *Spec) Finite() bool { return s.finite }

@@ -152,7 +152,7 @@ func (s *Spec) PlaceOf(q *evidence.Request, key string) string {
 	return s.masks.keys.apply(key)
 }
 
-// isExternal reports whether a place is an HTTP host, or the destination of messages.
-func isExternal(place string) bool {
+// IsExternal reports whether a place is an HTTP host, or the destination of messages.
+func IsExternal(place string) bool {
 	return evidence.Effect{Key: place}.IsExternal() || strings.HasPrefix(place, evidence.MessageScheme)
 }

@@ -139,6 +139,9 @@ func (w *tester) outlast(at point, action fault.Action) {
 	}
 	r, rival := until(wake)
 	holding := at.expiry() > at.moment.At
+	if rival == nil && w.SessionLock && r.Contended && keepsLock(r, at.client, arrival, wake) {
+		return
+	}
 	if rival == nil && (holding || len(at.scene.Faults) > 0) { // The rival is slower than predicted.
 		wake += model.Lead(at.lock) + w.Tail
 		r, rival = until(wake)
@@ -169,4 +172,14 @@ func (w *tester) outlast(at point, action fault.Action) {
 			w.Try(places[len(places)-1].with(pause)).Contended = r.Contended
 		}
 	}
+}
+
+// keepsLock reports whether the servers leave a client an exclusive lock from one time to another.
+func keepsLock(r *runner.Run, client string, from, to time.Duration) bool {
+	return slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
+		lasts := func(c *evidence.Claim) bool {
+			return c.Request.Executed.At <= from && (!c.Ended.Happened() || c.Ended.At >= to)
+		}
+		return h.Client == client && !h.Shared && slices.ContainsFunc(h.Claims, lasts)
+	})
 }

@@ -4,16 +4,15 @@ import (
 	"slices"
 
 	"locksim/internal/experiment"
-	"locksim/internal/harness/evidence"
 )
 
 // Likeliest returns a few experiments for each of the faults that find most bugs.
 func (t *Planner) Likeliest() (chosen []Experiment) {
 	const perFault = 4
 	p := &collector{Planner: *t}
-	requests := distinct(t.Profile, t.Solo, func(*evidence.Request) bool { return true })
-	p.addContention(requests)
-	for _, r := range requests {
+	places := t.soloPlaces()
+	p.addContention(places)
+	for _, r := range places {
 		p.addProcessFaults(t.Solo, r)
 	}
 	for _, class := range []*experiment.Class{experiment.Contention, experiment.Pause, experiment.Kill} {

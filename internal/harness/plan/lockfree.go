@@ -15,25 +15,30 @@ import (
 // addLockFreeFaults interleaves rivals with each kind of request, and lets it fail.
 func (p *collector) addLockFreeFaults() {
 	var distinct []*evidence.Request
-	defer func() { p.addSameProcess(distinct) }()
 	seen := map[string]bool{}
 	for _, r := range p.Solo.Requests {
-		signature := r.Signature()
-		if len(r.Effects) == 0 || seen[signature] {
-			continue
+		if len(r.Effects) > 0 && !seen[r.Signature()] {
+			seen[r.Signature()], distinct = true, append(distinct, r)
 		}
-		seen[signature], distinct = true, append(distinct, r)
+	}
+	places := merge(p.Solo, distinct)
+	for i, r := range places {
 		add := func(kind *experiment.Class, c runner.Case, start time.Duration) {
 			p.add(kind, func(w *tester) { w.meet(c, max(0, start-p.TriggerDelay)) })
 		}
-		at := before(p.Solo, r)
-		if len(distinct) == 1 { // The interleavings have the other places.
+		at := before(p.Solo, r.Request)
+		if i == 0 { // The interleavings have the other places.
 			add(experiment.Contention, p.Solo.Case, p.TriggerDelay)
 		}
-		add(experiment.StatementPause, at.with(fault.Pause("c1", fault.GC, p.Tail)), r.Sent.At)
-		add(experiment.StatementPause, at.with(fault.Pause("c1", fault.GC, runner.LongOutage+p.Tail)), r.Sent.At+runner.LongOutage)
-		add(experiment.Kill, at.with(fault.Kill("c1")), r.Sent.At)
+		if r.stalls {
+			add(experiment.StatementPause, at.with(fault.Pause("c1", fault.GC, p.Tail)), r.Sent.At)
+			add(experiment.StatementPause, at.with(fault.Pause("c1", fault.GC, runner.LongOutage+p.Tail)), r.Sent.At+runner.LongOutage)
+		}
 		add(experiment.ServerError, at.with(fault.ErrorReply(r.Server, "c1", 0)), r.Sent.At)
+		if !r.interrupts {
+			continue
+		}
+		add(experiment.Kill, at.with(fault.Kill("c1")), r.Sent.At)
 		add(experiment.Reset, at.with(fault.Reset("c1", r.Server)), r.Sent.At)
 		add(experiment.LostMessage, p.Solo.Case.At(r.Executed.At+runner.Hop/2, fault.Reset("c1", r.Server)), r.Sent.At)
 		add(experiment.Partition, at.with(fault.Isolate("c1", []string{r.Server}, discover.DefaultLease)), r.Sent.At)
@@ -42,6 +47,7 @@ func (p *collector) addLockFreeFaults() {
 		}
 		add(experiment.ServerClockAhead, at.with(fault.ClockStep(r.Server, runner.LongOutage)), r.Sent.At)
 	}
+	p.addSameProcess(places)
 }
 
 // meet runs a case with rivals that start just after a given time.

@@ -39,22 +39,22 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 		p.addResourceFailovers(report)
 		return p.experiments
 	}
-	requests := distinct(t.Profile, t.Solo, func(*evidence.Request) bool { return true })
-	p.addContention(requests)
+	places := t.soloPlaces()
+	p.addContention(places)
 	p.addHandovers()
 	p.addStandby()
 
 	hold, contended := t.Solo.Holds[0], t.Contended
-	for _, r := range requests {
+	for _, r := range places {
 		p.addProcessFaults(t.Solo, r)
 	}
 	for _, r := range distinct(t.Profile, contended, func(r *evidence.Request) bool {
 		return r.Client == runner.ClientName(t.Rivals) && r.Hold == nil && r.Sent.At <= t.Solo.HeldUntil(hold)
 	}) {
-		p.addProcessFaults(contended, r)
-		p.addNetworkFaults(contended, r)
+		p.addProcessFaults(contended, unmerged(r))
+		p.addNetworkFaults(contended, unmerged(r))
 	}
-	for _, r := range requests {
+	for _, r := range places {
 		p.addNetworkFaults(t.Solo, r)
 	}
 	if len(t.LockServers) > 0 {
@@ -66,19 +66,21 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 	p.addTimeout()
 	p.addLaterHolder()
 	p.addOvertaking()
-	p.addSameProcess(requests)
+	p.addSameProcess(places)
 	p.addStartUp()
 	p.addFailedStartUp()
 	return p.experiments
 }
 
 // addContention lets rivals arrive at each request of the holder, without a fault.
-func (p *collector) addContention(requests []*evidence.Request) {
+func (p *collector) addContention(places []place) {
 	arrive := func(lock string, at time.Duration) {
 		p.add(experiment.Contention, func(w *tester) { w.compete(lock, at) })
 	}
-	for _, r := range requests {
-		arrive(before(p.Solo, r).lock, r.Sent.At+runner.ContentionOffset)
+	for _, r := range places {
+		if r.stalls {
+			arrive(before(p.Solo, r.Request).lock, r.Sent.At+runner.ContentionOffset)
+		}
 	}
 	for _, h := range p.Solo.Holds[:min(len(p.Solo.Holds), 3)] {
 		arrive(h.Lock, h.From.At+runner.ContentionOffset)
@@ -92,8 +94,12 @@ func (p *collector) addContention(requests []*evidence.Request) {
 }
 
 // addProcessFaults pauses, kills and terminates the client around a request.
-func (p *collector) addProcessFaults(scene *runner.Run, r *evidence.Request) {
+func (p *collector) addProcessFaults(scene *runner.Run, where place) {
+	r := where.Request
 	for i, at := range around(scene, r) {
+		if i == 0 && !where.stalls || i == 1 && !where.afterReply {
+			continue
+		}
 		pause := fault.Pause(at.client, fault.GC, min(runner.ShortPause, p.Lease/10))
 		if at.expiry() > at.moment.At || r.Hold != nil {
 			p.add(experiment.Pause, func(w *tester) { w.outlast(at, pause) })
@@ -101,6 +107,9 @@ func (p *collector) addProcessFaults(scene *runner.Run, r *evidence.Request) {
 		} else {
 			// The client has nothing that could expire, so a rival gets ahead at once.
 			p.add(experiment.ShortPause, func(w *tester) { w.outlast(at, pause) })
+		}
+		if !where.interrupts {
+			continue
 		}
 		p.add(experiment.Kill, func(w *tester) { w.kill(at) })
 		// A library may notice a suspension during its own call, but not one during the work.
@@ -141,7 +150,8 @@ func (p *collector) addLaterHolder() {
 }
 
 // addNetworkFaults lets a request fail in each way.
-func (p *collector) addNetworkFaults(scene *runner.Run, r *evidence.Request) {
+func (p *collector) addNetworkFaults(scene *runner.Run, where place) {
+	r := where.Request
 	at := before(scene, r)
 	outage := min(p.Lease+p.Lease/2, runner.LongOutage)
 	inject := func(kind *experiment.Class, c runner.Case, duration time.Duration) {
@@ -154,6 +164,9 @@ func (p *collector) addNetworkFaults(scene *runner.Run, r *evidence.Request) {
 	split, recovered := p.partitionLength(outage)
 	reset, partition := fault.Reset(r.Client, r.Server), fault.Isolate(r.Client, servers, split)
 	inject(experiment.ServerError, at.with(fault.ErrorReply(r.Server, r.Client, 0)), 0)
+	if !where.interrupts {
+		return
+	}
 	inject(experiment.Reset, at.with(reset), 0)
 	inject(experiment.Partition, at.with(partition), recovered)
 	if r.Executed.Happened() {
@@ -224,9 +237,11 @@ func (t *Planner) FollowUps(r *runner.Run, seen novelty) []Experiment {
 		return t.Combinations(r)
 	}
 	p := &collector{Planner: *t}
+	scene := new(*r)
+	scene.Case.SeeksBugs = !r.Faultless()
 	for _, request := range r.Requests {
 		if r.Err == nil && len(request.Effects) > 0 && r.IsLockRequest(request) && seen.add(request) {
-			p.addProcessFaults(r, request)
+			p.addProcessFaults(scene, unmerged(request))
 		}
 	}
 	for i := range p.experiments {
@@ -265,8 +280,8 @@ func (t *Planner) Combinations(r *runner.Run) []Experiment {
 	}
 	p := &collector{Planner: *t}
 	for _, request := range distinct(t.Profile, r, func(q *evidence.Request) bool { return q.Sent.At > r.LastFault() }) {
-		p.addProcessFaults(r, request)
-		p.addNetworkFaults(r, request)
+		p.addProcessFaults(r, unmerged(request))
+		p.addNetworkFaults(r, unmerged(request))
 	}
 	for i := range p.experiments {
 		p.experiments[i].Class = experiment.Combined

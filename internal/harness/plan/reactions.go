@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -23,7 +22,7 @@ import (
 func recoveryCases(s *discover.Profile, first []Outcome, usual *runner.Run) []recoveryCase {
 	familiar, seen := map[string]bool{}, map[string]bool{"": true}
 	for _, q := range slices.Concat(s.Solo.Requests, s.Contended.Requests, usual.Requests) {
-		familiar[fate(q)] = true
+		familiar[q.Fate()] = true
 	}
 	var rounds [][]recoveryCase
 	perClass := map[*experiment.Class]int{}
@@ -75,12 +74,6 @@ func lastingFaults(s *discover.Profile, first []Outcome) (gap runner.Gap, found 
 		Reason: "they change clocks or data for good, so a run without them cannot tell what should follow"}, len(names) > 0
 }
 
-// fate identifies a request by its code and by what became of it.
-func fate(q *evidence.Request) string {
-	return fmt.Sprint(q.Signature(), q.Failed, q.Abandoned.Happened(),
-		q.Has(evidence.Grant), q.Has(evidence.Renew), q.Has(evidence.Remove), q.Has(evidence.Write))
-}
-
 // reaction sums up what the survivor of a run does that it never does without a fault. It is "" if that is nothing.
 func reaction(r *runner.Run, a *runner.Recovery, familiar map[string]bool) string {
 	survivor, novel, lastChange := runner.ClientName(a.Survivor), map[string]bool{}, ""
@@ -88,11 +81,11 @@ func reaction(r *runner.Run, a *runner.Recovery, familiar map[string]bool) strin
 		if q.Client != survivor {
 			continue
 		}
-		if !familiar[fate(q)] {
-			novel[fate(q)] = true
+		if !familiar[q.Fate()] {
+			novel[q.Fate()] = true
 		}
 		if r.AffectsLock(q, evidence.Grant, evidence.Renew, evidence.Remove) {
-			lastChange = fate(q)
+			lastChange = q.Fate()
 		}
 	}
 	holds := slices.DeleteFunc(slices.Clone(r.Holds), func(h *evidence.Hold) bool { return h.Client != survivor })

@@ -141,7 +141,7 @@ func continued(s *discover.Profile, c runner.Case, survivor int, healed time.Dur
 			a.Newcomer = 1 - min(survivor, 1)
 		}
 	}
-	c.Aftermath, c.Extra = a, true
+	c.Aftermath, c.Extra, c.SeeksBugs = a, true, true
 	return c
 }
 

@@ -34,7 +34,7 @@ func (p *collector) addPauseAfterLogin(q *evidence.Request, pause fault.Action, 
 
 // addSameProcess sends the requests twice to one copy, where their handlers share variables,
 // connections and a process ID. The second arrives at once, or while the first is paused with its lock.
-func (p *collector) addSameProcess(requests []*evidence.Request) {
+func (p *collector) addSameProcess(places []place) {
 	if len(p.Solo.Exchanges) == 0 {
 		return
 	}
@@ -46,7 +46,8 @@ func (p *collector) addSameProcess(requests []*evidence.Request) {
 	}
 	add(experiment.Contention, p.Solo.Case, 0, p.Solo.Exchanges[0].Sent.At+2*p.Tail)
 	paused := map[string]bool{}
-	for _, r := range requests {
+	for _, where := range places {
+		r := where.Request
 		at := before(p.Solo, r)
 		// Both go on together once the lease has expired.
 		if expiry := at.expiry(); r.Hold != nil && !paused[at.lock] && r.Sent.At < expiry && expiry-r.Sent.At < judge.Eternity {

@@ -56,6 +56,8 @@ type Case struct {
 	// Extra means that more copies or requests work than the user has asked for. The user's invariants
 	// and checks may count them, and so do not apply.
 	Extra bool `json:",omitempty"`
+	// SeeksBugs means that it counts for no row of the table, so that damage which is a limit of the design tells nothing.
+	SeeksBugs bool `json:",omitempty"`
 	// Role is that of its [Target].
 	Role int `json:",omitempty"`
 	// Turns holds the HTTP requests that the copies get. One without any gets all, in their order.

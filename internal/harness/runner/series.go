@@ -91,9 +91,12 @@ func (s *Series) WithCaller(c Case, client, visitor int) Case {
 	return c
 }
 
+// serialKey tells apart the serial cases that have the same faults.
+func (c Case) serialKey() string { return fmt.Sprint(c.Starts, c.Turns, c.Horizon) }
+
 // Run returns the run of a case without faults. Whoever asks first makes it, so it counts for no experiment's cost.
 func (s *Series) Run(x *Runner, c Case) *Run {
-	entry, _ := s.runs.LoadOrStore(fmt.Sprint(c.Starts, c.Turns, c.Horizon), &keptRun{})
+	entry, _ := s.runs.LoadOrStore(c.serialKey(), &keptRun{})
 	kept := entry.(*keptRun)
 	kept.once.Do(func() {
 		spent := x.Spent
@@ -105,9 +108,10 @@ func (s *Series) Run(x *Runner, c Case) *Run {
 
 // Compare has a run compared with the serial ones of its target, if that has any.
 func (x *Runner) Compare(t *Target, r *Run) {
-	if t.Series == nil || !r.IsWhole() {
+	if t.Series == nil || !r.IsWhole() || r.Case.SeeksBugs && r.OverlapsByDesign() {
 		return
 	}
+	withFaults := map[string]*Run{}
 	r.Compare(func(order outcome.Order, mode outcome.Mode) *evidence.Log {
 		if len(order) == 0 {
 			return &evidence.Log{}
@@ -117,10 +121,14 @@ func (x *Runner) Compare(t *Target, r *Run) {
 			return nil
 		}
 		var serial *Run
-		if mode == outcome.WithFaults {
-			serial = x.Simulate(t, c, MaxEvents)
-		} else {
+		switch key := c.serialKey(); {
+		case mode != outcome.WithFaults:
 			serial = t.Series.Run(x, c)
+		case withFaults[key] != nil:
+			serial = withFaults[key]
+		default:
+			serial = x.Simulate(t, c, MaxEvents)
+			withFaults[key] = serial
 		}
 		if !serial.IsWhole() {
 			return nil

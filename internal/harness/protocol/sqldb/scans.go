@@ -22,7 +22,7 @@ func (s *Server) noteScans(x *Session, c *Call) {
 	if !x.snapshot.Happened() && (x.begun || len(c.Scans) > 0) {
 		x.snapshot = c.Sent
 	}
-	c.Snapshot, x.begun = x.snapshot, x.InTransaction
+	c.Snapshot, c.LeavesTransactionOpen, x.begun = x.snapshot, x.InTransaction, x.InTransaction
 	if s.seesLaterCommit(c) {
 		c.Snapshot = c.Sent
 	}

@@ -1,0 +1,91 @@
+package plan
+
+import (
+	"slices"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/runner"
+)
+
+// An application sends dozens of requests under one lock, and most faults do the same at neighbouring ones. Two places
+// are merged if no other client can tell them apart: the holder goes straight from one to the other, and in between
+// it touches neither a lock nor data that anyone writes. The later place stands for both, since it is past more checks.
+
+// place is a request, with the faults that are worth injecting there. Each gets an error reply, because each line
+// may handle that in its own way.
+type place struct {
+	*evidence.Request
+	// stalls means that it matters whether the client is held up before this request or the next. interrupts means
+	// the same for the death of the client or its connection.
+	stalls, interrupts bool
+	// afterReply means that the moment of its reply is a place of its own.
+	afterReply bool
+}
+
+// unmerged returns the place of a request that gets every fault.
+func unmerged(q *evidence.Request) place { return place{q, true, true, true} }
+
+// merge returns the places of some requests of a run, which are in the order of that run.
+func merge(scene *runner.Run, requests []*evidence.Request) (places []place) {
+	for i, q := range requests {
+		at := unmerged(q)
+		if i+1 < len(requests) && !touchesLock(scene, q) && leadsTo(scene, q, requests[i+1]) {
+			next := requests[i+1]
+			at.afterReply = false
+			switch {
+			case touchesLock(scene, next) && !inOneTransaction(scene, q, next):
+			case q.Server == next.Server && scene.Spec.ReadsConstants(q):
+				at.stalls, at.interrupts = false, false
+			case i > 0 && inOneTransaction(scene, requests[i-1], q) && inOneTransaction(scene, q, next):
+				// Any interruption rolls back the whole. While the lock is that session's, no rival gets to the data either.
+				at.stalls, at.interrupts = !sharesSessionWithLock(q), false
+			}
+		}
+		places = append(places, at)
+	}
+	return places
+}
+
+func touchesLock(scene *runner.Run, q *evidence.Request) bool {
+	return scene.IsLockRequest(q) || q.Acknowledges
+}
+
+// leadsTo reports whether the sender of a request goes on to another without a wait, and with nothing between them that matters.
+func leadsTo(scene *runner.Run, q, next *evidence.Request) bool {
+	reached := q.Received
+	for _, x := range scene.Requests {
+		if x.Client != q.Client || !q.Sent.Before(x.Sent) || !scene.Continues(x, q) {
+			continue
+		}
+		if !reached.Before(x.Sent) || x.Sent.At-reached.At > runner.Hop {
+			return false
+		}
+		if x == next {
+			return true
+		}
+		if touchesLock(scene, x) || !scene.Spec.ReadsConstants(x) && !inOneTransaction(scene, x, next) {
+			return false
+		}
+		reached = x.Received
+	}
+	return false
+}
+
+// inOneTransaction reports whether a statement leaves a transaction open that a later one belongs to, or ends.
+func inOneTransaction(scene *runner.Run, q, later *evidence.Request) bool {
+	ends := func(x *evidence.Request) bool {
+		return x.Connected == q.Connected && !x.Sent.Before(q.Sent) && x.Sent.Before(later.Sent) && !x.LeavesTransactionOpen
+	}
+	return q.LeavesTransactionOpen && later.Connected == q.Connected && !slices.ContainsFunc(scene.Requests, ends)
+}
+
+// sharesSessionWithLock reports whether a holder's statement goes through the session that its exclusive lock ends with.
+func sharesSessionWithLock(q *evidence.Request) bool {
+	h := q.Hold
+	return h != nil && !h.Shared && len(h.Claims) > 0 && h.Traits().Expiry == evidence.SessionEnd && h.Claims[0].Request.Connected == q.Connected
+}
+
+// soloPlaces returns the places of the solo run.
+func (t *Planner) soloPlaces() []place {
+	return merge(t.Solo, distinct(t.Profile, t.Solo, func(*evidence.Request) bool { return true }))
+}
