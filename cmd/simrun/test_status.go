@@ -5,6 +5,8 @@ import (
 	"io"
 	"sync"
 	"time"
+
+	"locksim/internal/base/timesheet"
 )
 
 const (
@@ -20,6 +22,7 @@ type status struct {
 	to       io.Writer
 	terminal bool
 	began    time.Time
+	sheet    timesheet.Sheet
 
 	mu            sync.Mutex
 	phase         string
@@ -69,6 +72,15 @@ func (s *status) timeLeft() time.Duration {
 	return (spent / time.Duration(s.done-s.firstDone) * time.Duration(s.planned-s.done)).Round(time.Second)
 }
 
+// whatIsSlow names what has taken most of the time, once a test is long enough for that to matter.
+func (s *status) whatIsSlow() string {
+	account, percent := s.sheet.Largest()
+	if account == "" || time.Since(s.began) < logInterval {
+		return ""
+	}
+	return fmt.Sprintf(", %d%% %s", percent, account)
+}
+
 // frame shows the status. A failure to do so must not end a test, whose result goes elsewhere.
 func (s *status) frame() {
 	s.mu.Lock()
@@ -82,9 +94,9 @@ func (s *status) frame() {
 		text += fmt.Sprintf(": %d of %d", s.done, s.planned)
 	}
 	if left := s.timeLeft(); left > 0 {
-		text += fmt.Sprintf(", about %v for the rest", left)
+		text += fmt.Sprintf(", about %v left", left)
 	}
-	text += fmt.Sprintf(" (%v)", time.Since(s.began).Truncate(time.Second))
+	text += fmt.Sprintf(" (%v%s)", time.Since(s.began).Truncate(time.Second), s.whatIsSlow())
 	if s.terminal {
 		s.erase()
 		fmt.Fprint(s.to, text)

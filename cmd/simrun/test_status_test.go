@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"locksim/internal/base/timesheet"
 )
 
 // watch returns a status, and a function that returns what it writes in some virtual time.
@@ -33,7 +35,10 @@ func TestStatusInALogHasALineForEachPhase(t *testing.T) {
 		s.count(3, 40)
 		require.Equal(t, "simrun: injecting faults: 3 of 40 (6s)\n", after(time.Second))
 		s.count(20, 40)
-		require.Equal(t, "simrun: injecting faults: 20 of 40, about 36s for the rest (36s)\n", after(logInterval)) // 17 took 30.25 s.
+		var run timesheet.Sheet
+		run.Add("PostgreSQL", 3*time.Second)
+		s.sheet.AddRun(&run, 5*time.Second)
+		require.Equal(t, "simrun: injecting faults: 20 of 40, about 36s left (36s, 60% PostgreSQL)\n", after(logInterval)) // 17 took 30.25 s.
 		s.close()
 		require.Empty(t, after(time.Hour))
 	})

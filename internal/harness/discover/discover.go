@@ -93,6 +93,14 @@ type Result struct {
 	EventsPerRun int
 }
 
+// Faulted returns the profiles that faults are planned for.
+func (r Result) Faulted() []*Profile {
+	if len(r.Roles) == 0 {
+		return []*Profile{r.Profile}
+	}
+	return r.Roles
+}
+
 // ProfileOf returns the profile whose target runs a case.
 func (r Result) ProfileOf(c runner.Case) *Profile {
 	if i := slices.IndexFunc(r.Roles, func(role *Profile) bool { return role.Role == c.Role }); i >= 0 {
@@ -177,7 +185,7 @@ func (d *discovery) learn() (bool, error) {
 		return false, ErrReconsidered
 	}
 	d.enter(Learning)
-	r = d.checkProbe(d.chooseListener(r))
+	r = d.checkWarmUp(d.chooseListener(r))
 	d.report.WantedServer = r.WantedServer
 	if i := slices.IndexFunc(r.Requests, (*evidence.Request).ToConsensusGroup); i >= 0 {
 		d.Baseline.Durable = append(d.Baseline.Durable, r.Requests[i].Group...)
@@ -301,6 +309,7 @@ func (d *discovery) discoverLock(r *runner.Run) bool {
 		return false
 	}
 	d.assess(unthrottled)
+	d.learnSettled(append(s.serial, unthrottled, d.Contended)...)
 	d.findOperations(unthrottled)
 	d.describeData(unthrottled)
 	return d.Solo.Err == nil

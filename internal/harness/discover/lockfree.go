@@ -34,10 +34,12 @@ func (d *discovery) discoverLockFree(solo *runner.Run) bool {
 		d.assess(solo)
 		return false
 	}
-	if !d.finishStudy(d.beginStudy(solo, d.Contenders[0])) {
+	s := d.beginStudy(solo, d.Contenders[0])
+	if !d.finishStudy(s) {
 		return false
 	}
 	d.assess(solo)
+	d.learnSettled(append(s.serial, solo)...)
 	d.findOperations(solo)
 	if d.raced { // Other operations may have the lock, and read what it writes.
 		d.describeData(solo)

@@ -155,6 +155,8 @@ func (d *discovery) migrationGap(m migration, usual runner.Gap) runner.Gap {
 	}
 	var sign string
 	switch {
+	case d.worksOnRequest(m):
+		return usual
 	case slices.ContainsFunc(m.statements, changesRows):
 		sign = "changes rows before it changes the schema"
 	case slices.ContainsFunc(m.first.Requests, locksElsewhere):
@@ -168,4 +170,15 @@ func (d *discovery) migrationGap(m migration, usual runner.Gap) runner.Gap {
 	}
 	return runner.Gap{What: "the work up to the program's last schema change", Blocking: true,
 		Reason: "it " + sign + ", which only its first start does; if that is a migration, run it with --setup"}
+}
+
+// worksOnRequest reports whether a service has finished its migration before its first request, and that request
+// writes data. The test is then about the request, unless the user has named a lock of the start-up.
+func (d *discovery) worksOnRequest(m migration) bool {
+	if len(m.first.Exchanges) == 0 || firstVisit(m.first).At <= m.over {
+		return false
+	}
+	takesNamedLock := func(q *evidence.Request) bool { return q.Sent.At <= m.over && q.UsesLock(d.Program.Lock.Match) }
+	works := func(q *evidence.Request) bool { return q.WritesData() && m.restart.ExchangeAt(q.Client, q.Sent) != nil }
+	return !slices.ContainsFunc(m.first.Requests, takesNamedLock) && slices.ContainsFunc(m.restart.Requests, works)
 }

@@ -7,6 +7,7 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/findings"
+	"locksim/internal/harness/process"
 	"locksim/internal/harness/runner"
 )
 
@@ -82,7 +83,7 @@ func (d *discovery) join(roles []*discovery) {
 	requests := d.Program.Requests
 	*d.Profile, d.shift, d.ungated, d.raced = *first.snapshot(), first.shift, map[string]bool{}, true
 	o, b := &d.Program.Options, d.Baseline
-	d.Role, o.Requests, o.Helpers, d.Program.Preload = 0, requests, nil, ""
+	d.Role, o.Requests, o.Helpers, d.Program.Shortcuts = 0, requests, nil, process.Shortcuts{}
 	b.Protected, b.Spec.Background, d.samples.Finite = map[string]bool{}, map[string]bool{}, true
 	isData := evidence.Patterns{}
 	for _, key := range d.report.Lock.Data {

@@ -19,6 +19,8 @@ func (d *discovery) setTrigger(trigger process.Trigger) {
 	d.TriggerDelay = max(d.TriggerDelay, runner.FirstHeadway+runner.UsualBoot(max(2, d.Clients-1))-runner.UsualBoot(2))
 	if trigger == process.AtStart {
 		d.TriggerDelay = 0
+	} else {
+		d.FirstBoots = &runner.FirstBoots{}
 	}
 }
 
@@ -40,30 +42,6 @@ func (d *discovery) whileRivalBoots(steps func()) {
 		defer wait()
 	}
 	steps()
-}
-
-// checkProbe stops probing a service unless it has answered the probe without doing anything, and has gone on
-// to accept the user's requests. The probe only makes it load its request handling before the runs part ways.
-func (d *discovery) checkProbe(solo *runner.Run) *runner.Run {
-	if !d.Program.Probe || solo.Err != nil {
-		return solo
-	}
-	probe, served := solo.Processes[0].Probe, len(solo.Exchanges) == len(d.Program.Requests)-d.Program.Prelude
-	refused := func(x *evidence.Exchange) bool { return !x.Accepted() }
-	if !served {
-		d.Program.Probe = false
-		return d.observe(0, 0)
-	}
-	first := slices.Concat(solo.Preludes, solo.Exchanges)[0]
-	setsOff := func(q *evidence.Request) bool {
-		return len(q.Effects) > 0 && probe.Sent.Before(q.Sent) && q.Sent.Before(first.Sent)
-	}
-	harmless := probe != nil && probe.Answered.Before(first.Sent) && !slices.ContainsFunc(solo.Requests, setsOff)
-	if harmless && !slices.ContainsFunc(solo.Exchanges, refused) {
-		return solo
-	}
-	d.Program.Probe = false
-	return d.observe(0, 0)
 }
 
 // chooseTrigger finds the last step of a solo run that its work follows, and returns the solo run with that trigger.

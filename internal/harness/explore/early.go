@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"locksim/internal/harness/discover"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/runner"
 )
@@ -9,7 +10,7 @@ import (
 // only if it does. When their turn comes, the runtime has their processes cached.
 func (t *testbed) runEarly(solo *runner.Run, report *findings.Report) (enough bool) {
 	mayNotGetTheirTurn := t.Budget > 0 && t.Budget < DefaultBudget/10 // The report would lack what they have announced.
-	if t.Found == nil && !t.FailFast || t.First != nil || mayNotGetTheirTurn {
+	if t.Found == nil && !t.FailFast && t.Time == nil || t.First != nil || mayNotGetTheirTurn {
 		return false
 	}
 	w := t.newWorker()
@@ -26,4 +27,13 @@ func (t *testbed) runEarly(solo *runner.Run, report *findings.Report) (enough bo
 		report.Merge(&results[i].Report)
 	}
 	return t.failsFast(report)
+}
+
+// runLikeliest is runEarly for a test that may run out of time, and whose discovery has had no preview.
+func (s *session) runLikeliest(found discover.Result, report *findings.Report) {
+	for _, profile := range found.Faulted() {
+		if len(profile.Solo.Holds) > 0 {
+			(&testbed{s, profile}).runEarly(profile.Solo, report)
+		}
+	}
 }

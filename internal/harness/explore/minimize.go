@@ -6,6 +6,7 @@ import (
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/judge"
+	"locksim/internal/harness/process"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/linearizability"
@@ -54,16 +55,16 @@ func (w *worker) minimizeFindings(found discover.Result, report *findings.Report
 			f.Seen = again
 			return true
 		}, dropOne)
-		w.confirmWithoutPreload(f, report)
+		w.confirmWithoutShortcuts(f, report)
 	}
 }
 
-// confirmWithoutPreload repeats the example of a finding as its replay will run.
-func (w *worker) confirmWithoutPreload(f *findings.Finding, report *findings.Report) {
-	if w.Program.Preload != "" {
+// confirmWithoutShortcuts repeats the example of a finding as its replay will run.
+func (w *worker) confirmWithoutShortcuts(f *findings.Finding, report *findings.Report) {
+	if w.Program.Shortcuts.Any() {
 		plain := *w
 		plain.Profile = new(*w.Profile)
-		plain.Program.Preload = ""
+		plain.Program.Shortcuts = process.Shortcuts{}
 		w = &plain
 		if !w.repeat(f, f.Seen.Case, report) {
 			return

@@ -1,5 +1,7 @@
 package guest
 
+import "time"
+
 // Forking is implemented by a [Runtime] that may be able to resume a process from a snapshot of an earlier one.
 type Forking interface {
 	// Forks reports whether it can. Runs in which a process boots alike then pay for that boot once.
@@ -37,4 +39,9 @@ type Preloading interface {
 	Preload() (list string, learn bool)
 	// Loaded takes the next part of that report.
 	Loaded(part string)
+}
+
+// Timing is implemented by a [Host] that wants to know how much real time its process takes.
+type Timing interface {
+	Computed(real time.Duration)
 }

@@ -42,8 +42,9 @@ type host struct {
 	// born is the machine's monotonic time at the start of the process.
 	born time.Duration
 	// line is the beginning of a line of output.
-	line      []byte
-	signalled bool
+	line []byte
+	// signalled means that it has yet to take a SIGTERM, and terminated that it has ever got one.
+	signalled, terminated bool
 	// underInit means that a signal without a handler ends the process.
 	underInit bool
 	// isWorker means that it has gone on as its own child, which is never PID 1.
@@ -142,6 +143,12 @@ func (h *host) Wait(ready func() bool, timeout time.Duration) {
 	if h.Interrupted() {
 		h.p.Abort("was interrupted")
 	}
+	if h.isSettled() {
+		signalled := func() bool { return h.signalled }
+		h.p.Poll(signalled, h.program.Idle) // The run lasts as long as if it were watched.
+		h.p.Poll(signalled, -1)
+		return
+	}
 	timeout = h.doze(timeout)
 	if remaining, limited := h.untilIdle(); limited && remaining <= 0 {
 		ready, timeout = func() bool { return false }, -1
@@ -168,7 +175,7 @@ func (h *host) Suspended() time.Duration {
 func (h *host) DiscardsSignals() bool { return !h.underInit && !h.isWorker }
 
 func (h *host) Terminate(asPID1 bool) {
-	h.signalled, h.underInit = true, !asPID1
+	h.signalled, h.terminated, h.underInit = true, true, !asPID1
 	h.p.Interrupt()
 }
 

@@ -17,6 +17,10 @@ type idleness struct {
 	lastWork time.Duration
 	// listened is that time when it last began to listen.
 	listened time.Duration
+	// answered is that time when it last finished an HTTP request.
+	answered time.Duration
+	// settled is the answer of [Shortcuts.IsSettled], or nil until it has been asked.
+	settled *bool
 	// heartbeat is the shortest silence after which a server ends one of its connections, or 0.
 	heartbeat time.Duration
 	// inFlight holds its requests that may still be unanswered. A wait for a job, or an unread SUBSCRIBE, is no work.
@@ -41,6 +45,21 @@ func (h *host) untilIdle() (remaining time.Duration, limited bool) {
 		return 0, false
 	}
 	return h.idleness.lastWork + h.program.Idle - h.Monotonic(), true
+}
+
+// SettlingTime is how long a service is watched after its last response, before it is asked whether it is settled.
+const SettlingTime = 100 * time.Millisecond
+
+// isSettled reports whether the process need not run for the rest of its idle time.
+func (h *host) isSettled() bool {
+	idleness := &h.idleness
+	if h.program.IsSettled == nil || h.visitors.unfinished > 0 || h.terminated || h.Monotonic() < idleness.answered+SettlingTime {
+		return false
+	}
+	if idleness.settled == nil {
+		idleness.settled = new(h.program.IsSettled(h.log, h.Name()))
+	}
+	return *idleness.settled
 }
 
 // awaitsReply reports whether some work of the process is at a server.

@@ -35,8 +35,7 @@ type Program struct {
 	Output io.Writer
 	// Afresh takes over nothing from earlier processes, to check that the program repeats itself.
 	Afresh bool
-	// Preload is the code to load before it listens, from [evidence.Process.Loaded]. It only saves time, and is no part of the name.
-	Preload string
+	Shortcuts
 	// Interrupted fails the current run once it is closed.
 	Interrupted <-chan struct{}
 
@@ -45,6 +44,17 @@ type Program struct {
 	// skip is the number of arguments that only name the program, as in "go run ./worker".
 	skip int
 }
+
+// Shortcuts only save time, and are no part of a program's name. A finding is confirmed without them.
+type Shortcuts struct {
+	// Preload is the code to load before it listens, from [evidence.Process.Loaded].
+	Preload string
+	// IsSettled reports whether a service that has answered its requests is known to do nothing more for them. It may be nil.
+	IsSettled func(log *evidence.Log, client string) bool
+}
+
+// Any reports whether there is a shortcut.
+func (s Shortcuts) Any() bool { return s.Preload != "" || s.IsSettled != nil }
 
 // Load prepares the program at path with the runtime of its language, or with the native one if the options say so.
 func Load(ctx context.Context, path string, o Options) (Program, error) {

@@ -3,7 +3,9 @@ package process
 import (
 	"time"
 
+	"locksim/internal/base/timesheet"
 	"locksim/internal/harness/guest"
+	"locksim/sim"
 )
 
 // Trigger is what sets off the work of a process that has booted. A test that delays the trigger, and
@@ -45,4 +47,11 @@ func (h *host) untilDue(trigger Trigger) time.Duration {
 		return 0
 	}
 	return max(0, h.program.Due-h.Monotonic())
+}
+
+// Computed implements [guest.Timing]. A service boots until its first request, and any other program until it sends one.
+func (h *host) Computed(real time.Duration) {
+	if !h.record.Visited && (len(h.program.Requests) > 0 || len(h.locks.requests) == 0) {
+		sim.PerRun[timesheet.Sheet](h.p.World()).Add(timesheet.Boots, real)
+	}
 }

@@ -204,6 +204,7 @@ func (v *visitor) proceed(failed bool) {
 	}
 	h, finished := v.host, v.position()
 	h.noteWork()
+	h.idleness.answered = h.Monotonic()
 	if failed && h.program.Retry && !v.retrying {
 		v.retrying = true
 		h.after(retryDelay, v.send)

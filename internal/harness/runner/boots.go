@@ -3,6 +3,7 @@ package runner
 import (
 	"cmp"
 	"slices"
+	"sync"
 	"time"
 
 	"locksim/internal/harness/evidence"
@@ -57,4 +58,20 @@ func (c Case) sortProcesses(log *evidence.Log) {
 		start[ClientName(i)] = at
 	}
 	slices.SortStableFunc(log.Processes, func(a, b *evidence.Process) int { return cmp.Compare(start[a.Name], start[b.Name]) })
+}
+
+// FirstBoots keeps two runs from booting the same copy side by side. The discovery boots only c1 and c2.
+type FirstBoots struct {
+	// first holds a *sync.Once for each greater number of copies.
+	first sync.Map
+}
+
+// inTurn makes a run, but not while the first with as many copies is under way.
+func (f *FirstBoots) inTurn(c Case, run func()) {
+	once := sync.OnceFunc(run)
+	if f != nil && len(c.Starts) > 2 {
+		first, _ := f.first.LoadOrStore(len(c.Starts), &sync.Once{})
+		first.(*sync.Once).Do(once)
+	}
+	once()
 }

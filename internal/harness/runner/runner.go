@@ -5,8 +5,10 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"locksim/history"
+	"locksim/internal/base/timesheet"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
 	"locksim/internal/harness/process"
@@ -60,7 +62,7 @@ func (x *Runner) Simulate(t *Target, c Case, bound int) *Run {
 	spec, err := interruptible.Spec(c)
 	var result trial.Result
 	if spec.Bound = bound; err == nil {
-		result, err = x.worlds.Run(&spec)
+		t.FirstBoots.inTurn(c.staged(), func() { result, err = x.timed(&spec, t.Timesheet) })
 	}
 	if x.ctx.Err() != nil { // The run may have been cut short.
 		return x.interruptedRun(t, c)
@@ -82,6 +84,16 @@ func (x *Runner) Simulate(t *Target, c Case, bound int) *Run {
 		Unfinished: world.History().Stopped == history.Bound,
 		Missed:     len(result.Missed) > 0,
 	}
+}
+
+// timed runs a spec, and adds its real time to a sheet unless that is nil.
+func (x *Runner) timed(spec *trial.Spec, sheet *timesheet.Sheet) (trial.Result, error) {
+	began := time.Now()
+	result, err := x.worlds.Run(spec)
+	if sheet != nil {
+		sheet.AddRun(sim.PerRun[timesheet.Sheet](x.World()), time.Since(began))
+	}
+	return result, err
 }
 
 // annotate tells the judge what only the case knows of its run, such as which pauses are no faults.

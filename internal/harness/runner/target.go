@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"locksim/internal/base/httpfile"
+	"locksim/internal/base/timesheet"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/judge"
@@ -44,14 +45,18 @@ type Target struct {
 	Raced bool
 	// Gaps holds what cannot be tested in this deployment.
 	Gaps []Gap
+	// Timesheet gets the real time of each run, unless it is nil.
+	Timesheet *timesheet.Sheet
 
-	// Discovery sets the next four fields.
+	// Discovery sets the next five fields.
 
 	// Baseline is what the judge compares a run with, and Series makes the serial runs for that.
 	Baseline *judge.Baseline
 	Series   *Series
 	// TriggerDelay is the [Case.Headway] of every case.
 	TriggerDelay time.Duration
+	// FirstBoots may be nil.
+	FirstBoots *FirstBoots
 	// Role is the number of the one raced operation that its program gets, from 1, or 0 if that gets all.
 	Role int
 

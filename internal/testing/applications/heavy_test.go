@@ -27,7 +27,8 @@ var (
 	springService = heavyService{"Spring", "spring/target/shop.jar --postgres spring/schema.sql --request spring/buy.http", "force-unlock"}
 	nestService   = heavyService{"NestJS", "nestjs/src/main.ts --postgres nestjs/schema.sql --request nestjs/withdraw.http", "two-step-release"}
 	djangoService = heavyService{"Django",
-		"--postgres empty --setup django/seed.py --request django/book.http -- python django/manage.py runserver --noreload", "late-expiry"}
+		"--postgres empty --setup django/seed.py --request django/book.http -- " +
+			"gunicorn --workers 2 --threads 4 --pythonpath django box_office.wsgi", "late-expiry"}
 )
 
 func TestHeavyServicesFailAndTwinsPass(t *testing.T) {

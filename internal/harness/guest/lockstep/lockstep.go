@@ -170,7 +170,11 @@ func (x *Program) run(first start, m *machine) guest.Exit {
 		reply.Batch = watch.output.Floods() && m.mayBatchAfter(r)
 		began := time.Now()
 		r, err = b.exchange(reply)
-		watch.busy += time.Since(began)
+		spent := time.Since(began)
+		watch.busy += spent
+		if timing, ok := host.(guest.Timing); ok {
+			timing.Computed(spent)
+		}
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"locksim/clock"
 	"locksim/history"
+	"locksim/internal/base/timesheet"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/simulator/database"
@@ -70,6 +71,7 @@ func (p *Product) ServerOf(w *sim.World) *Server {
 		random: w.Stream(p.Name), leases: map[string]*evidence.Claim{}, lockKeys: map[string][]string{}, written: map[string]*Table{},
 		known: knowledge{views: map[viewKey]view{}, readers: map[viewKey][]*Call{}, inserted: map[string]insertion{}}}
 	s.hasPeers = database.Count(w) > 1
+	defer s.charge(time.Now())
 	var err error
 	finish := s.finish
 	if s.Building {
@@ -123,6 +125,11 @@ func (s *Server) finishBuilding() (err error) {
 	return instances.put(s.db)
 }
 
+// charge puts the real time since some work began on the product's account.
+func (s *Server) charge(began time.Time) {
+	sim.PerRun[timesheet.Sheet](s.node.World()).Add(s.product.Title, time.Since(began))
+}
+
 // must fails the run if the real server has failed. The world turns a panic of
 // a handler into the error of the run.
 func (s *Server) must(err error) {
@@ -148,6 +155,7 @@ func brokenInvariants(db Instance, invariants []string, wall time.Duration) (bro
 
 // finish checks the invariants and gives the real server back.
 func (s *Server) finish() error {
+	defer s.charge(time.Now())
 	if s.failed {
 		return instances.discard(s.db)
 	}

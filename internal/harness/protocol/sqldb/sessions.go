@@ -5,6 +5,7 @@ import (
 	"errors"
 	"hash/crc32"
 	"slices"
+	"time"
 
 	"locksim/clock"
 	"locksim/faults"
@@ -146,6 +147,7 @@ func (s *Server) wake(x *Session) {
 
 // step gives a session one turn.
 func (s *Server) step(x *Session) {
+	defer s.charge(time.Now())
 	if x.hungUp && len(x.queue) == 0 {
 		s.must(x.driver.Hangup())
 	}

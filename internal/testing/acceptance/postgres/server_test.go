@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 	"locksim/check"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
 	"locksim/models/redis"
 )
 
@@ -174,4 +176,21 @@ func TestOnlyAMigrationIsLeftOutOfAPass(t *testing.T) {
 		require.Equal(t, c.want, r.Status, name)
 		require.Contains(t, fmt.Sprint(r.NotTested), c.gap, name)
 	}
+}
+
+func TestMigrationUnderAStartUpLockMattersOnlyIfThatIsNamed(t *testing.T) {
+	t.Parallel()
+	target := targetOf(t, func(s *session) {
+		if s.do("SELECT count(*) FROM pg_tables WHERE tablename = 'more'") == "0" && s.Redis("SET", "start", s.Name(), "NX", "EX", 9) == "OK" {
+			s.do("CREATE TABLE more (id int)")
+		}
+		s.Serve(":80", func(string) int {
+			s.do("UPDATE accounts SET balance = balance + 1")
+			return http.StatusOK
+		})
+	})
+	target.System, target.Program.Requests = redis.SetNX{}, []string{guesttest.Request("POST /pay")}
+	require.Contains(t, fmt.Sprint(requireCorrect(t, target, "pauses").NotTested), "concurrent migrations")
+	target.Program.Lock = []string{"start"}
+	require.Contains(t, fmt.Sprint(test(t, target, "pauses").NotTested), "under a lock on another server")
 }

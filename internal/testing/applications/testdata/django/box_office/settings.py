@@ -24,7 +24,9 @@ MIDDLEWARE = [
     "django.contrib.auth.middleware.AuthenticationMiddleware",
     "django.contrib.messages.middleware.MessageMiddleware",
     "django.middleware.clickjacking.XFrameOptionsMiddleware",
+    "box_office.middleware.load_plugins",
 ]
+PLUGINS = ["celery.app.base", "django.contrib.syndication.views", "rest_framework.schemas.openapi"]
 TEMPLATES = [
     {
         "BACKEND": "django.template.backends.django.DjangoTemplates",
