@@ -99,7 +99,9 @@ func (t *tracker) inferHold(r *evidence.Request) {
 		if !t.program.Lock.Match(key) || r.IsTable(key) {
 			continue
 		}
-		u := t.nearest(r.Caller, func(u *use) bool { return u.Lock == key && !u.holding() })
+		// A statement may name its key only once it is executed. By then another thread may have begun an attempt of its own.
+		isAnothers := func(u *use) bool { return u.Thread != 0 && u.Thread != r.Caller.Thread && r.Number <= u.since }
+		u := t.nearest(r.Caller, func(u *use) bool { return u.Lock == key && !u.holding() && !isAnothers(u) })
 		// A hold may end while the request waits.
 		unheld := r.Hold == nil || r.Hold.Done.Before(r.Executed)
 		mayAcquire := unheld || !r.Hold.Includes(r.Caller) || r.Hold.Traits().LibraryRenews || t.takesInnerRow(r, key)

@@ -194,3 +194,22 @@ func TestAcquireBehindOwnConnection(t *testing.T) {
 	}
 	require.Equal(t, map[string]int{"c1": 2, "c2": 2}, holds)
 }
+
+func TestLateGrantStaysWithItsThreadWhileAnotherWaits(t *testing.T) {
+	t.Parallel()
+	acquire := wire.New(wire.Query, "SELECT pg_advisory_lock(7)")
+	target := targetOf(t, func(s *session) {
+		waiter := s.another()
+		s.send(acquire)
+		s.Sleep(time.Second)
+		if err := waiter.conn.Write(acquire.Bytes(), guest.Caller{Thread: 2}); err != nil {
+			panic(err)
+		}
+		s.Sleep(time.Second)
+		s.ask(wire.Message{Type: wire.Flush}) // Only now does it read the grant.
+	})
+	target.Program.Unmarked, target.Program.Lock = true, []string{"advisory-lock:7"}
+	log, _ := observe(t, target, []time.Duration{0})
+	require.Len(t, log.Holds, 1)
+	require.EqualValues(t, 1, log.Holds[0].Thread)
+}
