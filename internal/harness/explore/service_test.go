@@ -268,3 +268,16 @@ func TestDatabaseAtItsUsualPlaceIsWanted(t *testing.T) {
 		require.Equal(t, want, report.WantedServer, address)
 	}
 }
+
+func TestCrashMustNotBlockARequestForHours(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	lockedFor := func(ttl time.Duration) recipe.Job {
+		return recipe.Job{Acquire: func(p proc) bool {
+			return p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", ttl.Milliseconds()) == "OK" // long TTL
+		}}
+	}
+	test(t, service(lockedFor(2*time.Hour)), requesting("POST /pay")).requireBug(t, "implausible-ttl", "long TTL")
+	require.Equal(t, testreport.Pass, test(t, service(lockedFor(time.Hour)), requesting("POST /pay")).Status)
+	require.Equal(t, testreport.Pass, test(t, lockedFor(2*time.Hour).Run).Status, "a job may take that long")
+}

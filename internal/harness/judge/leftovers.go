@@ -56,6 +56,8 @@ const (
 	Blocking
 	// Unreleased means that the release which its owner has logged leaves it in place.
 	Unreleased
+	// Outlasting means that its owner has died during an HTTP request that would have released it, and that it lasts for hours.
+	Outlasting
 )
 
 // Verdict implements [Fact].
@@ -63,6 +65,7 @@ func (Leftover) Verdict() Verdict { return Progress }
 
 func (c *assessment) judgeLeftovers() {
 	c.judgeOrphans()
+	c.judgeLongLeases()
 	c.judgeSkippedReleases()
 	c.judgeLoggedReleases()
 	// add leaves out what a fault of the claim's owner, or of the client that waits for it, may have caused.
@@ -140,6 +143,23 @@ func (c *assessment) judgeOrphans() {
 		}
 		if i := slices.IndexFunc(c.Requests, meets); i >= 0 {
 			c.add(Leftover{Claim: claim, How: Orphaned, Request: c.Requests[i]}, Bug, c.Requests[i].Executed)
+		}
+	}
+}
+
+// judgeLongLeases finds the leases of dead clients that keep a request from working for longer than any pause that a program
+// has to expect. A job may need such a TTL for data that the test lacks, but no caller waits that long for a response.
+func (c *assessment) judgeLongLeases() {
+	for _, claim := range c.claims(c.Log) {
+		acquire, died := claim.Request, c.Exited(claim.Client())
+		isForRequest := c.Spec.Serves && c.acquires[acquire.Shape] && !c.reserves[acquire.Shape]
+		if !isForRequest || !died.Happened() || claim.TTL <= max(longestPause, 2*c.Work) {
+			continue
+		}
+		x := c.ExchangeAt(claim.Client(), acquire.Sent)
+		blocksUntil := min(claim.Expires, cmp.Or(claim.Ended.At, c.End))
+		if x != nil && x.Status == 0 && blocksUntil > died.At+longestPause {
+			c.add(Leftover{Claim: claim, How: Outlasting}, Bug, died)
 		}
 	}
 }

@@ -16,12 +16,21 @@ var implausibleTTL = Rule{
 than quadruples the TTL.
 
 It is an error if renewal raises the TTL a thousandfold, from milliseconds to seconds, and the lock is
-released all the same. A key that is left to expire on purpose may have any TTL, and so may one that is held from
-one HTTP request to a later one.`,
-	Causes: []string{"milliseconds given to EX"},
-	Fix:    "check the TTL's unit (EX takes seconds, PX milliseconds), or use a short TTL and renew it.",
-	risks:  judge.Progress,
-	lint:   lintImplausibleTTL,
+released all the same. So it is if one crash blocks an HTTP request for over an hour. A key that is left to
+expire on purpose may have any TTL, and so may one that is held from one HTTP request to a later one.`,
+	Causes:  []string{"milliseconds given to EX"},
+	Fix:     "check the TTL's unit (EX takes seconds, PX milliseconds), or use a short TTL and renew it.",
+	risks:   judge.Progress,
+	explain: naming(explainLongLease),
+	lint:    lintImplausibleTTL,
+}
+
+func explainLongLease(_ *judge.Run, l judge.Leftover) *Violation {
+	if l.How != judge.Outlasting {
+		return nil
+	}
+	return &Violation{Request: l.Claim.Refresh, Detail: fmt.Sprintf("%s dies during a request, and %s then blocks everyone for %s.",
+		l.Claim.Client(), l.Claim.Key, Duration(l.Claim.TTL))}
 }
 
 func lintImplausibleTTL(run *judge.Run) (found []Violation) {
