@@ -32,6 +32,7 @@ func lookingUp(settings []string, fatal string) guesttest.Program {
 				if name != fatal {
 					recipe.Unlock(p)
 				}
+				p.Sleep(time.Minute) // It outlives its lease.
 				return
 			}
 		}
@@ -44,9 +45,9 @@ func TestReadOfAConstantGetsOnlyAnErrorReply(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
 	settings := []string{"currency", "language", "limit", "rate", "zone"}
-	plain, reading := test(t, lookingUp(nil, "")), test(t, lookingUp(settings, ""))
+	plain, reading := test(t, lookingUp(settings[:1], "")), test(t, lookingUp(settings, ""))
 	require.Equal(t, testreport.Pass, reading.Status)
-	require.LessOrEqual(t, reading.Runs, plain.Runs+2*len(settings), "each has one error, and at most one recovery run")
+	require.LessOrEqual(t, reading.Runs, plain.Runs+2*len(settings[1:]), "each has one error, and at most one recovery run")
 	for _, want := range plain.Faults {
 		got := reading.fault(t, want.ID)
 		require.Equal(t, []any{want.TwoHolders, want.Data}, []any{got.TwoHolders, got.Data}, want.ID)

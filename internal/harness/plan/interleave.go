@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"locksim/internal/experiment"
-	"locksim/internal/fault"
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
@@ -17,7 +15,8 @@ import (
 
 // Two operations are interleaved by holding back a reply to one, while the other runs until it ends or has to wait. That is
 // one switch. For a second, a reply to the other is held back in turn, and the first goes on. Only the requests that
-// conflict with the other operation are places for a switch, since no order of the rest makes a difference.
+// conflict with the other operation are places for a switch, since no order of the rest makes a difference. Nor does the
+// order of two reads, so a switch after a read is left out if the other operation then only reads.
 
 const (
 	// switchMargin is added to the time that an operation is predicted to take.
@@ -217,7 +216,11 @@ func (w *tester) withSecond(p pairing, at time.Duration) (c runner.Case, needed 
 // switchOnce runs a pairing with a switch at each of some places, and returns the experiments that add a second switch.
 func (w *tester) switchOnce(p pairing, places []*evidence.Request) (next []Experiment) {
 	client, visitor := p.rival()
+	rivalOnlyReads := false
 	for _, q := range places {
+		if rivalOnlyReads && isPlainRead(p.scene(), q) {
+			continue
+		}
 		c, needed := w.withSecond(p, q.Executed.At)
 		c.HoldBacks = []runner.HoldBack{holdBack(p.scene(), q, needed)}
 		r, held := w.tryHeldBack(c, p.together)
@@ -233,8 +236,9 @@ func (w *tester) switchOnce(p pairing, places []*evidence.Request) (next []Exper
 		r.Contended = r.Contended && (w.Raced || sharesLock(r))
 		own := timingOf(p.first, p.second)
 		progress := slices.DeleteFunc(placesOf(r, client, visitor, p.first), func(x *evidence.Request) bool {
-			return !meanwhile(x) || isRefused(r, x)
+			return !meanwhile(x) || isRefused(r, x) || isPlainRead(r, held) && isPlainRead(r, x) && onlyReads(r, held.Executed, x.Executed)
 		})
+		rivalOnlyReads = onlyReads(r, held.Executed, held.Received)
 		for _, group := range byHold(r, progress) {
 			next = append(next, interleaving(func(w *tester) { w.switchBack(p, r, held, group, own.end-q.Sent.At) }))
 		}
@@ -247,7 +251,11 @@ func (w *tester) switchOnce(p pairing, places []*evidence.Request) (next []Exper
 
 // switchBack continues a run with one switch: the reply that was held goes on once the other operation has got to one of some places.
 func (w *tester) switchBack(p pairing, once *runner.Run, held *evidence.Request, places []*evidence.Request, remaining time.Duration) {
+	firstOnlyReads := false
 	for _, q := range places {
+		if firstOnlyReads && isPlainRead(once, q) {
+			continue
+		}
 		c, first := once.Case, once.Case.HoldBacks[0]
 		first.For = q.Executed.At - held.Sent.At + runner.Hop/2
 		c.HoldBacks = []runner.HoldBack{first, holdBack(once, q, remaining)}
@@ -255,7 +263,7 @@ func (w *tester) switchBack(p pairing, once *runner.Run, held *evidence.Request,
 		if second == nil {
 			return
 		}
-		r.Contended = once.Contended
+		r.Contended, firstOnlyReads = once.Contended, onlyReads(r, second.Executed, second.Received)
 		meanwhile := func(x *evidence.Request) bool {
 			return second.Executed.Before(x.Executed) && x.Executed.Before(second.Received)
 		}
@@ -286,6 +294,24 @@ func (w *tester) tryHeldBack(c runner.Case, together bool) (*runner.Run, *eviden
 	return r, nil
 }
 
+func changesAnything(q *evidence.Request) bool {
+	return q.Has(evidence.Write, evidence.Grant, evidence.Renew, evidence.Remove)
+}
+
+// isPlainRead reports whether a request changes nothing that another could see, and is not about a lock.
+func isPlainRead(r *runner.Run, q *evidence.Request) bool {
+	commits := slices.ContainsFunc(r.Requests, func(x *evidence.Request) bool { return x.CommittedBy == q })
+	return !changesAnything(q) && !commits && !q.Failed && !r.IsLockRequest(q)
+}
+
+// onlyReads reports whether no operation of a run changes or commits anything between two moments.
+func onlyReads(r *runner.Run, from, to evidence.Moment) bool {
+	isBetween := func(m evidence.Moment) bool { return from.Before(m) && m.Before(to) }
+	return !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+		return changesAnything(q) && !r.Spec.InBackground(q) && (isBetween(q.Executed) || isBetween(q.Visible()))
+	})
+}
+
 // isRefused reports whether a request has asked for a lock that another has.
 func isRefused(r *runner.Run, q *evidence.Request) bool {
 	return r.IsLockRequest(q) && !q.Has(evidence.Grant, evidence.Remove, evidence.Write) &&
@@ -297,44 +323,6 @@ func isRefused(r *runner.Run, q *evidence.Request) bool {
 // usesData reports whether any of some requests that match is more than one for a lock.
 func usesData(r *runner.Run, requests []*evidence.Request, matches func(*evidence.Request) bool) bool {
 	return slices.ContainsFunc(requests, func(q *evidence.Request) bool { return matches(q) && (!r.IsLockRequest(q) || q.WritesData()) })
-}
-
-// UnlockedWork returns experiments for the first run in which each line does a holder's work without the lock. Only another
-// client can show whether that matters, so one does its work just before each such write.
-func (t *Planner) UnlockedWork(first []Outcome) (experiments []Experiment) {
-	seen := map[string]bool{}
-	for _, result := range first {
-		for _, r := range result.Runs {
-			if !r.IsWhole() || r.Buggy || len(r.Case.Turns) > 0 || r.Case.Again > 0 {
-				continue
-			}
-			var previous *evidence.Request
-			for _, q := range r.Requests {
-				if q.Client != runner.ClientName(0) || !q.Received.Happened() {
-					continue
-				}
-				if scene, before := r, previous; before != nil && q.Has(evidence.Write) && r.LacksLock(q) && !seen[q.Signature()] {
-					seen[q.Signature()] = true
-					experiments = append(experiments, Experiment{run: func(w *tester) { w.overtakeWrite(scene, before) }})
-				}
-				previous = q
-			}
-		}
-	}
-	return experiments
-}
-
-// overtakeWrite lets a rival do its work while c1 waits for the reply to a request of a run.
-func (w *tester) overtakeWrite(r *runner.Run, q *evidence.Request) {
-	c := r.Case
-	c.Starts = c.Starts[:1]
-	if slices.ContainsFunc(c.Faults, func(f fault.Fault) bool { return strings.Contains(f.String(), runner.ClientName(1)) }) {
-		c.Starts = r.Case.Starts
-	}
-	c = w.WithRivals(c, "", q.Executed.At+2*runner.Hop)
-	wait := process.HoldBack{Request: q.Number, For: q.Executed.At - q.Sent.At + 2*w.Baseline.Work + runner.ShortPause, Pauses: true}
-	c.HoldBacks, c.Horizon = []runner.HoldBack{{HoldBack: wait}}, c.Horizon+wait.For+w.Tail
-	w.Try(c)
 }
 
 // sharesLock reports whether a run has no lock, or one that two operations ask for. Otherwise it has not tested the lock.

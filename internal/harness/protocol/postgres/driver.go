@@ -116,7 +116,7 @@ func (d *driver) Complete() error {
 		return err
 	}
 	c := d.Current()
-	if !d.db.hasSequences || !c.ReturnedRows || c.Hold != nil {
+	if !d.db.hasSequences || !c.ReturnedRows || c.Hold != nil || !strings.ContainsAny(c.Reply, "0123456789") {
 		return nil
 	}
 	sequences, err := d.db.query("EXECUTE sequences")
