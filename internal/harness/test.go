@@ -42,9 +42,9 @@ func (t *Test) Run(ctx context.Context, options explore.Options) (*findings.Repo
 	if t.prepared == nil {
 		t.chooseRuntimes(ctx)
 	}
+	options.Reconsider = func(listens bool) bool { return t.reconsider(ctx, listens) }
 	for {
 		target := t.Prepared(ctx, options)
-		options.Reconsider = func(listens bool) bool { return t.reconsider(ctx, listens) }
 		report, err := explore.Test(ctx, target, options)
 		switch {
 		case errors.Is(err, discover.ErrReconsidered), err == nil && len(t.moveRefused(ctx)) > 0:

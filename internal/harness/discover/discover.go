@@ -181,7 +181,7 @@ func (d *discovery) learn() (bool, error) {
 	if d.ctx.Err() != nil {
 		return false, nil
 	}
-	if d.Reconsider != nil && d.Reconsider(len(r.Processes) > 0 && r.Processes[0].Listened.Happened()) {
+	if d.reconsiders(r) {
 		return false, ErrReconsidered
 	}
 	d.enter(Learning)
@@ -221,6 +221,11 @@ func (d *discovery) learn() (bool, error) {
 	}
 	d.describeRequests(r, testable)
 	return d.describeHiddenNeeds(cmp.Or(d.Solo, r)) && testable, nil
+}
+
+// reconsiders reports whether the caller wants another runtime after a first run.
+func (d *discovery) reconsiders(r *runner.Run) bool {
+	return d.Reconsider != nil && d.ctx.Err() == nil && d.Reconsider(len(r.Processes) > 0 && r.Processes[0].Listened.Happened())
 }
 
 // discoverLock is the rest of learn, given a solo run.

@@ -45,6 +45,9 @@ func (d *discovery) observeMigration(m *migration) bool {
 	}
 	simulate := func() *runner.Run { return d.Simulate(new(d.building(m.servers)), m.solo, runner.MaxEvents/10) }
 	m.first = d.withEitherURL(&d.Program, simulate)
+	if d.Reconsidered = d.reconsiders(m.first); d.Reconsidered {
+		return false
+	}
 	for range d.Databases() { // A program that one database has refused may not have come to the next.
 		migrated := d.migrated()
 		if len(migrated) == 0 {

@@ -63,6 +63,8 @@ type Target struct {
 	// Prepared means that it is a result of [Prepare], and failure says what has gone wrong there, or is nil.
 	Prepared bool
 	Failure  *SetUpFailure
+	// Reconsidered means that its preparation was given up, because the program is to run on another runtime.
+	Reconsidered bool
 	// SetUp is what the set-up programs that have finished have left.
 	SetUp SetUp
 }
