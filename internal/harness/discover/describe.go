@@ -95,10 +95,23 @@ func (d *discovery) describeOutcome() {
 		d.report.AddGap(runner.Gap{What: "the value of " + strings.Join(names, ", "), Blocking: !others && d.readsAny(names),
 			Reason: "all of it differs whenever a serial run is repeated, so a lost update would not show; say what is right with --check"})
 	}
+	if places := spec.Caches(); len(places) > 0 {
+		d.report.AddGap(runner.Gap{What: "the content of " + someOf(places),
+			Reason: "such a key expires and shows nothing of who wrote it, so it is taken for a cache; if it is data, name it with --data"})
+	}
 	if places := spec.Unsteady(); len(places) > 0 {
 		d.report.AddGap(runner.Gap{What: "races on " + strings.Join(places, ", "),
 			Reason: "a repeat of a serial run changes other rows there, so a difference is at most a warning"})
 	}
+}
+
+// someOf lists the first few of some keys, since a cache may have dozens.
+func someOf(keys []string) string {
+	const shown = 5
+	if len(keys) <= shown {
+		return strings.Join(keys, ", ")
+	}
+	return fmt.Sprintf("%s and %d more keys", strings.Join(keys[:shown-1], ", "), len(keys)-shown+1)
 }
 
 // readsAny reports whether the program reads one of some records, and no check of the user's looks at the result.

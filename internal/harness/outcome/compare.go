@@ -257,7 +257,8 @@ func (c *comparison) matches(r reference, state []Line) bool {
 	isProtected := func(l Line) bool { return c.spec.Protects(l.Place) }
 	return slices.Equal(keep(r.state, isProtected), keep(state, isProtected)) && !slices.ContainsFunc(r.order, func(o *Operation) bool {
 		serial := r.counterparts[o]
-		return c.spec.claimsSuccess(o) && !c.spec.hasEffect(serial) && c.spec.kindOf(serial) != c.spec.kindOf(o)
+		isTurnedAway := !c.spec.hasEffect(serial) || c.spec.recordsInCache(o, serial)
+		return c.spec.claimsSuccess(o) && isTurnedAway && c.spec.kindOf(serial) != c.spec.kindOf(o)
 	})
 }
 
@@ -324,7 +325,10 @@ func differingPlaces(a, b []Line) (places []string) {
 func (c *comparison) extra(references []reference) []*Operation {
 	effective := keep(c.Operations, func(o *Operation) bool { return (c.spec.hasEffect(o) || c.spec.claimsSuccess(o)) && !isLogin(o) })
 	for _, r := range references {
-		isRefused := func(o *Operation) bool { return r.counterparts[o] != nil && !c.spec.hasEffect(r.counterparts[o]) }
+		isRefused := func(o *Operation) bool {
+			serial := r.counterparts[o]
+			return serial != nil && (!c.spec.hasEffect(serial) || c.spec.recordsInCache(o, serial))
+		}
 		if !slices.ContainsFunc(effective, isRefused) {
 			return nil
 		}

@@ -67,6 +67,8 @@ type Spec struct {
 	masks  masks
 	// guarded is the set of the places that some operation uses while it holds a lock, and written of those that it writes.
 	guarded, written map[string]bool
+	// caches is the set of the places that are left out of the outcome.
+	caches map[string]bool
 	// maintained is the set of the cells that some operation changes while it holds a lock.
 	maintained map[cell]bool
 	// stays says of the family of each lock's key whether it is always left on the server.
@@ -102,6 +104,9 @@ func Learn(scope Scope, samples Samples) *Spec {
 	s.guardsNothing = true
 	for place := range s.written {
 		s.guardsNothing = s.guardsNothing && !s.guarded[place]
+	}
+	if len(samples.Varied) > 0 { // Until then, every value looks the same.
+		s.learnCaches(traces)
 	}
 	for i, t := range traces {
 		t.accessed = nil // They depend on what is protected.
@@ -171,7 +176,7 @@ func (s *Spec) expiringPlaces(logs []*evidence.Log) map[string]bool {
 // uses while it holds one is protected. So are external effects, and everything if no lock covers any data that is written.
 func (s *Spec) Protects(place string) bool {
 	switch {
-	case s.masks.unsteady[place]:
+	case s.masks.unsteady[place] || s.caches[place]:
 		return false
 	case s.Declared || s.behaviours == nil || IsExternal(place) && !s.onlyGuardedEffects:
 		return true

@@ -59,7 +59,7 @@ type Line struct{ Place, Text string }
 // state returns the lines for some changes, sorted.
 func (s *Spec) state(changes []*change) (lines []Line) {
 	for _, r := range fold(changes) {
-		if text := s.masks.describe(r.Change); text != "" {
+		if text := s.masks.describe(r.Change); text != "" && !s.caches[r.place] {
 			lines = append(lines, Line{r.place, text})
 		}
 	}

@@ -95,6 +95,12 @@ func placesOf(r *runner.Run, client, visitor int, rival discover.Operation) (pla
 	keys := map[string][]string{}
 	for _, q := range requests[:max(0, len(requests)-1)] {
 		kind, key := fmt.Sprint(q.Signature(), q.Has(evidence.Grant), q.Has(evidence.Write)), fmt.Sprint(q.Keys, q.Scans)
+		if r.Spec.UsesOnlyCaches(q) { // Only its presence can matter, and the first look shows that.
+			if !isPlainRead(r, q) {
+				continue
+			}
+			kind = key
+		}
 		// The votes of a quorum and the renewals of a lease have their own experiments.
 		isUpkeep := r.IsLockRequest(q) && q.Has(evidence.Renew) && !q.WritesData()
 		if q.Received.Happened() && !isUpkeep && !slices.Contains(keys[kind], key) && len(keys[kind]) < keysPerLine {
@@ -236,7 +242,8 @@ func (w *tester) switchOnce(p pairing, places []*evidence.Request) (next []Exper
 		r.Contended = r.Contended && (w.Raced || sharesLock(r))
 		own := timingOf(p.first, p.second)
 		progress := slices.DeleteFunc(placesOf(r, client, visitor, p.first), func(x *evidence.Request) bool {
-			return !meanwhile(x) || isRefused(r, x) || isPlainRead(r, held) && isPlainRead(r, x) && onlyReads(r, held.Executed, x.Executed)
+			commutes := isPlainRead(r, held) && isPlainRead(r, x) && onlyReads(r, held.Executed, x.Executed)
+			return !meanwhile(x) || isRefused(r, x) || commutes || r.Spec.UsesOnlyCaches(held) || r.Spec.UsesOnlyCaches(x)
 		})
 		rivalOnlyReads = onlyReads(r, held.Executed, held.Received)
 		for _, group := range byHold(r, progress) {
@@ -308,7 +315,7 @@ func isPlainRead(r *runner.Run, q *evidence.Request) bool {
 func onlyReads(r *runner.Run, from, to evidence.Moment) bool {
 	isBetween := func(m evidence.Moment) bool { return from.Before(m) && m.Before(to) }
 	return !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
-		return changesAnything(q) && !r.Spec.InBackground(q) && (isBetween(q.Executed) || isBetween(q.Visible()))
+		return changesAnything(q) && !r.Spec.InBackground(q) && !r.Spec.UsesOnlyCaches(q) && (isBetween(q.Executed) || isBetween(q.Visible()))
 	})
 }
 

@@ -36,6 +36,8 @@ func merge(scene *runner.Run, requests []*evidence.Request) (places []place) {
 			case touchesLock(scene, next) && !inOneTransaction(scene, q, next):
 			case q.Server == next.Server && scene.Spec.ReadsConstants(q):
 				at.stalls, at.interrupts = false, false
+			case i > 0 && usesOnlyCaches(scene, requests[i-1], q): // The first of several stays: it may record that the work is done.
+				at.stalls, at.interrupts = false, false
 			case i > 0 && inOneTransaction(scene, requests[i-1], q) && inOneTransaction(scene, q, next):
 				// Any interruption rolls back the whole. While the lock is that session's, no rival gets to the data either.
 				at.stalls, at.interrupts = !sharesSessionWithLock(q), false
@@ -44,6 +46,10 @@ func merge(scene *runner.Run, requests []*evidence.Request) (places []place) {
 		places = append(places, at)
 	}
 	return places
+}
+
+func usesOnlyCaches(scene *runner.Run, a, b *evidence.Request) bool {
+	return scene.Spec.UsesOnlyCaches(a) && scene.Spec.UsesOnlyCaches(b)
 }
 
 func touchesLock(scene *runner.Run, q *evidence.Request) bool {
@@ -63,7 +69,7 @@ func leadsTo(scene *runner.Run, q, next *evidence.Request) bool {
 		if x == next {
 			return true
 		}
-		if touchesLock(scene, x) || !scene.Spec.ReadsConstants(x) && !inOneTransaction(scene, x, next) {
+		if touchesLock(scene, x) || !scene.Spec.ReadsConstants(x) && !scene.Spec.UsesOnlyCaches(x) && !inOneTransaction(scene, x, next) {
 			return false
 		}
 		reached = x.Received

@@ -1,0 +1,86 @@
+package explore_test
+
+import (
+	"net/http"
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
+)
+
+// paying counts a payment under the lock, if a first step lets it, and then takes a last one.
+func paying(t *testing.T, first func(proc) bool, last func(proc)) outcome {
+	return outcomeOf(t, serving(t, func(p proc) int {
+		if !first(p) {
+			return http.StatusGone
+		}
+		if !tryLock(p, p.Name()) {
+			return http.StatusConflict
+		}
+		p.Redis("INCR", "payments")
+		last(p)
+		unlock(p, p.Name())
+		return http.StatusOK
+	}))
+}
+
+func TestCachesAreNoWorkAndCostFewRuns(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	caching := func(keys ...string) outcome {
+		return paying(t, func(p proc) bool {
+			for _, key := range keys {
+				fills(key, "EX", 300)(p)
+			}
+			return true
+		}, func(p proc) {
+			for _, key := range keys {
+				p.Redis("SET", key, 0, "EX", 300)
+			}
+		})
+	}
+	few, many := caching("a", "b"), caching("a", "b", "c", "d", "e", "f", "g", "h")
+	require.Equal(t, testreport.Pass, many.Status, many.text)
+	require.Contains(t, many.text, "the content of a, b, c, d and 4 more keys")
+	require.Less(t, many.Runs, 2*few.Runs)
+}
+
+func TestKeyThatExpiresStillCountsIfItDecidesOrChanges(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	marker := paying(t, func(p proc) bool { return p.Redis("GET", "paid") == "nil" }, func(p proc) { p.Redis("SET", "paid", 1, "EX", 300) })
+	require.Equal(t, testreport.Fail, marker.Status, marker.text)
+
+	balance := paying(t, func(p proc) bool {
+		return p.Redis("SET", "balance", strconv.Quote(p.Redis("GET", "balance")), "EX", 300) == "OK"
+	}, func(p proc) { p.Redis("GET", "balance") })
+	require.Equal(t, testreport.Fail, balance.Status, balance.text)
+	require.NotContains(t, balance.text, "taken for a cache")
+
+	require.Equal(t, testreport.Pass, paying(t, func(proc) bool { return true }, recipe.Nothing).Status)
+}
+
+func TestAuditRowDoesNotHideWorkInAKeyThatExpires(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for checksEarly, want := range map[bool]testreport.Status{true: testreport.Fail, false: testreport.Pass} {
+		o := outcomeOf(t, serving(t, func(p proc) int {
+			isFree := checksEarly && p.Redis("GET", "seat") == "nil"
+			if !tryLock(p, p.Name()) {
+				return http.StatusConflict
+			}
+			status := http.StatusGone
+			p.Redis("RPUSH", "audit", "tried")
+			if (isFree || !checksEarly && p.Redis("GET", "seat") == "nil") && p.Redis("SET", "seat", "taken", "EX", 3000) == "OK" {
+				status = http.StatusOK
+			}
+			unlock(p, p.Name())
+			return status
+		}))
+		require.Equal(t, want, o.Status, o.text)
+	}
+}

@@ -1,0 +1,74 @@
+package outcome
+
+import (
+	"maps"
+	"slices"
+
+	"locksim/internal/harness/evidence"
+)
+
+// A key that expires, and that gets the same value from whoever writes it, says nothing of the order of the operations. Only
+// its presence can matter, and that shows in their responses and other data. It is called a cache here, and is no part
+// of the outcome. Otherwise a request that fills one on its way to a busy lock would seem to be half done.
+
+// learnCaches needs to know what the locks guard.
+func (s *Spec) learnCaches(traces []*Trace) {
+	if s.Declared || !s.Serves {
+		return
+	}
+	caches := s.constantPlaces(traces)
+	isWork := func(c *change) bool { return !caches[c.place] && s.Protects(c.place) }
+	works := map[string]bool{}
+	for _, t := range traces {
+		for _, c := range keep(t.ownChanges(), isWork) {
+			works[c.operation.Name()] = true
+		}
+	}
+	for _, t := range traces {
+		for _, c := range t.ownChanges() { // If an operation never does anything else, that is its work.
+			caches[c.place] = caches[c.place] && works[c.operation.Name()]
+		}
+	}
+	maps.DeleteFunc(caches, func(_ string, isCache bool) bool { return !isCache })
+	s.caches = caches
+}
+
+// constantPlaces says of each place that is written whether each of its keys, and each line, always has one value and a TTL.
+func (s *Spec) constantPlaces(traces []*Trace) map[string]bool {
+	constant, values := map[string]bool{}, map[[2]string]string{}
+	for _, t := range traces {
+		for _, c := range keep(t.changes, func(c *change) bool { return c.New != nil || c.Kind != evidence.Value }) {
+			setsTTL := func(e evidence.Effect) bool { return e.Key == c.Key && e.TTL > 0 }
+			soFar, seen := constant[c.place]
+			fits := (soFar || !seen) && c.Kind == evidence.Value && !c.Increments && slices.ContainsFunc(c.request.Effects, setsTTL)
+			value := format(s.masks.valueOf(c.Change, c.New))
+			for _, id := range [][2]string{{"", c.Key}, {c.request.Signature(), c.place}} {
+				earlier, known := values[id]
+				fits, values[id] = fits && (!known || earlier == value), value
+			}
+			constant[c.place] = fits
+		}
+	}
+	return constant
+}
+
+// Caches returns those that would otherwise be protected.
+func (s *Spec) Caches() []string {
+	return keep(slices.Sorted(maps.Keys(s.caches)), func(place string) bool { return s.guarded[place] || s.guardsNothing })
+}
+
+// UsesOnlyCaches reports whether a request uses a cache, and nothing else.
+func (s *Spec) UsesOnlyCaches(q *evidence.Request) bool {
+	isOther := func(e evidence.Effect) bool { return s.Locks.Match(e.Key) || !s.caches[s.PlaceOf(q, e.Key)] }
+	return len(q.Effects) > 0 && !q.Connected.Happened() && !slices.ContainsFunc(q.Effects, isOther)
+}
+
+// recordsInCache reports whether an operation answers as it does alone, and writes a cache where its counterpart in a
+// serial run does neither. That key has then turned the counterpart away, whatever else both have written.
+func (s *Spec) recordsInCache(o, serial *Operation) bool {
+	usual := s.behaviourOf(o).usual
+	isOwn := func(c *change) bool {
+		return s.caches[c.place] && !slices.ContainsFunc(serial.changes, func(x *change) bool { return x.place == c.place })
+	}
+	return usual[s.kindOf(o)] && !usual[s.kindOf(serial)] && slices.ContainsFunc(o.changes, isOwn)
+}
