@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"locksim/internal/harness/protocol/mysql/dialect"
@@ -53,6 +54,7 @@ func (d *driver) command() *command { return d.Current().Detail.(*command) }
 func (d *driver) Send(data []byte) {
 	p, _, _ := wire.Next(data)
 	x := d.command()
+	d.db.usesNamedLocks = d.db.usesNamedLocks || mayTakeNamedLock(string(p.Body))
 	d.reply, d.statementBegins = wire.Reply{Command: x.code}, len(d.open)
 	switch {
 	case x.code == 0:
@@ -188,8 +190,7 @@ func (d *driver) runUntilSettled(wall, monotonic time.Duration) (all stepped.Tur
 }
 
 func (d *driver) Locks() (locks sqldb.Locks, err error) {
-	rows, err := d.db.observer.query("SELECT object_name, lock_status FROM performance_schema.metadata_locks " +
-		"WHERE object_type = 'USER LEVEL LOCK' AND owner_thread_id = " + d.thread + " ORDER BY 1")
+	rows, err := d.namedLocks()
 	for _, row := range rows {
 		if row[1] == "GRANTED" {
 			locks.Named = append(locks.Named, row[0])
@@ -202,6 +203,17 @@ func (d *driver) Locks() (locks sqldb.Locks, err error) {
 	}
 	d.named, d.namedBefore = locks.Named, d.named
 	return locks, err
+}
+
+func mayTakeNamedLock(sql string) bool { return strings.Contains(strings.ToLower(sql), "get_lock") }
+
+// namedLocks returns the name and status of each that the session has or awaits. Asking costs more than most statements.
+func (d *driver) namedLocks() ([][]string, error) {
+	if !d.db.usesNamedLocks {
+		return nil, nil
+	}
+	return d.db.observer.query("SELECT object_name, lock_status FROM performance_schema.metadata_locks " +
+		"WHERE object_type = 'USER LEVEL LOCK' AND owner_thread_id = " + d.thread + " ORDER BY 1")
 }
 
 // LockedRows implements [sqldb.Driver]. A locking read reports only the rows that it has locked.

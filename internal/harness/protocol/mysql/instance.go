@@ -29,6 +29,8 @@ type instance struct {
 	public    []*sqldb.Table
 	// rollsBackInside means that a stored routine has a ROLLBACK, which no client sees.
 	rollsBackInside bool
+	// usesNamedLocks means that the schema, or something that a program has sent, may take one.
+	usesNamedLocks bool
 
 	// The remaining fields are about the current run.
 
@@ -44,7 +46,7 @@ func start(schema string, building bool) (sqldb.Instance, error) {
 	if err != nil {
 		return nil, err
 	}
-	db := &instance{server: started}
+	db := &instance{server: started, usesNamedLocks: mayTakeNamedLock(schema)}
 	if err = db.load(schema); err == nil && !building {
 		err = db.observe()
 	}
