@@ -119,6 +119,7 @@ func (d *databaseFlags) readSQL(f *pflag.FlagSet, name string, setup database.Se
 	}
 	reader := schemafile.Reader{Decode: product.Decode}
 	reader.Skipped = func(path, why string) { d.warn("%s is left out: %s", path, why) }
+	reader.Recognized = d.tellMigrations
 	setup.Schema, err = reader.Read(slices.DeleteFunc(slices.Clone(files), isEmptySchema))
 	if err != nil {
 		return nil, usage("--%s: %v", name, err)
@@ -135,6 +136,18 @@ func (d *databaseFlags) readSQL(f *pflag.FlagSet, name string, setup database.Se
 	default:
 		return nil, usage("--%s %s: %v", name, files[0], err)
 	}
+}
+
+func (d *databaseFlags) tellMigrations(folder, tool string, files []string) {
+	const mostListed = 4
+	how, list := "in the order of its names", strings.Join(files, ", ")
+	if tool != "" {
+		how = "as by " + tool
+	}
+	if len(files) > mostListed {
+		list = fmt.Sprintf("%d files, from %s to %s", len(files), files[0], files[len(files)-1])
+	}
+	d.warn("%s is applied %s: %s", folder, how, list)
 }
 
 func tablesComeLater(f *pflag.FlagSet, setup database.Setup) bool {

@@ -13,94 +13,73 @@ import (
 
 var (
 	sqlFile = regexp.MustCompile(`(?i)\.sql(\.gz)?$`)
-	// undoes matches the files that take a migration back, as Flyway, golang-migrate, Prisma and Diesel name them.
-	undoes = regexp.MustCompile(`^U\d[\d._]*__|(?i:(^|[._-])down\.sql$)`)
 	// programmed matches a migration that only its own tool can run.
-	programmed = regexp.MustCompile(`^(V?\d[\d._]*[_-].*|migration)\.(go|java|kt|[cm]?[jt]s|py|rb|php|exs|cs|xml|ya?ml)$`)
-	// versioned matches Flyway's migrations and baselines, with the kind and the version.
-	versioned = regexp.MustCompile(`^([VB])(\d+(?:[._]\d+)*)(?:__.*)?\.sql$`)
+	programmed = regexp.MustCompile(`(^|/)(V?\d[\d._]*[_-][^/]*|\d+\.do(\.[^/]*)?|\d[^/]*/migration)` +
+		`\.(go|java|kt|[cm]?[jt]s|py|rb|php|exs|cs|xml|ya?ml)$`)
+	// plan matches the files in which Sqitch and Liquibase list what to run.
+	plan = regexp.MustCompile(`(^|/)(sqitch\.plan|[^/]*changelog[^/]*\.(xml|ya?ml|json))$`)
 )
 
-// migrations returns the SQL files in and below a folder, in the order in which their tool applies them.
-func (r Reader) migrations(folder string) ([]string, error) {
-	var files []string
-	err := fs.WalkDir(os.DirFS(folder), ".", func(relative string, entry fs.DirEntry, err error) error {
-		if err != nil {
-			return fmt.Errorf("%s: %w", folder, err)
-		}
-		name, path := entry.Name(), filepath.Join(folder, relative)
-		switch hidden := relative != "." && strings.HasPrefix(name, ".") || name == "node_modules"; {
-		case hidden && entry.IsDir():
-			return fs.SkipDir
-		case hidden || entry.IsDir():
-		case name == "toc.dat":
-			return fmt.Errorf("%s is a folder of pg_dump, not SQL: convert it with pg_restore --file schema.sql FOLDER", filepath.Dir(path))
-		case programmed.MatchString(name):
-			return fmt.Errorf("%s is a migration that is not SQL: want empty in place of the folder, "+
-				"and --setup with the command that migrates", path)
-		case sqlFile.MatchString(name) && !undoes.MatchString(name):
-			files = append(files, path)
-		}
-		return nil
-	})
-	switch {
-	case err != nil:
+// useSetup ends the error for a folder that cannot be read.
+const useSetup = "want empty in place of the folder, and --setup with the command that migrates"
+
+// folder is one with migrations.
+type folder struct {
+	Reader
+	root string
+	// scripts holds the SQL files in and below it, by name. Their paths are relative, and have slashes.
+	scripts []string
+}
+
+func (f folder) path(relative string) string { return filepath.Join(f.root, relative) }
+
+func (f folder) skip(script, tool, example string) {
+	f.Skipped(f.path(script), fmt.Sprintf("its name is not that of a %s migration, such as %s; repeat the flag to add it", tool, example))
+}
+
+// migrations returns the SQL files of a folder that its tool applies, in that order.
+func (r Reader) migrations(root string) ([]string, error) {
+	f := folder{Reader: r, root: root}
+	if err := fs.WalkDir(os.DirFS(root), ".", f.visit); err != nil {
 		return nil, err
-	case len(files) == 0:
-		return nil, fmt.Errorf("%s has no .sql file: want a folder of migrations, or a file", folder)
-	case slices.ContainsFunc(files, func(path string) bool { return versioned.MatchString(filepath.Base(path)) }):
-		return r.asFlyway(files)
 	}
-	slices.SortStableFunc(files, compareNumerically)
-	return files, nil
+	slices.SortStableFunc(f.scripts, compareNumerically)
+	tool, scripts, err := f.choose()
+	if err != nil {
+		return nil, err
+	}
+	if len(scripts) == 0 {
+		return nil, fmt.Errorf("%s has no .sql file to apply: want a folder of migrations, or a file", root)
+	}
+	if r.Recognized != nil {
+		r.Recognized(root, tool, scripts)
+	}
+	var paths []string
+	for _, script := range scripts {
+		paths = append(paths, f.path(script))
+	}
+	return paths, nil
 }
 
-// asFlyway orders files by version, whatever their subfolder. The latest baseline stands for all versions up to its own.
-func (r Reader) asFlyway(files []string) ([]string, error) {
-	var before, baselines, versions, repeatable, after []string
-	for _, path := range files {
-		switch name := filepath.Base(path); {
-		case versioned.MatchString(name) && name[0] == 'B':
-			baselines = append(baselines, path)
-		case versioned.MatchString(name):
-			versions = append(versions, path)
-		case strings.HasPrefix(name, "R__"):
-			repeatable = append(repeatable, path)
-		case name == "beforeMigrate.sql" || strings.HasPrefix(name, "beforeMigrate__"):
-			before = append(before, path)
-		case name == "afterMigrate.sql" || strings.HasPrefix(name, "afterMigrate__"):
-			after = append(after, path)
-		default:
-			r.Skipped(path, "its name is not that of a Flyway migration, such as V1__init.sql; repeat the flag to add it")
-		}
+func (f *folder) visit(relative string, entry fs.DirEntry, err error) error {
+	if err != nil {
+		return fmt.Errorf("%s: %w", f.root, err)
 	}
-	slices.SortStableFunc(versions, compareVersions)
-	for i := 1; i < len(versions); i++ {
-		if compareVersions(versions[i-1], versions[i]) == 0 {
-			return nil, fmt.Errorf("%s and %s have the same version: want the folder of one database", versions[i-1], versions[i])
-		}
+	name, path := entry.Name(), f.path(relative)
+	switch hidden := relative != "." && strings.HasPrefix(name, ".") || name == "node_modules"; {
+	case hidden && entry.IsDir():
+		return fs.SkipDir
+	case hidden || entry.IsDir():
+	case name == "toc.dat":
+		return fmt.Errorf("%s is a folder of pg_dump, not SQL: convert it with pg_restore --file schema.sql FOLDER", filepath.Dir(path))
+	case programmed.MatchString(relative):
+		return fmt.Errorf("%s is a migration that is not SQL: %s", path, useSetup)
+	case plan.MatchString(relative):
+		return fmt.Errorf("%s decides which files run, and only its tool can read it: %s", path, useSetup)
+	case sqlFile.MatchString(name):
+		f.scripts = append(f.scripts, relative)
 	}
-	if len(baselines) > 0 {
-		latest := slices.MaxFunc(baselines, compareVersions)
-		versions = slices.DeleteFunc(versions, func(path string) bool { return compareVersions(path, latest) <= 0 })
-		before = append(before, latest)
-	}
-	slices.SortStableFunc(repeatable, func(a, b string) int { return cmp.Compare(description(a), description(b)) })
-	return slices.Concat(before, versions, repeatable, after), nil
-}
-
-// description is what Flyway sorts repeatable migrations by.
-func description(path string) string {
-	return strings.ReplaceAll(strings.TrimSuffix(filepath.Base(path), ".sql"), "_", " ")
-}
-
-var trailingZeros = regexp.MustCompile(`(\.0+)+$`)
-
-func compareVersions(a, b string) int {
-	version := func(path string) string {
-		return trailingZeros.ReplaceAllString(strings.ReplaceAll(versioned.FindStringSubmatch(filepath.Base(path))[2], "_", "."), "")
-	}
-	return compareNumerically(version(a), version(b))
+	return nil
 }
 
 var digitsOrOther = regexp.MustCompile(`\d+|\D`)

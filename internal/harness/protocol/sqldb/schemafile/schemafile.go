@@ -47,6 +47,8 @@ type Reader struct {
 	Decode func(content string) (string, error)
 	// Skipped is told of each SQL file in a folder that is left out for a reason that the user may not know.
 	Skipped func(path, reason string)
+	// Recognized, unless it is nil, is told each folder's tool, or "", and the files that are applied.
+	Recognized func(folder, tool string, files []string)
 }
 
 // Read returns the schema that some files and folders give, in that order.

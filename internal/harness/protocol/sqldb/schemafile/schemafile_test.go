@@ -27,12 +27,16 @@ func inFolder(t *testing.T, content string, names ...string) {
 func TestFoldersAreAppliedInTheOrderOfTheirTool(t *testing.T) {
 	for tool, c := range map[string]struct{ applied, leftOut, reported string }{
 		"Flyway": {
-			"beforeMigrate.sql V1__a.sql z/V1.1__b.sql V1_2__c.sql V1.10__d.sql V2__e.sql a/V10__f.sql R__a_b.sql R__ab.sql afterMigrate.sql",
+			"beforeMigrate.sql V1__a.sql z/V1.1__b.sql V1_2__c.sql V1.10__d.sql V2__slim_down.sql a/V10__f.sql R__a_b.sql R__ab.sql afterMigrate.sql",
 			"U2__e.sql README.md .hidden/V3__g.sql", "V4_one_underscore.sql",
 		},
 		"Flyway's baseline": {"B2__all.sql V2.1__b.sql", "B1__all.sql V1__a.sql V2.0__a.sql", ""},
 		"Prisma":            {"0_init/migration.sql 20260102_b/migration.sql", "migration_lock.toml 20260102_b/down.sql", ""},
-		"golang-migrate":    {"1_a.up.sql 000002_b.up.sql 10_c.up.sql", "1_a.down.sql embed.go", ""},
+		"golang-migrate":    {"1_a.up.sql 000002_b.up.sql 10_c.up.sql", "1_a.down.sql embed.go migration.go", "old/3_d.up.sql seed.sql"},
+		"Postgrator":        {"001.do.init.sql 002.do.sql 003.do.slim-down.sql", "001.undo.init.sql 002.undo.sql", ""},
+		"yoyo":              {"0001.a.sql 0002.slim-down.sql", "0001.a.rollback.sql", ""},
+		"db-migrate":        {"sqls/1-a-up.sql sqls/2-b-up.sql", "sqls/1-a-down.sql", ""},
+		"Prisma's parent":   {"migrations/0_slim_down/migration.sql", "schema.prisma migrations/0_slim_down/down.sql", ""},
 		"goose":             {"00009_lockdown.sql 00010_b.sql 20260101120000_c.sql", "", ""},
 		"Diesel":            {"2026-01-01-090000_a/up.sql 2026-01-01-100000_b/up.sql", "2026-01-01-090000_a/down.sql", ""},
 	} {
@@ -53,9 +57,30 @@ func TestFoldersAreAppliedInTheOrderOfTheirTool(t *testing.T) {
 	}
 }
 
+func TestToolsThatOnlyContentShows(t *testing.T) {
+	for tool, c := range map[string]struct{ content, other string }{
+		"goose":   {"-- +goose Up", "old/3_c.sql"},
+		"dbmate":  {"-- migrate:up", "schema.sql"},
+		"Drizzle": {`{"entries": [{"tag": "1_a"}, {"tag": "2_slim_down"}]}`, "3_c.sql meta/_journal.json"},
+	} {
+		inFolder(t, c.content, strings.Fields("1_a.sql 2_slim_down.sql "+c.other)...)
+		var told []string
+		reader := schemafile.Reader{Decode: asIs, Skipped: func(string, string) { told = append(told, "skipped") }}
+		reader.Recognized = func(_, tool string, files []string) { told = append(append(told, tool), files...) }
+		_, err := reader.Read([]string{"m"})
+		require.NoError(t, err)
+		require.Equal(t, []string{"skipped", tool, "1_a.sql", "2_slim_down.sql"}, told)
+	}
+}
+
 func TestFoldersThatCannotBeApplied(t *testing.T) {
 	for names, want := range map[string]string{
 		"1_a.sql 2_b.go":                   "2_b.go is a migration that is not SQL: want empty in place of the folder, and --setup",
+		"1_a.sql 2_slim_down.sql":          "2_slim_down.sql may take a migration back",
+		"deploy/a.sql revert/a.sql":        "a.sql may take a migration back",
+		"deploy/a.sql sqitch.plan":         "sqitch.plan decides which files run",
+		"1_a.up.sql 2_b.sql":               "golang-migrate would leave out",
+		"001.do.sql 002.do.js":             "is a migration that is not SQL",
 		"20260101-create-user.js":          "is a migration that is not SQL",
 		"mysql/V1__a.sql pg/V1.0__a.sql":   "have the same version: want the folder of one database",
 		"schema.prisma migrations/.keep":   "m has no .sql file",

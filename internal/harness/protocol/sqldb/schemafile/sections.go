@@ -12,6 +12,19 @@ var (
 		`--\s*//\s*@undo\b|---- create above / drop below ----)`)
 )
 
+// dividedFor returns the tool whose comments divide a script, if that tool applies only the numbered files at the top of a folder.
+func dividedFor(script string) (tool string) {
+	for line := range strings.Lines(script) {
+		switch marker := strings.ToLower(beginsUp.FindString(strings.TrimSpace(line))); {
+		case strings.Contains(marker, "goose"):
+			return "goose"
+		case strings.Contains(marker, "migrate:"):
+			return "dbmate"
+		}
+	}
+	return ""
+}
+
 // breakpoint is what Drizzle writes between statements. For MySQL it is not a comment.
 const breakpoint = "--> statement-breakpoint"
 

@@ -1,0 +1,146 @@
+package schemafile
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"locksim/internal/base/textfile"
+)
+
+// A name means different things to different tools: V2__slim_down.sql is a migration, and 2_slim.down.sql takes one back.
+// So a folder is read by the rules of one tool.
+
+// naming is the rule of a tool that applies files in the order of their names.
+type naming struct {
+	tool, example string
+	// Any file that sign matches shows that the folder is the tool's. Undo goes before migration.
+	sign, migration, undo *regexp.Regexp
+}
+
+func newNaming(tool, example, sign, migration, undo string) naming {
+	return naming{tool, example, regexp.MustCompile(sign), regexp.MustCompile(migration), regexp.MustCompile(undo)}
+}
+
+var (
+	namings = []naming{
+		newNaming("Postgrator", "001.do.init.sql", `^\d+\.do\.`, `^\d+\.do\.[^/]*$`, `^\d+\.undo\.`),
+		newNaming("golang-migrate", "1_init.up.sql", `^\d[^/]*\.up\.sql$`, `^\d[^/]*\.up\.sql$`, `\.down\.sql$`),
+		newNaming("Prisma", "0_init/migration.sql", `^[^/]+/migration\.sql$`, `^[^/]+/migration\.sql$`, `/down\.sql$`),
+		newNaming("Diesel", "1_init/up.sql", `^[^/]+/up\.sql$`, `^[^/]+/up\.sql$`, `/down\.sql$`),
+		newNaming("yoyo", "0001.init.sql", `^[^/]+\.rollback\.sql$`, `^[^/]+$`, `\.rollback\.sql$`),
+	}
+	// inPairs matches the twins of db-migrate and others, such as 1-init-up.sql and 1-init-down.sql.
+	inPairs = regexp.MustCompile(`([._-])(up|down)\.sql$`)
+	// numbered matches a file that most tools would apply.
+	numbered = regexp.MustCompile(`^\d[^/]*$`)
+	mayUndo  = regexp.MustCompile(`(?i)(^|[^a-z])(down|downgrade|undo|rollback|revert)s?[^a-z]|(^|/)U\d[\d._]*__`)
+)
+
+// choose recognizes the folder's tool, and returns the scripts that it applies. The tool is "" if nothing tells it.
+func (f folder) choose() (tool string, scripts []string, err error) {
+	if slices.ContainsFunc(f.scripts, versioned.MatchString) {
+		scripts, err = f.asFlyway()
+		return "Flyway", scripts, err
+	}
+	if scripts, err := f.asDrizzle(); !errors.Is(err, fs.ErrNotExist) {
+		return "Drizzle", scripts, err
+	}
+	for _, n := range namings {
+		if slices.ContainsFunc(f.scripts, n.sign.MatchString) {
+			scripts, err = f.as(n)
+			return n.tool, scripts, err
+		}
+	}
+	if inner, nested := f.onlySubfolder(); nested {
+		tool, scripts, err = inner.choose()
+		for i := range scripts {
+			scripts[i] = topOf(f.scripts[0]) + scripts[i]
+		}
+		return tool, scripts, err
+	}
+	return f.byContent()
+}
+
+// topOf returns the first folder of a path with its slash, or "".
+func topOf(script string) string { return script[:strings.Index(script, "/")+1] }
+
+// onlySubfolder returns the folder that has all scripts, as prisma/migrations does for prisma.
+func (f folder) onlySubfolder() (inner folder, found bool) {
+	for _, script := range f.scripts {
+		top := topOf(script)
+		if top == "" || top != topOf(f.scripts[0]) {
+			return inner, false
+		}
+		inner = folder{f.Reader, f.path(top), append(inner.scripts, script[len(top):])}
+	}
+	return inner, len(inner.scripts) > 0
+}
+
+func (f folder) as(n naming) (scripts []string, err error) {
+	for _, script := range f.scripts {
+		switch {
+		case n.undo.MatchString(script):
+		case n.migration.MatchString(script):
+			scripts = append(scripts, script)
+		case numbered.MatchString(script):
+			return nil, fmt.Errorf("%s would leave out %s, and other tools would not: %s", n.tool, f.path(script), useSetup)
+		default:
+			f.skip(script, n.tool, n.example)
+		}
+	}
+	return scripts, nil
+}
+
+// asDrizzle follows the folder's journal, or fails with fs.ErrNotExist.
+func (f folder) asDrizzle() (scripts []string, err error) {
+	path := f.path("meta/_journal.json")
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	var journal struct{ Entries []struct{ Tag string } }
+	if err := json.Unmarshal(text, &journal); err != nil {
+		return nil, fmt.Errorf("%s: %w: want it as Drizzle wrote it", path, err)
+	}
+	for _, entry := range journal.Entries {
+		scripts = append(scripts, entry.Tag+".sql")
+	}
+	for _, script := range f.scripts {
+		if !slices.Contains(scripts, script) {
+			f.Skipped(f.path(script), "it is not in Drizzle's journal; repeat the flag to add it")
+		}
+	}
+	return scripts, nil
+}
+
+// byContent reads a folder whose names fit no tool in particular.
+func (f folder) byContent() (tool string, scripts []string, err error) {
+	for _, script := range f.scripts {
+		text, err := textfile.ReadFileWith(f.path(script), f.Decode)
+		if err != nil {
+			return "", nil, err
+		}
+		if tool := dividedFor(text); tool != "" && numbered.MatchString(script) {
+			scripts, err = f.as(naming{tool: tool, example: "001_init.sql", migration: numbered, undo: regexp.MustCompile(`^$`)})
+			return tool, scripts, err
+		}
+	}
+	for _, script := range f.scripts {
+		up := inPairs.ReplaceAllString(script, "${1}up.sql")
+		switch {
+		case up != script && slices.Contains(f.scripts, up):
+		case mayUndo.MatchString(script):
+			return "", nil, fmt.Errorf("%s may take a migration back, and the folder's tool is not known: %s; or repeat the flag for each file",
+				f.path(script), useSetup)
+		default:
+			scripts = append(scripts, script)
+		}
+	}
+	return "", scripts, nil
+}
