@@ -25,7 +25,11 @@ func (l *Log) MissRequest(r *Request, need guest.Need, words []string) {
 }
 
 // Omission is a behaviour of a real server that no run has.
-type Omission struct{ What, Reason string }
+type Omission struct {
+	What, Reason string
+	// Blocking means that the lock or the data depends on it, so that the test cannot pass.
+	Blocking bool
+}
 
 // AddOmission adds to Omissions, once.
 func (l *Log) AddOmission(o Omission) {

@@ -31,7 +31,7 @@ func (w *worker) assess(r *runner.Run) {
 	}
 	w.DescribeMisses(r, report)
 	for _, omission := range r.Omissions {
-		report.AddGap(runner.Gap{What: omission.What, Reason: omission.Reason})
+		report.AddGap(runner.Gap{What: omission.What, Reason: omission.Reason, Blocking: omission.Blocking})
 	}
 	for _, need := range r.Requirements {
 		report.AddGap(requirementGap(need))

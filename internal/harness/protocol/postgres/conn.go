@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/postgres/wire"
@@ -46,12 +47,14 @@ func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byt
 	if s == nil || !greets && to.Port != "5432" {
 		return nil
 	}
-	return &conn{Conn: s.Dial(client), statements: map[string]string{}, portals: map[string]statement{}}
+	return &conn{Conn: s.Dial(client), server: s, log: client.Log(), statements: map[string]string{}, portals: map[string]statement{}}
 }
 
 // conn is the client's end of a connection. It groups messages into calls.
 type conn struct {
 	*sqldb.Conn
+	server *sqldb.Server
+	log    *evidence.Log
 	// started means that the startup message has been sent.
 	started bool
 	// partial is the beginning of an incomplete message.
@@ -108,14 +111,10 @@ func (c *conn) greet(m wire.Message, from guest.Caller) error {
 	case wire.CancelRequest:
 		return c.Cancel(body.Int32())
 	}
-	parameters := []string{"user", role, "database", machine}
-	for name := body.Text(); name != ""; name = body.Text() {
-		if value := body.Text(); name != "user" && name != "database" {
-			parameters = append(parameters, name, value)
-		}
-	}
+	parameters, user := c.loginParameters(body)
 	c.started = true
 	c.add(wire.Startup(code, parameters...), from)
+	c.current.User = user
 	return c.finishCall()
 }
 

@@ -27,6 +27,8 @@ type instance struct {
 	schema       string
 	tables       []*sqldb.Table
 	hasSequences bool
+	// roleOptions holds, by role, the options that give a session its settings.
+	roleOptions map[string]string
 	// wall is the observer's clock, as Unix time.
 	wall time.Duration
 	// inTransaction is the state of the observer's session after its last successful query.
@@ -73,7 +75,10 @@ func (db *instance) load() (err error) {
 		"ALTER DATABASE postgres OWNER TO app"); err != nil {
 		return fmt.Errorf("want PostgreSQL 14 or later: %w", err)
 	}
-	return db.loadSchema()
+	if err := db.loadSchema(); err != nil {
+		return err
+	}
+	return db.loadRoles()
 }
 
 // observe makes the tables report their reads and changes.

@@ -27,11 +27,13 @@ func (db *instance) Progress() (schema, commits string, err error) {
 	return rows[0][0], rows[0][1], nil
 }
 
-// settingsQuery returns statements that restore the server settings of the programs' sessions, which pg_dump leaves out.
-const settingsQuery = `SELECT format('SELECT pg_catalog.set_config(%L, %L, false); ALTER ROLE app SET %s FROM CURRENT;',
-		name, substr(setting, length(name) + 2), name)
+// settingsQuery returns statements that restore who can log in, and the settings of the roles and the database. pg_dump leaves them out.
+const settingsQuery = `SELECT format('ALTER ROLE %I LOGIN;', rolname) FROM pg_roles
+	WHERE rolcanlogin AND rolname NOT IN ('app', 'postgres') ORDER BY 1;
+	SELECT format('SELECT pg_catalog.set_config(%L, %L, false); ALTER %s SET %s FROM CURRENT; RESET %4$s;',
+		name, substr(setting, length(name) + 2), CASE setrole WHEN 0 THEN 'DATABASE postgres' ELSE 'ROLE ' || setrole::regrole END, name)
 	FROM pg_db_role_setting, unnest(setconfig) setting, split_part(setting, '=', 1) name
-	WHERE setrole IN (0, 'app'::regrole) ORDER BY setrole, name`
+	WHERE name <> 'role' ORDER BY setrole, setdatabase, name`
 
 func (db *instance) Dump() (string, error) {
 	script, err := db.runPgDump()

@@ -39,6 +39,8 @@ type Call struct {
 	playedParts int
 	// statement is its record in a building run, or nil.
 	statement *database.Statement
+	// User is the one that a login is for.
+	User string
 	// Detail is for the product.
 	Detail any
 

@@ -74,7 +74,7 @@ func (s *Server) forward(client *Session, in input) {
 	}
 	if x == client {
 		x = s.choose(client)
-		x.borrower = client
+		x.borrower, x.user = client, client.user
 	}
 	x.queue = append(x.queue, in)
 	s.wake(x)
@@ -86,7 +86,7 @@ func (s *Server) choose(client *Session) *Session {
 	var chosen *Session
 	for _, x := range slices.Backward(s.idle) {
 		own := slices.ContainsFunc(x.locks, func(lock sessionLock) bool { return lock.borrower == client })
-		if !x.exited && !own && (chosen == nil || len(chosen.locks) == 0 && len(x.locks) > 0) {
+		if !x.exited && !own && x.user == client.user && (chosen == nil || len(chosen.locks) == 0 && len(x.locks) > 0) {
 			chosen = x
 		}
 	}

@@ -41,6 +41,8 @@ type Session struct {
 	// lockedRows means that its open transaction has done so. Only a building run keeps it.
 	lockedRows bool
 
+	// user is that of its login. A pooler lends a session only to clients with the same.
+	user string
 	// atPooler means that the session has only answered a login, and its client is now served by a pooler.
 	atPooler bool
 	// borrower is the client that a pooler has lent it to, or nil. Such a session has no conn.
@@ -93,6 +95,7 @@ func (s *Server) Serve(r sim.Request) bool {
 		if x == nil {
 			s.skipIDs(body.call)
 			x = s.open(body.call.client.Process().Name(), r.Conn())
+			x.user = body.call.User
 		}
 		if x.atPooler {
 			s.forward(x, body)

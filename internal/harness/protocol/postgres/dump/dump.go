@@ -29,7 +29,7 @@ var (
 	cleansUp      = regexp.MustCompile(`(?is)^(DROP\s|ALTER\s+TABLE\s.*\sDROP\s)`)
 	dropsPublic   = regexp.MustCompile(`(?i)^DROP\s+SCHEMA\s+(IF\s+EXISTS\s+)?"?public\b`)
 	createsPublic = regexp.MustCompile(`(?i)^CREATE\s+SCHEMA\s+"?public"?\s*(AUTHORIZATION\s+` + name + `\s*)?;?$`)
-	setsDatabase  = regexp.MustCompile(`(?i)^(ALTER\s+DATABASE\s+)` + name + `(\s+SET\s)`)
+	setsDatabase  = regexp.MustCompile(`(?i)^(ALTER\s+(?:(?:ROLE|USER)\s+` + name + `\s+IN\s+)?DATABASE\s+)` + name + `(\s+(?:RE)?SET\s)`)
 	// elsewhere matches what concerns other databases, owners and tablespaces, and creates a role that is there. Only
 	// PostgreSQL 17 and later know transaction_timeout, and only old servers need default_with_oids or have to be given PL/pgSQL.
 	elsewhere = regexp.MustCompile(`(?is)^((CREATE|DROP|ALTER|COMMENT\s+ON)\s+DATABASE\s|(GRANT|REVOKE)\s[\w\s,]+\sON\s+DATABASE\s|` +
