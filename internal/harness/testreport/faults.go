@@ -100,7 +100,7 @@ func (f Fault) headline() string {
 func (r *Result) fencingNotes() (notes []string) {
 	for _, f := range r.Faults {
 		if f.beyondFencing() {
-			notes = append(notes, f.headline()+". No fence prevents that; synchronous replication does.")
+			notes = append(notes, f.headline()+". No fence prevents that; synchronous replication of a logged table does.")
 		}
 	}
 	return notes

@@ -105,3 +105,22 @@ func (db *instance) SkipIDs(keepFirst bool) error {
 		AND value + %[1]d < (SELECT seqmax FROM pg_sequence WHERE seqrelid = id)`, protocol.SkippedIDs, keepFirst))
 	return err
 }
+
+// EmptyUnlogged implements [sqldb.Unlogging].
+func (db *instance) EmptyUnlogged() (emptied []*sqldb.Table, err error) {
+	rows, err := db.query("SELECT id, oid FROM locksim.tables JOIN pg_class ON oid = id WHERE relpersistence = 'u' AND stores_rows")
+	if err != nil {
+		return nil, err
+	}
+	script := "SELECT setval(id, start, false) FROM locksim.sequences JOIN pg_class ON oid = id WHERE relpersistence = 'u';"
+	for _, row := range rows {
+		path, oid := row[0], row[1]
+		script += "DELETE FROM ONLY " + path + ";"
+		db.written[oid] = true
+		if i := slices.IndexFunc(db.tables, func(t *sqldb.Table) bool { return t.Path == path }); i >= 0 {
+			emptied = append(emptied, db.tables[i])
+		}
+	}
+	_, err = db.query(script)
+	return emptied, err
+}

@@ -43,7 +43,8 @@ func (x *Session) Now() time.Duration { return x.server.node.World().Now() }
 
 // FailOver implements [database.Engine].
 func (s *Server) FailOver(standby *sim.Server, replicated time.Duration) (lostCommits int) {
-	s.endSessions(false, func(claim *evidence.Claim) { s.loseAt(standby, claim, history.FreedFailover) })
+	lose := func(claim *evidence.Claim) { s.loseAt(standby, claim, history.FreedFailover) }
+	s.endSessions(false, lose)
 	first := len(s.changes)
 	// The set-up stands for what was done long ago.
 	for first > 0 && s.changes[first-1].at > replicated && !slices.Contains(s.log.SetupRequests, s.changes[first-1].by.Request) {
@@ -51,10 +52,10 @@ func (s *Server) FailOver(standby *sim.Server, replicated time.Duration) (lostCo
 	}
 	lost, now := s.changes[first:], s.now()
 	var undos []Undo
-	commits := map[*evidence.Request]*Call{}
+	commits := map[*Call]bool{}
 	for _, ch := range slices.Backward(lost) {
 		undos = append(undos, Undo{ch.table, ch.Old, ch.New})
-		ch.call.Undone, ch.by.Undone, commits[ch.by.Request] = now, now, ch.by
+		ch.call.Undone, ch.by.Undone, commits[ch.by] = now, now, true
 	}
 	for _, q := range s.log.Requests {
 		if q.Server == s.product.Name && q.Token.Value != "" && q.Executed.At > replicated {
@@ -66,17 +67,54 @@ func (s *Server) FailOver(standby *sim.Server, replicated time.Duration) (lostCo
 	} else {
 		s.must(err)
 	}
+	s.loseLeases(lost, lose)
+	s.changes = s.changes[:first]
+	s.loseUnlogged(lose)
+	return len(commits)
+}
+
+// Unlogging is an [Instance] that may have tables which neither a standby nor crash recovery restores.
+type Unlogging interface {
+	// EmptyUnlogged empties them, and returns them. All sessions have ended.
+	EmptyUnlogged() ([]*Table, error)
+}
+
+func (s *Server) loseUnlogged(lose func(*evidence.Claim)) {
+	db, ok := s.db.Instance.(Unlogging)
+	if !ok {
+		return
+	}
+	emptied, err := db.EmptyUnlogged()
+	s.must(err)
+	var kept, lost []committed
+	for _, ch := range s.changes {
+		if !slices.Contains(emptied, ch.table) {
+			kept = append(kept, ch)
+			continue
+		}
+		lost, ch.call.Undone = append(lost, ch), s.now()
+		ch.by.Undone = ch.call.Undone
+	}
+	s.loseLeases(lost, lose)
+	s.changes = kept
+}
+
+// loseLeases ends the leases that some lost changes have granted.
+func (s *Server) loseLeases(lost []committed, lose func(*evidence.Claim)) {
 	for _, key := range slices.Sorted(maps.Keys(s.leases)) {
-		switch claim := s.leases[key]; {
-		case commits[claim.Request] == nil || claim.Ended.Happened():
-		case commits[claim.Request].client.IsLock(key):
-			s.loseAt(standby, claim, history.FreedFailover)
+		claim := s.leases[key]
+		granted := func(ch committed) bool {
+			l := s.layoutOf(ch.by, ch.table)
+			return ch.by.Request == claim.Request && l != nil && l.keyOf(ch.Report) == key
+		}
+		switch i := slices.IndexFunc(lost, granted); {
+		case i < 0 || claim.Ended.Happened():
+		case lost[i].by.client.IsLock(key):
+			lose(claim)
 		default: // It is data that only looks like a lease, and has no place in the timeline.
-			claim.Ended = now
+			claim.Ended = s.now()
 		}
 	}
-	s.changes = s.changes[:first]
-	return len(commits)
 }
 
 // tokenOf returns the number that an acquire has advanced in its row, or zero.

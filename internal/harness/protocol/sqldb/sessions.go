@@ -241,7 +241,9 @@ func (s *Server) terminate(live []*Session) error {
 
 // Crash implements [database.Engine].
 func (s *Server) Crash(how faults.Crash) {
-	s.endSessions(how == faults.Kill, func(claim *evidence.Claim) { s.lose(claim, history.FreedRestart) })
+	lose := func(claim *evidence.Claim) { s.lose(claim, history.FreedRestart) }
+	s.endSessions(how == faults.Kill, lose)
+	s.loseUnlogged(lose)
 }
 
 // endSessions ends all sessions and their locks. Killed means that the kernel has closed their connections.

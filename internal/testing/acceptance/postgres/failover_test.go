@@ -67,6 +67,17 @@ func TestSynchronousStandbyLosesNothing(t *testing.T) {
 	require.Empty(t, r.row(t, experiment.Failover).TokenTwice)
 }
 
+// TestSynchronousStandbyLosesNothing is the control.
+func TestUnloggedLeaseIsLostEvenWithASynchronousStandby(t *testing.T) {
+	db := database.Postgres{Schema: "ALTER TABLE leases SET UNLOGGED", Standby: true}
+	r := test(t, deployed(t, targetOf(t, underFencedLease), db), "crashes")
+	r.requireRules(t)
+	require.NotEqual(t, "safe", r.row(t, experiment.Failover).Data)
+	for _, class := range []*experiment.Class{experiment.Failover, experiment.Restart} {
+		require.Contains(t, r.row(t, class).TokenTwice, "both get 1")
+	}
+}
+
 func TestFailoverLosesExactlyTheCommitsOfTheLag(t *testing.T) {
 	const schema = `CREATE TABLE kinds (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, "Bytes" bytea, doc json, at timestamptz,
 			list text[], ratio float8, twice float8 GENERATED ALWAYS AS (2 * ratio) STORED);
