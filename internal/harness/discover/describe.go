@@ -169,12 +169,18 @@ func opaqueGap(call evidence.Effect, consequence string) runner.Gap {
 		Reason: "their meaning is in the body, and each gets an empty answer, " + consequence}
 }
 
-// describeCompounds reports the first statement whose own steps could race with another's. Without a lock, it may be the lock.
+// describeCompounds reports a statement whose own steps could race with another's. That rules out a pass if it takes
+// the lock or writes what has to be protected. Without a lock, any of them may be the lock.
 func (d *discovery) describeCompounds(solo *runner.Run) {
-	unlocked := func(q *evidence.Request) bool { return q.Compound && q.Hold == nil }
-	if i := slices.IndexFunc(solo.Requests, unlocked); i >= 0 {
-		d.report.AddGap(runner.Gap{What: "races within one statement", Output: []string{solo.Requests[i].Text}, Blocking: len(solo.Holds) == 0,
+	matters := func(q *evidence.Request) bool {
+		return len(solo.Holds) == 0 || slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool {
+			return e.Kind == evidence.Grant && solo.LockKeys.Match(e.Key) || e.Kind == evidence.Write && (solo.Protects(q) || d.isDeclaredOnce(e))
+		})
+	}
+	unlocked := slices.DeleteFunc(slices.Clone(solo.Requests), func(q *evidence.Request) bool { return !q.Compound || q.Hold != nil })
+	if i := slices.IndexFunc(unlocked, matters); len(unlocked) > 0 {
+		d.report.AddGap(runner.Gap{What: "races within one statement", Output: []string{unlocked[max(0, i)].Text}, Blocking: i >= 0,
 			Reason: "a routine or a conditional insert runs as one step here, but two can interleave on a real server; " +
-				"to test it, wrap it in a transaction or send its statements one by one"})
+				"add a unique index, or to test it, wrap it in a transaction or send its statements one by one"})
 	}
 }

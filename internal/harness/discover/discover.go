@@ -195,7 +195,7 @@ func (d *discovery) learn() (bool, error) {
 		r = d.observe(0, 0)
 	}
 	if len(r.LearnedOptions) > 0 {
-		d.Program.Protocol = slices.Concat(d.Program.Protocol, r.LearnedOptions)
+		d.Program.Protocol = slices.Concat(d.Program.Protocol, d.chooseReadings(r.LearnedOptions))
 		r = d.observe(0, 0)
 	}
 	if d.cannotWork(r) {

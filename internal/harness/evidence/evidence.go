@@ -52,14 +52,24 @@ type Log struct {
 	// WantedServer names a database that a program has tried to reach and that the run lacks, or is "".
 	WantedServer string
 	// LearnedOptions holds protocol options that pass on what only a whole run shows, such as
-	// the columns in which a table keeps a lease.
-	LearnedOptions []string
+	// the columns in which a table keeps a lease. Each has the readings that the run allows, the likeliest first.
+	LearnedOptions [][]Reading
 	// BrokenInvariants holds the user's checks that failed after the run.
 	BrokenInvariants []Invariant
 	// Paced means that some process was slowed down because it polled.
 	Paced bool
 
 	sequence int
+}
+
+// Reading is a protocol option, and the lock that a client has taken if that is right.
+type Reading struct{ Option, Lock string }
+
+// Learn adds to LearnedOptions, once.
+func (l *Log) Learn(readings ...Reading) {
+	if !slices.ContainsFunc(l.LearnedOptions, func(known []Reading) bool { return slices.Equal(known, readings) }) {
+		l.LearnedOptions = append(l.LearnedOptions, readings)
+	}
 }
 
 // Requirement is a feature and the first release of a server that has it.

@@ -2,6 +2,7 @@ package mongodb
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
@@ -34,11 +35,13 @@ func (db *instance) collectionNamed(table string) *collection {
 }
 
 func (c *collection) define(d definition) {
-	c.definition, c.Swept, c.NaturalKey = d, "", nil
-	if keys := c.uniqueKeys(); len(keys) > 1 {
-		for _, path := range keys[1] {
-			c.NaturalKey = append(c.NaturalKey, dialect.Column(path))
+	c.definition, c.Swept, c.NaturalKeys = d, "", nil
+	for _, paths := range c.uniqueKeys()[1:] {
+		var columns []string
+		for _, path := range paths {
+			columns = append(columns, dialect.Column(path))
 		}
+		c.NaturalKeys = append(c.NaturalKeys, columns)
 	}
 	if expiring := c.ttlIndexes(); len(expiring) > 0 {
 		c.Swept, c.Lifetime = dialect.Column(expiring[0].path), expiring[0].lifetime
@@ -71,13 +74,29 @@ func (c *collection) uniqueKeyIn(fields bson.D) bson.D {
 	return nil
 }
 
-// noteInsert makes _id the natural key if a client has chosen it, so that a rival's insert may collide.
+// noteInsert makes _id a natural key if a client has chosen it, so that a rival's insert may collide.
 func (c *collection) noteInsert(doc bson.D, now time.Duration) {
 	const freshness = 2 * time.Second // An ID has whole seconds, and has to travel.
 	id, isObjectID := document.Get[any](doc, "_id").(bson.ObjectID)
 	generated := isObjectID && (now-time.Duration(id.Timestamp().UnixNano())).Abs() <= freshness
-	if c.NaturalKey == nil && !generated {
-		c.NaturalKey = c.Key
+	if !generated && !slices.ContainsFunc(c.NaturalKeys, func(key []string) bool { return slices.Equal(key, c.Key) }) {
+		c.NaturalKeys = append(c.NaturalKeys, c.Key)
+	}
+}
+
+// noteExpiryType forgets the TTL index if a document has a time there as a number or a text. The server expires only dates.
+func (c *collection) noteExpiryType(doc bson.D) {
+	if c.Swept == "" {
+		return
+	}
+	var value any = doc
+	for name := range strings.SplitSeq(c.ttlIndexes()[0].path, ".") {
+		parent, _ := value.(bson.D)
+		value = document.Get[any](parent, name)
+	}
+	switch value.(type) {
+	case string, int32, int64, float64:
+		c.Swept = ""
 	}
 }
 

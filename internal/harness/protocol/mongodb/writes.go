@@ -167,9 +167,6 @@ func (d *driver) noteWrite(c *collection, s dialect.Statement, command, reply bs
 		if err != nil {
 			return err
 		}
-		// Two upserts at once both insert, unless an index refuses one. Here they take turns.
-		call := d.Current()
-		call.Compound = call.Compound || c.uniqueKeyIn(dialect.Equalities(s.Filter)) == nil
 		d.noteChange(c, s, nil, docs[0])
 		return nil
 	}
@@ -178,6 +175,9 @@ func (d *driver) noteWrite(c *collection, s dialect.Statement, command, reply bs
 	case err != nil || changed:
 	case len(candidates) == 0:
 		d.Unsupported("a write whose documents a query does not find in MongoDB")
+	case s.OnlyInserts():
+		d.noteRefusal(c, candidates[:1])
+		d.Current().Tokens = s.Tokens(c.Columns)
 	default: // It has stored what was there. A write takes the first document that the same query finds.
 		d.noteChange(c, s, candidates[0], candidates[0])
 	}
@@ -221,6 +221,14 @@ func (d *driver) noteChange(c *collection, s dialect.Statement, before, after bs
 		c.noteInsert(after, d.wall)
 	}
 	report := sqldb.Report{Table: c.OID, Old: c.rowOf(before), New: c.rowOf(after), XID: committed}
+	c.noteExpiryType(after)
+	// Two upserts at once both insert, unless an index refuses one. Here they take turns.
+	if sought := dialect.Equalities(s.Filter); before == nil && s.Upsert && c.uniqueKeyIn(sought) == nil {
+		d.Current().Compound = true
+		for _, field := range sought {
+			report.Sought = append(report.Sought, dialect.Column(field.Key))
+		}
+	}
 	report.Translation = s.TokensFor(report.Old, report.New, c.Columns)
 	d.NoteChange(report)
 	if !s.Returns {

@@ -48,8 +48,8 @@ const tablesQuery = `WITH c AS (SELECT table_schema s, table_name t, lower(colum
 		'Bytes', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND data_type RLIKE 'bit|binary|blob|geom|point'),
 		'Key', CAST(concat('[', (SELECT names FROM k WHERE s = table_schema AND t = table_name
 			ORDER BY index_name <> 'PRIMARY', index_name LIMIT 1), ']') AS json),
-		'NaturalKey', CAST(concat('[', (SELECT names FROM k WHERE s = table_schema AND t = table_name AND NOT generated_by_server
-			ORDER BY index_name <> 'PRIMARY', index_name LIMIT 1), ']') AS json),
+		'NaturalKeys', CAST(concat('[', (SELECT group_concat('[', names, ']' ORDER BY index_name <> 'PRIMARY', index_name) FROM k
+			WHERE s = table_schema AND t = table_name AND NOT generated_by_server), ']') AS json),
 		'Cascades', CAST(if(EXISTS (SELECT 1 FROM information_schema.referential_constraints r WHERE r.constraint_schema = x.table_schema
 			AND r.table_name = x.table_name AND concat(update_rule, delete_rule) RLIKE 'CASCADE|SET'), 'true', 'false') AS json))
 	FROM information_schema.tables x WHERE table_type = 'BASE TABLE' AND table_schema ` + ofUser + ` ORDER BY table_schema, table_name`

@@ -13,13 +13,13 @@ SELECT c.oid::regclass AS id, c.relname::text AS name, c.relkind = 'r' AS stores
              WHERE attrelid = c.oid AND attnum = ANY ((
                  SELECT indkey FROM pg_index WHERE indrelid = c.oid AND indisunique
                  ORDER BY indisprimary DESC, indexrelid LIMIT 1)::int2[]) ORDER BY attnum) AS key,
-       -- The first unique key that the server does not generate, so that two inserts can collide on it.
-       ARRAY(SELECT attname::text FROM pg_attribute
-             WHERE attrelid = c.oid AND attnum = ANY ((
-                 SELECT indkey FROM pg_index WHERE indrelid = c.oid AND indisunique AND NOT EXISTS (
-                     SELECT FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
-                     WHERE attrelid = c.oid AND attnum = ANY (indkey) AND (attidentity <> '' OR pg_get_expr(adbin, adrelid) ~ '\('))
-                 ORDER BY indisprimary DESC, indexrelid LIMIT 1)::int2[]) ORDER BY attnum) AS natural_key,
+       -- The unique keys that the server does not generate, so that two inserts can collide on them.
+       (SELECT json_agg(names ORDER BY indisprimary DESC, indexrelid) FROM pg_index, LATERAL (
+            SELECT array_agg(attname::text ORDER BY attnum) AS names,
+                   bool_or(attidentity <> '' OR pg_get_expr(adbin, adrelid) ~ '\(') AS by_server
+            FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+            WHERE attrelid = c.oid AND attnum = ANY (indkey)) k
+        WHERE indrelid = c.oid AND indisunique AND names IS NOT NULL AND by_server IS NOT TRUE) AS natural_keys,
        c.relforcerowsecurity AS has_policies, NULL::text AS refill
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 WHERE c.relkind IN ('r', 'p') AND n.nspname !~ '^(pg_|information_schema$|locksim$)';

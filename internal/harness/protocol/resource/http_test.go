@@ -143,7 +143,7 @@ func TestQueryNamesAnObjectIfReadsAndWritesShareIt(t *testing.T) {
 	}
 	first := simulate(t, resource.Unchecked, program)
 	require.Equal(t, "PATCH http://store.example/accounts?id=7&token=3", first.Requests[1].Text)
-	for _, q := range simulate(t, resource.Unchecked, program, first.LearnedOptions...).Requests {
+	for _, q := range simulate(t, resource.Unchecked, program, first.LearnedOptions[0][0].Option).Requests {
 		require.Equal(t, "http://store.example/accounts?id=7", q.Effects[0].Key)
 	}
 }

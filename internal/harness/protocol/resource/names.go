@@ -48,8 +48,8 @@ func (c *conn) learnNames(x *call) {
 		a, option := argument{path, parameter, query.Get(parameter)}, namingOption(path, parameter)
 		if x.readOnly {
 			c.state.readWith[a] = true
-		} else if c.state.readWith[a] && !c.client.Option(option) && !slices.Contains(log.LearnedOptions, option) {
-			log.LearnedOptions = append(log.LearnedOptions, option)
+		} else if c.state.readWith[a] && !c.client.Option(option) {
+			log.Learn(evidence.Reading{Option: option})
 		}
 	}
 }

@@ -89,16 +89,30 @@ func (l *layout) isChangedBy(ch change) bool {
 	return ch.Old == nil || ch.New == nil || slices.ContainsFunc(l.columns(), ch.sets)
 }
 
+// layoutsTakenBy returns the leases that a change may have acquired. A new row has one for each key on which a rival could collide.
+func layoutsTakenBy(ch change) (layouts []*layout) {
+	keys := [][]string{ch.table.Key}
+	switch {
+	case len(ch.Sought) > 0:
+		keys = append(slices.Clip(ch.table.NaturalKeys), ch.Sought)
+	case ch.Old == nil && len(ch.table.NaturalKeys) > 0:
+		keys = ch.table.NaturalKeys
+	}
+	for _, key := range keys {
+		if l := layoutTakenBy(ch, key); l != nil {
+			layouts = append(layouts, l)
+		}
+	}
+	return layouts
+}
+
 // layoutTakenBy returns the lease that a change would have acquired, or nil if it cannot be an
 // acquire. An acquire inserts a row, or marks one with an owner, a flag or a time.
-func layoutTakenBy(ch change) *layout {
+func layoutTakenBy(ch change, key []string) *layout {
 	if ch.New == nil {
 		return nil
 	}
-	l := &layout{Table: ch.place, Key: ch.table.Key, Free: map[string][]string{}}
-	if ch.Old == nil && len(ch.table.NaturalKey) > 0 {
-		l.Key = ch.table.NaturalKey
-	}
+	l := &layout{Table: ch.place, Key: key, Free: map[string][]string{}}
 	var numbers []string
 	for _, column := range ch.table.Columns {
 		assigned, computed := ch.Tokens.Assigns(column)

@@ -31,31 +31,39 @@ type nominee struct {
 
 // nominateLayouts adds an option for each table whose rows have acted like leases.
 func (s *Server) nominateLayouts() error {
-	best := map[*Table]nominee{}
+	// best holds the nominees of each table's likeliest acquire, which differ in their keys.
+	best := map[*Table][]nominee{}
 	tried := map[string]bool{}
 	for i, ch := range s.changes {
 		kind := ch.place + " " + ch.call.Signature()
 		if tried[kind] {
 			continue
 		}
-		l := layoutTakenBy(ch.change)
-		if l == nil {
-			continue
+		var nominees []nominee
+		for _, l := range layoutsTakenBy(ch.change) {
+			tried[kind] = true
+			n := nominee{committed: ch, layout: l}
+			n.follow(s.changes[i+1:])
+			if s.actsAsAcquire(n) {
+				nominees = append(nominees, n)
+			}
 		}
-		tried[kind] = true
-		n := nominee{committed: ch, layout: l}
-		n.follow(s.changes[i+1:])
-		if other, found := best[ch.table]; s.actsAsAcquire(n) && (!found || n.rank() > other.rank()) {
-			best[ch.table] = n
+		slices.SortStableFunc(nominees, func(a, b nominee) int { return b.rank() - a.rank() })
+		if others := best[ch.table]; len(nominees) > 0 && (others == nil || nominees[0].rank() > others[0].rank()) {
+			best[ch.table] = nominees
 		}
 	}
 	for _, t := range s.db.Tables() {
-		if n, found := best[t]; found {
+		var readings []evidence.Reading
+		for _, n := range best[t] {
 			option, err := n.option()
 			if err != nil {
 				return err
 			}
-			s.log.LearnedOptions = append(s.log.LearnedOptions, option)
+			readings = append(readings, evidence.Reading{Option: option, Lock: n.keyOf(n.Report)})
+		}
+		if len(readings) > 0 {
+			s.log.Learn(readings...)
 		}
 	}
 	return nil
@@ -135,7 +143,7 @@ func (s *Server) actsAsAcquire(n nominee) bool {
 
 // canBeRefused reports whether the server would refuse a rival who sends the same statement.
 func (n nominee) canBeRefused() bool {
-	insertsKey := n.Old == nil && !n.Tokens.Has("set") && len(n.table.NaturalKey) > 0
+	insertsKey := n.Old == nil && !n.Tokens.Has("set") && (len(n.table.NaturalKeys) > 0 || len(n.Sought) > 0)
 	return insertsKey || n.Lapses || slices.ContainsFunc(n.Owners, n.checks)
 }
 

@@ -27,7 +27,9 @@ func (s *Server) adoptLayout(ch change) {
 	if s.layoutOf(ch.call, ch.table) != nil {
 		return
 	}
-	if l := layoutTakenBy(ch); l != nil && ch.isWanted(l) {
+	layouts := layoutsTakenBy(ch)
+	if i := slices.IndexFunc(layouts, ch.isWanted); i >= 0 {
+		l := layouts[i]
 		l.Owners = prefer(l.Owners, ch.checks)
 		s.layouts[l.Table] = l
 	}
@@ -78,6 +80,8 @@ func (s *Server) changeLease(by *Call, ch change) {
 		own := claim.Client() == by.Client
 		claims := setsOwner || len(lease.Owners) == 0 && (expired || by.Shape == claim.Request.Shape)
 		switch {
+		case own && !released && by.Shape == claim.Request.Shape && claim.Request.Abandoned.Happened():
+			s.remove(by, claim, history.FreedOutdated) // The client has not learned of its first grant, so this is its acquire.
 		case !released && !newOwner && (!claims || own && !expired):
 			s.renew(by, claim, ttl)
 			return

@@ -19,8 +19,8 @@ type Table struct {
 	Name, Path string
 	// Key holds the columns of the primary key, or else of a unique index.
 	Columns, Key []string
-	// NaturalKey holds the columns of the first unique key that the server does not generate.
-	NaturalKey []string
+	// NaturalKeys holds the columns of each unique key that the server does not generate.
+	NaturalKeys [][]string
 	// Schemaless means that each row has its own columns. Columns then grows, and holds those of all rows reported so far.
 	Schemaless bool
 	// Swept is the column by which the server deletes rows, Lifetime after the time in it, or "".
@@ -70,6 +70,8 @@ type Report struct {
 	Statement string
 	// Translation is the statement that made a change, if the server's language is not SQL. It names the columns of this row.
 	Translation sqltext.Tokens `json:"-"`
+	// Sought holds the columns by which an upsert has looked for the row in vain, if no unique index covers them.
+	Sought []string `json:"-"`
 
 	table *Table
 	// place and key name the table and the row.
@@ -264,7 +266,7 @@ func (s *Server) commit(x *Session, ch change) {
 	if len(ch.writes) > 0 || unexplained && upkeep == nil {
 		ch.call.Changes = append(ch.call.Changes, ch.record(upkeep)...)
 	}
-	ch.call.Compound = ch.call.Compound || ch.isCompound(by)
+	ch.call.Compound = ch.call.Compound || ch.isCompound(by, s.layoutOf(by, ch.table))
 	s.known.learnFromCommit(ch, s.now())
 	if ch.call != by {
 		by.touch(ch.key)
@@ -273,8 +275,18 @@ func (s *Server) commit(x *Session, ch change) {
 }
 
 // isCompound reports whether a change may follow a check within its own statement, which has also committed it.
-func (ch change) isCompound(by *Call) bool {
+// Lease is the layout of its table, or nil.
+func (ch change) isCompound(by *Call, lease *layout) bool {
+	if lease != nil && by.client.IsLock(lease.keyOf(ch.Report)) && ch.excludesRivals(lease) {
+		return false
+	}
 	inRoutine := slices.Contains([]string{"SELECT", "CALL", "DO"}, ch.call.verb()) && !ch.call.Tokens.Has("insert", "update", "delete")
-	insertsIfAbsent := ch.Old == nil && ch.Tokens.Has("exists") && len(ch.table.NaturalKey) == 0
+	insertsIfAbsent := ch.Old == nil && len(ch.table.NaturalKeys) == 0 && ch.Tokens.Has("exists", "merge")
 	return ch.call == by && (inRoutine || insertsIfAbsent)
+}
+
+// excludesRivals reports whether the write to a lease would itself fail for the second of two clients, whatever they have checked before.
+func (ch change) excludesRivals(lease *layout) bool {
+	isInsert := ch.Old == nil && ch.Tokens.Has("insert") && !ch.Tokens.Has("update")
+	return (ch.Old != nil || len(ch.table.NaturalKeys) > 0) && (isInsert || slices.ContainsFunc(lease.columns(), ch.checks))
 }

@@ -185,8 +185,8 @@ func (l *ledger) recordChange(c *conn, m *member, r *evidence.Request, change ch
 
 func (l *ledger) learnDirectory(c *conn, name string) {
 	log, option := c.Client.Log(), directoryOption+evidence.Family(name)
-	if l.find(name) != nil && !c.Client.Option(option) && !slices.Contains(log.LearnedOptions, option) {
-		log.LearnedOptions = append(log.LearnedOptions, option)
+	if l.find(name) != nil && !c.Client.Option(option) {
+		log.Learn(evidence.Reading{Option: option})
 	}
 }
 

@@ -224,3 +224,54 @@ func TestTableWithoutAKey(t *testing.T) {
 	require.Contains(t, fmt.Sprint(inOneStatement.NotTested), "races within one statement")
 	require.Equal(t, testreport.Fail, result("BEGIN", claim, "COMMIT", "WORK").Status)
 }
+
+func TestLeaseIsNamedByTheUniqueKeyThatCopiesShare(t *testing.T) {
+	t.Parallel()
+	for _, table := range []string{"owner_first", "name_first"} {
+		target := deployed(t, targetOf(t, script("?DELETE FROM "+table+" WHERE at < now()",
+			"INSERT INTO "+table+" VALUES (NAME, 'a', now() + '10s')", "WORK", "DELETE FROM "+table+" WHERE o = NAME")), claimTables)
+		require.Equal(t, []string{"lease:" + table + "/a"}, requireCorrect(t, target, "pauses").Lock.Keys)
+	}
+}
+
+var claimTables = database.Postgres{Schema: `
+	CREATE TABLE owner_first (o text PRIMARY KEY, k text UNIQUE, at timestamptz);
+	CREATE TABLE name_first (o text UNIQUE, k text PRIMARY KEY, at timestamptz);
+	CREATE TABLE turn (k int PRIMARY KEY, o text, at timestamptz);
+	INSERT INTO turn VALUES (1, NULL, '2000-01-01');
+	CREATE FUNCTION in_one_step(me text) RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
+		UPDATE turn SET o = me, at = now() + '10s' WHERE o IS NULL OR at < now();
+		RETURN FOUND;
+	END $$;
+	CREATE FUNCTION in_two_steps(me text) RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
+		PERFORM FROM turn WHERE o IS NULL OR at < now();
+		IF FOUND THEN UPDATE turn SET o = me, at = now() + '10s'; END IF;
+		RETURN FOUND;
+	END $$;`}
+
+func TestAcquireThatCouldRaceInsideTheServerIsInconclusive(t *testing.T) {
+	t.Parallel()
+	for routine, races := range map[string]bool{"in_one_step": false, "in_two_steps": true} {
+		target := deployed(t, targetOf(t, script("SELECT "+routine+"(NAME)", "WORK", "UPDATE turn SET o = NULL WHERE o = NAME")), claimTables)
+		target.Program.Lock = []string{"lease:turn/1"}
+		r := test(t, target, "pauses")
+		require.Equal(t, races, r.Status == testreport.Inconclusive, routine)
+		require.Equal(t, races, strings.Contains(fmt.Sprint(r.NotTested), "races within one statement"), routine)
+	}
+}
+
+func TestAcquireThatIsSentAgainTakesItsOwnLease(t *testing.T) {
+	t.Parallel()
+	requireCorrect(t, deployed(t, targetOf(t, func(s *session) {
+		reply := "error"
+		for ; reply == "error"; s.connect() {
+			reply = s.try(`INSERT INTO leases VALUES ('job', '%s', now() + '10s', 1) ON CONFLICT (name) DO UPDATE
+				SET owner = excluded.owner, expires_at = excluded.expires_at, fence = leases.fence + 1
+				WHERE leases.expires_at <= now() OR leases.owner = excluded.owner`, s.Name())
+		}
+		if reply == "INSERT 0 1" {
+			s.deposit()
+			s.do("UPDATE leases SET owner = NULL, expires_at = now() WHERE owner = '%s'", s.Name())
+		}
+	}), claimTables), "everyday")
+}

@@ -125,7 +125,7 @@ type Row = map[string]json.RawMessage
 // TokensFor returns SQL for what the statement has done to one document, in which it has the columns for its paths.
 func (s Statement) TokensFor(before, after Row, columns []string) sqltext.Tokens {
 	columns = slices.DeleteFunc(slices.Clone(columns), func(column string) bool { return before[column] == nil && after[column] == nil })
-	if s.Verb == Insert || before == nil && s.onlyInserts() {
+	if s.Verb == Insert || before == nil && s.OnlyInserts() {
 		list := columns
 		if slices.ContainsFunc(s.assignments(), func(a assignment) bool { return a.source >= fromClock && a.onInsert }) {
 			list = append(list, "now")
@@ -152,9 +152,9 @@ func (s Statement) TokensFor(before, after Row, columns []string) sqltext.Tokens
 	return s.updateWith(items, columns)
 }
 
-// onlyInserts reports whether the statement is an upsert that inserts a document unless it exists, like INSERT IGNORE.
+// OnlyInserts reports whether the statement is an upsert that inserts a document unless it exists, like INSERT IGNORE.
 // Libraries add a $set of the time to each update.
-func (s Statement) onlyInserts() bool {
+func (s Statement) OnlyInserts() bool {
 	all := s.assignments()
 	changesData := func(a assignment) bool {
 		_, isTime := a.value.(bson.DateTime)

@@ -67,7 +67,9 @@ func TestUnsupported(t *testing.T) {
 		`'aggregate': 'c', 'pipeline': [{'$changeStream': {}}]`:        "$changeStream",
 		`'findAndModify': 'c', 'update': [{'$set': '$$CLUSTER_TIME'}]`: "$$CLUSTER_TIME",
 
-		`'find': 'c', 'readConcern': {'level': 'snapshot'}, 'autocommit': false`: "",
+		`'find': 'c', 'readConcern': {'level': 'snapshot'}, 'autocommit': false`:           "",
+		`'findAndModify': 'c', 'update': {'$currentDate': {'timestamp': true}}`:            "",
+		`'findAndModify': 'c', 'update': {'$currentDate': {'at': {'$type': 'timestamp'}}}`: "a BSON timestamp that the server sets",
 	} {
 		require.Equal(t, want, Unsupported(parse(t, command)), command)
 	}

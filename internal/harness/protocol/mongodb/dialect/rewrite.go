@@ -40,13 +40,18 @@ func Unsupported(command bson.D) (what string) {
 			what = name
 		case text == "$$CLUSTER_TIME":
 			what = text
-		case name == "$currentDate" && mentions(value, "timestamp"), isStamp && stamp.IsZero() && Batch(command) != "":
+		case name == "$currentDate" && asksForTimestamp(value), isStamp && stamp.IsZero() && Batch(command) != "":
 			what = "a BSON timestamp that the server sets"
 		case name == "$group" && mentions(value, "$addToSet"):
 			what = "the random order of $addToSet in $group"
 		}
 	})
 	return what
+}
+
+func asksForTimestamp(currentDate any) (asks bool) {
+	document.Walk(currentDate, func(name string, value any) { asks = asks || name == "$type" && value == "timestamp" })
+	return asks
 }
 
 // Rewrite returns a command that uses a time in place of the server's clock, and whose groups come in the order of their keys.

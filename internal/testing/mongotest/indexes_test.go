@@ -1,0 +1,53 @@
+//go:build mongodb
+
+package mongotest
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/protocol/mongodb/document"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/simruntest"
+)
+
+const asDate, asNumber = "{'$date': {'$numberLong': '%d'}}", "%d"
+
+// testUpsertedLease tests a lease that a TTL index ends, with a format for its time, and unique indexes on some fields.
+func testUpsertedLease(t *testing.T, timeFormat string, unique ...string) testreport.Result {
+	indexes := `{"key": {"since": 1}, "name": "since", "expireAfterSeconds": 7}`
+	for _, field := range unique {
+		indexes += fmt.Sprintf(`, {"key": {%q: 1}, "name": %[1]q, "unique": true}`, field)
+	}
+	job := guesttest.Program(func(p *guesttest.Process) {
+		db := connect(p)
+		reply := db.send("'update': 'l', 'updates': [{'q': {'name': 'job'}, 'u': {'$setOnInsert': {'by': '%s', 'since': %s}}, 'upsert': true}]",
+			p.Name(), fmt.Sprintf(timeFormat, p.Wall().Milliseconds()))
+		if document.Has(reply, "upserted") {
+			p.Sleep(time.Second)
+			db.send("'update': 'c', 'updates': [{'q': {'_id': 1}, 'u': {'$inc': {'n': 1}}}]")
+			db.send("'delete': 'l', 'deletes': [{'q': {'name': 'job', 'by': '%s'}, 'limit': 1}]", p.Name())
+		}
+	})
+	target := targetOf(process.Program{Path: "job", Runtime: job}, schema+"\n"+`{"createIndexes": "l", "$db": "shop", "indexes": [`+indexes+`]}`)
+	r := test(t, target, explore.Options{Profile: experiment.Pauses, FailFast: true})
+	require.Equal(t, []string{"lease:shop.l/job"}, r.Lock.Keys, simruntest.Describe(r))
+	return r
+}
+
+func TestIndexesOfALease(t *testing.T) {
+	simruntest.RequireTwin(t, testUpsertedLease(t, asDate, "by", "name"))
+
+	withoutUniqueIndex := testUpsertedLease(t, asDate)
+	require.Equal(t, testreport.Inconclusive, withoutUniqueIndex.Status)
+	require.Contains(t, simruntest.Describe(withoutUniqueIndex), "races within one statement")
+
+	require.NotEqual(t, withoutUniqueIndex.Lock.TTL, testUpsertedLease(t, asNumber, "name").Lock.TTL, "only a date expires")
+}
