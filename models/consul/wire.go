@@ -58,6 +58,11 @@ func (x *replica) DestroySession(n *raft.Node, e raft.Entry, id, client string) 
 	x.destroy(n, e, destroy{session: id, client: client})
 }
 
+// FailSession makes the leader end a session because one of its checks is critical.
+func (x *replica) FailSession(n *raft.Node, id string) {
+	n.Propose(destroy{session: id, term: n.Term(), unhealthy: true}, nil)
+}
+
 // OnInvalidation sets the function that is called when a session ends without a request. Why is that of a Freed event.
 func (x *replica) OnInvalidation(invalidated func(id, why string, e raft.Entry)) {
 	x.invalidated = invalidated

@@ -6,7 +6,7 @@ import (
 )
 
 // registration matches what a service sends to announce itself and its health.
-var registration = regexp.MustCompile(`^/v1/agent/(service|check)/(register|deregister|maintenance|pass|warn|fail|update)(/|$)`)
+var registration = regexp.MustCompile(`^/v1/agent/(service|check)/(register|deregister|maintenance|pass|warn|fail|update)(?:/(.*))?$`)
 
 // routeAgent answers what an application asks while it starts. There is no catalog, so it cannot find other services.
 func (x *call) routeAgent() {
@@ -14,7 +14,8 @@ func (x *call) routeAgent() {
 	c, request := x.conn, x.Method+" "+x.URL.Path
 	switch {
 	case x.Method == http.MethodPut && registration.MatchString(x.URL.Path):
-		x.answerWith(response{status: http.StatusOK})
+		parts := registration.FindStringSubmatch(x.URL.Path)
+		x.routeRegistration(parts[1], parts[2], parts[3])
 	case request == "GET /v1/agent/self":
 		config := map[string]any{"Datacenter": "dc1", "NodeName": c.agent(), "Version": "1.7.3"}
 		x.answerWith(success(map[string]any{"Config": config, "Member": map[string]any{"Name": c.agent()}}))

@@ -12,6 +12,8 @@ import (
 // ledger turns committed changes into claims: a key that a session has acquired, or that was created with cas=0.
 type ledger struct {
 	sessions map[string]*session.Session
+	// leasedByCheck holds the sessions that a check ends sooner than their own TTL would.
+	leasedByCheck []string
 	// claims holds the latest of each key.
 	claims map[string]*evidence.Claim
 }
@@ -27,6 +29,13 @@ func (l *ledger) recordSession(r *evidence.Request, info sessionInfo, ttl time.D
 	}
 	// The servers wait for twice the TTL.
 	l.sessions[info.ID] = &session.Session{TTL: ttl, Lingers: ttl, Embargo: min(info.LockDelay, maxLockDelay), Refresh: r, IsLock: isLock}
+}
+
+// leaseByCheck makes the TTL of a check that of a session's locks.
+func (l *ledger) leaseByCheck(id string, ttl time.Duration) *session.Session {
+	s := l.sessions[id]
+	s.TTL, s.Lingers, l.leasedByCheck = ttl, 0, append(l.leasedByCheck, id)
+	return s
 }
 
 func (l *ledger) recordTransaction(m *member, r *evidence.Request, ops []operation, changes []change) {

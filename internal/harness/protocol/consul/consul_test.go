@@ -2,6 +2,7 @@ package consul_test
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -82,4 +83,47 @@ func TestHolderThatLooksAtItsKeyDoesNotAcquireAgain(t *testing.T) {
 		c.call("PUT /v1/kv/count 1")
 	})
 	require.Same(t, log.Holds[0], log.Requests[len(log.Requests)-1].Hold)
+}
+
+func TestSessionLastsWhileItsCheckIsPassed(t *testing.T) {
+	options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
+	log := wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+		c := dial(t, p, "n2")
+		c.call(`PUT /v1/agent/service/register {"Name":"api","Check":{"TTL":"3s","Status":"passing"}}`)
+		session := c.newSession(`{"ServiceChecks":[{"ID":"service:api"}]}`)
+		c.call("PUT /v1/kv/lock?acquire=" + session)
+		for range 3 {
+			p.Sleep(2 * time.Second)
+			c.call(`PUT /v1/agent/check/update/service:api {"Status":"passing"}`)
+		}
+		require.Contains(t, c.call("GET /v1/kv/lock"), session)
+		p.Sleep(3100 * time.Millisecond)
+		c.call("PUT /v1/agent/check/pass/service:api")
+		require.NotContains(t, c.call("GET /v1/kv/lock"), session)
+	})
+	require.Equal(t, 3*time.Second, log.Holds[0].TTL)
+}
+
+func TestWhatIsNotSimulatedIsListed(t *testing.T) {
+	const lag = "the lag of Consul's stale reads"
+	for requests, want := range map[string]map[string]bool{
+		"GET /v1/kv/n|PUT /v1/kv/n 1":                 {},
+		"GET /v1/kv/n?stale|PUT /v1/kv/n?cas=0 1":     {lag: false},
+		"GET /v1/kv/n?stale|PUT /v1/kv/n 1":           {lag: false, "the write to n after a stale read": true},
+		`PUT /v1/session/create {"Checks":[]}`:        {},
+		`PUT /v1/session/create {}`:                   {"the loss of a session's Consul agent": false},
+		`PUT /v1/session/create {"Checks":["probe"]}`: {"the Consul check probe": true},
+	} {
+		log := simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			for request := range strings.SplitSeq(requests, "|") {
+				c.call(request)
+			}
+		})
+		blocking := map[string]bool{}
+		for _, o := range log.Omissions {
+			blocking[o.What] = o.Blocking
+		}
+		require.Equal(t, want, blocking, requests)
+	}
 }

@@ -73,6 +73,7 @@ func (x *call) routeRead(key string, isTree bool) {
 		for _, e := range found {
 			session.Read(r, e.Key, arguments.Has("keys"))
 		}
+		x.conn.noteConsistency(r, arguments.Has("stale"))
 	}
 	x.serve = func() { x.query(covers, evaluate, record) }
 }
@@ -182,6 +183,7 @@ func (x *call) transact(text string, ops []operation, format func([]entry, []*re
 	}
 	c := x.conn
 	x.describe(text, keys...)
+	c.noteBasis(ops)
 	x.serve = func() {
 		// Each node times a lock-delay by itself, so the log must not depend on it.
 		isDelayed := func(op operation) bool { return op.Verb == "lock" && c.member(c.Node).isDelayed(op.Key) }

@@ -14,12 +14,17 @@ type sessionTimers interface {
 	CreateSession(n *raft.Node, id string, ttl time.Duration, agent string)
 	RenewSession(n *raft.Node, id string) bool
 	DestroySession(n *raft.Node, e raft.Entry, id, client string)
+	FailSession(n *raft.Node, id string)
 	OnInvalidation(func(id, why string, e raft.Entry))
 }
 
 // cluster is the state of a run.
 type cluster struct {
 	members map[raft.Replica]*member
+	// checks holds those that the programs have registered with their agents.
+	checks []*check
+	// staleReads holds, by client, the keys whose last read has allowed a stale answer.
+	staleReads map[clientKey]bool
 	ledger
 }
 

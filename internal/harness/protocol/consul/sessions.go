@@ -19,7 +19,7 @@ const (
 	// The defaults and limits are those of agent/session_endpoint.go and agent/structs.
 	defaultLockDelay, maxLockDelay = 15 * time.Second, time.Minute
 	minTTL, maxTTL                 = 10 * time.Second, 24 * time.Hour
-	// serfHealth is the check that fails when the agent's machine cannot be reached. All others always pass.
+	// serfHealth is the check that fails when the agent's machine cannot be reached.
 	serfHealth = "serfHealth"
 )
 
@@ -67,6 +67,7 @@ func (x *call) parseSession() (sessionInfo, time.Duration, *response) {
 		Name, Node, Behavior, TTL string
 		LockDelay                 lockDelay
 		Checks, NodeChecks        *[]string
+		ServiceChecks             []struct{ ID string }
 	}{LockDelay: lockDelay(defaultLockDelay)}
 	if err := json.NewDecoder(bytes.NewReader(x.Content)).Decode(&asked); err != nil && len(x.Content) > 0 {
 		return sessionInfo{}, 0, new(failure(http.StatusBadRequest, "Request decode failed: %v", err))
@@ -74,6 +75,7 @@ func (x *call) parseSession() (sessionInfo, time.Duration, *response) {
 	info := sessionInfo{
 		Name: asked.Name, Node: cmp.Or(asked.Node, x.conn.agent()), LockDelay: time.Duration(asked.LockDelay), TTL: asked.TTL,
 		Behavior: cmp.Or(asked.Behavior, "release"), NodeChecks: *cmp.Or(asked.NodeChecks, asked.Checks, &[]string{serfHealth}),
+		ServiceChecks: asked.ServiceChecks,
 	}
 	ttl, err := time.ParseDuration(cmp.Or(asked.TTL, "0s"))
 	switch {
@@ -102,14 +104,31 @@ func (x *call) createSession() {
 	}
 	x.describe("session create, TTL " + cmp.Or(info.TTL, "none"))
 	x.serve = func() {
+		checks, refused := x.conn.healthyChecks(info)
+		if refused != nil {
+			x.finish(*refused)
+			return
+		}
+		ties := make([]*tie, len(checks))
+		for i, k := range checks {
+			ties[i] = &tie{until: k.healthyUntil}
+			k.ties = append(k.ties, ties[i])
+		}
 		x.propose(func(m *member, e raft.Entry, r *evidence.Request) (response, []change) {
 			created := info
 			created.ID = fmt.Sprintf("%08x-0000-4000-8000-%012x", e.Index, e.Term)
 			created.CreateIndex, created.ModifyIndex = uint64(e.Index), uint64(e.Index)
 			m.sessions, m.sessionsIndex = append(m.sessions, created), created.CreateIndex
 			m.CreateSession(m.node, created.ID, ttl, agent)
+			for _, t := range ties {
+				t.session = created.ID
+				m.watch(t)
+			}
 			if r != nil {
 				x.conn.cluster.recordSession(r, created, ttl, x.conn.Client.IsLock)
+				if len(checks) > 0 && (ttl == 0 || checks[0].ttl < ttl) {
+					ties[0].lease = x.conn.cluster.leaseByCheck(created.ID, checks[0].ttl)
+				}
 			}
 			return success(struct{ ID string }{created.ID}), nil
 		})
@@ -129,7 +148,9 @@ func (x *call) renewSession(id string) {
 				lease.Refuse(r)
 				return failure(http.StatusNotFound, "Session id '%s' not found", id)
 			}
-			x.conn.cluster.sessions[id].Renew(r, m.now())
+			if !slices.Contains(x.conn.cluster.leasedByCheck, id) {
+				x.conn.cluster.sessions[id].Renew(r, m.now())
+			}
 			return success([]sessionInfo{info})
 		})
 	}

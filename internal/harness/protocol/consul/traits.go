@@ -25,7 +25,7 @@ var lockTraits = evidence.Traits{
 	},
 }
 
-const renewSession = "renew the session at half its TTL, as RenewPeriodic does, and stop the work if that fails."
+const renewSession = "renew the session at half its TTL, as RenewPeriodic does, or pass its TTL check, and stop the work if that fails."
 
 // plainTraits describes a key that was created on the condition that it did not exist.
 var plainTraits = evidence.Traits{

@@ -156,7 +156,21 @@ func converse(c *client) string {
 	r.expiry()
 	r.do(`PUT /v1/agent/service/register {"Name":"api","Check":{"TTL":"30s"}}`, "PUT /v1/agent/check/pass/service:api",
 		"PUT /v1/agent/service/deregister/api")
+	r.checks()
 	return r.text.String()
+}
+
+// checks ends a session through its check in each way, and waits for the key to change.
+func (r *recorder) checks() {
+	for i, end := range []string{"warn", "fail", "deregister"} {
+		key, settings := fmt.Sprint(" /v1/kv/checked", i), `{"Checks":["`+end+`"]}`
+		r.do(`PUT /v1/agent/check/register {"Name":"` + end + `","TTL":"3s"}`)
+		r.session(settings)
+		r.do("PUT /v1/agent/check/pass/" + end)
+		r.do("PUT"+key+"?acquire="+r.session(settings), "GET"+key)
+		locked := r.index
+		r.do("GET"+key+"?wait=100ms&index="+locked, "PUT /v1/agent/check/"+end+"/"+end, "GET"+key+"?wait=30s&index="+locked)
+	}
 }
 
 func (r *recorder) keys() {

@@ -1,0 +1,187 @@
+package consul
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"locksim/clock"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/session"
+)
+
+// An agent keeps its health checks itself, so they are not in the Raft log. They matter only once a session is tied to one.
+
+// check is one that a program has registered.
+type check struct {
+	agent, id, service string
+	// ttl is 0 if the agent would probe the program instead, which is not simulated.
+	ttl time.Duration
+	// healthyUntil is the true time from which it is critical.
+	healthyUntil time.Duration
+	// ties holds the sessions that it has kept alive since it was last critical.
+	ties []*tie
+}
+
+// tie makes a session end with a check.
+type tie struct {
+	// session is "" until that has been created.
+	session string
+	// until is the true time at which it has to end.
+	until time.Duration
+	// lease is the session's evidence if the check's TTL is its shortest, or else nil.
+	lease *session.Session
+}
+
+// checkDefinition is the part of a registration that matters here.
+type checkDefinition struct{ ID, CheckID, Name, ServiceID, TTL, Status string }
+
+func (c *conn) trueTime() time.Duration { return c.Node.Server().World().Now() }
+
+func (c *conn) check(id string) *check {
+	if i := slices.IndexFunc(c.cluster.checks, func(k *check) bool { return k.agent == c.agent() && k.id == id }); i >= 0 {
+		return c.cluster.checks[i]
+	}
+	return nil
+}
+
+// routeRegistration serves /v1/agent/KIND/VERB/ID.
+func (x *call) routeRegistration(kind, verb, id string) {
+	var body struct {
+		checkDefinition
+		Check  *checkDefinition
+		Checks []checkDefinition
+	}
+	if verb == "register" || verb == "update" {
+		if err := json.Unmarshal(x.Content, &body); err != nil {
+			x.answerWith(failure(http.StatusBadRequest, "Request decode failed: %v", err))
+			return
+		}
+	}
+	if body.Check != nil {
+		body.Checks = slices.Insert(body.Checks, 0, *body.Check)
+	}
+	c := x.conn
+	if k := c.check(id); kind == "check" && k != nil && len(k.ties) > 0 {
+		x.describe("check "+verb, k.locks()...)
+	}
+	x.serve = func() {
+		switch {
+		case verb == "register" && kind == "service":
+			c.registerService(cmp.Or(body.ID, body.Name), body.Checks)
+		case verb == "register":
+			c.register(cmp.Or(body.ID, body.CheckID, body.Name), body.checkDefinition)
+		case verb == "deregister":
+			c.deregister(func(k *check) bool { return kind == "check" && k.id == id || kind == "service" && k.service == id })
+		case kind == "check" && c.check(id) != nil:
+			c.setHealth(c.check(id), verb != "fail" && body.Status != "critical", x.evidence)
+		}
+		x.finish(response{status: http.StatusOK})
+	}
+}
+
+func (k *check) locks() (keys []string) {
+	for _, t := range k.ties {
+		keys = append(keys, t.lease.Locks()...)
+	}
+	return keys
+}
+
+func (c *conn) registerService(service string, checks []checkDefinition) {
+	for i, d := range checks {
+		id := "service:" + service
+		if len(checks) > 1 {
+			id += fmt.Sprint(":", i+1)
+		}
+		d.ServiceID = service
+		c.register(cmp.Or(d.CheckID, id), d)
+	}
+}
+
+// register adds a check, which is critical unless it says otherwise. One that exists keeps its health.
+func (c *conn) register(id string, d checkDefinition) {
+	k := c.check(id)
+	if k == nil {
+		k = &check{agent: c.agent(), id: id, service: d.ServiceID}
+		c.cluster.checks = append(c.cluster.checks, k)
+	}
+	if ttl, err := time.ParseDuration(d.TTL); err == nil {
+		k.ttl = ttl
+	}
+	c.setHealth(k, k.healthyUntil > c.trueTime() || d.Status == "passing" || d.Status == "warning", nil)
+}
+
+func (c *conn) deregister(matches func(*check) bool) {
+	isGone := func(k *check) bool { return k.agent == c.agent() && matches(k) }
+	for _, k := range c.cluster.checks {
+		if isGone(k) {
+			c.setHealth(k, false, nil)
+		}
+	}
+	c.cluster.checks = slices.DeleteFunc(c.cluster.checks, isGone)
+}
+
+// setHealth restarts the TTL of a check, or makes it critical. R is the request for that if it concerns a session, or else nil.
+func (c *conn) setHealth(k *check, healthy bool, r *evidence.Request) {
+	now := c.trueTime()
+	if k.healthyUntil <= now { // Its sessions are over, and nothing in the answer says so.
+		k.ties = nil
+	}
+	k.healthyUntil = now
+	if healthy {
+		k.healthyUntil += k.ttl
+	}
+	for _, t := range k.ties {
+		t.until = k.healthyUntil
+		switch leader := c.Node.Leader(); {
+		case !healthy && leader != nil:
+			c.member(leader).watch(t)
+		case healthy && t.lease != nil && r != nil:
+			t.lease.Renew(r, c.Now())
+		}
+	}
+}
+
+// healthyChecks returns the TTL checks among those of a new session, the shortest first, or else the response that refuses it.
+func (c *conn) healthyChecks(info sessionInfo) (checks []*check, refused *response) {
+	ids := slices.Clone(info.NodeChecks)
+	for _, named := range info.ServiceChecks {
+		ids = append(ids, named.ID)
+	}
+	for _, id := range ids {
+		switch k := c.check(id); {
+		case id == serfHealth:
+			c.Client.Log().AddOmission(evidence.Omission{What: "the loss of a session's Consul agent",
+				Reason: "each copy is taken to have an agent on its own machine; a session that is created through a server " +
+					"or a shared agent ends about 7 s after that goes down, whatever its TTL"})
+		case k == nil || k.ttl <= 0:
+			c.Client.Log().AddOmission(evidence.Omission{What: "the Consul check " + evidence.Family(id), Blocking: true,
+				Reason: "a session ends when it fails, but only serfHealth and the TTL checks that the program registers are simulated"})
+		case k.healthyUntil <= c.trueTime():
+			return nil, new(failure(http.StatusInternalServerError, "Check '%s' is in critical state", id))
+		default:
+			checks = append(checks, k)
+		}
+	}
+	slices.SortStableFunc(checks, func(a, b *check) int { return cmp.Compare(a.ttl, b.ttl) })
+	return checks, nil
+}
+
+// watch ends a session once its check is critical. Every node does so, since any may be the leader by then.
+func (m *member) watch(t *tie) {
+	if _, exists := m.session(t.session); !exists {
+		return
+	}
+	const retry = time.Second
+	wait := t.until - m.node.Server().World().Now()
+	if wait <= 0 {
+		wait = retry
+		if m.node.Leads() {
+			m.FailSession(m.node, t.session)
+		}
+	}
+	m.node.Server().After(clock.Monotonic, max(wait, time.Millisecond), func() { m.watch(t) })
+}

@@ -1,0 +1,43 @@
+package consul
+
+import (
+	"slices"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
+)
+
+// A real follower passes the leader's answer to a write on before it has applied that write. The nodes here do not, so without
+// a fault no read is stale. This file says where that matters.
+
+const followersLag = "a real follower can answer without the latest writes, even the client's own and without any fault"
+
+type clientKey struct{ client, key string }
+
+// noteConsistency keeps whether a read of some keys has allowed a stale answer.
+func (c *conn) noteConsistency(read *evidence.Request, stale bool) {
+	if c.Client.Role() != protocol.Subject {
+		return
+	}
+	if c.cluster.staleReads == nil {
+		c.cluster.staleReads = map[clientKey]bool{}
+	}
+	for _, e := range read.Effects {
+		c.cluster.staleReads[clientKey{c.agent(), e.Key}] = stale
+	}
+	if stale {
+		c.Client.Log().AddOmission(evidence.Omission{What: "the lag of Consul's stale reads", Reason: followersLag})
+	}
+}
+
+// noteBasis rules out a pass if a write may replace a value that its client has missed. A check of the index would refuse it.
+func (c *conn) noteBasis(ops []operation) {
+	for _, op := range ops {
+		checksIndex := func(other operation) bool { return other.Key == op.Key && other.Verb == "check-index" }
+		replaces := (op.Verb == "set" || op.Verb == "delete") && !slices.ContainsFunc(ops, checksIndex)
+		if replaces && c.cluster.staleReads[clientKey{c.agent(), op.Key}] && c.Client.Protects(op.Key) {
+			c.Client.Log().AddOmission(evidence.Omission{What: "the write to " + evidence.Family(op.Key) + " after a stale read", Blocking: true,
+				Reason: followersLag + ", and no lock prevents that; read without ?stale, or write with ?cas"})
+		}
+	}
+}
