@@ -51,7 +51,7 @@ func (n *Node) runStream(x *execution, keys []string) (reply Reply, changed bool
 		return sum
 	}
 	before, resp3 := revisions(), n.serving != nil && n.serving.resp3 && !n.script.running
-	reply = Reply(redisstream.Execute(streamKeys{n.engine}, x.args, x.date, resp3))
+	reply = Reply(redisstream.Execute(streamKeys{n.engine}, x.args, x.date, resp3, n.serving.release()))
 	return reply, revisions() != before
 }
 

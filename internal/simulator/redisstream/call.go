@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"locksim/internal/simulator/redistap"
 )
 
 // Keyspace is the database that a command works on.
@@ -78,8 +80,8 @@ func Keys(args []string) []string {
 
 // Execute returns the reply to a command that has the right arity. Now is a Unix time in milliseconds.
 // A read never blocks, and answers nil instead.
-func Execute(keys Keyspace, args []string, now int64, resp3 bool) string {
-	c := &call{keys: keys, name: Name(args), args: args, now: now, resp3: resp3}
+func Execute(keys Keyspace, args []string, now int64, resp3 bool, release redistap.Version) string {
+	c := &call{keys: keys, name: Name(args), args: args, now: now, resp3: resp3, keepsDeleted: release.Before(redistap.Version{7, 0})}
 	reply := commands[c.name].run(c)
 	if c.failure != "" {
 		return "-" + c.failure + "\r\n"
@@ -90,12 +92,14 @@ func Execute(keys Keyspace, args []string, now int64, resp3 bool) string {
 // call is a command that is being executed. Its readers note the first failure and return zero values, so a
 // command checks failure once, before it changes anything.
 type call struct {
-	keys    Keyspace
-	name    string
-	args    []string
-	now     int64
-	resp3   bool
-	failure string
+	keys  Keyspace
+	name  string
+	args  []string
+	now   int64
+	resp3 bool
+	// keepsDeleted means that a deleted entry stays pending, and is claimed as a null.
+	keepsDeleted bool
+	failure      string
 }
 
 const (

@@ -18,11 +18,11 @@ func (c *call) newTransfer() transfer {
 // take claims one entry, and returns its part of the reply or "". Deleted means that it was pending and no longer exists.
 func (c *call) take(s *Stream, g *group, t transfer, at id) (reply string, deleted bool) {
 	position, exists := s.search(at)
-	if !exists {
+	if !exists && !c.keepsDeleted {
 		return "", s.dropPending(g, func(p *pending) bool { return p.id == at }) > 0
 	}
 	i, isPending := g.search(at)
-	if isPending && t.minIdle > 0 && c.now-g.pending[i].delivered < t.minIdle || !isPending && !t.force {
+	if isPending && t.minIdle > 0 && c.now-g.pending[i].delivered < t.minIdle || !isPending && !(t.force && exists) {
 		return "", false
 	}
 	p := g.ensurePending(at)
@@ -36,6 +36,10 @@ func (c *call) take(s *Stream, g *group, t transfer, at id) (reply string, delet
 	if t.justID {
 		s.Revision++
 		return at.reply(), false
+	}
+	if !exists {
+		s.Revision++
+		return null, false
 	}
 	s.noteDelivery()
 	return s.entries[position].reply(), false
@@ -126,6 +130,9 @@ func (c *call) autoClaim() string {
 		} else if reply != "" {
 			claimed = append(claimed, reply)
 		}
+	}
+	if c.keepsDeleted {
+		return resp.Array(cursor.reply(), resp.Array(claimed...))
 	}
 	return resp.Array(cursor.reply(), resp.Array(claimed...), resp.Array(deleted...))
 }
