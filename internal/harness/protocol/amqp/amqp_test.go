@@ -119,3 +119,26 @@ func TestFaultsReachTheBroker(t *testing.T) {
 		require.True(t, effects[0].Appends)
 	}
 }
+
+// RabbitMQ 3.10 answers these with the same codes.
+func TestArgumentsOfADeclaration(t *testing.T) {
+	own, quorum := wire.Table{"description": wire.Text("mail")}, wire.Table{"x-queue-type": wire.Text("quorum")}
+	for _, c := range []struct {
+		method string
+		fields fields
+		code   int
+	}{
+		{"exchange.declare", fields{"exchange": "e", "type": "topic", "arguments": own}, 0},
+		{"queue.declare", fields{"queue": "new", "arguments": own}, 0},
+		{"queue.declare", fields{"queue": "new", "durable": true, "arguments": quorum}, 0},
+		{"queue.declare", fields{"queue": "new", "arguments": quorum}, 406},
+		{"queue.declare", fields{"queue": "old", "durable": true, "arguments": quorum}, 406},
+		{"queue.declare", fields{"queue": "old", "durable": true, "arguments": wire.Table{"x-max-priority": wire.Long(9)}}, 406},
+	} {
+		simulate(t, "", func(p *guesttest.Process) {
+			client := amqptest.Dial(p, 0)
+			client.Call("queue.declare", fields{"queue": "old", "durable": true})
+			require.Equal(t, c.code, client.Call(c.method, c.fields).Int("code"), c.fields)
+		})
+	}
+}

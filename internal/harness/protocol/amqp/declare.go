@@ -41,6 +41,13 @@ func (ch *channel) declare(x *call) *failure {
 	return ch.lacks(x, "method "+x.Name)
 }
 
+// brokerArguments returns the names that may mean something to RabbitMQ or its plugins. It only stores the others.
+func brokerArguments(arguments wire.Table) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(arguments)), func(name string) bool {
+		return !strings.HasPrefix(name, "x-") && name != "alternate-exchange"
+	})
+}
+
 func isReserved(name string) bool { return strings.HasPrefix(name, "amq.") }
 
 var defaultExchangeIsFixed = accessRefused.because("operation not permitted on the default exchange")
@@ -62,7 +69,7 @@ func requireSame(title string, settings ...setting) *failure {
 
 func (ch *channel) declareExchange(x *call) *failure {
 	name, kind := x.Text("exchange"), x.Text("type")
-	arguments := slices.Sorted(maps.Keys(x.Table("arguments")))
+	arguments := brokerArguments(x.Table("arguments"))
 	switch e := ch.host.exchanges[name]; {
 	case name == "":
 		return defaultExchangeIsFixed
@@ -167,12 +174,20 @@ func (ch *channel) ensureQueue(x *call, name string) *failure {
 	argument := func(name string) setting { return setting{name, q.arguments[name] == wanted.arguments[name]} }
 	return requireSame(ch.host.title("queue", name), setting{"durable", q.durable == wanted.durable},
 		setting{"auto_delete", q.autoDelete == wanted.autoDelete}, setting{messageTTL, q.ttl() == wanted.ttl()},
-		argument(deadLetterExchange), argument(deadLetterKey))
+		argument(deadLetterExchange), argument(deadLetterKey),
+		setting{"x-queue-type", q.isQuorum() == wanted.isQuorum()}, setting{"x-max-priority", q.maxPriority() == wanted.maxPriority()})
+}
+
+func (q *queue) isQuorum() bool { return q.arguments["x-queue-type"].Raw == "quorum" }
+
+func (q *queue) maxPriority() int {
+	priority, _ := q.arguments["x-max-priority"].Int()
+	return priority
 }
 
 func (ch *channel) checkArguments(x *call, queue string) *failure {
 	arguments := x.Table("arguments")
-	for _, name := range slices.Sorted(maps.Keys(arguments)) {
+	for _, name := range brokerArguments(arguments) {
 		value, valid := arguments[name], true
 		switch {
 		case name == messageTTL:
@@ -182,6 +197,7 @@ func (ch *channel) checkArguments(x *call, queue string) *failure {
 			valid = value.Type == 'S' && arguments[deadLetterExchange].Type != 0
 		case name == "x-queue-type" && value.Raw == "classic":
 		case name == "x-queue-type" && value.Raw == "quorum":
+			valid = x.Is("durable") && !x.Is("exclusive") && !x.Is("auto-delete")
 			ch.ignores("queue type quorum")
 		case slices.Contains(tuningArguments, name):
 			ch.ignores("queue argument " + name)
