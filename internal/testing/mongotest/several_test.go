@@ -29,14 +29,17 @@ func threeDatabases(t *testing.T) []database.Resource {
 // If the tables were confused, the read of PostgreSQL's count under the lease would hide the early one of MySQL's.
 func TestEqualTablesOnTwoServers(t *testing.T) {
 	target := harness.Deployment{System: redis.SetNX{}, Databases: threeDatabases(t)}.Target(load(t, "testdata/three.py", process.Options{}))
-	requirePair(t, target, pair{"lost-update", "early = run", "lease:turns@postgres/job", experiment.Pauses, "10"})
-	for pattern, want := range map[string][]string{
-		"counts/*":       {"counts@postgres/1", "counts@mysql/1"},
-		"counts@mysql/*": {"counts@mysql/1"},
-	} {
-		target.Program.Lock, target.Program.Data = []string{"lease:turns/job"}, []string{pattern}
-		require.Equal(t, want, test(t, target, explore.Options{Profile: experiment.Pauses, Budget: 1}).Lock.Data)
-	}
+	bug := target
+	bug.Program.Env = []string{"BUG=1"}
+	bug.Program.Lock, bug.Program.Data = []string{"lease:turns/job"}, []string{"counts/*"}
+	r := test(t, bug, explore.Options{Profile: experiment.Everyday, FailFast: true})
+	simruntest.RequireFinding(t, r, "lost-update", "early = run")
+	require.Equal(t, []string{"lease:turns@postgres/job"}, r.Lock.Keys)
+	require.Equal(t, []string{"counts@postgres/1", "counts@mysql/1"}, r.Lock.Data)
+	t.Run("twin", func(t *testing.T) {
+		pinned.Only(t)
+		simruntest.RequireTwin(t, test(t, target, explore.Options{Profile: experiment.Pauses}))
+	})
 }
 
 func TestInvariantGoesToTheServerThatCanAnswerIt(t *testing.T) {
