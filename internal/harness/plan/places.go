@@ -27,29 +27,33 @@ func unmerged(q *evidence.Request) place { return place{q, true, true, true} }
 
 // merge returns the places of some requests of a run, which are in the order of that run.
 func merge(scene *runner.Run, requests []*evidence.Request) (places []place) {
+	// interrupted is the set of the servers that an earlier place interrupts. afterWork means that the last such place changes data.
+	interrupted, afterWork := map[string]bool{}, false
 	for i, q := range requests {
 		at := unmerged(q)
 		if i+1 < len(requests) && !touchesLock(scene, q) && leadsTo(scene, q, requests[i+1]) {
 			next := requests[i+1]
 			at.afterReply = false
+			mayRecordWork := afterWork && changesAnything(q)
 			switch {
 			case touchesLock(scene, next) && !inOneTransaction(scene, q, next):
-			case q.Server == next.Server && scene.Spec.ReadsConstants(q):
-				at.stalls, at.interrupts = false, false
-			case i > 0 && usesOnlyCaches(scene, requests[i-1], q): // The first of several stays: it may record that the work is done.
+			case isBesideData(scene, q) && !mayRecordWork && (interrupted[q.Server] || q.Server == next.Server):
 				at.stalls, at.interrupts = false, false
 			case i > 0 && inOneTransaction(scene, requests[i-1], q) && inOneTransaction(scene, q, next):
 				// Any interruption rolls back the whole. While the lock is that session's, no rival gets to the data either.
 				at.stalls, at.interrupts = !sharesSessionWithLock(q), false
 			}
 		}
+		if at.interrupts {
+			interrupted[q.Server], afterWork = true, !isBesideData(scene, q) && !isPlainRead(scene, q)
+		}
 		places = append(places, at)
 	}
 	return places
 }
 
-func usesOnlyCaches(scene *runner.Run, a, b *evidence.Request) bool {
-	return scene.Spec.UsesOnlyCaches(a) && scene.Spec.UsesOnlyCaches(b)
+func isBesideData(scene *runner.Run, q *evidence.Request) bool {
+	return scene.Spec.ReadsConstants(q) || scene.Spec.UsesOnlyCaches(q)
 }
 
 func touchesLock(scene *runner.Run, q *evidence.Request) bool {
@@ -69,7 +73,7 @@ func leadsTo(scene *runner.Run, q, next *evidence.Request) bool {
 		if x == next {
 			return true
 		}
-		if touchesLock(scene, x) || !scene.Spec.ReadsConstants(x) && !scene.Spec.UsesOnlyCaches(x) && !inOneTransaction(scene, x, next) {
+		if touchesLock(scene, x) || !isBesideData(scene, x) && !inOneTransaction(scene, x, next) {
 			return false
 		}
 		reached = x.Received
