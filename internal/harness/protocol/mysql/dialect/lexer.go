@@ -40,8 +40,8 @@ func (t token) is(words ...string) bool { return !t.quoted && slices.Contains(wo
 func lex(sql string) (tokens []token) {
 	depth, inVersioned := 0, false
 	for at := 0; ; {
-		match := lexeme.FindStringSubmatchIndex(sql[at:])
-		if match == nil {
+		match, found := nextLexeme(sql[at:])
+		if !found {
 			return tokens
 		}
 		text := sql[at+match[0] : at+match[1]]
@@ -68,6 +68,22 @@ func lex(sql string) (tokens []token) {
 		}
 		tokens = append(tokens, t)
 	}
+}
+
+// nextLexeme returns the first match of lexeme, with its groups. An ORM's statements are mostly names and
+// commas, which it finds without the regular expression.
+func nextLexeme(sql string) (match [6]int, found bool) {
+	isLetter := func(c byte) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' }
+	from := len(sql) - len(strings.TrimLeft(sql, " "))
+	to := from
+	for to < len(sql) && (isLetter(sql[to]) || to > from && strings.IndexByte("_0123456789", sql[to]) >= 0) {
+		to++
+	}
+	if to < len(sql) && strings.IndexByte(" ,.()=", sql[to]) >= 0 {
+		return [6]int{from, max(to, from+1), -1, -1, -1, -1}, true
+	}
+	found = copy(match[:], lexeme.FindStringSubmatchIndex(sql)) > 0
+	return match, found
 }
 
 // oldestServer is MySQL 8.4.0, as a versioned comment writes it.
