@@ -123,7 +123,7 @@ func (t *Trace) LostUpdates() (lost []LostUpdate) {
 		u.Read, u.Missed = lastReadAndChange(t.log, byKey[[2]string{w.Request.Service, w.Key}], w)
 		dependent, isVolatile := s.valueOf(w)
 		switch {
-		case isVolatile:
+		case isVolatile || s.caches[s.PlaceOf(w.Request, w.Key)]:
 			continue
 		case w.Basis != nil && w.Basis.Outdated && (dependent || w.Request.BasedOn(w.Effect) != nil): // The server has compared the values.
 			u.Read, u.Computed = w.Basis.Read, true

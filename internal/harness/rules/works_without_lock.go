@@ -29,7 +29,8 @@ key after a lost reply is a valid acquire.`,
 
 // lintLateWrite finds the first write of a solo run that comes after a release, and seems to belong before it.
 func lintLateWrite(run *judge.Run) []Violation {
-	if len(run.Processes) != 1 || !run.Faultless() {
+	isRival := func(x *evidence.Exchange) bool { return x.Visitor > 0 }
+	if len(run.Processes) != 1 || !run.Faultless() || slices.ContainsFunc(run.Exchanges, isRival) {
 		return nil
 	}
 	for _, w := range run.Spec.Writes(run.Log) {
