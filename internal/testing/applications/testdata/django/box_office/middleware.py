@@ -1,4 +1,4 @@
-"""As in a large project, each request looks up its settings in the cache, and the first loads plug-ins."""
+"""As in a large project, each request reads cached settings, and the first loads plug-ins."""
 
 from collections.abc import Callable
 from importlib import import_module
