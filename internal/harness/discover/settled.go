@@ -77,7 +77,8 @@ func courseOf(scope *outcome.Scope, log *evidence.Log, client string) string {
 	for _, q := range log.Requests {
 		matters := len(q.Effects) > 0 || q.Failed || q.Abandoned.Happened() || q.UsesLock(scope.Locks.Match)
 		if q.Client == client && begun.Before(q.Sent) && matters && !scope.InBackground(q) {
-			steps[q.Fate()] = true
+			mayHaveTimedOut := !q.Received.Happened() || q.Received.At-q.Sent.At >= process.SettlingTime
+			steps[fmt.Sprint(q.Fate(), mayHaveTimedOut)] = true
 		}
 	}
 	return fmt.Sprintln(responses) + strings.Join(slices.Sorted(maps.Keys(steps)), "\n")

@@ -84,17 +84,24 @@ func TestCopyStopsEarlyOnlyOnACourseThatWasWatched(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
 	var injecting atomic.Bool
-	var usual, unusual atomic.Int64
+	var usual, unusual, watched atomic.Int64
 	options := pauses
 	options.Phase = func(phase discover.Phase) { injecting.Store(phase == explore.Injecting) }
 	o, _ := ticking(func(p proc, second int, released bool) {
-		if second == 3 && injecting.Load() {
-			map[bool]*atomic.Int64{true: &usual, false: &unusual}[released].Add(1)
+		switch {
+		case !injecting.Load():
+		case released && second == 3:
+			usual.Add(1)
+		case !released && second == 1:
+			unusual.Add(1)
+		case !released && second == 3:
+			watched.Add(1)
 		}
 	}).test(t, options, "POST /pay")
 	require.Equal(t, testreport.Pass, o.Status, o.text)
 	require.Less(t, int(usual.Load()), o.Runs/2, "most runs have a copy that releases as usual")
 	require.Positive(t, unusual.Load())
+	require.Greater(t, watched.Load(), unusual.Load()*3/4, "only the end of a run cuts one short")
 
 	for _, always := range []bool{false, true} {
 		o, _ = ticking(func(p proc, second int, released bool) {
