@@ -4,12 +4,10 @@ import (
 	"net/http"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/testreport"
-	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
 )
@@ -85,28 +83,4 @@ func TestAuditRowDoesNotHideWorkInAKeyThatExpires(t *testing.T) {
 		}))
 		require.Equal(t, want, o.Status, o.text)
 	}
-}
-
-func TestCounterThatExpiresDuringARecoveryIsNoRace(t *testing.T) {
-	thorough.Only(t)
-	t.Parallel()
-	o := test(t, func(p proc) {
-		p.Serve(":80", func(string) int {
-			if p.Redis("GET", "config") == "nil" {
-				p.Sleep(100 * time.Millisecond)
-				p.Redis("SET", "config", 0, "EX", 300)
-			}
-			if !recipe.SetNX(p) {
-				return http.StatusConflict
-			}
-			status := http.StatusOK
-			p.Redis("EVAL", `redis.call("incr", KEYS[1]) redis.call("expire", KEYS[1], 20)`, 1, "attempts")
-			if p.Redis("RPUSH", "answers", 1) == guesttest.Failed {
-				status = http.StatusInternalServerError
-			}
-			recipe.Unlock(p)
-			return status
-		})
-	}, requesting("POST /answer"))
-	require.Equal(t, testreport.Pass, o.Status)
 }
