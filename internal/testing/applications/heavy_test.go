@@ -69,7 +69,7 @@ func TestHeavyNestServiceWorksUnderItsLock(t *testing.T) {
 }
 
 // BenchmarkHeavyService measures the default test of each service: with its bug up to the first
-// finding, and without it up to the verdict. The goals for x-worker are 12 and 60, within 3 GB.
+// finding, and without it up to the verdict. The goals for x-worker are 12 and 40, within 3 GB.
 func BenchmarkHeavyService(b *testing.B) {
 	for _, s := range []heavyService{springService, nestService, djangoService} {
 		b.Run(s.name+"/first-finding", func(b *testing.B) {
