@@ -74,12 +74,6 @@ func (c Case) staged() Case {
 	return c
 }
 
-// onlyAddsSerialRequests reports whether a case continues one that has been compared already, with requests that come one
-// at a time. Those cannot race, and no serial run with its faults would let as much expire between them.
-func (c Case) onlyAddsSerialRequests() bool {
-	return c.Aftermath != nil && c.Aftermath.Revisits && c.Aftermath.Newcomer != Absent && !c.Restart
-}
-
 // poolSize is the most connections that a usual pool has. After a fault, each may fail one request.
 const poolSize = 10
 

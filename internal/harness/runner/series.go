@@ -111,10 +111,6 @@ func (x *Runner) Compare(t *Target, r *Run) {
 	if t.Series == nil || !r.IsWhole() || r.Case.SeeksBugs && r.OverlapsByDesign() {
 		return
 	}
-	if r.Case.onlyAddsSerialRequests() {
-		r.Comparison.Result = outcome.Same
-		return
-	}
 	withFaults := map[string]*Run{}
 	r.Compare(func(order outcome.Order, mode outcome.Mode) *evidence.Log {
 		if len(order) == 0 {
