@@ -254,8 +254,9 @@ func (c *comparison) run(order Order, mode Mode, isCutShort func(*Operation) boo
 
 // matches reports whether a serial run has the protected part of a state, and lets all succeed that have.
 func (c *comparison) matches(r reference, state []Line) bool {
-	isProtected := func(l Line) bool { return c.spec.Protects(l.Place) }
-	return slices.Equal(keep(r.state, isProtected), keep(state, isProtected)) && !slices.ContainsFunc(r.order, func(o *Operation) bool {
+	counted := countedAlike(c.ownChanges(), r.changes)
+	mayDiffer := func(l Line) bool { return c.spec.Protects(l.Place) && !counted[l.Place] }
+	return slices.Equal(keep(r.state, mayDiffer), keep(state, mayDiffer)) && !slices.ContainsFunc(r.order, func(o *Operation) bool {
 		serial := r.counterparts[o]
 		isTurnedAway := !c.spec.hasEffect(serial) || c.spec.recordsInCache(o, serial)
 		return c.spec.claimsSuccess(o) && isTurnedAway && c.spec.kindOf(serial) != c.spec.kindOf(o)
