@@ -164,7 +164,10 @@ func (r *Result) limits() string {
 
 // coverage says what was tested, and names the first things that were not.
 func (r *Result) coverage() string {
-	text := "Tested " + cmp.Or(firstOf(r.Lock.Keys, 3), "the program, with no lock recognized,")
+	text := "Tested " + cmp.Or(firstOf(r.Lock.Keys, 3), "the program")
+	if len(r.Lock.Keys) == 0 && (len(r.Lock.Data) > 0 || r.Status == Pass) { // Otherwise the discovery may not have ended.
+		text += ", with no lock recognized,"
+	}
 	if r.Lock.TTL > 0 {
 		text += " (TTL " + rules.Duration(r.Lock.TTL) + ")"
 	}
