@@ -139,7 +139,7 @@ func (run *Run) isHindered(h *evidence.Hold, needed time.Duration) bool {
 		if q.Hold != h {
 			continue
 		}
-		if lateFor(h, q) {
+		if lateFor(h, q) && !(h.To.Before(q.Executed) && run.onlyReads(q)) { // Nothing has forced a release before that read.
 			return true
 		}
 		waited := period{q.Sent.At, cmp.Or(q.Received.At, q.Abandoned.At, run.End)}
@@ -161,6 +161,13 @@ func (p period) length() time.Duration { return p.to - p.from }
 func lateFor(h *evidence.Hold, q *evidence.Request) bool {
 	arrived := cmp.Or(q.Blocked, q.Executed)
 	return arrived.At-q.Sent.At > Jitter && !h.Concerns(q) && (h.To.Before(arrived) || !h.LiveAt(arrived))
+}
+
+// onlyReads reports whether a request has read something, and has neither tried to change anything nor committed a change.
+func (run *Run) onlyReads(q *evidence.Request) bool {
+	return len(q.Effects) > 0 && !q.Failed &&
+		!slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Kind != evidence.Read }) &&
+		!slices.ContainsFunc(run.Requests, func(x *evidence.Request) bool { return x.CommittedBy == q })
 }
 
 // endedByFault reports whether a claim that was needed until some time ended earlier because of a fault.
@@ -206,9 +213,14 @@ func (run *Run) losesOtherLease(damaged []string) bool {
 		return false
 	}
 	for _, q := range run.Requests {
+		isDamaged := func(e evidence.Effect) bool {
+			return slices.Contains(damaged, e.Key) || slices.Contains(damaged, run.Spec.PlaceOf(q, e.Key))
+		}
+		if run.LacksLock(q) && slices.ContainsFunc(q.Effects, isDamaged) { // Without its lock, a holder's update looks like a claim on the row.
+			continue
+		}
 		for _, e := range q.Effects {
-			isCandidate := slices.Contains(run.parties, q.Client) && !run.LockKeys.Match(e.Key) &&
-				!slices.Contains(damaged, e.Key) && !slices.Contains(damaged, run.Spec.PlaceOf(q, e.Key))
+			isCandidate := slices.Contains(run.parties, q.Client) && !run.LockKeys.Match(e.Key) && !isDamaged(e)
 			if isCandidate && run.isLostToFault(q, e) {
 				return true
 			}

@@ -67,7 +67,8 @@ func (c *assessment) judgeOutcome() {
 		clients, at := partiesOf(compared)
 		c.addDamage(n, at, compared.Places, clients...)
 	case compared.Result != outcome.Doubtful || slices.ContainsFunc(c.Trace().Operations, c.disturbs):
-	case compared.Doubt == outcome.Sections && !c.Spec.Serves: // A process may take its lock any number of times.
+	// A process may take its lock any number of times, but that is no reason to do more work.
+	case compared.Doubt == outcome.Sections && !c.Spec.Serves && compared.Surplus == nil:
 	case n.Update == nil || !n.Update.Protected || !n.Update.Computed:
 		if !c.harms.hasBug(misleadsHolder) {
 			c.add(n, Unknown, c.endOfRun())

@@ -248,8 +248,21 @@ func (c *comparison) run(order Order, mode Mode, isCutShort func(*Operation) boo
 	s := c.spec
 	t := s.Trace(log)
 	r := reference{order, order.counterparts(t), t.ownChanges(), s.state(t.ownChanges())}
-	differs := func(o *Operation) bool { return isCutShort(o) && s.pathOf(o) != s.pathOf(r.counterparts[o]) }
+	differs := func(o *Operation) bool {
+		serial := r.counterparts[o]
+		return (isCutShort(o) || mode == WithFaults && failsElsewhere(serial, o)) && s.pathOf(o) != s.pathOf(serial)
+	}
 	return r, r.counterparts != nil && !slices.ContainsFunc(order, differs)
+}
+
+// failsElsewhere reports whether an operation of a serial run fails at a request that has worked in the observed one. It need not
+// wait there, so a fault that has hit its second attempt at the lock hits its work instead.
+func failsElsewhere(serial, observed *Operation) bool {
+	fails := func(q *evidence.Request) bool { return q.Failed || q.Abandoned.Happened() }
+	return slices.ContainsFunc(keep(serial.Requests, fails), func(q *evidence.Request) bool {
+		alike := keep(observed.Requests, func(x *evidence.Request) bool { return x.Signature() == q.Signature() })
+		return len(alike) > 0 && !slices.ContainsFunc(alike, fails)
+	})
 }
 
 // matches reports whether a serial run has the protected part of a state, and lets all succeed that have.

@@ -64,6 +64,7 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 	}
 	p.addResourceFailovers(report)
 	p.addTimeout()
+	p.addLongWait(places)
 	p.addLaterHolder()
 	p.addOvertaking()
 	p.addSameProcess(places)

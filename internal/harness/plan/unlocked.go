@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -10,8 +11,8 @@ import (
 	"locksim/internal/harness/runner"
 )
 
-// UnlockedWork returns experiments for the first run in which each line does a holder's work without the lock. Only another
-// client can show whether that matters, so one does its work just before each such write.
+// UnlockedWork returns experiments for the runs in which a line does a holder's work without the lock: the first for each client
+// and kind of fault. Only another client can show whether that matters, so one does its work just before each such write.
 func (t *Planner) UnlockedWork(first []Outcome) (experiments []Experiment) {
 	seen := map[string]bool{}
 	for _, result := range first {
@@ -19,31 +20,47 @@ func (t *Planner) UnlockedWork(first []Outcome) (experiments []Experiment) {
 			if !r.IsWhole() || r.Buggy || len(r.Case.Turns) > 0 || r.Case.Again > 0 {
 				continue
 			}
-			var previous *evidence.Request
+			previous := map[string]*evidence.Request{}
 			for _, q := range r.Requests {
-				if q.Client != runner.ClientName(0) || !q.Received.Happened() {
+				if runner.ClientIndex(q.Client) < 0 || !q.Received.Happened() {
 					continue
 				}
-				if scene, before := r, previous; before != nil && q.Has(evidence.Write) && r.LacksLock(q) && !seen[q.Signature()] {
-					seen[q.Signature()] = true
-					experiments = append(experiments, Experiment{run: func(w *tester) { w.overtakeWrite(scene, before) }})
+				before := previous[q.Client]
+				previous[q.Client] = q
+				if before == nil || !q.Has(evidence.Write) || !r.LacksLock(q) {
+					continue
 				}
-				previous = q
+				if kind := fmt.Sprint(q.Signature(), q.Client, kindsOf(r.Case.Faults)); !seen[kind] {
+					seen[kind] = true
+					experiments = append(experiments, Experiment{run: func(w *tester) { w.overtakeWrite(r, before) }})
+				}
 			}
 		}
 	}
 	return experiments
 }
 
-// overtakeWrite lets a rival do its work while c1 waits for the reply to a request of a run.
-func (w *tester) overtakeWrite(r *runner.Run, q *evidence.Request) {
-	c := r.Case
-	c.Starts = c.Starts[:1]
-	if slices.ContainsFunc(c.Faults, func(f fault.Fault) bool { return strings.Contains(f.String(), runner.ClientName(1)) }) {
-		c.Starts = r.Case.Starts
+func kindsOf(faults []fault.Fault) (kinds []fault.Kind) {
+	for _, f := range faults {
+		kinds = append(kinds, f.Action.Kind)
 	}
+	return kinds
+}
+
+// overtakeWrite lets a new rival do its work while a client waits for the reply to a request of a run.
+func (w *tester) overtakeWrite(r *runner.Run, q *evidence.Request) {
+	c, client := r.Case, runner.ClientIndex(q.Client)
+	hitsRival := func(f fault.Fault) bool { return strings.Contains(f.String(), runner.ClientName(1)) }
+	if client == 0 && !slices.ContainsFunc(c.Faults, hitsRival) {
+		c.Starts = c.Starts[:1]
+	}
+	c.Extra = c.Extra || len(c.Starts) > 1
 	c = w.WithRivals(c, "", q.Executed.At+2*runner.Hop)
 	wait := process.HoldBack{Request: q.Number, For: q.Executed.At - q.Sent.At + 2*w.Baseline.Work + runner.ShortPause, Pauses: true}
-	c.HoldBacks, c.Horizon = []runner.HoldBack{{HoldBack: wait}}, c.Horizon+wait.For+w.Tail
+	asks := func(x *evidence.Request) bool { return x.Client == q.Client && r.IsLockRequest(x) }
+	if i := slices.IndexFunc(r.Requests, asks); client > 0 && i >= 0 { // The rival may have to wait as long for the lock.
+		wait.For += max(0, q.Sent.At-r.Requests[i].Sent.At)
+	}
+	c.HoldBacks, c.Horizon = []runner.HoldBack{{Client: client, HoldBack: wait}}, c.Horizon+wait.For+w.Tail
 	w.Try(c)
 }

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"slices"
+
 	"locksim/internal/experiment"
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
@@ -45,4 +47,37 @@ func (w *tester) killBeforeWaiter(hold *evidence.Hold) {
 		keptAlive := claim.TTL > 0 && claim.Expires > claim.Refresh.Executed.At+claim.TTL+w.Lease/2
 		w.report.Stuck = w.report.Stuck || keptAlive
 	}
+}
+
+// addLongWait pauses the holder before a write until its waiter has given up, but not until it loses the lock. The wait
+// ends alike wherever the holder is, so the later writes get a run only if the waiter then works without the lock.
+func (p *collector) addLongWait(places []place) {
+	waits := slices.ContainsFunc(p.Contended.Holds, func(h *evidence.Hold) bool { return h.Client != runner.ClientName(0) })
+	if !waits || !p.allows(experiment.Pause) {
+		return
+	}
+	p.experiments = append(p.experiments, Experiment{run: func(w *tester) {
+		for _, q := range places {
+			if q.Hold == nil || !q.Hold.To.Happened() || !q.WritesData() {
+				continue
+			}
+			r := w.keepWaiting(before(w.Solo, q.Request))
+			if r != nil && (r.Buggy || !slices.ContainsFunc(r.Requests, r.LacksLock)) {
+				return
+			}
+		}
+	}})
+}
+
+// keepWaiting lets rivals wait for as long as a holder can be paused at a point. It returns nil if that is no time worth a run.
+func (w *tester) keepWaiting(at point) *runner.Run {
+	// A lease has to last until the release, or until a renewal that is due at once.
+	rest := min(at.request.Hold.To.At-at.moment.At, w.Lease/2) + judge.Jitter
+	pause := min(at.expiry()-at.moment.At-rest, runner.LongOutage)
+	if pause <= min(runner.ShortPause, w.Lease/10) {
+		return nil
+	}
+	c := w.WithRivals(at.with(fault.Pause(at.client, fault.GC, pause)), at.lock, at.moment.At+2*runner.Hop)
+	c.Horizon, c.Pace = c.Horizon+pause, runner.ExhaustingPace
+	return w.Try(c)
 }

@@ -86,7 +86,7 @@ func TestMysql2WithPreparedStatements(t *testing.T) {
 
 func TestPHP(t *testing.T) {
 	program := load(t, "testdata/withdraw.php", process.Options{})
-	p := pair{"works-without-lock", "UPDATE accounts", "everyday", first}
+	p := pair{"works-without-lock", "UPDATE accounts", "pauses", ""}
 	for _, driver := range []string{"mysqli", "pdo_mysql"} {
 		requirePair(t, program, p, func(variant string) []string { return []string{driver, variant} })
 	}

@@ -1,6 +1,6 @@
 <?php
 
-// Withdraws under a session's lock, through the driver that the first argument names. The "bug" ignores a refusal.
+// Withdraws under a session's lock, through the driver that the first argument names. The "bug" ignores its result.
 
 [, $driver, $variant] = $argv;
 $db = match ($driver) {
@@ -10,7 +10,7 @@ $db = match ($driver) {
 };
 [$acquire, $release] = $driver === 'pdo_pgsql'
     ? ['SELECT pg_try_advisory_lock(?)', 'SELECT pg_advisory_unlock(?)']
-    : ['SELECT GET_LOCK(?, 0)', 'SELECT RELEASE_LOCK(?)'];
+    : ['SELECT GET_LOCK(?, 30)', 'SELECT RELEASE_LOCK(?)'];
 
 // Each statement is closed on return, to which MySQL sends no reply.
 $run = function (string $sql, int $value) use ($db) {

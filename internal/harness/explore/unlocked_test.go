@@ -1,0 +1,74 @@
+package explore_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
+)
+
+// raiseTotal reports whether it could read the total.
+func raiseTotal(p proc) bool {
+	total := p.Redis("GET", "total")
+	if total == guesttest.Failed {
+		return false
+	}
+	p.Sleep(200 * time.Millisecond)
+	p.Redis("SET", "total", total+"1") // raises
+	return true
+}
+
+// Each of these bugs is on a path that only a waiter takes, and only behind a holder that is slow or dead.
+func TestWaiterThatGoesOnWithoutTheLock(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for name, c := range map[string]struct {
+		profile experiment.Profile
+		// The waiter polls every 100 ms, and the bug ignores one reply to its last poll.
+		polls   int
+		ignored string
+	}{
+		"gives up within the TTL": {experiment.Pauses, 50, "nil"},
+		"gives up beyond the TTL": {experiment.Anything, 150, "nil"},
+		"gets an error in a poll": {experiment.Anything, 50, guesttest.Failed},
+	} {
+		waiting := func(isBuggy bool) func(proc) {
+			return func(p proc) {
+				reply, polls := p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 10000), 0
+				for ; reply == "nil" && polls < c.polls; polls++ {
+					p.Sleep(100 * time.Millisecond)
+					reply = p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 10000)
+				}
+				if (reply == "OK" || isBuggy && polls > 0 && reply == c.ignored) && raiseTotal(p) {
+					recipe.Unlock(p)
+				}
+			}
+		}
+		t.Run(name, func(t *testing.T) {
+			testWith(t, c.profile, waiting(true)).requireBug(t, "works-without-lock", "raises")
+			o := testWith(t, c.profile, waiting(false))
+			require.Equal(t, testreport.Pass, o.Status, o.text)
+		})
+	}
+}
+
+func TestCheckUnderAnEarlierHoldGetsAWarning(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	testWith(t, experiment.Everyday, func(p proc) {
+		var sent string
+		recipe.Job{Unmarked: true, Retries: 3, Work: func(p proc) { sent = p.Redis("LLEN", "mails") }}.Run(p)
+		p.Sleep(200 * time.Millisecond)
+		recipe.Job{Unmarked: true, Retries: 3, Work: func(p proc) {
+			if sent == "0" {
+				p.Redis("RPUSH", "mails", "welcome") // welcomes
+			}
+		}}.Run(p)
+	}).requireWarning(t, "extra-writes", "welcomes")
+}
