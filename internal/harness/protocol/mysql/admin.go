@@ -27,6 +27,8 @@ type link struct {
 	wall time.Duration
 	// alone means that a wait can only be for one of the server's own threads, even if it has a deadline.
 	alone bool
+	// whileBlocked is called between its turns while it waits, unless it is nil.
+	whileBlocked func() error
 }
 
 // connect opens a connection and reads the greeting.
@@ -70,6 +72,11 @@ func (l *link) runUntilIdle(monotonic time.Duration) (output []byte, err error) 
 		}
 		if turn.Deadline != stepped.Never && !l.alone {
 			break
+		}
+		if l.whileBlocked != nil {
+			if err := l.whileBlocked(); err != nil {
+				return nil, err
+			}
 		}
 		time.Sleep(nap)
 	}

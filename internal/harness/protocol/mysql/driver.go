@@ -168,16 +168,29 @@ func (d *driver) Run(wall, monotonic time.Duration) (turn sqldb.Turn, err error)
 // runUntilSettled gives the thread turns until it waits for its client, a timer or another session. A
 // wait for one of the server's own threads takes no simulated time.
 func (d *driver) runUntilSettled(wall, monotonic time.Duration) (all stepped.Turn, err error) {
-	for began := time.Now(); time.Since(began) < patience; {
+	all.Blocked = true
+	turns := 0
+	run := func() error {
+		if !all.Blocked {
+			return nil
+		}
 		turn, err := d.link.Run(wall, monotonic)
 		turn.Output, turn.Notes = append(all.Output, turn.Output...), append(all.Notes, turn.Notes...)
-		if all = turn; err != nil || !turn.Blocked {
+		all, turns = turn, turns+1
+		return err
+	}
+	// A thread that waits for one of InnoDB's latches may hold another, which the observer needs to look at it.
+	d.db.observer.whileBlocked = run
+	defer func() { d.db.observer.whileBlocked = nil }()
+	for began := time.Now(); time.Since(began) < patience; {
+		if err := run(); err != nil || !all.Blocked {
 			d.wait = wait{timedOut: d.timedOut}
 			return all, err
 		}
-		settled, err := d.examineWait(&all, monotonic)
-		if err != nil || settled && !d.terminated {
-			return all, err
+		examined, turnsBefore := all, turns
+		settled, err := d.examineWait(&examined, monotonic)
+		if err != nil || settled && !d.terminated && turns == turnsBefore {
+			return examined, err
 		}
 		if d.terminated {
 			if err := d.Cancel(); err != nil {
