@@ -84,3 +84,20 @@ func TestAuditRowDoesNotHideWorkInAKeyThatExpires(t *testing.T) {
 		require.Equal(t, want, o.Status, o.text)
 	}
 }
+
+// The first caller is also the one that fills the cache, but that is not why the second gets another answer.
+func TestCacheIsNotBlamedForAResponseThatOtherDataExplains(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := outcomeOf(t, serving(t, func(p proc) int {
+		isFirst := p.Redis("LLEN", "guesses") == "0" // counts early
+		fills("config", "EX", 300)(p)
+		if !tryLock(p, p.Name()) {
+			return http.StatusConflict
+		}
+		p.Redis("RPUSH", "guesses", "wrong")
+		unlock(p, p.Name())
+		return map[bool]int{true: http.StatusCreated, false: http.StatusOK}[isFirst]
+	}))
+	o.requireWarning(t, "not-serializable", "counts early")
+}

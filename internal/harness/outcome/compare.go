@@ -48,6 +48,8 @@ const (
 	Sections
 	// Unexplained means that the operations have used the data one after the other.
 	Unexplained
+	// Response means that it is only in a response, which has come from an older state of the data.
+	Response
 )
 
 // Comparison is a run beside the serial ones.
@@ -133,6 +135,10 @@ func (t *Trace) Compare(serial Serial, disturbed func(*Operation) bool) Comparis
 		return Comparison{Result: found.Result}
 	}
 	c.describe(&found)
+	if x := c.staleResponse(); x != nil && found.Result == Different && found.Misreported == nil {
+		found.Result, found.Doubt, found.Conflict, found.Extra = Doubtful, Response, x, nil
+		return found
+	}
 	differs := func(place string) bool { return slices.Contains(found.Places, place) }
 	sections := t.graph(t.accesses(), true)
 	inSection := sections.conflict(differs)
@@ -267,12 +273,27 @@ func failsElsewhere(serial, observed *Operation) bool {
 
 // matches reports whether a serial run has the protected part of a state, and lets all succeed that have.
 func (c *comparison) matches(r reference, state []Line) bool {
+	return c.matchesBesideCaches(r, state) && !slices.ContainsFunc(r.order, func(o *Operation) bool {
+		return c.spec.claimsSuccess(o) && c.spec.recordsInCache(o, r.counterparts[o])
+	})
+}
+
+// staleResponse returns a cycle on protected data if only a response keeps a run from matching a serial one, or nil. That
+// cycle accounts for the response, so there is no reason to think that a cache has turned anybody away in series.
+func (c *comparison) staleResponse() *Conflict {
+	if !slices.ContainsFunc(c.references, func(r reference) bool { return c.matchesBesideCaches(r, c.state) }) {
+		return nil
+	}
+	return c.graph(keep(c.accesses(), func(a Access) bool { return c.spec.Protects(a.Place) }), false).conflict(c.spec.Protects)
+}
+
+// matchesBesideCaches is matches, if every operation that has an effect in the serial run has succeeded there.
+func (c *comparison) matchesBesideCaches(r reference, state []Line) bool {
 	counted := countedAlike(c.ownChanges(), r.changes)
 	mayDiffer := func(l Line) bool { return c.spec.Protects(l.Place) && !counted[l.Place] }
 	return slices.Equal(keep(r.state, mayDiffer), keep(state, mayDiffer)) && !slices.ContainsFunc(r.order, func(o *Operation) bool {
 		serial := r.counterparts[o]
-		isTurnedAway := !c.spec.hasEffect(serial) || c.spec.recordsInCache(o, serial)
-		return c.spec.claimsSuccess(o) && isTurnedAway && c.spec.kindOf(serial) != c.spec.kindOf(o)
+		return c.spec.claimsSuccess(o) && !c.spec.hasEffect(serial) && c.spec.kindOf(serial) != c.spec.kindOf(o)
 	})
 }
 

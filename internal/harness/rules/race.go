@@ -223,6 +223,7 @@ var doubts = map[outcome.Doubt]string{
 	outcome.Unprotected: "No lock covers that data, so it may not matter; --data makes this an error.",
 	outcome.Attempt:     "It is what a refused operation has added without a lock, which may be meant.",
 	outcome.Sections:    "Each critical section is atomic by itself, which may be enough.",
+	outcome.Response:    "The data is that of a serial order.",
 	outcome.Unexplained: "They use the data one after the other, so it may depend on chance or on time.",
 }
 
