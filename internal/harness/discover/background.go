@@ -26,19 +26,30 @@ func (d *discovery) learnBackground(solo *runner.Run) {
 	scope.Background = map[string]bool{}
 	unasked := func(q *evidence.Request) bool { return len(q.Effects) > 0 && solo.ExchangeAt(q.Client, q.Sent) == nil }
 	if slices.ContainsFunc(solo.Requests, unasked) {
-		c := solo.Case
-		c.Horizon = min(solo.End+runner.Hop, first.At+backgroundWatch)
-		c.Turns = []runner.Turn{{Turn: process.Turn{Position: d.Program.Prelude, Delay: runner.Never}}}
-		for _, q := range d.Simulate(&d.Target, c, runner.MaxEvents/10).Requests {
-			if len(q.Effects) > 0 && q.Sent.At >= first.At {
-				scope.Background[outcome.Step(q)] = true
-			}
-		}
+		d.watchUnasked(solo, 1)
+	}
+	if len(scope.Background) > 0 { // A copy that finds another there may start its timers from other lines.
+		d.watchUnasked(solo, 2)
 	}
 	scope.Serves = slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool {
 		return first.Before(q.Sent) && q.Has(evidence.Write, evidence.Grant) && !scope.InBackground(q)
 	}) || d.raced
 	d.watchesTimers = !scope.Serves
+}
+
+// watchUnasked adds to the background what some copies do without a request, once they are as old as a solo run's was at its first.
+func (d *discovery) watchUnasked(solo *runner.Run, copies int) {
+	c, ready := solo.Case, solo.Exchanges[0].Sent.At
+	c.Starts, c.Turns, c.Horizon = nil, nil, min(solo.End+runner.Hop, ready+backgroundWatch)+runner.UsualBoot(copies-1)
+	for i := range copies {
+		c.Starts = append(c.Starts, solo.Case.Starts[0]+runner.UsualBoot(i))
+		c.Turns = append(c.Turns, runner.Turn{Client: i, Turn: process.Turn{Position: d.Program.Prelude, Delay: runner.Never}})
+	}
+	for _, q := range d.Simulate(&d.Target, c, runner.MaxEvents/10).Requests {
+		if len(q.Effects) > 0 && q.Sent.At >= ready+runner.UsualBoot(max(0, runner.ClientIndex(q.Client))) {
+			d.Baseline.Spec.Background[outcome.Step(q)] = true
+		}
+	}
 }
 
 // onlyTimersGoOn reports whether a service has answered its requests, and in the last minute of a run has changed nothing

@@ -120,7 +120,7 @@ func (d *discovery) adoptRebuild(m migration) bool {
 	}
 	rebuilt, works := d.restartAt(&m, m.end(), m.rebuild)
 	gap := d.migrationGap(m, runner.Gap{What: "a start or stop beside other copies",
-		Reason: "the program rebuilds or empties its tables whenever it starts, which would wipe the others' data. " +
+		Reason: "the program rebuilds or empties tables or indexes whenever it starts, which may wipe the others' data. " +
 			"Every run begins with the result, and those statements are answered but not executed"})
 	if !works || onlyTruncates && gap.Blocking {
 		return false

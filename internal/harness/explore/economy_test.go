@@ -11,6 +11,7 @@ import (
 
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
@@ -125,4 +126,40 @@ func TestLikeliestExperimentsComeFirstIfTimeIsShort(t *testing.T) {
 		}})
 	require.NoError(t, err)
 	outcomeOf(t, report).requireBug(t, rules.ReleasesForeignLock, "plain delete")
+}
+
+func TestTimerThatOnlyASecondCopyHasIsNoPartOfItsRequest(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	service := &forking{forks: true, Program: func(p *guesttest.Process) {
+		isFirst := p.Redis("INCR", "copies") == "1"
+		for listener := p.Listen(":80"); ; {
+			if p.Wait(listener.Readable, 5*time.Second); p.TakeSignal() {
+				p.Exit(guest.Exit{Code: guest.Terminated})
+			}
+			if isFirst {
+				p.Redis("GET", "tasks")
+			} else {
+				p.Redis("GET", "leader")
+			}
+			answerOne(p, listener, func(request string) string {
+				if request[:4] != "POST" || !recipe.SetNX(p) {
+					return response(http.StatusConflict, "", "")
+				}
+				p.Post("doc")
+				recipe.Unlock(p)
+				return response(http.StatusOK, "", "")
+			})
+		}
+	}}
+	target := targetOf(nil)
+	target.Program.Runtime = service
+	requesting("POST /pay")(&target)
+	found, err := discover.Program(t.Context(), target, discover.Options{}, &findings.Report{})
+	require.NoError(t, err)
+	operations := found.Baseline.Spec.Trace(found.InSeries.Log).Operations
+	require.Len(t, operations, 2)
+	for _, o := range operations {
+		require.Len(t, o.Requests, 3, "the acquire, the work and the release of %s", o.Client())
+	}
 }

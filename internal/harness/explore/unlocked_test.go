@@ -72,3 +72,22 @@ func TestCheckUnderAnEarlierHoldGetsAWarning(t *testing.T) {
 		}}.Run(p)
 	}).requireWarning(t, "extra-writes", "welcomes")
 }
+
+// The network holds up only a read. It is the program that releases the lock before its work is done.
+func TestLateReadDoesNotExcuseWorkAfterTheRelease(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	test(t, func(p proc) {
+		if !recipe.SetNX(p) {
+			return
+		}
+		for range 2 {
+			began := p.Monotonic()
+			done := raiseTotal(p)
+			timedOut := !done && p.Monotonic()-began >= p.Timeout
+			if recipe.Unlock(p); !timedOut {
+				return
+			}
+		}
+	}).requireBug(t, "works-without-lock", "raises")
+}
