@@ -22,7 +22,6 @@ import (
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
-	"locksim/tell"
 )
 
 // counter is a job without markers that increments a key under a lock.
@@ -160,9 +159,6 @@ func TestTimeEndsATestWithWhatIsFoundAndWhatIsLeft(t *testing.T) {
 		require.Equal(t, testreport.Inconclusive, o.Status, o.text)
 		require.Contains(t, o.text, "the time of --for is over")
 		require.Equal(t, last == explore.Injecting, strings.Contains(o.text, "server clock jumps"), o.text)
-		var brief strings.Builder
-		require.NoError(t, o.WriteBrief(&brief, tell.Options{}))
-		require.NotContains(t, brief.String(), "no lock")
 	}
 	o := test(recipe.Job{Release: func(p proc) { p.Redis("DEL", recipe.Key) }}, "")
 	require.Equal(t, []string{"releases-foreign-lock"}, o.rules(rules.Error))

@@ -68,6 +68,10 @@ func TestServerOnVirtualTime(t *testing.T) {
 			[][]string{{"BEGIN", "INSERT INTO claims VALUES ('a', 'b', NULL)", "5s", "COMMIT"}, {"INSERT INTO claims VALUES ('a', 'c', NULL)"}},
 			[]string{"0@0 1@0 0@5", "error 1062@5"},
 		},
+		"a session in the binary character set": {
+			[][]string{{"SET NAMES binary", lockOne, "UPDATE leases SET fence = 1"}},
+			[]string{"0@0 1@0 1@0"},
+		},
 		"LAST_INSERT_ID(expr)": {
 			[][]string{{"UPDATE leases SET fence = LAST_INSERT_ID(fence + 5)", "SELECT LAST_INSERT_ID(), ROW_COUNT()"}},
 			[]string{"1@0 5,1@0"},

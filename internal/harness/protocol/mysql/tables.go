@@ -64,11 +64,11 @@ func (t *table) columnList() string {
 	return strings.Join(names, ", ")
 }
 
-// asJSON returns the expression for a row of the table.
+// asJSON returns the expression for a row of the table. Its keys state their character set, since the session's may be binary.
 func (t *table) asJSON(alias string) string {
 	var pairs []string
 	for _, column := range t.Columns {
-		pair := literal(column) + ", " + alias + "." + quote(column)
+		pair := "_utf8mb4" + literal(column) + ", " + alias + "." + quote(column)
 		if slices.Contains(t.Bits, column) {
 			pair += " + 0"
 		}
@@ -174,7 +174,7 @@ func (db *instance) readCondition(database, name, alias string) string {
 	if i < 0 {
 		return ""
 	}
-	return fmt.Sprintf("locksim_report(json_object('Table', %d, 'Old', %s))", i, db.tables[i].asJSON(alias))
+	return fmt.Sprintf("locksim_report(json_object(_utf8mb4'Table', %d, _utf8mb4'Old', %s))", i, db.tables[i].asJSON(alias))
 }
 
 func (db *instance) Reset() error {
