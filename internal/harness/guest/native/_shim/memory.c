@@ -79,6 +79,8 @@ static long within_limit(long result, int protection) {
 
 static long map(const union argument *a) {
 	int protection = a[2].i, flags = (a[3].i & ~MAP_SHARED_VALIDATE) | MAP_PRIVATE;
+	if (flags & MAP_HUGETLB) // As on most machines, there are no huge pages. Programs try them first.
+		return -ENOMEM;
 	bool is_view = a[3].i & MAP_SHARED && !(flags & MAP_ANONYMOUS);
 	if (is_view && protection & PROT_WRITE)
 		unsupported("a shared, writable mapping of a file");

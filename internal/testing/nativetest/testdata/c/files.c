@@ -33,6 +33,7 @@ static void new_file_can_be_read_back(void) {
 	SHOW(stat("folder/../new.txt", &info) + info.st_size);
 	SHOW(info.st_mode);
 	print_file("new.txt");
+	MUST(mmap(NULL, 1UL << 42, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_HUGETLB, -1, 0) == MAP_FAILED);
 	printf("%.6s\n", (char *)mmap(NULL, 6, PROT_READ, MAP_SHARED, fd, 0));
 	SHOW(unlink("new.txt"));
 	SHOW(pread(fd, &info, 3, 0));
