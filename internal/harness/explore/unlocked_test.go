@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/base/resp"
 	"locksim/internal/experiment"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
@@ -24,6 +25,11 @@ func raiseTotal(p proc) bool {
 	return true
 }
 
+// poll tries the lock, and returns the type of the reply: + for a grant, $ for a refusal, - for an error.
+func poll(p proc) string {
+	return p.Exchange("r1:6379", resp.Strings("SET", recipe.Key, p.Name(), "NX", "PX", "10000"))[:1]
+}
+
 // Each of these bugs is on a path that only a waiter takes, and only behind a holder that is slow or dead.
 func TestWaiterThatGoesOnWithoutTheLock(t *testing.T) {
 	thorough.Only(t)
@@ -34,18 +40,18 @@ func TestWaiterThatGoesOnWithoutTheLock(t *testing.T) {
 		polls   int
 		ignored string
 	}{
-		"gives up within the TTL": {experiment.Pauses, 50, "nil"},
-		"gives up beyond the TTL": {experiment.Anything, 150, "nil"},
-		"gets an error in a poll": {experiment.Anything, 50, guesttest.Failed},
+		"gives up within the TTL": {experiment.Pauses, 50, "$"},
+		"gives up beyond the TTL": {experiment.Anything, 150, "$"},
+		"gets an error in a poll": {experiment.Everyday, 50, "-"},
 	} {
 		waiting := func(isBuggy bool) func(proc) {
 			return func(p proc) {
-				reply, polls := p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 10000), 0
-				for ; reply == "nil" && polls < c.polls; polls++ {
+				reply, polls := poll(p), 0
+				for ; reply == "$" && polls < c.polls; polls++ {
 					p.Sleep(100 * time.Millisecond)
-					reply = p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 10000)
+					reply = poll(p)
 				}
-				if (reply == "OK" || isBuggy && polls > 0 && reply == c.ignored) && raiseTotal(p) {
+				if (reply == "+" || isBuggy && polls > 0 && reply == c.ignored) && raiseTotal(p) {
 					recipe.Unlock(p)
 				}
 			}
