@@ -98,6 +98,7 @@ func (d *discovery) finishStudy(s study) (repeats bool) {
 		d.learnPeriods(s.first, varied)
 	}
 	if s.finite {
+		d.letEvictedKeysExpire(s.serial[0])
 		d.learnLaterWrites(s.serial[0])
 		d.InSeries = s.serial[0]
 		for _, r := range s.serial {
@@ -156,6 +157,20 @@ func (d *discovery) varySerial(serial *runner.Run) {
 				return
 			}
 		}
+	}
+}
+
+// letEvictedKeysExpire repeats the serial run of a service with so long a gap that the keys which it evicts are gone.
+func (d *discovery) letEvictedKeysExpire(serial *runner.Run) {
+	gap := d.Baseline.Spec.Trace(serial.Log).EvictedTTL()
+	if gap == 0 || gap > shiftFor(serial) || !d.Baseline.Spec.Serves {
+		return
+	}
+	c := serial.Case
+	c.Starts, c.Horizon = []time.Duration{c.Starts[0], c.Starts[1] + gap}, c.Horizon+gap
+	if again := d.Simulate(&d.Target, c, runner.MaxEvents/10); again.IsWhole() {
+		d.samples.Expired = &outcome.Pair{First: serial.Log, Again: again.Log}
+		d.learnReference(d.samples)
 	}
 }
 

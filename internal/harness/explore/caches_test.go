@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
@@ -100,4 +101,34 @@ func TestCacheIsNotBlamedForAResponseThatOtherDataExplains(t *testing.T) {
 		return map[bool]int{true: http.StatusCreated, false: http.StatusOK}[isFirst]
 	}))
 	o.requireWarning(t, "not-serializable", "counts early")
+}
+
+func TestEvictionIsHarmlessOnlyIfTheProgramRestoresTheKey(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	selling := func(restores bool) outcome {
+		return testWith(t, experiment.Everyday, func(p proc) {
+			p.Serve(":80", func(string) int {
+				if p.Redis("GET", "settings") == "nil" && restores && p.Redis("LLEN", "sales") == "1" {
+					p.Redis("SET", "settings", "fee", "NX", "EX", 300)
+				}
+				if p.Redis("GET", "configured") == "nil" { // A rival may get here too, and evict what the buyer has stored.
+					p.Redis("SET", "settings", "none", "NX", "EX", 300)
+					p.Redis("SET", "configured", 1)
+					p.Redis("DEL", "settings") // evicts
+				}
+				status := http.StatusGone
+				recipe.Job{Unmarked: true, Retries: 3, Work: func(p proc) {
+					if p.Redis("LLEN", "sales") == "0" && p.Redis("RPUSH", "sales", 1) == "1" {
+						p.Redis("SET", "settings", "fee", "EX", 300)
+						status = http.StatusOK
+					}
+				}}.Run(p)
+				return status
+			})
+		}, requesting("POST /buy"))
+	}
+	o := selling(true)
+	require.Equal(t, testreport.Pass, o.Status)
+	require.Equal(t, testreport.Fail, selling(false).Status)
 }

@@ -230,7 +230,8 @@ func (c *comparison) search(calm bool) (Result, Doubt) {
 				continue
 			}
 			// What is not protected may count attempts, or record that a fault has hit.
-			if !calm || len(order) < len(c.Operations) || slices.ContainsFunc(order, s.isRefused) || slices.Equal(r.state, c.state) {
+			if !calm || len(order) < len(c.Operations) || slices.ContainsFunc(order, s.isRefused) ||
+				!slices.ContainsFunc(differingPlaces(r.state, c.state), func(place string) bool { return !s.Protects(place) }) {
 				return Same, 0
 			}
 			unprotectedDiffers = true
@@ -289,8 +290,8 @@ func (c *comparison) staleResponse() *Conflict {
 
 // matchesBesideCaches is matches, if every operation that has an effect in the serial run has succeeded there.
 func (c *comparison) matchesBesideCaches(r reference, state []Line) bool {
-	counted := countedAlike(c.ownChanges(), r.changes)
-	mayDiffer := func(l Line) bool { return c.spec.Protects(l.Place) && !counted[l.Place] }
+	counted, empty := countedAlike(c.ownChanges(), r.changes), c.emptyCaches()
+	mayDiffer := func(l Line) bool { return c.spec.Protects(l.Place) && !counted[l.Place] && !empty[l.Place] }
 	return slices.Equal(keep(r.state, mayDiffer), keep(state, mayDiffer)) && !slices.ContainsFunc(r.order, func(o *Operation) bool {
 		serial := r.counterparts[o]
 		return c.spec.claimsSuccess(o) && !c.spec.hasEffect(serial) && c.spec.kindOf(serial) != c.spec.kindOf(o)

@@ -49,6 +49,8 @@ type Samples struct {
 	Solo, Serial []*evidence.Log
 	// Varied holds pairs of runs that differ only in their time, speed, random numbers or generated IDs.
 	Varied []Pair
+	// Expired is a serial run, and its repeat with [Trace.EvictedTTL] between the operations. It may be nil.
+	Expired *Pair
 	// Finite means that an operation comes to the end of its work.
 	Finite bool
 }
@@ -69,6 +71,8 @@ type Spec struct {
 	guarded, written map[string]bool
 	// caches is the set of the places that are left out of the outcome.
 	caches map[string]bool
+	// restored is the set of those that are compared unless they are empty.
+	restored map[string]bool
 	// maintained is the set of the cells that some operation changes while it holds a lock.
 	maintained map[cell]bool
 	// stays says of the family of each lock's key whether it is always left on the server.
@@ -114,6 +118,9 @@ func Learn(scope Scope, samples Samples) *Spec {
 		s.learnUncompared(t)
 	}
 	s.learnDependence(traces)
+	if samples.Expired != nil && !s.Declared {
+		s.learnRestored(*samples.Expired)
+	}
 	return s
 }
 
