@@ -65,7 +65,7 @@ func (w *worker) assess(r *runner.Run) {
 		}
 	}
 	r.Harms = judge.Judge(r.Run)
-	for _, v := range rules.Explain(r.Run, r.Harms) {
+	for _, v := range rules.Explain(r.Run, slices.DeleteFunc(slices.Clone(r.Harms), w.isPremature)) {
 		r.Buggy = r.Buggy || v.Level == rules.Error && !v.Limit || r.Control != nil && !v.Lint
 		w.noteFinding(r, v)
 	}

@@ -3,6 +3,7 @@ package explore
 import (
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/findings"
+	"locksim/internal/harness/judge"
 	"locksim/internal/harness/runner"
 )
 
@@ -33,7 +34,12 @@ func (t *testbed) runEarly(solo *runner.Run, report *findings.Report) (enough bo
 func (s *session) runLikeliest(found discover.Result, report *findings.Report) {
 	for _, profile := range found.Faulted() {
 		if len(profile.Solo.Holds) > 0 {
-			(&testbed{s, profile}).runEarly(profile.Solo, report)
+			(&testbed{session: s, Profile: profile}).runEarly(profile.Solo, report)
 		}
 	}
+}
+
+func (t *testbed) isPremature(h judge.Harm) bool {
+	_, isLostUpdate := h.Fact.(judge.LostUpdate)
+	return t.isDraft && isLostUpdate
 }

@@ -163,3 +163,29 @@ func TestTimerThatOnlyASecondCopyHasIsNoPartOfItsRequest(t *testing.T) {
 		require.Len(t, o.Requests, 3, "the acquire, the work and the release of %s", o.Client())
 	}
 }
+
+func TestEarlyRunsLeaveLostUpdatesToTheSerialRuns(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	service := &forking{forks: true, Program: func(p proc) {
+		p.Serve(":80", func(request string) int {
+			if request == "POST /pay" {
+				total := p.Redis("GET", "total") // reads early
+				recipe.Job{Unmarked: true, Retries: 3, Work: func(p proc) { p.Redis("SET", "total", total+"1") }}.Run(p)
+			}
+			return http.StatusOK
+		})
+	}}
+	budget, end := context.WithCancel(t.Context())
+	defer end()
+	o, _ := service.test(t, explore.Options{Time: budget, Phase: func(phase discover.Phase) {
+		if phase == explore.Interleaving {
+			end()
+		}
+	}}, "POST /pay")
+	require.NotContains(t, o.text, "not deterministic")
+
+	o, _ = service.test(t, explore.Options{FailFast: true}, "POST /pay")
+	o.requireBug(t, "lost-update", "reads early")
+	require.Contains(t, o.text, "In series")
+}

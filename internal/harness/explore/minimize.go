@@ -15,7 +15,7 @@ import (
 // describeFindings minimizes the example of each finding and writes its timeline. It reports false if an
 // interruption has left some as they were found.
 func (s *session) describeFindings(found discover.Result, report *findings.Report) (finished bool) {
-	w := (&testbed{s, found.Profile}).newWorker()
+	w := (&testbed{session: s, Profile: found.Profile}).newWorker()
 	defer w.runner.Close()
 	for _, f := range report.Findings {
 		s.announce(f)
