@@ -11,14 +11,20 @@ import (
 
 var (
 	// versioned matches Flyway's migrations and baselines, with the kind and the version.
-	versioned  = regexp.MustCompile(`(?:^|/)([VB])(\d+(?:[._]\d+)*)(?:__[^/]*)?\.sql$`)
+	versioned  = regexp.MustCompile(`(?:^|/)([VB])(\d+(?:[._]\d+)*)(?:__[^/]*)?\.(?i:sql)$`)
 	flywayUndo = regexp.MustCompile(`^U\d[\d._]*(__|\.sql$)`)
+	// callback matches the scripts that Flyway runs once or for each migration, with the event.
+	callback = regexp.MustCompile(`^((?:before|after)(?:Each)?Migrate|afterVersioned|beforeRepeatables|afterMigrateApplied)(__.*)?\.(?i:sql)$`)
+	// otherCallback matches the rest of those that a successful migration may run.
+	otherCallback = regexp.MustCompile(`^((before|after)(EachMigrateStatement|Validate)|afterConnect)(__|\.)`)
 )
 
 // asFlyway orders files by version, whatever their subfolder. The latest baseline stands for all versions up to its own.
 func (f folder) asFlyway() ([]string, error) {
-	var before, baselines, versions, repeatable, after []string
-	for _, path := range f.scripts {
+	var baselines, versions, repeatable []string
+	on := map[string][]string{}
+	byDescription := func(a, b string) int { return cmp.Compare(description(a), description(b)) }
+	for _, path := range slices.SortedStableFunc(slices.Values(f.scripts), byDescription) {
 		switch name := filepath.Base(path); {
 		case versioned.MatchString(name) && name[0] == 'B':
 			baselines = append(baselines, path)
@@ -26,32 +32,40 @@ func (f folder) asFlyway() ([]string, error) {
 			versions = append(versions, path)
 		case strings.HasPrefix(name, "R__"):
 			repeatable = append(repeatable, path)
-		case name == "beforeMigrate.sql" || strings.HasPrefix(name, "beforeMigrate__"):
-			before = append(before, path)
-		case name == "afterMigrate.sql" || strings.HasPrefix(name, "afterMigrate__"):
-			after = append(after, path)
+		case callback.MatchString(name):
+			event := callback.FindStringSubmatch(name)[1]
+			on[event] = append(on[event], path)
+		case otherCallback.MatchString(name):
+			return nil, fmt.Errorf("%s is a callback that only Flyway can run: %s", f.path(path), useSetup)
 		case !flywayUndo.MatchString(name):
 			f.skip(path, "Flyway", "V1__init.sql")
 		}
 	}
 	slices.SortStableFunc(versions, compareVersions)
-	for i := 1; i < len(versions); i++ {
-		if compareVersions(versions[i-1], versions[i]) == 0 {
-			return nil, fmt.Errorf("%s and %s have the same version: want the folder of one database", f.path(versions[i-1]), f.path(versions[i]))
-		}
+	if err := f.checkVersionsDiffer(versions, compareVersions); err != nil {
+		return nil, err
 	}
 	if len(baselines) > 0 {
 		latest := slices.MaxFunc(baselines, compareVersions)
 		versions = slices.DeleteFunc(versions, func(path string) bool { return compareVersions(path, latest) <= 0 })
-		before = append(before, latest)
+		versions = slices.Insert(versions, 0, latest)
 	}
-	slices.SortStableFunc(repeatable, func(a, b string) int { return cmp.Compare(description(a), description(b)) })
-	return slices.Concat(before, versions, repeatable, after), nil
+	each := func(migrations []string) (scripts []string) {
+		for _, path := range migrations {
+			scripts = append(scripts, slices.Concat(on["beforeEachMigrate"], []string{path}, on["afterEachMigrate"])...)
+		}
+		return scripts
+	}
+	scripts := slices.Concat(on["beforeMigrate"], each(versions), on["afterVersioned"])
+	if len(repeatable) > 0 {
+		scripts = slices.Concat(scripts, on["beforeRepeatables"], each(repeatable))
+	}
+	return slices.Concat(scripts, on["afterMigrateApplied"], on["afterMigrate"]), nil
 }
 
-// description is what Flyway sorts repeatable migrations by.
+// description is what Flyway sorts repeatable migrations and callbacks by.
 func description(path string) string {
-	return strings.ReplaceAll(strings.TrimSuffix(filepath.Base(path), ".sql"), "_", " ")
+	return strings.ReplaceAll(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)), "_", " ")
 }
 
 var trailingZeros = regexp.MustCompile(`(\.0+)+$`)

@@ -24,21 +24,32 @@ func inFolder(t *testing.T, content string, names ...string) {
 	}
 }
 
+// The orders are those of Flyway 9.22, Postgrator 7, yoyo and dbmate in real runs, and of the other tools' sources.
 func TestFoldersAreAppliedInTheOrderOfTheirTool(t *testing.T) {
 	for tool, c := range map[string]struct{ applied, leftOut, reported string }{
 		"Flyway": {
 			"beforeMigrate.sql V1__a.sql z/V1.1__b.sql V1_2__c.sql V1.10__d.sql V2__slim_down.sql a/V10__f.sql R__a_b.sql R__ab.sql afterMigrate.sql",
 			"U2__e.sql README.md .hidden/V3__g.sql", "V4_one_underscore.sql",
 		},
-		"Flyway's baseline": {"B2__all.sql V2.1__b.sql", "B1__all.sql V1__a.sql V2.0__a.sql", ""},
-		"Prisma":            {"0_init/migration.sql 20260102_b/migration.sql", "migration_lock.toml 20260102_b/down.sql", ""},
-		"golang-migrate":    {"1_a.up.sql 000002_b.up.sql 10_c.up.sql", "1_a.down.sql embed.go migration.go", "old/3_d.up.sql seed.sql"},
-		"Postgrator":        {"001.do.init.sql 002.do.sql 003.do.slim-down.sql", "001.undo.init.sql 002.undo.sql", ""},
-		"yoyo":              {"0001.a.sql 0002.slim-down.sql", "0001.a.rollback.sql", ""},
-		"db-migrate":        {"sqls/1-a-up.sql sqls/2-b-up.sql", "sqls/1-a-down.sql", ""},
-		"Prisma's parent":   {"migrations/0_slim_down/migration.sql", "schema.prisma migrations/0_slim_down/down.sql", ""},
-		"goose":             {"00009_lockdown.sql 00010_b.sql 20260101120000_c.sql", "", ""},
-		"Diesel":            {"2026-01-01-090000_a/up.sql 2026-01-01-100000_b/up.sql", "2026-01-01-090000_a/down.sql", ""},
+		"Flyway's callbacks": {
+			"beforeMigrate__10.sql beforeMigrate__9.sql V3.sql V5__a.SQL afterVersioned.sql beforeRepeatables.sql R__10.sql R__9.sql " +
+				"afterMigrateApplied.sql afterMigrate.sql afterMigrate__a.sql", "", "v6__a.sql",
+		},
+		"Flyway's callback for each": {"B2__a.sql afterEachMigrate.sql V3__b.sql afterEachMigrate.sql afterVersioned.sql", "beforeRepeatables.sql", ""},
+		"Prisma's order":             {"10_a/migration.sql 9_b/migration.sql 9_b-c/migration.sql", "", ""},
+		"Diesel's order":             {"20250101000000_a/up.sql 2025-02-01-000000_b/up.sql 3_c/up.sql", "", ""},
+		"yoyo's order":               {"10.b.sql 9.a.sql z.sql post-apply.sql", "9.a.rollback.sql", ""},
+		"Postgrator's order":         {"9.do.sql 10.do.a.b.sql", "", ""},
+		"pairs of no tool":           {"1-a.up.sql 2-b.up.sql", "1-a.down.sql", ""},
+		"Flyway's baseline":          {"B2__all.sql V2.1__b.sql", "B1__all.sql V1__a.sql V2.0__a.sql", ""},
+		"Prisma":                     {"0_init/migration.sql 20260102_b/migration.sql", "migration_lock.toml 20260102_b/down.sql", ""},
+		"golang-migrate":             {"1_a.up.sql 000002_b.up.sql 10_c.up.sql", "1_a.down.sql embed.go migration.go", "old/3_d.up.sql seed.sql"},
+		"Postgrator":                 {"001.do.init.sql 002.do.sql 003.do.slim-down.sql", "001.undo.init.sql 002.undo.sql", ""},
+		"yoyo":                       {"0001.a.sql 0002.slim-down.sql", "0001.a.rollback.sql", ""},
+		"db-migrate":                 {"sqls/1-a-up.sql sqls/2-b-up.sql", "sqls/1-a-down.sql", ""},
+		"Prisma's parent":            {"migrations/0_slim_down/migration.sql", "schema.prisma migrations/0_slim_down/down.sql", ""},
+		"goose":                      {"00009_lockdown.sql 00010_b.sql 20260101120000_c.sql", "", ""},
+		"Diesel":                     {"2026-01-01-090000_a/up.sql 2026-01-01-100000_b/up.sql", "2026-01-01-090000_a/down.sql", ""},
 	} {
 		t.Run(tool, func(t *testing.T) {
 			inFolder(t, "SELECT 1", strings.Fields(c.applied+" "+c.leftOut+" "+c.reported)...)
@@ -73,6 +84,25 @@ func TestToolsThatOnlyContentShows(t *testing.T) {
 	}
 }
 
+func TestContentDecidesTheOrder(t *testing.T) {
+	for first, want := range map[string]string{
+		"-- +goose Up":                "1_a.sql 9_b.sql 10_c.sql",
+		"-- migrate:up":               "10_c.sql 1_a.sql 9_b.sql",
+		"-- Adds a.\n-- depends: 9_b": "10_c.sql 9_b.sql 1_a.sql",
+		"A;\n-- depends: 9_b":         "1_a.sql 9_b.sql 10_c.sql",
+		"-- depends: 1_a":             "depends on a migration that is missing, or on itself",
+	} {
+		inFolder(t, "", "9_b.sql", "10_c.sql")
+		require.NoError(t, os.WriteFile("m/1_a.sql", []byte(first), 0o600))
+		var got string
+		reader := schemafile.Reader{Decode: asIs, Recognized: func(_, _ string, files []string) { got = strings.Join(files, " ") }}
+		if _, err := reader.Read([]string{"m"}); err != nil {
+			got = err.Error()
+		}
+		require.Contains(t, got, want, first)
+	}
+}
+
 func TestFoldersThatCannotBeApplied(t *testing.T) {
 	for names, want := range map[string]string{
 		"1_a.sql 2_b.go":                   "2_b.go is a migration that is not SQL: want empty in place of the folder, and --setup",
@@ -80,6 +110,11 @@ func TestFoldersThatCannotBeApplied(t *testing.T) {
 		"deploy/a.sql revert/a.sql":        "a.sql may take a migration back",
 		"deploy/a.sql sqitch.plan":         "sqitch.plan decides which files run",
 		"1_a.up.sql 2_b.sql":               "golang-migrate would leave out",
+		"1_a.up.sql 2-b.up.sql":            "golang-migrate would leave out",
+		"1_a.up.sql 01_b.up.sql":           "have the same version",
+		"0.do.sql 1.do.sql":                "Postgrator would leave out",
+		"1.do.a.sql 1.do.b.sql":            "have the same version",
+		"V1__a.sql afterConnect.sql":       "is a callback",
 		"001.do.sql 002.do.js":             "is a migration that is not SQL",
 		"20260101-create-user.js":          "is a migration that is not SQL",
 		"mysql/V1__a.sql pg/V1.0__a.sql":   "have the same version: want the folder of one database",

@@ -13,16 +13,16 @@ var (
 )
 
 // dividedFor returns the tool whose comments divide a script, if that tool applies only the numbered files at the top of a folder.
-func dividedFor(script string) (tool string) {
+func dividedFor(script string) *naming {
 	for line := range strings.Lines(script) {
 		switch marker := strings.ToLower(beginsUp.FindString(strings.TrimSpace(line))); {
 		case strings.Contains(marker, "goose"):
-			return "goose"
+			return &goose
 		case strings.Contains(marker, "migrate:"):
-			return "dbmate"
+			return &dbmate
 		}
 	}
-	return ""
+	return nil
 }
 
 // breakpoint is what Drizzle writes between statements. For MySQL it is not a comment.

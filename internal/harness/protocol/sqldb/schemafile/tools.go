@@ -16,25 +16,33 @@ import (
 // A name means different things to different tools: V2__slim_down.sql is a migration, and 2_slim.down.sql takes one back.
 // So a folder is read by the rules of one tool.
 
-// naming is the rule of a tool that applies files in the order of their names.
+// naming is the rule of a tool that knows its migrations by their names.
 type naming struct {
 	tool, example string
 	// Any file that sign matches shows that the folder is the tool's. Undo goes before migration.
 	sign, migration, undo *regexp.Regexp
+	order                 order
 }
 
-func newNaming(tool, example, sign, migration, undo string) naming {
-	return naming{tool, example, regexp.MustCompile(sign), regexp.MustCompile(migration), regexp.MustCompile(undo)}
+func newNaming(tool, example, sign, migration, undo string, o order) naming {
+	return naming{tool, example, regexp.MustCompile(sign), regexp.MustCompile(migration), regexp.MustCompile(undo), o}
 }
+
+const noFile = `^$`
 
 var (
 	namings = []naming{
-		newNaming("Postgrator", "001.do.init.sql", `^\d+\.do\.`, `^\d+\.do\.[^/]*$`, `^\d+\.undo\.`),
-		newNaming("golang-migrate", "1_init.up.sql", `^\d[^/]*\.up\.sql$`, `^\d[^/]*\.up\.sql$`, `\.down\.sql$`),
-		newNaming("Prisma", "0_init/migration.sql", `^[^/]+/migration\.sql$`, `^[^/]+/migration\.sql$`, `/down\.sql$`),
-		newNaming("Diesel", "1_init/up.sql", `^[^/]+/up\.sql$`, `^[^/]+/up\.sql$`, `/down\.sql$`),
-		newNaming("yoyo", "0001.init.sql", `^[^/]+\.rollback\.sql$`, `^[^/]+$`, `\.rollback\.sql$`),
+		// Postgrator starts at version 0, and so never applies that.
+		newNaming("Postgrator", "001.do.init.sql", `^\d+\.do\.`, `^0*[1-9]\d*\.do(\.[^/]*)?\.sql$`, `^\d+\.undo\.`, byNumber),
+		newNaming("golang-migrate", "1_init.up.sql", `^\d+_[^/]*\.up\.sql$`, `^\d+_[^/]*\.up\.sql$`, `\.down\.sql$`, byNumber),
+		newNaming("Prisma", "0_init/migration.sql", `^[^/]+/migration\.sql$`, `^[^/]+/migration\.sql$`, `/down\.sql$`, byText(topName)),
+		newNaming("Diesel", "1_init/up.sql", `^[^/]+/up\.sql$`, `^[^/]+/up\.sql$`, `/down\.sql$`, byText(dieselVersion)),
+		yoyo,
 	}
+	yoyo   = newNaming("yoyo", "0001.init.sql", `^[^/]+\.rollback\.sql$`, `^[^/]+\.sql$`, `\.rollback\.sql$`, byDependencies)
+	goose  = newNaming("goose", "001_init.sql", noFile, `^0*[1-9]\d*_[^/]*\.sql$`, noFile, byNumber)
+	dbmate = newNaming("dbmate", "001_init.sql", noFile, `^\d[^/]*\.sql$`, noFile, byText(topName))
+
 	// inPairs matches the twins of db-migrate and others, such as 1-init-up.sql and 1-init-down.sql.
 	inPairs = regexp.MustCompile(`([._-])(up|down)\.sql$`)
 	// numbered matches a file that most tools would apply.
@@ -94,7 +102,7 @@ func (f folder) as(n naming) (scripts []string, err error) {
 			f.skip(script, n.tool, n.example)
 		}
 	}
-	return scripts, nil
+	return n.order(f, scripts)
 }
 
 // asDrizzle follows the folder's journal, or fails with fs.ErrNotExist.
@@ -119,16 +127,25 @@ func (f folder) asDrizzle() (scripts []string, err error) {
 	return scripts, nil
 }
 
+func (f folder) content(script string) (string, error) {
+	return textfile.ReadFileWith(f.path(script), f.Decode)
+}
+
 // byContent reads a folder whose names fit no tool in particular.
 func (f folder) byContent() (tool string, scripts []string, err error) {
 	for _, script := range f.scripts {
-		text, err := textfile.ReadFileWith(f.path(script), f.Decode)
+		text, err := f.content(script)
 		if err != nil {
 			return "", nil, err
 		}
-		if tool := dividedFor(text); tool != "" && numbered.MatchString(script) {
-			scripts, err = f.as(naming{tool: tool, example: "001_init.sql", migration: numbered, undo: regexp.MustCompile(`^$`)})
-			return tool, scripts, err
+		if n := dividedFor(text); n != nil && numbered.MatchString(script) {
+			scripts, err = f.as(*n)
+			return n.tool, scripts, err
+		}
+		// Anyone may write such a comment, but only yoyo's names a migration without its extension.
+		if slices.ContainsFunc(dependencies(text), func(file string) bool { return slices.Contains(f.scripts, file) }) {
+			scripts, err = f.as(yoyo)
+			return yoyo.tool, scripts, err
 		}
 	}
 	for _, script := range f.scripts {
