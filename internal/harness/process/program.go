@@ -115,14 +115,16 @@ func (x Program) Run(p *sim.Process, witness *trial.Witness) {
 		restarts.awaitEnd(p, x.Replaces)
 	}
 	h := newHost(&x, p, witness)
+	status := killedStatus // A process that is killed never returns from its runtime.
 	if x.wrapped != nil {
-		command, err := x.wrapped.commandFor(x.Args, h.env)
+		launched, err := x.wrapped.launch(h)
 		if err != nil {
 			h.record.Exit.Err = fmt.Errorf("its wrapper cannot be followed: %w", err)
 			p.Abort(fmt.Sprintf("was stopped: %s", escape.Text(h.record.Exit.Err.Error())))
 			return
 		}
-		x.Args, h.env = command.Args, command.Env
+		x.Args, h.env = launched.command.Args, launched.command.Env
+		defer func() { launched.end(status) }()
 	}
 	x.Args = x.Args[min(x.skip, len(x.Args)):]
 	inject.Register(p.World(), p.Name(), h)
@@ -134,6 +136,7 @@ func (x Program) Run(p *sim.Process, witness *trial.Witness) {
 		}
 	}()
 	exit := x.Runtime.Run(asGuestSeesIt{h})
+	status = exit.Code
 	h.flushOutput()
 	if x.Check && exit.Err == nil && exit.Code != 0 {
 		p.Record(history.Event{Kind: history.Violated, Value: "of " + filepath.Base(x.Path)})

@@ -20,13 +20,15 @@ const (
 	shell
 	// launcher starts the user's command.
 	launcher
+	// timer is a launcher that limits its time.
+	timer
 	// prober is a launcher that first runs other programs, such as Python, to learn about them.
 	prober
 	// probe is such a program, or one that it starts.
 	probe
 )
 
-func (r role) wraps() bool { return r == shell || r == launcher || r == prober }
+func (r role) wraps() bool { return r == shell || r == launcher || r == timer || r == prober }
 
 var names = map[role][]string{
 	utility: {
@@ -38,6 +40,7 @@ var names = map[role][]string{
 		"asdf", "corepack", "cross-env", "cross-env-shell", "dotenv", "dumb-init", "env", "env-cmd", "just", "make", "nice", "nohup",
 		"npm", "npx", "pnpm", "tini", "yarn", "yarnpkg",
 	},
+	timer:  {"timeout"},
 	prober: {"bundle", "bundler", "mise", "pdm", "pipenv", "poetry", "uv"},
 }
 
@@ -57,6 +60,10 @@ func isInterpreter(executable string) bool {
 }
 
 func roleOf(executable string, args []string, folder string) role {
+	// With other arguments, hostname would set the name or ask a resolver.
+	if filepath.Base(executable) == "hostname" && slices.Contains([]string{"", "-s", "--short"}, strings.Join(args, " ")) {
+		return utility
+	}
 	if !isInterpreter(executable) {
 		return roleByName(executable)
 	}

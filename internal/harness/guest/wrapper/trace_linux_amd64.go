@@ -40,7 +40,11 @@ type tracer struct {
 	// roles holds that of each process which has called exec.
 	roles map[tracee]role
 	// watched holds the executables of the shells and utilities.
-	watched  map[string]bool
+	watched map[string]bool
+	// timers holds the processes of timeout(1).
+	timers   map[tracee]*limit
+	hostname hostname
+	statuses map[int]int
 	commands []Command
 
 	// mu guards the remaining fields, with which another goroutine ends the trace.
@@ -49,8 +53,14 @@ type tracer struct {
 	failure error
 }
 
-// trace runs a wrapper to its end. It may write to the folder scratch.
-func trace(ctx context.Context, wrapper *exec.Cmd, scratch string) ([]Command, error) {
+// limit is a timeout, and whether a command has run under it.
+type limit struct {
+	Timeout
+	used bool
+}
+
+// trace runs a wrapper to its end. It may write to the folder scratch. An error comes with the commands up to then.
+func trace(ctx context.Context, wrapper *exec.Cmd, scratch string, given Conditions) ([]Command, error) {
 	input, err := os.Create(filepath.Join(scratch, "input"))
 	if err != nil {
 		return nil, err
@@ -64,14 +74,22 @@ func trace(ctx context.Context, wrapper *exec.Cmd, scratch string) ([]Command, e
 	wrapper.Stdin, wrapper.Stdout, wrapper.Stderr = input, output, output
 	wrapper.SysProcAttr = &syscall.SysProcAttr{Ptrace: true, Setsid: true}
 
-	t := &tracer{input: input.Name(), roles: map[tracee]role{}, watched: map[string]bool{}, alive: map[tracee]bool{}}
+	host, err := newHostname(given.Hostname, scratch)
+	if err != nil {
+		return nil, err
+	}
+	t := &tracer{
+		input: input.Name(), hostname: host, statuses: given.Statuses,
+		roles: map[tracee]role{}, watched: map[string]bool{}, timers: map[tracee]*limit{}, alive: map[tracee]bool{},
+	}
 	ctx, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf("it has not ended after %v", patience))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { t.fail(context.Cause(ctx)) })()
-	if err := onChildlessThread(func() error { return t.run(wrapper, scratch) }); err != nil {
-		return nil, withOutput(err, output.Name())
+	err = onChildlessThread(func() error { return t.run(wrapper, scratch) })
+	if err != nil && len(given.Statuses) == 0 { // Otherwise the output is about a failure that we have made up.
+		err = withOutput(err, output.Name())
 	}
-	return t.commands, nil
+	return t.commands, err
 }
 
 // onChildlessThread runs a job on a thread that has started no process, and that ends with the job. A tracer waits for all
@@ -116,6 +134,8 @@ func (t *tracer) run(wrapper *exec.Cmd, scratch string) error {
 	switch {
 	case t.failure != nil:
 		return t.failure
+	case len(t.statuses) > 0: // It may well fail if its command does.
+		return nil
 	case status.Signaled():
 		return fmt.Errorf("it was killed by %s", unix.SignalName(status.Signal()))
 	case status.ExitStatus() != 0:
@@ -142,6 +162,7 @@ func (t *tracer) follow(root tracee) (result unix.WaitStatus) {
 		isNew, failed := t.track(p, status.Stopped())
 		if !status.Stopped() {
 			delete(t.roles, p)
+			delete(t.timers, p)
 			if p == root {
 				result = status
 			}
@@ -176,12 +197,17 @@ func (t *tracer) handleStop(p tracee, status unix.WaitStatus, isNew, isRoot bool
 		return 0, t.handleExec(p)
 	case isNew, status.TrapCause() > 0:
 		return 0, nil
+	case status.StopSignal() == unix.SIGALRM && t.roles[p] == timer: // Its limit is in simulated time.
+		return 0, nil
 	case status.StopSignal() != syscallStop:
 		return status.StopSignal(), nil
 	}
 	// A script would go on after the error, and the command would be tested without what it should have found in the file.
 	if file := p.refusedWrite(); file != "" && t.inheritedRole(p) != probe {
 		return 0, fmt.Errorf("it writes to %s", file)
+	}
+	if err := t.hostname.substitute(p); !errors.Is(err, unix.ESRCH) { // The next wait reports a thread that has been killed.
+		return 0, err
 	}
 	return 0, nil
 }
@@ -204,6 +230,10 @@ func (t *tracer) handleExec(p tracee) error {
 		return t.record(p, c)
 	case shell, utility:
 		t.watched[p.link("exe")] = true
+	case timer:
+		timeout, err := parseTimeout(c.Args)
+		t.timers[p] = &limit{Timeout: timeout}
+		return err
 	case launcher:
 		for _, match := range preload.FindAllStringSubmatch(toMap(c.Env)["NODE_OPTIONS"], -1) {
 			if isInterpreter(c.Executable) && !strings.Contains(match[0], ".pnp.") {
@@ -237,8 +267,26 @@ func (t *tracer) record(p tracee, c Command) error {
 	if usual, err := exec.LookPath(filepath.Base(c.Executable)); err == nil && usual == c.Executable {
 		c.Executable = filepath.Base(usual)
 	}
+	var err error
+	if c.Timeout, err = t.timeoutOf(p); err != nil {
+		return err
+	}
 	t.commands = append(t.commands, c)
-	return p.skip()
+	return p.skip(t.statuses[len(t.commands)-1])
+}
+
+// timeoutOf returns the limit that an ancestor sets for a command. It counts from the command's start, so it cannot be shared.
+func (t *tracer) timeoutOf(p tracee) (found Timeout, err error) {
+	for ; p != 0 && int(p) != os.Getpid(); p = p.parent() {
+		switch l := t.timers[p]; {
+		case l == nil:
+		case l.used || found.After > 0:
+			return found, errors.New("it has several commands under one timeout, or several timeouts for one command")
+		default:
+			found, l.used = l.Timeout, true
+		}
+	}
+	return found, nil
 }
 
 // track notes that a thread has stopped or ended. After a failure it kills it.

@@ -8,6 +8,6 @@ import (
 	"os/exec"
 )
 
-func trace(context.Context, *exec.Cmd, string) ([]Command, error) {
+func trace(context.Context, *exec.Cmd, string, Conditions) ([]Command, error) {
 	return nil, errors.New("wrappers can be followed only on Linux on amd64")
 }

@@ -99,16 +99,18 @@ func isSameFile(a, b string) bool {
 	return errA == nil && errB == nil && os.SameFile(first, second)
 }
 
-// exitAtOnce is "mov $SYS_exit_group, %eax; xor %edi, %edi; syscall".
-var exitAtOnce = []byte{0xb8, unix.SYS_EXIT_GROUP, 0, 0, 0, 0x31, 0xff, 0x0f, 0x05}
+// exitAtOnce is "mov $SYS_exit_group, %eax; mov $status, %edi; syscall".
+func exitAtOnce(status int) []byte {
+	return []byte{0xb8, unix.SYS_EXIT_GROUP, 0, 0, 0, 0xbf, byte(status), 0, 0, 0, 0x0f, 0x05}
+}
 
 // skip replaces the first instructions of a process that has just called exec. Those are the loader's, if it has one.
-func (t tracee) skip() error {
+func (t tracee) skip(status int) error {
 	var r unix.PtraceRegs
 	if err := unix.PtraceGetRegs(int(t), &r); err != nil {
 		return err
 	}
-	_, err := unix.PtracePokeText(int(t), uintptr(r.Rip), exitAtOnce)
+	_, err := unix.PtracePokeText(int(t), uintptr(r.Rip), exitAtOnce(status))
 	return err
 }
 
@@ -118,17 +120,26 @@ func (t tracee) refusedWrite() string {
 	if unix.PtraceGetRegs(int(t), &r) != nil || int64(r.Rax) != -int64(unix.EACCES) {
 		return ""
 	}
-	path, flags := r.Rdi, r.Rsi
-	if r.Orig_rax == unix.SYS_OPENAT {
-		path, flags = r.Rsi, r.Rdx
-	} else if r.Orig_rax != unix.SYS_OPEN {
+	path, writes := openedPath(&r)
+	if !writes {
 		return ""
 	}
 	// Bash opens the terminal only to see whether there is one.
-	if name := t.stringAt(path); flags&unix.O_ACCMODE != unix.O_RDONLY && name != "/dev/tty" {
+	if name := t.stringAt(*path); name != "/dev/tty" {
 		return name
 	}
 	return ""
+}
+
+// openedPath returns the register with the path that a system call opens, or nil.
+func openedPath(r *unix.PtraceRegs) (path *uint64, writes bool) {
+	switch r.Orig_rax {
+	case unix.SYS_OPEN:
+		return &r.Rdi, r.Rsi&unix.O_ACCMODE != unix.O_RDONLY
+	case unix.SYS_OPENAT:
+		return &r.Rsi, r.Rdx&unix.O_ACCMODE != unix.O_RDONLY
+	}
+	return nil, false
 }
 
 // kill ends the process of a thread. The tracer's own filter refuses kill(2). It fails only for one that has ended.

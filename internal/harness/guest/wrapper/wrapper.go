@@ -2,7 +2,7 @@
 //
 // It parses none of them. The wrapper runs under ptrace, without a network and unable to change files, and each program that it
 // starts is stopped before its first instruction. Shells, other wrappers and a few text utilities go on (roles.go). Anything
-// else is the user's command: it is recorded, and made to exit with status 0 so that the wrapper shows what would follow.
+// else is the user's command: it is recorded, and made to exit with a given status so that the wrapper shows what would follow.
 package wrapper
 
 import (
@@ -24,7 +24,19 @@ import (
 type Command struct {
 	lockstep.Invocation
 	// Env is its whole environment, sorted.
-	Env []string
+	Env     []string
+	Timeout Timeout
+}
+
+// OnlyWaits reports whether the command is sleep(1).
+func (c Command) OnlyWaits() bool { return filepath.Base(c.Executable) == "sleep" }
+
+// Conditions is what a wrapper can learn of a simulated process.
+type Conditions struct {
+	Hostname string
+	Env      []string
+	// Statuses holds the exit status of each command that fails, by its position.
+	Statuses map[int]int
 }
 
 func (c Command) String() string { return describe(c.Executable, c.Args) }
@@ -36,8 +48,8 @@ func describe(executable string, args []string) string {
 // Is reports whether a command line runs a wrapper.
 func Is(in lockstep.Invocation) bool { return roleOf(in.Executable, in.Line(), in.Folder).wraps() }
 
-// Observe returns the commands that a wrapper starts one after another, given the environment of a simulated process.
-func Observe(ctx context.Context, in lockstep.Invocation, env []string) (_ []Command, err error) {
+// Observe returns the commands that a wrapper starts one after another. An error comes with those up to then.
+func Observe(ctx context.Context, in lockstep.Invocation, given Conditions) (_ []Command, err error) {
 	executable, err := lockstep.LookPath(in.Executable)
 	if err != nil {
 		return nil, err
@@ -50,10 +62,10 @@ func Observe(ctx context.Context, in lockstep.Invocation, env []string) (_ []Com
 	if scratch, err = filepath.EvalSymlinks(scratch); err != nil {
 		return nil, err
 	}
-	e := newEnvironment(env, scratch)
+	e := newEnvironment(given.Env, scratch)
 	wrapper := exec.Command(executable, in.Line()...)
 	wrapper.Dir, wrapper.Env = in.Folder, e.forWrapper()
-	commands, err := trace(ctx, wrapper, scratch)
+	commands, err := trace(ctx, wrapper, scratch, given)
 	for i := range commands {
 		commands[i].Env = e.forCommand(commands[i].Env)
 	}
@@ -61,12 +73,12 @@ func Observe(ctx context.Context, in lockstep.Invocation, env []string) (_ []Com
 }
 
 // ObserveTwice is [Observe], and refuses a wrapper whose result varies, as it does with $$ or $RANDOM.
-func ObserveTwice(ctx context.Context, in lockstep.Invocation, env []string) ([]Command, error) {
-	first, err := Observe(ctx, in, env)
+func ObserveTwice(ctx context.Context, in lockstep.Invocation, given Conditions) ([]Command, error) {
+	first, err := Observe(ctx, in, given)
 	if err != nil {
 		return nil, err
 	}
-	second, err := Observe(ctx, in, env)
+	second, err := Observe(ctx, in, given)
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +94,7 @@ func ObserveTwice(ctx context.Context, in lockstep.Invocation, env []string) ([]
 func flatten(commands []Command) (words []string) {
 	words = []string{fmt.Sprint(len(commands), " commands")}
 	for _, c := range commands {
-		words = slices.Concat(words, []string{c.Executable, c.Folder}, c.Args, c.Env, []string{"its environment"})
+		words = slices.Concat(words, []string{c.Executable, c.Folder, c.Timeout.After.String()}, c.Args, c.Env, []string{"its environment"})
 	}
 	return words
 }
