@@ -17,8 +17,8 @@ const directoryOption = "zookeeper-directory="
 
 // ledger turns committed changes into claims.
 //
-// A sequential node is a ticket in a queue, and the lock is named after its parent. The owner is granted it
-// when it can first know that it is its turn. Any other node is a claim from its creation.
+// A sequential node is a ticket in a queue, and the lock is named after its parent or its prefix. The owner is
+// granted it when it can first know that it is its turn. Any other node is a claim from its creation.
 type ledger struct {
 	sessions map[int64]*session.Session
 	// entries holds all nodes that could become claims, the oldest first.
@@ -48,9 +48,9 @@ func (l *ledger) find(name string) *entry {
 }
 
 // keyOf returns the lock of a ticket, and the path of any other node.
-func (l *ledger) keyOf(op operation) string {
+func (l *ledger) keyOf(c *conn, op operation) string {
 	if op.isSequential() {
-		return op.parent()
+		return c.lockOfTicket(op)
 	}
 	if e := l.find(op.path); e != nil {
 		return e.key
@@ -63,10 +63,11 @@ func (l *ledger) describe(c *conn, op operation) *evidence.Request {
 	r, id := &evidence.Request{Text: op.String(), Caller: c.caller, Farewell: op.code == opClose}, c.session
 	r.Shape = evidence.Family(r.Text)
 	for _, step := range c.stepsOf(op) {
-		if key := l.keyOf(step); !slices.Contains(r.Keys, key) {
+		if key := l.keyOf(c, step); !slices.Contains(r.Keys, key) {
 			r.Keys = append(r.Keys, key)
 		}
 	}
+	r.Keys = append(r.Keys, l.awaitedUnder(op.path, id)...)
 	switch op.code {
 	case opClose:
 		r.Keys = l.sessions[id].Locks()
@@ -134,7 +135,7 @@ func (l *ledger) record(c *conn, m *member, r *evidence.Request, op operation, o
 	}
 	for _, step := range c.stepsOf(op) {
 		if writes := step.code.writesNode(); !writes || step.code == opCheck || outcome.failure() != ok {
-			session.Read(r, l.keyOf(step), writes)
+			session.Read(r, l.keyOf(c, step), writes)
 		}
 	}
 	for _, change := range changes {
@@ -160,7 +161,7 @@ func (l *ledger) recordChange(c *conn, m *member, r *evidence.Request, change ch
 	if op.path == "" { // The session is closed.
 		op.path = change.path
 	}
-	key := l.keyOf(op)
+	key := l.keyOf(c, op)
 	write := evidence.Effect{
 		Kind: evidence.Write, Key: key, Value: string(op.data), Deletes: change.kind == deleted,
 		Conditional: op.hasVersion() || op.code.creates() && !op.isSequential(), Appends: op.isSequential(), Relative: op.isSequential(),

@@ -14,7 +14,7 @@ import (
 // queue beside it, and whose turn has not come. That is how a semaphore is entered, and its limit is known only to the clients.
 func (l *ledger) guardsSemaphore(mutex *entry, release *evidence.Request) bool {
 	return mutex.claim != nil && mutex.op.isSequential() && !release.Farewell && slices.ContainsFunc(l.entries, func(e *entry) bool {
-		isBeside := e.key != mutex.key && path.Dir(e.key) == path.Dir(mutex.key)
+		isBeside := e.op.parent() != mutex.op.parent() && path.Dir(e.key) == path.Dir(mutex.key)
 		waits := e.op.isEphemeral() && e.claim == nil && !e.ended.Happened() && e.create.Received.Happened()
 		sameJob := e.session == mutex.session && release.Caller.Continues(e.create.Caller)
 		return isBeside && waits && sameJob && mutex.claim.Request.Sent.Before(e.create.Sent)
@@ -30,6 +30,7 @@ func (l *ledger) recordLook(c *conn, m *member, r *evidence.Request, lock string
 		isOwn := slices.Contains(mine, e) && (len(mine) == 1 || c.Client.Log().Continues(r, e.create))
 		switch {
 		case i > 0 && (!e.isReader() || !tickets[i-1].isReader()):
+			notePrefixes(c.Client.Log(), tickets[i-1], e)
 			return
 		case isOwn && e.awaitsGrant():
 			l.grant(r, e)
@@ -41,19 +42,25 @@ func (l *ledger) recordLook(c *conn, m *member, r *evidence.Request, lock string
 	}
 }
 
-// queue returns the tickets under a parent, in the order of their numbers.
-func (l *ledger) queue(t tree, parent string) (tickets []*entry) {
-	for _, child := range t[parent].children {
-		if e := l.find(path.Join(parent, child)); e != nil && e.op.isSequential() {
-			tickets = append(tickets, e)
+// queue returns the tickets for a lock, in the order of their numbers.
+func (l *ledger) queue(t tree, lock string) (tickets []*entry) {
+	for _, parent := range slices.Compact([]string{lock, path.Dir(lock)}) {
+		for _, child := range t[parent].children {
+			if e := l.find(path.Join(parent, child)); e != nil && e.op.isSequential() && e.key == lock {
+				tickets = append(tickets, e)
+			}
 		}
 	}
 	return tickets
 }
 
-// head returns the first ticket under a parent, or nil.
-func (l *ledger) head(t tree, parent string) *entry {
-	if tickets := l.queue(t, parent); len(tickets) > 0 {
+// head returns the first ticket of the queue that a node was in, or else of the one beside it. It may be nil.
+func (l *ledger) head(t tree, name string) *entry {
+	lock := path.Dir(name)
+	if e := l.find(name); e != nil && e.op.isSequential() {
+		lock = e.key
+	}
+	if tickets := l.queue(t, lock); len(tickets) > 0 {
 		return tickets[0]
 	}
 	return nil
@@ -63,7 +70,7 @@ func (l *ledger) head(t tree, parent string) *entry {
 var readerMarks = []string{"__READ__", "__rlock__", "/read-"}
 
 func (e *entry) isReader() bool {
-	return slices.ContainsFunc(readerMarks, func(mark string) bool { return strings.Contains(e.path[len(e.key):], mark) })
+	return slices.ContainsFunc(readerMarks, func(mark string) bool { return strings.Contains(e.path[len(e.op.parent()):], mark) })
 }
 
 // awaitsGrant reports whether the owner of a ticket has yet to be told of its turn.

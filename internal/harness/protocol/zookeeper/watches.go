@@ -146,7 +146,7 @@ func (c *conn) fire(kind eventKind, name string) {
 func (c *conn) sendEvent(kind eventKind, name string, from guest.Caller) {
 	event := record(nil).int32(eventXID).int64(null).int32(int32(ok)).int32(int32(kind)).int32(connected).text(name)
 	ledger := &c.ensemble.ledger
-	next := ledger.head(c.member().tree, path.Dir(name))
+	next := ledger.head(c.member().tree, name)
 	if kind != deleted || next == nil || next.session != c.session || !next.awaitsGrant() || next.isOrphan(ledger) {
 		c.send(nil, event)
 		return
