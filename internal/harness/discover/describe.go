@@ -174,10 +174,11 @@ func opaqueGap(call evidence.Effect, consequence string) runner.Gap {
 func (d *discovery) describeCompounds(solo *runner.Run) {
 	matters := func(q *evidence.Request) bool {
 		return len(solo.Holds) == 0 || slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool {
-			return e.Kind == evidence.Grant && solo.LockKeys.Match(e.Key) || e.Kind == evidence.Write && (solo.Protects(q) || d.isDeclaredOnce(e))
+			protected := solo.Protects(q) || d.isDeclaredOnce(e) || d.Baseline.Spec.Protects(d.Baseline.Spec.PlaceOf(q, e.Key))
+			return e.Kind == evidence.Grant && solo.LockKeys.Match(e.Key) || e.Kind == evidence.Write && protected
 		})
 	}
-	unlocked := slices.DeleteFunc(slices.Clone(solo.Requests), func(q *evidence.Request) bool { return !q.Compound || q.Hold != nil })
+	unlocked := slices.DeleteFunc(slices.Clone(solo.Requests), func(q *evidence.Request) bool { return !q.Compound || q.Hold != nil && !q.Hold.Shared })
 	if i := slices.IndexFunc(unlocked, matters); len(unlocked) > 0 {
 		d.report.AddGap(runner.Gap{What: "races within one statement", Output: []string{unlocked[max(0, i)].Text}, Blocking: i >= 0,
 			Reason: "a routine or a conditional insert runs as one step here, but two can interleave on a real server; " +

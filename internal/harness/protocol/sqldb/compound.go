@@ -1,0 +1,45 @@
+package sqldb
+
+import (
+	"slices"
+
+	"locksim/internal/harness/protocol/sqldb/sqltext"
+)
+
+// A call runs as one step here. This file finds those in which a real server lets a rival come between a check and a write.
+
+// isCompound reports whether a change may follow a check within its own call, which has also committed it.
+// Lease is the layout of its table, or nil.
+func (ch change) isCompound(by *Call, lease *layout) bool {
+	if ch.call != by { // A rival can make its check before the commit, so the race is tested.
+		return false
+	}
+	isLease := lease != nil && by.client.IsLock(lease.keyOf(ch.Report))
+	return ch.Old == nil && ch.insertsIfAbsent() || ch.isInRoutine() && !(isLease && ch.excludesRivals(lease))
+}
+
+// insertsIfAbsent reports whether an insert depends on a search that no unique key repeats. One on an ID that each client
+// makes up for itself refuses nobody.
+func (ch change) insertsIfAbsent() bool {
+	guard := ch.Tokens.InsertGuard(ch.table.Name)
+	if guard == nil { // It may still search the table through a view.
+		return len(ch.table.NaturalKeys) == 0 && ch.Tokens.Has("exists", "merge")
+	}
+	isOpen := func(column string) bool { return !guard.Seeks(column) }
+	return !slices.ContainsFunc(ch.table.NaturalKeys, func(key []string) bool { return !slices.ContainsFunc(key, isOpen) })
+}
+
+// isInRoutine reports whether a change comes from a function, a procedure or a DO block, whose checks cannot be seen.
+func (ch change) isInRoutine() bool {
+	statements := ch.call.Tokens.Statements()
+	begins := func(verbs ...string) bool {
+		return slices.ContainsFunc(statements, func(s sqltext.Tokens) bool { return s[:1].Has(verbs...) })
+	}
+	return begins("call", "do") || begins("select", "with") && !ch.call.Tokens.Has("insert", "update", "delete", "merge", "truncate")
+}
+
+// excludesRivals reports whether the write to a lease would itself fail for the second of two clients, whatever they have checked before.
+func (ch change) excludesRivals(lease *layout) bool {
+	isInsert := ch.Old == nil && ch.Tokens.Has("insert") && !ch.Tokens.Has("update")
+	return (ch.Old != nil || len(ch.table.NaturalKeys) > 0) && (isInsert || slices.ContainsFunc(lease.columns(), ch.checks))
+}

@@ -1,0 +1,50 @@
+package sqltext
+
+import "slices"
+
+// InsertGuard returns the part of a statement that reads a table to decide on an insert into it, or nil if there is none.
+func (t Tokens) InsertGuard(table string) Tokens {
+	for _, statement := range t.Statements() {
+		for i, verb := range statement {
+			if verb != "insert" && verb != "merge" || !statement[i:].until("(", "select", "using").Has(table) {
+				continue
+			}
+			// A WITH clause before it may decide too.
+			guard := statement[:i+len(statement[i:].until("conflict", "returning"))]
+			if verb == "merge" || guard.selectsFrom(table) {
+				return guard
+			}
+		}
+	}
+	return nil
+}
+
+func (t Tokens) selectsFrom(table string) bool {
+	return slices.ContainsFunc(t.clauses("select"), func(query Tokens) bool {
+		return slices.ContainsFunc(query.clauses("from", "where"), func(sources Tokens) bool { return sources.Has(table) })
+	})
+}
+
+// Seeks reports whether a WHERE or ON clause looks for one value of a column, with no alternative.
+func (t Tokens) Seeks(column string) bool {
+	for _, clause := range slices.Concat(t.clauses("where"), t.clauses("on", "when", "where")) {
+		if len(clause.until("or")) < len(clause) || clause.Has("select") { // A subquery has clauses of its own.
+			continue
+		}
+		for _, condition := range slices.Concat(Tokens{"and"}, clause).clauses("and", "and") {
+			operand := condition.firstOperand()
+			if operand.Has(column) && operand.Has("=") && !operand.Has("<", ">", "!", "or") {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// firstOperand cuts a condition at its first AND, even within brackets.
+func (t Tokens) firstOperand() Tokens {
+	if i := slices.Index(t, "and"); i >= 0 {
+		return t[:i]
+	}
+	return t
+}

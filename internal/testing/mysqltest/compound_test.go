@@ -1,0 +1,32 @@
+//go:build mysql
+
+package mysqltest
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/evidence"
+)
+
+func TestStatementsThatCanRaceInsideTheServer(t *testing.T) {
+	const schema = `CREATE TABLE by_who (who varchar(9) PRIMARY KEY, seat int);
+CREATE TABLE by_seat (who varchar(9) PRIMARY KEY, seat int UNIQUE);
+DELIMITER //
+CREATE PROCEDURE book() BEGIN IF NOT EXISTS (SELECT 1 FROM by_who WHERE seat = 8) THEN INSERT INTO by_who VALUES ('b', 8); END IF; END //`
+	log := onSchema(t, schema, func(s *session) {
+		for _, table := range []string{"by_who", "by_seat"} {
+			s.try("INSERT INTO %s SELECT 'a', 7 FROM DUAL WHERE NOT EXISTS (SELECT 1 FROM %[1]s WHERE seat = 7)", table)
+		}
+		s.try("CALL book()")
+		s.try("INSERT INTO by_seat VALUES ('b', 8) ON DUPLICATE KEY UPDATE who = 'b'")
+	})
+	var races []bool
+	for _, q := range log.Requests {
+		if q.Has(evidence.Write) {
+			races = append(races, q.Compound)
+		}
+	}
+	require.Equal(t, []bool{true, false, true, false}, races)
+}
