@@ -180,7 +180,7 @@ func (d *discovery) describeCompounds(solo *runner.Run) {
 	}
 	unlocked := slices.DeleteFunc(slices.Clone(solo.Requests), func(q *evidence.Request) bool { return !q.Compound || q.Hold != nil && !q.Hold.Shared })
 	if i := slices.IndexFunc(unlocked, matters); len(unlocked) > 0 {
-		d.report.AddGap(runner.Gap{What: "races within one statement", Output: []string{unlocked[max(0, i)].Text}, Blocking: i >= 0,
+		d.report.AddGap(runner.Gap{What: findings.RacesInStatement, Output: []string{unlocked[max(0, i)].Text}, Blocking: i >= 0,
 			Reason: "a routine or a conditional insert runs as one step here, but two can interleave on a real server; " +
 				"add a unique index, or to test it, wrap it in a transaction or send its statements one by one"})
 	}

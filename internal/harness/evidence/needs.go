@@ -1,7 +1,7 @@
 package evidence
 
 import (
-	"slices"
+	"cmp"
 	"time"
 
 	"locksim/internal/harness/guest"
@@ -27,15 +27,30 @@ func (l *Log) MissRequest(r *Request, need guest.Need, words []string) {
 // Omission is a behaviour of a real server that no run has.
 type Omission struct {
 	What, Reason string
-	// Blocking means that the lock or the data depends on it, so that the test cannot pass.
-	Blocking bool
+	// Vital means that a test cannot pass if the omission reaches the lock or protected data.
+	Vital bool
+	// Faults holds the IDs of the faults that are then not shown to be harmless, or only under the Assumption if there is one.
+	Faults     []string
+	Assumption string
+	Reach
 }
 
-// AddOmission adds to Omissions, once.
+// Reach holds the requests that might have gone differently on a real server.
+type Reach struct {
+	Requests []*Request
+	// Service stands for all requests to it, unless it is empty.
+	Service string
+}
+
+// AddOmission adds to Omissions, or to the reach of the same omission.
 func (l *Log) AddOmission(o Omission) {
-	if !slices.Contains(l.Omissions, o) {
-		l.Omissions = append(l.Omissions, o)
+	for i := range l.Omissions {
+		if known := &l.Omissions[i]; known.What == o.What && known.Reason == o.Reason {
+			known.Reach = Reach{append(known.Requests, o.Requests...), cmp.Or(known.Service, o.Service)}
+			return
+		}
 	}
+	l.Omissions = append(l.Omissions, o)
 }
 
 // Complaint is a line of output, after a miss, that tells of a server which does not answer.

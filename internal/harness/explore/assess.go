@@ -31,7 +31,7 @@ func (w *worker) assess(r *runner.Run) {
 	}
 	w.DescribeMisses(r, report)
 	for _, omission := range r.Omissions {
-		report.AddGap(runner.Gap{What: omission.What, Reason: omission.Reason, Blocking: omission.Blocking})
+		report.AddGap(w.omissionGap(r, omission))
 	}
 	for _, need := range r.Requirements {
 		report.AddGap(requirementGap(need))
@@ -155,7 +155,7 @@ func (w *worker) mitigate(kind *experiment.Class, harmful *runner.Run) map[strin
 func requirementGap(need evidence.Requirement) runner.Gap {
 	reason := "the program uses " + need.Feature + ", which needs " + need.Server
 	if need.RefusedBy != "" {
-		return runner.Gap{What: "the program on " + need.RefusedBy, Reason: reason, Blocking: true}
+		return runner.Gap{What: findings.OnOlderServer + need.RefusedBy, Reason: reason, Blocking: true}
 	}
 	return runner.Gap{What: "servers before " + need.Server, Reason: reason + "; state your version with --redis-version"}
 }

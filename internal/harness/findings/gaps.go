@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/runner"
 )
 
@@ -23,4 +24,40 @@ const NotSimulated = "it is not simulated"
 
 func UnsupportedGap(what string) runner.Gap {
 	return runner.Gap{What: what, Reason: NotSimulated, Blocking: true}
+}
+
+// touching ends the reason of an omission that makes the test inconclusive.
+const touching = " (it touches the lock or protected data)"
+
+// OmissionGap returns the gap for an omission, given whether that reaches the lock or protected data.
+func OmissionGap(o evidence.Omission, touches bool) runner.Gap {
+	switch {
+	case !touches:
+		return runner.Gap{What: o.What, Reason: o.Reason}
+	case o.Vital:
+		return runner.Gap{What: o.What, Reason: o.Reason + touching, Blocking: true}
+	}
+	return runner.Gap{What: o.What, Reason: o.Reason, Faults: o.Faults, Assumption: o.Assumption}
+}
+
+// RacesInStatement is the gap about a check and a write that are one step here, and two on a real server.
+const RacesInStatement = "races within one statement"
+
+// OnOlderServer begins the gap about a release that lacks what the program uses.
+const OnOlderServer = "the program on "
+
+// Concerns reports whether a gap bears on the claim that a fault is harmless. What the lock or its data needs and
+// the simulation lacks does so for every fault. A gap in coverage leaves the runs that were made as true as they are.
+func Concerns(g runner.Gap, fault string) bool {
+	unlikeProduction := strings.HasPrefix(g.Reason, NotSimulated) || strings.HasSuffix(g.Reason, touching) ||
+		g.What == RacesInStatement || strings.HasPrefix(g.What, OnOlderServer)
+	return g.Blocking && unlikeProduction || slices.Contains(g.Faults, fault)
+}
+
+// cause returns a gap's reason without what depends on the run.
+func cause(g runner.Gap) string {
+	if strings.HasPrefix(g.Reason, NotSimulated) {
+		return NotSimulated
+	}
+	return strings.TrimSuffix(g.Reason, touching)
 }

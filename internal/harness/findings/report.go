@@ -274,13 +274,11 @@ func (r *Report) AddCrash(crash Crash) {
 
 // AddGap adds a gap once. What is missing is listed once too, as needed if any run has needed it.
 func (r *Report) AddGap(gap runner.Gap) {
-	missing := func(g runner.Gap) bool { return g.What == gap.What && strings.HasPrefix(g.Reason, NotSimulated) }
-	if i := slices.IndexFunc(r.Gaps, missing); i >= 0 && missing(gap) {
-		if gap.Blocking && !r.Gaps[i].Blocking {
-			r.Gaps[i] = gap
-		}
-	} else if !slices.ContainsFunc(r.Gaps, func(known runner.Gap) bool { return known.What == gap.What && known.Reason == gap.Reason }) {
+	i := slices.IndexFunc(r.Gaps, func(known runner.Gap) bool { return known.What == gap.What && cause(known) == cause(gap) })
+	if i < 0 {
 		r.Gaps = append(r.Gaps, gap)
+	} else if known := r.Gaps[i]; !known.Blocking && (gap.Blocking || len(gap.Faults) > len(known.Faults)) {
+		r.Gaps[i] = gap
 	}
 }
 

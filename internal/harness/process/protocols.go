@@ -3,10 +3,13 @@ package process
 import (
 	"cmp"
 	"path"
+	"slices"
+	"strings"
 
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/amqp"
 	"locksim/internal/harness/protocol/consul"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/etcd"
 	"locksim/internal/harness/protocol/kubernetes"
 	"locksim/internal/harness/protocol/mongodb"
@@ -32,6 +35,17 @@ var protocols = []protocol.Protocol{
 	consul.Protocol{},
 	resource.Protocol{},
 	redis.Protocol{},
+}
+
+// Declarations returns what each protocol simulates, in the order of the servers' names.
+func Declarations() (servers []declared.Server) {
+	for _, p := range protocols {
+		if p, ok := p.(interface{ Declared() declared.Server }); ok {
+			servers = append(servers, p.Declared())
+		}
+	}
+	slices.SortFunc(servers, func(a, b declared.Server) int { return cmp.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)) })
+	return servers
 }
 
 // otherServer is one that is not simulated, with a way around that other than doing without it.

@@ -81,6 +81,9 @@ type Gap struct {
 	Output []string `json:"output,omitempty"`
 	// Blocking makes the test inconclusive.
 	Blocking bool `json:"inconclusive"`
+	// Faults holds the IDs of the faults that it keeps from being called harmless, except under the Assumption if it has one.
+	Faults     []string `json:"faults,omitempty"`
+	Assumption string   `json:"assumption,omitempty"`
 }
 
 // IsResource reports whether a server stands beside the target's system.

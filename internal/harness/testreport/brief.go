@@ -156,8 +156,7 @@ func (r *Result) limits() string {
 		return sentence(faults, "give two holders", " The data was intact, but is at risk."+refuse)
 	}
 	if faults := matching(func(f Fault) bool { return f.TwoHolders }); len(faults) > 0 {
-		isSafe := faults[0].Data == experiment.Safe && !slices.ContainsFunc(r.Faults, Fault.beyondFencing)
-		return sentence(faults, "give two holders", map[bool]string{true: " The data is safe."}[isSafe])
+		return sentence(faults, "give two holders", r.safetyClaim())
 	}
 	return ""
 }

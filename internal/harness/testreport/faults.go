@@ -34,6 +34,10 @@ type Fault struct {
 	// and DataSavedBy those with which they had two holders and intact data.
 	PreventedBy []string `json:"prevented_by,omitempty"`
 	DataSavedBy []string `json:"data_saved_by,omitempty"`
+	// Unproven means that it may do more harm than was seen, because the program uses something that is not simulated.
+	Unproven bool `json:"unproven,omitempty"`
+	// Assumptions holds what has to be true in production for it to do no more harm than was seen.
+	Assumptions []string `json:"assumptions,omitempty"`
 
 	phrase string
 }
@@ -51,6 +55,7 @@ func (r *Result) addFaults(report *findings.Report, example func(id, title strin
 		}
 		f := Fault{ID: row.Fault, Title: row.Title, TwoHolders: row.TwoHolders, Data: dataOutcome(report, row),
 			Repeated: row.Repeated, LostCommits: row.LostCommits, ThroughBug: row.Buggy && !row.WithoutBug, phrase: row.Phrase()}
+		f.qualify(report)
 		if row.Reissue != nil {
 			f.TokenTwice = row.Reissue.Text
 		}
@@ -66,6 +71,11 @@ func (r *Result) addFaults(report *findings.Report, example func(id, title strin
 		}
 		if isLimit(row) {
 			f.Row = len(r.table.Faults) + 1
+			if f.Unproven { // Then the same holds for its runs with a mitigation.
+				for _, m := range r.table.Mitigations {
+					m.Effects[f.Row-1] = experiment.NotTested
+				}
+			}
 			f.Replay = example(strconv.Itoa(f.Row), fmt.Sprintf("%d. %s", f.Row, f.headline()), row.Case)
 			f.PreventedBy, f.DataSavedBy = r.mitigatedBy(f.Row, experiment.Prevented), r.mitigatedBy(f.Row, experiment.DataSafe)
 			r.table.Faults = append(r.table.Faults, f.tableRow())
@@ -118,7 +128,7 @@ func (r *Result) whyDataIsNotSafe(report *findings.Report) string {
 	}
 	var unsafe []string
 	for _, row := range report.Rows {
-		if outcome := dataOutcome(report, row); row.Tested == 0 {
+		if outcome := dataOutcome(report, row); row.Tested == 0 || outcome == experiment.Safe && isUnprovenInAPass(report, row.Fault) {
 			unsafe = append(unsafe, row.Phrase()+" ("+experiment.Unobserved+")")
 		} else if outcome != experiment.Safe {
 			unsafe = append(unsafe, row.Phrase()+" ("+outcome+")")

@@ -252,8 +252,8 @@ func mitigationLines(t *experiment.Table) (lines []string) {
 // harmless names the faults that did no harm.
 func (r *Result) harmless() (phrases []string) {
 	for _, f := range r.Faults {
-		if f.Row == 0 && !f.ThroughBug {
-			phrases = append(phrases, f.phrase)
+		if f.Row == 0 && !f.ThroughBug && !f.Unproven {
+			phrases = append(phrases, f.phrase+assuming(f))
 		}
 	}
 	return phrases

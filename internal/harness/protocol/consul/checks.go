@@ -158,7 +158,7 @@ func (c *conn) healthyChecks(info sessionInfo) (checks []*check, refused *respon
 				Reason: "each copy is taken to have an agent on its own machine; a session that is created through a server " +
 					"or a shared agent ends about 7 s after that goes down, whatever its TTL"})
 		case k == nil || k.ttl <= 0:
-			c.Client.Log().AddOmission(evidence.Omission{What: "the Consul check " + evidence.Family(id), Blocking: true,
+			c.Client.Log().AddOmission(evidence.Omission{What: "the Consul check " + evidence.Family(id), Vital: true, Reach: evidence.Reach{Service: service},
 				Reason: "a session ends when it fails, but only serfHealth and the TTL checks that the program registers are simulated"})
 		case k.healthyUntil <= c.trueTime():
 			return nil, new(failure(http.StatusInternalServerError, "Check '%s' is in critical state", id))

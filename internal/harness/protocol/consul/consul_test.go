@@ -120,10 +120,6 @@ func TestWhatIsNotSimulatedIsListed(t *testing.T) {
 				c.call(request)
 			}
 		})
-		blocking := map[string]bool{}
-		for _, o := range log.Omissions {
-			blocking[o.What] = o.Blocking
-		}
-		require.Equal(t, want, blocking, requests)
+		require.Equal(t, want, wiretest.Omissions(log), requests)
 	}
 }

@@ -1,0 +1,33 @@
+package explore
+
+import (
+	"slices"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/findings"
+	"locksim/internal/harness/runner"
+)
+
+// A protocol does not know which keys are locks or data. So it only says how far an omission reaches, and this file
+// decides whether the test rests on it.
+
+func (w *worker) omissionGap(r *runner.Run, o evidence.Omission) runner.Gap {
+	matters := func(q *evidence.Request) bool { return w.usesLockOrData(r, q) || mayBeHiddenWork(r, q) }
+	mattersOnService := func(q *evidence.Request) bool { return q.Service == o.Service && w.usesLockOrData(r, q) }
+	return findings.OmissionGap(o, (o.Vital || len(o.Faults) > 0) &&
+		(slices.ContainsFunc(o.Requests, matters) || slices.ContainsFunc(r.Requests, mattersOnService)))
+}
+
+func (w *worker) usesLockOrData(r *runner.Run, q *evidence.Request) bool {
+	protected := func(key string) bool {
+		return w.Program.Judges(key) && (q.Hold != nil || r.Spec.Protects(r.Spec.PlaceOf(q, key)))
+	}
+	return r.IsLockRequest(q) || slices.ContainsFunc(q.Keys, protected) || slices.ContainsFunc(q.Scans, protected) ||
+		slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return protected(e.Key) })
+}
+
+// mayBeHiddenWork reports whether the tested work has sent a request of which nothing shows what it is about.
+func mayBeHiddenWork(r *runner.Run, q *evidence.Request) bool {
+	sends := func(k runner.Work) bool { return k.Spans(q.Sent) && k.Includes(q.Client, q.Caller) }
+	return len(q.Keys)+len(q.Scans)+len(q.Effects) == 0 && slices.ContainsFunc(r.Works(), sends)
+}

@@ -1,0 +1,46 @@
+package testreport
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/findings"
+	"locksim/internal/harness/runner"
+)
+
+func TestClaimsFollowWhatWasSimulated(t *testing.T) {
+	const safe = " The data is safe."
+	vital := evidence.Omission{What: "x", Vital: true}
+	volatile := evidence.Omission{What: "x", Faults: []string{"restart"}}
+	assumed := evidence.Omission{What: "x", Faults: []string{"restart"}, Assumption: "it holds"}
+	for _, c := range []struct {
+		gap              runner.Gap
+		harmless, safety string
+		status           Status
+	}{
+		{findings.OmissionGap(vital, false), "kill, restart", safe, Pass},
+		{findings.OmissionGap(vital, true), "", "", Inconclusive},
+		{findings.UnsupportedGap("y"), "", "", Inconclusive},
+		{findings.OmissionGap(volatile, false), "kill, restart", safe, Pass},
+		{findings.OmissionGap(volatile, true), "kill", "", Fail},
+		{findings.OmissionGap(assumed, true), "kill, restart (if it holds)", " The data is safe (if it holds).", Pass},
+	} {
+		report := &findings.Report{Lock: findings.Lock{Data: []string{"n"}}}
+		for _, id := range []string{"kill", "restart"} {
+			row := findings.Row{Fault: id, Title: id}
+			row.Tested = 1
+			report.Rows = append(report.Rows, row)
+		}
+		// Runs in which the omission touches nothing come before and after.
+		for _, gap := range []runner.Gap{{What: "x"}, c.gap, {What: "x"}} {
+			report.AddGap(gap)
+		}
+		r := New(report, Options{RequireDataSafe: true})
+		require.Equal(t, []any{c.harmless, c.safety, c.status}, []any{strings.Join(r.harmless(), ", "), r.safetyClaim(), r.Status}, c.gap)
+		require.Len(t, slices.DeleteFunc(r.NotTested, func(g runner.Gap) bool { return g.What != "x" }), 1)
+	}
+}
