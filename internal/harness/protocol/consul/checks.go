@@ -24,6 +24,8 @@ type check struct {
 	healthyUntil time.Duration
 	// ties holds the sessions that it has kept alive since it was last critical.
 	ties []*tie
+	// fields holds the names in its registration.
+	fields []string
 }
 
 // tie makes a session end with a check.
@@ -39,6 +41,12 @@ type tie struct {
 // checkDefinition is the part of a registration that matters here.
 type checkDefinition struct{ ID, CheckID, Name, ServiceID, TTL, Status string }
 
+// namedCheck is a definition with the names of all its fields.
+type namedCheck struct {
+	checkDefinition
+	fields []string
+}
+
 func (c *conn) trueTime() time.Duration { return c.Node.Server().World().Now() }
 
 func (c *conn) check(id string) *check {
@@ -52,8 +60,8 @@ func (c *conn) check(id string) *check {
 func (x *call) routeRegistration(kind, verb, id string) {
 	var body struct {
 		checkDefinition
-		Check  *checkDefinition
-		Checks []checkDefinition
+		Check  *namedCheck
+		Checks []namedCheck
 	}
 	if verb == "register" || verb == "update" {
 		if err := json.Unmarshal(x.Content, &body); err != nil {
@@ -73,7 +81,7 @@ func (x *call) routeRegistration(kind, verb, id string) {
 		case verb == "register" && kind == "service":
 			c.registerService(cmp.Or(body.ID, body.Name), body.Checks)
 		case verb == "register":
-			c.register(cmp.Or(body.ID, body.CheckID, body.Name), body.checkDefinition)
+			c.register(cmp.Or(body.ID, body.CheckID, body.Name), namedCheck{body.checkDefinition, fieldsOf(x.Content)})
 		case verb == "deregister":
 			c.deregister(func(k *check) bool { return kind == "check" && k.id == id || kind == "service" && k.service == id })
 		case kind == "check" && c.check(id) != nil:
@@ -90,7 +98,7 @@ func (k *check) locks() (keys []string) {
 	return keys
 }
 
-func (c *conn) registerService(service string, checks []checkDefinition) {
+func (c *conn) registerService(service string, checks []namedCheck) {
 	for i, d := range checks {
 		id := "service:" + service
 		if len(checks) > 1 {
@@ -102,12 +110,13 @@ func (c *conn) registerService(service string, checks []checkDefinition) {
 }
 
 // register adds a check, which is critical unless it says otherwise. One that exists keeps its health.
-func (c *conn) register(id string, d checkDefinition) {
+func (c *conn) register(id string, d namedCheck) {
 	k := c.check(id)
 	if k == nil {
 		k = &check{agent: c.agent(), id: id, service: d.ServiceID}
 		c.cluster.checks = append(c.cluster.checks, k)
 	}
+	k.fields = d.fields
 	if ttl, err := time.ParseDuration(d.TTL); err == nil {
 		k.ttl = ttl
 	}
@@ -154,15 +163,13 @@ func (c *conn) healthyChecks(info sessionInfo) (checks []*check, refused *respon
 	for _, id := range ids {
 		switch k := c.check(id); {
 		case id == serfHealth:
-			c.Client.Log().AddOmission(evidence.Omission{What: "the loss of a session's Consul agent",
-				Reason: "each copy is taken to have an agent on its own machine; a session that is created through a server " +
-					"or a shared agent ends about 7 s after that goes down, whatever its TTL"})
+			behaviours.Check(c.everywhere(), agentLoss)
 		case k == nil || k.ttl <= 0:
-			c.Client.Log().AddOmission(evidence.Omission{What: "the Consul check " + evidence.Family(id), Vital: true, Reach: evidence.Reach{Service: service},
-				Reason: "a session ends when it fails, but only serfHealth and the TTL checks that the program registers are simulated"})
+			behaviours.Check(c.everywhere(), "the Consul check "+evidence.Family(id))
 		case k.healthyUntil <= c.trueTime():
 			return nil, new(failure(http.StatusInternalServerError, "Check '%s' is in critical state", id))
 		default:
+			checkFields.Check(c.everywhere(), k.fields...)
 			checks = append(checks, k)
 		}
 	}

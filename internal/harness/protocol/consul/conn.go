@@ -12,6 +12,7 @@ import (
 	"locksim/clock"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/httpwire"
 	"locksim/internal/harness/protocol/raftconn"
 	"locksim/models/raft"
@@ -37,6 +38,8 @@ type call struct {
 	// deadline ends the call if the servers do not agree in time.
 	deadline sim.Alarm
 	answered bool
+	// refused means that it is not simulated at all, so that its options are of no interest.
+	refused bool
 }
 
 type response struct {
@@ -89,6 +92,8 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 
 func (c *conn) send(x *call) {
 	switch path := x.URL.Path; {
+	case requests.Support(x.Method+" "+path) == declared.Refused:
+		x.lack(x.Method + " " + path)
 	case strings.HasPrefix(path, keysPath):
 		x.routeKey(path[len(keysPath):])
 	case path == "/v1/txn" && x.Method == http.MethodPut:
@@ -97,6 +102,9 @@ func (c *conn) send(x *call) {
 		x.routeSession(path[len(sessionsPath):])
 	default:
 		x.routeAgent()
+	}
+	if !x.refused {
+		x.checkInput()
 	}
 	if x.evidence != nil && c.Begin(x.evidence) {
 		x.serve = func() { x.finish(noLeader) }
@@ -118,7 +126,8 @@ func (x *call) answerWith(r response) { x.serve = func() { x.reply(r) } }
 
 // lack answers a request that is not simulated as a failed server would.
 func (x *call) lack(what string) {
-	x.conn.Client.Lacks(guest.Need{What: "the Consul request " + what}, x.Caller)
+	requests.Deny(x.use(), what)
+	x.refused = true
 	x.answerWith(failure(http.StatusInternalServerError, "%s is not simulated", what))
 }
 

@@ -105,6 +105,7 @@ func TestSessionLastsWhileItsCheckIsPassed(t *testing.T) {
 }
 
 func TestWhatIsNotSimulatedIsListed(t *testing.T) {
+	const register = `PUT /v1/agent/service/register {"Name":"a","Port":1,"Check":{"TTL":"9s","Status":"passing","Novel":1}}`
 	const lag = "the lag of Consul's stale reads"
 	for requests, want := range map[string]map[string]bool{
 		"GET /v1/kv/n|PUT /v1/kv/n 1":                 {},
@@ -113,6 +114,18 @@ func TestWhatIsNotSimulatedIsListed(t *testing.T) {
 		`PUT /v1/session/create {"Checks":[]}`:        {},
 		`PUT /v1/session/create {}`:                   {"the loss of a session's Consul agent": false},
 		`PUT /v1/session/create {"Checks":["probe"]}`: {"the Consul check probe": true},
+
+		"PUT /v1/kv/n?token=secret&dc=a 1|GET /v1/kv/n?dc=a": {},
+		"PUT /v1/kv/n?novel=secret 1":                        {"the Consul parameter novel": true},
+		"GET /v1/agent/self?novel":                           {"the Consul parameter novel": false},
+		"PUT /v1/kv/n?dc=a 1|GET /v1/kv/n?dc=b":              {"the use of several Consul datacenters": true},
+
+		`PUT /v1/session/create {"checks":[],"Novel":1,"Unset":null}`:   {"the field Novel of a Consul session": true},
+		`PUT /v1/session/create {"Checks":["a"],"NodeChecks":[]}`:       {"a Consul session with both Checks and NodeChecks": true},
+		`PUT /v1/txn [{"KV":{"Verb":"get","Key":"n","Namespace":"a"}}]`: {"the field Namespace in a transaction of Consul": true},
+
+		register: {},
+		register + `|PUT /v1/session/create {"Checks":["service:a"]}`: {"the field Novel of a Consul check": true},
 	} {
 		log := simulate(t, "", func(p *guesttest.Process) {
 			c := dial(t, p, "n1")

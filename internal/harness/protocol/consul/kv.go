@@ -149,8 +149,8 @@ func (x *call) routeTransaction() {
 			x.lack("PUT /v1/txn about the catalog")
 			return
 		}
-		if _, known := verbs[step.KV.Verb]; !known {
-			x.conn.Refuse(fmt.Sprintf("the verb %.40q in a transaction of Consul", step.KV.Verb))
+		if !stepVerbs.Check(x.use(), step.KV.Verb) {
+			x.conn.Break()
 			x.answerWith(noLeader)
 			return
 		}
@@ -171,6 +171,7 @@ func (x *call) routeTransaction() {
 		}
 		return answer
 	})
+	x.checkSteps()
 }
 
 // transact sends some operations that succeed or fail together.

@@ -25,6 +25,8 @@ type cluster struct {
 	checks []*check
 	// staleReads holds, by client, the keys whose last read has allowed a stale answer.
 	staleReads map[clientKey]bool
+	// scopes holds the first datacenter, namespace and partition that a request has named.
+	scopes map[string]string
 	ledger
 }
 

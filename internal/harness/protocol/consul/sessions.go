@@ -77,6 +77,10 @@ func (x *call) parseSession() (sessionInfo, time.Duration, *response) {
 		Behavior: cmp.Or(asked.Behavior, "release"), NodeChecks: *cmp.Or(asked.NodeChecks, asked.Checks, &[]string{serfHealth}),
 		ServiceChecks: asked.ServiceChecks,
 	}
+	isDropped := func(id string) bool { return !slices.Contains(info.NodeChecks, id) }
+	if asked.Checks != nil && slices.ContainsFunc(*asked.Checks, isDropped) {
+		behaviours.Check(x.conn.everywhere(), twoCheckLists)
+	}
 	ttl, err := time.ParseDuration(cmp.Or(asked.TTL, "0s"))
 	switch {
 	case info.Behavior != "release" && info.Behavior != "delete":

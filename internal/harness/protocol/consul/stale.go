@@ -26,7 +26,7 @@ func (c *conn) noteConsistency(read *evidence.Request, stale bool) {
 		c.cluster.staleReads[clientKey{c.agent(), e.Key}] = stale
 	}
 	if stale {
-		c.Client.Log().AddOmission(evidence.Omission{What: "the lag of Consul's stale reads", Reason: followersLag})
+		behaviours.Check(c.everywhere(), staleRead)
 	}
 }
 
@@ -36,8 +36,7 @@ func (c *conn) noteBasis(ops []operation) {
 		checksIndex := func(other operation) bool { return other.Key == op.Key && other.Verb == "check-index" }
 		replaces := (op.Verb == "set" || op.Verb == "delete") && !slices.ContainsFunc(ops, checksIndex)
 		if replaces && c.cluster.staleReads[clientKey{c.agent(), op.Key}] && c.Client.Protects(op.Key) {
-			c.Client.Log().AddOmission(evidence.Omission{What: "the write to " + evidence.Family(op.Key) + " after a stale read", Vital: true, Reach: evidence.Reach{Service: service},
-				Reason: followersLag + ", and no lock prevents that; read without ?stale, or write with ?cas"})
+			behaviours.Check(c.everywhere(), "the write to "+evidence.Family(op.Key)+" after a stale read")
 		}
 	}
 }

@@ -150,11 +150,14 @@ func (c *Conn) settle(r *evidence.Request) bool {
 	return i >= 0
 }
 
-// Refuse breaks the connection because of something that is not simulated.
+// Refuse breaks the connection because of input that cannot be read.
 func (c *Conn) Refuse(what string) {
 	c.Client.Log().AddUnsupported(what)
-	c.fail(guest.ErrReset)
+	c.Break()
 }
+
+// Break makes the program's next read fail.
+func (c *Conn) Break() { c.fail(guest.ErrReset) }
 
 func (c *Conn) fail(err error) {
 	c.Inbox.Err = err

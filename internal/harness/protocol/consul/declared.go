@@ -1,0 +1,126 @@
+package consul
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/protocol/declared"
+)
+
+// The behaviours that the code reports by name.
+const (
+	agentLoss       = "the loss of a session's Consul agent"
+	staleRead       = "the lag of Consul's stale reads"
+	otherStaleRead  = "a stale read of a session or in a transaction of Consul"
+	sessionWatch    = "a blocking query on Consul's sessions"
+	twoCheckLists   = "a Consul session with both Checks and NodeChecks"
+	longTransaction = "a transaction of Consul with over 64 steps"
+)
+
+// Declared implements [protocol.Protocol].
+func (Protocol) Declared() declared.Server {
+	return declared.Server{Name: "Consul", Lists: []*declared.List{
+		requests, parameters, headers, sessionFields, checkFields, stepVerbs, stepFields, behaviours,
+	}}
+}
+
+var requests = &declared.List{
+	Title: "request", Phrase: "the Consul request %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: `* /v1/kv/*, PUT /v1/txn, PUT /v1/session/create*, PUT /v1/session/renew*,
+			PUT /v1/session/destroy*, GET /v1/session/info*, GET /v1/session/node*, GET /v1/session/list*, GET /v1/status/leader`,
+			Reason: "keys and sessions are in the Raft log"},
+		{Support: declared.Simulated, Names: "PUT /v1/agent/service/*, PUT /v1/agent/check/*, GET /v1/agent/self",
+			Reason: "each copy has an agent, which keeps its checks"},
+		{Support: declared.Harmless, Names: "GET /v1/catalog/services", Reason: "frameworks use it as a ping; it lists only Consul"},
+	},
+	Others: declared.Entry{Support: declared.Refused, Reason: "there is no catalog, so a program cannot discover other services"},
+}
+
+var parameters = &declared.List{
+	Title: "query parameter", Phrase: "the Consul parameter %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: `acquire, release, cas, flags, recurse, keys, separator, raw, index, wait, consistent,
+			stale`,
+			Reason: "they choose the operation, and when it is answered"},
+		{Support: declared.Harmless, Names: "token", Reason: "every request is allowed"},
+		{Support: declared.Harmless, Names: "pretty, note, reason", Reason: "they only format or annotate"},
+		{Support: declared.Harmless, Names: "cached, near, node-meta", Reason: "they do not apply to keys and sessions"},
+		{Support: declared.Harmless, Names: "enable",
+			Reason: "maintenance adds a check of its own, and ends no session that is tied to others"},
+		{Support: declared.Harmless, Names: "dc, ns, partition",
+			Reason: "all names lead to one store, which is right while a test uses only one"},
+	},
+}
+
+var headers = &declared.List{
+	Title: "header", Phrase: "the Consul header %s", IgnoresCase: true,
+	Entries: []declared.Entry{
+		{Support: declared.Harmless, Names: "X-Consul-Token, X-Consul-Namespace, X-Consul-Partition",
+			Reason: "they act as the parameters do"},
+		{Support: declared.Untested, Names: "X-Consul-*", Reason: declared.Undeclared},
+	},
+	Others: declared.Entry{Support: declared.Harmless, Reason: "it is for HTTP itself, a proxy or the agent's cache"},
+}
+
+var sessionFields = &declared.List{
+	Title: "field of a session", Phrase: "the field %s of a Consul session", IgnoresCase: true,
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "Name, TTL, LockDelay, Behavior, Checks, NodeChecks, ServiceChecks",
+			Reason: "they decide when it ends, and what becomes of its keys"},
+		{Support: declared.Harmless, Names: "Node",
+			Reason: "it is taken for the copy's own machine, and the result states that assumption"},
+		{Support: declared.Harmless, Names: "ID, CreateIndex, ModifyIndex", Reason: "the server assigns them"},
+	},
+}
+
+var checkFields = &declared.List{
+	Title: "field of a session's TTL check", Phrase: "the field %s of a Consul check", IgnoresCase: true,
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "ID, CheckID, Name, ServiceID, TTL, Status", Reason: "they decide when it is critical"},
+		{Support: declared.Harmless, Names: "Notes, OutputMaxSize, Token", Reason: "they do not bear on its health"},
+		{Support: declared.Harmless, Names: `Timeout, TLSSkipVerify, SuccessBeforePassing, FailuresBeforeWarning,
+			FailuresBeforeCritical`,
+			Reason: "they apply to checks that the agent runs"},
+		{Support: declared.Harmless, Names: "DeregisterCriticalServiceAfter", Reason: "the session has ended by then"},
+	},
+}
+
+var stepVerbs = &declared.List{
+	Title: "verb in a transaction", Phrase: "the verb %.40q in a transaction of Consul",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: strings.Join(slices.Sorted(maps.Keys(verbs)), ","),
+			Reason: "all steps are one entry of the log"},
+	},
+	Others: declared.Entry{Support: declared.Fatal},
+}
+
+var stepFields = &declared.List{
+	Title: "field in a transaction", Phrase: "the field %s in a transaction of Consul", IgnoresCase: true,
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "Verb, Key, Value, Flags, Index, Session",
+			Reason: "they act as the parameters of a single operation do"},
+	},
+}
+
+var behaviours = &declared.List{
+	Title: "behaviour",
+	Entries: []declared.Entry{
+		{Support: declared.Listed, Names: agentLoss,
+			Reason: "each copy is taken to have an agent on its own machine; a session that is created through a server or a shared " +
+				"agent ends about 7 s after that goes down, whatever its TTL",
+			Faults: []string{"restart", "power-loss", "hang", "leader-loss", "together"}, Assumption: "each copy has its own Consul agent"},
+		{Support: declared.Listed, Names: staleRead, Reason: followersLag},
+		{Support: declared.Listed, Names: sessionWatch, Reason: "it wakes only when a key changes"},
+		{Support: declared.Untested, Names: "the write to * after a stale read",
+			Reason: followersLag + ", and no lock prevents that; read without ?stale, or write with ?cas"},
+		{Support: declared.Untested, Names: otherStaleRead, Reason: followersLag},
+		{Support: declared.Untested, Names: "the Consul check *",
+			Reason: "a session ends when it fails, but only serfHealth and the TTL checks that the program registers are simulated"},
+		{Support: declared.Untested, Names: twoCheckLists, Reason: "only NodeChecks is simulated then; name all checks there"},
+		{Support: declared.Untested, Names: "the use of several Consul *",
+			Reason: "each datacenter, namespace and partition has its own keys, but here all share one store"},
+		{Support: declared.Untested, Names: longTransaction, Reason: "a real server may refuse it"},
+	},
+}

@@ -1,0 +1,89 @@
+package consul
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/tidwall/gjson"
+
+	"locksim/internal/harness/protocol/declared"
+)
+
+// This file checks what a request contains against declared.go.
+
+func (x *call) use() declared.Use {
+	return declared.Use{Client: x.conn.Client, Request: x.evidence, Caller: x.Caller}
+}
+
+// everywhere is the use of what may act on any key, as a session does.
+func (c *conn) everywhere() declared.Use { return declared.Use{Client: c.Client, Service: service} }
+
+// checkInput is for a call that has been routed, and so has its evidence.
+func (x *call) checkInput() {
+	use, query, path := x.use(), x.URL.Query(), x.URL.Path
+	switch {
+	case strings.HasPrefix(path, sessionsPath+"create"):
+		use = x.conn.everywhere()
+		sessionFields.Check(use, fieldsOf(x.Content)...)
+	case strings.HasPrefix(path, sessionsPath) && query.Has("index"):
+		behaviours.Check(use, sessionWatch)
+	}
+	if query.Has("stale") && x.evidence != nil && (path == "/v1/txn" || strings.HasPrefix(path, sessionsPath) && x.Method == http.MethodGet) {
+		behaviours.Check(use, otherStaleRead)
+	}
+	parameters.Check(use, slices.Sorted(maps.Keys(query))...)
+	for _, name := range slices.Sorted(maps.Keys(x.Header)) {
+		headers.Check(use, name)
+	}
+	x.noteScope("datacenters", query.Get("dc"))
+	x.noteScope("namespaces", cmp.Or(query.Get("ns"), x.Header.Get("X-Consul-Namespace")))
+	x.noteScope("partitions", cmp.Or(query.Get("partition"), x.Header.Get("X-Consul-Partition")))
+}
+
+// noteScope reports the second name that a run uses for a kind of scope. Keys that are one here are then two in production.
+func (x *call) noteScope(kind, name string) {
+	all := x.conn.cluster
+	if name == "" || x.evidence == nil {
+		return
+	}
+	if all.scopes == nil {
+		all.scopes = map[string]string{}
+	}
+	all.scopes[kind] = cmp.Or(all.scopes[kind], name)
+	if all.scopes[kind] != name {
+		behaviours.Check(x.conn.everywhere(), "the use of several Consul "+kind)
+	}
+}
+
+// checkSteps is for a transaction that has been parsed.
+func (x *call) checkSteps() {
+	const mostSteps = 64
+	steps := gjson.ParseBytes(x.Content).Array()
+	if len(steps) > mostSteps {
+		behaviours.Check(x.use(), longTransaction)
+	}
+	for _, step := range steps {
+		step.ForEach(func(_, op gjson.Result) bool { return stepFields.Check(x.use(), fieldsOf([]byte(op.Raw))...) })
+	}
+}
+
+// fieldsOf returns the names in a JSON object. It leaves out those with a zero value, which typed clients send for all they know.
+func fieldsOf(object []byte) (names []string) {
+	for name, value := range gjson.ParseBytes(object).Map() {
+		if !slices.Contains([]string{"null", `""`, "0", "false", "[]", "{}"}, value.Raw) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// UnmarshalJSON keeps the names of the fields, which matter only once a session is tied to the check.
+func (d *namedCheck) UnmarshalJSON(text []byte) error {
+	d.fields = fieldsOf(text)
+	return json.Unmarshal(text, &d.checkDefinition)
+}
