@@ -10,6 +10,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/pb"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
 )
 
 func TestOtherCallsAreUnimplemented(t *testing.T) {
@@ -86,4 +87,15 @@ func TestWritesDescribeTheirValues(t *testing.T) {
 	require.Equal(t, []string{
 		`"1" conditional=true deletes=false`, `"2" conditional=false deletes=false`, `"" conditional=false deletes=true`,
 	}, writes)
+}
+
+func TestUndeclaredFieldsAreListed(t *testing.T) {
+	log := simulate(t, "", func(p *guesttest.Process) {
+		c := dial(t, p, "n1")
+		const unsetField14 = "\x70\x00"
+		c.call("KV/Range", key("a")+pb.Bool(7, true)+unsetField14)
+		c.call("KV/Txn", ifMissing("a")+thenPut(key("a")+pb.Bool(20, true)))
+		c.call("Lease/LeaseGrant", pb.Int(1, 5)+pb.Text(3, "secret"))
+	})
+	require.Equal(t, map[string]bool{"the etcd field Put.20": true, "the etcd field LeaseGrant.3": true}, wiretest.Omissions(log))
 }

@@ -77,6 +77,8 @@ type stream struct {
 	// partial is the beginning of an incomplete message.
 	partial  []byte
 	requests []*evidence.Request
+	// latest is the client's last message.
+	latest pb.Message
 	// started means that the client has the response headers.
 	started bool
 	// ended means that the server sends nothing more.

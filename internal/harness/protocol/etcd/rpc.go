@@ -1,11 +1,8 @@
 package etcd
 
 import (
-	"strings"
-
 	"locksim/clock"
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol/pb"
 	"locksim/internal/harness/protocol/raftconn"
 	"locksim/models/raft"
@@ -16,9 +13,12 @@ var singleOperations = map[string]pb.Number{"KV/Range": opRange, "KV/Put": opPut
 
 // dispatch sends one message of the client on its way.
 func (s *stream) dispatch(m pb.Message) {
+	s.latest = m
 	switch kind, single := singleOperations[s.method]; {
 	case !m.Valid():
 		s.reject(unimplemented("with a malformed message"))
+	case !calls.Check(s.use(), s.method):
+		s.conn.Send(s.method, func() { s.finish(nil, "", unimplemented(calls.Describe(s.method)+" is not simulated")) })
 	case single:
 		op, failure := decodeOperation(kind, m)
 		s.transact(transaction{then: []operation{op}}, failure, func(o outcome) pb.Message { return o.results[0].encode() })
@@ -33,19 +33,15 @@ func (s *stream) dispatch(m pb.Message) {
 		s.keepAlive(m.Int(leaseRequestID))
 	case s.method == "Watch/Watch":
 		s.watch(m)
-	default:
-		need := guest.Need{What: "the gRPC call " + s.method}
-		s.conn.Client.Lacks(need, s.caller)
-		s.conn.Send(s.method, func() { s.finish(nil, "", unimplemented(need.What+" is not simulated")) })
 	}
 }
 
 // reject answers a request that is invalid or not simulated.
 func (s *stream) reject(failure *status) {
 	if failure.code == codeUnimplemented {
-		what := strings.TrimSpace("the gRPC call " + s.method + " " + failure.message)
-		s.conn.Client.Log().AddUnsupported(what)
-		failure = unimplemented(what + " is not simulated")
+		variant := s.method + " " + failure.message
+		calls.Check(s.use(), variant)
+		failure = unimplemented(calls.Describe(variant) + " is not simulated")
 	}
 	s.conn.Send(s.method, func() { s.finish(nil, "", failure) })
 }
@@ -54,6 +50,7 @@ func (s *stream) reject(failure *status) {
 func (s *stream) request(r *evidence.Request, serve func()) {
 	c := s.conn
 	r.Shape, s.requests = evidence.Family(r.Text), append(s.requests, r)
+	s.checkInput(r)
 	rejected := c.Begin(r)
 	c.Send(s.method, func() {
 		switch {

@@ -35,6 +35,7 @@ type watch struct {
 func (s *stream) watch(request pb.Message) {
 	switch create := request.Child(watchCreate); {
 	case request.Has(watchCancel):
+		s.checkInput(nil)
 		s.cancelWatch(request.Child(watchCancel).Int(cancelID))
 	case !request.Has(watchCreate) || create.Bool(createProgress) || create.Int(createID) != 0:
 		s.reject(unimplemented("with progress reports or a chosen ID"))
