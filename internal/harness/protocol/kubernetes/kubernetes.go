@@ -13,6 +13,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/httpwire"
 	"locksim/internal/harness/protocol/raftconn"
 	"locksim/models/raft"
@@ -72,21 +73,18 @@ func (c *conn) route(request *http.Request, body []byte) {
 	if !eventPath.MatchString(request.URL.Path) || request.Method == http.MethodGet {
 		op, err := parseOperation(request, body)
 		if err == nil {
-			c.send(op)
+			r := c.describe(op)
+			c.checkInput(r, request, body)
+			c.send(op, r)
 			return
 		}
-		what := fmt.Sprintf("the Kubernetes request %s %s (%v)", request.Method, request.URL.Path, err)
-		if strings.Contains(request.URL.Path, "/leases") { // It may be a part of the lock.
-			c.Client.Log().AddUnsupported(what)
-		} else {
-			c.Client.Lacks(guest.Need{What: what}, c.caller)
-		}
+		requests.Check(declared.Use{Client: c.Client, Caller: c.caller}, fmt.Sprintf("%s %s (%v)", request.Method, request.URL.Path, err))
 		answer = failure(http.StatusNotImplemented, "", err.Error())
 	}
 	c.Send("other", func() { c.Reply(nil, func() { c.deliver(answer) }) })
 }
 
-func (c *conn) send(op operation) {
+func (c *conn) describe(op operation) *evidence.Request {
 	r := &evidence.Request{Text: op.method + " " + op.key, Keys: []string{op.key}, Caller: c.caller}
 	r.Shape = evidence.Family(r.Text)
 	if op.lease != nil {
@@ -95,6 +93,10 @@ func (c *conn) send(op operation) {
 			r.Shape += " release"
 		}
 	}
+	return r
+}
+
+func (c *conn) send(op operation, r *evidence.Request) {
 	rejected := c.Begin(r)
 	c.Send(op.method, func() {
 		if !rejected {

@@ -13,9 +13,11 @@ import (
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/protocol/pb"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
 	"locksim/models/kubernetes"
 	"locksim/trial"
 )
@@ -121,4 +123,19 @@ func TestInvisibleWorkIsInconclusive(t *testing.T) {
 		blocking[gap.What] = gap.Blocking
 	}
 	require.True(t, blocking["whether the holder stops in time"])
+}
+
+func TestUndeclaredInputIsListed(t *testing.T) {
+	log := simulate(t, func(p *guesttest.Process) {
+		send(p, "POST", leases+"?timeout=5s", lease("a", ""))
+		send(p, "GET", job+"?novel=secret", "")
+		send(p, "PUT", job, `{"kind":"Lease","metadata":{"name":"job","uid":null},"spec":{"HolderIdentity":"a"}}`)
+		object := pb.Child(1, pb.Text(1, "job")+pb.Child(5, "")) + pb.Child(2, pb.Text(7, "b"))
+		send(p, "PUT", job, "k8s\x00"+string(pb.Child(2, object)+pb.Child(3, "")))
+	})
+	require.Equal(t, map[string]bool{
+		"the Kubernetes parameter novel":                       true,
+		"the field spec.HolderIdentity of a Kubernetes Lease":  true,
+		"the field spec.preferredHolder of a Kubernetes Lease": true,
+	}, wiretest.Omissions(log))
 }

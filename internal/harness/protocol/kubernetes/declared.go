@@ -1,0 +1,52 @@
+package kubernetes
+
+import "locksim/internal/harness/protocol/declared"
+
+// Declared implements [protocol.Protocol].
+func (Protocol) Declared() declared.Server {
+	return declared.Server{Name: "Kubernetes", Lists: []*declared.List{requests, parameters, fields}}
+}
+
+var requests = &declared.List{
+	Title: "request", Phrase: "the Kubernetes request %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "get Lease, create Lease, update Lease", Reason: "Leases are in the Raft log"},
+		{Support: declared.Harmless, Names: "write Event", Reason: "it is only for people to read, and is discarded"},
+		{Support: declared.Fatal, Names: "* /*/leases*",
+			Reason: "any other use of Leases, such as a patch, a watch, a dry run or a read from the cache, may be a part of the lock"},
+	},
+	Others: declared.Entry{Support: declared.Refused},
+}
+
+var parameters = &declared.List{
+	Title: "query parameter", Phrase: "the Kubernetes parameter %s",
+	Entries: []declared.Entry{
+		{Support: declared.Harmless, Names: "timeout, timeoutSeconds", Reason: "the client gives up at that time by itself"},
+		{Support: declared.Harmless, Names: "pretty, fieldManager", Reason: "they only format or annotate"},
+		{Support: declared.Harmless, Names: "fieldValidation", Reason: "it concerns unknown fields, which are untested anyway"},
+		{Support: declared.Harmless, Names: "resourceVersion", Reason: "it is served only if it is empty"},
+	},
+}
+
+// fields heeds case, as the real server does and the decoder here does not.
+var fields = &declared.List{
+	Title: "field", Phrase: "the field %s of a Kubernetes Lease",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: `metadata.name, metadata.namespace, metadata.resourceVersion, metadata.labels,
+			metadata.annotations, spec.holderIdentity, spec.leaseDurationSeconds, spec.acquireTime, spec.renewTime,
+			spec.leaseTransitions`,
+			Reason: "they are stored, and an update needs the current version"},
+		{Support: declared.Harmless, Names: "apiVersion, kind, envelope.typeMeta, envelope.contentType",
+			Reason: "the path says the same"},
+		{Support: declared.Harmless, Names: `metadata.creationTimestamp, metadata.generation, metadata.managedFields,
+			metadata.selfLink, metadata.generateName`,
+			Reason: "they do not decide whether a write to a named Lease succeeds"},
+		{Support: declared.Harmless, Names: "metadata.finalizers", Reason: "nothing is deleted"},
+		{Support: declared.Listed, Names: "metadata.ownerReferences",
+			Reason: "no garbage collector deletes the Lease with its owner",
+			Faults: []string{"kill", "sigterm", "client-restart", "together"}, Assumption: "the Lease's owner is not deleted"},
+		{Support: declared.Untested, Names: "metadata.uid",
+			Reason: "a real server refuses an update with another UID, and Leases have none here"},
+		{Support: declared.Untested, Names: "spec.strategy, spec.preferredHolder", Reason: "no controller coordinates the election"},
+	},
+}
