@@ -173,7 +173,7 @@ func (l *ledger) recordChange(c *conn, m *member, r *evidence.Request, change ch
 	switch {
 	case change.kind == deleted && old != nil:
 		if l.guardsSemaphore(old, r) {
-			c.Client.Log().AddUnsupported("a ZooKeeper semaphore with several holders")
+			options.Check(c.everywhere(), "semaphore with several holders")
 		}
 		old.end(m, r, history.FreedDeleted)
 	case change.kind == created && !isDirectory:

@@ -1,9 +1,7 @@
 package zookeeper
 
 import (
-	"cmp"
 	"encoding/binary"
-	"fmt"
 	"time"
 
 	"locksim/clock"
@@ -59,7 +57,7 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 		length := binary.BigEndian.Uint32(c.partial)
 		switch {
 		case length > maxMessage && !c.greeted:
-			c.Client.Lacks(guest.Need{What: fmt.Sprintf("the ZooKeeper command %q", c.partial[:4])}, c.caller)
+			commands.Check(c.use(nil), string(c.partial[:4]))
 			c.Close()
 		case length > maxMessage:
 			c.Close()
@@ -86,11 +84,11 @@ func (c *conn) dispatch(message *reader) {
 	switch {
 	case message.malformed:
 		c.Refuse("a malformed request to ZooKeeper")
-	case verbs[op.code] == "":
-		c.Client.Lacks(guest.Need{What: "the ZooKeeper operation " + cmp.Or(unserved[op.code], fmt.Sprint(op.code))}, c.caller)
+	case !operations.Check(c.use(nil), op.code.name()):
 		c.enqueue(nil, func() { c.answer(nil, xid, op, result{code: errUnimplemented}) })
 	default:
 		r, from := c.ensemble.describe(c, op), c.caller
+		c.checkOptions(r, op)
 		c.enqueue(r, func() { c.serve(r, xid, op, from) })
 	}
 }
@@ -135,6 +133,9 @@ func (c *conn) greet(message *reader) {
 	if message.malformed {
 		c.Refuse("a malformed handshake with ZooKeeper")
 		return
+	}
+	if len(message.rest) > 0 && message.flag() { // Old clients send no such flag.
+		options.Check(c.everywhere(), "read-only mode")
 	}
 	r, session := &evidence.Request{Text: "open session", Caller: c.caller, Handshake: true}, int64(0)
 	if id != 0 {

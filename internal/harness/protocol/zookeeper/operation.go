@@ -79,6 +79,8 @@ type operation struct {
 	code opcode
 	path string
 	data []byte
+	// acl is the result of readACL.
+	acl string
 	// mode is that of a create, or the type of the watches that the operation is about.
 	mode    int32
 	version int32
@@ -95,8 +97,7 @@ func decode(code opcode, r *reader) operation {
 	switch code {
 	case opCreate, opCreate2, opCreateContainer:
 		op.path, op.data = r.text(), r.buffer()
-		r.each(func() { _, _, _ = r.int32(), r.text(), r.text() }) // ACLs are not enforced.
-		op.mode = r.int32()
+		op.acl, op.mode = readACL(r), r.int32()
 	case opDelete, opCheck:
 		op.path, op.version = r.text(), r.int32()
 	case opSetData:

@@ -111,7 +111,7 @@ func TestOtherOperationsAreNamed(t *testing.T) {
 }
 
 func TestSemaphoreIsNamedOnceItHasASecondHolder(t *testing.T) {
-	for holders, want := range map[int][]string{1: nil, 2: {"a ZooKeeper semaphore with several holders"}} {
+	for holders, want := range map[int][]string{1: nil, 2: {"the ZooKeeper semaphore with several holders"}} {
 		log := simulate(t, "", func(p *guesttest.Process) {
 			for range holders {
 				c := connect(t, p, "n1", longTimeout)
@@ -149,4 +149,20 @@ func TestHoldEndsWithTheDeleteWhateverTheSessionSendsNext(t *testing.T) {
 		i := slices.IndexFunc(log.Requests, func(r *evidence.Request) bool { return r.Has(evidence.Remove) })
 		require.Equal(t, log.Requests[i].Sent, log.Holds[0].To, "unmarked: %t", unmarked)
 	}
+}
+
+func TestUndeclaredOptionsAreListed(t *testing.T) {
+	log := simulate(t, "", func(p *guesttest.Process) {
+		c := connect(t, p, "n1", longTimeout)
+		c.call(creation(create, "/a", "", ephemeral))
+		c.call(transaction(creation(create, "/b", "", 8)))
+		c.call(request{create, "/c", "", 1, 31, "digest", "user:secret", persistent})
+		c.call(request{create, "/d", "", 1, 1, "world", "anyone", persistent})
+		c.conn = wiretest.Dial(p, "n2:2181")
+		c.send(0, int64(0), 4000, int64(0), "", true)
+	})
+	require.Equal(t, map[string]bool{
+		"the ZooKeeper create mode 8": true, "the ZooKeeper ACL that withholds a permission from all": true,
+		"the ZooKeeper ACL for certain users": false, "the ZooKeeper read-only mode": false,
+	}, wiretest.Omissions(log))
 }

@@ -1,0 +1,43 @@
+package zookeeper
+
+import "locksim/internal/harness/protocol/declared"
+
+// Declared implements [protocol.Protocol].
+func (Protocol) Declared() declared.Server {
+	return declared.Server{Name: "ZooKeeper", Lists: []*declared.List{operations, commands, options}}
+}
+
+var operations = &declared.List{
+	Title: "operation", Phrase: "the ZooKeeper operation %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "create, delete, set, check, multi, sync, close session",
+			Reason: "they go through the leader"},
+		{Support: declared.Simulated, Names: "exists, get, list, ping, watch, set watches, check watches, remove watches",
+			Reason: "the client's own node answers, and may be behind"},
+		{Support: declared.Harmless, Names: "auth", Reason: "it matters only through an ACL"},
+	},
+	Others: declared.Entry{Support: declared.Refused, Reason: "this includes getACL, setACL, SASL, TTL nodes and reads in a multi"},
+}
+
+var commands = &declared.List{
+	Title: "four-letter command", Phrase: "the ZooKeeper command %q",
+	Others: declared.Entry{Support: declared.Refused},
+}
+
+var options = &declared.List{
+	Title: "option", Phrase: "the ZooKeeper %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "create mode 0, create mode 1, create mode 2, create mode 3, create mode 4",
+			Reason: "these are persistent and ephemeral nodes, both also sequential, and containers"},
+		{Support: declared.Simulated, Names: "watch mode 0, watch mode 1", Reason: "these are persistent and recursive watches"},
+		{Support: declared.Harmless, Names: "open ACL", Reason: "it refuses nobody"},
+		{Support: declared.Listed, Names: "ACL for certain users",
+			Reason: "it is not enforced, so every copy is taken to be such a user"},
+		{Support: declared.Untested, Names: "ACL that withholds a permission from all",
+			Reason: "it is not enforced, so what a real server refuses succeeds here"},
+		{Support: declared.Listed, Names: "read-only mode",
+			Reason: "a real server without a quorum may keep such a client connected while its session expires",
+			Faults: []string{"restart", "power-loss", "hang", "partition", "leader-loss", "together"}, Assumption: "readonlymode.enabled is off"},
+		{Support: declared.Fatal, Names: "semaphore with several holders", Reason: "its nodes look like the queue of a mutex"},
+	},
+}
