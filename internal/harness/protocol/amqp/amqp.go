@@ -11,9 +11,9 @@ package amqp
 import (
 	"bytes"
 
-	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/amqp/wire"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/sim"
 )
 
@@ -45,7 +45,6 @@ func (p Protocol) Connect(client protocol.Client, _ protocol.Address, first []by
 	if b.server == nil { // A scenario has given the name to another machine.
 		return nil
 	}
-	client.Log().AddOmission(evidence.Omission{What: "failures of the AMQP broker itself",
-		Reason: "it never restarts, fails over, blocks publishers or times out an acknowledgement"})
+	behaviours.Check(declared.Use{Client: client}, brokerFailures)
 	return &conn{client: client, stream: client.Process().Dial(b.server), confirming: map[int]bool{}}
 }

@@ -142,3 +142,15 @@ func TestArgumentsOfADeclaration(t *testing.T) {
 		})
 	}
 }
+
+func TestUndeclaredArgumentIsListed(t *testing.T) {
+	log := simulate(t, "", func(p *guesttest.Process) {
+		c := amqptest.Dial(p, 0)
+		c.Call("queue.declare", fields{"queue": "q", "arguments": wire.Table{"x-queue-type": wire.Text("classic")}})
+		c.Call("basic.consume", fields{"queue": "q", "arguments": wire.Table{"x-novel": wire.True, "x-priority": wire.Long(1), "own": wire.True}})
+	})
+	require.Equal(t, map[string]bool{
+		"failures of the AMQP broker itself": false, "the AMQP consumer argument x-priority": false,
+		"the AMQP consumer argument x-novel": true,
+	}, wiretest.Omissions(log))
+}

@@ -2,13 +2,13 @@ package amqp
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strconv"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/amqp/wire"
+	"locksim/internal/harness/protocol/declared"
 )
 
 // directReplyTo is the pseudo-queue from which an RPC client gets its answers.
@@ -52,6 +52,9 @@ type delivery struct {
 }
 
 func (ch *channel) serve(x *call) *failure {
+	if f := ch.check(x, methods, x.Name); f != nil {
+		return f
+	}
 	switch x.Name {
 	case "channel.close", "channel.close-ok":
 		ch.release()
@@ -144,9 +147,9 @@ func (ch *channel) checkPublish(x *call) *failure {
 	case x.Properties.Text("reply-to") == directReplyTo && ch.replyQueue == "":
 		return preconditionFailed.because("fast reply consumer does not exist")
 	case headers["CC"].Type != 0 || headers["BCC"].Type != 0:
-		return ch.lacks(x, "routing by CC and BCC")
+		return ch.check(x, behaviours, copyRouting)
 	}
-	return nil
+	return ch.check(x, properties, namesIn(x.Properties)...)
 }
 
 func (ch *channel) confirm(x *call, method string) {
@@ -178,10 +181,11 @@ func (ch *channel) consume(x *call) *failure {
 	case ch.consumer(x.Text("consumer")) != nil:
 		return notAllowed.because("attempt to reuse consumer tag '%s'", x.Text("consumer"))
 	case len(q.consumers) > 0 && (x.Is("exclusive") || q.consumers[0].exclusive):
+		behaviours.Check(declared.Use{Client: ch.client}, exclusiveUse)
 		return accessRefused.because("%s in exclusive use", ch.host.title("queue", q.name))
 	}
-	for _, argument := range slices.Sorted(maps.Keys(x.Table("arguments"))) {
-		ch.ignores("consumer argument " + argument)
+	if f := ch.check(x, consumerArguments, namesIn(x.Table("arguments"))...); f != nil {
+		return f
 	}
 	c := &consumer{channel: ch, queue: q, tag: cmp.Or(x.Text("consumer"), ch.broker.newName("amq.ctag-")),
 		noAck: x.Is("no-ack"), exclusive: x.Is("exclusive"), prefetch: ch.prefetch, subscription: x.request}

@@ -2,12 +2,12 @@ package amqp
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/amqp/wire"
+	"locksim/internal/harness/protocol/declared"
 )
 
 // The queue arguments that are simulated.
@@ -16,13 +16,6 @@ const (
 	deadLetterExchange = "x-dead-letter-exchange"
 	deadLetterKey      = "x-dead-letter-routing-key"
 )
-
-// tuningArguments say how a queue is stored, or how it orders its messages, or when it is dropped for lack of use.
-// Any other may decide who gets a message or whether it is kept, so a run without it would mislead.
-var tuningArguments = []string{
-	"x-expires", "x-ha-policy", "x-max-priority", "x-queue-leader-locator", "x-queue-master-locator", "x-queue-mode",
-	"x-queue-version", "x-quorum-initial-group-size",
-}
 
 // declare handles the methods that manage exchanges and queues.
 func (ch *channel) declare(x *call) *failure {
@@ -38,14 +31,7 @@ func (ch *channel) declare(x *call) *failure {
 	case "queue.purge", "queue.delete":
 		return ch.empty(x)
 	}
-	return ch.lacks(x, "method "+x.Name)
-}
-
-// brokerArguments returns the names that may mean something to RabbitMQ or its plugins. It only stores the others.
-func brokerArguments(arguments wire.Table) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(arguments)), func(name string) bool {
-		return !strings.HasPrefix(name, "x-") && name != "alternate-exchange"
-	})
+	return ch.lacksMethod(x)
 }
 
 func isReserved(name string) bool { return strings.HasPrefix(name, "amq.") }
@@ -69,7 +55,8 @@ func requireSame(title string, settings ...setting) *failure {
 
 func (ch *channel) declareExchange(x *call) *failure {
 	name, kind := x.Text("exchange"), x.Text("type")
-	arguments := brokerArguments(x.Table("arguments"))
+	arguments := namesIn(x.Table("arguments"))
+	isRefused := func(argument string) bool { return exchangeArguments.Support(argument) == declared.Refused }
 	switch e := ch.host.exchanges[name]; {
 	case name == "":
 		return defaultExchangeIsFixed
@@ -77,11 +64,11 @@ func (ch *channel) declareExchange(x *call) *failure {
 		return ch.host.missing("exchange", name)
 	case x.Is("passive"):
 	case kind == "headers" || strings.HasPrefix(kind, "x-"):
-		return ch.lacks(x, "exchange type "+kind)
+		return ch.check(x, exchangeTypes, kind)
 	case routers[kind] == nil:
 		return commandInvalid.because("unknown exchange type '%s'", kind)
-	case len(arguments) > 0:
-		return ch.lacks(x, "exchange argument "+arguments[0])
+	case slices.ContainsFunc(arguments, isRefused):
+		return ch.check(x, exchangeArguments, arguments...)
 	case e != nil:
 		f := requireSame(ch.host.title("exchange", name),
 			setting{"type", e.kind == kind}, setting{"durable", e.durable == x.Is("durable")},
@@ -169,6 +156,7 @@ func (ch *channel) ensureQueue(x *call, name string) *failure {
 		return nil
 	}
 	if q.owner != wanted.owner {
+		behaviours.Check(declared.Use{Client: ch.client}, exclusiveUse)
 		return q.locked()
 	}
 	argument := func(name string) setting { return setting{name, q.arguments[name] == wanted.arguments[name]} }
@@ -187,22 +175,19 @@ func (q *queue) maxPriority() int {
 
 func (ch *channel) checkArguments(x *call, queue string) *failure {
 	arguments := x.Table("arguments")
-	for _, name := range brokerArguments(arguments) {
+	for _, name := range namesIn(arguments) {
 		value, valid := arguments[name], true
+		if f := ch.check(x, queueArguments, queueArguments.WithValue(name, value.Raw)); f != nil {
+			return f
+		}
 		switch {
 		case name == messageTTL:
 			ttl, isInteger := value.Int()
 			valid = isInteger && ttl >= 0 && ttl <= maxTTL
 		case name == deadLetterExchange || name == deadLetterKey:
 			valid = value.Type == 'S' && arguments[deadLetterExchange].Type != 0
-		case name == "x-queue-type" && value.Raw == "classic":
 		case name == "x-queue-type" && value.Raw == "quorum":
 			valid = x.Is("durable") && !x.Is("exclusive") && !x.Is("auto-delete")
-			ch.ignores("queue type quorum")
-		case slices.Contains(tuningArguments, name):
-			ch.ignores("queue argument " + name)
-		default:
-			return ch.lacks(x, "queue argument "+name)
 		}
 		if !valid {
 			return preconditionFailed.because("invalid arg '%s' for %s", name, ch.host.title("queue", queue))
@@ -226,7 +211,7 @@ func (ch *channel) bind(x *call) *failure {
 	case f != nil:
 		return f
 	case routers[e.kind] == nil:
-		return ch.lacks(x, "exchange type "+e.kind)
+		return ch.check(x, exchangeTypes, e.kind)
 	}
 	b := binding{q, x.Text("key")}
 	if x.Text("queue") == "" {

@@ -2,9 +2,11 @@ package amqp
 
 import (
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
-	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol/declared"
 )
 
 // code is a reply code of the specification.
@@ -40,13 +42,29 @@ func (c code) because(format string, args ...any) *failure {
 
 var injectedFailure = &failure{internalError, internalError.name}
 
-// lacks refuses something that RabbitMQ has and the model does not, and names it in the result.
-func (s *session) lacks(x *call, what string) *failure {
-	s.client.Log().MissRequest(x.request, guest.Need{Kind: guest.Store, What: "the AMQP " + what}, nil)
-	return notImplemented.because("the %s is not simulated", what)
+// check reports what a call uses that is not simulated, and returns the failure if the call has to be refused for that.
+func (s *session) check(x *call, list *declared.List, names ...string) *failure {
+	use := declared.Use{Client: s.client, Request: x.request}
+	if x.Name != "basic.publish" { // A declaration or a subscription acts on later messages.
+		use.Service = machine
+	}
+	for _, name := range names {
+		if !list.Check(use, name) {
+			return notSimulated(list, name)
+		}
+	}
+	return nil
 }
 
-// ignores names in the result a setting that cannot make a correct program fail by its absence.
-func (s *session) ignores(what string) {
-	s.client.Log().AddOmission(evidence.Omission{What: "the AMQP " + what, Reason: "it is not simulated, and has no effect"})
+// lacksMethod refuses a call that nothing serves on its channel.
+func (s *session) lacksMethod(x *call) *failure {
+	methods.Deny(declared.Use{Client: s.client, Request: x.request}, x.Name)
+	return notSimulated(methods, x.Name)
 }
+
+func notSimulated(list *declared.List, name string) *failure {
+	return notImplemented.because("%s is not simulated", strings.Replace(list.Describe(name), "AMQP ", "", 1))
+}
+
+// namesIn returns the names of some fields, in an order that is the same in every run.
+func namesIn[M ~map[string]V, V any](fields M) []string { return slices.Sorted(maps.Keys(fields)) }

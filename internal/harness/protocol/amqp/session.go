@@ -107,7 +107,7 @@ func (s *session) control(x *call) *failure {
 	case "connection.close-ok":
 		s.hangUp()
 	default:
-		return s.lacks(x, "method "+x.Name)
+		return s.lacksMethod(x)
 	}
 	return nil
 }

@@ -1,0 +1,109 @@
+package amqp
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/protocol/declared"
+)
+
+// The behaviours that the code reports by name.
+const (
+	brokerFailures = "failures of the AMQP broker itself"
+	exclusiveUse   = "an exclusive AMQP queue or consumer as a lock"
+	copyRouting    = "the AMQP routing by CC and BCC"
+)
+
+// Declared implements [protocol.Protocol].
+func (Protocol) Declared() declared.Server {
+	return declared.Server{Name: "AMQP", Lists: []*declared.List{
+		methods, exchangeTypes, exchangeArguments, queueArguments, consumerArguments, properties, behaviours,
+	}}
+}
+
+var methods = &declared.List{
+	Title: "method", Phrase: "the AMQP method %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: `connection.start-ok, connection.tune-ok, connection.open, connection.close,
+			connection.close-ok, channel.open, channel.close, channel.close-ok`,
+			Reason: "missed heartbeats end a connection, and its messages are delivered again"},
+		{Support: declared.Simulated, Names: `exchange.declare, exchange.delete, queue.declare, queue.bind, queue.unbind,
+			queue.purge, queue.delete`,
+			Reason: "queues may be exclusive or auto-delete"},
+		{Support: declared.Simulated, Names: `confirm.select, basic.qos, basic.publish, basic.consume, basic.cancel,
+			basic.cancel-ok, basic.get, basic.ack, basic.nack, basic.reject, basic.recover`,
+			Reason: "this includes returns, prefetch and direct reply-to"},
+	},
+	Others: declared.Entry{Support: declared.Refused, Reason: "this includes transactions, and bindings between exchanges"},
+}
+
+var exchangeTypes = &declared.List{
+	Title: "exchange type", Phrase: "the AMQP exchange type %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: strings.Join(slices.Sorted(maps.Keys(routers)), ","),
+			Reason: "they route by key, and ignore the arguments of bindings"},
+	},
+	Others: declared.Entry{Support: declared.Refused},
+}
+
+var exchangeArguments = &declared.List{
+	Title: "exchange argument", Phrase: "the AMQP exchange argument %s",
+	Entries: []declared.Entry{
+		{Support: declared.Refused, Names: "x-*, alternate-exchange", Reason: "it may decide who gets a message"},
+	},
+	Others: declared.Entry{Support: declared.Harmless, Reason: "RabbitMQ only stores it"},
+}
+
+var queueArguments = &declared.List{
+	Title: "queue argument", Phrase: "the AMQP queue argument %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "x-message-ttl, x-dead-letter-exchange, x-dead-letter-routing-key, x-queue-type=classic",
+			Reason: "messages expire in virtual time"},
+		{Support: declared.Listed, Names: "x-queue-type=quorum",
+			Reason: "the queue acts as a classic one, without x-delivery-count and without a delivery limit"},
+		{Support: declared.Listed, Names: "x-expires, x-max-priority",
+			Reason: "an unused queue is never dropped, and messages keep the order of their arrival"},
+		{Support: declared.Harmless, Names: `x-ha-policy, x-queue-leader-locator, x-queue-master-locator, x-queue-mode,
+			x-queue-version, x-quorum-initial-group-size`,
+			Reason: "they say where and how the queue is stored"},
+		{Support: declared.Refused, Names: "x-*, alternate-exchange",
+			Reason: "it may decide who gets a message, or whether that is kept"},
+	},
+	Others: declared.Entry{Support: declared.Harmless, Reason: "RabbitMQ only stores it"},
+}
+
+var consumerArguments = &declared.List{
+	Title: "consumer argument", Phrase: "the AMQP consumer argument %s",
+	Entries: []declared.Entry{
+		{Support: declared.Listed, Names: "x-priority", Reason: "consumers take turns, whatever their priority"},
+		{Support: declared.Harmless, Names: "x-cancel-on-ha-failover", Reason: "the broker never fails over"},
+		{Support: declared.Untested, Names: "x-*", Reason: declared.Undeclared},
+	},
+	Others: declared.Entry{Support: declared.Harmless, Reason: "RabbitMQ only stores it"},
+}
+
+var properties = &declared.List{
+	Title: "message property", Phrase: "the AMQP property %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "expiration, reply-to, headers", Reason: "the broker acts on them, and adds x-death"},
+		{Support: declared.Harmless, Names: `content-type, content-encoding, correlation-id, message-id, timestamp, type, app-id,
+			cluster-id`,
+			Reason: "they are only passed on"},
+		{Support: declared.Harmless, Names: "delivery-mode, priority",
+			Reason: "they matter only if the broker restarts or the queue has priorities, and both are listed"},
+		{Support: declared.Listed, Names: "user-id",
+			Reason: "a real broker refuses the message unless that is the user who has logged in"},
+	},
+}
+
+var behaviours = &declared.List{
+	Title: "behaviour",
+	Entries: []declared.Entry{
+		{Support: declared.Listed, Names: brokerFailures,
+			Reason: "it never restarts, fails over, blocks publishers or times out an acknowledgement"},
+		{Support: declared.Listed, Names: exclusiveUse,
+			Reason: "a rival is refused, but the owner is not judged as the holder of a lock"},
+		{Support: declared.Refused, Names: copyRouting, Reason: "it decides who gets a message"},
+	},
+}
