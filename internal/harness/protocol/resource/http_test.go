@@ -14,6 +14,7 @@ import (
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
 	"locksim/models"
 	"locksim/models/redis"
 	"locksim/models/resource"
@@ -164,4 +165,18 @@ func TestWritesSayWhatTheyAre(t *testing.T) {
 		write := simulate(t, resource.Unchecked, func(p *guesttest.Process) { p.Exchange(host, post) }).Requests[0].Effects[0]
 		require.Equal(t, []string{c.key, c.api}, []string{write.IdempotencyKey, write.API}, post)
 	}
+}
+
+func TestUndeclaredInputIsListed(t *testing.T) {
+	t.Parallel()
+	log := simulate(t, resource.Unchecked, func(p *guesttest.Process) {
+		p.Exchange(host, request("PUT /o?id=1", "a", "Authorization: secret", "If-Match: "+tagOfA, "X-Shop: secret"))
+		p.Exchange(host, request("PUT /o?ifGenerationMatch=0", "a", "If-Novel: 1"))
+		p.Exchange(host, request("PUT /b/o", "a", signed, "X-Amz-Date: 1", "X-Amz-Novel: 1"))
+		p.Exchange("doc:6379", "*4\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n$2\r\nNX\r\n")
+	})
+	require.Equal(t, map[string]bool{
+		"the HTTP header X-Shop": false, "the HTTP header If-Novel": true, "the HTTP parameter ifGenerationMatch": true,
+		"the header X-Amz-Novel in S3": true, "the options of SET on the store": true,
+	}, wiretest.Omissions(log))
 }

@@ -103,6 +103,8 @@ type call struct {
 	// write.Object is the object, or empty for a call that needs no server.
 	write    models.WriteRequest
 	readOnly bool
+	// hasOptions means that it is a SET with more than a key and a value.
+	hasOptions bool
 	// format turns a models.Object or models.Written into the reply. It is given
 	// nil for an injected error, and for a call that needs no server.
 	format func(answer any) string
@@ -174,6 +176,7 @@ func (c *conn) send(x *call) {
 	r := &evidence.Request{Server: name, Service: name, Text: x.describe(),
 		Shape: evidence.Family(x.text) + x.condition(), Caller: c.caller}
 	x.request = r
+	c.checkInput(x)
 	c.learnNames(x)
 	if c.client.Sending(r) {
 		// The error takes a round trip, like any other reply.

@@ -20,7 +20,7 @@ func (c *conn) parseRESP() *call {
 	x := &call{text: name + " on " + c.host, format: respReply, write: models.WriteRequest{Object: c.host}}
 	switch {
 	case name == "SET" && len(args) > 2:
-		x.write.Value = args[2]
+		x.write.Value, x.hasOptions = args[2], len(args) > 3
 	case name == "GET":
 		x.readOnly = true
 	case name == "HELLO":

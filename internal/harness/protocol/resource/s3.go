@@ -3,15 +3,12 @@ package resource
 import (
 	"encoding/xml"
 	"io"
-	"maps"
 	"net/http"
 	"net/http/httputil"
-	"slices"
 	"strings"
 	"time"
 
 	"locksim/clock"
-	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
 )
 
@@ -28,8 +25,7 @@ func isS3Noise(name string) bool { return name == "x-id" || strings.HasPrefix(na
 
 // adaptToS3 completes a call that is signed for S3.
 func (c *conn) adaptToS3(x *call) *call {
-	if what := otherS3Operation(x.http); what != "" {
-		c.client.Lacks(guest.Need{What: what + " in S3", Name: c.host}, c.caller)
+	if !c.admitToS3(x.http) {
 		x.write.Object, x.format = "", func(any) string { return x.httpResponse(refusal{http.StatusNotImplemented}) }
 		return x
 	}
@@ -42,22 +38,6 @@ func (c *conn) adaptToS3(x *call) *call {
 		x.write.Value = string(value)
 	}
 	return x
-}
-
-// otherS3Operation names what a request asks for beyond reading, writing or deleting one whole object, or is "".
-func otherS3Operation(r *http.Request) string {
-	if names := slices.DeleteFunc(slices.Sorted(maps.Keys(r.URL.Query())), isS3Noise); len(names) > 0 {
-		return r.Method + " ?" + strings.Join(names, "&")
-	}
-	for _, name := range []string{"X-Amz-Copy-Source", "Range", "If-Modified-Since", "If-Unmodified-Since"} {
-		if r.Header.Get(name) != "" {
-			return "the header " + name
-		}
-	}
-	if tag := r.Header.Get("If-None-Match"); r.Method == http.MethodPut && tag != "" && tag != anyVersion {
-		return "a PUT with a tag in If-None-Match"
-	}
-	return ""
 }
 
 // s3Metadata returns the headers that S3 returns with the object that a call has just written.

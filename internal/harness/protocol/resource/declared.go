@@ -1,0 +1,94 @@
+package resource
+
+import "locksim/internal/harness/protocol/declared"
+
+// The behaviours that the code reports by name.
+const (
+	tagList   = "an HTTP write with a condition on other tags"
+	tagInS3   = "a PUT with a tag in If-None-Match in S3"
+	setOption = "the options of SET on the store"
+)
+
+// Declared implements [protocol.Protocol].
+func (Protocol) Declared() declared.Server {
+	return declared.Server{Name: "HTTP and S3", Lists: []*declared.List{
+		methods, headers, parameters, s3Queries, s3Headers, behaviours,
+	}}
+}
+
+var methods = &declared.List{
+	Title: "method", Phrase: "the HTTP method %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "GET, HEAD, OPTIONS, PUT, POST, DELETE",
+			Reason: "each path is an object, and a POST is also an effect that adds up"},
+		{Support: declared.Listed, Names: "PATCH", Reason: "it replaces the whole object"},
+	},
+}
+
+var headers = &declared.List{
+	Title: "header", Phrase: "the HTTP header %s", IgnoresCase: true,
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "If-Match, If-None-Match, Fencing-Token", Reason: "a write checks them as --store says"},
+		{Support: declared.Simulated, Names: "*Idempoten*, PayPal-Request-Id, Repeatability-*",
+			Reason: "writes with the same key count once"},
+		{Support: declared.Simulated, Names: "Connection, Content-Length, Expect, Transfer-Encoding", Reason: "they frame the request"},
+		{Support: declared.Harmless, Names: `Accept*, Authorization, Baggage, B3, Cache-Control, Content-*, Cookie, Date, Digest,
+			Forwarded, HTTP2-Settings, Keep-Alive, Origin, Pragma, Proxy-*, Referer, Sec-*, TE, Upgrade, Via, Amz-Sdk-*, X-B3-*, X-Datadog-*,
+			X-Forwarded-*, X-Requested-With, *Api-Key, *Auth-Token, *Correlation-Id, *Request-Id, *Signature*, *Trace*, *User-Agent`,
+			Reason: "they identify the sender, trace the call or describe its encoding"},
+		{Support: declared.Harmless, Names: "If-Modified-Since, If-Range, Range",
+			Reason: "a server may always answer a read with the whole object"},
+		{Support: declared.Harmless, Names: "X-Amz-*, SOAPAction", Reason: "the result names such an API as a whole"},
+		{Support: declared.Untested, Names: "If, If-*, *-If-*, Lock-Token, X-Ms-Lease-*, Content-Range, X-HTTP-Method*",
+			Reason: "the store ignores it, but on a real server it decides whether a write happens, or what it does"},
+	},
+	Others: declared.Entry{Support: declared.Listed, Reason: "the store ignores it; only the real API knows what it means"},
+}
+
+var parameters = &declared.List{
+	Title: "query parameter", Phrase: "the HTTP parameter %s", IgnoresCase: true,
+	Entries: []declared.Entry{
+		{Support: declared.Untested, Names: `ifGeneration*, ifMetageneration*, if_seq_no, if_primary_term, prevExist, prevIndex,
+			prevValue, comp=lease`,
+			Reason: "the store ignores it, but on a real server it decides whether a write happens"},
+	},
+	Others: declared.Entry{Support: declared.Simulated,
+		Reason: "it is a part of the object's name if the program reads and writes with the same value"},
+}
+
+var s3Queries = &declared.List{
+	Title: "query for S3", Phrase: "%s in S3",
+	Others: declared.Entry{Support: declared.Refused,
+		Reason: "apart from a signature and x-id, a query asks for more than one whole object"},
+}
+
+var s3Headers = &declared.List{
+	Title: "header for S3", Phrase: "the header %s in S3", IgnoresCase: true,
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "If-Match, If-None-Match, Fencing-Token, X-Amz-Meta-*",
+			Reason: "conditions always count, and an object keeps its metadata"},
+		{Support: declared.Simulated, Names: `Connection, Content-Length, Expect, Transfer-Encoding, X-Amz-Content-Sha256,
+			X-Amz-Decoded-Content-Length, X-Amz-Trailer`,
+			Reason: "they frame the request"},
+		{Support: declared.Harmless, Names: `X-Amz-Date, X-Amz-Security-Token, X-Amz-User-Agent, X-Amz-Api-Version,
+			X-Amz-Expected-Bucket-Owner, X-Amz-Request-Payer, X-Amz-Acl, X-Amz-Grant-*`,
+			Reason: "every request is allowed"},
+		{Support: declared.Harmless, Names: "X-Amz-Checksum-*, X-Amz-Sdk-*, X-Amz-Te", Reason: "no message is corrupted"},
+		{Support: declared.Harmless, Names: "X-Amz-Server-Side-Encryption*, X-Amz-Storage-Class, X-Amz-Tagging, X-Amz-Website-*",
+			Reason: "they say how the object is stored"},
+		{Support: declared.Refused, Names: "X-Amz-Copy-Source, Range, If-Modified-Since, If-Unmodified-Since",
+			Reason: "only whole objects and their tags are simulated"},
+		{Support: declared.Untested, Names: "X-Amz-*, If-*, *-If-*", Reason: declared.Undeclared},
+	},
+	Others: declared.Entry{Support: declared.Harmless, Reason: "S3 stores or ignores it"},
+}
+
+var behaviours = &declared.List{
+	Title: "behaviour",
+	Entries: []declared.Entry{
+		{Support: declared.Untested, Names: tagList,
+			Reason: "a write compares only one strong tag in If-Match, and a star in If-None-Match"},
+		{Support: declared.Refused, Names: tagInS3, Reason: "S3 takes only a star there"},
+		{Support: declared.Untested, Names: setOption, Reason: "that host ignores them; any other host name has all of Redis"},
+	},
+}
