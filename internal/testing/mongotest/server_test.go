@@ -16,6 +16,7 @@ import (
 	"locksim/internal/harness/protocol/sqldb"
 	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
 )
 
 // The expected replies and error codes are those of MongoDB's manual.
@@ -65,7 +66,7 @@ func TestTTLIndexFollowsVirtualTime(t *testing.T) {
 		{`'update': 'c', 'updates': [{'q': {}, 'u': {'$currentDate': {'at': true}}, 'multi': true}]`, "2 @0"},
 		{"99s"}, {count, "2 @99"}, {"2s"}, {count, "1 @101"},
 	})
-	require.Len(t, log.Omissions, 1)
+	require.Contains(t, wiretest.Omissions(log), "late deletion by a TTL index")
 	// The next run has neither the index nor the deletion.
 	converse(t, nil, []step{{`'listIndexes': 'c'`, `[{v: 2, key: {_id: 1}, name: "_id_"}] @0`}, {count, "2 @0"}})
 }
@@ -183,4 +184,17 @@ func TestTwentySeedsRepeatByteForByte(t *testing.T) {
 	require.Equal(t, replies, repliesAgain)
 	require.Equal(t, traces, tracesAgain)
 	require.Len(t, slices.Compact(slices.Sorted(slices.Values(traces))), 20, "each seed has its own IDs")
+}
+
+func TestUndeclaredInputIsListed(t *testing.T) {
+	log := converse(t, nil, []step{
+		{readN + `, 'readConcern': {'level': 'snapshot', 'novel': 1}, '$readPreference': {'mode': 'nearest'}`, "[{n: 0}] @0"},
+		{increment + `, 'writeConcern': {'w': 1, 'j': true}, '$readPreference': {'mode': 'secondary'}`, "1 @0"},
+		{`'update': 'c', 'updates': [{'q': {'_id': 1}, 'u': {'$set': {'a': {'$own': 1}}}}], 'writeConcern': {'j': false}`, "1 @0"},
+		{`'find': 'c', 'filter': {'$alwaysFalse': 1}`, "[] @0"},
+	})
+	require.Equal(t, map[string]bool{
+		"the MongoDB option readConcern.novel": true, "the MongoDB read concern snapshot": true, "the MongoDB read preference nearest": true,
+		"the MongoDB option writeConcern.j=false": false, "the MongoDB operator $alwaysFalse": true,
+	}, wiretest.Omissions(log))
 }

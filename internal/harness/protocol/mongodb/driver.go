@@ -151,7 +151,11 @@ func (d *driver) answer() (bson.D, error) {
 
 // refuse makes the test inconclusive.
 func (d *driver) refuse(what string) bson.D {
-	d.Unsupported(what + " in MongoDB")
+	refusals.Check(d.use(), what)
+	return notSimulated(what)
+}
+
+func notSimulated(what string) bson.D {
 	return errorReply(commandNotSupported, "CommandNotSupported", what+" is not simulated")
 }
 
@@ -165,6 +169,7 @@ func (d *driver) dispatch() (bson.D, error) {
 	case "listdatabases":
 		return d.db.send(document.With(x.command, "nameOnly", true)) // The sizes are those of real files.
 	case "committransaction", "aborttransaction":
+		d.checkInput()
 		return d.endTransaction()
 	case "endsessions":
 		return d.endSessions()
@@ -179,12 +184,16 @@ func (d *driver) dispatch() (bson.D, error) {
 			return document.Of("ok", 1.0), nil
 		}
 	}
-	if _, known := verbs[x.name]; !known && len(x.statements) == 0 && x.name != "killcursors" {
+	if !commands.Check(d.use(), x.Body[0].Key) {
+		return notSimulated("the command " + x.Body[0].Key), nil
+	}
+	if dialect.Batch(x.Body) != "" && len(x.statements) == 0 {
 		return d.refuse("the command " + x.Body[0].Key), nil
 	}
 	if database := document.Get[string](x.Body, "$db"); isInternal(database) {
 		return d.refuse("the database " + database), nil
 	}
+	d.checkInput()
 	if err := d.expireDocuments(); err != nil {
 		return nil, err
 	}
@@ -203,7 +212,7 @@ func (d *driver) dispatch() (bson.D, error) {
 		x.transaction.used = append(x.transaction.used, c)
 	}
 	if len(c.ttlIndexes()) > 0 {
-		x.conn.client.Log().AddOmission(lateDeletion)
+		behaviours.Check(d.use(), lateDeletion)
 	}
 	if x.statements[0].Verb == dialect.Read {
 		return d.read(c)

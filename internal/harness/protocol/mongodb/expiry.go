@@ -7,18 +7,12 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
-	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/mongodb/document"
 	"locksim/internal/harness/protocol/sqldb"
 )
 
 // A real server deletes expired documents once a minute, so at any time from their expiry on. Here it is always at
 // once, which is the worst for a holder. Nobody can tell that it is only done before the next command.
-
-var lateDeletion = evidence.Omission{
-	What:   "late deletion by a TTL index",
-	Reason: "documents are deleted as soon as they expire; a real server may keep them for 60 s more, or longer under load",
-}
 
 type ttlIndex struct {
 	path     string

@@ -63,11 +63,9 @@ func TestUnsupported(t *testing.T) {
 		`'create': 'c', 'capped': true`:                                "a collection with capped",
 		`'create': 'c', 'validator': {'$expr': '$$NOW'}`:               "$$NOW in a validator",
 		`'find': 'c', 'tailable': true`:                                "a tailable cursor",
-		`'find': 'c', 'readConcern': {'level': 'snapshot'}`:            "a snapshot read outside a transaction",
 		`'aggregate': 'c', 'pipeline': [{'$changeStream': {}}]`:        "$changeStream",
 		`'findAndModify': 'c', 'update': [{'$set': '$$CLUSTER_TIME'}]`: "$$CLUSTER_TIME",
 
-		`'find': 'c', 'readConcern': {'level': 'snapshot'}, 'autocommit': false`:           "",
 		`'findAndModify': 'c', 'update': {'$currentDate': {'timestamp': true}}`:            "",
 		`'findAndModify': 'c', 'update': {'$currentDate': {'at': {'$type': 'timestamp'}}}`: "a BSON timestamp that the server sets",
 	} {

@@ -9,18 +9,16 @@ import (
 	"locksim/internal/harness/protocol/mongodb/document"
 )
 
-// unrepeatable holds the operators whose results depend on chance, real time or the server's history, and those that write
+// Unrepeatable holds the operators whose results depend on chance, real time or the server's history, and those that write
 // where nothing looks.
-var unrepeatable = strings.Fields(`$rand $sample $sampleRate $where $function $accumulator $changeStream $out $merge $currentOp
+var Unrepeatable = strings.Fields(`$rand $sample $sampleRate $where $function $accumulator $changeStream $out $merge $currentOp
 	$collStats $indexStats $listSessions $listLocalSessions $planCacheStats $createUUID $createObjectId`)
 
 // Unsupported names what a command uses that a test cannot have, or returns "".
 func Unsupported(command bson.D) (what string) {
-	switch concern := document.Get[bson.D](command, "readConcern"); {
+	switch {
 	case document.Int(command, "tailable") != 0:
 		return "a tailable cursor"
-	case document.Get[string](concern, "level") == "snapshot" && !document.Has(command, "autocommit"):
-		return "a snapshot read outside a transaction"
 	case Name(command) == "create" || Name(command) == "collmod":
 		for _, option := range []string{"capped", "viewOn", "timeseries", "clusteredIndex", "encryptedFields"} {
 			if document.Has(command, option) && document.Text(document.Get[any](command, option)) != "false" {
@@ -36,7 +34,7 @@ func Unsupported(command bson.D) (what string) {
 		stamp, isStamp := value.(bson.Timestamp)
 		switch {
 		case name == "$clusterTime":
-		case slices.Contains(unrepeatable, name):
+		case slices.Contains(Unrepeatable, name):
 			what = name
 		case text == "$$CLUSTER_TIME":
 			what = text

@@ -1,0 +1,137 @@
+package mongodb
+
+import (
+	"strings"
+
+	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/mongodb/dialect"
+)
+
+// The behaviours that the code reports by name.
+const (
+	lateDeletion  = "late deletion by a TTL index"
+	manyInOneStep = "races within updateMany and deleteMany"
+)
+
+// Declared implements [protocol.Protocol].
+func (Protocol) Declared() declared.Server {
+	return declared.Server{Name: "MongoDB", Lists: []*declared.List{
+		commands, fields, readPreferences, readConcerns, operators, refusals, behaviours,
+	}}
+}
+
+var commands = &declared.List{
+	Title: "command", Phrase: "the command %s in MongoDB", IgnoresCase: true,
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: `find, getMore, killCursors, count, distinct, aggregate, insert, update, delete,
+			findAndModify, create, createIndexes, collMod, drop, dropIndexes, dropDatabase, listCollections, listIndexes,
+			listDatabases`,
+			Reason: "the real server executes them"},
+		{Support: declared.Simulated, Names: "commitTransaction, abortTransaction, endSessions",
+			Reason: "transactions wait and expire in virtual time"},
+		{Support: declared.Harmless, Names: `hello, isMaster, ping, buildInfo, connectionStatus, saslStart, saslContinue,
+			authenticate, logout`,
+			Reason: "they describe the one member, and let every user in"},
+	},
+	Others: declared.Entry{Support: declared.Fatal, Reason: "only a set-up may also create users"},
+}
+
+var fields = &declared.List{
+	Title: "field", Phrase: "the MongoDB option %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: `$db, documents, ordered, filter, query, projection, fields, sort, skip, limit, hint,
+			min, max, collation, let, key, pipeline, update, remove, new, upsert, arrayFilters, bypassDocumentValidation, cursor,
+			cursors, collection, batchSize, singleBatch, returnKey, nameOnly, updates.q, updates.u, updates.c, updates.upsert,
+			updates.multi, updates.collation, updates.arrayFilters, updates.hint, updates.sort, deletes.q, deletes.limit,
+			deletes.collation, deletes.hint`,
+			Reason: "the real server applies them"},
+		{Support: declared.Simulated, Names: `validator, validationLevel, validationAction, index, indexes.key, indexes.name,
+			indexes.unique, indexes.sparse, indexes.partialFilterExpression, indexes.collation, indexes.hidden, indexes.weights,
+			indexes.*language*, indexes.*Version, indexes.bits, indexes.min, indexes.max, indexes.wildcardProjection, indexes.v`,
+			Reason: "the real server applies them, and every run begins with the same definitions"},
+		{Support: declared.Simulated, Names: "lsid, txnNumber, autocommit, startTransaction, maxTimeMS, indexes.expireAfterSeconds",
+			Reason: "sessions, limits and expiry follow virtual time"},
+		{Support: declared.Simulated, Names: "$readPreference, readConcern.level",
+			Reason: "see the next tables; a transaction has its snapshot on the primary"},
+		{Support: declared.Harmless, Names: `$clusterTime, readConcern.afterClusterTime, recoveryToken, writeConcern.w,
+			writeConcern.j, writeConcern.fsync, writeConcern.wtimeout*, commitQuorum`,
+			Reason: "the one member is a majority, and every result lists failover as not tested"},
+		{Support: declared.Harmless, Names: `comment, apiVersion, apiStrict, apiDeprecationErrors, allowDiskUse,
+			allowPartialResults, noCursorTimeout, oplogReplay, authorizedCollections, storageEngine, indexOptionDefaults,
+			changeStreamPreAndPostImages, indexes.background, indexes.ns, indexes.dropDups, indexes.storageEngine`,
+			Reason: "they annotate or tune, and change no document"},
+		{Support: declared.Harmless, Names: "tailable, awaitData, capped, size, showRecordId",
+			Reason: "drivers send them switched off; tailable cursors and capped collections are inconclusive"},
+		{Support: declared.Listed, Names: "writeConcern.w=0, writeConcern.w=1, writeConcern.j=false",
+			Reason: "a real server can lose such a write in a crash, and a restart here keeps it",
+			Faults: declared.Crashes},
+	},
+}
+
+var readPreferences = &declared.List{
+	Title: "read preference", Phrase: "the MongoDB read preference %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "primary, primaryPreferred", Reason: "the one member is the primary"},
+	},
+	Others: declared.Entry{Support: declared.Untested,
+		Reason: "a real secondary can answer without the latest writes, even without any fault, and no lock prevents that"},
+}
+
+var readConcerns = &declared.List{
+	Title: "read concern", Phrase: "the MongoDB read concern %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "local, available, majority, linearizable", Reason: "they agree on one member"},
+	},
+	Others: declared.Entry{Support: declared.Untested, Reason: "every read outside a transaction sees the latest data"},
+}
+
+var operators = &declared.List{
+	Title: "operator", Phrase: "the MongoDB operator %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: `$eq, $ne, $gt, $gte, $lt, $lte, $in, $nin, $and, $or, $nor, $not, $exists, $type,
+			$expr, $jsonSchema, $mod, $regex*, $options, $all, $elemMatch, $size, $bit*, $text, $search, $language, $caseSensitive,
+			$diacriticSensitive, $geo*, $near*, $box, $center*, $polygon, $comment, $meta, $natural, $slice, $ref, $id, $db`,
+			Reason: "the real server matches documents by them"},
+		{Support: declared.Simulated, Names: `$set*, $unset*, $inc, $mul, $min*, $max*, $rename, $currentDate, $push, $pop, $pull,
+			$pullAll, $addToSet`,
+			Reason: "the real server changes documents by them, with the virtual clock"},
+		{Support: declared.Simulated, Names: `$match, $project, $addFields, $group, $sort*, $skip, $limit, $count, $unwind, $lookup,
+			$graphLookup, $unionWith, $facet, $bucket*, $replace*, $redact, $densify, $fill, $documents`,
+			Reason: "these stages depend only on the documents"},
+		{Support: declared.Simulated, Names: `$abs, $acos*, $add, $allElementsTrue, $anyElementTrue, $array*, $asin*, $atan*, $avg,
+			$binarySize, $bottom*, $bsonSize, $ceil, $cmp, $concat*, $cond, $convert, $cos*, $covariance*, $date*, $dayOf*,
+			$degreesToRadians, $denseRank, $derivative, $divide, $documentNumber, $exp, $expMovingAvg, $filter, $first*, $floor,
+			$getField, $hour, $ifNull, $indexOf*, $integral, $is*, $last*, $let, $linearFill, $literal, $ln, $locf, $log*, $ltrim,
+			$map, $median, $mergeObjects, $millisecond, $month, $multiply, $objectToArray, $percentile, $pow, $radiansToDegrees,
+			$range, $rank, $reduce, $reverseArray, $round, $rtrim, $second, $shift, $sin*, $split, $sqrt, $stdDev*, $str*, $substr*,
+			$subtract, $sum, $switch, $tan*, $to*, $trim, $trunc, $tsIncrement, $tsSecond, $week, $year, $zip`,
+			Reason: "these expressions depend only on their operands"},
+		{Support: declared.Untested, Names: "$currentDate as an expression", Reason: "it reads the real clock; use $$NOW"},
+	},
+}
+
+var refusals = &declared.List{
+	Title: "feature", Phrase: "%s in MongoDB",
+	Entries: []declared.Entry{
+		{Support: declared.Fatal, Names: strings.Join(dialect.Unrepeatable, ","),
+			Reason: "they depend on chance or the server's history, or write where nothing looks"},
+		{Support: declared.Fatal, Names: `$$CLUSTER_TIME, $$NOW in a validator, a BSON timestamp that the server sets,
+			the random order of $addToSet in $group`,
+			Reason: "they would differ between runs"},
+		{Support: declared.Fatal, Names: `a tailable cursor, a collection with *, * in a transaction, the database *,
+			authentication by *`,
+			Reason: "views, special collections, definitions in a transaction, the server's own databases and logins without a " +
+				"password are not simulated"},
+	},
+	Others: declared.Entry{Support: declared.Fatal},
+}
+
+var behaviours = &declared.List{
+	Title: "behaviour",
+	Entries: []declared.Entry{
+		{Support: declared.Listed, Names: lateDeletion,
+			Reason: "documents are deleted as soon as they expire; a real server may keep them for 60 s more, or longer under load"},
+		{Support: declared.Listed, Names: manyInOneStep,
+			Reason: "each runs as one step unless it waits; on a real server others can come between two documents"},
+	},
+}
