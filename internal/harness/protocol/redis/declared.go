@@ -1,0 +1,101 @@
+package redis
+
+import "locksim/internal/harness/protocol/declared"
+
+// The behaviours that the code reports by name.
+const (
+	noNotifications    = "Redis keyspace notifications"
+	watchedKey         = "watching a Redis key through keyspace notifications"
+	partialReplication = "the effect of redis.set_repl"
+	typedReply         = "a RESP 3 table that a Redis script returns"
+	otherStreamInfo    = "XINFO in this release of Redis"
+	laterRelease       = "what has changed since Redis 8.8"
+)
+
+// Declared implements [protocol.Protocol].
+func (Protocol) Declared() declared.Server {
+	return declared.Server{Name: "Redis", Lists: []*declared.List{commands, options, behaviours}}
+}
+
+var commands = &declared.List{
+	Title: "command", Phrase: "the Redis command %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: `GET, SET, SETNX, SETEX, PSETEX, GETSET, GETDEL, GETEX, DELEX, MGET, MSET, MSETNX,
+			APPEND, STRLEN, GETRANGE, SETRANGE, INCR, INCRBY, INCRBYFLOAT, DECR, DECRBY, GETBIT, SETBIT, BITCOUNT, BITPOS, BITOP,
+			BITFIELD, BITFIELD_RO, DEL, UNLINK, EXISTS, TYPE, TOUCH, RENAME, RENAMENX, KEYS, SCAN, DBSIZE, FLUSHDB, FLUSHALL, SELECT`,
+			Reason: "keys are replicated, persisted and evicted as the flags say"},
+		{Support: declared.Simulated, Names: `EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT, EXPIRETIME, PEXPIRETIME, PERSIST, TTL, PTTL,
+			TIME`,
+			Reason: "they follow the server's virtual clock"},
+		{Support: declared.Simulated, Names: `HGET, HSET, HSETNX, HMGET, HMSET, HDEL, HEXISTS, HGETALL, HKEYS, HVALS, HLEN, HSTRLEN,
+			HINCRBY, HINCRBYFLOAT, HSCAN, LPUSH, RPUSH, LPUSHX, RPUSHX, LPOP, RPOP, LLEN, LINDEX, LINSERT, LRANGE, LREM, LSET,
+			LTRIM, LPOS, LMOVE, RPOPLPUSH, SADD, SREM, SCARD, SISMEMBER, SMISMEMBER, SMEMBERS, SMOVE, SSCAN, SDIFF, SDIFFSTORE,
+			SINTER, SINTERSTORE, SUNION, SUNIONSTORE, ZADD, ZREM, ZCARD, ZCOUNT, ZLEXCOUNT, ZSCORE, ZMSCORE, ZINCRBY, ZRANK,
+			ZREVRANK, ZRANGE, ZREVRANGE, ZRANGEBYSCORE, ZREVRANGEBYSCORE, ZRANGEBYLEX, ZREVRANGEBYLEX, ZREMRANGEBYRANK,
+			ZREMRANGEBYSCORE, ZREMRANGEBYLEX, ZPOPMIN, ZPOPMAX, ZSCAN, ZINTERSTORE, ZUNIONSTORE, GEOADD, GEODIST, GEOPOS, GEORADIUS,
+			GEORADIUS_RO, GEORADIUSBYMEMBER, GEORADIUSBYMEMBER_RO`,
+			Reason: "collections are keys like any other"},
+		{Support: declared.Simulated, Names: `XADD, XDEL, XTRIM, XLEN, XRANGE, XREVRANGE, XREAD, XREADGROUP, XACK, XPENDING, XCLAIM,
+			XAUTOCLAIM, XGROUP CREATE, XGROUP SETID, XGROUP DESTROY, XGROUP CREATECONSUMER, XGROUP DELCONSUMER, XINFO STREAM,
+			XINFO GROUPS, XINFO CONSUMERS`,
+			Reason: "streams have consumer groups"},
+		{Support: declared.Simulated, Names: "BLPOP, BRPOP, BLMOVE, BRPOPLPUSH, BZPOPMIN, BZPOPMAX, WAIT",
+			Reason: "they wait in virtual time"},
+		{Support: declared.Simulated, Names: `MULTI, EXEC, DISCARD, WATCH, UNWATCH, EVAL, EVALSHA, EVAL_RO, EVALSHA_RO, SCRIPT LOAD,
+			SCRIPT EXISTS, SCRIPT FLUSH, SCRIPT KILL`,
+			Reason: "a transaction or a script is one step"},
+		{Support: declared.Simulated, Names: `PUBLISH, SUBSCRIBE, PSUBSCRIBE, UNSUBSCRIBE, PUNSUBSCRIBE, CLIENT TRACKING,
+			PUBSUB CHANNELS, PUBSUB NUMSUB, PUBSUB NUMPAT`,
+			Reason: "messages cross the simulated network; opt-in and broadcast tracking are refused"},
+		{Support: declared.Simulated, Names: `HELLO, QUIT, INFO, ROLE, READONLY, READWRITE, CLUSTER SLOTS, CLUSTER SHARDS,
+			CLUSTER INFO, CLUSTER KEYSLOT, SENTINEL GET-MASTER-ADDR-BY-NAME, SENTINEL MASTER, SENTINEL MASTERS, SENTINEL REPLICAS,
+			SENTINEL SLAVES, SENTINEL SENTINELS`,
+			Reason: "clients find the current primary by them"},
+		{Support: declared.Simulated, Names: "CONFIG GET, CONFIG SET",
+			Reason: "GET has databases, timeout, maxmemory-policy and notify-keyspace-events, and SET the last"},
+		{Support: declared.Harmless, Names: "AUTH, PING, ECHO, COMMAND, CLIENT SETNAME, CLIENT GETNAME, CLIENT ID, CLIENT NO-EVICT",
+			Reason: "they concern only the connection, and every password is right"},
+		{Support: declared.Harmless, Names: "CLIENT SETINFO, CLIENT MAINT_NOTIFICATIONS, CLIENT NO-TOUCH, CLIENT CAPA",
+			Reason: "libraries try them, and expect an error from older servers"},
+		{Support: declared.Listed, Names: "PFADD, PFCOUNT, PFMERGE", Reason: "the content of a HyperLogLog is not compared"},
+		{Support: declared.Listed, Names: "MEMORY USAGE", Reason: "the size is not that of a real server"},
+	},
+}
+
+var options = &declared.List{
+	Title: "option", Phrase: "the Redis option %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: `SET NX, SET XX, SET GET, SET EX, SET PX, SET EXAT, SET PXAT, SET KEEPTTL, SET IFEQ,
+			SET IFNE, GETEX EX, GETEX PX, GETEX EXAT, GETEX PXAT, GETEX PERSIST, DELEX IFEQ, DELEX IFNE, *EXPIRE* NX, *EXPIRE* XX,
+			*EXPIRE* GT, *EXPIRE* LT`,
+			Reason: "they set conditions and TTLs"},
+		{Support: declared.Simulated, Names: `*SCAN MATCH, *SCAN COUNT, SCAN TYPE, LPOS RANK, LPOS COUNT, LPOS MAXLEN, BITOP AND,
+			BITOP OR, BITOP XOR, BITOP NOT, ZADD NX, ZADD XX, ZADD GT, ZADD LT, ZADD CH, ZADD INCR, ZRANGE BYSCORE, ZRANGE BYLEX,
+			ZRANGE REV, Z*RANGE* LIMIT, Z*RANGE* WITHSCORES, *FLUSH* ASYNC, *FLUSH* SYNC`,
+			Reason: "they act as in Redis 7.0"},
+		{Support: declared.Simulated, Names: `XADD NOMKSTREAM, XADD MAXLEN, XADD MINID, XADD LIMIT, XTRIM MAXLEN, XTRIM MINID,
+			XTRIM LIMIT, X* COUNT, XREAD* BLOCK, XREAD* STREAMS, XREADGROUP GROUP, XREADGROUP NOACK, XPENDING IDLE, XCLAIM IDLE,
+			XCLAIM TIME, XCLAIM RETRYCOUNT, XCLAIM FORCE, XCLAIM LASTID, X*CLAIM JUSTID, XGROUP CREATE MKSTREAM,
+			XGROUP * ENTRIESREAD`,
+			Reason: "they act as in Redis 7.0, but trimming is always exact"},
+	},
+}
+
+var behaviours = &declared.List{
+	Title: "behaviour",
+	Entries: []declared.Entry{
+		{Support: declared.Refused, Names: "the Redis command *, the Lua function *",
+			Reason: "the model lacks most commands that are not above, such as functions, hash field TTLs and those that pick at " +
+				"random, and Lua's struct and redis.setresp"},
+		{Support: declared.Listed, Names: noNotifications,
+			Reason: "the program turns them on or subscribes to them, but none is sent, so their handlers never run"},
+		{Support: declared.Refused, Names: watchedKey, Reason: "the program may be waiting for its lock"},
+		{Support: declared.Listed, Names: partialReplication, Reason: "every write of a script is replicated and persisted",
+			Faults: declared.Crashes},
+		{Support: declared.Untested, Names: typedReply, Reason: "the program gets an empty list"},
+		{Support: declared.Listed, Names: otherStreamInfo, Reason: "the reply has the fields of Redis 7.0, and their meaning there"},
+		{Support: declared.Listed, Names: laterRelease, Reason: "the model knows of no later change"},
+		{Support: declared.Fatal, Names: "the key * in two Redis databases",
+			Reason: "locks and data are known by their names alone"},
+	},
+}

@@ -1,0 +1,121 @@
+package redis
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/simulator/redistap"
+)
+
+// This file checks a command against declared.go.
+
+// withSubcommands holds the commands whose second word is a part of their name.
+var withSubcommands = []string{"CLIENT", "CLUSTER", "CONFIG", "MEMORY", "OBJECT", "PUBSUB", "SCRIPT", "SENTINEL", "XGROUP", "XINFO"}
+
+// firstOption holds the position at which the options of a command begin. The others have none in Redis 8.8.
+var firstOption = map[string]int{
+	"SET": 3, "GETEX": 2, "DELEX": 2, "EXPIRE": 3, "PEXPIRE": 3, "EXPIREAT": 3, "PEXPIREAT": 3, "FLUSHDB": 1, "FLUSHALL": 1,
+	"SCAN": 2, "HSCAN": 3, "SSCAN": 3, "ZSCAN": 3, "LPOS": 3, "BITCOUNT": 4, "BITPOS": 5, "BITOP": 1, "SCRIPT FLUSH": 2,
+	"ZADD": 2, "ZRANGE": 4, "ZREVRANGE": 4, "ZRANGEBYSCORE": 4, "ZREVRANGEBYSCORE": 4, "ZRANGEBYLEX": 4, "ZREVRANGEBYLEX": 4,
+	"ZRANK": 3, "ZREVRANK": 3, "XADD": 2, "XTRIM": 2, "XRANGE": 4, "XREVRANGE": 4, "XREAD": 1, "XREADGROUP": 1, "XPENDING": 3,
+	"XCLAIM": 6, "XAUTOCLAIM": 6, "XGROUP CREATE": 5, "XGROUP SETID": 5,
+}
+
+// operands holds how many words follow an option.
+var operands = map[string]int{
+	"EX": 1, "PX": 1, "EXAT": 1, "PXAT": 1, "IFEQ": 1, "IFNE": 1, "MATCH": 1, "COUNT": 1, "TYPE": 1, "RANK": 1, "MAXLEN": 1, "MINID": 1,
+	"LIMIT": 1, "BLOCK": 1, "GROUP": 2, "IDLE": 1, "TIME": 1, "RETRYCOUNT": 1, "LASTID": 1, "ENTRIESREAD": 1,
+}
+
+func nameOf(args []string) string {
+	name := strings.ToUpper(args[0])
+	if len(args) > 1 && slices.Contains(withSubcommands, name) {
+		name += " " + strings.ToUpper(args[1])
+	}
+	return name
+}
+
+// namedOptions returns COMMAND OPTION for each option up to the first that is not simulated, since what follows that may be a value.
+func namedOptions(name string, args []string) (names []string) {
+	for i := firstOption[name]; i > 0 && i < len(args); i++ {
+		word := strings.ToUpper(args[i])
+		if !isKeyword(word) {
+			if name == "ZADD" || name == "XADD" || name == "XPENDING" { // Their data begins with a score or an ID.
+				break
+			}
+			continue
+		}
+		names = append(names, name+" "+word)
+		if word == "STREAMS" || name == "BITOP" || options.Support(name+" "+word) != declared.Simulated {
+			break
+		}
+		i += operands[word]
+		if i < len(args) && name[0] == 'X' && (args[i] == "~" || args[i] == "=") {
+			i++
+		}
+	}
+	return names
+}
+
+func isKeyword(word string) bool {
+	return word != "" && 'A' <= word[0] && word[0] <= 'Z' && word != "INF" && word != "INFINITY"
+}
+
+// checkInput checks a request, and the commands that it has run as a script or a transaction.
+func (c *conn) checkInput(r *evidence.Request, args []string, result redistap.Result) {
+	use := declared.Use{Client: c.client, Request: r}
+	if result.Unsupported != "" {
+		use.Need.Kind, use.Words = needKind(args), args[1:]
+		behaviours.Check(use, result.Unsupported)
+		return
+	}
+	name := nameOf(args)
+	if !isRefusedByState(result.Reply) {
+		c.checkCommand(use, name, args)
+	}
+	if strings.HasPrefix(name, "EVAL") || name == "EXEC" {
+		for _, access := range result.Accesses {
+			c.checkCommand(use, nameOf(access.Args), access.Args)
+		}
+	}
+	switch {
+	case (name == "EVAL" || name == "EVAL_RO") && len(args) > 1:
+		c.checkScript(r, args[1])
+	case name == "SCRIPT LOAD" && len(args) > 2:
+		c.checkScript(r, args[2])
+	}
+}
+
+// isRefusedByState reports whether a reply would be the same for any such command, so that it is as on a real server.
+func isRefusedByState(reply string) bool {
+	return strings.HasPrefix(reply, "-BUSY ") || strings.HasPrefix(reply, "-LOADING ") ||
+		strings.HasPrefix(reply, "-ERR This instance has cluster support disabled")
+}
+
+func (c *conn) checkCommand(use declared.Use, name string, args []string) {
+	named := namedOptions(name, args)
+	commands.Check(use, name)
+	options.Check(use, named...)
+	if c.version != (redistap.Version{}) {
+		c.checkRelease(use, name, slices.Concat(named, formsOf(name, args)))
+	}
+}
+
+var typedReturn = regexp.MustCompile(`return\s*\{\s*(double|map|set|big_number|verbatim_string)\s*=`)
+
+// checkScript looks at the text of a script, which any later request may run.
+func (c *conn) checkScript(r *evidence.Request, text string) {
+	use := declared.Use{Client: c.client, Service: r.Service}
+	if strings.Contains(text, ".set_repl") {
+		behaviours.Check(use, partialReplication)
+	}
+	if strings.Contains(text, "{") && typedReturn.MatchString(text) {
+		behaviours.Check(use, typedReply)
+	}
+	if strings.HasPrefix(text, "#!") && c.version != (redistap.Version{}) {
+		c.checkRelease(use, "", []string{scriptFlags})
+	}
+}
