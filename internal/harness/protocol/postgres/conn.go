@@ -3,10 +3,10 @@ package postgres
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
-	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/postgres/wire"
@@ -47,14 +47,14 @@ func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byt
 	if s == nil || !greets && to.Port != "5432" {
 		return nil
 	}
-	return &conn{Conn: s.Dial(client), server: s, log: client.Log(), statements: map[string]string{}, portals: map[string]statement{}}
+	return &conn{Conn: s.Dial(client), server: s, client: client, statements: map[string]string{}, portals: map[string]statement{}}
 }
 
 // conn is the client's end of a connection. It groups messages into calls.
 type conn struct {
 	*sqldb.Conn
 	server *sqldb.Server
-	log    *evidence.Log
+	client protocol.Client
 	// started means that the startup message has been sent.
 	started bool
 	// partial is the beginning of an incomplete message.
@@ -115,6 +115,7 @@ func (c *conn) greet(m wire.Message, from guest.Caller) error {
 	c.started = true
 	c.add(wire.Startup(code, parameters...), from)
 	c.current.User = user
+	check(c.current, slices.Concat(loginInputs(parameters), c.schemaInputs().always)...)
 	return c.finishCall()
 }
 
@@ -127,7 +128,7 @@ func (c *conn) add(m wire.Message, from guest.Caller) {
 	c.unsent = append(c.unsent, m.Bytes()...)
 	switch body := wire.Reader(m.Body); m.Type {
 	case wire.Query:
-		statement{sql: body.Text()}.addTo(c.current)
+		c.addStatement(statement{sql: body.Text()})
 	case wire.Parse:
 		name := body.Text()
 		c.statements[name] = body.Text()
@@ -136,7 +137,9 @@ func (c *conn) add(m wire.Message, from guest.Caller) {
 		body.Take(2 * body.Count()) // These are the formats of the parameters.
 		c.portals[portal] = statement{c.statements[name], body.Values()}
 	case wire.Execute:
-		c.portals[body.Text()].addTo(c.current)
+		c.addStatement(c.portals[body.Text()])
+	case wire.FunctionCall:
+		check(c.current, input{behaviours, fastPath})
 	}
 }
 
@@ -179,8 +182,6 @@ type statement struct {
 }
 
 var placeholder = regexp.MustCompile(`\$\d+`)
-
-func (s statement) addTo(c *sqldb.Call) { c.Add(s.sql, s.String()) }
 
 func (s statement) String() string {
 	return placeholder.ReplaceAllStringFunc(strings.Join(strings.Fields(s.sql), " "), func(name string) string {

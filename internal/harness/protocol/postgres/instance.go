@@ -29,6 +29,7 @@ type instance struct {
 	hasSequences bool
 	// roleOptions holds, by role, the options that give a session its settings.
 	roleOptions map[string]string
+	inputs      schemaInputs
 	// wall is the observer's clock, as Unix time.
 	wall time.Duration
 	// inTransaction is the state of the observer's session after its last successful query.
@@ -76,6 +77,9 @@ func (db *instance) load() (err error) {
 		return fmt.Errorf("want PostgreSQL 14 or later: %w", err)
 	}
 	if err := db.loadSchema(); err != nil {
+		return err
+	}
+	if err := db.loadInputs(); err != nil {
 		return err
 	}
 	return db.loadRoles()

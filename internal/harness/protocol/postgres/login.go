@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/postgres/wire"
 )
 
@@ -36,15 +36,12 @@ func (c *conn) loginParameters(body wire.Reader) (parameters []string, user stri
 	parameters = []string{"user", role, "database", machine}
 	var options string
 	for name := body.Text(); name != ""; name = body.Text() {
-		isIt := func(tracked string) bool { return strings.EqualFold(tracked, name) }
 		switch value := body.Text(); {
 		case name == "user":
 			user = value
 		case name == "database":
-		// JDBC always sends extra_float_digits, so every pooler is told to ignore it.
-		case c.server.Pooler != "" && !c.server.Building && !slices.ContainsFunc(trackedParameters, isIt) && name != "extra_float_digits":
-			c.log.AddOmission(evidence.Omission{What: "the startup parameter " + name + "=" + value,
-				Reason: "it has no effect behind the pooler: PgBouncer refuses it, or drops it if it is in ignore_startup_parameters"})
+		case c.server.Pooler != "" && !c.server.Building && pooledParameters.Support(name) == declared.Listed:
+			pooledParameters.Check(declared.Use{Client: c.client}, name)
 		case name == "options":
 			options = value
 		default:
@@ -59,8 +56,7 @@ func (c *conn) loginParameters(body wire.Reader) (parameters []string, user stri
 		return parameters, user
 	}
 	if len(roles) > 0 {
-		c.log.AddOmission(evidence.Omission{What: "the settings of the role " + strings.Join(slices.Sorted(maps.Keys(roles)), " or "),
-			Reason: "a session logs in as " + user + "; if it has another role in production, name that in PGUSER or DATABASE_URL with --env"})
+		behaviours.Check(declared.Use{Client: c.client}, "the settings of the role "+strings.Join(slices.Sorted(maps.Keys(roles)), " or "))
 	}
 	return parameters, role
 }

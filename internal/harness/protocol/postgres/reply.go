@@ -44,7 +44,7 @@ func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 		case wire.Notification:
 			d.replacePID(m.Body)
 		case wire.CopyInResponse:
-			d.Unsupported("COPY FROM in PostgreSQL")
+			check(d.Current(), input{statements, "COPY FROM"})
 		case wire.NoticeResponse:
 			if own, err := d.takeNotice(m); err != nil {
 				return nil, false, err

@@ -10,6 +10,7 @@ import (
 	"locksim/internal/harness/protocol/postgres/wire"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/pinned"
+	"locksim/internal/testing/wiretest"
 )
 
 // The manual's page on ALTER ROLE has the order: the client, the role in the database, the role, and the database.
@@ -48,4 +49,19 @@ func TestALoginGetsTheSettingsOfItsRole(t *testing.T) {
 			require.Equal(t, "the settings of the role plain or shop", log.Omissions[0].What)
 		})
 	}
+}
+
+func TestUndeclaredInputIsListed(t *testing.T) {
+	const schema = `CREATE TABLE t (id int PRIMARY KEY); CREATE EXTENSION citext; CREATE EXTENSION pg_surgery;
+		CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM txid_current(); RETURN NULL; END';
+		CREATE TRIGGER audit AFTER INSERT ON t EXECUTE FUNCTION audit();
+		CREATE FUNCTION unused() RETURNS oid RETURN lo_create(0);
+		ALTER DATABASE postgres SET synchronous_commit = off; ALTER SYSTEM SET lock_timeout = 5; ALTER SYSTEM SET work_mem = 999`
+	log, _ := observe(t, deployed(t, targetOf(t, func(s *session) {
+		s.do("SET local_preload_libraries = ''; SET lock_timeout = 5; INSERT INTO t VALUES (1)")
+	}), database.Postgres{Schema: schema}), alone)
+	require.Equal(t, map[string]bool{
+		"the PostgreSQL setting local_preload_libraries": true, "the PostgreSQL extension pg_surgery": true, "ALTER SYSTEM SET lock_timeout": true,
+		"the PostgreSQL setting synchronous_commit=off": false, "the PostgreSQL function txid_current": false,
+	}, wiretest.Omissions(log))
 }

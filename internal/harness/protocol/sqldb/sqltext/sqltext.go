@@ -5,6 +5,7 @@ package sqltext
 import (
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -17,14 +18,26 @@ var token = regexp.MustCompile(`(?s)--[^\n]*|/\*.*?\*/|[eE]'(?:[^'\\]|\\.|'')*'|
 type Tokens []string
 
 // Split returns the tokens of one or more statements.
-func Split(sql string) (tokens Tokens) {
+func Split(sql string) Tokens { return split(sql, func(string) string { return value }) }
+
+// Values is like [Split], but has the text of each literal, and of each parameter that is given.
+func Values(sql string, parameters []string) []string {
+	return split(sql, func(text string) string {
+		if n, err := strconv.Atoi(text[1:]); text[0] == '$' && err == nil && 1 <= n && n <= len(parameters) {
+			return parameters[n-1]
+		}
+		return strings.Trim(strings.TrimLeft(text, "eE"), "'")
+	})
+}
+
+func split(sql string, ofValue func(text string) string) (tokens Tokens) {
 	for _, text := range token.FindAllString(sql, -1) {
 		switch {
 		case strings.HasPrefix(text, "--") || strings.HasPrefix(text, "/*"):
 		case text[0] == '"':
 			tokens = append(tokens, strings.Trim(text, `"`))
 		case strings.HasSuffix(text, "'") || text != "$" && strings.Contains("$0123456789", text[:1]):
-			tokens = append(tokens, value)
+			tokens = append(tokens, ofValue(text))
 		default:
 			tokens = append(tokens, strings.ToLower(text))
 		}

@@ -1,0 +1,153 @@
+package postgres
+
+import (
+	"strings"
+
+	"locksim/internal/harness/protocol/declared"
+)
+
+// The real server executes all SQL. These lists are about what the simulation around it carries: virtual time, sessions,
+// faults, the observation of rows, and the restoring of data between runs.
+
+// The behaviours that the code reports by name.
+const (
+	computedSetting = "set_config with a computed name"
+	fastPath        = "a fast-path call to PostgreSQL"
+)
+
+// Declared implements [protocol.Protocol].
+func (Protocol) Declared() declared.Server {
+	return declared.Server{Name: "PostgreSQL", Lists: []*declared.List{
+		statements, settings, functions, extensions, pooledParameters, behaviours,
+	}}
+}
+
+var statements = &declared.List{
+	Title: "statement", Phrase: "%s in PostgreSQL",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: `SELECT, INSERT, UPDATE, DELETE, MERGE, TRUNCATE, WITH, VALUES, TABLE, COPY, CALL, DO,
+			EXPLAIN, PREPARE, EXECUTE, DEALLOCATE, DECLARE, FETCH, MOVE, CLOSE`,
+			Reason: "the real server executes them, and reports their rows"},
+		{Support: declared.Simulated, Names: `BEGIN, START, COMMIT, END, ROLLBACK, ABORT, SAVEPOINT, RELEASE, SET, RESET, SHOW,
+			DISCARD, LISTEN, UNLISTEN, NOTIFY`,
+			Reason: "each connection has a real session"},
+		{Support: declared.Simulated, Names: "CREATE, ALTER, DROP, COMMENT, GRANT, REVOKE, REFRESH, RETURN",
+			Reason: "they build the schema; a change after start-up is inconclusive"},
+		{Support: declared.Harmless, Names: "ANALYZE, ANALYSE, VACUUM, REINDEX, CLUSTER, CHECKPOINT", Reason: "they change no row"},
+		{Support: declared.Listed, Names: "LOCK",
+			Reason: "it blocks others, but is not judged as a lock, so only the data is checked"},
+		{Support: declared.Untested, Names: "PREPARE TRANSACTION, COMMIT PREPARED, ROLLBACK PREPARED",
+			Reason: "the server has two-phase commit turned off"},
+		{Support: declared.Untested, Names: "ALTER ROLE, ALTER USER, ALTER DATABASE",
+			Reason: "it is not undone between runs; move it to the schema file or to --setup"},
+		{Support: declared.Fatal, Names: "COPY FROM", Reason: "the rows that follow it are not passed on"},
+	},
+}
+
+// settings has those of postgres --describe-config that a user may set, and the keywords of the other forms of SET.
+var settings = &declared.List{
+	Title: "setting", Phrase: "the PostgreSQL setting %s", IgnoresCase: true,
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: `statement_timeout, lock_timeout, transaction_timeout,
+			idle_in_transaction_session_timeout, idle_session_timeout, deadlock_timeout, client_connection_check_interval`,
+			Reason: "the server's timers run on virtual time"},
+		{Support: declared.Simulated, Names: `transaction, characteristics, constraints, transaction_*, default_transaction_*,
+			search_path, schema, role, authorization, session_authorization, row_security, exit_on_error, seed, *.*`,
+			Reason: "the real session has them"},
+		{Support: declared.Simulated, Names: `time, timezone*, datestyle, intervalstyle, names, client_encoding, lc_*,
+			extra_float_digits, bytea_output, xml*, standard_conforming_strings, backslash_quote, array_nulls,
+			transform_null_equals, quote_all_identifiers, default_text_search_config, gin_fuzzy_search_limit`,
+			Reason: "the real server reads and prints values by them"},
+		{Support: declared.Simulated, Names: "synchronous_commit, session_replication_role=origin, session_replication_role=default",
+			Reason: "commits outlast a restart, and --lag says what a standby has"},
+		{Support: declared.Harmless, Names: `user, database, password_encryption, scram_iterations, ssl_renegotiation_limit,
+			createrole_self_grant`,
+			Reason: "every login is let in, to the one database"},
+		{Support: declared.Harmless, Names: `application_name, client_min_messages, log_*, debug_*, trace_*, track_*, stats_*,
+			*_warning, *_warnings, icu_validation_level, check_function_bodies`,
+			Reason: "they concern only messages and statistics"},
+		{Support: declared.Harmless, Names: `enable_*, *_cost, *_mem, *_buffers, *_io_concurrency, *_collapse_limit, *parallel*,
+			geqo*, jit*, *vacuum*, effective_cache_size, hash_mem_multiplier, constraint_exclusion, cursor_tuple_fraction,
+			default_statistics_target, plan_cache_mode, recursive_worktable_factor, synchronize_seqscans, default_table*,
+			default_toast_compression, default_with_oids, temp_*, gin_pending_list_limit, commit_*, wal_*, checkpoint_*, max_*,
+			backend_flush_after, io_combine_limit, file_copy_method`,
+			Reason: "they tune plans and storage, and computation takes no time"},
+		{Support: declared.Listed, Names: "synchronous_commit=off",
+			Reason: "a real server can lose such a commit in a crash, and a restart here keeps it",
+			Faults: declared.Crashes},
+		{Support: declared.Listed, Names: "synchronous_commit=local",
+			Reason: "such a commit waits for no standby, whatever --lag says",
+			Faults: []string{"failover"}},
+		{Support: declared.Listed, Names: "tcp_keepalives_*, tcp_user_timeout",
+			Reason: "the server here never ends the session of a client that it cannot reach",
+			Faults: []string{"partition", "suspend", "together"}, Assumption: "the server's TCP timeouts do not end the session"},
+		{Support: declared.Untested, Names: "session_replication_role", Reason: "it turns off the triggers by which changes are seen"},
+	},
+}
+
+var functions = &declared.List{
+	Title: "system function", Phrase: "the PostgreSQL function %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: `pg_advisory_*, pg_try_advisory_*, pg_sleep*, pg_notify, pg_listening_channels,
+			pg_is_in_recovery, pg_trigger_depth`,
+			Reason: "locks, waits and notifications are those of the real session, on the primary"},
+		{Support: declared.Harmless, Names: `pg_get_*, pg_*_is_*, pg_*_size, pg_size_*, pg_typeof, pg_basetype, pg_has_role,
+			pg_*encoding*, pg_collation_*, pg_column_*, pg_index*, pg_partition_*, pg_relation_*, pg_tablespace_*, pg_sequence_*,
+			pg_input_*, pg_describe_object, pg_identify_*, pg_options_to_table, pg_my_temp_schema, pg_is_other_temp_schema,
+			pg_show_*, pg_timezone_*, pg_available_*, pg_event_trigger_*, pg_notification_queue_usage`,
+			Reason: "they only describe the schema or a value"},
+		{Support: declared.Listed, Names: `pg_backend_pid, pg_blocking_pids, pg_lock_status, txid_*, pg_current_*, pg_snapshot_*,
+			pg_visible_in_snapshot, pg_xact_status, pg_last_*, pg_wal_lsn_diff, pg_stat_*, pg_control_*, pg_postmaster_start_time,
+			pg_conf_load_time, uuid_generate_v1*`,
+			Reason: "its value is the real server's, and differs between runs"},
+		{Support: declared.Untested, Names: "pg_terminate_backend, pg_cancel_backend",
+			Reason: "the process IDs that clients get at their login are not the real ones"},
+		{Support: declared.Untested, Names: "lo_*, loread, lowrite",
+			Reason: "large objects are neither observed nor restored between runs"},
+		{Support: declared.Untested, Names: "dblink*", Reason: "its connection is outside the simulation"},
+	},
+}
+
+var extensions = &declared.List{
+	Title: "extension", Phrase: "the PostgreSQL extension %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: `plpgsql, bloom, btree_gin, btree_gist, citext, cube, dict_*, earthdistance,
+			fuzzystrmatch, hstore, intagg, intarray, isn, ltree, moddatetime, autoinc, insert_username, refint, tcn, pg_trgm,
+			pgcrypto, seg, tablefunc, tsm_system_rows, unaccent, uuid-ossp, xml2, postgis*, vector`,
+			Reason: "its types and functions run inside the session"},
+		{Support: declared.Harmless, Names: `amcheck, pageinspect, pg_buffercache, pg_freespacemap, pg_prewarm, pg_stat_statements,
+			pg_visibility, pg_walinspect, pgrowlocks, pgstattuple, sslinfo`,
+			Reason: "it only inspects the server"},
+		{Support: declared.Harmless, Names: "dblink, lo, *_fdw",
+			Reason: "it counts only once a statement uses its functions or a foreign table"},
+	},
+	Others: declared.Entry{Support: declared.Untested,
+		Reason: "background workers do not run, and only tables are restored between runs"},
+}
+
+var pooledParameters = &declared.List{
+	Title: "startup parameter behind the pooler", Phrase: "the startup parameter %s", IgnoresCase: true,
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: strings.Join(trackedParameters, ","),
+			Reason: "they follow the client from one server connection to the next"},
+		{Support: declared.Harmless, Names: "extra_float_digits", Reason: "JDBC always sends it, so every pooler is told to ignore it"},
+	},
+	Others: declared.Entry{Support: declared.Listed,
+		Reason: "it has no effect behind the pooler: PgBouncer refuses it, or drops it if it is in ignore_startup_parameters"},
+}
+
+var behaviours = &declared.List{
+	Title: "behaviour",
+	Entries: []declared.Entry{
+		{Support: declared.Listed, Names: "the settings of the role *",
+			Reason: "a session logs in as another role; if it has this one in production, name that in PGUSER or DATABASE_URL with " +
+				"--env"},
+		{Support: declared.Listed, Names: computedSetting,
+			Reason: "the server applies it, but it cannot be looked up in the list of settings"},
+		{Support: declared.Untested, Names: "ALTER SYSTEM SET *",
+			Reason: "the server does not reload its configuration; use ALTER DATABASE in the schema"},
+		{Support: declared.Untested, Names: "the foreign table *", Reason: "its rows are neither observed nor restored between runs"},
+		{Support: declared.Untested, Names: fastPath,
+			Reason: "its function is not known; drivers use it for large objects, which are not observed"},
+	},
+}

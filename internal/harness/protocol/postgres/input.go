@@ -1,0 +1,158 @@
+package postgres
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/sqldb"
+	"locksim/internal/harness/protocol/sqldb/sqltext"
+)
+
+// This file finds the names in SQL that declared.go has lists for.
+
+// input is a name with its list.
+type input struct {
+	list *declared.List
+	name string
+}
+
+// check reports some input of a call. What is not simulated on this server is state that outlasts the statement.
+func check(c *sqldb.Call, inputs ...input) {
+	for _, in := range inputs {
+		in.list.Check(c.UseOfServer(), in.name)
+	}
+}
+
+// inputs returns what a statement with some tokens uses.
+func (s statement) inputs(tokens sqltext.Tokens) []input {
+	var found []input
+	if len(tokens) > 0 && tokens[0] != "create" { // A routine counts when it is used.
+		found = s.innerInputs(tokens)
+	}
+	for _, t := range withoutBodies(tokens).Statements() {
+		if verb := verbOf(t); verb != "" {
+			found = append(found, input{statements, verb})
+		}
+	}
+	return found
+}
+
+// verbOf returns the kind of a statement, or "" if it begins with a bracket.
+func verbOf(t sqltext.Tokens) string {
+	first, second := t[:1], t[1:min(2, len(t))]
+	switch {
+	case first.Has("("):
+		return ""
+	case first.Has("prepare") && second.Has("transaction"), first.Has("commit", "rollback") && second.Has("prepared"),
+		first.Has("alter") && second.Has("role", "user", "database"):
+		return strings.ToUpper(t[:2].String())
+	}
+	return strings.ToUpper(t[0])
+}
+
+// withoutBodies leaves out what is between dollar quotes, since that may have semicolons and need not be SQL.
+func withoutBodies(tokens sqltext.Tokens) (rest sqltext.Tokens) {
+	if !tokens.Has("$") {
+		return tokens
+	}
+	var quote sqltext.Tokens
+	for len(tokens) > 0 {
+		taken := 1
+		switch closing := slices.Index(tokens[1:min(3, len(tokens))], "$"); {
+		case quote == nil && tokens[0] == "$" && closing >= 0:
+			quote, taken = tokens[:closing+2], closing+2
+		case quote == nil:
+			rest = append(rest, tokens[0])
+		case slices.Equal(tokens[:min(len(quote), len(tokens))], quote):
+			quote, taken = nil, len(quote)
+		}
+		tokens = tokens[taken:]
+	}
+	return rest
+}
+
+// systemFunction matches the functions that can reach beyond the tables and the session.
+var systemFunction = regexp.MustCompile(
+	`^(pg_|txid_|dblink|uuid_generate_v1|lo(read|write|_(create?|from_bytea|get|put|open|unlink|import|export|truncate))$)`)
+
+// innerInputs returns the settings and functions, which the body of a routine may have too.
+func (s statement) innerInputs(tokens sqltext.Tokens) (found []input) {
+	values := sync.OnceValue(func() []string { return sqltext.Values(s.sql, s.parameters) })
+	for i, word := range tokens {
+		before, isCall := tokens[max(0, i-1):i], i+1 < len(tokens) && tokens[i+1] == "("
+		switch {
+		case word == "set" && (i == 0 || before.Has(";", "begin", "then", "else", "loop")):
+			found = append(found, settingIn(values()[i+1:]))
+		case word == "set_config" && isCall && i+4 < len(tokens) && tokens[i+2] == "?" && tokens[i+3] != "|":
+			comma := i + slices.Index(tokens[i:len(tokens)-1], ",")
+			found = append(found, setting(values()[i+2], values()[comma+1]))
+		case word == "set_config" && isCall:
+			found = append(found, input{behaviours, computedSetting})
+		case isCall && systemFunction.MatchString(word) && !namesTable(tokens[:i]):
+			found = append(found, input{functions, word})
+		}
+	}
+	return found
+}
+
+// namesTable reports whether a name after some tokens is no call, even with a bracket behind it. Rails has pg_search_documents.
+func namesTable(before sqltext.Tokens) bool {
+	if n := len(before); n >= 2 && before[n-1] == "." {
+		before = before[:n-2]
+	}
+	last := before[max(0, len(before)-1):]
+	return last.Has("into", "table", "exists", "references", "copy", "with", "as", "function") || last.Has("on") && before.Has("index")
+}
+
+// settingIn reads what follows SET.
+func settingIn(words []string) input {
+	if len(words) > 0 && (words[0] == "local" || words[0] == "session") {
+		words = words[1:]
+	}
+	words = slices.Concat(words[:min(3, len(words))], []string{"", "", ""})
+	switch {
+	case words[1] == ".":
+		return setting(words[0]+"."+words[2], "")
+	case words[0] == "transaction" && words[1] == "snapshot":
+		return setting("transaction snapshot", "")
+	}
+	return setting(words[0], words[2])
+}
+
+func setting(name, value string) input {
+	if strings.HasPrefix(name, "$") { // It is an argument of a routine.
+		return input{behaviours, computedSetting}
+	}
+	if slices.Contains([]string{"false", "no", "0"}, strings.ToLower(value)) {
+		value = "off"
+	}
+	return input{settings, strings.ToLower(settings.WithValue(name, value))}
+}
+
+var optionSetting = regexp.MustCompile(`(?:^|\s)(?:-c\s*|--)([\w.-]+)=((?:\\.|\S)*)`)
+
+// loginInputs returns the settings in the parameters of a startup message.
+func loginInputs(parameters []string) (found []input) {
+	for pair := range slices.Chunk(parameters, 2) {
+		if pair[0] != "options" {
+			found = append(found, setting(pair[0], pair[1]))
+			continue
+		}
+		for _, match := range optionSetting.FindAllStringSubmatch(pair[1], -1) {
+			found = append(found, setting(strings.ReplaceAll(match[1], "-", "_"), match[2]))
+		}
+	}
+	return found
+}
+
+func (c *conn) schemaInputs() schemaInputs { return c.server.Instance().(*instance).inputs }
+
+// addStatement adds a statement to the current call, and checks it.
+func (c *conn) addStatement(s statement) {
+	tokens := sqltext.Split(s.sql)
+	c.current.AddTokens(tokens, s.String())
+	check(c.current, c.schemaInputs().expand(tokens, s.inputs(tokens))...)
+}

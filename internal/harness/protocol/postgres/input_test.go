@@ -1,0 +1,54 @@
+package postgres
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/sqldb/sqltext"
+)
+
+func reported(inputs []input) string {
+	var names []string
+	for _, in := range inputs {
+		if support := in.list.Support(in.name); support != declared.Simulated && support != declared.Harmless {
+			names = append(names, in.name)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+func TestWhatAStatementUses(t *testing.T) {
+	schema := newSchemaInputs([][]string{
+		{"code", "audited", "on_change"}, {"code", "on_change", "BEGIN PERFORM dblink_exec('x'); END"}, {"code", "pg_own", "SELECT 1"},
+	})
+	for sql, want := range map[string]string{
+		"SET TIME ZONE 'UTC'; SET NAMES 'utf8'; SET app.tenant = 1; SET SESSION CHARACTERISTICS AS TRANSACTION READ ONLY": "",
+		"SELECT pg_advisory_unlock_all(); CLOSE ALL; UNLISTEN *; RESET ALL; DISCARD ALL; ; -- ping":                       "",
+
+		"(SELECT pg_own()); UPDATE t SET novel = 1":              "",
+		"INSERT INTO public.pg_search_documents (a) VALUES (1)":  "",
+		"SET synchronous_commit TO on":                           "",
+		"SET LOCAL synchronous_commit = 'OFF'":                   "synchronous_commit=off",
+		"SELECT set_config($1::text, $2, true)":                  "synchronous_commit=off",
+		"SELECT set_config(name, 'secret', true)":                computedSetting,
+		"SET novel = 'secret'":                                   "novel",
+		"SELECT pg_catalog.lo_put(1, 0, '')":                     "lo_put",
+		"DO $a$ BEGIN x := $$;y$$; RAISE 'a'; END $a$; LOAD 'x'": "LOAD",
+		"PREPARE TRANSACTION 'a'":                                "PREPARE TRANSACTION",
+		"DELETE FROM audited":                                    "dblink_exec",
+	} {
+		tokens := sqltext.Split(sql)
+		require.Equal(t, want, reported(schema.expand(tokens, statement{sql, []string{"synchronous_commit", "0"}}.inputs(tokens))), sql)
+		for i := range sql { // A program may send any text.
+			statement{sql: sql[:i]}.inputs(sqltext.Split(sql[:i]))
+		}
+	}
+}
+
+func TestWhatALoginUses(t *testing.T) {
+	parameters := []string{"user", "a", "DateStyle", "ISO", "replication", "1", "options", `-c search_path=a\ -cb=c --tcp-user-timeout=5`}
+	require.Equal(t, "replication, tcp_user_timeout", reported(loginInputs(parameters)))
+}

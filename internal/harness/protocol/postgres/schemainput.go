@@ -1,0 +1,86 @@
+package postgres
+
+import (
+	"slices"
+
+	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/sqldb/sqltext"
+)
+
+// This file finds what a schema uses, and which statements bring that into play.
+
+// schemaInputQuery returns a kind, a name and a text. The text of a routine, a view or a table with triggers is the SQL
+// that runs when a statement names it.
+const schemaInputQuery = `SELECT 'extension', extname::text, '' FROM pg_extension
+	UNION ALL SELECT 'setting', split_part(pair, '=', 1), split_part(pair, '=', 2) FROM pg_db_role_setting, unnest(setconfig) pair
+		WHERE setrole IN (0, 'app'::regrole)
+	UNION ALL SELECT 'system', name, setting FROM pg_file_settings WHERE sourcefile LIKE '%.auto.conf'
+	UNION ALL SELECT 'foreign', relname, '' FROM pg_class WHERE relkind = 'f'
+	UNION ALL SELECT 'code', proname, concat(prosrc, pg_get_function_sqlbody(p.oid), ';SET ' || array_to_string(proconfig, ';SET '))
+		FROM pg_proc p WHERE p.oid >= 16384
+		AND p.oid NOT IN (SELECT objid FROM pg_depend WHERE classid = 'pg_proc'::regclass AND deptype = 'e')
+	UNION ALL SELECT 'code', relname, pg_get_viewdef(oid) FROM pg_class WHERE relkind = 'v' AND oid >= 16384
+	UNION ALL SELECT 'code', relname, tgfoid::regproc::text FROM pg_trigger JOIN pg_class c ON c.oid = tgrelid WHERE NOT tgisinternal
+	ORDER BY 1, 2, 3`
+
+// schemaInputs holds what a schema uses that has to be reported.
+type schemaInputs struct {
+	// always acts on every session, and byName on the statements that have some word.
+	always []input
+	byName map[string][]input
+	// defined is the set of the names that the schema defines, which may look like the server's own.
+	defined map[string]bool
+}
+
+func (db *instance) loadInputs() error {
+	rows, err := db.query(schemaInputQuery)
+	db.inputs = newSchemaInputs(rows)
+	return err
+}
+
+func newSchemaInputs(rows [][]string) schemaInputs {
+	s, code := schemaInputs{byName: map[string][]input{}, defined: map[string]bool{}}, make([]sqltext.Tokens, len(rows))
+	for i, row := range rows {
+		switch kind, name, text := row[0], row[1], row[2]; kind {
+		case "extension":
+			s.always = append(s.always, input{extensions, name})
+		case "setting":
+			s.always = append(s.always, setting(name, text))
+		case "system":
+			if settings.Support(name) != declared.Harmless {
+				s.always = append(s.always, input{behaviours, "ALTER SYSTEM SET " + name})
+			}
+		case "foreign":
+			s.add(name, []input{{behaviours, "the foreign table " + name}})
+		default:
+			code[i], s.defined[name] = sqltext.Split(text), true
+		}
+	}
+	for grown := true; grown; { // Each round follows the calls one level further.
+		grown = false
+		for i, row := range rows {
+			grown = s.add(row[1], s.expand(code[i], statement{sql: row[2]}.innerInputs(code[i]))) || grown
+		}
+	}
+	return s
+}
+
+// add keeps the inputs that a result would name, and reports whether any is new.
+func (s schemaInputs) add(name string, inputs []input) (grown bool) {
+	for _, in := range inputs {
+		support := in.list.Support(in.name)
+		if support != declared.Simulated && support != declared.Harmless && !slices.Contains(s.byName[name], in) {
+			s.byName[name], grown = append(s.byName[name], in), true
+		}
+	}
+	return grown
+}
+
+// expand returns the inputs of some SQL, with those of what it names in place of the schema's own routines.
+func (s schemaInputs) expand(tokens sqltext.Tokens, own []input) []input {
+	all := slices.DeleteFunc(own, func(in input) bool { return in.list == functions && s.defined[in.name] })
+	for _, word := range tokens {
+		all = append(all, s.byName[word]...)
+	}
+	return all
+}
