@@ -15,6 +15,7 @@ import (
 	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
 	"locksim/models/redis"
 )
 
@@ -207,4 +208,17 @@ func TestEventMattersOnlyToItsTables(t *testing.T) {
 	require.Empty(t, onSchema(t, tokensSchema, func(s *session) { s.try("SELECT n FROM tokens") }).Unsupported)
 	log := onSchema(t, tokensSchema, func(s *session) { s.try("INSERT INTO locks VALUES ('job')") })
 	require.Contains(t, strings.Join(log.Unsupported, ""), "MySQL's event sweep")
+}
+
+func TestUndeclaredInputIsListed(t *testing.T) {
+	const schema = "CREATE TABLE m (id int PRIMARY KEY) ENGINE MEMORY; CREATE TABLE unused (id int) ENGINE MyISAM; SET GLOBAL sync_binlog = 0"
+	log := onSchema(t, schema, func(s *session) {
+		for _, sql := range []string{"SET NAMES utf8mb4, completion_type = CHAIN", "BEGIN", "INSERT INTO m VALUES (1)", "COMMIT"} {
+			s.try("%s", sql)
+		}
+	})
+	require.Equal(t, map[string]bool{
+		"the MySQL variable completion_type": true, "a transaction on the MEMORY table m": true,
+		"the MySQL variable sync_binlog": false, "the MySQL engine MEMORY": false,
+	}, wiretest.Omissions(log))
 }

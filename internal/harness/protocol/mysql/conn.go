@@ -2,13 +2,12 @@ package mysql
 
 import (
 	"cmp"
-	"fmt"
 	"path"
 	"regexp"
-	"strings"
 
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/mysql/dialect"
 	"locksim/internal/harness/protocol/mysql/wire"
 	"locksim/internal/harness/protocol/sqldb"
@@ -91,9 +90,8 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 	c.partial = append(c.partial, data...)
 	for p, rest, ok := wire.Next(c.partial); ok; p, rest, ok = wire.Next(rest) {
 		c.partial = rest
-		call, unsupported := c.describe(p, from)
-		if unsupported != "" {
-			c.client.Log().AddUnsupported(unsupported + " in MySQL")
+		call, served := c.describe(p, from)
+		if !served {
 			return guest.ErrBrokenPipe
 		}
 		// Only a statement can fail by injection.
@@ -105,13 +103,13 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 	return nil
 }
 
-// describe returns the call for a packet, or else what in it is not simulated.
-func (c *conn) describe(p wire.Packet, from guest.Caller) (call *sqldb.Call, unsupported string) {
+// describe returns the call for a packet, and whether that can be served.
+func (c *conn) describe(p wire.Packet, from guest.Caller) (call *sqldb.Call, served bool) {
 	body, x := wire.Reader(p.Body), &command{statements: c.statements}
 	if c.loggedIn {
 		x.code = cmp.Or(byte(body.Int(1)), 0xff)
 	} else if c.loggedIn = true; wire.ParseLogin(body).Capabilities&wire.SSL != 0 {
-		return nil, "TLS"
+		return nil, behaviours.Check(declared.Use{Client: c.client}, "TLS in MySQL")
 	}
 	call = c.NewCall(purposes[x.code], from)
 	switch call.Detail = x; x.code {
@@ -131,15 +129,10 @@ func (c *conn) describe(p wire.Packet, from guest.Caller) (call *sqldb.Call, uns
 			s.Streamed[position] += string(body)
 		}
 	}
-	switch {
-	case purposes[x.code] == "":
-		return nil, fmt.Sprintf("the command %#x", x.code)
-	case len(p.Body) == wire.MaxBody:
-		return nil, "a packet of 16 MB"
-	case len(call.Tokens) > 0 && call.Tokens[:1].Has("kill", "xa", "prepare", "handler"):
-		return nil, strings.ToUpper(call.Tokens[0])
+	if len(p.Body) == wire.MaxBody {
+		return nil, behaviours.Check(call.Use(), "a packet of 16 MB in MySQL")
 	}
-	return call, ""
+	return call, admit(call, x)
 }
 
 func displayed(values []string) []string {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/mysql/dialect"
 	"locksim/internal/harness/protocol/sqldb"
 	"locksim/internal/harness/protocol/sqldb/stepped"
 )
@@ -31,6 +32,8 @@ type instance struct {
 	rollsBackInside bool
 	// usesNamedLocks means that the schema, or something that a program has sent, may take one.
 	usesNamedLocks bool
+	// globals holds the variables that the schema has set for the whole server.
+	globals []dialect.Variable
 
 	// The remaining fields are about the current run.
 

@@ -101,19 +101,10 @@ func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 	}
 	if d.reply.Done && c.Played == nil {
 		d.summarize(c)
-		d.reportEvents(c)
 		err = d.settle(c)
+		d.checkSchema(c)
 	}
 	return data, d.reply.Done, err
-}
-
-// reportEvents makes the test inconclusive if a call uses a table that would not stay as it is.
-func (d *driver) reportEvents(c *sqldb.Call) {
-	for _, t := range d.db.tables {
-		if t.event != "" && (c.Tokens.Has(t.Name) || len(c.RowsRead(&t.Table)) > 0) {
-			d.Unsupported("MySQL's event " + t.event + ", which uses the table " + t.Own + " (remove it from the schema to test without it)")
-		}
-	}
 }
 
 // summarize keeps the error, or else the first row, or else the number of rows.

@@ -24,7 +24,9 @@ func (db *instance) loadSchema(schema string) error {
 		if _, err := loader.query("USE " + quote(db.home) + "; " + allowZeroDates); err != nil {
 			return err
 		}
-		if err := loader.runScript(dialect.Statements(file.SQL)); err != nil {
+		script := dialect.Statements(file.SQL)
+		db.globals = append(db.globals, globalsIn(script)...)
+		if err := loader.runScript(script); err != nil {
 			return file.Locate(err)
 		}
 		rows, err := loader.query("COMMIT; SELECT coalesce(database(), 'app')")

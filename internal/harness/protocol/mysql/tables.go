@@ -16,7 +16,7 @@ import (
 // table is a table with what only MySQL needs to know.
 type table struct {
 	sqldb.Table
-	Database, Own string
+	Database, Own, Engine string
 	// Bits holds the columns that JSON would not show as numbers, and Bytes those that hold no text.
 	Bits, Bytes []string
 	// Cascades means that a foreign key changes its rows, which fires no trigger.
@@ -41,7 +41,7 @@ const tablesQuery = `WITH c AS (SELECT table_schema s, table_name t, lower(colum
 		max(extra LIKE '%auto_increment%' OR extra LIKE '%DEFAULT_GENERATED%') generated_by_server
 		FROM information_schema.statistics JOIN c ON s = table_schema AND t = table_name AND name = lower(column_name)
 		WHERE non_unique = 0 GROUP BY 1, 2, 3)
-	SELECT json_object('Database', table_schema, 'Own', table_name, 'NextID', auto_increment,
+	SELECT json_object('Database', table_schema, 'Own', table_name, 'Engine', engine, 'NextID', auto_increment,
 		'Columns', CAST(concat('[', (SELECT group_concat(json_quote(name) ORDER BY n) FROM c
 			WHERE s = table_schema AND t = table_name AND generation_expression = ''), ']') AS json),
 		'Bits', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND data_type = 'bit'),

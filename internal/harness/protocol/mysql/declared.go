@@ -1,0 +1,112 @@
+package mysql
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/protocol/declared"
+)
+
+// The real server executes all SQL. These lists are about what the simulation around it carries: virtual time, sessions,
+// faults, the observation of rows, and the restoring of data between runs.
+
+// Declared implements [protocol.Protocol].
+func (Protocol) Declared() declared.Server {
+	return declared.Server{Name: "MySQL", Lists: []*declared.List{
+		commands, statements, variables, functions, engines, behaviours,
+	}}
+}
+
+var commands = &declared.List{
+	Title: "command", Phrase: "the command %s in MySQL",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: strings.Join(slices.Compact(slices.Sorted(maps.Values(purposes))), ","),
+			Reason: "each connection has a real session"},
+	},
+	Others: declared.Entry{Support: declared.Fatal, Reason: "this includes a change of user"},
+}
+
+var statements = &declared.List{
+	Title: "statement", Phrase: "%s in MySQL",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "SELECT, INSERT, UPDATE, DELETE, REPLACE, TRUNCATE, WITH, VALUES, TABLE, CALL, DO",
+			Reason: "the real server executes them, and reports their changes"},
+		{Support: declared.Simulated, Names: "BEGIN, START, COMMIT, ROLLBACK, SAVEPOINT, RELEASE, SET, USE, UNLOCK, SIGNAL",
+			Reason: "the real session has them"},
+		{Support: declared.Simulated, Names: "CREATE, ALTER, DROP, RENAME",
+			Reason: "they build the schema; a change after start-up is inconclusive"},
+		{Support: declared.Harmless, Names: "SHOW, DESCRIBE, DESC, EXPLAIN, GET, HELP, ANALYZE, CHECK, CHECKSUM, OPTIMIZE",
+			Reason: "they change no row"},
+		{Support: declared.Listed, Names: "LOCK",
+			Reason: "it blocks others, but is not judged as a lock, so only the data is checked"},
+		{Support: declared.Fatal, Names: "KILL, XA, PREPARE, HANDLER",
+			Reason: "the simulation cannot follow what they do to rows and sessions"},
+	},
+}
+
+// variables also has the keywords of the other forms of SET.
+var variables = &declared.List{
+	Title: "variable", Phrase: "the MySQL variable %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: `innodb_lock_wait_timeout, lock_wait_timeout, max_execution_time, wait_timeout,
+			interactive_timeout, timestamp`,
+			Reason: "the server's timers run on virtual time"},
+		{Support: declared.Simulated, Names: `autocommit, transaction, transaction_isolation, transaction_read_only,
+			foreign_key_checks, unique_checks, sql_mode, sql_auto_is_null, sql_safe_updates, sql_select_limit, sql_big_selects,
+			max_join_size, sql_require_primary_key, innodb_strict_mode, innodb_table_locks, explicit_defaults_for_timestamp,
+			default_*storage_engine, auto_increment_*, insert_id, last_insert_id, cte_max_recursion_depth, max_sp_recursion_depth,
+			max_allowed_packet, max_connections, completion_type=0, completion_type=no_chain`,
+			Reason: "the real server applies them"},
+		{Support: declared.Simulated, Names: `names, character, charset, character_set_*, collation_*, default_collation_*,
+			time_zone, lc_*, group_concat_max_len, div_precision_increment, default_week_format, block_encryption_mode,
+			max_sort_length, sql_quote_show_create`,
+			Reason: "the real server reads and prints values by them"},
+		{Support: declared.Harmless, Names: "tx_isolation, tx_read_only, query_cache_*, storage_engine, max_statement_time",
+			Reason: "drivers try them, and a real MySQL refuses them too"},
+		{Support: declared.Harmless, Names: "net_read_timeout, net_write_timeout",
+			Reason: "a packet arrives whole, and no buffer fills"},
+		{Support: declared.Harmless, Names: `session_track_*, sql_notes, sql_warnings, profiling*, long_query_time, *_log, log_*,
+			max_error_count, information_schema_stats_expiry, gtid_purged, binlog_*, role`,
+			Reason: "they concern only messages, logs and privileges"},
+		{Support: declared.Harmless, Names: `optimizer_*, *_size, big_tables, sql_buffer_result, eq_range_index_dive_limit,
+			innodb_file_per_table, innodb_default_row_format, local_infile`,
+			Reason: "they tune plans and storage, and computation takes no time"},
+		{Support: declared.Harmless, Names: "event_scheduler", Reason: "events are reported by the tables that they use"},
+		{Support: declared.Simulated, Names: "innodb_flush_log_at_trx_commit=1, sync_binlog=1, sql_log_bin=1, sql_log_bin=on",
+			Reason: "commits outlast a restart, and reach the standby"},
+		{Support: declared.Listed, Names: "innodb_flush_log_at_trx_commit, sync_binlog, sql_log_bin",
+			Reason: "a real crash or failover can lose more commits than here",
+			Faults: declared.Crashes},
+	},
+}
+
+var functions = &declared.List{
+	Title: "function", Phrase: "the MySQL function %s",
+	Entries: []declared.Entry{
+		{Support: declared.Listed, Names: "connection_id, uuid, uuid_short, random_bytes",
+			Reason: "its value is the real server's, and differs between runs"},
+		{Support: declared.Untested, Names: "load_file, source_pos_wait, master_pos_wait, wait_for_executed_gtid_set",
+			Reason: "the server has no files of the user's, and no real replica"},
+	},
+	Others: declared.Entry{Support: declared.Simulated, Reason: "the real server evaluates it on virtual time, and has no plugins"},
+}
+
+var engines = &declared.List{
+	Title: "storage engine", Phrase: "the MySQL engine %s",
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "InnoDB", Reason: "its locks and transactions are observed"},
+		{Support: declared.Listed, Names: "MEMORY, MyISAM", Reason: "a real crash can lose its rows, and a restart here keeps them",
+			Faults: declared.Crashes},
+	},
+}
+
+var behaviours = &declared.List{
+	Title: "behaviour",
+	Entries: []declared.Entry{
+		{Support: declared.Untested, Names: "a transaction on the * table *",
+			Reason: "the engine has neither row locks nor a rollback, but is judged as if it had"},
+		{Support: declared.Fatal, Names: "MySQL's event *", Reason: "scheduled events do not run"},
+		{Support: declared.Fatal, Names: "TLS in MySQL, a packet of 16 MB in MySQL", Reason: "the connection cannot be read"},
+	},
+}

@@ -1,0 +1,75 @@
+package mysql
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/protocol/mysql/dialect"
+	"locksim/internal/harness/protocol/sqldb"
+)
+
+// This file checks a call against declared.go.
+
+// admit checks a call before it is sent, and reports whether it can be.
+func admit(c *sqldb.Call, x *command) bool {
+	use := c.UseOfServer()
+	if !commands.Check(use, cmp.Or(purposes[x.code], fmt.Sprintf("%#x", x.code))) {
+		return false
+	}
+	mayAssign := strings.Contains(x.sql, "/*+")
+	for i, s := range c.Tokens.Statements() {
+		// Behind another statement it spoils the run as well, but the server gets it, as it has in saved runs.
+		if s[0] != "(" && !statements.Check(use, strings.ToUpper(s[0])) && i == 0 {
+			return false
+		}
+		if s[0] == "create" && s.Has(dialect.Routines...) {
+			break
+		}
+		mayAssign = mayAssign || s[0] == "set"
+		for i := 1; i < len(s); i++ {
+			if s[i] == "(" {
+				functions.Check(c.Use(), s[i-1])
+			}
+		}
+	}
+	if mayAssign {
+		checkVariables(c, dialect.Variables(x.sql))
+	}
+	return true
+}
+
+func checkVariables(c *sqldb.Call, set []dialect.Variable) {
+	for _, v := range set {
+		variables.Check(c.UseOfServer(), variables.WithValue(v.Name, v.Value))
+	}
+}
+
+// globalsIn returns what a schema sets beyond its own sessions.
+func globalsIn(script []dialect.Statement) (globals []dialect.Variable) {
+	for _, s := range script {
+		if lower := strings.ToLower(s.SQL); strings.Contains(lower, "global") || strings.Contains(lower, "persist") {
+			globals = append(globals, dialect.Variables(s.SQL)...)
+		}
+	}
+	return slices.DeleteFunc(globals, func(v dialect.Variable) bool { return !v.Global })
+}
+
+// checkSchema checks the parts of the schema that a call has used.
+func (d *driver) checkSchema(c *sqldb.Call) {
+	checkVariables(c, d.db.globals)
+	for _, t := range d.db.tables {
+		isOrdinary := t.event == "" && t.Engine == "InnoDB"
+		if isOrdinary || !c.Tokens.Has(t.Name) && len(c.RowsRead(&t.Table)) == 0 {
+			continue
+		}
+		engines.Check(c.Use(), t.Engine)
+		if t.event != "" {
+			behaviours.Check(c.Use(), "MySQL's event "+t.event+", which uses the table "+t.Own+" (remove it from the schema to test without it)")
+		}
+		if t.Engine != "InnoDB" && d.InTransaction && c.Tokens.Has("insert", "update", "delete", "replace") {
+			behaviours.Check(c.Use(), "a transaction on the "+t.Engine+" table "+t.Own)
+		}
+	}
+}
