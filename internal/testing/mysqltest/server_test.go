@@ -213,7 +213,7 @@ func TestEventMattersOnlyToItsTables(t *testing.T) {
 func TestUndeclaredInputIsListed(t *testing.T) {
 	const schema = "CREATE TABLE m (id int PRIMARY KEY) ENGINE MEMORY; CREATE TABLE unused (id int) ENGINE MyISAM; SET GLOBAL sync_binlog = 0"
 	log := onSchema(t, schema, func(s *session) {
-		for _, sql := range []string{"SET NAMES utf8mb4, completion_type = CHAIN", "BEGIN", "INSERT INTO m VALUES (1)", "COMMIT"} {
+		for _, sql := range []string{"SET NAMES utf8mb4, completion_type = CHAIN", "BEGIN", "UPDATE m SET id = IF(id < 1, 1, id);", "COMMIT"} {
 			s.try("%s", sql)
 		}
 	})

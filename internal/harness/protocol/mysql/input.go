@@ -20,8 +20,10 @@ func admit(c *sqldb.Call, x *command) bool {
 	}
 	mayAssign := strings.Contains(x.sql, "/*+")
 	for i, s := range c.Tokens.Statements() {
+		// Split moves the condition of an IF() to the very end, also behind a semicolon.
+		hasVerb := !s[:1].Has("(", "where")
 		// Behind another statement it spoils the run as well, but the server gets it, as it has in saved runs.
-		if s[0] != "(" && !statements.Check(use, strings.ToUpper(s[0])) && i == 0 {
+		if hasVerb && !statements.Check(use, strings.ToUpper(s[0])) && i == 0 {
 			return false
 		}
 		if s[0] == "create" && s.Has(dialect.Routines...) {

@@ -3,6 +3,7 @@ package redis
 import (
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"locksim/internal/harness/evidence"
@@ -15,13 +16,15 @@ import (
 // withSubcommands holds the commands whose second word is a part of their name.
 var withSubcommands = []string{"CLIENT", "CLUSTER", "CONFIG", "MEMORY", "OBJECT", "PUBSUB", "SCRIPT", "SENTINEL", "XGROUP", "XINFO"}
 
-// firstOption holds the position at which the options of a command begin. The others have none in Redis 8.8.
+// firstOption holds the position at which the options of a command begin. Those of the other simulated commands
+// have not changed between Redis 6.0 and 8.8.
 var firstOption = map[string]int{
 	"SET": 3, "GETEX": 2, "DELEX": 2, "EXPIRE": 3, "PEXPIRE": 3, "EXPIREAT": 3, "PEXPIREAT": 3, "FLUSHDB": 1, "FLUSHALL": 1,
 	"SCAN": 2, "HSCAN": 3, "SSCAN": 3, "ZSCAN": 3, "LPOS": 3, "BITCOUNT": 4, "BITPOS": 5, "BITOP": 1, "SCRIPT FLUSH": 2,
 	"ZADD": 2, "ZRANGE": 4, "ZREVRANGE": 4, "ZRANGEBYSCORE": 4, "ZREVRANGEBYSCORE": 4, "ZRANGEBYLEX": 4, "ZREVRANGEBYLEX": 4,
 	"ZRANK": 3, "ZREVRANK": 3, "XADD": 2, "XTRIM": 2, "XRANGE": 4, "XREVRANGE": 4, "XREAD": 1, "XREADGROUP": 1, "XPENDING": 3,
-	"XCLAIM": 6, "XAUTOCLAIM": 6, "XGROUP CREATE": 5, "XGROUP SETID": 5,
+	"XCLAIM": 6, "XAUTOCLAIM": 6, "XGROUP CREATE": 5, "XGROUP SETID": 5, "ZUNIONSTORE": 3, "ZINTERSTORE": 3,
+	"GEOADD": 2, "GEORADIUS": 6, "GEORADIUS_RO": 6, "GEORADIUSBYMEMBER": 5, "GEORADIUSBYMEMBER_RO": 5,
 }
 
 // operands holds how many words follow an option.
@@ -40,10 +43,18 @@ func nameOf(args []string) string {
 
 // namedOptions returns COMMAND OPTION for each option up to the first that is not simulated, since what follows that may be a value.
 func namedOptions(name string, args []string) (names []string) {
-	for i := firstOption[name]; i > 0 && i < len(args); i++ {
+	first := firstOption[name]
+	if strings.HasSuffix(name, "STORE") && first > 0 && len(args) > 2 {
+		keys, err := strconv.Atoi(args[2])
+		if err != nil { // Any server refuses that.
+			return nil
+		}
+		first += keys
+	}
+	for i := first; i > 0 && i < len(args); i++ {
 		word := strings.ToUpper(args[i])
 		if !isKeyword(word) {
-			if name == "ZADD" || name == "XADD" || name == "XPENDING" { // Their data begins with a score or an ID.
+			if strings.HasSuffix(name, "ADD") || name == "XPENDING" { // Their data begins with a number or an ID.
 				break
 			}
 			continue

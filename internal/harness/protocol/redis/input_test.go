@@ -37,6 +37,7 @@ func TestUndeclaredInputIsListed(t *testing.T) {
 		"CLIENT SETINFO lib-name x":                 "",
 		"SET k v PX 5 IFDEQ secret":                 "the Redis option SET IFDEQ",
 		"XADD k MAXLEN ~ 5 ACKED * f v":             "the Redis option XADD ACKED",
+		"ZUNIONSTORE k 2 a b AGGREGATE COUNT":       "the Redis option ZUNIONSTORE COUNT",
 		"OBJECT IDLETIME k":                         "the Redis command OBJECT IDLETIME",
 		"EVAL redis.pcall('set','k','v','novel') 0": "the Redis option SET NOVEL",
 		"EVAL return{double=1} 0":                   "a RESP 3 table that a Redis script returns",
@@ -71,5 +72,18 @@ func TestEachReleaseLacksWhatCameLater(t *testing.T) {
 			require.Equal(t, version < since, len(log.Requirements) > 0, "%s on %s", command, version)
 			require.Equal(t, version == "9.0", len(log.Omissions) > 0, "%s on %s", command, version)
 		}
+	}
+}
+
+func TestTheModelHasTheRarerOptions(t *testing.T) {
+	for _, command := range []string{
+		"FLUSHDB ASYNC", "FLUSHDB SYNC", "SCRIPT FLUSH SYNC", "SCAN 0 MATCH a COUNT 1 TYPE string", "LPOS k a RANK 1 COUNT 1 MAXLEN 1",
+		"GETEX k PERSIST", "DELEX k IFNE a", "ZADD k GT CH 1 a", "ZRANGE k 1 0 BYSCORE REV LIMIT 0 1 WITHSCORES",
+		"ZINTERSTORE k 1 a WEIGHTS 2 AGGREGATE MAX", "GEORADIUS k 1 1 1 km WITHCOORD WITHDIST COUNT 1 ASC",
+		"XADD k NOMKSTREAM MINID ~ 1 LIMIT 1 * f v", "XGROUP CREATE k g $ MKSTREAM ENTRIESREAD 1",
+	} {
+		reply, log := send(t, "", strings.Fields(command)...)
+		require.NotContains(t, reply, "ERR", command)
+		require.Empty(t, log.Omissions, command)
 	}
 }
