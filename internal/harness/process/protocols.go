@@ -40,9 +40,7 @@ var protocols = []protocol.Protocol{
 // Declarations returns what each protocol simulates, in the order of the servers' names.
 func Declarations() (servers []declared.Server) {
 	for _, p := range protocols {
-		if p, ok := p.(interface{ Declared() declared.Server }); ok {
-			servers = append(servers, p.Declared())
-		}
+		servers = append(servers, p.Declared())
 	}
 	slices.SortFunc(servers, func(a, b declared.Server) int { return cmp.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)) })
 	return servers
