@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"locksim/clock"
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest/wrapper"
 	"locksim/sim"
 )
@@ -60,6 +61,10 @@ func (l *launch) timeOut() {
 // end rules out a verdict on a run in which the wrapper would go on, since that could break the lock as well as repair it.
 func (l *launch) end(status int) {
 	h := l.host
+	if h.terminated && !l.timedOut {
+		h.log.AddOmission(evidence.Omission{What: "what the wrapper does on SIGTERM", Reason: "the signal goes straight to its command",
+			Faults: []string{"sigterm"}, Assumption: "the wrapper only passes it on", Reach: evidence.Reach{Requests: slices.Clip(h.log.Requests)}})
+	}
 	if h.p.World().History().Stopped != 0 { // The end of the run is not an exit.
 		return
 	}

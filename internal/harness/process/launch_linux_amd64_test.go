@@ -12,6 +12,7 @@ import (
 
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/guest/lockstep"
+	"locksim/internal/testing/thorough"
 	"locksim/trial"
 )
 
@@ -68,6 +69,7 @@ type named struct{ Program }
 func (n named) Name() string { return n.Path }
 
 func TestWrapperThatGoesOnAfterAFailureIsNotJudged(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	for script, want := range map[string]string{
 		"$JOB || $JOB unlock":                             " unlock)",
@@ -97,6 +99,7 @@ func TestWrapperSeesTheNameOfItsCopy(t *testing.T) {
 }
 
 func TestTimeoutCountsSimulatedTime(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	for limit, want := range map[string]time.Duration{"-s KILL 1m": 10 * time.Second, "-k 1 4": 4 * time.Second, "0.001": time.Millisecond} {
 		var j job
@@ -106,4 +109,13 @@ func TestTimeoutCountsSimulatedTime(t *testing.T) {
 	require.Contains(t, new(job).runIn(t, "timeout 4 $JOB; case $? in 124) $JOB unlock; esac", ""), " unlock)")
 	require.Contains(t, new(job).runIn(t, "timeout -s KILL 4 $JOB", ""), "timeout -s KILL")
 	require.Contains(t, (&job{ignoresSignals: true}).runIn(t, "timeout -k 1 4 $JOB", ""), "timeout -k")
+}
+
+func TestSignalThatSkipsTheWrapperIsNamed(t *testing.T) {
+	t.Parallel()
+	for schedule, want := range map[string]int{"at 1s sigterm c1": 1, "": 0} {
+		var j job
+		j.runIn(t, "trap '$JOB unlock' TERM; $JOB", schedule)
+		require.Len(t, j.host.log.Omissions, want, schedule)
+	}
 }
