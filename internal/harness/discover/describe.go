@@ -1,6 +1,7 @@
 package discover
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -74,7 +75,7 @@ func (d *discovery) describeLock() {
 // describeData reports what the checks on data leave out.
 func (d *discovery) describeData(solo *runner.Run) {
 	d.listIgnored(solo)
-	d.describeCompounds(solo)
+	d.describeCompounds(cmp.Or(d.InSeries, solo)) // A second copy may take another path.
 	if !d.raced {
 		d.describeOutcome()
 	}
@@ -171,17 +172,17 @@ func opaqueGap(call evidence.Effect, consequence string) runner.Gap {
 
 // describeCompounds reports a statement whose own steps could race with another's. That rules out a pass if it takes
 // the lock or writes what has to be protected. Without a lock, any of them may be the lock.
-func (d *discovery) describeCompounds(solo *runner.Run) {
+func (d *discovery) describeCompounds(r *runner.Run) {
 	matters := func(q *evidence.Request) bool {
-		return len(solo.Holds) == 0 || slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool {
-			protected := solo.Protects(q) || d.isDeclaredOnce(e) || d.Baseline.Spec.Protects(d.Baseline.Spec.PlaceOf(q, e.Key))
-			return e.Kind == evidence.Grant && solo.LockKeys.Match(e.Key) || e.Kind == evidence.Write && protected
+		return len(r.Holds) == 0 || slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool {
+			protected := r.Protects(q) || d.isDeclaredOnce(e) || d.Baseline.Spec.Protects(d.Baseline.Spec.PlaceOf(q, e.Key))
+			return e.Kind == evidence.Grant && r.LockKeys.Match(e.Key) || e.Kind == evidence.Write && protected
 		})
 	}
-	unlocked := slices.DeleteFunc(slices.Clone(solo.Requests), func(q *evidence.Request) bool { return !q.Compound || q.Hold != nil && !q.Hold.Shared })
+	unlocked := slices.DeleteFunc(slices.Clone(r.Requests), func(q *evidence.Request) bool { return !q.Compound || q.Hold != nil && !q.Hold.Shared })
 	if i := slices.IndexFunc(unlocked, matters); len(unlocked) > 0 {
 		d.report.AddGap(runner.Gap{What: findings.RacesInStatement, Output: []string{unlocked[max(0, i)].Text}, Blocking: i >= 0,
-			Reason: "a routine or a conditional insert runs as one step here, but two can interleave on a real server; " +
+			Reason: "a routine, a trigger or a write with a subquery runs as one step here, but two can interleave on a real server; " +
 				"add a unique index, or to test it, wrap it in a transaction or send its statements one by one"})
 	}
 }

@@ -13,7 +13,9 @@ import (
 func TestStatementsThatCanRaceInsideTheServer(t *testing.T) {
 	const schema = `CREATE TABLE by_who (who varchar(9) PRIMARY KEY, seat int);
 CREATE TABLE by_seat (who varchar(9) PRIMARY KEY, seat int UNIQUE);
+CREATE TABLE checked (seat int);
 DELIMITER //
+CREATE TRIGGER refuse BEFORE INSERT ON checked FOR EACH ROW IF EXISTS (SELECT 1 FROM checked) THEN SIGNAL SQLSTATE '45000'; END IF //
 CREATE PROCEDURE book() BEGIN IF NOT EXISTS (SELECT 1 FROM by_who WHERE seat = 8) THEN INSERT INTO by_who VALUES ('b', 8); END IF; END //`
 	log := onSchema(t, schema, func(s *session) {
 		for _, table := range []string{"by_who", "by_seat"} {
@@ -21,6 +23,7 @@ CREATE PROCEDURE book() BEGIN IF NOT EXISTS (SELECT 1 FROM by_who WHERE seat = 8
 		}
 		s.try("CALL book()")
 		s.try("INSERT INTO by_seat VALUES ('b', 8) ON DUPLICATE KEY UPDATE who = 'b'")
+		s.try("INSERT INTO checked VALUES (7)")
 	})
 	var races []bool
 	for _, q := range log.Requests {
@@ -28,5 +31,5 @@ CREATE PROCEDURE book() BEGIN IF NOT EXISTS (SELECT 1 FROM by_who WHERE seat = 8
 			races = append(races, q.Compound)
 		}
 	}
-	require.Equal(t, []bool{true, false, true, false}, races)
+	require.Equal(t, []bool{true, false, true, false, true}, races)
 }

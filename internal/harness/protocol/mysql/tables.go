@@ -93,6 +93,7 @@ func (db *instance) listTables() (tables []*table, err error) {
 		if t.triggers, err = db.triggersOf(t); err != nil {
 			return nil, err
 		}
+		t.CheckedByTrigger = slices.ContainsFunc(t.triggers, func(x trigger) bool { return dialect.Split(x.creation).Queries(t.Name) })
 		tables = append(tables, t)
 	}
 	return tables, nil

@@ -15,7 +15,17 @@ func (ch change) isCompound(by *Call, lease *layout) bool {
 		return false
 	}
 	isLease := lease != nil && by.client.IsLock(lease.keyOf(ch.Report))
-	return ch.Old == nil && ch.insertsIfAbsent() || ch.isInRoutine() && !(isLease && ch.excludesRivals(lease))
+	checksUnseen := ch.isInRoutine() || ch.table.CheckedByTrigger
+	return ch.Old == nil && ch.insertsIfAbsent() || ch.Old != nil && ch.trustsSubquery() ||
+		checksUnseen && !(isLease && ch.excludesRivals(lease))
+}
+
+func (ch change) trustsSubquery() bool {
+	if !ch.Tokens.Has("select") {
+		return false
+	}
+	stays := func(column string) bool { return ch.Old.text(column) == ch.New.text(column) }
+	return ch.Tokens.TrustsSubquery(ch.table.Name, slices.DeleteFunc(slices.Clone(ch.table.Columns), stays))
 }
 
 // insertsIfAbsent reports whether an insert depends on a search that no unique key repeats. One on an ID that each client

@@ -39,5 +39,7 @@ var options = &declared.List{
 			Reason: "a real server without a quorum may keep such a client connected while its session expires",
 			Faults: []string{"restart", "power-loss", "hang", "partition", "leader-loss", "together"}, Assumption: "readonlymode.enabled is off"},
 		{Support: declared.Fatal, Names: "semaphore with several holders", Reason: "its nodes look like the queue of a mutex"},
+		{Support: declared.Listed, Names: severalPrefixes,
+			Reason: "the sequential nodes under one parent count as one lock; if each prefix is a lock, pass --lock '/PARENT/*'"},
 	},
 }

@@ -3,8 +3,6 @@ package zookeeper
 import (
 	"regexp"
 	"slices"
-
-	"locksim/internal/harness/evidence"
 )
 
 // Only the clients know which sequential nodes compete. The prefix of a name may tell whose node it is, as in the usual
@@ -29,14 +27,15 @@ func (l *ledger) awaitedUnder(parent string, session int64) (locks []string) {
 	return locks
 }
 
+const severalPrefixes = "queue whose nodes differ by prefix"
+
 // randomID matches the UUID by which a recipe finds its node again after a lost reply.
 var randomID = regexp.MustCompile(`[[:xdigit:]]{8}(-?[[:xdigit:]]{4}){3}-?[[:xdigit:]]{12}`)
 
 // notePrefixes reports the assumption that two tickets compete, if their names leave that open.
-func notePrefixes(log *evidence.Log, a, b *entry) {
+func (c *conn) notePrefixes(a, b *entry) {
 	if a.isReader() || b.isReader() || randomID.ReplaceAllString(a.op.path, "") == randomID.ReplaceAllString(b.op.path, "") {
 		return
 	}
-	log.AddOmission(evidence.Omission{What: "ZooKeeper locks that differ only by prefix",
-		Reason: "the sequential nodes under one parent count as one lock; if each prefix is a lock, pass --lock '/PARENT/*'"})
+	options.Check(c.everywhere(), severalPrefixes)
 }

@@ -30,7 +30,7 @@ func (l *ledger) recordLook(c *conn, m *member, r *evidence.Request, lock string
 		isOwn := slices.Contains(mine, e) && (len(mine) == 1 || c.Client.Log().Continues(r, e.create))
 		switch {
 		case i > 0 && (!e.isReader() || !tickets[i-1].isReader()):
-			notePrefixes(c.Client.Log(), tickets[i-1], e)
+			c.notePrefixes(tickets[i-1], e)
 			return
 		case isOwn && e.awaitsGrant():
 			l.grant(r, e)

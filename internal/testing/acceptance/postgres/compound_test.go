@@ -19,7 +19,15 @@ var seatTables = database.Postgres{Schema: `
 	CREATE TABLE by_seat (who text PRIMARY KEY, seat int UNIQUE);
 	CREATE FUNCTION book() RETURNS void LANGUAGE plpgsql AS $$ BEGIN
 		IF NOT EXISTS (SELECT FROM by_id) THEN INSERT INTO by_id (seat) VALUES (7); END IF;
-	END $$;`}
+	END $$;
+	CREATE TABLE checked (id serial PRIMARY KEY, seat int);
+	CREATE TABLE stamped AS SELECT 1 AS id, 0 AS seat;
+	CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+		IF EXISTS (SELECT FROM checked WHERE seat = NEW.seat) THEN RAISE 'taken'; END IF; RETURN NEW;
+	END $$;
+	CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.seat = 8; RETURN NEW; END $$;
+	CREATE TRIGGER refuse BEFORE INSERT ON checked FOR EACH ROW EXECUTE FUNCTION refuse();
+	CREATE TRIGGER stamp BEFORE INSERT ON stamped FOR EACH ROW EXECUTE FUNCTION stamp();`}
 
 func bookIfFree(table string) string {
 	return fmt.Sprintf("INSERT INTO %s (seat, who) SELECT 7, NAME WHERE NOT EXISTS (SELECT FROM %[1]s WHERE seat = 7)", table)
@@ -37,6 +45,11 @@ func TestStatementsThatCanRaceInsideTheServer(t *testing.T) {
 		"MERGE INTO by_seat" + merge:   false,
 		"SELECT book()":                true,
 		"BEGIN; SELECT book(); COMMIT": true,
+
+		"INSERT INTO checked (seat) VALUES (7)":                                          true,
+		"INSERT INTO stamped VALUES (2, 7)":                                              false,
+		"UPDATE stamped SET seat = 7 WHERE id = (SELECT id FROM stamped WHERE seat = 0)": true,
+		"UPDATE stamped SET seat = 7 WHERE id = (SELECT id FROM stamped) AND seat = 0":   false,
 
 		"INSERT INTO by_who SELECT NAME, 7 WHERE (SELECT count(*) FROM by_who WHERE who != NAME) < 1":    true,
 		"WITH taken AS (SELECT seat FROM by_id) INSERT INTO by_id (seat) SELECT 7 EXCEPT TABLE taken":    true,

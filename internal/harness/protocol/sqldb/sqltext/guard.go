@@ -48,3 +48,33 @@ func (t Tokens) firstOperand() Tokens {
 	}
 	return t
 }
+
+// TrustsSubquery reports whether an UPDATE or DELETE is decided by a query of its own table that a rival can outdate. When
+// it has waited for a row, the server checks its own conditions again, but does not repeat that query.
+func (t Tokens) TrustsSubquery(table string, changed []string) bool {
+	return slices.ContainsFunc(t.Statements(), func(s Tokens) bool {
+		rest := s[len(s.until("update", "delete")):]
+		if len(rest) == 0 || !s.selectsFrom(table) || s.LocksRows() {
+			return false
+		}
+		own := rest[len(rest.until("where")):].until("returning").withoutQueries()
+		// A row that is only picked is safe if the change takes it out of the statement's reach.
+		return s.Aggregates() || s.Has("exists") || rest[0] == "update" && !own.Has(changed...)
+	})
+}
+
+func (t Tokens) withoutQueries() (rest Tokens) {
+	for len(t) > 0 {
+		if t[0] == "select" {
+			t = t[len(t.until()):]
+		} else {
+			rest, t = append(rest, t[0]), t[1:]
+		}
+	}
+	return rest
+}
+
+// Queries reports whether the body of a routine reads a table.
+func (t Tokens) Queries(table string) bool {
+	return t.Has("select", "perform") && slices.ContainsFunc(t.clauses("from", "where"), func(sources Tokens) bool { return sources.Has(table) })
+}

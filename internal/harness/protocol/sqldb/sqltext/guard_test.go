@@ -18,3 +18,20 @@ func TestGuardSeeksOneValue(t *testing.T) {
 	require.Nil(t, Split("INSERT INTO copies SELECT k FROM t").InsertGuard("t"))
 	require.Nil(t, Split("INSERT INTO t SELECT k FROM copies").InsertGuard("t"))
 }
+
+// The expected values follow from "Read Committed Isolation Level" in PostgreSQL's manual.
+func TestSubqueryIsNotRepeatedAfterAWait(t *testing.T) {
+	const pick = "(SELECT id FROM jobs WHERE state = 0 LIMIT 1"
+	for sql, want := range map[string]bool{
+		"UPDATE jobs SET state = 1 WHERE id = " + pick + ") RETURNING state":                        true,
+		"WITH j AS " + pick + ") UPDATE jobs SET state = 1 FROM j WHERE jobs.id = j.id":             true,
+		"UPDATE jobs SET state = 1 WHERE state = 0 AND (SELECT count(*) FROM jobs WHERE state) < 3": true,
+		"UPDATE jobs SET state = 1 WHERE id = " + pick + ") AND state = 0":                          false,
+		"UPDATE jobs SET state = 1 WHERE id = " + pick + " FOR UPDATE SKIP LOCKED)":                 false,
+		"DELETE FROM jobs WHERE id = " + pick + ")":                                                 false,
+		"UPDATE jobs SET state = 1 WHERE id = (SELECT job FROM orders)":                             false,
+		"SELECT count(*) FROM jobs; UPDATE jobs SET state = 1":                                      false,
+	} {
+		require.Equal(t, want, Split(sql).TrustsSubquery("jobs", []string{"state"}), sql)
+	}
+}
