@@ -21,7 +21,7 @@ func counting(t *testing.T, count func(proc)) outcome {
 		p.Serve(":80", func(string) int {
 			p.Redis("GET", "session")
 			p.Sleep(100 * time.Millisecond)
-			p.Redis("SET", "session", 0, "EX", 300)
+			p.Redis("SET", "session", 0)
 			if !recipe.SetNX(p) {
 				return http.StatusConflict
 			}
@@ -51,4 +51,50 @@ func TestCounterThatExpiresIsComparedByWhatWasAdded(t *testing.T) {
 		p.Redis("SET", "attempts", p.Redis("GET", "attempts")+"1", "EX", 300)
 	})
 	require.True(t, slices.ContainsFunc(o.Faults, overwrites), o.text)
+}
+
+// throttling stores an answer under the lock, for a limited number of attempts in four seconds. Each request first refreshes a key.
+func throttling(t *testing.T, limit string, refresh ...any) outcome {
+	attempt := func(p proc) int {
+		if p.Redis("EVAL", `local n = redis.call("incr", KEYS[1]) redis.call("expire", KEYS[1], 4) return n`, 1, "attempts") > limit {
+			return http.StatusTooManyRequests
+		}
+		if p.Redis("RPUSH", "answers", 1) == guesttest.Failed {
+			return http.StatusInternalServerError
+		}
+		return http.StatusOK
+	}
+	return testWith(t, experiment.Everyday, func(p proc) {
+		p.Serve(":80", func(string) int {
+			p.Redis("GET", "seen")
+			p.Sleep(300 * time.Millisecond)
+			p.Redis(refresh...)
+			if !recipe.SetNX(p) {
+				return http.StatusConflict
+			}
+			status := attempt(p)
+			p.Sleep(100 * time.Millisecond)
+			recipe.Unlock(p)
+			return status
+		})
+	}, requesting("POST /answer"))
+}
+
+func requireHarmless(t *testing.T, o outcome) {
+	require.Equal(t, testreport.Pass, o.Status)
+	require.NotContains(t, o.text, experiment.Overwritten)
+}
+
+// The callers of a recovery run come so far apart that none of them is throttled.
+func TestSerialRunWithFaultsKeepsTheGapsOfARecovery(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	requireHarmless(t, throttling(t, "2", "SET", "seen", 0))
+}
+
+// A retry is throttled, which it is not after the end of the faults. The refused rival has no part in that.
+func TestRivalThatOnlyFillsACacheCausesNoDifference(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	requireHarmless(t, throttling(t, "1", "SET", "seen", 0, "EX", 300))
 }

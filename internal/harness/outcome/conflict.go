@@ -148,15 +148,17 @@ type graph struct {
 	edges map[[2]node][]edge
 }
 
-// upToLastWrites returns the accesses of a run without the reads that no write of their operation follows.
+// upToLastWrites returns the accesses of a run without the reads that no write of their operation follows. An operation
+// that has only filled caches has none.
 func (t *Trace) upToLastWrites() []Access {
-	last := map[*Operation]evidence.Moment{}
+	last, works := map[*Operation]evidence.Moment{}, map[*Operation]bool{}
 	for _, a := range t.accesses() {
 		if a.Writes && last[a.Operation].Seq < a.Request.Sent.Seq {
 			last[a.Operation] = a.Request.Sent
 		}
+		works[a.Operation] = works[a.Operation] || a.Writes && !t.spec.caches[a.Place]
 	}
-	return keep(t.accesses(), func(a Access) bool { return a.Request.Sent.Seq <= last[a.Operation].Seq })
+	return keep(t.accesses(), func(a Access) bool { return works[a.Operation] && a.Request.Sent.Seq <= last[a.Operation].Seq })
 }
 
 // graph returns the order that some accesses impose on the operations, or on their sections.

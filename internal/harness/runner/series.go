@@ -169,23 +169,30 @@ func stepOf(o *outcome.Operation) Step {
 	return step
 }
 
-// spacedLike returns the case that leaves as much time before its n-th operation as lies between the last writes of the
-// n-th to finish and the one before it. It is not possible unless one of those gaps is long.
+// spacedLike returns the case that has the gaps of some operations. It is not possible unless one of those is long.
 func (s *Series) spacedLike(order outcome.Order, steps []Step) (c Case, possible bool) {
+	begins := []time.Duration{s.Start}
+	for i, gap := range s.gapsOf(order) {
+		begins, possible = append(begins, begins[i]+gap), possible || gap > s.Slot
+	}
+	return s.caseAt(steps, begins), possible
+}
+
+// gapsOf returns about how much time lies between the last writes of the n-th operation to finish and the next. That is at least a slot.
+func (s *Series) gapsOf(order outcome.Order) (gaps []time.Duration) {
 	ends := make([]time.Duration, len(order))
 	for i, o := range order {
 		ends[i] = lastWriteOf(o)
 	}
 	slices.Sort(ends)
-	begins := []time.Duration{s.Start}
 	for i := range ends[1:] {
 		gap := (ends[i+1] - ends[i]).Truncate(time.Second) + time.Second
 		if gap <= 3*s.Slot+time.Second {
 			gap = s.Slot
 		}
-		begins, possible = append(begins, begins[i]+gap), possible || gap > s.Slot
+		gaps = append(gaps, gap)
 	}
-	return s.caseAt(steps, begins), possible
+	return gaps
 }
 
 // lastWriteOf returns when an operation has made its last write, or else when it has ended.
@@ -199,20 +206,25 @@ func lastWriteOf(o *outcome.Operation) time.Duration {
 }
 
 // withFaults returns a run's case in which the first caller meets the faults at its own time, and the others come after the end.
+// They keep their own gaps, in which keys may expire.
 func (s *Series) withFaults(r *Run, order outcome.Order, steps []Step) (c Case, possible bool) {
 	first := stepOf(r.Trace().Operations[0])
 	if len(r.Case.Faults) == 0 || steps[0] != first {
 		return c, false
 	}
-	begins, later := make([]time.Duration, len(steps)), r.End
+	begins, later, gaps := make([]time.Duration, len(steps)), r.End, s.gapsOf(order)
 	for i, step := range steps {
 		retries := order[i].Exchange != nil && order[i].Exchange.Retry
-		if later == r.End && step.Client == first.Client && step.Visitor == first.Visitor && !retries {
+		switch {
+		case later > r.End:
+			later += gaps[i-1]
+		case step.Client == first.Client && step.Visitor == first.Visitor && !retries:
 			begins[i] = r.Case.Starts[first.Client]
-		} else {
+			continue
+		default:
 			later += s.Slot
-			begins[i] = later
 		}
+		begins[i] = later
 	}
 	c = s.caseAt(steps, begins)
 	c.Faults, c.Horizon = slices.Concat(r.Case.Faults, c.Faults), max(c.Horizon, r.End+Hop)
