@@ -200,6 +200,7 @@ func (c *conn) serve(r *evidence.Request, xid int32, op operation, from guest.Ca
 func (c *conn) record(m *member, r *evidence.Request, op operation, outcome result, changes []change) {
 	if r != nil {
 		r.Reply = op.summarize(outcome)
+		c.checkPermissions(r, m.tree, op)
 		c.ensemble.record(c, m, r, op, outcome, changes)
 		c.Client.Executed(r)
 	}

@@ -79,8 +79,11 @@ type operation struct {
 	code opcode
 	path string
 	data []byte
-	// acl is the result of readACL.
-	acl string
+	// acl and withheld are the results of readACL.
+	acl      string
+	withheld int32
+	// scheme is that of an auth.
+	scheme string
 	// mode is that of a create, or the type of the watches that the operation is about.
 	mode    int32
 	version int32
@@ -97,7 +100,10 @@ func decode(code opcode, r *reader) operation {
 	switch code {
 	case opCreate, opCreate2, opCreateContainer:
 		op.path, op.data = r.text(), r.buffer()
-		op.acl, op.mode = readACL(r), r.int32()
+		op.acl, op.withheld = readACL(r)
+		op.mode = r.int32()
+	case opAuth:
+		_, op.scheme = r.int32(), r.text()
 	case opDelete, opCheck:
 		op.path, op.version = r.text(), r.int32()
 	case opSetData:

@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf16"
 )
 
@@ -24,6 +25,8 @@ type znode struct {
 	// owner is the session of an ephemeral node, or 0.
 	owner     int64
 	container bool
+	// withheld holds the permissions that its ACL gives to nobody.
+	withheld int32
 	// children holds their names, the oldest first.
 	children []string
 }
@@ -132,7 +135,7 @@ func (t *transaction) create(op operation) result {
 		return result{code: errBadArguments}
 	case !exists:
 		return result{code: errNoNode}
-	case path.Clean(name) != name:
+	case path.Clean(name) != name || strings.ContainsFunc(name, isIllegalInPath):
 		return result{code: errBadArguments}
 	case taken:
 		return result{code: errNodeExists}
@@ -140,6 +143,7 @@ func (t *transaction) create(op operation) result {
 		return result{code: errEphemeralParent}
 	}
 	z := znode{data: op.data, czxid: t.zxid, mzxid: t.zxid, pzxid: t.zxid, ctime: t.time, mtime: t.time, container: op.mode == modeContainer}
+	z.withheld = op.withheld
 	if op.isEphemeral() {
 		z.owner = t.session
 	}
@@ -147,6 +151,11 @@ func (t *transaction) create(op operation) result {
 	parent.created++
 	t.tree[name], t.tree[op.parent()], t.changes = z, parent, append(t.changes, change{created, name, z, op})
 	return result{path: name, node: z}
+}
+
+// isIllegalInPath follows PathUtils.validatePath. That refuses surrogates, and so all characters beyond 16 bits.
+func isIllegalInPath(c rune) bool {
+	return unicode.IsControl(c) || 0xd800 <= c && c <= 0xf8ff || c >= 0xfff0
 }
 
 func (t *transaction) delete(name string, by operation) {

@@ -166,3 +166,41 @@ func TestUndeclaredOptionsAreListed(t *testing.T) {
 		"the ZooKeeper ACL for certain users": false, "the ZooKeeper read-only mode": false,
 	}, wiretest.Omissions(log))
 }
+
+// ZooKeeper 3.8.0 refuses each of these, except the digest and the quota. It enforces that with enforceQuota.
+func TestWhatARealServerRefusesIsListed(t *testing.T) {
+	log := simulate(t, "", func(p *guesttest.Process) {
+		const auth = 100
+		c := connect(t, p, "n1", longTimeout)
+		c.call(request{auth, 0, "digest", "user:secret"})
+		c.call(request{auth, 0, "other", "user:secret"})
+		c.call(request{create, "/a", "", 1, 31, "world", "all", persistent})
+		c.call(creation(create, "/zookeeper/quota/a", "", persistent))
+	})
+	require.Equal(t, map[string]bool{
+		"the ZooKeeper auth scheme": false, "the ZooKeeper invalid ACL": true, "the ZooKeeper write under /zookeeper": true,
+	}, wiretest.Omissions(log))
+}
+
+func TestACLReachesTheRequestsThatItWouldRefuse(t *testing.T) {
+	log := simulate(t, "", func(p *guesttest.Process) {
+		const allButDelete = 23
+		c := connect(t, p, "n1", longTimeout)
+		c.call(request{create, "/locks", "", 1, allButDelete, "world", "anyone", persistent})
+		c.call(creation(create, "/locks/job", "", ephemeral))
+		c.call(request{remove, "/locks/job", -1})
+	})
+	var reached []string
+	for _, r := range log.Omissions[0].Requests {
+		reached = append(reached, r.Text)
+	}
+	require.Equal(t, []string{"create /locks", "delete /locks/job"}, reached)
+}
+
+func TestPathWithAnEmojiIsRefused(t *testing.T) {
+	simulate(t, "", func(p *guesttest.Process) {
+		c := connect(t, p, "n1", longTimeout)
+		require.Equal(t, "/é中", c.call(creation(create, "/é中", "", ephemeral)))
+		require.Equal(t, "error -8", c.call(creation(create, "/\U0001F600", "", ephemeral)))
+	})
+}
