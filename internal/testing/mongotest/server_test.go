@@ -198,3 +198,30 @@ func TestUndeclaredInputIsListed(t *testing.T) {
 		"the MongoDB option writeConcern.j=false": false, "the MongoDB operator $alwaysFalse": true,
 	}, wiretest.Omissions(log))
 }
+
+func TestOptionsThatTheServerNeverGetsAreListed(t *testing.T) {
+	log := converse(t, nil, []step{{increment + `, 'writeConcern': {'w': 'majority', 'wtimeout': 0}, 'apiStrict': false`, "1 @0"}})
+	require.Empty(t, log.Omissions)
+	log = converse(t, nil, []step{
+		{increment + `, 'writeConcern': {'w': 'tag', 'j': true, 'wtimeout': 1}, 'apiStrict': true`, "1 @0"},
+		{`'insert': 'c', 'documents': [{'_id': 3}, {'_id': 4}], 'writeConcern': {'j': 0}`, "2 @0"},
+	})
+	require.Equal(t, map[string]bool{
+		"the MongoDB option writeConcern.w": false, "the MongoDB option writeConcern.wtimeout": false, "the MongoDB option apiStrict": false,
+		"the MongoDB option writeConcern.j=0": false, "races within insertMany and bulkWrite": false,
+	}, wiretest.Omissions(log))
+}
+
+// On MongoDB 8.0 such a read misses the write even with one member.
+func TestMajorityReadAfterAWeakerWriteIsUntested(t *testing.T) {
+	const stale, weakly = "a majority read after a write with w: 0 or 1", `, 'writeConcern': {'w': 1}`
+	isUntested := func(steps ...step) bool {
+		read := step{readN + `, 'readConcern': {'level': 'majority'}`, "[{n: 1}] @0"}
+		return wiretest.Omissions(converse(t, nil, append(steps, read)))[stale]
+	}
+	const elsewhere = `'insert': 'turns', 'documents': [{'_id': 8}]`
+	require.True(t, isUntested(step{increment + weakly, "1 @0"}))
+	require.True(t, isUntested(step{increment + beginning(1), "1 @0"}, step{commit + inTransaction(1) + weakly, "ok @0"}))
+	require.False(t, isUntested(step{increment + weakly, "1 @0"}, step{elsewhere, "1 @0"}))
+	require.False(t, isUntested(step{increment, "1 @0"}, step{elsewhere + weakly, "1 @0"}))
+}

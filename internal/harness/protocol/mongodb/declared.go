@@ -9,8 +9,10 @@ import (
 
 // The behaviours that the code reports by name.
 const (
-	lateDeletion  = "late deletion by a TTL index"
-	manyInOneStep = "races within updateMany and deleteMany"
+	lateDeletion   = "late deletion by a TTL index"
+	manyInOneStep  = "races within updateMany and deleteMany"
+	batchInOneStep = "races within insertMany and bulkWrite"
+	laggingRead    = "a majority read after a write with w: 0 or 1"
 )
 
 // Declared implements [protocol.Protocol].
@@ -53,18 +55,25 @@ var fields = &declared.List{
 			Reason: "sessions, limits and expiry follow virtual time"},
 		{Support: declared.Simulated, Names: "$readPreference, readConcern.level",
 			Reason: "see the next tables; a transaction has its snapshot on the primary"},
-		{Support: declared.Harmless, Names: `$clusterTime, readConcern.afterClusterTime, recoveryToken, writeConcern.w,
-			writeConcern.j, writeConcern.fsync, writeConcern.wtimeout*, commitQuorum`,
+		{Support: declared.Harmless, Names: `$clusterTime, readConcern.afterClusterTime, recoveryToken, writeConcern.w=majority,
+			writeConcern.j, writeConcern.fsync, writeConcern.wtimeout=0, commitQuorum`,
 			Reason: "the one member is a majority, and every result lists failover as not tested"},
-		{Support: declared.Harmless, Names: `comment, apiVersion, apiStrict, apiDeprecationErrors, allowDiskUse,
+		{Support: declared.Harmless, Names: `comment, apiVersion, apiStrict=false, apiDeprecationErrors=false, allowDiskUse,
 			allowPartialResults, noCursorTimeout, oplogReplay, authorizedCollections, storageEngine, indexOptionDefaults,
 			changeStreamPreAndPostImages, indexes.background, indexes.ns, indexes.dropDups, indexes.storageEngine`,
 			Reason: "they annotate or tune, and change no document"},
 		{Support: declared.Harmless, Names: "tailable, awaitData, capped, size, showRecordId",
 			Reason: "drivers send them switched off; tailable cursors and capped collections are inconclusive"},
-		{Support: declared.Listed, Names: "writeConcern.w=0, writeConcern.w=1, writeConcern.j=false",
+		{Support: declared.Listed, Names: "writeConcern.w=0, writeConcern.w=1, writeConcern.j=false, writeConcern.j=0",
 			Reason: "a real server can lose such a write in a crash, and a restart here keeps it",
 			Faults: declared.Crashes},
+		{Support: declared.Listed, Names: "writeConcern.w",
+			Reason: "a real replica set may be unable to satisfy this count or tag, or may acknowledge before the write is durable",
+			Faults: declared.Crashes, Assumption: "the write concern waits for the journal of a majority"},
+		{Support: declared.Listed, Names: "writeConcern.wtimeout*",
+			Reason: "it never expires here; a real server then returns an error, and keeps the write"},
+		{Support: declared.Listed, Names: "apiStrict, apiDeprecationErrors",
+			Reason: "it is not enforced, so commands outside the Stable API succeed here"},
 	},
 }
 
@@ -80,7 +89,8 @@ var readPreferences = &declared.List{
 var readConcerns = &declared.List{
 	Title: "read concern", Phrase: "the MongoDB read concern %s",
 	Entries: []declared.Entry{
-		{Support: declared.Simulated, Names: "local, available, majority, linearizable", Reason: "they agree on one member"},
+		{Support: declared.Simulated, Names: "local, available, majority, linearizable",
+			Reason: "they agree once a majority has every write"},
 	},
 	Others: declared.Entry{Support: declared.Untested, Reason: "every read outside a transaction sees the latest data"},
 }
@@ -131,7 +141,9 @@ var behaviours = &declared.List{
 	Entries: []declared.Entry{
 		{Support: declared.Listed, Names: lateDeletion,
 			Reason: "documents are deleted as soon as they expire; a real server may keep them for 60 s more, or longer under load"},
-		{Support: declared.Listed, Names: manyInOneStep,
+		{Support: declared.Listed, Names: manyInOneStep + "," + batchInOneStep,
 			Reason: "each runs as one step unless it waits; on a real server others can come between two documents"},
+		{Support: declared.Untested, Names: laggingRead,
+			Reason: "a real primary can answer without that write, even without any fault; write with w: majority"},
 	},
 }

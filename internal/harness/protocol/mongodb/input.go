@@ -28,11 +28,15 @@ func (d *driver) checkInput() {
 			operators.Check(use, operatorsIn(bson.A{s.Filter, withoutData(s.Change), s.Projection, s.Options, document.Array(s.Pipeline)})...)
 		}
 	}
+	d.noteWriteConcern()
 	if len(x.statements) == 0 || x.inTransaction {
 		return
 	}
 	if slices.ContainsFunc(x.statements, func(s dialect.Statement) bool { return s.Multi }) {
 		behaviours.Check(use, manyInOneStep)
+	}
+	if len(x.statements) > 1 {
+		behaviours.Check(use, batchInOneStep)
 	}
 	if x.statements[0].Verb != dialect.Read {
 		return
@@ -42,7 +46,36 @@ func (d *driver) checkInput() {
 	}
 	if level := document.Get[string](document.Get[bson.D](x.Body, "readConcern"), "level"); level != "" {
 		readConcerns.Check(use, level)
+		if level == "majority" && slices.Contains(d.db.lagging, x.statements[0].Table) {
+			behaviours.Check(use, laggingRead)
+		}
 	}
+}
+
+// noteWriteConcern follows which writes a majority read could miss.
+func (d *driver) noteWriteConcern() {
+	x := d.execution
+	var tables []string
+	switch {
+	case x.name == "committransaction" && x.transaction != nil:
+		for _, c := range x.transaction.used {
+			tables = append(tables, c.Path)
+		}
+	case !x.inTransaction && len(x.statements) > 0 && x.statements[0].Verb != dialect.Read:
+		tables = []string{x.statements[0].Table}
+	default:
+		return
+	}
+	if awaitsNoSecondary(document.Get[bson.D](x.Body, "writeConcern")) {
+		d.db.lagging = append(d.db.lagging, tables...)
+	} else { // The oplog is replicated in order, so this write waits for all earlier ones.
+		d.db.lagging = nil
+	}
+}
+
+func awaitsNoSecondary(concern bson.D) bool {
+	w := fmt.Sprint(document.Get[any](concern, "w"))
+	return w == "0" || w == "1"
 }
 
 // fieldsOf returns the names of a command's options, with those of its writes, indexes and concerns as PARENT.NAME.
@@ -54,13 +87,15 @@ func fieldsOf(command bson.D) (names []string) {
 			parts = document.List(command, e.Key)
 		case "readConcern", "writeConcern":
 			parts = []bson.D{document.Get[bson.D](command, e.Key)}
+		case "apiStrict", "apiDeprecationErrors":
+			names = append(names, fields.WithValue(e.Key, fmt.Sprint(e.Value)))
 		default:
 			names = append(names, e.Key)
 		}
 		for _, inner := range slices.Concat(parts...) {
 			name := e.Key + "." + inner.Key
 			if e.Key == "writeConcern" {
-				if inner.Key == "w" && document.Int(parts[0], "j") != 0 { // The journal has the write, whoever else does.
+				if inner.Key == "w" && awaitsNoSecondary(parts[0]) && document.Int(parts[0], "j") != 0 { // The journal has the write.
 					continue
 				}
 				name = fields.WithValue(name, fmt.Sprint(inner.Value))

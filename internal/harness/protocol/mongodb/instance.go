@@ -45,6 +45,8 @@ type runState struct {
 	sessions    []*session
 	// cursors holds all that have been opened. A client gets the position from 1, since the real IDs are random.
 	cursors []*cursor
+	// lagging holds the tables with a write that a majority might not have yet.
+	lagging []string
 	// schemaChanges and commits count what the programs have done.
 	schemaChanges, commits int
 }
