@@ -8,16 +8,22 @@ import (
 
 // Variable is a system variable that a statement sets. For a form such as SET NAMES, it is the keyword.
 type Variable struct {
+	// Value is empty for an expression.
 	Name, Value string
 	// Global means that it is set for the whole server.
 	Global bool
+	// Deferred means that it takes effect only when the server restarts.
+	Deferred bool
 }
 
-var variableHint = regexp.MustCompile(`(?i)/\*\+[^*]*\bSET_VAR\s*\(\s*(\w+)`)
+var (
+	hints        = regexp.MustCompile(`(?s)/\*\+.*?\*/`)
+	variableHint = regexp.MustCompile(`(?i)\bSET_VAR\s*\(\s*(\w+)`)
+)
 
 // Variables returns what some statements set, up to the first that defines a routine.
 func Variables(sql string) (all []Variable) {
-	for _, match := range variableHint.FindAllStringSubmatch(sql, -1) {
+	for _, match := range variableHint.FindAllStringSubmatch(strings.Join(hints.FindAllString(sql, -1), ""), -1) {
 		all = append(all, Variable{Name: strings.ToLower(match[1])})
 	}
 	for tokens := lex(sql); len(tokens) > 0; {
@@ -37,18 +43,30 @@ func Variables(sql string) (all []Variable) {
 var Routines = []string{"procedure", "function", "trigger", "event"}
 
 func assignments(sql string, list []token) (all []Variable) {
+	// A keyword such as GLOBAL also holds for the later assignments, unlike a prefix such as @@global.
+	keyword := ""
 	for len(list) > 0 {
 		item := list[:extent(list, 0, ",")]
 		list = list[min(len(item)+1, len(list)):]
-		var v Variable
-		for len(item) > 1 && slices.Contains(scopes, strings.TrimPrefix(item[0].word, "@@")) {
-			v.Global, item = v.Global || item[0].is("global", "@@global", "persist", "@@persist"), item[1:]
-		}
 		if len(item) == 0 {
 			continue
 		}
-		last := item[len(item)-1]
-		v.Name, v.Value = strings.TrimPrefix(item[0].word, "@@"), strings.ToLower(strings.Trim(sql[last.from:last.to], `'"`))
+		if item[0].is(scopes...) {
+			keyword = item[0].word
+		}
+		scope, prefixed := strings.CutPrefix(item[0].word, "@@")
+		if !prefixed {
+			scope = keyword
+		}
+		for len(item) > 1 && slices.Contains(scopes, strings.TrimPrefix(item[0].word, "@@")) {
+			item = item[1:]
+		}
+		v := Variable{Name: strings.TrimPrefix(item[0].word, "@@"), Deferred: scope == "persist_only"}
+		v.Global = v.Deferred || scope == "global" || scope == "persist"
+		if len(item) == extent(item, 0, "=")+2 {
+			last := item[len(item)-1]
+			v.Value = strings.ToLower(strings.Trim(sql[last.from:last.to], `'"`))
+		}
 		if !strings.HasPrefix(v.Name, "@") { // That would be the user's own.
 			all = append(all, v)
 		}
