@@ -56,6 +56,7 @@ func (d *driver) Send(data []byte) {
 	x := d.command()
 	d.db.usesNamedLocks = d.db.usesNamedLocks || mayTakeNamedLock(string(p.Body))
 	d.reply, d.statementBegins = wire.Reply{Command: x.code}, len(d.open)
+	d.changedTables = nil
 	switch {
 	case x.code == 0:
 		d.login = new(wire.ParseLogin(p.Body))

@@ -3,6 +3,7 @@ package mysql
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -29,7 +30,8 @@ func (db *instance) Dump() (string, error) {
 	others, err := db.observer.query("SELECT routine_type, routine_schema, routine_name FROM information_schema.routines WHERE routine_schema " +
 		ofUser + " ORDER BY 2, 3; SELECT 'VIEW', table_schema, table_name FROM information_schema.views v WHERE table_schema " + ofUser +
 		" ORDER BY EXISTS (SELECT 1 FROM information_schema.view_table_usage u JOIN information_schema.views w USING (table_schema, table_name)" +
-		" WHERE u.view_name = v.table_name), 2, 3")
+		" WHERE u.view_name = v.table_name), 2, 3; " +
+		"SELECT 'EVENT', event_schema, event_name FROM information_schema.events ORDER BY 2, 3")
 	if err != nil {
 		return "", err
 	}
@@ -40,8 +42,11 @@ func (db *instance) Dump() (string, error) {
 			return "", err
 		}
 		creation := shown[0][2]
-		if object[0] == "VIEW" {
+		switch object[0] {
+		case "VIEW":
 			creation = shown[0][1]
+		case "EVENT":
+			creation = shown[0][3]
 		}
 		script = append(script, creation)
 	}
@@ -52,6 +57,11 @@ func (db *instance) Dump() (string, error) {
 		}
 	}
 	use(db.home)
+	settings, err := db.dumpGlobals()
+	if err != nil {
+		return "", err
+	}
+	script = append(script, settings...)
 	return "DELIMITER ;;;\n" + strings.Join(script, "\n;;;\n") + "\n", nil
 }
 
@@ -70,8 +80,37 @@ func (db *instance) dumpTable(t *table) ([]string, error) {
 	}
 	rows, err := db.observer.queryf("SELECT concat_ws(', ', %s) FROM %s", strings.Join(values, ", "), t.fullName())
 	statements := []string{shown[0][1]}
+	if db.missingEngines[t.Own] != "" {
+		statements[0] = strings.Replace(statements[0], " ENGINE=InnoDB", " ENGINE="+t.Engine, 1)
+	}
 	for _, row := range rows {
 		statements = append(statements, fmt.Sprintf("INSERT INTO %s (%s) VALUES (%s)", quote(t.Own), t.columnList(), row[0]))
 	}
 	return statements, err
+}
+
+// dumpGlobals repeats the schema's settings with their current values, since its own statements may use its session's variables.
+func (db *instance) dumpGlobals() (statements []string, err error) {
+	for _, v := range db.globals {
+		if v.Deferred { // It has no effect, and only has to be reported.
+			statements = append(statements, "SET PERSIST_ONLY "+v.Name+" = DEFAULT")
+			continue
+		}
+		names := literal(v.Name)
+		if v.Name == "transaction" {
+			names = "'transaction_isolation', 'transaction_read_only'"
+		}
+		rows, err := db.observer.queryf("SELECT * FROM performance_schema.global_variables WHERE variable_name IN (%s) ORDER BY 1", names)
+		if err != nil {
+			return nil, err
+		}
+		for _, row := range rows {
+			value := row[1]
+			if _, err := strconv.ParseFloat(value, 64); err != nil {
+				value = literal(value)
+			}
+			statements = append(statements, "SET GLOBAL "+row[0]+" = "+value)
+		}
+	}
+	return statements, nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/mysql/dialect"
 	"locksim/internal/harness/protocol/sqldb"
 )
@@ -45,6 +46,9 @@ func admit(c *sqldb.Call, x *command) bool {
 func checkVariables(c *sqldb.Call, set []dialect.Variable) {
 	for _, v := range set {
 		variables.Check(c.UseOfServer(), variables.WithValue(v.Name, v.Value))
+		if v.Deferred && variables.Support(v.Name) == declared.Simulated {
+			behaviours.Check(c.UseOfServer(), "SET PERSIST_ONLY "+v.Name)
+		}
 	}
 }
 
@@ -63,14 +67,20 @@ func (d *driver) checkSchema(c *sqldb.Call) {
 	checkVariables(c, d.db.globals)
 	for _, t := range d.db.tables {
 		isOrdinary := t.event == "" && t.Engine == "InnoDB"
-		if isOrdinary || !c.Tokens.Has(t.Name) && len(c.RowsRead(&t.Table)) == 0 {
+		if isOrdinary || !c.Tokens.Has(t.usedThrough...) && len(c.RowsRead(&t.Table)) == 0 {
 			continue
 		}
 		engines.Check(c.Use(), t.Engine)
 		if t.event != "" {
 			behaviours.Check(c.Use(), "MySQL's event "+t.event+", which uses the table "+t.Own+" (remove it from the schema to test without it)")
 		}
-		if t.Engine != "InnoDB" && d.InTransaction && c.Tokens.Has("insert", "update", "delete", "replace") {
+		if t.Engine == "InnoDB" || d.db.missingEngines[t.Own] != "" {
+			continue
+		}
+		if c.Failed && slices.Contains(d.changedTables, t.OID) {
+			behaviours.Check(c.Use(), "a partly failed write to the "+t.Engine+" table "+t.Own)
+		}
+		if d.InTransaction && c.Tokens.Has("insert", "update", "delete", "replace") {
 			behaviours.Check(c.Use(), "a transaction on the "+t.Engine+" table "+t.Own)
 		}
 	}

@@ -34,6 +34,8 @@ type instance struct {
 	usesNamedLocks bool
 	// globals holds the variables that the schema has set for the whole server.
 	globals []dialect.Variable
+	// missingEngines holds, by table, those that the schema asks for and that the server has replaced with its default.
+	missingEngines map[string]string
 
 	// The remaining fields are about the current run.
 
@@ -49,7 +51,7 @@ func start(schema string, building bool) (sqldb.Instance, error) {
 	if err != nil {
 		return nil, err
 	}
-	db := &instance{server: started, usesNamedLocks: mayTakeNamedLock(schema)}
+	db := &instance{server: started, usesNamedLocks: mayTakeNamedLock(schema), missingEngines: map[string]string{}}
 	if err = db.load(schema); err == nil && !building {
 		err = db.observe()
 	}

@@ -34,6 +34,8 @@ type transaction struct {
 	open            []string
 	statementBegins int
 	committed       []string
+	// changedTables holds the OID for each change of the current statement.
+	changedTables []int64
 	// savepoints holds positions in open.
 	savepoints map[string]int
 	// changes and ended count the session's changes and transactions.
@@ -72,6 +74,7 @@ func (d *driver) takeNotes(notes []byte) error {
 			d.NoteRead(note.Report)
 		default:
 			d.changes++
+			d.changedTables = append(d.changedTables, note.Table)
 			note.XID = strconv.Itoa(d.changes)
 			d.open, d.insertID, d.updated = append(d.open, note.XID), *note.InsertID, note.Old != nil
 			d.NoteChange(note.Report)

@@ -26,7 +26,7 @@ func (db *instance) loadSchema(schema string) error {
 		}
 		script := dialect.Statements(file.SQL)
 		db.globals = append(db.globals, globalsIn(script)...)
-		if err := loader.runScript(script); err != nil {
+		if err := db.runScript(loader, script); err != nil {
 			return file.Locate(err)
 		}
 		rows, err := loader.query("COMMIT; SELECT coalesce(database(), 'app')")
@@ -46,10 +46,13 @@ var endsTooEarly = regexp.MustCompile(`near '' at line \d+$`)
 
 // runScript runs statements in order. Migration tools need no DELIMITER around the body of a trigger or routine, so a
 // statement that the server finds incomplete is tried again together with the next.
-func (l *link) runScript(statements []dialect.Statement) error {
+func (db *instance) runScript(l *link, statements []dialect.Statement) error {
 	const syntaxError = 1064
 	for i, s := range statements {
-		_, err := l.query(s.SQL)
+		reply, err := l.exchange(wire.Query, wire.Command(wire.Query, s.SQL), 0)
+		if err == nil && reply.Warnings > 0 {
+			err = db.noteMissingEngine(l)
+		}
 		refusal, refused := errors.AsType[*wire.Error](err)
 		if refused && refusal.Code == syntaxError && endsTooEarly.MatchString(refusal.Message) && i+1 < len(statements) {
 			statements[i+1] = dialect.Statement{Line: s.Line, SQL: s.SQL + ";\n" + statements[i+1].SQL}
@@ -58,4 +61,15 @@ func (l *link) runScript(statements []dialect.Statement) error {
 		}
 	}
 	return nil
+}
+
+// substitution matches the warnings for an engine that the server lacks. Under the sql_mode of mysqldump that is no error.
+var substitution = regexp.MustCompile(`Unknown storage engine '(\w+)'.*Using storage engine \w+ for table '([^']+)'`)
+
+func (db *instance) noteMissingEngine(l *link) error {
+	warnings, err := l.query("SHOW WARNINGS")
+	if match := substitution.FindStringSubmatch(fmt.Sprint(warnings)); match != nil {
+		db.missingEngines[match[2]] = match[1]
+	}
+	return err
 }

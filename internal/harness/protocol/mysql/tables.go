@@ -1,13 +1,13 @@
 package mysql
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 
 	"locksim/internal/harness/protocol"
-	"locksim/internal/harness/protocol/mysql/dialect"
 	"locksim/internal/harness/protocol/sqldb"
 )
 
@@ -24,6 +24,8 @@ type table struct {
 	// NextID is its first AUTO_INCREMENT value, or 0.
 	NextID  uint64
 	hasRows bool
+	// usedThrough holds its name, and those of the views and routines that use it. It is set by findUses.
+	usedThrough []string
 	// event names a scheduled event that may change it, or is "".
 	event    string
 	triggers []trigger
@@ -90,6 +92,7 @@ func (db *instance) listTables() (tables []*table, err error) {
 		if t.OID, t.Name, t.Path = int64(i), strings.ToLower(t.Own), t.Own; t.Database != db.home {
 			t.Path = t.Database + "." + t.Own
 		}
+		t.Engine = cmp.Or(db.missingEngines[t.Own], t.Engine)
 		if t.triggers, err = db.triggersOf(t); err != nil {
 			return nil, err
 		}
@@ -123,31 +126,16 @@ func (db *instance) observe() (err error) {
 		return err
 	}
 	db.rollsBackInside = len(rows) > 0
+	if err := db.findUses(); err != nil {
+		return err
+	}
 	for _, t := range db.tables {
 		db.public = append(db.public, &t.Table)
 		if err := db.observeTable(t); err != nil {
 			return fmt.Errorf("table %s: %w", t.Path, err)
 		}
 	}
-	if err := db.findEvents(); err != nil {
-		return err
-	}
 	return db.beginRun()
-}
-
-// findEvents notes the tables that the schema's events would change, if the scheduler ran. A routine may change any.
-func (db *instance) findEvents() error {
-	events, err := db.observer.query("SELECT event_name, event_definition FROM information_schema.events " +
-		"WHERE status = 'ENABLED' ORDER BY 1 DESC")
-	for _, event := range events {
-		body := dialect.Split(event[1])
-		for _, t := range db.tables {
-			if body.Has(t.Name, "call") {
-				t.event = event[0]
-			}
-		}
-	}
-	return err
 }
 
 func (db *instance) observeTable(t *table) error {

@@ -1,0 +1,65 @@
+//go:build mysql
+
+package mysqltest
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/protocol/mysql"
+	"locksim/internal/testing/wiretest"
+)
+
+const unusualSchema = `SET GLOBAL TRANSACTION ISOLATION LEVEL READ COMMITTED;
+	SET @limit = 7; SET GLOBAL innodb_lock_wait_timeout = @limit, sync_binlog = 0, sql_mode = '', time_zone = '+02:00';
+	SET PERSIST_ONLY wait_timeout = 5, innodb_rollback_on_timeout = ON;
+	SET sql_mode = '';
+	CREATE TABLE plain (id int);
+	CREATE TABLE clustered (id int) ENGINE ndbcluster;
+	CREATE TABLE old (id int PRIMARY KEY) ENGINE MyISAM;
+	CREATE TABLE m (id int) ENGINE MEMORY;
+	CREATE PROCEDURE fill() INSERT INTO m VALUES (1);
+	CREATE TABLE owners (id int PRIMARY KEY);
+	CREATE TABLE leases (id int, FOREIGN KEY (id) REFERENCES owners (id) ON DELETE CASCADE);
+	CREATE VIEW dead AS SELECT * FROM owners;
+	CREATE PROCEDURE free() DELETE FROM leases;
+	CREATE EVENT sweep ON SCHEDULE EVERY 1 SECOND DO DELETE FROM dead;`
+
+// After a set-up or a migration, the runs begin with a dump.
+func TestUnusualSchemaOutlastsADump(t *testing.T) {
+	db, err := mysql.Product.Start(unusualSchema, true)
+	require.NoError(t, err)
+	dump, err := db.Dump()
+	require.NoError(t, db.Close())
+	require.NoError(t, err)
+
+	t.Run("settings", func(t *testing.T) {
+		var got string
+		log := onSchema(t, dump, func(s *session) {
+			s.try("INSERT INTO plain VALUES (1)")
+			got = s.try("SELECT @@transaction_isolation, @@sql_mode, @@innodb_lock_wait_timeout, @@time_zone")
+		})
+		require.Equal(t, "READ-COMMITTED,,7,+02:00", got)
+		require.Empty(t, log.Unsupported)
+	})
+	t.Run("event", func(t *testing.T) {
+		log := onSchema(t, dump, func(s *session) { s.try("CALL free()") })
+		require.Contains(t, strings.Join(log.Unsupported, ""), "MySQL's event sweep, which uses the table leases")
+	})
+	t.Run("omissions", func(t *testing.T) {
+		log := onSchema(t, dump, func(s *session) {
+			s.try("SET net_write_timeout = 600, binlog_format = STATEMENT")
+			s.try("CALL fill()")
+			s.try("INSERT INTO clustered VALUES (1)")
+			s.try("INSERT INTO old VALUES (1), (1)")
+		})
+		require.Equal(t, map[string]bool{
+			"the MySQL variable sync_binlog": false, "the MySQL variable net_write_timeout": false, "the MySQL variable binlog_format": false,
+			"SET PERSIST_ONLY wait_timeout": true, "the MySQL variable innodb_rollback_on_timeout": true,
+			"the MySQL engine MEMORY": false, "the MySQL engine MyISAM": false, "the MySQL engine ndbcluster": true,
+			"a partly failed write to the MyISAM table old": true,
+		}, wiretest.Omissions(log))
+	})
+}
