@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/mysql/dialect"
 	"locksim/internal/harness/protocol/sqldb"
 )
 
