@@ -75,6 +75,7 @@ func (d *discovery) describeLock() {
 // describeData reports what the checks on data leave out.
 func (d *discovery) describeData(solo *runner.Run) {
 	d.listIgnored(solo)
+	d.describeRejection(solo)
 	d.describeCompounds(cmp.Or(d.InSeries, solo)) // A second copy may take another path.
 	if !d.raced {
 		d.describeOutcome()
@@ -184,5 +185,18 @@ func (d *discovery) describeCompounds(r *runner.Run) {
 		d.report.AddGap(runner.Gap{What: findings.RacesInStatement, Output: []string{unlocked[max(0, i)].Text}, Blocking: i >= 0,
 			Reason: "a routine, a trigger or a write with a subquery runs as one step here, but two can interleave on a real server; " +
 				"add a unique index, or to test it, wrap it in a transaction or send its statements one by one"})
+	}
+}
+
+// describeRejection reports a statement that a database rejects without any fault or rival. The program may expect that. But it may
+// also turn the error into an ordinary response, and then only its error path is tested.
+func (d *discovery) describeRejection(solo *runner.Run) {
+	begins := d.workBegins(solo)
+	for _, q := range solo.Requests {
+		if q.Failed && q.Connected.Happened() && !q.Handshake && q.Sent.Seq > begins.Seq && !solo.Spec.InBackground(q) {
+			d.report.AddGap(runner.Gap{What: "the work behind a statement that fails", Output: []string{q.Text, q.Reply},
+				Reason: "the database rejects it without any fault; unless the program expects that, check the schema and the set-up"})
+			return
+		}
 	}
 }
