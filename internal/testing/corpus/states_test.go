@@ -153,7 +153,10 @@ var states = map[string]state{
 	},
 	"redis-semaphore-205": {
 		foundBy: []string{"crashes-after-release"},
-		buggy:   answer{result: fail, alsoTrue: map[string]string{"releases-foreign-lock": sharedPermit}},
+		buggy: answer{result: fail, alsoTrue: map[string]string{
+			"releases-foreign-lock": sharedPermit,
+			"renews-after-release":  "As in the fixed version, no release stops the first acquire's timer.",
+		}},
 		fixed: answer{result: fail, alsoTrue: map[string]string{
 			"releases-foreign-lock": sharedPermit,
 			"renews-after-release":  "The second acquire replaces the handle of the first one's timer, so no release stops that.",
