@@ -47,7 +47,8 @@ var pairs = []pair{
 	{command: plainHTTP, bug: "no-ttl", twin: "plain", profile: "everyday", budget: 20, rule: "never-expires", line: "the acquire"},
 	{command: goZK, bug: "zookeeper-persistent", twin: "zookeeper", profile: "everyday", budget: 20, rule: "never-expires", line: "the lock's node"},
 	{command: goConsul, bug: "consul-deaf", twin: "consul", profile: "pauses", budget: 80, rule: "ignores-lost-lock", line: "the acquire"},
-	{command: curator, bug: "latch-asked-once", twin: "latch", profile: "cuts", budget: 40, rule: "outlives-lease", line: "each step"},
+	{command: curator, bug: "latch-asked-once", twin: "latch", profile: "cuts", budget: 40, rule: "outlives-lease", line: "each step",
+		variant: true},
 	{command: goZK, bug: "zookeeper-deaf", twin: "zookeeper", profile: "cuts", rule: "outlives-lease", line: "each step", variant: true},
 	{command: curator, bug: "latch-asked-once", twin: "selector", profile: "cuts", rule: "outlives-lease", line: "each step", variant: true},
 }
