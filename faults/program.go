@@ -39,6 +39,6 @@ func sigterm(x hit) {
 func errorReply(x hit) {
 	server, process := x.Target, x.Peer
 	onProgram(x, process, server, "got error replies from "+server, func(t inject.Target) {
-		t.Reject(server, x.Duration, x.Mode == fault.Loading)
+		t.Reject(server, x.Duration, x.Mode)
 	})
 }

@@ -14,6 +14,9 @@ var outputFlags = []string{
 	"html", "svg", "porcupine", "junit", "sarif", "verbose", "format", "show", "save", "shard", "out", "allow", "require",
 }
 
+// extentFlags are no part of a replay. On a slower machine, the same time may not reach a finding, so a replay names its case.
+var extentFlags = []string{"for", "cases"}
+
 // givenFlags returns the flags that have been set, in that order.
 func (t *programTest) givenFlags() (given []testfile.Flag) {
 	t.command.Flags().Visit(func(f *pflag.Flag) {
@@ -52,8 +55,7 @@ func (t *programTest) arguments(extra ...string) []string {
 	if !t.isCommand() {
 		words, afterDash = []string{escape.Operand(t.path())}, afterDash[1:]
 	}
-	// On a slower machine, the same time may not reach a finding.
-	words = slices.Concat(words, t.flagWords(append([]string{"for"}, projectFlagNames...)...), extra)
+	words = slices.Concat(words, t.flagWords(slices.Concat(extentFlags, projectFlagNames)...), extra)
 	if len(afterDash) > 0 {
 		words = append(append(words, "--"), afterDash...)
 	}

@@ -6,6 +6,7 @@ import (
 	jsonencoding "encoding/json"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -67,6 +68,9 @@ func (t *programTest) present(ctx context.Context, found *findings.Report) error
 	result := testreport.New(found, testreport.Options{
 		Program: t.path(), Command: command, Allow: t.allow, RequireDataSafe: t.require == dataSafe,
 		Replay: func(id string) string { return "simrun test " + escape.Command(t.replayWords("--show", id)...) },
+		ReplayCase: func(number int, id string) string {
+			return "simrun test " + escape.Command(t.replayWords("--cases", strconv.Itoa(number), "--show", id)...)
+		},
 	})
 	t.result = result
 	if t.save != "" && len(result.Examples) == 0 {
@@ -152,7 +156,7 @@ func (t *programTest) showExample(ctx context.Context, found *findings.Report, r
 	for _, example := range result.Examples {
 		ids = append(ids, example.ID)
 	}
-	i := slices.Index(ids, t.show)
+	i := slices.IndexFunc(ids, func(id string) bool { return id == t.show || strings.HasPrefix(id, t.show+"/") })
 	if i < 0 {
 		return usage("--show %s: this test has no such finding or row: want one of %s", t.show, strings.Join(ids, ", "))
 	}

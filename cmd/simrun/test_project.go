@@ -125,7 +125,7 @@ func (t *programTest) instantiate(path string, saved testfile.Test) (namedTest, 
 	}
 	test.quiet = t.format == json && t.wantsSummary()
 	test.replayWords = func(extra ...string) []string {
-		return slices.Concat([]string{"--only", saved.Name}, t.flagWords("only", "for"), extra)
+		return slices.Concat([]string{"--only", saved.Name}, t.flagWords(append([]string{"only"}, extentFlags...)...), extra)
 	}
 	if err := test.validate(); err != nil {
 		return test, usage("%s: line %d: the test %s: %v", path, saved.Line, saved.Name, err)

@@ -197,6 +197,11 @@ var (
 		Profile: Pauses,
 		Test:    TestRow{ID: "late-reply", Title: "Reply delayed by 6 s"},
 	}
+	CallTimeout = &Class{
+		Doc:     "an HTTP host takes a request, and does not answer for over a minute",
+		Profile: Pauses,
+		Test:    TestRow{ID: "call-timeout", Title: "External HTTP call times out"},
+	}
 	LostMessage = &Class{
 		Doc:     "a message is lost with its connection: in `test`, a reply",
 		Profile: Everyday,
@@ -265,7 +270,7 @@ var Combined = &Class{
 var classes = []*Class{
 	Contention, ShortPause, Pause, AcquirePause, StatementPause, Suspend,
 	Restart, PowerLoss, RollingRestart, Blackout, Failover, SplitBrain, ServerPartition, Partition, Hang, ErrorOutage,
-	LateMessage, LateReply, ServerClockAhead, ServerClockBack, Drift, ClientClockAhead, ClientClockBack, FullMemory,
+	LateMessage, LateReply, CallTimeout, ServerClockAhead, ServerClockBack, Drift, ClientClockAhead, ClientClockBack, FullMemory,
 	Kill, ClientRestart, Sigterm, Reset, LostMessage, ServerError, Combined,
 }
 

@@ -43,6 +43,8 @@ const (
 
 	AsPID1  Mode = "pid1"
 	Loading Mode = "loading"
+	// Internal is the status 500 of an HTTP host.
+	Internal Mode = "internal"
 )
 
 // The limits of a clock fault.

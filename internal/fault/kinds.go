@@ -130,7 +130,7 @@ var declarations = [...]declaration{
 	KindErrorReply: {
 		name:     "error-reply",
 		operands: []operand{pair("SERVER>PROCESS"), errorSpan},
-		effect:   "fail a user program's next request, or all during FOR (Redis: BUSY, or LOADING)",
+		effect:   "fail a user program's next request, or all during FOR (Redis: BUSY, or LOADING; HTTP: 503, or 500)",
 	},
 }
 
@@ -256,4 +256,9 @@ func ErrorReply(server, process string, duration time.Duration) Action {
 // retry. The duration must be positive.
 func LoadingReply(server, process string, duration time.Duration) Action {
 	return Action{Kind: KindErrorReply, Target: server, Peer: process, Duration: duration, Mode: Loading}
+}
+
+// InternalError is [ErrorReply] with the status 500. The duration must be positive.
+func InternalError(server, process string, duration time.Duration) Action {
+	return Action{Kind: KindErrorReply, Target: server, Peer: process, Duration: duration, Mode: Internal}
 }

@@ -82,16 +82,17 @@ var (
 )
 
 // optionalMode is a last word that may be omitted.
-func optionalMode(m Mode) operand {
+func optionalMode(modes ...Mode) operand {
+	names := mode(modes...).usage
 	return operand{
-		usage:    "[" + string(m) + "]",
+		usage:    "[" + names + "]",
 		optional: true,
 		parse: func(p *parser) {
 			if p.atEnd() {
 				return
 			}
-			if p.action.Mode = Mode(p.next()); p.action.Mode != m {
-				p.fail(string(m) + ", or the end of the line")
+			if p.action.Mode = Mode(p.next()); !slices.Contains(modes, p.action.Mode) {
+				p.fail(strings.ReplaceAll(names, "|", ", ") + ", or the end of the line")
 			}
 		},
 		format: func(a Action) string { return string(a.Mode) },
@@ -165,12 +166,12 @@ var downtime = operand{
 
 // errorSpan is an optional duration, behind which the kind of error may follow unless it is zero.
 var errorSpan = operand{
-	usage:    "[FOR [loading]]",
+	usage:    "[FOR [loading|internal]]",
 	timing:   true,
 	optional: true,
 	parse: func(p *parser) {
 		if p.optionalDuration(); p.action.Duration > 0 {
-			optionalMode(Loading).parse(p)
+			optionalMode(Loading, Internal).parse(p)
 		}
 	},
 	format: func(a Action) string { return strings.TrimSpace(formatOptional(a) + " " + string(a.Mode)) },

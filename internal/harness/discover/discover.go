@@ -101,6 +101,12 @@ func (r Result) Faulted() []*Profile {
 	return r.Roles
 }
 
+// Searched returns the profiles that a random search draws from. The joint one is there as often as the roles with a lock together.
+func (r Result) Searched() []*Profile {
+	locking := slices.DeleteFunc(slices.Clone(r.Roles), func(role *Profile) bool { return len(role.Solo.Holds) == 0 })
+	return append(locking, slices.Repeat([]*Profile{r.Profile}, max(1, len(locking)))...)
+}
+
 // ProfileOf returns the profile whose target runs a case.
 func (r Result) ProfileOf(c runner.Case) *Profile {
 	if i := slices.IndexFunc(r.Roles, func(role *Profile) bool { return role.Role == c.Role }); i >= 0 {

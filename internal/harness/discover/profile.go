@@ -22,6 +22,8 @@ type Profile struct {
 	InSeries *runner.Run
 	// Operations holds what is raced: each against itself and each other.
 	Operations []Operation
+	// Joint means that it is made of several roles, and has no solo run of its own: Solo is that of one of them.
+	Joint bool
 	// Lease is the baseline's lease, or defaultLease.
 	Lease time.Duration
 	// Tail is how long a run goes on after its fault and its last arrival.

@@ -82,6 +82,7 @@ func (d *discovery) join(roles []*discovery) {
 	first := roles[max(slices.IndexFunc(roles, hasLock), slices.IndexFunc(roles, isTested))]
 	requests := d.Program.Requests
 	*d.Profile, d.shift, d.ungated, d.raced = *first.snapshot(), first.shift, map[string]bool{}, true
+	d.Joint = true
 	o, b := &d.Program.Options, d.Baseline
 	d.Role, o.Requests, o.Helpers, d.Program.Shortcuts = 0, requests, nil, process.Shortcuts{}
 	b.Protected, b.Spec.Background, d.samples.Finite = map[string]bool{}, map[string]bool{}, true

@@ -42,7 +42,7 @@ func (w *worker) assess(r *runner.Run) {
 	}
 	for _, p := range r.Processes {
 		if p.Exit.Crashed {
-			crash := findings.Crash{Client: p.Name, Output: p.Output, Runs: 1, Example: findings.Example{Case: r.Case, Order: w.order}}
+			crash := findings.Crash{Client: p.Name, Output: p.Output, Runs: 1, Example: w.exampleOf(r)}
 			if len(r.Faults) > 0 && w.result.Class != nil {
 				crash.Cause = w.result.Class.Test.Title
 			} else if len(r.Faults) == 0 {
@@ -122,7 +122,7 @@ func (w *worker) account(x plan.Experiment) {
 		if !runner.HarmOf(r.Harms).Any() {
 			continue
 		}
-		harm := findings.Row{Harm: runner.HarmOf(r.Harms), WithoutBug: r.IsLimit(), Example: findings.Example{Case: r.Case, Order: w.order}}
+		harm := findings.Row{Harm: runner.HarmOf(r.Harms), WithoutBug: r.IsLimit(), Example: w.exampleOf(r)}
 		if harm.Buggy = !harm.WithoutBug; harm.WithoutBug {
 			harm.Mitigated = w.mitigate(kind, r)
 		}

@@ -28,7 +28,7 @@ func (e *explorer) waveSize() int {
 // EventLimit returns the most events for the next run of the current experiment.
 func (w *worker) EventLimit() int {
 	const enoughToSeeTheFault = runner.MaxEvents / 100
-	if w.Budget == 0 {
+	if w.Budget == 0 || w.randomCase() > 0 {
 		return runner.MaxEvents
 	}
 	share := max(runner.MaxEvents, w.Budget/runner.MaxWave*runner.EventsPerRun)

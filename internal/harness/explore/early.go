@@ -11,7 +11,7 @@ import (
 // only if it does. When their turn comes, the runtime has their processes cached.
 func (t *testbed) runEarly(solo *runner.Run, report *findings.Report) (enough bool) {
 	mayNotGetTheirTurn := t.Budget > 0 && t.Budget < DefaultBudget/10 // The report would lack what they have announced.
-	if t.Found == nil && !t.FailFast && t.Time == nil || t.First != nil || mayNotGetTheirTurn {
+	if t.Found == nil && !t.FailFast && t.Time == nil || t.First != nil || t.onlySearches() || mayNotGetTheirTurn {
 		return false
 	}
 	w := t.newWorker()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -41,7 +42,8 @@ type outcome struct {
 }
 
 func outcomeOf(t *testing.T, report *findings.Report) outcome {
-	result := testreport.New(report, testreport.Options{Program: "job", Replay: func(id string) string { return id }})
+	result := testreport.New(report, testreport.Options{Program: "job", Replay: func(id string) string { return id },
+		ReplayCase: func(number int, _ string) string { return strconv.Itoa(number) }})
 	var text strings.Builder
 	require.NoError(t, result.WriteText(&text, tell.Options{}))
 	t.Log(&text)

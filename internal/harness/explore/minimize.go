@@ -1,6 +1,8 @@
 package explore
 
 import (
+	"slices"
+
 	"locksim/internal/experiment"
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/findings"
@@ -45,18 +47,52 @@ func (w *worker) minimizeFindings(found discover.Result, report *findings.Report
 		if w.Profile = found.ProfileOf(f.Case); !w.repeat(f, f.Case, report) {
 			continue
 		}
-		experiment.Minimize(f.Case, func(c runner.Case) bool {
-			// A wrong belief needs no second holder, but one shows why it matters.
-			keepRival := f.Verdict == judge.Belief && !f.Lint && len(f.Seen.Overlaps()) > 0
-			again := w.reproduce(f, c)
-			if again == nil || keepRival && len(again.Overlaps()) == 0 {
-				return false
-			}
-			f.Seen = again
-			return true
-		}, dropOne)
+		if f.Random == 0 { // The search has minimized its own.
+			w.minimize(f, dropOne)
+		}
 		w.confirmWithoutShortcuts(f, report)
 	}
+}
+
+// minimize simplifies the example of a finding for as long as that breaks the same property. A planned experiment is made
+// for one rule. But a random case has faults that it does not need, and without those its finding may get another name.
+func (w *worker) minimize(f *findings.Finding, passes ...experiment.Pass[runner.Case]) {
+	var beside findings.Report
+	if f.Random > 0 {
+		beside.Findings = w.findingsIn(f.Seen.Run)
+	}
+	isRenamed := func(other findings.Finding) bool {
+		alike := other.Verdict == f.Verdict && other.Level == f.Level && other.Lint == f.Lint && w.isBug(other) == w.isBug(*f)
+		return f.Random > 0 && alike && !beside.Has(&other)
+	}
+	experiment.Minimize(f.Case, func(c runner.Case) bool {
+		r := w.runner.Examine(&w.Target, c, runner.MaxEvents)
+		// A wrong belief needs no second holder, but one shows why it matters.
+		if f.Verdict == judge.Belief && !f.Lint && len(f.Seen.Overlaps()) > 0 && len(r.Overlaps()) == 0 {
+			return false
+		}
+		all := w.findingsIn(r)
+		i := slices.IndexFunc(all, f.IsRepeatedBy)
+		if i < 0 {
+			i = slices.IndexFunc(all, isRenamed)
+		}
+		if i >= 0 && f.Random > 0 {
+			all[i].Order, all[i].Random = f.Order, f.Random
+			*f = all[i]
+		} else if i >= 0 {
+			f.Seen = all[i].Seen
+		}
+		return i >= 0
+	}, passes...)
+}
+
+func (w *worker) findingsIn(r *runner.Run) (all []findings.Finding) {
+	if r.Err == nil && !r.IsDistorted() {
+		for _, v := range rules.Explain(r.Run, judge.Judge(r.Run)) {
+			all = append(all, w.findingOf(r, v))
+		}
+	}
+	return all
 }
 
 // confirmWithoutShortcuts repeats the example of a finding as its replay will run.
@@ -115,31 +151,9 @@ func (w *worker) confirm(c runner.Case, report *findings.Report) {
 
 // reproduce runs a case, and returns nil unless it shows the finding.
 func (w *worker) reproduce(f *findings.Finding, c runner.Case) *findings.Occurrence {
-	if r := w.runner.Examine(&w.Target, c, runner.MaxEvents); r.Err == nil {
-		for _, v := range rules.Explain(r.Run, judge.Judge(r.Run)) {
-			if v.Level == f.Level && v.Limit == f.Limit && f.Same(&findings.Finding{Rule: v.Rule.Name, Stack: findings.Locate(r, w.SoloRuns(), v)}) {
-				return &findings.Occurrence{Run: r, Violation: v}
-			}
-		}
+	all := w.findingsIn(w.runner.Examine(&w.Target, c, runner.MaxEvents))
+	if i := slices.IndexFunc(all, f.IsRepeatedBy); i >= 0 {
+		return all[i].Seen
 	}
 	return nil
-}
-
-// dropOne drops the first fault that a case does not need, or else its last hold-back, or its last client.
-func dropOne(c runner.Case, try func(runner.Case) bool) {
-	for i := range c.Faults {
-		without := c
-		if without.Faults = experiment.Without(c.Faults, i); try(without) {
-			return
-		}
-	}
-	if without := c; len(c.HoldBacks) > 0 {
-		if without.HoldBacks = c.HoldBacks[:len(c.HoldBacks)-1]; try(without) {
-			return
-		}
-	}
-	if len(c.Starts) > 1 {
-		c.Starts = c.Starts[:len(c.Starts)-1]
-		try(c)
-	}
 }

@@ -16,6 +16,7 @@ import (
 const (
 	Interleaving discover.Phase = "interleaving the operations"
 	Injecting    discover.Phase = "injecting faults"
+	Searching    discover.Phase = "searching at random"
 	Minimizing   discover.Phase = "minimizing the findings"
 )
 
@@ -27,13 +28,21 @@ func (s *session) enter(phase discover.Phase) {
 
 // noteFinding adds a violation to the current experiment, and announces a bug the first time that it shows.
 func (w *worker) noteFinding(r *runner.Run, v rules.Violation) {
-	f := findings.Finding{Rule: v.Rule.Name, Level: v.Level, Verdict: v.Verdict, Lint: v.Lint, Mechanism: v.Mechanism, Limit: v.Limit,
-		Stack: findings.Locate(r, w.SoloRuns(), v), Example: findings.Example{Case: r.Case, Order: w.order},
-		Seen: &findings.Occurrence{Run: r, Violation: v}}
+	f := w.findingOf(r, v)
 	w.result.AddFinding(f)
-	if !w.FailFast { // That discards the experiments behind the first bug, so only its report says what to announce.
+	// FailFast discards the experiments behind the first bug, so only its report says what to announce. The search shrinks first.
+	if !w.FailFast && f.Random == 0 {
 		w.announce(f)
 	}
+}
+
+func (w *worker) findingOf(r *runner.Run, v rules.Violation) findings.Finding {
+	return findings.Finding{Rule: v.Rule.Name, Level: v.Level, Verdict: v.Verdict, Lint: v.Lint, Mechanism: v.Mechanism, Limit: v.Limit,
+		Stack: findings.Locate(r, w.SoloRuns(), v), Example: w.exampleOf(r), Seen: &findings.Occurrence{Run: r, Violation: v}}
+}
+
+func (w *worker) exampleOf(r *runner.Run) findings.Example {
+	return findings.Example{Case: r.Case, Order: w.order, Random: w.randomCase()}
 }
 
 func (s *session) announce(f findings.Finding) {

@@ -6,7 +6,6 @@ import (
 
 	"locksim/internal/experiment"
 	"locksim/internal/harness/findings"
-	"locksim/internal/harness/guest"
 	"locksim/internal/harness/plan"
 	"locksim/internal/harness/runner"
 )
@@ -50,10 +49,7 @@ func (e *explorer) runAll(experiments []plan.Experiment, depth int) []result {
 
 // runWave runs experiments in parallel, whose order follows earlier. It reports whether the test has to stop.
 func (t *testbed) runWave(experiments []plan.Experiment, results []result, earlier, depth int, progress func(int)) (stopped bool) {
-	pool := experiment.Pool{Progress: progress}
-	if limited, ok := t.Program.Runtime.(guest.Limited); ok {
-		pool.MaxWorkers = limited.MaxParallel()
-	}
+	pool := experiment.Pool{Progress: progress, MaxWorkers: t.MaxParallel()}
 	finished := make([]bool, len(experiments))
 	ctx, stop := t.whileTimeLasts()
 	defer stop()

@@ -40,6 +40,8 @@ type Report struct {
 	Runs, Incomplete int
 	// Interleavings counts those of them in which two operations were interleaved.
 	Interleavings int `json:",omitempty"`
+	// Search is nil unless there was a random one. Its schedules are among the Runs.
+	Search *Search `json:",omitempty"`
 	// Guarded means that the store was seen to refuse a stale write.
 	Guarded bool
 	// GuardFailed means that the store was also seen to accept one, so Guarded proves nothing.
@@ -51,7 +53,7 @@ type Report struct {
 }
 
 // PlannerVersion is raised when the checks or the numbering of the experiments change.
-const PlannerVersion = 9
+const PlannerVersion = 10
 
 // Lock describes the lock under test. Keys and Data hold one key of each family.
 type Lock struct {
@@ -80,6 +82,8 @@ type Example struct {
 	// Order is the position of its experiment. Of equal examples the first counts,
 	// so that the report does not depend on processors or shards.
 	Order int
+	// Random is the number of the random search's case that has found it, or 0.
+	Random int `json:",omitempty"`
 }
 
 // Finding is a rule that is broken at one line.
@@ -140,6 +144,11 @@ func (f *Finding) covers(other *Finding) bool {
 }
 
 func (f *Finding) Same(other *Finding) bool { return f.Rule == other.Rule && f.Site() == other.Site() }
+
+// IsRepeatedBy reports whether another finding is the same, and as grave.
+func (f *Finding) IsRepeatedBy(other Finding) bool {
+	return f.Same(&other) && f.Level == other.Level && f.Limit == other.Limit
+}
 
 // Row is what one kind of fault did.
 type Row struct {
@@ -220,6 +229,10 @@ func (r *Report) Merge(other *Report) {
 	}
 	r.Runs, r.Incomplete = r.Runs+other.Runs, r.Incomplete+other.Incomplete
 	r.Interleavings += other.Interleavings
+	if other.Search != nil {
+		r.Search = cmp.Or(r.Search, &Search{})
+		r.Search.Add(other.Search)
+	}
 	r.GuardFailed = r.GuardFailed || other.GuardFailed
 	r.Guarded, r.Stuck, r.Recovery = r.Guarded || other.Guarded, r.Stuck || other.Stuck, max(r.Recovery, other.Recovery)
 }
@@ -230,6 +243,11 @@ func (r *Report) AddFinding(f Finding) {
 	} else if known := &r.Findings[i]; cmp.Or(known.weight()-f.weight(), f.Order-known.Order) < 0 {
 		r.Findings[i] = f
 	}
+}
+
+// Has reports whether a finding would add nothing but another example.
+func (r *Report) Has(f *Finding) bool {
+	return slices.ContainsFunc(r.Findings, func(known Finding) bool { return known.Same(f) && known.weight() >= f.weight() })
 }
 
 // weight is higher for a bug than for a limit of the design that fails the test, and lowest for a warning.

@@ -167,7 +167,9 @@ func (c *assessment) judgeLongLeases() {
 // judgeSkippedReleases finds the leases that are left to expire because the work has met one error, or has run into a timeout. The
 // lock's server was within reach all along. But the TTL bounds the harm as it does after a crash, so a program may rely on it.
 func (c *assessment) judgeSkippedReleases() {
-	oneError := func(_ history.Event, a fault.Action) bool { return a.Kind == fault.KindErrorReply && a.Duration == 0 }
+	oneError := func(_ history.Event, a fault.Action) bool {
+		return a.Kind == fault.KindErrorReply && (a.Duration == 0 || a.Mode == fault.Internal) || a.Kind == fault.KindDelay && c.isClient(a.Peer)
+	}
 	for _, h := range c.Holds {
 		if !h.Granted || h.To.Happened() || h.Traits().LibraryRenews || h.Traits().OptionalRelease {
 			continue
@@ -182,7 +184,10 @@ func (c *assessment) judgeSkippedReleases() {
 		if !c.acquires[claim.Request.Shape] || claim.Surrendered() || claim.TTL <= 2*c.Work {
 			continue
 		}
-		failed := slices.IndexFunc(c.Requests, func(q *evidence.Request) bool { return q.Hold == h && q.Failed && q.Sent.At >= began })
+		failed := slices.IndexFunc(c.Requests, func(q *evidence.Request) bool {
+			timedOut := q.Abandoned.Happened() && q.Server != claim.Request.Server && claim.Expires-q.Abandoned.At > 2*c.Work+claim.TTL/4
+			return q.Hold == h && (q.Failed || timedOut) && q.Sent.At >= began
+		})
 		switch {
 		case paused && view.Faults[0].Who == h.Client && h.From.At <= began && claim.Expires-healed > 2*c.Work+claim.TTL/4:
 		case !paused && failed >= 0 && !h.Concerns(c.Requests[failed]):

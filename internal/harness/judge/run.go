@@ -105,15 +105,26 @@ func NewRun(log *evidence.Log, h *history.History, damage check.Damage, baseline
 	return run
 }
 
+// Own returns a copy with empty caches.
+func (run *Run) Own() *Run {
+	own := *run
+	own.taken, own.trace = nil, nil
+	return &own
+}
+
 // noteHarmfulHoldBacks counts a reply that is held back as a fault, if its client has given up on it or has lost a lease meanwhile.
 func (run *Run) noteHarmfulHoldBacks() {
+	total := map[string]time.Duration{}
+	for _, q := range run.Requests {
+		total[q.Client] += q.HeldBack
+	}
 	for _, q := range run.Requests {
 		lapses := func(h *evidence.Hold) bool {
 			return h.Client == q.Client && slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool {
 				return q.Sent.At < c.Expires && c.Expires <= max(q.Received.At, h.To.At) && !(c.Surrendered() && c.Ended.At < c.Expires)
 			})
 		}
-		if q.HeldBack > Jitter && (q.Abandoned.Happened() || slices.ContainsFunc(run.Holds, lapses)) {
+		if q.HeldBack > 0 && total[q.Client] > Jitter && (q.Abandoned.Happened() || slices.ContainsFunc(run.Holds, lapses)) {
 			delay := fault.Delay(q.Server, q.Client, q.HeldBack).String()
 			run.Faults = append(run.Faults, history.Event{At: q.Sent.At, Kind: history.Fault, Who: q.Server, Peer: q.Client, Value: delay})
 		}

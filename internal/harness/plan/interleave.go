@@ -195,28 +195,40 @@ func timingOf(o, rival discover.Operation) timing {
 // withSecond adds the second operation of a pairing to its scene, so that it comes to its first conflict just after some time.
 // It also returns how long after that time it ends.
 func (w *tester) withSecond(p pairing, at time.Duration) (c runner.Case, needed time.Duration) {
-	scene, x := p.scene(), timingOf(p.second, p.first)
+	x, own := timingOf(p.second, p.first), timingOf(p.first, p.second)
 	lead := min(x.conflict-x.begin, approach)
-	begin := at + runner.ContentionOffset + lead - (x.conflict - x.begin)
-	c, needed = scene.Case, lead+x.end-x.conflict+w.HeadStart
 	client, visitor := p.rival()
-	c.Turns = slices.DeleteFunc(slices.Clone(c.Turns), func(t runner.Turn) bool { return t.Client == client && t.Visitor == visitor })
-	delay := time.Duration(0)
-	switch {
-	case p.together:
-		delay = max(0, begin-scene.Exchanges[0].Sent.At)
-	case w.Tick > 0:
-		c = w.WithRivals(c, "", at+runner.ContentionOffset+lead+p.second.Rival.Lead("")-x.conflict)
-	default:
-		c.Starts = []time.Duration{c.Starts[0], max(0, begin-(x.begin-x.start))}
-		needed += c.Starts[1] - (begin - (x.begin - x.start))
-	}
-	for _, position := range p.second.Positions {
-		c.Turns = append(c.Turns, runner.Turn{Client: client, Turn: process.Turn{Visitor: visitor, Position: position, Delay: delay}})
-	}
-	own := timingOf(p.first, p.second)
+	c, late := w.withCaller(p.scene().Case, p, caller{client, visitor}, at+runner.ContentionOffset+lead)
+	needed = late + lead + x.end - x.conflict + w.HeadStart
 	c.Horizon = at + 3*needed + 2*(own.end-own.conflict) + w.Tail
 	return c, needed
+}
+
+// caller is a visitor of a copy. A copy that gets no HTTP requests is its own first.
+type caller struct{ client, visitor int }
+
+func (who caller) sends(t runner.Turn) bool {
+	return t.Client == who.client && t.Visitor == who.visitor
+}
+
+// withCaller lets a caller of a case do the second operation of a pairing, and come to its first conflict at some time.
+// It also returns how late that is because no copy can start before the run.
+func (w *tester) withCaller(c runner.Case, p pairing, who caller, at time.Duration) (_ runner.Case, late time.Duration) {
+	x := timingOf(p.second, p.first)
+	c.Turns = slices.DeleteFunc(slices.Clone(c.Turns), who.sends)
+	delay := time.Duration(0)
+	switch start := at - (x.conflict - x.start); {
+	case who.visitor > 0:
+		delay = max(0, at-(x.conflict-x.begin)-p.scene().Exchanges[0].Sent.At)
+	case w.Tick > 0:
+		c = w.WithRivals(c, "", at+p.second.Rival.Lead("")-x.conflict)
+	default:
+		c.Starts, late = append(slices.Clip(c.Starts[:who.client]), max(0, start)), max(0, -start)
+	}
+	for _, position := range p.second.Positions {
+		c.Turns = append(c.Turns, runner.Turn{Client: who.client, Turn: process.Turn{Visitor: who.visitor, Position: position, Delay: delay}})
+	}
+	return c, late
 }
 
 // switchOnce runs a pairing with a switch at each of some places, and returns the experiments that add a second switch.

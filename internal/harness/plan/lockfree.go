@@ -35,6 +35,9 @@ func (p *collector) addLockFreeFaults() {
 			add(experiment.StatementPause, at.with(fault.Pause("c1", fault.GC, runner.LongOutage+p.Tail)), r.Sent.At+runner.LongOutage)
 		}
 		add(experiment.ServerError, at.with(fault.ErrorReply(r.Server, "c1", 0)), r.Sent.At)
+		addCallFaults(at, func(class *experiment.Class, c runner.Case, duration time.Duration) {
+			add(class, c, r.Sent.At+duration)
+		})
 		if !r.interrupts {
 			continue
 		}

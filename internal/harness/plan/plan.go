@@ -158,13 +158,10 @@ func (p *collector) addNetworkFaults(scene *runner.Run, where place) {
 	inject := func(kind *experiment.Class, c runner.Case, duration time.Duration) {
 		p.add(kind, func(w *tester) { w.disturb(at, c, duration) })
 	}
-	servers := []string{r.Server}
-	if slices.Contains(p.LockServers, r.Server) {
-		servers = p.LockServers
-	}
 	split, recovered := p.partitionLength(outage)
-	reset, partition := fault.Reset(r.Client, r.Server), fault.Isolate(r.Client, servers, split)
+	reset, partition := fault.Reset(r.Client, r.Server), fault.Isolate(r.Client, p.serversLike(r.Server), split)
 	inject(experiment.ServerError, at.with(fault.ErrorReply(r.Server, r.Client, 0)), 0)
+	addCallFaults(at, inject)
 	if !where.interrupts {
 		return
 	}
@@ -185,6 +182,14 @@ func (p *collector) addNetworkFaults(scene *runner.Run, where place) {
 	if at.expiry() > at.moment.At {
 		p.add(experiment.LateMessage, func(w *tester) { w.outlast(at, fault.Delay(r.Client, r.Server, 0)) })
 	}
+}
+
+// serversLike returns a server, with the others of the lock if it is one of those.
+func (t *Planner) serversLike(server string) []string {
+	if slices.Contains(t.LockServers, server) {
+		return t.LockServers
+	}
+	return []string{server}
 }
 
 // partitionLength extends an outage beyond the lease if TCP still delivers a stale write after

@@ -57,9 +57,7 @@ func (t *Planner) Recovery(first []Outcome, scheduler Scheduler, report *finding
 		return
 	}
 	var usual *runner.Run
-	calm := Experiment{run: func(w *tester) {
-		usual = w.Observe(continued(w.Profile, w.Solo.Case, 0, w.Solo.Holds[0].From.At), recoveryEvents)
-	}}
+	calm := Experiment{run: func(w *tester) { usual = w.observeCalmRecovery() }}
 	results := scheduler.RunAll(slices.Concat([]Experiment{calm}, keptLockJobs(t.Profile), t.rateJobs(report)))
 	if usual == nil || scheduler.IsOver() {
 		return
@@ -87,6 +85,11 @@ func (t *Planner) Recovery(first []Outcome, scheduler Scheduler, report *finding
 		}
 	}
 	scheduler.RunAll(jobs)
+}
+
+// observeCalmRecovery makes a recovery run without a fault.
+func (w *tester) observeCalmRecovery() *runner.Run {
+	return w.Observe(continued(w.Profile, w.Solo.Case, 0, w.Solo.Holds[0].From.At), recoveryEvents)
 }
 
 // experiment returns an experiment for the recovery run. Its fault has been counted before, so it adds only what it finds.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
@@ -37,6 +38,8 @@ type conn struct {
 	refused, down bool
 	// heldBack counts the replies that keep it from delivering anything.
 	heldBack int
+	// roundTrip is how long each reply is held back.
+	roundTrip time.Duration
 	// options is nil until the program sets one.
 	options map[guest.SocketOption]int
 }
@@ -143,16 +146,16 @@ func (c *conn) Close() {
 
 // rejection says which requests a server answers with an injected error.
 type rejection struct {
-	next    bool
-	until   time.Duration
-	loading bool
+	next  bool
+	until time.Duration
+	mode  fault.Mode
 }
 
-func (h *host) Reject(server string, duration time.Duration, loading bool) {
-	h.rejections[server] = rejection{true, h.p.World().Now() + duration, loading}
+func (h *host) Reject(server string, duration time.Duration, mode fault.Mode) {
+	h.rejections[server] = rejection{true, h.p.World().Now() + duration, mode}
 }
 
-func (h *host) RejectsAsLoading(server string) bool { return h.rejections[server].loading }
+func (h *host) RejectsAs(server string) fault.Mode { return h.rejections[server].mode }
 
 func (h *host) Process() *sim.Process   { return h.p }
 func (h *host) Log() *evidence.Log      { return h.log }
@@ -188,7 +191,7 @@ func (h *host) Sending(r *evidence.Request) (rejected bool) {
 		h.log.Requests = append(h.log.Requests, r)
 	}
 	rule := h.rejections[r.Server]
-	h.rejections[r.Server] = rejection{until: rule.until, loading: rule.loading}
+	h.rejections[r.Server] = rejection{until: rule.until, mode: rule.mode}
 	return rule.next || r.Sent.At < rule.until
 }
 

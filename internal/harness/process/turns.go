@@ -57,20 +57,26 @@ type HoldBack struct {
 	For time.Duration
 	// Pauses means that the whole process waits for it, so that its timeout does not fire first.
 	Pauses bool `json:",omitempty"`
+	// Lasts means that each later round trip on its connection takes as long.
+	Lasts bool `json:",omitempty"`
 }
 
-const pauseSuffix = "_paused"
+const pauseSuffix, lastingSuffix = "_paused", "_onwards"
 
 func (b HoldBack) String() string {
 	text := fmt.Sprintf("%d_%v", b.Request, b.For)
 	if b.Pauses {
 		return text + pauseSuffix
 	}
+	if b.Lasts {
+		return text + lastingSuffix
+	}
 	return text
 }
 
 func parseHoldBack(text string) (b HoldBack, err error) {
 	text, b.Pauses = strings.CutSuffix(text, pauseSuffix)
+	text, b.Lasts = strings.CutSuffix(text, lastingSuffix)
 	request, delay, _ := strings.Cut(text, "_")
 	if b.Request, err = strconv.Atoi(request); err == nil {
 		b.For, err = parseDuration(delay)
@@ -83,12 +89,22 @@ func parseHoldBack(text string) (b HoldBack, err error) {
 
 // holdBack keeps the connection that is being written from delivering anything, if the options say so for a request.
 func (h *host) holdBack(r *evidence.Request) {
+	c := h.writing
+	if c != nil && c.heldBack == 0 { // Otherwise a stream of requests could keep it from ever delivering.
+		r.HeldBack = c.roundTrip
+	}
 	for _, b := range h.program.HoldBacks {
-		if c := h.writing; b.Request == r.Number && !b.Pauses {
-			r.HeldBack = b.For
-			c.heldBack++
-			h.after(b.For, func() { c.heldBack-- })
+		if b.Request != r.Number || b.Pauses {
+			continue
 		}
+		r.HeldBack = max(r.HeldBack, b.For)
+		if b.Lasts {
+			c.roundTrip = b.For
+		}
+	}
+	if r.HeldBack > 0 {
+		c.heldBack++
+		h.after(r.HeldBack, func() { c.heldBack-- })
 	}
 }
 

@@ -59,6 +59,16 @@ type Run struct {
 	FollowsBug bool
 	// Contended means that another client tried the lock while the fault mattered.
 	Contended bool
+
+	// contested caches [Run.Contested].
+	contested []*evidence.Request
+}
+
+// Own returns a copy of a run that several goroutines share, since a run caches what it is asked.
+func (r *Run) Own() *Run {
+	own := *r
+	own.Run = r.Run.Own()
+	return &own
 }
 
 // IsWhole reports whether a run has gone to its end as it would have in production.

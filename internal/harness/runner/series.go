@@ -21,14 +21,13 @@ type Series struct {
 	Tail time.Duration
 
 	target Target
-	// runs holds a *keptRun for each case.
-	runs sync.Map
+	mutex  sync.Mutex
+	// runs holds, for each case, the function that makes its run once.
+	runs map[string]func() *Run
 }
 
-type keptRun struct {
-	once sync.Once
-	run  *Run
-}
+// maxKeptRuns bounds the memory of a long search. The planned experiments need far fewer.
+const maxKeptRuns = 512
 
 // NewSeries returns the series of a target as it is now.
 func NewSeries(t Target, start, slot, tail time.Duration) *Series {
@@ -96,14 +95,24 @@ func (c Case) serialKey() string { return fmt.Sprint(c.Starts, c.Turns, c.Horizo
 
 // Run returns the run of a case without faults. Whoever asks first makes it, so it counts for no experiment's cost.
 func (s *Series) Run(x *Runner, c Case) *Run {
-	entry, _ := s.runs.LoadOrStore(c.serialKey(), &keptRun{})
-	kept := entry.(*keptRun)
-	kept.once.Do(func() {
-		spent := x.Spent
-		kept.run = x.Simulate(&s.target, c, MaxEvents)
-		x.Spent = spent
+	return s.Kept(c.serialKey(), func() *Run {
+		defer func(spent Cost) { x.Spent = spent }(x.Spent)
+		return x.Simulate(&s.target, c, MaxEvents)
 	})
-	return kept.run
+}
+
+// Kept returns the run with some key, and calls simulate unless it still has that.
+func (s *Series) Kept(key string, simulate func() *Run) *Run {
+	s.mutex.Lock()
+	if s.runs[key] == nil {
+		if len(s.runs)%maxKeptRuns == 0 {
+			s.runs = map[string]func() *Run{}
+		}
+		s.runs[key] = sync.OnceValue(simulate)
+	}
+	run := s.runs[key]
+	s.mutex.Unlock()
+	return run()
 }
 
 // Compare has a run compared with the serial ones of its target, if that has any.

@@ -22,6 +22,14 @@ func (t *Target) Forks() bool {
 	return ok && runtime.Forks()
 }
 
+// MaxParallel returns how many runs may take place at once, or 0 for any number.
+func (t *Target) MaxParallel() int {
+	if limited, ok := t.Program.Runtime.(guest.Limited); ok {
+		return limited.MaxParallel()
+	}
+	return 0
+}
+
 // Target is a program and the deployment that it runs against.
 type Target struct {
 	Program process.Program

@@ -44,7 +44,7 @@ type Fault struct {
 
 // addFaults builds the table of the design's limits, and lists every fault that was tested.
 // Example registers a run, and returns the command that replays it.
-func (r *Result) addFaults(report *findings.Report, example func(id, title string, c runner.Case) string) {
+func (r *Result) addFaults(report *findings.Report, example func(id, title string, x findings.Example) string) {
 	r.table.Mitigations = mitigations(report.Rows)
 	// Without data or markers, a program that works without its lock looks like one that skips its work.
 	workUnseen := report.Lock.Inferred && len(report.Lock.Data) == 0
@@ -76,7 +76,7 @@ func (r *Result) addFaults(report *findings.Report, example func(id, title strin
 					m.Effects[f.Row-1] = experiment.NotTested
 				}
 			}
-			f.Replay = example(strconv.Itoa(f.Row), fmt.Sprintf("%d. %s", f.Row, f.headline()), row.Case)
+			f.Replay = example(strconv.Itoa(f.Row), fmt.Sprintf("%d. %s", f.Row, f.headline()), row.Example)
 			f.PreventedBy, f.DataSavedBy = r.mitigatedBy(f.Row, experiment.Prevented), r.mitigatedBy(f.Row, experiment.DataSafe)
 			r.table.Faults = append(r.table.Faults, f.tableRow())
 		}

@@ -4,7 +4,9 @@ package testreport
 
 import (
 	"cmp"
+	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,6 +45,8 @@ type Result struct {
 	// Interleavings counts the runs in which two operations were interleaved, and Operations names the requests that were raced.
 	Interleavings int      `json:"interleavings"`
 	Operations    []string `json:"operations,omitempty"`
+	// Search is nil unless there was a random one.
+	Search *Search `json:"search,omitempty"`
 	// Unmet says why a requirement of --require is not met, unless it is empty.
 	Unmet string `json:"unmet_requirement,omitempty"`
 
@@ -120,6 +124,8 @@ type Options struct {
 	RequireDataSafe bool
 	// Replay returns the command that shows an example.
 	Replay func(id string) string
+	// ReplayCase is Replay for an example that a case of the random search has found. It may be nil if there was no search.
+	ReplayCase func(number int, id string) string
 }
 
 // New returns the result of a complete report.
@@ -128,25 +134,31 @@ func New(report *findings.Report, o Options) *Result {
 	r := &Result{Version: 1, Status: Pass, Program: Relative(o.Program), name: o.name(), Lock: report.Lock,
 		Findings: []Finding{}, Faults: []Fault{},
 		NotTested: append([]runner.Gap{}, report.NotTested()...), Runs: report.Runs, Completed: report.Runs - report.Incomplete,
-		Interleavings: report.Interleavings, Operations: report.Operations}
-	example := func(id, title string, c runner.Case) string {
-		r.Examples = append(r.Examples, Example{id, title, o.Replay(id), c})
-		return o.Replay(id)
+		Interleavings: report.Interleavings, Operations: report.Operations, Search: searchOf(report.Search)}
+	example := func(id, title string, x findings.Example) string {
+		replay := o.Replay(id)
+		if x.Random > 0 {
+			replay = o.ReplayCase(x.Random, id)
+		}
+		r.Examples = append(r.Examples, Example{id, title, replay, x.Case})
+		return replay
 	}
 	for _, rule := range rules.All() {
 		for i, found := range report.FindingsOf(rule.Name) {
 			id := rule.Name
-			if i > 0 {
+			if site := found.Site(); found.Random > 0 { // Its replay has other findings to count.
+				id += fmt.Sprintf("/%s:%d", filepath.Base(site.File), site.Line)
+			} else if i > 0 {
 				id += "/" + strconv.Itoa(i+1)
 			}
 			f := newFinding(rule, found, o)
-			f.Replay = example(id, f.headline()+" ["+rule.Name+"]. "+f.Detail, found.Case)
+			f.Replay = example(id, f.headline()+" ["+rule.Name+"]. "+f.Detail, found.Example)
 			r.Findings = append(r.Findings, f)
 		}
 	}
 	r.addFaults(report, example)
 	if c := report.Crash; c != nil {
-		r.Crash = &Crash{c.Runs, c.Case.Faults.Lines(), c.Output, example(crashID, "The program crashes", c.Case), c.Cause, c.Telling}
+		r.Crash = &Crash{c.Runs, c.Case.Faults.Lines(), c.Output, example(crashID, "The program crashes", c.Example), c.Cause, c.Telling}
 	}
 	if report.Stuck {
 		r.recovery = "After a holder was killed, the next client did not always get the lock."

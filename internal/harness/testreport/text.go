@@ -82,6 +82,9 @@ func (r *Result) WriteText(w io.Writer, o tell.Options) error {
 	if interleavings := r.interleavings(); interleavings != "" {
 		s.hanging("Raced:  ", interleavings+".")
 	}
+	if r.Search != nil {
+		s.hanging("", r.Search.sentence())
+	}
 	s.Line("Tested: ", tell.Count(r.Runs, "run"), ", ", completed, " completed.")
 	return s.Err
 }

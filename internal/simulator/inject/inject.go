@@ -5,6 +5,7 @@ package inject
 import (
 	"time"
 
+	"locksim/internal/fault"
 	"locksim/sim"
 )
 
@@ -14,9 +15,9 @@ type Target interface {
 	// process, unless it is to act as PID 1.
 	Terminate(asPID1 bool)
 	// Reject makes a server answer the program's next request with an error,
-	// and every request that the program sends within duration. Loading chooses
-	// the error of a server that is starting, where the protocol has one.
-	Reject(server string, duration time.Duration, loading bool)
+	// and every request that the program sends within duration. The mode chooses
+	// another error than the usual one, where the protocol has that.
+	Reject(server string, duration time.Duration, mode fault.Mode)
 }
 
 type targets struct{ byProcess map[string]Target }

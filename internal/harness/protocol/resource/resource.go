@@ -9,6 +9,7 @@ import (
 	"regexp"
 
 	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
@@ -182,6 +183,9 @@ func (c *conn) send(x *call) {
 		// The error takes a round trip, like any other reply.
 		c.transmit(&sim.Observed{Body: models.ReadRequest{Object: object}, Served: func() { c.client.Executed(r) }})
 		r.Reply, r.Failed = "error 503", true
+		if x.http != nil && c.client.RejectsAs(name) == fault.Internal {
+			r.Reply, x.format = "error 500", func(any) string { return x.httpResponse(refusal{http.StatusInternalServerError}) }
+		}
 		return
 	}
 	step, message := "read", &sim.Observed{Body: models.ReadRequest{Object: object, Token: x.write.Token}}

@@ -59,6 +59,7 @@ func s3Error(status int) string {
 	code := map[int]string{
 		http.StatusNotFound: "NoSuchKey", http.StatusPreconditionFailed: "PreconditionFailed",
 		http.StatusNotImplemented: "NotImplemented", http.StatusServiceUnavailable: "ServiceUnavailable",
+		http.StatusInternalServerError: "InternalError",
 	}[status]
 	return xml.Header + "<Error><Code>" + code + "</Code><Message>" + http.StatusText(status) + "</Message></Error>"
 }
