@@ -31,9 +31,8 @@ func needsSoloPool(command []string) bool {
 	return isWorker && (pool == "" || pool == "prefork" || pool == "processes")
 }
 
-// programArguments returns the arguments of the tested program. Of several pools, Celery takes the last.
-func (t *programTest) programArguments() []string {
-	command := t.command.Flags().Args()
+// argumentsOf returns the arguments of a command. Of several pools, Celery takes the last.
+func argumentsOf(command []string) []string {
 	if needsSoloPool(command) {
 		return slices.Concat(command[1:], []string{"--pool", "solo"})
 	}

@@ -15,7 +15,6 @@ import (
 	"locksim/internal/base/outfile"
 	"locksim/internal/harness"
 	"locksim/internal/harness/findings"
-	"locksim/internal/harness/process"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
 	"locksim/report"
@@ -130,7 +129,7 @@ func (t *programTest) replay(ctx context.Context, found *findings.Report, result
 	}
 	target, example := test.Prepared(ctx, t.search), result.Examples[index].Case
 	saved := harness.Save(target, t.search, example)
-	if _, target.Program.Options, err = process.ParseName(found.ProgramOf(example)); err != nil {
+	if target, err = found.TargetOf(target, example); err != nil {
 		return x, usage("%v", err)
 	}
 	if x.spec, err = target.Spec(example); err != nil {

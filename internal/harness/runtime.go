@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -8,9 +9,9 @@ import (
 	"locksim/internal/harness/process"
 )
 
-// programs returns the helpers of a test, and then the tested program.
+// programs returns the helpers and the rivals of a test, and then the tested program.
 func (t *Test) programs() (all []*process.Program) {
-	for _, helpers := range [][]process.Program{t.Setup, t.Checks} {
+	for _, helpers := range [][]process.Program{t.Setup, t.Checks, t.Rivals} {
 		for i := range helpers {
 			all = append(all, &helpers[i])
 		}
@@ -48,7 +49,9 @@ type move struct {
 func (t *Test) reconsider(ctx context.Context, listens bool) bool {
 	moves := t.moveRefused(ctx)
 	if len(moves) == 0 && listens {
-		moves = t.moveForSpeed(ctx)
+		for _, program := range t.programs()[len(t.Setup)+len(t.Checks):] {
+			moves = append(moves, t.moveForSpeed(ctx, program)...)
+		}
 	}
 	for _, m := range moves {
 		if err := saveChoice(m.from, m.message); err != nil {
@@ -68,7 +71,7 @@ func (t *Test) moveRefused(ctx context.Context) (moves []move) {
 		if program == &t.Program {
 			consequence = "is tested with --native"
 		}
-		m := move{*program, fmt.Sprintf("%s uses %s, so it %s, which is slower", program.Path, refused, consequence)}
+		m := move{*program, fmt.Sprintf("%s uses %s, so it %s, which is slower", cmp.Or(program.Title, program.Path), refused, consequence)}
 		if err := t.loadNatively(ctx, program); err != nil {
 			t.tell("%s needs --native, but %v", program.Path, err)
 			continue
@@ -80,14 +83,14 @@ func (t *Test) moveRefused(ctx context.Context) (moves []move) {
 }
 
 // moveForSpeed moves a service with a costly boot, because the native runtime can fork it.
-func (t *Test) moveForSpeed(ctx context.Context) []move {
-	runtime, measures := t.Program.Runtime.(guest.Rebooting)
-	if !measures || !runtime.BootIsCostly() || t.KeepsRuntime {
+func (t *Test) moveForSpeed(ctx context.Context, program *process.Program) []move {
+	runtime, measures := program.Runtime.(guest.Rebooting)
+	if !measures || !runtime.BootIsCostly() || t.KeepsRuntime && !t.Program.Native {
 		return nil
 	}
-	m := move{t.Program, t.Program.Path + " loads much code, so it is tested with --native, which boots each copy once"}
-	if err := t.loadNatively(ctx, &t.Program); err != nil {
-		t.tell("%s would be tested faster with --native, but %v", t.Program.Path, err)
+	m := move{*program, cmp.Or(program.Title, program.Path) + " loads much code, so it is tested with --native, which boots each copy once"}
+	if err := t.loadNatively(ctx, program); err != nil {
+		t.tell("%s would be tested faster with --native, but %v", program.Path, err)
 		return nil
 	}
 	t.Tell(m.message)

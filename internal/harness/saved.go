@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"slices"
 
 	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
@@ -27,6 +26,8 @@ type Saved struct {
 	Profile  experiment.Profile `json:"profile"`
 	Clients  int                `json:"clients"`
 	Together int                `json:"together"`
+	// Rivals holds the same as Program for each other program.
+	Rivals []string `json:"rivals,omitempty"`
 	// Checks holds the names of the check programs.
 	Checks []string    `json:"checks,omitempty"`
 	Case   runner.Case `json:"case"`
@@ -38,6 +39,9 @@ type Saved struct {
 func Save(target runner.Target, options explore.Options, c runner.Case) Saved {
 	saved := Saved{Program: target.Program.Name(), Once: target.Once, Raced: target.Raced,
 		Profile: options.Profile, Clients: options.Clients, Together: options.Together, Case: c}
+	for _, rival := range target.Others {
+		saved.Rivals = append(saved.Rivals, rival.Name())
+	}
 	for _, check := range target.Checks {
 		saved.Checks = append(saved.Checks, check.Name())
 	}
@@ -94,40 +98,51 @@ func (s Saved) Retest(ctx context.Context, spec trial.Spec, rule string, load Lo
 func (s Saved) target(ctx context.Context, spec trial.Spec, load Loader) (target runner.Target, err error) {
 	target = Deployment{System: spec.System}.Target(process.Program{})
 	target.Resources, target.Once, target.Raced, target.Prepared = spec.Cast.Resources, s.Once, s.Raced, true
-	_, options, err := process.ParseName(s.Program)
-	if err != nil {
-		return target, err
-	}
-	var names []string
+	// started holds how the scenario starts each program, by its title. The user may have edited that.
+	started := map[string]process.Program{}
 	for _, p := range spec.Cast.Programs {
-		names = append(names, p.Name())
-	}
-	for i, name := range slices.Concat(names, s.Checks) {
-		path, own, err := process.ParseName(name)
+		path, own, err := process.ParseName(p.Name())
 		if err != nil {
 			return target, err
 		}
-		isCheck := i >= len(names)
-		if !isCheck && !own.Setup {
-			if own.Check || target.Program.Runtime != nil {
-				continue
-			}
-			options.Args, options.Env = own.Args, own.Env
-			own = options
+		if _, known := started[own.Title]; !own.Setup && !own.Check && !known {
+			started[own.Title] = process.Program{Path: path, Options: own}
 		}
-		switch program, err := load(ctx, path, own); {
-		case err != nil:
-			return target, err
-		case isCheck:
-			target.Checks = append(target.Checks, program)
-		case own.Setup:
-			target.Setup = append(target.Setup, program)
-		default:
-			target.Program = program
+		if own.Setup && own.Title == "" { // Otherwise it is a producer.
+			setup, err := load(ctx, path, own)
+			if err != nil {
+				return target, err
+			}
+			target.Setup = append(target.Setup, setup)
 		}
 	}
-	if target.Program.Runtime == nil {
+	if len(started) == 0 {
 		return target, errors.New("the scenario runs no program")
 	}
-	return target, nil
+	programs, err := loadAll(ctx, append([]string{s.Program}, s.Rivals...), started, load)
+	if err != nil {
+		return target, err
+	}
+	target.Program, target.Others = programs[0], programs[1:]
+	target.Checks, err = loadAll(ctx, s.Checks, nil, load)
+	return target, err
+}
+
+// loadAll loads the programs with some names. One that has its title in started gets the path, the arguments and the variables there.
+func loadAll(ctx context.Context, names []string, started map[string]process.Program, load Loader) (all []process.Program, err error) {
+	for _, name := range names {
+		path, options, err := process.ParseName(name)
+		if err != nil {
+			return nil, err
+		}
+		if p, found := started[options.Title]; found {
+			path, options.Args, options.Env = p.Path, p.Args, p.Env
+		}
+		program, err := load(ctx, path, options)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, program)
+	}
+	return all, nil
 }

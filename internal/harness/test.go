@@ -22,6 +22,8 @@ type Loader func(ctx context.Context, path string, o process.Options) (process.P
 type Test struct {
 	Deployment
 	Program process.Program
+	// Rivals holds the other programs of the deployment, as [runner.Target.Others] does.
+	Rivals []process.Program
 	// Setup, Checks, Once and Raced are those of a [runner.Target].
 	Setup, Checks []process.Program
 	Once          []string
@@ -62,6 +64,7 @@ func (t *Test) Prepared(ctx context.Context, options explore.Options) runner.Tar
 	if t.prepared == nil {
 		target := t.Target(t.Program)
 		target.Setup, target.Checks, target.Once, target.Raced = slices.Clone(t.Setup), slices.Clone(t.Checks), t.Once, t.Raced
+		target.Others = slices.Clone(t.Rivals)
 		if _, single := t.System.(redis.SetNX); single {
 			target.FailoverHint = " (use --replicas 1)"
 		}

@@ -225,7 +225,7 @@ func (r *reader) values(e entry) (values []string, err error) {
 		}
 	}
 	for i, item := range items {
-		value, err := r.scalar(item)
+		value, err := r.value(e.name, item)
 		if err != nil {
 			return nil, err
 		}

@@ -15,6 +15,12 @@ import (
 
 // This file reports what the discovery has found, and what the program has not let it see.
 
+// Why a pattern of the user's is likely to be mistyped.
+const (
+	noDeclaredEffect = "running alone, the program sent no HTTP write, inserted no row and pushed no item that matches"
+	noDeclaredData   = "the program wrote nothing that matches --data "
+)
+
 // describeLock reports what is tested, and what the program does not let us see.
 func (d *discovery) describeLock() {
 	d.report.Lock = findings.Lock{Inferred: d.Program.Unmarked, Data: d.report.Lock.Data}
@@ -86,7 +92,7 @@ func (d *discovery) describeData(solo *runner.Run) {
 	}
 	if d.report.Lock.Once = d.Once; len(d.Once) > 0 && !solo.HasDeclaredEffect(solo.Log) {
 		d.report.AddGap(runner.Gap{What: "--once " + strings.Join(d.Once, ", "), Blocking: true,
-			Reason: "running alone, the program sent no HTTP write, inserted no row and pushed no item that matches"})
+			Reason: noDeclaredEffect})
 	}
 }
 

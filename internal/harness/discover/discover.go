@@ -87,6 +87,8 @@ type Result struct {
 	// Roles holds a profile for each raced operation that takes a lock or writes data. They are for the faults, and
 	// the Profile only for the interleavings. It is empty unless several are raced.
 	Roles []*Profile
+	// Fed holds the joint profile again for each [runner.Target.Producer] that some program needs.
+	Fed []*Profile
 	// OutputShown means that a gap has the output of the program's crash.
 	OutputShown bool
 	// EventsPerRun is the average cost of its runs.
@@ -95,22 +97,29 @@ type Result struct {
 
 // Faulted returns the profiles that faults are planned for.
 func (r Result) Faulted() []*Profile {
-	if len(r.Roles) == 0 {
+	if !r.Joint {
 		return []*Profile{r.Profile}
 	}
 	return r.Roles
 }
 
+// Interleaved returns the profiles that have operations to interleave.
+func (r Result) Interleaved() []*Profile {
+	return slices.DeleteFunc(slices.Concat([]*Profile{r.Profile}, r.Fed, r.Roles), func(p *Profile) bool { return len(p.Operations) == 0 })
+}
+
 // Searched returns the profiles that a random search draws from. The joint one is there as often as the roles with a lock together.
 func (r Result) Searched() []*Profile {
 	locking := slices.DeleteFunc(slices.Clone(r.Roles), func(role *Profile) bool { return len(role.Solo.Holds) == 0 })
-	return append(locking, slices.Repeat([]*Profile{r.Profile}, max(1, len(locking)))...)
+	return slices.Concat(locking, r.Fed, slices.Repeat([]*Profile{r.Profile}, max(1, len(locking))))
 }
 
 // ProfileOf returns the profile whose target runs a case.
 func (r Result) ProfileOf(c runner.Case) *Profile {
-	if i := slices.IndexFunc(r.Roles, func(role *Profile) bool { return role.Role == c.Role }); i >= 0 {
-		return r.Roles[i]
+	for _, p := range slices.Concat(r.Roles, r.Fed) {
+		if p.Role == c.Role && p.Producer == c.Producer {
+			return p
+		}
 	}
 	return r.Profile
 }
@@ -123,7 +132,7 @@ func Program(ctx context.Context, target runner.Target, options Options, report 
 	defer d.Close()
 	d.found.Profile, d.found.Finished = d.Profile, true
 	learn := d.learn
-	if target.Raced && len(target.Program.Requests)-target.Program.Prelude > 1 {
+	if len(target.Others) > 0 || target.Raced && len(target.Program.Requests)-target.Program.Prelude > 1 {
 		learn = d.learnRoles
 	}
 	testable, err := learn()

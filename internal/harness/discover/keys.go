@@ -73,7 +73,7 @@ func (d *discovery) classifyKeys(r *runner.Run) {
 	}
 	if len(data) == 0 && len(d.Program.Data) > 0 {
 		d.report.AddGap(runner.Gap{What: "data",
-			Reason: "the program wrote nothing that matches --data " + strings.Join(d.Program.Data, ", "), Blocking: true})
+			Reason: noDeclaredData + strings.Join(d.Program.Data, ", "), Blocking: true})
 	} else if len(data) == 0 {
 		d.report.AddGap(runner.Gap{What: "data, and ignores-lost-lock",
 			Reason: "the program writes to no simulated server while it holds the lock"})

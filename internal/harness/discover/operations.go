@@ -11,6 +11,8 @@ import (
 
 // Operation is something that can happen beside another: some HTTP requests of one caller, or else a whole process.
 type Operation struct {
+	// Program is the title of its program in a joint profile with several, and otherwise "".
+	Program string
 	// Positions holds those of its requests, its logins included. It is empty for a process.
 	Positions []int
 	// Alone is a run in which c1 does it, and c2 at most its prelude. In Beside, the other caller is one of c1's too.
@@ -21,8 +23,16 @@ type Operation struct {
 	Group int
 }
 
-// Title is what a report calls it, or "" for a process.
+// Meets reports whether two operations are raced against each other. Two processes of one program meet only in its role.
+func (o Operation) Meets(other Operation) bool {
+	return o.Group == other.Group && (o.Program == "" || o.Program != other.Program || len(o.Positions) > 0)
+}
+
+// Title is what a report calls it.
 func (o Operation) Title() string {
+	if len(o.Positions) == 0 {
+		return o.Program
+	}
 	var titles []string
 	for _, x := range o.Alone.Exchanges {
 		if !x.Login {
@@ -39,9 +49,8 @@ const slotMargin = 20 * runner.Hop
 func (d *discovery) newSeries(start time.Duration, solos ...*runner.Run) {
 	var longest time.Duration
 	for _, r := range solos {
-		if !d.Baseline.Spec.Serves {
-			end, _ := r.Finish()
-			longest = max(longest, end-slices.Max(r.Case.Starts)-d.Program.After-d.TriggerDelay)
+		if !d.Baseline.Spec.IsService(r.Processes[0].Program) {
+			longest = max(longest, d.lengthOf(r))
 			continue
 		}
 		for _, o := range d.Baseline.Spec.Trace(r.Log).Operations {
@@ -54,6 +63,20 @@ func (d *discovery) newSeries(start time.Duration, solos ...*runner.Run) {
 		return
 	}
 	d.Series = runner.NewSeries(d.Target, start, slot, d.Tail)
+}
+
+// lengthOf returns how long the process of a solo run needs to itself.
+func (d *discovery) lengthOf(solo *runner.Run) time.Duration {
+	begin := slices.Max(solo.Case.Starts) + d.Program.After + d.TriggerDelay
+	if worker := d.Titled(solo.Processes[0].Program); d.Joint && len(worker.Jobs) > 0 {
+		for _, q := range slices.Backward(solo.Requests) {
+			if worker.IsWork(q) && q.Has(evidence.Write) {
+				return 2 * (q.Executed.At - begin) // A second job may be waiting.
+			}
+		}
+	}
+	end, _ := solo.Finish()
+	return end - begin
 }
 
 // findOperations sets up the races of a program with itself. Those of its requests that work without the others are raced too.
@@ -73,7 +96,7 @@ func (d *discovery) findOperations(solo *runner.Run) {
 			logins = append(logins, x.Position)
 		}
 	}
-	d.Operations = []Operation{d.observeOperation(all, solo)}
+	d.Operations = []Operation{d.observeOperation("", all, solo)}
 	if len(all)-len(logins) < 2 || !d.Baseline.Spec.Finite() {
 		return
 	}
@@ -83,7 +106,7 @@ func (d *discovery) findOperations(solo *runner.Run) {
 			continue
 		}
 		before := slices.DeleteFunc(slices.Clone(logins), func(position int) bool { return position > x.Position })
-		if o := d.observeOperation(append(before, x.Position), nil); worksAlone(o, x) {
+		if o := d.observeOperation("", append(before, x.Position), nil); worksAlone(o, x) {
 			o.Group, independent = 1, append(independent, o)
 		}
 	}
@@ -104,26 +127,31 @@ func worksAlone(o Operation, inSequence *evidence.Exchange) bool {
 	return reaches && (x.Accepted() || x.Status == inSequence.Status && !x.Failed())
 }
 
-func stepsOf(client, visitor int, positions []int) (steps []runner.Step) {
-	for _, position := range positions {
-		steps = append(steps, runner.Step{Client: client, Visitor: visitor, Position: position})
+// stepsOn returns the operation as the work of a copy.
+func (o Operation) stepsOn(client int) (steps []runner.Step) {
+	if len(o.Positions) == 0 {
+		return []runner.Step{{Client: client, Program: o.Program}}
+	}
+	for _, position := range o.Positions {
+		steps = append(steps, runner.Step{Client: client, Position: position, Program: o.Program})
 	}
 	return steps
 }
 
-// observeOperation runs some requests alone, unless a solo run has just those.
-func (d *discovery) observeOperation(positions []int, solo *runner.Run) Operation {
-	c := d.Series.Case(stepsOf(0, 0, positions), 0)
+// observeOperation runs some requests of a program alone, unless a solo run has just those.
+func (d *discovery) observeOperation(program string, positions []int, solo *runner.Run) Operation {
+	o := Operation{Program: program, Positions: positions}
+	c := d.Series.Case(o.stepsOn(0), 0)
 	c.Horizon += time.Duration(len(positions)) * d.Series.Slot
 	if solo != nil && d.Program.Prelude == 0 {
 		scene := *solo
 		scene.Case.Turns = c.Turns
 		return Operation{Positions: positions, Alone: &scene, Beside: &scene, Rival: &scene}
 	}
-	o := Operation{Positions: positions, Alone: d.Simulate(&d.Target, d.Series.WithCaller(c, 1, 0), runner.MaxEvents)}
+	o.Alone = d.Simulate(&d.Target, d.Series.WithCaller(c, d.Program.Title, 1, 0), runner.MaxEvents)
 	o.Beside, o.Rival = o.Alone, o.Alone
-	if d.Program.Prelude > 0 {
-		o.Beside = d.Simulate(&d.Target, d.Series.WithCaller(c, 0, 1), runner.MaxEvents)
+	if d.Titled(program).Prelude > 0 {
+		o.Beside = d.Simulate(&d.Target, d.Series.WithCaller(c, program, 0, 1), runner.MaxEvents)
 	}
 	return o
 }
@@ -134,10 +162,10 @@ func (d *discovery) studyPairs(operations []Operation) {
 	for _, first := range operations {
 		d.samples.Solo = append(d.samples.Solo, first.Alone.Log)
 		for _, second := range operations {
-			if d.raced && slices.Equal(first.Positions, second.Positions) {
+			if d.raced && first.Program == second.Program && slices.Equal(first.Positions, second.Positions) {
 				continue // Its role has that run.
 			}
-			c := d.Series.Case(slices.Concat(stepsOf(0, 0, first.Positions), stepsOf(1, 0, second.Positions)), d.Series.Slot)
+			c := d.Series.Case(slices.Concat(first.stepsOn(0), second.stepsOn(1)), d.Series.Slot)
 			if r := d.Series.Run(d.Runner, c); r.IsWhole() {
 				d.samples.Serial, serials = append(d.samples.Serial, r.Log), append(serials, r)
 			}

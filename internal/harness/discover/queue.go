@@ -38,7 +38,7 @@ func (d *discovery) learnQueue(solo *runner.Run) bool {
 		return false
 	}
 	d.Program.Jobs, d.Program.Fetches, d.Program.Queue = jobs, fetches, d.keysOnlyOf(solo, queueCode)
-	if len(d.Program.Lock) == 0 && !slices.ContainsFunc(d.candidates(solo), mayBeLock) {
+	if len(d.Others) == 0 && len(d.Program.Lock) == 0 && !slices.ContainsFunc(d.candidates(solo), mayBeLock) {
 		d.Program.Queue = nil // The queue is the only lock that there is.
 		return false
 	}

@@ -2,119 +2,151 @@ package discover
 
 import (
 	"cmp"
-	"maps"
 	"slices"
+	"strings"
 
-	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/runner"
 )
 
-// Operations that are raced need not use the same lock, or any. Each is discovered by itself, as a role that the faults are
-// planned for. What the roles have shown is then joined into one profile, which can interleave any two.
+// Operations that are raced need not use the same lock, or any, and need not be of one program. Each is discovered by itself, as a
+// role that the faults are planned for. What the roles have shown is then joined into one profile, which can interleave any two.
 
-// learnRoles is [discovery.learn] for a program with several raced operations.
+// role is an operation while it is discovered.
+type role struct {
+	// program has all its requests, and positions holds those of the operation.
+	program   process.Program
+	positions []int
+	// producer gives it its work, unless it is nil.
+	producer *producer
+	// The discovery is nil until it has been made. testable is its result.
+	*discovery
+	testable bool
+}
+
+// rolesOf returns one role for each raced request of a program, or else one for all that it does.
+func (d *discovery) rolesOf(program process.Program) (roles []*role) {
+	var all []int
+	for position := program.Prelude; position < len(program.Requests); position++ {
+		all, roles = append(all, position), append(roles, &role{program: program, positions: []int{position}})
+	}
+	if d.racesRequestsOf(program) {
+		return roles
+	}
+	return []*role{{program: program, positions: all}}
+}
+
+func (d *discovery) racesRequestsOf(program process.Program) bool {
+	return d.Raced && slices.Equal(program.Requests, d.Program.Requests)
+}
+
+// alone returns the program without the requests of other operations.
+func (r *role) alone() process.Program {
+	program := r.program
+	program.Requests = slices.Clip(program.Requests[:program.Prelude])
+	for _, position := range r.positions {
+		program.Requests = append(program.Requests, r.program.Requests[position])
+	}
+	return program
+}
+
+func (r *role) hasLock() bool { return len(r.Solo.Holds) > 0 }
+
+func (r *role) serves() bool { return r.Baseline.Spec.Serves }
+
+// learnRoles is [discovery.learn] for several raced operations, or several programs.
 func (d *discovery) learnRoles() (testable bool, err error) {
-	var roles []*discovery
-	for position := d.Program.Prelude; position < len(d.Program.Requests); position++ {
-		role, err := d.learnRole(position, len(roles) > 0)
-		if err != nil || d.ctx.Err() != nil {
+	roles := d.rolesOf(d.Program)
+	if len(d.Others) > 0 {
+		roles, err = d.survey()
+	}
+	if err != nil {
+		return false, err
+	}
+	var solos []*runner.Run
+	for i, r := range roles {
+		repeatable := slices.ContainsFunc(roles[:i], func(earlier *role) bool { return earlier.program.Title == r.program.Title })
+		if err := d.learnRole(r, i+1, repeatable); err != nil || d.ctx.Err() != nil {
 			return false, err
 		}
-		if d.report.WantedServer != "" || role.Solo == nil || role.Solo.Err != nil || role.Solo.IsDistorted() {
+		if d.report.WantedServer != "" || r.Solo == nil || r.Solo.Err != nil || r.Solo.IsDistorted() {
 			return false, nil // Its gaps say why.
 		}
-		roles = append(roles, role)
+		solos = append(solos, r.Solo)
 	}
-	if len(d.found.Roles) == 0 {
-		d.report.AddGap(runner.Gap{What: "the operations of --race", Blocking: true, Output: responsesOf(roles[0].Solo),
+	d.dropUnmatchedPatterns(roles)
+	if !slices.ContainsFunc(roles, func(r *role) bool { return r.testable }) {
+		d.report.AddGap(runner.Gap{What: "the operations of --race or --rival", Blocking: true, Output: responsesOf(roles[0].Solo),
 			Reason: "none of them takes a lock or writes data when it runs alone"})
 		return false, nil
 	}
 	d.join(roles)
-	var solos []*runner.Run
-	for _, role := range roles {
-		solos = append(solos, role.Solo)
+	d.otherRoles = solos
+	if len(d.Others) > 0 {
+		d.studyPrograms(roles)
+	} else {
+		d.newSeries(d.Solo.Case.Starts[0], solos...)
+		d.studyOperations(roles)
 	}
-	d.newSeries(d.Solo.Case.Starts[0], solos...)
-	for i := range roles {
-		d.Operations = append(d.Operations, d.observeOperation([]int{d.Program.Prelude + i}, nil))
-	}
-	d.studyPairs(d.Operations)
-	for _, role := range d.found.Roles { // What any operation does under a lock is protected in all.
-		role.Baseline.Spec, role.otherRoles = d.Baseline.Spec, solos
+	for _, r := range roles {
+		r.otherRoles = solos
+		if r.serves() && (d.Baseline.Spec.Finite() || len(d.Others) == 0) { // What any operation does under a lock is protected in all.
+			r.Baseline.Spec = d.Baseline.Spec
+		}
 	}
 	d.describeOutcome()
 	return true, nil
 }
 
-// learnRole discovers the program with only one of its operations.
-func (d *discovery) learnRole(position int, repeatable bool) (*discovery, error) {
-	target, options, report := d.Target, d.Options, &findings.Report{}
-	prelude := target.Program.Requests[:target.Program.Prelude]
-	target.Program.Requests, target.Role = append(slices.Clip(prelude), target.Program.Requests[position]), position-len(prelude)+1
-	options.Preview = nil
-	role := newDiscovery(d.ctx, target, options, report)
-	defer role.Close()
-	role.raced, role.repeatable, role.found.Finished = true, repeatable, true
-	testable, err := role.learn()
-	if testable {
-		d.found.Roles = append(d.found.Roles, role.Profile)
-		d.found.ToJudge = append(d.found.ToJudge, role.found.ToJudge...)
-	} else {
-		d.found.ToCount = append(d.found.ToCount, role.found.ToJudge...)
+// studyOperations runs the operations of some roles alone and in pairs.
+func (d *discovery) studyOperations(roles []*role) {
+	d.Operations = nil
+	for _, r := range roles {
+		isKnown := func(o Operation) bool { return o.Program == r.program.Title && slices.Equal(o.Positions, r.positions) }
+		if !slices.ContainsFunc(d.Operations, isKnown) {
+			d.Operations = append(d.Operations, d.observeOperation(r.program.Title, r.positions, nil))
+		}
 	}
-	d.found.ToCount = append(d.found.ToCount, role.found.ToCount...)
-	d.Spent.Add(role.Spent)
+	d.studyPairs(d.Operations)
+}
+
+// learnRole discovers a program with only one of its operations.
+func (d *discovery) learnRole(r *role, number int, repeatable bool) (err error) {
+	target, options, report := d.Leading(r.alone()), d.Options, &findings.Report{}
+	target.Role, target.Raced, options.Preview = number, d.racesRequestsOf(r.program), nil
+	if r.producer != nil {
+		target.Producer, target.Once = r.producer.name, nil // Each copy gets the job.
+	}
+	r.discovery = newDiscovery(d.ctx, target, options, report)
+	defer r.Close()
+	r.raced, r.repeatable, r.found.Finished = true, repeatable, true
+	r.testable, err = r.learn()
+	if r.testable && d.runsInCopies(r) {
+		d.found.Roles = append(d.found.Roles, r.Profile)
+		d.found.ToJudge = append(d.found.ToJudge, r.found.ToJudge...)
+	} else {
+		d.found.ToCount = append(d.found.ToCount, r.found.ToJudge...)
+	}
+	d.found.ToCount = append(d.found.ToCount, r.found.ToCount...)
+	d.describeRival(r)
+	d.Spent.Add(r.Spent)
 	d.report.Merge(report)
 	d.report.Fingerprint += report.Fingerprint
 	d.report.WantedServer = cmp.Or(d.report.WantedServer, report.WantedServer)
 	d.report.Lock.Join(report.Lock)
-	d.report.Roles = append(d.report.Roles, role.Program.Name())
-	return role, err
+	d.report.Roles = append(d.report.Roles, r.Program.Name())
+	return err
 }
 
-// join makes the profile that of the first role with a lock, with the options and the samples of all.
-func (d *discovery) join(roles []*discovery) {
-	hasLock := func(role *discovery) bool { return len(role.Solo.Holds) > 0 }
-	isTested := func(role *discovery) bool { return slices.Contains(d.found.Roles, role.Profile) }
-	first := roles[max(slices.IndexFunc(roles, hasLock), slices.IndexFunc(roles, isTested))]
-	requests := d.Program.Requests
-	*d.Profile, d.shift, d.ungated, d.raced = *first.snapshot(), first.shift, map[string]bool{}, true
-	d.Joint = true
-	o, b := &d.Program.Options, d.Baseline
-	d.Role, o.Requests, o.Helpers, d.Program.Shortcuts = 0, requests, nil, process.Shortcuts{}
-	b.Protected, b.Spec.Background, d.samples.Finite = map[string]bool{}, map[string]bool{}, true
-	isData := evidence.Patterns{}
-	for _, key := range d.report.Lock.Data {
-		isData = append(isData, evidence.Family(key))
-	}
-	for _, role := range roles {
-		own := &role.Program.Options
-		o.Unmarked, o.Idle, o.Probe = o.Unmarked || own.Unmarked, max(o.Idle, own.Idle), o.Probe && own.Probe
-		o.Protocol, o.Lock, b.LockKeys = union(o.Protocol, own.Protocol), union(o.Lock, own.Lock), union(b.LockKeys, role.Baseline.LockKeys)
-		o.Helpers = union(o.Helpers, own.Helpers)
-		b.Lease, b.Work, d.Tail = max(b.Lease, role.Baseline.Lease), max(b.Work, role.Baseline.Work), max(d.Tail, role.Tail)
-		d.TriggerDelay, d.shift = max(d.TriggerDelay, role.TriggerDelay), min(d.shift, cmp.Or(role.shift, d.shift))
-		maps.Copy(b.Spec.Background, role.Baseline.Spec.Background)
-		maps.Copy(d.ungated, role.ungated)
-		if hasLock(role) {
-			maps.Copy(b.Protected, role.Baseline.Protected)
-		}
-		d.samples.Solo, d.samples.Serial = append(d.samples.Solo, role.samples.Solo...), append(d.samples.Serial, role.samples.Serial...)
-		d.samples.Varied = append(d.samples.Varied, role.samples.Varied...)
-		d.samples.Finite = d.samples.Finite && (role.samples.Finite || !isTested(role))
-	}
-	if o.Unmarked {
-		o.Lock = union(o.Lock, b.LockKeys)
-	}
-	o.Helpers = slices.DeleteFunc(o.Helpers, func(family string) bool { return slices.Contains(isData, family) || b.LockKeys.Match(family) })
-}
-
-func union[S ~[]string](list, more S) S {
-	for _, item := range more {
-		list = AddOnce(list, item)
-	}
-	return list
+// dropUnmatchedPatterns takes back the complaint that --once or --data matches nothing, if it does in some role.
+func (d *discovery) dropUnmatchedPatterns(roles []*role) {
+	hasEffect := slices.ContainsFunc(roles, func(r *role) bool {
+		reference := r.Baseline.Reference
+		reference.Once = d.Once
+		return reference.HasDeclaredEffect(r.Solo.Log)
+	})
+	d.report.Gaps = slices.DeleteFunc(d.report.Gaps, func(g runner.Gap) bool {
+		return hasEffect && g.Reason == noDeclaredEffect || len(d.report.Lock.Data) > 0 && strings.HasPrefix(g.Reason, noDeclaredData)
+	})
 }

@@ -136,11 +136,21 @@ func (l *Log) Exited(client string) Moment {
 	return Moment{}
 }
 
+// ProgramOf returns the [Process.Program] of a client.
+func (l *Log) ProgramOf(client string) string {
+	if i := slices.IndexFunc(l.Processes, func(p *Process) bool { return p.Name == client }); i >= 0 {
+		return l.Processes[i].Program
+	}
+	return ""
+}
+
 // Process is one process of a program.
 type Process struct {
 	Name string
 	// Path is that of its program.
 	Path string
+	// Program is that program's title if the test has several, and otherwise "".
+	Program string
 	// Replaces is the client whose host name it has taken over after a restart, or "".
 	Replaces string
 	// Ended is when it exited or was killed.
@@ -304,6 +314,16 @@ func (r *Request) ToConsensusGroup() bool { return len(r.Group) > 0 }
 // WritesData reports whether the request changed application data.
 func (r *Request) WritesData() bool {
 	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return e.Data })
+}
+
+// AddsJob reports whether the request has put an item into one of some queues.
+func (r *Request) AddsJob(queues Patterns) bool {
+	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return e.Kind == Write && !e.Deletes && queues.Match(e.Key) })
+}
+
+// TakesJob reports whether the request has taken an item from one of some queues.
+func (r *Request) TakesJob(queues Patterns) bool {
+	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return e.Takes && queues.Match(e.Key) })
 }
 
 // EffectKind is what a server did to a key.

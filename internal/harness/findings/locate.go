@@ -94,3 +94,14 @@ func Locate(r *runner.Run, usual []*runner.Run, v rules.Violation) []guest.Site 
 	}
 	return stack
 }
+
+// ProgramOf returns the title of the program whose line is blamed for a violation, or "".
+func ProgramOf(r *runner.Run, v rules.Violation) string {
+	switch {
+	case v.Request != nil:
+		return r.ProgramOf(v.Request.Client)
+	case v.Marker != nil:
+		return r.ProgramOf(v.Marker.Client)
+	}
+	return ""
+}

@@ -26,6 +26,8 @@ type Report struct {
 	// Roles holds the same for each [runner.Target.Role], and Operations the requests that were raced.
 	Roles      []string `json:",omitempty"`
 	Operations []string `json:",omitempty"`
+	// Rivals holds the same as Program for each other program.
+	Rivals []string `json:",omitempty"`
 	// WantedServer names a database that the program needs and the target lacks, or is "".
 	WantedServer string `json:"-"`
 	// Fingerprint identifies what the program did when it ran alone.
@@ -97,6 +99,8 @@ type Finding struct {
 	Mechanism string        `json:",omitempty"`
 	// Stack holds the line to blame and its callers. It may be empty.
 	Stack []guest.Site
+	// Program is the title of the program that has run that line, if the test has several.
+	Program string `json:",omitempty"`
 	// Related is another line that takes part in the bug, or nil.
 	Related  *Related `json:",omitempty"`
 	Detail   string
@@ -214,6 +218,7 @@ func (r *Report) Merge(other *Report) {
 				Reason: "the shards come from different releases of simrun, which test differently; run them all with one"})
 		}
 		r.Program, r.Lock, r.Planner, r.Roles, r.Operations = other.Program, other.Lock, other.Planner, other.Roles, other.Operations
+		r.Rivals = other.Rivals
 	}
 	for _, f := range other.Findings {
 		r.AddFinding(f)
@@ -261,12 +266,20 @@ func (f *Finding) weight() int {
 	return 2
 }
 
-// ProgramOf returns the name of the program that a case of the report runs.
-func (r *Report) ProgramOf(c runner.Case) string {
+// TargetOf returns a prepared target with the options that a case of the report has run with.
+func (r *Report) TargetOf(target runner.Target, c runner.Case) (runner.Target, error) {
+	names := append(slices.Clip(r.Rivals), r.Program)
 	if c.Role > 0 && c.Role <= len(r.Roles) {
-		return r.Roles[c.Role-1]
+		names = append(names, r.Roles[c.Role-1])
 	}
-	return r.Program
+	for _, name := range names {
+		program, err := target.Named(name)
+		if err != nil {
+			return target, err
+		}
+		target = target.Leading(program)
+	}
+	return target, nil
 }
 
 func (r *Report) AddRow(row Row) {

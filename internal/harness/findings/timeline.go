@@ -57,7 +57,7 @@ type entry struct {
 // Timeline returns what led to a violation: the faults, the requests for the
 // lock and its data, and what the programs logged.
 func Timeline(r *runner.Run, v rules.Violation) []Step {
-	entries := slices.Concat(faultEntries(r), requestEntries(r, v), markerEntries(r, v), exchangeEntries(r), restartEntries(r))
+	entries := slices.Concat(faultEntries(r), requestEntries(r, v), markerEntries(r, v), exchangeEntries(r), startEntries(r))
 	slices.SortStableFunc(entries, func(a, b entry) int { return cmp.Or(cmp.Compare(a.At, b.At), a.seq-b.seq) })
 	var steps []Step
 	shown := map[string]int{}
@@ -99,8 +99,11 @@ func faultEntries(r *runner.Run) []entry {
 	return entries
 }
 
-func restartEntries(r *runner.Run) (entries []entry) {
+func startEntries(r *runner.Run) (entries []entry) {
 	for _, p := range r.Processes {
+		if p.Program != "" && p.Replaces == "" {
+			entries = append(entries, entry{Step: Step{Who: p.Name, Text: "runs " + p.Program}})
+		}
 		if p.Replaces != "" {
 			step := Step{At: r.Exited(p.Replaces).At + process.RestartDelay, Who: p.Name, Text: "starts with the host name of " + p.Replaces}
 			entries = append(entries, entry{Step: step})

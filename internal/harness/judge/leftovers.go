@@ -81,6 +81,11 @@ func (c *assessment) judgeLeftovers() {
 			add(Leftover{Claim: claim, How: Unused}, Bug, claim.Request)
 		}
 	}
+	for _, claim := range c.keptAfterResponses() {
+		if !slices.Contains(unused, claim) {
+			add(Leftover{Claim: claim, How: Kept}, Bug, claim.Request)
+		}
+	}
 	for _, x := range c.selfWaits(c.Log) {
 		if !slices.Contains(unused, x.By) && !c.loggedAcquire(x.By) {
 			add(Leftover{Claim: x.By, How: Unnoticed, Request: x.Request}, Bug, x.Request)
@@ -110,6 +115,25 @@ func (c *assessment) judgeLeftovers() {
 		}
 		c.judgeRetakenLocks()
 	}
+}
+
+// keptAfterResponses returns the session locks that a live service has long after its last response, although
+// the same code releases them when it runs alone. A lock of the start-up or of a timer is none of them.
+func (run *Run) keptAfterResponses() []*evidence.Claim {
+	return slices.DeleteFunc(run.claims(run.Log), func(c *evidence.Claim) bool {
+		acquire := c.Request
+		stays := c.Traits.Expiry == evidence.SessionEnd && !c.Ended.Happened()
+		if !stays || !run.acquires[acquire.Shape] || run.reserves[acquire.Shape] || run.triedToRelease(c) || run.Exited(c.Client()).Happened() {
+			return true
+		}
+		o := run.Trace().OperationOf(acquire)
+		settled := run.End - 2*run.Work - idle
+		isRecent := func(q *evidence.Request) bool {
+			return q.Sent.At > settled || q.Blocked.Happened() && !q.Executed.Happened()
+		}
+		return o == nil || o.Exchange == nil || !o.Exchange.Answered.Happened() || o.Exchange.Answered.At > settled ||
+			slices.ContainsFunc(o.Requests, isRecent)
+	})
 }
 
 // judgeRetakenLocks finds the session locks that a program takes for every job and never gives up. No other copy ever works,

@@ -68,7 +68,7 @@ func (c *assessment) judgeOutcome() {
 		c.addDamage(n, at, compared.Places, clients...)
 	case compared.Result != outcome.Doubtful || slices.ContainsFunc(c.Trace().Operations, c.disturbs):
 	// A process may take its lock any number of times, but that is no reason to do more work.
-	case compared.Doubt == outcome.Sections && !c.Spec.Serves && compared.Surplus == nil:
+	case compared.Doubt == outcome.Sections && len(c.Spec.Whole) == 0 && !c.Spec.Serves && compared.Surplus == nil:
 	case n.Update == nil || !n.Update.Protected || !n.Update.Computed:
 		if !c.harms.hasBug(misleadsHolder) {
 			c.add(n, Unknown, c.endOfRun())
@@ -87,7 +87,10 @@ func (c *assessment) judgeLostUpdate(u outcome.LostUpdate) {
 		clients = append(clients, u.Missed.Client)
 	}
 	betweenOperations := writer != nil && (u.Missed == nil || rival != nil && rival != writer)
-	compared := betweenOperations && c.Comparison.Result != outcome.Undecided && c.Comparison.Doubt != outcome.Sections
+	// The comparison leaves out a client that has not got its lock, and cannot know that it has done a holder's work all the same.
+	missesWork := c.harms.has(func(h Harm) bool { return is[UnlockedWrite](h) && h.Fact.(UnlockedWrite).Request == u.Missed })
+	leftOut := c.Comparison.Doubt == outcome.Attempt || missesWork && c.Comparison.Result == outcome.Same
+	compared := betweenOperations && c.Comparison.Result != outcome.Undecided && c.Comparison.Doubt != outcome.Sections && !leftOut
 	switch {
 	case u.Computed && u.Protected && !compared:
 		c.addDamage(LostUpdate{u}, at, []string{u.Key}, clients...)

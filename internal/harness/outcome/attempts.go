@@ -68,9 +68,13 @@ func (c *comparison) searchWithoutAttempts(modes []Mode, isCutShort func(*Operat
 		works := func(x *change) bool { return x.operation == o && s.Protects(x.place) }
 		return s.isRefused(o) || gaveUp[o] && !slices.ContainsFunc(rest, works)
 	}
+	orders := c.orders(onlyTried)
+	if len(orders) == 0 { // There are too many.
+		return Undecided, 0
+	}
 	result, doubt, state := Different, Doubt(0), s.state(without(rest, marked))
 	for _, mode := range modes {
-		for _, order := range c.orders(onlyTried) {
+		for _, order := range orders {
 			r, usable := c.run(order, mode, isCutShort)
 			if usable && c.matches(r, c.state) { // The others would have done the same, as with "create if missing".
 				return Same, 0

@@ -83,7 +83,7 @@ type Summary struct {
 	Data []string
 }
 
-// Answer is the response to an operation of the observed run, or to its counterpart.
+// Answer is the response to an operation of the observed run, or to its counterpart. That of a process is empty.
 type Answer struct {
 	Operation *Operation
 	Text      string
@@ -240,10 +240,17 @@ func (c *comparison) search(calm bool) (Result, Doubt) {
 	switch {
 	case unprotectedDiffers:
 		return Doubtful, Unprotected
-	case len(c.references) == 0:
+	case len(c.references) == 0, !slices.Contains(modes, BackToBack) && !c.hasReferenceFor(orders[0]):
 		return Undecided, 0
 	}
 	return c.searchWithoutAttempts(modes, isCutShort)
+}
+
+// hasReferenceFor reports whether some serial run has had the writers of an order in that order. If the faults cannot be
+// repeated in the likeliest one, it proves nothing that the others differ.
+func (c *comparison) hasReferenceFor(order Order) bool {
+	writes := func(o *Operation) bool { return c.spec.pathOf(o) != "" }
+	return slices.ContainsFunc(c.references, func(r reference) bool { return slices.Equal(keep(r.order, writes), keep(order, writes)) })
 }
 
 // run makes a serial run, and reports whether the observed one can be compared with it.
@@ -321,7 +328,10 @@ func (c *comparison) describe(found *Comparison) {
 		if order == nil {
 			answered = operations
 		}
-		for _, o := range keep(answered, func(o *Operation) bool { return o.Exchange != nil && counterpart(o) != nil }) {
+		if !slices.ContainsFunc(answered, func(o *Operation) bool { return o.Exchange != nil }) {
+			answered = nil
+		}
+		for _, o := range keep(answered, func(o *Operation) bool { return counterpart(o) != nil }) {
 			summary.Answers = append(summary.Answers, Answer{o, s.answerOf(counterpart(o))})
 		}
 		for _, line := range keep(state, func(l Line) bool { return shown[l.Place] }) {

@@ -17,6 +17,8 @@ type Access struct {
 	Writes     bool
 
 	locked bool
+	// ofQueue means that it adds a job, or takes one.
+	ofQueue bool
 	// scans means that it reads all keys that begin with Key.
 	scans bool
 	// commutes means that its order among others of its kind does not matter, as for increments and appends.
@@ -52,6 +54,9 @@ func (t *Trace) accesses() []Access {
 	// A lock that stays is also a record that the work is done, and may be checked like any other.
 	kept := map[string]bool{}
 	for _, q := range t.log.Requests {
+		for _, a := range s.queueAccesses(q) {
+			add(a)
+		}
 		for _, e := range q.Effects {
 			if e.Kind == evidence.Grant && s.stays[evidence.Family(e.Key)] {
 				kept[e.Key] = true
@@ -122,6 +127,8 @@ func (a Access) precedes(b Access) bool {
 	switch {
 	case a.from.Seq >= b.to.Seq:
 		return false
+	case a.ofQueue || b.ofQueue:
+		return a.Enqueues() && b.ofQueue && !b.Writes && a.Key == b.Key
 	case a.Writes && b.Writes:
 		return a.Key == b.Key && !(a.commutes && b.commutes)
 	case a.Writes:
@@ -145,7 +152,9 @@ type edge struct{ from, to Access }
 // graph holds the order that the accesses of a run impose on its operations.
 type graph struct {
 	nodes []node
-	edges map[[2]node][]edge
+	// owners holds for each node its operation, with the number of its job in the place of a section.
+	owners []node
+	edges  map[[2]node][]edge
 }
 
 // upToLastWrites returns the accesses of a run without the reads that no write of their operation follows. An operation
@@ -173,7 +182,7 @@ func (t *Trace) graph(of []Access, bySection bool) graph {
 		}
 		n := node{a.Operation, sections[a.Operation][a.Request]}
 		if accesses[n] == nil {
-			g.nodes = append(g.nodes, n)
+			g.nodes, g.owners = append(g.nodes, n), append(g.owners, node{a.Operation, t.spec.jobsBy(a.Operation, a.Request)})
 		}
 		accesses[n] = addAccess(accesses[n], a)
 	}
@@ -285,13 +294,9 @@ func (c Conflict) score(differs func(place string) bool) (score int) {
 	return score
 }
 
-// alternates reports whether a section of one operation comes between two of another.
+// alternates reports whether a section of one operation comes between two of another, or of one job.
 func (g graph) alternates() bool {
-	order := make([]*Operation, len(g.nodes))
-	for i, n := range g.nodes {
-		order[i] = n.operation
-	}
-	order = slices.Compact(order)
+	order := slices.Compact(slices.Clone(g.owners))
 	for i, o := range order {
 		if slices.Contains(order[:i], o) {
 			return true

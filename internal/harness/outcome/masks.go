@@ -64,7 +64,7 @@ func (s *Spec) learnMasks(samples Samples) {
 	}
 	for _, pair := range traces {
 		for i, o := range pair[0].Operations[:min(len(pair[0].Operations), len(pair[1].Operations))] {
-			if again := pair[1].Operations[i]; o.Exchange != nil && answerClass(o) == answerClass(again) {
+			if again := pair[1].Operations[i]; o.Exchange != nil && again.Exchange != nil && answerClass(o) == answerClass(again) {
 				m.learnValue(answerClass(o), bodyOf(o), bodyOf(again))
 			}
 		}

@@ -27,15 +27,15 @@ func (o *Operation) Client() string { return o.Process.Name }
 // Name is the same for the operations that are asked to do the same.
 func (o *Operation) Name() string {
 	if o.Exchange == nil {
-		return ""
+		return o.Process.Program
 	}
-	return o.Exchange.Template
+	return o.Process.Program + o.Exchange.Template
 }
 
 // Title is what a report calls it.
 func (o *Operation) Title() string {
 	if o.Exchange == nil {
-		return o.Client()
+		return cmp.Or(o.Process.Program, o.Client())
 	}
 	return o.Exchange.Text
 }
@@ -72,19 +72,21 @@ func (t *Trace) findOperations() {
 	add := func(o *Operation) {
 		t.Operations, ofClient[o.Client()] = append(t.Operations, o), append(ofClient[o.Client()], o)
 	}
-	if t.spec.Serves {
-		for _, x := range t.log.Exchanges {
-			i := slices.IndexFunc(t.log.Processes, func(p *evidence.Process) bool { return p.Name == x.Client })
-			o := &Operation{Process: t.log.Processes[i], Exchange: x}
-			for _, earlier := range ofClient[x.Client] {
-				if x.Sent.Before(earlier.Ended()) {
-					o.sharesProcess, earlier.sharesProcess = true, true
-				}
-			}
-			add(o)
+	for _, x := range t.log.Exchanges {
+		i := slices.IndexFunc(t.log.Processes, func(p *evidence.Process) bool { return p.Name == x.Client })
+		o := &Operation{Process: t.log.Processes[i], Exchange: x}
+		if !t.spec.IsService(o.Process.Program) {
+			continue
 		}
-	} else {
-		for _, p := range t.log.Processes {
+		for _, earlier := range ofClient[x.Client] {
+			if x.Sent.Before(earlier.Ended()) {
+				o.sharesProcess, earlier.sharesProcess = true, true
+			}
+		}
+		add(o)
+	}
+	for _, p := range t.log.Processes {
+		if !t.spec.IsService(p.Program) {
 			add(&Operation{Process: p})
 		}
 	}
@@ -95,6 +97,9 @@ func (t *Trace) findOperations() {
 				o.holds = append(o.holds, q.Hold)
 			}
 		}
+	}
+	if len(t.spec.Whole) > 0 {
+		slices.SortStableFunc(t.Operations, func(a, b *Operation) int { return a.firstStep() - b.firstStep() })
 	}
 }
 

@@ -25,9 +25,16 @@ type Scope struct {
 	Declared bool
 	// Serves means that each HTTP request is an operation. Otherwise each process is one.
 	Serves bool
+	// Whole holds the titles of the programs whose processes are operations all the same.
+	Whole []string
+	// Jobs matches the queues through which one program hands work to another.
+	Jobs evidence.Patterns
 	// Background is the set of the [Step]s that a service also takes if it gets no request.
 	Background map[string]bool
 }
+
+// IsService reports whether each HTTP request to the program with some title is an operation.
+func (s *Scope) IsService(program string) bool { return s.Serves && !slices.Contains(s.Whole, program) }
 
 // Step identifies a request by its code and its target, since one line may serve several purposes. The request must have an effect.
 func Step(q *evidence.Request) string {

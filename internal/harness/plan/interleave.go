@@ -38,7 +38,7 @@ func (t *Planner) Interleavings(more func(experiment int, next []Experiment)) (a
 	for _, together := range []bool{false, true} {
 		for _, first := range t.Operations {
 			for _, second := range t.Operations {
-				if first.Group != second.Group || together && len(first.Positions) == 0 {
+				if !first.Meets(second) || together && (len(first.Positions) == 0 || first.Program != second.Program) {
 					continue
 				}
 				p := pairing{first, second, together}
@@ -75,9 +75,9 @@ func (p pairing) rival() (client, visitor int) {
 
 // conflicting returns the requests of one caller in a run that use a lock, or data in conflict with an operation.
 func conflicting(r *runner.Run, client, visitor int, rival discover.Operation) (requests []*evidence.Request) {
-	names := []string{""}
+	names := []string{rival.Program}
 	for _, x := range rival.Alone.Exchanges {
-		names = append(names, x.Template)
+		names = append(names, rival.Program+x.Template)
 	}
 	trace := r.Spec.Trace(r.Log)
 	for _, o := range trace.Operations {
@@ -172,7 +172,7 @@ type timing struct{ start, begin, conflict, end time.Duration }
 func timingOf(o, rival discover.Operation) timing {
 	r := o.Rival
 	client := len(r.Case.Starts) - 1
-	if len(o.Positions) > 0 {
+	if len(o.Positions) > 0 || o.Program != "" {
 		client = 0
 	}
 	x := timing{start: r.Case.Starts[client], begin: r.Case.Starts[client]}
@@ -204,6 +204,15 @@ func (w *tester) withSecond(p pairing, at time.Duration) (c runner.Case, needed 
 	return c, needed
 }
 
+// triggerOf returns when a copy that serves the second operation gets a request without a delay.
+func (p pairing) triggerOf(c runner.Case, client int) time.Duration {
+	model := p.second.Alone
+	if p.together {
+		model = p.scene()
+	}
+	return model.Exchanges[0].Sent.At - model.Case.Starts[0] + c.Starts[client]
+}
+
 // caller is a visitor of a copy. A copy that gets no HTTP requests is its own first.
 type caller struct{ client, visitor int }
 
@@ -219,11 +228,11 @@ func (w *tester) withCaller(c runner.Case, p pairing, who caller, at time.Durati
 	delay := time.Duration(0)
 	switch start := at - (x.conflict - x.start); {
 	case who.visitor > 0:
-		delay = max(0, at-(x.conflict-x.begin)-p.scene().Exchanges[0].Sent.At)
+		delay = max(0, at-(x.conflict-x.begin)-p.triggerOf(c, who.client))
 	case w.Tick > 0:
 		c = w.WithRivals(c, "", at+p.second.Rival.Lead("")-x.conflict)
 	default:
-		c.Starts, late = append(slices.Clip(c.Starts[:who.client]), max(0, start)), max(0, -start)
+		c, late = c.WithClient(who.client, p.second.Program, max(0, start)), max(0, -start)
 	}
 	for _, position := range p.second.Positions {
 		c.Turns = append(c.Turns, runner.Turn{Client: who.client, Turn: process.Turn{Visitor: who.visitor, Position: position, Delay: delay}})
@@ -251,7 +260,7 @@ func (w *tester) switchOnce(p pairing, places []*evidence.Request) (next []Exper
 		r.Contended = slices.ContainsFunc(conflicting(r, client, visitor, p.first), func(x *evidence.Request) bool {
 			return held.Executed.Before(cmp.Or(x.Blocked, x.Executed)) && x.Sent.Before(held.Received)
 		})
-		r.Contended = r.Contended && (w.Raced || sharesLock(r))
+		r.Contended = r.Contended && (w.Raced || w.Joint || sharesLock(r))
 		own := timingOf(p.first, p.second)
 		progress := slices.DeleteFunc(placesOf(r, client, visitor, p.first), func(x *evidence.Request) bool {
 			commutes := isPlainRead(r, held) && isPlainRead(r, x) && onlyReads(r, held.Executed, x.Executed)
@@ -261,7 +270,9 @@ func (w *tester) switchOnce(p pairing, places []*evidence.Request) (next []Exper
 		for _, group := range byHold(r, progress) {
 			next = append(next, interleaving(func(w *tester) { w.switchBack(p, r, held, group, own.end-q.Sent.At) }))
 		}
-		if !usesData(r, conflicting(r, client, visitor, p.first), meanwhile) { // It waits for the lock, as it would at the other places.
+		// It waits for the lock, as it would at the other places, unless it is a worker whose job is yet to come.
+		awaitsJob := p.first.Program != p.second.Program && len(w.Titled(p.second.Program).Jobs) > 0
+		if !awaitsJob && !usesData(r, conflicting(r, client, visitor, p.first), meanwhile) {
 			break
 		}
 	}

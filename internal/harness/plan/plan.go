@@ -73,13 +73,14 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 	return p.experiments
 }
 
-// addContention lets rivals arrive at each request of the holder, without a fault.
+// addContention lets rivals arrive at each request for the lock, and at both ends of a hold, without a fault. The
+// interleavings have the places in between.
 func (p *collector) addContention(places []place) {
 	arrive := func(lock string, at time.Duration) {
 		p.add(experiment.Contention, func(w *tester) { w.compete(lock, at) })
 	}
 	for _, r := range places {
-		if r.stalls {
+		if touchesLock(p.Solo, r.Request) {
 			arrive(before(p.Solo, r.Request).lock, r.Sent.At+runner.ContentionOffset)
 		}
 	}

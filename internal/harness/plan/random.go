@@ -22,6 +22,8 @@ const (
 	maxCallers, maxFaults = 3, 3
 	// maxRounds is how many repetitions of a request are places for a step. A loop's later rounds only repeat them.
 	maxRounds = 3
+	// One in patientWalks lets a waiter poll at its own pace, which is costly, and can use up its retries.
+	patientWalks = 8
 )
 
 // RandomCase returns the random numbers that a case of a search draws.
@@ -61,6 +63,8 @@ type position struct {
 type step struct {
 	runner.Case
 	position
+	// outwaits means that it waits for a day behind a dead holder. Any further step would let somebody poll for that long.
+	outwaits bool
 }
 
 func (w *walk) run(goOn func() bool) {
@@ -72,6 +76,9 @@ func (w *walk) run(goOn func() bool) {
 	w.scene = w.scene.Own()
 	// As in swarm testing, some walks leave out the faults. Those would hide the bugs that only timing brings out.
 	faults := w.random.IntN(maxFaults + 1)
+	if w.oneIn(patientWalks) {
+		w.scene.Case.Pace = runner.ExhaustingPace
+	}
 	seen := map[uint64]bool{w.scene.Order(): true}
 	for steps, futile := 0, 0; steps < maxSteps && futile < maxFutileSteps && goOn(); steps++ {
 		next, possible := w.nextStep(len(w.scene.Case.Faults) < faults)
@@ -79,7 +86,7 @@ func (w *walk) run(goOn func() bool) {
 			return
 		}
 		r := w.TryWithin(next.Case, recoveryEvents)
-		if r.Buggy {
+		if r.Buggy || next.outwaits {
 			return
 		}
 		futile++
@@ -99,7 +106,7 @@ func (w *walk) nextStep(mayInject bool) (next *step, possible bool) {
 	if q == nil {
 		return nil, false
 	}
-	next = &step{w.scene.Case, w.position}
+	next = &step{Case: w.scene.Case, position: w.position}
 	next.latest = max(next.latest, q.Received.At)
 	choices := []func(*step, *evidence.Request){w.holdBackReply, w.slowConnection}
 	if w.hasRoom() {
@@ -116,6 +123,7 @@ func (w *walk) nextStep(mayInject bool) (next *step, possible bool) {
 		w.arriveNear(next, q)
 	}
 	next.Horizon, next.SeeksBugs = w.horizonOf(next), true
+	_, next.Assented = w.scene.FirstStray()
 	next.Extra = next.callers > 2
 	return next, true
 }
@@ -146,6 +154,7 @@ func (w *walk) checkRecovery() {
 	if !heals {
 		return
 	}
+	c.Assented = false
 	usual := w.Series.Kept("recovery", w.observeCalmRecovery)
 	if !usual.IsWhole() {
 		return

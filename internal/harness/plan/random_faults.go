@@ -37,8 +37,10 @@ func (w *walk) inject(s *step, q *evidence.Request) {
 	s.Case = s.With(drawn.Fault)
 	arrival := at.moment.At
 	switch dies := drawn.class == experiment.Kill; {
-	case dies && lastsForEver && w.callers == 1 && w.first == wholeCopies && !w.SessionLock && !w.Consensus:
-		arrival += judge.Eternity + w.SoloOf(1).Lead(at.lock)
+	case dies && lastsForEver && w.hasRoom() && w.first == wholeCopies && !w.SessionLock && !w.Consensus:
+		s.Case, s.outwaits = s.Idling(at.client, w.horizonOf(s)+w.Lease, arrival+judge.Eternity), true
+		w.arrive(s, q, arrival+judge.Eternity+w.SoloOf(1).Lead(at.lock)+2*runner.Hop)
+		return
 	case (dies || arrival+drawn.Action.Duration > free && !drawn.Action.Kind.AffectsClock()) && !w.oneIn(4):
 		arrival = free
 	}

@@ -21,7 +21,18 @@ func (w *walk) hasRoom() bool {
 	if w.first == wholeCopies && w.Rivals > 1 { // Each step adds that many.
 		return w.callers == 1
 	}
+	if w.first != wholeCopies && w.callers > 1 && (w.Producer != "" || len(w.newcomers()) == 0) { // A producer is a caller too.
+		return false
+	}
 	return w.callers < maxCallers
+}
+
+// newcomers returns the operations that may join those of the scene.
+func (w *walk) newcomers() []discover.Operation {
+	return slices.DeleteFunc(slices.Clone(w.Operations), func(o discover.Operation) bool {
+		isThere := w.callers > 1 && slices.Contains(w.scene.Case.Programs, o.Program)
+		return !o.Meets(w.Operations[w.first]) || isThere && !o.Meets(o)
+	})
 }
 
 // arriveNear adds a caller at a request, some time before or after it, or when a holder has lost its lock.
@@ -53,25 +64,16 @@ func (w *walk) arrive(s *step, q *evidence.Request, at time.Duration) {
 		s.Case = w.WithRivals(s.Case, before(w.scene, q).lock, at)
 		return
 	}
-	first := w.Operations[w.first]
-	others := slices.DeleteFunc(slices.Clone(w.Operations), func(o discover.Operation) bool { return o.Group != first.Group })
-	p := pairing{first: first, second: pick(w.random, others)}
-	seat := caller{client: 1}
-	if takesPart(s.Case, seat) {
-		seat.client++
-	}
-	if beside := (caller{visitor: 1}); len(p.second.Positions) > 0 && !takesPart(s.Case, beside) && w.oneIn(2) {
-		seat = beside
+	p := pairing{first: w.Operations[w.first], second: pick(w.random, w.newcomers())}
+	// The n-th caller comes to the n-th copy, or to that of the one before. Either way it has the number n in its requests.
+	seat := caller{client: w.callers}
+	s.Starts = slices.Clip(s.Starts[:min(len(s.Starts), seat.client)]) // A copy that only gets a prelude has stood in for it.
+	s.Turns = slices.DeleteFunc(slices.Clone(s.Turns), seat.sends)
+	previous := seat.client - 1
+	if len(p.second.Positions) > 0 && previous < len(s.Starts) && s.ProgramOf(previous) == p.second.Program && w.oneIn(2) {
+		seat = caller{client: previous, visitor: 1}
 	}
 	s.Case, _ = w.withCaller(s.Case, p, seat, at)
-}
-
-// takesPart reports whether a caller of a case does more than send its prelude.
-func takesPart(c runner.Case, who caller) bool {
-	if i := slices.IndexFunc(c.Turns, who.sends); i >= 0 {
-		return c.Turns[i].Delay < runner.Never
-	}
-	return who.visitor == 0 && who.client < len(c.Starts)
 }
 
 // holdBackReply lets a reply wait until another caller has got to one of its requests, or else for a random time.

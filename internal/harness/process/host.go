@@ -41,6 +41,8 @@ type host struct {
 	random   *rand.ChaCha8
 	// born is the machine's monotonic time at the start of the process.
 	born time.Duration
+	// skew is how far its wall clock is ahead of the machine's.
+	skew time.Duration
 	// line is the beginning of a line of output.
 	line []byte
 	// signalled means that it has yet to take a SIGTERM, and terminated that it has ever got one.
@@ -59,6 +61,8 @@ type host struct {
 	listeners []*listener
 	visitors  *visitors
 	idleness  idleness
+	// firstTick and lastTick are those of its requests that match [Options.Tick].
+	firstTick, lastTick *evidence.Request
 	// fed means that it has asked its queue for a job.
 	fed bool
 	// rejections holds the injected errors by server.
@@ -72,9 +76,9 @@ func newHost(x *Program, p *sim.Process, witness *trial.Witness) *host {
 	}
 	hostname := cmp.Or(x.Replaces, p.Name())
 	h := &host{
-		program: x, p: p, log: Evidence(p.World()), record: &evidence.Process{Name: p.Name(), Path: x.Path, Replaces: x.Replaces},
+		program: x, p: p, log: Evidence(p.World()), record: &evidence.Process{Name: p.Name(), Path: x.Path, Program: x.Title, Replaces: x.Replaces},
 		hostname: hostname, env: environment(x, p.World(), hostname), random: rand.NewChaCha8(seed), born: p.Machine().Read(clock.Monotonic),
-		rejections: map[string]rejection{}, underInit: x.Init,
+		rejections: map[string]rejection{}, underInit: x.Init, skew: x.skewAt(p.World().Now()),
 	}
 	h.locks, h.visitors = newTracker(h, witness), newVisitors(h)
 	switch {
@@ -124,10 +128,12 @@ func (h *host) Name() string             { return h.p.Name() }
 func (h *host) Args() []string           { return h.program.Args }
 func (h *host) Env() []string            { return h.env }
 func (h *host) Monotonic() time.Duration { return h.p.Machine().Read(clock.Monotonic) - h.born }
-func (h *host) Wall() time.Duration      { return protocol.Epoch + h.p.Now(clock.Wall) }
-func (h *host) PeekWall() time.Duration  { return protocol.Epoch + h.p.Machine().Read(clock.Wall) }
-func (h *host) Random(b []byte)          { h.random.Read(b) }
-func (h *host) Unsupported(what string)  { h.log.AddUnsupported(what) }
+func (h *host) Wall() time.Duration      { return protocol.Epoch + h.skew + h.p.Now(clock.Wall) }
+func (h *host) PeekWall() time.Duration {
+	return protocol.Epoch + h.skew + h.p.Machine().Read(clock.Wall)
+}
+func (h *host) Random(b []byte)         { h.random.Read(b) }
+func (h *host) Unsupported(what string) { h.log.AddUnsupported(what) }
 
 // Interrupted implements guest.Interruptible.
 func (h *host) Interrupted() bool {

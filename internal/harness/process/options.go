@@ -86,6 +86,17 @@ type Options struct {
 	Jobs evidence.Patterns
 	// Fetches holds the shapes of the requests with which a worker takes a job that the set-up has added.
 	Fetches []string
+
+	// Title tells it from the other programs of its test. It is empty if there are none.
+	Title string
+	// Lead is how long after its trigger its work begins. A test with several programs triggers it that much earlier.
+	Lead time.Duration
+	// Tick is the shape of the request that begins each round of a periodic program, which then stops after its first. Period
+	// is the time between two rounds.
+	Tick   string
+	Period time.Duration
+	// Scheduled means that those follow the wall clock. That is then set to a multiple of Period at the start, so that Lead holds.
+	Scheduled bool
 }
 
 // Judges reports whether the user leaves writes to a key to be checked.
@@ -108,16 +119,16 @@ func (o *Options) lists() map[string]*[]string {
 func (o *Options) switches() map[string]*bool {
 	return map[string]*bool{
 		"unmarked": &o.Unmarked, "careful": &o.Careful, "native": &o.Native, "init": &o.Init, "retry": &o.Retry, "setup": &o.Setup,
-		"command": &o.Command, "probe": &o.Probe, "check": &o.Check,
+		"command": &o.Command, "probe": &o.Probe, "check": &o.Check, "scheduled": &o.Scheduled,
 	}
 }
 
 func (o *Options) durations() map[string]*time.Duration {
-	return map[string]*time.Duration{"again": &o.Again, "idle": &o.Idle, "after": &o.After, "due": &o.Due}
+	return map[string]*time.Duration{"again": &o.Again, "idle": &o.Idle, "after": &o.After, "due": &o.Due, "lead": &o.Lead, "period": &o.Period}
 }
 
 func (o *Options) texts() map[string]*string {
-	return map[string]*string{"listener": &o.Listener, "replaces": &o.Replaces}
+	return map[string]*string{"listener": &o.Listener, "replaces": &o.Replaces, "title": &o.Title, "tick": &o.Tick}
 }
 
 // isBackstage reports whether a program works for the test, so that nobody judges what it does.

@@ -52,8 +52,8 @@ func (feeder) SendsHeartbeats(time.Duration) {}
 // setupLog holds what the set-up of a run has sent.
 type setupLog struct {
 	conns []*setupConn
-	// claimed means that some worker has asked for the jobs that the set-up has added.
-	claimed bool
+	// claimed holds the queues in which some worker has asked for the jobs that the set-up has added.
+	claimed evidence.Patterns
 }
 
 // setupConn is a connection of a set-up program.
@@ -91,11 +91,13 @@ func (h *host) feed(r *evidence.Request) {
 	}
 	h.fed = true
 	log := sim.PerRun[setupLog](h.p.World())
-	if !log.claimed {
-		log.claimed = true
+	if !slices.ContainsFunc(h.program.Jobs, func(queue string) bool { return slices.Contains(log.claimed, queue) }) {
+		log.claimed = append(log.claimed, h.program.Jobs...)
 		return
 	}
-	addsJob := func(w *setupWrite) bool { return slices.ContainsFunc(w.requests, h.program.addsJob) }
+	addsJob := func(w *setupWrite) bool {
+		return slices.ContainsFunc(w.requests, func(r *evidence.Request) bool { return r.AddsJob(h.program.Jobs) })
+	}
 	for _, c := range log.conns {
 		if !slices.ContainsFunc(c.writes, addsJob) {
 			continue
@@ -113,8 +115,4 @@ func (h *host) feed(r *evidence.Request) {
 			data = nil
 		}
 	}
-}
-
-func (o *Options) addsJob(r *evidence.Request) bool {
-	return slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Write && !e.Deletes && o.Jobs.Match(e.Key) })
 }

@@ -59,7 +59,9 @@ func newVisitors(h *host) *visitors {
 		return all
 	}
 	caller, err := strconv.Atoi(strings.TrimPrefix(h.hostname, "c"))
-	if err != nil { // A scenario file may name its clients freely.
+	if o.Setup {
+		caller = 1
+	} else if err != nil { // A scenario file may name its clients freely.
 		caller = len(h.log.Processes) + 1
 	}
 	first := all.add(caller)
@@ -185,6 +187,9 @@ func (v *visitor) send() {
 	switch {
 	case v.probing:
 		h.record.Probe = x.Exchange
+	case h.program.Setup:
+		h.record.Visited = true
+		v.inPrelude++
 	case v.isInPrelude():
 		h.log.Preludes, h.record.Visited = append(h.log.Preludes, x.Exchange), true
 		v.inPrelude++

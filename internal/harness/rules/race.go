@@ -41,9 +41,13 @@ func names(compared *outcome.Comparison) func(*outcome.Operation) string {
 	operations := compared.Expected[0].Order
 	return func(o *outcome.Operation) string {
 		same := func(other *outcome.Operation) bool { return other != o && other.Title() == o.Title() }
+		sameProgram := func(other *outcome.Operation) bool { return same(other) && other.Process.Program == o.Process.Program }
 		switch {
 		case !slices.ContainsFunc(operations, same):
 			return o.Title()
+		case !slices.ContainsFunc(operations, sameProgram):
+			return o.Process.Program
+		case o.Exchange == nil:
 		case o.Exchange.Retry:
 			return o.Client() + "'s retry"
 		case o.Exchange.Visitor > 0:
@@ -69,7 +73,7 @@ func raceOf(compared *outcome.Comparison) *Race {
 			shown.Order = append(shown.Order, name(o))
 		}
 		for _, answer := range summary.Answers {
-			shown.Answers = append(shown.Answers, name(answer.Operation)+" -> "+answer.Text)
+			shown.Answers = append(shown.Answers, strings.TrimSuffix(name(answer.Operation)+" -> "+answer.Text, " -> "))
 		}
 		race.Outcomes = append(race.Outcomes, shown)
 	}
@@ -88,6 +92,7 @@ const (
 	twoSections
 	unlockedRead
 	sameLock
+	earlyJob
 )
 
 // diagnosis is a flaw with the lines to show for it.
@@ -116,6 +121,14 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 	}
 	write, writer := unlockedOf(run, x)
 	switch release := releaseBeforeCommit(x); {
+	case x.Other.Enqueues() || x.Check.Enqueues():
+		enqueue, late := x.Other, x.Change
+		if x.Check.Enqueues() {
+			enqueue, late = x.Check, x.Act
+		}
+		return blame(earlyJob, enqueue.Request, late.Request, "the request that comes too late",
+			"enqueue the job after the commit, or after the last write that it depends on.",
+			"%s enqueues the job before it is done with %s, and the worker is faster.", name(enqueue.Operation), late.Key)
 	case own != nil && other != nil && !shareKey(x.Act.Operation, x.Change.Operation):
 		return blame(otherKey, own.Claims[0].Request, other.Claims[0].Request, "the other acquire", fixKeys,
 			"%s locks %s, and %s locks %s.", victim, own.Claims[0].Key, rival, other.Claims[0].Key)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
 )
 
 // A service takes seconds to boot, and milliseconds to do its work. If its runtime can fork, each copy therefore
@@ -30,14 +31,17 @@ func UsualBoot(client int) time.Duration {
 }
 
 // boot returns when a client's process starts, and how much later its trigger is due.
-func (c Case) boot(client int) (at, due time.Duration) {
+func (c Case) boot(client int, o *process.Options) (at, due time.Duration) {
 	if c.Headway == 0 {
 		return c.Starts[client], 0
 	}
 	if at = UsualBoot(client); client < len(c.Boots) {
 		at = c.Boots[client]
 	}
-	triggered := c.Starts[client] + c.Headway
+	triggered := c.Starts[client] + c.Headway - o.Lead
+	if o.Title != "" && o.Trigger == process.AtStart {
+		return triggered, 0
+	}
 	at = min(at, triggered)
 	return at, triggered - at
 }

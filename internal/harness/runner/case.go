@@ -60,6 +60,10 @@ type Case struct {
 	SeeksBugs bool `json:",omitempty"`
 	// Role is that of its [Target].
 	Role int `json:",omitempty"`
+	// Programs holds the title of each client's program. One without a title runs the target's own.
+	Programs []string `json:",omitempty"`
+	// Producer is that of its [Target].
+	Producer string `json:",omitempty"`
 	// Turns holds the HTTP requests that the copies get. One without any gets all, in their order.
 	Turns []Turn `json:",omitempty"`
 	// HoldBacks holds the replies that wait while another operation gets ahead. They are no faults.
@@ -114,6 +118,27 @@ func (l Lateness) caused(e history.Event) bool {
 // ClientName returns the name of a copy, which is counted from 0.
 func ClientName(index int) string { return "c" + strconv.Itoa(index+1) }
 
+// ProgramOf returns the title that the case has for a client's program, or "".
+func (c Case) ProgramOf(client int) string {
+	if client < len(c.Programs) {
+		return c.Programs[client]
+	}
+	return ""
+}
+
+// WithClient returns the case with a program and a start time for a client. Those before it that the case lacks are absent.
+func (c Case) WithClient(client int, program string, start time.Duration) Case {
+	c.Starts = slices.Concat(c.Starts, slices.Repeat([]time.Duration{Absent}, max(0, client+1-len(c.Starts))))
+	c.Starts[client] = start
+	if program != c.ProgramOf(client) {
+		c.Programs = slices.Concat(c.Programs, make([]string, max(0, client+1-len(c.Programs))))
+		c.Programs[client] = program
+	}
+	return c
+}
+
+func (c Case) lacks(client int) bool { return client >= len(c.Starts) || c.Starts[client] == Absent }
+
 // With returns the case with one more fault.
 func (c Case) With(f fault.Fault) Case {
 	c.Faults = append(slices.Clip(c.Faults), f)
@@ -160,7 +185,7 @@ const (
 // VariedBy returns a case without faults with another start time, seed and latency. The slower network
 // needs longer gaps between its operations.
 func (c Case) VariedBy(shift time.Duration) Case {
-	later := Case{Horizon: 2*c.Horizon + shift, Varied: true, Starts: slices.Clone(c.Starts), Turns: slices.Clone(c.Turns)}
+	later := Case{Horizon: 2*c.Horizon + shift, Varied: true, Starts: slices.Clone(c.Starts), Turns: slices.Clone(c.Turns), Programs: c.Programs}
 	for i, start := range c.Starts {
 		if start != Absent {
 			later.Starts[i] = 2*start + shift

@@ -50,7 +50,8 @@ func (x *Runner) World() *sim.World { return x.worlds.World() }
 
 // Simulate runs a case for at most some events, without judging it.
 func (x *Runner) Simulate(t *Target, c Case, bound int) *Run {
-	c.Pace, c.Headway, c.Role = cmp.Or(c.Pace, defaultPace), t.TriggerDelay, t.Role
+	c.Pace, c.Headway, c.Role, c.Producer = cmp.Or(c.Pace, defaultPace), t.TriggerDelay, t.Role, t.Producer
+	c.Extra = c.Extra || c.Producer != ""
 	if !t.SharesBoots() {
 		c.Boots = nil
 	}

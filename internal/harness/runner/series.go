@@ -39,6 +39,8 @@ type Step struct {
 	// Client counts the copies from 0.
 	Client            int
 	Visitor, Position int
+	// Program is the title of the copy's program.
+	Program string
 }
 
 // Case returns the run in which some operations begin a gap apart.
@@ -54,19 +56,21 @@ func (s *Series) Case(steps []Step, gap time.Duration) Case {
 func (s *Series) caseAt(steps []Step, begins []time.Duration) (c Case) {
 	t := &s.target
 	for i, step := range steps {
-		for len(c.Starts) <= step.Client {
-			c.Starts = append(c.Starts, Absent)
-		}
-		if c.Starts[step.Client] == Absent {
-			c.Starts[step.Client] = begins[i]
+		if c.lacks(step.Client) {
+			c = c.WithClient(step.Client, step.Program, begins[i])
 		}
 		end := t.Program.After + t.TriggerDelay + begins[i] + s.Slot
+		jobs := t.Titled(step.Program).Jobs
+		takesSameJobs := func(later Step) bool { return slices.Equal(t.Titled(later.Program).Jobs, jobs) }
 		switch {
-		case t.Baseline.Spec.Serves:
+		case t.Baseline.Spec.IsService(step.Program):
 			turn := process.Turn{Visitor: step.Visitor, Position: step.Position, Delay: begins[i] - c.Starts[step.Client]}
 			c.Turns = append(c.Turns, Turn{step.Client, turn})
-		case len(t.Program.Jobs) > 0 && i < len(steps)-1: // An idle worker would take the next one's job, and never do it.
+		case len(jobs) == 0 || i == len(steps)-1:
+		case slices.ContainsFunc(steps[i+1:], takesSameJobs): // An idle worker would take the next one's job, and never do it.
 			c = c.At(end-Hop, fault.Kill(ClientName(step.Client)))
+		default: // It does the jobs that the later operations add once those are over.
+			c.Lateness = append(c.Lateness, Lateness{step.Client, end - Hop, max(Hop, begins[len(steps)-1]-begins[i])})
 		}
 		c.Horizon = end + s.Slot + s.Tail
 	}
@@ -74,24 +78,20 @@ func (s *Series) caseAt(steps []Step, begins []time.Duration) (c Case) {
 }
 
 // WithCaller returns a case in which a visitor of a copy sends at least the prelude, since that may change the data.
-func (s *Series) WithCaller(c Case, client, visitor int) Case {
-	prelude := s.target.Program.Prelude
+func (s *Series) WithCaller(c Case, program string, client, visitor int) Case {
+	prelude := s.target.Titled(program).Prelude
 	if prelude == 0 || slices.ContainsFunc(c.Turns, func(t Turn) bool { return t.Client == client && t.Visitor == visitor }) {
 		return c
 	}
-	c.Starts = slices.Clone(c.Starts)
-	for len(c.Starts) <= client {
-		c.Starts = append(c.Starts, Absent)
-	}
-	if c.Starts[client] == Absent {
-		c.Starts[client] = s.Start
+	if c.lacks(client) {
+		c = c.WithClient(client, program, s.Start)
 	}
 	c.Turns = append(slices.Clip(c.Turns), Turn{client, process.Turn{Visitor: visitor, Position: prelude, Delay: Never}})
 	return c
 }
 
 // serialKey tells apart the serial cases that have the same faults.
-func (c Case) serialKey() string { return fmt.Sprint(c.Starts, c.Turns, c.Horizon) }
+func (c Case) serialKey() string { return fmt.Sprint(c.Starts, c.Programs, c.Turns, c.Horizon) }
 
 // Run returns the run of a case without faults. Whoever asks first makes it, so it counts for no experiment's cost.
 func (s *Series) Run(x *Runner, c Case) *Run {
@@ -164,14 +164,14 @@ func (s *Series) counterpart(r *Run, order outcome.Order, mode outcome.Mode) (c 
 	}
 	for _, o := range r.Trace().Operations {
 		if step := stepOf(o); step.Client >= 0 {
-			c = s.WithCaller(c, step.Client, step.Visitor)
+			c = s.WithCaller(c, step.Program, step.Client, step.Visitor)
 		}
 	}
 	return c, possible
 }
 
 func stepOf(o *outcome.Operation) Step {
-	step := Step{Client: ClientIndex(o.Client())}
+	step := Step{Client: ClientIndex(o.Client()), Program: o.Process.Program}
 	if x := o.Exchange; x != nil {
 		step.Visitor, step.Position = x.Visitor, x.Position
 	}
@@ -239,11 +239,8 @@ func (s *Series) withFaults(r *Run, order outcome.Order, steps []Step) (c Case, 
 	c.Faults, c.Horizon = slices.Concat(r.Case.Faults, c.Faults), max(c.Horizon, r.End+Hop)
 	for _, f := range r.Case.Faults { // A fault cannot name a copy that takes no part.
 		for _, name := range slices.Concat(f.Action.Targets(), f.Action.Peers(), []string{f.Anchor.Process}) {
-			for i := ClientIndex(name); i >= len(c.Starts); {
-				c.Starts = append(c.Starts, Absent)
-			}
-			if i := ClientIndex(name); i >= 0 && c.Starts[i] == Absent {
-				c.Starts[i] = c.Horizon
+			if i := ClientIndex(name); i >= 0 && c.lacks(i) {
+				c = c.WithClient(i, "", c.Horizon)
 			}
 		}
 	}

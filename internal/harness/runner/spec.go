@@ -13,8 +13,16 @@ import (
 )
 
 // addSetup adds a client for each set-up program to a spec. They start at once, and wait for one another.
-func (t *Target) addSetup(spec *trial.Spec) {
-	for i, setup := range t.Setup {
+func (t *Target) addSetup(spec *trial.Spec, producer string) error {
+	all := t.Setup
+	if producer != "" {
+		program, err := t.Named(producer)
+		if err != nil {
+			return err
+		}
+		all = append(slices.Clip(all), program)
+	}
+	for i, setup := range all {
 		name := process.SetupClient
 		if i > 0 {
 			name += strconv.Itoa(i + 1)
@@ -23,6 +31,7 @@ func (t *Target) addSetup(spec *trial.Spec) {
 		spec.Cast.Programs = append(spec.Cast.Programs, setup)
 		spec.Cast.Clients = append(spec.Cast.Clients, trial.Client{Name: name, Script: trial.Script{{Verb: "program", Object: setup.Name()}}})
 	}
+	return nil
 }
 
 const (
@@ -35,15 +44,6 @@ const (
 // Spec returns the run of a case.
 func (t *Target) Spec(c Case) (trial.Spec, error) {
 	c = c.staged()
-	program := t.Program
-	program.Pace, program.Again = c.Pace, c.Again
-	program.Retry = len(program.Requests) > 0 && len(c.Faults) > 0 && len(c.Turns) == 0
-	if c.SkipsIDs {
-		program = program.SkippingIDs(c.Counters, c.KeepsFirstID)
-	}
-	if c.Aftermath != nil && c.Aftermath.Endless {
-		program.Idle = 0 // It may back off for longer.
-	}
 	for _, late := range c.Lateness {
 		if late.Client < len(c.Starts) {
 			c = c.At(late.At, fault.Pause(ClientName(late.Client), fault.GC, late.For))
@@ -53,8 +53,10 @@ func (t *Target) Spec(c Case) (trial.Spec, error) {
 	if c.Varied {
 		spec.Seed, spec.Latency = spec.Seed+1, sim.Every(2*Hop)
 	}
-	t.addSetup(&spec)
-	copies := addCopies(&spec, c, program)
+	if err := t.addSetup(&spec, c.Producer); err != nil {
+		return spec, err
+	}
+	copies := t.addCopies(&spec, c)
 	if c.OtherWrite > 0 {
 		addClient(&spec, "other", c.OtherWrite, trial.Line{Verb: "try", Key: "unrelated"})
 	}
@@ -70,7 +72,7 @@ func (t *Target) Spec(c Case) (trial.Spec, error) {
 }
 
 // addCopies adds the clients that run the program, and returns their names.
-func addCopies(spec *trial.Spec, c Case, program process.Program) (names []string) {
+func (t *Target) addCopies(spec *trial.Spec, c Case) (names []string) {
 	add := func(name string, start time.Duration, own process.Program) {
 		own.Revisits = c.revisits(name)
 		addProgram(spec, name, start, own)
@@ -78,13 +80,14 @@ func addCopies(spec *trial.Spec, c Case, program process.Program) (names []strin
 	}
 	for i, start := range c.Starts {
 		if start != Absent {
-			own := program
-			start, own.Due = c.boot(i)
+			own := t.programOf(c, i)
+			start, own.Due = c.boot(i, &own.Options)
 			own.Turns, own.HoldBacks = c.turnsOf(i), c.holdBacksOf(i)
 			add(ClientName(i), start, own)
 		}
 	}
 	if c.Restart {
+		program := t.programOf(c, 0)
 		program.Replaces, program.After = ClientName(0), 0
 		add(Restarted, 0, program)
 	}

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -23,16 +24,20 @@ func (t *Target) Forks() bool {
 }
 
 // MaxParallel returns how many runs may take place at once, or 0 for any number.
-func (t *Target) MaxParallel() int {
-	if limited, ok := t.Program.Runtime.(guest.Limited); ok {
-		return limited.MaxParallel()
+func (t *Target) MaxParallel() (most int) {
+	for _, p := range t.Programs() {
+		if limited, ok := p.Runtime.(guest.Limited); ok && limited.MaxParallel() > 0 {
+			most = min(limited.MaxParallel(), cmp.Or(most, limited.MaxParallel()))
+		}
 	}
-	return 0
+	return most
 }
 
 // Target is a program and the deployment that it runs against.
 type Target struct {
 	Program process.Program
+	// Others holds the rivals: the other programs of the deployment. If there are any, each program has a title.
+	Others []process.Program
 	// Setup holds the programs that prepare the servers, in order.
 	Setup []process.Program
 	// Checks holds the programs that say after each run whether the data is right.
@@ -56,7 +61,7 @@ type Target struct {
 	// Timesheet gets the real time of each run, unless it is nil.
 	Timesheet *timesheet.Sheet
 
-	// Discovery sets the next five fields.
+	// Discovery sets the next six fields.
 
 	// Baseline is what the judge compares a run with, and Series makes the serial runs for that.
 	Baseline *judge.Baseline
@@ -65,8 +70,10 @@ type Target struct {
 	TriggerDelay time.Duration
 	// FirstBoots may be nil.
 	FirstBoots *FirstBoots
-	// Role is the number of the one raced operation that its program gets, from 1, or 0 if that gets all.
+	// Role is the number of the one operation that it is for, from 1, or 0 if it has all.
 	Role int
+	// Producer is the name of a program that runs as the last of the set-up, to give another its work, or "".
+	Producer string
 
 	// Prepared means that it is a result of [Prepare], and failure says what has gone wrong there, or is nil.
 	Prepared bool

@@ -68,6 +68,8 @@ type Finding struct {
 	// Verdict is the one that it breaks, or that a lint puts at risk. The shards of earlier releases have none.
 	Verdict judge.Verdict `json:"verdict,omitempty"`
 	guest.Site
+	// Program is the one that runs that line, if the test has several.
+	Program string `json:"program,omitempty"`
 	// Allowed means that the user has accepted the rule's findings.
 	Allowed  bool              `json:"allowed"`
 	Message  string            `json:"message"`
@@ -135,6 +137,9 @@ func New(report *findings.Report, o Options) *Result {
 		Findings: []Finding{}, Faults: []Fault{},
 		NotTested: append([]runner.Gap{}, report.NotTested()...), Runs: report.Runs, Completed: report.Runs - report.Incomplete,
 		Interleavings: report.Interleavings, Operations: report.Operations, Search: searchOf(report.Search)}
+	if n := len(report.Rivals); n > 0 {
+		r.name += " and " + tell.Count(n, "rival")
+	}
 	example := func(id, title string, x findings.Example) string {
 		replay := o.Replay(id)
 		if x.Random > 0 {
@@ -179,7 +184,7 @@ func New(report *findings.Report, o Options) *Result {
 func newFinding(rule rules.Rule, found findings.Finding, o Options) Finding {
 	f := Finding{Rule: rule.Name, Level: cmp.Or(found.Level, rule.Level), Site: guest.Site{File: Relative(o.Program)}, Allowed: slices.Contains(o.Allow, rule.Name),
 		Message: rule.Summary, Detail: found.Detail, Fix: cmp.Or(found.Fix, rule.Fix), Timeline: found.Timeline, inherent: rule.Inherent,
-		Verdict: found.Verdict, lint: found.Lint, Race: found.Race, Limit: found.Limit}
+		Verdict: found.Verdict, lint: found.Lint, Race: found.Race, Limit: found.Limit, Program: found.Program}
 	if found.Related != nil {
 		f.Related = new(*found.Related)
 		f.Related.File = Relative(f.Related.File)

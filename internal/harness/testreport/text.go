@@ -169,6 +169,9 @@ func (s screen) timeline(steps []findings.Step, limit int) {
 
 // references writes the other line that takes part in a finding, and some of its callers.
 func (s screen) references(f *Finding, maxCallers int) {
+	if f.Program != "" {
+		s.hanging("  In:     ", f.Program)
+	}
 	if f.Related != nil {
 		s.hanging("  See:    ", f.Related.Site.String()+", "+f.Related.Role)
 	}

@@ -1,0 +1,83 @@
+package discover
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
+)
+
+// join makes the profile that of the first role with a lock, with the options and the samples of all.
+func (d *discovery) join(roles []*role) {
+	first, given := leaderOf(roles), d.Target
+	*d.Profile, d.shift, d.ungated, d.raced = *first.snapshot(), first.shift, map[string]bool{}, true
+	d.Joint, d.Role, d.Producer, d.Once, d.Raced, d.Tick = true, 0, "", given.Once, given.Raced, 0
+	b := d.Baseline
+	b.Protected, b.Spec.Background, d.samples.Finite = map[string]bool{}, map[string]bool{}, true
+	for _, r := range roles {
+		b.LockKeys, b.Spec.Serves = union(b.LockKeys, r.Baseline.LockKeys), b.Spec.Serves || r.serves()
+		b.Lease, b.Work, d.Tail = max(b.Lease, r.Baseline.Lease), max(b.Work, r.Baseline.Work), max(d.Tail, r.Tail)
+		d.TriggerDelay, d.shift = max(d.TriggerDelay, r.TriggerDelay), min(d.shift, cmp.Or(r.shift, d.shift))
+		maps.Copy(b.Spec.Background, r.Baseline.Spec.Background)
+		maps.Copy(d.ungated, r.ungated)
+		if r.hasLock() {
+			maps.Copy(b.Protected, r.Baseline.Protected)
+		}
+		d.samples.Solo, d.samples.Serial = append(d.samples.Solo, r.samples.Solo...), append(d.samples.Serial, r.samples.Serial...)
+		d.samples.Varied = append(d.samples.Varied, r.samples.Varied...)
+		if r.serves() {
+			d.samples.Finite = d.samples.Finite && (r.samples.Finite || !r.testable)
+		} else {
+			b.Spec.Whole, b.Spec.Jobs = AddOnce(b.Spec.Whole, r.program.Title), union(b.Spec.Jobs, r.Program.Jobs)
+		}
+	}
+	programs := given.Programs()
+	for i := range programs {
+		programs[i] = d.joinOptions(programs[i].Title, roles)
+	}
+	d.Program, d.Others = programs[0], programs[1:]
+}
+
+// leaderOf returns the first role with a lock, or else the first that can be tested, or the first of all.
+func leaderOf(roles []*role) *role {
+	return roles[max(0, slices.IndexFunc(roles, (*role).hasLock), slices.IndexFunc(roles, func(r *role) bool { return r.testable }))]
+}
+
+func rolesTitled(title string, roles []*role) []*role {
+	return slices.DeleteFunc(slices.Clone(roles), func(r *role) bool { return r.program.Title != title })
+}
+
+// joinOptions returns a program with the options of its own roles, and with what all roles know of the keys.
+func (d *discovery) joinOptions(title string, roles []*role) process.Program {
+	own := rolesTitled(title, roles)
+	p := leaderOf(own).Program
+	p.Requests, p.Helpers, p.Shortcuts = own[0].program.Requests, nil, process.Shortcuts{}
+	for _, r := range own {
+		p.Unmarked, p.Idle, p.Probe = p.Unmarked || r.Program.Unmarked, max(p.Idle, r.Program.Idle), p.Probe && r.Program.Probe
+		p.Jobs = union(p.Jobs, r.Program.Jobs)
+		if r.producer != nil && !slices.Contains(d.found.Roles, r.Profile) {
+			p.Fetches = nil
+		}
+	}
+	for _, r := range roles {
+		o := &r.Program.Options
+		p.Protocol, p.Lock, p.Helpers, p.Queue = union(p.Protocol, o.Protocol), union(p.Lock, o.Lock), union(p.Helpers, o.Helpers), union(p.Queue, o.Queue)
+	}
+	locks := d.Baseline.LockKeys
+	if p.Unmarked || len(locks) > 0 && !slices.ContainsFunc(own, (*role).hasLock) { // It may take another's lock once it has more to do.
+		p.Unmarked, p.Lock = true, union(p.Lock, locks)
+	}
+	p.Helpers = slices.DeleteFunc(p.Helpers, func(family string) bool {
+		return locks.Match(family) || slices.ContainsFunc(d.report.Lock.Data, func(key string) bool { return evidence.Family(key) == family })
+	})
+	return p
+}
+
+func union[S ~[]string](list, more S) S {
+	for _, item := range more {
+		list = AddOnce(list, item)
+	}
+	return list
+}

@@ -1,0 +1,226 @@
+package explore_test
+
+import (
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
+)
+
+// withRival adds a program that gets no requests of its own.
+func withRival(rival guesttest.Program) func(*runner.Target) {
+	return func(t *runner.Target) {
+		t.Program.Title = "api"
+		t.Others = append(t.Others, process.Program{Path: "rival", Runtime: rival, Options: process.Options{Title: "rival"}})
+	}
+}
+
+// underKey does some work under a lock, or under none for "". It reports whether it has got that in a few attempts.
+func underKey(p proc, key string, work func()) bool {
+	if key == "" {
+		work()
+		return true
+	}
+	for range 20 {
+		if p.Redis("SET", key, p.Name(), "NX", "PX", 10000) == "OK" {
+			work()
+			p.Redis("EVAL", recipe.DeleteIfOwner, 1, key, p.Name())
+			return true
+		}
+		p.Sleep(20 * time.Millisecond)
+	}
+	return false
+}
+
+// closeOrder gives an open order its final state, and has an effect for that.
+func closeOrder(p proc, key, state string) (closed bool) {
+	underKey(p, key, func() {
+		closed = p.Redis("GET", "state") == "nil" && p.Redis("MSET", "state", state, state, 1) == "OK"
+	})
+	return closed
+}
+
+func answering(handle func(p proc) bool) guesttest.Program {
+	return func(p proc) {
+		p.Serve(":80", func(string) int {
+			if handle(p) {
+				return http.StatusOK
+			}
+			return http.StatusConflict
+		})
+	}
+}
+
+func paysUnder(key string) guesttest.Program {
+	return answering(func(p proc) bool { return closeOrder(p, key, "paid") })
+}
+
+// schedules holds the ways in which a job comes to run.
+var schedules = map[string]func(p proc, job func()){
+	"once": func(_ proc, job func()) { job() },
+	"loop": func(p proc, job func()) {
+		for ; !p.TakeSignal(); p.Sleep(time.Minute) {
+			job()
+		}
+	},
+	"interval": func(p proc, job func()) {
+		for p.Sleep(time.Minute); !p.TakeSignal(); p.Sleep(time.Minute) {
+			job()
+		}
+	},
+	"cron": func(p proc, job func()) {
+		for !p.TakeSignal() {
+			p.Sleep(time.Minute - p.Wall()%time.Minute)
+			job()
+		}
+	},
+}
+
+// testRivals adds a few random cases to a test that is to pass.
+func testRivals(t *testing.T, api, rival guesttest.Program, changes ...func(*runner.Target)) outcome {
+	target := targetOf(api)
+	for _, change := range append(changes, requesting("POST /pay"), withRival(rival)) {
+		change(&target)
+	}
+	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Pauses, FailFast: true, Search: &explore.Search{From: 1, To: 20}})
+	require.NoError(t, err)
+	return outcomeOf(t, report)
+}
+
+func (o outcome) requireClean(t *testing.T) {
+	require.Equal(t, testreport.Pass, o.Status)
+	require.Subset(t, []string{"expired-on-arrival"}, o.rules(rules.Warning))
+}
+
+func TestServiceIsRacedAgainstItsJob(t *testing.T) {
+	t.Parallel()
+	for name, schedule := range schedules {
+		t.Run(name, func(t *testing.T) {
+			if name != "once" {
+				thorough.Only(t)
+			}
+			sweepsUnder := func(key string) outcome {
+				return testRivals(t, paysUnder("order"), func(p proc) { schedule(p, func() { closeOrder(p, key, "expired") }) })
+			}
+			otherKey, noLock := sweepsUnder("sweep"), sweepsUnder("")
+			require.Equal(t, testreport.Fail, otherKey.Status)
+			require.Contains(t, otherKey.text, "rival locks sweep")
+			require.Equal(t, []string{"works-without-lock"}, noLock.rules(rules.Error))
+			require.Equal(t, "rival", noLock.Findings[0].Program)
+			sweepsUnder("order").requireClean(t)
+		})
+	}
+}
+
+func TestAnotherReleaseGetsTheSameRequests(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testRivals(t, paysUnder("order"), paysUnder("orders"))
+	require.Equal(t, testreport.Fail, o.Status)
+	require.Contains(t, o.text, "rival locks orders")
+	testRivals(t, paysUnder("order"), paysUnder("order")).requireClean(t)
+}
+
+// consuming does a job for each item of a list.
+func consuming(job func(p proc)) guesttest.Program {
+	return func(p proc) {
+		for !p.TakeSignal() {
+			if p.Redis("RPOP", "jobs") == "job" {
+				job(p)
+			} else {
+				p.Sleep(time.Second)
+			}
+		}
+	}
+}
+
+func addUnder(p proc, key, text string) bool {
+	added := false
+	underKey(p, key, func() {
+		if log := p.Redis("GET", "log"); log != guesttest.Failed {
+			added = p.Redis("SET", "log", log+text) == "OK"
+		}
+	})
+	return added
+}
+
+func TestJobOfOneRequestIsRacedAgainstTheNext(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	api := answering(func(p proc) bool {
+		return addUnder(p, "order", "a") && p.Redis("LPUSH", "jobs", "job") != guesttest.Failed
+	})
+	o := testRivals(t, api, consuming(func(p proc) { addUnder(p, "job", "w") }))
+	require.Equal(t, []string{"lost-update"}, o.rules(rules.Error))
+	testRivals(t, api, consuming(func(p proc) { addUnder(p, "order", "w") })).requireClean(t)
+}
+
+// enqueuesOnce pays an order, and leaves the receipt to a worker.
+func enqueuesOnce(early bool) guesttest.Program {
+	return answering(func(p proc) (paid bool) {
+		underKey(p, "order", func() {
+			paid = p.Redis("GET", "state") == "nil"
+			if paid && early {
+				p.Redis("LPUSH", "jobs", "job") // enqueues early
+			}
+			paid = paid && p.Redis("SET", "state", "paid") == "OK"
+			if paid && !early {
+				p.Redis("LPUSH", "jobs", "job")
+			}
+		})
+		return paid
+	})
+}
+
+func TestJobReachesItsWorkerOnceAndMayOvertakeItsRequest(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	mails := consuming(func(p proc) {
+		if p.Redis("GET", "state") == "paid" {
+			p.Post("mail")
+		}
+	})
+	once := func(t *runner.Target) { t.Once = evidence.Patterns{"mail*"} }
+	testRivals(t, enqueuesOnce(false), mails, once).requireClean(t)
+	testRivals(t, enqueuesOnce(true), mails).requireBug(t, "not-serializable", "enqueues early")
+}
+
+func TestFaultsHitAWorkerThatHasNoSecondJob(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testRivals(t, enqueuesOnce(false), consuming(func(p proc) {
+		if p.Redis("SET", "order", p.Name(), "NX", "PX", 10000) == "OK" {
+			p.Redis("SET", "state", "shipped")
+			p.Redis("DEL", "order") // plain
+		}
+	}))
+	o.requireBug(t, "releases-foreign-lock", "plain")
+	require.Contains(t, o.text, "In: rival")
+}
+
+func TestRivalThatCannotBeRacedRulesOutAPass(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for reason, rival := range map[string]guesttest.Program{
+		"it writes no data":                           func(p proc) { underKey(p, "sweep", func() { p.Redis("GET", "due") }) },
+		"it writes nothing that another program uses": func(p proc) { addUnder(p, "sweep", "s") },
+		"exited with status 1":                        func(p proc) { p.Exit(guest.Exit{Code: 1}) },
+	} {
+		o := testRivals(t, paysUnder("order"), rival)
+		require.Equal(t, testreport.Inconclusive, o.Status, reason)
+		require.Contains(t, o.Caveat(), reason)
+	}
+}
