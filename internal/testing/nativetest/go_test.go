@@ -4,6 +4,7 @@ package nativetest
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
@@ -14,8 +15,9 @@ import (
 )
 
 const (
-	goWorker  = "../../../../examples/worker"
-	goRuntime = "./go/runtime"
+	goWorker   = "../../../../examples/worker"
+	goRuntime  = "./go/runtime"
+	goCommands = "./go/commands"
 )
 
 func TestGoRuntimeWorks(t *testing.T) {
@@ -64,4 +66,36 @@ func TestGoThatNeedsLinuxFallsBack(t *testing.T) {
 			require.Contains(t, output, "| it has run")
 		}
 	}
+}
+
+func TestSubprocessesOfGoComputeAsOnLinux(t *testing.T) {
+	want, _ := run(t, exec.CommandContext(t.Context(), "go", "-C", goCommands, "run", "."), 0)
+	program := load(t, goCommands)
+	for range 3 { // Later runs are served from what earlier ones have saved.
+		s := simulate(t, program, alone)
+		require.Empty(t, s.Misses)
+		require.Equal(t, want, s.printed())
+	}
+}
+
+func TestRefusedSubprocessOfGoIsNamed(t *testing.T) {
+	program, file := load(t, goCommands), filepath.Join(t.TempDir(), "added")
+	for want, args := range map[string][]string{
+		`the subprocess sleep at \S*main.go:\d+, which waits`: {"sleep", "1"},
+		"the subprocess touch .* write access":                {"touch", file},
+		"the missing command absent":                          {"absent"},
+		"the missing command gone":                            {"/bin/gone"},
+	} {
+		program.Args = args
+		misses := simulate(t, program, alone).Misses
+		require.Len(t, misses, 1, want)
+		require.Regexp(t, want, misses[0].What)
+	}
+	require.NoFileExists(t, file)
+}
+
+func TestGoThatStartsASubprocessNeedsNoFlag(t *testing.T) {
+	output := said(t, simrun(t, "test", goCommands), inconclusive) // It takes no lock.
+	require.Contains(t, output, "uses a subprocess, so it is tested with --native")
+	require.Contains(t, output, `"220000\n" <nil>`)
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/guest/lockstep"
@@ -51,6 +52,14 @@ func LoadGo(ctx context.Context, folder, workIn string) (guest.Runtime, error) {
 		return nil, err
 	}
 	return goProgram{runtime.(*lockstep.Program), sha256.Sum256(built.executable)}, nil
+}
+
+// withPath gives an environment the PATH of a container, unless it has its own. Unlike the C library, Go knows no default folders.
+func withPath(env []string) []string {
+	if slices.ContainsFunc(env, func(pair string) bool { return strings.HasPrefix(pair, "PATH=") }) {
+		return env
+	}
+	return append(env, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
 }
 
 // sourceKinds holds the extensions of the files that a program does not read while it runs.

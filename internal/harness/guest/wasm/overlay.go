@@ -32,7 +32,12 @@ var patches = []patch{
 	{"net/tcpsock.go", "func ListenTCP(", "func originalListenTCP("},
 	{"net/fd_fake.go", "(fd *netFD) accept(", "(fd *netFD) originalAccept("},
 	{"net/http/roundtrip.go", "(t *Transport) RoundTrip(", "(t *Transport) originalRoundTrip("},
-	{"os/exec/exec.go", "(c *Cmd) Start() error {", `(c *Cmd) Start() error { syscall.LocksimUnsupported("the subprocess " + c.Path);`},
+	// A program gives up on a subprocess at whichever of these fails first.
+	{"os/exec/lp_wasm.go", `return "", &Error{`, `locksimRefuse(file); return "", &Error{`},
+	{"os/exec/exec.go", "StdinPipe() (io.WriteCloser, error) {", "StdinPipe() (io.WriteCloser, error) { locksimRefuse(c.Path);"},
+	{"os/exec/exec.go", "StdoutPipe() (io.ReadCloser, error) {", "StdoutPipe() (io.ReadCloser, error) { locksimRefuse(c.Path);"},
+	{"os/exec/exec.go", "StderrPipe() (io.ReadCloser, error) {", "StderrPipe() (io.ReadCloser, error) { locksimRefuse(c.Path);"},
+	{"os/exec/exec.go", "(c *Cmd) Start() error {", "(c *Cmd) Start() error { locksimRefuse(c.Path);"},
 	{"os/signal/signal.go", "\tsignalWaitUntilIdle()", ""},
 	{"os/signal/signal.go", "go watchSignalLoop()", "locksimHandler(); go watchSignalLoop()"},
 	{"os/signal/signal_unix.go", "watchSignalLoop = loop", "watchSignalLoop = locksimLoop"},

@@ -169,8 +169,15 @@ func (p *process) lacks(need guest.Need, from guest.Caller) {
 	p.host.Lacks(need, p.actors.takeStep(from))
 }
 
+// subprocessPrefix begins the reports of overlay/os-exec.go.txt.
+const subprocessPrefix = "the subprocess "
+
 func (p *process) unsupported(m api.Memory, a []uint64) uint32 {
-	p.lacks(guest.Need{Kind: guest.Tool, What: string(view(m, a[0], a[1]))}, p.caller)
+	what := string(view(m, a[0], a[1]))
+	if strings.HasPrefix(what, subprocessPrefix) {
+		p.program.usesSubprocess.Store(true)
+	}
+	p.lacks(guest.Need{Kind: guest.Tool, What: what}, p.caller)
 	p.caller = guest.Caller{}
 	return 0
 }

@@ -16,6 +16,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"sync/atomic"
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
@@ -42,7 +43,20 @@ type Program struct {
 	symbols symbolTable
 	pool    pool
 	stubbed []string
+	// usesSubprocess means that some process has looked for a command, or tried to start one.
+	usesSubprocess atomic.Bool
 }
+
+// RefusedCode implements [guest.Restricted].
+func (x *Program) RefusedCode() string {
+	if x.usesSubprocess.Load() {
+		return "a subprocess"
+	}
+	return ""
+}
+
+// RefuseEarly implements [guest.Restricted]. It does nothing, since many programs link os/exec and never use it.
+func (*Program) RefuseEarly() {}
 
 // Stubbed implements [guest.Partial].
 func (x *Program) Stubbed() []string { return x.stubbed }

@@ -12,7 +12,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"os/signal"
 	"sync"
 	"syscall"
@@ -69,8 +68,6 @@ func main() {
 		for len(chunks) < 1<<20 {
 			chunks = append(chunks, make([]byte, 16<<20))
 		}
-	case "subprocess":
-		log.Print(exec.Command("true").Run())
 		run()
 	case "production":
 		slog.SetDefault(slog.New(slog.NewJSONHandler(os.Stdout, nil)).With("service", "billing"))

@@ -17,14 +17,8 @@ EXPORT pid_t fork(void) {
 	return pid;
 }
 
-long refuse_subprocess(void) {
-	struct caller from = find_caller(ON_SEND);
-	report_refusal("a subprocess", "name the command that it starts, or replace it with a stub", &from);
-	return -EACCES;
-}
-
 // A command that is missing here may well exist in production.
-static void report_missing(const char *path, const struct caller *from) {
+void report_missing(const char *path, const struct caller *from) {
 	char what[NAME_MAX];
 	snprintf(what, sizeof what, "the missing command %s", basename(path));
 	report_refusal(what, "install it, and pass its folder in --env PATH=...", from);
@@ -101,8 +95,6 @@ static long act_on(const struct probe *child, const struct call *c, const struct
 }
 
 static long fork_process(const struct call *c) {
-	if (is_go) // See COMMAND_STARTED in go.c.
-		return refuse_subprocess();
 	struct caller from = current->forker ? *current->forker : find_caller(ON_SEND);
 	struct probe *child = probe_child();
 	if (!child)

@@ -25,6 +25,10 @@ struct command {
 long describe_command(const struct call *c, struct command *to);
 void add_command(const struct command *command);
 
+// forks.c
+
+void report_missing(const char *path, const struct caller *from);
+
 // probe.c
 
 // An intent is what the child of a fork does first.
