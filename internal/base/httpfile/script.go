@@ -36,7 +36,7 @@ func (v scriptValue) problem(name string) error {
 
 var (
 	scriptToken = regexp.MustCompile("//.*|(?s:/\\*.*?\\*/)|\"(?:\\\\.|[^\"\\\\\n])*\"|'(?:\\\\.|[^'\\\\\n])*'|`[^`]*`|" +
-		`[\w$]+|\?\.|[=!]==?|=>|[-+*/|&?<>]+=|&&|\|\||\S`)
+		matchCall + `|[\w$]+|\?\.|[=!]==?|=>|[-+*/|&?<>]+=|&&|\|\||\S`)
 	identifier = regexp.MustCompile(`^[A-Za-z_$][\w$]*$`)
 	number     = regexp.MustCompile(`^(0|[1-9]\d*)$`)
 	branches   = []string{"if", "for", "while", "switch", "catch", "return", "exit", "?", "&&", "||", "forEach"}
@@ -148,7 +148,7 @@ func (js *script) operand(tokens []string) (o operand, rest []string, ok bool) {
 		o, rest, ok = operand{path: []string{"response"}}, tokens[1:], true
 	case begins(tokens, "JSON", ".", "parse", "("):
 		o, rest, ok = js.operand(tokens[4:])
-		if !ok || !slices.Equal(o.path, []string{"response", "body"}) || !begins(rest, ")") {
+		if !ok || !js.isBody(o.path) || !begins(rest, ")") {
 			return o, nil, false
 		}
 		rest = rest[1:]
@@ -159,6 +159,13 @@ func (js *script) operand(tokens []string) (o operand, rest []string, ok bool) {
 		}
 		steps, ok := parsePath(rest[1][1 : len(rest[1])-1])
 		return operand{path: slices.Concat(o.path, steps)}, rest[3:], ok
+	case begins(tokens, "xpath", "("):
+		o, rest, ok = js.operand(tokens[2:])
+		if !ok || !js.isBody(o.path) || len(rest) < 3 || rest[0] != "," || !isText(rest[1]) || rest[2] != ")" {
+			return o, nil, false
+		}
+		text, err := xpathPlaceholder(js.response, rest[1][1:len(rest[1])-1])
+		return operand{text: text}, rest[3:], err == nil
 	default:
 		o, ok = js.constant(tokens[0])
 		rest = tokens[1:]
@@ -169,6 +176,10 @@ func (js *script) operand(tokens []string) (o operand, rest []string, ok bool) {
 	return js.members(o.path, rest)
 }
 
+func (js *script) isBody(path []string) bool {
+	return js.response != noResponse && slices.Equal(path, []string{"response", "body"})
+}
+
 // members follows .name and ["name"] from a part of the response.
 func (js *script) members(path, tokens []string) (o operand, rest []string, ok bool) {
 	for {
@@ -177,6 +188,9 @@ func (js *script) members(path, tokens []string) (o operand, rest []string, ok b
 			name := strings.Trim(tokens[3], "\"'`")
 			ok = isText(tokens[3]) && tokens[4] == ")" && js.response != noResponse
 			return operand{text: newPlaceholder("response", strconv.Itoa(js.response), "header", name)}, tokens[5:], ok
+		case js.isBody(path) && len(tokens) > 1 && tokens[0] == "." && matchToken.MatchString(tokens[1]):
+			o.text, ok = matchPlaceholder(js.response, tokens[1])
+			return o, tokens[2:], ok
 		case begins(tokens, ".", "length"):
 			return o, nil, false
 		case len(tokens) > 1 && tokens[0] == "." && identifier.MatchString(tokens[1]):

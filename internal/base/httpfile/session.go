@@ -191,8 +191,13 @@ func (r Response) value(part string, path []string) (string, error) {
 		return r.Header.Get(name), nil
 	}
 	body, err := r.decoded()
-	if err != nil || len(path) == 0 {
+	switch {
+	case err != nil || len(path) == 0:
 		return string(body), err
+	case part == "xpath":
+		return searchXPath(body, path[0])
+	case part == "match" && len(path) == 2:
+		return searchPattern(body, path[0], path[1])
 	}
 	value := gjson.ParseBytes(body)
 	for _, step := range path {

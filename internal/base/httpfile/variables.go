@@ -135,10 +135,12 @@ func (s *source) responseValue(request, side, part, path string) (string, error)
 		return newPlaceholder("response", strconv.Itoa(position), "header", path), nil
 	case path == "*" || path == "":
 		return bodyPlaceholder(position, nil), nil
+	case looksLikeXPath.MatchString(path):
+		return xpathPlaceholder(position, path)
 	}
 	steps, ok := parsePath(path)
 	if !ok {
-		return "", errors.New("want * or a JSONPath of names and indexes, such as $.users[0].token")
+		return "", errors.New("want * or a JSONPath of names and indexes, such as $.users[0].token, or an XPath that begins with /")
 	}
 	return bodyPlaceholder(position, steps), nil
 }
