@@ -22,7 +22,7 @@ func (d *discovery) learnSettled(watched ...*runner.Run) {
 	if !spec.Serves || !spec.Finite() || !d.SharesBoots() || d.Consensus {
 		return
 	}
-	courses := map[string]bool{}
+	courses, background := map[string]bool{}, polls{spec: &spec, places: map[string]bool{}}
 	for _, r := range watched {
 		if r == nil {
 			continue
@@ -30,13 +30,56 @@ func (d *discovery) learnSettled(watched ...*runner.Run) {
 		if !r.IsWhole() || actsUnasked(&spec, r) {
 			return
 		}
+		background.learn(r)
 		for _, p := range r.Processes {
 			courses[courseOf(&spec.Scope, r.Log, p.Name)] = true
 		}
 	}
+	if len(background.places) > 0 {
+		d.Program.Polls = background
+	}
 	d.Program.IsSettled = func(log *evidence.Log, client string) bool {
 		return !leavesSomethingOpen(log, client) && courses[courseOf(&spec.Scope, log, client)]
 	}
+}
+
+// polls is a background that shares nothing with the operations. It implements [process.Polls].
+type polls struct {
+	spec *outcome.Spec
+	// places holds those that it uses.
+	places map[string]bool
+}
+
+func (p polls) placesOf(q *evidence.Request) []string {
+	places := slices.Clone(q.Scans)
+	for _, key := range q.Keys {
+		places = append(places, p.spec.PlaceOf(q, key))
+	}
+	for _, e := range q.Effects {
+		places = append(places, p.spec.PlaceOf(q, e.Key))
+	}
+	return places
+}
+
+func (p polls) learn(r *runner.Run) {
+	for _, q := range r.Requests {
+		if p.spec.InBackground(q) {
+			for _, place := range p.placesOf(q) {
+				p.places[place] = true
+			}
+		}
+	}
+}
+
+// Includes also takes a blocking read that has timed out, which has no effect to be known by.
+func (p polls) Includes(q *evidence.Request) bool {
+	isOther := func(place string) bool { return !p.places[place] }
+	return (len(q.Effects) == 0 || p.spec.InBackground(q)) && !slices.ContainsFunc(p.placesOf(q), isOther)
+}
+
+func (p polls) AreFedBy(q *evidence.Request) bool {
+	feeds := func(e evidence.Effect) bool { return e.Kind == evidence.Write && p.places[p.spec.PlaceOf(q, e.Key)] }
+	return slices.ContainsFunc(q.Effects, feeds) && !p.spec.InBackground(q)
 }
 
 // actsUnasked reports whether an operation of a run goes on after its response, or a timer uses a lock or data of an operation.

@@ -199,6 +199,7 @@ func (h *host) Sending(r *evidence.Request) (rejected bool) {
 func (h *host) Executed(r *evidence.Request) {
 	r.Executed = h.now()
 	h.locks.executed(r)
+	h.noteFeeding(r)
 	h.recordData(r)
 }
 
@@ -211,7 +212,7 @@ func (h *host) Received(r *evidence.Request) {
 	r.ReplyNumber, r.Received = h.replies, h.now()
 	h.locks.received(r)
 	h.p.End("reply")
-	if h.program.Idle > 0 && h.program.IsWork(r) {
+	if h.program.Idle > 0 && h.program.IsWork(r) && !h.onlyPolls(r) {
 		h.noteWork()
 	}
 	h.noteReply(r)

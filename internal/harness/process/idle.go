@@ -21,6 +21,8 @@ type idleness struct {
 	answered time.Duration
 	// settled is the answer of [Shortcuts.IsSettled], or nil until it has been asked.
 	settled *bool
+	// fedPolls means that it has left something for its [Polls] to find, such as a job that is due later.
+	fedPolls bool
 	// heartbeat is the shortest silence after which a server ends one of its connections, or 0.
 	heartbeat time.Duration
 	// inFlight holds its requests that may still be unanswered. A wait for a job, or an unread SUBSCRIBE, is no work.
@@ -34,6 +36,28 @@ func (o *Options) IsWork(r *evidence.Request) bool {
 	isPoll := func(e evidence.Effect) bool { return e.Upkeep && e.Kind == evidence.Read }
 	return slices.ContainsFunc(r.Keys, func(key string) bool { return !o.Queue.Match(key) }) ||
 		slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool { return !o.Queue.Match(e.Key) && !isPoll(e) })
+}
+
+// Polls are the requests with which a service would never be idle, although they have nothing to do with its HTTP requests.
+type Polls interface {
+	// Includes reports whether a request is one of them.
+	Includes(r *evidence.Request) bool
+	// AreFedBy reports whether another request changes what they look at.
+	AreFedBy(r *evidence.Request) bool
+}
+
+func (h *host) noteFeeding(r *evidence.Request) {
+	isOwn := func(x *evidence.Exchange) bool { return x.Client == h.Name() }
+	if h.program.Polls != nil && slices.ContainsFunc(h.log.Exchanges, isOwn) && h.program.Polls.AreFedBy(r) {
+		h.idleness.fedPolls = true
+	}
+}
+
+// onlyPolls reports whether a request leaves a service idle. None does before the last response: its timers
+// would be late, and a replay without shortcuts would number the requests otherwise.
+func (h *host) onlyPolls(r *evidence.Request) bool {
+	isDone := h.visitors.unfinished == 0 && !h.terminated && !h.idleness.fedPolls
+	return h.program.Polls != nil && isDone && !r.Failed && h.program.Polls.Includes(r)
 }
 
 // untilIdle returns how long the process still runs if it does no more work, and whether there is such a limit.

@@ -51,10 +51,12 @@ type Shortcuts struct {
 	Preload string
 	// IsSettled reports whether a service that has answered its requests is known to do nothing more for them. It may be nil.
 	IsSettled func(log *evidence.Log, client string) bool
+	// Polls are no work for such a service. It may be nil.
+	Polls Polls
 }
 
 // Any reports whether there is a shortcut.
-func (s Shortcuts) Any() bool { return s.Preload != "" || s.IsSettled != nil }
+func (s Shortcuts) Any() bool { return s.Preload != "" || s.IsSettled != nil || s.Polls != nil }
 
 // Load prepares the program at path with the runtime of its language, or with the native one if the options say so.
 func Load(ctx context.Context, path string, o Options) (Program, error) {
