@@ -7,8 +7,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/base/httpfile"
 	"locksim/internal/experiment"
+	"locksim/internal/harness/discover"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
 )
@@ -131,4 +135,24 @@ func TestEvictionIsHarmlessOnlyIfTheProgramRestoresTheKey(t *testing.T) {
 	o := selling(true)
 	require.Equal(t, testreport.Pass, o.Status)
 	require.Equal(t, testreport.Fail, selling(false).Status)
+}
+
+func TestFillingACacheIsNotTheWorkOfALogin(t *testing.T) {
+	t.Parallel()
+	for isLogin, want := range map[bool][]string{true: {"config"}, false: nil} {
+		target := targetOf(func(p proc) {
+			p.Serve(":80", func(request string) int {
+				fills("config", "EX", 300)(p)
+				if request == "POST /pay" && tryLock(p, p.Name()) {
+					p.Redis("RPUSH", "payments", p.Redis("GET", "config"))
+					unlock(p, p.Name())
+				}
+				return http.StatusOK
+			})
+		})
+		requesting(httpfile.Template{Wire: guesttest.Request("GET /form"), Login: isLogin}.String(), "POST /pay")(&target)
+		found, err := discover.Program(t.Context(), target, discover.Options{}, &findings.Report{})
+		require.NoError(t, err)
+		require.ElementsMatch(t, want, found.Baseline.Spec.Caches())
+	}
 }

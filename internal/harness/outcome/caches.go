@@ -26,7 +26,8 @@ func (s *Spec) learnCaches(traces []*Trace) {
 	}
 	for _, t := range traces {
 		for _, c := range t.ownChanges() { // If an operation never does anything else, that is its work.
-			caches[c.place] = caches[c.place] && works[c.operation.Name()]
+			prepares := isLogin(c.operation) && !isLocked(c.request) // The work is in the requests that it lets in.
+			caches[c.place] = caches[c.place] && (prepares || works[c.operation.Name()])
 		}
 	}
 	maps.DeleteFunc(caches, func(_ string, isCache bool) bool { return !isCache })
