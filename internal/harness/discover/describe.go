@@ -196,13 +196,22 @@ func (d *discovery) describeCompounds(r *runner.Run) {
 
 // describeRejection reports a statement that a database rejects without any fault or rival. The program may expect that. But it may
 // also turn the error into an ordinary response, and then only its error path is tested.
+// A bad value rules out a pass: unlike a constraint or a busy lock, it is seldom how a program asks a question.
 func (d *discovery) describeRejection(solo *runner.Run) {
 	begins := d.workBegins(solo)
-	for _, q := range solo.Requests {
-		if q.Failed && q.Connected.Happened() && !q.Handshake && q.Sent.Seq > begins.Seq && !solo.Spec.InBackground(q) {
-			d.report.AddGap(runner.Gap{What: "the work behind a statement that fails", Output: []string{q.Text, q.Reply},
-				Reason: "the database rejects it without any fault; unless the program expects that, check the schema and the set-up"})
-			return
-		}
+	isRejected := func(q *evidence.Request) bool {
+		return q.Failed && q.Connected.Happened() && !q.Handshake && q.Sent.Seq > begins.Seq && !solo.Spec.InBackground(q)
+	}
+	reason := "the database rejects one of its values without any fault, so the test may see only an error path; " +
+		"check the request, the schema and the set-up"
+	i := slices.IndexFunc(solo.Requests, func(q *evidence.Request) bool { return q.BadValue && isRejected(q) })
+	if i < 0 {
+		i = slices.IndexFunc(solo.Requests, isRejected)
+		reason = "the database rejects it without any fault; unless the program expects that, check the schema and the set-up"
+	}
+	if i >= 0 {
+		q := solo.Requests[i]
+		d.report.AddGap(runner.Gap{What: "the work behind a statement that fails", Output: []string{q.Text, q.Reply},
+			Reason: reason, Blocking: q.BadValue})
 	}
 }

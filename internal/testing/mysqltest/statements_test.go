@@ -3,6 +3,7 @@
 package mysqltest
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -36,5 +37,14 @@ func TestRewrittenQueriesKeepTheirMeaning(t *testing.T) {
 		require.Empty(t, log.Unsupported, sql)
 		require.Equal(t, []string{want.reply}, replies[0], sql)
 		require.Equal(t, want.reads, strings.Join(keysOf(log, evidence.Read), " "), sql)
+	}
+}
+
+func TestBadValueIsToldFromOtherErrors(t *testing.T) {
+	for sql, want := range map[string]bool{"SELECT JSON_EXTRACT(_binary'{}', '$')": true, "UPDATE accounts SET id = 2 WHERE id = 1": false} {
+		_, log := converse(t, []string{sql})
+		i := slices.IndexFunc(log.Requests, func(q *evidence.Request) bool { return q.Failed })
+		require.NotEqual(t, -1, i, sql)
+		require.Equal(t, want, log.Requests[i].BadValue, sql)
 	}
 }

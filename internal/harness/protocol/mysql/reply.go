@@ -114,6 +114,7 @@ func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 func (d *driver) summarize(c *sqldb.Call) {
 	switch r, x := &d.reply, d.command(); {
 	case r.Err != nil:
+		c.BadValue = strings.HasPrefix(r.Err.State, sqldb.ClassBadValue)
 		if c.Fail(r.Err.Message); strings.HasPrefix(r.Err.State, "42") && !slices.Contains(tolerable, r.Err.Code) {
 			d.Refused("a statement that MySQL refused: " + r.Err.Message)
 		}

@@ -120,6 +120,7 @@ func (d *driver) summarize(m wire.Message) {
 	case m.Type == wire.ErrorResponse:
 		code, text := m.Field(wire.FieldCode), m.Field(wire.FieldMessage)
 		c.Fail(text)
+		c.BadValue = strings.HasPrefix(code, sqldb.ClassBadValue)
 		mismatch := strings.HasPrefix(code, classBadStatement) && !strings.Contains(duplicateCodes, code)
 		if code == codeRefused || code == codeNotSupported || mismatch {
 			d.Refused("a statement that PostgreSQL refused: " + text)

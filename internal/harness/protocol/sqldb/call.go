@@ -108,6 +108,9 @@ func (c *Call) ReturnRow(values []string) {
 // Fail keeps an error as the reply.
 func (c *Call) Fail(message string) { c.Reply, c.Failed = "ERROR "+Shorten(message, 80), true }
 
+// ClassBadValue begins the SQLSTATE of a data exception.
+const ClassBadValue = "22"
+
 // RowsRead returns the keys of the rows of a table that the call has read.
 func (c *Call) RowsRead(t *Table) (keys []string) {
 	for _, read := range c.reads {

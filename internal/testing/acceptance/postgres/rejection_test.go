@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
@@ -10,9 +9,27 @@ import (
 
 func TestStatementThatFailsWithoutAFaultIsNamed(t *testing.T) {
 	t.Parallel()
-	for statement, named := range map[string]bool{"SELECT 1 / 0": true, "SELECT 1 / 1": false} {
-		job := script("SELECT pg_advisory_lock(1)", "WORK", "SELECT pg_advisory_unlock(1)", statement)
-		gaps := fmt.Sprint(firstBug(t, targetOf(t, job), "pauses", first).NotTested)
-		assert.Equal(t, named, strings.Contains(gaps, "behind a statement that fails"), gaps)
+	const raises = "DO $$ BEGIN RAISE unique_violation; END $$"
+	for _, c := range []struct {
+		statements []string
+		blocking   []bool
+	}{
+		{[]string{"SELECT 1 / 1"}, nil},
+		{[]string{raises}, []bool{false}},
+		{[]string{raises, "SELECT 1 / 0"}, []bool{true}},
+	} {
+		job := func(s *session) {
+			script("SELECT pg_advisory_lock(1)", "WORK", "SELECT pg_advisory_unlock(1)")(s)
+			for _, statement := range c.statements {
+				s.try("%s", statement)
+			}
+		}
+		var blocking []bool
+		for _, gap := range firstBug(t, targetOf(t, job), "pauses", first).NotTested {
+			if strings.Contains(gap.What, "behind a statement that fails") {
+				blocking = append(blocking, gap.Blocking)
+			}
+		}
+		assert.Equal(t, c.blocking, blocking, c.statements)
 	}
 }
