@@ -68,3 +68,10 @@ func (u Use) reach() evidence.Reach {
 	}
 	return evidence.Reach{Requests: []*evidence.Request{u.Request}}
 }
+
+// CheckIf is Check for a behaviour that a request has under some condition, and for which it is never refused.
+func (l *List) CheckIf(applies bool, u Use, name string) {
+	if applies {
+		l.Check(u, name)
+	}
+}

@@ -132,3 +132,6 @@ func (l *List) Describe(name string) string {
 	const longest = 200 // The program has chosen the name.
 	return fmt.Sprintf(cmp.Or(l.Phrase, "%s"), fmt.Sprintf("%.*s", longest, name))
 }
+
+// TracingHeaders holds the names with which HTTP and gRPC clients trace a call.
+const TracingHeaders = "Baggage, B3, X-B3-*, X-Datadog-*, *Correlation-Id, *Request-Id, *Trace*"

@@ -27,6 +27,8 @@ type client struct {
 	t          *testing.T
 	framer     *http2.Framer
 	nextStream uint32
+	// metadata holds the names and values of further headers.
+	metadata []string
 	// unread holds the responses of each stream.
 	unread map[uint32][]response
 }
@@ -49,7 +51,7 @@ func (c *client) open(method string) (stream uint32) {
 	stream, c.nextStream = c.nextStream, c.nextStream+2
 	var block bytes.Buffer
 	headers := strings.Fields(":method POST :scheme http :authority etcd :path /etcdserverpb." + method + " content-type application/grpc")
-	for pair := range slices.Chunk(headers, 2) {
+	for pair := range slices.Chunk(append(headers, c.metadata...), 2) {
 		require.NoError(c.t, hpack.NewEncoder(&block).WriteField(hpack.HeaderField{Name: pair[0], Value: pair[1]}))
 	}
 	require.NoError(c.t, c.framer.WriteHeaders(http2.HeadersFrameParam{StreamID: stream, BlockFragment: block.Bytes(), EndHeaders: true}))

@@ -2,11 +2,20 @@ package etcd
 
 import "locksim/internal/harness/protocol/declared"
 
-const leaderlessWatch = "the end of an etcd watch whose node has lost its leader"
+// The behaviours that the code reports by name.
+const (
+	leaderlessWatch = "the end of an etcd watch whose node has lost its leader"
+	staleBasis      = "a write to etcd after a serializable read of its key"
+	unorderedLimit  = "an etcd range with a limit and a sort target but no sort order"
+	unknownEnum     = "an unknown kind of comparison or sorting in etcd"
+	invalidWatch    = "an etcd watch of an empty range or from a negative revision"
+)
+
+const membersLag = "a real member can answer without the latest writes, even without any fault"
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
-	return declared.Server{Name: "etcd", Lists: []*declared.List{calls, fields, behaviours}}
+	return declared.Server{Name: "etcd", Lists: []*declared.List{calls, metadata, fields, behaviours}}
 }
 
 var calls = &declared.List{
@@ -22,19 +31,35 @@ var calls = &declared.List{
 	Others: declared.Entry{Support: declared.Refused},
 }
 
+var metadata = &declared.List{
+	Title: "gRPC metadata", Phrase: "the gRPC metadata %s", IgnoresCase: true,
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "hasleader", Reason: "a node without a leader refuses the call"},
+		{Support: declared.Harmless, Names: "content-type, te, *accept-encoding, grpc-encoding",
+			Reason: "they describe the encoding, and a compressed message is refused"},
+		{Support: declared.Harmless, Names: "grpc-timeout", Reason: "the client gives up at that time by itself"},
+		{Support: declared.Harmless, Names: "user-agent, client-api-version, grpc-previous-rpc-attempts, grpc-tags-bin, " +
+			declared.TracingHeaders,
+			Reason: "they identify the sender or trace the call"},
+		{Support: declared.Listed, Names: "token, authorization", Reason: "every call is allowed, and no token expires"},
+	},
+}
+
 var fields = &declared.List{
 	Title: "field", Phrase: "the etcd field %s",
 	Entries: []declared.Entry{
 		{Support: declared.Simulated, Names: `Range.key, Range.range_end, Range.limit, Range.sort_order, Range.sort_target,
-			Range.serializable, Range.keys_only, Range.count_only, Range.min_*, Range.max_*, Put.key, Put.value, Put.lease,
+			Range.keys_only, Range.count_only, Range.min_*, Range.max_*, Put.key, Put.value, Put.lease,
 			Put.prev_kv, DeleteRange.key, DeleteRange.range_end, DeleteRange.prev_kv, Compare.result, Compare.target, Compare.key,
 			Compare.range_end, Compare.version, Compare.*_revision, Compare.value, Compare.lease`,
 			Reason: "each node has its own copy of the keys"},
-		{Support: declared.Simulated, Names: "LeaseGrant.TTL, LeaseRevoke.ID, LeaseKeepAlive.ID", Reason: "the leader times the leases"},
+		{Support: declared.Simulated, Names: "LeaseGrant.TTL, LeaseRevoke.ID, LeaseKeepAlive.ID",
+			Reason: "the leader times the leases; their IDs grow here, but real ones are no fencing tokens"},
 		{Support: declared.Simulated, Names: `WatchCreate.key, WatchCreate.range_end, WatchCreate.start_revision,
 			WatchCreate.filters, WatchCreate.prev_kv, WatchCancel.watch_id`,
 			Reason: "a node sends events as it applies them"},
 		{Support: declared.Harmless, Names: "WatchCreate.fragment", Reason: "no response is large enough to be split"},
+		{Support: declared.Listed, Names: "Range.serializable", Reason: membersLag},
 		{Support: declared.Listed, Names: "Range.revision",
 			Reason: "the history is never compacted, so a read of an old revision never fails"},
 	},
@@ -45,5 +70,10 @@ var behaviours = &declared.List{
 	Entries: []declared.Entry{
 		{Support: declared.Listed, Names: leaderlessWatch, Reason: "WithRequireLeader is checked only when the watch begins",
 			Faults: []string{"leader-loss", "together"}, Assumption: "the program handles a cancelled watch"},
+		{Support: declared.Untested, Names: staleBasis,
+			Reason: membersLag + ", and no lock prevents that; read without WithSerializable, or compare the key in a transaction"},
+		{Support: declared.Untested, Names: unorderedLimit, Reason: "a real server may apply the limit before it sorts"},
+		{Support: declared.Untested, Names: unknownEnum, Reason: declared.Undeclared},
+		{Support: declared.Untested, Names: invalidWatch, Reason: "a real server cancels it"},
 	},
 }

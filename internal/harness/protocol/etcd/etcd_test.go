@@ -93,9 +93,44 @@ func TestUndeclaredFieldsAreListed(t *testing.T) {
 	log := simulate(t, "", func(p *guesttest.Process) {
 		c := dial(t, p, "n1")
 		const unsetField14 = "\x70\x00"
-		c.call("KV/Range", key("a")+pb.Bool(7, true)+unsetField14)
+		c.call("KV/Range", key("a")+pb.Bool(8, true)+unsetField14)
 		c.call("KV/Txn", ifMissing("a")+thenPut(key("a")+pb.Bool(20, true)))
 		c.call("Lease/LeaseGrant", pb.Int(1, 5)+pb.Text(3, "secret"))
 	})
 	require.Equal(t, map[string]bool{"the etcd field Put.20": true, "the etcd field LeaseGrant.3": true}, wiretest.Omissions(log))
+}
+
+func TestUndeclaredMetadataIsListed(t *testing.T) {
+	log := simulate(t, "", func(p *guesttest.Process) {
+		c := dial(t, p, "n1")
+		c.metadata = []string{"hasleader", "true", "traceparent", "1", "novel", "secret"}
+		c.call("KV/Put", key("a"))
+	})
+	require.Equal(t, map[string]bool{"the gRPC metadata novel": true}, wiretest.Omissions(log))
+}
+
+func TestValuesThatAreNotSimulated(t *testing.T) {
+	stale, oldest, put := key("a")+pb.Bool(7, true), pair("a", "b")+pb.Int(3, 1)+pb.Int(6, 2), thenPut(key("a"))
+	for _, c := range []struct {
+		read, write pb.Message
+		want        string
+	}{
+		{key("a"), put, ""},
+		{stale, put, "after a serializable read"},
+		{stale, ifMissing("a") + put, ""},
+		{oldest, put, "no sort order"},
+		{oldest + pb.Int(5, 1), put, ""},
+		{oldest + pb.Int(5, 3), put, "unknown kind"},
+	} {
+		wiretest.RequireUntested(t, c.want, simulate(t, "", func(p *guesttest.Process) {
+			client := dial(t, p, "n1")
+			client.call("KV/Range", c.read)
+			client.call("KV/Txn", c.write)
+		}))
+	}
+	for end, want := range map[string]string{"a": "empty range", "c": ""} {
+		wiretest.RequireUntested(t, want, simulate(t, "", func(p *guesttest.Process) {
+			dial(t, p, "n1").call("Watch/Watch", pb.Child(1, pair("b", end)))
+		}))
+	}
 }

@@ -74,6 +74,8 @@ type stream struct {
 	method        string
 	requireLeader bool
 	caller        guest.Caller
+	// metadata holds the names of its headers.
+	metadata []string
 	// partial is the beginning of an incomplete message.
 	partial  []byte
 	requests []*evidence.Request
@@ -147,10 +149,14 @@ func (c *conn) handle(frame http2.Frame, from guest.Caller) {
 	case *http2.PingFrame:
 		c.roundTrip("ping", func() { c.check(c.framer.WritePing(true, f.Data)) })
 	case *http2.MetaHeadersFrame:
-		c.streams[f.StreamID] = &stream{
+		s = &stream{
 			conn: c, id: f.StreamID, caller: from, method: strings.TrimPrefix(f.PseudoValue("path"), "/etcdserverpb."),
-			requireLeader: slices.Contains(f.Fields, hpack.HeaderField{Name: "hasleader", Value: "true"}),
 		}
+		for _, field := range f.RegularFields() {
+			s.metadata = append(s.metadata, field.Name)
+			s.requireLeader = s.requireLeader || field.Name == "hasleader" && field.Value == "true"
+		}
+		c.streams[f.StreamID] = s
 	case *http2.DataFrame:
 		if s != nil {
 			s.consume(f.Data())

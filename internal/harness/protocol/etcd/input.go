@@ -1,7 +1,10 @@
 package etcd
 
 import (
+	"slices"
+
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/pb"
 )
@@ -34,15 +37,56 @@ var schema = pb.Schema{
 
 func (s *stream) use() declared.Use { return declared.Use{Client: s.conn.Client, Caller: s.caller} }
 
+func (s *stream) useBy(r *evidence.Request) declared.Use {
+	return declared.Use{Client: s.conn.Client, Caller: s.caller, Request: r}
+}
+
 // checkInput checks the stream's latest message. Its request is nil if it leaves no evidence.
 func (s *stream) checkInput(r *evidence.Request) {
-	use := s.use()
-	use.Request = r
+	use := s.useBy(r)
 	if s.method == "Lease/LeaseGrant" { // Any key may get the lease.
 		use.Service = service
 	}
+	metadata.Check(use, s.metadata...)
 	fields.Check(use, schema.Names(requestTypes[s.method], s.latest)...)
 	if s.requireLeader && s.method == "Watch/Watch" {
 		behaviours.Check(use, leaderlessWatch)
 	}
+}
+
+// checkTransaction looks at the values of the fields.
+func (s *stream) checkTransaction(r *evidence.Request, t transaction, how consistency) {
+	use := s.useBy(r)
+	for _, c := range t.conditions {
+		behaviours.CheckIf(c.relation > notEqual || c.target > byLease, use, unknownEnum)
+	}
+	for _, op := range slices.Concat(t.then, t.otherwise) {
+		behaviours.CheckIf(op.sortOrder > descending || op.sortBy > byValue, use, unknownEnum)
+		behaviours.CheckIf(op.limit > 0 && op.sortBy != byKey && op.sortOrder == unordered, use, unorderedLimit)
+		if op.kind == opRange {
+			s.conn.noteRead(op.span, how == localRead && op.revision <= 0)
+			continue
+		}
+		isCompared := slices.ContainsFunc(t.conditions, func(c comparison) bool { return c.contains(op.key) })
+		behaviours.CheckIf(!isCompared && s.conn.hasStale(op.span), use, staleBasis)
+	}
+}
+
+type staleRead struct {
+	client protocol.Client
+	span
+}
+
+func (c *conn) noteRead(keys span, stale bool) {
+	read := staleRead{c.Client, keys}
+	c.cluster.staleReads = slices.DeleteFunc(c.cluster.staleReads, func(other staleRead) bool { return other == read })
+	if stale && c.Client.Role() == protocol.Subject {
+		c.cluster.staleReads = append(c.cluster.staleReads, read)
+	}
+}
+
+func (c *conn) hasStale(keys span) bool {
+	return slices.ContainsFunc(c.cluster.staleReads, func(read staleRead) bool {
+		return read.client == c.Client && (read.contains(keys.key) || keys.contains(read.key))
+	})
 }

@@ -18,6 +18,8 @@ type lessor interface {
 // cluster is the state of a run.
 type cluster struct {
 	members map[raft.Replica]*member
+	// staleReads holds what each client has last read with a serializable range.
+	staleReads []staleRead
 	ledger
 }
 

@@ -52,6 +52,9 @@ const (
 	byLease
 )
 
+// The orders of a range, apart from the ascending one.
+const unordered, descending = 0, 2
+
 // operation is a RangeRequest, PutRequest or DeleteRangeRequest.
 type operation struct {
 	kind pb.Number
@@ -60,10 +63,11 @@ type operation struct {
 	lease        int64
 	wantPrevious bool
 
-	limit, revision                               int64
-	minMod, maxMod, minCreate, maxCreate          int64
-	sortBy                                        attribute
-	descending, serializable, keysOnly, countOnly bool
+	limit, revision                      int64
+	minMod, maxMod, minCreate, maxCreate int64
+	sortOrder                            int64
+	sortBy                               attribute
+	serializable, keysOnly, countOnly    bool
 }
 
 func decodeOperation(kind pb.Number, m pb.Message) (operation, *status) {
@@ -71,7 +75,7 @@ func decodeOperation(kind pb.Number, m pb.Message) (operation, *status) {
 	switch kind {
 	case opRange:
 		op.end, op.limit, op.revision = m.Text(2), m.Int(3), m.Int(4)
-		op.descending, op.sortBy = m.Int(5) == 2, attribute(m.Int(6))
+		op.sortOrder, op.sortBy = m.Int(5), attribute(m.Int(6))
 		op.serializable, op.keysOnly, op.countOnly = m.Bool(7), m.Bool(8), m.Bool(9)
 		op.minMod, op.maxMod, op.minCreate, op.maxCreate = m.Int(10), m.Int(11), m.Int(12), m.Int(13)
 	case opPut:
@@ -93,6 +97,7 @@ const (
 	equal = iota
 	greater
 	less
+	notEqual
 )
 
 // comparison is a condition of a transaction.

@@ -130,6 +130,7 @@ func (s *stream) transact(t transaction, invalid *status, encode func(outcome) p
 	}
 	ledger := &s.conn.cluster.ledger
 	r := &evidence.Request{Text: t.String(), Keys: ledger.namesIn(t), Caller: s.caller}
+	s.checkTransaction(r, t, how)
 	s.unary(r, how, func(m *member, e raft.Entry) (pb.Message, *status) {
 		o, failure := m.transact(t, m.HasLease)
 		if failure != nil {

@@ -157,7 +157,7 @@ func (op operation) choose(kvs []keyValue) (chosen []keyValue, more bool) {
 		return op.countOnly || !between(kv.mod, op.minMod, op.maxMod) || !between(kv.create, op.minCreate, op.maxCreate)
 	})
 	slices.SortStableFunc(chosen, func(a, b keyValue) int {
-		if op.descending {
+		if op.sortOrder == descending {
 			a, b = b, a
 		}
 		return op.sortBy.compare(a, b)

@@ -4,7 +4,7 @@ import "locksim/internal/harness/protocol/declared"
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
-	return declared.Server{Name: "Kubernetes", Lists: []*declared.List{requests, parameters, fields}}
+	return declared.Server{Name: "Kubernetes", Lists: []*declared.List{requests, parameters, headers, fields, values}}
 }
 
 var requests = &declared.List{
@@ -28,6 +28,27 @@ var parameters = &declared.List{
 	},
 }
 
+var headers = &declared.List{
+	Title: "header", Phrase: "the Kubernetes header %s", IgnoresCase: true,
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "Accept, Content-Type, Content-Length, Transfer-Encoding",
+			Reason: "a Lease is in JSON or protobuf, as it was written"},
+		{Support: declared.Harmless, Names: "Authorization", Reason: "every request is allowed"},
+		{Support: declared.Harmless, Names: `Accept-*, Audit-Id, Cache-Control, Connection, HTTP2-Settings, Keep-Alive, Kubectl-*,
+			Pragma, Sec-Fetch-*, Upgrade, User-Agent, ` + declared.TracingHeaders,
+			Reason: "they identify the sender, trace the call or concern only the connection"},
+		{Support: declared.Listed, Names: "Impersonate-*", Reason: "no user's permissions are checked"},
+	},
+}
+
+var values = &declared.List{
+	Title: "value", Phrase: "the value of %s in a request to Kubernetes",
+	Entries: []declared.Entry{
+		{Support: declared.Untested, Names: "Accept, Content-Type, timeout, apiVersion, kind, metadata.labels, metadata.annotations",
+			Reason: "if it is invalid or asks for another format, it is ignored here, and a real server refuses the request or answers otherwise"},
+	},
+}
+
 // fields heeds case, as the real server does and the decoder here does not.
 var fields = &declared.List{
 	Title: "field", Phrase: "the field %s of a Kubernetes Lease",
@@ -38,13 +59,14 @@ var fields = &declared.List{
 			Reason: "they are stored, and an update needs the current version"},
 		{Support: declared.Harmless, Names: "apiVersion, kind, envelope.typeMeta, envelope.contentType",
 			Reason: "the path says the same"},
-		{Support: declared.Harmless, Names: `metadata.creationTimestamp, metadata.generation, metadata.managedFields,
-			metadata.selfLink, metadata.generateName`,
+		{Support: declared.Harmless, Names: "metadata.managedFields, metadata.selfLink, metadata.generateName",
 			Reason: "they do not decide whether a write to a named Lease succeeds"},
 		{Support: declared.Harmless, Names: "metadata.finalizers", Reason: "nothing is deleted"},
 		{Support: declared.Listed, Names: "metadata.ownerReferences",
 			Reason: "no garbage collector deletes the Lease with its owner",
 			Faults: []string{"kill", "sigterm", "client-restart", "together"}, Assumption: "the Lease's owner is not deleted"},
+		{Support: declared.Untested, Names: "metadata.creationTimestamp, metadata.generation",
+			Reason: "a real server keeps its own value, and this one keeps the client's"},
 		{Support: declared.Untested, Names: "metadata.uid",
 			Reason: "a real server refuses an update with another UID, and Leases have none here"},
 		{Support: declared.Untested, Names: "spec.strategy, spec.preferredHolder", Reason: "no controller coordinates the election"},

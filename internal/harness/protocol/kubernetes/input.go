@@ -1,10 +1,13 @@
 package kubernetes
 
 import (
+	"cmp"
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/tidwall/gjson"
 
@@ -26,14 +29,46 @@ var schema = pb.Schema{
 		7: "preferredHolder"},
 }
 
-func (c *conn) checkInput(r *evidence.Request, request *http.Request, body []byte) {
-	use := declared.Use{Client: c.Client, Request: r}
-	parameters.Check(use, slices.Sorted(maps.Keys(request.URL.Query()))...)
+// checkInput is for a request that is served. Its Lease is nil for a get.
+func (c *conn) checkInput(r *evidence.Request, request *http.Request, body []byte, l *lease) {
+	use, query := declared.Use{Client: c.Client, Request: r}, request.URL.Query()
+	parameters.Check(use, slices.Sorted(maps.Keys(query))...)
+	headers.Check(use, slices.Sorted(maps.Keys(request.Header))...)
+	_, err := time.ParseDuration(cmp.Or(query.Get("timeout"), "0"))
+	values.CheckIf(err != nil, use, "timeout")
+	accepted := cmp.Or(request.Header.Get("Accept"), jsonType)
+	values.CheckIf(!servedType.MatchString(accepted) || strings.Contains(accepted, "as="), use, "Accept")
+	if l == nil {
+		return
+	}
+	values.CheckIf(!strings.HasPrefix(cmp.Or(request.Header.Get("Content-Type"), l.mediaType), l.mediaType), use, "Content-Type")
+	for name, value := range l.labels {
+		values.CheckIf(!isQualified(name) || value != "" && !label.MatchString(value), use, "metadata.labels")
+	}
+	for name := range l.annotations {
+		values.CheckIf(!isQualified(strings.ToLower(name)), use, "metadata.annotations")
+	}
 	if envelope, isProtobuf := strings.CutPrefix(string(body), protobufMagic); isProtobuf {
 		fields.Check(use, schema.Names("envelope", pb.Message(envelope))...)
-	} else {
-		fields.Check(use, namesIn(gjson.ParseBytes(body), "")...)
+		return
 	}
+	object := gjson.ParseBytes(body)
+	fields.Check(use, namesIn(object, "")...)
+	values.CheckIf(!slices.Contains([]string{"", "coordination.k8s.io/v1"}, object.Get("apiVersion").String()), use, "apiVersion")
+	values.CheckIf(!slices.Contains([]string{"", "Lease"}, object.Get("kind").String()), use, "kind")
+}
+
+var (
+	servedType = regexp.MustCompile(`application/(json|vnd\.kubernetes\.protobuf)|/\*`)
+	// label matches the value of a label, and its name without the prefix.
+	label = regexp.MustCompile(`^[[:alnum:]]([-\w.]{0,61}[[:alnum:]])?$`)
+)
+
+func isQualified(name string) bool {
+	if prefix, rest, found := strings.Cut(name, "/"); found {
+		return subdomain.MatchString(prefix) && label.MatchString(rest)
+	}
+	return label.MatchString(name)
 }
 
 // namesIn returns the fields that are set in a Lease in JSON.

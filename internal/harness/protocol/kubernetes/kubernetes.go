@@ -74,7 +74,7 @@ func (c *conn) route(request *http.Request, body []byte) {
 		op, err := parseOperation(request, body)
 		if err == nil {
 			r := c.describe(op)
-			c.checkInput(r, request, body)
+			c.checkInput(r, request, body, op.lease)
 			c.send(op, r)
 			return
 		}

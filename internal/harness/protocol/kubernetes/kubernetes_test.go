@@ -139,3 +139,18 @@ func TestUndeclaredInputIsListed(t *testing.T) {
 		"the field spec.preferredHolder of a Kubernetes Lease": true,
 	}, wiretest.Omissions(log))
 }
+
+func TestHeadersAndValuesThatAreNotSimulated(t *testing.T) {
+	const head = "POST " + leases + "?timeout=5s HTTP/1.1\r\nHost: api\r\nUser-Agent: a\r\nAccept: */*\r\nContent-Type: application/json"
+	const body = `{"apiVersion":"coordination.k8s.io/v1","kind":"Lease",` +
+		`"metadata":{"name":"job","labels":{"a.io/by":"c1"},"annotations":{"note":"a b"},"creationTimestamp":null}}`
+	for want, change := range map[string][]string{
+		"": nil, "header If-Match": {"User-Agent", "If-Match"}, "Accept": {"*/*", "application/yaml"}, "timeout": {"5s", "5"},
+		"Content-Type": {"json", "x-www-form-urlencoded"}, "apiVersion": {`"coordination.k8s.io/`, `"`}, "kind": {"Lease", "Lock"},
+		"labels": {"c1", "c1:80"}, "annotations": {"note", "a note"}, "creationTimestamp": {"null", `"2026-01-01T00:00:00Z"`},
+	} {
+		changed := strings.NewReplacer(change...).Replace
+		request := fmt.Sprintf("%s\r\nContent-Length: %d\r\n\r\n%s", changed(head), len(changed(body)), changed(body))
+		wiretest.RequireUntested(t, want, simulate(t, func(p *guesttest.Process) { p.Exchange("kubernetes.default.svc:443", request) }))
+	}
+}

@@ -24,8 +24,9 @@ type lease struct {
 	// renewed is the encoded renewTime.
 	renewed string
 	// seconds is leaseDurationSeconds, or nil.
-	seconds     *int64
-	transitions int64
+	seconds             *int64
+	transitions         int64
+	labels, annotations map[string]string
 	// content is equal for two objects of one encoding if an update from one to the other changes nothing.
 	content string
 	// malformed is why the server cannot decode the object, or "".
@@ -48,6 +49,7 @@ func decodeProtobuf(envelope pb.Message) (*lease, error) {
 		leaseMeta, leaseSpec                 = 1, 2
 		metaName, metaNamespace, metaVersion = 1, 3, 6
 		specHolder, specSeconds, specRenewed = 1, 2, 4
+		metaLabels, metaAnnotations          = 11, 12
 		specTransitions                      = 5
 	)
 	object := envelope.Child(envelopeObject)
@@ -63,6 +65,7 @@ func decodeProtobuf(envelope pb.Message) (*lease, error) {
 	if transitions := spec.Ints(specTransitions); len(transitions) > 0 {
 		l.transitions = transitions[0]
 	}
+	l.labels, l.annotations = decodeMap(meta.Children(metaLabels)), decodeMap(meta.Children(metaAnnotations))
 	l.content = string(pb.Child(leaseMeta, meta.Without(metaNamespace, metaVersion)) + spec)
 	l.encode = func(namespace, version string) (string, error) {
 		assigned := meta.Without(metaNamespace, metaVersion) + pb.Text(metaNamespace, namespace) + pb.Text(metaVersion, version)
@@ -70,6 +73,14 @@ func decodeProtobuf(envelope pb.Message) (*lease, error) {
 		return protobufMagic + string(envelope.Without(envelopeObject)+pb.Child(envelopeObject, stored)), nil
 	}
 	return l, nil
+}
+
+func decodeMap(entries []pb.Message) map[string]string {
+	decoded := map[string]string{}
+	for _, entry := range entries {
+		decoded[entry.Text(1)] = entry.Text(2)
+	}
+	return decoded
 }
 
 // jsonSpec has the fields of a LeaseSpec. The server drops all others.
@@ -116,6 +127,7 @@ func decodeJSON(body []byte) (*lease, error) {
 	}
 	meta, spec := known.Metadata, known.Spec
 	l.name, _ = whole.Metadata["name"].(string)
+	l.labels, l.annotations = meta.Labels, meta.Annotations
 	l.namespace, l.version = meta.Namespace, meta.ResourceVersion
 	l.holder, l.renewed, l.transitions = orZero(spec.Holder), string(orZero(spec.Renewed)), int64(orZero(spec.Transitions))
 	if spec.Seconds != nil {
