@@ -129,6 +129,7 @@ func TestArgumentsOfADeclaration(t *testing.T) {
 		code   int
 	}{
 		{"exchange.declare", fields{"exchange": "e", "type": "topic", "arguments": own}, 0},
+		{"exchange.declare", fields{"exchange": "e", "type": "topic", "arguments": wire.Table{"x-ha-policy": wire.Text("all")}}, 0},
 		{"queue.declare", fields{"queue": "new", "arguments": own}, 0},
 		{"queue.declare", fields{"queue": "new", "durable": true, "arguments": quorum}, 0},
 		{"queue.declare", fields{"queue": "new", "arguments": quorum}, 406},
@@ -153,4 +154,25 @@ func TestUndeclaredArgumentIsListed(t *testing.T) {
 		"failures of the AMQP broker itself": false, "the AMQP consumer argument x-priority": false,
 		"the AMQP consumer argument x-novel": true,
 	}, wiretest.Omissions(log))
+}
+
+func TestWhatARealBrokerTreatsOtherwiseIsListed(t *testing.T) {
+	omissions := func(arguments wire.Table, properties fields) map[string]bool {
+		all := wiretest.Omissions(simulate(t, "", func(p *guesttest.Process) {
+			c := amqptest.Dial(p, 0)
+			c.Publish(fields{"key": "q"}, properties, "")
+			c.Call("queue.declare", fields{"queue": "q"})
+			for _, method := range []string{"exchange.declare", "queue.declare", "queue.bind", "queue.unbind"} {
+				c.Call(method, fields{"queue": "q", "exchange": "e", "type": "topic", "arguments": arguments})
+			}
+		}))
+		delete(all, "failures of the AMQP broker itself")
+		return all
+	}
+	require.Empty(t, omissions(wire.Table{}, fields{"app-id": "a"}))
+	require.Equal(t, map[string]bool{
+		"the AMQP property user-id": false, "the AMQP header x-death from a publisher": false,
+		"the AMQP exchange argument x-quorum-initial-group-size": true, "the removal of an AMQP binding with arguments": true,
+		"an AMQP queue that is declared again with other arguments": true,
+	}, omissions(wire.Table{"x-quorum-initial-group-size": wire.Long(3)}, fields{"user-id": "a", "headers": wire.Table{"x-death": wire.Array()}}))
 }

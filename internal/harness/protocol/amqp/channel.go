@@ -149,6 +149,7 @@ func (ch *channel) checkPublish(x *call) *failure {
 	case headers["CC"].Type != 0 || headers["BCC"].Type != 0:
 		return ch.check(x, behaviours, copyRouting)
 	}
+	behaviours.CheckIf(headers["x-death"].Type != 0, ch.everywhere(), ownDeaths)
 	return ch.check(x, properties, namesIn(x.Properties)...)
 }
 

@@ -81,6 +81,7 @@ func (ch *channel) declareExchange(x *call) *failure {
 	default:
 		ch.host.exchanges[name] = &exchange{kind: kind, durable: x.Is("durable"),
 			autoDelete: x.Is("auto-delete"), internal: x.Is("internal")}
+		exchangeArguments.Check(ch.everywhere(), arguments...)
 	}
 	ch.answer(x, nil)
 	return nil
@@ -110,6 +111,7 @@ func (ch *channel) queue(name string) (*queue, *failure) {
 	case q == nil:
 		return nil, ch.host.missing("queue", name)
 	case q.owner != nil && q.owner != ch.session:
+		behaviours.Check(declared.Use{Client: ch.client}, exclusiveUse)
 		return nil, q.locked()
 	default:
 		return q, nil
@@ -159,11 +161,21 @@ func (ch *channel) ensureQueue(x *call, name string) *failure {
 		behaviours.Check(declared.Use{Client: ch.client}, exclusiveUse)
 		return q.locked()
 	}
+	for _, name := range []string{"x-expires", "x-queue-mode", "x-queue-version", "x-queue-leader-locator", "x-quorum-initial-group-size"} {
+		behaviours.CheckIf(!isEquivalent(q.arguments[name], wanted.arguments[name]), ch.everywhere(), otherArguments)
+	}
 	argument := func(name string) setting { return setting{name, q.arguments[name] == wanted.arguments[name]} }
 	return requireSame(ch.host.title("queue", name), setting{"durable", q.durable == wanted.durable},
 		setting{"auto_delete", q.autoDelete == wanted.autoDelete}, setting{messageTTL, q.ttl() == wanted.ttl()},
 		argument(deadLetterExchange), argument(deadLetterKey),
 		setting{"x-queue-type", q.isQuorum() == wanted.isQuorum()}, setting{"x-max-priority", q.maxPriority() == wanted.maxPriority()})
+}
+
+// isEquivalent compares two arguments. Clients differ in the width that they give an integer.
+func isEquivalent(a, b wire.Value) bool {
+	m, isInteger := a.Int()
+	n, _ := b.Int()
+	return a == b || isInteger && m == n
 }
 
 func (q *queue) isQuorum() bool { return q.arguments["x-queue-type"].Raw == "quorum" }
@@ -217,7 +229,9 @@ func (ch *channel) bind(x *call) *failure {
 	if x.Text("queue") == "" {
 		b.key = cmp.Or(b.key, q.name)
 	}
+	q.boundWithArguments = q.boundWithArguments || len(x.Table("arguments")) > 0
 	if x.Name == "queue.unbind" {
+		behaviours.CheckIf(q.boundWithArguments, ch.everywhere(), boundArguments)
 		ch.host.unbind(name, func(other binding) bool { return other == b })
 	} else if !slices.Contains(e.bindings, b) {
 		e.bindings = append(e.bindings, b)

@@ -13,6 +13,9 @@ const (
 	brokerFailures = "failures of the AMQP broker itself"
 	exclusiveUse   = "an exclusive AMQP queue or consumer as a lock"
 	copyRouting    = "the AMQP routing by CC and BCC"
+	otherArguments = "an AMQP queue that is declared again with other arguments"
+	boundArguments = "the removal of an AMQP binding with arguments"
+	ownDeaths      = "the AMQP header x-death from a publisher"
 )
 
 // Declared implements [protocol.Protocol].
@@ -50,7 +53,10 @@ var exchangeTypes = &declared.List{
 var exchangeArguments = &declared.List{
 	Title: "exchange argument", Phrase: "the AMQP exchange argument %s",
 	Entries: []declared.Entry{
-		{Support: declared.Refused, Names: "x-*, alternate-exchange", Reason: "it may decide who gets a message"},
+		{Support: declared.Harmless, Names: "x-ha-policy, x-expires, x-message-ttl, x-dead-letter-*, x-max-*, x-queue-*",
+			Reason: "it is meant for queues, and an exchange only stores it"},
+		{Support: declared.Refused, Names: "alternate-exchange", Reason: "it decides who gets a message"},
+		{Support: declared.Untested, Names: "x-*", Reason: "a plugin may act on it"},
 	},
 	Others: declared.Entry{Support: declared.Harmless, Reason: "RabbitMQ only stores it"},
 }
@@ -64,8 +70,8 @@ var queueArguments = &declared.List{
 			Reason: "the queue acts as a classic one, without x-delivery-count and without a delivery limit"},
 		{Support: declared.Listed, Names: "x-expires, x-max-priority",
 			Reason: "an unused queue is never dropped, and messages keep the order of their arrival"},
-		{Support: declared.Harmless, Names: `x-ha-policy, x-queue-leader-locator, x-queue-master-locator, x-queue-mode,
-			x-queue-version, x-quorum-initial-group-size`,
+		{Support: declared.Harmless, Names: `x-ha-policy, x-queue-leader-locator, x-queue-master-locator, x-queue-mode=lazy,
+			x-queue-mode=default, x-queue-version, x-quorum-initial-group-size`,
 			Reason: "they say where and how the queue is stored"},
 		{Support: declared.Refused, Names: "x-*, alternate-exchange",
 			Reason: "it may decide who gets a message, or whether that is kept"},
@@ -104,6 +110,9 @@ var behaviours = &declared.List{
 			Reason: "it never restarts, fails over, blocks publishers or times out an acknowledgement"},
 		{Support: declared.Listed, Names: exclusiveUse,
 			Reason: "a rival is refused, but the owner is not judged as the holder of a lock"},
+		{Support: declared.Untested, Names: otherArguments, Reason: "a real broker closes the channel"},
+		{Support: declared.Untested, Names: boundArguments, Reason: "a real broker removes only the binding with the same arguments"},
+		{Support: declared.Listed, Names: ownDeaths, Reason: "its count goes on here, and starts anew in RabbitMQ 4"},
 		{Support: declared.Refused, Names: copyRouting, Reason: "it decides who gets a message"},
 	},
 }

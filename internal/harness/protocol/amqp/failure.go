@@ -56,6 +56,9 @@ func (s *session) check(x *call, list *declared.List, names ...string) *failure 
 	return nil
 }
 
+// everywhere is the use of what may act on any later message.
+func (s *session) everywhere() declared.Use { return declared.Use{Client: s.client, Service: machine} }
+
 // lacksMethod refuses a call that nothing serves on its channel.
 func (s *session) lacksMethod(x *call) *failure {
 	methods.Deny(declared.Use{Client: s.client, Request: x.request}, x.Name)

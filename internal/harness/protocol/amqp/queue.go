@@ -21,6 +21,8 @@ type queue struct {
 	// owner is the connection of an exclusive queue, or nil.
 	owner     *session
 	arguments wire.Table
+	// boundWithArguments means that a binding has had some, which a real broker tells it apart by.
+	boundWithArguments bool
 	// ready holds the messages that no consumer has, in the order of their arrival.
 	ready []*message
 	// consumers is in the order of their turns.

@@ -5,6 +5,8 @@ import (
 	"regexp"
 )
 
+const datacenter = "dc1"
+
 // registration matches what a service sends to announce itself and its health.
 var registration = regexp.MustCompile(`^/v1/agent/(service|check)/(register|deregister|maintenance|pass|warn|fail|update)(?:/(.*))?$`)
 
@@ -17,7 +19,7 @@ func (x *call) routeAgent() {
 		parts := registration.FindStringSubmatch(x.URL.Path)
 		x.routeRegistration(parts[1], parts[2], parts[3])
 	case request == "GET /v1/agent/self":
-		config := map[string]any{"Datacenter": "dc1", "NodeName": c.agent(), "Version": "1.7.3"}
+		config := map[string]any{"Datacenter": datacenter, "NodeName": c.agent(), "Version": "1.7.3"}
 		x.answerWith(success(map[string]any{"Config": config, "Member": map[string]any{"Name": c.agent()}}))
 	case request == "GET /v1/status/leader":
 		x.serve = func() {

@@ -73,9 +73,10 @@ func (x *call) routeRegistration(kind, verb, id string) {
 		body.Checks = slices.Insert(body.Checks, 0, *body.Check)
 	}
 	c := x.conn
-	if k := c.check(id); kind == "check" && k != nil && len(k.ties) > 0 {
+	if k := c.check(id); kind == "check" && k != nil && k.isTied() {
 		x.describe("check "+verb, k.locks()...)
 	}
+	behaviours.CheckIf(verb == "update" && !slices.Contains([]string{"passing", "warning", "critical"}, body.Status), x.use(), unknownStatus)
 	x.serve = func() {
 		switch {
 		case verb == "register" && kind == "service":
@@ -86,10 +87,14 @@ func (x *call) routeRegistration(kind, verb, id string) {
 			c.deregister(func(k *check) bool { return kind == "check" && k.id == id || kind == "service" && k.service == id })
 		case kind == "check" && c.check(id) != nil:
 			c.setHealth(c.check(id), verb != "fail" && body.Status != "critical", x.evidence)
+		case kind == "check":
+			behaviours.Check(x.use(), unknownCheck)
 		}
 		x.finish(response{status: http.StatusOK})
 	}
 }
+
+func (k *check) isTied() bool { return len(k.ties) > 0 }
 
 func (k *check) locks() (keys []string) {
 	for _, t := range k.ties {
@@ -117,6 +122,9 @@ func (c *conn) register(id string, d namedCheck) {
 		c.cluster.checks = append(c.cluster.checks, k)
 	}
 	k.fields = d.fields
+	if k.isTied() {
+		checkFields.Check(c.everywhere(), k.fields...)
+	}
 	if ttl, err := time.ParseDuration(d.TTL); err == nil {
 		k.ttl = ttl
 	}
@@ -160,10 +168,10 @@ func (c *conn) healthyChecks(info sessionInfo) (checks []*check, refused *respon
 	for _, named := range info.ServiceChecks {
 		ids = append(ids, named.ID)
 	}
+	behaviours.CheckIf(len(ids) > 0, c.everywhere(), agentLoss)
 	for _, id := range ids {
 		switch k := c.check(id); {
 		case id == serfHealth:
-			behaviours.Check(c.everywhere(), agentLoss)
 		case k == nil || k.ttl <= 0:
 			behaviours.Check(c.everywhere(), "the Consul check "+evidence.Family(id))
 		case k.healthyUntil <= c.trueTime():

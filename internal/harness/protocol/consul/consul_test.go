@@ -43,7 +43,11 @@ func TestPartitionEndsOnlySessionsWithTheAgentsCheck(t *testing.T) {
 	simulate(t, "at 1s partition c1|n1,n2,n3 9s", func(p *guesttest.Process) {
 		c := dial(t, p, "n1")
 		checked, unchecked := c.newSession(""), c.newSession(`{"Checks":[]}`)
+		c.call(`PUT /v1/agent/check/register {"Name":"k","TTL":"60s","Status":"passing"}`)
+		added, replaced := c.newSession(`{"Checks":["k"]}`), c.newSession(`{"NodeChecks":["k"]}`)
 		p.Sleep(11 * time.Second)
+		require.Equal(t, "[]", c.call("GET /v1/session/info/"+added))
+		require.Contains(t, c.call("GET /v1/session/info/"+replaced), replaced)
 		require.Equal(t, "[]", c.call("GET /v1/session/info/"+checked))
 		require.Contains(t, c.call("GET /v1/session/info/"+unchecked), unchecked)
 	})
@@ -106,14 +110,15 @@ func TestSessionLastsWhileItsCheckIsPassed(t *testing.T) {
 
 func TestWhatIsNotSimulatedIsListed(t *testing.T) {
 	const register = `PUT /v1/agent/service/register {"Name":"a","Port":1,"Check":{"TTL":"9s","Status":"passing","Novel":1}}`
+	const agent = "the loss of a session's Consul agent"
 	const lag = "the lag of Consul's stale reads"
 	for requests, want := range map[string]map[string]bool{
 		"GET /v1/kv/n|PUT /v1/kv/n 1":                 {},
 		"GET /v1/kv/n?stale|PUT /v1/kv/n?cas=0 1":     {lag: false},
 		"GET /v1/kv/n?stale|PUT /v1/kv/n 1":           {lag: false, "the write to n after a stale read": true},
 		`PUT /v1/session/create {"Checks":[]}`:        {},
-		`PUT /v1/session/create {}`:                   {"the loss of a session's Consul agent": false},
-		`PUT /v1/session/create {"Checks":["probe"]}`: {"the Consul check probe": true},
+		`PUT /v1/session/create {}`:                   {agent: false},
+		`PUT /v1/session/create {"Checks":["probe"]}`: {"the Consul check probe": true, agent: false},
 
 		"PUT /v1/kv/n?token=secret&dc=a 1|GET /v1/kv/n?dc=a": {},
 		"PUT /v1/kv/n?novel=secret 1":                        {"the Consul parameter novel": true},
@@ -124,8 +129,20 @@ func TestWhatIsNotSimulatedIsListed(t *testing.T) {
 		`PUT /v1/session/create {"Checks":["a"],"NodeChecks":[]}`:       {"a Consul session with both Checks and NodeChecks": true},
 		`PUT /v1/txn [{"KV":{"Verb":"get","Key":"n","Namespace":"a"}}]`: {"the field Namespace in a transaction of Consul": true},
 
+		"PUT /v1/kv/n 1|GET /v1/kv/n?dc=dc1":   {},
+		"PUT /v1/kv/n 1|GET /v1/kv/n?dc=b":     {"the use of several Consul datacenters": true},
+		"GET /v1/kv/n?consistent&cached":       {"a consistent read of Consul that is also stale or cached": true},
+		"PUT /v1/kv//n 1":                      {"a Consul key with an empty or relative segment": true},
+		"PUT /v1/session/destroy/None":         {"a malformed ID of a Consul session": false},
+		"PUT /v1/agent/check/pass/a":           {"an update of a Consul check that the program has not registered": false},
+		`PUT /v1/session/create {"Node":"c1"}`: {agent: false},
+		`PUT /v1/session/create {"Node":"db"}`: {agent: false, "a Consul session on another node": true},
+
+		register + `|PUT /v1/agent/check/update/service:a {"Status":"passing"}`: {},
+		register + `|PUT /v1/agent/check/update/service:a {"Status":"ok"}`:      {"an unknown status of a Consul check": false},
+
 		register: {},
-		register + `|PUT /v1/session/create {"Checks":["service:a"]}`: {"the field Novel of a Consul check": true},
+		register + `|PUT /v1/session/create {"Checks":["service:a"]}`: {"the field Novel of a Consul check": true, agent: false},
 	} {
 		log := simulate(t, "", func(p *guesttest.Process) {
 			c := dial(t, p, "n1")
@@ -134,5 +151,16 @@ func TestWhatIsNotSimulatedIsListed(t *testing.T) {
 			}
 		})
 		require.Equal(t, want, wiretest.Omissions(log), requests)
+	}
+}
+
+func TestOnlyAConsistentReadOfDataNeedsNoAssumption(t *testing.T) {
+	for key, omissions := range map[string]int{"count": 1, "count?consistent": 0, "lock": 0} {
+		log := wiretest.SimulateWith(t, servers, "", process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}, func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			c.call("PUT /v1/kv/lock?acquire=" + c.newSession(`{"Checks":[]}`))
+			c.call("GET /v1/kv/" + key)
+		})
+		require.Len(t, log.Omissions, omissions, key)
 	}
 }

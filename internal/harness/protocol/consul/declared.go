@@ -15,7 +15,14 @@ const (
 	otherStaleRead  = "a stale read of a session or in a transaction of Consul"
 	sessionWatch    = "a blocking query on Consul's sessions"
 	twoCheckLists   = "a Consul session with both Checks and NodeChecks"
-	longTransaction = "a transaction of Consul with over 64 steps"
+	longTransaction = "a transaction of Consul with over 64 steps or 512 KB"
+	otherNode       = "a Consul session on another node"
+	leasedRead      = "a read from a former leader of Consul"
+	twoModes        = "a consistent read of Consul that is also stale or cached"
+	uncleanPath     = "a Consul key with an empty or relative segment"
+	unknownStatus   = "an unknown status of a Consul check"
+	unknownCheck    = "an update of a Consul check that the program has not registered"
+	malformedID     = "a malformed ID of a Consul session"
 )
 
 // Declared implements [protocol.Protocol].
@@ -69,8 +76,7 @@ var sessionFields = &declared.List{
 	Entries: []declared.Entry{
 		{Support: declared.Simulated, Names: "Name, TTL, LockDelay, Behavior, Checks, NodeChecks, ServiceChecks",
 			Reason: "they decide when it ends, and what becomes of its keys"},
-		{Support: declared.Harmless, Names: "Node",
-			Reason: "it is taken for the copy's own machine, and the result states that assumption"},
+		{Support: declared.Simulated, Names: "Node", Reason: "it may name the copy's own machine"},
 		{Support: declared.Harmless, Names: "ID, CreateIndex, ModifyIndex", Reason: "the server assigns them"},
 	},
 }
@@ -121,6 +127,13 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: twoCheckLists, Reason: "only NodeChecks is simulated then; name all checks there"},
 		{Support: declared.Untested, Names: "the use of several Consul *",
 			Reason: "each datacenter, namespace and partition has its own keys, but here all share one store"},
-		{Support: declared.Untested, Names: longTransaction, Reason: "a real server may refuse it"},
+		{Support: declared.Untested, Names: longTransaction + "," + twoModes + "," + unknownStatus,
+			Reason: "a real server may refuse it"},
+		{Support: declared.Listed, Names: unknownCheck + "," + malformedID, Reason: "a real agent may answer with an error"},
+		{Support: declared.Untested, Names: uncleanPath, Reason: "a real agent answers with a redirect to another key"},
+		{Support: declared.Untested, Names: otherNode, Reason: "it ends with the health of that node, and here with that of the copy"},
+		{Support: declared.Listed, Names: leasedRead,
+			Reason: "without ?consistent, a real one can answer with old data until it notices its successor",
+			Faults: []string{"hang", "leader-loss", "together"}, Assumption: "no former leader answers a read"},
 	},
 }

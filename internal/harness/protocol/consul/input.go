@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/tidwall/gjson"
 
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 )
 
@@ -22,6 +24,13 @@ func (x *call) use() declared.Use {
 // everywhere is the use of what may act on any key, as a session does.
 func (c *conn) everywhere() declared.Use { return declared.Use{Client: c.Client, Service: service} }
 
+const uuidLength = 36
+
+var (
+	uncleanSegment = regexp.MustCompile(`//|/\.\.?(/|$)`)
+	sessionInPath  = regexp.MustCompile(`^` + sessionsPath + `(?:renew|destroy|info)/?(.*)`)
+)
+
 // checkInput is for a call that has been routed, and so has its evidence.
 func (x *call) checkInput() {
 	use, query, path := x.use(), x.URL.Query(), x.URL.Path
@@ -31,30 +40,29 @@ func (x *call) checkInput() {
 		sessionFields.Check(use, fieldsOf(x.Content)...)
 	case strings.HasPrefix(path, sessionsPath) && query.Has("index"):
 		behaviours.Check(use, sessionWatch)
+	case registration.MatchString(path) && slices.ContainsFunc(x.conn.cluster.checks, (*check).isTied):
+		use = x.conn.everywhere()
 	}
 	if query.Has("stale") && x.evidence != nil && (path == "/v1/txn" || strings.HasPrefix(path, sessionsPath) && x.Method == http.MethodGet) {
 		behaviours.Check(use, otherStaleRead)
+	}
+	behaviours.CheckIf(query.Has("consistent") && (query.Has("stale") || query.Has("cached")), use, twoModes)
+	behaviours.CheckIf(uncleanSegment.MatchString(path), use, uncleanPath)
+	if match := sessionInPath.FindStringSubmatch(path); match != nil {
+		behaviours.CheckIf(len(match[1]) != uuidLength, use, malformedID)
 	}
 	parameters.Check(use, slices.Sorted(maps.Keys(query))...)
 	for _, name := range slices.Sorted(maps.Keys(x.Header)) {
 		headers.Check(use, name)
 	}
-	x.noteScope("datacenters", query.Get("dc"))
-	x.noteScope("namespaces", cmp.Or(query.Get("ns"), x.Header.Get("X-Consul-Namespace")))
-	x.noteScope("partitions", cmp.Or(query.Get("partition"), x.Header.Get("X-Consul-Partition")))
+	x.noteScope("datacenters", cmp.Or(query.Get("dc"), datacenter))
+	x.noteScope("namespaces", cmp.Or(query.Get("ns"), x.Header.Get("X-Consul-Namespace"), "default"))
+	x.noteScope("partitions", cmp.Or(query.Get("partition"), x.Header.Get("X-Consul-Partition"), "default"))
 }
 
 // noteScope reports the second name that a run uses for a kind of scope. Keys that are one here are then two in production.
 func (x *call) noteScope(kind, name string) {
-	all := x.conn.cluster
-	if name == "" || x.evidence == nil {
-		return
-	}
-	if all.scopes == nil {
-		all.scopes = map[string]string{}
-	}
-	all.scopes[kind] = cmp.Or(all.scopes[kind], name)
-	if all.scopes[kind] != name {
+	if x.evidence != nil && x.conn.Client.Role() == protocol.Subject && x.conn.cluster.scopes.Differs(kind, name) {
 		behaviours.Check(x.conn.everywhere(), "the use of several Consul "+kind)
 	}
 }
@@ -63,7 +71,7 @@ func (x *call) noteScope(kind, name string) {
 func (x *call) checkSteps() {
 	const mostSteps = 64
 	steps := gjson.ParseBytes(x.Content).Array()
-	if len(steps) > mostSteps {
+	if len(steps) > mostSteps || len(x.Content) > maxValue {
 		behaviours.Check(x.use(), longTransaction)
 	}
 	for _, step := range steps {

@@ -74,6 +74,8 @@ func (x *call) routeRead(key string, isTree bool) {
 			session.Read(r, e.Key, arguments.Has("keys"))
 		}
 		x.conn.noteConsistency(r, arguments.Has("stale"))
+		readsData := r.Hold != nil && !blocks && !x.conn.Client.IsLock(key)
+		behaviours.CheckIf(readsData && !arguments.Has("stale") && !arguments.Has("consistent"), x.use(), leasedRead)
 	}
 	x.serve = func() { x.query(covers, evaluate, record) }
 }

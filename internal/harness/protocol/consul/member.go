@@ -6,6 +6,7 @@ import (
 
 	"locksim/clock"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/models/raft"
 )
 
@@ -26,7 +27,7 @@ type cluster struct {
 	// staleReads holds, by client, the keys whose last read has allowed a stale answer.
 	staleReads map[clientKey]bool
 	// scopes holds the first datacenter, namespace and partition that a request has named.
-	scopes map[string]string
+	scopes declared.Scopes
 	ledger
 }
 

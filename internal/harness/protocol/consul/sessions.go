@@ -77,6 +77,11 @@ func (x *call) parseSession() (sessionInfo, time.Duration, *response) {
 		Behavior: cmp.Or(asked.Behavior, "release"), NodeChecks: *cmp.Or(asked.NodeChecks, asked.Checks, &[]string{serfHealth}),
 		ServiceChecks: asked.ServiceChecks,
 	}
+	// Checks adds to the default of NodeChecks, unless it is empty.
+	if asked.NodeChecks == nil && len(info.NodeChecks) > 0 && !slices.Contains(info.NodeChecks, serfHealth) {
+		info.NodeChecks = append(info.NodeChecks, serfHealth)
+	}
+	behaviours.CheckIf(info.Node != x.conn.agent() && len(info.NodeChecks)+len(info.ServiceChecks) > 0, x.conn.everywhere(), otherNode)
 	isDropped := func(id string) bool { return !slices.Contains(info.NodeChecks, id) }
 	if asked.Checks != nil && slices.ContainsFunc(*asked.Checks, isDropped) {
 		behaviours.Check(x.conn.everywhere(), twoCheckLists)

@@ -23,11 +23,15 @@ func opaqueAPI(r *http.Request, body []byte) string {
 		return service
 	}
 	mediaType, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")) // Without a type, the body may still tell.
-	var envelope struct{ Query, JSONRPC string }
+	var batch []json.RawMessage
+	if json.Unmarshal(body, &batch) == nil && len(batch) > 0 {
+		body = batch[0]
+	}
+	var envelope struct{ Query, JSONRPC, OperationName string }
 	isJSON := json.Unmarshal(body, &envelope) == nil
 	form, err := url.ParseQuery(string(body))
 	switch {
-	case mediaType == "application/graphql", isJSON && graphQLDocument.MatchString(envelope.Query):
+	case mediaType == "application/graphql", isJSON && (graphQLDocument.MatchString(envelope.Query) || envelope.OperationName != ""):
 		return "GraphQL"
 	case isJSON && envelope.JSONRPC != "":
 		return "JSON-RPC"

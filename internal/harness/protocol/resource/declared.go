@@ -4,9 +4,13 @@ import "locksim/internal/harness/protocol/declared"
 
 // The behaviours that the code reports by name.
 const (
-	tagList   = "an HTTP write with a condition on other tags"
-	tagInS3   = "a PUT with a tag in If-None-Match in S3"
-	setOption = "the options of SET on the store"
+	tagList      = "an HTTP write with a condition on other tags"
+	tagInS3      = "a PUT with a tag in If-None-Match in S3"
+	setOption    = "the options of SET on the store"
+	severalKeys  = "several Redis keys on the store"
+	readWithBody = "the body of an HTTP read"
+	reusedKey    = "an idempotency key on two different requests"
+	otherInS3    = "a request to S3 that is no read or write of one object"
 )
 
 // Declared implements [protocol.Protocol].
@@ -32,14 +36,17 @@ var headers = &declared.List{
 		{Support: declared.Simulated, Names: "*Idempoten*, PayPal-Request-Id, Repeatability-*",
 			Reason: "writes with the same key count once"},
 		{Support: declared.Simulated, Names: "Connection, Content-Length, Expect, Transfer-Encoding", Reason: "they frame the request"},
-		{Support: declared.Harmless, Names: `Accept*, Authorization, Baggage, B3, Cache-Control, Content-*, Cookie, Date, Digest,
-			Forwarded, HTTP2-Settings, Keep-Alive, Origin, Pragma, Proxy-*, Referer, Sec-*, TE, Upgrade, Via, Amz-Sdk-*, X-B3-*, X-Datadog-*,
-			X-Forwarded-*, X-Requested-With, *Api-Key, *Auth-Token, *Correlation-Id, *Request-Id, *Signature*, *Trace*, *User-Agent`,
+		{Support: declared.Harmless, Names: `Accept*, Authorization, Cache-Control, Content-*, Cookie, Date, Digest, Forwarded,
+			HTTP2-Settings, Keep-Alive, Origin, Pragma, Proxy-*, Referer, Sec-*, TE, Upgrade=h2c, Via, Amz-Sdk-*, X-Amz-Api-Version,
+			X-Amz-Content-Sha256, X-Amz-Date, X-Amz-Security-Token, X-Forwarded-*, X-Requested-With, *Api-Key, *Auth-Token,
+			*Signature*, *User-Agent, ` + declared.TracingHeaders,
 			Reason: "they identify the sender, trace the call or describe its encoding"},
 		{Support: declared.Harmless, Names: "If-Modified-Since, If-Range, Range",
 			Reason: "a server may always answer a read with the whole object"},
-		{Support: declared.Harmless, Names: "X-Amz-*, SOAPAction", Reason: "the result names such an API as a whole"},
-		{Support: declared.Untested, Names: "If, If-*, *-If-*, Lock-Token, X-Ms-Lease-*, Content-Range, X-HTTP-Method*",
+		{Support: declared.Harmless, Names: "X-Amz-Target, SOAPAction", Reason: "the result names such an API as a whole"},
+		{Support: declared.Untested, Names: "Upgrade, Accept=text/event-stream", Reason: "the store answers once, and opens no stream"},
+		{Support: declared.Untested, Names: `If, If-*, *-If-*, Lock-Token, X-Ms-Lease-*, Content-Range, X-HTTP-Method*,
+			X-Method-Override, *-Copy-Source`,
 			Reason: "the store ignores it, but on a real server it decides whether a write happens, or what it does"},
 	},
 	Others: declared.Entry{Support: declared.Listed, Reason: "the store ignores it; only the real API knows what it means"},
@@ -49,11 +56,12 @@ var parameters = &declared.List{
 	Title: "query parameter", Phrase: "the HTTP parameter %s", IgnoresCase: true,
 	Entries: []declared.Entry{
 		{Support: declared.Untested, Names: `ifGeneration*, ifMetageneration*, if_seq_no, if_primary_term, prevExist, prevIndex,
-			prevValue, comp=lease`,
+			prevValue, comp=lease, cas, acquire, op_type, _method`,
 			Reason: "the store ignores it, but on a real server it decides whether a write happens"},
+		{Support: declared.Untested, Names: "stale, consistency", Reason: "a real server may answer with old data, and the store never does"},
 	},
-	Others: declared.Entry{Support: declared.Simulated,
-		Reason: "it is a part of the object's name if the program reads and writes with the same value"},
+	Others: declared.Entry{Support: declared.Listed,
+		Reason: "a write ignores it, unless the program also reads with the same value, which then is a part of the object's name"},
 }
 
 var s3Queries = &declared.List{
@@ -65,7 +73,7 @@ var s3Queries = &declared.List{
 var s3Headers = &declared.List{
 	Title: "header for S3", Phrase: "the header %s in S3", IgnoresCase: true,
 	Entries: []declared.Entry{
-		{Support: declared.Simulated, Names: "If-Match, If-None-Match, Fencing-Token, X-Amz-Meta-*",
+		{Support: declared.Simulated, Names: "If-Match, If-None-Match, X-Amz-Meta-*",
 			Reason: "conditions always count, and an object keeps its metadata"},
 		{Support: declared.Simulated, Names: `Connection, Content-Length, Expect, Transfer-Encoding, X-Amz-Content-Sha256,
 			X-Amz-Decoded-Content-Length, X-Amz-Trailer`,
@@ -76,6 +84,9 @@ var s3Headers = &declared.List{
 		{Support: declared.Harmless, Names: "X-Amz-Checksum-*, X-Amz-Sdk-*, X-Amz-Te", Reason: "no message is corrupted"},
 		{Support: declared.Harmless, Names: "X-Amz-Server-Side-Encryption*, X-Amz-Storage-Class, X-Amz-Tagging, X-Amz-Website-*",
 			Reason: "they say how the object is stored"},
+		{Support: declared.Untested, Names: "Fencing-Token, *Idempoten*", Reason: "it counts here, but S3 ignores it; use If-Match"},
+		{Support: declared.Untested, Names: "X-Amz-Storage-Class=GLACIER, X-Amz-Storage-Class=DEEP_ARCHIVE",
+			Reason: "S3 refuses to read such an object"},
 		{Support: declared.Refused, Names: "X-Amz-Copy-Source, Range, If-Modified-Since, If-Unmodified-Since",
 			Reason: "only whole objects and their tags are simulated"},
 		{Support: declared.Untested, Names: "X-Amz-*, If-*, *-If-*", Reason: declared.Undeclared},
@@ -89,6 +100,10 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: tagList,
 			Reason: "a write compares only one strong tag in If-Match, and a star in If-None-Match"},
 		{Support: declared.Refused, Names: tagInS3, Reason: "S3 takes only a star there"},
+		{Support: declared.Untested, Names: otherInS3, Reason: "it is served as one, so a listing finds nothing"},
+		{Support: declared.Listed, Names: readWithBody, Reason: "the store ignores it, and takes the request to have no effect"},
+		{Support: declared.Listed, Names: reusedKey, Reason: "both succeed here, but a real API refuses or skips the second"},
+		{Support: declared.Untested, Names: severalKeys, Reason: "they all name one string; any other host name has all of Redis"},
 		{Support: declared.Untested, Names: setOption, Reason: "that host ignores them; any other host name has all of Redis"},
 	},
 }

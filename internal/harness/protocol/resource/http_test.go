@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/base/resp"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
@@ -170,7 +171,7 @@ func TestWritesSayWhatTheyAre(t *testing.T) {
 func TestUndeclaredInputIsListed(t *testing.T) {
 	t.Parallel()
 	log := simulate(t, resource.Unchecked, func(p *guesttest.Process) {
-		p.Exchange(host, request("PUT /o?id=1", "a", "Authorization: secret", "If-Match: "+tagOfA, "X-Shop: secret"))
+		p.Exchange(host, request("PUT /o", "a", "Authorization: secret", "If-Match: "+tagOfA, "X-Shop: secret"))
 		p.Exchange(host, request("PUT /o?ifGenerationMatch=0", "a", "If-Novel: 1"))
 		p.Exchange(host, request("PUT /b/o", "a", signed, "X-Amz-Date: 1", "X-Amz-Novel: 1"))
 		p.Exchange("doc:6379", "*4\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n$2\r\nNX\r\n")
@@ -179,4 +180,43 @@ func TestUndeclaredInputIsListed(t *testing.T) {
 		"the HTTP header X-Shop": false, "the HTTP header If-Novel": true, "the HTTP parameter ifGenerationMatch": true,
 		"the header X-Amz-Novel in S3": true, "the options of SET on the store": true,
 	}, wiretest.Omissions(log))
+}
+
+func TestWhatTheStoreWouldMisreadIsListed(t *testing.T) {
+	t.Parallel()
+	const key = "Idempotency-Key: 1"
+	for want, requests := range map[string][]string{
+		"": {request("GET /o?id=1", "", "Upgrade: h2c"), request("PUT /o?id=1", "a", key), request("PUT /o?id=1", "a", key),
+			request("PUT /b/o", "a", signed, "X-Amz-Storage-Class: STANDARD")},
+		"parameter ttl":       {request("PUT /o?ttl=1", "a")},
+		"parameter _method":   {request("GET /o?_method=PUT", "")},
+		"Upgrade":             {request("GET /o", "", "Upgrade: websocket")},
+		"X-Amz-Copy-Source":   {request("PUT /o", "", "X-Amz-Copy-Source: a")},
+		"Fencing-Token in S3": {request("PUT /b/o", "a", signed, "Fencing-Token: 1")},
+		"GLACIER":             {request("PUT /b/o", "a", signed, "X-Amz-Storage-Class: GLACIER")},
+		"one object":          {request("GET /", "", signed)},
+		"body":                {request("GET /o", "a")},
+		"other tags":          {request("PUT /o", "a", "If-Match: a", "If-Match: b")},
+		"idempotency key":     {request("POST /o", "a", key), request("POST /o", "b", key)},
+	} {
+		wiretest.RequireListed(t, want, simulate(t, resource.Unchecked, func(p *guesttest.Process) {
+			for _, text := range requests {
+				p.Exchange(host, text)
+			}
+		}))
+	}
+	for second, want := range map[string]string{"a": "", "b": "several Redis keys"} {
+		wiretest.RequireUntested(t, want, simulate(t, resource.Unchecked, func(p *guesttest.Process) {
+			p.Exchange("doc:6379", resp.Strings("GET", "a"))
+			p.Exchange("doc:6379", resp.Strings("GET", second))
+		}))
+	}
+}
+
+func TestBatchIsAsOpaqueAsItsCalls(t *testing.T) {
+	t.Parallel()
+	for body, want := range map[string]string{`[{"jsonrpc":"2.0"}]`: "JSON-RPC", `[{"operationName":"Pay"}]`: "GraphQL", `[{"n":1}]`: ""} {
+		log := simulate(t, resource.Unchecked, func(p *guesttest.Process) { p.Exchange(host, request("POST /o", body)) })
+		require.Equal(t, want, log.Requests[0].Effects[0].API)
+	}
 }

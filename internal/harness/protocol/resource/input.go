@@ -19,22 +19,46 @@ func (c *conn) checkInput(x *call) {
 		behaviours.Check(use, setOption)
 	}
 	if x.http == nil {
+		behaviours.CheckIf(c.state.redisKeys.Differs(c.host, x.redisKey), use, severalKeys)
 		return
 	}
 	methods.Check(use, x.http.Method)
-	header, query := x.http.Header, x.http.URL.Query()
-	otherTags := strings.Contains(x.write.IfMatch, `"`) || header.Get("If-None-Match") != "" && !x.write.IfNoneMatch
-	if otherTags && !x.readOnly {
-		behaviours.Check(use, tagList)
-	}
+	behaviours.CheckIf(!x.readOnly && x.hasOtherTags(), use, tagList)
+	behaviours.CheckIf(x.readOnly && x.write.Value != "", use, readWithBody)
 	if x.write.Strict {
-		s3Headers.Check(use, slices.Sorted(maps.Keys(header))...)
+		checkHeaders(s3Headers, use, x.http.Header)
+		behaviours.CheckIf(!isForObject(x.http), use, otherInS3)
 		return
 	}
-	headers.Check(use, slices.Sorted(maps.Keys(header))...)
-	for _, name := range slices.Sorted(maps.Keys(query)) {
-		parameters.Check(use, parameters.WithValue(name, query.Get(name)))
+	checkHeaders(headers, use, x.http.Header)
+	if x.idempotencyKey != "" && !x.readOnly {
+		behaviours.CheckIf(c.state.idempotent.Differs(c.host+" "+x.idempotencyKey, x.text+" "+x.write.Value), use, reusedKey)
 	}
+	path, query := c.host+x.http.URL.Path, x.http.URL.Query()
+	for _, name := range slices.Sorted(maps.Keys(query)) {
+		mayName := x.readOnly || c.state.readWith[argument{path, name, query.Get(name)}] || c.client.Option(namingOption(path, name))
+		name = parameters.WithValue(name, query.Get(name))
+		parameters.CheckIf(!mayName || parameters.Support(name) == declared.Untested, use, name)
+	}
+}
+
+func checkHeaders(list *declared.List, use declared.Use, header http.Header) {
+	for _, name := range slices.Sorted(maps.Keys(header)) {
+		list.Check(use, list.WithValue(name, header.Get(name)))
+	}
+}
+
+// hasOtherTags reports whether the conditions of a request say more than its write does.
+func (x *call) hasOtherTags() bool {
+	header := x.http.Header
+	return strings.Contains(x.write.IfMatch, `"`) || len(header.Values("If-Match")) > 1 ||
+		header.Get("If-None-Match") != "" && (!x.write.IfNoneMatch || x.write.Strict && x.write.Delete)
+}
+
+// isForObject reports whether a request to S3 without a query is one that an object can answer.
+func isForObject(r *http.Request) bool {
+	isBucket := r.URL.Path == "/" || strings.HasPrefix(r.Host, "s3.") && !strings.Contains(strings.Trim(r.URL.Path, "/"), "/")
+	return r.Method != http.MethodPost && r.Method != http.MethodPatch && (r.Method != http.MethodGet || !isBucket)
 }
 
 // admitToS3 reports whether a request is for one whole object. If not, it names what else that asks for.

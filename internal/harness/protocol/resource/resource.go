@@ -13,6 +13,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/httpwire"
 	"locksim/models"
 	"locksim/models/redis"
@@ -72,12 +73,14 @@ type state struct {
 	readWith map[argument]bool
 	// metadata holds the headers that come with each object of S3.
 	metadata map[string]http.Header
+	// redisKeys holds the key that each host is asked for, and idempotent the request of each idempotency key.
+	redisKeys, idempotent declared.Scopes
 }
 
 func stateOf(w *sim.World) *state {
 	s := sim.PerRun[state](w)
 	if s.versions == nil {
-		*s = state{map[reader]version{}, map[argument]bool{}, map[string]http.Header{}}
+		*s = state{versions: map[reader]version{}, readWith: map[argument]bool{}, metadata: map[string]http.Header{}}
 	}
 	return s
 }
@@ -104,6 +107,7 @@ type call struct {
 	// write.Object is the object, or empty for a call that needs no server.
 	write    models.WriteRequest
 	readOnly bool
+	redisKey string
 	// hasOptions means that it is a SET with more than a key and a value.
 	hasOptions bool
 	// format turns a models.Object or models.Written into the reply. It is given

@@ -18,6 +18,9 @@ func (c *conn) parseRESP() *call {
 	local := func(reply string) *call { return &call{format: func(any) string { return reply }} }
 	name := strings.ToUpper(args[0])
 	x := &call{text: name + " on " + c.host, format: respReply, write: models.WriteRequest{Object: c.host}}
+	if len(args) > 1 {
+		x.redisKey = args[1]
+	}
 	switch {
 	case name == "SET" && len(args) > 2:
 		x.write.Value, x.hasOptions = args[2], len(args) > 3

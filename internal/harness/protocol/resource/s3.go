@@ -5,11 +5,13 @@ import (
 	"io"
 	"net/http"
 	"net/http/httputil"
+	"slices"
 	"strings"
 	"time"
 
 	"locksim/clock"
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
 )
 
 // A request that is signed for S3 gets what S3 adds to HTTP: its conditions always count, an object keeps its
@@ -21,7 +23,11 @@ func isForS3(r *http.Request) bool {
 }
 
 // isS3Noise reports whether a query parameter leaves the operation as it is.
-func isS3Noise(name string) bool { return name == "x-id" || strings.HasPrefix(name, "X-Amz-") }
+func isS3Noise(name string) bool {
+	signs := slices.Contains([]string{"Algorithm", "Content-Sha256", "Credential", "Expires", "Signature", "SignedHeaders"},
+		strings.TrimPrefix(name, "X-Amz-"))
+	return name == "x-id" || strings.HasPrefix(name, "X-Amz-") && (signs || s3Headers.Support(name) == declared.Harmless)
+}
 
 // adaptToS3 completes a call that is signed for S3.
 func (c *conn) adaptToS3(x *call) *call {
