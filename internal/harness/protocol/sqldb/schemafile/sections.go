@@ -2,15 +2,21 @@ package schemafile
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
-// These comments divide a migration for goose, sql-migrate, dbmate, Play, MyBatis and tern.
+// These comments divide a migration for goose, sql-migrate, dbmate, node-pg-migrate, Play and MyBatis.
 var (
-	beginsUp   = regexp.MustCompile(`(?i)^(--\s*\+(goose|migrate)\s+up\b|--\s*migrate:up\b|(#|--)[\s-]*!ups\b)`)
-	beginsDown = regexp.MustCompile(`(?i)^(--\s*\+(goose|migrate)\s+down\b|--\s*migrate:down\b|(#|--)[\s-]*!downs\b|` +
-		`--\s*//\s*@undo\b|---- create above / drop below ----)`)
+	beginsUp   = regexp.MustCompile(`(?i)^(--\s*\+(goose|migrate)\s+up\b|--\s*migrate:up\b|(#|--).*!ups\b)`)
+	beginsDown = regexp.MustCompile(`(?i)^(--\s*\+(goose|migrate)\s+down\b|--\s*migrate:down\b|(#|--).*!downs\b|--\s*//\s*@undo\b)`)
+	// node-pg-migrate runs the whole file unless that has the first of these.
+	upInWords   = regexp.MustCompile(`(?im)^\s*--[\s-]*up\s+migration`)
+	downInWords = regexp.MustCompile(`(?i)^--[\s-]*down\s+migration`)
 )
+
+// ternDivider may be anywhere in a line.
+const ternDivider = "---- create above / drop below ----"
 
 // dividedFor returns the tool whose comments divide a script, if that tool applies only the numbered files at the top of a folder.
 func dividedFor(script string) *naming {
@@ -31,13 +37,15 @@ const breakpoint = "--> statement-breakpoint"
 // upPart blanks the part of a migration that undoes it. The other lines keep their numbers.
 func upPart(script string) string {
 	lines, down := strings.Split(script, "\n"), false
+	inWords := upInWords.MatchString(script) && !slices.ContainsFunc(lines, beginsUp.MatchString)
 	for i, line := range lines {
 		switch trimmed := strings.TrimSpace(line); {
-		case beginsUp.MatchString(trimmed):
+		case beginsUp.MatchString(trimmed), inWords && upInWords.MatchString(trimmed):
 			down, lines[i] = false, ""
-		case down || beginsDown.MatchString(trimmed):
+		case down || beginsDown.MatchString(trimmed), inWords && downInWords.MatchString(trimmed):
 			down, lines[i] = true, ""
 		default:
+			line, _, down = strings.Cut(line, ternDivider)
 			lines[i] = strings.TrimSuffix(line, breakpoint)
 		}
 	}

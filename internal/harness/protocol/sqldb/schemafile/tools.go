@@ -37,13 +37,15 @@ var (
 		newNaming("golang-migrate", "1_init.up.sql", `^\d+_[^/]*\.up\.sql$`, `^\d+_[^/]*\.up\.sql$`, `\.down\.sql$`, byNumber),
 		newNaming("Prisma", "0_init/migration.sql", `^[^/]+/migration\.sql$`, `^[^/]+/migration\.sql$`, `/down\.sql$`, byText(topName)),
 		newNaming("Diesel", "1_init/up.sql", `^[^/]+/up\.sql$`, `^[^/]+/up\.sql$`, `/down\.sql$`, byText(dieselVersion)),
+		// This is its folder sqls. The one above has the scripts that load these files, and is refused.
+		newNaming("db-migrate", "20260101120000-init-up.sql", `^\d{14}-[^/]*-up\.sql$`, `^\d+-[^/]*-up\.sql$`, `-down\.sql$`, byText(topName)),
 		yoyo,
 	}
 	yoyo   = newNaming("yoyo", "0001.init.sql", `^[^/]+\.rollback\.sql$`, `^[^/]+\.sql$`, `\.rollback\.sql$`, byDependencies)
 	goose  = newNaming("goose", "001_init.sql", noFile, `^0*[1-9]\d*_[^/]*\.sql$`, noFile, byNumber)
 	dbmate = newNaming("dbmate", "001_init.sql", noFile, `^\d[^/]*\.sql$`, noFile, byText(topName))
 
-	// inPairs matches the twins of db-migrate and others, such as 1-init-up.sql and 1-init-down.sql.
+	// inPairs matches twins such as 1-init-up.sql and 1-init-down.sql.
 	inPairs = regexp.MustCompile(`([._-])(up|down)\.sql$`)
 	// numbered matches a file that most tools would apply.
 	numbered = regexp.MustCompile(`^\d[^/]*$`)
