@@ -130,6 +130,9 @@ var commands = sync.OnceValue(func() map[string]command {
 	for name, arity := range map[string]int{"EXPIRETIME": 2, "PEXPIRETIME": 2, "LPOS": -3, "SMISMEMBER": -3, "ZMSCORE": -3} {
 		all[name] = command{first: 1, last: 1, arity: arity}
 	}
+	for _, name := range []string{"ZUNIONSTORE", "ZINTERSTORE"} { // keysIn adds their sources.
+		all[name] = command{writes: true, grows: true, first: 1, last: 1, arity: -4}
+	}
 	all["LMOVE"] = command{writes: true, grows: true, first: 1, last: 2, arity: 5}
 	all["BITFIELD"] = command{writes: true, grows: true, first: 1, last: 1, arity: -2}
 	all["BITFIELD_RO"] = command{first: 1, last: 1, arity: -2}

@@ -146,6 +146,7 @@ func (n *Node) refusal(c command) Reply {
 // has changed anything.
 func (n *Node) execute(x *execution) (reply Reply, changed bool) {
 	keys, now, plain := n.touched(x), x.date+n.lead(), x.plain()
+	watched := n.watchedContent(x)
 	n.engine.use(x.database)
 	if plain {
 		reply = n.engine.runPlain(x.name, x.args, now)
@@ -180,7 +181,7 @@ func (n *Node) execute(x *execution) (reply Reply, changed bool) {
 			changed = true
 			n.tell(key, was, is, x)
 		}
-		if was != is || is.when != 0 && x.modifies(reply) {
+		if was != is || is.when != 0 && (counts || x.modifies(reply)) && !x.onlyReads(key) && !n.stillHas(key, watched) {
 			n.invalidate(key)
 		}
 	}
@@ -196,7 +197,7 @@ func (n *Node) runUntimed(x *execution) Reply {
 		return n.engine.flush(x)
 	}
 	n.engine.setDate(x.date)
-	return n.engine.run(x.args...)
+	return n.runCorrected(x)
 }
 
 // left is what a command has left of a key. Of a plain one its words say it.
@@ -339,6 +340,12 @@ func (c command) keysIn(name string, args []string) (keys []string) {
 			keys = append(keys, args[i])
 		}
 		return keys
+	}
+	if (name == "ZUNIONSTORE" || name == "ZINTERSTORE") && len(args) > 3 {
+		if count, ok := parseInteger(args[2]); ok && count > 0 && count <= int64(len(args)-3) {
+			keys = slices.DeleteFunc(slices.Clone(args[3:3+count]), func(source string) bool { return source == args[1] })
+			return slices.Insert(keys, 0, args[1])
+		}
 	}
 	end := c.last + 1
 	if c.last < 0 {

@@ -6,6 +6,7 @@ import (
 
 	"locksim/internal/base/resp"
 	"locksim/internal/simulator/redislua"
+	"locksim/internal/simulator/redistap"
 )
 
 // maxCompiled bounds the compiled scripts that an engine keeps from one run to the next.
@@ -17,6 +18,8 @@ type scriptRun struct {
 	// ignoresMemory means that full memory no longer refuses its commands. A script that has
 	// begun to write must run to its end.
 	ignoresMemory bool
+	// keys holds those that it has declared.
+	keys []string
 }
 
 func isScripting(name string) bool {
@@ -103,7 +106,7 @@ func (n *Node) evalLua(from string, c Command) Reply {
 			return refusal
 		}
 	}
-	n.script = scriptRun{running: true, readOnly: readOnly, ignoresMemory: script.Flags != nil}
+	n.script = scriptRun{running: true, readOnly: readOnly, ignoresMemory: script.Flags != nil, keys: c[3 : 3+keys]}
 	defer func() { n.script = scriptRun{} }()
 	if s := n.serving; s != nil {
 		defer func(selected int) { s.database = selected }(s.database)
@@ -112,6 +115,7 @@ func (n *Node) evalLua(from string, c Command) Reply {
 		Call:         func(args ...string) string { return string(n.scriptCall(from, args)) },
 		Version:      n.serving.release(),
 		ShortNumbers: n.serving.hasShortNumbers(),
+		Deviates:     n.deviates,
 		Unsupported:  func(function string) { n.unsupported("the Lua function " + function) },
 	}, c[3:3+keys], c[3+keys:]))
 }
@@ -132,6 +136,10 @@ func (n *Node) scriptCall(from string, args []string) Reply {
 		return "-ERR Script attempted to access keys that do not hash to the same slot\r\n"
 	case c.writes && n.script.readOnly:
 		return "-ERR Write commands are not allowed from read-only scripts.\r\n"
+	}
+	isElsewhere := func(key string) bool { return len(n.script.keys) == 0 || hashSlot(key) != hashSlot(n.script.keys[0]) }
+	if n.serving != nil && n.serving.cluster && slices.ContainsFunc(Command(args).Keys(), isElsewhere) {
+		n.deviates(redistap.UndeclaredKey)
 	}
 	return n.do(from, name, args)
 }

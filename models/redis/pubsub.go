@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"locksim/internal/base/resp"
+	"locksim/internal/simulator/redistap"
 )
 
 // subscriptions are what a connection has subscribed to.
@@ -23,6 +24,9 @@ func (s *subscriptions) listFor(name string) *[]string {
 }
 
 func (s *session) subscribe(name string, channels []string) (reply Reply) {
+	if !s.node.serves() {
+		s.node.deviates(redistap.ReplicaSubscription)
+	}
 	list := s.listFor(name)
 	for _, channel := range channels {
 		if !slices.Contains(*list, channel) {

@@ -146,6 +146,9 @@ func (s *session) execute(c Command) Reply {
 	if reply := s.admit(name, c); reply != "" {
 		return s.refuse(name, reply)
 	}
+	if s.subscribed() > 0 && !s.resp3 && !strings.HasSuffix(name, "SUBSCRIBE") && name != "PING" && name != "QUIT" {
+		s.node.deviates(redistap.WhileSubscribed)
+	}
 	if reply := s.transactionCommand(name, c); reply != "" {
 		return reply
 	}

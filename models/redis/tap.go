@@ -25,7 +25,7 @@ func (n *Node) executeTapped(x *execution, keys []string) (Reply, bool) {
 	reply, changed := n.execute(x)
 	for i, access := range accesses {
 		if access.After = access.Before; x.writes {
-			access.After, access.Modified = n.state(keys[i]), x.modifies(reply)
+			access.After, access.Modified = n.state(keys[i]), x.modifies(reply) && !x.onlyReads(keys[i])
 		}
 		n.serving.result.Accesses = append(n.serving.result.Accesses, access)
 	}
@@ -111,5 +111,12 @@ func (e *engine) items(key string) []string {
 func (n *Node) unsupported(what string) {
 	if n.serving != nil {
 		n.serving.result.Unsupported = what
+	}
+}
+
+// deviates tells it of something that is served, but not as a real server would.
+func (n *Node) deviates(what string) {
+	if s := n.serving; s != nil && !slices.Contains(s.result.Deviations, what) {
+		s.result.Deviations = append(s.result.Deviations, what)
 	}
 }

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"slices"
 	"strings"
 
 	"locksim/internal/base/resp"
@@ -42,6 +43,10 @@ func (s *session) transactionCommand(name string, c Command) Reply {
 	case name == "WATCH":
 		keys := qualifyAll(s.database, c[1:])
 		s.expire(keys)
+		expires := func(key string) bool { return s.node.state(key).TTL > 0 }
+		if s.release().Before(redistap.Version{6, 0, 9}) && slices.ContainsFunc(keys, expires) {
+			s.node.deviates(redistap.WatchedExpiry)
+		}
 		s.watched = append(s.watched, keys...)
 	case name == "UNWATCH":
 		s.watched, s.dirty = nil, false

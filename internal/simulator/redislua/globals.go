@@ -46,12 +46,10 @@ func newState(server Server) *lua.LState {
 		globals.RawSetString(name, lua.LNil)
 	}
 	correctNumbers(l)
-	seedRandom(l)
+	seedRandom(l, server)
 	unwrapErrors(l)
 	limitUnpack(l)
-	redis := redisLibrary(l, server)
-	globals.RawSetString("redis", redis)
-	globals.RawSetString("server", redis) // Valkey's name for it.
+	globals.RawSetString("redis", redisLibrary(l, server))
 	l.SetMetatable(globals, l.SetFuncs(l.NewTable(), map[string]lua.LGFunction{
 		"__index": func(l *lua.LState) int { return loadGlobal(l, server) },
 		"__newindex": func(l *lua.LState) int {
@@ -76,6 +74,11 @@ func loadGlobal(l *lua.LState, server Server) int {
 		l.Call(0, 1)
 	case name == "cjson":
 		l.Push(cjsonLibrary(l))
+	case name == "server":
+		server.Deviates(redistap.ValkeyName)
+		l.Push(l.GetGlobal("redis"))
+	case name == "os" && !server.Version.Before(redistap.Version{7, 4}):
+		l.Push(l.SetFuncs(l.NewTable(), map[string]lua.LGFunction{"clock": missing(server, "os.clock")}))
 	case name == "struct":
 		l.Push(l.SetFuncs(l.NewTable(), map[string]lua.LGFunction{
 			"pack": missing(server, "struct.pack"), "unpack": missing(server, "struct.unpack"), "size": missing(server, "struct.size"),
@@ -126,15 +129,20 @@ func limitUnpack(l *lua.LState) {
 }
 
 // seedRandom makes math.random repeatable, with the Park-Miller generator.
-func seedRandom(l *lua.LState) {
+func seedRandom(l *lua.LState, server Server) {
 	const modulus = math.MaxInt32
 	state := int64(20260101)
+	repeats := server.Version.Before(redistap.Version{7, 0}) // Those releases seed it anew for each script.
 	l.SetFuncs(l.GetGlobal("math").(*lua.LTable), map[string]lua.LGFunction{
 		"randomseed": func(l *lua.LState) int {
+			repeats = true
 			state = (int64(l.CheckNumber(1))%(modulus-1)+modulus-1)%(modulus-1) + 1
 			return 0
 		},
 		"random": func(l *lua.LState) int {
+			if !repeats {
+				server.Deviates(redistap.ScriptRandom)
+			}
 			state = state * 16807 % modulus
 			fraction := float64(state) / modulus
 			if l.GetTop() == 0 {

@@ -36,6 +36,8 @@ type Server struct {
 	ShortNumbers bool
 	// Unsupported is told of a function of Redis that is not simulated.
 	Unsupported func(function string)
+	// Deviates is told of each of [redistap.Result.Deviations].
+	Deviates func(what string)
 }
 
 func digest(text string) string { return fmt.Sprintf("%x", sha1.Sum([]byte(text))) }
@@ -74,7 +76,7 @@ func (s *Script) Run(server Server, keys, args []string) string {
 	l.Push(l.NewFunctionFromProto(s.code))
 	err := l.PCall(0, 1, nil)
 	if err == nil {
-		return toReply(l.Get(-1), 0)
+		return server.toReply(l.Get(-1), 0)
 	}
 	message := err.Error()
 	if raised, ok := errors.AsType[*lua.ApiError](err); ok {

@@ -8,6 +8,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"locksim/internal/base/resp"
+	"locksim/internal/simulator/redistap"
 )
 
 // maxDepth bounds the nesting of tables, which may contain themselves.
@@ -57,7 +58,7 @@ func fromReply(l *lua.LState, reply string) (value lua.LValue, rest string) {
 	}
 }
 
-func toReply(value lua.LValue, depth int) string {
+func (s Server) toReply(value lua.LValue, depth int) string {
 	switch value := value.(type) {
 	case lua.LString:
 		return resp.Bulk(string(value))
@@ -77,9 +78,14 @@ func toReply(value lua.LValue, depth int) string {
 		if depth == maxDepth {
 			return "-ERR reached lua stack limit\r\n"
 		}
+		for _, kind := range []string{"double", "map", "set", "big_number", "verbatim_string"} {
+			if value.RawGetString(kind) != lua.LNil {
+				s.Deviates(redistap.TypedReply)
+			}
+		}
 		var items []string
 		for i := 1; value.RawGetInt(i) != lua.LNil; i++ {
-			items = append(items, toReply(value.RawGetInt(i), depth+1))
+			items = append(items, s.toReply(value.RawGetInt(i), depth+1))
 		}
 		return resp.Array(items...)
 	}

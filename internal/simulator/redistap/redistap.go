@@ -36,9 +36,22 @@ type Result struct {
 	Accesses []Access
 	// Unsupported names a command or Lua library that is not simulated.
 	Unsupported string
+	// Deviations holds what it was served although a real server may act differently.
+	Deviations []string
 	// TooNew is what the command has used of a later release than the node reports, or nil.
 	TooNew *Feature
 }
+
+// The values of [Result.Deviations].
+const (
+	WhileSubscribed     = "a Redis command on a subscribed connection"
+	ReplicaSubscription = "a subscription on a Redis replica"
+	WatchedExpiry       = "WATCH of a key with a TTL before Redis 6.0.9"
+	UndeclaredKey       = "a key that a script in Redis Cluster has not declared"
+	TypedReply          = "a RESP 3 table that a Redis script returns"
+	ScriptRandom        = "math.random without a seed in a Redis script"
+	ValkeyName          = "the name server in a Redis script"
+)
 
 // Access is what one basic command did to one key.
 type Access struct {

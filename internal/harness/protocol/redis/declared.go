@@ -1,13 +1,22 @@
 package redis
 
-import "locksim/internal/harness/protocol/declared"
+import (
+	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/simulator/redistap"
+)
 
 // The behaviours that the code reports by name.
 const (
 	noNotifications    = "Redis keyspace notifications"
 	watchedKey         = "watching a Redis key through keyspace notifications"
 	partialReplication = "the effect of redis.set_repl"
-	typedReply         = "a RESP 3 table that a Redis script returns"
+	otherLua           = "goto or an unknown flag in a Redis script"
+	repeatedMember     = "a ZADD with a condition that names a member twice"
+	severalShards      = "a Redis Cluster with several shards"
+	sentinelFailures   = "failures of the Redis Sentinels themselves"
+	severalMasters     = "several names of masters in Redis Sentinel"
+	severalAddresses   = "separate Redis servers behind the program's addresses"
+	keyAtTwoAddresses  = "the use of one Redis key through two addresses"
 	otherStreamInfo    = "XINFO in this release of Redis"
 	laterRelease       = "what has changed since Redis 8.8"
 )
@@ -22,19 +31,19 @@ var commands = &declared.List{
 	Entries: []declared.Entry{
 		{Support: declared.Simulated, Names: `GET, SET, SETNX, SETEX, PSETEX, GETSET, GETDEL, GETEX, DELEX, MGET, MSET, MSETNX,
 			APPEND, STRLEN, GETRANGE, SETRANGE, INCR, INCRBY, INCRBYFLOAT, DECR, DECRBY, GETBIT, SETBIT, BITCOUNT, BITPOS, BITOP,
-			BITFIELD, BITFIELD_RO, DEL, UNLINK, EXISTS, TYPE, TOUCH, RENAME, RENAMENX, KEYS, SCAN, DBSIZE, FLUSHDB, FLUSHALL, SELECT`,
+			BITFIELD, BITFIELD_RO, DEL, UNLINK, EXISTS, TYPE, TOUCH, RENAME, RENAMENX, KEYS, DBSIZE, FLUSHDB, FLUSHALL, SELECT`,
 			Reason: "keys are replicated, persisted and evicted as the flags say"},
 		{Support: declared.Simulated, Names: `EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT, EXPIRETIME, PEXPIRETIME, PERSIST, TTL, PTTL,
 			TIME`,
 			Reason: "they follow the server's virtual clock"},
 		{Support: declared.Simulated, Names: `HGET, HSET, HSETNX, HMGET, HMSET, HDEL, HEXISTS, HGETALL, HKEYS, HVALS, HLEN, HSTRLEN,
-			HINCRBY, HINCRBYFLOAT, HSCAN, LPUSH, RPUSH, LPUSHX, RPUSHX, LPOP, RPOP, LLEN, LINDEX, LINSERT, LRANGE, LREM, LSET,
-			LTRIM, LPOS, LMOVE, RPOPLPUSH, SADD, SREM, SCARD, SISMEMBER, SMISMEMBER, SMEMBERS, SMOVE, SSCAN, SDIFF, SDIFFSTORE,
+			HINCRBY, HINCRBYFLOAT, LPUSH, RPUSH, LPUSHX, RPUSHX, LPOP, RPOP, LLEN, LINDEX, LINSERT, LRANGE, LREM, LSET,
+			LTRIM, LPOS, LMOVE, RPOPLPUSH, SADD, SREM, SCARD, SISMEMBER, SMISMEMBER, SMEMBERS, SMOVE, SDIFF, SDIFFSTORE,
 			SINTER, SINTERSTORE, SUNION, SUNIONSTORE, ZADD, ZREM, ZCARD, ZCOUNT, ZLEXCOUNT, ZSCORE, ZMSCORE, ZINCRBY, ZRANK,
 			ZREVRANK, ZRANGE, ZREVRANGE, ZRANGEBYSCORE, ZREVRANGEBYSCORE, ZRANGEBYLEX, ZREVRANGEBYLEX, ZREMRANGEBYRANK,
-			ZREMRANGEBYSCORE, ZREMRANGEBYLEX, ZPOPMIN, ZPOPMAX, ZSCAN, ZINTERSTORE, ZUNIONSTORE, GEOADD, GEODIST, GEOPOS, GEORADIUS,
+			ZREMRANGEBYSCORE, ZREMRANGEBYLEX, ZPOPMIN, ZPOPMAX, ZINTERSTORE, ZUNIONSTORE, GEOADD, GEODIST, GEOPOS, GEORADIUS,
 			GEORADIUS_RO, GEORADIUSBYMEMBER, GEORADIUSBYMEMBER_RO`,
-			Reason: "collections are keys like any other"},
+			Reason: "collections are keys like any other; hashes and sets, whose order is not defined, come sorted"},
 		{Support: declared.Simulated, Names: `XADD, XDEL, XTRIM, XLEN, XRANGE, XREVRANGE, XREAD, XREADGROUP, XACK, XPENDING, XCLAIM,
 			XAUTOCLAIM, XGROUP CREATE, XGROUP SETID, XGROUP DESTROY, XGROUP CREATECONSUMER, XGROUP DELCONSUMER, XINFO STREAM,
 			XINFO GROUPS, XINFO CONSUMERS`,
@@ -50,13 +59,15 @@ var commands = &declared.List{
 		{Support: declared.Simulated, Names: `HELLO, QUIT, INFO, ROLE, READONLY, READWRITE, CLUSTER SLOTS, CLUSTER SHARDS,
 			CLUSTER INFO, CLUSTER KEYSLOT, SENTINEL GET-MASTER-ADDR-BY-NAME, SENTINEL MASTER, SENTINEL MASTERS, SENTINEL REPLICAS,
 			SENTINEL SLAVES, SENTINEL SENTINELS`,
-			Reason: "clients find the current primary by them"},
+			Reason: "clients find the current primary by them; they give no uptime, statistics or offsets"},
 		{Support: declared.Simulated, Names: "CONFIG GET, CONFIG SET",
 			Reason: "GET has databases, timeout, maxmemory-policy and notify-keyspace-events, and SET the last"},
 		{Support: declared.Harmless, Names: "AUTH, PING, ECHO, COMMAND, CLIENT SETNAME, CLIENT GETNAME, CLIENT ID, CLIENT NO-EVICT",
 			Reason: "they concern only the connection, and every password is right"},
 		{Support: declared.Harmless, Names: "CLIENT SETINFO, CLIENT MAINT_NOTIFICATIONS, CLIENT NO-TOUCH, CLIENT CAPA",
 			Reason: "libraries try them, and expect an error from older servers"},
+		{Support: declared.Listed, Names: "SCAN, HSCAN, SSCAN, ZSCAN",
+			Reason: "a real server with more data answers in more pages, which may be empty or repeat an item"},
 		{Support: declared.Listed, Names: "PFADD, PFCOUNT, PFMERGE", Reason: "the content of a HyperLogLog is not compared"},
 		{Support: declared.Listed, Names: "MEMORY USAGE", Reason: "the size is not that of a real server"},
 	},
@@ -69,6 +80,7 @@ var options = &declared.List{
 			SET IFNE, GETEX EX, GETEX PX, GETEX EXAT, GETEX PXAT, GETEX PERSIST, DELEX IFEQ, DELEX IFNE, *EXPIRE* NX, *EXPIRE* XX,
 			*EXPIRE* GT, *EXPIRE* LT`,
 			Reason: "they set conditions and TTLs"},
+		{Support: declared.Simulated, Names: "HELLO AUTH, HELLO SETNAME", Reason: "they act as the commands do"},
 		{Support: declared.Simulated, Names: `*SCAN MATCH, *SCAN COUNT, SCAN TYPE, LPOS RANK, LPOS COUNT, LPOS MAXLEN, BITOP AND,
 			BITOP OR, BITOP XOR, BITOP NOT, ZADD NX, ZADD XX, ZADD GT, ZADD LT, ZADD CH, ZADD INCR, ZRANGE BYSCORE, ZRANGE BYLEX,
 			ZRANGE REV, Z*RANGE* LIMIT, Z*RANGE* WITHSCORES, *FLUSH* ASYNC, *FLUSH* SYNC,
@@ -94,7 +106,24 @@ var behaviours = &declared.List{
 		{Support: declared.Refused, Names: watchedKey, Reason: "the program may be waiting for its lock"},
 		{Support: declared.Listed, Names: partialReplication, Reason: "every write of a script is replicated and persisted",
 			Faults: declared.Crashes},
-		{Support: declared.Untested, Names: typedReply, Reason: "the program gets an empty list"},
+		{Support: declared.Untested, Names: redistap.TypedReply, Reason: "the program gets an empty list"},
+		{Support: declared.Untested, Names: redistap.ScriptRandom, Reason: "every script draws the same numbers, as before Redis 7.0"},
+		{Support: declared.Listed, Names: redistap.ValkeyName, Reason: "only Valkey has it, and on Redis the script fails"},
+		{Support: declared.Untested, Names: otherLua + "," + redistap.WhileSubscribed, Reason: "a real server refuses it"},
+		{Support: declared.Untested, Names: repeatedMember, Reason: "only its last score counts here"},
+		{Support: declared.Untested, Names: redistap.WatchedExpiry,
+			Reason: "its expiry aborts the transaction here, but not there; give --redis-version all three numbers"},
+		{Support: declared.Listed, Names: redistap.ReplicaSubscription, Reason: "it gets no message that is published on the primary"},
+		{Support: declared.Untested, Names: redistap.UndeclaredKey,
+			Reason: "it may be on another shard, and the script then fails halfway; pass it in KEYS"},
+		{Support: declared.Listed, Names: severalShards,
+			Reason: "there is one, so no slot moves, a fault hits all keys together, and KEYS, SCAN and WAIT cover them all",
+			Faults: declared.Crashes, Assumption: "the lock and the data are on one shard"},
+		{Support: declared.Listed, Names: sentinelFailures, Reason: "they always agree, and name the current primary"},
+		{Support: declared.Listed, Names: severalAddresses, Reason: "several addresses lead to one server here, so they fail together",
+			Faults: declared.Crashes, Assumption: "the addresses name one server"},
+		{Support: declared.Untested, Names: keyAtTwoAddresses + "," + severalMasters,
+			Reason: "they lead to one server here, but in production may be independent servers or a replica that lags"},
 		{Support: declared.Listed, Names: otherStreamInfo, Reason: "the reply has the fields of Redis 7.0, and their meaning there"},
 		{Support: declared.Listed, Names: laterRelease, Reason: "the model knows of no later change"},
 		{Support: declared.Fatal, Names: "the key * in two Redis databases",

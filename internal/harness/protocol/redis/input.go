@@ -7,8 +7,10 @@ import (
 	"strings"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/simulator/redistap"
+	"locksim/sim"
 )
 
 // This file checks a command against declared.go.
@@ -24,13 +26,14 @@ var firstOption = map[string]int{
 	"ZADD": 2, "ZRANGE": 4, "ZREVRANGE": 4, "ZRANGEBYSCORE": 4, "ZREVRANGEBYSCORE": 4, "ZRANGEBYLEX": 4, "ZREVRANGEBYLEX": 4,
 	"ZRANK": 3, "ZREVRANK": 3, "XADD": 2, "XTRIM": 2, "XRANGE": 4, "XREVRANGE": 4, "XREAD": 1, "XREADGROUP": 1, "XPENDING": 3,
 	"XCLAIM": 6, "XAUTOCLAIM": 6, "XGROUP CREATE": 5, "XGROUP SETID": 5, "ZUNIONSTORE": 3, "ZINTERSTORE": 3,
-	"GEOADD": 2, "GEORADIUS": 6, "GEORADIUS_RO": 6, "GEORADIUSBYMEMBER": 5, "GEORADIUSBYMEMBER_RO": 5,
+	"HELLO": 2, "GEOADD": 2, "GEORADIUS": 6, "GEORADIUS_RO": 6, "GEORADIUSBYMEMBER": 5, "GEORADIUSBYMEMBER_RO": 5,
 }
 
 // operands holds how many words follow an option.
 var operands = map[string]int{
 	"EX": 1, "PX": 1, "EXAT": 1, "PXAT": 1, "IFEQ": 1, "IFNE": 1, "MATCH": 1, "COUNT": 1, "TYPE": 1, "RANK": 1, "MAXLEN": 1, "MINID": 1,
 	"LIMIT": 1, "BLOCK": 1, "GROUP": 2, "IDLE": 1, "TIME": 1, "RETRYCOUNT": 1, "LASTID": 1, "ENTRIESREAD": 1,
+	"AUTH": 2, "SETNAME": 1,
 }
 
 func nameOf(args []string) string {
@@ -78,6 +81,8 @@ func isKeyword(word string) bool {
 // checkInput checks a request, and the commands that it has run as a script or a transaction.
 func (c *conn) checkInput(r *evidence.Request, args []string, result redistap.Result) {
 	use := declared.Use{Client: c.client, Request: r}
+	behaviours.Check(use, result.Deviations...)
+	c.checkDeployment(use, args)
 	if result.Unsupported != "" {
 		use.Need.Kind, use.Words = needKind(args), args[1:]
 		behaviours.Check(use, result.Unsupported)
@@ -110,12 +115,53 @@ func (c *conn) checkCommand(use declared.Use, name string, args []string) {
 	named := namedOptions(name, args)
 	commands.Check(use, name)
 	options.Check(use, named...)
+	behaviours.CheckIf(name == "ZADD" && len(named) > 0 && repeatsMember(args[2+len(named):]), use, repeatedMember)
 	if c.version != (redistap.Version{}) {
 		c.checkRelease(use, name, slices.Concat(named, formsOf(name, args)))
 	}
 }
 
-var typedReturn = regexp.MustCompile(`return\s*\{\s*(double|map|set|big_number|verbatim_string)\s*=`)
+func repeatsMember(pairs []string) bool {
+	seen := map[string]bool{}
+	for i := 1; i < len(pairs); i += 2 {
+		seen[pairs[i]] = true
+	}
+	return len(seen) < len(pairs)/2
+}
+
+// deployment holds the first name under which the copies of a run have reached each server, key and master.
+type deployment struct{ servers, keys, masters declared.Scopes }
+
+// checkDeployment reports what a request shows of servers that the simulation does not have.
+func (c *conn) checkDeployment(use declared.Use, args []string) {
+	if c.client.Role() != protocol.Subject {
+		return
+	}
+	r, seen := use.Request, sim.PerRun[deployment](c.client.Process().World())
+	everywhere := declared.Use{Client: c.client, Service: r.Service}
+	switch {
+	case c.client.Option(clusterOption):
+		behaviours.Check(everywhere, severalShards)
+	case strings.EqualFold(args[0], "SENTINEL"):
+		behaviours.Check(everywhere, sentinelFailures)
+		behaviours.CheckIf(len(args) > 2 && seen.masters.Differs(r.Service, args[2]), everywhere, severalMasters)
+	case len(r.Keys) > 0 && c.address != "":
+		behaviours.CheckIf(seen.servers.Differs(r.Service, c.address), everywhere, severalAddresses)
+		for _, key := range r.Keys {
+			behaviours.CheckIf(seen.keys.Differs(r.Service+" "+key, c.address), use, keyAtTwoAddresses)
+		}
+	}
+}
+
+var (
+	luaLabel = regexp.MustCompile(`(^|\s)::\w+::`)
+	shebang  = regexp.MustCompile(`^#!lua( +flags=((no-writes|no-cluster|allow-(oom|stale|cross-slot-keys)),?)*)?\s*\n`)
+)
+
+func (c *conn) knowsFlags(script string) bool {
+	line := shebang.FindString(script)
+	return line != "" && !(c.client.Option(clusterOption) && strings.Contains(line, "no-cluster"))
+}
 
 // checkScript looks at the text of a script, which any later request may run.
 func (c *conn) checkScript(r *evidence.Request, text string) {
@@ -123,9 +169,8 @@ func (c *conn) checkScript(r *evidence.Request, text string) {
 	if strings.Contains(text, ".set_repl") {
 		behaviours.Check(use, partialReplication)
 	}
-	if strings.Contains(text, "{") && typedReturn.MatchString(text) {
-		behaviours.Check(use, typedReply)
-	}
+	behaviours.CheckIf(strings.Contains(text, "goto ") && luaLabel.MatchString(text), use, otherLua)
+	behaviours.CheckIf(strings.HasPrefix(text, "#!") && !c.knowsFlags(text), use, otherLua)
 	if strings.HasPrefix(text, "#!") && c.version != (redistap.Version{}) {
 		c.checkRelease(use, "", []string{scriptFlags})
 	}

@@ -84,6 +84,85 @@ func TestTheModelHasTheRarerOptions(t *testing.T) {
 	} {
 		reply, log := send(t, "", strings.Fields(command)...)
 		require.NotContains(t, reply, "ERR", command)
-		require.Empty(t, log.Omissions, command)
+		wiretest.RequireUntested(t, "", log)
 	}
+}
+
+// converse sends commands, which bars separate, and returns the last reply. @HOST dials another host, and ~ is a space.
+func converse(t *testing.T, commands string, options ...string) (reply string, log *evidence.Log) {
+	log = wiretest.SimulateWith(t, trial.Spec{System: model.SetNX{}}, "", process.Options{Protocol: options}, func(p *guesttest.Process) {
+		c, buffer := wiretest.Dial(p, "localhost:6379"), make([]byte, 1<<10)
+		for command := range strings.SplitSeq(commands, "|") {
+			if host, dials := strings.CutPrefix(command, "@"); dials {
+				c = wiretest.Dial(p, host+":6379")
+				continue
+			}
+			_, err := c.Write([]byte(strings.ReplaceAll(resp.Strings(strings.Split(command, " ")...), "~", " ")))
+			require.NoError(t, err)
+			n, err := c.Read(buffer)
+			require.NoError(t, err)
+			reply = strings.Join(strings.Fields(string(buffer[:n])), " ")
+		}
+	})
+	return reply, log
+}
+
+func TestWhatIsServedOtherwiseIsListed(t *testing.T) {
+	for _, c := range []struct{ want, commands, control string }{
+		{"subscribed", "SUBSCRIBE c|DEL k", "HELLO 3|SUBSCRIBE c|DEL k"},
+		{"RESP 3", "EVAL local~t={map={}}~return~t 0", "EVAL return{1} 0"},
+		{"math.random", "EVAL math.random() 0", "EVAL math.randomseed(1)math.random() 0"},
+		{"name server", "EVAL server.call('ping') 0", "EVAL redis.call('ping') 0"},
+		{"goto", "EVAL goto~a~::a:: 0", "EVAL return'goto~a::b::c' 0"},
+		{"flag", "EVAL #!lua~flags=novel\n 0", "EVAL #!lua~flags=no-writes,allow-oom\n 0"},
+		{"twice", "ZADD k NX 1 a 2 a", "ZADD k NX 1 a 1 b"},
+		{"HELLO NOVEL", "HELLO 3 NOVEL", "HELLO 3 AUTH a b SETNAME c"},
+		{"SCAN", "SCAN 0", "KEYS *"},
+		{"Sentinels", "SENTINEL MASTER a|SENTINEL MASTER a", "ROLE"},
+		{"addresses", "GET a|@cache|GET b", "GET a|@127.0.0.1|GET a"},
+	} {
+		_, log := converse(t, c.commands)
+		wiretest.RequireListed(t, c.want, log)
+		_, log = converse(t, c.control)
+		wiretest.RequireListed(t, "", log)
+	}
+}
+
+func TestWhatDependsOnTheDeploymentIsUntested(t *testing.T) {
+	for _, c := range []struct{ want, commands, option string }{
+		{"two addresses", "SET a 1|@reader|GET a", ""},
+		{"", "SET a 1|@seed|GET a", "cluster"},
+		{"masters", "SENTINEL MASTER a|SENTINEL MASTER b", ""},
+		{"not declared", "EVAL redis.call('incr','a:n') 1 a", "cluster"},
+		{"", "EVAL redis.call('incr','{a}:n') 1 a", "cluster"},
+		{"WATCH", "SET a 1 EX 9|WATCH a", "redis-version=6.0"},
+		{"", "SET a 1 EX 9|WATCH a", "redis-version=6.0.9"},
+	} {
+		_, log := converse(t, c.commands, c.option)
+		wiretest.RequireUntested(t, c.want, log)
+	}
+}
+
+// The replies are those of Redis 7.0.15 and 8.8.0.
+func TestEdgesOfSimulatedCommands(t *testing.T) {
+	for commands, want := range map[string]string{
+		"SET a 1 EX 100|BITOP OR a a|TTL a":               ":-1",
+		"SADD a 1|SINTERSTORE a a none|EXISTS a":          ":0",
+		"SADD a 1|SUNIONSTORE a a none|EXISTS a":          ":1",
+		"RPUSH a 1|EXPIRE a 100|RPOPLPUSH a a|TTL a":      ":100",
+		"SETRANGE a 0 |EXISTS a":                          ":0",
+		"ZADD a 1 x|ZPOPMIN a 0":                          "*0",
+		"ZADD a 5 x|ZADD a GT INCR -1 x":                  "$-1",
+		"ZADD a 5 x|ZADD a GT INCR 1 x":                   "$1 6",
+		"HSET a f 9223372036854775807|HINCRBY a f 1":      "-ERR increment or decrement would overflow",
+		"SET a 0|WATCH a|INCRBY a 0|MULTI|EXEC":           "*-1",
+		"ZADD a 1 x|WATCH a|ZADD a 1 x|MULTI|EXEC":        "*0",
+		"ZADD a 1 x|WATCH a|ZADD a 2 x|MULTI|EXEC":        "*-1",
+		"ZADD a 1 x|WATCH a|ZUNIONSTORE b 1 a|MULTI|EXEC": "*0",
+	} {
+		reply, _ := converse(t, commands)
+		require.Equal(t, want, reply, commands)
+	}
+	reply, _ := converse(t, "ZUNIONSTORE a 1 b", "cluster")
+	require.Contains(t, reply, "CROSSSLOT")
 }
