@@ -104,6 +104,13 @@ func (d *discovery) runSetup(setup process.Program) *runner.SetUpFailure {
 		d.Gaps = append(slices.Clip(d.Gaps), runner.Gap{What: m.What + " in the set-up " + name,
 			Reason: findings.NotSimulated + ", and the set-up has gone on without it", Blocking: m.Request != nil && m.Kind == guest.Store})
 	}
+	for _, o := range r.Omissions {
+		// No later run sends a real database the same again. Only what reaches the whole server outlasts the set-up's sessions.
+		gap := findings.OmissionGap(o, database.Find(d.World(), o.Service) != nil)
+		if o.Vital && !slices.ContainsFunc(d.Gaps, func(known runner.Gap) bool { return known.What == gap.What }) {
+			d.Gaps = append(slices.Clip(d.Gaps), gap)
+		}
+	}
 	if playback, needed := process.Playback(d.World(), r.Setup[len(d.Setup)]); needed {
 		d.Setup = append(d.Setup, playback)
 	}
