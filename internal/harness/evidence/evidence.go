@@ -233,6 +233,8 @@ type Request struct {
 	Compound bool
 	// Census means that it asks which other clients are there. A program can use its own presence as a lock.
 	Census bool
+	// MayGrant means that it would have granted the lock if the lock's key stood for several, which only the clients know.
+	MayGrant bool
 	// Commits holds the earlier statements whose changes to a lease take effect with it.
 	Commits []*Request
 	// CommittedBy is the request that has committed its changes, which may be itself. It is nil on a server without transactions.

@@ -77,7 +77,7 @@ func (c *assessment) judgeWorkWithoutLock() {
 		}
 		if x, robbed := c.removalByLoser(r); robbed {
 			c.add(x, Bug, x.Request.Executed)
-		} else if c.doesWholeWork(r) && !c.harms.has(is[Ungranted]) {
+		} else if c.doesWholeWork(r) && !c.harms.has(is[Ungranted]) && !c.mayHoldAnotherLock(r) {
 			blame := Unknown // Only the outcome can tell whether it matters.
 			if c.intrudes(r) || slices.Contains(c.Damage, DamagingWrite{r, true}) && c.continuesHold(r) {
 				blame = Bug
@@ -85,6 +85,20 @@ func (c *assessment) judgeWorkWithoutLock() {
 			c.add(UnlockedWrite{r}, blame, r.Executed)
 		}
 	}
+}
+
+// mayHoldAnotherLock reports whether a writer may have been granted a lock of its own, for data that no other client uses.
+func (run *Run) mayHoldAnotherLock(write *evidence.Request) bool {
+	mayGrant := func(q *evidence.Request) bool {
+		return q.MayGrant && q.Client == write.Client && q.Sent.Before(write.Sent)
+	}
+	isWritten := func(e evidence.Effect) bool {
+		return slices.ContainsFunc(write.Effects, func(own evidence.Effect) bool { return own.Key == e.Key })
+	}
+	shares := func(q *evidence.Request) bool {
+		return q.Client != write.Client && slices.ContainsFunc(q.Effects, isWritten)
+	}
+	return slices.ContainsFunc(run.Requests, mayGrant) && !slices.ContainsFunc(run.Requests, shares)
 }
 
 // intrudes reports whether a client has failed to acquire or has released, and has done a holder's work all the same while
