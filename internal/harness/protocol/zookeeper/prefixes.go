@@ -32,10 +32,7 @@ const severalPrefixes = "queue whose nodes differ by prefix"
 // randomID matches the UUID by which a recipe finds its node again after a lost reply.
 var randomID = regexp.MustCompile(`[[:xdigit:]]{8}(-?[[:xdigit:]]{4}){3}-?[[:xdigit:]]{12}`)
 
-// notePrefixes reports the assumption that two tickets compete, if their names leave that open.
-func (c *conn) notePrefixes(a, b *entry) {
-	if a.isReader() || b.isReader() || randomID.ReplaceAllString(a.op.path, "") == randomID.ReplaceAllString(b.op.path, "") {
-		return
-	}
-	options.Check(c.everywhere(), severalPrefixes)
+// surelyCompetes reports whether the names of two tickets show that they are for one lock.
+func (e *entry) surelyCompetes(other *entry) bool {
+	return e.isReader() || other.isReader() || randomID.ReplaceAllString(e.op.path, "") == randomID.ReplaceAllString(other.op.path, "")
 }

@@ -30,7 +30,11 @@ func (l *ledger) recordLook(c *conn, m *member, r *evidence.Request, lock string
 		isOwn := slices.Contains(mine, e) && (len(mine) == 1 || c.Client.Log().Continues(r, e.create))
 		switch {
 		case i > 0 && (!e.isReader() || !tickets[i-1].isReader()):
-			c.notePrefixes(tickets[i-1], e)
+			options.CheckIf(!e.surelyCompetes(tickets[i-1]), c.everywhere(), severalPrefixes)
+			r.MayGrant = slices.ContainsFunc(mine, func(own *entry) bool {
+				ahead := tickets[:slices.Index(tickets, own)]
+				return len(ahead) > 0 && !slices.ContainsFunc(ahead, own.surelyCompetes)
+			})
 			return
 		case isOwn && e.awaitsGrant():
 			l.grant(r, e)
