@@ -4,6 +4,7 @@ package mongotest
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -50,4 +51,14 @@ func TestIndexesOfALease(t *testing.T) {
 	require.Contains(t, simruntest.Describe(withoutUniqueIndex), "races within one statement")
 
 	require.NotEqual(t, withoutUniqueIndex.Lock.TTL, testUpsertedLease(t, asNumber, "name").Lock.TTL, "only a date expires")
+}
+
+// A set-up leaves its definitions as such a schema.
+func TestOptionOfAnIndexCountsWhenItsCollectionIsUsed(t *testing.T) {
+	const index = `{"createIndexes": "l", "$db": "shop", "indexes": [{"key": {"a": 1}, "name": "a", "prepareUnique": true}]}`
+	for _, collection := range []string{"c", "l"} {
+		job := guesttest.Program(func(p *guesttest.Process) { connect(p).send("'insert': '%s', 'documents': [{'_id': 9}]", collection) })
+		r := test(t, targetOf(process.Program{Path: "job", Runtime: job}, schema+"\n"+index), explore.Options{Budget: 1})
+		require.Equal(t, collection == "l", strings.Contains(fmt.Sprint(r.NotTested), "indexes.prepareUnique"))
+	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/mysql"
 	"locksim/internal/testing/wiretest"
 )
@@ -62,4 +63,30 @@ func TestUnusualSchemaOutlastsADump(t *testing.T) {
 			"a partly failed write to the MyISAM table old": true,
 		}, wiretest.Omissions(log))
 	})
+}
+
+func TestBodyOfARoutineCountsWhenItIsUsed(t *testing.T) {
+	const schema = `CREATE TABLE a (n int); CREATE TABLE b (n int);
+		CREATE PROCEDURE plain(Wanted int) BEGIN
+			DECLARE done, seen int; DECLARE CONTINUE HANDLER FOR NOT FOUND SET done = 1;
+			SET wanted = 1, seen = 2, @own = 3, innodb_lock_wait_timeout = 5; UPDATE a SET n = 1;
+		END;
+		CREATE PROCEDURE chains() IF true THEN SET completion_type = CHAIN; END IF;
+		CREATE PROCEDURE wraps() CALL chains();
+		CREATE PROCEDURE dynamic_sql() PREPARE s FROM 'DO 1';
+		CREATE TRIGGER counts BEFORE INSERT ON b FOR EACH ROW SET NEW.n = (SELECT count(*) FROM a);`
+	run := func(statements string) *evidence.Log {
+		return onSchema(t, schema, func(s *session) {
+			for sql := range strings.SplitSeq(statements, "|") {
+				s.try("%s", sql)
+			}
+		})
+	}
+	for statements, want := range map[string]string{
+		"CALL plain(1)": "", "CALL wraps()": "completion_type", "SET GLOBAL wait_timeout = 5": "SET GLOBAL",
+		"INSERT INTO b VALUES (1)": "", "INSERT INTO b VALUES (1)|DELETE FROM a": "a change to a while a write to b",
+	} {
+		wiretest.RequireUntested(t, want, run(statements))
+	}
+	require.Equal(t, []string{"PREPARE in MySQL"}, run("CALL dynamic_sql()").Unsupported)
 }

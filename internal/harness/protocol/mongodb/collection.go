@@ -18,6 +18,8 @@ type collection struct {
 	definition
 	// known holds the table's columns.
 	known map[string]bool
+	// fields holds the options in its definition, which a set-up may have sent.
+	fields []string
 	// written and redefined tell what a reset has to undo.
 	written, redefined bool
 }
@@ -36,6 +38,10 @@ func (db *instance) collectionNamed(table string) *collection {
 
 func (c *collection) define(d definition) {
 	c.definition, c.Swept, c.NaturalKeys = d, "", nil
+	c.fields = nil
+	for _, command := range d.commands(c.Path) {
+		c.fields = append(c.fields, fieldsOf(command)...)
+	}
 	for _, paths := range c.uniqueKeys()[1:] {
 		var columns []string
 		for _, path := range paths {

@@ -28,6 +28,9 @@ func (d *driver) checkInput() {
 			operators.Check(use, operatorsIn(bson.A{s.Filter, withoutData(s.Change), s.Projection, s.Options, document.Array(s.Pipeline)})...)
 		}
 	}
+	if len(x.statements) > 0 {
+		fields.Check(use, d.db.collectionNamed(x.statements[0].Table).fields...)
+	}
 	d.noteWriteConcern()
 	if len(x.statements) == 0 || x.inTransaction {
 		return

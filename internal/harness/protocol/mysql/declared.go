@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/sqldb"
 )
 
 // The real server executes all SQL. These lists are about what the simulation around it carries: virtual time, sessions,
@@ -14,7 +15,7 @@ import (
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "MySQL", Lists: []*declared.List{
-		commands, statements, variables, functions, engines, behaviours,
+		commands, statements, variables, functions, engines, sqldb.Checks, behaviours,
 	}}
 }
 
@@ -113,6 +114,7 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: "a transaction on the * table *, a partly failed write to the * table *",
 			Reason: "the engine has neither row locks nor a rollback, but is judged as if it had"},
 		{Support: declared.Untested, Names: "SET PERSIST_ONLY *", Reason: "it never takes effect here; use SET GLOBAL"},
+		{Support: declared.Untested, Names: "SET GLOBAL *, CREATE EVENT", Reason: "only the schema file can change the whole server; move it there"},
 		{Support: declared.Fatal, Names: "MySQL's event *", Reason: "scheduled events do not run"},
 		{Support: declared.Fatal, Names: "TLS in MySQL, a packet of 16 MB in MySQL", Reason: "the connection cannot be read"},
 	},

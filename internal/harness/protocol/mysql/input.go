@@ -19,6 +19,7 @@ func admit(c *sqldb.Call, x *command) bool {
 	if !commands.Check(use, cmp.Or(purposes[x.code], fmt.Sprintf("%#x", x.code))) {
 		return false
 	}
+	lasting := declared.Use{Client: use.Client, Service: c.Service} // It outlasts even a set-up.
 	mayAssign := strings.Contains(x.sql, "/*+")
 	for i, s := range c.Tokens.Statements() {
 		// Split moves the condition of an IF() to the very end, also behind a semicolon.
@@ -28,6 +29,7 @@ func admit(c *sqldb.Call, x *command) bool {
 			return false
 		}
 		if s[0] == "create" && s.Has(dialect.Routines...) {
+			behaviours.CheckIf(s.Has("event") && strings.Contains(s.String(), " on schedule "), lasting, "CREATE EVENT")
 			break
 		}
 		mayAssign = mayAssign || s[0] == "set"
@@ -38,7 +40,11 @@ func admit(c *sqldb.Call, x *command) bool {
 		}
 	}
 	if mayAssign {
-		checkVariables(c, dialect.Variables(x.sql))
+		set := dialect.Variables(x.sql)
+		checkVariables(c, set)
+		for _, v := range set {
+			behaviours.CheckIf(v.Global && variables.Support(v.Name) != declared.Harmless, lasting, "SET GLOBAL "+v.Name)
+		}
 	}
 	return true
 }
@@ -62,9 +68,44 @@ func globalsIn(script []dialect.Statement) (globals []dialect.Variable) {
 	return slices.DeleteFunc(globals, func(v dialect.Variable) bool { return !v.Global })
 }
 
+// storedInput is a name in the body of a definition, with its list.
+type storedInput struct {
+	list *declared.List
+	name string
+	// usedThrough holds the definition, and then the others that lead to it.
+	usedThrough []string
+}
+
+func inputsOf(d sqldb.Definition, body string) (found []storedInput) {
+	add := func(list *declared.List, name string) {
+		if support := list.Support(name); support != declared.Simulated && support != declared.Harmless {
+			found = append(found, storedInput{list, name, []string{d.Name}})
+		}
+	}
+	verbs, set := dialect.InRoutine(body)
+	for _, verb := range verbs {
+		add(statements, strings.ToUpper(verb))
+	}
+	for _, v := range set {
+		add(variables, variables.WithValue(v.Name, v.Value))
+		if v.Global {
+			add(behaviours, "SET GLOBAL "+v.Name)
+		}
+	}
+	for i := 1; i < len(d.Body); i++ {
+		if d.Body[i] == "(" {
+			add(functions, d.Body[i-1])
+		}
+	}
+	return found
+}
+
 // checkSchema checks the parts of the schema that a call has used.
 func (d *driver) checkSchema(c *sqldb.Call) {
 	checkVariables(c, d.db.globals)
+	for _, in := range d.db.stored {
+		in.list.CheckIf(c.Tokens.Has(in.usedThrough...), c.UseOfServer(), in.name)
+	}
 	for _, t := range d.db.tables {
 		isOrdinary := t.event == "" && t.Engine == "InnoDB"
 		if isOrdinary || !c.Tokens.Has(t.usedThrough...) && len(c.RowsRead(&t.Table)) == 0 {

@@ -34,6 +34,8 @@ type instance struct {
 	usesNamedLocks bool
 	// globals holds the variables that the schema has set for the whole server.
 	globals []dialect.Variable
+	// stored holds what its routines, views and triggers use.
+	stored []storedInput
 	// missingEngines holds, by table, those that the schema asks for and that the server has replaced with its default.
 	missingEngines map[string]string
 

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"locksim/internal/harness/protocol"
-	"locksim/internal/harness/protocol/mysql/dialect"
 	"locksim/internal/harness/protocol/sqldb"
 )
 
@@ -97,7 +96,6 @@ func (db *instance) listTables() (tables []*table, err error) {
 		if t.triggers, err = db.triggersOf(t); err != nil {
 			return nil, err
 		}
-		t.CheckedByTrigger = slices.ContainsFunc(t.triggers, func(x trigger) bool { return dialect.Split(x.creation).Queries(t.Name) })
 		tables = append(tables, t)
 	}
 	return tables, nil
@@ -127,11 +125,13 @@ func (db *instance) observe() (err error) {
 		return err
 	}
 	db.rollsBackInside = len(rows) > 0
+	for _, t := range db.tables {
+		db.public = append(db.public, &t.Table)
+	}
 	if err := db.findUses(); err != nil {
 		return err
 	}
 	for _, t := range db.tables {
-		db.public = append(db.public, &t.Table)
 		if err := db.observeTable(t); err != nil {
 			return fmt.Errorf("table %s: %w", t.Path, err)
 		}

@@ -47,7 +47,8 @@ func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byt
 	if s == nil || !greets && to.Port != "5432" {
 		return nil
 	}
-	return &conn{Conn: s.Dial(client), server: s, client: client, statements: map[string]string{}, portals: map[string]statement{}}
+	return &conn{Conn: s.Dial(client), server: s, client: client, address: to.Canonical(),
+		statements: map[string]string{}, portals: map[string]statement{}}
 }
 
 // conn is the client's end of a connection. It groups messages into calls.
@@ -55,6 +56,8 @@ type conn struct {
 	*sqldb.Conn
 	server *sqldb.Server
 	client protocol.Client
+	// address, user and database are what the program has asked for.
+	address, user, database string
 	// started means that the startup message has been sent.
 	started bool
 	// partial is the beginning of an incomplete message.
@@ -115,7 +118,7 @@ func (c *conn) greet(m wire.Message, from guest.Caller) error {
 	c.started = true
 	c.add(wire.Startup(code, parameters...), from)
 	c.current.User = user
-	check(c.current, slices.Concat(loginInputs(parameters), c.schemaInputs().always)...)
+	check(c.current, slices.Concat(loginInputs(parameters), c.schemaInputs().always, c.schemaInputs().byName["login "+c.user])...)
 	return c.finishCall()
 }
 
@@ -144,6 +147,7 @@ func (c *conn) add(m wire.Message, from guest.Caller) {
 }
 
 func (c *conn) finishCall() error {
+	c.checkSteps()
 	err := c.send(true)
 	c.current = nil
 	return err

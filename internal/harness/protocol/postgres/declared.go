@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/sqldb"
 )
 
 // The real server executes all SQL. These lists are about what the simulation around it carries: virtual time, sessions,
@@ -11,14 +12,17 @@ import (
 
 // The behaviours that the code reports by name.
 const (
-	computedSetting = "set_config with a computed name"
-	fastPath        = "a fast-path call to PostgreSQL"
+	computedSetting   = "set_config with a computed name"
+	fastPath          = "a fast-path call to PostgreSQL"
+	earlyUnlock       = "an advisory unlock before the commit of its request"
+	severalStatements = "races between the statements of one request"
+	severalAddresses  = "separate PostgreSQL servers behind the program's addresses"
 )
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "PostgreSQL", Lists: []*declared.List{
-		statements, settings, functions, extensions, pooledParameters, behaviours,
+		statements, settings, functions, views, extensions, pooledParameters, pooledState, sqldb.Checks, behaviours,
 	}}
 }
 
@@ -58,7 +62,9 @@ var settings = &declared.List{
 			extra_float_digits, bytea_output, xml*, standard_conforming_strings, backslash_quote, array_nulls,
 			transform_null_equals, quote_all_identifiers, default_text_search_config, gin_fuzzy_search_limit`,
 			Reason: "the real server reads and prints values by them"},
-		{Support: declared.Simulated, Names: "synchronous_commit, session_replication_role=origin, session_replication_role=default",
+		{Support: declared.Simulated, Names: `synchronous_commit=on, synchronous_commit=true, synchronous_commit=yes,
+			synchronous_commit=1, synchronous_commit=default, synchronous_commit=remote_apply, session_replication_role=origin,
+			session_replication_role=default`,
 			Reason: "commits outlast a restart, and --lag says what a standby has"},
 		{Support: declared.Harmless, Names: `user, database, password_encryption, scram_iterations, ssl_renegotiation_limit,
 			createrole_self_grant`,
@@ -75,6 +81,8 @@ var settings = &declared.List{
 		{Support: declared.Listed, Names: "synchronous_commit=off",
 			Reason: "a real server can lose such a commit in a crash, and a restart here keeps it",
 			Faults: declared.Crashes},
+		{Support: declared.Listed, Names: "synchronous_commit", Reason: "with remote_write or a computed value, a crash may lose a commit",
+			Faults: declared.Crashes, Assumption: "each commit is durable"},
 		{Support: declared.Listed, Names: "synchronous_commit=local",
 			Reason: "such a commit waits for no standby, whatever --lag says",
 			Faults: []string{"failover"}},
@@ -108,6 +116,17 @@ var functions = &declared.List{
 	},
 }
 
+var views = &declared.List{
+	Title: "system view", Phrase: "the PostgreSQL view %s",
+	Entries: []declared.Entry{
+		{Support: declared.Untested, Names: "pg_stat_replication, pg_stat_wal_receiver, pg_replication_slots",
+			Reason: "the real server has no standby, whatever the flags say"},
+		{Support: declared.Listed, Names: "pg_locks, pg_stat_*",
+			Reason: "its process IDs and statistics differ from production, and what a program concludes from it is not judged as a lock"},
+	},
+	Others: declared.Entry{Support: declared.Harmless, Reason: "it describes the schema or the settings"},
+}
+
 var extensions = &declared.List{
 	Title: "extension", Phrase: "the PostgreSQL extension %s",
 	Entries: []declared.Entry{
@@ -136,6 +155,20 @@ var pooledParameters = &declared.List{
 		Reason: "it has no effect behind the pooler: PgBouncer refuses it, or drops it if it is in ignore_startup_parameters"},
 }
 
+var pooledState = &declared.List{
+	Title: "session state behind the pooler", Phrase: "%s behind the pooler", IgnoresCase: true,
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "SET time, SET names, SET " + strings.Join(trackedParameters, ", SET "),
+			Reason: "they follow the client"},
+		{Support: declared.Harmless, Names: "SET extra_float_digits, SET intervalstyle", Reason: "they only format values"},
+		{Support: declared.Untested, Names: "SET characteristics, SET default_transaction_isolation",
+			Reason: staysBehind + "; set the isolation level in each transaction"},
+	},
+	Others: declared.Entry{Support: declared.Listed, Reason: staysBehind},
+}
+
+const staysBehind = "it stays with one server connection, which the client gets again here, but not in a busy pool"
+
 var behaviours = &declared.List{
 	Title: "behaviour",
 	Entries: []declared.Entry{
@@ -147,6 +180,19 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: "ALTER SYSTEM SET *",
 			Reason: "the server does not reload its configuration; use ALTER DATABASE in the schema"},
 		{Support: declared.Untested, Names: "the foreign table *", Reason: "its rows are neither observed nor restored between runs"},
+		{Support: declared.Untested, Names: "ALTER ROLE SET *",
+			Reason: "a login gets only those settings of its role that any user may set; use ALTER DATABASE in the schema"},
+		{Support: declared.Listed, Names: "the row security of *, the connection limit of *",
+			Reason: "every session runs as the owner of the tables, to whom it does not apply"},
+		{Support: declared.Listed, Names: "the reads through *", Reason: "its role bypasses row security, by which reads are seen"},
+		{Support: declared.Untested, Names: earlyUnlock,
+			Reason: "they are one step here, but a real rival can take the lock and read the old data; unlock in a request of its own"},
+		{Support: declared.Listed, Names: severalStatements, Reason: "they run as one step here; send them one by one to test that"},
+		{Support: declared.Untested, Names: "the use of * in two PostgreSQL databases",
+			Reason: "each database has its own tables and advisory locks, but here all names lead to one"},
+		{Support: declared.Listed, Names: severalAddresses,
+			Reason: "all lead to the primary here; a real replica lags even without a fault, and has its own advisory locks",
+			Faults: declared.Crashes, Assumption: "the addresses name one server"},
 		{Support: declared.Untested, Names: fastPath,
 			Reason: "its function is not known; drivers use it for large objects, which are not observed"},
 	},

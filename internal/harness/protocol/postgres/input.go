@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/sqldb"
 	"locksim/internal/harness/protocol/sqldb/sqltext"
@@ -28,11 +29,12 @@ func check(c *sqldb.Call, inputs ...input) {
 
 // inputs returns what a statement with some tokens uses.
 func (s statement) inputs(tokens sqltext.Tokens) []input {
-	var found []input
-	if len(tokens) > 0 && tokens[0] != "create" { // A routine counts when it is used.
-		found = s.innerInputs(tokens)
+	outer := withoutBodies(tokens)
+	if len(tokens) > 0 && tokens[0] == "create" && !tokens.Has("pg_temp") { // A routine of the schema counts when it is used.
+		tokens = outer
 	}
-	for _, t := range withoutBodies(tokens).Statements() {
+	found := s.innerInputs(tokens)
+	for _, t := range outer.Statements() {
 		if verb := verbOf(t); verb != "" {
 			found = append(found, input{statements, verb})
 		}
@@ -53,12 +55,13 @@ func verbOf(t sqltext.Tokens) string {
 	return strings.ToUpper(t[0])
 }
 
-// withoutBodies leaves out what is between dollar quotes, since that may have semicolons and need not be SQL.
+// withoutBodies blanks what is between dollar quotes, since that may have semicolons and need not be SQL.
 func withoutBodies(tokens sqltext.Tokens) (rest sqltext.Tokens) {
 	if !tokens.Has("$") {
 		return tokens
 	}
 	var quote sqltext.Tokens
+	length := len(tokens)
 	for len(tokens) > 0 {
 		taken := 1
 		switch closing := slices.Index(tokens[1:min(3, len(tokens))], "$"); {
@@ -70,6 +73,9 @@ func withoutBodies(tokens sqltext.Tokens) (rest sqltext.Tokens) {
 			quote, taken = nil, len(quote)
 		}
 		tokens = tokens[taken:]
+		for len(rest)+len(tokens) < length { // Each token keeps its position.
+			rest = append(rest, "$")
+		}
 	}
 	return rest
 }
@@ -83,8 +89,18 @@ func (s statement) innerInputs(tokens sqltext.Tokens) (found []input) {
 	values := sync.OnceValue(func() []string { return sqltext.Values(s.sql, s.parameters) })
 	for i, word := range tokens {
 		before, isCall := tokens[max(0, i-1):i], i+1 < len(tokens) && tokens[i+1] == "("
+		begins, next := i == 0 || before.Has(";", "begin", "then", "else", "loop"), tokens[i+1:min(i+4, len(tokens))]
 		switch {
-		case word == "set" && (i == 0 || before.Has(";", "begin", "then", "else", "loop")):
+		case begins && word == "lock" && !next.Has("="):
+			found = append(found, input{statements, "LOCK"})
+		case (word == "execute" || word == "do") && next.Has("?"):
+			text := strings.ReplaceAll(values()[i+1+slices.Index(next, "?")], "''", "'")
+			found = append(found, statement{sql: text}.innerInputs(sqltext.Split(text))...)
+		case word == "update" && next.Has("pg_settings"):
+			found = append(found, input{behaviours, computedSetting})
+		case !isCall && strings.HasPrefix(word, "pg_"):
+			found = append(found, input{views, word})
+		case begins && word == "set":
 			found = append(found, settingIn(values()[i+1:]))
 		case word == "set_config" && isCall && i+4 < len(tokens) && tokens[i+2] == "?" && tokens[i+3] != "|":
 			comma := i + slices.Index(tokens[i:len(tokens)-1], ",")
@@ -123,7 +139,7 @@ func settingIn(words []string) input {
 }
 
 func setting(name, value string) input {
-	if strings.HasPrefix(name, "$") { // It is an argument of a routine.
+	if name == "" || name[0] == '$' || name[0] == '%' { // It is an argument of a routine, or of dynamic SQL.
 		return input{behaviours, computedSetting}
 	}
 	if slices.Contains([]string{"false", "no", "0"}, strings.ToLower(value)) {
@@ -154,5 +170,12 @@ func (c *conn) schemaInputs() schemaInputs { return c.server.Instance().(*instan
 func (c *conn) addStatement(s statement) {
 	tokens := sqltext.Split(s.sql)
 	c.current.AddTokens(tokens, s.String())
-	check(c.current, c.schemaInputs().expand(tokens, s.inputs(tokens))...)
+	found := c.schemaInputs().expand(tokens, s.inputs(tokens))
+	if c.client.Role() == protocol.Preparer { // The dump keeps what these do.
+		found = slices.DeleteFunc(found, func(in input) bool { return in.list == statements && strings.HasPrefix(in.name, "ALTER ") })
+	}
+	check(c.current, found...)
+	if c.client.Role() == protocol.Subject && !c.server.Building {
+		c.checkDeployment(s, tokens)
+	}
 }

@@ -38,12 +38,19 @@ func TestWhatAStatementUses(t *testing.T) {
 		"SELECT pg_catalog.lo_put(1, 0, '')":                     "lo_put",
 		"DO $a$ BEGIN x := $$;y$$; RAISE 'a'; END $a$; LOAD 'x'": "LOAD",
 		"PREPARE TRANSACTION 'a'":                                "PREPARE TRANSACTION",
+		"CREATE TEMP TABLE t (); SET novel = 1":                  "novel",
+		"CREATE FUNCTION f() AS $$ BEGIN SET novel = 1; END $$":  "",
+		"DO 'BEGIN EXECUTE ''SET novel = 1''; LOCK t; END'":      "novel, LOCK",
+		"SELECT set_config('synchronous_commit', mode, true)":    "synchronous_commit",
+		"UPDATE pg_settings SET setting = 'off'":                 computedSetting,
+		"SELECT FROM pg_stat_activity, pg_class":                 "pg_stat_activity",
 		"DELETE FROM audited":                                    "dblink_exec",
 	} {
 		tokens := sqltext.Split(sql)
 		require.Equal(t, want, reported(schema.expand(tokens, statement{sql, []string{"synchronous_commit", "0"}}.inputs(tokens))), sql)
 		for i := range sql { // A program may send any text.
 			statement{sql: sql[:i]}.inputs(sqltext.Split(sql[:i]))
+			statement{sql: sql[:i]}.sessionState(sqltext.Split(sql[:i]))
 		}
 	}
 }

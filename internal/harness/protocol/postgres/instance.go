@@ -14,7 +14,6 @@ import (
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/postgres/wire"
 	"locksim/internal/harness/protocol/sqldb"
-	"locksim/internal/harness/protocol/sqldb/sqltext"
 	"locksim/internal/harness/protocol/sqldb/stepped"
 )
 
@@ -27,6 +26,7 @@ type instance struct {
 	observer     stepped.Backend
 	schema       string
 	tables       []*sqldb.Table
+	tableNames   map[string]bool
 	hasSequences bool
 	// roleOptions holds, by role, the options that give a session its settings.
 	roleOptions map[string]string
@@ -99,9 +99,11 @@ func (db *instance) observe() error {
 	if err := json.Unmarshal([]byte(rows[0][0]), &db.tables); err != nil {
 		return err
 	}
-	if err := db.findCheckingTriggers(); err != nil {
-		return err
+	db.tableNames = map[string]bool{}
+	for _, t := range db.tables {
+		db.tableNames[t.Name] = true
 	}
+	sqldb.LinkChecks(db.tables, db.inputs.wrappers, db.inputs.triggers)
 	if rows, err = db.query("TABLE locksim.sequences"); err != nil {
 		return err
 	}
@@ -116,17 +118,6 @@ func (db *instance) observe() error {
 		db.written[strconv.FormatInt(t.OID, 10)] = true
 	}
 	return db.Reset()
-}
-
-func (db *instance) findCheckingTriggers() error {
-	triggers, err := db.query(`SELECT root::bigint, prosrc FROM locksim.tables JOIN pg_trigger ON tgrelid = id JOIN pg_proc p ON p.oid = tgfoid
-		WHERE NOT tgisinternal AND pronamespace <> 'locksim'::regnamespace`)
-	for _, t := range db.tables {
-		t.CheckedByTrigger = slices.ContainsFunc(triggers, func(trigger []string) bool {
-			return trigger[0] == strconv.FormatInt(t.OID, 10) && sqltext.Split(trigger[1]).Queries(t.Name)
-		})
-	}
-	return err
 }
 
 func (db *instance) Reset() error {

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -40,6 +41,7 @@ func (c *conn) loginParameters(body wire.Reader) (parameters []string, user stri
 		case name == "user":
 			user = value
 		case name == "database":
+			c.database = value
 		case c.server.Pooler != "" && !c.server.Building && pooledParameters.Support(name) == declared.Listed:
 			pooledParameters.Check(declared.Use{Client: c.client}, name)
 		case name == "options":
@@ -48,6 +50,7 @@ func (c *conn) loginParameters(body wire.Reader) (parameters []string, user stri
 			parameters = append(parameters, name, value)
 		}
 	}
+	c.user, c.database = user, cmp.Or(c.database, user)
 	roles := c.server.Instance().(*instance).roleOptions
 	if all := roles[user] + options; all != "" {
 		parameters = append(parameters, "options", all)

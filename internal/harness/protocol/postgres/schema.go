@@ -27,13 +27,15 @@ func (db *instance) Progress() (schema, commits string, err error) {
 	return rows[0][0], rows[0][1], nil
 }
 
-// settingsQuery returns statements that restore who can log in, and the settings of the roles and the database. pg_dump leaves them out.
-const settingsQuery = `SELECT format('ALTER ROLE %I LOGIN;', rolname) FROM pg_roles
+// settingsQuery returns statements that restore who can log in, and the settings of the roles, the database and the server.
+// pg_dump leaves them out.
+const settingsQuery = `SELECT format('ALTER ROLE %I LOGIN%s;', rolname, ' CONNECTION LIMIT ' || nullif(rolconnlimit, -1)) FROM pg_roles
 	WHERE rolcanlogin AND rolname NOT IN ('app', 'postgres') ORDER BY 1;
 	SELECT format('SELECT pg_catalog.set_config(%L, %L, false); ALTER %s SET %s FROM CURRENT; RESET %4$s;',
 		name, substr(setting, length(name) + 2), CASE setrole WHEN 0 THEN 'DATABASE postgres' ELSE 'ROLE ' || setrole::regrole END, name)
 	FROM pg_db_role_setting, unnest(setconfig) setting, split_part(setting, '=', 1) name
-	WHERE name <> 'role' ORDER BY setrole, setdatabase, name`
+	WHERE name <> 'role' ORDER BY setrole, setdatabase, name;
+	SELECT format('ALTER SYSTEM SET %s = %L;', name, setting) FROM pg_file_settings WHERE sourcefile LIKE '%.auto.conf' ORDER BY 1`
 
 func (db *instance) Dump() (string, error) {
 	script, err := db.runPgDump()

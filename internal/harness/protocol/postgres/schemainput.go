@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/sqldb"
 	"locksim/internal/harness/protocol/sqldb/sqltext"
 )
 
@@ -15,21 +16,39 @@ const schemaInputQuery = `SELECT 'extension', extname::text, '' FROM pg_extensio
 	UNION ALL SELECT 'setting', split_part(pair, '=', 1), split_part(pair, '=', 2) FROM pg_db_role_setting, unnest(setconfig) pair
 		WHERE setrole IN (0, 'app'::regrole)
 	UNION ALL SELECT 'system', name, setting FROM pg_file_settings WHERE sourcefile LIKE '%.auto.conf'
-	UNION ALL SELECT 'foreign', relname, '' FROM pg_class WHERE relkind = 'f'
+	UNION ALL SELECT 'behaviour', relname, 'the foreign table ' || relname FROM pg_class WHERE relkind = 'f'
 	UNION ALL SELECT 'code', proname, concat(prosrc, pg_get_function_sqlbody(p.oid), ';SET ' || array_to_string(proconfig, ';SET '))
 		FROM pg_proc p WHERE p.oid >= 16384
 		AND p.oid NOT IN (SELECT objid FROM pg_depend WHERE classid = 'pg_proc'::regclass AND deptype = 'e')
 	UNION ALL SELECT 'code', relname, pg_get_viewdef(oid) FROM pg_class WHERE relkind = 'v' AND oid >= 16384
-	UNION ALL SELECT 'code', relname, tgfoid::regproc::text FROM pg_trigger JOIN pg_class c ON c.oid = tgrelid WHERE NOT tgisinternal
+	UNION ALL SELECT 'trigger', relname, body FROM (
+		SELECT tgrelid, concat(prosrc, ';', proname) FROM pg_trigger JOIN pg_proc p ON p.oid = tgfoid WHERE NOT tgisinternal
+		UNION ALL SELECT conrelid, pg_get_constraintdef(oid) FROM pg_constraint WHERE contype = 'c'
+		UNION ALL SELECT adrelid, pg_get_expr(adbin, adrelid) FROM pg_attrdef
+		UNION ALL SELECT ev_class, pg_get_ruledef(oid) FROM pg_rewrite WHERE ev_type <> '1' AND oid >= 16384
+		UNION ALL SELECT polrelid, concat(pg_get_expr(polqual, polrelid), ';', pg_get_expr(polwithcheck, polrelid)) FROM pg_policy
+		) attached (id, body) JOIN pg_class c ON c.oid = ANY (ARRAY[id, pg_partition_root(id)::oid])
+	UNION ALL SELECT 'behaviour', relname, 'the row security of ' || relname FROM pg_class c JOIN pg_policy ON polrelid = c.oid
+		WHERE relrowsecurity AND (NOT relforcerowsecurity OR polroles <> '{0}')
+	UNION ALL SELECT 'behaviour', name, 'the reads through ' || name FROM (SELECT oid, proname, proowner FROM pg_proc WHERE prosecdef
+		UNION ALL SELECT oid, relname, relowner FROM pg_class WHERE relkind = 'v' UNION ALL SELECT oid, rolname, oid FROM pg_roles
+		) owned (id, name, owner) JOIN pg_roles r ON r.oid = owner WHERE id >= 16384 AND (rolbypassrls OR rolsuper AND rolname <> 'app')
+	UNION ALL SELECT 'behaviour', 'login ' || rolname, 'the connection limit of ' || rolname FROM pg_roles
+		WHERE rolconnlimit >= 0 AND rolname <> 'app'
+	UNION ALL SELECT 'privileged', 'login ' || rolname, key FROM pg_db_role_setting JOIN pg_roles r ON r.oid = setrole,
+		unnest(setconfig) pair, split_part(pair, '=', 1) key
+		WHERE rolname <> 'app' AND (key = 'role' OR key IN (SELECT name FROM pg_settings WHERE context <> 'user'))
 	ORDER BY 1, 2, 3`
 
 // schemaInputs holds what a schema uses that has to be reported.
 type schemaInputs struct {
-	// always acts on every session, and byName on the statements that have some word.
+	// always acts on every session, and byName on the statements that have some word, or with "login ROLE" on those logins.
 	always []input
 	byName map[string][]input
 	// defined is the set of the names that the schema defines, which may look like the server's own.
 	defined map[string]bool
+	// wrappers and triggers are for [sqldb.LinkChecks].
+	wrappers, triggers []sqldb.Definition
 }
 
 func (db *instance) loadInputs() error {
@@ -50,10 +69,18 @@ func newSchemaInputs(rows [][]string) schemaInputs {
 			if settings.Support(name) != declared.Harmless {
 				s.always = append(s.always, input{behaviours, "ALTER SYSTEM SET " + name})
 			}
-		case "foreign":
-			s.add(name, []input{{behaviours, "the foreign table " + name}})
+		case "behaviour":
+			s.add(name, []input{{behaviours, text}})
+		case "privileged":
+			if settings.Support(text) != declared.Harmless {
+				s.add(name, []input{{behaviours, "ALTER ROLE SET " + text}})
+			}
+		case "trigger":
+			code[i] = sqltext.Split(text)
+			s.triggers = append(s.triggers, sqldb.Definition{Name: name, Body: code[i]})
 		default:
 			code[i], s.defined[name] = sqltext.Split(text), true
+			s.wrappers = append(s.wrappers, sqldb.Definition{Name: name, Body: code[i]})
 		}
 	}
 	for grown := true; grown; { // Each round follows the calls one level further.

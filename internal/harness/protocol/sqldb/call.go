@@ -48,6 +48,8 @@ type Call struct {
 
 	reads  []Report
 	grants []Grant
+	// consulted caches the result of sources.
+	consulted sqltext.Tokens
 	// ReturnedRows and changedRows mean that there was at least one such row.
 	ReturnedRows, changedRows bool
 	// replacedRows means that it has updated or deleted one.
@@ -88,6 +90,7 @@ func (c *Call) AddTokens(tokens sqltext.Tokens, filled string) {
 		c.Tokens, c.identity = append(c.Tokens, ";"), c.identity+"; "
 	}
 	c.Tokens, c.identity = append(c.Tokens, tokens...), c.identity+filled
+	c.consulted = nil
 	c.Shape, c.Text = c.Tokens.String(), Shorten(c.identity, 240)
 	if c.server.hasPeers { // One line may send the same statement to each database.
 		c.Shape += " @" + c.Server

@@ -15,9 +15,16 @@ func (ch change) isCompound(by *Call, lease *layout) bool {
 		return false
 	}
 	isLease := lease != nil && by.client.IsLock(lease.keyOf(ch.Report))
-	checksUnseen := ch.isInRoutine() || ch.table.CheckedByTrigger
+	checksUnseen := ch.isInRoutine() || ch.checksIndirectly()
 	return ch.Old == nil && ch.insertsIfAbsent() || ch.Old != nil && ch.trustsSubquery() ||
 		checksUnseen && !(isLease && ch.excludesRivals(lease))
+}
+
+// checksIndirectly reports whether a trigger, a view, a function or a join of a change reads its own table.
+func (ch change) checksIndirectly() bool {
+	sources := ch.call.sources()
+	joinsItself := sources.Has(ch.table.Name) && ch.Tokens.Has("update") && !ch.call.Tokens.Has("select")
+	return slices.Contains(ch.table.consults, ch.table) || sources.Has(ch.table.readers...) || joinsItself && !ch.table.Schemaless
 }
 
 func (ch change) trustsSubquery() bool {
@@ -45,7 +52,7 @@ func (ch change) isInRoutine() bool {
 	begins := func(verbs ...string) bool {
 		return slices.ContainsFunc(statements, func(s sqltext.Tokens) bool { return s[:1].Has(verbs...) })
 	}
-	return begins("call", "do") || begins("select", "with") && !ch.call.Tokens.Has("insert", "update", "delete", "merge", "truncate")
+	return begins("call", "do", "execute", "values") || begins("select", "with") && !ch.call.Tokens.Has("insert", "update", "delete", "merge", "truncate")
 }
 
 // excludesRivals reports whether the write to a lease would itself fail for the second of two clients, whatever they have checked before.

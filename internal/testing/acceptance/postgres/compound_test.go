@@ -20,6 +20,7 @@ var seatTables = database.Postgres{Schema: `
 	CREATE FUNCTION book() RETURNS void LANGUAGE plpgsql AS $$ BEGIN
 		IF NOT EXISTS (SELECT FROM by_id) THEN INSERT INTO by_id (seat) VALUES (7); END IF;
 	END $$;
+	CREATE FUNCTION is_free() RETURNS boolean RETURN NOT EXISTS (SELECT FROM by_who);
 	CREATE TABLE checked (id serial PRIMARY KEY, seat int);
 	CREATE TABLE stamped AS SELECT 1 AS id, 0 AS seat;
 	CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
@@ -46,6 +47,8 @@ func TestStatementsThatCanRaceInsideTheServer(t *testing.T) {
 		"SELECT book()":                true,
 		"BEGIN; SELECT book(); COMMIT": true,
 
+		"INSERT INTO by_who SELECT NAME, 7 WHERE is_free()":                              true,
+		"UPDATE stamped SET seat = other.seat + 1 FROM stamped other":                    true,
 		"INSERT INTO checked (seat) VALUES (7)":                                          true,
 		"INSERT INTO stamped VALUES (2, 7)":                                              false,
 		"UPDATE stamped SET seat = 7 WHERE id = (SELECT id FROM stamped WHERE seat = 0)": true,

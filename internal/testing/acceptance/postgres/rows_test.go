@@ -260,18 +260,27 @@ func TestAcquireThatCouldRaceInsideTheServerIsInconclusive(t *testing.T) {
 	}
 }
 
-func TestAcquireThatIsSentAgainTakesItsOwnLease(t *testing.T) {
-	t.Parallel()
-	requireCorrect(t, deployed(t, targetOf(t, func(s *session) {
-		reply := "error"
+// sendsAcquireAgain returns a job that repeats its acquire after an error. A careless one then ignores the answer.
+func sendsAcquireAgain(careless bool) func(*session) {
+	return func(s *session) {
+		reply, attempts := "error", 0
 		for ; reply == "error"; s.connect() {
+			attempts++
 			reply = s.try(`INSERT INTO leases VALUES ('job', '%s', now() + '10s', 1) ON CONFLICT (name) DO UPDATE
 				SET owner = excluded.owner, expires_at = excluded.expires_at, fence = leases.fence + 1
 				WHERE leases.expires_at <= now() OR leases.owner = excluded.owner`, s.Name())
 		}
-		if reply == "INSERT 0 1" {
+		if reply == "INSERT 0 1" || careless && attempts > 1 {
 			s.deposit()
 			s.do("UPDATE leases SET owner = NULL, expires_at = now() WHERE owner = '%s'", s.Name())
 		}
-	}), claimTables), "everyday")
+	}
+}
+
+func TestAcquireThatIsSentAgainTakesItsOwnLease(t *testing.T) {
+	t.Parallel()
+	requireCorrect(t, deployed(t, targetOf(t, sendsAcquireAgain(false)), claimTables), "everyday")
+	control := firstBug(t, deployed(t, targetOf(t, sendsAcquireAgain(true)), claimTables), "everyday", 0)
+	require.Len(t, control.Findings, 1)
+	require.Equal(t, "works-without-lock", control.Findings[0].Rule)
 }

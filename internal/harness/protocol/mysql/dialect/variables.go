@@ -21,11 +21,16 @@ var (
 	variableHint = regexp.MustCompile(`(?i)\bSET_VAR\s*\(\s*(\w+)`)
 )
 
-// Variables returns what some statements set, up to the first that defines a routine.
-func Variables(sql string) (all []Variable) {
+func hinted(sql string) (all []Variable) {
 	for _, match := range variableHint.FindAllStringSubmatch(strings.Join(hints.FindAllString(sql, -1), ""), -1) {
 		all = append(all, Variable{Name: strings.ToLower(match[1])})
 	}
+	return all
+}
+
+// Variables returns what some statements set, up to the first that defines a routine.
+func Variables(sql string) []Variable {
+	all := hinted(sql)
 	for tokens := lex(sql); len(tokens) > 0; {
 		statement := tokens[:extent(tokens, 0)]
 		tokens = tokens[min(len(statement)+1, len(tokens)):]
@@ -37,6 +42,28 @@ func Variables(sql string) (all []Variable) {
 		}
 	}
 	return all
+}
+
+// InRoutine returns the system variables that the body of a routine sets, and its verbs that act beyond rows and variables.
+func InRoutine(body string) (verbs []string, set []Variable) {
+	tokens, locals, inHandler := lex(body), []string{"new"}, false
+	for i, t := range tokens {
+		begins := i == 0 || tokens[i-1].is(";", "begin", "then", "else", "do", "loop", "repeat")
+		switch rest := tokens[i+1:]; {
+		case t.is("declare"):
+			for j := 0; j < len(rest) && (j == 0 || rest[j-1].is(",")); j += 2 {
+				locals = append(locals, rest[j].word)
+			}
+			inHandler = len(rest) > 1 && rest[1].is("handler")
+		case t.is("set") && (begins || inHandler):
+			set = append(set, assignments(body, rest[:extent(rest, 0)])...)
+		case t.is(";", "begin", "update", "insert", "replace", "signal", "resignal"): // A handler's action has begun.
+			inHandler = false
+		case begins && t.is("kill", "xa", "prepare", "handler", "flush", "reset", "grant", "revoke", "install", "purge", "stop"):
+			verbs = append(verbs, t.word)
+		}
+	}
+	return verbs, append(slices.DeleteFunc(set, func(v Variable) bool { return !v.Global && slices.Contains(locals, v.Name) }), hinted(body)...)
 }
 
 // Routines holds the things whose definitions have statements inside.

@@ -74,7 +74,44 @@ func (t Tokens) withoutQueries() (rest Tokens) {
 	return rest
 }
 
-// Queries reports whether the body of a routine reads a table.
-func (t Tokens) Queries(table string) bool {
-	return t.Has("select", "perform") && slices.ContainsFunc(t.clauses("from", "where"), func(sources Tokens) bool { return sources.Has(table) })
+// Sources returns the names from which some SQL may read: those in its FROM, JOIN and USING clauses, and those that it calls.
+func (t Tokens) Sources() (names Tokens) {
+	for i, word := range t {
+		switch before := t[max(0, i-1):i]; {
+		case word == "from" && !before.Has("delete", "distinct"), word == "join", word == "using":
+			clause := t[i+1:].until("where", "on", "set", "returning", "order", "group", "into", "then", "loop")
+			for j, name := range clause {
+				if j+1 == len(clause) || clause[j+1] != "." { // A name before a dot only qualifies another.
+					names = append(names, name)
+				}
+			}
+		case word == "(" && i > 0 && !t.isTarget(i-1):
+			names = append(names, t[i-1])
+		}
+	}
+	return names
+}
+
+// Targets returns the tables and views that some SQL tries to write to.
+func (t Tokens) Targets() (names Tokens) {
+	for i, word := range t {
+		if t.isTarget(i) {
+			names = append(names, word)
+		}
+	}
+	return names
+}
+
+func (t Tokens) isTarget(i int) bool {
+	if i >= 2 && t[i-1] == "." {
+		i -= 2
+	}
+	if i >= 1 && t[i-1:i].Has("only", "ignore") {
+		i--
+	}
+	if i == 0 {
+		return false
+	}
+	earlier := t[max(0, i-2) : i-1]
+	return t[i-1:i].Has("into", "insert") || t[i-1] == "update" && !earlier.Has("for", "key", "do") || t[i-1] == "from" && earlier.Has("delete")
 }

@@ -1,0 +1,104 @@
+package postgres
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/sqldb/sqltext"
+	"locksim/sim"
+)
+
+// This file finds what is one here and several in production: steps, databases, servers, and sessions behind a pooler.
+
+// checkSteps is for a call that is complete.
+func (c *conn) checkSteps() {
+	if c.client.Role() != protocol.Subject {
+		return
+	}
+	steps := withoutBodies(c.current.Tokens).Statements()
+	behaviours.CheckIf(unlocksBeforeCommit(steps), c.current.Use(), earlyUnlock)
+	if len(steps) > 1 {
+		steps = slices.DeleteFunc(steps, func(s sqltext.Tokens) bool { return len(c.sharedBy(s)) == 0 })
+		behaviours.CheckIf(len(steps) > 1, c.current.Use(), severalStatements)
+	}
+}
+
+// unlocksBeforeCommit reports whether the statements of a call release a lock, and commit a write only after that.
+func unlocksBeforeCommit(steps []sqltext.Tokens) bool {
+	var unlocked, uncommitted bool
+	for _, s := range steps {
+		unlocked = unlocked || s.Has(Product.Unlocks...) || s.Has("pg_advisory_unlock_all")
+		uncommitted = uncommitted && !s.EndsTransaction() || len(s.Targets()) > 0
+		if unlocked && (uncommitted || s[:1].Has("commit", "end")) {
+			return true
+		}
+	}
+	return false
+}
+
+// sharedBy returns the tables that a statement names, with the advisory locks as one more.
+func (c *conn) sharedBy(s sqltext.Tokens) (names []string) {
+	tables := c.server.Instance().(*instance).tableNames
+	for _, word := range s {
+		if tables[word] {
+			names = append(names, word)
+		} else if strings.Contains(word, "_advisory_") && !strings.HasSuffix(word, "_all") {
+			names = append(names, "advisory locks")
+		}
+	}
+	return names
+}
+
+// deployment holds where the copies of a run have first used each result of sharedBy.
+type deployment struct{ databases, addresses declared.Scopes }
+
+func (c *conn) checkDeployment(s statement, tokens sqltext.Tokens) {
+	seen, use := sim.PerRun[deployment](c.client.Process().World()), c.current.Use()
+	for _, name := range c.sharedBy(tokens) {
+		if seen.databases.Differs(name, c.database) {
+			behaviours.Check(use, "the use of "+name+" in two PostgreSQL databases")
+		}
+		behaviours.CheckIf(seen.addresses.Differs("", c.address), use, severalAddresses)
+	}
+	if c.server.Pooler != "" {
+		pooledState.Check(c.current.UseOfServer(), s.sessionState(withoutBodies(tokens))...)
+	}
+}
+
+// sessionState returns what a statement leaves in its session beyond the transaction, apart from locks.
+func (s statement) sessionState(tokens sqltext.Tokens) (names []string) {
+	if !tokens.Has("set", "set_config", "listen", "prepare", "temp", "temporary", "hold") {
+		return nil
+	}
+	values := sqltext.Values(s.sql, s.parameters)
+	set := func(in input) {
+		name, _, _ := strings.Cut(in.name, "=")
+		if name == "characteristics" || name == "default_transaction_isolation" {
+			if !strongIsolation.MatchString(strings.Join(values, " ")) {
+				return
+			}
+		}
+		if in.list == settings && settings.Support(name) != declared.Harmless {
+			names = append(names, "SET "+name)
+		}
+	}
+	for i, word := range tokens {
+		begins, next := i == 0 || tokens[i-1] == ";", tokens[i+1:min(i+2, len(tokens))]
+		switch end := i + slices.Index(tokens[i:], ")"); {
+		case begins && word == "set" && !next.Has("local", "transaction", "constraints"):
+			set(settingIn(values[i+1:]))
+		case word == "set_config" && end > i+2 && tokens[i+2] == "?" && !slices.Contains([]string{"true", "t", "\x01"}, values[end-1]):
+			set(setting(values[i+2], ""))
+		case begins && (word == "listen" || word == "prepare"):
+			names = append(names, strings.ToUpper(word))
+		case word == "create" && next.Has("temp", "temporary") && !tokens.Has("drop"), word == "with" && next.Has("hold"):
+			names = append(names, "a temporary table or a held cursor")
+		}
+	}
+	return names
+}
+
+var strongIsolation = regexp.MustCompile(`(?i)serializable|repeatable`)

@@ -1,0 +1,127 @@
+package sqldb
+
+import (
+	"slices"
+
+	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/sqldb/sqltext"
+)
+
+// This file finds the writes that depend on another table. On a real server a rival can change that table between the check
+// and the commit. It matters only if some copy writes to that table, which may show later or in another operation.
+
+// Checks declares them for every SQL database.
+var Checks = &declared.List{
+	Title: "check inside a write",
+	Entries: []declared.Entry{
+		{Support: declared.Untested, Names: "a change to * while a write to * checks it",
+			Reason: oneStep + "; lock the rows that it checks, or to test it, wrap it in a transaction"},
+		{Support: declared.Listed, Names: "a change to * while a holder's write to * checks it",
+			Reason: oneStep + " once the lock is lost; check with FOR SHARE",
+			Faults: []string{"pause", "suspend", "partition", "together"}, Assumption: "no rival comes between a statement's check and its write"},
+	},
+}
+
+const oneStep = "the statement is one step here, but a real server can let a rival in before its commit"
+
+// Definition is what the use of a name may execute.
+type Definition struct {
+	Name string
+	Body sqltext.Tokens
+}
+
+// LinkChecks tells each table what reads it unseen. Wrappers are the views and routines. Triggers are all that a write
+// executes, under the name of its table.
+func LinkChecks(tables []*Table, wrappers, triggers []Definition) {
+	readersOf, triggersOf := bySource(wrappers), bySource(triggers)
+	for _, t := range tables {
+		names := []string{t.Name}
+		for i := 0; i < len(names); i++ {
+			for _, reader := range readersOf[names[i]] {
+				if !slices.Contains(names, reader.Name) {
+					names = append(names, reader.Name)
+				}
+			}
+			for _, trigger := range triggersOf[names[i]] {
+				for _, owner := range tables {
+					if owner.Name == trigger.Name && (owner == t || !trigger.Body.LocksRows()) {
+						owner.consults = append(owner.consults, t)
+					}
+				}
+			}
+		}
+		t.readers = names[1:]
+	}
+}
+
+func bySource(definitions []Definition) map[string][]Definition {
+	index := map[string][]Definition{}
+	for _, d := range definitions {
+		for _, source := range d.Body.Sources() {
+			index[source] = append(index[source], d)
+		}
+	}
+	return index
+}
+
+// sources returns what the call's writing statements read without locking it.
+func (c *Call) sources() sqltext.Tokens {
+	if c.consulted == nil {
+		c.consulted = sqltext.Tokens{}
+		for _, s := range c.Tokens.Statements() {
+			if len(s.Targets()) > 0 && !s.LocksRows() {
+				c.consulted = append(c.consulted, s.Sources()...)
+			}
+		}
+	}
+	return c.consulted
+}
+
+// foreignChecks is the state of a run.
+type foreignChecks struct {
+	// targets holds the names that a copy has tried to write to, and unrivalled the checks of other tables.
+	targets    sqltext.Tokens
+	unrivalled []foreignCheck
+}
+
+type foreignCheck struct {
+	call             *Call
+	written, checked *Table
+}
+
+// noteForeignChecks is for a change that a call commits. If that is a later one, a rival can come between them here too.
+func (s *Server) noteForeignChecks(ch change, by *Call) {
+	if ch.table.Schemaless || by.client.Role() != protocol.Subject {
+		return
+	}
+	if ch.call == by {
+		for _, t := range s.db.Tables() {
+			reads := by.sources().Has(t.Name) || by.sources().Has(t.readers...) || slices.Contains(ch.table.consults, t)
+			if k := (foreignCheck{by, ch.table, t}); reads && t != ch.table && !slices.Contains(s.unrivalled, k) {
+				s.unrivalled = append(s.unrivalled, k)
+			}
+		}
+	}
+	s.noteWrites(by, ch.table.Name)
+}
+
+// noteWrites reports the checks that have a rival by now. A refused write is one too, since two checks may exclude each other.
+func (f *foreignChecks) noteWrites(c *Call, names ...string) {
+	for _, name := range names {
+		if c.client.Role() == protocol.Subject && c.Played == nil && !f.targets.Has(name) {
+			f.targets = append(f.targets, name)
+		}
+	}
+	hasRival := func(k foreignCheck) bool { return f.targets.Has(k.checked.Name) }
+	for _, k := range f.unrivalled {
+		write := "a write"
+		if k.call.Hold != nil && !k.call.Hold.Shared {
+			write = "a holder's write"
+		}
+		if hasRival(k) {
+			Checks.Check(k.call.Use(), "a change to "+k.checked.Name+" while "+write+" to "+k.written.Name+" checks it")
+		}
+	}
+	f.unrivalled = slices.DeleteFunc(f.unrivalled, hasRival)
+}

@@ -1,0 +1,82 @@
+package postgres
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/protocol/postgres/wire"
+	"locksim/internal/simulator/database"
+	"locksim/internal/testing/wiretest"
+)
+
+// converse sends requests, which bars separate. "@HOST USER DATABASE" logs in anew.
+func converse(t *testing.T, db database.Postgres, requests string) *evidence.Log {
+	log, _ := observe(t, deployed(t, targetOf(t, func(s *session) {
+		for sql := range strings.SplitSeq(requests, "|") {
+			if login := strings.Fields(sql[1:]); sql[0] == '@' {
+				s.conn = s.Dial(login[0] + ":5432")
+				s.exchange(wire.Startup(wire.Version3, "user", login[1], "database", login[2]))
+			} else {
+				require.NotEqual(t, "error", s.try("%s", sql), sql)
+			}
+		}
+	}), db), alone)
+	return log
+}
+
+func TestWhatIsOneHereAndSeveralInProduction(t *testing.T) {
+	t.Parallel()
+	db := database.Postgres{Pooler: database.TransactionMode, Schema: `CREATE TABLE a (n int); CREATE TABLE b (n int);
+		CREATE VIEW of_a AS SELECT * FROM a;
+		CREATE FUNCTION a_is_empty() RETURNS boolean RETURN NOT EXISTS (SELECT FROM of_a);
+		CREATE TABLE constrained (n int CHECK (a_is_empty())); CREATE TABLE triggered (n int);
+		CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN ASSERT a_is_empty(); RETURN NEW; END';
+		CREATE TRIGGER refuse BEFORE INSERT ON triggered FOR EACH ROW EXECUTE FUNCTION refuse();
+		CREATE TABLE secured (n int); ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON secured USING (n = 1);
+		CREATE ROLE single LOGIN CONNECTION LIMIT 1; CREATE ROLE loader LOGIN; ALTER ROLE loader SET session_replication_role = replica;
+		CREATE ROLE admin BYPASSRLS ROLE app`}
+	const guarded, rival = "INSERT INTO b SELECT 1 WHERE NOT EXISTS (SELECT FROM a", "|DELETE FROM a"
+	for _, c := range []struct{ want, requests, control string }{
+		{"a change to a while a write to b", guarded + ")" + rival, guarded + ")"},
+		{"a change to a", "DELETE FROM a|" + guarded + ")", guarded + " FOR SHARE)" + rival},
+		{"a change to a", "INSERT INTO triggered VALUES (1)" + rival, "BEGIN|INSERT INTO triggered VALUES (1)|COMMIT" + rival},
+		{"a change to a", "INSERT INTO constrained VALUES (1)" + rival, "INSERT INTO b VALUES (1)" + rival},
+		{"unlock", "DELETE FROM a; SELECT pg_advisory_unlock_all()", "DELETE FROM a; COMMIT; SELECT pg_advisory_unlock_all()"},
+		{"one request", "TABLE a; TABLE b", "BEGIN; TABLE a; COMMIT"},
+		{"two PostgreSQL databases", "@db u x|TABLE a|@db u y|TABLE a", "@db u x|TABLE a|@db u y|TABLE b"},
+		{"addresses", "@db u x|TABLE a|@replica u x|TABLE a", "@localhost u x|TABLE a|@127.0.0.1 u x|TABLE a"},
+		{"pooler", "SET default_transaction_isolation = serializable", "SET default_transaction_isolation = 'read committed'"},
+		{"pooler", "SELECT set_config('a.b', '1', false)", "SELECT set_config('a.b', '1', true); SET LOCAL a.b = 1; SET TIME ZONE 'UTC'"},
+		{"row security", "TABLE secured", "TABLE a"},
+		{"reads through", "SET LOCAL ROLE admin", "SET LOCAL ROLE app"},
+		{"connection limit", "@db single x", "@db u x"},
+		{"session_replication_role", "@db loader x", "@db u x"},
+	} {
+		wiretest.RequireListed(t, c.want, converse(t, db, c.requests))
+		wiretest.RequireListed(t, "", converse(t, db, c.control))
+	}
+}
+
+func TestWhatOnlyASetUpSendsIsListed(t *testing.T) {
+	t.Parallel()
+	target := targetOf(t, script("SELECT pg_advisory_lock(1)", "WORK"))
+	target.Setup = []process.Program{targetOf(t, func(s *session) {
+		s.do("ALTER SYSTEM SET idle_session_timeout = 5000")
+		s.do("ALTER SYSTEM SET work_mem = 999")
+		s.do("SET local_preload_libraries = ''; ALTER DATABASE postgres SET lock_timeout = '1h'")
+	}).Program}
+	blocks := map[string]bool{}
+	for _, gap := range firstBug(t, explore.Prepare(t.Context(), target, explore.Options{}), "pauses", first).NotTested {
+		blocks[gap.What] = gap.Blocking
+	}
+	require.Subset(t, blocks, map[string]bool{
+		"ALTER SYSTEM SET idle_session_timeout": true, "the PostgreSQL setting local_preload_libraries": false,
+	})
+	require.NotRegexp(t, "work_mem|ALTER DATABASE", fmt.Sprint(blocks))
+}
