@@ -52,7 +52,8 @@ func (ch change) isInRoutine() bool {
 	begins := func(verbs ...string) bool {
 		return slices.ContainsFunc(statements, func(s sqltext.Tokens) bool { return s[:1].Has(verbs...) })
 	}
-	return begins("call", "do", "execute", "values") || begins("select", "with") && !ch.call.Tokens.Has("insert", "update", "delete", "merge", "truncate")
+	return begins("call", "do", "execute", "values") ||
+		begins("select", "with") && !ch.call.Tokens.Has("insert", "update", "delete", "merge", "truncate")
 }
 
 // excludesRivals reports whether the write to a lease would itself fail for the second of two clients, whatever they have checked before.

@@ -22,6 +22,8 @@ func converse(t *testing.T, db database.Postgres, requests string) *evidence.Log
 			if login := strings.Fields(sql[1:]); sql[0] == '@' {
 				s.conn = s.Dial(login[0] + ":5432")
 				s.exchange(wire.Startup(wire.Version3, "user", login[1], "database", login[2]))
+			} else if strings.HasPrefix(sql, "lock: ") {
+				s.Log(sql)
 			} else {
 				require.NotEqual(t, "error", s.try("%s", sql), sql)
 			}
@@ -41,12 +43,14 @@ func TestWhatIsOneHereAndSeveralInProduction(t *testing.T) {
 		CREATE TABLE secured (n int); ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON secured USING (n = 1);
 		CREATE ROLE single LOGIN CONNECTION LIMIT 1; CREATE ROLE loader LOGIN; ALTER ROLE loader SET session_replication_role = replica;
 		CREATE ROLE admin BYPASSRLS ROLE app`}
+	const lock = "lock: acquire job|SELECT pg_advisory_lock(1)|lock: acquired job|"
 	const guarded, rival = "INSERT INTO b SELECT 1 WHERE NOT EXISTS (SELECT FROM a", "|DELETE FROM a"
 	for _, c := range []struct{ want, requests, control string }{
 		{"a change to a while a write to b", guarded + ")" + rival, guarded + ")"},
 		{"a change to a", "DELETE FROM a|" + guarded + ")", guarded + " FOR SHARE)" + rival},
 		{"a change to a", "INSERT INTO triggered VALUES (1)" + rival, "BEGIN|INSERT INTO triggered VALUES (1)|COMMIT" + rival},
 		{"a change to a", "INSERT INTO constrained VALUES (1)" + rival, "INSERT INTO b VALUES (1)" + rival},
+		{"a holder's write", lock + guarded + ")" + rival, lock + guarded + " FOR SHARE)" + rival},
 		{"unlock", "DELETE FROM a; SELECT pg_advisory_unlock_all()", "DELETE FROM a; COMMIT; SELECT pg_advisory_unlock_all()"},
 		{"one request", "TABLE a; TABLE b", "BEGIN; TABLE a; COMMIT"},
 		{"two PostgreSQL databases", "@db u x|TABLE a|@db u y|TABLE a", "@db u x|TABLE a|@db u y|TABLE b"},
