@@ -25,7 +25,8 @@ func isCached(r *runner.Run, c *evidence.Claim) bool {
 // Without markers, a lock is whatever makes a rival wait or skip its work. Each key that could do so
 // is probed. Its name plays no part.
 
-// MaxProbes is the number of keys that are probed.
+// MaxProbes is the number of keys that are probed among those with the marks of a lock, and again among the others. A
+// request may fill dozens of caches on its way to the lock.
 const MaxProbes = 12
 
 // candidate is a family of keys that a solo run sets.
@@ -120,7 +121,10 @@ func (d *discovery) inferLocks(first, second *runner.Run) evidence.Patterns {
 	}
 	// A gate holds up a rival, but is left to expire.
 	var locks, gates, others []*candidate
-	for i, c := range all {
+	probes := map[bool]int{}
+	for _, c := range all {
+		i := probes[c.actsAsLock()]
+		probes[c.actsAsLock()]++
 		if i >= MaxProbes && c.actsAsLock() {
 			d.report.AddGap(runner.Gap{What: "the key " + c.claim.Key,
 				Reason: "too many keys could be locks; name them with --lock", Blocking: true})
