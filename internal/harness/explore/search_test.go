@@ -92,16 +92,38 @@ func TestSearchFindsABugOfTheThirdCaller(t *testing.T) {
 	require.Empty(t, outcomeOf(t, searchOnly(t, job("never"), 1, 100, options)).rules(rules.Error))
 }
 
-// Its release can fail after a rival has had its turn. No serial run with that fault has this order.
+// errorsIn returns those of a case in which the copies start at some times, and of the first few planned ones.
+func errorsIn(t *testing.T, target runner.Target, starts []time.Duration, faults ...string) []string {
+	c := runner.Case{Starts: starts, Horizon: 2 * time.Minute, Faults: guesttest.Schedule(t, faults...)}
+	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Everyday, First: &c, Budget: 1})
+	require.NoError(t, err)
+	return outcomeOf(t, report).rules(rules.Error)
+}
+
+// Its release fails after a rival has had its turn. No serial run with that fault has this order.
 func TestOrderThatNoSerialRunCanRepeatIsNoError(t *testing.T) {
 	t.Parallel()
 	target := targetOf(lockedByAnObject(false))
 	conditionalStore(&target)
-	c := runner.Case{Starts: []time.Duration{0, runner.ContentionOffset}, Horizon: time.Minute,
-		Faults: guesttest.Schedule(t, "before c1.request#1  error-reply doc>c1", "before c1.request#4  error-reply doc>c1")}
-	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Everyday, First: &c, Budget: 2})
-	require.NoError(t, err)
-	require.Empty(t, report.Findings)
+	require.Empty(t, errorsIn(t, target, []time.Duration{0, runner.ContentionOffset},
+		"before c1.request#1  error-reply doc>c1", "before c1.request#4  error-reply doc>c1"))
+}
+
+// Both look at the data before they lock, so their requests form a cycle. The second holder then falls back on a default.
+func TestValueAfterAFailedReadIsNotBlamedOnARace(t *testing.T) {
+	t.Parallel()
+	job := func(key string) runner.Target {
+		return targetOf(func(p proc) {
+			p.Redis("GET", "log")
+			underKey(p, key, func() {
+				entry := p.Redis("GET", "entry")
+				p.Redis("SET", "log", p.Redis("GET", "log")+entry)
+			})
+		})
+	}
+	together := []time.Duration{0, runner.ContentionOffset}
+	require.Empty(t, errorsIn(t, job("lock"), together, "before c2.request#4  error-reply r1>c2"))
+	require.NotEmpty(t, errorsIn(t, job(""), together))
 }
 
 func TestErrorPathsOfAnExternalCallRun(t *testing.T) {

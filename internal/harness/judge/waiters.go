@@ -33,7 +33,7 @@ func (c *assessment) judgeWaits() {
 	for _, s := range c.stalls(c.Log, c.End) {
 		claim, length := s.By, s.To-s.From
 		killsOwner := func(e history.Event, a fault.Action) bool { return e.Who == claim.Client() && a.Kind == fault.KindKill }
-		view := c.concerning(s.To, claim.Client(), s.Request.Client)
+		view := c.concerning(s.To, c.usersOf(claim)...) // Another waiter may have got the wake-up.
 		missesRelease := claim.Surrendered() && length > claim.TTL/2 && view.undisturbed()
 		missesExpiry := claim.EndedBy == nil && length > MaxStall(claim.TTL) && !view.Faultless() && view.onlyFaults(killsOwner)
 		if missesRelease || missesExpiry {
@@ -47,6 +47,17 @@ func (c *assessment) judgeWaits() {
 			c.add(d, Bug, cmp.Or(d[0].Request.Executed, d[0].Request.Blocked))
 		}
 	}
+}
+
+// usersOf returns the owner of a claim, and the clients that name its key.
+func (run *Run) usersOf(claim *evidence.Claim) []string {
+	clients := []string{claim.Client()}
+	for _, q := range run.Requests {
+		if slices.Contains(q.Keys, claim.Key) && !slices.Contains(clients, q.Client) {
+			clients = append(clients, q.Client)
+		}
+	}
+	return clients
 }
 
 // stalls returns the waits of a run that go on after the claim in their way has ended. Only a client

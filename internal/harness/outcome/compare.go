@@ -125,7 +125,9 @@ func (t *Trace) Compare(serial Serial, disturbed func(*Operation) bool) Comparis
 		found.Dropped = found.Misreported != nil && !s.hasEffect(found.Misreported)
 	}
 	// After a fault, an operation that finds its data changed and stops has done a part of its work, as a killed one has.
-	if !calm && (found.Conflict == nil || t.graph(t.upToLastWrites(), false).conflict(s.Protects) == nil) {
+	// The fault itself may change the outcome, so a race on data that no lock covers does not account for that.
+	matters := func(a Access) bool { return s.Protects(a.Place) || s.Locks.Match(a.Key) || a.ofQueue || a.Key == "" }
+	if !calm && (found.Conflict == nil || t.graph(keep(t.upToLastWrites(), matters), false).conflict(s.Protects) == nil) {
 		return Comparison{Result: Same}
 	}
 	switch found.Result, found.Doubt = c.search(calm); {
@@ -215,6 +217,9 @@ func (c *comparison) search(calm bool) (Result, Doubt) {
 	if !calm {
 		modes = append(modes, WithFaults)
 	}
+	needsFaults := slices.ContainsFunc(c.Operations, func(o *Operation) bool {
+		return isCutShort(o) || c.disturbed(o) && s.pathOf(o) != "" && s.failedWorkOf(o) != ""
+	})
 	unprotectedDiffers := false
 	for _, mode := range modes {
 		for _, order := range orders {
@@ -240,17 +245,34 @@ func (c *comparison) search(calm bool) (Result, Doubt) {
 	switch {
 	case unprotectedDiffers:
 		return Doubtful, Unprotected
-	case len(c.references) == 0, !slices.Contains(modes, BackToBack) && !c.hasReferenceFor(orders[0]):
+	case len(c.references) == 0, needsFaults && !c.hasReferenceFor(orders[0]):
 		return Undecided, 0
 	}
 	return c.searchWithoutAttempts(modes, isCutShort)
 }
 
-// hasReferenceFor reports whether some serial run has had the writers of an order in that order. If the faults cannot be
-// repeated in the likeliest one, it proves nothing that the others differ.
+// hasReferenceFor reports whether some serial run has had just the writers of an order, in that order and with the same
+// failures. If the faults cannot be repeated in the likeliest order, it proves nothing that the others differ.
 func (c *comparison) hasReferenceFor(order Order) bool {
-	writes := func(o *Operation) bool { return c.spec.pathOf(o) != "" }
-	return slices.ContainsFunc(c.references, func(r reference) bool { return slices.Equal(keep(r.order, writes), keep(order, writes)) })
+	s := c.spec
+	writers := keep(order, func(o *Operation) bool { return s.pathOf(o) != "" })
+	return slices.ContainsFunc(c.references, func(r reference) bool {
+		writes := func(o *Operation) bool { return s.pathOf(o) != "" || s.pathOf(r.counterparts[o]) != "" }
+		failsOtherwise := func(o *Operation) bool {
+			return c.disturbed(o) && s.failedWorkOf(o) != s.failedWorkOf(r.counterparts[o])
+		}
+		return slices.Equal(keep(r.order, writes), writers) && !slices.ContainsFunc(writers, failsOtherwise)
+	})
+}
+
+// failedWorkOf returns the signature of an operation's last request that has failed and is not for a lock, or "".
+func (s *Spec) failedWorkOf(o *Operation) string {
+	for _, q := range slices.Backward(o.Requests) {
+		if (q.Failed || q.Abandoned.Happened()) && !q.Handshake && !q.UsesLock(s.Locks.Match) && (q.Hold != nil || len(q.Keys) > 0) {
+			return q.Signature()
+		}
+	}
+	return ""
 }
 
 // run makes a serial run, and reports whether the observed one can be compared with it.
