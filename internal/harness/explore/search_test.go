@@ -152,3 +152,14 @@ func TestErrorPathsOfAnExternalCallRun(t *testing.T) {
 		}
 	}
 }
+
+func TestNewScheduleCostsNoBoot(t *testing.T) {
+	t.Parallel()
+	boots := func(forks bool) int {
+		f := &forking{Program: service(recipe.Job{}), forks: forks}
+		f.test(t, explore.Options{Search: &explore.Search{From: 1, To: 10, Only: true}}, "POST /pay")
+		return f.distinctBoots()
+	}
+	require.Equal(t, 1, boots(true))
+	require.Greater(t, boots(false), 5)
+}
