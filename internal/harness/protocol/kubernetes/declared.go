@@ -65,10 +65,10 @@ var fields = &declared.List{
 		{Support: declared.Listed, Names: "metadata.ownerReferences",
 			Reason: "no garbage collector deletes the Lease with its owner",
 			Faults: []string{"kill", "sigterm", "client-restart", "together"}, Assumption: "the Lease's owner is not deleted"},
-		{Support: declared.Untested, Names: "metadata.creationTimestamp, metadata.generation",
+		{Support: declared.Untested, Names: "metadata.generation",
 			Reason: "a real server keeps its own value, and this one keeps the client's"},
-		{Support: declared.Untested, Names: "metadata.uid",
-			Reason: "a real server refuses an update with another UID, and Leases have none here"},
+		{Support: declared.Simulated, Names: "metadata.uid, metadata.creationTimestamp",
+			Reason: "the server assigns them, and refuses an update with another UID"},
 		{Support: declared.Untested, Names: "spec.strategy, spec.preferredHolder", Reason: "no controller coordinates the election"},
 	},
 }

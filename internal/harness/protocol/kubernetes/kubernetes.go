@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
+	"time"
 
 	"locksim/clock"
 	"locksim/internal/harness/evidence"
@@ -111,6 +112,7 @@ func (c *conn) send(op operation, r *evidence.Request) {
 
 // serve runs on the node. A write that times out may still be committed later.
 func (c *conn) serve(op operation, r *evidence.Request) {
+	op.received = time.Unix(0, 0).Add(protocol.Epoch + c.Node.Server().Now(clock.Wall))
 	timedOut := false
 	timeout := c.Node.Server().After(clock.Monotonic, raftconn.RequestTimeout, func() {
 		timedOut = true

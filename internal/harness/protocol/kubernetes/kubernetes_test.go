@@ -147,10 +147,32 @@ func TestHeadersAndValuesThatAreNotSimulated(t *testing.T) {
 	for want, change := range map[string][]string{
 		"": nil, "header If-Match": {"User-Agent", "If-Match"}, "Accept": {"*/*", "application/yaml"}, "timeout": {"5s", "5"},
 		"Content-Type": {"json", "x-www-form-urlencoded"}, "apiVersion": {`"coordination.k8s.io/`, `"`}, "kind": {"Lease", "Lock"},
-		"labels": {"c1", "c1:80"}, "annotations": {"note", "a note"}, "creationTimestamp": {"null", `"2026-01-01T00:00:00Z"`},
+		"labels": {"c1", "c1:80"}, "annotations": {"note", "a note"}, "generation": {`"creationTimestamp":null`, `"generation":2`},
 	} {
 		changed := strings.NewReplacer(change...).Replace
 		request := fmt.Sprintf("%s\r\nContent-Length: %d\r\n\r\n%s", changed(head), len(changed(body)), changed(body))
 		wiretest.RequireUntested(t, want, simulate(t, func(p *guesttest.Process) { p.Exchange("kubernetes.default.svc:443", request) }))
 	}
+}
+
+func TestLeaseKeepsTheIdentityThatTheServerAssigns(t *testing.T) {
+	var created, foreign, updated, binary string
+	log := simulate(t, func(p *guesttest.Process) {
+		created = send(p, "POST", leases, lease("a", ""))
+		update := func(uid string) string {
+			metadata := `"creationTimestamp":"2001-01-01T00:00:00Z","uid":"` + uid + `","name"`
+			return send(p, "PUT", job, strings.Replace(lease("b", created), `"name"`, metadata, 1))
+		}
+		foreign, updated = update("other"), update(field(created, "metadata.uid").Str)
+		object := pb.Child(1, pb.Text(1, "job")+pb.Text(6, field(updated, "metadata.resourceVersion").Str))
+		binary = send(p, "PUT", job, "k8s\x00"+string(pb.Child(2, object)))
+	})
+	require.Empty(t, log.Omissions)
+	require.Contains(t, foreign, "409 Conflict")
+	for _, path := range []string{"metadata.uid", "metadata.creationTimestamp"} {
+		require.NotEmpty(t, field(created, path).Str)
+		require.Equal(t, field(created, path).Str, field(updated, path).Str)
+	}
+	require.Contains(t, binary, string(pb.Text(5, field(created, "metadata.uid").Str)))
+	require.Contains(t, binary, string(pb.Child(8, pb.Int(1, field(created, "metadata.creationTimestamp").Time().Unix()))))
 }

@@ -21,6 +21,9 @@ const (
 // the fields that the server does not look at are preserved.
 type lease struct {
 	name, namespace, version, holder string
+	uid                              string
+	// created is set once it is stored.
+	created time.Time
 	// renewed is the encoded renewTime.
 	renewed string
 	// seconds is leaseDurationSeconds, or nil.
@@ -33,7 +36,7 @@ type lease struct {
 	malformed string
 	mediaType string
 	// encode returns the object with the metadata that the server assigns.
-	encode func(namespace, version string) (string, error)
+	encode func(namespace string, stored *lease) (string, error)
 }
 
 func decodeLease(body []byte) (*lease, error) {
@@ -50,6 +53,7 @@ func decodeProtobuf(envelope pb.Message) (*lease, error) {
 		metaName, metaNamespace, metaVersion = 1, 3, 6
 		specHolder, specSeconds, specRenewed = 1, 2, 4
 		metaLabels, metaAnnotations          = 11, 12
+		metaUID, metaCreated, timeSeconds    = 5, 8, 1
 		specTransitions                      = 5
 	)
 	object := envelope.Child(envelopeObject)
@@ -58,7 +62,7 @@ func decodeProtobuf(envelope pb.Message) (*lease, error) {
 		return nil, errors.New("malformed protobuf")
 	}
 	l := &lease{name: meta.Text(metaName), namespace: meta.Text(metaNamespace), version: meta.Text(metaVersion),
-		holder: spec.Text(specHolder), renewed: spec.Text(specRenewed), mediaType: protobufType}
+		holder: spec.Text(specHolder), renewed: spec.Text(specRenewed), uid: meta.Text(metaUID), mediaType: protobufType}
 	if seconds := spec.Ints(specSeconds); len(seconds) > 0 {
 		l.seconds = &seconds[0]
 	}
@@ -66,11 +70,13 @@ func decodeProtobuf(envelope pb.Message) (*lease, error) {
 		l.transitions = transitions[0]
 	}
 	l.labels, l.annotations = decodeMap(meta.Children(metaLabels)), decodeMap(meta.Children(metaAnnotations))
-	l.content = string(pb.Child(leaseMeta, meta.Without(metaNamespace, metaVersion)) + spec)
-	l.encode = func(namespace, version string) (string, error) {
-		assigned := meta.Without(metaNamespace, metaVersion) + pb.Text(metaNamespace, namespace) + pb.Text(metaVersion, version)
-		stored := pb.Child(leaseMeta, assigned) + object.Without(leaseMeta)
-		return protobufMagic + string(envelope.Without(envelopeObject)+pb.Child(envelopeObject, stored)), nil
+	own := meta.Without(metaNamespace, metaVersion, metaUID, metaCreated)
+	l.content = string(pb.Child(leaseMeta, own) + spec)
+	l.encode = func(namespace string, stored *lease) (string, error) {
+		assigned := own + pb.Text(metaNamespace, namespace) + pb.Text(metaVersion, stored.version) +
+			pb.Text(metaUID, stored.uid) + pb.Child(metaCreated, pb.Int(timeSeconds, stored.created.Unix()))
+		whole := pb.Child(leaseMeta, assigned) + object.Without(leaseMeta)
+		return protobufMagic + string(envelope.Without(envelopeObject)+pb.Child(envelopeObject, whole)), nil
 	}
 	return l, nil
 }
@@ -116,8 +122,8 @@ func decodeJSON(body []byte) (*lease, error) {
 	}
 	var known struct {
 		Metadata struct {
-			Namespace, ResourceVersion string
-			Labels, Annotations        map[string]string
+			Namespace, ResourceVersion, UID string
+			Labels, Annotations             map[string]string
 		}
 		Spec jsonSpec
 	}
@@ -128,7 +134,7 @@ func decodeJSON(body []byte) (*lease, error) {
 	meta, spec := known.Metadata, known.Spec
 	l.name, _ = whole.Metadata["name"].(string)
 	l.labels, l.annotations = meta.Labels, meta.Annotations
-	l.namespace, l.version = meta.Namespace, meta.ResourceVersion
+	l.namespace, l.version, l.uid = meta.Namespace, meta.ResourceVersion, meta.UID
 	l.holder, l.renewed, l.transitions = orZero(spec.Holder), string(orZero(spec.Renewed)), int64(orZero(spec.Transitions))
 	if spec.Seconds != nil {
 		l.seconds = new(int64(*spec.Seconds))
@@ -136,8 +142,9 @@ func decodeJSON(body []byte) (*lease, error) {
 	encodedSpec, err := json.Marshal(spec)
 	l.content = fmt.Sprintf("%s %q %q %v %v",
 		encodedSpec, meta.Labels, meta.Annotations, whole.Metadata["ownerReferences"], whole.Metadata["finalizers"])
-	l.encode = func(namespace, version string) (string, error) {
-		whole.Metadata["namespace"], whole.Metadata["resourceVersion"] = namespace, version
+	l.encode = func(namespace string, stored *lease) (string, error) {
+		whole.Metadata["namespace"], whole.Metadata["resourceVersion"] = namespace, stored.version
+		whole.Metadata["uid"], whole.Metadata["creationTimestamp"] = stored.uid, stored.created.UTC().Format(time.RFC3339)
 		text, err := json.Marshal(map[string]any{
 			"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": whole.Metadata, "spec": spec,
 		})

@@ -2,10 +2,12 @@ package kubernetes
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
+	"time"
 )
 
 // operation is a request to get, create or update a Lease.
@@ -17,6 +19,8 @@ type operation struct {
 	lease *lease
 	// badRequest is why the server refuses it before looking at the store, or "".
 	badRequest string
+	// received is the date of the node that has taken the request.
+	received time.Time
 }
 
 // parseOperation returns an error for a request that is not simulated.
@@ -79,6 +83,8 @@ func (s store) apply(op operation, index int64) response {
 		return s.respond(op, http.StatusOK, fmt.Sprintf("holder=%q", current.holder))
 	case op.badRequest != "":
 		return failure(http.StatusBadRequest, "BadRequest", op.badRequest)
+	case op.method == http.MethodPut && op.lease.uid != "" && op.lease.uid != orZero(current).uid:
+		return failure(http.StatusConflict, "Conflict", "Precondition failed: UID in precondition: "+op.lease.uid)
 	case updates && op.lease.version == "":
 		return failure(http.StatusUnprocessableEntity, "Invalid", "metadata.resourceVersion: must be specified for an update")
 	case updates && op.lease.version != current.version:
@@ -95,17 +101,26 @@ func (s store) apply(op operation, index int64) response {
 	}
 	stored := *op.lease
 	stored.version = strconv.FormatInt(index, 10)
-	if s[op.key] = &stored; current == nil {
+	s[op.key] = &stored
+	if current == nil {
+		stored.uid, stored.created = newUID(stored.version), op.received
 		return s.respond(op, http.StatusCreated, "Created")
 	}
+	stored.uid, stored.created = current.uid, current.created
 	return s.respond(op, http.StatusOK, "OK")
 }
 
 func (s store) respond(op operation, code int, summary string) response {
 	l := s[op.key]
-	body, err := l.encode(op.namespace, l.version)
+	body, err := l.encode(op.namespace, l)
 	if err != nil {
 		return failure(http.StatusInternalServerError, "InternalError", err.Error())
 	}
 	return response{code, l.mediaType, body, summary}
+}
+
+// newUID returns a UUID that is the same on each node and, like a real one, tells nothing of the order of creation.
+func newUID(version string) string {
+	h := fmt.Sprintf("%x", sha256.Sum256([]byte(version)))
+	return h[:8] + "-" + h[8:12] + "-4" + h[13:16] + "-8" + h[17:20] + "-" + h[20:32]
 }
