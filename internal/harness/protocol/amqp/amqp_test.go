@@ -1,6 +1,8 @@
 package amqp_test
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -175,4 +177,37 @@ func TestWhatARealBrokerTreatsOtherwiseIsListed(t *testing.T) {
 		"the AMQP exchange argument x-quorum-initial-group-size": true, "the removal of an AMQP binding with arguments": true,
 		"an AMQP queue that is declared again with other arguments": true,
 	}, omissions(wire.Table{"x-quorum-initial-group-size": wire.Long(3)}, fields{"user-id": "a", "headers": wire.Table{"x-death": wire.Array()}}))
+}
+
+func TestCountsAsALock(t *testing.T) {
+	for steps, want := range map[string][2]bool{ // It is a census, and it is listed.
+		"ask basic.consume":                      {true, false},
+		"ask publish queue.purge":                {true, false},
+		"basic.consume dial leave":               {false, true},
+		"basic.consume dial basic.consume leave": {},
+		"ask publish leave":                      {},
+		"ask basic.consume dial publish ask":     {},
+	} {
+		log := simulate(t, "", func(p *guesttest.Process) {
+			var c *amqptest.Client
+			for step := range strings.FieldsSeq("dial " + steps) {
+				switch step {
+				case "dial":
+					c = amqptest.Dial(p, 0)
+					c.Call("queue.declare", fields{"queue": "q"})
+				case "ask":
+					c.Call("queue.declare", fields{"queue": "q", "passive": true})
+				case "publish":
+					c.Publish(fields{"key": "q"}, nil, "")
+				case "leave":
+					c.Channel = 0
+					c.Call("connection.close", nil)
+				default:
+					c.Call(step, fields{"queue": "q"})
+				}
+			}
+		})
+		_, listed := wiretest.Omissions(log)["the count of an AMQP queue's consumers as a lock"]
+		require.Equal(t, want, [2]bool{slices.ContainsFunc(log.Requests, func(r *evidence.Request) bool { return r.Census }), listed}, steps)
+	}
 }

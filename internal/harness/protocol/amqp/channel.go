@@ -284,6 +284,7 @@ func (c *consumer) hasRoom() bool {
 
 func (c *consumer) deliver(m *message) {
 	ch := c.channel
+	ch.noteJob()
 	fields := ch.track(delivery{message: m, queue: c.queue, consumer: c}, c.noAck)
 	fields["consumer"] = c.tag
 	out := ch.encode(m.command(ch.number, "basic.deliver", fields))

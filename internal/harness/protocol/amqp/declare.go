@@ -139,6 +139,7 @@ func (ch *channel) declareQueue(x *call) *failure {
 	}
 	ch.lastQueue = q.name
 	noteLook(x.request, q)
+	ch.noteCount(x, q)
 	ch.answer(x, wire.Fields{"queue": q.name, "messages": len(q.ready), "consumers": len(q.consumers)})
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 // The behaviours that the code reports by name.
 const (
+	countAsLock    = "the count of an AMQP queue's consumers as a lock"
 	brokerFailures = "failures of the AMQP broker itself"
 	exclusiveUse   = "an exclusive AMQP queue or consumer as a lock"
 	copyRouting    = "the AMQP routing by CC and BCC"
@@ -114,5 +115,7 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: boundArguments, Reason: "a real broker removes only the binding with the same arguments"},
 		{Support: declared.Listed, Names: ownDeaths, Reason: "its count goes on here, and starts anew in RabbitMQ 4"},
 		{Support: declared.Refused, Names: copyRouting, Reason: "it decides who gets a message"},
+		{Support: declared.Listed, Names: countAsLock,
+			Reason: "a copy leaves when it finds the queue in use, but the consumer is not judged as the holder of a lock"},
 	},
 }

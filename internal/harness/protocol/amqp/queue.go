@@ -29,6 +29,8 @@ type queue struct {
 	consumers []*consumer
 	// expiry rings when the first message expires.
 	expiry sim.Alarm
+	// enteredAfter holds the signatures of the declarations after which a session has subscribed.
+	enteredAfter []string
 }
 
 // message is a message in one queue.

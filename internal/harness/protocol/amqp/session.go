@@ -40,6 +40,9 @@ type session struct {
 	// heard and spoke mean that there was traffic since the heartbeat timers last looked.
 	heard, spoke bool
 	timers       [2]sim.Alarm
+	counts       []*count
+	// getsJobs means that one of its consumers has got a message.
+	getsJobs bool
 }
 
 // serve handles a call, and reports it as executed unless it is discarded.
@@ -78,6 +81,8 @@ func (s *session) serve(x *call) {
 	if f != nil {
 		x.request.Reply, x.request.Failed = "error "+f.name, true
 		s.fail(x, f)
+	} else {
+		s.followCounts(x)
 	}
 	s.client.Executed(x.request)
 }
