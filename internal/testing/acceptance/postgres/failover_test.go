@@ -67,7 +67,20 @@ func TestSynchronousStandbyLosesNothing(t *testing.T) {
 	require.Empty(t, r.row(t, experiment.Failover).TokenTwice)
 }
 
-// TestSynchronousStandbyLosesNothing is the control.
+func TestSynchronousStandbyHasOnlyLoggedTables(t *testing.T) {
+	var counts []string
+	target := targetOf(t, func(s *session) {
+		s.do("INSERT INTO durable VALUES (1); INSERT INTO fleeting VALUES (1)")
+		s.Sleep(2 * time.Second)
+		s.connect()
+		counts = []string{s.do("SELECT count(*) FROM durable"), s.do("SELECT count(*) FROM fleeting")}
+	})
+	db := database.Postgres{Schema: "CREATE TABLE durable (n int); CREATE UNLOGGED TABLE fleeting (n int)", Standby: true}
+	observe(t, deployed(t, target, db), alone, "at 200ms  failover postgres>postgres-standby")
+	require.Equal(t, []string{"1", "0"}, counts)
+}
+
+// The two tests above are the controls.
 func TestUnloggedLeaseIsLostEvenWithASynchronousStandby(t *testing.T) {
 	db := database.Postgres{Schema: "ALTER TABLE leases SET UNLOGGED", Standby: true}
 	r := test(t, deployed(t, targetOf(t, underFencedLease), db), "crashes")
