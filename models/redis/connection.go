@@ -1,10 +1,13 @@
 package redis
 
 import (
+	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
 
+	"locksim/clock"
 	"locksim/internal/base/resp"
 )
 
@@ -75,10 +78,20 @@ func (s *session) info() Reply {
 	if s.cluster {
 		cluster = 1
 	}
-	const format = "# Server\r\nredis_version:%s\r\nredis_mode:%s\r\n\r\n# Memory\r\nmaxmemory_policy:%s\r\n\r\n" +
+	const format = "# Server\r\nredis_version:%s\r\nredis_mode:%s\r\n%s\r\n# Memory\r\nmaxmemory_policy:%s\r\n\r\n" +
 		"# Persistence\r\nloading:0\r\n\r\n# Replication\r\nrole:%s\r\nconnected_slaves:%d\r\n\r\n# Cluster\r\ncluster_enabled:%d\r\n"
-	text := fmt.Sprintf(format, s.release().Full(), s.mode(), s.node.config.Eviction, role, len(s.node.Replicas(nil)), cluster)
+	text := fmt.Sprintf(format, s.release().Full(), s.mode(), s.node.lifeInfo(),
+		s.node.config.Eviction, role, len(s.node.Replicas(nil)), cluster)
 	return Reply(resp.Bulk(text))
+}
+
+// lifeInfo returns the fields of INFO by which a client notices a restart. As in Redis, the uptime is a difference of whole
+// seconds on the wall clock. A run begins with nodes that have been up for longer than a restart guard would wait.
+func (n *Node) lifeInfo() string {
+	const day, initialDays = 86400, 30
+	started := cmp.Or(n.restarted/1000, int64(Epoch.Seconds())-initialDays*day)
+	uptime, id := n.date(clock.Wall)/1000-started, sha256.Sum256(fmt.Append(nil, n.server.Name(), " ", n.server.Lives()))
+	return fmt.Sprintf("run_id:%x\r\nuptime_in_seconds:%d\r\nuptime_in_days:%d\r\n", id[:20], uptime, uptime/day)
 }
 
 func (s *session) client(name string, args []string) Reply {

@@ -40,12 +40,31 @@ func (n *Node) runCorrected(x *execution) Reply {
 		if step, ok := parseInteger(args[3]); ok && (step > 0 && old > math.MaxInt64-step || step < 0 && old < math.MinInt64-step) {
 			return "-ERR increment or decrement would overflow\r\n"
 		}
+	case "INCRBYFLOAT":
+		old, err := e.database().Get(args[1])
+		if (err == nil || !e.database().Exists(args[1])) && (isInfinite(old) || isInfinite(args[2])) {
+			return infiniteSum
+		}
+	case "HINCRBYFLOAT":
+		if isInfinite(args[3]) {
+			return "-ERR value is NaN or Infinity\r\n"
+		}
+		if isInfinite(e.database().HGet(args[1], args[2])) {
+			return infiniteSum
+		}
 	case "ZADD":
 		if movesAgainstItsCondition(args) && e.run("ZSCORE", args[1], args[len(args)-1]).Yes() {
 			return null
 		}
 	}
 	return e.run(args...)
+}
+
+const infiniteSum Reply = "-ERR increment would produce NaN or Infinity\r\n"
+
+func isInfinite(text string) bool {
+	number, err := strconv.ParseFloat(text, 64)
+	return err == nil && math.IsInf(number, 0)
 }
 
 // movesAgainstItsCondition reports whether a ZADD with INCR fails its GT or LT for any member that exists.
@@ -63,8 +82,9 @@ func (x *execution) onlyReads(key string) bool {
 // watchedContent returns the key of a command that counts for WATCH only if it changes something, which its reply does not
 // tell. It is nil for other commands, and if nobody watches the key.
 func (n *Node) watchedContent(x *execution) *redistap.State {
-	switch x.name {
-	case "ZADD", "LINSERT", "LPOP", "RPOP", "ZPOPMIN", "ZPOPMAX":
+	switch last := x.args[len(x.args)-1]; {
+	case slices.Contains([]string{"ZADD", "LINSERT", "LPOP", "RPOP", "ZPOPMIN", "ZPOPMAX"}, x.name),
+		x.name == "GETEX" && strings.EqualFold(last, "PERSIST"), x.name == "SETRANGE" && last == "":
 		if slices.ContainsFunc(n.sessions, func(s *session) bool { return slices.Contains(s.watched, x.key()) }) {
 			return new(n.state(x.key()))
 		}

@@ -38,6 +38,7 @@ type Node struct {
 	next     sim.Alarm // when a key that somebody tracks may have expired
 
 	notifications string // the value of notify-keyspace-events
+	restarted     int64  // the date of the latest restart, or 0
 }
 
 // Config is the options of a node. The zero value is a Redis without persistence.

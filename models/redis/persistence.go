@@ -99,6 +99,7 @@ func (n *Node) Crash(_ *sim.Server, how faults.Crash) string {
 // one that expires by its monotonic clock makes remaining times of the dates
 // there by what its wall clock shows now. It is a method of faults.Restarter.
 func (n *Node) Restarted(*sim.Server) string {
+	n.restarted = n.date(clock.Wall)
 	n.load()
 	n.fsyncs.second = n.second()
 	if n.serves() {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"locksim/internal/simulator/redisstream"
+	"locksim/internal/simulator/redistap"
 )
 
 // Streams are executed by package redisstream. miniredis holds a stub for each, whose one entry has its position in
@@ -44,15 +45,21 @@ func (e *engine) stream(key string) *redisstream.Stream {
 
 // runStream executes a stream command, and reports whether it has changed anything.
 func (n *Node) runStream(x *execution, keys []string) (reply Reply, changed bool) {
-	revisions := func() (sum int) {
+	counts := func() (revisions, trimmed int) {
 		for _, key := range keys {
-			sum += n.engine.stream(key).Revision
+			s := n.engine.stream(key)
+			revisions, trimmed = revisions+s.Revision, trimmed+s.RoughlyTrimmed
 		}
-		return sum
+		return revisions, trimmed
 	}
-	before, resp3 := revisions(), n.serving != nil && n.serving.resp3 && !n.script.running
+	before, trimmedBefore := counts()
+	resp3 := n.serving != nil && n.serving.resp3 && !n.script.running
 	reply = Reply(redisstream.Execute(streamKeys{n.engine}, x.args, x.date, resp3, n.serving.release()))
-	return reply, revisions() != before
+	after, trimmedAfter := counts()
+	if trimmedAfter > trimmedBefore {
+		n.deviates(redistap.RoughTrim)
+	}
+	return reply, after != before
 }
 
 // blocks reports whether a stream command is a read that would wait.

@@ -60,6 +60,9 @@ func (t trimming) apply(s *Stream) (removed int) {
 	}
 	removed = len(limit(s.entries[:removed], t.limit))
 	s.entries = s.entries[removed:]
+	if t.approximate {
+		s.RoughlyTrimmed += removed
+	}
 	return removed
 }
 

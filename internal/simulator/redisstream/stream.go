@@ -18,6 +18,8 @@ import (
 type Stream struct {
 	// Revision counts the changes that Redis would persist, and Deliveries the entries that groups have handed out.
 	Revision, Deliveries int
+	// RoughlyTrimmed counts the entries that trimming with ~ has removed. Redis removes only whole nodes then.
+	RoughlyTrimmed int
 
 	entries []entry
 	// last is the highest ID ever added, and maxDeleted the highest that XDEL has removed.

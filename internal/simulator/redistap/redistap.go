@@ -50,6 +50,7 @@ const (
 	UndeclaredKey       = "a key that a script in Redis Cluster has not declared"
 	TypedReply          = "a RESP 3 table that a Redis script returns"
 	ScriptRandom        = "math.random without a seed in a Redis script"
+	RoughTrim           = "approximate trimming of a Redis stream"
 	ValkeyName          = "the name server in a Redis script"
 )
 

@@ -225,3 +225,15 @@ func TestMajorityReadAfterAWeakerWriteIsUntested(t *testing.T) {
 	require.False(t, isUntested(step{increment + weakly, "1 @0"}, step{elsewhere, "1 @0"}))
 	require.False(t, isUntested(step{increment, "1 @0"}, step{elsewhere + weakly, "1 @0"}))
 }
+
+func TestSeveralAddressesAreListed(t *testing.T) {
+	for second, want := range map[string]string{"127.0.0.1": "", "replica": "addresses"} {
+		job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
+			for _, host := range []string{"localhost", second} {
+				(&client{p, p.Dial(host + ":27017")}).send(readN)
+			}
+		})}
+		_, log := simulate(t, targetOf(job, ""), runner.Case{Starts: []time.Duration{0}}, 0)
+		wiretest.RequireListed(t, want, log)
+	}
+}

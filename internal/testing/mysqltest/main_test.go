@@ -87,12 +87,14 @@ type session struct {
 	insertID uint64
 }
 
-func connect(p *guesttest.Process) *session {
-	s := &session{Process: p, conn: p.Dial("db.example:3306")}
+func connect(p *guesttest.Process) *session { return connectTo(p, "db.example", "anything") }
+
+func connectTo(p *guesttest.Process, host, name string) *session {
+	s := &session{Process: p, conn: p.Dial(host + ":3306")}
 	if _, err := s.conn.Read(make([]byte, 512)); err != nil {
 		p.Exit(guest.Exit{Err: err})
 	}
-	s.exchange(0, wire.Login{Capabilities: wire.MultiStatements | wire.MultiResults, Collation: 255, Database: "anything"}.As("anyone"))
+	s.exchange(0, wire.Login{Capabilities: wire.MultiStatements | wire.MultiResults, Collation: 255, Database: name}.As("anyone"))
 	return s
 }
 

@@ -222,3 +222,17 @@ func TestUndeclaredInputIsListed(t *testing.T) {
 		"the MySQL variable sync_binlog": false, "the MySQL engine MEMORY": false,
 	}, wiretest.Omissions(log))
 }
+
+func TestSeveralAddressesAndDatabasesAreListed(t *testing.T) {
+	for _, c := range []struct{ want, host, database, sql string }{
+		{"", "db.example", "anything", "SELECT n FROM tokens"},
+		{"", "replica", "other", "SELECT 1"},
+		{"addresses", "replica", "anything", "SELECT n FROM tokens"},
+		{"tokens in two MySQL databases", "db.example", "other", "SELECT n FROM tokens"},
+	} {
+		wiretest.RequireListed(t, c.want, onSchema(t, tokensSchema, func(s *session) {
+			s.try("SELECT n FROM tokens")
+			connectTo(s.Process, c.host, c.database).try("%s", c.sql)
+		}))
+	}
+}

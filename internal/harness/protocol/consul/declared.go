@@ -28,7 +28,7 @@ const (
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "Consul", Lists: []*declared.List{
-		requests, parameters, headers, sessionFields, checkFields, stepVerbs, stepFields, behaviours,
+		requests, parameters, headers, sessionFields, checkFields, stepVerbs, stepFields, declared.IDs, behaviours,
 	}}
 }
 

@@ -5,12 +5,14 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"math/big"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/models/raft"
 )
 
@@ -134,6 +136,7 @@ func (x *call) createSession() {
 				m.watch(t)
 			}
 			if r != nil {
+				declared.IssueID(m.node.Server().World(), spellingsOf(created.ID)...)
 				x.conn.cluster.recordSession(r, created, ttl, x.conn.Client.IsLock)
 				if len(checks) > 0 && (ttl == 0 || checks[0].ttl < ttl) {
 					ties[0].lease = x.conn.cluster.leaseByCheck(created.ID, checks[0].ttl)
@@ -195,4 +198,11 @@ func (x *call) listSessions(path, id string, matches func(sessionInfo) bool) {
 		}
 	}
 	x.serve = func() { x.query(func(string) bool { return true }, evaluate, record) }
+}
+
+// spellingsOf returns a UUID as it is, without its hyphens, and as a number.
+func spellingsOf(id string) []string {
+	digits := strings.ReplaceAll(id, "-", "")
+	number, _ := new(big.Int).SetString(digits, 16) // They are all hexadecimal.
+	return []string{id, digits, number.String()}
 }

@@ -50,6 +50,10 @@ type Entry struct {
 // Crashes holds the faults in which a server loses its memory.
 var Crashes = []string{"restart", "power-loss", "failover", "together"}
 
+// Overlaps holds the faults after which a former holder may work beside its successor.
+var Overlaps = slices.Concat(Crashes, []string{"pause", "stall", "suspend", "split-brain", "hang", "memory", "error-outage",
+	"partition", "leader-loss", "late-request", "late-reply", "reset", "server-clock", "client-clock", "drift"})
+
 // Each returns the entry's names.
 func (e Entry) Each() (names []string) {
 	for name := range strings.SplitSeq(e.Names, ",") {

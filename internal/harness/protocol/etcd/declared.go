@@ -15,7 +15,7 @@ const membersLag = "a real member can answer without the latest writes, even wit
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
-	return declared.Server{Name: "etcd", Lists: []*declared.List{calls, metadata, fields, behaviours}}
+	return declared.Server{Name: "etcd", Lists: []*declared.List{calls, metadata, fields, declared.IDs, behaviours}}
 }
 
 var calls = &declared.List{
@@ -54,7 +54,7 @@ var fields = &declared.List{
 			Compare.range_end, Compare.version, Compare.*_revision, Compare.value, Compare.lease`,
 			Reason: "each node has its own copy of the keys"},
 		{Support: declared.Simulated, Names: "LeaseGrant.TTL, LeaseRevoke.ID, LeaseKeepAlive.ID",
-			Reason: "the leader times the leases; their IDs grow here, but real ones are no fencing tokens"},
+			Reason: "the leader times the leases"},
 		{Support: declared.Simulated, Names: `WatchCreate.key, WatchCreate.range_end, WatchCreate.start_revision,
 			WatchCreate.filters, WatchCreate.prev_kv, WatchCancel.watch_id`,
 			Reason: "a node sends events as it applies them"},

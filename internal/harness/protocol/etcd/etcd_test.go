@@ -134,3 +134,14 @@ func TestValuesThatAreNotSimulated(t *testing.T) {
 		}))
 	}
 }
+
+func TestOrderOfLeaseIDsIsNotTested(t *testing.T) {
+	const equal, less = 0, 2
+	for relation, want := range map[int64]string{equal: "", less: "fencing token"} {
+		wiretest.RequireUntested(t, want, simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			id := fmt.Sprint(c.call("Lease/LeaseGrant", pb.Int(1, 5)).message.Int(2))
+			c.call("KV/Txn", pb.Child(1, pb.Int(1, relation)+pb.Int(2, 3)+pb.Text(3, "a")+pb.Text(7, id))+thenPut(pair("a", id)))
+		}))
+	}
+}

@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"fmt"
 	"slices"
 
 	"locksim/internal/harness/evidence"
@@ -59,6 +60,9 @@ func (s *stream) checkTransaction(r *evidence.Request, t transaction, how consis
 	use := s.useBy(r)
 	for _, c := range t.conditions {
 		behaviours.CheckIf(c.relation > notEqual || c.target > byLease, use, unknownEnum)
+		if c.relation == greater || c.relation == less {
+			declared.CheckIDs(s.conn.Client.Process().World(), use, true, c.operand.value, fmt.Sprint(c.operand.lease))
+		}
 	}
 	for _, op := range slices.Concat(t.then, t.otherwise) {
 		behaviours.CheckIf(op.sortOrder > descending || op.sortBy > byValue, use, unknownEnum)
@@ -66,6 +70,9 @@ func (s *stream) checkTransaction(r *evidence.Request, t transaction, how consis
 		if op.kind == opRange {
 			s.conn.noteRead(op.span, how == localRead && op.revision <= 0)
 			continue
+		}
+		if op.lease == 0 { // A key under a lease often names that as its owner.
+			declared.CheckIDs(s.conn.Client.Process().World(), use, false, op.value)
 		}
 		isCompared := slices.ContainsFunc(t.conditions, func(c comparison) bool { return c.contains(op.key) })
 		behaviours.CheckIf(!isCompared && s.conn.hasStale(op.span), use, staleBasis)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/pb"
 	"locksim/models/raft"
 )
@@ -42,6 +43,7 @@ func (s *stream) grantLease(request pb.Message) {
 		ttl := m.GrantLease(m.node, id, seconds)
 		if e.First {
 			r.Reply = fmt.Sprintf("%x", id)
+			declared.IssueID(m.node.Server().World(), r.Reply, fmt.Sprint(id))
 			s.conn.cluster.recordGrant(r, id, ttl)
 		}
 		return m.leaseResponse(id, int64(ttl/time.Second)), nil

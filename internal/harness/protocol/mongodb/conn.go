@@ -42,7 +42,7 @@ func (p Protocol) Connect(client protocol.Client, to protocol.Address, first []b
 	if s == nil || to.Port != port && !p.Recognizes(to, first) {
 		return nil
 	}
-	c := &conn{Conn: s.Dial(client), client: client, address: to.Host}
+	c := &conn{Conn: s.Dial(client), client: client, address: to.Host, canonical: to.Canonical()}
 	if to.Port != "" {
 		c.address = net.JoinHostPort(to.Host, to.Port)
 	}
@@ -53,8 +53,8 @@ func (p Protocol) Connect(client protocol.Client, to protocol.Address, first []b
 type conn struct {
 	*sqldb.Conn
 	client protocol.Client
-	// address is what the program has dialed.
-	address string
+	// address is what the program has dialed, and canonical is the same for each spelling of that.
+	address, canonical string
 	// partial is the beginning of an incomplete message.
 	partial []byte
 	// awaited holds the IDs of the messages whose replies have not begun. A reply gets its ID here, as it may be a recorded one.

@@ -9,10 +9,11 @@ import (
 
 // The behaviours that the code reports by name.
 const (
-	lateDeletion   = "late deletion by a TTL index"
-	manyInOneStep  = "races within updateMany and deleteMany"
-	batchInOneStep = "races within insertMany and bulkWrite"
-	laggingRead    = "a majority read after a write with w: 0 or 1"
+	severalAddresses = "separate MongoDB servers behind the program's addresses"
+	lateDeletion     = "late deletion by a TTL index"
+	manyInOneStep    = "races within updateMany and deleteMany"
+	batchInOneStep   = "races within insertMany and bulkWrite"
+	laggingRead      = "a majority read after a write with w: 0 or 1"
 )
 
 // Declared implements [protocol.Protocol].
@@ -145,5 +146,8 @@ var behaviours = &declared.List{
 			Reason: "each runs as one step unless it waits; on a real server others can come between two documents"},
 		{Support: declared.Untested, Names: laggingRead,
 			Reason: "a real primary can answer without that write, even without any fault; write with w: majority"},
+		{Support: declared.Listed, Names: severalAddresses,
+			Reason: "all lead to the primary here; in production one may be another cluster, or a secondary that lags",
+			Faults: declared.Crashes, Assumption: "the addresses name one server"},
 	},
 }

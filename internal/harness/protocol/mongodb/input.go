@@ -30,6 +30,7 @@ func (d *driver) checkInput() {
 	}
 	if len(x.statements) > 0 {
 		fields.Check(use, d.db.collectionNamed(x.statements[0].Table).fields...)
+		behaviours.CheckIf(d.Current().UsesOtherAddress(x.conn.canonical), use, severalAddresses)
 	}
 	d.noteWriteConcern()
 	if len(x.statements) == 0 || x.inTransaction {

@@ -46,7 +46,7 @@ func (Protocol) Greet(client protocol.Client, to protocol.Address) protocol.Conn
 	if s == nil || !usualPort.MatchString(to.Port) && to.Host != machine && !isUsualSocket(to) {
 		return nil
 	}
-	c := &conn{Conn: s.Dial(client), client: client, statements: map[uint64]*wire.Statement{}}
+	c := &conn{Conn: s.Dial(client), client: client, address: to.Canonical(), statements: map[uint64]*wire.Statement{}}
 	c.Answer(wire.Greeting(s.Instance().(*instance).observer.greeting).Bytes())
 	return c
 }
@@ -65,6 +65,8 @@ type conn struct {
 	*sqldb.Conn
 	client   protocol.Client
 	loggedIn bool
+	// address is what the program has dialed.
+	address string
 	// partial is the beginning of an incomplete packet.
 	partial []byte
 	// statements holds what the client has prepared, by ID. The server's end adds to it.
@@ -77,6 +79,7 @@ type command struct {
 	code byte
 	// sql is the statement that it prepares or executes.
 	sql        string
+	address    string
 	statements map[uint64]*wire.Statement
 }
 
@@ -105,7 +108,7 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 
 // describe returns the call for a packet, and whether that can be served.
 func (c *conn) describe(p wire.Packet, from guest.Caller) (call *sqldb.Call, served bool) {
-	body, x := wire.Reader(p.Body), &command{statements: c.statements}
+	body, x := wire.Reader(p.Body), &command{address: c.address, statements: c.statements}
 	if c.loggedIn {
 		x.code = cmp.Or(byte(body.Int(1)), 0xff)
 	} else if c.loggedIn = true; wire.ParseLogin(body).Capabilities&wire.SSL != 0 {

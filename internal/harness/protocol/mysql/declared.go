@@ -12,6 +12,8 @@ import (
 // The real server executes all SQL. These lists are about what the simulation around it carries: virtual time, sessions,
 // faults, the observation of rows, and the restoring of data between runs.
 
+const severalAddresses = "separate MySQL servers behind the program's addresses"
+
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "MySQL", Lists: []*declared.List{
@@ -117,5 +119,10 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: "SET GLOBAL *, CREATE EVENT", Reason: "only the schema file can change the whole server; move it there"},
 		{Support: declared.Fatal, Names: "MySQL's event *", Reason: "scheduled events do not run"},
 		{Support: declared.Fatal, Names: "TLS in MySQL, a packet of 16 MB in MySQL", Reason: "the connection cannot be read"},
+		{Support: declared.Untested, Names: "the use of * in two MySQL databases",
+			Reason: "each database has its own tables, but here all names that the schema lacks lead to one"},
+		{Support: declared.Listed, Names: severalAddresses,
+			Reason: "all lead to the primary here; a real replica lags even without a fault, and has its own named locks",
+			Faults: declared.Crashes, Assumption: "the addresses name one server"},
 	},
 }

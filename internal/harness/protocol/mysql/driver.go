@@ -31,6 +31,8 @@ type driver struct {
 	seed uint64
 	// thread is its number in performance_schema, and database the one that it has begun in.
 	thread, database string
+	// wanted is the program's name for that database.
+	wanted string
 	// login is the client's until it has been answered.
 	login *wire.Login
 	// reply is that to the current call, and partial the beginning of an incomplete packet of it.
@@ -66,7 +68,8 @@ func (d *driver) Send(data []byte) {
 	case d.Current().Played != nil:
 		p, d.reply.Command = wire.Command(wire.Query, doNothing), wire.Query
 	case x.code == wire.InitDB:
-		d.database = d.db.databaseFor(string(p.Body[1:]))
+		d.wanted = string(p.Body[1:])
+		d.database = d.db.databaseFor(d.wanted)
 		p = wire.Command(wire.InitDB, d.database)
 	case x.code == wire.Query || x.code == wire.Prepare:
 		p = wire.Command(x.code, dialect.ReportReads(dialect.ForOldDrivers(x.sql), func(database, table, alias string) string {
@@ -82,6 +85,7 @@ func (d *driver) logIn(wall, monotonic time.Duration) (answer []byte, err error)
 	if d.link, err = connect(d.db.server, d.seed, wall, monotonic); err != nil {
 		return nil, err
 	}
+	d.wanted = d.login.Database
 	d.login.Database = d.db.databaseFor(d.login.Database)
 	d.link.Send(d.login.As(user).Bytes())
 	if answer, err = d.link.runUntilIdle(monotonic); err != nil {

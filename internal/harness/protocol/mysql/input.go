@@ -126,3 +126,20 @@ func (d *driver) checkSchema(c *sqldb.Call) {
 		}
 	}
 }
+
+// checkDeployment reports what a call shows of servers and databases that are one here. Named locks belong to the whole server.
+func (d *driver) checkDeployment(c *sqldb.Call) {
+	shares := len(c.Keys) > 0 || c.Tokens.Has("get_lock", "release_lock", "is_free_lock", "is_used_lock")
+	for _, t := range d.db.tables {
+		i := slices.IndexFunc(c.Tokens, func(word string) bool { return word == t.Name || slices.Contains(t.usedThrough, word) })
+		if i < 1 {
+			continue
+		}
+		shares = true
+		isInDefault := c.Tokens[i-1] != "." && t.Database == d.database && d.wanted != ""
+		if isInDefault && c.UsesOtherDatabase(t.Path, d.wanted) {
+			behaviours.Check(c.Use(), "the use of "+t.Own+" in two MySQL databases")
+		}
+	}
+	behaviours.CheckIf(shares && c.UsesOtherAddress(d.command().address), c.Use(), severalAddresses)
+}

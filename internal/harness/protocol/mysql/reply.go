@@ -106,6 +106,7 @@ func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 		d.summarize(c)
 		err = d.settle(c)
 		d.checkSchema(c)
+		d.checkDeployment(c)
 	}
 	return data, d.reply.Done, err
 }
@@ -184,6 +185,7 @@ func (d *driver) follow(statement sqltext.Tokens) error {
 		d.commit()
 	case verb.Has("use"):
 		d.database = d.db.databaseNamed(last)
+		d.wanted = d.database
 	case verb.Has("truncate"):
 		d.db.commits++
 		return d.noteTruncate(statement)

@@ -12,6 +12,9 @@ import (
 
 // The behaviours that the code reports by name.
 const (
+	setUpPrivileges   = "the privileges that a set-up grants or revokes"
+	computedSQL       = "dynamic SQL that a routine builds from variables"
+	computedNames     = "the names that a routine puts into dynamic SQL"
 	computedSetting   = "set_config with a computed name"
 	fastPath          = "a fast-path call to PostgreSQL"
 	earlyUnlock       = "an advisory unlock before the commit of its request"
@@ -195,5 +198,11 @@ var behaviours = &declared.List{
 			Faults: declared.Crashes, Assumption: "the addresses name one server"},
 		{Support: declared.Untested, Names: fastPath,
 			Reason: "its function is not known; drivers use it for large objects, which are not observed"},
+		{Support: declared.Untested, Names: computedSQL,
+			Reason: "the server runs it, but its settings, functions and checks are not seen; use a constant text with USING"},
+		{Support: declared.Listed, Names: computedNames, Reason: "their rows are observed, but their definitions are not looked up"},
+		{Support: declared.Untested, Names: "the missing * privilege of *, the policies for *",
+			Reason: "every session runs as the owner of the tables, so it reaches rows that this login may not"},
+		{Support: declared.Untested, Names: setUpPrivileges, Reason: "they are not kept, and every session runs as the owner of the tables"},
 	},
 }

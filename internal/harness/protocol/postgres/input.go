@@ -20,10 +20,14 @@ type input struct {
 	name string
 }
 
-// check reports some input of a call. What is not simulated on this server is state that outlasts the statement.
+// check reports some input of a call. What is not simulated on this server is mostly state that outlasts the statement.
 func check(c *sqldb.Call, inputs ...input) {
 	for _, in := range inputs {
-		in.list.Check(c.UseOfServer(), in.name)
+		use := c.UseOfServer()
+		if in.name == computedSQL {
+			use = c.Use()
+		}
+		in.list.Check(use, in.name)
 	}
 }
 
@@ -90,6 +94,9 @@ func (s statement) innerInputs(tokens sqltext.Tokens) (found []input) {
 	for i, word := range tokens {
 		before, isCall := tokens[max(0, i-1):i], i+1 < len(tokens) && tokens[i+1] == "("
 		begins, next := i == 0 || before.Has(";", "begin", "then", "else", "loop"), tokens[i+1:min(i+4, len(tokens))]
+		if word == "execute" && (begins || before.Has("query", "in", "for")) && opensBlock(tokens[:i]) {
+			found = append(found, dynamicInputs(tokens[i+1:], values()[i+1:])...)
+		}
 		switch {
 		case begins && word == "lock" && !next.Has("="):
 			found = append(found, input{statements, "LOCK"})
@@ -112,6 +119,45 @@ func (s statement) innerInputs(tokens sqltext.Tokens) (found []input) {
 		}
 	}
 	return found
+}
+
+// opensBlock reports whether some tokens have the BEGIN of PL/pgSQL. Elsewhere EXECUTE runs a prepared statement.
+func opensBlock(tokens sqltext.Tokens) bool {
+	for i, word := range tokens {
+		if word == "begin" && !tokens[i+1:min(i+2, len(tokens))].Has(";", "work", "transaction", "isolation", "read", "not", "deferrable") {
+			return true
+		}
+	}
+	return false
+}
+
+var (
+	// definesSchema matches the statements whose effect shows in the catalog, whatever their text.
+	definesSchema = regexp.MustCompile(`(?i)^\s*(create|alter|drop|comment|grant|revoke)\s`)
+	// These match the placeholders of format for any text, and for a name.
+	textPlaceholder, namePlaceholder = regexp.MustCompile(`%[-\d$*]*s`), regexp.MustCompile(`%[-\d$*]*I`)
+)
+
+// dynamicInputs returns what cannot be read from the expression that follows an EXECUTE in PL/pgSQL.
+func dynamicInputs(tokens sqltext.Tokens, values []string) []input {
+	end := slices.IndexFunc(tokens, func(word string) bool { return sqltext.Tokens{word}.Has(";", "into", "using", "loop") })
+	if end < 1 {
+		return nil
+	}
+	isFormat, text := end > 3 && tokens[0] == "format" && tokens[2] == "?", values[0]
+	if isFormat {
+		text = values[2]
+	}
+	isConstant := !slices.ContainsFunc(tokens[:end], func(word string) bool { return word != "?" })
+	switch {
+	case isConstant || definesSchema.MatchString(text):
+		return nil
+	case !isFormat || tokens[:end].Has("|") || textPlaceholder.MatchString(text):
+		return []input{{behaviours, computedSQL}}
+	case namePlaceholder.MatchString(text):
+		return []input{{behaviours, computedNames}}
+	}
+	return nil
 }
 
 // namesTable reports whether a name after some tokens is no call, even with a bracket behind it. Rails has pg_search_documents.
@@ -173,9 +219,26 @@ func (c *conn) addStatement(s statement) {
 	found := c.schemaInputs().expand(tokens, s.inputs(tokens))
 	if c.client.Role() == protocol.Preparer { // The dump keeps what these do.
 		found = slices.DeleteFunc(found, func(in input) bool { return in.list == statements && strings.HasPrefix(in.name, "ALTER ") })
+		if slices.Contains(found, input{statements, "GRANT"}) || slices.Contains(found, input{statements, "REVOKE"}) {
+			found = append(found, input{behaviours, setUpPrivileges})
+		}
 	}
 	check(c.current, found...)
 	if c.client.Role() == protocol.Subject && !c.server.Building {
 		c.checkDeployment(s, tokens)
+		c.checkAccess(tokens)
+	}
+}
+
+// checkAccess reports the tables of a statement that the role of the login could not use as their owner does.
+func (c *conn) checkAccess(tokens sqltext.Tokens) {
+	for _, limit := range c.schemaInputs().limits[c.user] {
+		switch targets := tokens.Targets(); {
+		case !tokens.Has(limit.table):
+		case limit.verb == "policy":
+			behaviours.Check(c.current.Use(), "the policies for "+c.user+" on "+limit.table)
+		case tokens.Has(limit.verb) && (len(targets) == 0 || slices.Contains(targets, limit.table) != (limit.verb == "select")):
+			behaviours.Check(c.current.Use(), "the missing "+strings.ToUpper(limit.verb)+" privilege of "+c.user+" on "+limit.table)
+		}
 	}
 }

@@ -44,6 +44,13 @@ func TestWhatAStatementUses(t *testing.T) {
 		"SELECT set_config('synchronous_commit', mode, true)":    "synchronous_commit",
 		"UPDATE pg_settings SET setting = 'off'":                 computedSetting,
 		"SELECT FROM pg_stat_activity, pg_class":                 "pg_stat_activity",
+		"DO $$ BEGIN EXECUTE q; END $$":                          computedSQL,
+		"DO $$ BEGIN EXECUTE 'TABLE ' || t; END $$":              computedSQL,
+		"DO $$ BEGIN EXECUTE format('TABLE %s', t); END $$":      computedSQL,
+		"DO $$ BEGIN EXECUTE format('TABLE %I', t); END $$":      computedNames,
+		"DO $$ BEGIN EXECUTE 'DROP TABLE ' || t; END $$":         "",
+		"DO $$ BEGIN EXECUTE 'SELECT $1' USING n; END $$":        "",
+		"BEGIN; EXECUTE prepared(1); COMMIT":                     "",
 		"DELETE FROM audited":                                    "dblink_exec",
 	} {
 		tokens := sqltext.Split(sql)

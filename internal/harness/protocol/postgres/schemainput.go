@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"slices"
+	"strings"
 
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/sqldb"
@@ -38,7 +39,20 @@ const schemaInputQuery = `SELECT 'extension', extname::text, '' FROM pg_extensio
 	UNION ALL SELECT 'privileged', 'login ' || rolname, key FROM pg_db_role_setting JOIN pg_roles r ON r.oid = setrole,
 		unnest(setconfig) pair, split_part(pair, '=', 1) key
 		WHERE rolname <> 'app' AND (key = 'role' OR key IN (SELECT name FROM pg_settings WHERE context <> 'user'))
+	UNION ALL SELECT 'limit', rolname, verb || ' ' || lower(relname) FROM pg_roles r, pg_class c,
+		unnest('{select,insert,update,delete,truncate,policy}'::text[]) verb
+		WHERE rolcanlogin AND NOT rolsuper AND rolname <> 'app' AND c.oid >= 16384 AND relkind IN ('r', 'p', 'v') AND CASE verb
+			WHEN 'policy' THEN relrowsecurity AND NOT rolbypassrls AND CASE
+				WHEN relforcerowsecurity THEN c.oid IN (SELECT polrelid FROM pg_policy WHERE polroles <> '{0}')
+				ELSE NOT pg_has_role(r.oid, relowner, 'USAGE') END
+			ELSE relacl IS NOT NULL AND NOT EXISTS (SELECT FROM pg_roles m WHERE pg_has_role(r.oid, m.oid, 'MEMBER') AND CASE
+				WHEN verb IN ('delete', 'truncate') THEN has_table_privilege(m.oid, c.oid, verb)
+				ELSE has_any_column_privilege(m.oid, c.oid, verb) END) END
 	ORDER BY 1, 2, 3`
+
+// accessLimit is a verb that a role may not use on a table, or "policy" if row security applies to it. A table without any
+// GRANT limits no verb, since many projects grant outside their schema.
+type accessLimit struct{ verb, table string }
 
 // schemaInputs holds what a schema uses that has to be reported.
 type schemaInputs struct {
@@ -47,6 +61,8 @@ type schemaInputs struct {
 	byName map[string][]input
 	// defined is the set of the names that the schema defines, which may look like the server's own.
 	defined map[string]bool
+	// limits holds those of each role that can log in.
+	limits map[string][]accessLimit
 	// wrappers and triggers are for [sqldb.LinkChecks].
 	wrappers, triggers []sqldb.Definition
 }
@@ -59,6 +75,7 @@ func (db *instance) loadInputs() error {
 
 func newSchemaInputs(rows [][]string) schemaInputs {
 	s, code := schemaInputs{byName: map[string][]input{}, defined: map[string]bool{}}, make([]sqltext.Tokens, len(rows))
+	s.limits = map[string][]accessLimit{}
 	for i, row := range rows {
 		switch kind, name, text := row[0], row[1], row[2]; kind {
 		case "extension":
@@ -71,6 +88,9 @@ func newSchemaInputs(rows [][]string) schemaInputs {
 			}
 		case "behaviour":
 			s.add(name, []input{{behaviours, text}})
+		case "limit":
+			verb, table, _ := strings.Cut(text, " ")
+			s.limits[name] = append(s.limits[name], accessLimit{verb, table})
 		case "privileged":
 			if settings.Support(text) != declared.Harmless {
 				s.add(name, []input{{behaviours, "ALTER ROLE SET " + text}})

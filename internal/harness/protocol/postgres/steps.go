@@ -8,7 +8,6 @@ import (
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/sqldb/sqltext"
-	"locksim/sim"
 )
 
 // This file finds what is one here and several in production: steps, databases, servers, and sessions behind a pooler.
@@ -52,16 +51,13 @@ func (c *conn) sharedBy(s sqltext.Tokens) (names []string) {
 	return names
 }
 
-// deployment holds where the copies of a run have first used each result of sharedBy.
-type deployment struct{ databases, addresses declared.Scopes }
-
 func (c *conn) checkDeployment(s statement, tokens sqltext.Tokens) {
-	seen, use := sim.PerRun[deployment](c.client.Process().World()), c.current.Use()
+	use := c.current.Use()
 	for _, name := range c.sharedBy(tokens) {
-		if seen.databases.Differs(name, c.database) {
+		if c.current.UsesOtherDatabase(name, c.database) {
 			behaviours.Check(use, "the use of "+name+" in two PostgreSQL databases")
 		}
-		behaviours.CheckIf(seen.addresses.Differs("", c.address), use, severalAddresses)
+		behaviours.CheckIf(c.current.UsesOtherAddress(c.address), use, severalAddresses)
 	}
 	if c.server.Pooler != "" {
 		pooledState.Check(c.current.UseOfServer(), s.sessionState(withoutBodies(tokens))...)

@@ -7,6 +7,7 @@ import (
 
 // The behaviours that the code reports by name.
 const (
+	sortedHash         = "the order of the fields that several clients add to a Redis hash"
 	noNotifications    = "Redis keyspace notifications"
 	watchedKey         = "watching a Redis key through keyspace notifications"
 	partialReplication = "the effect of redis.set_repl"
@@ -59,7 +60,7 @@ var commands = &declared.List{
 		{Support: declared.Simulated, Names: `HELLO, QUIT, INFO, ROLE, READONLY, READWRITE, CLUSTER SLOTS, CLUSTER SHARDS,
 			CLUSTER INFO, CLUSTER KEYSLOT, SENTINEL GET-MASTER-ADDR-BY-NAME, SENTINEL MASTER, SENTINEL MASTERS, SENTINEL REPLICAS,
 			SENTINEL SLAVES, SENTINEL SENTINELS`,
-			Reason: "clients find the current primary by them; they give no uptime, statistics or offsets"},
+			Reason: "clients find the current primary by them; INFO has the uptime and the run ID, but no statistics or offsets"},
 		{Support: declared.Simulated, Names: "CONFIG GET, CONFIG SET",
 			Reason: "GET has databases, timeout, maxmemory-policy and notify-keyspace-events, and SET the last"},
 		{Support: declared.Harmless, Names: "AUTH, PING, ECHO, COMMAND, CLIENT SETNAME, CLIENT GETNAME, CLIENT ID, CLIENT NO-EVICT",
@@ -128,5 +129,8 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: laterRelease, Reason: "the model knows of no later change"},
 		{Support: declared.Fatal, Names: "the key * in two Redis databases",
 			Reason: "locks and data are known by their names alone"},
+		{Support: declared.Untested, Names: redistap.RoughTrim, Reason: "it has removed entries that a real server may keep; trim without ~"},
+		{Support: declared.Listed, Names: sortedHash, Reason: "they come sorted here, but a small real hash has the oldest first",
+			Faults: append([]string{"contention"}, declared.Overlaps...), Assumption: "the order of a hash decides nothing"},
 	},
 }

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -89,6 +90,8 @@ func (c *conn) checkInput(r *evidence.Request, args []string, result redistap.Re
 		return
 	}
 	name := nameOf(args)
+	declared.CheckIDs(c.client.Process().World(), use, strings.HasPrefix(name, "EVAL") || name == "ZADD", args...)
+	c.checkFieldOrder(use, result.Accesses)
 	if !isRefusedByState(result.Reply) {
 		c.checkCommand(use, name, args)
 	}
@@ -127,6 +130,38 @@ func repeatsMember(pairs []string) bool {
 		seen[pairs[i]] = true
 	}
 	return len(seen) < len(pairs)/2
+}
+
+// fieldOrder follows the hashes whose real order tells which client came first, while the sorted one does not.
+type fieldOrder struct {
+	// writers holds the first client that has added a field to each generation of a hash.
+	writers   declared.Scopes
+	reordered []string
+}
+
+func (c *conn) checkFieldOrder(use declared.Use, accesses []redistap.Access) {
+	if c.client.Role() != protocol.Subject {
+		return
+	}
+	for _, a := range accesses {
+		if a.Name[0] != 'H' {
+			continue
+		}
+		seen, hash := sim.PerRun[fieldOrder](c.client.Process().World()), a.Key+" "+strconv.Itoa(int(a.After.Generation))
+		switch {
+		case len(a.After.Members) > len(a.Before.Members):
+			if seen.writers.Differs(hash, use.Request.Client) && addsOutOfOrder(a) {
+				seen.reordered = append(seen.reordered, hash)
+			}
+		case slices.Contains([]string{"HKEYS", "HVALS", "HGETALL"}, a.Name):
+			behaviours.CheckIf(len(a.After.Members) > 1 && slices.Contains(seen.reordered, hash), use, sortedHash)
+		}
+	}
+}
+
+func addsOutOfOrder(a redistap.Access) bool {
+	before, after := slices.Sorted(maps.Keys(a.Before.Members)), slices.Sorted(maps.Keys(a.After.Members))
+	return !slices.Equal(before, after[:len(before)])
 }
 
 // deployment holds the first name under which the copies of a run have reached each server, key and master.

@@ -1,8 +1,10 @@
 package redis_test
 
 import (
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -10,6 +12,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/redis"
+	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
 	model "locksim/models/redis"
@@ -38,6 +41,8 @@ func TestUndeclaredInputIsListed(t *testing.T) {
 		"SET k v PX 5 IFDEQ secret":                 "the Redis option SET IFDEQ",
 		"XADD k MAXLEN ~ 5 ACKED * f v":             "the Redis option XADD ACKED",
 		"ZUNIONSTORE k 2 a b AGGREGATE COUNT":       "the Redis option ZUNIONSTORE COUNT",
+		"XADD k MAXLEN 0 * f v":                     "",
+		"XADD k MAXLEN ~ 0 * f v":                   "approximate trimming of a Redis stream",
 		"OBJECT IDLETIME k":                         "the Redis command OBJECT IDLETIME",
 		"EVAL redis.pcall('set','k','v','novel') 0": "the Redis option SET NOVEL",
 		"EVAL return{double=1} 0":                   "a RESP 3 table that a Redis script returns",
@@ -165,4 +170,33 @@ func TestEdgesOfSimulatedCommands(t *testing.T) {
 	}
 	reply, _ := converse(t, "ZUNIONSTORE a 1 b", "cluster")
 	require.Contains(t, reply, "CROSSSLOT")
+}
+
+func TestInfoShowsARestart(t *testing.T) {
+	var before, after string
+	wiretest.Simulate(t, trial.Spec{System: model.SetNX{}}, "at 1s restart r1 kill", func(p *guesttest.Process) {
+		before = p.Exchange("r1:6379", resp.Strings("INFO"))
+		p.Sleep(9 * time.Second)
+		after = p.Exchange("localhost:6379", resp.Strings("INFO"))
+	})
+	require.Contains(t, before, "uptime_in_days:30\r")
+	require.Regexp(t, `uptime_in_seconds:[1-8]\r`, after)
+	require.NotContains(t, after, regexp.MustCompile(`run_id:\w{40}`).FindString(before))
+}
+
+func TestOrderOfASharedHashIsListed(t *testing.T) {
+	for second, want := range map[string]string{"a": "order of the fields", "z": ""} {
+		job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
+			p.Redis("HSET", "waiters", map[string]string{"c1": "m", "c2": second}[p.Name()], 1)
+			p.Redis("HKEYS", "waiters")
+		})}
+		target := runner.Target{System: model.SetNX{}, Program: job}
+		spec, err := target.Spec(runner.Case{Starts: []time.Duration{0, time.Second}, Horizon: time.Minute})
+		require.NoError(t, err)
+		r := trial.NewRunner()
+		t.Cleanup(r.Close)
+		_, err = r.Run(&spec)
+		require.NoError(t, err)
+		wiretest.RequireListed(t, want, process.Evidence(r.World()))
+	}
 }

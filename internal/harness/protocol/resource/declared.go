@@ -105,5 +105,8 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: reusedKey, Reason: "both succeed here, but a real API refuses or skips the second"},
 		{Support: declared.Untested, Names: severalKeys, Reason: "they all name one string; any other host name has all of Redis"},
 		{Support: declared.Untested, Names: setOption, Reason: "that host ignores them; any other host name has all of Redis"},
+		{Support: declared.Listed, Names: "side effects of a GET to *",
+			Reason: "a holder asks for a path that it never writes, which counts as a read; an effect of it could happen twice",
+			Faults: declared.Overlaps, Assumption: "a GET has no side effects"},
 	},
 }

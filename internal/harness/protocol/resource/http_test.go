@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,10 +12,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/base/resp"
+	"locksim/internal/harness"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/explore"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
+	"locksim/internal/simulator/ensemble"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/wiretest"
 	"locksim/models"
 	"locksim/models/redis"
@@ -218,5 +224,38 @@ func TestBatchIsAsOpaqueAsItsCalls(t *testing.T) {
 	for body, want := range map[string]string{`[{"jsonrpc":"2.0"}]`: "JSON-RPC", `[{"operationName":"Pay"}]`: "GraphQL", `[{"n":1}]`: ""} {
 		log := simulate(t, resource.Unchecked, func(p *guesttest.Process) { p.Exchange(host, request("POST /o", body)) })
 		require.Equal(t, want, log.Requests[0].Effects[0].API)
+	}
+}
+
+func TestHoldersGetOfAnUnwrittenPathIsAnAssumption(t *testing.T) {
+	t.Parallel()
+	for path, assumed := range map[string]bool{"/send": true, "/o": false} {
+		job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
+			p.Exchange(host, request("GET /settings", ""))
+			if p.Redis("SET", "lock", p.Name(), "NX", "EX", 10) == "OK" {
+				p.Exchange(host, request("GET "+path, ""))
+				p.Exchange(host, request("PUT /o", "a"))
+				p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", p.Name())
+			}
+		})}
+		report, err := explore.Test(t.Context(), harness.Deployment{System: redis.SetNX{}}.Target(job), explore.Options{Profile: "crashes"})
+		require.NoError(t, err)
+		assumes := func(g runner.Gap) bool { return g.Assumption == "a GET has no side effects" }
+		require.Equal(t, assumed, slices.ContainsFunc(report.NotTested(), assumes), path)
+	}
+}
+
+func TestSessionIDInAStoreIsNotTested(t *testing.T) {
+	t.Parallel()
+	servers := trial.Spec{System: redis.SetNX{}, Cast: trial.Cast{Resources: []models.Resource{resource.Plain("doc"), ensemble.Consul{}}}}
+	for want, use := range map[string]func(p *guesttest.Process, id string){
+		"":               func(p *guesttest.Process, _ string) { p.Exchange(host, request("PUT /o", "a", "Fencing-Token: 1")) },
+		"order of lease": func(p *guesttest.Process, id string) { p.Exchange(host, request("PUT /o", id)) },
+		"fencing token":  func(p *guesttest.Process, id string) { p.Redis("EVAL", "return ARGV[1] > '0'", 1, "k", id) },
+	} {
+		wiretest.RequireListed(t, want, wiretest.Simulate(t, servers, "", func(p *guesttest.Process) {
+			_, id, _ := strings.Cut(p.Exchange("n1:8500", request("PUT /v1/session/create", `{"Checks":[]}`)), `"ID":"`)
+			use(p, id[:36])
+		}))
 	}
 }

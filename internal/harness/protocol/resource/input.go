@@ -4,6 +4,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"locksim/internal/harness/guest"
@@ -15,6 +16,8 @@ import (
 // checkInput is for a call that is served, and has its request.
 func (c *conn) checkInput(x *call) {
 	use := declared.Use{Client: c.client, Request: x.request}
+	declared.CheckIDs(c.server.World(), use, true, strconv.FormatInt(x.write.Token, 10))
+	declared.CheckIDs(c.server.World(), use, false, x.write.Value)
 	if x.hasOptions {
 		behaviours.Check(use, setOption)
 	}

@@ -71,6 +71,8 @@ type state struct {
 	versions map[reader]version
 	// readWith is the set of the arguments of reads.
 	readWith map[argument]bool
+	// written is the set of the families of the paths of writes.
+	written map[string]bool
 	// metadata holds the headers that come with each object of S3.
 	metadata map[string]http.Header
 	// redisKeys holds the key that each host is asked for, and idempotent the request of each idempotency key.
@@ -80,7 +82,8 @@ type state struct {
 func stateOf(w *sim.World) *state {
 	s := sim.PerRun[state](w)
 	if s.versions == nil {
-		*s = state{versions: map[reader]version{}, readWith: map[argument]bool{}, metadata: map[string]http.Header{}}
+		*s = state{versions: map[reader]version{}, readWith: map[argument]bool{}, metadata: map[string]http.Header{},
+			written: map[string]bool{}}
 	}
 	return s
 }
@@ -183,7 +186,9 @@ func (c *conn) send(x *call) {
 	x.request = r
 	c.checkInput(x)
 	c.learnNames(x)
-	if c.client.Sending(r) {
+	rejected := c.client.Sending(r)
+	c.checkUnwritten(x)
+	if rejected {
 		// The error takes a round trip, like any other reply.
 		c.transmit(&sim.Observed{Body: models.ReadRequest{Object: object}, Served: func() { c.client.Executed(r) }})
 		r.Reply, r.Failed = "error 503", true

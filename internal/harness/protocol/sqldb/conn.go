@@ -8,6 +8,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/sim"
 )
 
@@ -58,6 +59,7 @@ func (c *Conn) Announce(call *Call) (rejected bool) {
 		return false
 	}
 	call.Keys = slices.Clone(c.server.lockKeys[call.identity])
+	declared.CheckIDs(c.client.Process().World(), call.Use(), call.comparesBySize(), call.identity)
 	c.pending = append(c.pending, call)
 	return c.client.Sending(call.Request)
 }

@@ -42,6 +42,8 @@ func TestWhatIsOneHereAndSeveralInProduction(t *testing.T) {
 		CREATE TRIGGER refuse BEFORE INSERT ON triggered FOR EACH ROW EXECUTE FUNCTION refuse();
 		CREATE TABLE secured (n int); ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON secured USING (n = 1);
 		CREATE ROLE single LOGIN CONNECTION LIMIT 1; CREATE ROLE loader LOGIN; ALTER ROLE loader SET session_replication_role = replica;
+		CREATE ROLE reader LOGIN; GRANT SELECT ON a TO reader; CREATE TABLE closed (n int); ALTER TABLE closed ENABLE ROW LEVEL SECURITY;
+		CREATE FUNCTION run(q text) RETURNS void LANGUAGE plpgsql AS 'BEGIN EXECUTE q; END';
 		CREATE ROLE admin BYPASSRLS ROLE app`}
 	const lock = "lock: acquire job|SELECT pg_advisory_lock(1)|lock: acquired job|"
 	const guarded, rival = "INSERT INTO b SELECT 1 WHERE NOT EXISTS (SELECT FROM a", "|DELETE FROM a"
@@ -58,6 +60,9 @@ func TestWhatIsOneHereAndSeveralInProduction(t *testing.T) {
 		{"pooler", "SET default_transaction_isolation = serializable", "SET default_transaction_isolation = 'read committed'"},
 		{"pooler", "SELECT set_config('a.b', '1', false)", "SELECT set_config('a.b', '1', true); SET LOCAL a.b = 1; SET TIME ZONE 'UTC'"},
 		{"row security", "TABLE secured", "TABLE a"},
+		{"DELETE privilege of reader on a", "@db reader x|DELETE FROM a", "@db reader x|SELECT FROM a|DELETE FROM b"},
+		{"policies for reader", "@db reader x|TABLE closed", "TABLE closed"},
+		{"dynamic SQL", "SELECT run('TABLE a')", "SELECT a_is_empty()"},
 		{"reads through", "SET LOCAL ROLE admin", "SET LOCAL ROLE app"},
 		{"connection limit", "@db single x", "@db u x"},
 		{"session_replication_role", "@db loader x", "@db u x"},
@@ -73,6 +78,7 @@ func TestWhatOnlyASetUpSendsIsListed(t *testing.T) {
 	target.Setup = []process.Program{targetOf(t, func(s *session) {
 		s.do("ALTER SYSTEM SET idle_session_timeout = 5000")
 		s.do("ALTER SYSTEM SET work_mem = 999")
+		s.do("GRANT SELECT ON accounts TO PUBLIC")
 		s.do("SET local_preload_libraries = ''; ALTER DATABASE postgres SET lock_timeout = '1h'")
 	}).Program}
 	blocks := map[string]bool{}
@@ -81,6 +87,7 @@ func TestWhatOnlyASetUpSendsIsListed(t *testing.T) {
 	}
 	require.Subset(t, blocks, map[string]bool{
 		"ALTER SYSTEM SET idle_session_timeout": true, "the PostgreSQL setting local_preload_libraries": false,
+		"the privileges that a set-up grants or revokes": false,
 	})
 	require.NotRegexp(t, "work_mem|ALTER DATABASE", fmt.Sprint(blocks))
 }
