@@ -210,7 +210,8 @@ func (c *assessment) judgeSkippedReleases() {
 		}
 		failed := slices.IndexFunc(c.Requests, func(q *evidence.Request) bool {
 			timedOut := q.Abandoned.Happened() && q.Server != claim.Request.Server && claim.Expires-q.Abandoned.At > 2*c.Work+claim.TTL/4
-			return q.Hold == h && (q.Failed || timedOut) && q.Sent.At >= began
+			isRejected := q.Failed && fault.Recorded(view.Faults[0].Value).Kind != fault.KindDelay
+			return q.Hold == h && (isRejected || timedOut) && q.Sent.At >= began
 		})
 		switch {
 		case paused && view.Faults[0].Who == h.Client && h.From.At <= began && claim.Expires-healed > 2*c.Work+claim.TTL/4:

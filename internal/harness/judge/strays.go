@@ -66,7 +66,11 @@ func (c *assessment) judgeStray() {
 		return
 	}
 	stray, found := c.FirstStray()
-	if !found {
+	// A library may clean up after each attempt. If it tries again, the reply has ended nothing, and the two runs differ only in timing.
+	triesAgain := func(q *evidence.Request) bool {
+		return stray.Release.Received.Before(q.Sent) && q.Shape == stray.Refused.Shape && c.inOneJob(q, stray.Release)
+	}
+	if !found || slices.ContainsFunc(c.Requests, triesAgain) {
 		return
 	}
 	// The two runs are the same until the reply, so what has begun by then has the same place in both.

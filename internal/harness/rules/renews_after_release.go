@@ -69,12 +69,29 @@ func lateRenewal(run *judge.Run, h *evidence.Hold) *evidence.Request {
 		signature := r.Signature()
 		if r.Sent.Before(h.To) {
 			renewals[signature] = renewals[signature] || extends
-		} else if renews := extends || renewals[signature]; renews && !retrying[signature] && leaked(run, r, lastReleased(run, h, r)) {
+		} else if renews := extends || renewals[signature]; renews && !retrying[signature] && !retriesAfterCleanUp(run, r) &&
+			leaked(run, r, lastReleased(run, h, r)) {
 			return r
 		}
 		retrying[signature] = r.Failed || !r.Received.Happened()
 	}
 	return nil
+}
+
+// retriesAfterCleanUp reports whether a renewal repeats one that has failed, and whose own call has freed the lock because of that.
+// Redlock libraries do so between their attempts.
+func retriesAfterCleanUp(run *judge.Run, r *evidence.Request) bool {
+	var failed *evidence.Request
+	for _, q := range run.Requests {
+		switch {
+		case !q.Sent.Before(r.Sent) || !run.Continues(r, q):
+		case q.Signature() == r.Signature() && (q.Failed || q.Abandoned.Happened()):
+			failed = q
+		case failed != nil && q.Has(evidence.Remove) && len(q.Caller.Stack) > 0 && slices.Equal(q.Caller.Stack, failed.Caller.Stack):
+			return true
+		}
+	}
+	return false
 }
 
 // lastReleased returns the last hold of the same client and lock, from h on, whose release began before a request.
