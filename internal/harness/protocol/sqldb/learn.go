@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
 )
 
 // To the server a lease is an ordinary row, and an acquire an ordinary write. What tells them apart
@@ -36,7 +37,7 @@ func (s *Server) nominateLayouts() error {
 	tried := map[string]bool{}
 	for i, ch := range s.changes {
 		kind := ch.place + " " + ch.call.Signature()
-		if tried[kind] {
+		if tried[kind] || ch.call.client.Role() != protocol.Subject { // A row that is seeded is not acquired.
 			continue
 		}
 		var nominees []nominee
