@@ -16,11 +16,26 @@ import (
 // maxRivals bounds the programs of --rival, each of which is raced against each.
 const maxRivals = 8
 
-// loadRivals adds the programs of --rival to a test, and gives every program its title.
-func (t *programTest) loadRivals(ctx context.Context, test *harness.Test) error {
-	if n := len(t.application.rivals); n > maxRivals {
-		return usage("--rival: %d programs: want at most %d, since each is raced against each", n, maxRivals)
+// parseRivals reads the values of --rival, so that a mistake shows before anything is built.
+func parseRivals(arguments []string) (rivals []testfile.Rival, err error) {
+	if n := len(arguments); n > maxRivals {
+		return nil, usage("--rival: %d programs: want at most %d, since each is raced against each", n, maxRivals)
 	}
+	for _, argument := range arguments {
+		rival, err := parseRival(argument)
+		if err != nil {
+			return nil, err
+		}
+		if info, err := os.Stat(rival.Path(".")); err != nil || !info.IsDir() {
+			return nil, usage("--rival %s: dir %s: want a folder", rival.Title(), rival.Dir)
+		}
+		rivals = append(rivals, rival)
+	}
+	return rivals, nil
+}
+
+// loadRivals adds some programs to a test, and gives every program its title.
+func (t *programTest) loadRivals(ctx context.Context, rivals []testfile.Rival, test *harness.Test) error {
 	seen := map[string]int{}
 	title := func(text string) string {
 		seen[text]++
@@ -29,14 +44,10 @@ func (t *programTest) loadRivals(ctx context.Context, test *harness.Test) error 
 		}
 		return text
 	}
-	if len(t.application.rivals) > 0 {
+	if len(rivals) > 0 {
 		test.Program.Title = title(strings.Join(t.command.Flags().Args(), " "))
 	}
-	for _, argument := range t.application.rivals {
-		rival, err := parseRival(argument)
-		if err != nil {
-			return err
-		}
+	for _, rival := range rivals {
 		program, err := t.loadRival(ctx, rival, test.Program.Env)
 		if err != nil {
 			return usage("--rival %s: %v", rival.Title(), err)
@@ -49,7 +60,7 @@ func (t *programTest) loadRivals(ctx context.Context, test *harness.Test) error 
 
 // parseRival reads a program or a command, or else a mapping as locksim.yaml has it.
 func parseRival(argument string) (testfile.Rival, error) {
-	if strings.HasPrefix(argument, "{") {
+	if strings.HasPrefix(strings.TrimSpace(argument), "{") {
 		rival, err := testfile.ParseRival(argument)
 		if err != nil {
 			return rival, usage("--rival %.80q: %v", argument, err)
@@ -82,9 +93,6 @@ func (t *programTest) loadRival(ctx context.Context, rival testfile.Rival, env [
 	words := slices.Concat(rival.Command, rival.Args)
 	if needsSoloPool(words) {
 		t.warn("Celery's prefork pool needs subprocesses, so %s is tested with --pool solo", rival.Title())
-	}
-	if info, err := os.Stat(rival.Path(".")); err != nil || !info.IsDir() {
-		return process.Program{}, fmt.Errorf("dir %s: want a folder", rival.Dir)
 	}
 	switch {
 	case rival.Program != "":
