@@ -65,6 +65,8 @@ type discovery struct {
 	repeatable bool
 	// watchesTimers means that a service's work is that of its timers, and not of its requests.
 	watchesTimers bool
+	// skipsLongLook means that the program is known to show all its work within a first look.
+	skipsLongLook bool
 	// ungated holds the signatures of the writes that do not wait for the lock.
 	ungated map[string]bool
 	// samples holds the runs that the baseline is learned from, and shift how much later they are repeated.
@@ -160,7 +162,7 @@ func (d *discovery) count(r *runner.Run) { d.found.ToCount = append(d.found.ToCo
 // They see the profile as it is now, and must leave their results in variables of the caller.
 func (d *discovery) inBackground(steps func(*discovery)) (wait func()) {
 	beside := &discovery{Profile: d.snapshot(), Runner: runner.NewRunner(d.ctx), ctx: d.ctx,
-		repeatable: d.repeatable, watchesTimers: d.watchesTimers}
+		repeatable: d.repeatable, watchesTimers: d.watchesTimers, skipsLongLook: d.skipsLongLook}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

@@ -42,7 +42,10 @@ func (d *discovery) join(roles []*role) {
 
 // leaderOf returns the first role with a lock, or else the first that can be tested, or the first of all.
 func leaderOf(roles []*role) *role {
-	return roles[max(0, slices.IndexFunc(roles, (*role).hasLock), slices.IndexFunc(roles, func(r *role) bool { return r.testable }))]
+	if i := slices.IndexFunc(roles, (*role).hasLock); i >= 0 {
+		return roles[i]
+	}
+	return roles[max(0, slices.IndexFunc(roles, func(r *role) bool { return r.testable }))]
 }
 
 func rolesTitled(title string, roles []*role) []*role {

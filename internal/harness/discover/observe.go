@@ -63,7 +63,8 @@ func (d *discovery) observeCase(c runner.Case, client int) *runner.Run {
 			briefly, c.Horizon = false, start+firstLook
 			r = d.Simulate(&d.Target, c, bound)
 		}
-		if r.End == start+firstLook && len(r.Holds) <= 2 && !r.Exited(runner.ClientName(client)).Happened() && !awaitsNextJob(r) {
+		goesOn := r.End == start+firstLook && !r.Exited(runner.ClientName(client)).Happened()
+		if goesOn && len(r.Holds) <= 2 && !awaitsNextJob(r) && !d.skipsLongLook {
 			c.Horizon = start + ObservationHorizon
 			r = d.Simulate(&d.Target, c, bound)
 		}

@@ -68,7 +68,8 @@ func (d *discovery) newSeries(start time.Duration, solos ...*runner.Run) {
 // lengthOf returns how long the process of a solo run needs to itself.
 func (d *discovery) lengthOf(solo *runner.Run) time.Duration {
 	begin := slices.Max(solo.Case.Starts) + d.Program.After + d.TriggerDelay
-	if worker := d.Titled(solo.Processes[0].Program); d.Joint && len(worker.Jobs) > 0 {
+	worker := d.Titled(solo.Processes[0].Program)
+	if d.Joint && len(worker.Jobs) > 0 {
 		for _, q := range slices.Backward(solo.Requests) {
 			if worker.IsWork(q) && q.Has(evidence.Write) {
 				return 2 * (q.Executed.At - begin) // A second job may be waiting.
@@ -76,6 +77,9 @@ func (d *discovery) lengthOf(solo *runner.Run) time.Duration {
 		}
 	}
 	end, _ := solo.Finish()
+	if d.Joint {
+		end, _ = endOfWork(solo, &worker)
+	}
 	return end - begin
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"locksim/internal/harness/judge"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/runner"
 )
@@ -14,11 +15,7 @@ import (
 
 // studyPrograms is [discovery.studyOperations] for several programs: once as they are, and once after each producer.
 func (d *discovery) studyPrograms(roles []*role) {
-	start := time.Second
-	for _, r := range roles {
-		start = max(start, r.Baseline.Work.Truncate(time.Second)+time.Second)
-	}
-	d.alignPrograms(roles, start)
+	start := d.alignPrograms(roles)
 	var solos []*runner.Run
 	// atWork holds a run of each program without requests in which that has something to do.
 	atWork := map[string]*runner.Run{}
@@ -56,30 +53,43 @@ func (d *discovery) studyPrograms(roles []*role) {
 	for _, p := range d.Others {
 		d.report.Rivals = append(d.report.Rivals, p.Name())
 	}
-	d.describeStrangers()
+	d.describeUnraced(roles)
 }
 
 // alignPrograms sets the triggers and the leads, so that the work of each program begins the same time after its start time.
-func (d *discovery) alignPrograms(roles []*role, start time.Duration) {
+// It returns the usual start time, before which any program can get to any point of its work.
+func (d *discovery) alignPrograms(roles []*role) (start time.Duration) {
 	programs := d.Programs()
 	d.TriggerDelay, d.HeadStart, d.FirstBoots = max(d.TriggerDelay, runner.FirstHeadway), 0, &runner.FirstBoots{}
+	for _, r := range roles {
+		start = max(start, r.Baseline.Work)
+	}
 	for i := range programs {
 		p, r := &programs[i], leaderOf(rolesTitled(programs[i].Title, roles))
 		ready := r.TriggerDelay
-		if !r.serves() {
-			r.learnRounds(p)
-		} else if p.Trigger != process.OnRequest {
+		switch {
+		case !r.serves():
+			lastWrite := r.learnRounds(p)
+			if p.Tick != "" && lastWrite > p.Period-judge.Jitter {
+				// Its data has to age until it is due, and may be as young as a prelude.
+				ready += (lastWrite + p.Period).Truncate(time.Second) + runner.FirstHeadway
+			} else {
+				start = max(start, lastWrite)
+			}
+		case p.Trigger != process.OnRequest:
 			p.Trigger = process.OnRequest
 			ready = runner.UsualBoot(2) + r.Solo.Exchanges[0].Sent.At - r.Solo.Case.Starts[0] - p.After
 		}
 		d.TriggerDelay = max(d.TriggerDelay, ready+p.Lead)
 	}
+	start = start.Truncate(time.Second) + time.Second
 	// The clock of a scheduled program is right if that has the usual start time.
 	if i := slices.IndexFunc(programs, func(p process.Program) bool { return p.Scheduled }); i >= 0 {
 		p := programs[i]
 		d.TriggerDelay += p.Period - (start+d.TriggerDelay-p.Lead)%p.Period
 	}
 	d.Program, d.Others = programs[0], programs[1:]
+	return start
 }
 
 // observeOnce runs the process of a role as an operation of the joint profile, and notes if that does not come to an end.
@@ -88,25 +98,17 @@ func (d *discovery) observeOnce(r *role, start time.Duration) *runner.Run {
 	target.Producer = r.Producer
 	c := runner.Case{}.WithClient(0, r.program.Title, start)
 	length := d.Titled(r.program.Title).Period
-	if end, finishes := r.Solo.Finish(); finishes {
+	end, ends := endOfWork(r.Solo, &r.Program)
+	if ends {
 		length = end
 	}
 	c.Horizon = d.Program.After + d.TriggerDelay + start + 3*length + r.Program.Idle + d.Tail
 	run := d.Simulate(&target, c, runner.MaxEvents)
-	if _, finishes := run.Finish(); !finishes && r.testable {
+	last, _ := endOfWork(run, &r.Program)
+	if stops := run.Quiet || length > 0 && run.End-last > length; !ends && !stops && r.testable {
 		d.samples.Finite = false
 		d.report.AddGap(runner.Gap{What: "the outcome of a race with " + r.program.Title, Blocking: len(d.Checks) == 0,
 			Reason: "its work has neither an end nor regular rounds; name a command that does one round, or say what is right with --check"})
 	}
 	return run
-}
-
-// describeStrangers reports a program that has neither a lock nor any data in common with the others.
-func (d *discovery) describeStrangers() {
-	for _, p := range d.Others {
-		if !d.Baseline.Spec.ConflictsWithOthers(p.Title) {
-			d.report.AddGap(runner.Gap{What: "a race on data with " + p.Title, Blocking: len(d.report.Lock.Data) > 0,
-				Reason: "it writes nothing that another program uses, and uses nothing that another writes; check its variables and its data"})
-		}
-	}
 }

@@ -20,6 +20,8 @@ type role struct {
 	positions []int
 	// producer gives it its work, unless it is nil.
 	producer *producer
+	// repetitive means that a long look has shown no more of it than a first one.
+	repetitive bool
 	// The discovery is nil until it has been made. testable is its result.
 	*discovery
 	testable bool
@@ -55,6 +57,11 @@ func (r *role) hasLock() bool { return len(r.Solo.Holds) > 0 }
 
 func (r *role) serves() bool { return r.Baseline.Spec.Serves }
 
+// failsToStart reports whether a job has exited with an error before it has done anything.
+func (r *role) failsToStart() bool {
+	return !r.testable && !r.serves() && r.program.Title != "" && r.Solo.Processes[0].Exit.Code != 0
+}
+
 // learnRoles is [discovery.learn] for several raced operations, or several programs.
 func (d *discovery) learnRoles() (testable bool, err error) {
 	roles := d.rolesOf(d.Program)
@@ -70,7 +77,7 @@ func (d *discovery) learnRoles() (testable bool, err error) {
 		if err := d.learnRole(r, i+1, repeatable); err != nil || d.ctx.Err() != nil {
 			return false, err
 		}
-		if d.report.WantedServer != "" || r.Solo == nil || r.Solo.Err != nil || r.Solo.IsDistorted() {
+		if d.report.WantedServer != "" || r.Solo == nil || r.Solo.Err != nil || r.Solo.IsDistorted() || r.failsToStart() {
 			return false, nil // Its gaps say why.
 		}
 		solos = append(solos, r.Solo)
@@ -121,6 +128,7 @@ func (d *discovery) learnRole(r *role, number int, repeatable bool) (err error) 
 	r.discovery = newDiscovery(d.ctx, target, options, report)
 	defer r.Close()
 	r.raced, r.repeatable, r.found.Finished = true, repeatable, true
+	r.skipsLongLook = r.repetitive
 	r.testable, err = r.learn()
 	if r.testable && d.runsInCopies(r) {
 		d.found.Roles = append(d.found.Roles, r.Profile)
@@ -149,4 +157,42 @@ func (d *discovery) dropUnmatchedPatterns(roles []*role) {
 	d.report.Gaps = slices.DeleteFunc(d.report.Gaps, func(g runner.Gap) bool {
 		return hasEffect && g.Reason == noDeclaredEffect || len(d.report.Lock.Data) > 0 && strings.HasPrefix(g.Reason, noDeclaredData)
 	})
+}
+
+// runsInCopies reports whether a role is also tested against copies of itself. A job without a lock may well be deployed
+// once, and two workers can only meet if there are two jobs.
+func (d *discovery) runsInCopies(r *role) bool {
+	reason := ""
+	switch isFed := r.producer != nil && len(r.Program.Jobs) > 0; {
+	case r.serves() || r.program.Title == d.Program.Title && !isFed:
+		return true
+	case !r.hasLock():
+		reason = "it takes no lock, so it is taken to run once; if it does not, test it by itself"
+	case isFed && !d.enqueuesAgain(r.producer, r.Program.Jobs):
+		reason = r.producer.title + " enqueues its job only once; to deliver it twice, test the worker by itself with --setup"
+	default:
+		return true
+	}
+	d.report.AddGap(runner.Gap{What: "two copies of " + r.program.Title, Reason: reason})
+	return false
+}
+
+// describeRival reports how a role has failed, and puts the title of its program on its blocking gaps.
+func (d *discovery) describeRival(r *role) {
+	if len(d.Others) == 0 {
+		return
+	}
+	for _, run := range r.found.ToJudge {
+		if run.Err != nil {
+			r.report.AddGap(findings.FailureGap(run))
+		}
+	}
+	if solo := r.Solo; solo != nil && solo.Err == nil && !r.serves() {
+		r.describeExit()
+	}
+	for i, gap := range r.report.Gaps {
+		if gap.Blocking {
+			r.report.Gaps[i].What += " (" + r.program.Title + ")"
+		}
+	}
 }

@@ -2,6 +2,7 @@ package explore_test
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -214,13 +215,100 @@ func TestFaultsHitAWorkerThatHasNoSecondJob(t *testing.T) {
 func TestRivalThatCannotBeRacedRulesOutAPass(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	for reason, rival := range map[string]guesttest.Program{
-		"it writes no data":                           func(p proc) { underKey(p, "sweep", func() { p.Redis("GET", "due") }) },
-		"it writes nothing that another program uses": func(p proc) { addUnder(p, "sweep", "s") },
-		"exited with status 1":                        func(p proc) { p.Exit(guest.Exit{Code: 1}) },
+	const idle, apart = "it writes no data", "it writes nothing that another program uses"
+	for name, c := range map[string]struct {
+		rival  guesttest.Program
+		reason string
+	}{
+		"nothing is due":            {func(p proc) { underKey(p, "sweep", func() { p.Redis("GET", "due") }) }, idle},
+		"only reads under the lock": {func(p proc) { underKey(p, "order", func() { p.Redis("GET", "state") }) }, idle},
+		"other data":                {func(p proc) { addUnder(p, "sweep", "s") }, apart},
+		"only counts its runs":      {func(p proc) { p.Redis("GET", "state"); p.Redis("INCR", "runs") }, apart},
+		"crash":                     {func(p proc) { p.Exit(guest.Exit{Code: 1}) }, "exited with status 1"},
 	} {
-		o := testRivals(t, paysUnder("order"), rival)
-		require.Equal(t, testreport.Inconclusive, o.Status, reason)
-		require.Contains(t, o.Caveat(), reason)
+		t.Run(name, func(t *testing.T) {
+			o := testRivals(t, paysUnder("order"), c.rival)
+			require.Equal(t, testreport.Inconclusive, o.Status)
+			require.Contains(t, o.Caveat(), c.reason)
+			require.Equal(t, c.reason == idle, strings.Contains(o.text, idle))
+		})
 	}
+}
+
+func TestProgramsWithoutDataHaveToShareTheirLock(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	holds := func(p proc, key string) bool { return underKey(p, key, func() { p.Sleep(50 * time.Millisecond) }) }
+	api := answering(func(p proc) bool { return holds(p, "order") })
+	require.Equal(t, testreport.Inconclusive, testRivals(t, api, answering(func(p proc) bool { return holds(p, "orders") })).Status)
+	testRivals(t, api, api).requireClean(t)
+}
+
+func TestJobThatOnlyReadsTheDataIsRacedIfItsWorkDependsOnThat(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	testRivals(t, paysUnder("order"), func(p proc) {
+		underKey(p, "order", func() { p.Redis("SET", "report", p.Redis("GET", "state")) })
+	}).requireClean(t)
+}
+
+func TestHealthEndpointDoesNotMakeAJobAService(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	sweepsUnder := func(key string) outcome {
+		return testRivals(t, paysUnder("order"), func(p proc) {
+			closeOrder(p, key, "expired")
+			answering(func(p proc) bool { return p.Redis("GET", "paused") == "nil" })(p)
+		})
+	}
+	require.Contains(t, sweepsUnder("sweep").text, "rival locks sweep")
+	sweepsUnder("order").requireClean(t)
+}
+
+func TestSweeperIsRacedOnceItsWorkIsDue(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	sweepsUnder := func(key string) outcome {
+		return testRivals(t, paysUnder("order"), func(p proc) {
+			schedules["loop"](p, func() {
+				if p.Redis("EXISTS", "state") == "0" && timeOfDay(p) > 15*time.Minute {
+					closeOrder(p, key, "expired")
+				}
+			})
+		})
+	}
+	require.Contains(t, sweepsUnder("sweep").text, "rival locks sweep")
+	sweepsUnder("order").requireClean(t)
+}
+
+func timeOfDay(p proc) time.Duration { return p.Wall() % (24 * time.Hour) }
+
+func TestResultOfAJobIsProtectedWithoutALock(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for name, startUp := range map[string]time.Duration{"prompt": 0, "slow to start": 8 * time.Second} {
+		t.Run(name, func(t *testing.T) {
+			worker := func(p proc) {
+				p.Redis("GET", "settings")
+				p.Sleep(startUp)
+				consuming(func(p proc) {
+					if p.Redis("GET", "state") == "paid" {
+						p.Redis("SET", "receipt", "sent")
+					}
+				})(p)
+			}
+			testRivals(t, enqueuesOnce(true), worker).requireBug(t, "not-serializable", "enqueues early")
+			testRivals(t, enqueuesOnce(false), worker).requireClean(t)
+		})
+	}
+}
+
+func TestJobThatKeepsItsOwnTimeCannotPassUnraced(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testRivals(t, answering(func(p proc) bool { return addUnder(p, "order", "a") }), func(p proc) {
+		p.Sleep(time.Minute - timeOfDay(p)%time.Minute)
+		addUnder(p, "sweep", "s")
+	})
+	require.NotEqual(t, testreport.Pass, o.Status)
 }

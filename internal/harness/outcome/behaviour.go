@@ -11,8 +11,6 @@ import (
 
 // behaviour is what one operation does in the samples.
 type behaviour struct {
-	// program is the title of its program.
-	program string
 	// successes is the set of its answers when it has an effect, and refusals of the others. Each has the exact answers and their kinds.
 	successes, refusals map[string]bool
 	// usual is the set of the kinds of its successes when it runs alone. Others may be refusals that it records.
@@ -43,7 +41,7 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 		b := s.behaviours[o.Name()]
 		if b == nil {
 			b = &behaviour{successes: map[string]bool{}, refusals: map[string]bool{}, usual: map[string]bool{}, alwaysSucceeds: true,
-				program: o.Process.Program, paths: map[string]bool{}, writers: map[string]bool{}, uses: map[string]bool{}}
+				paths: map[string]bool{}, writers: map[string]bool{}, uses: map[string]bool{}}
 			s.behaviours[o.Name()] = b
 		}
 		answers := b.refusals
@@ -70,21 +68,6 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 			uses[a.Place] = uses[a.Place] || a.Writes
 		}
 	}
-}
-
-// ConflictsWithOthers reports whether a program uses a place that another uses too, and one of the two writes it.
-func (s *Spec) ConflictsWithOthers(program string) bool {
-	for _, own := range s.behaviours {
-		for _, other := range s.behaviours {
-			for place, writes := range own.uses {
-				otherWrites, uses := other.uses[place]
-				if own.program == program && other.program != program && uses && (writes || otherWrites) {
-					return true
-				}
-			}
-		}
-	}
-	return false
 }
 
 // pathOf is the same for two operations that have changed protected data by the same code, equally often.

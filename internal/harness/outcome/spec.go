@@ -76,6 +76,8 @@ type Spec struct {
 	masks  masks
 	// guarded is the set of the places that some operation uses while it holds a lock, and written of those that it writes.
 	guarded, written map[string]bool
+	// ofJobs is the set of those that a worker without a lock writes for a job of another program.
+	ofJobs map[string]bool
 	// caches is the set of the places that are left out of the outcome.
 	caches map[string]bool
 	// restored is the set of those that are compared unless they are empty.
@@ -102,7 +104,7 @@ type Spec struct {
 // Learn returns the specification that some samples give.
 func Learn(scope Scope, samples Samples) *Spec {
 	s := &Spec{Scope: scope, finite: samples.Finite, masks: newMasks(), guarded: map[string]bool{}, written: map[string]bool{},
-		maintained: map[cell]bool{}, behaviours: map[string]*behaviour{}, scans: map[string][]string{}}
+		ofJobs: map[string]bool{}, maintained: map[cell]bool{}, behaviours: map[string]*behaviour{}, scans: map[string][]string{}}
 	s.learnMasks(samples)
 	var traces []*Trace
 	logs := slices.Concat(samples.Solo, samples.Serial)
@@ -142,6 +144,11 @@ func (s *Spec) learnPlaces(t *Trace, expiring map[string]bool) {
 	for _, c := range t.changes {
 		if !s.InBackground(c.request) {
 			s.written[c.place] = true
+		}
+	}
+	for _, o := range keep(t.Operations, func(o *Operation) bool { return len(o.holds) == 0 && s.owesJob(o) }) {
+		for _, c := range o.changes {
+			s.ofJobs[c.place] = true
 		}
 	}
 	guard := func(q *evidence.Request, key, place string) {
@@ -187,7 +194,8 @@ func (s *Spec) expiringPlaces(logs []*evidence.Log) map[string]bool {
 }
 
 // Protects reports whether a difference in a place is an error. The lock states the author's intent: what an operation
-// uses while it holds one is protected. So are external effects, and everything if no lock covers any data that is written.
+// uses while it holds one is protected. So are external effects, the results of a job that takes no lock,
+// and everything if no lock covers any data that is written.
 func (s *Spec) Protects(place string) bool {
 	switch {
 	case s.masks.unsteady[place] || s.caches[place]:
@@ -195,7 +203,7 @@ func (s *Spec) Protects(place string) bool {
 	case s.Declared || s.behaviours == nil || IsExternal(place) && !s.onlyGuardedEffects:
 		return true
 	}
-	return s.guarded[place] || s.guardsNothing && s.written[place]
+	return s.guarded[place] || s.ofJobs[place] || s.guardsNothing && s.written[place]
 }
 
 // Guards reports whether some operation uses the place of a key while it holds a lock.

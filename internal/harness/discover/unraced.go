@@ -1,0 +1,57 @@
+package discover
+
+import (
+	"slices"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/runner"
+)
+
+// Two programs that have nothing to do with each other pass every race. That usually means a wrong ID, or a row that is not due.
+
+// describeUnraced rules out a pass if some program has nothing at stake with any other.
+func (d *discovery) describeUnraced(roles []*role) {
+	raced := map[string]bool{}
+	for _, p := range append([]*Profile{d.Profile}, d.found.Fed...) {
+		for _, first := range p.Operations {
+			for _, second := range p.Operations {
+				if first.Program != second.Program && !(raced[first.Program] && raced[second.Program]) && d.affects(p, first, second) {
+					raced[first.Program], raced[second.Program] = true, true
+				}
+			}
+		}
+	}
+	programs := d.Programs()
+	if len(raced) == 0 { // The gaps of the rivals say it all.
+		programs = d.Others
+	}
+	for _, p := range programs {
+		if !raced[p.Title] {
+			d.report.AddGap(unracedGap(rolesTitled(p.Title, roles)))
+		}
+	}
+}
+
+// affects reports whether two operations contend for something, or the second does other work after the first than alone.
+func (d *discovery) affects(p *Profile, first, second Operation) bool {
+	spec := &d.Baseline.Spec
+	inSeries := func(firstClient, secondClient int) *runner.Run {
+		return p.Series.Run(d.Runner, p.Series.Case(slices.Concat(first.stepsOn(firstClient), second.stepsOn(secondClient)), p.Series.Slot))
+	}
+	if r := inSeries(0, 1); r.IsWhole() && spec.Trace(r.Log).ProgramsContend() {
+		return true
+	}
+	r, client := inSeries(1, 0), runner.ClientName(0) // It is the same caller as when it is alone.
+	return r.IsWhole() && !slices.Equal(spec.Trace(r.Log).WorkOf(client), spec.Trace(second.Alone.Log).WorkOf(client))
+}
+
+// unracedGap explains why the program of some roles has not been raced.
+func unracedGap(roles []*role) runner.Gap {
+	last := roles[len(roles)-1]
+	gap := runner.Gap{What: "a race with " + last.program.Title, Blocking: true, Output: last.Solo.Processes[0].Output,
+		Reason: "it writes no data, alone or after the other programs; give it something that is due, with the schema or --setup"}
+	if slices.ContainsFunc(roles, func(r *role) bool { return slices.ContainsFunc(r.Solo.Requests, (*evidence.Request).WritesData) }) {
+		gap.Reason = "it writes nothing that another program uses, and their order changes nothing; let them work on the same record"
+	}
+	return gap
+}
