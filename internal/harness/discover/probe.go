@@ -86,7 +86,7 @@ func (d *discovery) probe(c *candidate, rival *runner.Run) probed {
 		switch {
 		case len(work) > 0 && !omits:
 			p.response = proceeds
-		case v.polls(arrival):
+		case v.polls(arrival) && (len(work) > 0 || !c.isSweptBy(v.refused[0])):
 			p.response = waits
 		case omits || c.claim.Conditional || c.released && !v.granted || leavesEarly:
 			p.response = skips
@@ -140,6 +140,15 @@ type visit struct {
 func (v visit) polls(arrival time.Duration) bool {
 	first, last := v.refused[0], v.refused[len(v.refused)-1]
 	return first != last && first.Shape == last.Shape && last.Sent.At > arrival+10*runner.Hop
+}
+
+// isSweptBy reports whether the client that has marked a row goes on to send a request like a rival's, and leaves the row
+// alone. Then that rival only makes its rounds, and does not wait.
+func (c *candidate) isSweptBy(poll *evidence.Request) bool {
+	repeats := func(q *evidence.Request) bool {
+		return q.Signature() == poll.Signature() && c.claim.Request.Sent.Before(q.Sent)
+	}
+	return c.isRow() && !c.released && c.claim.Refresh == c.claim.Request && slices.ContainsFunc(c.scene.Requests, repeats)
 }
 
 func visitOf(r *runner.Run, c *candidate, arrival time.Duration) visit {
