@@ -11,6 +11,7 @@ import (
 
 // describeUnraced rules out a pass if some program has nothing at stake with any other.
 func (d *discovery) describeUnraced(roles []*role) {
+	d.describeSubscribers(roles)
 	raced := map[string]bool{}
 	for _, p := range append([]*Profile{d.Profile}, d.found.Fed...) {
 		for _, first := range p.Operations {
@@ -32,16 +33,40 @@ func (d *discovery) describeUnraced(roles []*role) {
 	}
 }
 
+// describeSubscribers rules out a pass if a program gets some work only if it is running already.
+// Its roles begin after their producers, so none of them has that work.
+func (d *discovery) describeSubscribers(roles []*role) {
+	for _, first := range d.Operations {
+		own := rolesTitled(first.Program, roles)
+		isUnknown := func(q *evidence.Request) bool {
+			return q.Client == runner.ClientName(0) && q.WritesData() && first.Alone.FirstLike(q) == nil &&
+				!slices.ContainsFunc(own, func(r *role) bool { return r.Solo.FirstLike(q) != nil })
+		}
+		reactsTo := func(second Operation) bool {
+			if second.Program == first.Program {
+				return false
+			}
+			r := d.inSeries(d.Profile, first.stepsOn(0), second.stepsOn(1))
+			return r.IsWhole() && slices.ContainsFunc(r.Requests, isUnknown)
+		}
+		if len(first.Positions) == 0 && slices.ContainsFunc(d.Operations, reactsTo) {
+			d.report.AddGap(runner.Gap{What: "the messages for " + first.Program, Blocking: true,
+				Reason: "it gets none that were sent before its start; create its queue or consumer group with --setup. Pub/sub cannot be raced"})
+		}
+	}
+}
+
+func (d *discovery) inSeries(p *Profile, first, second []runner.Step) *runner.Run {
+	return p.Series.Run(d.Runner, p.Series.Case(slices.Concat(first, second), p.Series.Slot))
+}
+
 // affects reports whether two operations contend for something, or the second does other work after the first than alone.
 func (d *discovery) affects(p *Profile, first, second Operation) bool {
 	spec := &d.Baseline.Spec
-	inSeries := func(firstClient, secondClient int) *runner.Run {
-		return p.Series.Run(d.Runner, p.Series.Case(slices.Concat(first.stepsOn(firstClient), second.stepsOn(secondClient)), p.Series.Slot))
-	}
-	if r := inSeries(0, 1); r.IsWhole() && spec.Trace(r.Log).ProgramsContend() {
+	if r := d.inSeries(p, first.stepsOn(0), second.stepsOn(1)); r.IsWhole() && spec.Trace(r.Log).ProgramsContend() {
 		return true
 	}
-	r, client := inSeries(1, 0), runner.ClientName(0) // It is the same caller as when it is alone.
+	r, client := d.inSeries(p, first.stepsOn(1), second.stepsOn(0)), runner.ClientName(0) // It is the same caller as when it is alone.
 	return r.IsWhole() && !slices.Equal(spec.Trace(r.Log).WorkOf(client), spec.Trace(second.Alone.Log).WorkOf(client))
 }
 

@@ -312,3 +312,23 @@ func TestJobThatKeepsItsOwnTimeCannotPassUnraced(t *testing.T) {
 	})
 	require.NotEqual(t, testreport.Pass, o.Status)
 }
+
+func TestWorkerThatMissesEarlierJobsCannotPass(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	api := answering(func(p proc) bool {
+		return addUnder(p, "order", "a") && p.Redis("XADD", "jobs", "*", "kind", "fee") != guesttest.Failed
+	})
+	readsFrom := func(id string) outcome {
+		return testRivals(t, api, func(p proc) {
+			p.Redis("XGROUP", "CREATE", "jobs", "workers", id, "MKSTREAM")
+			for !p.TakeSignal() {
+				if reply := p.Redis("XREADGROUP", "GROUP", "workers", "w", "COUNT", 1, "BLOCK", 900, "STREAMS", "jobs", ">"); reply != "nil" {
+					addUnder(p, "job", "w")
+				}
+			}
+		})
+	}
+	require.Equal(t, []string{"lost-update"}, readsFrom("0").rules(rules.Error))
+	require.Contains(t, readsFrom("$").text, "it gets none that were sent before its start")
+}
