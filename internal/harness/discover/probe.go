@@ -86,7 +86,7 @@ func (d *discovery) probe(c *candidate, rival *runner.Run) probed {
 		switch {
 		case len(work) > 0 && !omits:
 			p.response = proceeds
-		case v.polls(arrival) && (len(work) > 0 || !c.isSweptBy(v.refused[0])):
+		case v.polls(arrival) && !c.isSweptBy(v.refused[0], work):
 			p.response = waits
 		case omits || c.claim.Conditional || c.released && !v.granted || leavesEarly:
 			p.response = skips
@@ -142,9 +142,12 @@ func (v visit) polls(arrival time.Duration) bool {
 	return first != last && first.Shape == last.Shape && last.Sent.At > arrival+10*runner.Hop
 }
 
-// isSweptBy reports whether the client that has marked a row goes on to send a request like a rival's, and leaves the row
-// alone. Then that rival only makes its rounds, and does not wait.
-func (c *candidate) isSweptBy(poll *evidence.Request) bool {
+// isSweptBy reports whether the client that has marked a row writes nothing more, and goes on to poll as its rival does.
+// Then that rival only makes its rounds, and does not wait.
+func (c *candidate) isSweptBy(poll *evidence.Request, work []*evidence.Request) bool {
+	if slices.ContainsFunc(work, func(q *evidence.Request) bool { return q.Has(evidence.Write) }) {
+		return false
+	}
 	repeats := func(q *evidence.Request) bool {
 		return q.Signature() == poll.Signature() && c.claim.Request.Sent.Before(q.Sent)
 	}

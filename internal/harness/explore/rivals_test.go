@@ -271,7 +271,7 @@ func TestSweeperIsRacedOnceItsWorkIsDue(t *testing.T) {
 	sweepsUnder := func(key string) outcome {
 		return testRivals(t, paysUnder("order"), func(p proc) {
 			schedules["loop"](p, func() {
-				if p.Redis("EXISTS", "state") == "0" && timeOfDay(p) > 15*time.Minute {
+				if p.Redis("EXISTS", "state") == "0" && p.Wall()%(24*time.Hour) > 15*time.Minute {
 					closeOrder(p, key, "expired")
 				}
 			})
@@ -281,36 +281,36 @@ func TestSweeperIsRacedOnceItsWorkIsDue(t *testing.T) {
 	sweepsUnder("order").requireClean(t)
 }
 
-func timeOfDay(p proc) time.Duration { return p.Wall() % (24 * time.Hour) }
-
 func TestResultOfAJobIsProtectedWithoutALock(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	for name, startUp := range map[string]time.Duration{"prompt": 0, "slow to start": 8 * time.Second} {
-		t.Run(name, func(t *testing.T) {
-			worker := func(p proc) {
-				p.Redis("GET", "settings")
-				p.Sleep(startUp)
-				consuming(func(p proc) {
-					if p.Redis("GET", "state") == "paid" {
-						p.Redis("SET", "receipt", "sent")
-					}
-				})(p)
-			}
-			testRivals(t, enqueuesOnce(true), worker).requireBug(t, "not-serializable", "enqueues early")
-			testRivals(t, enqueuesOnce(false), worker).requireClean(t)
-		})
-	}
+	worker := consuming(func(p proc) {
+		if p.Redis("GET", "state") == "paid" {
+			p.Redis("SET", "receipt", "sent")
+		}
+	})
+	testRivals(t, enqueuesOnce(true), worker).requireBug(t, "not-serializable", "enqueues early")
+	testRivals(t, enqueuesOnce(false), worker).requireClean(t)
 }
 
-func TestJobThatKeepsItsOwnTimeCannotPassUnraced(t *testing.T) {
+func TestSlowJobIsRacedUnlessItKeepsItsOwnTime(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	o := testRivals(t, answering(func(p proc) bool { return addUnder(p, "order", "a") }), func(p proc) {
-		p.Sleep(time.Minute - timeOfDay(p)%time.Minute)
-		addUnder(p, "sweep", "s")
-	})
-	require.NotEqual(t, testreport.Pass, o.Status)
+	resetsAfter := func(wait func(proc) time.Duration) outcome {
+		target := targetOf(answering(func(p proc) bool { return addUnder(p, "order", "a") }))
+		requesting("POST /pay")(&target)
+		withRival(func(p proc) {
+			p.Redis("GET", "settings")
+			p.Sleep(wait(p))
+			p.Redis("SET", "log", "reset")
+		})(&target)
+		report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Everyday, FailFast: true})
+		require.NoError(t, err)
+		return outcomeOf(t, report)
+	}
+	require.Equal(t, testreport.Fail, resetsAfter(func(proc) time.Duration { return 30 * time.Second }).Status)
+	onTheMinute := resetsAfter(func(p proc) time.Duration { return time.Minute - p.Wall()%time.Minute })
+	require.Contains(t, onTheMinute.Caveat(), "no other program was at work at the same time")
 }
 
 func TestWorkerThatMissesEarlierJobsCannotPass(t *testing.T) {

@@ -68,6 +68,14 @@ func TestRivalSweepsARowThatARequestHasCreated(t *testing.T) {
 	simruntest.RequireTwin(t, simruntest.Result(t, a.twin()))
 }
 
+func TestRowThatASweeperHasMarkedIsNoLock(t *testing.T) {
+	pinned.Only(t)
+	t.Parallel()
+	r := simruntest.Result(t, everyday+"overdue/sweep.js --postgres overdue/schema.sql --postgres overdue/due.sql --env UPDATE=conditional")
+	require.Empty(t, r.Findings)
+	require.Empty(t, r.Lock.Keys)
+}
+
 // project is a copy of testdata/rivals.
 type project struct {
 	t      *testing.T

@@ -9,4 +9,9 @@ async function sweep() {
   for (const { id } of rows) await pool.query(`UPDATE orders SET state = 'expired' WHERE id = $1 ${condition}`, [id]);
 }
 
-setInterval(() => sweep().catch(console.error), 30_000);
+(async () => {
+  for (;;) {
+    await sweep().catch(console.error);
+    await new Promise(done => setTimeout(done, 30_000));
+  }
+})();
