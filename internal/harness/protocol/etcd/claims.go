@@ -180,7 +180,7 @@ func (l *ledger) grant(r *evidence.Request, e *entry) {
 func (l *ledger) recordChanges(m *member, r *evidence.Request, t transaction, changes []change, now evidence.Moment) {
 	for _, c := range changes {
 		kv, name := c.after, l.nameOf(c.after.key)
-		conditional := slices.ContainsFunc(t.conditions, func(c comparison) bool { return c.contains(kv.key) })
+		conditional := t.compares(kv.key)
 		write := evidence.Effect{Kind: evidence.Write, Key: name, Value: kv.value, Deletes: !kv.exists(), Conditional: conditional}
 		r.Effects = append(r.Effects, write)
 		switch old := l.live(kv.key); {

@@ -6,12 +6,18 @@ import "locksim/internal/harness/protocol/declared"
 const (
 	leaderlessWatch = "the end of an etcd watch whose node has lost its leader"
 	staleBasis      = "a write to etcd after a serializable read of its key"
+	bareComparison  = "the lag of an etcd transaction that only compares"
+	dataWatch       = "the lag and the compaction of an etcd watch of data"
+	watchedBasis    = "a holder's write to an etcd key that it only watches"
 	unorderedLimit  = "an etcd range with a limit and a sort target but no sort order"
 	unknownEnum     = "an unknown kind of comparison or sorting in etcd"
 	invalidWatch    = "an etcd watch of an empty range or from a negative revision"
 )
 
-const membersLag = "a real member can answer without the latest writes, even without any fault"
+const (
+	membersLag = "a real member can answer without the latest writes, even without any fault"
+	eventsLag  = "a real event can arrive after the replies to later requests"
+)
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
@@ -71,7 +77,11 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: leaderlessWatch, Reason: "WithRequireLeader is checked only when the watch begins",
 			Faults: []string{"leader-loss", "together"}, Assumption: "the program handles a cancelled watch"},
 		{Support: declared.Untested, Names: staleBasis,
-			Reason: membersLag + ", and no lock prevents that; read without WithSerializable, or compare the key in a transaction"},
+			Reason: membersLag + ", and no lock prevents that; use a Get without WithSerializable, or compare the key as you write it"},
+		{Support: declared.Listed, Names: bareComparison, Reason: "without a Get in it, it is a serializable read: " + membersLag},
+		{Support: declared.Listed, Names: dataWatch, Reason: eventsLag + ", and a watch from a compacted revision is cancelled"},
+		{Support: declared.Untested, Names: watchedBasis,
+			Reason: eventsLag + "; read the key under the lock, or compare it as you write it"},
 		{Support: declared.Untested, Names: unorderedLimit, Reason: "a real server may apply the limit before it sorts"},
 		{Support: declared.Untested, Names: unknownEnum, Reason: declared.Undeclared},
 		{Support: declared.Untested, Names: invalidWatch, Reason: "a real server cancels it"},

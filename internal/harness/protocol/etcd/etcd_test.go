@@ -2,15 +2,19 @@ package etcd_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/pb"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
+	"locksim/models/etcd"
+	"locksim/trial"
 )
 
 func TestOtherCallsAreUnimplemented(t *testing.T) {
@@ -142,6 +146,50 @@ func TestOrderOfLeaseIDsIsNotTested(t *testing.T) {
 			c := dial(t, p, "n1")
 			id := fmt.Sprint(c.call("Lease/LeaseGrant", pb.Int(1, 5)).message.Int(2))
 			c.call("KV/Txn", pb.Child(1, pb.Int(1, relation)+pb.Int(2, 3)+pb.Text(3, "a")+pb.Text(7, id))+thenPut(pair("a", id)))
+		}))
+	}
+}
+
+func TestReadsThatMayLagAreListed(t *testing.T) {
+	const watch, bare = "the lag and the compaction of an etcd watch of data", "the lag of an etcd transaction that only compares"
+	calls := map[string]struct {
+		method  string
+		message pb.Message
+	}{
+		"get": {"KV/Range", key("a")}, "put": {"KV/Put", key("a")}, "swap": {"KV/Txn", ifMissing("a") + thenPut(key("a"))},
+		"watch": {"Watch/Watch", pb.Child(1, key("a"))}, "wait": {"Watch/Watch", pb.Child(1, key("lock"))},
+		"lock": {"KV/Txn", ifMissing("lock") + thenPut(key("lock"))}, "unlock": {"KV/DeleteRange", key("lock")},
+		"compare": {"KV/Txn", ifMissing("a")}, "verify": {"KV/Txn", ifMissing("lock")},
+	}
+	for steps, want := range map[string]map[string]bool{
+		"wait lock put unlock":   {},
+		"watch lock get put":     {watch: false},
+		"watch lock swap":        {watch: false},
+		"get watch lock put":     {watch: false, "a holder's write to an etcd key that it only watches": true},
+		"lock verify put unlock": {bare: false},
+		"lock compare put":       {bare: false, "a write to etcd after a serializable read of its key": true},
+	} {
+		options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
+		log := wiretest.SimulateWith(t, trial.Spec{System: etcd.Etcd{}, Horizon: time.Minute}, "", options, func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			for step := range strings.FieldsSeq(steps) {
+				c.call(calls[step].method, calls[step].message)
+			}
+		})
+		require.Equal(t, want, wiretest.Omissions(log), steps)
+	}
+}
+
+func TestRangeInTheOrderOfLeaseIDsIsListed(t *testing.T) {
+	const byKey, byCreation = 0, 2
+	for target, want := range map[int64]string{byKey: "order of lease", byCreation: ""} {
+		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			for range 2 {
+				id := c.call("Lease/LeaseGrant", pb.Int(1, 5)).message.Int(2)
+				c.call("KV/Put", key(fmt.Sprintf("lock/%x", id))+leased(id))
+			}
+			c.call("KV/Range", pair("lock/", "lock0")+pb.Int(6, target))
 		}))
 	}
 }

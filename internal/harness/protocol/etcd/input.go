@@ -3,6 +3,7 @@ package etcd
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
@@ -58,7 +59,11 @@ func (s *stream) checkInput(r *evidence.Request) {
 // checkTransaction looks at the values of the fields.
 func (s *stream) checkTransaction(r *evidence.Request, t transaction, how consistency) {
 	use := s.useBy(r)
+	behaviours.CheckIf(len(t.then)+len(t.otherwise) == 0, use, bareComparison)
 	for _, c := range t.conditions {
+		if how != replicatedWrite && !s.conn.isLock(c.key) { // A release does not rest on a check of the owner.
+			s.conn.noteRead(c.span, how == localRead)
+		}
 		behaviours.CheckIf(c.relation > notEqual || c.target > byLease, use, unknownEnum)
 		if c.relation == greater || c.relation == less {
 			declared.CheckIDs(s.conn.Client.Process().World(), use, true, c.operand.value, fmt.Sprint(c.operand.lease))
@@ -74,8 +79,58 @@ func (s *stream) checkTransaction(r *evidence.Request, t transaction, how consis
 		if op.lease == 0 { // A key under a lease often names that as its owner.
 			declared.CheckIDs(s.conn.Client.Process().World(), use, false, op.value)
 		}
-		isCompared := slices.ContainsFunc(t.conditions, func(c comparison) bool { return c.contains(op.key) })
-		behaviours.CheckIf(!isCompared && s.conn.hasStale(op.span), use, staleBasis)
+		behaviours.CheckIf(!t.compares(op.key) && s.conn.hasStale(op.span), use, staleBasis)
+	}
+}
+
+func (t transaction) compares(key string) bool {
+	return slices.ContainsFunc(t.conditions, func(c comparison) bool { return c.contains(key) })
+}
+
+// isLock reports whether a key is a lock, a place in its queue, or the prefix of that.
+func (c *conn) isLock(key string) bool {
+	return c.cluster.nameOf(key) != key || c.Client.IsLock(key) || c.Client.IsLock(strings.TrimSuffix(key, "/"))
+}
+
+// access is a request with the keys that it reads or watches.
+type access struct {
+	*evidence.Request
+	span
+}
+
+// noteWatch lists a watch of data. One of a lock only wakes a waiter, which may well be late.
+func (s *stream) noteWatch(r *evidence.Request, keys span) {
+	if c := s.conn; c.Client.Role() == protocol.Subject && !c.isLock(keys.key) {
+		behaviours.Check(s.useBy(r), dataWatch)
+		c.cluster.watched = append(c.cluster.watched, access{r, keys})
+	}
+}
+
+// checkOutcome looks at what a transaction has read and written.
+func (s *stream) checkOutcome(r *evidence.Request, t transaction, o outcome) {
+	c := s.conn
+	for _, result := range o.results {
+		covers := func(a access) bool { return a.Client == r.Client && a.contains(result.key) }
+		isFresh := func(a access) bool { return covers(a) && (a.Hold == r.Hold || a.Has(evidence.Grant)) }
+		switch {
+		case result.kind == opRange:
+			c.cluster.reads = append(c.cluster.reads, access{r, result.span})
+			s.checkOrder(r, result)
+		case result.kind == opPut && result.lease == 0 && r.Hold != nil && !t.compares(result.key):
+			onlyWatches := slices.ContainsFunc(c.cluster.watched, covers) && !slices.ContainsFunc(c.cluster.reads, isFresh)
+			behaviours.CheckIf(onlyWatches, s.useBy(r), watchedBasis)
+		}
+	}
+}
+
+// checkOrder reports a range that is sorted by lease IDs, which is by age only here.
+func (s *stream) checkOrder(r *evidence.Request, found result) {
+	if found.count < 2 {
+		return
+	}
+	for _, kv := range found.kvs {
+		sortedBy := map[attribute]string{byKey: kv.key, byValue: kv.value}[found.sortBy]
+		declared.CheckIDs(s.conn.Client.Process().World(), s.useBy(r), false, sortedBy)
 	}
 }
 

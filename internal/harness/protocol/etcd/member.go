@@ -20,6 +20,8 @@ type cluster struct {
 	members map[raft.Replica]*member
 	// staleReads holds what each client has last read with a serializable range.
 	staleReads []staleRead
+	// watched holds the watches of data, and reads all ranges.
+	watched, reads []access
 	ledger
 }
 

@@ -139,6 +139,7 @@ func (s *stream) transact(t transaction, invalid *status, encode func(outcome) p
 		if e.First {
 			r.Reply = t.summarize(o)
 			ledger.recordTransaction(m, r, t, o, s.conn.Now())
+			s.checkOutcome(r, t, o)
 		}
 		return encode(o), nil
 	})
