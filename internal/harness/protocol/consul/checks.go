@@ -22,6 +22,8 @@ type check struct {
 	ttl time.Duration
 	// healthyUntil is the true time from which it is critical.
 	healthyUntil time.Duration
+	// updated means that its health is no longer that of its registration.
+	updated bool
 	// ties holds the sessions that it has kept alive since it was last critical.
 	ties []*tie
 	// fields holds the names in its registration.
@@ -39,7 +41,54 @@ type tie struct {
 }
 
 // checkDefinition is the part of a registration that matters here.
-type checkDefinition struct{ ID, CheckID, Name, ServiceID, TTL, Status string }
+type checkDefinition struct {
+	ID, CheckID, Name, ServiceID, TTL, Status, HTTP, TCP, GRPC string
+	// A duration is a text or a number.
+	Interval, Timeout, DeregisterCriticalServiceAfter any
+}
+
+var statuses = []string{"passing", "warning", "critical"}
+
+// flaw returns why an agent refuses the check, or "".
+func (d checkDefinition) flaw() string {
+	for _, duration := range []any{d.TTL, d.Interval, d.Timeout, d.DeregisterCriticalServiceAfter} {
+		text, _ := duration.(string)
+		if _, err := time.ParseDuration(cmp.Or(text, "0s")); err != nil {
+			return "Request decode failed: " + err.Error()
+		}
+	}
+	switch {
+	case d.Status != "" && !slices.Contains(statuses, d.Status):
+		return "Status for checks must 'passing', 'warning', 'critical'"
+	case d.HTTP+d.TCP+d.GRPC != "" && d.Interval == nil && d.TTL == "":
+		return "Invalid check: Interval must be > 0 for Script, HTTP, or TCP checks"
+	}
+	return ""
+}
+
+// definition is the registration of a check or a service.
+type definition struct {
+	checkDefinition
+	Check  *namedCheck
+	Checks []namedCheck
+	// These are decoded only because an agent refuses other types.
+	Address string
+	Port    int
+	Tags    []string
+	Meta    map[string]string
+}
+
+// flawAs returns why an agent refuses it as a "check" or a "service", or "".
+func (d definition) flawAs(kind string) string {
+	if d.Name == "" {
+		return "Missing " + kind + " name"
+	}
+	flaw := d.flaw()
+	for _, k := range d.Checks {
+		flaw = cmp.Or(flaw, k.flaw())
+	}
+	return flaw
+}
 
 // namedCheck is a definition with the names of all its fields.
 type namedCheck struct {
@@ -58,11 +107,7 @@ func (c *conn) check(id string) *check {
 
 // routeRegistration serves /v1/agent/KIND/VERB/ID.
 func (x *call) routeRegistration(kind, verb, id string) {
-	var body struct {
-		checkDefinition
-		Check  *namedCheck
-		Checks []namedCheck
-	}
+	var body definition
 	if verb == "register" || verb == "update" {
 		if err := json.Unmarshal(x.Content, &body); err != nil {
 			x.answerWith(failure(http.StatusBadRequest, "Request decode failed: %v", err))
@@ -72,20 +117,28 @@ func (x *call) routeRegistration(kind, verb, id string) {
 	if body.Check != nil {
 		body.Checks = slices.Insert(body.Checks, 0, *body.Check)
 	}
+	if flaw := body.flawAs(kind); verb == "register" && flaw != "" {
+		x.answerWith(failure(http.StatusBadRequest, "%s", flaw))
+		return
+	}
 	c := x.conn
 	if k := c.check(id); kind == "check" && k != nil && k.isTied() {
 		x.describe("check "+verb, k.locks()...)
 	}
-	behaviours.CheckIf(verb == "update" && !slices.Contains([]string{"passing", "warning", "critical"}, body.Status), x.use(), unknownStatus)
+	behaviours.CheckIf(verb == "update" && !slices.Contains(statuses, body.Status), x.use(), unknownStatus)
 	x.serve = func() {
 		switch {
 		case verb == "register" && kind == "service":
+			serviceFields.Check(x.use(), fieldsOf(x.Content)...)
 			c.registerService(cmp.Or(body.ID, body.Name), body.Checks)
 		case verb == "register":
+			isKnown := body.ServiceID == "" || slices.Contains(c.cluster.services, clientKey{c.agent(), body.ServiceID})
+			behaviours.CheckIf(!isKnown, x.use(), unknownService)
 			c.register(cmp.Or(body.ID, body.CheckID, body.Name), namedCheck{body.checkDefinition, fieldsOf(x.Content)})
 		case verb == "deregister":
 			c.deregister(func(k *check) bool { return kind == "check" && k.id == id || kind == "service" && k.service == id })
 		case kind == "check" && c.check(id) != nil:
+			c.check(id).updated = true
 			c.setHealth(c.check(id), verb != "fail" && body.Status != "critical", x.evidence)
 		case kind == "check":
 			behaviours.Check(x.use(), unknownCheck)
@@ -104,6 +157,7 @@ func (k *check) locks() (keys []string) {
 }
 
 func (c *conn) registerService(service string, checks []namedCheck) {
+	c.cluster.services = append(c.cluster.services, clientKey{c.agent(), service})
 	for i, d := range checks {
 		id := "service:" + service
 		if len(checks) > 1 {
@@ -117,7 +171,9 @@ func (c *conn) registerService(service string, checks []namedCheck) {
 // register adds a check, which is critical unless it says otherwise. One that exists keeps its health.
 func (c *conn) register(id string, d namedCheck) {
 	k := c.check(id)
+	healthy := k != nil && k.healthyUntil > c.trueTime()
 	if k == nil {
+		healthy = d.Status == "passing" || d.Status == "warning"
 		k = &check{agent: c.agent(), id: id, service: d.ServiceID}
 		c.cluster.checks = append(c.cluster.checks, k)
 	}
@@ -128,7 +184,7 @@ func (c *conn) register(id string, d namedCheck) {
 	if ttl, err := time.ParseDuration(d.TTL); err == nil {
 		k.ttl = ttl
 	}
-	c.setHealth(k, k.healthyUntil > c.trueTime() || d.Status == "passing" || d.Status == "warning", nil)
+	c.setHealth(k, healthy, nil)
 }
 
 func (c *conn) deregister(matches func(*check) bool) {
@@ -178,6 +234,7 @@ func (c *conn) healthyChecks(info sessionInfo) (checks []*check, refused *respon
 			return nil, new(failure(http.StatusInternalServerError, "Check '%s' is in critical state", id))
 		default:
 			checkFields.Check(c.everywhere(), k.fields...)
+			behaviours.CheckIf(!k.updated, c.everywhere(), leftoverCheck)
 			checks = append(checks, k)
 		}
 	}

@@ -194,7 +194,11 @@ func (x *call) query(covers func(key string) bool, evaluate func(m *member) resp
 		x.deadline.Cancel()
 		if !x.answered && !look(false) {
 			m.watches = append(m.watches, &watch{covers, func() bool { return look(false) }})
-			x.deadline = c.Node.Server().After(clock.Monotonic, wait, func() { look(true) })
+			x.deadline = c.Node.Server().After(clock.Monotonic, wait, func() {
+				const jitterFraction = 16 // Under a second, the jitter is like any other delay of a reply.
+				behaviours.CheckIf(arguments.Has("wait") && wait/jitterFraction >= time.Second && c.Stream().Open(), x.use(), longWait)
+				look(true)
+			})
 		}
 	}
 	if arguments.Has("stale") {

@@ -110,6 +110,7 @@ func TestSessionLastsWhileItsCheckIsPassed(t *testing.T) {
 
 func TestWhatIsNotSimulatedIsListed(t *testing.T) {
 	const register = `PUT /v1/agent/service/register {"Name":"a","Port":1,"Check":{"TTL":"9s","Status":"passing","Novel":1}}`
+	const reaped = `PUT /v1/agent/check/register {"Name":"k","TTL":"9s","Status":"passing","DeregisterCriticalServiceAfter":"1m"}`
 	const agent = "the loss of a session's Consul agent"
 	const lag = "the lag of Consul's stale reads"
 	for requests, want := range map[string]map[string]bool{
@@ -141,8 +142,15 @@ func TestWhatIsNotSimulatedIsListed(t *testing.T) {
 		register + `|PUT /v1/agent/check/update/service:a {"Status":"passing"}`: {},
 		register + `|PUT /v1/agent/check/update/service:a {"Status":"ok"}`:      {"an unknown status of a Consul check": false},
 
+		reaped: {},
+		reaped + `|PUT /v1/agent/check/pass/k|PUT /v1/session/create {"Checks":["k"]}`: {
+			"the field DeregisterCriticalServiceAfter of a Consul check": false, agent: false,
+		},
+
 		register: {},
-		register + `|PUT /v1/session/create {"Checks":["service:a"]}`: {"the field Novel of a Consul check": true, agent: false},
+		register + `|PUT /v1/session/create {"Checks":["service:a"]}`: {
+			"the field Novel of a Consul check": true, "a Consul check that an earlier run has left critical": false, agent: false,
+		},
 	} {
 		log := simulate(t, "", func(p *guesttest.Process) {
 			c := dial(t, p, "n1")
@@ -162,5 +170,43 @@ func TestOnlyAConsistentReadOfDataNeedsNoAssumption(t *testing.T) {
 			c.call("GET /v1/kv/" + key)
 		})
 		require.Len(t, log.Omissions, omissions, key)
+	}
+}
+
+func TestRegistrationWithAWrongTypeIsRefused(t *testing.T) {
+	for field, want := range map[string]int{
+		`"Port":80`: 200, `"Port":"80"`: 400, `"Meta":{"a":1}`: 400, `"Check":{"TTL":"9s"}`: 200, `"Check":{"TTL":"9"}`: 400,
+	} {
+		simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			c.call(`PUT /v1/agent/service/register {"Name":"a",` + field + "}")
+			require.Equal(t, want, c.status, field)
+		})
+	}
+}
+
+func TestWhatAHolderMayRelyOnIsListed(t *testing.T) {
+	const service, check = `PUT /v1/agent/service/register {"Name":"a"`, `PUT /v1/agent/check/register {"Name":"k","TTL":"9s"`
+	const read, order = ` [{"KV":{"Verb":"get","Key":"n"}}]`, "order of lease or session IDs"
+	for _, c := range []struct{ listed, control, words string }{
+		{"PUT /v1/kv/n SESSION", "PUT /v1/kv/lock?acquire=SESSION SESSION", order},
+		{"PUT /v1/kv/SESSION|GET /v1/kv/?keys&consistent", "PUT /v1/kv/n|GET /v1/kv/?keys&consistent", order},
+		{`PUT /v1/session/create {"Checks":[]}|GET /v1/session/list`, "GET /v1/session/list", order},
+		{"PUT /v1/txn" + read, "PUT /v1/txn?consistent" + read, "former leader"},
+		{"GET /v1/kv/n?index=999&wait=20s", "GET /v1/kv/n?index=999&wait=15s", "jitter"},
+		{`PUT /v1/session/create {"Checks":[],"Node":"db"}`, `PUT /v1/session/create {"Checks":[],"Node":"c1"}`, "on a node"},
+		{check + `,"ServiceID":"a"}`, service + "}|" + check + `,"ServiceID":"a"}`, "of a service"},
+		{service + `,"Novel":1}`, service + `,"Port":1}`, "Novel"},
+	} {
+		for requests, want := range map[string]string{c.listed: c.words, c.control: ""} {
+			options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
+			wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+				client := dial(t, p, "n1")
+				session := client.newSession(`{"Checks":[]}`)
+				for request := range strings.SplitSeq("PUT /v1/kv/lock?acquire=SESSION|"+requests, "|") {
+					client.call(strings.ReplaceAll(request, "SESSION", session))
+				}
+			}))
+		}
 	}
 }

@@ -22,13 +22,19 @@ const (
 	uncleanPath     = "a Consul key with an empty or relative segment"
 	unknownStatus   = "an unknown status of a Consul check"
 	unknownCheck    = "an update of a Consul check that the program has not registered"
+	unknownService  = "a Consul check of a service that the program has not registered"
+	unknownNode     = "a Consul session on a node that may not be registered"
+	longWait        = "the jitter of a long blocking query of Consul"
+	leftoverCheck   = "a Consul check that an earlier run has left critical"
 	malformedID     = "a malformed ID of a Consul session"
 )
+
+const agentMayRefuse = "a real agent may answer with an error"
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "Consul", Lists: []*declared.List{
-		requests, parameters, headers, sessionFields, checkFields, stepVerbs, stepFields, declared.IDs, behaviours,
+		requests, parameters, headers, sessionFields, serviceFields, checkFields, stepVerbs, stepFields, declared.IDs, behaviours,
 	}}
 }
 
@@ -81,6 +87,17 @@ var sessionFields = &declared.List{
 	},
 }
 
+var serviceFields = &declared.List{
+	Title: "field of a service", Phrase: "the field %s of a Consul service", IgnoresCase: true,
+	Entries: []declared.Entry{
+		{Support: declared.Simulated, Names: "ID, Name, Check, Checks", Reason: "a session may be tied to its checks"},
+		{Support: declared.Harmless, Names: `Address, Port, SocketPath, Tags, Meta, Tagged*Addresses, Enable*Tag*Override, Weights,
+			Kind, Proxy, Connect, Locality, Token`,
+			Reason: "they are for those who discover it"},
+	},
+	Others: declared.Entry{Support: declared.Listed, Reason: agentMayRefuse},
+}
+
 var checkFields = &declared.List{
 	Title: "field of a session's TTL check", Phrase: "the field %s of a Consul check", IgnoresCase: true,
 	Entries: []declared.Entry{
@@ -89,7 +106,9 @@ var checkFields = &declared.List{
 		{Support: declared.Harmless, Names: `Timeout, TLSSkipVerify, SuccessBeforePassing, FailuresBeforeWarning,
 			FailuresBeforeCritical`,
 			Reason: "they apply to checks that the agent runs"},
-		{Support: declared.Harmless, Names: "DeregisterCriticalServiceAfter", Reason: "the session has ended by then"},
+		{Support: declared.Listed, Names: "DeregisterCriticalServiceAfter",
+			Reason: "a real agent then removes the check, and refuses its updates and new sessions with it",
+			Faults: []string{"pause", "stall", "suspend", "partition", "together"}, Assumption: "the program registers its service again"},
 	},
 }
 
@@ -129,7 +148,12 @@ var behaviours = &declared.List{
 			Reason: "each datacenter, namespace and partition has its own keys, but here all share one store"},
 		{Support: declared.Untested, Names: longTransaction + "," + twoModes + "," + unknownStatus,
 			Reason: "a real server may refuse it"},
-		{Support: declared.Listed, Names: unknownCheck + "," + malformedID, Reason: "a real agent may answer with an error"},
+		{Support: declared.Listed, Names: unknownCheck + "," + malformedID + "," + unknownService + "," + unknownNode,
+			Reason: agentMayRefuse},
+		{Support: declared.Listed, Names: leftoverCheck,
+			Reason: "it stays so when it is registered again, whatever its Status; pass it before you create the session"},
+		{Support: declared.Listed, Names: longWait,
+			Reason: "a real server waits up to a sixteenth longer, which the client's timeout and its renewals must allow for"},
 		{Support: declared.Untested, Names: uncleanPath, Reason: "a real agent answers with a redirect to another key"},
 		{Support: declared.Untested, Names: otherNode, Reason: "it ends with the health of that node, and here with that of the copy"},
 		{Support: declared.Listed, Names: leasedRead,

@@ -11,6 +11,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 )
@@ -64,6 +65,43 @@ func (x *call) checkInput() {
 func (x *call) noteScope(kind, name string) {
 	if x.evidence != nil && x.conn.Client.Role() == protocol.Subject && x.conn.cluster.scopes.Differs(kind, name) {
 		behaviours.Check(x.conn.everywhere(), "the use of several Consul "+kind)
+	}
+}
+
+// checkIDs reports a session's ID where the program may rely on its order.
+func (x *call) checkIDs(text string) {
+	declared.CheckIDs(x.conn.Client.Process().World(), x.use(), false, text)
+}
+
+// checkOrder is for the keys of an answer, which are sorted by their names.
+func (x *call) checkOrder(found []entry) {
+	if len(found) < 2 {
+		return
+	}
+	for _, e := range found {
+		x.checkIDs(e.Key)
+	}
+}
+
+// checkLeasedRead reports a holder's read of data in the default mode.
+func (x *call) checkLeasedRead(r *evidence.Request, key string) {
+	isDefault := !x.URL.Query().Has("stale") && !x.URL.Query().Has("consistent")
+	behaviours.CheckIf(isDefault && r.Hold != nil && !x.conn.Client.IsLock(key), x.use(), leasedRead)
+}
+
+// checkOperations is for those that have been applied. A real server serves them as a read unless one of them writes.
+func (x *call) checkOperations(r *evidence.Request, ops []operation, found []entry) {
+	writes := slices.ContainsFunc(ops, func(op operation) bool { return verbs[op.Verb] })
+	for _, op := range ops {
+		if !writes {
+			x.checkLeasedRead(r, op.Key)
+		}
+		switch op.Verb {
+		case "set", "cas": // The value of a lock often names its session as the owner.
+			x.checkIDs(string(op.Value))
+		case "get-tree":
+			x.checkOrder(found)
+		}
 	}
 }
 

@@ -74,8 +74,10 @@ func (x *call) routeRead(key string, isTree bool) {
 			session.Read(r, e.Key, arguments.Has("keys"))
 		}
 		x.conn.noteConsistency(r, arguments.Has("stale"))
-		readsData := r.Hold != nil && !blocks && !x.conn.Client.IsLock(key)
-		behaviours.CheckIf(readsData && !arguments.Has("stale") && !arguments.Has("consistent"), x.use(), leasedRead)
+		x.checkOrder(found)
+		if !blocks {
+			x.checkLeasedRead(r, key)
+		}
 	}
 	x.serve = func() { x.query(covers, evaluate, record) }
 }
@@ -201,6 +203,7 @@ func (x *call) transact(text string, ops []operation, format func([]entry, []*re
 			found, refusals := t.applyAll(ops)
 			if r != nil {
 				c.cluster.recordTransaction(m, r, ops, t.changes)
+				x.checkOperations(r, ops, found)
 			}
 			return format(found, refusals), t.changes
 		})

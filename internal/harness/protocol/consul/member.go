@@ -24,6 +24,8 @@ type cluster struct {
 	members map[raft.Replica]*member
 	// checks holds those that the programs have registered with their agents.
 	checks []*check
+	// services holds their IDs likewise.
+	services []clientKey
 	// staleReads holds, by client, the keys whose last read has allowed a stale answer.
 	staleReads map[clientKey]bool
 	// scopes holds the first datacenter, namespace and partition that a request has named.

@@ -83,7 +83,11 @@ func (x *call) parseSession() (sessionInfo, time.Duration, *response) {
 	if asked.NodeChecks == nil && len(info.NodeChecks) > 0 && !slices.Contains(info.NodeChecks, serfHealth) {
 		info.NodeChecks = append(info.NodeChecks, serfHealth)
 	}
-	behaviours.CheckIf(info.Node != x.conn.agent() && len(info.NodeChecks)+len(info.ServiceChecks) > 0, x.conn.everywhere(), otherNode)
+	if info.Node != x.conn.agent() {
+		hasChecks := len(info.NodeChecks)+len(info.ServiceChecks) > 0
+		behaviours.CheckIf(hasChecks, x.conn.everywhere(), otherNode)
+		behaviours.CheckIf(!hasChecks, x.conn.everywhere(), unknownNode)
+	}
 	isDropped := func(id string) bool { return !slices.Contains(info.NodeChecks, id) }
 	if asked.Checks != nil && slices.ContainsFunc(*asked.Checks, isDropped) {
 		behaviours.Check(x.conn.everywhere(), twoCheckLists)
@@ -193,6 +197,9 @@ func (x *call) listSessions(path, id string, matches func(sessionInfo) bool) {
 		return success(found).at(m.sessionsIndex)
 	}
 	record := func(r *evidence.Request, _ bool) {
+		if len(found) > 1 { // A real server sorts them by their IDs.
+			x.checkIDs(found[0].ID)
+		}
 		if len(found) == 0 {
 			lease.Refuse(r)
 		}

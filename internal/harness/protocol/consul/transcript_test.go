@@ -157,7 +157,19 @@ func converse(c *client) string {
 	r.do(`PUT /v1/agent/service/register {"Name":"api","Check":{"TTL":"30s"}}`, "PUT /v1/agent/check/pass/service:api",
 		"PUT /v1/agent/service/deregister/api")
 	r.checks()
+	r.registrations()
 	return r.text.String()
+}
+
+func (r *recorder) registrations() {
+	for _, name := range []string{"fail", "new"} { // The first exists, and is critical.
+		r.do(`PUT /v1/agent/check/register {"Name":"` + name + `","TTL":"30s","Status":"passing"}`)
+		r.session(`{"Checks":["` + name + `"]}`)
+	}
+	r.do(`PUT /v1/agent/check/register {"ID":"a","TTL":"3s"}`, `PUT /v1/agent/service/register {"ID":"a"}`)
+	for _, check := range []string{`{"TTL":"3s","Status":"ok"}`, `{"TCP":"127.0.0.1:0"}`, `{}`} {
+		r.do(`PUT /v1/agent/service/register {"Name":"a","Check":` + check + `}`)
+	}
 }
 
 // checks ends a session through its check in each way, and waits for the key to change.
