@@ -35,7 +35,7 @@ func (Protocol) StartServer(w *sim.World, name string) {
 }
 
 // Connect implements [protocol.Protocol].
-func (p Protocol) Connect(client protocol.Client, _ protocol.Address, first []byte) protocol.Conn {
+func (p Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) protocol.Conn {
 	if !bytes.HasPrefix(first, []byte(wire.Greeting)) {
 		return nil
 	}
@@ -46,5 +46,8 @@ func (p Protocol) Connect(client protocol.Client, _ protocol.Address, first []by
 		return nil
 	}
 	behaviours.Check(declared.Use{Client: client}, brokerFailures)
+	if client.Role() == protocol.Subject && b.addresses.Differs(machine, to.Canonical()) {
+		behaviours.Check(declared.Use{Client: client}, severalBrokers)
+	}
 	return &conn{client: client, stream: client.Process().Dial(b.server), confirming: map[int]bool{}}
 }

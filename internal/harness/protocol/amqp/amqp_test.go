@@ -133,6 +133,12 @@ func TestArgumentsOfADeclaration(t *testing.T) {
 		{"exchange.declare", fields{"exchange": "e", "type": "topic", "arguments": own}, 0},
 		{"exchange.declare", fields{"exchange": "e", "type": "topic", "arguments": wire.Table{"x-ha-policy": wire.Text("all")}}, 0},
 		{"queue.declare", fields{"queue": "new", "arguments": own}, 0},
+		{"queue.declare", fields{"arguments": wire.Table{"x-queue-version": wire.Long(2)}}, 0},
+		{"queue.declare", fields{"arguments": wire.Table{"x-queue-version": wire.Long(3)}}, 406},
+		{"queue.declare", fields{"arguments": wire.Table{"x-expires": wire.Text("5")}}, 406},
+		{"queue.declare", fields{"arguments": wire.Table{"x-quorum-initial-group-size": wire.Long(3)}}, 406},
+		{"queue.declare", fields{"queue": "new", "durable": true,
+			"arguments": wire.Table{"x-queue-type": wire.Text("quorum"), "x-queue-mode": wire.Text("lazy")}}, 406},
 		{"queue.declare", fields{"queue": "new", "durable": true, "arguments": quorum}, 0},
 		{"queue.declare", fields{"queue": "new", "arguments": quorum}, 406},
 		{"queue.declare", fields{"queue": "old", "durable": true, "arguments": quorum}, 406},
@@ -150,11 +156,12 @@ func TestUndeclaredArgumentIsListed(t *testing.T) {
 	log := simulate(t, "", func(p *guesttest.Process) {
 		c := amqptest.Dial(p, 0)
 		c.Call("queue.declare", fields{"queue": "q", "arguments": wire.Table{"x-queue-type": wire.Text("classic")}})
+		c.Call("exchange.declare", fields{"exchange": "e", "type": "topic", "arguments": wire.Table{"x-novel": wire.True}})
 		c.Call("basic.consume", fields{"queue": "q", "arguments": wire.Table{"x-novel": wire.True, "x-priority": wire.Long(1), "own": wire.True}})
 	})
 	require.Equal(t, map[string]bool{
 		"failures of the AMQP broker itself": false, "the AMQP consumer argument x-priority": false,
-		"the AMQP consumer argument x-novel": true,
+		"the AMQP consumer argument x-novel": true, "the AMQP exchange argument x-novel": true,
 	}, wiretest.Omissions(log))
 }
 
@@ -174,9 +181,9 @@ func TestWhatARealBrokerTreatsOtherwiseIsListed(t *testing.T) {
 	require.Empty(t, omissions(wire.Table{}, fields{"app-id": "a"}))
 	require.Equal(t, map[string]bool{
 		"the AMQP property user-id": false, "the AMQP header x-death from a publisher": false,
-		"the AMQP exchange argument x-quorum-initial-group-size": true, "the removal of an AMQP binding with arguments": true,
+		"the removal of an AMQP binding with arguments":             true,
 		"an AMQP queue that is declared again with other arguments": true,
-	}, omissions(wire.Table{"x-quorum-initial-group-size": wire.Long(3)}, fields{"user-id": "a", "headers": wire.Table{"x-death": wire.Array()}}))
+	}, omissions(wire.Table{"x-queue-version": wire.Long(2)}, fields{"user-id": "a", "headers": wire.Table{"x-death": wire.Array()}}))
 }
 
 func TestCountsAsALock(t *testing.T) {
@@ -209,5 +216,60 @@ func TestCountsAsALock(t *testing.T) {
 		})
 		_, listed := wiretest.Omissions(log)["the count of an AMQP queue's consumers as a lock"]
 		require.Equal(t, want, [2]bool{slices.ContainsFunc(log.Requests, func(r *evidence.Request) bool { return r.Census }), listed}, steps)
+	}
+}
+
+func TestPrefetchOfAConsumerRemovesThatOfItsChannel(t *testing.T) {
+	for globalFirst, want := range map[bool]int{true: 0, false: 1} {
+		simulate(t, "", func(p *guesttest.Process) {
+			c := amqptest.Dial(p, 0)
+			c.Call("queue.declare", fields{"queue": "q"})
+			for _, global := range []bool{globalFirst, !globalFirst} {
+				c.Publish(fields{"key": "q"}, nil, "")
+				c.Call("basic.qos", fields{"global": global, "count": map[bool]int{true: 1, false: 9}[global]})
+			}
+			c.Call("basic.consume", fields{"queue": "q"})
+			require.Equal(t, want, amqptest.Dial(p, 0).Call("queue.declare", fields{"queue": "q"}).Int("messages"))
+		})
+	}
+}
+
+func TestWhatARealBrokerDoesNotPromiseIsListed(t *testing.T) {
+	for steps, want := range map[string]string{
+		"publish ask": "without a confirm", "confirm.select publish ask": "",
+		"publish open publish": "several channels", "publish publish": "", "publish channel.close open publish": "",
+		"other:5672": "separate AMQP brokers", "broker:5672": "",
+		"quorum exclusive": "exclusive consumer", "exclusive": "", "quorum basic.consume": "",
+		"locator": "x-queue-leader-locator",
+	} {
+		log := simulate(t, "", func(p *guesttest.Process) {
+			c := amqptest.Dial(p, 0)
+			c.Call("queue.declare", fields{"queue": "q"})
+			for step := range strings.FieldsSeq(steps + " basic.qos") {
+				switch step {
+				case "publish":
+					c.Publish(fields{"key": "q"}, nil, "")
+				case "ask":
+					c.Call("queue.declare", fields{"queue": "q", "passive": true})
+				case "open":
+					c.Channel++
+					c.Call("channel.open", nil)
+				case "quorum":
+					c.Call("queue.declare", fields{"queue": "r", "durable": true, "arguments": wire.Table{"x-queue-type": wire.Text(step)}})
+				case "locator":
+					c.Call("queue.declare", fields{"arguments": wire.Table{"x-queue-leader-locator": wire.Text("balanced")}})
+				case "exclusive":
+					c.Call("basic.consume", fields{"exclusive": true})
+				case "other:5672", "broker:5672":
+					amqptest.Open(wiretest.Dial(p, step), 0)
+				default:
+					c.Call(step, nil)
+				}
+			}
+		})
+		log.Omissions = slices.DeleteFunc(log.Omissions, func(o evidence.Omission) bool {
+			return strings.HasSuffix(o.What, "broker itself") || strings.HasSuffix(o.What, "=quorum")
+		})
+		wiretest.RequireListed(t, want, log)
 	}
 }

@@ -5,14 +5,16 @@ import (
 	"strconv"
 
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/sim"
 )
 
 // broker is the server. Whatever it goes through is a list, so that the order is the same in every run.
 type broker struct {
-	server   *sim.Server
-	sessions []*session
-	hosts    []*vhost
+	server    *sim.Server
+	sessions  []*session
+	hosts     []*vhost
+	addresses declared.Scopes
 	// serial numbers the messages and the names that the broker makes up.
 	serial int
 }

@@ -98,7 +98,7 @@ func (ch *channel) qos(x *call) *failure {
 	case x.Is("global"):
 		ch.sharedPrefetch = x.Int("count")
 	default:
-		ch.prefetch = x.Int("count")
+		ch.prefetch, ch.sharedPrefetch = x.Int("count"), 0 // RabbitMQ drops the limit of the channel.
 	}
 	ch.answer(x, nil)
 	return nil
@@ -118,6 +118,7 @@ func (ch *channel) publish(x *call) *failure {
 	queues := ch.host.route(m)
 	for _, q := range queues {
 		q.add(*m)
+		ch.notePublish(q)
 	}
 	if len(queues) == 0 && x.Is("mandatory") { // The sender learns that nobody has got it, so it has had no effect.
 		x.request.Reply = "returned"
@@ -129,6 +130,18 @@ func (ch *channel) publish(x *call) *failure {
 		ch.confirm(x, "basic.ack")
 	}
 	return nil
+}
+
+// notePublish follows the messages that a real channel may not have passed on to their queue yet.
+func (ch *channel) notePublish(q *queue) {
+	if ch.client.Role() != protocol.Subject {
+		return
+	}
+	isSibling := func(other *channel) bool { return other != ch && other.session == ch.session && !other.closing }
+	behaviours.CheckIf(slices.ContainsFunc(q.unconfirmed, isSibling), ch.everywhere(), channelOrder)
+	if !ch.confirms && !slices.Contains(q.unconfirmed, ch) {
+		q.unconfirmed = append(q.unconfirmed, ch)
+	}
 }
 
 func (ch *channel) checkPublish(x *call) *failure {
@@ -188,6 +201,7 @@ func (ch *channel) consume(x *call) *failure {
 	if f := ch.check(x, consumerArguments, namesIn(x.Table("arguments"))...); f != nil {
 		return f
 	}
+	behaviours.CheckIf(q.isQuorum() && (x.Is("exclusive") || ch.sharedPrefetch > 0), ch.everywhere(), quorumConsumer)
 	c := &consumer{channel: ch, queue: q, tag: cmp.Or(x.Text("consumer"), ch.broker.newName("amq.ctag-")),
 		noAck: x.Is("no-ack"), exclusive: x.Is("exclusive"), prefetch: ch.prefetch, subscription: x.request}
 	ch.consumers, q.consumers = append(ch.consumers, c), append(q.consumers, c)

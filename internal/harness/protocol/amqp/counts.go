@@ -24,6 +24,7 @@ func (s *session) noteCount(x *call, q *queue) {
 	if q.owner != nil || s.client.Role() != protocol.Subject {
 		return
 	}
+	behaviours.CheckIf(len(q.unconfirmed) > 0 && (x.Is("passive") || x.request.Hold != nil), s.everywhere(), laggingCount)
 	s.counts = slices.DeleteFunc(s.counts, func(c *count) bool { return c.queue == q && !c.used })
 	if !slices.ContainsFunc(s.counts, func(c *count) bool { return c.queue == q }) {
 		s.counts = append(s.counts, &count{request: x.request, queue: q, passive: x.Is("passive"), occupied: len(q.consumers)+len(q.ready) > 0})

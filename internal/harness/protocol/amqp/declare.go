@@ -188,6 +188,7 @@ func (q *queue) maxPriority() int {
 
 func (ch *channel) checkArguments(x *call, queue string) *failure {
 	arguments := x.Table("arguments")
+	isQuorum := arguments["x-queue-type"].Raw == "quorum"
 	for _, name := range namesIn(arguments) {
 		value, valid := arguments[name], true
 		if f := ch.check(x, queueArguments, queueArguments.WithValue(name, value.Raw)); f != nil {
@@ -201,12 +202,37 @@ func (ch *channel) checkArguments(x *call, queue string) *failure {
 			valid = value.Type == 'S' && arguments[deadLetterExchange].Type != 0
 		case name == "x-queue-type" && value.Raw == "quorum":
 			valid = x.Is("durable") && !x.Is("exclusive") && !x.Is("auto-delete")
+		case name == "x-queue-leader-locator":
+			behaviours.CheckIf(!isQuorum, ch.everywhere(), leaderLocator)
+			valid = slices.Contains([]string{"client-local", "balanced", "random", "least-leaders"}, value.Raw)
+		default:
+			valid = suitsQueue(name, value, isQuorum)
 		}
 		if !valid {
 			return preconditionFailed.because("invalid arg '%s' for %s", name, ch.host.title("queue", queue))
 		}
 	}
 	return nil
+}
+
+// suitsQueue reports whether RabbitMQ accepts an argument that has no effect here.
+func suitsQueue(name string, value wire.Value, isQuorum bool) bool {
+	const highestPriority = 255
+	switch n, isInteger := value.Int(); name {
+	case "x-expires":
+		return isInteger && n > 0 && n <= maxTTL
+	case "x-quorum-initial-group-size":
+		return isQuorum && isInteger && n > 0
+	case "x-max-priority":
+		return !isQuorum && isInteger && n >= 0 && n <= highestPriority
+	case "x-queue-version":
+		return !isQuorum && (n == 1 || n == 2)
+	case "x-queue-master-locator":
+		return !isQuorum && slices.Contains([]string{"client-local", "min-masters", "random"}, value.Raw)
+	case "x-queue-mode":
+		return !isQuorum
+	}
+	return true
 }
 
 func (ch *channel) bind(x *call) *failure {

@@ -16,6 +16,11 @@ const (
 	copyRouting    = "the AMQP routing by CC and BCC"
 	otherArguments = "an AMQP queue that is declared again with other arguments"
 	boundArguments = "the removal of an AMQP binding with arguments"
+	laggingCount   = "the count of an AMQP queue after a publish without a confirm"
+	channelOrder   = "the order of AMQP messages from several channels"
+	severalBrokers = "separate AMQP brokers behind the program's addresses"
+	quorumConsumer = "an exclusive consumer or a global prefetch on an AMQP quorum queue"
+	leaderLocator  = "x-queue-leader-locator on a classic AMQP queue"
 	ownDeaths      = "the AMQP header x-death from a publisher"
 )
 
@@ -114,6 +119,13 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: otherArguments, Reason: "a real broker closes the channel"},
 		{Support: declared.Untested, Names: boundArguments, Reason: "a real broker removes only the binding with the same arguments"},
 		{Support: declared.Listed, Names: ownDeaths, Reason: "its count goes on here, and starts anew in RabbitMQ 4"},
+		{Support: declared.Listed, Names: laggingCount, Reason: "a real count can miss the message, even on the publisher's own channel"},
+		{Support: declared.Listed, Names: channelOrder,
+			Reason: "a real broker keeps it only within a channel, unless the publisher waits for each confirm"},
+		{Support: declared.Listed, Names: severalBrokers, Reason: "all addresses lead to the same queues here, as in one cluster"},
+		{Support: declared.Untested, Names: quorumConsumer,
+			Reason: "a real broker admits other consumers all the same, and closes the connection for a global prefetch"},
+		{Support: declared.Listed, Names: leaderLocator, Reason: "RabbitMQ 3.10 refuses it"},
 		{Support: declared.Refused, Names: copyRouting, Reason: "it decides who gets a message"},
 		{Support: declared.Listed, Names: countAsLock,
 			Reason: "a copy leaves when it finds the queue in use, but the consumer is not judged as the holder of a lock"},

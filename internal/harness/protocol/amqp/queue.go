@@ -23,6 +23,8 @@ type queue struct {
 	arguments wire.Table
 	// boundWithArguments means that a binding has had some, which a real broker tells it apart by.
 	boundWithArguments bool
+	// unconfirmed holds the channels that have published to it without confirms.
+	unconfirmed []*channel
 	// ready holds the messages that no consumer has, in the order of their arrival.
 	ready []*message
 	// consumers is in the order of their turns.
