@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"cmp"
 	"encoding/binary"
 	"time"
 
@@ -159,6 +160,9 @@ func (c *conn) greet(message *reader) {
 			return
 		}
 		c.member().conns = append(c.member().conns, c)
+		if c.Stream().Open() {
+			c.ensemble.owners[granted] = c
+		}
 		c.proceed()
 	}
 	c.enqueue(r, func() { c.member().Connect(c.Node, r.Client, session, zxid, timeout, admitted, func() { c.drop(r) }) })
@@ -166,7 +170,9 @@ func (c *conn) greet(message *reader) {
 
 func (c *conn) serve(r *evidence.Request, xid int32, op operation, from guest.Caller) {
 	m := c.member()
-	if !m.Touch(c.Node, c.session) {
+	// A write that arrives after its session has moved on is refused ("SessionMovedException" in the Programmer's Guide).
+	hasMoved := op.code.isReplicated() && cmp.Or(c.ensemble.owners[c.session], c) != c
+	if hasMoved || !m.Touch(c.Node, c.session) {
 		c.drop(r)
 		return
 	}

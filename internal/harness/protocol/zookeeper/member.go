@@ -28,6 +28,8 @@ type sessionTracker interface {
 // ensemble is the state of a run.
 type ensemble struct {
 	members map[raft.Replica]*member
+	// owners holds the connection on which each session was last opened or resumed.
+	owners map[int64]*conn
 	ledger
 }
 
@@ -49,7 +51,7 @@ func (x *ensemble) member(n *raft.Node, now func() evidence.Moment) *member {
 	m := &member{sessionTracker: n.Replica().(sessionTracker), tree: newTree(), ensemble: x, node: n, now: now}
 	m.Attach(m)
 	if x.members == nil {
-		x.members = map[raft.Replica]*member{}
+		x.members, x.owners = map[raft.Replica]*member{}, map[int64]*conn{}
 	}
 	x.members[n.Replica()] = m
 	return m

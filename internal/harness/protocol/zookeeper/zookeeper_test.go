@@ -204,3 +204,21 @@ func TestPathWithAnEmojiIsRefused(t *testing.T) {
 		require.Equal(t, "error -8", c.call(creation(create, "/\U0001F600", "", ephemeral)))
 	})
 }
+
+func TestLateWriteIsRefusedOnceItsSessionHasMoved(t *testing.T) {
+	for moves, want := range map[bool]string{true: "/lock", false: "error -110"} {
+		simulate(t, "at 1s pause n2 gc 500ms", func(p *guesttest.Process) {
+			c := connect(t, p, "n2", longTimeout)
+			p.Sleep(1100 * time.Millisecond)
+			c.send(append(request{1}, creation(create, "/lock", "", ephemeral)...)...)
+			if moves {
+				c.conn = wiretest.Dial(p, "n3:2181")
+				c.greet(longTimeout)
+			} else {
+				c = connect(t, p, "n3", longTimeout)
+			}
+			p.Sleep(time.Second)
+			require.Equal(t, want, c.call(creation(create, "/lock", "", ephemeral)))
+		})
+	}
+}
