@@ -126,6 +126,44 @@ func TestValueAfterAFailedReadIsNotBlamedOnARace(t *testing.T) {
 	require.NotEmpty(t, errorsIn(t, job(""), together))
 }
 
+// c1 frees the key in its first round, and is refused in its second. In series, c2's cooldown would be over by then.
+func TestRoundsOfALoopAreSectionsOfTheirOwn(t *testing.T) {
+	t.Parallel()
+	reports := targetOf(func(p proc) {
+		for range 2 {
+			switch {
+			case p.Redis("SET", "lock", p.Name(), "NX", "PX", 60000) != "OK":
+			case p.Redis("GET", "events") == "nil":
+				p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", p.Name())
+			case p.Post("mail") == guesttest.Failed:
+				return
+			}
+			p.Redis("INCR", "events")
+			p.Sleep(time.Second)
+		}
+	})
+	require.Empty(t, errorsIn(t, reports, []time.Duration{0, 900 * time.Millisecond}, "before c2.request#3  delay doc>c2 65s"))
+}
+
+// As a Redlock library does, one call frees the key after each failed attempt to renew it, and tries again.
+func TestRetryOfAFailedRenewalIsNoLeak(t *testing.T) {
+	t.Parallel()
+	const renew = `if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("pexpire", KEYS[1], 10000) end return 0`
+	job := targetOf(func(p proc) {
+		underKey(p, "lock", func() {
+			for range 2 {
+				for _, script := range []string{renew, recipe.DeleteIfOwner, renew, renew} {
+					p.Sleep(200 * time.Millisecond)
+					if p.Redis("EVAL", script, 1, "lock", p.Name()) == "1" && script == renew {
+						break
+					}
+				}
+			}
+		})
+	})
+	require.Empty(t, errorsIn(t, job, []time.Duration{0}, "before c1.request#3  error-reply r1>c1"))
+}
+
 func TestErrorPathsOfAnExternalCallRun(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()

@@ -222,7 +222,8 @@ func (c *assessment) judgeSkippedReleases() {
 		}
 		tends := func(q *evidence.Request) bool {
 			meanwhile := q.Client == h.Client && began <= q.Sent.At && q.Sent.At <= claim.Expires
-			return meanwhile && (h.Concerns(q) && !c.IsAcquire(q) || c.IsRelease(q)) && !c.inLaterExchange(q, claim.Request)
+			hasBegun := q.Hold == h && c.IsRelease(q) // It may have to load its script first.
+			return hasBegun || meanwhile && (h.Concerns(q) && !c.IsAcquire(q) || c.IsRelease(q)) && !c.inLaterExchange(q, claim.Request)
 		}
 		if at := c.movedOnFrom(claim); at.Happened() && !slices.ContainsFunc(c.Requests, tends) {
 			c.add(skipped, Unknown, at)
