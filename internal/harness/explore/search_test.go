@@ -17,7 +17,6 @@ import (
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
-	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
 )
@@ -90,78 +89,6 @@ func TestSearchFindsABugOfTheThirdCaller(t *testing.T) {
 	require.Len(t, c.Starts, 3)
 	require.Empty(t, c.Faults)
 	require.Empty(t, outcomeOf(t, searchOnly(t, job("never"), 1, 100, options)).rules(rules.Error))
-}
-
-// errorsIn returns those of a case in which the copies start at some times, and of the first few planned ones.
-func errorsIn(t *testing.T, target runner.Target, starts []time.Duration, faults ...string) []string {
-	c := runner.Case{Starts: starts, Horizon: 2 * time.Minute, Faults: guesttest.Schedule(t, faults...)}
-	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Everyday, First: &c, Budget: 1})
-	require.NoError(t, err)
-	return outcomeOf(t, report).rules(rules.Error)
-}
-
-// Its release fails after a rival has had its turn. No serial run with that fault has this order.
-func TestOrderThatNoSerialRunCanRepeatIsNoError(t *testing.T) {
-	t.Parallel()
-	target := targetOf(lockedByAnObject(false))
-	conditionalStore(&target)
-	require.Empty(t, errorsIn(t, target, []time.Duration{0, runner.ContentionOffset},
-		"before c1.request#1  error-reply doc>c1", "before c1.request#4  error-reply doc>c1"))
-}
-
-// Both look at the data before they lock, so their requests form a cycle. The second holder then falls back on a default.
-func TestValueAfterAFailedReadIsNotBlamedOnARace(t *testing.T) {
-	t.Parallel()
-	job := func(key string) runner.Target {
-		return targetOf(func(p proc) {
-			p.Redis("GET", "log")
-			underKey(p, key, func() {
-				entry := p.Redis("GET", "entry")
-				p.Redis("SET", "log", p.Redis("GET", "log")+entry)
-			})
-		})
-	}
-	together := []time.Duration{0, runner.ContentionOffset}
-	require.Empty(t, errorsIn(t, job("lock"), together, "before c2.request#4  error-reply r1>c2"))
-	require.NotEmpty(t, errorsIn(t, job(""), together))
-}
-
-// c1 frees the key in its first round, and is refused in its second. In series, c2's cooldown would be over by then.
-func TestRoundsOfALoopAreSectionsOfTheirOwn(t *testing.T) {
-	t.Parallel()
-	reports := targetOf(func(p proc) {
-		for range 2 {
-			switch {
-			case p.Redis("SET", "lock", p.Name(), "NX", "PX", 60000) != "OK":
-			case p.Redis("GET", "events") == "nil":
-				p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", p.Name())
-			case p.Post("mail") == guesttest.Failed:
-				return
-			}
-			p.Redis("INCR", "events")
-			p.Sleep(time.Second)
-		}
-	})
-	require.Empty(t, errorsIn(t, reports, []time.Duration{0, 900 * time.Millisecond}, "before c2.request#3  delay doc>c2 65s"))
-}
-
-// As a Redlock library does, one call frees the key after each failed attempt to renew it, and tries again.
-func TestRetryOfAFailedRenewalIsNoLeak(t *testing.T) {
-	t.Parallel()
-	const renew = `if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("pexpire", KEYS[1], 10000) end return 0`
-	job := targetOf(func(p proc) {
-		underKey(p, "lock", func() {
-			for range 2 {
-				for _, script := range []string{renew, recipe.DeleteIfOwner, renew, renew} {
-					p.Sleep(200 * time.Millisecond)
-					if p.Redis("EVAL", script, 1, "lock", p.Name()) == "1" && script == renew {
-						break
-					}
-				}
-			}
-		})
-	})
-	require.Empty(t, errorsIn(t, job, []time.Duration{0}, "before c1.request#3  error-reply r1>c1"))
 }
 
 func TestErrorPathsOfAnExternalCallRun(t *testing.T) {

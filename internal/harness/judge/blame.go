@@ -203,7 +203,22 @@ func (run *Run) endedByFault(h *evidence.Hold, c *evidence.Claim, needed time.Du
 			return true
 		}
 	}
-	return false
+	return run.isHitTwice(h, period{began, lapsed})
+}
+
+// isHitTwice reports whether a renewal has failed during one lease, and a second fault has hit its holder too. A
+// lease has to survive one failure, but any number of attempts can be defeated.
+func (run *Run) isHitTwice(h *evidence.Hold, lease period) bool {
+	faults := 0
+	for _, e := range run.concerning(lease.to, h.Client).Faults {
+		if e.Kind == history.Fault && e.At >= lease.from && !(isPause(e) && fault.Recorded(e.Value).Duration <= Jitter) {
+			faults++
+		}
+	}
+	return faults > 1 && slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool {
+		meanwhile := q.Client == h.Client && lease.from < q.Sent.At && q.Sent.At <= lease.to
+		return meanwhile && h.Concerns(q) && (q.Failed || q.Abandoned.Happened())
+	})
 }
 
 // losesOtherLease reports whether one of the view's clients has lost a key to a fault that is not known as a lock, but may be one: it

@@ -146,10 +146,11 @@ func partiesOf(compared *outcome.Comparison) (clients []string, at evidence.Mome
 // of the clients that have caused it.
 func (c *assessment) addDamage(fact Fact, at evidence.Moment, places []string, clients ...string) {
 	view := c.concerning(at.At, clients...)
+	_, isFinal := fact.(NotSerializable) // A loss changes the final state however late it comes, and whoever meets it.
 	switch {
 	case c.harms.has(func(h Harm) bool { return h.Blame == Limit && is[Overlap](h) }) && view.lockTaken():
 		c.add(fact, Limit, at)
-	case view.lockTaken() || view.losesOtherLease(places) || view.mayLoseData(places):
+	case view.lockTaken() || view.losesOtherLease(places) || view.mayLoseData(places) || isFinal && c.mayLoseData(places):
 		c.addUnlessCaused(fact, Limit, at, misleadsHolder)
 	default:
 		c.addUnlessCaused(fact, Bug, at, misleadsHolder)

@@ -1,0 +1,120 @@
+package explore_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+)
+
+// These correct programs meet schedules that only a random search makes.
+
+// errorsIn returns those of a case in which the copies start at some times, and of the first few planned ones.
+func errorsIn(t *testing.T, target runner.Target, starts []time.Duration, faults ...string) []string {
+	c := runner.Case{Starts: starts, Horizon: 2 * time.Minute, Faults: guesttest.Schedule(t, faults...)}
+	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Everyday, First: &c, Budget: 1})
+	require.NoError(t, err)
+	return outcomeOf(t, report).rules(rules.Error)
+}
+
+// Its release fails after a rival has had its turn. No serial run with that fault has this order.
+func TestOrderThatNoSerialRunCanRepeatIsNoError(t *testing.T) {
+	t.Parallel()
+	target := targetOf(lockedByAnObject(false))
+	conditionalStore(&target)
+	require.Empty(t, errorsIn(t, target, []time.Duration{0, runner.ContentionOffset},
+		"before c1.request#1  error-reply doc>c1", "before c1.request#4  error-reply doc>c1"))
+}
+
+// Both look at the data before they lock, so their requests form a cycle. The second holder then falls back on a default.
+func TestValueAfterAFailedReadIsNotBlamedOnARace(t *testing.T) {
+	t.Parallel()
+	job := func(key string) runner.Target {
+		return targetOf(func(p proc) {
+			p.Redis("GET", "log")
+			underKey(p, key, func() {
+				entry := p.Redis("GET", "entry")
+				p.Redis("SET", "log", p.Redis("GET", "log")+entry)
+			})
+		})
+	}
+	together := []time.Duration{0, runner.ContentionOffset}
+	require.Empty(t, errorsIn(t, job("lock"), together, "before c2.request#4  error-reply r1>c2"))
+	require.NotEmpty(t, errorsIn(t, job(""), together))
+}
+
+// c1 frees the key in its first round, and is refused in its second. In series, c2's cooldown would be over by then.
+func TestRoundsOfALoopAreSectionsOfTheirOwn(t *testing.T) {
+	t.Parallel()
+	reports := targetOf(func(p proc) {
+		for range 2 {
+			switch {
+			case p.Redis("SET", "lock", p.Name(), "NX", "PX", 60000) != "OK":
+			case p.Redis("GET", "events") == "nil":
+				p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", p.Name())
+			case p.Post("mail") == guesttest.Failed:
+				return
+			}
+			p.Redis("INCR", "events")
+			p.Sleep(time.Second)
+		}
+	})
+	require.Empty(t, errorsIn(t, reports, []time.Duration{0, 900 * time.Millisecond}, "before c2.request#3  delay doc>c2 65s"))
+}
+
+// As a Redlock library does, one call frees the key after each failed attempt to renew it, and tries again.
+func TestRetryOfAFailedRenewalIsNoLeak(t *testing.T) {
+	t.Parallel()
+	const renew = `if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("pexpire", KEYS[1], 10000) end return 0`
+	job := targetOf(func(p proc) {
+		underKey(p, "lock", func() {
+			for range 2 {
+				for _, script := range []string{renew, recipe.DeleteIfOwner, renew, renew} {
+					p.Sleep(200 * time.Millisecond)
+					if p.Redis("EVAL", script, 1, "lock", p.Name()) == "1" && script == renew {
+						break
+					}
+				}
+			}
+		})
+	})
+	require.Empty(t, errorsIn(t, job, []time.Duration{0}, "before c1.request#3  error-reply r1>c1"))
+}
+
+func TestLeaseHasToSurviveOneFailedRenewalButNotTwo(t *testing.T) {
+	t.Parallel()
+	const renew = `if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("pexpire", KEYS[1], 10000) end return 0`
+	renewing := func(times int) runner.Target {
+		return targetOf(func(p proc) {
+			underKey(p, "lock", func() {
+				for range times {
+					p.Sleep(8 * time.Second / time.Duration(times))
+					p.Redis("EVAL", renew, 1, "lock", p.Name())
+				}
+				p.Sleep(4 * time.Second)
+				p.Redis("INCR", "n")
+			})
+		})
+	}
+	starts := []time.Duration{0, 11 * time.Second}
+	const first, second = "before c1.request#2  error-reply r1>c1", "before c1.request#3  error-reply r1>c1"
+	require.NotEmpty(t, errorsIn(t, renewing(1), starts, first))
+	require.Empty(t, errorsIn(t, renewing(2), starts, first, second))
+}
+
+// The first two look at the data before they lock, so their requests form a cycle. The third finds an empty server.
+func TestDataThatIsLostLaterIsNotBlamedOnARace(t *testing.T) {
+	t.Parallel()
+	job := targetOf(func(p proc) {
+		p.Redis("GET", "log")
+		addUnder(p, "lock", "+")
+	})
+	require.Empty(t, errorsIn(t, job, []time.Duration{0, runner.ContentionOffset, 2 * time.Second}, "at 1s  restart r1 kill"))
+}
