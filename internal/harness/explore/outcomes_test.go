@@ -246,3 +246,20 @@ func TestProbeAllowsForAScriptThatIsNotLoadedYet(t *testing.T) {
 	require.Equal(t, []string{recipe.Key}, o.Lock.Keys)
 	require.Equal(t, testreport.Pass, o.Status)
 }
+
+func TestReadThatIsRepeatedUnderTheLockIsNotBlamed(t *testing.T) {
+	t.Parallel()
+	restores := func(p proc) {
+		due := p.Redis("GET", "restored") == "nil" // stale
+		p.Redis("GET", "stock")
+		if due {
+			underKey(p, "lock", func() {
+				p.Redis("SET", "stock", p.Redis("GET", "stock")+"+")
+				p.Redis("SET", "restored", 1)
+			})
+		}
+	}
+	report, err := explore.Test(t.Context(), targetOf(restores), explore.Options{Profile: experiment.Everyday, FailFast: true})
+	require.NoError(t, err)
+	outcomeOf(t, report).requireBug(t, "extra-writes", "stale")
+}

@@ -17,6 +17,8 @@ type Access struct {
 	Writes     bool
 
 	locked bool
+	// rechecked means that it reads without a lock what its operation reads again under one.
+	rechecked bool
 	// ofQueue means that it adds a job, or takes one.
 	ofQueue bool
 	// scans means that it reads all keys that begin with Key.
@@ -83,7 +85,22 @@ func (t *Trace) accesses() []Access {
 			read(table, table, true)
 		}
 	}
+	markRechecked(t.accessed)
 	return t.accessed
+}
+
+// markRechecked needs the reads in the order of their requests.
+func markRechecked(accesses []Access) {
+	type read struct {
+		operation *Operation
+		key       string
+	}
+	underLock := map[read]bool{}
+	for i, a := range slices.Backward(accesses) {
+		if id := (read{a.Operation, a.Key}); !a.Writes && !a.Request.Has(evidence.Write) {
+			accesses[i].rechecked, underLock[id] = underLock[id] && !a.locked, underLock[id] || a.locked
+		}
+	}
 }
 
 // readsFrom returns the moment of the oldest data that a request may see. One that takes a snapshot does so when it arrives.
@@ -280,6 +297,7 @@ func (c Conflict) score(differs func(place string) bool) (score int) {
 		!c.Check.Writes && (c.Act.Writes || c.Act.locked),
 		c.Act.Writes,
 		c.Check.from.Seq <= c.Act.to.Seq && c.Change.to.Seq < c.Act.to.Seq,
+		!c.Check.rechecked,
 		differs(c.Act.Place),
 		differs(c.Change.Place),
 		c.Check.Request != c.Act.Request,

@@ -22,7 +22,7 @@ func explainExtraWrite(run *judge.Run, n judge.NotSerializable) *Violation {
 		return nil
 	}
 	return explainRace(run, n, fmt.Sprintf("%s and %s both do the work. One after the other, the second leaves it.",
-		n.Conflict.Change.Operation.Title(), n.Conflict.Act.Operation.Title()))
+		names(n.Comparison)(n.Conflict.Change.Operation), names(n.Comparison)(n.Conflict.Act.Operation)))
 }
 
 func times(n int) string {
