@@ -222,7 +222,7 @@ func (c *assessment) judgeSkippedReleases() {
 		}
 		tends := func(q *evidence.Request) bool {
 			meanwhile := q.Client == h.Client && began <= q.Sent.At && q.Sent.At <= claim.Expires
-			hasBegun := q.Hold == h && c.IsRelease(q) // It may have to load its script first.
+			hasBegun := q.Hold == h && q.Sent.At < began && c.IsRelease(q) // It may have to load its script first.
 			return hasBegun || meanwhile && (h.Concerns(q) && !c.IsAcquire(q) || c.IsRelease(q)) && !c.inLaterExchange(q, claim.Request)
 		}
 		if at := c.movedOnFrom(claim); at.Happened() && !slices.ContainsFunc(c.Requests, tends) {
