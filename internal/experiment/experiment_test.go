@@ -20,9 +20,10 @@ func TestProfilesKeepTheirReleasedFaults(t *testing.T) {
 	everyday := []string{"contention", "short-pause", "kill", "client-restart", "sigterm", "reset", "lost-reply", "server-error", "together"}
 	want := map[experiment.Profile]struct{ search, test []string }{
 		experiment.Everyday: {[]string{"pause", "hang", "late", "lost", "death", "drift"}, nil},
-		experiment.Pauses:   {[]string{"pause", "suspend", "late"}, []string{"pause", "stall", "suspend", "late-request", "late-reply", "call-timeout"}},
-		experiment.Clocks:   {[]string{"ahead", "back", "my-ahead", "my-back", "drift"}, []string{"server-clock", "client-clock", "drift"}},
-		experiment.Crashes:  {[]string{"restart", "power", "rolling", "blackout", "failover"}, []string{"restart", "power-loss", "failover"}},
+		experiment.Pauses: {[]string{"pause", "suspend", "late"},
+			[]string{"pause", "stall", "suspend", "late-request", "late-reply", "call-timeout"}},
+		experiment.Clocks:  {[]string{"ahead", "back", "my-ahead", "my-back", "drift"}, []string{"server-clock", "client-clock", "drift"}},
+		experiment.Crashes: {[]string{"restart", "power", "rolling", "blackout", "failover"}, []string{"restart", "power-loss", "failover"}},
 		experiment.Cuts: {
 			[]string{"unreachable", "cut", "hang", "replaced"}, []string{"split-brain", "leader-loss", "partition", "hang", "error-outage"},
 		},

@@ -66,7 +66,8 @@ func (d *discovery) joinOptions(title string, roles []*role) process.Program {
 	}
 	for _, r := range roles {
 		o := &r.Program.Options
-		p.Protocol, p.Lock, p.Helpers, p.Queue = union(p.Protocol, o.Protocol), union(p.Lock, o.Lock), union(p.Helpers, o.Helpers), union(p.Queue, o.Queue)
+		p.Protocol, p.Lock = union(p.Protocol, o.Protocol), union(p.Lock, o.Lock)
+		p.Helpers, p.Queue = union(p.Helpers, o.Helpers), union(p.Queue, o.Queue)
 	}
 	locks := d.Baseline.LockKeys
 	if p.Unmarked || len(locks) > 0 && !slices.ContainsFunc(own, (*role).hasLock) { // It may take another's lock once it has more to do.

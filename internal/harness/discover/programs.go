@@ -54,6 +54,7 @@ func (d *discovery) studyPrograms(roles []*role) {
 		d.report.Rivals = append(d.report.Rivals, p.Name())
 	}
 	d.describeUnraced(roles)
+	d.describeSkippedChecks()
 }
 
 // alignPrograms sets the triggers and the leads, so that the work of each program begins the same time after its start time.

@@ -18,7 +18,8 @@ const minPeriod = 2 * judge.Jitter
 func (r *role) learnRounds(p *process.Program) (lastWrite time.Duration) {
 	solo := r.observe(0, 0)
 	origin := p.After + r.TriggerDelay
-	requests := slices.DeleteFunc(slices.Clone(solo.Requests), func(q *evidence.Request) bool { return len(q.Effects) == 0 || q.Sent.At < origin })
+	isNoWork := func(q *evidence.Request) bool { return len(q.Effects) == 0 || q.Sent.At < origin }
+	requests := slices.DeleteFunc(slices.Clone(solo.Requests), isNoWork)
 	if len(requests) == 0 {
 		return 0
 	}

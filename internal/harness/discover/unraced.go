@@ -5,6 +5,7 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/runner"
+	"locksim/internal/simulator/database"
 )
 
 // Two programs that have nothing to do with each other pass every race. That usually means a wrong ID, or a row that is not due.
@@ -79,4 +80,13 @@ func unracedGap(roles []*role) runner.Gap {
 		gap.Reason = "it writes nothing that another program uses, and their order changes nothing; let them work on the same record"
 	}
 	return gap
+}
+
+// describeSkippedChecks reports the races in which the user's own checks do not run.
+func (d *discovery) describeSkippedChecks() {
+	hasInvariants := slices.ContainsFunc(d.Databases(), func(db database.Resource) bool { return len(db.Setup().Invariants) > 0 })
+	if len(d.found.Fed) > 0 && (len(d.Checks) > 0 || hasInvariants) {
+		d.report.AddGap(runner.Gap{What: "--check and --invariant where a job meets the next request",
+			Reason: "an extra request has made that job, and they might count it"})
+	}
 }

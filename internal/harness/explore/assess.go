@@ -69,6 +69,19 @@ func (w *worker) assess(r *runner.Run) {
 		r.Buggy = r.Buggy || v.Level == rules.Error && !v.Limit || r.Control != nil && !v.Lint
 		w.noteFinding(r, v)
 	}
+	if r.Comparison.Unresolved && !r.Buggy && !r.DamagesData() {
+		report.AddGap(unresolvedGap(w.result.Class))
+	}
+}
+
+// unresolvedGap keeps a fault from being called harmless on the strength of a run that was not compared. The class may be nil.
+func unresolvedGap(class *experiment.Class) runner.Gap {
+	gap := runner.Gap{What: "the outcome of some races", Reason: "no serial run can stand for them, so only lost updates were looked for"}
+	if class != nil {
+		gap.What += " (" + (&findings.Row{Title: class.Test.Title}).Phrase() + ")"
+		gap.Faults = []string{class.Test.ID}
+	}
+	return gap
 }
 
 // count adds a run to the report's numbers.

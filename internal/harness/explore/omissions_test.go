@@ -22,6 +22,7 @@ func TestUndeclaredOptionIsInconclusiveOnlyOnTheLockOrItsData(t *testing.T) {
 		p.Redis("GETEX", "lock", "ONLOCK")
 		p.Redis("GETEX", "data", "ONDATA")
 		p.Redis("GETEX", "other", "ELSEWHERE")
+		p.Redis("EVAL", "return {double = 1}", 1, "lock")
 		p.Redis("SCRIPT", "LOAD", "goto done ::done:: return 1")
 		if p.Redis("SET", "lock", p.Name(), "NX", "EX", 10) == "OK" {
 			p.Redis("INCR", "data")
@@ -34,7 +35,7 @@ func TestUndeclaredOptionIsInconclusiveOnlyOnTheLockOrItsData(t *testing.T) {
 	report, err := explore.Test(t.Context(), harness.Deployment{System: redis.SetNX{}}.Target(program), explore.Options{Profile: "pauses"})
 	require.NoError(t, err)
 	for what, blocking := range map[string]bool{
-		"ONLOCK": true, "ONDATA": true, "goto": true, "SCRIPT NOVEL": true, "ELSEWHERE": false, "IGNORED": false,
+		"ONLOCK": true, "ONDATA": true, "RESP 3": true, "goto": true, "SCRIPT NOVEL": true, "ELSEWHERE": false, "IGNORED": false,
 	} {
 		gaps := slices.DeleteFunc(report.NotTested(), func(g runner.Gap) bool { return !strings.Contains(g.What, what) })
 		require.Len(t, gaps, 1, what)

@@ -250,9 +250,8 @@ func TestProbeAllowsForAScriptThatIsNotLoadedYet(t *testing.T) {
 func TestReadThatIsRepeatedUnderTheLockIsNotBlamed(t *testing.T) {
 	t.Parallel()
 	restores := func(p proc) {
-		due := p.Redis("GET", "restored") == "nil" // stale
 		p.Redis("GET", "stock")
-		if due {
+		if p.Redis("GET", "restored") == "nil" { // stale
 			underKey(p, "lock", func() {
 				p.Redis("SET", "stock", p.Redis("GET", "stock")+"+")
 				p.Redis("SET", "restored", 1)

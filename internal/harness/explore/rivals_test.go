@@ -96,7 +96,8 @@ func testRivals(t *testing.T, api, rival guesttest.Program, changes ...func(*run
 	for _, change := range append(changes, requesting("POST /pay"), withRival(rival)) {
 		change(&target)
 	}
-	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Pauses, FailFast: true, Search: &explore.Search{From: 1, To: 20}})
+	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Pauses, FailFast: true,
+		Search: &explore.Search{From: 1, To: 20}})
 	require.NoError(t, err)
 	return outcomeOf(t, report)
 }
@@ -331,4 +332,16 @@ func TestWorkerThatMissesEarlierJobsCannotPass(t *testing.T) {
 	}
 	require.Equal(t, []string{"lost-update"}, readsFrom("0").rules(rules.Error))
 	require.Contains(t, readsFrom("$").text, "it gets none that were sent before its start")
+}
+
+func TestCheckThatSkipsARaceWithAJobIsListed(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	checked := func(t *runner.Target) {
+		t.Checks = []process.Program{{Path: "check", Runtime: guesttest.Program(func(p proc) { p.Redis("GET", "state") })}}
+	}
+	mails := consuming(func(p proc) { p.Post("mail") })
+	const gap = "--check and --invariant where a job meets the next request"
+	require.Contains(t, testRivals(t, enqueuesOnce(false), mails, checked).text, gap)
+	require.NotContains(t, testRivals(t, enqueuesOnce(false), mails).text, gap)
 }

@@ -16,12 +16,16 @@ import (
 
 // These correct programs meet schedules that only a random search makes.
 
-// errorsIn returns those of a case in which the copies start at some times, and of the first few planned ones.
 func errorsIn(t *testing.T, target runner.Target, starts []time.Duration, faults ...string) []string {
+	return resultOf(t, target, starts, faults...).rules(rules.Error)
+}
+
+// resultOf returns that of a case in which the copies start at some times, and of the first few planned ones.
+func resultOf(t *testing.T, target runner.Target, starts []time.Duration, faults ...string) outcome {
 	c := runner.Case{Starts: starts, Horizon: 2 * time.Minute, Faults: guesttest.Schedule(t, faults...)}
 	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Everyday, First: &c, Budget: 1})
 	require.NoError(t, err)
-	return outcomeOf(t, report).rules(rules.Error)
+	return outcomeOf(t, report)
 }
 
 // Its release fails after a rival has had its turn. No serial run with that fault has this order.
@@ -29,8 +33,10 @@ func TestOrderThatNoSerialRunCanRepeatIsNoError(t *testing.T) {
 	t.Parallel()
 	target := targetOf(lockedByAnObject(false))
 	conditionalStore(&target)
-	require.Empty(t, errorsIn(t, target, []time.Duration{0, runner.ContentionOffset},
-		"before c1.request#1  error-reply doc>c1", "before c1.request#4  error-reply doc>c1"))
+	o := resultOf(t, target, []time.Duration{0, runner.ContentionOffset},
+		"before c1.request#1  error-reply doc>c1", "before c1.request#4  error-reply doc>c1")
+	require.Empty(t, o.rules(rules.Error))
+	require.Contains(t, o.text, "the outcome of some races")
 }
 
 // Both look at the data before they lock, so their requests form a cycle. The second holder then falls back on a default.
@@ -106,6 +112,7 @@ func TestLeaseHasToSurviveOneFailedRenewalButNotTwo(t *testing.T) {
 	starts := []time.Duration{0, 11 * time.Second}
 	const first, second = "before c1.request#2  error-reply r1>c1", "before c1.request#3  error-reply r1>c1"
 	require.NotEmpty(t, errorsIn(t, renewing(1), starts, first))
+	require.NotEmpty(t, errorsIn(t, renewing(1), starts, first, "at 1s  pause c1 gc 200ms"), "an unrelated fault excuses nothing")
 	require.Empty(t, errorsIn(t, renewing(2), starts, first, second))
 }
 

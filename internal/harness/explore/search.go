@@ -85,6 +85,7 @@ func (w *worker) conductCase(x plan.Experiment) {
 	counts := &findings.Search{Seed: w.Search.Seed, Cases: 1}
 	for _, r := range w.result.Outcome.Runs {
 		counts.Schedules, counts.Orders = counts.Schedules+1, append(counts.Orders, r.Order())
+		counts.Damaged = counts.Damaged || r.DamagesData() && !r.Buggy
 	}
 	w.result.Search, w.result.Outcome.Runs, w.result.Interleavings = counts, nil, 0
 }

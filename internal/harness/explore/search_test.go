@@ -19,6 +19,7 @@ import (
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
+	"locksim/tell"
 )
 
 // searchOnly runs some random cases and nothing else.
@@ -53,7 +54,8 @@ func TestShardsDivideTheRandomCases(t *testing.T) {
 	require.Less(t, len(whole.Search.Orders), whole.Search.Schedules)
 	o := outcomeOf(t, whole)
 	require.Equal(t, testreport.Inconclusive, o.Status, "the planned experiments have not run")
-	require.Contains(t, o.text, fmt.Sprintf("tried %d schedules in 9 cases, %d of them distinct", whole.Search.Schedules, len(whole.Search.Orders)))
+	require.Contains(t, o.text, fmt.Sprintf("tried %d schedules in 9 cases, %d of them distinct",
+		whole.Search.Schedules, len(whole.Search.Orders)))
 }
 
 func TestSearchThatRunsOutOfTimePasses(t *testing.T) {
@@ -112,7 +114,8 @@ func TestErrorPathsOfAnExternalCallRun(t *testing.T) {
 	for reply, leaks := range map[string]bool{"500": true, "timeout": true, "never": false} {
 		planned, err := explore.Test(t.Context(), leaksAfter(reply), explore.Options{Profile: experiment.Pauses})
 		require.NoError(t, err)
-		for _, report := range []*findings.Report{planned, searchOnly(t, leaksAfter(reply), 1, 100, explore.Options{Profile: experiment.Pauses})} {
+		random := searchOnly(t, leaksAfter(reply), 1, 100, pauses)
+		for _, report := range []*findings.Report{planned, random} {
 			require.Equal(t, leaks, strings.Contains(outcomeOf(t, report).text, "After an error in its work"), reply)
 		}
 	}
@@ -127,4 +130,27 @@ func TestNewScheduleCostsNoBoot(t *testing.T) {
 	}
 	require.Equal(t, 1, boots(true))
 	require.Greater(t, boots(false), 5)
+}
+
+func TestDamageOfTheSearchWithdrawsTheClaimOfSafety(t *testing.T) {
+	t.Parallel()
+	counts := targetOf(func(p proc) { addUnder(p, "lock", "+") })
+	damaging := searchOnly(t, counts, 1, 40, explore.Options{Profile: experiment.Pauses}).Search
+	harmless := searchOnly(t, counts, 1, 5, explore.Options{Profile: experiment.Everyday}).Search
+	fenced := findings.Row{Fault: "pause", Title: "Pause", WithoutBug: true,
+		Coverage: experiment.Coverage{Tested: 1}, Harm: experiment.Harm{TwoHolders: true}}
+	claims := func(search *findings.Search, gaps ...runner.Gap) (testreport.Status, bool) {
+		report := &findings.Report{Lock: findings.Lock{Keys: []string{"lock"}, Data: []string{"log"}}, Guarded: true,
+			Rows: []findings.Row{fenced}, Search: search, Gaps: gaps}
+		result := testreport.New(report, testreport.Options{RequireDataSafe: true, Replay: func(id string) string { return id }})
+		var text strings.Builder
+		require.NoError(t, result.WriteBrief(&text, tell.Options{}))
+		return result.Status, strings.Contains(strings.Join(strings.Fields(text.String()), " "), "The data is safe")
+	}
+	status, safe := claims(harmless)
+	require.Equal(t, []any{testreport.Pass, true}, []any{status, safe})
+	status, safe = claims(damaging)
+	require.Equal(t, []any{testreport.Fail, false}, []any{status, safe})
+	_, safe = claims(harmless, runner.Gap{What: "the remaining faults", Blocking: true})
+	require.False(t, safe)
 }

@@ -45,7 +45,8 @@ func dropCaller(c runner.Case, try func(runner.Case) bool) {
 	for _, second := range c.Turns {
 		for visitor := second.Visitor; second.Visitor > 0 && visitor >= 0; visitor-- {
 			without := c
-			without.Turns = slices.DeleteFunc(slices.Clone(c.Turns), func(t runner.Turn) bool { return t.Client == second.Client && t.Visitor == visitor })
+			isDropped := func(t runner.Turn) bool { return t.Client == second.Client && t.Visitor == visitor }
+			without.Turns = slices.DeleteFunc(slices.Clone(c.Turns), isDropped)
 			leavesOne := slices.ContainsFunc(without.Turns, func(t runner.Turn) bool { return t.Client == second.Client })
 			if leavesOne && len(without.Turns) < len(c.Turns) && try(without) {
 				return

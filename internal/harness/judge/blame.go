@@ -203,22 +203,26 @@ func (run *Run) endedByFault(h *evidence.Hold, c *evidence.Claim, needed time.Du
 			return true
 		}
 	}
-	return run.isHitTwice(h, period{began, lapsed})
+	return run.isHitTwice(h, period{began, lapsed}, lost)
 }
 
-// isHitTwice reports whether a renewal has failed during one lease, and a second fault has hit its holder too. A
-// lease has to survive one failure, but any number of attempts can be defeated.
-func (run *Run) isHitTwice(h *evidence.Hold, lease period) bool {
+// isHitTwice reports whether two faults have each cost a holder a chance to renew a lease: two renewals have failed, or it was held
+// up for longer than it had left after one. A lease has to survive one failure, but any number of attempts can be defeated.
+func (run *Run) isHitTwice(h *evidence.Hold, lease period, heldUp time.Duration) bool {
 	faults := 0
 	for _, e := range run.concerning(lease.to, h.Client).Faults {
-		if e.Kind == history.Fault && e.At >= lease.from && !(isPause(e) && fault.Recorded(e.Value).Duration <= Jitter) {
+		if e.Kind == history.Fault && e.At >= lease.from {
 			faults++
 		}
 	}
-	return faults > 1 && slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool {
+	var failures []time.Duration
+	for _, q := range run.Requests {
 		meanwhile := q.Client == h.Client && lease.from < q.Sent.At && q.Sent.At <= lease.to
-		return meanwhile && h.Concerns(q) && (q.Failed || q.Abandoned.Happened())
-	})
+		if meanwhile && h.Concerns(q) && (q.Failed || q.Abandoned.Happened()) {
+			failures = append(failures, q.Sent.At)
+		}
+	}
+	return faults > 1 && (len(failures) > 1 || len(failures) == 1 && heldUp >= lease.to-failures[0])
 }
 
 // losesOtherLease reports whether one of the view's clients has lost a key to a fault that is not known as a lock, but may be one: it

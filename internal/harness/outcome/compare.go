@@ -55,6 +55,8 @@ const (
 // Comparison is a run beside the serial ones.
 type Comparison struct {
 	Result Result
+	// Unresolved means that it is Undecided although its operations conflict in a cycle.
+	Unresolved bool
 	// Doubt is set for a result that is Doubtful. The remaining fields are set for that, and for one that is Different.
 	Doubt Doubt
 	// Conflict is the cycle behind it, or nil.
@@ -134,7 +136,7 @@ func (t *Trace) Compare(serial Serial, disturbed func(*Operation) bool) Comparis
 	case found.Result == Undecided && found.Conflict == nil:
 		return Comparison{Result: Same}
 	case found.Result == Undecided || found.Result == Same:
-		return Comparison{Result: found.Result}
+		return Comparison{Result: found.Result, Unresolved: found.Result == Undecided}
 	}
 	c.describe(&found)
 	if x := c.staleResponse(); x != nil && found.Result == Different && found.Misreported == nil {

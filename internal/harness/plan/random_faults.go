@@ -87,7 +87,8 @@ func (w *walk) networkFaults(q *evidence.Request, free time.Duration) []candidat
 		{experiment.LateReply, 1, sending.Do(fault.Delay(q.Server, q.Client, runner.SlowReply))},
 	}
 	if isExternalCall(q) {
-		all = append(all, candidate{experiment.ServerError, 4, sending.Do(callError(q))}, candidate{experiment.CallTimeout, 4, sending.Do(callTimeout(q))})
+		all = append(all, candidate{experiment.ServerError, 4, sending.Do(callError(q))},
+			candidate{experiment.CallTimeout, 4, sending.Do(callTimeout(q))})
 	}
 	return all
 }

@@ -76,7 +76,8 @@ func newHost(x *Program, p *sim.Process, witness *trial.Witness) *host {
 	}
 	hostname := cmp.Or(x.Replaces, p.Name())
 	h := &host{
-		program: x, p: p, log: Evidence(p.World()), record: &evidence.Process{Name: p.Name(), Path: x.Path, Program: x.Title, Replaces: x.Replaces},
+		program: x, p: p, log: Evidence(p.World()),
+		record:   &evidence.Process{Name: p.Name(), Path: x.Path, Program: x.Title, Replaces: x.Replaces},
 		hostname: hostname, env: environment(x, p.World(), hostname), random: rand.NewChaCha8(seed), born: p.Machine().Read(clock.Monotonic),
 		rejections: map[string]rejection{}, underInit: x.Init, skew: x.skewAt(p.World().Now()),
 	}

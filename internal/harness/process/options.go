@@ -124,7 +124,8 @@ func (o *Options) switches() map[string]*bool {
 }
 
 func (o *Options) durations() map[string]*time.Duration {
-	return map[string]*time.Duration{"again": &o.Again, "idle": &o.Idle, "after": &o.After, "due": &o.Due, "lead": &o.Lead, "period": &o.Period}
+	return map[string]*time.Duration{"again": &o.Again, "idle": &o.Idle, "after": &o.After, "due": &o.Due,
+		"lead": &o.Lead, "period": &o.Period}
 }
 
 func (o *Options) texts() map[string]*string {

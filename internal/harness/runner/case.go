@@ -185,7 +185,8 @@ const (
 // VariedBy returns a case without faults with another start time, seed and latency. The slower network
 // needs longer gaps between its operations.
 func (c Case) VariedBy(shift time.Duration) Case {
-	later := Case{Horizon: 2*c.Horizon + shift, Varied: true, Starts: slices.Clone(c.Starts), Turns: slices.Clone(c.Turns), Programs: c.Programs}
+	later := Case{Horizon: 2*c.Horizon + shift, Varied: true,
+		Starts: slices.Clone(c.Starts), Turns: slices.Clone(c.Turns), Programs: c.Programs}
 	for i, start := range c.Starts {
 		if start != Absent {
 			later.Starts[i] = 2*start + shift

@@ -45,7 +45,8 @@ func (r *Result) WriteBrief(w io.Writer, o tell.Options) error {
 		s.Line("  Replay: ", c.Replay)
 	}
 	s.Line()
-	for _, sentence := range slices.Concat([]string{r.limits()}, r.fencingNotes(), []string{r.Search.sentence(), r.coverage() + " --verbose has the details."}) {
+	extent := []string{r.Search.sentence(), r.coverage() + " --verbose has the details."}
+	for _, sentence := range slices.Concat([]string{r.limits()}, r.fencingNotes(), extent) {
 		if sentence != "" {
 			s.hanging("", sentence)
 		}

@@ -53,7 +53,7 @@ func assuming(faults ...Fault) string {
 // safetyClaim returns the sentence that ends the summary of the faults that give two holders, or "". A test that is
 // unfinished makes no such claim.
 func (r *Result) safetyClaim() string {
-	if r.Caveat() != "" || slices.ContainsFunc(r.Faults, func(f Fault) bool {
+	if r.Caveat() != "" || r.Search.hasDamage() || slices.ContainsFunc(r.Faults, func(f Fault) bool {
 		return f.Data != experiment.Safe && (f.Unproven || f.TwoHolders) || f.beyondFencing()
 	}) {
 		return ""

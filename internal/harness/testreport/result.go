@@ -172,6 +172,9 @@ func New(report *findings.Report, o Options) *Result {
 	}
 	if o.RequireDataSafe {
 		r.Unmet = r.whyDataIsNotSafe(report)
+		if r.Search.hasDamage() {
+			r.Unmet = cmp.Or(r.Unmet, "the random search has damaged the data")
+		}
 	}
 	if r.count((*Finding).fails) > 0 || r.Unmet != "" {
 		r.Status = Fail

@@ -132,7 +132,7 @@ func limitUnpack(l *lua.LState) {
 func seedRandom(l *lua.LState, server Server) {
 	const modulus = math.MaxInt32
 	state := int64(20260101)
-	repeats := server.Version.Before(redistap.Version{7, 0}) // Those releases seed it anew for each script.
+	repeats := server.Version.Before(redistap.Version{7, 0}) // Those releases reseed it for each script.
 	l.SetFuncs(l.GetGlobal("math").(*lua.LTable), map[string]lua.LGFunction{
 		"randomseed": func(l *lua.LState) int {
 			repeats = true

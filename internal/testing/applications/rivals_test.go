@@ -47,20 +47,10 @@ func TestRivalWorkerGetsEachJobOnce(t *testing.T) {
 	a := application{everyday + "rivals/deposits.js --rival rivals/fees.js" + pay, "lost-update", "const early", "--env READ=late"}
 	race := a.requireBugIn(t, "rivals/fees.js").Race
 	require.Contains(t, fmt.Sprint(race), "balance:7 = 198", "in series, two deposits of 100 cost one fee each")
-	if pinned.On() {
-		simruntest.RequireTwin(t, simruntest.Result(t, a.twin()))
-		return
-	}
-	// The worker boots in every run, so the faults would take most of a minute.
-	twin := simruntest.Result(t, a.twin()+" --budget 25")
-	require.Empty(t, twin.Findings)
-	for _, gap := range twin.NotTested {
-		require.True(t, !gap.Blocking || strings.Contains(gap.Reason, "budget"), gap)
-	}
+	simruntest.RequireTwin(t, simruntest.Result(t, a.twin()))
 }
 
 func TestRivalSweepsARowThatARequestHasCreated(t *testing.T) {
-	pinned.Only(t)
 	t.Parallel()
 	const orders = "overdue/api.js --postgres overdue/schema.sql --request 'PUT /' --race 'POST /' --rival overdue/sweep.js"
 	a := application{everyday + orders, "extra-writes", "UPDATE orders", "--env UPDATE=conditional"}
@@ -69,7 +59,6 @@ func TestRivalSweepsARowThatARequestHasCreated(t *testing.T) {
 }
 
 func TestRowThatASweeperHasMarkedIsNoLock(t *testing.T) {
-	pinned.Only(t)
 	t.Parallel()
 	r := simruntest.Result(t, everyday+"overdue/sweep.js --postgres overdue/schema.sql --postgres overdue/due.sql --env UPDATE=conditional")
 	require.Empty(t, r.Findings)
@@ -113,7 +102,6 @@ func (p project) write(name, text string) {
 }
 
 func TestRivalOfASavedTestIsReplayedUntilItIsFixed(t *testing.T) {
-	pinned.Only(t)
 	t.Parallel()
 	p := newProject(t)
 	p.write("jobs/admin.js", strings.Replace(p.read("api.js"), "./lock", "../lock", 1))
@@ -140,7 +128,6 @@ func TestRivalOfASavedTestIsReplayedUntilItIsFixed(t *testing.T) {
 }
 
 func TestRivalIsSavedAndSharded(t *testing.T) {
-	pinned.Only(t)
 	t.Parallel()
 	p := newProject(t)
 	p.simrun(simruntest.Fail, "test api.js --rival '{dir: jobs, program: expire.py}' --budget 10 --save-test pay "+everyday+pay)

@@ -118,7 +118,7 @@ var behaviours = &declared.List{
 			Reason: "a rival is refused, but the owner is not judged as the holder of a lock"},
 		{Support: declared.Untested, Names: otherArguments, Reason: "a real broker closes the channel"},
 		{Support: declared.Untested, Names: boundArguments, Reason: "a real broker removes only the binding with the same arguments"},
-		{Support: declared.Listed, Names: ownDeaths, Reason: "its count goes on here, and starts anew in RabbitMQ 4"},
+		{Support: declared.Listed, Names: ownDeaths, Reason: "its count continues here, and is reset by RabbitMQ 4"},
 		{Support: declared.Listed, Names: laggingCount, Reason: "a real count can miss the message, even on the publisher's own channel"},
 		{Support: declared.Listed, Names: channelOrder,
 			Reason: "a real broker keeps it only within a channel, unless the publisher waits for each confirm"},

@@ -89,11 +89,15 @@ func TestTheModelHasTheRarerOptions(t *testing.T) {
 	} {
 		reply, log := send(t, "", strings.Fields(command)...)
 		require.NotContains(t, reply, "ERR", command)
-		wiretest.RequireUntested(t, "", log)
+		if name := strings.Fields(command)[0]; strings.HasSuffix(name, "SCAN") { // Its options are modelled, but not its pages.
+			require.Equal(t, map[string]bool{"the Redis command " + name: false}, wiretest.Omissions(log))
+			continue
+		}
+		require.Empty(t, log.Omissions, command)
 	}
 }
 
-// converse sends commands, which bars separate, and returns the last reply. @HOST dials another host, and ~ is a space.
+// converse sends commands separated by "|", and returns the last reply. @HOST dials another host, and ~ is a space.
 func converse(t *testing.T, commands string, options ...string) (reply string, log *evidence.Log) {
 	log = wiretest.SimulateWith(t, trial.Spec{System: model.SetNX{}}, "", process.Options{Protocol: options}, func(p *guesttest.Process) {
 		c, buffer := wiretest.Dial(p, "localhost:6379"), make([]byte, 1<<10)

@@ -15,7 +15,7 @@ import (
 	"locksim/internal/testing/wiretest"
 )
 
-// converse sends requests, which bars separate. "@HOST USER DATABASE" logs in anew.
+// converse sends requests separated by "|". "@HOST USER DATABASE" opens a new connection.
 func converse(t *testing.T, db database.Postgres, requests string) *evidence.Log {
 	log, _ := observe(t, deployed(t, targetOf(t, func(s *session) {
 		for sql := range strings.SplitSeq(requests, "|") {

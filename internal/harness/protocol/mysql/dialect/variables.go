@@ -63,7 +63,8 @@ func InRoutine(body string) (verbs []string, set []Variable) {
 			verbs = append(verbs, t.word)
 		}
 	}
-	return verbs, append(slices.DeleteFunc(set, func(v Variable) bool { return !v.Global && slices.Contains(locals, v.Name) }), hinted(body)...)
+	isLocal := func(v Variable) bool { return !v.Global && slices.Contains(locals, v.Name) }
+	return verbs, append(slices.DeleteFunc(set, isLocal), hinted(body)...)
 }
 
 // Routines holds the things whose definitions have statements inside.

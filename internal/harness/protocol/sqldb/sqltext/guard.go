@@ -113,5 +113,6 @@ func (t Tokens) isTarget(i int) bool {
 		return false
 	}
 	earlier := t[max(0, i-2) : i-1]
-	return t[i-1:i].Has("into", "insert") || t[i-1] == "update" && !earlier.Has("for", "key", "do") || t[i-1] == "from" && earlier.Has("delete")
+	isUpdated := t[i-1] == "update" && !earlier.Has("for", "key", "do")
+	return t[i-1:i].Has("into", "insert") || isUpdated || t[i-1] == "from" && earlier.Has("delete")
 }
