@@ -4,16 +4,17 @@ import (
 	"slices"
 
 	"locksim/internal/base/httpfile"
+	"locksim/internal/harness/discover"
+	"locksim/internal/harness/runner"
 )
-
-// maxRaced bounds the operations of --race, whose pairs grow with the square of their number.
-const maxRaced = 12
 
 // requestList is the HTTP requests of a test, as texts of templates.
 type requestList struct {
 	texts []string
 	// prelude is the number of them that come before those of --race, or 0 if there are none of those.
 	prelude int
+	// collection is nil if the user has named a few operations one by one.
+	collection *runner.Collection
 }
 
 // readRequests reads those of --request, and then those of --race.
@@ -45,8 +46,9 @@ func (t *programTest) readRequests(env []string) (*requestList, error) {
 	if err := read("--race", a.races); err != nil {
 		return nil, err
 	}
-	if list.texts = reader.Requests(); len(a.races) > 0 {
-		if err := list.separateRaced(); err != nil {
+	list.texts = reader.Requests()
+	if len(a.races) > 0 {
+		if err := list.separateRaced(len(a.races), nil, len(a.rivals) > 0); err != nil {
 			return nil, err
 		}
 	}
@@ -54,24 +56,45 @@ func (t *programTest) readRequests(env []string) (*requestList, error) {
 	return list, nil
 }
 
-// separateRaced makes the requests after the prelude independent operations, each once. If they begin with some whose
-// responses the others use, as a file does with its login, those join the prelude.
-func (l *requestList) separateRaced() error {
-	for httpfile.ParseTemplate(l.texts[l.prelude]).Used {
-		l.prelude++
+// separateRaced decides what the requests of some arguments of --race are. Those at the beginning that only lead up to the others
+// join the prelude if the callers are different users, or if there are rivals, which have no preparations.
+func (l *requestList) separateRaced(arguments int, unread []httpfile.Skipped, hasRivals bool) error {
+	leadsUp := func(text string) bool { return httpfile.ParseTemplate(text).Used }
+	raced := l.texts[l.prelude:]
+	isCollection := len(raced) != arguments || len(unread) > 0 || len(raced) > discover.FewOperations || slices.ContainsFunc(raced, leadsUp)
+	lead := l.prelude
+	for lead < len(l.texts)-1 && (leadsUp(l.texts[lead]) || isCollection && httpfile.ParseTemplate(l.texts[lead]).Login) {
+		lead++
 	}
+	if hasRivals || slices.ContainsFunc(l.texts[:lead], func(text string) bool { return httpfile.ParseTemplate(text).NamesCaller() }) {
+		l.prelude = lead
+	}
+	switch {
+	case isCollection && !hasRivals:
+		l.collection = &runner.Collection{Unread: unread}
+		return nil
+	case len(unread) > 0:
+		return usage("--race with --rival: %.80s: %s: want only requests that can be sent", unread[0].Request, unread[0].Reason)
+	}
+	return l.keepDistinct()
+}
+
+// keepDistinct makes the requests after the prelude independent operations, each once.
+func (l *requestList) keepDistinct() error {
 	texts := slices.Clip(l.texts[:l.prelude])
 	for _, text := range l.texts[l.prelude:] {
 		operation := httpfile.ParseTemplate(text)
 		if operation.Used {
-			return usage("--race: a later request uses the response to %.80s: want that one first, or as a --request", operation.Title())
+			return usage("--race with --rival: a later request uses the response to %.80s: want that one first, or as a --request",
+				operation.Title())
 		}
 		if operation.Login = false; !slices.Contains(texts[l.prelude:], operation.String()) {
 			texts = append(texts, operation.String())
 		}
 	}
-	if l.texts = texts; len(texts)-l.prelude > maxRaced {
-		return usage("--race: %d requests: want at most %d, since each is raced against each", len(texts)-l.prelude, maxRaced)
+	l.texts = texts
+	if n := len(texts) - l.prelude; n > discover.FewOperations {
+		return usage("--race with --rival: %d requests: want at most %d, since each is raced against each", n, discover.FewOperations)
 	}
 	return nil
 }

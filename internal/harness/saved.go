@@ -26,6 +26,8 @@ type Saved struct {
 	Profile  experiment.Profile `json:"profile"`
 	Clients  int                `json:"clients"`
 	Together int                `json:"together"`
+	// Collection means that the raced requests are one.
+	Collection bool `json:"collection,omitempty"`
 	// Rivals holds the same as Program for each other program.
 	Rivals []string `json:"rivals,omitempty"`
 	// Checks holds the names of the check programs.
@@ -37,7 +39,7 @@ type Saved struct {
 
 // Save describes the test of a prepared target, and one of its cases.
 func Save(target runner.Target, options explore.Options, c runner.Case) Saved {
-	saved := Saved{Program: target.Program.Name(), Once: target.Once, Raced: target.Raced,
+	saved := Saved{Program: target.Program.Name(), Once: target.Once, Raced: target.Raced, Collection: target.Collection != nil,
 		Profile: options.Profile, Clients: options.Clients, Together: options.Together, Case: c}
 	for _, rival := range target.Others {
 		saved.Rivals = append(saved.Rivals, rival.Name())
@@ -98,6 +100,9 @@ func (s Saved) Retest(ctx context.Context, spec trial.Spec, rule string, load Lo
 func (s Saved) target(ctx context.Context, spec trial.Spec, load Loader) (target runner.Target, err error) {
 	target = Deployment{System: spec.System}.Target(process.Program{})
 	target.Resources, target.Once, target.Raced, target.Prepared = spec.Cast.Resources, s.Once, s.Raced, true
+	if s.Collection {
+		target.Collection = &runner.Collection{}
+	}
 	// started holds how the scenario starts each program, by its title. The user may have edited that.
 	started := map[string]process.Program{}
 	for _, p := range spec.Cast.Programs {
@@ -108,7 +113,7 @@ func (s Saved) target(ctx context.Context, spec trial.Spec, load Loader) (target
 		if _, known := started[own.Title]; !own.Setup && !own.Check && !known {
 			started[own.Title] = process.Program{Path: path, Options: own}
 		}
-		if own.Setup && own.Title == "" { // Otherwise it is a producer.
+		if own.Setup && own.Title == "" && !own.Prepares() { // The discovery adds the others again.
 			setup, err := load(ctx, path, own)
 			if err != nil {
 				return target, err

@@ -24,10 +24,11 @@ type Test struct {
 	Program process.Program
 	// Rivals holds the other programs of the deployment, as [runner.Target.Others] does.
 	Rivals []process.Program
-	// Setup, Checks, Once and Raced are those of a [runner.Target].
+	// Setup, Checks, Once, Raced and Collection are those of a [runner.Target].
 	Setup, Checks []process.Program
 	Once          []string
 	Raced         bool
+	Collection    *runner.Collection
 	// KeepsRuntime forbids a move to the native runtime that would only save time.
 	KeepsRuntime bool
 	Load         Loader
@@ -64,7 +65,7 @@ func (t *Test) Prepared(ctx context.Context, options explore.Options) runner.Tar
 	if t.prepared == nil {
 		target := t.Target(t.Program)
 		target.Setup, target.Checks, target.Once, target.Raced = slices.Clone(t.Setup), slices.Clone(t.Checks), t.Once, t.Raced
-		target.Others = slices.Clone(t.Rivals)
+		target.Others, target.Collection = slices.Clone(t.Rivals), t.Collection
 		if _, single := t.System.(redis.SetNX); single {
 			target.FailoverHint = " (use --replicas 1)"
 		}

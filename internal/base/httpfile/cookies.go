@@ -12,8 +12,8 @@ import (
 // are ignored, because there is one service, and its HTTPS is served as HTTP.
 type jar []*http.Cookie
 
-// save reports whether the response to a request for a path has set a cookie.
-func (j *jar) save(path string, response http.Header, now time.Time) (set bool) {
+// save returns the names of the cookies that the response to a request for a path sets.
+func (j *jar) save(path string, response http.Header, now time.Time) (set []string) {
 	for _, line := range response.Values("Set-Cookie") {
 		pair, attributes, _ := strings.Cut(line, ";")
 		name, value, named := strings.Cut(pair, "=")
@@ -30,7 +30,9 @@ func (j *jar) save(path string, response http.Header, now time.Time) (set bool) 
 			c.Expires = now.Add(time.Duration(min(c.MaxAge, longest)) * time.Second)
 		}
 		*j = append(slices.DeleteFunc(*j, func(old *http.Cookie) bool { return old.Name == c.Name && old.Path == c.Path }), c)
-		set = set || isLive(c, now)
+		if isLive(c, now) {
+			set = append(set, c.Name)
+		}
 	}
 	return set
 }

@@ -26,6 +26,12 @@ type Session struct {
 	Caller int
 	// Seed determines its random values.
 	Seed uint64
+	// Before is the session that this one continues, or nil. It has that one's responses and cookies, unless it gets its own.
+	Before *Session
+	// drawn holds, by its placeholder, the request that has first used each random value.
+	drawn map[string]string
+	// filling is the request that is being prepared.
+	filling string
 	// responses holds those that are used, by the position of their request.
 	responses map[int]Response
 	jar       jar
@@ -58,7 +64,7 @@ var (
 
 // Prepare returns the bytes of a request that is sent at a given time.
 func (s *Session) Prepare(t Template, now time.Time) (wire string, err error) {
-	wire = t.Wire
+	wire, s.filling = t.Wire, t.Wire
 	switch {
 	case t.Variables:
 		wire, err = s.fillRequest(wire, now)
@@ -67,20 +73,52 @@ func (s *Session) Prepare(t Template, now time.Time) (wire string, err error) {
 		wire = withLength(head, body)
 	}
 	if t.Cookies && err == nil {
-		wire = s.jar.addTo(wire, now)
+		wire = s.addCookies(wire, now)
 	}
 	return wire, err
 }
 
-// Receive takes note of the response to the request at a position, and reports whether that has set a cookie.
-func (s *Session) Receive(position int, t Template, path string, r Response, now time.Time) (setsCookie bool) {
+func (s *Session) addCookies(wire string, now time.Time) string {
+	if s.Before != nil {
+		wire = s.Before.addCookies(wire, now)
+	}
+	return s.jar.addTo(wire, now)
+}
+
+func (s *Session) responseTo(position int) Response {
+	r, found := s.responses[position]
+	if !found && s.Before != nil {
+		return s.Before.responseTo(position)
+	}
+	return r
+}
+
+// seedOf returns the seed for a random value. One that another request of an earlier session has drawn names what that has created.
+func (s *Session) seedOf(value string) uint64 {
+	for earlier := s; earlier != nil; earlier = earlier.Before {
+		if by, found := earlier.drawn[value]; found && (by != s.filling || earlier == s) {
+			return earlier.Seed
+		}
+	}
+	if s.drawn == nil {
+		s.drawn = map[string]string{}
+	}
+	s.drawn[value] = s.filling
+	return s.Seed
+}
+
+// Receive takes note of the response to the request at a position, and returns the names of the cookies that it sets.
+func (s *Session) Receive(position int, t Template, path string, r Response, now time.Time) (cookies []string) {
 	if t.Used {
 		if s.responses == nil {
 			s.responses = map[int]Response{}
 		}
 		s.responses[position] = r
 	}
-	return t.Cookies && s.jar.save(path, r.Header, now)
+	if !t.Cookies {
+		return nil
+	}
+	return s.jar.save(path, r.Header, now)
 }
 
 func withLength(head, body string) string {
@@ -160,7 +198,7 @@ func (s *Session) value(name string, args []string, now time.Time) (_ string, er
 	case "time":
 		return timeValue(now.UTC(), args)
 	case "uuid", "integer", "text":
-		return randomValue(s.Seed, name, args)
+		return randomValue(s.seedOf(newPlaceholder(name, args...)), name, args)
 	case "response":
 		if len(args) < 2 {
 			break
@@ -169,7 +207,7 @@ func (s *Session) value(name string, args []string, now time.Time) (_ string, er
 		if err != nil {
 			return "", err
 		}
-		value, err := s.responses[position].value(args[1], args[2:])
+		value, err := s.responseTo(position).value(args[1], args[2:])
 		if err != nil {
 			return "", &MissingError{position, err.Error()}
 		}

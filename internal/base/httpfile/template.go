@@ -2,6 +2,8 @@ package httpfile
 
 import (
 	"bufio"
+	"cmp"
+	"fmt"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -72,6 +74,41 @@ func (t Template) Title() string {
 
 // Constant returns the text that is the same for all callers.
 func (t Template) Constant() string { return placeholder.ReplaceAllLiteralString(t.Wire, "{{}}") }
+
+// Needs returns the positions of the requests whose responses it uses.
+func (t Template) Needs() []int { return responsesIn(t.Wire) }
+
+// NamesCaller reports whether callers differ in more than their random values.
+func (t Template) NamesCaller() bool {
+	isOwn := func(parts []string) bool { return parts[2] == "caller" || parts[2] == "each" }
+	return slices.ContainsFunc(placeholder.FindAllStringSubmatch(t.Wire, -1), isOwn)
+}
+
+// IsSafe reports whether its method asks for no change (RFC 9110, 9.2.1).
+func (t Template) IsSafe() bool { return IsSafe(t.Wire) }
+
+// IsSafe is [Template.IsSafe] for a text that begins with a method.
+func IsSafe(request string) bool {
+	method, _, _ := strings.Cut(request, " ")
+	return method == http.MethodGet || method == http.MethodHead || method == http.MethodOptions
+}
+
+// Renumbered returns the template for a list in which the requests that it needs have moved.
+func (t Template) Renumbered(moved func(position int) int) Template {
+	var changes []string
+	for _, position := range t.Needs() {
+		changes = append(changes, fmt.Sprintf("$response:%d:", position), fmt.Sprintf("$response:%d:", moved(position)))
+	}
+	t.Wire = placeholder.ReplaceAllStringFunc(t.Wire, strings.NewReplacer(changes...).Replace)
+	return t
+}
+
+var hostHeader = regexp.MustCompile(`(?im)^Host:[^{\r]*\r\n`)
+
+// Root returns a request for the root of its host.
+func (t Template) Root() Template {
+	return Template{Wire: "GET / HTTP/1.1\r\n" + cmp.Or(hostHeader.FindString(t.Wire), "Host: localhost\r\n") + "\r\n"}
+}
 
 // ParseWire parses the bytes that a caller sends.
 func ParseWire(wire string) (*http.Request, error) {

@@ -9,11 +9,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"iter"
 	"slices"
 	"strings"
 	"time"
 
 	"locksim/faults"
+	"locksim/internal/experiment"
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/findings"
@@ -33,7 +35,9 @@ type Phase string
 const (
 	SettingUp Phase = "running the set-up"
 	Starting  Phase = "starting the program"
+	Trying    Phase = "running each request alone"
 	Learning  Phase = "finding the lock"
+	Pairing   Phase = "finding the requests that conflict"
 )
 
 // Options control a discovery. Each function may be nil.
@@ -91,6 +95,9 @@ type Result struct {
 	Roles []*Profile
 	// Fed holds the joint profile again for each [runner.Target.Producer] that some program needs.
 	Fed []*Profile
+	// Scenes holds it again for the pairs of a collection, the likeliest first, and Collected each request of that which works.
+	Scenes    []*Profile
+	Collected []Operation
 	// OutputShown means that a gap has the output of the program's crash.
 	OutputShown bool
 	// EventsPerRun is the average cost of its runs.
@@ -102,24 +109,28 @@ func (r Result) Faulted() []*Profile {
 	if !r.Joint {
 		return []*Profile{r.Profile}
 	}
-	return r.Roles
+	return slices.DeleteFunc(slices.Clone(r.Roles), func(role *Profile) bool { return role.Share == NoFaults })
 }
 
 // Interleaved returns the profiles that have operations to interleave.
 func (r Result) Interleaved() []*Profile {
-	return slices.DeleteFunc(slices.Concat([]*Profile{r.Profile}, r.Fed, r.Roles), func(p *Profile) bool { return len(p.Operations) == 0 })
+	all := slices.Concat([]*Profile{r.Profile}, r.Fed, r.Scenes, r.Roles)
+	return slices.DeleteFunc(all, func(p *Profile) bool { return len(p.Operations) == 0 })
 }
 
 // Searched returns the profiles that a random search draws from. The joint one is there as often as the roles with a lock together.
 func (r Result) Searched() []*Profile {
+	if r.Collection != nil {
+		return slices.Concat(r.Roles, r.Scenes)
+	}
 	locking := slices.DeleteFunc(slices.Clone(r.Roles), func(role *Profile) bool { return len(role.Solo.Holds) == 0 })
 	return slices.Concat(locking, r.Fed, slices.Repeat([]*Profile{r.Profile}, max(1, len(locking))))
 }
 
 // ProfileOf returns the profile whose target runs a case.
 func (r Result) ProfileOf(c runner.Case) *Profile {
-	for _, p := range slices.Concat(r.Roles, r.Fed) {
-		if p.Role == c.Role && p.Producer == c.Producer {
+	for _, p := range slices.Concat(r.Roles, r.Fed, r.Scenes) {
+		if p.Role == c.Role && p.Producer == c.Producer && p.Preparation.Equal(c.Preparation) {
 			return p
 		}
 	}
@@ -134,7 +145,9 @@ func Program(ctx context.Context, target runner.Target, options Options, report 
 	defer d.Close()
 	d.found.Profile, d.found.Finished = d.Profile, true
 	learn := d.learn
-	if len(target.Others) > 0 || target.Raced && len(target.Program.Requests)-target.Program.Prelude > 1 {
+	if target.Collection != nil {
+		learn = d.learnCollection
+	} else if len(target.Others) > 0 || target.Raced && len(target.Program.Requests)-target.Program.Prelude > 1 {
 		learn = d.learnRoles
 	}
 	testable, err := learn()
@@ -172,6 +185,17 @@ func (d *discovery) inBackground(steps func(*discovery)) (wait func()) {
 	return func() { <-done }
 }
 
+// each takes a number of steps on all processors. They must not change the profile, and leave their results under their numbers.
+func (d *discovery) each(steps int, step func(beside *discovery, number int)) {
+	experiment.Pool{MaxWorkers: d.MaxParallel()}.Run(d.ctx, steps, func(numbers iter.Seq[int]) {
+		beside := &discovery{Profile: d.Profile, Runner: runner.NewRunner(d.ctx), Options: Options{Clients: d.Clients}, ctx: d.ctx}
+		defer beside.Close()
+		for number := range numbers {
+			step(beside, number)
+		}
+	})
+}
+
 // learnAbilities asks the machines of the last run which faults they can have.
 func (d *discovery) learnAbilities() {
 	d.Abilities = map[string]faults.Can{}
@@ -202,7 +226,7 @@ func (d *discovery) learn() (bool, error) {
 		return false, ErrReconsidered
 	}
 	d.enter(Learning)
-	r = d.checkWarmUp(d.chooseListener(r))
+	r = d.checkWarmUp(d.chooseListener(r, func() *runner.Run { return d.observe(0, 0) }))
 	d.report.WantedServer = r.WantedServer
 	if i := slices.IndexFunc(r.Requests, (*evidence.Request).ToConsensusGroup); i >= 0 {
 		d.Baseline.Durable = append(d.Baseline.Durable, r.Requests[i].Group...)

@@ -7,6 +7,7 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 )
 
 // join makes the profile that of the first role with a lock, with the options and the samples of all.
@@ -14,6 +15,7 @@ func (d *discovery) join(roles []*role) {
 	first, given := leaderOf(roles), d.Target
 	*d.Profile, d.shift, d.ungated, d.raced = *first.snapshot(), first.shift, map[string]bool{}, true
 	d.Joint, d.Role, d.Producer, d.Once, d.Raced, d.Tick = true, 0, "", given.Once, given.Raced, 0
+	d.Preparation = runner.Preparation{}
 	b := d.Baseline
 	b.Protected, b.Spec.Background, d.samples.Finite = map[string]bool{}, map[string]bool{}, true
 	for _, r := range roles {
@@ -79,7 +81,7 @@ func (d *discovery) joinOptions(title string, roles []*role) process.Program {
 	return p
 }
 
-func union[S ~[]string](list, more S) S {
+func union[S ~[]E, E comparable](list, more S) S {
 	for _, item := range more {
 		list = AddOnce(list, item)
 	}

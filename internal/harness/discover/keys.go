@@ -17,7 +17,7 @@ func groupOf(h *evidence.Hold) []string {
 	return slices.Clone(h.Claims[0].Request.Group)
 }
 
-func AddOnce[S ~[]string](list S, item string) S {
+func AddOnce[S ~[]E, E comparable](list S, item E) S {
 	if slices.Contains(list, item) {
 		return list
 	}
@@ -30,6 +30,9 @@ func (d *discovery) classifyKeys(r *runner.Run) {
 	for _, h := range r.Holds {
 		for _, c := range h.Claims {
 			d.addLockKey(c)
+			if pattern, found := withAnyID(r, c.Key); found && d.Program.Unmarked {
+				d.Program.Lock, d.Baseline.LockKeys = AddOnce(d.Program.Lock, pattern), AddOnce(d.Baseline.LockKeys, pattern)
+			}
 			// Server faults are planned for the kind of server that has the first lock.
 			if first := r.Holds[0]; len(first.Claims) == 0 || reachSameKind(&d.Target, c.Request, first.Claims[0].Request) {
 				d.LockServers = AddOnce(d.LockServers, c.Request.Server)

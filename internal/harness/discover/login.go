@@ -109,7 +109,8 @@ func onlyLoginGap(t *runner.Target, solo *runner.Run) (gap runner.Gap, found boo
 // DescribeRivalsLogin reports callers who are let in alone, but not together. They never meet at the lock, whatever it is worth.
 func (s *Profile) DescribeRivalsLogin(r *runner.Run, report *findings.Report) {
 	turnedAwayAlone := func(x *evidence.Exchange) bool { return turnsAway(s.Solo, x) }
-	if !r.Faultless() || r.Case.Extra || s.Solo == nil || slices.ContainsFunc(s.Solo.Exchanges, turnedAwayAlone) {
+	// In a collection, one request may well end the session of another.
+	if s.Collection != nil || !r.Faultless() || r.Case.Extra || s.Solo == nil || slices.ContainsFunc(s.Solo.Exchanges, turnedAwayAlone) {
 		return
 	}
 	stops := func(x *evidence.Exchange) bool { // Other refusals may be the lock's own doing.

@@ -21,10 +21,15 @@ type Operation struct {
 	Rival *runner.Run
 	// Group is the same for those that are raced against each other.
 	Group int
+	// Only holds the positions of the requests that it is raced against, or is nil for all.
+	Only []int
 }
 
 // Meets reports whether two operations are raced against each other. Two processes of one program meet only in its role.
 func (o Operation) Meets(other Operation) bool {
+	if o.Only != nil {
+		return slices.Contains(o.Only, other.Positions[0])
+	}
 	return o.Group == other.Group && (o.Program == "" || o.Program != other.Program || len(o.Positions) > 0)
 }
 
@@ -171,11 +176,17 @@ func (d *discovery) studyPairs(operations []Operation) {
 			}
 			c := d.Series.Case(slices.Concat(first.stepsOn(0), second.stepsOn(1)), d.Series.Slot)
 			if r := d.Series.Run(d.Runner, c); r.IsWhole() {
-				d.samples.Serial, serials = append(d.samples.Serial, r.Log), append(serials, r)
+				serials = append(serials, r)
 			}
 		}
 	}
+	d.studySerials(serials)
+}
+
+// studySerials adds some serial runs to the baseline, and has them judged.
+func (d *discovery) studySerials(serials []*runner.Run) {
 	for _, r := range serials {
+		d.samples.Serial = append(d.samples.Serial, r.Log)
 		d.varySerial(r)
 		d.learnLaterWrites(r)
 	}

@@ -24,6 +24,8 @@ type Profile struct {
 	Operations []Operation
 	// Joint means that it is made of several roles, and has no solo run of its own: Solo is that of one of them.
 	Joint bool
+	// Share says which faults are planned for it.
+	Share Share
 	// Lease is the baseline's lease, or defaultLease.
 	Lease time.Duration
 	// Tail is how long a run goes on after its fault and its last arrival.

@@ -20,6 +20,8 @@ type role struct {
 	positions []int
 	// producer gives it its work, unless it is nil.
 	producer *producer
+	// preparation comes before each of its runs.
+	preparation runner.Preparation
 	// repetitive means that a long look has shown no more of it than a first one.
 	repetitive bool
 	// The discovery is nil until it has been made. testable is its result.
@@ -62,6 +64,11 @@ func (r *role) failsToStart() bool {
 	return !r.testable && !r.serves() && r.program.Title != "" && r.Solo.Processes[0].Exit.Code != 0
 }
 
+// isUsable reports whether its solo run shows what it does in production.
+func (r *role) isUsable() bool {
+	return r.Solo != nil && r.Solo.Err == nil && !r.Solo.IsDistorted() && !r.failsToStart()
+}
+
 // learnRoles is [discovery.learn] for several raced operations, or several programs.
 func (d *discovery) learnRoles() (testable bool, err error) {
 	roles := d.rolesOf(d.Program)
@@ -71,39 +78,57 @@ func (d *discovery) learnRoles() (testable bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	var solos []*runner.Run
 	for i, r := range roles {
 		repeatable := slices.ContainsFunc(roles[:i], func(earlier *role) bool { return earlier.program.Title == r.program.Title })
 		if err := d.learnRole(r, i+1, repeatable); err != nil || d.ctx.Err() != nil {
 			return false, err
 		}
-		if d.report.WantedServer != "" || r.Solo == nil || r.Solo.Err != nil || r.Solo.IsDistorted() || r.failsToStart() {
+		d.addRole(r)
+		if d.report.WantedServer != "" || !r.isUsable() {
 			return false, nil // Its gaps say why.
 		}
-		solos = append(solos, r.Solo)
 	}
-	d.dropUnmatchedPatterns(roles)
-	if !slices.ContainsFunc(roles, func(r *role) bool { return r.testable }) {
-		d.report.AddGap(runner.Gap{What: "the operations of --race or --rival", Blocking: true, Output: responsesOf(roles[0].Solo),
-			Reason: "none of them takes a lock or writes data when it runs alone"})
+	if !d.joinRoles(roles) {
 		return false, nil
 	}
-	d.join(roles)
-	d.otherRoles = solos
 	if len(d.Others) > 0 {
 		d.studyPrograms(roles)
 	} else {
-		d.newSeries(d.Solo.Case.Starts[0], solos...)
+		d.newSeries(d.Solo.Case.Starts[0], d.otherRoles...)
 		d.studyOperations(roles)
 	}
+	d.shareSpec(roles)
+	return true, nil
+}
+
+// joinRoles makes the joint profile, and reports whether there is anything to test.
+func (d *discovery) joinRoles(roles []*role) bool {
+	d.dropUnmatchedPatterns(roles)
+	if !slices.ContainsFunc(roles, func(r *role) bool { return r.testable }) {
+		gap := runner.Gap{What: "the operations of --race or --rival", Blocking: true,
+			Reason: "none of them takes a lock or writes data when it runs alone"}
+		if len(roles) > 0 {
+			gap.Output = responsesOf(roles[0].Solo)
+		}
+		d.report.AddGap(gap)
+		return false
+	}
+	d.join(roles)
 	for _, r := range roles {
-		r.otherRoles = solos
-		if r.serves() && (d.Baseline.Spec.Finite() || len(d.Others) == 0) { // What any operation does under a lock is protected in all.
+		d.otherRoles = append(d.otherRoles, r.Solo)
+	}
+	return true
+}
+
+// shareSpec tells each role what the joint profile has learned: what any operation does under a lock is protected in all.
+func (d *discovery) shareSpec(roles []*role) {
+	for _, r := range roles {
+		r.otherRoles = d.otherRoles
+		if r.serves() && (d.Baseline.Spec.Finite() || len(d.Others) == 0) {
 			r.Baseline.Spec = d.Baseline.Spec
 		}
 	}
 	d.describeOutcome()
-	return true, nil
 }
 
 // studyOperations runs the operations of some roles alone and in pairs.
@@ -122,6 +147,7 @@ func (d *discovery) studyOperations(roles []*role) {
 func (d *discovery) learnRole(r *role, number int, repeatable bool) (err error) {
 	target, options, report := d.Leading(r.alone()), d.Options, &findings.Report{}
 	target.Role, target.Raced, options.Preview = number, d.racesRequestsOf(r.program), nil
+	target.Preparation = r.preparation
 	if r.producer != nil {
 		target.Producer, target.Once = r.producer.name, nil // Each copy gets the job.
 	}
@@ -130,6 +156,12 @@ func (d *discovery) learnRole(r *role, number int, repeatable bool) (err error) 
 	r.raced, r.repeatable, r.found.Finished = true, repeatable, true
 	r.skipsLongLook = r.repetitive
 	r.testable, err = r.learn()
+	return err
+}
+
+// addRole adds what the discovery of a role has found to the result.
+func (d *discovery) addRole(r *role) {
+	report := r.report
 	if r.testable && d.runsInCopies(r) {
 		d.found.Roles = append(d.found.Roles, r.Profile)
 		d.found.ToJudge = append(d.found.ToJudge, r.found.ToJudge...)
@@ -144,7 +176,6 @@ func (d *discovery) learnRole(r *role, number int, repeatable bool) (err error) 
 	d.report.WantedServer = cmp.Or(d.report.WantedServer, report.WantedServer)
 	d.report.Lock.Join(report.Lock)
 	d.report.Roles = append(d.report.Roles, r.Program.Name())
-	return err
 }
 
 // dropUnmatchedPatterns takes back the complaint that --once or --data matches nothing, if it does in some role.
@@ -190,9 +221,13 @@ func (d *discovery) describeRival(r *role) {
 	if solo := r.Solo; solo != nil && solo.Err == nil && !r.serves() {
 		r.describeExit()
 	}
+	r.nameInGaps(r.program.Title)
+}
+
+func (r *role) nameInGaps(title string) {
 	for i, gap := range r.report.Gaps {
 		if gap.Blocking {
-			r.report.Gaps[i].What += " (" + r.program.Title + ")"
+			r.report.Gaps[i].What += " (" + title + ")"
 		}
 	}
 }

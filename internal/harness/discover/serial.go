@@ -135,12 +135,14 @@ func (d *discovery) varySolo(solo *runner.Run) *runner.Run {
 
 // varySerial repeats a serial run if it has writes or answers that no repeat has had, and with other generated IDs if it uses any.
 func (d *discovery) varySerial(serial *runner.Run) {
+	target := d.Target
+	target.Preparation = serial.Case.Preparation
 	var repeated []*evidence.Log
 	for _, pair := range d.samples.Varied {
 		repeated = append(repeated, pair.Again)
 	}
 	if hasOtherSteps(serial.Log, repeated...) {
-		again := d.Simulate(&d.Target, serial.Case.VariedBy(d.shift), runner.MaxEvents)
+		again := d.Simulate(&target, serial.Case.VariedBy(d.shift), runner.MaxEvents)
 		d.samples.Varied = append(d.samples.Varied, outcome.Pair{First: serial.Log, Again: again.Log})
 	}
 	inserts, counters := d.generatedIDs(serial)
@@ -152,7 +154,7 @@ func (d *discovery) varySerial(serial *runner.Run) {
 		for _, keepsFirst := range []bool{false, true} {
 			c := serial.Case
 			c.SkipsIDs, c.Counters, c.KeepsFirstID = true, counters, keepsFirst
-			if again := d.Simulate(&d.Target, c, runner.MaxEvents); again.IsWhole() && !hasOtherSteps(serial.Log, again.Log) {
+			if again := d.Simulate(&target, c, runner.MaxEvents); again.IsWhole() && !hasOtherSteps(serial.Log, again.Log) {
 				d.samples.Varied = append(d.samples.Varied, outcome.Pair{First: serial.Log, Again: again.Log, Counters: counters})
 				return
 			}

@@ -18,13 +18,13 @@ const firstIdle = 2 * time.Minute
 
 // chooseListener tries a service's other listeners if its first one knows none of the requests, as
 // one for metrics would not. It returns the solo run with the listener that it has chosen.
-func (d *discovery) chooseListener(first *runner.Run) *runner.Run {
+func (d *discovery) chooseListener(first *runner.Run, again func() *runner.Run) *runner.Run {
 	known := func(x *evidence.Exchange) bool { return x.Status != 0 && x.Status != http.StatusNotFound }
 	if first.Err != nil || len(first.Exchanges) == 0 || slices.ContainsFunc(first.Exchanges, known) {
 		return first
 	}
 	for _, d.Program.Listener = range first.Processes[0].Listeners[1:] {
-		if r := d.observe(0, 0); slices.ContainsFunc(r.Exchanges, known) {
+		if r := again(); slices.ContainsFunc(r.Exchanges, known) {
 			return r
 		}
 	}

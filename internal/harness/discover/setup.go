@@ -81,7 +81,12 @@ func (d *discovery) prepare(setups []process.Program) {
 	if len(d.Databases()) > 0 {
 		d.enter(Starting)
 		d.assumeRequestTrigger()
+		requests := d.Program.Requests
+		if d.Collection != nil { // Whatever is wrong with one of them must not count against the migration.
+			d.Program.Requests = requests[:d.Program.Prelude+1]
+		}
 		d.whileRivalBoots(func() { d.adoptOwnSchema() })
+		d.Program.Requests = requests
 	}
 }
 

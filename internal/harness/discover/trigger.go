@@ -10,8 +10,10 @@ import (
 	"locksim/internal/harness/runner"
 )
 
-// delaysTrigger reports whether the copies boot ahead of their work: to share the boots, or to finish their preludes.
-func (d *discovery) delaysTrigger() bool { return d.Forks() || d.Program.Prelude > 0 }
+// delaysTrigger reports whether the copies boot ahead of their work: to share the boots, or to wait for preludes and preparations.
+func (d *discovery) delaysTrigger() bool {
+	return d.Forks() || d.Program.Prelude > 0 || d.Collection != nil
+}
 
 // setTrigger chooses what the cases delay.
 func (d *discovery) setTrigger(trigger process.Trigger) {
@@ -29,6 +31,9 @@ func (d *discovery) assumeRequestTrigger() {
 	if len(d.Program.Requests) > 0 && d.delaysTrigger() {
 		d.Program.Probe = d.Forks()
 		d.setTrigger(process.OnRequest)
+	}
+	if d.Collection != nil && d.Program.ProbeLike == "" { // All its requests then share one warm-up.
+		d.Program.ProbeLike = d.Template(0).Root().String()
 	}
 }
 
@@ -120,7 +125,7 @@ func (d *discovery) followsDelay(prompt, delayed *runner.Run, firstWork func(*ru
 // what the program does. A finding is still confirmed without it, since a saved run has no such list.
 // It returns the solo run that later ones will repeat: preloading may shift a request by microseconds.
 func (d *discovery) preload(solo *runner.Run) *runner.Run {
-	if !d.SharesBoots() || solo.Err != nil || solo.Processes[0].Loaded == "" {
+	if !d.SharesBoots() || solo.Err != nil || solo.Processes[0].Loaded == "" || d.Collection != nil { // Each role would need its own boots.
 		return solo
 	}
 	d.Program.Preload = solo.Processes[0].Loaded

@@ -34,6 +34,8 @@ type Log struct {
 	// Preludes holds the HTTP requests that come before those under test, and is no part of Exchanges. What the
 	// programs send for them is in no list.
 	Preludes []*Exchange
+	// Preparations holds the HTTP requests that set-up programs have got.
+	Preparations []*Exchange
 	// Phrases holds each --marker that a line of output has matched.
 	Phrases []string
 	// Unsupported names what makes the run unlike any in production, or hides its effects.

@@ -35,6 +35,8 @@ type Exchange struct {
 	Location string
 	// Login means that it lets later requests in: it hands out a cookie or a token, or has the path of a login.
 	Login bool
+	// Cookies holds the names of those that the response sets.
+	Cookies []string
 	// HTTP2 means that the program has answered with a frame of HTTP/2, and GRPC that it has answered as a gRPC server.
 	HTTP2, GRPC bool
 	// Lacks is what a later request needs from the response and does not get, as in "has no header Location".

@@ -11,6 +11,9 @@ import (
 // DefaultBudget is the number of runs after which a test of single faults ends. Most need a tenth of it.
 const DefaultBudget = 2000
 
+// budgetPerPair is added to it for each pair of a collection that conflicts.
+const budgetPerPair = 100
+
 // MaxBudget is the greatest budget.
 const MaxBudget = 1_000_000
 

@@ -28,6 +28,9 @@ type Report struct {
 	Operations []string `json:",omitempty"`
 	// Rivals holds the same as Program for each other program.
 	Rivals []string `json:",omitempty"`
+	// Preparer is the same for the [runner.Target.Preparer]. It is empty, and Collection nil, unless a collection was raced.
+	Preparer   string      `json:",omitempty"`
+	Collection *Collection `json:",omitempty"`
 	// WantedServer names a database that the program needs and the target lacks, or is "".
 	WantedServer string `json:"-"`
 	// Fingerprint identifies what the program did when it ran alone.
@@ -55,7 +58,7 @@ type Report struct {
 }
 
 // PlannerVersion is raised when the checks or the numbering of the experiments change.
-const PlannerVersion = 10
+const PlannerVersion = 11
 
 // Lock describes the lock under test. Keys and Data hold one key of each family.
 type Lock struct {
@@ -218,7 +221,7 @@ func (r *Report) Merge(other *Report) {
 				Reason: "the shards come from different releases of simrun, which test differently; run them all with one"})
 		}
 		r.Program, r.Lock, r.Planner, r.Roles, r.Operations = other.Program, other.Lock, other.Planner, other.Roles, other.Operations
-		r.Rivals = other.Rivals
+		r.Rivals, r.Preparer, r.Collection = other.Rivals, other.Preparer, other.Collection
 	}
 	for _, f := range other.Findings {
 		r.AddFinding(f)
@@ -279,7 +282,9 @@ func (r *Report) TargetOf(target runner.Target, c runner.Case) (runner.Target, e
 		}
 		target = target.Leading(program)
 	}
-	return target, nil
+	var err error
+	target.Preparer, err = target.Named(r.Preparer)
+	return target, err
 }
 
 func (r *Report) AddRow(row Row) {

@@ -50,7 +50,7 @@ func (s *Spec) learnMasks(samples Samples) {
 			m.members.learn(t[0].Member, t[1].Member)
 		}
 	}
-	created := map[string]bool{}
+	created := preparedRecords(samples.Varied)
 	for _, t := range all {
 		class := m.classOf(t[0].Change)
 		m.repeated[class] = true
@@ -69,6 +69,19 @@ func (s *Spec) learnMasks(samples Samples) {
 			}
 		}
 	}
+}
+
+// preparedRecords returns the set of the records that the set-up of some runs creates. A repeat may give them other keys.
+func preparedRecords(pairs []Pair) map[string]bool {
+	created := map[string]bool{}
+	for _, pair := range pairs {
+		for _, q := range pair.First.SetupRequests {
+			for _, c := range q.Changes {
+				created[c.Key] = created[c.Key] || c.Old == nil
+			}
+		}
+	}
+	return created
 }
 
 // pairChanges pairs the n-th change that some code of a client makes in one run with the n-th in another.

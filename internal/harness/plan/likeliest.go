@@ -33,3 +33,13 @@ func fromBothEnds[T any](items []T, limit int) (chosen []T) {
 	}
 	return chosen
 }
+
+// serverErrors returns the experiments in which a request fails. They show a release that an exception skips.
+func (t *Planner) serverErrors() []Experiment {
+	p := &collector{Planner: *t}
+	for _, r := range t.soloPlaces() {
+		p.addProcessFaults(t.Solo, r)
+		p.addNetworkFaults(t.Solo, r)
+	}
+	return slices.DeleteFunc(p.experiments, func(x Experiment) bool { return x.Class != experiment.ServerError })
+}

@@ -9,6 +9,7 @@ import (
 	"locksim/internal/base/tcp"
 	"locksim/internal/experiment"
 	"locksim/internal/fault"
+	"locksim/internal/harness/discover"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/runner"
@@ -38,6 +39,9 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 		p.addLockFreeFaults()
 		p.addResourceFailovers(report)
 		return p.experiments
+	}
+	if t.Share == discover.LikeliestFaults {
+		return slices.Concat(t.Likeliest(), t.serverErrors())
 	}
 	places := t.soloPlaces()
 	p.addContention(places)

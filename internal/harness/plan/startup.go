@@ -14,7 +14,7 @@ import (
 // addStartUp lets the first rival boot while c1 holds the lock, which no other run of a service does.
 func (p *collector) addStartUp() {
 	hold, rival := p.Solo.Holds[0], p.Contenders[0]
-	if !p.SharesBoots() {
+	if !p.SharesBoots() || len(p.Preparation.Shared) > 0 { // A preparation follows the boots.
 		return
 	}
 	// A start-up that clears stale locks may look for them at any time until it is ready.

@@ -45,7 +45,10 @@ func (x *exchange) OnlyDisplays(data []byte) bool {
 	return !x.template.Used && !(x.template.Cookies && bytes.Contains(bytes.ToLower(data), []byte("set-cookie:")))
 }
 
-func (x *exchange) isLast() bool { return x.Position == len(x.visitor.host.program.Requests)-1 }
+func (x *exchange) isLast() bool {
+	o := &x.visitor.host.program.Options
+	return x.Position == len(o.Requests)-1 && !o.Prepares()
+}
 
 // mayBeLogin reports whether a cookie makes a request a login. Many services set one with every response, so it
 // has to come before the work: no other request is the login, and a later one is meant to change something.
@@ -115,7 +118,8 @@ func (x *exchange) end() {
 	v, h := x.visitor, x.visitor.host
 	x.over, x.Answered = true, cmp.Or(x.Answered, h.now())
 	h.after(thinkTime/2, func() { x.inbox.Err = io.EOF })
-	if v.session.Receive(x.Position, x.template, x.request.URL.EscapedPath(), x.response, v.clock()) && x.mayBeLogin() {
+	x.Cookies = v.session.Receive(x.Position, x.template, x.request.URL.EscapedPath(), x.response, v.clock())
+	if len(x.Cookies) > 0 && x.mayBeLogin() {
 		x.Login = true
 	}
 	v.proceed(x.Failed())

@@ -54,6 +54,8 @@ type Options struct {
 	Requests []string
 	// Prelude is the number of them that only prepare the others. They are sent as soon as the process is ready, and nobody judges their work.
 	Prelude int
+	// PreludeDue is how long the process runs before that, if the prelude has to wait for a preparation.
+	PreludeDue time.Duration
 	// Turns says which of the others are sent, by whom and when, unless it is empty.
 	Turns []Turn
 	// HoldBacks holds the replies that reach the process late.
@@ -67,8 +69,10 @@ type Options struct {
 	// Trigger is delayed until the process has run for Due.
 	Trigger Trigger
 	Due     time.Duration
-	// Probe sends each process an OPTIONS request before the first of Requests, as a readiness check would.
-	Probe bool
+	// Probe sends each process an OPTIONS request before the first of Requests, as a readiness check would. It has the
+	// address of the template ProbeLike, or else of that first request.
+	Probe     bool
+	ProbeLike string
 	// Retry repeats a request once if it fails.
 	Retry bool
 	// Idle is how long a process may go on without work, or 0 for ever.
@@ -125,11 +129,11 @@ func (o *Options) switches() map[string]*bool {
 
 func (o *Options) durations() map[string]*time.Duration {
 	return map[string]*time.Duration{"again": &o.Again, "idle": &o.Idle, "after": &o.After, "due": &o.Due,
-		"lead": &o.Lead, "period": &o.Period}
+		"lead": &o.Lead, "period": &o.Period, "prelude-due": &o.PreludeDue}
 }
 
 func (o *Options) texts() map[string]*string {
-	return map[string]*string{"listener": &o.Listener, "replaces": &o.Replaces, "title": &o.Title, "tick": &o.Tick}
+	return map[string]*string{"listener": &o.Listener, "replaces": &o.Replaces, "title": &o.Title, "tick": &o.Tick, "probe-like": &o.ProbeLike}
 }
 
 // isBackstage reports whether a program works for the test, so that nobody judges what it does.

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"errors"
 	"net"
 	"net/http"
@@ -131,7 +132,7 @@ func (all *visitors) noteListener() {
 		case v.probing:
 			h.after(WarmUp/2, v.send)
 		case v.isInPrelude() && v.notBefore == 0:
-			h.after(comes+time.Duration(v.number)*WarmUp/2, v.send)
+			h.after(max(comes, h.program.PreludeDue-h.Monotonic())+time.Duration(v.number)*WarmUp/2, v.send)
 		default:
 			h.after(wait+v.turns[0].Delay, v.send)
 		}
@@ -152,10 +153,13 @@ func (v *visitor) prepare(t httpfile.Template) (request *http.Request, err error
 
 func (v *visitor) send() {
 	h, template := v.host, httpfile.ParseTemplate(v.host.program.Requests[v.position()])
+	if v.probing && h.program.ProbeLike != "" {
+		template = httpfile.ParseTemplate(h.program.ProbeLike)
+	}
+	v.continuePreparation()
 	request, err := v.prepare(template)
-	if missing, ok := errors.AsType[*httpfile.MissingError](err); ok && v.exchanges[missing.Position] != nil {
-		v.exchanges[missing.Position].Lacks = missing.Problem
-		v.unfinished-- // A client that gets no token gives up.
+	if missing, ok := errors.AsType[*httpfile.MissingError](err); ok {
+		v.giveUp(missing)
 		return
 	}
 	if err != nil {
@@ -188,13 +192,36 @@ func (v *visitor) send() {
 	case v.probing:
 		h.record.Probe = x.Exchange
 	case h.program.Setup:
-		h.record.Visited = true
+		h.log.Preparations, h.record.Visited = append(h.log.Preparations, x.Exchange), true
 		v.inPrelude++
 	case v.isInPrelude():
 		h.log.Preludes, h.record.Visited = append(h.log.Preludes, x.Exchange), true
 		v.inPrelude++
 	default:
 		h.log.Exchanges, h.record.Visited = append(h.log.Exchanges, x.Exchange), true
+	}
+}
+
+// giveUp is what a client does that gets no token.
+func (v *visitor) giveUp(missing *httpfile.MissingError) {
+	source := v.exchanges[missing.Position]
+	for _, x := range slices.Backward(v.host.log.Preparations) {
+		if source == nil && x.Position == missing.Position {
+			source = x
+		}
+	}
+	if source != nil {
+		source.Lacks = cmp.Or(source.Lacks, missing.Problem)
+	} else if len(v.host.log.Preparations) == 0 { // Otherwise the preparation has given up before.
+		v.host.Unsupported("a malformed request (" + missing.Error() + ")")
+	}
+	v.finish()
+}
+
+func (v *visitor) finish() {
+	v.unfinished--
+	if v.host.program.Prepares() {
+		v.finishPreparation()
 	}
 }
 
@@ -217,7 +244,7 @@ func (v *visitor) proceed(failed bool) {
 	}
 	v.turns = v.turns[1:]
 	if len(v.turns) == 0 {
-		v.unfinished--
+		v.finish()
 		return
 	}
 	wait := thinkTime

@@ -56,6 +56,7 @@ func (t *Target) Spec(c Case) (trial.Spec, error) {
 	if err := t.addSetup(&spec, c.Producer); err != nil {
 		return spec, err
 	}
+	t.addPreparation(&spec, c)
 	copies := t.addCopies(&spec, c)
 	if c.OtherWrite > 0 {
 		addClient(&spec, "other", c.OtherWrite, trial.Line{Verb: "try", Key: "unrelated"})
@@ -83,6 +84,9 @@ func (t *Target) addCopies(spec *trial.Spec, c Case) (names []string) {
 			own := t.programOf(c, i)
 			start, own.Due = c.boot(i, &own.Options)
 			own.Turns, own.HoldBacks = c.turnsOf(i), c.holdBacksOf(i)
+			if t.Collection != nil && len(own.Turns) > 0 {
+				own = withoutUnsent(own)
+			}
 			add(ClientName(i), start, own)
 		}
 	}

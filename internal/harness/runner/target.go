@@ -56,12 +56,14 @@ type Target struct {
 	Once evidence.Patterns
 	// Raced means that each request of the program after its prelude is an operation that can happen beside any other.
 	Raced bool
+	// Collection is nil unless those are one.
+	Collection *Collection
 	// Gaps holds what cannot be tested in this deployment.
 	Gaps []Gap
 	// Timesheet gets the real time of each run, unless it is nil.
 	Timesheet *timesheet.Sheet
 
-	// Discovery sets the next six fields.
+	// Discovery sets the next eight fields.
 
 	// Baseline is what the judge compares a run with, and Series makes the serial runs for that.
 	Baseline *judge.Baseline
@@ -74,6 +76,9 @@ type Target struct {
 	Role int
 	// Producer is the name of a program that runs as the last of the set-up, to give another its work, or "".
 	Producer string
+	// Preparer is the copy that gets the requests of the Preparation. It has all those of the collection.
+	Preparer    process.Program
+	Preparation Preparation
 
 	// Prepared means that it is a result of [Prepare], and failure says what has gone wrong there, or is nil.
 	Prepared bool

@@ -131,6 +131,9 @@ func (r *Result) interleavings() string {
 		return ""
 	}
 	text := tell.Count(r.Interleavings, "interleaving")
+	if c := r.Collection; c != nil {
+		return text + " of " + tell.Count(c.Pairs, "conflicting pair") + " among " + tell.Count(c.Requests-len(c.Skipped), "request")
+	}
 	if len(r.Operations) > 0 {
 		text += " of " + firstOf(r.Operations, 3)
 	}

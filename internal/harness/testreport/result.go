@@ -45,6 +45,8 @@ type Result struct {
 	// Interleavings counts the runs in which two operations were interleaved, and Operations names the requests that were raced.
 	Interleavings int      `json:"interleavings"`
 	Operations    []string `json:"operations,omitempty"`
+	// Collection is nil unless one was raced.
+	Collection *findings.Collection `json:"collection,omitempty"`
 	// Search is nil unless there was a random one.
 	Search *Search `json:"search,omitempty"`
 	// Unmet says why a requirement of --require is not met, unless it is empty.
@@ -136,7 +138,7 @@ func New(report *findings.Report, o Options) *Result {
 	r := &Result{Version: 1, Status: Pass, Program: Relative(o.Program), name: o.name(), Lock: report.Lock,
 		Findings: []Finding{}, Faults: []Fault{},
 		NotTested: append([]runner.Gap{}, report.NotTested()...), Runs: report.Runs, Completed: report.Runs - report.Incomplete,
-		Interleavings: report.Interleavings, Operations: report.Operations, Search: searchOf(report.Search)}
+		Interleavings: report.Interleavings, Operations: report.Operations, Collection: report.Collection, Search: searchOf(report.Search)}
 	if n := len(report.Rivals); n > 0 {
 		r.name += " and " + tell.Count(n, "rival")
 	}
@@ -234,6 +236,9 @@ func (r *Result) Summary() string {
 	}
 	if n := count(func(f *Finding) bool { return f.Level == rules.Warning && !f.Allowed }); n > 0 {
 		summary += "; " + tell.Count(n, "warning")
+	}
+	if c := r.Collection; c != nil && len(c.Skipped) > 0 {
+		summary += fmt.Sprintf("; %d of %d requests skipped", len(c.Skipped), c.Requests)
 	}
 	return summary
 }

@@ -1,0 +1,37 @@
+package process
+
+import (
+	"time"
+
+	"locksim/internal/base/httpfile"
+	"locksim/sim"
+)
+
+// Two callers can only race for an order if they have the same one. So the requests that create it go to a copy of their own, which is
+// a set-up program. The callers of all other copies continue its sessions.
+
+// Lingering is how long that copy runs on after its last response. It is then killed, or its timers would take part unseen.
+const Lingering = time.Second / 2
+
+// Prepares reports whether the process is that copy.
+func (o *Options) Prepares() bool { return o.Setup && len(o.Turns) > 0 }
+
+// preparation holds the sessions of its visitors that have finished.
+type preparation struct{ sessions []*httpfile.Session }
+
+// continuePreparation gives the first caller the first of those sessions, and the others the last.
+func (v *visitor) continuePreparation() {
+	sessions := sim.PerRun[preparation](v.host.p.World()).sessions
+	if len(sessions) > 0 && !v.probing && !v.isInPrelude() {
+		v.session.Before = sessions[max(1, min(v.session.Caller, len(sessions)))-1]
+	}
+}
+
+func (v *visitor) finishPreparation() {
+	h := v.host
+	prepared := sim.PerRun[preparation](h.p.World())
+	prepared.sessions = append(prepared.sessions, &v.session)
+	if v.unfinished == 0 {
+		h.after(Lingering, h.p.Machine().Kill)
+	}
+}

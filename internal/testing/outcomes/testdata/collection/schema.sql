@@ -1,0 +1,13 @@
+CREATE TABLE users (name text PRIMARY KEY, password text NOT NULL, phone text, last_seen timestamptz);
+CREATE TABLE wallets (owner text PRIMARY KEY, cents int NOT NULL DEFAULT 1000);
+CREATE TABLE bookings (id uuid PRIMARY KEY, guest text NOT NULL, state text NOT NULL DEFAULT 'open');
+CREATE TABLE rooms (id int PRIMARY KEY, price int NOT NULL, clean boolean NOT NULL);
+CREATE TABLE vouchers (code text PRIMARY KEY, remaining int NOT NULL);
+CREATE TABLE gifts (id serial PRIMARY KEY, guest text NOT NULL);
+CREATE TABLE supplies (name text PRIMARY KEY, units int NOT NULL);
+CREATE TABLE invoices (number int NOT NULL, guest text NOT NULL);
+CREATE TABLE reviews (id serial PRIMARY KEY, text text NOT NULL, likes int NOT NULL DEFAULT 0);
+CREATE TABLE repairs (id serial PRIMARY KEY, worker text);
+INSERT INTO rooms VALUES (1, 90, false);
+INSERT INTO vouchers VALUES ('WELCOME', 1);
+INSERT INTO supplies VALUES ('soap', 10);
