@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -90,10 +89,27 @@ func (d *discovery) learnCollection() (testable bool, err error) {
 	d.enter(Pairing)
 	c.studyConflicts()
 	d.shareSpec(roles)
-	if len(c.entries) > FewOperations {
+	d.listLockedData(roles)
+	if c.isLarge() {
+		d.report.AddGap(runner.Gap{What: "two different requests in one copy", Reason: "in a large collection, only the search of --for tries that"})
 		d.rationFaults()
 	}
 	return true, nil
+}
+
+func (c *collection) isLarge() bool { return len(c.entries) > FewOperations }
+
+// listLockedData narrows the data of the report to that of the roles with a lock, if they have any.
+func (d *discovery) listLockedData(roles []*role) {
+	var data []string
+	for _, r := range roles {
+		if r.hasLock() {
+			data = union(data, r.report.Lock.Data)
+		}
+	}
+	if len(data) > 0 && len(d.Program.Data) == 0 {
+		d.report.Lock.Data = data
+	}
 }
 
 // isServing reports whether the program of a run has booted, and got through its prelude.
@@ -184,23 +200,16 @@ func (c *collection) describe() {
 		c.report.Gaps = slices.Insert(c.report.Gaps, 0, runner.Gap{What: fmt.Sprintf("%d of the %d requests that ask for a change", n, unsafe),
 			Reason: "they do not work alone; create their accounts and data with --setup", Output: skipped[:min(n, shown)], Blocking: true})
 	}
+	c.report.AddGap(runner.Gap{What: "other requests and other values", Reason: "only those of the collection are sent, two at a time"})
 	c.report.Collection, c.report.Preparer = summary, c.Preparer.Name()
 }
-
-// generatedID matches a JSON value that may be one, and that [evidence.Family] may not know for one.
-var generatedID = regexp.MustCompile(`:\s*"([\w-]{10,})"`)
 
 // withAnyID returns the pattern of a lock's key, if that has an ID which the preparation of a run has generated. Another
 // preparation gives it another.
 func withAnyID(r *runner.Run, key string) (pattern string, found bool) {
-	for _, x := range r.Preparations {
-		for _, match := range generatedID.FindAllSubmatch(x.Content, -1) {
-			id := string(match[1])
-			isWord := strings.Trim(id, "abcdefghijklmnopqrstuvwxyz_-") == ""
-			if id != key && strings.Contains(key, id) && !isWord && evidence.Family(id) != "#" && !strings.Contains(x.Template, id) {
-				key, found = strings.ReplaceAll(key, id, "*"), true
-			}
-		}
+	pattern = key
+	for _, id := range r.PreparedIDs {
+		pattern = strings.ReplaceAll(pattern, id, "*")
 	}
-	return key, found
+	return pattern, pattern != key && pattern != "*"
 }

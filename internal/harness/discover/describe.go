@@ -39,7 +39,7 @@ func (d *discovery) describeLock() {
 		d.report.AddGap(runner.Gap{What: "the lock's key", Blocking: true, Output: d.Solo.Processes[0].Output,
 			Reason: "the program logs that it acquired a lock, but no simulated server granted it a matching key"})
 	}
-	if len(d.Solo.Exchanges) > 0 {
+	if len(d.Solo.Exchanges) > 0 && d.Collection == nil {
 		d.report.AddGap(runner.Gap{What: "other requests that conflict with these",
 			Reason: "an operation that skips the lock, or locks another key for the same data, shows only if --race names it"})
 	}

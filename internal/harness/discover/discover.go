@@ -120,10 +120,10 @@ func (r Result) Interleaved() []*Profile {
 
 // Searched returns the profiles that a random search draws from. The joint one is there as often as the roles with a lock together.
 func (r Result) Searched() []*Profile {
-	if r.Collection != nil {
-		return slices.Concat(r.Roles, r.Scenes)
-	}
 	locking := slices.DeleteFunc(slices.Clone(r.Roles), func(role *Profile) bool { return len(role.Solo.Holds) == 0 })
+	if r.Collection != nil {
+		return slices.Concat(locking, r.Scenes)
+	}
 	return slices.Concat(locking, r.Fed, slices.Repeat([]*Profile{r.Profile}, max(1, len(locking))))
 }
 
@@ -133,6 +133,9 @@ func (r Result) ProfileOf(c runner.Case) *Profile {
 		if p.Role == c.Role && p.Producer == c.Producer && p.Preparation.Equal(c.Preparation) {
 			return p
 		}
+	}
+	if len(c.Preparation.Shared) > 0 && r.Joint && c.Role == 0 { // Nothing is interleaved in its scene.
+		return r.after(c.Preparation)
 	}
 	return r.Profile
 }

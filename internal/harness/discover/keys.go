@@ -30,7 +30,7 @@ func (d *discovery) classifyKeys(r *runner.Run) {
 	for _, h := range r.Holds {
 		for _, c := range h.Claims {
 			d.addLockKey(c)
-			if pattern, found := withAnyID(r, c.Key); found && d.Program.Unmarked {
+			if pattern, found := withAnyID(r, c.Key); found && d.Program.Unmarked && !d.Program.Lock.Match(strings.ReplaceAll(pattern, "*", "0")) {
 				d.Program.Lock, d.Baseline.LockKeys = AddOnce(d.Program.Lock, pattern), AddOnce(d.Baseline.LockKeys, pattern)
 			}
 			// Server faults are planned for the kind of server that has the first lock.

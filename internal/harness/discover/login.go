@@ -110,7 +110,10 @@ func onlyLoginGap(t *runner.Target, solo *runner.Run) (gap runner.Gap, found boo
 func (s *Profile) DescribeRivalsLogin(r *runner.Run, report *findings.Report) {
 	turnedAwayAlone := func(x *evidence.Exchange) bool { return turnsAway(s.Solo, x) }
 	// In a collection, one request may well end the session of another.
-	if s.Collection != nil || !r.Faultless() || r.Case.Extra || s.Solo == nil || slices.ContainsFunc(s.Solo.Exchanges, turnedAwayAlone) {
+	if s.Collection != nil && (s.Joint || s.Program.Prelude == 0 || len(r.Holds) == 0) {
+		return
+	}
+	if !r.Faultless() || r.Case.Extra || s.Solo == nil || slices.ContainsFunc(s.Solo.Exchanges, turnedAwayAlone) {
 		return
 	}
 	stops := func(x *evidence.Exchange) bool { // Other refusals may be the lock's own doing.

@@ -19,9 +19,11 @@ type pair struct {
 	*scene
 	// optional means that the two have another scene too, and that this one need not work.
 	optional bool
-	// serials holds a run for each order.
+	// serials holds a run for each order that can show anything new.
 	serials []*runner.Run
 	risk    outcome.Risk
+	// interleaves means that the two have other orders than the serial ones.
+	interleaves bool
 }
 
 // scene is the joint profile with a preparation.
@@ -59,9 +61,17 @@ func (c *collection) studyConflicts() {
 	p.runInSeries(p.pairs[chosen:])
 	p.pairs = slices.DeleteFunc(p.pairs, func(x *pair) bool { return x.risk == outcome.Independent })
 	var serials []*runner.Run
+	distinct := map[[2]*entry]bool{}
 	for _, x := range p.pairs {
-		serials = append(serials, x.serials...)
+		distinct[x.entries] = true
+		if x.interleaves {
+			serials = append(serials, x.serials...)
+		} else {
+			c.found.ToJudge = append(c.found.ToJudge, x.serials...)
+		}
 	}
+	c.report.Collection.Pairs = len(distinct)
+	p.pairs = slices.DeleteFunc(p.pairs, func(x *pair) bool { return !x.interleaves })
 	c.studySerials(serials)
 	c.Operations, c.found.Scenes = nil, p.profiles()
 }
@@ -142,10 +152,7 @@ func (p *pairing) add(a, b *entry, needs, again []*entry) *pair {
 	preparation.Again = positionsOf(again)
 	key := fmt.Sprint(preparation)
 	if p.scenes[key] == nil {
-		profile := new(*p.Profile)
-		profile.Preparation, profile.Operations = preparation, nil
-		profile.Series = runner.NewSeries(profile.Target, p.Series.Start, p.Series.Slot, p.Series.Tail)
-		p.scenes[key] = &scene{profile: profile, needs: needs}
+		p.scenes[key] = &scene{profile: p.after(preparation), needs: needs}
 	}
 	x := &pair{entries: [2]*entry{a, b}, scene: p.scenes[key], optional: true}
 	p.pairs = append(p.pairs, x)
@@ -168,9 +175,9 @@ func (p *pairing) addLaterPaths() {
 		hasNewWrites(e, e.solo().Requests)
 	}
 	for _, x := range p.pairs {
-		for i, r := range x.serials {
-			first, second := x.entries[i], x.entries[1-i]
-			isPlain := len(x.profile.Preparation.Again) == 0 && !slices.Contains(x.needs, first)
+		for _, r := range x.serials {
+			first, second := p.byPosition[r.Exchanges[0].Position], p.byPosition[r.Exchanges[1].Position]
+			isPlain := !x.isApart() && !slices.Contains(x.needs, first)
 			if isPlain && hasNewWrites(second, p.Baseline.Spec.Trace(r.Log).Operations[1].Requests) {
 				p.add(second, second, append(slices.Clip(x.needs), first), nil)
 			}
@@ -188,37 +195,72 @@ func (p *pairing) runInSeries(pairs []*pair) {
 		}
 		x.serials, x.risk = nil, outcome.Independent
 		if !x.optional {
-			p.report.AddGap(runner.Gap{What: "the race of " + x.entries[0].Title() + " and " + x.entries[1].Title(), Reason: problems[i]})
+			p.report.AddGap(runner.Gap{What: "the race of " + x.entries[0].Title() + " and " + x.entries[1].Title(), Reason: problems[i],
+				Blocking: x.entries[0] == x.entries[1]})
 		}
 	}
 }
 
 func (p *pairing) runPair(with *runner.Runner, x *pair) (problem string) {
-	series := x.profile.Series
+	routine := p.routine
+	if x.isDoubleSubmit() {
+		routine = nil
+	}
+	// ahead holds what each entry does if it comes first.
+	var ahead []outcome.Footprint
 	for i, first := range slices.Compact([]*entry{x.entries[0], x.entries[1]}) {
-		second := x.entries[1-i]
-		r := series.Run(with, series.Case([]runner.Step{{Position: first.position}, {Client: 1, Position: second.position}}, series.Slot))
-		if problem, _ := p.whyUnsent(r); problem != "" {
+		if first.role == nil && slices.Equal(first.needs, x.needs) { // After it, the other would do what it does alone.
+			ahead = append(ahead, p.footprintOf(first))
+			continue
+		}
+		r, problem := p.runOrder(with, x.scene, first, x.entries[1-i])
+		if problem != "" {
 			return problem
 		}
 		trace := p.Baseline.Spec.Trace(r.Log)
-		if !r.IsWhole() || len(trace.Operations) != 2 {
-			return "a run of one after the other does not finish"
+		before, after := trace.Footprint(trace.Operations[0]), trace.Footprint(trace.Operations[1])
+		x.serials, ahead = append(x.serials, r), append(ahead, before)
+		match := outcome.ByKey
+		if x.isApart() && slices.EqualFunc(workOf(trace), workOf(p.Baseline.Spec.Trace(x.entries[1-i].solo().Log)), faresAlike) {
+			match = outcome.ByRecord // Otherwise any two orders would conflict, for being in one table.
 		}
-		if turnsAway(r, r.Exchanges[0]) {
-			return first.Title() + " is not let in after what the other needs"
+		x.risk, x.interleaves = max(x.risk, routine.Risk(before, after, match)), x.interleaves || before.MayInterleave(after)
+		if x.isDoubleSubmit() && len(r.Holds) > 0 {
+			x.risk = max(x.risk, outcome.SameLock)
 		}
-		x.serials = append(x.serials, r)
-		routine := p.routine
-		if first == second && len(x.profile.Preparation.Again) == 0 {
-			routine = nil
-			if len(r.Holds) > 0 {
-				x.risk = outcome.SameLock
-			}
-		}
-		x.risk = max(x.risk, routine.Risk(trace.Footprint(trace.Operations[0]), trace.Footprint(trace.Operations[1]), outcome.ByKey))
 	}
+	x.interleaves = x.interleaves || ahead[0].MayInterleave(ahead[len(ahead)-1])
 	return ""
+}
+
+// isApart reports whether its two callers have records of their own.
+func (s *scene) isApart() bool { return len(s.profile.Preparation.Again) > 0 }
+
+func (x *pair) isDoubleSubmit() bool { return x.entries[0] == x.entries[1] && !x.isApart() }
+
+// workOf returns the requests with an effect of the last operation of a run.
+func workOf(t *outcome.Trace) []*evidence.Request {
+	last := t.Operations[len(t.Operations)-1]
+	return slices.DeleteFunc(slices.Clone(last.Requests), func(q *evidence.Request) bool { return len(q.Effects) == 0 })
+}
+
+func faresAlike(a, b *evidence.Request) bool {
+	return a.Fate() == b.Fate() && len(a.Effects) == len(b.Effects)
+}
+
+// runOrder runs one entry after another, or says why that shows nothing.
+func (p *pairing) runOrder(with *runner.Runner, s *scene, first, second *entry) (r *runner.Run, problem string) {
+	series := s.profile.Series
+	r = series.Run(with, series.Case([]runner.Step{{Position: first.position}, {Client: 1, Position: second.position}}, series.Slot))
+	problem, _ = p.whyUnsent(r)
+	switch {
+	case problem != "":
+	case !r.IsWhole() || len(r.Exchanges) != 2:
+		problem = "a run of one after the other does not finish"
+	case turnsAway(r, r.Exchanges[0]):
+		problem = first.Title() + " is not let in after what the other needs"
+	}
+	return r, problem
 }
 
 // profiles returns one for each scene and risk, with the operations that meet there.
@@ -229,11 +271,12 @@ func (p *pairing) profiles() (all []*Profile) {
 		*scene
 		outcome.Risk
 	}
-	profiles, distinct := map[stage]*Profile{}, map[[2]*entry]bool{}
+	profiles := map[stage]*Profile{}
 	for _, x := range p.pairs {
 		profile := profiles[stage{x.scene, x.risk}]
 		if profile == nil {
 			profile = new(*x.profile)
+			profile.KeepsApart = p.isLarge()
 			profiles[stage{x.scene, x.risk}], all = profile, append(all, profile)
 		}
 		for side, e := range x.entries {
@@ -243,9 +286,7 @@ func (p *pairing) profiles() (all []*Profile) {
 			}
 			profile.Operations[i].Only = AddOnce(profile.Operations[i].Only, x.entries[1-side].position)
 		}
-		distinct[x.entries] = true
 	}
-	p.report.Collection.Pairs = len(distinct)
 	return all
 }
 

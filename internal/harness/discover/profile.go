@@ -24,6 +24,8 @@ type Profile struct {
 	Operations []Operation
 	// Joint means that it is made of several roles, and has no solo run of its own: Solo is that of one of them.
 	Joint bool
+	// KeepsApart means that two different operations meet only in two copies.
+	KeepsApart bool
 	// Share says which faults are planned for it.
 	Share Share
 	// Lease is the baseline's lease, or defaultLease.
@@ -66,4 +68,12 @@ func (s *Profile) SoloRuns() (runs []*runner.Run) {
 		runs = append(runs, o.Alone)
 	}
 	return append(runs, s.otherRoles...)
+}
+
+// after returns the joint profile of a collection with a preparation, and without operations.
+func (s *Profile) after(preparation runner.Preparation) *Profile {
+	own := *s
+	own.Preparation, own.Operations = preparation, nil
+	own.Series = runner.NewSeries(own.Target, s.Series.Start, s.Series.Slot, s.Series.Tail)
+	return &own
 }

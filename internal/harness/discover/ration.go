@@ -74,7 +74,7 @@ func lockCodeOf(solo *runner.Run) (commands, code string) {
 			if e.Claim == nil || !solo.LockKeys.Match(e.Key) || solo.Spec.InBackground(q) {
 				continue
 			}
-			kinds = AddOnce(kinds, fmt.Sprint(q.Service, e.Kind, e.Claim.Traits.Expiry, e.TTL > 0, e.TTL > runner.LongOutage, commandOf(q, e)))
+			kinds = AddOnce(kinds, fmt.Sprint(q.Service, e.Kind, e.Claim.Traits.Expiry, e.TTL > 0, e.TTL > runner.LongOutage, commandOf(solo, q, e)))
 			stacks = append(stacks, q.Caller.Stack)
 		}
 	}
@@ -89,9 +89,10 @@ func lockCodeOf(solo *runner.Run) (commands, code string) {
 }
 
 // commandOf returns the shape of a request without its key. The locks of a database's sessions are alike, whichever statement takes them.
-func commandOf(q *evidence.Request, e evidence.Effect) string {
+func commandOf(r *runner.Run, q *evidence.Request, e evidence.Effect) string {
 	if e.Claim.Traits.Expiry == evidence.SessionEnd {
 		return fmt.Sprint(q.LeavesTransactionOpen)
 	}
-	return strings.NewReplacer(e.Key, "", evidence.Family(e.Key), "").Replace(q.Shape)
+	key, _ := withAnyID(r, e.Key)
+	return strings.ReplaceAll(q.Shape, " "+evidence.Family(strings.ReplaceAll(key, "*", "#")), "")
 }

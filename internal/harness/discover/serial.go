@@ -49,9 +49,9 @@ func (d *discovery) beginStudy(first, second *runner.Run) study {
 		return d.Simulate(&d.Target, c, runner.MaxEvents)
 	}
 	if s.finite || replacesWhatItReads(first) {
-		s.serial = []*runner.Run{
-			inSeries(0, []time.Duration{start, 0}, firstEnd, secondEnd),
-			inSeries(1, []time.Duration{0, 0}, secondEnd, firstEnd),
+		s.serial = []*runner.Run{inSeries(0, []time.Duration{start, 0}, firstEnd, secondEnd)}
+		if d.Collection == nil || d.Program.Prelude > 0 || d.Template(0).NamesCaller() { // Otherwise the two are one user.
+			s.serial = append(s.serial, inSeries(1, []time.Duration{0, 0}, secondEnd, firstEnd))
 		}
 	}
 	d.samples = outcome.Samples{Solo: []*evidence.Log{first.Log, second.Log}}
@@ -247,7 +247,7 @@ func (d *discovery) learnPeriods(solo, varied *runner.Run) {
 	}
 	claim := solo.Holds[0].Claims[0]
 	changedIn := func(r *runner.Run) bool { return len(r.Holds) > 0 && !r.Holds[0].Covers(claim.Key) }
-	if !claim.Surrendered() || !changedIn(varied) {
+	if _, isGenerated := withAnyID(solo, claim.Key); isGenerated || !claim.Surrendered() || !changedIn(varied) {
 		return
 	}
 	later := func(period time.Duration) runner.Case {

@@ -39,7 +39,7 @@ func (d *discovery) assumeRequestTrigger() {
 
 // whileRivalBoots takes some steps while c2 boots on another processor. Only the runtime keeps that boot.
 func (d *discovery) whileRivalBoots(steps func()) {
-	if d.SharesBoots() {
+	if d.SharesBoots() && !(d.Collection != nil && d.repeatable) { // Otherwise an earlier role has booted it.
 		wait := d.inBackground(func(beside *discovery) {
 			beside.Simulate(&beside.Target, runner.Case{Starts: []time.Duration{runner.Absent, 0},
 				Horizon: beside.Program.After + beside.TriggerDelay - runner.Hop}, runner.MaxEvents/10)

@@ -36,6 +36,8 @@ type Log struct {
 	Preludes []*Exchange
 	// Preparations holds the HTTP requests that set-up programs have got.
 	Preparations []*Exchange
+	// PreparedIDs holds the values in their responses that look generated, whether or not [Family] knows them for that.
+	PreparedIDs []string
 	// Phrases holds each --marker that a line of output has matched.
 	Phrases []string
 	// Unsupported names what makes the run unlike any in production, or hides its effects.

@@ -100,6 +100,8 @@ func (run *Run) Shortfall(control *Run) (NoRecovery, Blame) {
 		return n, Limit
 	case n.Asks:
 		return n, Bug
+	case len(run.Preparations) > 0 && !slices.ContainsFunc(run.Exchanges, func(x *evidence.Exchange) bool { return last.has(x.Sent) && x.Failed() }):
+		return n, Limit // Their session or their order is gone, and unlike real callers they do not start over.
 	}
 	return n, Unknown // Not even a fresh copy asks, so it may be the data again.
 }

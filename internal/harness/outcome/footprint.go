@@ -1,6 +1,7 @@
 package outcome
 
 import (
+	"cmp"
 	"slices"
 
 	"locksim/internal/harness/evidence"
@@ -24,6 +25,14 @@ type use struct {
 
 // step is the same for the accesses that one statement makes to a place, in any operation.
 func (u use) step() [2]string { return [2]string{u.Place, u.Request.Shape} }
+
+// decisive returns the request with which it takes effect.
+func (u use) decisive() *evidence.Request {
+	if u.Writes {
+		return cmp.Or(u.Request.CommittedBy, u.Request)
+	}
+	return u.Request
+}
 
 // Footprint returns that of one or more operations.
 func (t *Trace) Footprint(of ...*Operation) Footprint {
@@ -66,8 +75,10 @@ const (
 type Match uint8
 
 const (
+	// ByRecord is ByKey, but takes a search to depend only on the rows that it finds, and on new ones.
+	ByRecord Match = iota
 	// ByKey suits the operations of one run.
-	ByKey Match = iota
+	ByKey
 	// ByPlace suits runs whose random IDs differ.
 	ByPlace
 	// ByFamily suits runs whose counters differ too.
@@ -80,6 +91,8 @@ func (m Match) conflicts(a, b use) bool {
 		return false
 	case a.Key == b.Key, m >= ByPlace && a.Place == b.Place, m == ByFamily && a.family == b.family:
 		return true
+	case m == ByRecord && !a.commutes && !b.commutes:
+		return false
 	}
 	return !a.Writes && a.sees(b.Access) || !b.Writes && b.sees(a.Access)
 }
@@ -145,6 +158,28 @@ func (r Routine) Risk(f, g Footprint, match Match) (risk Risk) {
 		return max(risk, SameLock)
 	}
 	return risk
+}
+
+// MayInterleave reports whether two operations meet more than once. If each has just one request in conflict with the other, one of
+// them comes first, and that is a serial order.
+func (f Footprint) MayInterleave(g Footprint) bool {
+	var first [2]*evidence.Request
+	for _, a := range f.uses {
+		for _, b := range keep(g.uses, func(b use) bool { return ByPlace.conflicts(a, b) }) {
+			meeting := [2]*evidence.Request{a.decisive(), b.decisive()}
+			first = cmp.Or(first, meeting)
+			// Within a transaction, even one statement can wait or fail for another's.
+			if meeting != first || a.Writes && b.Writes && (a.Request.LeavesTransactionOpen || b.Request.LeavesTransactionOpen) {
+				return true
+			}
+		}
+	}
+	for key := range f.acquires {
+		if _, shared := g.acquires[key]; shared {
+			return true
+		}
+	}
+	return false
 }
 
 // mayClashAtLocks reports whether two operations take one lock in different ways, or have two in common, which they may take in another order.

@@ -41,6 +41,9 @@ func (t *Planner) Interleavings(more func(experiment int, next []Experiment)) (a
 				if !first.Meets(second) || together && (len(first.Positions) == 0 || first.Program != second.Program) {
 					continue
 				}
+				if together && t.KeepsApart && !slices.Equal(first.Positions, second.Positions) {
+					continue
+				}
 				p := pairing{first, second, together}
 				scene := p.scene()
 				for _, places := range byHold(scene, placesOf(scene, 0, 0, second)) {

@@ -1,9 +1,13 @@
 package process
 
 import (
+	"regexp"
+	"slices"
+	"strings"
 	"time"
 
 	"locksim/internal/base/httpfile"
+	"locksim/internal/harness/evidence"
 	"locksim/sim"
 )
 
@@ -32,6 +36,32 @@ func (v *visitor) finishPreparation() {
 	prepared := sim.PerRun[preparation](h.p.World())
 	prepared.sessions = append(prepared.sessions, &v.session)
 	if v.unfinished == 0 {
+		h.log.PreparedIDs = generatedIDs(h.log.Preparations)
 		h.after(Lingering, h.p.Machine().Kill)
 	}
+}
+
+// longValue matches a JSON value, and word one that a person would write.
+var longValue, word = regexp.MustCompile(`:\s*"([\w-]{10,})"`), regexp.MustCompile(`^([A-Z]?[a-z_-]+|[A-Z_-]+)$`)
+
+func generatedIDs(exchanges []*evidence.Exchange) (ids []string) {
+	for _, x := range exchanges {
+		for _, match := range longValue.FindAllSubmatch(x.Content, -1) {
+			if id := string(match[1]); !word.MatchString(id) && !strings.Contains(x.Template, id) {
+				ids = append(ids, id)
+			}
+		}
+	}
+	return ids
+}
+
+// withoutPreparedIDs returns the shape of a request as it is after any preparation.
+func (h *host) withoutPreparedIDs(r *evidence.Request) string {
+	shape := r.Shape
+	for _, id := range h.log.PreparedIDs {
+		if slices.ContainsFunc(r.Keys, func(key string) bool { return strings.Contains(key, id) }) {
+			shape = strings.ReplaceAll(shape, evidence.Family(id), "#")
+		}
+	}
+	return shape
 }

@@ -140,6 +140,7 @@ func (t *tracker) beginHold(u *use, claims []*evidence.Claim) {
 }
 
 func (t *tracker) sending(r *evidence.Request) {
+	r.Shape = t.withoutPreparedIDs(r)
 	if t.visitors.inPrelude > 0 {
 		t.preludes[r] = true
 	} else if t.program.Unmarked {

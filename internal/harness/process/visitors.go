@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -182,7 +183,7 @@ func (v *visitor) send() {
 	}
 	x := &exchange{visitor: v, template: template, request: request, inbox: protocol.Inbox{Data: []byte(text)}}
 	x.Exchange = &evidence.Exchange{
-		Client: h.Name(), Visitor: v.number, Position: v.position(), Template: template.Wire, Text: request.Method + " " + request.RequestURI,
+		Client: h.Name(), Visitor: v.number, Position: v.position(), Template: template.Wire, Text: titleOf(request, template),
 		Retry: v.retrying, Sent: h.now(), Login: template.Login,
 	}
 	v.exchanges[x.Position] = x.Exchange
@@ -200,6 +201,18 @@ func (v *visitor) send() {
 	default:
 		h.log.Exchanges, h.record.Visited = append(h.log.Exchanges, x.Exchange), true
 	}
+}
+
+var longID = regexp.MustCompile(`[\w-]{20,}`)
+
+// titleOf returns the method and the target of a request, with only the beginning of each long ID that was filled in.
+func titleOf(request *http.Request, t httpfile.Template) string {
+	return request.Method + " " + longID.ReplaceAllStringFunc(request.RequestURI, func(id string) string {
+		if strings.Contains(t.Wire, id) {
+			return id
+		}
+		return id[:6] + "…"
+	})
 }
 
 // giveUp is what a client does that gets no token.
