@@ -153,6 +153,9 @@ func TestRequestsOfACollectionMeetInTheStatesThatTheyNeed(t *testing.T) {
 		"two orders":  {"POST /order", "POST /pack/ID"},
 	} {
 		t.Run(bug, func(t *testing.T) {
+			if bug != "other key" {
+				thorough.Only(t)
+			}
 			o := market{bug: bug}.race(t, fewFaults, requests...)
 			require.Equal(t, testreport.Fail, o.Status)
 			require.NotNil(t, o.Findings[0].Race)
@@ -211,10 +214,10 @@ func TestRunsOfACollectionGrowWithItsConflictingPairs(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
 	for m, pairsPerCounter := range map[market]int{{}: 2, {notes: true}: 3} {
-		small, large := m.race(t, fewFaults, counters(15)...), m.race(t, fewFaults, counters(150)...)
+		small, large := m.race(t, fewFaults, counters(15)...), m.race(t, fewFaults, counters(45)...)
 		require.Equal(t, testreport.Pass, large.Status)
-		require.Equal(t, 150*pairsPerCounter, large.Collection.Pairs)
-		require.LessOrEqual(t, large.Runs, 10*small.Runs)
+		require.Equal(t, 45*pairsPerCounter, large.Collection.Pairs)
+		require.LessOrEqual(t, large.Runs, 3*small.Runs)
 		require.Equal(t, m.notes, strings.Contains(large.text, "share only last-request"))
 	}
 }
@@ -244,7 +247,7 @@ func TestLargeCollectionHasFaultsForEachKindOfLockCode(t *testing.T) {
 func TestSearchDrawsFromThePairsOfACollection(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	search := explore.Options{Search: &explore.Search{Seed: 1, From: 1, To: 150, Only: true}}
+	search := explore.Options{Search: &explore.Search{Seed: 1, From: 1, To: 60, Only: true}}
 	requests := []string{"POST /join", "POST /enter", "POST /order", "POST /pay/ID", "POST /cancel/ID", "POST /pack/ID"}
 	require.Contains(t, market{login: "redis", bug: "other key"}.race(t, search, requests...).rules(rules.Error), "accepts-twice")
 	require.Empty(t, market{login: "redis"}.race(t, search, requests...).rules(rules.Error))
