@@ -11,6 +11,7 @@ import (
 	"golang.org/x/term"
 
 	"locksim/internal/base/escape"
+	"locksim/internal/base/secret"
 	"locksim/internal/harness/protocol/sqldb"
 	"locksim/internal/simulator/linearizability"
 	"locksim/report"
@@ -24,6 +25,8 @@ type app struct {
 	programs programs
 	// scenarioTexts holds the scenario files that have been read, by their paths.
 	scenarioTexts map[string]scenarioText
+	// secrets holds the credentials in files of requests, which no output shows.
+	secrets secret.Set
 }
 
 // The exit codes besides 0.
@@ -78,7 +81,7 @@ func (a *app) main(ctx context.Context, args []string) int {
 
 // warn prints a message on the standard error.
 func (a *app) warn(format string, args ...any) {
-	fmt.Fprintf(a.err, "simrun: %s\n", escape.Text(fmt.Sprintf(format, args...)))
+	fmt.Fprintf(a.err, "simrun: %s\n", escape.Text(a.secrets.Text(fmt.Sprintf(format, args...))))
 }
 
 // layout is how texts are laid out on the standard output: in colour only on a

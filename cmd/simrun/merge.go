@@ -70,5 +70,6 @@ func (a *app) mergeTest(ctx context.Context, shards shardfile.Set, output testOu
 	if err := t.testOutput.validate(); err != nil {
 		return err
 	}
+	t.secrets.Add(first.Test.Secrets...)
 	return t.present(ctx, shards.TestReport())
 }

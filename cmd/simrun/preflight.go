@@ -14,7 +14,7 @@ import (
 )
 
 // inputFlags are the flags that name a file to read.
-var inputFlags = []string{"scenario", "schedule", "env-file", "request", "setup", "rival", "postgres", "mysql"}
+var inputFlags = []string{"scenario", "schedule", "env-file", "request", "race", "setup", "rival", "postgres", "mysql"}
 
 // folderCommands write files without a flag that names them.
 var folderCommands = []string{"page", "report"}

@@ -13,6 +13,7 @@ import (
 
 	"locksim/internal/base/escape"
 	"locksim/internal/base/outfile"
+	"locksim/internal/base/secret"
 	"locksim/internal/harness"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/rules"
@@ -64,7 +65,7 @@ func (t *programTest) present(ctx context.Context, found *findings.Report) error
 	if t.isCommand() {
 		command = t.command.Flags().Args()
 	}
-	result := testreport.New(found, testreport.Options{
+	result := testreport.NewWithout(&t.secrets, found, testreport.Options{
 		Program: t.path(), Command: command, Allow: t.allow, RequireDataSafe: t.require == dataSafe,
 		Replay: func(id string) string { return "simrun test " + escape.Command(t.replayWords("--show", id)...) },
 		ReplayCase: func(number int, id string) string {
@@ -147,6 +148,8 @@ func (t *programTest) replay(ctx context.Context, found *findings.Report, result
 		saved.Evidence = harness.Digest(own.runner.World())
 		x.ruling.Test, err = jsonencoding.Marshal(saved)
 	}
+	copy(run.History.Events, secret.Hide(&t.secrets, run.History.Events)) // In place, since the verdicts refer to them.
+	run = secret.Hide(&t.secrets, run)
 	return x, err
 }
 

@@ -83,7 +83,7 @@ func (t *programTest) runEach(ctx context.Context, tests []namedTest) (suite tes
 				t.warn("%s: %s", test.name, ended.message)
 			}
 			if member.Result = test.result; member.Result == nil {
-				member.Error = cmp.Or(ended.message, "it has no result")
+				member.Error = cmp.Or(test.secrets.Text(ended.message), "it has no result")
 			}
 		}
 		suite = append(suite, member)

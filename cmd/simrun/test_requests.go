@@ -23,9 +23,11 @@ func (t *programTest) readRequests(env []string) (*requestList, error) {
 	if a.wire != nil {
 		return a.wire, nil
 	}
-	reader := httpfile.Reader{Env: env}
+	reader := httpfile.Reader{Env: env, Environments: a.environments, Hosts: a.hosts, Secrets: &t.secrets}
 	read := func(flag string, arguments []string) error {
-		for _, argument := range arguments {
+		reader.Collecting = flag == "--race"
+		before := len(reader.Requests())
+		for _, argument := range reader.InOrder(arguments) {
 			if err := reader.Read(argument); err != nil {
 				return usage("%s %.80q: %v", flag, argument, err)
 			}
@@ -33,6 +35,9 @@ func (t *programTest) readRequests(env []string) (*requestList, error) {
 				t.warn("%s %.80q: %s", flag, argument, note)
 			}
 			reader.Notes = nil
+		}
+		if len(arguments) > 0 && len(reader.Requests()) == before {
+			return usage("%s %.80q: this is a Postman environment: want its collection too, in another %[1]s", flag, arguments[0])
 		}
 		return nil
 	}

@@ -78,7 +78,7 @@ func parseRival(argument string) (testfile.Rival, error) {
 func (t *programTest) loadRival(ctx context.Context, rival testfile.Rival, env []string) (process.Program, error) {
 	options := t.running
 	options.Env, options.Native, options.Command = slices.Concat(env, rival.Env), false, rival.Program == ""
-	reader := httpfile.Reader{Env: options.Env}
+	reader := httpfile.Reader{Env: options.Env, Environments: t.application.environments, Secrets: &t.secrets}
 	for _, request := range rival.Requests {
 		if _, err := os.Stat(rival.Path(request)); err == nil {
 			request = rival.Path(request)

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"locksim/internal/base/secret"
 )
 
 // A dynamic variable, such as {{$guid}}, becomes a placeholder when it is read, and a value when it is sent.
@@ -88,9 +90,17 @@ func (s *source) placeholderFor(name string, args []string) (string, error) {
 // fromEnv takes a variable from the environment of the program, so that a test does not depend on who runs it.
 func (s *source) fromEnv(name string) (string, error) {
 	if value, found := s.envValue(name); found {
+		s.keepSecret(name, value)
 		return literal(value), nil
 	}
 	return "", errors.New("is not set: want it in --env or --env-file")
+}
+
+// keepSecret hides the value of a file's variable if its name is that of a credential.
+func (s *source) keepSecret(name, value string) {
+	if s.path != "" && secret.IsName(name) {
+		s.Secrets.Add(value)
+	}
 }
 
 func (s *source) envValue(name string) (string, bool) {
@@ -110,6 +120,7 @@ func (s *source) fromCallersEnv(pattern string) (string, error) {
 		if !found {
 			return newPlaceholder("each", args...), nil
 		}
+		s.keepSecret(nameFor(pattern, len(args)), value)
 		args = append(args, value)
 	}
 }

@@ -1,11 +1,14 @@
 package httpfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
+	"locksim/internal/base/limits"
 	"locksim/internal/base/textfile"
 )
 
@@ -48,16 +51,66 @@ func (s *source) readFile(text string) error {
 			s.definitions[parts[1]] = append(s.definitions[parts[1]], &definition{line: i + 1, value: parts[2]})
 		}
 	}
-	before := len(s.requests)
+	collects := s.Collecting && s.path != ""
+	var lasting error // It is a problem of all later requests too.
 	for _, block := range blocks {
-		if err := s.readBlock(block); err != nil {
-			return fmt.Errorf("line %d: %w", s.line, err)
+		before := len(s.requests)
+		err := s.readBlock(block)
+		if err != nil {
+			err = fmt.Errorf("line %d: %w", s.line, err)
+		}
+		if errors.Is(err, errScriptedHeaders) {
+			lasting = err
+		}
+		switch {
+		case err != nil && (!collects || len(blocks) == 1 || s.added > limits.MaxExpansion):
+			return err
+		case err != nil || lasting != nil && len(s.requests) > before:
+			s.skipBlock(block, before, cmp.Or(err, lasting))
+		}
+		if collects && len(s.requests)-s.first > maxRequests {
+			return errTooMany
 		}
 	}
-	if len(s.requests) == before {
+	if len(s.requests) == s.first {
 		return errors.New("there is no request: " + wantRequestLine)
 	}
-	return nil
+	if !collects {
+		return nil
+	}
+	s.keepService(hostName, "")
+	return s.settle()
+}
+
+// skipBlock gives a problem to the requests of a block, which begin at a position, and to those that will use their responses.
+func (s *source) skipBlock(lines []line, position int, problem error) {
+	text := join(lines)
+	s.Secrets.Scan(text)
+	q := unsendable("request", fmt.Sprintf("in line %d", s.line), problem)
+	for _, l := range slices.Backward(lines) {
+		if parts := directiveLine.FindStringSubmatch(l.text); parts != nil && parts[1] == "name" {
+			s.names[parts[2]] = position
+		}
+		if parts := requestLine.FindStringSubmatch(strings.TrimSpace(l.text)); parts != nil && !l.isFiller() {
+			q = unsendable(cmp.Or(parts[1], "GET"), parts[2], problem)
+		}
+		if parts := scriptLine.FindStringSubmatch(l.text); parts != nil && parts[2] != "" {
+			code, err := textfile.ReadFile(s.beside(parts[2]))
+			if err != nil {
+				s.scripted[anyName] = scriptValue{unreadable: true, line: l.number}
+			}
+			text += code
+		}
+	}
+	for _, parts := range setCall.FindAllStringSubmatch(text, -1) {
+		s.scripted[parts[1]] = scriptValue{text: bodyPlaceholder(position, nil), line: s.line}
+	}
+	if len(s.requests) == position {
+		s.requests, s.expanded = append(s.requests, q), nil
+	}
+	for _, q := range s.requests[position:] {
+		q.problem = problem
+	}
 }
 
 // readBlock reads the lines from one ### to the next.

@@ -1,6 +1,6 @@
-// Package httpfile reads HTTP requests as people write them: on one line, as a curl command, or in the .http files
-// of VS Code's REST Client and of JetBrains' IDEs. It returns each as the text of a [Template], which a [Session]
-// turns into the bytes that one caller sends.
+// Package httpfile reads HTTP requests as people write them: on one line, as a curl command, in the .http files
+// of VS Code's REST Client and of JetBrains' IDEs, in Postman collections, or in HAR recordings. It returns each as
+// the text of a [Template], which a [Session] turns into the bytes that one caller sends.
 package httpfile
 
 import (
@@ -13,13 +13,24 @@ import (
 	"strings"
 
 	"locksim/internal/base/limits"
+	"locksim/internal/base/secret"
 	"locksim/internal/base/textfile"
 )
 
 // Reader collects the requests of several arguments. A request may use the response to any earlier one.
 type Reader struct {
 	// Env holds the NAME=value pairs for {{$dotenv NAME}} and its relatives. A later one replaces an earlier one.
+	// They also override the variables of a Postman collection.
 	Env []string
+	// Environments holds the texts for which [IsEnvironment] holds. A later one overrides an earlier one.
+	Environments []string
+	// Collecting means that a request of a file that cannot be sent goes to Skipped, as long as another can.
+	Collecting bool
+	Skipped    []Skipped
+	// Hosts names those of a file that are the service. Without any, the likeliest is chosen.
+	Hosts []string
+	// Secrets gets the credentials in the files. Read makes it if it is nil.
+	Secrets *secret.Set
 	// Notes says which reading was used wherever there was a choice.
 	Notes    []string
 	requests []*request
@@ -30,7 +41,8 @@ type Reader struct {
 	// draws counts the random values so far, so that each is a different one.
 	draws int
 	// jars names the files to which curl commands would save their cookies.
-	jars []string
+	jars  []string
+	files map[string]loadedFile
 }
 
 // Read adds the requests that an argument stands for: a file's if it names one, else its own.
@@ -38,20 +50,26 @@ func (r *Reader) Read(argument string) error {
 	if r.names == nil {
 		r.names, r.scripted = map[string]int{}, map[string]scriptValue{}
 	}
-	s := &source{Reader: r, definitions: map[string][]*definition{}}
+	if r.Secrets == nil {
+		r.Secrets = &secret.Set{}
+	}
+	s := &source{Reader: r, first: len(r.requests), definitions: map[string][]*definition{}}
 	if !namesFile(argument) {
 		return s.readArgument(argument)
 	}
-	text, err := textfile.ReadFile(argument)
+	text, err := r.load(argument)
 	if err != nil {
 		return err
 	}
 	s.path = argument
-	return s.readFile(text)
+	return s.readAnyFormat(text)
 }
 
 // Requests returns the texts of the templates.
 func (r *Reader) Requests() (texts []string) {
+	for _, q := range r.requests {
+		r.markUsedBy(q)
+	}
 	for i, q := range r.requests {
 		t := Template{Wire: q.wire(), Cookies: len(r.requests) > 1 && !q.noCookies, Used: q.used}
 		t.Variables = placeholder.MatchString(t.Wire)
@@ -69,8 +87,25 @@ func namesFile(argument string) bool {
 	if err == nil && !info.IsDir() {
 		return true
 	}
-	extension := strings.ToLower(filepath.Ext(argument))
-	return (extension == ".http" || extension == ".rest") && !strings.Contains(argument, " /") && !curlCommand.MatchString(argument)
+	if strings.Contains(argument, " /") || curlCommand.MatchString(argument) {
+		return false
+	}
+	return hasExtension(argument, ".http", ".rest") || hasExtension(argument, ".har", ".json", ".yaml", ".yml") && !isAddress(argument)
+}
+
+func hasExtension(path string, extensions ...string) bool {
+	return slices.Contains(extensions, strings.ToLower(filepath.Ext(path)))
+}
+
+// isAddress tells a request such as /orders.json from a missing file, whose folder exists or whose name is that of an export.
+func isAddress(argument string) bool {
+	if filepath.IsAbs(argument) && (hasExtension(argument, ".har") || strings.Contains(argument, "postman_")) {
+		return false
+	}
+	folder := filepath.Dir(argument)
+	_, err := os.Stat(folder)
+	head, _, hasLines := strings.Cut(argument, "\n")
+	return hasLines || oneLine.MatchString(head) && (err != nil || folder == "/" || strings.Contains(head, " "))
 }
 
 // source is one argument or file while it is read.
@@ -78,6 +113,8 @@ type source struct {
 	*Reader
 	// path is empty unless it is a file.
 	path string
+	// first is the position of its first request.
+	first int
 	// line is the number of the line that an error or a note is about, or 0.
 	line        int
 	definitions map[string][]*definition
@@ -122,16 +159,22 @@ func (s *source) add(q *request) error {
 	if err := q.check(); err != nil {
 		return err
 	}
-	for _, used := range responsesIn(q.wire()) {
-		s.requests[used].used = true
-	}
-	for _, h := range q.headers {
-		for _, used := range responsesIn(h.value) {
-			s.requests[used].authorizes = s.requests[used].authorizes || credentials.MatchString(h.name)
-		}
+	if s.path != "" {
+		s.Secrets.Scan(q.wire())
 	}
 	s.requests, s.expanded = append(s.requests, q), nil
 	return nil
+}
+
+func (r *Reader) markUsedBy(q *request) {
+	for _, used := range q.needs() {
+		r.requests[used].used = true
+	}
+	for _, h := range q.headers {
+		for _, used := range responsesIn(h.value) {
+			r.requests[used].authorizes = r.requests[used].authorizes || credentials.MatchString(h.name)
+		}
+	}
 }
 
 // credentials matches the names of the headers that say who the caller is.
@@ -146,6 +189,11 @@ func (s *source) note(format string, args ...any) {
 	if len(s.Notes) < maxNotes && !slices.Contains(s.Notes, text) {
 		s.Notes = append(s.Notes, text)
 	}
+}
+
+// announce adds a note about the whole file, which no others crowd out.
+func (s *source) announce(format string, args ...any) {
+	s.Notes = append(s.Notes, fmt.Sprintf(format, args...))
 }
 
 // grow accounts for text that is about to be added. An empty one counts too, which bounds the time.

@@ -43,6 +43,12 @@ type request struct {
 	noCookies bool
 	// used means that a later request takes a value from the response, and authorizes that it is a credential.
 	used, authorizes bool
+	// problem says why it cannot be sent, or is nil.
+	problem error
+	// base is the undefined {{variable}} that stands for its host, or "".
+	base string
+	// isPage means that a browser has recorded it as the load of a page.
+	isPage bool
 }
 
 type header struct{ name, value string }
@@ -170,6 +176,19 @@ func encodeBasic(line string) string {
 		return line
 	}
 	return parts[1] + " " + base64.StdEncoding.EncodeToString([]byte(parts[2]+":"+parts[3]))
+}
+
+// checkExported is check for a format whose texts can have line breaks anywhere.
+func (q *request) checkExported() error {
+	if !word.MatchString(q.method) {
+		return fmt.Errorf("its method is %.20q: want one such as POST", q.method)
+	}
+	for _, h := range append([]header{{"Authorization", q.user}}, q.headers...) {
+		if !headerLine.MatchString(h.name+":"+h.value) || strings.ContainsAny(h.name, ": \t") || strings.ContainsAny(h.value, "\r\n") {
+			return fmt.Errorf("its header %.40q is malformed: want one word as the name, and one line as the value", h.name)
+		}
+	}
+	return q.check()
 }
 
 // check refuses what no server would take for the request that was meant.

@@ -51,6 +51,8 @@ type script struct {
 	steps int
 }
 
+var errScriptedHeaders = errors.New("scripts are not run, and this one changes the headers of later requests: want those in each request")
+
 const maxScriptSteps = 1000
 
 // interpret notes the variables that a script sets.
@@ -78,7 +80,7 @@ func (s *source) interpret(code string, response int) error {
 		switch call := js.tokens[i+1:]; {
 		case begins(call, ".", "get"), begins(call, ".", "isEmpty"):
 		case begins(call, ".", "headers"):
-			return errors.New("scripts are not run, and this one changes the headers of later requests: want those in each request")
+			return errScriptedHeaders
 		case begins(call, ".", "clearAll"):
 			clear(s.scripted)
 		case (begins(call, ".", "set", "(") || begins(call, ".", "clear", "(")) && len(call) > 5 && isText(call[3]) && call[4] != "+":

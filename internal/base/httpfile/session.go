@@ -232,6 +232,8 @@ func (r Response) value(part string, path []string) (string, error) {
 	switch {
 	case err != nil || len(path) == 0:
 		return string(body), err
+	case part == inHeader || part == decodedInHeader || part == firstOf:
+		return r.derived(part, path)
 	case part == "xpath":
 		return searchXPath(body, path[0])
 	case part == "match" && len(path) == 2:

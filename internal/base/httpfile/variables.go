@@ -119,6 +119,7 @@ func (s *source) valueOf(name string, d *definition) (string, error) {
 		s.expanded = map[*definition]string{}
 	}
 	s.expanded[d] = value
+	s.keepSecret(name, value)
 	return value, nil
 }
 

@@ -58,6 +58,8 @@ type Test struct {
 	// Require is the value of its --require flag.
 	Require string `json:",omitempty"`
 	Report  *findings.Report
+	// Secrets holds the credentials that the merged result must not show. The report has them, to replay its runs.
+	Secrets []string `json:",omitempty"`
 }
 
 // Slices returns the slices of a search.Deal that belong to a shard.
