@@ -1,6 +1,7 @@
 package httpfile_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -9,6 +10,27 @@ import (
 	"locksim/internal/base/httpfile"
 	"locksim/internal/testing/fuzzseed"
 )
+
+func FuzzCollectionKeepsItsDependenciesInOrder(f *testing.F) {
+	fuzzseed.Add(f, shopCollection, shopRecording, partlyBroken,
+		scripted("const {a} = pm.response.json(); function f(x) { return x?.b || a[0] }\nif (a) pm.globals.set('v', `${f(a)}`)"))
+	f.Fuzz(func(t *testing.T, text string) {
+		r := httpfile.Reader{Collecting: true}
+		if r.Read(write(t, text)) != nil { // Any text may be refused.
+			return
+		}
+		require.True(t, len(r.Requests()) > 0 || httpfile.IsEnvironment(text))
+		for position, text := range r.Requests() {
+			sent, err := (&httpfile.Session{Caller: 1}).Prepare(httpfile.ParseTemplate(text), noon)
+			if missing, ok := errors.AsType[*httpfile.MissingError](err); ok {
+				require.Less(t, missing.Position, position)
+			} else if err == nil {
+				_, err = httpfile.ParseWire(sent)
+				require.NoError(t, err)
+			}
+		}
+	})
+}
 
 func FuzzAcceptedRequestCanBeSent(f *testing.F) {
 	fuzzseed.Add(f, strings.Replace(sample, "< ./body.json", "{{$randomInt 1 5}}", 1),

@@ -3,6 +3,7 @@ package httpfile
 import (
 	"cmp"
 	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -56,6 +57,9 @@ func (s *source) readHAR(log gjson.Result) error {
 		resource := resourceOf(q.route())
 		c.link(q, resource)
 		c.learn(s.first+i, resource, entries[i].Get("response"))
+		if !q.onlyReads() && lacksContent(entries[i].Get("response.content")) {
+			s.note("the response to %s is not recorded whole, so later requests keep its old IDs and tokens", s.title(q))
+		}
 	}
 	if logsIn && !hasCredentials {
 		s.note("there is a login, but no cookie or Authorization header; if the service needs that header, export the HAR with sensitive data")
@@ -157,6 +161,13 @@ func contentOf(content gjson.Result) (string, error) {
 	}
 	decoded, err := base64.StdEncoding.DecodeString(text)
 	return string(decoded), err
+}
+
+// lacksContent reports whether a response had JSON that the recording has left out or cut off.
+func lacksContent(content gjson.Result) bool {
+	body, err := contentOf(content)
+	hadJSON := strings.Contains(content.Get("mimeType").Str, "json") && (body != "" || content.Get("size").Int() != 0)
+	return err != nil || hadJSON && !json.Valid([]byte(body))
 }
 
 func (q *request) setRecordedBody(recorded gjson.Result) error {

@@ -73,6 +73,8 @@ func (e *evaluator) call(n *js.CallExpr) symbol {
 		if result, known := e.callBuiltin(callee.text, padded[0], padded[1]); known {
 			return result
 		}
+	case method == "set" && receiver.kind == unknownKind && padded[0].isConstant(): // It may be any scope.
+		e.set(localScope, padded[0], symbol{})
 	case method == "toString" && len(args) == 0:
 		return e.concatenated(receiver)
 	case method == "hasOwnProperty" && receiver.kind == jsonKind, method == "includes" && padded[0].is(statusCode):
@@ -133,6 +135,8 @@ func (e *evaluator) callBuiltin(name string, x, y symbol) (result symbol, known 
 		return undefined, key.isConstant() && value.hasText() && e.certainty() == certain
 	case "pm.sendRequest":
 		e.note("what scripts send with pm.sendRequest is not sent")
+	case "Object.assign", "_.assign", "_.merge", "_.set":
+		e.mutate(x)
 	case "String":
 		return e.concatenated(x), true
 	case "Date.now", "Date().getTime", "Date().valueOf":

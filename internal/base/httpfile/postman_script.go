@@ -165,6 +165,10 @@ func (s skimmer) Enter(n js.INode) js.IVisitor {
 	case *js.CallExpr, *js.BinaryExpr, *js.UnaryExpr, *js.DotExpr, *js.Var, *js.ArrowFunc, *js.FuncDecl:
 		s.escape(s.eval(n.(js.IExpr)))
 		return nil
+	case *js.ForOfStmt:
+		s.iterate(n.Init)
+	case *js.ForInStmt:
+		s.iterate(n.Init)
 	case *js.ReturnStmt:
 		s.frame.rest, s.frame.result = uncertain, symbol{}
 	case *js.VarDecl:
@@ -173,6 +177,12 @@ func (s skimmer) Enter(n js.INode) js.IVisitor {
 		}
 	}
 	return s
+}
+
+func (s skimmer) iterate(variable js.IExpr) {
+	if _, isNew := variable.(*js.VarDecl); !isNew {
+		s.assign(variable, symbol{})
+	}
 }
 
 // escape accounts for a value that goes to code that is not followed.

@@ -86,7 +86,7 @@ func merged(old, assigned symbol, guard certainty) symbol {
 		return old
 	case old.optional && assigned.kind == jsonKind && len(old.paths)+len(assigned.paths) <= maxPaths:
 		return symbol{kind: jsonKind, paths: slices.Concat(old.paths, assigned.paths), optional: assigned.optional}
-	case old.isFromResponse() && assigned.isFallback():
+	case old.isFromResponse() && assigned.isFallback() && (old.optional || assigned.text == ""):
 		return old
 	case assigned.isFromResponse() && old.isFallback():
 		return assigned
@@ -348,13 +348,14 @@ var successMark = regexp.MustCompile(`(?i)\n(success|ok|status|status_?code|code
 
 func compared(operator string, x, y symbol) symbol {
 	isEquality, wantsEqual := operator[0] == '=' || operator[0] == '!', operator[0] == '='
-	status, isNumber := y.integer()
+	n, isNumber := y.integer()
 	switch {
 	case x.is(statusCode) && isNumber && isEquality:
-		return boolSymbol((status/100 == 2) == wantsEqual)
+		return boolSymbol((n/100 == 2) == wantsEqual)
 	case x.is(statusCode) && isNumber:
-		return boolSymbol(map[string]bool{"<": 200 < status, "<=": 200 <= status, ">": 200 > status, ">=": 200 >= status}[operator])
-	case x.kind == presenceKind && y.isConstant(), x.kind == jsonKind && (y.isBlank() || successMark.MatchString(x.paths[0]+"="+y.text)):
+		return boolSymbol(map[string]bool{"<": 200 < n, "<=": 200 <= n, ">": 200 > n, ">=": 200 >= n}[operator])
+	case x.kind == presenceKind && y.isConstant() && n <= 1,
+		x.kind == jsonKind && (y.isBlank() || successMark.MatchString(x.paths[0]+"="+y.text)):
 		return presence
 	case isEquality && x.isConstant() && y.isConstant() && x.kind == y.kind:
 		return boolSymbol((x.text == y.text) == wantsEqual)

@@ -120,11 +120,6 @@ func (p *postman) current(name string, scopes []map[string]variable) (v variable
 	return variable{}, false
 }
 
-// setsItself reports whether a script of the current request sets a variable.
-func (p *postman) setsItself(name string) bool {
-	return slices.ContainsFunc(p.assignments[name], func(v variable) bool { return v.position == p.position })
-}
-
 // valueFor returns the value that a request gets. People send the requests of a collection in any order, so a variable
 // that is empty, or has the token of an old session, takes what a later request puts into it.
 func (p *postman) valueFor(name string) (v variable, found bool) {
@@ -156,7 +151,7 @@ func (p *postman) precedesToken(credential string) bool {
 			return false
 		}
 		isSource := len(p.assignments[name]) > 0 && p.assignments[name][0].position == p.position
-		return v.setter == nil && (isSource || p.item.isEntrance && (v.text == "" || p.setsItself(name)))
+		return v.setter == nil && (isSource || p.item.isEntrance && (v.text == "" || len(p.assignments[name]) > 0))
 	})
 }
 

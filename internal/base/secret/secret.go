@@ -26,7 +26,9 @@ const (
 
 // Set holds secrets. The zero value is empty. Once it is filled, several goroutines may use it.
 type Set struct {
-	values []string
+	// Respell returns one more form in which a report can show a value. It may be nil.
+	Respell func(value string) string
+	values  []string
 	// masks holds what replaces each value. They are numbered, so that two keys or outcomes that differ still do.
 	masks map[string]string
 	// spellings holds those of the distinctive values, by their first cutLength bytes.
@@ -64,7 +66,11 @@ func (s *Set) Add(values ...string) {
 		if !isDistinctive(plain) {
 			continue
 		}
-		for _, text := range spellingsOf(value, plain) {
+		texts := spellingsOf(value, plain)
+		if s.Respell != nil && len(s.Respell(plain)) >= uniqueLength {
+			texts = append(texts, s.Respell(plain))
+		}
+		for _, text := range texts {
 			s.spellings[text[:cutLength]] = append(s.spellings[text[:cutLength]], spelling{text, s.masks[value]})
 		}
 	}
@@ -138,7 +144,7 @@ func (s *Set) match(text string, at int) (length int, mask string) {
 		after := strings.TrimLeft(rest[n:], "\"'`")
 		isCut := strings.HasPrefix(after, "…") || strings.HasPrefix(after, "...")
 		isWhole, endsWord := n == len(known.text), n == len(rest) || !isAlphanumeric(rest[n])
-		isSecret := n >= uniqueLength && (isWhole || endsWord) || startsWord && (isCut || isWhole && endsWord)
+		isSecret := n >= uniqueLength && (isWhole || isCut || startsWord && endsWord) || startsWord && (isCut || isWhole && endsWord)
 		if isSecret && (n > length || n == length && s.masks[rest[:n]] == known.mask) {
 			length, mask = n, known.mask
 		}
