@@ -24,17 +24,19 @@ func (t *programTest) readRequests(env []string) (*requestList, error) {
 		return a.wire, nil
 	}
 	reader := httpfile.Reader{Env: env, Environments: a.environments, Hosts: a.hosts, Secrets: &t.secrets}
+	fromOneFile := false // Whether one argument of --race has several requests.
 	read := func(flag string, arguments []string) error {
 		reader.Collecting = flag == "--race"
 		before := len(reader.Requests())
 		for _, argument := range reader.InOrder(arguments) {
+			known := len(reader.Requests())
 			if err := reader.Read(argument); err != nil {
 				return usage("%s %.80q: %v", flag, argument, err)
 			}
 			for _, note := range reader.Notes {
 				t.warn("%s %.80q: %s", flag, argument, note)
 			}
-			reader.Notes = nil
+			reader.Notes, fromOneFile = nil, fromOneFile || reader.Collecting && len(reader.Requests()) > known+1
 		}
 		if len(arguments) > 0 && len(reader.Requests()) == before {
 			return usage("%s %.80q: this is a Postman environment: want its collection too, in another %[1]s", flag, arguments[0])
@@ -53,7 +55,7 @@ func (t *programTest) readRequests(env []string) (*requestList, error) {
 	}
 	list.texts = reader.Requests()
 	if len(a.races) > 0 {
-		if err := list.separateRaced(len(a.races), nil, len(a.rivals) > 0); err != nil {
+		if err := list.separateRaced(fromOneFile, reader.Skipped, len(a.rivals) > 0); err != nil {
 			return nil, err
 		}
 	}
@@ -61,12 +63,12 @@ func (t *programTest) readRequests(env []string) (*requestList, error) {
 	return list, nil
 }
 
-// separateRaced decides what the requests of some arguments of --race are. Those at the beginning that only lead up to the others
+// separateRaced decides what the requests of --race are. Those at the beginning that only lead up to the others
 // join the prelude if the callers are different users, or if there are rivals, which have no preparations.
-func (l *requestList) separateRaced(arguments int, unread []httpfile.Skipped, hasRivals bool) error {
+func (l *requestList) separateRaced(fromOneFile bool, unread []httpfile.Skipped, hasRivals bool) error {
 	leadsUp := func(text string) bool { return httpfile.ParseTemplate(text).Used }
 	raced := l.texts[l.prelude:]
-	isCollection := len(raced) != arguments || len(unread) > 0 || len(raced) > discover.FewOperations || slices.ContainsFunc(raced, leadsUp)
+	isCollection := fromOneFile || len(unread) > 0 || len(raced) > discover.FewOperations || slices.ContainsFunc(raced, leadsUp)
 	lead := l.prelude
 	for lead < len(l.texts)-1 && (leadsUp(l.texts[lead]) || isCollection && httpfile.ParseTemplate(l.texts[lead]).Login) {
 		lead++

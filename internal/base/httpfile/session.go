@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -214,6 +215,18 @@ func (s *Session) value(name string, args []string, now time.Time) (_ string, er
 		return value, nil
 	}
 	return "", fmt.Errorf("the placeholder $%s is unknown", name)
+}
+
+// Serves reports whether the response to the request at a position has any of the values that a later one takes from it.
+func (r Response) Serves(position int, later Template) bool {
+	s := Session{responses: map[int]Response{position: r}}
+	return slices.ContainsFunc(placeholder.FindAllString(later.Wire, -1), func(value string) bool {
+		if !slices.Contains(responsesIn(value), position) {
+			return false
+		}
+		_, err := s.fill(value, time.Time{}, unchanged)
+		return err == nil
+	})
 }
 
 // value returns a header, the body, or the part of it at a path. An error completes "the response".

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"locksim/internal/base/httpfile"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/process"
@@ -20,6 +21,8 @@ type attempt struct {
 	output  []string
 	// work holds what the program has sent for it.
 	work []*evidence.Request
+	// serves means that its response has a value that a later request uses.
+	serves bool
 }
 
 // answerTime is how long a request is given for its response.
@@ -58,7 +61,11 @@ func (c *collection) try(e *entry, after ...*entry) attempt {
 		}
 	}
 	a.problem, a.output = c.problemOf(a.run)
-	if a.problem == "" && !e.IsSafe() && !a.changes() && !e.Used && len(a.exchange().Cookies) == 0 {
+	if x := a.exchange(); a.problem == "" && e.Used {
+		response := httpfile.Response{Header: x.Header, Body: x.Content}
+		a.serves = slices.ContainsFunc(c.entries, func(later *entry) bool { return response.Serves(e.position, later.Template) })
+	}
+	if a.problem == "" && !e.IsSafe() && !a.changes() && !a.serves && len(a.exchange().Cookies) == 0 {
 		a.problem, a.output = "alone it gets "+outcomeWithLocation(a.exchange())+", but changes nothing", bodyOf(a.exchange())
 	}
 	return a
@@ -162,7 +169,7 @@ func (a attempt) isBetterThan(other attempt) bool {
 	case a.exchange() == nil || other.problem == "" && a.problem != "":
 		return false
 	case a.problem == "":
-		return other.problem != "" || len(a.leaves()) > len(other.leaves())
+		return other.problem != "" || a.serves && !other.serves || len(a.leaves()) > len(other.leaves())
 	}
 	return other.isTurnedAway() && !a.isTurnedAway() || len(a.work) > len(other.work)
 }

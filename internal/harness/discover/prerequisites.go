@@ -32,7 +32,7 @@ func (c *collection) tryAll() {
 				c.tryAll()
 				return
 			}
-			if e.problem == "" && (e.isDone() || round > 0) {
+			if e.problem == "" && (e.isDone() || round > 0 || !e.Used && len(e.exchange().Cookies) > 0) {
 				c.working = append(c.working, e)
 				e.rank = len(c.working)
 			}
@@ -45,8 +45,13 @@ func (c *collection) listEntries() {
 	c.entries, c.working, c.byPosition = nil, nil, map[int]*entry{}
 	seen := map[string]bool{}
 	operations := slices.Clone(c.Preparer.Requests)
+	var used []int
+	for _, text := range operations {
+		used = union(used, httpfile.ParseTemplate(text).Needs())
+	}
 	for position := c.Program.Prelude; position < len(operations); position++ {
 		t := httpfile.ParseTemplate(operations[position])
+		t.Used = slices.Contains(used, position) // Its copy in the prelude may have taken its place.
 		if t.Used || !seen[t.Wire] {
 			c.byPosition[position], seen[t.Wire] = &entry{Template: t, position: position}, true
 			c.entries = append(c.entries, c.byPosition[position])
@@ -59,11 +64,11 @@ func (c *collection) listEntries() {
 
 // isDone reports whether an entry does what it is for. One that only takes a lock may have refused with the status of a success.
 func (e *entry) isDone() bool {
-	return e.problem == "" && (e.IsSafe() || len(e.leaves()) > 0 || e.handsOut())
+	if e.problem != "" || e.Used {
+		return e.serves
+	}
+	return e.IsSafe() || len(e.leaves()) > 0 || e.Login && len(e.exchange().Cookies) > 0
 }
-
-// handsOut reports whether an entry gives later ones a cookie, or the values that they use.
-func (e *entry) handsOut() bool { return e.Used || len(e.exchange().Cookies) > 0 }
 
 func (c *collection) tryEntry(e *entry) {
 	var named []*entry

@@ -31,6 +31,7 @@ type Exchange struct {
 	// Content is all of it, and Responder the code that has begun the response.
 	Content   []byte
 	Responder guest.Caller
+	Header    http.Header
 	// Location is where the response redirects to, if it does.
 	Location string
 	// Login means that it lets later requests in: it hands out a cookie or a token, or has the path of a login.

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"net/http"
+	"os"
 	"strconv"
 	"strings"
 	"testing"
@@ -51,6 +52,8 @@ func (m market) serve(p proc) {
 			return response(http.StatusOK, "Set-Cookie: "+cookie+"\r\n", "")
 		case m.login == "redis" && p.Redis("GET", "session:"+cookie) != "ann", m.login == "memory" && !sessions[cookie]:
 			return response(http.StatusUnauthorized, "", "")
+		case verb == "order" && id == "for-member" && p.Redis("SISMEMBER", "users", "ann") != "1":
+			return response(http.StatusOK, "", `{"ok": false}`)
 		case verb == "order":
 			id = randomID(p)
 			p.Redis("SET", "order:"+id, "open")
@@ -171,6 +174,26 @@ func TestValueUnderAGeneratedIDIsCompared(t *testing.T) {
 	o := market{}.race(t, fewFaults, "POST /order", "POST /add/ID", "POST /bump/ID")
 	require.Equal(t, []string{"works-without-lock"}, o.rules(rules.Error))
 	require.Equal(t, []string{"count:* = 1"}, o.Findings[0].Race.Outcomes[0].Data)
+}
+
+func TestRequestIsRetriedUntilItsResponseHasWhatOthersUse(t *testing.T) {
+	t.Parallel()
+	requests := []string{"POST /join", "POST /order/for-member", "POST /add/ID", "POST /bump/ID"}
+	require.Equal(t, testreport.Fail, market{}.race(t, fewFaults, requests...).Status)
+	require.Len(t, market{}.race(t, fewFaults, requests[1:]...).Collection.Skipped, 3)
+}
+
+func TestRecordedIDAndCookieGiveWayToThoseOfTheService(t *testing.T) {
+	thorough.Only(t)
+	var entries []string
+	for _, path := range []string{"join", "enter", "order", "pay/7f3a91c2b4", "cancel/7f3a91c2b4"} {
+		body := map[string]string{"order": `{"id": "7f3a91c2b4"}`}[path]
+		entries = append(entries, fmt.Sprintf(`{"request": {"method": "POST", "url": "https://market.example/%s",
+			"headers": [{"name": "Cookie", "value": "s=expired"}]}, "response": {"status": 200, "content": {"text": %q}}}`, path, body))
+	}
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("session.har", []byte(`{"log": {"version": "1.2", "entries": [`+strings.Join(entries, ",")+`]}}`), 0o600))
+	require.Equal(t, []string{"accepts-twice"}, market{login: "redis", bug: "other key"}.race(t, fewFaults, "session.har").rules(rules.Error))
 }
 
 func TestCollectionFindsItsLoginAndTheRegistrationForThat(t *testing.T) {

@@ -106,7 +106,7 @@ func (x *exchange) parse() (complete bool) {
 		!strings.HasPrefix(x.request.Header.Get("Content-Type"), "application/grpc") // gRPC-Web works over HTTP/1.1.
 	body, err := io.ReadAll(response.Body)
 	x.Body, x.response = string(body[:min(len(body), maxBody)]), httpfile.Response{Header: response.Header, Body: body}
-	x.Content = body
+	x.Content, x.Header = body, response.Header
 	endsAtClose := response.ContentLength < 0 && !slices.Contains(response.TransferEncoding, "chunked") && response.Body != http.NoBody
 	return err == nil && !endsAtClose
 }

@@ -1,7 +1,0 @@
-package httpfile
-
-// Skipped is a request that cannot be sent.
-type Skipped struct {
-	Request, Reason string
-	Foreign         bool
-}
