@@ -77,3 +77,28 @@ func TestResultOfAProgram(t *testing.T) {
 		})
 	}
 }
+
+func TestLockMapAndPictureOfARace(t *testing.T) {
+	page := filepath.Join(t.TempDir(), "result.html")
+	output, err := exec.Command(program(t), "test", "testdata/markup.js", "--race", "POST /a?<u>", "--race", "POST /b",
+		"--fail-fast", "--html", page).CombinedOutput()
+	require.EqualError(t, err, "exit status 1", "%s", output)
+
+	tab := open(t)
+	tab.do(chromedp.Navigate("file://" + page))
+	for _, width := range []int64{375, 1200} {
+		tab.do(chromedp.EmulateViewport(width, 800))
+		marked := tab.texts("main > section:nth-of-type(2) .marked th")
+		require.Len(t, marked, 1)
+		require.Contains(t, marked[0], `! </text></svg><u>"&amp;`)
+		require.Contains(t, marked[0], "Written under different locks. Harm confirmed: lost-update")
+		require.Len(t, tab.texts("svg.race"), 1)
+		require.Contains(t, tab.texts(".race .strong"), "POST /a?<u>")
+		require.Contains(t, tab.texts(".race .wrong"), "Observed")
+		for _, part := range []string{".lane", ".hold", ".conflict"} {
+			require.Len(t, tab.texts(".race "+part), 2, part)
+		}
+		tab.awaits("document.querySelector('u') === null")
+		tab.requireTidy()
+	}
+}

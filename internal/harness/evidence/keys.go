@@ -56,6 +56,9 @@ func (p Patterns) matchExactly(key string) bool {
 	})
 }
 
+// RowLock, followed by the key of a row, is that of the database's own lock on the row.
+const RowLock = "row:"
+
 // MessageScheme begins the key for the messages that are published to EXCHANGE/ROUTING-KEY, or straight to QUEUE.
 const MessageScheme = "amqp://"
 

@@ -69,6 +69,7 @@ func (w *worker) assess(r *runner.Run) {
 		r.Buggy = r.Buggy || v.Level == rules.Error && !v.Limit || r.Control != nil && !v.Lint
 		w.noteFinding(r, v)
 	}
+	report.NoteRaces(r)
 	if r.Comparison.Unresolved && !r.Buggy && !r.DamagesData() {
 		report.AddGap(unresolvedGap(w.result.Class))
 	}

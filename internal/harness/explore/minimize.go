@@ -129,7 +129,7 @@ func (w *worker) describe(f *findings.Finding) {
 	r, v := f.Seen.Run, f.Seen.Violation
 	f.Case, f.Detail, f.Fix, f.Timeline, f.Seen = r.Case, v.Detail+discover.MissedIn(r), v.Fix, findings.Timeline(r, v), nil
 	f.Program = findings.ProgramOf(r, v)
-	f.Race = findings.RaceOf(r, w.SoloRuns(), v)
+	f.Race, f.Picture = findings.RaceOf(r, w.SoloRuns(), v), findings.PictureOf(r, w.SoloRuns(), v)
 	stack := findings.Locate(r, w.SoloRuns(), rules.Violation{Request: v.Related, Related: v.Request, Race: v.Race})
 	if len(stack) > 0 && stack[0] != f.Site() {
 		f.Related = &findings.Related{Site: stack[0], Role: v.Relation}

@@ -38,7 +38,8 @@ func (w *worker) noteFinding(r *runner.Run, v rules.Violation) {
 
 func (w *worker) findingOf(r *runner.Run, v rules.Violation) findings.Finding {
 	return findings.Finding{Rule: v.Rule.Name, Level: v.Level, Verdict: v.Verdict, Lint: v.Lint, Mechanism: v.Mechanism, Limit: v.Limit,
-		Stack: findings.Locate(r, w.SoloRuns(), v), Example: w.exampleOf(r), Seen: &findings.Occurrence{Run: r, Violation: v}}
+		Stack: findings.Locate(r, w.SoloRuns(), v), Example: w.exampleOf(r), Seen: &findings.Occurrence{Run: r, Violation: v},
+		Harmed: findings.HarmedBy(v)}
 }
 
 func (w *worker) exampleOf(r *runner.Run) findings.Example {

@@ -48,6 +48,7 @@ func (s *session) search(found discover.Result, report *findings.Report) {
 				break
 			}
 			for _, f := range x.Findings {
+				report.AddHarm(&f)
 				if !report.Has(&f) && !unshrunk.Has(&f) {
 					unshrunk.AddFinding(f)
 					report.AddFinding(s.shrunk(found, f))

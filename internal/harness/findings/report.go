@@ -55,6 +55,10 @@ type Report struct {
 	Recovery time.Duration
 	// Stuck means that after some kill, nobody got the lock again.
 	Stuck bool
+	// LockMap is nil if the discovery has not finished, and in the shards of earlier releases.
+	LockMap *LockMap `json:",omitempty"`
+	// Raced says, by the [PairID] of the operations that have run at once, whether their outcome could always be compared.
+	Raced map[string]bool `json:",omitempty"`
 }
 
 // PlannerVersion is raised when the checks or the numbering of the experiments change.
@@ -110,6 +114,10 @@ type Finding struct {
 	Timeline []Step
 	// Race is the evidence of a wrong outcome, or nil.
 	Race *Race `json:",omitempty"`
+	// Picture is nil unless it is a race between operations.
+	Picture *Picture `json:",omitempty"`
+	// Harmed holds the [DataID] of what it has harmed in any run.
+	Harmed []string `json:",omitempty"`
 	// Limit is that of its [rules.Violation].
 	Limit bool `json:",omitempty"`
 	// Fix replaces the rule's usual remedy, unless it is empty.
@@ -241,14 +249,20 @@ func (r *Report) Merge(other *Report) {
 		r.Search = cmp.Or(r.Search, &Search{})
 		r.Search.Add(other.Search)
 	}
+	r.LockMap = cmp.Or(r.LockMap, other.LockMap)
+	for pair, compared := range other.Raced {
+		r.addRace(pair, compared)
+	}
 	r.GuardFailed = r.GuardFailed || other.GuardFailed
 	r.Guarded, r.Stuck, r.Recovery = r.Guarded || other.Guarded, r.Stuck || other.Stuck, max(r.Recovery, other.Recovery)
 }
 
 func (r *Report) AddFinding(f Finding) {
+	r.AddHarm(&f)
 	if i := slices.IndexFunc(r.Findings, func(known Finding) bool { return known.Same(&f) }); i < 0 {
 		r.Findings = append(r.Findings, f)
 	} else if known := &r.Findings[i]; cmp.Or(known.weight()-f.weight(), f.Order-known.Order) < 0 {
+		f.Harmed = known.Harmed
 		r.Findings[i] = f
 	}
 }

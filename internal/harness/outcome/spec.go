@@ -99,12 +99,15 @@ type Spec struct {
 	// uncompared holds the protected records that are volatile as a whole, and compares means that there are others.
 	uncompared []string
 	compares   bool
+	// serial holds the serial runs among its samples.
+	serial []*evidence.Log
 }
 
 // Learn returns the specification that some samples give.
 func Learn(scope Scope, samples Samples) *Spec {
 	s := &Spec{Scope: scope, finite: samples.Finite, masks: newMasks(), guarded: map[string]bool{}, written: map[string]bool{},
 		ofJobs: map[string]bool{}, maintained: map[cell]bool{}, behaviours: map[string]*behaviour{}, scans: map[string][]string{}}
+	s.serial = samples.Serial
 	s.learnMasks(samples)
 	var traces []*Trace
 	logs := slices.Concat(samples.Solo, samples.Serial)

@@ -82,7 +82,9 @@ func explainLostUpdate(run *judge.Run, u judge.LostUpdate) *Violation {
 	}
 	v.Detail = fmt.Sprintf("%s reads %s, %s changes it, and %s stores a value that ignores the change.", client, fieldOf(u.Write), other,
 		client)
-	if x := run.Trace().ConflictOf(u.LostUpdate); x != nil {
+	x := run.Trace().ConflictOf(u.LostUpdate)
+	v.Scene = sceneOf(x, nil, laneNames((*outcome.Operation).Client), run.Spec.PlaceOf(write, u.Key))
+	if x != nil {
 		if d := diagnose(run, x, (*outcome.Operation).Client); d.flaw != noLock && d.flaw != sameLock && d.flaw != unlockedRead {
 			v.Request, v.Related, v.Relation, v.Fix = d.Request, d.Related, d.Relation, cmp.Or(d.Fix, v.Fix)
 			v.Detail += " " + d.Detail

@@ -36,6 +36,42 @@ type Outcome struct {
 	Data    []string `json:"data"`
 }
 
+// Scene is who takes part in a race, and which data it harms.
+type Scene struct {
+	Operations []*outcome.Operation
+	// Names holds that of each operation.
+	Names []string
+	// Conflict may be nil.
+	Conflict *outcome.Conflict
+	Places   []string
+}
+
+// sceneOf returns the scene of a conflict, or that of some operations if it is nil.
+func sceneOf(x *outcome.Conflict, operations []*outcome.Operation, name func(*outcome.Operation) string, places ...string) *Scene {
+	const mostOperations = 3 // As many as a conflict has.
+	scene := &Scene{Conflict: x, Places: places}
+	if x != nil {
+		operations = []*outcome.Operation{x.Check.Operation, x.Change.Operation, x.Other.Operation, x.Act.Operation}
+		scene.Places = append(slices.Clip(places), x.Change.Place, x.Act.Place)
+	}
+	for _, o := range operations {
+		if o != nil && len(scene.Operations) < mostOperations && !slices.Contains(scene.Operations, o) {
+			scene.Operations, scene.Names = append(scene.Operations, o), append(scene.Names, name(o))
+		}
+	}
+	return scene
+}
+
+// laneNames adds the request to a name that only tells its caller.
+func laneNames(name func(*outcome.Operation) string) func(*outcome.Operation) string {
+	return func(o *outcome.Operation) string {
+		if name(o) == o.Title() {
+			return name(o)
+		}
+		return name(o) + ": " + o.Title()
+	}
+}
+
 // names returns what a report calls the operations of a comparison: by their requests if those differ, and else by their callers.
 func names(compared *outcome.Comparison) func(*outcome.Operation) string {
 	operations := compared.Expected[0].Order
@@ -250,5 +286,6 @@ func explainRace(run *judge.Run, n judge.NotSerializable, what string) *Violatio
 	}
 	v.Detail = strings.Join(strings.Fields(what+" "+v.Detail+" "+doubts[n.Doubt]), " ")
 	v.Race = raceOf(n.Comparison)
+	v.Scene = sceneOf(n.Conflict, append([]*outcome.Operation{n.Misreported}, n.Expected[0].Order...), laneNames(names(n.Comparison)), n.Places...)
 	return v
 }

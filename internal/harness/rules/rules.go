@@ -148,6 +148,8 @@ type Violation struct {
 	Keys []string
 	// Race is the evidence of a wrong outcome, or nil.
 	Race *Race
+	// Scene is set for a wrong outcome and for a lost update.
+	Scene *Scene
 	// Limit means that it breaks what the user requires, as it would in any program with such a lock.
 	Limit bool
 	// Level and Fix replace those of the rule, unless they are empty.

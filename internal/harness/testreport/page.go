@@ -32,6 +32,8 @@ type pageView struct {
 	CrashRun                     *exampleView
 	CrashCause                   string
 	Notes, Mitigations, Harmless []string
+	// Data is the part of the lock map that is open, and MoreData the rest.
+	Data, MoreData []Datum
 }
 
 type exampleView struct {
@@ -85,6 +87,9 @@ func (r *Result) Page(runs []web.Run) (*web.Page, error) {
 	}
 	if r.Crash != nil {
 		view.CrashRun, view.CrashCause = new(example(crashID)), r.Crash.cause
+	}
+	if r.LockMap != nil {
+		view.Data, view.MoreData = r.LockMap.split(dataOnPage)
 	}
 	var body strings.Builder
 	if err := pageTemplate.Execute(&body, view); err != nil {

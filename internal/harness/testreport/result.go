@@ -51,6 +51,8 @@ type Result struct {
 	Search *Search `json:"search,omitempty"`
 	// Unmet says why a requirement of --require is not met, unless it is empty.
 	Unmet string `json:"unmet_requirement,omitempty"`
+	// LockMap is nil if the report has none.
+	LockMap *LockMap `json:"lock_map,omitempty"`
 
 	// Examples holds the runs that --show can name, in the order of the text.
 	Examples []Example `json:"-"`
@@ -83,6 +85,8 @@ type Finding struct {
 	Timeline []findings.Step   `json:"timeline"`
 	// Race is the evidence of a wrong outcome.
 	Race *findings.Race `json:"race,omitempty"`
+	// Picture is nil unless it is a race between operations.
+	Picture *findings.Picture `json:"picture,omitempty"`
 	// Limit means that it is no bug: a fault breaks what the user requires, as it would with any such lock.
 	Limit bool `json:"limit_of_design,omitempty"`
 
@@ -90,6 +94,8 @@ type Finding struct {
 	inherent bool
 	// lint means that its run has done no harm.
 	lint bool
+	// harmed is [findings.Finding.Harmed].
+	harmed []string
 }
 
 func (f *Finding) fails() bool { return f.Level == rules.Error && !f.Allowed }
@@ -164,6 +170,7 @@ func New(report *findings.Report, o Options) *Result {
 		}
 	}
 	r.addFaults(report, example)
+	r.addLockMap(report)
 	if c := report.Crash; c != nil {
 		r.Crash = &Crash{c.Runs, c.Case.Faults.Lines(), c.Output, example(crashID, "The program crashes", c.Example), c.Cause, c.Telling}
 	}
@@ -189,7 +196,8 @@ func New(report *findings.Report, o Options) *Result {
 func newFinding(rule rules.Rule, found findings.Finding, o Options) Finding {
 	f := Finding{Rule: rule.Name, Level: cmp.Or(found.Level, rule.Level), Site: guest.Site{File: Relative(o.Program)}, Allowed: slices.Contains(o.Allow, rule.Name),
 		Message: rule.Summary, Detail: found.Detail, Fix: cmp.Or(found.Fix, rule.Fix), Timeline: found.Timeline, inherent: rule.Inherent,
-		Verdict: found.Verdict, lint: found.Lint, Race: found.Race, Limit: found.Limit, Program: found.Program}
+		Verdict: found.Verdict, lint: found.Lint, Race: found.Race, Limit: found.Limit, Program: found.Program,
+		Picture: found.Picture, harmed: found.Harmed}
 	if found.Related != nil {
 		f.Related = new(*found.Related)
 		f.Related.File = Relative(f.Related.File)

@@ -70,6 +70,7 @@ func (r *Result) WriteText(w io.Writer, o tell.Options) error {
 		s.output(c.Output)
 		s.Line("  Replay: ", c.Replay)
 	}
+	s.lockMap(r.LockMap)
 	s.table(r)
 	s.mitigations(&r.table)
 	s.unaffected(r)

@@ -13,7 +13,7 @@ import (
 
 // The prefixes of the keys of locks.
 const (
-	rowPrefix   = "row:"
+	rowPrefix   = evidence.RowLock
 	leasePrefix = "lease:"
 )
 
