@@ -1,6 +1,8 @@
 package explore
 
 import (
+	"slices"
+
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/lockmap"
@@ -11,7 +13,7 @@ func lockMapOf(found discover.Result) *findings.LockMap {
 	if !found.Finished || !found.Testable {
 		return nil
 	}
-	operations := found.Operations
+	operations := slices.Concat(found.Operations, found.Collected)
 	if len(operations) == 0 {
 		operations = []discover.Operation{{Alone: found.Solo}}
 	}
