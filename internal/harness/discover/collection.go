@@ -153,7 +153,7 @@ func (c *collection) learnRoles() (roles []*role, err error) {
 		r := e.role
 		r.nameInGaps(e.Title())
 		c.addRole(r)
-		if r.isUsable() && (!r.testable || r.samples.Finite) {
+		if r.isUsable() && len(r.Solo.Exchanges) > 0 && (!r.testable || r.samples.Finite) {
 			roles = append(roles, r)
 			continue
 		}

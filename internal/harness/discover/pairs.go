@@ -43,14 +43,17 @@ type pairing struct {
 // studyConflicts adds to the result a profile for each scene and risk, the highest risk first.
 func (c *collection) studyConflicts() {
 	var solos []*runner.Run
-	for _, e := range c.working {
+	for _, e := range c.entries {
+		if e.rank == 0 {
+			continue
+		}
 		if e.role == nil {
 			c.samples.Solo = append(c.samples.Solo, e.run.Log)
 		}
 		solos = append(solos, e.solo())
-		c.found.Collected = append(c.found.Collected, Operation{Positions: []int{e.position}, Alone: e.solo()})
+		alone := Operation{Positions: []int{e.solo().Exchanges[0].Position}, Alone: e.solo()}
+		c.found.Collected = append(c.found.Collected, alone)
 	}
-	slices.SortFunc(c.found.Collected, func(a, b Operation) int { return a.Positions[0] - b.Positions[0] })
 	c.learnReference(c.samples)
 	c.newSeries(c.Solo.Case.Starts[0], solos...)
 	p := &pairing{collection: c, scenes: map[string]*scene{}}

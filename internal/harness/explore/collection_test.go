@@ -174,6 +174,8 @@ func TestValueUnderAGeneratedIDIsCompared(t *testing.T) {
 	o := market{}.race(t, fewFaults, "POST /order", "POST /add/ID", "POST /bump/ID")
 	require.Equal(t, []string{"works-without-lock"}, o.rules(rules.Error))
 	require.Equal(t, []string{"count:* = 1"}, o.Findings[0].Race.Outcomes[0].Data)
+	require.Len(t, o.LockMap.Operations, 3)
+	require.Contains(t, marksOf(o), "count:* unlocked confirmed")
 }
 
 func TestRequestIsRetriedUntilItsResponseHasWhatOthersUse(t *testing.T) {
