@@ -80,7 +80,7 @@ func TestResultOfAProgram(t *testing.T) {
 
 func TestLockMapAndPictureOfARace(t *testing.T) {
 	page := filepath.Join(t.TempDir(), "result.html")
-	output, err := exec.Command(program(t), "test", "testdata/markup.js", "--race", "POST /a?<u>", "--race", "POST /b",
+	output, err := exec.Command(program(t), "test", "testdata/markup.js", "--race", "POST /a?&lt;", "--race", "POST /b",
 		"--fail-fast", "--html", page).CombinedOutput()
 	require.EqualError(t, err, "exit status 1", "%s", output)
 
@@ -93,7 +93,7 @@ func TestLockMapAndPictureOfARace(t *testing.T) {
 		require.Contains(t, marked[0], `! </text></svg><u>"&amp;`)
 		require.Contains(t, marked[0], "Written under different locks. Harm confirmed: lost-update")
 		require.Len(t, tab.texts("svg.race"), 1)
-		require.Contains(t, tab.texts(".race .strong"), "POST /a?<u>")
+		require.Contains(t, tab.texts(".race .strong"), "POST /a?&lt;")
 		require.Contains(t, tab.texts(".race .wrong"), "Observed")
 		for _, part := range []string{".lane", ".hold", ".conflict"} {
 			require.Len(t, tab.texts(".race "+part), 2, part)

@@ -30,7 +30,7 @@ const (
 )
 
 // maxLines is how many lines one text may take. The tables below the picture have all of it.
-const maxLines = 5
+const maxLines = 7
 
 type box struct{ x, y, width, height int }
 
@@ -147,7 +147,7 @@ func (d *drawing) event(e findings.Event, b box) box {
 		return d.write(b, labels("lock", e.Action, b.width))
 	}
 	request := e.Request
-	if len(labels("", request, b.width)) == maxLines {
+	if len(labels("", request, b.width)) > maxLines/2 {
 		request = selectList.ReplaceAllString(request, "SELECT … FROM")
 	}
 	reply := "-> " + e.Reply
