@@ -1,4 +1,4 @@
-// A shop that sells each product under a Redis lock. docs/guide/first-test.md finds its bug, and fixes it.
+// A shop that sells each product under a Redis lock. docs/guide/first-test.md finds its two bugs, and fixes them.
 const { createHash, randomUUID } = require('node:crypto');
 const express = require('express');
 const { Redis } = require('ioredis');
@@ -27,6 +27,21 @@ app.post('/products/:id/orders', async (request, response) => {
   return response.sendStatus(sold ? 201 : 409);
 });
 
+app.post('/products/:id/restock', async (request, response) => {
+  const added = await restock(request.params.id, request.body.count);
+  return response.sendStatus(added ? 204 : 409);
+});
+
+app.get('/products', async (_, response) => {
+  const { rows } = await db.query('SELECT id, name, stock FROM products ORDER BY id');
+  return response.json(rows);
+});
+
+app.get('/sales', async (_, response) => {
+  const { rows } = await db.query('SELECT product, count(*) FROM orders GROUP BY product ORDER BY product');
+  return response.json(rows);
+});
+
 /**
  * @param {string} product
  * @param {string} customer
@@ -38,6 +53,16 @@ async function sell(product, customer) {
   await db.query('UPDATE products SET stock = $2 WHERE id = $1', [product, rows[0].stock - 1]);
   await db.query('INSERT INTO orders (customer, product) VALUES ($1, $2)', [customer, product]);
   return true;
+}
+
+/**
+ * @param {string} product
+ * @param {number} count
+ * @returns {Promise<boolean>} whether the product exists
+ */
+async function restock(product, count) {
+  const { rowCount } = await db.query('UPDATE products SET stock = stock + $2 WHERE id = $1', [product, count]);
+  return rowCount === 1;
 }
 
 app.listen(Number(process.env.PORT));
