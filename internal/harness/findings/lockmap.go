@@ -59,12 +59,13 @@ const (
 )
 
 // DataID is the same for the places that differ only in a number or a generated part.
-func DataID(place string) string { return evidence.Family(strings.ReplaceAll(place, "*", "0")) }
+func DataID(place string) string { return digest(evidence.Family(strings.ReplaceAll(place, "*", "0"))) }
 
-// PairID identifies two operations by their names, in either order. It is a hash, since a name has a request's credentials.
-func PairID(a, b string) string {
-	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(min(a, b)+"\x00"+max(a, b))))
-}
+// PairID identifies two operations by their names, in either order.
+func PairID(a, b string) string { return digest(min(a, b) + "\x00" + max(a, b)) }
+
+// digest keeps the credentials that a key or a request may have out of the shards.
+func digest(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }
 
 // NoteRaces adds the operations that are at work together in a judged run without faults.
 func (r *Report) NoteRaces(run *runner.Run) {

@@ -61,6 +61,7 @@ func Of(operations []discover.Operation, spec *outcome.Spec) *findings.LockMap {
 	for _, id := range slices.Sorted(maps.Keys(b.uses)) {
 		b.Data = append(b.Data, b.datum(id))
 	}
+	slices.SortStableFunc(b.Data, func(x, y findings.Datum) int { return cmp.Compare(x.Name, y.Name) })
 	if len(b.Data) == 0 {
 		return nil
 	}
@@ -102,7 +103,7 @@ func (b *builder) datum(id string) findings.Datum {
 	d, positions := findings.Datum{ID: id, Name: uses[0].Place}, map[string]int{}
 	for _, u := range uses {
 		if u.Place != d.Name {
-			d.Name = id
+			d.Name = family(u.Place)
 		}
 		access, families := findings.Access{Operation: b.titles[u.Operation.Name()], Kind: u.kind(), Locks: u.Locks}, u.families()
 		if len(u.Locks) > len(families)+1 { // It has locked a batch. The two locks of a transfer keep their names.
@@ -129,7 +130,10 @@ func (u use) kind() findings.AccessKind {
 	return findings.Read
 }
 
-func (u use) families() []outcome.Lock { return renamed(u.Locks, evidence.Family) }
+func (u use) families() []outcome.Lock { return renamed(u.Locks, family) }
+
+// family replaces a token as a whole. A credential that only lacked its digits would no longer be recognized and hidden.
+func family(key string) string { return evidence.Family(withoutTokens(key)) }
 
 // renamed returns some locks under other names, each once.
 func renamed(locks []outcome.Lock, name func(key string) string) []outcome.Lock {

@@ -132,10 +132,10 @@ func withoutTokens(key string) string {
 
 // template returns the key of a lock without the name of the record, as lock:# for lock:alice and the row that has that name.
 func (u use) template(key string) string {
-	return evidence.Family(withoutTokens(lastPart.ReplaceAllStringFunc(key, func(part string) string {
+	return family(lastPart.ReplaceAllStringFunc(key, func(part string) string {
 		if strings.HasSuffix(u.Key, part[1:]) || strings.Contains(u.Row, `"`+part[1:]+`"`) {
 			return part[:1] + "#"
 		}
 		return part
-	})))
+	}))
 }

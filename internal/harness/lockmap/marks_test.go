@@ -59,3 +59,7 @@ func TestMarks(t *testing.T) {
 		require.Equal(t, want, d.Mark, runs)
 	}
 }
+
+func TestFamilyLeavesNoPartOfAToken(t *testing.T) {
+	require.Equal(t, "cart:#:#", family("cart:sk_Zq7xWm2LpRt9vK:1"))
+}
