@@ -29,7 +29,7 @@ type builder struct {
 	uses map[string][]use
 }
 
-// Of returns the map of some operations, or nil if they use no data. It reads their runs alone, which
+// Of returns the map of some operations, or nil if they write no data. It reads their runs alone, which
 // need not start from the same data, and the serial runs of the specification. Each HTTP request is listed by itself.
 func Of(operations []discover.Operation, spec *outcome.Spec) *findings.LockMap {
 	b := builder{titles: map[string]string{}, taken: map[string]int{}, uses: map[string][]use{}}
@@ -59,7 +59,9 @@ func Of(operations []discover.Operation, spec *outcome.Spec) *findings.LockMap {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(b.uses)) {
-		b.Data = append(b.Data, b.datum(id))
+		if slices.ContainsFunc(b.uses[id], func(u use) bool { return u.Writes }) { // What is only read needs no lock.
+			b.Data = append(b.Data, b.datum(id))
+		}
 	}
 	slices.SortStableFunc(b.Data, func(x, y findings.Datum) int { return cmp.Compare(x.Name, y.Name) })
 	if len(b.Data) == 0 {

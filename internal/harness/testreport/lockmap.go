@@ -79,7 +79,7 @@ func (r *Result) clears(report *findings.Report, d findings.Datum) bool {
 		!slices.ContainsFunc(d.Pairs, func(pair string) bool { return !report.Raced[pair] })
 }
 
-// interest is highest for marked data, then for what is written under a lock, and 0 for what is only read.
+// interest is highest for marked data, and then for what is written under a lock.
 func (d Datum) interest() (interest int) {
 	if d.Mark != "" {
 		return 3
