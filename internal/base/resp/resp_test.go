@@ -4,14 +4,15 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"locksim/internal/testing/fuzzseed"
 )
 
 // FuzzNext requires that a parsed command is not empty, consumes input, and survives formatting.
 func FuzzNext(f *testing.F) {
-	for _, seed := range []string{Strings("SET", "k", "a\r\nb"), "PING\r\n", "\r\n*0\r\n", "*1\r\n$9223372036854775807\r\n", "*2\r\n:1\r\n"} {
-		f.Add([]byte(seed))
-	}
-	f.Fuzz(func(t *testing.T, data []byte) {
+	fuzzseed.Add(f, Strings("SET", "k", "a\r\nb"), "PING\r\n", "\r\n*0\r\n", "*1\r\n$9223372036854775807\r\n", "*2\r\n:1\r\n")
+	f.Fuzz(func(t *testing.T, text string) {
+		data := []byte(text)
 		command, rest, ok := Next(data)
 		if !ok {
 			require.Equal(t, data, rest)

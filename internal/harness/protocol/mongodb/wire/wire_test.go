@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
+
+	"locksim/internal/testing/fuzzseed"
 )
 
 // The messages are put together as the manual's page "MongoDB Wire Protocol" describes.
@@ -64,10 +66,11 @@ func TestOtherProtocolsAreNotRecognized(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	_, data := insertion(f)
 	for end := range data {
-		f.Add(data[:end])
+		f.Add(string(data[:end]))
 	}
-	f.Fuzz(func(t *testing.T, data []byte) {
-		if m, err := Parse(data); err == nil {
+	fuzzseed.Add(f, string(data))
+	f.Fuzz(func(t *testing.T, data string) {
+		if m, err := Parse([]byte(data)); err == nil {
 			require.NotEmpty(t, m.Body)
 		}
 	})

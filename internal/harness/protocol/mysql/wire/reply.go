@@ -71,9 +71,10 @@ func (r *Reply) Take(p Packet) (isOK bool) {
 		r.Done = r.definitions == 0
 	case header == headerOK:
 		r.Affected, r.InsertID = body.Number(), body.Number()
+		isWhole := len(body) >= 4 // Only such a packet can be rewritten.
 		r.Status, r.HasStatus, r.Warnings = uint16(body.Int(2)), true, body.Int(2)
 		r.Done = r.Status&MoreResults == 0
-		return true
+		return isWhole
 	default:
 		r.HasResult, r.definitions, r.columns = true, 1, nil
 	}

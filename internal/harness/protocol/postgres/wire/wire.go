@@ -3,6 +3,7 @@ package wire
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"strings"
 )
@@ -79,11 +80,15 @@ func (m Message) Bytes() (data []byte) {
 	return append(binary.BigEndian.AppendUint32(data, uint32(4+len(m.Body))), m.Body...)
 }
 
+// invalidType replaces the type 0 within a session, where the message would otherwise be passed on without its first byte.
+// The server refuses both alike.
+const invalidType = 0xff
+
 // Next splits off the first message of data, if that is complete.
 func Next(data []byte) (m Message, rest []byte, ok bool) {
 	if len(data) > 0 {
 		if m, rest, ok = NextUntyped(data[1:]); ok {
-			return Message{data[0], m.Body}, rest, true
+			return Message{cmp.Or(data[0], invalidType), m.Body}, rest, true
 		}
 	}
 	return Message{}, data, false
