@@ -168,6 +168,8 @@ func (r *recorder) sessions() {
 	r.call(request{exists, "/expires", true})
 	event, _ := r.read(0)
 	r.note("its session expires", event)
+	// A real server sends that event first, and then closes any connection of the session. It answers a ping only after both.
+	r.call(request{ping})
 	r.resume("resume it", silent)
 	r.resume("resume with a wrong password", &client{session: r.session, password: "wrong"})
 }
