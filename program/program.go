@@ -4,8 +4,8 @@
 // seed always gives the same trace.
 //
 // [Test] is "simrun test" as a Go test. [Load] gives a program for runs with
-// schedules of your own. docs/reference/program-tests.md describes the environment that a
-// program finds, the optional log markers, and what cannot run.
+// schedules of your own. docs/reference/program-environment.md describes what a
+// program finds and what cannot run, and markers.md beside it the optional log markers.
 package program
 
 import (

@@ -10,7 +10,7 @@ var overlapWithoutFault = Rule{
 	Name:    OverlapWithoutFault,
 	Level:   Error,
 	Summary: "two clients hold the lock without any fault",
-	Doc: `Two clients hold the lock in a run without faults. A pause of up to 50 ms is none, if the holder writes after it.
+	Doc: `Two clients hold the lock in a run without faults, or jitter makes a holder write after its lease.
 
 Readers may hold it together, and so may as many clients as a semaphore has permits, if the
 markers say so with mode=read or permits=N.`,

@@ -17,9 +17,10 @@ its own key. Or a session lock survives its unlock, because the session has acqu
 or outlasts the request that has taken it, or blocks its own owner on another connection.
 
 A key that is kept after a visible write, as a cooldown is, is accepted. So is a minority of votes.
-It is a warning if the program never releases a key that a rival polls for, since a rate limit looks the same,
-if it falls silent with a session lock or takes that again for each job, as a singleton does, and if it survives
-an error or a timeout in its work and leaves its lease to expire.`,
+
+Three cases are warnings. A key that a rival polls for is never released, as with a rate limit.
+A session lock is kept in silence or taken again for each job, as by a singleton.
+A lease is left to expire after an error or a timeout in the work.`,
 	Causes: []string{"an early return", "a grant that arrives after the caller has given up", "a stacked advisory lock"},
 	Fix: "release on every path (defer or finally), also when a grant arrives after a timeout. " +
 		"If the key is kept on purpose, pass --allow stranded-lock.",

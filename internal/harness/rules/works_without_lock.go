@@ -13,13 +13,13 @@ var worksWithoutLock = Rule{
 	Name:    "works-without-lock",
 	Level:   Error,
 	Summary: "the program works without holding the lock",
-	Doc: `The program logs a successful acquire that no majority of servers granted. Or it writes protected data while it
-holds no lock, and the outcome is that of no serial order. Or it does a holder's work while another client has the lock:
-with a minority of the votes, on an HTTP host or the keys of --data, or with a value that serial runs cannot compare.
+	Doc: `The program logs a successful acquire that no majority of servers granted. Or it makes a protected write without
+the lock, and the outcome is that of no serial order. Reading back one's own key after a lost reply is a valid acquire.
 
-Other work of a holder without the lock is a warning, and so is a write after the release if nothing was sent under the lock, or if it
-replaces what was read there. Reading back one's own
-key after a lost reply is a valid acquire.`,
+While another client has the lock, some such writes are errors whatever the outcome: those that rely on a minority of the votes,
+go to an HTTP host or the keys of --data, or have a value that serial runs cannot compare. The others are warnings.
+
+A write after the release is a warning if nothing was sent under the lock, or if it replaces what was read there.`,
 	Causes:  []string{"an error taken as success", "retries that run out", "work after the release", "an operation that skips the lock"},
 	Fix:     "treat an error, a timeout and a refusal alike as \"not acquired\", and finish all writes before the release.",
 	explain: naming(explainUngranted).or(naming(explainUnlockedWrite)).or(naming(explainUnlockedRace)).or(naming(explainUnlockedUpdate)),
