@@ -19,8 +19,7 @@ import (
 	"locksim/trial"
 )
 
-// These tests use the files of 5dc75cf and 49d372e. Those that run their programs are in
-// the suites for the interpreters, the native runtime, PostgreSQL and MySQL.
+// These tests use the files of earlier releases. Those that run their programs are in the suite of each runtime or server.
 
 // outputWithCode runs simrun, requires an exit code, and returns what it has printed.
 func outputWithCode(t *testing.T, want int, args ...string) string {
@@ -63,7 +62,10 @@ func TestReleasedShardsMergeToTheReleasedResult(t *testing.T) {
 	released.AssertJUnit(t, junit)
 }
 
-func TestShardsOf49d372eMergeToItsResult(t *testing.T) {
+func TestShardsOf49d372eMergeToItsResult(t *testing.T)  { requireMergedShards(t, "49d372e", 136) }
+func TestShardsOf9767578cMergeToItsResult(t *testing.T) { requireMergedShards(t, "9767578c", 144) }
+
+func requireMergedShards(t *testing.T, release string, runs int) {
 	type finding struct {
 		Rule, Level, File string
 		Line              int
@@ -72,9 +74,9 @@ func TestShardsOf49d372eMergeToItsResult(t *testing.T) {
 		Runs     int
 		Findings []finding
 	}
-	parts := filepath.Join(released.CopyOf(t, "49d372e"), "parts")
+	parts := filepath.Join(released.CopyOf(t, release), "parts")
 	require.NoError(t, stdjson.Unmarshal([]byte(outputWithCode(t, 1, "merge", parts, "--format", "json")), &merged))
-	require.Equal(t, 136, merged.Runs)
+	require.Equal(t, runs, merged.Runs)
 	require.Equal(t, []finding{
 		{"releases-foreign-lock", "error", "worker.py", 10}, {"expired-on-arrival", "warning", "worker.py", 6},
 	}, merged.Findings)

@@ -59,3 +59,10 @@ func TestShardMergesWithAReleasedOne(t *testing.T) {
 		require.Contains(t, merged, "the shards come from different releases", "the old shard lacks the newer checks")
 	}
 }
+
+func TestReleasedSavedTestFindsItsBug(t *testing.T) {
+	t.Parallel()
+	command := newest.simrun(t, "test", "--fail-fast")
+	command.Dir = released.CopyOf(t, "9767578c")
+	require.Contains(t, outputOf(t, command, fail), "error[releases-foreign-lock]")
+}

@@ -62,6 +62,18 @@ func Simrun(t testing.TB, args ...string) (code int, stdout, stderr string) {
 	return cmd.ProcessState.ExitCode(), string(out), messages.String()
 }
 
+// InFolder returns a function that runs any subcommand in a folder, requires the exit code 0, and returns the output.
+func InFolder(t testing.TB) func(folder string, args ...string) string {
+	return func(folder string, args ...string) string {
+		cmd := Command(t, args...)
+		var messages strings.Builder
+		cmd.Dir, cmd.Stderr = folder, &messages
+		out, err := cmd.Output()
+		require.NoError(t, err, "%s%s", out, &messages)
+		return string(out)
+	}
+}
+
 // Run runs simrun test with arguments that are quoted as in a shell.
 func Run(t testing.TB, arguments string) (code int, stdout, stderr string) {
 	t.Helper()

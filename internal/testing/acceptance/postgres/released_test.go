@@ -46,3 +46,10 @@ func TestReleasedSavedRunReplaysFromGo(t *testing.T) {
 	require.Len(t, result.Damage.Events, 1)
 	require.Equal(t, check.LostUpdate, result.Damage.Events[0].Kind)
 }
+
+func TestReleasedRunWithAPoolerReplays(t *testing.T) {
+	released.RequireReplay(t, "saved-pooler.txt", func(folder string, args ...string) string {
+		t.Chdir(folder)
+		return simrun(t, 0, args...)
+	})
+}

@@ -1,0 +1,14 @@
+//go:build mongodb
+
+package mongotest
+
+import (
+	"testing"
+
+	"locksim/internal/testing/released"
+	"locksim/internal/testing/simruntest"
+)
+
+func TestReleasedSavedRunReplays(t *testing.T) {
+	released.RequireReplay(t, "saved-mongodb.txt", simruntest.InFolder(t))
+}
