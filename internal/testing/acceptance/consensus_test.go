@@ -65,39 +65,47 @@ func command(t testing.TB, args ...string) *exec.Cmd {
 	return exec.CommandContext(t.Context(), binary, args...)
 }
 
-// Compiling client-go takes minutes. The tests of package protocol/kubernetes have a short pair for the Lease API.
+func TestConsensusLeaderThatIgnoresItsContext(t *testing.T) {
+	t.Parallel()
+	r := testConsensus(t, 1, testLeader+"--profile cuts --fail-fast", "-bug ignore-context -kubeconfig -markers")
+	r.requireFinding(t, ".", "outlives-lease", "http.Post", "c2 has taken over")
+	require.Empty(t, testConsensus(t, 0, testLeader+"--profile cuts", "").Findings)
+}
+
+func TestConsensusMutexesThatShareASession(t *testing.T) {
+	t.Parallel()
+	r := testConsensus(t, 1, testMutex+"--profile everyday --fail-fast", "-bug shared-session -workers 2")
+	r.requireFinding(t, ".", "shared-session", "mutex.Lock", "one session")
+	require.Empty(t, testConsensus(t, 0, testMutex+"--profile everyday", "-workers 2").Findings)
+}
+
 func TestConsensusLeader(t *testing.T) {
 	pinned.Only(t)
 	t.Parallel()
-	quoted.RequireVerdicts(t, "kubernetes.md", command) // Its correct program is the twin of these bugs.
-	for _, args := range []string{"-bug release-on-cancel -timeout 0", "-bug ignore-context -kubeconfig -markers"} {
-		t.Run(args, func(t *testing.T) {
-			r := testConsensus(t, 1, testLeader+"--profile cuts --fail-fast", args)
-			r.requireFinding(t, ".", "outlives-lease", "http.Post", "c2 has taken over")
-		})
-	}
+	quoted.RequireVerdicts(t, "kubernetes.md", command) // Its correct program is the twin of the next bug too.
+	t.Run("release on cancel", func(t *testing.T) {
+		r := testConsensus(t, 1, testLeader+"--profile cuts --fail-fast", "-bug release-on-cancel -timeout 0")
+		r.requireFinding(t, ".", "outlives-lease", "http.Post", "c2 has taken over")
+	})
 	t.Run("paused", func(t *testing.T) {
 		testConsensus(t, 0, testLeader+"--profile pauses", "").requireTwin(t, "overwritten")
 	})
 }
 
 func TestConsensusMutex(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	guide := quoted.RequireVerdicts(t, "etcd.md", command)
 	result{guide[0]}.requireTwin(t, "overwritten")
 	result{guide[1]}.requireTwin(t, "safe")
 	result{guide[2]}.requireFinding(t, root, "ignores-lost-lock", "NewSession", "no longer holds")
-	t.Run("two workers", func(t *testing.T) {
-		r := testConsensus(t, 1, testMutex+"--profile everyday --fail-fast", "-bug shared-session -workers 2")
-		r.requireFinding(t, ".", "shared-session", "mutex.Lock", "one session")
-		require.Empty(t, testConsensus(t, 0, testMutex+"--profile everyday", "-workers 2").Findings)
-	})
 	t.Run("election", func(t *testing.T) {
 		testConsensus(t, 0, testMutex+"--profile pauses", "-fenced -election -markers").requireTwin(t, "safe")
 	})
 }
 
 func TestConsensusReplay(t *testing.T) {
+	pinned.Only(t)
 	saved := filepath.Join(t.TempDir(), "saved.txt")
 	args := slices.Concat(strings.Fields(testMutex+"--profile pauses --show 1 --save"), []string{saved})
 	require.Contains(t, simrun(t, 0, args...), "lost-update")
@@ -110,11 +118,9 @@ func TestConsensusFlags(t *testing.T) {
 }
 
 func TestConsensusSeedsRepeat(t *testing.T) {
+	pinned.Only(t)
 	for name, system := range map[string]models.System{"leader": kubernetes.LeaderElection{}, "mutex": etcd.Etcd{}} {
 		t.Run(name, func(t *testing.T) {
-			if name == "leader" {
-				pinned.Only(t)
-			}
 			t.Parallel()
 			program, err := process.Load(t.Context(), consensusExamples+name, process.Options{})
 			require.NoError(t, err)

@@ -58,8 +58,8 @@ var applications = map[string]application{
 
 func TestBugsAreFoundAndTwinsPass(t *testing.T) {
 	t.Parallel()
-	// TestFirstTest has an Express service, and the suite of PostgreSQL migrations at start-up.
-	secondOfTheirKind := []string{"Express", "Express, own client", "migration at start-up"}
+	// TestFirstTest has an Express service, TestSavedRunNeedsNoSetup the seeded set, and the suite of PostgreSQL migrations at start-up.
+	secondOfTheirKind := []string{"Express", "Express, own client", "migration at start-up", "seeded set"}
 	for name, a := range applications {
 		t.Run(name, func(t *testing.T) {
 			if slices.Contains(secondOfTheirKind, name) {

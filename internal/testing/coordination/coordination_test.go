@@ -96,6 +96,13 @@ func TestFencedWriteIsSafeUnderPauses(t *testing.T) {
 	}
 }
 
+func TestCuratorMutexWhoseTimeoutIsIgnoredFails(t *testing.T) {
+	t.Parallel()
+	r := simruntest.Result(t, fmt.Sprintf(curator, "--profile everyday --fail-fast", "mutex-ignores-timeout"))
+	require.Equal(t, testreport.Fail, r.Status, simruntest.Describe(r))
+	requireFinding(t, r, "works-without-lock", "mutex.acquire(100")
+}
+
 // Its markers name the lock only once it is granted, by when a rival may have drawn a ticket too.
 func TestCuratorMutexPasses(t *testing.T) {
 	t.Parallel()

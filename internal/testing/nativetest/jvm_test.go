@@ -37,11 +37,21 @@ func TestHikari(t *testing.T) {
 	testPairs(t, first, onJava(t, "--postgres scripts/schema.sql --profile everyday", "WithJdbc", "advisory"), "releases-on-wrong-connection")
 }
 
-// The suite of PostgreSQL has this bug in Go, and TestHikari is the short pair for JDBC.
+func TestLettuce(t *testing.T) {
+	t.Parallel()
+	testPairs(t, paused, onJava(t, "--profile pauses", "WithLettuce"), rules.ReleasesForeignLock)
+}
+
+func TestShedLock(t *testing.T) {
+	t.Parallel()
+	testPairs(t, first, onJava(t, "--postgres scripts/schema.sql --profile everyday", "WithJdbc", "shedlock"), "lost-update")
+}
+
+// The suite of PostgreSQL has this bug in Go.
 func TestShedLockOnTheClientsClocks(t *testing.T) {
 	pinned.Only(t)
 	t.Parallel()
-	result := test(t, fail, onJava(t, "--postgres scripts/schema.sql --profile clocks --fail-fast", "WithJdbc", "shedlock")...)
+	result := test(t, fail, onJava(t, "--postgres scripts/schema.sql --profile clocks --fail-fast", "WithJdbc", "shedlock", "none")...)
 	// Its unlock has no owner check either, so the holder that was taken over goes on to free its successor's lease.
 	require.Len(t, result.Findings, 2)
 	require.Equal(t, rules.ReleasesForeignLock, result.Findings[0].Rule)

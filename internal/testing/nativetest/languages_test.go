@@ -58,10 +58,10 @@ func testPairs(t *testing.T, budget string, args []string, bugs ...string) {
 	})
 }
 
-// One bug is in the main thread, and one in a timer's.
+// One bug is in the main thread, and one in a timer's. This is also the pair for the newest JVM.
 func TestJedis(t *testing.T) {
 	t.Parallel()
-	testPairs(t, paused, append([]string{"--profile", "pauses", "--"}, java(t, javaVersions[0], "WithJedis")...),
+	testPairs(t, paused, append([]string{"--profile", "pauses", "--"}, java(t, javaVersions[1], "WithJedis")...),
 		"releases-foreign-lock", "renews-after-release")
 }
 

@@ -3,7 +3,6 @@
 package queuetest
 
 import (
-	"flag"
 	"os"
 	"testing"
 
@@ -20,15 +19,7 @@ import (
 	"locksim/models/redis"
 )
 
-// TestMain builds the command only for a benchmark, since no test runs it.
-func TestMain(m *testing.M) {
-	flag.Parse()
-	if flag.Lookup("test.bench").Value.String() == "" {
-		m.Run()
-		return
-	}
-	simruntest.Main(m)
-}
+func TestMain(m *testing.M) { simruntest.Main(m) }
 
 func load(t *testing.T, path string, options process.Options) process.Program {
 	program, err := process.Load(t.Context(), path, options)
@@ -60,11 +51,14 @@ func TestAmqplibPublisher(t *testing.T) {
 }
 
 func TestSpringAMQPConsumer(t *testing.T) {
-	pinned.Only(t)
 	program := load(t, "java", process.Options{Command: true, Args: []string{"-cp", os.Getenv("LOCKSIM_CLASSPATH"), "Orders"}})
 	target := harness.Deployment{System: redis.SetNX{}}.Target(program)
 	target.Setup = []process.Program{load(t, "testdata/orders.py", process.Options{Args: []string{"enqueue"}})}
-	requirePair(t, target, experiment.Pauses, "releases-foreign-lock", "redis.del")
+	profile := experiment.Everyday
+	if pinned.On() {
+		profile = experiment.Pauses
+	}
+	requirePair(t, target, profile, "never-expires", "redis.set")
 }
 
 func BenchmarkPika(b *testing.B) {

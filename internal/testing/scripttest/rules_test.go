@@ -46,7 +46,7 @@ func TestPlantedBugsAreFoundAtTheirLines(t *testing.T) {
 
 func TestCorrectExamplesPass(t *testing.T) {
 	t.Parallel()
-	// The tests of the guides run Redlock, and give each language all faults.
+	// The tests of the guides run Redlock.
 	examples := []string{"node/node-redis.mts", "python/async_worker.py"}
 	if pinned.On() {
 		examples = append(examples, "node/worker.js", "node/worker.js --redis 5", "node/concurrent.js", "node/concurrent.js -- markers",
@@ -102,12 +102,11 @@ func TestGuidesStateTheRealResults(t *testing.T) {
 	quoted.RequireVerdicts(t, "redis.md", newest.simrun)
 }
 
+// .ci/steps/install finds the bugs in these listings with fewer faults.
 func TestTheManualLeadsToAFinding(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	for page, command := range map[string]string{"docs/guide/nodejs.md": "npx simrun test ", "docs/guide/python.md": "simrun test "} {
-		if strings.HasSuffix(page, "nodejs.md") && !pinned.On() {
-			continue // .ci/steps/install finds the bug in that listing.
-		}
 		manual, err := os.ReadFile(page)
 		require.NoError(t, err)
 		listing := regexp.MustCompile("(?s)```\\w+\n((?://|#) (worker\\.\\w+)\n.*?)```").FindStringSubmatch(string(manual))

@@ -47,7 +47,7 @@ func TestOrdinaryStackNeedsNoFlag(t *testing.T) {
 		first, killed = "--budget 1 ", "--budget 30 "
 		database      = " --postgres schema.sql"
 	)
-	secondOfTheirKind := []string{"pino transport", "TypeScript modules", "TypeORM", "log and temporary files"}
+	secondOfTheirKind := []string{"pino transport", "TypeScript modules", "log and temporary files", "uvloop"}
 	for name, c := range map[string]struct {
 		version         installation
 		arguments, rule string

@@ -7,7 +7,7 @@ import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.params.SetParams;
 
-/** A Spring AMQP consumer that publishes under its lock. With BUG=1 its release does not check the owner. */
+/** A Spring AMQP consumer that publishes under its lock. With BUG=1 it sets the TTL in a second command. */
 public final class Orders {
   private static final String LOCK = "lock:orders";
   private static final String RELEASE = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) else return 0 end";
@@ -28,18 +28,19 @@ public final class Orders {
   private static void work(RabbitTemplate template) {
     var token = UUID.randomUUID().toString();
     try (var redis = new Jedis("redis", 6379)) {
-      if (redis.set(LOCK, token, SetParams.setParams().nx().ex(10)) == null) {
+      boolean late = System.getenv("BUG") != null;
+      var ifFree = SetParams.setParams().nx();
+      if (redis.set(LOCK, token, late ? ifFree : ifFree.ex(10)) == null) {
         LockSupport.parkNanos(1_000_000_000);
         throw new IllegalStateException("busy"); // The container requeues the message.
       }
       try {
+        if (late) {
+          redis.expire(LOCK, 10);
+        }
         template.convertAndSend("audit", "done");
       } finally {
-        if (System.getenv("BUG") != null) {
-          redis.del(LOCK);
-        } else {
-          redis.eval(RELEASE, List.of(LOCK), List.of(token));
-        }
+        redis.eval(RELEASE, List.of(LOCK), List.of(token));
       }
     }
   }

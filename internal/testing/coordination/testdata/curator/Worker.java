@@ -24,7 +24,8 @@ public final class Worker {
         CuratorFrameworkFactory.newClient("zookeeper:2181", SESSION_MILLIS, SESSION_MILLIS, new RetryNTimes(3, 500))) {
       zk.start();
       switch (args[0]) {
-        case "mutex" -> mutex(zk);
+        case "mutex" -> mutex(zk, true);
+        case "mutex-ignores-timeout" -> mutex(zk, false);
         case "latch" -> latch(zk, true);
         case "latch-asked-once" -> latch(zk, false);
         case "selector" -> selector(zk);
@@ -33,9 +34,13 @@ public final class Worker {
     }
   }
 
-  private static void mutex(CuratorFramework zk) throws Exception {
+  private static void mutex(CuratorFramework zk, boolean waits) throws Exception {
     InterProcessMutex mutex = new InterProcessMutex(zk, "/locks/report");
-    mutex.acquire();
+    if (waits) {
+      mutex.acquire();
+    } else {
+      mutex.acquire(100, TimeUnit.MILLISECONDS);
+    }
     System.out.println("lock: acquired report");
     try {
       Thread.sleep(1000);

@@ -31,5 +31,10 @@
       <artifactId>shedlock-provider-jdbc</artifactId>
       <version>6.9.2</version>
     </dependency>
+    <dependency>
+      <groupId>io.lettuce</groupId>
+      <artifactId>lettuce-core</artifactId>
+      <version>6.6.0.RELEASE</version>
+    </dependency>
   </dependencies>
 </project>

@@ -26,7 +26,7 @@ public final class WithJdbc {
       if (args[0].equals("advisory")) {
         underAdvisoryLock(pool, args[1]);
       } else {
-        underShedLock(pool);
+        underShedLock(pool, args[1]);
       }
     }
   }
@@ -49,15 +49,15 @@ public final class WithJdbc {
   }
 
   /** This provider compares the clients' clocks. */
-  private static void underShedLock(DataSource pool) throws InterruptedException, SQLException {
+  private static void underShedLock(DataSource pool, String bug) throws InterruptedException, SQLException {
     LockProvider locks = new JdbcLockProvider(pool);
     LockConfiguration lease = new LockConfiguration(Instant.now(), "deposit", Duration.ofSeconds(10), Duration.ZERO);
     Optional<SimpleLock> lock = locks.lock(lease); // BUG expires-by-client-clock
-    if (lock.isPresent()) {
+    if (lock.isPresent() || bug.equals("lost-update")) {
       try (Connection session = pool.getConnection()) {
         deposit(session);
       } finally {
-        lock.get().unlock();
+        lock.ifPresent(SimpleLock::unlock);
       }
     }
   }
@@ -67,7 +67,7 @@ public final class WithJdbc {
     Thread.sleep(1000);
     try (PreparedStatement update = session.prepareStatement("UPDATE accounts SET balance = ? WHERE id = 1")) {
       update.setLong(1, balance + 1);
-      update.executeUpdate();
+      update.executeUpdate(); // BUG lost-update
     }
   }
 
