@@ -273,6 +273,10 @@ func (w *tester) switchOnce(p pairing, places []*evidence.Request) (next []Exper
 		for _, group := range byHold(r, progress) {
 			next = append(next, interleaving(func(w *tester) { w.switchBack(p, r, held, group, own.end-q.Sent.At) }))
 		}
+		if p.together && q.Has(evidence.Grant) { // Once the process knows that it has the lock, it may let its other callers in.
+			rivalOnlyReads = false
+			continue
+		}
 		// It waits for the lock, as it would at the other places, unless it is a worker whose job is yet to come.
 		awaitsJob := p.first.Program != p.second.Program && len(w.Titled(p.second.Program).Jobs) > 0
 		if !awaitsJob && !usesData(r, conflicting(r, client, visitor, p.first), meanwhile) {

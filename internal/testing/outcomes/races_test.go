@@ -53,6 +53,13 @@ func TestOperationsUnderOneLockPass(t *testing.T) {
 	}
 }
 
+func TestSecondCallerArrivesOnceItsProcessKnowsOfTheLock(t *testing.T) {
+	t.Parallel()
+	const nested = "races/nested.js --request 'POST /' --profile everyday --fail-fast"
+	require.Contains(t, simruntest.Text(t, simruntest.Fail, nested+" -- bug"), "count = 2")
+	simruntest.Text(t, simruntest.Pass, nested)
+}
+
 func TestLockMayHaveTheNameOfItsTableAndARowAnyID(t *testing.T) {
 	t.Parallel()
 	r := simruntest.Result(t, depot+" --race 'POST /dispatch'")
