@@ -36,7 +36,6 @@ func TestRivalJobInAnotherLanguage(t *testing.T) {
 
 // TestRivalOfASavedTestIsReplayedUntilItIsFixed is the short pair for this bug.
 func TestRivalReleaseSpellsAKeyDifferently(t *testing.T) {
-	pinned.Only(t)
 	t.Parallel()
 	a := application{everyday + "rivals/api.js --rival '{program: rivals/api.js, env: {LOCK_PREFIX: orders}}'" + pay,
 		"accepts-twice", "'NX'", "--env LOCK_PREFIX=orders"}
