@@ -72,6 +72,9 @@ func (d *discovery) learnCollection() (testable bool, err error) {
 	d.learnBackground(d.askAlone(d.Program.Prelude, nil))
 	c := &collection{discovery: d}
 	c.tryAll()
+	if d.reconsiders(first) { // Some route may need another runtime.
+		return false, ErrReconsidered
+	}
 	if i := slices.IndexFunc(c.entries, c.lacksDatabase); i >= 0 {
 		d.report.WantedServer = c.entries[i].run.WantedServer
 		d.describeFirstCause(c.entries[i].run)

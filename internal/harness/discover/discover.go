@@ -46,6 +46,8 @@ type Options struct {
 	Clients int
 	// Phase is called when the discovery enters one.
 	Phase func(Phase)
+	// Progress is called with the numbers of finished and planned steps, in the phases that have many.
+	Progress func(done, planned int)
 	// Reconsider is called once the program has run alone, with whether it listens. If the result is
 	// true, the caller wants another runtime, and the discovery ends with [ErrReconsidered].
 	Reconsider func(listens bool) bool
@@ -190,7 +192,11 @@ func (d *discovery) inBackground(steps func(*discovery)) (wait func()) {
 
 // each takes a number of steps on all processors. They must not change the profile, and leave their results under their numbers.
 func (d *discovery) each(steps int, step func(beside *discovery, number int)) {
-	experiment.Pool{MaxWorkers: d.MaxParallel()}.Run(d.ctx, steps, func(numbers iter.Seq[int]) {
+	pool := experiment.Pool{MaxWorkers: d.MaxParallel()}
+	if d.Progress != nil {
+		pool.Progress = func(done int) { d.Progress(done, steps) }
+	}
+	pool.Run(d.ctx, steps, func(numbers iter.Seq[int]) {
 		beside := &discovery{Profile: d.Profile, Runner: runner.NewRunner(d.ctx), Options: Options{Clients: d.Clients}, ctx: d.ctx}
 		defer beside.Close()
 		for number := range numbers {

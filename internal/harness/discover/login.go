@@ -140,9 +140,12 @@ func (d *discovery) describeRedirect(solo *runner.Run, i int) {
 	}
 }
 
-// isSession reports whether a login has set a key that outlasts it, and that no other caller uses.
-func isSession(c *evidence.Claim, scene *runner.Run, solos []*runner.Run) bool {
+// isSession reports whether a login has set a key that outlasts it, and that no other caller uses. In a collection, any request may be one.
+func (s *Profile) isSession(c *evidence.Claim, scene *runner.Run, solos []*runner.Run) bool {
 	login := scene.LoginDuring(c.Request)
+	if s.Collection != nil && len(solos) > 1 && !c.Surrendered() {
+		login = scene.ExchangeAt(c.Client(), c.Request.Sent)
+	}
 	shares := func(other *runner.Run) bool {
 		return other != scene && slices.ContainsFunc(other.Requests, func(q *evidence.Request) bool { return runner.Touches(q, c.Key) })
 	}

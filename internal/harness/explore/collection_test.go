@@ -48,7 +48,7 @@ func (m market) serve(p proc) {
 		case verb == "enter" && p.Redis("SISMEMBER", "users", "ann") == "1":
 			cookie = "s=" + randomID(p)
 			sessions[cookie] = true
-			p.Redis("SET", "session:"+cookie, "ann")
+			p.Redis("SET", "session:"+cookie, "ann", "NX", "EX", 86400)
 			return response(http.StatusOK, "Set-Cookie: "+cookie+"\r\n", "")
 		case m.login == "redis" && p.Redis("GET", "session:"+cookie) != "ann", m.login == "memory" && !sessions[cookie]:
 			return response(http.StatusUnauthorized, "", "")
@@ -209,6 +209,7 @@ func TestCollectionFindsItsLoginAndTheRegistrationForThat(t *testing.T) {
 
 		twin := market{login: login}.race(t, explore.Options{}, append(entry, work...)...)
 		require.Equal(t, testreport.Pass, twin.Status)
+		require.NotContains(t, fmt.Sprint(twin.Lock.Keys), "session")
 		require.NotContains(t, twin.rules(rules.Warning), "no-recovery", "a restart of Redis only logs the callers out")
 	}
 	require.Equal(t, testreport.Fail, market{login: "redis", bug: "other key"}.race(t, fewFaults, append(work, entry...)...).Status)

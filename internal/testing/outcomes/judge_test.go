@@ -17,8 +17,8 @@ import (
 	"locksim/internal/testing/simruntest"
 )
 
-// testedByTheJudge holds the folders of the programs in this file and in races_test.go.
-var testedByTheJudge = []string{"two-lease-rows", "kept-after-error", "failed-read", "loser-releases", "races"}
+// testedByTheJudge holds the folders of the programs in this file, races_test.go and collection_test.go.
+var testedByTheJudge = []string{"two-lease-rows", "kept-after-error", "failed-read", "loser-releases", "races", "collection"}
 
 const stockSchema = " --postgres two-lease-rows/schema.sql --profile everyday"
 

@@ -31,10 +31,20 @@ func needsSoloPool(command []string) bool {
 	return isWorker && (pool == "" || pool == "prefork" || pool == "processes")
 }
 
+// reloads reports whether a command starts Django's development server, which would serve from a subprocess and watch the sources.
+func reloads(command []string) bool {
+	at := slices.Index(command, "runserver")
+	isDjango := at > 0 && slices.Contains([]string{"manage.py", "django-admin", "django"}, filepath.Base(command[at-1]))
+	return isDjango && !slices.Contains(command, "--noreload")
+}
+
 // argumentsOf returns the arguments of a command. Of several pools, Celery takes the last.
 func argumentsOf(command []string) []string {
 	if needsSoloPool(command) {
 		return slices.Concat(command[1:], []string{"--pool", "solo"})
+	}
+	if reloads(command) {
+		return slices.Concat(command[1:], []string{"--noreload"})
 	}
 	return command[1:]
 }

@@ -22,3 +22,13 @@ func TestOnlyACeleryWorkerThatWouldForkGetsTheSoloPool(t *testing.T) {
 		require.Equal(t, want, needsSoloPool(strings.Fields(command)), command)
 	}
 }
+
+func TestDjangosDevelopmentServerDoesNotReload(t *testing.T) {
+	for command, want := range map[string]string{
+		"python src/manage.py runserver 8000": "src/manage.py runserver 8000 --noreload",
+		"manage.py runserver --noreload":      "runserver --noreload",
+		"python app.py runserver":             "app.py runserver",
+	} {
+		require.Equal(t, strings.Fields(want), argumentsOf(strings.Fields(command)))
+	}
+}
