@@ -187,7 +187,7 @@ func (c *collection) describe() {
 	for _, e := range c.entries {
 		gap := runner.Gap{What: e.Title()}
 		if e.rank == 0 {
-			gap.Reason, gap.Output, gap.Blocking = e.problem, e.output, e.role != nil || e.run != nil && e.run.IsDistorted()
+			gap.Reason, gap.Output, gap.Blocking = e.problem, e.output, e.role != nil || !e.IsSafe() && e.run != nil && e.run.IsDistorted()
 		}
 		count(gap)
 	}

@@ -125,6 +125,12 @@ func (m market) handle(p proc, verb, id string) int {
 		}
 		p.Redis("DEL", "lock:"+id)
 		return http.StatusOK
+	case "redeem":
+		return statusIf(p.Redis("GET", "coupon") == "nil" && p.Redis("SET", "coupon", "used") == "OK")
+	case "claim":
+		return statusIf(p.Redis("SISMEMBER", "coupons", id) == "0" && p.Redis("SADD", "coupons", id) == "1")
+	case "greet":
+		return statusIf(p.Redis("LLEN", "greetings") != "0" || p.Redis("RPUSH", "greetings", "hello") != "")
 	case "see":
 		return statusIf(p.Redis("GET", "count:"+id) != "")
 	case "ignore":
@@ -176,6 +182,18 @@ func TestValueUnderAGeneratedIDIsCompared(t *testing.T) {
 	require.Equal(t, []string{"count:* = 1"}, o.Findings[0].Race.Outcomes[0].Data)
 	require.Len(t, o.LockMap.Operations, 3)
 	require.Contains(t, marksOf(o), "count:* unlocked confirmed")
+}
+
+func TestLockOfOneRouteHidesNoRaceOfAnother(t *testing.T) {
+	t.Parallel()
+	beside := func(request string) outcome { return market{}.race(t, fewFaults, "POST /add/a", request) }
+	require.Equal(t, []string{"accepts-twice"}, beside("POST /redeem").rules(rules.Error))
+	require.Empty(t, beside("POST /claim/a").Findings)
+	for _, request := range []string{"POST /greet", "POST /bump/b"} {
+		o := beside(request)
+		require.Equal(t, testreport.Pass, o.Status)
+		require.Contains(t, o.text, "No lock covers that data")
+	}
 }
 
 func TestRequestIsRetriedUntilItsResponseHasWhatOthersUse(t *testing.T) {

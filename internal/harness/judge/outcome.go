@@ -95,6 +95,7 @@ func (c *assessment) judgeLostUpdate(u outcome.LostUpdate) {
 	case u.Computed && u.Protected && !compared:
 		c.addDamage(LostUpdate{u}, at, []string{u.Key}, clients...)
 	case !u.Computed && !ReadsEarly(u.Read, u.Request): // The last writer may rightly win.
+	case u.Constant && compared && c.Comparison.Result == outcome.Same && !ReadsEarly(u.Read, u.Request):
 	case betweenOperations && c.Comparison.Result != outcome.Same && c.Comparison.Result != outcome.Undecided &&
 		c.harms.has(is[NotSerializable]):
 	case c.concerning(at.At, clients...).undisturbed() && !c.harms.hasBug(misleadsHolder):

@@ -147,6 +147,9 @@ type Failure struct {
 func (t *Trace) Failures() (failures []Failure) {
 	for _, o := range t.Operations {
 		b := t.spec.behaviourOf(o)
+		if t.spec.isAside(o) {
+			b = t.spec.wide.behaviourOf(o)
+		}
 		if !b.alwaysSucceeds || !o.Failed() {
 			continue
 		}

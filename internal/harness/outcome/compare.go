@@ -112,6 +112,14 @@ type comparison struct {
 
 // Compare compares a run with as few serial runs as it can. Disturbed reports whether a fault may have changed what an operation does.
 func (t *Trace) Compare(serial Serial, disturbed func(*Operation) bool) Comparison {
+	found := t.compare(serial, disturbed)
+	if found.Result == Same && t.hasRequestAside() && !slices.ContainsFunc(t.Operations, disturbed) {
+		return t.compareAside(serial, disturbed)
+	}
+	return found
+}
+
+func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparison {
 	s := t.spec
 	if len(keep(t.Operations, func(o *Operation) bool { return len(o.Requests) > 0 && !isLogin(o) })) < 2 {
 		return Comparison{Result: Same}
@@ -182,7 +190,7 @@ func (c *comparison) differsBesideLocks(places []string) bool {
 	if t.graph(protected, false).conflict(narrow.Protects) != nil {
 		return false
 	}
-	result := t.Compare(c.serial, c.disturbed).Result
+	result := t.compare(c.serial, c.disturbed).Result
 	if result == Undecided { // Then only the nearest serial run can vouch for the rest of the outcome.
 		return !slices.ContainsFunc(places, narrow.Protects)
 	}

@@ -88,6 +88,8 @@ type Spec struct {
 	stays map[string]bool
 	// guardsNothing means that the two have none in common.
 	guardsNothing bool
+	// wide is the specification that protects all that is written. It is nil unless some request works beside the locks.
+	wide *Spec
 	// onlyGuardedEffects means that an external effect is protected only as data is.
 	onlyGuardedEffects bool
 	// behaviours holds that of each operation, by [Operation.Name].
@@ -105,6 +107,14 @@ type Spec struct {
 
 // Learn returns the specification that some samples give.
 func Learn(scope Scope, samples Samples) *Spec {
+	s := learn(scope, samples, false)
+	if s.Serves && !s.Declared && !s.guardsNothing && slices.ContainsFunc(slices.Collect(maps.Values(s.behaviours)), (*behaviour).isAside) {
+		s.wide = learn(scope, samples, true)
+	}
+	return s
+}
+
+func learn(scope Scope, samples Samples, protectsAll bool) *Spec {
 	s := &Spec{Scope: scope, finite: samples.Finite, masks: newMasks(), guarded: map[string]bool{}, written: map[string]bool{},
 		ofJobs: map[string]bool{}, maintained: map[cell]bool{}, behaviours: map[string]*behaviour{}, scans: map[string][]string{}}
 	s.serial = samples.Serial
@@ -119,7 +129,7 @@ func Learn(scope Scope, samples Samples) *Spec {
 	}
 	s.guardsNothing = true
 	for place := range s.written {
-		s.guardsNothing = s.guardsNothing && !s.guarded[place]
+		s.guardsNothing = s.guardsNothing && (protectsAll || !s.guarded[place])
 	}
 	if len(samples.Varied) > 0 { // Until then, every value looks the same.
 		s.learnCaches(traces)

@@ -22,6 +22,8 @@ type LostUpdate struct {
 	Computed bool
 	// Protected means that the place is.
 	Protected bool
+	// Constant means that the write removes its row, or stores what the change has stored, whatever it finds.
+	Constant bool
 }
 
 // origin is the code that writes a value, and the kind of value.
@@ -134,6 +136,10 @@ func (t *Trace) LostUpdates() (lost []LostUpdate) {
 			continue // The server tells clients apart, but not the actors of one.
 		}
 		u.Computed, u.Protected = u.Computed || dependent, s.Protects(s.PlaceOf(w.Request, w.Key))
+		storesSame := func(e evidence.Effect) bool {
+			return e.Kind == evidence.Write && e.Key == w.Key && e.Field == w.Field && e.Value == w.Value
+		}
+		u.Constant = !dependent && (w.Deletes || u.Missed != nil && slices.ContainsFunc(u.Missed.Effects, storesSame))
 		lost = append(lost, u)
 	}
 	return lost

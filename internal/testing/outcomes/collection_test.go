@@ -4,6 +4,7 @@ package outcomes
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -40,13 +41,11 @@ func TestThreeRacesAreFoundAmongThirtyRoutes(t *testing.T) {
 	require.Empty(t, r.Collection.Skipped)
 	lines, races := strings.Split(hotelFile(t, "hotel.js"), "\n"), map[string]bool{}
 	for _, f := range r.Findings {
-		if f.Level == rules.Error {
-			_, race, planted := strings.Cut(lines[f.Line-1], "// race: ")
-			require.True(t, planted, simruntest.Describe(r))
-			races[race] = true
-		}
+		_, race, planted := strings.Cut(lines[f.Line-1], "// race: ")
+		require.True(t, planted, simruntest.Describe(r))
+		races[race] = races[race] || f.Level == rules.Error
 	}
-	require.Len(t, races, 3, simruntest.Describe(r))
+	require.Equal(t, []bool{true, true, true}, slices.Collect(maps.Values(races)), simruntest.Describe(r))
 }
 
 func TestThirtyCorrectRoutesPass(t *testing.T) {

@@ -38,9 +38,14 @@ const open = {
   },
 };
 
+async function setPhone({ user, phone }) {
+  await row('SELECT * FROM users WHERE name = $1', user);
+  return await row('UPDATE users SET phone = $1, last_seen = now() WHERE name = $2 RETURNING phone', phone, user);
+}
+
 const account = {
   'GET /me': ({ user }) => row('SELECT phone FROM users WHERE name = $1', user),
-  'PUT /me': ({ user, phone }) => row('UPDATE users SET phone = $1, last_seen = now() WHERE name = $2 RETURNING phone', phone, user),
+  'PUT /me': setPhone,
 };
 
 async function settle(w, id, state) {

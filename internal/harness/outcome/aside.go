@@ -1,0 +1,36 @@
+package outcome
+
+import "slices"
+
+// Among the routes of a whole API, many take no lock and write nothing that a lock covers. By their protected effects they all look
+// refused, whatever they do. So their races are compared once more, as they would be in a test without the other routes.
+
+// isAside reports whether an operation writes, but never takes a lock or changes protected data.
+func (b *behaviour) isAside() bool { return len(b.writers) > 0 && len(b.successes) == 0 && !b.locks }
+
+func (s *Spec) isAside(o *Operation) bool {
+	return s.wide != nil && o.Exchange != nil && !isLogin(o) && s.behaviourOf(o).isAside()
+}
+
+// hasRequestAside reports whether a run has such a request, and no other that has been turned away at its lock.
+func (t *Trace) hasRequestAside() bool {
+	s := t.spec
+	isLockedOut := func(o *Operation) bool { return s.behaviourOf(o).locks && len(o.holds) == 0 }
+	return slices.ContainsFunc(t.Operations, s.isAside) && !slices.ContainsFunc(t.Operations, isLockedOut)
+}
+
+// compareAside finds a difference in the data only doubtful, since no lock says that it matters. But if such requests all
+// succeed where one is refused in series, the program's own check says so.
+func (t *Trace) compareAside(serial Serial, disturbed func(*Operation) bool) Comparison {
+	s, wide := t.spec, *t
+	wide.spec, wide.accessed = s.wide, nil
+	found := wide.compare(serial, disturbed)
+	if x := found.Conflict; found.Result != Different || x == nil || !s.isAside(x.Act.Operation) && !s.isAside(x.Change.Operation) {
+		return Comparison{Result: Same}
+	}
+	provesNothing := func(o *Operation) bool { return !s.isAside(o) || !s.wide.claimsSuccess(o) }
+	if len(found.Extra) == 0 || slices.ContainsFunc(found.Extra, provesNothing) {
+		found.Result, found.Doubt = Doubtful, Unprotected
+	}
+	return found
+}
