@@ -54,6 +54,9 @@ var Crashes = []string{"restart", "power-loss", "failover", "together"}
 var Overlaps = slices.Concat(Crashes, []string{"pause", "stall", "suspend", "split-brain", "hang", "memory", "error-outage",
 	"partition", "leader-loss", "late-request", "late-reply", "reset", "server-clock", "client-clock", "drift"})
 
+// Races holds contention, and the faults that add to it.
+var Races = slices.Concat([]string{"contention"}, Overlaps)
+
 // Each returns the entry's names.
 func (e Entry) Each() (names []string) {
 	for name := range strings.SplitSeq(e.Names, ",") {

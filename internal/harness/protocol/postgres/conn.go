@@ -68,8 +68,11 @@ type conn struct {
 	// opening is the type of its first message.
 	opening byte
 	// statements and portals hold what the client has prepared and bound, by name.
-	statements map[string]string
-	portals    map[string]statement
+	statements  map[string]string
+	portals     map[string]statement
+	transaction transaction
+	// keepsSnapshots means that the default isolation level is above READ COMMITTED.
+	keepsSnapshots bool
 }
 
 func (c *conn) Write(data []byte, from guest.Caller) error {
@@ -116,6 +119,7 @@ func (c *conn) greet(m wire.Message, from guest.Caller) error {
 	}
 	parameters, user := c.loginParameters(body)
 	c.started = true
+	c.keepsSnapshots = c.schemaInputs().keepsSnapshots || slices.ContainsFunc(parameters, strongIsolation.MatchString)
 	c.add(wire.Startup(code, parameters...), from)
 	c.current.User = user
 	check(c.current, slices.Concat(loginInputs(parameters), c.schemaInputs().always, c.schemaInputs().byName["login "+c.user])...)

@@ -20,6 +20,9 @@ const (
 	earlyUnlock       = "an advisory unlock before the commit of its request"
 	severalStatements = "races between the statements of one request"
 	severalAddresses  = "separate PostgreSQL servers behind the program's addresses"
+	earlySnapshot     = "a commit between a snapshot and its advisory try-lock"
+	uncommittedDraw   = "the loss of an uncommitted nextval"
+	racingSetval      = "races around setval"
 )
 
 // Declared implements [protocol.Protocol].
@@ -204,5 +207,14 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: "the missing * privilege of *, the policies for *",
 			Reason: "every session runs as the owner of the tables, so it reaches rows that this login may not"},
 		{Support: declared.Untested, Names: setUpPrivileges, Reason: "they are not kept, and every session runs as the owner of the tables"},
+		{Support: declared.Listed, Names: earlySnapshot,
+			Reason: "they are one step here, but a real holder can miss its predecessor's writes; read in a later statement, " +
+				"under READ COMMITTED",
+			Faults: declared.Races, Assumption: "the holder does not rely on the snapshot of its acquire"},
+		{Support: declared.Listed, Names: uncommittedDraw,
+			Reason: "the program calls another server before the commit, and after a real crash the sequence can repeat the value",
+			Faults: declared.Crashes, Assumption: "no sequence value is used elsewhere before its commit"},
+		{Support: declared.Listed, Names: racingSetval, Reason: "a real rival can draw a value after the new one is computed",
+			Faults: declared.Races, Assumption: "nobody draws from a sequence while it is set"},
 	},
 }

@@ -227,6 +227,7 @@ func (c *conn) addStatement(s statement) {
 	if c.client.Role() == protocol.Subject && !c.server.Building {
 		c.checkDeployment(s, tokens)
 		c.checkAccess(tokens)
+		c.checkTransaction(s, tokens)
 	}
 }
 

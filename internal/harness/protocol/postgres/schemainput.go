@@ -63,6 +63,8 @@ type schemaInputs struct {
 	defined map[string]bool
 	// limits holds those of each role that can log in.
 	limits map[string][]accessLimit
+	// keepsSnapshots means that it sets a default isolation level above READ COMMITTED.
+	keepsSnapshots bool
 	// wrappers and triggers are for [sqldb.LinkChecks].
 	wrappers, triggers []sqldb.Definition
 }
@@ -82,6 +84,7 @@ func newSchemaInputs(rows [][]string) schemaInputs {
 			s.always = append(s.always, input{extensions, name})
 		case "setting":
 			s.always = append(s.always, setting(name, text))
+			s.keepsSnapshots = s.keepsSnapshots || name == "default_transaction_isolation" && strongIsolation.MatchString(text)
 		case "system":
 			if settings.Support(name) != declared.Harmless {
 				s.always = append(s.always, input{behaviours, "ALTER SYSTEM SET " + name})

@@ -20,6 +20,8 @@ const (
 	keyAtTwoAddresses  = "the use of one Redis key through two addresses"
 	otherStreamInfo    = "XINFO in this release of Redis"
 	laterRelease       = "what has changed since Redis 8.8"
+	splitPipeline      = "races within a Redis pipeline"
+	sortedLocks        = "the order of locks that are named in a Redis hash or set"
 )
 
 // Declared implements [protocol.Protocol].
@@ -131,6 +133,12 @@ var behaviours = &declared.List{
 			Reason: "locks and data are known by their names alone"},
 		{Support: declared.Untested, Names: redistap.RoughTrim, Reason: "it has removed entries that a real server may keep; trim without ~"},
 		{Support: declared.Listed, Names: sortedHash, Reason: "they come sorted here, but a small real hash has the oldest first",
-			Faults: append([]string{"contention"}, declared.Overlaps...), Assumption: "the order of a hash decides nothing"},
+			Faults: declared.Races, Assumption: "the order of a hash decides nothing"},
+		{Support: declared.Listed, Names: sortedLocks,
+			Reason: "the names come sorted here, but not from a real server, so that two clients may deadlock",
+			Faults: declared.Races, Assumption: "the program sorts the locks that it holds together"},
+		{Support: declared.Listed, Names: splitPipeline,
+			Reason: "its commands on one key run together here, but a real server can let a rival in between; use MULTI",
+			Faults: declared.Races, Assumption: "no pipeline has to be atomic"},
 	},
 }

@@ -164,6 +164,49 @@ func addsOutOfOrder(a redistap.Access) bool {
 	return !slices.Equal(before, after[:len(before)])
 }
 
+// lockOrder holds the members of the hash or set that each client has listed last, and its first lock with such a name.
+type lockOrder struct {
+	listed map[string]map[string]string
+	first  declared.Scopes
+}
+
+func (c *conn) checkLockOrder(r *evidence.Request, accesses []redistap.Access) {
+	seen := sim.PerRun[lockOrder](c.client.Process().World())
+	if seen.listed == nil {
+		seen.listed = map[string]map[string]string{}
+	}
+	for _, a := range accesses {
+		if len(a.After.Members) > 1 && slices.Contains([]string{"HKEYS", "HGETALL", "SMEMBERS"}, a.Name) {
+			seen.listed[r.Client] = a.After.Members
+		}
+	}
+	for _, e := range r.Effects {
+		if e.Kind != evidence.Grant || !c.client.IsLock(e.Key) {
+			continue
+		}
+		namesLock := func(member string) bool { return strings.Contains(e.Key, member) }
+		isListed := slices.ContainsFunc(slices.Sorted(maps.Keys(seen.listed[r.Client])), namesLock)
+		behaviours.CheckIf(isListed && seen.first.Differs(r.Client, e.Key), declared.Use{Client: c.client, Request: r}, sortedLocks)
+	}
+}
+
+// checkPipeline reports a request outside a lock that conflicts with one whose reply the program has not waited for.
+func (c *conn) checkPipeline(r *evidence.Request) {
+	if r.Hold != nil && !r.Hold.Shared {
+		return
+	}
+	for _, e := range r.Effects {
+		if e.Kind != evidence.Write && (e.Kind != evidence.Read || e.Blind) {
+			continue
+		}
+		earlier := c.lastUse[e.Key]
+		c.lastUse[e.Key] = r
+		if earlier != nil && earlier != r && earlier.Sent.At == r.Sent.At && !earlier.Received.Happened() {
+			behaviours.CheckIf(earlier.Has(evidence.Write) || r.Has(evidence.Write), declared.Use{Client: c.client, Request: r}, splitPipeline)
+		}
+	}
+}
+
 // deployment holds the first name under which the copies of a run have reached each server, key and master.
 type deployment struct{ servers, keys, masters declared.Scopes }
 

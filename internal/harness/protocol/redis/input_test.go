@@ -204,3 +204,30 @@ func TestOrderOfASharedHashIsListed(t *testing.T) {
 		wiretest.RequireListed(t, want, process.Evidence(r.World()))
 	}
 }
+
+func TestPipelineThatCanBeSplitIsListed(t *testing.T) {
+	for commands, want := range map[string]string{
+		"LRANGE a 0 -1|RPUSH a 1": "pipeline", "MULTI|LRANGE a 0 -1|RPUSH a 1|EXEC": "",
+		"GET a|GET a|SET b 1": "", "INCR a|EXPIRE a 5|TTL a": "",
+	} {
+		var pipeline string
+		for command := range strings.SplitSeq(commands, "|") {
+			pipeline += resp.Strings(strings.Fields(command)...)
+		}
+		wiretest.RequireListed(t, want, wiretest.Simulate(t, trial.Spec{System: model.SetNX{}}, "", func(p *guesttest.Process) {
+			p.Exchange("r1:6379", pipeline)
+		}))
+	}
+}
+
+func TestOrderOfLocksFromACollectionIsListed(t *testing.T) {
+	o := process.Options{Lock: evidence.Patterns{"lock:*"}}
+	for second, want := range map[string]string{"lock:7": "order of locks", "lock:9": "", "data:7": ""} {
+		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, trial.Spec{System: model.SetNX{}}, "", o, func(p *guesttest.Process) {
+			p.Redis("HSET", "cart", 7, 1, 3, 1)
+			p.Redis("HKEYS", "cart")
+			p.Redis("SET", "lock:3", 1, "NX")
+			p.Redis("SET", second, 1, "NX")
+		}))
+	}
+}

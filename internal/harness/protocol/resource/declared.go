@@ -11,6 +11,10 @@ const (
 	readWithBody = "the body of an HTTP read"
 	reusedKey    = "an idempotency key on two different requests"
 	otherInS3    = "a request to S3 that is no read or write of one object"
+	failedEffect = "an HTTP 5xx after the request has taken effect"
+	expiredKey   = "the expiry of an idempotency key"
+	conflictInS3 = "409 ConditionalRequestConflict in S3"
+	severalPorts = "separate HTTP servers on the ports of one host"
 )
 
 // Declared implements [protocol.Protocol].
@@ -108,5 +112,14 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: "side effects of a GET to *",
 			Reason: "a holder asks for a path that it never writes, which counts as a read; an effect of it could happen twice",
 			Faults: declared.Overlaps, Assumption: "a GET has no side effects"},
+		{Support: declared.Listed, Names: failedEffect,
+			Reason: "the program sends a failed POST again, so its effect could happen twice; send both with one idempotency key",
+			Faults: []string{"server-error", "error-outage", "together"}, Assumption: "a POST that gets a 5xx has had no effect"},
+		{Support: declared.Listed, Names: expiredKey, Reason: "it counts for ever here, but a real API may forget it after 24 h",
+			Faults: declared.Races, Assumption: "the API still knows a key after a day"},
+		{Support: declared.Listed, Names: conflictInS3, Reason: "a write that loses a race always gets 412 here",
+			Faults: declared.Races, Assumption: "the program treats a 409 from S3 as a refusal"},
+		{Support: declared.Listed, Names: severalPorts, Reason: "a path is one object here, whatever the port",
+			Faults: declared.Races, Assumption: "the ports lead to one store"},
 	},
 }

@@ -259,3 +259,31 @@ func TestSessionIDInAStoreIsNotTested(t *testing.T) {
 		}))
 	}
 }
+
+func TestWhatARealHostMayAnswerOtherwiseIsListed(t *testing.T) {
+	t.Parallel()
+	const fails = "at 0s error-reply doc>c1"
+	servers := trial.Spec{System: redis.SetNX{}, Cast: trial.Cast{Resources: []models.Resource{resource.Plain("doc")}}}
+	servers.Horizon = 48 * time.Hour
+	post, keyed := request("POST /o", "a"), request("POST /o", "a", "Idempotency-Key: 1")
+	for _, c := range []struct {
+		want, request, fault, secondHost string
+		gap                              time.Duration
+	}{
+		{want: "5xx", request: post, fault: fails},
+		{request: keyed, fault: fails},
+		{want: "ports", request: post, secondHost: "store.example:81"},
+		{request: post},
+		{want: "409", request: request("PUT /b/o", "a", signed, "If-None-Match: *")},
+		{request: request("PUT /b/o", "a", signed)},
+		{want: "expiry", request: keyed, gap: 25 * time.Hour},
+		{request: keyed, gap: 23 * time.Hour},
+	} {
+		wiretest.RequireListed(t, c.want, wiretest.Simulate(t, servers, c.fault, func(p *guesttest.Process) {
+			p.Sleep(time.Second)
+			p.Exchange(host, c.request)
+			p.Sleep(c.gap)
+			p.Exchange(cmp.Or(c.secondHost, host), c.request)
+		}))
+	}
+}

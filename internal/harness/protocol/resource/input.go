@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 )
 
@@ -26,6 +28,7 @@ func (c *conn) checkInput(x *call) {
 		return
 	}
 	methods.Check(use, x.http.Method)
+	behaviours.CheckIf(c.client.Role() == protocol.Subject && c.state.ports.Differs(x.write.Object, c.port), use, severalPorts)
 	behaviours.CheckIf(!x.readOnly && x.hasOtherTags(), use, tagList)
 	behaviours.CheckIf(x.readOnly && x.write.Value != "", use, readWithBody)
 	if x.write.Strict {
@@ -36,12 +39,41 @@ func (c *conn) checkInput(x *call) {
 	checkHeaders(headers, use, x.http.Header)
 	if x.idempotencyKey != "" && !x.readOnly {
 		behaviours.CheckIf(c.state.idempotent.Differs(c.host+" "+x.idempotencyKey, x.text+" "+x.write.Value), use, reusedKey)
+		behaviours.CheckIf(c.ageOfKey(x) >= keyRetention, use, expiredKey)
 	}
 	path, query := c.host+x.http.URL.Path, x.http.URL.Query()
 	for _, name := range slices.Sorted(maps.Keys(query)) {
 		mayName := x.readOnly || c.state.readWith[argument{path, name, query.Get(name)}] || c.client.Option(namingOption(path, name))
 		name = parameters.WithValue(name, query.Get(name))
 		parameters.CheckIf(!mayName || parameters.Support(name) == declared.Untested, use, name)
+	}
+}
+
+// keyRetention is how long Stripe promises to keep an idempotency key.
+const keyRetention = 24 * time.Hour
+
+// ageOfKey notes the idempotency key of a call, and returns the time since its first use.
+func (c *conn) ageOfKey(x *call) time.Duration {
+	key, now := c.host+" "+x.idempotencyKey, c.server.World().Now()
+	if _, known := c.state.keyedAt[key]; !known {
+		c.state.keyedAt[key] = now
+	}
+	return now - c.state.keyedAt[key]
+}
+
+// checkRetry reports a POST that repeats a failed one, unless the receiver can tell. An injected error never has an effect.
+func (c *conn) checkRetry(x *call, rejected bool) {
+	if x.http == nil || x.http.Method != http.MethodPost || x.condition() != "" {
+		return
+	}
+	id := reader{x.request.Client, x.write.Object}
+	if failed := c.state.failedPosts[id]; failed != nil && failed.write.Value == x.write.Value {
+		isRecognized := x.idempotencyKey != "" && x.idempotencyKey == failed.idempotencyKey
+		behaviours.CheckIf(!isRecognized, declared.Use{Client: c.client, Request: x.request}, failedEffect)
+	}
+	delete(c.state.failedPosts, id)
+	if rejected {
+		c.state.failedPosts[id] = x
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"regexp"
+	"time"
 
 	"locksim/history"
 	"locksim/internal/fault"
@@ -34,7 +35,7 @@ func (Protocol) Env(*sim.World) []string { return nil }
 // Connect implements [protocol.Protocol].
 func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byte) protocol.Conn {
 	w := client.Process().World()
-	c := &conn{client: client, server: store(w, to.Host), host: to.Host, state: stateOf(w)}
+	c := &conn{client: client, server: store(w, to.Host), host: to.Host, port: to.Port, state: stateOf(w)}
 	switch {
 	case c.server != nil && to.Port == "6379":
 		c.parse = c.parseRESP
@@ -77,13 +78,19 @@ type state struct {
 	metadata map[string]http.Header
 	// redisKeys holds the key that each host is asked for, and idempotent the request of each idempotency key.
 	redisKeys, idempotent declared.Scopes
+	// ports holds the port through which each object was first used.
+	ports declared.Scopes
+	// keyedAt holds when each idempotency key was first sent.
+	keyedAt map[string]time.Duration
+	// failedPosts holds the last POST of each client to each object, if that got an injected error.
+	failedPosts map[reader]*call
 }
 
 func stateOf(w *sim.World) *state {
 	s := sim.PerRun[state](w)
 	if s.versions == nil {
 		*s = state{versions: map[reader]version{}, readWith: map[argument]bool{}, metadata: map[string]http.Header{},
-			written: map[string]bool{}}
+			written: map[string]bool{}, keyedAt: map[string]time.Duration{}, failedPosts: map[reader]*call{}}
 	}
 	return s
 }
@@ -140,6 +147,7 @@ type conn struct {
 	server *sim.Server
 	stream *sim.Conn
 	host   string
+	port   string
 	state  *state
 	// parse takes the next complete call from partial, or returns nil.
 	parse   func() *call
@@ -188,6 +196,7 @@ func (c *conn) send(x *call) {
 	c.learnNames(x)
 	rejected := c.client.Sending(r)
 	c.checkUnwritten(x)
+	c.checkRetry(x, rejected)
 	if rejected {
 		// The error takes a round trip, like any other reply.
 		c.transmit(&sim.Observed{Body: models.ReadRequest{Object: object}, Served: func() { c.client.Executed(r) }})
@@ -249,6 +258,7 @@ func (c *conn) served(x *call) {
 		r.Reply, x.metadata = "OK", c.state.metadata[object]
 	case written != nil && written.Outcome != history.OK:
 		r.Reply = "refused"
+		behaviours.CheckIf(x.write.Strict && x.condition() != "", declared.Use{Client: c.client, Request: r}, conflictInS3)
 	default:
 		r.Reply = "OK"
 		if x.condition() != "" && written != nil && written.Why == "" && !x.write.Strict {

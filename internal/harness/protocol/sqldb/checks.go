@@ -20,6 +20,15 @@ var Checks = &declared.List{
 		{Support: declared.Listed, Names: "a change to * while a holder's write to * checks it",
 			Reason: oneStep + " once the lock is lost; check with FOR SHARE",
 			Faults: []string{"pause", "suspend", "partition", "together"}, Assumption: "no rival comes between a statement's check and its write"},
+		{Support: declared.Listed, Names: "two conditional inserts into * at once",
+			Reason: oneStep + ", and the unique index has a predicate or an expression",
+			Faults: declared.Races, Assumption: "the unique index refuses the second insert"},
+		{Support: declared.Listed, Names: "phantom rows in *",
+			Reason: oneStep + ", and its row locks need not cover the rows that it counts or finds absent",
+			Faults: declared.Races, Assumption: "no rival comes between a statement's check and its write"},
+		{Support: declared.Listed, Names: "races in the deferred triggers of *",
+			Reason: "COMMIT is one step here, but two real ones can both pass a check; to test it, SET CONSTRAINTS ALL IMMEDIATE before",
+			Faults: declared.Races, Assumption: "no rival comes between a deferred check and its commit"},
 	},
 }
 
@@ -104,6 +113,24 @@ func (s *Server) noteForeignChecks(ch change, by *Call) {
 		}
 	}
 	s.noteWrites(by, ch.table.Name)
+}
+
+// noteUnprovenChecks lists the checks outside a lock that may or may not keep a rival out. Correct programs have them too.
+func (s *Server) noteUnprovenChecks(ch change, by *Call) {
+	if ch.table.Schemaless || !by.isTested() || ch.call.Hold != nil && !ch.call.Hold.Shared {
+		return
+	}
+	use := ch.call.Use()
+	if ch.call != by {
+		Checks.CheckIf(ch.table.DefersTriggers && len(ch.table.consults) > 0, use, "races in the deferred triggers of "+ch.table.Name)
+		return
+	}
+	Checks.CheckIf(ch.restsOnLooseKey(), use, "two conditional inserts into "+ch.table.Name+" at once")
+	if ch.Tokens.LocksRows() {
+		for _, t := range s.db.Tables() {
+			Checks.CheckIf(ch.Tokens.ReliesOnAbsence(t.Name), use, "phantom rows in "+t.Name)
+		}
+	}
 }
 
 // noteWrites reports the checks that have a rival by now. A refused write is one too, since two checks may exclude each other.

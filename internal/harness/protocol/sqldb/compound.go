@@ -42,8 +42,27 @@ func (ch change) insertsIfAbsent() bool {
 	if guard == nil { // It may still search the table through a view.
 		return len(ch.table.NaturalKeys) == 0 && ch.Tokens.Has("exists", "merge")
 	}
-	isOpen := func(column string) bool { return !guard.Seeks(column) }
-	return !slices.ContainsFunc(ch.table.NaturalKeys, func(key []string) bool { return !slices.ContainsFunc(key, isOpen) })
+	return countSought(guard, ch.table.NaturalKeys) == 0
+}
+
+// restsOnLooseKey reports whether only indexes that may let both rows in repeat the search of an insert.
+func (ch change) restsOnLooseKey() bool {
+	if ch.Old != nil || len(ch.table.LooseKeys) == 0 {
+		return false
+	}
+	guard := ch.Tokens.InsertGuard(ch.table.Name)
+	loose := countSought(guard, ch.table.LooseKeys)
+	return loose > 0 && loose == countSought(guard, ch.table.NaturalKeys)
+}
+
+// countSought counts the keys of which a guard looks for one value.
+func countSought(guard sqltext.Tokens, keys [][]string) (n int) {
+	for _, key := range keys {
+		if !slices.ContainsFunc(key, func(column string) bool { return !guard.Seeks(column) }) {
+			n++
+		}
+	}
+	return n
 }
 
 // isInRoutine reports whether a change comes from a function, a procedure or a DO block, whose checks cannot be seen.

@@ -33,12 +33,24 @@ func (t Tokens) Seeks(column string) bool {
 		}
 		for _, condition := range slices.Concat(Tokens{"and"}, clause).clauses("and", "and") {
 			operand := condition.firstOperand()
-			if operand.Has(column) && operand.Has("=") && !operand.Has("<", ">", "!", "or") {
+			if operand.equates(column) && !operand.Has("<", ">", "!", "or") {
 				return true
 			}
 		}
 	}
 	return false
+}
+
+// equates reports whether one side of an equation is a column itself. Many of its values may give the same date(column).
+func (t Tokens) equates(column string) bool {
+	isPlain := func(side Tokens) bool {
+		for len(side) > 0 && side[0] == "(" {
+			side = side[1:]
+		}
+		return side.Has(column) && !side.Has("(", ":", "/", "%")
+	}
+	i := slices.Index(t, "=")
+	return i >= 0 && (isPlain(t[:i]) || isPlain(t[i+1:]))
 }
 
 // firstOperand cuts a condition at its first AND, even within brackets.
@@ -58,9 +70,42 @@ func (t Tokens) TrustsSubquery(table string, changed []string) bool {
 			return false
 		}
 		own := rest[len(rest.until("where")):].until("returning").withoutQueries()
+		// A value that comes from the query is as old as that, and a bound on it does not notice a rival's change.
+		guards := func(column string) bool { return own.Has(column) && (own.Seeks(column) || !s.copiesFromQuery(column)) }
 		// A row that is only picked is safe if the change takes it out of the statement's reach.
-		return s.Aggregates() || s.Has("exists") || rest[0] == "update" && !own.Has(changed...)
+		return s.Aggregates() || s.Has("exists") || rest[0] == "update" && !slices.ContainsFunc(changed, guards)
 	})
+}
+
+// copiesFromQuery reports whether a SET clause computes a column from what a subquery or a WITH query has read of it.
+func (t Tokens) copiesFromQuery(column string) bool {
+	queries := Tokens{"select"}
+	for i := 2; i < len(t); i++ {
+		if t[i-1] == "as" && t[i:i+1].Has("(", "materialized") {
+			queries = append(queries, t[i-2])
+		}
+		if t[i] == "select" && t[i-2:i-1].Has("from", "join") {
+			alias := slices.DeleteFunc(slices.Clone(t[i+len(t[i:].until()):]), func(word string) bool { return word == ")" || word == "as" })
+			queries = append(queries, alias[:min(1, len(alias))]...)
+		}
+	}
+	expression := t.assignment(column)
+	isSelected := slices.ContainsFunc(t.clauses("select", "from"), func(list Tokens) bool { return list.Has(column) })
+	return expression.Has(queries...) && (isSelected || expression.Has(column))
+}
+
+// ReliesOnAbsence reports whether a subquery counts the rows of a table or requires that there is none.
+func (t Tokens) ReliesOnAbsence(table string) bool {
+	for i, word := range t {
+		if word != "select" || i == 0 || t[i-1] != "(" {
+			continue
+		}
+		query := t[i:].until()
+		if (t[max(0, i-3):i].Has("not") || query.until("from").Aggregates()) && query.selectsFrom(table) {
+			return true
+		}
+	}
+	return false
 }
 
 func (t Tokens) withoutQueries() (rest Tokens) {

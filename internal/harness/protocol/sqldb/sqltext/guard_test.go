@@ -9,6 +9,7 @@ import (
 func TestGuardSeeksOneValue(t *testing.T) {
 	for condition, want := range map[string]bool{
 		"k = 1": true, "(t.k = 1 AND at > now())": true, "(at > now() OR n = 1) AND 1 = k": true,
+		"k = date(now())": true, "(k, n) = (1, 2)": true, "date(k) = current_date": false, "k::date = current_date": false,
 		"n = 1": false, "k != 1": false, "k >= 1": false, "k = 1 OR n = 1": false, "(k = 1 OR n = 1)": false,
 	} {
 		guard := Split("INSERT INTO t (k) SELECT 1 WHERE NOT EXISTS (SELECT k FROM t WHERE " + condition + ")").InsertGuard("t")
@@ -31,6 +32,12 @@ func TestSubqueryIsNotRepeatedAfterAWait(t *testing.T) {
 		"DELETE FROM jobs WHERE id = " + pick + ")":                                                 false,
 		"UPDATE jobs SET state = 1 WHERE id = (SELECT job FROM orders)":                             false,
 		"SELECT count(*) FROM jobs; UPDATE jobs SET state = 1":                                      false,
+
+		"WITH j AS (SELECT * FROM jobs) UPDATE jobs SET state = j.state + 1 FROM j WHERE jobs.state < 9":       true,
+		"UPDATE jobs SET state = j.n FROM (SELECT state + 1 AS n FROM jobs) AS j WHERE state < 9":              true,
+		"UPDATE jobs SET state = (SELECT state + 1 FROM jobs) WHERE state < 9":                                 true,
+		"WITH j AS (SELECT * FROM jobs) UPDATE jobs SET state = j.state + 1 FROM j WHERE jobs.state = j.state": false,
+		"WITH j AS (SELECT * FROM jobs) UPDATE jobs SET state = jobs.state + 1 FROM j WHERE jobs.state < 9":    false,
 	} {
 		require.Equal(t, want, Split(sql).TrustsSubquery("jobs", []string{"state"}), sql)
 	}

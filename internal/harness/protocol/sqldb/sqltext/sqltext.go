@@ -148,17 +148,22 @@ func (t Tokens) conditions(column string) (conditions []Tokens) {
 // Assigns reports whether a SET clause assigns a column, and whether the server
 // computes the value: from the column itself, a sequence, or its clock alone.
 func (t Tokens) Assigns(column string) (assigned, computed bool) {
+	expression := t.assignment(column)
+	return expression != nil, expression.buildsOn(column) || expression.Has("nextval") || expression.UsesServerClock() && !expression.Has(value)
+}
+
+// assignment returns what follows a column in a SET clause, or nil.
+func (t Tokens) assignment(column string) Tokens {
 	for _, list := range t.clauses("set", "where", "from", "returning") {
 		for len(list) > 0 {
 			item := list.until(",")
 			list = list[min(len(item)+1, len(list)):]
 			if target := item.until("="); target.Has(column) {
-				expression := item[len(target):]
-				return true, expression.buildsOn(column) || expression.Has("nextval") || expression.UsesServerClock() && !expression.Has(value)
+				return item[len(target):]
 			}
 		}
 	}
-	return false, false
+	return nil
 }
 
 // buildsOn reports whether an expression uses the current value of a column. In
