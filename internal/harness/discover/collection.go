@@ -178,6 +178,9 @@ func (c *collection) describe() {
 		if gap.Reason == "" {
 			return
 		}
+		for n, title := 2, gap.What; slices.Contains(summary.Skipped, gap.What); n++ { // They differ in a body or a header.
+			gap.What = fmt.Sprintf("%s (%d)", title, n)
+		}
 		c.report.AddGap(gap)
 		summary.Skipped = append(summary.Skipped, gap.What)
 		if isUnsafe {
@@ -201,7 +204,8 @@ func (c *collection) describe() {
 	if n := len(skipped); n > 0 && 2*n >= unsafe {
 		const shown = 4
 		c.report.Gaps = slices.Insert(c.report.Gaps, 0, runner.Gap{What: fmt.Sprintf("%d of the %d requests that ask for a change", n, unsafe),
-			Reason: "they do not work alone; create their accounts and data with --setup", Output: skipped[:min(n, shown)], Blocking: true})
+			Reason: "they do not work alone; correct their values, set their variables with --env, or create their accounts and data with --setup",
+			Output: skipped[:min(n, shown)], Blocking: true})
 	}
 	c.report.AddGap(runner.Gap{What: "other requests and other values", Reason: "only those of the collection are sent, two at a time"})
 	c.report.Collection, c.report.Preparer = summary, c.Preparer.Name()

@@ -185,10 +185,14 @@ func TestValueUnderAGeneratedIDIsCompared(t *testing.T) {
 }
 
 func TestLockOfOneRouteHidesNoRaceOfAnother(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	beside := func(request string) outcome { return market{}.race(t, fewFaults, "POST /add/a", request) }
 	require.Equal(t, []string{"accepts-twice"}, beside("POST /redeem").rules(rules.Error))
 	require.Empty(t, beside("POST /claim/a").Findings)
+	both := market{bug: "other key"}.race(t, explore.Options{Profile: experiment.Everyday},
+		"POST /order", "POST /pay/ID", "POST /cancel/ID", "POST /redeem")
+	require.Contains(t, both.Summary(), "2 bugs", "although they break one rule")
 	for _, request := range []string{"POST /greet", "POST /bump/b"} {
 		o := beside(request)
 		require.Equal(t, testreport.Pass, o.Status)

@@ -74,7 +74,8 @@ func (r *Result) bugs() (bugs []bug) {
 		isOwnRace := r.Collection != nil && f.Race != nil // A whole API may make one kind of mistake in unrelated places.
 		same := func(b bug) bool {
 			return b[0].fails() == f.fails() && b[0].Allowed == f.Allowed &&
-				(b[0].Rule == f.Rule && !isOwnRace || b[0].Site == f.Site && f.Line > 0 || inOneRace(b[0].Race, f.Race))
+				(b[0].Rule == f.Rule && !isOwnRace || b[0].Site == f.Site && f.Line > 0 ||
+					inOneRace(b[0].Race, f.Race) && (!isOwnRace || slices.Equal(racers(b[0].Race), racers(f.Race))))
 		}
 		if known := slices.IndexFunc(bugs, same); known >= 0 {
 			bugs[known] = append(bugs[known], f)

@@ -70,6 +70,15 @@ func inOneRace(a, b *findings.Race) bool {
 	})
 }
 
+// racers returns the names of the operations of a race, sorted.
+func racers(race *findings.Race) (names []string) {
+	for _, step := range race.Steps {
+		names = append(names, step.Operation)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // label cuts a name in a column to a third of the screen.
 func (s screen) label(text string) string { return shortened(escape.Line(text), s.Width/3) }
 

@@ -215,6 +215,10 @@ func (r *Result) tableNotes() (notes []string) {
 	hasData := func(outcome string) bool {
 		return slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.Row > 0 && f.Data == outcome && !f.beyondFencing() })
 	}
+	safe := slices.DeleteFunc(slices.Clone(r.Faults), func(f Fault) bool { return f.Row == 0 || f.Data != experiment.Safe })
+	if condition := assuming(safe...); condition != "" {
+		notes = append(notes, "safe: only on a condition"+condition)
+	}
 	if hasData(experiment.AtRisk) {
 		notes = append(notes, "at risk: intact in these runs, but the store may accept a stale write")
 	}
