@@ -52,6 +52,7 @@ func TestRivalWorkerGetsEachJobOnce(t *testing.T) {
 }
 
 func TestRivalSweepsARowThatARequestHasCreated(t *testing.T) {
+	pinned.Only(t) // TestRivalWorkerGetsEachJobOnce has a producer too.
 	t.Parallel()
 	const orders = "overdue/api.js --postgres overdue/schema.sql --request 'PUT /' --race 'POST /' --rival overdue/sweep.js"
 	a := application{everyday + orders, "extra-writes", "UPDATE orders", "--env UPDATE=conditional"}

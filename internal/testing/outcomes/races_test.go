@@ -13,6 +13,7 @@ import (
 
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/quoted"
 	"locksim/internal/testing/simruntest"
 )
@@ -105,6 +106,7 @@ func TestRaceIsShownInEveryFormat(t *testing.T) {
 }
 
 func TestShardsShareTheInterleavings(t *testing.T) {
+	pinned.Only(t) // The suite of the applications shards a race of two programs.
 	t.Parallel()
 	parts := t.TempDir()
 	for _, shard := range []string{"1/2", "2/2"} {
@@ -117,6 +119,7 @@ func TestShardsShareTheInterleavings(t *testing.T) {
 }
 
 func TestSavedRaceShowsWhetherItIsFixed(t *testing.T) {
+	pinned.Only(t) // The suite of the applications does so for a race of two programs.
 	t.Parallel()
 	saved := filepath.Join(t.TempDir(), "run.yaml")
 	simruntest.Text(t, simruntest.Fail, depot+rests+" --fail-fast --show accepts-twice --save "+saved+" -- bug")
