@@ -89,14 +89,15 @@ func (d *discovery) learnCollection() (testable bool, err error) {
 	if !d.joinRoles(roles) {
 		return false, nil
 	}
+	if c.isLarge() {
+		d.report.AddGap(runner.Gap{What: "most races within one copy",
+			Reason: "in a large collection, only a request that gets faults meets itself there; the search of --for tries the others"})
+		d.rationFaults()
+	}
 	d.enter(Pairing)
 	c.studyConflicts()
 	d.shareSpec(roles)
 	d.listLockedData(roles)
-	if c.isLarge() {
-		d.report.AddGap(runner.Gap{What: "two different requests in one copy", Reason: "in a large collection, only the search of --for tries that"})
-		d.rationFaults()
-	}
 	return true, nil
 }
 

@@ -23,6 +23,8 @@ type Operation struct {
 	Group int
 	// Only holds the positions of the requests that it is raced against, or is nil for all.
 	Only []int
+	// Apart holds those of them that the plan lets it meet only in another copy.
+	Apart []int
 }
 
 // Meets reports whether two operations are raced against each other. Two processes of one program meet only in its role.

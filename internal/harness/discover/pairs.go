@@ -112,6 +112,8 @@ func (p *pairing) choose() {
 			match := outcome.ByPlace
 			if !slices.Equal(a.needs, b.needs) && (lastCommonRecord(a, b) != nil || createsRecord(a) && slices.Contains(b.needs, a)) {
 				match = outcome.ByFamily
+			} else if a.Login && slices.Contains(b.needs, a) && len(a.Needs()) == 0 { // Its new session is not the one that the other has.
+				match = outcome.ByKey
 			}
 			if a == b && a.role != nil || p.routine.Risk(footprints[j], footprints[i], match) != outcome.Independent {
 				p.addScenes(a, b)
@@ -279,7 +281,6 @@ func (p *pairing) profiles() (all []*Profile) {
 		profile := profiles[stage{x.scene, x.risk}]
 		if profile == nil {
 			profile = new(*x.profile)
-			profile.KeepsApart = p.isLarge()
 			profiles[stage{x.scene, x.risk}], all = profile, append(all, profile)
 		}
 		for side, e := range x.entries {
@@ -287,7 +288,11 @@ func (p *pairing) profiles() (all []*Profile) {
 			if i < 0 {
 				i, profile.Operations = len(profile.Operations), append(profile.Operations, *operations[part{x.scene, e}])
 			}
-			profile.Operations[i].Only = AddOnce(profile.Operations[i].Only, x.entries[1-side].position)
+			o, other := &profile.Operations[i], x.entries[1-side]
+			o.Only = AddOnce(o.Only, other.position)
+			if p.isLarge() && (e != other || e.role == nil || e.role.Share == NoFaults) {
+				o.Apart = AddOnce(o.Apart, other.position)
+			}
 		}
 	}
 	return all

@@ -24,8 +24,6 @@ type Profile struct {
 	Operations []Operation
 	// Joint means that it is made of several roles, and has no solo run of its own: Solo is that of one of them.
 	Joint bool
-	// KeepsApart means that two different operations meet only in two copies.
-	KeepsApart bool
 	// Share says which faults are planned for it.
 	Share Share
 	// Lease is the baseline's lease, or defaultLease.

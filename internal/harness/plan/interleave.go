@@ -41,7 +41,7 @@ func (t *Planner) Interleavings(more func(experiment int, next []Experiment)) (a
 				if !first.Meets(second) || together && (len(first.Positions) == 0 || first.Program != second.Program) {
 					continue
 				}
-				if together && t.KeepsApart && !slices.Equal(first.Positions, second.Positions) {
+				if together && first.Apart != nil && slices.Contains(first.Apart, second.Positions[0]) {
 					continue
 				}
 				p := pairing{first, second, together}
