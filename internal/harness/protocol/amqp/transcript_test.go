@@ -147,6 +147,19 @@ func (r *recorder) send(queue string, bodies ...string) {
 	}
 }
 
+// enqueue returns once the queue has the messages. RabbitMQ lets a count, an acknowledgement or a new consumer
+// overtake those that are only sent.
+func (r *recorder) enqueue(queue string, bodies ...string) {
+	publisher := amqptest.Open(r.dial(), 0)
+	publisher.Call("confirm.select", nil)
+	for _, body := range bodies {
+		publisher.Publish(fields{"key": queue}, nil, body)
+		if reply := publisher.Receive(); reply.Name != "basic.ack" {
+			r.note("not confirmed", reply)
+		}
+	}
+}
+
 // drain records and removes all messages of a queue.
 func (r *recorder) drain(queue string) {
 	for r.do("drain "+queue, "basic.get", fields{"queue": queue, "no-ack": true}).Name == "basic.get-ok" {
@@ -261,7 +274,7 @@ func (r *recorder) consumers() {
 	r.do("prefetch", "basic.qos", fields{"count": 2})
 	r.do("consume", "basic.consume", fields{"queue": "w", "consumer": "one"})
 	r.do("consume", "basic.consume", fields{"queue": "w", "consumer": "two"})
-	r.send("w", "1", "2", "3", "4", "5", "6")
+	r.enqueue("w", "1", "2", "3", "4", "5", "6")
 	for range 4 {
 		r.expect("in turn")
 	}
