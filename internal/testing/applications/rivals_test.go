@@ -34,7 +34,6 @@ func TestRivalJobInAnotherLanguage(t *testing.T) {
 	simruntest.RequireTwin(t, simruntest.Result(t, a.twin()))
 }
 
-// TestRivalOfASavedTestIsReplayedUntilItIsFixed is the short pair for this bug.
 func TestRivalReleaseSpellsAKeyDifferently(t *testing.T) {
 	t.Parallel()
 	a := application{everyday + "rivals/api.js --rival '{program: rivals/api.js, env: {LOCK_PREFIX: orders}}'" + pay,
