@@ -177,7 +177,7 @@ func opaqueGap(call evidence.Effect, consequence string) runner.Gap {
 		Reason: "their meaning is in the body, and each gets an empty answer, " + consequence}
 }
 
-// describeCompounds reports a statement whose own steps could race with another's. That rules out a pass if it takes
+// describeCompounds reports a statement whose own steps could race with another's, and that no run splits. That rules out a pass if it takes
 // the lock or writes what has to be protected. Without a lock, any of them may be the lock.
 func (d *discovery) describeCompounds(r *runner.Run) {
 	matters := func(q *evidence.Request) bool {
@@ -186,11 +186,13 @@ func (d *discovery) describeCompounds(r *runner.Run) {
 			return e.Kind == evidence.Grant && r.LockKeys.Match(e.Key) || e.Kind == evidence.Write && protected
 		})
 	}
-	unlocked := slices.DeleteFunc(slices.Clone(r.Requests), func(q *evidence.Request) bool { return !q.Compound || q.Hold != nil && !q.Hold.Shared })
+	unlocked := slices.DeleteFunc(slices.Clone(r.Requests), func(q *evidence.Request) bool {
+		return !q.Compound || q.Hold != nil && !q.Hold.Shared || len(q.Seams) > 0 && d.Baseline.Spec.Trace(r.Log).OperationOf(q) != nil
+	})
 	if i := slices.IndexFunc(unlocked, matters); len(unlocked) > 0 {
 		d.report.AddGap(runner.Gap{What: findings.RacesInStatement, Output: []string{unlocked[max(0, i)].Text}, Blocking: i >= 0,
 			Reason: "a routine, a trigger or a write with a subquery runs as one step here, but two can interleave on a real server; " +
-				"add a unique index, or to test it, wrap it in a transaction or send its statements one by one"})
+				"add a unique index, or to test it, send its statements one by one in a transaction"})
 	}
 }
 

@@ -8,6 +8,7 @@
 package evidence
 
 import (
+	"cmp"
 	"fmt"
 	"hash/crc32"
 	"slices"
@@ -235,6 +236,10 @@ type Request struct {
 	OneWay bool
 	// Compound means that a real server runs its check and its write as two steps, between which another request can come.
 	Compound bool
+	// Seams numbers the places inside it at which a case can let another request get ahead, from 1.
+	Seams []int
+	// Stalled is when it began to wait at one of them.
+	Stalled Moment
 	// Census means that it asks which other clients are there. A program can use its own presence as a lock.
 	Census bool
 	// MayGrant means that it would have granted the lock if the lock's key stood for several, which only the clients know.
@@ -275,6 +280,8 @@ type Request struct {
 	Phase Phase
 	// HeldBack is how long its reply was kept from the program, to let another operation get ahead. That is no fault.
 	HeldBack time.Duration
+	// StallsAt is the seam at which the server spends that time instead, or 0.
+	StallsAt int
 
 	signature string
 }
@@ -296,6 +303,19 @@ const (
 // Has reports whether the request had an effect of one of the kinds.
 func (r *Request) Has(kinds ...EffectKind) bool {
 	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return slices.Contains(kinds, e.Kind) })
+}
+
+// HasOn is [Request.Has] for the keys that match.
+func (r *Request) HasOn(matches func(key string) bool, kinds ...EffectKind) bool {
+	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return slices.Contains(kinds, e.Kind) && matches(e.Key) })
+}
+
+// Began returns when the server began to execute the request.
+func (r *Request) Began() Moment {
+	if r.Stalled.Before(r.Blocked) {
+		return r.Stalled
+	}
+	return cmp.Or(r.Blocked, r.Executed)
 }
 
 // Signature identifies a request by its purpose and the code that sends it.
@@ -381,6 +401,8 @@ type Effect struct {
 	Relative bool
 	// Conditional marks a Write that the server made only after checking the current value.
 	Conditional bool
+	// Queried marks a Write to a row that another query of the same request has read.
+	Queried bool
 	// Appends marks a Write that adds up if it is repeated: a POST, an insert or a push.
 	Appends bool
 	// Takes marks a Write that hands the next item of a collection to the sender, as a queue does with a job.

@@ -133,7 +133,10 @@ func requestEntries(r *runner.Run, v rules.Violation) []entry {
 		} else if q.Abandoned.Happened() {
 			outcome += " (reply lost)"
 		}
-		if q.HeldBack > 0 {
+		if q.Stalled.Happened() {
+			begins := Step{At: q.Stalled.At, Who: q.Client, Text: "the server begins " + q.Text}
+			entries = append(entries, entry{begins, q.Stalled.Seq, ""})
+		} else if q.HeldBack > 0 {
 			outcome += " (reply " + rules.Duration(q.HeldBack) + " late)"
 		}
 		if severalServers {

@@ -159,7 +159,7 @@ func (p period) length() time.Duration { return p.to - p.from }
 
 // lateFor reports whether the network has held up a request until its hold was over.
 func lateFor(h *evidence.Hold, q *evidence.Request) bool {
-	arrived := cmp.Or(q.Blocked, q.Executed)
+	arrived := q.Began()
 	return arrived.At-q.Sent.At > Jitter && !h.Concerns(q) && (h.To.Before(arrived) || !h.LiveAt(arrived))
 }
 

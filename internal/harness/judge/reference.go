@@ -93,7 +93,7 @@ func (r *Reference) Unjudged(log *evidence.Log) *evidence.Request {
 			case e.Kind == evidence.Read && !e.Blind:
 				read[e.Key] = true
 			case e.Kind == evidence.Write:
-				judged[q] = judged[q] || q.BasedOn(e) != nil || e.Basis == nil && read[e.Key]
+				judged[q] = judged[q] || q.BasedOn(e) != nil || e.Queried && len(q.Seams) > 0 || e.Basis == nil && read[e.Key]
 				read[e.Key] = read[e.Key] || e.Conditional && e.IsExternal() // It has learned what the object is.
 			}
 		}

@@ -106,9 +106,9 @@ func markRechecked(accesses []Access) {
 // readsFrom returns the moment of the oldest data that a request may see. One that takes a snapshot does so when it arrives.
 func readsFrom(q *evidence.Request) evidence.Moment {
 	if q.Snapshot == q.Sent {
-		return cmp.Or(q.Blocked, q.Executed)
+		return q.Began()
 	}
-	return cmp.Or(q.Snapshot, q.Blocked, q.Executed)
+	return cmp.Or(q.Snapshot, q.Began())
 }
 
 // servesLock reports whether a request to a key-value store changes a lock, and no data.

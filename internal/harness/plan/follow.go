@@ -21,7 +21,7 @@ func (w *tester) compete(lock string, arrival time.Duration) {
 	r := w.Try(c)
 	r.Contended = len(r.Overlaps()) > 0 || slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
 		return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
-			arrived := cmp.Or(q.Blocked, q.Executed)
+			arrived := q.Began()
 			return q.Client != h.Client && h.Concerns(q) && h.Attempted.Before(arrived) && arrived.Happened() && !h.Done.Before(arrived)
 		})
 	})

@@ -16,7 +16,8 @@ import (
 // Two operations are interleaved by holding back a reply to one, while the other runs until it ends or has to wait. That is
 // one switch. For a second, a reply to the other is held back in turn, and the first goes on. Only the requests that
 // conflict with the other operation are places for a switch, since no order of the rest makes a difference. Nor does the
-// order of two reads, so a switch after a read is left out if the other operation then only reads.
+// order of two reads, so a switch after a read is left out if the other operation then only reads. A request
+// with seams also has a first switch at each of those.
 
 const (
 	// switchMargin is added to the time that an operation is predicted to take.
@@ -45,8 +46,7 @@ func (t *Planner) Interleavings(more func(experiment int, next []Experiment)) (a
 					continue
 				}
 				p := pairing{first, second, together}
-				scene := p.scene()
-				for _, places := range byHold(scene, placesOf(scene, 0, 0, second)) {
+				for _, places := range switchPointsOf(p) {
 					i := len(all)
 					all = append(all, interleaving(func(w *tester) { more(i, w.switchOnce(p, places)) }))
 				}
@@ -54,6 +54,36 @@ func (t *Planner) Interleavings(more func(experiment int, next []Experiment)) (a
 		}
 	}
 	return all
+}
+
+// switchPoint is a seam of a request, or with seam 0 its reply.
+type switchPoint struct {
+	*evidence.Request
+	seam int
+}
+
+// switchPointsOf returns the places for the first switch of a pairing, grouped by hold.
+func switchPointsOf(p pairing) (groups [][]switchPoint) {
+	scene := p.scene()
+	for _, requests := range byHold(scene, placesOf(scene, 0, 0, p.second)) {
+		var replies []switchPoint
+		for _, q := range requests {
+			replies = append(replies, switchPoint{Request: q})
+		}
+		groups = append(groups, replies)
+	}
+	for _, requests := range byHold(scene, splitKinds{}.add(conflicting(scene, 0, 0, p.second))) {
+		groups = append(groups, seamsOf(requests...))
+	}
+	return groups
+}
+
+// waitOf returns from when to when a request that was held back has let others get ahead.
+func waitOf(held *evidence.Request) (from, to evidence.Moment) {
+	if held.Stalled.Happened() {
+		return held.Stalled, held.Executed
+	}
+	return held.Executed, held.Received
 }
 
 func interleaving(run func(*tester)) Experiment {
@@ -135,12 +165,14 @@ func byHold(r *runner.Run, places []*evidence.Request) (groups [][]*evidence.Req
 	return groups
 }
 
-// holdBack returns how long the reply to a request waits for something that takes some time. That is well within its sender's leases.
-func holdBack(r *runner.Run, q *evidence.Request, needed time.Duration) runner.HoldBack {
+// holdBack returns how long a request waits for something that takes some time. That is well within its sender's leases.
+func holdBack(r *runner.Run, q switchPoint, needed time.Duration) runner.HoldBack {
 	needed += needed/4 + switchMargin
-	holds := heldAfter(r, q)
+	holds := heldAfter(r, q.Request)
 	for _, h := range r.Holds { // A session has a lease before it has a lock, and its heartbeats wait behind the reply.
 		if h.Client == q.Client && h.Traits().LibraryRenews && q.ToConsensusGroup() && !h.To.Before(q.Sent) {
+			holds = append(holds, h)
+		} else if h.Client == q.Client && q.seam > 0 && h.LiveAt(q.Sent) { // It may be a release.
 			holds = append(holds, h)
 		}
 	}
@@ -155,7 +187,7 @@ func holdBack(r *runner.Run, q *evidence.Request, needed time.Duration) runner.H
 		}
 	}
 	wait := max(needed, runner.Hop) + q.Executed.At - q.Sent.At
-	return runner.HoldBack{Client: runner.ClientIndex(q.Client), HoldBack: process.HoldBack{Request: q.Number, For: wait}}
+	return runner.HoldBack{Client: runner.ClientIndex(q.Client), HoldBack: process.HoldBack{Request: q.Number, For: wait, Seam: q.seam}}
 }
 
 // leadOfRenewals returns the least time that a lease has had left when it was renewed.
@@ -244,11 +276,11 @@ func (w *tester) withCaller(c runner.Case, p pairing, who caller, at time.Durati
 }
 
 // switchOnce runs a pairing with a switch at each of some places, and returns the experiments that add a second switch.
-func (w *tester) switchOnce(p pairing, places []*evidence.Request) (next []Experiment) {
+func (w *tester) switchOnce(p pairing, places []switchPoint) (next []Experiment) {
 	client, visitor := p.rival()
 	rivalOnlyReads := false
 	for _, q := range places {
-		if rivalOnlyReads && isPlainRead(p.scene(), q) {
+		if rivalOnlyReads && isPlainRead(p.scene(), q.Request) {
 			continue
 		}
 		c, needed := w.withSecond(p, q.Executed.At)
@@ -257,24 +289,26 @@ func (w *tester) switchOnce(p pairing, places []*evidence.Request) (next []Exper
 		if held == nil {
 			return next
 		}
-		meanwhile := func(x *evidence.Request) bool {
-			return held.Executed.Before(x.Executed) && x.Executed.Before(held.Received)
-		}
+		from, to := waitOf(held)
+		meanwhile := func(x *evidence.Request) bool { return from.Before(x.Executed) && x.Executed.Before(to) }
 		r.Contended = slices.ContainsFunc(conflicting(r, client, visitor, p.first), func(x *evidence.Request) bool {
-			return held.Executed.Before(cmp.Or(x.Blocked, x.Executed)) && x.Sent.Before(held.Received)
+			return from.Before(x.Began()) && x.Sent.Before(to)
 		})
 		r.Contended = r.Contended && (w.Raced || w.Joint || sharesLock(r))
 		own := timingOf(p.first, p.second)
 		progress := slices.DeleteFunc(placesOf(r, client, visitor, p.first), func(x *evidence.Request) bool {
-			commutes := isPlainRead(r, held) && isPlainRead(r, x) && onlyReads(r, held.Executed, x.Executed)
+			commutes := isPlainRead(r, held) && isPlainRead(r, x) && onlyReads(r, from, x.Executed)
 			return !meanwhile(x) || isRefused(r, x) || commutes || r.Spec.UsesOnlyCaches(held) || r.Spec.UsesOnlyCaches(x)
 		})
-		rivalOnlyReads = onlyReads(r, held.Executed, held.Received)
+		rivalOnlyReads = onlyReads(r, from, to)
 		for _, group := range byHold(r, progress) {
 			next = append(next, interleaving(func(w *tester) { w.switchBack(p, r, held, group, own.end-q.Sent.At) }))
 		}
 		if p.together && q.Has(evidence.Grant) { // Once the process knows that it has the lock, it may let its other callers in.
 			rivalOnlyReads = false
+			continue
+		}
+		if q.seam > 0 && !staysLocked(p.scene(), q.Request) { // What it holds differs from seam to seam.
 			continue
 		}
 		// It waits for the lock, as it would at the other places, unless it is a worker whose job is yet to come.
@@ -295,7 +329,7 @@ func (w *tester) switchBack(p pairing, once *runner.Run, held *evidence.Request,
 		}
 		c, first := once.Case, once.Case.HoldBacks[0]
 		first.For = q.Executed.At - held.Sent.At + runner.Hop/2
-		c.HoldBacks = []runner.HoldBack{first, holdBack(once, q, remaining)}
+		c.HoldBacks = []runner.HoldBack{first, holdBack(once, switchPoint{Request: q}, remaining)}
 		r, second := w.tryHeldBack(c, p.together)
 		if second == nil {
 			return
@@ -311,14 +345,19 @@ func (w *tester) switchBack(p pairing, once *runner.Run, held *evidence.Request,
 }
 
 // tryHeldBack runs a case, and returns the request of its last hold-back, or nil if that has not come. If a client
-// does not wait that long for a reply, its whole process is paused instead.
+// does not wait that long for a reply, its whole process is paused instead, or the server goes on sooner.
 func (w *tester) tryHeldBack(c runner.Case, together bool) (*runner.Run, *evidence.Request) {
 	r := w.Try(c)
 	givenUp := func(q *evidence.Request) bool { return q.HeldBack > 0 && q.Abandoned.Happened() }
-	if slices.ContainsFunc(r.Requests, givenUp) && !together {
+	if i := slices.IndexFunc(r.Requests, givenUp); i >= 0 && (!together || r.Requests[i].StallsAt > 0) {
+		patience := r.Requests[i].Abandoned.At - r.Requests[i].Sent.At
 		c.HoldBacks = slices.Clone(c.HoldBacks)
-		for i := range c.HoldBacks {
-			c.HoldBacks[i].Pauses = true
+		for j, b := range c.HoldBacks {
+			if b.Seam == 0 {
+				c.HoldBacks[j].Pauses = !together
+			} else {
+				c.HoldBacks[j].For = min(b.For, patience*3/4)
+			}
 		}
 		r = w.Try(c)
 	}

@@ -78,7 +78,11 @@ func (w *walk) arrive(s *step, q *evidence.Request, at time.Duration) {
 
 // holdBackReply lets a reply wait until another caller has got to one of its requests, or else for a random time.
 func (w *walk) holdBackReply(s *step, q *evidence.Request) {
-	b := holdBack(w.scene, q, max(w.Baseline.Work, min(w.Series.Slot, w.Lease)))
+	at := switchPoint{Request: q}
+	if len(q.Seams) > 0 && w.oneIn(2) {
+		at.seam = pick(w.random, q.Seams)
+	}
+	b := holdBack(w.scene, at, max(w.Baseline.Work, min(w.Series.Slot, w.Lease)))
 	later := func(x *evidence.Request) bool { return q.Received.Before(x.Executed) && !w.scene.Continues(x, q) }
 	if other := w.pickRequest(later); other != nil && w.oneIn(2) {
 		b.For = min(b.For, other.Received.At-q.Sent.At+runner.Hop/2)
@@ -91,7 +95,7 @@ func (w *walk) holdBackReply(s *step, q *evidence.Request) {
 
 // slowConnection gives the connection of a request a longer round trip from then on.
 func (w *walk) slowConnection(s *step, q *evidence.Request) {
-	b := holdBack(w.scene, q, judge.Jitter)
+	b := holdBack(w.scene, switchPoint{Request: q}, judge.Jitter)
 	b.For, b.Lasts = min(b.For, 2*runner.Hop+w.upTo(maxLatency)), true
 	s.HoldBacks = append(slices.Clip(s.HoldBacks), b)
 }

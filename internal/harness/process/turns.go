@@ -59,12 +59,17 @@ type HoldBack struct {
 	Pauses bool `json:",omitempty"`
 	// Lasts means that each later round trip on its connection takes as long.
 	Lasts bool `json:",omitempty"`
+	// Seam is the one of [evidence.Request.Seams] at which the server waits instead, or 0.
+	Seam int `json:",omitempty"`
 }
 
-const pauseSuffix, lastingSuffix = "_paused", "_onwards"
+const pauseSuffix, lastingSuffix, seamInfix = "_paused", "_onwards", "_seam"
 
 func (b HoldBack) String() string {
 	text := fmt.Sprintf("%d_%v", b.Request, b.For)
+	if b.Seam > 0 {
+		return text + seamInfix + strconv.Itoa(b.Seam)
+	}
 	if b.Pauses {
 		return text + pauseSuffix
 	}
@@ -75,6 +80,13 @@ func (b HoldBack) String() string {
 }
 
 func parseHoldBack(text string) (b HoldBack, err error) {
+	text, seam, stalls := strings.Cut(text, seamInfix)
+	if stalls {
+		b.Seam, err = strconv.Atoi(seam)
+		if err != nil || b.Seam < 1 {
+			return b, errors.New("want a seam from 1, as in 7_20ms_seam2")
+		}
+	}
 	text, b.Pauses = strings.CutSuffix(text, pauseSuffix)
 	text, b.Lasts = strings.CutSuffix(text, lastingSuffix)
 	request, delay, _ := strings.Cut(text, "_")
@@ -97,12 +109,12 @@ func (h *host) holdBack(r *evidence.Request) {
 		if b.Request != r.Number || b.Pauses {
 			continue
 		}
-		r.HeldBack = max(r.HeldBack, b.For)
+		r.HeldBack, r.StallsAt = max(r.HeldBack, b.For), max(r.StallsAt, b.Seam)
 		if b.Lasts {
 			c.roundTrip = b.For
 		}
 	}
-	if r.HeldBack > 0 {
+	if r.HeldBack > 0 && r.StallsAt == 0 {
 		c.heldBack++
 		h.after(r.HeldBack, func() { c.heldBack-- })
 	}

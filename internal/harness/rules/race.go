@@ -129,6 +129,7 @@ const (
 	unlockedRead
 	sameLock
 	earlyJob
+	splitRequest
 )
 
 // diagnosis is a flaw with the lines to show for it.
@@ -156,6 +157,7 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 		return diagnosis{f, Violation{Request: q, Related: related, Relation: relation, Fix: fix, Detail: fmt.Sprintf(format, args...)}}
 	}
 	write, writer := unlockedOf(run, x)
+	stalled := stalledOf(x)
 	switch release := releaseBeforeCommit(x); {
 	case x.Other.Enqueues() || x.Check.Enqueues():
 		enqueue, late := x.Other, x.Change
@@ -172,6 +174,16 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 		return blame(sameLock, x.Act.Request, own.Claims[0].Request, "the acquire",
 			"give each request a lock owner of its own, or take a local mutex too.",
 			"Both are let into %s, since they run in one process and count as one owner.", own.Claims[0].Key)
+	case stalled != nil && releasesBeforeStall(stalled):
+		return blame(earlyRelease, stalled, nil, "", "release in a request of its own, after the commit.",
+			"This request releases the lock before the server commits its write.")
+	case stalled != nil && stalled == x.Check.Request && stalled.HasOn(run.LockKeys.Match, evidence.Grant):
+		return blame(earlyRead, stalled, x.Act.Request, "the write", "acquire in one statement, and read in the next, under READ COMMITTED.",
+			"This statement takes its snapshot of %s before it has the lock.", x.Check.Key)
+	case stalled != nil && own == nil && other == nil && write == nil && isOneRequest(x.Check, x.Act):
+		return blame(splitRequest, x.Act.Request, nil, "",
+			"let a unique index or the write's own WHERE clause decide, or first lock the rows that it checks (FOR UPDATE).",
+			"The request is not atomic: the server lets %s change %s between its check and its commit.", rival, x.Change.Place)
 	case release != nil && lockOf(x.Check) == nil && precedesLock(x.Check):
 		return blame(earlyRead, x.Check.Request, release, "the release", "read after the acquire, and commit before the release.",
 			"%s reads %s before it has the lock, which is also released before the commit.", victim, x.Check.Key)
@@ -212,6 +224,27 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 			x.Check.Key)
 	}
 	return blame(noLock, x.Act.Request, x.Check.Request, "the read", "", "No lock covers %s.", x.Check.Key)
+}
+
+// stalledOf returns the request of a conflict that the server has split, or nil.
+func stalledOf(x *outcome.Conflict) *evidence.Request {
+	for _, a := range []outcome.Access{x.Check, x.Act, x.Change, x.Other} {
+		if a.Request.Stalled.Happened() {
+			return a.Request
+		}
+	}
+	return nil
+}
+
+func releasesBeforeStall(q *evidence.Request) bool {
+	return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool {
+		return e.Kind == evidence.Remove && e.Claim.Ended.At == q.Stalled.At
+	})
+}
+
+// isOneRequest reports whether a check is made by a write, or by its commit.
+func isOneRequest(check, act outcome.Access) bool {
+	return check.Request == act.Request || check.Request == act.Request.CommittedBy
 }
 
 // followsAttempt reports whether the actor that makes a write has asked for a lock before. Another task of its process may have.

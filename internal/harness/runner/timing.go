@@ -38,7 +38,7 @@ func (r *Run) RivalActive(subject string, from, to time.Duration) bool {
 	return slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
 		return h.Client != subject && h.From.At <= to && r.HeldUntil(h) >= from
 	}) || slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
-		arrived, finished := cmp.Or(q.Blocked, q.Executed), q.Executed.Happened() && q.Executed.At < from
+		arrived, finished := q.Began(), q.Executed.Happened() && q.Executed.At < from
 		return q.Client != subject && arrived.Happened() && arrived.At <= to && !finished && r.IsLockRequest(q)
 	})
 }

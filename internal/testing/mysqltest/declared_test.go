@@ -84,6 +84,7 @@ func TestBodyOfARoutineCountsWhenItIsUsed(t *testing.T) {
 	}
 	for statements, want := range map[string]string{
 		"CALL plain(1)": "", "CALL wraps()": "completion_type", "SET GLOBAL wait_timeout = 5": "SET GLOBAL",
+		"SELECT GET_LOCK('a', 0), count(*) FROM a": "GET_LOCK", "SELECT GET_LOCK('a', 0) AS a": "",
 		"INSERT INTO b VALUES (1)": "", "INSERT INTO b VALUES (1)|DELETE FROM a": "a change to a while a write to b",
 	} {
 		wiretest.RequireUntested(t, want, run(statements))

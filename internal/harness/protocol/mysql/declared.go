@@ -12,7 +12,10 @@ import (
 // The real server executes all SQL. These lists are about what the simulation around it carries: virtual time, sessions,
 // faults, the observation of rows, and the restoring of data between runs.
 
-const severalAddresses = "separate MySQL servers behind the program's addresses"
+const (
+	severalAddresses = "separate MySQL servers behind the program's addresses"
+	lockBesideTable  = "GET_LOCK or RELEASE_LOCK in a request that uses a table"
+)
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
@@ -115,6 +118,8 @@ var behaviours = &declared.List{
 	Entries: []declared.Entry{
 		{Support: declared.Untested, Names: "a transaction on the * table *, a partly failed write to the * table *",
 			Reason: "the engine has neither row locks nor a rollback, but is judged as if it had"},
+		{Support: declared.Untested, Names: lockBesideTable,
+			Reason: "they are one step here, but a real snapshot can precede the acquire, and a commit follow the release; send it by itself"},
 		{Support: declared.Untested, Names: "SET PERSIST_ONLY *", Reason: "it never takes effect here; use SET GLOBAL"},
 		{Support: declared.Untested, Names: "SET GLOBAL *, CREATE EVENT",
 			Reason: "only the schema file can change the whole server; move it there"},

@@ -136,6 +136,7 @@ func (d *driver) checkDeployment(c *sqldb.Call) {
 			continue
 		}
 		shares = true
+		behaviours.CheckIf(c.Tokens.Has("get_lock", "release_lock") && c.Tokens.Has("from", "update", "into"), c.Use(), lockBesideTable)
 		isInDefault := c.Tokens[i-1] != "." && t.Database == d.database && d.wanted != ""
 		if isInDefault && c.UsesOtherDatabase(t.Path, d.wanted) {
 			behaviours.Check(c.Use(), "the use of "+t.Own+" in two MySQL databases")

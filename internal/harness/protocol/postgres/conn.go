@@ -71,8 +71,6 @@ type conn struct {
 	statements  map[string]string
 	portals     map[string]statement
 	transaction transaction
-	// keepsSnapshots means that the default isolation level is above READ COMMITTED.
-	keepsSnapshots bool
 }
 
 func (c *conn) Write(data []byte, from guest.Caller) error {
@@ -119,7 +117,6 @@ func (c *conn) greet(m wire.Message, from guest.Caller) error {
 	}
 	parameters, user := c.loginParameters(body)
 	c.started = true
-	c.keepsSnapshots = c.schemaInputs().keepsSnapshots || slices.ContainsFunc(parameters, strongIsolation.MatchString)
 	c.add(wire.Startup(code, parameters...), from)
 	c.current.User = user
 	check(c.current, slices.Concat(loginInputs(parameters), c.schemaInputs().always, c.schemaInputs().byName["login "+c.user])...)
@@ -151,7 +148,6 @@ func (c *conn) add(m wire.Message, from guest.Caller) {
 }
 
 func (c *conn) finishCall() error {
-	c.checkSteps()
 	err := c.send(true)
 	c.current = nil
 	return err

@@ -45,6 +45,8 @@ func advisoryArguments(sql string) string {
 var (
 	//go:embed step.c.txt
 	library string
+	//go:embed seams.c.txt
+	seams string
 	//go:embed supervise.sh
 	supervisor string
 )
@@ -56,7 +58,7 @@ var recipe = stepped.Recipe{
 	Variable: "LOCKSIM_POSTGRES",
 	Usual:    []string{"/usr/lib/postgresql/??/bin", "/usr/pgsql-??/bin", "/usr/local/pgsql/bin"},
 	Install:  "version 14 or later; install it (apt install postgresql)",
-	Library:  library,
+	Library:  library + seams,
 	Script:   supervisor,
 	// These turn off TCP, durability, and all work outside the backends.
 	Settings: []string{

@@ -12,17 +12,15 @@ import (
 
 // The behaviours that the code reports by name.
 const (
-	setUpPrivileges   = "the privileges that a set-up grants or revokes"
-	computedSQL       = "dynamic SQL that a routine builds from variables"
-	computedNames     = "the names that a routine puts into dynamic SQL"
-	computedSetting   = "set_config with a computed name"
-	fastPath          = "a fast-path call to PostgreSQL"
-	earlyUnlock       = "an advisory unlock before the commit of its request"
-	severalStatements = "races between the statements of one request"
-	severalAddresses  = "separate PostgreSQL servers behind the program's addresses"
-	earlySnapshot     = "a commit between a snapshot and its advisory try-lock"
-	uncommittedDraw   = "the loss of an uncommitted nextval"
-	racingSetval      = "races around setval"
+	setUpPrivileges  = "the privileges that a set-up grants or revokes"
+	computedSQL      = "dynamic SQL that a routine builds from variables"
+	computedNames    = "the names that a routine puts into dynamic SQL"
+	computedSetting  = "set_config with a computed name"
+	fastPath         = "a fast-path call to PostgreSQL"
+	severalAddresses = "separate PostgreSQL servers behind the program's addresses"
+	uncommittedDraw  = "the loss of an uncommitted nextval"
+	racingSetval     = "races around setval"
+	advancingSetval  = "a setval from the sequence's own value"
 )
 
 // Declared implements [protocol.Protocol].
@@ -191,9 +189,6 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: "the row security of *, the connection limit of *",
 			Reason: "every session runs as the owner of the tables, to whom it does not apply"},
 		{Support: declared.Listed, Names: "the reads through *", Reason: "its role bypasses row security, by which reads are seen"},
-		{Support: declared.Untested, Names: earlyUnlock,
-			Reason: "they are one step here, but a real rival can take the lock and read the old data; unlock in a request of its own"},
-		{Support: declared.Listed, Names: severalStatements, Reason: "they run as one step here; send them one by one to test that"},
 		{Support: declared.Untested, Names: "the use of * in two PostgreSQL databases",
 			Reason: "each database has its own tables and advisory locks, but here all names lead to one"},
 		{Support: declared.Listed, Names: severalAddresses,
@@ -204,16 +199,14 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: computedSQL,
 			Reason: "the server runs it, but its settings, functions and checks are not seen; use a constant text with USING"},
 		{Support: declared.Listed, Names: computedNames, Reason: "their rows are observed, but their definitions are not looked up"},
-		{Support: declared.Untested, Names: "the missing * privilege of *, the policies for *",
+		{Support: declared.Untested, Names: "the missing * privilege of *, the limited privileges of *, the policies for *",
 			Reason: "every session runs as the owner of the tables, so it reaches rows that this login may not"},
 		{Support: declared.Untested, Names: setUpPrivileges, Reason: "they are not kept, and every session runs as the owner of the tables"},
-		{Support: declared.Listed, Names: earlySnapshot,
-			Reason: "they are one step here, but a real holder can miss its predecessor's writes; read in a later statement, " +
-				"under READ COMMITTED",
-			Faults: declared.Races, Assumption: "the holder does not rely on the snapshot of its acquire"},
 		{Support: declared.Listed, Names: uncommittedDraw,
 			Reason: "the program calls another server before the commit, and after a real crash the sequence can repeat the value",
 			Faults: declared.Crashes, Assumption: "no sequence value is used elsewhere before its commit"},
+		{Support: declared.Untested, Names: advancingSetval,
+			Reason: "they are one step here, but a real rival can draw a value in between; use INCREMENT BY for blocks of numbers"},
 		{Support: declared.Listed, Names: racingSetval, Reason: "a real rival can draw a value after the new one is computed",
 			Faults: declared.Races, Assumption: "nobody draws from a sequence while it is set"},
 	},

@@ -75,7 +75,8 @@ func (b *lazyBackend) signal(signal syscall.Signal) error {
 	return nil
 }
 
-func (b *lazyBackend) Run(wall, monotonic time.Duration) (stepped.Turn, error) {
+// run is [stepped.Backend.Run] after [stepped.Backend.StallIn].
+func (b *lazyBackend) run(wall, monotonic time.Duration, stallIn int) (stepped.Turn, error) {
 	now := pastTurn{b.input, wall, monotonic}
 	b.input = nil
 	if b.real == nil {
@@ -95,6 +96,7 @@ func (b *lazyBackend) Run(wall, monotonic time.Duration) (stepped.Turn, error) {
 		return stepped.Turn{}, err
 	}
 	b.real.Send(now.input)
+	b.real.StallIn(stallIn)
 	return b.real.Run(wall, monotonic)
 }
 

@@ -49,10 +49,11 @@ func (d *driver) Run(wall, monotonic time.Duration) (turn sqldb.Turn, err error)
 	if err := d.adoptClient(wall, monotonic); err != nil {
 		return turn, err
 	}
-	ran, err := d.lazyBackend.Run(wall, monotonic)
+	ran, err := d.run(wall, monotonic, d.SeamsToStall())
 	if turn.Deadline, turn.Exited = ran.Deadline, ran.Exited; err != nil || d.terminated {
 		return turn, err
 	}
+	turn.Seams, turn.Stalled = ran.Seams, ran.Stalled
 	for _, pid := range ran.Woken {
 		turn.Woken = append(turn.Woken, d.db.sessionOf(pid))
 	}

@@ -114,6 +114,10 @@ func (s statement) innerInputs(tokens sqltext.Tokens) (found []input) {
 			found = append(found, setting(values()[i+2], values()[comma+1]))
 		case word == "set_config" && isCall:
 			found = append(found, input{behaviours, computedSetting})
+		case word == "setval" && isCall && tokens.Has("nextval", "currval", "lastval", "last_value"):
+			found = append(found, input{behaviours, advancingSetval})
+		case word == "setval" && isCall:
+			found = append(found, input{behaviours, racingSetval})
 		case isCall && systemFunction.MatchString(word) && !namesTable(tokens[:i]):
 			found = append(found, input{functions, word})
 		}
@@ -219,6 +223,7 @@ func (c *conn) addStatement(s statement) {
 	found := c.schemaInputs().expand(tokens, s.inputs(tokens))
 	if c.client.Role() == protocol.Preparer { // The dump keeps what these do.
 		found = slices.DeleteFunc(found, func(in input) bool { return in.list == statements && strings.HasPrefix(in.name, "ALTER ") })
+		found = slices.DeleteFunc(found, func(in input) bool { return in.name == racingSetval || in.name == advancingSetval })
 		if slices.Contains(found, input{statements, "GRANT"}) || slices.Contains(found, input{statements, "REVOKE"}) {
 			found = append(found, input{behaviours, setUpPrivileges})
 		}
@@ -226,16 +231,18 @@ func (c *conn) addStatement(s statement) {
 	check(c.current, found...)
 	if c.client.Role() == protocol.Subject && !c.server.Building {
 		c.checkDeployment(s, tokens)
-		c.checkAccess(tokens)
-		c.checkTransaction(s, tokens)
+		c.checkAccess(s, tokens)
+		c.checkTransaction(tokens)
 	}
 }
 
 // checkAccess reports the tables of a statement that the role of the login could not use as their owner does.
-func (c *conn) checkAccess(tokens sqltext.Tokens) {
+func (c *conn) checkAccess(s statement, tokens sqltext.Tokens) {
 	for _, limit := range c.schemaInputs().limits[c.user] {
 		switch targets := tokens.Targets(); {
-		case !tokens.Has(limit.table):
+		case !tokens.Has(limit.table) && !(tokens.Has("nextval") && slices.Contains(sqltext.Values(s.sql, s.parameters), limit.table)):
+		case limit.verb == "object":
+			behaviours.Check(c.current.Use(), "the limited privileges of "+c.user+" on "+limit.table)
 		case limit.verb == "policy":
 			behaviours.Check(c.current.Use(), "the policies for "+c.user+" on "+limit.table)
 		case tokens.Has(limit.verb) && (len(targets) == 0 || slices.Contains(targets, limit.table) != (limit.verb == "select")):

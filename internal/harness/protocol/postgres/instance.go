@@ -92,8 +92,7 @@ func (db *instance) observe() error {
 		return err
 	}
 	rows, err := db.query(`SELECT coalesce(json_agg(t ORDER BY oid), '[]') FROM
-		(SELECT id::bigint AS oid, id AS path, name, columns, key, natural_keys AS naturalkeys, loose_keys AS loosekeys,
-			defers_triggers AS deferstriggers FROM locksim.tables WHERE id = root) t`)
+		(SELECT id::bigint AS oid, id AS path, name, columns, key, natural_keys AS naturalkeys FROM locksim.tables WHERE id = root) t`)
 	if err != nil {
 		return err
 	}

@@ -13,13 +13,10 @@ SELECT c.oid::regclass AS id, c.relname::text AS name, c.relkind = 'r' AS stores
              WHERE attrelid = c.oid AND attnum = ANY ((
                  SELECT indkey FROM pg_index WHERE indrelid = c.oid AND indisunique
                  ORDER BY indisprimary DESC, indexrelid LIMIT 1)::int2[]) ORDER BY attnum) AS key,
-       natural_keys, loose_keys,
-       c.oid IN (SELECT tgrelid FROM pg_trigger WHERE tgdeferrable AND NOT tgisinternal) AS defers_triggers,
-       c.relforcerowsecurity AS has_policies, NULL::text AS refill
+       natural_keys, c.relforcerowsecurity AS has_policies, NULL::text AS refill
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace, LATERAL (
     -- The unique keys that the server does not generate, so that two inserts can collide on them.
-    SELECT json_agg(names ORDER BY indisprimary DESC, indexrelid) AS natural_keys,
-           json_agg(names) FILTER (WHERE indpred IS NOT NULL OR indexprs IS NOT NULL) AS loose_keys
+    SELECT json_agg(names ORDER BY indisprimary DESC, indexrelid) AS natural_keys
     FROM pg_index, LATERAL (
         SELECT array_agg(attname::text ORDER BY attnum) AS names,
                bool_or(attidentity <> '' OR pg_get_expr(adbin, adrelid) ~ '\(') AS by_server

@@ -177,7 +177,7 @@ func (d *driver) settingsFor(client *sessionState) (settings string) {
 func (d *driver) runUnseen(request []byte, wall, monotonic time.Duration) error {
 	queued := d.input
 	d.input = request
-	turn, err := d.lazyBackend.Run(wall, monotonic)
+	turn, err := d.run(wall, monotonic, 0)
 	d.input = queued
 	if _, idle := firstRowIfIdle(turn.Output); err != nil || !idle {
 		return errors.Join(fmt.Errorf("the pooler's connection was not set up: %q", turn.Output), err)

@@ -48,10 +48,23 @@ const schemaInputQuery = `SELECT 'extension', extname::text, '' FROM pg_extensio
 			ELSE relacl IS NOT NULL AND NOT EXISTS (SELECT FROM pg_roles m WHERE pg_has_role(r.oid, m.oid, 'MEMBER') AND CASE
 				WHEN verb IN ('delete', 'truncate') THEN has_table_privilege(m.oid, c.oid, verb)
 				ELSE has_any_column_privilege(m.oid, c.oid, verb) END) END
+	UNION ALL SELECT 'limit', rolname, 'object ' || lower(name) FROM pg_roles r, (
+		SELECT 'routine', oid, proname FROM pg_proc WHERE proacl IS NOT NULL
+		UNION ALL SELECT 'sequence', oid, relname FROM pg_class WHERE relkind = 'S' AND relacl IS NOT NULL
+		UNION ALL SELECT 'schema', oid, nspname FROM pg_namespace WHERE nspacl IS NOT NULL
+		UNION ALL SELECT 'column', c.oid, relname FROM pg_class c JOIN pg_attribute ON attrelid = c.oid WHERE attacl IS NOT NULL
+		) guarded (kind, id, name)
+		WHERE rolcanlogin AND NOT rolsuper AND rolname <> 'app' AND (id >= 16384 OR name LIKE 'pg%advisory%')
+		AND NOT EXISTS (SELECT FROM pg_roles m WHERE pg_has_role(r.oid, m.oid, 'MEMBER') AND CASE kind
+			WHEN 'routine' THEN has_function_privilege(m.oid, id, 'EXECUTE')
+			WHEN 'sequence' THEN has_sequence_privilege(m.oid, id, 'USAGE, UPDATE')
+			WHEN 'schema' THEN has_schema_privilege(m.oid, id, 'USAGE')
+			ELSE has_table_privilege(m.oid, id, 'SELECT') AND has_table_privilege(m.oid, id, 'UPDATE') END)
 	ORDER BY 1, 2, 3`
 
 // accessLimit is a verb that a role may not use on a table, or "policy" if row security applies to it. A table without any
-// GRANT limits no verb, since many projects grant outside their schema.
+// GRANT limits no verb, since many projects grant outside their schema. With "object" it names a routine, a sequence or a schema
+// that the role may not use, or a table of which it may use only some columns.
 type accessLimit struct{ verb, table string }
 
 // schemaInputs holds what a schema uses that has to be reported.
@@ -63,8 +76,6 @@ type schemaInputs struct {
 	defined map[string]bool
 	// limits holds those of each role that can log in.
 	limits map[string][]accessLimit
-	// keepsSnapshots means that it sets a default isolation level above READ COMMITTED.
-	keepsSnapshots bool
 	// wrappers and triggers are for [sqldb.LinkChecks].
 	wrappers, triggers []sqldb.Definition
 }
@@ -84,7 +95,6 @@ func newSchemaInputs(rows [][]string) schemaInputs {
 			s.always = append(s.always, input{extensions, name})
 		case "setting":
 			s.always = append(s.always, setting(name, text))
-			s.keepsSnapshots = s.keepsSnapshots || name == "default_transaction_isolation" && strongIsolation.MatchString(text)
 		case "system":
 			if settings.Support(name) != declared.Harmless {
 				s.always = append(s.always, input{behaviours, "ALTER SYSTEM SET " + name})

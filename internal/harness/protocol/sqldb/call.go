@@ -15,6 +15,7 @@ import (
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/sqldb/sqltext"
+	"locksim/internal/harness/protocol/sqldb/stepped"
 	"locksim/internal/simulator/database"
 )
 
@@ -48,12 +49,15 @@ type Call struct {
 
 	reads  []Report
 	grants []Grant
+	seams  []stepped.Seam
 	// consulted caches the result of sources.
 	consulted sqltext.Tokens
 	// ReturnedRows and changedRows mean that there was at least one such row.
 	ReturnedRows, changedRows bool
-	// replacedRows means that it has updated or deleted one.
-	replacedRows bool
+	// replacedRows counts those that it has updated or deleted.
+	replacedRows int
+	// changedTables holds the tables of its changes, and of those whose deferred triggers it has run.
+	changedTables []*Table
 	// NotOwner means that it released a named lock that its session did not have.
 	NotOwner bool
 }

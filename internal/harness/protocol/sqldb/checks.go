@@ -20,19 +20,17 @@ var Checks = &declared.List{
 		{Support: declared.Listed, Names: "a change to * while a holder's write to * checks it",
 			Reason: oneStep + " once the lock is lost; check with FOR SHARE",
 			Faults: []string{"pause", "suspend", "partition", "together"}, Assumption: "no rival comes between a statement's check and its write"},
-		{Support: declared.Listed, Names: "two conditional inserts into * at once",
-			Reason: oneStep + ", and the unique index has a predicate or an expression",
-			Faults: declared.Races, Assumption: "the unique index refuses the second insert"},
-		{Support: declared.Listed, Names: "phantom rows in *",
-			Reason: oneStep + ", and its row locks need not cover the rows that it counts or finds absent",
-			Faults: declared.Races, Assumption: "no rival comes between a statement's check and its write"},
-		{Support: declared.Listed, Names: "races in the deferred triggers of *",
-			Reason: "COMMIT is one step here, but two real ones can both pass a check; to test it, SET CONSTRAINTS ALL IMMEDIATE before",
-			Faults: declared.Races, Assumption: "no rival comes between a deferred check and its commit"},
+		{Support: declared.Untested, Names: "phantom rows in *",
+			Reason: oneStep + ", and its row locks need not cover the rows that it counts or finds absent; to test it, wrap it in a transaction"},
+		{Support: declared.Untested, Names: laterTransactions,
+			Reason: "a rival comes in only up to its first commit; send each transaction by itself"},
 	},
 }
 
-const oneStep = "the statement is one step here, but a real server can let a rival in before its commit"
+const (
+	oneStep           = "the statement is one step here, but a real server can let a rival in before its commit"
+	laterTransactions = "races between the transactions of one request"
+)
 
 // Definition is what the use of a name may execute.
 type Definition struct {
@@ -104,7 +102,8 @@ func (s *Server) noteForeignChecks(ch change, by *Call) {
 	if ch.table.Schemaless || by.client.Role() != protocol.Subject {
 		return
 	}
-	if ch.call == by {
+	// A rival gets in at a seam, but no lease is made to expire there.
+	if ch.call == by && (len(by.seams) == 0 || by.isLocked()) {
 		for _, t := range s.db.Tables() {
 			reads := by.sources().Has(t.Name) || by.sources().Has(t.readers...) || slices.Contains(ch.table.consults, t)
 			if k := (foreignCheck{by, ch.table, t}); reads && t != ch.table && !slices.Contains(s.unrivalled, k) {
@@ -115,21 +114,15 @@ func (s *Server) noteForeignChecks(ch change, by *Call) {
 	s.noteWrites(by, ch.table.Name)
 }
 
-// noteUnprovenChecks lists the checks outside a lock that may or may not keep a rival out. Correct programs have them too.
-func (s *Server) noteUnprovenChecks(ch change, by *Call) {
-	if ch.table.Schemaless || !by.isTested() || ch.call.Hold != nil && !ch.call.Hold.Shared {
+func (c *Call) isLocked() bool { return c.Hold != nil && !c.Hold.Shared }
+
+// notePhantoms reports a check that relies on locking rows which are not there, in a call without seams.
+func (s *Server) notePhantoms(ch change, by *Call) {
+	if ch.table.Schemaless || !by.isTested() || ch.call != by || by.isLocked() || len(by.seams) > 0 || !ch.Tokens.LocksRows() {
 		return
 	}
-	use := ch.call.Use()
-	if ch.call != by {
-		Checks.CheckIf(ch.table.DefersTriggers && len(ch.table.consults) > 0, use, "races in the deferred triggers of "+ch.table.Name)
-		return
-	}
-	Checks.CheckIf(ch.restsOnLooseKey(), use, "two conditional inserts into "+ch.table.Name+" at once")
-	if ch.Tokens.LocksRows() {
-		for _, t := range s.db.Tables() {
-			Checks.CheckIf(ch.Tokens.ReliesOnAbsence(t.Name), use, "phantom rows in "+t.Name)
-		}
+	for _, t := range s.db.Tables() {
+		Checks.CheckIf(ch.Tokens.ReliesOnAbsence(t.Name), by.Use(), "phantom rows in "+t.Name)
 	}
 }
 
@@ -143,7 +136,7 @@ func (f *foreignChecks) noteWrites(c *Call, names ...string) {
 	hasRival := func(k foreignCheck) bool { return f.targets.Has(k.checked.Name) }
 	for _, k := range f.unrivalled {
 		write := "a write"
-		if k.call.Hold != nil && !k.call.Hold.Shared {
+		if k.call.isLocked() {
 			write = "a holder's write"
 		}
 		if hasRival(k) {

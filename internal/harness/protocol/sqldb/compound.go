@@ -6,18 +6,33 @@ import (
 	"locksim/internal/harness/protocol/sqldb/sqltext"
 )
 
-// A call runs as one step here. This file finds those in which a real server lets a rival come between a check and a write.
+// This file finds the calls in which a real server lets a rival come between a check and a write. Each rules out a pass,
+// unless a run can split it at its seams.
 
-// isCompound reports whether a change may follow a check within its own call, which has also committed it.
+// isCompound reports whether a change may follow a check within its own call. By has committed it.
 // Lease is the layout of its table, or nil.
 func (ch change) isCompound(by *Call, lease *layout) bool {
-	if ch.call != by { // A rival can make its check before the commit, so the race is tested.
-		return false
-	}
 	isLease := lease != nil && by.client.IsLock(lease.keyOf(ch.Report))
-	checksUnseen := ch.isInRoutine() || ch.checksIndirectly()
+	if ch.call != by { // A rival can make its check before the commit, but cannot write between two statements.
+		return len(ch.call.seams) == 0 && !ch.table.Schemaless && (ch.isInRoutine() || ch.followsStatement()) &&
+			!(isLease && ch.excludesRivals(lease))
+	}
+	checksUnseen := ch.isInRoutine() || ch.checksIndirectly() || len(by.seams) == 0 && ch.followsStatement()
 	return ch.Old == nil && ch.insertsIfAbsent() || ch.Old != nil && ch.trustsSubquery() ||
 		checksUnseen && !(isLease && ch.excludesRivals(lease))
+}
+
+// followsStatement reports whether the call of a change has a statement on some table before one that writes.
+func (ch change) followsStatement() bool {
+	usedTable := false
+	for _, s := range ch.call.Tokens.Statements() {
+		if usedTable && s.Targets().Has(ch.table.Name) {
+			return !ch.table.Schemaless
+		}
+		onlyInserts := s[0] == "insert" && !s.Has("select")
+		usedTable = usedTable || !onlyInserts && slices.ContainsFunc(ch.call.server.db.Tables(), func(t *Table) bool { return s.Has(t.Name) })
+	}
+	return false
 }
 
 // checksIndirectly reports whether a trigger, a view, a function or a join of a change reads its own table.
@@ -42,27 +57,9 @@ func (ch change) insertsIfAbsent() bool {
 	if guard == nil { // It may still search the table through a view.
 		return len(ch.table.NaturalKeys) == 0 && ch.Tokens.Has("exists", "merge")
 	}
-	return countSought(guard, ch.table.NaturalKeys) == 0
-}
-
-// restsOnLooseKey reports whether only indexes that may let both rows in repeat the search of an insert.
-func (ch change) restsOnLooseKey() bool {
-	if ch.Old != nil || len(ch.table.LooseKeys) == 0 {
-		return false
-	}
-	guard := ch.Tokens.InsertGuard(ch.table.Name)
-	loose := countSought(guard, ch.table.LooseKeys)
-	return loose > 0 && loose == countSought(guard, ch.table.NaturalKeys)
-}
-
-// countSought counts the keys of which a guard looks for one value.
-func countSought(guard sqltext.Tokens, keys [][]string) (n int) {
-	for _, key := range keys {
-		if !slices.ContainsFunc(key, func(column string) bool { return !guard.Seeks(column) }) {
-			n++
-		}
-	}
-	return n
+	return !slices.ContainsFunc(ch.table.NaturalKeys, func(key []string) bool {
+		return !slices.ContainsFunc(key, func(column string) bool { return !guard.Seeks(column) })
+	})
 }
 
 // isInRoutine reports whether a change comes from a function, a procedure or a DO block, whose checks cannot be seen.

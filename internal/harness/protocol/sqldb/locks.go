@@ -57,6 +57,9 @@ func (s *Server) observeLocks(x *Session) {
 		}
 	}
 	x.locks = kept
+	if x.stalled { // A lock that begins and ends within one call is none of the program's, with or without a stall.
+		return
+	}
 	for _, key := range advisory {
 		s.grantToSession(x, key, key)
 	}

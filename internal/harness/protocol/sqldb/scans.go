@@ -11,11 +11,11 @@ import (
 // noteScans records what a finished call may depend on, beyond the rows that it has found: any row that another session
 // adds to those tables or changes there, since the beginning of its transaction. It errs towards too much.
 func (s *Server) noteScans(x *Session, c *Call) {
-	onlyInserts := c.changedRows && !c.replacedRows && len(c.reads) == 0 && !c.Tokens.Has("select")
+	onlyInserts := c.changedRows && c.replacedRows == 0 && len(c.reads) == 0 && !c.Tokens.Has("select")
 	for _, t := range s.db.Tables() {
 		reads := func(r Report) bool { return r.table == t }
 		named := c.Tokens.Has(t.Name) || strings.Contains(c.Text, `"`+t.Name+`"`) // MySQL takes that for a name under ANSI_QUOTES.
-		if !onlyInserts && named || slices.ContainsFunc(c.reads, reads) {
+		if !onlyInserts && named || slices.ContainsFunc(c.reads, reads) || c.searchesUnseen(t) {
 			c.Scans = append(c.Scans, s.placeOf(t))
 		}
 	}

@@ -24,6 +24,8 @@ type Session struct {
 	driver   Driver
 	alarm    sim.Alarm
 	runnable bool
+	// stalled means that it waits at a seam, and gets no turn.
+	stalled bool
 	// current is the call that the driver works on. Later calls wait in queue,
 	// so that every effect belongs to one call.
 	current *Call
@@ -140,7 +142,7 @@ func (s *Server) Disconnected(c *sim.Conn) {
 func (s *Server) wake(x *Session) {
 	x.runnable = true
 	for {
-		i := slices.IndexFunc(s.sessions, func(x *Session) bool { return x.runnable && !x.exited })
+		i := slices.IndexFunc(s.sessions, func(x *Session) bool { return x.runnable && !x.exited && !x.stalled })
 		if i < 0 {
 			return
 		}
@@ -174,6 +176,7 @@ func (s *Server) step(x *Session) {
 		}
 		x.alarm = s.node.After(by, turn.Deadline-s.node.Now(clock.Monotonic), func() { s.wake(x) })
 	}
+	s.followSeams(x, turn)
 
 	out := output{data: turn.Output, closed: turn.Exited}
 	switch executed := x.current != nil && len(x.current.Tokens) > 0; {
@@ -207,6 +210,7 @@ func (s *Server) complete(x *Session) {
 		s.must(x.driver.Complete())
 		s.noteReads(c)
 		s.noteScans(x, c)
+		c.listSeams()
 		s.skipIDs(c)
 		s.noteLockAttempt(c)
 		c.StillHeld = s.heldAfterUnlock(x)

@@ -13,6 +13,7 @@ import (
 
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/sqldb/sqltext"
+	"locksim/internal/harness/protocol/sqldb/stepped"
 	"locksim/internal/simulator/database"
 )
 
@@ -92,6 +93,9 @@ type Turn struct {
 	// Output is for the client, and Ready means that it ends the current call.
 	Output []byte
 	Ready  bool
+	// Seams and Stalled are those of a [stepped.Turn], if the product can tell.
+	Seams   []stepped.Seam
+	Stalled bool
 	// Woken holds the sessions that may be able to go on now.
 	Woken []*Session
 	// Deadline is the monotonic time at which it needs its next turn, or stepped.Never.

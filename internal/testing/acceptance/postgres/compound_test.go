@@ -66,7 +66,7 @@ func TestStatementsThatCanRaceInsideTheServer(t *testing.T) {
 	}
 }
 
-func TestRaceInsideTheServerRulesOutAPass(t *testing.T) {
+func TestRaceInsideTheServerIsAnErrorWhereItMatters(t *testing.T) {
 	t.Parallel()
 	const lock, unlock = "SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(1)"
 	asLock := func(table string) []string {
@@ -74,7 +74,7 @@ func TestRaceInsideTheServerRulesOutAPass(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		statements []string
-		blocks     bool
+		fails      bool
 	}{
 		"data that the lock protects": {[]string{"?" + bookIfFree("by_id"), lock, "SELECT seat FROM by_id", "WORK", unlock}, true},
 		"other data":                  {[]string{"?" + bookIfFree("by_id"), lock, "WORK", unlock}, false},
@@ -82,10 +82,7 @@ func TestRaceInsideTheServerRulesOutAPass(t *testing.T) {
 		"the lock":                    {asLock("by_who"), true},
 		"the lock with an index":      {asLock("by_seat"), false},
 	} {
-		blocks := false
-		for _, gap := range firstBug(t, deployed(t, targetOf(t, script(c.statements...)), seatTables), "pauses", first).NotTested {
-			blocks = blocks || gap.Blocking && strings.Contains(gap.What, "within one statement")
-		}
-		assert.Equal(t, c.blocks, blocks, name)
+		r := firstBug(t, deployed(t, targetOf(t, script(c.statements...)), seatTables), "pauses", 25)
+		assert.Equal(t, c.fails, strings.Contains(fmt.Sprint(r.errors()), "the server begins"), name)
 	}
 }

@@ -49,34 +49,22 @@ func TestWhatIsOneHereAndSeveralInProduction(t *testing.T) {
 		CREATE ROLE single LOGIN CONNECTION LIMIT 1; CREATE ROLE loader LOGIN; ALTER ROLE loader SET session_replication_role = replica;
 		CREATE ROLE reader LOGIN; GRANT SELECT ON a TO reader; CREATE TABLE closed (n int); ALTER TABLE closed ENABLE ROW LEVEL SECURITY;
 		CREATE FUNCTION run(q text) RETURNS void LANGUAGE plpgsql AS 'BEGIN EXECUTE q; END';
-		CREATE TABLE seats (k int UNIQUE, p int, e int); CREATE SEQUENCE s; CREATE TABLE late (n int);
-		CREATE UNIQUE INDEX ON seats (p) WHERE k > 5; CREATE UNIQUE INDEX ON seats (e, abs(k));
-		CREATE CONSTRAINT TRIGGER refuse AFTER INSERT ON late INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION refuse();
+		CREATE SEQUENCE s; GRANT USAGE ON s TO single; GRANT SELECT (n) ON triggered TO reader;
+		REVOKE EXECUTE ON FUNCTION a_is_empty FROM PUBLIC;
 		CREATE ROLE admin BYPASSRLS ROLE app`}
 	const lock = "lock: acquire job|SELECT pg_advisory_lock(1)|lock: acquired job|"
 	const guarded, rival = "INSERT INTO b SELECT 1 WHERE NOT EXISTS (SELECT FROM a", "|DELETE FROM a"
-	const present = "INSERT INTO a VALUES (1)|INSERT INTO b SELECT 1 WHERE EXISTS (SELECT FROM a FOR SHARE)"
-	const book = "INSERT INTO seats SELECT 1, 1, 1 WHERE NOT EXISTS (SELECT FROM seats WHERE "
-	const claim = "INSERT INTO a VALUES (1)|UPDATE a SET n = 2 WHERE n = (SELECT n FROM a FOR UPDATE SKIP LOCKED)"
-	const try, repeatable = "SELECT pg_try_advisory_xact_lock(1)", "BEGIN ISOLATION LEVEL REPEATABLE READ|"
 	for _, c := range []struct{ want, requests, control string }{
-		{"a change to a while a write to b", guarded + ")" + rival, guarded + ")"},
-		{"a change to a", "DELETE FROM a|" + guarded + ")", present + rival},
-		{"a change to a", "INSERT INTO triggered VALUES (1)" + rival, "BEGIN|INSERT INTO triggered VALUES (1)|COMMIT" + rival},
-		{"a change to a", "INSERT INTO constrained VALUES (1)" + rival, "INSERT INTO b VALUES (1)" + rival},
+		{"a holder's write", lock + "INSERT INTO triggered VALUES (1)" + rival, "INSERT INTO triggered VALUES (1)" + rival},
+		{"a holder's write", lock + "INSERT INTO constrained VALUES (1)" + rival, lock + "INSERT INTO b VALUES (1)" + rival},
 		{"a holder's write", lock + guarded + ")" + rival, lock + guarded + " FOR SHARE)" + rival},
-		{"phantom rows in a", guarded + " FOR SHARE)", present},
-		{"phantom rows in a", claim + " AND (SELECT count(*) FROM a WHERE n = 2) < 1", claim},
-		{"conditional inserts", book + "p = 1)", book + "p = 1 AND k = 1)"},
-		{"conditional inserts", book + "e = 1)", lock + book + "e = 1)"},
-		{"deferred triggers", "BEGIN|INSERT INTO late VALUES (1)|COMMIT", lock + "BEGIN|INSERT INTO late VALUES (1)|COMMIT"},
-		{"try-lock", try + ", n FROM a", "BEGIN|" + try + "|TABLE a"},
-		{"try-lock", repeatable + try, repeatable + "COMMIT|BEGIN|" + try},
-		{"try-lock", "BEGIN|SET TRANSACTION ISOLATION LEVEL SERIALIZABLE|" + try, repeatable + "SELECT pg_advisory_xact_lock(1)"},
-		{"setval", "SELECT setval('s', nextval('s') + 9)", "SELECT nextval('s')"},
+		{"setval", "SELECT setval('s', 9)", "SELECT nextval('s')"},
 		{"nextval", "BEGIN|SELECT nextval('s')|REDIS|COMMIT", "BEGIN|REDIS|SELECT nextval('s')|COMMIT|REDIS"},
-		{"unlock", "DELETE FROM a; SELECT pg_advisory_unlock_all()", "DELETE FROM a; COMMIT; SELECT pg_advisory_unlock_all()"},
-		{"one request", "TABLE a; TABLE b", "BEGIN; TABLE a; COMMIT"},
+		{"own value", "DO $$ BEGIN PERFORM setval('s', nextval('s') + 9); END $$", "SELECT nextval('s')"},
+		{"one request", "INSERT INTO a VALUES (1); COMMIT; DELETE FROM a", "INSERT INTO a VALUES (1); DELETE FROM a"},
+		{"privileges of reader on s", "@db reader x|SELECT nextval('s')", "@db reader x|TABLE a"},
+		{"privileges of reader on a_is_empty", "@db reader x|SELECT a_is_empty()", "SELECT a_is_empty()"},
+		{"privileges of reader on triggered", "@db reader x|TABLE triggered", "TABLE triggered"},
 		{"two PostgreSQL databases", "@db u x|TABLE a|@db u y|TABLE a", "@db u x|TABLE a|@db u y|TABLE b"},
 		{"addresses", "@db u x|TABLE a|@replica u x|TABLE a", "@localhost u x|TABLE a|@127.0.0.1 u x|TABLE a"},
 		{"pooler", "SET default_transaction_isolation = serializable", "SET default_transaction_isolation = 'read committed'"},

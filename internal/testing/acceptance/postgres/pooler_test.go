@@ -32,7 +32,11 @@ var pooler = database.Postgres{Pooler: database.TransactionMode}
 
 // observe runs a case, and returns its evidence and the hash of its trace.
 func observe(t *testing.T, target runner.Target, starts []time.Duration, faults ...string) (*evidence.Log, string) {
-	spec, err := target.Spec(runner.Case{Starts: starts, Faults: guesttest.Schedule(t, faults...)})
+	return observeCase(t, target, runner.Case{Starts: starts, Faults: guesttest.Schedule(t, faults...)})
+}
+
+func observeCase(t *testing.T, target runner.Target, c runner.Case) (*evidence.Log, string) {
+	spec, err := target.Spec(c)
 	require.NoError(t, err)
 	runner := trial.NewRunner()
 	t.Cleanup(runner.Close)

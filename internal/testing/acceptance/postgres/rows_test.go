@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -219,9 +218,7 @@ func TestTableWithoutAKey(t *testing.T) {
 	require.Empty(t, ownRow.Findings)
 
 	// Two such inserts both succeed on a real server, if they run at once.
-	inOneStatement := result(claim, "WORK")
-	require.Equal(t, testreport.Inconclusive, inOneStatement.Status)
-	require.Contains(t, fmt.Sprint(inOneStatement.NotTested), "races within one statement")
+	require.Equal(t, testreport.Fail, result(claim, "WORK").Status)
 	require.Equal(t, testreport.Fail, result("BEGIN", claim, "COMMIT", "WORK").Status)
 }
 
@@ -249,14 +246,12 @@ var claimTables = database.Postgres{Schema: `
 		RETURN FOUND;
 	END $$;`}
 
-func TestAcquireThatCouldRaceInsideTheServerIsInconclusive(t *testing.T) {
+func TestAcquireThatRacesInsideTheServerFails(t *testing.T) {
 	t.Parallel()
-	for routine, races := range map[string]bool{"in_one_step": false, "in_two_steps": true} {
+	for routine, want := range map[string]testreport.Status{"in_one_step": testreport.Pass, "in_two_steps": testreport.Fail} {
 		target := deployed(t, targetOf(t, script("SELECT "+routine+"(NAME)", "WORK", "UPDATE turn SET o = NULL WHERE o = NAME")), claimTables)
 		target.Program.Lock = []string{"lease:turn/1"}
-		r := test(t, target, "pauses")
-		require.Equal(t, races, r.Status == testreport.Inconclusive, routine)
-		require.Equal(t, races, strings.Contains(fmt.Sprint(r.NotTested), "races within one statement"), routine)
+		require.Equal(t, want, firstBug(t, target, "pauses", 0).Status, routine)
 	}
 }
 

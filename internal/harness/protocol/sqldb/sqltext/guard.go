@@ -161,3 +161,13 @@ func (t Tokens) isTarget(i int) bool {
 	isUpdated := t[i-1] == "update" && !earlier.Has("for", "key", "do")
 	return t[i-1:i].Has("into", "insert") || isUpdated || t[i-1] == "from" && earlier.Has("delete")
 }
+
+// IsPlain reports whether some SQL has no subquery and no join, and seeks its rows without an alternative.
+func (t Tokens) IsPlain() bool {
+	hasAlternative := func(clause Tokens) bool { return len(clause.until("or")) < len(clause) }
+	hasSeveral := func(sources Tokens) bool { return len(sources.until(",")) < len(sources) }
+	return len(t) > 0 && !t[1:].Has("select", "table", "join", "using") && !t[:1].Has("with", "merge", "execute", "call", "do") &&
+		!(t[0] == "update" && len(t.until("from")) < len(t.until())) &&
+		!slices.ContainsFunc(t.clauses("from", "where", "order", "for", "returning"), hasSeveral) &&
+		(t[0] == "insert" || !slices.ContainsFunc(t.clauses("where"), hasAlternative))
+}

@@ -1,6 +1,7 @@
 package stepped
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -13,11 +14,11 @@ import (
 const (
 	// turnLimit is the real time after which a statement counts as endless.
 	turnLimit = time.Minute
-	// The library's reports are two numbers: a kind and a value. These two kinds do not end a turn,
+	// The library's reports are two numbers: a kind and a value. These kinds do not end a turn,
 	// and a note has its bytes behind them.
-	signalled, note = 2, 4
-	// blocked ends a turn that waits for another thread.
-	blocked = 3
+	signalled, note, seam = 2, 4, 5
+	// blocked ends a turn that waits for another thread, and stalled one that waits at a seam.
+	blocked, stalled = 3, 6
 	// exited stands for the end of the control socket.
 	exited = -1
 )
@@ -30,6 +31,8 @@ type backend struct {
 	data, control int
 	// input is what has not been written to data yet.
 	input []byte
+	// stallIn counts down the seams of a turn. If it is 0, they are not reported.
+	stallIn int
 }
 
 func limitWait(socket int) error {
@@ -79,6 +82,8 @@ func (s *server) Connect(seed uint64) (Backend, error) {
 func (b *backend) PID() int         { return b.pid }
 func (b *backend) Send(data []byte) { b.input = append(b.input, data...) }
 
+func (b *backend) StallIn(n int) { b.stallIn = cmp.Or(n, -1) }
+
 // Hangup leaves the output open, which also carries what the observer reports.
 func (b *backend) Hangup() error { return syscall.Shutdown(b.data, syscall.SHUT_WR) }
 
@@ -112,7 +117,8 @@ func (b *backend) Run(wall, monotonic time.Duration) (turn Turn, err error) {
 			return turn, b.close()
 		}
 		stillSending := 0 < len(b.input) && len(b.input) < unsent
-		if !stillSending && len(turn.Output)-received < smallOutput {
+		if turn.Stalled || !stillSending && len(turn.Output)-received < smallOutput {
+			b.stallIn = 0
 			return turn, nil
 		}
 	}
@@ -132,7 +138,7 @@ func (b *backend) writeInput() error {
 
 func (b *backend) step(wall, monotonic time.Duration, turn *Turn) error {
 	var message []byte
-	for _, field := range []uint64{uint64(wall), uint64(monotonic), b.seed} {
+	for _, field := range []uint64{uint64(wall), uint64(monotonic), b.seed, uint64(b.stallIn)} {
 		message = binary.NativeEndian.AppendUint64(message, field)
 	}
 	if _, err := syscall.Write(b.control, message); err != nil {
@@ -141,10 +147,14 @@ func (b *backend) step(wall, monotonic time.Duration, turn *Turn) error {
 	for {
 		switch kind, value, err := b.nextReport(turn); kind {
 		case note:
+		case seam:
+			turn.Seams = append(turn.Seams, Seam(value))
+			b.stallIn--
 		case signalled:
 			turn.Woken = append(turn.Woken, int(value))
 		default:
 			turn.Deadline, turn.Exited, turn.Blocked = time.Duration(value), kind == exited, kind == blocked
+			turn.Stalled = kind == stalled
 			return err
 		}
 	}

@@ -53,6 +53,8 @@ type Backend interface {
 	Hangup() error
 	// Signal sends a signal to its process.
 	Signal(signal os.Signal) error
+	// StallIn makes its next turn report the seams that it passes, and end at the nth, from 1. Any other n ends it at none.
+	StallIn(n int)
 	// Run lets the backend run until it blocks or exits. Wall is Unix time.
 	Run(wall, monotonic time.Duration) (Turn, error)
 }
@@ -64,12 +66,28 @@ type Turn struct {
 	Woken []int
 	// Notes holds what the library has passed on from inside the server.
 	Notes []byte
+	// Seams holds those that it has come to, and Stalled means that it waits at the last.
+	Seams   []Seam
+	Stalled bool
 	// Blocked means that it waits for another thread, and not for its client.
 	Blocked bool
 	// Deadline is the monotonic time at which it needs its next turn, or Never.
 	Deadline time.Duration
 	Exited   bool
 }
+
+// Seam is a place inside a request at which a real server can let another session get ahead: after the snapshot of a
+// statement, which may be one in a routine or a trigger, or before a commit.
+type Seam int64
+
+// Commits reports whether a commit follows, and not a statement.
+func (s Seam) Commits() bool { return s&1 != 0 }
+
+// KeepsSnapshot reports whether its transaction is above READ COMMITTED.
+func (s Seam) KeepsSnapshot() bool { return s&2 != 0 }
+
+// Statement returns a number that the rounds of a loop share. It is 0 if that is not known.
+func (s Seam) Statement() int64 { return int64(s >> 2) }
 
 func (r *Recipe) missing(what string) error {
 	return fmt.Errorf("testing against %s needs %s. The built-in models need no installation: try simrun break advisory", r.Name, what)

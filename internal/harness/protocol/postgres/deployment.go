@@ -5,38 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/sqldb/sqltext"
 )
 
-// This file finds what is one here and several in production: steps, databases, servers, and sessions behind a pooler.
-
-// checkSteps is for a call that is complete.
-func (c *conn) checkSteps() {
-	if c.client.Role() != protocol.Subject {
-		return
-	}
-	steps := withoutBodies(c.current.Tokens).Statements()
-	behaviours.CheckIf(unlocksBeforeCommit(steps), c.current.Use(), earlyUnlock)
-	if len(steps) > 1 {
-		steps = slices.DeleteFunc(steps, func(s sqltext.Tokens) bool { return len(c.sharedBy(s)) == 0 })
-		behaviours.CheckIf(len(steps) > 1, c.current.Use(), severalStatements)
-	}
-}
-
-// unlocksBeforeCommit reports whether the statements of a call release a lock, and commit a write only after that.
-func unlocksBeforeCommit(steps []sqltext.Tokens) bool {
-	var unlocked, uncommitted bool
-	for _, s := range steps {
-		unlocked = unlocked || s.Has(Product.Unlocks...) || s.Has("pg_advisory_unlock_all")
-		uncommitted = uncommitted && !s.EndsTransaction() || len(s.Targets()) > 0
-		if unlocked && (uncommitted || s[:1].Has("commit", "end")) {
-			return true
-		}
-	}
-	return false
-}
+// This file finds what is one here and several in production: databases, servers, and sessions behind a pooler.
 
 // sharedBy returns the tables that a statement names, with the advisory locks as one more.
 func (c *conn) sharedBy(s sqltext.Tokens) (names []string) {
