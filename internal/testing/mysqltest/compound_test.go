@@ -25,7 +25,7 @@ CREATE PROCEDURE book() BEGIN IF NOT EXISTS (SELECT 1 FROM by_who WHERE seat = 8
 		s.try("INSERT INTO by_seat VALUES ('b', 8) ON DUPLICATE KEY UPDATE who = 'b'")
 		s.try("INSERT INTO checked VALUES (7)")
 		s.try("SELECT max(seat) INTO @last FROM by_who; UPDATE by_who SET seat = @last + 1")
-		s.try("UPDATE by_who SET seat = seat + 1; SELECT seat FROM by_who")
+		s.try("DELETE FROM by_who; SELECT seat FROM by_who")
 		s.try("BEGIN")
 		s.try("CALL book()")
 		s.try("COMMIT")

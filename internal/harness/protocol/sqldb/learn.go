@@ -153,8 +153,11 @@ func (n nominee) advancesNumber() bool {
 	return slices.ContainsFunc(n.Owners, func(column string) bool { return n.Old.isNumber(column) && n.Old.state(column) != "" })
 }
 
-// lookedFirst reports whether the client of a change had read its row, or had searched its table in vain.
+// lookedFirst reports whether the client of a change had read its row, or had searched its table in vain. Its routine may have.
 func (s *Server) lookedFirst(ch change) bool {
+	if ch.isInRoutine() && ch.call.Tokens.Has(ch.table.readers...) {
+		return true
+	}
 	return slices.ContainsFunc(s.log.Requests, func(r *evidence.Request) bool {
 		reads := func(e evidence.Effect) bool {
 			return e.Kind == evidence.Read && (e.Key == ch.key || e.Key == ch.place)

@@ -9,6 +9,7 @@ import (
 
 	"locksim/history"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/sqldb/sqltext"
 )
 
 // layoutOf returns how a table keeps leases, or nil.
@@ -146,7 +147,7 @@ func (s *Server) namedLeases(c *Call) (keys []string) {
 			path, _, _ := strings.Cut(strings.TrimPrefix(key, leasePrefix), "/")
 			// Until a row is known to be a lock, its owner only reads it back as data.
 			readsBack := s.leases[key].Client() == c.Client && c.verb() == "SELECT" && !c.client.IsLock(key)
-			if path == s.placeOf(t) && !readsBack && (slices.Contains(read, key) || c.names(t, key)) {
+			if path == s.placeOf(t) && !readsBack && (slices.Contains(read, key) || c.names(t, key) || c.callsAcquireOf(t, s.leases[key])) {
 				keys = append(keys, key)
 			}
 		}
@@ -156,6 +157,21 @@ func (s *Server) namedLeases(c *Call) (keys []string) {
 		}
 	}
 	return keys
+}
+
+// callsAcquireOf reports whether a call is to the routine that has granted a lease, with the same arguments for its key.
+func (c *Call) callsAcquireOf(t *Table, claim *evidence.Claim) bool {
+	acquire := claim.Request
+	if len(acquire.Commits) > 0 {
+		acquire = acquire.Commits[len(acquire.Commits)-1]
+	}
+	if c.Shape != acquire.Shape || c.Tokens.Has(t.Name) || t.Schemaless {
+		return false
+	}
+	_, key, _ := strings.Cut(claim.Key, "/")
+	granted, own := sqltext.Values(acquire.Text, nil), sqltext.Values(c.Text, nil)
+	differs := func(value string) bool { return slices.Contains(granted, value) && !slices.Contains(own, value) }
+	return !slices.ContainsFunc(strings.Split(key, ","), differs)
 }
 
 // mayCheck reports whether a call can tell if a row of a table is taken: by the lease's columns, by all

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
 )
 
@@ -83,6 +84,8 @@ func TestRaceInsideTheServerIsAnErrorWhereItMatters(t *testing.T) {
 		"the lock with an index":      {asLock("by_seat"), false},
 	} {
 		r := firstBug(t, deployed(t, targetOf(t, script(c.statements...)), seatTables), "pauses", 25)
-		assert.Equal(t, c.fails, strings.Contains(fmt.Sprint(r.errors()), "the server begins"), name)
+		assert.Equal(t, c.fails, slices.ContainsFunc(r.errors(), func(f testreport.Finding) bool {
+			return strings.Contains(fmt.Sprint(f.Timeline), "the server begins")
+		}), name)
 	}
 }

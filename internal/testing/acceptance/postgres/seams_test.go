@@ -38,6 +38,17 @@ var seamTables = database.Postgres{Schema: `
 		UPDATE tally SET n = seen + 1 WHERE id = row_id;
 	END $$;
 	CREATE TABLE turns (k int PRIMARY KEY, owner text, expires timestamptz);
+	CREATE FUNCTION sweep_and_insert(me text) RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
+		DELETE FROM turns WHERE expires < now();
+		INSERT INTO turns VALUES (1, me, now() + '10s') ON CONFLICT DO NOTHING;
+		RETURN FOUND;
+	END $$;
+	CREATE FUNCTION check_and_upsert(me text) RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
+		PERFORM pg_advisory_xact_lock(1);
+		IF EXISTS (SELECT FROM turns WHERE expires > now()) THEN RETURN false; END IF;
+		INSERT INTO turns VALUES (1, me, now() + '10s') ON CONFLICT (k) DO UPDATE SET owner = me, expires = now() + '10s';
+		RETURN true;
+	END $$;
 	CREATE FUNCTION take_turn(me text, careful bool) RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
 		INSERT INTO turns VALUES (1, me, now() + '10s') ON CONFLICT DO NOTHING;
 		IF FOUND THEN RETURN true; END IF;
@@ -133,5 +144,15 @@ func TestStalledStatementCommitsUnlessTheServerCrashes(t *testing.T) {
 
 		log, _ = observeCase(t, target, c.At(time.Second/2, fault.Restart("postgres", fault.ProcessCrash, 0)))
 		require.Len(t, log.BrokenInvariants, 1)
+	}
+}
+
+func TestLeaseThatARoutineTakesIsRecognized(t *testing.T) {
+	t.Parallel()
+	const rest = "|WORK|DELETE FROM turns WHERE owner = NAME"
+	for _, acquire := range []string{"SELECT sweep_and_insert(NAME)", "SELECT check_and_upsert(NAME)", "BEGIN|SELECT sweep_and_insert(NAME)|COMMIT"} {
+		r := firstBug(t, deployed(t, targetOf(t, script(strings.Split(acquire+rest, "|")...)), seamTables), "pauses", first)
+		require.NotNil(t, r.Lock, acquire)
+		assert.Equal(t, []string{"lease:turns/1"}, r.Lock.Keys, acquire)
 	}
 }
