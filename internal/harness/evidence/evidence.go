@@ -212,6 +212,10 @@ type Request struct {
 	Acknowledges bool
 	// Identity is the same for two requests that a server cannot tell apart. It is empty if libraries never resend such a request.
 	Identity string
+	// Continues means that it follows a request for the same keys in one pipeline, so it begins no new round of a loop.
+	Continues bool
+	// Duplicates is the failed request that it repeats, if that may have taken effect on a real server, or else nil.
+	Duplicates *Request
 	// Connected is when its connection was opened, if connections can hold locks.
 	Connected Moment
 
@@ -242,6 +246,9 @@ type Request struct {
 	Stalled Moment
 	// Census means that it asks which other clients are there. A program can use its own presence as a lock.
 	Census bool
+	// Borrows means that it has taken a message from a shared queue, which has not been used up since: it is still
+	// unacknowledged, or back in the queue.
+	Borrows bool
 	// MayGrant means that it would have granted the lock if the lock's key stood for several, which only the clients know.
 	MayGrant bool
 	// Commits holds the earlier statements whose changes to a lease take effect with it.

@@ -29,6 +29,8 @@ type Omission struct {
 	What, Reason string
 	// Vital means that a test cannot pass if the omission reaches the lock or protected data.
 	Vital bool
+	// Unprovoked limits that to the runs without faults.
+	Unprovoked bool
 	// Faults holds the IDs of the faults that are then not shown to be harmless, or only under the Assumption if there is one.
 	Faults     []string
 	Assumption string

@@ -2,6 +2,7 @@ package explore
 
 import (
 	"slices"
+	"time"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/findings"
@@ -12,10 +13,16 @@ import (
 // decides whether the test rests on it.
 
 func (w *worker) omissionGap(r *runner.Run, o evidence.Omission) runner.Gap {
+	o.Vital = o.Vital && (!o.Unprovoked || isUnprovoked(r))
 	matters := func(q *evidence.Request) bool { return w.usesLockOrData(r, q) || mayBeHiddenWork(r, q) }
 	mattersOnService := func(q *evidence.Request) bool { return q.Service == o.Service && w.usesLockOrData(r, q) }
 	return findings.OmissionGap(o, (o.Vital || len(o.Faults) > 0) &&
 		(slices.ContainsFunc(o.Requests, matters) || slices.ContainsFunc(r.Requests, mattersOnService)))
+}
+
+// isUnprovoked reports whether a run has no fault, and no reply that has waited long for a slow rival.
+func isUnprovoked(r *runner.Run) bool {
+	return r.Faultless() && !slices.ContainsFunc(r.Case.HoldBacks, func(b runner.HoldBack) bool { return b.For > time.Minute })
 }
 
 func (w *worker) usesLockOrData(r *runner.Run, q *evidence.Request) bool {

@@ -47,7 +47,7 @@ func (l *List) report(u Use, name string, e *Entry) (served bool) {
 	case Listed, Untested:
 		u.Client.Log().AddOmission(evidence.Omission{
 			What: l.Describe(name), Reason: cmp.Or(e.Reason, Undeclared), Vital: e.Support == Untested,
-			Faults: e.Faults, Assumption: e.Assumption, Reach: u.reach(),
+			Faults: e.Faults, Assumption: e.Assumption, Unprovoked: e.Unprovoked, Reach: u.reach(),
 		})
 	case Refused:
 		u.Need.What = l.Describe(name)

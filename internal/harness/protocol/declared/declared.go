@@ -45,6 +45,8 @@ type Entry struct {
 	// result calls these harmless only with the Assumption, or not at all if there is none.
 	Faults     []string
 	Assumption string
+	// Unprovoked means that Untested input counts as Listed in a run with faults, which can make a correct program send it.
+	Unprovoked bool
 }
 
 // Crashes holds the faults in which a server loses its memory.

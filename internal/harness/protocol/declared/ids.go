@@ -7,21 +7,21 @@ import (
 	"locksim/sim"
 )
 
-// The IDs of leases and sessions grow here, and saved traces have them. Real ones have no order, so this file follows them
-// to the stores that might take one for a fencing token.
+// The real IDs of leases and sessions have no order, while those here have one. So this file follows them to the stores
+// that might take one for a fencing token.
 
 const (
 	orderedID = "a lease or session ID as a fencing token"
 	storedID  = "the order of lease or session IDs"
-	idsGrow   = "the IDs grow here, but not in production; for a token, use the revision or ModifyIndex of the lock's key"
+	unordered = "real IDs have no order; for a token, use the revision or ModifyIndex of the lock's key"
 )
 
 // IDs is a list of each protocol that calls [IssueID].
 var IDs = &List{
 	Title: "behaviour of IDs",
 	Entries: []Entry{
-		{Support: Untested, Names: orderedID, Reason: idsGrow},
-		{Support: Listed, Names: storedID, Reason: idsGrow, Faults: Overlaps, Assumption: "IDs are compared only for equality"},
+		{Support: Untested, Names: orderedID, Reason: unordered},
+		{Support: Listed, Names: storedID, Reason: unordered, Faults: Overlaps, Assumption: "IDs are compared only for equality"},
 	},
 }
 

@@ -1,5 +1,7 @@
 package declared
 
+import "locksim/sim"
+
 // Scopes finds what is one thing here and may be two in production, such as a key that is used in two datacenters.
 type Scopes struct{ first map[string]string }
 
@@ -13,4 +15,23 @@ func (s *Scopes) Differs(thing, scope string) bool {
 	}
 	s.first[thing] = scope
 	return false
+}
+
+const severalClusters = "separate clusters behind the program's addresses"
+
+// Addresses is a list of each protocol that calls [CheckAddress].
+var Addresses = &List{
+	Title: "behaviour of addresses",
+	Entries: []Entry{
+		{Support: Listed, Names: severalClusters + " for *", Reason: "they all lead to one cluster here, with the same locks and data",
+			Faults: Races, Assumption: "the addresses name one cluster"},
+	},
+}
+
+type dialed struct{ Scopes }
+
+// CheckAddress reports the second address at which a run's copies reach a service. That cannot block a pass, since a
+// correct client with a list of members sends the same.
+func CheckAddress(w *sim.World, client Client, service, address string) {
+	Addresses.CheckIf(sim.PerRun[dialed](w).Differs(service, address), Use{Client: client, Service: service}, severalClusters+" for "+service)
 }

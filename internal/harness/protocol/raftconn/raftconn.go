@@ -9,6 +9,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/models/raft"
 	"locksim/sim"
 )
@@ -64,6 +65,13 @@ func Dial(client protocol.Client, nodes []*raft.Node, to protocol.Address) *Conn
 	c.stream = p.Dial(c.Node.Server())
 	for _, n := range nodes {
 		c.group = append(c.group, n.Name())
+	}
+	address := to.Canonical()
+	if to.Host == c.Node.Name() { // The test has handed out these names, as those of one cluster.
+		address = ""
+	}
+	if client.Role() == protocol.Subject {
+		declared.CheckAddress(p.World(), client, c.Node.Service(), address)
 	}
 	return c
 }

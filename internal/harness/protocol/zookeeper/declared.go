@@ -4,7 +4,7 @@ import "locksim/internal/harness/protocol/declared"
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
-	return declared.Server{Name: "ZooKeeper", Lists: []*declared.List{operations, commands, options}}
+	return declared.Server{Name: "ZooKeeper", Lists: []*declared.List{operations, commands, options, declared.Addresses}}
 }
 
 var operations = &declared.List{
