@@ -25,6 +25,8 @@ type conn struct {
 	requests httpwire.Reader
 	// queue holds the calls that have reached the node. It serves them in order, and is at the first.
 	queue []*call
+	// drawsWorst means that it has the option [worstDraws].
+	drawsWorst bool
 }
 
 // call is one request.
@@ -178,6 +180,10 @@ func (x *call) query(covers func(key string) bool, evaluate func(m *member) resp
 	} else if asked > 0 {
 		wait = min(asked, maxWait)
 	}
+	if c.drawsWorst {
+		const jitterFraction = 16
+		wait += wait / jitterFraction
+	}
 	m := c.member(c.Node)
 	look := func(timedOut bool) (answered bool) {
 		answer := evaluate(m)
@@ -194,11 +200,7 @@ func (x *call) query(covers func(key string) bool, evaluate func(m *member) resp
 		x.deadline.Cancel()
 		if !x.answered && !look(false) {
 			m.watches = append(m.watches, &watch{covers, func() bool { return look(false) }})
-			x.deadline = c.Node.Server().After(clock.Monotonic, wait, func() {
-				const jitterFraction = 16 // Under a second, the jitter is like any other delay of a reply.
-				behaviours.CheckIf(arguments.Has("wait") && wait/jitterFraction >= time.Second && c.Stream().Open(), x.use(), longWait)
-				look(true)
-			})
+			x.deadline = c.Node.Server().After(clock.Monotonic, wait, func() { look(true) })
 		}
 	}
 	if arguments.Has("stale") {

@@ -193,7 +193,6 @@ func TestWhatAHolderMayRelyOnIsListed(t *testing.T) {
 		{"PUT /v1/kv/SESSION|GET /v1/kv/?keys&consistent", "PUT /v1/kv/n|GET /v1/kv/?keys&consistent", order},
 		{`PUT /v1/session/create {"Checks":[]}|GET /v1/session/list`, "GET /v1/session/list", order},
 		{"PUT /v1/txn" + read, "PUT /v1/txn?consistent" + read, "former leader"},
-		{"GET /v1/kv/n?index=999&wait=20s", "GET /v1/kv/n?index=999&wait=15s", "jitter"},
 		{`PUT /v1/session/create {"Checks":[],"Node":"db"}`, `PUT /v1/session/create {"Checks":[],"Node":"c1"}`, "on a node"},
 		{check + `,"ServiceID":"a"}`, service + "}|" + check + `,"ServiceID":"a"}`, "of a service"},
 		{service + `,"Novel":1}`, service + `,"Port":1}`, "Novel"},

@@ -24,7 +24,6 @@ const (
 	unknownCheck    = "an update of a Consul check that the program has not registered"
 	unknownService  = "a Consul check of a service that the program has not registered"
 	unknownNode     = "a Consul session on a node that may not be registered"
-	longWait        = "the jitter of a long blocking query of Consul"
 	leftoverCheck   = "a Consul check that an earlier run has left critical"
 	malformedID     = "a malformed ID of a Consul session"
 )
@@ -34,7 +33,8 @@ const agentMayRefuse = "a real agent may answer with an error"
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "Consul", Lists: []*declared.List{
-		requests, parameters, headers, sessionFields, serviceFields, checkFields, stepVerbs, stepFields, declared.IDs, behaviours,
+		requests, parameters, headers, sessionFields, serviceFields, checkFields, stepVerbs, stepFields,
+		declared.IDs, declared.Addresses, behaviours,
 	}}
 }
 
@@ -152,8 +152,6 @@ var behaviours = &declared.List{
 			Reason: agentMayRefuse},
 		{Support: declared.Listed, Names: leftoverCheck,
 			Reason: "it stays so when it is registered again, whatever its Status; pass it before you create the session"},
-		{Support: declared.Listed, Names: longWait,
-			Reason: "a real server waits up to a sixteenth longer, which the client's timeout and its renewals must allow for"},
 		{Support: declared.Untested, Names: uncleanPath, Reason: "a real agent answers with a redirect to another key"},
 		{Support: declared.Untested, Names: otherNode, Reason: "it ends with the health of that node, and here with that of the copy"},
 		{Support: declared.Listed, Names: leasedRead,

@@ -131,7 +131,7 @@ func (x *call) createSession() {
 		}
 		x.propose(func(m *member, e raft.Entry, r *evidence.Request) (response, []change) {
 			created := info
-			created.ID = fmt.Sprintf("%08x-0000-4000-8000-%012x", e.Index, e.Term)
+			created.ID = x.conn.sessionID(e)
 			created.CreateIndex, created.ModifyIndex = uint64(e.Index), uint64(e.Index)
 			m.sessions, m.sessionsIndex = append(m.sessions, created), created.CreateIndex
 			m.CreateSession(m.node, created.ID, ttl, agent)
@@ -149,6 +149,14 @@ func (x *call) createSession() {
 			return success(struct{ ID string }{created.ID}), nil
 		})
 	}
+}
+
+func (c *conn) sessionID(e raft.Entry) string {
+	number := uint32(e.Index)
+	if c.drawsWorst {
+		number = ^number
+	}
+	return fmt.Sprintf("%08x-0000-4000-8000-%012x", number, e.Term)
 }
 
 func (x *call) renewSession(id string) {

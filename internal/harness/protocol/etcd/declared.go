@@ -21,7 +21,7 @@ const (
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
-	return declared.Server{Name: "etcd", Lists: []*declared.List{calls, metadata, fields, declared.IDs, behaviours}}
+	return declared.Server{Name: "etcd", Lists: []*declared.List{calls, metadata, fields, declared.IDs, declared.Addresses, behaviours}}
 }
 
 var calls = &declared.List{

@@ -123,7 +123,7 @@ func (s *stream) checkOutcome(r *evidence.Request, t transaction, o outcome) {
 	}
 }
 
-// checkOrder reports a range that is sorted by lease IDs, which is by age only here.
+// checkOrder reports a range that is sorted by lease IDs, which have an order only here.
 func (s *stream) checkOrder(r *evidence.Request, found result) {
 	if found.count < 2 {
 		return

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/pb"
 	"locksim/models/raft"
@@ -13,6 +14,9 @@ import (
 const (
 	// firstLeaseID gives every ID 16 hexadecimal digits, as most real ones have.
 	firstLeaseID = 0x1ea5e << 44
+	// fallingIDs is the option with which a later lease has a lower ID, as it can if another member grants it. A program
+	// that compares IDs by itself would otherwise get away with that.
+	fallingIDs = "etcd-falling-ids"
 	// maxTTL is etcd's limit, in seconds.
 	maxTTL = 9_000_000_000
 )
@@ -38,8 +42,12 @@ func (s *stream) grantLease(request pb.Message) {
 		return
 	}
 	r := &evidence.Request{Text: fmt.Sprintf("lease grant %d", seconds), Caller: s.caller}
+	direction := int64(1)
+	if protocol.Refines(s.conn.Client, fallingIDs) {
+		direction = -1
+	}
 	s.unary(r, replicatedWrite, func(m *member, e raft.Entry) (pb.Message, *status) {
-		id := firstLeaseID + e.Term<<24 + e.Index
+		id := firstLeaseID + direction*(e.Term<<24+e.Index)
 		ttl := m.GrantLease(m.node, id, seconds)
 		if e.First {
 			r.Reply = fmt.Sprintf("%x", id)
