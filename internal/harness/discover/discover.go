@@ -248,7 +248,7 @@ func (d *discovery) learn() (bool, error) {
 		d.Program.Protocol = slices.Concat(d.Program.Protocol, d.chooseReadings(r.LearnedOptions))
 		r = d.observe(0, 0)
 	}
-	if d.cannotWork(r) {
+	if d.cannotWork(r) || d.describeMessageAsLock(r) {
 		return false, nil
 	}
 	if r = d.outwaitTimers(r); r.Err == nil && (d.learnQueue(r) || len(r.Exchanges) > 0) {

@@ -47,6 +47,29 @@ func (d *discovery) learnQueue(solo *runner.Run) bool {
 	return true
 }
 
+// describeMessageAsLock reports whether a solo run has no other lock, and works with a message that it never uses up.
+// Such a message must not be taken for a job, of which each copy would get its own.
+func (d *discovery) describeMessageAsLock(solo *runner.Run) bool {
+	i := slices.IndexFunc(solo.Requests, func(take *evidence.Request) bool { return take.Borrows && isNeverUsedUp(solo, take) })
+	if i < 0 || solo.Err != nil || solo.Processes[0].Exit.Crashed || slices.ContainsFunc(d.candidates(solo), mayBeLock) {
+		return false
+	}
+	if !logsAcquired(solo) && !slices.ContainsFunc(solo.Requests[i+1:], (*evidence.Request).WritesData) {
+		return false
+	}
+	d.count(solo)
+	d.report.AddGap(runner.Gap{What: "a message as a lock", Blocking: true, Output: []string{solo.Requests[i].Text},
+		Reason: "the program keeps the message or puts it back after its work, and is not judged as the holder of a lock; " +
+			"if the message is a job, let that succeed and acknowledge it"})
+	return true
+}
+
+func isNeverUsedUp(solo *runner.Run, take *evidence.Request) bool {
+	return !slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool {
+		return q.Shape == take.Shape && q.Has(evidence.Write) && !q.Borrows
+	})
+}
+
 // awaitsNextJob reports whether a solo run has taken a job, holds no lock, and has been silent for the second half of
 // the first look. A consumer to which jobs are pushed only sends heartbeats from then on, and two days of them cost seconds.
 func awaitsNextJob(r *runner.Run) bool {

@@ -46,8 +46,8 @@ func (p Protocol) Connect(client protocol.Client, to protocol.Address, first []b
 		return nil
 	}
 	behaviours.Check(declared.Use{Client: client}, brokerFailures)
-	if client.Role() == protocol.Subject && b.addresses.Differs(machine, to.Canonical()) {
-		behaviours.Check(declared.Use{Client: client}, severalBrokers)
+	if client.Role() == protocol.Subject {
+		declared.CheckAddress(w, client, machine, to.Canonical())
 	}
 	return &conn{client: client, stream: client.Process().Dial(b.server), confirming: map[int]bool{}}
 }

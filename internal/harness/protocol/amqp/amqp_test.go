@@ -238,7 +238,7 @@ func TestWhatARealBrokerDoesNotPromiseIsListed(t *testing.T) {
 	for steps, want := range map[string]string{
 		"publish ask": "without a confirm", "confirm.select publish ask": "",
 		"publish open publish": "several channels", "publish publish": "", "publish channel.close open publish": "",
-		"other:5672": "separate AMQP brokers", "broker:5672": "",
+		"other:5672": "separate clusters", "broker:5672": "",
 		"quorum exclusive": "exclusive consumer", "exclusive": "", "quorum basic.consume": "",
 		"locator": "x-queue-leader-locator",
 	} {

@@ -5,16 +5,14 @@ import (
 	"strconv"
 
 	"locksim/internal/harness/protocol"
-	"locksim/internal/harness/protocol/declared"
 	"locksim/sim"
 )
 
 // broker is the server. Whatever it goes through is a list, so that the order is the same in every run.
 type broker struct {
-	server    *sim.Server
-	sessions  []*session
-	hosts     []*vhost
-	addresses declared.Scopes
+	server   *sim.Server
+	sessions []*session
+	hosts    []*vhost
 	// serial numbers the messages and the names that the broker makes up.
 	serial int
 }
@@ -47,6 +45,9 @@ func (*broker) ServesOnDemand() {}
 // Disconnected implements [sim.ConnHandler].
 func (b *broker) Disconnected(_ *sim.Server, c *sim.Conn) {
 	if s := b.session(c); s != nil {
+		if !s.closing {
+			s.noteDeparture()
+		}
 		s.release()
 		b.dispatch()
 	}

@@ -119,6 +119,8 @@ func (ch *channel) publish(x *call) *failure {
 	for _, q := range queues {
 		q.add(*m)
 		ch.notePublish(q)
+		ch.noteEntry(x, q)
+		ch.noteReplacement(q, m)
 	}
 	if len(queues) == 0 && x.Is("mandatory") { // The sender learns that nobody has got it, so it has had no effect.
 		x.request.Reply = "returned"
@@ -205,6 +207,7 @@ func (ch *channel) consume(x *call) *failure {
 	c := &consumer{channel: ch, queue: q, tag: cmp.Or(x.Text("consumer"), ch.broker.newName("amq.ctag-")),
 		noAck: x.Is("no-ack"), exclusive: x.Is("exclusive"), prefetch: ch.prefetch, subscription: x.request}
 	ch.consumers, q.consumers = append(ch.consumers, c), append(q.consumers, c)
+	ch.noteEntry(x, q)
 	ch.answer(x, wire.Fields{"consumer": c.tag})
 	q.dispatch()
 	q.unreserve(ch.session)
@@ -226,6 +229,7 @@ func (ch *channel) get(x *call) *failure {
 	}
 	m := q.remove(i)
 	noteTake(x.request, m)
+	ch.noteLoan(x.request, q, m, x.Is("no-ack"))
 	fields := ch.track(delivery{message: m, queue: q}, x.Is("no-ack"))
 	fields["messages"] = len(q.ready)
 	ch.reply(x, m.command(ch.number, "basic.get-ok", fields))
@@ -258,7 +262,10 @@ func (ch *channel) settle(x *call) *failure {
 	for _, d := range ch.unacked[first : last+1] {
 		if x.Is("requeue") {
 			d.queue.requeue(d.message)
-		} else if x.Name != "basic.ack" {
+			continue
+		}
+		ch.noteRemoval(d.message)
+		if x.Name != "basic.ack" {
 			d.queue.deadLetter(d.message, rejected)
 		}
 	}
@@ -303,6 +310,7 @@ func (c *consumer) deliver(m *message) {
 	fields["consumer"] = c.tag
 	out := ch.encode(m.command(ch.number, "basic.deliver", fields))
 	out.delivery = describeDelivery(c.subscription, c.queue, m)
+	ch.noteLoan(out.delivery, c.queue, m, c.noAck)
 	ch.push(out)
 }
 

@@ -18,7 +18,7 @@ const (
 	boundArguments = "the removal of an AMQP binding with arguments"
 	laggingCount   = "the count of an AMQP queue after a publish without a confirm"
 	channelOrder   = "the order of AMQP messages from several channels"
-	severalBrokers = "separate AMQP brokers behind the program's addresses"
+	decidingCount  = "a decision by the count of an AMQP queue"
 	quorumConsumer = "an exclusive consumer or a global prefetch on an AMQP quorum queue"
 	leaderLocator  = "x-queue-leader-locator on a classic AMQP queue"
 	ownDeaths      = "the AMQP header x-death from a publisher"
@@ -27,7 +27,7 @@ const (
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "AMQP", Lists: []*declared.List{
-		methods, exchangeTypes, exchangeArguments, queueArguments, consumerArguments, properties, behaviours,
+		methods, exchangeTypes, exchangeArguments, queueArguments, consumerArguments, properties, declared.Addresses, behaviours,
 	}}
 }
 
@@ -119,15 +119,19 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: otherArguments, Reason: "a real broker closes the channel"},
 		{Support: declared.Untested, Names: boundArguments, Reason: "a real broker removes only the binding with the same arguments"},
 		{Support: declared.Listed, Names: ownDeaths, Reason: "its count continues here, and is reset by RabbitMQ 4"},
-		{Support: declared.Listed, Names: laggingCount, Reason: "a real count can miss the message, even on the publisher's own channel"},
+		{Support: declared.Listed, Names: laggingCount, Reason: "a real count can miss the message, even on the publisher's own channel",
+			Faults: declared.Races, Assumption: "no count of a queue decides anything"},
 		{Support: declared.Listed, Names: channelOrder,
 			Reason: "a real broker keeps it only within a channel, unless the publisher waits for each confirm"},
-		{Support: declared.Listed, Names: severalBrokers, Reason: "all addresses lead to the same queues here, as in one cluster"},
+		{Support: declared.Untested, Names: decidingCount, Unprovoked: true,
+			Reason: "a copy goes on only if the queue is unused, but is not judged as the holder of a lock, and a real count can miss " +
+				"a message that has no confirm"},
 		{Support: declared.Untested, Names: quorumConsumer,
 			Reason: "a real broker admits other consumers all the same, and closes the connection for a global prefetch"},
 		{Support: declared.Listed, Names: leaderLocator, Reason: "RabbitMQ 3.10 refuses it"},
 		{Support: declared.Refused, Names: copyRouting, Reason: "it decides who gets a message"},
 		{Support: declared.Listed, Names: countAsLock,
-			Reason: "a copy leaves when it finds the queue in use, but the consumer is not judged as the holder of a lock"},
+			Reason: "a copy leaves when it finds the queue in use, but the consumer is not judged as the holder of a lock",
+			Faults: declared.Races, Assumption: "no count of a queue decides anything"},
 	},
 }

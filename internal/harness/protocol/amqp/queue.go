@@ -7,6 +7,7 @@ import (
 
 	"locksim/clock"
 	"locksim/history"
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/amqp/wire"
 	"locksim/sim"
 )
@@ -31,8 +32,8 @@ type queue struct {
 	consumers []*consumer
 	// expiry rings when the first message expires.
 	expiry sim.Alarm
-	// enteredAfter holds the signatures of the declarations after which a session has subscribed.
-	enteredAfter []string
+	// counts holds those of all sessions.
+	counts []*count
 }
 
 // message is a message in one queue.
@@ -49,6 +50,8 @@ type message struct {
 	// reservedFor is the worker for which the set-up's job was added again, or nil. A real producer could send it at
 	// that worker's turn. Without this, the first worker would prefetch all jobs, and no two would meet.
 	reservedFor *sim.Machine
+	// takes holds the requests that have got it.
+	takes []*evidence.Request
 }
 
 func (m *message) command(channel int, name string, fields wire.Fields) wire.Command {

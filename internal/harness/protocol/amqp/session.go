@@ -43,6 +43,8 @@ type session struct {
 	counts       []*count
 	// getsJobs means that one of its consumers has got a message.
 	getsJobs bool
+	// loan is the last message that it has taken from a shared queue.
+	loan loan
 }
 
 // serve handles a call, and reports it as executed unless it is discarded.
