@@ -74,12 +74,28 @@ func (n *Node) serveBatch(c *sim.Conn, batch redistap.Batch) {
 // drain executes queued commands until one blocks.
 func (s *session) drain() {
 	for len(s.queue) > 0 && s.blocked == nil && !s.quit {
-		if next := s.queue[0]; next.Rejected {
+		if next := s.queue[0]; next.Delay > 0 {
+			s.awaitPacket()
+		} else if next.Rejected {
 			s.complete(s.reject(next))
 		} else if reply := s.serve(func() Reply { return s.execute(next.Args) }); s.blocked == nil {
 			s.complete(reply)
 		}
 	}
+}
+
+// awaitPacket blocks the connection for the delay of its next command.
+func (s *session) awaitPacket() {
+	s.blocked = &blockedCommand{}
+	s.node.server.After(clock.Monotonic, s.queue[0].Delay, func() {
+		if !slices.Contains(s.node.sessions, s) { // The node has dropped its connections.
+			return
+		}
+		s.blocked, s.queue[0].Delay = nil, 0
+		s.drain()
+		s.flush()
+		s.node.retryBlocked()
+	})
 }
 
 // serve runs f with the node working for this session.
@@ -93,6 +109,10 @@ func (s *session) serve(f func() Reply) Reply {
 func (s *session) complete(reply Reply) {
 	reply = s.encode(s.queue[0].Args, reply)
 	s.result.Reply = string(reply)
+	if edit := s.queue[0].Edit; edit != nil {
+		s.result.Reply = edit(s.result)
+		reply = Reply(s.result.Reply)
+	}
 	if done := s.queue[0].Done; done != nil {
 		done(s.result)
 	}

@@ -150,7 +150,7 @@ func (o *Operation) sections() map[*evidence.Request]int {
 		isOver := func(h *evidence.Hold) bool { return h.To.Before(q.Sent) }
 		released := !slices.ContainsFunc(open, func(h *evidence.Hold) bool { return !isOver(h) })
 		takes := slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Takes })
-		loops := o.Exchange == nil && (writes || len(open) > 0) && len(q.Effects) > 0 && (steps[Step(q)] || takes)
+		loops := o.Exchange == nil && (writes || len(open) > 0) && len(q.Effects) > 0 && (steps[Step(q)] && !q.Continues || takes)
 		if released && (len(open) > 0 && !slices.Contains(open, o.holds[len(o.holds)-1]) || loops) {
 			current, open, steps, writes = current+1, nil, map[string]bool{}, false
 		}

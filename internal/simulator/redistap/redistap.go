@@ -26,6 +26,10 @@ type Command struct {
 	Rejected bool
 	// Loading makes that error LOADING, which most client libraries retry, in place of BUSY.
 	Loading bool
+	// Delay is how long the node serves only other connections before it, as if it had come in a later packet.
+	Delay time.Duration
+	// Edit returns the reply to send in place of the node's. It may be nil.
+	Edit func(Result) string
 	// Done is called when the node has the reply. It may be nil.
 	Done func(Result)
 }

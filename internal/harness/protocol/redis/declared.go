@@ -135,10 +135,10 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: sortedHash, Reason: "they come sorted here, but a small real hash has the oldest first",
 			Faults: declared.Races, Assumption: "the order of a hash decides nothing"},
 		{Support: declared.Listed, Names: sortedLocks,
-			Reason: "the names come sorted here, but not from a real server, so that two clients may deadlock",
+			Reason: "with other data, a real server may list the names in another order, so that two clients may deadlock",
 			Faults: declared.Races, Assumption: "the program sorts the locks that it holds together"},
 		{Support: declared.Listed, Names: splitPipeline,
-			Reason: "its commands on one key run together here, but a real server can let a rival in between; use MULTI",
+			Reason: "the commands of several calls run together here, but a real server can let a rival in between; use MULTI",
 			Faults: declared.Races, Assumption: "no pipeline has to be atomic"},
 	},
 }

@@ -168,6 +168,8 @@ func addsOutOfOrder(a redistap.Access) bool {
 type lockOrder struct {
 	listed map[string]map[string]string
 	first  declared.Scopes
+	// claimed holds the first such key that it has set on a condition, which is all that a first run knows of locks.
+	claimed declared.Scopes
 }
 
 func (c *conn) checkLockOrder(r *evidence.Request, accesses []redistap.Access) {
@@ -181,29 +183,16 @@ func (c *conn) checkLockOrder(r *evidence.Request, accesses []redistap.Access) {
 		}
 	}
 	for _, e := range r.Effects {
-		if e.Kind != evidence.Grant || !c.client.IsLock(e.Key) {
+		if e.Kind != evidence.Grant || !e.Claim.Conditional && !c.client.IsLock(e.Key) {
 			continue
 		}
 		namesLock := func(member string) bool { return strings.Contains(e.Key, member) }
 		isListed := slices.ContainsFunc(slices.Sorted(maps.Keys(seen.listed[r.Client])), namesLock)
-		behaviours.CheckIf(isListed && seen.first.Differs(r.Client, e.Key), declared.Use{Client: c.client, Request: r}, sortedLocks)
-	}
-}
-
-// checkPipeline reports a request outside a lock that conflicts with one whose reply the program has not waited for.
-func (c *conn) checkPipeline(r *evidence.Request) {
-	if r.Hold != nil && !r.Hold.Shared {
-		return
-	}
-	for _, e := range r.Effects {
-		if e.Kind != evidence.Write && (e.Kind != evidence.Read || e.Blind) {
-			continue
+		if isListed && seen.claimed.Differs(r.Client, e.Key) {
+			protocol.Refines(c.client, insertionOrder)
 		}
-		earlier := c.lastUse[e.Key]
-		c.lastUse[e.Key] = r
-		if earlier != nil && earlier != r && earlier.Sent.At == r.Sent.At && !earlier.Received.Happened() {
-			behaviours.CheckIf(earlier.Has(evidence.Write) || r.Has(evidence.Write), declared.Use{Client: c.client, Request: r}, splitPipeline)
-		}
+		isSecond := isListed && c.client.IsLock(e.Key) && seen.first.Differs(r.Client, e.Key)
+		behaviours.CheckIf(isSecond, declared.Use{Client: c.client, Request: r}, sortedLocks)
 	}
 }
 

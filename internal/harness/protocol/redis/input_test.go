@@ -205,7 +205,7 @@ func TestOrderOfASharedHashIsListed(t *testing.T) {
 	}
 }
 
-func TestPipelineThatCanBeSplitIsListed(t *testing.T) {
+func TestPipelineThatIsNotSplitIsListed(t *testing.T) {
 	for commands, want := range map[string]string{
 		"LRANGE a 0 -1|RPUSH a 1": "pipeline", "MULTI|LRANGE a 0 -1|RPUSH a 1|EXEC": "",
 		"GET a|GET a|SET b 1": "", "INCR a|EXPIRE a 5|TTL a": "",
