@@ -93,6 +93,8 @@ func (r *Reference) repeats(log *evidence.Log) (repeats []Repeat) {
 		counts, earlier := r.effects[e.Kind], byKind[e.Kind]
 		switch {
 		case r.Scheduled && counts.total > counts.distinct: // It is due at every tick, so only its rate can be wrong.
+		case e.Request.Duplicates != nil:
+			repeats = append(repeats, Repeat{e, e.Request.Duplicates})
 		case byContent[e.Exact] != nil:
 			repeats = append(repeats, Repeat{e, byContent[e.Exact]})
 		case r.Spec.Finite() && counts.distinct > 0 && len(earlier) >= counts.distinct:

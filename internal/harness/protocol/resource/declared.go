@@ -4,17 +4,20 @@ import "locksim/internal/harness/protocol/declared"
 
 // The behaviours that the code reports by name.
 const (
-	tagList      = "an HTTP write with a condition on other tags"
-	tagInS3      = "a PUT with a tag in If-None-Match in S3"
-	setOption    = "the options of SET on the store"
-	severalKeys  = "several Redis keys on the store"
-	readWithBody = "the body of an HTTP read"
-	reusedKey    = "an idempotency key on two different requests"
-	otherInS3    = "a request to S3 that is no read or write of one object"
-	failedEffect = "an HTTP 5xx after the request has taken effect"
-	expiredKey   = "the expiry of an idempotency key"
-	conflictInS3 = "409 ConditionalRequestConflict in S3"
-	severalPorts = "separate HTTP servers on the ports of one host"
+	tagList       = "an HTTP write with a condition on other tags"
+	tagInS3       = "a PUT with a tag in If-None-Match in S3"
+	setOption     = "the options of SET on the store"
+	severalKeys   = "several Redis keys on the store"
+	readWithBody  = "the body of an HTTP read"
+	reusedKey     = "an idempotency key on two different requests"
+	otherInS3     = "a request to S3 that is no read or write of one object"
+	failedEffect  = "an HTTP 5xx after the request has taken effect"
+	expiredKey    = "the expiry of an idempotency key"
+	conflictInS3  = "409 ConditionalRequestConflict in S3"
+	lateRepeat    = "a POST that is sent again with its idempotency key after a day"
+	splitObject   = "an HTTP path that is read on one port and written on another"
+	kubernetesAPI = "a write to the Kubernetes API as to a plain HTTP host"
+	severalPorts  = "separate HTTP servers on the ports of one host"
 )
 
 // Declared implements [protocol.Protocol].
@@ -119,6 +122,10 @@ var behaviours = &declared.List{
 			Faults: declared.Races, Assumption: "the API still knows a key after a day"},
 		{Support: declared.Listed, Names: conflictInS3, Reason: "a write that loses a race always gets 412 here",
 			Faults: declared.Races, Assumption: "the program treats a 409 from S3 as a refusal"},
+		{Support: declared.Untested, Names: lateRepeat, Unprovoked: true,
+			Reason: "it counts once here, but a real API may have forgotten the key, and repeat the effect"},
+		{Support: declared.Untested, Names: splitObject, Reason: "it is one object here, but may be on separate servers or a replica that lags"},
+		{Support: declared.Untested, Names: kubernetesAPI, Reason: "the store checks no resourceVersion; --kubernetes serves Leases"},
 		{Support: declared.Listed, Names: severalPorts, Reason: "a path is one object here, whatever the port",
 			Faults: declared.Races, Assumption: "the ports lead to one store"},
 	},

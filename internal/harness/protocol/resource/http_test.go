@@ -276,7 +276,8 @@ func TestWhatARealHostMayAnswerOtherwiseIsListed(t *testing.T) {
 		{request: post},
 		{want: "409", request: request("PUT /b/o", "a", signed, "If-None-Match: *")},
 		{request: request("PUT /b/o", "a", signed)},
-		{want: "expiry", request: keyed, gap: 25 * time.Hour},
+		{want: "after a day", request: keyed, gap: 25 * time.Hour},
+		{want: "expiry", request: request("PUT /o", "a", "Idempotency-Key: 1"), gap: 25 * time.Hour},
 		{request: keyed, gap: 23 * time.Hour},
 	} {
 		wiretest.RequireListed(t, c.want, wiretest.Simulate(t, servers, c.fault, func(p *guesttest.Process) {

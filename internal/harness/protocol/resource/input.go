@@ -3,11 +3,13 @@ package resource
 import (
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
@@ -28,7 +30,8 @@ func (c *conn) checkInput(x *call) {
 		return
 	}
 	methods.Check(use, x.http.Method)
-	behaviours.CheckIf(c.client.Role() == protocol.Subject && c.state.ports.Differs(x.write.Object, c.port), use, severalPorts)
+	c.checkPort(x, use)
+	behaviours.CheckIf(!x.readOnly && kubernetesPath.MatchString(x.http.URL.Path), use, kubernetesAPI)
 	behaviours.CheckIf(!x.readOnly && x.hasOtherTags(), use, tagList)
 	behaviours.CheckIf(x.readOnly && x.write.Value != "", use, readWithBody)
 	if x.write.Strict {
@@ -39,7 +42,9 @@ func (c *conn) checkInput(x *call) {
 	checkHeaders(headers, use, x.http.Header)
 	if x.idempotencyKey != "" && !x.readOnly {
 		behaviours.CheckIf(c.state.idempotent.Differs(c.host+" "+x.idempotencyKey, x.text+" "+x.write.Value), use, reusedKey)
-		behaviours.CheckIf(c.ageOfKey(x) >= keyRetention, use, expiredKey)
+		isLate := c.ageOfKey(x, c.client.Process().Name()) >= keyRetention && x.http.Method == http.MethodPost
+		behaviours.CheckIf(isLate, use, lateRepeat)
+		behaviours.CheckIf(c.ageOfKey(x, "") >= keyRetention && !isLate, use, expiredKey)
 	}
 	path, query := c.host+x.http.URL.Path, x.http.URL.Query()
 	for _, name := range slices.Sorted(maps.Keys(query)) {
@@ -49,19 +54,37 @@ func (c *conn) checkInput(x *call) {
 	}
 }
 
+// kubernetesPath matches the objects of Kubernetes in which programs keep locks and data.
+var kubernetesPath = regexp.MustCompile(`^/(api/v1/namespaces/[^/]+/(configmaps|secrets|endpoints)|apis/[^/]+/v\w+/namespaces/)`)
+
+func (c *conn) checkPort(x *call, use declared.Use) {
+	if c.client.Role() != protocol.Subject {
+		return
+	}
+	port := c.port
+	if port == "443" { // It is the same server, with TLS.
+		port = "80"
+	}
+	c.state.lastPorts[access{x.write.Object, x.readOnly}] = port
+	other, known := c.state.lastPorts[access{x.write.Object, !x.readOnly}]
+	behaviours.CheckIf(known && other != port, use, splitObject)
+	behaviours.CheckIf(c.state.ports.Differs(x.write.Object, port), use, severalPorts)
+}
+
 // keyRetention is how long Stripe promises to keep an idempotency key.
 const keyRetention = 24 * time.Hour
 
-// ageOfKey notes the idempotency key of a call, and returns the time since its first use.
-func (c *conn) ageOfKey(x *call) time.Duration {
-	key, now := c.host+" "+x.idempotencyKey, c.server.World().Now()
+// ageOfKey notes the idempotency key of a call, and returns the time since its first use by a client, or by any for "".
+func (c *conn) ageOfKey(x *call, client string) time.Duration {
+	key, now := reader{client, c.host + " " + x.idempotencyKey}, c.server.World().Now()
 	if _, known := c.state.keyedAt[key]; !known {
 		c.state.keyedAt[key] = now
 	}
 	return now - c.state.keyedAt[key]
 }
 
-// checkRetry reports a POST that repeats a failed one, unless the receiver can tell. An injected error never has an effect.
+// checkRetry reports a POST that repeats a failed one, unless the receiver can tell. An injected error has no effect
+// on the store. But a real 500 may follow one, so --once counts the repeat, unless the program has asked the host in between.
 func (c *conn) checkRetry(x *call, rejected bool) {
 	if x.http == nil || x.http.Method != http.MethodPost || x.condition() != "" {
 		return
@@ -70,6 +93,12 @@ func (c *conn) checkRetry(x *call, rejected bool) {
 	if failed := c.state.failedPosts[id]; failed != nil && failed.write.Value == x.write.Value {
 		isRecognized := x.idempotencyKey != "" && x.idempotencyKey == failed.idempotencyKey
 		behaviours.CheckIf(!isRecognized, declared.Use{Client: c.client, Request: x.request}, failedEffect)
+		asks := func(r *evidence.Request) bool {
+			return r.Client == id.client && r.Server == x.request.Server && failed.request.Sent.Before(r.Sent) && r.Has(evidence.Read)
+		}
+		if !isRecognized && failed.request.Reply == internalError && !slices.ContainsFunc(c.client.Log().Requests, asks) {
+			x.request.Duplicates = failed.request
+		}
 	}
 	delete(c.state.failedPosts, id)
 	if rejected {

@@ -24,6 +24,9 @@ import (
 // defaultStore is the resource that serves the HTTP hosts that name no machine.
 const defaultStore = "doc"
 
+// internalError is an injected 500 in a timeline.
+const internalError = "error 500"
+
 var httpRequest = regexp.MustCompile(`^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) (/|http)`)
 
 // Protocol is the protocol of resources.
@@ -80,8 +83,10 @@ type state struct {
 	redisKeys, idempotent declared.Scopes
 	// ports holds the port through which each object was first used.
 	ports declared.Scopes
-	// keyedAt holds when each idempotency key was first sent.
-	keyedAt map[string]time.Duration
+	// lastPorts holds those of its latest read and write.
+	lastPorts map[access]string
+	// keyedAt holds when each idempotency key was first sent, by anyone and by each client.
+	keyedAt map[reader]time.Duration
 	// failedPosts holds the last POST of each client to each object, if that got an injected error.
 	failedPosts map[reader]*call
 }
@@ -90,12 +95,17 @@ func stateOf(w *sim.World) *state {
 	s := sim.PerRun[state](w)
 	if s.versions == nil {
 		*s = state{versions: map[reader]version{}, readWith: map[argument]bool{}, metadata: map[string]http.Header{},
-			written: map[string]bool{}, keyedAt: map[string]time.Duration{}, failedPosts: map[reader]*call{}}
+			written: map[string]bool{}, keyedAt: map[reader]time.Duration{}, lastPorts: map[access]string{}, failedPosts: map[reader]*call{}}
 	}
 	return s
 }
 
 type reader struct{ client, object string }
+
+type access struct {
+	object   string
+	readOnly bool
+}
 
 type version struct {
 	number int64
@@ -202,7 +212,7 @@ func (c *conn) send(x *call) {
 		c.transmit(&sim.Observed{Body: models.ReadRequest{Object: object}, Served: func() { c.client.Executed(r) }})
 		r.Reply, r.Failed = "error 503", true
 		if x.http != nil && c.client.RejectsAs(name) == fault.Internal {
-			r.Reply, x.format = "error 500", func(any) string { return x.httpResponse(refusal{http.StatusInternalServerError}) }
+			r.Reply, x.format = internalError, func(any) string { return x.httpResponse(refusal{http.StatusInternalServerError}) }
 		}
 		return
 	}

@@ -10,12 +10,12 @@ import (
 	"locksim/internal/harness/protocol/declared"
 )
 
-// A GET of a path that nothing writes may be a command, as in /send?to=7. A fault can end any run between a read and its
-// write, so the first run learns which paths these are, and the later ones get them as protocol options.
+// A GET of a path that no copy writes may be a command, as in /send?to=7, whose answer the set-up may have seeded. A fault can
+// end any run between a read and its write, so the first run learns which paths these are, and passes them on as options.
 
 // checkUnwritten is for a call that has been sent, so that its hold is known.
 func (c *conn) checkUnwritten(x *call) {
-	if x.http == nil || x.write.Strict || c.host == c.server.Name() {
+	if x.http == nil || x.write.Strict || c.host == c.server.Name() || c.client.Role() != protocol.Subject {
 		return
 	}
 	log, path := c.client.Log(), evidence.Family(c.host+x.http.URL.Path)
@@ -24,7 +24,7 @@ func (c *conn) checkUnwritten(x *call) {
 	case !x.readOnly:
 		c.state.written[path] = true
 		log.LearnedOptions = slices.DeleteFunc(log.LearnedOptions, func(r []evidence.Reading) bool { return r[0] == unwritten })
-	case x.http.Method != http.MethodGet || c.state.written[path] || c.client.Role() != protocol.Subject:
+	case x.http.Method != http.MethodGet || c.state.written[path]:
 	case !c.client.Option(unwritten.Option):
 		log.Learn(unwritten)
 	case x.request.Hold != nil && c.client.Protects(keyOf(x.write.Object)):
