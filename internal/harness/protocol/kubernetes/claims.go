@@ -6,6 +6,7 @@ import (
 	"locksim/history"
 	"locksim/internal/harness/evidence"
 	"locksim/models/raft"
+	"locksim/sim"
 )
 
 // cluster is the state of a run.
@@ -14,12 +15,25 @@ type cluster struct {
 	stores map[raft.Replica]store
 	// claims holds the claim of each Lease that has a holder.
 	claims map[string]*evidence.Claim
+	// versions is the set of those that each client has been sent, and events that of the Events' paths.
+	versions map[sentVersion]bool
+	events   map[string]bool
+	// skipsVersions means that a copy with [sparseVersions] has connected. It holds for all clients, so that versions grow.
+	skipsVersions bool
+}
+
+type sentVersion struct{ client, version string }
+
+func clusterOf(w *sim.World) *cluster {
+	c := sim.PerRun[cluster](w)
+	if c.stores == nil {
+		*c = cluster{stores: map[raft.Replica]store{}, claims: map[string]*evidence.Claim{},
+			versions: map[sentVersion]bool{}, events: map[string]bool{}}
+	}
+	return c
 }
 
 func (c *cluster) storeOf(n *raft.Node) store {
-	if c.stores == nil {
-		c.stores, c.claims = map[raft.Replica]store{}, map[string]*evidence.Claim{}
-	}
 	if c.stores[n.Replica()] == nil {
 		c.stores[n.Replica()] = store{}
 	}

@@ -2,9 +2,18 @@ package kubernetes
 
 import "locksim/internal/harness/protocol/declared"
 
+// The behaviours that the code reports by name.
+const (
+	inventedVersion  = "a resourceVersion that Kubernetes has not sent to the program"
+	invalidNamespace = "an invalid name of a Kubernetes namespace"
+	otherEncoding    = "a Kubernetes Lease that is used in both JSON and protobuf"
+	eventAsRecord    = "a Kubernetes Event that is used as a record"
+	otherRefusals    = "refusals by Kubernetes such as 403 and 429"
+)
+
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
-	return declared.Server{Name: "Kubernetes", Lists: []*declared.List{requests, parameters, headers, fields, values}}
+	return declared.Server{Name: "Kubernetes", Lists: []*declared.List{requests, parameters, headers, fields, values, declared.Addresses, behaviours}}
 }
 
 var requests = &declared.List{
@@ -44,7 +53,8 @@ var headers = &declared.List{
 var values = &declared.List{
 	Title: "value", Phrase: "the value of %s in a request to Kubernetes",
 	Entries: []declared.Entry{
-		{Support: declared.Untested, Names: "Accept, Content-Type, timeout, apiVersion, kind, metadata.labels, metadata.annotations",
+		{Support: declared.Untested, Names: `Accept, Content-Type, timeout, fieldManager, fieldValidation, apiVersion, kind, metadata.labels,
+			metadata.annotations, metadata.finalizers, metadata.generateName, metadata.ownerReferences`,
 			Reason: "if it is invalid or asks for another format, it is ignored here, and a real server refuses the request or answers otherwise"},
 	},
 }
@@ -64,11 +74,24 @@ var fields = &declared.List{
 		{Support: declared.Harmless, Names: "metadata.finalizers", Reason: "nothing is deleted"},
 		{Support: declared.Listed, Names: "metadata.ownerReferences",
 			Reason: "no garbage collector deletes the Lease with its owner",
-			Faults: []string{"kill", "sigterm", "client-restart", "together"}, Assumption: "the Lease's owner is not deleted"},
+			Faults: append([]string{"kill", "sigterm", "client-restart"}, declared.Races...), Assumption: "the Lease's owner exists"},
 		{Support: declared.Untested, Names: "metadata.generation",
 			Reason: "a real server keeps its own value, and this one keeps the client's"},
 		{Support: declared.Simulated, Names: "metadata.uid, metadata.creationTimestamp",
 			Reason: "the server assigns them, and refuses an update with another UID"},
 		{Support: declared.Untested, Names: "spec.strategy, spec.preferredHolder", Reason: "no controller coordinates the election"},
+	},
+}
+
+var behaviours = &declared.List{
+	Title: "behaviour",
+	Entries: []declared.Entry{
+		{Support: declared.Untested, Names: inventedVersion, Reason: "a real version also counts the writes to all other objects"},
+		{Support: declared.Untested, Names: invalidNamespace, Reason: "a real server has no such namespace, and creates no Lease in it"},
+		{Support: declared.Untested, Names: otherEncoding, Reason: "a real server converts it, and this one answers as it was written"},
+		{Support: declared.Listed, Names: eventAsRecord, Reason: "Events are discarded, so it succeeds where a real server may refuse it",
+			Faults: declared.Races, Assumption: "no Event decides anything"},
+		{Support: declared.Listed, Names: otherRefusals, Reason: "the only injected error is a 500",
+			Faults: []string{"server-error", "error-outage"}, Assumption: "the program takes only a 2xx for success"},
 	},
 }

@@ -29,9 +29,9 @@ var schema = pb.Schema{
 		7: "preferredHolder"},
 }
 
-// checkInput is for a request that is served. Its Lease is nil for a get.
-func (c *conn) checkInput(r *evidence.Request, request *http.Request, body []byte, l *lease) {
-	use, query := declared.Use{Client: c.Client, Request: r}, request.URL.Query()
+// checkInput is for a request that is served.
+func (c *conn) checkInput(r *evidence.Request, request *http.Request, body []byte, op operation) {
+	use, query, l := declared.Use{Client: c.Client, Request: r}, request.URL.Query(), op.lease
 	parameters.Check(use, slices.Sorted(maps.Keys(query))...)
 	headers.Check(use, slices.Sorted(maps.Keys(request.Header))...)
 	_, err := time.ParseDuration(cmp.Or(query.Get("timeout"), "0"))
@@ -42,12 +42,11 @@ func (c *conn) checkInput(r *evidence.Request, request *http.Request, body []byt
 		return
 	}
 	values.CheckIf(!strings.HasPrefix(cmp.Or(request.Header.Get("Content-Type"), l.mediaType), l.mediaType), use, "Content-Type")
-	for name, value := range l.labels {
-		values.CheckIf(!isQualified(name) || value != "" && !label.MatchString(value), use, "metadata.labels")
-	}
-	for name := range l.annotations {
-		values.CheckIf(!isQualified(strings.ToLower(name)), use, "metadata.annotations")
-	}
+	values.CheckIf(!slices.Contains([]string{"", "Ignore", "Warn", "Strict"}, query.Get("fieldValidation")), use, "fieldValidation")
+	values.CheckIf(!manager.MatchString(query.Get("fieldManager")), use, "fieldManager")
+	behaviours.CheckIf(!namespaceName.MatchString(op.namespace), use, invalidNamespace)
+	behaviours.CheckIf(l.version != "" && !c.cluster.versions[sentVersion{c.Client.Process().Name(), l.version}], use, inventedVersion)
+	checkMetadata(use, l)
 	if envelope, isProtobuf := strings.CutPrefix(string(body), protobufMagic); isProtobuf {
 		fields.Check(use, schema.Names("envelope", pb.Message(envelope))...)
 		return
@@ -58,8 +57,53 @@ func (c *conn) checkInput(r *evidence.Request, request *http.Request, body []byt
 	values.CheckIf(!slices.Contains([]string{"", "Lease"}, object.Get("kind").String()), use, "kind")
 }
 
+// checkMetadata follows ValidateObjectMeta of k8s.io/apimachinery.
+func checkMetadata(use declared.Use, l *lease) {
+	const maxAnnotations = 256 << 10
+	for name, value := range l.labels {
+		values.CheckIf(!isQualified(name) || value != "" && !label.MatchString(value), use, "metadata.labels")
+	}
+	size := 0
+	for name, value := range l.annotations {
+		size += len(name) + len(value)
+		values.CheckIf(!isQualified(strings.ToLower(name)) || size > maxAnnotations, use, "metadata.annotations")
+	}
+	for _, name := range l.finalizers {
+		values.CheckIf(!isQualified(name), use, "metadata.finalizers")
+	}
+	values.CheckIf(!subdomain.MatchString(l.namePrefix+"a"), use, "metadata.generateName")
+	for _, o := range l.owners {
+		values.CheckIf(o.APIVersion == "" || o.Kind == "" || o.Name == "" || o.UID == "", use, "metadata.ownerReferences")
+	}
+}
+
+// checkAnswer is for a request that has been applied, and has left a Lease in the store unless it has failed.
+func (c *conn) checkAnswer(r *evidence.Request, op operation, answer response, stored *lease) {
+	if answer.code >= http.StatusBadRequest {
+		return
+	}
+	c.cluster.versions[sentVersion{c.Client.Process().Name(), stored.version}] = true
+	isOwn := op.lease != nil && op.lease.mediaType == stored.mediaType
+	isAccepted := strings.Contains(op.accepts, stored.mediaType) || stored.mediaType == jsonType && strings.Contains(op.accepts, "/*")
+	behaviours.CheckIf(!isOwn && !isAccepted, declared.Use{Client: c.Client, Request: r}, otherEncoding)
+}
+
+// checkEvent reports a write of an Event whose answer would depend on the earlier ones. A recorder only creates and patches.
+func (c *conn) checkEvent(request *http.Request, body []byte) {
+	name := ""
+	if l, err := decodeLease(body); err == nil { // All objects have their metadata in the same place.
+		name = l.name
+	}
+	path := request.URL.Path + "/" + name
+	isNew := request.Method == http.MethodPost && (name == "" || !c.cluster.events[path])
+	c.cluster.events[path] = true
+	behaviours.CheckIf(!isNew && request.Method != http.MethodPatch, declared.Use{Client: c.Client, Service: service}, eventAsRecord)
+}
+
 var (
-	servedType = regexp.MustCompile(`application/(json|vnd\.kubernetes\.protobuf)|/\*`)
+	manager       = regexp.MustCompile(`^\PC{0,128}$`)
+	namespaceName = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$`)
+	servedType    = regexp.MustCompile(`application/(json|vnd\.kubernetes\.protobuf)|/\*`)
 	// label matches the value of a label, and its name without the prefix.
 	label = regexp.MustCompile(`^[[:alnum:]]([-\w.]{0,61}[[:alnum:]])?$`)
 )

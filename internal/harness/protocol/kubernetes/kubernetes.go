@@ -18,10 +18,14 @@ import (
 	"locksim/internal/harness/protocol/httpwire"
 	"locksim/internal/harness/protocol/raftconn"
 	"locksim/models/raft"
-	"locksim/sim"
 )
 
-const service = "kubernetes"
+const (
+	service = "kubernetes"
+	// sparseVersions is the option with which versions skip numbers, as they do for the other writes of a real cluster.
+	sparseVersions = "kubernetes-sparse-versions"
+	versionStep    = 7
+)
 
 var (
 	apiRequest = regexp.MustCompile(`^[A-Z]+ /(apis/[a-z.]+\.k8s\.io/|(api|apis/[^/ ]+)/v\w+/namespaces/)`)
@@ -45,7 +49,10 @@ func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byt
 		}
 		return nil
 	}
-	return &conn{Conn: raftconn.Dial(client, nodes, to), cluster: sim.PerRun[cluster](w)}
+	if protocol.Refines(client, sparseVersions) {
+		clusterOf(w).skipsVersions = true
+	}
+	return &conn{Conn: raftconn.Dial(client, nodes, to), cluster: clusterOf(w)}
 }
 
 type conn struct {
@@ -75,12 +82,14 @@ func (c *conn) route(request *http.Request, body []byte) {
 		op, err := parseOperation(request, body)
 		if err == nil {
 			r := c.describe(op)
-			c.checkInput(r, request, body, op.lease)
+			c.checkInput(r, request, body, op)
 			c.send(op, r)
 			return
 		}
 		requests.Check(declared.Use{Client: c.Client, Caller: c.caller}, fmt.Sprintf("%s %s (%v)", request.Method, request.URL.Path, err))
 		answer = failure(http.StatusNotImplemented, "", err.Error())
+	} else {
+		c.checkEvent(request, body)
 	}
 	c.Send("other", func() { c.Reply(nil, func() { c.deliver(answer) }) })
 }
@@ -99,6 +108,7 @@ func (c *conn) describe(op operation) *evidence.Request {
 
 func (c *conn) send(op operation, r *evidence.Request) {
 	rejected := c.Begin(r)
+	behaviours.CheckIf(rejected, declared.Use{Client: c.Client, Request: r}, otherRefusals)
 	c.Send(op.method, func() {
 		if !rejected {
 			c.serve(op, r)
@@ -113,7 +123,10 @@ func (c *conn) send(op operation, r *evidence.Request) {
 // serve runs on the node. A write that times out may still be committed later.
 func (c *conn) serve(op operation, r *evidence.Request) {
 	op.received = time.Unix(0, 0).Add(protocol.Epoch + c.Node.Server().Now(clock.Wall))
-	timedOut := false
+	timedOut, step := false, int64(1)
+	if c.cluster.skipsVersions {
+		step = versionStep
+	}
 	timeout := c.Node.Server().After(clock.Monotonic, raftconn.RequestTimeout, func() {
 		timedOut = true
 		c.Reply(nil, func() {
@@ -130,9 +143,10 @@ func (c *conn) serve(op operation, r *evidence.Request) {
 	apply := func(n *raft.Node, e raft.Entry) any {
 		leases := c.cluster.storeOf(n)
 		before := leases[op.key]
-		answer := leases.apply(op, e.Index)
+		answer := leases.apply(op, e.Index*step)
 		if e.First {
 			r.Reply = answer.summary
+			c.checkAnswer(r, op, answer, leases[op.key])
 			c.cluster.record(n, r, before, leases[op.key], c.Now())
 			c.Client.Executed(r)
 		}

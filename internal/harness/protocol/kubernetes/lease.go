@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"strings"
 	"time"
@@ -30,6 +31,10 @@ type lease struct {
 	seconds             *int64
 	transitions         int64
 	labels, annotations map[string]string
+	// namePrefix is generateName.
+	namePrefix string
+	finalizers []string
+	owners     []owner
 	// content is equal for two objects of one encoding if an update from one to the other changes nothing.
 	content string
 	// malformed is why the server cannot decode the object, or "".
@@ -38,6 +43,9 @@ type lease struct {
 	// encode returns the object with the metadata that the server assigns.
 	encode func(namespace string, stored *lease) (string, error)
 }
+
+// owner has the fields that an OwnerReference needs.
+type owner struct{ APIVersion, Kind, Name, UID string }
 
 func decodeLease(body []byte) (*lease, error) {
 	if envelope, ok := strings.CutPrefix(string(body), protobufMagic); ok {
@@ -48,13 +56,15 @@ func decodeLease(body []byte) (*lease, error) {
 
 func decodeProtobuf(envelope pb.Message) (*lease, error) {
 	const (
-		envelopeObject                       = 2
-		leaseMeta, leaseSpec                 = 1, 2
-		metaName, metaNamespace, metaVersion = 1, 3, 6
-		specHolder, specSeconds, specRenewed = 1, 2, 4
-		metaLabels, metaAnnotations          = 11, 12
-		metaUID, metaCreated, timeSeconds    = 5, 8, 1
-		specTransitions                      = 5
+		envelopeObject                           = 2
+		leaseMeta, leaseSpec                     = 1, 2
+		metaName, metaNamespace, metaVersion     = 1, 3, 6
+		specHolder, specSeconds, specRenewed     = 1, 2, 4
+		metaLabels, metaAnnotations              = 11, 12
+		metaUID, metaCreated, timeSeconds        = 5, 8, 1
+		metaPrefix, metaOwners, metaFinalizers   = 2, 13, 14
+		ownerAPI, ownerKind, ownerName, ownerUID = 5, 1, 3, 4
+		specTransitions                          = 5
 	)
 	object := envelope.Child(envelopeObject)
 	meta, spec := object.Child(leaseMeta), object.Child(leaseSpec)
@@ -70,6 +80,13 @@ func decodeProtobuf(envelope pb.Message) (*lease, error) {
 		l.transitions = transitions[0]
 	}
 	l.labels, l.annotations = decodeMap(meta.Children(metaLabels)), decodeMap(meta.Children(metaAnnotations))
+	l.namePrefix = meta.Text(metaPrefix)
+	for _, name := range meta.Children(metaFinalizers) {
+		l.finalizers = append(l.finalizers, string(name))
+	}
+	for _, o := range meta.Children(metaOwners) {
+		l.owners = append(l.owners, owner{o.Text(ownerAPI), o.Text(ownerKind), o.Text(ownerName), o.Text(ownerUID)})
+	}
 	own := meta.Without(metaNamespace, metaVersion, metaUID, metaCreated)
 	l.content = string(pb.Child(leaseMeta, own) + spec)
 	l.encode = func(namespace string, stored *lease) (string, error) {
@@ -115,14 +132,29 @@ func orZero[T any](p *T) (value T) {
 	return value
 }
 
+// isEmpty reports whether the server drops a field with some value.
+func isEmpty(value any) bool {
+	switch value := value.(type) {
+	case []any:
+		return len(value) == 0
+	case map[string]any:
+		return len(value) == 0
+	}
+	return value == nil || value == ""
+}
+
 func decodeJSON(body []byte) (*lease, error) {
 	var whole struct{ Metadata map[string]any }
 	if json.Unmarshal(body, &whole) != nil || whole.Metadata == nil {
 		return nil, errors.New("want a Lease in JSON or protobuf")
 	}
+	maps.DeleteFunc(whole.Metadata, func(_ string, value any) bool { return isEmpty(value) })
 	var known struct {
 		Metadata struct {
 			Namespace, ResourceVersion, UID string
+			GenerateName                    string
+			Finalizers                      []string
+			OwnerReferences                 []owner
 			Labels, Annotations             map[string]string
 		}
 		Spec jsonSpec
@@ -134,6 +166,7 @@ func decodeJSON(body []byte) (*lease, error) {
 	meta, spec := known.Metadata, known.Spec
 	l.name, _ = whole.Metadata["name"].(string)
 	l.labels, l.annotations = meta.Labels, meta.Annotations
+	l.namePrefix, l.finalizers, l.owners = meta.GenerateName, meta.Finalizers, meta.OwnerReferences
 	l.namespace, l.version, l.uid = meta.Namespace, meta.ResourceVersion, meta.UID
 	l.holder, l.renewed, l.transitions = orZero(spec.Holder), string(orZero(spec.Renewed)), int64(orZero(spec.Transitions))
 	if spec.Seconds != nil {

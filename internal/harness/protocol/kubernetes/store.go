@@ -13,6 +13,8 @@ import (
 // operation is a request to get, create or update a Lease.
 type operation struct {
 	method, namespace string
+	// accepts is its header Accept.
+	accepts string
 	// key names the Lease as a lock: lease/NAMESPACE/NAME.
 	key string
 	// lease is nil for a get.
@@ -30,7 +32,7 @@ func parseOperation(request *http.Request, body []byte) (op operation, err error
 	if path == nil || query.Has("watch") || query.Has("dryRun") || query.Get("resourceVersion") != "" {
 		return op, errOther
 	}
-	op.method, op.namespace = request.Method, path[1]
+	op.method, op.namespace, op.accepts = request.Method, path[1], cmp.Or(request.Header.Get("Accept"), "*/*")
 	name := path[2]
 	switch {
 	case op.method == http.MethodGet && name != "":

@@ -1,0 +1,91 @@
+package kubernetes_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/protocol/pb"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
+	"locksim/trial"
+)
+
+// kube-apiserver 1.34.3 refuses each of the changed requests.
+func TestWhatARealServerRefusesIsUntested(t *testing.T) {
+	const body = `{"metadata":{"name":"job","generateName":"job-","finalizers":["a.io/b"],"annotations":{"a":"short"},` +
+		`"ownerReferences":[{"apiVersion":"v1","kind":"Pod","name":"a","uid":"7"}]}}`
+	for want, change := range map[string][]string{
+		"": nil, "namespace": {"default", "My_NS"}, "finalizers": {"a.io/b", "a b"}, "generateName": {"job-", "A_"},
+		"ownerReferences": {`,"uid":"7"`, ""}, "fieldValidation": {"Strict", "strict"},
+		"fieldManager": {"worker", strings.Repeat("a", 129)}, "annotations": {"short", strings.Repeat("a", 256<<10)},
+	} {
+		changed := strings.NewReplacer(change...).Replace
+		wiretest.RequireUntested(t, want, simulate(t, func(p *guesttest.Process) {
+			send(p, "POST", changed(leases+"?fieldValidation=Strict&fieldManager=worker"), changed(body))
+		}))
+	}
+}
+
+func TestEmptyMetadataIsDroppedAndKeepsTheVersion(t *testing.T) {
+	for added, isKept := range map[string]bool{`"finalizers":[],"annotations":{}`: false, `"annotations":{"a":""}`: true} {
+		simulate(t, func(p *guesttest.Process) {
+			version := field(send(p, "POST", leases, `{"metadata":{"name":"job"}}`), "metadata.resourceVersion").Raw
+			updated := send(p, "PUT", job, `{"metadata":{"name":"job","resourceVersion":`+version+","+added+"}}")
+			require.Equal(t, isKept, field(updated, "metadata.resourceVersion").Raw != version)
+			require.Equal(t, isKept, field(updated, "metadata.annotations").Exists())
+		})
+	}
+}
+
+func TestVersionThatTheProgramComputesIsUntested(t *testing.T) {
+	for step, want := range []string{"", "resourceVersion"} {
+		wiretest.RequireUntested(t, want, simulate(t, func(p *guesttest.Process) {
+			version := field(send(p, "POST", leases, lease("a", "")), "metadata.resourceVersion").Int()
+			send(p, "PUT", job, fmt.Sprintf(`{"metadata":{"name":"job","resourceVersion":"%d"}}`, version+int64(step)))
+		}))
+	}
+}
+
+func TestVersionsOfALeaseAreNotConsecutive(t *testing.T) {
+	var consecutive []bool
+	wiretest.SimulateTwice(t, trial.Spec{System: targetOf(nil).System, Horizon: time.Minute}, func(p *guesttest.Process) {
+		created := send(p, "POST", leases, lease("a", ""))
+		renewed := send(p, "PUT", job, lease("a", created))
+		consecutive = append(consecutive, field(renewed, "metadata.resourceVersion").Int() == field(created, "metadata.resourceVersion").Int()+1)
+	})
+	require.Equal(t, []bool{true, false}, consecutive)
+}
+
+func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
+	const events = "/api/v1/namespaces/default/events"
+	named, binary := `{"metadata":{"name":"job"}}`, "k8s\x00"+string(pb.Child(2, pb.Child(1, pb.Text(1, "job"))))
+	for _, c := range []struct{ collection, body, method, path, want string }{
+		{leases, binary, "GET", job, "JSON and protobuf"}, {leases, named, "GET", job, ""},
+		{events, named, "POST", events, "Event"}, {events, named, "PATCH", events + "/job", ""},
+	} {
+		log := simulate(t, func(p *guesttest.Process) {
+			send(p, "POST", c.collection, c.body)
+			send(p, c.method, c.path, c.body)
+		})
+		wiretest.RequireListed(t, c.want, log)
+		if c.collection == events {
+			wiretest.RequireUntested(t, "", log)
+		}
+	}
+}
+
+func TestInjectedErrorNamesThoseThatAreLeftOut(t *testing.T) {
+	servers := trial.Spec{System: targetOf(nil).System, Horizon: time.Minute}
+	for schedule, want := range map[string]string{"": "", "at 1s error-reply n1>c1": "429"} {
+		log := wiretest.Simulate(t, servers, schedule, func(p *guesttest.Process) {
+			p.Sleep(2 * time.Second)
+			send(p, "GET", job, "")
+		})
+		wiretest.RequireListed(t, want, log)
+		wiretest.RequireUntested(t, "", log)
+	}
+}
