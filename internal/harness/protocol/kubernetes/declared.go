@@ -13,7 +13,9 @@ const (
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
-	return declared.Server{Name: "Kubernetes", Lists: []*declared.List{requests, parameters, headers, fields, values, declared.Addresses, behaviours}}
+	return declared.Server{Name: "Kubernetes", Lists: []*declared.List{
+		requests, parameters, headers, fields, values, declared.Addresses, behaviours,
+	}}
 }
 
 var requests = &declared.List{

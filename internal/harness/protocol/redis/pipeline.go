@@ -18,7 +18,8 @@ const splitPipelines = "split-pipelines"
 // inOnePipeline reports whether one call of the user's has sent two requests. Those of different calls may belong to the
 // very operations that are being interleaved.
 func inOnePipeline(a, b *evidence.Request) bool {
-	return a.Sent.At == b.Sent.At && a.Caller.Thread == b.Caller.Thread && len(a.Caller.Stack) > 0 && slices.Equal(a.Caller.Stack, b.Caller.Stack)
+	return a.Sent.At == b.Sent.At && a.Caller.Thread == b.Caller.Thread &&
+		len(a.Caller.Stack) > 0 && slices.Equal(a.Caller.Stack, b.Caller.Stack)
 }
 
 // delayInPipeline returns how long the server waits before a request that has just been sent.
