@@ -159,16 +159,19 @@ func (r *real) play(script string) string {
 			r.now += d
 			r.put(wallClock, Epoch+r.now)
 		case what == "BUSY":
-			r.put(syncTakes, 300*time.Millisecond)
+			r.put(syncTakes, time.Hour) // The kill ends it.
 		case what == "REST":
 			r.Do("DEBUG", "SET-ACTIVE-EXPIRE", "1")
-			time.Sleep(300 * time.Millisecond)
+			for range 3 { // Its periodic work is then overdue, and it does that before it sends the reply.
+				r.Do("DEBUG", "SLEEP", "0.101")
+			}
 			r.Do("DEBUG", "SET-ACTIVE-EXPIRE", "0")
 		default:
 			if !busy {
 				r.settle()
 			}
 			r.Kill()
+			r.put(syncTakes, 0)
 			if what == "POWER" {
 				r.cut()
 			}

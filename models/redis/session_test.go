@@ -23,8 +23,8 @@ import (
 // a connection, a command or nothing, a tab, and all that arrived there.
 const sessionTranscript = "testdata/sessions.txt"
 
-// exchange sends a command, unless it is empty, and returns what arrives.
-type exchange func(connection string, command []string) string
+// exchange sends a command, unless it is empty, and returns what arrives. With answered, the transcript has some output.
+type exchange func(connection string, command []string, answered bool) string
 
 // silence is how long a connection waits for output that may not come.
 const silence = 300 * time.Millisecond
@@ -38,12 +38,12 @@ var (
 func playSession(script string, send exchange) string {
 	lines := strings.Split(script, "\n")
 	for i, line := range lines[1:] {
-		input, _, _ := strings.Cut(line, "\t")
+		input, _, answered := strings.Cut(line, "\t")
 		words := transcriptWord.FindAllString(input, -1)
 		for j := range words {
 			words[j] = strings.Trim(words[j], `"`)
 		}
-		output := strconv.Quote(strings.TrimSpace(strings.ReplaceAll(send(words[0], words[1:]), "\r\n", " ")))
+		output := strconv.Quote(strings.TrimSpace(strings.ReplaceAll(send(words[0], words[1:], answered), "\r\n", " ")))
 		lines[i+1] = strings.TrimSpace(input + "\t" + instanceDetail.ReplaceAllString(output[1:len(output)-1], "(instance)"))
 	}
 	return strings.Join(lines, "\n")
@@ -72,7 +72,7 @@ func TestSessionsMatchRealServers(t *testing.T) {
 
 func simulatedExchange(t *testing.T, p *sim.Process, cluster bool) exchange {
 	conns := map[string]*sim.Conn{}
-	return func(name string, command []string) (output string) {
+	return func(name string, command []string, _ bool) (output string) {
 		if conns[name] == nil {
 			conns[name] = p.Dial(p.World().Machine("r1").Server())
 		}
@@ -138,7 +138,7 @@ func startForMode(t *testing.T, mode string) *realredis.Server {
 
 func realExchange(t *testing.T, server *realredis.Server) exchange {
 	conns := map[string]net.Conn{}
-	return func(name string, command []string) string {
+	return func(name string, command []string, answered bool) string {
 		if conns[name] == nil {
 			conn, err := net.Dial("tcp", "127.0.0.1:"+server.Port)
 			require.NoError(t, err)
@@ -149,8 +149,11 @@ func realExchange(t *testing.T, server *realredis.Server) exchange {
 			_, err := conns[name].Write([]byte(resp.Strings(command...)))
 			require.NoError(t, err)
 		}
-		// A loaded machine needs more patience than the simulation.
-		require.NoError(t, conns[name].SetReadDeadline(time.Now().Add(4*silence)))
+		patience := 4 * silence
+		if answered {
+			patience = time.Minute
+		}
+		require.NoError(t, conns[name].SetReadDeadline(time.Now().Add(patience)))
 		buffer := make([]byte, 4096)
 		n, err := conns[name].Read(buffer)
 		if !errors.Is(err, os.ErrDeadlineExceeded) {

@@ -9,19 +9,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/simruntest"
 )
 
-// TestRivalWorkerGetsEachJobOnce is the short pair for BullMQ.
+// This is also the pair for BullMQ.
 func TestWrappersStartTheProgramAndItsSetup(t *testing.T) {
 	t.Parallel()
 	const budget, setup = "--budget 35 ", "--fail-fast " + pauses + `--setup "npx -c 'node queued/producer.js'" -- `
 	r := simruntest.Result(t, budget+setup+"sh -c 'exec node queued/worker.js'")
 	simruntest.RequireFinding(t, r, foreign, "redis.del(key)")
-	if pinned.On() {
-		simruntest.RequireTwin(t, simruntest.Result(t, setup+"sh -c 'RELEASE=checked exec node queued/worker.js'"))
-	}
+	simruntest.RequireTwin(t, simruntest.Result(t, setup+"sh -c 'RELEASE=checked exec node queued/worker.js'"))
 }
 
 func TestWrapperThatDoesMoreIsRefusedAndChangesNothing(t *testing.T) {

@@ -126,10 +126,13 @@ func startAPIServer(t *testing.T) server {
 		request.Header = http.Header{"Authorization": {"Bearer " + token}, "Content-Type": {"application/json"}}
 		return client.Do(request)
 	}
-	require.Eventually(t, func() bool {
-		response, err := do("GET", "/api/v1/namespaces/default", "")
-		return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
-	}, 3*time.Minute, 200*time.Millisecond)
+	// It serves reads before its admission plugins are ready for writes.
+	for _, path := range []string{"/readyz", "/api/v1/namespaces/default"} {
+		require.Eventually(t, func() bool {
+			response, err := do("GET", path, "")
+			return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
+		}, 3*time.Minute, 200*time.Millisecond, path)
+	}
 	return func(method, path, body string) (string, string) {
 		response, err := do(method, path, body)
 		require.NoError(t, err)
