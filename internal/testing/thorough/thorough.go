@@ -1,5 +1,5 @@
 // Package thorough scales the effort of tests: a tenth by default, to keep go test ./...
-// fast, and all of it with LOCKSIM_THOROUGH=1, as in CI.
+// fast, and all but the further [Draws] with LOCKSIM_THOROUGH=1, as in CI.
 package thorough
 
 import (
@@ -9,14 +9,16 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"locksim/internal/testing/pinned"
 )
 
 // On tells whether tests try everything.
 func On() bool { return os.Getenv("LOCKSIM_THOROUGH") != "" }
 
-// Draws is how many of all random or repeated runs a test makes: at least one.
+// Draws is how many of all random or repeated runs a test makes: a tenth and at least one, except in the pinned checks.
 func Draws(all int) int {
-	if On() {
+	if pinned.On() {
 		return all
 	}
 	return max(1, all/10)
