@@ -6,9 +6,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"locksim/internal/testing/pinned"
 )
 
 func TestLockBehindALogin(t *testing.T) {
+	pinned.Only(t) // The suite of the applications has a login, and a service in Go.
 	t.Parallel()
 	const flags = "--request login/pay.http --profile pauses --env PASSWORD="
 	testProgram(t, 1, "./login", flags+"right --fail-fast").requireBug(t, "releases-foreign-lock", "plain-delete")

@@ -47,9 +47,10 @@ var applications = map[string]application{
 		"lost-update", "store.set(", "--env OWNER=request"},
 	"FastAPI": {everyday + `--request 'POST /seats/7 {"customer": "a"}' -- uvicorn --app-dir fastapi tickets:api`,
 		"accepts-twice", "store.exists(", "--env CHECK=late"},
-	"Celery":     {everyday + "celery-worker/buggy.py", "works-without-lock", "total + 2", ""},
-	"net/http":   {everyday + "nethttp --request nethttp/redeem.http", "never-expires", "token, 0)", "--env ACQUIRE=atomic"},
-	"seeded set": {pauses + "pending-items/buggy.py --setup pending-items/setup.py", foreign, "store.delete(key)", ""},
+	"Celery":       {everyday + "celery-worker/buggy.py", "works-without-lock", "total + 2", ""},
+	"Celery, lean": {everyday + "celery-worker/buggy.py --env LEAN=1", "works-without-lock", "total + 2", ""},
+	"net/http":     {everyday + "nethttp --request nethttp/redeem.http", "never-expires", "token, 0)", "--env ACQUIRE=atomic"},
+	"seeded set":   {pauses + "pending-items/buggy.py --setup pending-items/setup.py", foreign, "store.delete(key)", ""},
 	"migration as set-up": {everyday + "migrated/worker.js --setup migrated/seed.js",
 		"lost-update", "SELECT balance", "--env READ=late"},
 	"migration at start-up": {everyday + "migrated/worker.js --postgres empty --env MIGRATE=1 --env FEE=5",
@@ -59,7 +60,7 @@ var applications = map[string]application{
 func TestBugsAreFoundAndTwinsPass(t *testing.T) {
 	t.Parallel()
 	// TestFirstTest has an Express service, TestSavedRunNeedsNoSetup the seeded set, and the suite of PostgreSQL migrations at start-up.
-	secondOfTheirKind := []string{"Express", "Express, own client", "migration at start-up", "seeded set"}
+	secondOfTheirKind := []string{"Celery", "Express", "Express, own client", "migration at start-up", "seeded set"}
 	for name, a := range applications {
 		t.Run(name, func(t *testing.T) {
 			if slices.Contains(secondOfTheirKind, name) {

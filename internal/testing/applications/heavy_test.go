@@ -31,6 +31,9 @@ var (
 			"gunicorn --workers 2 --threads 4 --pythonpath django box_office.wsgi", "late-expiry"}
 )
 
+// leanSpringService is the short pair for Spring Boot and Redisson.
+var leanSpringService = heavyService{"Spring, lean", "spring/target/shop.jar --env LEAN=1 --request 'POST /sales'", "force-unlock"}
+
 func TestHeavyServicesFailAndTwinsPass(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -38,9 +41,13 @@ func TestHeavyServicesFailAndTwinsPass(t *testing.T) {
 		rule, line, budget string
 	}{
 		{springService, foreign, "lock.forceUnlock()", "--budget 1 "},
+		{leanSpringService, foreign, "lock.forceUnlock()", ""},
 		{djangoService, "never-expires", "store.setnx(", "--budget 30 "},
 	} {
 		t.Run(c.name+"/bug", func(t *testing.T) {
+			if c.heavyService == springService {
+				pinned.Only(t)
+			}
 			t.Parallel()
 			// Without a budget the likeliest experiments come before the further boots. The pinned checks show that it is enough.
 			budget := ""

@@ -35,6 +35,7 @@ func TestRivalJobInAnotherLanguage(t *testing.T) {
 }
 
 func TestRivalReleaseSpellsAKeyDifferently(t *testing.T) {
+	pinned.Only(t) // TestRivalOfASavedTestIsReplayedUntilItIsFixed has this bug and its fix.
 	t.Parallel()
 	a := application{everyday + "rivals/api.js --rival '{program: rivals/api.js, env: {LOCK_PREFIX: orders}}'" + pay,
 		"accepts-twice", "'NX'", "--env LOCK_PREFIX=orders"}
@@ -43,6 +44,7 @@ func TestRivalReleaseSpellsAKeyDifferently(t *testing.T) {
 }
 
 func TestRivalWorkerGetsEachJobOnce(t *testing.T) {
+	pinned.Only(t) // Package explore races a service against its worker, and the test of wrappers has BullMQ.
 	t.Parallel()
 	a := application{everyday + "rivals/deposits.js --rival rivals/fees.js" + pay, "lost-update", "const early", "--env READ=late"}
 	race := a.requireBugIn(t, "rivals/fees.js").Race
@@ -51,7 +53,7 @@ func TestRivalWorkerGetsEachJobOnce(t *testing.T) {
 }
 
 func TestRivalSweepsARowThatARequestHasCreated(t *testing.T) {
-	pinned.Only(t) // TestRivalWorkerGetsEachJobOnce has a producer too.
+	pinned.Only(t) // TestRivalJobInAnotherLanguage has a job too.
 	t.Parallel()
 	const orders = "overdue/api.js --postgres overdue/schema.sql --request 'PUT /' --race 'POST /' --rival overdue/sweep.js"
 	a := application{everyday + orders, "extra-writes", "UPDATE orders", "--env UPDATE=conditional"}
@@ -129,6 +131,7 @@ func TestRivalOfASavedTestIsReplayedUntilItIsFixed(t *testing.T) {
 }
 
 func TestRivalIsSavedAndSharded(t *testing.T) {
+	pinned.Only(t) // TestFirstTest saves a test, and package explore shards one.
 	t.Parallel()
 	p := newProject(t)
 	p.simrun(simruntest.Fail, "test api.js --rival '{dir: jobs, program: expire.py}' --budget 10 --save-test pay "+everyday+pay)

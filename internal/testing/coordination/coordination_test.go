@@ -39,7 +39,8 @@ type pair struct {
 }
 
 var pairs = []pair{
-	{command: kazoo, bug: "stops-on-lost", twin: "stops-on-suspended", profile: "cuts", budget: 20, rule: "outlives-lease", line: "each step"},
+	{command: kazoo, bug: "stops-on-lost", twin: "stops-on-suspended", profile: "cuts", budget: 20, rule: "outlives-lease", line: "each step",
+		variant: true},
 	{command: kazoo, bug: "persistent", twin: "ephemeral", profile: "everyday", budget: 20, rule: "never-expires", line: "the lock's node"},
 	{command: kazoo, bug: "creates-again", twin: "finds-own-node", profile: "everyday", rule: "no-recovery", line: "the ticket"},
 	{command: plainHTTP, bug: "ignores-false", twin: "plain", profile: "everyday", budget: 10, rule: "works-without-lock", line: "the write"},

@@ -17,7 +17,7 @@ type bug struct {
 	profile string
 	// budget is a --budget that gives the same errors, or 0. The pinned checks give both versions a full verdict.
 	budget int
-	// slow marks a bug that only the last experiments find, which is left to the pinned checks.
+	// slow marks a bug that only the last experiments find, or a costly second one of its kind. It is left to the pinned checks.
 	slow    bool
 	summary string
 	// kinds holds every kind of finding that would truthfully describe the bug.
@@ -58,7 +58,7 @@ var bugs = []bug{
 		kinds:   []kind{foreignRelease},
 	},
 	{
-		id: "redis-py-416", url: "https://github.com/redis/redis-py/issues/416",
+		id: "redis-py-416", url: "https://github.com/redis/redis-py/issues/416", slow: true,
 		runtime: python310, library: "redis", buggy: "2.10.1", fixed: "2.10.2", profile: "pauses",
 		summary: "Threads that share a `Lock` share its token, so a late release frees the other thread's lock.",
 		kinds:   []kind{foreignRelease},
@@ -70,7 +70,7 @@ var bugs = []bug{
 		kinds:   []kind{unlockedWork, twoHolders, lostUpdate},
 	},
 	{
-		id: "redis-py-1031", url: "https://github.com/redis/redis-py/pull/1031",
+		id: "redis-py-1031", url: "https://github.com/redis/redis-py/pull/1031", slow: true,
 		runtime: python310, library: "redis", buggy: "2.10.6", fixed: "3.0.0", profile: "pauses",
 		summary: "The release uses `WATCH` without `MULTI`, so it can delete the next holder's lock.",
 		kinds:   []kind{foreignRelease},
@@ -116,7 +116,7 @@ var bugs = []bug{
 		kinds:   []kind{twoHolders, foreignRelease, lostUpdate, repeatedEffect},
 	},
 	{
-		id: "walrus-110", url: "https://github.com/coleifer/walrus/issues/110",
+		id: "walrus-110", url: "https://github.com/coleifer/walrus/issues/110", slow: true,
 		runtime: python310, library: "walrus", buggy: "0.8.0", fixed: "0.8.1", profile: "everyday", with: []string{"redis==3.5.3"},
 		summary: "`BLPOP` gets milliseconds for seconds, so after a holder's crash a waiter sleeps for 1,000 TTLs.",
 		kinds:   []kind{stalledWaiter},
@@ -153,7 +153,7 @@ var bugs = []bug{
 		kinds:   []kind{hiddenLoss, lostUpdate},
 	},
 	{
-		id: "redis-semaphore-205", url: "https://github.com/swarthy/redis-semaphore/issues/205",
+		id: "redis-semaphore-205", url: "https://github.com/swarthy/redis-semaphore/issues/205", slow: true,
 		runtime: node24, library: "redis-semaphore", buggy: "5.5.0", fixed: "5.5.1", profile: "pauses", with: []string{"ioredis"},
 		summary: "With concurrent jobs on one `Semaphore`, a renewal after the release throws `LostLockError` and ends the process.",
 		kinds:   []kind{spuriousFailure},

@@ -15,6 +15,7 @@ import (
 	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/simruntest"
 	"locksim/models/redis"
 )
@@ -62,6 +63,7 @@ func TestFailoverLosesExactlyTheCommitsOfTheLag(t *testing.T) {
 }
 
 func TestFailoverGrantsATokenTwice(t *testing.T) {
+	pinned.Only(t) // The suite of PostgreSQL has this test too.
 	program := func(p *guesttest.Process) {
 		s := connect(p)
 		owner := s.try("SELECT concat('o', floor(1e9 * rand()))")

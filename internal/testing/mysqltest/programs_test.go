@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -53,8 +54,15 @@ func requirePair(t *testing.T, program process.Program, p pair, arguments func(s
 }
 
 func TestPlantedBugs(t *testing.T) {
+	// Even on one core, parallel runs share the runtime and the servers.
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
 	program := load(t, "testdata/planted.py", process.Options{})
-	secondOfTheirKind := []string{"releases_any_claim", "reads_unlocked", "claims_outside_transaction"}
+	secondOfTheirKind := []string{
+		"releases_any_claim", "reads_unlocked", "claims_outside_transaction",
+		"releases_before_commit",              // snapshot_before_lock
+		"ignores_result", "ignores_duplicate", // TestPHP
+		"releases_elsewhere", // TestMysql2WithPreparedStatements
+	}
 	for _, c := range []struct {
 		function string
 		pair
@@ -112,6 +120,7 @@ func TestConnectorJ(t *testing.T) {
 }
 
 func TestRedisLockAroundMySQLData(t *testing.T) {
+	pinned.Only(t) // The suite of PostgreSQL has data under a Redis lock.
 	db := database.MySQL{Schema: read(t, "testdata/schema.sql"), Invariants: []string{"SELECT min(balance) BETWEEN 98 AND 100 FROM accounts"}}
 	testScript := func(name, budget string) testreport.Result {
 		program := load(t, "testdata/mysql-data/"+name, process.Options{})

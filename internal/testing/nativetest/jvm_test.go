@@ -27,12 +27,14 @@ func onJava(t testing.TB, flags, class string, args ...string) []string {
 
 // The tests of package rules prove each rule. This one also needs the JVM to tell which thread has written.
 func TestStaleWriteOfAJavaThread(t *testing.T) {
+	pinned.Only(t) // TestJedis has a bug in another thread too.
 	t.Parallel()
 	// The late write follows the release even in a solo run, so the data has to be named.
 	testPairs(t, first, onJava(t, "--profile everyday --data doc", "Outcomes", "wait"), "stale-write")
 }
 
 func TestHikari(t *testing.T) {
+	pinned.Only(t) // TestShedLockInAService has this pool, and TestPsycopg2 this bug.
 	t.Parallel()
 	testPairs(t, first, onJava(t, "--postgres scripts/schema.sql --profile everyday", "WithJdbc", "advisory"), "releases-on-wrong-connection")
 }
@@ -42,7 +44,14 @@ func TestLettuce(t *testing.T) {
 	testPairs(t, paused, onJava(t, "--profile pauses", "WithLettuce"), rules.ReleasesForeignLock)
 }
 
+func TestShedLockInAService(t *testing.T) {
+	t.Parallel()
+	service := onJava(t, "--postgres scripts/schema.sql --profile everyday", "WithJdbc", "shedlock-service")
+	testPairs(t, first, append([]string{"--request", "POST /"}, service...), "lost-update")
+}
+
 func TestShedLock(t *testing.T) {
+	pinned.Only(t) // Unlike a service, this job boots for each start time.
 	t.Parallel()
 	testPairs(t, first, onJava(t, "--postgres scripts/schema.sql --profile everyday", "WithJdbc", "shedlock"), "lost-update")
 }
@@ -59,7 +68,7 @@ func TestShedLockOnTheClientsClocks(t *testing.T) {
 	requirePlantedBug(t, result, "expires-by-client-clock")
 }
 
-// The Spring service of the applications is the short pair for Redisson.
+// The lean Spring service of the applications is the short pair for Redisson.
 func TestRedisson(t *testing.T) {
 	pinned.Only(t)
 	t.Parallel()

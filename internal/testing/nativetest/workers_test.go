@@ -60,7 +60,10 @@ func testServer(t *testing.T, line string) {
 	require.Contains(t, fmt.Sprint(correct.NotTested), "what its workers inherit")
 }
 
-func TestGunicorn(t *testing.T) { testServer(t, "gunicorn --workers 2 app:wsgi") }
+func TestGunicorn(t *testing.T) {
+	pinned.Only(t) // The Django service of the applications is the short pair for gunicorn.
+	testServer(t, "gunicorn --workers 2 app:wsgi")
+}
 
 func TestNodeCluster(t *testing.T) { testServer(t, "node cluster.cjs") }
 

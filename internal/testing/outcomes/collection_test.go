@@ -56,6 +56,7 @@ func TestThirtyCorrectRoutesPass(t *testing.T) {
 }
 
 func TestRaceOfACollectionIsSavedWithItsPreparation(t *testing.T) {
+	pinned.Only(t) // The suite of the applications saves a race too.
 	t.Parallel()
 	needed := regexp.MustCompile(`POST /(register|login|bookings)`)
 	requests := slices.DeleteFunc(strings.Split(hotelFile(t, "hotel.http"), "###"), func(text string) bool { return !needed.MatchString(text) })
@@ -66,12 +67,10 @@ func TestRaceOfACollectionIsSavedWithItsPreparation(t *testing.T) {
 	require.Regexp(t, `damage +damaged`, stdout)
 	require.NotContains(t, stderr, "differs")
 
-	if pinned.On() {
-		scenario, err := os.ReadFile(saved)
-		require.NoError(t, err)
-		_, _, stderr = simruntest.Simrun(t, "run", writeTemporary(t, "fixed.yaml", strings.ReplaceAll(string(scenario), "arg=bug", "arg=fixed")))
-		require.Contains(t, stderr, "lost-update is fixed")
-	}
+	scenario, err := os.ReadFile(saved)
+	require.NoError(t, err)
+	_, _, stderr = simruntest.Simrun(t, "run", writeTemporary(t, "fixed.yaml", strings.ReplaceAll(string(scenario), "arg=bug", "arg=fixed")))
+	require.Contains(t, stderr, "lost-update is fixed")
 }
 
 // BenchmarkCollection measures the hotel with one wing, and with twelve that share only their accounts.

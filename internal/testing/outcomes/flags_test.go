@@ -8,10 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/simruntest"
 )
 
 func TestOnceFillsAColumn(t *testing.T) {
+	pinned.Only(t) // TestBugsAreFound and TestCorrectProgramsPass have this flag too.
 	t.Parallel()
 	const digest = "flags/digest.py --profile pauses --verbose"
 	text := simruntest.Text(t, simruntest.Pass, digest+" --once mail/*")
@@ -53,6 +55,7 @@ func TestRequireDataSafe(t *testing.T) {
 }
 
 func TestBudgetEndsTheTestAndRepeats(t *testing.T) {
+	pinned.Only(t) // Package explore tests budgets too.
 	t.Parallel()
 	const short = "flags/guarded.py --budget 1"
 	text := simruntest.Text(t, simruntest.Inconclusive, short)

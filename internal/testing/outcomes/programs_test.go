@@ -95,10 +95,15 @@ var correct = []string{
 
 // secondOfTheirKind holds the programs that are left to the pinned checks, each for a cheaper one that is like it.
 var secondOfTheirKind = []string{
-	"daily-job/bug.mjs",       // the same with --once
-	"correct/back-off.py",     // lock-order/good.mjs
-	"correct/each-in-turn.py", // correct/hourly-bucket.py
-	"correct/heartbeat.py",    // correct/status-key.py
+	"idempotency-key/bug.py", "idempotency-key/bug.py --once *", // unique-claim
+	"reentrant-owner/bug.mjs", "reentrant-owner/good.mjs", // integer-flag
+	"daily-job/bug.mjs", "daily-job/bug.mjs --once *", "daily-job/good.mjs --once *", // unique-claim
+	"key-case/bug.py", "key-case/good.py", // random-key
+	"correct/token-cache.py",   // correct/cache-fill.py
+	"correct/throttle-loop.py", // throttle-then-lock/fixed.py
+	"correct/back-off.py",      // lock-order/good.mjs
+	"correct/each-in-turn.py",  // correct/hourly-bucket.py
+	"correct/heartbeat.py",     // correct/status-key.py
 }
 
 // testedWithFlags holds the correct programs that pass in flags_test.go.

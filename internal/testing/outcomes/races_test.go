@@ -45,7 +45,11 @@ func TestRacesBetweenOperations(t *testing.T) {
 
 func TestOperationsUnderOneLockPass(t *testing.T) {
 	t.Parallel()
-	for _, pair := range []string{rests, packs} {
+	pairs := []string{rests}
+	if pinned.On() {
+		pairs = append(pairs, packs)
+	}
+	for _, pair := range pairs {
 		r := simruntest.Result(t, depot+pair)
 		require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
 		require.Empty(t, r.Findings, simruntest.Describe(r))
@@ -106,7 +110,7 @@ func TestRaceIsShownInEveryFormat(t *testing.T) {
 }
 
 func TestShardsShareTheInterleavings(t *testing.T) {
-	pinned.Only(t) // The suite of the applications shards a race of two programs.
+	pinned.Only(t) // Package explore shards a test too.
 	t.Parallel()
 	parts := t.TempDir()
 	for _, shard := range []string{"1/2", "2/2"} {

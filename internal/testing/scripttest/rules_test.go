@@ -46,8 +46,7 @@ func TestPlantedBugsAreFoundAtTheirLines(t *testing.T) {
 
 func TestCorrectExamplesPass(t *testing.T) {
 	t.Parallel()
-	// The tests of the guides run Redlock.
-	examples := []string{"node/node-redis.mts", "python/async_worker.py"}
+	examples := []string{"node/node-redis.mts", "node/redlock5.mjs", "python/async_worker.py"}
 	if pinned.On() {
 		examples = append(examples, "node/worker.js", "node/worker.js --redis 5", "node/concurrent.js", "node/concurrent.js -- markers",
 			"python/worker.py", "python/renewing.py")
@@ -64,6 +63,7 @@ func TestCorrectExamplesPass(t *testing.T) {
 }
 
 func TestFindingCanBeShardedAndDrawn(t *testing.T) {
+	pinned.Only(t) // The suites of Go programs and of the native runtime do so too.
 	t.Parallel()
 	const script, site = "examples/python/buggy.py", "buggy.py:15"
 	folder := t.TempDir()
@@ -80,6 +80,7 @@ func TestFindingCanBeShardedAndDrawn(t *testing.T) {
 }
 
 func TestFindingReplaysOnAnotherVersion(t *testing.T) {
+	pinned.Only(t) // TestVersionsAndReuseGiveTheSameRuns compares the versions.
 	t.Parallel()
 	for _, script := range []string{"examples/node/buggy.js", "examples/python/buggy.py"} {
 		saved := filepath.Join(t.TempDir(), "saved.txt")
@@ -90,6 +91,7 @@ func TestFindingReplaysOnAnotherVersion(t *testing.T) {
 }
 
 func TestThreeLanguagesContendForOneLock(t *testing.T) {
+	pinned.Only(t) // The suite of the applications races Node.js against Python.
 	t.Parallel()
 	require.Contains(t, outputOf(t, newest.simrun(t, "run", "examples/three-languages.txt"), pass), "overlapping")
 	require.Contains(t, outputOf(t, newest.simrun(t, "run", "examples/three-languages.txt", "--set", "pause=2s"), pass), "exclusive")
@@ -99,7 +101,9 @@ func TestGuidesStateTheRealResults(t *testing.T) {
 	t.Parallel()
 	blockedLoop := quoted.RequireVerdicts(t, "nodejs.md", newest.simrun)[0]
 	requireBug(t, blockedLoop, rules.OverlapWithoutFault, "BUG")
-	quoted.RequireVerdicts(t, "redis.md", newest.simrun)
+	if pinned.On() { // TestCorrectExamplesPass runs its program on one server.
+		quoted.RequireVerdicts(t, "redis.md", newest.simrun)
+	}
 }
 
 // .ci/steps/install finds the bugs in these listings with fewer faults.

@@ -59,6 +59,7 @@ func Simrun(t testing.TB, args ...string) (code int, stdout, stderr string) {
 	if _, exited := errors.AsType[*exec.ExitError](err); !exited {
 		require.NoError(t, err)
 	}
+	t.Logf("%v of CPU time", cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
 	return cmd.ProcessState.ExitCode(), string(out), messages.String()
 }
 

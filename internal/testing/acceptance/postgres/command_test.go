@@ -9,10 +9,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"locksim/internal/testing/pinned"
 )
 
 // testSaveAndShards is a part of TestService, which has built the program by then.
 func testSaveAndShards(t *testing.T) {
+	pinned.Only(t) // The suite of MySQL saves a run with an invariant, and TestSavedRunKeepsPoolerAndStandby one of PostgreSQL.
 	folder := t.TempDir()
 	command := func(flags ...string) []string {
 		return slices.Concat(strings.Fields("test ./service --postgres schema.sql --profile everyday"),

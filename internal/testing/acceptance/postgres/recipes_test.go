@@ -145,11 +145,15 @@ func TestFencingToken(t *testing.T) {
 		r.requireRules(t)
 		require.Equal(t, want, r.outcomes()["pause"], condition)
 	}
-	for _, draw := range []string{
+	draws := []string{
 		"SELECT nextval('tokens')",
 		"UPDATE accounts SET fence = fence + 1 WHERE id = 2 RETURNING fence",
 		"INSERT INTO ledger DEFAULT VALUES RETURNING id",
-	} {
+	}
+	if !pinned.On() {
+		draws = draws[:1]
+	}
+	for _, draw := range draws {
 		r := test(t, fenced(t, draw, fence), "pauses")
 		r.requireBug(t, "token-before-grant", "early token")
 		require.NotContains(t, slices.Collect(maps.Values(r.outcomes())), "safe", draw)

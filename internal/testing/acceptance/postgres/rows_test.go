@@ -73,15 +73,15 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 	)
 	// Each line has variants of the case in its comment.
 	secondOfTheirKind := []string{
-		"inverted boolean", "seeded word", "third word", "flag, owner and time", // integer flag
+		"inverted boolean", "seeded word", "seeded word, with markers", "third word", "flag, owner and time", // integer flag
 		"boolean, slow steps", "lease in two steps", // integer flag, two steps
-		"flag in a transaction, with markers", // flag in a transaction
-		"unique key beside a serial one",      // swept lease
-		"lease", "lease, unchecked release",   // release by expiry, in TestRecipes
+		"flag in a transaction, with markers",                         // flag in a transaction
+		"unique key beside a serial one",                              // swept lease
+		"lease", "lease, unchecked release", "lease without an owner", // release by expiry, in TestRecipes
 		"unchecked renewal",                                                                   // foreign-renewal, in TestService
 		"lease, never released",                                                               // heartbeat, never released
 		"lease by version", "lease shorter than the work", "progress in the row of the lease", // data in the row of the lease
-		"write after the release",                       // data read before the lease in its row
+		"write after the release", "read before a flag in a transaction", // data read before the lease in its row
 		"date under a row lock",                         // queue under a row lock
 		"cleanup under a lock", "own row beside a lock", // status under a lock
 	}

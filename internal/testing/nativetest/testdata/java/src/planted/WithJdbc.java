@@ -1,6 +1,12 @@
 package planted;
 
 import com.zaxxer.hikari.HikariDataSource;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -19,14 +25,35 @@ import net.javacrumbs.shedlock.provider.jdbc.JdbcLockProvider;
 public final class WithJdbc {
   private WithJdbc() {}
 
-  public static void main(String[] args) throws InterruptedException, SQLException {
+  public static void main(String[] args) throws InterruptedException, IOException, SQLException {
     try (HikariDataSource pool = new HikariDataSource()) {
       pool.setJdbcUrl("jdbc:postgresql://" + System.getenv("PGHOST") + "/app?user=app&sslmode=disable");
       pool.setMaximumPoolSize(2);
       if (args[0].equals("advisory")) {
         underAdvisoryLock(pool, args[1]);
+      } else if (args[0].equals("shedlock-service")) {
+        serve(pool, args[1]);
       } else {
         underShedLock(pool, args[1]);
+      }
+    }
+  }
+
+  /** Deposits under ShedLock for each HTTP request. */
+  private static void serve(DataSource pool, String bug) throws InterruptedException, IOException, SQLException {
+    try (Connection session = pool.getConnection()) {
+      select(session, "1"); // The driver loads as part of the boot.
+    }
+    try (ServerSocket listener = new ServerSocket(8080)) {
+      while (true) {
+        try (Socket caller = listener.accept()) {
+          BufferedReader request = new BufferedReader(new InputStreamReader(caller.getInputStream(), StandardCharsets.UTF_8));
+          if (request.lines().anyMatch(String::isEmpty)) {
+            String status = underShedLock(pool, bug) ? "200 OK" : "409 Conflict";
+            String response = "HTTP/1.1 " + status + "\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
+            caller.getOutputStream().write(response.getBytes(StandardCharsets.UTF_8));
+          }
+        }
       }
     }
   }
@@ -48,8 +75,8 @@ public final class WithJdbc {
     }
   }
 
-  /** This provider compares the clients' clocks. */
-  private static void underShedLock(DataSource pool, String bug) throws InterruptedException, SQLException {
+  /** Returns whether it has deposited. This provider compares the clients' clocks. */
+  private static boolean underShedLock(DataSource pool, String bug) throws InterruptedException, SQLException {
     LockProvider locks = new JdbcLockProvider(pool);
     LockConfiguration lease = new LockConfiguration(Instant.now(), "deposit", Duration.ofSeconds(10), Duration.ZERO);
     Optional<SimpleLock> lock = locks.lock(lease); // BUG expires-by-client-clock
@@ -59,7 +86,9 @@ public final class WithJdbc {
       } finally {
         lock.ifPresent(SimpleLock::unlock);
       }
+      return true;
     }
+    return false;
   }
 
   private static void deposit(Connection session) throws InterruptedException, SQLException {

@@ -1,5 +1,6 @@
 package shop;
 
+import kiosk.Kiosk;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
@@ -12,7 +13,7 @@ import org.springframework.context.annotation.Bean;
 @SpringBootApplication
 public class Shop {
   public static void main(String[] args) {
-    SpringApplication.run(Shop.class, args);
+    SpringApplication.run(System.getenv("LEAN") == null ? Shop.class : Kiosk.class, args);
   }
 
   @Bean(destroyMethod = "shutdown")
