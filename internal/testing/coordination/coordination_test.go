@@ -34,7 +34,7 @@ type pair struct {
 	// budget is enough to find the bug, or 0 if that takes the whole profile.
 	budget     int
 	rule, line string
-	// variant means that another pair shows the same with another client.
+	// variant means that other pairs have its client and its rule.
 	variant bool
 }
 
@@ -42,7 +42,7 @@ var pairs = []pair{
 	{command: kazoo, bug: "stops-on-lost", twin: "stops-on-suspended", profile: "cuts", budget: 20, rule: "outlives-lease", line: "each step",
 		variant: true},
 	{command: kazoo, bug: "persistent", twin: "ephemeral", profile: "everyday", budget: 20, rule: "never-expires", line: "the lock's node"},
-	{command: kazoo, bug: "creates-again", twin: "finds-own-node", profile: "everyday", rule: "no-recovery", line: "the ticket"},
+	{command: kazoo, bug: "creates-again", twin: "finds-own-node", profile: "everyday", rule: "no-recovery", line: "the ticket", variant: true},
 	{command: plainHTTP, bug: "ignores-false", twin: "plain", profile: "everyday", budget: 10, rule: "works-without-lock", line: "the write"},
 	{command: plainHTTP, bug: "never-renews", twin: "renews", profile: "everyday", budget: 10, rule: "outlives-lease", line: "each step"},
 	{command: plainHTTP, bug: "no-ttl", twin: "plain", profile: "everyday", budget: 20, rule: "never-expires", line: "the acquire"},

@@ -61,6 +61,7 @@ func TestPlantedBugs(t *testing.T) {
 		"releases_any_claim", "reads_unlocked", "claims_outside_transaction",
 		"releases_before_commit",              // snapshot_before_lock
 		"ignores_result", "ignores_duplicate", // TestPHP
+		"reconnects",         // the suite of PostgreSQL
 		"releases_elsewhere", // TestMysql2WithPreparedStatements
 	}
 	for _, c := range []struct {
