@@ -35,7 +35,6 @@ func TestRivalJobInAnotherLanguage(t *testing.T) {
 }
 
 func TestRivalReleaseSpellsAKeyDifferently(t *testing.T) {
-	pinned.Only(t) // TestRivalOfASavedTestIsReplayedUntilItIsFixed has this bug and its fix.
 	t.Parallel()
 	a := application{everyday + "rivals/api.js --rival '{program: rivals/api.js, env: {LOCK_PREFIX: orders}}'" + pay,
 		"accepts-twice", "'NX'", "--env LOCK_PREFIX=orders"}
@@ -44,7 +43,6 @@ func TestRivalReleaseSpellsAKeyDifferently(t *testing.T) {
 }
 
 func TestRivalWorkerGetsEachJobOnce(t *testing.T) {
-	pinned.Only(t) // Package explore races a service against its worker, and the test of wrappers has BullMQ.
 	t.Parallel()
 	a := application{everyday + "rivals/deposits.js --rival rivals/fees.js" + pay, "lost-update", "const early", "--env READ=late"}
 	race := a.requireBugIn(t, "rivals/fees.js").Race
