@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"locksim/internal/testing/thorough"
 )
 
 func requireContent(t *testing.T, path, want string) {
@@ -37,6 +39,7 @@ func TestWriteFollowsLinksAndKeepsPermissions(t *testing.T) {
 	before, err := os.Stat("target")
 	require.NoError(t, err)
 	if err := os.Symlink("target", "link"); err != nil {
+		require.False(t, thorough.On(), "a thorough test may not skip this: %v", err)
 		t.Skipf("no symbolic links here: %v", err)
 	}
 	require.NoError(t, Write("link", []byte("new")))
@@ -94,6 +97,7 @@ func TestTargetFollowsLinks(t *testing.T) {
 	t.Chdir(dir)
 	require.NoError(t, os.MkdirAll("a/b", 0o777))
 	if err := os.Symlink("a/b", "folder"); err != nil {
+		require.False(t, thorough.On(), "a thorough test may not skip this: %v", err)
 		t.Skipf("no symbolic links here: %v", err)
 	}
 	require.NoError(t, os.Symlink("b/x", "a/dangling"))

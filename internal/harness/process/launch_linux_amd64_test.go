@@ -42,6 +42,7 @@ func (j *job) runIn(t *testing.T, script, schedule string) string {
 	t.Helper()
 	for _, tool := range []string{"bash", "hostname", "timeout"} {
 		if _, err := exec.LookPath(tool); err != nil {
+			require.False(t, thorough.On(), "a thorough test may not skip this: %v", err)
 			t.Skip(err)
 		}
 	}
@@ -52,6 +53,7 @@ func (j *job) runIn(t *testing.T, script, schedule string) string {
 	require.NoError(t, err)
 	x.wrapped, err = x.unwrap(t.Context(), in)
 	if err != nil && (strings.Contains(err.Error(), "cannot be kept from") || strings.Contains(err.Error(), "under ptrace")) {
+		require.False(t, thorough.On(), "a thorough test may not skip this: %v", err)
 		t.Skip(err)
 	}
 	require.NoError(t, err)

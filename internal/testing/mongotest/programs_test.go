@@ -67,7 +67,6 @@ func TestLeaseReleasedWithoutOwnerCheck(t *testing.T) {
 }
 
 func TestLostUpdateUnderRedisLock(t *testing.T) {
-	pinned.Only(t) // The suite of PostgreSQL has data under a Redis lock.
 	target := targetOf(load(t, "testdata/sell.js", process.Options{Requests: []string{guesttest.Request("POST /sell")}}), "")
 	target.Setup = []process.Program{load(t, "testdata/sell.js", process.Options{Args: []string{"seed"}})}
 	requirePair(t, target, pair{"lost-update", "const early", "lock:pen", experiment.Everyday, "10"})

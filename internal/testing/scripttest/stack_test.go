@@ -77,11 +77,7 @@ func TestOrdinaryStackNeedsNoFlag(t *testing.T) {
 			require.Equal(t, c.native != "", strings.Contains(warnings, "tested with --native"), warnings)
 			require.Contains(t, warnings, c.native)
 
-			flags := "--env FIXED=1 "
-			if name == "NestJS" && !pinned.On() {
-				flags += "--native " // Forks of one boot take half the time.
-			}
-			twin, _ := c.version.testStack(t, flags+c.arguments)
+			twin, _ := c.version.testStack(t, "--env FIXED=1 "+c.arguments)
 			simruntest.RequireTwin(t, twin)
 			require.NoFileExists(t, filepath.Join(stack, "job.log"))
 		})
