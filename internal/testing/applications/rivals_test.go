@@ -51,7 +51,7 @@ func TestRivalWorkerGetsEachJobOnce(t *testing.T) {
 }
 
 func TestRivalSweepsARowThatARequestHasCreated(t *testing.T) {
-	pinned.Only(t) // TestRivalWorkerGetsEachJobOnce has a producer too.
+	pinned.Only(t) // TestRivalJobInAnotherLanguage has a job too.
 	t.Parallel()
 	const orders = "overdue/api.js --postgres overdue/schema.sql --request 'PUT /' --race 'POST /' --rival overdue/sweep.js"
 	a := application{everyday + orders, "extra-writes", "UPDATE orders", "--env UPDATE=conditional"}
@@ -129,6 +129,7 @@ func TestRivalOfASavedTestIsReplayedUntilItIsFixed(t *testing.T) {
 }
 
 func TestRivalIsSavedAndSharded(t *testing.T) {
+	pinned.Only(t) // TestFirstTest saves a test, and package explore shards one.
 	t.Parallel()
 	p := newProject(t)
 	p.simrun(simruntest.Fail, "test api.js --rival '{dir: jobs, program: expire.py}' --budget 10 --save-test pay "+everyday+pay)
