@@ -131,12 +131,13 @@ func (w *worker) account(x plan.Experiment) {
 			continue
 		}
 		row.Tested, row.Buggy = 1, row.Buggy || r.Buggy
-		w.result.Guarded = w.result.Guarded || r.RejectedStaleWrite() || w.SessionLock && w.Solo.WritesInLockSession()
+		w.result.Guarded = w.result.Guarded || r.RejectedStaleWrite()
 		row.Reissue, row.LostCommits = cmp.Or(row.Reissue, w.reissueIn(r)), row.LostCommits || r.Harms.LostCommits()
 		if !runner.HarmOf(r.Harms).Any() {
 			continue
 		}
 		harm := findings.Row{Harm: runner.HarmOf(r.Harms), WithoutBug: r.IsLimit(), Example: w.exampleOf(r)}
+		harm.InSession = w.SessionLock && w.Solo.WritesInLockSession() && r.WritesInLockSession()
 		if harm.Buggy = !harm.WithoutBug; harm.WithoutBug {
 			harm.Mitigated = w.mitigate(kind, r)
 		}

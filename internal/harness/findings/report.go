@@ -174,6 +174,8 @@ type Row struct {
 	// Buggy means that some run broke an error-level rule. WithoutBug means that the harm is a
 	// limit of the design. Otherwise it comes from a bug.
 	Buggy, WithoutBug bool
+	// InSession means that wherever it gave two holders, each wrote only on the connection that had its lock.
+	InSession bool `json:",omitempty"`
 	// Example shows damage if any run does.
 	Example
 	// Mitigated holds the harm that remains with each mitigation that was tried.
@@ -198,6 +200,9 @@ func (r *Row) Add(other Row) {
 	}
 	if other.Any() && (!r.Any() || other.Damaged && !r.Damaged || other.Damaged == r.Damaged && other.Order < r.Order) {
 		r.Example = other.Example
+	}
+	if other.TwoHolders {
+		r.InSession = other.InSession && (r.InSession || !r.TwoHolders)
 	}
 	r.Harm, r.WithoutBug = r.Or(other.Harm), r.WithoutBug || other.WithoutBug
 	if r.Mitigated == nil {

@@ -143,7 +143,7 @@ func dataOutcome(report *findings.Report, row findings.Row) string {
 		return experiment.Overwritten
 	case len(report.Lock.Data) == 0:
 		return experiment.Unobserved
-	case row.Reissue != nil, row.TwoHolders && (!report.Guarded || report.GuardFailed):
+	case row.Reissue != nil, row.TwoHolders && !row.InSession && (!report.Guarded || report.GuardFailed):
 		return experiment.AtRisk
 	}
 	return experiment.Safe
