@@ -2,6 +2,7 @@ package discover
 
 import (
 	"slices"
+	"strings"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/runner"
@@ -144,8 +145,7 @@ func (d *discovery) inferLocks(first, second *runner.Run) evidence.Patterns {
 			if !c.isRow() && !isWrittenAgain(c) {
 				d.Baseline.Records = append(d.Baseline.Records, c.family())
 			}
-			d.report.AddGap(runner.Gap{What: "the key " + c.claim.Key, Reason: "it makes a rival skip its work, and is neither released nor " +
-				"left to expire, so it is taken for a record that the work is done. If it is a lock, name it with --lock"})
+			d.describeRecord(c)
 		case c.actsAsLock(), c.released && !c.isRow() && enclosesWork(c):
 			others = append(others, c) // It may be a semaphore, or a lock that excludes nobody.
 		}
@@ -168,6 +168,19 @@ func (d *discovery) inferLocks(first, second *runner.Run) evidence.Patterns {
 		families = append(families, c.family())
 	}
 	return families
+}
+
+// describeRecord lists a key that stays for good, unless it is a row that a request writes last, as with any unique key.
+func (d *discovery) describeRecord(c *candidate) {
+	gap := runner.Gap{What: "the key " + c.claim.Key, Reason: "it makes a rival skip its work, and is neither released nor " +
+		"left to expire, so it is taken for a record that the work is done. If it is a lock, name it with --lock"}
+	if row, isLeaseRow := strings.CutPrefix(c.claim.Key, "lease:"); isLeaseRow && c.isRow() {
+		if !c.gates && c.scene.ExchangeAt(c.claim.Client(), c.claim.Request.Sent) != nil {
+			return
+		}
+		gap.What, gap.Reason = "the row "+row+" as a lock", gap.Reason+" "+c.claim.Key
+	}
+	d.report.AddGap(gap)
 }
 
 // enclosesWork reports whether a key is set before a run's first write to another, and removed after its last.

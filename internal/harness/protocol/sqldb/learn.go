@@ -2,6 +2,7 @@ package sqldb
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"locksim/internal/harness/evidence"
@@ -28,6 +29,8 @@ type nominee struct {
 	*layout
 	// released means that its client has freed the row again.
 	released bool
+	// revisited means that its client has changed the row again.
+	revisited bool
 }
 
 // nominateLayouts adds an option for each table whose rows have acted like leases.
@@ -76,6 +79,7 @@ func (n *nominee) follow(later []committed) {
 		if ch.key != n.key || ch.call.Client != n.call.Client || ch.Old == nil {
 			continue
 		}
+		n.revisited = true
 		if freed, releases := n.freedBy(ch.change); releases {
 			n.released, n.Transient = true, ch.by == n.by
 			n.learnRelease(ch.change, freed)
@@ -138,6 +142,8 @@ func (s *Server) actsAsAcquire(n nominee) bool {
 	case n.serialized: // The session's lock explains whatever a rival does, unless it guards only a lease.
 		changesMore := slices.ContainsFunc(s.changes, func(ch committed) bool { return ch.by == n.by && ch.key != n.key })
 		return guarded && n.Expires && len(n.Owners) > 0 && !changesMore
+	case n.hasGeneratedKey() && !n.revisited && !n.Lapses: // A rival would get a row of its own, as with a one-time password.
+		return false
 	}
 	return n.Lapses || n.Expires && guarded || n.canBeRefused() && !n.advancesNumber()
 }
@@ -146,6 +152,16 @@ func (s *Server) actsAsAcquire(n nominee) bool {
 func (n nominee) canBeRefused() bool {
 	insertsKey := n.Old == nil && !n.Tokens.Has("set") && (len(n.table.NaturalKeys) > 0 || len(n.Sought) > 0)
 	return insertsKey || n.Lapses || slices.ContainsFunc(n.Owners, n.checks)
+}
+
+// hasGeneratedKey reports whether a change inserts a row whose only key the server has chosen.
+func (ch change) hasGeneratedKey() bool {
+	if ch.Old != nil || len(ch.table.Key) == 0 || len(ch.table.NaturalKeys) > 0 || len(ch.Sought) > 0 {
+		return false
+	}
+	head := ch.Tokens[:max(0, slices.Index(ch.Tokens, "values"))]
+	return head.Has("(") && !head.Has(ch.table.Key...) ||
+		ch.table.Key[0] == ch.table.Columns[0] && strings.Contains(ch.Tokens.String(), "values ( default")
 }
 
 // advancesNumber reports whether the change looks like a compare-and-set of a version or an amount.
