@@ -172,7 +172,7 @@ func (c *assessment) judgeFailures() {
 	}
 	for _, f := range c.Trace().Failures() {
 		blame := Unknown // It may be how the program says that it is busy.
-		if f.Rejected != nil {
+		if f.Rejected != nil && !f.Refusable {
 			blame = Bug
 		}
 		c.add(Failure{f}, blame, f.Operation.Ended())

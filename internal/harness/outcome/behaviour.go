@@ -17,6 +17,8 @@ type behaviour struct {
 	usual map[string]bool
 	// alwaysSucceeds means that it has an effect and does not fail, whatever has come before it.
 	alwaysSucceeds bool
+	// fails means that it has crashed or answered with an error of its own.
+	fails bool
 	// answersFirst means that it has answered before its first change, so that the answer cannot tell of that.
 	answersFirst bool
 	// locks means that it takes a lock.
@@ -54,6 +56,7 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 		}
 		answers[s.answerOf(o)], answers[s.kindOf(o)] = true, true
 		b.alwaysSucceeds = b.alwaysSucceeds && s.hasEffect(o) && !o.Failed()
+		b.fails = b.fails || o.Failed()
 		b.paths[s.pathOf(o)], b.locks = true, b.locks || len(o.holds) > 0
 		for _, c := range o.changes {
 			b.writers[c.request.Signature()] = true
@@ -136,11 +139,13 @@ func (s *Spec) givesUp(o *Operation) bool {
 	return o.Exchange != nil && !s.behaviourOf(o).successes[s.kindOf(o)]
 }
 
-// Failure is an operation that succeeds in every serial run, and has crashed or answered with an error of its own.
+// Failure is an operation that fails in no serial run, and has crashed or answered with an error of its own.
 type Failure struct {
 	Operation *Operation
 	// Rejected is a write that a server has answered with an error, or nil.
 	Rejected *evidence.Request
+	// Refusable means that some serial run refuses it, so that it may only have given the wrong answer.
+	Refusable bool
 }
 
 // Failures returns those of a run.
@@ -150,10 +155,10 @@ func (t *Trace) Failures() (failures []Failure) {
 		if t.spec.isAside(o) {
 			b = t.spec.wide.behaviourOf(o)
 		}
-		if !b.alwaysSucceeds || !o.Failed() {
+		if b.fails || !o.Failed() {
 			continue
 		}
-		f := Failure{Operation: o}
+		f := Failure{Operation: o, Refusable: !b.alwaysSucceeds}
 		for _, q := range o.Requests {
 			if q.Failed && b.writers[q.Signature()] {
 				f.Rejected = q
@@ -161,7 +166,16 @@ func (t *Trace) Failures() (failures []Failure) {
 				f.Rejected = nil // It has tried again.
 			}
 		}
-		failures = append(failures, f)
+		if !f.Refusable || f.Rejected != nil && t.meetsWriter(o) {
+			failures = append(failures, f)
+		}
 	}
 	return failures
+}
+
+// meetsWriter reports whether another operation changes data while an HTTP request is handled.
+func (t *Trace) meetsWriter(o *Operation) bool {
+	return o.Exchange != nil && slices.ContainsFunc(t.log.Requests, func(q *evidence.Request) bool {
+		return len(q.Changes) > 0 && t.owners[q] != o && o.Exchange.Sent.Before(q.Visible()) && q.Sent.Before(o.Ended())
+	})
 }

@@ -8,13 +8,14 @@ import (
 )
 
 var failsUnderContention = Rule{
-	Name:    "fails-under-contention",
+	Name:    FailsUnderContention,
 	Level:   Error,
 	Summary: "an operation fails only because another runs beside it",
 	Doc: `An operation that succeeds in every serial order crashes or gets a 5xx without any fault, after a server has
 rejected one of its writes.
 
-It is a warning if no write was rejected, since a program may say in this way that its lock is busy.`,
+It is a warning if no write was rejected, since a program may say in this way that its lock is busy. It is also one if a
+write is rejected and some serial order refuses the request with a status below 500, as with a duplicate registration.`,
 	Causes:  []string{"a number that is drawn outside the lock and hits a unique index", "a serialization failure that is not retried"},
 	Fix:     "compute the value under a lock that all writers share, or catch the error and try again.",
 	explain: naming(explainFailure),
@@ -26,7 +27,10 @@ func explainFailure(_ *judge.Run, f judge.Failure) *Violation {
 	if o.Exchange != nil {
 		how = fmt.Sprintf("%s answers %s with %s", o.Client(), o.Title(), o.Exchange.Outcome())
 	}
-	if q := f.Rejected; q != nil {
+	if q := f.Rejected; f.Refusable {
+		return &Violation{Request: q, Keys: q.Scans, Fix: "catch the server's error, and answer as the check before the write does.",
+			Detail: fmt.Sprintf("The server rejects a write (%s), and %s. In series it succeeds or is refused, and never fails.", q.Reply, how)}
+	} else if q != nil {
 		return &Violation{Request: q, Keys: q.Scans,
 			Detail: fmt.Sprintf("The server rejects a write (%s), and %s. In every serial order it succeeds.", q.Reply, how)}
 	}

@@ -69,11 +69,12 @@ func (first explainer) or(second explainer) explainer {
 
 // The names of the rules that other packages refer to.
 const (
-	OverlapWithoutFault = "overlap-without-fault"
-	ReleasesForeignLock = "releases-foreign-lock"
-	OverlapAfterFault   = "overlap-after-fault"
-	StaleWrite          = "stale-write"
-	OutlivesLease       = "outlives-lease"
+	OverlapWithoutFault  = "overlap-without-fault"
+	ReleasesForeignLock  = "releases-foreign-lock"
+	OverlapAfterFault    = "overlap-after-fault"
+	StaleWrite           = "stale-write"
+	OutlivesLease        = "outlives-lease"
+	FailsUnderContention = "fails-under-contention"
 )
 
 // All returns the rules, in the order in which they are asked to name a harm, and findings are reported.
