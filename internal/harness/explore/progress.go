@@ -37,9 +37,13 @@ func (w *worker) noteFinding(r *runner.Run, v rules.Violation) {
 }
 
 func (w *worker) findingOf(r *runner.Run, v rules.Violation) findings.Finding {
-	return findings.Finding{Rule: v.Rule.Name, Level: v.Level, Verdict: v.Verdict, Lint: v.Lint, Mechanism: v.Mechanism, Limit: v.Limit,
+	f := findings.Finding{Rule: v.Rule.Name, Level: v.Level, Verdict: v.Verdict, Lint: v.Lint, Mechanism: v.Mechanism, Limit: v.Limit,
 		Stack: findings.Locate(r, w.SoloRuns(), v), Example: w.exampleOf(r), Seen: &findings.Occurrence{Run: r, Violation: v},
 		Harmed: findings.HarmedBy(v)}
+	if w.Collection != nil {
+		f.NameHandler(w.SoloRuns())
+	}
+	return f
 }
 
 func (w *worker) exampleOf(r *runner.Run) findings.Example {
@@ -50,7 +54,7 @@ func (s *session) announce(f findings.Finding) {
 	if s.Found == nil || !s.isBug(f) {
 		return
 	}
-	if _, known := s.announced.LoadOrStore([2]any{f.Rule, f.Site()}, true); !known {
+	if _, known := s.announced.LoadOrStore([3]any{f.Rule, f.Site(), f.Handler}, true); !known {
 		if f.Seen != nil {
 			f.Detail = f.Seen.Detail
 		}

@@ -108,6 +108,10 @@ type Finding struct {
 	Stack []guest.Site
 	// Program is the title of the program that has run that line, if the test has several.
 	Program string `json:",omitempty"`
+	// Requests holds the titles of those in a race, if its whole stack sends several statements. If it does so for
+	// other requests too, Handler identifies the blamed one, and tells the findings of the line apart.
+	Requests []string `json:",omitempty"`
+	Handler  string   `json:",omitempty"`
 	// Related is another line that takes part in the bug, or nil.
 	Related  *Related `json:",omitempty"`
 	Detail   string
@@ -145,6 +149,9 @@ func (f *Finding) Site() guest.Site {
 // refines reports whether f is another finding with more frames. A library that sends a command again from
 // its own thread, as after a reconnect, leaves only those that started the thread.
 func (f *Finding) refines(other *Finding) bool {
+	if len(other.Requests) > 0 { // A generic handler has the outer frames of all others.
+		return false
+	}
 	inner := len(f.Stack) - len(other.Stack)
 	return f.Rule == other.Rule && f.Level == other.Level && len(other.Stack) > 0 && inner > 0 && slices.Equal(f.Stack[inner:], other.Stack)
 }
@@ -158,7 +165,9 @@ func (f *Finding) covers(other *Finding) bool {
 		(withFault && f.Mechanism == other.Mechanism || other.Rule == rules.ReleasesForeignLock && f.Site() == other.Site())
 }
 
-func (f *Finding) Same(other *Finding) bool { return f.Rule == other.Rule && f.Site() == other.Site() }
+func (f *Finding) Same(other *Finding) bool {
+	return f.Rule == other.Rule && f.Site() == other.Site() && f.Handler == other.Handler
+}
 
 // IsRepeatedBy reports whether another finding is the same, and as grave.
 func (f *Finding) IsRepeatedBy(other Finding) bool {
@@ -343,7 +352,7 @@ func (r *Report) FindingsOf(rule string) []Finding {
 		return f.Rule != rule || slices.ContainsFunc(r.Findings, func(other Finding) bool { return other.covers(&f) || other.refines(&f) })
 	})
 	slices.SortFunc(findings, func(a, b Finding) int {
-		return cmp.Or(a.Order-b.Order, strings.Compare(a.Site().String(), b.Site().String()))
+		return cmp.Or(a.Order-b.Order, strings.Compare(a.Site().String(), b.Site().String()), strings.Compare(a.Handler, b.Handler))
 	})
 	return findings
 }

@@ -73,7 +73,7 @@ func (r *Result) bugs() (bugs []bug) {
 		f := &r.Findings[i]
 		isOwnRace := r.Collection != nil && f.Race != nil // A whole API may make one kind of mistake in unrelated places.
 		same := func(b bug) bool {
-			return b[0].fails() == f.fails() && b[0].Allowed == f.Allowed &&
+			return b[0].fails() == f.fails() && b[0].Allowed == f.Allowed && b[0].requests == f.requests &&
 				(b[0].Rule == f.Rule && !isOwnRace || b[0].Site == f.Site && f.Line > 0 ||
 					inOneRace(b[0].Race, f.Race) && (!isOwnRace || slices.Equal(racers(b[0].Race), racers(f.Race))))
 		}

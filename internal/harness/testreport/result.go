@@ -96,6 +96,8 @@ type Finding struct {
 	lint bool
 	// harmed is [findings.Finding.Harmed].
 	harmed []string
+	// requests names those of its race if other routes share its line, and is otherwise empty.
+	requests string
 }
 
 func (f *Finding) fails() bool { return f.Level == rules.Error && !f.Allowed }
@@ -160,7 +162,7 @@ func New(report *findings.Report, o Options) *Result {
 		for i, found := range report.FindingsOf(rule.Name) {
 			id := rule.Name
 			if site := found.Site(); found.Random > 0 { // Its replay has other findings to count.
-				id += fmt.Sprintf("/%s:%d", filepath.Base(site.File), site.Line)
+				id += strings.TrimSuffix(fmt.Sprintf("/%s:%d/%s", filepath.Base(site.File), site.Line, found.Handler), "/")
 			} else if i > 0 {
 				id += "/" + strconv.Itoa(i+1)
 			}
@@ -198,6 +200,16 @@ func newFinding(rule rules.Rule, found findings.Finding, o Options) Finding {
 		Message: rule.Summary, Detail: found.Detail, Fix: cmp.Or(found.Fix, rule.Fix), Timeline: found.Timeline, inherent: rule.Inherent,
 		Verdict: found.Verdict, lint: found.Lint, Race: found.Race, Limit: found.Limit, Program: found.Program,
 		Picture: found.Picture, harmed: found.Harmed}
+	requests := strings.Join(found.Requests, " and ")
+	if len(found.Requests) == 1 {
+		requests += " and itself"
+	}
+	if requests != "" {
+		f.Detail += " The race is between " + requests + "."
+	}
+	if found.Handler != "" {
+		f.requests = requests
+	}
 	if found.Related != nil {
 		f.Related = new(*found.Related)
 		f.Related.File = Relative(f.Related.File)
