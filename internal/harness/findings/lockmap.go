@@ -20,7 +20,7 @@ type LockMap struct {
 
 // Datum is a table, or a family of keys.
 type Datum struct {
-	// ID is its [DataID].
+	// ID is its [TableID] or [DataID].
 	ID, Name string
 	Accesses []Access
 	// Mark is empty if its writers agree on a lock, or none of them has any.
@@ -61,6 +61,9 @@ const (
 // DataID is the same for the places that differ only in a number or a generated part.
 func DataID(place string) string { return digest(evidence.Family(strings.ReplaceAll(place, "*", "0"))) }
 
+// TableID identifies a table, whose digits are part of its name.
+func TableID(name string) string { return digest("table\x00" + name) }
+
 // PairID identifies two operations by their names, in either order.
 func PairID(a, b string) string { return digest(min(a, b) + "\x00" + max(a, b)) }
 
@@ -93,13 +96,13 @@ func (r *Report) addRace(pair string, compared bool) {
 	r.Raced[pair] = compared && (always || !known)
 }
 
-// HarmedBy returns the [DataID] of each place that a violation shows to be harmed by a race.
+// HarmedBy returns the IDs of each place that a violation shows to be harmed by a race. Only the map knows whether it is a table.
 func HarmedBy(v rules.Violation) (data []string) {
 	if v.Scene == nil || v.Limit {
 		return nil
 	}
 	for _, place := range v.Scene.Places {
-		data = append(data, DataID(place))
+		data = append(data, DataID(place), TableID(place))
 	}
 	return union(data, nil)
 }

@@ -120,7 +120,7 @@ type Finding struct {
 	Race *Race `json:",omitempty"`
 	// Picture is nil unless it is a race between operations.
 	Picture *Picture `json:",omitempty"`
-	// Harmed holds the [DataID] of what it has harmed in any run.
+	// Harmed holds the [Datum.ID] of what it has harmed in any run.
 	Harmed []string `json:",omitempty"`
 	// Limit is that of its [rules.Violation].
 	Limit bool `json:",omitempty"`

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/evidence"
@@ -25,14 +26,15 @@ type builder struct {
 	// titles holds that of each operation by its name, and taken counts the operations with one title.
 	titles map[string]string
 	taken  map[string]int
-	// uses holds those of each [findings.DataID].
-	uses map[string][]use
+	uses   []use
+	// tables is the set of the places in which rows are written.
+	tables map[string]bool
 }
 
 // Of returns the map of some operations, or nil if they write no data. It reads their runs alone, which
 // need not start from the same data, and the serial runs of the specification. Each HTTP request is listed by itself.
 func Of(operations []discover.Operation, spec *outcome.Spec) *findings.LockMap {
-	b := builder{titles: map[string]string{}, taken: map[string]int{}, uses: map[string][]use{}}
+	b := builder{titles: map[string]string{}, taken: map[string]int{}, tables: map[string]bool{}}
 	for _, operation := range operations {
 		trace := spec.Trace(operation.Alone.Log)
 		parts := partsOf(operation, trace)
@@ -58,9 +60,10 @@ func Of(operations []discover.Operation, spec *outcome.Spec) *findings.LockMap {
 			}
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(b.uses)) {
-		if slices.ContainsFunc(b.uses[id], func(u use) bool { return u.Writes }) { // What is only read needs no lock.
-			b.Data = append(b.Data, b.datum(id))
+	uses := b.usesByID()
+	for _, id := range slices.Sorted(maps.Keys(uses)) {
+		if slices.ContainsFunc(uses[id], func(u use) bool { return u.Writes }) { // What is only read needs no lock.
+			b.Data = append(b.Data, b.datum(id, uses[id]))
 		}
 	}
 	slices.SortStableFunc(b.Data, func(x, y findings.Datum) int { return cmp.Compare(x.Name, y.Name) })
@@ -94,14 +97,24 @@ func (b *builder) name(o *outcome.Operation, title string) {
 
 func (b *builder) add(trace *outcome.Trace, o *outcome.Operation) {
 	for _, u := range trace.Uses(o) {
-		id := findings.DataID(u.Place)
-		b.uses[id] = append(b.uses[id], use{u, trace})
+		b.uses, b.tables[u.Place] = append(b.uses, use{u, trace}), b.tables[u.Place] || u.Row != ""
 	}
 }
 
+func (b *builder) usesByID() map[string][]use {
+	uses := map[string][]use{}
+	for _, u := range b.uses {
+		id := findings.DataID(u.Place)
+		if b.tables[u.Place] {
+			id = findings.TableID(u.Place)
+		}
+		uses[id] = append(uses[id], u)
+	}
+	return uses
+}
+
 // datum lists each kind of access once. Where keys differ only in a number, their family stands for them.
-func (b *builder) datum(id string) findings.Datum {
-	uses := b.uses[id]
+func (b *builder) datum(id string, uses []use) findings.Datum {
 	d, positions := findings.Datum{ID: id, Name: uses[0].Place}, map[string]int{}
 	for _, u := range uses {
 		if u.Place != d.Name {
@@ -135,7 +148,12 @@ func (u use) kind() findings.AccessKind {
 func (u use) families() []outcome.Lock { return renamed(u.Locks, family) }
 
 // family replaces a token as a whole. A credential that only lacked its digits would no longer be recognized and hidden.
-func family(key string) string { return evidence.Family(withoutTokens(key)) }
+func family(key string) string {
+	if table, row, found := strings.Cut(key, "/"); found && strings.HasPrefix(key, evidence.RowLock) {
+		return table + "/" + family(row)
+	}
+	return evidence.Family(withoutTokens(key))
+}
 
 // renamed returns some locks under other names, each once.
 func renamed(locks []outcome.Lock, name func(key string) string) []outcome.Lock {

@@ -37,6 +37,8 @@ func TestMarks(t *testing.T) {
 		"update t/ann user:ship; update t/bob user:refund":               findings.DifferentLocks,
 		"update t/1 l:7f3a91c27f3a91c2; update t/1 l:0b5d44e10b5d44e1":   "",
 		"update t/1 l:7f3a91c27f3a91c2, update t/1 l:0b5d44e10b5d44e1":   findings.DifferentLocks,
+		"update t/1 row:p1/1; update t/2 row:p2/2":                       findings.DifferentLocks,
+		"update t/1 row:p1/1; update t/2 row:p1/2":                       "",
 		"update t/1 rw?":                            findings.SharedLock,
 		"update t/1 rw? own; update t/1 rw":         "",
 		"read-update t/1 row:t/1; update t/1":       "",

@@ -24,8 +24,9 @@ type Datum struct {
 	Mark findings.Mark `json:"mark,omitempty"`
 	// Harm is empty for data with neither a mark nor a finding.
 	Harm Harm `json:"harm,omitempty"`
-	// Findings holds the IDs of those that show the harm, as for --show.
+	// Findings holds the IDs of those that show the harm, as for --show, and Warnings those beside a confirmed one.
 	Findings []string          `json:"findings,omitempty"`
+	Warnings []string          `json:"warnings,omitempty"`
 	Accesses []findings.Access `json:"accesses"`
 }
 
@@ -49,12 +50,16 @@ func (r *Result) addLockMap(report *findings.Report) {
 	for _, found := range report.LockMap.Data {
 		d := Datum{Name: found.Name, Mark: found.Mark, Accesses: found.Accesses}
 		for i, f := range r.Findings {
-			if slices.Contains(f.harmed, found.ID) {
-				d.Findings, d.Harm = append(d.Findings, r.Examples[i].ID), cmp.Or(d.Harm, Possible)
-				if f.Level == rules.Error {
-					d.Harm = Confirmed
-				}
+			switch {
+			case !slices.Contains(f.harmed, found.ID):
+			case f.Level == rules.Error:
+				d.Findings, d.Harm = append(d.Findings, r.Examples[i].ID), Confirmed
+			default:
+				d.Warnings = append(d.Warnings, r.Examples[i].ID)
 			}
+		}
+		if d.Harm == "" && len(d.Warnings) > 0 {
+			d.Findings, d.Warnings, d.Harm = d.Warnings, nil, Possible
 		}
 		if d.Harm == "" && d.Mark != "" {
 			d.Harm = Unknown
@@ -234,6 +239,9 @@ func (s screen) lockMap(m *LockMap) {
 		}
 		if d.Harm != "" {
 			s.hanging("    ", d.Flaw()+" "+d.Effect()+" "+strings.Join(d.Findings, ", "))
+		}
+		if len(d.Warnings) > 0 {
+			s.hanging("    ", "Possible harm: "+strings.Join(d.Warnings, ", "))
 		}
 	}
 	if len(rest) > 0 {

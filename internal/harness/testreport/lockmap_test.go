@@ -9,6 +9,7 @@ import (
 
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/outcome"
+	"locksim/internal/harness/rules"
 	"locksim/tell"
 )
 
@@ -36,4 +37,21 @@ func TestLargeLockMapFitsTheScreenAndBeginsWithItsMarks(t *testing.T) {
 	for line := range strings.SplitSeq(text.String(), "\n") {
 		require.LessOrEqual(t, tell.Cells(line), 80, line)
 	}
+}
+
+// harmedTables has an error and a warning about one table, and only the warning about another.
+func harmedTables() *Result {
+	return New(&findings.Report{
+		LockMap: &findings.LockMap{Data: []findings.Datum{{ID: "a", Name: "a"}, {ID: "b", Name: "b"}}},
+		Findings: []findings.Finding{
+			{Rule: "lost-update", Level: rules.Warning, Harmed: []string{"a", "b"}}, {Rule: "accepts-twice", Harmed: []string{"a"}},
+		},
+	}, Options{Replay: func(id string) string { return "--show " + id }})
+}
+
+func TestWarningConfirmsNoHarm(t *testing.T) {
+	var text strings.Builder
+	require.NoError(t, harmedTables().WriteText(&text, tell.Options{}))
+	require.Contains(t, strings.Join(strings.Fields(text.String()), " "),
+		"a Harm confirmed: accepts-twice Possible harm: lost-update b Possible harm: lost-update")
 }
