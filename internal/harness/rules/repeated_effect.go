@@ -2,14 +2,17 @@ package rules
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
 )
 
 var repeatedEffect = Rule{
 	Name:    "repeated-effect",
 	Level:   Error,
-	Summary: "an external effect happens twice",
+	Summary: "an insert or a call happens once too often",
 	Doc: `Concurrent copies repeat a POST, an insert or a push that a second copy
 omits if it starts after the first has finished.
 
@@ -42,6 +45,26 @@ func explainSurplus(run *judge.Run, n judge.NotSerializable) *Violation {
 		if other := n.Conflict.Other; !other.Writes && other.Request.Client == n.Surplus.Client {
 			v.Related = other.Request
 		}
+		if row := revivedBy(run, n.Surplus); row != "" {
+			v.Detail += " The insert brings back " + row + ", which the other operation has deleted."
+			v.Fix = "only update the row, and refuse the request if it is gone; or read it with SELECT ... FOR UPDATE."
+		}
 	}
 	return v
+}
+
+// revivedBy returns the row that a request inserts after another operation has deleted it, or "".
+func revivedBy(run *judge.Run, insert *evidence.Request) string {
+	for _, q := range run.Requests {
+		if !q.Executed.Before(insert.Executed) || run.Trace().OperationOf(q) == run.Trace().OperationOf(insert) {
+			continue
+		}
+		for _, c := range q.Changes {
+			adds := func(own evidence.Change) bool { return own.Old == nil && own.Key == c.Key }
+			if c.Kind == evidence.Row && c.New == nil && strings.Contains(c.Key, "/") && slices.ContainsFunc(insert.Changes, adds) {
+				return c.Key
+			}
+		}
+	}
+	return ""
 }
