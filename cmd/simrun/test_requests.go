@@ -59,6 +59,9 @@ func (t *programTest) readRequests(env []string) (*requestList, error) {
 			return nil, err
 		}
 	}
+	if list.collection != nil {
+		list.collection.Empty = reader.EmptyVariables()[list.prelude:]
+	}
 	a.wire = list
 	return list, nil
 }

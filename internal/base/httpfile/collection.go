@@ -70,6 +70,7 @@ func (q *request) needs() []int { return responsesIn(q.wire()) }
 func (s *source) settle() error {
 	order := s.sendingOrder()
 	var firstProblem, firstForeign error
+	listed := map[string]bool{}
 	for _, q := range s.requests[s.first:] {
 		if q.problem == nil || errors.Is(q.problem, errRepeat) {
 			continue
@@ -82,8 +83,9 @@ func (s *source) settle() error {
 		} else {
 			firstProblem = cmp.Or(firstProblem, problem)
 		}
-		if s.Collecting && !slices.Contains(s.Skipped, skipped) {
-			s.Skipped = append(s.Skipped, skipped)
+		isDistinct := !slices.Contains(s.Skipped, skipped) || !isForeign && !listed[q.wire()]
+		if s.Collecting && isDistinct {
+			s.Skipped, listed[q.wire()] = append(s.Skipped, skipped), true
 		}
 	}
 	switch {

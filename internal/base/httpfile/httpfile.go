@@ -79,6 +79,14 @@ func (r *Reader) Requests() (texts []string) {
 	return texts
 }
 
+// EmptyVariables names those of each request that have an empty value, and that Env can set.
+func (r *Reader) EmptyVariables() (names [][]string) {
+	for _, q := range r.requests {
+		names = append(names, q.empty)
+	}
+	return names
+}
+
 // loginPath matches the usual endpoints, so that a login is known for one even if it fails and hands out nothing.
 var loginPath = regexp.MustCompile(`(?i)^[^?]*[/_-]((log|sign)[_-]?(in|on)|auth|authenticate|sessions?|token)(\.\w+)?/?($|\?)`)
 

@@ -36,6 +36,8 @@ type postman struct {
 	item     *item
 	// problem is the first that the current request has.
 	problem error
+	// empty names its variables so far whose value is empty.
+	empty []string
 	// scriptedHeaders are those that its scripts add.
 	scriptedHeaders []header
 	// assignments holds what the scripts of all requests put into each variable. In the first pass, it is incomplete.
@@ -158,6 +160,7 @@ func (p *postman) readItem() *request {
 	p.item.isEntrance = (loginPath.MatchString(address) || signUpPath.MatchString(address)) &&
 		strings.EqualFold(p.item.request.Get("method").Str, "POST") && !strings.Contains(strings.ToLower(address), "refresh")
 	p.runScripts("prerequest")
+	p.empty = nil
 	q := p.readAddress(strings.ToUpper(p.resolve(cmp.Or(p.item.request.Get("method").Str, "GET"))), address, url)
 	q.noCookies = p.item.noCookies
 	p.readHeaders(q)
@@ -166,7 +169,7 @@ func (p *postman) readItem() *request {
 		p.readPayload(q, body)
 	}
 	q.fallBack("Accept", "*/*")
-	q.omitted = []string{"content-type"}
+	q.omitted, q.empty = []string{"content-type"}, p.empty
 	q.problem = cmp.Or(p.problem, q.problem, q.checkExported())
 	p.draws = firstDraw + drawsPerRequest/2
 	p.runScripts("test")
@@ -226,9 +229,13 @@ func (p *postman) readAddress(method, address string, url gjson.Result) *request
 		if name, found := strings.CutPrefix(match, "/:"); found {
 			segment = "/" + valueOfKey(url.Get("variable"), name)
 		}
+		want := "a value"
+		if parts := postmanReference.FindStringSubmatch(segment); parts != nil {
+			want = fmt.Sprintf("--env %.60s=VALUE", parts[1])
+		}
 		segment = p.resolve(segment)
 		if strings.Trim(segment, "/") == "" { // Postman would send it to another route.
-			p.fail(fmt.Errorf("%.60s in its path is empty: want a value", strings.Trim(match, "/")))
+			p.fail(fmt.Errorf("%.60s in its path is empty: want %s", strings.Trim(match, "/"), want))
 			return strings.NewReplacer("{{", ":", "}}", "").Replace(match)
 		}
 		return segment

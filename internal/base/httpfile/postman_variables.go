@@ -191,6 +191,8 @@ func (p *postman) textOf(name string) (string, error) {
 		return "", fmt.Errorf("{{%.60s}} may be set by a script of %.60q that cannot be followed: want --env %.60[1]s=VALUE", name, v.setter.name)
 	case !found:
 		return "", fmt.Errorf("{{%.60s}} %w: want it in the environment file, or --env %.60[1]s=VALUE", name, errUndefined)
+	case v.text == "" && !slices.Contains(p.empty, name):
+		p.empty = append(p.empty, name)
 	}
 	return v.text, nil
 }

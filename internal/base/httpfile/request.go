@@ -45,6 +45,8 @@ type request struct {
 	used, authorizes bool
 	// problem says why it cannot be sent, or is nil.
 	problem error
+	// empty names the variables in it whose value is empty.
+	empty []string
 	// base is the undefined {{variable}} that stands for its host, or "".
 	base string
 	// isPage means that a browser has recorded it as the load of a page.

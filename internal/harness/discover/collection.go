@@ -32,6 +32,8 @@ type entry struct {
 	// tried holds the entries that have not brought it any further, and hasHelped means that it has brought another.
 	tried     []*entry
 	hasHelped bool
+	// otherLogin is nil unless it has taken the place of the one that the file gives it.
+	otherLogin *entry
 	// rank is its place in the order in which the entries were found to work, from 1, or 0 if it is skipped.
 	rank int
 	// role is nil unless it changes anything.
@@ -188,10 +190,21 @@ func (c *collection) describe() {
 			skipped = append(skipped, strings.Join(append([]string{gap.What + ": " + gap.Reason}, gap.Output...), ": "))
 		}
 	}
+	var empty []string
 	for _, e := range c.entries {
 		gap := runner.Gap{What: e.Title()}
 		if e.rank == 0 {
 			gap.Reason, gap.Output, gap.Blocking = e.problem, e.output, e.role != nil || !e.IsSafe() && e.run != nil && e.run.IsDistorted()
+		}
+		if names := c.emptyVariablesOf(e); len(names) > 0 {
+			gap.Reason += "; " + askForValues(names)
+			if !e.IsSafe() {
+				empty = union(empty, names)
+			}
+		}
+		if e.rank > 0 && e.otherLogin != nil {
+			c.report.AddGap(runner.Gap{What: e.Title() + " with its own login",
+				Reason: "it is not let in, so it is tested after " + c.numberedTitle(e.otherLogin)})
 		}
 		count(gap)
 	}
@@ -204,12 +217,41 @@ func (c *collection) describe() {
 	}
 	if n := len(skipped); n > 0 && 2*n >= unsafe {
 		const shown = 4
+		advice := "correct their values, set their variables with --env, or create their accounts and data with --setup"
+		if len(empty) > 0 {
+			advice = askForValues(empty)
+		}
 		c.report.Gaps = slices.Insert(c.report.Gaps, 0, runner.Gap{What: fmt.Sprintf("%d of the %d requests that ask for a change", n, unsafe),
-			Reason: "they do not work alone; correct their values, set their variables with --env, or create their accounts and data with --setup",
-			Output: skipped[:min(n, shown)], Blocking: true})
+			Reason: "they do not work alone; " + advice, Output: skipped[:min(n, shown)], Blocking: true})
 	}
 	c.report.AddGap(runner.Gap{What: "other requests and other values", Reason: "only those of the collection are sent, two at a time"})
 	c.report.Collection, c.report.Preparer = summary, c.Preparer.Name()
+}
+
+// emptyVariablesOf returns those that may be why the service has refused an entry.
+func (c *collection) emptyVariablesOf(e *entry) []string {
+	i := e.position - c.Program.Prelude
+	if e.rank > 0 || e.role != nil || e.exchange() == nil || i >= len(c.Collection.Empty) {
+		return nil
+	}
+	return c.Collection.Empty[i]
+}
+
+func askForValues(variables []string) string {
+	verb := "is"
+	if len(variables) > 1 {
+		verb = "are"
+	}
+	return fmt.Sprintf("{{%s}} %s empty: want --env %s=VALUE", strings.Join(variables, "}}, {{"), verb, strings.Join(variables, "=VALUE --env "))
+}
+
+// numberedTitle tells an entry from the others with its title.
+func (c *collection) numberedTitle(e *entry) string {
+	namesakes := slices.DeleteFunc(slices.Clone(c.entries), func(other *entry) bool { return other.Title() != e.Title() })
+	if len(namesakes) == 1 {
+		return e.Title()
+	}
+	return fmt.Sprintf("%s (%d of %d)", e.Title(), slices.Index(namesakes, e)+1, len(namesakes))
 }
 
 // withAnyID returns the pattern of a lock's key, if that has an ID which the preparation of a run has generated. Another

@@ -12,14 +12,15 @@ import (
 // A request needs those whose responses it uses. No file says that it also needs a login for its cookie, or a registration for its
 // row. So a request that does nothing is tried again, after each that sets a cookie or writes what it has looked at.
 
-// maxAttempts bounds those of one request in each of the two rounds.
+// maxAttempts bounds those of one request in each round.
 const maxAttempts = 8
 
 // tryAll finds out which requests work, and after which others.
 func (c *collection) tryAll() {
 	c.listEntries()
-	// Those that fail get a second round, since what they need may come later in the file.
-	for round := range 2 {
+	// Those that fail get a second round, since what they need may come later in the file. Another login is the
+	// last resort, and what that lets in may be needed in a third.
+	for round, rounds := 0, 2; round < rounds; round++ {
 		for _, e := range c.entries {
 			if e.rank > 0 || c.ctx.Err() != nil {
 				continue
@@ -31,6 +32,9 @@ func (c *collection) tryAll() {
 			if c.logsInAtEachCopy(e) {
 				c.tryAll()
 				return
+			}
+			if round > 0 && c.tryOtherLogins(e) {
+				rounds = 3
 			}
 			if e.problem == "" && (e.isDone() || round > 0 || !e.Used && len(e.exchange().Cookies) > 0) {
 				c.working = append(c.working, e)
@@ -56,10 +60,15 @@ func (c *collection) listEntries() {
 			c.byPosition[position], seen[t.Wire] = &entry{Template: t, position: position}, true
 			c.entries = append(c.entries, c.byPosition[position])
 		}
-		t.Used, t.Login = false, false // As an operation, it comes last.
-		operations[position] = t.String()
+		operations[position] = asOperation(t)
 	}
 	c.Program.Requests = operations
+}
+
+// asOperation returns the text of a request that no other follows.
+func asOperation(t httpfile.Template) string {
+	t.Used, t.Login = false, false
+	return t.String()
 }
 
 // isDone reports whether an entry does what it is for. One that only takes a lock may have refused with the status of a success.

@@ -13,6 +13,8 @@ import (
 type Collection struct {
 	// Unread holds the requests that its files have, and that cannot be sent.
 	Unread []httpfile.Skipped
+	// Empty names the variables with an empty value of each request after the prelude. It may be nil.
+	Empty [][]string
 }
 
 // Preparation holds the positions of the requests that are sent before the operations of a run, such as a login and
