@@ -186,13 +186,18 @@ func (t *programTest) showExample(ctx context.Context, found *findings.Report, r
 	return t.pictures.save(&web.Page{Title: "simrun test " + t.path(), Caveat: result.Caveat(), Runs: []web.Run{shown}})
 }
 
-// draw writes the page, with a picture of each example.
+// draw writes the page, with a picture of each example. After an interruption, none is run again for that.
 func (t *programTest) draw(ctx context.Context, found *findings.Report, result *testreport.Result) error {
 	if !t.wanted() {
 		return nil
 	}
 	var runs []web.Run
-	for i, example := range result.Examples {
+	examples, files := result.Examples, t.pictures
+	if ctx.Err() != nil {
+		t.warn("no timeline is drawn after an interruption")
+		examples, files = nil, pictures{html: t.html}
+	}
+	for i, example := range examples {
 		x, err := t.replay(ctx, found, result, i)
 		if err != nil {
 			return err
@@ -203,5 +208,5 @@ func (t *programTest) draw(ctx context.Context, found *findings.Report, result *
 	if err != nil {
 		return failed("%v", err)
 	}
-	return t.pictures.save(page)
+	return files.save(page)
 }

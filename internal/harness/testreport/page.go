@@ -54,17 +54,23 @@ type rowView struct {
 }
 
 // Page returns the result as a web page. Runs holds the replay of each of the [Result.Examples];
-// their pictures get the blamed commands.
+// their pictures get the blamed commands. Without any, the page has all but those pictures.
 func (r *Result) Page(runs []web.Run) (*web.Page, error) {
 	example := func(id string) exampleView {
-		return exampleView{id, &runs[slices.IndexFunc(r.Examples, func(e Example) bool { return e.ID == id })]}
+		i := slices.IndexFunc(r.Examples, func(e Example) bool { return e.ID == id })
+		if len(runs) == 0 {
+			return exampleView{id, &web.Run{Again: r.Examples[i].Replay}}
+		}
+		return exampleView{id, &runs[i]}
 	}
 	view := pageView{Result: r, Verdict: strings.ToUpper(string(r.Status)), Limits: r.limits(), Coverage: r.coverage(),
 		Recovery: r.recovery, Notes: r.tableNotes(), Mitigations: mitigationLines(&r.table), Harmless: r.harmless()}
 	findings := map[*Finding]findingView{}
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		r.Blame(i, runs[i].Picture)
+		if len(runs) > 0 {
+			r.Blame(i, runs[i].Picture)
+		}
 		findings[f] = findingView{f, f.label(), f.where(), f.source(sourceContext), example(r.Examples[i].ID)}
 	}
 	for _, b := range r.bugs() {
