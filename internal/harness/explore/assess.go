@@ -137,7 +137,7 @@ func (w *worker) account(x plan.Experiment) {
 			continue
 		}
 		harm := findings.Row{Harm: runner.HarmOf(r.Harms), WithoutBug: r.IsLimit(), Example: w.exampleOf(r)}
-		harm.InSession = w.SessionLock && w.Solo.WritesInLockSession() && r.WritesInLockSession()
+		harm.InSession = w.SessionLock && w.Solo.WritesInLockSession(w.Program.Judges) && r.WritesInLockSession(w.Program.Judges)
 		if harm.Buggy = !harm.WithoutBug; harm.WithoutBug {
 			harm.Mitigated = w.mitigate(kind, r)
 		}

@@ -84,12 +84,12 @@ func writeSameKey(a, b *evidence.Request) bool {
 // WritesInLockSession reports whether all protected writes use the connection
 // that holds their lock. The server cannot commit those once the lock is lost.
 // A call whose meaning is not understood may be such a write.
-func (r *Run) WritesInLockSession() bool {
+func (r *Run) WritesInLockSession(isJudged func(key string) bool) bool {
 	return !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
 		sameSession := func(c *evidence.Claim) bool {
 			return c.Traits.Expiry == evidence.SessionEnd && !c.Traits.Pooled && c.Request.Connected == q.Connected
 		}
-		isOpaque := func(e evidence.Effect) bool { return e.Data && e.API != "" }
+		isOpaque := func(e evidence.Effect) bool { return e.Kind == evidence.Write && e.API != "" && isJudged(e.Key) }
 		return slices.ContainsFunc(q.Effects, isOpaque) ||
 			r.Protects(q) && len(q.Effects) > 0 && (q.Hold == nil || !slices.ContainsFunc(q.Hold.Claims, sameSession))
 	})
