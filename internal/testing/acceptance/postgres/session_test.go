@@ -55,6 +55,9 @@ func (s *session) exchange(request wire.Message) (reply string) {
 		if s.Wait(s.conn.Readable, -1); s.TakeSignal() {
 			s.Exit(guest.Exit{Code: guest.Terminated})
 		}
+		if !s.conn.Readable() { // A caller of the service has woken it.
+			continue
+		}
 		var n int
 		n, err = s.conn.Read(buffer)
 		for m, rest, ok := wire.Next(buffer[:n]); ok; m, rest, ok = wire.Next(rest) {
