@@ -165,7 +165,10 @@ func visitOf(r *runner.Run, c *candidate, arrival time.Duration) visit {
 			}
 			v.granted, v.overwrites = true, v.overwrites || c.isRow() && runner.HasEffectOn(q, key, evidence.Remove)
 		case runner.Touches(q, key) && !v.granted:
-			v.refused = append(v.refused, q)
+			// Many services answer a duplicate row with a 5xx. The retry of their caller is no sign that they wait.
+			if x := r.ExchangeAt(q.Client, q.Sent); x == nil || !x.Retry || !c.isRow() || len(v.refused) == 0 {
+				v.refused = append(v.refused, q)
+			}
 		case len(q.Effects) > 0:
 			v.steps[stepOf(q)] = true
 		}

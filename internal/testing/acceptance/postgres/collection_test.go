@@ -103,7 +103,13 @@ func TestDuplicateThatFailsInPlaceOfItsRefusalGetsAWarning(t *testing.T) {
 		require.NotContains(t, fmt.Sprint(r.NotTested), "lease:")
 	}
 	require.Empty(t, routes{"add": check + insert + " ON CONFLICT DO NOTHING"}.race(t).Findings)
-	require.Empty(t, routes{"add": insert}.race(t).Findings, "it fails in series too")
+}
+
+func TestUniqueKeyThatAlwaysFailsADuplicateIsNoLock(t *testing.T) {
+	t.Parallel()
+	r := routes{"add": "INSERT INTO books (isbn, title) VALUES ('x', 'Emma')"}.race(t)
+	require.Empty(t, r.Lock.Keys)
+	require.Empty(t, r.Findings, "it fails in series too")
 }
 
 func TestRacesAtOneGenericLineStayApart(t *testing.T) {
