@@ -16,6 +16,8 @@ var (
 	// programmed matches a migration that only its own tool can run.
 	programmed = regexp.MustCompile(`(^|/)(V?\d[\d._]*[_-][^/]*|\d+\.do(\.[^/]*)?|\d[^/]*/migration)` +
 		`\.(go|java|kt|[cm]?[jt]s|py|rb|php|exs|cs|xml|ya?ml)$`)
+	// otherExtension matches a migration that some tools apply although it is no .sql file. For golang-migrate, any will do.
+	otherExtension = regexp.MustCompile(`^(\d+_.*\.up\..+|V?\d.*\.(pgsql|psql|mysql|ddl))$`)
 	// plan matches the files in which Sqitch and Liquibase list what to run.
 	plan = regexp.MustCompile(`(^|/)(sqitch\.plan|[^/]*changelog[^/]*\.(xml|ya?ml|json))$`)
 )
@@ -78,6 +80,8 @@ func (f *folder) visit(relative string, entry fs.DirEntry, err error) error {
 		return fmt.Errorf("%s decides which files run, and only its tool can read it: %s", path, useSetup)
 	case sqlFile.MatchString(name):
 		f.scripts = append(f.scripts, relative)
+	case otherExtension.MatchString(name):
+		return fmt.Errorf("%s may be a migration, but is no .sql file: %s; or repeat the flag for each file", path, useSetup)
 	}
 	return nil
 }

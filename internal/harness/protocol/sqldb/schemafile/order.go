@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 )
 
 // order puts migrations, which come in numeric order, into that of a tool.
@@ -29,6 +31,30 @@ func (f folder) checkVersionsDiffer(sorted []string, compare func(a, b string) i
 	return nil
 }
 
+// byNumberThenText is the order of sql-migrate. Names without a number come last.
+func byNumberThenText(_ folder, scripts []string) ([]string, error) {
+	number := func(script string) string { return cmp.Or(leadingNumber.FindString(script), "none") }
+	slices.SortFunc(scripts, func(a, b string) int { return cmp.Or(compareNumerically(number(a), number(b)), cmp.Compare(a, b)) })
+	return scripts, nil
+}
+
+// byTimestamp is the order of node-pg-migrate. A name begins with milliseconds or with a date, or else comes first.
+func byTimestamp(_ folder, scripts []string) ([]string, error) {
+	const seconds = "20060102150405"
+	milliseconds := func(script string) string {
+		number := leadingNumber.FindString(script)
+		if !strings.HasPrefix(script, number+"_") || number == "" {
+			return "0"
+		}
+		if date, err := time.Parse(seconds, number[:max(0, len(number)-3)]); err == nil {
+			return strconv.FormatInt(date.Unix(), 10) + number[len(seconds):]
+		}
+		return number
+	}
+	slices.SortStableFunc(scripts, func(a, b string) int { return compareNumerically(milliseconds(a), milliseconds(b)) })
+	return scripts, nil
+}
+
 // byText compares a part of each path by character, so that 10 comes before 9.
 func byText(part func(script string) string) order {
 	return func(_ folder, scripts []string) ([]string, error) {
@@ -46,4 +72,11 @@ func topName(script string) string {
 func dieselVersion(script string) string {
 	version, _, _ := strings.Cut(topName(script), "_")
 	return strings.ReplaceAll(version, "-", "")
+}
+
+var punctuationFirst = strings.NewReplacer("_", "\x01", "-", "\x02", ".", "\x03")
+
+// collated is the key by which Prisma sorts with localeCompare: case does not count, and 1_a comes before 10_b.
+func collated(script string) string {
+	return punctuationFirst.Replace(strings.ToLower(topName(script)))
 }

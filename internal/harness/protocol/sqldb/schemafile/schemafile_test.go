@@ -1,12 +1,14 @@
 package schemafile_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/protocol/sqldb/schemafile"
@@ -24,7 +26,7 @@ func inFolder(t *testing.T, content string, names ...string) {
 	}
 }
 
-// The orders are those of Flyway 9.22, Postgrator 7, yoyo and dbmate in real runs, and of the other tools' sources.
+// The orders are those of real runs of each tool.
 func TestFoldersAreAppliedInTheOrderOfTheirTool(t *testing.T) {
 	for tool, c := range map[string]struct{ applied, leftOut, reported string }{
 		"Flyway": {
@@ -36,7 +38,7 @@ func TestFoldersAreAppliedInTheOrderOfTheirTool(t *testing.T) {
 				"afterMigrateApplied.sql afterMigrate.sql afterMigrate__a.sql", "", "v6__a.sql",
 		},
 		"Flyway's callback for each": {"B2__a.sql afterEachMigrate.sql V3__b.sql afterEachMigrate.sql afterVersioned.sql", "beforeRepeatables.sql", ""},
-		"Prisma's order":             {"10_a/migration.sql 9_b/migration.sql 9_b-c/migration.sql", "", ""},
+		"Prisma's order":             {"1_z/migration.sql 10_a/migration.sql 9_b/migration.sql 9_b-c/migration.sql 9_C/migration.sql", "", ""},
 		"Diesel's order":             {"20250101000000_a/up.sql 2025-02-01-000000_b/up.sql 3_c/up.sql", "", ""},
 		"yoyo's order":               {"10.b.sql 9.a.sql z.sql post-apply.sql", "9.a.rollback.sql", ""},
 		"Postgrator's order":         {"9.do.sql 10.do.a.b.sql", "", ""},
@@ -104,9 +106,51 @@ func TestContentDecidesTheOrder(t *testing.T) {
 	}
 }
 
+func TestSectionsShowTheTool(t *testing.T) {
+	const (
+		goose   = "-- +goose Up\nA;\n-- +goose Down\nB;"
+		inWords = "-- Up Migration\nA;\n-- Down Migration\n"
+		refused = "1.sql:3 may take a migration back"
+	)
+	for _, c := range []struct{ content, names, want string }{
+		{"-- +migrate Up", "9_b2.sql 9_b10.sql 10_c.sql a.sql old/3_d.sql", "sql-migrate: [9_b10.sql 9_b2.sql 10_c.sql a.sql]"},
+		{"A;\n---- create above / drop below ----", "1_a.sql 002_b.sql shared/v.sql seed.sql", "tern: [1_a.sql 002_b.sql]"},
+		{inWords + "B;", "1800000000000_a.sql 20200101000000000_b.sql z.sql old/3_d.sql",
+			"node-pg-migrate: [z.sql 20200101000000000_b.sql 1800000000000_a.sql]"},
+		{goose, "1_a.up.sql", "goose: [1_a.up.sql]"},
+		{goose, "1_a.up.sql 2_b.down.sql", "golang-migrate would run the down part"},
+		{inWords + "B;", "1_a/migration.sql", "Prisma would run the down part"},
+		{inWords + "-- B;\n/* C;\n*/", "1_a/migration.sql", "Prisma: [1_a/migration.sql]"},
+		{"-- Up\nA;\n-- Down\nB", "1.sql", refused},
+		{"-- +micrate Up\nA;\n-- +micrate Down\r\n-- Drops it.\nB;", "1.sql", refused},
+		{"-- atlas:txtar\nA;\n-- down.sql --\nB;", "1.sql", refused},
+		{"-- Rollback:\n-- B;\nA;", "1.sql", ": [1.sql]"},
+		{"BEGIN; A;\n-- Down\n-- B;\nCOMMIT; -- Done", "1.sql", ": [1.sql]"},
+		{"A;\n/*\n-- Down\nB;\n*/", "1.sql", ": [1.sql]"},
+		{"A; -- down\n-- scale down\nB;", "1.sql", ": [1.sql]"},
+	} {
+		inFolder(t, c.content, strings.Fields(c.names)...)
+		var got string
+		reader := schemafile.Reader{Decode: asIs, Skipped: func(string, string) {}}
+		reader.Recognized = func(_, tool string, files []string) { got = fmt.Sprint(tool, ": ", files) }
+		if _, err := reader.Read([]string{"m"}); err != nil {
+			got = err.Error()
+		}
+		assert.Contains(t, got, c.want, c.content)
+	}
+}
+
+func TestUndoWithoutSectionsIsRefusedAmongFilesWithThem(t *testing.T) {
+	inFolder(t, "-- +migrate Up", "1_a.sql", "2_slim_down.sql")
+	require.NoError(t, os.WriteFile("m/rollback.sql", []byte("B;"), 0o600))
+	_, err := schemafile.Reader{Decode: asIs}.Read([]string{"m"})
+	require.ErrorContains(t, err, "rollback.sql may take a migration back")
+}
+
 func TestFoldersThatCannotBeApplied(t *testing.T) {
 	for names, want := range map[string]string{
 		"1_a.sql 2_b.go":                   "2_b.go is a migration that is not SQL: want empty in place of the folder, and --setup",
+		"1_a.up.sql 2_b.up.pgsql":          "2_b.up.pgsql may be a migration",
 		"1_a.sql 2_slim_down.sql":          "2_slim_down.sql may take a migration back",
 		"deploy/a.sql revert/a.sql":        "a.sql may take a migration back",
 		"deploy/a.sql sqitch.plan":         "sqitch.plan decides which files run",

@@ -18,7 +18,7 @@ var (
 // ternDivider may be anywhere in a line.
 const ternDivider = "---- create above / drop below ----"
 
-// dividedFor returns the tool whose comments divide a script, if that tool applies only the numbered files at the top of a folder.
+// dividedFor returns the tool whose comments divide a script, if that tool applies only the files at the top of a folder.
 func dividedFor(script string) *naming {
 	for line := range strings.Lines(script) {
 		switch marker := strings.ToLower(beginsUp.FindString(strings.TrimSpace(line))); {
@@ -26,9 +26,44 @@ func dividedFor(script string) *naming {
 			return &goose
 		case strings.Contains(marker, "migrate:"):
 			return &dbmate
+		case strings.Contains(marker, "+migrate"):
+			return &sqlMigrate
+		case strings.Contains(line, ternDivider):
+			return &tern
 		}
 	}
+	if upInWords.MatchString(script) && hasDownPart(script) { // Anyone may write the first of its comments.
+		return &nodePgMigrate
+	}
 	return nil
+}
+
+// noStatement matches comments, space and the end of a transaction.
+var noStatement = regexp.MustCompile(`(?im)(--|^#).*|/\*(?s:.*?)\*/|\bcommit\b|[\s;]+`)
+
+func statementsOf(script string) string { return noStatement.ReplaceAllString(script, "") }
+
+// hasDownPart reports whether [upPart] leaves out a statement.
+func hasDownPart(script string) bool { return statementsOf(upPart(script)) != statementsOf(script) }
+
+// undoHeading matches a comment that says nothing else, as "-- Down" and "-- +tool down" do.
+var undoHeading = regexp.MustCompile(`(?i)^(--|#)\W*([+@]\w+\W+|\w+:\W*)?(down|downgrade|undo|rollback)(\W+(sql|migration|script))?\W*$`)
+
+// unknownDivider returns the number of a line that may begin the down part for a tool that is not known, or 0.
+func unknownDivider(script string) int {
+	script = upPart(script)
+	end, heading := 0, 0
+	followsStatement := false
+	for _, gap := range noStatement.FindAllStringIndex(script+";", -1) {
+		if gap[0] > end && heading > 0 {
+			return 1 + strings.Count(script[:heading], "\n")
+		}
+		followsStatement, end = followsStatement || gap[0] > end, min(gap[1], len(script))
+		if followsStatement && script[gap[0]-1] == '\n' && undoHeading.MatchString(script[gap[0]:end]) {
+			heading = gap[0]
+		}
+	}
+	return 0
 }
 
 // breakpoint is what Drizzle writes between statements. For MySQL it is not a comment.

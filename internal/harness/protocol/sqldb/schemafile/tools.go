@@ -35,7 +35,7 @@ var (
 		// Postgrator starts at version 0, and so never applies that.
 		newNaming("Postgrator", "001.do.init.sql", `^\d+\.do\.`, `^0*[1-9]\d*\.do(\.[^/]*)?\.sql$`, `^\d+\.undo\.`, byNumber),
 		newNaming("golang-migrate", "1_init.up.sql", `^\d+_[^/]*\.up\.sql$`, `^\d+_[^/]*\.up\.sql$`, `\.down\.sql$`, byNumber),
-		newNaming("Prisma", "0_init/migration.sql", `^[^/]+/migration\.sql$`, `^[^/]+/migration\.sql$`, `/down\.sql$`, byText(topName)),
+		newNaming("Prisma", "0_init/migration.sql", `^[^/]+/migration\.sql$`, `^[^/]+/migration\.sql$`, `/down\.sql$`, byText(collated)),
 		newNaming("Diesel", "1_init/up.sql", `^[^/]+/up\.sql$`, `^[^/]+/up\.sql$`, `/down\.sql$`, byText(dieselVersion)),
 		// This is its folder sqls. The one above has the scripts that load these files, and is refused.
 		newNaming("db-migrate", "20260101120000-init-up.sql", `^\d{14}-[^/]*-up\.sql$`, `^\d+-[^/]*-up\.sql$`, `-down\.sql$`, byText(topName)),
@@ -44,6 +44,10 @@ var (
 	yoyo   = newNaming("yoyo", "0001.init.sql", `^[^/]+\.rollback\.sql$`, `^[^/]+\.sql$`, `\.rollback\.sql$`, byDependencies)
 	goose  = newNaming("goose", "001_init.sql", noFile, `^0*[1-9]\d*_[^/]*\.sql$`, noFile, byNumber)
 	dbmate = newNaming("dbmate", "001_init.sql", noFile, `^\d[^/]*\.sql$`, noFile, byText(topName))
+	tern   = newNaming("tern", "001_init.sql", noFile, `^\d+_[^/]+\.sql$`, noFile, byNumber)
+
+	sqlMigrate    = newNaming("sql-migrate", "1_init.sql", noFile, `^[^/]+\.sql$`, noFile, byNumberThenText)
+	nodePgMigrate = newNaming("node-pg-migrate", "1767268800000_init.sql", noFile, `^[^/]+\.sql$`, noFile, byTimestamp)
 
 	// inPairs matches twins such as 1-init-up.sql and 1-init-down.sql.
 	inPairs = regexp.MustCompile(`([._-])(up|down)\.sql$`)
@@ -54,6 +58,44 @@ var (
 
 // choose recognizes the folder's tool, and returns the scripts that it applies. The tool is "" if nothing tells it.
 func (f folder) choose() (tool string, scripts []string, err error) {
+	tool, scripts, err = f.byName()
+	if err != nil {
+		return "", nil, err
+	}
+	if tool != "" {
+		return f.confirm(tool, scripts)
+	}
+	if inner, nested := f.onlySubfolder(); nested {
+		tool, scripts, err = inner.choose()
+		for i := range scripts {
+			scripts[i] = topOf(f.scripts[0]) + scripts[i]
+		}
+		return tool, scripts, err
+	}
+	return f.byContent()
+}
+
+// confirm checks a tool that the names suggest. Those run whole files, so a down part shows that the folder is another's.
+func (f folder) confirm(tool string, scripts []string) (string, []string, error) {
+	for _, script := range scripts {
+		text, err := f.content(script)
+		if err != nil {
+			return "", nil, err
+		}
+		if !hasDownPart(text) {
+			continue
+		}
+		if n := dividedFor(text); n != nil && n != &nodePgMigrate && len(scripts) == len(f.scripts) && n.migration.MatchString(script) {
+			scripts, err = f.asDivided(*n)
+			return n.tool, scripts, err
+		}
+		return "", nil, fmt.Errorf("%s would run the down part of %s, and other tools would not: %s", tool, f.path(script), useSetup)
+	}
+	return tool, scripts, nil
+}
+
+// byName returns the tool that the names of the files show, or "".
+func (f folder) byName() (tool string, scripts []string, err error) {
 	if slices.ContainsFunc(f.scripts, versioned.MatchString) {
 		scripts, err = f.asFlyway()
 		return "Flyway", scripts, err
@@ -67,14 +109,7 @@ func (f folder) choose() (tool string, scripts []string, err error) {
 			return n.tool, scripts, err
 		}
 	}
-	if inner, nested := f.onlySubfolder(); nested {
-		tool, scripts, err = inner.choose()
-		for i := range scripts {
-			scripts[i] = topOf(f.scripts[0]) + scripts[i]
-		}
-		return tool, scripts, err
-	}
-	return f.byContent()
+	return "", nil, nil
 }
 
 // topOf returns the first folder of a path with its slash, or "".
@@ -105,6 +140,24 @@ func (f folder) as(n naming) (scripts []string, err error) {
 		}
 	}
 	return n.order(f, scripts)
+}
+
+// asDivided is as for a tool that only comments show. A file without them may be an undo that is run by hand.
+func (f folder) asDivided(n naming) ([]string, error) {
+	scripts, err := f.as(n)
+	if err != nil {
+		return nil, err
+	}
+	for _, script := range scripts {
+		text, err := f.content(script)
+		if err != nil {
+			return nil, err
+		}
+		if mayUndo.MatchString(script) && upPart(text) == text {
+			return nil, fmt.Errorf("%s may take a migration back, and lacks the comments of %s: %s", f.path(script), n.tool, useSetup)
+		}
+	}
+	return scripts, nil
 }
 
 // asDrizzle follows the folder's journal, or fails with fs.ErrNotExist.
@@ -140,8 +193,8 @@ func (f folder) byContent() (tool string, scripts []string, err error) {
 		if err != nil {
 			return "", nil, err
 		}
-		if n := dividedFor(text); n != nil && numbered.MatchString(script) {
-			scripts, err = f.as(*n)
+		if n := dividedFor(text); n != nil && (numbered.MatchString(script) || n.migration.MatchString(script)) {
+			scripts, err = f.asDivided(*n)
 			return n.tool, scripts, err
 		}
 		// Anyone may write such a comment, but only yoyo's names a migration without its extension.
@@ -150,16 +203,31 @@ func (f folder) byContent() (tool string, scripts []string, err error) {
 			return yoyo.tool, scripts, err
 		}
 	}
+	scripts, err = f.withoutTool()
+	return "", scripts, err
+}
+
+// withoutTool returns all scripts but the down twins, unless another may hold an undo.
+func (f folder) withoutTool() (scripts []string, err error) {
+	refuse := func(where string) error {
+		return fmt.Errorf("%s may take a migration back, and the folder's tool is not known: %s; or repeat the flag for each file", where, useSetup)
+	}
 	for _, script := range f.scripts {
+		text, err := f.content(script)
+		if err != nil {
+			return nil, err
+		}
+		line := unknownDivider(text)
 		up := inPairs.ReplaceAllString(script, "${1}up.sql")
 		switch {
 		case up != script && slices.Contains(f.scripts, up):
 		case mayUndo.MatchString(script):
-			return "", nil, fmt.Errorf("%s may take a migration back, and the folder's tool is not known: %s; or repeat the flag for each file",
-				f.path(script), useSetup)
+			return nil, refuse(f.path(script))
+		case line > 0:
+			return nil, refuse(fmt.Sprintf("what follows %s:%d", f.path(script), line))
 		default:
 			scripts = append(scripts, script)
 		}
 	}
-	return "", scripts, nil
+	return scripts, nil
 }
