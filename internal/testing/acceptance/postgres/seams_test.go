@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -155,4 +156,13 @@ func TestLeaseThatARoutineTakesIsRecognized(t *testing.T) {
 		require.NotNil(t, r.Lock, acquire)
 		assert.Equal(t, []string{"lease:turns/1"}, r.Lock.Keys, acquire)
 	}
+}
+
+func TestSavedRunKeepsItsSeam(t *testing.T) {
+	t.Parallel()
+	saved := filepath.Join(t.TempDir(), "run.txt")
+	simrun(t, 1, "test", "scripts/worker.py", "--postgres", "schema.sql", "--profile", "everyday", "--fail-fast",
+		"--show", "not-serializable", "--save", saved, "--", "subquery")
+	require.Contains(t, readFile(t, saved), "_seam")
+	simrun(t, 0, "run", saved)
 }

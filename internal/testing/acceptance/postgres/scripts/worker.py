@@ -1,4 +1,7 @@
-"""Deposits money under a row lock. With the argument "buggy", it takes no lock."""
+"""Deposits money under a row lock. With the argument "buggy", it takes no lock.
+
+With "subquery", it reads and writes in one statement, which is not atomic either.
+"""
 
 import os
 import sys
@@ -8,6 +11,9 @@ import pg8000.native  # type: ignore[import-untyped]
 
 
 def deposit(db: pg8000.native.Connection) -> None:
+    if "subquery" in sys.argv:
+        db.run("UPDATE accounts SET balance = (SELECT balance + 10 FROM accounts WHERE id = 1) WHERE id = 1")
+        return
     lock = "" if "buggy" in sys.argv else " FOR UPDATE"
     db.run("BEGIN")
     [[balance]] = db.run("SELECT balance FROM accounts WHERE id = :id" + lock, id=1)
