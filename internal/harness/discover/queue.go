@@ -48,20 +48,23 @@ func (d *discovery) learnQueue(solo *runner.Run) bool {
 }
 
 // describeMessageAsLock reports whether a solo run has no other lock, and works with a message that it never uses up.
-// Such a message must not be taken for a job, of which each copy would get its own.
+// Such a message must not be taken for a job, of which each copy would get its own. Beside a lock it is only listed.
 func (d *discovery) describeMessageAsLock(solo *runner.Run) bool {
 	i := slices.IndexFunc(solo.Requests, func(take *evidence.Request) bool { return take.Borrows && isNeverUsedUp(solo, take) })
-	if i < 0 || solo.Err != nil || solo.Processes[0].Exit.Crashed || slices.ContainsFunc(d.candidates(solo), mayBeLock) {
+	if i < 0 || solo.Err != nil || solo.Processes[0].Exit.Crashed {
 		return false
 	}
 	if !logsAcquired(solo) && !slices.ContainsFunc(solo.Requests[i+1:], (*evidence.Request).WritesData) {
 		return false
 	}
-	d.count(solo)
-	d.report.AddGap(runner.Gap{What: "a message as a lock", Blocking: true, Output: []string{solo.Requests[i].Text},
+	isOnlyLock := !slices.ContainsFunc(d.candidates(solo), mayBeLock)
+	if isOnlyLock {
+		d.count(solo)
+	}
+	d.report.AddGap(runner.Gap{What: "a message as a lock", Blocking: isOnlyLock, Output: []string{solo.Requests[i].Text},
 		Reason: "the program keeps the message or puts it back after its work, and is not judged as the holder of a lock; " +
 			"if the message is a job, let that succeed and acknowledge it"})
-	return true
+	return isOnlyLock
 }
 
 func isNeverUsedUp(solo *runner.Run, take *evidence.Request) bool {

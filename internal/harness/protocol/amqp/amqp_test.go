@@ -241,6 +241,12 @@ func TestWhatARealBrokerDoesNotPromiseIsListed(t *testing.T) {
 		"other:5672": "separate clusters", "broker:5672": "",
 		"quorum exclusive": "exclusive consumer", "exclusive": "", "quorum basic.consume": "",
 		"locator": "x-queue-leader-locator",
+		"master":  "other arguments", "publish dial publish": "several channels",
+		"publish open get": "on its way", "publish get": "", "publish get requeue get": "on its way", "publish get requeue wait get": "",
+		"confirm.select publish publish": "one AMQP confirm", "confirm.select publish receive publish": "",
+		"publish publish exit": "publisher exits", "publish publish basic.qos exit": "",
+		"publish basic.consume quorum publish-r basic.consume wait": "several queues", "publish publish basic.consume": "",
+		"reply": "mandatory",
 	} {
 		log := simulate(t, "", func(p *guesttest.Process) {
 			c := amqptest.Dial(p, 0)
@@ -258,6 +264,25 @@ func TestWhatARealBrokerDoesNotPromiseIsListed(t *testing.T) {
 					c.Call("queue.declare", fields{"queue": "r", "durable": true, "arguments": wire.Table{"x-queue-type": wire.Text(step)}})
 				case "locator":
 					c.Call("queue.declare", fields{"arguments": wire.Table{"x-queue-leader-locator": wire.Text("balanced")}})
+				case "master":
+					c.Call("queue.declare", fields{"queue": "q", "arguments": wire.Table{"x-queue-master-locator": wire.Text("random")}})
+				case "publish-r":
+					c.Publish(fields{"key": "r"}, nil, "")
+				case "reply":
+					c.Publish(fields{"key": "amq.rabbitmq.reply-to.1", "mandatory": true}, nil, "")
+				case "get":
+					c.Call("basic.get", fields{"queue": "q"})
+				case "requeue":
+					c.Send("basic.reject", fields{"tag": 1, "requeue": true})
+				case "wait":
+					p.Sleep(time.Second)
+				case "receive":
+					c.Receive()
+				case "exit":
+					c.Close()
+					c = amqptest.Dial(p, 0)
+				case "dial":
+					c = amqptest.Dial(p, 0)
 				case "exclusive":
 					c.Call("basic.consume", fields{"exclusive": true})
 				case "other:5672", "broker:5672":
@@ -272,4 +297,23 @@ func TestWhatARealBrokerDoesNotPromiseIsListed(t *testing.T) {
 		})
 		wiretest.RequireListed(t, want, log)
 	}
+}
+
+func TestWhatRabbitMQRefusesIsRefused(t *testing.T) {
+	simulate(t, "", func(p *guesttest.Process) {
+		c := amqptest.Dial(p, 0)
+		for _, want := range []int{0, 406} {
+			require.Equal(t, want, c.Call("basic.consume", fields{"queue": "amq.rabbitmq.reply-to", "no-ack": true}).Int("code"))
+		}
+		for mode, want := range map[int]int{2: 0, 3: 406} {
+			c = amqptest.Dial(p, 0)
+			c.Publish(fields{"key": "q"}, fields{"delivery-mode": mode}, "")
+			require.Equal(t, want, c.Call("basic.qos", nil).Int("code"))
+		}
+		for kind, want := range map[string]int{"classic": 0, "quorum": 540} {
+			c = amqptest.Dial(p, 0)
+			c.Call("queue.declare", fields{"queue": kind, "durable": true, "arguments": wire.Table{"x-queue-type": wire.Text(kind)}})
+			require.Equal(t, want, c.Call("queue.delete", fields{"if-empty": true}).Int("code"))
+		}
+	})
 }

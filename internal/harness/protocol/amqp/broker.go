@@ -47,6 +47,7 @@ func (b *broker) Disconnected(_ *sim.Server, c *sim.Conn) {
 	if s := b.session(c); s != nil {
 		if !s.closing {
 			s.noteDeparture()
+			s.checkBacklog()
 		}
 		s.release()
 		b.dispatch()

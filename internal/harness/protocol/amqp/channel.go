@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
@@ -23,6 +24,8 @@ type channel struct {
 	// confirms means that it answers each publish, and published counts those.
 	confirms  bool
 	published int
+	// backlog counts the last publishes, of which the client cannot know that the channel has taken them.
+	backlog int
 	// prefetch limits each later consumer, and sharedPrefetch all of them together. Zero is no limit.
 	prefetch, sharedPrefetch int
 	consumers                []*consumer
@@ -55,6 +58,7 @@ func (ch *channel) serve(x *call) *failure {
 	if f := ch.check(x, methods, x.Name); f != nil {
 		return f
 	}
+	ch.followBacklog(x)
 	switch x.Name {
 	case "channel.close", "channel.close-ok":
 		ch.release()
@@ -118,7 +122,7 @@ func (ch *channel) publish(x *call) *failure {
 	queues := ch.host.route(m)
 	for _, q := range queues {
 		q.add(*m)
-		ch.notePublish(q)
+		ch.notePublish(x, q)
 		ch.noteEntry(x, q)
 		ch.noteReplacement(q, m)
 	}
@@ -134,19 +138,8 @@ func (ch *channel) publish(x *call) *failure {
 	return nil
 }
 
-// notePublish follows the messages that a real channel may not have passed on to their queue yet.
-func (ch *channel) notePublish(q *queue) {
-	if ch.client.Role() != protocol.Subject {
-		return
-	}
-	isSibling := func(other *channel) bool { return other != ch && other.session == ch.session && !other.closing }
-	behaviours.CheckIf(slices.ContainsFunc(q.unconfirmed, isSibling), ch.everywhere(), channelOrder)
-	if !ch.confirms && !slices.Contains(q.unconfirmed, ch) {
-		q.unconfirmed = append(q.unconfirmed, ch)
-	}
-}
-
 func (ch *channel) checkPublish(x *call) *failure {
+	const persistent = 2
 	name, headers := x.Text("exchange"), x.Properties.Table("headers")
 	expiration, expires := x.Properties["expiration"].(string)
 	ttl, err := strconv.Atoi(expiration)
@@ -161,10 +154,13 @@ func (ch *channel) checkPublish(x *call) *failure {
 		return preconditionFailed.because("invalid expiration '%s'", expiration)
 	case x.Properties.Text("reply-to") == directReplyTo && ch.replyQueue == "":
 		return preconditionFailed.because("fast reply consumer does not exist")
+	case x.Properties.Int("delivery-mode") > persistent:
+		return preconditionFailed.because("invalid message: {delivery_mode_unknown,%d}", x.Properties.Int("delivery-mode"))
 	case headers["CC"].Type != 0 || headers["BCC"].Type != 0:
 		return ch.check(x, behaviours, copyRouting)
 	}
 	behaviours.CheckIf(headers["x-death"].Type != 0, ch.everywhere(), ownDeaths)
+	behaviours.CheckIf(x.Is("mandatory") && strings.HasPrefix(x.Text("key"), directReplyTo), ch.everywhere(), mandatoryReply)
 	return ch.check(x, properties, namesIn(x.Properties)...)
 }
 
@@ -185,6 +181,9 @@ func (ch *channel) consume(x *call) *failure {
 	if name == directReplyTo {
 		if !x.Is("no-ack") {
 			return preconditionFailed.because("reply consumer cannot acknowledge")
+		}
+		if ch.host.queue(ch.replyQueue) != nil {
+			return preconditionFailed.because("reply consumer already set")
 		}
 		name = ch.broker.newName(directReplyTo + ".")
 		ch.replyQueue = name
@@ -227,6 +226,7 @@ func (ch *channel) get(x *call) *failure {
 		ch.reply(x, wire.Command{Name: "basic.get-empty"})
 		return nil
 	}
+	ch.checkLook(x, q)
 	m := q.remove(i)
 	noteTake(x.request, m)
 	ch.noteLoan(x.request, q, m, x.Is("no-ack"))
@@ -261,6 +261,7 @@ func (ch *channel) settle(x *call) *failure {
 	}
 	for _, d := range ch.unacked[first : last+1] {
 		if x.Is("requeue") {
+			d.queue.settles = d.queue.now() + transit
 			d.queue.requeue(d.message)
 			continue
 		}
@@ -306,6 +307,7 @@ func (c *consumer) hasRoom() bool {
 func (c *consumer) deliver(m *message) {
 	ch := c.channel
 	ch.noteJob()
+	ch.noteSource(c.queue)
 	fields := ch.track(delivery{message: m, queue: c.queue, consumer: c}, c.noAck)
 	fields["consumer"] = c.tag
 	out := ch.encode(m.command(ch.number, "basic.deliver", fields))

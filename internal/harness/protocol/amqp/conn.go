@@ -3,12 +3,14 @@ package amqp
 import (
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/amqp/wire"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/sim"
 )
 
@@ -83,6 +85,9 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 	for _, command := range append(commands, decoded...) {
 		c.follow(command)
 		x := &call{Command: command, request: describe(command, from), oneWay: c.isOneWay(command)}
+		if isPublish(x.request) && !x.oneWay && c.client.Role() == protocol.Subject {
+			behaviours.CheckIf(slices.ContainsFunc(c.pending, isPublish), declared.Use{Client: c.client}, joinedConfirms)
+		}
 		c.pending = append(c.pending, x.request)
 		x.rejected = c.client.Sending(x.request)
 		in.calls = append(in.calls, x)
@@ -98,6 +103,8 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 	}
 	return nil
 }
+
+func isPublish(r *evidence.Request) bool { return strings.HasPrefix(r.Text, "basic.publish") }
 
 // follow notes the settings that matter at this end.
 func (c *conn) follow(command wire.Command) {

@@ -28,6 +28,7 @@ func (q *queue) deadLetter(m *message, reason string) {
 	for _, to := range q.host.route(&next) {
 		if !isCycle(headers["x-death"].Items(), to) {
 			to.add(next)
+			to.settles = to.now() + transit
 		}
 	}
 }

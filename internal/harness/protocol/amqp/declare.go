@@ -162,7 +162,9 @@ func (ch *channel) ensureQueue(x *call, name string) *failure {
 		behaviours.Check(declared.Use{Client: ch.client}, exclusiveUse)
 		return q.locked()
 	}
-	for _, name := range []string{"x-expires", "x-queue-mode", "x-queue-version", "x-queue-leader-locator", "x-quorum-initial-group-size"} {
+	for _, name := range []string{
+		"x-expires", "x-queue-mode", "x-queue-version", "x-queue-leader-locator", "x-queue-master-locator", "x-quorum-initial-group-size",
+	} {
 		behaviours.CheckIf(!isEquivalent(q.arguments[name], wanted.arguments[name]), ch.everywhere(), otherArguments)
 	}
 	argument := func(name string) setting { return setting{name, q.arguments[name] == wanted.arguments[name]} }
@@ -276,6 +278,8 @@ func (ch *channel) empty(x *call) *failure {
 		return nil
 	case f != nil:
 		return f
+	case q.isQuorum() && (x.Is("if-empty") || x.Is("if-unused")):
+		return notImplemented.because("cannot delete %s on a condition, as it is a quorum queue", ch.host.title("queue", q.name))
 	case x.Is("if-empty") && len(q.ready) > 0:
 		return preconditionFailed.because("%s not empty", ch.host.title("queue", q.name))
 	case x.Is("if-unused") && len(q.consumers) > 0:
@@ -283,6 +287,7 @@ func (ch *channel) empty(x *call) *failure {
 	}
 	count := len(q.ready)
 	if count > 0 {
+		ch.checkLook(x, q)
 		x.request.Effects = []evidence.Effect{{Kind: evidence.Write, Key: destination("", q.name), Relative: true, Deletes: true}}
 	}
 	q.ready = nil

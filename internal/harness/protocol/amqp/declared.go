@@ -21,6 +21,11 @@ const (
 	decidingCount  = "a decision by the count of an AMQP queue"
 	quorumConsumer = "an exclusive consumer or a global prefetch on an AMQP quorum queue"
 	leaderLocator  = "x-queue-leader-locator on a classic AMQP queue"
+	queueOrder     = "the order of AMQP messages from several queues"
+	earlyLook      = "a look at an AMQP queue while a message is on its way there"
+	joinedConfirms = "one AMQP confirm for several messages"
+	droppedBacklog = "the loss of unconfirmed AMQP messages when their publisher exits"
+	mandatoryReply = "a mandatory AMQP message to a direct reply-to address"
 	ownDeaths      = "the AMQP header x-death from a publisher"
 )
 
@@ -128,6 +133,12 @@ var behaviours = &declared.List{
 				"a message that has no confirm"},
 		{Support: declared.Untested, Names: quorumConsumer,
 			Reason: "a real broker admits other consumers all the same, and closes the connection for a global prefetch"},
+		{Support: declared.Listed, Names: queueOrder, Reason: "each real queue delivers at its own pace"},
+		{Support: declared.Listed, Names: earlyLook,
+			Reason: "a real get, purge or count can miss what was just rejected, dead-lettered or published on another channel"},
+		{Support: declared.Listed, Names: joinedConfirms, Reason: "each gets its own here; a real broker sets multiple, and may reorder them"},
+		{Support: declared.Listed, Names: droppedBacklog, Reason: "a real broker may drop the last ones; wait for confirms"},
+		{Support: declared.Listed, Names: mandatoryReply, Reason: "RabbitMQ 3.10 returns it as unroutable"},
 		{Support: declared.Listed, Names: leaderLocator, Reason: "RabbitMQ 3.10 refuses it"},
 		{Support: declared.Refused, Names: copyRouting, Reason: "it decides who gets a message"},
 		{Support: declared.Listed, Names: countAsLock,

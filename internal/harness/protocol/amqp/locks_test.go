@@ -28,7 +28,7 @@ func TestMessageAsALockIsInconclusive(t *testing.T) {
 	for steps, want := range map[string]string{
 		"get work basic.nack": inconclusive, "consume work basic.reject": inconclusive, "consume work": inconclusive,
 		"get ack work publish": inconclusive, "get work publish ack": inconclusive,
-		"get work ack": lostUpdate, "get basic.nack get work ack": lostUpdate, "get locked basic.nack": "^PASS",
+		"get work ack": lostUpdate, "get basic.nack get work ack": lostUpdate, "get locked basic.nack": "^PASS.*a message as a lock",
 	} {
 		worker := func(p *guesttest.Process) {
 			c, tag := declare(p), 0

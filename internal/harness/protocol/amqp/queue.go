@@ -26,6 +26,8 @@ type queue struct {
 	boundWithArguments bool
 	// unconfirmed holds the channels that have published to it without confirms.
 	unconfirmed []*channel
+	// settles is when a message that was rejected or has expired is sure to have reached a real queue.
+	settles time.Duration
 	// ready holds the messages that no consumer has, in the order of their arrival.
 	ready []*message
 	// consumers is in the order of their turns.

@@ -45,6 +45,9 @@ type session struct {
 	getsJobs bool
 	// loan is the last message that it has taken from a shared queue.
 	loan loan
+	// source is the queue of its last delivery, or nil.
+	source      *queue
+	deliveredAt time.Duration
 }
 
 // serve handles a call, and reports it as executed unless it is discarded.
