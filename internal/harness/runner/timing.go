@@ -117,7 +117,8 @@ func TakeoverSlack(c *evidence.Claim) time.Duration {
 	if c.Traits.Expiry == evidence.StoredTimestamp && c.TTL > 0 {
 		return 20 * Hop
 	}
-	if c.Lingers > 0 { // The servers have to agree that it is over.
+	if c.Lingers > 0 || c.TTL > 0 && c.Traits.Expiry == evidence.ServerTTL && c.Traits.Quorum == evidence.Consensus {
+		// The servers have to agree that it is over.
 		return c.Lingers + c.Embargo + 20*Hop
 	}
 	return 0

@@ -30,6 +30,7 @@ func (x *call) routeAgent() {
 			x.reply(success(address))
 		}
 	case request == "GET /v1/catalog/services":
+		behaviours.CheckIf(len(c.cluster.services) > 0, x.use(), ownCatalog)
 		services := func(*member) response { return success(map[string][]string{service: {}}).at(1) }
 		x.serve = func() { x.query(func(string) bool { return false }, services, nil) }
 	default:

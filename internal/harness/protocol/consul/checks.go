@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"locksim/clock"
@@ -43,6 +44,7 @@ type tie struct {
 // checkDefinition is the part of a registration that matters here.
 type checkDefinition struct {
 	ID, CheckID, Name, ServiceID, TTL, Status, HTTP, TCP, GRPC string
+	AliasNode, AliasService                                    string
 	// A duration is a text or a number.
 	Interval, Timeout, DeregisterCriticalServiceAfter any
 }
@@ -58,6 +60,8 @@ func (d checkDefinition) flaw() string {
 		}
 	}
 	switch {
+	case isPositive(d.TTL) && isPositive(d.Interval) && d.HTTP+d.TCP+d.GRPC != "":
+		return "Invalid check: Interval and TTL cannot both be specified"
 	case d.Status != "" && !slices.Contains(statuses, d.Status):
 		return "Status for checks must 'passing', 'warning', 'critical'"
 	case d.HTTP+d.TCP+d.GRPC != "" && d.Interval == nil && d.TTL == "":
@@ -65,6 +69,8 @@ func (d checkDefinition) flaw() string {
 	}
 	return ""
 }
+
+func isPositive(duration any) bool { return strings.ContainsAny(fmt.Sprint(duration), "123456789") }
 
 // definition is the registration of a check or a service.
 type definition struct {
@@ -84,6 +90,9 @@ func (d definition) flawAs(kind string) string {
 		return "Missing " + kind + " name"
 	}
 	flaw := d.flaw()
+	if kind == "check" && !isPositive(d.TTL) && !isPositive(d.Interval) && d.AliasNode+d.AliasService == "" {
+		flaw = cmp.Or(flaw, "Invalid check: TTL must be > 0 for TTL checks")
+	}
 	for _, k := range d.Checks {
 		flaw = cmp.Or(flaw, k.flaw())
 	}
@@ -121,6 +130,10 @@ func (x *call) routeRegistration(kind, verb, id string) {
 		x.answerWith(failure(http.StatusBadRequest, "%s", flaw))
 		return
 	}
+	if verb == "maintenance" && !x.URL.Query().Has("enable") {
+		x.answerWith(failure(http.StatusBadRequest, "Missing value for enable"))
+		return
+	}
 	c := x.conn
 	if k := c.check(id); kind == "check" && k != nil && k.isTied() {
 		x.describe("check "+verb, k.locks()...)
@@ -137,11 +150,16 @@ func (x *call) routeRegistration(kind, verb, id string) {
 			c.register(cmp.Or(body.ID, body.CheckID, body.Name), namedCheck{body.checkDefinition, fieldsOf(x.Content)})
 		case verb == "deregister":
 			c.deregister(func(k *check) bool { return kind == "check" && k.id == id || kind == "service" && k.service == id })
+		case kind == "check" && c.check(id) != nil && c.check(id).ttl == 0:
+			x.finish(failure(http.StatusInternalServerError, "CheckID %q does not have associated TTL", id))
+			return
 		case kind == "check" && c.check(id) != nil:
 			c.check(id).updated = true
 			c.setHealth(c.check(id), verb != "fail" && body.Status != "critical", x.evidence)
 		case kind == "check":
 			behaviours.Check(x.use(), unknownCheck)
+		case verb == "maintenance":
+			behaviours.CheckIf(!slices.Contains(c.cluster.services, clientKey{c.agent(), id}), x.use(), unknownService)
 		}
 		x.finish(response{status: http.StatusOK})
 	}

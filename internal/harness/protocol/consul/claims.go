@@ -9,7 +9,7 @@ import (
 	"locksim/internal/harness/protocol/session"
 )
 
-// ledger turns committed changes into claims: a key that a session has acquired, or that was created with cas=0.
+// ledger turns committed changes into claims: a key that a session has acquired, or that was created only if it was missing.
 type ledger struct {
 	sessions map[string]*session.Session
 	// leasedByCheck holds the sessions that a check ends sooner than their own TTL would.
@@ -38,7 +38,7 @@ func (l *ledger) leaseByCheck(id string, ttl time.Duration) *session.Session {
 	return s
 }
 
-func (l *ledger) recordTransaction(m *member, r *evidence.Request, ops []operation, changes []change) {
+func (l *ledger) recordTransaction(m *member, r *evidence.Request, ops []operation, changes []change, isLock func(string) bool) {
 	for _, op := range ops {
 		tookEffect := func(c change) bool { return c.by.Key == op.Key && c.by.Verb == op.Verb }
 		if !slices.ContainsFunc(changes, tookEffect) {
@@ -46,18 +46,22 @@ func (l *ledger) recordTransaction(m *member, r *evidence.Request, ops []operati
 		}
 	}
 	for _, c := range changes {
-		isChecked := func(op operation) bool {
-			return op.Key == c.after.Key && op.Verb != "set" && op.Verb != "delete" && op.Verb != "get"
-		}
 		r.Effects = append(r.Effects, evidence.Effect{
 			Kind: evidence.Write, Key: c.after.Key, Value: string(c.after.Value), Deletes: !c.after.exists(),
-			Conditional: slices.ContainsFunc(ops, isChecked),
+			Conditional: guards(ops, c.after.Key),
 		})
-		l.recordChange(m, r, c)
+		l.recordChange(m, r, c, guards(ops, c.after.Key), isLock(c.after.Key))
 	}
 }
 
-func (l *ledger) recordChange(m *member, r *evidence.Request, c change) {
+// guards reports whether some operations can fail because of what a rival has written to a key.
+func guards(ops []operation, key string) bool {
+	return slices.ContainsFunc(ops, func(op operation) bool {
+		return op.Key == key && !slices.Contains([]string{"set", "delete", "delete-tree", "get", "get-tree"}, op.Verb)
+	})
+}
+
+func (l *ledger) recordChange(m *member, r *evidence.Request, c change, guarded, isLock bool) {
 	key, old := c.after.Key, l.claims[c.after.Key]
 	switch replacesValue := c.before.Session == "" && old != nil && old.Client() != r.Client; {
 	case old == nil || old.Ended.Happened():
@@ -68,11 +72,13 @@ func (l *ledger) recordChange(m *member, r *evidence.Request, c change) {
 	case c.by.Verb == "lock":
 		r.Adopts = old.Request
 	}
+	// A lock without a session is also acquired by a swap of another client's value, such as an old timestamp.
+	replaces := old != nil && old.EndedBy == r && c.before.Session == "" && len(c.after.Value) > 0
 	claim := &evidence.Claim{Key: key, Request: r, Conditional: true}
 	switch {
 	case c.after.Session != "" && c.before.Session == "":
 		claim.Value, claim.Traits = c.after.Session, lockTraits
-	case c.by.Verb == "cas" && !c.before.exists():
+	case guarded && (!c.before.exists() || isLock && replaces):
 		claim.Value, claim.Traits = string(c.after.Value), plainTraits
 	default:
 		return

@@ -25,8 +25,8 @@ type conn struct {
 	requests httpwire.Reader
 	// queue holds the calls that have reached the node. It serves them in order, and is at the first.
 	queue []*call
-	// drawsWorst means that it has the option [worstDraws].
-	drawsWorst bool
+	// drawsWorst means that it has the option [worstDraws], and skipsIndexes [sparseIndexes].
+	drawsWorst, skipsIndexes bool
 }
 
 // call is one request.
@@ -42,6 +42,8 @@ type call struct {
 	answered bool
 	// refused means that it is not simulated at all, so that its options are of no interest.
 	refused bool
+	// writes means that it may change a key.
+	writes bool
 }
 
 type response struct {
@@ -108,7 +110,11 @@ func (c *conn) send(x *call) {
 	if !x.refused {
 		x.checkInput()
 	}
-	if x.evidence != nil && c.Begin(x.evidence) {
+	rejected := x.evidence != nil && c.Begin(x.evidence)
+	if x.writes {
+		c.CheckRepeat(x.evidence, rejected)
+	}
+	if rejected {
 		x.serve = func() { x.finish(noLeader) }
 	}
 	c.Send(x.Method, func() {
@@ -153,6 +159,9 @@ func (x *call) propose(apply func(m *member, e raft.Entry, r *evidence.Request) 
 		m, recorded := c.member(n), r
 		if !e.First {
 			recorded = nil
+		}
+		if c.skipsIndexes {
+			m.skipped += indexGap
 		}
 		answer, changes := apply(m, e, recorded)
 		x.executed(recorded, answer)
@@ -199,6 +208,7 @@ func (x *call) query(covers func(key string) bool, evaluate func(m *member) resp
 	begin := func() {
 		x.deadline.Cancel()
 		if !x.answered && !look(false) {
+			behaviours.CheckIf(evaluate(m).status == http.StatusNotFound, x.use(), missingWatch)
 			m.watches = append(m.watches, &watch{covers, func() bool { return look(false) }})
 			x.deadline = c.Node.Server().After(clock.Monotonic, wait, func() { look(true) })
 		}

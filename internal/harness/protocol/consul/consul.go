@@ -19,6 +19,9 @@ const (
 	// worstDraws is the option with which what a real server draws at random is the worst for a program: a blocking query
 	// has all its jitter, and a later session has a lower ID.
 	worstDraws = "consul-worst-draws"
+	// sparseIndexes is the option with which indexes skip numbers, as they do for the other writes of a real cluster.
+	sparseIndexes = "consul-sparse-indexes"
+	indexGap      = 6
 )
 
 // Other products have paths such as /v1/kv too, so most tell only in a test that has a Consul.
@@ -55,5 +58,6 @@ func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byt
 	if len(nodes) == 0 || !apiRequest.Match(first) && (to.Port != httpPort || !anyRequest.Match(first)) {
 		return nil
 	}
-	return &conn{Conn: raftconn.Dial(client, nodes, to), cluster: sim.PerRun[cluster](w), drawsWorst: protocol.Refines(client, worstDraws)}
+	return &conn{Conn: raftconn.Dial(client, nodes, to), cluster: sim.PerRun[cluster](w),
+		drawsWorst: protocol.Refines(client, worstDraws), skipsIndexes: protocol.Refines(client, sparseIndexes)}
 }

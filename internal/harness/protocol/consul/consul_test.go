@@ -2,6 +2,7 @@ package consul_test
 
 import (
 	"net/http"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -10,9 +11,11 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/thorough"
 	"locksim/internal/testing/wiretest"
+	"locksim/trial"
 )
 
 func TestLockIsFreeAfterTwiceItsTTLAndItsLockDelay(t *testing.T) {
@@ -187,10 +190,18 @@ func TestRegistrationWithAWrongTypeIsRefused(t *testing.T) {
 
 func TestWhatAHolderMayRelyOnIsListed(t *testing.T) {
 	const service, check = `PUT /v1/agent/service/register {"Name":"a"`, `PUT /v1/agent/check/register {"Name":"k","TTL":"9s"`
+	const released = "PUT /v1/kv/lock?release=SESSION 1|"
 	const read, order = ` [{"KV":{"Verb":"get","Key":"n"}}]`, "order of lease or session IDs"
 	for _, c := range []struct{ listed, control, words string }{
 		{"PUT /v1/kv/n SESSION", "PUT /v1/kv/lock?acquire=SESSION SESSION", order},
-		{"PUT /v1/kv/SESSION|GET /v1/kv/?keys&consistent", "PUT /v1/kv/n|GET /v1/kv/?keys&consistent", order},
+		{"PUT /v1/kv/n|PUT /v1/kv/nSESSION|GET /v1/kv/n?keys&consistent", "PUT /v1/kv/n|PUT /v1/kv/nn|GET /v1/kv/n?keys&consistent", order},
+		{"GET /v1/kv/l?recurse&consistent", "GET /v1/kv/lock", "semaphore"},
+		{"PUT /v1/kv/lock 1|PUT /v1/kv/lock?release=SESSION 2", "PUT /v1/kv/lock 1|PUT /v1/kv/lock?release=SESSION", "lock itself"},
+		{released + "PUT /v1/kv/lock?acquire=SESSION 2", released + "PUT /v1/kv/lock?acquire=SESSION me", "lock itself"},
+		{"GET /v1/kv/n?index=99&wait=1s", "GET /v1/kv/lock?index=99&wait=1s", "missing"},
+		{service + "}|GET /v1/catalog/services", "GET /v1/catalog/services", "catalog"},
+		{`PUT /v1/txn [{"KV":{"Verb":"set"}}]`, `PUT /v1/txn [{"KV":{"Verb":"set","Key":"n"}}]`, "empty key"},
+		{"PUT /v1/kv/n?ns=default", "PUT /v1/kv/n?dc=dc1", "parameter ns"},
 		{`PUT /v1/session/create {"Checks":[]}|GET /v1/session/list`, "GET /v1/session/list", order},
 		{"PUT /v1/txn" + read, "PUT /v1/txn?consistent" + read, "former leader"},
 		{`PUT /v1/session/create {"Checks":[],"Node":"db"}`, `PUT /v1/session/create {"Checks":[],"Node":"c1"}`, "on a node"},
@@ -207,5 +218,92 @@ func TestWhatAHolderMayRelyOnIsListed(t *testing.T) {
 				}
 			}))
 		}
+	}
+}
+
+func TestLockOfACheckIsFreeWhenARivalIsSent(t *testing.T) {
+	log := simulate(t, "", func(p *guesttest.Process) {
+		c := dial(t, p, "n1")
+		c.call(`PUT /v1/agent/check/register {"Name":"k","TTL":"3s","Status":"passing"}`)
+		c.call("PUT /v1/kv/lock?acquire=" + c.newSession(`{"Checks":["k"]}`))
+		p.Sleep(5 * time.Second)
+	})
+	claim := log.Requests[1].Effects[1].Claim
+	free := claim.Ended.At + claim.Embargo
+	require.Greater(t, free, claim.Expires)
+	require.Less(t, free, claim.Expires+runner.TakeoverSlack(claim))
+}
+
+func TestIndexesAreNotConsecutive(t *testing.T) {
+	var consecutive []bool
+	wiretest.SimulateTwice(t, servers, func(p *guesttest.Process) {
+		c := dial(t, p, "n1")
+		c.call("PUT /v1/kv/n 1")
+		c.call("GET /v1/kv/n")
+		index, err := strconv.Atoi(c.index)
+		require.NoError(t, err)
+		c.call("PUT /v1/kv/n 2")
+		consecutive = append(consecutive, c.call("PUT /v1/kv/n?cas="+strconv.Itoa(index+1)) == "true")
+	})
+	require.Equal(t, []bool{true, false}, consecutive)
+}
+
+func TestTransactionThatRequiresAMissingKeyAcquiresIt(t *testing.T) {
+	for verb, want := range map[string]bool{"check-not-exists": true, "get-tree": false} {
+		log := simulate(t, "", func(p *guesttest.Process) {
+			dial(t, p, "n1").call(`PUT /v1/txn [{"KV":{"Verb":"` + verb + `","Key":"a"}},{"KV":{"Verb":"set","Key":"a"}}]`)
+		})
+		require.Equal(t, want, log.Requests[0].Has(evidence.Grant), verb)
+	}
+}
+
+func TestKeyThatIsSwappedAndSetBackIsListed(t *testing.T) {
+	for last, want := range map[string]string{"free": "set back", "done": ""} {
+		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			c.call("PUT /v1/kv/a free")
+			c.call("GET /v1/kv/a")
+			c.call("PUT /v1/kv/a?cas=" + c.index + " busy")
+			c.call("PUT /v1/kv/a " + last)
+		}))
+	}
+}
+
+func TestAgentRefusesWhatDoesNotSuitACheck(t *testing.T) {
+	const register, probe = `check/register {"Name":"k"`, `,"TCP":"a:1","Interval":"9s"`
+	for requests, want := range map[string]int{
+		register + "}": 400, register + probe + `,"TTL":"9s"}`: 400, register + probe + "}": 200,
+		register + probe + "}|check/pass/k": 500, register + `,"TTL":"9s"}|check/pass/k`: 200,
+		"service/maintenance/a": 400, `service/register {"Name":"a"}|service/maintenance/a?enable=true`: 200,
+	} {
+		simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			for request := range strings.SplitSeq(requests, "|") {
+				c.call("PUT /v1/agent/" + request)
+			}
+			require.Equal(t, want, c.status, requests)
+		})
+	}
+}
+
+func TestSwapOfARivalsValueAcquiresOnlyALock(t *testing.T) {
+	for key, want := range map[string]bool{"lock": true, "count": false} {
+		job := process.Program{Path: "job", Options: process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}}
+		job.Runtime = guesttest.Program(func(p *guesttest.Process) {
+			c, index := dial(t, p, "n1"), "0"
+			if p.Name() == "c2" {
+				p.Sleep(time.Second)
+				c.call("GET /v1/kv/" + key)
+				index = c.index
+			}
+			require.Equal(t, "true", c.call("PUT /v1/kv/"+key+"?cas="+index+" "+p.Name()))
+		})
+		spec, script := servers, trial.Script{{Verb: "program", Object: job.Name()}}
+		spec.Cast.Programs, spec.Cast.Clients = []trial.Program{job}, []trial.Client{{Name: "c1", Script: script}, {Name: "c2", Script: script}}
+		trials := trial.NewRunner()
+		t.Cleanup(trials.Close)
+		_, err := trials.Run(&spec)
+		require.NoError(t, err)
+		require.Equal(t, want, process.Evidence(trials.World()).Requests[2].Has(evidence.Grant), key)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/raftconn"
 )
 
 // The behaviours that the code reports by name.
@@ -25,16 +26,22 @@ const (
 	unknownService  = "a Consul check of a service that the program has not registered"
 	unknownNode     = "a Consul session on a node that may not be registered"
 	leftoverCheck   = "a Consul check that an earlier run has left critical"
+	emptyKey        = "an empty key in a transaction of Consul"
+	missingWatch    = "a blocking query on a missing Consul key"
+	ownCatalog      = "the program's own services in the catalog of Consul"
 	malformedID     = "a malformed ID of a Consul session"
 )
 
-const agentMayRefuse = "a real agent may answer with an error"
+const (
+	agentMayRefuse = "a real agent may answer with an error"
+	onlyEnterprise = "only Consul Enterprise accepts it"
+)
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "Consul", Lists: []*declared.List{
 		requests, parameters, headers, sessionFields, serviceFields, checkFields, stepVerbs, stepFields,
-		declared.IDs, declared.Addresses, behaviours,
+		declared.IDs, declared.Addresses, raftconn.Keys, behaviours,
 	}}
 }
 
@@ -62,16 +69,17 @@ var parameters = &declared.List{
 		{Support: declared.Harmless, Names: "cached, near, node-meta", Reason: "they do not apply to keys and sessions"},
 		{Support: declared.Harmless, Names: "enable",
 			Reason: "maintenance adds a check of its own, and ends no session that is tied to others"},
-		{Support: declared.Harmless, Names: "dc, ns, partition",
+		{Support: declared.Harmless, Names: "dc",
 			Reason: "all names lead to one store, which is right while a test uses only one"},
+		{Support: declared.Listed, Names: "ns, partition", Reason: onlyEnterprise},
 	},
 }
 
 var headers = &declared.List{
 	Title: "header", Phrase: "the Consul header %s", IgnoresCase: true,
 	Entries: []declared.Entry{
-		{Support: declared.Harmless, Names: "X-Consul-Token, X-Consul-Namespace, X-Consul-Partition",
-			Reason: "they act as the parameters do"},
+		{Support: declared.Harmless, Names: "X-Consul-Token", Reason: "every request is allowed"},
+		{Support: declared.Listed, Names: "X-Consul-Namespace, X-Consul-Partition", Reason: onlyEnterprise},
 		{Support: declared.Untested, Names: "X-Consul-*", Reason: declared.Undeclared},
 	},
 	Others: declared.Entry{Support: declared.Harmless, Reason: "it is for HTTP itself, a proxy or the agent's cache"},
@@ -137,6 +145,8 @@ var behaviours = &declared.List{
 				"agent ends about 7 s after that goes down, whatever its TTL",
 			Faults: []string{"restart", "power-loss", "hang", "leader-loss", "together"}, Assumption: "each copy has its own Consul agent"},
 		{Support: declared.Listed, Names: staleRead, Reason: followersLag},
+		{Support: declared.Listed, Names: missingWatch, Reason: "a real one can return early with 404, when another key is written"},
+		{Support: declared.Listed, Names: ownCatalog, Reason: "it lists only Consul"},
 		{Support: declared.Listed, Names: sessionWatch, Reason: "it wakes only when a key changes"},
 		{Support: declared.Untested, Names: "the write to * after a stale read",
 			Reason: followersLag + ", and no lock prevents that; read without ?stale, or write with ?cas"},
@@ -146,7 +156,7 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: twoCheckLists, Reason: "only NodeChecks is simulated then; name all checks there"},
 		{Support: declared.Untested, Names: "the use of several Consul *",
 			Reason: "each datacenter, namespace and partition has its own keys, but here all share one store"},
-		{Support: declared.Untested, Names: longTransaction + "," + twoModes + "," + unknownStatus,
+		{Support: declared.Untested, Names: longTransaction + "," + twoModes + "," + unknownStatus + "," + emptyKey,
 			Reason: "a real server may refuse it"},
 		{Support: declared.Listed, Names: unknownCheck + "," + malformedID + "," + unknownService + "," + unknownNode,
 			Reason: agentMayRefuse},

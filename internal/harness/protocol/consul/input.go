@@ -14,6 +14,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/raftconn"
 )
 
 // This file checks what a request contains against declared.go.
@@ -73,13 +74,13 @@ func (x *call) checkIDs(text string) {
 	declared.CheckIDs(x.conn.Client.Process().World(), x.use(), false, text)
 }
 
-// checkOrder is for the keys of an answer, which are sorted by their names.
-func (x *call) checkOrder(found []entry) {
-	if len(found) < 2 {
-		return
-	}
+// checkTree is for the keys of an answer, which are sorted by their names.
+func (x *call) checkTree(r *evidence.Request, found []entry) {
 	for _, e := range found {
-		x.checkIDs(e.Key)
+		x.conn.CheckListing(r, x.conn.cluster.claims[e.Key])
+		if len(found) > 1 {
+			x.checkIDs(e.Key)
+		}
 	}
 }
 
@@ -91,16 +92,24 @@ func (x *call) checkLeasedRead(r *evidence.Request, key string) {
 
 // checkOperations is for those that have been applied. A real server serves them as a read unless one of them writes.
 func (x *call) checkOperations(r *evidence.Request, ops []operation, found []entry) {
-	writes := slices.ContainsFunc(ops, func(op operation) bool { return verbs[op.Verb] })
 	for _, op := range ops {
-		if !writes {
+		behaviours.CheckIf(op.Key == "" && op.Verb != "delete-tree", x.use(), emptyKey)
+		if !x.writes {
 			x.checkLeasedRead(r, op.Key)
 		}
 		switch op.Verb {
 		case "set", "cas": // The value of a lock often names its session as the owner.
 			x.checkIDs(string(op.Value))
 		case "get-tree":
-			x.checkOrder(found)
+			x.checkTree(r, found)
+		}
+	}
+}
+
+func (c *conn) checkChanges(r *evidence.Request, ops []operation, changes []change) {
+	for _, made := range changes {
+		if old := made.before; old.exists() {
+			c.CheckWrite(r, raftconn.Write{Key: old.Key, Before: string(old.Value), After: string(made.after.Value), Swaps: guards(ops, old.Key)})
 		}
 	}
 }

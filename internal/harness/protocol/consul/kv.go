@@ -74,7 +74,9 @@ func (x *call) routeRead(key string, isTree bool) {
 			session.Read(r, e.Key, arguments.Has("keys"))
 		}
 		x.conn.noteConsistency(r, arguments.Has("stale"))
-		x.checkOrder(found)
+		if isTree {
+			x.checkTree(r, found)
+		}
 		if !blocks {
 			x.checkLeasedRead(r, key)
 		}
@@ -188,6 +190,7 @@ func (x *call) transact(text string, ops []operation, format func([]entry, []*re
 	}
 	c := x.conn
 	x.describe(text, keys...)
+	x.writes = slices.ContainsFunc(ops, func(op operation) bool { return verbs[op.Verb] })
 	c.noteBasis(ops)
 	x.serve = func() {
 		// Each node times a lock-delay by itself, so the log must not depend on it.
@@ -199,11 +202,12 @@ func (x *call) transact(text string, ops []operation, format func([]entry, []*re
 			return
 		}
 		x.propose(func(m *member, e raft.Entry, r *evidence.Request) (response, []change) {
-			t := transaction{store: &m.store, index: uint64(e.Index)}
+			t := transaction{store: &m.store, index: m.indexOf(e)}
 			found, refusals := t.applyAll(ops)
 			if r != nil {
-				c.cluster.recordTransaction(m, r, ops, t.changes)
+				c.cluster.recordTransaction(m, r, ops, t.changes, c.Client.IsLock)
 				x.checkOperations(r, ops, found)
+				c.checkChanges(r, ops, t.changes)
 			}
 			return format(found, refusals), t.changes
 		})

@@ -43,7 +43,11 @@ type member struct {
 	delayed map[string]time.Duration
 	// watches holds the blocking queries.
 	watches []*watch
+	// skipped counts the indexes that no entry of the log has got.
+	skipped uint64
 }
+
+func (m *member) indexOf(e raft.Entry) uint64 { return uint64(e.Index) + m.skipped }
 
 func (c *conn) member(n *raft.Node) *member {
 	if m := c.cluster.members[n.Replica()]; m != nil {
@@ -70,7 +74,7 @@ func (m *member) endSession(id string, e raft.Entry) []change {
 	if !exists {
 		return nil
 	}
-	t := transaction{store: &m.store, index: uint64(e.Index)}
+	t := transaction{store: &m.store, index: m.indexOf(e)}
 	t.endSession(info)
 	for _, freed := range t.changes {
 		m.delayed[freed.before.Key] = m.node.Server().Now(clock.Monotonic) + min(info.LockDelay, maxLockDelay)

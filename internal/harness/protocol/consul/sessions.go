@@ -132,7 +132,7 @@ func (x *call) createSession() {
 		x.propose(func(m *member, e raft.Entry, r *evidence.Request) (response, []change) {
 			created := info
 			created.ID = x.conn.sessionID(e)
-			created.CreateIndex, created.ModifyIndex = uint64(e.Index), uint64(e.Index)
+			created.CreateIndex, created.ModifyIndex = m.indexOf(e), m.indexOf(e)
 			m.sessions, m.sessionsIndex = append(m.sessions, created), created.CreateIndex
 			m.CreateSession(m.node, created.ID, ttl, agent)
 			for _, t := range ties {
@@ -189,7 +189,7 @@ func (x *call) destroySession(id string) {
 			changes := m.endSession(id, e)
 			m.DestroySession(m.node, e, id, c.agent())
 			if r != nil {
-				c.cluster.recordTransaction(m, r, nil, changes)
+				c.cluster.recordTransaction(m, r, nil, changes, c.Client.IsLock)
 			}
 			return success(true), changes
 		})

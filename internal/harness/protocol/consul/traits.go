@@ -32,5 +32,8 @@ var plainTraits = evidence.Traits{
 	Expiry:         evidence.ServerTTL,
 	Quorum:         evidence.Consensus,
 	DriftAllowance: protocol.StandardDriftAllowance,
-	Fixes:          map[string]string{"never-expires": "acquire the key with a session that has a TTL."},
+	Fixes: map[string]string{
+		"never-expires":         "acquire the key with a session that has a TTL.",
+		"releases-foreign-lock": "store a unique token, and delete with the ?cas of a read that has returned it.",
+	},
 }

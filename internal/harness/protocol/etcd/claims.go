@@ -167,6 +167,7 @@ func (l *ledger) grant(r *evidence.Request, e *entry) {
 	effect := evidence.Effect{Kind: evidence.Grant, Key: e.lock, Claim: e.claim}
 	if attached := l.leases[e.lease]; attached != nil {
 		e.claim.SetTTL(attached.refresh.Executed.At, attached.ttl)
+		e.claim.Lingers = expiryPeriod
 		if effect.TTL = attached.ttl; attached.refresh.Client == r.Client {
 			e.claim.Refresh, effect.Since = attached.refresh, attached.refresh
 		}
@@ -181,7 +182,7 @@ func (l *ledger) recordChanges(m *member, r *evidence.Request, t transaction, ch
 	for _, c := range changes {
 		kv, name := c.after, l.nameOf(c.after.key)
 		conditional := t.compares(kv.key)
-		write := evidence.Effect{Kind: evidence.Write, Key: name, Value: kv.value, Deletes: !kv.exists(), Conditional: conditional}
+		write := evidence.Effect{Kind: evidence.Write, Key: name, Value: kv.value, Deletes: !kv.exists(), Conditional: t.guards(kv.key)}
 		r.Effects = append(r.Effects, write)
 		switch old := l.live(kv.key); {
 		case old == nil:

@@ -1,6 +1,9 @@
 package etcd
 
-import "locksim/internal/harness/protocol/declared"
+import (
+	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/raftconn"
+)
 
 // The behaviours that the code reports by name.
 const (
@@ -10,6 +13,8 @@ const (
 	dataWatch       = "the lag and the compaction of an etcd watch of data"
 	watchedBasis    = "a holder's write to an etcd key that it only watches"
 	unorderedLimit  = "an etcd range with a limit and a sort target but no sort order"
+	callOrder       = "the order of simultaneous etcd calls for one key"
+	oldWatch        = "the compaction of an etcd watch of a lock"
 	unknownEnum     = "an unknown kind of comparison or sorting in etcd"
 	invalidWatch    = "an etcd watch of an empty range or from a negative revision"
 )
@@ -21,7 +26,9 @@ const (
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
-	return declared.Server{Name: "etcd", Lists: []*declared.List{calls, metadata, fields, declared.IDs, declared.Addresses, behaviours}}
+	return declared.Server{Name: "etcd", Lists: []*declared.List{
+		calls, metadata, fields, declared.IDs, declared.Addresses, raftconn.Keys, behaviours,
+	}}
 }
 
 var calls = &declared.List{
@@ -82,6 +89,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: dataWatch, Reason: eventsLag + ", and a watch from a compacted revision is cancelled"},
 		{Support: declared.Untested, Names: watchedBasis,
 			Reason: eventsLag + "; read the key under the lock, or compare it as you write it"},
+		{Support: declared.Listed, Names: callOrder, Reason: "a real server runs the calls of one connection in any order"},
+		{Support: declared.Listed, Names: oldWatch,
+			Reason: "a real watch from an old revision may be cancelled; start at the revision in the header of a recent reply"},
 		{Support: declared.Untested, Names: unorderedLimit, Reason: "a real server may apply the limit before it sorts"},
 		{Support: declared.Untested, Names: unknownEnum, Reason: declared.Undeclared},
 		{Support: declared.Untested, Names: invalidWatch, Reason: "a real server cancels it"},

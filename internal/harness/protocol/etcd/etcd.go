@@ -19,6 +19,9 @@ import (
 const (
 	service    = "etcd"
 	clientPort = "2379"
+	// sparseRevisions is the option with which revisions skip numbers, as they do for the other writes of a real cluster.
+	sparseRevisions = "etcd-sparse-revisions"
+	revisionGap     = 6
 )
 
 // Protocol is etcd's gRPC API, version 3.

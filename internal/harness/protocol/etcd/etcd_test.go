@@ -11,6 +11,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/pb"
+	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
 	"locksim/models/etcd"
@@ -159,11 +160,22 @@ func TestReadsThatMayLagAreListed(t *testing.T) {
 		"get": {"KV/Range", key("a")}, "put": {"KV/Put", key("a")}, "swap": {"KV/Txn", ifMissing("a") + thenPut(key("a"))},
 		"watch": {"Watch/Watch", pb.Child(1, key("a"))}, "wait": {"Watch/Watch", pb.Child(1, key("lock"))},
 		"lock": {"KV/Txn", ifMissing("lock") + thenPut(key("lock"))}, "unlock": {"KV/DeleteRange", key("lock")},
+		"touch":  {"KV/Txn", pb.Child(1, pb.Int(1, 1)+pb.Text(3, "a")) + thenPut(key("a"))},
+		"resume": {"Watch/Watch", pb.Child(1, key("lock")+pb.Int(3, 2))}, "list": {"KV/Range", pair("l", "m")},
+		"store1": {"KV/Put", pair("lock", "1")}, "store2": {"KV/Put", pair("lock", "2")},
 		"compare": {"KV/Txn", ifMissing("a")}, "verify": {"KV/Txn", ifMissing("lock")},
 	}
 	for steps, want := range map[string]map[string]bool{
 		"wait lock put unlock":   {},
 		"watch lock get put":     {watch: false},
+		"get resume":             {},
+		"resume":                 {"the compaction of an etcd watch of a lock": false},
+		"lock unlock list":       {},
+		"lock list":              {"a queue or semaphore with a key for each client": false},
+		"lock store1 store1":     {},
+		"lock store1 store2":     {"data that is stored in the lock itself": false},
+		"compare swap":           {bare: false},
+		"compare touch":          {bare: false, "a write to etcd after a serializable read of its key": true},
 		"watch lock swap":        {watch: false},
 		"get watch lock put":     {watch: false, "a holder's write to an etcd key that it only watches": true},
 		"lock verify put unlock": {bare: false},
@@ -190,6 +202,48 @@ func TestRangeInTheOrderOfLeaseIDsIsListed(t *testing.T) {
 				c.call("KV/Put", key(fmt.Sprintf("lock/%x", id))+leased(id))
 			}
 			c.call("KV/Range", pair("lock/", "lock0")+pb.Int(6, target))
+		}))
+	}
+}
+
+// A rival that tries only once would otherwise never meet a paused holder.
+func TestLockIsFreeWhenARivalIsSent(t *testing.T) {
+	log := simulate(t, "", func(p *guesttest.Process) {
+		c := dial(t, p, "n1")
+		c.call("KV/Put", key("lock")+leased(c.call("Lease/LeaseGrant", pb.Int(1, 5)).message.Int(2)))
+		p.Sleep(10 * time.Second)
+	})
+	claim := log.Requests[1].Effects[1].Claim
+	require.Greater(t, claim.Ended.At, claim.Expires)
+	require.Less(t, claim.Ended.At, claim.Expires+runner.TakeoverSlack(claim))
+}
+
+func TestRevisionsAreNotConsecutive(t *testing.T) {
+	var consecutive []bool
+	wiretest.SimulateTwice(t, trial.Spec{System: etcd.Etcd{}, Horizon: time.Minute}, func(p *guesttest.Process) {
+		put := func(node string) int64 { return dial(t, p, node).call("KV/Put", key("a")).message.Child(1).Int(3) }
+		consecutive = append(consecutive, put("n1")+1 == put("n2"))
+	})
+	require.Equal(t, []bool{true, false}, consecutive)
+}
+
+func TestSimultaneousCallsForOneKeyAreListed(t *testing.T) {
+	for second, want := range map[string]string{"a": "simultaneous", "b": ""} {
+		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			c.send(c.open("KV/Put"), key("a"), true)
+			c.call("KV/Range", key(second))
+		}))
+	}
+}
+
+func TestRepeatAfterAnErrorIsListed(t *testing.T) {
+	for method, want := range map[string]string{"KV/Put": "repeated", "KV/Range": ""} {
+		wiretest.RequireListed(t, want, simulate(t, "at 0s error-reply n1>c1", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			p.Sleep(time.Second)
+			require.NotEmpty(t, c.call(method, key("a")).failure)
+			c.call(method, key("a"))
 		}))
 	}
 }

@@ -81,6 +81,8 @@ type stream struct {
 	requests []*evidence.Request
 	// latest is the client's last message.
 	latest pb.Message
+	// operations holds those of its transaction, in both branches.
+	operations []operation
 	// started means that the client has the response headers.
 	started bool
 	// ended means that the server sends nothing more.

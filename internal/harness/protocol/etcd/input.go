@@ -9,6 +9,7 @@ import (
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/pb"
+	"locksim/internal/harness/protocol/raftconn"
 )
 
 // This file names the fields of a request, so that they can be checked against declared.go.
@@ -69,7 +70,8 @@ func (s *stream) checkTransaction(r *evidence.Request, t transaction, how consis
 			declared.CheckIDs(s.conn.Client.Process().World(), use, true, c.operand.value, fmt.Sprint(c.operand.lease))
 		}
 	}
-	for _, op := range slices.Concat(t.then, t.otherwise) {
+	for _, op := range s.operations {
+		behaviours.CheckIf(!s.conn.isLock(op.key) && s.overtakes(op), use, callOrder)
 		behaviours.CheckIf(op.sortOrder > descending || op.sortBy > byValue, use, unknownEnum)
 		behaviours.CheckIf(op.limit > 0 && op.sortBy != byKey && op.sortOrder == unordered, use, unorderedLimit)
 		if op.kind == opRange {
@@ -79,12 +81,35 @@ func (s *stream) checkTransaction(r *evidence.Request, t transaction, how consis
 		if op.lease == 0 { // A key under a lease often names that as its owner.
 			declared.CheckIDs(s.conn.Client.Process().World(), use, false, op.value)
 		}
-		behaviours.CheckIf(!t.compares(op.key) && s.conn.hasStale(op.span), use, staleBasis)
+		behaviours.CheckIf(!t.guards(op.key) && s.conn.hasStale(op.span), use, staleBasis)
 	}
 }
 
 func (t transaction) compares(key string) bool {
 	return slices.ContainsFunc(t.conditions, func(c comparison) bool { return c.contains(key) })
+}
+
+// guards reports whether a rival's put to a key can make the transaction fail. A check that the key still exists cannot.
+func (t transaction) guards(key string) bool {
+	return slices.ContainsFunc(t.conditions, func(c comparison) bool {
+		if c.operand == (keyValue{}) {
+			return c.contains(key) && c.relation == equal
+		}
+		return c.contains(key) && c.target != byCreate
+	})
+}
+
+// overtakes reports whether an operation conflicts with one on its connection that has not been answered.
+func (s *stream) overtakes(op operation) bool {
+	conflicts := func(other operation) bool {
+		return (op.writes() || other.writes()) && (op.contains(other.key) || other.contains(op.key))
+	}
+	for _, other := range s.conn.streams {
+		if other != s && slices.ContainsFunc(other.operations, conflicts) {
+			return true
+		}
+	}
+	return false
 }
 
 // isLock reports whether a key is a lock, a place in its queue, or the prefix of that.
@@ -98,17 +123,37 @@ type access struct {
 	span
 }
 
-// noteWatch lists a watch of data. One of a lock only wakes a waiter, which may well be late.
-func (s *stream) noteWatch(r *evidence.Request, keys span) {
-	if c := s.conn; c.Client.Role() == protocol.Subject && !c.isLock(keys.key) {
+type answer struct {
+	client   string
+	revision int64
+}
+
+// noteWatch lists a watch of data. One of a lock only wakes a waiter, which may well be late, but must not be cancelled.
+func (s *stream) noteWatch(r *evidence.Request, w *watch) {
+	switch c := s.conn; {
+	case c.Client.Role() != protocol.Subject:
+	case c.isLock(w.key):
+		name := c.Client.Process().Name()
+		isRecent := w.start == 0 || c.cluster.answered[answer{name, w.start}] || c.cluster.answered[answer{name, w.start - 1}]
+		behaviours.CheckIf(!isRecent, s.useBy(r), oldWatch)
+	default:
 		behaviours.Check(s.useBy(r), dataWatch)
-		c.cluster.watched = append(c.cluster.watched, access{r, keys})
+		c.cluster.watched = append(c.cluster.watched, access{r, w.span})
 	}
 }
 
 // checkOutcome looks at what a transaction has read and written.
 func (s *stream) checkOutcome(r *evidence.Request, t transaction, o outcome) {
 	c := s.conn
+	if c.cluster.answered == nil {
+		c.cluster.answered = map[answer]bool{}
+	}
+	c.cluster.answered[answer{r.Client, o.revision}] = true
+	for _, made := range o.changes {
+		if key := made.after.key; made.before.exists() {
+			c.CheckWrite(r, raftconn.Write{Key: key, Before: made.before.value, After: made.after.value, Swaps: t.guards(key)})
+		}
+	}
 	for _, result := range o.results {
 		covers := func(a access) bool { return a.Client == r.Client && a.contains(result.key) }
 		isFresh := func(a access) bool { return covers(a) && (a.Hold == r.Hold || a.Has(evidence.Grant)) }
@@ -116,9 +161,19 @@ func (s *stream) checkOutcome(r *evidence.Request, t transaction, o outcome) {
 		case result.kind == opRange:
 			c.cluster.reads = append(c.cluster.reads, access{r, result.span})
 			s.checkOrder(r, result)
-		case result.kind == opPut && result.lease == 0 && r.Hold != nil && !t.compares(result.key):
+			c.checkRange(r, result.span)
+		case result.kind == opPut && result.lease == 0 && r.Hold != nil && !t.guards(result.key):
 			onlyWatches := slices.ContainsFunc(c.cluster.watched, covers) && !slices.ContainsFunc(c.cluster.reads, isFresh)
 			behaviours.CheckIf(onlyWatches, s.useBy(r), watchedBasis)
+		}
+	}
+}
+
+// checkRange looks for the client's own key, which a limit may have left out of the answer.
+func (c *conn) checkRange(r *evidence.Request, keys span) {
+	for _, e := range c.cluster.entries {
+		if keys.end != "" && !e.queued() && keys.contains(e.key) {
+			c.CheckListing(r, e.claim)
 		}
 	}
 }

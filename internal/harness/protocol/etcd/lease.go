@@ -17,6 +17,8 @@ const (
 	// fallingIDs is the option with which a later lease has a lower ID, as it can if another member grants it. A program
 	// that compares IDs by itself would otherwise get away with that.
 	fallingIDs = "etcd-falling-ids"
+	// expiryPeriod is how often the leader looks for expired leases.
+	expiryPeriod = 500 * time.Millisecond
 	// maxTTL is etcd's limit, in seconds.
 	maxTTL = 9_000_000_000
 )

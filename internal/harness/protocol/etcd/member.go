@@ -22,6 +22,8 @@ type cluster struct {
 	staleReads []staleRead
 	// watched holds the watches of data, and reads all ranges.
 	watched, reads []access
+	// answered is the set of the revisions in the headers of each client's transactions.
+	answered map[answer]bool
 	ledger
 }
 

@@ -112,6 +112,8 @@ type comparison struct {
 type transaction struct {
 	conditions      []comparison
 	then, otherwise []operation
+	// gap is how many revisions it skips if it writes.
+	gap int64
 }
 
 func decodeTransaction(m pb.Message) (t transaction, failure *status) {
@@ -152,9 +154,11 @@ func decodeBranch(requests []pb.Message) (branch []operation, _ *status) {
 	return branch, nil
 }
 
+func (op operation) writes() bool { return op.kind != opRange }
+
 // undoes reports whether op changes a key that other puts.
 func (op operation) undoes(other operation) bool {
-	return op.kind != opRange && other.kind == opPut && op.contains(other.key)
+	return op.writes() && other.kind == opPut && op.contains(other.key)
 }
 
 // all reports whether every operation of both branches passes a test.

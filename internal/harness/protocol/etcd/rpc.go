@@ -1,8 +1,11 @@
 package etcd
 
 import (
+	"slices"
+
 	"locksim/clock"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/pb"
 	"locksim/internal/harness/protocol/raftconn"
 	"locksim/models/raft"
@@ -52,6 +55,9 @@ func (s *stream) request(r *evidence.Request, serve func()) {
 	r.Shape, s.requests = evidence.Family(r.Text), append(s.requests, r)
 	s.checkInput(r)
 	rejected := c.Begin(r)
+	if slices.ContainsFunc(s.operations, operation.writes) {
+		c.CheckRepeat(r, rejected)
+	}
 	c.Send(s.method, func() {
 		switch {
 		case s.ended:
@@ -122,6 +128,10 @@ func (s *stream) transact(t transaction, invalid *status, encode func(outcome) p
 		s.reject(invalid)
 		return
 	}
+	if protocol.Refines(s.conn.Client, sparseRevisions) {
+		t.gap = revisionGap
+	}
+	s.operations = slices.Concat(t.then, t.otherwise)
 	how := replicatedWrite
 	if t.all(func(op operation) bool { return op.serializable }) {
 		how = localRead

@@ -85,7 +85,7 @@ func (s *store) transact(t transaction, hasLease func(int64) bool) (outcome, *st
 			return o, errFutureRevision
 		}
 	}
-	next, unchanged := s.revision+1, len(s.changes)
+	next, unchanged := s.revision+t.gap+1, len(s.changes)
 	for _, op := range branch {
 		o.results = append(o.results, s.execute(op, next))
 	}

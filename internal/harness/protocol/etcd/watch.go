@@ -51,7 +51,7 @@ func (s *stream) createWatch(w *watch) {
 	r := &evidence.Request{Text: "watch " + w.String(), Keys: []string{s.conn.cluster.nameOf(w.key)}, Caller: s.caller}
 	isEmpty := w.end != "" && !w.contains(w.key)
 	behaviours.CheckIf(isEmpty || w.start < 0, s.useBy(r), invalidWatch)
-	s.noteWatch(r, w.span)
+	s.noteWatch(r, w)
 	s.request(r, func() {
 		m := s.conn.member(s.conn.Node)
 		w.id, w.start = s.nextWatch, cmp.Or(w.start, m.revision+1)

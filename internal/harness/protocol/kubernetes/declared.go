@@ -1,6 +1,9 @@
 package kubernetes
 
-import "locksim/internal/harness/protocol/declared"
+import (
+	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/raftconn"
+)
 
 // The behaviours that the code reports by name.
 const (
@@ -8,13 +11,14 @@ const (
 	invalidNamespace = "an invalid name of a Kubernetes namespace"
 	otherEncoding    = "a Kubernetes Lease that is used in both JSON and protobuf"
 	eventAsRecord    = "a Kubernetes Event that is used as a record"
+	invalidEvent     = "a Kubernetes Event that is incomplete or in the wrong namespace"
 	otherRefusals    = "refusals by Kubernetes such as 403 and 429"
 )
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "Kubernetes", Lists: []*declared.List{
-		requests, parameters, headers, fields, values, declared.Addresses, behaviours,
+		requests, parameters, headers, fields, values, declared.Addresses, raftconn.Keys, behaviours,
 	}}
 }
 
@@ -93,6 +97,7 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: otherEncoding, Reason: "a real server converts it, and this one answers as it was written"},
 		{Support: declared.Listed, Names: eventAsRecord, Reason: "Events are discarded, so it succeeds where a real server may refuse it",
 			Faults: declared.Races, Assumption: "no Event decides anything"},
+		{Support: declared.Listed, Names: invalidEvent, Reason: "a real server answers with 422"},
 		{Support: declared.Listed, Names: otherRefusals, Reason: "the only injected error is a 500",
 			Faults: []string{"server-error", "error-outage"}, Assumption: "the program takes only a 2xx for success"},
 	},

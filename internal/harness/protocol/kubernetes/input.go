@@ -72,8 +72,9 @@ func checkMetadata(use declared.Use, l *lease) {
 		values.CheckIf(!isQualified(name), use, "metadata.finalizers")
 	}
 	values.CheckIf(!subdomain.MatchString(l.namePrefix+"a"), use, "metadata.generateName")
-	for _, o := range l.owners {
-		values.CheckIf(o.APIVersion == "" || o.Kind == "" || o.Name == "" || o.UID == "", use, "metadata.ownerReferences")
+	for i, o := range l.owners {
+		isSecond := o.Controller && slices.ContainsFunc(l.owners[:i], func(other owner) bool { return other.Controller })
+		values.CheckIf(isSecond || o.APIVersion == "" || o.Kind == "" || o.Name == "" || o.UID == "", use, "metadata.ownerReferences")
 	}
 }
 
@@ -98,6 +99,21 @@ func (c *conn) checkEvent(request *http.Request, body []byte) {
 	isNew := request.Method == http.MethodPost && (name == "" || !c.cluster.events[path])
 	c.cluster.events[path] = true
 	behaviours.CheckIf(!isNew && request.Method != http.MethodPatch, declared.Use{Client: c.Client, Service: service}, eventAsRecord)
+	if request.Method == http.MethodPost && gjson.ValidBytes(body) {
+		behaviours.CheckIf(!isValidEvent(request.URL.Path, gjson.ParseBytes(body)), declared.Use{Client: c.Client}, invalidEvent)
+	}
+}
+
+// isValidEvent reports whether a new Event has the fields that its API requires.
+func isValidEvent(path string, event gjson.Result) bool {
+	lacks := func(field string) bool { return event.Get(field).String() == "" }
+	switch {
+	case lacks("metadata.name") && lacks("metadata.generateName"):
+		return false
+	case strings.HasPrefix(path, "/apis/"):
+		return !slices.ContainsFunc([]string{"eventTime", "reportingController", "reportingInstance", "action", "reason", "type"}, lacks)
+	}
+	return strings.Contains(path, "/namespaces/"+cmp.Or(event.Get("involvedObject.namespace").String(), "default")+"/")
 }
 
 var (

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/pb"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
@@ -21,7 +23,8 @@ func TestWhatARealServerRefusesIsUntested(t *testing.T) {
 	for want, change := range map[string][]string{
 		"": nil, "namespace": {"default", "My_NS"}, "finalizers": {"a.io/b", "a b"}, "generateName": {"job-", "A_"},
 		"ownerReferences": {`,"uid":"7"`, ""}, "fieldValidation": {"Strict", "strict"},
-		"fieldManager": {"worker", strings.Repeat("a", 129)}, "annotations": {"short", strings.Repeat("a", 256<<10)},
+		"metadata.ownerReferences": {`"7"`, `"7","controller":true},{"apiVersion":"v1","kind":"Pod","name":"b","uid":"8","controller":true`},
+		"fieldManager":             {"worker", strings.Repeat("a", 129)}, "annotations": {"short", strings.Repeat("a", 256<<10)},
 	} {
 		changed := strings.NewReplacer(change...).Replace
 		wiretest.RequireUntested(t, want, simulate(t, func(p *guesttest.Process) {
@@ -65,6 +68,7 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 	named, binary := `{"metadata":{"name":"job"}}`, "k8s\x00"+string(pb.Child(2, pb.Child(1, pb.Text(1, "job"))))
 	for _, c := range []struct{ collection, body, method, path, want string }{
 		{leases, binary, "GET", job, "JSON and protobuf"}, {leases, named, "GET", job, ""},
+		{events, `{"metadata":{"name":"job"},"involvedObject":{"namespace":"other"}}`, "PATCH", events + "/job", "wrong namespace"},
 		{events, named, "POST", events, "Event"}, {events, named, "PATCH", events + "/job", ""},
 	} {
 		log := simulate(t, func(p *guesttest.Process) {
@@ -87,5 +91,17 @@ func TestInjectedErrorNamesThoseThatAreLeftOut(t *testing.T) {
 		})
 		wiretest.RequireListed(t, want, log)
 		wiretest.RequireUntested(t, "", log)
+	}
+}
+
+func TestDataInTheAnnotationsOfALockIsListed(t *testing.T) {
+	const body = `{"metadata":{"name":"job","resourceVersion":%q,"annotations":{"n":"%d"}},"spec":{"holderIdentity":"a"}}`
+	servers := trial.Spec{System: targetOf(nil).System, Horizon: time.Minute}
+	options := process.Options{Lock: evidence.Patterns{"lease/*"}, Unmarked: true}
+	for n, want := range []string{"", "lock itself"} {
+		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+			created := send(p, "POST", leases, fmt.Sprintf(body, "", 0))
+			send(p, "PUT", job, fmt.Sprintf(body, field(created, "metadata.resourceVersion").Str, n))
+		}))
 	}
 }

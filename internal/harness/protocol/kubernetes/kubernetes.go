@@ -108,6 +108,9 @@ func (c *conn) describe(op operation) *evidence.Request {
 
 func (c *conn) send(op operation, r *evidence.Request) {
 	rejected := c.Begin(r)
+	if op.lease != nil {
+		c.CheckRepeat(r, rejected)
+	}
 	behaviours.CheckIf(rejected, declared.Use{Client: c.Client, Request: r}, otherRefusals)
 	c.Send(op.method, func() {
 		if !rejected {
@@ -148,6 +151,9 @@ func (c *conn) serve(op operation, r *evidence.Request) {
 			r.Reply = answer.summary
 			c.checkAnswer(r, op, answer, leases[op.key])
 			c.cluster.record(n, r, before, leases[op.key], c.Now())
+			if before != nil {
+				c.CheckWrite(r, raftconn.Write{Key: op.key, Before: before.payload(), After: leases[op.key].payload(), Swaps: true})
+			}
 			c.Client.Executed(r)
 		}
 		return answer

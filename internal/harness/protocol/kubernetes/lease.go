@@ -44,8 +44,19 @@ type lease struct {
 	encode func(namespace string, stored *lease) (string, error)
 }
 
-// owner has the fields that an OwnerReference needs.
-type owner struct{ APIVersion, Kind, Name, UID string }
+// owner has the fields of an OwnerReference that the server validates.
+type owner struct {
+	APIVersion, Kind, Name, UID string
+	Controller                  bool
+}
+
+// payload returns the fields in which a program can keep data of its own.
+func (l *lease) payload() string {
+	if len(l.labels)+len(l.annotations) == 0 {
+		return ""
+	}
+	return fmt.Sprint(l.labels, l.annotations)
+}
 
 func decodeLease(body []byte) (*lease, error) {
 	if envelope, ok := strings.CutPrefix(string(body), protobufMagic); ok {
@@ -64,6 +75,7 @@ func decodeProtobuf(envelope pb.Message) (*lease, error) {
 		metaUID, metaCreated, timeSeconds        = 5, 8, 1
 		metaPrefix, metaOwners, metaFinalizers   = 2, 13, 14
 		ownerAPI, ownerKind, ownerName, ownerUID = 5, 1, 3, 4
+		ownerControls                            = 6
 		specTransitions                          = 5
 	)
 	object := envelope.Child(envelopeObject)
@@ -85,7 +97,7 @@ func decodeProtobuf(envelope pb.Message) (*lease, error) {
 		l.finalizers = append(l.finalizers, string(name))
 	}
 	for _, o := range meta.Children(metaOwners) {
-		l.owners = append(l.owners, owner{o.Text(ownerAPI), o.Text(ownerKind), o.Text(ownerName), o.Text(ownerUID)})
+		l.owners = append(l.owners, owner{o.Text(ownerAPI), o.Text(ownerKind), o.Text(ownerName), o.Text(ownerUID), o.Bool(ownerControls)})
 	}
 	own := meta.Without(metaNamespace, metaVersion, metaUID, metaCreated)
 	l.content = string(pb.Child(leaseMeta, own) + spec)

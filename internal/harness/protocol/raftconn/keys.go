@@ -1,0 +1,102 @@
+package raftconn
+
+import (
+	"slices"
+	"strconv"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
+	"locksim/sim"
+)
+
+// The judge takes each key for either one whole lock or data. This file reports the uses that fit neither.
+
+const (
+	dataInLock    = "data that is stored in the lock itself"
+	swappedKey    = "a key that is swapped and set back as a lock"
+	severalKeys   = "a queue or semaphore with a key for each client"
+	repeatedWrite = "a write that is repeated after an error reply"
+)
+
+// Keys is a list of each protocol that calls [Conn.CheckWrite].
+var Keys = &declared.List{
+	Title: "use of keys",
+	Entries: []declared.Entry{
+		{Support: declared.Listed, Names: dataInLock, Reason: "a lost update to it goes unnoticed; keep data under another key",
+			Faults: declared.Races, Assumption: "the lock itself stores no data"},
+		{Support: declared.Listed, Names: swappedKey + " (*)", Reason: "it is taken for data, so a dead or paused holder may go unnoticed",
+			Faults: append([]string{"kill", "sigterm", "client-restart"}, declared.Overlaps...), Assumption: "no swapped value is a lock"},
+		{Support: declared.Listed, Names: severalKeys, Reason: "the keys are not judged as one lock, so two holders may go unnoticed",
+			Faults: declared.Races, Assumption: "each key is a lock of its own"},
+		{Support: declared.Listed, Names: repeatedWrite, Reason: "a real write can time out and still be committed",
+			Faults: []string{"server-error", "error-outage"}, Assumption: "a failed write has had no effect"},
+	},
+}
+
+// Write is a change to a key that has existed before.
+type Write struct {
+	// After is empty if the key is deleted.
+	Key, Before, After string
+	// Swaps means that it would have failed if the key had changed.
+	Swaps bool
+}
+
+type swap struct{ client, service, key, value string }
+
+// keyUses is the state of a run.
+type keyUses struct {
+	// swapped is the set of the values that clients have swapped out without a lock. The empty one stands for a deletion.
+	swapped map[swap]bool
+	// rejected holds the writes that have got an injected error.
+	rejected []*evidence.Request
+}
+
+func (c *Conn) uses() *keyUses { return sim.PerRun[keyUses](c.Client.Process().World()) }
+
+// CheckWrite is for a request that has been given its effects.
+func (c *Conn) CheckWrite(r *evidence.Request, w Write) {
+	if c.Client.Role() != protocol.Subject || w.Before == w.After {
+		return
+	}
+	use := declared.Use{Client: c.Client, Service: r.Service}
+	if c.Client.IsLock(w.Key) { // An acquire may store its owner, and a release may clear that.
+		Keys.CheckIf(w.Before != "" && w.After != "" && (!r.Has(evidence.Grant) || w.increments()), use, dataInLock)
+		return
+	}
+	u := c.uses()
+	of := func(value string) swap { return swap{r.Client, r.Service, w.Key, value} }
+	Keys.CheckIf(u.swapped[of(w.After)], use, swappedKey+" ("+evidence.Family(w.Key)+")")
+	if w.Swaps && r.Hold == nil {
+		if u.swapped == nil {
+			u.swapped = map[swap]bool{}
+		}
+		u.swapped[of(w.Before)], u.swapped[of("")] = true, true
+	}
+}
+
+func (w Write) increments() bool {
+	n, err := strconv.Atoi(w.Before)
+	return err == nil && w.After == strconv.Itoa(n+1)
+}
+
+// CheckListing is for each key that a read of a prefix has found. Claim is the key's latest, or nil.
+func (c *Conn) CheckListing(r *evidence.Request, claim *evidence.Claim) {
+	isOwn := claim != nil && claim.Client() == r.Client && !claim.Ended.Happened()
+	Keys.CheckIf(isOwn && (claim.TTL > 0 || c.Client.IsLock(claim.Key)), declared.Use{Client: c.Client, Request: r}, severalKeys)
+}
+
+// CheckRepeat is for a request that may write, with what [Conn.Begin] has returned for it.
+func (c *Conn) CheckRepeat(r *evidence.Request, rejected bool) {
+	if !slices.ContainsFunc(r.Keys, func(key string) bool { return !c.Client.IsLock(key) && c.Client.Protects(key) }) {
+		return
+	}
+	u := c.uses()
+	repeats := func(q *evidence.Request) bool {
+		return q.Client == r.Client && q.Hold == r.Hold && slices.Equal(q.Keys, r.Keys)
+	}
+	Keys.CheckIf(slices.ContainsFunc(u.rejected, repeats), declared.Use{Client: c.Client, Request: r}, repeatedWrite)
+	if rejected {
+		u.rejected = append(u.rejected, r)
+	}
+}
