@@ -299,7 +299,8 @@ func TestSwapOfARivalsValueAcquiresOnlyALock(t *testing.T) {
 			require.Equal(t, "true", c.call("PUT /v1/kv/"+key+"?cas="+index+" "+p.Name()))
 		})
 		spec, script := servers, trial.Script{{Verb: "program", Object: job.Name()}}
-		spec.Cast.Programs, spec.Cast.Clients = []trial.Program{job}, []trial.Client{{Name: "c1", Script: script}, {Name: "c2", Script: script}}
+		spec.Cast.Programs = []trial.Program{job}
+		spec.Cast.Clients = []trial.Client{{Name: "c1", Script: script}, {Name: "c2", Script: script}}
 		trials := trial.NewRunner()
 		t.Cleanup(trials.Close)
 		_, err := trials.Run(&spec)
