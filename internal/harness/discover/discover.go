@@ -16,7 +16,6 @@ import (
 
 	"locksim/faults"
 	"locksim/internal/experiment"
-	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/judge"
@@ -368,56 +367,6 @@ func (d *discovery) discoverLock(r *runner.Run) bool {
 	d.findOperations(unthrottled)
 	d.describeData(unthrottled)
 	return d.Solo.Err == nil
-}
-
-// measure derives the time scales of the experiments.
-func (d *discovery) measure() {
-	d.Rivals, d.Lease = max(1, d.Clients-1), DefaultLease
-	work := time.Duration(0)
-	for _, h := range d.Solo.Holds {
-		d.Rivals, d.Baseline.Lease = max(d.Rivals, min(h.Permits, runner.MaxClients)), max(d.Baseline.Lease, h.Outlives())
-		if h.To.Happened() {
-			d.Baseline.Work = max(d.Baseline.Work, h.To.At-h.From.At, runner.Hop)
-		}
-		if h.To.Happened() || d.Solo.Exited(h.Client).Happened() {
-			work = max(work, d.Solo.HeldUntil(h)-h.From.At)
-		}
-	}
-	d.SessionLock = d.Solo.FirstHold(func(h *evidence.Hold) bool { return h.Traits().Expiry != evidence.SessionEnd }) == nil
-	if d.Baseline.Lease == 0 && !d.SessionLock {
-		d.Baseline.Lease = d.measureLease(d.Solo.Holds[0])
-	}
-	if d.Baseline.Lease > 0 {
-		d.Lease = d.Baseline.Lease
-	}
-	if work == 0 { // It holds for ever, or leaves its key to expire.
-		work = min(d.Lease, time.Minute)
-	}
-	// Work that renews its lease many times repeats itself.
-	if len(d.Solo.Requests) > 30*len(d.Solo.Holds) {
-		work = min(work, 3*d.Lease)
-	}
-	d.Tail = work + min(d.Lease, time.Minute) + time.Second
-	if d.Solo.Holds[0].Traits().Expiry == evidence.ObservedTTL { // A rival first watches the lease for a TTL.
-		d.Tail = max(d.Tail, 2*d.Lease)
-	}
-}
-
-// measureLease finds how long a lock without a TTL outlives its holder, within a
-// factor of two. Its expiry may be in its value, or tied to a session. The
-// result is 0 if it never expires.
-func (d *discovery) measureLease(h *evidence.Hold) time.Duration {
-	takenOverAfter := func(wait time.Duration) bool {
-		c := d.WithRivals(d.Solo.Case.With(runner.FirstGrant.Do(fault.Kill("c1"))), h.Lock, h.From.At+wait)
-		c.Horizon = h.From.At + wait + d.Contenders[0].Lead(h.Lock) - d.TriggerDelay + time.Second/4
-		return len(d.Simulate(&d.Target, c, runner.MaxEvents).Holds) >= 1+max(1, h.Permits)
-	}
-	for wait := time.Second; wait < judge.Eternity; wait *= 2 {
-		if takenOverAfter(wait) {
-			return wait
-		}
-	}
-	return 0
 }
 
 // ErrReconsidered is the error of a test that [Options.Reconsider] has ended.

@@ -81,3 +81,6 @@ func (h *Hold) Traits() Traits {
 	}
 	return h.Claims[0].Traits
 }
+
+// IsUpToRivals reports whether a contender decides that a claim has expired, and not the server.
+func (e Expiry) IsUpToRivals() bool { return e == StoredTimestamp || e == ObservedTTL }

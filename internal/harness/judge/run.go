@@ -23,6 +23,8 @@ type Baseline struct {
 	Voters int
 	// Lease is how long the lock outlives its holder, or 0 if it does for ever.
 	Lease time.Duration
+	// Grace is the part of that for which rivals respect a lease that has expired.
+	Grace time.Duration
 	// Work is the length of its longest hold, or 0 if it never releases one.
 	Work time.Duration
 	// Durable names the servers that keep their data through a crash.

@@ -9,6 +9,7 @@ import (
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/runner"
 )
 
@@ -107,6 +108,13 @@ func (w *tester) kill(at point) {
 	}
 }
 
+// noTakeover keeps a lease from being called safe only because every rival has stayed out.
+var noTakeover = runner.Gap{
+	What:   "the takeover of an expired lease",
+	Reason: "no rival has got the lock while its holder was paused beyond the TTL; if another program frees it, add that with --rival",
+	Faults: declared.Overlaps, Assumption: "nobody takes over an expired lease",
+}
+
 // outlast holds up a client or its request at a point until a rival has the
 // lock. It chooses the action's duration. The delay ends once
 // early in the rival's hold, and once just after the rival's first write.
@@ -147,6 +155,9 @@ func (w *tester) outlast(at point, action fault.Action) {
 		r, rival = until(wake)
 	}
 	if rival == nil {
+		if action.Kind == fault.KindPause && at.beginsLease() && r.Contended && r.IsWhole() {
+			w.report.AddGap(noTakeover)
+		}
 		return
 	}
 	if wake >= r.HeldUntil(rival) || wake > early(r, rival)+runner.ShortPause {

@@ -60,6 +60,13 @@ func (p point) checksLock() bool {
 	return p.moment == r.Sent && r.Hold != nil && r.Phase == evidence.Holding && r.Hold.Concerns(r) && !r.Has(evidence.Remove)
 }
 
+// beginsLease reports whether a client that has met no fault and no rival has just been granted a lock which expires.
+func (p point) beginsLease() bool {
+	isAlone := len(p.scene.Case.Starts) == 1 && p.scene.Faultless()
+	isFirstGrant := len(p.scene.Holds) > 0 && p.scene.Holds[0].Affected(p.request, evidence.Grant) && p.moment == p.request.Received
+	return isAlone && isFirstGrant && p.moment.At < p.expiry() && p.expiry() != history.Forever
+}
+
 // expiry returns when the client's claims lapse if it does nothing after the
 // point. It is the time of the point if there are none, and may be history.Forever.
 func (p point) expiry() time.Duration {
@@ -75,7 +82,7 @@ func (p point) expiry() time.Duration {
 			case e.Kind == evidence.Remove:
 				delete(ends, e.Claim)
 			case e.TTL > 0:
-				ends[e.Claim] = r.Executed.At + e.TTL + runner.TakeoverSlack(e.Claim)
+				ends[e.Claim] = r.Executed.At + e.TTL + p.scene.Overstay(e.Claim)
 			default:
 				ends[e.Claim] = history.Forever
 			}

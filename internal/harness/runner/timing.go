@@ -57,7 +57,7 @@ func (r *Run) FirstExposure(matches func(*evidence.Hold) bool) (*evidence.Hold, 
 		}
 		var ends []time.Duration
 		for _, c := range h.Claims {
-			end := max(c.Expires, c.Expires+TakeoverSlack(c)) // The sum may overflow.
+			end := max(c.Expires, c.Expires+r.Overstay(c)) // The sum may overflow.
 			if c.TTL == 0 && c.Traits.Expiry != evidence.SessionEnd && r.Lease > 0 {
 				end = c.Refresh.Executed.At + r.Lease
 			}
@@ -122,6 +122,14 @@ func TakeoverSlack(c *evidence.Claim) time.Duration {
 		return c.Lingers + c.Embargo + 20*Hop
 	}
 	return 0
+}
+
+// Overstay returns how long after its expiry a claim keeps the program's copies out.
+func (r *Run) Overstay(c *evidence.Claim) time.Duration {
+	if c.Traits.Expiry.IsUpToRivals() {
+		return TakeoverSlack(c) + r.Grace
+	}
+	return TakeoverSlack(c)
 }
 
 // ExclusiveHold returns the first hold that excludes every rival, or else the

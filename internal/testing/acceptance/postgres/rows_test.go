@@ -6,8 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
@@ -278,4 +280,18 @@ func TestAcquireThatIsSentAgainTakesItsOwnLease(t *testing.T) {
 	control := firstBug(t, deployed(t, targetOf(t, sendsAcquireAgain(true)), claimTables), "everyday", 0)
 	require.Len(t, control.Findings, 1)
 	require.Equal(t, "works-without-lock", control.Findings[0].Rule)
+}
+
+func TestPausedHolderMeetsARivalThatAllowsForClockSkew(t *testing.T) {
+	t.Parallel()
+	pause := func(margin string) testreport.Fault {
+		acquire := "INSERT INTO turns VALUES (1, NAME, now() + '10s') ON CONFLICT (k) DO UPDATE SET owner = NAME, expires = now() + '10s' " +
+			"WHERE turns.expires < now() - interval '" + margin + "'"
+		r := test(t, deployed(t, targetOf(t, script(acquire, "WORK", "DELETE FROM turns WHERE owner = NAME")), seamTables), "pauses")
+		return r.Faults[slices.IndexFunc(r.Faults, func(f testreport.Fault) bool { return f.ID == "pause" })]
+	}
+	short, endless := pause("30s"), pause("1 year")
+	assert.Equal(t, experiment.Overwritten, short.Data)
+	assert.Empty(t, short.Assumptions)
+	assert.Equal(t, []string{"nobody takes over an expired lease"}, endless.Assumptions)
 }

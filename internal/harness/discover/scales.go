@@ -1,0 +1,94 @@
+package discover
+
+import (
+	"time"
+
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
+	"locksim/internal/harness/runner"
+)
+
+// measure derives the time scales of the experiments.
+func (d *discovery) measure() {
+	d.Rivals, d.Lease = max(1, d.Clients-1), DefaultLease
+	work := time.Duration(0)
+	for _, h := range d.Solo.Holds {
+		d.Rivals, d.Baseline.Lease = max(d.Rivals, min(h.Permits, runner.MaxClients)), max(d.Baseline.Lease, h.Outlives())
+		if h.To.Happened() {
+			d.Baseline.Work = max(d.Baseline.Work, h.To.At-h.From.At, runner.Hop)
+		}
+		if h.To.Happened() || d.Solo.Exited(h.Client).Happened() {
+			work = max(work, d.Solo.HeldUntil(h)-h.From.At)
+		}
+	}
+	d.SessionLock = d.Solo.FirstHold(func(h *evidence.Hold) bool { return h.Traits().Expiry != evidence.SessionEnd }) == nil
+	if d.Baseline.Lease == 0 && !d.SessionLock {
+		d.Baseline.Lease = d.measureLease(d.Solo.Holds[0])
+	}
+	d.Baseline.Grace = d.measureGrace()
+	d.Baseline.Lease += d.Baseline.Grace
+	if d.Baseline.Lease > 0 {
+		d.Lease = d.Baseline.Lease
+	}
+	if work == 0 { // It holds for ever, or leaves its key to expire.
+		work = min(d.Lease, time.Minute)
+	}
+	// Work that renews its lease many times repeats itself.
+	if len(d.Solo.Requests) > 30*len(d.Solo.Holds) {
+		work = min(work, 3*d.Lease)
+	}
+	d.Tail = work + min(d.Lease, time.Minute) + time.Second
+	if d.Solo.Holds[0].Traits().Expiry == evidence.ObservedTTL { // A rival first watches the lease for a TTL.
+		d.Tail = max(d.Tail, 2*d.Lease)
+	}
+}
+
+// measureLease finds how long a lock without a TTL outlives its holder, within a
+// factor of two. Its expiry may be in its value, or tied to a session. The
+// result is 0 if it never expires.
+func (d *discovery) measureLease(h *evidence.Hold) time.Duration {
+	takenOverAfter := func(wait time.Duration) bool {
+		c := d.WithRivals(d.Solo.Case.With(runner.FirstGrant.Do(fault.Kill("c1"))), h.Lock, h.From.At+wait)
+		c.Horizon = h.From.At + wait + d.Contenders[0].Lead(h.Lock) - d.TriggerDelay + time.Second/4
+		return len(d.Simulate(&d.Target, c, runner.MaxEvents).Holds) >= 1+max(1, h.Permits)
+	}
+	return shortestWait(takenOverAfter)
+}
+
+// measureGrace finds how long rivals respect a lease after its expiry, within a factor of two. Where they judge that
+// themselves, they often allow for clock skew. The result is also 0 if they never take it over.
+func (d *discovery) measureGrace() time.Duration {
+	h := d.Solo.FirstHold(func(h *evidence.Hold) bool {
+		return h.TTL > 0 && h.TTL < judge.Eternity && h.Traits().Expiry.IsUpToRivals()
+	})
+	if h == nil {
+		return 0
+	}
+	dead := d.Solo.Case.At(h.From.At+runner.Hop/10, fault.Kill(h.Client))
+	expiry := h.From.At + h.TTL + runner.TakeoverSlack(h.Claims[0])
+	takenOverAfter := func(wait time.Duration) bool {
+		c := d.WithRivals(dead, h.Lock, expiry+wait)
+		c.Horizon = expiry + wait + d.Contenders[0].Lead(h.Lock) - d.TriggerDelay + time.Second/4
+		if h.Traits().Expiry == evidence.ObservedTTL { // A rival may first watch the lease for a TTL.
+			c.Horizon += 2 * h.TTL
+		}
+		return d.Simulate(&d.Target, c, runner.MaxEvents).FirstHold(func(next *evidence.Hold) bool {
+			return next.Client != h.Client && evidence.Family(next.Lock) == evidence.Family(h.Lock)
+		}) != nil
+	}
+	if takenOverAfter(0) {
+		return 0
+	}
+	return shortestWait(takenOverAfter)
+}
+
+// shortestWait returns the first power of two seconds that suffices, or 0.
+func shortestWait(suffices func(time.Duration) bool) time.Duration {
+	for wait := time.Second; wait < judge.Eternity; wait *= 2 {
+		if suffices(wait) {
+			return wait
+		}
+	}
+	return 0
+}
