@@ -125,7 +125,7 @@ func (w *worker) account(x plan.Experiment) {
 	if kind == nil || len(runs) == 0 {
 		return
 	}
-	row := findings.Row{Fault: kind.Test.ID, Title: kind.Test.Title}
+	row := findings.Row{Fault: kind.Test.ID, Title: kind.Test.Title, Bound: plan.Bound(w.Profile, kind)}
 	for _, r := range runs {
 		if r.WhyUntested() != "" {
 			continue

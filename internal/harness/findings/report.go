@@ -183,6 +183,8 @@ type Row struct {
 	// Buggy means that some run broke an error-level rule. WithoutBug means that the harm is a
 	// limit of the design. Otherwise it comes from a bug.
 	Buggy, WithoutBug bool
+	// Bound is the condition under which the fault is no worse than in its runs, or "".
+	Bound string `json:",omitempty"`
 	// InSession means that wherever it gave two holders, each wrote only on the connection that had its lock.
 	InSession bool `json:",omitempty"`
 	// Example shows damage if any run does.
@@ -210,6 +212,7 @@ func (r *Row) Add(other Row) {
 	if other.Any() && (!r.Any() || other.Damaged && !r.Damaged || other.Damaged == r.Damaged && other.Order < r.Order) {
 		r.Example = other.Example
 	}
+	r.Bound = cmp.Or(min(r.Bound, other.Bound), r.Bound, other.Bound) // The order of shards must not matter.
 	if other.TwoHolders {
 		r.InSession = other.InSession && (r.InSession || !r.TwoHolders)
 	}

@@ -9,7 +9,6 @@ import (
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
-	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/runner"
 )
 
@@ -106,13 +105,6 @@ func (w *tester) kill(at point) {
 	} else if r.Contended && !at.waiting && len(r.Case.Faults) == 1 && !comesTooSoon {
 		w.report.Stuck = true
 	}
-}
-
-// noTakeover keeps a lease from being called safe only because every rival has stayed out.
-var noTakeover = runner.Gap{
-	What:   "the takeover of an expired lease",
-	Reason: "no rival has got the lock while its holder was paused beyond the TTL; if another program frees it, add that with --rival",
-	Faults: declared.Overlaps, Assumption: "nobody takes over an expired lease",
 }
 
 // outlast holds up a client or its request at a point until a rival has the

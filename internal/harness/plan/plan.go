@@ -200,13 +200,15 @@ func (t *Planner) serversLike(server string) []string {
 // partitionLength extends an outage beyond the lease if TCP still delivers a stale write after
 // that. It also returns when that write arrives.
 func (p *collector) partitionLength(outage time.Duration) (length, recovered time.Duration) {
-	length = max(outage, p.Lease+p.Lease/100)
+	length = max(outage, justBeyond(p.Lease))
 	if _, delivered := tcp.Redelivery(length); !delivered {
 		length = outage
 	}
 	recovered, _ = tcp.Redelivery(length)
 	return length, recovered
 }
+
+func justBeyond(lease time.Duration) time.Duration { return lease + lease/100 }
 
 // addOutages keeps the lock out of reach until the program has given up.
 func (p *collector) addOutages() {

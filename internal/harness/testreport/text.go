@@ -264,6 +264,9 @@ func mitigationLines(t *experiment.Table) (lines []string) {
 func (r *Result) harmless() (phrases []string) {
 	for _, f := range r.Faults {
 		if f.Row == 0 && !f.ThroughBug && !f.Unproven {
+			if f.Bound != "" {
+				f.Assumptions = append(slices.Clip(f.Assumptions), f.Bound)
+			}
 			phrases = append(phrases, f.phrase+assuming(f))
 		}
 	}

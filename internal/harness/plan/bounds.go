@@ -1,0 +1,42 @@
+package plan
+
+import (
+	"locksim/internal/base/tcp"
+	"locksim/internal/experiment"
+	"locksim/internal/harness/discover"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/runner"
+)
+
+// A fault may do no harm only because its experiments stop short of what its title says. This file tells the result so.
+
+// noTakeover keeps a lease from being called safe only because every rival has stayed out.
+var noTakeover = runner.Gap{
+	What:   "the takeover of an expired lease",
+	Reason: "no rival has got the lock while its holder was paused beyond the TTL; if another program frees it, add that with --rival",
+	Faults: []string{"pause", "suspend", "partition", "hang", "error-outage", "late-request", "server-clock", "client-clock"},
+
+	Assumption: "nobody takes over an expired lease",
+}
+
+// Bound returns the condition under which a fault is as mild in production as in the program's experiments, or "".
+func Bound(program *discover.Profile, kind *experiment.Class) string {
+	const shortOutage = "it ends within 3 minutes"
+	inSession := func(h *evidence.Hold) bool { return h.Traits().Expiry == evidence.SessionEnd }
+	switch kind {
+	case experiment.FullMemory:
+		return "no lock is evicted; see --eviction"
+	case experiment.Hang, experiment.ErrorOutage, experiment.ServerPartition:
+		if program.Lease >= runner.LongOutage {
+			return shortOutage
+		}
+	case experiment.Partition:
+		if _, delivered := tcp.Redelivery(justBeyond(program.Lease)); !delivered {
+			return shortOutage
+		}
+		if program.Solo.FirstHold(inSession) != nil {
+			return "no TCP keepalive ends the session"
+		}
+	}
+	return ""
+}
