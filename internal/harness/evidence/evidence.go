@@ -259,6 +259,8 @@ type Request struct {
 	LeavesTransactionOpen bool
 	// Token is a number that the server has advanced for it, or zero. It is only sure to be set where a server can lose that.
 	Token Token
+	// Fence is the fencing token that it has sent to a store, or 0.
+	Fence int64
 	// Undone is when the server lost what it had changed, committed or drawn.
 	Undone Moment
 	// Blocked is when it began to wait in the server for another session's lock.

@@ -13,7 +13,7 @@ import (
 const (
 	orderedID = "a lease or session ID as a fencing token"
 	storedID  = "the order of lease or session IDs"
-	unordered = "real IDs have no order; for a token, use the revision or ModifyIndex of the lock's key"
+	unordered = "real IDs have no order; for a token, use the revision, ModifyIndex or czxid of the lock's key"
 )
 
 // IDs is a list of each protocol that calls [IssueID].

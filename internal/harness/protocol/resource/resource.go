@@ -199,7 +199,7 @@ func (x *call) describe() string {
 
 func (c *conn) send(x *call) {
 	p, name, object := c.client.Process(), c.server.Name(), x.write.Object
-	r := &evidence.Request{Server: name, Service: name, Text: x.describe(),
+	r := &evidence.Request{Server: name, Service: name, Text: x.describe(), Fence: x.write.Token,
 		Shape: evidence.Family(x.text) + x.condition(), Caller: c.caller}
 	x.request = r
 	c.checkInput(x)

@@ -9,6 +9,7 @@ import (
 	"locksim/history"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/session"
 )
 
@@ -124,6 +125,7 @@ func (l *ledger) recordHandshake(c *conn, r *evidence.Request, asked int64, time
 			l.sessions = map[int64]*session.Session{}
 		}
 		l.sessions[c.session] = &session.Session{TTL: timeout, Lingers: lingers, Refresh: r, IsLock: c.Client.IsLock}
+		declared.IssueID(c.Client.Process().World(), fmt.Sprint(publicID(c.session)), fmt.Sprintf("%x", publicID(c.session)))
 	}
 }
 
@@ -174,6 +176,9 @@ func (l *ledger) recordChange(c *conn, m *member, r *evidence.Request, change ch
 	case change.kind == deleted && old != nil:
 		if l.guardsSemaphore(old, r) {
 			options.Check(c.everywhere(), "semaphore with several holders")
+		}
+		if old.op.isSequential() && m.tree[old.op.parent()].container {
+			c.checkNumber(old)
 		}
 		old.end(m, r, history.FreedDeleted)
 	case change.kind == created && !isDirectory:

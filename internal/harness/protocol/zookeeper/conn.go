@@ -29,6 +29,9 @@ func publicID(session int64) int64 {
 	return firstSessionID + session
 }
 
+// publicZxid adds an epoch to an index of the log. No zxid of a real ensemble fits into 32 bits.
+func publicZxid(index int64) int64 { return 1<<32 + index }
+
 type conn struct {
 	*raftconn.Conn
 	ensemble *ensemble
@@ -160,12 +163,14 @@ func (c *conn) greet(message *reader) {
 			return
 		}
 		c.member().conns = append(c.member().conns, c)
+		c.checkConnections()
 		if c.Stream().Open() {
 			c.ensemble.owners[granted] = c
 		}
 		c.proceed()
 	}
-	c.enqueue(r, func() { c.member().Connect(c.Node, r.Client, session, zxid, timeout, admitted, func() { c.drop(r) }) })
+	seen := max(0, zxid-publicZxid(0))
+	c.enqueue(r, func() { c.member().Connect(c.Node, r.Client, session, seen, timeout, admitted, func() { c.drop(r) }) })
 }
 
 func (c *conn) serve(r *evidence.Request, xid int32, op operation, from guest.Caller) {
@@ -182,10 +187,10 @@ func (c *conn) serve(r *evidence.Request, xid int32, op operation, from guest.Ca
 		c.answer(r, xid, op, outcome)
 		return
 	}
-	now := (protocol.Epoch + c.Node.Server().Now(clock.Wall)).Milliseconds()
+	now := (protocol.Epoch + cmp.Or(c.Node.Leader(), c.Node).Server().Now(clock.Wall)).Milliseconds()
 	c.Node.Propose(raftconn.Command(func(n *raft.Node, e raft.Entry) any {
 		each := c.ensemble.member(n, c.Now)
-		t, outcome := transaction{tree: each.tree, zxid: e.Index, time: now, session: c.session}, result{code: errSessionExpired}
+		t, outcome := transaction{tree: each.tree, zxid: publicZxid(e.Index), time: now, session: c.session}, result{code: errSessionExpired}
 		if each.HasSession(c.session) {
 			outcome = t.apply(op)
 		}
@@ -194,6 +199,7 @@ func (c *conn) serve(r *evidence.Request, xid int32, op operation, from guest.Ca
 		}
 		each.notify(t.changes) // A client sees the events of its own write before the reply.
 		if each == m {
+			c.view().catchUp(t.zxid)
 			c.answer(r, xid, op, outcome)
 		}
 		if op.code == opClose {
@@ -207,13 +213,15 @@ func (c *conn) record(m *member, r *evidence.Request, op operation, outcome resu
 	if r != nil {
 		r.Reply = op.summarize(outcome)
 		c.checkPermissions(r, m.tree, op)
+		c.checkFreshness(r, m.tree, op)
+		c.checkTimeout(r, op)
 		c.ensemble.record(c, m, r, op, outcome, changes)
 		c.Client.Executed(r)
 	}
 }
 
 func (c *conn) answer(r *evidence.Request, xid int32, op operation, outcome result) {
-	reply := record(nil).int32(xid).int64(c.Node.Applied()).int32(int32(outcome.code))
+	reply := record(nil).int32(xid).int64(publicZxid(c.Node.Applied())).int32(int32(outcome.code))
 	if outcome.code == ok {
 		reply = append(reply, op.encode(outcome)...)
 	}

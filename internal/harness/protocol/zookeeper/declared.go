@@ -2,9 +2,18 @@ package zookeeper
 
 import "locksim/internal/harness/protocol/declared"
 
+// The behaviours that assumptions.go reports.
+const (
+	staleRead        = "read from a follower that lags"
+	staleUpdate      = "set without a version after a read that may be stale"
+	isolatedFollower = "follower that is partitioned from its leader"
+	containerToken   = "sequence number in a container as a fencing token"
+	connectionLimit  = "limit of 60 connections from one host"
+)
+
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
-	return declared.Server{Name: "ZooKeeper", Lists: []*declared.List{operations, commands, options, declared.Addresses}}
+	return declared.Server{Name: "ZooKeeper", Lists: []*declared.List{operations, commands, options, declared.Addresses, declared.IDs}}
 }
 
 var operations = &declared.List{
@@ -42,6 +51,19 @@ var options = &declared.List{
 		{Support: declared.Listed, Names: "read-only mode",
 			Reason: "a real server without a quorum may keep such a client connected while its session expires",
 			Faults: []string{"restart", "power-loss", "hang", "partition", "leader-loss", "together"}, Assumption: "readonlymode.enabled is off"},
+		{Support: declared.Listed, Names: staleRead,
+			Reason: "followers keep up here; a real one can miss a write that another session has finished, so call sync first",
+			Faults: declared.Races, Assumption: "a stale read from ZooKeeper does no harm"},
+		{Support: declared.Untested, Names: staleUpdate, Unprovoked: true,
+			Reason: "the lock is not this session's, so a real follower can miss the last holder's write; call sync first, or pass the version"},
+		{Support: declared.Listed, Names: isolatedFollower,
+			Reason: "a real one answers pings for syncLimit, usually 10 s, so a session of under 15 s can expire before its client is SUSPENDED",
+			Faults: []string{"partition", "together"}, Assumption: "the holder's ZooKeeper server reaches the leader"},
+		{Support: declared.Listed, Names: containerToken,
+			Reason: "a real server may delete the container whenever it is empty, and the numbers then restart at 0; use the node's czxid",
+			Faults: declared.Races, Assumption: "sequence numbers need not rise"},
+		{Support: declared.Listed, Names: connectionLimit, Reason: "a real server refuses further ones",
+			Faults: declared.Races, Assumption: "maxClientCnxns is raised"},
 		{Support: declared.Fatal, Names: "semaphore with several holders", Reason: "its nodes look like the queue of a mutex"},
 		{Support: declared.Listed, Names: severalPrefixes,
 			Reason: "the sequential nodes under one parent count as one lock; if each prefix is a lock, pass --lock '/PARENT/*'"},

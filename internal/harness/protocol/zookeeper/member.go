@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/raftconn"
 	"locksim/models/raft"
 )
@@ -30,6 +31,9 @@ type ensemble struct {
 	members map[raft.Replica]*member
 	// owners holds the connection on which each session was last opened or resumed.
 	owners map[int64]*conn
+	views  map[int64]*view
+	// numbers holds the sequence number that was first seen at each place in a request.
+	numbers declared.Scopes
 	ledger
 }
 
@@ -51,7 +55,7 @@ func (x *ensemble) member(n *raft.Node, now func() evidence.Moment) *member {
 	m := &member{sessionTracker: n.Replica().(sessionTracker), tree: newTree(), ensemble: x, node: n, now: now}
 	m.Attach(m)
 	if x.members == nil {
-		x.members, x.owners = map[raft.Replica]*member{}, map[int64]*conn{}
+		x.members, x.owners, x.views = map[raft.Replica]*member{}, map[int64]*conn{}, map[int64]*view{}
 	}
 	x.members[n.Replica()] = m
 	return m
@@ -59,7 +63,7 @@ func (x *ensemble) member(n *raft.Node, now func() evidence.Moment) *member {
 
 // Expire implements attachedTree.
 func (m *member) Expire(session int64, e raft.Entry) {
-	t := transaction{tree: m.tree, zxid: e.Index}
+	t := transaction{tree: m.tree, zxid: publicZxid(e.Index)}
 	t.deleteEphemerals(session)
 	m.publish(t.changes, e)
 }
@@ -72,7 +76,7 @@ func (m *member) Sweep() {
 	for _, name := range m.paths(znode.isSpent) {
 		m.node.Propose(raftconn.Command(func(n *raft.Node, e raft.Entry) any {
 			if each := m.ensemble.member(n, m.now); each.tree[name].isSpent() {
-				t := transaction{tree: each.tree, zxid: e.Index}
+				t := transaction{tree: each.tree, zxid: publicZxid(e.Index)}
 				t.delete(name, operation{})
 				each.publish(t.changes, e)
 			}

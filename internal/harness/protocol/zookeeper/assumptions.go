@@ -1,0 +1,112 @@
+package zookeeper
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/internal/harness/evidence"
+)
+
+// This file reports the programs that may rely on followers that keep up, or on a container that stays.
+
+// syncLimit is how long a follower that hears nothing of its leader goes on serving, in the sample configuration.
+const syncLimit = 10 * time.Second
+
+// maxConnections is the default of maxClientCnxns.
+const maxConnections = 60
+
+// view is what a session is sure to see, on any server.
+type view struct {
+	zxid int64
+	// doubtful holds the paths whose last read could have been stale.
+	doubtful map[string]bool
+}
+
+func (c *conn) view() *view {
+	if c.ensemble.views[c.session] == nil { // The number of a session is the index of its creation.
+		c.ensemble.views[c.session] = &view{publicZxid(c.session), map[string]bool{}}
+	}
+	return c.ensemble.views[c.session]
+}
+
+// catchUp is for a reply or an event that no server sends before it has applied a zxid.
+func (v *view) catchUp(zxid int64) { v.zxid = max(v.zxid, zxid) }
+
+// checkFreshness reports a read that has seen a change of which only another channel can have told its client.
+func (c *conn) checkFreshness(r *evidence.Request, t tree, op operation) {
+	v := c.view()
+	for _, step := range op.steps() {
+		if step.code == opSetData || step.hasVersion() {
+			options.CheckIf(v.doubtful[step.path] && !step.hasVersion() && r.Hold != nil, c.use(r), staleUpdate)
+			delete(v.doubtful, step.path)
+		}
+	}
+	if op.code != opGetData && op.code != opExists && !op.code.lists() {
+		return
+	}
+	z, exists := t[op.path]
+	changed := z.mzxid
+	if !exists {
+		changed = t[op.parent()].pzxid
+	} else if op.code.lists() {
+		changed = z.pzxid
+	}
+	// Whoever learns of its turn from this server has seen all that earlier holders wrote. A watch makes up for a stale read.
+	stake := c.ensemble.stakeOf(c.session)
+	locksHere := stake != nil && (stake.claim != nil || c.Client.IsLock(stake.key))
+	isOrdered := locksHere || r.Hold == nil && (op.watch || !c.followsOtherService(r))
+	stale := changed > v.zxid && len(r.Keys) > 0 && !isOrdered
+	options.CheckIf(stale, c.use(r), staleRead)
+	if op.code == opGetData {
+		v.doubtful[op.path] = stale
+	}
+}
+
+func (c *conn) followsOtherService(r *evidence.Request) bool {
+	for _, q := range slices.Backward(c.Client.Log().Requests) {
+		if q.Client == r.Client && q.Sent.Before(r.Sent) {
+			return q.Service != service
+		}
+	}
+	return false
+}
+
+// checkTimeout reports a lock whose session can expire while a follower still answers its pings, which come every third of the timeout.
+func (c *conn) checkTimeout(r *evidence.Request, op operation) {
+	isLock := func(step operation) bool { return step.isEphemeral() && c.Client.IsLock(c.ensemble.keyOf(c, step)) }
+	options.CheckIf(slices.ContainsFunc(op.steps(), isLock) && c.ensemble.sessions[c.session].TTL*2/3 < syncLimit, c.use(r), isolatedFollower)
+}
+
+func (c *conn) checkConnections() {
+	open := 0
+	for _, other := range c.member().conns {
+		if other.Client == c.Client && other.Stream().Open() {
+			open++
+		}
+	}
+	options.CheckIf(open > maxConnections, c.everywhere(), connectionLimit)
+}
+
+var digits = regexp.MustCompile(`\d+`)
+
+// checkNumber is for a ticket in a container that is deleted. Its number is taken for a token if two holders with different
+// numbers have each sent their own in the same place.
+func (c *conn) checkNumber(ticket *entry) {
+	own := strings.TrimLeft(ticket.path[len(ticket.op.path):], "0")
+	for _, q := range slices.Backward(c.Client.Log().Requests) {
+		if q == ticket.create {
+			return
+		}
+		if q.Client != ticket.create.Client || q.Service == service {
+			continue
+		}
+		for i, number := range digits.FindAllString(fmt.Sprint(q.Fence, " ", q.Text), -1) {
+			if strings.TrimLeft(number, "0") == own && c.ensemble.numbers.Differs(fmt.Sprint(i, q.Signature()), own) {
+				options.Check(c.use(q), containerToken)
+			}
+		}
+	}
+}

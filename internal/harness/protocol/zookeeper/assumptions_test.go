@@ -1,0 +1,81 @@
+package zookeeper_test
+
+import (
+	"fmt"
+	"math"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
+)
+
+func withLock(t *testing.T, program guesttest.Program) *evidence.Log {
+	return wiretest.SimulateWith(t, servers, "", process.Options{Lock: evidence.Patterns{"/lock"}, Unmarked: true}, program)
+}
+
+func TestReadUnderALockElsewhereMayBeStale(t *testing.T) {
+	update := func(first request, version int) *evidence.Log {
+		return withLock(t, func(p *guesttest.Process) {
+			c := connect(t, p, "n1", longTimeout)
+			connect(t, p, "n1", longTimeout).call(creation(create, "/n", "1", persistent))
+			p.Redis("SET", "/lock", "me", "NX", "PX", "9000")
+			c.call(first)
+			c.call(request{getData, "/n", false})
+			c.call(request{setData, "/n", "2", version})
+		})
+	}
+	wiretest.RequireUntested(t, "set without a version", update(request{ping}, -1))
+	wiretest.RequireListed(t, "follower that lags", update(request{ping}, 0))
+	wiretest.RequireListed(t, "", update(request{sync, "/n"}, -1))
+}
+
+func TestShortSessionAssumesAConnectedFollower(t *testing.T) {
+	for timeout, want := range map[time.Duration]string{10 * time.Second: "partitioned from its leader", 15 * time.Second: ""} {
+		wiretest.RequireListed(t, want, withLock(t, func(p *guesttest.Process) {
+			connect(t, p, "n1", timeout).call(creation(create, "/lock", "", ephemeral))
+		}))
+	}
+}
+
+func TestTokensThatNeedNotRise(t *testing.T) {
+	fence := func(parentMode int, token func(c *client, number int) any) *evidence.Log {
+		return withLock(t, func(p *guesttest.Process) {
+			c := connect(t, p, "n1", longTimeout)
+			c.call(creation(create, "/lock", "", parentMode))
+			for number := range 2 {
+				ticket := c.call(creation(create, "/lock/", "", ephemeral|sequential))
+				p.Redis("SET", "token", fmt.Sprint(token(c, number)))
+				c.call(request{remove, ticket, -1})
+			}
+		})
+	}
+	sequence := func(_ *client, number int) any { return number }
+	wiretest.RequireListed(t, "in a container", fence(container, sequence))
+	wiretest.RequireListed(t, "", fence(persistent, sequence))
+	wiretest.RequireListed(t, "session IDs", fence(container, func(c *client, _ int) any { return c.session }))
+	wiretest.RequireListed(t, "", fence(container, func(c *client, _ int) any { return c.zxid }))
+}
+
+func TestZxidHasAnEpoch(t *testing.T) {
+	var c *client
+	withLock(t, func(p *guesttest.Process) {
+		c = connect(t, p, "n1", longTimeout)
+		c.call(request{ping})
+	})
+	require.Greater(t, c.zxid, int64(math.MaxUint32))
+}
+
+func TestConnectionLimitIsNamed(t *testing.T) {
+	for count, want := range map[int]string{60: "", 61: "60 connections"} {
+		wiretest.RequireListed(t, want, withLock(t, func(p *guesttest.Process) {
+			for range count {
+				connect(t, p, "n1", longTimeout)
+			}
+		}))
+	}
+}
