@@ -20,6 +20,8 @@ type collection struct {
 	known map[string]bool
 	// fields holds the options in its definition, which a set-up may have sent.
 	fields []string
+	// upserts holds them by the text of their documents.
+	upserts map[string]upsert
 	// written and redefined tell what a reset has to undo.
 	written, redefined bool
 }
@@ -28,7 +30,7 @@ func (db *instance) collectionNamed(table string) *collection {
 	if i := slices.IndexFunc(db.collections, func(c *collection) bool { return c.Path == table }); i >= 0 {
 		return db.collections[i]
 	}
-	c := &collection{known: map[string]bool{"_id": true}, Table: &sqldb.Table{
+	c := &collection{known: map[string]bool{"_id": true}, upserts: map[string]upsert{}, Table: &sqldb.Table{
 		OID: int64(len(db.tables)), Name: table, Path: table, Columns: []string{"_id"}, Key: []string{"_id"}, Schemaless: true,
 	}}
 	c.define(db.initial[table].definition)
@@ -42,9 +44,9 @@ func (c *collection) define(d definition) {
 	for _, command := range d.commands(c.Path) {
 		c.fields = append(c.fields, fieldsOf(command)...)
 	}
-	for _, paths := range c.uniqueKeys()[1:] {
+	for _, index := range c.uniqueIndexes()[1:] {
 		var columns []string
-		for _, path := range paths {
+		for _, path := range pathsOf(index) {
 			columns = append(columns, dialect.Column(path))
 		}
 		c.NaturalKeys = append(c.NaturalKeys, columns)
@@ -54,25 +56,28 @@ func (c *collection) define(d definition) {
 	}
 }
 
-// uniqueKeys returns the paths of each unique index, that of _id first.
-func (c *collection) uniqueKeys() [][]string {
-	keys := [][]string{{"_id"}}
+// uniqueIndexes returns them with that of _id first.
+func (c *collection) uniqueIndexes() []bson.D {
+	unique := []bson.D{document.Of("key", document.Of("_id", 1))}
 	for _, index := range c.indexes {
-		if document.Int(index, "unique") == 0 {
-			continue
+		if document.Int(index, "unique") != 0 {
+			unique = append(unique, index)
 		}
-		var paths []string
-		for _, e := range document.Get[bson.D](index, "key") {
-			paths = append(paths, e.Key)
-		}
-		keys = append(keys, paths)
 	}
-	return keys
+	return unique
+}
+
+func pathsOf(index bson.D) (paths []string) {
+	for _, e := range document.Get[bson.D](index, "key") {
+		paths = append(paths, e.Key)
+	}
+	return paths
 }
 
 // uniqueKeyIn returns those of some fields that identify one document, or nil.
 func (c *collection) uniqueKeyIn(fields bson.D) bson.D {
-	for _, paths := range c.uniqueKeys() {
+	for _, index := range c.uniqueIndexes() {
+		paths := pathsOf(index)
 		if !slices.ContainsFunc(paths, func(path string) bool { return !document.Has(fields, path) }) {
 			return document.Only(fields, paths...)
 		}

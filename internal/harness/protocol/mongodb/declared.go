@@ -5,6 +5,7 @@ import (
 
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/mongodb/dialect"
+	"locksim/internal/harness/protocol/sqldb"
 )
 
 // The behaviours that the code reports by name.
@@ -14,12 +15,16 @@ const (
 	manyInOneStep    = "races within updateMany and deleteMany"
 	batchInOneStep   = "races within insertMany and bulkWrite"
 	laggingRead      = "a majority read after a write with w: 0 or 1"
+	upsertCollision  = "a duplicate key error between two upserts"
+	lateAbort        = "a transaction that commits after 60 s"
+	groupOrder       = "the order of the results of $group"
+	droppedDocuments = "the documents of a dropped collection"
 )
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "MongoDB", Lists: []*declared.List{
-		commands, fields, readPreferences, readConcerns, operators, refusals, behaviours,
+		commands, fields, readPreferences, readConcerns, operators, refusals, sqldb.Reads, behaviours,
 	}}
 }
 
@@ -144,10 +149,18 @@ var behaviours = &declared.List{
 			Reason: "documents are deleted as soon as they expire; a real server may keep them for 60 s more, or longer under load"},
 		{Support: declared.Listed, Names: manyInOneStep + "," + batchInOneStep,
 			Reason: "each runs as one step unless it waits; on a real server others can come between two documents"},
+		{Support: declared.Listed, Names: upsertCollision,
+			Reason: "they take turns here; a real server can fail one with error 11000, unless its filter is exactly the unique key",
+			Faults: []string{"contention"}, Assumption: "the program handles duplicate key errors"},
+		{Support: declared.Listed, Names: lateAbort, Reason: "it is aborted on time here; a real server may take 30 s longer",
+			Faults: declared.Races, Assumption: "nothing relies on a transaction ending within 90 s"},
+		{Support: declared.Listed, Names: groupOrder, Reason: "they are sorted by key here, and in no order on a real server; add $sort"},
+		{Support: declared.Listed, Names: droppedDocuments, Reason: "a drop is not judged as a write; to test it, use deleteMany",
+			Faults: declared.Races, Assumption: "no other copy uses a collection that is dropped"},
 		{Support: declared.Untested, Names: laggingRead,
 			Reason: "a real primary can answer without that write, even without any fault; write with w: majority"},
 		{Support: declared.Listed, Names: severalAddresses,
 			Reason: "all lead to the primary here; in production one may be another cluster, or a secondary that lags",
-			Faults: declared.Crashes, Assumption: "the addresses name one server"},
+			Faults: declared.Races, Assumption: "the addresses name one server"},
 	},
 }

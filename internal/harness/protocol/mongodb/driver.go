@@ -194,7 +194,7 @@ func (d *driver) dispatch() (bson.D, error) {
 		return d.refuse("the database " + database), nil
 	}
 	d.checkInput()
-	if err := d.expireDocuments(); err != nil {
+	if err := errors.Join(d.expireDocuments(), d.expireCursors()); err != nil {
 		return nil, err
 	}
 	switch {

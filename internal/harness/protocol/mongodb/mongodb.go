@@ -31,6 +31,7 @@ var Product = &sqldb.Product{
 	Start:         start,
 	LockPrefix:    "named-lock:",
 	LockArguments: func(string) string { return "" },
+	Unsplit:       true,
 	Reloads:       true,
 }
 

@@ -1,8 +1,10 @@
 package mongodb
 
 import (
+	"errors"
 	"slices"
 	"strconv"
+	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
@@ -20,6 +22,26 @@ type cursor struct {
 	query *dialect.Statement
 	// inTransaction means that it ends with that.
 	inTransaction bool
+	// session is its client's lsid as text, and used the monotonic time of that session's last command.
+	session string
+	used    time.Duration
+}
+
+// sessionTimeout is the default of localLogicalSessionTimeoutMinutes. It ends a cursor even with noCursorTimeout.
+const sessionTimeout = 30 * time.Minute
+
+func (x *execution) sessionName() string { return document.Text(document.Only(x.Body, "lsid")) }
+
+// expireCursors closes those of idle sessions, and keeps those of the current one alive.
+func (d *driver) expireCursors() (err error) {
+	for _, c := range d.db.cursors {
+		if d.monotonic-c.used > sessionTimeout {
+			err = errors.Join(err, d.db.closeCursor(c))
+		} else if c.id != 0 && c.session == d.execution.sessionName() {
+			c.used = d.monotonic
+		}
+	}
+	return err
 }
 
 // find returns the documents that the current command would see.
@@ -44,7 +66,7 @@ func (d *driver) read(c *collection) (bson.D, error) {
 		return reply, err
 	}
 	s, sources := x.statements[0], batchOf(reply)
-	rest := &cursor{table: c.Path, query: &s, inTransaction: x.inTransaction}
+	rest := &cursor{table: c.Path, query: &s, inTransaction: x.inTransaction, session: x.sessionName(), used: d.monotonic}
 	if x.name != "find" || len(s.Projection) > 0 { // The reply does not show which documents it is made of.
 		rest.query = nil
 		if sources, err = d.sourcesOf(c, dialect.Statements(x.command)[0]); err != nil {
@@ -52,6 +74,8 @@ func (d *driver) read(c *collection) (bson.D, error) {
 		}
 	}
 	d.noteResult(c, s, sources, reply)
+	d.Current().LacksSnapshot = !x.inTransaction && len(sources) > 1
+	behaviours.CheckIf(s.EndsUnsorted() && len(batchOf(reply)) > 1, d.use(), groupOrder)
 	if err := d.noteJoins(s, reply); err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/mongodb/dialect"
 	"locksim/internal/harness/protocol/mongodb/document"
 )
@@ -62,6 +63,8 @@ func (d *driver) redefine(c *collection) error {
 	if err != nil || now.String() == c.definition.String() {
 		return err
 	}
+	isTested := d.Observed() && d.execution.conn.client.Role() == protocol.Subject
+	behaviours.CheckIf(isTested && !now.exists, d.Current().UseOfServer(), droppedDocuments)
 	c.define(now)
 	c.redefined = true
 	// In production, what a program creates before any work is there from its first deployment.

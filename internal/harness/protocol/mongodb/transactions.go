@@ -25,6 +25,8 @@ type session struct {
 	written *sqldb.Call
 	// open is its transaction, or nil.
 	open *transaction
+	// lingers is the monotonic time until which a real server might keep its newest transaction, if that has expired.
+	lingers time.Duration
 }
 
 type transaction struct {
@@ -65,6 +67,7 @@ func (db *instance) expireTransactions(monotonic time.Duration) (next time.Durat
 	next = stepped.Never
 	for _, s := range db.sessions {
 		if s.open != nil && s.open.deadline <= monotonic {
+			s.lingers = s.open.deadline + transactionLifetime/2 // That is how often the server looks.
 			if err := db.abort(s); err != nil {
 				return 0, err
 			}
@@ -117,12 +120,13 @@ func (d *driver) join() error {
 		if err := d.db.abort(s); err != nil {
 			return err
 		}
-		s.number = number
+		s.number, s.lingers = number, 0
 	}
 	x.superseded = number < s.number
 	if x.superseded || !x.inTransaction {
 		return nil
 	}
+	behaviours.CheckIf(d.monotonic < s.lingers && x.name != "aborttransaction", d.Current().UseOfServer(), lateAbort)
 	// It may come after the client's abort, on another connection. The server then begins it all the same.
 	if s.open == nil && document.Has(body, "startTransaction") {
 		s.open = &transaction{deadline: d.monotonic + transactionLifetime}

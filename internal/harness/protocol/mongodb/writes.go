@@ -167,8 +167,10 @@ func (d *driver) noteWrite(c *collection, s dialect.Statement, command, reply bs
 		if err != nil {
 			return err
 		}
-		d.noteChange(c, s, nil, docs[0])
-		return nil
+		return d.noteUpsert(c, s, docs[0])
+	}
+	if s.Upsert && len(candidates) > 0 {
+		d.checkCollision(c, s, candidates[0])
 	}
 	changed, err := d.noteDifferences(c, s, candidates, s.Multi)
 	switch {
@@ -216,19 +218,12 @@ func (d *driver) noteDifferences(c *collection, s dialect.Statement, candidates 
 	return changed, nil
 }
 
-func (d *driver) noteChange(c *collection, s dialect.Statement, before, after bson.D) {
+func (d *driver) noteChange(c *collection, s dialect.Statement, before, after bson.D, sought ...string) {
 	if before == nil {
 		c.noteInsert(after, d.wall)
 	}
-	report := sqldb.Report{Table: c.OID, Old: c.rowOf(before), New: c.rowOf(after), XID: committed}
+	report := sqldb.Report{Table: c.OID, Old: c.rowOf(before), New: c.rowOf(after), XID: committed, Sought: sought}
 	c.noteExpiryType(after)
-	// Two upserts at once both insert, unless an index refuses one. Here they take turns.
-	if sought := dialect.Equalities(s.Filter); before == nil && s.Upsert && c.uniqueKeyIn(sought) == nil {
-		d.Current().Compound = true
-		for _, field := range sought {
-			report.Sought = append(report.Sought, dialect.Column(field.Key))
-		}
-	}
 	report.Translation = s.TokensFor(report.Old, report.New, c.Columns)
 	d.NoteChange(report)
 	if !s.Returns {

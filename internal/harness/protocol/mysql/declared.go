@@ -15,12 +15,13 @@ import (
 const (
 	severalAddresses = "separate MySQL servers behind the program's addresses"
 	lockBesideTable  = "GET_LOCK or RELEASE_LOCK in a request that uses a table"
+	innerCommit      = "a request that commits and then leaves writes or row locks open"
 )
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "MySQL", Lists: []*declared.List{
-		commands, statements, variables, functions, engines, sqldb.Checks, behaviours,
+		commands, statements, variables, functions, engines, sqldb.Checks, sqldb.Reads, sqldb.RowRaces, behaviours,
 	}}
 }
 
@@ -120,6 +121,9 @@ var behaviours = &declared.List{
 			Reason: "the engine has neither row locks nor a rollback, but is judged as if it had"},
 		{Support: declared.Untested, Names: lockBesideTable,
 			Reason: "they are one step here, but a real snapshot can precede the acquire, and a commit follow the release; send it by itself"},
+		{Support: declared.Untested, Names: innerCommit, Reason: "nothing shows which of its changes are committed; send the COMMIT by itself"},
+		{Support: declared.Listed, Names: "what a foreign key's cascade does to *",
+			Reason: "the server does not report those rows, so only an invariant or a check sees them"},
 		{Support: declared.Untested, Names: "SET PERSIST_ONLY *", Reason: "it never takes effect here; use SET GLOBAL"},
 		{Support: declared.Untested, Names: "SET GLOBAL *, CREATE EVENT",
 			Reason: "only the schema file can change the whole server; move it there"},
@@ -129,6 +133,6 @@ var behaviours = &declared.List{
 			Reason: "each database has its own tables, but here all names that the schema lacks lead to one"},
 		{Support: declared.Listed, Names: severalAddresses,
 			Reason: "all lead to the primary here; a real replica lags even without a fault, and has its own named locks",
-			Faults: declared.Crashes, Assumption: "the addresses name one server"},
+			Faults: declared.Races, Assumption: "the addresses name one server"},
 	},
 }

@@ -245,6 +245,7 @@ func (d *driver) LockedRows([]string) (keys []string, err error) {
 // Complete implements [sqldb.Driver]. A statement may discard the result of its release.
 func (d *driver) Complete() error {
 	c := d.Current()
+	d.checkSteps(c)
 	if c.Tokens.Has("release_lock") && !c.Failed {
 		c.NotOwner = slices.Equal(d.named, d.namedBefore) && (len(d.named) == 0 || c.Reply == "0" || c.Reply == "NULL")
 	}

@@ -107,6 +107,10 @@ func (d *driver) checkSchema(c *sqldb.Call) {
 		in.list.CheckIf(c.Tokens.Has(in.usedThrough...), c.UseOfServer(), in.name)
 	}
 	for _, t := range d.db.tables {
+		isParent := func(oid int64) bool { return slices.Contains(t.parents, d.db.tables[oid].Name) }
+		if t.Cascades && c.Tokens.Has("delete", "replace", "call") && slices.ContainsFunc(d.changedTables, isParent) {
+			behaviours.Check(c.Use(), "what a foreign key's cascade does to "+t.Own)
+		}
 		isOrdinary := t.event == "" && t.Engine == "InnoDB"
 		if isOrdinary || !c.Tokens.Has(t.usedThrough...) && len(c.RowsRead(&t.Table)) == 0 {
 			continue
@@ -143,4 +147,21 @@ func (d *driver) checkDeployment(c *sqldb.Call) {
 		}
 	}
 	behaviours.CheckIf(shares && c.UsesOtherAddress(d.command().address), c.Use(), severalAddresses)
+}
+
+// checkSteps is for a call that has ended, and that may be several steps on a real server.
+func (d *driver) checkSteps(c *sqldb.Call) {
+	queries, released, commitsLate := 0, false, false
+	for _, s := range c.Tokens.Statements() {
+		if s.Has("from") {
+			queries++
+		}
+		commitsLate = commitsLate || released && s[0] == "commit"
+		released = released || s.Has("release_lock", "release_all_locks")
+	}
+	c.LacksSnapshot = c.ReturnedRows && !d.InTransaction && !c.Tokens.Has(d.db.committing...) && (queries > 1 || c.Tokens.Has("call"))
+	if !slices.Equal(d.named, d.namedBefore) {
+		usesTable := commitsLate || len(d.changedTables) > 0 || slices.ContainsFunc(d.db.public, c.ReadsIndirectly)
+		behaviours.CheckIf(usesTable, c.Use(), lockBesideTable)
+	}
 }

@@ -30,6 +30,8 @@ type instance struct {
 	public    []*sqldb.Table
 	// rollsBackInside means that a stored routine has a ROLLBACK, which no client sees.
 	rollsBackInside bool
+	// committing holds the word COMMIT, and the routines that lead to one.
+	committing []string
 	// usesNamedLocks means that the schema, or something that a program has sent, may take one.
 	usesNamedLocks bool
 	// globals holds the variables that the schema has set for the whole server.

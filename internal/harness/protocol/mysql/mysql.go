@@ -34,6 +34,7 @@ var Product = &sqldb.Product{
 	LockArguments:   dialect.LockName,
 	Unlocks:         []string{"release_lock"},
 	HidesLockedRows: true,
+	Unsplit:         true,
 }
 
 var (

@@ -159,6 +159,28 @@ func (d *driver) settle(c *sqldb.Call) error {
 	if !d.InTransaction && (wasOpen || len(d.open) > 0 || r.Affected > 0) {
 		d.commit()
 	}
+	mayCommit := func(s sqltext.Tokens) bool {
+		return s[:1].Has("call", "commit", "begin", "start", "create", "alter", "drop")
+	}
+	if len(d.open) > 0 && !c.Rejected && slices.ContainsFunc(statements, mayCommit) {
+		return d.findInnerCommit(c)
+	}
+	return nil
+}
+
+// findInnerCommit is for a call that may have committed although its reply does not say so: it has gone on to another
+// transaction, or is DDL that has failed. A transaction with changes has locks on their tables.
+func (d *driver) findInnerCommit(c *sqldb.Call) error {
+	locks, err := d.db.observer.query("SELECT 1 FROM performance_schema.data_locks " +
+		"WHERE lock_type = 'TABLE' AND lock_mode IN ('IX', 'X') AND thread_id = " + d.thread)
+	if err != nil {
+		return err
+	}
+	if len(locks) == 0 {
+		d.commit()
+	} else {
+		behaviours.CheckIf(c.Tokens.Has(d.db.committing...), c.UseOfServer(), innerCommit)
+	}
 	return nil
 }
 
@@ -181,7 +203,7 @@ func (d *driver) follow(statement sqltext.Tokens) error {
 	case verb.Has("rollback"):
 		d.open = nil
 		d.ended++
-	case verb.Has("begin", "start", "commit") && len(d.open) == d.statementBegins: // Each ends a transaction that is open.
+	case verb.Has("begin", "start", "commit", "lock") && len(d.open) == d.statementBegins: // Each ends a transaction that is open.
 		d.commit()
 	case verb.Has("use"):
 		d.database = d.db.databaseNamed(last)

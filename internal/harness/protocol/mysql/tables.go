@@ -21,6 +21,8 @@ type table struct {
 	Bits, Bytes []string
 	// Cascades means that a foreign key changes its rows, which fires no trigger.
 	Cascades bool
+	// parents holds the names of the tables from which it does.
+	parents []string
 	// NextID is its first AUTO_INCREMENT value, or 0.
 	NextID  uint64
 	hasRows bool

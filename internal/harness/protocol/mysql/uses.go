@@ -49,6 +49,14 @@ func (db *instance) findUses() error {
 		return err
 	}
 	sqldb.LinkChecks(db.public, wrappers, sideEffects)
+	db.committing = namesLeadingTo("commit", wrappers)
+	for _, t := range db.tables {
+		for _, effect := range sideEffects {
+			if slices.Equal(effect.Body, []string{t.Name}) {
+				t.parents = append(t.parents, effect.Name)
+			}
+		}
+	}
 	for _, in := range slices.Concat(inWrappers, inTriggers) {
 		in.usedThrough = namesLeadingTo(in.usedThrough[0], slices.Concat(wrappers, sideEffects))
 		db.stored = append(db.stored, in)

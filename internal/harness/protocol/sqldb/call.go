@@ -58,6 +58,10 @@ type Call struct {
 	replacedRows int
 	// changedTables holds the tables of its changes, and of those whose deferred triggers it has run.
 	changedTables []*Table
+	// changed holds its changes in order, whether or not they get committed.
+	changed []Report
+	// LacksSnapshot means that a real server may read the parts of its result at different times.
+	LacksSnapshot bool
 	// NotOwner means that it released a named lock that its session did not have.
 	NotOwner bool
 }

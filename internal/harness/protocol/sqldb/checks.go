@@ -20,6 +20,9 @@ var Checks = &declared.List{
 		{Support: declared.Listed, Names: "a change to * while a holder's write to * checks it",
 			Reason: oneStep + " once the lock is lost; check with FOR SHARE",
 			Faults: []string{"pause", "suspend", "partition", "together"}, Assumption: "no rival comes between a statement's check and its write"},
+		{Support: declared.Listed, Names: holdersCompound,
+			Reason: oneStep + " once the lock is lost; add a unique index, or put the condition on the row that it writes",
+			Faults: declared.Overlaps, Assumption: "no rival comes between a statement's check and its write"},
 		{Support: declared.Untested, Names: "phantom rows in *",
 			Reason: oneStep + ", and its row locks need not cover the rows that it counts or finds absent; to test it, wrap it in a transaction"},
 		{Support: declared.Untested, Names: laterTransactions,
@@ -28,6 +31,7 @@ var Checks = &declared.List{
 }
 
 const (
+	holdersCompound   = "a race between the check and the write of a holder's statement"
 	oneStep           = "the statement is one step here, but a real server can let a rival in before its commit"
 	laterTransactions = "races between the transactions of one request"
 )

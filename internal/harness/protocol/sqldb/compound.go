@@ -57,7 +57,8 @@ func (ch change) insertsIfAbsent() bool {
 	if guard == nil { // It may still search the table through a view.
 		return len(ch.table.NaturalKeys) == 0 && ch.Tokens.Has("exists", "merge")
 	}
-	return !slices.ContainsFunc(ch.table.NaturalKeys, func(key []string) bool {
+	// No key refuses a REPLACE.
+	return guard[0] == "replace" || !slices.ContainsFunc(ch.table.NaturalKeys, func(key []string) bool {
 		return !slices.ContainsFunc(key, func(column string) bool { return !guard.Seeks(column) })
 	})
 }

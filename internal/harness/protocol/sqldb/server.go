@@ -49,6 +49,7 @@ type Server struct {
 	// written holds the table that each shape of statement has last changed.
 	written map[string]*Table
 	foreignChecks
+	lockOrders []lockOrder
 	// lastWrite is the last committed write of data, or nil.
 	lastWrite *evidence.Request
 	// progress is the last result of [Instance.Progress].

@@ -155,6 +155,23 @@ func Equalities(filter bson.D) (fixed bson.D) {
 	return fixed
 }
 
+// Conditions counts those that a filter joins with AND.
+func Conditions(filter bson.D) int {
+	count := len(document.Without(filter, "$and", "$comment"))
+	for _, part := range document.List(filter, "$and") {
+		count += Conditions(part)
+	}
+	return count
+}
+
+// EndsUnsorted reports whether an aggregation returns groups that it has not sorted.
+func (s Statement) EndsUnsorted() (unsorted bool) {
+	for _, stage := range s.Pipeline {
+		unsorted = document.Has(stage, "$group") || unsorted && !document.Has(stage, "$sort")
+	}
+	return unsorted
+}
+
 // WithID returns the change of an upsert that gives the new document an ID, unless it has one. The server's own would be random.
 func (s Statement) WithID(id bson.ObjectID) any {
 	named := slices.ContainsFunc(Equalities(s.Filter), func(e bson.E) bool { return e.Key == "_id" || strings.HasPrefix(e.Key, "_id.") })

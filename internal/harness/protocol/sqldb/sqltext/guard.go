@@ -6,7 +6,8 @@ import "slices"
 func (t Tokens) InsertGuard(table string) Tokens {
 	for _, statement := range t.Statements() {
 		for i, verb := range statement {
-			if verb != "insert" && verb != "merge" || !statement[i:].until("(", "select", "using").Has(table) {
+			inserts := verb == "insert" || verb == "merge" || verb == "replace" && i == 0
+			if !inserts || !statement[i:].until("(", "select", "using").Has(table) {
 				continue
 			}
 			// A WITH clause before it may decide too.

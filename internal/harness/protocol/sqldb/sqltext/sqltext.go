@@ -117,6 +117,12 @@ func (t Tokens) Orders(column string) bool {
 	return slices.ContainsFunc(t.conditions(column), func(c Tokens) bool { return c.Has("<", ">") && !c.isInequality() })
 }
 
+// Ranks reports whether a query compares a column by size, sorts by it, or takes its least or greatest value.
+func (t Tokens) Ranks(column string) bool {
+	clauses := slices.Concat(t.clauses("order"), t.clauses("min", ")"), t.clauses("max", ")"))
+	return t.Orders(column) || slices.ContainsFunc(clauses, func(c Tokens) bool { return c.Has(column) })
+}
+
 // Excludes reports whether a WHERE clause requires a column to differ from a value.
 func (t Tokens) Excludes(column string) bool {
 	return slices.ContainsFunc(t.conditions(column), Tokens.isInequality)

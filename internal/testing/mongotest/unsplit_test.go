@@ -1,0 +1,62 @@
+//go:build mongodb
+
+package mongotest
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/testing/wiretest"
+)
+
+const upsert = `'update': 'u', 'updates': [{'q': {%s}, 'u': {'$inc': {'n': 1}}, 'upsert': true%s}]`
+
+func TestUniqueIndexCoversOnlySomeUpserts(t *testing.T) {
+	const partial, anyCase = `, 'partialFilterExpression': {'paid': true}`, `, 'collation': {'locale': 'en', 'strength': 2}`
+	races := func(index, filter, options string) bool {
+		return converse(t, nil, []step{
+			{`'createIndexes': 'u', 'indexes': [{'key': {'seat': 1}, 'name': 's', 'unique': true` + index + `}]`, "ok @0"},
+			{fmt.Sprintf(upsert, `'seat': 'a'`+filter, options), "1 @0"},
+		}).Requests[1].Compound
+	}
+	require.True(t, races(partial, "", ""))
+	require.False(t, races(partial, `, 'paid': true`, ""))
+	require.True(t, races("", "", anyCase))
+	require.False(t, races(anyCase, "", anyCase))
+}
+
+func TestUpsertsCollideUnlessTheirFilterIsTheKey(t *testing.T) {
+	for filter, want := range map[string]string{`'_id': 1`: "", `'_id': 1, 'n': {'$lt': 9}`: "duplicate key", `'_id': 1, 'a': 1`: "duplicate key"} {
+		command := fmt.Sprintf(upsert, filter, "")
+		wiretest.RequireListed(t, want, converse(t, nil, []step{{"500ms"}, {command, "1 @0"}}, []step{{command, "1 @1"}}))
+	}
+}
+
+func TestWhatARealServerDoesLessExactlyIsNamed(t *testing.T) {
+	const group, groups = `'aggregate': 'c', 'cursor': {}, 'pipeline': [{'$group': {'_id': '$_id'}}%s]`, "[{_id: 1}, {_id: 2}] @1"
+	const scan = `'distinct': 'c', 'key': 'n'`
+	for _, c := range []struct {
+		want  string
+		steps []step
+	}{
+		{"middle of a read", []step{{scan, "ok @1"}}},
+		{"", []step{{readN, "[{n: 1}] @1"}, {scan + beginning(1), "ok @1"}}},
+		{"$group", []step{{fmt.Sprintf(group, "") + beginning(1), groups}}},
+		{"", []step{{fmt.Sprintf(group, `, {'$sort': {'_id': 1}}`) + beginning(1), groups}}},
+		{"after 60 s", []step{{increment + beginning(1), "1 @1"}, {"70s"}, {commit + inTransaction(1), "error 251 @71"}}},
+		{"", []step{{increment + beginning(1), "1 @1"}, {"95s"}, {commit + inTransaction(1), "error 251 @96"}}},
+		{"dropped", []step{{`'drop': 'c'`, "ok @1"}}},
+		{"", []step{{`'drop': 'absent'`, "ok @1"}}},
+	} {
+		wiretest.RequireListed(t, c.want, converse(t, nil, []step{{increment, "1 @0"}}, c.steps))
+	}
+}
+
+func TestCursorEndsWithItsIdleSession(t *testing.T) {
+	const more = `'getMore': {'$numberLong': '1'}, 'collection': 'c'`
+	open := step{`'find': 'c', 'projection': {'_id': 1}, 'batchSize': 1, 'noCursorTimeout': true`, "[{_id: 1}] @0"}
+	converse(t, nil, []step{open, {"40m"}, {more, "error 43 @2400"}})
+	converse(t, nil, []step{open, {"20m"}, {readN, "[{n: 0}] @1200"}, {"20m"}, {more, "[{_id: 2}] @2400"}})
+}

@@ -1,0 +1,89 @@
+//go:build mysql
+
+package mysqltest
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
+	"locksim/internal/simulator/database"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
+	"locksim/models/redis"
+)
+
+const unsplitSchema = `CREATE TABLE c (id int PRIMARY KEY, n int); INSERT INTO c VALUES (1, 0), (2, 0);
+	CREATE TABLE t (id int AUTO_INCREMENT PRIMARY KEY, n int);
+	CREATE TABLE parent (id int PRIMARY KEY); INSERT INTO parent VALUES (1);
+	CREATE TABLE child (id int, FOREIGN KEY (id) REFERENCES parent (id) ON DELETE CASCADE);
+	CREATE PROCEDURE commits() BEGIN UPDATE c SET n = 7 WHERE id = 1; COMMIT; SELECT n FROM c; END;
+	CREATE PROCEDURE writes() UPDATE c SET n = 7 WHERE id = 1;
+	CREATE PROCEDURE takes() DO GET_LOCK('a', 0);
+	CREATE PROCEDURE reads_first() BEGIN SELECT n FROM c; CALL takes(); END;`
+
+// inTurn starts a copy every second. A script has requests between bars, of which "redis" takes a lock there.
+func inTurn(t *testing.T, scripts ...string) *evidence.Log {
+	job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
+		s := connect(p)
+		for sql := range strings.SplitSeq(scripts[p.Name()[1]-'1'], "|") {
+			if sql == "redis" {
+				p.Redis("SET", "lock", p.Name(), "NX", "PX", "500")
+			} else {
+				s.try("%s", sql)
+			}
+		}
+	})}
+	job.Unmarked, job.Lock = true, evidence.Patterns{"lock", "named-lock:a", "row:c/2"}
+	target := harness.Deployment{System: redis.SetNX{}, Databases: []database.Resource{database.MySQL{Schema: unsplitSchema}}}.Target(job)
+	_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0, time.Second}[:len(scripts)], Horizon: time.Minute}, 0)
+	require.Empty(t, log.Unsupported)
+	return log
+}
+
+func TestRacesInsideARequestAreNamed(t *testing.T) {
+	const (
+		update, ticket = "UPDATE c SET n = n + 1", "INSERT INTO t (n) VALUES (1)"
+		ifAbsent       = "INSERT INTO c SELECT 3, 0 WHERE NOT EXISTS (SELECT 1 FROM c WHERE id = 3)"
+		twoQueries     = "SELECT n FROM c WHERE id = 1; SELECT n FROM c WHERE id = 2"
+		remove, lock   = "DELETE FROM c WHERE id = 1", "BEGIN|SELECT n FROM c WHERE id = 1 FOR UPDATE"
+		lockOther      = "BEGIN|SELECT n FROM c WHERE id = 2 FOR UPDATE|"
+	)
+	for _, c := range []struct{ want, first, second, control string }{
+		{"opposite orders", update, update + " ORDER BY id DESC", update},
+		{"opposite orders", "redis|" + update, update + " ORDER BY id DESC", "redis|" + update + " ORDER BY id DESC"},
+		{"deleted key", remove, "INSERT INTO c VALUES (1, 0)", "INSERT INTO c VALUES (3, 0)"},
+		{"first search", ifAbsent, ifAbsent, "INSERT IGNORE INTO c VALUES (3, 0)"},
+		{"out of order", ticket, "SELECT min(id) FROM t", "SELECT min(n) FROM t"},
+		{"out of order", ticket, "SELECT n FROM t WHERE id > 0", "SELECT n FROM t WHERE id = 1"},
+		{"middle of a read", update, twoQueries, "BEGIN|" + twoQueries},
+		{"deleted row", remove + "|" + lock + "|DO sleep(2)", lock, lockOther + "COMMIT"},
+		{"cascade", "DO 0", "DELETE FROM parent", remove},
+		{"GET_LOCK", "DO 0", "CALL reads_first()", "CALL takes()"},
+		{"GET_LOCK", "DO 0", "CALL takes()|DO RELEASE_LOCK('a'); COMMIT", "CALL takes()|COMMIT; DO RELEASE_LOCK('a')"},
+		{"a release and a write", "DO 0", lockOther + "COMMIT;" + update, lockOther + update + "|COMMIT"},
+		{"holder's statement", "DO 0", "redis|CALL writes()", "CALL takes()|CALL writes()"},
+		{"holder's statement", "DO 0", "redis|REPLACE INTO c SELECT id, n + 1 FROM c WHERE id = 1", "redis|REPLACE INTO c VALUES (1, 1)"},
+		{"commits and then", "DO 0", "SET autocommit = 0|CALL commits();" + update, "SET autocommit = 0|CALL writes();" + update},
+	} {
+		t.Run(c.want, func(t *testing.T) {
+			wiretest.RequireListed(t, c.want, inTurn(t, c.first, c.second))
+			wiretest.RequireListed(t, "", inTurn(t, c.first, c.control))
+		})
+	}
+}
+
+func TestCommitThatNoReplyShowsCounts(t *testing.T) {
+	for script, writes := range map[string]int{
+		"CALL commits()": 1, "CALL writes(); COMMIT; BEGIN": 1, "CALL writes()|LOCK TABLES c WRITE": 1,
+		"CALL writes()|CREATE TABLE c (id int)": 1, "CALL writes()": 0, "LOCK TABLES c WRITE|CALL writes()": 0,
+	} {
+		require.Len(t, keysOf(inTurn(t, "SET autocommit = 0|"+script+"|ROLLBACK"), evidence.Write), writes, script)
+	}
+}
