@@ -28,7 +28,9 @@ func TestUniqueIndexCoversOnlySomeUpserts(t *testing.T) {
 }
 
 func TestUpsertsCollideUnlessTheirFilterIsTheKey(t *testing.T) {
-	for filter, want := range map[string]string{`'_id': 1`: "", `'_id': 1, 'n': {'$lt': 9}`: "duplicate key", `'_id': 1, 'a': 1`: "duplicate key"} {
+	for filter, want := range map[string]string{
+		`'_id': 1`: "", `'_id': 1, 'n': {'$lt': 9}`: "duplicate key", `'_id': 1, 'a': 1`: "duplicate key",
+	} {
 		command := fmt.Sprintf(upsert, filter, "")
 		wiretest.RequireListed(t, want, converse(t, nil, []step{{"500ms"}, {command, "1 @0"}}, []step{{command, "1 @1"}}))
 	}

@@ -64,6 +64,8 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 		{"out of order", ticket, "SELECT n FROM t WHERE id > 0", "SELECT n FROM t WHERE id = 1"},
 		{"middle of a read", update, twoQueries, "BEGIN|" + twoQueries},
 		{"deleted row", remove + "|" + lock + "|DO sleep(2)", lock, lockOther + "COMMIT"},
+		{"NOWAIT", update, lock + " NOWAIT", lock},
+		{"SKIP LOCKED", "DO 0", "BEGIN|SELECT n FROM c FOR UPDATE SKIP LOCKED", lock + " SKIP LOCKED"},
 		{"cascade", "DO 0", "DELETE FROM parent", remove},
 		{"GET_LOCK", "DO 0", "CALL reads_first()", "CALL takes()"},
 		{"GET_LOCK", "DO 0", "CALL takes()|DO RELEASE_LOCK('a'); COMMIT", "CALL takes()|COMMIT; DO RELEASE_LOCK('a')"},

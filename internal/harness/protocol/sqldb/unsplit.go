@@ -18,6 +18,7 @@ const (
 	guardedInsert = "a collision between inserts that first search *"
 	commitOrder   = "inserts into * that commit out of order"
 	purgedRow     = "a lock on a deleted row of *"
+	passingLock   = "NOWAIT or SKIP LOCKED on * in the middle of a rival's statement"
 	earlyRelease  = "the order of a release and a write in one request"
 )
 
@@ -47,6 +48,9 @@ var RowRaces = &declared.List{
 		{Support: declared.Listed, Names: purgedRow,
 			Reason: "deleted rows stay lockable here; a real server purges them, and then grants the gap to several clients at once",
 			Faults: []string{"contention"}, Assumption: "a locking read that finds no row need not exclude others"},
+		{Support: declared.Listed, Names: passingLock,
+			Reason: "on a real server two clients can each get a part of a batch, and even a single write keeps its row locked for a moment",
+			Faults: []string{"contention"}, Assumption: "the program expects any row to be locked"},
 		{Support: declared.Listed, Names: earlyRelease,
 			Reason: "they are one step here, but on a real server the next holder can come between them",
 			Faults: []string{"contention"}, Assumption: "a request commits its writes before it releases the lock"},
@@ -98,6 +102,14 @@ func (s *Server) noteRowRaces(c *Call, t *Table) {
 	isRivalInsert := func(ch committed) bool { return ch.Old == nil && !ch.call.Compound && c.rivals(ch.call) }
 	if c.Tokens.InsertGuard(t.Name) != nil && s.hasChange(t, isRivalInsert) {
 		c.assumes(RowRaces, guardedInsert, t)
+	}
+	read, skips := c.RowsRead(t), strings.Contains(c.Shape, "skip locked")
+	lockedBriefly := func(ch committed) bool {
+		return ch.Old != nil && ch.call == ch.by && c.rivals(ch.call) && slices.Contains(read, ch.key)
+	}
+	takesAll := skips && len(read) > 1 && !c.Tokens.Has("limit") && !c.isLocked()
+	if takesAll || (skips || c.Tokens.Has("nowait")) && s.hasChange(t, lockedBriefly) {
+		c.assumes(RowRaces, passingLock, t)
 	}
 	isOldDelete := func(ch committed) bool { return ch.New == nil && ch.by.Executed.Before(c.Sent) }
 	switch locks := c.Tokens.LocksRows(); {
