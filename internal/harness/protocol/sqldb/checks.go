@@ -120,6 +120,16 @@ func (s *Server) noteForeignChecks(ch change, by *Call) {
 
 func (c *Call) isLocked() bool { return c.Hold != nil && !c.Hold.Shared }
 
+// noteHoldersCheck reports a write whose check of its own table only a lock protects. One of the same session lasts until the commit.
+func (x *Session) noteHoldersCheck(ch change) {
+	c := ch.call
+	if !c.Compound || !c.isLocked() || len(x.locks) > 0 {
+		return
+	}
+	onlyForeign := ch.Tokens.Has("exists") && !c.sources().Has(ch.table.Name) && !ch.checksIndirectly() && !ch.isInRoutine()
+	Checks.CheckIf(!onlyForeign, c.Use(), holdersCompound)
+}
+
 // notePhantoms reports a check that relies on locking rows which are not there, in a call without seams.
 func (s *Server) notePhantoms(ch change, by *Call) {
 	if ch.table.Schemaless || !by.isTested() || ch.call != by || by.isLocked() || len(by.seams) > 0 || !ch.Tokens.LocksRows() {
