@@ -27,7 +27,7 @@ type view struct {
 
 func (c *conn) view() *view {
 	if c.ensemble.views[c.session] == nil { // The number of a session is the index of its creation.
-		c.ensemble.views[c.session] = &view{publicZxid(c.session), map[string]bool{}}
+		c.ensemble.views[c.session] = &view{c.ensemble.zxids.of(c.session), map[string]bool{}}
 	}
 	return c.ensemble.views[c.session]
 }

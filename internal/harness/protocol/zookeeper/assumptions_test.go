@@ -2,7 +2,6 @@ package zookeeper_test
 
 import (
 	"fmt"
-	"math"
 	"testing"
 	"time"
 
@@ -61,13 +60,14 @@ func TestTokensThatNeedNotRise(t *testing.T) {
 	wiretest.RequireListed(t, "", fence(container, func(c *client, _ int) any { return c.zxid }))
 }
 
-func TestZxidHasAnEpoch(t *testing.T) {
-	var c *client
-	withLock(t, func(p *guesttest.Process) {
-		c = connect(t, p, "n1", longTimeout)
+func TestZxidHasAnEpochExceptInEarlierSavedRuns(t *testing.T) {
+	var epochs []int64
+	wiretest.SimulateTwice(t, servers, func(p *guesttest.Process) {
+		c := connect(t, p, "n1", longTimeout)
 		c.call(request{ping})
+		epochs = append(epochs, c.zxid>>32)
 	})
-	require.Greater(t, c.zxid, int64(math.MaxUint32))
+	require.Equal(t, []int64{0, 1}, epochs)
 }
 
 func TestConnectionLimitIsNamed(t *testing.T) {

@@ -29,9 +29,6 @@ func publicID(session int64) int64 {
 	return firstSessionID + session
 }
 
-// publicZxid adds an epoch to an index of the log. No zxid of a real ensemble fits into 32 bits.
-func publicZxid(index int64) int64 { return 1<<32 + index }
-
 type conn struct {
 	*raftconn.Conn
 	ensemble *ensemble
@@ -169,7 +166,7 @@ func (c *conn) greet(message *reader) {
 		}
 		c.proceed()
 	}
-	seen := max(0, zxid-publicZxid(0))
+	seen := zxid % epoch
 	c.enqueue(r, func() { c.member().Connect(c.Node, r.Client, session, seen, timeout, admitted, func() { c.drop(r) }) })
 }
 
@@ -187,10 +184,14 @@ func (c *conn) serve(r *evidence.Request, xid int32, op operation, from guest.Ca
 		c.answer(r, xid, op, outcome)
 		return
 	}
-	now := (protocol.Epoch + cmp.Or(c.Node.Leader(), c.Node).Server().Now(clock.Wall)).Milliseconds()
+	stamper := c.Node
+	if c.Client.Option(leadersStamps) {
+		stamper = cmp.Or(c.Node.Leader(), c.Node)
+	}
+	now := (protocol.Epoch + stamper.Server().Now(clock.Wall)).Milliseconds()
 	c.Node.Propose(raftconn.Command(func(n *raft.Node, e raft.Entry) any {
 		each := c.ensemble.member(n, c.Now)
-		t, outcome := transaction{tree: each.tree, zxid: publicZxid(e.Index), time: now, session: c.session}, result{code: errSessionExpired}
+		t, outcome := transaction{tree: each.tree, zxid: c.ensemble.zxids.of(e.Index), time: now, session: c.session}, result{code: errSessionExpired}
 		if each.HasSession(c.session) {
 			outcome = t.apply(op)
 		}
@@ -221,7 +222,7 @@ func (c *conn) record(m *member, r *evidence.Request, op operation, outcome resu
 }
 
 func (c *conn) answer(r *evidence.Request, xid int32, op operation, outcome result) {
-	reply := record(nil).int32(xid).int64(publicZxid(c.Node.Applied())).int32(int32(outcome.code))
+	reply := record(nil).int32(xid).int64(c.ensemble.zxids.of(c.Node.Applied())).int32(int32(outcome.code))
 	if outcome.code == ok {
 		reply = append(reply, op.encode(outcome)...)
 	}

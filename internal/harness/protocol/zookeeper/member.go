@@ -31,6 +31,7 @@ type ensemble struct {
 	members map[raft.Replica]*member
 	// owners holds the connection on which each session was last opened or resumed.
 	owners map[int64]*conn
+	zxids  zxids
 	views  map[int64]*view
 	// numbers holds the sequence number that was first seen at each place in a request.
 	numbers declared.Scopes
@@ -63,7 +64,7 @@ func (x *ensemble) member(n *raft.Node, now func() evidence.Moment) *member {
 
 // Expire implements attachedTree.
 func (m *member) Expire(session int64, e raft.Entry) {
-	t := transaction{tree: m.tree, zxid: publicZxid(e.Index)}
+	t := transaction{tree: m.tree, zxid: m.ensemble.zxids.of(e.Index)}
 	t.deleteEphemerals(session)
 	m.publish(t.changes, e)
 }
@@ -76,7 +77,7 @@ func (m *member) Sweep() {
 	for _, name := range m.paths(znode.isSpent) {
 		m.node.Propose(raftconn.Command(func(n *raft.Node, e raft.Entry) any {
 			if each := m.ensemble.member(n, m.now); each.tree[name].isSpent() {
-				t := transaction{tree: each.tree, zxid: publicZxid(e.Index)}
+				t := transaction{tree: each.tree, zxid: m.ensemble.zxids.of(e.Index)}
 				t.delete(name, operation{})
 				each.publish(t.changes, e)
 			}

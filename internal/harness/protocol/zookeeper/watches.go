@@ -145,7 +145,7 @@ func (c *conn) fire(kind eventKind, name string) {
 // for its grant, without listing the queue again.
 func (c *conn) sendEvent(kind eventKind, name string, from guest.Caller) {
 	event := record(nil).int32(eventXID).int64(null).int32(int32(ok)).int32(int32(kind)).int32(connected).text(name)
-	c.view().catchUp(publicZxid(c.Node.Applied()))
+	c.view().catchUp(c.ensemble.zxids.of(c.Node.Applied()))
 	ledger := &c.ensemble.ledger
 	next := ledger.head(c.member().tree, name)
 	if kind != deleted || next == nil || next.session != c.session || !next.awaitsGrant() || next.isOrphan(ledger) {

@@ -51,5 +51,9 @@ func (p Protocol) Connect(client protocol.Client, to protocol.Address, first []b
 	if len(nodes) == 0 || !p.Recognizes(to, first) {
 		return nil
 	}
-	return &conn{Conn: raftconn.Dial(client, nodes, to), ensemble: sim.PerRun[ensemble](w)}
+	c := &conn{Conn: raftconn.Dial(client, nodes, to), ensemble: sim.PerRun[ensemble](w)}
+	if protocol.Refines(client, leadersStamps) {
+		c.ensemble.zxids.beginEpoch()
+	}
+	return c
 }
