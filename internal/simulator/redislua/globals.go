@@ -49,6 +49,7 @@ func newState(server Server) *lua.LState {
 	seedRandom(l, server)
 	unwrapErrors(l)
 	limitUnpack(l)
+	reportOrder(l, globals, "pairs", server)
 	globals.RawSetString("redis", redisLibrary(l, server))
 	l.SetMetatable(globals, l.SetFuncs(l.NewTable(), map[string]lua.LGFunction{
 		"__index": func(l *lua.LState) int { return loadGlobal(l, server) },
@@ -73,7 +74,9 @@ func loadGlobal(l *lua.LState, server Server) int {
 		l.Push(l.NewFunctionFromProto(code))
 		l.Call(0, 1)
 	case name == "cjson":
-		l.Push(cjsonLibrary(l))
+		library := cjsonLibrary(l)
+		reportOrder(l, library, "encode", server)
+		l.Push(library)
 	case name == "server":
 		server.Deviates(redistap.ValkeyName)
 		l.Push(l.GetGlobal("redis"))
@@ -104,6 +107,24 @@ func wrap(l *lua.LState, table *lua.LTable, name string, wrapper func(l *lua.LSt
 	replacement := l.NewFunction(func(l *lua.LState) int { return wrapper(l, original.GFunction) })
 	replacement.Upvalues = original.Upvalues
 	table.RawSetString(name, replacement)
+}
+
+// reportOrder makes a function report an argument with several named keys, which Redis would visit in another order.
+func reportOrder(l *lua.LState, library *lua.LTable, name string, server Server) {
+	wrap(l, library, name, func(l *lua.LState, original lua.LGFunction) int {
+		named := 0
+		if table, ok := l.Get(1).(*lua.LTable); ok {
+			table.ForEach(func(key, _ lua.LValue) {
+				if key.Type() == lua.LTString {
+					named++
+				}
+			})
+		}
+		if named > 1 {
+			server.Deviates(redistap.TableOrder)
+		}
+		return original(l)
+	})
 }
 
 // unwrapErrors makes pcall return the error of a command as a string.

@@ -55,6 +55,7 @@ const (
 	TypedReply          = "a RESP 3 table that a Redis script returns"
 	ScriptRandom        = "math.random without a seed in a Redis script"
 	RoughTrim           = "approximate trimming of a Redis stream"
+	TableOrder          = "the order of a table's keys in a Redis script"
 	ValkeyName          = "the name server in a Redis script"
 )
 

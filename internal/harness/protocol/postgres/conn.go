@@ -71,6 +71,8 @@ type conn struct {
 	statements  map[string]string
 	portals     map[string]statement
 	transaction transaction
+	// lastParse is the last call that has prepared a statement.
+	lastParse *sqldb.Call
 }
 
 func (c *conn) Write(data []byte, from guest.Caller) error {
@@ -135,11 +137,12 @@ func (c *conn) add(m wire.Message, from guest.Caller) {
 		c.addStatement(statement{sql: body.Text()})
 	case wire.Parse:
 		name := body.Text()
-		c.statements[name] = body.Text()
+		c.statements[name], c.lastParse = body.Text(), c.current
 	case wire.Bind:
 		portal, name := body.Text(), body.Text()
 		body.Take(2 * body.Count()) // These are the formats of the parameters.
 		c.portals[portal] = statement{c.statements[name], body.Values()}
+		c.checkBinding(name)
 	case wire.Execute:
 		c.addStatement(c.portals[body.Text()])
 	case wire.FunctionCall:

@@ -12,21 +12,28 @@ import (
 
 // The behaviours that the code reports by name.
 const (
-	setUpPrivileges  = "the privileges that a set-up grants or revokes"
-	computedSQL      = "dynamic SQL that a routine builds from variables"
-	computedNames    = "the names that a routine puts into dynamic SQL"
-	computedSetting  = "set_config with a computed name"
-	fastPath         = "a fast-path call to PostgreSQL"
-	severalAddresses = "separate PostgreSQL servers behind the program's addresses"
-	uncommittedDraw  = "the loss of an uncommitted nextval"
-	racingSetval     = "races around setval"
-	advancingSetval  = "a setval from the sequence's own value"
+	setUpPrivileges   = "the privileges that a set-up grants or revokes"
+	computedSQL       = "dynamic SQL that a routine builds from variables"
+	computedNames     = "the names that a routine puts into dynamic SQL"
+	computedSetting   = "set_config with a computed name"
+	fastPath          = "a fast-path call to PostgreSQL"
+	severalAddresses  = "separate PostgreSQL servers behind the program's addresses"
+	uncommittedDraw   = "the loss of an uncommitted nextval"
+	racingSetval      = "races around setval"
+	advancingSetval   = "a setval from the sequence's own value"
+	exclusionDeadlock = "a deadlock on an exclusion constraint"
+	repeatedSubquery  = "a plan that runs a locking subquery with LIMIT again"
+	surplusLocks      = "a plan that takes advisory locks for rows that it does not return"
+	notified          = "repeated or missing messages of NOTIFY"
+	lastValue         = "lastval or currval in a later transaction"
+	unnamedStatement  = "an unnamed statement that is prepared in one transaction and run in another"
+	namedStatement    = "a named prepared statement"
 )
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "PostgreSQL", Lists: []*declared.List{
-		statements, settings, functions, views, extensions, pooledParameters, pooledState, sqldb.Checks, behaviours,
+		statements, settings, functions, views, extensions, pooledParameters, pooledState, sqldb.Pooling, sqldb.Checks, sqldb.Seamless, behaviours,
 	}}
 }
 
@@ -167,6 +174,11 @@ var pooledState = &declared.List{
 		{Support: declared.Harmless, Names: "SET extra_float_digits, SET intervalstyle", Reason: "they only format values"},
 		{Support: declared.Untested, Names: "SET characteristics, SET default_transaction_isolation",
 			Reason: staysBehind + "; set the isolation level in each transaction"},
+		{Support: declared.Untested, Names: lastValue, Reason: staysBehind + "; use RETURNING"},
+		{Support: declared.Untested, Names: unnamedStatement,
+			Reason: "it follows the client here, but PgBouncer may run another client's statement instead; put it between BEGIN and COMMIT"},
+		{Support: declared.Listed, Names: namedStatement,
+			Reason: "it follows the client here, but in PgBouncer only from 1.21 on, and with max_prepared_statements"},
 	},
 	Others: declared.Entry{Support: declared.Listed, Reason: staysBehind},
 }
@@ -209,5 +221,12 @@ var behaviours = &declared.List{
 			Reason: "they are one step here, but a real rival can draw a value in between; use INCREMENT BY for blocks of numbers"},
 		{Support: declared.Listed, Names: racingSetval, Reason: "a real rival can draw a value after the new one is computed",
 			Faults: declared.Races, Assumption: "nobody draws from a sequence while it is set"},
+		{Support: declared.Listed, Names: exclusionDeadlock, Reason: "the loser gets 23P01 here, but of two real writes at once it can get 40P01",
+			Faults: []string{"contention"}, Assumption: "the program handles deadlock errors"},
+		{Support: declared.Listed, Names: repeatedSubquery,
+			Reason: "with other statistics the write can take more rows than the limit; move the subquery into WITH"},
+		{Support: declared.Listed, Names: surplusLocks,
+			Reason: "with other statistics the function can run before a filter or LIMIT; pick the rows in WITH ... AS MATERIALIZED"},
+		{Support: declared.Listed, Names: notified, Reason: "they are delivered, but only what a tested listener writes is judged"},
 	},
 }

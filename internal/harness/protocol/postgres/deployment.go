@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/sqldb/sqltext"
 )
@@ -34,7 +35,19 @@ func (c *conn) checkDeployment(s statement, tokens sqltext.Tokens) {
 	}
 	if c.server.Pooler != "" {
 		pooledState.Check(c.current.UseOfServer(), s.sessionState(withoutBodies(tokens))...)
+		mayHaveDrawn := c.transaction.mayDraw || c.current.Tokens.Has("insert", "nextval")
+		pooledState.CheckIf(tokens.Has("lastval", "currval") && !mayHaveDrawn, c.current.UseOfServer(), lastValue)
 	}
+}
+
+// checkBinding reports a prepared statement that a real pooler may have left on another server connection.
+func (c *conn) checkBinding(name string) {
+	if c.server.Pooler == "" || c.server.Building || c.client.Role() != protocol.Subject {
+		return
+	}
+	use := c.current.UseOfServer()
+	pooledState.CheckIf(name != "", use, namedStatement)
+	pooledState.CheckIf(name == "" && c.lastParse != c.current && !c.transaction.open, use, unnamedStatement)
 }
 
 // sessionState returns what a statement leaves in its session beyond the transaction, apart from locks.

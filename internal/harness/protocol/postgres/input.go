@@ -97,6 +97,9 @@ func (s statement) innerInputs(tokens sqltext.Tokens) (found []input) {
 		if word == "execute" && (begins || before.Has("query", "in", "for")) && opensBlock(tokens[:i]) {
 			found = append(found, dynamicInputs(tokens[i+1:], values()[i+1:])...)
 		}
+		if begins && word == "notify" || isCall && word == "pg_notify" {
+			found = append(found, input{behaviours, notified})
+		}
 		switch {
 		case begins && word == "lock" && !next.Has("="):
 			found = append(found, input{statements, "LOCK"})
@@ -120,6 +123,22 @@ func (s statement) innerInputs(tokens sqltext.Tokens) (found []input) {
 			found = append(found, input{behaviours, racingSetval})
 		case isCall && systemFunction.MatchString(word) && !namesTable(tokens[:i]):
 			found = append(found, input{functions, word})
+		}
+	}
+	return append(found, planInputs(tokens)...)
+}
+
+// planInputs returns what depends on the plan of a statement, which the few rows of a test do not predict.
+func planInputs(tokens sqltext.Tokens) (found []input) {
+	for _, t := range tokens.Statements() {
+		if t.JoinsLimitedLock() {
+			found = append(found, input{behaviours, repeatedSubquery})
+		}
+		for i, word := range t {
+			locks := strings.Contains(word, "_advisory_") && strings.Contains(word, "_lock")
+			if locks && !t[i:min(i+4, len(t))].Has("?") && (t.Checks(word) || t.Has("limit")) && !t.Has("materialized") {
+				found = append(found, input{behaviours, surplusLocks})
+			}
 		}
 	}
 	return found
@@ -216,6 +235,9 @@ func loginInputs(parameters []string) (found []input) {
 
 func (c *conn) schemaInputs() schemaInputs { return c.server.Instance().(*instance).inputs }
 
+// racesOnly holds the behaviours that do not matter in a set-up, which has no rival.
+var racesOnly = []string{racingSetval, advancingSetval, notified}
+
 // addStatement adds a statement to the current call, and checks it.
 func (c *conn) addStatement(s statement) {
 	tokens := sqltext.Split(s.sql)
@@ -223,7 +245,7 @@ func (c *conn) addStatement(s statement) {
 	found := c.schemaInputs().expand(tokens, s.inputs(tokens))
 	if c.client.Role() == protocol.Preparer { // The dump keeps what these do.
 		found = slices.DeleteFunc(found, func(in input) bool { return in.list == statements && strings.HasPrefix(in.name, "ALTER ") })
-		found = slices.DeleteFunc(found, func(in input) bool { return in.name == racingSetval || in.name == advancingSetval })
+		found = slices.DeleteFunc(found, func(in input) bool { return slices.Contains(racesOnly, in.name) })
 		if slices.Contains(found, input{statements, "GRANT"}) || slices.Contains(found, input{statements, "REVOKE"}) {
 			found = append(found, input{behaviours, setUpPrivileges})
 		}

@@ -17,6 +17,7 @@ const (
 	codeRefused      = "LS003"
 	codeGrant        = "LS004"
 	codeTarget       = "LS005"
+	codeExcluded     = "23P01"
 	codeNotSupported = "0A000"
 	// classBadStatement covers syntax errors, unknown names and missing privileges.
 	classBadStatement = "42"
@@ -120,6 +121,7 @@ func (d *driver) summarize(m wire.Message) {
 	case m.Type == wire.ErrorResponse:
 		code, text := m.Field(wire.FieldCode), m.Field(wire.FieldMessage)
 		c.Fail(text)
+		behaviours.CheckIf(code == codeExcluded && c.Hold == nil, c.Use(), exclusionDeadlock)
 		c.BadValue = strings.HasPrefix(code, sqldb.ClassBadValue)
 		mismatch := strings.HasPrefix(code, classBadStatement) && !strings.Contains(duplicateCodes, code)
 		if code == codeRefused || code == codeNotSupported || mismatch {

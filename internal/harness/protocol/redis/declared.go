@@ -22,6 +22,12 @@ const (
 	laterRelease       = "what has changed since Redis 8.8"
 	splitPipeline      = "races within a Redis pipeline"
 	sortedLocks        = "the order of locks that are named in a Redis hash or set"
+	sortedListing      = "the order in which Redis lists keys or the members of a set"
+	replicaReads       = "reads from a Redis replica"
+	lateTimeout        = "the lateness of a holder's blocking timeouts in Redis"
+	separateExpire     = "a Redis key that never gets its EXPIRE"
+	expiryBeforeWrite  = "a Redis key that expires between a read and a write"
+	published          = "repeated or missing messages of PUBLISH"
 )
 
 // Declared implements [protocol.Protocol].
@@ -140,5 +146,18 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: splitPipeline,
 			Reason: "the commands of several calls run together here, but a real server can let a rival in between; use MULTI",
 			Faults: declared.Races, Assumption: "no pipeline has to be atomic"},
+		{Support: declared.Listed, Names: sortedListing, Reason: "they come sorted here, and in any order there"},
+		{Support: declared.Listed, Names: redistap.TableOrder, Reason: "pairs and cjson.encode keep the order of insertion here, but not there"},
+		{Support: declared.Listed, Names: replicaReads, Reason: "the client looks for replicas, and there is none to lag (use --replicas 1)",
+			Faults: []string{"contention"}, Assumption: "the program reads only from the primary"},
+		{Support: declared.Listed, Names: lateTimeout, Reason: "they are exact here, but each can take 100 ms longer on an idle server",
+			Faults: []string{"contention", "short-pause"}, Assumption: "the TTL allows for late timeouts"},
+		{Support: declared.Listed, Names: separateExpire,
+			Reason: "a client that fails after creating it leaves it for ever, and TTLs of data are not compared; use MULTI or a script",
+			Faults: declared.Interruptions, Assumption: "data that is left without its TTL does no harm"},
+		{Support: declared.Listed, Names: expiryBeforeWrite,
+			Reason: "the write then creates it without a TTL or its old content; check and write in one script",
+			Faults: []string{"contention", "short-pause"}, Assumption: "no data expires between a read and its write"},
+		{Support: declared.Listed, Names: published, Reason: "they are delivered, but only what a tested subscriber writes is judged"},
 	},
 }

@@ -11,6 +11,7 @@ import (
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/simulator/redistap"
+	"locksim/models/redis"
 	"locksim/sim"
 )
 
@@ -193,6 +194,23 @@ func (c *conn) checkLockOrder(r *evidence.Request, accesses []redistap.Access) {
 		}
 		isSecond := isListed && c.client.IsLock(e.Key) && seen.first.Differs(r.Client, e.Key)
 		behaviours.CheckIf(isSecond, declared.Use{Client: c.client, Request: r}, sortedLocks)
+	}
+}
+
+var severalItems = regexp.MustCompile(`^[*~]([2-9]|1\d)`)
+
+// checkReply is for a request of a copy.
+func (c *conn) checkReply(r *evidence.Request, name, reply string) {
+	use := declared.Use{Client: c.client, Service: r.Service}
+	switch name {
+	case "PUBLISH":
+		behaviours.Check(use, published)
+	case "KEYS", "SMEMBERS", "SUNION", "SINTER", "SDIFF":
+		behaviours.CheckIf(severalItems.MatchString(reply), use, sortedListing)
+	case "SENTINEL REPLICAS", "SENTINEL SLAVES", "CLUSTER SLOTS", "CLUSTER SHARDS", "READONLY":
+		primary := c.endpoint.Server()
+		isAlone := primary.Name() == c.endpoint.Name && len(primary.Handler().(*redis.Node).Replicas(primary)) == 0
+		behaviours.CheckIf(isAlone && !r.Failed, use, replicaReads)
 	}
 }
 

@@ -4,20 +4,29 @@ import "locksim/internal/harness/protocol/declared"
 
 // The behaviours that the code reports by name.
 const (
-	tagList       = "an HTTP write with a condition on other tags"
-	tagInS3       = "a PUT with a tag in If-None-Match in S3"
-	setOption     = "the options of SET on the store"
-	severalKeys   = "several Redis keys on the store"
-	readWithBody  = "the body of an HTTP read"
-	reusedKey     = "an idempotency key on two different requests"
-	otherInS3     = "a request to S3 that is no read or write of one object"
-	failedEffect  = "an HTTP 5xx after the request has taken effect"
-	expiredKey    = "the expiry of an idempotency key"
-	conflictInS3  = "409 ConditionalRequestConflict in S3"
-	lateRepeat    = "a POST that is sent again with its idempotency key after a day"
-	splitObject   = "an HTTP path that is read on one port and written on another"
-	kubernetesAPI = "a write to the Kubernetes API as to a plain HTTP host"
-	severalPorts  = "separate HTTP servers on the ports of one host"
+	tagList         = "an HTTP write with a condition on other tags"
+	tagInS3         = "a PUT with a tag in If-None-Match in S3"
+	setOption       = "the options of SET on the store"
+	severalKeys     = "several Redis keys on the store"
+	readWithBody    = "the body of an HTTP read"
+	reusedKey       = "an idempotency key on two different requests"
+	otherInS3       = "a request to S3 that is no read or write of one object"
+	failedEffect    = "an HTTP 5xx after the request has taken effect"
+	expiredKey      = "the expiry of an idempotency key"
+	conflictInS3    = "409 ConditionalRequestConflict in S3"
+	lateRepeat      = "a POST that is sent again with its idempotency key after a day"
+	splitObject     = "an HTTP path that is read on one port and written on another"
+	kubernetesAPI   = "a write to the Kubernetes API as to a plain HTTP host"
+	severalPorts    = "separate HTTP servers on the ports of one host"
+	failedWrite     = "an HTTP 5xx for a write that has been stored"
+	refusedRepeat   = "an error for a repeated idempotency key"
+	laggingRead     = "a read that lags behind a POST"
+	secondDelete    = "404 for a DELETE of what is already deleted"
+	lockInObject    = "the release and expiry of a lock in an HTTP object"
+	idleConnection  = "an HTTP host that closes an idle connection"
+	encryptedTag    = "the ETag of an encrypted object in S3"
+	skewedSignature = "403 RequestTimeTooSkewed from AWS"
+	expiredURL      = "a presigned URL that has expired"
 )
 
 // Declared implements [protocol.Protocol].
@@ -101,6 +110,8 @@ var s3Headers = &declared.List{
 	Others: declared.Entry{Support: declared.Harmless, Reason: "S3 stores or ignores it"},
 }
 
+var errorReplies = []string{"server-error", "error-outage", "together"}
+
 var behaviours = &declared.List{
 	Title: "behaviour",
 	Entries: []declared.Entry{
@@ -113,11 +124,11 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: severalKeys, Reason: "they all name one string; any other host name has all of Redis"},
 		{Support: declared.Untested, Names: setOption, Reason: "that host ignores them; any other host name has all of Redis"},
 		{Support: declared.Listed, Names: "side effects of a GET to *",
-			Reason: "a holder asks for a path that it never writes, which counts as a read; an effect of it could happen twice",
+			Reason: "the program asks for a path that it never writes, which counts as a read; an effect of it could happen twice",
 			Faults: declared.Overlaps, Assumption: "a GET has no side effects"},
 		{Support: declared.Listed, Names: failedEffect,
 			Reason: "the program sends a failed POST again, so its effect could happen twice; send both with one idempotency key",
-			Faults: []string{"server-error", "error-outage", "together"}, Assumption: "a POST that gets a 5xx has had no effect"},
+			Faults: errorReplies, Assumption: "a POST that gets a 5xx has had no effect"},
 		{Support: declared.Listed, Names: expiredKey, Reason: "it counts for ever here, but a real API may forget it after 24 h",
 			Faults: declared.Races, Assumption: "the API still knows a key after a day"},
 		{Support: declared.Listed, Names: conflictInS3, Reason: "a write that loses a race always gets 412 here",
@@ -128,5 +139,22 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: kubernetesAPI, Reason: "the store checks no resourceVersion; --kubernetes serves Leases"},
 		{Support: declared.Listed, Names: severalPorts, Reason: "a path is one object here, whatever the port",
 			Faults: declared.Races, Assumption: "the ports lead to one store"},
+		{Support: declared.Listed, Names: failedWrite,
+			Reason: "the program tries again, and on a real host may then be refused by its own write, or apply its change twice",
+			Faults: errorReplies, Assumption: "a write that gets a 5xx has had no effect"},
+		{Support: declared.Listed, Names: refusedRepeat,
+			Reason: "the repeat succeeds here, but a real API answers 409 while the first is in progress, and may replay a 500 for good"},
+		{Support: declared.Listed, Names: laggingRead, Reason: "it finds the POST at once here, but a real listing or search may not",
+			Faults: []string{"contention"}, Assumption: "a GET shows every earlier POST"},
+		{Support: declared.Listed, Names: secondDelete, Reason: "it succeeds here, as in S3, but most other APIs refuse it"},
+		{Support: declared.Listed, Names: lockInObject,
+			Reason: "a client takes back its own conditional write; if that is a lock, only the data under it is checked",
+			Faults: declared.Interruptions, Assumption: "no object stays locked"},
+		{Support: declared.Listed, Names: idleConnection,
+			Reason: "the program uses one again after 5 s or more, which fails there unless its client reconnects"},
+		{Support: declared.Listed, Names: encryptedTag, Reason: "it is the MD5 digest here but not there, so take it from a response"},
+		{Support: declared.Listed, Names: skewedSignature, Reason: "a real server refuses a client whose clock is off by over 15 min",
+			Faults: []string{"client-clock"}, Assumption: "the AWS client corrects its clock skew"},
+		{Support: declared.Untested, Names: expiredURL, Unprovoked: true, Reason: "it is served here, but S3 answers 403"},
 	},
 }

@@ -83,7 +83,7 @@ func (c *conn) ageOfKey(x *call, client string) time.Duration {
 	return now - c.state.keyedAt[key]
 }
 
-// checkRetry reports a POST that repeats a failed one, unless the receiver can tell. An injected error has no effect
+// checkRetry marks a POST that repeats a failed one, unless the receiver can tell. An injected error has no effect
 // on the store. But a real 500 may follow one, so --once counts the repeat, unless the program has asked the host in between.
 func (c *conn) checkRetry(x *call, rejected bool) {
 	if x.http == nil || x.http.Method != http.MethodPost || x.condition() != "" {
@@ -92,7 +92,6 @@ func (c *conn) checkRetry(x *call, rejected bool) {
 	id := reader{x.request.Client, x.write.Object}
 	if failed := c.state.failedPosts[id]; failed != nil && failed.write.Value == x.write.Value {
 		isRecognized := x.idempotencyKey != "" && x.idempotencyKey == failed.idempotencyKey
-		behaviours.CheckIf(!isRecognized, declared.Use{Client: c.client, Request: x.request}, failedEffect)
 		asks := func(r *evidence.Request) bool {
 			return r.Client == id.client && r.Server == x.request.Server && failed.request.Sent.Before(r.Sent) && r.Has(evidence.Read)
 		}

@@ -89,13 +89,17 @@ type state struct {
 	keyedAt map[reader]time.Duration
 	// failedPosts holds the last POST of each client to each object, if that got an injected error.
 	failedPosts map[reader]*call
+	// lastKeyed holds the last request with each idempotency key.
+	lastKeyed map[string]*evidence.Request
+	objects   map[string]*objectLog
 }
 
 func stateOf(w *sim.World) *state {
 	s := sim.PerRun[state](w)
 	if s.versions == nil {
 		*s = state{versions: map[reader]version{}, readWith: map[argument]bool{}, metadata: map[string]http.Header{},
-			written: map[string]bool{}, keyedAt: map[reader]time.Duration{}, lastPorts: map[access]string{}, failedPosts: map[reader]*call{}}
+			written: map[string]bool{}, keyedAt: map[reader]time.Duration{}, lastPorts: map[access]string{}, failedPosts: map[reader]*call{},
+			lastKeyed: map[string]*evidence.Request{}, objects: map[string]*objectLog{}}
 	}
 	return s
 }
@@ -168,6 +172,8 @@ type conn struct {
 	caller  guest.Caller
 	pending []*call
 	inbox   protocol.Inbox
+	// previous is its last HTTP request, or nil.
+	previous *evidence.Request
 }
 
 func (c *conn) Write(data []byte, from guest.Caller) error {
@@ -207,6 +213,7 @@ func (c *conn) send(x *call) {
 	rejected := c.client.Sending(r)
 	c.checkUnwritten(x)
 	c.checkRetry(x, rejected)
+	c.checkSequence(x, rejected)
 	if rejected {
 		// The error takes a round trip, like any other reply.
 		c.transmit(&sim.Observed{Body: models.ReadRequest{Object: object}, Served: func() { c.client.Executed(r) }})
@@ -279,6 +286,9 @@ func (c *conn) served(x *call) {
 		effect.Appends, effect.Deletes = x.http != nil && x.http.Method == http.MethodPost, x.write.Delete
 		effect.Conditional = x.write.IfMatch != "" && x.write.IfMatch != anyVersion || x.write.IfNoneMatch
 		effect.Declared = effect.Data && object == c.server.Name()
+		if x.http != nil && c.client.Role() == protocol.Subject {
+			c.logOf(x).written = x
+		}
 		if delete(c.state.metadata, object); x.write.Strict {
 			c.state.metadata[object] = c.s3Metadata(x)
 		}

@@ -27,7 +27,7 @@ func (c *conn) checkUnwritten(x *call) {
 	case x.http.Method != http.MethodGet || c.state.written[path]:
 	case !c.client.Option(unwritten.Option):
 		log.Learn(unwritten)
-	case x.request.Hold != nil && c.client.Protects(keyOf(x.write.Object)):
+	case c.client.Protects(keyOf(x.write.Object)):
 		behaviours.Check(declared.Use{Client: c.client, Request: x.request}, "side effects of a GET to "+c.host)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"locksim/clock"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/sim"
 )
 
@@ -14,6 +15,18 @@ import (
 
 // serverIdleTimeout is the default of PgBouncer's server_idle_timeout.
 const serverIdleTimeout = 10 * time.Minute
+
+const fullPool = "a full pool in the pooler"
+
+// Pooling is a list of every product that is [Poolable].
+var Pooling = &declared.List{
+	Title: "behaviour of the pooler",
+	Entries: []declared.Entry{
+		{Support: declared.Listed, Names: fullPool,
+			Reason: "a client uses a second connection during a transaction, and would wait for it if rivals had taken all others",
+			Faults: []string{"contention"}, Assumption: "the pool has a connection to spare"},
+	},
+}
 
 // Poolable is an [Instance] that can stand behind a pooler.
 type Poolable interface {
@@ -73,6 +86,10 @@ func (s *Server) forward(client *Session, in input) {
 		return
 	}
 	if x == client {
+		isOwn := func(y *Session) bool {
+			return y.borrower != nil && !y.exited && y.InTransaction && y.borrower.conn.Open() && y.borrower.conn.Client() == client.conn.Client()
+		}
+		Pooling.CheckIf(in.call.isTested() && slices.ContainsFunc(s.sessions, isOwn), in.call.UseOfServer(), fullPool)
 		x = s.choose(client)
 		x.borrower, x.user = client, client.user
 	}

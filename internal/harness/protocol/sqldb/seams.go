@@ -72,11 +72,11 @@ func (ch change) followsQuery() bool {
 func (c *Call) isAtomic() bool {
 	keepsSnapshot := slices.ContainsFunc(c.seams, stepped.Seam.KeepsSnapshot)
 	switch {
-	case c.statements() == 0:
-		return true
 	case c.statements() > 1:
 		return len(c.Scans)+len(c.changedTables) == 0
 	case c.changedRows && !c.LeavesTransactionOpen && (keepsSnapshot || c.replacedRows > 1 || c.Compound):
+		return false
+	case c.changedRows && c.server.product.LockArguments(c.identity) != "": // A rival may find that lock taken.
 		return false
 	case len(c.changedTables) > 0:
 		return c.changedRows && c.usesOneTable()
@@ -91,11 +91,19 @@ func (c *Call) usesOneTable() bool {
 	return c.Tokens.IsPlain() && len(c.Scans) <= 1 && !slices.ContainsFunc(c.server.db.Tables(), c.searchesUnseen)
 }
 
-// listSeams is for a finished call. The evidence has one moment for all its commits, so the seams end at the first.
+// listSeams is for a finished call.
 func (c *Call) listSeams() {
-	if !c.isTested() || c.isAtomic() {
+	if !c.isTested() || c.statements() == 0 {
 		return
 	}
+	if !c.isAtomic() {
+		c.offerSeams()
+	}
+	c.checkSeamless()
+}
+
+// offerSeams gives the planner those of a call. The evidence has one moment for all its commits, so they end at the first.
+func (c *Call) offerSeams() {
 	const roundsPerLoop = 2
 	rounds := map[int64]int{}
 	for i, seam := range c.seams {

@@ -69,6 +69,8 @@ func TestWhatIsOneHereAndSeveralInProduction(t *testing.T) {
 		{"addresses", "@db u x|TABLE a|@replica u x|TABLE a", "@localhost u x|TABLE a|@127.0.0.1 u x|TABLE a"},
 		{"pooler", "SET default_transaction_isolation = serializable", "SET default_transaction_isolation = 'read committed'"},
 		{"pooler", "SELECT set_config('a.b', '1', false)", "SELECT set_config('a.b', '1', true); SET LOCAL a.b = 1; SET TIME ZONE 'UTC'"},
+		{"lastval", "SELECT nextval('s')|SELECT lastval()", "BEGIN|SELECT nextval('s')|SELECT lastval()"},
+		{"full pool", "@db u x|BEGIN|@db u x|TABLE a", "@db u x|BEGIN|COMMIT|@db u x|TABLE a"},
 		{"row security", "TABLE secured", "TABLE a"},
 		{"DELETE privilege of reader on a", "@db reader x|DELETE FROM a", "@db reader x|SELECT FROM a|DELETE FROM b"},
 		{"policies for reader", "@db reader x|TABLE closed", "TABLE closed"},

@@ -119,6 +119,9 @@ func TestOnlyRequestsThatMayRaceHaveSeams(t *testing.T) {
 		"UPDATE tasks SET state = id WHERE id = 1 OR state = 'run'":               2,
 		"BEGIN|UPDATE tally SET n = (SELECT count(*) FROM tasks)|COMMIT":          1,
 		"BEGIN|SELECT FROM tally, tasks FOR UPDATE OF tally SKIP LOCKED":          1,
+		"INSERT INTO seats (seat) VALUES (1)|SELECT min(id) FROM seats":           2,
+		"INSERT INTO seats (seat) VALUES (1)|SELECT min(seat) FROM seats":         0,
+		"UPDATE tally SET n = 1 WHERE pg_try_advisory_xact_lock(1)":               2,
 		"TABLE tally; TABLE tasks":                                                2,
 		"DO $$ BEGIN FOR i IN 1..9 LOOP UPDATE tally SET n = i; END LOOP; END $$": 3,
 	} {

@@ -1,0 +1,81 @@
+package redis
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/simulator/redistap"
+	"locksim/sim"
+)
+
+// This file finds where a program relies on a timeout that is exact here, or on a TTL of its data, which no outcome includes.
+
+// serverTick is how often an idle server looks for blocked clients that have timed out, with the default hz.
+const serverTick = 100 * time.Millisecond
+
+type lateness struct {
+	byHold map[*evidence.Hold]time.Duration
+}
+
+// checkTimeout reports a holder whose waits could overrun by a tenth of its TTL.
+func (c *conn) checkTimeout(r *evidence.Request, args []string) {
+	if r.Hold == nil || r.Hold.TTL == 0 || r.Reply != "nil" {
+		return
+	}
+	name := nameOf(args)
+	if name[0] != 'B' && !slices.Contains(namedOptions(name, args), name+" BLOCK") {
+		return
+	}
+	late := sim.PerRun[lateness](c.client.Process().World())
+	if late.byHold == nil {
+		late.byHold = map[*evidence.Hold]time.Duration{}
+	}
+	late.byHold[r.Hold] += serverTick
+	behaviours.CheckIf(late.byHold[r.Hold] >= r.Hold.TTL/10, declared.Use{Client: c.client, Request: r}, lateTimeout)
+}
+
+// keyUse is what a client has last done to a key.
+type keyUse struct {
+	// created is the request that has made it without a TTL, and found the one that has seen it with one. Each may be nil.
+	created, found *evidence.Request
+}
+
+type clientKey struct{ client, key string }
+
+type keyUses struct{ last map[clientKey]keyUse }
+
+// checkTTLs reports the two ways in which data loses its TTL between two requests.
+func (c *conn) checkTTLs(r *evidence.Request, accesses []redistap.Access) {
+	uses, use := sim.PerRun[keyUses](c.client.Process().World()), declared.Use{Client: c.client, Request: r}
+	if uses.last == nil {
+		uses.last = map[clientKey]keyUse{}
+	}
+	isEarlier := func(q *evidence.Request) bool { return q != nil && q.Sent.At != r.Sent.At }
+	for _, a := range accesses {
+		id := clientKey{r.Client, a.Key}
+		switch last := uses.last[id]; {
+		case c.client.IsLock(a.Key):
+		case !a.Before.Exists && a.After.Exists && a.After.TTL == 0:
+			uses.last[id] = keyUse{created: r}
+		case a.After.TTL == 0:
+		case a.Before.TTL == 0:
+			behaviours.CheckIf(strings.Contains(a.Name, "EXPIRE") && isEarlier(last.created), use, separateExpire)
+			delete(uses.last, id)
+		case createsWithoutTTL(a):
+			behaviours.CheckIf(len(accesses) == 1 && isEarlier(last.found), use, expiryBeforeWrite)
+		case !a.Modified:
+			uses.last[id] = keyUse{found: r}
+		}
+	}
+}
+
+// createsWithoutTTL reports whether a command keeps the TTL of its key, and creates one that is missing.
+func createsWithoutTTL(a redistap.Access) bool {
+	options := optionsOf(a.Args)
+	adds := slices.Contains([]string{"APPEND", "HSET", "HMSET", "SADD", "ZADD", "LPUSH", "RPUSH", "SETBIT"}, a.Name)
+	counts := strings.Contains(a.Name, "INCR") || strings.HasPrefix(a.Name, "DECR")
+	return (adds || counts || slices.Contains(options, "KEEPTTL")) && !slices.Contains(options, "XX")
+}

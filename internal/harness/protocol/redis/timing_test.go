@@ -1,0 +1,62 @@
+package redis_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/base/resp"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/wiretest"
+	model "locksim/models/redis"
+	"locksim/sim"
+	"locksim/trial"
+)
+
+func TestWhatNoOutcomeShowsIsListed(t *testing.T) {
+	run := func(commands string) *evidence.Log {
+		return wiretest.Simulate(t, trial.Spec{System: model.SetNX{}, Latency: sim.Every(time.Millisecond)}, "", func(p *guesttest.Process) {
+			for command := range strings.SplitSeq(commands, "|") {
+				p.Exchange("r1:6379", resp.Strings(strings.Fields(command)...))
+			}
+		})
+	}
+	for _, c := range []struct{ want, commands, control string }{
+		{"never gets its EXPIRE", "INCR k|EXPIRE k 9", "MULTI|INCR k|EXPIRE k 9|EXEC|EXPIRE k 9"},
+		{"expires between", "SET k 1 EX 9|EXISTS k|INCR k", "SET k 1|EXISTS k|INCR k"},
+		{"expires between", "SET k 1 EX 9|GET k|SET k 2 KEEPTTL", "SET k 1 EX 9|GET k|SET k 2 XX KEEPTTL"},
+		{"lists keys", "MSET a 1 b 1|KEYS *", "MSET a 1 b 1|KEYS a"},
+		{"table's keys", "EVAL cjson.encode{a=1,b=2} 0", "EVAL cjson.encode{1,2} 0"},
+		{"table's keys", "EVAL pairs{a=1,b=2} 0", "EVAL pairs{a=1} 0"},
+		{"PUBLISH", "PUBLISH c 1", "SUBSCRIBE c"},
+	} {
+		wiretest.RequireListed(t, c.want, run(c.commands))
+		wiretest.RequireListed(t, "", run(c.control))
+	}
+}
+
+func TestClientThatFindsNoReplicaIsListed(t *testing.T) {
+	for replicas, want := range []bool{true, false} {
+		log := wiretest.Simulate(t, trial.Spec{System: model.SetNX{Replicas: replicas}}, "", func(p *guesttest.Process) {
+			p.Exchange("r1:6379", resp.Strings("SENTINEL", "REPLICAS", "m"))
+		})
+		_, listed := wiretest.Omissions(log)["reads from a Redis replica"]
+		require.Equal(t, want, listed)
+	}
+}
+
+// On an idle Redis 8.8, 30 such waits take 3 s.
+func TestManyShortWaitsOfAHolderAreAnAssumption(t *testing.T) {
+	for waits, want := range map[int]string{30: `acquires \(if the TTL allows`, 1: "acquires,"} {
+		wiretest.RequireResult(t, "^PASS.*"+want, wiretest.Target(recipe.Job{Work: func(p *guesttest.Process) {
+			for range waits {
+				p.Redis("BLPOP", "cancel", "0.01")
+			}
+			recipe.Increment(p)
+		}}.Run))
+	}
+}

@@ -1,0 +1,124 @@
+package resource
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"locksim/clock"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
+)
+
+// This file finds the requests that a real host answers otherwise because of an earlier one, or of the time that has passed.
+
+// objectLog is what the copies have sent about one object. Each call may be nil.
+type objectLog struct {
+	// written is the last write that has taken effect, and rejected the last that has got an injected error.
+	written, rejected *call
+}
+
+func (c *conn) logOf(x *call) *objectLog {
+	if c.state.objects[x.write.Object] == nil {
+		c.state.objects[x.write.Object] = &objectLog{}
+	}
+	return c.state.objects[x.write.Object]
+}
+
+const encryption = "X-Amz-Server-Side-Encryption"
+
+// checkSequence is for a call that has been sent, so that its client and hold are known.
+func (c *conn) checkSequence(x *call, rejected bool) {
+	if x.http == nil || c.client.Role() != protocol.Subject {
+		return
+	}
+	use, log := declared.Use{Client: c.client, Request: x.request}, c.logOf(x)
+	c.checkIdleTime(use)
+	c.checkSignature(x, use)
+	c.checkKeyInUse(x, use)
+	encrypts := strings.HasPrefix(x.http.Header.Get(encryption), "aws:kms") || x.http.Header.Get(encryption+"-Customer-Algorithm") != ""
+	behaviours.CheckIf(encrypts && x.write.IfMatch != "", use, encryptedTag)
+	if last := log.written; last != nil {
+		isPosted := last.http.Method == http.MethodPost && c.host != c.server.Name()
+		behaviours.CheckIf(x.readOnly && isPosted, use, laggingRead)
+		behaviours.CheckIf(x.write.Delete && last.write.Delete && !x.write.Strict, use, secondDelete)
+		behaviours.CheckIf(c.releases(x, last), use, lockInObject)
+	}
+	if x.readOnly {
+		return
+	}
+	if failed := log.rejected; failed != nil && (x.idempotencyKey == "" || x.idempotencyKey != failed.idempotencyKey) {
+		isRetry := failed.request.Client == x.request.Client
+		posts := x.http.Method == http.MethodPost && x.condition() == ""
+		behaviours.CheckIf(posts && (isRetry || failed.write.Value == x.write.Value), use, failedEffect)
+		behaviours.CheckIf(!posts && isRetry && (x.condition() != "" || c.hasReadSince(failed)), use, failedWrite)
+	}
+	log.rejected = nil
+	if rejected {
+		log.rejected = x
+	}
+}
+
+// hasReadSince reports whether the sender of a call has read its object afterwards.
+func (c *conn) hasReadSince(x *call) bool {
+	for _, r := range slices.Backward(c.client.Log().Requests) {
+		if r == x.request {
+			break
+		}
+		if r.Client == x.request.Client && r.HasOn(func(key string) bool { return key == keyOf(x.write.Object) }, evidence.Read) {
+			return true
+		}
+	}
+	return false
+}
+
+// releases reports whether a call takes back its own client's conditional write, as the holder of a lock does.
+func (c *conn) releases(x, last *call) bool {
+	isOwn := !x.readOnly && last.request.Client == x.request.Client && last.condition() != ""
+	return isOwn && (x.write.Delete || x.write.Value != last.write.Value && !c.hasReadSince(last))
+}
+
+// checkKeyInUse reports the repeats of an idempotency key to which a real API need not answer with success.
+func (c *conn) checkKeyInUse(x *call, use declared.Use) {
+	if x.idempotencyKey == "" || x.readOnly {
+		return
+	}
+	key, r := c.host+" "+x.idempotencyKey, x.request
+	if first := c.state.lastKeyed[key]; first != nil {
+		mayOverlap := first.Client != r.Client && (first.Hold == nil || r.Hold == nil)
+		behaviours.CheckIf(mayOverlap || !first.Received.Happened() || first.Reply == internalError, use, refusedRepeat)
+	}
+	c.state.lastKeyed[key] = r
+}
+
+const (
+	// keepAlive is how long Apache and Node.js keep an idle connection.
+	keepAlive = 5 * time.Second
+	// idles is the option of a program that waits so long without any fault.
+	idles = "idle-connections"
+	// allowedSkew is how far the date of a request to S3 may be off.
+	allowedSkew = 15 * time.Minute
+)
+
+func (c *conn) checkIdleTime(use declared.Use) {
+	isIdle := c.previous != nil && c.previous.Received.Happened() && use.Request.Sent.At-c.previous.Received.At >= keepAlive
+	behaviours.CheckIf(isIdle && protocol.Refines(c.client, idles), use, idleConnection)
+	c.previous = use.Request
+}
+
+func (c *conn) checkSignature(x *call, use declared.Use) {
+	query := x.http.URL.Query()
+	signed, err := time.Parse("20060102T150405Z", cmp.Or(x.http.Header.Get("X-Amz-Date"), query.Get("X-Amz-Date")))
+	if err != nil { // It is not signed.
+		return
+	}
+	now := c.server.Now(clock.Wall)
+	behaviours.CheckIf((c.client.Process().Machine().Read(clock.Wall)-now).Abs() > allowedSkew, use, skewedSignature)
+	seconds, err := strconv.Atoi(query.Get("X-Amz-Expires"))
+	age := time.Unix(0, int64(protocol.Epoch+now)).Sub(signed)
+	behaviours.CheckIf(err == nil && age.Seconds() > float64(seconds), use, expiredURL)
+}

@@ -1,0 +1,72 @@
+package resource_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/wiretest"
+	"locksim/models"
+	"locksim/models/redis"
+	"locksim/models/resource"
+	"locksim/sim"
+	"locksim/trial"
+)
+
+func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
+	t.Parallel()
+	servers := trial.Spec{System: redis.SetNX{}, Latency: sim.Every(time.Millisecond)}
+	servers.Cast.Resources = []models.Resource{resource.Store{Called: "doc"}}
+	run := func(schedule string, steps []string) *evidence.Log {
+		return wiretest.SimulateWith(t, servers, schedule, process.Options{Protocol: []string{"idle-connections"}}, func(p *guesttest.Process) {
+			p.Sleep(2 * time.Second)
+			for _, step := range steps {
+				if step == "WAIT" {
+					p.Sleep(time.Minute)
+				} else {
+					p.Exchange(host, step)
+				}
+			}
+		})
+	}
+	get, put, post, remove := request("GET /o", ""), request("PUT /o", "a"), request("POST /o", "a"), request("DELETE /o", "")
+	create, keyed := request("PUT /o", "a", "If-None-Match: *"), request("POST /o", "a", "Idempotency-Key: 7")
+	encrypted := request("PUT /o", "a", signed, "If-Match: "+tagOfA, "X-Amz-Server-Side-Encryption: aws:kms")
+	presigned := request("GET /o?X-Amz-Credential=k/s3/aws4_request&X-Amz-Date=20260101T000000Z&X-Amz-Expires=30", "")
+	const failing = "at 1s error-reply doc>c1 9s internal"
+	for _, c := range []struct {
+		want, schedule string
+		steps, control []string
+	}{
+		{"lags behind", "", []string{post, get}, []string{put, get}},
+		{"already deleted", "", []string{remove, remove}, []string{remove, put, remove}},
+		{"lock in an HTTP object", "", []string{create, remove}, []string{create, get, request("PUT /o", "b")}},
+		{"idle", "", []string{put, "WAIT", put}, []string{"WAIT", put, put}},
+		{"encrypted", "", []string{put, encrypted}, []string{put, strings.Replace(encrypted, "aws:kms", "AES256", 1)}},
+		{"presigned", "", []string{"WAIT", presigned}, []string{presigned}},
+		{"Skewed", "at 1s clock-step c1 +1h", []string{request("GET /o", "", signed, "X-Amz-Date: 20260101T010000Z")}, []string{get}},
+		{"has been stored", failing, []string{create, create}, []string{put, put}},
+		{"has taken effect", failing, []string{post, request("POST /o", "b")}, []string{post}},
+		{"repeated idempotency key", failing, []string{keyed, keyed}, []string{keyed}},
+	} {
+		t.Run(c.want, func(t *testing.T) {
+			wiretest.RequireListed(t, c.want, run(c.schedule, c.steps))
+			wiretest.RequireListed(t, "", run(c.schedule, c.control))
+		})
+	}
+}
+
+func TestFailedPostThatAnotherCopyRepeatsIsAnAssumption(t *testing.T) {
+	t.Parallel()
+	for unmarks, want := range map[bool]string{true: `server error \(if a POST`, false: `server error\.`} {
+		wiretest.RequireResult(t, want, wiretest.Target(recipe.Job{Work: func(p *guesttest.Process) {
+			if p.Redis("SADD", "paid", 7) == "1" && strings.HasPrefix(p.Exchange(host, request("POST /o", "a")), "HTTP/1.1 5") && unmarks {
+				p.Redis("SREM", "paid", 7)
+			}
+		}}.Run))
+	}
+}

@@ -1,0 +1,36 @@
+package sqltext
+
+import "slices"
+
+// Order returns the ORDER BY clauses.
+func (t Tokens) Order() Tokens { return slices.Concat(t.clauses("order", "limit", "for", "on")...) }
+
+// SortsBy reports whether a query ranks rows by a column, other than one whose value it gives.
+func (t Tokens) SortsBy(column string) bool {
+	if !t.Has(column) {
+		return false
+	}
+	extremes := slices.Concat(slices.Concat(t.clauses("min", "from"), t.clauses("max", "from"))...)
+	return t.Orders(column) || (t.Order().Has(column) || extremes.Has(column)) && !t.Checks(column)
+}
+
+// ContinuesFrom reports whether a query asks for the rows in which a column is above some bound, other than the server's time.
+func (t Tokens) ContinuesFrom(column string) bool {
+	return t.Has(column) && t.Has("select") && slices.ContainsFunc(t.conditions(column), func(c Tokens) bool {
+		at := slices.Index(c, column)
+		return (c[at:].Has(">", "between") || c[:at].Has("<")) && !c.isInequality() && !c.UsesServerClock()
+	})
+}
+
+// JoinsLimitedLock reports whether a write picks its rows by a locking subquery with a LIMIT, which a plan may run again.
+func (t Tokens) JoinsLimitedLock() bool {
+	for i := 2; i < len(t); i++ {
+		if t[i] != "select" || t[i-1] != "(" || !t[i-2:i-1].Has("in", "any", "from", "using") {
+			continue
+		}
+		if query := t[i:].until(); query.Has("limit", "fetch") && query.LocksRows() && t[:i].Has("update", "delete") {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,70 @@
+package postgres
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/postgres/wire"
+	"locksim/internal/simulator/database"
+	"locksim/internal/testing/wiretest"
+)
+
+func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
+	t.Parallel()
+	db := database.Postgres{Schema: `CREATE TABLE a (id int PRIMARY KEY, n int); INSERT INTO a VALUES (1, 0), (2, 0);
+		CREATE TABLE users (id int PRIMARY KEY, mail text UNIQUE); CREATE TABLE events (id serial PRIMARY KEY, n int);
+		CREATE TABLE stays (days int4range, EXCLUDE USING gist (days WITH &&))`}
+	run := func(first, second string) *evidence.Log {
+		log, _ := observe(t, deployed(t, targetOf(t, func(s *session) {
+			for sql := range strings.SplitSeq(map[string]string{"c1": first, "c2": second}[s.Name()], "|") {
+				s.try("%s", sql)
+			}
+		}), db), []time.Duration{0, time.Second})
+		return log
+	}
+	upsert := func(rows string) string {
+		return "INSERT INTO a VALUES " + rows + " ON CONFLICT (id) DO UPDATE SET n = 1"
+	}
+	const (
+		insert, sorted = "INSERT INTO a VALUES (7), (8)", "BEGIN|SELECT FROM a ORDER BY id FOR UPDATE"
+		pair           = "SELECT pg_advisory_lock(1), pg_advisory_lock(2)"
+		user, event    = "INSERT INTO users VALUES (7, 'x@y') ON CONFLICT ", "INSERT INTO events (n) VALUES (1)"
+		claim, stay    = " (SELECT id FROM a LIMIT 1 FOR UPDATE SKIP LOCKED)", "INSERT INTO stays VALUES ('[1,5)')"
+	)
+	for _, c := range []struct{ want, first, second, control string }{
+		{"several locks", upsert("(1), (2)"), upsert("(2), (1)"), upsert("(1), (2)")},
+		{"several locks", insert, "INSERT INTO a VALUES (8), (7) ON CONFLICT DO NOTHING", insert},
+		{"several locks", sorted, "UPDATE a SET n = 1", sorted},
+		{"several locks", pair, "SELECT pg_advisory_lock(2), pg_advisory_lock(1)", pair},
+		{"divided", "TABLE a", sorted + " SKIP LOCKED", sorted + " SKIP LOCKED LIMIT 1"},
+		{"NOWAIT", "UPDATE a SET n = 1 WHERE id = 1", sorted + " NOWAIT", sorted},
+		{"another unique index", user + "(id) DO NOTHING", user + "(id) DO NOTHING", user + "DO NOTHING"},
+		{"another order", event, "SELECT FROM events WHERE id > 0", "SELECT FROM events WHERE n > 0"},
+		{"gaps", "TABLE a", event + ", (2)", insert},
+		{"exclusion", stay, stay, "TABLE stays"},
+		{"subquery", "TABLE a", "DELETE FROM a WHERE id IN" + claim, "DELETE FROM a WHERE id =" + claim},
+		{"advisory locks for rows", "TABLE a", "SELECT FROM a WHERE pg_try_advisory_lock(id) LIMIT 1", "SELECT pg_try_advisory_lock(1) LIMIT 1"},
+		{"NOTIFY", "TABLE a", "NOTIFY c", "LISTEN c"},
+	} {
+		t.Run(c.want, func(t *testing.T) {
+			wiretest.RequireListed(t, c.want, run(c.first, c.second))
+			wiretest.RequireListed(t, "", run(c.first, c.control))
+		})
+	}
+}
+
+func TestPreparedStatementThatAPoolerMayLoseIsListed(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ want, before, name string }{{"unnamed", "SELECT", ""}, {"", "BEGIN", ""}, {"a named", "SELECT", "s"}} {
+		log, _ := observe(t, deployed(t, targetOf(t, func(s *session) {
+			s.do("%s", c.before)
+			s.send(wire.New(wire.Parse, c.name, "SELECT 1", "\x00"))
+			s.ask(wire.Message{Type: wire.Sync})
+			s.send(wire.New(wire.Bind, "", c.name, "\x00\x00\x00\x00\x00"))
+			s.ask(wire.Message{Type: wire.Sync})
+		}), pooler), alone)
+		wiretest.RequireListed(t, c.want, log)
+	}
+}
