@@ -42,6 +42,8 @@ type Result struct {
 	Unsupported string
 	// Deviations holds what it was served although a real server may act differently.
 	Deviations []string
+	// Forgetful means that the node has restarted, and does not sync every write.
+	Forgetful bool
 	// TooNew is what the command has used of a later release than the node reports, or nil.
 	TooNew *Feature
 }

@@ -28,6 +28,7 @@ const (
 	separateExpire     = "a Redis key that never gets its EXPIRE"
 	expiryBeforeWrite  = "a Redis key that expires between a read and a write"
 	published          = "repeated or missing messages of PUBLISH"
+	lostData           = "the data that Redis loses in a restart"
 )
 
 // Declared implements [protocol.Protocol].
@@ -159,5 +160,8 @@ var behaviours = &declared.List{
 			Reason: "the write then creates it without a TTL or its old content; check and write in one script",
 			Faults: []string{"contention", "short-pause"}, Assumption: "no data expires between a read and its write"},
 		{Support: declared.Listed, Names: published, Reason: "they are delivered, but only what a tested subscriber writes is judged"},
+		{Support: declared.Listed, Names: lostData,
+			Reason: "it is not counted as damage, though work that it marks as done is then repeated (see --persistence)",
+			Faults: declared.Crashes, Assumption: "the data in Redis may be lost"},
 	},
 }

@@ -197,6 +197,15 @@ func (c *conn) checkLockOrder(r *evidence.Request, accesses []redistap.Access) {
 	}
 }
 
+// checkLoss reports data on a server that may have lost some, which the judge excuses. With a lock, the result shows the risk already.
+func (c *conn) checkLoss(r *evidence.Request, result redistap.Result) {
+	isData := func(key string) bool { return c.client.Protects(key) && !c.client.IsLock(key) }
+	isLockless := len(c.client.Log().Holds) == 0 && !slices.ContainsFunc(r.Keys, c.client.IsLock)
+	if result.Forgetful && isLockless && slices.ContainsFunc(r.Keys, isData) {
+		behaviours.Check(declared.Use{Client: c.client, Request: r}, lostData)
+	}
+}
+
 var severalItems = regexp.MustCompile(`^[*~]([2-9]|1\d)`)
 
 // checkReply is for a request of a copy.

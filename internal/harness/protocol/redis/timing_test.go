@@ -60,3 +60,14 @@ func TestManyShortWaitsOfAHolderAreAnAssumption(t *testing.T) {
 		}}.Run))
 	}
 }
+
+func TestDataOnAServerThatForgetsIsListed(t *testing.T) {
+	for persistence, want := range map[model.Persistence]string{model.None: "loses in a restart", model.Always: ""} {
+		var system model.SetNX
+		system.Persistence = persistence
+		wiretest.RequireListed(t, want, wiretest.Simulate(t, trial.Spec{System: system}, "at 1s restart r1 kill 1s", func(p *guesttest.Process) {
+			p.Sleep(time.Minute)
+			p.Redis("SADD", "paid", 7)
+		}))
+	}
+}

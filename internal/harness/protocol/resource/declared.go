@@ -127,7 +127,7 @@ var behaviours = &declared.List{
 			Reason: "the program asks for a path that it never writes, which counts as a read; an effect of it could happen twice",
 			Faults: declared.Overlaps, Assumption: "a GET has no side effects"},
 		{Support: declared.Listed, Names: failedEffect,
-			Reason: "the program sends a failed POST again, so its effect could happen twice; send both with one idempotency key",
+			Reason: "if this or a later copy sends a failed POST again, its effect can happen twice; send both with one idempotency key",
 			Faults: errorReplies, Assumption: "a POST that gets a 5xx has had no effect"},
 		{Support: declared.Listed, Names: expiredKey, Reason: "it counts for ever here, but a real API may forget it after 24 h",
 			Faults: declared.Races, Assumption: "the API still knows a key after a day"},

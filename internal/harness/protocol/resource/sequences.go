@@ -51,16 +51,27 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 	if x.readOnly {
 		return
 	}
+	posts := x.http.Method == http.MethodPost && x.condition() == ""
 	if failed := log.rejected; failed != nil && (x.idempotencyKey == "" || x.idempotencyKey != failed.idempotencyKey) {
 		isRetry := failed.request.Client == x.request.Client
-		posts := x.http.Method == http.MethodPost && x.condition() == ""
 		behaviours.CheckIf(posts && (isRetry || failed.write.Value == x.write.Value), use, failedEffect)
 		behaviours.CheckIf(!posts && isRetry && (x.condition() != "" || c.hasReadSince(failed)), use, failedWrite)
 	}
 	log.rejected = nil
 	if rejected {
 		log.rejected = x
+		behaviours.CheckIf(posts && x.idempotencyKey == "" && c.followsMark(x.request), use, failedEffect)
 	}
+}
+
+// followsMark reports whether the sender of a request has written data elsewhere, which it may undo if the request fails.
+// No copy need come after that in the run, but one would in production.
+func (c *conn) followsMark(r *evidence.Request) bool {
+	isData := func(key string) bool { return c.client.Protects(key) && !c.client.IsLock(key) }
+	return slices.ContainsFunc(c.client.Log().Requests, func(q *evidence.Request) bool {
+		return q.Client == r.Client && q.Service != r.Service && q.Hold == r.Hold &&
+			q.HasOn(isData, evidence.Write) && !q.HasOn(c.client.IsLock, evidence.Grant)
+	})
 }
 
 // hasReadSince reports whether the sender of a call has read its object afterwards.
@@ -100,8 +111,8 @@ const (
 	keepAlive = 5 * time.Second
 	// idles is the option of a program that waits so long without any fault.
 	idles = "idle-connections"
-	// allowedSkew is how far the date of a request to S3 may be off.
-	allowedSkew = 15 * time.Minute
+	// leastJump tells a clock that has jumped. The injected jumps stand for longer ones too.
+	leastJump = time.Second
 )
 
 func (c *conn) checkIdleTime(use declared.Use) {
@@ -117,7 +128,7 @@ func (c *conn) checkSignature(x *call, use declared.Use) {
 		return
 	}
 	now := c.server.Now(clock.Wall)
-	behaviours.CheckIf((c.client.Process().Machine().Read(clock.Wall)-now).Abs() > allowedSkew, use, skewedSignature)
+	behaviours.CheckIf((c.client.Process().Machine().Read(clock.Wall)-now).Abs() > leastJump, use, skewedSignature)
 	seconds, err := strconv.Atoi(query.Get("X-Amz-Expires"))
 	age := time.Unix(0, int64(protocol.Epoch+now)).Sub(signed)
 	behaviours.CheckIf(err == nil && age.Seconds() > float64(seconds), use, expiredURL)

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
 	"locksim/internal/testing/guesttest"
@@ -62,11 +64,23 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 
 func TestFailedPostThatAnotherCopyRepeatsIsAnAssumption(t *testing.T) {
 	t.Parallel()
-	for unmarks, want := range map[bool]string{true: `server error \(if a POST`, false: `server error\.`} {
+	for header, want := range map[string]string{"Accept: */*": `server error \(if a POST`, "Idempotency-Key: 7": `server error\.`} {
 		wiretest.RequireResult(t, want, wiretest.Target(recipe.Job{Work: func(p *guesttest.Process) {
-			if p.Redis("SADD", "paid", 7) == "1" && strings.HasPrefix(p.Exchange(host, request("POST /o", "a")), "HTTP/1.1 5") && unmarks {
+			if p.Redis("SADD", "paid", 7) == "1" && strings.HasPrefix(p.Exchange(host, request("POST /o", "a", header)), "HTTP/1.1 5") {
 				p.Redis("SREM", "paid", 7)
 			}
 		}}.Run))
+	}
+}
+
+func TestGetAfterACheckMayHaveSideEffects(t *testing.T) {
+	t.Parallel()
+	for first, listed := range map[string]bool{"GET": true, "INCR": false} {
+		_, text := wiretest.Result(t, wiretest.Target(func(p *guesttest.Process) {
+			p.Redis(first, "sent")
+			p.Exchange(host, request("GET /send", ""))
+			p.Redis("INCR", "sent")
+		}))
+		require.Equal(t, listed, strings.Contains(text, "side effects of a GET"), text)
 	}
 }

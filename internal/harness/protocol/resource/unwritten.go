@@ -27,7 +27,15 @@ func (c *conn) checkUnwritten(x *call) {
 	case x.http.Method != http.MethodGet || c.state.written[path]:
 	case !c.client.Option(unwritten.Option):
 		log.Learn(unwritten)
-	case c.client.Protects(keyOf(x.write.Object)):
+	case c.isGuarded(x.request) && c.client.Protects(keyOf(x.write.Object)):
 		behaviours.Check(declared.Use{Client: c.client, Request: x.request}, "side effects of a GET to "+c.host)
 	}
+}
+
+// isGuarded reports whether a request is sent under a lock or, in a run without one, after a look at another server.
+func (c *conn) isGuarded(r *evidence.Request) bool {
+	checks := func(q *evidence.Request) bool {
+		return q.Client == r.Client && q.Service != r.Service && q.Has(evidence.Read)
+	}
+	return r.Hold != nil || len(c.client.Log().Holds) == 0 && slices.ContainsFunc(c.client.Log().Requests, checks)
 }
