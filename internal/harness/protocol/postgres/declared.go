@@ -33,7 +33,8 @@ const (
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "PostgreSQL", Lists: []*declared.List{
-		statements, settings, functions, views, extensions, pooledParameters, pooledState, sqldb.Pooling, sqldb.Checks, sqldb.Seamless, behaviours,
+		statements, settings, functions, views, extensions, pooledParameters, pooledState,
+		sqldb.Pooling, sqldb.Checks, sqldb.Seamless, behaviours,
 	}}
 }
 
@@ -221,7 +222,8 @@ var behaviours = &declared.List{
 			Reason: "they are one step here, but a real rival can draw a value in between; use INCREMENT BY for blocks of numbers"},
 		{Support: declared.Listed, Names: racingSetval, Reason: "a real rival can draw a value after the new one is computed",
 			Faults: declared.Races, Assumption: "nobody draws from a sequence while it is set"},
-		{Support: declared.Listed, Names: exclusionDeadlock, Reason: "the loser gets 23P01 here, but of two real writes at once it can get 40P01",
+		{Support: declared.Listed, Names: exclusionDeadlock,
+			Reason: "the loser gets 23P01 here, but of two real writes at once it can get 40P01",
 			Faults: []string{"contention"}, Assumption: "the program handles deadlock errors"},
 		{Support: declared.Listed, Names: repeatedSubquery,
 			Reason: "with other statistics the write can take more rows than the limit; move the subquery into WITH"},

@@ -87,7 +87,8 @@ func (s *Server) forward(client *Session, in input) {
 	}
 	if x == client {
 		isOwn := func(y *Session) bool {
-			return y.borrower != nil && !y.exited && y.InTransaction && y.borrower.conn.Open() && y.borrower.conn.Client() == client.conn.Client()
+			return y.borrower != nil && !y.exited && y.InTransaction &&
+				y.borrower.conn.Open() && y.borrower.conn.Client() == client.conn.Client()
 		}
 		Pooling.CheckIf(in.call.isTested() && slices.ContainsFunc(s.sessions, isOwn), in.call.UseOfServer(), fullPool)
 		x = s.choose(client)

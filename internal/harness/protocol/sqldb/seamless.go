@@ -184,7 +184,7 @@ func (c *Call) checkBatch(changes []change) {
 
 func (b lockBatch) mayDeadlock(earlier lockBatch) bool {
 	c, rival := b.call, earlier.call
-	if !c.mayMeet(rival) {
+	if !c.mayMeet(rival) || len(b.keys) < 2 && !c.Tokens.Has("insert") {
 		return false
 	}
 	shared := b.sharedWith(earlier)
@@ -203,7 +203,11 @@ func (b lockBatch) mayDeadlock(earlier lockBatch) bool {
 }
 
 func (b lockBatch) sharedWith(other lockBatch) []string {
-	return slices.DeleteFunc(slices.Clone(b.keys), func(key string) bool { return !slices.Contains(other.keys, key) })
+	isShared := map[string]bool{}
+	for _, key := range other.keys {
+		isShared[key] = true
+	}
+	return slices.DeleteFunc(slices.Clone(b.keys), func(key string) bool { return !isShared[key] })
 }
 
 // countNamed counts the rows of a batch whose unique keys are in the call's text.
