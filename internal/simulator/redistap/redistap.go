@@ -42,6 +42,8 @@ type Result struct {
 	Unsupported string
 	// Deviations holds what it was served although a real server may act differently.
 	Deviations []string
+	// Forgetful means that the node has restarted, and does not sync every write.
+	Forgetful bool
 	// TooNew is what the command has used of a later release than the node reports, or nil.
 	TooNew *Feature
 }
@@ -55,6 +57,7 @@ const (
 	TypedReply          = "a RESP 3 table that a Redis script returns"
 	ScriptRandom        = "math.random without a seed in a Redis script"
 	RoughTrim           = "approximate trimming of a Redis stream"
+	TableOrder          = "the order of a table's keys in a Redis script"
 	ValkeyName          = "the name server in a Redis script"
 )
 

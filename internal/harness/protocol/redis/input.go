@@ -11,6 +11,7 @@ import (
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/simulator/redistap"
+	"locksim/models/redis"
 	"locksim/sim"
 )
 
@@ -193,6 +194,32 @@ func (c *conn) checkLockOrder(r *evidence.Request, accesses []redistap.Access) {
 		}
 		isSecond := isListed && c.client.IsLock(e.Key) && seen.first.Differs(r.Client, e.Key)
 		behaviours.CheckIf(isSecond, declared.Use{Client: c.client, Request: r}, sortedLocks)
+	}
+}
+
+// checkLoss reports data on a server that may have lost some, which the judge excuses. With a lock, the result shows the risk already.
+func (c *conn) checkLoss(r *evidence.Request, result redistap.Result) {
+	isData := func(key string) bool { return c.client.Protects(key) && !c.client.IsLock(key) }
+	isLockless := len(c.client.Log().Holds) == 0 && !slices.ContainsFunc(r.Keys, c.client.IsLock)
+	if result.Forgetful && isLockless && slices.ContainsFunc(r.Keys, isData) {
+		behaviours.Check(declared.Use{Client: c.client, Request: r}, lostData)
+	}
+}
+
+var severalItems = regexp.MustCompile(`^[*~]([2-9]|1\d)`)
+
+// checkReply is for a request of a copy.
+func (c *conn) checkReply(r *evidence.Request, name, reply string) {
+	use := declared.Use{Client: c.client, Service: r.Service}
+	switch name {
+	case "PUBLISH":
+		behaviours.Check(use, published)
+	case "KEYS", "SMEMBERS", "SUNION", "SINTER", "SDIFF":
+		behaviours.CheckIf(severalItems.MatchString(reply), use, sortedListing)
+	case "SENTINEL REPLICAS", "SENTINEL SLAVES", "CLUSTER SLOTS", "CLUSTER SHARDS", "READONLY":
+		primary := c.endpoint.Server()
+		isAlone := primary.Name() == c.endpoint.Name && len(primary.Handler().(*redis.Node).Replicas(primary)) == 0
+		behaviours.CheckIf(isAlone && !r.Failed, use, replicaReads)
 	}
 }
 
