@@ -82,6 +82,7 @@ func (d *discovery) describeLock() {
 func (d *discovery) describeData(solo *runner.Run) {
 	d.listIgnored(solo)
 	d.describeRejection(solo)
+	d.describeUnseen(solo)
 	d.describeCompounds(cmp.Or(d.InSeries, solo)) // A second copy may take another path.
 	if !d.raced {
 		d.describeOutcome()

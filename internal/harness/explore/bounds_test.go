@@ -1,11 +1,14 @@
 package explore_test
 
 import (
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/wiretest"
 )
 
 func TestClaimNamesTheBoundOfItsFault(t *testing.T) {
@@ -18,4 +21,31 @@ func TestClaimNamesTheBoundOfItsFault(t *testing.T) {
 	require.Contains(t, long, "partitioned from the server (if it ends within 3 minutes)")
 	require.NotContains(t, short, "within 3 minutes")
 	require.Contains(t, short, "out of memory (if no lock is evicted; see --eviction)")
+}
+
+func TestDataThatServesAsALockIsAnAssumption(t *testing.T) {
+	t.Parallel()
+	const borrowed, unordered = "no data serves as a lock", "the order of items does not matter"
+	for _, c := range []struct{ first, second, want string }{
+		{"INCR s", "DECR s", borrowed}, {"INCR s", "INCR s", ""},
+		{"SETBIT s 1 1", "SETBIT s 1 0", borrowed}, {"GETSET s 1", "SET s 0", borrowed},
+		{"RPUSH s a", "RPUSH s b", unordered}, {"RPUSH s a", "RPUSH t b", ""},
+	} {
+		result, _ := wiretest.Result(t, targetOf(func(p proc) {
+			recipe.Job{}.Run(p)
+			for _, command := range []string{c.first, c.second} {
+				var words []any
+				for word := range strings.FieldsSeq(command) {
+					words = append(words, word)
+				}
+				p.Redis(words...)
+				p.Sleep(time.Second)
+			}
+		}))
+		got := ""
+		for _, gap := range result.NotTested {
+			got += gap.Assumption
+		}
+		require.Equal(t, c.want, got, c)
+	}
 }

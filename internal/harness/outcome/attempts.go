@@ -104,10 +104,18 @@ func without(changes []*change, cells map[cell]bool) (rest []*change) {
 	return rest
 }
 
+// columnsOf returns nil for what is no JSON object.
+func columnsOf(row *string) (columns map[string]json.RawMessage) {
+	if row == nil || json.Unmarshal([]byte(*row), &columns) != nil {
+		return nil
+	}
+	return columns
+}
+
 // withoutColumns returns the text of a row without some cells. One that is no JSON object has no columns, and stays as it is.
 func withoutColumns(key string, row *string, cells map[cell]bool) *string {
-	var columns map[string]json.RawMessage
-	if row == nil || json.Unmarshal([]byte(*row), &columns) != nil {
+	columns := columnsOf(row)
+	if columns == nil {
 		return row
 	}
 	for name := range columns {

@@ -1,10 +1,13 @@
 package plan
 
 import (
+	"slices"
+
 	"locksim/internal/base/tcp"
 	"locksim/internal/experiment"
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/runner"
 )
 
@@ -14,9 +17,7 @@ import (
 var noTakeover = runner.Gap{
 	What:   "the takeover of an expired lease",
 	Reason: "no rival has got the lock while its holder was paused beyond the TTL; if another program frees it, add that with --rival",
-	Faults: []string{"pause", "suspend", "partition", "hang", "error-outage", "late-request", "server-clock", "client-clock"},
-
-	Assumption: "nobody takes over an expired lease",
+	Faults: evidence.Overlaps, Assumption: "nobody takes over an expired lease",
 }
 
 // Bound returns the condition under which a fault is as mild in production as in the program's experiments, or "".
@@ -39,4 +40,15 @@ func Bound(program *discover.Profile, kind *experiment.Class) string {
 		}
 	}
 	return ""
+}
+
+// describeSparedServers reports those that the program writes to and that never fail, since the lock is in a database.
+func (p *collector) describeSparedServers(report *findings.Report) {
+	for _, q := range p.Solo.Requests {
+		isSpared := p.Abilities[q.Server].Fill && !slices.Contains(p.LockServers, q.Server)
+		if isSpared && p.allows(experiment.Restart) && p.Solo.Protects(q) {
+			report.AddGap(runner.Gap{What: "the loss of the data on " + q.Server, Reason: "only the lock's servers and the databases are restarted",
+				Faults: evidence.Crashes, Assumption: q.Server + " keeps its data"})
+		}
+	}
 }

@@ -65,6 +65,7 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 		p.addOutages()
 		p.addServerFaults(report)
 		p.addDataServerFaults()
+		p.describeSparedServers(report)
 	}
 	p.addResourceFailovers(report)
 	p.addTimeout()

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
@@ -258,14 +259,17 @@ func TestTransactionThatRequiresAMissingKeyAcquiresIt(t *testing.T) {
 }
 
 func TestKeyThatIsSwappedAndSetBackIsListed(t *testing.T) {
-	for last, want := range map[string]string{"free": "set back", "done": ""} {
-		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+	for last, listed := range map[string]bool{"free": true, "done": false} {
+		log := simulate(t, "", func(p *guesttest.Process) {
 			c := dial(t, p, "n1")
 			c.call("PUT /v1/kv/a free")
 			c.call("GET /v1/kv/a")
 			c.call("PUT /v1/kv/a?cas=" + c.index + " busy")
+			p.Sleep(time.Second)
 			c.call("PUT /v1/kv/a " + last)
-		}))
+		})
+		spec := outcome.Learn(outcome.Scope{Judges: func(string) bool { return true }}, outcome.Samples{Solo: []*evidence.Log{log}})
+		require.Equal(t, listed, len(spec.Trace(log).Borrowed()) > 0, last)
 	}
 }
 

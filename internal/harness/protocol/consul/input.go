@@ -106,11 +106,10 @@ func (x *call) checkOperations(r *evidence.Request, ops []operation, found []ent
 	}
 }
 
-func (c *conn) checkChanges(r *evidence.Request, ops []operation, changes []change) {
+func (c *conn) checkChanges(r *evidence.Request, changes []change) {
 	for _, made := range changes {
 		if old := made.before; old.exists() {
-			c.CheckWrite(r, raftconn.Write{Key: old.Key, Before: string(old.Value), After: string(made.after.Value),
-				Swaps: guards(ops, old.Key)})
+			c.CheckWrite(r, raftconn.Write{Key: old.Key, Before: string(old.Value), After: string(made.after.Value)})
 		}
 	}
 }

@@ -207,7 +207,7 @@ func (x *call) transact(text string, ops []operation, format func([]entry, []*re
 			if r != nil {
 				c.cluster.recordTransaction(m, r, ops, t.changes, c.Client.IsLock)
 				x.checkOperations(r, ops, found)
-				c.checkChanges(r, ops, t.changes)
+				c.checkChanges(r, t.changes)
 			}
 			return format(found, refusals), t.changes
 		})

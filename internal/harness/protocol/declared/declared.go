@@ -49,18 +49,7 @@ type Entry struct {
 	Unprovoked bool
 }
 
-// Crashes holds the faults in which a server loses its memory.
-var Crashes = []string{"restart", "power-loss", "failover", "together"}
-
-// Interruptions holds the everyday faults that can end a client's work between two requests.
-var Interruptions = []string{"kill", "client-restart", "sigterm", "reset", "lost-reply", "server-error", "together"}
-
-// Overlaps holds the faults after which a former holder may work beside its successor.
-var Overlaps = slices.Concat(Crashes, []string{"pause", "stall", "suspend", "split-brain", "hang", "memory", "error-outage",
-	"partition", "leader-loss", "late-request", "late-reply", "reset", "server-clock", "client-clock", "drift"})
-
-// Races holds contention, and the faults that add to it.
-var Races = slices.Concat([]string{"contention"}, Overlaps)
+var Crashes, Interruptions, Overlaps, Races = evidence.Crashes, evidence.Interruptions, evidence.Overlaps, evidence.Races
 
 // Each returns the entry's names.
 func (e Entry) Each() (names []string) {

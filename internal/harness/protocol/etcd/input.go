@@ -151,7 +151,7 @@ func (s *stream) checkOutcome(r *evidence.Request, t transaction, o outcome) {
 	c.cluster.answered[answer{r.Client, o.revision}] = true
 	for _, made := range o.changes {
 		if key := made.after.key; made.before.exists() {
-			c.CheckWrite(r, raftconn.Write{Key: key, Before: made.before.value, After: made.after.value, Swaps: t.guards(key)})
+			c.CheckWrite(r, raftconn.Write{Key: key, Before: made.before.value, After: made.after.value})
 		}
 	}
 	for _, result := range o.results {

@@ -48,7 +48,7 @@ func (c *cluster) record(n *raft.Node, r *evidence.Request, before, after *lease
 	if before == after {
 		return
 	}
-	r.Effects = append(r.Effects, evidence.Effect{Kind: evidence.Write, Key: key, Value: after.payload()})
+	r.Effects = append(r.Effects, evidence.Effect{Kind: evidence.Write, Key: key, Value: after.payload(), Conditional: true})
 	var ttl time.Duration
 	if after.seconds != nil {
 		ttl = time.Duration(*after.seconds) * time.Second

@@ -152,7 +152,7 @@ func (c *conn) serve(op operation, r *evidence.Request) {
 			c.checkAnswer(r, op, answer, leases[op.key])
 			c.cluster.record(n, r, before, leases[op.key], c.Now())
 			if before != nil {
-				c.CheckWrite(r, raftconn.Write{Key: op.key, Before: before.payload(), After: leases[op.key].payload(), Swaps: true})
+				c.CheckWrite(r, raftconn.Write{Key: op.key, Before: before.payload(), After: leases[op.key].payload()})
 			}
 			c.Client.Executed(r)
 		}

@@ -14,7 +14,6 @@ import (
 
 const (
 	dataInLock    = "data that is stored in the lock itself"
-	swappedKey    = "a key that is swapped and set back as a lock"
 	severalKeys   = "a queue or semaphore with a key for each client"
 	repeatedWrite = "a write that is repeated after an error reply"
 )
@@ -25,8 +24,6 @@ var Keys = &declared.List{
 	Entries: []declared.Entry{
 		{Support: declared.Listed, Names: dataInLock, Reason: "a lost update to it goes unnoticed; keep data under another key",
 			Faults: declared.Races, Assumption: "the lock itself stores no data"},
-		{Support: declared.Listed, Names: swappedKey + " (*)", Reason: "it is taken for data, so a dead or paused holder may go unnoticed",
-			Faults: append([]string{"kill", "sigterm", "client-restart"}, declared.Overlaps...), Assumption: "no swapped value is a lock"},
 		{Support: declared.Listed, Names: severalKeys, Reason: "the keys are not judged as one lock, so two holders may go unnoticed",
 			Faults: declared.Races, Assumption: "each key is a lock of its own"},
 		{Support: declared.Listed, Names: repeatedWrite, Reason: "a real write can time out and still be committed",
@@ -38,16 +35,10 @@ var Keys = &declared.List{
 type Write struct {
 	// After is empty if the key is deleted.
 	Key, Before, After string
-	// Swaps means that it would have failed if the key had changed.
-	Swaps bool
 }
-
-type swap struct{ client, service, key, value string }
 
 // keyUses is the state of a run.
 type keyUses struct {
-	// swapped is the set of the values that clients have swapped out without a lock. The empty one stands for a deletion.
-	swapped map[swap]bool
 	// rejected holds the writes that have got an injected error.
 	rejected []*evidence.Request
 }
@@ -56,23 +47,12 @@ func (c *Conn) uses() *keyUses { return sim.PerRun[keyUses](c.Client.Process().W
 
 // CheckWrite is for a request that has been given its effects.
 func (c *Conn) CheckWrite(r *evidence.Request, w Write) {
-	if c.Client.Role() != protocol.Subject || w.Before == w.After {
+	if c.Client.Role() != protocol.Subject || w.Before == w.After || !c.Client.IsLock(w.Key) {
 		return
 	}
-	use := declared.Use{Client: c.Client, Service: r.Service}
-	if c.Client.IsLock(w.Key) { // An acquire may store its owner, and a release may clear that.
-		Keys.CheckIf(w.Before != "" && w.After != "" && (!r.Has(evidence.Grant) || w.increments()), use, dataInLock)
-		return
-	}
-	u := c.uses()
-	of := func(value string) swap { return swap{r.Client, r.Service, w.Key, value} }
-	Keys.CheckIf(u.swapped[of(w.After)], use, swappedKey+" ("+evidence.Family(w.Key)+")")
-	if w.Swaps && r.Hold == nil {
-		if u.swapped == nil {
-			u.swapped = map[swap]bool{}
-		}
-		u.swapped[of(w.Before)], u.swapped[of("")] = true, true
-	}
+	// An acquire may store its owner, and a release may clear that.
+	storesData := w.Before != "" && w.After != "" && (!r.Has(evidence.Grant) || w.increments())
+	Keys.CheckIf(storesData, declared.Use{Client: c.Client, Service: r.Service}, dataInLock)
 }
 
 func (w Write) increments() bool {

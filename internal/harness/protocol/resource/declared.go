@@ -22,7 +22,6 @@ const (
 	refusedRepeat   = "an error for a repeated idempotency key"
 	laggingRead     = "a read that lags behind a POST"
 	secondDelete    = "404 for a DELETE of what is already deleted"
-	lockInObject    = "the release and expiry of a lock in an HTTP object"
 	idleConnection  = "an HTTP host that closes an idle connection"
 	encryptedTag    = "the ETag of an encrypted object in S3"
 	skewedSignature = "403 RequestTimeTooSkewed from AWS"
@@ -147,9 +146,6 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: laggingRead, Reason: "it finds the POST at once here, but a real listing or search may not",
 			Faults: []string{"contention"}, Assumption: "a GET shows every earlier POST"},
 		{Support: declared.Listed, Names: secondDelete, Reason: "it succeeds here, as in S3, but most other APIs refuse it"},
-		{Support: declared.Listed, Names: lockInObject,
-			Reason: "a client takes back its own conditional write; if that is a lock, only the data under it is checked",
-			Faults: declared.Interruptions, Assumption: "no object stays locked"},
 		{Support: declared.Listed, Names: idleConnection,
 			Reason: "the program uses one again after 5 s or more, which fails there unless its client reconnects"},
 		{Support: declared.Listed, Names: encryptedTag, Reason: "it is the MD5 digest here but not there, so take it from a response"},

@@ -46,7 +46,6 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 		isPosted := last.http.Method == http.MethodPost && c.host != c.server.Name()
 		behaviours.CheckIf(x.readOnly && isPosted, use, laggingRead)
 		behaviours.CheckIf(x.write.Delete && last.write.Delete && !x.write.Strict, use, secondDelete)
-		behaviours.CheckIf(c.releases(x, last), use, lockInObject)
 	}
 	if x.readOnly {
 		return
@@ -85,12 +84,6 @@ func (c *conn) hasReadSince(x *call) bool {
 		}
 	}
 	return false
-}
-
-// releases reports whether a call takes back its own client's conditional write, as the holder of a lock does.
-func (c *conn) releases(x, last *call) bool {
-	isOwn := !x.readOnly && last.request.Client == x.request.Client && last.condition() != ""
-	return isOwn && (x.write.Delete || x.write.Value != last.write.Value && !c.hasReadSince(last))
 }
 
 // checkKeyInUse reports the repeats of an idempotency key to which a real API need not answer with success.

@@ -46,7 +46,6 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 	}{
 		{"lags behind", "", []string{post, get}, []string{put, get}},
 		{"already deleted", "", []string{remove, remove}, []string{remove, put, remove}},
-		{"lock in an HTTP object", "", []string{create, remove}, []string{create, get, request("PUT /o", "b")}},
 		{"idle", "", []string{put, "WAIT", put}, []string{"WAIT", put, put}},
 		{"encrypted", "", []string{put, encrypted}, []string{put, strings.Replace(encrypted, "aws:kms", "AES256", 1)}},
 		{"presigned", "", []string{"WAIT", presigned}, []string{presigned}},

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/pinned"
 	"locksim/models"
+	"locksim/models/redis"
 )
 
 // These names say nothing about locks, or say the wrong thing.
@@ -294,4 +296,25 @@ func TestPausedHolderMeetsARivalThatAllowsForClockSkew(t *testing.T) {
 	assert.Equal(t, experiment.Overwritten, short.Data)
 	assert.Empty(t, short.Assumptions)
 	assert.Equal(t, []string{"nobody takes over an expired lease"}, endless.Assumptions)
+}
+
+func TestDataBesideALockIsNamedWhereNoFaultReachesIt(t *testing.T) {
+	t.Parallel()
+	gaps := func(command, sign string) string {
+		program := func(s *session) {
+			if s.try("SELECT pg_try_advisory_lock(1)") == "t" {
+				s.Sleep(time.Second)
+				s.Redis(command, "n")
+				script("SELECT pg_advisory_unlock(1)", "UPDATE tally SET n = n + 1", "SLEEP", "UPDATE tally SET n = n "+sign+" 1")(s)
+			}
+		}
+		target := deployed(t, targetOf(t, program), seamTables)
+		target.System = redis.SetNX{}
+		return fmt.Sprint(firstBug(t, target, "crashes", first).NotTested)
+	}
+	named, control := gaps("INCR", "-"), gaps("GET", "+")
+	for _, words := range []string{"r1 keeps its data", "the use of tally as a lock"} {
+		assert.Contains(t, named, words)
+		assert.NotContains(t, control, words)
+	}
 }

@@ -1,0 +1,18 @@
+package evidence
+
+import "slices"
+
+// These are the usual values of [Omission.Faults].
+
+// Crashes holds the faults in which a server loses its memory.
+var Crashes = []string{"restart", "power-loss", "failover", "together"}
+
+// Interruptions holds the everyday faults that can end a client's work between two requests.
+var Interruptions = []string{"kill", "client-restart", "sigterm", "reset", "lost-reply", "server-error", "together"}
+
+// Overlaps holds the faults after which a former holder may work beside its successor.
+var Overlaps = slices.Concat(Crashes, []string{"pause", "stall", "suspend", "split-brain", "hang", "memory", "error-outage",
+	"partition", "leader-loss", "late-request", "late-reply", "reset", "server-clock", "client-clock", "drift"})
+
+// Races holds contention, and the faults that add to it.
+var Races = slices.Concat([]string{"contention"}, Overlaps)
