@@ -51,7 +51,7 @@ func (d *discovery) learnQueue(solo *runner.Run) bool {
 // Such a message must not be taken for a job, of which each copy would get its own. Beside a lock it is only listed.
 func (d *discovery) describeMessageAsLock(solo *runner.Run) bool {
 	i := slices.IndexFunc(solo.Requests, func(take *evidence.Request) bool { return take.Borrows && isNeverUsedUp(solo, take) })
-	if i < 0 || solo.Err != nil || solo.Processes[0].Exit.Crashed {
+	if i < 0 || solo.Err != nil || solo.Processes[0].Exit.Crashed || solo.Processes[0].Exit.Code != 0 {
 		return false
 	}
 	if !logsAcquired(solo) && !slices.ContainsFunc(solo.Requests[i+1:], (*evidence.Request).WritesData) {

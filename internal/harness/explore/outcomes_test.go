@@ -115,7 +115,7 @@ func TestHarmThroughABugIsNoLimit(t *testing.T) {
 	exempt := test(t, buggy.run, func(t *runner.Target) { t.Program.Ignored = evidence.Patterns{"geo*"} })
 	require.Empty(t, exempt.rules(rules.Error))
 	require.Equal(t, []string{"geofence:count"}, exempt.Lock.Ignored)
-	require.NotContains(t, exempt.text, "Not affected by", "its work is invisible")
+	require.NotContains(t, exempt.text, "Not affected", "its work is invisible")
 }
 
 func TestLockBehindAThrottleIsTested(t *testing.T) {

@@ -25,17 +25,18 @@ func (t *Trace) Borrowed() []string {
 // Unordered returns the lists to which an operation adds several items, between which a rival could add its own.
 func (t *Trace) Unordered() []string {
 	adds := func(c *change) bool { return c.Kind == evidence.Item && c.Old == nil && len(c.request.Changes) > 0 }
-	return t.placesOfPairs(func(first, second *change) bool { return adds(first) && adds(second) })
+	return t.placesOfPairs(func(first, second *change) bool {
+		return adds(first) && adds(second) && (first.request.Hold == nil || first.request.Hold != second.request.Hold)
+	})
 }
 
-// placesOfPairs returns the places with two matching changes of one record by one operation, between which a rival can come.
+// placesOfPairs returns the places with two matching changes of one record by one operation, in separate steps.
 func (t *Trace) placesOfPairs(matches func(first, second *change) bool) (places []string) {
 	for _, o := range t.Operations {
 		earlier := map[[2]string][]*change{}
 		for _, second := range o.changes {
 			pairs := func(first *change) bool {
-				a, b := first.request, second.request
-				return a.Visible().Before(b.Sent) && (a.Hold == nil || a.Hold != b.Hold) && matches(first, second)
+				return first.request.Visible().Before(second.request.Sent) && matches(first, second)
 			}
 			record := [2]string{second.Key, second.Member}
 			if !slices.Contains(places, second.place) && slices.ContainsFunc(earlier[record], pairs) {

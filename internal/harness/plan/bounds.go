@@ -22,7 +22,7 @@ var noTakeover = runner.Gap{
 
 // Bound returns the condition under which a fault is as mild in production as in the program's experiments, or "".
 func Bound(program *discover.Profile, kind *experiment.Class) string {
-	const shortOutage = "it ends within 3 minutes"
+	const shortOutage = "an outage ends within 3 minutes"
 	inSession := func(h *evidence.Hold) bool { return h.Traits().Expiry == evidence.SessionEnd }
 	switch kind {
 	case experiment.FullMemory:

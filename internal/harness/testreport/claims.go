@@ -1,6 +1,7 @@
 package testreport
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -59,4 +60,21 @@ func (r *Result) safetyClaim() string {
 		return ""
 	}
 	return " The data is safe" + assuming(r.Faults...) + "."
+}
+
+// harmless returns a sentence for the faults that did no harm, and one more for each set of assumptions that some of them need.
+func (r *Result) harmless() (claims []string) {
+	phrases := map[string][]string{}
+	for _, f := range r.Faults {
+		if f.Bound != "" {
+			f.Assumptions = append(slices.Clip(f.Assumptions), f.Bound)
+		}
+		if f.Row == 0 && !f.ThroughBug && !f.Unproven {
+			phrases[assuming(f)] = append(phrases[assuming(f)], f.phrase)
+		}
+	}
+	for _, condition := range slices.Sorted(maps.Keys(phrases)) {
+		claims = append(claims, "Not affected"+condition+" by: "+strings.Join(phrases[condition], ", ")+".")
+	}
+	return claims
 }

@@ -27,7 +27,7 @@ func TestClaimsFollowWhatWasSimulated(t *testing.T) {
 		{findings.UnsupportedGap("y"), "", "", Inconclusive},
 		{findings.OmissionGap(volatile, false), "kill, restart", safe, Pass},
 		{findings.OmissionGap(volatile, true), "kill", "", Fail},
-		{findings.OmissionGap(assumed, true), "kill, restart (if it holds)", " The data is safe (if it holds).", Pass},
+		{findings.OmissionGap(assumed, true), "kill. Not affected (if it holds) by: restart", " The data is safe (if it holds).", Pass},
 	} {
 		report := &findings.Report{Lock: findings.Lock{Data: []string{"n"}}}
 		for _, id := range []string{"kill", "restart"} {
@@ -40,7 +40,8 @@ func TestClaimsFollowWhatWasSimulated(t *testing.T) {
 			report.AddGap(gap)
 		}
 		r := New(report, Options{RequireDataSafe: true})
-		require.Equal(t, []any{c.harmless, c.safety, c.status}, []any{strings.Join(r.harmless(), ", "), r.safetyClaim(), r.Status}, c.gap)
+		harmless := strings.TrimSuffix(strings.TrimPrefix(strings.Join(r.harmless(), " "), "Not affected by: "), ".")
+		require.Equal(t, []any{c.harmless, c.safety, c.status}, []any{harmless, r.safetyClaim(), r.Status}, c.gap)
 		require.Len(t, slices.DeleteFunc(r.NotTested, func(g runner.Gap) bool { return g.What != "x" }), 1)
 	}
 }

@@ -260,23 +260,12 @@ func mitigationLines(t *experiment.Table) (lines []string) {
 	return lines
 }
 
-// harmless names the faults that did no harm.
-func (r *Result) harmless() (phrases []string) {
-	for _, f := range r.Faults {
-		if f.Row == 0 && !f.ThroughBug && !f.Unproven {
-			if f.Bound != "" {
-				f.Assumptions = append(slices.Clip(f.Assumptions), f.Bound)
-			}
-			phrases = append(phrases, f.phrase+assuming(f))
-		}
-	}
-	return phrases
-}
-
 func (s screen) unaffected(r *Result) {
-	if phrases := r.harmless(); len(phrases) > 0 {
-		s.Line()
-		s.hanging("", "Not affected by: "+strings.Join(phrases, ", ")+".")
+	for i, claim := range r.harmless() {
+		if i == 0 {
+			s.Line()
+		}
+		s.hanging("", claim)
 	}
 	if r.recovery != "" {
 		s.hanging("", r.recovery)

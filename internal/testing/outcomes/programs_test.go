@@ -174,7 +174,7 @@ func TestUndecidableProgramsGetAdvice(t *testing.T) {
 			require.Contains(t, []int{simruntest.Pass, simruntest.Inconclusive}, code, stderr)
 			require.Contains(t, text, caveat)
 			if strings.Contains(text, "its work is invisible") {
-				require.NotContains(t, text, "Not affected by")
+				require.NotContains(t, text, "Not affected")
 			}
 		})
 	}

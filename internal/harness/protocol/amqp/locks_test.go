@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"locksim/internal/harness/guest"
 	"locksim/internal/testing/amqptest"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
@@ -27,7 +28,7 @@ func TestMessageAsALockIsInconclusive(t *testing.T) {
 	const inconclusive, lostUpdate = "^INCONCLUSIVE.*a message as a lock", "^FAIL.*lost-update"
 	for steps, want := range map[string]string{
 		"get work basic.nack": inconclusive, "consume work basic.reject": inconclusive, "consume work": inconclusive,
-		"get ack work publish": inconclusive, "get work publish ack": inconclusive,
+		"get ack work publish": inconclusive, "get work publish ack": inconclusive, "get work exit": "exited with status 1",
 		"get work ack": lostUpdate, "get basic.nack get work ack": lostUpdate, "get locked basic.nack": "^PASS.*a message as a lock",
 	} {
 		worker := func(p *guesttest.Process) {
@@ -41,6 +42,8 @@ func TestMessageAsALockIsInconclusive(t *testing.T) {
 					tag = c.Receive().Int("tag")
 				case "work":
 					recipe.Increment(p)
+				case "exit":
+					p.Exit(guest.Exit{Code: 1})
 				case "locked":
 					recipe.Job{Work: recipe.Increment}.Run(p)
 				case "publish":

@@ -51,7 +51,7 @@ func TestClientThatFindsNoReplicaIsListed(t *testing.T) {
 
 // On an idle Redis 8.8, 30 such waits take 3 s.
 func TestManyShortWaitsOfAHolderAreAnAssumption(t *testing.T) {
-	for waits, want := range map[int]string{30: `acquires \(if the TTL allows`, 1: "acquires,"} {
+	for waits, want := range map[int]string{30: `\(if the TTL allows[^.]*acquires`, 1: "affected by:[^.]*acquires"} {
 		wiretest.RequireResult(t, "^PASS.*"+want, wiretest.Target(recipe.Job{Work: func(p *guesttest.Process) {
 			for range waits {
 				p.Redis("BLPOP", "cancel", "0.01")

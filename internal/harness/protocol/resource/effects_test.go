@@ -17,7 +17,7 @@ import (
 
 func TestGetOfASeededPathIsAnAssumption(t *testing.T) {
 	t.Parallel()
-	for path, want := range map[string]string{"/send": `reset \(if a GET has no side effects`, "/o": "reset,"} {
+	for path, want := range map[string]string{"/send": `\(if a GET has no side effects[^.]*reset`, "/o": "affected by:[^.]*reset"} {
 		job := recipe.Job{Work: func(p *guesttest.Process) {
 			p.Exchange(host, request("GET "+path, ""))
 			p.Exchange(host, request("PUT /o", "a"))

@@ -1,6 +1,7 @@
 package resource_test
 
 import (
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -63,7 +64,7 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 
 func TestFailedPostThatAnotherCopyRepeatsIsAnAssumption(t *testing.T) {
 	t.Parallel()
-	for header, want := range map[string]string{"Accept: */*": `server error \(if a POST`, "Idempotency-Key: 7": `server error\.`} {
+	for header, want := range map[string]string{"Accept: */*": `\(if a POST[^.]*server error`, "Idempotency-Key: 7": `affected by:[^.]*server error`} {
 		wiretest.RequireResult(t, want, wiretest.Target(recipe.Job{Work: func(p *guesttest.Process) {
 			if p.Redis("SADD", "paid", 7) == "1" && strings.HasPrefix(p.Exchange(host, request("POST /o", "a", header)), "HTTP/1.1 5") {
 				p.Redis("SREM", "paid", 7)
@@ -81,5 +82,23 @@ func TestGetAfterACheckMayHaveSideEffects(t *testing.T) {
 			p.Redis("INCR", "sent")
 		}))
 		require.Equal(t, listed, strings.Contains(text, "side effects of a GET"), text)
+	}
+}
+
+func TestObjectThatServesAsAnInnerLockIsNamed(t *testing.T) {
+	for condition, named := range map[string]bool{"If-None-Match: *": true, "Accept: */*": false} {
+		_, text := wiretest.Result(t, wiretest.Target(recipe.Job{Work: func(p *guesttest.Process) {
+			for _, method := range []string{"PUT /o HTTP/1.1\r\n" + condition, "DELETE /o HTTP/1.1"} {
+				conn := wiretest.Dial(p, "api:80")
+				if _, err := io.WriteString(conn, method+"\r\nHost: api\r\nContent-Length: 0\r\n\r\n"); err != nil {
+					return
+				}
+				if _, err := conn.Read(make([]byte, 1000)); err != nil {
+					return
+				}
+				p.Sleep(time.Second)
+			}
+		}}.Run))
+		require.Equal(t, named, strings.Contains(text, "no data serves as a lock"), text)
 	}
 }
