@@ -38,6 +38,7 @@ func TestUpsertsCollideUnlessTheirFilterIsTheKey(t *testing.T) {
 
 func TestWhatARealServerDoesLessExactlyIsNamed(t *testing.T) {
 	const group, groups = `'aggregate': 'c', 'cursor': {}, 'pipeline': [{'$group': {'_id': '$_id'}}%s]`, "[{_id: 1}, {_id: 2}] @1"
+	const other = `'update': 'c', 'updates': [{'q': {'_id': 2}, 'u': {'$inc': {'n': 1}}}]`
 	const scan = `'distinct': 'c', 'key': 'n'`
 	for _, c := range []struct {
 		want  string
@@ -47,8 +48,10 @@ func TestWhatARealServerDoesLessExactlyIsNamed(t *testing.T) {
 		{"", []step{{readN, "[{n: 1}] @1"}, {scan + beginning(1), "ok @1"}}},
 		{"$group", []step{{fmt.Sprintf(group, "") + beginning(1), groups}}},
 		{"", []step{{fmt.Sprintf(group, `, {'$sort': {'_id': 1}}`) + beginning(1), groups}}},
-		{"after 60 s", []step{{increment + beginning(1), "1 @1"}, {"70s"}, {commit + inTransaction(1), "error 251 @71"}}},
-		{"", []step{{increment + beginning(1), "1 @1"}, {"95s"}, {commit + inTransaction(1), "error 251 @96"}}},
+		{"after 60 s", []step{{other + beginning(1), "1 @1"}, {"70s"}, {commit + inTransaction(1), "error 251 @71"}}},
+		{"", []step{{other + beginning(1), "1 @1"}, {"95s"}, {commit + inTransaction(1), "error 251 @96"}}},
+		{"single write", []step{{increment + beginning(1), "1 @1"}}},
+		{"", []step{{increment, "1 @1"}}},
 		{"dropped", []step{{`'drop': 'c'`, "ok @1"}}},
 		{"", []step{{`'drop': 'absent'`, "ok @1"}}},
 	} {

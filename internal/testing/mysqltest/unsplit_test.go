@@ -3,6 +3,7 @@
 package mysqltest
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,6 +24,7 @@ const unsplitSchema = `CREATE TABLE c (id int PRIMARY KEY, n int); INSERT INTO c
 	CREATE TABLE t (id int AUTO_INCREMENT PRIMARY KEY, n int);
 	CREATE TABLE parent (id int PRIMARY KEY); INSERT INTO parent VALUES (1);
 	CREATE TABLE child (id int, FOREIGN KEY (id) REFERENCES parent (id) ON DELETE CASCADE);
+	CREATE TABLE seats (seat int, who char(9), UNIQUE (seat, (lower(who)))); CREATE TABLE mails (mail char(9), UNIQUE ((lower(mail))));
 	CREATE PROCEDURE commits() BEGIN UPDATE c SET n = 7 WHERE id = 1; COMMIT; SELECT n FROM c; END;
 	CREATE PROCEDURE writes() UPDATE c SET n = 7 WHERE id = 1;
 	CREATE PROCEDURE takes() DO GET_LOCK('a', 0);
@@ -53,6 +55,7 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 		ifAbsent       = "INSERT INTO c SELECT 3, 0 WHERE NOT EXISTS (SELECT 1 FROM c WHERE id = 3)"
 		twoQueries     = "SELECT n FROM c WHERE id = 1; SELECT n FROM c WHERE id = 2"
 		remove, lock   = "DELETE FROM c WHERE id = 1", "BEGIN|SELECT n FROM c WHERE id = 1 FOR UPDATE"
+		parent         = "BEGIN|SELECT id FROM parent FOR "
 		lockOther      = "BEGIN|SELECT n FROM c WHERE id = 2 FOR UPDATE|"
 	)
 	for _, c := range []struct{ want, first, second, control string }{
@@ -66,6 +69,9 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 		{"deleted row", remove + "|" + lock + "|DO sleep(2)", lock, lockOther + "COMMIT"},
 		{"NOWAIT", update, lock + " NOWAIT", lock},
 		{"SKIP LOCKED", "DO 0", "BEGIN|SELECT n FROM c FOR UPDATE SKIP LOCKED", lock + " SKIP LOCKED"},
+		{"foreign key", "INSERT INTO child VALUES (1)", parent + "UPDATE SKIP LOCKED", parent + "SHARE SKIP LOCKED"},
+		{"expression", "DO 0", "INSERT INTO mails VALUES ('a')", "SELECT * FROM mails"},
+		{"out of order", ticket, "SELECT id FROM t WHERE n = 1 ORDER BY id", "SELECT n FROM t WHERE id = 1 ORDER BY id"},
 		{"cascade", "DO 0", "DELETE FROM parent", remove},
 		{"GET_LOCK", "DO 0", "CALL reads_first()", "CALL takes()"},
 		{"GET_LOCK", "DO 0", "CALL takes()|DO RELEASE_LOCK('a'); COMMIT", "CALL takes()|COMMIT; DO RELEASE_LOCK('a')"},
@@ -78,6 +84,15 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 			wiretest.RequireListed(t, c.want, inTurn(t, c.first, c.second))
 			wiretest.RequireListed(t, "", inTurn(t, c.first, c.control))
 		})
+	}
+}
+
+func TestIndexWithAnExpressionDoesNotMakeItsColumnsUnique(t *testing.T) {
+	for sql, want := range map[string]bool{
+		"INSERT INTO seats SELECT 3, 'a' WHERE NOT EXISTS (SELECT 1 FROM seats WHERE seat = 3)": true,
+		"INSERT INTO c SELECT 3, 0 WHERE NOT EXISTS (SELECT 1 FROM c WHERE id = 3)":             false,
+	} {
+		require.Equal(t, want, slices.ContainsFunc(inTurn(t, sql).Requests, func(q *evidence.Request) bool { return q.Compound }), sql)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/mongodb/dialect"
-	"locksim/internal/harness/protocol/sqldb"
 )
 
 // The behaviours that the code reports by name.
@@ -24,7 +23,7 @@ const (
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "MongoDB", Lists: []*declared.List{
-		commands, fields, readPreferences, readConcerns, operators, refusals, sqldb.Reads, behaviours,
+		commands, fields, readPreferences, readConcerns, operators, refusals, Product.Races.List, behaviours,
 	}}
 }
 

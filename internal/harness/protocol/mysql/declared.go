@@ -21,7 +21,7 @@ const (
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "MySQL", Lists: []*declared.List{
-		commands, statements, variables, functions, engines, sqldb.Checks, sqldb.Reads, sqldb.RowRaces, behaviours,
+		commands, statements, variables, functions, engines, sqldb.Checks, Product.Races.List, behaviours,
 	}}
 }
 
@@ -124,6 +124,9 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: innerCommit, Reason: "nothing shows which of its changes are committed; send the COMMIT by itself"},
 		{Support: declared.Listed, Names: "what a foreign key's cascade does to *",
 			Reason: "the server does not report those rows, so only an invariant or a check sees them"},
+		{Support: declared.Listed, Names: "the expression in a unique index of *",
+			Reason: "the server enforces it, but locks and collisions are recognized by plain columns only",
+			Faults: declared.Races, Assumption: "no lock depends on an expression in an index"},
 		{Support: declared.Untested, Names: "SET PERSIST_ONLY *", Reason: "it never takes effect here; use SET GLOBAL"},
 		{Support: declared.Untested, Names: "SET GLOBAL *, CREATE EVENT",
 			Reason: "only the schema file can change the whole server; move it there"},

@@ -111,6 +111,9 @@ func (d *driver) checkSchema(c *sqldb.Call) {
 		if t.Cascades && c.Tokens.Has("delete", "replace", "call") && slices.ContainsFunc(d.changedTables, isParent) {
 			behaviours.Check(c.Use(), "what a foreign key's cascade does to "+t.Own)
 		}
+		if len(t.LooseKeys) > 0 && slices.Contains(d.changedTables, t.OID) && !strings.HasPrefix(c.Shape, "delete") {
+			behaviours.Check(c.Use(), "the expression in a unique index of "+t.Own)
+		}
 		isOrdinary := t.event == "" && t.Engine == "InnoDB"
 		if isOrdinary || !c.Tokens.Has(t.usedThrough...) && len(c.RowsRead(&t.Table)) == 0 {
 			continue

@@ -34,7 +34,8 @@ var Product = &sqldb.Product{
 	LockArguments:   dialect.LockName,
 	Unlocks:         []string{"release_lock"},
 	HidesLockedRows: true,
-	Unsplit:         true,
+	Races: sqldb.DeclareRaces(sqldb.TornRead, sqldb.OppositeLocks, sqldb.Reinsertion, sqldb.GuardedInsert, sqldb.CommitOrder,
+		sqldb.PurgedRow, sqldb.DividedBatch, sqldb.BriefLock, sqldb.ParentLock, sqldb.EarlyRelease),
 }
 
 var (

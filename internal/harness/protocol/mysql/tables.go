@@ -42,18 +42,24 @@ type trigger struct{ name, creation string }
 const tablesQuery = `WITH c AS (SELECT table_schema s, table_name t, lower(column_name) name, ordinal_position n, data_type, extra,
 		generation_expression FROM information_schema.columns WHERE table_schema ` + ofUser + `),
 	k AS (SELECT table_schema s, table_name t, index_name, group_concat(json_quote(name) ORDER BY n) names,
-		max(extra LIKE '%auto_increment%' OR extra LIKE '%DEFAULT_GENERATED%') generated_by_server
-		FROM information_schema.statistics JOIN c ON s = table_schema AND t = table_name AND name = lower(column_name)
-		WHERE non_unique = 0 GROUP BY 1, 2, 3)
+		max(extra LIKE '%auto_increment%' OR extra LIKE '%DEFAULT_GENERATED%') generated_by_server, max(name IS NULL) loose
+		FROM information_schema.statistics LEFT JOIN c ON s = table_schema AND t = table_name AND name = lower(column_name)
+		WHERE non_unique = 0 AND table_schema ` + ofUser + ` GROUP BY 1, 2, 3),
+	f AS (SELECT table_schema s, table_name t, json_object('Parent', lower(max(referenced_table_name)),
+		'Columns', json_arrayagg(lower(column_name)), 'Targets', json_arrayagg(lower(referenced_column_name))) reference
+		FROM information_schema.key_column_usage WHERE referenced_table_name IS NOT NULL GROUP BY 1, 2, constraint_name)
 	SELECT json_object('Database', table_schema, 'Own', table_name, 'Engine', engine, 'NextID', auto_increment,
 		'Columns', CAST(concat('[', (SELECT group_concat(json_quote(name) ORDER BY n) FROM c
 			WHERE s = table_schema AND t = table_name AND generation_expression = ''), ']') AS json),
 		'Bits', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND data_type = 'bit'),
 		'Bytes', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND data_type RLIKE 'bit|binary|blob|geom|point'),
-		'Key', CAST(concat('[', (SELECT names FROM k WHERE s = table_schema AND t = table_name
+		'Key', CAST(concat('[', (SELECT names FROM k WHERE s = table_schema AND t = table_name AND NOT loose
 			ORDER BY index_name <> 'PRIMARY', index_name LIMIT 1), ']') AS json),
 		'NaturalKeys', CAST(concat('[', (SELECT group_concat('[', names, ']' ORDER BY index_name <> 'PRIMARY', index_name) FROM k
 			WHERE s = table_schema AND t = table_name AND NOT generated_by_server), ']') AS json),
+		'LooseKeys', (SELECT json_arrayagg(CAST(concat('[', names, ']') AS json)) FROM k WHERE s = table_schema AND t = table_name AND loose),
+		'Serials', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND extra RLIKE 'auto_increment|DEFAULT_GEN'),
+		'ForeignKeys', (SELECT json_arrayagg(reference) FROM f WHERE s = table_schema AND t = table_name),
 		'Cascades', CAST(if(EXISTS (SELECT 1 FROM information_schema.referential_constraints r WHERE r.constraint_schema = x.table_schema
 			AND r.table_name = x.table_name AND concat(update_rule, delete_rule) RLIKE 'CASCADE|SET'), 'true', 'false') AS json))
 	FROM information_schema.tables x WHERE table_type = 'BASE TABLE' AND table_schema ` + ofUser + ` ORDER BY table_schema, table_name`

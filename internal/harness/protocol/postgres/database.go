@@ -33,6 +33,8 @@ var Product = &sqldb.Product{
 	LockPrefix:    "advisory-lock:",
 	LockArguments: advisoryArguments,
 	Unlocks:       []string{"pg_advisory_unlock", "pg_advisory_unlock_shared"},
+	Races: sqldb.DeclareRaces(sqldb.OppositeLocks, sqldb.UnsortedLocks, sqldb.OtherIndex, sqldb.CommitOrder, sqldb.ScatteredIDs,
+		sqldb.DividedBatch, sqldb.BriefLock, sqldb.ParentLock),
 }
 
 func advisoryArguments(sql string) string {

@@ -34,7 +34,7 @@ const (
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "PostgreSQL", Lists: []*declared.List{
 		statements, settings, functions, views, extensions, pooledParameters, pooledState,
-		sqldb.Pooling, sqldb.Checks, sqldb.Seamless, behaviours,
+		sqldb.Pooling, sqldb.Checks, Product.Races.List, behaviours,
 	}}
 }
 

@@ -34,7 +34,11 @@ func (c *conn) checkDeployment(s statement, tokens sqltext.Tokens) {
 		behaviours.CheckIf(c.current.UsesOtherAddress(c.address), use, severalAddresses)
 	}
 	if c.server.Pooler != "" {
-		pooledState.Check(c.current.UseOfServer(), s.sessionState(withoutBodies(tokens))...)
+		executed := withoutBodies(tokens)
+		if slices.ContainsFunc(executed.Statements(), func(t sqltext.Tokens) bool { return t[0] == "do" }) {
+			executed = tokens
+		}
+		pooledState.Check(c.current.UseOfServer(), s.sessionState(executed)...)
 		mayHaveDrawn := c.transaction.mayDraw || c.current.Tokens.Has("insert", "nextval")
 		pooledState.CheckIf(tokens.Has("lastval", "currval") && !mayHaveDrawn, c.current.UseOfServer(), lastValue)
 	}
@@ -50,9 +54,9 @@ func (c *conn) checkBinding(name string) {
 	pooledState.CheckIf(name == "" && c.lastParse != c.current && !c.transaction.open, use, unnamedStatement)
 }
 
-// sessionState returns what a statement leaves in its session beyond the transaction, apart from locks.
+// sessionState returns what a statement or a routine leaves in its session beyond the transaction, apart from locks.
 func (s statement) sessionState(tokens sqltext.Tokens) (names []string) {
-	if !tokens.Has("set", "set_config", "listen", "prepare", "temp", "temporary", "hold") {
+	if !tokens.Has("set", "set_config", "listen", "prepare", "temp", "temporary", "hold", "execute", "do") {
 		return nil
 	}
 	values := sqltext.Values(s.sql, s.parameters)
@@ -68,11 +72,14 @@ func (s statement) sessionState(tokens sqltext.Tokens) (names []string) {
 		}
 	}
 	for i, word := range tokens {
-		begins, next := i == 0 || tokens[i-1] == ";", tokens[i+1:min(i+2, len(tokens))]
-		switch end := i + slices.Index(tokens[i:], ")"); {
+		begins, next := i == 0 || tokens[i-1:i].Has(";", "begin", "then", "else", "loop"), tokens[i+1:min(i+2, len(tokens))]
+		switch end := i + 2 + len(tokens[i:].Arguments("set_config")); {
+		case (word == "execute" || word == "do" || word == "(" && tokens[max(0, i-2):i].Has("execute")) && next.Has("?"):
+			text := strings.ReplaceAll(values[i+1], "''", "'")
+			names = append(names, statement{sql: text}.sessionState(sqltext.Split(text))...)
 		case begins && word == "set" && !next.Has("local", "transaction", "constraints"):
 			set(settingIn(values[i+1:]))
-		case word == "set_config" && end > i+2 && tokens[i+2] == "?" && !slices.Contains([]string{"true", "t", "\x01"}, values[end-1]):
+		case end > i+2 && tokens[i+2] == "?" && !slices.Contains([]string{"true", "t", "\x01"}, values[end-1]):
 			set(setting(values[i+2], ""))
 		case begins && (word == "listen" || word == "prepare"):
 			names = append(names, strings.ToUpper(word))

@@ -250,8 +250,12 @@ func (c *conn) addStatement(s statement) {
 			found = append(found, input{behaviours, setUpPrivileges})
 		}
 	}
+	isTested := c.client.Role() == protocol.Subject && !c.server.Building
+	if !isTested || c.server.Pooler == "" {
+		found = slices.DeleteFunc(found, func(in input) bool { return in.list == pooledState })
+	}
 	check(c.current, found...)
-	if c.client.Role() == protocol.Subject && !c.server.Building {
+	if isTested {
 		c.checkDeployment(s, tokens)
 		c.checkAccess(s, tokens)
 		c.checkTransaction(tokens)

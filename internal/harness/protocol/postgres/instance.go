@@ -86,13 +86,25 @@ func (db *instance) load() (err error) {
 	return db.loadRoles()
 }
 
+// tablesQuery describes the tables as JSON. Any function in a default may draw a number, and so may a trigger before an insert.
+const tablesQuery = `SELECT coalesce(json_agg(t ORDER BY oid), '[]') FROM (
+	SELECT id::bigint AS oid, id AS path, name, columns, key, natural_keys AS naturalkeys,
+		ARRAY(SELECT attname FROM pg_attribute LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum) WHERE attrelid = id
+			AND (attidentity <> '' OR attgenerated = '' AND pg_get_expr(adbin, adrelid) LIKE '%(%' OR EXISTS (
+				SELECT FROM pg_trigger JOIN pg_proc p ON p.oid = tgfoid
+				WHERE tgrelid = id AND tgtype & 7 = 7 AND prosrc ILIKE '%new.' || attname || '%'))) AS serials,
+		ARRAY(SELECT json_build_object('Parent', min(relname::text), 'Columns', json_agg(a.attname), 'Targets', json_agg(b.attname))
+			FROM pg_constraint k, unnest(conkey, confkey) pair (own, target), pg_class p, pg_attribute a, pg_attribute b
+			WHERE conrelid = id AND p.oid = confrelid AND (a.attrelid, a.attnum, b.attrelid, b.attnum) = (conrelid, own, confrelid, target)
+			GROUP BY k.oid) AS foreignkeys
+	FROM locksim.tables WHERE id = root) t`
+
 // observe makes the tables report their reads and changes.
 func (db *instance) observe() error {
 	if _, err := db.query(observeScript); err != nil {
 		return err
 	}
-	rows, err := db.query(`SELECT coalesce(json_agg(t ORDER BY oid), '[]') FROM
-		(SELECT id::bigint AS oid, id AS path, name, columns, key, natural_keys AS naturalkeys FROM locksim.tables WHERE id = root) t`)
+	rows, err := db.query(tablesQuery)
 	if err != nil {
 		return err
 	}

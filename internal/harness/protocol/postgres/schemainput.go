@@ -18,7 +18,7 @@ const schemaInputQuery = `SELECT 'extension', extname::text, '' FROM pg_extensio
 		WHERE setrole IN (0, 'app'::regrole)
 	UNION ALL SELECT 'system', name, setting FROM pg_file_settings WHERE sourcefile LIKE '%.auto.conf'
 	UNION ALL SELECT 'behaviour', relname, 'the foreign table ' || relname FROM pg_class WHERE relkind = 'f'
-	UNION ALL SELECT 'code', proname, concat(prosrc, pg_get_function_sqlbody(p.oid), ';SET ' || array_to_string(proconfig, ';SET '))
+	UNION ALL SELECT 'code', proname, concat(prosrc, pg_get_function_sqlbody(p.oid), ';SET LOCAL ' || array_to_string(proconfig, ';SET LOCAL '))
 		FROM pg_proc p WHERE p.oid >= 16384
 		AND p.oid NOT IN (SELECT objid FROM pg_depend WHERE classid = 'pg_proc'::regclass AND deptype = 'e')
 	UNION ALL SELECT 'code', relname, pg_get_viewdef(oid) FROM pg_class WHERE relkind = 'v' AND oid >= 16384
@@ -114,6 +114,11 @@ func newSchemaInputs(rows [][]string) schemaInputs {
 		default:
 			code[i], s.defined[name] = sqltext.Split(text), true
 			s.wrappers = append(s.wrappers, sqldb.Definition{Name: name, Body: code[i]})
+		}
+	}
+	for i, row := range rows {
+		for _, name := range (statement{sql: row[2]}).sessionState(code[i]) {
+			s.add(row[1], []input{{pooledState, name}})
 		}
 	}
 	for grown := true; grown; { // Each round follows the calls one level further.

@@ -59,7 +59,11 @@ type Call struct {
 	// changedTables holds the tables of its changes, and of those whose deferred triggers it has run.
 	changedTables []*Table
 	// changed holds its changes in order, whether or not they get committed.
-	changed []Report
+	changed []change
+	// commits holds those that it has committed, whichever call has made them.
+	commits []change
+	// batch is set when it has ended.
+	batch lockBatch
 	// LacksSnapshot means that a real server may read the parts of its result at different times.
 	LacksSnapshot bool
 	// NotOwner means that it released a named lock that its session did not have.
@@ -131,6 +135,9 @@ func (c *Call) RowsRead(t *Table) (keys []string) {
 	}
 	return keys
 }
+
+// ReadsIndirectly reports whether the call names a view or a routine that queries a table.
+func (c *Call) ReadsIndirectly(t *Table) bool { return c.Tokens.Has(t.readers...) }
 
 // names reports whether the call's text has a table's name and each value of a row's key.
 func (c *Call) names(t *Table, key string) bool {

@@ -59,7 +59,7 @@ func (ch change) insertsIfAbsent() bool {
 	}
 	// No key refuses a REPLACE.
 	return guard[0] == "replace" || !slices.ContainsFunc(ch.table.NaturalKeys, func(key []string) bool {
-		return !slices.ContainsFunc(key, func(column string) bool { return !guard.Seeks(column) })
+		return !hasKey(ch.table.LooseKeys, key) && !slices.ContainsFunc(key, func(column string) bool { return !guard.Seeks(column) })
 	})
 }
 

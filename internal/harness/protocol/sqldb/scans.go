@@ -2,6 +2,7 @@ package sqldb
 
 import (
 	"slices"
+	"sort"
 	"strings"
 
 	"locksim/internal/harness/evidence"
@@ -36,10 +37,11 @@ func (s *Server) seesLaterCommit(c *Call) bool {
 	if !c.Snapshot.Happened() || c.Snapshot == c.Sent {
 		return false
 	}
+	recent := s.changes[sort.Search(len(s.changes), func(i int) bool { return s.changes[i].at >= c.Snapshot.At }):]
 	return slices.ContainsFunc(c.reads, func(read Report) bool {
 		isLater := func(ch committed) bool { return ch.key == read.key && c.Snapshot.Before(ch.by.Executed) }
-		i := slices.IndexFunc(s.changes, isLater)
-		return i >= 0 && len(read.table.Key) > 0 && s.changes[i].Old.JSON() != read.Old.JSON()
+		i := slices.IndexFunc(recent, isLater)
+		return i >= 0 && len(read.table.Key) > 0 && recent[i].Old.JSON() != read.Old.JSON()
 	})
 }
 

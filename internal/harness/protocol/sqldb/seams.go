@@ -93,13 +93,9 @@ func (c *Call) usesOneTable() bool {
 
 // listSeams is for a finished call.
 func (c *Call) listSeams() {
-	if !c.isTested() || c.statements() == 0 {
-		return
-	}
-	if !c.isAtomic() {
+	if c.isTested() && c.statements() > 0 && !c.isAtomic() {
 		c.offerSeams()
 	}
-	c.checkSeamless()
 }
 
 // offerSeams gives the planner those of a call. The evidence has one moment for all its commits, so they end at the first.

@@ -49,7 +49,8 @@ type Server struct {
 	// written holds the table that each shape of statement has last changed.
 	written map[string]*Table
 	foreignChecks
-	lockOrders []lockOrder
+	writes  writeIndex
+	batches batchIndex
 	// lastWrite is the last committed write of data, or nil.
 	lastWrite *evidence.Request
 	// progress is the last result of [Instance.Progress].
@@ -72,7 +73,7 @@ func (p *Product) ServerOf(w *sim.World) *Server {
 	s := &Server{Setup: found.Setup, product: p, machine: found, node: found.Node, log: sim.PerRun[evidence.Log](w),
 		random: w.Stream(p.Name), leases: map[string]*evidence.Claim{}, lockKeys: map[string][]string{}, written: map[string]*Table{},
 		known: knowledge{views: map[viewKey]view{}, readers: map[viewKey][]*Call{}, inserted: map[string]insertion{}}}
-	s.hasPeers = database.Count(w) > 1
+	s.hasPeers, s.batches = database.Count(w) > 1, batchIndex{}
 	defer s.charge(time.Now())
 	var err error
 	finish := s.finish

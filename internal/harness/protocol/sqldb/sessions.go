@@ -213,7 +213,7 @@ func (s *Server) complete(x *Session) {
 		c.listSeams()
 		s.skipIDs(c)
 		s.noteLockAttempt(c)
-		s.noteUnsplitRaces(c)
+		s.noteRaces(c)
 		c.StillHeld = s.heldAfterUnlock(x)
 	}
 	x.current, c.Reply = nil, cmp.Or(c.Reply, "OK")

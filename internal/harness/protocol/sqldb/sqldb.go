@@ -38,8 +38,8 @@ type Product struct {
 	Unlocks []string
 	// HidesLockedRows means that a row is not reported as read while a statement waits for it, or skips it.
 	HidesLockedRows bool
-	// Unsplit means that its calls have no seams: each is one step unless it waits.
-	Unsplit bool
+	// Races holds those that its real server has, and that no run can show.
+	Races Races
 	// Reloads means that its instances are [Reloadable], and can undo whatever a building run does.
 	Reloads bool
 }

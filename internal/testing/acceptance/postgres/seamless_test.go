@@ -15,6 +15,7 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 	t.Parallel()
 	db := database.Postgres{Schema: `CREATE TABLE a (id int PRIMARY KEY, n int); INSERT INTO a VALUES (1, 0), (2, 0);
 		CREATE TABLE users (id int PRIMARY KEY, mail text UNIQUE); CREATE TABLE events (id serial PRIMARY KEY, n int);
+		CREATE TABLE child (id serial, parent int REFERENCES a, n int DEFAULT 1);
 		CREATE TABLE stays (days int4range, EXCLUDE USING gist (days WITH &&))`}
 	run := func(first, second string) *evidence.Log {
 		log, _ := observe(t, deployed(t, targetOf(t, func(s *session) {
@@ -29,6 +30,7 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 	}
 	const (
 		insert, sorted = "INSERT INTO a VALUES (7), (8)", "BEGIN|SELECT FROM a ORDER BY id FOR UPDATE"
+		child, first   = "INSERT INTO child (parent) VALUES (1)", "BEGIN|SELECT FROM a WHERE id = 1 FOR "
 		pair           = "SELECT pg_advisory_lock(1), pg_advisory_lock(2)"
 		user, event    = "INSERT INTO users VALUES (7, 'x@y') ON CONFLICT ", "INSERT INTO events (n) VALUES (1)"
 		claim, stay    = " (SELECT id FROM a LIMIT 1 FOR UPDATE SKIP LOCKED)", "INSERT INTO stays VALUES ('[1,5)')"
@@ -41,7 +43,12 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		{"divided", "TABLE a", sorted + " SKIP LOCKED", sorted + " SKIP LOCKED LIMIT 1"},
 		{"NOWAIT", "UPDATE a SET n = 1 WHERE id = 1", sorted + " NOWAIT", sorted},
 		{"another unique index", user + "(id) DO NOTHING", user + "(id) DO NOTHING", user + "DO NOTHING"},
-		{"another order", event, "SELECT FROM events WHERE id > 0", "SELECT FROM events WHERE n > 0"},
+		{"out of order", event, "SELECT FROM events WHERE id > 0", "SELECT FROM events WHERE n > 0"},
+		{"out of order", child, "SELECT FROM child WHERE id > 0", "SELECT FROM child WHERE n > 0"},
+		{"foreign key", child, first + "UPDATE SKIP LOCKED", first + "NO KEY UPDATE SKIP LOCKED"},
+		{"several locks", pair, "SELECT pg_advisory_lock(2), pg_advisory_lock(1)", "SELECT pg_try_advisory_lock(2), pg_try_advisory_lock(1)"},
+		{"several locks", "BEGIN|SELECT FROM a FOR SHARE", sorted, "BEGIN|SELECT FROM a FOR SHARE"},
+		{"another unique index", user + "DO NOTHING", user + "(id) DO NOTHING", strings.Replace(user, "7", "77", 1) + "(mail) DO NOTHING"},
 		{"gaps", "TABLE a", event + ", (2)", insert},
 		{"exclusion", stay, stay, "TABLE stays"},
 		{"subquery", "TABLE a", "DELETE FROM a WHERE id IN" + claim, "DELETE FROM a WHERE id =" + claim},
@@ -53,6 +60,28 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 			wiretest.RequireListed(t, "", run(c.first, c.control))
 		})
 	}
+}
+
+func TestSettingThatARoutineLeavesBehindAPoolerIsListed(t *testing.T) {
+	t.Parallel()
+	db := pooler
+	db.Schema = `CREATE FUNCTION sets() RETURNS void LANGUAGE plpgsql AS $$ BEGIN SET lock_timeout = 5; END $$;
+		CREATE FUNCTION calls() RETURNS void LANGUAGE sql AS 'SELECT sets()';
+		CREATE FUNCTION tenant(id text) RETURNS text LANGUAGE sql AS $$ SELECT set_config('app.tenant', lower(id), false) $$;
+		CREATE FUNCTION scoped() RETURNS text LANGUAGE sql SET lock_timeout = 5 AS $$ SELECT set_config('app.tenant', lower('a'), true) $$`
+	run := func(sql string) *evidence.Log {
+		log, _ := observe(t, deployed(t, targetOf(t, func(s *session) { s.do("%s", sql) }), db), alone)
+		return log
+	}
+	for sql, want := range map[string]string{
+		"SELECT calls()": "lock_timeout behind", "SELECT tenant('a')": "app.tenant behind", "SELECT scoped()": "",
+		"DO $$ BEGIN EXECUTE format('SET lock_timeout = %L', 5); END $$": "lock_timeout behind",
+		"DO $$ BEGIN SET LOCAL lock_timeout = 5; END $$":                 "",
+	} {
+		wiretest.RequireListed(t, want, run(sql))
+	}
+	db.Pooler = ""
+	wiretest.RequireListed(t, "", run("SELECT calls()"))
 }
 
 func TestPreparedStatementThatAPoolerMayLoseIsListed(t *testing.T) {

@@ -5,13 +5,19 @@ import "slices"
 // Order returns the ORDER BY clauses.
 func (t Tokens) Order() Tokens { return slices.Concat(t.clauses("order", "limit", "for", "on")...) }
 
-// SortsBy reports whether a query ranks rows by a column, other than one whose value it gives.
-func (t Tokens) SortsBy(column string) bool {
+// Ranks reports whether a query compares a column by size, sorts by it, or takes its least or greatest value. It does not if it
+// only sorts the rows that it picks by that column, to lock them or by their values.
+func (t Tokens) Ranks(column string) bool {
 	if !t.Has(column) {
 		return false
 	}
-	extremes := slices.Concat(slices.Concat(t.clauses("min", "from"), t.clauses("max", "from"))...)
-	return t.Orders(column) || (t.Order().Has(column) || extremes.Has(column)) && !t.Checks(column)
+	extremes := slices.Concat(slices.Concat(t.clauses("min", ")"), t.clauses("max", ")"))...)
+	picks := func(c Tokens) bool {
+		c = c.until("order")
+		return c.Has(column) && c.Has("=", "in") && !c.isInequality() && !c.Has("select", "not")
+	}
+	isPicked := t.LocksRows() && t.Checks(column) || slices.ContainsFunc(t.conditions(column), picks)
+	return t.Orders(column) || (t.Order().Has(column) || extremes.Has(column)) && !isPicked
 }
 
 // ContinuesFrom reports whether a query asks for the rows in which a column is above some bound, other than the server's time.

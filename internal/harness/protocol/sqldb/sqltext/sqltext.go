@@ -67,6 +67,14 @@ func (t Tokens) Statements() (statements []Tokens) {
 	return statements
 }
 
+// Arguments returns what is between the brackets if the tokens begin with a call of a function.
+func (t Tokens) Arguments(function string) Tokens {
+	if len(t) < 2 || t[0] != function || t[1] != "(" {
+		return nil
+	}
+	return t[2:].until()
+}
+
 // EndsTransaction reports whether the statement is a COMMIT or a full ROLLBACK.
 func (t Tokens) EndsTransaction() bool {
 	return len(t) > 0 && t[:1].Has("commit", "end", "rollback", "abort") && !t.Has("to")
@@ -115,12 +123,6 @@ func (t Tokens) Checks(column string) bool {
 // Orders reports whether a WHERE clause compares a column by size, as one does with an expiry.
 func (t Tokens) Orders(column string) bool {
 	return slices.ContainsFunc(t.conditions(column), func(c Tokens) bool { return c.Has("<", ">") && !c.isInequality() })
-}
-
-// Ranks reports whether a query compares a column by size, sorts by it, or takes its least or greatest value.
-func (t Tokens) Ranks(column string) bool {
-	clauses := slices.Concat(t.clauses("order"), t.clauses("min", ")"), t.clauses("max", ")"))
-	return t.Orders(column) || slices.ContainsFunc(clauses, func(c Tokens) bool { return c.Has(column) })
 }
 
 // Excludes reports whether a WHERE clause requires a column to differ from a value.

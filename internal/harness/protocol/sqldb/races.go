@@ -1,0 +1,206 @@
+package sqldb
+
+import (
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/declared"
+)
+
+// Race is what a rival can do on a real server within what is one step here. The result names it if a run shows the calls
+// that it takes. A correct program may send the same and cope with the outcome, so no race rules out a pass.
+type Race struct {
+	name, reason, assumption string
+	// One of these finds it in a finished call. With onTable, "*" in the name stands for the table.
+	inCall  func(*Call) bool
+	onTable func(*Call, *tableWrites) bool
+}
+
+const (
+	handlesDeadlocks = "the program handles deadlock errors"
+	expectsLocks     = "the program copes with a row that is briefly locked"
+)
+
+// The races from which a product picks those of its server.
+var (
+	TornRead = Race{name: "a write to * in the middle of a read", onTable: (*Call).readsTorn,
+		reason:     "the request is one step here, but has no single snapshot on a real server; read in a transaction or under the lock",
+		assumption: "reads outside a transaction need no snapshot"}
+	OppositeLocks = Race{name: "a deadlock between statements that take several locks in opposite orders", inCall: (*Call).opposesRival,
+		reason:     "each takes them in one step here, but a real one can fail even outside a transaction; sort the values",
+		assumption: handlesDeadlocks}
+	UnsortedLocks = Race{name: "a deadlock between statements that take several locks in no fixed order", inCall: (*Call).mayOpposeRival,
+		reason:     "each takes them in one step here; sort the values, or first lock the rows with ORDER BY and FOR UPDATE",
+		assumption: handlesDeadlocks}
+	Reinsertion = Race{name: "a deadlock between inserts of a deleted key in *", onTable: (*Call).reinserts,
+		reason:     "an insert takes its locks in one step here, but a real one can fail even outside a transaction",
+		assumption: handlesDeadlocks}
+	GuardedInsert = Race{name: "a collision between inserts that first search *", onTable: (*Call).searchesBeforeInsert,
+		reason:     "the second finds the row here; on a real server both can miss it, and one fails",
+		assumption: "the program handles deadlock and duplicate key errors"}
+	OtherIndex = Race{name: "an upsert that collides on another unique index of *", onTable: (*Call).repeatsTwoKeys,
+		reason:     "ON CONFLICT covers only the index that it names, so one of two real inserts at once can fail",
+		assumption: "the program handles duplicate key errors"}
+	CommitOrder = Race{name: "writes to * that commit out of order", onTable: (*Call).reliesOnCommitOrder,
+		reason:     "a real server can show a row before another with a lower ID or time, which a reader that goes by those then misses",
+		assumption: "nothing relies on rows appearing in order"}
+	ScatteredIDs = Race{name: "gaps between the IDs that one statement draws", inCall: (*Call).drawsSeveralIDs,
+		reason: "they are consecutive here, but a real rival can draw in between"}
+	PurgedRow = Race{name: "a lock on a deleted row of *", onTable: (*Call).waitsForDeletedRow,
+		reason:     "deleted rows stay lockable here; a real server purges them, and then grants the gap to several clients at once",
+		assumption: "a locking read that finds no row need not exclude others"}
+	DividedBatch = Race{name: "a SKIP LOCKED batch of * that is divided between two clients", onTable: (*Call).claimsBatch,
+		reason:     "one takes its rows in one step here, but a real rival can get any of them",
+		assumption: "the rows of a batch are independent"}
+	BriefLock = Race{name: "NOWAIT or SKIP LOCKED on a row of * that a single statement is writing", onTable: (*Call).missesWrittenRow,
+		reason:     "that write takes no time here, but a real query can fail or miss the row",
+		assumption: expectsLocks}
+	ParentLock = Race{name: "NOWAIT or SKIP LOCKED on a row of * that a foreign key has locked", onTable: (*Call).missesParentRow,
+		reason:     "a write that refers to the row locks it until the commit, so a real FOR UPDATE can fail or miss it",
+		assumption: expectsLocks}
+	WriteConflict = Race{name: "a transaction's conflict with a single write to *", onTable: (*Call).conflictsWithWrite,
+		reason:     "that write takes no time here, but a real one in flight aborts the transaction",
+		assumption: "the program retries a transaction after a write conflict"}
+	EarlyRelease = Race{name: "the order of a release and a write in one request", inCall: (*Call).releasesAndWrites,
+		reason:     "they are one step here, but on a real server the next holder can come between them",
+		assumption: "a request commits its writes before it releases the lock"}
+)
+
+// Races holds those of a product, and their declaration.
+type Races struct {
+	List *declared.List
+	all  []Race
+}
+
+// DeclareRaces returns the value of [Product.Races].
+func DeclareRaces(all ...Race) Races {
+	list := &declared.List{Title: "race inside a request"}
+	for _, r := range all {
+		entry := declared.Entry{Support: declared.Listed, Names: r.name, Reason: r.reason, Assumption: r.assumption}
+		if r.assumption != "" {
+			entry.Faults = []string{"contention"}
+		}
+		list.Entries = append(list.Entries, entry)
+	}
+	return Races{list, all}
+}
+
+// noteRaces compares a finished call with the earlier ones, and then adds it to those.
+func (s *Server) noteRaces(c *Call) {
+	if c.isTested() {
+		races, tables := s.product.Races, s.tablesOf(c)
+		c.batch = c.lockBatch()
+		for _, r := range races.all {
+			races.List.CheckIf(r.inCall != nil && r.inCall(c), c.Use(), r.name)
+			for _, t := range tables {
+				if r.onTable != nil && r.onTable(c, t) {
+					races.List.Check(c.Use(), strings.Replace(r.name, "*", t.Name, 1))
+				}
+			}
+		}
+		for _, t := range tables {
+			t.offerSeamsRankedBy(c)
+		}
+		s.batches.add(c)
+	}
+	for _, ch := range c.commits {
+		s.indexWrite(ch, c)
+	}
+}
+
+// rivals reports whether two calls come from different copies, which no common lock keeps apart.
+func (c *Call) rivals(other *Call) bool {
+	sameLock := c.Hold != nil && other.Hold != nil && c.Hold.Lock == other.Hold.Lock
+	return c.Client != other.Client && !(sameLock && (c.isLocked() || other.isLocked()))
+}
+
+func (c *Call) skipsLocked() bool { return strings.Contains(c.Shape, "skip locked") }
+func (c *Call) neverWaits() bool  { return c.skipsLocked() || c.Tokens.Has("nowait") }
+
+func (c *Call) hasRead(t *tableWrites, matches func(Report) bool) bool {
+	return slices.ContainsFunc(c.reads, func(read Report) bool { return read.table == t.Table && matches(read) })
+}
+
+func (c *Call) hasChanged(t *tableWrites, matches func(change) bool) bool {
+	return !c.Failed && slices.ContainsFunc(c.changed, func(ch change) bool { return ch.table == t.Table && matches(ch) })
+}
+
+func (c *Call) readsTorn(t *tableWrites) bool {
+	return c.LacksSnapshot && !c.Failed && t.hasRival(c, mark{kind: replacedAny})
+}
+
+func (c *Call) reinserts(t *tableWrites) bool {
+	return c.hasChanged(t, func(ch change) bool {
+		wasDeleted := func(key []string) bool { return t.hasRival(c, markOf(deletedKey, key, ch.New)) }
+		return ch.Old == nil && slices.ContainsFunc(t.NaturalKeys, wasDeleted)
+	})
+}
+
+func (c *Call) searchesBeforeInsert(t *tableWrites) bool {
+	return !c.Failed && t.hasRival(c, mark{kind: insertedAny}) && c.Tokens.InsertGuard(t.Name) != nil
+}
+
+func (c *Call) repeatsTwoKeys(t *tableWrites) bool {
+	if !strings.Contains(c.Shape, "on conflict (") && !strings.Contains(c.Shape, "on conflict on") {
+		return false
+	}
+	rows := t.rowsRepeatedBy(c)
+	return len(slices.Compact(rows)) < len(rows)
+}
+
+// reliesOnCommitOrder leaves out what a run can show at a seam. That excludes a cursor, which takes two writers and a reader.
+func (c *Call) reliesOnCommitOrder(t *tableWrites) bool {
+	waitsForInserts := c.server.product.HidesLockedRows && c.Tokens.LocksRows()
+	return !c.Failed && !waitsForInserts && slices.ContainsFunc(t.drawn, func(column string) bool {
+		isUnordered := func(read Report) bool { return t.hasRival(c, mark{drewAtOnce, column, read.key}) }
+		return c.Tokens.ContinuesFrom(column) || c.Tokens.Ranks(column) && c.hasRead(t, isUnordered)
+	})
+}
+
+func (c *Call) drawsSeveralIDs() bool {
+	drawn := 0
+	for _, ch := range c.changed {
+		if slices.ContainsFunc(ch.table.Key, ch.drawsID) {
+			drawn++
+		}
+	}
+	drawsSeries := c.Tokens.Has("nextval") && c.Tokens.Has("generate_series")
+	return !c.Failed && !c.isLocked() && (drawn > 1 && c.statements() == 1 || drawsSeries)
+}
+
+func (c *Call) waitsForDeletedRow(t *tableWrites) bool {
+	waitedInVain := !c.Failed && c.Blocked.Happened() && len(c.reads) == 0 && c.Tokens.LocksRows()
+	return waitedInVain && t.firstDelete != nil && t.firstDelete.Executed.Before(c.Sent)
+}
+
+func (c *Call) claimsBatch(t *tableWrites) bool {
+	if !c.skipsLocked() || c.isLocked() {
+		return false
+	}
+	if len(t.Key) == 0 { // Its rows share one name.
+		return len(c.RowsRead(t.Table)) > 1 && !c.Tokens.Has("limit")
+	}
+	prefix := c.server.placeOf(t.Table) + "/"
+	return len(filter(c.batch.keys, func(key string) bool { return strings.HasPrefix(key, prefix) })) > 1 && len(c.RowsRead(t.Table)) > 1
+}
+
+func (c *Call) missesWrittenRow(t *tableWrites) bool {
+	return c.neverWaits() && c.hasRead(t, func(read Report) bool { return t.hasRival(c, mark{kind: replacedAtOnce, value: read.key}) })
+}
+
+// missesParentRow takes FOR UPDATE, since the weaker locks are compatible with that of a foreign key.
+func (c *Call) missesParentRow(t *tableWrites) bool {
+	return c.neverWaits() && strings.Contains(c.Shape, "for update") && c.hasRead(t, func(read Report) bool {
+		return slices.ContainsFunc(t.referenced, func(key []string) bool { return t.hasRival(c, markOf(referredAtOnce, key, read.Old)) })
+	})
+}
+
+func (c *Call) conflictsWithWrite(t *tableWrites) bool {
+	return len(c.commits) == 0 && c.hasChanged(t, func(ch change) bool { return t.hasRival(c, mark{kind: replacedAtOnce, value: ch.key}) })
+}
+
+func (c *Call) releasesAndWrites() bool {
+	hasSteps := len(c.Tokens.Statements()) > 1 || c.verb() == "CALL"
+	return hasSteps && !c.Failed && c.Has(evidence.Write) && c.HasOn(c.client.IsLock, evidence.Remove)
+}

@@ -1,0 +1,283 @@
+package sqldb
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+)
+
+// This file indexes the committed writes of a run, so that the search for a [Race] does not get slower as the run goes on.
+
+// mark is what a write has done to a table.
+type mark struct {
+	kind           markKind
+	columns, value string
+}
+
+type markKind uint8
+
+// "At once" means that the write and its commit were one step.
+const (
+	insertedAny    markKind = iota // It has inserted a row, and is not compound.
+	replacedAny                    // It has updated or deleted a row.
+	insertedKey                    // It has inserted this value of a unique key.
+	deletedKey                     // It has deleted that.
+	referredAtOnce                 // It has stored that in a foreign key.
+	replacedAtOnce                 // It has updated or deleted the row with this name.
+	drewAtOnce                     // It has inserted that, with the server's ID or time in this column.
+)
+
+func markOf(kind markKind, key []string, r Row) mark {
+	return mark{kind, strings.Join(key, ","), r.join(key)}
+}
+
+// tableWrites is the index of one table.
+type tableWrites struct {
+	*Table
+	// writers holds enough calls with each mark to find a rival if there is any.
+	writers map[mark][]*Call
+	// firstDelete has committed the first, or is nil. It alone may be a set-up's.
+	firstDelete *Call
+	// drawn holds the columns that have got IDs or times under no lock, and unoffered those calls whose seams the planner lacks.
+	drawn     []string
+	unoffered map[string][]*Call
+	// referenced holds the columns of each referredAtOnce.
+	referenced [][]string
+	// byWord holds each insertedKey under one word of its value, and rowOf the last row that had it.
+	byWord map[string][]mark
+	rowOf  map[mark]string
+}
+
+// writeIndex holds the tables under their names and those of their readers.
+type writeIndex struct {
+	byName  map[string][]*Table
+	named   int
+	byTable map[*Table]*tableWrites
+}
+
+func (s *Server) tablesNamed(name string) []*Table {
+	if tables := s.db.Tables(); len(tables) != s.writes.named { // A document store adds tables as it goes.
+		s.writes.byName, s.writes.named = map[string][]*Table{}, len(tables)
+		for _, t := range tables {
+			for _, name := range append([]string{t.Name}, t.readers...) {
+				s.writes.byName[name] = append(s.writes.byName[name], t)
+			}
+		}
+	}
+	return s.writes.byName[name]
+}
+
+func (s *Server) writesTo(t *Table) *tableWrites {
+	if s.writes.byTable == nil {
+		s.writes.byTable = map[*Table]*tableWrites{}
+	}
+	if s.writes.byTable[t] == nil {
+		s.writes.byTable[t] = &tableWrites{Table: t, writers: map[mark][]*Call{}, unoffered: map[string][]*Call{},
+			byWord: map[string][]mark{}, rowOf: map[mark]string{}}
+	}
+	return s.writes.byTable[t]
+}
+
+// tablesOf returns those that a call has changed or named, even through a view or a routine.
+func (s *Server) tablesOf(c *Call) (tables []*tableWrites) {
+	used := slices.Clone(c.changedTables)
+	for _, word := range c.Tokens {
+		used = append(used, s.tablesNamed(word)...)
+	}
+	for _, t := range distinct(used) {
+		tables = append(tables, s.writesTo(t))
+	}
+	return tables
+}
+
+// distinct removes all repetitions in place.
+func distinct[T comparable](values []T) []T {
+	seen := map[T]bool{}
+	return slices.DeleteFunc(values, func(v T) bool {
+		repeats := seen[v]
+		seen[v] = true
+		return repeats
+	})
+}
+
+// party is all that [Call.rivals] depends on.
+type party struct {
+	client, lock string
+	exclusive    bool
+}
+
+func (c *Call) party() party {
+	if c.Hold == nil {
+		return party{client: c.Client}
+	}
+	return party{c.Client, c.Hold.Lock, c.isLocked()}
+}
+
+func (t *tableWrites) hasRival(c *Call, m mark) bool {
+	return slices.ContainsFunc(t.writers[m], c.rivals)
+}
+
+func (t *tableWrites) add(c *Call, m mark) {
+	const enough = 3 // A lock keeps out at most two parties of a client: its shared and its exclusive holder.
+	own := 0
+	for _, other := range t.writers[m] {
+		if other.party() == c.party() {
+			return
+		}
+		if other.Client == c.Client {
+			own++
+		}
+	}
+	if own < enough {
+		t.writers[m] = append(t.writers[m], c)
+	}
+}
+
+// indexWrite adds a change that a finished call has committed.
+func (s *Server) indexWrite(ch change, by *Call) {
+	t, c := s.writesTo(ch.table), ch.call
+	if ch.New == nil {
+		t.firstDelete = cmp.Or(t.firstDelete, by)
+	}
+	if !c.isTested() {
+		return
+	}
+	atOnce := c == by && len(c.Seams) == 0
+	if ch.Old == nil {
+		t.addInsert(ch)
+	} else {
+		t.addReplacement(ch, atOnce)
+	}
+	if !c.isLocked() || strings.HasPrefix(c.Hold.Lock, rowPrefix) { // A lock on a row lets others write other rows.
+		t.addDraws(ch, atOnce)
+	}
+	if c == by && ch.New != nil { // Its seams do not help, since the planner does not see these locks.
+		s.addReferences(ch)
+	}
+}
+
+func (t *tableWrites) addReplacement(ch change, atOnce bool) {
+	t.add(ch.call, mark{kind: replacedAny})
+	if atOnce {
+		t.add(ch.call, mark{kind: replacedAtOnce, value: ch.key})
+	}
+	if ch.New == nil {
+		for _, key := range t.NaturalKeys {
+			t.add(ch.call, markOf(deletedKey, key, ch.Old))
+		}
+	}
+}
+
+func (t *tableWrites) addInsert(ch change) {
+	if !ch.call.Compound {
+		t.add(ch.call, mark{kind: insertedAny})
+	}
+	for _, key := range append(slices.Clip(t.NaturalKeys), t.Key) {
+		m := markOf(insertedKey, key, ch.New)
+		words := wordsOf(m.value)
+		if len(words) == 0 || slices.ContainsFunc(key, func(column string) bool { return string(ch.New[column]) == "null" }) {
+			continue
+		}
+		if t.rowOf[m] == "" {
+			rarest := slices.MinFunc(words, func(a, b string) int { return len(t.byWord[a]) - len(t.byWord[b]) })
+			t.byWord[rarest] = append(t.byWord[rarest], m)
+		}
+		t.rowOf[m] = ch.key
+		t.add(ch.call, m)
+	}
+}
+
+func wordsOf(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+}
+
+// rowsRepeatedBy returns the rows of rivals, sorted, and once for each unique key whose value is in the text of an insert.
+// The server does not report the rows that an insert skips or collides with.
+func (t *tableWrites) rowsRepeatedBy(c *Call) (rows []string) {
+	if !c.Tokens.Targets().Has(t.Name) {
+		return nil
+	}
+	has := map[string]bool{}
+	for _, word := range wordsOf(c.identity) {
+		has[word] = true
+	}
+	givesKey := !t.generatesKey() || c.Tokens[:max(0, slices.Index(c.Tokens, "conflict"))].Has(t.Key...) && !c.Tokens.Has("default")
+	for word := range has {
+		for _, m := range t.byWord[word] {
+			isGiven := givesKey || m.columns != strings.Join(t.Key, ",")
+			if isGiven && t.hasRival(c, m) && !slices.ContainsFunc(wordsOf(m.value), func(word string) bool { return !has[word] }) {
+				rows = append(rows, t.rowOf[m])
+			}
+		}
+	}
+	slices.Sort(rows)
+	return rows
+}
+
+func (s *Server) addReferences(ch change) {
+	for _, key := range ch.table.ForeignKeys {
+		value := ch.New.join(key.Columns)
+		for _, t := range s.tablesNamed(key.Parent) {
+			if t.Name != key.Parent || value == ch.Old.join(key.Columns) {
+				continue
+			}
+			parent := s.writesTo(t)
+			parent.add(ch.call, mark{referredAtOnce, strings.Join(key.Targets, ","), value})
+			if !hasKey(parent.referenced, key.Targets) {
+				parent.referenced = append(parent.referenced, key.Targets)
+			}
+		}
+	}
+}
+
+func (t *tableWrites) addDraws(ch change, atOnce bool) {
+	for _, column := range filter(t.Columns, ch.drawsRank) {
+		if !slices.Contains(t.drawn, column) {
+			t.drawn = append(t.drawn, column)
+		}
+		switch {
+		case !atOnce:
+		case len(ch.call.seams) > 0:
+			t.unoffered[column] = append(t.unoffered[column], ch.call)
+		case ch.Old == nil && (ch.drawsID(column) || ch.Tokens.UsesServerClock() || !ch.Tokens.Has(column)):
+			t.add(ch.call, mark{drewAtOnce, column, ch.key})
+		}
+	}
+}
+
+// offerSeamsRankedBy lets the planner delay the commits of the writes whose IDs or times a query goes by.
+func (t *tableWrites) offerSeamsRankedBy(c *Call) {
+	for _, column := range t.drawn {
+		if len(t.unoffered[column]) == 0 || !c.Tokens.Ranks(column) && !c.Tokens.ContinuesFrom(column) {
+			continue
+		}
+		for _, write := range t.unoffered[column] {
+			if len(write.Seams) == 0 {
+				write.offerSeams()
+			}
+		}
+		delete(t.unoffered, column)
+	}
+}
+
+func hasKey(keys [][]string, key []string) bool {
+	return slices.ContainsFunc(keys, func(other []string) bool { return slices.Equal(other, key) })
+}
+
+func (t *Table) generatesKey() bool { return !hasKey(t.NaturalKeys, t.Key) }
+
+// drawsID reports whether an insert has left a number to the server.
+func (ch change) drawsID(column string) bool {
+	if ch.Old != nil || !slices.Contains(ch.table.Serials, column) && !ch.Tokens.Has("nextval") {
+		return false
+	}
+	number, err := strconv.ParseInt(string(ch.New[column]), 10, 64)
+	return err == nil && number > 0
+}
+
+// drawsRank reports whether a change has stored an ID or the current time, which precedes its commit.
+func (ch change) drawsRank(column string) bool {
+	return ch.drawsID(column) || ch.Old.text(column) != ch.New.text(column) && ch.New.hasTime(column) && !ch.setsFutureTime(column)
+}
