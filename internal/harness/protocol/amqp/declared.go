@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
 )
 
@@ -125,7 +126,7 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: boundArguments, Reason: "a real broker removes only the binding with the same arguments"},
 		{Support: declared.Listed, Names: ownDeaths, Reason: "its count continues here, and is reset by RabbitMQ 4"},
 		{Support: declared.Listed, Names: laggingCount, Reason: "a real count can miss the message, even on the publisher's own channel",
-			Faults: declared.Races, Assumption: "no count of a queue decides anything"},
+			Faults: evidence.Races, Assumption: "no count of a queue decides anything"},
 		{Support: declared.Listed, Names: channelOrder,
 			Reason: "a real broker keeps it only within a channel, unless the publisher waits for each confirm"},
 		{Support: declared.Untested, Names: decidingCount, Unprovoked: true,
@@ -144,6 +145,6 @@ var behaviours = &declared.List{
 		{Support: declared.Refused, Names: copyRouting, Reason: "it decides who gets a message"},
 		{Support: declared.Listed, Names: countAsLock,
 			Reason: "a copy leaves when it finds the queue in use, but the consumer is not judged as the holder of a lock",
-			Faults: declared.Races, Assumption: "no count of a queue decides anything"},
+			Faults: evidence.Races, Assumption: "no count of a queue decides anything"},
 	},
 }

@@ -49,8 +49,6 @@ type Entry struct {
 	Unprovoked bool
 }
 
-var Crashes, Interruptions, Overlaps, Races = evidence.Crashes, evidence.Interruptions, evidence.Overlaps, evidence.Races
-
 // Each returns the entry's names.
 func (e Entry) Each() (names []string) {
 	for name := range strings.SplitSeq(e.Names, ",") {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/internal/harness/evidence"
 	"locksim/sim"
 )
 
@@ -21,7 +22,7 @@ var IDs = &List{
 	Title: "behaviour of IDs",
 	Entries: []Entry{
 		{Support: Untested, Names: orderedID, Reason: unordered},
-		{Support: Listed, Names: storedID, Reason: unordered, Faults: Overlaps, Assumption: "IDs are compared only for equality"},
+		{Support: Listed, Names: storedID, Reason: unordered, Faults: evidence.Overlaps, Assumption: "IDs are compared only for equality"},
 	},
 }
 

@@ -1,6 +1,9 @@
 package declared
 
-import "locksim/sim"
+import (
+	"locksim/internal/harness/evidence"
+	"locksim/sim"
+)
 
 // Scopes finds what is one thing here and may be two in production, such as a key that is used in two datacenters.
 type Scopes struct{ first map[string]string }
@@ -24,7 +27,7 @@ var Addresses = &List{
 	Title: "behaviour of addresses",
 	Entries: []Entry{
 		{Support: Listed, Names: severalClusters + " for *", Reason: "they all lead to one cluster here, with the same locks and data",
-			Faults: Races, Assumption: "the addresses name one cluster"},
+			Faults: evidence.Races, Assumption: "the addresses name one cluster"},
 	},
 }
 

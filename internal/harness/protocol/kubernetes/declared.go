@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/raftconn"
 )
@@ -80,7 +81,7 @@ var fields = &declared.List{
 		{Support: declared.Harmless, Names: "metadata.finalizers", Reason: "nothing is deleted"},
 		{Support: declared.Listed, Names: "metadata.ownerReferences",
 			Reason: "no garbage collector deletes the Lease with its owner",
-			Faults: append([]string{"kill", "sigterm", "client-restart"}, declared.Races...), Assumption: "the Lease's owner exists"},
+			Faults: append([]string{"kill", "sigterm", "client-restart"}, evidence.Races...), Assumption: "the Lease's owner exists"},
 		{Support: declared.Untested, Names: "metadata.generation",
 			Reason: "a real server keeps its own value, and this one keeps the client's"},
 		{Support: declared.Simulated, Names: "metadata.uid, metadata.creationTimestamp",
@@ -96,7 +97,7 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: invalidNamespace, Reason: "a real server has no such namespace, and creates no Lease in it"},
 		{Support: declared.Untested, Names: otherEncoding, Reason: "a real server converts it, and this one answers as it was written"},
 		{Support: declared.Listed, Names: eventAsRecord, Reason: "Events are discarded, so it succeeds where a real server may refuse it",
-			Faults: declared.Races, Assumption: "no Event decides anything"},
+			Faults: evidence.Races, Assumption: "no Event decides anything"},
 		{Support: declared.Listed, Names: invalidEvent, Reason: "a real server answers with 422"},
 		{Support: declared.Listed, Names: otherRefusals, Reason: "the only injected error is a 500",
 			Faults: []string{"server-error", "error-outage"}, Assumption: "the program takes only a 2xx for success"},

@@ -3,6 +3,7 @@ package mongodb
 import (
 	"strings"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/mongodb/dialect"
 )
@@ -71,10 +72,10 @@ var fields = &declared.List{
 			Reason: "drivers send them switched off; tailable cursors and capped collections are inconclusive"},
 		{Support: declared.Listed, Names: "writeConcern.w=0, writeConcern.w=1, writeConcern.j=false, writeConcern.j=0",
 			Reason: "a real server can lose such a write in a crash, and a restart here keeps it",
-			Faults: declared.Crashes},
+			Faults: evidence.Crashes},
 		{Support: declared.Listed, Names: "writeConcern.w",
 			Reason: "a real replica set may be unable to satisfy this count or tag, or may acknowledge before the write is durable",
-			Faults: declared.Crashes, Assumption: "the write concern waits for the journal of a majority"},
+			Faults: evidence.Crashes, Assumption: "the write concern waits for the journal of a majority"},
 		{Support: declared.Listed, Names: "writeConcern.wtimeout*",
 			Reason: "it never expires here; a real server then returns an error, and keeps the write"},
 		{Support: declared.Listed, Names: "apiStrict, apiDeprecationErrors",
@@ -152,14 +153,14 @@ var behaviours = &declared.List{
 			Reason: "they take turns here; a real server can fail one with error 11000, unless its filter is exactly the unique key",
 			Faults: []string{"contention"}, Assumption: "the program handles duplicate key errors"},
 		{Support: declared.Listed, Names: lateAbort, Reason: "it is aborted on time here; a real server may take 30 s longer",
-			Faults: declared.Races, Assumption: "nothing relies on a transaction ending within 90 s"},
+			Faults: evidence.Races, Assumption: "nothing relies on a transaction ending within 90 s"},
 		{Support: declared.Listed, Names: groupOrder, Reason: "they are sorted by key here, and in no order on a real server; add $sort"},
 		{Support: declared.Listed, Names: droppedDocuments, Reason: "a drop is not judged as a write; to test it, use deleteMany",
-			Faults: declared.Races, Assumption: "no other copy uses a collection that is dropped"},
+			Faults: evidence.Races, Assumption: "no other copy uses a collection that is dropped"},
 		{Support: declared.Untested, Names: laggingRead,
 			Reason: "a real primary can answer without that write, even without any fault; write with w: majority"},
 		{Support: declared.Listed, Names: severalAddresses,
 			Reason: "all lead to the primary here; in production one may be another cluster, or a secondary that lags",
-			Faults: declared.Races, Assumption: "the addresses name one server"},
+			Faults: evidence.Races, Assumption: "the addresses name one server"},
 	},
 }

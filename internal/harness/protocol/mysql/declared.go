@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/sqldb"
 )
@@ -90,7 +91,7 @@ var variables = &declared.List{
 			Reason: "commits outlast a restart, and reach the standby"},
 		{Support: declared.Listed, Names: "innodb_flush_log_at_trx_commit, sync_binlog, sql_log_bin",
 			Reason: "a real crash or failover can lose more commits than here",
-			Faults: declared.Crashes},
+			Faults: evidence.Crashes},
 	},
 }
 
@@ -110,7 +111,7 @@ var engines = &declared.List{
 	Entries: []declared.Entry{
 		{Support: declared.Simulated, Names: "InnoDB", Reason: "its locks and transactions are observed"},
 		{Support: declared.Listed, Names: "MEMORY, MyISAM", Reason: "a real crash can lose its rows, and a restart here keeps them",
-			Faults: declared.Crashes},
+			Faults: evidence.Crashes},
 	},
 }
 
@@ -126,7 +127,7 @@ var behaviours = &declared.List{
 			Reason: "the server does not report those rows, so only an invariant or a check sees them"},
 		{Support: declared.Listed, Names: "the expression in a unique index of *",
 			Reason: "the server enforces it, but locks and collisions are recognized by plain columns only",
-			Faults: declared.Races, Assumption: "no lock depends on an expression in an index"},
+			Faults: evidence.Races, Assumption: "no lock depends on an expression in an index"},
 		{Support: declared.Untested, Names: "SET PERSIST_ONLY *", Reason: "it never takes effect here; use SET GLOBAL"},
 		{Support: declared.Untested, Names: "SET GLOBAL *, CREATE EVENT",
 			Reason: "only the schema file can change the whole server; move it there"},
@@ -136,6 +137,6 @@ var behaviours = &declared.List{
 			Reason: "each database has its own tables, but here all names that the schema lacks lead to one"},
 		{Support: declared.Listed, Names: severalAddresses,
 			Reason: "all lead to the primary here; a real replica lags even without a fault, and has its own named locks",
-			Faults: declared.Races, Assumption: "the addresses name one server"},
+			Faults: evidence.Races, Assumption: "the addresses name one server"},
 	},
 }

@@ -3,6 +3,7 @@ package postgres
 import (
 	"strings"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/sqldb"
 )
@@ -92,9 +93,9 @@ var settings = &declared.List{
 			Reason: "they tune plans and storage, and computation takes no time"},
 		{Support: declared.Listed, Names: "synchronous_commit=off",
 			Reason: "a real server can lose such a commit in a crash, and a restart here keeps it",
-			Faults: declared.Crashes},
+			Faults: evidence.Crashes},
 		{Support: declared.Listed, Names: "synchronous_commit", Reason: "with remote_write or a computed value, a crash may lose a commit",
-			Faults: declared.Crashes, Assumption: "each commit is durable"},
+			Faults: evidence.Crashes, Assumption: "each commit is durable"},
 		{Support: declared.Listed, Names: "synchronous_commit=local",
 			Reason: "such a commit waits for no standby, whatever --lag says",
 			Faults: []string{"failover"}},
@@ -206,7 +207,7 @@ var behaviours = &declared.List{
 			Reason: "each database has its own tables and advisory locks, but here all names lead to one"},
 		{Support: declared.Listed, Names: severalAddresses,
 			Reason: "all lead to the primary here; a real replica lags even without a fault, and has its own advisory locks",
-			Faults: declared.Crashes, Assumption: "the addresses name one server"},
+			Faults: evidence.Crashes, Assumption: "the addresses name one server"},
 		{Support: declared.Untested, Names: fastPath,
 			Reason: "its function is not known; drivers use it for large objects, which are not observed"},
 		{Support: declared.Untested, Names: computedSQL,
@@ -217,11 +218,11 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: setUpPrivileges, Reason: "they are not kept, and every session runs as the owner of the tables"},
 		{Support: declared.Listed, Names: uncommittedDraw,
 			Reason: "the program calls another server before the commit, and after a real crash the sequence can repeat the value",
-			Faults: declared.Crashes, Assumption: "no sequence value is used elsewhere before its commit"},
+			Faults: evidence.Crashes, Assumption: "no sequence value is used elsewhere before its commit"},
 		{Support: declared.Untested, Names: advancingSetval,
 			Reason: "they are one step here, but a real rival can draw a value in between; use INCREMENT BY for blocks of numbers"},
 		{Support: declared.Listed, Names: racingSetval, Reason: "a real rival can draw a value after the new one is computed",
-			Faults: declared.Races, Assumption: "nobody draws from a sequence while it is set"},
+			Faults: evidence.Races, Assumption: "nobody draws from a sequence while it is set"},
 		{Support: declared.Listed, Names: exclusionDeadlock,
 			Reason: "the loser gets 23P01 here, but of two real writes at once it can get 40P01",
 			Faults: []string{"contention"}, Assumption: "the program handles deadlock errors"},

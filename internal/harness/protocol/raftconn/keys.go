@@ -23,9 +23,9 @@ var Keys = &declared.List{
 	Title: "use of keys",
 	Entries: []declared.Entry{
 		{Support: declared.Listed, Names: dataInLock, Reason: "a lost update to it goes unnoticed; keep data under another key",
-			Faults: declared.Races, Assumption: "the lock itself stores no data"},
+			Faults: evidence.Races, Assumption: "the lock itself stores no data"},
 		{Support: declared.Listed, Names: severalKeys, Reason: "the keys are not judged as one lock, so two holders may go unnoticed",
-			Faults: declared.Races, Assumption: "each key is a lock of its own"},
+			Faults: evidence.Races, Assumption: "each key is a lock of its own"},
 		{Support: declared.Listed, Names: repeatedWrite, Reason: "a real write can time out and still be committed",
 			Faults: []string{"server-error", "error-outage"}, Assumption: "a failed write has had no effect"},
 	},

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/simulator/redistap"
 )
@@ -115,7 +116,7 @@ var behaviours = &declared.List{
 			Reason: "the program turns them on or subscribes to them, but none is sent, so their handlers never run"},
 		{Support: declared.Refused, Names: watchedKey, Reason: "the program may be waiting for its lock"},
 		{Support: declared.Listed, Names: partialReplication, Reason: "every write of a script is replicated and persisted",
-			Faults: declared.Crashes},
+			Faults: evidence.Crashes},
 		{Support: declared.Untested, Names: redistap.TypedReply, Reason: "the program gets an empty list"},
 		{Support: declared.Untested, Names: redistap.ScriptRandom, Reason: "every script draws the same numbers, as before Redis 7.0"},
 		{Support: declared.Listed, Names: redistap.ValkeyName, Reason: "only Valkey has it, and on Redis the script fails"},
@@ -128,10 +129,10 @@ var behaviours = &declared.List{
 			Reason: "it may be on another shard, and the script then fails halfway; pass it in KEYS"},
 		{Support: declared.Listed, Names: severalShards,
 			Reason: "there is one, so no slot moves, a fault hits all keys together, and KEYS, SCAN and WAIT cover them all",
-			Faults: declared.Crashes, Assumption: "the lock and the data are on one shard"},
+			Faults: evidence.Crashes, Assumption: "the lock and the data are on one shard"},
 		{Support: declared.Listed, Names: sentinelFailures, Reason: "they always agree, and name the current primary"},
 		{Support: declared.Listed, Names: severalAddresses, Reason: "several addresses lead to one server here, so they fail together",
-			Faults: declared.Crashes, Assumption: "the addresses name one server"},
+			Faults: evidence.Crashes, Assumption: "the addresses name one server"},
 		{Support: declared.Untested, Names: keyAtTwoAddresses + "," + severalMasters,
 			Reason: "they lead to one server here, but in production may be independent servers or a replica that lags"},
 		{Support: declared.Listed, Names: otherStreamInfo, Reason: "the reply has the fields of Redis 7.0, and their meaning there"},
@@ -140,13 +141,13 @@ var behaviours = &declared.List{
 			Reason: "locks and data are known by their names alone"},
 		{Support: declared.Untested, Names: redistap.RoughTrim, Reason: "it has removed entries that a real server may keep; trim without ~"},
 		{Support: declared.Listed, Names: sortedHash, Reason: "they come sorted here, but a small real hash has the oldest first",
-			Faults: declared.Races, Assumption: "the order of a hash decides nothing"},
+			Faults: evidence.Races, Assumption: "the order of a hash decides nothing"},
 		{Support: declared.Listed, Names: sortedLocks,
 			Reason: "with other data, a real server may list the names in another order, so that two clients may deadlock",
-			Faults: declared.Races, Assumption: "the program sorts the locks that it holds together"},
+			Faults: evidence.Races, Assumption: "the program sorts the locks that it holds together"},
 		{Support: declared.Listed, Names: splitPipeline,
 			Reason: "the commands of several calls run together here, but a real server can let a rival in between; use MULTI",
-			Faults: declared.Races, Assumption: "no pipeline has to be atomic"},
+			Faults: evidence.Races, Assumption: "no pipeline has to be atomic"},
 		{Support: declared.Listed, Names: sortedListing, Reason: "they come sorted here, and in any order there"},
 		{Support: declared.Listed, Names: redistap.TableOrder, Reason: "pairs and cjson.encode keep the order of insertion here, but not there"},
 		{Support: declared.Listed, Names: replicaReads, Reason: "the client looks for replicas, and there is none to lag (use --replicas 1)",
@@ -155,13 +156,13 @@ var behaviours = &declared.List{
 			Faults: []string{"contention", "short-pause"}, Assumption: "the TTL allows for late timeouts"},
 		{Support: declared.Listed, Names: separateExpire,
 			Reason: "a client that fails after creating it leaves it for ever, and TTLs of data are not compared; use MULTI or a script",
-			Faults: declared.Interruptions, Assumption: "data that is left without its TTL does no harm"},
+			Faults: evidence.Interruptions, Assumption: "data that is left without its TTL does no harm"},
 		{Support: declared.Listed, Names: expiryBeforeWrite,
 			Reason: "the write then creates it without a TTL or its old content; check and write in one script",
 			Faults: []string{"contention", "short-pause"}, Assumption: "no data expires between a read and its write"},
 		{Support: declared.Listed, Names: published, Reason: "they are delivered, but only what a tested subscriber writes is judged"},
 		{Support: declared.Listed, Names: lostData,
 			Reason: "it is not counted as damage, though work that it marks as done is then repeated (see --persistence)",
-			Faults: declared.Crashes, Assumption: "the data in Redis may be lost"},
+			Faults: evidence.Crashes, Assumption: "the data in Redis may be lost"},
 	},
 }

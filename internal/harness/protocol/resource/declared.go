@@ -1,6 +1,9 @@
 package resource
 
-import "locksim/internal/harness/protocol/declared"
+import (
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/declared"
+)
 
 // The behaviours that the code reports by name.
 const (
@@ -124,20 +127,20 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: setOption, Reason: "that host ignores them; any other host name has all of Redis"},
 		{Support: declared.Listed, Names: "side effects of a GET to *",
 			Reason: "the program asks for a path that it never writes, which counts as a read; an effect of it could happen twice",
-			Faults: declared.Overlaps, Assumption: "a GET has no side effects"},
+			Faults: evidence.Overlaps, Assumption: "a GET has no side effects"},
 		{Support: declared.Listed, Names: failedEffect,
 			Reason: "if this or a later copy sends a failed POST again, its effect can happen twice; send both with one idempotency key",
 			Faults: errorReplies, Assumption: "a POST that gets a 5xx has had no effect"},
 		{Support: declared.Listed, Names: expiredKey, Reason: "it counts for ever here, but a real API may forget it after 24 h",
-			Faults: declared.Races, Assumption: "the API still knows a key after a day"},
+			Faults: evidence.Races, Assumption: "the API still knows a key after a day"},
 		{Support: declared.Listed, Names: conflictInS3, Reason: "a write that loses a race always gets 412 here",
-			Faults: declared.Races, Assumption: "the program treats a 409 from S3 as a refusal"},
+			Faults: evidence.Races, Assumption: "the program treats a 409 from S3 as a refusal"},
 		{Support: declared.Untested, Names: lateRepeat, Unprovoked: true,
 			Reason: "it counts once here, but a real API may have forgotten the key, and repeat the effect"},
 		{Support: declared.Untested, Names: splitObject, Reason: "it is one object here, but may be on separate servers or a replica that lags"},
 		{Support: declared.Untested, Names: kubernetesAPI, Reason: "the store checks no resourceVersion; --kubernetes serves Leases"},
 		{Support: declared.Listed, Names: severalPorts, Reason: "a path is one object here, whatever the port",
-			Faults: declared.Races, Assumption: "the ports lead to one store"},
+			Faults: evidence.Races, Assumption: "the ports lead to one store"},
 		{Support: declared.Listed, Names: failedWrite,
 			Reason: "the program tries again, and on a real host may then be refused by its own write, or apply its change twice",
 			Faults: errorReplies, Assumption: "a write that gets a 5xx has had no effect"},

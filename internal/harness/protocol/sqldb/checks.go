@@ -3,6 +3,7 @@ package sqldb
 import (
 	"slices"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/sqldb/sqltext"
@@ -22,7 +23,7 @@ var Checks = &declared.List{
 			Faults: []string{"pause", "suspend", "partition", "together"}, Assumption: "no rival comes between a statement's check and its write"},
 		{Support: declared.Listed, Names: holdersCompound,
 			Reason: oneStep + " once the lock is lost; add a unique index, or put the condition on the row that it writes",
-			Faults: declared.Overlaps, Assumption: "no rival comes between a statement's check and its write"},
+			Faults: evidence.Overlaps, Assumption: "no rival comes between a statement's check and its write"},
 		{Support: declared.Untested, Names: "phantom rows in *",
 			Reason: oneStep + ", and its row locks need not cover the rows that it counts or finds absent; to test it, wrap it in a transaction"},
 		{Support: declared.Untested, Names: laterTransactions,

@@ -1,6 +1,9 @@
 package zookeeper
 
-import "locksim/internal/harness/protocol/declared"
+import (
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/declared"
+)
 
 // The behaviours that assumptions.go reports.
 const (
@@ -53,7 +56,7 @@ var options = &declared.List{
 			Faults: []string{"restart", "power-loss", "hang", "partition", "leader-loss", "together"}, Assumption: "readonlymode.enabled is off"},
 		{Support: declared.Listed, Names: staleRead,
 			Reason: "followers keep up here; a real one can miss a write that another session has finished, so call sync first",
-			Faults: declared.Races, Assumption: "a stale read from ZooKeeper does no harm"},
+			Faults: evidence.Races, Assumption: "a stale read from ZooKeeper does no harm"},
 		{Support: declared.Untested, Names: staleUpdate, Unprovoked: true,
 			Reason: "the lock is not this session's, so a real follower can miss the last holder's write; call sync first, or pass the version"},
 		{Support: declared.Listed, Names: isolatedFollower,
@@ -61,9 +64,9 @@ var options = &declared.List{
 			Faults: []string{"partition", "together"}, Assumption: "the holder's ZooKeeper server reaches the leader"},
 		{Support: declared.Listed, Names: containerToken,
 			Reason: "a real server may delete the container whenever it is empty, and the numbers then restart at 0; use the node's czxid",
-			Faults: declared.Races, Assumption: "sequence numbers need not rise"},
+			Faults: evidence.Races, Assumption: "sequence numbers need not rise"},
 		{Support: declared.Listed, Names: connectionLimit, Reason: "a real server refuses further ones",
-			Faults: declared.Races, Assumption: "maxClientCnxns is raised"},
+			Faults: evidence.Races, Assumption: "maxClientCnxns is raised"},
 		{Support: declared.Fatal, Names: "semaphore with several holders", Reason: "its nodes look like the queue of a mutex"},
 		{Support: declared.Listed, Names: severalPrefixes,
 			Reason: "the sequential nodes under one parent count as one lock; if each prefix is a lock, pass --lock '/PARENT/*'"},
