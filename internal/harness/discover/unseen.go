@@ -10,6 +10,7 @@ import (
 // describeUnseen reports the uses of data whose harm no comparison of outcomes would show.
 func (d *discovery) describeUnseen(solo *runner.Run) {
 	trace := d.Baseline.Spec.Trace(solo.Log)
+	d.Stepwise = trace.IsStepwise()
 	if places := trace.Borrowed(); len(places) > 0 {
 		d.report.AddGap(runner.Gap{What: "the use of " + someOf(places) + " as a lock",
 			Reason: "the program sets it for the time of its work; it is taken for data, so a dead or paused holder may go unnoticed",

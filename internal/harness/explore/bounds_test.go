@@ -48,3 +48,13 @@ func TestDataThatServesAsALockIsAnAssumption(t *testing.T) {
 		require.Equal(t, c.want, got, c)
 	}
 }
+
+func TestKillIsHarmlessOnlyIfWorkMayBeHalfDone(t *testing.T) {
+	t.Parallel()
+	for second, want := range map[string]string{"other": `\(if half-done work[^.]*client killed`, "n": "affected by:[^.]*client killed"} {
+		wiretest.RequireResult(t, want, targetOf(func(p proc) {
+			p.Redis("INCR", "n")
+			p.Redis("INCR", second)
+		}))
+	}
+}

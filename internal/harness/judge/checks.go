@@ -53,10 +53,16 @@ func (run *Run) WhyUnchecked(check *evidence.Process) string {
 		return "it does not exit"
 	case !slices.ContainsFunc(run.CheckRequests, func(q *evidence.Request) bool { return len(q.Effects) > 0 }):
 		return "it reads nothing from the servers"
-	case check.Exit.Code != 0 && slices.ContainsFunc(run.CheckRequests, func(q *evidence.Request) bool { return q.Abandoned.Happened() }):
+	case check.Exit.Code != 0 && slices.ContainsFunc(run.CheckRequests, run.failsCheck):
 		return "a server does not answer it"
 	}
 	return ""
+}
+
+// failsCheck reports whether a check has missed the answer to a request. A driver does not wait for that to its goodbye.
+func (run *Run) failsCheck(q *evidence.Request) bool {
+	readsThere := func(other *evidence.Request) bool { return other.Server == q.Server && len(other.Effects) > 0 }
+	return q.Abandoned.Happened() && !(q.Abandoned.At == q.Sent.At && slices.ContainsFunc(run.CheckRequests, readsThere))
 }
 
 // losesCheckedData reports whether a fault may have destroyed what the checks have read, whatever the program does.

@@ -30,6 +30,16 @@ func (t *Trace) Unordered() []string {
 	})
 }
 
+// IsStepwise reports whether an operation changes two protected keys one after the other, so that a fault can come in between.
+func (t *Trace) IsStepwise() bool {
+	return slices.ContainsFunc(t.Operations, func(o *Operation) bool {
+		changes := keep(o.changes, func(c *change) bool { return t.spec.Protects(c.place) })
+		isLater := func(c *change) bool { return changes[0].request.Visible().Before(c.request.Sent) }
+		isElsewhere := func(c *change) bool { return c.Key != changes[0].Key }
+		return slices.ContainsFunc(changes, isLater) && slices.ContainsFunc(changes, isElsewhere)
+	})
+}
+
 // placesOfPairs returns the places with two matching changes of one record by one operation, in separate steps.
 func (t *Trace) placesOfPairs(matches func(first, second *change) bool) (places []string) {
 	for _, o := range t.Operations {

@@ -20,10 +20,13 @@ var noTakeover = runner.Gap{
 	Faults: evidence.Overlaps, Assumption: "nobody takes over an expired lease",
 }
 
-// Bound returns the condition under which a fault is as mild in production as in the program's experiments, or "".
+// Bound returns the condition under which a fault is as harmless in production as in the program's experiments, or "".
 func Bound(program *discover.Profile, kind *experiment.Class) string {
 	const shortOutage = "an outage ends within 3 minutes"
 	inSession := func(h *evidence.Hold) bool { return h.Traits().Expiry == evidence.SessionEnd }
+	if program.Stepwise && slices.Contains(evidence.Interruptions, kind.Test.ID) { // The serial runs get the same fault.
+		return "half-done work may be left or repeated"
+	}
 	switch kind {
 	case experiment.FullMemory:
 		return "no lock is evicted; see --eviction"

@@ -33,7 +33,11 @@ func (p *collector) add(kind *experiment.Class, run func(*tester)) {
 func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 	p := &collector{Planner: *t}
 	if t.Faults != experiment.Anything {
-		defer report.AddGap(runner.Gap{What: "other faults", Reason: "the profile " + string(t.Faults) + " leaves them out"})
+		gap := runner.Gap{What: "other faults", Reason: "the profile " + string(t.Faults) + " leaves them out"}
+		if !t.allows(experiment.Pause) {
+			gap.Reason += ", including long pauses"
+		}
+		defer report.AddGap(gap)
 	}
 	if len(t.Solo.Holds) == 0 {
 		p.addLockFreeFaults()

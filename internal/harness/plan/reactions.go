@@ -71,7 +71,7 @@ func lastingFaults(s *discover.Profile, first []Outcome) (gap runner.Gap, found 
 		}
 	}
 	return runner.Gap{What: "recovery from some faults (" + strings.Join(names, ", ") + ")",
-		Reason: "they change clocks or data for good, so a run without them cannot tell what should follow"}, len(names) > 0
+		Reason: "they change clocks, locks or data for good, so a run without them cannot tell what should follow"}, len(names) > 0
 }
 
 // reaction sums up what the survivor of a run does that it never does without a fault. It is "" if that is nothing.

@@ -38,8 +38,7 @@ type Fault struct {
 	Unproven bool `json:"unproven,omitempty"`
 	// Assumptions holds what has to be true in production for it to do no more harm than was seen.
 	Assumptions []string `json:"assumptions,omitempty"`
-	// Bound is the condition under which it is no worse than in its runs. The worse case is that of another fault, such as a
-	// pause or a restart, so this qualifies only the claim about this one.
+	// Bound is the condition under which it is no worse than in its runs. It has no bearing on whether a store refuses stale writes.
 	Bound string `json:"bound,omitempty"`
 
 	phrase string
@@ -59,6 +58,9 @@ func (r *Result) addFaults(report *findings.Report, example func(id, title strin
 		f := Fault{ID: row.Fault, Title: row.Title, TwoHolders: row.TwoHolders, Data: dataOutcome(report, row),
 			Repeated: row.Repeated, LostCommits: row.LostCommits, ThroughBug: row.Buggy && !row.WithoutBug, Bound: row.Bound, phrase: row.Phrase()}
 		f.qualify(report)
+		if report.Stuck && f.ID == experiment.Kill.Test.ID {
+			f.Bound = strings.TrimPrefix(f.Bound+" and nobody needs a dead holder's lock", " and ")
+		}
 		if row.Reissue != nil {
 			f.TokenTwice = row.Reissue.Text
 		}
