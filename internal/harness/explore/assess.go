@@ -136,6 +136,9 @@ func (w *worker) account(x plan.Experiment) {
 		if !runner.HarmOf(r.Harms).Any() {
 			continue
 		}
+		if kind == experiment.LostMessage && (r.Harms.Damaged() || r.Harms.Repeated()) && !r.Harms.TwoHolders() {
+			w.result.AddGap(plan.InFlight)
+		}
 		harm := findings.Row{Harm: runner.HarmOf(r.Harms), WithoutBug: r.IsLimit(), Example: w.exampleOf(r)}
 		harm.InSession = w.SessionLock && w.Solo.WritesInLockSession(w.Program.Judges) && r.WritesInLockSession(w.Program.Judges)
 		if harm.Buggy = !harm.WithoutBug; harm.WithoutBug {

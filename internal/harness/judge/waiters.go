@@ -82,6 +82,9 @@ func (r *Reference) stalls(log *evidence.Log, end time.Duration) []Stall {
 		s := Stall{Refusal: last[id]}
 		s.From = min(s.By.Expires, cmp.Or(s.By.Ended.At, end))
 		s.Wait, s.To = waitAfter(log, s.Request, end)
+		if sleepsForGood(log, s) {
+			s.To = end
+		}
 		for _, c := range claims {
 			if c.Key == s.By.Key && s.at().Before(c.Request.Executed) {
 				s.To = min(s.To, c.Request.Executed.At)
@@ -92,6 +95,16 @@ func (r *Reference) stalls(log *evidence.Log, end time.Duration) []Stall {
 		}
 	}
 	return stalls
+}
+
+// sleepsForGood reports whether a program that normally exits has subscribed after a refusal, and has neither exited nor
+// sent anything since. A service may be just as silent because it has given up.
+func sleepsForGood(log *evidence.Log, s Stall) bool {
+	waiter := s.Request.Client
+	follows := func(q *evidence.Request) bool { return q.Client == waiter && s.Wait.Sent.Before(q.Sent) }
+	holderExits := s.By.Surrendered() && log.Exited(s.By.Client()).Happened()
+	return holderExits && len(log.Exchanges) == 0 && s.Wait != s.Request &&
+		!log.Exited(waiter).Happened() && !slices.ContainsFunc(log.Requests, follows)
 }
 
 // waitAfter returns the request with which a refused client settles down to wait, and until when it

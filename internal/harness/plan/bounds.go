@@ -20,6 +20,13 @@ var noTakeover = runner.Gap{
 	Faults: evidence.Overlaps, Assumption: "nobody takes over an expired lease",
 }
 
+// InFlight is the gap of a program whose data a lost reply harms. Other faults lose replies too, but come between requests here.
+var InFlight = runner.Gap{
+	What:   "other faults in the middle of a request",
+	Reason: "a lost reply does harm, and a reset, a partition or a failing server can lose one too",
+	Faults: []string{"reset", "partition", "restart", "power-loss", "failover", "hang", "leader-loss"}, Assumption: "no reply is lost",
+}
+
 // Bound returns the condition under which a fault is as mild in production as in the program's experiments, or "".
 func Bound(program *discover.Profile, kind *experiment.Class) string {
 	const shortOutage = "an outage ends within 3 minutes"

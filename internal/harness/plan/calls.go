@@ -29,10 +29,28 @@ func callTimeout(q *evidence.Request) fault.Action {
 	return fault.Delay(q.Server, q.Client, silentHost)
 }
 
-// addCallFaults lets a request to an HTTP host fail in those two ways.
+// slowCall lets a caller give up, and its call take effect after that.
+func slowCall(q *evidence.Request) fault.Action { return fault.Delay(q.Client, q.Server, silentHost) }
+
+// addCallFaults lets a request to an HTTP host fail in those ways.
 func addCallFaults(at point, try func(class *experiment.Class, c runner.Case, duration time.Duration)) {
 	if isExternalCall(at.request) {
 		try(experiment.ServerError, at.with(callError(at.request)), 0)
 		try(experiment.CallTimeout, at.with(callTimeout(at.request)), silentHost)
+		if at.request.Has(evidence.Write) {
+			try(experiment.CallTimeout, at.with(slowCall(at.request)), silentHost)
+		}
 	}
+}
+
+// addOneWayFaults loses a message for which its sender expects no answer, such as an ack or an unconfirmed publish.
+func addOneWayFaults(at point, try func(class *experiment.Class, c runner.Case, duration time.Duration)) {
+	q := at.request
+	if !q.Received.Happened() || !q.Executed.Happened() || !q.Received.Before(q.Executed) {
+		return
+	}
+	try(experiment.Reset, at.with(fault.Delay(q.Client, q.Server, runner.ShortPause)).
+		At(q.Sent.At+runner.ShortPause/2, fault.Reset(q.Client, q.Server)), runner.ShortPause)
+	// The server gives up after three of its heartbeat periods, which are usually a minute each.
+	try(experiment.Partition, at.with(fault.Isolate(q.Client, []string{q.Server}, runner.LongOutage)), runner.LongOutage)
 }

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"slices"
 	"time"
 
 	"locksim/internal/experiment"
@@ -37,11 +38,25 @@ func (p *collector) addStandby() {
 	}
 }
 
-// addLeaderLoss partitions the first leader of a consensus group from its peers.
+// exposedMembers returns the first leader of a consensus group, and the member that the holder talks to. In production
+// that may be the leader just as well.
+func (p *collector) exposedMembers() []string {
+	members := []string{p.LockServers[0]}
+	for _, claim := range p.Solo.ExclusiveHold().Claims {
+		if server := claim.Request.Server; slices.Contains(p.LockServers, server) && !slices.Contains(members, server) {
+			members = append(members, server)
+		}
+	}
+	return members
+}
+
+// addLeaderLoss partitions each of those from its peers.
 func (p *collector) addLeaderLoss() {
-	outage := min(p.Lease+p.Lease/2, runner.LongOutage)
-	action := fault.Isolate(p.LockServers[0], p.LockServers[1:], outage)
-	p.add(experiment.ServerPartition, func(w *tester) {
-		w.injectIntoServers(serverFault{setup: p.Solo.Case, actions: []fault.Action{action}, arrival: outage})
-	})
+	const election = 5 * time.Second // A new leader starts every lease anew.
+	outage := min(p.Lease+max(p.Lease/2, election), runner.LongOutage)
+	for _, member := range p.exposedMembers() {
+		peers := slices.DeleteFunc(slices.Clone(p.LockServers), func(server string) bool { return server == member })
+		f := serverFault{setup: p.Solo.Case, actions: []fault.Action{fault.Isolate(member, peers, outage)}, arrival: outage}
+		p.add(experiment.ServerPartition, func(w *tester) { w.injectIntoServers(f) })
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"locksim/history"
+	"locksim/internal/base/tcp"
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
@@ -42,6 +43,42 @@ func (w *tester) disturb(at point, c runner.Case, duration time.Duration) *runne
 	return r
 }
 
+// healSooner follows up a harmless partition in which a client has given up on a write. If that ends soon afterwards,
+// the client's retry gets through, and so does the write that its closed socket still retransmits.
+func (w *tester) healSooner(r *runner.Run, at point, from fault.Anchor, partition fault.Action) {
+	i := slices.IndexFunc(r.Requests, func(q *evidence.Request) bool {
+		return q.Client == at.client && q.Number == at.request.Number && q.Abandoned.Happened()
+	})
+	if i < 0 || !at.scene.IsWork(at.request) || r.Harms.Damaged() || r.Harms.Repeated() {
+		return
+	}
+	q := r.Requests[i]
+	length := q.Abandoned.At - q.Sent.At + runner.Hop
+	if !q.Executed.Before(q.Abandoned) { // A rival needs some time to get ahead of it.
+		length *= 2
+	}
+	if length < partition.Duration {
+		recovered, _ := tcp.Redelivery(length)
+		w.disturb(at, at.scene.Case.With(from.Do(partition.For(length))), recovered)
+	}
+}
+
+// outlivedByWrite returns a hold of a client with a write that arrives after its release, and that release's time.
+// The hold is nil if there is none, or if a rival has come in between.
+func outlivedByWrite(r *runner.Run, client string) (*evidence.Hold, time.Duration) {
+	for _, q := range r.Requests {
+		h := q.Hold
+		if q.Client != client || h == nil || !h.To.Happened() || q.Executed.At < h.To.At+judge.Jitter || !r.IsWork(q) {
+			continue
+		}
+		comesBetween := func(next *evidence.Hold) bool { return h.To.Before(next.From) && next.From.Before(q.Executed) }
+		if r.FirstHold(comesBetween) == nil {
+			return h, max(h.To.At, h.Done.At)
+		}
+	}
+	return nil, 0
+}
+
 // terminate sends SIGTERM at a point. If the kernel ends the process, it does so again for a
 // program that may be PID 1 and would survive.
 func (w *tester) terminate(at point) {
@@ -55,7 +92,11 @@ func (w *tester) terminate(at point) {
 // the subject was left without its claim and no rival happened to come, it runs
 // the case again with rivals that come just then.
 func (w *tester) exploit(r *runner.Run, alone runner.Case, subject string) {
-	if h, from := r.Exposure(subject); h != nil && len(r.Overlaps()) == 0 {
+	h, from := r.Exposure(subject)
+	if h == nil {
+		h, from = outlivedByWrite(r, subject)
+	}
+	if h != nil && len(r.Overlaps()) == 0 {
 		c := w.WithRivals(alone, h.Lock, from+2*runner.Hop)
 		c.Horizon = max(c.Horizon, r.Case.Horizon)
 		r = w.Try(c)

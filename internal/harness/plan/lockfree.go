@@ -17,7 +17,7 @@ func (p *collector) addLockFreeFaults() {
 	var distinct []*evidence.Request
 	seen := map[string]bool{}
 	for _, r := range p.Solo.Requests {
-		if len(r.Effects) > 0 && !seen[r.Signature()] {
+		if (len(r.Effects) > 0 || r.Acknowledges) && !seen[r.Signature()] {
 			seen[r.Signature()], distinct = true, append(distinct, r)
 		}
 	}
@@ -35,9 +35,10 @@ func (p *collector) addLockFreeFaults() {
 			add(experiment.StatementPause, at.with(fault.Pause("c1", fault.GC, runner.LongOutage+p.Tail)), r.Sent.At+runner.LongOutage)
 		}
 		add(experiment.ServerError, at.with(fault.ErrorReply(r.Server, "c1", 0)), r.Sent.At)
-		addCallFaults(at, func(class *experiment.Class, c runner.Case, duration time.Duration) {
+		meetAfter := func(class *experiment.Class, c runner.Case, duration time.Duration) {
 			add(class, c, r.Sent.At+duration)
-		})
+		}
+		addCallFaults(at, meetAfter)
 		if !r.interrupts {
 			continue
 		}
@@ -45,6 +46,7 @@ func (p *collector) addLockFreeFaults() {
 		add(experiment.Reset, at.with(fault.Reset("c1", r.Server)), r.Sent.At)
 		add(experiment.LostMessage, p.Solo.Case.At(r.Executed.At+runner.Hop/2, fault.Reset("c1", r.Server)), r.Sent.At)
 		add(experiment.Partition, at.with(fault.Isolate("c1", []string{r.Server}, discover.DefaultLease)), r.Sent.At)
+		addOneWayFaults(at, meetAfter)
 		if p.Abilities[r.Server].Restart {
 			add(experiment.Restart, at.with(fault.Restart(r.Server, fault.ProcessCrash, 0)), r.Sent.At)
 		}

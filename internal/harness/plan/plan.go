@@ -166,23 +166,31 @@ func (p *collector) addNetworkFaults(scene *runner.Run, where place) {
 	}
 	split, recovered := p.partitionLength(outage)
 	reset, partition := fault.Reset(r.Client, r.Server), fault.Isolate(r.Client, p.serversLike(r.Server), split)
+	isolate := func(from fault.Anchor) {
+		p.add(experiment.Partition, func(w *tester) {
+			w.healSooner(w.disturb(at, scene.Case.With(from.Do(partition)), recovered), at, from, partition)
+		})
+	}
 	inject(experiment.ServerError, at.with(fault.ErrorReply(r.Server, r.Client, 0)), 0)
 	addCallFaults(at, inject)
 	if !where.interrupts {
 		return
 	}
 	inject(experiment.Reset, at.with(reset), 0)
-	inject(experiment.Partition, at.with(partition), recovered)
+	isolate(at.anchor)
+	addOneWayFaults(at, inject)
 	if r.Executed.Happened() {
 		inject(experiment.LostMessage, scene.Case.At(r.Executed.At+runner.Hop/2, reset), 0)
 		// The request is on its way when this partition begins, and its reply is not.
-		inject(experiment.Partition, scene.Case.At(r.Sent.At+runner.Hop/2, partition), recovered)
+		isolate(fault.At(r.Sent.At + runner.Hop/2))
 	}
 	if scene.IsLockRequest(r) {
 		inject(experiment.ErrorOutage, at.with(fault.ErrorReply(r.Server, r.Client, outage)), outage)
 		if !p.Consensus && !p.IsResource(r.Server) { // Unlike BUSY, this error reaches the retries of Redis clients.
 			inject(experiment.ServerError, at.with(fault.LoadingReply(r.Server, r.Client, runner.Hop)), runner.Hop)
 		}
+	}
+	if scene.IsLockRequest(r) || scene.IsWork(r) && r.Executed.Before(r.Received) {
 		inject(experiment.LateReply, at.with(fault.Delay(r.Server, r.Client, runner.SlowReply)), runner.SlowReply)
 	}
 	if at.expiry() > at.moment.At {

@@ -32,14 +32,16 @@ type serverFault struct {
 
 func (p *collector) addServerFaults(report *findings.Report) {
 	add := func(kind *experiment.Class, f serverFault) { p.add(kind, func(w *tester) { w.injectIntoServers(f) }) }
-	// On several servers, a fault hits them all, or else the leader or one of a bare majority.
+	// On several servers, a fault hits them all, or else an exposed member or one of a bare majority.
 	everywhere := func(kind *experiment.Class, setup runner.Case, arrival time.Duration, action func(server string) fault.Action) {
 		var actions []fault.Action
 		for _, server := range p.LockServers {
 			actions = append(actions, action(server))
 		}
 		if p.Consensus {
-			add(kind, serverFault{setup: setup, actions: actions[:1], arrival: arrival})
+			for _, member := range p.exposedMembers() {
+				add(kind, serverFault{setup: setup, actions: []fault.Action{action(member)}, arrival: arrival})
+			}
 		} else if majority := len(actions)/2 + 1; majority < len(actions) {
 			bare := setup
 			for _, server := range p.LockServers[majority:] {

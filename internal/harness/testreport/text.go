@@ -196,9 +196,12 @@ func (s screen) table(r *Result) {
 		tabletext.Faults(s.Page, &r.table, width)
 	} else {
 		repeats := tabletext.Column{Heading: "--once"}
+		restsOnLock := slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.TwoHolders && f.Repeated })
 		for _, f := range r.Faults {
 			if f.Row > 0 && f.Repeated {
 				repeats.Cells = append(repeats.Cells, "repeated")
+			} else if f.Row > 0 && f.TwoHolders && restsOnLock {
+				repeats.Cells = append(repeats.Cells, experiment.AtRisk)
 			} else if f.Row > 0 {
 				repeats.Cells = append(repeats.Cells, "once")
 			}

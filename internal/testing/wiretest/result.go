@@ -1,6 +1,7 @@
 package wiretest
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -36,6 +37,17 @@ func Result(t *testing.T, target runner.Target) (*testreport.Result, string) {
 	var text strings.Builder
 	require.NoError(t, result.WriteText(&text, tell.Options{}))
 	return result, strings.Join(strings.Fields(text.String()), " ")
+}
+
+// Fault tests a target with the faults of a profile, and returns what one of them does.
+func Fault(t *testing.T, target runner.Target, profile experiment.Profile, id string) testreport.Fault {
+	t.Helper()
+	report, err := explore.Test(t.Context(), target, explore.Options{Profile: profile})
+	require.NoError(t, err)
+	result := testreport.New(report, testreport.Options{Program: "job", Replay: func(id string) string { return id }})
+	i := slices.IndexFunc(result.Faults, func(f testreport.Fault) bool { return f.ID == id })
+	require.NotEqual(t, -1, i, result.NotTested)
+	return result.Faults[i]
 }
 
 // RequireResult requires that the text of [Result] matches a pattern.

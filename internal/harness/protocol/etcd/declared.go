@@ -15,6 +15,7 @@ const (
 	unorderedLimit  = "an etcd range with a limit and a sort target but no sort order"
 	callOrder       = "the order of simultaneous etcd calls for one key"
 	oldWatch        = "the compaction of an etcd watch of a lock"
+	lateWatch       = "a release just before an etcd watch of the lock begins"
 	unknownEnum     = "an unknown kind of comparison or sorting in etcd"
 	invalidWatch    = "an etcd watch of an empty range or from a negative revision"
 )
@@ -92,6 +93,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: callOrder, Reason: "a real server runs the calls of one connection in any order"},
 		{Support: declared.Listed, Names: oldWatch,
 			Reason: "a real watch from an old revision may be cancelled; start at the revision in the header of a recent reply"},
+		{Support: declared.Listed, Names: lateWatch,
+			Reason: "the waiter gets no event for it; watch from the revision of the refusal, or look again once the watch is created",
+			Faults: []string{"contention"}, Assumption: "a waiter does not rely on its watch"},
 		{Support: declared.Untested, Names: unorderedLimit, Reason: "a real server may apply the limit before it sorts"},
 		{Support: declared.Untested, Names: unknownEnum, Reason: declared.Undeclared},
 		{Support: declared.Untested, Names: invalidWatch, Reason: "a real server cancels it"},

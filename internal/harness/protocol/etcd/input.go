@@ -136,10 +136,27 @@ func (s *stream) noteWatch(r *evidence.Request, w *watch) {
 		name := c.Client.Process().Name()
 		isRecent := w.start == 0 || c.cluster.answered[answer{name, w.start}] || c.cluster.answered[answer{name, w.start - 1}]
 		behaviours.CheckIf(!isRecent, s.useBy(r), oldWatch)
+		if w.start == 0 {
+			w.unanchored = r
+		}
 	default:
 		behaviours.Check(s.useBy(r), dataWatch)
 		c.cluster.watched = append(c.cluster.watched, access{r, w.span})
 	}
+}
+
+// checkWakeUp is for an event. It reports a waiter that has not looked at the lock since its watch began.
+func (w *watch) checkWakeUp() {
+	r := w.unanchored
+	if r == nil || r.Hold != nil {
+		return
+	}
+	w.unanchored = nil
+	looks := func(q *evidence.Request) bool {
+		return q.Client == r.Client && r.Sent.Before(q.Sent) && slices.Contains(q.Keys, r.Keys[0])
+	}
+	hadTime := r.Received.Happened() && w.stream.conn.Node.Server().World().Now() > r.Received.At
+	behaviours.CheckIf(hadTime && !slices.ContainsFunc(w.stream.conn.Client.Log().Requests, looks), w.stream.useBy(r), lateWatch)
 }
 
 // checkOutcome looks at what a transaction has read and written.

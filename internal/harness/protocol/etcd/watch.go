@@ -30,6 +30,8 @@ type watch struct {
 	// filtered holds the event types to leave out.
 	filtered     []int64
 	wantPrevious bool
+	// unanchored is the request of a waiter that has named no revision to start from, or nil.
+	unanchored *evidence.Request
 }
 
 func (s *stream) watch(request pb.Message) {
@@ -82,6 +84,7 @@ func (m *member) notify() {
 			events += w.event(c)
 		}
 		if w.seen = len(m.changes); events != "" {
+			w.checkWakeUp()
 			w.stream.send(nil, header(m.revision)+pb.Int(responseID, w.id)+events)
 		}
 	}

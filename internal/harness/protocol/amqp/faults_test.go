@@ -1,0 +1,82 @@
+package amqp_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
+)
+
+func TestEarlyAckIsAnAssumption(t *testing.T) {
+	for steps, want := range map[string]bool{"ack work": true, "work ack": false} {
+		result, text := wiretest.Result(t, wiretest.Target(func(p *guesttest.Process) {
+			c := declare(p)
+			tag := c.Call("basic.get", fields{"queue": "q"}).Int("tag")
+			for step := range strings.FieldsSeq(steps) {
+				if step == "ack" {
+					c.Send("basic.ack", fields{"tag": tag})
+				} else {
+					p.Redis("SADD", "done", 7)
+				}
+			}
+			c.Call("channel.close", nil)
+		}, publishOne))
+		require.Equal(t, testreport.Pass, result.Status, text)
+		require.Equal(t, want, slices.ContainsFunc(result.NotTested, func(g runner.Gap) bool { return g.Assumption == "a job may be lost" }))
+	}
+}
+
+// checked returns a target whose data has to meet a condition.
+func checked(target runner.Target, holds func(*guesttest.Process) bool) runner.Target {
+	target.Checks = []process.Program{{Path: "check", Runtime: guesttest.Program(func(p *guesttest.Process) {
+		if !holds(p) {
+			p.Exit(guest.Exit{Code: 1})
+		}
+	})}}
+	return target
+}
+
+func TestAckGetsFaultsWithoutALock(t *testing.T) {
+	for command, want := range map[string]bool{"INCRBY": true, "SET": false} {
+		worker := wiretest.Target(func(p *guesttest.Process) {
+			c := declare(p)
+			for tag := 1; c.Call("basic.get", fields{"queue": "q"}).Int("tag") == tag; tag++ {
+				if p.Redis(command, "done", 1) == guesttest.Failed {
+					return
+				}
+				c.Send("basic.ack", fields{"tag": tag})
+			}
+		}, publishOne)
+		target := checked(worker, func(p *guesttest.Process) bool { return p.Redis("GET", "done") != "3" })
+		require.Equal(t, want, wiretest.Fault(t, target, "everyday", "kill").ThroughBug, command)
+	}
+}
+
+func TestResetLosesAnUnconfirmedMessage(t *testing.T) {
+	for _, confirms := range []bool{false, true} {
+		target := checked(wiretest.Target(func(p *guesttest.Process) {
+			c := declare(p)
+			if confirms {
+				c.Call("confirm.select", nil)
+			}
+			if p.Redis("GET", "sent") != "nil" {
+				return
+			}
+			c.Publish(fields{"key": "q"}, nil, "7")
+			if !confirms || c.Receive().Name == "basic.ack" {
+				p.Redis("SET", "sent", 1)
+			}
+		}), func(p *guesttest.Process) bool {
+			return p.Redis("GET", "sent") == "nil" || declare(p).Call("basic.get", fields{"queue": "q"}).Int("tag") > 0
+		})
+		require.Equal(t, !confirms, wiretest.Fault(t, target, "everyday", "reset").Data == "overwritten")
+	}
+}
