@@ -17,7 +17,7 @@ func TestClaimNamesTheBoundOfItsFault(t *testing.T) {
 		return test(t, recipe.Job{Acquire: func(p proc) bool { return p.Redis("SET", recipe.Key, p.Name(), "NX", "EX", seconds) == "OK" }}.Run).text
 	}
 	short, long := withTTL(10), withTTL(3600)
-	require.Contains(t, long, "(if an outage ends within 3 minutes) by: client partitioned from the server, server hangs beyond the TTL")
+	require.Contains(t, long, "(if an outage ends within 3 minutes) by: server hangs beyond the TTL")
 	require.NotContains(t, short, "within 3 minutes")
 	require.Contains(t, short, "(if no lock is evicted; see --eviction) by: server runs out of memory")
 }

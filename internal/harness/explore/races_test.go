@@ -63,20 +63,21 @@ func (o order) serve(p proc) {
 func (o order) settle(p proc, request string) int {
 	has := func(bug string) bool { return o.bug == bug && request == "POST /refund" }
 	key, state, status := o.lock, "", o.refusal
+	token := p.Name() + "-" + p.Wall().String() // A release that arrives late must not match the next request of its process.
 	if has("other key") {
 		key = "other-" + key
 	}
 	if has("early read") {
 		state = p.Redis("GET", o.state)
 	}
-	if !has("no lock") && p.Redis("SET", key, p.Name(), "NX", "PX", 10000) != "OK" {
+	if !has("no lock") && p.Redis("SET", key, token, "NX", "PX", 10000) != "OK" {
 		return status
 	}
 	if state == "" {
 		state = p.Redis("GET", o.state)
 	}
 	if has("late write") {
-		p.Redis("EVAL", recipe.DeleteIfOwner, 1, key, p.Name())
+		p.Redis("EVAL", recipe.DeleteIfOwner, 1, key, token)
 	}
 	if p.Sleep(o.work); state == "nil" {
 		status = http.StatusInternalServerError
@@ -90,7 +91,7 @@ func (o order) settle(p proc, request string) int {
 	if has("plain DEL") {
 		p.Redis("DEL", key)
 	} else if !has("no lock") && !has("late write") {
-		p.Redis("EVAL", recipe.DeleteIfOwner, 1, key, p.Name())
+		p.Redis("EVAL", recipe.DeleteIfOwner, 1, key, token)
 	}
 	return status
 }
