@@ -49,8 +49,7 @@ func addOneWayFaults(at point, try func(class *experiment.Class, c runner.Case, 
 	if !q.Received.Happened() || !q.Executed.Happened() || !q.Received.Before(q.Executed) {
 		return
 	}
-	try(experiment.Reset, at.with(fault.Delay(q.Client, q.Server, runner.ShortPause)).
-		At(q.Sent.At+runner.ShortPause/2, fault.Reset(q.Client, q.Server)), runner.ShortPause)
+	try(experiment.Reset, at.scene.Case.At(q.Sent.At+runner.Hop/2, fault.Reset(q.Client, q.Server)), 0)
 	// The server gives up after three of its heartbeat periods, which are usually a minute each.
 	try(experiment.Partition, at.with(fault.Isolate(q.Client, []string{q.Server}, runner.LongOutage)), runner.LongOutage)
 }

@@ -71,7 +71,7 @@ func TestResetLosesAnUnconfirmedMessage(t *testing.T) {
 				return
 			}
 			c.Publish(fields{"key": "q"}, nil, "7")
-			if !confirms || c.Receive().Name == "basic.ack" {
+			if c.Err == nil && (!confirms || c.Receive().Name == "basic.ack") {
 				p.Redis("SET", "sent", 1)
 			}
 		}), func(p *guesttest.Process) bool {
