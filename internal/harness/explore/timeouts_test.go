@@ -45,7 +45,7 @@ func TestRetryRepeatsAnEffectUnderEachFaultThatHoldsUpItsReply(t *testing.T) {
 	plain, keyed := charge(), charge("Idempotency-Key: 7\r\n")
 	for _, claim := range []string{
 		`Reply delayed by 6 s no \w+ repeated`, `Client partitioned from the server no \w+ repeated`,
-		`\(if no reply is lost\) by: [^.]*connection reset`, "Server clock jumps yes at risk at risk",
+		`no reply is lost\) by: [^.]*connection reset`, "Server clock jumps yes at risk at risk",
 	} {
 		require.Regexp(t, claim, plain)
 		require.NotRegexp(t, claim, keyed)

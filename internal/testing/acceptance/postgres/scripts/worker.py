@@ -12,7 +12,8 @@ import pg8000.native  # type: ignore[import-untyped]
 
 def deposit(db: pg8000.native.Connection) -> None:
     if "subquery" in sys.argv:
-        db.run("UPDATE accounts SET balance = (SELECT balance + 10 FROM accounts WHERE id = 1) WHERE id = 1")
+        raised = "SELECT balance + 10 FROM accounts WHERE id = 1"
+        db.run(f"UPDATE accounts SET balance = ({raised}) WHERE id = 1")
         return
     lock = "" if "buggy" in sys.argv else " FOR UPDATE"
     db.run("BEGIN")
