@@ -242,7 +242,8 @@ func askForValues(variables []string) string {
 	if len(variables) > 1 {
 		verb = "are"
 	}
-	return fmt.Sprintf("{{%s}} %s empty: want --env %s=VALUE", strings.Join(variables, "}}, {{"), verb, strings.Join(variables, "=VALUE --env "))
+	names, flags := strings.Join(variables, "}}, {{"), strings.Join(variables, "=VALUE --env ")
+	return fmt.Sprintf("{{%s}} %s empty: want --env %s=VALUE", names, verb, flags)
 }
 
 // numberedTitle tells an entry from the others with its title.

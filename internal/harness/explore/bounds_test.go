@@ -14,7 +14,8 @@ import (
 func TestClaimNamesTheBoundOfItsFault(t *testing.T) {
 	t.Parallel()
 	withTTL := func(seconds int) string {
-		return test(t, recipe.Job{Acquire: func(p proc) bool { return p.Redis("SET", recipe.Key, p.Name(), "NX", "EX", seconds) == "OK" }}.Run).text
+		acquire := func(p proc) bool { return p.Redis("SET", recipe.Key, p.Name(), "NX", "EX", seconds) == "OK" }
+		return test(t, recipe.Job{Acquire: acquire}.Run).text
 	}
 	short, long := withTTL(10), withTTL(3600)
 	require.Contains(t, long, "(if an outage ends within 3 minutes) by: server hangs beyond the TTL")

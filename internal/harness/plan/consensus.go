@@ -52,7 +52,7 @@ func (p *collector) exposedMembers() []string {
 
 // addLeaderLoss partitions each of those from its peers.
 func (p *collector) addLeaderLoss() {
-	const election = 5 * time.Second // A new leader starts every lease anew.
+	const election = 5 * time.Second // A new leader resets the TTL of every lease.
 	outage := min(p.Lease+max(p.Lease/2, election), runner.LongOutage)
 	for _, member := range p.exposedMembers() {
 		peers := slices.DeleteFunc(slices.Clone(p.LockServers), func(server string) bool { return server == member })

@@ -45,3 +45,13 @@ func TestClaimsFollowWhatWasSimulated(t *testing.T) {
 		require.Len(t, slices.DeleteFunc(r.NotTested, func(g runner.Gap) bool { return g.What != "x" }), 1)
 	}
 }
+
+func TestKillThatLeavesTheLockTakenIsHarmlessOnlyOnACondition(t *testing.T) {
+	for stuck, want := range map[bool]string{
+		false: "Not affected by: kill.", true: "Not affected (if nobody needs a dead holder's lock) by: kill.",
+	} {
+		row := findings.Row{Fault: "kill", Title: "kill"}
+		row.Tested = 1
+		require.Equal(t, []string{want}, New(&findings.Report{Stuck: stuck, Rows: []findings.Row{row}}, Options{}).harmless())
+	}
+}

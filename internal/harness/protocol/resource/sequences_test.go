@@ -64,7 +64,9 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 
 func TestFailedPostThatAnotherCopyRepeatsIsAnAssumption(t *testing.T) {
 	t.Parallel()
-	for header, want := range map[string]string{"Accept: */*": `\(if a POST[^.]*server error`, "Idempotency-Key: 7": `\(if half-done[^.]*server error`} {
+	for header, want := range map[string]string{
+		"Accept: */*": `\(if a POST[^.]*server error`, "Idempotency-Key: 7": `\(if half-done[^.]*server error`,
+	} {
 		wiretest.RequireResult(t, want, wiretest.Target(recipe.Job{Work: func(p *guesttest.Process) {
 			if p.Redis("SADD", "paid", 7) == "1" && strings.HasPrefix(p.Exchange(host, request("POST /o", "a", header)), "HTTP/1.1 5") {
 				p.Redis("SREM", "paid", 7)

@@ -191,7 +191,8 @@ func (c *conn) serve(r *evidence.Request, xid int32, op operation, from guest.Ca
 	now := (protocol.Epoch + stamper.Server().Now(clock.Wall)).Milliseconds()
 	c.Node.Propose(raftconn.Command(func(n *raft.Node, e raft.Entry) any {
 		each := c.ensemble.member(n, c.Now)
-		t, outcome := transaction{tree: each.tree, zxid: c.ensemble.zxids.of(e.Index), time: now, session: c.session}, result{code: errSessionExpired}
+		t := transaction{tree: each.tree, zxid: c.ensemble.zxids.of(e.Index), time: now, session: c.session}
+		outcome := result{code: errSessionExpired}
 		if each.HasSession(c.session) {
 			outcome = t.apply(op)
 		}

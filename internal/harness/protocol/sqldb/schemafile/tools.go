@@ -210,7 +210,8 @@ func (f folder) byContent() (tool string, scripts []string, err error) {
 // withoutTool returns all scripts but the down twins, unless another may hold an undo.
 func (f folder) withoutTool() (scripts []string, err error) {
 	refuse := func(where string) error {
-		return fmt.Errorf("%s may take a migration back, and the folder's tool is not known: %s; or repeat the flag for each file", where, useSetup)
+		return fmt.Errorf("%s may take a migration back, and the folder's tool is not known: %s; or repeat the flag for each file",
+			where, useSetup)
 	}
 	for _, script := range f.scripts {
 		text, err := f.content(script)
