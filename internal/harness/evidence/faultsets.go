@@ -7,8 +7,9 @@ import "slices"
 // Crashes holds the faults in which a server loses its memory.
 var Crashes = []string{"restart", "power-loss", "failover", "together"}
 
-// Interruptions holds the everyday faults that can end a client's work between two requests.
-var Interruptions = []string{"kill", "client-restart", "sigterm", "reset", "lost-reply", "server-error", "together"}
+// Interruptions holds the faults that can end a client's work between two requests: it dies, or one of them fails.
+var Interruptions = slices.Concat(Crashes, []string{"kill", "client-restart", "sigterm", "reset", "lost-reply", "server-error",
+	"error-outage", "memory", "hang", "partition", "leader-loss", "split-brain", "late-request", "late-reply", "call-timeout"})
 
 // Overlaps holds the faults after which a former holder may work beside its successor.
 var Overlaps = slices.Concat(Crashes, []string{"pause", "stall", "suspend", "split-brain", "hang", "memory", "error-outage",

@@ -67,6 +67,7 @@ func (w *worker) assess(r *runner.Run) {
 	r.Harms = judge.Judge(r.Run)
 	for _, v := range rules.Explain(r.Run, slices.DeleteFunc(slices.Clone(r.Harms), w.isPremature)) {
 		r.Buggy = r.Buggy || v.Level == rules.Error && !v.Limit || r.Control != nil && !v.Lint
+		r.Warned = r.Warned || v.Level == rules.Warning && !v.Lint && !v.Rule.Inherent
 		w.noteFinding(r, v)
 	}
 	report.NoteRaces(r)
@@ -125,19 +126,17 @@ func (w *worker) account(x plan.Experiment) {
 	if kind == nil || len(runs) == 0 {
 		return
 	}
-	row := findings.Row{Fault: kind.Test.ID, Title: kind.Test.Title, Bound: plan.Bound(w.Profile, kind)}
+	row := findings.Row{Fault: kind.Test.ID, Title: kind.Test.Title, Bounds: plan.Bounds(w.Profile, kind)}
 	for _, r := range runs {
 		if r.WhyUntested() != "" {
 			continue
 		}
 		row.Tested, row.Buggy = 1, row.Buggy || r.Buggy
+		row.Warned, row.Crashed = row.Warned || r.Warned, row.Crashed || slices.ContainsFunc(r.Processes, hasCrashed)
 		w.result.Guarded = w.result.Guarded || r.RejectedStaleWrite()
 		row.Reissue, row.LostCommits = cmp.Or(row.Reissue, w.reissueIn(r)), row.LostCommits || r.Harms.LostCommits()
 		if !runner.HarmOf(r.Harms).Any() {
 			continue
-		}
-		if kind == experiment.LostMessage && (r.Harms.Damaged() || r.Harms.Repeated()) && !r.Harms.TwoHolders() {
-			w.result.AddGap(plan.InFlight)
 		}
 		harm := findings.Row{Harm: runner.HarmOf(r.Harms), WithoutBug: r.IsLimit(), Example: w.exampleOf(r)}
 		harm.InSession = w.SessionLock && w.Solo.WritesInLockSession(w.Program.Judges) && r.WritesInLockSession(w.Program.Judges)
@@ -151,6 +150,8 @@ func (w *worker) account(x plan.Experiment) {
 	}
 	w.result.AddRow(row)
 }
+
+func hasCrashed(p *evidence.Process) bool { return p.Exit.Crashed }
 
 // mitigate repeats a harmful run with each mitigation, and returns the harm that remains.
 func (w *worker) mitigate(kind *experiment.Class, harmful *runner.Run) map[string]experiment.Harm {

@@ -62,7 +62,7 @@ type Report struct {
 }
 
 // PlannerVersion is raised when the checks or the numbering of the experiments change.
-const PlannerVersion = 13
+const PlannerVersion = 14
 
 // Lock describes the lock under test. Keys and Data hold one key of each family.
 type Lock struct {
@@ -183,8 +183,11 @@ type Row struct {
 	// Buggy means that some run broke an error-level rule. WithoutBug means that the harm is a
 	// limit of the design. Otherwise it comes from a bug.
 	Buggy, WithoutBug bool
-	// Bound is the condition under which the fault is no worse than in its runs, or "".
-	Bound string `json:",omitempty"`
+	// Warned means that some run shows a harm which is only a warning, and Crashed that a copy has crashed in one.
+	Warned  bool `json:",omitempty"`
+	Crashed bool `json:",omitempty"`
+	// Bounds holds the conditions under which the fault is no worse than in its runs.
+	Bounds []string `json:",omitempty"`
 	// InSession means that wherever it gave two holders, each wrote only on the connection that had its lock.
 	InSession bool `json:",omitempty"`
 	// Example shows damage if any run does.
@@ -200,6 +203,8 @@ type Row struct {
 func (r *Row) Add(other Row) {
 	r.Merge(other.Coverage)
 	r.Buggy, r.LostCommits = r.Buggy || other.Buggy, r.LostCommits || other.LostCommits
+	r.Warned, r.Crashed = r.Warned || other.Warned, r.Crashed || other.Crashed
+	r.Bounds = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Bounds, other.Bounds)))) // The order of shards must not matter.
 	if other.Reissue != nil && (r.Reissue == nil || other.Reissue.Order < r.Reissue.Order) {
 		r.Reissue = other.Reissue
 	}
@@ -212,7 +217,6 @@ func (r *Row) Add(other Row) {
 	if other.Any() && (!r.Any() || other.Damaged && !r.Damaged || other.Damaged == r.Damaged && other.Order < r.Order) {
 		r.Example = other.Example
 	}
-	r.Bound = cmp.Or(min(r.Bound, other.Bound), r.Bound, other.Bound) // The order of shards must not matter.
 	if other.TwoHolders {
 		r.InSession = other.InSession && (r.InSession || !r.TwoHolders)
 	}

@@ -20,36 +20,28 @@ var noTakeover = runner.Gap{
 	Faults: evidence.Overlaps, Assumption: "nobody takes over an expired lease",
 }
 
-// InFlight is the gap of a program whose data a lost reply harms. Other faults lose replies too, but come between requests here.
-var InFlight = runner.Gap{
-	What:   "other faults in the middle of a request",
-	Reason: "a lost reply does harm, and a reset, a partition or a failing server can lose one too",
-	Faults: []string{"reset", "partition", "restart", "power-loss", "failover", "hang", "leader-loss"}, Assumption: "no reply is lost",
-}
-
-// Bound returns the condition under which a fault is as harmless in production as in the program's experiments, or "".
-func Bound(program *discover.Profile, kind *experiment.Class) string {
+// Bounds returns the conditions under which a fault is as harmless in production as in the program's experiments.
+func Bounds(program *discover.Profile, kind *experiment.Class) (bounds []string) {
 	const shortOutage = "an outage ends within 3 minutes"
-	inSession := func(h *evidence.Hold) bool { return h.Traits().Expiry == evidence.SessionEnd }
-	if program.Stepwise && slices.Contains(evidence.Interruptions, kind.Test.ID) { // The serial runs get the same fault.
-		return "half-done work may be left or repeated"
+	add := func(applies bool, bound string) {
+		if applies {
+			bounds = append(bounds, bound)
+		}
 	}
+	// The serial runs get the same fault.
+	add(program.Stepwise && slices.Contains(evidence.Interruptions, kind.Test.ID), "half-done work may be left or repeated")
 	switch kind {
 	case experiment.FullMemory:
-		return "no lock is evicted; see --eviction"
+		add(true, "no key is evicted; see --eviction")
 	case experiment.Hang, experiment.ErrorOutage, experiment.ServerPartition:
-		if program.Lease >= runner.LongOutage {
-			return shortOutage
-		}
+		add(program.Lease >= runner.LongOutage, shortOutage)
 	case experiment.Partition:
-		if _, delivered := tcp.Redelivery(justBeyond(program.Lease)); !delivered {
-			return shortOutage
-		}
-		if program.Solo.FirstHold(inSession) != nil {
-			return "no TCP keepalive ends the session"
-		}
+		_, delivered := tcp.Redelivery(justBeyond(program.Lease))
+		inSession := func(h *evidence.Hold) bool { return h.Traits().Expiry == evidence.SessionEnd }
+		add(!delivered, shortOutage)
+		add(program.Solo.FirstHold(inSession) != nil, "no TCP keepalive ends the session")
 	}
-	return ""
+	return bounds
 }
 
 // describeSparedServers reports those that the program writes to and that never fail, since the lock is in a database.

@@ -63,7 +63,7 @@ func (w *tester) healSooner(r *runner.Run, at point, from fault.Anchor, partitio
 	}
 }
 
-// outlivedByWrite returns a hold of a client with a write that arrives after its release, and that release's time.
+// outlivedByWrite returns a hold of a client with a write that arrives after its release, and when the lock is free.
 // The hold is nil if there is none, or if a rival has come in between.
 func outlivedByWrite(r *runner.Run, client string) (*evidence.Hold, time.Duration) {
 	for _, q := range r.Requests {
@@ -72,8 +72,9 @@ func outlivedByWrite(r *runner.Run, client string) (*evidence.Hold, time.Duratio
 			continue
 		}
 		comesBetween := func(next *evidence.Hold) bool { return h.To.Before(next.From) && next.From.Before(q.Executed) }
-		if r.FirstHold(comesBetween) == nil {
-			return h, max(h.To.At, h.Done.At)
+		free := max(h.To.At, r.FreeAt(h)) // The release may be held up too.
+		if free < q.Executed.At && r.FirstHold(comesBetween) == nil {
+			return h, free
 		}
 	}
 	return nil, 0
@@ -90,8 +91,8 @@ func (w *tester) terminate(at point) {
 
 // exploit makes the most of a run, whose case without the rivals is alone. If
 // the subject was left without its claim and no rival happened to come, it runs
-// the case again with rivals that come just then.
-func (w *tester) exploit(r *runner.Run, alone runner.Case, subject string) {
+// the case again with rivals that come just then. It returns the later run.
+func (w *tester) exploit(r *runner.Run, alone runner.Case, subject string) *runner.Run {
 	h, from := r.Exposure(subject)
 	if h == nil {
 		h, from = outlivedByWrite(r, subject)
@@ -103,6 +104,7 @@ func (w *tester) exploit(r *runner.Run, alone runner.Case, subject string) {
 		r.Contended = r.RivalActive(subject, from, r.End)
 	}
 	w.reorderWrites(r)
+	return r
 }
 
 // reorderWrites follows up a run with two holders and intact data. Both copies
@@ -203,6 +205,12 @@ func (w *tester) outlast(at point, action fault.Action) {
 	}
 	if at.checksLock() && action.Mode == fault.GC && action.Kind == fault.KindPause && rival.To.Happened() {
 		until(rival.To.At + 5*runner.Hop) // The lock is free again, so the client may take it and notice nothing.
+	}
+	if len(r.Writes(rival)) == 0 && holding && !r.ShowsHarm() && at.scene.IsWork(at.request) {
+		// The rival may have found nothing to do only because the late write has come first.
+		if longer, next := until(wake + w.Tail); next != nil {
+			r, rival = longer, next
+		}
 	}
 	if writes := r.Writes(rival); len(writes) > 0 && holding && !r.Harms.Damaged() && at.request.Phase != evidence.Releasing {
 		until(writes[0].Sent.At + runner.Hop/2)

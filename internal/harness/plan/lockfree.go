@@ -47,12 +47,28 @@ func (p *collector) addLockFreeFaults() {
 		add(experiment.LostMessage, p.Solo.Case.At(r.Executed.At+runner.Hop/2, fault.Reset("c1", r.Server)), r.Sent.At)
 		add(experiment.Partition, at.with(fault.Isolate("c1", []string{r.Server}, discover.DefaultLease)), r.Sent.At)
 		addOneWayFaults(at, meetAfter)
+		if p.Solo.IsWork(r.Request) || commits(p.Solo, r.Request) {
+			p.addUnknownOutcomes(r.Request, meetAfter)
+		}
 		if p.Abilities[r.Server].Restart {
 			add(experiment.Restart, at.with(fault.Restart(r.Server, fault.ProcessCrash, 0)), r.Sent.At)
 		}
 		add(experiment.ServerClockAhead, at.with(fault.ClockStep(r.Server, runner.LongOutage)), r.Sent.At)
 	}
 	p.addSameProcess(places)
+}
+
+func commits(r *runner.Run, q *evidence.Request) bool {
+	return slices.ContainsFunc(r.Requests, func(write *evidence.Request) bool { return write.CommittedBy == q })
+}
+
+// addUnknownOutcomes lets a write take effect, and then keeps its sender from asking whether it has. A driver's own retry hides
+// a reply that is merely lost.
+func (p *collector) addUnknownOutcomes(q *evidence.Request, try func(class *experiment.Class, c runner.Case, duration time.Duration)) {
+	if q.LeavesTransactionOpen || isExternalCall(q) || !q.Executed.Before(q.Received) {
+		return
+	}
+	try(experiment.Partition, p.Solo.Case.At(q.Sent.At+runner.Hop/2, fault.Isolate(q.Client, []string{q.Server}, silentHost)), silentHost)
 }
 
 // meet runs a case with rivals that start just after a given time.

@@ -143,7 +143,7 @@ func (p *collector) addTimeout() {
 	p.experiments = append(p.experiments, Experiment{run: func(w *tester) { w.Try(c) }})
 }
 
-// addLaterHolder pauses c2 before each write that c1 has not made before it. A store that guards the creation
+// addLaterHolder injects faults at each write of c2 that c1 has not made before it. A store that guards the creation
 // of the data need not guard its updates.
 func (p *collector) addLaterHolder() {
 	if p.InSeries == nil {
@@ -157,6 +157,7 @@ func (p *collector) addLaterHolder() {
 	for _, write := range distinct(p.Profile, scene, isNew) {
 		at := before(scene, write)
 		p.add(experiment.Pause, func(w *tester) { w.outlast(at, fault.Pause(at.client, fault.GC, 0)) })
+		p.addNetworkFaults(scene, unmerged(write))
 	}
 }
 

@@ -19,17 +19,6 @@ const (
 	nodeTimeout = 15 * time.Second
 )
 
-// serverFault is injected just after c1 has acquired the lock.
-type serverFault struct {
-	// setup is the run up to then, with the conditions under which the fault is worst.
-	setup   runner.Case
-	actions []fault.Action
-	// arrival is how long after the fault the rivals come.
-	arrival time.Duration
-	// atGrant means that the fault does not wait for the requests that directly follow the grant.
-	atGrant bool
-}
-
 func (p *collector) addServerFaults(report *findings.Report) {
 	add := func(kind *experiment.Class, f serverFault) { p.add(kind, func(w *tester) { w.injectIntoServers(f) }) }
 	// On several servers, a fault hits them all, or else an exposed member or one of a bare majority.
@@ -73,7 +62,7 @@ func (p *collector) addServerFaults(report *findings.Report) {
 		everywhere(experiment.FullMemory, solo, 0, func(s string) fault.Action { return fault.Fill(s, 2*time.Second) })
 	}
 	beyond := p.Lease + p.Lease/10
-	outage := min(beyond, runner.LongOutage)
+	outage := p.hangLength()
 	everywhere(experiment.Hang, solo, outage, func(s string) fault.Action { return fault.Pause(s, fault.GC, outage) })
 	if hold := p.Solo.ExclusiveHold(); p.Solo.AtWork(hold) > hold.From.At { // A holder that waits out the hang has all its work ahead.
 		early := serverFault{setup: solo, arrival: outage, atGrant: true}
@@ -89,6 +78,10 @@ func (p *collector) addServerFaults(report *findings.Report) {
 	add(experiment.ClientClockAhead, serverFault{setup: solo, actions: []fault.Action{fault.ClockStep("c2", beyond)}})
 	behind := solo.At(p.BeforeTrigger(solo, 0), fault.ClockStep("c1", -beyond))
 	add(experiment.ClientClockBack, serverFault{setup: behind, actions: []fault.Action{fault.ClockStep("c1", beyond)}})
+	if slices.ContainsFunc(p.Solo.Requests, func(q *evidence.Request) bool { return p.Solo.AffectsLock(q, evidence.Renew) }) {
+		// Renewals that follow the wall clock stop.
+		add(experiment.ClientClockBack, serverFault{setup: solo, actions: []fault.Action{fault.ClockStep("c1", -beyond)}})
+	}
 
 	if p.Consensus {
 		p.addLeaderLoss()
@@ -115,6 +108,8 @@ func (p *collector) addServerFaults(report *findings.Report) {
 	}
 }
 
+func (p *collector) hangLength() time.Duration { return min(p.Lease+p.Lease/10, runner.LongOutage) }
+
 // addDataServerFaults injects faults into the databases that have the data but not the lock.
 func (p *collector) addDataServerFaults() {
 	for _, resource := range p.Resources {
@@ -127,54 +122,10 @@ func (p *collector) addDataServerFaults() {
 			p.add(kind, func(w *tester) { w.injectIntoServers(serverFault{setup: p.Solo.Case, actions: []fault.Action{action}}) })
 		}
 		add(experiment.Restart, fault.Restart(server, fault.ProcessCrash, 0))
+		add(experiment.PowerLoss, fault.Restart(server, fault.PowerLoss, 0))
 		add(experiment.ServerClockAhead, fault.ClockStep(server, 2*p.Lease))
-	}
-}
-
-// injectIntoServers injects a server fault while c1 holds the lock.
-func (w *tester) injectIntoServers(f serverFault) {
-	const (
-		// minHold gives a rival the time to connect and acquire.
-		minHold = 200 * time.Millisecond
-		// handshake is the most that a client usually needs to connect.
-		handshake = 20 * runner.Hop
-	)
-	c, staged := f.setup, w.Solo
-	at := w.Solo.ExclusiveHold().From.At + c.Starts[0] - w.Solo.Case.Starts[0]
-	if len(c.Faults) > 0 {
-		c.Horizon = at + w.Tail
-		staged = w.Observe(c, runner.MaxEvents)
-	}
-	// If the setup keeps c1 from acquiring, the fault comes while it tries.
-	if hold := staged.ExclusiveHold(); hold != nil {
-		atWork := staged.AtWork(hold)
-		if f.atGrant {
-			atWork = hold.From.At
-		}
-		anchor := fault.At(atWork + runner.Hop/10)
-		if at = atWork + runner.Hop/10; atWork == hold.From.At && hold == staged.Holds[0] {
-			anchor = runner.FirstGrant
-		}
-		if staged.HeldUntil(hold)-at < minHold {
-			c = c.With(anchor.Do(fault.Pause("c1", fault.GC, min(minHold, w.Lease/2))))
-		}
-	}
-	for _, action := range f.actions {
-		c = c.At(at, action)
-	}
-	// The rivals come early enough to find the holder at work, if they can.
-	for _, delay := range []time.Duration{handshake, runner.ShortPause} {
-		r := w.Try(w.WithRivals(c, "", at+f.arrival+delay))
-		until := r.End
-		hold := r.FirstHold(func(h *evidence.Hold) bool {
-			return h.Client == "c1" && h.From.At <= at && (!h.Shared || r.HeldUntil(h) > at)
-		})
-		if hold != nil && f.arrival == 0 {
-			until = max(r.HeldUntil(hold), at+minHold)
-		}
-		if r.Contended = r.RivalActive("c1", at, until); r.Contended {
-			w.exploit(r, c, "c1")
-			return
+		if !p.SessionLock { // The lease runs out while its holder waits for the data.
+			add(experiment.Hang, fault.Pause(server, fault.GC, p.hangLength()))
 		}
 	}
 }

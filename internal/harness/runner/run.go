@@ -55,6 +55,8 @@ type Run struct {
 	// Harms is nil until the run has been assessed, and buggy then means that it has an error, or does worse than its control.
 	Harms judge.Harms
 	Buggy bool
+	// Warned means that it shows a harm which may be no bug.
+	Warned bool
 	// FollowsBug means that it varies a run whose harm was no limit of the design.
 	FollowsBug bool
 	// Contended means that another client tried the lock while the fault mattered.
@@ -73,6 +75,9 @@ func (r *Run) Own() *Run {
 
 // IsWhole reports whether a run has gone to its end as it would have in production.
 func (r *Run) IsWhole() bool { return r.Err == nil && !r.Unfinished && !r.IsDistorted() }
+
+// ShowsHarm reports whether a run keeps its fault from being called harmless.
+func (r *Run) ShowsHarm() bool { return r.Buggy || HarmOf(r.Harms).Any() }
 
 func (r *Run) DamagesData() bool { return r.Harms.Damaged() }
 

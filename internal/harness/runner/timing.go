@@ -55,26 +55,31 @@ func (r *Run) FirstExposure(matches func(*evidence.Hold) bool) (*evidence.Hold, 
 		if !matches(h) {
 			continue
 		}
-		var ends []time.Duration
-		for _, c := range h.Claims {
-			end := max(c.Expires, c.Expires+r.Overstay(c)) // The sum may overflow.
-			if c.TTL == 0 && c.Traits.Expiry != evidence.SessionEnd && r.Lease > 0 {
-				end = c.Refresh.Executed.At + r.Lease
-			}
-			if c.Ended.Happened() {
-				end = min(end, c.Ended.At+c.Embargo)
-			}
-			ends = append(ends, end)
-		}
-		from := h.From.At
-		if slices.Sort(ends); h.Granted {
-			from = max(from, ends[(len(ends)-1)/2])
-		}
-		if from < r.HeldUntil(h) {
+		if from := r.FreeAt(h); from < r.HeldUntil(h) {
 			return h, from
 		}
 	}
 	return nil, 0
+}
+
+// FreeAt returns when a hold stops keeping rivals out.
+func (r *Run) FreeAt(h *evidence.Hold) time.Duration {
+	if !h.Granted {
+		return h.From.At
+	}
+	var ends []time.Duration
+	for _, c := range h.Claims {
+		end := max(c.Expires, c.Expires+r.Overstay(c)) // The sum may overflow.
+		if c.TTL == 0 && c.Traits.Expiry != evidence.SessionEnd && r.Lease > 0 {
+			end = c.Refresh.Executed.At + r.Lease
+		}
+		if c.Ended.Happened() {
+			end = min(end, c.Ended.At+c.Embargo)
+		}
+		ends = append(ends, end)
+	}
+	slices.Sort(ends)
+	return max(h.From.At, ends[(len(ends)-1)/2])
 }
 
 // HoldOf returns the first hold of a lock, or else the first of all, or nil.

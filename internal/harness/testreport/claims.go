@@ -7,10 +7,44 @@ import (
 
 	"locksim/internal/experiment"
 	"locksim/internal/harness/findings"
+	"locksim/internal/harness/rules"
 )
 
 // "Not affected by" and "safe" are claims about production. A run without harm supports them only as far as what the
 // program uses was simulated under that fault.
+
+// part is a fault that others can bring with them, although their own runs may not show that.
+type part struct {
+	fault *experiment.Class
+	// of holds the IDs of those others, and absent is the assumption that they come without it.
+	of     []string
+	absent string
+}
+
+var parts = []part{
+	{experiment.LostMessage, []string{"reset", "partition", "restart", "power-loss", "failover", "hang", "leader-loss"}, "no reply is lost"},
+	{experiment.ServerError, []string{"error-outage", "memory", "restart", "power-loss", "failover", "leader-loss"}, "no request fails"},
+	{experiment.LateMessage, []string{"partition"}, "no request arrives late"},
+	{experiment.ErrorOutage, []string{"restart", "power-loss", "failover"}, "the server is back within the TTL"},
+}
+
+// outdoes reports whether a row is that of the part, and shows a harm that a fault is said not to do.
+func (p part) outdoes(row findings.Row, f *Fault) bool {
+	return row.Fault == p.fault.Test.ID && f.Data != experiment.Overwritten &&
+		(row.Damaged || row.Repeated && !f.Repeated || row.TwoHolders && !f.TwoHolders)
+}
+
+// boundOf returns the [Fault.Bound] for a row.
+func boundOf(report *findings.Report, row findings.Row) string {
+	bounds := slices.Clone(row.Bounds)
+	if report.Stuck && row.Fault == experiment.Kill.Test.ID {
+		bounds = append(bounds, "nobody needs a dead holder's lock")
+	}
+	if row.Warned {
+		bounds = append(bounds, "the warnings are harmless")
+	}
+	return strings.Join(bounds, " and ")
+}
 
 // qualify withdraws the claim that a fault is harmless, or adds what it assumes. Harm that was seen stays.
 func (f *Fault) qualify(report *findings.Report) {
@@ -21,6 +55,11 @@ func (f *Fault) qualify(report *findings.Report) {
 			f.Unproven = true
 		case !slices.Contains(f.Assumptions, g.Assumption):
 			f.Assumptions = append(f.Assumptions, g.Assumption)
+		}
+	}
+	for _, part := range parts {
+		if slices.Contains(part.of, f.ID) && slices.ContainsFunc(report.Rows, func(row findings.Row) bool { return part.outdoes(row, f) }) {
+			f.Assumptions = append(f.Assumptions, part.absent)
 		}
 	}
 	if f.Unproven && f.Data == experiment.Safe {
@@ -65,16 +104,26 @@ func (r *Result) safetyClaim() string {
 // harmless returns a sentence for the faults that did no harm, and one more for each set of assumptions that some of them need.
 func (r *Result) harmless() (claims []string) {
 	phrases := map[string][]string{}
+	var crashing []string
 	for _, f := range r.Faults {
 		if f.Bound != "" {
 			f.Assumptions = append(slices.Clip(f.Assumptions), f.Bound)
 		}
 		if f.Row == 0 && !f.ThroughBug && !f.Unproven {
 			phrases[assuming(f)] = append(phrases[assuming(f)], f.phrase)
+			if f.Crashed {
+				crashing = append(crashing, f.phrase)
+			}
 		}
 	}
 	for _, condition := range slices.Sorted(maps.Keys(phrases)) {
 		claims = append(claims, "Not affected"+condition+" by: "+strings.Join(phrases[condition], ", ")+".")
+	}
+	if len(crashing) > 0 {
+		claims = append(claims, "These leave the lock and the data intact, but can crash a copy: "+strings.Join(crashing, ", ")+".")
+	}
+	if len(claims) > 0 && slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Level == rules.Error }) {
+		claims = append(claims, "Any of these faults may still bring out the errors above.")
 	}
 	return claims
 }

@@ -40,6 +40,8 @@ type Fault struct {
 	Assumptions []string `json:"assumptions,omitempty"`
 	// Bound is the condition under which it is no worse than in its runs. It has no bearing on whether a store refuses stale writes.
 	Bound string `json:"bound,omitempty"`
+	// Crashed means that a copy has crashed after it.
+	Crashed bool `json:"crashed,omitempty"`
 
 	phrase string
 }
@@ -56,11 +58,9 @@ func (r *Result) addFaults(report *findings.Report, example func(id, title strin
 			continue
 		}
 		f := Fault{ID: row.Fault, Title: row.Title, TwoHolders: row.TwoHolders, Data: dataOutcome(report, row),
-			Repeated: row.Repeated, LostCommits: row.LostCommits, ThroughBug: row.Buggy && !row.WithoutBug, Bound: row.Bound, phrase: row.Phrase()}
+			Repeated: row.Repeated, LostCommits: row.LostCommits, ThroughBug: row.Buggy && !row.WithoutBug,
+			Bound: boundOf(report, row), Crashed: row.Crashed, phrase: row.Phrase()}
 		f.qualify(report)
-		if report.Stuck && f.ID == experiment.Kill.Test.ID {
-			f.Bound = strings.TrimPrefix(f.Bound+" and nobody needs a dead holder's lock", " and ")
-		}
 		if row.Reissue != nil {
 			f.TokenTwice = row.Reissue.Text
 		}

@@ -1,0 +1,131 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/runner"
+)
+
+// This file times a server's fault within a hold. It comes first as the work begins. A holder may notice it there, by a
+// request that fails or a look at its lock, so a fault that has taken the lock without harm comes again as the work ends.
+
+const (
+	// minHold gives a rival the time to connect and acquire.
+	minHold = 200 * time.Millisecond
+	// handshake is the most that a client usually needs to connect.
+	handshake = 20 * runner.Hop
+)
+
+// serverFault is injected while c1 has the lock.
+type serverFault struct {
+	// setup is the run up to then, with the conditions under which the fault is worst.
+	setup   runner.Case
+	actions []fault.Action
+	// arrival is how long after the fault the rivals come.
+	arrival time.Duration
+	// atGrant means that the fault does not wait for the requests that directly follow the grant, and comes nowhere else.
+	atGrant bool
+}
+
+// injectIntoServers injects a server fault while c1 holds the lock.
+func (w *tester) injectIntoServers(f serverFault) {
+	c, staged := f.setup, w.Solo
+	at := w.Solo.ExclusiveHold().From.At + c.Starts[0] - w.Solo.Case.Starts[0]
+	if len(c.Faults) > 0 {
+		c.Horizon = at + w.Tail
+		staged = w.Observe(c, runner.MaxEvents)
+	}
+	hold := staged.ExclusiveHold()
+	if hold == nil { // The setup keeps c1 from acquiring, so the fault comes while it tries.
+		w.injectAt(at, f, c, "")
+		return
+	}
+	atWork := staged.AtWork(hold)
+	if f.atGrant {
+		atWork = hold.From.At
+	}
+	at = atWork + runner.Hop/10
+	anchor, linger := fault.At(at), fault.Pause("c1", fault.GC, min(minHold, w.Lease/2))
+	if atWork == hold.From.At && hold == staged.Holds[0] {
+		anchor = runner.FirstGrant
+	}
+	if staged.HeldUntil(hold)-at < minHold {
+		c = c.With(anchor.Do(linger))
+	}
+	r := w.injectAt(at, f, c, "")
+	if f.atGrant || !r.Contended {
+		return
+	}
+	taken := losesClaim(r, at, at+f.arrival+runner.ShortPause)
+	for _, q := range w.lastSteps(staged, f.arrival > 0) {
+		if r.ShowsHarm() {
+			return
+		}
+		later := q.Sent.At - runner.Hop/10 // The reply before it has left the server by then.
+		isNew := later > at || f.arrival > 0
+		if isNew && (taken || !areAlike(q.Hold, hold)) {
+			r = w.injectAt(later, f, f.setup.At(later+f.arrival, linger), q.Hold.Lock)
+		}
+	}
+}
+
+// injectAt adds a server fault to a case, with rivals for a lock, and returns the run that has come closest to harm.
+func (w *tester) injectAt(at time.Duration, f serverFault, c runner.Case, lock string) (r *runner.Run) {
+	for _, action := range f.actions {
+		c = c.At(at, action)
+	}
+	// The rivals come early enough to find the holder at work, if they can.
+	for _, delay := range []time.Duration{handshake, runner.ShortPause} {
+		r = w.Try(w.WithRivals(c, lock, at+f.arrival+delay))
+		until := r.End
+		hold := r.FirstHold(func(h *evidence.Hold) bool {
+			return h.Client == "c1" && h.From.At <= at && (!h.Shared || r.HeldUntil(h) > at)
+		})
+		if hold != nil && f.arrival == 0 {
+			until = max(r.HeldUntil(hold), at+minHold)
+		}
+		r.Contended = r.RivalActive("c1", at, until)
+		if r.Contended {
+			return w.exploit(r, c, "c1")
+		}
+	}
+	return r
+}
+
+// losesClaim reports whether a claim that c1 had at one time is gone at another, although c1 has not released it.
+func losesClaim(r *runner.Run, from, to time.Duration) bool {
+	isLost := func(c *evidence.Claim) bool { return !c.Surrendered() && !c.LiveAt(evidence.Moment{At: to}) }
+	return slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
+		return h.Client == "c1" && h.From.At <= from && slices.ContainsFunc(h.Claims, isLost)
+	})
+}
+
+// areAlike reports whether a fault that spares one hold spares another.
+func areAlike(a, b *evidence.Hold) bool { return a.Traits().Expiry == b.Traits().Expiry }
+
+// lastSteps returns the last kind of write to each server under each lock. A fault that holds up requests also gets the
+// last step before that, since a holder which has waited for it goes on to write.
+func (w *tester) lastSteps(scene *runner.Run, holdsUp bool) (steps []*evidence.Request) {
+	isStep := func(q *evidence.Request) bool {
+		return q.Hold != nil && !sharesSessionWithLock(q) && (scene.IsWork(q) || !scene.IsLockRequest(q))
+	}
+	seen := map[[2]string]bool{}
+	all := distinct(w.Profile, scene, isStep)
+	for i, q := range slices.Backward(all) {
+		place := [2]string{evidence.Family(q.Hold.Lock), q.Server}
+		if seen[place] || !scene.IsWork(q) {
+			continue
+		}
+		seen[place] = true
+		if holdsUp && i > 0 && !slices.Contains(steps, all[i-1]) {
+			steps = append(steps, all[i-1])
+		}
+		if !slices.Contains(steps, q) {
+			steps = append(steps, q)
+		}
+	}
+	return steps
+}
