@@ -71,6 +71,10 @@ func (w *worker) assess(r *runner.Run) {
 		w.noteFinding(r, v)
 	}
 	report.NoteRaces(r)
+	if !r.Buggy && r.OnlyJitters() && w.hangs(r) {
+		report.AddGap(runner.Gap{What: "why a copy never exits after contention", Faults: []string{experiment.Contention.Test.ID},
+			Reason: "it exits when it is alone, so it may have missed a wake-up", Assumption: "a copy may wait for ever"})
+	}
 	if r.Comparison.Unresolved && !r.Buggy && !r.DamagesData() {
 		report.AddGap(unresolvedGap(w.result.Class))
 	}
@@ -133,6 +137,7 @@ func (w *worker) account(x plan.Experiment) {
 		}
 		row.Tested, row.Buggy = 1, row.Buggy || r.Buggy
 		row.Warned, row.Crashed = row.Warned || r.Warned, row.Crashed || slices.ContainsFunc(r.Processes, hasCrashed)
+		row.Hung = row.Hung || w.hangs(r)
 		w.result.Guarded = w.result.Guarded || r.RejectedStaleWrite()
 		row.Reissue, row.LostCommits = cmp.Or(row.Reissue, w.reissueIn(r)), row.LostCommits || r.Harms.LostCommits()
 		if !runner.HarmOf(r.Harms).Any() {
@@ -149,6 +154,16 @@ func (w *worker) account(x plan.Experiment) {
 		row.Count(runs[len(runs)-1].WhyUntested(), 1)
 	}
 	w.result.AddRow(row)
+}
+
+// hangs reports whether a run leaves a copy waiting for ever that exits when it is alone.
+func (w *worker) hangs(r *runner.Run) bool {
+	if !r.Quiet || w.Solo == nil || !w.Solo.Processes[0].Ended.Happened() {
+		return false
+	}
+	return slices.ContainsFunc(r.Processes, func(p *evidence.Process) bool {
+		return p.Program == w.Solo.Processes[0].Program && !p.Ended.Happened()
+	})
 }
 
 func hasCrashed(p *evidence.Process) bool { return p.Exit.Crashed }

@@ -186,6 +186,8 @@ type Row struct {
 	// Warned means that some run shows a harm which is only a warning, and Crashed that a copy has crashed in one.
 	Warned  bool `json:",omitempty"`
 	Crashed bool `json:",omitempty"`
+	// Hung means that some run has left a copy waiting for ever.
+	Hung bool `json:",omitempty"`
 	// Bounds holds the conditions under which the fault is no worse than in its runs.
 	Bounds []string `json:",omitempty"`
 	// InSession means that wherever it gave two holders, each wrote only on the connection that had its lock.
@@ -203,7 +205,7 @@ type Row struct {
 func (r *Row) Add(other Row) {
 	r.Merge(other.Coverage)
 	r.Buggy, r.LostCommits = r.Buggy || other.Buggy, r.LostCommits || other.LostCommits
-	r.Warned, r.Crashed = r.Warned || other.Warned, r.Crashed || other.Crashed
+	r.Warned, r.Crashed, r.Hung = r.Warned || other.Warned, r.Crashed || other.Crashed, r.Hung || other.Hung
 	r.Bounds = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Bounds, other.Bounds)))) // The order of shards must not matter.
 	if other.Reissue != nil && (r.Reissue == nil || other.Reissue.Order < r.Reissue.Order) {
 		r.Reissue = other.Reissue

@@ -30,7 +30,11 @@ func (Deadlock) Verdict() Verdict { return Progress }
 func MaxStall(ttl time.Duration) time.Duration { return max(10*min(ttl, Eternity), time.Minute) }
 
 func (c *assessment) judgeWaits() {
-	for _, s := range c.stalls(c.Log, c.End) {
+	end := c.End
+	if c.Quiet { // Whoever still waits would do so in a run of any length.
+		end += 2 * MaxStall(c.Lease)
+	}
+	for _, s := range c.stalls(c.Log, end) {
 		claim, length := s.By, s.To-s.From
 		killsOwner := func(e history.Event, a fault.Action) bool { return e.Who == claim.Client() && a.Kind == fault.KindKill }
 		view := c.concerning(s.To, c.usersOf(claim)...) // Another waiter may have got the wake-up.

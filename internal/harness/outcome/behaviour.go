@@ -1,10 +1,12 @@
 package outcome
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"locksim/internal/harness/evidence"
 )
@@ -155,7 +157,7 @@ func (t *Trace) Failures() (failures []Failure) {
 		if t.spec.isAside(o) {
 			b = t.spec.wide.behaviourOf(o)
 		}
-		if b.fails || !o.Failed() {
+		if b.fails || !o.Failed() || o.missesReply() {
 			continue
 		}
 		f := Failure{Operation: o, Refusable: !b.alwaysSucceeds}
@@ -166,16 +168,29 @@ func (t *Trace) Failures() (failures []Failure) {
 				f.Rejected = nil // It has tried again.
 			}
 		}
-		if !f.Refusable || f.Rejected != nil && t.meetsWriter(o) {
+		// Without a lock to find busy, a failure is no way to refuse.
+		if !f.Refusable || (f.Rejected != nil || len(t.log.Holds) == 0) && t.meetsWriter(o) {
 			failures = append(failures, f)
 		}
 	}
 	return failures
 }
 
-// meetsWriter reports whether another operation changes data while an HTTP request is handled.
+// missesReply reports whether an operation has given up on a reply that was held back for a rival.
+func (o *Operation) missesReply() bool {
+	const shortestTimeout = 50 * time.Millisecond
+	return slices.ContainsFunc(o.Requests, func(q *evidence.Request) bool {
+		return q.Executed.Happened() && !q.Received.Happened() && cmp.Or(q.Abandoned, o.Ended()).At-q.Executed.At > shortestTimeout
+	})
+}
+
+// meetsWriter reports whether another operation changes data during one.
 func (t *Trace) meetsWriter(o *Operation) bool {
-	return o.Exchange != nil && slices.ContainsFunc(t.log.Requests, func(q *evidence.Request) bool {
-		return len(q.Changes) > 0 && t.owners[q] != o && o.Exchange.Sent.Before(q.Visible()) && q.Sent.Before(o.Ended())
+	return len(o.Requests) > 0 && slices.ContainsFunc(t.log.Requests, func(q *evidence.Request) bool {
+		began := o.Requests[0].Sent
+		if o.Exchange != nil {
+			began = o.Exchange.Sent
+		}
+		return len(q.Changes) > 0 && t.owners[q] != o && began.Before(q.Visible()) && q.Sent.Before(o.Ended())
 	})
 }

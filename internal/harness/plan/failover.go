@@ -21,8 +21,7 @@ func (p *collector) addResourceFailovers(report *findings.Report) {
 		}
 		used := slices.ContainsFunc(p.Solo.Requests, func(q *evidence.Request) bool { return q.Server == server })
 		if !used || len(p.LockServers) == 0 {
-			report.AddGap(runner.Gap{What: "failover of " + server,
-				Reason: "it is only injected into a program that takes a lock and uses that server"})
+			report.AddGap(noFailover(server))
 			continue
 		}
 		failover := fault.Failover(server, heirs[0], 0)
@@ -34,6 +33,19 @@ func (p *collector) addResourceFailovers(report *findings.Report) {
 			p.add(experiment.Failover, func(w *tester) { w.injectAfter(q.CommittedBy, failover) })
 		}
 	}
+}
+
+// describeSparedReplicas reports the failovers that a program without a lock does not get.
+func (p *collector) describeSparedReplicas(report *findings.Report) {
+	for _, q := range p.Solo.Requests {
+		if len(p.Abilities[q.Server].Heirs) > 0 && p.allows(experiment.Failover) {
+			report.AddGap(noFailover(q.Server))
+		}
+	}
+}
+
+func noFailover(server string) runner.Gap {
+	return runner.Gap{What: "failover of " + server, Reason: "it is only injected into a program that takes a lock and uses that server"}
 }
 
 // injectAfter injects a fault as soon as c1 has the reply to a request, and then lets rivals come.

@@ -68,7 +68,9 @@ func (p *collector) addUnknownOutcomes(q *evidence.Request, try func(class *expe
 	if q.LeavesTransactionOpen || isExternalCall(q) || !q.Executed.Before(q.Received) {
 		return
 	}
-	try(experiment.Partition, p.Solo.Case.At(q.Sent.At+runner.Hop/2, fault.Isolate(q.Client, []string{q.Server}, silentHost)), silentHost)
+	at := q.Executed.At + runner.Hop/2
+	lost := p.Solo.Case.At(at, fault.Reset(q.Client, q.Server))
+	try(experiment.Partition, lost.At(at, fault.Isolate(q.Client, []string{q.Server}, silentHost)), silentHost)
 }
 
 // meet runs a case with rivals that start just after a given time.

@@ -41,6 +41,7 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 	}
 	if len(t.Solo.Holds) == 0 {
 		p.addLockFreeFaults()
+		p.describeSparedReplicas(report)
 		p.addResourceFailovers(report)
 		return p.experiments
 	}

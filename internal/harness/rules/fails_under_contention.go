@@ -14,8 +14,8 @@ var failsUnderContention = Rule{
 	Doc: `An operation that succeeds in every serial order crashes or gets a 5xx without any fault, after a server has
 rejected one of its writes.
 
-It is a warning if no write was rejected, since a program may say in this way that its lock is busy. It is also one if a
-write is rejected and some serial order refuses the request with a status below 500, as with a duplicate registration.`,
+It is a warning if no write was rejected, since a program may say in this way that its lock is busy. It is also one if
+some serial order refuses the operation without failing, as with a duplicate registration, and a write is rejected or there is no lock.`,
 	Causes:  []string{"a number that is drawn outside the lock and hits a unique index", "a serialization failure that is not retried"},
 	Fix:     "compute the value under a lock that all writers share, or catch the error and try again.",
 	explain: naming(explainFailure),
@@ -27,7 +27,7 @@ func explainFailure(_ *judge.Run, f judge.Failure) *Violation {
 	if o.Exchange != nil {
 		how = fmt.Sprintf("%s answers %s with %s", o.Client(), o.Title(), o.Exchange.Outcome())
 	}
-	if q := f.Rejected; f.Refusable {
+	if q := f.Rejected; q != nil && f.Refusable {
 		return &Violation{Request: q, Keys: q.Scans, Fix: "catch the server's error, and answer as the check before the write does.",
 			Detail: fmt.Sprintf("The server rejects a write (%s), and %s. In series it succeeds or is refused, and never fails.", q.Reply, how)}
 	} else if q != nil {
@@ -36,6 +36,10 @@ func explainFailure(_ *judge.Run, f judge.Failure) *Violation {
 	}
 	v := &Violation{Detail: how + " beside another operation, and succeeds in every serial order.",
 		Fix: "if it only finds the lock busy, wait longer or answer with a status below 500, or pass --allow fails-under-contention."}
+	if f.Refusable {
+		v.Detail = how + " beside another operation. In series it succeeds or is refused, and never fails."
+		v.Fix = "expect that a rival has come first at this line, and answer as when it has come earlier."
+	}
 	for _, q := range slices.Backward(o.Requests) {
 		if len(q.Effects) > 0 && q.Sent.Before(o.Ended()) {
 			v.Request = q

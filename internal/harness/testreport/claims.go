@@ -101,29 +101,41 @@ func (r *Result) safetyClaim() string {
 	return " The data is safe" + assuming(r.Faults...) + "."
 }
 
-// harmless returns a sentence for the faults that did no harm, and one more for each set of assumptions that some of them need.
+func (f Fault) isHarmless() bool { return f.Row == 0 && !f.ThroughBug && !f.Unproven }
+
+// harmless returns a sentence for the faults that did no harm, one more for each set of assumptions that some of them
+// need, and then what those faults do all the same.
 func (r *Result) harmless() (claims []string) {
 	phrases := map[string][]string{}
-	var crashing []string
 	for _, f := range r.Faults {
 		if f.Bound != "" {
 			f.Assumptions = append(slices.Clip(f.Assumptions), f.Bound)
 		}
-		if f.Row == 0 && !f.ThroughBug && !f.Unproven {
+		if f.isHarmless() {
 			phrases[assuming(f)] = append(phrases[assuming(f)], f.phrase)
-			if f.Crashed {
-				crashing = append(crashing, f.phrase)
-			}
 		}
 	}
 	for _, condition := range slices.Sorted(maps.Keys(phrases)) {
 		claims = append(claims, "Not affected"+condition+" by: "+strings.Join(phrases[condition], ", ")+".")
 	}
-	if len(crashing) > 0 {
-		claims = append(claims, "These leave the lock and the data intact, but can crash a copy: "+strings.Join(crashing, ", ")+".")
-	}
 	if len(claims) > 0 && slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Level == rules.Error }) {
-		claims = append(claims, "Any of these faults may still bring out the errors above.")
+		claims = append(claims, "Any of these may still bring out the errors above.")
 	}
-	return claims
+	return slices.Concat(claims,
+		r.sideEffect("crash", func(f Fault) bool { return f.Crashed }),
+		r.sideEffect("wait for ever", func(f Fault) bool { return f.Hung }))
+}
+
+// sideEffect returns a sentence about the harmless faults that make a copy do something, or none.
+func (r *Result) sideEffect(verb string, matches func(Fault) bool) []string {
+	var phrases []string
+	for _, f := range r.Faults {
+		if f.isHarmless() && matches(f) {
+			phrases = append(phrases, f.phrase)
+		}
+	}
+	if len(phrases) == 0 {
+		return nil
+	}
+	return []string{"A copy can still " + verb + " after: " + strings.Join(phrases, ", ") + "."}
 }

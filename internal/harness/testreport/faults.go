@@ -40,8 +40,9 @@ type Fault struct {
 	Assumptions []string `json:"assumptions,omitempty"`
 	// Bound is the condition under which it is no worse than in its runs. It has no bearing on whether a store refuses stale writes.
 	Bound string `json:"bound,omitempty"`
-	// Crashed means that a copy has crashed after it.
+	// Crashed means that a copy has crashed after it, and Hung that one has waited for ever.
 	Crashed bool `json:"crashed,omitempty"`
+	Hung    bool `json:"hung,omitempty"`
 
 	phrase string
 }
@@ -59,7 +60,7 @@ func (r *Result) addFaults(report *findings.Report, example func(id, title strin
 		}
 		f := Fault{ID: row.Fault, Title: row.Title, TwoHolders: row.TwoHolders, Data: dataOutcome(report, row),
 			Repeated: row.Repeated, LostCommits: row.LostCommits, ThroughBug: row.Buggy && !row.WithoutBug,
-			Bound: boundOf(report, row), Crashed: row.Crashed, phrase: row.Phrase()}
+			Bound: boundOf(report, row), Crashed: row.Crashed, Hung: row.Hung, phrase: row.Phrase()}
 		f.qualify(report)
 		if row.Reissue != nil {
 			f.TokenTwice = row.Reissue.Text
