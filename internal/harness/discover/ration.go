@@ -10,7 +10,6 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/runner"
-	"locksim/internal/simulator/database"
 	"locksim/tell"
 )
 
@@ -31,8 +30,7 @@ const (
 
 // rationFaults gives each role its share, and lists what is left out.
 func (d *discovery) rationFaults() {
-	hasInvariants := func(db database.Resource) bool { return len(db.Setup().Invariants) > 0 }
-	if len(d.Checks) > 0 || len(d.Once) > 0 || slices.ContainsFunc(d.Databases(), hasInvariants) { // Any fault in any route may break them.
+	if d.HasRequirements() { // Any fault in any route may break them.
 		return
 	}
 	seen := map[string]bool{}

@@ -53,10 +53,15 @@ func drawJob(random *rand.Rand) drawnJob {
 }
 
 func (j drawnJob) target() runner.Target {
+	release := func(p proc) { j.byMajority(p, "1", "EVAL", recipe.DeleteIfOwner, 1, recipe.Key, p.Name()) }
 	target := targetOf(recipe.Job{Retries: j.waits, Unmarked: j.unmarked, Work: j.work, Acquire: func(p proc) bool {
 		p.Timeout = j.timeout
-		return j.byMajority(p, "OK", "SET", recipe.Key, p.Name(), "NX", "PX", j.ttl.Milliseconds())
-	}, Release: func(p proc) { j.byMajority(p, "1", "EVAL", recipe.DeleteIfOwner, 1, recipe.Key, p.Name()) }}.Run)
+		granted := j.byMajority(p, "OK", "SET", recipe.Key, p.Name(), "NX", "PX", j.ttl.Milliseconds())
+		if !granted && j.servers > 1 {
+			release(p)
+		}
+		return granted
+	}, Release: release}.Run)
 	switch {
 	case j.servers > 1:
 		target.System = redis.Redlock{Nodes: j.servers, Persistence: j.persistence}

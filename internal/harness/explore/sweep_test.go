@@ -44,6 +44,9 @@ func TestNoRandomFaultRefutesAClaim(t *testing.T) {
 			result := testreport.New(report, testreport.Options{Replay: func(id string) string { return id }})
 			t.Logf("%s in %d runs: %+v", result.Status, result.Runs, job)
 			if result.Status != testreport.Pass {
+				for _, f := range result.Findings {
+					t.Log("found:", f.Level, f.Rule, f.Detail)
+				}
 				return
 			}
 			s := newSweep(t, job.target(), random)

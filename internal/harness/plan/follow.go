@@ -39,8 +39,25 @@ func (w *tester) disturb(at point, c runner.Case, duration time.Duration) *runne
 	contested.Horizon += duration
 	r := w.Try(contested)
 	r.Contended = r.RivalActive(at.client, at.moment.At, r.End)
-	w.exploit(r, c, at.client)
+	w.sendSuccessor(w.exploit(r, c, at.client), c, at)
 	return r
+}
+
+// sendSuccessor follows up a run in which a holder has done a part of its work, and the rivals have found the lock busy and left.
+// What the user requires may break only when the next holder finds that part.
+func (w *tester) sendSuccessor(r *runner.Run, alone runner.Case, at point) {
+	if !w.HasRequirements() || at.request.Hold == nil || r.ShowsHarm() || !r.IsWhole() {
+		return
+	}
+	h := r.FirstHold(func(h *evidence.Hold) bool { return h.Client == at.client && h.Lock == at.request.Hold.Lock })
+	succeeds := func(next *evidence.Hold) bool { return next.Client != at.client && next.From.At > at.moment.At }
+	if h == nil || r.FirstHold(succeeds) != nil || r.FreeAt(h) == history.Forever {
+		return
+	}
+	if done := len(r.Writes(h)); 0 < done && done < len(at.scene.Writes(at.request.Hold)) {
+		next := w.Try(w.WithRivals(alone, h.Lock, max(r.FreeAt(h), r.HeldUntil(h))+2*runner.Hop))
+		next.Contended = next.RivalActive(at.client, at.moment.At, next.End)
+	}
 }
 
 // healSooner follows up a harmless partition in which a client has given up on a write. If that ends soon afterwards,

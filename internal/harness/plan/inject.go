@@ -70,6 +70,23 @@ func (w *tester) injectIntoServers(f serverFault) {
 			r = w.injectAt(later, f, f.setup.At(later+f.arrival, linger), q.Hold.Lock)
 		}
 	}
+	if rest := firstRest(staged, hold); taken && rest > at && !r.ShowsHarm() { // Later on, the lock may be on disk or on a replica.
+		w.injectAt(rest+runner.Hop/10, f, f.setup, hold.Lock)
+	}
+}
+
+// firstRest returns when a holder first stops sending for long enough that a rival can come, or 0.
+func firstRest(r *runner.Run, h *evidence.Hold) time.Duration {
+	at := h.From.At
+	for _, q := range r.Requests {
+		if q.Client == h.Client && h.From.Before(q.Sent) && q.Sent.At-at < minHold {
+			at = max(at, q.Received.At)
+		}
+	}
+	if r.HeldUntil(h)-at < minHold {
+		return 0
+	}
+	return at
 }
 
 // injectAt adds a server fault to a case, with rivals for a lock, and returns the run that has come closest to harm.

@@ -125,7 +125,8 @@ func (p *collector) addDataServerFaults() {
 		add(experiment.PowerLoss, fault.Restart(server, fault.PowerLoss, 0))
 		add(experiment.ServerClockAhead, fault.ClockStep(server, 2*p.Lease))
 		if !p.SessionLock { // The lease runs out while its holder waits for the data.
-			add(experiment.Hang, fault.Pause(server, fault.GC, p.hangLength()))
+			hang := serverFault{setup: p.Solo.Case, actions: []fault.Action{fault.Pause(server, fault.GC, p.hangLength())}, arrival: p.hangLength()}
+			p.add(experiment.Hang, func(w *tester) { w.injectIntoServers(hang) })
 		}
 	}
 }

@@ -156,3 +156,9 @@ func (t Target) WithDatabases(change func(server string, setup *database.Setup))
 	}
 	return t
 }
+
+// HasRequirements reports whether the user has said what must hold, with --check, --invariant or --once.
+func (t *Target) HasRequirements() bool {
+	hasInvariants := func(db database.Resource) bool { return len(db.Setup().Invariants) > 0 }
+	return len(t.Checks) > 0 || len(t.Once) > 0 || slices.ContainsFunc(t.Databases(), hasInvariants)
+}
