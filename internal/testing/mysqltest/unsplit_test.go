@@ -25,6 +25,8 @@ const unsplitSchema = `CREATE TABLE c (id int PRIMARY KEY, n int); INSERT INTO c
 	CREATE TABLE parent (id int PRIMARY KEY); INSERT INTO parent VALUES (1);
 	CREATE TABLE child (id int, FOREIGN KEY (id) REFERENCES parent (id) ON DELETE CASCADE);
 	CREATE TABLE seats (seat int, who char(9), UNIQUE (seat, (lower(who)))); CREATE TABLE mails (mail char(9), UNIQUE ((lower(mail))));
+	CREATE TABLE jobs (id int PRIMARY KEY, state int, due datetime, KEY (state)); INSERT INTO jobs (id, state) VALUES (1, 0), (2, 1);
+	CREATE TABLE tags (id int AUTO_INCREMENT PRIMARY KEY, tag int UNIQUE);
 	CREATE PROCEDURE commits() BEGIN UPDATE c SET n = 7 WHERE id = 1; COMMIT; SELECT n FROM c; END;
 	CREATE PROCEDURE writes() UPDATE c SET n = 7 WHERE id = 1;
 	CREATE PROCEDURE takes() DO GET_LOCK('a', 0);
@@ -51,16 +53,32 @@ func inTurn(t *testing.T, scripts ...string) *evidence.Log {
 
 func TestRacesInsideARequestAreNamed(t *testing.T) {
 	const (
-		update, ticket = "UPDATE c SET n = n + 1", "INSERT INTO t (n) VALUES (1)"
-		ifAbsent       = "INSERT INTO c SELECT 3, 0 WHERE NOT EXISTS (SELECT 1 FROM c WHERE id = 3)"
-		twoQueries     = "SELECT n FROM c WHERE id = 1; SELECT n FROM c WHERE id = 2"
-		remove, lock   = "DELETE FROM c WHERE id = 1", "BEGIN|SELECT n FROM c WHERE id = 1 FOR UPDATE"
-		parent         = "BEGIN|SELECT id FROM parent FOR "
-		lockOther      = "BEGIN|SELECT n FROM c WHERE id = 2 FOR UPDATE|"
+		update, ticket     = "UPDATE c SET n = n + 1", "INSERT INTO t (n) VALUES (1)"
+		ifAbsent           = "INSERT INTO c SELECT 3, 0 WHERE NOT EXISTS (SELECT 1 FROM c WHERE id = 3)"
+		twoQueries         = "SELECT n FROM c WHERE id = 1; SELECT n FROM c WHERE id = 2"
+		remove, lock       = "DELETE FROM c WHERE id = 1", "BEGIN|SELECT n FROM c WHERE id = 1 FOR UPDATE"
+		parent             = "BEGIN|SELECT id FROM parent FOR "
+		lockOther          = "BEGIN|SELECT n FROM c WHERE id = 2 FOR UPDATE|"
+		ignore, share      = "INSERT IGNORE INTO c VALUES (7, 0), (8, 0)", parent + "SHARE"
+		oldShare           = "BEGIN|SELECT id FROM parent LOCK IN SHARE MODE"
+		search, finish     = "UPDATE jobs SET due = NULL WHERE state = 0", "UPDATE jobs SET state = 2 WHERE id = 1"
+		scan, job          = "BEGIN|SELECT id FROM jobs WHERE id + 0 = 1 FOR UPDATE|DO sleep(2)", "UPDATE jobs SET due = NULL WHERE id = "
+		tags, orKeep       = "INSERT INTO tags (tag) VALUES ", " ON DUPLICATE KEY UPDATE tag = tag"
+		byServer, byClient = "SELECT id FROM jobs WHERE due < now()", "SELECT id FROM jobs WHERE due < '2027-01-01 00:00:00'"
 	)
 	for _, c := range []struct{ want, first, second, control string }{
 		{"opposite orders", update, update + " ORDER BY id DESC", update},
 		{"opposite orders", "redis|" + update, update + " ORDER BY id DESC", "redis|" + update + " ORDER BY id DESC"},
+		{"no fixed order", ignore, "INSERT IGNORE INTO c VALUES (8, 0), (7, 0)", ignore},
+		{"as a mutex", share, oldShare, parent + "UPDATE"},
+		{"as a mutex", "redis|" + oldShare, "redis|" + share, "SELECT id FROM parent FOR SHARE"},
+		{"secondary index", search, finish, "BEGIN|" + search + "|" + finish},
+		{"secondary index", finish, search, search + " AND id = 1"},
+		{"fewer rows", scan, job + "2", job + "1"},
+		{"wait for one key", "BEGIN|" + tags + "(1)|DO sleep(2)|ROLLBACK", tags + "(1)", tags + "(2)"},
+		{"batches of upserts", tags + "(1)", tags + "(1), (2)" + orKeep, tags + "(1)" + orKeep},
+		{"zones", "UPDATE jobs SET due = '2027-01-01 00:00:00'", byServer, byClient},
+		{"zones", "UPDATE jobs SET due = now() + INTERVAL 1 HOUR", byClient, byServer},
 		{"deleted key", remove, "INSERT INTO c VALUES (1, 0)", "INSERT INTO c VALUES (3, 0)"},
 		{"first search", ifAbsent, ifAbsent, "INSERT IGNORE INTO c VALUES (3, 0)"},
 		{"out of order", ticket, "SELECT min(id) FROM t", "SELECT min(n) FROM t"},

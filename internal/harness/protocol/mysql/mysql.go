@@ -35,7 +35,8 @@ var Product = &sqldb.Product{
 	Unlocks:         []string{"release_lock"},
 	HidesLockedRows: true,
 	Races: sqldb.DeclareRaces(sqldb.TornRead, sqldb.OppositeLocks, sqldb.Reinsertion, sqldb.GuardedInsert, sqldb.CommitOrder,
-		sqldb.PurgedRow, sqldb.DividedBatch, sqldb.BriefLock, sqldb.ParentLock, sqldb.EarlyRelease),
+		sqldb.PurgedRow, sqldb.DividedBatch, sqldb.BriefLock, sqldb.ParentLock, sqldb.EarlyRelease, sqldb.UnsortedInserts,
+		sqldb.RowByRow, sqldb.UniqueGaps, sqldb.IndexOrder, sqldb.RolledBackKey, sqldb.WideScan, sqldb.SharedRow, sqldb.TimeZone),
 }
 
 var (

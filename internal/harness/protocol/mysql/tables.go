@@ -45,6 +45,9 @@ const tablesQuery = `WITH c AS (SELECT table_schema s, table_name t, lower(colum
 		max(extra LIKE '%auto_increment%' OR extra LIKE '%DEFAULT_GENERATED%') generated_by_server, max(name IS NULL) loose
 		FROM information_schema.statistics LEFT JOIN c ON s = table_schema AND t = table_name AND name = lower(column_name)
 		WHERE non_unique = 0 AND table_schema ` + ofUser + ` GROUP BY 1, 2, 3),
+	i AS (SELECT table_schema s, table_name t, group_concat(json_quote(lower(column_name)) ORDER BY seq_in_index) names
+		FROM information_schema.statistics WHERE index_name <> 'PRIMARY' AND column_name IS NOT NULL AND table_schema ` + ofUser + `
+		GROUP BY 1, 2, index_name),
 	f AS (SELECT table_schema s, table_name t, json_object('Parent', lower(max(referenced_table_name)),
 		'Columns', json_arrayagg(lower(column_name)), 'Targets', json_arrayagg(lower(referenced_column_name))) reference
 		FROM information_schema.key_column_usage WHERE referenced_table_name IS NOT NULL GROUP BY 1, 2, constraint_name)
@@ -58,6 +61,7 @@ const tablesQuery = `WITH c AS (SELECT table_schema s, table_name t, lower(colum
 		'NaturalKeys', CAST(concat('[', (SELECT group_concat('[', names, ']' ORDER BY index_name <> 'PRIMARY', index_name) FROM k
 			WHERE s = table_schema AND t = table_name AND NOT generated_by_server), ']') AS json),
 		'LooseKeys', (SELECT json_arrayagg(CAST(concat('[', names, ']') AS json)) FROM k WHERE s = table_schema AND t = table_name AND loose),
+		'Indexes', (SELECT json_arrayagg(CAST(concat('[', names, ']') AS json)) FROM i WHERE s = table_schema AND t = table_name),
 		'Serials', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND extra RLIKE 'auto_increment|DEFAULT_GEN'),
 		'ForeignKeys', (SELECT json_arrayagg(reference) FROM f WHERE s = table_schema AND t = table_name),
 		'Cascades', CAST(if(EXISTS (SELECT 1 FROM information_schema.referential_constraints r WHERE r.constraint_schema = x.table_schema

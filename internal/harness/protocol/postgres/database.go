@@ -34,7 +34,8 @@ var Product = &sqldb.Product{
 	LockArguments: advisoryArguments,
 	Unlocks:       []string{"pg_advisory_unlock", "pg_advisory_unlock_shared"},
 	Races: sqldb.DeclareRaces(sqldb.OppositeLocks, sqldb.UnsortedLocks, sqldb.OtherIndex, sqldb.CommitOrder, sqldb.ScatteredIDs,
-		sqldb.DividedBatch, sqldb.BriefLock, sqldb.ParentLock),
+		sqldb.DividedBatch, sqldb.BriefLock, sqldb.ParentLock, sqldb.UnsortedInserts, sqldb.RowByRow,
+		sqldb.SharedRow, sqldb.Collation, sqldb.TimeZone),
 }
 
 func advisoryArguments(sql string) string {

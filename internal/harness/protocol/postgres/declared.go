@@ -23,6 +23,7 @@ const (
 	racingSetval      = "races around setval"
 	advancingSetval   = "a setval from the sequence's own value"
 	exclusionDeadlock = "a deadlock on an exclusion constraint"
+	deferredDeadlock  = "a deadlock on a deferrable unique constraint"
 	repeatedSubquery  = "a plan that runs a locking subquery with LIMIT again"
 	surplusLocks      = "a plan that takes advisory locks for rows that it does not return"
 	notified          = "repeated or missing messages of NOTIFY"
@@ -182,7 +183,8 @@ var pooledState = &declared.List{
 		{Support: declared.Listed, Names: namedStatement,
 			Reason: "it follows the client here, but in PgBouncer only from 1.21 on, and with max_prepared_statements"},
 	},
-	Others: declared.Entry{Support: declared.Listed, Reason: staysBehind},
+	Others: declared.Entry{Support: declared.Listed, Reason: staysBehind,
+		Faults: []string{"contention"}, Assumption: "no transaction needs the session state of an earlier one"},
 }
 
 const staysBehind = "it stays with one server connection, which the client gets again here, but not in a busy pool"
@@ -223,8 +225,8 @@ var behaviours = &declared.List{
 			Reason: "they are one step here, but a real rival can draw a value in between; use INCREMENT BY for blocks of numbers"},
 		{Support: declared.Listed, Names: racingSetval, Reason: "a real rival can draw a value after the new one is computed",
 			Faults: evidence.Races, Assumption: "nobody draws from a sequence while it is set"},
-		{Support: declared.Listed, Names: exclusionDeadlock,
-			Reason: "the loser gets 23P01 here, but of two real writes at once it can get 40P01",
+		{Support: declared.Listed, Names: exclusionDeadlock + "," + deferredDeadlock,
+			Reason: "the loser gets 23P01 or 23505 here, but of two real writes at once it can get 40P01",
 			Faults: []string{"contention"}, Assumption: "the program handles deadlock errors"},
 		{Support: declared.Listed, Names: repeatedSubquery,
 			Reason: "with other statistics the write can take more rows than the limit; move the subquery into WITH"},

@@ -60,10 +60,10 @@ func (s statement) sessionState(tokens sqltext.Tokens) (names []string) {
 		return nil
 	}
 	values := sqltext.Values(s.sql, s.parameters)
-	set := func(in input) {
+	set := func(in input, isLiteral bool) {
 		name, _, _ := strings.Cut(in.name, "=")
 		if name == "characteristics" || name == "default_transaction_isolation" {
-			if !strongIsolation.MatchString(strings.Join(values, " ")) {
+			if isLiteral && !strongIsolation.MatchString(strings.Join(values, " ")) {
 				return
 			}
 		}
@@ -78,9 +78,9 @@ func (s statement) sessionState(tokens sqltext.Tokens) (names []string) {
 			text := strings.ReplaceAll(values[i+1], "''", "'")
 			names = append(names, statement{sql: text}.sessionState(sqltext.Split(text))...)
 		case begins && word == "set" && !next.Has("local", "transaction", "constraints"):
-			set(settingIn(values[i+1:]))
+			set(settingIn(values[i+1:]), true)
 		case end > i+2 && tokens[i+2] == "?" && !slices.Contains([]string{"true", "t", "\x01"}, values[end-1]):
-			set(setting(values[i+2], ""))
+			set(setting(values[i+2], ""), tokens[min(i+4, end-1)] == "?")
 		case begins && (word == "listen" || word == "prepare"):
 			names = append(names, strings.ToUpper(word))
 		case word == "create" && next.Has("temp", "temporary") && !tokens.Has("drop"), word == "with" && next.Has("hold"):

@@ -122,6 +122,9 @@ func (d *driver) summarize(m wire.Message) {
 		code, text := m.Field(wire.FieldCode), m.Field(wire.FieldMessage)
 		c.Fail(text)
 		behaviours.CheckIf(code == codeExcluded && c.Hold == nil, c.Use(), exclusionDeadlock)
+		if c.Hold == nil {
+			check(c, d.db.inputs.byName["constraint "+m.Field(wire.FieldConstraint)]...)
+		}
 		c.BadValue = strings.HasPrefix(code, sqldb.ClassBadValue)
 		mismatch := strings.HasPrefix(code, classBadStatement) && !strings.Contains(duplicateCodes, code)
 		if code == codeRefused || code == codeNotSupported || mismatch {

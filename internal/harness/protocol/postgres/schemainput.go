@@ -18,6 +18,8 @@ const schemaInputQuery = `SELECT 'extension', extname::text, '' FROM pg_extensio
 		WHERE setrole IN (0, 'app'::regrole)
 	UNION ALL SELECT 'system', name, setting FROM pg_file_settings WHERE sourcefile LIKE '%.auto.conf'
 	UNION ALL SELECT 'behaviour', relname, 'the foreign table ' || relname FROM pg_class WHERE relkind = 'f'
+	UNION ALL SELECT 'behaviour', 'constraint ' || conname, '` + deferredDeadlock + `' FROM pg_constraint
+		WHERE condeferrable AND contype IN ('p', 'u')
 	UNION ALL SELECT 'code', proname, concat(prosrc, pg_get_function_sqlbody(p.oid), ';SET LOCAL ' || array_to_string(proconfig, ';SET LOCAL '))
 		FROM pg_proc p WHERE p.oid >= 16384
 		AND p.oid NOT IN (SELECT objid FROM pg_depend WHERE classid = 'pg_proc'::regclass AND deptype = 'e')
@@ -70,6 +72,7 @@ type accessLimit struct{ verb, table string }
 // schemaInputs holds what a schema uses that has to be reported.
 type schemaInputs struct {
 	// always acts on every session, and byName on the statements that have some word, or with "login ROLE" on those logins.
+	// "constraint NAME" is for the statements that violate it.
 	always []input
 	byName map[string][]input
 	// defined is the set of the names that the schema defines, which may look like the server's own.

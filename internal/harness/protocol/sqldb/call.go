@@ -62,6 +62,8 @@ type Call struct {
 	changed []change
 	// commits holds those that it has committed, whichever call has made them.
 	commits []change
+	// obstacles is set when it first waits for a row.
+	obstacles *obstacles
 	// batch is set when it has ended.
 	batch lockBatch
 	// LacksSnapshot means that a real server may read the parts of its result at different times.

@@ -111,29 +111,81 @@ func (c *Call) opposesRival() bool {
 	return c.mayDeadlock() && c.sharesBatch(c.batch.keys, func(_ *Call, opposite bool) bool { return opposite })
 }
 
+func (c *Call) sortsLike(rival *Call) bool {
+	return len(c.Tokens.Order()) > 0 && slices.Equal(c.Tokens.Order(), rival.Tokens.Order())
+}
+
+// repeatsBatch is for an insert that skips the rows of a rival or fails at the first, and so does not show their order.
+func (c *Call) repeatsBatch() bool {
+	if !c.Tokens.Has("insert") || !c.Failed && !c.Tokens.Has("nothing", "ignore") {
+		return false
+	}
+	differs := func(rival *Call, _ bool) bool {
+		return rival.Tokens.Has("insert") && c.identity != rival.identity && !c.sortsLike(rival)
+	}
+	return slices.ContainsFunc(c.server.tablesOf(c), func(t *tableWrites) bool {
+		return c.sharesBatch(slices.Compact(t.rowsRepeatedBy(c)), differs)
+	})
+}
+
 // mayOpposeRival is for the orders that a run does not show, or that another plan would change.
 func (c *Call) mayOpposeRival() bool {
-	sortsAlike := func(rival *Call) bool {
-		return len(c.Tokens.Order()) > 0 && slices.Equal(c.Tokens.Order(), rival.Tokens.Order())
-	}
-	if c.Tokens.Has("insert") && (c.Failed || c.Tokens.Has("nothing")) {
-		differs := func(rival *Call, _ bool) bool {
-			return rival.Tokens.Has("insert") && c.identity != rival.identity && !sortsAlike(rival)
-		}
-		for _, t := range c.server.tablesOf(c) {
-			if c.sharesBatch(slices.Compact(t.rowsRepeatedBy(c)), differs) {
-				return true
-			}
-		}
-	}
 	return c.mayDeadlock() && c.sharesBatch(c.batch.keys, func(rival *Call, opposite bool) bool {
 		followsText := c.Tokens.Has("insert") && rival.Tokens.Has("insert") || !c.Tokens.LocksRows() && len(c.Tokens.Statements()) > 1
 		switch {
-		case opposite || followsText || sortsAlike(rival):
+		case opposite || followsText || c.sortsLike(rival):
 			return false
 		case strings.HasPrefix(c.batch.keys[len(c.batch.keys)-1], c.server.product.LockPrefix) && !c.changedRows:
 			return c.identity != rival.identity
 		}
 		return true // The plan and the places of the rows decide.
 	})
+}
+
+// crossesIndex reports whether the call and a rival lock a row and its entry in an index in opposite orders.
+func (c *Call) crossesIndex(t *tableWrites) bool {
+	return slices.ContainsFunc(t.Indexes, func(index []string) bool {
+		return t.hasRival(c, markOf(movedInIndex, index, nil)) && c.locksThrough(t, index) ||
+			t.hasRival(c, markOf(searchedIndex, index, nil)) && c.movesIn(t, index)
+	})
+}
+
+// locksBySearch reports whether the call locks the rows that it passes on the way to those that it wants.
+func (c *Call) locksBySearch() bool {
+	return c.verb() == "UPDATE" || c.verb() == "DELETE" || c.Tokens.LocksRows()
+}
+
+func (c *Call) locksThrough(t *tableWrites, index []string) bool {
+	return c.locksBySearch() && !c.neverWaits() && c.Tokens.Picks(index[0]) && !slices.ContainsFunc(t.Key, c.Tokens.Picks)
+}
+
+// movesIn leaves out a client that has come to the row through the index in an earlier statement of its transaction.
+func (c *Call) movesIn(t *tableWrites, index []string) bool {
+	hasEntry := func(search *Call) bool { return search.Client == c.Client && search.LeavesTransactionOpen }
+	moves := func(ch change) bool { return ch.Old != nil && ch.Old.join(index) != ch.New.join(index) }
+	return c.hasChanged(t, moves) && !c.locksThrough(t, index) && !slices.ContainsFunc(t.writers[markOf(searchedIndex, index, nil)], hasEntry)
+}
+
+// commitsRowByRow reports whether a transaction has locked two rows of a table in separate calls. Their order may follow
+// from its input, as in a transfer between two accounts.
+func (c *Call) commitsRowByRow() bool {
+	first := map[*Table]change{}
+	for _, ch := range c.commits {
+		hasOuterLock := ch.call.isLocked() && !strings.HasPrefix(ch.call.Hold.Lock, rowPrefix+ch.place+"/")
+		if ch.Old == nil || hasOuterLock || len(c.server.batches[ch.key][c.Client]) > 0 {
+			continue
+		}
+		if earlier, found := first[ch.table]; !found {
+			first[ch.table] = ch
+		} else if earlier.key != ch.key && earlier.call != ch.call {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *Call) locksUniqueGaps(t *tableWrites) bool {
+	isSecondary := func(key []string) bool { return hasKey(t.Indexes, key) }
+	isBatch := len(c.changed) > 1 && len(c.changedTables) == 1 && c.Tokens.Has("conflict")
+	return isBatch && slices.ContainsFunc(t.NaturalKeys, isSecondary) && t.hasRival(c, mark{kind: insertedAny})
 }

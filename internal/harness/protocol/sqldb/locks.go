@@ -90,6 +90,7 @@ func (s *Server) noteWait(x *Session, name string) {
 	case name != "":
 		c.addKey(s.product.LockPrefix + name)
 	case s.product.HidesLockedRows:
+		s.noteObstacles(x)
 		for _, key := range s.wantedRows(c) {
 			c.addKey(key)
 		}

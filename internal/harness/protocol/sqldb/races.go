@@ -8,8 +8,9 @@ import (
 	"locksim/internal/harness/protocol/declared"
 )
 
-// Race is what a rival can do on a real server within what is one step here. The result names it if a run shows the calls
-// that it takes. A correct program may send the same and cope with the outcome, so no race rules out a pass.
+// Race is what a rival can do on a real server and no run shows: it happens within what is one step here, or takes a third
+// client, more rows or other settings. The result names it if a run shows the calls that it takes.
+// A correct program may send the same and cope with the outcome, so no race rules out a pass.
 type Race struct {
 	name, reason, assumption string
 	// One of these finds it in a finished call. With onTable, "*" in the name stands for the table.
@@ -33,6 +34,33 @@ var (
 	UnsortedLocks = Race{name: "a deadlock between statements that take several locks in no fixed order", inCall: (*Call).mayOpposeRival,
 		reason:     "each takes them in one step here; sort the values, or first lock the rows with ORDER BY and FOR UPDATE",
 		assumption: handlesDeadlocks}
+	UnsortedInserts = Race{name: "a deadlock between inserts that take several locks in no fixed order", inCall: (*Call).repeatsBatch,
+		reason:     "the second finds all rows here, but real ones can each insert some and wait for the rest; sort the values",
+		assumption: handlesDeadlocks}
+	RowByRow = Race{name: "a deadlock between transactions that lock the same rows in another order", inCall: (*Call).commitsRowByRow,
+		reason:     "a transaction locks rows of one table one by one, and only the orders in these runs are tested; lock them sorted by key",
+		assumption: "all transactions lock their rows in one order"}
+	UniqueGaps = Race{name: "a deadlock between batches of upserts into *", onTable: (*Call).locksUniqueGaps,
+		reason:     "a duplicate in a secondary unique index locks gaps, so even sorted batches with different keys can fail on a real server",
+		assumption: handlesDeadlocks}
+	IndexOrder = Race{name: "a deadlock between a secondary index and the primary key of *", onTable: (*Call).crossesIndex,
+		reason:     "a search locks the index first, and a write by ID the row; select the IDs without a lock, and then write by ID",
+		assumption: handlesDeadlocks}
+	RolledBackKey = Race{name: "a deadlock between inserts that wait for one key of *", onTable: (*Call).inheritsKey,
+		reason:     "one waiter gets the key after a rollback here, but of two, one fails",
+		assumption: handlesDeadlocks}
+	WideScan = Race{name: "a plan that locks fewer rows of *", onTable: (*Call).waitsForOtherRows,
+		reason:     "a statement has waited for a row that only a scan had in its way; with more rows or another index, both clients may go on",
+		assumption: "nothing relies on locks on rows that a statement does not match"}
+	SharedRow = Race{name: "a shared lock on a row of * as a mutex", onTable: (*Call).sharesRow,
+		reason:     "several clients can have it at once; to keep each other out, they need FOR UPDATE",
+		assumption: "clients with a shared lock may work at the same time"}
+	Collation = Race{name: "the order of text in * under another collation", onTable: (*Call).ranksByCollation,
+		reason:     `it is by bytes here, and differs for these values in a locale such as en_US; add COLLATE "C"`,
+		assumption: "the database has the C collation"}
+	TimeZone = Race{name: "a time in * that the client and the server take for different zones", onTable: (*Call).mixesZones,
+		reason:     "one stores it without a zone, and the other compares it; both are in UTC here, so use the server's clock for both",
+		assumption: "the program and its database session have one time zone"}
 	Reinsertion = Race{name: "a deadlock between inserts of a deleted key in *", onTable: (*Call).reinserts,
 		reason:     "an insert takes its locks in one step here, but a real one can fail even outside a transaction",
 		assumption: handlesDeadlocks}
@@ -75,7 +103,7 @@ type Races struct {
 
 // DeclareRaces returns the value of [Product.Races].
 func DeclareRaces(all ...Race) Races {
-	list := &declared.List{Title: "race inside a request"}
+	list := &declared.List{Title: "race that no run shows"}
 	for _, r := range all {
 		entry := declared.Entry{Support: declared.Listed, Names: r.name, Reason: r.reason, Assumption: r.assumption}
 		if r.assumption != "" {
@@ -101,6 +129,7 @@ func (s *Server) noteRaces(c *Call) {
 		}
 		for _, t := range tables {
 			t.offerSeamsRankedBy(c)
+			t.addLocks(c)
 		}
 		s.batches.add(c)
 	}
@@ -192,7 +221,7 @@ func (c *Call) missesWrittenRow(t *tableWrites) bool {
 // missesParentRow takes FOR UPDATE, since the weaker locks are compatible with that of a foreign key.
 func (c *Call) missesParentRow(t *tableWrites) bool {
 	return c.neverWaits() && strings.Contains(c.Shape, "for update") && c.hasRead(t, func(read Report) bool {
-		return slices.ContainsFunc(t.referenced, func(key []string) bool { return t.hasRival(c, markOf(referredAtOnce, key, read.Old)) })
+		return slices.ContainsFunc(t.referenced, func(key []string) bool { return t.hasRival(c, markOf(referredTo, key, read.Old)) })
 	})
 }
 
@@ -203,4 +232,15 @@ func (c *Call) conflictsWithWrite(t *tableWrites) bool {
 func (c *Call) releasesAndWrites() bool {
 	hasSteps := len(c.Tokens.Statements()) > 1 || c.verb() == "CALL"
 	return hasSteps && !c.Failed && c.Has(evidence.Write) && c.HasOn(c.client.IsLock, evidence.Remove)
+}
+
+func (c *Call) sharesRow(t *tableWrites) bool {
+	return c.keepsSharedLocks() && c.hasRead(t, func(read Report) bool {
+		// Another lock does not help, since this one may be meant for when that is lost.
+		return slices.ContainsFunc(t.writers[mark{kind: sharedRow, value: read.key}], func(other *Call) bool { return other.Client != c.Client })
+	})
+}
+
+func (c *Call) keepsSharedLocks() bool {
+	return c.LeavesTransactionOpen && c.onlyShares() && (c.Tokens.LocksRows() || strings.Contains(c.Shape, "lock in share mode"))
 }

@@ -10,7 +10,7 @@ import (
 
 // This file indexes the committed writes of a run, so that the search for a [Race] does not get slower as the run goes on.
 
-// mark is what a write has done to a table.
+// mark is what a write or a locking read has done to a table.
 type mark struct {
 	kind           markKind
 	columns, value string
@@ -20,13 +20,18 @@ type markKind uint8
 
 // "At once" means that the write and its commit were one step.
 const (
-	insertedAny    markKind = iota // It has inserted a row, and is not compound.
-	replacedAny                    // It has updated or deleted a row.
-	insertedKey                    // It has inserted this value of a unique key.
-	deletedKey                     // It has deleted that.
-	referredAtOnce                 // It has stored that in a foreign key.
-	replacedAtOnce                 // It has updated or deleted the row with this name.
-	drewAtOnce                     // It has inserted that, with the server's ID or time in this column.
+	insertedAny      markKind = iota // It has inserted a row, and is not compound.
+	replacedAny                      // It has updated or deleted a row.
+	insertedKey                      // It has inserted this value of a unique key.
+	deletedKey                       // It has deleted that.
+	referredTo                       // It has stored that in a foreign key.
+	replacedAtOnce                   // It has updated or deleted the row with this name.
+	drewAtOnce                       // It has inserted that, with the server's ID or time in this column.
+	sharedRow                        // It has kept a shared lock on that.
+	searchedIndex                    // It has locked rows through the index on these columns.
+	movedInIndex                     // It has changed the entry of a row there, after finding the row in another way.
+	storedClientTime                 // It has put a time without a zone into this column.
+	storedServerTime                 // It has let the server do so.
 )
 
 func markOf(kind markKind, key []string, r Row) mark {
@@ -43,7 +48,7 @@ type tableWrites struct {
 	// drawn holds the columns that have got IDs or times under no lock, and unoffered those calls whose seams the planner lacks.
 	drawn     []string
 	unoffered map[string][]*Call
-	// referenced holds the columns of each referredAtOnce.
+	// referenced holds the columns of each referredTo.
 	referenced [][]string
 	// byWord holds each insertedKey under one word of its value, and rowOf the last row that had it.
 	byWord map[string][]mark
@@ -153,8 +158,26 @@ func (s *Server) indexWrite(ch change, by *Call) {
 	if !c.isLocked() || strings.HasPrefix(c.Hold.Lock, rowPrefix) { // A lock on a row lets others write other rows.
 		t.addDraws(ch, atOnce)
 	}
-	if c == by && ch.New != nil { // Its seams do not help, since the planner does not see these locks.
+	if ch.New != nil { // Neither seams nor a later commit help, since the planner does not see the locks of foreign keys.
 		s.addReferences(ch)
+		t.addLocalTimes(ch)
+	}
+}
+
+// addLocks adds what a finished call has locked, whether or not it commits.
+func (t *tableWrites) addLocks(c *Call) {
+	if c.keepsSharedLocks() {
+		for _, key := range c.RowsRead(t.Table) {
+			t.add(c, mark{kind: sharedRow, value: key})
+		}
+	}
+	for _, index := range t.Indexes {
+		if c.locksThrough(t, index) {
+			t.add(c, markOf(searchedIndex, index, nil))
+		}
+		if c.movesIn(t, index) {
+			t.add(c, markOf(movedInIndex, index, nil))
+		}
 	}
 }
 
@@ -224,7 +247,7 @@ func (s *Server) addReferences(ch change) {
 				continue
 			}
 			parent := s.writesTo(t)
-			parent.add(ch.call, mark{referredAtOnce, strings.Join(key.Targets, ","), value})
+			parent.add(ch.call, mark{referredTo, strings.Join(key.Targets, ","), value})
 			if !hasKey(parent.referenced, key.Targets) {
 				parent.referenced = append(parent.referenced, key.Targets)
 			}

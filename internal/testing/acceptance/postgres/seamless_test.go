@@ -16,6 +16,8 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 	db := database.Postgres{Schema: `CREATE TABLE a (id int PRIMARY KEY, n int); INSERT INTO a VALUES (1, 0), (2, 0);
 		CREATE TABLE users (id int PRIMARY KEY, mail text UNIQUE); CREATE TABLE events (id serial PRIMARY KEY, n int);
 		CREATE TABLE child (id serial, parent int REFERENCES a, n int DEFAULT 1);
+		CREATE TABLE seats (late int UNIQUE DEFERRABLE, prompt int UNIQUE);
+		CREATE TABLE names (mixed text, plain text, due timestamptz); INSERT INTO names VALUES ('a', 'Al'), ('B', 'bo');
 		CREATE TABLE stays (days int4range, EXCLUDE USING gist (days WITH &&))`}
 	run := func(first, second string) *evidence.Log {
 		log, _ := observe(t, deployed(t, targetOf(t, func(s *session) {
@@ -34,6 +36,8 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		pair           = "SELECT pg_advisory_lock(1), pg_advisory_lock(2)"
 		user, event    = "INSERT INTO users VALUES (7, 'x@y') ON CONFLICT ", "INSERT INTO events (n) VALUES (1)"
 		claim, stay    = " (SELECT id FROM a LIMIT 1 FOR UPDATE SKIP LOCKED)", "INSERT INTO stays VALUES ('[1,5)')"
+		transfer       = "UPDATE a SET n = -1 WHERE id = 1|UPDATE a SET n = 1 WHERE id = 2|COMMIT"
+		setDue, isDue  = "UPDATE names SET due = '2027-01-01 00:00:00", "'|SELECT FROM names WHERE due < now()"
 	)
 	for _, c := range []struct{ want, first, second, control string }{
 		{"several locks", upsert("(1), (2)"), upsert("(2), (1)"), upsert("(1), (2)")},
@@ -47,7 +51,15 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		{"out of order", child, "SELECT FROM child WHERE id > 0", "SELECT FROM child WHERE n > 0"},
 		{"foreign key", child, first + "UPDATE SKIP LOCKED", first + "NO KEY UPDATE SKIP LOCKED"},
 		{"several locks", pair, "SELECT pg_advisory_lock(2), pg_advisory_lock(1)", "SELECT pg_try_advisory_lock(2), pg_try_advisory_lock(1)"},
-		{"several locks", "BEGIN|SELECT FROM a FOR SHARE", sorted, "BEGIN|SELECT FROM a FOR SHARE"},
+		{"as a mutex", "BEGIN|SELECT FROM a FOR SHARE", "BEGIN|SELECT FROM a FOR SHARE", "TABLE a"},
+		{"several locks", "BEGIN|SELECT FROM a FOR SHARE", sorted, "TABLE a"},
+		{"foreign key", "BEGIN|" + child + "|COMMIT", first + "UPDATE SKIP LOCKED", first + "NO KEY UPDATE SKIP LOCKED"},
+		{"deferrable", "INSERT INTO seats VALUES (1, 1)", "INSERT INTO seats VALUES (1, 2)", "INSERT INTO seats VALUES (2, 1)"},
+		{"collation", "TABLE a", "SELECT FROM names ORDER BY mixed", "SELECT FROM names ORDER BY plain"},
+		{"collation", "TABLE a", "SELECT min(mixed) FROM names", `SELECT min(mixed COLLATE "C") FROM names`},
+		{"collation", "TABLE a", "SELECT FROM names WHERE plain >= 'Z'", "SELECT FROM names WHERE plain >= 'b'"},
+		{"zones", "TABLE a", setDue + isDue, setDue + "+00" + isDue},
+		{"another order", "TABLE a", "BEGIN|" + transfer, sorted + "|" + transfer},
 		{"another unique index", user + "DO NOTHING", user + "(id) DO NOTHING", strings.Replace(user, "7", "77", 1) + "(mail) DO NOTHING"},
 		{"gaps", "TABLE a", event + ", (2)", insert},
 		{"exclusion", stay, stay, "TABLE stays"},
@@ -95,5 +107,18 @@ func TestPreparedStatementThatAPoolerMayLoseIsListed(t *testing.T) {
 			s.ask(wire.Message{Type: wire.Sync})
 		}), pooler), alone)
 		wiretest.RequireListed(t, c.want, log)
+	}
+}
+
+func TestIsolationThatARoutineTakesFromItsArgumentIsUntested(t *testing.T) {
+	t.Parallel()
+	db := pooler
+	db.Schema = `CREATE FUNCTION isolate(level text) RETURNS text LANGUAGE sql
+		AS $$ SELECT set_config('default_transaction_isolation', level, false) $$`
+	for call, want := range map[string]string{
+		"isolate('serializable')": "isolation", "set_config('default_transaction_isolation', 'read committed', false)": "",
+	} {
+		log, _ := observe(t, deployed(t, targetOf(t, func(s *session) { s.do("SELECT %s", call) }), db), alone)
+		wiretest.RequireUntested(t, want, log)
 	}
 }

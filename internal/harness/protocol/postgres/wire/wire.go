@@ -49,10 +49,11 @@ const (
 
 // The fields of an error or a notice.
 const (
-	FieldCode     = 'C'
-	FieldContext  = 'W'
-	FieldMessage  = 'M'
-	FieldPosition = 'P'
+	FieldCode       = 'C'
+	FieldConstraint = 'n'
+	FieldContext    = 'W'
+	FieldMessage    = 'M'
+	FieldPosition   = 'P'
 )
 
 // Message is one message. The first message of a connection has the Type 0.

@@ -40,3 +40,32 @@ func (t Tokens) JoinsLimitedLock() bool {
 	}
 	return false
 }
+
+// Picks reports whether a condition of a WHERE clause mentions a column. Unlike Checks, it stops at ORDER BY.
+func (t Tokens) Picks(column string) bool {
+	return slices.ContainsFunc(t.clauses("where", "order", "returning"), func(c Tokens) bool { return c.Has(column) })
+}
+
+// ComparesWithServerClock reports whether a condition on a column has the server's time.
+func (t Tokens) ComparesWithServerClock(column string) bool {
+	return slices.ContainsFunc(t.conditions(column), Tokens.UsesServerClock)
+}
+
+// SetsByServerClock reports whether the time that a write stores in a column may be the server's.
+func (t Tokens) SetsByServerClock(column string) bool {
+	if expression := t.assignment(column); expression != nil && !expression.Has("excluded") {
+		return expression.UsesServerClock()
+	}
+	return t.until("conflict", "where").UsesServerClock()
+}
+
+// Bounds returns the literals that directly follow a column and an operator that compares by size.
+func Bounds(sql, column string) (bounds []string) {
+	tokens, values := Split(sql), Values(sql, nil)
+	for i := 3; i < len(tokens); i++ {
+		if before := tokens[i-3 : i]; tokens[i] == value && before.Has(column) && before.Has("<", ">") {
+			bounds = append(bounds, values[i])
+		}
+	}
+	return bounds
+}

@@ -1,0 +1,82 @@
+package sqldb
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"locksim/internal/harness/protocol/sqldb/sqltext"
+)
+
+// This file finds the comparisons that depend on the collation or the time zone, which are C and UTC here.
+
+func (c *Call) ranksByCollation(t *tableWrites) bool {
+	return !c.Tokens.Has("collate") && slices.ContainsFunc(t.Columns, func(column string) bool {
+		if !c.Tokens.Ranks(column) && !c.Tokens.Order().Has(column) {
+			return false
+		}
+		var texts []string
+		for _, read := range c.reads {
+			if read.table == t.Table && read.Old.isText(column) {
+				texts = append(texts, read.Old.text(column))
+			}
+		}
+		if len(texts) > 0 && c.Tokens.Orders(column) {
+			texts = append(texts, sqltext.Bounds(c.identity, column)...)
+		}
+		slices.Sort(texts)
+		for i := 1; i < len(texts); i++ {
+			if !precedesInAnyLocale(texts[i-1], texts[i]) {
+				return true
+			}
+		}
+		return false
+	})
+}
+
+func (r Row) isText(column string) bool {
+	_, isTime := r.time(column)
+	return strings.HasPrefix(string(r[column]), `"`) && !isTime
+}
+
+// precedesInAnyLocale is for two texts in the order of their bytes. The usual locales agree with that on digits and
+// ASCII letters, apart from case.
+func precedesInAnyLocale(a, b string) bool {
+	isPlain := func(r rune) bool { return '0' <= r && r <= '9' || 'a' <= r && r <= 'z' }
+	for i := range min(len(a), len(b)) {
+		if a[i] != b[i] {
+			x, y := unicode.ToLower(rune(a[i])), unicode.ToLower(rune(b[i]))
+			return isPlain(x) && isPlain(y) && x < y
+		}
+	}
+	return true
+}
+
+// localTime matches the end of a quoted timestamp without a zone.
+var localTime = regexp.MustCompile(`-\d\d[ T]\d\d:\d\d:[\d.]+['"]`)
+
+func (t *tableWrites) addLocalTimes(ch change) {
+	for _, column := range t.Columns {
+		if t.Schemaless || ch.Old.text(column) == ch.New.text(column) || !ch.New.hasTime(column) || ch.New.isNumber(column) {
+			continue
+		}
+		storesLocal, sendsLocal := localTime.Match(ch.New[column]), localTime.MatchString(ch.call.identity)
+		byServer := ch.Tokens.SetsByServerClock(column) || !ch.Tokens.Has(column) && !sendsLocal
+		if byServer && storesLocal {
+			t.add(ch.call, mark{kind: storedServerTime, columns: column})
+		} else if !byServer && (storesLocal || sendsLocal) {
+			t.add(ch.call, mark{kind: storedClientTime, columns: column})
+		}
+	}
+}
+
+func (c *Call) mixesZones(t *tableWrites) bool {
+	return slices.ContainsFunc(t.Columns, func(column string) bool {
+		isCompared := func(stored markKind) bool {
+			return len(t.writers[mark{kind: stored, columns: column}]) > 0 && c.Tokens.Orders(column)
+		}
+		return isCompared(storedClientTime) && c.Tokens.ComparesWithServerClock(column) ||
+			isCompared(storedServerTime) && !c.Tokens.ComparesWithServerClock(column)
+	})
+}
