@@ -155,7 +155,7 @@ func TestArgumentsOfADeclaration(t *testing.T) {
 func TestUndeclaredArgumentIsListed(t *testing.T) {
 	log := simulate(t, "", func(p *guesttest.Process) {
 		c := amqptest.Dial(p, 0)
-		c.Call("queue.declare", fields{"queue": "q", "arguments": wire.Table{"x-queue-type": wire.Text("classic")}})
+		c.Call("queue.declare", fields{"queue": "q", "durable": true, "arguments": wire.Table{"x-queue-type": wire.Text("classic")}})
 		c.Call("exchange.declare", fields{"exchange": "e", "type": "topic", "arguments": wire.Table{"x-novel": wire.True}})
 		c.Call("basic.consume", fields{"queue": "q", "arguments": wire.Table{"x-novel": wire.True, "x-priority": wire.Long(1), "own": wire.True}})
 	})
@@ -170,9 +170,9 @@ func TestWhatARealBrokerTreatsOtherwiseIsListed(t *testing.T) {
 		all := wiretest.Omissions(simulate(t, "", func(p *guesttest.Process) {
 			c := amqptest.Dial(p, 0)
 			c.Publish(fields{"key": "q"}, properties, "")
-			c.Call("queue.declare", fields{"queue": "q"})
+			c.Call("queue.declare", fields{"queue": "q", "durable": true})
 			for _, method := range []string{"exchange.declare", "queue.declare", "queue.bind", "queue.unbind"} {
-				c.Call(method, fields{"queue": "q", "exchange": "e", "type": "topic", "arguments": arguments})
+				c.Call(method, fields{"queue": "q", "exchange": "e", "type": "topic", "durable": true, "arguments": arguments})
 			}
 		}))
 		delete(all, "failures of the AMQP broker itself")
@@ -293,7 +293,7 @@ func TestWhatARealBrokerDoesNotPromiseIsListed(t *testing.T) {
 			}
 		})
 		log.Omissions = slices.DeleteFunc(log.Omissions, func(o evidence.Omission) bool {
-			return strings.HasSuffix(o.What, "broker itself") || strings.HasSuffix(o.What, "=quorum")
+			return strings.HasSuffix(o.What, "broker itself") || strings.HasSuffix(o.What, "=quorum") || strings.Contains(o.What+o.Reason, "RabbitMQ 4.3")
 		})
 		wiretest.RequireListed(t, want, log)
 	}
@@ -316,4 +316,40 @@ func TestWhatRabbitMQRefusesIsRefused(t *testing.T) {
 			require.Equal(t, want, c.Call("queue.delete", fields{"if-empty": true}).Int("code"))
 		}
 	})
+}
+
+func TestWhatRabbitMQ4RefusesIsListed(t *testing.T) {
+	queue := func(version int) fields {
+		return fields{"durable": true, "arguments": wire.Table{"x-queue-version": wire.Long(version)}}
+	}
+	check := func(want string, act func(*amqptest.Client)) {
+		log := simulate(t, "", func(p *guesttest.Process) {
+			c := amqptest.Dial(p, 0)
+			act(c)
+			c.Call("basic.qos", nil)
+		})
+		log.Omissions = log.Omissions[1:] // Every connection lists the failures of the broker.
+		wiretest.RequireListed(t, want, log)
+	}
+	for _, x := range []struct {
+		want, method     string
+		refused, control fields
+	}{
+		{"neither durable", "queue.declare", nil, fields{"exclusive": true}},
+		{"version=1", "queue.declare", queue(1), queue(2)},
+		{"prefetch", "basic.qos", fields{"global": true, "count": 1}, fields{"count": 1}},
+	} {
+		check(x.want, func(c *amqptest.Client) { c.Call(x.method, x.refused) })
+		check("", func(c *amqptest.Client) { c.Call(x.method, x.control) })
+	}
+	for size, want := range map[int]string{8192: "", 4096: "frame_max"} {
+		check(want, func(c *amqptest.Client) {
+			c.Channel = 0
+			c.Send("connection.tune-ok", fields{"frame-max": size})
+			c.Channel = 1
+		})
+	}
+	for size, want := range map[int]string{1: "", 16<<20 + 1: "16 MiB"} {
+		check(want, func(c *amqptest.Client) { c.Publish(fields{}, nil, strings.Repeat("x", size)) })
+	}
 }

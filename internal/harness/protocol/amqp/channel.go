@@ -101,6 +101,7 @@ func (ch *channel) qos(x *call) *failure {
 		return notImplemented.because("prefetch_size!=0 (%d)", x.Int("size"))
 	case x.Is("global"):
 		ch.sharedPrefetch = x.Int("count")
+		behaviours.CheckIf(ch.sharedPrefetch > 0, ch.everywhere(), globalPrefetch)
 	default:
 		ch.prefetch, ch.sharedPrefetch = x.Int("count"), 0 // RabbitMQ drops the limit of the channel.
 	}
@@ -160,6 +161,7 @@ func (ch *channel) checkPublish(x *call) *failure {
 		return ch.check(x, behaviours, copyRouting)
 	}
 	behaviours.CheckIf(headers["x-death"].Type != 0, ch.everywhere(), ownDeaths)
+	behaviours.CheckIf(len(x.Body) > maxBodyInV4, ch.everywhere(), largeMessage)
 	behaviours.CheckIf(x.Is("mandatory") && strings.HasPrefix(x.Text("key"), directReplyTo), ch.everywhere(), mandatoryReply)
 	return ch.check(x, properties, namesIn(x.Properties)...)
 }

@@ -3,6 +3,7 @@ package amqp
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"locksim/internal/harness/evidence"
@@ -153,6 +154,7 @@ func (ch *channel) ensureQueue(x *call, name string) *failure {
 	if f := ch.checkArguments(x, name); f != nil {
 		return f
 	}
+	behaviours.CheckIf(!wanted.durable && wanted.owner == nil, ch.everywhere(), transientQueue)
 	q := ch.host.queue(name)
 	if q == nil {
 		ch.host.queues = append(ch.host.queues, wanted)
@@ -193,7 +195,7 @@ func (ch *channel) checkArguments(x *call, queue string) *failure {
 	isQuorum := arguments["x-queue-type"].Raw == "quorum"
 	for _, name := range namesIn(arguments) {
 		value, valid := arguments[name], true
-		if f := ch.check(x, queueArguments, queueArguments.WithValue(name, value.Raw)); f != nil {
+		if f := ch.check(x, queueArguments, queueArguments.WithValue(name, textOf(value))); f != nil {
 			return f
 		}
 		switch {
@@ -215,6 +217,13 @@ func (ch *channel) checkArguments(x *call, queue string) *failure {
 		}
 	}
 	return nil
+}
+
+func textOf(value wire.Value) string {
+	if n, isInteger := value.Int(); isInteger {
+		return strconv.Itoa(n)
+	}
+	return value.Raw
 }
 
 // suitsQueue reports whether RabbitMQ accepts an argument that has no effect here.

@@ -27,8 +27,15 @@ const (
 	joinedConfirms = "one AMQP confirm for several messages"
 	droppedBacklog = "the loss of unconfirmed AMQP messages when their publisher exits"
 	mandatoryReply = "a mandatory AMQP message to a direct reply-to address"
+	transientQueue = "an AMQP queue that is neither durable nor exclusive on RabbitMQ 4.3"
+	globalPrefetch = "a global AMQP prefetch on RabbitMQ 4.3"
+	smallFrames    = "an AMQP frame_max below 8192 on RabbitMQ 4.1"
+	largeMessage   = "an AMQP message of over 16 MiB on RabbitMQ 4.0"
 	ownDeaths      = "the AMQP header x-death from a publisher"
 )
+
+// The limits of RabbitMQ 4, in bytes.
+const minFrameInV4, maxBodyInV4 = 8192, 16 << 20
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
@@ -82,9 +89,10 @@ var queueArguments = &declared.List{
 			Reason: "the queue acts as a classic one, without x-delivery-count and without a delivery limit"},
 		{Support: declared.Listed, Names: "x-expires, x-max-priority",
 			Reason: "an unused queue is never dropped, and messages keep the order of their arrival"},
-		{Support: declared.Harmless, Names: `x-ha-policy, x-queue-leader-locator, x-queue-master-locator, x-queue-mode=lazy,
-			x-queue-mode=default, x-queue-version, x-quorum-initial-group-size`,
+		{Support: declared.Harmless, Names: "x-ha-policy, x-queue-leader-locator, x-queue-version, x-quorum-initial-group-size",
 			Reason: "they say where and how the queue is stored"},
+		{Support: declared.Listed, Names: "x-queue-master-locator, x-queue-mode=lazy, x-queue-mode=default, x-queue-version=1",
+			Reason: "RabbitMQ 4.3 and later may refuse it"},
 		{Support: declared.Refused, Names: "x-*, alternate-exchange",
 			Reason: "it may decide who gets a message, or whether that is kept"},
 	},
@@ -142,6 +150,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: droppedBacklog, Reason: "a real broker may drop the last ones; wait for confirms"},
 		{Support: declared.Listed, Names: mandatoryReply, Reason: "RabbitMQ 3.10 returns it as unroutable"},
 		{Support: declared.Listed, Names: leaderLocator, Reason: "RabbitMQ 3.10 refuses it"},
+		{Support: declared.Listed, Names: transientQueue + "," + smallFrames + "," + largeMessage,
+			Reason: "that release and later ones refuse it by default"},
+		{Support: declared.Listed, Names: globalPrefetch, Reason: "that release and later ones do not apply it by default"},
 		{Support: declared.Refused, Names: copyRouting, Reason: "it decides who gets a message"},
 		{Support: declared.Listed, Names: countAsLock,
 			Reason: "a copy leaves when it finds the queue in use, but the consumer is not judged as the holder of a lock",

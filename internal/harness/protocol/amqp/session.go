@@ -104,6 +104,7 @@ func (s *session) control(x *call) *failure {
 			Fields: wire.Fields{"channel-max": maxChannels, "frame-max": wire.MaxFrame, "heartbeat": defaultHeartbeat}})
 	case "connection.tune-ok":
 		s.maxFrame = max(minFrame, cmp.Or(x.Int("frame-max"), wire.MaxFrame))
+		behaviours.CheckIf(s.maxFrame < minFrameInV4, s.everywhere(), smallFrames)
 		if timeout := time.Duration(x.Int("heartbeat")) * time.Second; timeout > 0 {
 			s.beat(timeout / 2)
 			s.listen(timeout, 0)
