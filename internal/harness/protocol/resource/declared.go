@@ -22,6 +22,7 @@ const (
 	kubernetesAPI   = "a write to the Kubernetes API as to a plain HTTP host"
 	severalPorts    = "separate HTTP servers on the ports of one host"
 	failedWrite     = "an HTTP 5xx for a write that has been stored"
+	clientError     = "429 and other 4xx replies from an external host"
 	refusedRepeat   = "an error for a repeated idempotency key"
 	laggingRead     = "a read that lags behind a POST"
 	secondDelete    = "404 for a DELETE of what is already deleted"
@@ -144,6 +145,8 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: failedWrite,
 			Reason: "the program tries again, and on a real host may then be refused by its own write, or apply its change twice",
 			Faults: errorReplies, Assumption: "a write that gets a 5xx has had no effect"},
+		{Support: declared.Listed, Names: clientError, Reason: "the injected errors are 500 and 503, which the program may treat differently",
+			Faults: errorReplies, Assumption: "a 4xx is handled like a 5xx"},
 		{Support: declared.Listed, Names: refusedRepeat,
 			Reason: "the repeat succeeds here, but a real API answers 409 while the first is in progress, and may replay a 500 for good"},
 		{Support: declared.Listed, Names: laggingRead, Reason: "it finds the POST at once here, but a real listing or search may not",

@@ -280,11 +280,12 @@ func TestWhatARealHostMayAnswerOtherwiseIsListed(t *testing.T) {
 		{want: "expiry", request: request("PUT /o", "a", "Idempotency-Key: 1"), gap: 25 * time.Hour},
 		{request: keyed, gap: 23 * time.Hour},
 	} {
-		wiretest.RequireListed(t, c.want, wiretest.Simulate(t, servers, c.fault, func(p *guesttest.Process) {
+		log := wiretest.Simulate(t, servers, c.fault, func(p *guesttest.Process) {
 			p.Sleep(time.Second)
 			p.Exchange(host, c.request)
 			p.Sleep(c.gap)
 			p.Exchange(cmp.Or(c.secondHost, host), c.request)
-		}))
+		})
+		wiretest.RequireListed(t, c.want, without4xx(log))
 	}
 }

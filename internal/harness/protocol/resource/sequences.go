@@ -40,6 +40,7 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 	c.checkIdleTime(use)
 	c.checkSignature(x, use)
 	c.checkKeyInUse(x, use)
+	behaviours.CheckIf(rejected && c.host != c.server.Name() && !x.write.Strict, use, clientError) // S3 throttles with a 503.
 	encrypts := strings.HasPrefix(x.http.Header.Get(encryption), "aws:kms") || x.http.Header.Get(encryption+"-Customer-Algorithm") != ""
 	behaviours.CheckIf(encrypts && x.write.IfMatch != "", use, encryptedTag)
 	if last := log.written; last != nil {

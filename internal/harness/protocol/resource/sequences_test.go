@@ -2,6 +2,7 @@ package resource_test
 
 import (
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -41,6 +42,8 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 	encrypted := request("PUT /o", "a", signed, "If-Match: "+tagOfA, "X-Amz-Server-Side-Encryption: aws:kms")
 	presigned := request("GET /o?X-Amz-Credential=k/s3/aws4_request&X-Amz-Date=20260101T000000Z&X-Amz-Expires=30", "")
 	const failing = "at 1s error-reply doc>c1 9s internal"
+	wiretest.RequireListed(t, "4xx", run(failing, []string{put}))
+	wiretest.RequireListed(t, "", run(failing, []string{request("PUT /o", "a", signed)}))
 	for _, c := range []struct {
 		want, schedule string
 		steps, control []string
@@ -56,8 +59,8 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 		{"repeated idempotency key", failing, []string{keyed, keyed}, []string{keyed}},
 	} {
 		t.Run(c.want, func(t *testing.T) {
-			wiretest.RequireListed(t, c.want, run(c.schedule, c.steps))
-			wiretest.RequireListed(t, "", run(c.schedule, c.control))
+			wiretest.RequireListed(t, c.want, without4xx(run(c.schedule, c.steps)))
+			wiretest.RequireListed(t, "", without4xx(run(c.schedule, c.control)))
 		})
 	}
 }
@@ -65,7 +68,7 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 func TestFailedPostThatAnotherCopyRepeatsIsAnAssumption(t *testing.T) {
 	t.Parallel()
 	for header, want := range map[string]string{
-		"Accept: */*": `\(if a POST[^.]*server error`, "Idempotency-Key: 7": `\(if half-done[^.]*server error`,
+		"Accept: */*": `5xx and a POST[^.]*server error`, "Idempotency-Key: 7": `5xx and half-done[^.]*server error`,
 	} {
 		wiretest.RequireResult(t, want, wiretest.Target(recipe.Job{Work: func(p *guesttest.Process) {
 			if p.Redis("SADD", "paid", 7) == "1" && strings.HasPrefix(p.Exchange(host, request("POST /o", "a", header)), "HTTP/1.1 5") {
@@ -103,4 +106,10 @@ func TestObjectThatServesAsAnInnerLockIsNamed(t *testing.T) {
 		}}.Run))
 		require.Equal(t, named, strings.Contains(text, "no data serves as a lock"), text)
 	}
+}
+
+// without4xx drops the omission that comes with any injected error.
+func without4xx(log *evidence.Log) *evidence.Log {
+	log.Omissions = slices.DeleteFunc(log.Omissions, func(o evidence.Omission) bool { return strings.Contains(o.What, "4xx") })
+	return log
 }
