@@ -237,3 +237,17 @@ func TestSeveralAddressesAreListed(t *testing.T) {
 		wiretest.RequireListed(t, want, log)
 	}
 }
+
+func TestUnacknowledgedWriteOfAHolderIsListed(t *testing.T) {
+	for w, want := range []bool{true, false} {
+		job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
+			c := &client{p, p.Dial("localhost:27017")}
+			c.send(`'insert': 'turns', 'documents': [{'_id': 'mine', 'owner': 'me'}]`)
+			c.send(increment+`, 'writeConcern': {'w': %d}`, w)
+		})}
+		job.Unmarked, job.Lock = true, evidence.Patterns{"lease:*turns/mine"}
+		_, log := simulate(t, targetOf(job, ""), runner.Case{Starts: []time.Duration{0}}, 0)
+		_, listed := wiretest.Omissions(log)["a holder's write with w: 0 that lands after the release"]
+		require.Equal(t, want, listed)
+	}
+}

@@ -14,6 +14,7 @@ const (
 	lateDeletion     = "late deletion by a TTL index"
 	manyInOneStep    = "races within updateMany and deleteMany"
 	batchInOneStep   = "races within insertMany and bulkWrite"
+	unawaitedWrite   = "a holder's write with w: 0 that lands after the release"
 	laggingRead      = "a majority read after a write with w: 0 or 1"
 	upsertCollision  = "a duplicate key error between two upserts"
 	lateAbort        = "a transaction that commits after 60 s"
@@ -157,6 +158,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: groupOrder, Reason: "they are sorted by key here, and in no order on a real server; add $sort"},
 		{Support: declared.Listed, Names: droppedDocuments, Reason: "a drop is not judged as a write; to test it, use deleteMany",
 			Faults: evidence.Races, Assumption: "no other copy uses a collection that is dropped"},
+		{Support: declared.Listed, Names: unawaitedWrite,
+			Reason: "it takes no time here, but a real one can be overtaken by requests on other connections; write with w: majority",
+			Faults: evidence.Races, Assumption: "the next holder need not see an unacknowledged write"},
 		{Support: declared.Untested, Names: laggingRead,
 			Reason: "a real primary can answer without that write, even without any fault; write with w: majority"},
 		{Support: declared.Listed, Names: severalAddresses,

@@ -70,7 +70,9 @@ func (d *driver) noteWriteConcern() {
 	default:
 		return
 	}
-	if awaitsNoSecondary(document.Get[bson.D](x.Body, "writeConcern")) {
+	concern := document.Get[bson.D](x.Body, "writeConcern")
+	behaviours.CheckIf(fmt.Sprint(document.Get[any](concern, "w")) == "0" && d.Current().Hold != nil, d.use(), unawaitedWrite)
+	if awaitsNoSecondary(concern) {
 		d.db.lagging = append(d.db.lagging, tables...)
 	} else { // The oplog is replicated in order, so this write waits for all earlier ones.
 		d.db.lagging = nil

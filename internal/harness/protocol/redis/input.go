@@ -197,11 +197,10 @@ func (c *conn) checkLockOrder(r *evidence.Request, accesses []redistap.Access) {
 	}
 }
 
-// checkLoss reports data on a server that may have lost some, which the judge excuses. With a lock, the result shows the risk already.
+// checkLoss reports data on a server that may have lost some, which the judge excuses.
 func (c *conn) checkLoss(r *evidence.Request, result redistap.Result) {
 	isData := func(key string) bool { return c.client.Protects(key) && !c.client.IsLock(key) }
-	isLockless := len(c.client.Log().Holds) == 0 && !slices.ContainsFunc(r.Keys, c.client.IsLock)
-	if result.Forgetful && isLockless && slices.ContainsFunc(r.Keys, isData) {
+	if result.Forgetful && slices.ContainsFunc(r.Keys, isData) {
 		behaviours.Check(declared.Use{Client: c.client, Request: r}, lostData)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"locksim/internal/base/resp"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/wiretest"
@@ -65,9 +66,14 @@ func TestDataOnAServerThatForgetsIsListed(t *testing.T) {
 	for persistence, want := range map[model.Persistence]string{model.None: "loses in a restart", model.Always: ""} {
 		var system model.SetNX
 		system.Persistence = persistence
-		wiretest.RequireListed(t, want, wiretest.Simulate(t, trial.Spec{System: system}, "at 1s restart r1 kill 1s", func(p *guesttest.Process) {
-			p.Sleep(time.Minute)
-			p.Redis("SADD", "paid", 7)
-		}))
+		for _, lock := range []evidence.Patterns{nil, {"lock"}} {
+			options := process.Options{Lock: lock, Unmarked: true}
+			log := wiretest.SimulateWith(t, trial.Spec{System: system}, "at 1s restart r1 kill 1s", options, func(p *guesttest.Process) {
+				p.Sleep(time.Minute)
+				p.Redis("SET", "lock", "me", "NX", "PX", 9000)
+				p.Redis("SADD", "paid", 7)
+			})
+			wiretest.RequireListed(t, want, log)
+		}
 	}
 }

@@ -4,10 +4,11 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
+	"strconv"
 	"time"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
 )
 
 // This file reports the programs that may rely on followers that keep up, or on a container that stays.
@@ -90,23 +91,34 @@ func (c *conn) checkConnections() {
 	options.CheckIf(open > maxConnections, c.everywhere(), connectionLimit)
 }
 
-var digits = regexp.MustCompile(`\d+`)
+var digits = regexp.MustCompile(`\pL*\d+`)
+
+// numbersIn leaves out those that end a word, such as the name of a host.
+func numbersIn(text string) (numbers []int64) {
+	for _, word := range digits.FindAllString(text, -1) {
+		if n, err := strconv.ParseInt(word, 10, 64); err == nil {
+			numbers = append(numbers, n)
+		}
+	}
+	return numbers
+}
 
 // checkNumber is for a ticket in a container that is deleted. Its number is taken for a token if two holders with different
-// numbers have each sent their own in the same place.
+// numbers have each sent their own in the same place, or have added the same offset to it.
 func (c *conn) checkNumber(ticket *entry) {
-	own := strings.TrimLeft(ticket.path[len(ticket.op.path):], "0")
-	for _, q := range slices.Backward(c.Client.Log().Requests) {
-		if q == ticket.create {
-			return
-		}
+	own, requests := numbersIn(ticket.path[len(ticket.op.path):])[0], c.Client.Log().Requests
+	// A zxid, a clock or a counter can rise in step with the tickets too.
+	otherSources := []int64{ticket.czxid}
+	for _, q := range requests[slices.Index(requests, ticket.create)+1:] {
 		if q.Client != ticket.create.Client || q.Service == service {
 			continue
 		}
-		for i, number := range digits.FindAllString(fmt.Sprint(q.Fence, " ", q.Text), -1) {
-			if strings.TrimLeft(number, "0") == own && c.ensemble.numbers.Differs(fmt.Sprint(i, q.Signature()), own) {
-				options.Check(c.use(q), containerToken)
-			}
+		otherSources = append(otherSources, int64((protocol.Epoch+q.Sent.At)/time.Second))
+		for i, n := range numbersIn(fmt.Sprint(q.Fence, " ", q.Text)) {
+			isCounted := n != q.Fence && slices.Contains(otherSources, n-1)
+			mayBeOwn := n == own || !isCounted && !slices.Contains(otherSources, n)
+			options.CheckIf(mayBeOwn && c.ensemble.numbers.Differs(fmt.Sprint(i, n-own, q.Signature()), fmt.Sprint(own)), c.use(q), containerToken)
 		}
+		otherSources = append(otherSources, numbersIn(q.Reply)...)
 	}
 }

@@ -79,3 +79,18 @@ func TestConnectionLimitIsNamed(t *testing.T) {
 		}))
 	}
 }
+
+func TestSequenceNumberWithAnOffsetIsToldFromACounter(t *testing.T) {
+	for read, want := range map[string]string{"other": "in a container", "n": ""} {
+		wiretest.RequireListed(t, want, withLock(t, func(p *guesttest.Process) {
+			c := connect(t, p, "n1", longTimeout)
+			c.call(creation(create, "/lock", "", container))
+			for number := range 3 {
+				ticket := c.call(creation(create, "/lock/", "", ephemeral|sequential))
+				p.Redis("GET", read)
+				p.Redis("SET", "n", number+1)
+				c.call(request{remove, ticket, -1})
+			}
+		}))
+	}
+}

@@ -33,6 +33,7 @@ type entry struct {
 	session int64
 	op      operation
 	create  *evidence.Request
+	czxid   int64
 	// claim is nil while a ticket waits.
 	claim *evidence.Claim
 	ended evidence.Moment
@@ -182,7 +183,7 @@ func (l *ledger) recordChange(c *conn, m *member, r *evidence.Request, change ch
 		}
 		old.end(m, r, history.FreedDeleted)
 	case change.kind == created && !isDirectory:
-		e := &entry{path: change.path, key: key, session: c.session, op: op, create: r}
+		e := &entry{path: change.path, key: key, session: c.session, op: op, create: r, czxid: m.tree[change.path].czxid}
 		if l.entries = append(l.entries, e); !op.isSequential() {
 			l.grant(r, e)
 		}

@@ -33,7 +33,7 @@ type ensemble struct {
 	owners map[int64]*conn
 	zxids  zxids
 	views  map[int64]*view
-	// numbers holds the sequence number that was first seen at each place in a request.
+	// numbers holds the sequence number that was first seen at each place in a request, for each offset.
 	numbers declared.Scopes
 	ledger
 }
