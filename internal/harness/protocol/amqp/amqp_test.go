@@ -293,7 +293,8 @@ func TestWhatARealBrokerDoesNotPromiseIsListed(t *testing.T) {
 			}
 		})
 		log.Omissions = slices.DeleteFunc(log.Omissions, func(o evidence.Omission) bool {
-			return strings.HasSuffix(o.What, "broker itself") || strings.HasSuffix(o.What, "=quorum") || strings.Contains(o.What+o.Reason, "RabbitMQ 4.3")
+			return strings.HasSuffix(o.What, "broker itself") || strings.HasSuffix(o.What, "=quorum") ||
+				strings.Contains(o.What+o.Reason, "RabbitMQ 4.3")
 		})
 		wiretest.RequireListed(t, want, log)
 	}

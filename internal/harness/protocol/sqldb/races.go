@@ -13,6 +13,8 @@ import (
 // A correct program may send the same and cope with the outcome, so no race rules out a pass.
 type Race struct {
 	name, reason, assumption string
+	// spansCalls means that the data at stake may be that of other calls than the one which shows it.
+	spansCalls bool
 	// One of these finds it in a finished call. With onTable, "*" in the name stands for the table.
 	inCall  func(*Call) bool
 	onTable func(*Call, *tableWrites) bool
@@ -39,7 +41,7 @@ var (
 		assumption: handlesDeadlocks}
 	RowByRow = Race{name: "a deadlock between transactions that lock the same rows in another order", inCall: (*Call).commitsRowByRow,
 		reason:     "a transaction locks rows of one table one by one, and only the orders in these runs are tested; lock them sorted by key",
-		assumption: "all transactions lock their rows in one order"}
+		assumption: "all transactions lock their rows in one order", spansCalls: true}
 	UniqueGaps = Race{name: "a deadlock between batches of upserts into *", onTable: (*Call).locksUniqueGaps,
 		reason:     "a duplicate in a secondary unique index locks gaps, so even sorted batches with different keys can fail on a real server",
 		assumption: handlesDeadlocks}
@@ -51,13 +53,13 @@ var (
 		assumption: handlesDeadlocks}
 	WideScan = Race{name: "a plan that locks fewer rows of *", onTable: (*Call).waitsForOtherRows,
 		reason:     "a statement has waited for a row that only a scan had in its way; with more rows or another index, both clients may go on",
-		assumption: "nothing relies on locks on rows that a statement does not match"}
+		assumption: "nothing relies on locks on rows that a statement does not match", spansCalls: true}
 	SharedRow = Race{name: "a shared lock on a row of * as a mutex", onTable: (*Call).sharesRow,
 		reason:     "several clients can have it at once; to keep each other out, they need FOR UPDATE",
-		assumption: "clients with a shared lock may work at the same time"}
+		assumption: "clients with a shared lock may work at the same time", spansCalls: true}
 	Collation = Race{name: "the order of text in * under another collation", onTable: (*Call).ranksByCollation,
 		reason:     `it is by bytes here, and differs for these values in a locale such as en_US; add COLLATE "C"`,
-		assumption: "the database has the C collation"}
+		assumption: "the database has the C collation", spansCalls: true}
 	TimeZone = Race{name: "a time in * that the client and the server take for different zones", onTable: (*Call).mixesZones,
 		reason:     "one stores it without a zone, and the other compares it; both are in UTC here, so use the server's clock for both",
 		assumption: "the program and its database session have one time zone"}
@@ -120,10 +122,14 @@ func (s *Server) noteRaces(c *Call) {
 		races, tables := s.product.Races, s.tablesOf(c)
 		c.batch = c.lockBatch()
 		for _, r := range races.all {
-			races.List.CheckIf(r.inCall != nil && r.inCall(c), c.Use(), r.name)
+			use := c.Use()
+			if r.spansCalls {
+				use = c.UseOfServer()
+			}
+			races.List.CheckIf(r.inCall != nil && r.inCall(c), use, r.name)
 			for _, t := range tables {
 				if r.onTable != nil && r.onTable(c, t) {
-					races.List.Check(c.Use(), strings.Replace(r.name, "*", t.Name, 1))
+					races.List.Check(use, strings.Replace(r.name, "*", t.Name, 1))
 				}
 			}
 		}

@@ -117,7 +117,8 @@ func (c *conn) checkNumber(ticket *entry) {
 		for i, n := range numbersIn(fmt.Sprint(q.Fence, " ", q.Text)) {
 			isCounted := n != q.Fence && slices.Contains(otherSources, n-1)
 			mayBeOwn := n == own || !isCounted && !slices.Contains(otherSources, n)
-			options.CheckIf(mayBeOwn && c.ensemble.numbers.Differs(fmt.Sprint(i, n-own, q.Signature()), fmt.Sprint(own)), c.use(q), containerToken)
+			place := fmt.Sprint(i, n-own, q.Signature())
+			options.CheckIf(mayBeOwn && c.ensemble.numbers.Differs(place, fmt.Sprint(own)), c.use(q), containerToken)
 		}
 		otherSources = append(otherSources, numbersIn(q.Reply)...)
 	}
