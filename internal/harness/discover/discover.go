@@ -247,6 +247,8 @@ func (d *discovery) learn() (bool, error) {
 		d.Program.Protocol = slices.Concat(d.Program.Protocol, d.chooseReadings(r.LearnedOptions))
 		r = d.observe(0, 0)
 	}
+	// A poller without a lock would get the long look in each of the runs to come.
+	d.skipsLongLook = d.skipsLongLook || onlyRepeats(r) && len(r.Holds) == 0 && len(d.candidates(r)) == 0
 	if d.cannotWork(r) || d.describeMessageAsLock(r) {
 		return false, nil
 	}
@@ -312,6 +314,9 @@ func (d *discovery) discoverLock(r *runner.Run) bool {
 	}
 	if scope := &d.Baseline.Spec.Scope; !d.raced && !slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool { return isForRequest(r, h) }) {
 		scope.Serves, scope.Background, d.watchesTimers = false, nil, true // The lock is a timer's, so that is the work.
+	}
+	if d.describeSemaphore(r) {
+		return false
 	}
 	d.classifyKeys(r)
 

@@ -109,3 +109,26 @@ func (d *discovery) listIgnored(r *runner.Run) {
 		}
 	})
 }
+
+// describeSemaphore reports whether a solo run only announces itself with its lock, and then enters its session in a shared key
+// beside that, as in Consul's semaphore. To judge it by its own key would blame a correct program.
+func (d *discovery) describeSemaphore(solo *runner.Run) bool {
+	for _, q := range solo.Requests {
+		if q.Hold == nil || !q.ToConsensusGroup() {
+			continue
+		}
+		for _, c := range q.Hold.Claims {
+			prefix, isOwn := strings.CutSuffix(c.Key, c.Value)
+			enters := func(e evidence.Effect) bool {
+				return e.Conditional && e.Key != c.Key && strings.HasPrefix(e.Key, prefix) && strings.Contains(e.Value, c.Value)
+			}
+			if isOwn && c.Value != "" && slices.ContainsFunc(q.Effects, enters) {
+				d.count(solo)
+				addGapAt(d.report, q, runner.Gap{What: "the semaphore " + prefix, Blocking: true,
+					Reason: "its holders are listed in a value, which is not judged as a lock; for one holder, acquire one key"})
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,12 +1,24 @@
 package discover
 
 import (
+	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/findings"
+	"locksim/internal/harness/judge"
+	"locksim/internal/harness/outcome"
 	"locksim/internal/harness/runner"
 )
+
+// disruptions holds the faults that can fail a request or stop a client.
+var disruptions = slices.Concat(evidence.Interruptions, evidence.Overlaps, []string{"call-timeout"})
+
+// failures holds those among them after which a client lives to see an error.
+var failures = slices.Concat(evidence.Crashes, []string{"reset", "lost-reply", "server-error", "error-outage", "partition", "hang",
+	"leader-loss", "split-brain", "late-request", "late-reply", "call-timeout"})
 
 // describeUnseen reports the uses of data whose harm no comparison of outcomes would show.
 func (d *discovery) describeUnseen(solo *runner.Run) {
@@ -15,18 +27,105 @@ func (d *discovery) describeUnseen(solo *runner.Run) {
 	if places := trace.Borrowed(); len(places) > 0 {
 		d.report.AddGap(runner.Gap{What: "the use of " + someOf(places) + " as a lock",
 			Reason: "the program sets it for the time of its work; it is taken for data, so a dead or paused holder may go unnoticed",
-			Faults: slices.Concat(evidence.Interruptions, evidence.Overlaps, []string{"call-timeout"}), Assumption: "no data serves as a lock"})
+			Faults: disruptions, Assumption: "no data serves as a lock"})
 	}
 	if len(d.Program.Fetches) > 0 && worksAfterLastAck(solo) {
 		d.report.AddGap(runner.Gap{What: "the loss of a job that is acknowledged before its work",
 			Reason: "the broker does not deliver it again, but here each copy gets its own; acknowledge it after the work",
-			Faults: slices.Concat(evidence.Interruptions, evidence.Overlaps, []string{"call-timeout"}), Assumption: "a job may be lost"})
+			Faults: disruptions, Assumption: "a job may be lost"})
 	}
+	addGapAt(d.report, d.removalOfJob(solo, trace), runner.Gap{What: "the loss of a job that is removed before its work",
+		Reason: "only its worker has it then, and nothing checks that it gets done; move or mark it, and remove it after the work",
+		Faults: disruptions, Assumption: "a job may be lost"})
+	addGapAt(d.report, trace.SplitCheck(), runner.Gap{What: "a rival's change between a read and a write that no one lock covers",
+		Reason: "in a program that never ends, or between two critical sections, only a lost update is sure to show; " +
+			"say what is right with --once, --invariant or --check",
+		Faults: evidence.Races, Assumption: "an outdated read does no harm"})
+	addGapAt(d.report, trace.TimersWrite(), runner.Gap{What: "races between a timer and the requests",
+		Reason: "it writes their data without their lock, and is no part of an outcome; run its work as a --rival",
+		Faults: evidence.Races, Assumption: "no timer fires during a request"})
 	if places := trace.Unordered(); len(places) > 0 {
 		d.report.AddGap(runner.Gap{What: "the order of the items in " + someOf(places),
-			Reason: "a rival can add its own between two of them, and lists are compared without their order; --check can look at it",
+			Reason: "a rival can add its own between two steps, and lists are compared without their order; --check can look at it",
 			Faults: []string{"contention"}, Assumption: "the order of items does not matter"})
 	}
+}
+
+// describeExcused reports what a run has done that may be harmful, and that its comparison with the serial runs lets pass.
+func (s *Profile) describeExcused(r *runner.Run, report *findings.Report) {
+	if !r.IsWhole() || r.IsDistorted() || r.Comparison.Result == outcome.Different {
+		return
+	}
+	const alone = "a serial run with the same fault does so too, so only --once, --invariant or --check can object"
+	trace := r.Trace()
+	if !r.Faultless() {
+		addGapAt(report, trace.RepeatedWrite(), runner.Gap{What: "the harm of a write that is retried and applied twice",
+			Reason: alone, Faults: slices.DeleteFunc(slices.Clone(failures), isRejection), Assumption: "a write may be applied twice"})
+		addGapAt(report, trace.IgnoredRead(), runner.Gap{What: "the harm of writing after a read has failed",
+			Reason: alone, Faults: failures, Assumption: "a failed read may be ignored"})
+		addGapAt(report, trace.IgnoredWrite(), runner.Gap{What: "the harm of reporting success after a write has failed",
+			Reason: "responses are compared only in runs without a fault", Faults: failures, Assumption: "a failed write may be ignored"})
+		return
+	}
+	addGapAt(report, trace.MaskedUpdate(), runner.Gap{What: "a lost update of a time or a random value",
+		Reason: "a write has replaced a rival's unseen, but what differs in every run is not compared; --check can look at it",
+		Faults: evidence.Races, Assumption: "the last writer may win"})
+	addGapAt(report, trace.TornRead(), runner.Gap{What: "the response of a request that only reads",
+		Reason: "it has seen a part of a rival's changes, and such a response is not compared; read under the lock or from one snapshot",
+		Faults: evidence.Races, Assumption: "a reader may see half-done work"})
+	addGapAt(report, trace.DroppedJob(s.Program.Jobs), runner.Gap{What: "the loss of a job whose lock is busy",
+		Reason: "its worker does not put it back, which is right only for a duplicate",
+		Faults: evidence.Races, Assumption: "a job may be lost"})
+}
+
+// isRejection reports whether a fault fails a request before it takes effect.
+func isRejection(fault string) bool { return fault == "server-error" || fault == "error-outage" }
+
+// addGapAt adds a gap with the request that shows it, unless that is nil.
+func addGapAt(report *findings.Report, q *evidence.Request, gap runner.Gap) {
+	if q != nil {
+		gap.Output = []string{q.Text}
+		report.AddGap(gap)
+	}
+}
+
+// removalOfJob returns the request with which a solo run takes a record off its server for good before it works, or nil.
+func (d *discovery) removalOfJob(solo *runner.Run, trace *outcome.Trace) *evidence.Request {
+	takes := func(q *evidence.Request) bool {
+		return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Takes })
+	}
+	onlyRemoves := func(q *evidence.Request) bool {
+		return len(q.Changes) > 0 && !slices.ContainsFunc(q.Changes, func(c evidence.Change) bool { return c.New != nil })
+	}
+	if slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool { return takes(q) && !onlyRemoves(q) }) {
+		return nil // The queue keeps its jobs, and may pop a signal that there are some.
+	}
+	for _, o := range trace.Operations {
+		isOther := func(q *evidence.Request) bool { return !q.WritesData() && !q.TakesJob(d.Program.Jobs) }
+		writes := slices.DeleteFunc(slices.Clone(o.Requests), isOther)
+		for i, q := range writes {
+			if !onlyRemoves(q) || !takes(q) && (i > 0 || !seesRemoved(o, q)) {
+				continue
+			}
+			gone := cmp.Or(q.CommittedBy, q).Received
+			if gone.Before(writes[len(writes)-1].Sent) || i == len(writes)-1 && cmp.Or(o.Ended().At, solo.End) > gone.At+judge.Jitter {
+				return q
+			}
+		}
+	}
+	return nil
+}
+
+// returnsRemoved matches the shape of a removal whose reply holds the record.
+var returnsRemoved = regexp.MustCompile(`(?i)\b(returning|findAndModify|getdel)\b`)
+
+// seesRemoved reports whether an operation gets the record that it removes, with that request or as a row of an earlier one.
+func seesRemoved(o *outcome.Operation, removal *evidence.Request) bool {
+	removed := removal.Changes[0]
+	reads := func(q *evidence.Request) bool {
+		return q.Sent.Before(removal.Sent) && runner.HasEffectOn(q, removed.Key, evidence.Read)
+	}
+	return returnsRemoved.MatchString(removal.Shape) || removed.Kind == evidence.Row && slices.ContainsFunc(o.Requests, reads)
 }
 
 // worksAfterLastAck reports whether a run takes a message from a broker, and writes data with no acknowledgement to follow.

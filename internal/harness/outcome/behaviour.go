@@ -27,6 +27,8 @@ type behaviour struct {
 	paths map[string]bool
 	// writers is the set of the signatures with which it changes data, or commits that.
 	writers map[string]bool
+	// readers is the set of those with which it only reads protected data that some operation writes.
+	readers map[string]bool
 	// uses says of each place that it reads or writes whether it writes.
 	uses map[string]bool
 }
@@ -43,7 +45,7 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 		b := s.behaviours[o.Name()]
 		if b == nil {
 			b = &behaviour{successes: map[string]bool{}, refusals: map[string]bool{}, usual: map[string]bool{}, alwaysSucceeds: true,
-				paths: map[string]bool{}, writers: map[string]bool{}, uses: map[string]bool{}}
+				paths: map[string]bool{}, writers: map[string]bool{}, readers: map[string]bool{}, uses: map[string]bool{}}
 			s.behaviours[o.Name()] = b
 		}
 		answers := b.refusals
@@ -67,8 +69,11 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 	}
 	for _, a := range t.accesses() {
 		if o := a.Operation; o != nil {
-			uses := s.behaviours[o.Name()].uses
-			uses[a.Place] = uses[a.Place] || a.Writes
+			b := s.behaviours[o.Name()]
+			b.uses[a.Place] = b.uses[a.Place] || a.Writes
+			if s.isCheck(a) && !a.rechecked {
+				b.readers[a.Request.Signature()] = true
+			}
 		}
 	}
 }

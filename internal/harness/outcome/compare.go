@@ -278,7 +278,7 @@ func (c *comparison) hasReferenceFor(order Order) bool {
 // failedWorkOf returns the signature of an operation's last request that has failed and is not for a lock, or "".
 func (s *Spec) failedWorkOf(o *Operation) string {
 	for _, q := range slices.Backward(o.Requests) {
-		if (q.Failed || q.Abandoned.Happened()) && !q.Handshake && !q.UsesLock(s.Locks.Match) && (q.Hold != nil || len(q.Keys) > 0) {
+		if hasFailed(q) && !q.Handshake && !q.UsesLock(s.Locks.Match) && (q.Hold != nil || len(q.Keys) > 0) {
 			return q.Signature()
 		}
 	}
@@ -304,10 +304,9 @@ func (c *comparison) run(order Order, mode Mode, isCutShort func(*Operation) boo
 // failsElsewhere reports whether an operation of a serial run fails at a request that has worked in the observed one. It need not
 // wait there, so a fault that has hit its second attempt at the lock hits its work instead.
 func failsElsewhere(serial, observed *Operation) bool {
-	fails := func(q *evidence.Request) bool { return q.Failed || q.Abandoned.Happened() }
-	return slices.ContainsFunc(keep(serial.Requests, fails), func(q *evidence.Request) bool {
+	return slices.ContainsFunc(keep(serial.Requests, hasFailed), func(q *evidence.Request) bool {
 		alike := keep(observed.Requests, func(x *evidence.Request) bool { return x.Signature() == q.Signature() })
-		return len(alike) > 0 && !slices.ContainsFunc(alike, fails)
+		return len(alike) > 0 && !slices.ContainsFunc(alike, hasFailed)
 	})
 }
 

@@ -22,22 +22,87 @@ func (t *Trace) Borrowed() []string {
 	})
 }
 
-// Unordered returns the lists to which an operation adds several items, between which a rival could add its own.
+// Unordered returns the lists to which an operation adds several items, or a number that it has drawn.
+// A rival could add its own in between.
 func (t *Trace) Unordered() []string {
 	adds := func(c *change) bool { return c.Kind == evidence.Item && c.Old == nil && len(c.request.Changes) > 0 }
-	return t.placesOfPairs(func(first, second *change) bool {
-		return adds(first) && adds(second) && (first.request.Hold == nil || first.request.Hold != second.request.Hold)
+	apart := func(first, second *change) bool {
+		return first.request.Hold == nil || first.request.Hold != second.request.Hold
+	}
+	places := t.placesOfPairs(func(first, second *change) bool { return adds(first) && adds(second) && apart(first, second) })
+	var draw *change
+	for _, c := range t.ownChanges() {
+		switch {
+		case addedBy(c) != nil:
+			draw = c
+		case draw == nil || !adds(c) || !apart(draw, c) || slices.Contains(places, c.place):
+		case draw.request.Received.Before(c.request.Sent) && slices.Contains(alphanumeric.FindAllString(*c.New, -1), *draw.New):
+			places = append(places, c.place)
+		}
+	}
+	return places
+}
+
+// IsStepwise reports whether an operation commits its work in different steps, so that a fault can come in between. A lock that
+// stays is one, as a record that the work is done. So is an item for someone else to act on, even if no lock covers it.
+func (t *Trace) IsStepwise() bool {
+	s := t.spec
+	stays := func(c *evidence.Claim) bool { return s.stays[evidence.Family(c.Key)] && !c.Traits.LibraryRenews }
+	return slices.ContainsFunc(t.Operations, func(o *Operation) bool {
+		i := slices.IndexFunc(o.changes, func(c *change) bool { return s.Protects(c.place) })
+		if i < 0 {
+			return false
+		}
+		first := o.changes[i]
+		if h := first.request.Hold; h != nil && s.finite && !h.To.Happened() && slices.ContainsFunc(h.Claims, stays) {
+			return true
+		}
+		steps := keep(o.changes[i:], func(c *change) bool { return s.Protects(c.place) || c.Kind == evidence.Item })
+		isLater := func(c *change) bool { return first.request.Visible().Before(c.request.Sent) }
+		differs := func(c *change) bool {
+			repeats := c.request.Signature() == first.request.Signature() || c.request.Text == first.request.Text
+			return c.Key != first.Key || !repeats
+		}
+		return slices.ContainsFunc(steps, isLater) && slices.ContainsFunc(steps, differs)
 	})
 }
 
-// IsStepwise reports whether an operation changes two protected keys one after the other, so that a fault can come in between.
-func (t *Trace) IsStepwise() bool {
-	return slices.ContainsFunc(t.Operations, func(o *Operation) bool {
-		changes := keep(o.changes, func(c *change) bool { return t.spec.Protects(c.place) })
-		isLater := func(c *change) bool { return changes[0].request.Visible().Before(c.request.Sent) }
-		isElsewhere := func(c *change) bool { return c.Key != changes[0].Key }
-		return slices.ContainsFunc(changes, isLater) && slices.ContainsFunc(changes, isElsewhere)
-	})
+// isCheck reports whether an access only reads, and reads protected data that a rival may change.
+func (s *Spec) isCheck(a Access) bool {
+	q := a.Request
+	return !a.Writes && s.Protects(a.Place) && s.written[a.Place] && !q.Has(evidence.Write) && !q.UsesLock(s.Locks.Match)
+}
+
+// SplitCheck returns a process's last read of a place before it writes there, if no one hold covers both and no comparison
+// would object to a rival in between: the process never ends, or has a hold for each. Otherwise it returns nil.
+func (t *Trace) SplitCheck() *evidence.Request {
+	accesses := keep(t.accesses(), func(a Access) bool { return a.Operation != nil && (a.Operation.Exchange == nil || !t.spec.finite) })
+	slices.SortStableFunc(accesses, func(a, b Access) int { return a.Request.Sent.Seq - b.Request.Sent.Seq })
+	last := map[string]*evidence.Request{}
+	for _, a := range accesses {
+		switch read, hold := last[a.Place], a.Request.Hold; {
+		case t.spec.isCheck(a):
+			last[a.Place] = a.Request
+		case !a.Writes && a.locked && !a.Request.Has(evidence.Write): // It comes with the lock.
+			delete(last, a.Place)
+		case !a.Writes || read == nil:
+		case read.Hold != nil && a.Request.Sent.Before(read.Hold.To):
+			delete(last, a.Place)
+		case !t.spec.finite || read.Hold != nil && hold != nil:
+			return read
+		}
+	}
+	return nil
+}
+
+// TimersWrite returns a write that a service makes without a request and without the lock, to protected data of its requests, or nil.
+func (t *Trace) TimersWrite() *evidence.Request {
+	for _, c := range t.changes {
+		if q := c.request; t.spec.Serves && t.spec.InBackground(q) && !isLocked(q) && t.spec.Protects(c.place) && t.spec.MeetsOperations(q) {
+			return q
+		}
+	}
+	return nil
 }
 
 // placesOfPairs returns the places with two matching changes of one record by one operation, in separate steps.

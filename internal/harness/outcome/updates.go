@@ -3,6 +3,7 @@ package outcome
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"locksim/internal/harness/evidence"
 )
@@ -70,8 +71,17 @@ func (m *masks) columnsOf(c evidence.Change) map[string]string {
 	return fieldsOf(m.valueOf(c, c.New))
 }
 
-// valueOf says of a write whether it is known to depend on the data, and whether it is volatile as a whole.
-func (s *Spec) valueOf(w Write) (dependent, isVolatile bool) {
+// masking is how much of a value is volatile.
+type masking uint8
+
+const (
+	unmasked masking = iota
+	partlyMasked
+	whollyMasked
+)
+
+// valueOf says of a write whether it is known to depend on the data, and how much of it is volatile.
+func (s *Spec) valueOf(w Write) (dependent bool, masked masking) {
 	for _, c := range s.changesOf(w.Request) {
 		column := ""
 		if c.Kind == evidence.Row {
@@ -79,10 +89,17 @@ func (s *Spec) valueOf(w Write) (dependent, isVolatile bool) {
 		}
 		if c.Key == w.Key && (c.Member == "" || c.Member == w.Field) {
 			class := s.masks.classOf(c)
-			return s.dependent[origin{w.Request.Signature(), class, column}], s.masks.repeated[class] && s.masks.columnsOf(c)[column] == volatile
+			switch text := s.masks.columnsOf(c)[column]; {
+			case !s.masks.repeated[class]:
+			case text == volatile:
+				masked = whollyMasked
+			case strings.Contains(text, volatile):
+				masked = partlyMasked
+			}
+			return s.dependent[origin{w.Request.Signature(), class, column}], masked
 		}
 	}
-	return false, false
+	return false, unmasked
 }
 
 // Computes reports whether a write is known to depend on the data that its sender has found.
@@ -93,12 +110,20 @@ func (s *Spec) Computes(w Write) bool {
 
 // Varies reports whether all of a value differs from run to run, so that no comparison shows whose it is. A column is only part of one.
 func (s *Spec) Varies(w Write) bool {
-	_, isVolatile := s.valueOf(w)
-	return isVolatile && len(w.Request.Scans) == 0
+	_, masked := s.valueOf(w)
+	return masked == whollyMasked && len(w.Request.Scans) == 0
 }
 
 // LostUpdates returns those of a run, but for time stamps and other values that are volatile anyway.
-func (t *Trace) LostUpdates() (lost []LostUpdate) {
+func (t *Trace) LostUpdates() []LostUpdate {
+	return keep(t.overwrites(), func(u LostUpdate) bool {
+		_, masked := t.spec.valueOf(u.Write)
+		return masked != whollyMasked
+	})
+}
+
+// overwrites is LostUpdates with the volatile values.
+func (t *Trace) overwrites() (lost []LostUpdate) {
 	s := t.spec
 	var candidates []Write
 	byKey := map[[2]string][]Write{}
@@ -123,9 +148,9 @@ func (t *Trace) LostUpdates() (lost []LostUpdate) {
 	for _, w := range candidates {
 		u := LostUpdate{Write: w}
 		u.Read, u.Missed = lastReadAndChange(t.log, byKey[[2]string{w.Request.Service, w.Key}], w)
-		dependent, isVolatile := s.valueOf(w)
+		dependent, _ := s.valueOf(w)
 		switch {
-		case isVolatile || s.caches[s.PlaceOf(w.Request, w.Key)]:
+		case s.caches[s.PlaceOf(w.Request, w.Key)]:
 			continue
 		case w.Basis != nil && w.Basis.Outdated && (dependent || w.Request.BasedOn(w.Effect) != nil): // The server has compared the values.
 			u.Read, u.Computed = w.Basis.Read, true

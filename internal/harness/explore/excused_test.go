@@ -1,0 +1,228 @@
+package explore_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness/discover"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
+	"locksim/internal/harness/runner"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+)
+
+// requireAssumed requires that a program passes with and without its flaw, and that only the flaw puts a condition on a fault.
+func requireAssumed(t *testing.T, fault, condition string, program func(p proc, flawed bool), changes ...func(*runner.Target)) {
+	t.Helper()
+	for _, flawed := range []bool{true, false} {
+		o := testWith(t, experiment.Everyday, func(p proc) { program(p, flawed) }, changes...)
+		require.Equal(t, testreport.Pass, o.Status)
+		f := o.fault(t, fault)
+		require.Equal(t, flawed, strings.Contains(fmt.Sprint(f.Assumptions, f.Bound), condition), "flawed: %v", flawed)
+	}
+}
+
+func whileLocked(p proc, work func()) (worked bool) {
+	recipe.Job{Work: func(proc) { work(); worked = true }}.Run(p)
+	return worked
+}
+
+func seededWith(command ...any) func(*runner.Target) {
+	return setUpBy(func(p proc) { p.Redis(command...) })
+}
+
+func TestRetriedWriteIsAnAssumption(t *testing.T) {
+	requireAssumed(t, "lost-reply", "applied twice", func(p proc, flawed bool) {
+		whileLocked(p, func() {
+			for range 3 {
+				if p.Redis(map[bool]string{true: "RPUSH", false: "SADD"}[flawed], "paid", p.Name()) != guesttest.Failed {
+					return
+				}
+			}
+		})
+	})
+}
+
+func TestIgnoredErrorIsAnAssumption(t *testing.T) {
+	requireAssumed(t, "server-error", "a failed read", func(p proc, flawed bool) {
+		whileLocked(p, func() {
+			if n := p.Redis("GET", "n"); flawed || n != guesttest.Failed {
+				p.Redis("SET", "n", n+"1")
+			}
+		})
+	})
+	requireAssumed(t, "server-error", "a failed write", func(p proc, flawed bool) {
+		p.Serve(":80", func(request string) int {
+			if request != "POST /pay" || p.Redis("INCR", "n") == guesttest.Failed && !flawed {
+				return http.StatusConflict
+			}
+			return http.StatusOK
+		})
+	}, requesting("POST /pay"))
+}
+
+func TestLostUpdateOfAVolatileFieldIsAnAssumption(t *testing.T) {
+	requireAssumed(t, "contention", "last writer", func(p proc, flawed bool) {
+		addID := func() {
+			if user, found := strings.CutSuffix(p.Redis("GET", "user"), "}}"); found {
+				p.Redis("SET", "user", fmt.Sprintf(`%s,"%d":1}}`, user, p.Wall()))
+			}
+		}
+		if flawed {
+			addID()
+		} else {
+			whileLocked(p, addID)
+		}
+	}, seededWith("SET", "user", `{"ids":{"0":1}}`))
+}
+
+func TestCheckOutsideTheHoldIsAnAssumption(t *testing.T) {
+	inStock := func(p proc) bool { return p.Redis("GET", "stock") == "1" }
+	sell := func(p proc, flawed bool) {
+		whileLocked(p, func() {
+			if flawed || inStock(p) {
+				p.Redis("DECR", "stock")
+			}
+		})
+	}
+	requireAssumed(t, "contention", "outdated read", func(p proc, flawed bool) {
+		available := false
+		if whileLocked(p, func() { available = inStock(p) }) && available {
+			sell(p, flawed)
+		}
+	}, seededWith("SET", "stock", 1))
+	requireAssumed(t, "contention", "outdated read", func(p proc, flawed bool) {
+		for ; ; p.Sleep(20 * time.Second) {
+			if inStock(p) {
+				sell(p, flawed)
+			}
+		}
+	}, seededWith("SET", "stock", 1))
+}
+
+func TestTornReadIsAnAssumption(t *testing.T) {
+	requireAssumed(t, "contention", "a reader may", func(p proc, flawed bool) {
+		read := func() { p.Redis("MGET", "a", "b") }
+		transfer := func() {
+			p.Redis("DECR", "a")
+			p.Redis("INCR", "b")
+		}
+		p.Serve(":80", func(request string) int {
+			switch {
+			case request == "GET /sum" && flawed:
+				read()
+			case request == "GET /sum" && whileLocked(p, read), request == "POST /move" && whileLocked(p, transfer):
+			default:
+				return http.StatusConflict
+			}
+			return http.StatusOK
+		})
+	}, requesting("POST /move", "GET /sum"), func(t *runner.Target) { t.Raced = true })
+}
+
+func TestTimerOnTheRequestsDataIsAnAssumption(t *testing.T) {
+	requireAssumed(t, "contention", "no timer", func(p proc, flawed bool) {
+		for listener := p.Listen(":80"); ; {
+			p.Wait(listener.Readable, 20*time.Second)
+			p.Redis("LPUSH", map[bool]string{true: "payments", false: "ticks"}[flawed], 0)
+			answerOne(p, listener, func(request string) string {
+				if request[:4] != "POST" || !whileLocked(p, func() { p.Redis("RPUSH", "payments", 1) }) {
+					return response(http.StatusConflict, "", "")
+				}
+				return response(http.StatusOK, "", "")
+			})
+		}
+	}, requesting("POST /pay"))
+}
+
+func TestLostJobIsAnAssumption(t *testing.T) {
+	const lost = "a job may be lost"
+	requireAssumed(t, "kill", lost, func(p proc, flawed bool) {
+		p.Redis(map[bool][]any{true: {"RPOP", "jobs"}, false: {"RPOPLPUSH", "jobs", "active"}}[flawed]...)
+		p.Sleep(time.Second)
+	}, seededWith("RPUSH", "jobs", "a"))
+	requireAssumed(t, "kill", lost, func(p proc, flawed bool) {
+		whileLocked(p, func() {
+			p.Redis(map[bool]string{true: "GETDEL", false: "DEL"}[flawed], "job")
+			recipe.Write(p)
+		})
+	}, seededWith("SET", "job", "a"))
+	requireAssumed(t, "contention", lost, func(p proc, flawed bool) {
+		if p.Redis("LPOP", "jobs") != "a" {
+			return
+		}
+		if !whileLocked(p, func() { recipe.Increment(p) }) && !flawed {
+			p.Redis("RPUSH", "jobs", "a")
+		}
+	}, seededWith("RPUSH", "jobs", "a"))
+}
+
+func TestStepsOfAnyKindMayBeLeftHalfDone(t *testing.T) {
+	requireAssumed(t, "kill", "half-done", func(p proc, flawed bool) {
+		whileLocked(p, func() {
+			if flawed {
+				p.Redis("SET", "state", "running")
+			}
+			p.Redis("SET", "state", "done")
+		})
+	})
+	requireAssumed(t, "kill", "half-done", func(p proc, flawed bool) {
+		if whileLocked(p, func() { p.Redis("INCR", "n") }) {
+			p.Redis(map[bool]string{true: "RPUSH", false: "INCRBY"}[flawed], "mails", 7)
+		}
+	})
+	requireAssumed(t, "kill", "half-done", func(p proc, flawed bool) {
+		recipe.Job{Unmarked: true, Release: map[bool]func(proc){true: recipe.Nothing}[flawed]}.Run(p)
+	})
+}
+
+func TestOrderOfDrawnNumbersIsAnAssumption(t *testing.T) {
+	requireAssumed(t, "contention", "order of items", func(p proc, flawed bool) {
+		number := p.Redis("INCR", "sequence")
+		p.Redis("RPUSH", "log", map[bool]string{true: number, false: "event"}[flawed])
+	})
+}
+
+func TestPollerGetsOneLongLookUnlessItHasASlowTimer(t *testing.T) {
+	for _, hasTimer := range []bool{false, true} {
+		found, err := discover.Program(t.Context(), targetOf(func(p proc) {
+			for round := 1; ; round++ {
+				p.Redis("RPUSH", "polls", 1)
+				if hasTimer && round%30 == 0 {
+					p.Redis("RPUSH", "sweeps", 1)
+				}
+				p.Sleep(time.Minute)
+			}
+		}), discover.Options{}, &findings.Report{})
+		require.NoError(t, err)
+		require.Equal(t, hasTimer, found.Contenders[0].End > time.Hour)
+	}
+}
+
+// TCP delivers the first release of c1 in the middle of its second hold, and then c2 arrives.
+func TestLateReleaseNeedsATokenForEachAcquire(t *testing.T) {
+	late := runner.Case{Starts: []time.Duration{0, 19 * time.Second}, Horizon: time.Minute,
+		Faults: guesttest.Schedule(t, "at 4.9s partition c1|r1 8s")}
+	for _, second := range []string{"a", "b"} {
+		report, err := explore.Test(t.Context(), targetOf(func(p proc) {
+			for _, token := range []string{p.Name() + "a", p.Name() + second} {
+				recipe.Job{
+					Acquire: func(p proc) bool { return p.Redis("SET", recipe.Key, token, "NX", "PX", 10000) == "OK" },
+					Work:    func(p proc) { p.Sleep(4 * time.Second); recipe.Write(p) },
+					Release: func(p proc) { p.Redis("EVAL", recipe.DeleteIfOwner, 1, recipe.Key, token) },
+				}.Run(p)
+				p.Sleep(7 * time.Second)
+			}
+		}), explore.Options{Profile: experiment.Everyday, FailFast: true, First: &late})
+		require.NoError(t, err)
+		require.Equal(t, second == "a", strings.Contains(outcomeOf(t, report).text, "make a new token for each acquire"))
+	}
+}

@@ -1,0 +1,110 @@
+package outcome
+
+import (
+	"cmp"
+	"slices"
+
+	"locksim/internal/harness/evidence"
+)
+
+// A comparison excuses what an operation would also do alone under the same fault, what is volatile, and the operations
+// without an effect. This file finds the runs in which that may hide harm. Each method returns the request that shows it, or nil.
+
+// RepeatedWrite returns a write that takes effect once more than usual, after its sender has missed the reply to the first.
+func (t *Trace) RepeatedWrite() *evidence.Request {
+	s := t.spec
+	for _, first := range t.ownChanges() {
+		o, q := first.operation, first.request
+		if !cmp.Or(q.CommittedBy, q).Abandoned.Happened() || !s.Protects(first.place) || s.behaviourOf(o).paths[s.pathOf(o)] && s.finite {
+			continue
+		}
+		for _, c := range o.changes {
+			again := c.request
+			retries := q.Sent.Before(again.Sent) && again.Signature() == q.Signature() && (s.finite || again.Hold == q.Hold)
+			if retries && c.place == first.place && s.masks.describe(c.Change) != "" && s.masks.describe(first.Change) != "" {
+				return again
+			}
+		}
+	}
+	return nil
+}
+
+// IgnoredRead returns a read of protected data that has failed, if its operation goes on to its usual write without another.
+func (t *Trace) IgnoredRead() *evidence.Request {
+	for _, o := range t.Operations {
+		b := t.spec.behaviourOf(o)
+		var failed *evidence.Request
+		for _, q := range o.Requests {
+			works := func(c *change) bool { return c.request == q && t.spec.Protects(c.place) }
+			switch signature := q.Signature(); {
+			case b.readers[signature] && hasFailed(q):
+				failed = q
+			case failed == nil:
+			case q.Shape == failed.Shape && slices.Equal(q.Keys, failed.Keys), signature == failed.Signature():
+				failed = nil
+			case b.writers[signature] && slices.ContainsFunc(o.changes, works) && t.log.Continues(q, failed):
+				return failed
+			}
+		}
+	}
+	return nil
+}
+
+// IgnoredWrite returns a write that has failed, if its operation has no effect and answers as it does with one.
+func (t *Trace) IgnoredWrite() *evidence.Request {
+	s := t.spec
+	for _, o := range t.Operations {
+		i := slices.IndexFunc(o.Requests, func(q *evidence.Request) bool { return hasFailed(q) && s.behaviourOf(o).writers[q.Signature()] })
+		if i >= 0 && !o.sharesProcess && s.claimsSuccess(o) && !s.hasEffect(o) {
+			return o.Requests[i]
+		}
+	}
+	return nil
+}
+
+func hasFailed(q *evidence.Request) bool { return q.Failed || q.Abandoned.Happened() }
+
+// MaskedUpdate returns a write that replaces a change of protected data unseen, with a value that is not compared in full.
+func (t *Trace) MaskedUpdate() *evidence.Request {
+	for _, u := range t.overwrites() {
+		if _, masked := t.spec.valueOf(u.Write); u.Protected && masked != unmasked {
+			return u.Request
+		}
+	}
+	return nil
+}
+
+// TornRead returns a read for a response that sees one part of another operation's changes, but not all. Its own operation only reads.
+func (t *Trace) TornRead() *evidence.Request {
+	accessesOf := func(o *Operation) []Access {
+		return keep(t.accesses(), func(a Access) bool { return a.Operation == o && t.spec.Protects(a.Place) })
+	}
+	for _, reader := range t.Operations {
+		if reader.Exchange == nil || len(reader.changes) > 0 || len(t.spec.behaviourOf(reader).writers) > 0 {
+			continue
+		}
+		for _, writer := range t.Operations {
+			reads, writes := accessesOf(reader), accessesOf(writer)
+			if missed := edgesBetween(reads, writes); len(missed) > 0 && len(edgesBetween(writes, reads)) > 0 {
+				return missed[0].from.Request
+			}
+		}
+	}
+	return nil
+}
+
+// DroppedJob returns the request that takes a job, if its worker then finds the lock busy, and neither works nor puts the job back.
+func (t *Trace) DroppedJob(queues evidence.Patterns) *evidence.Request {
+	scope := Scope{Locks: t.spec.Locks, Jobs: queues}
+	for _, o := range t.Operations {
+		i := slices.IndexFunc(o.Requests, func(q *evidence.Request) bool { return q.TakesJob(queues) && !q.Borrows })
+		if i < 0 || scope.owesJob(o) {
+			continue
+		}
+		stores := func(e evidence.Effect) bool { return e.Kind == evidence.Write && !e.Takes && !e.Deletes && !e.Upkeep }
+		if !slices.ContainsFunc(o.Requests[i+1:], func(q *evidence.Request) bool { return slices.ContainsFunc(q.Effects, stores) }) {
+			return o.Requests[i]
+		}
+	}
+	return nil
+}
