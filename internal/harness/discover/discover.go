@@ -248,7 +248,7 @@ func (d *discovery) learn() (bool, error) {
 		r = d.observe(0, 0)
 	}
 	// A poller without a lock would get the long look in each of the runs to come.
-	d.skipsLongLook = d.skipsLongLook || onlyRepeats(r) && len(r.Holds) == 0 && len(d.candidates(r)) == 0
+	d.skipsLongLook = d.skipsLongLook || onlyRepeats(r) && len(r.Holds) == 0 && !slices.ContainsFunc(d.candidates(r), mayBeLock)
 	if d.cannotWork(r) || d.describeMessageAsLock(r) {
 		return false, nil
 	}

@@ -57,6 +57,7 @@ func TestIgnoredErrorIsAnAssumption(t *testing.T) {
 			if n := p.Redis("GET", "n"); flawed || n != guesttest.Failed {
 				p.Redis("SET", "n", n+"1")
 			}
+			p.Redis("INCR", "attempts")
 		})
 	})
 	requireAssumed(t, "server-error", "a failed write", func(p proc, flawed bool) {

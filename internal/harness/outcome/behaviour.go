@@ -27,8 +27,8 @@ type behaviour struct {
 	paths map[string]bool
 	// writers is the set of the signatures with which it changes data, or commits that.
 	writers map[string]bool
-	// readers is the set of those with which it only reads protected data that some operation writes.
-	readers map[string]bool
+	// checks holds, by the signature of a request that only reads, the protected places there that some operation writes.
+	checks map[string][]string
 	// uses says of each place that it reads or writes whether it writes.
 	uses map[string]bool
 }
@@ -45,7 +45,7 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 		b := s.behaviours[o.Name()]
 		if b == nil {
 			b = &behaviour{successes: map[string]bool{}, refusals: map[string]bool{}, usual: map[string]bool{}, alwaysSucceeds: true,
-				paths: map[string]bool{}, writers: map[string]bool{}, readers: map[string]bool{}, uses: map[string]bool{}}
+				paths: map[string]bool{}, writers: map[string]bool{}, checks: map[string][]string{}, uses: map[string]bool{}}
 			s.behaviours[o.Name()] = b
 		}
 		answers := b.refusals
@@ -71,8 +71,8 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 		if o := a.Operation; o != nil {
 			b := s.behaviours[o.Name()]
 			b.uses[a.Place] = b.uses[a.Place] || a.Writes
-			if s.isCheck(a) && !a.rechecked {
-				b.readers[a.Request.Signature()] = true
+			if id := a.Request.Signature(); s.isCheck(a) && !a.rechecked && !slices.Contains(b.checks[id], a.Place) {
+				b.checks[id] = append(b.checks[id], a.Place)
 			}
 		}
 	}

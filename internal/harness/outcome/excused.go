@@ -29,15 +29,15 @@ func (t *Trace) RepeatedWrite() *evidence.Request {
 	return nil
 }
 
-// IgnoredRead returns a read of protected data that has failed, if its operation goes on to its usual write without another.
+// IgnoredRead returns a read of protected data that has failed, if its operation goes on to its usual write there without another.
 func (t *Trace) IgnoredRead() *evidence.Request {
 	for _, o := range t.Operations {
 		b := t.spec.behaviourOf(o)
 		var failed *evidence.Request
 		for _, q := range o.Requests {
-			works := func(c *change) bool { return c.request == q && t.spec.Protects(c.place) }
+			works := func(c *change) bool { return c.request == q && slices.Contains(b.checks[failed.Signature()], c.place) }
 			switch signature := q.Signature(); {
-			case b.readers[signature] && hasFailed(q):
+			case b.checks[signature] != nil && hasFailed(q):
 				failed = q
 			case failed == nil:
 			case q.Shape == failed.Shape && slices.Equal(q.Keys, failed.Keys), signature == failed.Signature():
