@@ -29,6 +29,8 @@ type behaviour struct {
 	paths map[string]bool
 	// writers is the set of the signatures with which it changes data, or commits that.
 	writers map[string]bool
+	// checks holds, by the signature of a request that only reads, the protected places there that some operation writes.
+	checks map[string][]string
 	// uses says of each place that it reads or writes whether it writes.
 	uses map[string]bool
 }
@@ -45,7 +47,7 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 		b := s.behaviours[o.Name()]
 		if b == nil {
 			b = &behaviour{successes: map[string]bool{}, refusals: map[string]bool{}, usual: map[string]bool{}, alwaysSucceeds: true,
-				paths: map[string]bool{}, writers: map[string]bool{}, uses: map[string]bool{}}
+				paths: map[string]bool{}, writers: map[string]bool{}, checks: map[string][]string{}, uses: map[string]bool{}}
 			s.behaviours[o.Name()] = b
 		}
 		answers := b.refusals
@@ -69,8 +71,11 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 	}
 	for _, a := range t.accesses() {
 		if o := a.Operation; o != nil {
-			uses := s.behaviours[o.Name()].uses
-			uses[a.Place] = uses[a.Place] || a.Writes
+			b := s.behaviours[o.Name()]
+			b.uses[a.Place] = b.uses[a.Place] || a.Writes
+			if id := a.Request.Signature(); s.isCheck(a) && !a.rechecked && !slices.Contains(b.checks[id], a.Place) {
+				b.checks[id] = append(b.checks[id], a.Place)
+			}
 		}
 	}
 }
