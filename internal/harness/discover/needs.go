@@ -50,9 +50,8 @@ func directNeed(r *runner.Run, works []runner.Work, m *evidence.Miss) string {
 	return ""
 }
 
-// DescribeMisses lists what a run has missed, and what its judge may.
+// DescribeMisses lists what a run has missed.
 func (s *Profile) DescribeMisses(r *runner.Run, report *findings.Report) {
-	s.describeExcused(r, report)
 	works := r.Works()
 	for _, m := range r.OwnMisses() {
 		if !slices.ContainsFunc(report.Gaps, func(g runner.Gap) bool { return g.What == m.What && g.Blocking }) {

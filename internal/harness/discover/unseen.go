@@ -14,7 +14,7 @@ import (
 )
 
 // disruptions holds the faults that can fail a request or stop a client.
-var disruptions = slices.Concat(evidence.Interruptions, evidence.Overlaps, []string{"call-timeout"})
+var disruptions = slices.Concat(evidence.Interruptions, evidence.Overlaps)
 
 // failures holds those among them after which a client lives to see an error.
 var failures = slices.Concat(evidence.Crashes, []string{"reset", "lost-reply", "server-error", "error-outage", "partition", "hang",
@@ -51,8 +51,8 @@ func (d *discovery) describeUnseen(solo *runner.Run) {
 	}
 }
 
-// describeExcused reports what a run has done that may be harmful, and that its comparison with the serial runs lets pass.
-func (s *Profile) describeExcused(r *runner.Run, report *findings.Report) {
+// DescribeExcused reports what a run has done that may be harmful, and that its comparison with the serial runs lets pass.
+func (s *Profile) DescribeExcused(r *runner.Run, report *findings.Report) {
 	if !r.IsWhole() || r.IsDistorted() || r.Comparison.Result == outcome.Different {
 		return
 	}

@@ -30,6 +30,7 @@ func (w *worker) assess(r *runner.Run) {
 		report.AddGap(findings.UnsupportedGap(what))
 	}
 	w.DescribeMisses(r, report)
+	w.DescribeExcused(r, report)
 	for _, omission := range r.Omissions {
 		report.AddGap(w.omissionGap(r, omission))
 	}

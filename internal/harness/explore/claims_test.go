@@ -1,0 +1,150 @@
+package explore_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/base/resp"
+	"locksim/internal/experiment"
+	"locksim/internal/harness/explore"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/rules"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
+	"locksim/models/redis"
+)
+
+func jobOf(steps ...string) drawnJob {
+	return drawnJob{ttl: 10 * time.Second, timeout: 3 * time.Second, steps: steps, unmarked: true, servers: 1}
+}
+
+func (j drawnJob) test(t *testing.T, profile experiment.Profile) outcome {
+	report, err := explore.Test(t.Context(), j.target(), explore.Options{Profile: profile})
+	require.NoError(t, err)
+	return outcomeOf(t, report)
+}
+
+// A restart as the work begins only fails the holder's next command.
+func TestServerFaultComesAgainWhereTheHolderCannotNoticeIt(t *testing.T) {
+	t.Parallel()
+	for persistence, want := range map[redis.Persistence]bool{redis.None: true, redis.Always: false} {
+		job := jobOf("new?", "mark", "work", "post")
+		job.persistence = persistence
+		require.Equal(t, want, job.test(t, experiment.Crashes).fault(t, "restart").TwoHolders, persistence)
+	}
+}
+
+func TestPartitionDeliversAWriteAfterTheLeaseHasExpired(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for last, want := range map[string]string{"write": experiment.Overwritten, "guarded": experiment.Safe} {
+		require.Equal(t, want, jobOf("read", last).test(t, experiment.Anything).fault(t, "partition").Data, last)
+	}
+}
+
+func TestLaterHolderGetsNetworkFaultsAtItsOwnWrite(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for last, want := range map[string]string{"create or write": experiment.Overwritten, "swap": experiment.Safe} {
+		require.Equal(t, want, jobOf("read", last).test(t, experiment.Pauses).fault(t, "late-request").Data, last)
+	}
+}
+
+// The rival that comes with the fault finds the lock busy, and leaves.
+func TestSuccessorFindsHalfDoneWork(t *testing.T) {
+	t.Parallel()
+	repeats := func(steps ...string) bool {
+		job := jobOf(steps...)
+		job.once = true
+		return job.test(t, experiment.Everyday).fault(t, "sigterm").Repeated
+	}
+	require.True(t, repeats("new?", "post", "work", "mark"))
+	require.False(t, repeats("new?", "mark", "work", "post"))
+}
+
+func TestRenewalsByTheWallClockStopWhenItJumpsBack(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	twoHolders := func(clock func(proc) time.Duration) bool {
+		return testWith(t, experiment.Clocks, recipe.Job{Work: func(p proc) {
+			renewed := clock(p)
+			for range 15 {
+				p.Sleep(time.Second)
+				if clock(p)-renewed < 3*time.Second {
+					continue
+				}
+				if !recipe.Renew(p) {
+					return
+				}
+				renewed = clock(p)
+			}
+			p.Post("doc")
+		}}.Run).fault(t, "client-clock").TwoHolders
+	}
+	require.True(t, twoHolders(proc.Wall))
+	require.False(t, twoHolders(proc.Monotonic))
+}
+
+func TestHarmlessFaultSaysWhatElseItDoes(t *testing.T) {
+	t.Parallel()
+	onError := func(react func(proc)) string {
+		return testWith(t, experiment.Everyday, func(p proc) {
+			if p.Redis("INCR", "n") == guesttest.Failed {
+				react(p)
+			}
+		}).text
+	}
+	require.Regexp(t, "still crash after: [^.]*server error", onError(func(p proc) { p.Exit(guest.Exit{Code: 2, Crashed: true}) }))
+	require.Regexp(t, "still wait for ever after: [^.]*server error", onError(func(p proc) { p.Sleep(-1) }))
+	require.NotContains(t, onError(recipe.Nothing), "still")
+}
+
+func TestLoserOfARaceMustNotCrash(t *testing.T) {
+	t.Parallel()
+	for _, crashes := range []bool{true, false} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			if p.Redis("SISMEMBER", "users", "ada") == "0" && p.Redis("SADD", "users", "ada") == "0" && crashes {
+				p.Exit(guest.Exit{Code: 2, Crashed: true})
+			}
+		})
+		require.Equal(t, crashes, slices.Contains(o.rules(rules.Warning), rules.FailsUnderContention))
+		require.Equal(t, crashes, strings.Contains(o.text, "(if the warnings are harmless) by: concurrent acquires"))
+	}
+}
+
+func TestWaiterWithoutATimeoutMissesItsWakeUp(t *testing.T) {
+	t.Parallel()
+	errorsWith := func(looksAgain bool) []string {
+		acquire := func(p proc) bool {
+			if recipe.SetNX(p) {
+				return true
+			}
+			channel := p.Dial("r1:6379")
+			defer channel.Close()
+			await := func() bool {
+				p.Wait(channel.Readable, -1)
+				_, err := channel.Read(make([]byte, 512))
+				return err == nil
+			}
+			subscribed := channel.Write([]byte(resp.Strings("SUBSCRIBE", "free")), p.Caller()) == nil && await()
+			return subscribed && (looksAgain && recipe.SetNX(p) || await() && recipe.SetNX(p))
+		}
+		announce := func(p proc) { p.Redis("PUBLISH", "free", 1) }
+		return testWith(t, experiment.Everyday, recipe.Job{Acquire: acquire, After: announce}.Run).rules(rules.Error)
+	}
+	require.Equal(t, []string{"stalled-waiter"}, errorsWith(false))
+	require.Empty(t, errorsWith(true))
+}
+
+func TestFailoverWithoutALockIsNotTested(t *testing.T) {
+	t.Parallel()
+	for replicas := range 2 {
+		o := test(t, func(p proc) { p.Redis("INCR", "n") }, on(redis.SetNX{Replicas: replicas}))
+		require.Equal(t, replicas > 0, strings.Contains(o.text, "failover of r1"))
+	}
+}
