@@ -80,18 +80,17 @@ func (w *tester) healSooner(r *runner.Run, at point, from fault.Anchor, partitio
 	}
 }
 
-// outlivedByWrite returns a hold of a client with a write that arrives after its release, and when the lock is free.
+// outlivedByWrite returns a hold of a client with a write that arrives after the lock is free, and when it is that.
 // The hold is nil if there is none, or if a rival has come in between.
 func outlivedByWrite(r *runner.Run, client string) (*evidence.Hold, time.Duration) {
 	for _, q := range r.Requests {
-		h := q.Hold
-		if q.Client != client || h == nil || !h.To.Happened() || q.Executed.At < h.To.At+judge.Jitter || !r.IsWork(q) {
+		if q.Client != client || q.Hold == nil || !r.IsWork(q) {
 			continue
 		}
-		comesBetween := func(next *evidence.Hold) bool { return h.To.Before(next.From) && next.From.Before(q.Executed) }
-		free := max(h.To.At, r.FreeAt(h)) // The release may be held up too.
-		if free < q.Executed.At && r.FirstHold(comesBetween) == nil {
-			return h, free
+		free := r.FreeAt(q.Hold)
+		comesBetween := func(next *evidence.Hold) bool { return free < next.From.At && next.From.Before(q.Executed) }
+		if q.Executed.At-judge.Jitter > free && r.FirstHold(comesBetween) == nil {
+			return q.Hold, free
 		}
 	}
 	return nil, 0
