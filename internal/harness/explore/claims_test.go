@@ -11,12 +11,15 @@ import (
 	"locksim/internal/base/resp"
 	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
 	"locksim/models/redis"
+	"locksim/tell"
 )
 
 func jobOf(steps ...string) drawnJob {
@@ -146,5 +149,14 @@ func TestFailoverWithoutALockIsNotTested(t *testing.T) {
 	for replicas := range 2 {
 		o := test(t, func(p proc) { p.Redis("INCR", "n") }, on(redis.SetNX{Replicas: replicas}))
 		require.Equal(t, replicas > 0, strings.Contains(o.text, "failover of r1"))
+	}
+}
+
+func TestBriefResultNamesFirstWhatMayDoHarmWithoutAFault(t *testing.T) {
+	for fault, want := range map[string]string{"contention": "Not tested: a, b.", "restart": "Not tested: b, a."} {
+		o := outcomeOf(t, &findings.Report{Gaps: []runner.Gap{{What: "a", Faults: []string{fault}}, {What: "b"}}})
+		var text strings.Builder
+		require.NoError(t, o.WriteBrief(&text, tell.Options{}))
+		require.Contains(t, strings.Join(strings.Fields(text.String()), " "), want)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"locksim/internal/base/escape"
 	"locksim/internal/experiment"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/tell"
 )
 
@@ -180,8 +181,11 @@ func (r *Result) coverage() string {
 		text += ", with " + interleavings
 	}
 	var gaps []string
-	// The gaps that were found last say most about this program.
-	for _, g := range slices.Backward(r.NotTested) {
+	// What may do harm without any fault comes first. Of the others, those that were found last say most about this program.
+	urgent := slices.DeleteFunc(slices.Clone(r.NotTested), func(g runner.Gap) bool {
+		return !slices.Contains(g.Faults, experiment.Contention.Test.ID)
+	})
+	for _, g := range slices.Backward(slices.Concat(r.NotTested, urgent)) {
 		if title := gapTitle(g.What); !g.Blocking && !slices.Contains(gaps, title) {
 			gaps = append(gaps, title)
 		}
