@@ -19,8 +19,9 @@ func TestGetOfASeededPathIsAnAssumption(t *testing.T) {
 	t.Parallel()
 	for path, want := range map[string]string{"/send": `\(if a GET has no side effects[^.]*reset`, "/o": "affected by:[^.]*reset"} {
 		job := recipe.Job{Work: func(p *guesttest.Process) {
-			p.Exchange(host, request("GET "+path, ""))
-			p.Exchange(host, request("PUT /o", "a"))
+			if strings.HasPrefix(p.Exchange(host, request("GET "+path, "")), "HTTP/1.1 200") {
+				p.Exchange(host, request("PUT /o", "a"))
+			}
 		}}
 		wiretest.RequireResult(t, want, wiretest.Target(job.Run, func(p *guesttest.Process) { p.Exchange(host, request("PUT "+path, "a")) }))
 	}
