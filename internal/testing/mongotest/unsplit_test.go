@@ -39,6 +39,7 @@ func TestUpsertsCollideUnlessTheirFilterIsTheKey(t *testing.T) {
 func TestWhatARealServerDoesLessExactlyIsNamed(t *testing.T) {
 	const group, groups = `'aggregate': 'c', 'cursor': {}, 'pipeline': [{'$group': {'_id': '$_id'}}%s]`, "[{_id: 1}, {_id: 2}] @1"
 	const other = `'update': 'c', 'updates': [{'q': {'_id': 2}, 'u': {'$inc': {'n': 1}}}]`
+	const majority = `, 'readConcern': {'level': 'majority'}`
 	const scan = `'distinct': 'c', 'key': 'n'`
 	for _, c := range []struct {
 		want  string
@@ -52,6 +53,12 @@ func TestWhatARealServerDoesLessExactlyIsNamed(t *testing.T) {
 		{"", []step{{other + beginning(1), "1 @1"}, {"95s"}, {commit + inTransaction(1), "error 251 @96"}}},
 		{"single write", []step{{increment + beginning(1), "1 @1"}}},
 		{"", []step{{increment, "1 @1"}}},
+		{"estimated", []step{{`'count': 'absent'`, "0 @1"}}},
+		{"", []step{{`'count': 'absent', 'query': {'n': 1}`, "0 @1"}}},
+		{"maxTimeMS", []step{{increment + `, 'maxTimeMS': 500`, "1 @1"}}},
+		{"", []step{{readN + `, 'maxTimeMS': 500`, "[{n: 1}] @1"}}},
+		{"after a local read", []step{{readN, "[{n: 1}] @1"}, {readN + majority, "[{n: 1}] @1"}}},
+		{"", []step{{readN, "[{n: 1}] @1"}, {increment, "1 @1"}, {readN + majority, "[{n: 2}] @1"}}},
 		{"dropped", []step{{`'drop': 'c'`, "ok @1"}}},
 		{"", []step{{`'drop': 'absent'`, "ok @1"}}},
 	} {
@@ -64,4 +71,23 @@ func TestCursorEndsWithItsIdleSession(t *testing.T) {
 	open := step{`'find': 'c', 'projection': {'_id': 1}, 'batchSize': 1, 'noCursorTimeout': true`, "[{_id: 1}] @0"}
 	converse(t, nil, []step{open, {"40m"}, {more, "error 43 @2400"}})
 	converse(t, nil, []step{open, {"20m"}, {readN, "[{n: 0}] @1200"}, {"20m"}, {more, "[{_id: 2}] @2400"}})
+}
+
+func TestInsertsMayCommitOutOfOrder(t *testing.T) {
+	insert := func(id int) step {
+		return step{fmt.Sprintf(`'insert': 'u', 'documents': [{'_id': %d}]`, id), fmt.Sprint("1 @", id)}
+	}
+	first := func(filter string) step { return step{`'find': 'u', 'limit': 1, 'filter': ` + filter, "[{_id: 0}] @1"} }
+	for _, c := range []struct {
+		want  string
+		steps []step
+	}{
+		{"out of order", []step{insert(1), first(`{}`)}},
+		{"out of order", []step{first(`{'_id': {'$gt': -1}}`)}},
+		{"", []step{first(`{}`)}},
+		{"", []step{insert(1), first(`{'_id': 0}`)}},
+		{"", []step{insert(1), {`'count': 'u', 'query': {'a': null}`, "2 @1"}}},
+	} {
+		wiretest.RequireListed(t, c.want, converse(t, nil, []step{insert(0)}, c.steps))
+	}
 }

@@ -20,6 +20,9 @@ const (
 	lateAbort        = "a transaction that commits after 60 s"
 	groupOrder       = "the order of the results of $group"
 	droppedDocuments = "the documents of a dropped collection"
+	estimatedCount   = "estimatedDocumentCount after a crash"
+	keptWrite        = "a write that exceeds maxTimeMS or timeoutMS and is kept"
+	olderRead        = "a majority read after a local read"
 )
 
 // Declared implements [protocol.Protocol].
@@ -163,6 +166,12 @@ var behaviours = &declared.List{
 			Faults: evidence.Races, Assumption: "the next holder need not see an unacknowledged write"},
 		{Support: declared.Untested, Names: laggingRead,
 			Reason: "a real primary can answer without that write, even without any fault; write with w: majority"},
+		{Support: declared.Listed, Names: olderRead, Reason: "a real one can miss a rival's write that the local read has shown",
+			Faults: evidence.Races, Assumption: "a majority read may be older than the read before it"},
+		{Support: declared.Listed, Names: estimatedCount, Reason: "it stays exact here, but not on a real server; use countDocuments",
+			Faults: evidence.Crashes, Assumption: "an estimated count may be wrong"},
+		{Support: declared.Listed, Names: keptWrite, Reason: "a real one can time out while it waits for the secondaries",
+			Faults: []string{"server-error", "error-outage", "hang", "together"}, Assumption: "a write that times out is not taken for undone"},
 		{Support: declared.Listed, Names: severalAddresses,
 			Reason: "all lead to the primary here; in production one may be another cluster, or a secondary that lags",
 			Faults: evidence.Races, Assumption: "the addresses name one server"},

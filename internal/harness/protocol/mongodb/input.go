@@ -1,6 +1,7 @@
 package mongodb
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -45,14 +46,26 @@ func (d *driver) checkInput() {
 	if x.statements[0].Verb != dialect.Read {
 		return
 	}
+	behaviours.CheckIf(x.name == "count" && len(x.statements[0].Filter) == 0, use, estimatedCount)
 	if mode := document.Get[string](document.Get[bson.D](x.Body, "$readPreference"), "mode"); mode != "" {
 		readPreferences.Check(use, mode)
 	}
-	if level := document.Get[string](document.Get[bson.D](x.Body, "readConcern"), "level"); level != "" {
-		readConcerns.Check(use, level)
-		if level == "majority" && slices.Contains(d.db.lagging, x.statements[0].Table) {
-			behaviours.Check(use, laggingRead)
-		}
+	d.checkReadConcern(x.statements[0].Table)
+}
+
+// checkReadConcern is for a read outside a transaction.
+func (d *driver) checkReadConcern(table string) {
+	call, c := d.Current(), d.db.collectionNamed(table)
+	level := cmp.Or(document.Get[string](document.Get[bson.D](d.execution.Body, "readConcern"), "level"), "local")
+	readConcerns.Check(d.use(), level)
+	isAhead := slices.Contains(d.db.ahead, call.Client)
+	switch {
+	case level == "majority" && slices.Contains(d.db.lagging, table):
+		behaviours.Check(d.use(), laggingRead)
+	case level == "majority":
+		behaviours.CheckIf(isAhead && c.written, d.use(), olderRead)
+	case level != "linearizable" && c.written && call.Hold == nil && !isAhead:
+		d.db.ahead = append(d.db.ahead, call.Client)
 	}
 }
 
@@ -76,6 +89,8 @@ func (d *driver) noteWriteConcern() {
 		d.db.lagging = append(d.db.lagging, tables...)
 	} else { // The oplog is replicated in order, so this write waits for all earlier ones.
 		d.db.lagging = nil
+		d.db.ahead = slices.DeleteFunc(d.db.ahead, func(client string) bool { return client == d.Current().Client })
+		behaviours.CheckIf(document.Int(x.Body, "maxTimeMS") > 0, d.Current().UseOfServer(), keptWrite)
 	}
 }
 

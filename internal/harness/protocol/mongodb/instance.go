@@ -47,6 +47,8 @@ type runState struct {
 	cursors []*cursor
 	// lagging holds the tables with a write that a majority might not have yet.
 	lagging []string
+	// ahead holds the clients that may have read a write before a majority had it.
+	ahead []string
 	// schemaChanges and commits count what the programs have done.
 	schemaChanges, commits int
 }

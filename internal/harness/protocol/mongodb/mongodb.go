@@ -31,7 +31,7 @@ var Product = &sqldb.Product{
 	Start:         start,
 	LockPrefix:    "named-lock:",
 	LockArguments: func(string) string { return "" },
-	Races:         sqldb.DeclareRaces(sqldb.TornRead, sqldb.WriteConflict),
+	Races:         sqldb.DeclareRaces(sqldb.TornRead, sqldb.WriteConflict, sqldb.CommitOrder),
 	Reloads:       true,
 }
 

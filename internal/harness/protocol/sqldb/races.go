@@ -187,9 +187,11 @@ func (c *Call) repeatsTwoKeys(t *tableWrites) bool {
 // reliesOnCommitOrder leaves out what a run can show at a seam. That excludes a cursor, which takes two writers and a reader.
 func (c *Call) reliesOnCommitOrder(t *tableWrites) bool {
 	waitsForInserts := c.server.product.HidesLockedRows && c.Tokens.LocksRows()
+	isOwn := func(insert *Call) bool { return insert.Client == c.Client }
+	ranksOwnRow := c.ShowsOrder && slices.ContainsFunc(t.writers[mark{kind: insertedAny}], isOwn)
 	return !c.Failed && !waitsForInserts && slices.ContainsFunc(t.drawn, func(column string) bool {
 		isUnordered := func(read Report) bool { return t.hasRival(c, mark{drewAtOnce, column, read.key}) }
-		return c.Tokens.ContinuesFrom(column) || c.Tokens.Ranks(column) && c.hasRead(t, isUnordered)
+		return c.Tokens.ContinuesFrom(column) || (ranksOwnRow || c.Tokens.Ranks(column)) && c.hasRead(t, isUnordered)
 	})
 }
 

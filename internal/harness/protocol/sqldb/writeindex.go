@@ -291,8 +291,11 @@ func hasKey(keys [][]string, key []string) bool {
 
 func (t *Table) generatesKey() bool { return !hasKey(t.NaturalKeys, t.Key) }
 
-// drawsID reports whether an insert has left a number to the server.
+// drawsID reports whether an insert has left a number to the server. A document's key stands for its place in the natural order.
 func (ch change) drawsID(column string) bool {
+	if ch.table.Schemaless {
+		return ch.Old == nil && slices.Contains(ch.table.Key, column)
+	}
 	if ch.Old != nil || !slices.Contains(ch.table.Serials, column) && !ch.Tokens.Has("nextval") {
 		return false
 	}

@@ -164,6 +164,12 @@ func Conditions(filter bson.D) int {
 	return count
 }
 
+// ShowsOrder reports whether the result of a query can tell which document comes first. A count cannot.
+func (s Statement) ShowsOrder() bool {
+	mentioned := func(operator string) bool { return mentions(document.Array(s.Pipeline), operator) }
+	return s.Method == "find" || slices.ContainsFunc([]string{"$sort", "$first", "$last", "$min", "$max"}, mentioned)
+}
+
 // EndsUnsorted reports whether an aggregation returns groups that it has not sorted.
 func (s Statement) EndsUnsorted() (unsorted bool) {
 	for _, stage := range s.Pipeline {
