@@ -247,3 +247,14 @@ func TestRepeatAfterAnErrorIsListed(t *testing.T) {
 		}))
 	}
 }
+
+func TestCleanUpAfterAnErrorIsListed(t *testing.T) {
+	for method, want := range map[string]string{"KV/DeleteRange": "undone", "KV/Range": ""} {
+		wiretest.RequireListed(t, want, simulate(t, "at 0s error-reply n1>c1", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			p.Sleep(time.Second)
+			require.NotEmpty(t, c.call("KV/Put", key("pointer")).failure)
+			c.call(method, key("blob"))
+		}))
+	}
+}

@@ -2,6 +2,7 @@ package etcd_test
 
 import (
 	"io"
+	"strings"
 	"testing"
 	"time"
 
@@ -87,5 +88,28 @@ func TestWatchWithoutARevisionMissesARelease(t *testing.T) {
 func TestHoldersOwnMemberIsPartitionedToo(t *testing.T) {
 	for seconds, want := range map[int]bool{20: true, 1: false} {
 		require.Equal(t, want, wiretest.Fault(t, leasedJob(t, seconds, watchAfter), "cuts", "leader-loss").TwoHolders, seconds)
+	}
+}
+
+func TestAcquireThatIsRepeatedAfterAnErrorIsListed(t *testing.T) {
+	for _, retries := range []bool{true, false} {
+		job := guesttest.Program(func(p *guesttest.Process) {
+			c := newClient(t, vitalConn{wiretest.Dial(p, "n2:2379"), p})
+			id := c.call("Lease/LeaseGrant", pb.Int(1, 10)).message.Int(2)
+			if id == 0 {
+				return
+			}
+			acquire := ifMissing("lock") + thenPut(key("lock")+leased(id))
+			reply := c.call("KV/Txn", acquire)
+			if reply.failure != "" && retries {
+				reply = c.call("KV/Txn", acquire)
+			}
+			if reply.message.Bool(2) {
+				p.Post("api")
+			}
+			c.call("Lease/LeaseRevoke", pb.Int(1, id))
+		})
+		_, text := wiretest.Result(t, harness.Deployment{System: etcd.Etcd{}}.Target(process.Program{Path: "job", Runtime: job}))
+		require.Equal(t, retries, strings.Contains(text, "an acquire that is repeated"), text)
 	}
 }

@@ -13,9 +13,10 @@ import (
 // The judge takes each key for either one whole lock or data. This file reports the uses that fit neither.
 
 const (
-	dataInLock    = "data that is stored in the lock itself"
-	severalKeys   = "a queue or semaphore with a key for each client"
-	repeatedWrite = "a write that is repeated after an error reply"
+	dataInLock      = "data that is stored in the lock itself"
+	severalKeys     = "a queue or semaphore with a key for each client"
+	repeatedWrite   = "a write that is repeated or undone after an error reply"
+	repeatedAcquire = "an acquire that is repeated after an error reply"
 )
 
 // Keys is a list of each protocol that calls [Conn.CheckWrite].
@@ -27,6 +28,9 @@ var Keys = &declared.List{
 		{Support: declared.Listed, Names: severalKeys, Reason: "the keys are not judged as one lock, so two holders may go unnoticed",
 			Faults: evidence.Races, Assumption: "each key is a lock of its own"},
 		{Support: declared.Listed, Names: repeatedWrite, Reason: "a real write can time out and still be committed",
+			Faults: []string{"server-error", "error-outage"}, Assumption: "a failed write has had no effect"},
+		{Support: declared.Listed, Names: repeatedAcquire,
+			Reason: "a real one can time out and still be committed, and the client may then wait for its own lock",
 			Faults: []string{"server-error", "error-outage"}, Assumption: "a failed write has had no effect"},
 	},
 }
@@ -68,15 +72,27 @@ func (c *Conn) CheckListing(r *evidence.Request, claim *evidence.Claim) {
 
 // CheckRepeat is for a request that may write, with what [Conn.Begin] has returned for it.
 func (c *Conn) CheckRepeat(r *evidence.Request, rejected bool) {
+	Keys.CheckIf(c.repeatsFailedAcquire(r), declared.Use{Client: c.Client, Request: r}, repeatedAcquire)
 	if !slices.ContainsFunc(r.Keys, func(key string) bool { return !c.Client.IsLock(key) && c.Client.Protects(key) }) {
 		return
 	}
 	u := c.uses()
-	repeats := func(q *evidence.Request) bool {
-		return q.Client == r.Client && q.Hold == r.Hold && slices.Equal(q.Keys, r.Keys)
-	}
-	Keys.CheckIf(slices.ContainsFunc(u.rejected, repeats), declared.Use{Client: c.Client, Request: r}, repeatedWrite)
+	follows := func(q *evidence.Request) bool { return q.Client == r.Client && q.Hold == r.Hold }
+	Keys.CheckIf(slices.ContainsFunc(u.rejected, follows), declared.Use{Client: c.Client, Request: r}, repeatedWrite)
 	if rejected {
 		u.rejected = append(u.rejected, r)
 	}
+}
+
+// repeatsFailedAcquire reports whether a client tries again after an error, and has not looked at the lock in between.
+func (c *Conn) repeatsFailedAcquire(r *evidence.Request) bool {
+	if r.Hold != nil || !slices.ContainsFunc(r.Keys, c.Client.IsLock) {
+		return false
+	}
+	for _, q := range slices.Backward(c.Client.Log().Requests) {
+		if q != r && q.Client == r.Client && slices.Equal(q.Keys, r.Keys) {
+			return q.Failed && q.Hold == nil && q.Shape == r.Shape
+		}
+	}
+	return false
 }
