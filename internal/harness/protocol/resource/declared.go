@@ -30,6 +30,10 @@ const (
 	encryptedTag    = "the ETag of an encrypted object in S3"
 	skewedSignature = "403 RequestTimeTooSkewed from AWS"
 	expiredURL      = "a presigned URL that has expired"
+	onlyMetadata    = "an update of only the metadata of an object in S3"
+	aliasInS3       = "one object in S3 under several addresses"
+	otherPath       = "the effect of an HTTP write on another path that the program has read"
+	otherLockedPath = "the effect of an HTTP write on another path that the holder has read"
 )
 
 // Declared implements [protocol.Protocol].
@@ -115,6 +119,11 @@ var s3Headers = &declared.List{
 
 var errorReplies = []string{"server-error", "error-outage", "together"}
 
+const (
+	separatePaths = "each path is a separate object here, so a check of one before a write to another is not tested"
+	ownPathOnly   = "an HTTP write changes only its own path"
+)
+
 var behaviours = &declared.List{
 	Title: "behaviour",
 	Entries: []declared.Entry{
@@ -143,12 +152,12 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: severalPorts, Reason: "a path is one object here, whatever the port",
 			Faults: evidence.Races, Assumption: "the ports lead to one store"},
 		{Support: declared.Listed, Names: failedWrite,
-			Reason: "the program tries again, and on a real host may then be refused by its own write, or apply its change twice",
+			Reason: "the program writes on, and on a real host may then be refused by its own write, apply it twice, or undo what it needs",
 			Faults: errorReplies, Assumption: "a write that gets a 5xx has had no effect"},
 		{Support: declared.Listed, Names: clientError, Reason: "the injected errors are 500 and 503, which the program may treat differently",
 			Faults: errorReplies, Assumption: "a 4xx is handled like a 5xx"},
 		{Support: declared.Listed, Names: refusedRepeat,
-			Reason: "the repeat succeeds here, but a real API answers 409 while the first is in progress, and may replay a 500 for good"},
+			Reason: "the repeat succeeds here, but a real API may ignore the key, answer 409 while the first is in progress, or replay a 500"},
 		{Support: declared.Listed, Names: laggingRead, Reason: "it finds the POST at once here, but a real listing or search may not",
 			Faults: []string{"contention"}, Assumption: "a GET shows every earlier POST"},
 		{Support: declared.Listed, Names: secondDelete, Reason: "it succeeds here, as in S3, but most other APIs refuse it"},
@@ -157,6 +166,13 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: encryptedTag, Reason: "it is the MD5 digest here but not there, so take it from a response"},
 		{Support: declared.Listed, Names: skewedSignature, Reason: "a real server refuses a client whose clock is off by over 15 min",
 			Faults: []string{"client-clock"}, Assumption: "the AWS client corrects its clock skew"},
+		{Support: declared.Listed, Names: onlyMetadata,
+			Reason: "the ETag stays the same, so If-Match does not guard it, and a lost update goes unnoticed; change the body too",
+			Faults: evidence.Races, Assumption: "an update of metadata may be lost"},
+		{Support: declared.Listed, Names: aliasInS3, Reason: "each address has its own objects here; use one endpoint and addressing style",
+			Faults: evidence.Races, Assumption: "the addresses name different buckets"},
+		{Support: declared.Listed, Names: otherPath, Reason: separatePaths, Faults: evidence.Races, Assumption: ownPathOnly},
+		{Support: declared.Listed, Names: otherLockedPath, Reason: separatePaths, Faults: evidence.Overlaps, Assumption: ownPathOnly},
 		{Support: declared.Untested, Names: expiredURL, Unprovoked: true, Reason: "it is served here, but S3 answers 403"},
 	},
 }

@@ -37,6 +37,7 @@ func (c *conn) checkInput(x *call) {
 	if x.write.Strict {
 		checkHeaders(s3Headers, use, x.http.Header)
 		behaviours.CheckIf(!isForObject(x.http), use, otherInS3)
+		behaviours.CheckIf(c.state.endpoints.Differs(bucketAndKey(c.host, x.http.URL.Path), c.host), use, aliasInS3)
 		return
 	}
 	checkHeaders(headers, use, x.http.Header)

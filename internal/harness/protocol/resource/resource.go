@@ -85,6 +85,12 @@ type state struct {
 	ports declared.Scopes
 	// lastPorts holds those of its latest read and write.
 	lastPorts map[access]string
+	// endpoints holds the host through which each object of S3 was first used.
+	endpoints declared.Scopes
+	// unwrittenReads holds each client's reads at each host, since its last write there, of paths that no copy writes.
+	unwrittenReads map[reader][]*evidence.Request
+	// lastRejected holds each client's last write that has got an injected error.
+	lastRejected map[string]*call
 	// keyedAt holds when each idempotency key was first sent, by anyone and by each client.
 	keyedAt map[reader]time.Duration
 	// failedPosts holds the last POST of each client to each object, if that got an injected error.
@@ -99,7 +105,8 @@ func stateOf(w *sim.World) *state {
 	if s.versions == nil {
 		*s = state{versions: map[reader]version{}, readWith: map[argument]bool{}, metadata: map[string]http.Header{},
 			written: map[string]bool{}, keyedAt: map[reader]time.Duration{}, lastPorts: map[access]string{}, failedPosts: map[reader]*call{},
-			lastKeyed: map[string]*evidence.Request{}, objects: map[string]*objectLog{}}
+			lastKeyed: map[string]*evidence.Request{}, objects: map[string]*objectLog{},
+			unwrittenReads: map[reader][]*evidence.Request{}, lastRejected: map[string]*call{}}
 	}
 	return s
 }
@@ -289,8 +296,10 @@ func (c *conn) served(x *call) {
 		if x.http != nil && c.client.Role() == protocol.Subject {
 			c.logOf(x).written = x
 		}
-		if delete(c.state.metadata, object); x.write.Strict {
-			c.state.metadata[object] = c.s3Metadata(x)
+		if x.write.Strict {
+			c.storeMetadata(x)
+		} else {
+			delete(c.state.metadata, object)
 		}
 	}
 	r.Effects = []evidence.Effect{effect}

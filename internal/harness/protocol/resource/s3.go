@@ -3,8 +3,10 @@ package resource
 import (
 	"encoding/xml"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httputil"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -46,6 +48,8 @@ func (c *conn) adaptToS3(x *call) *call {
 	return x
 }
 
+var storedHeaders = []string{"Cache-Control", "Content-Disposition", "Content-Language", "Content-Type", "Expires"}
+
 // s3Metadata returns the headers that S3 returns with the object that a call has just written.
 func (c *conn) s3Metadata(x *call) http.Header {
 	written := time.Unix(0, int64(protocol.Epoch+c.server.Now(clock.Wall)))
@@ -53,11 +57,42 @@ func (c *conn) s3Metadata(x *call) http.Header {
 	for name, values := range x.http.Header {
 		if lower := strings.ToLower(name); strings.HasPrefix(lower, "x-amz-meta-") { // S3 stores these names in lower case.
 			metadata[lower] = values
-		} else if name == "Content-Type" {
+		} else if slices.Contains(storedHeaders, name) {
 			metadata[name] = values
 		}
 	}
+	// The chunks belong to the upload, not to the object.
+	encoding := strings.Trim(strings.ReplaceAll(x.http.Header.Get("Content-Encoding"), "aws-chunked", ""), ", ")
+	if encoding != "" {
+		metadata.Set("Content-Encoding", encoding)
+	}
 	return metadata
+}
+
+// storeMetadata is for a write to S3 that has taken effect.
+func (c *conn) storeMetadata(x *call) {
+	object, metadata := x.write.Object, c.s3Metadata(x)
+	before, after := maps.Clone(c.state.metadata[object]), maps.Clone(metadata)
+	before.Del("Last-Modified")
+	after.Del("Last-Modified")
+	log := c.logOf(x)
+	if last := log.stored; last != nil && !last.write.Delete && !x.write.Delete && last.write.Value == x.write.Value {
+		isUpdate := c.client.Role() == protocol.Subject && (x.write.IfMatch != "" || c.hasRead(x.request.Client, object, nil))
+		differs := !maps.EqualFunc(before, after, slices.Equal)
+		behaviours.CheckIf(isUpdate && differs, declared.Use{Client: c.client, Request: x.request}, onlyMetadata)
+	}
+	c.state.metadata[object], log.stored = metadata, x
+}
+
+// virtualHost matches an endpoint that begins with the name of a bucket.
+var virtualHost = regexp.MustCompile(`^(.+)\.s3[.-]`)
+
+// bucketAndKey names an object in the same way for each endpoint and addressing style.
+func bucketAndKey(host, path string) string {
+	if match := virtualHost.FindStringSubmatch(host); match != nil {
+		return "/" + match[1] + path
+	}
+	return path
 }
 
 // s3Error returns the body from which the SDKs take the code of an error.

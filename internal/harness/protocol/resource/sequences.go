@@ -20,6 +20,8 @@ import (
 type objectLog struct {
 	// written is the last write that has taken effect, and rejected the last that has got an injected error.
 	written, rejected *call
+	// stored is the last write to S3 that has taken effect, which may be a set-up's.
+	stored *call
 }
 
 func (c *conn) logOf(x *call) *objectLog {
@@ -55,11 +57,14 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 	if failed := log.rejected; failed != nil && (x.idempotencyKey == "" || x.idempotencyKey != failed.idempotencyKey) {
 		isRetry := failed.request.Client == x.request.Client
 		behaviours.CheckIf(posts && (isRetry || failed.write.Value == x.write.Value), use, failedEffect)
-		behaviours.CheckIf(!posts && isRetry && (x.condition() != "" || c.hasReadSince(failed)), use, failedWrite)
+		behaviours.CheckIf(!posts && isRetry && (x.condition() != "" || c.hasRead(x.request.Client, x.write.Object, failed.request)), use, failedWrite)
+	}
+	if failed := c.state.lastRejected[x.request.Client]; failed != nil { // It may clean up after what it takes for a failure.
+		behaviours.CheckIf(failed.write.Object != x.write.Object && failed.request.Hold == x.request.Hold, use, failedWrite)
 	}
 	log.rejected = nil
 	if rejected {
-		log.rejected = x
+		log.rejected, c.state.lastRejected[x.request.Client] = x, x
 		behaviours.CheckIf(posts && x.idempotencyKey == "" && c.followsMark(x.request), use, failedEffect)
 	}
 }
@@ -74,13 +79,13 @@ func (c *conn) followsMark(r *evidence.Request) bool {
 	})
 }
 
-// hasReadSince reports whether the sender of a call has read its object afterwards.
-func (c *conn) hasReadSince(x *call) bool {
+// hasRead reports whether a client has read an object since a request, or at all if that is nil.
+func (c *conn) hasRead(client, object string, since *evidence.Request) bool {
 	for _, r := range slices.Backward(c.client.Log().Requests) {
-		if r == x.request {
+		if r == since {
 			break
 		}
-		if r.Client == x.request.Client && r.HasOn(func(key string) bool { return key == keyOf(x.write.Object) }, evidence.Read) {
+		if r.Client == client && r.HasOn(func(key string) bool { return key == keyOf(object) }, evidence.Read) {
 			return true
 		}
 	}

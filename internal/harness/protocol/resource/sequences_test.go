@@ -41,6 +41,7 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 	create, keyed := request("PUT /o", "a", "If-None-Match: *"), request("POST /o", "a", "Idempotency-Key: 7")
 	encrypted := request("PUT /o", "a", signed, "If-Match: "+tagOfA, "X-Amz-Server-Side-Encryption: aws:kms")
 	presigned := request("GET /o?X-Amz-Credential=k/s3/aws4_request&X-Amz-Date=20260101T000000Z&X-Amz-Expires=30", "")
+	counted := func(body, n string) string { return request("PUT /o", body, signed, "X-Amz-Meta-N: "+n) }
 	const failing = "at 1s error-reply doc>c1 9s internal"
 	wiretest.RequireListed(t, "4xx", run(failing, []string{put}))
 	wiretest.RequireListed(t, "", run(failing, []string{request("PUT /o", "a", signed)}))
@@ -55,6 +56,8 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 		{"presigned", "", []string{"WAIT", presigned}, []string{presigned}},
 		{"Skewed", "at 1s clock-step c1 +1h", []string{request("GET /o", "", signed, "X-Amz-Date: 20260101T010000Z")}, []string{get}},
 		{"has been stored", failing, []string{create, create}, []string{put, put}},
+		{"5xx for a write", failing, []string{put, request("DELETE /blob", "")}, []string{put, request("GET /blob", "")}},
+		{"metadata", "", []string{counted("a", "1"), get, counted("a", "2")}, []string{counted("a", "1"), get, counted("b", "2")}},
 		{"has taken effect", failing, []string{post, request("POST /o", "b")}, []string{post}},
 		{"repeated idempotency key", failing, []string{keyed, keyed}, []string{keyed}},
 	} {
@@ -106,6 +109,38 @@ func TestObjectThatServesAsAnInnerLockIsNamed(t *testing.T) {
 		}}.Run))
 		require.Equal(t, named, strings.Contains(text, "no data serves as a lock"), text)
 	}
+}
+
+func TestCheckOfAnotherPathIsAnAssumption(t *testing.T) {
+	t.Parallel()
+	for checked, listed := range map[string]bool{host: true, "other.example:80": false} {
+		_, text := wiretest.Result(t, wiretest.Target(func(p *guesttest.Process) {
+			p.Exchange(checked, request("GET /orders/7", ""))
+			recipe.Job{Work: func(p *guesttest.Process) { p.Exchange(host, request("POST /orders/7/pay", "")) }}.Run(p)
+		}))
+		require.Equal(t, listed, strings.Contains(text, "only its own path) by: concurrent"), text)
+	}
+}
+
+func TestS3ObjectUnderTwoAddressesIsListed(t *testing.T) {
+	t.Parallel()
+	for bucket, listed := range map[string]bool{"b": true, "other": false} {
+		_, text := wiretest.Result(t, wiretest.Target(func(p *guesttest.Process) {
+			p.Exchange("s3.example:80", request("GET /b/o", "", signed))
+			p.Exchange(bucket+".s3.example:80", request("PUT /o", "a", signed))
+		}))
+		require.Equal(t, listed, strings.Contains(text, "under several addresses"), text)
+	}
+}
+
+func TestS3KeepsStandardHeaders(t *testing.T) {
+	t.Parallel()
+	const expires = "Expires: Fri, 02 Jan 2026 00:00:00 GMT"
+	upload := request("PUT /b/o", "a", signed, expires, "Content-Encoding: gzip,aws-chunked", "Accept: */*")
+	got := answers(t, resource.Unchecked, upload, request("GET /b/o", "", signed))[1]
+	require.Contains(t, got, expires)
+	require.Contains(t, got, "Content-Encoding: gzip\r\n")
+	require.NotContains(t, got, "Accept")
 }
 
 // without4xx drops the omission that comes with any injected error.

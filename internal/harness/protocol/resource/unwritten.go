@@ -20,15 +20,25 @@ func (c *conn) checkUnwritten(x *call) {
 	}
 	log, path := c.client.Log(), evidence.Family(c.host+x.http.URL.Path)
 	unwritten := evidence.Reading{Option: "unwritten=" + url.QueryEscape(path)}
+	use, id := declared.Use{Client: c.client, Request: x.request}, reader{x.request.Client, c.host}
 	switch {
 	case !x.readOnly:
+		for _, read := range c.state.unwrittenReads[id] { // It may be a check, as GET /orders/7 is for POST /orders/7/pay.
+			if read.Hold != nil && read.Hold == x.request.Hold {
+				behaviours.Check(use, otherLockedPath)
+			} else {
+				behaviours.Check(use, otherPath)
+			}
+		}
+		delete(c.state.unwrittenReads, id)
 		c.state.written[path] = true
 		log.LearnedOptions = slices.DeleteFunc(log.LearnedOptions, func(r []evidence.Reading) bool { return r[0] == unwritten })
 	case x.http.Method != http.MethodGet || c.state.written[path]:
 	case !c.client.Option(unwritten.Option):
 		log.Learn(unwritten)
-	case c.isGuarded(x.request) && c.client.Protects(keyOf(x.write.Object)):
-		behaviours.Check(declared.Use{Client: c.client, Request: x.request}, "side effects of a GET to "+c.host)
+	default:
+		c.state.unwrittenReads[id] = append(c.state.unwrittenReads[id], x.request)
+		behaviours.CheckIf(c.isGuarded(x.request) && c.client.Protects(keyOf(x.write.Object)), use, "side effects of a GET to "+c.host)
 	}
 }
 
