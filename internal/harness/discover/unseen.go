@@ -27,7 +27,7 @@ func (d *discovery) describeUnseen(solo *runner.Run) {
 	if places := trace.Borrowed(); len(places) > 0 {
 		d.report.AddGap(runner.Gap{What: "the use of " + someOf(places) + " as a lock",
 			Reason: "the program sets it for the time of its work; it is taken for data, so a dead or paused holder may go unnoticed",
-			Faults: disruptions, Assumption: "no data serves as a lock"})
+			Faults: slices.Concat(evidence.Races, disruptions), Assumption: "no data serves as a lock"})
 	}
 	if len(d.Program.Fetches) > 0 && worksAfterLastAck(solo) {
 		d.report.AddGap(runner.Gap{What: "the loss of a job that is acknowledged before its work",
