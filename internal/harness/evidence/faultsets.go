@@ -17,3 +17,6 @@ var Overlaps = slices.Concat(Crashes, []string{"pause", "stall", "suspend", "spl
 
 // Races holds contention, and the faults that add to it.
 var Races = slices.Concat([]string{"contention"}, Overlaps)
+
+// LostInRestart is an omission that says nothing new once the result shows that a restart endangers the data.
+const LostInRestart = "the data that Redis loses in a restart"

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"locksim/internal/experiment"
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/runner"
 )
@@ -88,10 +89,17 @@ func (r *Result) addFaults(report *findings.Report, example func(id, title strin
 		}
 		r.Faults = append(r.Faults, f)
 	}
+	if slices.ContainsFunc(r.Faults, Fault.isHarmfulRestart) {
+		r.NotTested = slices.DeleteFunc(r.NotTested, func(g runner.Gap) bool { return g.What == evidence.LostInRestart })
+	}
 	if r.workUnseen = len(unseen) > 0; r.workUnseen {
 		r.NotTested = append(r.NotTested, runner.Gap{What: "whether the program works without its lock after: " + strings.Join(unseen, ", "),
 			Reason: `its work is invisible; log "lock: acquired NAME" and "lock: release NAME" around it, or name its own lines with --marker`})
 	}
+}
+
+func (f Fault) isHarmfulRestart() bool {
+	return f.ID == experiment.Restart.Test.ID && f.Row > 0 && f.Data != experiment.Safe
 }
 
 // beyondFencing reports whether a store that refuses stale writes would not help against the fault.

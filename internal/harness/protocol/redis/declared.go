@@ -29,7 +29,7 @@ const (
 	separateExpire     = "a Redis key that never gets its EXPIRE"
 	expiryBeforeWrite  = "a Redis key that expires between a read and a write"
 	published          = "repeated or missing messages of PUBLISH"
-	lostData           = "the data that Redis loses in a restart"
+	lostData           = evidence.LostInRestart
 )
 
 // Declared implements [protocol.Protocol].
