@@ -31,12 +31,26 @@ func Simulate(t *testing.T, servers trial.Spec, schedule string, program guestte
 // SimulateWith is [Simulate] for a program with options.
 func SimulateWith(t *testing.T, servers trial.Spec, schedule string, o process.Options, program guesttest.Program) *evidence.Log {
 	t.Helper()
+	return simulate(t, servers, schedule, o, program, "c1")
+}
+
+// SimulatePair is [Simulate] for two copies, c1 and c2, without faults.
+func SimulatePair(t *testing.T, servers trial.Spec, program guesttest.Program) *evidence.Log {
+	t.Helper()
+	return simulate(t, servers, "", process.Options{}, program, "c1", "c2")
+}
+
+func simulate(t *testing.T, servers trial.Spec, schedule string, o process.Options, program guesttest.Program, copies ...string) *evidence.Log {
+	t.Helper()
 	runner := trial.NewRunner()
 	defer runner.Close()
 	servers.Schedule = faults.MustParse(schedule)
 	job := process.Program{Path: "job", Runtime: program, Options: o}
 	servers.Cast.Programs = []trial.Program{job}
-	servers.Cast.Clients = []trial.Client{{Name: "c1", Script: trial.Script{{Verb: "program", Object: job.Name()}}}}
+	servers.Cast.Clients = make([]trial.Client, len(copies))
+	for i, name := range copies {
+		servers.Cast.Clients[i] = trial.Client{Name: name, Script: trial.Script{{Verb: "program", Object: job.Name()}}}
+	}
 	_, err := runner.Run(&servers)
 	require.NoError(t, err)
 	log := process.Evidence(runner.World())

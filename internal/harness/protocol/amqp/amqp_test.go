@@ -354,3 +354,22 @@ func TestWhatRabbitMQ4RefusesIsListed(t *testing.T) {
 		check(want, func(c *amqptest.Client) { c.Publish(fields{}, nil, strings.Repeat("x", size)) })
 	}
 }
+
+func TestWhatARivalMayDeleteIsListed(t *testing.T) {
+	for _, kind := range []string{"queue", "exchange"} {
+		for steps, want := range map[string]bool{"auto": true, "delete": true, "keep": false, "own auto delete": false} {
+			log := wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
+				c, name := amqptest.Dial(p, 0), "shared"
+				if strings.Contains(steps, "own") {
+					name = p.Name()
+				}
+				c.Call(kind+".declare", fields{kind: name, "type": "fanout", "auto-delete": strings.Contains(steps, "auto")})
+				if strings.Contains(steps, "delete") {
+					c.Call(kind+".delete", fields{kind: name})
+				}
+			})
+			_, listed := wiretest.Omissions(log)["the deletion of an AMQP queue or exchange that a rival has just declared"]
+			require.Equal(t, want, listed, "%s: %s", kind, steps)
+		}
+	}
+}

@@ -31,6 +31,7 @@ const (
 	globalPrefetch = "a global AMQP prefetch on RabbitMQ 4.3"
 	smallFrames    = "an AMQP frame_max below 8192 on RabbitMQ 4.1"
 	largeMessage   = "an AMQP message of over 16 MiB on RabbitMQ 4.0"
+	rivalRemoval   = "the deletion of an AMQP queue or exchange that a rival has just declared"
 	ownDeaths      = "the AMQP header x-death from a publisher"
 )
 
@@ -148,6 +149,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: joinedConfirms,
 			Reason: "each gets its own here; a real broker sets multiple, and may reorder them"},
 		{Support: declared.Listed, Names: droppedBacklog, Reason: "a real broker may drop the last ones; wait for confirms"},
+		{Support: declared.Listed, Names: rivalRemoval,
+			Reason: "copies share one that is deleted or auto-delete, so the next call can fail with 404, or its message be dropped",
+			Faults: evidence.Races, Assumption: "no copy deletes a queue or exchange that another is about to use"},
 		{Support: declared.Listed, Names: mandatoryReply, Reason: "RabbitMQ 3.10 returns it as unroutable"},
 		{Support: declared.Listed, Names: leaderLocator, Reason: "RabbitMQ 3.10 refuses it"},
 		{Support: declared.Listed, Names: transientQueue + "," + smallFrames + "," + largeMessage,

@@ -14,6 +14,8 @@ type vhost struct {
 	name      string
 	exchanges map[string]*exchange
 	queues    []*queue
+	// resources is by title, and outlasts a deletion.
+	resources map[string]resource
 }
 
 type exchange struct {
@@ -35,7 +37,7 @@ var routers = map[string]func(bound, key string) bool{
 }
 
 func newHost(b *broker, name string) *vhost {
-	v := &vhost{broker: b, name: name, exchanges: map[string]*exchange{}}
+	v := &vhost{broker: b, name: name, exchanges: map[string]*exchange{}, resources: map[string]resource{}}
 	for name, kind := range map[string]string{
 		"": "direct", "amq.direct": "direct", "amq.fanout": "fanout", "amq.topic": "topic",
 		"amq.headers": "headers", "amq.match": "headers",

@@ -88,6 +88,7 @@ func (s *session) serve(x *call) {
 		s.fail(x, f)
 	} else {
 		s.followCounts(x)
+		s.checkRemoval(x)
 	}
 	s.client.Executed(x.request)
 }
