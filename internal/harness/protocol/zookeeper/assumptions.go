@@ -56,14 +56,43 @@ func (c *conn) checkFreshness(r *evidence.Request, t tree, op operation) {
 		changed = z.pzxid
 	}
 	// Whoever learns of its turn from this server has seen all that earlier holders wrote. A watch makes up for a stale read.
+	// Neither helps a client that expects a certain write.
 	stake := c.ensemble.stakeOf(c.session)
 	locksHere := stake != nil && (stake.claim != nil || c.Client.IsLock(stake.key))
 	isOrdered := locksHere || r.Hold == nil && (op.watch || !c.followsOtherService(r))
 	stale := changed > v.zxid && len(r.Keys) > 0 && !isOrdered
-	options.CheckIf(stale, c.use(r), staleRead)
+	if slices.ContainsFunc(r.Keys, c.Client.IsLock) || stake != nil && slices.Contains(r.Keys, stake.key) {
+		v.catchUp(changed) // A waiter goes on only once its server has got this far.
+	}
+	isExpected := changed > v.zxid && len(r.Keys) > 0 && c.mayHaveHeardOf(c.ensemble.writes[changed], r)
+	options.CheckIf(stale || isExpected, c.use(r), staleRead)
 	if op.code == opGetData {
 		v.doubtful[op.path] = stale
 	}
+}
+
+// mayHaveHeardOf reports whether news of a write, which may be nil, can have reached a client before its read: within the
+// process, through a key on another server, or by a request that has come in since.
+func (c *conn) mayHaveHeardOf(write, read *evidence.Request) bool {
+	if write == nil || !write.Received.Happened() {
+		return false
+	}
+	isBetween := func(m evidence.Moment) bool { return m.Happened() && write.Received.Before(m) && m.Before(read.Sent) }
+	told, heard := map[string]bool{}, map[string]bool{}
+	for _, q := range c.Client.Log().Requests {
+		if q.Service == service || !isBetween(q.Executed) {
+			continue
+		}
+		for _, effect := range q.Effects {
+			told[effect.Key] = told[effect.Key] || q.Client == write.Client && effect.Kind == evidence.Write
+			heard[effect.Key] = heard[effect.Key] || q.Client == read.Client
+			if told[effect.Key] && heard[effect.Key] {
+				return true
+			}
+		}
+	}
+	isAsked := func(x *evidence.Exchange) bool { return x.Client == read.Client && isBetween(x.Sent) }
+	return write.Client == read.Client && write.Received.Before(read.Sent) || slices.ContainsFunc(c.Client.Log().Exchanges, isAsked)
 }
 
 func (c *conn) followsOtherService(r *evidence.Request) bool {

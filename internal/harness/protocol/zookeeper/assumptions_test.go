@@ -94,3 +94,37 @@ func TestSequenceNumberWithAnOffsetIsToldFromACounter(t *testing.T) {
 		}))
 	}
 }
+
+func TestReadOfAnotherSessionsWriteMayBeStale(t *testing.T) {
+	read := func(before, between request, watch bool) *evidence.Log {
+		return withLock(t, func(p *guesttest.Process) {
+			c := connect(t, p, "n1", longTimeout)
+			c.call(before)
+			connect(t, p, "n1", longTimeout).call(creation(create, "/n", "1", persistent))
+			c.call(between)
+			c.call(request{getData, "/n", watch})
+		})
+	}
+	acquire := creation(create, "/lock", "", ephemeral)
+	wiretest.RequireListed(t, "follower that lags", read(request{ping}, request{ping}, true))
+	wiretest.RequireListed(t, "follower that lags", read(acquire, request{ping}, false))
+	wiretest.RequireListed(t, "", read(request{ping}, acquire, false))
+	wiretest.RequireListed(t, "", read(acquire, request{sync, "/n"}, true))
+}
+
+func TestReadOfAWriteThatRedisHasAnnouncedMayBeStale(t *testing.T) {
+	for key, want := range map[string]string{"news": "follower that lags", "other": ""} {
+		wiretest.RequireListed(t, want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
+			c := connect(t, p, "n1", longTimeout)
+			p.Sleep(time.Second)
+			if p.Name() == "c1" {
+				c.call(creation(create, "/n", "1", persistent))
+				p.Redis("SET", "news", 1)
+				return
+			}
+			p.Sleep(time.Second)
+			p.Redis("GET", key)
+			c.call(request{getData, "/n", true})
+		}))
+	}
+}

@@ -197,6 +197,7 @@ func (c *conn) serve(r *evidence.Request, xid int32, op operation, from guest.Ca
 			outcome = t.apply(op)
 		}
 		if e.First {
+			c.ensemble.writes[t.zxid] = r
 			c.record(each, r, op, outcome, t.changes)
 		}
 		each.notify(t.changes) // A client sees the events of its own write before the reply.

@@ -33,6 +33,8 @@ type ensemble struct {
 	owners map[int64]*conn
 	zxids  zxids
 	views  map[int64]*view
+	// writes holds the request behind each zxid.
+	writes map[int64]*evidence.Request
 	// numbers holds the sequence number that was first seen at each place in a request, for each offset.
 	numbers declared.Scopes
 	ledger
@@ -57,6 +59,7 @@ func (x *ensemble) member(n *raft.Node, now func() evidence.Moment) *member {
 	m.Attach(m)
 	if x.members == nil {
 		x.members, x.owners, x.views = map[raft.Replica]*member{}, map[int64]*conn{}, map[int64]*view{}
+		x.writes = map[int64]*evidence.Request{}
 	}
 	x.members[n.Replica()] = m
 	return m
