@@ -20,6 +20,8 @@ const (
 	fastPath          = "a fast-path call to PostgreSQL"
 	severalAddresses  = "separate PostgreSQL servers behind the program's addresses"
 	uncommittedDraw   = "the loss of an uncommitted nextval"
+	cachedSequence    = "the order of values from a sequence with CACHE"
+	manyConnections   = "the limit on connections to PostgreSQL"
 	racingSetval      = "races around setval"
 	advancingSetval   = "a setval from the sequence's own value"
 	exclusionDeadlock = "a deadlock on an exclusion constraint"
@@ -221,6 +223,12 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: uncommittedDraw,
 			Reason: "the program calls another server before the commit, and after a real crash the sequence can repeat the value",
 			Faults: evidence.Crashes, Assumption: "no sequence value is used elsewhere before its commit"},
+		{Support: declared.Listed, Names: cachedSequence,
+			Reason: "each session draws from its own block, so a reused connection can get a lower value, even under a lock; use CACHE 1",
+			Faults: evidence.Races, Assumption: "sequence values need not rise"},
+		{Support: declared.Listed, Names: manyConnections,
+			Reason: "idle ones do not count here, but by default a real server admits 97, and PgBouncer 100",
+			Faults: evidence.Races, Assumption: "the limit on connections is raised"},
 		{Support: declared.Untested, Names: advancingSetval,
 			Reason: "they are one step here, but a real rival can draw a value in between; use INCREMENT BY for blocks of numbers"},
 		{Support: declared.Listed, Names: racingSetval, Reason: "a real rival can draw a value after the new one is computed",

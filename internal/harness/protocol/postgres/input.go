@@ -236,13 +236,13 @@ func loginInputs(parameters []string) (found []input) {
 func (c *conn) schemaInputs() schemaInputs { return c.server.Instance().(*instance).inputs }
 
 // racesOnly holds the behaviours that do not matter in a set-up, which has no rival.
-var racesOnly = []string{racingSetval, advancingSetval, notified}
+var racesOnly = []string{racingSetval, advancingSetval, notified, cachedSequence}
 
 // addStatement adds a statement to the current call, and checks it.
 func (c *conn) addStatement(s statement) {
 	tokens := sqltext.Split(s.sql)
 	c.current.AddTokens(tokens, s.String())
-	found := c.schemaInputs().expand(tokens, s.inputs(tokens))
+	found := c.schemaInputs().expand(s.names(tokens), s.inputs(tokens))
 	if c.client.Role() == protocol.Preparer { // The dump keeps what these do.
 		found = slices.DeleteFunc(found, func(in input) bool { return in.list == statements && strings.HasPrefix(in.name, "ALTER ") })
 		found = slices.DeleteFunc(found, func(in input) bool { return slices.Contains(racesOnly, in.name) })

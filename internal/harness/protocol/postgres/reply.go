@@ -25,6 +25,9 @@ const (
 	duplicateCodes = "42P07 42701 42710 42723 42P06"
 )
 
+// maxConnections is the default of max_connections, less the three for superusers.
+const maxConnections = 97
+
 var injectedError = wire.New(wire.ErrorResponse, "SERROR", "VERROR", "C53200", "Mout of memory", "")
 
 // filterReply takes the observer's notices and the real process IDs out of a
@@ -42,6 +45,9 @@ func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 		case wire.BackendKeyData:
 			clear(m.Body[4:])
 			binary.BigEndian.PutUint32(m.Body, uint32(d.ID()))
+			if d.Connections() > maxConnections {
+				check(d.Current(), input{behaviours, manyConnections})
+			}
 		case wire.Notification:
 			d.replacePID(m.Body)
 		case wire.CopyInResponse:

@@ -20,6 +20,8 @@ const schemaInputQuery = `SELECT 'extension', extname::text, '' FROM pg_extensio
 	UNION ALL SELECT 'behaviour', relname, 'the foreign table ' || relname FROM pg_class WHERE relkind = 'f'
 	UNION ALL SELECT 'behaviour', 'constraint ' || conname, '` + deferredDeadlock + `' FROM pg_constraint
 		WHERE condeferrable AND contype IN ('p', 'u')
+	UNION ALL SELECT 'behaviour', lower(relname), '` + cachedSequence + `' FROM pg_sequence, pg_class c
+		WHERE seqcache > 1 AND (c.oid = seqrelid OR c.oid IN (SELECT refobjid FROM pg_depend WHERE objid = seqrelid AND deptype = 'i'))
 	UNION ALL SELECT 'code', proname, concat(prosrc, pg_get_function_sqlbody(p.oid), ';SET LOCAL ' || array_to_string(proconfig, ';SET LOCAL '))
 		FROM pg_proc p WHERE p.oid >= 16384
 		AND p.oid NOT IN (SELECT objid FROM pg_depend WHERE classid = 'pg_proc'::regclass AND deptype = 'e')
@@ -127,7 +129,8 @@ func newSchemaInputs(rows [][]string) schemaInputs {
 	for grown := true; grown; { // Each round follows the calls one level further.
 		grown = false
 		for i, row := range rows {
-			grown = s.add(row[1], s.expand(code[i], statement{sql: row[2]}.innerInputs(code[i]))) || grown
+			body := statement{sql: row[2]}
+			grown = s.add(row[1], s.expand(body.names(code[i]), body.innerInputs(code[i]))) || grown
 		}
 	}
 	return s
@@ -149,6 +152,20 @@ func (s schemaInputs) expand(tokens sqltext.Tokens, own []input) []input {
 	all := slices.DeleteFunc(own, func(in input) bool { return in.list == functions && s.defined[in.name] })
 	for _, word := range tokens {
 		all = append(all, s.byName[word]...)
+	}
+	return all
+}
+
+// names adds to the tokens of a statement the sequences that it draws from, which are in literals.
+func (s statement) names(tokens sqltext.Tokens) sqltext.Tokens {
+	if !tokens.Has("nextval") {
+		return tokens
+	}
+	all, values := slices.Clone(tokens), sqltext.Values(s.sql, s.parameters)
+	for i, word := range tokens {
+		if word == "nextval" && i+2 < len(values) {
+			all = append(all, sqltext.Split(values[i+2])...)
+		}
 	}
 	return all
 }

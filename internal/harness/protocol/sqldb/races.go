@@ -6,6 +6,7 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/sqldb/stepped"
 )
 
 // Race is what a rival can do on a real server and no run shows: it happens within what is one step here, or takes a third
@@ -54,6 +55,9 @@ var (
 	WideScan = Race{name: "a plan that locks fewer rows of *", onTable: (*Call).waitsForOtherRows,
 		reason:     "a statement has waited for a row that only a scan had in its way; with more rows or another index, both clients may go on",
 		assumption: "nothing relies on locks on rows that a statement does not match", spansCalls: true}
+	WidePredicate = Race{name: "a serialization failure between transactions on different rows of *", onTable: (*Call).writesBesideReader,
+		reason:     "SERIALIZABLE tracks single rows here, but with another plan whole pages or the table",
+		assumption: "the program retries after a serialization failure"}
 	SharedRow = Race{name: "a shared lock on a row of * as a mutex", onTable: (*Call).sharesRow,
 		reason:     "several clients can have it at once; to keep each other out, they need FOR UPDATE",
 		assumption: "clients with a shared lock may work at the same time", spansCalls: true}
@@ -251,4 +255,15 @@ func (c *Call) sharesRow(t *tableWrites) bool {
 
 func (c *Call) keepsSharedLocks() bool {
 	return c.LeavesTransactionOpen && c.onlyShares() && (c.Tokens.LocksRows() || strings.Contains(c.Shape, "lock in share mode"))
+}
+
+func (c *Call) isSerializable() bool {
+	return slices.ContainsFunc(c.seams, stepped.Seam.IsSerializable)
+}
+
+// writesBesideReader leaves out a row that the rival has read, since a run can show that conflict.
+func (c *Call) writesBesideReader(t *tableWrites) bool {
+	return c.isSerializable() && t.hasRival(c, mark{kind: trackedAny}) && c.hasChanged(t, func(ch change) bool {
+		return ch.Old != nil && !t.hasRival(c, mark{kind: trackedRow, value: ch.key})
+	})
 }

@@ -78,6 +78,16 @@ func (s *Server) sessionWithID(id int) *Session {
 // Number returns the session's position in the run, from 1.
 func (x *Session) Number() int { return 1 + slices.Index(x.server.sessions, x) }
 
+// Connections counts those that clients have open to the session's server, or to its pooler.
+func (x *Session) Connections() (count int) {
+	for _, other := range x.server.sessions {
+		if other.conn != nil && other.conn.Open() && (!other.exited || other.atPooler) {
+			count++
+		}
+	}
+	return count
+}
+
 // Unsupported makes the test inconclusive.
 func (x *Session) Unsupported(what string) { x.server.log.AddUnsupported(what) }
 

@@ -28,6 +28,8 @@ const (
 	replacedAtOnce                   // It has updated or deleted the row with this name.
 	drewAtOnce                       // It has inserted that, with the server's ID or time in this column.
 	sharedRow                        // It has kept a shared lock on that.
+	trackedRow                       // It has read that under SERIALIZABLE.
+	trackedAny                       // It has read any row in that way.
 	searchedIndex                    // It has locked rows through the index on these columns.
 	movedInIndex                     // It has changed the entry of a row there, after finding the row in another way.
 	storedClientTime                 // It has put a time without a zone into this column.
@@ -166,6 +168,12 @@ func (s *Server) indexWrite(ch change, by *Call) {
 
 // addLocks adds what a finished call has locked, whether or not it commits.
 func (t *tableWrites) addLocks(c *Call) {
+	if c.isSerializable() {
+		for _, key := range c.RowsRead(t.Table) {
+			t.add(c, mark{kind: trackedAny})
+			t.add(c, mark{kind: trackedRow, value: key})
+		}
+	}
 	if c.keepsSharedLocks() {
 		for _, key := range c.RowsRead(t.Table) {
 			t.add(c, mark{kind: sharedRow, value: key})

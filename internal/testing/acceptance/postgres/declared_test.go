@@ -76,6 +76,7 @@ func TestWhatIsOneHereAndSeveralInProduction(t *testing.T) {
 		{"policies for reader", "@db reader x|TABLE closed", "TABLE closed"},
 		{"dynamic SQL", "SELECT run('TABLE a')", "SELECT a_is_empty()"},
 		{"reads through", "SET LOCAL ROLE admin", "SET LOCAL ROLE app"},
+		{"limit on connections", strings.Repeat("@db u x|", 98) + "TABLE a", strings.Repeat("@db u x|", 96) + "TABLE a"},
 		{"connection limit", "@db single x", "@db u x"},
 		{"session_replication_role", "@db loader x", "@db u x"},
 	} {

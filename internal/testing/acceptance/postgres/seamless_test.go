@@ -18,6 +18,8 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		CREATE TABLE child (id serial, parent int REFERENCES a, n int DEFAULT 1);
 		CREATE TABLE seats (late int UNIQUE DEFERRABLE, prompt int UNIQUE);
 		CREATE TABLE names (mixed text, plain text, due timestamptz); INSERT INTO names VALUES ('a', 'Al'), ('B', 'bo');
+		CREATE SEQUENCE cached CACHE 20; CREATE TABLE tokens (n int DEFAULT nextval('cached'));
+		CREATE TABLE tickets (n int GENERATED ALWAYS AS IDENTITY (CACHE 20));
 		CREATE TABLE stays (days int4range, EXCLUDE USING gist (days WITH &&))`}
 	run := func(first, second string) *evidence.Log {
 		log, _ := observe(t, deployed(t, targetOf(t, func(s *session) {
@@ -37,6 +39,8 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		user, event    = "INSERT INTO users VALUES (7, 'x@y') ON CONFLICT ", "INSERT INTO events (n) VALUES (1)"
 		claim, stay    = " (SELECT id FROM a LIMIT 1 FOR UPDATE SKIP LOCKED)", "INSERT INTO stays VALUES ('[1,5)')"
 		transfer       = "UPDATE a SET n = -1 WHERE id = 1|UPDATE a SET n = 1 WHERE id = 2|COMMIT"
+		serializable   = "BEGIN ISOLATION LEVEL SERIALIZABLE|"
+		setOne, setTwo = "UPDATE a SET n = 1 WHERE id = 1|COMMIT", "UPDATE a SET n = 1 WHERE id = 2|COMMIT"
 		setDue, isDue  = "UPDATE names SET due = '2027-01-01 00:00:00", "'|SELECT FROM names WHERE due < now()"
 	)
 	for _, c := range []struct{ want, first, second, control string }{
@@ -65,6 +69,11 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		{"exclusion", stay, stay, "TABLE stays"},
 		{"subquery", "TABLE a", "DELETE FROM a WHERE id IN" + claim, "DELETE FROM a WHERE id =" + claim},
 		{"advisory locks for rows", "TABLE a", "SELECT FROM a WHERE pg_try_advisory_lock(id) LIMIT 1", "SELECT pg_try_advisory_lock(1) LIMIT 1"},
+		{"serialization", serializable + setOne, serializable + setTwo, serializable + setOne},
+		{"serialization", serializable + setOne, serializable + setTwo, "BEGIN ISOLATION LEVEL REPEATABLE READ|" + setTwo},
+		{"CACHE", "TABLE a", "SELECT nextval('public.cached')", "SELECT nextval('events_id_seq')"},
+		{"CACHE", "TABLE a", "INSERT INTO tokens DEFAULT VALUES", event},
+		{"CACHE", "TABLE a", "INSERT INTO tickets DEFAULT VALUES", event},
 		{"NOTIFY", "TABLE a", "NOTIFY c", "LISTEN c"},
 	} {
 		t.Run(c.want, func(t *testing.T) {

@@ -86,8 +86,11 @@ func (s Seam) Commits() bool { return s&1 != 0 }
 // KeepsSnapshot reports whether its transaction is above READ COMMITTED.
 func (s Seam) KeepsSnapshot() bool { return s&2 != 0 }
 
+// IsSerializable reports whether it is SERIALIZABLE.
+func (s Seam) IsSerializable() bool { return s&4 != 0 }
+
 // Statement returns a number that the rounds of a loop share. It is 0 if that is not known.
-func (s Seam) Statement() int64 { return int64(s >> 2) }
+func (s Seam) Statement() int64 { return int64(s >> 3) }
 
 func (r *Recipe) missing(what string) error {
 	return fmt.Errorf("testing against %s needs %s. The built-in models need no installation: try simrun break advisory", r.Name, what)
