@@ -44,6 +44,21 @@ type Restricted interface {
 	RefuseEarly()
 }
 
+// Hashing is implemented by a [Runtime] whose interpreter may be told how to hash strings.
+type Hashing interface {
+	// SetsHashSeed reports whether it heeds [OwnHashSeed].
+	SetsHashSeed() bool
+}
+
+// OwnHashSeed is the option with which each process hashes strings in its own way, as in production. The saved runs of
+// earlier releases lack it.
+const OwnHashSeed = "own-hash-seed"
+
+// Configured is implemented by a [Host] whose program has options.
+type Configured interface {
+	Option(name string) bool
+}
+
 // Partial is implemented by a [Runtime] that may run other code than Linux would.
 type Partial interface {
 	// Stubbed lists the packages that run without the socket code that they have on Linux.

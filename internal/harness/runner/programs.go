@@ -3,6 +3,7 @@ package runner
 import (
 	"slices"
 
+	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 )
 
@@ -40,6 +41,9 @@ func (t *Target) programOf(c Case, client int) process.Program {
 	program.Protocol, program.Interrupted, program.Careful = t.Program.Protocol, t.Program.Interrupted, t.Program.Careful
 	program.Pace, program.Again = c.Pace, c.Again
 	program.Retry = len(program.Requests) > 0 && len(c.Faults) > 0 && len(c.Turns) == 0
+	if runtime, ok := program.Runtime.(guest.Hashing); ok && runtime.SetsHashSeed() {
+		program.Protocol = append(slices.Clip(program.Protocol), guest.OwnHashSeed)
+	}
 	if c.SkipsIDs {
 		program = program.SkippingIDs(c.Counters, c.KeepsFirstID)
 	}

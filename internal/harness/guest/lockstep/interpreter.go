@@ -3,7 +3,9 @@ package lockstep
 import (
 	"context"
 	"crypto/rand"
+	"encoding/binary"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -27,6 +29,8 @@ type Script struct {
 	// begin with EnvPrefix are added to it.
 	Env       []string
 	EnvPrefix string
+	// HashSeed names the variable for the seed of its string hashes, or is "". It needs Forks.
+	HashSeed string
 	// Forks means that an interpreter can only repeat its first process: the
 	// same arguments, environment and seed. It can also keep snapshots.
 	Forks bool
@@ -59,6 +63,7 @@ func Load(ctx context.Context, s Script) (guest.Runtime, error) {
 	}
 	x.launcher = &interpreters{program: x, script: s}
 	x.bootstrap, x.skip, x.maxParallel, x.forks, x.aside = s.Bootstrap, s.Skip, s.MaxParallel, s.Forks, s.Aside
+	x.setsHashSeed = s.HashSeed != ""
 	return x, nil
 }
 
@@ -81,6 +86,9 @@ func baseEnvironment() []string {
 
 func (l *interpreters) launch(first start, skipped []step) (process, []step, error) {
 	env := slices.Concat(baseEnvironment(), l.script.Env)
+	if first.OwnHashSeed {
+		env = append(env, fmt.Sprintf("%s=%d", l.script.HashSeed, binary.BigEndian.Uint32(first.Seed)))
+	}
 	for _, pair := range first.Env {
 		if strings.HasPrefix(pair, l.script.EnvPrefix) || strings.HasPrefix(pair, "TZ=") {
 			env = append(env, pair)

@@ -66,6 +66,8 @@ type Program struct {
 	// refused is the first thing that a bootstrap has refused, and that the native runtime would run.
 	refused      atomic.Pointer[string]
 	refusesEarly atomic.Bool
+
+	setsHashSeed bool
 }
 
 // leak is the error of a process that has got around its bootstrap, as it could not around the native runtime.
@@ -124,6 +126,8 @@ func (x *Program) Run(host guest.Host) guest.Exit {
 	first := start{File: x.file, Name: host.Name(), PID: host.PID(), Args: host.Args(), Env: host.Env(), Reuse: x.reuse}
 	first.Args = first.Args[min(x.skip, len(first.Args)):]
 	first.Early = x.refusesEarly.Load()
+	configured, hasOptions := host.(guest.Configured)
+	first.OwnHashSeed = x.setsHashSeed && hasOptions && configured.Option(guest.OwnHashSeed)
 	m := &machine{host: host, conns: map[int]guest.Socket{}, listeners: map[int]guest.Listener{}, bootstrap: []byte(x.bootstrap)}
 	m.subprocesses = newSubprocesses(x.commands, host)
 	return x.run(first, m)
@@ -187,6 +191,9 @@ func reuseOf(host guest.Host) guest.Reuse {
 
 // Forks implements [guest.Forking].
 func (x *Program) Forks() bool { return x.forks }
+
+// SetsHashSeed implements [guest.Hashing].
+func (x *Program) SetsHashSeed() bool { return x.setsHashSeed }
 
 // RefusedCode implements [guest.Restricted].
 func (x *Program) RefusedCode() string {

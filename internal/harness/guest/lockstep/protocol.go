@@ -38,6 +38,8 @@ type start struct {
 	Reuse bool     `json:"reuse"`
 	// Early is set after [Program.RefuseEarly].
 	Early bool `json:"early,omitempty"`
+	// OwnHashSeed is for the launcher. It is encoded so that the caches tell such processes apart.
+	OwnHashSeed bool `json:"own_hash_seed,omitempty"`
 	// Command is set for a subprocess, and Static is the path of its executable if the shim has to load that.
 	Command *command `json:"command,omitempty"`
 	Static  []byte   `json:"static,omitempty"`

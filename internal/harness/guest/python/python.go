@@ -80,6 +80,7 @@ func prepare(ctx context.Context, in lockstep.Invocation, main string) (s lockst
 		Command:     slices.Concat(interpreter, []string{filepath.Join(folder, main), line.mode, line.target}),
 		Env:         environment,
 		EnvPrefix:   "PYTHON",
+		HashSeed:    "PYTHONHASHSEED",
 		Forks:       true,
 		Sources:     sources,
 		MaxParallel: 4,

@@ -37,6 +37,7 @@ class Start(NamedTuple):
     env: list[str]
     seed: str
     early: bool = False
+    own_hash_seed: bool = False
 
 
 def await_start() -> Start:
