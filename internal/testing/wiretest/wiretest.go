@@ -40,7 +40,9 @@ func SimulatePair(t *testing.T, servers trial.Spec, program guesttest.Program) *
 	return simulate(t, servers, "", process.Options{}, program, "c1", "c2")
 }
 
-func simulate(t *testing.T, servers trial.Spec, schedule string, o process.Options, program guesttest.Program, copies ...string) *evidence.Log {
+func simulate(t *testing.T, servers trial.Spec, schedule string, o process.Options, program guesttest.Program,
+	copies ...string,
+) *evidence.Log {
 	t.Helper()
 	runner := trial.NewRunner()
 	defer runner.Close()
