@@ -44,9 +44,9 @@ func drawJob(random *rand.Rand) drawnJob {
 	works := [][]string{{"read", "write"}, {"read", "guarded"}, {"read", "swap"}, {"post"}, {"new?", "post", "mark"}, {"new?", "mark", "post"},
 		{"mark", "read", "write"}, {"read", "write", "post"}, {"read", "guarded", "read", "write"}, {"read", "create or write"},
 		{"token", "fenced read", "fenced"}, {"read", "long", "write"}, {"post", "long", "post"}, {"read", "in time?", "write"}}
+	leads := [][]string{nil, nil, nil, {"work"}, {"work"}, {"held?"}, {"work", "held?"}, {"work", "renew"}, {"renew", "work"}}
 	for _, step := range oneOf(random, works...) {
-		lead := oneOf(random, [][]string{nil, nil, nil, {"work"}, {"work"}, {"held?"}, {"work", "held?"}, {"work", "renew"}, {"renew", "work"}}...)
-		j.steps = slices.Concat(j.steps, lead, []string{step})
+		j.steps = slices.Concat(j.steps, oneOf(random, leads...), []string{step})
 	}
 	j.once = slices.Contains(j.steps, "new?") && oneOf(random, false, true)
 	return j

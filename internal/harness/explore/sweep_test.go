@@ -64,7 +64,8 @@ type sweep struct {
 }
 
 func newSweep(t *testing.T, target runner.Target, random *rand.Rand) *sweep {
-	found, err := discover.Program(t.Context(), explore.Prepare(t.Context(), target, explore.Options{}), discover.Options{}, &findings.Report{})
+	target = explore.Prepare(t.Context(), target, explore.Options{})
+	found, err := discover.Program(t.Context(), target, discover.Options{}, &findings.Report{})
 	require.NoError(t, err)
 	s := &sweep{found.Profile, runner.NewRunner(t.Context()), random}
 	t.Cleanup(s.runner.Close)

@@ -70,7 +70,8 @@ func (w *tester) injectIntoServers(f serverFault) {
 			r = w.injectAt(later, f, f.setup.At(later+f.arrival, linger), q.Hold.Lock)
 		}
 	}
-	if rest := firstRest(staged, hold); taken && rest > at && !r.ShowsHarm() { // Later on, the lock may be on disk or on a replica.
+	rest := firstRest(staged, hold)
+	if taken && rest > at && !r.ShowsHarm() { // Later on, the lock may be on disk or on a replica.
 		w.injectAt(rest+runner.Hop/10, f, f.setup, hold.Lock)
 	}
 }

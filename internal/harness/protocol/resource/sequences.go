@@ -57,7 +57,8 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 	if failed := log.rejected; failed != nil && (x.idempotencyKey == "" || x.idempotencyKey != failed.idempotencyKey) {
 		isRetry := failed.request.Client == x.request.Client
 		behaviours.CheckIf(posts && (isRetry || failed.write.Value == x.write.Value), use, failedEffect)
-		behaviours.CheckIf(!posts && isRetry && (x.condition() != "" || c.hasRead(x.request.Client, x.write.Object, failed.request)), use, failedWrite)
+		dependsOnState := x.condition() != "" || c.hasRead(x.request.Client, x.write.Object, failed.request)
+		behaviours.CheckIf(!posts && isRetry && dependsOnState, use, failedWrite)
 	}
 	if failed := c.state.lastRejected[x.request.Client]; failed != nil { // It may clean up after what it takes for a failure.
 		behaviours.CheckIf(failed.write.Object != x.write.Object && failed.request.Hold == x.request.Hold, use, failedWrite)
