@@ -27,6 +27,7 @@ const (
 	replicaReads       = "reads from a Redis replica"
 	lateTimeout        = "the lateness of a holder's blocking timeouts in Redis"
 	separateExpire     = "a Redis key that never gets its EXPIRE"
+	expiryAfterProbe   = "a Redis key that expires just after EXISTS or TTL"
 	expiryBeforeWrite  = "a Redis key that expires between a read and a write"
 	published          = "repeated or missing messages of PUBLISH"
 	lostData           = evidence.LostInRestart
@@ -160,6 +161,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: expiryBeforeWrite,
 			Reason: "the write then creates it without a TTL or its old content; check and write in one script",
 			Faults: []string{"contention", "short-pause"}, Assumption: "no data expires between a read and its write"},
+		{Support: declared.Listed, Names: expiryAfterProbe,
+			Reason: "the next read then finds nothing, and SET refuses a TTL of 0 or less; read it once, and write with XX KEEPTTL",
+			Faults: []string{"contention", "short-pause"}, Assumption: "the program copes with data that has just expired"},
 		{Support: declared.Listed, Names: published, Reason: "they are delivered, but only what a tested subscriber writes is judged"},
 		{Support: declared.Listed, Names: lostData,
 			Reason: "it is not counted as damage, though work that it marks as done is then repeated (see --persistence)",

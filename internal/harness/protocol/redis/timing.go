@@ -41,13 +41,15 @@ func (c *conn) checkTimeout(r *evidence.Request, args []string) {
 type keyUse struct {
 	// created is the request that has made it without a TTL, and found the one that has seen it with one. Each may be nil.
 	created, found *evidence.Request
+	// probe is the name of the command of found, unless that has done more.
+	probe string
 }
 
 type clientKey struct{ client, key string }
 
 type keyUses struct{ last map[clientKey]keyUse }
 
-// checkTTLs reports the two ways in which data loses its TTL between two requests.
+// checkTTLs reports the ways in which data expires or loses its TTL between two requests.
 func (c *conn) checkTTLs(r *evidence.Request, accesses []redistap.Access) {
 	uses, use := sim.PerRun[keyUses](c.client.Process().World()), declared.Use{Client: c.client, Request: r}
 	if uses.last == nil {
@@ -66,10 +68,29 @@ func (c *conn) checkTTLs(r *evidence.Request, accesses []redistap.Access) {
 			delete(uses.last, id)
 		case createsWithoutTTL(a):
 			behaviours.CheckIf(len(accesses) == 1 && isEarlier(last.found), use, expiryBeforeWrite)
+		case len(accesses) == 1:
+			behaviours.CheckIf(isEarlier(last.found) && trustsProbe(last.probe, a), use, expiryAfterProbe)
+			last.probe = ""
+			if !a.Modified {
+				last = keyUse{found: r, probe: a.Name}
+			}
+			uses.last[id] = last
 		case !a.Modified:
 			uses.last[id] = keyUse{found: r}
 		}
 	}
+}
+
+// trustsProbe reports whether a command fetches what an earlier one has found to exist, or sets the TTL that it has read.
+func trustsProbe(probe string, a redistap.Access) bool {
+	switch probe {
+	case "EXISTS", "HEXISTS":
+		return slices.Contains([]string{"GET", "HGET", "HMGET", "HGETALL"}, a.Name)
+	case "TTL", "PTTL":
+		return a.Modified && slices.Contains([]string{"SET", "SETEX", "PSETEX"}, a.Name) &&
+			!slices.Contains(optionsOf(a.Args), "KEEPTTL") && (a.After.TTL-a.Before.TTL).Abs() < time.Second
+	}
+	return false
 }
 
 // createsWithoutTTL reports whether a command keeps the TTL of its key, and creates one that is missing.
