@@ -209,6 +209,7 @@ func (x *call) query(covers func(key string) bool, evaluate func(m *member) resp
 		x.deadline.Cancel()
 		if !x.answered && !look(false) {
 			behaviours.CheckIf(evaluate(m).status == http.StatusNotFound, x.use(), missingWatch)
+			x.checkWait(m, wait)
 			m.watches = append(m.watches, &watch{covers, func() bool { return look(false) }})
 			x.deadline = c.Node.Server().After(clock.Monotonic, wait, func() { look(true) })
 		}

@@ -58,6 +58,8 @@ func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byt
 	if len(nodes) == 0 || !apiRequest.Match(first) && (to.Port != httpPort || !anyRequest.Match(first)) {
 		return nil
 	}
-	return &conn{Conn: raftconn.Dial(client, nodes, to), cluster: sim.PerRun[cluster](w),
+	c := &conn{Conn: raftconn.Dial(client, nodes, to), cluster: sim.PerRun[cluster](w),
 		drawsWorst: protocol.Refines(client, worstDraws), skipsIndexes: protocol.Refines(client, sparseIndexes)}
+	c.noteOpened()
+	return c
 }

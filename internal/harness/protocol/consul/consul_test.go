@@ -312,3 +312,37 @@ func TestSwapOfARivalsValueAcquiresOnlyALock(t *testing.T) {
 		require.Equal(t, want, process.Evidence(trials.World()).Requests[2].Has(evidence.Grant), key)
 	}
 }
+
+func TestWaiterThatSleepsThroughALockDelayIsListed(t *testing.T) {
+	for steps, want := range map[string]string{"try 5m": "lock-delay", "try 9s 9s 9s": "lock-delay", "try 9s try 9s try 5m": ""} {
+		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			holder, waiter := c.newSession(`{"Checks":[]}`), c.newSession(`{"Checks":[]}`)
+			c.call("PUT /v1/kv/lock?acquire=" + holder)
+			c.call("PUT /v1/session/destroy/" + holder)
+			for step := range strings.FieldsSeq(steps) {
+				if step == "try" {
+					c.call("PUT /v1/kv/lock?acquire=" + waiter)
+				} else {
+					_, err := dial(t, p, "n1").conn.Write([]byte("GET /v1/kv/lock?index=999&wait=" + step + " HTTP/1.1\r\nHost: consul\r\n\r\n"))
+					require.NoError(t, err)
+					p.Sleep(10 * time.Second)
+				}
+			}
+		}))
+	}
+}
+
+func TestOnlyOpenConnectionsCountTowardsTheLimit(t *testing.T) {
+	for header, want := range map[string]string{"keep-alive": "200 connections", "close": ""} {
+		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+			for range 201 {
+				c := dial(t, p, "n1")
+				_, err := c.conn.Write([]byte("GET /v1/agent/self HTTP/1.1\r\nHost: consul\r\nConnection: " + header + "\r\n\r\n"))
+				require.NoError(t, err)
+				_, err = c.reader.ReadByte()
+				require.NoError(t, err)
+			}
+		}))
+	}
+}

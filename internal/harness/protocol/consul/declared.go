@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/raftconn"
 )
@@ -29,6 +30,8 @@ const (
 	emptyKey        = "an empty key in a transaction of Consul"
 	missingWatch    = "a blocking query on a missing Consul key"
 	ownCatalog      = "the program's own services in the catalog of Consul"
+	delayedWatch    = "a waiter that sleeps through the end of a lock-delay"
+	manyConnections = "over 200 connections from one client to Consul"
 	malformedID     = "a malformed ID of a Consul session"
 )
 
@@ -146,6 +149,10 @@ var behaviours = &declared.List{
 			Faults: []string{"restart", "power-loss", "hang", "leader-loss", "together"}, Assumption: "each copy has its own Consul agent"},
 		{Support: declared.Listed, Names: staleRead, Reason: followersLag},
 		{Support: declared.Listed, Names: missingWatch, Reason: "a real one can return early with 404, when another key is written"},
+		{Support: declared.Listed, Names: delayedWatch,
+			Reason: "that end wakes no blocking query, so it may wait for ever; while the key has no session, retry every few seconds",
+			Faults: evidence.Interruptions, Assumption: "a waiter tries again after a lock-delay"},
+		{Support: declared.Listed, Names: manyConnections, Reason: "a real agent closes those beyond its http_max_conns_per_client"},
 		{Support: declared.Listed, Names: ownCatalog, Reason: "it lists only Consul"},
 		{Support: declared.Listed, Names: sessionWatch, Reason: "it wakes only when a key changes"},
 		{Support: declared.Untested, Names: "the write to * after a stale read",

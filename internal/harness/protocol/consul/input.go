@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/tidwall/gjson"
 
@@ -67,6 +68,44 @@ func (x *call) noteScope(kind, name string) {
 	if x.evidence != nil && x.conn.Client.Role() == protocol.Subject && x.conn.cluster.scopes.Differs(kind, name) {
 		behaviours.Check(x.conn.everywhere(), "the use of several Consul "+kind)
 	}
+}
+
+// noteOpened reports a connection that an agent with the default limit would close.
+func (c *conn) noteOpened() {
+	const mostConnections = 200
+	c.cluster.conns = append(slices.DeleteFunc(c.cluster.conns, func(other *conn) bool { return other.Inbox.Err != nil }), c)
+	own := 0
+	for _, other := range c.cluster.conns {
+		if other.Client.Process() == c.Client.Process() {
+			own++
+		}
+	}
+	behaviours.CheckIf(own > mostConnections, c.everywhere(), manyConnections)
+}
+
+func (c *conn) noteAcquires(ops []operation, isDelayed func(operation) bool) {
+	if c.cluster.turnedAway == nil {
+		c.cluster.turnedAway = map[clientKey]bool{}
+	}
+	for _, op := range ops {
+		if isDelayed(op) {
+			c.cluster.turnedAway[clientKey{c.agent(), op.Key}] = false
+		} else if op.Verb == "lock" {
+			delete(c.cluster.turnedAway, clientKey{c.agent(), op.Key})
+		}
+	}
+}
+
+// checkWait is for a query that begins to block. It reports a client that a lock-delay has refused, and that waits
+// for the free key to change: for much longer than any lock-delay, or once more although that is over.
+func (x *call) checkWait(m *member, wait time.Duration) {
+	id := clientKey{x.conn.agent(), strings.TrimPrefix(x.URL.Path, keysPath)}
+	hasBlocked, wasRefused := x.conn.cluster.turnedAway[id]
+	if !wasRefused || m.keys[id.key].Session != "" {
+		return
+	}
+	x.conn.cluster.turnedAway[id] = true
+	behaviours.CheckIf(wait > 2*maxLockDelay || hasBlocked && !m.isDelayed(id.key), x.conn.everywhere(), delayedWatch)
 }
 
 // checkIDs reports a session's ID where the program may rely on its order.

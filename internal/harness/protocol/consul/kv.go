@@ -195,6 +195,7 @@ func (x *call) transact(text string, ops []operation, format func([]entry, []*re
 	x.serve = func() {
 		// Each node times a lock-delay by itself, so the log must not depend on it.
 		isDelayed := func(op operation) bool { return op.Verb == "lock" && c.member(c.Node).isDelayed(op.Key) }
+		c.noteAcquires(ops, isDelayed)
 		if i := slices.IndexFunc(ops, isDelayed); i >= 0 {
 			session.Read(x.evidence, ops[i].Key, true)
 			x.evidence.Reply = "false (lock-delay)"

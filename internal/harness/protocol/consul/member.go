@@ -28,6 +28,10 @@ type cluster struct {
 	services []clientKey
 	// staleReads holds, by client, the keys whose last read has allowed a stale answer.
 	staleReads map[clientKey]bool
+	// turnedAway holds the keys whose last acquire by a client has met a lock-delay, and whether it has blocked on them since.
+	turnedAway map[clientKey]bool
+	// conns holds the connections that their programs have not closed.
+	conns []*conn
 	// scopes holds the first datacenter, namespace and partition that a request has named.
 	scopes declared.Scopes
 	ledger
