@@ -26,6 +26,7 @@ const unsplitSchema = `CREATE TABLE c (id int PRIMARY KEY, n int); INSERT INTO c
 	CREATE TABLE child (id int, FOREIGN KEY (id) REFERENCES parent (id) ON DELETE CASCADE);
 	CREATE TABLE seats (seat int, who char(9), UNIQUE (seat, (lower(who)))); CREATE TABLE mails (mail char(9), UNIQUE ((lower(mail))));
 	CREATE TABLE jobs (id int PRIMARY KEY, state int, due datetime, KEY (state)); INSERT INTO jobs (id, state) VALUES (1, 0), (2, 1);
+	CREATE TABLE leases (name char(9) PRIMARY KEY, who char(9), until datetime);
 	CREATE TABLE tags (id int AUTO_INCREMENT PRIMARY KEY, tag int UNIQUE);
 	CREATE PROCEDURE commits() BEGIN UPDATE c SET n = 7 WHERE id = 1; COMMIT; SELECT n FROM c; END;
 	CREATE PROCEDURE writes() UPDATE c SET n = 7 WHERE id = 1;
@@ -44,7 +45,7 @@ func inTurn(t *testing.T, scripts ...string) *evidence.Log {
 			}
 		}
 	})}
-	job.Unmarked, job.Lock = true, evidence.Patterns{"lock", "named-lock:a", "row:c/2"}
+	job.Unmarked, job.Lock = true, evidence.Patterns{"lock", "named-lock:a", "row:c/2", "lease:leases/a"}
 	target := harness.Deployment{System: redis.SetNX{}, Databases: []database.Resource{database.MySQL{Schema: unsplitSchema}}}.Target(job)
 	_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0, time.Second}[:len(scripts)], Horizon: time.Minute}, 0)
 	require.Empty(t, log.Unsupported)
@@ -64,6 +65,7 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 		search, finish     = "UPDATE jobs SET due = NULL WHERE state = 0", "UPDATE jobs SET state = 2 WHERE id = 1"
 		scan, job          = "BEGIN|SELECT id FROM jobs WHERE id + 0 = 1 FOR UPDATE|DO sleep(2)", "UPDATE jobs SET due = NULL WHERE id = "
 		tags, orKeep       = "INSERT INTO tags (tag) VALUES ", " ON DUPLICATE KEY UPDATE tag = tag"
+		lease              = "INSERT INTO leases (name, who, until) VALUES ('a', 'me', now() + INTERVAL "
 		byServer, byClient = "SELECT id FROM jobs WHERE due < now()", "SELECT id FROM jobs WHERE due < '2027-01-01 00:00:00'"
 	)
 	for _, c := range []struct{ want, first, second, control string }{
@@ -79,6 +81,9 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 		{"batches of upserts", tags + "(1)", tags + "(1), (2)" + orKeep, tags + "(1)" + orKeep},
 		{"zones", "UPDATE jobs SET due = '2027-01-01 00:00:00'", byServer, byClient},
 		{"zones", "UPDATE jobs SET due = now() + INTERVAL 1 HOUR", byClient, byServer},
+		{"as the version", "UPDATE jobs SET due = '2001-01-01'", "UPDATE jobs SET due = now() WHERE id = 1 AND due = '2001-01-01'",
+			"UPDATE jobs SET due = now(), state = 1 WHERE id = 1 AND due = '2001-01-01' AND state = 0"},
+		{"rounded", "DO 0", lease + "2 SECOND)", lease + "30 SECOND)"},
 		{"deleted key", remove, "INSERT INTO c VALUES (1, 0)", "INSERT INTO c VALUES (3, 0)"},
 		{"first search", ifAbsent, ifAbsent, "INSERT IGNORE INTO c VALUES (3, 0)"},
 		{"out of order", ticket, "SELECT min(id) FROM t", "SELECT min(n) FROM t"},

@@ -67,6 +67,12 @@ var (
 	TimeZone = Race{name: "a time in * that the client and the server take for different zones", onTable: (*Call).mixesZones,
 		reason:     "one stores it without a zone, and the other compares it; both are in UTC here, so use the server's clock for both",
 		assumption: "the program and its database session have one time zone"}
+	CoarseVersion = Race{name: "a time in whole seconds as the version of a row of *", onTable: (*Call).versionsBySeconds,
+		reason:     "a further write in the same second leaves it as it is, so a stale update passes the check; use a counter",
+		assumption: "no row is updated twice in one second"}
+	RoundedLease = Race{name: "a short lease in * that is rounded to whole seconds", onTable: (*Call).takesRoundedLease,
+		reason:     "one that begins late in a second is up to 1 s shorter; store and compare fractions",
+		assumption: "the work ends a second before its lease", spansCalls: true}
 	Reinsertion = Race{name: "a deadlock between inserts of a deleted key in *", onTable: (*Call).reinserts,
 		reason:     "an insert takes its locks in one step here, but a real one can fail even outside a transaction",
 		assumption: handlesDeadlocks}
