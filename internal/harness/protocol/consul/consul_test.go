@@ -324,7 +324,8 @@ func TestWaiterThatSleepsThroughALockDelayIsListed(t *testing.T) {
 				if step == "try" {
 					c.call("PUT /v1/kv/lock?acquire=" + waiter)
 				} else {
-					_, err := dial(t, p, "n1").conn.Write([]byte("GET /v1/kv/lock?index=999&wait=" + step + " HTTP/1.1\r\nHost: consul\r\n\r\n"))
+					query := "GET /v1/kv/lock?index=999&wait=" + step + " HTTP/1.1\r\nHost: consul\r\n\r\n"
+					_, err := dial(t, p, "n1").conn.Write([]byte(query))
 					require.NoError(t, err)
 					p.Sleep(10 * time.Second)
 				}
