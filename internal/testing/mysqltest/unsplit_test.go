@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/fault"
 	"locksim/internal/harness"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
@@ -34,7 +35,9 @@ const unsplitSchema = `CREATE TABLE c (id int PRIMARY KEY, n int); INSERT INTO c
 	CREATE PROCEDURE reads_first() BEGIN SELECT n FROM c; CALL takes(); END;`
 
 // inTurn starts a copy every second. A script has requests between bars, of which "redis" takes a lock there.
-func inTurn(t *testing.T, scripts ...string) *evidence.Log {
+func inTurn(t *testing.T, scripts ...string) *evidence.Log { return inTurnWith(t, nil, scripts...) }
+
+func inTurnWith(t *testing.T, faults fault.Schedule, scripts ...string) *evidence.Log {
 	job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
 		s := connect(p)
 		for sql := range strings.SplitSeq(scripts[p.Name()[1]-'1'], "|") {
@@ -47,7 +50,7 @@ func inTurn(t *testing.T, scripts ...string) *evidence.Log {
 	})}
 	job.Unmarked, job.Lock = true, evidence.Patterns{"lock", "named-lock:a", "row:c/2", "lease:leases/a"}
 	target := harness.Deployment{System: redis.SetNX{}, Databases: []database.Resource{database.MySQL{Schema: unsplitSchema}}}.Target(job)
-	_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0, time.Second}[:len(scripts)], Horizon: time.Minute}, 0)
+	_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0, time.Second}[:len(scripts)], Faults: faults, Horizon: time.Minute}, 0)
 	require.Empty(t, log.Unsupported)
 	return log
 }
@@ -125,5 +128,13 @@ func TestCommitThatNoReplyShowsCounts(t *testing.T) {
 		"CALL writes()|CREATE TABLE c (id int)": 1, "CALL writes()": 0, "LOCK TABLES c WRITE|CALL writes()": 0,
 	} {
 		require.Len(t, keysOf(inTurn(t, "SET autocommit = 0|"+script+"|ROLLBACK"), evidence.Write), writes, script)
+	}
+}
+
+func TestCommitAfterAnErrorIsNamed(t *testing.T) {
+	const write = "UPDATE c SET n = n + 1 WHERE id = 1|"
+	faults := fault.Schedule{fault.At(time.Second).Do(fault.ErrorReply("mysql", "c1", 0))}
+	for reaction, want := range map[string]string{"": "whole transaction", "ROLLBACK|BEGIN|": ""} {
+		wiretest.RequireListed(t, want, inTurnWith(t, faults, "BEGIN|"+write+"DO sleep(2)|"+write+reaction+write+"COMMIT"))
 	}
 }

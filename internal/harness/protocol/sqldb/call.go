@@ -62,6 +62,8 @@ type Call struct {
 	changed []change
 	// commits holds those that it has committed, whichever call has made them.
 	commits []change
+	// precedesError means that a later call of its transaction has got an injected error.
+	precedesError bool
 	// obstacles is set when it first waits for a row.
 	obstacles *obstacles
 	// batch is set when it has ended.

@@ -14,6 +14,8 @@ import (
 // A correct program may send the same and cope with the outcome, so no race rules out a pass.
 type Race struct {
 	name, reason, assumption string
+	// faults holds the IDs of those that need the assumption, besides contention.
+	faults []string
 	// spansCalls means that the data at stake may be that of other calls than the one which shows it.
 	spansCalls bool
 	// One of these finds it in a finished call. With onTable, "*" in the name stands for the table.
@@ -73,6 +75,9 @@ var (
 	RoundedLease = Race{name: "a short lease in * that is rounded to whole seconds", onTable: (*Call).takesRoundedLease,
 		reason:     "one that begins late in a second is up to 1 s shorter; store and compare fractions",
 		assumption: "the work ends a second before its lease", spansCalls: true}
+	LostTransaction = Race{name: "an error that rolls back the whole transaction", inCall: (*Call).commitsDespiteError,
+		reason:     "the program goes on after an error and commits, but a deadlock would have undone its earlier writes; start over",
+		assumption: "no error ends a transaction", faults: []string{"server-error", "error-outage"}}
 	Reinsertion = Race{name: "a deadlock between inserts of a deleted key in *", onTable: (*Call).reinserts,
 		reason:     "an insert takes its locks in one step here, but a real one can fail even outside a transaction",
 		assumption: handlesDeadlocks}
@@ -119,7 +124,7 @@ func DeclareRaces(all ...Race) Races {
 	for _, r := range all {
 		entry := declared.Entry{Support: declared.Listed, Names: r.name, Reason: r.reason, Assumption: r.assumption}
 		if r.assumption != "" {
-			entry.Faults = []string{"contention"}
+			entry.Faults = append([]string{"contention"}, r.faults...)
 		}
 		list.Entries = append(list.Entries, entry)
 	}
@@ -272,4 +277,8 @@ func (c *Call) writesBesideReader(t *tableWrites) bool {
 	return c.isSerializable() && t.hasRival(c, mark{kind: trackedAny}) && c.hasChanged(t, func(ch change) bool {
 		return ch.Old != nil && !t.hasRival(c, mark{kind: trackedRow, value: ch.key})
 	})
+}
+
+func (c *Call) commitsDespiteError() bool {
+	return slices.ContainsFunc(c.commits, func(ch change) bool { return ch.call.precedesError })
 }

@@ -214,6 +214,11 @@ func (s *Server) step(x *Session) {
 // complete reports the current call of a session as executed.
 func (s *Server) complete(x *Session) {
 	c := x.current
+	if c.Rejected {
+		for _, ch := range x.uncommitted {
+			ch.call.precedesError = true
+		}
+	}
 	if !c.Rejected && c.Played == nil && c.Repeats == nil {
 		built := &s.machine.Built
 		built.Wipes = built.Wipes || c.Tokens.Has("drop", "truncate") && (c.kind() == database.Drop || c.Tokens.Has("truncate"))

@@ -63,6 +63,8 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		{"collation", "TABLE a", "SELECT min(mixed) FROM names", `SELECT min(mixed COLLATE "C") FROM names`},
 		{"collation", "TABLE a", "SELECT FROM names WHERE plain >= 'Z'", "SELECT FROM names WHERE plain >= 'b'"},
 		{"zones", "TABLE a", setDue + isDue, setDue + "+00" + isDue},
+		{"as the version", "UPDATE names SET due = '2001-01-01'", "UPDATE names SET due = date_trunc('second', now()) WHERE due = '2001-01-01'",
+			"UPDATE names SET due = now() WHERE due = '2001-01-01'"},
 		{"another order", "TABLE a", "BEGIN|" + transfer, sorted + "|" + transfer},
 		{"another unique index", user + "DO NOTHING", user + "(id) DO NOTHING", strings.Replace(user, "7", "77", 1) + "(mail) DO NOTHING"},
 		{"gaps", "TABLE a", event + ", (2)", insert},
