@@ -15,6 +15,7 @@ import (
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
+	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
@@ -159,4 +160,20 @@ func TestBriefResultNamesFirstWhatMayDoHarmWithoutAFault(t *testing.T) {
 		require.NoError(t, o.WriteBrief(&text, tell.Options{}))
 		require.Contains(t, strings.Join(strings.Fields(text.String()), " "), want)
 	}
+}
+
+func TestRestartIsNoSaferThanTheOutageThatItMayBring(t *testing.T) {
+	restartBeside := func(outage experiment.Harm) testreport.Fault {
+		tested := experiment.Coverage{Tested: 1}
+		return outcomeOf(t, &findings.Report{Lock: findings.Lock{Data: []string{"n"}}, Guarded: true, Rows: []findings.Row{
+			{Fault: "restart", Title: "Server restarts", Coverage: tested},
+			{Fault: "error-outage", Title: "Server errors", Coverage: tested, Harm: outage, WithoutBug: outage.Any()},
+		}}).fault(t, "restart")
+	}
+	const back = "the server is back within the TTL"
+	require.Equal(t, []string{back}, restartBeside(experiment.Harm{Damaged: true}).Assumptions)
+	fenced := restartBeside(experiment.Harm{TwoHolders: true})
+	require.Equal(t, back, fenced.Bound)
+	require.Empty(t, fenced.Assumptions, "the data is safe either way")
+	require.Empty(t, restartBeside(experiment.Harm{}).Bound)
 }

@@ -58,7 +58,12 @@ func (f *Fault) qualify(report *findings.Report) {
 		}
 	}
 	for _, part := range parts {
-		if slices.Contains(part.of, f.ID) && slices.ContainsFunc(report.Rows, func(row findings.Row) bool { return part.outdoes(row, f) }) {
+		i := slices.IndexFunc(report.Rows, func(row findings.Row) bool { return part.outdoes(row, f) })
+		switch {
+		case i < 0 || !slices.Contains(part.of, f.ID):
+		case dataOutcome(report, report.Rows[i]) == experiment.Safe && !report.Rows[i].Repeated:
+			f.Bound = strings.TrimPrefix(f.Bound+" and "+part.absent, " and ")
+		default:
 			f.Assumptions = append(f.Assumptions, part.absent)
 		}
 	}
