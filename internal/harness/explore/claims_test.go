@@ -35,6 +35,7 @@ func (j drawnJob) test(t *testing.T, profile experiment.Profile) outcome {
 
 // A restart as the work begins only fails the holder's next command.
 func TestServerFaultComesAgainWhereTheHolderCannotNoticeIt(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	for persistence, want := range map[redis.Persistence]bool{redis.None: true, redis.Always: false} {
 		job := jobOf("new?", "mark", "work", "post")
@@ -61,6 +62,7 @@ func TestLaterHolderGetsNetworkFaultsAtItsOwnWrite(t *testing.T) {
 
 // The rival that comes with the fault finds the lock busy, and leaves.
 func TestSuccessorFindsHalfDoneWork(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	repeats := func(steps ...string) bool {
 		job := jobOf(steps...)
@@ -122,6 +124,7 @@ func TestLoserOfARaceMustNotCrash(t *testing.T) {
 }
 
 func TestWaiterWithoutATimeoutMissesItsWakeUp(t *testing.T) {
+	thorough.Only(t)
 	t.Parallel()
 	errorsWith := func(looksAgain bool) []string {
 		acquire := func(p proc) bool {
@@ -176,4 +179,22 @@ func TestRestartIsNoSaferThanTheOutageThatItMayBring(t *testing.T) {
 	require.Equal(t, back, fenced.Bound)
 	require.Empty(t, fenced.Assumptions, "the data is safe either way")
 	require.Empty(t, restartBeside(experiment.Harm{}).Bound)
+}
+
+func TestOutageOutlastsTheRetriesOfAWrite(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	job := jobOf("new?", "post", "mark")
+	job.once, job.retries = true, 2
+	o := job.test(t, experiment.Anything)
+	require.True(t, o.fault(t, "error-outage").Repeated)
+	require.False(t, o.fault(t, "server-error").Repeated)
+}
+
+func TestLastWriteOfALoopCanArriveAfterTheRelease(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	job := jobOf("post", "renew", "work", "long", "post")
+	job.careless, job.timeout = true, time.Second
+	require.Equal(t, experiment.Overwritten, job.test(t, experiment.Pauses).fault(t, "late-request").Data)
 }

@@ -17,6 +17,7 @@ import (
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
 )
 
 // requireAssumed requires that a program passes with and without its flaw, and that only the flaw puts a condition on a fault.
@@ -40,6 +41,7 @@ func seededWith(command ...any) func(*runner.Target) {
 }
 
 func TestRetriedWriteIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
 	requireAssumed(t, "lost-reply", "applied twice", func(p proc, flawed bool) {
 		whileLocked(p, func() {
 			for range 3 {
@@ -52,6 +54,7 @@ func TestRetriedWriteIsAnAssumption(t *testing.T) {
 }
 
 func TestIgnoredErrorIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
 	requireAssumed(t, "server-error", "a failed read", func(p proc, flawed bool) {
 		whileLocked(p, func() {
 			if n := p.Redis("GET", "n"); flawed || n != guesttest.Failed {
@@ -71,6 +74,7 @@ func TestIgnoredErrorIsAnAssumption(t *testing.T) {
 }
 
 func TestLostUpdateOfAVolatileFieldIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
 	requireAssumed(t, "contention", "last writer", func(p proc, flawed bool) {
 		addID := func() {
 			if user, found := strings.CutSuffix(p.Redis("GET", "user"), "}}"); found {
@@ -86,6 +90,7 @@ func TestLostUpdateOfAVolatileFieldIsAnAssumption(t *testing.T) {
 }
 
 func TestCheckOutsideTheHoldIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
 	inStock := func(p proc) bool { return p.Redis("GET", "stock") == "1" }
 	sell := func(p proc, flawed bool) {
 		whileLocked(p, func() {
@@ -110,6 +115,7 @@ func TestCheckOutsideTheHoldIsAnAssumption(t *testing.T) {
 }
 
 func TestTornReadIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
 	requireAssumed(t, "contention", "a reader may", func(p proc, flawed bool) {
 		read := func() { p.Redis("MGET", "a", "b") }
 		transfer := func() {
@@ -130,6 +136,7 @@ func TestTornReadIsAnAssumption(t *testing.T) {
 }
 
 func TestTimerOnTheRequestsDataIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
 	requireAssumed(t, "contention", "no timer", func(p proc, flawed bool) {
 		for listener := p.Listen(":80"); ; {
 			p.Wait(listener.Readable, 20*time.Second)
@@ -145,6 +152,7 @@ func TestTimerOnTheRequestsDataIsAnAssumption(t *testing.T) {
 }
 
 func TestLostJobIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
 	const lost = "a job may be lost"
 	requireAssumed(t, "kill", lost, func(p proc, flawed bool) {
 		p.Redis(map[bool][]any{true: {"RPOP", "jobs"}, false: {"RPOPLPUSH", "jobs", "active"}}[flawed]...)
@@ -167,6 +175,7 @@ func TestLostJobIsAnAssumption(t *testing.T) {
 }
 
 func TestStepsOfAnyKindMayBeLeftHalfDone(t *testing.T) {
+	thorough.Only(t)
 	requireAssumed(t, "kill", "half-done", func(p proc, flawed bool) {
 		whileLocked(p, func() {
 			if flawed {
@@ -186,6 +195,7 @@ func TestStepsOfAnyKindMayBeLeftHalfDone(t *testing.T) {
 }
 
 func TestOrderOfDrawnNumbersIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
 	requireAssumed(t, "contention", "order of items", func(p proc, flawed bool) {
 		number := p.Redis("INCR", "sequence")
 		p.Redis("RPUSH", "log", map[bool]string{true: number, false: "event"}[flawed])
@@ -193,6 +203,7 @@ func TestOrderOfDrawnNumbersIsAnAssumption(t *testing.T) {
 }
 
 func TestPollerGetsOneLongLookUnlessItHasASlowTimer(t *testing.T) {
+	thorough.Only(t)
 	for _, hasTimer := range []bool{false, true} {
 		found, err := discover.Program(t.Context(), targetOf(func(p proc) {
 			for round := 1; ; round++ {
@@ -210,6 +221,7 @@ func TestPollerGetsOneLongLookUnlessItHasASlowTimer(t *testing.T) {
 
 // TCP delivers the first release of c1 in the middle of its second hold, and then c2 arrives.
 func TestLateReleaseNeedsATokenForEachAcquire(t *testing.T) {
+	thorough.Only(t)
 	late := runner.Case{Starts: []time.Duration{0, 19 * time.Second}, Horizon: time.Minute,
 		Faults: guesttest.Schedule(t, "at 4.9s partition c1|r1 8s")}
 	for _, second := range []string{"a", "b"} {

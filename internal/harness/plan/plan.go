@@ -76,6 +76,7 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 	p.addTimeout()
 	p.addLongWait(places)
 	p.addLaterHolder()
+	p.addLastWrite()
 	p.addOvertaking()
 	p.addSameProcess(places)
 	p.addStartUp()
@@ -162,6 +163,20 @@ func (p *collector) addLaterHolder() {
 	}
 }
 
+// addLastWrite delays the last round of a loop. After an earlier one, the holder may renew its lock until the write has arrived.
+func (p *collector) addLastWrite() {
+	hold := p.Solo.ExclusiveHold()
+	writes := p.Solo.Writes(hold)
+	if len(writes) == 0 || !hold.To.Happened() {
+		return
+	}
+	last := writes[len(writes)-1]
+	at := before(p.Solo, last)
+	if at.expiry() > before(p.Solo, p.Solo.FirstLike(last)).expiry() {
+		p.add(experiment.LateMessage, func(w *tester) { w.outlast(at, fault.Delay(last.Client, last.Server, 0)) })
+	}
+}
+
 // addNetworkFaults lets a request fail in each way.
 func (p *collector) addNetworkFaults(scene *runner.Run, where place) {
 	r := where.Request
@@ -190,11 +205,11 @@ func (p *collector) addNetworkFaults(scene *runner.Run, where place) {
 		// The request is on its way when this partition begins, and its reply is not.
 		isolate(fault.At(r.Sent.At + runner.Hop/2))
 	}
-	if scene.IsLockRequest(r) {
+	if scene.IsLockRequest(r) || scene.IsWork(r) && p.HasRequirements() { // A retry hides a single error.
 		inject(experiment.ErrorOutage, at.with(fault.ErrorReply(r.Server, r.Client, outage)), outage)
-		if !p.Consensus && !p.IsResource(r.Server) { // Unlike BUSY, this error reaches the retries of Redis clients.
-			inject(experiment.ServerError, at.with(fault.LoadingReply(r.Server, r.Client, runner.Hop)), runner.Hop)
-		}
+	}
+	if scene.IsLockRequest(r) && !p.Consensus && !p.IsResource(r.Server) { // Unlike BUSY, this error reaches the retries of Redis clients.
+		inject(experiment.ServerError, at.with(fault.LoadingReply(r.Server, r.Client, runner.Hop)), runner.Hop)
 	}
 	if scene.IsLockRequest(r) || scene.IsWork(r) && r.Executed.Before(r.Received) {
 		inject(experiment.LateReply, at.with(fault.Delay(r.Server, r.Client, runner.SlowReply)), runner.SlowReply)

@@ -25,7 +25,7 @@ var parts = []part{
 	{experiment.LostMessage, []string{"reset", "partition", "restart", "power-loss", "failover", "hang", "leader-loss"}, "no reply is lost"},
 	{experiment.ServerError, []string{"error-outage", "memory", "restart", "power-loss", "failover", "leader-loss"}, "no request fails"},
 	{experiment.LateMessage, []string{"partition"}, "no request arrives late"},
-	{experiment.ErrorOutage, []string{"restart", "power-loss", "failover"}, "the server is back within the TTL"},
+	{experiment.ErrorOutage, []string{"restart", "power-loss", "failover", "memory"}, "the server is back within the TTL"},
 }
 
 // outdoes reports whether a row is that of the part, and shows a harm that a fault is said not to do.
