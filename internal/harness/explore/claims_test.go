@@ -198,3 +198,25 @@ func TestLastWriteOfALoopCanArriveAfterTheRelease(t *testing.T) {
 	job.careless, job.timeout = true, time.Second
 	require.Equal(t, experiment.Overwritten, job.test(t, experiment.Pauses).fault(t, "late-request").Data)
 }
+
+// The reply to the acquire is held back beyond the timeout, and the client dies without closing its connection.
+func TestTimeoutOnAHeldBackReplyIsNoFailureUnderContention(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for _, diesIfBusy := range []bool{false, true} {
+		o := testWith(t, experiment.Everyday, recipe.Job{Work: recipe.Increment, Unmarked: true, Acquire: func(p proc) bool {
+			conn, reply := p.Dial("r1:6379"), make([]byte, 64)
+			err := conn.Write([]byte(resp.Strings("SET", recipe.Key, p.Name(), "NX", "PX", "10000")), p.Caller())
+			if err == nil {
+				p.Wait(conn.Readable, 100*time.Millisecond)
+				_, err = conn.Read(reply)
+			}
+			granted := reply[0] == '+'
+			if err != nil || diesIfBusy && !granted {
+				p.Exit(guest.Exit{Code: 2, Crashed: true})
+			}
+			return granted
+		}}.Run)
+		require.Equal(t, diesIfBusy, slices.Contains(o.rules(rules.Warning), rules.FailsUnderContention))
+	}
+}

@@ -1,12 +1,10 @@
 package outcome
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"locksim/internal/harness/evidence"
 )
@@ -162,7 +160,7 @@ func (t *Trace) Failures() (failures []Failure) {
 		if t.spec.isAside(o) {
 			b = t.spec.wide.behaviourOf(o)
 		}
-		if b.fails || !o.Failed() || o.missesReply() {
+		if b.fails || !o.Failed() {
 			continue
 		}
 		f := Failure{Operation: o, Refusable: !b.alwaysSucceeds}
@@ -172,6 +170,9 @@ func (t *Trace) Failures() (failures []Failure) {
 			} else if len(q.Changes) > 0 && f.Rejected != nil && q.Signature() == f.Rejected.Signature() {
 				f.Rejected = nil // It has tried again.
 			}
+		}
+		if f.Rejected == nil && o.missesReply() { // The delay has failed it, and not the rival.
+			continue
 		}
 		// Without a lock to find busy, a failure is no way to refuse.
 		if !f.Refusable || (f.Rejected != nil || len(t.log.Holds) == 0) && t.meetsWriter(o) {
@@ -183,10 +184,7 @@ func (t *Trace) Failures() (failures []Failure) {
 
 // missesReply reports whether an operation has given up on a reply that was held back for a rival.
 func (o *Operation) missesReply() bool {
-	const shortestTimeout = 50 * time.Millisecond
-	return slices.ContainsFunc(o.Requests, func(q *evidence.Request) bool {
-		return q.Executed.Happened() && !q.Received.Happened() && cmp.Or(q.Abandoned, o.Ended()).At-q.Executed.At > shortestTimeout
-	})
+	return slices.ContainsFunc(o.Requests, func(q *evidence.Request) bool { return q.HeldBack > 0 && !q.Received.Happened() })
 }
 
 // meetsWriter reports whether another operation changes data during one.

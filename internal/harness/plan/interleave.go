@@ -376,8 +376,7 @@ func changesAnything(q *evidence.Request) bool {
 
 // isPlainRead reports whether a request changes nothing that another could see, and is not about a lock.
 func isPlainRead(r *runner.Run, q *evidence.Request) bool {
-	commits := slices.ContainsFunc(r.Requests, func(x *evidence.Request) bool { return x.CommittedBy == q })
-	return !changesAnything(q) && !commits && !q.Failed && !r.IsLockRequest(q)
+	return !changesAnything(q) && !commits(r, q) && !q.Failed && !r.IsLockRequest(q)
 }
 
 // onlyReads reports whether no operation of a run changes or commits anything between two moments.
