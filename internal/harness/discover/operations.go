@@ -138,8 +138,8 @@ func worksAlone(o Operation, inSequence *evidence.Exchange) bool {
 	return reaches && (x.Accepted() || x.Status == inSequence.Status && !x.Failed())
 }
 
-// stepsOn returns the operation as the work of a copy.
-func (o Operation) stepsOn(client int) (steps []runner.Step) {
+// StepsOn returns the operation as the work of a copy.
+func (o Operation) StepsOn(client int) (steps []runner.Step) {
 	if len(o.Positions) == 0 {
 		return []runner.Step{{Client: client, Program: o.Program}}
 	}
@@ -152,7 +152,7 @@ func (o Operation) stepsOn(client int) (steps []runner.Step) {
 // observeOperation runs some requests of a program alone, unless a solo run has just those.
 func (d *discovery) observeOperation(program string, positions []int, solo *runner.Run) Operation {
 	o := Operation{Program: program, Positions: positions}
-	c := d.Series.Case(o.stepsOn(0), 0)
+	c := d.Series.Case(o.StepsOn(0), 0)
 	c.Horizon += time.Duration(len(positions)) * d.Series.Slot
 	if solo != nil && d.Program.Prelude == 0 {
 		scene := *solo
@@ -176,7 +176,7 @@ func (d *discovery) studyPairs(operations []Operation) {
 			if d.raced && first.Program == second.Program && slices.Equal(first.Positions, second.Positions) {
 				continue // Its role has that run.
 			}
-			c := d.Series.Case(slices.Concat(first.stepsOn(0), second.stepsOn(1)), d.Series.Slot)
+			c := d.Series.Case(slices.Concat(first.StepsOn(0), second.StepsOn(1)), d.Series.Slot)
 			if r := d.Series.Run(d.Runner, c); r.IsWhole() {
 				serials = append(serials, r)
 			}

@@ -47,7 +47,7 @@ func (d *discovery) describeSubscribers(roles []*role) {
 			if second.Program == first.Program {
 				return false
 			}
-			r := d.inSeries(d.Profile, first.stepsOn(0), second.stepsOn(1))
+			r := d.inSeries(d.Profile, first.StepsOn(0), second.StepsOn(1))
 			return r.IsWhole() && slices.ContainsFunc(r.Requests, isUnknown)
 		}
 		if len(first.Positions) == 0 && slices.ContainsFunc(d.Operations, reactsTo) {
@@ -64,10 +64,10 @@ func (d *discovery) inSeries(p *Profile, first, second []runner.Step) *runner.Ru
 // affects reports whether two operations contend for something, or the second does other work after the first than alone.
 func (d *discovery) affects(p *Profile, first, second Operation) bool {
 	spec := &d.Baseline.Spec
-	if r := d.inSeries(p, first.stepsOn(0), second.stepsOn(1)); r.IsWhole() && spec.Trace(r.Log).ProgramsContend() {
+	if r := d.inSeries(p, first.StepsOn(0), second.StepsOn(1)); r.IsWhole() && spec.Trace(r.Log).ProgramsContend() {
 		return true
 	}
-	r, client := d.inSeries(p, first.stepsOn(1), second.stepsOn(0)), runner.ClientName(0) // It is the same caller as when it is alone.
+	r, client := d.inSeries(p, first.StepsOn(1), second.StepsOn(0)), runner.ClientName(0) // It is the same caller as when it is alone.
 	return r.IsWhole() && !slices.Equal(spec.Trace(r.Log).WorkOf(client), spec.Trace(second.Alone.Log).WorkOf(client))
 }
 

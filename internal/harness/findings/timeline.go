@@ -65,6 +65,9 @@ func Timeline(r *runner.Run, v rules.Violation) []Step {
 		if e.At > v.Until.At || e.At == v.Until.At && e.seq > v.Until.Seq {
 			break
 		}
+		if 0 < e.seq && e.seq <= v.Since.Seq {
+			continue
+		}
 		decisive := e.Blamed || i+1 == len(entries) || e.seq == v.Until.Seq
 		if first, repeats := shown[e.Who+e.kind]; repeats && !decisive {
 			steps[first].Repeats++

@@ -42,6 +42,17 @@ func (s *Spec) isTraceOfAttempt(c *change) bool {
 	return c.Old == nil || !b.writers[c.request.Signature()] || isAside
 }
 
+// onlyPrepares reports whether a request is refused halfway, and has only stored what it stores whatever it finds. If a rival has
+// stored the same, nothing is left of it.
+func (s *Spec) onlyPrepares(o *Operation) bool {
+	isComputed := func(c *change) bool {
+		return slices.ContainsFunc(c.request.Effects, func(e evidence.Effect) bool {
+			return e.Kind == evidence.Write && (e.Relative || e.Appends || s.Computes(Write{e, c.request}))
+		})
+	}
+	return s.givesUp(o) && !o.Failed() && !s.behaviourOf(o).paths[s.pathOf(o)] && !slices.ContainsFunc(o.changes, isComputed)
+}
+
 // searchWithoutAttempts tries the orders that lack the operations which have only tried.
 func (c *comparison) searchWithoutAttempts(modes []Mode, isCutShort func(*Operation) bool) (Result, Doubt) {
 	s, gaveUp, marked := c.spec, map[*Operation]bool{}, map[cell]bool{}

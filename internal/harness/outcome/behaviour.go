@@ -25,6 +25,8 @@ type behaviour struct {
 	locks bool
 	// paths is the set of its [Spec.pathOf].
 	paths map[string]bool
+	// endings is the set of the [endingOf] of its process.
+	endings map[string]bool
 	// writers is the set of the signatures with which it changes data, or commits that.
 	writers map[string]bool
 	// checks holds, by the signature of a request that only reads, the protected places there that some operation writes.
@@ -45,7 +47,8 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 		b := s.behaviours[o.Name()]
 		if b == nil {
 			b = &behaviour{successes: map[string]bool{}, refusals: map[string]bool{}, usual: map[string]bool{}, alwaysSucceeds: true,
-				paths: map[string]bool{}, writers: map[string]bool{}, checks: map[string][]string{}, uses: map[string]bool{}}
+				paths: map[string]bool{}, writers: map[string]bool{}, checks: map[string][]string{}, uses: map[string]bool{},
+				endings: map[string]bool{}}
 			s.behaviours[o.Name()] = b
 		}
 		answers := b.refusals
@@ -58,7 +61,7 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 		}
 		answers[s.answerOf(o)], answers[s.kindOf(o)] = true, true
 		b.alwaysSucceeds = b.alwaysSucceeds && s.hasEffect(o) && !o.Failed()
-		b.fails = b.fails || o.Failed()
+		b.fails, b.endings[endingOf(o.Process)] = b.fails || o.Failed(), true
 		b.paths[s.pathOf(o)], b.locks = true, b.locks || len(o.holds) > 0
 		for _, c := range o.changes {
 			b.writers[c.request.Signature()] = true

@@ -1,6 +1,7 @@
 package outcome
 
 import (
+	"net/http"
 	"slices"
 	"strings"
 
@@ -50,6 +51,8 @@ const (
 	Unexplained
 	// Response means that it is only in a response, which has come from an older state of the data.
 	Response
+	// Repeated means that it is only in the response to a repeat of a request that HTTP defines as idempotent.
+	Repeated
 )
 
 // Comparison is a run beside the serial ones.
@@ -71,24 +74,11 @@ type Comparison struct {
 	Places []string
 	// Surplus is a write whose place has more records than in any serial run, or nil.
 	Surplus *evidence.Request
-	// Observed is the outcome of the run, and Expected that of each order of all its operations.
+	// Earlier holds the operations of other callers that have ended before those of the Conflict began.
+	Earlier []*Operation
+	// Observed is the outcome of the other operations, and Expected that of each of their orders.
 	Observed Summary
 	Expected []Summary
-}
-
-// Summary is an outcome for a reader.
-type Summary struct {
-	// Order is nil for the observed run.
-	Order   Order
-	Answers []Answer
-	// Data holds what has changed, in the places that differ.
-	Data []string
-}
-
-// Answer is the response to an operation of the observed run, or to its counterpart. That of a process is empty.
-type Answer struct {
-	Operation *Operation
-	Text      string
 }
 
 // reference is a serial run.
@@ -151,6 +141,10 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 		found.Result, found.Doubt, found.Conflict, found.Extra = Doubtful, Response, x, nil
 		return found
 	}
+	if found.Result == Different && len(found.Places) == 0 && deleteTheSame(found.Extra) {
+		found.Result, found.Doubt = Doubtful, Repeated
+		return found
+	}
 	differs := func(place string) bool { return slices.Contains(found.Places, place) }
 	sections := t.graph(t.accesses(), true)
 	inSection := sections.conflict(differs)
@@ -176,6 +170,14 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 		found.Conflict = whole.conflict(differs)
 	}
 	return found
+}
+
+// deleteTheSame reports whether some operations are one DELETE and its repeats. Each caller has what it has asked for,
+// whoever has done it, and the response to a repeat may differ (RFC 9110, 9.2.2).
+func deleteTheSame(operations []*Operation) bool {
+	return len(operations) > 1 && !slices.ContainsFunc(operations, func(o *Operation) bool {
+		return o.Exchange == nil || o.Title() != operations[0].Title() || !strings.HasPrefix(o.Title(), http.MethodDelete+" ")
+	})
 }
 
 // differsBesideLocks reports whether a run differs only in external effects which no holder makes, and which only a race
@@ -219,7 +221,7 @@ func (c *comparison) search(calm bool) (Result, Doubt) {
 	isCutShort := func(o *Operation) bool {
 		return (c.disturbed(o) || unfinished(o)) && s.pathOf(o) != "" && !s.behaviourOf(o).paths[s.pathOf(o)]
 	}
-	orders := c.orders(func(o *Operation) bool { return s.isRefused(o) || !calm && !s.hasEffect(o) })
+	orders := c.orders(func(o *Operation) bool { return s.isRefused(o) || !calm && !s.hasEffect(o) || s.onlyPrepares(o) })
 	modes := []Mode{BackToBack, Spaced}
 	if slices.ContainsFunc(c.Operations, isCutShort) { // Only the same fault can give the same part of its work.
 		modes = nil
@@ -334,95 +336,4 @@ func (c *comparison) matchesBesideCaches(r reference, state []Line) bool {
 		serial := r.counterparts[o]
 		return c.spec.claimsSuccess(o) && !c.spec.hasEffect(serial) && c.spec.kindOf(serial) != c.spec.kindOf(o)
 	})
-}
-
-// describe puts the outcome beside those of the longest orders.
-func (c *comparison) describe(found *Comparison) {
-	s := c.spec
-	longest := keep(c.references, func(r reference) bool { return len(r.order) == len(c.references[0].order) })
-	longest = slices.CompactFunc(longest, func(a, b reference) bool { return slices.Equal(a.order, b.order) })
-	counts := func(place string) bool { return s.Protects(place) != (found.Doubt == Unprotected) }
-	shown := map[string]bool{}
-	for i, r := range longest {
-		places := keep(differingPlaces(c.state, r.state), counts)
-		if i == 0 || len(places) < len(found.Places) {
-			found.Places = places
-		}
-		for _, place := range places {
-			shown[place] = true
-		}
-	}
-	operations := keep(c.Operations, func(o *Operation) bool { return slices.Contains(longest[0].order, o) && !isLogin(o) })
-	summarize := func(order Order, state []Line, counterpart func(*Operation) *Operation) Summary {
-		summary := Summary{Order: keep(order, func(o *Operation) bool { return !isLogin(o) })}
-		answered := summary.Order
-		if order == nil {
-			answered = operations
-		}
-		if !slices.ContainsFunc(answered, func(o *Operation) bool { return o.Exchange != nil }) {
-			answered = nil
-		}
-		for _, o := range keep(answered, func(o *Operation) bool { return counterpart(o) != nil }) {
-			summary.Answers = append(summary.Answers, Answer{o, s.answerOf(counterpart(o))})
-		}
-		for _, line := range keep(state, func(l Line) bool { return shown[l.Place] }) {
-			summary.Data = append(summary.Data, line.Text)
-		}
-		return summary
-	}
-	found.Observed = summarize(nil, c.state, func(o *Operation) *Operation { return o })
-	for _, r := range longest {
-		if !slices.ContainsFunc(found.Expected, func(known Summary) bool {
-			return slices.Equal(known.Order, keep(r.order, func(o *Operation) bool { return !isLogin(o) }))
-		}) {
-			found.Expected = append(found.Expected, summarize(r.order, r.state, func(o *Operation) *Operation { return r.counterparts[o] }))
-		}
-	}
-	found.Extra, found.Surplus = c.extra(longest), c.surplus(longest)
-}
-
-// differingPlaces returns the places whose lines differ between two states.
-func differingPlaces(a, b []Line) (places []string) {
-	counts := map[Line]int{}
-	for _, line := range a {
-		counts[line]++
-	}
-	for _, line := range b {
-		counts[line]--
-	}
-	for _, line := range slices.Concat(a, b) {
-		if counts[line] != 0 && !slices.Contains(places, line.Place) {
-			places = append(places, line.Place)
-		}
-	}
-	return places
-}
-
-// extra returns the operations that succeed, if each of some serial runs lets fewer of them have an effect.
-func (c *comparison) extra(references []reference) []*Operation {
-	effective := keep(c.Operations, func(o *Operation) bool { return (c.spec.hasEffect(o) || c.spec.claimsSuccess(o)) && !isLogin(o) })
-	for _, r := range references {
-		isRefused := func(o *Operation) bool {
-			serial := r.counterparts[o]
-			return serial != nil && (!c.spec.hasEffect(serial) || c.spec.recordsInCache(o, serial))
-		}
-		if !slices.ContainsFunc(effective, isRefused) {
-			return nil
-		}
-	}
-	return effective
-}
-
-// surplus returns the last write that has added to a protected place which gets less in each of some serial runs, or nil.
-func (c *comparison) surplus(references []reference) *evidence.Request {
-	size := func(state []Line, place string) int {
-		return len(keep(state, func(l Line) bool { return l.Place == place && !strings.HasSuffix(l.Text, " is deleted") }))
-	}
-	for _, x := range slices.Backward(c.ownChanges()) {
-		asMany := func(r reference) bool { return size(r.state, x.place) >= size(c.state, x.place) }
-		if x.Old == nil && c.spec.Protects(x.place) && !slices.ContainsFunc(references, asMany) {
-			return x.request
-		}
-	}
-	return nil
 }

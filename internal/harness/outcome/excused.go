@@ -2,7 +2,9 @@ package outcome
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"locksim/internal/harness/evidence"
 )
@@ -60,6 +62,28 @@ func (t *Trace) IgnoredWrite() *evidence.Request {
 		}
 	}
 	return nil
+}
+
+// DroppedWrite returns a write that takes effect in every serial run but has not, if its process shows no sign of that.
+func (t *Trace) DroppedWrite() *evidence.Request {
+	for _, o := range t.Operations {
+		b := t.spec.behaviourOf(o)
+		if o.Exchange != nil || !b.alwaysSucceeds || t.spec.hasEffect(o) || !o.Ended().Happened() || !b.endings[endingOf(o.Process)] {
+			continue
+		}
+		isRefused := func(q *evidence.Request) bool {
+			return b.writers[q.Signature()] && !q.Has(evidence.Write) && !q.UsesLock(t.spec.Locks.Match)
+		}
+		if i := slices.IndexFunc(o.Requests, isRefused); i >= 0 {
+			return o.Requests[i]
+		}
+	}
+	return nil
+}
+
+// endingOf returns the exit status and the last output of a process, without any word that has a figure.
+func endingOf(p *evidence.Process) string {
+	return fmt.Sprint(p.Exit.Code, slices.DeleteFunc(strings.Fields(strings.Join(p.Output, " ")), figure.MatchString))
 }
 
 func hasFailed(q *evidence.Request) bool { return q.Failed || q.Abandoned.Happened() }

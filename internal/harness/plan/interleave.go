@@ -9,6 +9,7 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/runner"
 )
@@ -114,8 +115,7 @@ func conflicting(r *runner.Run, client, visitor int, rival discover.Operation) (
 	}
 	trace := r.Spec.Trace(r.Log)
 	for _, o := range trace.Operations {
-		ofCaller := o.Client() == runner.ClientName(client) && (o.Exchange == nil || o.Exchange.Visitor == visitor && !o.Exchange.Login)
-		if ofCaller {
+		if (caller{client, visitor}).does(o) {
 			requests = append(requests, trace.Conflicting(o, names...)...)
 		}
 	}
@@ -253,6 +253,10 @@ type caller struct{ client, visitor int }
 
 func (who caller) sends(t runner.Turn) bool {
 	return t.Client == who.client && t.Visitor == who.visitor
+}
+
+func (who caller) does(o *outcome.Operation) bool {
+	return o.Client() == runner.ClientName(who.client) && (o.Exchange == nil || o.Exchange.Visitor == who.visitor && !o.Exchange.Login)
 }
 
 // withCaller lets a caller of a case do the second operation of a pairing, and come to its first conflict at some time.

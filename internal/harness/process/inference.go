@@ -158,7 +158,9 @@ func (t *tracker) inferRelease(r *evidence.Request) {
 		})
 		foreign := slices.ContainsFunc(r.Effects, removes) && !u.LiveAt(r.Executed.Next())
 		otherHolder := r.Hold != nil && r.Hold != u.Hold && r.Hold.Lock == u.Lock && r.Hold.Includes(r.Caller)
-		if u.holding() && (own && !otherHolder || foreign && r.Hold == u.Hold) {
+		// The release of an earlier attempt may arrive late. The program does not know that it has hit this one.
+		isLate := r.Sent.Before(u.From) && !slices.ContainsFunc(u.Claims, func(c *evidence.Claim) bool { return c.Request.Sent.Before(r.Sent) })
+		if u.holding() && (own && !otherHolder && !isLate || foreign && r.Hold == u.Hold) {
 			u.To, t.released[u.Lock] = r.Sent, u
 			t.end(u)
 			u.witness.Abandon(t.p, u.Lock, history.DoubtRelease)

@@ -25,10 +25,11 @@ func explainOverlapAfterFault(run *judge.Run, o judge.Overlap) *Violation {
 	first, second := o.Earlier, o.Later
 	v := atAcquire(run, second, fmt.Sprintf("%s acquires %s while %s holds it.", second.Client, second.Lock, first.Client))
 	v.Related, v.Relation, v.Mechanism = run.LateWrite(o), "the write without the lock", mechanism(o)
-	switch {
-	case releasedEarly(o) && first.Claims[0].EndedBy.Sent.Before(first.Claims[0].Request.Sent):
-		v.Request, v.Fix = first.Claims[0].EndedBy, "make a new token for each acquire, not one for the process, and compare it in the release."
-		v.Detail += fmt.Sprintf(" The release of an earlier hold of %s has arrived late, and has deleted the key of this one.", first.Client)
+	isHitLate := func(c *evidence.Claim) bool { return c.Surrendered() && c.EndedBy.Sent.Before(c.Request.Sent) }
+	switch late := slices.IndexFunc(first.Claims, isHitLate); {
+	case late >= 0:
+		v.Request, v.Fix = first.Claims[late].EndedBy, "make a new token for each acquire and each retry, and compare it in the release."
+		v.Detail += fmt.Sprintf(" An earlier release of %s has arrived late, and has deleted the key of this hold.", first.Client)
 	case releasedEarly(o):
 		v.Request, v.Fix = first.Claims[0].EndedBy, "finish or cancel the work before the release, also when handling an error or a signal."
 		v.Detail += fmt.Sprintf(" %s has deleted its own key too early.", first.Client)

@@ -306,6 +306,7 @@ var doubts = map[outcome.Doubt]string{
 	outcome.Attempt:     "It is what a refused operation has added without a lock, which may be meant.",
 	outcome.Sections:    "Each critical section is atomic by itself, which may be enough.",
 	outcome.Response:    "The data is that of a serial order.",
+	outcome.Repeated:    "The data is that of a serial order, and DELETE is idempotent.",
 	outcome.Unexplained: "They use the data one after the other, so it may depend on chance or on time.",
 }
 
@@ -316,6 +317,10 @@ func explainRace(run *judge.Run, n judge.NotSerializable, what string) *Violatio
 		d := diagnose(run, n.Conflict, names(n.Comparison))
 		v = &d.Violation
 		v.Keys = []string{n.Conflict.Check.Key, n.Conflict.Change.Key, n.Conflict.Act.Key}
+	}
+	if count := len(n.Earlier); count > 0 && run.Faultless() {
+		last := slices.MaxFunc(n.Earlier, func(a, b *outcome.Operation) int { return a.Ended().Seq - b.Ended().Seq })
+		what, v.Since = fmt.Sprintf("Other callers have already run %s. %s", times(count), what), last.Ended()
 	}
 	v.Detail = strings.Join(strings.Fields(what+" "+v.Detail+" "+doubts[n.Doubt]), " ")
 	v.Race = raceOf(n.Comparison)

@@ -158,6 +158,8 @@ type Violation struct {
 	Fix   string
 	// Until is the moment by which the run has shown the violation.
 	Until evidence.Moment
+	// Since ends the part of the run that has only led up to it, or is zero.
+	Since evidence.Moment
 }
 
 // Explain returns a violation for each harm of a run that is the program's own, and those of the lints.

@@ -50,7 +50,9 @@ type Process struct {
 	Anonymous bool
 	// Background makes its calls those of another thread.
 	Background bool
-	conns      map[string]guest.Conn
+	// Line is where an interpreter is in its script, or 0. It is added to the call sites.
+	Line  int
+	conns map[string]guest.Conn
 }
 
 // caller returns the frames of the program: those in test files and in package recipe.
@@ -58,6 +60,9 @@ func (p *Process) caller() guest.Caller {
 	from, pcs := guest.Caller{Thread: 1}, make([]uintptr, 8)
 	if p.Background {
 		from.Thread++
+	}
+	if p.Line > 0 {
+		from.Stack = []guest.Site{{File: "script", Line: p.Line}}
 	}
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs)])
 	for frame, more := frames.Next(); more && !p.Anonymous; frame, more = frames.Next() {

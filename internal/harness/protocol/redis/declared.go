@@ -29,6 +29,7 @@ const (
 	separateExpire     = "a Redis key that never gets its EXPIRE"
 	expiryAfterProbe   = "a Redis key that expires just after EXISTS or TTL"
 	expiryBeforeWrite  = "a Redis key that expires between a read and a write"
+	lostTTL            = "a lost update of the TTL of a Redis key"
 	published          = "repeated or missing messages of PUBLISH"
 	lostData           = evidence.LostInRestart
 )
@@ -164,6 +165,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: expiryAfterProbe,
 			Reason: "the next read then finds nothing, and SET refuses a TTL of 0 or less; read it once, and write with XX KEEPTTL",
 			Faults: []string{"contention", "short-pause"}, Assumption: "the program copes with data that has just expired"},
+		{Support: declared.Listed, Names: lostTTL,
+			Reason: "the program reads it and sets another without a lock, and TTLs of data are not compared; do both in one script",
+			Faults: []string{"contention"}, Assumption: "the last TTL may win"},
 		{Support: declared.Listed, Names: published, Reason: "they are delivered, but only what a tested subscriber writes is judged"},
 		{Support: declared.Listed, Names: lostData,
 			Reason: "it is not counted as damage, though work that it marks as done is then repeated (see --persistence)",

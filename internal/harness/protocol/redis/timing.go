@@ -70,6 +70,7 @@ func (c *conn) checkTTLs(r *evidence.Request, accesses []redistap.Access) {
 			behaviours.CheckIf(len(accesses) == 1 && isEarlier(last.found), use, expiryBeforeWrite)
 		case len(accesses) == 1:
 			behaviours.CheckIf(isEarlier(last.found) && trustsProbe(last.probe, a), use, expiryAfterProbe)
+			behaviours.CheckIf(isEarlier(last.found) && r.Hold == nil && replacesSeenTTL(last.probe, a), use, lostTTL)
 			last.probe = ""
 			if !a.Modified {
 				last = keyUse{found: r, probe: a.Name}
@@ -91,6 +92,13 @@ func trustsProbe(probe string, a redistap.Access) bool {
 			!slices.Contains(optionsOf(a.Args), "KEEPTTL") && (a.After.TTL-a.Before.TTL).Abs() < time.Second
 	}
 	return false
+}
+
+// replacesSeenTTL reports whether a command sets another TTL after one that has read it.
+func replacesSeenTTL(probe string, a redistap.Access) bool {
+	isConditional := slices.ContainsFunc(optionsOf(a.Args), func(option string) bool { return option == "GT" || option == "LT" })
+	return slices.Contains([]string{"TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME"}, probe) && strings.Contains(a.Name, "EXPIRE") &&
+		a.Modified && !isConditional
 }
 
 // createsWithoutTTL reports whether a command keeps the TTL of its key, and creates one that is missing.

@@ -32,6 +32,7 @@ func TestWhatNoOutcomeShowsIsListed(t *testing.T) {
 		{"expires between", "SET k 1 EX 9|GET k|SET k 2 KEEPTTL", "SET k 1 EX 9|GET k|SET k 2 XX KEEPTTL"},
 		{"just after", "SET k 1 EX 9|EXISTS k|GET k", "SET k 1 EX 9|GET k|GET k|MULTI|EXISTS k|GET k|EXEC"},
 		{"just after", "SET k 1 EX 9|TTL k|SETEX k 9 2", "SET k 1 EX 9|TTL k|SETEX k 60 2|TTL k|SET k 3 XX KEEPTTL"},
+		{"lost update of the TTL", "SET k 1 EX 9|TTL k|EXPIRE k 69", "SET k 1 EX 9|GET k|EXPIRE k 69|TTL k|EXPIRE k 99 GT"},
 		{"lists keys", "MSET a 1 b 1|KEYS *", "MSET a 1 b 1|KEYS a"},
 		{"table's keys", "EVAL cjson.encode{a=1,b=2} 0", "EVAL cjson.encode{1,2} 0"},
 		{"table's keys", "EVAL pairs{a=1,b=2} 0", "EVAL pairs{a=1} 0"},

@@ -1,0 +1,127 @@
+package explore_test
+
+import (
+	"net/http"
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
+)
+
+// kiosk checks its stock before the lock.
+type kiosk struct {
+	stock            int
+	rechecks, serves bool
+}
+
+func (s kiosk) buy(p proc) (status int) {
+	inStock := func() bool {
+		n, err := strconv.Atoi(p.Redis("GET", "stock")) // the check
+		return err == nil && n > 0
+	}
+	status = http.StatusConflict
+	if inStock() {
+		recipe.Job{Unmarked: true, Work: func(p proc) {
+			if !s.rechecks || inStock() {
+				p.Redis("DECR", "stock")
+				p.Redis("RPUSH", "orders", "book")
+				status = http.StatusOK
+			}
+		}}.Run(p)
+	}
+	return status
+}
+
+func (s kiosk) test(t *testing.T) outcome {
+	seed := seededWith("SET", "stock", s.stock)
+	if s.serves {
+		return testRoute(t, "POST /buy", s.buy, seed)
+	}
+	return testWith(t, experiment.Everyday, func(p proc) { s.buy(p) }, seed)
+}
+
+func testRoute(t *testing.T, route string, handle func(proc) int, seed func(*runner.Target)) outcome {
+	return testWith(t, experiment.Everyday, func(p proc) {
+		p.Serve(":80", func(request string) int {
+			if request != route {
+				return http.StatusNotFound
+			}
+			return handle(p)
+		})
+	}, seed, requesting(route))
+}
+
+func TestOutdatedCheckIsRacedAtItsLimit(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for serves, rule := range map[bool]string{false: "extra-writes", true: "accepts-twice"} {
+		for stock, earlier := range map[int]string{2: "once", 7: "6 times", 20: "19 times"} {
+			o := kiosk{stock: stock, serves: serves}.test(t)
+			o.requireBug(t, rule, "the check")
+			require.Contains(t, o.Findings[0].Detail, "already run "+earlier)
+			require.Equal(t, []string{"orders gets book", "orders gets book", "stock = -1"}, o.Findings[0].Race.Outcomes[0].Data)
+			require.NotContains(t, o.text, "GET stock -> 2")
+		}
+		for _, s := range []kiosk{{21, false, serves}, {7, true, serves}} {
+			o := s.test(t)
+			require.Equal(t, testreport.Pass, o.Status)
+			require.Equal(t, s.rechecks, len(o.fault(t, "contention").Assumptions) == 0)
+		}
+	}
+}
+
+func TestOnlyARepeatedDeleteWithoutAnotherEffectIsAWarning(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for _, c := range []struct {
+		route   string
+		refunds bool
+		want    rules.Level
+	}{{"DELETE /order", false, rules.Warning}, {"DELETE /order", true, rules.Error}, {"POST /redeem", false, rules.Error}} {
+		o := testRoute(t, c.route, func(p proc) int {
+			if p.Redis("GET", "order") != "paid" {
+				return http.StatusGone
+			}
+			p.Redis("DEL", "order")
+			if c.refunds {
+				p.Redis("INCR", "refunds")
+			}
+			return http.StatusOK
+		}, seededWith("SET", "order", "paid"))
+		require.Equal(t, []string{"accepts-twice"}, o.rules(c.want), "%+v", c)
+		require.Equal(t, c.want == rules.Error, o.Status == testreport.Fail, "%+v", c)
+	}
+}
+
+const swapIfSame = `if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("set", KEYS[1], ARGV[1] .. "1") end`
+
+func TestDroppedCompareAndSwapIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	requireAssumed(t, "contention", "may be dropped", func(p proc, flawed bool) {
+		if p.Redis("EVAL", swapIfSame, 1, "n", p.Redis("GET", "n")) != "OK" && !flawed {
+			p.Log("conflict")
+		}
+	}, seededWith("SET", "n", 1))
+}
+
+func TestRefusedRequestMayStoreOnlyWhatItsRivalStoresToo(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for command, fails := range map[string]bool{"SET": false, "INCRBY": true} {
+		o := testRoute(t, "POST /edit", func(p proc) int {
+			p.Redis(command, "edited", 1)
+			if p.Redis("EVAL", swapIfSame, 1, "n", p.Redis("GET", "n")) != "OK" {
+				return http.StatusConflict
+			}
+			return http.StatusOK
+		}, seededWith("MSET", "n", 1, "edited", 0))
+		require.Equal(t, fails, o.Status == testreport.Fail, command)
+	}
+}

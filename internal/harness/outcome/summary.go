@@ -1,0 +1,136 @@
+package outcome
+
+import (
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+)
+
+// Summary is an outcome for a reader.
+type Summary struct {
+	// Order is nil for the observed run.
+	Order   Order
+	Answers []Answer
+	// Data holds what has changed, in the places that differ.
+	Data []string
+}
+
+// Answer is the response to an operation of the observed run, or to its counterpart. That of a process is empty.
+type Answer struct {
+	Operation *Operation
+	Text      string
+}
+
+// describe puts the outcome beside those of the longest orders.
+func (c *comparison) describe(found *Comparison) {
+	s := c.spec
+	longest := keep(c.references, func(r reference) bool { return len(r.order) == len(c.references[0].order) })
+	longest = slices.CompactFunc(longest, func(a, b reference) bool { return slices.Equal(a.order, b.order) })
+	counts := func(place string) bool { return s.Protects(place) != (found.Doubt == Unprotected) }
+	shown := map[string]bool{}
+	for i, r := range longest {
+		places := keep(differingPlaces(c.state, r.state), counts)
+		if i == 0 || len(places) < len(found.Places) {
+			found.Places = places
+		}
+		for _, place := range places {
+			shown[place] = true
+		}
+	}
+	found.Earlier = c.earlierThan(found.Conflict)
+	isShown := func(o *Operation) bool { return !isLogin(o) && !slices.Contains(found.Earlier, o) }
+	before := s.state(keep(c.changes, func(x *change) bool { return slices.Contains(found.Earlier, x.operation) }))
+	operations := keep(c.Operations, func(o *Operation) bool { return slices.Contains(longest[0].order, o) && isShown(o) })
+	summarize := func(order Order, state []Line, counterpart func(*Operation) *Operation) Summary {
+		summary := Summary{Order: keep(order, isShown)}
+		answered := summary.Order
+		if order == nil {
+			answered = operations
+		}
+		if !slices.ContainsFunc(answered, func(o *Operation) bool { return o.Exchange != nil }) {
+			answered = nil
+		}
+		for _, o := range keep(answered, func(o *Operation) bool { return counterpart(o) != nil }) {
+			summary.Answers = append(summary.Answers, Answer{o, s.answerOf(counterpart(o))})
+		}
+		for _, line := range keep(linesSince(before, state), func(l Line) bool { return shown[l.Place] }) {
+			summary.Data = append(summary.Data, line.Text)
+		}
+		return summary
+	}
+	found.Observed = summarize(nil, c.state, func(o *Operation) *Operation { return o })
+	for _, r := range longest {
+		if !slices.ContainsFunc(found.Expected, func(known Summary) bool {
+			return slices.Equal(known.Order, keep(r.order, isShown))
+		}) {
+			found.Expected = append(found.Expected, summarize(r.order, r.state, func(o *Operation) *Operation { return r.counterparts[o] }))
+		}
+	}
+	found.Extra, found.Surplus = keep(c.extra(longest), isShown), c.surplus(longest)
+}
+
+// earlierThan returns [Comparison.Earlier] for a conflict, which may be nil.
+func (t *Trace) earlierThan(x *Conflict) []*Operation {
+	return keep(t.Operations, func(o *Operation) bool {
+		takesPart := func(a Access) bool { return a.Operation.hasCallerOf(o) || a.Operation.firstStep() < o.lastStep() }
+		return x != nil && !isLogin(o) && o.Ended().Happened() && !slices.ContainsFunc([]Access{x.Check, x.Change, x.Other}, takesPart)
+	})
+}
+
+// linesSince returns the lines that a state has in addition to an earlier one.
+func linesSince(earlier, state []Line) []Line {
+	state = slices.Clone(state)
+	for _, line := range earlier {
+		if i := slices.Index(state, line); i >= 0 {
+			state = slices.Delete(state, i, i+1)
+		}
+	}
+	return state
+}
+
+// differingPlaces returns the places whose lines differ between two states.
+func differingPlaces(a, b []Line) (places []string) {
+	counts := map[Line]int{}
+	for _, line := range a {
+		counts[line]++
+	}
+	for _, line := range b {
+		counts[line]--
+	}
+	for _, line := range slices.Concat(a, b) {
+		if counts[line] != 0 && !slices.Contains(places, line.Place) {
+			places = append(places, line.Place)
+		}
+	}
+	return places
+}
+
+// extra returns the operations that succeed, if each of some serial runs lets fewer of them have an effect.
+func (c *comparison) extra(references []reference) []*Operation {
+	effective := keep(c.Operations, func(o *Operation) bool { return (c.spec.hasEffect(o) || c.spec.claimsSuccess(o)) && !isLogin(o) })
+	for _, r := range references {
+		isRefused := func(o *Operation) bool {
+			serial := r.counterparts[o]
+			return serial != nil && (!c.spec.hasEffect(serial) || c.spec.recordsInCache(o, serial))
+		}
+		if !slices.ContainsFunc(effective, isRefused) {
+			return nil
+		}
+	}
+	return effective
+}
+
+// surplus returns the last write that has added to a protected place which gets less in each of some serial runs, or nil.
+func (c *comparison) surplus(references []reference) *evidence.Request {
+	size := func(state []Line, place string) int {
+		return len(keep(state, func(l Line) bool { return l.Place == place && !strings.HasSuffix(l.Text, " is deleted") }))
+	}
+	for _, x := range slices.Backward(c.ownChanges()) {
+		asMany := func(r reference) bool { return size(r.state, x.place) >= size(c.state, x.place) }
+		if x.Old == nil && c.spec.Protects(x.place) && !slices.ContainsFunc(references, asMany) {
+			return x.request
+		}
+	}
+	return nil
+}

@@ -1,0 +1,118 @@
+package plan
+
+import (
+	"slices"
+	"sort"
+
+	"locksim/internal/harness/discover"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
+	"locksim/internal/harness/runner"
+)
+
+// An outdated check does harm only at its limit: the last seat, or the last of a balance. The user's data need not be there.
+// So the rival is repeated until the check refuses, and the two are interleaved again one step before that.
+
+// maxRepeats is how far a limit is looked for. Every run of the race then has up to so many earlier operations.
+const maxRepeats = 20
+
+// AtLimits returns an experiment for each pair of operations in which the first has acted on an outdated check without harm.
+func (t *Planner) AtLimits(interleaved []Outcome) (experiments []Experiment) {
+	if !t.Baseline.Spec.Finite() || t.Tick > 0 {
+		return nil
+	}
+	var harmless []*runner.Run
+	settled := map[[2]int]bool{}
+	for _, result := range interleaved {
+		for _, r := range result.Runs {
+			if r.Buggy {
+				settled[t.operationsOf(r.Case)] = true
+			} else if r.IsWhole() && r.Comparison.Result == outcome.Same {
+				harmless = append(harmless, r)
+			}
+		}
+	}
+	for _, r := range harmless {
+		pair := t.operationsOf(r.Case)
+		for _, x := range r.Trace().StaleChecks() {
+			if !settled[pair] && min(pair[0], pair[1]) >= 0 && x.Check.Request.Client == runner.ClientName(0) {
+				p := pairing{first: t.Operations[pair[0]], second: t.Operations[pair[1]]}
+				settled[pair], experiments = true, append(experiments, interleaving(func(w *tester) { w.raceAtLimit(p, x) }))
+			}
+		}
+	}
+	return experiments
+}
+
+// operationsOf returns the numbers of the operations that c1 and c2 have in an interleaving. Each is -1 if there is none.
+func (t *Planner) operationsOf(c runner.Case) (pair [2]int) {
+	for client := range pair {
+		var positions []int
+		for _, turn := range c.Turns {
+			if turn.Client == client && turn.Delay != runner.Never {
+				positions = append(positions, turn.Position)
+			}
+		}
+		pair[client] = slices.IndexFunc(t.Operations, func(o discover.Operation) bool {
+			return o.Program == c.ProgramOf(client) && slices.Equal(o.Positions, positions) && len(t.Titled(o.Program).Jobs) == 0
+		})
+	}
+	return pair
+}
+
+// raceAtLimit interleaves a pairing at the limit of its first operation's check, if that is within reach.
+func (w *tester) raceAtLimit(p pairing, x outcome.Conflict) {
+	scenes := map[int]*runner.Run{}
+	sends := func(repeats int, model *evidence.Request) bool {
+		if scenes[repeats] == nil {
+			scenes[repeats] = w.Observe(w.afterRepeats(p, repeats), runner.MaxEvents)
+		}
+		return slices.ContainsFunc(scenes[repeats].Trace().Operations, func(o *outcome.Operation) bool {
+			isAlike := func(q *evidence.Request) bool { return q.Signature() == model.Signature() }
+			return caller{}.does(o) && slices.ContainsFunc(o.Requests, isAlike)
+		})
+	}
+	isRefused := func(repeats int) bool { return !sends(repeats, x.Act.Request) }
+	if isRefused(1) || !isRefused(maxRepeats) { // The first limit has been raced.
+		return
+	}
+	limit := 2 + sort.Search(maxRepeats-2, func(i int) bool { return isRefused(2 + i) })
+	if !sends(limit, x.Check.Request) { // Something else refuses it first, such as a rate limit.
+		return
+	}
+	p.first.Alone = scenes[limit-1]
+	for _, places := range switchPointsOf(p) {
+		w.switchOnce(p, places)
+	}
+}
+
+// afterRepeats returns the case in which other callers repeat the second operation of a pairing, and c1 then does the first.
+func (w *tester) afterRepeats(p pairing, repeats int) runner.Case {
+	var steps []runner.Step
+	for i := range repeats {
+		who := caller{client: 2 + i}
+		if len(p.second.Positions) > 0 {
+			who = w.earlierCaller(p, i)
+		}
+		for _, step := range p.second.StepsOn(who.client) {
+			step.Visitor = who.visitor
+			steps = append(steps, step)
+		}
+	}
+	c := w.Series.Case(append(steps, p.first.StepsOn(0)...), w.Series.Slot)
+	c.Extra = true
+	return w.Series.WithCaller(c, p.second.Program, 1, 0)
+}
+
+// earlierCaller returns who sends a repeat to a service. A further visitor of c1 is the same user as c2's, and needs no boot.
+// Each visitor has idempotency keys of its own, but there is no time for many to log in.
+func (w *tester) earlierCaller(p pairing, repeat int) caller {
+	who := caller{visitor: 1 + repeat}
+	if w.Titled(p.second.Program).Prelude > 0 {
+		who.visitor = 1
+	}
+	if p.first.Program != p.second.Program {
+		who.client = 2
+	}
+	return who
+}
