@@ -51,6 +51,11 @@ func (c *Claim) LiveAt(m Moment) bool { return !c.Ended.Before(m) && m.At <= c.E
 // Surrendered reports whether the claim's owner removed it.
 func (c *Claim) Surrendered() bool { return c.EndedBy != nil && c.EndedBy.Client == c.Client() }
 
+// HitByOldRelease reports whether its owner has removed it with a request that was sent before the claim's own.
+func (c *Claim) HitByOldRelease() bool {
+	return c.Surrendered() && c.EndedBy.Sent.Before(c.Request.Sent)
+}
+
 // maxTTL is the longest TTL that counts as one. Faults of twice its length can still be injected.
 const maxTTL = 5 * limits.Year
 

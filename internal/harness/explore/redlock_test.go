@@ -3,12 +3,14 @@ package explore_test
 import (
 	"crypto/sha1"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
@@ -76,4 +78,20 @@ func TestRedlockThatAsksInTurn(t *testing.T) {
 		require.Contains(t, test(t, minority.run, three).rules(rules.Error), "works-without-lock")
 		require.Equal(t, []string{"expired-on-arrival"}, test(t, hasty.run, three).rules(rules.Warning))
 	}
+}
+
+// After a partition, TCP delivers the votes and the releases of a failed attempt in the middle of the next one's hold.
+func TestRedlockWithOneTokenForAllAttempts(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	job := drawnJob{ttl: 5 * time.Second, timeout: time.Second, waits: 5, unmarked: true, servers: 3}
+	testSteps := func(steps string) outcome {
+		job.steps = strings.Fields(steps)
+		return test(t, nil, func(target *runner.Target) { *target = job.target() })
+	}
+	require.Empty(t, testSteps("renew work read renew work write held? post").Findings, "it keeps a majority to the end")
+
+	o := testSteps("read work work work work write")
+	require.Equal(t, []string{"overlap-after-fault"}, o.rules(rules.Error))
+	require.Contains(t, o.text, "make a new token for each acquire and each retry")
 }

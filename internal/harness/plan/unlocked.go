@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
@@ -63,4 +64,32 @@ func (w *tester) overtakeWrite(r *runner.Run, q *evidence.Request) {
 	}
 	c.HoldBacks, c.Horizon = []runner.HoldBack{{Client: client, HoldBack: wait}}, c.Horizon+wait.For+w.Tail
 	w.Try(c)
+}
+
+// OldReleases returns experiments for the runs in which a late release deletes a key of its sender's next hold: the first
+// for each line and number of deleted keys. A new rival comes at that moment.
+func OldReleases(first []Outcome) (experiments []Experiment) {
+	seen := map[string]bool{}
+	for _, result := range first {
+		for _, r := range result.Runs {
+			for _, h := range r.Holds {
+				hit := slices.DeleteFunc(slices.Clone(h.Claims), func(c *evidence.Claim) bool { return !c.HitByOldRelease() })
+				if len(hit) == 0 || !r.IsWhole() || r.Buggy {
+					continue
+				}
+				last := slices.MaxFunc(hit, func(a, b *evidence.Claim) int { return a.Ended.Seq - b.Ended.Seq })
+				if kind := fmt.Sprint(last.EndedBy.Signature(), len(hit)); !seen[kind] {
+					seen[kind] = true
+					experiments = append(experiments, Experiment{run: func(w *tester) { w.addRivalAt(r.Case, last.Ended.At+runner.Hop) }})
+				}
+			}
+		}
+	}
+	return experiments
+}
+
+func (w *tester) addRivalAt(c runner.Case, arrival time.Duration) {
+	later := w.WithRivals(c, "", arrival)
+	later.Extra, later.Horizon = true, max(c.Horizon, later.Horizon)
+	w.Try(later)
 }

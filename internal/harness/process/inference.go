@@ -130,7 +130,7 @@ func (t *tracker) takesInnerRow(r *evidence.Request, key string) bool {
 // settleAttempt ends an attempt if the replies so far decide it.
 func (t *tracker) settleAttempt(u *use) {
 	claims := slices.DeleteFunc(t.claimsFor(u), func(c *evidence.Claim) bool {
-		return t.holderOf(c) != nil || c.Counter && c.Joined // Only the first increment wins.
+		return t.holderOf(c) != nil || t.isUnknownVote(c) || c.Counter && c.Joined // Only the first increment wins.
 	})
 	switch {
 	case t.hasQuorum(claims):
@@ -148,6 +148,16 @@ func (t *tracker) settleAttempt(u *use) {
 	}
 }
 
+// isUnknownVote reports whether the program has given up on one of several servers, and has not seen its key there since.
+func (t *tracker) isUnknownVote(c *evidence.Claim) bool {
+	shows := func(e evidence.Effect) bool { return e.Key == c.Key && !e.Blind }
+	readsBack := func(r *evidence.Request) bool {
+		finds := r.Service == c.Request.Service && c.Request.Executed.Before(r.Executed) && c.LiveAt(r.Executed)
+		return finds && r.Received.Happened() && slices.ContainsFunc(r.Effects, shows)
+	}
+	return t.voters(c.Key) > 1 && c.Request.Abandoned.Happened() && !slices.ContainsFunc(t.requests[c.Request.Number:], readsBack)
+}
+
 // inferRelease runs on the server's side. A release that removes another
 // client's claim ends the hold too.
 func (t *tracker) inferRelease(r *evidence.Request) {
@@ -159,7 +169,7 @@ func (t *tracker) inferRelease(r *evidence.Request) {
 		foreign := slices.ContainsFunc(r.Effects, removes) && !u.LiveAt(r.Executed.Next())
 		otherHolder := r.Hold != nil && r.Hold != u.Hold && r.Hold.Lock == u.Lock && r.Hold.Includes(r.Caller)
 		// The release of an earlier attempt may arrive late. The program does not know that it has hit this one.
-		isLate := r.Sent.Before(u.From) && !slices.ContainsFunc(u.Claims, func(c *evidence.Claim) bool { return c.Request.Sent.Before(r.Sent) })
+		isLate := slices.ContainsFunc(u.Claims, func(c *evidence.Claim) bool { return c.EndedBy == r && c.HitByOldRelease() })
 		if u.holding() && (own && !otherHolder && !isLate || foreign && r.Hold == u.Hold) {
 			u.To, t.released[u.Lock] = r.Sent, u
 			t.end(u)

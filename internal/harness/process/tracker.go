@@ -240,7 +240,10 @@ func (t *tracker) noteRefusal(u *use, r *evidence.Request) {
 	for _, e := range r.Effects {
 		at := slot{r.Service, e.Key}
 		live := func(c *evidence.Claim) bool { return slotOf(c) == at && !c.Ended.Before(r.Executed) }
-		if e.Kind == evidence.Read && !e.Ambiguous && u.Covers(e.Key) && !r.IsTable(e.Key) && !slices.ContainsFunc(u.Claims, live) {
+		// An earlier attempt with the same token may have left a vote, which looks like one of the hold's own.
+		looksOwn := func(c *evidence.Claim) bool { return t.voters(c.Key) > 1 && live(c) && t.siblings(u.Claims[0], c) }
+		asks := e.Kind == evidence.Read && !e.Ambiguous && u.Covers(e.Key) && !r.IsTable(e.Key)
+		if asks && !slices.ContainsFunc(u.Claims, live) && !slices.ContainsFunc(t.claims, looksOwn) {
 			u.refused[at], refused = true, true
 		}
 	}

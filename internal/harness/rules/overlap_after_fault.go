@@ -25,8 +25,7 @@ func explainOverlapAfterFault(run *judge.Run, o judge.Overlap) *Violation {
 	first, second := o.Earlier, o.Later
 	v := atAcquire(run, second, fmt.Sprintf("%s acquires %s while %s holds it.", second.Client, second.Lock, first.Client))
 	v.Related, v.Relation, v.Mechanism = run.LateWrite(o), "the write without the lock", mechanism(o)
-	isHitLate := func(c *evidence.Claim) bool { return c.Surrendered() && c.EndedBy.Sent.Before(c.Request.Sent) }
-	switch late := slices.IndexFunc(first.Claims, isHitLate); {
+	switch late := slices.IndexFunc(first.Claims, (*evidence.Claim).HitByOldRelease); {
 	case late >= 0:
 		v.Request, v.Fix = first.Claims[late].EndedBy, "make a new token for each acquire and each retry, and compare it in the release."
 		v.Detail += fmt.Sprintf(" An earlier release of %s has arrived late, and has deleted the key of this hold.", first.Client)
