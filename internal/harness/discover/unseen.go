@@ -67,11 +67,10 @@ func (s *Profile) DescribeExcused(r *runner.Run, report *findings.Report) {
 			Reason: "responses are compared only in runs without a fault", Faults: failures, Assumption: "a failed write may be ignored"})
 		return
 	}
-	if stale := trace.StaleChecks(); len(stale) > 0 && r.Comparison.Result == outcome.Same {
-		addGapAt(report, stale[0].Check.Request, runner.Gap{What: "an outdated read with other data",
-			Reason: "a rival changes what was read, and the program writes all the same; " +
-				"if that read checks a limit, start one step before the limit with --setup",
-			Faults: []string{"contention"}, Assumption: "an outdated read does no harm"})
+	for _, check := range trace.StaleChecks() {
+		if !check.Reread && r.Comparison.Result == outcome.Same {
+			report.AddGap(OtherDataGap(check))
+		}
 	}
 	addGapAt(report, trace.MaskedUpdate(), runner.Gap{What: "a lost update of a time or a random value",
 		Reason: "a write has replaced a rival's unseen, but what differs in every run is not compared; --check can look at it",
@@ -85,6 +84,14 @@ func (s *Profile) DescribeExcused(r *runner.Run, report *findings.Report) {
 	addGapAt(report, trace.DroppedJob(s.Program.Jobs), runner.Gap{What: "the loss of a job whose lock is busy",
 		Reason: "its worker does not put it back, which is right only for a duplicate",
 		Faults: evidence.Races, Assumption: "a job may be lost"})
+}
+
+// OtherDataGap says that a stale check has done no harm with the data that was tried.
+func OtherDataGap(check outcome.StaleCheck) runner.Gap {
+	return runner.Gap{What: "an outdated read with other data", Output: []string{check.Text},
+		Reason: "a rival changes what was read, and the program writes all the same; " +
+			"if that read checks a limit, start one step before the limit with --setup",
+		Faults: []string{"contention"}, Assumption: "an outdated read does no harm"}
 }
 
 // isRejection reports whether a fault fails a request before it takes effect.

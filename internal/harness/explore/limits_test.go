@@ -15,10 +15,10 @@ import (
 	"locksim/internal/testing/thorough"
 )
 
-// kiosk checks its stock before the lock.
+// kiosk checks its stock before the lock. It may read it again under the lock, and may even look at the result.
 type kiosk struct {
-	stock            int
-	rechecks, serves bool
+	stock                     int
+	rereads, rechecks, serves bool
 }
 
 func (s kiosk) buy(p proc) (status int) {
@@ -29,7 +29,7 @@ func (s kiosk) buy(p proc) (status int) {
 	status = http.StatusConflict
 	if inStock() {
 		recipe.Job{Unmarked: true, Work: func(p proc) {
-			if !s.rechecks || inStock() {
+			if !s.rereads || inStock() || !s.rechecks {
 				p.Redis("DECR", "stock")
 				p.Redis("RPUSH", "orders", "book")
 				status = http.StatusOK
@@ -63,13 +63,14 @@ func TestOutdatedCheckIsRacedAtItsLimit(t *testing.T) {
 	t.Parallel()
 	for serves, rule := range map[bool]string{false: "extra-writes", true: "accepts-twice"} {
 		for stock, earlier := range map[int]string{2: "once", 7: "6 times", 20: "19 times"} {
-			o := kiosk{stock: stock, serves: serves}.test(t)
+			o := kiosk{stock: stock, serves: serves, rereads: stock == 7}.test(t)
 			o.requireBug(t, rule, "the check")
 			require.Contains(t, o.Findings[0].Detail, "already run "+earlier)
 			require.Equal(t, []string{"orders gets book", "orders gets book", "stock = -1"}, o.Findings[0].Race.Outcomes[0].Data)
 			require.NotContains(t, o.text, "GET stock -> 2")
 		}
-		for _, s := range []kiosk{{21, false, serves}, {7, true, serves}} {
+		for _, s := range []kiosk{{stock: 21}, {stock: 21, rereads: true}, {stock: 7, rereads: true, rechecks: true}} {
+			s.serves = serves
 			o := s.test(t)
 			require.Equal(t, testreport.Pass, o.Status)
 			require.Equal(t, s.rechecks, len(o.fault(t, "contention").Assumptions) == 0)

@@ -9,45 +9,60 @@ import (
 // A run without a cycle of conflicts is serializable whatever the data. One with a cycle may have a serial outcome only
 // by luck: two buyers who both see a stock of 10 do no harm.
 
-// StaleChecks returns, for each operation of a run that has one, its first protected change after a read that a rival has made
-// outdated. The rival cannot be taken to come wholly after it, and it has not looked again.
-func (t *Trace) StaleChecks() (stale []Conflict) {
+// StaleCheck is a read that a rival makes outdated before the reader's next change of protected data. The rival cannot be
+// taken to come wholly after the reader.
+type StaleCheck struct {
+	*evidence.Request
+	// Reread means that another line sees the new value in time. Only a run at the limit shows whether that repeats the check.
+	Reread bool
+}
+
+// StaleChecks returns those of a run.
+func (t *Trace) StaleChecks() (stale []StaleCheck) {
 	byOperation := map[*Operation][]Access{}
 	for _, a := range t.accesses() {
 		if a.Operation != nil && t.spec.Protects(a.Place) && !a.ofQueue && !a.Operation.sharesProcess {
-			byOperation[a.Operation] = append(byOperation[a.Operation], a)
+			byOperation[a.Operation] = addAccess(byOperation[a.Operation], a)
 		}
 	}
 	for _, o := range t.Operations {
 		for _, rival := range t.Operations {
-			if rival == o || rival.lastStep() < o.firstStep() || o.lastStep() < rival.firstStep() {
-				continue
-			}
-			if x, found := t.spec.staleCheck(byOperation[o], byOperation[rival]); found {
-				stale = append(stale, x)
+			if rival != o && o.firstStep() < rival.lastStep() && rival.firstStep() < o.lastStep() {
+				stale = append(stale, t.spec.staleChecks(byOperation[o], byOperation[rival])...)
 			}
 		}
 	}
 	return stale
 }
 
-func (s *Spec) staleCheck(own, rivals []Access) (x Conflict, found bool) {
-	back := edgesBetween(rivals, own)
-	if len(back) == 0 {
-		return x, false
+func (s *Spec) staleChecks(own, rivals []Access) (stale []StaleCheck) {
+	if !slices.ContainsFunc(rivals, func(a Access) bool { return slices.ContainsFunc(own, a.precedes) }) {
+		return nil
 	}
-	for _, missed := range slices.Backward(edgesBetween(keep(own, s.isCheck), rivals)) {
-		check, change := missed.from, missed.to
-		for _, act := range own {
-			looksAgain := func(a Access) bool {
-				return change.precedes(a) && !act.Request.Sent.Before(a.Request.Sent) && a.informs()
-			}
-			if act.Writes && check.Request.Sent.Before(act.Request.Sent) && change.to.Before(act.to) && !slices.ContainsFunc(own, looksAgain) {
-				return Conflict{Check: check, Change: change, Other: back[0].from, Act: act}, true
-			}
+	for _, check := range keep(own, s.isCheck) {
+		missed := slices.IndexFunc(rivals, check.precedes)
+		if missed < 0 {
+			continue
+		}
+		read, change := check.Request, rivals[missed]
+		act := slices.IndexFunc(own, func(a Access) bool { return a.Writes && read.Sent.Before(a.Request.Sent) && change.to.Before(a.to) })
+		if act < 0 {
+			continue
+		}
+		rereads := keep(own, func(a Access) bool {
+			return change.precedes(a) && !own[act].Request.Sent.Before(a.Request.Sent) && a.informs()
+		})
+		if !slices.ContainsFunc(rereads, func(a Access) bool { return a.Request.Signature() == read.Signature() }) { // That is a retry.
+			stale = append(stale, StaleCheck{read, len(rereads) > 0})
 		}
 	}
-	return x, false
+	return stale
+}
+
+// Work returns how many changes of protected data an operation makes, and whether it reads any that may change.
+func (t *Trace) Work(o *Operation) (changes int, checks bool) {
+	return len(keep(o.changes, func(c *change) bool { return t.spec.Protects(c.place) })),
+		slices.ContainsFunc(t.accesses(), func(a Access) bool { return a.Operation == o && t.spec.isCheck(a) })
 }
 
 // informs reports whether an access lets its sender, or a condition in its request, see the current value.

@@ -2,10 +2,8 @@ package plan
 
 import (
 	"slices"
-	"sort"
 
 	"locksim/internal/harness/discover"
-	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/outcome"
 	"locksim/internal/harness/runner"
 )
@@ -35,7 +33,7 @@ func (t *Planner) AtLimits(interleaved []Outcome) (experiments []Experiment) {
 	for _, r := range harmless {
 		pair := t.operationsOf(r.Case)
 		for _, x := range r.Trace().StaleChecks() {
-			if !settled[pair] && min(pair[0], pair[1]) >= 0 && x.Check.Request.Client == runner.ClientName(0) {
+			if !settled[pair] && min(pair[0], pair[1]) >= 0 && x.Client == runner.ClientName(0) {
 				p := pairing{first: t.Operations[pair[0]], second: t.Operations[pair[1]]}
 				settled[pair], experiments = true, append(experiments, interleaving(func(w *tester) { w.raceAtLimit(p, x) }))
 			}
@@ -61,29 +59,45 @@ func (t *Planner) operationsOf(c runner.Case) (pair [2]int) {
 }
 
 // raceAtLimit interleaves a pairing at the limit of its first operation's check, if that is within reach.
-func (w *tester) raceAtLimit(p pairing, x outcome.Conflict) {
-	scenes := map[int]*runner.Run{}
-	sends := func(repeats int, model *evidence.Request) bool {
-		if scenes[repeats] == nil {
-			scenes[repeats] = w.Observe(w.afterRepeats(p, repeats), runner.MaxEvents)
+func (w *tester) raceAtLimit(p pairing, check outcome.StaleCheck) {
+	usual := w.observeAfter(p, 1)
+	if usual.changes == 0 && usual.IsWhole() { // The test's own data is at the limit.
+		return
+	}
+	below, beyond := usual, w.observeAfter(p, maxRepeats)
+	for beyond.changes < usual.changes && beyond.repeats-below.repeats > 1 {
+		if middle := w.observeAfter(p, (below.repeats+beyond.repeats)/2); middle.changes < usual.changes {
+			beyond = middle
+		} else {
+			below = middle
 		}
-		return slices.ContainsFunc(scenes[repeats].Trace().Operations, func(o *outcome.Operation) bool {
-			isAlike := func(q *evidence.Request) bool { return q.Signature() == model.Signature() }
-			return caller{}.does(o) && slices.ContainsFunc(o.Requests, isAlike)
-		})
 	}
-	isRefused := func(repeats int) bool { return !sends(repeats, x.Act.Request) }
-	if isRefused(1) || !isRefused(maxRepeats) { // The first limit has been raced.
+	if beyond.changes >= usual.changes || !beyond.checks { // Something else may refuse it first, such as a rate limit.
+		w.report.AddGap(discover.OtherDataGap(check))
 		return
 	}
-	limit := 2 + sort.Search(maxRepeats-2, func(i int) bool { return isRefused(2 + i) })
-	if !sends(limit, x.Check.Request) { // Something else refuses it first, such as a rate limit.
-		return
-	}
-	p.first.Alone = scenes[limit-1]
+	p.first.Alone = below.Run
 	for _, places := range switchPointsOf(p) {
 		w.switchOnce(p, places)
 	}
+}
+
+// latecomer is a run with the [outcome.Trace.Work] of the caller that comes after some repeats.
+type latecomer struct {
+	*runner.Run
+	repeats, changes int
+	checks           bool
+}
+
+func (w *tester) observeAfter(p pairing, repeats int) latecomer {
+	l := latecomer{Run: w.Observe(w.afterRepeats(p, repeats), runner.MaxEvents), repeats: repeats}
+	for _, o := range l.Trace().Operations {
+		if l.IsWhole() && (caller{}).does(o) {
+			changes, checks := l.Trace().Work(o)
+			l.changes, l.checks = l.changes+changes, l.checks || checks
+		}
+	}
+	return l
 }
 
 // afterRepeats returns the case in which other callers repeat the second operation of a pairing, and c1 then does the first.

@@ -50,7 +50,7 @@ func drawWork(random *rand.Rand) Operation {
 		limit = Step{Kind: Below, Cell: cell, N: oneOf(random, 1, 3, 6)}
 	}
 	check := oneOf(random, Operation{read}, Operation{read, limit}, Operation{read, limit}, Operation{read, limit, read, limit},
-		Operation{read, readOther, {Kind: SumAbove, N: 1}}, Operation{readOther, {Kind: Above, Cell: other}, read})
+		Operation{read, limit, read}, Operation{read, readOther, {Kind: SumAbove, N: 1}}, Operation{readOther, {Kind: Above, Cell: other}, read})
 	add, set := Step{Kind: Add, Cell: cell, N: n}, Step{Kind: Set, Cell: cell, N: oneOf(random, 0, 1, 7)}
 	change := oneOf(random, add, add, set, Step{Kind: Delete, Cell: cell},
 		Step{Kind: Write, Cell: cell, From: cell, N: n}, Step{Kind: Write, Cell: other, From: cell, N: n},
