@@ -5,9 +5,11 @@ package mongotest
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/protocol"
 	"locksim/internal/testing/wiretest"
 )
 
@@ -89,5 +91,32 @@ func TestInsertsMayCommitOutOfOrder(t *testing.T) {
 		{"", []step{insert(1), {`'count': 'u', 'query': {'a': null}`, "2 @1"}}},
 	} {
 		wiretest.RequireListed(t, c.want, converse(t, nil, []step{insert(0)}, c.steps))
+	}
+}
+
+func TestVersionInWholeSecondsIsNamed(t *testing.T) {
+	const update = `'update': 'c', 'updates': [{'q': {'_id': 1, 'n': 0}, 'u': {'$set': {'n': %d}}}]`
+	second := int64(protocol.Epoch / time.Second)
+	for _, c := range []struct {
+		want, pause, reply string
+		version            int64
+	}{
+		{"as the version", "1300ms", "1 @1", second + 1},
+		{"", "1300ms", "1 @1", second*1000 + 1300},
+		{"", "0s", "1 @0", second * 1000}, // The clock is at a full second.
+	} {
+		wiretest.RequireListed(t, c.want, converse(t, nil, []step{{c.pause}, {fmt.Sprintf(update, c.version), c.reply}}))
+	}
+}
+
+func TestUpsertThatReliesOnAnExpiringDocumentIsNamed(t *testing.T) {
+	const update = `'update': 'u', 'updates': [{'q': {'_id': 1}, 'u': {'$inc': {'n': 1}%s}, 'upsert': true}]`
+	const expiry = `, '$setOnInsert': {'at': {'$date': '2100-01-01T00:00:00Z'}}`
+	for second, want := range map[string]bool{"": true, expiry: false} {
+		_, named := wiretest.Omissions(converse(t, nil, []step{
+			{`'createIndexes': 'u', 'indexes': [{'key': {'at': 1}, 'name': 'a', 'expireAfterSeconds': 9}]`, "ok @0"},
+			{fmt.Sprintf(update, expiry), "1 @0"}, {fmt.Sprintf(update, second), "1 @0"},
+		}))["a document that expires just before an upsert"]
+		require.Equal(t, want, named)
 	}
 }

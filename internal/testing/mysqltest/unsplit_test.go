@@ -17,6 +17,7 @@ import (
 	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/wiretest"
 	"locksim/models/redis"
 )
@@ -34,7 +35,7 @@ const unsplitSchema = `CREATE TABLE c (id int PRIMARY KEY, n int); INSERT INTO c
 	CREATE PROCEDURE takes() DO GET_LOCK('a', 0);
 	CREATE PROCEDURE reads_first() BEGIN SELECT n FROM c; CALL takes(); END;`
 
-// inTurn starts a copy every second. A script has requests between bars, of which "redis" takes a lock there.
+// inTurn starts a copy every second. A script has requests between bars, of which "redis" takes a lock there, and "store" writes there.
 func inTurn(t *testing.T, scripts ...string) *evidence.Log { return inTurnWith(t, nil, scripts...) }
 
 func inTurnWith(t *testing.T, faults fault.Schedule, scripts ...string) *evidence.Log {
@@ -43,6 +44,8 @@ func inTurnWith(t *testing.T, faults fault.Schedule, scripts ...string) *evidenc
 		for sql := range strings.SplitSeq(scripts[p.Name()[1]-'1'], "|") {
 			if sql == "redis" {
 				p.Redis("SET", "lock", p.Name(), "NX", "PX", "500")
+			} else if value, found := strings.CutPrefix(sql, "store "); found {
+				p.Redis("SET", "data", value)
 			} else {
 				s.try("%s", sql)
 			}
@@ -67,6 +70,8 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 		oldShare           = "BEGIN|SELECT id FROM parent LOCK IN SHARE MODE"
 		search, finish     = "UPDATE jobs SET due = NULL WHERE state = 0", "UPDATE jobs SET state = 2 WHERE id = 1"
 		scan, job          = "BEGIN|SELECT id FROM jobs WHERE id + 0 = 1 FOR UPDATE|DO sleep(2)", "UPDATE jobs SET due = NULL WHERE id = "
+		pick, next         = "BEGIN|SELECT id FROM jobs WHERE id = ", "BEGIN|SELECT id FROM jobs ORDER BY "
+		skip, pair         = " LIMIT 1 FOR UPDATE SKIP LOCKED|DO sleep(2)", "DO GET_LOCK('x', 1), GET_LOCK('y', 1)"
 		tags, orKeep       = "INSERT INTO tags (tag) VALUES ", " ON DUPLICATE KEY UPDATE tag = tag"
 		lease              = "INSERT INTO leases (name, who, until) VALUES ('a', 'me', now() + INTERVAL "
 		byServer, byClient = "SELECT id FROM jobs WHERE due < now()", "SELECT id FROM jobs WHERE due < '2027-01-01 00:00:00'"
@@ -80,6 +85,14 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 		{"secondary index", search, finish, "BEGIN|" + search + "|" + finish},
 		{"secondary index", finish, search, search + " AND id = 1"},
 		{"fewer rows", scan, job + "2", job + "1"},
+		{"fewer rows", scan, pick + "2 FOR UPDATE NOWAIT", pick + "1 FOR UPDATE NOWAIT"},
+		{"fewer rows", scan, pick + "2" + skip, pick + "1" + skip},
+		{"fewer rows", pick + "1" + skip, "SELECT id FROM jobs WHERE id + 0 = 2 FOR UPDATE NOWAIT", pick + "3" + skip},
+		{"is scanning", "DELETE FROM c WHERE n = 9", lock + " NOWAIT", lock},
+		{"no fixed order", pair, "DO GET_LOCK('y', 1), GET_LOCK('x', 1)", "DO GET_LOCK('y', 0), GET_LOCK('x', 0)"},
+		{"no fixed order", job + "1 OR id = 2", "UPDATE jobs SET due = NULL WHERE state < 2", "UPDATE jobs SET due = NULL"},
+		{"gaps", "DO 0", "INSERT INTO t (n) SELECT n FROM c", ticket + ", (2)"},
+		{"uncommitted", "DO 0", "BEGIN|" + ticket + "|store 1|COMMIT", "BEGIN|" + ticket + "|store x|COMMIT|store 1"},
 		{"wait for one key", "BEGIN|" + tags + "(1)|DO sleep(2)|ROLLBACK", tags + "(1)", tags + "(2)"},
 		{"batches of upserts", tags + "(1)", tags + "(1), (2)" + orKeep, tags + "(1)" + orKeep},
 		{"zones", "UPDATE jobs SET due = '2027-01-01 00:00:00'", byServer, byClient},
@@ -110,6 +123,22 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 			wiretest.RequireListed(t, c.want, inTurn(t, c.first, c.second))
 			wiretest.RequireListed(t, "", inTurn(t, c.first, c.control))
 		})
+	}
+	for order, want := range map[string]string{"due": "fewer rows", "id": ""} { // Only the second has an index.
+		wiretest.RequireListed(t, want, inTurn(t, next+order+skip, next+order+skip))
+	}
+}
+
+func TestMoreConnectionsThanTheDefaultLimitAreNamed(t *testing.T) {
+	pinned.Only(t)
+	for count, want := range map[int]string{151: "", 152: "limit on connections"} {
+		job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
+			for range count {
+				connect(p)
+			}
+		})}
+		_, log := simulate(t, targetOf(t, job, "testdata/schema.sql"), runner.Case{Starts: []time.Duration{0}, Horizon: time.Minute}, 0)
+		wiretest.RequireListed(t, want, log)
 	}
 }
 

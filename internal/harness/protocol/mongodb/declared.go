@@ -21,6 +21,7 @@ const (
 	groupOrder       = "the order of the results of $group"
 	droppedDocuments = "the documents of a dropped collection"
 	estimatedCount   = "estimatedDocumentCount after a crash"
+	revivedDocument  = "a document that expires just before an upsert"
 	keptWrite        = "a write that exceeds maxTimeMS or timeoutMS and is kept"
 	olderRead        = "a majority read after a local read"
 )
@@ -170,6 +171,8 @@ var behaviours = &declared.List{
 			Faults: evidence.Races, Assumption: "a majority read may be older than the read before it"},
 		{Support: declared.Listed, Names: estimatedCount, Reason: "it stays exact here, but not on a real server; use countDocuments",
 			Faults: evidence.Crashes, Assumption: "an estimated count may be wrong"},
+		{Support: declared.Listed, Names: revivedDocument,
+			Reason: "the upsert then creates it without the field of the TTL index, so it never expires; add $setOnInsert"},
 		{Support: declared.Listed, Names: keptWrite, Reason: "a real one can time out while it waits for the secondaries",
 			Faults: []string{"server-error", "error-outage", "hang", "together"}, Assumption: "a write that times out is not taken for undone"},
 		{Support: declared.Listed, Names: severalAddresses,

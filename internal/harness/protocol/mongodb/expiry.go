@@ -3,10 +3,12 @@ package mongodb
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"locksim/internal/harness/protocol/mongodb/dialect"
 	"locksim/internal/harness/protocol/mongodb/document"
 	"locksim/internal/harness/protocol/sqldb"
 )
@@ -77,6 +79,18 @@ func (d *driver) expireBy(c *collection, index ttlIndex) error {
 		}
 	}
 	return nil
+}
+
+// checkRevival reports an upsert that relies on finding a document which already has its expiry.
+func (d *driver) checkRevival(c *collection, s dialect.Statement, found sqldb.Row) {
+	if !s.Upsert || c.Swept == "" || found[c.Swept] == nil {
+		return
+	}
+	path, setsExpiry := c.ttlIndexes()[0].path, false
+	document.Walk(bson.A{s.Change, dialect.Equalities(s.Filter)}, func(name string, _ any) {
+		setsExpiry = setsExpiry || strings.HasPrefix(path+".", name+".")
+	})
+	behaviours.CheckIf(!setsExpiry, d.use(), revivedDocument)
 }
 
 func dateOf(wall time.Duration) bson.DateTime { return bson.DateTime(wall.Milliseconds()) }

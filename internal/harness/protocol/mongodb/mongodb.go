@@ -31,8 +31,9 @@ var Product = &sqldb.Product{
 	Start:         start,
 	LockPrefix:    "named-lock:",
 	LockArguments: func(string) string { return "" },
-	Races:         sqldb.DeclareRaces(sqldb.TornRead, sqldb.WriteConflict, sqldb.CommitOrder),
-	Reloads:       true,
+	Races: sqldb.DeclareRaces(sqldb.TornRead, sqldb.WriteConflict, sqldb.CommitOrder,
+		sqldb.CoarseVersion, sqldb.RoundedLease),
+	Reloads: true,
 }
 
 //go:embed supervise.sh

@@ -226,6 +226,7 @@ func (d *driver) noteChange(c *collection, s dialect.Statement, before, after bs
 	c.noteExpiryType(after)
 	report.Translation = s.TokensFor(report.Old, report.New, c.Columns)
 	d.NoteChange(report)
+	d.checkRevival(c, s, report.Old)
 	if !s.Returns {
 		return
 	}

@@ -16,6 +16,7 @@ import (
 const (
 	severalAddresses = "separate MySQL servers behind the program's addresses"
 	lockBesideTable  = "GET_LOCK or RELEASE_LOCK in a request that uses a table"
+	manyConnections  = "the limit on connections to MySQL"
 	innerCommit      = "a request that commits and then leaves writes or row locks open"
 )
 
@@ -135,6 +136,8 @@ var behaviours = &declared.List{
 		{Support: declared.Fatal, Names: "TLS in MySQL, a packet of 16 MB in MySQL", Reason: "the connection cannot be read"},
 		{Support: declared.Untested, Names: "the use of * in two MySQL databases",
 			Reason: "each database has its own tables, but here all names that the schema lacks lead to one"},
+		{Support: declared.Listed, Names: manyConnections, Reason: "it is 1000 here, but by default a real server admits 151",
+			Faults: evidence.Races, Assumption: "the limit on connections is raised"},
 		{Support: declared.Listed, Names: severalAddresses,
 			Reason: "all lead to the primary here; a real replica lags even without a fault, and has its own named locks",
 			Faults: evidence.Races, Assumption: "the addresses name one server"},

@@ -62,6 +62,7 @@ func (d *driver) Send(data []byte) {
 	switch {
 	case x.code == 0:
 		d.login = new(wire.ParseLogin(p.Body))
+		d.checkConnections()
 		return
 	case d.Current().Rejected:
 		p, d.reply.Command = wire.Command(wire.Query, injectedError), wire.Query

@@ -168,3 +168,12 @@ func (d *driver) checkSteps(c *sqldb.Call) {
 		behaviours.CheckIf(usesTable, c.Use(), lockBesideTable)
 	}
 }
+
+// maxConnections is the default of max_connections.
+const maxConnections = 151
+
+// checkConnections is for a login.
+func (d *driver) checkConnections() {
+	isSet := slices.ContainsFunc(d.db.globals, func(v dialect.Variable) bool { return v.Name == "max_connections" })
+	behaviours.CheckIf(!isSet && d.Connections() > maxConnections, d.Current().UseOfServer(), manyConnections)
+}

@@ -40,7 +40,7 @@ type trigger struct{ name, creation string }
 
 // tablesQuery describes each table as JSON. A natural key is one that the server does not generate.
 const tablesQuery = `WITH c AS (SELECT table_schema s, table_name t, lower(column_name) name, ordinal_position n, data_type, extra,
-		generation_expression FROM information_schema.columns WHERE table_schema ` + ofUser + `),
+		datetime_precision, generation_expression FROM information_schema.columns WHERE table_schema ` + ofUser + `),
 	k AS (SELECT table_schema s, table_name t, index_name, group_concat(json_quote(name) ORDER BY n) names,
 		max(extra LIKE '%auto_increment%' OR extra LIKE '%DEFAULT_GENERATED%') generated_by_server, max(name IS NULL) loose
 		FROM information_schema.statistics LEFT JOIN c ON s = table_schema AND t = table_name AND name = lower(column_name)
@@ -62,6 +62,7 @@ const tablesQuery = `WITH c AS (SELECT table_schema s, table_name t, lower(colum
 			WHERE s = table_schema AND t = table_name AND NOT generated_by_server), ']') AS json),
 		'LooseKeys', (SELECT json_arrayagg(CAST(concat('[', names, ']') AS json)) FROM k WHERE s = table_schema AND t = table_name AND loose),
 		'Indexes', (SELECT json_arrayagg(CAST(concat('[', names, ']') AS json)) FROM i WHERE s = table_schema AND t = table_name),
+		'Whole', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND (datetime_precision = 0 OR data_type = 'int')),
 		'Serials', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND extra RLIKE 'auto_increment|DEFAULT_GEN'),
 		'ForeignKeys', (SELECT json_arrayagg(reference) FROM f WHERE s = table_schema AND t = table_name),
 		'Cascades', CAST(if(EXISTS (SELECT 1 FROM information_schema.referential_constraints r WHERE r.constraint_schema = x.table_schema

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"locksim/internal/harness/protocol/sqldb"
 	"locksim/internal/harness/protocol/sqldb/stepped"
 )
 
@@ -112,4 +113,15 @@ func (d *driver) rowTimeout() (time.Duration, error) {
 	}
 	seconds, err := strconv.Atoi(rows[0][0])
 	return time.Duration(seconds) * time.Second, err
+}
+
+// CountLocked implements [sqldb.Scanning].
+func (db *instance) CountLocked(t *sqldb.Table) (int, error) {
+	rows, err := db.observer.queryf("SELECT count(DISTINCT lock_data) FROM performance_schema.data_locks "+
+		"WHERE object_schema = %s AND object_name = %s AND lock_mode NOT RLIKE ',GAP' AND lock_data <> 'supremum pseudo-record' "+
+		"GROUP BY index_name ORDER BY 1 DESC", literal(db.tables[t.OID].Database), literal(db.tables[t.OID].Own))
+	if err != nil || len(rows) == 0 {
+		return 0, err
+	}
+	return strconv.Atoi(rows[0][0])
 }

@@ -19,7 +19,6 @@ const (
 	computedSetting   = "set_config with a computed name"
 	fastPath          = "a fast-path call to PostgreSQL"
 	severalAddresses  = "separate PostgreSQL servers behind the program's addresses"
-	uncommittedDraw   = "the loss of an uncommitted nextval"
 	cachedSequence    = "the order of values from a sequence with CACHE"
 	manyConnections   = "the limit on connections to PostgreSQL"
 	racingSetval      = "races around setval"
@@ -211,7 +210,7 @@ var behaviours = &declared.List{
 			Reason: "each database has its own tables and advisory locks, but here all names lead to one"},
 		{Support: declared.Listed, Names: severalAddresses,
 			Reason: "all lead to the primary here; a real replica lags even without a fault, and has its own advisory locks",
-			Faults: evidence.Crashes, Assumption: "the addresses name one server"},
+			Faults: evidence.Races, Assumption: "the addresses name one server"},
 		{Support: declared.Untested, Names: fastPath,
 			Reason: "its function is not known; drivers use it for large objects, which are not observed"},
 		{Support: declared.Untested, Names: computedSQL,
@@ -220,9 +219,6 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: "the missing * privilege of *, the limited privileges of *, the policies for *",
 			Reason: "every session runs as the owner of the tables, so it reaches rows that this login may not"},
 		{Support: declared.Untested, Names: setUpPrivileges, Reason: "they are not kept, and every session runs as the owner of the tables"},
-		{Support: declared.Listed, Names: uncommittedDraw,
-			Reason: "the program calls another server before the commit, and after a real crash the sequence can repeat the value",
-			Faults: evidence.Crashes, Assumption: "no sequence value is used elsewhere before its commit"},
 		{Support: declared.Listed, Names: cachedSequence,
 			Reason: "each session draws from its own block, so a reused connection can get a lower value, even under a lock; use CACHE 1",
 			Faults: evidence.Races, Assumption: "sequence values need not rise"},

@@ -258,7 +258,7 @@ func (c *conn) addStatement(s statement) {
 	if isTested {
 		c.checkDeployment(s, tokens)
 		c.checkAccess(s, tokens)
-		c.checkTransaction(tokens)
+		c.transaction.follow(tokens)
 	}
 }
 

@@ -93,6 +93,10 @@ const tablesQuery = `SELECT coalesce(json_agg(t ORDER BY oid), '[]') FROM (
 			AND (attidentity <> '' OR attgenerated = '' AND pg_get_expr(adbin, adrelid) LIKE '%(%' OR EXISTS (
 				SELECT FROM pg_trigger JOIN pg_proc p ON p.oid = tgfoid
 				WHERE tgrelid = id AND tgtype & 7 = 7 AND prosrc ILIKE '%new.' || attname || '%'))) AS serials,
+		ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = id
+			AND format_type(atttypid, atttypmod) ~ '^(integer|timestamp.0)') AS whole,
+		ARRAY(SELECT attname FROM pg_attribute LEFT JOIN pg_collation k ON k.oid = attcollation
+			WHERE attrelid = id AND collname IS DISTINCT FROM 'default' AND atttypid <> 'jsonb'::regtype) AS uncollated,
 		ARRAY(SELECT json_build_object('Parent', min(relname::text), 'Columns', json_agg(a.attname), 'Targets', json_agg(b.attname))
 			FROM pg_constraint k, unnest(conkey, confkey) pair (own, target), pg_class p, pg_attribute a, pg_attribute b
 			WHERE conrelid = id AND p.oid = confrelid AND (a.attrelid, a.attnum, b.attrelid, b.attnum) = (conrelid, own, confrelid, target)

@@ -49,12 +49,21 @@ func (db *instance) Rewind(undos []sqldb.Undo, to time.Duration) error {
 			return fmt.Errorf("%w in the table %s: %v", sqldb.ErrCannotUndo, u.Table.Path, err)
 		}
 	}
-	// A real sequence is logged up to 32 values ahead, so it repeats a value only if that record is lost too. This is that case.
+	// Restart has made the sequences skip. One repeats a value only if its record is lost too, as it is here with any lost draw.
+	latest := db.advancedSequences()
 	db.sequenceStates = slices.DeleteFunc(db.sequenceStates, func(s sequenceState) bool { return s.at > to })
-	script := "SELECT setval(id, coalesce(last, start), last IS NOT NULL) FROM locksim.sequences;"
+	replicated := map[string]string{}
 	for _, sequence := range db.advancedSequences() {
-		if name, value := sequence[0], sequence[1]; value != "NULL" {
-			script += fmt.Sprintf("SELECT setval(%s, %s);", literal(name), value)
+		replicated[sequence[0]] = sequence[1]
+	}
+	script := ""
+	for _, sequence := range latest {
+		switch name, value := literal(sequence[0]), replicated[sequence[0]]; value {
+		case sequence[1]:
+		case "", "NULL":
+			script += "SELECT setval(id, coalesce(last, start), last IS NOT NULL) FROM locksim.sequences WHERE id::text = " + name + ";"
+		default:
+			script += fmt.Sprintf("SELECT setval(%s, %s);", name, value)
 		}
 	}
 	clear(db.drawn)
@@ -123,4 +132,19 @@ func (db *instance) EmptyUnlogged() (emptied []*sqldb.Table, err error) {
 	}
 	_, err = db.query(script)
 	return emptied, err
+}
+
+// loggedAhead is SEQ_LOG_VALS: how many values beyond the current one a sequence's record in the WAL covers.
+const loggedAhead = 32
+
+// Restart implements [sqldb.Restartable]. Recovery continues each sequence from its record. That includes an unused one,
+// since the schema stands for a database that has been in use.
+func (db *instance) Restart() error {
+	if !db.hasSequences {
+		return nil
+	}
+	_, err := db.query(fmt.Sprintf(`SELECT setval(id, logged::bigint) FROM locksim.sequences JOIN pg_sequence ON seqrelid = id,
+		LATERAL (SELECT coalesce(pg_sequence_last_value(id), start) + %d * seqincrement::numeric AS logged) l
+		WHERE logged > seqmin AND logged < seqmax`, loggedAhead))
+	return err
 }

@@ -54,6 +54,8 @@ type Call struct {
 	consulted sqltext.Tokens
 	// ReturnedRows and changedRows mean that there was at least one such row.
 	ReturnedRows, changedRows bool
+	// ResultRows counts the returned ones, if the product is [Scanning].
+	ResultRows int
 	// replacedRows counts those that it has updated or deleted.
 	replacedRows int
 	// changedTables holds the tables of its changes, and of those whose deferred triggers it has run.
@@ -64,8 +66,10 @@ type Call struct {
 	commits []change
 	// precedesError means that a later call of its transaction has got an injected error.
 	precedesError bool
-	// obstacles is set when it first waits for a row.
+	// obstacles is set when it first waits for a row, or has ended if it never waits.
 	obstacles *obstacles
+	// transaction holds the calls of its transaction, up to itself. It is set when it has ended.
+	transaction []*Call
 	// batch is set when it has ended.
 	batch lockBatch
 	// LacksSnapshot means that a real server may read the parts of its result at different times.

@@ -16,6 +16,9 @@ func (c *Call) ranksByCollation(t *tableWrites) bool {
 		if !c.Tokens.Ranks(column) && !c.Tokens.Order().Has(column) {
 			return false
 		}
+		if slices.Contains(t.Uncollated, column) && !c.Tokens.Converts(column) {
+			return false
+		}
 		var texts []string
 		for _, read := range c.reads {
 			if read.table == t.Table && read.Old.isText(column) {

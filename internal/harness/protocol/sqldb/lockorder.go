@@ -1,6 +1,7 @@
 package sqldb
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -33,7 +34,8 @@ func (c *Call) lockBatch() (b lockBatch) {
 	b.keys = distinct(b.keys)
 	ordered := len(b.keys)
 	for _, e := range c.Effects {
-		if !readsWhatItLocks && e.Kind == evidence.Grant && !strings.HasPrefix(e.Key, leasePrefix) {
+		isNew := !readsWhatItLocks || strings.HasPrefix(e.Key, c.server.product.LockPrefix)
+		if isNew && e.Kind == evidence.Grant && !strings.HasPrefix(e.Key, leasePrefix) {
 			b.keys = append(b.keys, strings.TrimPrefix(e.Key, rowPrefix))
 		}
 	}
@@ -42,12 +44,19 @@ func (c *Call) lockBatch() (b lockBatch) {
 	return b
 }
 
+// These match a call that takes a named lock, and one that does not wait for it.
+var (
+	anyLock = regexp.MustCompile(`(?i)pg_(try_)?advisory_|get_lock`)
+	tryLock = regexp.MustCompile(`(?i)pg_try_advisory_|get_lock\s*\([^(),]*,\s*0\s*\)`)
+)
+
 // mayDeadlock reports whether the call can wait for one lock of its batch while it has another.
 func (c *Call) mayDeadlock() bool {
 	if len(c.batch.keys) < 2 {
 		return false
 	}
-	onlyTries := strings.Contains(c.Shape, "pg_try_") && !strings.Contains(c.Shape, "pg_advisory_") && !c.changedRows && !c.Tokens.LocksRows()
+	tries := len(tryLock.FindAllString(c.identity, -1))
+	onlyTries := tries > 0 && tries == len(anyLock.FindAllString(c.identity, -1)) && !c.changedRows && !c.Tokens.LocksRows()
 	return !onlyTries && !c.neverWaits() || len(c.Tokens.Statements()) > 1
 }
 
@@ -137,8 +146,16 @@ func (c *Call) mayOpposeRival() bool {
 			return false
 		case strings.HasPrefix(c.batch.keys[len(c.batch.keys)-1], c.server.product.LockPrefix) && !c.changedRows:
 			return c.identity != rival.identity
+		case c.server.product.HidesLockedRows: // Rows are in the order of their key, so only another index changes that.
+			return c.Shape != rival.Shape && (c.mayUseIndex() || rival.mayUseIndex())
 		}
 		return true // The plan and the places of the rows decide.
+	})
+}
+
+func (c *Call) mayUseIndex() bool {
+	return slices.ContainsFunc(c.server.tablesOf(c), func(t *tableWrites) bool {
+		return slices.ContainsFunc(t.Indexes, func(index []string) bool { return c.locksThrough(t, index) })
 	})
 }
 
@@ -169,16 +186,36 @@ func (c *Call) movesIn(t *tableWrites, index []string) bool {
 // commitsRowByRow reports whether a transaction has locked two rows of a table in separate calls. Their order may follow
 // from its input, as in a transfer between two accounts.
 func (c *Call) commitsRowByRow() bool {
-	first := map[*Table]change{}
+	if len(c.commits) < 2 {
+		return false
+	}
+	endsWithBatch := len(c.batch.keys) > 1 && c.commits[0].call == c
+	// No rival can have a row whose key the transaction has just drawn.
+	pending, inserted := map[string]*Table{}, map[string]bool{}
 	for _, ch := range c.commits {
 		hasOuterLock := ch.call.isLocked() && !strings.HasPrefix(ch.call.Hold.Lock, rowPrefix+ch.place+"/")
-		if ch.Old == nil || hasOuterLock || len(c.server.batches[ch.key][c.Client]) > 0 {
-			continue
+		inserted[ch.key] = inserted[ch.key] || ch.Old == nil && !ch.Tokens.Has("conflict") && ch.table.generatesKey()
+		isInBatch := len(c.server.batches[ch.key][c.Client]) > 0 || endsWithBatch && ch.call == c
+		if ch.Old != nil && !inserted[ch.key] && !hasOuterLock && !isInBatch {
+			pending[ch.key] = ch.table
 		}
-		if earlier, found := first[ch.table]; !found {
-			first[ch.table] = ch
-		} else if earlier.key != ch.key && earlier.call != ch.call {
-			return true
+	}
+	first := map[*Table]*Call{}
+	for _, call := range c.transaction {
+		keys := slices.Clone(call.batch.keys)
+		for _, ch := range call.changed {
+			keys = append(keys, ch.key)
+		}
+		for _, key := range keys {
+			switch t := pending[key]; {
+			case t == nil || call.onlyShares():
+				continue
+			case first[t] == nil:
+				first[t] = call
+			case first[t] != call && !call.neverWaits():
+				return true
+			}
+			delete(pending, key)
 		}
 	}
 	return false

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"locksim/history"
 	"locksim/internal/harness/evidence"
 )
 
@@ -24,19 +25,80 @@ func (c *Call) versionsBySeconds(t *tableWrites) bool {
 		if len(guards) != 1 || !ch.Tokens.Seeks(guards[0]) {
 			return false
 		}
-		at, known := ch.New.time(guards[0])
-		return known && at%time.Second == 0 && (at-ch.timeOf(guards[0])).Abs() < time.Second
+		at, _ := ch.New.time(guards[0])
+		return (at-ch.timeOf(guards[0])).Abs() < time.Second && ch.rounds(guards[0])
 	})
 }
 
-// takesRoundedLease leaves out a TTL that may be short only because its request was late or has waited.
-func (c *Call) takesRoundedLease(t *tableWrites) bool {
-	lease := c.server.layoutOf(c, t.Table)
-	return lease != nil && c.HasOn(c.client.IsLock, evidence.Grant) && slices.ContainsFunc(c.commits, func(ch change) bool {
-		expiry, known := lease.expiryOf(ch.New)
-		if ch.table != t.Table || !known || ch.usesClientClock(lease.Times[0]) || ch.call.Blocked.Happened() {
+// rounds reports whether a change stores a time in whole seconds, and not just because its clock was read at a full second.
+// Copies begin at one, so it may take a run with a later rival to tell.
+func (ch change) rounds(column string) bool {
+	at, _ := ch.New.time(column)
+	if at == 0 || at%time.Second != 0 {
+		return false
+	}
+	if slices.Contains(ch.table.Whole, column) {
+		return true
+	}
+	isFull := func(wall time.Duration) bool { return wall%time.Second < time.Millisecond }
+	if !ch.usesClientClock(column) {
+		return !isFull(ch.wall)
+	}
+	c, world := ch.call, ch.call.server.node.World()
+	offset := c.clientClock() - world.Now()
+	for _, e := range slices.Backward(world.History().Events) {
+		if e.At+offset < c.written-time.Second {
+			break
+		}
+		if e.Who == c.Client && isFull(e.At+offset) {
 			return false
 		}
-		return expiry%time.Second == 0 && expiry > ch.wall && expiry-ch.wall <= shortLease
+	}
+	return !isFull(c.written)
+}
+
+// roundedLease is the last time in whole seconds that a client has stored in a lease.
+type roundedLease struct {
+	client string
+	stored time.Duration
+}
+
+// noteRounding is for a committed change.
+func (t *tableWrites) noteRounding(ch change) {
+	lease := ch.call.server.layoutOf(ch.call, t.Table)
+	if lease != nil && len(lease.Times) > 0 && ch.sets(lease.Times[0]) && ch.rounds(lease.Times[0]) {
+		stored, _ := ch.New.time(lease.Times[0])
+		t.rounded[ch.key] = roundedLease{ch.call.Client, stored}
+	}
+}
+
+// needsLastSecond reports whether a lease in whole seconds is short, or its holder has used it almost to the end.
+func (c *Call) needsLastSecond(t *tableWrites) bool {
+	lease := c.server.layoutOf(c, t.Table)
+	return lease != nil && len(lease.Times) > 0 && slices.ContainsFunc(c.commits, func(ch change) bool {
+		if ch.table != t.Table || !c.client.IsLock(lease.keyOf(ch.Report)) {
+			return false
+		}
+		column, last := lease.Times[0], t.rounded[ch.key]
+		old, _ := ch.Old.time(column)
+		wasRounded := old > 0 && old == last.stored && !lease.vacant(ch.Old)
+		endsWithin := func(r Row, limit time.Duration) bool {
+			expiry, _ := lease.expiryOf(r)
+			return expiry > ch.wall && expiry-ch.wall <= limit && !ch.call.Blocked.Happened() && c.server.isUndisturbed()
+		}
+		switch {
+		case !c.Has(evidence.Grant):
+			return wasRounded && last.client == c.Client && endsWithin(ch.Old, time.Second)
+		case lease.Expires:
+			return ch.rounds(column) && endsWithin(ch.New, shortLease)
+		}
+		// The TTL of a heartbeat shows only when a rival takes over.
+		return wasRounded && lease.Lapses && last.client != c.Client && ch.timeOf(column)-old <= shortLease+time.Second
 	})
+}
+
+// isUndisturbed reports whether the run has had no fault and no delay so far. Either can use up any lease.
+func (s *Server) isUndisturbed() bool {
+	return !slices.ContainsFunc(s.node.World().History().Events, func(e history.Event) bool { return e.Kind == history.Fault }) &&
+		!slices.ContainsFunc(s.log.Requests, func(q *evidence.Request) bool { return q.HeldBack > 0 })
 }

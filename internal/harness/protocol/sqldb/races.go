@@ -14,7 +14,7 @@ import (
 // A correct program may send the same and cope with the outcome, so no race rules out a pass.
 type Race struct {
 	name, reason, assumption string
-	// faults holds the IDs of those that need the assumption, besides contention.
+	// faults holds the IDs of those that need the assumption. The default is contention.
 	faults []string
 	// spansCalls means that the data at stake may be that of other calls than the one which shows it.
 	spansCalls bool
@@ -54,8 +54,8 @@ var (
 	RolledBackKey = Race{name: "a deadlock between inserts that wait for one key of *", onTable: (*Call).inheritsKey,
 		reason:     "one waiter gets the key after a rollback here, but of two, one fails",
 		assumption: handlesDeadlocks}
-	WideScan = Race{name: "a plan that locks fewer rows of *", onTable: (*Call).waitsForOtherRows,
-		reason:     "a statement has waited for a row that only a scan had in its way; with more rows or another index, both clients may go on",
+	WideScan = Race{name: "a plan that locks fewer rows of *", onTable: (*Call).meetsOtherRows,
+		reason:     "a statement was kept from a row only by the locks of a scan; with more rows or another index, both clients may go on",
 		assumption: "nothing relies on locks on rows that a statement does not match", spansCalls: true}
 	WidePredicate = Race{name: "a serialization failure between transactions on different rows of *", onTable: (*Call).writesBesideReader,
 		reason:     "SERIALIZABLE tracks single rows here, but with another plan whole pages or the table",
@@ -72,12 +72,12 @@ var (
 	CoarseVersion = Race{name: "a time in whole seconds as the version of a row of *", onTable: (*Call).versionsBySeconds,
 		reason:     "a further write in the same second leaves it as it is, so a stale update passes the check; use a counter",
 		assumption: "no row is updated twice in one second"}
-	RoundedLease = Race{name: "a short lease in * that is rounded to whole seconds", onTable: (*Call).takesRoundedLease,
+	RoundedLease = Race{name: "a short lease in * that is rounded to whole seconds", onTable: (*Call).needsLastSecond,
 		reason:     "one that begins late in a second is up to 1 s shorter; store and compare fractions",
 		assumption: "the work ends a second before its lease", spansCalls: true}
 	LostTransaction = Race{name: "an error that rolls back the whole transaction", inCall: (*Call).commitsDespiteError,
 		reason:     "the program goes on after an error and commits, but a deadlock would have undone its earlier writes; start over",
-		assumption: "no error ends a transaction", faults: []string{"server-error", "error-outage"}}
+		assumption: "no error ends a transaction", faults: []string{"contention", "server-error", "error-outage"}}
 	Reinsertion = Race{name: "a deadlock between inserts of a deleted key in *", onTable: (*Call).reinserts,
 		reason:     "an insert takes its locks in one step here, but a real one can fail even outside a transaction",
 		assumption: handlesDeadlocks}
@@ -101,12 +101,21 @@ var (
 	BriefLock = Race{name: "NOWAIT or SKIP LOCKED on a row of * that a single statement is writing", onTable: (*Call).missesWrittenRow,
 		reason:     "that write takes no time here, but a real query can fail or miss the row",
 		assumption: expectsLocks}
+	BriefScan = Race{name: "NOWAIT or SKIP LOCKED on a row of * that a single statement is scanning", onTable: (*Call).missesScannedRow,
+		reason:     "a scan also locks rows that it does not match; it takes no time here, but a real query can fail or miss the row",
+		assumption: expectsLocks}
 	ParentLock = Race{name: "NOWAIT or SKIP LOCKED on a row of * that a foreign key has locked", onTable: (*Call).missesParentRow,
 		reason:     "a write that refers to the row locks it until the commit, so a real FOR UPDATE can fail or miss it",
 		assumption: expectsLocks}
 	WriteConflict = Race{name: "a transaction's conflict with a single write to *", onTable: (*Call).conflictsWithWrite,
 		reason:     "that write takes no time here, but a real one in flight aborts the transaction",
 		assumption: "the program retries a transaction after a write conflict"}
+	UncommittedNextval = Race{name: "the loss of an uncommitted nextval", inCall: (*Call).leaksNextval,
+		reason:     "the program calls another server before the commit, and after a real crash the sequence can repeat the value",
+		assumption: "no sequence value is used elsewhere before its commit", faults: evidence.Crashes, spansCalls: true}
+	UncommittedID = Race{name: "the reuse of an uncommitted row's ID", inCall: (*Call).leaksID,
+		reason:     "the program sends it to another server before the commit, and after a real crash another row can get it",
+		assumption: "no generated ID is used elsewhere before its commit", faults: evidence.Crashes, spansCalls: true}
 	EarlyRelease = Race{name: "the order of a release and a write in one request", inCall: (*Call).releasesAndWrites,
 		reason:     "they are one step here, but on a real server the next holder can come between them",
 		assumption: "a request commits its writes before it releases the lock"}
@@ -123,8 +132,9 @@ func DeclareRaces(all ...Race) Races {
 	list := &declared.List{Title: "race that no run shows"}
 	for _, r := range all {
 		entry := declared.Entry{Support: declared.Listed, Names: r.name, Reason: r.reason, Assumption: r.assumption}
-		if r.assumption != "" {
-			entry.Faults = append([]string{"contention"}, r.faults...)
+		entry.Faults = r.faults
+		if r.assumption != "" && r.faults == nil {
+			entry.Faults = []string{"contention"}
 		}
 		list.Entries = append(list.Entries, entry)
 	}
@@ -218,7 +228,9 @@ func (c *Call) drawsSeveralIDs() bool {
 		}
 	}
 	drawsSeries := c.Tokens.Has("nextval") && c.Tokens.Has("generate_series")
-	return !c.Failed && !c.isLocked() && (drawn > 1 && c.statements() == 1 || drawsSeries)
+	// InnoDB, which has no seams, reserves all IDs at once if it knows how many it needs.
+	oneByOne := c.statements() == 1 || c.statements() == 0 && len(c.Tokens.Statements()) == 1 && c.Tokens.Has("select")
+	return !c.Failed && !c.isLocked() && (drawn > 1 && oneByOne || drawsSeries)
 }
 
 func (c *Call) waitsForDeletedRow(t *tableWrites) bool {
@@ -227,7 +239,7 @@ func (c *Call) waitsForDeletedRow(t *tableWrites) bool {
 }
 
 func (c *Call) claimsBatch(t *tableWrites) bool {
-	if !c.skipsLocked() || c.isLocked() {
+	if !c.skipsLocked() || c.isLocked() || c.ResultRows == 1 && !c.Tokens.Aggregates() && c.Tokens.Has("limit") {
 		return false
 	}
 	if len(t.Key) == 0 { // Its rows share one name.
@@ -239,6 +251,10 @@ func (c *Call) claimsBatch(t *tableWrites) bool {
 
 func (c *Call) missesWrittenRow(t *tableWrites) bool {
 	return c.neverWaits() && c.hasRead(t, func(read Report) bool { return t.hasRival(c, mark{kind: replacedAtOnce, value: read.key}) })
+}
+
+func (c *Call) missesScannedRow(t *tableWrites) bool {
+	return c.neverWaits() && len(c.RowsRead(t.Table)) > 0 && t.hasRival(c, mark{kind: scannedAtOnce}) && !c.missesWrittenRow(t)
 }
 
 // missesParentRow takes FOR UPDATE, since the weaker locks are compatible with that of a foreign key.

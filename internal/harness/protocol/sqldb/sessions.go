@@ -40,6 +40,8 @@ type Session struct {
 	begun       bool
 	locks       []sessionLock
 	uncommitted []change
+	// calls holds the finished ones of its open transaction.
+	calls []*Call
 	// lockedRows means that its open transaction has done so. Only a building run keeps it.
 	lockedRows bool
 
@@ -228,8 +230,16 @@ func (s *Server) complete(x *Session) {
 		c.listSeams()
 		s.skipIDs(c)
 		s.noteLockAttempt(c)
+		x.calls = append(x.calls, c)
+		c.transaction = x.calls
+		if s.product.HidesLockedRows && c.neverWaits() {
+			s.noteObstacles(x)
+		}
 		s.noteRaces(c)
 		c.StillHeld = s.heldAfterUnlock(x)
+	}
+	if !x.InTransaction {
+		x.calls = nil
 	}
 	x.current, c.Reply = nil, cmp.Or(c.Reply, "OK")
 	if !c.Background {

@@ -30,6 +30,7 @@ const (
 	sharedRow                        // It has kept a shared lock on that.
 	trackedRow                       // It has read that under SERIALIZABLE.
 	trackedAny                       // It has read any row in that way.
+	scannedAtOnce                    // It may have locked rows that it does not match.
 	searchedIndex                    // It has locked rows through the index on these columns.
 	movedInIndex                     // It has changed the entry of a row there, after finding the row in another way.
 	storedClientTime                 // It has put a time without a zone into this column.
@@ -55,6 +56,8 @@ type tableWrites struct {
 	// byWord holds each insertedKey under one word of its value, and rowOf the last row that had it.
 	byWord map[string][]mark
 	rowOf  map[mark]string
+	// rounded is by the key of the row.
+	rounded map[string]roundedLease
 }
 
 // writeIndex holds the tables under their names and those of their readers.
@@ -82,7 +85,7 @@ func (s *Server) writesTo(t *Table) *tableWrites {
 	}
 	if s.writes.byTable[t] == nil {
 		s.writes.byTable[t] = &tableWrites{Table: t, writers: map[mark][]*Call{}, unoffered: map[string][]*Call{},
-			byWord: map[string][]mark{}, rowOf: map[mark]string{}}
+			byWord: map[string][]mark{}, rowOf: map[mark]string{}, rounded: map[string]roundedLease{}}
 	}
 	return s.writes.byTable[t]
 }
@@ -163,6 +166,7 @@ func (s *Server) indexWrite(ch change, by *Call) {
 	if ch.New != nil { // Neither seams nor a later commit help, since the planner does not see the locks of foreign keys.
 		s.addReferences(ch)
 		t.addLocalTimes(ch)
+		t.noteRounding(ch)
 	}
 }
 
@@ -173,6 +177,9 @@ func (t *tableWrites) addLocks(c *Call) {
 			t.add(c, mark{kind: trackedAny})
 			t.add(c, mark{kind: trackedRow, value: key})
 		}
+	}
+	if c.locksBySearch() && !c.LeavesTransactionOpen && !c.picksByKey(t) {
+		t.add(c, mark{kind: scannedAtOnce})
 	}
 	if c.keepsSharedLocks() {
 		for _, key := range c.RowsRead(t.Table) {

@@ -118,7 +118,7 @@ func TestFailoverLosesExactlyTheCommitsOfTheLag(t *testing.T) {
 	}{
 		{time.Second, "at 2500ms  failover postgres>postgres-standby", "2", &replicated},
 		{time.Second, "at 2500ms  failover postgres>postgres-standby 1s", "2", &replicated},
-		{400 * time.Millisecond, "at 2500ms  failover postgres>postgres-standby", "3", &latest},
+		{400 * time.Millisecond, "at 2500ms  failover postgres>postgres-standby", "35", &latest},
 	} {
 		lagging := deployed(t, target, database.Postgres{Schema: schema, Standby: true, Lag: c.lag, Pooler: database.TransactionMode})
 		_, trace := observe(t, lagging, alone, c.fault)
@@ -127,4 +127,20 @@ func TestFailoverLosesExactlyTheCommitsOfTheLag(t *testing.T) {
 		_, again := observe(t, lagging, alone, c.fault)
 		require.Equal(t, trace, again)
 	}
+}
+
+// A real server that is killed after the first draw goes on with 34.
+func TestSequenceSkipsValuesInACrash(t *testing.T) {
+	var next string
+	target := targetOf(t, func(s *session) {
+		s.do("SELECT nextval('tokens')")
+		s.Sleep(5 * time.Second)
+		s.connect()
+		next = s.do("SELECT nextval('tokens')")
+	})
+	target = deployed(t, target, database.Postgres{Schema: "CREATE SEQUENCE tokens"})
+	observe(t, target, alone, "at 1s  restart postgres kill")
+	require.Equal(t, "34", next)
+	observe(t, target, alone)
+	require.Equal(t, "2", next)
 }

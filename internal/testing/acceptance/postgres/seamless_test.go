@@ -18,6 +18,7 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		CREATE TABLE child (id serial, parent int REFERENCES a, n int DEFAULT 1);
 		CREATE TABLE seats (late int UNIQUE DEFERRABLE, prompt int UNIQUE);
 		CREATE TABLE names (mixed text, plain text, due timestamptz); INSERT INTO names VALUES ('a', 'Al'), ('B', 'bo');
+		CREATE TABLE hosts (ip inet, name text COLLATE "C"); INSERT INTO hosts VALUES ('10.0.1.1', 'a'), ('10.0.10.1', 'B');
 		CREATE SEQUENCE cached CACHE 20; CREATE TABLE tokens (n int DEFAULT nextval('cached'));
 		CREATE TABLE tickets (n int GENERATED ALWAYS AS IDENTITY (CACHE 20));
 		CREATE TABLE stays (days int4range, EXCLUDE USING gist (days WITH &&))`}
@@ -39,6 +40,7 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		user, event    = "INSERT INTO users VALUES (7, 'x@y') ON CONFLICT ", "INSERT INTO events (n) VALUES (1)"
 		claim, stay    = " (SELECT id FROM a LIMIT 1 FOR UPDATE SKIP LOCKED)", "INSERT INTO stays VALUES ('[1,5)')"
 		transfer       = "UPDATE a SET n = -1 WHERE id = 1|UPDATE a SET n = 1 WHERE id = 2|COMMIT"
+		setBoth        = "UPDATE events SET n = 2 WHERE id = 1|UPDATE events SET n = 2 WHERE id = 2|COMMIT"
 		serializable   = "BEGIN ISOLATION LEVEL SERIALIZABLE|"
 		setOne, setTwo = "UPDATE a SET n = 1 WHERE id = 1|COMMIT", "UPDATE a SET n = 1 WHERE id = 2|COMMIT"
 		setDue, isDue  = "UPDATE names SET due = '2027-01-01 00:00:00", "'|SELECT FROM names WHERE due < now()"
@@ -62,6 +64,10 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		{"collation", "TABLE a", "SELECT FROM names ORDER BY mixed", "SELECT FROM names ORDER BY plain"},
 		{"collation", "TABLE a", "SELECT min(mixed) FROM names", `SELECT min(mixed COLLATE "C") FROM names`},
 		{"collation", "TABLE a", "SELECT FROM names WHERE plain >= 'Z'", "SELECT FROM names WHERE plain >= 'b'"},
+		{"collation", "TABLE a", "SELECT FROM hosts ORDER BY ip::text", "SELECT FROM hosts ORDER BY ip, name"},
+		{"collation", "TABLE a", "SELECT min(host(ip)) FROM hosts", "SELECT min(ip) FROM hosts"},
+		{"another order", "TABLE a", first + "UPDATE NOWAIT|" + transfer, sorted + " NOWAIT|" + transfer},
+		{"another order", "TABLE a", event + "|" + event + "|BEGIN|" + setBoth, "BEGIN|" + event + "|" + event + "|" + setBoth},
 		{"zones", "TABLE a", setDue + isDue, setDue + "+00" + isDue},
 		{"as the version", "UPDATE names SET due = '2001-01-01'", "UPDATE names SET due = date_trunc('second', now()) WHERE due = '2001-01-01'",
 			"UPDATE names SET due = now() WHERE due = '2001-01-01'"},
@@ -131,5 +137,29 @@ func TestIsolationThatARoutineTakesFromItsArgumentIsUntested(t *testing.T) {
 	} {
 		log, _ := observe(t, deployed(t, targetOf(t, func(s *session) { s.do("SELECT %s", call) }), db), alone)
 		wiretest.RequireUntested(t, want, log)
+	}
+}
+
+func TestLeaseThatNeedsItsRoundedSecondIsListed(t *testing.T) {
+	t.Parallel()
+	db := database.Postgres{Schema: `CREATE TABLE turns (name text PRIMARY KEY, who text, coarse timestamptz(0), fine timestamptz, unix bigint);
+		INSERT INTO turns VALUES ('a')`}
+	for _, c := range []struct {
+		want, set string
+		work      time.Duration
+	}{
+		{"rounded", "coarse = now() + '2s'", 0},
+		{"", "fine = now() + '2s'", 0},
+		{"rounded", "unix = extract(epoch FROM now()) + 10", 9500 * time.Millisecond},
+		{"", "unix = extract(epoch FROM now()) + 10", 8 * time.Second},
+	} {
+		target := deployed(t, targetOf(t, func(s *session) {
+			s.do("UPDATE turns SET who = 'me', %s WHERE who IS NULL", c.set)
+			s.Sleep(c.work)
+			s.do("UPDATE turns SET who = NULL")
+		}), db)
+		target.Program.Unmarked, target.Program.Lock = true, evidence.Patterns{"lease:turns/a"}
+		log, _ := observe(t, target, alone)
+		wiretest.RequireListed(t, c.want, log)
 	}
 }

@@ -27,6 +27,8 @@ type Reply struct {
 	// Rows holds the first row of all results, or all rows if KeepRows is set.
 	Rows     [][]string
 	KeepRows bool
+	// RowCount counts them all.
+	RowCount int
 	// HasResult means that there was a result, with or without rows.
 	HasResult bool
 	// Status is the session's latest, if HasStatus.
@@ -101,6 +103,7 @@ func columnType(definition Reader) Type {
 }
 
 func (r *Reply) takeRow(row Reader) {
+	r.RowCount++
 	if len(r.Rows) > 0 && !r.KeepRows {
 		return
 	}

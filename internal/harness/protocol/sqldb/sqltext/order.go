@@ -1,6 +1,9 @@
 package sqltext
 
-import "slices"
+import (
+	"slices"
+	"unicode"
+)
 
 // Order returns the ORDER BY clauses.
 func (t Tokens) Order() Tokens { return slices.Concat(t.clauses("order", "limit", "for", "on")...) }
@@ -68,4 +71,19 @@ func Bounds(sql, column string) (bounds []string) {
 		}
 	}
 	return bounds
+}
+
+// Converts reports whether a column is cast, concatenated or passed to a function, which may give it another type.
+func (t Tokens) Converts(column string) bool {
+	for i, word := range t {
+		isCall := i+1 < len(t) && t[i+1] == "(" && unicode.IsLetter([]rune(word + " ")[0]) &&
+			!t[i:i+1].Has("min", "max", "select", "where", "and", "or", "not", "by")
+		if isCall && t[i:].Arguments(word).withoutQueries().Has(column) {
+			return true
+		}
+		if word == column && (t[i:min(i+2, len(t))].Has(":", "|") || t[max(0, i-3):i].Has("|")) {
+			return true
+		}
+	}
+	return false
 }
