@@ -142,7 +142,8 @@ func TestIsolationThatARoutineTakesFromItsArgumentIsUntested(t *testing.T) {
 
 func TestLeaseThatNeedsItsRoundedSecondIsListed(t *testing.T) {
 	t.Parallel()
-	db := database.Postgres{Schema: `CREATE TABLE turns (name text PRIMARY KEY, who text, coarse timestamptz(0), fine timestamptz, unix bigint);
+	db := database.Postgres{Schema: `CREATE TABLE turns (name text PRIMARY KEY, who text,
+			coarse timestamptz(0), fine timestamptz, unix bigint);
 		INSERT INTO turns VALUES ('a')`}
 	for _, c := range []struct {
 		want, set string
