@@ -129,9 +129,24 @@ func StartServer(t *testing.T, ready string, command ...string) {
 // DialServer connects to a port of a real server for at most two minutes.
 func DialServer(t *testing.T, port string) io.ReadWriter {
 	t.Helper()
-	conn, err := net.Dial("tcp", "127.0.0.1:"+port)
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, conn.Close()) })
-	require.NoError(t, conn.SetDeadline(time.Now().Add(2*time.Minute)))
-	return conn
+	dial, hangUp := Dialer(t, "tcp", "127.0.0.1:"+port)
+	t.Cleanup(hangUp)
+	return dial()
+}
+
+// Dialer makes such connections until hangUp closes them all.
+func Dialer(t *testing.T, network, address string) (dial func() io.ReadWriter, hangUp func()) {
+	var conns []net.Conn
+	dial = func() io.ReadWriter {
+		conn, err := net.Dial(network, address)
+		require.NoError(t, err)
+		require.NoError(t, conn.SetDeadline(time.Now().Add(2*time.Minute)))
+		conns = append(conns, conn)
+		return conn
+	}
+	return dial, func() {
+		for _, conn := range conns {
+			require.NoError(t, conn.Close())
+		}
+	}
 }
