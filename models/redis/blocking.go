@@ -9,13 +9,14 @@ import (
 
 	"locksim/clock"
 	"locksim/internal/base/resp"
+	"locksim/internal/simulator/redistap"
 	"locksim/sim"
 )
 
 // blockedCommand is a command that waits in virtual time.
 type blockedCommand struct {
-	// retry returns the reply of a blocking pop or read, or "" while there is nothing for it.
-	retry   func() Reply
+	// retry returns the reply of a blocking pop or read after a key has changed, or "" while there is nothing for it.
+	retry   func(ready string) Reply
 	timeout sim.Alarm
 }
 
@@ -27,12 +28,30 @@ func (s *session) blockingPop(name string, args []string) Reply {
 	} else if seconds < 0 {
 		return "-ERR timeout is negative\r\n"
 	}
-	retry := func() Reply { return s.pop(name[1:], args[:len(args)-1]) }
-	if reply := retry(); reply != "" {
-		return reply
+	name, args = name[1:], args[:len(args)-1]
+	if name == "LMOVE" && !areSides(args[2:]) {
+		return syntaxError
 	}
-	if s.executing {
+	sources := args
+	if moves(name) {
+		sources = args[:1]
+	}
+	switch reply := s.pop(name, args, sources); {
+	case reply != "":
+		return reply
+	case s.executing && moves(name):
+		return null
+	case s.executing:
 		return nullArray
+	}
+	retry := func(ready string) Reply {
+		switch {
+		case !slices.Contains(qualifyAll(s.database, sources), ready) || !s.node.engine.canPop(name, ready):
+			return ""
+		case s.release().Before(redistap.Version{7, 2}): // Later ones run the whole command again.
+			return s.pop(name, args, []string{nameOf(ready)})
+		}
+		return s.pop(name, args, sources)
 	}
 	timeout := time.Duration(seconds * float64(time.Second))
 	if seconds > 0 {
@@ -43,7 +62,7 @@ func (s *session) blockingPop(name string, args []string) Reply {
 }
 
 // block lets the current command wait until retry has a reply, or for a timeout unless that is 0.
-func (s *session) block(timeout time.Duration, retry func() Reply) {
+func (s *session) block(timeout time.Duration, retry func(ready string) Reply) {
 	s.blocked = &blockedCommand{retry: retry}
 	s.node.blocked = append(s.node.blocked, s)
 	if timeout > 0 {
@@ -54,18 +73,23 @@ func (s *session) block(timeout time.Duration, retry func() Reply) {
 	}
 }
 
-// pop pops from the first of the keys that is not empty, and returns "" if all are.
-func (s *session) pop(name string, args []string) Reply {
-	moves, sources := name == "LMOVE" || name == "RPOPLPUSH", args
-	if moves {
-		sources = args[:1]
-	}
+func moves(pop string) bool { return pop == "LMOVE" || pop == "RPOPLPUSH" }
+
+// canPop reports whether a qualified key has the type that a pop waits for.
+func (e *engine) canPop(pop, key string) bool {
+	key = e.locate(key)
+	kind := e.database().Type(key)
+	return kind == "zset" && pop[0] == 'Z' || kind == "list" && pop[0] != 'Z'
+}
+
+// pop pops from the first of the sources that is not empty, and returns "" if all are.
+func (s *session) pop(name string, args, sources []string) Reply {
 	s.expire(qualifyAll(s.database, sources))
 	for _, key := range sources {
 		if _, exists := s.node.keys[qualify(s.database, key)]; !exists {
 			continue
 		}
-		if moves {
+		if moves(name) {
 			return s.node.answer(s.conn.Client(), name, append(Command{name}, args...))
 		}
 		reply := string(s.node.answer(s.conn.Client(), name, Command{name, key}))
@@ -79,25 +103,50 @@ func (s *session) pop(name string, args []string) Reply {
 	return ""
 }
 
-// retryBlocked serves the blocked commands that can go on, the oldest first.
-func (n *Node) retryBlocked() {
-	for i := 0; i < len(n.blocked); i++ {
-		if s := n.blocked[i]; s.conn.Open() {
-			if reply := s.serve(s.blocked.retry); reply != "" {
+// signal notes that a qualified key has changed, which a blocked command may be waiting for.
+func (n *Node) signal(key string) {
+	if len(n.blocked) > 0 && !slices.Contains(n.ready, key) {
+		n.ready = append(n.ready, key)
+	}
+}
+
+// serveBlocked completes the blocked commands that can go on: key by key, and the oldest first. Redis does so after each
+// command, so the rest of a pipeline cannot take back what it has pushed.
+func (n *Node) serveBlocked() {
+	for len(n.ready) > 0 {
+		key := n.ready[0]
+		n.ready = n.ready[1:]
+		for _, s := range slices.Clone(n.blocked) {
+			if !s.conn.Open() {
+				continue
+			}
+			if reply := s.serve(func() Reply { return s.blocked.retry(key) }); reply != "" {
 				s.unblock(reply)
-				i = -1 // Its commands may have pushed something.
 			}
 		}
 	}
 }
 
+// retryBlocked is serveBlocked, and then lets the connections that are no longer blocked go on.
+func (n *Node) retryBlocked() {
+	n.signal("") // A read of a stream also ends for what changes no key, such as the end of its group.
+	n.serveBlocked()
+	if len(n.unblocked) > 0 {
+		s := n.unblocked[0]
+		n.unblocked = n.unblocked[1:]
+		s.drain()
+		s.flush()
+		n.retryBlocked()
+	}
+}
+
+// unblock completes the blocked command. Its reply is sent by retryBlocked.
 func (s *session) unblock(reply Reply) {
 	s.blocked.timeout.Cancel()
 	s.blocked = nil
 	s.node.blocked = slices.DeleteFunc(s.node.blocked, func(other *session) bool { return other == s })
+	s.node.unblocked = append(s.node.unblocked, s)
 	s.complete(reply)
-	s.drain()
-	s.flush()
 }
 
 // wait serves WAIT, which does not block inside a transaction.
@@ -109,7 +158,10 @@ func (s *session) wait(name string, args []string) (immediate Reply) {
 	s.node.wait(c, s.offset, func(reply any) {
 		if immediate = reply.(Reply); s.blocked != nil {
 			// The node is going through its list of waiters, which the next command may change.
-			s.node.server.After(clock.Monotonic, 0, func() { s.unblock(reply.(Reply)) })
+			s.node.server.After(clock.Monotonic, 0, func() {
+				s.unblock(reply.(Reply))
+				s.node.retryBlocked()
+			})
 		}
 	})
 	if immediate == "" {

@@ -24,14 +24,16 @@ func (s *session) mode() string {
 
 // hello serves HELLO [2|3 [AUTH user password] [SETNAME name]].
 func (s *session) hello(_ string, args []string) Reply {
-	if len(args) > 0 {
-		if args[0] != "2" && args[0] != "3" {
-			return "-NOPROTO unsupported protocol version\r\n"
-		}
-		s.resp3 = args[0] == "3"
+	if len(args) > 0 && args[0] != "2" && args[0] != "3" {
+		return "-NOPROTO unsupported protocol version\r\n"
 	}
 	if i := indexFold(args, "SETNAME"); i >= 0 && i+1 < len(args) {
-		s.name = args[i+1]
+		if reply := s.setName(args[i+1]); reply != okay {
+			return reply
+		}
+	}
+	if len(args) > 0 {
+		s.resp3 = args[0] == "3"
 	}
 	protocol, role := 2, "master"
 	if s.resp3 {
@@ -46,6 +48,14 @@ func (s *session) hello(_ string, args []string) Reply {
 		text("role"), text(role), text("modules"), resp.Array()))
 }
 
+func (s *session) setName(name string) Reply {
+	if strings.ContainsFunc(name, func(r rune) bool { return r < '!' || r > '~' }) {
+		return "-ERR Client names cannot contain spaces, newlines or special characters.\r\n"
+	}
+	s.name = name
+	return okay
+}
+
 // connectionCommand accepts every password.
 func (s *session) connectionCommand(name string, args []string) Reply {
 	switch name {
@@ -53,7 +63,7 @@ func (s *session) connectionCommand(name string, args []string) Reply {
 		if s.subscribed() > 0 && !s.resp3 {
 			return Reply(resp.Strings("pong", strings.Join(args, "")))
 		}
-		return s.node.engine.run(append([]string{name}, args...)...)
+		return s.node.runCorrected(&execution{name: name, args: append([]string{name}, args...)})
 	case "QUIT":
 		s.quit = true
 	case "SELECT":
@@ -97,8 +107,7 @@ func (n *Node) lifeInfo() string {
 func (s *session) client(name string, args []string) Reply {
 	switch subcommand := strings.ToUpper(args[0]); {
 	case subcommand == "SETNAME" && len(args) == 2:
-		s.name = args[1]
-		return okay
+		return s.setName(args[1])
 	case subcommand == "GETNAME" && s.name == "":
 		return null
 	case subcommand == "GETNAME":

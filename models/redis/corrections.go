@@ -7,10 +7,11 @@ import (
 	"strconv"
 	"strings"
 
+	"locksim/internal/base/resp"
 	"locksim/internal/simulator/redistap"
 )
 
-// This file corrects miniredis where it leaves other keys or TTLs than Redis 7.0 and 8.8 do.
+// This file corrects miniredis where it leaves other keys, TTLs or replies than Redis 7.0 and 8.8 do.
 
 func (n *Node) runCorrected(x *execution) Reply {
 	e, args := n.engine, x.args
@@ -18,9 +19,13 @@ func (n *Node) runCorrected(x *execution) Reply {
 	case "SUNIONSTORE", "SINTERSTORE", "SDIFFSTORE", "ZUNIONSTORE", "ZINTERSTORE", "BITOP":
 		reply := e.run(args...)
 		if reply == zero {
+			e.run("SET", args[x.first], "") // miniredis may have removed the key, and kept its TTL for the next.
 			e.run("DEL", args[x.first])
 		} else if reply.Yes() {
 			e.setExpiry(args[x.first], never)
+		}
+		if x.name[0] == 'Z' && reply.Yes() {
+			n.checkCombined(x.key())
 		}
 		return reply
 	case "RPOPLPUSH", "LMOVE", "SMOVE":
@@ -40,17 +45,19 @@ func (n *Node) runCorrected(x *execution) Reply {
 		if step, ok := parseInteger(args[3]); ok && (step > 0 && old > math.MaxInt64-step || step < 0 && old < math.MinInt64-step) {
 			return "-ERR increment or decrement would overflow\r\n"
 		}
-	case "INCRBYFLOAT":
-		old, err := e.database().Get(args[1])
-		if (err == nil || !e.database().Exists(args[1])) && (isInfinite(old) || isInfinite(args[2])) {
-			return infiniteSum
+	case "INCRBYFLOAT", "HINCRBYFLOAT":
+		return e.incrementFloat(x)
+	case "GETRANGE", "BITCOUNT":
+		if len(args) == 4 && isReversedFromEnd(args[2], args[3]) {
+			return e.run(x.name, args[1], "1", "0")
 		}
-	case "HINCRBYFLOAT":
-		if isInfinite(args[3]) {
-			return "-ERR value is NaN or Infinity\r\n"
+	case "PING":
+		if len(args) == 2 {
+			return Reply(resp.Bulk(args[1]))
 		}
-		if isInfinite(e.database().HGet(args[1], args[2])) {
-			return infiniteSum
+	case "SINTER", "SUNION":
+		if reply := e.run(args...); e.peer.Resp3 && reply[0] == '*' {
+			return "~" + reply[1:]
 		}
 	case "ZADD":
 		if movesAgainstItsCondition(args) && e.run("ZSCORE", args[1], args[len(args)-1]).Yes() {
@@ -60,11 +67,10 @@ func (n *Node) runCorrected(x *execution) Reply {
 	return e.run(args...)
 }
 
-const infiniteSum Reply = "-ERR increment would produce NaN or Infinity\r\n"
-
-func isInfinite(text string) bool {
-	number, err := strconv.ParseFloat(text, 64)
-	return err == nil && math.IsInf(number, 0)
+func isReversedFromEnd(start, end string) bool {
+	first, _ := parseInteger(start) // Both have been checked.
+	last, _ := parseInteger(end)
+	return last < first && first < 0
 }
 
 // movesAgainstItsCondition reports whether a ZADD with INCR fails its GT or LT for any member that exists.
@@ -79,19 +85,24 @@ func (x *execution) onlyReads(key string) bool {
 	return (x.name == "BITOP" || strings.HasSuffix(x.name, "STORE")) && nameOf(key) != x.args[x.first]
 }
 
-// watchedContent returns the key of a command that counts for WATCH only if it changes something, which its reply does not
-// tell. It is nil for other commands, and if nobody watches the key.
-func (n *Node) watchedContent(x *execution) *redistap.State {
+// watchedContent returns the keys of a command that counts for WATCH and tracking only if it changes something, which its
+// reply does not tell. It has nothing for other commands, and for keys that nobody follows.
+func (n *Node) watchedContent(x *execution, keys []string) (content map[string]redistap.State) {
 	switch last := x.args[len(x.args)-1]; {
-	case slices.Contains([]string{"ZADD", "LINSERT", "LPOP", "RPOP", "ZPOPMIN", "ZPOPMAX"}, x.name),
-		x.name == "GETEX" && strings.EqualFold(last, "PERSIST"), x.name == "SETRANGE" && last == "":
-		if slices.ContainsFunc(n.sessions, func(s *session) bool { return slices.Contains(s.watched, x.key()) }) {
-			return new(n.state(x.key()))
+	case slices.Contains([]string{"ZADD", "ZINCRBY", "LINSERT", "LPOP", "RPOP", "ZPOPMIN", "ZPOPMAX", "SMOVE"}, x.name),
+		(x.name == "SETBIT" || x.name == "BITFIELD") && !n.serving.isBefore7(),
+		x.name == "GETEX" && strings.EqualFold(last, "PERSIST"), x.name == "SETRANGE" && last == "", x.name == "RENAME" && last == x.args[1]:
+		content = map[string]redistap.State{}
+		for _, key := range keys {
+			if slices.ContainsFunc(n.sessions, func(s *session) bool { return s.tracks || slices.Contains(s.watched, key) }) {
+				content[key] = n.state(key)
+			}
 		}
 	}
-	return nil
+	return content
 }
 
-func (n *Node) stillHas(key string, content *redistap.State) bool {
-	return content != nil && reflect.DeepEqual(*content, n.state(key))
+func (n *Node) stillHas(key string, content map[string]redistap.State) bool {
+	before, isKnown := content[key]
+	return isKnown && reflect.DeepEqual(before, n.state(key))
 }

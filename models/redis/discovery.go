@@ -53,6 +53,9 @@ func (s *session) describeInstance(name, host, flags string) string {
 
 // clusterCommand answers as a node of a Redis Cluster whose only shard is the node's group.
 func (s *session) clusterCommand(name string, args []string) Reply {
+	if name == "READWRITE" && s.isBefore7() {
+		return okay
+	}
 	switch {
 	case !s.cluster:
 		return "-ERR This instance has cluster support disabled\r\n"
@@ -107,6 +110,10 @@ func (s *session) checkSlots(batch ...Command) Reply {
 		keys, writes = append(keys, c.Keys()...), writes || info.writes || isScripting(name)
 		if name == "WATCH" {
 			keys = append(keys, c[1:]...)
+		} else if name == "BLMOVE" {
+			keys = append(keys, c[1:3]...)
+		} else if slices.Contains([]string{"BLPOP", "BRPOP", "BZPOPMIN", "BZPOPMAX", "BRPOPLPUSH"}, name) {
+			keys = append(keys, c[1:len(c)-1]...)
 		}
 	}
 	switch n := s.node; {

@@ -62,8 +62,7 @@
 //     never rejoins.
 //   - A primary notices a replica's process crash immediately, and a machine failure only
 //     by its silence.
-//   - With full memory the node follows 7.0 and queues no command, where 8.8 queues reads and
-//     deletions. cjson.encode writes keys in the order of their insertion.
+//   - cjson.encode writes keys in the order of their insertion.
 //
 // # What was only read
 //
@@ -80,6 +79,6 @@
 //
 //	go test ./models/redis -run 'TestRecord$' -redis redis-server -scripts 1000
 //	go test ./models/redis -run TestRecordSessions -redis redis-server -update
-//	go test ./models/redis -run TestDifferential -redis redis-server
+//	go test ./internal/harness/protocol/redis -run TestRealServer -redis redis-server
 //	go test ./scenarios -run OnRealServers -v -redis redis-server # known failures, on real processes
 package redis

@@ -133,6 +133,7 @@ var commands = sync.OnceValue(func() map[string]command {
 	for _, name := range []string{"ZUNIONSTORE", "ZINTERSTORE"} { // keysIn adds their sources.
 		all[name] = command{writes: true, grows: true, first: 1, last: 1, arity: -4}
 	}
+	all["TOUCH"] = command{first: 1, last: -1, arity: -2}
 	all["LMOVE"] = command{writes: true, grows: true, first: 1, last: 2, arity: 5}
 	all["BITFIELD"] = command{writes: true, grows: true, first: 1, last: 1, arity: -2}
 	all["BITFIELD_RO"] = command{first: 1, last: 1, arity: -2}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"locksim/internal/base/resp"
+	"locksim/internal/simulator/redistap"
 )
 
 // The node serves every command that reads or sets an expiry itself, because miniredis holds a
@@ -127,6 +128,9 @@ func (n *Node) set(x *execution, value string, options []string, now int64) Repl
 	}
 	if o.nx && current != 0 || o.xx && current == 0 {
 		return refused
+	}
+	if when != 0 && when < now && !n.serving.release().Before(redistap.Version{8, 0}) {
+		n.deviates(redistap.PastExpiry)
 	}
 	n.engine.del(key)
 	n.engine.create(bufferedKey{key, value, when})

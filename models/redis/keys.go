@@ -126,6 +126,9 @@ func (n *Node) do(from, name string, args []string) Reply {
 	if changed {
 		n.log(&x)
 	}
+	if n.serving.isBefore7() {
+		reply = n.serving.asBefore7(&x, reply)
+	}
 	return n.serving.formatScores(&x, reply)
 }
 
@@ -146,7 +149,7 @@ func (n *Node) refusal(c command) Reply {
 // has changed anything.
 func (n *Node) execute(x *execution) (reply Reply, changed bool) {
 	keys, now, plain := n.touched(x), x.date+n.lead(), x.plain()
-	watched := n.watchedContent(x)
+	watched := n.watchedContent(x, keys)
 	n.engine.use(x.database)
 	if plain {
 		reply = n.engine.runPlain(x.name, x.args, now)
@@ -154,7 +157,7 @@ func (n *Node) execute(x *execution) (reply Reply, changed bool) {
 		if reply, changed = n.runStream(x, keys); !changed { // A poll must not reach the disk or the replicas.
 			return reply, false
 		}
-	} else if reply = cmp.Or(n.checkIntegers(x), n.runTimed(x, now)); reply == "" {
+	} else if reply = cmp.Or(n.checkArguments(x), n.runTimed(x, now)); reply == "" {
 		reply = n.runUntimed(x)
 	}
 	if !x.writes || reply[0] == '-' || plain && !reply.Yes() {
@@ -183,6 +186,7 @@ func (n *Node) execute(x *execution) (reply Reply, changed bool) {
 		}
 		if was != is || is.when != 0 && (counts || x.modifies(reply)) && !x.onlyReads(key) && !n.stillHas(key, watched) {
 			n.invalidate(key)
+			n.signal(key)
 		}
 	}
 	return reply, changed
@@ -194,7 +198,11 @@ func (n *Node) runUntimed(x *execution) Reply {
 	case "BITFIELD", "BITFIELD_RO":
 		return n.bitfield(x)
 	case "FLUSHDB", "FLUSHALL":
-		return n.engine.flush(x)
+		reply := n.engine.flush(x)
+		if reply == okay {
+			n.invalidateAll()
+		}
+		return reply
 	}
 	n.engine.setDate(x.date)
 	return n.runCorrected(x)

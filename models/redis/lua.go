@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -133,7 +134,7 @@ func (n *Node) scriptCall(from string, args []string) Reply {
 	case !basic && (isScripting(name) || slices.Contains([]string{"MULTI", "EXEC", "DISCARD", "WATCH", "UNWATCH"}, name)):
 		return "-ERR This Redis command is not allowed from script\r\n"
 	case n.serving != nil && n.serving.checkSlots(args) == crossSlot:
-		return "-ERR Script attempted to access keys that do not hash to the same slot\r\n"
+		return cmp.Or(n.refusal(c), "-ERR Script attempted to access keys that do not hash to the same slot\r\n")
 	case c.writes && n.script.readOnly:
 		return "-ERR Write commands are not allowed from read-only scripts.\r\n"
 	}

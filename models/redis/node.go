@@ -33,9 +33,12 @@ type Node struct {
 	fills    int           // of its memory that last, and to which no key gave way
 	sessions []*session
 	blocked  []*session // those in a blocking pop, the oldest first
-	script   scriptRun
-	serving  *session  // whose command is being executed
-	next     sim.Alarm // when a key that somebody tracks may have expired
+	// ready holds the keys that have changed since those were tried, and unblocked the sessions whose replies are not sent yet.
+	ready     []string
+	unblocked []*session
+	script    scriptRun
+	serving   *session  // whose command is being executed
+	next      sim.Alarm // when a key that somebody tracks may have expired
 
 	notifications string // the value of notify-keyspace-events
 	restarted     int64  // the date of the latest restart, or 0

@@ -67,6 +67,7 @@ func (n *Node) Crash(_ *sim.Server, how faults.Crash) string {
 	n.settle()
 	n.journal = n.journal[:n.surviving(how)]
 	n.fsyncs, n.stall = fsyncs{synced: len(n.journal)}, stall{until: n.stall.until}
+	n.ready, n.unblocked = nil, nil
 	n.sessions, n.blocked, n.notifications = nil, nil, ""
 	n.load()
 	n.have = -1 // nothing of what its primary has sent

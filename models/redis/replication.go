@@ -319,6 +319,10 @@ func (n *Node) wait(c Command, offset int, respond func(any)) {
 		respond(noWait)
 		return
 	}
+	if !areIntegers(c[1:]...) {
+		respond(notInteger)
+		return
+	}
 	if wrong := n.engine.run(c...); wrong[0] == '-' {
 		respond(wrong)
 		return

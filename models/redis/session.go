@@ -24,7 +24,7 @@ type session struct {
 	// replies holds the output that is not sent yet, for completed commands.
 	replies   []Reply
 	completed int
-	// news holds pushes that follow the reply to the current command.
+	// news holds pushes that follow the reply to the current command, or precede it before Redis 7.0.
 	news []Reply
 
 	// tapped means that the client sends redistap.Batch and reads redistap.Output.
@@ -74,6 +74,7 @@ func (n *Node) serveBatch(c *sim.Conn, batch redistap.Batch) {
 // drain executes queued commands until one blocks.
 func (s *session) drain() {
 	for len(s.queue) > 0 && s.blocked == nil && !s.quit {
+		s.node.serveBlocked()
 		if next := s.queue[0]; next.Delay > 0 {
 			s.awaitPacket()
 		} else if next.Rejected {
@@ -116,6 +117,9 @@ func (s *session) complete(reply Reply) {
 	}
 	if done := s.queue[0].Done; done != nil {
 		done(s.result)
+	}
+	if s.isBefore7() {
+		s.replies, s.news = append(s.replies, s.news...), nil
 	}
 	s.replies = append(append(s.replies, reply), s.news...)
 	s.queue, s.result, s.news = s.queue[1:], redistap.Result{}, nil

@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/clock"
 	"locksim/internal/base/resp"
+	"locksim/internal/simulator/redistap"
 )
 
 // setCondition returns the index of IFEQ or IFNE in a SET command, or 0.
@@ -20,8 +22,15 @@ func setCondition(args []string) int {
 // setIf serves SET with IFEQ or IFNE (Redis 8.4), which miniredis lacks, as a GET and a SET.
 func (n *Node) setIf(from string, args []string, condition int) Reply {
 	plain := slices.Concat(args[:condition], args[condition+2:])
-	if indexFold(plain[3:], "NX") >= 0 || indexFold(plain[3:], "XX") >= 0 {
-		return "-ERR syntax error\r\n"
+	o, ok := parseWriteOptions(plain[3:], "NX", "XX", "GET", "KEEPTTL")
+	if o.nx || o.xx || setCondition(plain) > 0 {
+		n.deviates(redistap.SeveralConditions)
+	}
+	if o.nx || o.xx || !ok {
+		return syntaxError
+	}
+	if _, failure := o.when(&execution{name: "SET", date: n.date(clock.Wall)}, never, n.now()); failure != "" {
+		return failure
 	}
 	current := n.do(from, "GET", []string{"GET", args[1]})
 	switch equal := string(current) == resp.Bulk(args[condition+1]); {
@@ -29,7 +38,7 @@ func (n *Node) setIf(from string, args []string, condition int) Reply {
 		return current
 	case equal == strings.EqualFold(args[condition], "IFEQ"):
 		return n.do(from, "SET", plain)
-	case indexFold(plain[3:], "GET") >= 0:
+	case o.get:
 		return current
 	}
 	return null

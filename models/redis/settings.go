@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"locksim/internal/base/resp"
+	"locksim/internal/simulator/redistap"
 )
 
 const (
@@ -20,7 +21,7 @@ func (s *session) configure(name string, args []string) Reply {
 		return s.node.unsupportedSubcommand(name, args[0])
 	}
 	setting := strings.ToLower(args[1])
-	if value, known := s.node.setting(setting); known && subcommand == "GET" && len(args) == 2 {
+	if value, known := s.setting(setting); known && subcommand == "GET" && len(args) == 2 {
 		return Reply(resp.Map(s.resp3, resp.Bulk(args[1]), resp.Bulk(value)))
 	}
 	if setting == notifySetting && subcommand == "SET" && len(args) == 3 && strings.Trim(args[2], eventClasses+"AKE") == "" {
@@ -31,13 +32,16 @@ func (s *session) configure(name string, args []string) Reply {
 	return unknownSubcommand(name, args[0])
 }
 
-func (n *Node) setting(name string) (value string, known bool) {
+func (s *session) setting(name string) (value string, known bool) {
 	switch name {
 	case notifySetting:
-		return n.notifications, true
+		return s.node.notifications, true
 	case "maxmemory-policy":
-		return n.config.Eviction.String(), true
+		return s.node.config.Eviction.String(), true
 	case "databases":
+		if s.cluster && !s.release().Before(redistap.Version{7, 2}) {
+			return "1", true
+		}
 		return "16", true
 	case "timeout":
 		return "0", true

@@ -78,12 +78,15 @@ func (s *session) readStreams(name string, args []string) Reply {
 	}
 	c = redisstream.Anchor(streamKeys{n.engine}, c)
 	const longest = int64(100 * 365 * 24 * time.Hour / time.Millisecond) // A longer one would overflow.
-	s.block(time.Duration(min(r.Timeout, longest))*time.Millisecond, func() Reply {
+	s.block(time.Duration(min(r.Timeout, longest))*time.Millisecond, func(string) Reply {
 		n.engine.use(s.database)
 		if redisstream.Waits(streamKeys{n.engine}, c) {
 			return ""
 		}
 		if reply := n.answer(s.conn.Client(), name, c); reply != nullArray { // The stream may have expired.
+			if reply[0] == '-' {
+				n.deviates(redistap.LostStream)
+			}
 			return reply
 		}
 		return ""

@@ -1,8 +1,12 @@
 package redis
 
 import (
+	"math"
+	"slices"
 	"strconv"
 	"strings"
+
+	"locksim/internal/simulator/redistap"
 )
 
 // sessionArities holds the arities of the commands that are not in commands.
@@ -34,20 +38,59 @@ func parseInteger(text string) (int64, bool) {
 var integerArguments = map[string][]int{
 	"INCRBY": {2}, "DECRBY": {2}, "HINCRBY": {3}, "LRANGE": {2, 3}, "LTRIM": {2, 3}, "LREM": {2}, "LINDEX": {2},
 	"GETRANGE": {2, 3}, "ZREMRANGEBYRANK": {2, 3}, "LPOP": {2}, "RPOP": {2}, "ZPOPMIN": {2}, "ZPOPMAX": {2},
+	"LSET": {2}, "ZREVRANGE": {2, 3}, "SETRANGE": {2}, "GETBIT": {2}, "SETBIT": {2, 3}, "BITCOUNT": {2, 3}, "BITPOS": {3, 4},
 }
 
-// checkIntegers returns the error for an argument or a counter that is not an integer, or "".
-func (n *Node) checkIntegers(x *execution) Reply {
-	if x.name == "LINDEX" && n.engine.database().Type(x.args[1]) != "list" { // It looks at the key first.
-		return n.engine.run(x.name, x.args[1], "0")
-	}
+// integerOptions holds how many integers follow an option of a range or of LPOS.
+var integerOptions = map[string]int{"LIMIT": 2, "RANK": 1, "COUNT": 1, "MAXLEN": 1}
+
+func integersOf(x *execution) (words []string) {
 	for _, i := range integerArguments[x.name] {
-		if i >= len(x.args) {
-			break
+		if i < len(x.args) {
+			words = append(words, x.args[i])
 		}
-		if _, ok := parseInteger(x.args[i]); !ok {
-			return notInteger
+	}
+	if x.name == "ZRANGE" && indexFold(x.args[4:], "BYSCORE") < 0 && indexFold(x.args[4:], "BYLEX") < 0 {
+		words = append(words, x.args[2:4]...)
+	}
+	if x.name == "LPOS" || strings.HasPrefix(x.name, "ZRANGE") || strings.HasPrefix(x.name, "ZREVRANGE") {
+		for i := 3; i < len(x.args); i++ {
+			words = append(words, x.args[i+1:min(len(x.args), i+1+integerOptions[strings.ToUpper(x.args[i])])]...)
 		}
+	}
+	return words
+}
+
+func areIntegers(words ...string) bool {
+	return !slices.ContainsFunc(words, func(word string) bool {
+		_, ok := parseInteger(word)
+		return !ok
+	})
+}
+
+func areSides(words []string) bool {
+	return !slices.ContainsFunc(words, func(word string) bool { return indexFold([]string{"LEFT", "RIGHT"}, word) < 0 })
+}
+
+// checkArguments answers a command whose arguments miniredis would check too little or too late. It returns "" for any other.
+func (n *Node) checkArguments(x *execution) Reply {
+	lacks := func(kind string) bool { return n.engine.database().Type(x.args[1]) != kind }
+	isKeyFirst := n.serving.release().Before(redistap.Version{7, 4})
+	switch {
+	case x.name == "BITPOS" && x.args[2] != "0" && x.args[2] != "1":
+		return "-ERR The bit argument must be 1 or 0.\r\n"
+	case (x.name == "LINDEX" || x.name == "LSET") && lacks("list"): // These four look at the key first.
+		return n.engine.run(slices.Concat(x.args[:2], []string{"0"}, x.args[3:])...)
+	case (x.name == "BITCOUNT" || x.name == "BITPOS") && isKeyFirst && lacks("string"):
+		return n.engine.run(x.args[:-x.arity]...)
+	case !areIntegers(integersOf(x)...):
+		return notInteger
+	case x.name == "LMOVE" && !areSides(x.args[3:]):
+		return syntaxError
+	case x.name == "DECRBY" && x.args[2] == strconv.FormatInt(math.MinInt64, 10):
+		return "-ERR decrement would overflow\r\n"
+	case x.name[0] == 'Z':
+		return n.checkScores(x)
 	}
 	var counter string
 	switch x.name {

@@ -60,6 +60,16 @@ func (n *Node) invalidate(key string) {
 	}
 }
 
+// invalidateAll tells every client that tracks keys to forget them all, as a flush of any database does.
+func (n *Node) invalidateAll() {
+	for _, s := range n.sessions {
+		s.read = nil
+		if s.tracks && s.resp3 {
+			s.push(Reply(resp.Push(true, resp.Array(resp.Bulk("invalidate"), string(null3)))))
+		}
+	}
+}
+
 // watch lets the node notice by itself that a key has expired which somebody tracks. Redis looks
 // every 100 ms.
 func (n *Node) watch() {

@@ -24,7 +24,7 @@ type transaction struct {
 // after MULTI. It returns "" for a command that is to be executed now.
 func (s *session) transactionCommand(name string, c Command) Reply {
 	switch {
-	case (name == "MULTI" || name == "WATCH") && s.multi && s.node.fills > 0:
+	case (name == "MULTI" || name == "WATCH") && s.multi && s.node.fills > 0 && s.queueTakesMemory():
 		return s.refuse(name, oom)
 	case name == "MULTI" && s.multi:
 		return "-ERR MULTI calls can not be nested\r\n"
@@ -56,12 +56,15 @@ func (s *session) transactionCommand(name string, c Command) Reply {
 	return okay
 }
 
+// queueTakesMemory reports whether full memory refuses every command in a transaction, a release of a lock too.
+func (s *session) queueTakesMemory() bool { return s.release().Before(redistap.Version{7, 4}) }
+
 func (s *session) enqueue(name string, c Command) Reply {
 	info, basic := describe(name, c)
 	if !basic && s.handler(name) == nil && !isScripting(name) && name != "UNWATCH" {
 		return s.refuse(name, s.node.unknown(c))
 	}
-	info.grows = true // The queue itself takes memory.
+	info.grows = info.grows || name == "BLMOVE" || name == "BRPOPLPUSH" || s.queueTakesMemory()
 	if refusal := s.node.refusal(info); refusal != "" {
 		return s.refuse(name, refusal)
 	}

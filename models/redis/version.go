@@ -87,12 +87,34 @@ func (s *session) checkVersion(name string, c Command) Reply {
 	return ""
 }
 
+// asBefore7 returns the reply of a release before Redis 7.0, or reports that it may differ.
+func (s *session) asBefore7(x *execution, reply Reply) Reply {
+	popsSeveral := (x.name == "LPOP" || x.name == "RPOP") && len(x.args) == 3
+	switch {
+	case popsSeveral && x.args[2] != "0" && reply == nullArray && s.release().Before(redistap.Version{6, 2, 7}):
+		return null
+	case popsSeveral && x.args[2] == "0",
+		strings.HasPrefix(x.name, "ZPOP") && len(x.args) == 3 && strings.HasPrefix(x.args[2], "-"),
+		strings.HasPrefix(string(reply), "-ERR invalid expire") && slices.ContainsFunc(x.args[2:], overflowsAsTTL),
+		strings.HasPrefix(string(reply), "-ERR decrement"):
+		s.node.deviates(redistap.OldRange)
+	}
+	return reply
+}
+
+func overflowsAsTTL(word string) bool {
+	n, ok := parseInteger(word)
+	return ok && (n > 1<<53 || n < -1<<53)
+}
+
+func (s *session) isBefore7() bool { return s.release().Before(redistap.Version{7, 0}) }
+
 func (s *session) hasShortNumbers() bool { return !s.release().Before(redistap.Version{7, 2}) }
 
 // formatScores rewrites the scores in a reply as the server's version prints them: with 17
-// digits before Redis 7.2, and from then on in the shortest form, as miniredis does.
+// digits before Redis 7.2, and from then on in the shortest form.
 func (s *session) formatScores(x *execution, reply Reply) Reply {
-	if x.name[0] != 'Z' || s.hasShortNumbers() {
+	if x.name[0] != 'Z' {
 		return reply
 	}
 	paired := strings.HasPrefix(x.name, "ZPOP") || indexFold(x.args[min(4, len(x.args)):], "WITHSCORES") >= 0
@@ -112,6 +134,9 @@ func (s *session) formatScores(x *execution, reply Reply) Reply {
 		text := rest[:size]
 		if score, err := strconv.ParseFloat(text, 64); isScore && err == nil {
 			text = redislua.FormatFloat(score, 17)
+			if s.hasShortNumbers() {
+				text = redislua.FormatShortest(score)
+			}
 		}
 		formatted.WriteString(resp.Bulk(text))
 		rest, isScore = rest[size+2:], isScore != paired

@@ -2,6 +2,7 @@ package redislua
 
 import (
 	_ "embed"
+	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -49,6 +50,7 @@ func newState(server Server) *lua.LState {
 	seedRandom(l, server)
 	unwrapErrors(l)
 	limitUnpack(l)
+	correctArguments(l)
 	reportOrder(l, globals, "pairs", server)
 	globals.RawSetString("redis", redisLibrary(l, server))
 	l.SetMetatable(globals, l.SetFuncs(l.NewTable(), map[string]lua.LGFunction{
@@ -138,9 +140,11 @@ func unwrapErrors(l *lua.LState) {
 	})
 }
 
+// maxStack bounds the arguments and the results of a call together.
+const maxStack = 8000
+
 // limitUnpack gives unpack the limit of Lua 5.1, which some clients measure by doubling a table until it fails.
 func limitUnpack(l *lua.LState) {
-	const maxStack = 8000 // It holds the arguments too.
 	wrap(l, l.G.Global, "unpack", func(l *lua.LState, unpack lua.LGFunction) int {
 		if first, last := l.OptInt(2, 1), l.OptInt(3, l.CheckTable(1).Len()); last-first+1+l.GetTop() > maxStack {
 			l.RaiseError("too many results to unpack")
@@ -234,18 +238,39 @@ func call(l *lua.LState, server Server) lua.LValue {
 		return field(l, "err", "ERR Please specify at least one argument for this redis lib call")
 	}
 	value, _ := fromReply(l, server.Call(args...))
+	server.checkError(value)
 	return value
+}
+
+func (s Server) checkError(value lua.LValue) {
+	if _, isError := errorText(value); isError && s.Version.Before(redistap.Version{7, 0}) {
+		s.Deviates(redistap.OldScriptError)
+	}
 }
 
 // formatArgument turns a number into a word of a command. Unlike elsewhere, it loses no digit.
 func (s Server) formatArgument(n lua.LNumber) string {
-	switch whole := truncate(n); {
-	case !s.ShortNumbers:
-		return FormatFloat(float64(n), 17)
-	case lua.LNumber(whole) == n:
-		return strconv.FormatInt(whole, 10)
+	if s.ShortNumbers {
+		return FormatShortest(float64(n))
 	}
-	return FormatFloat(float64(n), -1)
+	return FormatFloat(float64(n), 17)
+}
+
+// FormatShortest prints a number as Redis does from 7.2 on.
+func FormatShortest(x float64) string {
+	if x == math.Trunc(x) && math.Abs(x) <= 1<<62 {
+		return strconv.FormatInt(int64(x), 10)
+	}
+	mantissa, power, _ := strings.Cut(strconv.FormatFloat(x, 'e', -1, 64), "e")
+	exponent, err := strconv.Atoi(power)
+	if err != nil { // It is not finite.
+		return FormatFloat(x, -1)
+	}
+	_, fraction, _ := strings.Cut(mantissa, ".")
+	if decimals := len(fraction) - exponent; -8 < decimals && decimals < 7 || -4 < exponent && exponent < 4 {
+		return strconv.FormatFloat(x, 'f', -1, 64)
+	}
+	return fmt.Sprintf("%se%+d", mantissa, exponent)
 }
 
 // FormatFloat is the format %g of C with a number of significant digits.

@@ -17,6 +17,8 @@ import (
 const (
 	textFunction   = "(text)"
 	moduloFunction = "(modulo)"
+	numberFunction = "(number)"
+	valuesFunction = "(values)"
 )
 
 // asText turns a number into text with 14 digits, as Lua 5.1 does, and returns other values as they are.
@@ -43,7 +45,7 @@ func asNumber(value lua.LValue) (lua.LNumber, bool) {
 }
 
 // rewriteOperators turns % and the operands of .. into calls, because gopher-lua has no hook for
-// how it rounds a remainder or prints a number.
+// how it rounds a remainder or prints a number. It does the same where text has to become a number.
 func rewriteOperators(node reflect.Value) {
 	switch node.Kind() {
 	case reflect.Pointer:
@@ -63,12 +65,36 @@ func rewriteOperators(node reflect.Value) {
 		switch e := node.Interface().(type) {
 		case *ast.StringConcatOpExpr:
 			e.Lhs, e.Rhs = formatted(e.Lhs), formatted(e.Rhs)
+		case *ast.UnaryMinusOpExpr:
+			e.Expr = numeric(e.Expr)
+		case *ast.NumberForStmt:
+			e.Init, e.Limit, e.Step = numeric(e.Init), numeric(e.Limit), numeric(e.Step)
+		case *ast.AssignStmt:
+			evaluateFirst(e)
 		case *ast.ArithmeticOpExpr:
 			if e.Operator == "%" {
 				node.Set(reflect.ValueOf(callOf(moduloFunction, e.Lhs, e.Rhs)))
 			}
 		}
 	}
+}
+
+// evaluateFirst passes the values of a multiple assignment through a call. gopher-lua would assign each before it
+// evaluates the next, so that "a, b = b, a" makes both the same.
+func evaluateFirst(assignment *ast.AssignStmt) {
+	if len(assignment.Lhs) == 1 {
+		return
+	}
+	values := callOf(valuesFunction, assignment.Rhs...)
+	values.AdjustRet, assignment.Rhs = false, []ast.Expr{values}
+}
+
+func numeric(operand ast.Expr) ast.Expr {
+	switch operand.(type) {
+	case nil, *ast.NumberExpr:
+		return operand
+	}
+	return callOf(numberFunction, operand)
 }
 
 func formatted(operand ast.Expr) ast.Expr {
@@ -79,7 +105,7 @@ func formatted(operand ast.Expr) ast.Expr {
 	return callOf(textFunction, operand)
 }
 
-func callOf(function string, args ...ast.Expr) ast.Expr {
+func callOf(function string, args ...ast.Expr) *ast.FuncCallExpr {
 	call := &ast.FuncCallExpr{Func: &ast.IdentExpr{Value: function}, Args: args, AdjustRet: true}
 	call.SetLine(args[0].Line())
 	return call
@@ -99,6 +125,8 @@ var arithmetic = map[string]func(a, b float64) float64{
 func correctNumbers(l *lua.LState) {
 	globals, text := l.G.Global, l.GetGlobal("string").(*lua.LTable)
 	globals.RawSetString(textFunction, l.NewFunction(func(l *lua.LState) int { return push(l, asText(l.Get(1))) }))
+	globals.RawSetString(numberFunction, l.NewFunction(func(l *lua.LState) int { return push(l, coerced(l, 1)) }))
+	globals.RawSetString(valuesFunction, l.NewFunction((*lua.LState).GetTop))
 	formatFirst := func(l *lua.LState, original lua.LGFunction) int {
 		l.Replace(1, asText(l.CheckAny(1)))
 		return original(l)
@@ -108,9 +136,9 @@ func correctNumbers(l *lua.LState) {
 		wrap(l, text, name, formatFirst)
 	}
 	text.RawSetString("format", l.NewFunction(format))
-	wrap(l, globals, "tonumber", func(l *lua.LState, original lua.LGFunction) int {
-		if l.OptInt(2, 10) != 10 {
-			return original(l)
+	wrap(l, globals, "tonumber", func(l *lua.LState, _ lua.LGFunction) int {
+		if base := l.OptInt(2, 10); base != 10 {
+			return push(l, inBase(l.CheckString(1), base))
 		}
 		if n, ok := asNumber(l.CheckAny(1)); ok {
 			return push(l, n)

@@ -80,6 +80,7 @@ func (s *Script) Run(server Server, keys, args []string) string {
 	}
 	message := err.Error()
 	if raised, ok := errors.AsType[*lua.ApiError](err); ok {
+		server.checkError(raised.Object)
 		if text, isReply := errorText(raised.Object); isReply {
 			return "-" + oneLine(text) + "\r\n"
 		}

@@ -82,6 +82,7 @@ func Keys(args []string) []string {
 // A read never blocks, and answers nil instead.
 func Execute(keys Keyspace, args []string, now int64, resp3 bool, release redistap.Version) string {
 	c := &call{keys: keys, name: Name(args), args: args, now: now, resp3: resp3, keepsDeleted: release.Before(redistap.Version{7, 0})}
+	c.notesAttempts = !release.Before(redistap.Version{7, 2})
 	reply := commands[c.name].run(c)
 	if c.failure != "" {
 		return "-" + c.failure + "\r\n"
@@ -99,7 +100,9 @@ type call struct {
 	resp3 bool
 	// keepsDeleted means that a deleted entry stays pending, and is claimed as a null.
 	keepsDeleted bool
-	failure      string
+	// notesAttempts means that a consumer exists even if it has got nothing, as from Redis 7.2 on.
+	notesAttempts bool
+	failure       string
 }
 
 const (

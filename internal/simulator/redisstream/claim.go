@@ -45,6 +45,12 @@ func (c *call) take(s *Stream, g *group, t transfer, at id) (reply string, delet
 	return s.entries[position].reply(), false
 }
 
+func (c *call) noteAttempt(s *Stream, g *group, consumer string) {
+	if c.notesAttempts {
+		s.see(g, consumer, c.now)
+	}
+}
+
 func (c *call) claim() string {
 	s, g := c.namedGroup()
 	t, i := c.newTransfer(), 5
@@ -64,6 +70,7 @@ func (c *call) claim() string {
 		g.last = last
 		s.Revision++
 	}
+	c.noteAttempt(s, g, t.consumer)
 	var claimed []string
 	for _, at := range ids {
 		if reply, _ := c.take(s, g, t, at); reply != "" {
@@ -118,6 +125,7 @@ func (c *call) autoClaim() string {
 	if c.failed() {
 		return ""
 	}
+	c.noteAttempt(s, g, t.consumer)
 	var claimed, deleted []string
 	var cursor id
 	for attempt, p := range g.selectPending(func(p *pending) bool { return p.id.compare(start) >= 0 }) {

@@ -140,6 +140,7 @@ func (c *call) read() string {
 // readNew delivers the entries that the group has not delivered yet.
 func (c *call) readNew(s *Stream, r Read) string {
 	g := s.groups[r.group]
+	c.noteAttempt(s, g, r.consumer)
 	entries := s.after(g.last, r.count)
 	for _, e := range entries {
 		s.see(g, r.consumer, c.now) // Redis 7.0 takes no note of a consumer that gets nothing.

@@ -58,6 +58,12 @@ const (
 	ScriptRandom        = "math.random without a seed in a Redis script"
 	RoughTrim           = "approximate trimming of a Redis stream"
 	TableOrder          = "the order of a table's keys in a Redis script"
+	OddScore            = "an unusual score in Redis such as -0 or (-inf"
+	OldScriptError      = "the code of an error in a script before Redis 7.0"
+	OldRange            = "a number that is out of range before Redis 7.0"
+	PastExpiry          = "a SET with an expiry in the past from Redis 8.0 on"
+	SeveralConditions   = "a SET with IFEQ or IFNE and another condition"
+	LostStream          = "a blocked XREADGROUP whose stream or group is removed"
 	ValkeyName          = "the name server in a Redis script"
 )
 
