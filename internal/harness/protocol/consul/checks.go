@@ -149,6 +149,8 @@ func (x *call) routeRegistration(kind, verb, id string) {
 			behaviours.CheckIf(!isKnown, x.use(), unknownService)
 			c.register(cmp.Or(body.ID, body.CheckID, body.Name), namedCheck{body.checkDefinition, fieldsOf(x.Content)})
 		case verb == "deregister":
+			isGone := func(s clientKey) bool { return kind == "service" && s == clientKey{c.agent(), id} }
+			c.cluster.services = slices.DeleteFunc(c.cluster.services, isGone)
 			c.deregister(func(k *check) bool { return kind == "check" && k.id == id || kind == "service" && k.service == id })
 		case kind == "check" && c.check(id) != nil && c.check(id).ttl == 0:
 			x.finish(failure(http.StatusInternalServerError, "CheckID %q does not have associated TTL", id))
@@ -221,6 +223,7 @@ func (c *conn) setHealth(k *check, healthy bool, r *evidence.Request) {
 	if k.healthyUntil <= now { // Its sessions are over, and nothing in the answer says so.
 		k.ties = nil
 	}
+	behaviours.CheckIf(!healthy && c.member(c.Node).countAlive(k.ties) > 1, c.everywhere(), jointEnd)
 	k.healthyUntil = now
 	if healthy {
 		k.healthyUntil += k.ttl
@@ -238,10 +241,7 @@ func (c *conn) setHealth(k *check, healthy bool, r *evidence.Request) {
 
 // healthyChecks returns the TTL checks among those of a new session, the shortest first, or else the response that refuses it.
 func (c *conn) healthyChecks(info sessionInfo) (checks []*check, refused *response) {
-	ids := slices.Clone(info.NodeChecks)
-	for _, named := range info.ServiceChecks {
-		ids = append(ids, named.ID)
-	}
+	ids := info.checkIDs()
 	behaviours.CheckIf(len(ids) > 0, c.everywhere(), agentLoss)
 	for _, id := range ids {
 		switch k := c.check(id); {
@@ -258,6 +258,15 @@ func (c *conn) healthyChecks(info sessionInfo) (checks []*check, refused *respon
 	}
 	slices.SortStableFunc(checks, func(a, b *check) int { return cmp.Compare(a.ttl, b.ttl) })
 	return checks, nil
+}
+
+func (m *member) countAlive(ties []*tie) (sessions int) {
+	for _, t := range ties {
+		if _, exists := m.session(t.session); exists {
+			sessions++
+		}
+	}
+	return sessions
 }
 
 // watch ends a session once its check is critical. Every node does so, since any may be the leader by then.

@@ -1,6 +1,7 @@
 package consul
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -173,21 +174,28 @@ func (x *call) propose(apply func(m *member, e raft.Entry, r *evidence.Request) 
 	}), nil)
 }
 
+// parseBlocking returns the parameters of a blocking query, or else the response that refuses them.
+func (x *call) parseBlocking() (seen uint64, wait time.Duration, refused *response) {
+	const defaultWait, maxWait = 5 * time.Minute, 10 * time.Minute
+	seen, err := strconv.ParseUint(cmp.Or(x.URL.Query().Get("index"), "0"), 10, 64)
+	if err != nil {
+		return 0, 0, new(failure(http.StatusBadRequest, "Invalid index"))
+	}
+	wait, err = time.ParseDuration(cmp.Or(x.URL.Query().Get("wait"), "0"))
+	if err != nil {
+		return 0, 0, new(failure(http.StatusBadRequest, "Invalid wait time"))
+	}
+	return seen, min(cmp.Or(max(wait, 0), defaultWait), maxWait), nil
+}
+
 // query answers a read once the node has all that is committed, or at once if it may be stale. With an index,
 // it waits until the result has a greater one. Covers selects the keys that can change the result.
 func (x *call) query(covers func(key string) bool, evaluate func(m *member) response, record func(r *evidence.Request, changed bool)) {
-	const defaultWait, maxWait = 5 * time.Minute, 10 * time.Minute
-	c, arguments, wait := x.conn, x.URL.Query(), defaultWait
-	seen, err := strconv.ParseUint(arguments.Get("index"), 10, 64)
-	if err != nil && arguments.Get("index") != "" {
-		x.finish(failure(http.StatusBadRequest, "Invalid index"))
+	c, arguments := x.conn, x.URL.Query()
+	seen, wait, refused := x.parseBlocking()
+	if refused != nil {
+		x.finish(*refused)
 		return
-	}
-	if asked, err := time.ParseDuration(arguments.Get("wait")); err != nil && arguments.Get("wait") != "" {
-		x.finish(failure(http.StatusBadRequest, "Invalid wait time"))
-		return
-	} else if asked > 0 {
-		wait = min(asked, maxWait)
 	}
 	if c.drawsWorst {
 		const jitterFraction = 16

@@ -32,6 +32,7 @@ const (
 	ownCatalog      = "the program's own services in the catalog of Consul"
 	delayedWatch    = "a waiter that sleeps through the end of a lock-delay"
 	manyConnections = "over 200 connections from one client to Consul"
+	jointEnd        = "the end of several Consul sessions through one check"
 	malformedID     = "a malformed ID of a Consul session"
 )
 
@@ -153,6 +154,7 @@ var behaviours = &declared.List{
 			Reason: "that end wakes no blocking query, so it may wait for ever; while the key has no session, retry every few seconds",
 			Faults: evidence.Interruptions, Assumption: "a waiter tries again after a lock-delay"},
 		{Support: declared.Listed, Names: manyConnections, Reason: "a real agent closes those beyond its http_max_conns_per_client"},
+		{Support: declared.Listed, Names: jointEnd, Reason: "they end one by one here, and at one index there"},
 		{Support: declared.Listed, Names: ownCatalog, Reason: "it lists only Consul"},
 		{Support: declared.Listed, Names: sessionWatch, Reason: "it wakes only when a key changes"},
 		{Support: declared.Untested, Names: "the write to * after a stale read",
@@ -160,7 +162,7 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: otherStaleRead, Reason: followersLag},
 		{Support: declared.Untested, Names: "the Consul check *",
 			Reason: "a session ends when it fails, but only serfHealth and the TTL checks that the program registers are simulated"},
-		{Support: declared.Untested, Names: twoCheckLists, Reason: "only NodeChecks is simulated then; name all checks there"},
+		{Support: declared.Untested, Names: twoCheckLists, Reason: "how they combine depends on the release; name all checks in NodeChecks"},
 		{Support: declared.Untested, Names: "the use of several Consul *",
 			Reason: "each datacenter, namespace and partition has its own keys, but here all share one store"},
 		{Support: declared.Untested, Names: longTransaction + "," + twoModes + "," + unknownStatus + "," + emptyKey,

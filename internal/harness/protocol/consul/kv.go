@@ -112,6 +112,10 @@ var verbsByArgument = map[string]map[string]string{
 
 func (x *call) routeWrite(key string) {
 	arguments, choices := x.URL.Query(), verbsByArgument[x.Method]
+	if _, _, refused := x.parseBlocking(); refused != nil {
+		x.answerWith(*refused)
+		return
+	}
 	op := operation{Verb: choices[""], Key: key, Session: arguments.Get("acquire") + arguments.Get("release")}
 	chosen := slices.DeleteFunc([]string{"recurse", "cas", "acquire", "release"}, func(name string) bool {
 		return choices[name] == "" || !arguments.Has(name)
@@ -119,6 +123,9 @@ func (x *call) routeWrite(key string) {
 	if len(chosen) > 1 {
 		x.answerWith(failure(http.StatusBadRequest, "Conflicting flags: %s", arguments.Encode()))
 		return
+	}
+	if x.Method == http.MethodDelete {
+		arguments.Del("flags")
 	}
 	for name, field := range map[string]*uint64{"flags": &op.Flags, "cas": &op.Index} {
 		var err error
@@ -142,6 +149,13 @@ func (x *call) routeWrite(key string) {
 	})
 }
 
+// queryMeta is in the answer to a transaction that only reads.
+type queryMeta struct {
+	Index, LastContact int
+	KnownLeader        bool
+	ConsistencyLevel   string
+}
+
 func (x *call) routeTransaction() {
 	var steps []struct{ KV *operation }
 	if err := json.Unmarshal(x.Content, &steps); err != nil {
@@ -160,12 +174,22 @@ func (x *call) routeTransaction() {
 			x.answerWith(noLeader)
 			return
 		}
+		if len(step.KV.Value) == 0 {
+			step.KV.Value = nil
+		}
 		ops, texts = append(ops, *step.KV), append(texts, step.KV.Verb+" "+step.KV.Key)
 	}
 	x.transact("txn {"+strings.Join(texts, "; ")+"}", ops, func(found []entry, refusals []*refusal) response {
 		var outcome struct {
 			Results []struct{ KV entry }
 			Errors  []*refusal
+			*queryMeta
+		}
+		if !x.writes {
+			outcome.queryMeta = &queryMeta{KnownLeader: true}
+		}
+		if len(refusals) == 0 {
+			outcome.Results = []struct{ KV entry }{}
 		}
 		for _, e := range found {
 			outcome.Results = append(outcome.Results, struct{ KV entry }{e})

@@ -51,12 +51,12 @@ type lockDelay time.Duration
 func (d *lockDelay) UnmarshalJSON(text []byte) error {
 	const mostSeconds = 1000
 	var written string
-	if json.Unmarshal(text, &written) == nil {
-		parsed, err := time.ParseDuration(written)
-		*d = lockDelay(parsed)
-		return err
+	err := json.Unmarshal(text, &written)
+	if err == nil {
+		*(*time.Duration)(d), err = time.ParseDuration(written)
+	} else {
+		err = json.Unmarshal(text, (*time.Duration)(d))
 	}
-	err := json.Unmarshal(text, (*time.Duration)(d))
 	if *d < mostSeconds {
 		*d *= lockDelay(time.Second)
 	}
@@ -68,30 +68,32 @@ func (x *call) parseSession() (sessionInfo, time.Duration, *response) {
 	asked := struct {
 		Name, Node, Behavior, TTL string
 		LockDelay                 lockDelay
-		Checks, NodeChecks        *[]string
-		ServiceChecks             []struct{ ID string }
-	}{LockDelay: lockDelay(defaultLockDelay)}
+		Checks, NodeChecks        []string
+		ServiceChecks             []serviceCheck
+	}{Node: x.conn.agent(), Checks: []string{serfHealth}, NodeChecks: []string{serfHealth}, LockDelay: lockDelay(defaultLockDelay)}
 	if err := json.NewDecoder(bytes.NewReader(x.Content)).Decode(&asked); err != nil && len(x.Content) > 0 {
 		return sessionInfo{}, 0, new(failure(http.StatusBadRequest, "Request decode failed: %v", err))
 	}
-	info := sessionInfo{
-		Name: asked.Name, Node: cmp.Or(asked.Node, x.conn.agent()), LockDelay: time.Duration(asked.LockDelay), TTL: asked.TTL,
-		Behavior: cmp.Or(asked.Behavior, "release"), NodeChecks: *cmp.Or(asked.NodeChecks, asked.Checks, &[]string{serfHealth}),
-		ServiceChecks: asked.ServiceChecks,
+	if asked.Node == "" {
+		return sessionInfo{}, 0, new(failure(http.StatusInternalServerError, "Must provide Node"))
 	}
-	// Checks adds to the default of NodeChecks, unless it is empty.
-	if asked.NodeChecks == nil && len(info.NodeChecks) > 0 && !slices.Contains(info.NodeChecks, serfHealth) {
-		info.NodeChecks = append(info.NodeChecks, serfHealth)
+	info := sessionInfo{
+		Name: asked.Name, Node: asked.Node, LockDelay: time.Duration(asked.LockDelay), TTL: asked.TTL,
+		Behavior: cmp.Or(asked.Behavior, "release"), NodeChecks: asked.NodeChecks, ServiceChecks: asked.ServiceChecks, Checks: asked.Checks,
+	}
+	switch { // Checks adds to NodeChecks, but either list cancels both if it is empty or null.
+	case len(asked.Checks) == 0:
+		info.NodeChecks = []string{}
+	case len(asked.NodeChecks) == 0, isDefault(asked.Checks):
+		info.Checks = nil
 	}
 	if info.Node != x.conn.agent() {
-		hasChecks := len(info.NodeChecks)+len(info.ServiceChecks) > 0
+		hasChecks := len(info.checkIDs()) > 0
 		behaviours.CheckIf(hasChecks, x.conn.everywhere(), otherNode)
 		behaviours.CheckIf(!hasChecks, x.conn.everywhere(), unknownNode)
 	}
-	isDropped := func(id string) bool { return !slices.Contains(info.NodeChecks, id) }
-	if asked.Checks != nil && slices.ContainsFunc(*asked.Checks, isDropped) {
-		behaviours.Check(x.conn.everywhere(), twoCheckLists)
-	}
+	hasBoth := !isDefault(asked.Checks) && !isDefault(asked.NodeChecks) && !slices.Equal(asked.Checks, asked.NodeChecks)
+	behaviours.CheckIf(hasBoth, x.conn.everywhere(), twoCheckLists)
 	ttl, err := time.ParseDuration(cmp.Or(asked.TTL, "0s"))
 	switch {
 	case info.Behavior != "release" && info.Behavior != "delete":
@@ -104,6 +106,8 @@ func (x *call) parseSession() (sessionInfo, time.Duration, *response) {
 	return info, ttl, nil
 }
 
+func isDefault(checks []string) bool { return slices.Equal(checks, []string{serfHealth}) }
+
 // agent is the machine of the program's agent. That is the program's own, as Consul is meant to be deployed.
 func (c *conn) agent() string { return c.Client.Process().Name() }
 
@@ -114,7 +118,7 @@ func (x *call) createSession() {
 		return
 	}
 	agent := ""
-	if slices.Contains(info.NodeChecks, serfHealth) {
+	if slices.Contains(info.checkIDs(), serfHealth) {
 		agent = x.conn.agent()
 	}
 	x.describe("session create, TTL " + cmp.Or(info.TTL, "none"))

@@ -28,15 +28,31 @@ type sessionInfo struct {
 	LockDelay      time.Duration
 	Behavior, TTL  string
 	NodeChecks     []string
-	ServiceChecks  []struct{ ID string }
+	ServiceChecks  []serviceCheck
+	Checks         []string `json:",omitempty"`
 	CreateIndex    uint64
 	ModifyIndex    uint64
+}
+
+type serviceCheck struct{ ID, Namespace string }
+
+func (s sessionInfo) checkIDs() []string {
+	ids := slices.Clone(s.NodeChecks)
+	for _, id := range s.Checks {
+		if !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	for _, named := range s.ServiceChecks {
+		ids = append(ids, named.ID)
+	}
+	return ids
 }
 
 // store is the replicated state.
 type store struct {
 	keys map[string]entry
-	// tombstones holds the index at which each key was last deleted.
+	// tombstones holds the index at which each key was last deleted. A tree leaves only one, at its prefix.
 	tombstones map[string]uint64
 	// keysIndex and sessionsIndex are those of the last changes.
 	keysIndex, sessionsIndex uint64
@@ -213,7 +229,11 @@ func (t *transaction) put(old, next entry, by operation) entry {
 func (t *transaction) delete(old entry, by operation) {
 	if old.exists() {
 		delete(t.keys, old.Key)
-		t.tombstones[old.Key], t.keysIndex = t.index, t.index
+		grave := old.Key
+		if by.Verb == "delete-tree" {
+			grave = by.Key
+		}
+		t.tombstones[grave], t.keysIndex = t.index, t.index
 		t.changes = append(t.changes, change{old, entry{Key: old.Key}, by})
 	}
 }

@@ -42,6 +42,11 @@ func TestSimulatedServerMatchesTranscript(t *testing.T) {
 }
 
 func TestRealServerMatchesTranscript(t *testing.T) {
+	wiretest.RequireTranscript(t, transcriptFile, converse(newClient(t, wiretest.DialServer(t, startConsul(t)))), *update)
+}
+
+// startConsul returns the port of a new server.
+func startConsul(t *testing.T) string {
 	if *realConsul == "" {
 		t.Skip("it needs -consul BINARY")
 	}
@@ -53,7 +58,7 @@ func TestRealServerMatchesTranscript(t *testing.T) {
 	for c.call("GET /v1/health/node/c1?index=" + c.index); !strings.Contains(c.body, "serfHealth"); { // Each query blocks until a change.
 		c.call("GET /v1/health/node/c1?index=" + c.index)
 	}
-	wiretest.RequireTranscript(t, transcriptFile, converse(c), *update)
+	return port
 }
 
 var servers = trial.Spec{System: redis.SetNX{}, Horizon: 48 * time.Hour, Cast: trial.Cast{Resources: []models.Resource{ensemble.Consul{}}}}

@@ -132,7 +132,19 @@ func decodeTransaction(m pb.Message) (t transaction, failure *status) {
 	if t.otherwise, failure = decodeBranch(m.Children(3)); max(len(t.conditions), len(t.then), len(t.otherwise)) > maxTxnOps {
 		return t, errTooManyOps
 	}
+	if failure == nil && (repeatsKey(t.then) || repeatsKey(t.otherwise)) {
+		return t, errDuplicateKey
+	}
 	return t, failure
+}
+
+func repeatsKey(branch []operation) bool {
+	for i, op := range branch {
+		if slices.ContainsFunc(branch[:i], func(other operation) bool { return op.undoes(other) || other.undoes(op) }) {
+			return true
+		}
+	}
+	return false
 }
 
 func decodeBranch(requests []pb.Message) (branch []operation, _ *status) {
@@ -146,9 +158,6 @@ func decodeBranch(requests []pb.Message) (branch []operation, _ *status) {
 		if failure != nil {
 			return nil, failure
 		}
-		if slices.ContainsFunc(branch, func(other operation) bool { return op.undoes(other) || other.undoes(op) }) {
-			return nil, errDuplicateKey
-		}
 		branch = append(branch, op)
 	}
 	return branch, nil
@@ -156,9 +165,9 @@ func decodeBranch(requests []pb.Message) (branch []operation, _ *status) {
 
 func (op operation) writes() bool { return op.kind != opRange }
 
-// undoes reports whether op changes a key that other puts.
+// undoes reports whether op changes a key that other puts. etcd overlooks that for a range without an end.
 func (op operation) undoes(other operation) bool {
-	return op.writes() && other.kind == opPut && op.contains(other.key)
+	return op.writes() && other.kind == opPut && op.end != "\x00" && op.contains(other.key)
 }
 
 // all reports whether every operation of both branches passes a test.

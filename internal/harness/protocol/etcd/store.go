@@ -78,12 +78,11 @@ func (s *store) transact(t transaction, hasLease func(int64) bool) (outcome, *st
 	if slices.ContainsFunc(t.conditions, s.violates) {
 		o.succeeded, branch = false, t.otherwise
 	}
-	for _, op := range branch {
-		if op.lease != 0 && !hasLease(op.lease) {
-			return o, errLeaseNotFound
-		} else if op.revision > s.revision {
-			return o, errFutureRevision
-		}
+	if slices.ContainsFunc(branch, func(op operation) bool { return op.lease != 0 && !hasLease(op.lease) }) {
+		return o, errLeaseNotFound
+	}
+	if slices.ContainsFunc(branch, func(op operation) bool { return op.revision > s.revision }) {
+		return o, errFutureRevision
 	}
 	next, unchanged := s.revision+t.gap+1, len(s.changes)
 	for _, op := range branch {

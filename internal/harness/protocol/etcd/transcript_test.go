@@ -4,12 +4,11 @@ import (
 	"bufio"
 	"flag"
 	"fmt"
-	"net"
+	"io"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -35,17 +34,20 @@ func TestSimulatedServerMatchesTranscript(t *testing.T) {
 }
 
 func TestRealServerMatchesTranscript(t *testing.T) {
+	dial, hangUp := wiretest.Dialer(t, "unix", startEtcd(t))
+	defer hangUp()
+	wiretest.RequireTranscript(t, transcriptFile, converse(newClient(t, dial())), *update)
+}
+
+// startEtcd starts a server that listens on Unix sockets in a temporary folder.
+func startEtcd(t *testing.T) (socket string) {
 	if *realEtcd == "" {
 		t.Skip("it needs -etcd BINARY")
 	}
-	wiretest.RequireTranscript(t, transcriptFile, converse(newClient(t, startEtcd(t))), *update)
-}
-
-// startEtcd connects to a new server, which listens on Unix sockets in a temporary folder.
-func startEtcd(t *testing.T) net.Conn {
 	const clients, peers = "unix://localhost:1", "unix://localhost:2"
 	server := exec.CommandContext(t.Context(), *realEtcd, "--listen-client-urls", clients, "--advertise-client-urls", clients,
-		"--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers, "--initial-cluster", "default="+peers, "--enable-grpc-gateway=false")
+		"--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers, "--initial-cluster", "default="+peers,
+		"--enable-grpc-gateway=false", "--unsafe-no-fsync")
 	server.Dir, server.Env = t.TempDir(), []string{}
 	output, err := server.StderrPipe()
 	require.NoError(t, err)
@@ -54,11 +56,8 @@ func startEtcd(t *testing.T) net.Conn {
 	for lines := bufio.NewScanner(output); lines.Scan() && !strings.Contains(lines.Text(), "ready to serve client requests"); {
 		t.Log(lines.Text())
 	}
-	conn, err := net.Dial("unix", filepath.Join(server.Dir, "localhost:1"))
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, conn.Close()) })
-	require.NoError(t, conn.SetDeadline(time.Now().Add(time.Minute)))
-	return conn
+	go io.Copy(io.Discard, output) // It ends with the server.
+	return filepath.Join(server.Dir, "localhost:1")
 }
 
 // schemas lists the fields of each response in the order of their numbers, as

@@ -137,6 +137,14 @@ func (t *microTime) UnmarshalText(text []byte) error {
 	return err
 }
 
+// MarshalJSON writes Go's zero time as null, as the server does.
+func (t microTime) MarshalJSON() ([]byte, error) {
+	if t == "0001-01-01T00:00:00.000000Z" {
+		return []byte("null"), nil
+	}
+	return json.Marshal(string(t))
+}
+
 func orZero[T any](p *T) (value T) {
 	if p != nil {
 		value = *p
@@ -165,6 +173,7 @@ func decodeJSON(body []byte) (*lease, error) {
 		Metadata struct {
 			Namespace, ResourceVersion, UID string
 			GenerateName                    string
+			CreationTimestamp               *time.Time
 			Finalizers                      []string
 			OwnerReferences                 []owner
 			Labels, Annotations             map[string]string
@@ -178,6 +187,11 @@ func decodeJSON(body []byte) (*lease, error) {
 	meta, spec := known.Metadata, known.Spec
 	l.name, _ = whole.Metadata["name"].(string)
 	l.labels, l.annotations = meta.Labels, meta.Annotations
+	for name, decoded := range map[string]map[string]string{"labels": l.labels, "annotations": l.annotations} {
+		if len(decoded) > 0 { // A null in it has become "".
+			whole.Metadata[name] = decoded
+		}
+	}
 	l.namePrefix, l.finalizers, l.owners = meta.GenerateName, meta.Finalizers, meta.OwnerReferences
 	l.namespace, l.version, l.uid = meta.Namespace, meta.ResourceVersion, meta.UID
 	l.holder, l.renewed, l.transitions = orZero(spec.Holder), string(orZero(spec.Renewed)), int64(orZero(spec.Transitions))
@@ -185,8 +199,8 @@ func decodeJSON(body []byte) (*lease, error) {
 		l.seconds = new(int64(*spec.Seconds))
 	}
 	encodedSpec, err := json.Marshal(spec)
-	l.content = fmt.Sprintf("%s %q %q %v %v",
-		encodedSpec, meta.Labels, meta.Annotations, whole.Metadata["ownerReferences"], whole.Metadata["finalizers"])
+	l.content = fmt.Sprintf("%s %q %q %q %v %v",
+		encodedSpec, meta.GenerateName, meta.Labels, meta.Annotations, whole.Metadata["ownerReferences"], whole.Metadata["finalizers"])
 	l.encode = func(namespace string, stored *lease) (string, error) {
 		whole.Metadata["namespace"], whole.Metadata["resourceVersion"] = namespace, stored.version
 		whole.Metadata["uid"], whole.Metadata["creationTimestamp"] = stored.uid, stored.created.UTC().Format(time.RFC3339)

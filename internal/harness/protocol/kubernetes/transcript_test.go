@@ -23,6 +23,7 @@ import (
 
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/realredis"
+	"locksim/internal/testing/wiretest"
 )
 
 // transcript holds what kube-apiserver 1.34.3 answered. A line has the method, the path below
@@ -61,29 +62,32 @@ func play(t *testing.T, send server) (recorded, answered string) {
 	return string(text), answered
 }
 
+func simulatedServer(p *guesttest.Process) server {
+	return func(method, path, body string) (string, string) {
+		head, response, _ := strings.Cut(send(p, method, path, body), "\r\n\r\n")
+		return strings.Fields(head)[1], response
+	}
+}
+
 func TestSimulatedServerMatchesTranscript(t *testing.T) {
 	var recorded, answered string
-	log := simulate(t, func(p *guesttest.Process) {
-		recorded, answered = play(t, func(method, path, body string) (string, string) {
-			head, response, _ := strings.Cut(send(p, method, path, body), "\r\n\r\n")
-			return strings.Fields(head)[1], response
-		})
-	})
+	log := simulate(t, func(p *guesttest.Process) { recorded, answered = play(t, simulatedServer(p)) })
 	require.Empty(t, log.Unsupported)
 	require.NotEmpty(t, recorded)
 	require.Equal(t, recorded, answered)
 }
 
-func TestRealServerMatchesTranscript(t *testing.T) {
+// The transcript and the random sequences share a server, which is slow to start.
+func TestRealServerMatchesModel(t *testing.T) {
 	if *binaries == "" {
 		t.Skip("needs -kubernetes FOLDER")
 	}
-	recorded, answered := play(t, startAPIServer(t))
-	if *update {
-		require.NoError(t, os.WriteFile(transcript, []byte(answered), 0o644))
-		return
-	}
-	require.Equal(t, recorded, answered)
+	real := startAPIServer(t)
+	_, answered := play(t, real)
+	wiretest.RequireTranscript(t, transcript, answered, *update)
+	d := differential(t, real)
+	d.Record(t, casesFile, *update)
+	d.Explore(t, 80)
 }
 
 // startAPIServer starts kube-apiserver and its etcd on loopback, with a new key and token.

@@ -26,7 +26,7 @@ const (
 	closeSession, create, remove, exists, getData, setData = -11, 1, 2, 3, 4, 5
 	getChildren, sync, ping, getChildren2, check, multi    = 8, 9, 11, 12, 13, 14
 	create2, checkWatches, removeWatches, createContainer  = 15, 17, 18, 19
-	setWatches, addWatch                                   = 101, 106
+	setWatches, setWatches2, addWatch                      = 101, 105, 106
 
 	persistent, ephemeral, sequential, container = 0, 1, 2, 4
 )

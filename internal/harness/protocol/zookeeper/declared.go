@@ -5,13 +5,15 @@ import (
 	"locksim/internal/harness/protocol/declared"
 )
 
-// The behaviours that assumptions.go reports.
+// The behaviours that the code reports by name.
 const (
 	staleRead        = "read from a follower that lags"
 	staleUpdate      = "set without a version after a read that may be stale"
 	isolatedFollower = "follower that is partitioned from its leader"
 	containerToken   = "sequence number in a container as a fencing token"
 	connectionLimit  = "limit of 60 connections from one host"
+	mixedWatches     = "persistent watch with another kind of watch on its path"
+	foreignWatch     = "check for a watch that only another session has"
 )
 
 // Declared implements [protocol.Protocol].
@@ -67,6 +69,9 @@ var options = &declared.List{
 			Faults: evidence.Races, Assumption: "sequence numbers need not rise"},
 		{Support: declared.Listed, Names: connectionLimit, Reason: "a real server refuses further ones",
 			Faults: evidence.Races, Assumption: "maxClientCnxns is raised"},
+		{Support: declared.Listed, Names: mixedWatches,
+			Reason: "both stay here, but in ZooKeeper 3.8 the later one replaces the earlier, whose events are then lost"},
+		{Support: declared.Listed, Names: foreignWatch, Reason: "it fails here, but succeeds in ZooKeeper 3.8"},
 		{Support: declared.Fatal, Names: "semaphore with several holders", Reason: "its nodes look like the queue of a mutex"},
 		{Support: declared.Listed, Names: severalPrefixes,
 			Reason: "the sequential nodes under one parent count as one lock; if each prefix is a lock, pass --lock '/PARENT/*'"},

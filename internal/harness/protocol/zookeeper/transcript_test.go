@@ -36,15 +36,22 @@ func TestSimulatedServerMatchesTranscript(t *testing.T) {
 }
 
 func TestRealServerMatchesTranscript(t *testing.T) {
+	port := startZooKeeper(t)
+	wiretest.RequireTranscript(t, transcriptFile, converse(t, func() io.ReadWriter { return wiretest.DialServer(t, port) }), *update)
+}
+
+// startZooKeeper returns the port of a server that keeps empty containers for a day.
+func startZooKeeper(t *testing.T) string {
 	if *classPath == "" {
 		t.Skip("it needs -zookeeper CLASSPATH")
 	}
 	port, settings := wiretest.FreePort(t), filepath.Join(t.TempDir(), "zoo.cfg")
-	text := "tickTime=2000\ndataDir=data\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\nclientPort=" + port
+	text := "tickTime=2000\nforceSync=no\nmaxClientCnxns=0\ndataDir=data\n" +
+		"clientPortAddress=127.0.0.1\nadmin.enableServer=false\nclientPort=" + port
 	require.NoError(t, os.WriteFile(settings, []byte(text), 0o644))
-	wiretest.StartServer(t, "ZooKeeper audit is disabled",
-		"java", "-XX:TieredStopAtLevel=1", "-cp", *classPath, "org.apache.zookeeper.server.ZooKeeperServerMain", settings)
-	wiretest.RequireTranscript(t, transcriptFile, converse(t, func() io.ReadWriter { return wiretest.DialServer(t, port) }), *update)
+	wiretest.StartServer(t, "ZooKeeper audit is disabled", "java", "-XX:TieredStopAtLevel=1", "-Dznode.container.checkIntervalMs=86400000",
+		"-cp", *classPath, "org.apache.zookeeper.server.ZooKeeperServerMain", settings)
+	return port
 }
 
 // recorder writes a transcript.

@@ -106,7 +106,8 @@ func (t *transaction) apply(op operation) result {
 	}
 	z, exists := t.tree[op.path]
 	switch {
-	case op.code == opDelete && (op.path == "/" || op.path == reserved):
+	case op.code == opDelete && (op.path == "/" || op.path == reserved || !strings.Contains(op.path, "/")),
+		op.code != opDelete && !isValidPath(op.path):
 		return result{code: errBadArguments}
 	case !exists:
 		return result{code: errNoNode}
@@ -135,7 +136,7 @@ func (t *transaction) create(op operation) result {
 		return result{code: errBadArguments}
 	case !exists:
 		return result{code: errNoNode}
-	case path.Clean(name) != name || strings.ContainsFunc(name, isIllegalInPath):
+	case !isValidPath(name):
 		return result{code: errBadArguments}
 	case taken:
 		return result{code: errNodeExists}
@@ -151,6 +152,10 @@ func (t *transaction) create(op operation) result {
 	parent.created++
 	t.tree[name], t.tree[op.parent()], t.changes = z, parent, append(t.changes, change{created, name, z, op})
 	return result{path: name, node: z}
+}
+
+func isValidPath(name string) bool {
+	return path.IsAbs(name) && path.Clean(name) == name && !strings.ContainsFunc(name, isIllegalInPath)
 }
 
 // isIllegalInPath follows PathUtils.validatePath. That refuses surrogates, and so all characters beyond 16 bits.

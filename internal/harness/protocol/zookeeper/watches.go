@@ -58,7 +58,7 @@ func (w watch) firesOn(kind eventKind, name string) bool {
 // read answers an operation from the node's own tree, which may be behind the leader's.
 func (c *conn) read(t tree, op operation, from guest.Caller) result {
 	z, exists := t[op.path]
-	add := func(kind watchKind) { c.watches = append(c.watches, watch{kind, op.path, from}) }
+	add := func(kind watchKind) { c.addWatch(watch{kind, op.path, from}) }
 	switch op.code {
 	case opPing, opAuth:
 		return result{}
@@ -86,6 +86,14 @@ func (c *conn) read(t tree, op operation, from guest.Caller) result {
 	return result{node: z}
 }
 
+func (c *conn) addWatch(w watch) {
+	clashes := func(other watch) bool {
+		return other.path == w.path && other.kind != w.kind && max(other.kind, w.kind) >= persistent
+	}
+	options.CheckIf(slices.ContainsFunc(c.watches, clashes), c.everywhere(), mixedWatches)
+	c.watches = append(c.watches, w)
+}
+
 // restoreWatches sets the watches of a client that has reconnected. Those that have missed a change fire at once.
 func (c *conn) restoreWatches(t tree, op operation) {
 	for i, paths := range op.watches {
@@ -101,7 +109,7 @@ func (c *conn) restoreWatches(t tree, op operation) {
 			case kind == onChildren && z.pzxid > op.seen:
 				c.sendEvent(childrenChanged, name, guest.Caller{})
 			default:
-				c.watches = append(c.watches, watch{kind: kind, path: name})
+				c.addWatch(watch{kind: kind, path: name})
 			}
 		}
 	}
@@ -114,7 +122,13 @@ func (c *conn) findWatches(op operation) result {
 		ofType := op.mode == all || op.mode == children && w.kind == onChildren || op.mode == data && w.kind <= onCreation
 		return w.path == op.path && (ofType || op.mode > all && w.kind == persistent+watchKind(op.mode-all-1))
 	}
+	stays := func(w watch) bool { return w.path == op.path && w.kind >= persistent }
+	options.CheckIf(op.mode < all && slices.ContainsFunc(c.watches, stays), c.everywhere(), mixedWatches)
 	if !slices.ContainsFunc(c.watches, matches) {
+		watches := func(other *conn) bool {
+			return slices.ContainsFunc(other.watches, matches) || slices.ContainsFunc(other.watches, stays)
+		}
+		options.CheckIf(op.code == opCheckWatches && slices.ContainsFunc(c.member().conns, watches), c.everywhere(), foreignWatch)
 		return result{code: errNoWatcher}
 	}
 	if op.code == opRemoveWatches {
