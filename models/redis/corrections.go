@@ -51,6 +51,15 @@ func (n *Node) runCorrected(x *execution) Reply {
 		if len(args) == 4 && isReversedFromEnd(args[2], args[3]) {
 			return e.run(x.name, args[1], "1", "0")
 		}
+	case "GEODIST", "GEOPOS", "GEORADIUS", "GEORADIUS_RO", "GEORADIUSBYMEMBER", "GEORADIUSBYMEMBER_RO":
+		reply := e.run(args...)
+		if (reply == null || reply == null3) && strings.Contains(x.name, "BYMEMBER") {
+			return Reply(resp.Array())
+		}
+		if reply[0] != '-' && strings.Contains(string(reply), ".") {
+			n.deviates(redistap.GeoDigits)
+		}
+		return reply
 	case "PING":
 		if len(args) == 2 {
 			return Reply(resp.Bulk(args[1]))

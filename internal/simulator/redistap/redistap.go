@@ -63,6 +63,7 @@ const (
 	OldRange            = "a number that is out of range before Redis 7.0"
 	PastExpiry          = "a SET with an expiry in the past from Redis 8.0 on"
 	SeveralConditions   = "a SET with IFEQ or IFNE and another condition"
+	GeoDigits           = "the last digits of coordinates and distances in Redis"
 	LostStream          = "a blocked XREADGROUP whose stream or group is removed"
 	ValkeyName          = "the name server in a Redis script"
 )

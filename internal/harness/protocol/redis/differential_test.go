@@ -112,8 +112,8 @@ func TestTheGrammarHasWhatIsDeclaredAsSimulated(t *testing.T) {
 	grammar, err := os.ReadFile("testdata/grammar.txt")
 	require.NoError(t, err)
 	words := regexp.MustCompile(`\w+`).FindAllString(strings.ToUpper(string(grammar)), -1)
-	// These describe the deployment or end the connection, and are in the transcripts of models/redis. GEORADIUS is always listed.
-	elsewhere := regexp.MustCompile(`^(SENTINEL|CLUSTER|QUIT|INFO|ROLE|GEORADIUS)\b`)
+	// These describe the deployment or end the connection, and are in the transcripts of models/redis.
+	elsewhere := regexp.MustCompile(`^(SENTINEL|CLUSTER|QUIT|INFO|ROLE)\b`)
 	for _, list := range (redis.Protocol{}).Declared().Lists {
 		for _, e := range list.Entries {
 			for _, name := range e.Each() {
