@@ -13,6 +13,7 @@ import (
 	"locksim/clock"
 	"locksim/history"
 	"locksim/internal/simulator/redisstream"
+	"locksim/internal/simulator/redistap"
 )
 
 // item is what a node knows of a key. The zero item stands for a key that is not there.
@@ -164,6 +165,9 @@ func (n *Node) execute(x *execution) (reply Reply, changed bool) {
 		return reply, false
 	}
 	changed = reply.Yes()
+	if x.name == "BITFIELD" && len(watched) > 0 && strings.Contains(string(reply), string(null)) {
+		n.deviates(redistap.FailedBitfield)
+	}
 	counts := strings.HasPrefix(x.name, "INCR") || strings.HasPrefix(x.name, "DECR")
 	for _, key := range keys {
 		was, is := n.keys[key], n.left(x, plain, key, now)

@@ -68,7 +68,7 @@ func (s *session) enqueue(name string, c Command) Reply {
 	if refusal := s.node.refusal(info); refusal != "" {
 		return s.refuse(name, refusal)
 	}
-	if !s.invalid {
+	if !s.invalid && !s.dirty {
 		s.queued = append(s.queued, c)
 	}
 	return "+QUEUED\r\n"

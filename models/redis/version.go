@@ -94,9 +94,9 @@ func (s *session) asBefore7(x *execution, reply Reply) Reply {
 	case popsSeveral && x.args[2] != "0" && reply == nullArray && s.release().Before(redistap.Version{6, 2, 7}):
 		return null
 	case popsSeveral && x.args[2] == "0",
-		strings.HasPrefix(x.name, "ZPOP") && len(x.args) == 3 && strings.HasPrefix(x.args[2], "-"),
+		strings.HasPrefix(x.name, "ZPOP") && len(x.args) == 3 && (x.args[2] == "0" || strings.HasPrefix(x.args[2], "-")),
 		strings.HasPrefix(string(reply), "-ERR invalid expire") && slices.ContainsFunc(x.args[2:], overflowsAsTTL),
-		strings.HasPrefix(string(reply), "-ERR decrement"):
+		strings.HasPrefix(string(reply), "-ERR decrement"), strings.HasPrefix(string(reply), "-ERR value is NaN"):
 		s.node.deviates(redistap.OldRange)
 	}
 	return reply

@@ -1,5 +1,5 @@
 -- cmsgpack.pack and cmsgpack.unpack, after the MessagePack specification.
--- Fractions are always packed as float 64.
+-- Fractions and numbers beyond 64 bits are always packed as float 64.
 local cmsgpack = {}
 do
   local char, floor = string.char, math.floor
@@ -10,7 +10,7 @@ do
   end
 
   local function packNumber(n)
-    if n ~= floor(n) then
+    if n ~= floor(n) or math.abs(n) >= 2^63 and math.abs(n) < math.huge then
       local mantissa, exponent = math.frexp(math.abs(n))
       local fraction = mantissa * 2^53 - 2^52
       local top = (n < 0 and 2^15 or 0) + (exponent + 1022) * 16 + floor(fraction / 2^48)

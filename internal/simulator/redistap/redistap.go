@@ -64,6 +64,7 @@ const (
 	PastExpiry          = "a SET with an expiry in the past from Redis 8.0 on"
 	SeveralConditions   = "a SET with IFEQ or IFNE and another condition"
 	GeoDigits           = "the last digits of coordinates and distances in Redis"
+	FailedBitfield      = "a BITFIELD that overflows on a watched or tracked key"
 	LostStream          = "a blocked XREADGROUP whose stream or group is removed"
 	ValkeyName          = "the name server in a Redis script"
 )

@@ -30,7 +30,9 @@ func ParseVersion(text string) (v Version, err error) {
 }
 
 // Before reports whether v is older than another version.
-func (v Version) Before(other Version) bool { return cmp.Or(v[0]-other[0], v[1]-other[1], v[2]-other[2]) < 0 }
+func (v Version) Before(other Version) bool {
+	return cmp.Or(v[0]-other[0], v[1]-other[1], v[2]-other[2]) < 0
+}
 
 // Full returns all three numbers, as a server reports them.
 func (v Version) Full() string { return fmt.Sprintf("%d.%d.%d", v[0], v[1], v[2]) }

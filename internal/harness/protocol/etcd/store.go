@@ -135,6 +135,17 @@ func (s *store) write(kv keyValue) {
 	s.keys.update(kv)
 }
 
+// previous returns the key of a change as it was before that revision, in which it may have changed twice.
+func (s *store) previous(position int) (kv keyValue) {
+	made := s.changes[position].after
+	for i := position; i >= 0 && s.changes[i].after.mod == made.mod; i-- {
+		if s.changes[i].after.key == made.key {
+			kv = s.changes[i].before
+		}
+	}
+	return kv
+}
+
 // keysAt returns the keys at a revision, or the current ones for 0.
 func (s *store) keysAt(revision int64) keySet {
 	if revision <= 0 {

@@ -80,8 +80,8 @@ func (m *member) notify() {
 	m.watches = slices.DeleteFunc(m.watches, func(w *watch) bool { return w.stream.ended })
 	for _, w := range m.watches {
 		var events pb.Message
-		for _, c := range m.changes[w.seen:] {
-			events += w.event(c, &m.store)
+		for i, c := range m.changes[w.seen:] {
+			events += w.event(change{m.previous(w.seen + i), c.after})
 		}
 		if w.seen = len(m.changes); events != "" {
 			w.checkWakeUp()
@@ -91,7 +91,7 @@ func (m *member) notify() {
 }
 
 // event encodes a change, or returns nothing if the watch does not want it.
-func (w *watch) event(c change, s *store) pb.Message {
+func (w *watch) event(c change) pb.Message {
 	kind := int64(deleteEvent)
 	if c.after.exists() {
 		kind = putEvent
@@ -100,9 +100,6 @@ func (w *watch) event(c change, s *store) pb.Message {
 		return ""
 	}
 	event := pb.Int(eventType, kind) + pb.Child(eventKey, c.after.encode())
-	if c.before.mod == c.after.mod { // The transaction has changed the key twice.
-		c.before = s.keysAt(c.after.mod - 1)[c.after.key]
-	}
 	if w.wantPrevious && c.before.exists() {
 		event += pb.Child(eventPrevious, c.before.encode())
 	}

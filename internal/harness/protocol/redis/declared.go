@@ -127,6 +127,7 @@ var behaviours = &declared.List{
 			Reason: "a real server may accept it, or answer differently"},
 		{Support: declared.Listed, Names: redistap.OldScriptError, Reason: "it is that of the command here, but ERR or none there"},
 		{Support: declared.Listed, Names: redistap.GeoDigits, Reason: "they are rounded differently"},
+		{Support: declared.Listed, Names: redistap.FailedBitfield, Reason: "if it lengthens the key, that counts as a change only here"},
 		{Support: declared.Listed, Names: redistap.PastExpiry,
 			Reason: "it stores an expired key here and none there, so it may abort a transaction only here"},
 		{Support: declared.Listed, Names: redistap.LostStream,
