@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -22,12 +23,8 @@ func (n *Node) checkScores(x *execution) Reply {
 	switch {
 	case x.name == "ZINCRBY":
 		return n.checkIncrement(x.args[1], x.args[2], x.args[3])
-	case x.name == "ZUNIONSTORE", x.name == "ZINTERSTORE": // miniredis would delete the destination before it fails.
-		for _, source := range x.keysIn(x.name, x.args)[1:] {
-			if reply := n.engine.run("ZCARD", source); reply[0] == '-' && n.engine.database().Type(source) != "set" {
-				return reply
-			}
-		}
+	case x.name == "ZUNIONSTORE", x.name == "ZINTERSTORE":
+		return n.checkSources(x)
 	case x.name == "ZADD":
 		return n.checkAddition(x.args[1], x.args[2:])
 	case x.name == "ZCOUNT", strings.HasSuffix(x.name, "BYSCORE"), x.name == "ZRANGE" && indexFold(x.args[4:], "BYSCORE") >= 0:
@@ -70,6 +67,26 @@ func (n *Node) checkIncrement(key, amount, member string) Reply {
 		return "-ERR resulting score is not a number (NaN)\r\n"
 	}
 	return ""
+}
+
+// checkSources is for a union or an intersection, whose destination miniredis would delete before it fails.
+func (n *Node) checkSources(x *execution) Reply {
+	factors := slices.Clone(x.args[3:])
+	for i, key := range x.keysIn(x.name, x.args) {
+		if reply := n.engine.run("ZCARD", key); i > 0 && reply[0] == '-' && n.engine.database().Type(key) != "set" {
+			return reply
+		}
+		factors = slices.AppendSeq(factors, maps.Values(n.engine.members(qualify(x.database, key))))
+	}
+	if indexFold(x.args[3:], "WEIGHTS") >= 0 && slices.ContainsFunc(factors, isInfinite) { // For Redis, 0 times that is 0.
+		n.deviates(redistap.OddScore)
+	}
+	return ""
+}
+
+func isInfinite(text string) bool {
+	number, err := strconv.ParseFloat(text, 64)
+	return err == nil && math.IsInf(number, 0)
 }
 
 // checkCombined reports the scores of a union or an intersection that Redis would have replaced by 0.
