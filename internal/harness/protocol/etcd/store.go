@@ -78,12 +78,11 @@ func (s *store) transact(t transaction, hasLease func(int64) bool) (outcome, *st
 	if slices.ContainsFunc(t.conditions, s.violates) {
 		o.succeeded, branch = false, t.otherwise
 	}
-	for _, op := range branch {
-		if op.lease != 0 && !hasLease(op.lease) {
-			return o, errLeaseNotFound
-		} else if op.revision > s.revision {
-			return o, errFutureRevision
-		}
+	if slices.ContainsFunc(branch, func(op operation) bool { return op.lease != 0 && !hasLease(op.lease) }) {
+		return o, errLeaseNotFound
+	}
+	if slices.ContainsFunc(branch, func(op operation) bool { return op.revision > s.revision }) {
+		return o, errFutureRevision
 	}
 	next, unchanged := s.revision+t.gap+1, len(s.changes)
 	for _, op := range branch {
@@ -134,6 +133,17 @@ func (s *store) execute(op operation, next int64) result {
 func (s *store) write(kv keyValue) {
 	s.revision, s.changes = kv.mod, append(s.changes, change{s.keys[kv.key], kv})
 	s.keys.update(kv)
+}
+
+// previous returns the key of a change as it was before that revision, in which it may have changed twice.
+func (s *store) previous(position int) (kv keyValue) {
+	made := s.changes[position].after
+	for i := position; i >= 0 && s.changes[i].after.mod == made.mod; i-- {
+		if s.changes[i].after.key == made.key {
+			kv = s.changes[i].before
+		}
+	}
+	return kv
 }
 
 // keysAt returns the keys at a revision, or the current ones for 0.

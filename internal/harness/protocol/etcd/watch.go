@@ -80,8 +80,8 @@ func (m *member) notify() {
 	m.watches = slices.DeleteFunc(m.watches, func(w *watch) bool { return w.stream.ended })
 	for _, w := range m.watches {
 		var events pb.Message
-		for _, c := range m.changes[w.seen:] {
-			events += w.event(c)
+		for i, c := range m.changes[w.seen:] {
+			events += w.event(change{m.previous(w.seen + i), c.after})
 		}
 		if w.seen = len(m.changes); events != "" {
 			w.checkWakeUp()
