@@ -4,8 +4,8 @@
 // A difference counts only with its cause, as in Elle: a cycle of conflicting requests, or an operation whose answer
 // does not fit its effect. Without either, the run is a serial one but for its timing, and what differs is chance.
 //
-// Nothing here reads a status code, a statement or a name for its meaning. Which values vary by themselves, which
-// data the lock covers and how an operation answers when it succeeds are all learned from runs.
+// Apart from the method DELETE, nothing here reads a status code, a statement or a name for its meaning. Which values vary by
+// themselves, which data the lock covers and how an operation answers when it succeeds are all learned from runs.
 package outcome
 
 import (

@@ -11,7 +11,9 @@ var acceptsTwice = Rule{
 	Level:   Error,
 	Summary: "two concurrent requests both succeed",
 	Doc: `Two overlapping HTTP requests both take effect, although the second is refused if it comes after the first.
-It is refused if it changes no protected data, whatever its status.`,
+It is refused if it changes no protected data, whatever its status.
+
+It is a warning if both are a DELETE of one URL, and the data and the effects are those of a serial order.`,
 	Causes:  []string{"a check before the acquire", "check, then act, without a lock", "conflicting requests that lock different keys"},
 	Fix:     "check the state after acquiring the lock, or make the write conditional and answer by its result.",
 	explain: naming(explainDoubleAcceptance),

@@ -53,7 +53,7 @@ func explainLostRace(run *judge.Run, n judge.NotSerializable) *Violation {
 // overwritesChange reports whether a conflict ends with a value that is computed from an old one, in the place of the rival's.
 func overwritesChange(run *judge.Run, x *outcome.Conflict) bool {
 	computes := func(e evidence.Effect) bool {
-		replaces := e.Kind == evidence.Write && !e.Appends && !e.Relative && !e.Conditional
+		replaces := e.Kind == evidence.Write && !e.Appends && !e.Relative
 		return replaces && e.Key == x.Act.Key && run.Spec.Computes(outcome.Write{Effect: e, Request: x.Act.Request})
 	}
 	reads := !x.Check.Writes && x.Check.Request != x.Act.Request && x.Check.Place == x.Act.Place

@@ -96,7 +96,7 @@ func trustsProbe(probe string, a redistap.Access) bool {
 
 // replacesSeenTTL reports whether a command sets another TTL after one that has read it.
 func replacesSeenTTL(probe string, a redistap.Access) bool {
-	isConditional := slices.ContainsFunc(optionsOf(a.Args), func(option string) bool { return option == "GT" || option == "LT" })
+	isConditional := len(a.Args) > 3 && !strings.EqualFold(a.Args[3], "XX")
 	return slices.Contains([]string{"TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME"}, probe) && strings.Contains(a.Name, "EXPIRE") &&
 		a.Modified && !isConditional
 }
