@@ -71,9 +71,9 @@ func confineThread() error {
 }
 
 // startTied starts a command in its own process group. When the calling thread dies, the
-// command gets SIGHUP, which unlike SIGKILL lets a fork server take its fork along.
+// command gets SIGUSR2, which unlike SIGKILL lets a fork server take its fork along. Under nohup, SIGHUP would be ignored.
 func startTied(command *exec.Cmd) error {
-	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGHUP}
+	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGUSR2}
 	if err := command.Start(); err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import json
 import os
 from base64 import b64encode
 from os import _exit, fork, killpg, read, write
-from signal import SIGHUP, SIGKILL, raise_signal, signal
+from signal import SIGKILL, SIGUSR2, raise_signal, signal
 from typing import Any, NamedTuple, NoReturn
 
 from . import forks
@@ -43,7 +43,7 @@ class Start(NamedTuple):
 def await_start() -> Start:
     """Return the process that this interpreter is to run."""
     global _must_fork
-    signal(SIGHUP, _die_with_simulator)
+    signal(SIGUSR2, _die_with_simulator)
     message = _receive()
     _must_fork = message.pop("reuse")
     if _must_fork:
