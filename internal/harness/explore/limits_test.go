@@ -126,3 +126,14 @@ func TestRefusedRequestMayStoreOnlyWhatItsRivalStoresToo(t *testing.T) {
 		require.Equal(t, fails, o.Status == testreport.Fail, command)
 	}
 }
+
+func TestWriteThatIsRefusedAtItsLimitIsNotDropped(t *testing.T) {
+	thorough.Only(t)
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		if p.Redis("GET", "stock") != "0" {
+			p.Redis("EVAL", `if redis.call("get", KEYS[1]) ~= "0" then redis.call("decr", KEYS[1]) end`, 1, "stock")
+		}
+	}, seededWith("SET", "stock", 5))
+	require.Equal(t, testreport.Pass, o.Status)
+	require.Empty(t, o.fault(t, "contention").Assumptions)
+}

@@ -30,6 +30,8 @@ func Bounds(program *discover.Profile, kind *experiment.Class) (bounds []string)
 	}
 	// The serial runs get the same fault.
 	add(program.Stepwise && slices.Contains(evidence.Interruptions, kind.Test.ID), "half-done work may be left or repeated")
+	// A jump is sized and timed to take the lock, and not to reorder stored times or to expire other records.
+	add(kind.IsClockJump() && slices.ContainsFunc(program.Solo.Requests, (*evidence.Request).WritesData), "no data depends on that clock")
 	switch kind {
 	case experiment.FullMemory:
 		add(true, "no key is evicted; see --eviction")
