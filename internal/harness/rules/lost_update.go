@@ -32,7 +32,7 @@ const ifTolerable = " If this is intended, exempt the key with --ignore-data."
 
 func explainLostRace(run *judge.Run, n judge.NotSerializable) *Violation {
 	x := n.Conflict
-	if x == nil || n.Update == nil && !overwritesChange(run, x) {
+	if x == nil || n.Update == nil && (!overwritesChange(run, x) || exceedsLimit(n)) {
 		return nil
 	}
 	name, what := names(n.Comparison), x.Act.Key
@@ -53,12 +53,18 @@ func explainLostRace(run *judge.Run, n judge.NotSerializable) *Violation {
 // overwritesChange reports whether a conflict ends with a value that is computed from an old one, in the place of the rival's.
 func overwritesChange(run *judge.Run, x *outcome.Conflict) bool {
 	computes := func(e evidence.Effect) bool {
-		replaces := e.Kind == evidence.Write && !e.Appends && !e.Relative
-		return replaces && e.Key == x.Act.Key && run.Spec.Computes(outcome.Write{Effect: e, Request: x.Act.Request})
+		return e.Kind == evidence.Write && e.Key == x.Act.Key && !e.Appends && run.Spec.Computes(outcome.Write{Effect: e, Request: x.Act.Request})
 	}
 	reads := !x.Check.Writes && x.Check.Request != x.Act.Request && x.Check.Place == x.Act.Place
 	storesTheSame := x.Act.Writes && !x.Act.Request.Has(evidence.Write)
 	return reads && x.Change.Key == x.Act.Key && (storesTheSame || slices.ContainsFunc(x.Act.Request.Effects, computes))
+}
+
+// exceedsLimit reports whether a conflict ends with an increment that is refused in series. That loses no update.
+func exceedsLimit(n judge.NotSerializable) bool {
+	replaces := func(e evidence.Effect) bool { return e.Kind == evidence.Write && !e.Relative }
+	act := n.Conflict.Act.Request
+	return len(n.Extra) > 1 && act.Has(evidence.Write) && !slices.ContainsFunc(act.Effects, replaces)
 }
 
 const fixAtomically = "hold one lock from the read to the write, or update atomically (INCR, a script, WATCH or If-Match)." + ifTolerable
