@@ -103,7 +103,7 @@ func line(t *rapid.T) string {
 	duration := func(string) string { return time.Duration(rapid.Int64Range(0, 1<<50).Draw(t, "figure")).String() }
 	words := []string{draw("anchor", "at 0s", "at "+duration(""), "before c1.write#12", "after c1/renew.send#1")}
 	for _, word := range strings.Fields(usage) {
-		needsTime := word == "[wall]]" || word == "[loading]]"
+		needsTime := strings.HasSuffix(word, "]]") // It is nested in an optional duration.
 		if strings.HasPrefix(word, "[") && !rapid.Bool().Draw(t, "goes on") || needsTime && words[len(words)-1] == "0s" {
 			break // What takes no time has no clock and no mode.
 		}
