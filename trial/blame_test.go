@@ -12,6 +12,7 @@ import (
 
 	"locksim/clock"
 	"locksim/faults"
+	"locksim/internal/testing/thorough"
 	"locksim/models"
 	"locksim/models/redis"
 	"locksim/models/sql"
@@ -92,7 +93,7 @@ func TestBlameByConstruction(t *testing.T) {
 		t.Run(named.name, func(t *testing.T) {
 			runner := trial.NewRunner()
 			defer runner.Close()
-			rapid.Check(t, func(t *rapid.T) {
+			thorough.Check(t, func(t *rapid.T) {
 				ttl := rapid.IntRange(1000, 20_000).Draw(t, "TTL in ms")
 				moment := time.Duration(rapid.IntRange(60, ttl/2).Draw(t, "moment in ms")) * time.Millisecond
 				c := blameCases(time.Duration(ttl)*time.Millisecond, moment)[i]

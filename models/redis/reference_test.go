@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"locksim/internal/testing/thorough"
 	"locksim/sim"
 )
 
@@ -134,7 +135,7 @@ func lines() *rapid.Generator[[]string] {
 func TestNodeAgainstReference(t *testing.T) {
 	w := sim.New()
 	defer w.Close()
-	rapid.Check(t, func(t *rapid.T) {
+	thorough.Check(t, func(t *rapid.T) {
 		script := lines().Draw(t, "script")
 		ref := &reference{table: map[string]entry{}}
 		ref.policy = rapid.SampledFrom([]Persistence{None, EverySec, Always}).Draw(t, "persistence")

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"locksim/internal/base/testfile"
+	"locksim/internal/testing/thorough"
 )
 
 var flags = []string{"request", "env", "redis-version", "profile"}
@@ -73,7 +74,7 @@ func TestMistakesAreNamedWithTheirLine(t *testing.T) {
 func TestAnyCommandThatIsAddedIsReadBack(t *testing.T) {
 	word := rapid.OneOf(rapid.String(), rapid.StringMatching(`[-a1 .:#'"*&{\[,~\\=?@%|>!<]{0,5}`),
 		rapid.SampledFrom([]string{"null", "1e3", "no"}))
-	rapid.Check(t, func(t *rapid.T) {
+	thorough.Check(t, func(t *rapid.T) {
 		words := rapid.SliceOfN(word, 1, 3)
 		test := testfile.Test{Name: "new", Args: words.Draw(t, "command"), Flags: []testfile.Flag{{Name: "env", Values: words.Draw(t, "env")}}}
 		content, err := testfile.Add("", test, flags)

@@ -6,10 +6,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"locksim/internal/testing/thorough"
 )
 
 func TestStepsFollowExactlyTheirAncestors(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	thorough.Check(t, func(t *rapid.T) {
 		var lineage Lineage
 		steps := []*Step{lineage.Add()}
 		ancestors := map[*Step]map[*Step]bool{steps[0]: {steps[0]: true}}

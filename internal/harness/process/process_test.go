@@ -16,6 +16,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/thorough"
 	"locksim/models"
 	"locksim/models/redis"
 	"locksim/models/resource"
@@ -101,7 +102,7 @@ func TestNoSequenceOfMarkersAndCommandsFailsARun(t *testing.T) {
 		"SET data 1", "GET data", "MULTI", "EXEC", "WAIT 1 5", "SUBSCRIBE a", "HELLO 3", "QUIT", "SET", "EVAL", "SCRIPT", "CLUSTER", "BLMOVE doc 1"})
 	schedules := rapid.SampledFrom([]string{"", "before c1.reply#2 pause c1 gc 3s", "before c1.request#2 reset c1 r1",
 		"at 1s restart r1 kill", "before c1.reply#1 kill c1", "at 0s error-reply r1>c1 1s", "at 400ms delay c1>r1 4s"})
-	rapid.Check(t, func(t *rapid.T) {
+	thorough.Check(t, func(t *rapid.T) {
 		program := scripted(rapid.SliceOfN(lines, 6, 20).Draw(t, "lines")...)
 		spec := specOf(program, 2, schedules.Draw(t, "schedule"))
 		x := Program{Path: "job", Runtime: program, Options: Options{

@@ -11,10 +11,11 @@ import (
 	"locksim/internal/logs/interpret"
 	"locksim/internal/logs/oplog"
 	"locksim/internal/testing/logtest"
+	"locksim/internal/testing/thorough"
 )
 
 func TestRivalAgreesWithAScan(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	thorough.Check(t, func(rt *rapid.T) {
 		pick := func(words string) string { return rapid.SampledFrom(strings.Fields(words)).Draw(rt, "word") }
 		log := logtest.Rounds(t, 20, func(int) string {
 			return fmt.Sprintf("%s ok %s lock=%s mode=%s", pick("a b c"), pick("acquire release"), pick("x y"), pick("write write read"))

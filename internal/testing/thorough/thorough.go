@@ -25,7 +25,7 @@ func Draws(all int) int {
 }
 
 // Check holds property for random values: 100 draws of them in CI, 10 at hand, or as
-// many as -rapid.checks says.
+// many as -rapid.checks says. They are always the same, except with that flag and in the pinned checks.
 func Check(t *testing.T, property func(*rapid.T)) {
 	t.Helper()
 	sample()
@@ -34,13 +34,21 @@ func Check(t *testing.T, property func(*rapid.T)) {
 
 // sample is done once, before any property reads the flag.
 var sample = sync.OnceFunc(func() {
-	given := false
-	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "rapid.checks" })
-	if given || On() {
-		return
+	given := map[string]bool{}
+	flag.Visit(func(f *flag.Flag) { given[f.Name] = true })
+	set := func(name, value string) {
+		if given[name] || given["rapid.checks"] {
+			return
+		}
+		if err := flag.Set(name, value); err != nil {
+			panic(err) // rapid has had these flags since its first version
+		}
 	}
-	if err := flag.Set("rapid.checks", "10"); err != nil {
-		panic(err) // rapid has had this flag since its first version
+	if !On() {
+		set("rapid.checks", "10")
+	}
+	if !pinned.On() {
+		set("rapid.seed", "1")
 	}
 })
 
