@@ -249,6 +249,9 @@ func (d *discovery) learn() (bool, error) {
 	}
 	// A poller without a lock would get the long look in each of the runs to come.
 	d.skipsLongLook = d.skipsLongLook || onlyRepeats(r) && len(r.Holds) == 0 && !slices.ContainsFunc(d.candidates(r), mayBeLock)
+	if d.skipsLongLook && r.Err == nil && r.End > d.TriggerDelay+firstLook { // Its repeats have to be as long.
+		r = d.observe(0, 0)
+	}
 	if d.cannotWork(r) || d.describeMessageAsLock(r) {
 		return false, nil
 	}
