@@ -88,7 +88,7 @@ func (d *discovery) probe(c *candidate, rival *runner.Run) probed {
 			p.response = proceeds
 		case v.polls(arrival) && !c.isSweptBy(v.refused[0], work):
 			p.response = waits
-		case omits || c.claim.Conditional || c.released && !v.granted || leavesEarly:
+		case omits || c.claim.Conditional && (!v.updates || c.actsAsLock()) || c.released && !v.granted || leavesEarly:
 			p.response = skips
 		default:
 			p.response = proceeds
@@ -133,6 +133,8 @@ type visit struct {
 	granted bool
 	// overwrites means that it replaces the row like any data.
 	overwrites bool
+	// updates means that it gives the key another value, as with a compare-and-swap.
+	updates bool
 	// steps holds what else it does, unless it has waited for the key to expire first.
 	steps map[string]bool
 }
@@ -157,8 +159,11 @@ func (c *candidate) isSweptBy(poll *evidence.Request, work []*evidence.Request) 
 func visitOf(r *runner.Run, c *candidate, arrival time.Duration) visit {
 	key, v := c.claim.Key, visit{steps: map[string]bool{}}
 	for _, q := range r.Requests {
+		if q.Client != runner.ClientName(1) {
+			continue
+		}
+		v.updates = v.updates || !c.isRow() && runner.HasEffectOn(q, key, evidence.Write)
 		switch {
-		case q.Client != runner.ClientName(1):
 		case runner.HasEffectOn(q, key, evidence.Grant):
 			if len(v.refused) > 0 && c.claim.TTL > 0 && q.Sent.At > arrival+c.claim.TTL/2 {
 				return v
