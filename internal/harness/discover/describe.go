@@ -108,6 +108,9 @@ func (d *discovery) describeOutcome() {
 		d.report.AddGap(runner.Gap{What: "the content of " + someOf(places),
 			Reason: "such a key expires and shows nothing of who wrote it, so it is taken for a cache; if it is data, name it with --data"})
 	}
+	if places := spec.Uncovered(); len(places) > 0 {
+		d.report.AddGap(uncoveredGap(someOf(places)))
+	}
 	if places := spec.Unsteady(); len(places) > 0 {
 		d.report.AddGap(runner.Gap{What: "races on " + strings.Join(places, ", "),
 			Reason: "a repeat of a serial run changes other rows there, so a difference is at most a warning"})

@@ -70,9 +70,7 @@ func (d *discovery) classifyKeys(r *runner.Run) {
 		}
 	})
 	if len(outside) > 0 && len(data) > 0 {
-		d.report.AddGap(runner.Gap{What: "writes to " + strings.Join(outside, ", "),
-			Reason: "the lock does not cover them, so a race on them is at most a warning; " +
-				"if it should, name them with --data"})
+		d.report.AddGap(uncoveredGap(strings.Join(outside, ", ")))
 	}
 	if len(data) == 0 && len(d.Program.Data) > 0 {
 		d.report.AddGap(runner.Gap{What: "data",
@@ -81,6 +79,11 @@ func (d *discovery) classifyKeys(r *runner.Run) {
 		d.report.AddGap(runner.Gap{What: "data, and ignores-lost-lock",
 			Reason: "the program writes to no simulated server while it holds the lock"})
 	}
+}
+
+func uncoveredGap(keys string) runner.Gap {
+	return runner.Gap{What: "writes to " + keys,
+		Reason: "the lock does not cover them, so a race on them is at most a warning; if it should, name them with --data"}
 }
 
 // reachSameKind reports whether two requests go to the same kind of server: the system, one database or a consensus group.

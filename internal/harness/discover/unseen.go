@@ -75,7 +75,7 @@ func (s *Profile) DescribeExcused(r *runner.Run, report *findings.Report) {
 	addGapAt(report, trace.MaskedUpdate(), runner.Gap{What: "a lost update of a time or a random value",
 		Reason: "a write has replaced a rival's unseen, but what differs in every run is not compared; --check can look at it",
 		Faults: evidence.Races, Assumption: "the last writer may win"})
-	if !r.Case.Extra { // After more work than the serial samples have, a write may be refused in series too.
+	if !r.Comparison.Whole { // After more work than the serial samples have, a write may be refused in series too.
 		addGapAt(report, trace.DroppedWrite(), runner.Gap{What: "the harm of a write that loses a race and is dropped",
 			Reason: "its process ends as it does after a success; try again, or report the failure",
 			Faults: []string{"contention"}, Assumption: "a refused write may be dropped"})

@@ -25,15 +25,23 @@ import (
 
 // The planner tries a few interleavings, and the judge excuses some differences. A model checker tries all, and excuses none.
 func TestModelCheckerAgreesOnContention(t *testing.T) {
+	requireAgreement(t, 2, func(random *rand.Rand) modelcheck.Program { return modelcheck.Draw(random, oneOf(random, 1, 2)) })
+}
+
+func TestModelCheckerAgreesOnSecondPaths(t *testing.T) {
+	requireAgreement(t, modelcheck.MaxCallers, modelcheck.DrawBranching)
+}
+
+func requireAgreement(t *testing.T, callers int, draw func(*rand.Rand) modelcheck.Program) {
 	thorough.Only(t)
 	t.Parallel()
 	for seed := *sweepFrom; seed < *sweepFrom+*sweepPrograms; seed++ {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(uint64(seed), 1))
-			s := script{Program: modelcheck.Draw(random, oneOf(random, 1, 2)), inHash: oneOf(random, false, false, true)}
+			s := script{Program: draw(random), inHash: oneOf(random, false, false, true)}
 			s.serves = len(s.Operations) > 1 || oneOf(random, false, true)
-			truth, verdict := s.truth(), s.verdict(t)
+			truth, verdict := s.truth(callers), s.verdict(t)
 			t.Logf("tally: %s, %s: %d %+v", truth, verdict, seed, s)
 			if truth == "serializable" {
 				require.NotEqual(t, "fail", verdict)
@@ -50,10 +58,12 @@ type script struct {
 	serves, inHash bool
 }
 
-func (s script) truth() string {
+func (s script) truth(callers int) string {
 	switch {
-	case s.Races():
+	case s.Races(2):
 		return "races"
+	case s.Races(callers):
+		return "races among more"
 	case s.RacesLater(6):
 		return "races later"
 	}
@@ -166,4 +176,16 @@ func (s script) send(p proc, r modelcheck.Request, token string) string {
 		return p.Redis("SET", lock, token, "NX", "PX", 10000)
 	}
 	return p.Redis("EVAL", recipe.DeleteIfOwner, 1, lock, token)
+}
+
+func TestUnprotectedDataOfARouteWithoutALockIsNamed(t *testing.T) {
+	thorough.Only(t)
+	add := modelcheck.Step{Kind: modelcheck.Add, N: 1}
+	locked := modelcheck.Operation{{Kind: modelcheck.Acquire}, add, {Kind: modelcheck.Release}}
+	for want, unlocked := range map[string]modelcheck.Operation{
+		"not affected": {add}, "some data left out": {add, {Kind: modelcheck.Add, Cell: 1, N: 1}},
+	} {
+		s := script{Program: modelcheck.Program{Operations: []modelcheck.Operation{locked, unlocked}}, serves: true}
+		require.Equal(t, want, s.verdict(t))
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -136,4 +137,13 @@ func TestWriteThatIsRefusedAtItsLimitIsNotDropped(t *testing.T) {
 	}, seededWith("SET", "stock", 5))
 	require.Equal(t, testreport.Pass, o.Status)
 	require.Empty(t, o.fault(t, "contention").Assumptions)
+}
+
+func TestLimitOfAnEndlessProgramIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	requireAssumed(t, "contention", "an outdated read does no harm", func(p proc, endless bool) {
+		for (kiosk{rereads: true, rechecks: true}).buy(p) != 0 && endless {
+			p.Sleep(time.Minute)
+		}
+	}, seededWith("SET", "stock", 15))
 }

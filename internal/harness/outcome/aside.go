@@ -34,3 +34,17 @@ func (t *Trace) compareAside(serial Serial, disturbed func(*Operation) bool) Com
 	}
 	return found
 }
+
+// Uncovered returns the unprotected places that an operation without a lock writes beside protected ones. It is not aside, so
+// what it leaves there when it is refused is never compared.
+func (s *Spec) Uncovered() (places []string) {
+	for _, b := range s.behaviours {
+		for place, writes := range b.uses {
+			if writes && !b.locks && len(b.workers) > 0 && s.written[place] && !s.Protects(place) && !s.caches[place] && !s.masks.unsteady[place] {
+				places = append(places, place)
+			}
+		}
+	}
+	slices.Sort(places)
+	return slices.Compact(places)
+}

@@ -5,8 +5,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"locksim/internal/harness/evidence"
 )
 
 // behaviour is what one operation does in the samples.
@@ -29,6 +27,8 @@ type behaviour struct {
 	endings map[string]bool
 	// writers is the set of the signatures with which it changes data, or commits that.
 	writers map[string]bool
+	// workers is the set of its [Trace.Writers].
+	workers map[string]bool
 	// checks holds, by the signature of a request that only reads, the protected places there that some operation writes.
 	checks map[string][]string
 	// uses says of each place that it reads or writes whether it writes.
@@ -48,7 +48,7 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 		if b == nil {
 			b = &behaviour{successes: map[string]bool{}, refusals: map[string]bool{}, usual: map[string]bool{}, alwaysSucceeds: true,
 				paths: map[string]bool{}, writers: map[string]bool{}, checks: map[string][]string{}, uses: map[string]bool{},
-				endings: map[string]bool{}}
+				endings: map[string]bool{}, workers: map[string]bool{}}
 			s.behaviours[o.Name()] = b
 		}
 		answers := b.refusals
@@ -63,6 +63,9 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 		b.alwaysSucceeds = b.alwaysSucceeds && s.hasEffect(o) && !o.Failed()
 		b.fails, b.endings[endingOf(o.Process)] = b.fails || o.Failed(), true
 		b.paths[s.pathOf(o)], b.locks = true, b.locks || len(o.holds) > 0
+		for _, signature := range t.Writers(o) {
+			b.workers[signature] = true
+		}
 		for _, c := range o.changes {
 			b.writers[c.request.Signature()] = true
 			if commit := c.request.CommittedBy; commit != nil {
@@ -145,58 +148,4 @@ func (s *Spec) isRefused(o *Operation) bool {
 // givesUp reports whether a request gets no answer that it has in any serial run with an effect.
 func (s *Spec) givesUp(o *Operation) bool {
 	return o.Exchange != nil && !s.behaviourOf(o).successes[s.kindOf(o)]
-}
-
-// Failure is an operation that fails in no serial run, and has crashed or answered with an error of its own.
-type Failure struct {
-	Operation *Operation
-	// Rejected is a write that a server has answered with an error, or nil.
-	Rejected *evidence.Request
-	// Refusable means that some serial run refuses it, so that it may only have given the wrong answer.
-	Refusable bool
-}
-
-// Failures returns those of a run.
-func (t *Trace) Failures() (failures []Failure) {
-	for _, o := range t.Operations {
-		b := t.spec.behaviourOf(o)
-		if t.spec.isAside(o) {
-			b = t.spec.wide.behaviourOf(o)
-		}
-		if b.fails || !o.Failed() {
-			continue
-		}
-		f := Failure{Operation: o, Refusable: !b.alwaysSucceeds}
-		for _, q := range o.Requests {
-			if q.Failed && b.writers[q.Signature()] {
-				f.Rejected = q
-			} else if len(q.Changes) > 0 && f.Rejected != nil && q.Signature() == f.Rejected.Signature() {
-				f.Rejected = nil // It has tried again.
-			}
-		}
-		if f.Rejected == nil && o.missesReply() { // The delay has failed it, and not the rival.
-			continue
-		}
-		// Without a lock to find busy, a failure is no way to refuse.
-		if !f.Refusable || (f.Rejected != nil || len(t.log.Holds) == 0) && t.meetsWriter(o) {
-			failures = append(failures, f)
-		}
-	}
-	return failures
-}
-
-// missesReply reports whether an operation has given up on a reply that was held back for a rival.
-func (o *Operation) missesReply() bool {
-	return slices.ContainsFunc(o.Requests, func(q *evidence.Request) bool { return q.HeldBack > 0 && !q.Received.Happened() })
-}
-
-// meetsWriter reports whether another operation changes data during one.
-func (t *Trace) meetsWriter(o *Operation) bool {
-	return len(o.Requests) > 0 && slices.ContainsFunc(t.log.Requests, func(q *evidence.Request) bool {
-		began := o.Requests[0].Sent
-		if o.Exchange != nil {
-			began = o.Exchange.Sent
-		}
-		return len(q.Changes) > 0 && t.owners[q] != o && began.Before(q.Visible()) && q.Sent.Before(o.Ended())
-	})
 }

@@ -60,6 +60,8 @@ type Comparison struct {
 	Result Result
 	// Unresolved means that it is Undecided although its operations conflict in a cycle.
 	Unresolved bool
+	// Whole means that it is the Same as a serial run that leaves no operation out.
+	Whole bool
 	// Doubt is set for a result that is Doubtful. The remaining fields are set for that, and for one that is Different.
 	Doubt Doubt
 	// Conflict is the cycle behind it, or nil.
@@ -98,6 +100,8 @@ type comparison struct {
 	disturbed  func(*Operation) bool
 	state      []Line
 	references []reference
+	// whole is [Comparison.Whole].
+	whole bool
 }
 
 // Compare compares a run with as few serial runs as it can. Disturbed reports whether a fault may have changed what an operation does.
@@ -134,7 +138,7 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 	case found.Result == Undecided && found.Conflict == nil:
 		return Comparison{Result: Same}
 	case found.Result == Undecided || found.Result == Same:
-		return Comparison{Result: found.Result, Unresolved: found.Result == Undecided}
+		return Comparison{Result: found.Result, Unresolved: found.Result == Undecided, Whole: c.whole}
 	}
 	c.describe(&found)
 	if x := c.staleResponse(); x != nil && found.Result == Different && found.Misreported == nil {
@@ -150,7 +154,7 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 	inSection := sections.conflict(differs)
 	// A process that is refused some of its locks does less than in any serial run.
 	skipsJobs := func(o *Operation) bool {
-		return o.Exchange == nil && !s.behaviourOf(o).paths[s.pathOf(o)] && len(o.holds) > 0
+		return o.Exchange == nil && !s.behaviourOf(o).paths[s.pathOf(o)] && len(o.holds) > 0 && !s.standsIn(o)
 	}
 	hasCause := found.Conflict != nil || found.Misreported != nil
 	switch x := whole.conflict(differs); {
@@ -249,6 +253,7 @@ func (c *comparison) search(calm bool) (Result, Doubt) {
 			// What is not protected may count attempts, or record that a fault has hit.
 			if !calm || len(order) < len(c.Operations) || slices.ContainsFunc(order, s.isRefused) ||
 				!slices.ContainsFunc(differingPlaces(r.state, c.state), func(place string) bool { return !s.Protects(place) }) {
+				c.whole = len(order) == len(orders[0])
 				return Same, 0
 			}
 			unprotectedDiffers = true

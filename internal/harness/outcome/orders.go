@@ -13,7 +13,16 @@ const maxOrders = 32
 
 // orders returns the serial orders that a run may be equivalent to, the likeliest first. Each has all operations but some
 // that may be left out. It returns none if there are too many.
-func (t *Trace) orders(optional func(*Operation) bool) []Order {
+func (c *comparison) orders(optional func(*Operation) bool) []Order {
+	all := c.ordersKeeping((*Operation).follows, optional)
+	if all == nil && !slices.ContainsFunc(c.Operations, c.disturbed) { // One that retries can span many rivals in a row.
+		return c.ordersKeeping(func(o, other *Operation) bool { return o.follows(other) || o.repeats(other) }, optional)
+	}
+	return all
+}
+
+// ordersKeeping is [comparison.orders] for one relation that they all keep.
+func (t *Trace) ordersKeeping(follows func(o, other *Operation) bool, optional func(*Operation) bool) []Order {
 	likeliest := slices.Clone(t.Operations)
 	slices.SortStableFunc(likeliest, func(a, b *Operation) int { return firstChange(a) - firstChange(b) })
 	// A login comes first, and what has sent nothing can make no difference.
@@ -30,8 +39,9 @@ func (t *Trace) orders(optional func(*Operation) bool) []Order {
 	}
 	var all, others []Order
 	rounds := roundsOf(likeliest)
+	isLater := func(o, other *Operation) bool { return rounds[other] < rounds[o] || follows(o, other) }
 	for _, subset := range subsets {
-		permutations := rounds.permute(logins, subset, nil)
+		permutations := permute(isLater, logins, subset, nil)
 		all, others = append(all, permutations[0]), append(others, permutations[1:]...)
 		if len(all)+len(others) > maxOrders {
 			return nil
@@ -83,15 +93,15 @@ func firstChange(o *Operation) int {
 	return o.changes[0].request.Visible().Seq
 }
 
-// permute adds each order that begins with done, and keeps the order of the rounds and of each caller's requests.
-func (r rounds) permute(done, rest Order, all []Order) []Order {
+// permute adds each order that begins with done, and has no operation before one that it follows.
+func permute(follows func(o, other *Operation) bool, done, rest Order, all []Order) []Order {
 	if len(rest) == 0 {
 		return append(all, done)
 	}
 	for i, next := range rest {
-		isEarlier := func(other *Operation) bool { return r[other] < r[next] || next.follows(other) }
+		isEarlier := func(other *Operation) bool { return follows(next, other) }
 		if !slices.ContainsFunc(rest, isEarlier) && len(all) <= maxOrders {
-			all = r.permute(append(slices.Clip(done), next), slices.Concat(rest[:i], rest[i+1:]), all)
+			all = permute(follows, append(slices.Clip(done), next), slices.Concat(rest[:i], rest[i+1:]), all)
 		}
 	}
 	return all
@@ -100,6 +110,11 @@ func (r rounds) permute(done, rest Order, all []Order) []Order {
 // follows reports whether the caller of an operation has sent another before it.
 func (o *Operation) follows(other *Operation) bool {
 	return o.hasCallerOf(other) && o.Exchange != nil && other.Exchange.Sent.Before(o.Exchange.Sent)
+}
+
+// repeats reports whether an operation begins after the end of another that was asked to do the same.
+func (o *Operation) repeats(other *Operation) bool {
+	return o.Name() == other.Name() && other.lastStep() < o.firstStep()
 }
 
 func (o *Operation) hasCallerOf(other *Operation) bool {

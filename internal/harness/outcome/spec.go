@@ -98,6 +98,8 @@ type Spec struct {
 	scans map[string][]string
 	// dependent is the set of the origins that compute their value from what they find.
 	dependent map[origin]bool
+	// sampled is the set of the signatures that change data in the samples.
+	sampled map[string]bool
 	// uncompared holds the protected records that are volatile as a whole, and compares means that there are others.
 	uncompared []string
 	compares   bool

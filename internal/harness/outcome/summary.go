@@ -67,7 +67,18 @@ func (c *comparison) describe(found *Comparison) {
 			found.Expected = append(found.Expected, summarize(r.order, r.state, func(o *Operation) *Operation { return r.counterparts[o] }))
 		}
 	}
+	found.Expected = withoutRepeats(found.Expected)
 	found.Extra, found.Surplus = keep(c.extra(longest), isShown), c.surplus(longest)
+}
+
+// withoutRepeats keeps two of the orders that leave the same data. Many equal operations have many such orders.
+func withoutRepeats(orders []Summary) (few []Summary) {
+	for _, next := range orders {
+		if len(keep(few, func(known Summary) bool { return slices.Equal(known.Data, next.Data) })) < 2 {
+			few = append(few, next)
+		}
+	}
+	return few
 }
 
 // earlierThan returns [Comparison.Earlier] for a conflict, which may be nil.

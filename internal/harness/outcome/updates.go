@@ -27,7 +27,7 @@ type LostUpdate struct {
 	Constant bool
 }
 
-// origin is the code that writes a value, and the kind of value.
+// origin is the code that writes a value, and the kind of value. Without a signature, it stands for any code.
 type origin struct{ signature, class, column string }
 
 // learnDependence finds the origins whose n-th write by one copy differs between runs, although time and chance are
@@ -42,11 +42,12 @@ func (s *Spec) learnDependence(traces []*Trace) {
 		value string
 		isNew bool
 	}
-	s.dependent = map[origin]bool{}
+	s.dependent, s.sampled = map[origin]bool{}, map[string]bool{}
 	values := map[turn]stored{}
 	for _, t := range traces {
 		counts := map[turn]int{}
 		for _, c := range t.changes {
+			s.sampled[c.request.Signature()] = true
 			for column, value := range s.masks.columnsOf(c.Change) {
 				id := turn{origin: origin{c.request.Signature(), s.masks.classOf(c.Change), column}, client: c.request.Client}
 				if c.operation != nil {
@@ -55,7 +56,7 @@ func (s *Spec) learnDependence(traces []*Trace) {
 				counts[id]++
 				id.n = counts[id]
 				if before, seen := values[id]; seen && before.value != value && !(before.isNew && c.Old == nil) {
-					s.dependent[id.origin] = true
+					s.dependent[id.origin], s.dependent[origin{class: id.class, column: column}] = true, true
 				}
 				values[id] = stored{value, c.Old == nil}
 			}
@@ -96,7 +97,11 @@ func (s *Spec) valueOf(w Write) (dependent bool, masked masking) {
 			case strings.Contains(text, volatile):
 				masked = partlyMasked
 			}
-			return s.dependent[origin{w.Request.Signature(), class, column}], masked
+			id := origin{w.Request.Signature(), class, column}
+			if !s.sampled[id.signature] && c.New != nil { // A fallback takes the place of the code that the samples have.
+				id.signature = ""
+			}
+			return s.dependent[id], masked
 		}
 	}
 	return false, unmasked

@@ -33,6 +33,8 @@ const (
 type pairing struct {
 	first, second discover.Operation
 	together      bool
+	// slack is how much longer than alone the second may take.
+	slack time.Duration
 }
 
 // Interleavings returns the experiments with one switch. Each returns those with a second through more, once it has run.
@@ -46,7 +48,7 @@ func (t *Planner) Interleavings(more func(experiment int, next []Experiment)) (a
 				if together && first.Apart != nil && slices.Contains(first.Apart, second.Positions[0]) {
 					continue
 				}
-				p := pairing{first, second, together}
+				p := pairing{first: first, second: second, together: together}
 				for _, places := range switchPointsOf(p) {
 					i := len(all)
 					all = append(all, interleaving(func(w *tester) { more(i, w.switchOnce(p, places)) }))
@@ -123,8 +125,11 @@ func conflicting(r *runner.Run, client, visitor int, rival discover.Operation) (
 }
 
 // placesOf returns the requests of a caller after which a switch makes a difference: the first of each kind, but not the very last.
-func placesOf(r *runner.Run, client, visitor int, rival discover.Operation) (places []*evidence.Request) {
-	requests := conflicting(r, client, visitor, rival)
+func placesOf(r *runner.Run, client, visitor int, rival discover.Operation) []*evidence.Request {
+	return placesAmong(r, conflicting(r, client, visitor, rival))
+}
+
+func placesAmong(r *runner.Run, requests []*evidence.Request) (places []*evidence.Request) {
 	keys := map[string][]string{}
 	for _, q := range requests[:max(0, len(requests)-1)] {
 		kind, key := fmt.Sprint(q.Signature(), q.Has(evidence.Grant), q.Has(evidence.Write)), fmt.Sprint(q.Keys, q.Scans)
@@ -234,7 +239,7 @@ func (w *tester) withSecond(p pairing, at time.Duration) (c runner.Case, needed 
 	lead := min(x.conflict-x.begin, approach)
 	client, visitor := p.rival()
 	c, late := w.withCaller(p.scene().Case, p, caller{client, visitor}, at+runner.ContentionOffset+lead)
-	needed = late + lead + x.end - x.conflict + w.HeadStart
+	needed = late + lead + x.end - x.conflict + w.HeadStart + p.slack
 	c.Horizon = at + 3*needed + 2*(own.end-own.conflict) + w.Tail
 	return c, needed
 }

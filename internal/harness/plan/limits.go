@@ -14,55 +14,42 @@ import (
 // maxRepeats is how far a limit is looked for. Every run of the race then has up to so many earlier operations.
 const maxRepeats = 20
 
-// AtLimits returns an experiment for each pair of operations in which the first has acted on an outdated check without harm.
+// AtLimits returns an experiment for each pair of operations in which the first has acted on an outdated check without harm, or
+// one has taken a fallback, which may lack the check.
 func (t *Planner) AtLimits(interleaved []Outcome) (experiments []Experiment) {
-	if !t.Baseline.Spec.Finite() || t.Tick > 0 {
-		return nil
-	}
-	var harmless []*runner.Run
-	settled := map[[2]int]bool{}
-	for _, result := range interleaved {
-		for _, r := range result.Runs {
-			if r.Buggy {
-				settled[t.operationsOf(r.Case)] = true
-			} else if r.IsWhole() && r.Comparison.Result == outcome.Same {
-				harmless = append(harmless, r)
+	doubts := map[string][]runner.Gap{}
+	for _, m := range t.harmless(interleaved) {
+		trace := m.Trace()
+		gaps, planned := doubts[m.id()]
+		for _, check := range trace.StaleChecks() {
+			if check.Client == runner.ClientName(0) {
+				gaps = append(gaps, discover.OtherDataGap(check))
 			}
 		}
-	}
-	for _, r := range harmless {
-		pair := t.operationsOf(r.Case)
-		for _, x := range r.Trace().StaleChecks() {
-			if !settled[pair] && min(pair[0], pair[1]) >= 0 && x.Client == runner.ClientName(0) {
-				p := pairing{first: t.Operations[pair[0]], second: t.Operations[pair[1]]}
-				settled[pair], experiments = true, append(experiments, interleaving(func(w *tester) { w.raceAtLimit(p, x) }))
-			}
+		fallsBack := slices.ContainsFunc(trace.Operations, func(o *outcome.Operation) bool { return trace.Fallback(o) != nil })
+		if m.Comparison.Result == outcome.Doubtful || len(gaps) == 0 && !fallsBack {
+			continue
+		}
+		doubts[m.id()] = gaps
+		if !planned {
+			experiments = append(experiments, interleaving(func(w *tester) {
+				if gaps := doubts[m.id()]; !w.raceAtLimit(m.pairing) && len(gaps) > 0 {
+					w.report.AddGap(gaps[0])
+				}
+			}))
 		}
 	}
 	return experiments
 }
 
-// operationsOf returns the numbers of the operations that c1 and c2 have in an interleaving. Each is -1 if there is none.
-func (t *Planner) operationsOf(c runner.Case) (pair [2]int) {
-	for client := range pair {
-		var positions []int
-		for _, turn := range c.Turns {
-			if turn.Client == client && turn.Delay != runner.Never {
-				positions = append(positions, turn.Position)
-			}
-		}
-		pair[client] = slices.IndexFunc(t.Operations, func(o discover.Operation) bool {
-			return o.Program == c.ProgramOf(client) && slices.Equal(o.Positions, positions) && len(t.Titled(o.Program).Jobs) == 0
-		})
+// raceAtLimit interleaves a pairing at the limit of its first operation's check, and reports whether that is within reach.
+func (w *tester) raceAtLimit(p pairing) bool {
+	if !w.canRepeat(p) {
+		return false
 	}
-	return pair
-}
-
-// raceAtLimit interleaves a pairing at the limit of its first operation's check, if that is within reach.
-func (w *tester) raceAtLimit(p pairing, check outcome.StaleCheck) {
 	usual := w.observeAfter(p, 1)
 	if usual.changes == 0 && usual.IsWhole() { // The test's own data is at the limit.
-		return
+		return true
 	}
 	below, beyond := usual, w.observeAfter(p, maxRepeats)
 	for beyond.changes < usual.changes && beyond.repeats-below.repeats > 1 {
@@ -73,13 +60,11 @@ func (w *tester) raceAtLimit(p pairing, check outcome.StaleCheck) {
 		}
 	}
 	if beyond.changes >= usual.changes || !beyond.checks { // Something else may refuse it first, such as a rate limit.
-		w.report.AddGap(discover.OtherDataGap(check))
-		return
+		return false
 	}
 	p.first.Alone = below.Run
-	for _, places := range switchPointsOf(p) {
-		w.switchOnce(p, places)
-	}
+	w.switchEverywhere(p)
+	return true
 }
 
 // latecomer is a run with the [outcome.Trace.Work] of the caller that comes after some repeats.

@@ -12,7 +12,7 @@ var failsUnderContention = Rule{
 	Level:   Error,
 	Summary: "an operation fails only because another runs beside it",
 	Doc: `An operation that succeeds in every serial order crashes or gets a 5xx without any fault, after a server has
-rejected one of its writes.
+rejected one of its writes. One that has tried again, and has lost to another rival, may give up.
 
 It is a warning if no write was rejected, since a program may say in this way that its lock is busy. It is also one if
 some serial order refuses the operation without failing, as with a duplicate registration, and a write is rejected or there is no lock.`,

@@ -32,7 +32,7 @@ const ifTolerable = " If this is intended, exempt the key with --ignore-data."
 
 func explainLostRace(run *judge.Run, n judge.NotSerializable) *Violation {
 	x := n.Conflict
-	if x == nil || n.Update == nil && (!overwritesChange(run, x) || exceedsLimit(n)) {
+	if x == nil || n.Update == nil && (!overwritesChange(run, x) && !repeatsRival(n) || exceedsLimit(n)) {
 		return nil
 	}
 	name, what := names(n.Comparison), x.Act.Key
@@ -60,9 +60,21 @@ func overwritesChange(run *judge.Run, x *outcome.Conflict) bool {
 	return reads && x.Change.Key == x.Act.Key && (storesTheSame || slices.ContainsFunc(x.Act.Request.Effects, computes))
 }
 
-// exceedsLimit reports whether a conflict ends with an increment that is refused in series. That loses no update.
+// repeatsRival reports whether one line has stored the same value for two operations that both succeed in series, and leave
+// another there. Then it depends on the read, even if no two samples show that.
+func repeatsRival(n judge.NotSerializable) bool {
+	act, change := n.Conflict.Act, n.Conflict.Change.Request
+	isRepeat := func(e evidence.Effect) bool {
+		isSame := func(x evidence.Effect) bool { return x.Kind == e.Kind && x.Key == e.Key && x.Value == e.Value }
+		return e.Kind == evidence.Write && !e.Relative && !e.Appends && !e.Deletes && slices.ContainsFunc(change.Effects, isSame)
+	}
+	return len(n.Extra) == 0 && slices.Contains(n.Places, act.Place) && n.Conflict.Check.Key == act.Key &&
+		act.Request.Signature() == change.Signature() && slices.ContainsFunc(act.Request.Effects, isRepeat)
+}
+
+// exceedsLimit reports whether a conflict ends with an increment or a conditional write that is refused in series. That loses no update.
 func exceedsLimit(n judge.NotSerializable) bool {
-	replaces := func(e evidence.Effect) bool { return e.Kind == evidence.Write && !e.Relative }
+	replaces := func(e evidence.Effect) bool { return e.Kind == evidence.Write && !e.Relative && !e.Conditional }
 	act := n.Conflict.Act.Request
 	return len(n.Extra) > 1 && act.Has(evidence.Write) && !slices.ContainsFunc(act.Effects, replaces)
 }

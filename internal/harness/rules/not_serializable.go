@@ -25,6 +25,8 @@ each of several critical sections of a request is atomic by itself, or if no con
 	explain: naming(explainNotSerializable),
 }
 
+const isDropped = " is answered like a success, and has no effect."
+
 func explainNotSerializable(run *judge.Run, n judge.NotSerializable) *Violation {
 	what := "The responses differ from those of every serial order."
 	if len(n.Places) > 0 {
@@ -32,6 +34,9 @@ func explainNotSerializable(run *judge.Run, n judge.NotSerializable) *Violation 
 	}
 	o := n.Misreported
 	if o == nil || n.Conflict != nil {
+		if n.Dropped {
+			what = names(n.Comparison)(o) + isDropped + " " + what
+		}
 		v := explainRace(run, n, what)
 		if v.Request == nil {
 			v.Request = lastWriteTo(run, n.Places)
@@ -41,7 +46,7 @@ func explainNotSerializable(run *judge.Run, n judge.NotSerializable) *Violation 
 	name := names(n.Comparison)(o)
 	write := slices.IndexFunc(o.Requests, (*evidence.Request).WritesData)
 	if n.Dropped {
-		v := explainRace(run, n, name+" is answered like a success, and has no effect.")
+		v := explainRace(run, n, name+isDropped)
 		for _, q := range o.Requests {
 			if v.Request == nil || run.IsLockRequest(q) {
 				v.Request = q

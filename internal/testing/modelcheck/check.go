@@ -11,11 +11,14 @@ type data struct {
 	posts int
 }
 
-// world is the store and two callers.
+// MaxCallers is how many operations may run at once.
+const MaxCallers = 4
+
+// world is the store and its callers.
 type world struct {
 	data
 	locked  [2]bool
-	callers [2]caller
+	callers [MaxCallers]caller
 }
 
 func newWorld(cells Cells) world {
@@ -46,34 +49,37 @@ func (w *world) execute(r Request) (value int, ok bool) {
 	return w.cells[r.Cell], true
 }
 
-// Races reports whether some interleaving of two operations ends as no serial order does. An operation that is refused may be left
-// out of the order, and one that succeeds has to succeed there.
-func (p Program) Races() bool {
-	for i, first := range p.Operations {
-		for _, second := range p.Operations[i:] {
-			s := search{[2]Operation{first, second}, p.Data, map[world]bool{}}
-			if s.goesWrong(newWorld(p.Data)) {
-				return true
-			}
+// Races reports whether some interleaving of so many operations ends as no serial order does. An operation that is refused may be
+// left out of the order, and each of the others has to succeed or be refused there too.
+func (p Program) Races(callers int) bool { return p.racesWith(nil, callers) }
+
+func (p Program) racesWith(chosen []Operation, more int) bool {
+	if more == 0 {
+		s := search{chosen, p.Data, map[world]bool{}}
+		return s.goesWrong(newWorld(p.Data))
+	}
+	for i, o := range p.Operations {
+		if (Program{p.Operations[i:], p.Data}).racesWith(append(slices.Clip(chosen), o), more-1) {
+			return true
 		}
 	}
 	return false
 }
 
-// RacesLater reports whether the program races on data that some of its operations, one at a time, lead to.
+// RacesLater reports whether two callers race on data that some operations, one at a time, lead to.
 func (p Program) RacesLater(operations int) bool {
 	return operations > 0 && slices.ContainsFunc(p.Operations, func(o Operation) bool {
 		w := newWorld(p.Data)
 		o.Run(w.execute)
 		later := Program{p.Operations, w.cells}
-		return w.cells != p.Data && (later.Races() || later.RacesLater(operations-1))
+		return w.cells != p.Data && (later.Races(2) || later.RacesLater(operations-1))
 	})
 }
 
 type search struct {
-	pair    [2]Operation
-	first   Cells
-	visited map[world]bool
+	operations []Operation
+	first      Cells
+	visited    map[world]bool
 }
 
 func (s *search) goesWrong(w world) bool {
@@ -81,10 +87,10 @@ func (s *search) goesWrong(w world) bool {
 		return false
 	}
 	s.visited[w] = true
-	if w.callers[0].done && w.callers[1].done {
-		return !slices.ContainsFunc([][]int{{0, 1}, {1, 0}, {0}, {1}, {}}, func(order []int) bool { return s.explains(order, w) })
+	if !slices.ContainsFunc(w.callers[:len(s.operations)], func(c caller) bool { return !c.done }) {
+		return !s.leadsTo(newWorld(s.first), w)
 	}
-	for i, o := range s.pair {
+	for i, o := range s.operations {
 		if next := w; !w.callers[i].done {
 			next.callers[i].advance(o, next.execute)
 			if s.goesWrong(next) {
@@ -95,10 +101,18 @@ func (s *search) goesWrong(w world) bool {
 	return false
 }
 
-func (s *search) explains(order []int, end world) bool {
-	serial, succeeds := newWorld(s.first), [2]bool{}
-	for _, i := range order {
-		succeeds[i] = s.pair[i].Run(serial.execute)
+// leadsTo reports whether the callers that are yet to come in a serial run can bring it to some end.
+func (s *search) leadsTo(serial, end world) bool {
+	matches := serial.data == end.data
+	for i, o := range s.operations {
+		if serial.callers[i].done {
+			continue
+		}
+		next, refused := serial, end.callers[i].refused
+		next.callers[i].done, matches = true, matches && refused
+		if o.Run(next.execute) != refused && s.leadsTo(next, end) {
+			return true
+		}
 	}
-	return serial.data == end.data && (succeeds[0] || end.callers[0].refused) && (succeeds[1] || end.callers[1].refused)
+	return matches
 }

@@ -25,6 +25,15 @@ func TestTextbookPrograms(t *testing.T) {
 		"under a lock":      {slices.Concat(Operation{{Kind: Acquire, Else: Retry}}, sell, Operation{{Kind: Release}}), 1, false, false},
 	} {
 		p := Program{[]Operation{c.operation}, Cells{c.stock}}
-		require.Equal(t, []bool{c.races, c.later}, []bool{p.Races(), p.RacesLater(3)}, name)
+		require.Equal(t, []bool{c.races, c.later}, []bool{p.Races(2), p.RacesLater(3)}, name)
+	}
+}
+
+func TestEachAttemptBeforeABlindWriteTakesOneMoreRival(t *testing.T) {
+	attempt := Operation{{Kind: Read}, {Kind: Swap, N: 1, Else: Branch}, {Kind: End}}
+	for attempts := range 3 {
+		p := Program{Operations: []Operation{append(slices.Repeat(attempt, attempts), Step{Kind: Read}, Step{Kind: Write, N: 1})}}
+		require.False(t, p.Races(attempts+1), attempts)
+		require.True(t, p.Races(attempts+2), attempts)
 	}
 }

@@ -62,3 +62,24 @@ func drawWork(random *rand.Rand) Operation {
 	return append(work, oneOf(random, nil, nil, Operation{{Kind: Append, Cell: cell}}, Operation{{Kind: Post}},
 		Operation{{Kind: Add, Cell: other, N: -n}})...)
 }
+
+// DrawBranching returns a program whose operation adds to a cell in one way, and in another when it is not the first or loses a race.
+func DrawBranching(random *rand.Rand) Program {
+	read, end := Step{Kind: Read}, Step{Kind: End}
+	check := oneOf(random, Operation{read}, Operation{read}, Operation{read, {Kind: Below, N: oneOf(random, 2, 3, 6)}})
+	consequence := oneOf(random, nil, nil, Operation{{Kind: Post}})
+	work := func(check Operation, change Kind, otherwise Reaction) Operation {
+		return slices.Concat(check, Operation{{Kind: change, N: 1, Else: otherwise}}, consequence)
+	}
+	locked := func(steps Operation, busy Reaction) Operation {
+		return slices.Concat(Operation{{Kind: Acquire, Else: busy}}, steps, Operation{{Kind: Release}})
+	}
+	recheck := oneOf(random, check, check, Operation{read})
+	second := oneOf(random, work(recheck, Add, Refuse), work(recheck, Write, Refuse), work(recheck, Swap, Retry),
+		work(recheck, Swap, oneOf(random, Refuse, Ignore)), locked(work(recheck, Write, Refuse), Retry))
+	attempt := append(work(check, Swap, Branch), end)
+	isEarly := Operation{read, {Kind: Below, N: oneOf(random, 1, 1, 1, 3), Else: Branch}}
+	first := oneOf(random, attempt, slices.Repeat(attempt, 2), append(work(isEarly, Swap, oneOf(random, Refuse, Branch)), end),
+		append(locked(work(check, Swap, Retry), Branch), end))
+	return Program{Operations: []Operation{slices.Concat(first, second)}, Data: Cells{oneOf(random, 0, 0, 1)}}
+}

@@ -2,7 +2,10 @@
 // It imports nothing of locksim, so its answers can check the planner and the judge.
 package modelcheck
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Kind is what a step does.
 type Kind string
@@ -34,6 +37,9 @@ const (
 	SumAbove Kind = "sum-above"
 )
 
+// End closes a branch, and the operation with it.
+const End Kind = "end"
+
 // Reaction is what a caller does when a step fails.
 type Reaction string
 
@@ -44,6 +50,8 @@ const (
 	// Retry repeats an acquire, or else goes back to the last read of the cell.
 	Retry  Reaction = "retry"
 	Ignore Reaction = "ignore"
+	// Branch goes on after the next End.
+	Branch Reaction = "branch"
 )
 
 // Step is one line of an operation.
@@ -57,6 +65,8 @@ func (s Step) String() string {
 	switch s.Kind {
 	case Read, Delete, Append, Post, Acquire, Release:
 		return fmt.Sprintf("%s(%d)%s", s.Kind, s.Cell, s.Else)
+	case End:
+		return "|"
 	case Write:
 		return fmt.Sprintf("%s(%d,r%d%+d)", s.Kind, s.Cell, s.From, s.N)
 	}
@@ -69,7 +79,7 @@ type Operation []Step
 // Cells holds a number for each of the two cells. A cell that begins with 0 does not exist yet.
 type Cells [2]int
 
-// Program is some operations, any two of which may run at once, and their first data.
+// Program is some operations, any of which may run at once, and their first data.
 type Program struct {
 	Operations []Operation
 	Data       Cells
@@ -107,9 +117,13 @@ func (c *caller) advance(o Operation, store Store) {
 	s := o[c.line]
 	skips := c.refused && (s.Kind != Release || !c.holds[s.Cell])
 	switch {
+	case s.Kind == End:
+		c.line = len(o) - 1
 	case skips || c.take(s, store) || s.Else == Ignore:
 	case s.Else == Refuse:
 		c.refused = true
+	case s.Else == Branch:
+		c.line += slices.Index(o[c.line:], Step{Kind: End})
 	default:
 		for s.Kind != Acquire && (o[c.line].Kind != Read || o[c.line].Cell != s.Cell) {
 			c.line--
@@ -117,7 +131,9 @@ func (c *caller) advance(o Operation, store Store) {
 		return
 	}
 	c.line++
-	c.done = c.line == len(o)
+	if c.line == len(o) {
+		c.done, c.seen = true, Cells{}
+	}
 }
 
 func (c *caller) take(s Step, store Store) bool {

@@ -1,0 +1,121 @@
+package explore_test
+
+import (
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/thorough"
+)
+
+const swapTo = `if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("set", KEYS[1], ARGV[2]) end`
+
+func countOf(p proc) int {
+	n, err := strconv.Atoi(p.Redis("GET", "n"))
+	if err != nil {
+		p.Exit(guest.Exit{Code: 1})
+	}
+	return n
+}
+
+// swapsWithin reports whether one of some attempts has added 1.
+func swapsWithin(p proc, attempts int) bool {
+	for range attempts {
+		if n := countOf(p); p.Redis("EVAL", swapTo, 1, "n", n, n+1) != "nil" {
+			return true
+		}
+	}
+	return false
+}
+
+// testCounter tests a handler as a job, and as a service.
+func testCounter(t *testing.T, handle func(proc) int) []outcome {
+	seed := seededWith("SET", "n", 0)
+	return []outcome{testWith(t, experiment.Everyday, func(p proc) { p.Log(http.StatusText(handle(p))) }, seed),
+		testRoute(t, "POST /count", handle, seed)}
+}
+
+func (o outcome) requireNoRace(t *testing.T) {
+	require.Equal(t, testreport.Pass, o.Status)
+	require.Empty(t, o.Findings)
+	require.Empty(t, o.fault(t, "contention").Assumptions)
+}
+
+func TestPathOfALaterCallerIsRaced(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for _, flawed := range []bool{false, true} {
+		for _, o := range testCounter(t, func(p proc) int {
+			switch {
+			case p.Redis("EVAL", swapTo, 1, "n", 0, 1) != "nil":
+			case flawed:
+				p.Redis("SET", "n", countOf(p)+1) // the update
+			default:
+				p.Redis("INCR", "n")
+			}
+			return http.StatusOK
+		}) {
+			if flawed {
+				o.requireBug(t, "lost-update", "the update")
+			} else {
+				require.Equal(t, testreport.Pass, o.Status)
+				require.Empty(t, o.rules(rules.Warning))
+			}
+		}
+	}
+}
+
+func TestFallbackAfterTheLastRetryIsRaced(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for _, attempts := range []int{1, 4} {
+		for _, o := range testCounter(t, func(p proc) int {
+			if !swapsWithin(p, attempts) {
+				p.Redis("SET", "n", countOf(p)+1) // the fallback
+			}
+			return http.StatusOK
+		}) {
+			o.requireBug(t, "lost-update", "the fallback")
+			require.LessOrEqual(t, strings.Count(o.text, "In series"), 2)
+		}
+	}
+}
+
+func TestRetriesMayRunOutOnlyWithAnError(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	givingUp := func(attempts, status int) []outcome {
+		return testCounter(t, func(p proc) int {
+			if swapsWithin(p, attempts) {
+				return http.StatusOK
+			}
+			return status
+		})
+	}
+	for _, o := range slices.Concat(givingUp(3, http.StatusInternalServerError), givingUp(3, http.StatusConflict)) {
+		o.requireNoRace(t)
+	}
+	require.Equal(t, []string{"fails-under-contention"}, givingUp(1, http.StatusInternalServerError)[1].rules(rules.Warning))
+	silent := givingUp(5, http.StatusOK)
+	require.Contains(t, silent[0].fault(t, "contention").Assumptions, "a refused write may be dropped")
+	require.Equal(t, []string{"not-serializable"}, silent[1].rules(rules.Error))
+	require.Contains(t, silent[1].text, "is answered like a success, and has no effect")
+}
+
+func TestRetryOfAnEndlessProgramIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	requireAssumed(t, "contention", "only two callers meet", func(p proc, endless bool) {
+		for swapsWithin(p, 9) && endless {
+			p.Sleep(20 * time.Second)
+		}
+	}, seededWith("SET", "n", 0))
+}

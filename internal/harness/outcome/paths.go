@@ -1,0 +1,70 @@
+package outcome
+
+import (
+	"slices"
+
+	"locksim/internal/harness/evidence"
+)
+
+// An operation that runs alone shows one path through its code. This file recognizes the others.
+
+// HasLaterPath reports whether some serial run lets an operation change protected data by code that it does not use in this run.
+func (t *Trace) HasLaterPath(o *Operation) bool {
+	used := t.Writers(o)
+	for signature := range t.spec.behaviourOf(o).workers {
+		if !slices.Contains(used, signature) {
+			return true
+		}
+	}
+	return false
+}
+
+// Writers returns the signatures with which an operation changes protected data.
+func (t *Trace) Writers(o *Operation) (signatures []string) {
+	for _, c := range keep(o.changes, func(c *change) bool { return t.spec.Protects(c.place) }) {
+		signatures = append(signatures, c.request.Signature())
+	}
+	slices.Sort(signatures)
+	return slices.Compact(signatures)
+}
+
+// Fallback returns the first request with which an operation changes protected data by code that no serial run reaches, or nil.
+func (t *Trace) Fallback(o *Operation) *evidence.Request {
+	for _, c := range o.changes {
+		if t.spec.Protects(c.place) && !t.spec.behaviourOf(o).writers[c.request.Signature()] {
+			return c.request
+		}
+	}
+	return nil
+}
+
+// Setback returns the last attempt of an operation that is in vain and comes before a change of protected data, or nil.
+// That is a request which fails, or a write of the serial runs which changes nothing here.
+func (t *Trace) Setback(o *Operation) (setback *evidence.Request) {
+	var latest *evidence.Request
+	for _, q := range o.Requests {
+		switch made := keep(o.changes, func(c *change) bool { return c.request == q }); {
+		case slices.ContainsFunc(made, func(c *change) bool { return t.spec.Protects(c.place) }):
+			setback = latest
+		case q.Failed, len(made) == 0 && t.spec.behaviourOf(o).workers[q.Signature()]:
+			latest = q
+		}
+	}
+	return setback
+}
+
+// standsIn reports whether an operation does all its usual work by a fallback: it changes each protected place that it does in
+// series, and a value that is computed there. To mark a record as failed is no such thing.
+func (s *Spec) standsIn(o *Operation) bool {
+	for place, writes := range s.behaviourOf(o).uses {
+		if writes && s.Protects(place) && !slices.ContainsFunc(o.changes, func(c *change) bool { return c.place == place }) {
+			return false
+		}
+	}
+	return slices.ContainsFunc(o.changes, func(c *change) bool {
+		computes := func(e evidence.Effect) bool {
+			return e.Kind == evidence.Write && e.Key == c.Key && !e.Appends && s.Computes(Write{e, c.request})
+		}
+		return s.Protects(c.place) && !s.sampled[c.request.Signature()] && slices.ContainsFunc(c.request.Effects, computes)
+	})
+}
