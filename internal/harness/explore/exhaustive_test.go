@@ -189,3 +189,13 @@ func TestUnprotectedDataOfARouteWithoutALockIsNamed(t *testing.T) {
 		require.Equal(t, want, s.verdict(t))
 	}
 }
+
+func TestInterruptedWaiterMayCountAsTheFirstInSeries(t *testing.T) {
+	thorough.Only(t)
+	for last, want := range map[modelcheck.Kind]bool{modelcheck.Delete: false, modelcheck.Write: true} {
+		o := modelcheck.Operation{{Kind: modelcheck.Add, N: 1}, {Kind: modelcheck.Read},
+			{Kind: modelcheck.Acquire, Else: modelcheck.Retry}, {Kind: last, N: 1}, {Kind: modelcheck.Release}}
+		s := script{Program: modelcheck.Program{Operations: []modelcheck.Operation{o}, Data: modelcheck.Cells{5}}, serves: true}
+		require.Equal(t, want, s.verdict(t) == "fail", last)
+	}
+}

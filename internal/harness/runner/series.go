@@ -217,8 +217,8 @@ func lastWriteOf(o *outcome.Operation) time.Duration {
 // withFaults returns a run's case in which the first caller meets the faults at its own time, and the others come after the end.
 // They keep their own gaps, in which keys may expire.
 func (s *Series) withFaults(r *Run, order outcome.Order, steps []Step) (c Case, possible bool) {
-	first := stepOf(r.Trace().Operations[0])
-	if len(r.Case.Faults) == 0 || steps[0] != first {
+	first, all := steps[0], r.Trace().Operations
+	if len(r.Case.Faults) == 0 || first != stepOf(all[0]) && !meetsOwnFault(r, order[0]) {
 		return c, false
 	}
 	begins, later, gaps := make([]time.Duration, len(steps)), r.End, s.gapsOf(order)
@@ -238,11 +238,22 @@ func (s *Series) withFaults(r *Run, order outcome.Order, steps []Step) (c Case, 
 	c = s.caseAt(steps, begins)
 	c.Faults, c.Horizon = slices.Concat(r.Case.Faults, c.Faults), max(c.Horizon, r.End+Hop)
 	for _, f := range r.Case.Faults { // A fault cannot name a copy that takes no part.
-		for _, name := range slices.Concat(f.Action.Targets(), f.Action.Peers(), []string{f.Anchor.Process}) {
+		for _, name := range namesIn(f) {
 			if i := ClientIndex(name); i >= 0 && c.lacks(i) {
 				c = c.WithClient(i, "", c.Horizon)
 			}
 		}
 	}
 	return c, true
+}
+
+// meetsOwnFault reports whether an operation is the first of a copy that a fault names. Its part of the work may count as the earliest.
+func meetsOwnFault(r *Run, o *outcome.Operation) bool {
+	all := r.Trace().Operations
+	return slices.ContainsFunc(r.Case.Faults, func(f fault.Fault) bool { return slices.Contains(namesIn(f), o.Client()) }) &&
+		o == all[slices.IndexFunc(all, func(x *outcome.Operation) bool { return x.Process == o.Process })]
+}
+
+func namesIn(f fault.Fault) []string {
+	return slices.Concat(f.Action.Targets(), f.Action.Peers(), []string{f.Anchor.Process})
 }
