@@ -20,6 +20,11 @@ var disruptions = slices.Concat(evidence.Interruptions, evidence.Overlaps)
 var failures = slices.Concat(evidence.Crashes, []string{"reset", "lost-reply", "server-error", "error-outage", "partition", "hang",
 	"leader-loss", "split-brain", "late-request", "late-reply", "call-timeout"})
 
+var splitCheckGap = runner.Gap{What: "a rival's change between a read and a write that no one lock covers",
+	Reason: "in a program that never ends, or between two critical sections, only a lost update is sure to show; " +
+		"say what is right with --once, --invariant or --check",
+	Faults: evidence.Races, Assumption: "an outdated read does no harm"}
+
 // describeUnseen reports the uses of data whose harm no comparison of outcomes would show.
 func (d *discovery) describeUnseen(solo *runner.Run) {
 	trace := d.Baseline.Spec.Trace(solo.Log)
@@ -37,10 +42,7 @@ func (d *discovery) describeUnseen(solo *runner.Run) {
 	addGapAt(d.report, d.removalOfJob(solo, trace), runner.Gap{What: "the loss of a job that is removed before its work",
 		Reason: "only its worker has it then, and nothing checks that it gets done; move or mark it, and remove it after the work",
 		Faults: disruptions, Assumption: "a job may be lost"})
-	addGapAt(d.report, trace.SplitCheck(), runner.Gap{What: "a rival's change between a read and a write that no one lock covers",
-		Reason: "in a program that never ends, or between two critical sections, only a lost update is sure to show; " +
-			"say what is right with --once, --invariant or --check",
-		Faults: evidence.Races, Assumption: "an outdated read does no harm"})
+	addGapAt(d.report, trace.SplitCheck(), splitCheckGap)
 	addGapAt(d.report, trace.TimersWrite(), runner.Gap{What: "races between a timer and the requests",
 		Reason: "it writes their data without their lock, and is no part of an outcome; run its work as a --rival",
 		Faults: evidence.Races, Assumption: "no timer fires during a request"})
@@ -70,6 +72,8 @@ func (s *Profile) DescribeExcused(r *runner.Run, report *findings.Report) {
 	for _, check := range trace.StaleChecks() {
 		if !check.Reread && r.Comparison.Result == outcome.Same {
 			report.AddGap(OtherDataGap(check))
+		} else if r.Comparison.Doubt == outcome.Sections {
+			addGapAt(report, check.Request, splitCheckGap)
 		}
 	}
 	addGapAt(report, trace.MaskedUpdate(), runner.Gap{What: "a lost update of a time or a random value",

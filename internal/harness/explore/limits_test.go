@@ -147,3 +147,16 @@ func TestLimitOfAnEndlessProgramIsAnAssumption(t *testing.T) {
 		}
 	}, seededWith("SET", "stock", 15))
 }
+
+func TestCheckInAnEarlierCriticalSectionIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	requireAssumed(t, "contention", "an outdated read does no harm", func(p proc, flawed bool) {
+		hasRoom := false
+		whileLocked(p, func() { hasRoom = countOf(p) < 3 })
+		whileLocked(p, func() {
+			if n := countOf(p); hasRoom && (flawed || n < 3) {
+				p.Redis("SET", "n", n+1)
+			}
+		})
+	}, seededWith("SET", "n", 0))
+}
