@@ -86,6 +86,7 @@ func TestFallbackAfterTheLastRetryIsRaced(t *testing.T) {
 		}) {
 			o.requireBug(t, "lost-update", "the fallback")
 			require.LessOrEqual(t, strings.Count(o.text, "In series"), 2)
+			require.NotContains(t, o.text, "c2's retry")
 		}
 	}
 }
@@ -118,4 +119,19 @@ func TestRetryOfAnEndlessProgramIsAnAssumption(t *testing.T) {
 			p.Sleep(20 * time.Second)
 		}
 	}, seededWith("SET", "n", 0))
+}
+
+func TestRivalThatWorksOnlyOnceLeavesARetryUnraced(t *testing.T) {
+	thorough.Only(t)
+	for _, once := range []bool{true, false} {
+		o := testRoute(t, "POST /vote", func(p proc) int {
+			countOf(p)
+			if once && p.Redis("SISMEMBER", "voters", p.Name()) != "0" || !swapsWithin(p, 9) {
+				return http.StatusConflict
+			}
+			p.Redis("SADD", "voters", p.Name())
+			return http.StatusOK
+		}, seededWith("SET", "n", 0))
+		require.Equal(t, once, slices.Contains(o.fault(t, "contention").Assumptions, "only two callers meet"))
+	}
 }

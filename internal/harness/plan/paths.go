@@ -46,7 +46,7 @@ func (who caller) operations(trace *outcome.Trace) []*outcome.Operation {
 // unracedPath says that a path has met no rival, with the requests that show it.
 func unracedPath(requests ...string) runner.Gap {
 	return runner.Gap{What: "a race of a retry, a fallback or the code of a later caller", Output: requests,
-		Reason: "one rival leads the program there, and no other could be timed to meet it; try --clients 3 with --for",
+		Reason: "one rival leads the program there, and no other has come to its work at that time; try --clients 3 with --for",
 		Faults: []string{experiment.Contention.Test.ID}, Assumption: "only two callers meet"}
 }
 
@@ -181,7 +181,10 @@ func (w *tester) interrupt(d detour, q *evidence.Request) *runner.Run {
 	c.Horizon = max(c.Horizon, q.Executed.At+w.Tail) + 2*wait.For
 	r, held := w.tryHeldBack(c, false)
 	r.Contended = held != nil && slices.ContainsFunc(conflicting(r, who.client, who.visitor, d.first), func(x *evidence.Request) bool {
-		return held.Executed.Before(x.Began()) && x.Sent.Before(held.Received)
+		// A service may turn a repeated request away, where another user's would have done its work.
+		rival := r.Trace().OperationOf(x)
+		tries := rival.Exchange == nil || len(r.Trace().Writers(rival)) > 0 || isRefused(r, x)
+		return tries && held.Executed.Before(x.Began()) && x.Sent.Before(held.Received)
 	})
 	return r
 }

@@ -84,6 +84,8 @@ func names(compared *outcome.Comparison) func(*outcome.Operation) string {
 		case !slices.ContainsFunc(operations, sameProgram):
 			return o.Process.Program
 		case o.Exchange == nil:
+		case o.Exchange.Retry && successesBefore(o, operations) > 0:
+			return fmt.Sprintf("%s's request %d", o.Client(), successesBefore(o, operations)+1)
 		case o.Exchange.Retry:
 			return o.Client() + "'s retry"
 		case o.Exchange.Visitor > 0:
@@ -91,6 +93,18 @@ func names(compared *outcome.Comparison) func(*outcome.Operation) string {
 		}
 		return o.Client()
 	}
+}
+
+// successesBefore returns how often the caller of a request has already sent it without a failure.
+func successesBefore(o *outcome.Operation, operations []*outcome.Operation) (count int) {
+	for _, other := range operations {
+		x := other.Exchange
+		if other.Process == o.Process && x.Visitor == o.Exchange.Visitor && x.Position == o.Exchange.Position &&
+			x.Answered.Before(o.Exchange.Sent) && !x.Failed() {
+			count++
+		}
+	}
+	return count
 }
 
 func raceOf(compared *outcome.Comparison) *Race {
