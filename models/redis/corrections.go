@@ -15,6 +15,9 @@ import (
 
 func (n *Node) runCorrected(x *execution) Reply {
 	e, args := n.engine, x.args
+	if x.hasScoreBounds() {
+		args = withLongInfinities(args)
+	}
 	switch x.name {
 	case "SUNIONSTORE", "SINTERSTORE", "SDIFFSTORE", "ZUNIONSTORE", "ZINTERSTORE", "BITOP":
 		reply := e.run(args...)

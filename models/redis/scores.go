@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"errors"
 	"maps"
 	"math"
 	"slices"
@@ -14,8 +15,28 @@ import (
 
 func isNaN(score string) bool { return strings.EqualFold(strings.TrimLeft(score, "(+-"), "nan") }
 
+// isOddBound reports whether C's strtod, which Redis uses, may read a bound differently from Go.
 func isOddBound(bound string) bool {
-	return indexFold([]string{"", "(", "(inf", "(+inf", "(-inf"}, bound) >= 0
+	number := strings.ToLower(strings.TrimPrefix(bound, "("))
+	_, err := strconv.ParseFloat(number, 64)
+	return number == "" || errors.Is(err, strconv.ErrRange) || strings.Contains(number, "0x") || strings.ContainsAny(number, "_ \t\r\n")
+}
+
+// hasScoreBounds reports whether the two words after the key are a range of scores.
+func (x *execution) hasScoreBounds() bool {
+	return x.name == "ZCOUNT" || strings.HasSuffix(x.name, "BYSCORE") || x.name == "ZRANGE" && indexFold(x.args[4:], "BYSCORE") >= 0
+}
+
+// withLongInfinities spells out the bounds (-inf and (+inf, which miniredis would take as inclusive.
+func withLongInfinities(args []string) []string {
+	args = slices.Clone(args)
+	bounds := args[2:4]
+	for i, bound := range bounds {
+		if strings.EqualFold(bound, "(-inf") || strings.EqualFold(bound, "(+inf") {
+			bounds[i] = bound[:2] + "infinity"
+		}
+	}
+	return args
 }
 
 // checkScores returns the error for a command on a sorted set, or "".
@@ -27,7 +48,7 @@ func (n *Node) checkScores(x *execution) Reply {
 		return n.checkSources(x)
 	case x.name == "ZADD":
 		return n.checkAddition(x.args[1], x.args[2:])
-	case x.name == "ZCOUNT", strings.HasSuffix(x.name, "BYSCORE"), x.name == "ZRANGE" && indexFold(x.args[4:], "BYSCORE") >= 0:
+	case x.hasScoreBounds():
 		if slices.ContainsFunc(x.args[2:4], isNaN) {
 			return "-ERR min or max is not a float\r\n"
 		}

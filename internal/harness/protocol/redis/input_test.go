@@ -231,3 +231,23 @@ func TestOrderOfLocksFromACollectionIsListed(t *testing.T) {
 		}))
 	}
 }
+
+// The replies are those of Redis 8.8.0.
+func TestExclusiveInfiniteBounds(t *testing.T) {
+	for command, want := range map[string]string{
+		"ZCOUNT z -inf +inf":                 ":3",
+		"ZCOUNT z (-inf (+inf":               ":1",
+		"ZCOUNT z (+inf +inf":                ":0",
+		"ZRANGEBYSCORE z (-INF (inf":         "*1 $1 b",
+		"ZRANGE z (+inf (-inf BYSCORE REV":   "*1 $1 b",
+		"ZREMRANGEBYSCORE z (-inf 0|ZCARD z": ":2",
+	} {
+		reply, log := converse(t, "ZADD z -inf a 0 b inf c|"+command)
+		require.Equal(t, want, reply, command)
+		wiretest.RequireListed(t, "", log)
+	}
+	for _, bound := range []string{"(", "1e999", "0x0", "~0", "1_0"} {
+		_, log := converse(t, "ZCOUNT z 0 "+bound)
+		wiretest.RequireUntested(t, "unusual score", log)
+	}
+}
