@@ -117,6 +117,7 @@ func (n *Node) evalLua(from string, c Command) Reply {
 		Version:      n.serving.release(),
 		ShortNumbers: n.serving.hasShortNumbers(),
 		Deviates:     n.deviates,
+		Aborts:       n.abortsScript,
 		Unsupported:  func(function string) { n.unsupported("the Lua function " + function) },
 	}, c[3:3+keys], c[3+keys:]))
 }

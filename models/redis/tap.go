@@ -120,3 +120,10 @@ func (n *Node) deviates(what string) {
 		s.result.Deviations = append(s.result.Deviations, what)
 	}
 }
+
+// abortsScript tells it that an error has ended its script.
+func (n *Node) abortsScript() {
+	if n.serving != nil {
+		n.serving.result.Aborted = true
+	}
+}

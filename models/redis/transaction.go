@@ -121,7 +121,10 @@ func (s *session) exec() Reply {
 	}
 	var replies []string
 	for _, c := range tx.queued {
-		replies = append(replies, string(s.encode(c, s.execute(c))))
+		earlier := len(s.result.Accesses)
+		reply := string(s.encode(c, s.execute(c)))
+		replies = append(replies, reply)
+		s.result.Steps = append(s.result.Steps, redistap.Step{Args: c, Reply: reply, Accesses: s.result.Accesses[earlier:]})
 	}
 	return Reply(resp.Array(replies...))
 }

@@ -38,6 +38,8 @@ type Server struct {
 	Unsupported func(function string)
 	// Deviates is told of each of [redistap.Result.Deviations].
 	Deviates func(what string)
+	// Aborts is called when an error ends the script.
+	Aborts func()
 }
 
 func digest(text string) string { return fmt.Sprintf("%x", sha1.Sum([]byte(text))) }
@@ -78,6 +80,7 @@ func (s *Script) Run(server Server, keys, args []string) string {
 	if err == nil {
 		return server.toReply(l.Get(-1), 0)
 	}
+	server.Aborts()
 	message := err.Error()
 	if raised, ok := errors.AsType[*lua.ApiError](err); ok {
 		server.checkError(raised.Object)

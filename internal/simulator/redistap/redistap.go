@@ -38,6 +38,10 @@ type Command struct {
 type Result struct {
 	Reply    string
 	Accesses []Access
+	// Steps holds the commands that an EXEC has run.
+	Steps []Step
+	// Aborted means that an error has ended a script, rather than being returned by it.
+	Aborted bool
 	// Unsupported names a command or Lua library that is not simulated.
 	Unsupported string
 	// Deviations holds what it was served although a real server may act differently.
@@ -46,6 +50,13 @@ type Result struct {
 	Forgetful bool
 	// TooNew is what the command has used of a later release than the node reports, or nil.
 	TooNew *Feature
+}
+
+// Step is one command of a transaction.
+type Step struct {
+	Args     []string
+	Reply    string
+	Accesses []Access
 }
 
 // The values of [Result.Deviations].
@@ -58,7 +69,7 @@ const (
 	ScriptRandom        = "math.random without a seed in a Redis script"
 	RoughTrim           = "approximate trimming of a Redis stream"
 	TableOrder          = "the order of a table's keys in a Redis script"
-	OddScore            = "an unusual score in Redis such as -0 or (-inf"
+	OddScore            = "an unusual score in Redis such as -0 or 1e999"
 	OldScriptError      = "the code of an error in a script before Redis 7.0"
 	OldRange            = "a number that is out of range before Redis 7.0"
 	PastExpiry          = "a SET with an expiry in the past from Redis 8.0 on"

@@ -1,6 +1,8 @@
 package redis
 
 import (
+	"slices"
+
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/simulator/redistap"
@@ -31,6 +33,9 @@ const (
 	expiryBeforeWrite  = "a Redis key that expires between a read and a write"
 	lostTTL            = "a lost update of the TTL of a Redis key"
 	published          = "repeated or missing messages of PUBLISH"
+	partlyApplied      = "a Redis transaction or script that is applied in part"
+	lostScript         = "NOSCRIPT for an EVALSHA inside MULTI"
+	timeAsMember       = "a time in seconds or milliseconds as a member of a Redis set"
 	lostData           = evidence.LostInRestart
 )
 
@@ -178,6 +183,15 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: lostTTL,
 			Reason: "the program reads it and sets another without a lock, and TTLs of data are not compared; do both in one script",
 			Faults: []string{"contention"}, Assumption: "the last TTL may win"},
+		{Support: declared.Listed, Names: partlyApplied,
+			Reason: "a part of it has failed, and Redis keeps the other writes, which is not counted as damage; check before the first write",
+			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "a transaction or script may be applied in part"},
+		{Support: declared.Listed, Names: lostScript,
+			Reason: "a restart or failover drops the script, and the transaction's other writes are then applied without it; use EVAL there",
+			Faults: evidence.Crashes, Assumption: "a transaction may be applied without its script"},
+		{Support: declared.Listed, Names: timeAsMember,
+			Reason: "two real requests can read the same time, and then count as one; add a random suffix",
+			Faults: []string{"contention"}, Assumption: "no two requests add the same time to a set"},
 		{Support: declared.Listed, Names: published, Reason: "they are delivered, but only what a tested subscriber writes is judged"},
 		{Support: declared.Listed, Names: lostData,
 			Reason: "it is not counted as damage, though work that it marks as done is then repeated (see --persistence)",

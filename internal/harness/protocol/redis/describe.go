@@ -1,7 +1,6 @@
 package redis
 
 import (
-	"crypto/sha1"
 	"fmt"
 	"slices"
 	"strconv"
@@ -27,7 +26,7 @@ func (c *conn) describe(args []string, from guest.Caller) *evidence.Request {
 	case strings.HasPrefix(name, "EVAL") && len(args) > 1:
 		digest := strings.ToLower(args[1])
 		if !strings.Contains(name, "SHA") {
-			digest = fmt.Sprintf("%x", sha1.Sum([]byte(args[1])))
+			digest = digestOf(args[1])
 		}
 		r.Shape, r.Text = "EVAL "+digest, name+" "+strings.Join(keys, " ")
 	case name == "SET":

@@ -1,0 +1,70 @@
+package redis
+
+import (
+	"crypto/sha1"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/simulator/redistap"
+)
+
+// This file finds the transactions and scripts that take effect only in part, since Redis rolls nothing back.
+// Comparing outcomes does not show that: a serial run has the same error, and a failed operation may leave any part of its work.
+
+func (c *conn) checkAtomicity(r *evidence.Request, args []string, result redistap.Result) {
+	use := declared.Use{Client: c.client, Request: r}
+	c.noteScripts(args)
+	behaviours.CheckIf(result.Aborted && slices.ContainsFunc(result.Accesses, takesEffect), use, partlyApplied)
+	writers := slices.DeleteFunc(slices.Clone(result.Steps), func(s redistap.Step) bool {
+		return strings.HasPrefix(s.Reply, "-") || !slices.ContainsFunc(s.Accesses, takesEffect)
+	})
+	if len(writers) == 0 {
+		return
+	}
+	for _, step := range result.Steps {
+		switch digest := cachedScript(step.Args); {
+		case strings.HasPrefix(step.Reply, "-BUSYGROUP"): // What it would create is there.
+		case strings.HasPrefix(step.Reply, "-NOSCRIPT"):
+			behaviours.Check(use, lostScript)
+		case strings.HasPrefix(step.Reply, "-"):
+			behaviours.Check(use, partlyApplied)
+		case digest != "" && !c.scripts[digest]:
+			runsWithoutIt := func(s redistap.Step) bool { return cachedScript(s.Args) != digest }
+			behaviours.CheckIf(slices.ContainsFunc(writers, runsWithoutIt), use, lostScript)
+		}
+	}
+}
+
+func takesEffect(a redistap.Access) bool {
+	return a.Modified && a.After.Exists || a.Name == "XACK" || !reflect.DeepEqual(a.Before, a.After)
+}
+
+// cachedScript returns the digest that an EVALSHA names, and "" for any other command.
+func cachedScript(args []string) string {
+	if len(args) < 2 || !strings.HasPrefix(nameOf(args), "EVALSHA") {
+		return ""
+	}
+	return strings.ToLower(args[1])
+}
+
+func digestOf(script string) string { return fmt.Sprintf("%x", sha1.Sum([]byte(script))) }
+
+func (c *conn) noteScripts(args []string) {
+	if len(args) < 3 {
+		return
+	}
+	switch nameOf(args) {
+	case "EVAL", "EVAL_RO":
+		c.scripts[digestOf(args[1])] = true
+	case "SCRIPT LOAD":
+		c.scripts[digestOf(args[2])] = true
+	case "SCRIPT EXISTS":
+		for _, digest := range args[2:] {
+			c.scripts[strings.ToLower(digest)] = true
+		}
+	}
+}

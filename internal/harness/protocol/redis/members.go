@@ -1,0 +1,70 @@
+package redis
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"locksim/clock"
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/simulator/redistap"
+)
+
+// This file finds the members of a set that only a coarse time tells apart. Each message takes a millisecond here, so
+// the copies read different times where real ones can read the same.
+
+var timeOrNumber = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{3})?Z|\d{10,}(\.\d+)?`)
+
+// coarseTime parses a match of timeOrNumber as a Unix time in whole seconds or milliseconds.
+func coarseTime(text string) (at time.Time, ok bool) {
+	const secondDigits, millisecondDigits = 10, 13
+	number, err := strconv.ParseInt(text, 10, 64)
+	switch {
+	case err != nil:
+		at, err = time.Parse(time.RFC3339, text)
+		return at, err == nil
+	case len(text) == secondDigits:
+		return time.Unix(number, 0), true
+	}
+	return time.UnixMilli(number), len(text) == millisecondDigits
+}
+
+func (c *conn) checkMembers(r *evidence.Request, accesses []redistap.Access) {
+	for _, a := range accesses {
+		if a.Name != "SADD" && a.Name != "ZADD" || slices.Contains(optionsOf(a.Args), "INCR") {
+			continue
+		}
+		now := time.Unix(0, int64(protocol.Epoch+c.client.Process().Machine().Read(clock.Wall)))
+		mayCollide := func(word string) bool {
+			_, isMember := a.After.Members[word]
+			return isMember && differsOnlyByTime(word, a.Before.Members, now)
+		}
+		behaviours.CheckIf(slices.ContainsFunc(a.Args[2:], mayCollide), declared.Use{Client: c.client, Request: r}, timeAsMember)
+	}
+}
+
+// differsOnlyByTime reports whether a member is the current time, or has that where another member has a different one.
+func differsOnlyByTime(member string, others map[string]string, now time.Time) bool {
+	const freshness = 2 * time.Second // It may be rounded down to a second, and has to travel.
+	for _, span := range timeOrNumber.FindAllStringIndex(member, -1) {
+		prefix, suffix := member[:span[0]], member[span[1]:]
+		at, isTime := coarseTime(member[span[0]:span[1]])
+		namesPeriod := at.Equal(at.Truncate(time.Minute)) // Runs begin at midnight, when that of any length is the current time.
+		if !isTime || namesPeriod || now.Sub(at).Abs() > freshness {
+			continue
+		}
+		if prefix == "" && suffix == "" {
+			return true
+		}
+		for other := range others {
+			if other != member && len(other) == len(member) && strings.HasPrefix(other, prefix) && strings.HasSuffix(other, suffix) {
+				return true
+			}
+		}
+	}
+	return false
+}
