@@ -15,9 +15,8 @@ import (
 // This file finds the transactions and scripts that take effect only in part, since Redis rolls nothing back.
 // Comparing outcomes does not show that: a serial run has the same error, and a failed operation may leave any part of its work.
 
-func (c *conn) checkAtomicity(r *evidence.Request, args []string, result redistap.Result) {
+func (c *conn) checkAtomicity(r *evidence.Request, result redistap.Result) {
 	use := declared.Use{Client: c.client, Request: r}
-	c.noteScripts(args)
 	behaviours.CheckIf(result.Aborted && slices.ContainsFunc(result.Accesses, takesEffect), use, partlyApplied)
 	writers := slices.DeleteFunc(slices.Clone(result.Steps), func(s redistap.Step) bool {
 		return strings.HasPrefix(s.Reply, "-") || !slices.ContainsFunc(s.Accesses, takesEffect)
@@ -32,7 +31,7 @@ func (c *conn) checkAtomicity(r *evidence.Request, args []string, result redista
 			behaviours.Check(use, lostScript)
 		case strings.HasPrefix(step.Reply, "-"):
 			behaviours.Check(use, partlyApplied)
-		case digest != "" && !c.scripts[digest]:
+		case digest != "" && !c.scripts.has(digest):
 			runsWithoutIt := func(s redistap.Step) bool { return cachedScript(s.Args) != digest }
 			behaviours.CheckIf(slices.ContainsFunc(writers, runsWithoutIt), use, lostScript)
 		}
@@ -53,18 +52,33 @@ func cachedScript(args []string) string {
 
 func digestOf(script string) string { return fmt.Sprintf("%x", sha1.Sum([]byte(script))) }
 
-func (c *conn) noteScripts(args []string) {
-	if len(args) < 3 {
-		return
+// ensuredScripts holds the digests of the scripts that a client would restore after a restart, which ends its connection.
+// A SCRIPT LOAD by itself does not count: libraries reconnect without repeating it.
+type ensuredScripts struct {
+	// sent is for a library that sends each script in full once on every connection.
+	sent map[string]bool
+	// checked is for one that asks before each transaction, or loads them in it.
+	checked []string
+}
+
+func (s *ensuredScripts) has(digest string) bool {
+	return s.sent[digest] || slices.Contains(s.checked, digest)
+}
+
+func (s *ensuredScripts) note(r *evidence.Request, args []string) {
+	name := nameOf(args)
+	if len(r.Keys) > 0 || name == "EXEC" {
+		s.checked = nil
 	}
-	switch nameOf(args) {
-	case "EVAL", "EVAL_RO":
-		c.scripts[digestOf(args[1])] = true
-	case "SCRIPT LOAD":
-		c.scripts[digestOf(args[2])] = true
-	case "SCRIPT EXISTS":
+	switch {
+	case len(args) < 3:
+	case name == "EVAL" || name == "EVAL_RO":
+		s.sent[digestOf(args[1])] = true
+	case name == "SCRIPT LOAD" && r.Reply == "QUEUED":
+		s.checked = append(s.checked, digestOf(args[2]))
+	case name == "SCRIPT EXISTS":
 		for _, digest := range args[2:] {
-			c.scripts[strings.ToLower(digest)] = true
+			s.checked = append(s.checked, strings.ToLower(digest))
 		}
 	}
 }
