@@ -9,6 +9,7 @@ import (
 const (
 	tagList         = "an HTTP write with a condition on other tags"
 	tagInS3         = "a PUT with a tag in If-None-Match in S3"
+	tagInGoogle     = "If-Match or If-None-Match on a write to Google Cloud Storage"
 	setOption       = "the options of SET on the store"
 	severalKeys     = "several Redis keys on the store"
 	readWithBody    = "the body of an HTTP read"
@@ -69,7 +70,7 @@ var headers = &declared.List{
 		{Support: declared.Harmless, Names: "X-Amz-Target, SOAPAction", Reason: "the result names such an API as a whole"},
 		{Support: declared.Untested, Names: "Upgrade, Accept=text/event-stream", Reason: "the store answers once, and opens no stream"},
 		{Support: declared.Untested, Names: `If, If-*, *-If-*, Lock-Token, X-Ms-Lease-*, Content-Range, X-HTTP-Method*,
-			X-Method-Override, *-Copy-Source`,
+			X-Method-Override, *-Copy-Source, *-Forbid-Overwrite`,
 			Reason: "the store ignores it, but on a real server it decides whether a write happens, or what it does"},
 	},
 	Others: declared.Entry{Support: declared.Listed, Reason: "the store ignores it; only the real API knows what it means"},
@@ -79,7 +80,7 @@ var parameters = &declared.List{
 	Title: "query parameter", Phrase: "the HTTP parameter %s", IgnoresCase: true,
 	Entries: []declared.Entry{
 		{Support: declared.Untested, Names: `ifGeneration*, ifMetageneration*, if_seq_no, if_primary_term, prevExist, prevIndex,
-			prevValue, comp=lease, cas, acquire, op_type, _method`,
+			prevValue, comp=lease, cas, acquire, op_type, _method, if*Match, *-if-*`,
 			Reason: "the store ignores it, but on a real server it decides whether a write happens"},
 		{Support: declared.Untested, Names: "stale, consistency", Reason: "a real server may answer with old data, and the store never does"},
 	},
@@ -112,7 +113,7 @@ var s3Headers = &declared.List{
 			Reason: "S3 refuses to read such an object"},
 		{Support: declared.Refused, Names: "X-Amz-Copy-Source, Range, If-Modified-Since, If-Unmodified-Since",
 			Reason: "only whole objects and their tags are simulated"},
-		{Support: declared.Untested, Names: "X-Amz-*, If-*, *-If-*", Reason: declared.Undeclared},
+		{Support: declared.Untested, Names: "X-Amz-*, If-*, *-If-*, *-Copy-Source, *-Forbid-Overwrite", Reason: declared.Undeclared},
 	},
 	Others: declared.Entry{Support: declared.Harmless, Reason: "S3 stores or ignores it"},
 }
@@ -129,6 +130,8 @@ var behaviours = &declared.List{
 	Entries: []declared.Entry{
 		{Support: declared.Untested, Names: tagList,
 			Reason: "a write compares only one strong tag in If-Match, and a star in If-None-Match"},
+		{Support: declared.Untested, Names: tagInGoogle,
+			Reason: "Google documents them only for reads, so a real write may be unconditional; it takes x-goog-if-generation-match"},
 		{Support: declared.Refused, Names: tagInS3, Reason: "S3 takes only a star there"},
 		{Support: declared.Untested, Names: otherInS3, Reason: "it is served as one, so a listing finds nothing"},
 		{Support: declared.Listed, Names: readWithBody, Reason: "the store ignores it, and takes the request to have no effect"},

@@ -289,3 +289,37 @@ func TestWhatARealHostMayAnswerOtherwiseIsListed(t *testing.T) {
 		wiretest.RequireListed(t, c.want, without4xx(log))
 	}
 }
+
+func TestConditionsOfOtherObjectStoresAreUntested(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		request("PUT /b/o", "a", "x-goog-if-generation-match: 0"):                "Generation-Match",
+		request("DELETE /b/o", "", signed, "x-goog-if-metageneration-match: 1"):  "Metageneration-Match",
+		request("PUT /b/o?x-goog-if-generation-match=0", "a"):                    "generation-match",
+		request("POST /b/o/rewriteTo/b/p?ifSourceGenerationMatch=1", ""):         "ifSourceGenerationMatch",
+		request("PUT /b/o", "", signed, "x-goog-copy-source: b/p"):               "Copy-Source",
+		request("PUT /b/o", "a", signed, "x-oss-forbid-overwrite: true"):         "Forbid-Overwrite",
+		request("PUT /b/o", "a", "x-oss-forbid-overwrite: true"):                 "Forbid-Overwrite",
+		request("PUT /b/o", "a", signed, "x-goog-project-id: 1"):                 "",
+		request("PUT /b/o?iframe=1", "a", "x-goog-api-client: gl-python/3.14.0"): "",
+	} {
+		wiretest.RequireUntested(t, want, simulate(t, resource.Unchecked, func(p *guesttest.Process) { p.Exchange(host, text) }))
+	}
+}
+
+// Google's page "Request preconditions" has If-Match and If-None-Match only for requests that retrieve data.
+func TestTagOnAWriteToGoogleCloudStorageIsUntested(t *testing.T) {
+	t.Parallel()
+	toGoogle := strings.NewReplacer("store.example", "b.storage.googleapis.com").Replace
+	const creates, want = "If-None-Match: *", "Google Cloud Storage"
+	for text, want := range map[string]string{
+		toGoogle(request("PUT /o", "a", signed, creates)):                       want,
+		toGoogle(request("DELETE /o", "", "If-Match: "+tagOfA)):                 want,
+		request("PUT /b/o", "a", "Authorization: GOOG4-HMAC-SHA256 x", creates): want,
+		toGoogle(request("GET /o", "", signed, "If-Match: "+tagOfA)):            "",
+		toGoogle(request("PUT /o", "a", signed)):                                "",
+		request("PUT /b/o", "a", signed, creates):                               "",
+	} {
+		wiretest.RequireUntested(t, want, simulate(t, resource.Unchecked, func(p *guesttest.Process) { p.Exchange(host, text) }))
+	}
+}

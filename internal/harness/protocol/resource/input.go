@@ -33,6 +33,7 @@ func (c *conn) checkInput(x *call) {
 	c.checkPort(x, use)
 	behaviours.CheckIf(!x.readOnly && kubernetesPath.MatchString(x.http.URL.Path), use, kubernetesAPI)
 	behaviours.CheckIf(!x.readOnly && x.hasOtherTags(), use, tagList)
+	behaviours.CheckIf(!x.readOnly && (x.write.IfMatch != "" || x.write.IfNoneMatch) && isForGoogleStorage(x.http), use, tagInGoogle)
 	behaviours.CheckIf(x.readOnly && x.write.Value != "", use, readWithBody)
 	if x.write.Strict {
 		checkHeaders(s3Headers, use, x.http.Header)
@@ -53,6 +54,14 @@ func (c *conn) checkInput(x *call) {
 		name = parameters.WithValue(name, query.Get(name))
 		parameters.CheckIf(!mayName || parameters.Support(name) == declared.Untested, use, name)
 	}
+}
+
+var googleStorageHost = regexp.MustCompile(`(^|\.)storage\.([\w.-]+\.)?googleapis\.com(:\d+)?$`)
+
+// isForGoogleStorage goes by the endpoint, or by the prefix that Google's signatures and HMAC keys have.
+func isForGoogleStorage(r *http.Request) bool {
+	signature := r.Header.Get("Authorization")
+	return googleStorageHost.MatchString(r.Host) || strings.HasPrefix(signature, "GOOG") || strings.Contains(signature, "Credential=GOOG")
 }
 
 // kubernetesPath matches the objects of Kubernetes in which programs keep locks and data.
