@@ -22,6 +22,8 @@ type Claim struct {
 	StatedTTL time.Duration
 	// Expires is the true time of its expiry if no clock jumps, or history.Forever.
 	Expires time.Duration
+	// StoredTime is the expiry or heartbeat that its request has put into a row, as Unix time, or 0.
+	StoredTime time.Duration
 	// Lingers is how much longer the server may keep it, without promising that.
 	Lingers time.Duration
 	// Embargo is how long the server refuses everyone once it has taken the claim from its owner.

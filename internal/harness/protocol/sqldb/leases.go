@@ -102,6 +102,9 @@ func (s *Server) changeLease(by *Call, ch change) {
 	}
 	claim := &evidence.Claim{Key: key, Value: owner, Traits: leaseRowTraits, Lapses: lease.Lapses}
 	claim.SetTTL(now, ttl)
+	if times := prefer(lease.Times, ch.checks); len(times) > 0 {
+		claim.StoredTime, _ = ch.New.time(times[0])
+	}
 	s.leases[key], by.Token = claim, cmp.Or(lease.tokenOf(ch), by.Token)
 	s.grant(by, claim)
 }
