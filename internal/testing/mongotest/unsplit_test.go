@@ -120,3 +120,21 @@ func TestUpsertThatReliesOnAnExpiringDocumentIsNamed(t *testing.T) {
 		require.Equal(t, want, named)
 	}
 }
+
+func TestVersionInMillisecondsIsNamed(t *testing.T) {
+	const update = `'update': 'c', 'updates': [{'q': {'_id': 1%s}, 'u': {%s}}]`
+	const old = `{'$date': '2025-01-01T00:00:00Z'}`
+	for _, c := range []struct{ want, filter, change string }{
+		{"milliseconds", "", `'$set': {'n': 1, 'at': {'$date': '2026-01-01T00:00:01.300Z'}}`},
+		{"milliseconds", "", `'$set': {'n': 1, 'at': 1767225601300}`},
+		{"milliseconds", "", `'$set': {'n': 1}, '$currentDate': {'at': true}`},
+		{"", `, 'n': 0`, `'$set': {'n': 1}, '$currentDate': {'at': true}`},
+		{"", "", `'$set': {'n': 1, 'at': 1767225601300000}`},
+		{"", "", `'$currentDate': {'at': true}`},
+	} {
+		wiretest.RequireListed(t, c.want, converse(t, nil, []step{
+			{fmt.Sprintf(update, "", `'$set': {'at': `+old+`}`), "1 @0"}, {"1300ms"},
+			{fmt.Sprintf(update, `, 'at': `+old+c.filter, c.change), "1 @1"},
+		}))
+	}
+}

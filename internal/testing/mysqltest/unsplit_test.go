@@ -29,6 +29,7 @@ const unsplitSchema = `CREATE TABLE c (id int PRIMARY KEY, n int); INSERT INTO c
 	CREATE TABLE seats (seat int, who char(9), UNIQUE (seat, (lower(who)))); CREATE TABLE mails (mail char(9), UNIQUE ((lower(mail))));
 	CREATE TABLE jobs (id int PRIMARY KEY, state int, due datetime, KEY (state)); INSERT INTO jobs (id, state) VALUES (1, 0), (2, 1);
 	CREATE TABLE leases (name char(9) PRIMARY KEY, who char(9), until datetime);
+	CREATE TABLE docs (n int, ms datetime(3), us datetime(6)); INSERT INTO docs VALUES (0, '2001-01-01', '2001-01-01');
 	CREATE TABLE tags (id int AUTO_INCREMENT PRIMARY KEY, tag int UNIQUE);
 	CREATE PROCEDURE commits() BEGIN UPDATE c SET n = 7 WHERE id = 1; COMMIT; SELECT n FROM c; END;
 	CREATE PROCEDURE writes() UPDATE c SET n = 7 WHERE id = 1;
@@ -99,6 +100,8 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 		{"zones", "UPDATE jobs SET due = now() + INTERVAL 1 HOUR", byClient, byServer},
 		{"as the version", "UPDATE jobs SET due = '2001-01-01'", "UPDATE jobs SET due = now() WHERE id = 1 AND due = '2001-01-01'",
 			"UPDATE jobs SET due = now(), state = 1 WHERE id = 1 AND due = '2001-01-01' AND state = 0"},
+		{"milliseconds", "DO 0", "UPDATE docs SET n = 1, ms = now(6) WHERE ms = '2001-01-01'",
+			"UPDATE docs SET n = 1, us = now(6) WHERE us = '2001-01-01'"},
 		{"rounded", "DO 0", lease + "2 SECOND)", lease + "30 SECOND)"},
 		{"deleted key", remove, "INSERT INTO c VALUES (1, 0)", "INSERT INTO c VALUES (3, 0)"},
 		{"first search", ifAbsent, ifAbsent, "INSERT IGNORE INTO c VALUES (3, 0)"},

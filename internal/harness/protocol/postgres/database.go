@@ -35,7 +35,8 @@ var Product = &sqldb.Product{
 	Unlocks:       []string{"pg_advisory_unlock", "pg_advisory_unlock_shared"},
 	Races: sqldb.DeclareRaces(sqldb.OppositeLocks, sqldb.UnsortedLocks, sqldb.OtherIndex, sqldb.CommitOrder, sqldb.ScatteredIDs,
 		sqldb.DividedBatch, sqldb.BriefLock, sqldb.ParentLock, sqldb.UnsortedInserts, sqldb.RowByRow,
-		sqldb.SharedRow, sqldb.Collation, sqldb.TimeZone, sqldb.WidePredicate, sqldb.CoarseVersion, sqldb.RoundedLease,
+		sqldb.SharedRow, sqldb.Collation, sqldb.TimeZone, sqldb.WidePredicate, sqldb.CoarseVersion, sqldb.MillisecondVersion,
+		sqldb.RoundedLease,
 		sqldb.UncommittedNextval, sqldb.UncommittedID),
 }
 

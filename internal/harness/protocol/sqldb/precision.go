@@ -1,6 +1,7 @@
 package sqldb
 
 import (
+	"regexp"
 	"slices"
 	"time"
 
@@ -8,26 +9,75 @@ import (
 	"locksim/internal/harness/evidence"
 )
 
-// This file finds what depends on times in whole seconds. Runs begin at a full second, and their rows are often much older.
+// This file finds what depends on times in whole seconds or milliseconds.
+// Runs begin at a full second, and their rows are often much older.
 
 // shortLease is the longest TTL of which rounding can take a third.
 const shortLease = 3 * time.Second
 
-// versionsBySeconds reports whether the current second is all that an update both checks and changes.
+// timeAsVersion returns the only column that an update both checks and changes, if that gets the current time.
+func (ch change) timeAsVersion() (column string, found bool) {
+	if ch.Old == nil || ch.New == nil {
+		return "", false
+	}
+	guards := filter(ch.table.Columns, func(column string) bool {
+		return (ch.Old.text(column) != ch.New.text(column) || ch.New.hasTime(column) && ch.sets(column)) && ch.Tokens.Checks(column)
+	})
+	if len(guards) != 1 || !ch.Tokens.Seeks(guards[0]) {
+		return "", false
+	}
+	at, _ := ch.New.time(guards[0])
+	return guards[0], (at - ch.timeOf(guards[0])).Abs() < time.Second
+}
+
 func (c *Call) versionsBySeconds(t *tableWrites) bool {
 	return c.hasChanged(t, func(ch change) bool {
-		if ch.Old == nil || ch.New == nil {
-			return false
-		}
-		guards := filter(t.Columns, func(column string) bool {
-			return (ch.Old.text(column) != ch.New.text(column) || ch.New.hasTime(column) && ch.sets(column)) && ch.Tokens.Checks(column)
-		})
-		if len(guards) != 1 || !ch.Tokens.Seeks(guards[0]) {
-			return false
-		}
-		at, _ := ch.New.time(guards[0])
-		return (at-ch.timeOf(guards[0])).Abs() < time.Second && ch.rounds(guards[0])
+		version, found := ch.timeAsVersion()
+		return found && ch.rounds(version)
 	})
+}
+
+// versionsByMilliseconds leaves out a lease and a time that guards no other write, such as that of a job's last run.
+// A rival replaces those only once they are old.
+func (c *Call) versionsByMilliseconds(t *tableWrites) bool {
+	return c.hasChanged(t, func(ch change) bool {
+		version, found := ch.timeAsVersion()
+		if !found || !ch.Old.hasTime(version) || !ch.storesMilliseconds(version) {
+			return false
+		}
+		lease := c.server.layoutOf(c, t.Table)
+		if lease != nil && slices.Contains(lease.Times, version) && c.client.IsLock(lease.keyOf(ch.Report)) {
+			return false
+		}
+		isGuarded := func(column string) bool { return column != version && ch.Old.text(column) != ch.New.text(column) }
+		return c.LeavesTransactionOpen || slices.ContainsFunc(t.Columns, isGuarded)
+	})
+}
+
+var (
+	unixMilliseconds = regexp.MustCompile(`^\d{13}$`)
+	// isoMilliseconds matches the time of a BSON date or of JavaScript's Date, and captures its seconds.
+	isoMilliseconds = regexp.MustCompile(`\dT\d\d:\d\d:(\d\d\.\d{3})(\D|$)`)
+	// serverMilliseconds matches SQL that rounds the server's clock.
+	serverMilliseconds = regexp.MustCompile(`(?i)(now|sysdate|timestamp(tz)?) ?\(3\)|date_trunc ?\('millisecond`)
+)
+
+// storesMilliseconds goes by the type and the spelling of a time. Its value tells nothing, since the clocks here are nearly
+// always at a full millisecond.
+func (ch change) storesMilliseconds(column string) bool {
+	at, _ := ch.New.time(column)
+	switch text := ch.New.text(column); {
+	case at%time.Second == 0: // It may be coarser, which other runs show.
+		return false
+	case slices.Contains(ch.table.Milliseconds, column), unixMilliseconds.MatchString(text):
+		return true
+	case ch.table.Schemaless:
+		return isoMilliseconds.MatchString(text)
+	case !ch.usesClientClock(column):
+		return serverMilliseconds.MatchString(ch.call.identity)
+	}
+	isStored := func(match []string) bool { return match[1] == time.Unix(0, int64(at)).UTC().Format("05.000") }
+	return slices.ContainsFunc(isoMilliseconds.FindAllStringSubmatch(ch.call.identity, -1), isStored)
 }
 
 // rounds reports whether a change stores a time in whole seconds, and not just because its clock was read at a full second.

@@ -72,6 +72,9 @@ var (
 	CoarseVersion = Race{name: "a time in whole seconds as the version of a row of *", onTable: (*Call).versionsBySeconds,
 		reason:     "a further write in the same second leaves it as it is, so a stale update passes the check; use a counter",
 		assumption: "no row is updated twice in one second"}
+	MillisecondVersion = Race{name: "a time in milliseconds as the version of a row of *", onTable: (*Call).versionsByMilliseconds,
+		reason:     "two real writes can store the same one, so a stale update passes the check; use a counter",
+		assumption: "no two updates of a row store the same millisecond"}
 	RoundedLease = Race{name: "a short lease in * that is rounded to whole seconds", onTable: (*Call).needsLastSecond,
 		reason:     "one that begins late in a second is up to 1 s shorter; store and compare fractions",
 		assumption: "the work ends a second before its lease", spansCalls: true}

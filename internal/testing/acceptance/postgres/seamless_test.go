@@ -19,6 +19,7 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		CREATE TABLE seats (late int UNIQUE DEFERRABLE, prompt int UNIQUE);
 		CREATE TABLE names (mixed text, plain text, due timestamptz); INSERT INTO names VALUES ('a', 'Al'), ('B', 'bo');
 		CREATE TABLE hosts (ip inet, name text COLLATE "C"); INSERT INTO hosts VALUES ('10.0.1.1', 'a'), ('10.0.10.1', 'B');
+		CREATE TABLE docs (n int, ms timestamptz(3), us timestamptz); INSERT INTO docs VALUES (0, '2001-01-01', '2001-01-01');
 		CREATE SEQUENCE cached CACHE 20; CREATE TABLE tokens (n int DEFAULT nextval('cached'));
 		CREATE TABLE tickets (n int GENERATED ALWAYS AS IDENTITY (CACHE 20));
 		CREATE TABLE stays (days int4range, EXCLUDE USING gist (days WITH &&))`}
@@ -32,6 +33,9 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 	}
 	upsert := func(rows string) string {
 		return "INSERT INTO a VALUES " + rows + " ON CONFLICT (id) DO UPDATE SET n = 1"
+	}
+	save := func(version, value string) string {
+		return "UPDATE docs SET n = 1, " + version + " = " + value + " WHERE " + version + " = '2001-01-01T00:00:00.000Z'"
 	}
 	const (
 		insert, sorted = "INSERT INTO a VALUES (7), (8)", "BEGIN|SELECT FROM a ORDER BY id FOR UPDATE"
@@ -66,6 +70,9 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		{"collation", "TABLE a", "SELECT FROM names WHERE plain >= 'Z'", "SELECT FROM names WHERE plain >= 'b'"},
 		{"collation", "TABLE a", "SELECT FROM hosts ORDER BY ip::text", "SELECT FROM hosts ORDER BY ip, name"},
 		{"collation", "TABLE a", "SELECT min(host(ip)) FROM hosts", "SELECT min(ip) FROM hosts"},
+		{"milliseconds", "TABLE a", save("ms", "now()"), save("us", "now()")},
+		{"milliseconds", "TABLE a", save("us", "date_trunc('milliseconds', now())"), save("ms", "now()") + " AND n = 0"},
+		{"milliseconds", "TABLE a", save("us", "'2026-01-01T00:00:01.002+00:00'"), save("us", "'2026-01-01T00:00:01.002000+00:00'")},
 		{"another order", "TABLE a", first + "UPDATE NOWAIT|" + transfer, sorted + " NOWAIT|" + transfer},
 		{"another order", "TABLE a", event + "|" + event + "|BEGIN|" + setBoth, "BEGIN|" + event + "|" + event + "|" + setBoth},
 		{"zones", "TABLE a", setDue + isDue, setDue + "+00" + isDue},
