@@ -3,11 +3,13 @@
 package mongotest
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/findings"
@@ -37,4 +39,11 @@ func TestLeaseInLocalTimeIsNamed(t *testing.T) {
 			require.False(t, isNamed(t, kind+" utc"))
 		})
 	}
+}
+
+func TestLeaseInLocalTimeReachesTheResult(t *testing.T) {
+	pinned.Only(t)
+	program := load(t, "testdata/zones.py", process.Options{Args: []string{"expiry"}})
+	result := test(t, targetOf(program, ""), explore.Options{Profile: experiment.Everyday})
+	require.Contains(t, fmt.Sprint(result.Faults), "every host is in UTC")
 }
