@@ -30,6 +30,7 @@ const (
 	notified          = "repeated or missing messages of NOTIFY"
 	lastValue         = "lastval or currval in a later transaction"
 	unnamedStatement  = "an unnamed statement that is prepared in one transaction and run in another"
+	weakerIsolation   = "a session with a weaker isolation level than the default"
 	namedStatement    = "a named prepared statement"
 )
 
@@ -178,6 +179,8 @@ var pooledState = &declared.List{
 		{Support: declared.Harmless, Names: "SET extra_float_digits, SET intervalstyle", Reason: "they only format values"},
 		{Support: declared.Untested, Names: "SET characteristics, SET default_transaction_isolation",
 			Reason: staysBehind + "; set the isolation level in each transaction"},
+		{Support: declared.Untested, Names: weakerIsolation,
+			Reason: "other clients get its server connection with that level; set the isolation level in each transaction"},
 		{Support: declared.Untested, Names: lastValue, Reason: staysBehind + "; use RETURNING"},
 		{Support: declared.Untested, Names: unnamedStatement,
 			Reason: "it follows the client here, but PgBouncer may run another client's statement instead; put it between BEGIN and COMMIT"},

@@ -38,10 +38,57 @@ func (c *conn) checkDeployment(s statement, tokens sqltext.Tokens) {
 		if slices.ContainsFunc(executed.Statements(), func(t sqltext.Tokens) bool { return t[0] == "do" }) {
 			executed = tokens
 		}
-		pooledState.Check(c.current.UseOfServer(), s.sessionState(executed)...)
-		mayHaveDrawn := c.transaction.mayDraw || c.current.Tokens.Has("insert", "nextval")
-		pooledState.CheckIf(tokens.Has("lastval", "currval") && !mayHaveDrawn, c.current.UseOfServer(), lastValue)
+		pooledState.Check(c.current.UseOfServer(), slices.DeleteFunc(s.sessionState(executed), c.isDefault)...)
+		pooledState.CheckIf(c.usesEarlierDraw(s, tokens), c.current.UseOfServer(), lastValue)
 	}
+}
+
+// isDefault reports whether every session of the pool has some state anyway.
+func (c *conn) isDefault(state string) bool {
+	return state == weakerIsolation && !c.schemaInputs().raisesIsolation &&
+		!strongIsolation.MatchString(c.server.Instance().(*instance).roleOptions[c.user])
+}
+
+// usesEarlierDraw reports whether a statement asks for a value of a sequence that its own transaction has not drawn.
+func (c *conn) usesEarlierDraw(s statement, tokens sqltext.Tokens) bool {
+	if !tokens.Has("lastval", "currval") {
+		return false
+	}
+	var filled sqltext.Tokens
+	inserted := false
+	for _, step := range slices.Concat(c.transaction.steps, c.current.Tokens.Statements()) {
+		if step.Has("nextval", "setval") || slices.ContainsFunc(step, func(word string) bool { return c.schemaInputs().defined[word] }) {
+			return false
+		}
+		if step.Has("insert", "merge") {
+			filled = append(filled, step.Targets()...)
+			asks := slices.IndexFunc(step, func(word string) bool { return word == "lastval" || word == "currval" })
+			inserted = inserted || asks < 0 || step[:asks].Has("returning")
+		}
+	}
+	values := sqltext.Values(s.sql, s.parameters)
+	for i, word := range tokens {
+		if word != "lastval" && word != "currval" {
+			continue
+		}
+		owner := c.tableOfSequence(values[i:min(i+2+len(tokens[i:].Arguments(word)), len(values))])
+		// An insert into another table may draw too, through a trigger or a shared sequence.
+		if !filled.Has(owner) && (!inserted || c.transaction.everFilled.Has(owner)) {
+			return true
+		}
+	}
+	return false
+}
+
+// tableOfSequence returns the table that a call of currval names, as in orders_id_seq or through pg_get_serial_sequence, or "".
+func (c *conn) tableOfSequence(call []string) string {
+	tables := c.server.Instance().(*instance).tableNames
+	for _, word := range sqltext.Split(strings.Join(call, " ")) {
+		if table := strings.TrimSuffix(word, "_id_seq"); tables[table] {
+			return table
+		}
+	}
+	return ""
 }
 
 // checkBinding reports a prepared statement that a real pooler may have left on another server connection.
@@ -56,14 +103,20 @@ func (c *conn) checkBinding(name string) {
 
 // sessionState returns what a statement or a routine leaves in its session beyond the transaction, apart from locks.
 func (s statement) sessionState(tokens sqltext.Tokens) (names []string) {
-	if !tokens.Has("set", "set_config", "listen", "prepare", "temp", "temporary", "hold", "execute", "do") {
+	if !tokens.Has("set", "set_config", "listen", "prepare", "temp", "temporary", "pg_temp", "hold", "execute", "do") {
 		return nil
 	}
 	values := sqltext.Values(s.sql, s.parameters)
 	set := func(in input, isLiteral bool) {
 		name, _, _ := strings.Cut(in.name, "=")
 		if name == "characteristics" || name == "default_transaction_isolation" {
-			if isLiteral && !strongIsolation.MatchString(strings.Join(values, " ")) {
+			if text := strings.ToLower(strings.Join(values, " ")); isLiteral && !strongIsolation.MatchString(text) {
+				if strings.Contains(text, "committed") {
+					names = append(names, weakerIsolation)
+				}
+				if strings.Contains(text, "read only") {
+					names = append(names, "SET default_transaction_read_only")
+				}
 				return
 			}
 		}
@@ -83,11 +136,25 @@ func (s statement) sessionState(tokens sqltext.Tokens) (names []string) {
 			set(setting(values[i+2], ""), tokens[min(i+4, end-1)] == "?")
 		case begins && (word == "listen" || word == "prepare"):
 			names = append(names, strings.ToUpper(word))
-		case word == "create" && next.Has("temp", "temporary") && !tokens.Has("drop"), word == "with" && next.Has("hold"):
+		case createsTemporary(tokens, i) && !tokens[i:].Has("drop"), word == "with" && next.Has("hold"):
 			names = append(names, "a temporary table or a held cursor")
 		}
 	}
 	return names
+}
+
+// createsTemporary reports whether the token at some position makes a new object a temporary one.
+func createsTemporary(tokens sqltext.Tokens, i int) bool {
+	before, lastTwo := tokens[max(0, i-1):i], tokens[max(0, i-2):i]
+	selectsInto := before.Has("into") && !lastTwo.Has("insert", "merge")
+	switch tokens[i] {
+	case "temp", "temporary": // PL/pgSQL can select into a variable of that name.
+		isVariable := tokens[i+1:min(i+2, len(tokens))].Has("from", ";", ",")
+		return before.Has("create", "replace", "local", "global") || selectsInto && !isVariable
+	case "pg_temp":
+		return selectsInto || lastTwo.Has("create", "replace") || lastTwo.String() == "not exists"
+	}
+	return false
 }
 
 var strongIsolation = regexp.MustCompile(`(?i)serializable|repeatable`)

@@ -254,7 +254,7 @@ func (c *conn) addStatement(s statement) {
 	if !isTested || c.server.Pooler == "" {
 		found = slices.DeleteFunc(found, func(in input) bool { return in.list == pooledState })
 	}
-	check(c.current, found...)
+	check(c.current, slices.DeleteFunc(found, func(in input) bool { return c.isDefault(in.name) })...)
 	if isTested {
 		c.checkDeployment(s, tokens)
 		c.checkAccess(s, tokens)

@@ -79,6 +79,8 @@ type schemaInputs struct {
 	byName map[string][]input
 	// defined is the set of the names that the schema defines, which may look like the server's own.
 	defined map[string]bool
+	// raisesIsolation means that transactions have a stronger level than read committed by default.
+	raisesIsolation bool
 	// limits holds those of each role that can log in.
 	limits map[string][]accessLimit
 	// wrappers and triggers are for [sqldb.LinkChecks].
@@ -100,6 +102,7 @@ func newSchemaInputs(rows [][]string) schemaInputs {
 			s.always = append(s.always, input{extensions, name})
 		case "setting":
 			s.always = append(s.always, setting(name, text))
+			s.raisesIsolation = s.raisesIsolation || name == "default_transaction_isolation" && strongIsolation.MatchString(text)
 		case "system":
 			if settings.Support(name) != declared.Harmless {
 				s.always = append(s.always, input{behaviours, "ALTER SYSTEM SET " + name})

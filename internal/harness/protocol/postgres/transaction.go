@@ -5,16 +5,25 @@ import "locksim/internal/harness/protocol/sqldb/sqltext"
 // transaction is what the statements of a connection tell of its transaction block.
 type transaction struct {
 	open bool
-	// mayDraw means that it has a statement which may draw from a sequence.
-	mayDraw bool
+	// steps holds its statements so far.
+	steps []sqltext.Tokens
+	// everFilled holds the tables into which the connection has inserted, also in earlier transactions.
+	everFilled sqltext.Tokens
 }
 
 func (tx *transaction) follow(tokens sqltext.Tokens) {
 	for _, step := range withoutBodies(tokens).Statements() {
 		tx.open = tx.open || step[:1].Has("begin", "start")
-		tx.mayDraw = tx.mayDraw || tx.open && step.Has("insert", "merge", "(")
+		if tx.open {
+			tx.steps = append(tx.steps, step)
+		}
+		for _, table := range step.Targets() {
+			if step.Has("insert", "merge") && !tx.everFilled.Has(table) {
+				tx.everFilled = append(tx.everFilled, table)
+			}
+		}
 		if step.EndsTransaction() {
-			*tx = transaction{}
+			*tx = transaction{everFilled: tx.everFilled}
 		}
 	}
 }

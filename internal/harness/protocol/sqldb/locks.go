@@ -19,7 +19,8 @@ const (
 
 // sessionLock is an advisory lock or a row lock.
 type sessionLock struct {
-	claim *evidence.Claim
+	claim   *evidence.Claim
+	acquire *Call
 	// entry is what the server lists while it is held: its key, or its transaction.
 	entry string
 	// borrower is the client of a pooler that has taken it, or nil. untilCommit means that it ends with that
@@ -132,7 +133,7 @@ func (x *Session) name() string { return fmt.Sprint("session ", x.Number()) }
 func (s *Server) addLock(x *Session, key, entry string) *sessionLock {
 	claim := &evidence.Claim{Key: key, Value: x.name(), Traits: x.traitsOf(key), Expires: history.Forever}
 	claim.Joined = slices.ContainsFunc(s.sessions, func(other *Session) bool { return other != x && other.holds(key) })
-	x.locks = append(x.locks, sessionLock{claim: claim, entry: entry, borrower: x.borrower})
+	x.locks = append(x.locks, sessionLock{claim: claim, acquire: x.current, entry: entry, borrower: x.borrower})
 	s.grant(x.current, claim)
 	return &x.locks[len(x.locks)-1]
 }

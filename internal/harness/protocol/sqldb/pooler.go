@@ -16,7 +16,10 @@ import (
 // serverIdleTimeout is the default of PgBouncer's server_idle_timeout.
 const serverIdleTimeout = 10 * time.Minute
 
-const fullPool = "a full pool in the pooler"
+const (
+	fullPool   = "a full pool in the pooler"
+	leakedLock = "a session lock that a transaction has left in the pool"
+)
 
 // Pooling is a list of every product that is [Poolable].
 var Pooling = &declared.List{
@@ -25,6 +28,9 @@ var Pooling = &declared.List{
 		{Support: declared.Listed, Names: fullPool,
 			Reason: "a client uses a second connection during a transaction, and would wait for it if rivals had taken all others",
 			Faults: []string{"contention"}, Assumption: "the pool has a connection to spare"},
+		{Support: declared.Listed, Names: leakedLock,
+			Reason: "the next client gets that connection here, but in a busy pool it is locked out; use pg_advisory_xact_lock",
+			Faults: []string{"server-error", "error-outage", "together"}},
 	},
 }
 
@@ -122,6 +128,9 @@ func (s *Server) takeBack(x *Session) {
 		return
 	}
 	x.borrower, s.idle = nil, append(s.idle, x)
+	for _, lock := range x.locks { // One from outside a transaction block is meant to stay, and the rules judge it.
+		Pooling.CheckIf(lock.acquire.isTested() && lock.acquire.LeavesTransactionOpen, lock.acquire.UseOfServer(), leakedLock)
+	}
 	if len(x.locks) > 0 { // Otherwise its end changes nothing, and would only keep the run from falling quiet.
 		x.idleAlarm = s.node.After(clock.Monotonic, serverIdleTimeout, func() {
 			x.hungUp = true

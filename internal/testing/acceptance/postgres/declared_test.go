@@ -85,6 +85,32 @@ func TestWhatIsOneHereAndSeveralInProduction(t *testing.T) {
 	}
 }
 
+func TestStateThatStaysInThePoolIsListed(t *testing.T) {
+	t.Parallel()
+	db := database.Postgres{Pooler: database.TransactionMode, Schema: `CREATE TABLE a (id serial, n int); CREATE TABLE b (n int);
+		ALTER DATABASE postgres SET default_transaction_isolation = serializable`}
+	const draw, use = "INSERT INTO a DEFAULT VALUES|", "INSERT INTO b VALUES (currval('a_id_seq'))"
+	const lock, session = "BEGIN|SELECT pg_advisory_lock(1)|", "SET SESSION CHARACTERISTICS AS TRANSACTION "
+	for _, c := range []struct{ want, requests, control string }{
+		{"currval", draw + use, "BEGIN|" + draw + use},
+		{"currval", draw + "BEGIN|INSERT INTO b VALUES (1)|" + use, draw + "INSERT INTO a (n) VALUES (currval('a_id_seq'))"},
+		{"lastval", draw + "BEGIN|SELECT abs(1)|SELECT lastval()", "INSERT INTO a DEFAULT VALUES; SELECT lastval()"},
+		{"lastval", draw + "INSERT INTO b VALUES (lastval())", "INSERT INTO a DEFAULT VALUES RETURNING lastval()"},
+		{"temporary", "DROP TABLE IF EXISTS t; CREATE TEMP TABLE t ()", "CREATE TEMP TABLE t (); DROP TABLE t"},
+		{"temporary", "CREATE LOCAL TEMP TABLE t ()", "CREATE LOCAL TEMP TABLE t () ON COMMIT DROP"},
+		{"temporary", "SELECT 1 AS n INTO TEMP t", "SELECT 1 AS temp"},
+		{"temporary", "CREATE TABLE IF NOT EXISTS pg_temp.t ()", "DROP TABLE IF EXISTS pg_temp.t"},
+		{"weaker isolation", session + "ISOLATION LEVEL READ COMMITTED", "BEGIN ISOLATION LEVEL READ COMMITTED"},
+		{"read_only", session + "READ ONLY", session + "READ WRITE"},
+		{"left in the pool", lock + "ROLLBACK", lock + "SELECT pg_advisory_unlock(1)|COMMIT"},
+	} {
+		t.Run(c.want, func(t *testing.T) {
+			wiretest.RequireListed(t, "", converse(t, db, c.control))
+			wiretest.RequireListed(t, c.want, converse(t, db, c.requests))
+		})
+	}
+}
+
 func TestWhatOnlyASetUpSendsIsListed(t *testing.T) {
 	t.Parallel()
 	target := targetOf(t, script("SELECT pg_advisory_lock(1)", "WORK"))
