@@ -11,6 +11,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/sim"
 )
 
@@ -200,10 +201,13 @@ func (h *host) Executed(r *evidence.Request) {
 	r.Executed = h.now()
 	h.locks.executed(r)
 	h.noteFeeding(r)
-	h.recordData(r)
+	h.Committed(r)
 }
 
-func (h *host) Committed(r *evidence.Request) { h.recordData(r) }
+func (h *host) Committed(r *evidence.Request) {
+	h.recordData(r)
+	declared.CheckUndo(h.p.World(), r)
+}
 
 func (h *host) Received(r *evidence.Request) {
 	h.awaitHoldBack(r)

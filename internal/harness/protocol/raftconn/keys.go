@@ -81,6 +81,7 @@ func (c *Conn) CheckRepeat(r *evidence.Request, rejected bool) {
 	Keys.CheckIf(slices.ContainsFunc(u.rejected, follows), declared.Use{Client: c.Client, Request: r}, repeatedWrite)
 	if rejected {
 		u.rejected = append(u.rejected, r)
+		Keys.CheckOnUndo(c.Client.Process().World(), declared.Use{Client: c.Client, Request: r}, repeatedWrite)
 	}
 }
 

@@ -1,0 +1,51 @@
+package declared
+
+import (
+	"slices"
+
+	"locksim/internal/harness/evidence"
+	"locksim/sim"
+)
+
+// An injected error has no effect, but a real write can fail and still be stored. That harms a program which then undoes its
+// earlier work. A protocol sees that only on its own server, so this file follows a failed write to the others.
+
+type failedWrite struct {
+	Use
+	list *List
+	name string
+}
+
+type failedWrites struct{ all []failedWrite }
+
+// CheckOnUndo is Check for a write that gets an injected error, put off until [CheckUndo] finds a reaction to that.
+func (l *List) CheckOnUndo(w *sim.World, u Use, name string) {
+	failed := sim.PerRun[failedWrites](w)
+	failed.all = append(failed.all, failedWrite{u, l, name})
+}
+
+// CheckUndo is for each request of a copy, once it has its effects.
+func CheckUndo(w *sim.World, r *evidence.Request) {
+	failed := sim.PerRun[failedWrites](w)
+	failed.all = slices.DeleteFunc(failed.all, func(f failedWrite) bool { // Its repeat takes its place.
+		return f.Request.Client == r.Client && f.Request.Text == r.Text && f.Request.Sent.Before(r.Sent)
+	})
+	for _, f := range failed.all {
+		f.list.CheckIf(f.mayBeUndoneBy(r), f.Use, f.name)
+	}
+}
+
+// mayBeUndoneBy reports whether a request changes data on another server that its client has written before the failure.
+func (f failedWrite) mayBeUndoneBy(r *evidence.Request) bool {
+	failed := f.Request
+	if r.Client != failed.Client || r.Service == failed.Service || !failed.Sent.Before(r.Sent) || !r.WritesData() {
+		return false
+	}
+	if r.Hold != nil && failed.Hold != nil && r.Hold != failed.Hold { // It belongs to a later job.
+		return false
+	}
+	rewrites := func(key string) bool { return r.HasOn(func(own string) bool { return own == key }, evidence.Write) }
+	return slices.ContainsFunc(f.Client.Log().Requests, func(q *evidence.Request) bool {
+		return q.Client == r.Client && q.Sent.Before(failed.Sent) && q.Text != r.Text && q.HasOn(rewrites, evidence.Write)
+	})
+}
