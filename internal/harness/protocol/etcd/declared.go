@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/raftconn"
 )
@@ -16,6 +17,8 @@ const (
 	callOrder       = "the order of simultaneous etcd calls for one key"
 	oldWatch        = "the compaction of an etcd watch of a lock"
 	lateWatch       = "a release just before an etcd watch of the lock begins"
+	batchedEvents   = "several events in one response of an etcd watch of a lock"
+	textOrder       = "the order of numbers of different lengths in etcd values"
 	unknownEnum     = "an unknown kind of comparison or sorting in etcd"
 	invalidWatch    = "an etcd watch of an empty range or from a negative revision"
 )
@@ -96,6 +99,11 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: lateWatch,
 			Reason: "the waiter gets no event for it; watch from the revision of the refusal, or look again once the watch is created",
 			Faults: []string{"contention"}, Assumption: "a waiter does not rely on its watch"},
+		{Support: declared.Listed, Names: batchedEvents,
+			Reason: "a real watch from a past revision may get the acquire and the release at once; start one revision later",
+			Faults: []string{"contention"}, Assumption: "a waiter reads every event of a response"},
+		{Support: declared.Listed, Names: textOrder, Reason: "values are compared as bytes, so 100 is less than 99; pad them with zeros",
+			Faults: evidence.Races, Assumption: "compared numbers have the same length"},
 		{Support: declared.Untested, Names: unorderedLimit, Reason: "a real server may apply the limit before it sorts"},
 		{Support: declared.Untested, Names: unknownEnum, Reason: declared.Undeclared},
 		{Support: declared.Untested, Names: invalidWatch, Reason: "a real server cancels it"},

@@ -14,7 +14,9 @@ import (
 	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
+	"locksim/models"
 	"locksim/models/etcd"
+	"locksim/models/resource"
 	"locksim/trial"
 )
 
@@ -255,6 +257,54 @@ func TestCleanUpAfterAnErrorIsListed(t *testing.T) {
 			p.Sleep(time.Second)
 			require.NotEmpty(t, c.call("KV/Put", key("pointer")).failure)
 			c.call(method, key("blob"))
+		}))
+	}
+}
+
+func TestRangeReadsTheKeysThatItDoesNotReturn(t *testing.T) {
+	for name, want := range map[string]bool{"seat:1": true, "table:1": false} {
+		log := simulate(t, "", func(p *guesttest.Process) {
+			c, count := dial(t, p, "n1"), pair("seat:", "seat;")+pb.Bool(9, true)
+			c.call("KV/Range", count)
+			c.call("KV/Put", key(name))
+			c.call("KV/Range", count)
+		})
+		for _, i := range []int{0, 2} {
+			require.Equal(t, want, log.Requests[i].HasOn(evidence.Patterns{name}.Match, evidence.Read), name)
+		}
+	}
+}
+
+func TestWatchThatReplaysTheAcquireIsListed(t *testing.T) {
+	for offset, want := range map[int64]string{0: "several events", 1: ""} {
+		options, servers := process.Options{Lock: evidence.Patterns{"lock"}}, trial.Spec{System: etcd.Etcd{}, Horizon: time.Minute}
+		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			revision := c.call("KV/Put", key("lock")).message.Child(1).Int(3)
+			c.call("Watch/Watch", pb.Child(1, key("lock")+pb.Int(3, revision+offset)))
+		}))
+	}
+}
+
+func TestOrderOfUnpaddedNumbersIsListed(t *testing.T) {
+	const less, byValue = 2, 3
+	for token, want := range map[string]string{"99": "numbers", "000099": "", "1767225600": "", "2026-01-01": ""} {
+		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+			isLess := pb.Child(1, pb.Int(1, less)+pb.Int(2, byValue)+pb.Text(3, "a")+pb.Text(7, token))
+			dial(t, p, "n1").call("KV/Txn", isLess+thenPut(key("a")))
+		}))
+	}
+}
+
+func TestCleanUpOnAnotherServerIsListed(t *testing.T) {
+	servers := trial.Spec{System: etcd.Etcd{}, Horizon: time.Minute}
+	servers.Cast.Resources = []models.Resource{resource.Store{Called: "doc"}}
+	for last, want := range map[string]string{"DELETE /blob": "undone", "PUT /log": ""} {
+		wiretest.RequireListed(t, want, wiretest.Simulate(t, servers, "at 0s error-reply n1>c1", func(p *guesttest.Process) {
+			const rest = " HTTP/1.1\r\nHost: api\r\n\r\n"
+			p.Exchange("api:80", "PUT /blob"+rest)
+			require.NotEmpty(t, dial(t, p, "n1").call("KV/Put", key("pointer")).failure)
+			p.Exchange("api:80", last+rest)
 		}))
 	}
 }

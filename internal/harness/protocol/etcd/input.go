@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -57,6 +58,9 @@ func (s *stream) checkInput(r *evidence.Request) {
 	}
 }
 
+// unpaddedNumber matches a counter that will gain a digit, with or without a terminator. A Unix time is longer.
+var unpaddedNumber = regexp.MustCompile(`^[1-9]\d{0,8}\D?$`)
+
 // checkTransaction looks at the values of the fields.
 func (s *stream) checkTransaction(r *evidence.Request, t transaction, how consistency) {
 	use := s.useBy(r)
@@ -67,6 +71,7 @@ func (s *stream) checkTransaction(r *evidence.Request, t transaction, how consis
 		}
 		behaviours.CheckIf(c.relation > notEqual || c.target > byLease, use, unknownEnum)
 		if c.relation == greater || c.relation == less {
+			behaviours.CheckIf(unpaddedNumber.MatchString(c.operand.value), use, textOrder)
 			declared.CheckIDs(s.conn.Client.Process().World(), use, true, c.operand.value, fmt.Sprint(c.operand.lease))
 		}
 	}
@@ -143,6 +148,18 @@ func (s *stream) noteWatch(r *evidence.Request, w *watch) {
 		behaviours.Check(s.useBy(r), dataWatch)
 		c.cluster.watched = append(c.cluster.watched, access{r, w.span})
 	}
+}
+
+// checkReplay reports a watch of a lock that begins with the holder's put. The official client watches a key of a queue, and
+// reads all events.
+func (w *watch) checkReplay(m *member, r *evidence.Request) {
+	var replayed []change
+	for _, c := range m.changes {
+		if w.event(c) != "" && w.stream.conn.Client.IsLock(c.after.key) {
+			replayed = append(replayed, c)
+		}
+	}
+	behaviours.CheckIf(r.Hold == nil && len(replayed) == 1 && replayed[0].after.exists(), w.stream.useBy(r), batchedEvents)
 }
 
 // checkWakeUp is for an event. It reports a waiter that has not looked at the lock since its watch began.

@@ -22,6 +22,8 @@ type cluster struct {
 	staleReads []staleRead
 	// watched holds the watches of data, and reads all ranges.
 	watched, reads []access
+	// ranges holds the latest read of each span of several keys, for each thread of each client.
+	ranges []access
 	// answered is the set of the revisions in the headers of each client's transactions.
 	answered map[answer]bool
 	ledger

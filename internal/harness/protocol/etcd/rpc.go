@@ -149,6 +149,7 @@ func (s *stream) transact(t transaction, invalid *status, encode func(outcome) p
 		if e.First {
 			r.Reply = t.summarize(o)
 			ledger.recordTransaction(m, r, t, o, s.conn.Now())
+			s.conn.recordRanges(m, r, t, o)
 			s.checkOutcome(r, t, o)
 		}
 		return encode(o), nil

@@ -60,6 +60,7 @@ func (s *stream) createWatch(w *watch) {
 		s.nextWatch++
 		m.watches, r.Reply = append(m.watches, w), "OK"
 		s.executed(r, nil)
+		w.checkReplay(m, r)
 		s.send(r, header(m.revision)+pb.Int(responseID, w.id)+pb.Bool(responseCreated, true))
 		m.notify()
 	})
