@@ -32,6 +32,8 @@ const (
 	skewedSignature = "403 RequestTimeTooSkewed from AWS"
 	expiredURL      = "a presigned URL that has expired"
 	onlyMetadata    = "an update of only the metadata of an object in S3"
+	lostMetadata    = "a lost update of the metadata of an object in S3"
+	truncatedBody   = "an HTTP response that a broken connection has truncated"
 	aliasInS3       = "one object in S3 under several addresses"
 	otherPath       = "the effect of an HTTP write on another path that the program has read"
 	otherLockedPath = "the effect of an HTTP write on another path that the holder has read"
@@ -65,7 +67,10 @@ var headers = &declared.List{
 			X-Amz-Content-Sha256, X-Amz-Date, X-Amz-Security-Token, X-Forwarded-*, X-Requested-With, *Api-Key, *Auth-Token,
 			*Signature*, *User-Agent, ` + declared.TracingHeaders,
 			Reason: "they identify the sender, trace the call or describe its encoding"},
-		{Support: declared.Harmless, Names: "If-Modified-Since, If-Range, Range",
+		{Support: declared.Listed, Names: "If-Modified-Since",
+			Reason: "the store ignores it, but a real server answers 304 despite a write in the same second; use If-None-Match",
+			Faults: evidence.Races, Assumption: "no object changes twice in a second"},
+		{Support: declared.Harmless, Names: "If-Range, Range",
 			Reason: "a server may always answer a read with the whole object"},
 		{Support: declared.Harmless, Names: "X-Amz-Target, SOAPAction", Reason: "the result names such an API as a whole"},
 		{Support: declared.Untested, Names: "Upgrade, Accept=text/event-stream", Reason: "the store answers once, and opens no stream"},
@@ -172,6 +177,12 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: onlyMetadata,
 			Reason: "the ETag stays the same, so If-Match does not guard it, and a lost update goes unnoticed; change the body too",
 			Faults: evidence.Races, Assumption: "an update of metadata may be lost"},
+		{Support: declared.Listed, Names: lostMetadata, Reason: "a write has replaced a rival's unseen, and only bodies are compared",
+			Faults: evidence.Races, Assumption: "an update of metadata may be lost"},
+		{Support: declared.Listed, Names: truncatedBody,
+			Reason:     "it arrives whole or not at all here, and the program rewrites a long object that it has read",
+			Faults:     []string{"reset", "lost-reply", "partition", "call-timeout", "together"},
+			Assumption: "the program rejects a truncated body"},
 		{Support: declared.Listed, Names: aliasInS3, Reason: "each address has its own objects here; use one endpoint and addressing style",
 			Faults: evidence.Races, Assumption: "the addresses name different buckets"},
 		{Support: declared.Listed, Names: otherPath, Reason: separatePaths, Faults: evidence.Races, Assumption: ownPathOnly},

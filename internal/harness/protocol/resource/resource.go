@@ -119,8 +119,9 @@ type access struct {
 }
 
 type version struct {
-	number int64
-	hold   *evidence.Hold
+	number         int64
+	hold           *evidence.Hold
+	mayBeTruncated bool
 }
 
 // call is one parsed request.
@@ -350,7 +351,9 @@ func (c *conn) receive() {
 		}
 	}
 	if object, ok := answer.(models.Object); ok {
-		c.state.versions[reader{x.request.Client, x.write.Object}] = version{object.Version, x.request.Hold}
+		hasBody := x.http != nil && x.http.Method == http.MethodGet
+		read := version{object.Version, x.request.Hold, hasBody && mayBeTruncated(object.Value)}
+		c.state.versions[reader{x.request.Client, x.write.Object}] = read
 	}
 	c.pending, c.inbox.Data = c.pending[1:], []byte(x.format(answer))
 	if x.closes { // The client may read up to the end (RFC 9112, 9.6).

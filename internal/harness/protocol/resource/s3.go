@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"locksim/clock"
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 )
@@ -81,7 +82,27 @@ func (c *conn) storeMetadata(x *call) {
 		differs := !maps.EqualFunc(before, after, slices.Equal)
 		behaviours.CheckIf(isUpdate && differs, declared.Use{Client: c.client, Request: x.request}, onlyMetadata)
 	}
+	behaviours.CheckIf(c.replacesUnseenMetadata(x), declared.Use{Client: c.client, Request: x.request}, lostMetadata)
 	c.state.metadata[object], log.stored = metadata, x
+}
+
+// replacesUnseenMetadata reports whether a rival has stored user metadata between a client's read and its write.
+// Under a lock, that is already judged as a stale write.
+func (c *conn) replacesUnseenMetadata(x *call) bool {
+	r, object, last := x.request, x.write.Object, c.logOf(x).stored
+	if last == nil || last.request.Client == r.Client || r.Hold != nil || x.write.Delete {
+		return false
+	}
+	isCustom := func(name string) bool { return strings.HasPrefix(name, "x-amz-meta-") }
+	if !slices.ContainsFunc(slices.Collect(maps.Keys(c.state.metadata[object])), isCustom) {
+		return false
+	}
+	for _, q := range slices.Backward(c.client.Log().Requests) {
+		if q.Client == r.Client && q.HasOn(func(key string) bool { return key == keyOf(object) }, evidence.Read) {
+			return q.Executed.Before(last.request.Executed)
+		}
+	}
+	return false
 }
 
 // virtualHost matches an endpoint that begins with the name of a bucket.

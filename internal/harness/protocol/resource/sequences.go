@@ -2,6 +2,7 @@ package resource
 
 import (
 	"cmp"
+	"encoding/json"
 	"net/http"
 	"slices"
 	"strconv"
@@ -53,6 +54,7 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 	if x.readOnly {
 		return
 	}
+	behaviours.CheckIf(!x.write.Delete && c.state.versions[reader{x.request.Client, x.write.Object}].mayBeTruncated, use, truncatedBody)
 	posts := x.http.Method == http.MethodPost && x.condition() == ""
 	if failed := log.rejected; failed != nil && (x.idempotencyKey == "" || x.idempotencyKey != failed.idempotencyKey) {
 		isRetry := failed.request.Client == x.request.Client
@@ -67,8 +69,17 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 	if rejected {
 		log.rejected, c.state.lastRejected[x.request.Client] = x, x
 		behaviours.CheckIf(posts && x.idempotencyKey == "" && c.followsMark(x.request), use, failedEffect)
+		if !posts {
+			behaviours.CheckOnUndo(c.server.World(), use, failedWrite)
+		}
 	}
 }
+
+// segmentSize is what TCP carries in one Ethernet frame.
+const segmentSize = 1460
+
+// mayBeTruncated reports whether a part of a body could arrive, and pass for the whole. A part of a JSON document does not parse.
+func mayBeTruncated(body string) bool { return len(body) > segmentSize && !json.Valid([]byte(body)) }
 
 // followsMark reports whether the sender of a request has written data elsewhere, which it may undo if the request fails.
 // No copy need come after that in the run, but one would in production.

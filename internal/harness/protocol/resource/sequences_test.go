@@ -42,6 +42,7 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 	encrypted := request("PUT /o", "a", signed, "If-Match: "+tagOfA, "X-Amz-Server-Side-Encryption: aws:kms")
 	presigned := request("GET /o?X-Amz-Credential=k/s3/aws4_request&X-Amz-Date=20260101T000000Z&X-Amz-Expires=30", "")
 	counted := func(body, n string) string { return request("PUT /o", body, signed, "X-Amz-Meta-N: "+n) }
+	revalidate, long := request("GET /o", "", "If-Modified-Since: Thu, 01 Jan 2026 00:00:02 GMT"), strings.Repeat("a", 1500)
 	const failing = "at 1s error-reply doc>c1 9s internal"
 	wiretest.RequireListed(t, "4xx", run(failing, []string{put}))
 	wiretest.RequireListed(t, "", run(failing, []string{request("PUT /o", "a", signed)}))
@@ -50,6 +51,8 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 		steps, control []string
 	}{
 		{"lags behind", "", []string{post, get}, []string{put, get}},
+		{"If-Modified-Since", "", []string{put, revalidate}, []string{put, request("GET /o", "", "If-None-Match: "+tagOfA)}},
+		{"truncated", "", []string{request("PUT /o", long), get, put}, []string{request("PUT /o", `"`+long+`"`), get, put}},
 		{"already deleted", "", []string{remove, remove}, []string{remove, put, remove}},
 		{"idle", "", []string{put, "WAIT", put}, []string{"WAIT", put, put}},
 		{"encrypted", "", []string{put, encrypted}, []string{put, strings.Replace(encrypted, "aws:kms", "AES256", 1)}},
@@ -78,6 +81,30 @@ func TestFailedPostThatAnotherCopyRepeatsIsAnAssumption(t *testing.T) {
 				p.Redis("SREM", "paid", 7)
 			}
 		}}.Run))
+	}
+}
+
+func TestUndoOnAnotherServerIsAnAssumption(t *testing.T) {
+	t.Parallel()
+	for counter, listed := range map[string]bool{"stock": true, "errors": false} {
+		_, text := wiretest.Result(t, wiretest.Target(func(p *guesttest.Process) {
+			p.Redis("DECR", "stock")
+			if strings.HasPrefix(p.Exchange(host, request("PUT /b/o", "a", signed)), "HTTP/1.1 5") {
+				p.Redis("INCR", counter)
+			}
+		}))
+		require.Equal(t, listed, strings.Contains(text, "a write that gets a 5xx has had no effect"), text)
+	}
+}
+
+func TestMetadataThatIsOverwrittenUnseenIsListed(t *testing.T) {
+	t.Parallel()
+	for header, listed := range map[string]bool{"X-Amz-Meta-N: 1": true, "Content-Type: text/plain": false} {
+		_, text := wiretest.Result(t, wiretest.Target(func(p *guesttest.Process) {
+			p.Exchange(host, request("GET /b/o", "", signed))
+			p.Exchange(host, request("PUT /b/o", "a", signed, header))
+		}))
+		require.Equal(t, listed, strings.Contains(text, "an update of metadata may be lost"), text)
 	}
 }
 
