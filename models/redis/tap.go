@@ -15,6 +15,7 @@ import (
 // the session that is being served.
 func (n *Node) executeTapped(x *execution, keys []string) (Reply, bool) {
 	if x.first == 0 && !x.writes { // It names no keys.
+		n.serving.result.Keyless = append(n.serving.result.Keyless, x.name)
 		return n.execute(x)
 	}
 	accesses := make([]redistap.Access, len(keys))

@@ -160,3 +160,28 @@ func TestCheckInAnEarlierCriticalSectionIsAnAssumption(t *testing.T) {
 		})
 	}, seededWith("SET", "n", 0))
 }
+
+func TestListingIsACheckOfTheKeysThatItMayFind(t *testing.T) {
+	thorough.Only(t)
+	for _, rechecks := range []bool{false, true} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			hasRoom := func() bool {
+				n, err := strconv.Atoi(p.Redis("EVAL", `return #redis.call("keys", "seat:*")`, 0))
+				return err == nil && n < 3
+			}
+			if hasRoom() {
+				whileLocked(p, func() {
+					if !rechecks || hasRoom() {
+						p.Redis("SET", "seat:"+p.Name(), 1)
+					}
+				})
+			}
+		})
+		if rechecks {
+			o.requireNoRace(t)
+		} else {
+			require.Equal(t, testreport.Fail, o.Status)
+			require.Contains(t, o.Findings[0].Detail, "already run 2 times")
+		}
+	}
+}

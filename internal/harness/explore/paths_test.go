@@ -135,3 +135,16 @@ func TestRivalThatWorksOnlyOnceLeavesARetryUnraced(t *testing.T) {
 		require.Equal(t, once, slices.Contains(o.fault(t, "contention").Assumptions, "only two callers meet"))
 	}
 }
+
+func TestRecreatingWhatARivalHasStoredIsNoUndo(t *testing.T) {
+	thorough.Only(t)
+	for _, flawed := range []bool{false, true} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			early := countOf(p)
+			if n, err := strconv.Atoi(p.Redis("GETDEL", "n")); err == nil {
+				p.Redis("SET", "n", map[bool]int{false: n, true: early}[flawed]+1)
+			}
+		}, seededWith("SET", "n", 5))
+		require.Equal(t, flawed, o.Status == testreport.Fail)
+	}
+}

@@ -40,7 +40,8 @@ func (t *Trace) compareAside(serial Serial, disturbed func(*Operation) bool) Com
 func (s *Spec) Uncovered() (places []string) {
 	for _, b := range s.behaviours {
 		for place, writes := range b.uses {
-			if writes && !b.locks && len(b.workers) > 0 && s.written[place] && !s.Protects(place) && !s.caches[place] && !s.masks.unsteady[place] {
+			isData := s.written[place] && !s.caches[place] && !s.masks.unsteady[place]
+			if writes && !b.locks && len(b.workers) > 0 && isData && !s.Protects(place) {
 				places = append(places, place)
 			}
 		}

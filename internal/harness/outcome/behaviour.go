@@ -23,6 +23,8 @@ type behaviour struct {
 	locks bool
 	// paths is the set of its [Spec.pathOf].
 	paths map[string]bool
+	// effective says of each whether it always has a net effect.
+	effective map[string]bool
 	// endings is the set of the [endingOf] of its process.
 	endings map[string]bool
 	// writers is the set of the signatures with which it changes data, or commits that.
@@ -48,9 +50,11 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 		if b == nil {
 			b = &behaviour{successes: map[string]bool{}, refusals: map[string]bool{}, usual: map[string]bool{}, alwaysSucceeds: true,
 				paths: map[string]bool{}, writers: map[string]bool{}, checks: map[string][]string{}, uses: map[string]bool{},
-				endings: map[string]bool{}, workers: map[string]bool{}}
+				endings: map[string]bool{}, workers: map[string]bool{}, effective: map[string]bool{}}
 			s.behaviours[o.Name()] = b
 		}
+		path := s.pathOf(o)
+		b.effective[path] = (b.effective[path] || !b.paths[path]) && s.hasNetEffect(o)
 		answers := b.refusals
 		if s.hasEffect(o) {
 			answers = b.successes
@@ -62,7 +66,7 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 		answers[s.answerOf(o)], answers[s.kindOf(o)] = true, true
 		b.alwaysSucceeds = b.alwaysSucceeds && s.hasEffect(o) && !o.Failed()
 		b.fails, b.endings[endingOf(o.Process)] = b.fails || o.Failed(), true
-		b.paths[s.pathOf(o)], b.locks = true, b.locks || len(o.holds) > 0
+		b.paths[path], b.locks = true, b.locks || len(o.holds) > 0
 		for _, signature := range t.Writers(o) {
 			b.workers[signature] = true
 		}
@@ -76,7 +80,9 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 	for _, a := range t.accesses() {
 		if o := a.Operation; o != nil {
 			b := s.behaviours[o.Name()]
-			b.uses[a.Place] = b.uses[a.Place] || a.Writes
+			for _, place := range s.placesOf(a) {
+				b.uses[place] = b.uses[place] || a.Writes
+			}
 			if id := a.Request.Signature(); s.isCheck(a) && !a.rechecked && !slices.Contains(b.checks[id], a.Place) {
 				b.checks[id] = append(b.checks[id], a.Place)
 			}
@@ -142,7 +148,14 @@ func (s *Spec) claimsSuccess(o *Operation) bool {
 
 // isRefused reports whether an operation may be left out of the order: it has no net effect, and does not claim one.
 func (s *Spec) isRefused(o *Operation) bool {
-	return !s.claimsSuccess(o) && (o.sharesProcess || !s.hasEffect(o)) && !s.owesJob(o)
+	return !s.claimsSuccess(o) && (o.sharesProcess || !s.hasEffect(o) && !s.worksElsewhere(o)) && !s.owesJob(o)
+}
+
+// worksElsewhere reports whether an operation does its usual work in a place that no sample has, as a third copy does
+// under its own name.
+func (s *Spec) worksElsewhere(o *Operation) bool {
+	isWork := func(c *change) bool { return !s.written[c.place] && s.behaviourOf(o).workers[c.request.Signature()] }
+	return len(s.state(keep(o.changes, isWork))) > 0
 }
 
 // givesUp reports whether a request gets no answer that it has in any serial run with an effect.

@@ -329,8 +329,11 @@ func (t *Trace) Conflicting(o *Operation, rivals ...string) []*evidence.Request 
 	conflicts := map[*evidence.Request]bool{}
 	for _, a := range t.accesses() {
 		for _, rival := range rivals {
-			writes, uses := cmp.Or(t.spec.behaviours[rival], &behaviour{}).uses[a.Place]
-			if a.Operation != o || !(uses && (writes || a.Writes) || a.Key == "") {
+			isShared := func(place string) bool {
+				writes, uses := cmp.Or(t.spec.behaviours[rival], &behaviour{}).uses[place]
+				return uses && (writes || a.Writes)
+			}
+			if a.Operation != o || a.Key != "" && !slices.ContainsFunc(t.spec.placesOf(a), isShared) {
 				continue
 			}
 			if commit := a.Request.CommittedBy; a.Writes && commit != nil {

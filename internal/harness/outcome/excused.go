@@ -73,7 +73,8 @@ func (t *Trace) DroppedWrite() *evidence.Request {
 		}
 		isRefused := func(q *evidence.Request) bool {
 			isAlike := func(c *change) bool { return c.request.Shape == q.Shape && slices.Equal(c.request.Keys, q.Keys) }
-			return (b.writers[q.Signature()] || slices.ContainsFunc(t.changes, isAlike)) && !q.Has(evidence.Write) && !q.UsesLock(t.spec.Locks.Match)
+			isWrite := b.writers[q.Signature()] || slices.ContainsFunc(t.changes, isAlike)
+			return isWrite && !q.Has(evidence.Write) && !q.UsesLock(t.spec.Locks.Match)
 		}
 		if i := slices.IndexFunc(o.Requests, isRefused); i >= 0 {
 			return o.Requests[i]

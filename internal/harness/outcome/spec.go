@@ -76,6 +76,8 @@ type Spec struct {
 	masks  masks
 	// guarded is the set of the places that some operation uses while it holds a lock, and written of those that it writes.
 	guarded, written map[string]bool
+	// folders holds the written places below each folder.
+	folders map[string][]string
 	// ofJobs is the set of those that a worker without a lock writes for a job of another program.
 	ofJobs map[string]bool
 	// caches is the set of the places that are left out of the outcome.
@@ -129,6 +131,7 @@ func learn(scope Scope, samples Samples, protectsAll bool) *Spec {
 		traces = append(traces, s.Trace(log))
 		s.learnPlaces(traces[len(traces)-1], expiring)
 	}
+	s.learnFolders()
 	s.guardsNothing = true
 	for place := range s.written {
 		s.guardsNothing = s.guardsNothing && (protectsAll || !s.guarded[place])

@@ -21,7 +21,7 @@ type StaleCheck struct {
 func (t *Trace) StaleChecks() (stale []StaleCheck) {
 	byOperation := map[*Operation][]Access{}
 	for _, a := range t.accesses() {
-		if a.Operation != nil && t.spec.Protects(a.Place) && !a.ofQueue && !a.Operation.sharesProcess {
+		if a.Operation != nil && slices.ContainsFunc(t.spec.placesOf(a), t.spec.Protects) && !a.ofQueue && !a.Operation.sharesProcess {
 			byOperation[a.Operation] = addAccess(byOperation[a.Operation], a)
 		}
 	}

@@ -95,8 +95,14 @@ func (m *masks) describe(c evidence.Change) string {
 	return name + " = " + format(after)
 }
 
-// hasEffect reports whether an operation has changed some protected key, and has not undone that.
+// hasEffect reports whether an operation has done some work. One that deletes a rival's value and stores the same has
+// undone nothing, if those very steps are its work in series.
 func (s *Spec) hasEffect(o *Operation) bool {
+	return s.hasNetEffect(o) || s.behaviourOf(o).effective[s.pathOf(o)]
+}
+
+// hasNetEffect reports whether an operation has changed some protected key, and has not undone that.
+func (s *Spec) hasNetEffect(o *Operation) bool {
 	byKey := map[string][]*change{}
 	for _, c := range keep(o.changes, func(c *change) bool { return s.Protects(c.place) }) {
 		byKey[c.Key] = append(byKey[c.Key], c)

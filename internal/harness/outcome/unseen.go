@@ -70,7 +70,8 @@ func (t *Trace) IsStepwise() bool {
 // isCheck reports whether an access only reads, and reads protected data that a rival may change.
 func (s *Spec) isCheck(a Access) bool {
 	q := a.Request
-	return !a.Writes && s.Protects(a.Place) && s.written[a.Place] && !q.Has(evidence.Write) && !q.UsesLock(s.Locks.Match)
+	matters := func(place string) bool { return s.Protects(place) && s.written[place] }
+	return !a.Writes && slices.ContainsFunc(s.placesOf(a), matters) && !q.Has(evidence.Write) && !q.UsesLock(s.Locks.Match)
 }
 
 // SplitCheck returns a process's last read of a place before it writes there, if no one hold covers both and no comparison

@@ -38,6 +38,8 @@ type Command struct {
 type Result struct {
 	Reply    string
 	Accesses []Access
+	// Keyless holds the names of the commands without a key that it has run, also in a script or a transaction.
+	Keyless []string
 	// Steps holds the commands that an EXEC has run.
 	Steps []Step
 	// Aborted means that an error has ended a script, rather than being returned by it.
