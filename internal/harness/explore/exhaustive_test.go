@@ -184,6 +184,7 @@ func TestUnprotectedDataOfARouteWithoutALockIsNamed(t *testing.T) {
 	locked := modelcheck.Operation{{Kind: modelcheck.Acquire}, add, {Kind: modelcheck.Release}}
 	for want, unlocked := range map[string]modelcheck.Operation{
 		"not affected": {add}, "some data left out": {add, {Kind: modelcheck.Add, Cell: 1, N: 1}},
+		"assumption": {{Kind: modelcheck.Read, Cell: 1}, {Kind: modelcheck.Below, Cell: 1, N: 6}, {Kind: modelcheck.Add, Cell: 1, N: 1}},
 	} {
 		s := script{Program: modelcheck.Program{Operations: []modelcheck.Operation{locked, unlocked}}, serves: true}
 		require.Equal(t, want, s.verdict(t))

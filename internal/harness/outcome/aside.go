@@ -19,12 +19,17 @@ func (t *Trace) hasRequestAside() bool {
 	return slices.ContainsFunc(t.Operations, s.isAside) && !slices.ContainsFunc(t.Operations, isLockedOut)
 }
 
+// widened returns the run with all that is written protected.
+func (t *Trace) widened() *Trace {
+	wide := *t
+	wide.spec, wide.accessed = t.spec.wide, nil
+	return &wide
+}
+
 // compareAside finds a difference in the data only doubtful, since no lock says that it matters. But if such requests all
 // succeed where one is refused in series, the program's own check says so.
 func (t *Trace) compareAside(serial Serial, disturbed func(*Operation) bool) Comparison {
-	s, wide := t.spec, *t
-	wide.spec, wide.accessed = s.wide, nil
-	found := wide.compare(serial, disturbed)
+	s, found := t.spec, t.widened().compare(serial, disturbed)
 	if x := found.Conflict; found.Result != Different || x == nil || !s.isAside(x.Act.Operation) && !s.isAside(x.Change.Operation) {
 		return Comparison{Result: Same}
 	}

@@ -19,6 +19,9 @@ type StaleCheck struct {
 
 // StaleChecks returns those of a run.
 func (t *Trace) StaleChecks() (stale []StaleCheck) {
+	if t.hasRequestAside() {
+		return t.widened().StaleChecks()
+	}
 	byOperation := map[*Operation][]Access{}
 	for _, a := range t.accesses() {
 		if a.Operation != nil && slices.ContainsFunc(t.spec.placesOf(a), t.spec.Protects) && !a.ofQueue && !a.Operation.sharesProcess {
