@@ -36,7 +36,7 @@ func pair(t *testing.T, path string) (bug, twin runner.Target) {
 func TestLockInS3WithTheSDKForJavaScript(t *testing.T) {
 	t.Chdir("testdata")
 	test := func(target runner.Target) testreport.Result {
-		report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Everyday, FailFast: true, Budget: 4})
+		report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Everyday, FailFast: true})
 		require.NoError(t, err)
 		return *testreport.New(report, testreport.Options{Replay: func(id string) string { return id }})
 	}

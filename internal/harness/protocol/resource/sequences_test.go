@@ -145,7 +145,8 @@ func TestCheckOfAnotherPathIsAnAssumption(t *testing.T) {
 			p.Exchange(checked, request("GET /orders/7", ""))
 			recipe.Job{Work: func(p *guesttest.Process) { p.Exchange(host, request("POST /orders/7/pay", "")) }}.Run(p)
 		}))
-		require.Equal(t, listed, strings.Contains(text, "only its own path) by: concurrent"), text)
+		require.Equal(t, listed, strings.Contains(text, "only its own path and an outdated read does no harm) by: concurrent"), text)
+		require.Equal(t, listed, strings.Contains(text, "only its own path"), text)
 	}
 }
 
