@@ -79,7 +79,11 @@ func (w *tester) raceLaterPaths(o discover.Operation) {
 				return x
 			}
 			late := after(o)
-			if !late.Alone.IsWhole() || !addsPath(late.Alone) {
+			if !late.Alone.IsWhole() {
+				w.report.AddGap(unracedPath())
+				break
+			}
+			if !addsPath(late.Alone) {
 				break
 			}
 			for _, rival := range rivals {

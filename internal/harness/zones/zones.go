@@ -42,8 +42,10 @@ func Gaps(ctx context.Context, found discover.Result) (gaps []runner.Gap) {
 		}
 		if moved.Err != nil {
 			gap.Reason = "a run with " + otherZone + " has failed: " + moved.Err.Error()
+		} else if moved.Unfinished {
+			gap.Reason = "a run with " + otherZone + " has not finished"
 		}
-		if moved.Err != nil || differ(leasesIn(p.Contended), leasesIn(moved)) {
+		if !moved.IsWhole() || differ(leasesIn(p.Contended), leasesIn(moved)) {
 			gaps = append(gaps, gap)
 		}
 	}
