@@ -20,16 +20,20 @@ import (
 // A request that is signed for S3 gets what S3 adds to HTTP: its conditions always count, an object keeps its
 // metadata, and an error has a code in XML. Operations on anything but a whole object are not simulated.
 
-// isForS3 reports whether the scope of a request's signature names S3.
+// isForS3 reports whether the scope of a request's signature names S3, or it has S3's own form of version 2, with which boto3
+// presigns by default. The other services of AWS name that version in a parameter.
 func isForS3(r *http.Request) bool {
-	return strings.Contains(r.Header.Get("Authorization")+r.URL.Query().Get("X-Amz-Credential"), "/s3/aws4_request")
+	header, query := r.Header.Get("Authorization"), r.URL.Query()
+	return strings.Contains(header+query.Get("X-Amz-Credential"), "/s3/aws4_request") || strings.HasPrefix(header, "AWS ") ||
+		query.Has("AWSAccessKeyId") && query.Has("Expires") && !query.Has("SignatureVersion")
 }
 
 // isS3Noise reports whether a query parameter leaves the operation as it is.
 func isS3Noise(name string) bool {
 	signs := slices.Contains([]string{"Algorithm", "Content-Sha256", "Credential", "Expires", "Signature", "SignedHeaders"},
 		strings.TrimPrefix(name, "X-Amz-"))
-	return name == "x-id" || strings.HasPrefix(name, "X-Amz-") && (signs || s3Headers.Support(name) == declared.Harmless)
+	signsInVersion2 := slices.Contains([]string{"AWSAccessKeyId", "Expires", "Signature", "content-type", "x-amz-security-token"}, name)
+	return name == "x-id" || signsInVersion2 || strings.HasPrefix(name, "X-Amz-") && (signs || s3Headers.Support(name) == declared.Harmless)
 }
 
 // adaptToS3 completes a call that is signed for S3.

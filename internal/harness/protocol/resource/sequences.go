@@ -133,14 +133,16 @@ func (c *conn) checkIdleTime(use declared.Use) {
 }
 
 func (c *conn) checkSignature(x *call, use declared.Use) {
-	query := x.http.URL.Query()
+	query, now := x.http.URL.Query(), c.server.Now(clock.Wall)
 	signed, err := time.Parse("20060102T150405Z", cmp.Or(x.http.Header.Get("X-Amz-Date"), query.Get("X-Amz-Date")))
-	if err != nil { // It is not signed.
+	lifetime := query.Get("X-Amz-Expires")
+	if query.Has("AWSAccessKeyId") { // Version 2 gives the expiry as Unix time.
+		signed, lifetime = time.Unix(0, 0), query.Get("Expires")
+	} else if err != nil && !strings.HasPrefix(x.http.Header.Get("Authorization"), "AWS ") { // It is not signed.
 		return
 	}
-	now := c.server.Now(clock.Wall)
 	behaviours.CheckIf((c.client.Process().Machine().Read(clock.Wall)-now).Abs() > leastJump, use, skewedSignature)
-	seconds, err := strconv.Atoi(query.Get("X-Amz-Expires"))
+	seconds, err := strconv.Atoi(lifetime)
 	age := time.Unix(0, int64(protocol.Epoch+now)).Sub(signed)
 	behaviours.CheckIf(err == nil && age.Seconds() > float64(seconds), use, expiredURL)
 }

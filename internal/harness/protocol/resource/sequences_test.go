@@ -41,6 +41,7 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 	create, keyed := request("PUT /o", "a", "If-None-Match: *"), request("POST /o", "a", "Idempotency-Key: 7")
 	encrypted := request("PUT /o", "a", signed, "If-Match: "+tagOfA, "X-Amz-Server-Side-Encryption: aws:kms")
 	presigned := request("GET /o?X-Amz-Credential=k/s3/aws4_request&X-Amz-Date=20260101T000000Z&X-Amz-Expires=30", "")
+	inVersion2 := request("GET /o?AWSAccessKeyId=k&Signature=s&Expires=1767225630", "") // That is 30 s into the run.
 	counted := func(body, n string) string { return request("PUT /o", body, signed, "X-Amz-Meta-N: "+n) }
 	revalidate, long := request("GET /o", "", "If-Modified-Since: Thu, 01 Jan 2026 00:00:02 GMT"), strings.Repeat("a", 1500)
 	const failing = "at 1s error-reply doc>c1 9s internal"
@@ -57,6 +58,7 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 		{"idle", "", []string{put, "WAIT", put}, []string{"WAIT", put, put}},
 		{"encrypted", "", []string{put, encrypted}, []string{put, strings.Replace(encrypted, "aws:kms", "AES256", 1)}},
 		{"presigned", "", []string{"WAIT", presigned}, []string{presigned}},
+		{"presigned", "", []string{"WAIT", inVersion2}, []string{inVersion2}},
 		{"Skewed", "at 1s clock-step c1 +1h", []string{request("GET /o", "", signed, "X-Amz-Date: 20260101T010000Z")}, []string{get}},
 		{"has been stored", failing, []string{create, create}, []string{put, put}},
 		{"5xx for a write", failing, []string{put, request("DELETE /blob", "")}, []string{put, request("GET /blob", "")}},
