@@ -18,8 +18,9 @@ import (
 )
 
 // The other zone is ahead of UTC, so that a lease is not over when it is stored, and is still recognized.
+// It has the form of POSIX: on a machine without tzdata, a name would silently mean UTC.
 const (
-	otherZone = "TZ=Asia/Tokyo"
+	otherZone = "TZ=JST-9"
 	offset    = 9 * time.Hour
 )
 
