@@ -148,3 +148,67 @@ func TestRecreatingWhatARivalHasStoredIsNoUndo(t *testing.T) {
 		require.Equal(t, flawed, o.Status == testreport.Fail)
 	}
 }
+
+func TestBranchAtAThresholdIsRaced(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for name, c := range map[string]struct {
+		errors, warnings bool
+		flush            func(proc)
+	}{
+		"a reset drops a count": {errors: true, flush: func(p proc) { p.Redis("SET", "n", 0) }},
+		"a batch is larger":     {warnings: true, flush: func(p proc) { p.Redis("INCRBY", "total", p.Redis("GETSET", "n", 0)) }},
+		"control":               {flush: func(p proc) { p.Redis("DECRBY", "n", 7) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, o := range testCounter(t, func(p proc) int {
+				if p.Redis("INCR", "n") == "7" {
+					c.flush(p)
+				}
+				return http.StatusOK
+			}) {
+				require.Equal(t, c.errors, o.Status == testreport.Fail)
+				require.Equal(t, c.warnings, len(o.rules(rules.Warning)) > 0)
+			}
+		})
+	}
+}
+
+func TestTwoCallersCrossAThresholdTogether(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for _, flawed := range []bool{true, false} {
+		o := testRoute(t, "POST /count", func(p proc) int {
+			n := p.Redis("INCR", "n")
+			if flawed {
+				n = p.Redis("GET", "n")
+			}
+			if n == "12" {
+				p.Redis("INCRBY", "n", 100)
+				p.Redis("RPUSH", "prizes", "one")
+			}
+			return http.StatusOK
+		}, seededWith("SET", "n", 0))
+		require.Equal(t, flawed, len(o.Findings) > 0)
+	}
+}
+
+func TestLaterCallerThatDoesNotFinishIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	requireAssumed(t, "contention", "only two callers meet", func(p proc, spins bool) {
+		if p.Redis("INCR", "n") == "15" {
+			for spins {
+				p.Sleep(time.Microsecond)
+			}
+		}
+	}, seededWith("SET", "n", 0))
+}
+
+func TestRetriesBeyondTheLastRivalAreListed(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for attempts, isListed := range map[int]bool{5: false, 6: true} {
+		o := testWith(t, experiment.Everyday, func(p proc) { p.Log(strconv.FormatBool(swapsWithin(p, attempts))) }, seededWith("SET", "n", 0))
+		require.Equal(t, isListed, strings.Contains(o.text, "over 5 lost races"))
+	}
+}

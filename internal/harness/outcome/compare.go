@@ -53,6 +53,8 @@ const (
 	Response
 	// Repeated means that it is only in the response to a repeat of a request that HTTP defines as idempotent.
 	Repeated
+	// Batch means that code at a threshold has met a later change and has not overwritten it, as when a flush takes one item more.
+	Batch
 )
 
 // Comparison is a run beside the serial ones.
@@ -169,6 +171,8 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 		found.Result, found.Doubt = Doubtful, Unprotected
 	case inSection == nil || sections.alternates():
 		found.Result, found.Doubt = Doubtful, Sections
+	case c.movesThreshold(found):
+		found.Result, found.Doubt = Doubtful, Batch
 	}
 	if found.Conflict = inSection; inSection == nil {
 		found.Conflict = whole.conflict(differs)

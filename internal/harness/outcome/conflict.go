@@ -53,6 +53,7 @@ func (t *Trace) accesses() []Access {
 				commutes: c.Increments || c.Old == nil && c.Kind != evidence.Value, from: at, to: at})
 		}
 	}
+	markOverwritten(t.accessed)
 	// A lock that stays is also a record that the work is done, and may be checked like any other.
 	kept := map[string]bool{}
 	for _, q := range t.log.Requests {
@@ -89,15 +90,26 @@ func (t *Trace) accesses() []Access {
 	return t.accessed
 }
 
+// markOverwritten orders the writes whose own operation goes on to replace the value. The reply to an increment or a push is a
+// count, and a reset that follows from it loses what a rival has added since. The writes are in the order of their effects.
+func markOverwritten(writes []Access) {
+	replaced := map[keyUse]bool{}
+	for i, a := range slices.Backward(writes) {
+		id := keyUse{a.Operation, a.Key}
+		writes[i].commutes, replaced[id] = a.commutes && !replaced[id], replaced[id] || !a.commutes && a.Operation != nil
+	}
+}
+
+type keyUse struct {
+	operation *Operation
+	key       string
+}
+
 // markRechecked needs the reads in the order of their requests.
 func markRechecked(accesses []Access) {
-	type read struct {
-		operation *Operation
-		key       string
-	}
-	underLock := map[read]bool{}
+	underLock := map[keyUse]bool{}
 	for i, a := range slices.Backward(accesses) {
-		if id := (read{a.Operation, a.Key}); !a.Writes && !a.Request.Has(evidence.Write) {
+		if id := (keyUse{a.Operation, a.Key}); !a.Writes && !a.Request.Has(evidence.Write) {
 			accesses[i].rechecked, underLock[id] = underLock[id] && !a.locked, underLock[id] || a.locked
 		}
 	}

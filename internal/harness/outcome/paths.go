@@ -19,6 +19,16 @@ func (t *Trace) HasLaterPath(o *Operation) bool {
 	return false
 }
 
+// Accumulates reports whether an operation adds to protected data, so that each repeat may find a new state.
+func (t *Trace) Accumulates(o *Operation) bool {
+	return slices.ContainsFunc(o.changes, func(c *change) bool {
+		adds := func(e evidence.Effect) bool {
+			return e.Kind == evidence.Write && (e.Relative || e.Appends || t.spec.Computes(Write{e, c.request}))
+		}
+		return t.spec.Protects(c.place) && slices.ContainsFunc(c.request.Effects, adds)
+	})
+}
+
 // Writers returns the signatures with which an operation changes protected data.
 func (t *Trace) Writers(o *Operation) (signatures []string) {
 	for _, c := range keep(o.changes, func(c *change) bool { return t.spec.Protects(c.place) }) {

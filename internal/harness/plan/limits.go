@@ -44,7 +44,7 @@ func (t *Planner) AtLimits(interleaved []Outcome) (experiments []Experiment) {
 
 // raceAtLimit interleaves a pairing at the limit of its first operation's check, and reports whether that is within reach.
 func (w *tester) raceAtLimit(p pairing) bool {
-	if !w.canRepeat(p) {
+	if !canRepeat(w.Profile, p) {
 		return false
 	}
 	usual := w.observeAfter(p, 1)

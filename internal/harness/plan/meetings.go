@@ -47,8 +47,8 @@ func (t *Planner) operationOf(c runner.Case, client int) int {
 }
 
 // canRepeat reports whether the operations of a pairing can be made to work once more at any time.
-func (w *tester) canRepeat(p pairing) bool {
-	return w.Baseline.Spec.Finite() && w.Tick == 0 && len(w.Titled(p.first.Program).Jobs)+len(w.Titled(p.second.Program).Jobs) == 0
+func canRepeat(t *discover.Profile, p pairing) bool {
+	return t.Baseline.Spec.Finite() && t.Tick == 0 && len(t.Titled(p.first.Program).Jobs)+len(t.Titled(p.second.Program).Jobs) == 0
 }
 
 // switchEverywhere runs a pairing with each single switch.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"locksim/internal/experiment"
-	"locksim/internal/harness/discover"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/outcome"
 	"locksim/internal/harness/process"
@@ -23,7 +22,7 @@ const maxRivals = 5
 // OtherPaths returns the experiments that race the paths which an earlier caller or a lost race brings out.
 func (t *Planner) OtherPaths(interleaved []Outcome) (experiments []Experiment) {
 	for _, o := range t.Operations {
-		if trace := t.Baseline.Spec.Trace(o.Alone.Log); slices.ContainsFunc(caller{}.operations(trace), trace.HasLaterPath) {
+		if anyOwn(t.Profile, o, (*outcome.Trace).HasLaterPath) || mayFill(t.Profile, o) {
 			experiments = append(experiments, interleaving(func(w *tester) { w.raceLaterPaths(o) }))
 		}
 	}
@@ -48,53 +47,6 @@ func unracedPath(requests ...string) runner.Gap {
 	return runner.Gap{What: "a race of a retry, a fallback or the code of a later caller", Output: requests,
 		Reason: "one rival leads the program there, and no other has come to its work at that time; try --clients 3 with --for",
 		Faults: []string{experiment.Contention.Test.ID}, Assumption: "only two callers meet"}
-}
-
-// raceLaterPaths interleaves an operation again after each earlier caller that makes it write by other code. That
-// caller is repeated for as long as it brings out more.
-func (w *tester) raceLaterPaths(o discover.Operation) {
-	var rivals []discover.Operation
-	for _, x := range w.Operations {
-		if o.Meets(x) && w.canRepeat(pairing{first: o, second: x}) {
-			rivals = append(rivals, x)
-		} else if o.Meets(x) {
-			w.report.AddGap(unracedPath())
-		}
-	}
-	known := map[string]bool{}
-	addsPath := func(r *runner.Run) bool {
-		before, trace := len(known), w.Baseline.Spec.Trace(r.Log)
-		for _, own := range (caller{}).operations(trace) {
-			for _, signature := range trace.Writers(own) {
-				known[signature] = true
-			}
-		}
-		return len(known) > before
-	}
-	addsPath(o.Alone)
-	for _, earlier := range rivals {
-		for repeats := 1; repeats <= maxRepeats; repeats++ {
-			after := func(x discover.Operation) discover.Operation {
-				x.Alone = w.observeAfter(pairing{first: x, second: earlier}, repeats).Run
-				return x
-			}
-			late := after(o)
-			if !late.Alone.IsWhole() {
-				w.report.AddGap(unracedPath())
-				break
-			}
-			if !addsPath(late.Alone) {
-				break
-			}
-			for _, rival := range rivals {
-				slack := spanOf(conflicting(late.Alone, 0, 0, rival))
-				w.switchEverywhere(pairing{first: late, second: rival, slack: slack})
-				if idOf(rival) != idOf(o) {
-					w.switchEverywhere(pairing{first: after(rival), second: o, slack: slack})
-				}
-			}
-		}
-	}
 }
 
 func spanOf(requests []*evidence.Request) time.Duration {
@@ -146,7 +98,7 @@ func detourOf(r *runner.Run, p pairing, client int) (detour, bool) {
 
 // pursue lets one more rival come at each place of a detour. If that makes the client lose again, it goes on with the next.
 func (w *tester) pursue(d detour) {
-	if !w.canRepeat(d.pairing) {
+	if !canRepeat(w.Profile, d.pairing) {
 		w.report.AddGap(unracedPath(d.turn.Text))
 		return
 	}
@@ -172,6 +124,8 @@ func (w *tester) pursue(d detour) {
 		}
 		d = *next
 	}
+	w.report.AddGap(runner.Gap{What: fmt.Sprintf("what follows over %d lost races in a row", maxRivals), Output: []string{d.turn.Text},
+		Reason: "the program still tries again then; if it has a limit on its attempts, lower that for the test"})
 }
 
 // interrupt repeats the run of a detour, with a further rival that comes while the reply to a request is held back.

@@ -35,6 +35,8 @@ type claim struct {
 	generation int32
 	// members are those that the owner added to a collection.
 	members []string
+	// replaced means that the owner gave a new value to what was there.
+	replaced bool
 }
 
 func (s *keyspace) key(service, name, database string) *key {
@@ -135,19 +137,19 @@ func (c *change) replace(previous []*claim, members []string) {
 	}
 	c.removeIf(func(x *claim) bool { return slices.Contains(previous, x) && !c.owns(x) })
 	if own < 0 {
-		c.grant(members)
+		c.grant(members).replaced = c.Before.Exists
 	}
 }
 
-// count handles a counter. An increment is a claim, and a decrement gives one back, but does not
-// undo the setting of a first value.
+// count handles a counter. An increment is a claim, and a decrement gives one back. It does not undo the setting of a
+// value, unless that has added a member, as a re-entrant lock adds its owner with a count of 1.
 func (c *change) count(before, after string, members []string) {
 	if number(after) > number(before) || before == "" {
 		c.grant(members).Counter = len(members) == 0 || before != ""
 		return
 	}
 	for _, x := range slices.Backward(c.present) {
-		if c.owns(x) && (members == nil && x.Counter || members != nil && slices.Contains(x.members, members[0])) {
+		if c.owns(x) && (members == nil && x.Counter || members != nil && !x.replaced && slices.Contains(x.members, members[0])) {
 			c.removeIf(func(other *claim) bool { return other == x })
 			return
 		}
@@ -260,6 +262,7 @@ func (c *change) recordWrites() {
 	checked := c.readBefore() && strings.HasPrefix(c.request.Shape, "EVAL") || slices.ContainsFunc([]string{"NX", "IFEQ", "GT", "LT"}, c.hasOption)
 	add := func(e evidence.Effect) {
 		e.Kind, e.Key, e.Conditional, e.Deletes = evidence.Write, c.Key, checked, !c.After.Exists
+		e.Saves = c.Name == "GETSET" || c.Name == "RENAME" && e.Deletes || c.hasOption("GET")
 		c.request.Effects = append(c.request.Effects, e)
 	}
 	write := func(field string, relative bool) {
