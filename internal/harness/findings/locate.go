@@ -23,11 +23,14 @@ func callOf(r *evidence.Request) call {
 	return call{strings.Join(words, " "), r.Caller.Stack}
 }
 
+// callsOf has each request once, however often it is repeated.
 func callsOf(log *evidence.Log) []call {
 	var calls []call
+	stacks := map[string][][]guest.Site{}
 	for _, r := range log.Requests {
-		if len(r.Effects) > 0 {
-			calls = append(calls, callOf(r))
+		isSame := func(stack []guest.Site) bool { return slices.Equal(stack, r.Caller.Stack) }
+		if len(r.Effects) > 0 && !slices.ContainsFunc(stacks[r.Shape], isSame) {
+			calls, stacks[r.Shape] = append(calls, callOf(r)), append(stacks[r.Shape], r.Caller.Stack)
 		}
 	}
 	for _, m := range log.Markers {

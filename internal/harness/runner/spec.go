@@ -112,10 +112,11 @@ func (t *Target) addChecks(spec *trial.Spec) {
 }
 
 func addProgram(spec *trial.Spec, client string, start time.Duration, program process.Program) {
-	if !slices.ContainsFunc(spec.Cast.Programs, func(p trial.Program) bool { return p.Name() == program.Name() }) {
-		spec.Cast.Programs = append(spec.Cast.Programs, program)
+	name := program.Name()
+	if !slices.ContainsFunc(spec.Cast.Programs, func(p trial.Program) bool { return p.Name() == name }) {
+		spec.Cast.Programs = append(spec.Cast.Programs, finalProgram{program, name})
 	}
-	addClient(spec, client, start, trial.Line{Verb: "program", Object: program.Name()})
+	addClient(spec, client, start, trial.Line{Verb: "program", Object: name})
 }
 
 func addClient(spec *trial.Spec, name string, start time.Duration, action trial.Line) {
@@ -139,3 +140,11 @@ func (c Case) holdBacksOf(client int) (holdBacks []process.HoldBack) {
 	}
 	return holdBacks
 }
+
+// finalProgram no longer changes, so it can keep its name. That encodes every option, and a run asks for it many times.
+type finalProgram struct {
+	process.Program
+	name string
+}
+
+func (p finalProgram) Name() string { return p.name }

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"path"
 	"runtime"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"locksim/internal/base/resp"
@@ -57,20 +59,41 @@ type Process struct {
 
 // caller returns the frames of the program: those in test files and in package recipe.
 func (p *Process) caller() guest.Caller {
-	from, pcs := guest.Caller{Thread: 1}, make([]uintptr, 8)
+	from := guest.Caller{Thread: 1}
 	if p.Background {
 		from.Thread++
 	}
 	if p.Line > 0 {
 		from.Stack = []guest.Site{{File: "script", Line: p.Line}}
 	}
-	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs)])
-	for frame, more := frames.Next(); more && !p.Anonymous; frame, more = frames.Next() {
-		if strings.HasSuffix(frame.File, "_test.go") || path.Base(path.Dir(frame.File)) == "recipe" {
-			from.Stack = append(from.Stack, guest.Site{File: frame.File, Line: frame.Line})
-		}
+	if !p.Anonymous {
+		var s stack
+		s.depth = runtime.Callers(3, s.pcs[:])
+		from.Stack = append(from.Stack, s.sites()...)
 	}
 	return from
+}
+
+type stack struct {
+	pcs   [8]uintptr
+	depth int
+}
+
+// decodedStacks holds the sites of each stack. Decoding one for each request would take a tenth of a test's time.
+var decodedStacks sync.Map
+
+func (s stack) sites() (sites []guest.Site) {
+	if known, found := decodedStacks.Load(s); found {
+		return known.([]guest.Site)
+	}
+	frames := runtime.CallersFrames(slices.Clone(s.pcs[:s.depth]))
+	for frame, more := frames.Next(); more; frame, more = frames.Next() {
+		if strings.HasSuffix(frame.File, "_test.go") || path.Base(path.Dir(frame.File)) == "recipe" {
+			sites = append(sites, guest.Site{File: frame.File, Line: frame.Line})
+		}
+	}
+	decodedStacks.Store(s, sites)
+	return sites
 }
 
 // Caller returns the lines of the program that are running, for a client that writes to a connection itself.
