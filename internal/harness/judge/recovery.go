@@ -43,6 +43,10 @@ type NoRecovery struct {
 	Failure, Attempt *evidence.Request
 	// Asks means that there is a request for the lock in the window, and Obtains that one is granted.
 	Asks, Obtains bool
+	// In a service without a lock, Failing is a request that still fails, and Remains the write of a dead copy that it meets.
+	// The run then has no [Watch], and the window begins with that death.
+	Failing *evidence.Exchange
+	Remains *evidence.Request
 }
 
 // Verdict implements [Fact].
@@ -60,6 +64,7 @@ const (
 
 func (c *assessment) judgeRecovery() {
 	if c.Watch == nil || c.Control == nil {
+		c.judgeRemains()
 		return
 	}
 	n, blame := c.Shortfall(c.Control)

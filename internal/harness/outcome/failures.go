@@ -19,10 +19,7 @@ type Failure struct {
 // Failures returns those of a run.
 func (t *Trace) Failures() (failures []Failure) {
 	for _, o := range t.Operations {
-		b := t.spec.behaviourOf(o)
-		if t.spec.isAside(o) {
-			b = t.spec.wide.behaviourOf(o)
-		}
+		b := t.spec.inSeries(o)
 		if b.fails || !o.Failed() || t.losesAgain(o) {
 			continue
 		}
@@ -44,6 +41,34 @@ func (t *Trace) Failures() (failures []Failure) {
 		}
 	}
 	return failures
+}
+
+// inSeries returns what the serial runs show of an operation, also if it works beside the locks.
+func (s *Spec) inSeries(o *Operation) *behaviour {
+	if s.isAside(o) {
+		return s.wide.behaviourOf(o)
+	}
+	return s.behaviourOf(o)
+}
+
+// FailureAfter returns the last request to a service if it fails as in no serial run, and uses what a client has changed before.
+// It also returns the last such change. Otherwise both are nil.
+func (t *Trace) FailureAfter(client string) (*Operation, *evidence.Request) {
+	others := keep(t.Operations, func(o *Operation) bool { return o.Client() != client && o.Exchange != nil })
+	if len(others) == 0 {
+		return nil, nil
+	}
+	o := others[len(others)-1]
+	if !o.Failed() || t.spec.inSeries(o).fails {
+		return nil, nil
+	}
+	for _, c := range slices.Backward(t.ownChanges()) {
+		uses := func(a Access) bool { return a.Operation == o && a.Place == c.place }
+		if c.request.Client == client && slices.ContainsFunc(t.accesses(), uses) {
+			return o, c.request
+		}
+	}
+	return nil, nil
 }
 
 // missesReply reports whether an operation has given up on a reply that was held back for a rival.

@@ -42,7 +42,7 @@ func (p *collector) addLockFreeFaults() {
 		if !r.interrupts {
 			continue
 		}
-		add(experiment.Kill, at.with(fault.Kill("c1")), r.Sent.At)
+		p.add(experiment.Kill, func(w *tester) { w.meetRemains(at.with(fault.Kill("c1")), max(0, r.Sent.At-p.TriggerDelay)) })
 		add(experiment.Reset, at.with(fault.Reset("c1", r.Server)), r.Sent.At)
 		add(experiment.LostMessage, p.Solo.Case.At(r.Executed.At+runner.Hop/2, fault.Reset("c1", r.Server)), r.Sent.At)
 		add(experiment.Partition, at.with(fault.Isolate("c1", []string{r.Server}, discover.DefaultLease)), r.Sent.At)
@@ -73,8 +73,17 @@ func (p *collector) addUnknownOutcomes(q *evidence.Request, try func(class *expe
 	try(experiment.Partition, lost.At(at, fault.Isolate(q.Client, []string{q.Server}, silentHost)), silentHost)
 }
 
+// meetRemains is meet for a case in which c1 dies. If a rival fails on what is left, another run shows whether that lasts.
+func (w *tester) meetRemains(c runner.Case, start time.Duration) {
+	if r := w.meet(c, start); r.IsWhole() {
+		if failed, _ := r.Trace().FailureAfter(runner.ClientName(0)); failed != nil {
+			w.meet(c, start+patience+time.Second)
+		}
+	}
+}
+
 // meet runs a case with rivals that start just after a given time.
-func (w *tester) meet(c runner.Case, start time.Duration) {
+func (w *tester) meet(c runner.Case, start time.Duration) *runner.Run {
 	for i := range w.Rivals {
 		c.Starts = append(slices.Clip(c.Starts), start+time.Duration(i+1)*runner.Hop/10)
 	}
@@ -95,4 +104,5 @@ func (w *tester) meet(c runner.Case, start time.Duration) {
 			slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return written[e.Key] })
 		return q.Client != runner.ClientName(0) && (q.Blocked.Happened() || shares)
 	})
+	return r
 }

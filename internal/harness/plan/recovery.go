@@ -21,8 +21,8 @@ import (
 // patience and a control of its own, and only that run can give a finding.
 
 const (
-	// patience outlasts the back-off of most programs, and longPatience that of one which is silent meanwhile.
-	patience, longPatience = 10 * time.Minute, time.Hour
+	// longPatience outlasts the back-off of a program that is silent meanwhile.
+	patience, longPatience = judge.Patience, time.Hour
 	// gracePeriod is Kubernetes' default time from SIGTERM to SIGKILL.
 	gracePeriod = 30 * time.Second
 	// Recovery runs may add a third to the cost of a test, or as much as minRecoveries without a fault would.

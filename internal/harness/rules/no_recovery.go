@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
@@ -12,7 +13,7 @@ import (
 var noRecovery = Rule{
 	Name:    "no-recovery",
 	Level:   Error,
-	Summary: "the work under the lock does not resume",
+	Summary: "the work does not resume after a fault",
 	Doc: `Ten minutes after a fault has healed and the leases have expired, the work under the lock does
 not happen, although it does in the same run without the fault. The copy that was hit has to work again
 if it lives, also for a later request, and so has a fresh copy. So has a standby whose holder dies after
@@ -20,7 +21,10 @@ three minutes. A copy that sends nothing gets an hour.
 
 It is a warning if the fault hit the release itself, if the copy gets the lock and then does nothing,
 if a standby has asked only once, or if not even a fresh copy asks. Work that is done once, or that the
-data rules out, is exempt.`,
+data rules out, is exempt.
+
+In a service without a lock, it is a request that fails in no serial run, but does so ten minutes after
+a copy has died, on data that this has left. That is a warning if the data is going to expire.`,
 	Causes: []string{
 		"a release that is skipped after an error", "a leader that never campaigns again", "a restarted leader that renews its old key",
 		"a standby that uses up its retries or its connections", "a node that a lost reply has orphaned",
@@ -30,6 +34,11 @@ data rules out, is exempt.`,
 }
 
 func explainNoRecovery(run *judge.Run, n judge.NoRecovery) *Violation {
+	if x := n.Failing; x != nil {
+		return &Violation{Request: n.Remains, Fix: "make the writes in one transaction or command, or let the next request complete them.",
+			Detail: fmt.Sprintf("%s dies after this write. %s later, %s still answers %s with %s, as in no serial run.",
+				n.Remains.Client, Duration((n.To - n.From).Truncate(time.Minute)), x.Client, x.Text, x.Outcome())}
+	}
 	outcome := "nobody does the work"
 	if n.Idle == run.Watch.Newcomer {
 		outcome = "another copy gets no turn"
