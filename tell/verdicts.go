@@ -52,7 +52,8 @@ func (p *Page) VerdictsOf(h history.Source, v *check.Verdicts, porcupine check.S
 	}
 	for i := range min(most, harms.total) {
 		e := &v.Damage.Events[i]
-		harms.shown = append(harms.shown, item{fmt.Sprintf("%s by %s at %s (%s)", e.Kind, e.Client, seconds(e.At), e.Class), &e.Charge})
+		what := strings.TrimSuffix(e.Kind+" by "+e.Client, " by ") // A wrong outcome may be no single client's.
+		harms.shown = append(harms.shown, item{fmt.Sprintf("%s at %s (%s)", what, seconds(e.At), e.Class), &e.Charge})
 	}
 	overlap, touched := "", ""
 	if windows.total > 0 {

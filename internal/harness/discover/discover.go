@@ -252,7 +252,7 @@ func (d *discovery) learn() (bool, error) {
 	if d.skipsLongLook && r.Err == nil && r.End > d.TriggerDelay+firstLook { // Its repeats have to be as long.
 		r = d.observe(0, 0)
 	}
-	if d.cannotWork(r) || d.describeMessageAsLock(r) {
+	if d.cannotWork(r) || d.describeBorrowedLock(r) {
 		return false, nil
 	}
 	if r = d.outwaitTimers(r); r.Err == nil && (d.learnQueue(r) || len(r.Exchanges) > 0) {

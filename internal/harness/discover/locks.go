@@ -78,7 +78,8 @@ func (s *Profile) candidates(solos ...*runner.Run) []*candidate {
 				}
 				c := &candidate{claim: claim, scene: r, released: claim.Surrendered()}
 				if i := slices.IndexFunc(all, func(known *candidate) bool { return known.family() == c.family() }); i >= 0 {
-					all[i].released = all[i].released || c.released
+					// Data, too, may be updated on a condition in one place, and be set and removed in another.
+					all[i].released = all[i].released || c.released && (claim.Conditional || !all[i].claim.Conditional)
 					continue
 				}
 				c.released = c.released || claim.Conditional && triesToRelease(r, claim)

@@ -17,9 +17,10 @@ func (d *discovery) learnQueue(solo *runner.Run) bool {
 	var jobs evidence.Patterns
 	var fetches []string
 	queueCode := map[string]bool{}
-	for _, take := range solo.Requests {
+	for i, take := range solo.Requests {
+		lender, _ := loanOf(take, solo.Requests[i+1:])
 		for _, effect := range take.Effects {
-			if !effect.Takes {
+			if !effect.Takes || effect.Key == lender {
 				continue
 			}
 			add := firstAddition(slices.Concat(solo.SetupRequests, solo.Requests), effect.Key)
@@ -45,32 +46,6 @@ func (d *discovery) learnQueue(solo *runner.Run) bool {
 	d.report.AddGap(runner.Gap{What: "the queue " + strings.Join(jobs, ", "),
 		Reason: "the keys that only its own code uses are taken for neither lock nor data; name one with --lock or --data if it is"})
 	return true
-}
-
-// describeMessageAsLock reports whether a solo run has no other lock, and works with a message that it never uses up.
-// Such a message must not be taken for a job, of which each copy would get its own. Beside a lock it is only listed.
-func (d *discovery) describeMessageAsLock(solo *runner.Run) bool {
-	i := slices.IndexFunc(solo.Requests, func(take *evidence.Request) bool { return take.Borrows && isNeverUsedUp(solo, take) })
-	if i < 0 || solo.Err != nil || solo.Processes[0].Exit.Crashed || solo.Processes[0].Exit.Code != 0 {
-		return false
-	}
-	if !logsAcquired(solo) && !slices.ContainsFunc(solo.Requests[i+1:], (*evidence.Request).WritesData) {
-		return false
-	}
-	isOnlyLock := !slices.ContainsFunc(d.candidates(solo), mayBeLock)
-	if isOnlyLock {
-		d.count(solo)
-	}
-	d.report.AddGap(runner.Gap{What: "a message as a lock", Blocking: isOnlyLock, Output: []string{solo.Requests[i].Text},
-		Reason: "the program keeps the message or puts it back after its work, and is not judged as the holder of a lock; " +
-			"if the message is a job, let that succeed and acknowledge it"})
-	return isOnlyLock
-}
-
-func isNeverUsedUp(solo *runner.Run, take *evidence.Request) bool {
-	return !slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool {
-		return q.Shape == take.Shape && q.Has(evidence.Write) && !q.Borrows
-	})
 }
 
 // awaitsNextJob reports whether a solo run has taken a job, holds no lock, and has been silent for the second half of

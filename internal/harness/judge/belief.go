@@ -129,7 +129,8 @@ func (run *Run) LacksLock(write *evidence.Request) bool {
 	underWay := func(h *evidence.Hold) bool {
 		return h.Client == write.Client && h.To.Before(write.Sent) && !run.FollowsRelease(run.callOf(write), h)
 	}
-	needsLock := write.Hold == nil && len(run.LockKeys) > 0 && run.Protects(write)
+	onlyAcquires := !write.WritesData() && run.AffectsLock(write, evidence.Grant)
+	needsLock := write.Hold == nil && !onlyAcquires && len(run.LockKeys) > 0 && run.Protects(write)
 	return needsLock && !slices.ContainsFunc(run.Holds, underWay) && !run.inheritsLock(write.Client, write.Sent)
 }
 

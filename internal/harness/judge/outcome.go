@@ -54,7 +54,7 @@ func (run *Run) OverlapsByDesign() bool {
 func (run *Run) disturbs(o *outcome.Operation) bool {
 	until := cmp.Or(o.Ended().At, run.End)
 	if n := len(o.Requests); n > 0 {
-		until = max(until, o.Requests[n-1].Sent.At, o.Requests[n-1].Received.At)
+		until = max(until, o.Requests[n-1].Sent.At, o.Requests[n-1].Received.At, o.Requests[n-1].Abandoned.At)
 	}
 	return !run.concerning(until, o.Client()).undisturbed()
 }
@@ -65,7 +65,7 @@ func (c *assessment) judgeOutcome() {
 	switch n := (NotSerializable{compared, updateBehind(compared, updates)}); {
 	case compared.Result == outcome.Different:
 		clients, at := partiesOf(compared)
-		c.addDamage(n, at, compared.Places, clients...)
+		c.addDamage(n, at, damagedBy(compared), clients...)
 	case compared.Result != outcome.Doubtful || slices.ContainsFunc(c.Trace().Operations, c.disturbs):
 	// A process may take its lock any number of times, but that is no reason to do more work.
 	case compared.Doubt == outcome.Sections && len(c.Spec.Whole) == 0 && !c.Spec.Serves && compared.Surplus == nil:
@@ -118,6 +118,14 @@ func updateBehind(compared *outcome.Comparison, updates []outcome.LostUpdate) *o
 		}
 	}
 	return nil
+}
+
+// damagedBy returns the places in which a run differs. If that shows only in the responses, it is the one that two have written.
+func damagedBy(compared *outcome.Comparison) []string {
+	if x := compared.Conflict; len(compared.Places) == 0 && x != nil && !x.Check.Writes && x.Act.Writes && x.Act.Place == x.Change.Place {
+		return []string{x.Act.Place}
+	}
+	return compared.Places
 }
 
 // partiesOf returns the clients whose operations make a run differ, and when they have.

@@ -88,7 +88,7 @@ func (k *key) apply(r *evidence.Request, access redistap.Access, now evidence.Mo
 		// It was granted with an expiry that had already passed by the server's clock.
 		c.After.TTL = time.Nanosecond
 		c.grant(nil)
-	case !contentChanged && (!c.Modified || !c.After.Exists):
+	case !contentChanged && (!c.Modified || !c.After.Exists), c.peeks():
 		c.record(evidence.Read, nil)
 		return
 	case !c.After.Exists:
@@ -254,6 +254,11 @@ func (c *change) record(kind evidence.EffectKind, x *claim) {
 // takes reports whether the command has removed the next item of a list or a set.
 func (c *change) takes() bool {
 	return (strings.Contains(c.Name, "POP") || strings.HasSuffix(c.Name, "LMOVE")) && len(c.After.Members) <= len(c.Before.Members)
+}
+
+// peeks reports whether it has put the item back where it was, as a waiter does with a signal that is for all.
+func (c *change) peeks() bool {
+	return c.takes() && len(c.Before.Items) > 0 && slices.Equal(c.Before.Items, c.After.Items)
 }
 
 // recordWrites describes the access as a change of data.

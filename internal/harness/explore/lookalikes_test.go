@@ -1,0 +1,86 @@
+package explore_test
+
+import (
+	"encoding/hex"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/thorough"
+)
+
+func TestBorrowedTokenIsNeitherAJobNorAClaim(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	borrowing := func(returnsTo string, work func(proc)) outcome {
+		return testWith(t, experiment.Everyday, func(p proc) {
+			if token := p.Redis("LPOP", "free"); token != "nil" {
+				work(p)
+				p.Redis("RPUSH", returnsTo, token)
+			}
+		}, seededWith("RPUSH", "free", "a", "b"), seededWith("SET", "n", 0))
+	}
+	add := func(p proc) { p.Redis("SET", "n", countOf(p)+1) }
+	require.Regexp(t, `(?s)^INCONCLUSIVE.*a token in free as a lock`, borrowing("free", add).text)
+	locked := borrowing("free", func(p proc) { whileLocked(p, func() { add(p) }) })
+	require.Regexp(t, `(?s)^PASS.*the use of free as a lock`, locked.text)
+	require.Empty(t, locked.Findings)
+	require.NotContains(t, borrowing("done", add).text, "a token in")
+}
+
+func TestFieldThatIsSwappedAndCountedDownIsNoLock(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const swap = `if redis.call("hget", KEYS[1], "stock") == ARGV[1] then return redis.call("hset", KEYS[1], "stock", 9) end`
+	for _, field := range []string{"stock", "pending"} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			whileLocked(p, func() {
+				p.Redis("EVAL", swap, 1, "shop", p.Redis("HGET", "shop", "stock"))
+				if field == "pending" {
+					p.Redis("HINCRBY", "shop", field, 1)
+				}
+				p.Redis("HINCRBY", "shop", field, -1)
+			})
+		}, seededWith("HSET", "shop", "stock", 2))
+		require.NotContains(t, o.Lock.Keys, "shop")
+		require.Equal(t, testreport.Pass, o.Status)
+	}
+}
+
+func TestThrottleThatLosesAnUpdateHasNoLeaseToBlame(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Pauses, func(p proc) {
+		p.Serve(":80", func(string) int {
+			if p.Redis("GET", "last") != "nil" {
+				return http.StatusTooManyRequests
+			}
+			p.Sleep(20 * time.Millisecond)
+			token := make([]byte, 8)
+			p.Random(token)
+			p.Redis("SET", "last", hex.EncodeToString(token), "EX", 86400)
+			return http.StatusOK
+		})
+	}, requesting("POST /sms"))
+	require.Equal(t, testreport.Fail, o.Status)
+	require.NotContains(t, o.text, "Limits of this design")
+}
+
+func TestWaiterThatPeeksAtASignalDoesNoWork(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const acquire = `if redis.call("set", KEYS[1], ARGV[1], "NX", "EX", 10) then redis.call("del", KEYS[2]) return 1 end`
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		for p.Redis("EVAL", acquire, 2, "lock", "signal", p.Name()) != "1" {
+			p.Redis("BRPOPLPUSH", "signal", "signal", 1)
+			p.Sleep(100 * time.Millisecond)
+		}
+		p.Sleep(time.Second)
+		p.Redis("EVAL", `redis.call("get", KEYS[1]) return redis.call("lpush", KEYS[2], 1)`, 2, "lock", "signal")
+	})
+	require.NotContains(t, o.text, "works-without-lock")
+}
