@@ -2,6 +2,8 @@ package judge
 
 import (
 	"slices"
+	"strconv"
+	"strings"
 
 	"locksim/history"
 	"locksim/internal/fault"
@@ -49,13 +51,39 @@ func (r *Run) acceptedUncheckedWrite(solo *Run) bool {
 	})
 }
 
-// mayRaiseFence reports whether a write is an increment that, in this run, comes before another write of its hold.
+// mayRaiseFence reports whether a write is an increment that, in this run, comes before another write of its hold that may depend on it.
 func (r *Run) mayRaiseFence(write *evidence.Request) bool {
 	other := func(e evidence.Effect) bool { return e.Kind == evidence.Write && (!e.Relative || e.Appends || e.Takes) }
 	signature := write.Signature()
 	i := slices.IndexFunc(r.Requests, func(q *evidence.Request) bool { return q.Hold != nil && q.Signature() == signature })
-	return i >= 0 && !slices.ContainsFunc(write.Effects, other) &&
-		slices.ContainsFunc(r.Requests[i+1:], func(q *evidence.Request) bool { return q.Hold == r.Requests[i].Hold && q.WritesData() })
+	if i < 0 || slices.ContainsFunc(write.Effects, other) {
+		return false
+	}
+	increment := r.Requests[i]
+	isData := func(key string) bool { return !increment.Hold.Covers(key) }
+	later := slices.DeleteFunc(slices.Clone(r.Requests[i+1:]), func(q *evidence.Request) bool {
+		return q.Hold != increment.Hold || !q.HasOn(isData, evidence.Read, evidence.Write)
+	})
+	return slices.ContainsFunc(later, (*evidence.Request).WritesData) && mayCheck(later, increment)
+}
+
+// mayCheck reports whether some requests use the counter of an increment, or may compare the number that it has returned.
+func mayCheck(later []*evidence.Request, increment *evidence.Request) bool {
+	isCounter := func(key string) bool {
+		return increment.HasOn(func(own string) bool { return own == key }, evidence.Write)
+	}
+	usesCounter := func(q *evidence.Request) bool { return q.HasOn(isCounter, evidence.Read, evidence.Write) }
+	_, err := strconv.Atoi(increment.Reply)
+	isHidden := err != nil // The number is somewhere in a row or a document.
+	mayCarry := func(q *evidence.Request) bool {
+		stores := func(e evidence.Effect) bool { return strings.Contains(e.Value, increment.Reply) }
+		return isHidden || q.Fence != 0 || strings.Contains(q.Text, increment.Reply) || slices.ContainsFunc(q.Effects, stores)
+	}
+	mayCompare := func(q *evidence.Request) bool { // A write that only requires a missing key does not.
+		reads := func(e evidence.Effect) bool { return e.Kind == evidence.Read && !e.Blind }
+		return !q.Has(evidence.Grant) || len(q.Keys) > 1 || slices.ContainsFunc(q.Effects, reads)
+	}
+	return slices.ContainsFunc(later, usesCounter) || slices.ContainsFunc(later, mayCarry) && slices.ContainsFunc(later, mayCompare)
 }
 
 // lastCheckBefore returns when the holder behind a write has last read data or been checked by the store, up to that write.
