@@ -128,3 +128,25 @@ func TestReadOfAWriteThatRedisHasAnnouncedMayBeStale(t *testing.T) {
 		}))
 	}
 }
+
+func TestValueOfALocksParentIsDataExceptInEarlierSavedRuns(t *testing.T) {
+	deposit := func(p *guesttest.Process) {
+		c := connect(t, p, "n1", longTimeout)
+		c.call(creation(create, "/lock", "", persistent))
+		c.call(creation(create, "/lock/", "", ephemeral|sequential))
+		c.call(request{getChildren, "/lock", false})
+		c.call(request{getData, "/lock", false})
+		c.call(request{setData, "/lock", "1", -1})
+	}
+	options := process.Options{Lock: evidence.Patterns{"/lock"}, Unmarked: true}
+	for _, isData := range []bool{false, true} {
+		log := wiretest.SimulateWith(t, servers, "", options, deposit)
+		read, write := log.Requests[4], log.Requests[5]
+		require.Equal(t, isData, write.WritesData())
+		require.Equal(t, write.Keys, read.Keys)
+		require.NotNil(t, write.Hold)
+		for _, readings := range log.LearnedOptions {
+			options.Protocol = append(options.Protocol, readings[0].Option)
+		}
+	}
+}

@@ -16,6 +16,10 @@ import (
 // directoryOption is a learned option. It names a family of nodes that get children, and so are neither locks nor data.
 const directoryOption = "zookeeper-directory="
 
+// valueOption is another. It names a family of nodes that are the parent of a queue, and whose value is set too.
+// The path then stands for the lock, and with valuePrefix for the data.
+const valueOption, valuePrefix = "zookeeper-value=", "value:"
+
 // ledger turns committed changes into claims.
 //
 // A sequential node is a ticket in a queue, and the lock is named after its parent or its prefix. The owner is
@@ -53,6 +57,10 @@ func (l *ledger) find(name string) *entry {
 func (l *ledger) keyOf(c *conn, op operation) string {
 	if op.isSequential() {
 		return c.lockOfTicket(op)
+	}
+	usesValue := op.code == opGetData || op.code == opSetData || op.code == opCheck
+	if usesValue && c.Client.Option(valueOption+evidence.Family(op.path)) {
+		return valuePrefix + op.path
 	}
 	if e := l.find(op.path); e != nil {
 		return e.key
@@ -157,6 +165,7 @@ func (l *ledger) recordChange(c *conn, m *member, r *evidence.Request, change ch
 	if change.kind == created {
 		l.learnDirectory(c, path.Dir(change.path))
 	}
+	l.learnValue(c, m.tree, op)
 	isDirectory := change.node.container || c.isDirectory(change.path)
 	if isDirectory && len(change.node.data) == 0 {
 		return
@@ -169,7 +178,7 @@ func (l *ledger) recordChange(c *conn, m *member, r *evidence.Request, change ch
 		Kind: evidence.Write, Key: key, Value: string(op.data), Deletes: change.kind == deleted,
 		Conditional: op.hasVersion() || op.code.creates() && !op.isSequential(), Appends: op.isSequential(), Relative: op.isSequential(),
 	}
-	if key != change.path && !op.isSequential() { // It concerns one node of a queue.
+	if key != change.path && key != valuePrefix+change.path && !op.isSequential() { // It concerns one node of a queue.
 		write.Field = path.Base(change.path)
 	}
 	r.Effects = append(r.Effects, write)
@@ -194,6 +203,22 @@ func (l *ledger) learnDirectory(c *conn, name string) {
 	log, option := c.Client.Log(), directoryOption+evidence.Family(name)
 	if l.find(name) != nil && !c.Client.Option(option) {
 		log.Learn(evidence.Reading{Option: option})
+	}
+}
+
+// learnValue is for each write, since either the value or the first ticket may come first.
+func (l *ledger) learnValue(c *conn, t tree, op operation) {
+	name := op.path
+	if op.isSequential() {
+		name = c.lockOfTicket(op)
+	}
+	if t[name].version == 0 || len(t[name].data) == 0 {
+		return
+	}
+	isTicket := func(op operation) bool { return op.isSequential() && op.isEphemeral() }
+	hasQueue := isTicket(op) || slices.ContainsFunc(l.entries, func(e *entry) bool { return e.key == name && isTicket(e.op) })
+	if option := valueOption + evidence.Family(name); hasQueue && !c.Client.Option(option) {
+		c.Client.Log().Learn(evidence.Reading{Option: option})
 	}
 }
 
