@@ -37,6 +37,8 @@ type tie struct {
 	session string
 	// until is the true time at which it has to end.
 	until time.Duration
+	// needsServers means that it also ends in a partition, by serfHealth or its own TTL.
+	needsServers bool
 	// lease is the session's evidence if the check's TTL is its shortest, or else nil.
 	lease *session.Session
 }
@@ -230,6 +232,7 @@ func (c *conn) setHealth(k *check, healthy bool, r *evidence.Request) {
 	}
 	for _, t := range k.ties {
 		t.until = k.healthyUntil
+		behaviours.CheckIf(healthy && t.needsServers, c.everywhere(), localPass)
 		switch leader := c.Node.Leader(); {
 		case !healthy && leader != nil:
 			c.member(leader).watch(t)

@@ -146,6 +146,9 @@ func TestWhatIsNotSimulatedIsListed(t *testing.T) {
 		register + `|PUT /v1/agent/check/update/service:a {"Status":"passing"}`: {},
 		register + `|PUT /v1/agent/check/update/service:a {"Status":"ok"}`:      {"an unknown status of a Consul check": false},
 
+		`PUT /v1/session/create?dc=dc1 {"Checks":[]}`: {},
+		`PUT /v1/session/create?dc=b {"Checks":[]}`:   {"a Consul session in another datacenter": false},
+
 		reaped: {},
 		reaped + `|PUT /v1/agent/check/pass/k|PUT /v1/session/create {"Checks":["k"]}`: {
 			"the field DeregisterCriticalServiceAfter of a Consul check": false, agent: false,
@@ -192,6 +195,7 @@ func TestRegistrationWithAWrongTypeIsRefused(t *testing.T) {
 func TestWhatAHolderMayRelyOnIsListed(t *testing.T) {
 	const service, check = `PUT /v1/agent/service/register {"Name":"a"`, `PUT /v1/agent/check/register {"Name":"k","TTL":"9s"`
 	const released = "PUT /v1/kv/lock?release=SESSION 1|"
+	const cursor = `PUT /v1/kv/lock?release=SESSION {"next":100,"by":"c1"}|GET /v1/kv/lock|PUT /v1/kv/lock?acquire=SESSION `
 	const read, order = ` [{"KV":{"Verb":"get","Key":"n"}}]`, "order of lease or session IDs"
 	for _, c := range []struct{ listed, control, words string }{
 		{"PUT /v1/kv/n SESSION", "PUT /v1/kv/lock?acquire=SESSION SESSION", order},
@@ -199,6 +203,9 @@ func TestWhatAHolderMayRelyOnIsListed(t *testing.T) {
 		{"GET /v1/kv/l?recurse&consistent", "GET /v1/kv/lock", "semaphore"},
 		{"PUT /v1/kv/lock 1|PUT /v1/kv/lock?release=SESSION 2", "PUT /v1/kv/lock 1|PUT /v1/kv/lock?release=SESSION", "lock itself"},
 		{released + "PUT /v1/kv/lock?acquire=SESSION 2", released + "PUT /v1/kv/lock?acquire=SESSION me", "lock itself"},
+		{cursor + `{"next":200,"by":"c2"}`, cursor + `{"next":100,"by":"c2"}`, "lock itself"},
+		{cursor + `{"next":99,"by":"c1"}`, cursor + `{"next":1700000000,"by":"c1"}`, "lock itself"},
+		{"GET /v1/session/node/c1", "GET /v1/session/info/SESSION", "share a Consul agent"},
 		{"GET /v1/kv/n?index=99&wait=1s", "GET /v1/kv/lock?index=99&wait=1s", "missing"},
 		{service + "}|GET /v1/catalog/services", "GET /v1/catalog/services", "catalog"},
 		{`PUT /v1/txn [{"KV":{"Verb":"set"}}]`, `PUT /v1/txn [{"KV":{"Verb":"set","Key":"n"}}]`, "empty key"},
@@ -346,4 +353,26 @@ func TestOnlyOpenConnectionsCountTowardsTheLimit(t *testing.T) {
 			}
 		}))
 	}
+}
+
+func TestCheckThatPassesWhileItsSessionCanEndIsListed(t *testing.T) {
+	for session, want := range map[string]bool{`"Checks":["k"]`: true, `"NodeChecks":["k"],"TTL":"20s"`: true, `"NodeChecks":["k"]`: false} {
+		log := simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			c.call(`PUT /v1/agent/check/register {"Name":"k","TTL":"9s","Status":"passing"}`)
+			c.newSession("{" + session + "}")
+			c.call("PUT /v1/agent/check/pass/k")
+		})
+		_, listed := wiretest.Omissions(log)["a Consul check that passes during a partition"]
+		require.Equal(t, want, listed, session)
+	}
+}
+
+func TestStaleReadQualifiesOnlyWhatItReads(t *testing.T) {
+	log := simulate(t, "", func(p *guesttest.Process) {
+		dial(t, p, "n1").call("GET /v1/kv/done?stale")
+		dial(t, p, "n1").call("GET /v1/kv/other")
+	})
+	require.Contains(t, log.Omissions[0].Faults, "contention")
+	require.Equal(t, evidence.Reach{Requests: log.Requests[:1]}, log.Omissions[0].Reach)
 }

@@ -33,11 +33,15 @@ const (
 	delayedWatch    = "a waiter that sleeps through the end of a lock-delay"
 	manyConnections = "over 200 connections from one client to Consul"
 	jointEnd        = "the end of several Consul sessions through one check"
+	localPass       = "a Consul check that passes during a partition"
+	remoteSession   = "a Consul session in another datacenter"
+	sharedAgent     = "copies that share a Consul agent"
 	malformedID     = "a malformed ID of a Consul session"
 )
 
 const (
 	agentMayRefuse = "a real agent may answer with an error"
+	ownAgent       = "each copy has its own Consul agent"
 	onlyEnterprise = "only Consul Enterprise accepts it"
 )
 
@@ -147,8 +151,16 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: agentLoss,
 			Reason: "each copy is taken to have an agent on its own machine; a session that is created through a server or a shared " +
 				"agent ends about 7 s after that goes down, whatever its TTL",
-			Faults: []string{"restart", "power-loss", "hang", "leader-loss", "together"}, Assumption: "each copy has its own Consul agent"},
-		{Support: declared.Listed, Names: staleRead, Reason: followersLag},
+			Faults: []string{"restart", "power-loss", "hang", "leader-loss", "together"}, Assumption: ownAgent},
+		{Support: declared.Listed, Names: sharedAgent, Reason: "the sessions of its node then include those of live rivals",
+			Faults: evidence.Races, Assumption: ownAgent},
+		{Support: declared.Listed, Names: localPass,
+			Reason: "the update fails here, but a real agent answers 200 by itself while the session ends; renew or read the session too",
+			Faults: []string{"partition", "together"}, Assumption: "a passed check is not taken for a live session"},
+		{Support: declared.Listed, Names: remoteSession, Reason: "real servers refuse it, since its node is not in their catalog",
+			Faults: []string{"contention"}, Assumption: "dc names the agent's own datacenter"},
+		{Support: declared.Listed, Names: staleRead, Reason: followersLag,
+			Faults: evidence.Races, Assumption: "a stale read from Consul does no harm"},
 		{Support: declared.Listed, Names: missingWatch, Reason: "a real one can return early with 404, when another key is written"},
 		{Support: declared.Listed, Names: delayedWatch,
 			Reason: "that end wakes no blocking query, so it may wait for ever; while the key has no session, retry every few seconds",

@@ -41,6 +41,7 @@ func (x *call) checkInput() {
 	case strings.HasPrefix(path, sessionsPath+"create"):
 		use = x.conn.everywhere()
 		sessionFields.Check(use, fieldsOf(x.Content)...)
+		behaviours.CheckIf(cmp.Or(query.Get("dc"), datacenter) != datacenter, use, remoteSession)
 	case strings.HasPrefix(path, sessionsPath) && query.Has("index"):
 		behaviours.Check(use, sessionWatch)
 	case registration.MatchString(path) && slices.ContainsFunc(x.conn.cluster.checks, (*check).isTied):

@@ -37,6 +37,7 @@ func (x *call) routeSession(path string) {
 	case "GET info":
 		x.listSessions(path, id, func(info sessionInfo) bool { return info.ID == id })
 	case "GET node":
+		behaviours.CheckIf(id == x.conn.agent(), x.conn.everywhere(), sharedAgent)
 		x.listSessions(path, "", func(info sessionInfo) bool { return info.Node == id })
 	case "GET list":
 		x.listSessions(path, "", func(sessionInfo) bool { return true })
@@ -130,7 +131,7 @@ func (x *call) createSession() {
 		}
 		ties := make([]*tie, len(checks))
 		for i, k := range checks {
-			ties[i] = &tie{until: k.healthyUntil}
+			ties[i] = &tie{until: k.healthyUntil, needsServers: agent != "" || ttl > 0}
 			k.ties = append(k.ties, ties[i])
 		}
 		x.propose(func(m *member, e raft.Entry, r *evidence.Request) (response, []change) {

@@ -5,6 +5,7 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
 )
 
 // A real follower passes the leader's answer to a write on before it has applied that write. The nodes here do not, so without
@@ -25,9 +26,7 @@ func (c *conn) noteConsistency(read *evidence.Request, stale bool) {
 	for _, e := range read.Effects {
 		c.cluster.staleReads[clientKey{c.agent(), e.Key}] = stale
 	}
-	if stale {
-		behaviours.Check(c.everywhere(), staleRead)
-	}
+	behaviours.CheckIf(stale, declared.Use{Client: c.Client, Request: read}, staleRead)
 }
 
 // noteBasis rules out a pass if a write may replace a value that its client has missed. A check of the index would refuse it.

@@ -19,6 +19,7 @@ const (
 	computedSetting   = "set_config with a computed name"
 	fastPath          = "a fast-path call to PostgreSQL"
 	severalAddresses  = "separate PostgreSQL servers behind the program's addresses"
+	unnamedPooler     = "the pooler that the program's address suggests"
 	cachedSequence    = "the order of values from a sequence with CACHE"
 	manyConnections   = "the limit on connections to PostgreSQL"
 	racingSetval      = "races around setval"
@@ -214,6 +215,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: severalAddresses,
 			Reason: "all lead to the primary here; a real replica lags even without a fault, and has its own advisory locks",
 			Faults: evidence.Races, Assumption: "the addresses name one server"},
+		{Support: declared.Listed, Names: unnamedPooler,
+			Reason: "each connection keeps its session here, with its locks and settings; use --pooler transaction",
+			Faults: evidence.Races, Assumption: "the pooler is in session mode"},
 		{Support: declared.Untested, Names: fastPath,
 			Reason: "its function is not known; drivers use it for large objects, which are not observed"},
 		{Support: declared.Untested, Names: computedSQL,

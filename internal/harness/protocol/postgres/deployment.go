@@ -25,6 +25,9 @@ func (c *conn) sharedBy(s sqltext.Tokens) (names []string) {
 	return names
 }
 
+// poolerAddress matches the usual host names of poolers, and the ports of PgBouncer and Supavisor.
+var poolerAddress = regexp.MustCompile(`bouncer|pooler|pgcat|:(6432|6543)$`)
+
 func (c *conn) checkDeployment(s statement, tokens sqltext.Tokens) {
 	use := c.current.Use()
 	for _, name := range c.sharedBy(tokens) {
@@ -32,6 +35,7 @@ func (c *conn) checkDeployment(s statement, tokens sqltext.Tokens) {
 			behaviours.Check(use, "the use of "+name+" in two PostgreSQL databases")
 		}
 		behaviours.CheckIf(c.current.UsesOtherAddress(c.address), use, severalAddresses)
+		behaviours.CheckIf(c.server.Pooler == "" && poolerAddress.MatchString(c.address), use, unnamedPooler)
 	}
 	if c.server.Pooler != "" {
 		executed := withoutBodies(tokens)

@@ -1,6 +1,7 @@
 package raftconn
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 
@@ -55,13 +56,36 @@ func (c *Conn) CheckWrite(r *evidence.Request, w Write) {
 		return
 	}
 	// An acquire may store its owner, and a release may clear that.
-	storesData := w.Before != "" && w.After != "" && (!r.Has(evidence.Grant) || w.increments())
+	storesData := w.Before != "" && w.After != "" && (!r.Has(evidence.Grant) || w.increments() || w.changesNumber() && c.hasRead(r, w.Key))
 	Keys.CheckIf(storesData, declared.Use{Client: c.Client, Service: r.Service}, dataInLock)
 }
 
 func (w Write) increments() bool {
 	n, err := strconv.Atoi(w.Before)
 	return err == nil && w.After == strconv.Itoa(n+1)
+}
+
+// word keeps a host name, an address, a UUID or a date in one piece.
+var word = regexp.MustCompile(`\w+([.:@-]\w+)*`)
+
+// changesNumber reports whether a value keeps its form and gets another number, such as a cursor or a balance.
+func (w Write) changesNumber() bool {
+	isNumber := func(text string) bool {
+		const unixTimesFrom = 1e9
+		n, err := strconv.ParseFloat(text, 64)
+		return err == nil && n < unixTimesFrom
+	}
+	before, after := word.FindAllString(w.Before, -1), word.FindAllString(w.After, -1)
+	return len(before) == len(after) &&
+		!slices.EqualFunc(before, after, func(a, b string) bool { return a == b || !isNumber(a) || !isNumber(b) })
+}
+
+// hasRead reports whether the client of a request has got the value of a key before.
+func (c *Conn) hasRead(r *evidence.Request, key string) bool {
+	reads := func(e evidence.Effect) bool { return e.Kind == evidence.Read && e.Key == key && !e.Blind }
+	return slices.ContainsFunc(c.Client.Log().Requests, func(q *evidence.Request) bool {
+		return q.Client == r.Client && q.Sent.Before(r.Sent) && slices.ContainsFunc(q.Effects, reads)
+	})
 }
 
 // CheckListing is for each key that a read of a prefix has found. Claim is the key's latest, or nil.

@@ -19,6 +19,8 @@ const serverIdleTimeout = 10 * time.Minute
 const (
 	fullPool   = "a full pool in the pooler"
 	leakedLock = "a session lock that a transaction has left in the pool"
+	hiddenLock = "a session lock that a routine or a failed statement leaves behind"
+	lockedOut  = "the next client gets that connection here, but in a busy pool it is locked out; use pg_advisory_xact_lock"
 )
 
 // Pooling is a list of every product that is [Poolable].
@@ -28,9 +30,8 @@ var Pooling = &declared.List{
 		{Support: declared.Listed, Names: fullPool,
 			Reason: "a client uses a second connection during a transaction, and would wait for it if rivals had taken all others",
 			Faults: []string{"contention"}, Assumption: "the pool has a connection to spare"},
-		{Support: declared.Listed, Names: leakedLock,
-			Reason: "the next client gets that connection here, but in a busy pool it is locked out; use pg_advisory_xact_lock",
-			Faults: []string{"server-error", "error-outage", "together"}},
+		{Support: declared.Listed, Names: leakedLock, Reason: lockedOut, Faults: []string{"server-error", "error-outage", "together"}},
+		{Support: declared.Untested, Names: hiddenLock, Reason: lockedOut, Unprovoked: true, Faults: evidence.Races},
 	},
 }
 
@@ -128,8 +129,14 @@ func (s *Server) takeBack(x *Session) {
 		return
 	}
 	x.borrower, s.idle = nil, append(s.idle, x)
-	for _, lock := range x.locks { // One from outside a transaction block is meant to stay, and the rules judge it.
-		Pooling.CheckIf(lock.acquire.isTested() && lock.acquire.LeavesTransactionOpen, lock.acquire.UseOfServer(), leakedLock)
+	for _, lock := range x.locks { // One that a client has asked for outside a transaction block is meant to stay, and the rules judge it.
+		switch c := lock.acquire; {
+		case !c.isTested():
+		case c.Failed || s.product.LockArguments(c.identity) == "":
+			Pooling.Check(c.UseOfServer(), hiddenLock)
+		case c.LeavesTransactionOpen:
+			Pooling.Check(c.UseOfServer(), leakedLock)
+		}
 	}
 	if len(x.locks) > 0 { // Otherwise its end changes nothing, and would only keep the run from falling quiet.
 		x.idleAlarm = s.node.After(clock.Monotonic, serverIdleTimeout, func() {

@@ -88,6 +88,7 @@ func TestWhatIsOneHereAndSeveralInProduction(t *testing.T) {
 func TestStateThatStaysInThePoolIsListed(t *testing.T) {
 	t.Parallel()
 	db := database.Postgres{Pooler: database.TransactionMode, Schema: `CREATE TABLE a (id serial, n int); CREATE TABLE b (n int);
+		CREATE FUNCTION take() RETURNS void LANGUAGE sql AS 'SELECT pg_advisory_lock(1)';
 		ALTER DATABASE postgres SET default_transaction_isolation = serializable`}
 	const draw, use = "INSERT INTO a DEFAULT VALUES|", "INSERT INTO b VALUES (currval('a_id_seq'))"
 	const lock, session = "BEGIN|SELECT pg_advisory_lock(1)|", "SET SESSION CHARACTERISTICS AS TRANSACTION "
@@ -102,12 +103,20 @@ func TestStateThatStaysInThePoolIsListed(t *testing.T) {
 		{"temporary", "CREATE TABLE IF NOT EXISTS pg_temp.t ()", "DROP TABLE IF EXISTS pg_temp.t"},
 		{"weaker isolation", session + "ISOLATION LEVEL READ COMMITTED", "BEGIN ISOLATION LEVEL READ COMMITTED"},
 		{"read_only", session + "READ ONLY", session + "READ WRITE"},
+		{"a routine", "DO 'BEGIN PERFORM take(); END'", "DO 'BEGIN PERFORM take(); PERFORM pg_advisory_unlock(1); END'"},
 		{"left in the pool", lock + "ROLLBACK", lock + "SELECT pg_advisory_unlock(1)|COMMIT"},
 	} {
 		t.Run(c.want, func(t *testing.T) {
 			wiretest.RequireListed(t, "", converse(t, db, c.control))
 			wiretest.RequireListed(t, c.want, converse(t, db, c.requests))
 		})
+	}
+}
+
+func TestAddressOfAPoolerIsListed(t *testing.T) {
+	t.Parallel()
+	for host, want := range map[string]string{"pgbouncer": "pooler", "db": ""} {
+		wiretest.RequireListed(t, want, converse(t, database.Postgres{}, "@"+host+" app app|SELECT pg_advisory_lock(1)"))
 	}
 }
 

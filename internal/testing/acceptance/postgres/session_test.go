@@ -30,7 +30,7 @@ type session struct {
 }
 
 func (s *session) connect() {
-	s.conn = s.Dial("db.example:6432")
+	s.conn = s.Dial("db.example:5433")
 	s.exchange(wire.Startup(wire.Version3, "user", "anyone", "database", "anything"))
 }
 
