@@ -55,24 +55,26 @@ func (c *conn) isDefault(state string) bool {
 
 // usesEarlierDraw reports whether a statement asks for a value of a sequence that its own transaction has not drawn.
 func (c *conn) usesEarlierDraw(s statement, tokens sqltext.Tokens) bool {
-	if !tokens.Has("lastval", "currval") {
+	schema := c.schemaInputs()
+	if !slices.ContainsFunc(tokens, schema.isLastValue) {
 		return false
 	}
 	var filled sqltext.Tokens
 	inserted := false
+	mayDraw := func(word string) bool { return schema.defined[word] && !schema.asksForDraw[word] }
 	for _, step := range slices.Concat(c.transaction.steps, c.current.Tokens.Statements()) {
-		if step.Has("nextval", "setval") || slices.ContainsFunc(step, func(word string) bool { return c.schemaInputs().defined[word] }) {
+		if step.Has("nextval", "setval") || slices.ContainsFunc(step, mayDraw) {
 			return false
 		}
 		if step.Has("insert", "merge") {
 			filled = append(filled, step.Targets()...)
-			asks := slices.IndexFunc(step, func(word string) bool { return word == "lastval" || word == "currval" })
+			asks := slices.IndexFunc(step, schema.isLastValue)
 			inserted = inserted || asks < 0 || step[:asks].Has("returning")
 		}
 	}
 	values := sqltext.Values(s.sql, s.parameters)
 	for i, word := range tokens {
-		if word != "lastval" && word != "currval" {
+		if !schema.isLastValue(word) {
 			continue
 		}
 		owner := c.tableOfSequence(values[i:min(i+2+len(tokens[i:].Arguments(word)), len(values))])

@@ -79,6 +79,8 @@ type schemaInputs struct {
 	byName map[string][]input
 	// defined is the set of the names that the schema defines, which may look like the server's own.
 	defined map[string]bool
+	// asksForDraw is the set of the routines that call lastval or currval before they can have drawn a value.
+	asksForDraw map[string]bool
 	// raisesIsolation means that transactions have a stronger level than read committed by default.
 	raisesIsolation bool
 	// limits holds those of each role that can log in.
@@ -95,7 +97,7 @@ func (db *instance) loadInputs() error {
 
 func newSchemaInputs(rows [][]string) schemaInputs {
 	s, code := schemaInputs{byName: map[string][]input{}, defined: map[string]bool{}}, make([]sqltext.Tokens, len(rows))
-	s.limits = map[string][]accessLimit{}
+	s.limits, s.asksForDraw = map[string][]accessLimit{}, map[string]bool{}
 	for i, row := range rows {
 		switch kind, name, text := row[0], row[1], row[2]; kind {
 		case "extension":
@@ -131,12 +133,23 @@ func newSchemaInputs(rows [][]string) schemaInputs {
 	}
 	for grown := true; grown; { // Each round follows the calls one level further.
 		grown = false
+		for _, routine := range s.wrappers {
+			i := slices.IndexFunc(routine.Body, s.isLastValue)
+			if i >= 0 && !routine.Body[:i].Has("nextval", "setval", "insert", "merge") && !s.asksForDraw[routine.Name] {
+				s.asksForDraw[routine.Name], grown = true, true
+			}
+		}
 		for i, row := range rows {
 			body := statement{sql: row[2]}
 			grown = s.add(row[1], s.expand(body.names(code[i]), body.innerInputs(code[i]))) || grown
 		}
 	}
 	return s
+}
+
+// isLastValue reports whether a function needs a value that its session has drawn before.
+func (s schemaInputs) isLastValue(name string) bool {
+	return name == "lastval" || name == "currval" || s.asksForDraw[name]
 }
 
 // add keeps the inputs that a result would name, and reports whether any is new.

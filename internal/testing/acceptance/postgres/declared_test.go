@@ -88,6 +88,7 @@ func TestWhatIsOneHereAndSeveralInProduction(t *testing.T) {
 func TestStateThatStaysInThePoolIsListed(t *testing.T) {
 	t.Parallel()
 	db := database.Postgres{Pooler: database.TransactionMode, Schema: `CREATE TABLE a (id serial, n int); CREATE TABLE b (n int);
+		CREATE FUNCTION newest() RETURNS bigint LANGUAGE sql AS 'SELECT lastval()';
 		CREATE FUNCTION take() RETURNS void LANGUAGE sql AS 'SELECT pg_advisory_lock(1)';
 		ALTER DATABASE postgres SET default_transaction_isolation = serializable`}
 	const draw, use = "INSERT INTO a DEFAULT VALUES|", "INSERT INTO b VALUES (currval('a_id_seq'))"
@@ -97,6 +98,7 @@ func TestStateThatStaysInThePoolIsListed(t *testing.T) {
 		{"currval", draw + "BEGIN|INSERT INTO b VALUES (1)|" + use, draw + "INSERT INTO a (n) VALUES (currval('a_id_seq'))"},
 		{"lastval", draw + "BEGIN|SELECT abs(1)|SELECT lastval()", "INSERT INTO a DEFAULT VALUES; SELECT lastval()"},
 		{"lastval", draw + "INSERT INTO b VALUES (lastval())", "INSERT INTO a DEFAULT VALUES RETURNING lastval()"},
+		{"lastval", draw + "SELECT newest()", "BEGIN|" + draw + "SELECT newest()"},
 		{"temporary", "DROP TABLE IF EXISTS t; CREATE TEMP TABLE t ()", "CREATE TEMP TABLE t (); DROP TABLE t"},
 		{"temporary", "CREATE LOCAL TEMP TABLE t ()", "CREATE LOCAL TEMP TABLE t () ON COMMIT DROP"},
 		{"temporary", "SELECT 1 AS n INTO TEMP t", "SELECT 1 AS temp"},
