@@ -243,6 +243,8 @@ type Request struct {
 	Seams []int
 	// Stalled is when it began to wait at one of them.
 	Stalled Moment
+	// Valueless means that the reply only says what was done, as for an UPDATE without RETURNING.
+	Valueless bool
 	// Census means that it asks which other clients are there. A program can use its own presence as a lock.
 	Census bool
 	// Borrows means that it has taken a message from a shared queue, which has not been used up since: it is still

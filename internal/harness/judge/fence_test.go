@@ -25,4 +25,9 @@ func TestIncrementIsAFenceOnlyIfALaterRequestCanCheckIt(t *testing.T) {
 		solo := &Run{Log: &evidence.Log{Requests: []*evidence.Request{increment, later}}}
 		require.Equal(t, want, solo.mayRaiseFence(increment), later.Text)
 	}
+	solo := &Run{Log: &evidence.Log{Requests: []*evidence.Request{increment, write("UPDATE orders SET paid = 1 WHERE paid = 0", "orders")}}}
+	for reply, valueless := range map[string]bool{"UPDATE 1": true, "7, 1": false} {
+		increment.Reply, increment.Valueless = reply, valueless
+		require.Equal(t, !valueless, solo.mayRaiseFence(increment), reply)
+	}
 }

@@ -73,6 +73,9 @@ func mayCheck(later []*evidence.Request, increment *evidence.Request) bool {
 		return increment.HasOn(func(own string) bool { return own == key }, evidence.Write)
 	}
 	usesCounter := func(q *evidence.Request) bool { return q.HasOn(isCounter, evidence.Read, evidence.Write) }
+	if increment.Valueless {
+		return slices.ContainsFunc(later, usesCounter)
+	}
 	_, err := strconv.Atoi(increment.Reply)
 	isHidden := err != nil // The number is somewhere in a row or a document.
 	mayCarry := func(q *evidence.Request) bool {

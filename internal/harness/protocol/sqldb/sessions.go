@@ -242,6 +242,7 @@ func (s *Server) complete(x *Session) {
 		x.calls = nil
 	}
 	x.current, c.Reply = nil, cmp.Or(c.Reply, "OK")
+	c.Valueless = !c.ReturnedRows && !c.Tokens.Has("last_insert_id")
 	if !c.Background {
 		c.client.Executed(c.Request)
 	}
