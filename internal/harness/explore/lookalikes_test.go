@@ -84,3 +84,22 @@ func TestWaiterThatPeeksAtASignalDoesNoWork(t *testing.T) {
 	})
 	require.NotContains(t, o.text, "works-without-lock")
 }
+
+func TestCounterThatARivalSharesIsNoLock(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const consume = `redis.call("set", KEYS[1], 0, "EX", 60, "NX") return redis.call("incr", KEYS[1])`
+	for limit, locks := range map[string]int{"5": 0, "1": 1} {
+		o := testRoute(t, "POST /call", func(p proc) int {
+			if used := p.Redis("EVAL", consume, 1, "quota"); len(used) > 1 || used > limit {
+				return http.StatusTooManyRequests
+			}
+			p.Redis("INCR", "n")
+			return http.StatusOK
+		}, seededWith("SET", "n", 0))
+		require.Len(t, o.Lock.Keys, locks)
+		if locks == 0 {
+			require.Empty(t, o.Findings)
+		}
+	}
+}
