@@ -185,3 +185,15 @@ func TestListingIsACheckOfTheKeysThatItMayFind(t *testing.T) {
 		}
 	}
 }
+
+func TestIncrementBeyondALimitIsNoLostUpdate(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testRoute(t, "POST /hit", func(p proc) int {
+		if p.Redis("INCR", "visits"); countOf(p) < 4 {
+			p.Redis("INCR", "n")
+		}
+		return http.StatusOK
+	}, seededWith("SET", "n", 0))
+	require.Equal(t, []string{"not-serializable"}, o.rules(rules.Error))
+}

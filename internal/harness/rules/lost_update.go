@@ -53,7 +53,8 @@ func explainLostRace(run *judge.Run, n judge.NotSerializable) *Violation {
 // overwritesChange reports whether a conflict ends with a value that is computed from an old one, in the place of the rival's.
 func overwritesChange(run *judge.Run, x *outcome.Conflict) bool {
 	computes := func(e evidence.Effect) bool {
-		return e.Kind == evidence.Write && e.Key == x.Act.Key && !e.Appends && run.Spec.Computes(outcome.Write{Effect: e, Request: x.Act.Request})
+		replaces := e.Kind == evidence.Write && e.Key == x.Act.Key && !e.Appends && !e.Relative
+		return replaces && run.Spec.Computes(outcome.Write{Effect: e, Request: x.Act.Request})
 	}
 	reads := !x.Check.Writes && x.Check.Request != x.Act.Request && x.Check.Place == x.Act.Place
 	storesTheSame := x.Act.Writes && !x.Act.Request.Has(evidence.Write)
