@@ -163,7 +163,12 @@ func (a Access) precedes(b Access) bool {
 	case a.Writes:
 		return b.sees(a)
 	}
-	return b.Writes && a.sees(b)
+	return b.Writes && a.sees(b) && !a.waitsFor(b)
+}
+
+// waitsFor reports whether a read gets the lock on a row after a write of that. It then sees the write, however early it began.
+func (a Access) waitsFor(write Access) bool {
+	return write.to.Before(a.to) && a.Request.HasOn(func(key string) bool { return key == evidence.RowLock+write.Key }, evidence.Grant)
 }
 
 // Conflict is two operations of which neither has come first: Check precedes Change, and Other precedes Act.
