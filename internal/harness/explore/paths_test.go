@@ -1,6 +1,7 @@
 package explore_test
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
@@ -211,4 +212,20 @@ func TestRetriesBeyondTheLastRivalAreListed(t *testing.T) {
 		o := testWith(t, experiment.Everyday, func(p proc) { p.Log(strconv.FormatBool(swapsWithin(p, attempts))) }, seededWith("SET", "n", 0))
 		require.Equal(t, isListed, strings.Contains(o.text, "over 5 lost races"))
 	}
+}
+
+func TestRandomValueThatOnlyAThresholdStoresIsNotCompared(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testRoute(t, "POST /count", func(p proc) int {
+		p.Redis("SET", "account", `{"unlock": null}`, "NX")
+		if p.Redis("INCR", "n") == "7" {
+			code := make([]byte, 8)
+			p.Random(code)
+			p.Redis("GET", "n")
+			p.Redis("SET", "account", fmt.Sprintf(`{"unlock": "%x %d"}`, code, p.Wall()))
+		}
+		return http.StatusOK
+	}, seededWith("SET", "n", 0))
+	require.Empty(t, o.Findings)
 }

@@ -20,6 +20,8 @@ type masks struct {
 	fields map[string]wordMasks
 	// repeated is the set of the classes that some repeat has written. Nothing is known of the others.
 	repeated map[string]bool
+	// filled is the set of the paths at which some repeat has had a value.
+	filled map[string]bool
 	// unsteady is the set of the places in which a repeat has changed other records.
 	unsteady map[string]bool
 }
@@ -28,7 +30,7 @@ type masks struct {
 type wordMasks map[int][]bool
 
 func newMasks() masks {
-	return masks{fields: map[string]wordMasks{}, repeated: map[string]bool{}, unsteady: map[string]bool{},
+	return masks{fields: map[string]wordMasks{}, repeated: map[string]bool{}, filled: map[string]bool{}, unsteady: map[string]bool{},
 		keys: namePatterns{stable: map[string]bool{}}, members: namePatterns{stable: map[string]bool{}}}
 }
 
@@ -202,6 +204,7 @@ func wordsOf(value any) (text string, words [][]int) {
 }
 
 func (m *masks) learnValue(path string, a, b any) {
+	m.filled[path] = m.filled[path] || a != nil
 	switch x := a.(type) {
 	case map[string]any:
 		if y, ok := b.(map[string]any); ok && slices.Equal(slices.Sorted(maps.Keys(x)), slices.Sorted(maps.Keys(y))) {

@@ -1,6 +1,7 @@
 package outcome
 
 import (
+	"maps"
 	"slices"
 
 	"locksim/internal/harness/evidence"
@@ -49,4 +50,29 @@ func isBlind(x *change) bool {
 	return !slices.ContainsFunc(x.request.Effects, func(e evidence.Effect) bool {
 		return e.Key == x.Key && (e.Kind == evidence.Read && !e.Blind || e.Relative || e.Appends || e.Conditional || e.Saves)
 	})
+}
+
+// withUnknownFieldsMasked returns the trace, but compares of some fields only whether they are set: those that are empty in all
+// repeats, and that code fills which no sample reaches. Nothing has shown whether they vary, as the time of a lockout does.
+func (t *Trace) withUnknownFieldsMasked() *Trace {
+	m, unknown := &t.spec.masks, map[string]wordMasks{}
+	for _, c := range t.changes {
+		if t.spec.sampled[c.request.Signature()] {
+			continue
+		}
+		before, _ := decode(c.Old).(map[string]any) // Any other value has no fields.
+		after, _ := decode(c.New).(map[string]any)
+		for name, value := range after {
+			if path := m.classOf(c.Change) + "." + name; value != nil && before[name] == nil && !m.filled[path] {
+				unknown[path] = wordMasks{}
+			}
+		}
+	}
+	if len(unknown) == 0 {
+		return t
+	}
+	maps.Copy(unknown, m.fields)
+	spec, masked := *t.spec, *t
+	spec.masks.fields, masked.spec = unknown, &spec
+	return &masked
 }
