@@ -22,5 +22,5 @@ func (d *discovery) isSharedCounter(c *candidate, rival *runner.Run) bool {
 		return false
 	}
 	p := d.probe(c, rival)
-	return p.run != nil && !p.gates && counts(p.run, runner.ClientName(1))
+	return p.worksOn && counts(p.run, runner.ClientName(1))
 }

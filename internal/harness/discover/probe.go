@@ -31,6 +31,8 @@ type probed struct {
 	response
 	// gates means that the rival omits a write which it makes in the control, and refuted that all it omits is missing there too.
 	gates, refuted bool
+	// worksOn means that the rival omits no write of its solo run.
+	worksOn bool
 	// run is nil if there was nothing to try.
 	run *runner.Run
 }
@@ -66,7 +68,8 @@ func (d *discovery) probe(c *candidate, rival *runner.Run) probed {
 
 	v := visitOf(r, c, arrival)
 	omitted := slices.DeleteFunc(slices.Clone(work), func(q *evidence.Request) bool { return v.steps[stepOf(q)] })
-	p := probed{run: r}
+	writes := func(q *evidence.Request) bool { return q.Has(evidence.Write) }
+	p := probed{run: r, worksOn: !slices.ContainsFunc(omitted, writes)}
 	switch {
 	case v.overwrites || v.granted && len(v.refused) == 0:
 		p.response = proceeds
@@ -77,7 +80,7 @@ func (d *discovery) probe(c *candidate, rival *runner.Run) probed {
 	default:
 		control := meeting.With(fault.Before(last.Client, "request", c.claim.Request.Number).Do(fault.Kill(last.Client)))
 		confirmed := d.takenIn(control, c, omitted)
-		p.gates = slices.ContainsFunc(confirmed, func(q *evidence.Request) bool { return q.Has(evidence.Write) })
+		p.gates = slices.ContainsFunc(confirmed, writes)
 		p.refuted = len(omitted) > 0 && len(confirmed) == 0
 		// The control may fail for another lock of c1's. The very next step is evidence even so.
 		omits := len(confirmed) > 0 || len(omitted) > 0 && omitted[0] == work[0]
