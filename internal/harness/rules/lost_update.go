@@ -69,6 +69,10 @@ func repeatsRival(n judge.NotSerializable) bool {
 		isSame := func(x evidence.Effect) bool { return x.Kind == e.Kind && x.Key == e.Key && x.Value == e.Value }
 		return e.Kind == evidence.Write && !e.Relative && !e.Appends && !e.Deletes && slices.ContainsFunc(change.Effects, isSame)
 	}
+	// An ORM stores the other columns of a row again with an increment.
+	if slices.ContainsFunc(act.Request.Effects, func(e evidence.Effect) bool { return e.Relative && e.Key == act.Key }) {
+		return false
+	}
 	return len(n.Extra) == 0 && slices.Contains(n.Places, act.Place) && n.Conflict.Check.Key == act.Key &&
 		act.Request.Signature() == change.Signature() && slices.ContainsFunc(act.Request.Effects, isRepeat)
 }
