@@ -38,13 +38,14 @@ func TestFieldThatIsSwappedAndCountedDownIsNoLock(t *testing.T) {
 	const swap = `if redis.call("hget", KEYS[1], "stock") == ARGV[1] then return redis.call("hset", KEYS[1], "stock", 9) end`
 	for _, field := range []string{"stock", "pending"} {
 		o := testWith(t, experiment.Everyday, func(p proc) {
-			whileLocked(p, func() {
+			if p.Redis("SET", "lock", p.Name(), "NX", "EX", 10) == "OK" {
 				p.Redis("EVAL", swap, 1, "shop", p.Redis("HGET", "shop", "stock"))
 				if field == "pending" {
 					p.Redis("HINCRBY", "shop", field, 1)
 				}
 				p.Redis("HINCRBY", "shop", field, -1)
-			})
+				p.Redis("EVAL", `if redis.call("get", KEYS[1]) == ARGV[1] then redis.call("del", KEYS[1]) end`, 1, "lock", p.Name())
+			}
 		}, seededWith("HSET", "shop", "stock", 2))
 		require.NotContains(t, o.Lock.Keys, "shop")
 		require.Equal(t, testreport.Pass, o.Status)
@@ -75,9 +76,10 @@ func TestWaiterThatPeeksAtASignalDoesNoWork(t *testing.T) {
 	t.Parallel()
 	const acquire = `if redis.call("set", KEYS[1], ARGV[1], "NX", "EX", 10) then redis.call("del", KEYS[2]) return 1 end`
 	o := testWith(t, experiment.Everyday, func(p proc) {
+		p.Anonymous, p.Line = true, 1 // All of it is one call of a library.
 		for p.Redis("EVAL", acquire, 2, "lock", "signal", p.Name()) != "1" {
 			p.Redis("BRPOPLPUSH", "signal", "signal", 1)
-			p.Sleep(100 * time.Millisecond)
+			p.Sleep(time.Second)
 		}
 		p.Sleep(time.Second)
 		p.Redis("EVAL", `redis.call("get", KEYS[1]) return redis.call("lpush", KEYS[2], 1)`, 2, "lock", "signal")
