@@ -117,8 +117,7 @@ func triesToRelease(r *runner.Run, c *evidence.Claim) bool {
 
 // inferLocks returns the families of the keys that serve as locks in the solo runs of c1 and c2.
 func (d *discovery) inferLocks(first, second *runner.Run) evidence.Patterns {
-	all := d.ofOperations(d.candidates(first, second), d.report)
-	all = slices.DeleteFunc(all, func(c *candidate) bool { return d.isSharedCounter(c, second) })
+	all := d.withoutQuotas(d.ofOperations(d.candidates(first, second), d.report), second)
 	if len(all) == 1 && (all[0].actsAsLock() || all[0].isPrimitive()) {
 		return evidence.Patterns{all[0].family()}
 	}
@@ -132,7 +131,7 @@ func (d *discovery) inferLocks(first, second *runner.Run) evidence.Patterns {
 			d.report.AddGap(runner.Gap{What: "the key " + c.claim.Key,
 				Reason: "too many keys could be locks; name them with --lock", Blocking: true})
 			continue
-		} else if i < MaxProbes && !c.isPrimitive() {
+		} else if i < MaxProbes && !c.isPrimitive() && c.run == nil {
 			c.probed = d.probe(c, second)
 		}
 		switch holdsUp := c.holdsUp(); {

@@ -20,6 +20,8 @@ var disruptions = slices.Concat(evidence.Interruptions, evidence.Overlaps)
 var failures = slices.Concat(evidence.Crashes, []string{"reset", "lost-reply", "server-error", "error-outage", "partition", "hang",
 	"leader-loss", "split-brain", "late-request", "late-reply", "call-timeout"})
 
+const noLockInData = "no data serves as a lock"
+
 var splitCheckGap = runner.Gap{What: "a rival's change between a read and a write that no one lock covers",
 	Reason: "in a program that never ends, or between two critical sections, only a lost update is sure to show; " +
 		"say what is right with --once, --invariant or --check",
@@ -32,7 +34,7 @@ func (d *discovery) describeUnseen(solo *runner.Run) {
 	if places := trace.Borrowed(); len(places) > 0 {
 		d.report.AddGap(runner.Gap{What: "the use of " + someOf(places) + " as a lock",
 			Reason: "the program sets it for the time of its work; it is taken for data, so a dead or paused holder may go unnoticed",
-			Faults: slices.Concat(evidence.Races, disruptions), Assumption: "no data serves as a lock"})
+			Faults: slices.Concat(evidence.Races, disruptions), Assumption: noLockInData})
 	}
 	if len(d.Program.Fetches) > 0 && worksAfterLastAck(solo) {
 		d.report.AddGap(runner.Gap{What: "the loss of a job that is acknowledged before its work",

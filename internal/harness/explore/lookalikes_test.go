@@ -2,6 +2,7 @@ package explore_test
 
 import (
 	"encoding/hex"
+	"fmt"
 	"net/http"
 	"testing"
 	"time"
@@ -87,21 +88,35 @@ func TestWaiterThatPeeksAtASignalDoesNoWork(t *testing.T) {
 	require.NotContains(t, o.text, "works-without-lock")
 }
 
-func TestCounterThatARivalSharesIsNoLock(t *testing.T) {
+func TestQuotaThatARivalSharesIsNoLock(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	const consume = `redis.call("set", KEYS[1], 0, "EX", 60, "NX") return redis.call("incr", KEYS[1])`
-	for limit, locks := range map[string]int{"5": 0, "1": 1} {
-		o := testRoute(t, "POST /call", func(p proc) int {
-			if used := p.Redis("EVAL", consume, 1, "quota"); len(used) > 1 || used > limit {
-				return http.StatusTooManyRequests
-			}
-			p.Redis("INCR", "n")
-			return http.StatusOK
-		}, seededWith("SET", "n", 0))
-		require.Len(t, o.Lock.Keys, locks)
-		if locks == 0 {
-			require.Empty(t, o.Findings)
+	for name, script := range map[string]string{
+		"counter": `redis.call("set", k, 0, "EX", 60, "NX") if redis.call("incr", k) > limit then return 0 end`,
+		"log":     `if redis.call("llen", k) >= limit then return 0 end redis.call("lpush", k, ARGV[2])`,
+		"window":  `if redis.call("zcard", k) >= limit then return 0 end redis.call("zadd", k, 1, ARGV[2])`,
+		"bucket":  `local n = tonumber(redis.call("hget", k, "n") or limit) if n < 1 then return 0 end redis.call("hset", k, "n", n - 1)`,
+	} {
+		limiting := func(t *testing.T, limit int, works bool) outcome {
+			whole := `local k, limit = KEYS[1], tonumber(ARGV[1]) ` + script + ` redis.call("expire", k, 60) return 1`
+			return testRoute(t, "POST /call", func(p proc) int {
+				if p.Redis("EVAL", whole, 1, "quota", limit, fmt.Sprint(p.Name(), "-", int64(p.Wall()))) != "1" {
+					return http.StatusTooManyRequests
+				}
+				if works {
+					p.Redis("INCR", "n")
+				}
+				return http.StatusOK
+			}, seededWith("SET", "n", 0))
 		}
+		t.Run(name, func(t *testing.T) {
+			for _, works := range []bool{true, false} {
+				o := limiting(t, 5, works)
+				require.Empty(t, o.Lock.Keys)
+				require.Empty(t, o.Findings)
+				require.Contains(t, o.text, "the key quota as a lock")
+				require.Equal(t, []string{"quota"}, limiting(t, 1, works).Lock.Keys)
+			}
+		})
 	}
 }
