@@ -23,6 +23,11 @@ func isCached(r *runner.Run, c *evidence.Claim) bool {
 	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return slices.ContainsFunc(q.Effects, encloses) })
 }
 
+// isScratch reports whether a key is set without a condition and removed in the same atomic request, so that nobody sees it.
+func isScratch(c *evidence.Claim) bool {
+	return c.Traits.Expiry == evidence.ServerTTL && !c.Conditional && c.EndedBy == c.Request
+}
+
 // Without markers, a lock is whatever makes a rival wait or skip its work. Each key that could do so
 // is probed. Its name plays no part.
 
@@ -73,7 +78,7 @@ func (s *Profile) candidates(solos ...*runner.Run) []*candidate {
 				if effect.Kind != evidence.Grant || claim.Auxiliary || s.Program.Data.Match(claim.Key) || s.Program.Queue.Match(claim.Key) {
 					continue
 				}
-				if s.isSession(claim, r, solos) || isCached(r, claim) {
+				if s.isSession(claim, r, solos) || isCached(r, claim) || isScratch(claim) {
 					continue
 				}
 				c := &candidate{claim: claim, scene: r, released: claim.Surrendered()}

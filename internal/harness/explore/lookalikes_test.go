@@ -93,6 +93,7 @@ func TestQuotaThatARivalSharesIsNoLock(t *testing.T) {
 	t.Parallel()
 	for name, script := range map[string]string{
 		"counter": `redis.call("set", k, 0, "EX", 60, "NX") if redis.call("incr", k) > limit then return 0 end`,
+		"renamed": `redis.call("setex", "new", 60, 0) redis.call("renamenx", "new", k) if redis.call("incr", k) > limit then return 0 end`,
 		"log":     `if redis.call("llen", k) >= limit then return 0 end redis.call("lpush", k, ARGV[2])`,
 		"window":  `if redis.call("zcard", k) >= limit then return 0 end redis.call("zadd", k, 1, ARGV[2])`,
 		"bucket":  `local n = tonumber(redis.call("hget", k, "n") or limit) if n < 1 then return 0 end redis.call("hset", k, "n", n - 1)`,
