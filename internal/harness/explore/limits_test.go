@@ -197,3 +197,33 @@ func TestIncrementBeyondALimitIsNoLostUpdate(t *testing.T) {
 	}, seededWith("SET", "n", 0))
 	require.Equal(t, []string{"not-serializable"}, o.rules(rules.Error))
 }
+
+func TestLimitIsFoundAlthoughItsWindowPassesDuringTheRepeats(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testRoute(t, "POST /call", func(p proc) int {
+		if countOf(p) >= 4 && p.Redis("EXISTS", "window") == "1" {
+			return http.StatusTooManyRequests
+		}
+		p.Sleep(5 * time.Second)
+		p.Redis("INCR", "n")
+		return http.StatusOK
+	}, setUpBy(func(p proc) { p.Redis("SET", "n", 0); p.Redis("SET", "window", 1, "EX", 90) }))
+	require.Equal(t, testreport.Fail, o.Status)
+}
+
+func TestCheckThatOneLineRepeatsIsRacedAfterItsLastRead(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for _, o := range testCounter(t, func(p proc) int {
+		for range 2 {
+			if countOf(p) >= 6 {
+				return http.StatusTooManyRequests
+			}
+		}
+		p.Redis("INCR", "n")
+		return http.StatusOK
+	}) {
+		require.Equal(t, testreport.Fail, o.Status)
+	}
+}

@@ -125,23 +125,30 @@ func conflicting(r *runner.Run, client, visitor int, rival discover.Operation) (
 }
 
 // placesOf returns the requests of a caller after which a switch makes a difference: the first of each kind, but not the very last.
+// A repeated read counts too if a new kind of write follows, since it makes up for a switch after the first.
 func placesOf(r *runner.Run, client, visitor int, rival discover.Operation) []*evidence.Request {
 	return placesAmong(r, conflicting(r, client, visitor, rival))
 }
 
 func placesAmong(r *runner.Run, requests []*evidence.Request) (places []*evidence.Request) {
 	keys := map[string][]string{}
-	for _, q := range requests[:max(0, len(requests)-1)] {
-		kind, key := fmt.Sprint(q.Signature(), q.Has(evidence.Grant), q.Has(evidence.Write)), fmt.Sprint(q.Keys, q.Scans)
+	kindOf := func(q *evidence.Request) string {
+		return fmt.Sprint(q.Signature(), q.Has(evidence.Grant), q.Has(evidence.Write))
+	}
+	for i, q := range requests[:max(0, len(requests)-1)] {
+		next := requests[i+1]
+		isLastLook := isPlainRead(r, q) && next.WritesData() && len(keys[kindOf(next)]) == 0 && !r.Spec.UsesOnlyCaches(next)
+		kind, key := kindOf(q), fmt.Sprint(q.Keys, q.Scans)
 		if r.Spec.UsesOnlyCaches(q) { // Only its presence can matter, and the first look shows that.
 			if !isPlainRead(r, q) {
 				continue
 			}
-			kind = key
+			kind, isLastLook = key, false
 		}
 		// The votes of a quorum and the renewals of a lease have their own experiments.
 		isUpkeep := r.IsLockRequest(q) && q.Has(evidence.Renew) && !q.WritesData()
-		if q.Received.Happened() && !isUpkeep && !slices.Contains(keys[kind], key) && len(keys[kind]) < keysPerLine {
+		isNew := !slices.Contains(keys[kind], key) && len(keys[kind]) < keysPerLine
+		if q.Received.Happened() && !isUpkeep && (isNew || isLastLook) {
 			keys[kind], places = append(keys[kind], key), append(places, q)
 		}
 	}

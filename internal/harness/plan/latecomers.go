@@ -81,19 +81,13 @@ func (w *tester) raceAtThresholds(p pairing, known knownWriters) {
 	if !isWhole {
 		return
 	}
-	trace := long.Trace()
-	last := caller{}.operations(trace)
-	operations := slices.DeleteFunc(slices.Clone(trace.Operations), func(o *outcome.Operation) bool {
-		return len(o.Requests) == 0 || !slices.ContainsFunc(last, func(own *outcome.Operation) bool { return own.Name() == o.Name() })
-	})
-	slices.SortFunc(operations, func(a, b *outcome.Operation) int { return a.Requests[0].Sent.Seq - b.Requests[0].Sent.Seq })
 	var thresholds []int
-	for i, o := range operations {
-		if repeats := i * (maxRepeats + 1) / len(operations); known.add(trace, o) && repeats > 0 {
+	for repeats, operations := range long.callers() {
+		if known.add(long.Trace(), operations...) && repeats > 0 {
 			thresholds = append(thresholds, max(1, repeats-1), repeats)
 		}
 	}
-	for _, repeats := range slices.Compact(slices.Sorted(slices.Values(thresholds))) {
+	for _, repeats := range slices.Compact(thresholds) {
 		if late, isWhole := w.wholeAfter(p, repeats); isWhole {
 			w.raceAfter(p, late)
 		}

@@ -52,6 +52,15 @@ func (w *tester) raceAtLimit(p pairing) bool {
 		return true
 	}
 	below, beyond := usual, w.observeAfter(p, maxRepeats)
+	if beyond.changes >= usual.changes && idOf(p.first) == idOf(p.second) { // The window of a rate limit may have passed by then.
+		doesLess := func(operations []*outcome.Operation) bool {
+			changes, _ := beyond.workOf(operations)
+			return changes < usual.changes
+		}
+		if repeats := slices.IndexFunc(beyond.callers(), doesLess); repeats > usual.repeats {
+			beyond = w.observeAfter(p, repeats)
+		}
+	}
 	for beyond.changes < usual.changes && beyond.repeats-below.repeats > 1 {
 		if middle := w.observeAfter(p, (below.repeats+beyond.repeats)/2); middle.changes < usual.changes {
 			beyond = middle
@@ -76,13 +85,33 @@ type latecomer struct {
 
 func (w *tester) observeAfter(p pairing, repeats int) latecomer {
 	l := latecomer{Run: w.Observe(w.afterRepeats(p, repeats), runner.MaxEvents), repeats: repeats}
-	for _, o := range l.Trace().Operations {
-		if l.IsWhole() && (caller{}).does(o) {
-			changes, checks := l.Trace().Work(o)
-			l.changes, l.checks = l.changes+changes, l.checks || checks
-		}
+	if l.IsWhole() {
+		l.changes, l.checks = l.workOf(caller{}.operations(l.Trace()))
 	}
 	return l
+}
+
+func (l latecomer) workOf(operations []*outcome.Operation) (changes int, checks bool) {
+	for _, o := range operations {
+		n, reads := l.Trace().Work(o)
+		changes, checks = changes+n, checks || reads
+	}
+	return changes, checks
+}
+
+// callers returns the operations of each caller in turn, if all are asked to do the same.
+func (l latecomer) callers() [][]*outcome.Operation {
+	last := caller{}.operations(l.Trace())
+	all := slices.DeleteFunc(slices.Clone(l.Trace().Operations), func(o *outcome.Operation) bool {
+		return len(o.Requests) == 0 || !slices.ContainsFunc(last, func(own *outcome.Operation) bool { return own.Name() == o.Name() })
+	})
+	slices.SortFunc(all, func(a, b *outcome.Operation) int { return a.Requests[0].Sent.Seq - b.Requests[0].Sent.Seq })
+	callers := make([][]*outcome.Operation, l.repeats+1)
+	for i, o := range all {
+		turn := i * len(callers) / len(all)
+		callers[turn] = append(callers[turn], o)
+	}
+	return callers
 }
 
 // afterRepeats returns the case in which other callers repeat the second operation of a pairing, and c1 then does the first.
