@@ -63,7 +63,8 @@ func isNeverUsedUp(solo *runner.Run, take *evidence.Request) bool {
 // loanOf returns the key from which a request takes an item that a later one puts back, and the writes between the two.
 func loanOf(take *evidence.Request, later []*evidence.Request) (key string, writes []*evidence.Request) {
 	i := slices.IndexFunc(take.Changes, func(c evidence.Change) bool {
-		return c.Old != nil && c.New == nil && slices.ContainsFunc(take.Effects, func(e evidence.Effect) bool { return e.Takes && e.Key == c.Key })
+		takes := func(e evidence.Effect) bool { return e.Takes && e.Key == c.Key }
+		return c.Old != nil && c.New == nil && slices.ContainsFunc(take.Effects, takes)
 	})
 	if i < 0 {
 		return "", nil

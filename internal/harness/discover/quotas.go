@@ -29,13 +29,15 @@ func (d *discovery) withoutQuotas(all []*candidate, rival *runner.Run) []*candid
 	})
 }
 
-// mayBeQuota reports whether an operation ends without giving a key back. A last look at a counter is no attempt to.
+// mayBeQuota reports whether an operation ends without giving back a key that has the marks of a lock. A last look at a
+// counter is no attempt to.
 func (c *candidate) mayBeQuota() bool {
 	counts := func(q *evidence.Request) bool {
 		return slices.ContainsFunc(q.Changes, func(x evidence.Change) bool { return x.Key == c.claim.Key && x.Increments })
 	}
 	_, finishes := c.scene.Finish()
-	return !c.isRow() && !c.isPrimitive() && !c.claim.Surrendered() && (finishes && !c.released || slices.ContainsFunc(c.scene.Requests, counts))
+	keeps := finishes && !c.released || slices.ContainsFunc(c.scene.Requests, counts)
+	return c.actsAsLock() && !c.isPrimitive() && !c.claim.Surrendered() && keeps
 }
 
 // isShared reports whether the rival of a probe changes the key while that is there, and knows of that: it counts, adds a
