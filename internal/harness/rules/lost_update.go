@@ -53,12 +53,22 @@ func explainLostRace(run *judge.Run, n judge.NotSerializable) *Violation {
 // overwritesChange reports whether a conflict ends with a value that is computed from an old one, in the place of the rival's.
 func overwritesChange(run *judge.Run, x *outcome.Conflict) bool {
 	computes := func(e evidence.Effect) bool {
-		replaces := e.Kind == evidence.Write && e.Key == x.Act.Key && !e.Appends && !e.Relative
+		replaces := e.Kind == evidence.Write && e.Key == x.Act.Key && !e.Appends && !addsToRival(x, e)
 		return replaces && run.Spec.Computes(outcome.Write{Effect: e, Request: x.Act.Request})
 	}
 	reads := !x.Check.Writes && x.Check.Request != x.Act.Request && x.Check.Place == x.Act.Place
 	storesTheSame := x.Act.Writes && !x.Act.Request.Has(evidence.Write)
 	return reads && x.Change.Key == x.Act.Key && (storesTheSame || slices.ContainsFunc(x.Act.Request.Effects, computes))
+}
+
+// addsToRival reports whether the last write of a conflict builds on what the same line has stored for the rival. That its
+// statement names the old value is not enough: IFNULL(5, n) does so too, and stores the same again.
+func addsToRival(x *outcome.Conflict, write evidence.Effect) bool {
+	storedOther := func(e evidence.Effect) bool {
+		return e.Kind == evidence.Write && e.Key == write.Key && e.Field == write.Field && e.Value != write.Value
+	}
+	rival := x.Change.Request
+	return write.Relative && rival.Signature() == x.Act.Request.Signature() && slices.ContainsFunc(rival.Effects, storedOther)
 }
 
 // repeatsRival reports whether one line has stored the same value for two operations that both succeed in series, and leave
@@ -70,7 +80,7 @@ func repeatsRival(n judge.NotSerializable) bool {
 		return e.Kind == evidence.Write && !e.Relative && !e.Appends && !e.Deletes && slices.ContainsFunc(change.Effects, isSame)
 	}
 	// An ORM stores the other columns of a row again with an increment.
-	if slices.ContainsFunc(act.Request.Effects, func(e evidence.Effect) bool { return e.Relative && e.Key == act.Key }) {
+	if slices.ContainsFunc(act.Request.Effects, func(e evidence.Effect) bool { return addsToRival(n.Conflict, e) }) {
 		return false
 	}
 	return len(n.Extra) == 0 && slices.Contains(n.Places, act.Place) && n.Conflict.Check.Key == act.Key &&
