@@ -22,7 +22,8 @@ type Exchange struct {
 	Text string
 	// Retry means that it repeats a request that has failed.
 	Retry bool
-	// Answered is when the response began, or the connection ended without one.
+	// Answered is when the response was complete. For one that does not mark its end it is when that began, and
+	// without any, when the connection ended.
 	Sent, Answered Moment
 	// Status is 0 unless there was a response.
 	Status int

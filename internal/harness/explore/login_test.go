@@ -2,6 +2,7 @@ package explore_test
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/base/httpfile"
+	"locksim/internal/experiment"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
@@ -282,4 +284,34 @@ func TestSecondCallerLogsInBeforeAPause(t *testing.T) {
 		}
 	}, typing(t, "POST /login", "POST /pay"))
 	require.True(t, met, "no second caller waited with its work for a copy whose lease had expired")
+}
+
+// This is how express-session works.
+func TestSessionThatIsSavedBeforeTheLastByteIsNoLock(t *testing.T) {
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, func(p *guesttest.Process) {
+		listener, buffer, id := p.Listen(":80"), make([]byte, 1024), make([]byte, 16)
+		for !p.TakeSignal() {
+			p.Wait(listener.Readable, 5*time.Second)
+			conn := listener.Accept()
+			if conn == nil {
+				continue
+			}
+			n, err := conn.Read(buffer)
+			err = errors.Join(err, conn.Write([]byte("HTTP/1.1 200\r\nContent-Length: 2\r\n\r\no"), guest.Caller{}))
+			if request := string(buffer[:n]); strings.HasPrefix(request, "POST /login") {
+				p.Random(id)
+				p.Redis("SET", fmt.Sprintf("session:%x", id), "ann", "EX", 3600)
+			} else if strings.HasPrefix(request, "POST /leave") {
+				p.Redis("INCR", "visits")
+				p.Redis("GETDEL", fmt.Sprintf("session:%x", id))
+			}
+			if err := errors.Join(err, conn.Write([]byte("k"), guest.Caller{})); err != nil {
+				p.Log(err.Error())
+			}
+			conn.Close()
+		}
+	}, typing(t, "POST /login", "POST /leave"))
+	require.Empty(t, o.Lock.Keys)
+	require.Equal(t, testreport.Pass, o.Status)
 }

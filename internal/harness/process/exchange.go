@@ -76,7 +76,11 @@ func (x *exchange) Write(data []byte, from guest.Caller) error {
 	}
 	x.written = append(x.written, data...)
 	x.HTTP2 = beginsHTTP2(x.written)
+	hasBegun := x.Answered.Happened()
 	if x.HTTP2 || x.parse() {
+		if hasBegun { // A middleware may hold back the last byte until it has saved the session.
+			x.Answered = x.visitor.host.now()
+		}
 		x.end()
 	}
 	return nil
