@@ -115,6 +115,7 @@ func TestQuotaThatARivalSharesIsNoLock(t *testing.T) {
 				o := limiting(t, 5, works)
 				require.Empty(t, o.Lock.Keys)
 				require.Empty(t, o.Findings)
+				require.Equal(t, testreport.Pass, o.Status)
 				require.Contains(t, o.text, "the key quota as a lock")
 				require.Equal(t, []string{"quota"}, limiting(t, 1, works).Lock.Keys)
 			}

@@ -98,3 +98,20 @@ func TestAGuardOnTheCreationDoesNotCoverTheUpdates(t *testing.T) {
 	require.Equal(t, "overwritten", dataAfterPause(func(string) string { return "If-Match: *\r\n" }))
 	require.Equal(t, "overwritten", dataAfterPause(func(string) string { return "" }))
 }
+
+func TestVolatileValueRulesOutAPassUnlessOneRequestUpdatesIt(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const advance = `redis.call("set", KEYS[1], math.max(redis.call("get", KEYS[1]) + 0, ARGV[1] + 0) + 1000)`
+	for atomic, want := range map[bool]testreport.Status{true: testreport.Pass, false: testreport.Inconclusive} {
+		o := testRoute(t, "POST /call", func(p proc) int {
+			if !atomic {
+				p.Redis("GET", "due")
+			}
+			p.Redis("EVAL", advance, 1, "due", p.Wall().Milliseconds())
+			return http.StatusOK
+		}, seededWith("SET", "due", 0))
+		require.Equal(t, want, o.Status)
+		require.Contains(t, o.text, "the value of due")
+	}
+}

@@ -100,11 +100,21 @@ func (r *Reference) Unjudged(log *evidence.Log) *evidence.Request {
 	}
 	for _, w := range r.writes(log) {
 		onlyOnce := r.Spec.Finite() && !r.repeatedInSeries[w.Request.Signature()] || r.declaresWrite(w)
-		if !w.Relative && !w.Conditional && !judged[w.Request] && !onlyOnce {
+		if !w.Relative && !w.Conditional && !judged[w.Request] && !onlyOnce && !isScratch(w) {
 			return w.Request
 		}
 	}
 	return nil
+}
+
+// isScratch reports whether a write sets a key that is gone again at the end of its request.
+func isScratch(w outcome.Write) bool {
+	for _, e := range slices.Backward(w.Request.Effects) {
+		if e.Kind == evidence.Write && e.Key == w.Key {
+			return e.Deletes && !w.Deletes
+		}
+	}
+	return false
 }
 
 // writes returns the writes of a run that are data, in the order of their execution.
