@@ -65,7 +65,15 @@ func command(t testing.TB, args ...string) *exec.Cmd {
 	return exec.CommandContext(t.Context(), binary, args...)
 }
 
+func TestConsensusLeaderThatIgnoresFailedRenewals(t *testing.T) {
+	t.Parallel()
+	const testLease = "test ./lease --kubernetes --profile cuts --fail-fast"
+	testConsensus(t, 1, testLease, "-bug").requireFinding(t, ".", "outlives-lease", "client.Post", "c2 has taken over")
+	require.Empty(t, testConsensus(t, 0, testLease, "").Findings)
+}
+
 func TestConsensusLeaderThatIgnoresItsContext(t *testing.T) {
+	pinned.Only(t) // Compiling client-go would be a tenth of CI.
 	t.Parallel()
 	r := testConsensus(t, 1, testLeader+"--profile cuts --fail-fast", "-bug ignore-context -kubeconfig -markers")
 	r.requireFinding(t, ".", "outlives-lease", "http.Post", "c2 has taken over")
