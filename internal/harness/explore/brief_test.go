@@ -32,6 +32,7 @@ func TestBriefTextFitsAScreen(t *testing.T) {
 	require.LessOrEqual(t, lines, 30)
 	require.Regexp(t, `^FAIL 1 bug in job error\[releases-foreign-lock\]: .* service_test.go:\d+ func plainDelete.* > .* DEL lock:doc`, text)
 	require.NotContains(t, text, "expired-on-arrival")
+	require.Contains(t, text, "Perhaps even after a fix")
 	require.Contains(t, o.text, "expired-on-arrival")
 
 	var sarif struct {

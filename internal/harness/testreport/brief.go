@@ -146,8 +146,12 @@ func (r *Result) limits() string {
 	matching := func(matches func(Fault) bool) []Fault {
 		return slices.DeleteFunc(slices.Clone(r.Faults), func(f Fault) bool { return f.Row == 0 || f.beyondFencing() || !matches(f) })
 	}
+	format := "Even with correct code, %s can %s, such as: %s.%s"
+	if r.Status == Fail { // No run shows what is left of the harm without the bugs.
+		format = "Perhaps even after a fix, %s can %s, such as: %s.%s"
+	}
 	sentence := func(faults []Fault, harm, advice string) string {
-		return fmt.Sprintf("Even with correct code, %s can %s, such as: %s.%s", tell.Count(len(faults), "fault"), harm, faults[0].phrase, advice)
+		return fmt.Sprintf(format, tell.Count(len(faults), "fault"), harm, faults[0].phrase, advice)
 	}
 	const refuse = " The store has to refuse stale writes."
 	if faults := matching(func(f Fault) bool { return f.Data == experiment.Overwritten }); len(faults) > 0 {
