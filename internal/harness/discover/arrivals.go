@@ -85,10 +85,16 @@ func (s *Profile) BeforeTrigger(c runner.Case, client int) time.Duration {
 
 // This file tests how the lock passes from its holder to a client that waits for it.
 
-// observeContention lets rivals find the lock taken, and learns whether its release wakes them.
+// observeContention lets rivals find the lock taken, and learns whether they end, and whether its release wakes them.
 func (d *discovery) observeContention() {
 	hold := d.Solo.Holds[0]
 	d.Contended = d.Simulate(&d.Target, d.WithRivals(d.Solo.Case, hold.Lock, hold.From.At), runner.MaxEvents)
+	d.Baseline.EndsAsRival = map[string]bool{}
+	for _, o := range d.Baseline.Spec.Trace(d.Contended.Log).Operations {
+		if o.Client() != hold.Client && o.Ended().Happened() {
+			d.Baseline.EndsAsRival[o.Name()] = true
+		}
+	}
 	refusal := wokenRefusal(d.Contended)
 	if refusal == nil {
 		return

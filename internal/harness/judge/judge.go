@@ -103,6 +103,7 @@ func (c *assessment) judgeProgress() {
 	c.judgeFencing()
 	c.judgeLeftovers()
 	c.judgeWaits()
+	c.judgeFollowers()
 	c.judgeRecovery()
 	c.judgeStray()
 }

@@ -268,9 +268,10 @@ func (p *collector) addOutages() {
 		outlasted.Pace = runner.ExhaustingPace
 		cases = append(cases, outlasted)
 	}
-	for _, c := range append(cases, taken) {
+	for _, c := range cases {
 		p.experiments = append(p.experiments, Experiment{run: func(w *tester) { w.Try(c) }})
 	}
+	p.experiments = append(p.experiments, Experiment{run: func(w *tester) { w.outwaitFollower(w.Try(taken), hold) }})
 }
 
 // FollowUps returns the experiments that add a second fault to a run. Recovery

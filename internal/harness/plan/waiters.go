@@ -2,6 +2,7 @@ package plan
 
 import (
 	"slices"
+	"time"
 
 	"locksim/internal/experiment"
 	"locksim/internal/fault"
@@ -46,6 +47,28 @@ func (w *tester) killBeforeWaiter(hold *evidence.Hold) {
 	for _, claim := range r.Holds[0].Claims {
 		keptAlive := claim.TTL > 0 && claim.Expires > claim.Refresh.Executed.At+claim.TTL+w.Lease/2
 		w.report.Stuck = w.report.Stuck || keptAlive
+	}
+}
+
+// outwaitFollower follows up a run that ends while a rival still waits for a dead holder, with one that is long enough to judge that.
+func (w *tester) outwaitFollower(short *runner.Run, hold *evidence.Hold) {
+	if short.Err != nil {
+		return
+	}
+	_, successor := w.Contended.Handover()
+	if f, found := short.FirstFollower(); !found || successor != nil && short.IsLockRequest(f.Wait) { // It watches the lock itself.
+		return
+	}
+	death := w.Solo.AtWork(hold) + runner.Hop/10
+	c := w.WithRivals(w.Solo.Case.At(death, fault.Kill(hold.Client)), hold.Lock, death)
+	c.Horizon, c.Pace = death+w.Lease+judge.MaxFollow(w.Lease)+time.Second, runner.MaxEvents
+	r := w.Try(c)
+	if f, found := r.FirstFollower(); found && r.Err == nil {
+		w.report.Stuck = w.report.Stuck || r.Buggy
+		if r.Unfinished {
+			w.report.AddGap(runner.Gap{What: "whether the wait for a dead holder ends", Output: []string{f.Wait.Text},
+				Reason: runner.Reasons[experiment.Unfinished], Faults: []string{experiment.Kill.Test.ID}, Assumption: "a copy may wait for ever"})
+		}
 	}
 }
 

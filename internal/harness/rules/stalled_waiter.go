@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"time"
 
 	"locksim/internal/harness/judge"
 )
@@ -14,10 +15,11 @@ var stalledWaiter = Rule{
 half a TTL. Or it goes on waiting for ten TTLs, and at least a minute, after a dead holder's key has
 expired.
 
-A client that polls is accepted, however long it sleeps.`,
+A client that polls for the lock is accepted, however long it sleeps. One that waits for something else,
+such as the dead holder's result, has to give up or take over within ten TTLs, or ten minutes if that is longer.`,
 	Causes:  []string{"a wake-up that is sent before the waiter listens", "a blocking pop without a timeout, or with one in the wrong unit"},
 	Fix:     "listen first and then try the lock once more, and never wait for longer than the key's remaining TTL.",
-	explain: naming(explainStall),
+	explain: naming(explainStall).or(naming(explainFollower)),
 }
 
 func explainStall(_ *judge.Run, s judge.Stall) *Violation {
@@ -35,4 +37,11 @@ func explainStall(_ *judge.Run, s judge.Stall) *Violation {
 		v.Keys = append(v.Keys, e.Key)
 	}
 	return v
+}
+
+func explainFollower(_ *judge.Run, f judge.Follower) *Violation {
+	return &Violation{Request: f.Wait,
+		Detail: fmt.Sprintf("%s dies, and %s becomes free. %s later, %s still waits for that holder, and does not try the lock again.",
+			f.Of.Client(), f.Of.Key, Duration((f.To - f.From).Truncate(time.Minute)), f.Wait.Client),
+		Fix: "try the lock again while waiting for the result, or give the wait a deadline."}
 }
