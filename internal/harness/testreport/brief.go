@@ -85,6 +85,9 @@ func (r *Result) bugs() (bugs []bug) {
 		}
 	}
 	rank := map[bool]int{false: 1}
+	for _, b := range bugs { // All of a library is one line. What goes wrong there without a fault has to be fixed first.
+		slices.SortStableFunc(b, func(x, y *Finding) int { return rank[x.faultless && !x.lint] - rank[y.faultless && !y.lint] })
+	}
 	slices.SortStableFunc(bugs, func(a, b bug) int { return rank[a[0].fails()] - rank[b[0].fails()] })
 	return bugs
 }

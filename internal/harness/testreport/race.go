@@ -2,6 +2,7 @@ package testreport
 
 import (
 	"cmp"
+	"fmt"
 	"path"
 	"regexp"
 	"slices"
@@ -120,11 +121,18 @@ func outcomeText(o rules.Outcome, all []rules.Outcome, cut bool) string {
 		return cmp.Or(strings.Join(o.Data, "; "), "no change")
 	}
 	var own, common []string
-	for _, line := range o.Data {
-		if slices.ContainsFunc(all, func(other rules.Outcome) bool { return !slices.Contains(other.Data, line) }) {
-			own = append(own, line)
+	for _, line := range slices.Compact(slices.Clone(o.Data)) { // They are sorted.
+		timesIn := func(x rules.Outcome) int {
+			return len(slices.DeleteFunc(slices.Clone(x.Data), func(l string) bool { return l != line }))
+		}
+		text := line
+		if times := timesIn(o); times > 1 {
+			text = fmt.Sprintf("%d times %s", times, line)
+		}
+		if slices.ContainsFunc(all, func(other rules.Outcome) bool { return !slices.Contains(other.Data, line) }) || text != line {
+			own = append(own, text)
 		} else {
-			common = append(common, line)
+			common = append(common, text)
 		}
 	}
 	count := ""

@@ -94,6 +94,8 @@ type Finding struct {
 	inherent bool
 	// lint means that its run has done no harm.
 	lint bool
+	// faultless means that its run needs no fault.
+	faultless bool
 	// harmed is [findings.Finding.Harmed].
 	harmed []string
 	// requests names those of its race if other routes share its line, and is otherwise empty.
@@ -199,7 +201,7 @@ func newFinding(rule rules.Rule, found findings.Finding, o Options) Finding {
 	f := Finding{Rule: rule.Name, Level: cmp.Or(found.Level, rule.Level), Site: guest.Site{File: Relative(o.Program)}, Allowed: slices.Contains(o.Allow, rule.Name),
 		Message: rule.Summary, Detail: found.Detail, Fix: cmp.Or(found.Fix, rule.Fix), Timeline: found.Timeline, inherent: rule.Inherent,
 		Verdict: found.Verdict, lint: found.Lint, Race: found.Race, Limit: found.Limit, Program: found.Program,
-		Picture: found.Picture, harmed: found.Harmed}
+		Picture: found.Picture, harmed: found.Harmed, faultless: len(found.Case.Faults) == 0}
 	requests := strings.Join(found.Requests, " and ")
 	if len(found.Requests) == 1 {
 		requests += " and itself"
