@@ -19,13 +19,28 @@ var implausibleTTLCases = cases{
 		"renewal in microseconds": program{profile: "everyday", job: recipe.Job{Work: func(p proc) {
 			p.Redis("EVAL", recipe.ExpireIfOwner, 1, recipe.Key, p.Name(), 10_000_000) // BUG renewal in microseconds
 		}}},
+		"result before the work": program{profile: "everyday", main: markingDone(true)},
 	},
 	twins: map[string]example{
+		"result after the work":    program{profile: "everyday", main: markingDone(false)},
 		"milliseconds given to PX": program{profile: "everyday", job: recipe.Job{Acquire: recipe.SetNX}},
 		"once a day":               program{main: recipe.Daily},
 		"held while a person edits": program{profile: "everyday", main: lendsDocument,
 			requests: []string{guesttest.Request("POST /open"), guesttest.Request("POST /save")}},
 	},
+}
+
+func markingDone(early bool) guesttest.Program {
+	return func(p proc) {
+		if p.Redis("SET", recipe.Key, "pending", "NX", "EX", 10) != "OK" {
+			return
+		}
+		p.Redis("INCR", "charges")
+		p.Redis("SET", recipe.Key, "done", "EX", 600) // BUG result before the work
+		if early {
+			p.Redis("INCR", "shipments")
+		}
+	}
 }
 
 func lendsDocument(p proc) {
