@@ -10,6 +10,7 @@ import (
 
 	"locksim/internal/experiment"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
@@ -59,7 +60,7 @@ func (f flight) await(p proc) bool {
 		p.Timeout = 24 * time.Hour
 		return p.Redis("BRPOPLPUSH", "done", "done", f.timeout.Seconds()) == "1" // the wait
 	}
-	for began := p.Monotonic(); f.timeout == 0 || p.Monotonic()-began < f.timeout; p.Sleep(100 * time.Millisecond) {
+	for began := p.Monotonic(); f.timeout == 0 || p.Monotonic()-began < f.timeout; p.Sleep(time.Second) {
 		if p.Redis("GET", "result") != "nil" { // the wait
 			return true
 		}
@@ -85,4 +86,49 @@ func TestWaitForTheResultOfADeadHolderHasToEnd(t *testing.T) {
 			})
 		}
 	}
+}
+
+// The holder leaves its result only for those that have signed up by then. A dead holder's followers are cared for.
+func TestFollowerMustNotMissTheResultOfALiveHolder(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for _, looksAgain := range []bool{false, true} {
+		o := testRoute(t, "POST /get", func(p proc) int {
+			if p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 10000) == "OK" {
+				p.Redis("INCR", "builds")
+				p.Sleep(time.Second)
+				p.Redis("DEL", "waiting")
+				recipe.Unlock(p)
+				return http.StatusOK
+			}
+			p.Redis("SET", "waiting", 1)
+			isBusy := func() bool { return p.Redis("EXISTS", recipe.Key) == "1" }
+			for watches := looksAgain || isBusy(); !watches || isBusy(); p.Sleep(time.Second) {
+				if p.Redis("EXISTS", "waiting") != "1" { // the wait
+					break
+				}
+			}
+			return http.StatusAccepted
+		}, func(target *runner.Target) { target.Program.Data = []string{"builds"} })
+		if looksAgain {
+			require.Equal(t, testreport.Pass, o.Status)
+		} else {
+			o.requireBug(t, "stalled-waiter", "the wait")
+			require.Contains(t, o.Findings[0].Detail, "c1 releases")
+		}
+	}
+}
+
+func TestWaitThatIsTooCostlyToOutlastIsNamed(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		if p.Redis("SET", recipe.Key, p.Name(), "NX", "EX", 86400) == "OK" {
+			flight{}.compute(p)
+			recipe.Unlock(p)
+		} else {
+			flight{}.await(p)
+		}
+	})
+	require.Contains(t, o.fault(t, "kill").Assumptions, "a copy may wait for ever")
 }

@@ -117,6 +117,7 @@ func startEntries(r *runner.Run) (entries []entry) {
 
 func requestEntries(r *runner.Run, v rules.Violation) []entry {
 	var entries []entry
+	informsWrite := readsBehindWrites(r)
 	severalServers := slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
 		return len(h.Claims) > 1 && h.Claims[0].Request.Server != h.Claims[1].Request.Server
 	})
@@ -127,7 +128,7 @@ func requestEntries(r *runner.Run, v rules.Violation) []entry {
 		})
 		named := slices.ContainsFunc(v.Keys, func(key string) bool { return runner.Touches(q, key) })
 		if q != v.Request && q != v.Related && q.HeldBack == 0 &&
-			(repeated || !named && !r.IsLockRequest(q) && !r.Protects(q) && !informsWrite(r, q)) {
+			(repeated || !named && !r.IsLockRequest(q) && !r.Protects(q) && !informsWrite[q]) {
 			continue
 		}
 		at, outcome := q.Executed, q.Reply
@@ -165,11 +166,17 @@ func lockKeysOf(r *runner.Run, q *evidence.Request) []string {
 	return slices.DeleteFunc(slices.Clone(q.Keys), func(key string) bool { return !r.LockKeys.Match(key) })
 }
 
-// informsWrite reports whether a write to data was computed from what a request read.
-func informsWrite(r *runner.Run, read *evidence.Request) bool {
-	return read.Has(evidence.Read) && slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
-		return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Data && q.BasedOn(e) == read })
-	})
+// readsBehindWrites returns the set of the requests that have read what a write to data was computed from.
+func readsBehindWrites(r *runner.Run) map[*evidence.Request]bool {
+	reads := map[*evidence.Request]bool{}
+	for _, q := range r.Requests {
+		for _, e := range q.Effects {
+			if read := q.BasedOn(e); e.Data && read != nil && read.Has(evidence.Read) {
+				reads[read] = true
+			}
+		}
+	}
+	return reads
 }
 
 func markerEntries(r *runner.Run, v rules.Violation) []entry {

@@ -271,7 +271,7 @@ func (p *collector) addOutages() {
 	for _, c := range cases {
 		p.experiments = append(p.experiments, Experiment{run: func(w *tester) { w.Try(c) }})
 	}
-	p.experiments = append(p.experiments, Experiment{run: func(w *tester) { w.outwaitFollower(w.Try(taken), hold) }})
+	p.experiments = append(p.experiments, Experiment{run: func(w *tester) { w.outwaitDeadHolder(w.Try(taken), hold) }})
 }
 
 // FollowUps returns the experiments that add a second fault to a run. Recovery

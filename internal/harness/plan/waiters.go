@@ -14,15 +14,25 @@ import (
 // addHandovers lets the release fall between a waiter's requests, and kills a holder that has a waiter.
 func (p *collector) addHandovers() {
 	first, next := p.Contended.Handover()
-	if next == nil {
+	if first == nil {
 		return
 	}
-	hold, arrival := p.Solo.Holds[0], p.Contended.RequestedAt(next)
-	attempt := distinct(p.Profile, p.Contended, func(q *evidence.Request) bool {
-		return q.Client == next.Client && next.Concerns(q) && q.Received.Before(first.Ended) && q.Sent.At-arrival < judge.Jitter
-	})
-	for _, q := range attempt {
-		c := p.WithRivals(p.Solo.Case, hold.Lock, max(hold.From.At, first.Ended.At-(q.Received.At-arrival)-2*runner.Hop))
+	if next == nil {
+		p.addMissedResults(first)
+		return
+	}
+	arrival := p.Contended.RequestedAt(next)
+	p.addReleaseAfter(first, arrival, func(q *evidence.Request) bool { return q.Client == next.Client && next.Concerns(q) })
+	p.add(experiment.Kill, func(w *tester) { w.killBeforeWaiter(p.Solo.Holds[0]) })
+}
+
+// addReleaseAfter lets the release of a claim follow each wanted request that a rival sends just after its arrival.
+func (p *collector) addReleaseAfter(claim *evidence.Claim, arrival time.Duration, wanted func(*evidence.Request) bool) {
+	hold := p.Solo.Holds[0]
+	for _, q := range distinct(p.Profile, p.Contended, func(q *evidence.Request) bool {
+		return wanted(q) && q.Received.Before(claim.Ended) && q.Sent.At-arrival < judge.Jitter
+	}) {
+		c := p.WithRivals(p.Solo.Case, hold.Lock, max(hold.From.At, claim.Ended.At-(q.Received.At-arrival)-2*runner.Hop))
 		c.Horizon += p.Lease
 		c = c.With(runner.PauseAtReply(q, min(judge.Jitter, p.Lease/10)))
 		p.add(experiment.Contention, func(w *tester) {
@@ -30,7 +40,6 @@ func (p *collector) addHandovers() {
 			r.Contended = r.RivalActive(hold.Client, hold.From.At, r.End)
 		})
 	}
-	p.add(experiment.Kill, func(w *tester) { w.killBeforeWaiter(hold) })
 }
 
 // killBeforeWaiter kills a holder while a rival waits, whose requests may keep the dead key alive.
@@ -47,28 +56,6 @@ func (w *tester) killBeforeWaiter(hold *evidence.Hold) {
 	for _, claim := range r.Holds[0].Claims {
 		keptAlive := claim.TTL > 0 && claim.Expires > claim.Refresh.Executed.At+claim.TTL+w.Lease/2
 		w.report.Stuck = w.report.Stuck || keptAlive
-	}
-}
-
-// outwaitFollower follows up a run that ends while a rival still waits for a dead holder, with one that is long enough to judge that.
-func (w *tester) outwaitFollower(short *runner.Run, hold *evidence.Hold) {
-	if short.Err != nil {
-		return
-	}
-	_, successor := w.Contended.Handover()
-	if f, found := short.FirstFollower(); !found || successor != nil && short.IsLockRequest(f.Wait) { // It watches the lock itself.
-		return
-	}
-	death := w.Solo.AtWork(hold) + runner.Hop/10
-	c := w.WithRivals(w.Solo.Case.At(death, fault.Kill(hold.Client)), hold.Lock, death)
-	c.Horizon, c.Pace = death+w.Lease+judge.MaxFollow(w.Lease)+time.Second, runner.MaxEvents
-	r := w.Try(c)
-	if f, found := r.FirstFollower(); found && r.Err == nil {
-		w.report.Stuck = w.report.Stuck || r.Buggy
-		if r.Unfinished {
-			w.report.AddGap(runner.Gap{What: "whether the wait for a dead holder ends", Output: []string{f.Wait.Text},
-				Reason: runner.Reasons[experiment.Unfinished], Faults: []string{experiment.Kill.Test.ID}, Assumption: "a copy may wait for ever"})
-		}
 	}
 }
 

@@ -16,7 +16,7 @@ half a TTL. Or it goes on waiting for ten TTLs, and at least a minute, after a d
 expired.
 
 A client that polls for the lock is accepted, however long it sleeps. One that waits for something else,
-such as the dead holder's result, has to give up or take over within ten TTLs, or ten minutes if that is longer.`,
+such as the holder's result, has to give up or take over once the lock has been free for ten TTLs, and at least ten minutes.`,
 	Causes:  []string{"a wake-up that is sent before the waiter listens", "a blocking pop without a timeout, or with one in the wrong unit"},
 	Fix:     "listen first and then try the lock once more, and never wait for longer than the key's remaining TTL.",
 	explain: naming(explainStall).or(naming(explainFollower)),
@@ -40,8 +40,12 @@ func explainStall(_ *judge.Run, s judge.Stall) *Violation {
 }
 
 func explainFollower(_ *judge.Run, f judge.Follower) *Violation {
-	return &Violation{Request: f.Wait,
-		Detail: fmt.Sprintf("%s dies, and %s becomes free. %s later, %s still waits for that holder, and does not try the lock again.",
-			f.Of.Client(), f.Of.Key, Duration((f.To - f.From).Truncate(time.Minute)), f.Wait.Client),
-		Fix: "try the lock again while waiting for the result, or give the wait a deadline."}
+	v, event := &Violation{Request: f.Wait}, "%s dies, and %s becomes free."
+	if f.Of.Surrendered() {
+		v.Related, v.Relation, event = f.Of.EndedBy, "the release", "%s releases %s."
+	}
+	v.Detail = fmt.Sprintf(event+" %s later, %s still waits for that holder, and does not try the lock again.",
+		f.Of.Client(), f.Of.Key, Duration((f.To - f.From).Truncate(time.Minute)), f.Wait.Client)
+	v.Fix = "wait with a timeout, and then look for the result and try the lock again."
+	return v
 }
