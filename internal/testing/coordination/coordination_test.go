@@ -111,7 +111,9 @@ func TestCuratorMutexPasses(t *testing.T) {
 	if pinned.On() {
 		flags = ""
 	}
-	simruntest.RequireTwin(t, simruntest.Result(t, fmt.Sprintf(curator, flags, "mutex")))
+	r := simruntest.Result(t, fmt.Sprintf(curator, flags, "mutex"))
+	simruntest.RequireTwin(t, r)
+	require.NotContains(t, fmt.Sprint(r.NotTested), "container that is deleted")
 }
 
 func TestProgramThatDialsAServerIsToldItsFlag(t *testing.T) {

@@ -2,6 +2,7 @@ package zookeeper
 
 import (
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -118,6 +119,32 @@ func (c *conn) checkConnections() {
 		}
 	}
 	options.CheckIf(open > maxConnections, c.everywhere(), connectionLimit)
+}
+
+// checkContainers reports an executed operation that needs a container to outlast its last child. Most runs end before the first
+// sweep. A program that has tried to create a child before the container was there has shown what it does after one.
+func (c *conn) checkContainers(r *evidence.Request, t tree, op operation, outcome result) {
+	if c.Client.Role() != protocol.Subject {
+		return
+	}
+	missed := c.ensemble.missedParents
+	for _, step := range op.steps() {
+		switch {
+		case step.code.creates() && outcome.failure() == errNoNode:
+			for name := step.parent(); !missed[name]; name = path.Dir(name) {
+				missed[name] = true
+			}
+		case outcome.failure() != ok:
+		case step.code.creates():
+			parent := t[step.parent()]
+			wasSpent := parent.container && parent.created > 1 && len(parent.children) == 1
+			options.CheckIf(wasSpent && !missed[step.parent()], c.use(r), sweptContainer)
+		case step.code.lists():
+			options.CheckIf(t[step.path].isSpent() && !missed[step.path], c.use(r), sweptContainer)
+		case step.code == opSetData:
+			options.CheckIf(t[step.path].container, c.use(r), containerValue)
+		}
+	}
 }
 
 var digits = regexp.MustCompile(`\pL*\d+`)

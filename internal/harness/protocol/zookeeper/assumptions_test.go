@@ -41,11 +41,16 @@ func TestShortSessionAssumesAConnectedFollower(t *testing.T) {
 	}
 }
 
+func createParentOnDemand(c *client, mode int) {
+	c.call(creation(create, "/lock/", "", ephemeral|sequential))
+	c.call(creation(create, "/lock", "", mode))
+}
+
 func TestTokensThatNeedNotRise(t *testing.T) {
 	fence := func(parentMode int, token func(c *client, number int) any) *evidence.Log {
 		return withLock(t, func(p *guesttest.Process) {
 			c := connect(t, p, "n1", longTimeout)
-			c.call(creation(create, "/lock", "", parentMode))
+			createParentOnDemand(c, parentMode)
 			for number := range 2 {
 				ticket := c.call(creation(create, "/lock/", "", ephemeral|sequential))
 				p.Redis("SET", "token", fmt.Sprint(token(c, number)))
@@ -84,7 +89,7 @@ func TestSequenceNumberWithAnOffsetIsToldFromACounter(t *testing.T) {
 	for read, want := range map[string]string{"other": "in a container", "n": ""} {
 		wiretest.RequireListed(t, want, withLock(t, func(p *guesttest.Process) {
 			c := connect(t, p, "n1", longTimeout)
-			c.call(creation(create, "/lock", "", container))
+			createParentOnDemand(c, container)
 			for number := range 3 {
 				ticket := c.call(creation(create, "/lock/", "", ephemeral|sequential))
 				p.Redis("GET", read)
@@ -149,4 +154,26 @@ func TestValueOfALocksParentIsDataExceptInEarlierSavedRuns(t *testing.T) {
 			options.Protocol = append(options.Protocol, readings[0].Option)
 		}
 	}
+}
+
+// ZooKeeper 3.8.0 answers such a create with "no node" if its sweep, once a minute, has found the container empty.
+func TestRelianceOnAnEmptyContainerIsNamed(t *testing.T) {
+	draw, nothing := creation(create, "/lock/", "", ephemeral|sequential), request{ping}
+	run := func(first request, parentMode int, last request) *evidence.Log {
+		return withLock(t, func(p *guesttest.Process) {
+			c := connect(t, p, "n1", longTimeout)
+			c.call(first)
+			c.call(creation(create, "/lock", "", parentMode))
+			c.call(request{remove, c.call(draw), -1})
+			c.call(last)
+		})
+	}
+	for _, use := range []request{draw, transaction(draw), {getChildren, "/lock", false}} {
+		wiretest.RequireListed(t, "container that is deleted", run(nothing, container, use))
+		wiretest.RequireListed(t, "", run(nothing, persistent, use))
+		wiretest.RequireListed(t, "", run(draw, container, use)) // As Curator does, it creates the parent on demand.
+	}
+	store := request{setData, "/lock", "1", -1}
+	wiretest.RequireListed(t, "value of a container", run(draw, container, store))
+	wiretest.RequireListed(t, "", run(draw, persistent, store))
 }

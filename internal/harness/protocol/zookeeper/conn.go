@@ -218,6 +218,7 @@ func (c *conn) record(m *member, r *evidence.Request, op operation, outcome resu
 		c.checkPermissions(r, m.tree, op)
 		c.checkFreshness(r, m.tree, op)
 		c.checkTimeout(r, op)
+		c.checkContainers(r, m.tree, op, outcome)
 		c.ensemble.record(c, m, r, op, outcome, changes)
 		c.Client.Executed(r)
 	}

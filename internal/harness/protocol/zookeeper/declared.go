@@ -11,6 +11,8 @@ const (
 	staleUpdate      = "set without a version after a read that may be stale"
 	isolatedFollower = "follower that is partitioned from its leader"
 	containerToken   = "sequence number in a container as a fencing token"
+	sweptContainer   = "container that is deleted between two uses"
+	containerValue   = "value of a container"
 	connectionLimit  = "limit of 60 connections from one host"
 	mixedWatches     = "persistent watch with another kind of watch on its path"
 	foreignWatch     = "check for a watch that only another session has"
@@ -67,6 +69,12 @@ var options = &declared.List{
 		{Support: declared.Listed, Names: containerToken,
 			Reason: "a real server may delete the container whenever it is empty, and the numbers then restart at 0; use the node's czxid",
 			Faults: evidence.Races, Assumption: "sequence numbers need not rise"},
+		{Support: declared.Listed, Names: sweptContainer,
+			Reason: "a real server may delete it whenever it is empty; create it again after NoNode, or use a persistent node",
+			Faults: []string{"contention"}, Assumption: "the program creates a missing container again"},
+		{Support: declared.Listed, Names: containerValue,
+			Reason: "a real server may delete the container whenever it is empty, with its value and version; use a persistent node",
+			Faults: evidence.Races, Assumption: "a container's value may be lost"},
 		{Support: declared.Listed, Names: connectionLimit, Reason: "a real server refuses further ones",
 			Faults: evidence.Races, Assumption: "maxClientCnxns is raised"},
 		{Support: declared.Listed, Names: mixedWatches,

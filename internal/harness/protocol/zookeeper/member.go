@@ -37,6 +37,8 @@ type ensemble struct {
 	writes map[int64]*evidence.Request
 	// numbers holds the sequence number that was first seen at each place in a request, for each offset.
 	numbers declared.Scopes
+	// missedParents is the set of the nodes below which a tested create has failed for lack of a parent.
+	missedParents map[string]bool
 	ledger
 }
 
@@ -59,7 +61,7 @@ func (x *ensemble) member(n *raft.Node, now func() evidence.Moment) *member {
 	m.Attach(m)
 	if x.members == nil {
 		x.members, x.owners, x.views = map[raft.Replica]*member{}, map[int64]*conn{}, map[int64]*view{}
-		x.writes = map[int64]*evidence.Request{}
+		x.writes, x.missedParents = map[int64]*evidence.Request{}, map[string]bool{}
 	}
 	x.members[n.Replica()] = m
 	return m
