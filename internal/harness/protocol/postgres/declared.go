@@ -20,6 +20,9 @@ const (
 	fastPath          = "a fast-path call to PostgreSQL"
 	severalAddresses  = "separate PostgreSQL servers behind the program's addresses"
 	unnamedPooler     = "the pooler that the program's address suggests"
+	sessionLock       = "a session-level advisory lock behind a pooler"
+	lateGrant         = "an advisory lock that is granted as its wait times out"
+	keptRowAddress    = "the reuse of a ctid that the program has kept"
 	cachedSequence    = "the order of values from a sequence with CACHE"
 	manyConnections   = "the limit on connections to PostgreSQL"
 	racingSetval      = "races around setval"
@@ -218,6 +221,15 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: unnamedPooler,
 			Reason: "each connection keeps its session here, with its locks and settings; use --pooler transaction",
 			Faults: evidence.Races, Assumption: "the pooler is in session mode"},
+		{Support: declared.Listed, Names: sessionLock,
+			Reason: "PgBouncer in transaction mode lends the session, with its lock, to other clients; use --pooler transaction",
+			Faults: []string{"contention"}, Assumption: "no pooler shares the lock's session"},
+		{Support: declared.Listed, Names: lateGrant,
+			Reason: "a real session can get the error and keep the lock; unlock or disconnect after it, or use pg_advisory_xact_lock",
+			Faults: []string{"contention"}, Assumption: "the program unlocks or disconnects after a cancelled wait"},
+		{Support: declared.Listed, Names: keptRowAddress,
+			Reason: "after more writes or a vacuum, a later version or another row gets it; use the primary key and a version column",
+			Faults: evidence.Races, Assumption: "no ctid is reused"},
 		{Support: declared.Untested, Names: fastPath,
 			Reason: "its function is not known; drivers use it for large objects, which are not observed"},
 		{Support: declared.Untested, Names: computedSQL,

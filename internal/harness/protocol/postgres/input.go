@@ -24,7 +24,7 @@ type input struct {
 func check(c *sqldb.Call, inputs ...input) {
 	for _, in := range inputs {
 		use := c.UseOfServer()
-		if in.name == computedSQL {
+		if in.name == computedSQL || in.name == sessionLock {
 			use = c.Use()
 		}
 		in.list.Check(use, in.name)
@@ -100,6 +100,12 @@ func (s statement) innerInputs(tokens sqltext.Tokens) (found []input) {
 		if begins && word == "notify" || isCall && word == "pg_notify" {
 			found = append(found, input{behaviours, notified})
 		}
+		if isCall && sessionLockFunction.MatchString(word) {
+			found = append(found, input{behaviours, sessionLock})
+			if !strings.Contains(word, "_try_") && catchesCancellation(tokens[i:]) {
+				found = append(found, input{behaviours, lateGrant})
+			}
+		}
 		switch {
 		case begins && word == "lock" && !next.Has("="):
 			found = append(found, input{statements, "LOCK"})
@@ -127,6 +133,28 @@ func (s statement) innerInputs(tokens sqltext.Tokens) (found []input) {
 	}
 	return append(found, planInputs(tokens)...)
 }
+
+var sessionLockFunction = regexp.MustCompile(`^pg_(try_)?advisory_lock(_shared)?$`)
+
+// catchesCancellation reports whether the rest of a routine may keep the error of a timeout from its client.
+func catchesCancellation(rest sqltext.Tokens) bool {
+	return rest.Has("exception") && rest.Has("lock_not_available", "query_canceled", "sqlstate", "others")
+}
+
+// rowAddress matches a value of the type tid: a page, and a slot in it.
+var rowAddress = regexp.MustCompile(`\(\d+, ?\d+\)`)
+
+// sendsRowAddress reports whether a statement looks for a ctid that comes from the client, and not from a subquery.
+func (s statement) sendsRowAddress(tokens sqltext.Tokens) bool {
+	if !tokens.Has("ctid") {
+		return false
+	}
+	values := sqltext.Values(s.sql, s.parameters)
+	return slices.ContainsFunc(values, rowAddress.MatchString) || comparedRowAddress.MatchString(tokens.String())
+}
+
+// comparedRowAddress matches the tokens that compare a ctid with a parameter, whose value may be binary.
+var comparedRowAddress = regexp.MustCompile(`\bctid (= |in )(any |array |cast |[(\[] )*\?`)
 
 // planInputs returns what depends on the plan of a statement, which the few rows of a test do not predict.
 func planInputs(tokens sqltext.Tokens) (found []input) {
@@ -236,7 +264,10 @@ func loginInputs(parameters []string) (found []input) {
 func (c *conn) schemaInputs() schemaInputs { return c.server.Instance().(*instance).inputs }
 
 // racesOnly holds the behaviours that do not matter in a set-up, which has no rival.
-var racesOnly = []string{racingSetval, advancingSetval, notified, cachedSequence}
+var racesOnly = []string{racingSetval, advancingSetval, notified, cachedSequence, lateGrant}
+
+// takesSessionLock is the Detail of a call that may acquire a lock which no rollback releases.
+type takesSessionLock struct{}
 
 // addStatement adds a statement to the current call, and checks it.
 func (c *conn) addStatement(s statement) {
@@ -254,10 +285,17 @@ func (c *conn) addStatement(s statement) {
 	if !isTested || c.server.Pooler == "" {
 		found = slices.DeleteFunc(found, func(in input) bool { return in.list == pooledState })
 	}
+	if isTested && slices.Contains(found, input{behaviours, sessionLock}) {
+		c.current.Detail = takesSessionLock{}
+	}
+	if !isTested || c.server.Pooler != "" || poolerAddress.MatchString(c.address) { // The pooler is tested or named then.
+		found = slices.DeleteFunc(found, func(in input) bool { return in.name == sessionLock })
+	}
 	check(c.current, slices.DeleteFunc(found, func(in input) bool { return c.isDefault(in.name) })...)
 	if isTested {
 		c.checkDeployment(s, tokens)
 		c.checkAccess(s, tokens)
+		behaviours.CheckIf(s.sendsRowAddress(tokens) && !c.transaction.pinsRowAddresses(), c.current.Use(), keptRowAddress)
 		c.transaction.follow(tokens)
 	}
 }

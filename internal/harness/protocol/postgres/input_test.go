@@ -52,6 +52,9 @@ func TestWhatAStatementUses(t *testing.T) {
 		"DO $$ BEGIN EXECUTE 'SELECT $1' USING n; END $$":        "",
 		"BEGIN; EXECUTE prepared(1); COMMIT":                     "",
 		"DELETE FROM audited":                                    "dblink_exec",
+
+		"SELECT pg_try_advisory_lock(1), pg_advisory_xact_lock(2)":                               sessionLock,
+		"DO $$ BEGIN PERFORM pg_advisory_lock(1); EXCEPTION WHEN lock_not_available THEN END $$": sessionLock + ", " + lateGrant,
 	} {
 		tokens := sqltext.Split(sql)
 		require.Equal(t, want, reported(schema.expand(tokens, statement{sql, []string{"synchronous_commit", "0"}}.inputs(tokens))), sql)
@@ -59,6 +62,16 @@ func TestWhatAStatementUses(t *testing.T) {
 			statement{sql: sql[:i]}.inputs(sqltext.Split(sql[:i]))
 			statement{sql: sql[:i]}.sessionState(sqltext.Split(sql[:i]))
 		}
+	}
+}
+
+func TestRowAddressFromTheClient(t *testing.T) {
+	for condition, want := range map[string]bool{
+		"ctid = $1": true, "t.ctid = ANY($1::tid[])": true, "'(0,1)' = ctid::text": true,
+		"ctid IN (SELECT ctid FROM t LIMIT $1)": false, "ctid = ANY(ARRAY(SELECT ctid FROM t WHERE n IN (1,2)))": false,
+	} {
+		sql := "DELETE FROM t WHERE " + condition
+		require.Equal(t, want, statement{sql, []string{"\x01"}}.sendsRowAddress(sqltext.Split(sql)), sql)
 	}
 }
 

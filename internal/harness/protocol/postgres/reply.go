@@ -18,6 +18,8 @@ const (
 	codeGrant        = "LS004"
 	codeTarget       = "LS005"
 	codeExcluded     = "23P01"
+	codeLockTimeout  = "55P03"
+	codeCancelled    = "57014"
 	codeNotSupported = "0A000"
 	// classBadStatement covers syntax errors, unknown names and missing privileges.
 	classBadStatement = "42"
@@ -128,6 +130,9 @@ func (d *driver) summarize(m wire.Message) {
 		code, text := m.Field(wire.FieldCode), m.Field(wire.FieldMessage)
 		c.Fail(text)
 		behaviours.CheckIf(code == codeExcluded && c.Hold == nil, c.Use(), exclusionDeadlock)
+		if (code == codeLockTimeout || code == codeCancelled) && c.Detail == (takesSessionLock{}) {
+			check(c, input{behaviours, lateGrant})
+		}
 		if c.Hold == nil {
 			check(c, d.db.inputs.byName["constraint "+m.Field(wire.FieldConstraint)]...)
 		}

@@ -1,6 +1,10 @@
 package postgres
 
-import "locksim/internal/harness/protocol/sqldb/sqltext"
+import (
+	"slices"
+
+	"locksim/internal/harness/protocol/sqldb/sqltext"
+)
 
 // transaction is what the statements of a connection tell of its transaction block.
 type transaction struct {
@@ -9,6 +13,13 @@ type transaction struct {
 	steps []sqltext.Tokens
 	// everFilled holds the tables into which the connection has inserted, also in earlier transactions.
 	everFilled sqltext.Tokens
+}
+
+// pinsRowAddresses reports whether it has read the ctid of rows that it has locked, which therefore stay in their place.
+func (tx *transaction) pinsRowAddresses() bool {
+	return slices.ContainsFunc(tx.steps, func(step sqltext.Tokens) bool {
+		return step.Has("ctid") && (step.LocksRows() || step.Has("returning"))
+	})
 }
 
 func (tx *transaction) follow(tokens sqltext.Tokens) {

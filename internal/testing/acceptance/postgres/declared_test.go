@@ -58,6 +58,9 @@ func TestWhatIsOneHereAndSeveralInProduction(t *testing.T) {
 		{"a holder's write", lock + "INSERT INTO triggered VALUES (1)" + rival, "INSERT INTO triggered VALUES (1)" + rival},
 		{"a holder's write", lock + "INSERT INTO constrained VALUES (1)" + rival, lock + "INSERT INTO b VALUES (1)" + rival},
 		{"a holder's write", lock + guarded + ")" + rival, lock + guarded + " FOR SHARE)" + rival},
+		// In PostgreSQL 18.6 a row had its ctid back after 204 updates.
+		{"ctid", "SELECT ctid FROM a|DELETE FROM a WHERE ctid = '(0,1)'",
+			"BEGIN|SELECT ctid FROM a FOR UPDATE|DELETE FROM a WHERE ctid = '(0,1)'"},
 		{"setval", "SELECT setval('s', 9)", "SELECT nextval('s')"},
 		{"nextval", "BEGIN|SELECT nextval('s')|REDIS|COMMIT", "BEGIN|REDIS|SELECT nextval('s')|COMMIT|REDIS"},
 		{"own value", "DO $$ BEGIN PERFORM setval('s', nextval('s') + 9); END $$", "SELECT nextval('s')"},
@@ -117,9 +120,30 @@ func TestStateThatStaysInThePoolIsListed(t *testing.T) {
 
 func TestAddressOfAPoolerIsListed(t *testing.T) {
 	t.Parallel()
-	for host, want := range map[string]string{"pgbouncer": "pooler", "db": ""} {
-		wiretest.RequireListed(t, want, converse(t, database.Postgres{}, "@"+host+" app app|SELECT pg_advisory_lock(1)"))
+	for requests, want := range map[string]string{
+		"@pgbouncer app app|SELECT pg_advisory_lock(1)": "address suggests",
+		"@db app app|SELECT pg_advisory_lock(1)":        "session-level",
+		"@db app app|SELECT pg_advisory_xact_lock(1)":   "",
+	} {
+		wiretest.RequireListed(t, want, converse(t, database.Postgres{}, requests))
 	}
+}
+
+// With a release at about the time of the timeout, PostgreSQL 18.6 has granted the lock in one of ten waits that failed.
+func TestCancelledWaitForASessionLockIsListed(t *testing.T) {
+	t.Parallel()
+	wait := func(timeout, function string) string {
+		log, _ := observe(t, targetOf(t, func(s *session) {
+			s.do("SELECT pg_advisory_lock(1)")
+			s.conn = s.Dial("db:5432")
+			s.exchange(wire.Startup(wire.Version3, "user", "app", "database", "app", timeout, "500"))
+			require.Contains(t, s.try("SELECT %s(1)", function), "error")
+		}), alone)
+		return fmt.Sprint(wiretest.Omissions(log))
+	}
+	require.Contains(t, wait("lock_timeout", "pg_advisory_lock"), "times out")
+	require.Contains(t, wait("statement_timeout", "pg_advisory_lock_shared"), "times out")
+	require.NotContains(t, wait("lock_timeout", "pg_advisory_xact_lock"), "times out")
 }
 
 func TestWhatOnlyASetUpSendsIsListed(t *testing.T) {

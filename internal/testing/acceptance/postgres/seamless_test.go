@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,6 +30,8 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 				s.try("%s", sql)
 			}
 		}), db), []time.Duration{0, time.Second})
+		isAboutPooler := func(o evidence.Omission) bool { return strings.HasSuffix(o.What, "advisory lock behind a pooler") }
+		log.Omissions = slices.DeleteFunc(log.Omissions, isAboutPooler)
 		return log
 	}
 	upsert := func(rows string) string {
