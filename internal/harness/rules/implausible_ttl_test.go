@@ -31,13 +31,13 @@ var implausibleTTLCases = cases{
 }
 
 func markingDone(early bool) guesttest.Program {
+	const markIfOwner = `if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("set", KEYS[1], "done", "EX", 600) end`
 	return func(p proc) {
-		if p.Redis("SET", recipe.Key, "pending", "NX", "EX", 10) != "OK" {
+		if p.Redis("SET", recipe.Key, p.Name(), "NX", "EX", 10) != "OK" {
 			return
 		}
 		p.Redis("INCR", "charges")
-		p.Redis("SET", recipe.Key, "done", "EX", 600) // BUG result before the work
-		if early {
+		if p.Redis("EVAL", markIfOwner, 1, recipe.Key, p.Name()) == "OK" && early { // BUG result before the work
 			p.Redis("INCR", "shipments")
 		}
 	}
