@@ -28,7 +28,7 @@ func converse(t *testing.T, db database.Postgres, requests string) *evidence.Log
 			} else if sql == "REDIS" {
 				s.Redis("SET", "token", 1)
 			} else {
-				require.NotEqual(t, "error", s.try("%s", sql), sql)
+				require.NotRegexp(t, "^error", s.try("%s", sql), sql)
 			}
 		}
 	}), db)
