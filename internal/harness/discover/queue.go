@@ -48,6 +48,20 @@ func (d *discovery) learnQueue(solo *runner.Run) bool {
 	return true
 }
 
+// RedeliveryIn returns a sentence for a finding whose run gives the set-up's jobs to several workers, or "".
+func (s *Profile) RedeliveryIn(r *runner.Run) string {
+	workers := map[string]bool{}
+	for _, q := range r.Requests {
+		if q.TakesJob(s.Program.Jobs) {
+			workers[q.Client] = true
+		}
+	}
+	if len(s.Program.Fetches) == 0 || len(workers) < 2 {
+		return ""
+	}
+	return " Each copy gets the set-up's jobs, as if they were delivered twice."
+}
+
 // awaitsNextJob reports whether a solo run has taken a job, holds no lock, and has been silent for the second half of
 // the first look. A consumer to which jobs are pushed only sends heartbeats from then on, and two days of them cost seconds.
 func awaitsNextJob(r *runner.Run) bool {

@@ -116,6 +116,7 @@ func TestEachWorkerGetsAJob(t *testing.T) {
 	}
 	o := test(t, queueLibrary(recipe.Job{Work: charge, Release: plainDelete, Unmarked: true}.Run), producer)
 	o.requireBug(t, rules.ReleasesForeignLock, "plain delete")
+	require.Contains(t, o.Findings[0].Detail, "delivered twice")
 
 	o = test(t, queueLibrary(recipe.Job{Work: charge, Unmarked: true}.Run), producer)
 	require.Equal(t, testreport.Pass, o.Status)
