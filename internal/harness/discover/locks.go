@@ -28,6 +28,14 @@ func isScratch(c *evidence.Claim) bool {
 	return c.Traits.Expiry == evidence.ServerTTL && !c.Conditional && c.EndedBy == c.Request
 }
 
+// isRecreated reports whether the request that has removed a key has also set it again, which updates it and frees nothing.
+func isRecreated(c *evidence.Claim) bool {
+	setsAgain := func(e evidence.Effect) bool {
+		return e.Kind == evidence.Grant && e.Key == c.Key && e.Claim != c && !e.Claim.Surrendered()
+	}
+	return c.EndedBy != nil && slices.ContainsFunc(c.EndedBy.Effects, setsAgain)
+}
+
 // Without markers, a lock is whatever makes a rival wait or skip its work. Each key that could do so
 // is probed. Its name plays no part.
 
@@ -81,7 +89,7 @@ func (s *Profile) candidates(solos ...*runner.Run) []*candidate {
 				if s.isSession(claim, r, solos) || isCached(r, claim) || isScratch(claim) {
 					continue
 				}
-				c := &candidate{claim: claim, scene: r, released: claim.Surrendered()}
+				c := &candidate{claim: claim, scene: r, released: claim.Surrendered() && !isRecreated(claim)}
 				if i := slices.IndexFunc(all, func(known *candidate) bool { return known.family() == c.family() }); i >= 0 {
 					// Data, too, may be updated on a condition in one place, and be set and removed in another.
 					all[i].released = all[i].released || c.released && (claim.Conditional || !all[i].claim.Conditional)
