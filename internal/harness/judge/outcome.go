@@ -68,7 +68,7 @@ func (c *assessment) judgeOutcome() {
 		c.addDamage(n, at, damagedBy(compared), clients...)
 	case compared.Result != outcome.Doubtful || slices.ContainsFunc(c.Trace().Operations, c.disturbs):
 	// A process may take its lock any number of times, but that is no reason to do more work.
-	case compared.Doubt == outcome.Sections && len(c.Spec.Whole) == 0 && !c.Spec.Serves && compared.Surplus == nil:
+	case compared.Doubt == outcome.Sections && (compared.Shared || len(c.Spec.Whole) == 0 && !c.Spec.Serves) && compared.Surplus == nil:
 	case n.Update == nil || !n.Update.Protected || !n.Update.Computed:
 		if !c.harms.hasBug(misleadsHolder) {
 			c.add(n, Unknown, c.endOfRun())
@@ -113,7 +113,7 @@ func updateBehind(compared *outcome.Comparison, updates []outcome.LostUpdate) *o
 	x := compared.Conflict
 	for _, u := range updates {
 		involved := x != nil && (slices.Contains(x.Act.Operation.Requests, u.Request) || slices.Contains(x.Change.Operation.Requests, u.Request))
-		if involved && u.Computed && u.Protected == (compared.Doubt != outcome.Unprotected) {
+		if involved && (u.Computed || u.Running) && u.Protected == (compared.Doubt != outcome.Unprotected) {
 			return &u
 		}
 	}

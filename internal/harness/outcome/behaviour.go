@@ -27,6 +27,8 @@ type behaviour struct {
 	effective map[string]bool
 	// endings is the set of the [endingOf] of its process.
 	endings map[string]bool
+	// workloads holds one for each sample in which it has an effect.
+	workloads []workload
 	// writers is the set of the signatures with which it changes data, or commits that.
 	writers map[string]bool
 	// workers is the set of its [Trace.Writers].
@@ -57,7 +59,7 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 		b.effective[path] = (b.effective[path] || !b.paths[path]) && s.hasNetEffect(o)
 		answers := b.refusals
 		if s.hasEffect(o) {
-			answers = b.successes
+			answers, b.workloads = b.successes, append(b.workloads, s.workloadOf(o))
 			if solo {
 				b.usual[s.kindOf(o)] = true
 			}
@@ -144,6 +146,11 @@ func (s *Spec) claimsSuccess(o *Operation) bool {
 		return true
 	}
 	return b.successes[kind] && !b.refusals[kind] && s.hasEffect(o)
+}
+
+// claimsRefusal reports whether an operation answers as it does only when it has no effect.
+func (s *Spec) claimsRefusal(o *Operation) bool {
+	return s.givesUp(o) && s.behaviourOf(o).refusals[s.kindOf(o)]
 }
 
 // isRefused reports whether an operation may be left out of the order: it has no net effect, and does not claim one.

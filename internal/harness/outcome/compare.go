@@ -66,6 +66,8 @@ type Comparison struct {
 	Whole bool
 	// Doubt is set for a result that is Doubtful. The remaining fields are set for that, and for one that is Different.
 	Doubt Doubt
+	// Shared means that its [Sections] are the jobs of a loop, which copies have divided among them.
+	Shared bool
 	// Conflict is the cycle behind it, or nil.
 	Conflict *Conflict
 	// Misreported is an operation that claims an effect and has none, or gives up and has one. It may be nil.
@@ -164,12 +166,16 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 		return Comparison{Result: Same}
 	case !hasCause && (found.Doubt == Unprotected || sections.alternates() || slices.ContainsFunc(t.Operations, skipsJobs)):
 		return Comparison{Result: Same}
+	case found.Result == Different && inSection != nil && c.losesRunningTotal(found.Places):
+	case found.Doubt != Unprotected && !found.Dropped && c.sharesJobs():
+		found.Result, found.Doubt, found.Shared, found.Misreported = Doubtful, Sections, true, nil
 	case found.Result == Doubtful || found.Misreported != nil:
 	case found.Conflict == nil:
 		found.Result, found.Doubt = Doubtful, Unexplained
 	case c.differsBesideLocks(found.Places):
 		found.Result, found.Doubt = Doubtful, Unprotected
-	case inSection == nil || sections.alternates():
+	case inSection != nil && c.doublesJob(found.Places):
+	case inSection == nil || sections.alternates(), inSection.Check.rechecked && slices.ContainsFunc(t.Operations, c.skipsRounds):
 		found.Result, found.Doubt = Doubtful, Sections
 	case c.movesThreshold(found):
 		found.Result, found.Doubt = Doubtful, Batch
@@ -343,6 +349,9 @@ func (c *comparison) matchesBesideCaches(r reference, state []Line) bool {
 	mayDiffer := func(l Line) bool { return c.spec.Protects(l.Place) && !counted[l.Place] && !empty[l.Place] }
 	return slices.Equal(keep(r.state, mayDiffer), keep(state, mayDiffer)) && !slices.ContainsFunc(r.order, func(o *Operation) bool {
 		serial := r.counterparts[o]
+		if c.spec.claimsRefusal(o) && !c.disturbed(o) && slices.ContainsFunc(o.changes, c.spec.isInLoop) {
+			return c.spec.claimsSuccess(serial) // Parts of a loop can add up to one success that nobody has had.
+		}
 		return c.spec.claimsSuccess(o) && !c.spec.hasEffect(serial) && c.spec.kindOf(serial) != c.spec.kindOf(o)
 	})
 }

@@ -125,7 +125,9 @@ func readsFrom(q *evidence.Request) evidence.Moment {
 
 // servesLock reports whether a request to a key-value store changes a lock, and no data.
 func (s *Spec) servesLock(q *evidence.Request) bool {
-	changesLock := func(e evidence.Effect) bool { return e.Claim != nil && s.Locks.Match(e.Key) }
+	changesLock := func(e evidence.Effect) bool { // Any request may keep the session of a lock alive.
+		return e.Claim != nil && s.Locks.Match(e.Key) && (e.Kind != evidence.Renew || slices.ContainsFunc(q.Keys, s.Locks.Match))
+	}
 	return len(q.Scans) == 0 && slices.ContainsFunc(q.Effects, changesLock) && !q.WritesData()
 }
 
@@ -212,7 +214,7 @@ func (t *Trace) graph(of []Access, bySection bool) graph {
 	slices.SortStableFunc(all, func(a, b Access) int { return a.to.Seq - b.to.Seq })
 	for _, a := range all {
 		if bySection && sections[a.Operation] == nil {
-			sections[a.Operation] = a.Operation.sections()
+			sections[a.Operation] = t.spec.sectionsOf(a.Operation)
 		}
 		n := node{a.Operation, sections[a.Operation][a.Request]}
 		if accesses[n] == nil {

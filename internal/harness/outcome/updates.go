@@ -21,6 +21,9 @@ type LostUpdate struct {
 	// Computed means that the value is known to depend on the read. Otherwise the actor may only
 	// have looked, and the last writer may rightly win.
 	Computed bool
+	// Running means that each round of a loop reads and replaces the value. If the first copy leaves no job for
+	// the second, no sample shows that it is Computed.
+	Running bool
 	// Protected means that the place is.
 	Protected bool
 	// Constant means that the write removes its row, or stores what the change has stored, whatever it finds.
@@ -170,6 +173,7 @@ func (t *Trace) overwrites() (lost []LostUpdate) {
 			return e.Kind == evidence.Write && e.Key == w.Key && e.Field == w.Field && e.Value == w.Value
 		}
 		u.Constant = !dependent && (w.Deletes || u.Missed != nil && slices.ContainsFunc(u.Missed.Effects, storesSame))
+		u.Running = t.isRunningTotal(u)
 		lost = append(lost, u)
 	}
 	return lost
