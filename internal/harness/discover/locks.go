@@ -31,7 +31,7 @@ func isScratch(c *evidence.Claim) bool {
 // isRecreated reports whether the request that has removed a key has also set it again, which updates it and frees nothing.
 func isRecreated(c *evidence.Claim) bool {
 	setsAgain := func(e evidence.Effect) bool {
-		return e.Kind == evidence.Grant && e.Key == c.Key && e.Claim != c && !e.Claim.Surrendered()
+		return e.Kind == evidence.Grant && e.Key == c.Key && e.Claim != c && e.Claim.EndedBy != c.EndedBy
 	}
 	return c.EndedBy != nil && slices.ContainsFunc(c.EndedBy.Effects, setsAgain)
 }

@@ -104,8 +104,28 @@ func (d *discovery) finishStudy(s study) (repeats bool) {
 		for _, r := range s.serial {
 			d.assess(r)
 		}
+	} else {
+		d.takeOverAfterBacklog(s.first)
 	}
 	return true
+}
+
+// takeOverAfterBacklog replaces a poller with a second copy once its work has run out, if that happens.
+func (d *discovery) takeOverAfterBacklog(solo *runner.Run) {
+	end, found := d.Baseline.Spec.Trace(solo.Log).EndOfBacklog()
+	if !found || d.Baseline.Spec.Serves || len(d.Others) > 0 {
+		return
+	}
+	var period time.Duration
+	for i, q := range solo.Requests[1:] {
+		period = max(period, q.Sent.At-solo.Requests[i].Sent.At)
+	}
+	start, change := solo.Case.Starts[0], end+time.Second
+	c := runner.Case{Starts: []time.Duration{start, change}, Horizon: change + 2*(end-start+period+d.Lease)}
+	if r := d.Simulate(&d.Target, c.At(change, fault.Kill(runner.ClientName(0))), runner.MaxEvents/10); r.IsWhole() {
+		d.samples.Drained = &outcome.Pair{First: solo.Log, Again: r.Log}
+		d.learnReference(d.samples)
+	}
 }
 
 // shiftFor returns how much later a varied run starts. A consensus group is never idle, so it cannot skip hours.

@@ -126,7 +126,7 @@ func TestLoserOfARaceMustNotCrash(t *testing.T) {
 func TestWaiterWithoutATimeoutMissesItsWakeUp(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	errorsWith := func(looksAgain bool) []string {
+	errorsWith := func(looksAgain bool, timeout time.Duration) []string {
 		acquire := func(p proc) bool {
 			if recipe.SetNX(p) {
 				return true
@@ -134,7 +134,7 @@ func TestWaiterWithoutATimeoutMissesItsWakeUp(t *testing.T) {
 			channel := p.Dial("r1:6379")
 			defer channel.Close()
 			await := func() bool {
-				p.Wait(channel.Readable, -1)
+				p.Wait(channel.Readable, timeout)
 				_, err := channel.Read(make([]byte, 512))
 				return err == nil
 			}
@@ -144,8 +144,9 @@ func TestWaiterWithoutATimeoutMissesItsWakeUp(t *testing.T) {
 		announce := func(p proc) { p.Redis("PUBLISH", "free", 1) }
 		return testWith(t, experiment.Everyday, recipe.Job{Acquire: acquire, After: announce}.Run).rules(rules.Error)
 	}
-	require.Equal(t, []string{"stalled-waiter"}, errorsWith(false))
-	require.Empty(t, errorsWith(true))
+	require.Equal(t, []string{"stalled-waiter"}, errorsWith(false, -1))
+	require.Equal(t, []string{"stalled-waiter"}, errorsWith(true, -1), "a dead holder wakes nobody")
+	require.Empty(t, errorsWith(true, 11*time.Second))
 }
 
 func TestFailoverWithoutALockIsNotTested(t *testing.T) {

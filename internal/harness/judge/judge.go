@@ -114,6 +114,7 @@ func (c *assessment) judgeData() {
 	c.judgeOutcome()
 	c.judgeStaleWrites()
 	c.judgeRate()
+	c.judgeBacklog()
 	c.judgeFailures()
 }
 
@@ -164,7 +165,7 @@ func (h Harm) damagesData() bool {
 	switch h.Fact.(type) {
 	case NotSerializable, LostUpdate:
 		return h.Blame != Unknown
-	case StaleWrite, LostCommit, BrokenInvariant, FailedCheck:
+	case StaleWrite, Redone, LostCommit, BrokenInvariant, FailedCheck:
 		return true
 	}
 	return false

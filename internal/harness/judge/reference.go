@@ -101,7 +101,7 @@ func (r *Reference) Unjudged(log *evidence.Log) *evidence.Request {
 		}
 	}
 	for _, w := range r.writes(log) {
-		onlyOnce := r.Spec.Finite() && !r.repeatedInSeries[w.Request.Signature()] || r.declaresWrite(w)
+		onlyOnce := r.Spec.Finite() && !r.repeatedInSeries[w.Request.Signature()] || r.declaresWrite(w) || r.Spec.IsInBacklog(w.Request)
 		if !w.Relative && !w.Conditional && !judged[w.Request] && !onlyOnce && !isScratch(w) {
 			return w.Request
 		}

@@ -10,25 +10,52 @@ import (
 // Copies that loop over jobs may share them in any way, which no serial run does. Their outcome may then rightly differ, but
 // together they must not do more of the jobs than in series.
 
-// followsThrough reports whether an operation has made all its other usual writes in proportion to those like a change. It has then done
-// some of its jobs, and has given up on none. A write may find nothing to change, if the operation goes on as if it had.
+// followsThrough reports whether an operation has made all its other usual writes in proportion to those like a change. It has then
+// done some of its jobs, and has given up on none. A write may find nothing to change, if the operation goes on as if it had.
 func (s *Spec) followsThrough(c *change) bool {
-	o, own := c.operation, c.request.Signature()
-	last := o.changes[len(o.changes)-1].request
+	o := c.operation
+	upToLastChange := o.Requests[:slices.Index(o.Requests, o.changes[len(o.changes)-1].request)+1]
 	return slices.ContainsFunc(s.behaviourOf(o).workloads, func(usual workload) bool {
-		sent, endsAlike := map[string]int{}, s.resultOf(o) == usual.result
-		for _, q := range o.Requests {
-			if q.Received.Happened() && !q.Failed && (endsAlike || q.Sent.Seq <= last.Sent.Seq) {
-				sent[q.Signature()]++
-			}
+		if s.resultOf(o) == usual.result {
+			return usual.isMatchedBy(o.Requests, c)
 		}
-		for writer, times := range usual.writes {
-			if sent[writer]*usual.writes[own] < sent[own]*times {
-				return false
-			}
-		}
-		return 0 < sent[own] && sent[own] <= usual.writes[own]
+		return usual.isMatchedBy(upToLastChange, c)
 	})
+}
+
+// countSent counts the requests with each signature that have been answered without an error.
+func countSent(requests []*evidence.Request) map[string]int {
+	sent := map[string]int{}
+	for _, q := range requests {
+		if q.Received.Happened() && !q.Failed {
+			sent[q.Signature()]++
+		}
+	}
+	return sent
+}
+
+// isMatchedBy reports whether some requests have some share of the writes like a change, and at least that of each other kind.
+func (w workload) isMatchedBy(requests []*evidence.Request, c *change) bool {
+	sent, own := countSent(requests), c.request.Signature()
+	for writer, times := range w.writes {
+		if sent[writer]*w.writes[own] < sent[own]*times {
+			return false
+		}
+	}
+	return 0 < sent[own] && sent[own] <= w.writes[own]
+}
+
+// shortensLoop reports whether an operation makes some write of a loop less often than in a sample.
+func (s *Spec) shortensLoop(o *Operation) bool {
+	sent := countSent(o.Requests)
+	for _, w := range s.behaviourOf(o).workloads {
+		for writer, times := range w.writes {
+			if times > 1 && sent[writer] < times {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // workload is what an operation does in one sample.
@@ -138,11 +165,13 @@ func (c *comparison) sharesJobs() bool {
 		return false
 	}
 	workers := keep(active, func(o *Operation) bool { return slices.ContainsFunc(o.changes, s.isInLoop) })
-	doesPart := func(o *Operation) bool {
-		misleads := o.Failed() || s.claimsRefusal(o) || s.claimsSuccess(o) && !s.answersAlikeWhenIdle(o)
-		return !s.behaviourOf(o).paths[s.pathOf(o)] && (!misleads || c.disturbed(o))
+	// If the claim is all of the work, each copy sends every write.
+	isUnusual := func(o *Operation) bool { return !s.behaviourOf(o).paths[s.pathOf(o)] }
+	isDivided := slices.ContainsFunc(workers, s.shortensLoop) || len(keep(workers, isUnusual)) == len(workers)
+	misleads := func(o *Operation) bool {
+		return !c.disturbed(o) && (o.Failed() || s.claimsRefusal(o) || isUnusual(o) && s.claimsSuccess(o) && !s.answersAlikeWhenIdle(o))
 	}
-	return len(workers) > 1 && len(keep(workers, doesPart)) == len(workers) && len(c.excessInLoops()) == 0
+	return len(workers) > 1 && isDivided && !slices.ContainsFunc(workers, misleads) && len(c.excessInLoops()) == 0
 }
 
 // answersAlikeWhenIdle reports whether an operation answers as in a sample that has an effect, such as a log entry, but no loop.

@@ -58,6 +58,8 @@ type Samples struct {
 	Varied []Pair
 	// Expired is a serial run, and its repeat with [Trace.EvictedTTL] between the operations. It may be nil.
 	Expired *Pair
+	// Drained is the solo run of a poller, and one in which another takes over after [Trace.EndOfBacklog]. It may be nil.
+	Drained *Pair
 	// Finite means that an operation comes to the end of its work.
 	Finite bool
 }
@@ -106,7 +108,8 @@ type Spec struct {
 	uncompared []string
 	compares   bool
 	// serial holds the serial runs among its samples.
-	serial []*evidence.Log
+	serial  []*evidence.Log
+	backlog backlog
 }
 
 // Learn returns the specification that some samples give.
@@ -145,6 +148,9 @@ func learn(scope Scope, samples Samples, protectsAll bool) *Spec {
 		s.learnUncompared(t)
 	}
 	s.learnDependence(traces)
+	if samples.Drained != nil {
+		s.learnBacklog(*samples.Drained)
+	}
 	if samples.Expired != nil && !s.Declared {
 		s.learnRestored(*samples.Expired)
 	}

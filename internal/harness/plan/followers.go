@@ -51,7 +51,8 @@ func (w *tester) outwaitDeadHolder(short *runner.Run, hold *evidence.Hold) {
 		return
 	}
 	_, successor := w.Contended.Handover()
-	if f, found := short.FirstFollower(); !found || successor != nil && short.IsLockRequest(f.Wait) { // It watches the lock itself.
+	f, found := short.FirstFollower()
+	if !found || successor != nil && short.IsLockRequest(f.Wait) && f.Wait.Sent.At > short.End/2 && !short.Quiet { // It polls the lock.
 		return
 	}
 	death := w.Solo.AtWork(hold) + runner.Hop/10

@@ -1,0 +1,30 @@
+package judge
+
+import (
+	"slices"
+
+	"locksim/history"
+	"locksim/internal/harness/outcome"
+)
+
+// Redone is work that endless copies both do, although a later one would find it done.
+type Redone struct{ outcome.Redone }
+
+// Verdict implements [Fact].
+func (Redone) Verdict() Verdict { return Damage }
+
+// judgeBacklog leaves out the faults that interrupt a job, which may then rightly be done again. A pause may outlast a claim on one.
+func (c *assessment) judgeBacklog() {
+	if slices.ContainsFunc(c.Faults, func(e history.Event) bool { return !isPause(e) }) {
+		return
+	}
+	r, found := c.Trace().Redone()
+	if !found || len(c.repeats(c.Log)) > 0 {
+		return
+	}
+	blame := Limit
+	if c.undisturbed() {
+		blame = Bug
+	}
+	c.addUnlessCaused(Redone{r}, blame, r.Request.Visible(), anyHarm)
+}
