@@ -35,6 +35,9 @@ func explainLostRace(run *judge.Run, n judge.NotSerializable) *Violation {
 	if x == nil || n.Update == nil && (!overwritesChange(run, x) && !repeatsRival(n) || exceedsLimit(n)) {
 		return nil
 	}
+	if marksRepeatedWork(run, n) {
+		return nil
+	}
 	name, what := names(n.Comparison), x.Act.Key
 	victim, rival := x.Act.Operation, x.Change.Operation
 	if u := n.Update; u != nil {
@@ -48,6 +51,18 @@ func explainLostRace(run *judge.Run, n judge.NotSerializable) *Violation {
 		v.Fix = fixAtomically
 	}
 	return v
+}
+
+// marksRepeatedWork reports whether an update only stores what its rival has, after an effect that both have had. No guard on
+// that update would help.
+func marksRepeatedWork(run *judge.Run, n judge.NotSerializable) bool {
+	u := n.Update
+	if u == nil || !u.Constant || n.Surplus == nil || slices.Contains(n.Places, run.Spec.PlaceOf(u.Request, u.Key)) {
+		return false
+	}
+	return slices.ContainsFunc(run.Trace().OperationOf(u.Request).Requests, func(q *evidence.Request) bool {
+		return q.Signature() == n.Surplus.Signature() && q.Visible().Before(u.Request.Sent)
+	})
 }
 
 // overwritesChange reports whether a conflict ends with a value that is computed from an old one, in the place of the rival's.
