@@ -105,13 +105,16 @@ func TestCheckOutsideTheHoldIsAnAssumption(t *testing.T) {
 			sell(p, flawed)
 		}
 	}, seededWith("SET", "stock", 1))
-	requireAssumed(t, "contention", "outdated read", func(p proc, flawed bool) {
-		for ; ; p.Sleep(20 * time.Second) {
-			if inStock(p) {
-				sell(p, flawed)
+	for _, flawed := range []bool{true, false} { // For a poller whose work runs out, it is an error.
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			for ; ; p.Sleep(20 * time.Second) {
+				if inStock(p) {
+					sell(p, flawed)
+				}
 			}
-		}
-	}, seededWith("SET", "stock", 1))
+		}, seededWith("SET", "stock", 1))
+		require.Equal(t, map[bool]testreport.Status{true: testreport.Fail, false: testreport.Pass}[flawed], o.Status)
+	}
 }
 
 func TestTornReadIsAnAssumption(t *testing.T) {

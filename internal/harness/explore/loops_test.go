@@ -105,8 +105,8 @@ func TestRoundThatIsSkippedIsNoLostUpdate(t *testing.T) {
 			n := countOf(p)
 			for round := range 2 {
 				if recipe.SetNX(p) {
-					if now := countOf(p); rereads || round > 0 {
-						n = now
+					if rereads || round > 0 {
+						n = countOf(p)
 					}
 					p.Sleep(time.Second)
 					p.Redis("SET", "n", n+1)
@@ -197,5 +197,24 @@ func TestReadThatIsRepeatedAfterTheWorkIsNoLoop(t *testing.T) {
 			p.Redis("EXISTS", "queue")
 		})
 		require.Equal(t, heeds, o.Status == testreport.Pass)
+	}
+}
+
+func TestSharedJobsDoNotExcuseARaceForTheirNumbers(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for fails, draw := range map[bool][]any{true: {"LLEN", "invoices"}, false: {"INCR", "n"}} {
+		bill := func(p proc) int {
+			for _, job := range openJobs(p) {
+				if p.Redis("SREM", "open", job) == "1" {
+					p.Redis("RPUSH", "invoices", fmt.Sprint(p.Redis(draw...), " for ", job))
+				}
+			}
+			return http.StatusOK
+		}
+		job := testWith(t, experiment.Everyday, func(p proc) { bill(p) }, threeOpenJobs)
+		for _, o := range []outcome{job, testRoute(t, "POST /bill", bill, threeOpenJobs)} {
+			require.Equal(t, fails, o.Status == testreport.Fail)
+		}
 	}
 }

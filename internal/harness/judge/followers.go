@@ -12,7 +12,8 @@ import (
 
 // A client that finds the lock busy may wait for the holder's result, and not for the lock. The TTL does not end that wait.
 
-// Follower is an operation that has met the claim of a holder that is now done or dead, and still waits at the end of a run without asking for the lock.
+// Follower is an operation that has met the claim of a holder that is now done or dead, and still waits at the end
+// of a run without asking for the lock.
 type Follower struct {
 	Of *evidence.Claim
 	// Wait is its last request.

@@ -166,8 +166,8 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 		return Comparison{Result: Same}
 	case !hasCause && (found.Doubt == Unprotected || sections.alternates() || slices.ContainsFunc(t.Operations, skipsJobs)):
 		return Comparison{Result: Same}
-	case found.Result == Different && inSection != nil && c.losesRunningTotal(found.Places):
-	case found.Doubt != Unprotected && !found.Dropped && c.sharesJobs():
+	case found.Result == Different && inSection != nil && (c.losesRunningTotal(found.Places) || c.appendsOnOldRead(found.Places)):
+	case found.Doubt != Unprotected && !found.Dropped && c.sharesJobs(found.Places):
 		found.Result, found.Doubt, found.Shared, found.Misreported = Doubtful, Sections, true, nil
 	case found.Result == Doubtful || found.Misreported != nil:
 	case found.Conflict == nil:

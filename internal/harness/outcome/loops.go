@@ -157,8 +157,8 @@ func (c *comparison) losesRunningTotal(places []string) bool {
 }
 
 // sharesJobs reports whether several copies of one operation have each done a part of its loop, and none answers as
-// if it had done all or nothing.
-func (c *comparison) sharesJobs() bool {
+// if it had done all or nothing. That accounts for a difference in some places, unless they race there too.
+func (c *comparison) sharesJobs(places []string) bool {
 	s := c.spec
 	active := keep(c.Operations, func(o *Operation) bool { return s.hasEffect(o) && !isLogin(o) })
 	if slices.ContainsFunc(active, func(o *Operation) bool { return o.Name() != active[0].Name() || c.Fallback(o) != nil }) {
@@ -171,7 +171,52 @@ func (c *comparison) sharesJobs() bool {
 	misleads := func(o *Operation) bool {
 		return !c.disturbed(o) && (o.Failed() || s.claimsRefusal(o) || isUnusual(o) && s.claimsSuccess(o) && !s.answersAlikeWhenIdle(o))
 	}
-	return len(workers) > 1 && isDivided && !slices.ContainsFunc(workers, misleads) && len(c.excessInLoops()) == 0
+	return len(workers) > 1 && isDivided && !slices.ContainsFunc(workers, misleads) &&
+		len(c.excessInLoops()) == 0 && len(c.writesOnOldReads(places)) == 0
+}
+
+// appendsOnOldRead reports whether a round adds a record to one of some places after an outdated look at those of the rounds
+// before. That is how two jobs get the same number.
+func (t *Trace) appendsOnOldRead(places []string) bool {
+	return slices.ContainsFunc(t.writesOnOldReads(places), func(e edge) bool {
+		rereads := func(w workload) bool { return w.rereads[e.from.Request.Signature()] }
+		return e.to.commutes && slices.ContainsFunc(t.spec.behaviourOf(e.to.Operation).workloads, rereads)
+	})
+}
+
+// writesOnOldReads returns each read of some places that a rival's change outdates, with its operation's next step there if that
+// is a write without a condition.
+func (t *Trace) writesOnOldReads(places []string) (all []edge) {
+	for _, place := range places {
+		all = append(all, t.writesOnOldReadsOf(place)...)
+	}
+	return all
+}
+
+func (t *Trace) writesOnOldReadsOf(place string) (all []edge) {
+	accesses := keep(t.accesses(), func(a Access) bool { return a.Operation != nil && slices.Contains(t.spec.placesOf(a), place) })
+	slices.SortStableFunc(accesses, func(a, b Access) int { return a.Request.Sent.Seq - b.Request.Sent.Seq })
+	reads := map[*Operation][]Access{}
+	for _, a := range accesses {
+		earlier := reads[a.Operation]
+		if !a.Writes {
+			reads[a.Operation] = append(keep(earlier, func(read Access) bool { return read.Request == a.Request }), a)
+			continue
+		}
+		delete(reads, a.Operation)
+		isChecked := func(e evidence.Effect) bool {
+			return e.Kind == evidence.Write && (e.Conditional || e.Relative && !e.Appends)
+		}
+		isOld := func(read Access) bool {
+			return t.spec.isCheck(read) && slices.ContainsFunc(accesses, func(x Access) bool {
+				return x.Operation != a.Operation && read.precedes(x) && x.to.Before(a.to)
+			})
+		}
+		if i := slices.IndexFunc(earlier, isOld); i >= 0 && !slices.ContainsFunc(a.Request.Effects, isChecked) {
+			all = append(all, edge{earlier[i], a})
+		}
+	}
+	return all
 }
 
 // answersAlikeWhenIdle reports whether an operation answers as in a sample that has an effect, such as a log entry, but no loop.

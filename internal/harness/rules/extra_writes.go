@@ -29,7 +29,7 @@ func explainExtraWrite(run *judge.Run, n judge.NotSerializable) *Violation {
 
 func explainRedone(_ *judge.Run, r judge.Redone) *Violation {
 	return &Violation{Request: r.Request, Related: r.Look, Relation: "the look for work",
-		Detail: fmt.Sprintf("%s and %s both find the work undone. One after the other they add to %s %s, and together %s.",
+		Detail: fmt.Sprintf("%s and %s both find the work undone. One after the other they change %s %s, and together %s.",
 			r.Rival, r.Request.Client, r.Place, times(r.Alone), times(r.Together))}
 }
 

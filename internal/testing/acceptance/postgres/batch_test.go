@@ -3,6 +3,8 @@ package postgres
 import (
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"locksim/internal/simulator/database"
 )
 
@@ -10,14 +12,16 @@ func TestMailBeforeItsMarkIsNoLostUpdate(t *testing.T) {
 	t.Parallel()
 	db := database.Postgres{Schema: "CREATE TABLE mails (id int); CREATE TABLE orders (id int PRIMARY KEY, sent int); " +
 		"INSERT INTO orders VALUES (1, 0), (2, 0)"}
-	firstBug(t, deployed(t, targetOf(t, func(s *session) {
+	r := firstBug(t, deployed(t, targetOf(t, func(s *session) {
 		for id := 1; id <= 2; id++ {
 			if s.do("SELECT sent FROM orders WHERE id = %d", id) == "0" {
 				s.do("INSERT INTO mails VALUES (%d)", id)
 				s.do("UPDATE orders SET sent = 1 WHERE id = %d", id)
 			}
 		}
-	}), db), "everyday", first).requireRules(t, "extra-writes")
+	}), db), "everyday", first)
+	require.Len(t, r.errors(), 1)
+	require.Equal(t, "extra-writes", r.errors()[0].Rule)
 }
 
 func TestWorkersThatSkipLockedRowsMayShareThem(t *testing.T) {
