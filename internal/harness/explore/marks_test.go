@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/experiment"
+	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/thorough"
 )
@@ -42,7 +43,11 @@ func TestWorkBesideAMarkThatChangesNothingIsDoneTwice(t *testing.T) {
 				t.Run(fmt.Sprint(m.mark[0], "/", name, "/", order), func(t *testing.T) {
 					for i, o := range []outcome{testWith(t, experiment.Everyday, func(p proc) { handle(p) }, seed), testRoute(t, "POST /put", handle, seed)} {
 						want := map[bool]testreport.Status{true: testreport.Pass, false: testreport.Fail}[order == "heeded"]
-						require.Equal(t, want, o.Status, "form %d %v", i, o.Status)
+						if isJob := i == 0; isJob && name == "post" && order == "work first" { // The receiver may drop it.
+							want = testreport.Pass
+							require.Contains(t, o.rules(rules.Warning), "repeated-effect")
+						}
+						require.Equal(t, want, o.Status)
 					}
 				})
 			}

@@ -16,7 +16,8 @@ func (s *Spec) followsThrough(c *change) bool {
 	o := c.operation
 	upToLastChange := o.Requests[:slices.Index(o.Requests, o.changes[len(o.changes)-1].request)+1]
 	return slices.ContainsFunc(s.behaviourOf(o).workloads, func(usual workload) bool {
-		if s.resultOf(o) == usual.result {
+		// One call that is recorded afterwards is delivered at least once, so its receiver may drop the repeat.
+		if s.resultOf(o) == usual.result && (!IsExternal(c.place) || s.isInLoop(c)) {
 			return usual.isMatchedBy(o.Requests, c)
 		}
 		return usual.isMatchedBy(upToLastChange, c)
