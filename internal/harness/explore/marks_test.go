@@ -28,7 +28,9 @@ func TestWorkBesideAMarkThatChangesNothingIsDoneTwice(t *testing.T) {
 		{[]any{"HEXISTS", "seen", 7}, []any{"HSETNX", "seen", 7, 1}, "0"},
 	} {
 		for name, work := range map[string]func(proc){
-			"push": func(p proc) { p.Redis("RPUSH", "queue", 7) }, "count": func(p proc) { p.Redis("INCR", "n") }, "post": func(p proc) { p.Post("mail") },
+			"push":  func(p proc) { p.Redis("RPUSH", "queue", 7) },
+			"count": func(p proc) { p.Redis("INCR", "n") },
+			"post":  func(p proc) { p.Post("mail") },
 		} {
 			for _, order := range []string{"mark first", "work first", "heeded"} {
 				handle := func(p proc) int {
@@ -41,7 +43,8 @@ func TestWorkBesideAMarkThatChangesNothingIsDoneTwice(t *testing.T) {
 					return http.StatusOK
 				}
 				t.Run(fmt.Sprint(m.mark[0], "/", name, "/", order), func(t *testing.T) {
-					for i, o := range []outcome{testWith(t, experiment.Everyday, func(p proc) { handle(p) }, seed), testRoute(t, "POST /put", handle, seed)} {
+					job := testWith(t, experiment.Everyday, func(p proc) { handle(p) }, seed)
+					for i, o := range []outcome{job, testRoute(t, "POST /put", handle, seed)} {
 						want := map[bool]testreport.Status{true: testreport.Pass, false: testreport.Fail}[order == "heeded"]
 						if isJob := i == 0; isJob && name == "post" && order == "work first" { // The receiver may drop it.
 							want = testreport.Pass

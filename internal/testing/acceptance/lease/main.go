@@ -90,7 +90,8 @@ func (c *candidate) acquireOrRenew() (bool, error) {
 
 func (c *candidate) call(method, path string, body []byte, reply *lease) error {
 	host := net.JoinHostPort(os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT"))
-	request, err := http.NewRequest(method, "https://"+host+"/apis/coordination.k8s.io/v1/namespaces/default/leases"+path, bytes.NewReader(body))
+	const leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
+	request, err := http.NewRequest(method, "https://"+host+leases+path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
