@@ -341,6 +341,13 @@ func (r *Request) Signature() string {
 	return r.signature
 }
 
+// Seal fills the caches of a finished log, so that several goroutines may read it.
+func (l *Log) Seal() {
+	for _, r := range l.Requests {
+		r.Signature()
+	}
+}
+
 // Fate identifies a request by its code and by what became of it.
 func (r *Request) Fate() string {
 	return fmt.Sprint(r.Signature(), r.Failed, r.Abandoned.Happened(), r.Has(Grant), r.Has(Renew), r.Has(Remove), r.Has(Write))

@@ -17,6 +17,7 @@ import (
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/judge"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
@@ -321,4 +322,16 @@ func TestSuspensionDuringTheWorkIsTried(t *testing.T) {
 		return recipe.SetNX(p) && p.Wall()-began < 10*time.Second
 	}}
 	require.Equal(t, "overwritten", test(t, checksWallClock.Run).fault(t, "suspend").Data)
+}
+
+// Workers share the serial runs.
+func TestReadingAFinishedRunDoesNotWriteToIt(t *testing.T) {
+	t.Parallel()
+	target, x := targetOf(func(p proc) { p.Redis("PING") }), runner.NewRunner(t.Context())
+	defer x.Close()
+	target.Baseline = &judge.Baseline{}
+	q := x.Simulate(&target, runner.Case{Starts: []time.Duration{0}, Horizon: time.Second}, runner.MaxEvents).Requests[0]
+	before := *q
+	require.NotEmpty(t, q.Signature())
+	require.Equal(t, before, *q)
 }
