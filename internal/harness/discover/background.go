@@ -135,3 +135,32 @@ func isForRequest(solo *runner.Run, h *evidence.Hold) bool {
 	byTimer := len(h.Claims) > 0 && solo.Spec.InBackground(h.Claims[0].Request)
 	return len(solo.Exchanges) > 0 && solo.Exchanges[0].Sent.Before(h.From) && !byTimer
 }
+
+// learnRequestsApart adds a role in which the requests are raced as if no timer had a lock. In the profile for that lock, a copy
+// is one endless operation, so their outcome is never compared.
+func (d *discovery) learnRequestsApart(given runner.Target) error {
+	gap := runner.Gap{What: "races between the requests", Faults: evidence.Races, Assumption: "the requests need no lock",
+		Reason: "the tested lock is a timer's; to test the requests instead, name them with --race, and leave out --lock"}
+	defer func() { d.report.AddGap(gap) }()
+	if len(given.Program.Lock) > 0 || !d.Program.Unmarked {
+		return nil
+	}
+	given.Role, given.Raced = 1, true
+	apart := newDiscovery(d.ctx, given, Options{Clients: d.Clients}, &findings.Report{})
+	defer apart.Close()
+	apart.repeatable, apart.found.Finished = true, true
+	testable, err := apart.learn()
+	if spec := &apart.Baseline.Spec; err != nil || !testable || !spec.Serves || !spec.Finite() {
+		return err
+	}
+	apart.Share = NoFaults
+	d.found.Roles, d.report.Roles = []*Profile{apart.Profile}, []string{apart.Program.Name()}
+	d.Spent.Add(apart.Spent)
+	for _, g := range apart.report.Gaps {
+		if g.Assumption != "" && !g.Blocking {
+			d.report.AddGap(g)
+		}
+	}
+	gap.What, gap.Faults, gap.Assumption = "faults during a request", disruptions, "no fault hits a request"
+	return nil
+}

@@ -70,6 +70,8 @@ type discovery struct {
 	repeatable bool
 	// watchesTimers means that a service's work is that of its timers, and not of its requests.
 	watchesTimers bool
+	// passesOverRequests means that it is so although they write data, since only a timer takes a lock.
+	passesOverRequests bool
 	// skipsLongLook means that the program is known to show all its work within a first look.
 	skipsLongLook bool
 	// ungated holds the signatures of the writes that do not wait for the lock.
@@ -92,7 +94,7 @@ type Result struct {
 	// ToJudge holds the runs without faults that may show a bug by themselves, and toCount those that only explain a gap.
 	ToJudge, ToCount []*runner.Run
 	// Roles holds a profile for each raced operation that takes a lock or writes data. They are for the faults, and
-	// the Profile only for the interleavings. It is empty unless several are raced.
+	// the Profile only for the interleavings. If only one is raced, it has at most that of [discovery.learnRequestsApart].
 	Roles []*Profile
 	// Fed holds the joint profile again for each [runner.Target.Producer] that some program needs.
 	Fed []*Profile
@@ -155,6 +157,9 @@ func Program(ctx context.Context, target runner.Target, options Options, report 
 		learn = d.learnRoles
 	}
 	testable, err := learn()
+	if err == nil && testable && d.found.Finished && d.passesOverRequests {
+		err = d.learnRequestsApart(target)
+	}
 	if ctx.Err() != nil { // The runs have failed since, so the gaps are not the program's.
 		return Result{Profile: d.Profile}, nil
 	}
@@ -260,6 +265,7 @@ func (d *discovery) learn() (bool, error) {
 		r = d.observe(0, 0)
 	}
 	d.learnBackground(r)
+	d.learnRelayed(r)
 	r = d.chooseTrigger(r, d.likelyWork)
 	r = d.preload(r)
 	d.checkFirstPhrase(r)
@@ -316,7 +322,8 @@ func (d *discovery) discoverLock(r *runner.Run) bool {
 		return false
 	}
 	if scope := &d.Baseline.Spec.Scope; !d.raced && !slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool { return isForRequest(r, h) }) {
-		scope.Serves, scope.Background, d.watchesTimers = false, nil, true // The lock is a timer's, so that is the work.
+		d.passesOverRequests, d.watchesTimers = scope.Serves, true // The lock is a timer's, so that is the work.
+		scope.Serves, scope.Background, scope.Relayed = false, nil, nil
 	}
 	if d.describeSemaphore(r) {
 		return false

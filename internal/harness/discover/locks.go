@@ -86,7 +86,7 @@ func (s *Profile) candidates(solos ...*runner.Run) []*candidate {
 				if effect.Kind != evidence.Grant || claim.Auxiliary || s.Program.Data.Match(claim.Key) || s.Program.Queue.Match(claim.Key) {
 					continue
 				}
-				if s.isSession(claim, r, solos) || isCached(r, claim) || isScratch(claim) {
+				if s.isSession(claim, r, solos) || isCached(r, claim) || isScratch(claim) || isJob(r, claim) || isInFlight(r, claim) {
 					continue
 				}
 				c := &candidate{claim: claim, scene: r, released: claim.Surrendered() && !isRecreated(claim)}

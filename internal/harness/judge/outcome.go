@@ -62,7 +62,11 @@ func (run *Run) disturbs(o *outcome.Operation) bool {
 func (c *assessment) judgeOutcome() {
 	updates := c.Trace().LostUpdates()
 	compared := &c.Comparison
-	switch n := (NotSerializable{compared, updateBehind(compared, updates)}); {
+	n := NotSerializable{compared, updateBehind(compared, updates)}
+	if n.Update != nil && n.Surplus != nil && c.Spec.IsRelayed(n.Surplus) && c.Spec.IsOutbox(c.Spec.PlaceOf(n.Update.Request, n.Update.Key)) {
+		n.Update = nil // Both have marked the job, but the harm is that both have done it.
+	}
+	switch {
 	case compared.Result == outcome.Different:
 		clients, at := partiesOf(compared)
 		c.addDamage(n, at, damagedBy(compared), clients...)

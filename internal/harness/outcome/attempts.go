@@ -31,7 +31,10 @@ func (m *masks) cellsOf(c evidence.Change) (cells []cell) {
 // something, or comes from code that no serial run reaches. Or its operation never gets its lock, and no holder changes those cells.
 func (s *Spec) isTraceOfAttempt(c *change) bool {
 	o, b := c.operation, s.behaviourOf(c.operation)
-	if isLocked(c.request) || !s.givesUp(o) && (o.Exchange != nil || b.paths[s.pathOf(o)] || s.standsIn(o) || s.followsThrough(c)) {
+	if isLocked(c.request) || s.IsRelayed(c.request) {
+		return false
+	}
+	if !s.givesUp(o) && (o.Exchange != nil || b.paths[s.pathOf(o)] || s.standsIn(o) || s.followsThrough(c)) {
 		return false
 	}
 	if b.writers[c.request.Signature()] && slices.ContainsFunc(o.changes, func(x *change) bool { return isLocked(x.request) }) {

@@ -92,11 +92,11 @@ func (s *Spec) learnBehaviours(t *Trace, solo bool) {
 	}
 }
 
-// pathOf is the same for two operations that have changed protected data by the same code, equally often.
+// pathOf is the same for two operations that have changed protected data by the same code, equally often unless it is relayed.
 func (s *Spec) pathOf(o *Operation) string {
 	var steps []string
-	for _, c := range o.changes {
-		if s.Protects(c.place) {
+	for _, c := range s.workOf(o) {
+		if s.Protects(c.place) && !(s.IsRelayed(c.request) && slices.Contains(steps, c.request.Signature())) {
 			steps = append(steps, c.request.Signature())
 		}
 	}
@@ -162,7 +162,7 @@ func (s *Spec) isRefused(o *Operation) bool {
 // under its own name.
 func (s *Spec) worksElsewhere(o *Operation) bool {
 	isWork := func(c *change) bool { return !s.written[c.place] && s.behaviourOf(o).workers[c.request.Signature()] }
-	return len(s.state(keep(o.changes, isWork))) > 0
+	return len(s.state(keep(s.workOf(o), isWork))) > 0
 }
 
 // givesUp reports whether a request gets no answer that it has in any serial run with an effect.

@@ -1,6 +1,7 @@
 package outcome
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strings"
@@ -161,7 +162,12 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 		return o.Exchange == nil && !s.behaviourOf(o).paths[s.pathOf(o)] && len(o.holds) > 0 && !s.standsIn(o)
 	}
 	hasCause := found.Conflict != nil || found.Misreported != nil
+	isDivided, isOrdered := c.dividesRelayedWork()
 	switch x := whole.conflict(differs); {
+	case isDivided && found.Misreported == nil && !isOrdered:
+		return Comparison{Result: Same}
+	case isDivided && found.Misreported == nil && found.Result == Different:
+		found.Result, found.Doubt = Doubtful, Sections
 	case found.Doubt == Unprotected && x != nil && !differs(x.Change.Place) && !differs(x.Act.Place) && !differs(x.Other.Place):
 		return Comparison{Result: Same}
 	case !hasCause && (found.Doubt == Unprotected || sections.alternates() || slices.ContainsFunc(t.Operations, skipsJobs)):
@@ -180,9 +186,7 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 	case c.movesThreshold(found):
 		found.Result, found.Doubt = Doubtful, Batch
 	}
-	if found.Conflict = inSection; inSection == nil {
-		found.Conflict = whole.conflict(differs)
-	}
+	found.Conflict = cmp.Or(t.conflictOfRelays(differs), inSection, whole.conflict(differs))
 	return found
 }
 
@@ -219,7 +223,7 @@ func (t *Trace) misreported() *Operation {
 	for _, o := range t.Operations {
 		kept := func(c *change) bool { return s.Protects(c.place) && !s.isTraceOfAttempt(c) }
 		isDropped := s.claimsSuccess(o) && !s.hasEffect(o)
-		isHalfDone := s.givesUp(o) && o.Ended().Happened() && s.hasEffect(o) && slices.ContainsFunc(o.changes, kept) &&
+		isHalfDone := s.givesUp(o) && o.Ended().Happened() && s.hasEffect(o) && slices.ContainsFunc(s.workOf(o), kept) &&
 			!s.behaviourOf(o).paths[s.pathOf(o)]
 		if (isDropped || isHalfDone) && !isLogin(o) && !o.sharesProcess {
 			return o

@@ -31,6 +31,8 @@ type Scope struct {
 	Jobs evidence.Patterns
 	// Background is the set of the [Step]s that a service also takes if it gets no request.
 	Background map[string]bool
+	// Relayed is the set of the further ones that it takes once another copy has got a request.
+	Relayed map[string]bool
 }
 
 // IsService reports whether each HTTP request to the program with some title is an operation.
@@ -82,6 +84,8 @@ type Spec struct {
 	folders map[string][]string
 	// ofJobs is the set of those that a worker without a lock writes for a job of another program.
 	ofJobs map[string]bool
+	// outboxes is the set of those in which requests leave work for any copy.
+	outboxes map[string]bool
 	// caches is the set of the places that are left out of the outcome.
 	caches map[string]bool
 	// restored is the set of those that are compared unless they are empty.
@@ -129,7 +133,7 @@ func learn(scope Scope, samples Samples, protectsAll bool) *Spec {
 	var traces []*Trace
 	logs := slices.Concat(samples.Solo, samples.Serial)
 	expiring := s.expiringPlaces(logs)
-	s.stays = s.stayingLocks(logs)
+	s.stays, s.outboxes = s.stayingLocks(logs), s.outboxesOf(logs)
 	for _, log := range logs {
 		traces = append(traces, s.Trace(log))
 		s.learnPlaces(traces[len(traces)-1], expiring)

@@ -48,7 +48,9 @@ func (s *Spec) staleChecks(own, rivals []Access) (stale []StaleCheck) {
 			continue
 		}
 		read, change := check.Request, rivals[missed]
-		act := slices.IndexFunc(own, func(a Access) bool { return a.Writes && read.Sent.Before(a.Request.Sent) && change.to.Before(a.to) })
+		act := slices.IndexFunc(own, func(a Access) bool {
+			return a.Writes && read.Sent.Before(a.Request.Sent) && change.to.Before(a.to) && s.IsUnasked(read) == s.IsUnasked(a.Request)
+		})
 		if act < 0 {
 			continue
 		}

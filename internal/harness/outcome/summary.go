@@ -26,6 +26,9 @@ type Answer struct {
 func (c *comparison) describe(found *Comparison) {
 	s := c.spec
 	longest := keep(c.references, func(r reference) bool { return len(r.order) == len(c.references[0].order) })
+	if alike := keep(c.references, c.matchesBesideRelays); len(alike) > 0 { // They may lack a refused request.
+		longest = alike
+	}
 	longest = slices.CompactFunc(longest, func(a, b reference) bool { return slices.Equal(a.order, b.order) })
 	counts := func(place string) bool { return s.Protects(place) != (found.Doubt == Unprotected) }
 	shown := map[string]bool{}

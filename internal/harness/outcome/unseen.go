@@ -18,7 +18,8 @@ func (t *Trace) Borrowed() []string {
 		isKey := func(key string) bool { return key == first.Key }
 		isCandidate := first.Old == nil && second.New == nil && first.Member == "" && take.HasOn(isKey, evidence.Grant)
 		worksBetween := give.Sent.At > cmp.Or(take.CommittedBy, take).Received.At
-		return worksBetween && !isCandidate && second.restores(first)
+		isJob := t.spec.IsRelayed(give) && !t.spec.IsRelayed(take)
+		return worksBetween && !isCandidate && !isJob && second.restores(first)
 	})
 }
 

@@ -198,8 +198,26 @@ func holdBack(r *runner.Run, q switchPoint, needed time.Duration) runner.HoldBac
 			}
 		}
 	}
+	for _, c := range leasesAfter(r, q.Request) {
+		needed = min(needed, (c.Expires-c.Ended.At)/2)
+	}
 	wait := max(needed, runner.Hop) + q.Executed.At - q.Sent.At
 	return runner.HoldBack{Client: runner.ClientIndex(q.Client), HoldBack: process.HoldBack{Request: q.Number, For: wait, Seam: q.seam}}
+}
+
+// leasesAfter returns the leases that a timer has once a request is executed, and later releases. They need not be under test.
+func leasesAfter(r *runner.Run, q *evidence.Request) (leases []*evidence.Claim) {
+	for _, x := range r.Requests {
+		if x.Client != q.Client || q.Sent.Before(x.Sent) || !r.Spec.IsUnasked(x) {
+			continue
+		}
+		for _, e := range x.Effects {
+			if c := e.Claim; e.Kind == evidence.Grant && c.TTL > 0 && c.Surrendered() && c.LiveAt(q.Executed.Next()) {
+				leases = append(leases, c)
+			}
+		}
+	}
+	return leases
 }
 
 // leadOfRenewals returns the least time that a lease has had left when it was renewed.

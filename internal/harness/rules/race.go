@@ -285,6 +285,9 @@ func precedesLock(a outcome.Access) bool {
 func unlockedOf(run *judge.Run, x *outcome.Conflict) (*evidence.Request, *outcome.Operation) {
 	for _, a := range []outcome.Access{x.Act, x.Change} {
 		released := slices.ContainsFunc(a.Operation.Holds(), func(h *evidence.Hold) bool { return h.To.Before(a.Request.Sent) })
+		if run.Spec.IsRelayed(a.Request) && (run.Spec.IsOutbox(a.Place) || !run.Spec.Guards(a.Request, a.Key)) {
+			continue // The lock is that of the request before it.
+		}
 		if a.Writes && !a.Locked() && (released || run.Spec.Guards(a.Request, a.Key)) {
 			return a.Request, a.Operation
 		}

@@ -34,7 +34,7 @@ func lintLateWrite(run *judge.Run) []Violation {
 		return nil
 	}
 	for _, w := range run.Spec.Writes(run.Log) {
-		if w.Request.Hold != nil || run.Spec.InBackground(w.Request) {
+		if w.Request.Hold != nil || run.Spec.IsUnasked(w.Request) {
 			continue
 		}
 		if why := whyItNeedsLock(run, w); why != "" {
