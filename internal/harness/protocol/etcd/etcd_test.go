@@ -308,3 +308,28 @@ func TestCleanUpOnAnotherServerIsListed(t *testing.T) {
 		}))
 	}
 }
+
+func TestFenceThatExpiresIsListed(t *testing.T) {
+	const greater, less = 1, 2
+	ifVersion := func(name string, relation, version int64) pb.Message {
+		return pb.Child(1, pb.Int(1, relation)+pb.Text(3, name)+pb.Int(4, version))
+	}
+	write, otherwise := thenPut(key("a")), pb.Child(3, pb.Child(2, key("a")))
+	for txn, want := range map[pb.Message]string{
+		ifVersion("leased", less, 2) + write:                                 "the expiry of data",
+		ifVersion("leased", greater, 1) + otherwise:                          "the expiry of data",
+		ifVersion("lasting", less, 2) + write:                                "",
+		ifVersion("leased", greater, 0) + write:                              "",
+		ifVersion("leased", less, 2) + ifVersion("lock", greater, 0) + write: "",
+	} {
+		options, servers := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}, trial.Spec{System: etcd.Etcd{}}
+		servers.Horizon = time.Minute
+		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			c.call("KV/Txn", ifMissing("lock")+thenPut(key("lock")))
+			c.call("KV/Put", key("leased")+leased(c.call("Lease/LeaseGrant", pb.Int(1, 30)).message.Int(2)))
+			c.call("KV/Put", key("lasting"))
+			c.call("KV/Txn", txn)
+		}))
+	}
+}

@@ -2,7 +2,6 @@ package etcd
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -58,9 +57,6 @@ func (s *stream) checkInput(r *evidence.Request) {
 	}
 }
 
-// unpaddedNumber matches a counter that will gain a digit, with or without a terminator. A Unix time is longer.
-var unpaddedNumber = regexp.MustCompile(`^[1-9]\d{0,8}\D?$`)
-
 // checkTransaction looks at the values of the fields.
 func (s *stream) checkTransaction(r *evidence.Request, t transaction, how consistency) {
 	use := s.useBy(r)
@@ -71,7 +67,7 @@ func (s *stream) checkTransaction(r *evidence.Request, t transaction, how consis
 		}
 		behaviours.CheckIf(c.relation > notEqual || c.target > byLease, use, unknownEnum)
 		if c.relation == greater || c.relation == less {
-			behaviours.CheckIf(unpaddedNumber.MatchString(c.operand.value), use, textOrder)
+			behaviours.CheckIf(declared.UnpaddedNumber.MatchString(c.operand.value), use, textOrder)
 			declared.CheckIDs(s.conn.Client.Process().World(), use, true, c.operand.value, fmt.Sprint(c.operand.lease))
 		}
 	}
@@ -183,6 +179,7 @@ func (s *stream) checkOutcome(r *evidence.Request, t transaction, o outcome) {
 		c.cluster.answered = map[answer]bool{}
 	}
 	c.cluster.answered[answer{r.Client, o.revision}] = true
+	behaviours.CheckIf(r.Hold != nil && c.hasExpiringFence(t, o), s.useBy(r), declared.ExpiringFence)
 	for _, made := range o.changes {
 		if key := made.after.key; made.before.exists() {
 			c.CheckWrite(r, raftconn.Write{Key: key, Before: made.before.value, After: made.after.value})
@@ -201,6 +198,16 @@ func (s *stream) checkOutcome(r *evidence.Request, t transaction, o outcome) {
 			behaviours.CheckIf(onlyWatches, s.useBy(r), watchedBasis)
 		}
 	}
+}
+
+// hasExpiringFence reports whether a write to data compares a leased key other than the lock, and would pass without that key.
+func (c *conn) hasExpiringFence(t transaction, o outcome) bool {
+	writesData := slices.ContainsFunc(o.changes, func(made change) bool { return !c.isLock(made.after.key) })
+	checksLock := slices.ContainsFunc(t.conditions, func(test comparison) bool { return c.isLock(test.key) })
+	return writesData && !checksLock && slices.ContainsFunc(t.conditions, func(test comparison) bool {
+		isLeased := func(e *entry) bool { return e.lease != 0 && !e.ended.Happened() && test.contains(e.key) }
+		return new(store).violates(test) != o.succeeded && slices.ContainsFunc(c.cluster.entries, isLeased)
+	})
 }
 
 // checkRange looks for the client's own key, which a limit may have left out of the answer.

@@ -1,0 +1,23 @@
+package declared
+
+import (
+	"regexp"
+
+	"locksim/internal/harness/evidence"
+)
+
+// This file has what the protocols share about fences that hold in every run, and fail with a longer delay or a higher token.
+
+// ExpiringFence names data with a TTL on which a holder's write depends.
+const ExpiringFence = "the expiry of data that guards a holder's write"
+
+// FenceExpiry declares [ExpiringFence].
+var FenceExpiry = Entry{Support: Listed, Names: ExpiringFence,
+	Reason: "faults are sized to outlast only the lock, and after a longer one a stale write may pass; keep a token or version without a TTL",
+	Faults: evidence.Overlaps, Assumption: "no fence expires before a stale write"}
+
+// SameLength is the assumption under which numbers may be compared as text.
+const SameLength = "compared numbers have the same length"
+
+// UnpaddedNumber matches a counter that will gain a digit, with or without a terminator. A Unix time is longer.
+var UnpaddedNumber = regexp.MustCompile(`^[1-9]\d{0,8}\D?$`)
