@@ -47,6 +47,7 @@ func newState(server Server) *lua.LState {
 		globals.RawSetString(name, lua.LNil)
 	}
 	correctNumbers(l)
+	reportTextOrder(l, server)
 	seedRandom(l, server)
 	unwrapErrors(l)
 	limitUnpack(l)

@@ -11,6 +11,8 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 	"github.com/yuin/gopher-lua/ast"
+
+	"locksim/internal/simulator/redistap"
 )
 
 // The globals that rewritten operators call. No script can spell their names.
@@ -18,6 +20,7 @@ const (
 	textFunction   = "(text)"
 	moduloFunction = "(modulo)"
 	numberFunction = "(number)"
+	rankedFunction = "(ranked)"
 	valuesFunction = "(values)"
 )
 
@@ -45,7 +48,7 @@ func asNumber(value lua.LValue) (lua.LNumber, bool) {
 }
 
 // rewriteOperators turns % and the operands of .. into calls, because gopher-lua has no hook for
-// how it rounds a remainder or prints a number. It does the same where text has to become a number.
+// how it rounds a remainder or prints a number. It does the same where text has to become a number, or may be compared in place of one.
 func rewriteOperators(node reflect.Value) {
 	switch node.Kind() {
 	case reflect.Pointer:
@@ -69,6 +72,8 @@ func rewriteOperators(node reflect.Value) {
 			e.Expr = numeric(e.Expr)
 		case *ast.NumberForStmt:
 			e.Init, e.Limit, e.Step = numeric(e.Init), numeric(e.Limit), numeric(e.Step)
+		case *ast.RelationalOpExpr:
+			observeOrder(e)
 		case *ast.AssignStmt:
 			evaluateFirst(e)
 		case *ast.ArithmeticOpExpr:
@@ -77,6 +82,28 @@ func rewriteOperators(node reflect.Value) {
 			}
 		}
 	}
+}
+
+// observeOrder passes the operands of a comparison by size through a call, unless one shows that both must be numbers.
+func observeOrder(e *ast.RelationalOpExpr) {
+	_, leftIsNumber := e.Lhs.(*ast.NumberExpr)
+	_, rightIsNumber := e.Rhs.(*ast.NumberExpr)
+	if strings.ContainsAny(e.Operator, "<>") && !leftIsNumber && !rightIsNumber {
+		e.Lhs, e.Rhs = callOf(rankedFunction, e.Lhs), callOf(rankedFunction, e.Rhs)
+	}
+}
+
+// counter matches a number that is neither padded nor as long as a Unix time, and so may gain a digit.
+var counter = regexp.MustCompile(`^[1-9]\d{0,8}(\.\d+)?$`)
+
+// reportTextOrder defines the function that observeOrder calls.
+func reportTextOrder(l *lua.LState, server Server) {
+	l.G.Global.RawSetString(rankedFunction, l.NewFunction(func(l *lua.LState) int {
+		if text, ok := l.Get(1).(lua.LString); ok && counter.MatchString(string(text)) {
+			server.Deviates(redistap.TextOrder)
+		}
+		return push(l, l.Get(1))
+	}))
 }
 
 // evaluateFirst passes the values of a multiple assignment through a call. gopher-lua would assign each before it

@@ -71,6 +71,7 @@ const (
 	ScriptRandom        = "math.random without a seed in a Redis script"
 	RoughTrim           = "approximate trimming of a Redis stream"
 	TableOrder          = "the order of a table's keys in a Redis script"
+	TextOrder           = "the order of numbers of different lengths in a Redis script"
 	OddScore            = "an unusual score in Redis such as -0 or 1e999"
 	OldScriptError      = "the code of an error in a script before Redis 7.0"
 	OldRange            = "a number that is out of range before Redis 7.0"

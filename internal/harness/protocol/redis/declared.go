@@ -36,6 +36,7 @@ const (
 	partlyApplied      = "a Redis transaction or script that is applied in part"
 	lostScript         = "NOSCRIPT for an EVALSHA inside MULTI"
 	timeAsMember       = "a time in seconds or milliseconds as a member of a Redis set"
+	foreignWait        = "a WAIT on another Redis connection than that of the write"
 	lostData           = evidence.LostInRestart
 )
 
@@ -192,6 +193,12 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: timeAsMember,
 			Reason: "two real requests can read the same time, and then count as one; add a random suffix",
 			Faults: []string{"contention"}, Assumption: "no two requests add the same time to a set"},
+		declared.FenceExpiry,
+		{Support: declared.Listed, Names: redistap.TextOrder, Reason: "they are compared as strings, so 10 is less than 9; use tonumber",
+			Faults: evidence.Races, Assumption: declared.SameLength},
+		{Support: declared.Listed, Names: foreignWait,
+			Reason: "it may cover that write here, but a real server can answer before any replica has it; send both in one pipeline",
+			Faults: []string{"failover", "split-brain", "together"}, Assumption: "nothing relies on WAIT"},
 		{Support: declared.Listed, Names: published, Reason: "they are delivered, but only what a tested subscriber writes is judged"},
 		{Support: declared.Listed, Names: lostData,
 			Reason: "it is not counted as damage, though work that it marks as done is then repeated (see --persistence)",

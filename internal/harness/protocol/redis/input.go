@@ -205,6 +205,24 @@ func (c *conn) checkLoss(r *evidence.Request, result redistap.Result) {
 	}
 }
 
+type clientServer struct{ client, server string }
+
+type lastWriters struct{ conns map[clientServer]*conn }
+
+// checkWait reports a WAIT that a pool has separated from its write. Any earlier command makes it cover that write here.
+func (c *conn) checkWait(r *evidence.Request, name string, accesses []redistap.Access) {
+	last, id := sim.PerRun[lastWriters](c.client.Process().World()), clientServer{r.Client, r.Server}
+	if last.conns == nil {
+		last.conns = map[clientServer]*conn{}
+	}
+	if slices.ContainsFunc(accesses, func(a redistap.Access) bool { return a.Modified }) {
+		last.conns[id] = c
+	}
+	isPipelined := c.previous != nil && c.previous.Sent.At >= r.Sent.At
+	isForeign := last.conns[id] != nil && last.conns[id] != c
+	behaviours.CheckIf(name == "WAIT" && isForeign && !isPipelined, declared.Use{Client: c.client, Service: r.Service}, foreignWait)
+}
+
 var severalItems = regexp.MustCompile(`^[*~]([2-9]|1\d)`)
 
 // checkReply is for a request of a copy.

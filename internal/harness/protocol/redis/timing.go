@@ -108,3 +108,22 @@ func createsWithoutTTL(a redistap.Access) bool {
 	counts := strings.Contains(a.Name, "INCR") || strings.HasPrefix(a.Name, "DECR")
 	return (adds || counts || slices.Contains(options, "KEEPTTL")) && !slices.Contains(options, "XX")
 }
+
+// checkFence reports a holder's script or transaction that depends on data with a TTL, and not on the lock itself.
+func (c *conn) checkFence(r *evidence.Request, args []string, accesses []redistap.Access) {
+	name := nameOf(args)
+	switch name {
+	case "WATCH":
+		c.watched = append(c.watched, args[1:]...)
+	case "EXEC", "DISCARD", "UNWATCH":
+		c.watched = nil
+	}
+	if r.Hold == nil || r.UsesLock(c.client.IsLock) || slices.ContainsFunc(c.watched, c.client.IsLock) {
+		return
+	}
+	scriptWrites := strings.HasPrefix(name, "EVAL") && r.HasOn(c.client.Protects, evidence.Write)
+	readsFence := func(a redistap.Access) bool {
+		return !a.Modified && a.Before.TTL > 0 && (scriptWrites || slices.Contains(c.watched, a.Key))
+	}
+	behaviours.CheckIf(slices.ContainsFunc(accesses, readsFence), declared.Use{Client: c.client, Request: r}, declared.ExpiringFence)
+}

@@ -1,6 +1,7 @@
 package redis_test
 
 import (
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -36,6 +37,8 @@ func TestWhatNoOutcomeShowsIsListed(t *testing.T) {
 		{"lists keys", "MSET a 1 b 1|KEYS *", "MSET a 1 b 1|KEYS a"},
 		{"table's keys", "EVAL cjson.encode{a=1,b=2} 0", "EVAL cjson.encode{1,2} 0"},
 		{"table's keys", "EVAL pairs{a=1,b=2} 0", "EVAL pairs{a=1} 0"},
+		{"different lengths", "EVAL return(ARGV[1]<ARGV[2]) 0 9 0", "EVAL return(tonumber(ARGV[1])<ARGV[2]+0) 0 9 0"},
+		{"different lengths", "EVAL return('0'>=ARGV[1]) 0 9", "EVAL return{ARGV[1]=='9',ARGV[2]>='008'} 0 9 009"},
 		{"PUBLISH", "PUBLISH c 1", "SUBSCRIBE c"},
 	} {
 		wiretest.RequireListed(t, c.want, run(c.commands))
@@ -78,5 +81,39 @@ func TestDataOnAServerThatForgetsIsListed(t *testing.T) {
 			})
 			wiretest.RequireListed(t, want, log)
 		}
+	}
+}
+
+func TestFenceThatExpiresIsListed(t *testing.T) {
+	const write = "|EVAL redis.call('mget',unpack(KEYS));redis.call('set','n',1) "
+	for commands, want := range map[string]string{
+		"SET fence 1 EX 30" + write + "1 fence":           "the expiry of data",
+		"SET fence 1 EX 30" + write + "2 fence lock":      "",
+		"SET fence 1" + write + "1 fence":                 "",
+		"SET fence 1 EX 30|WATCH fence|GET fence":         "the expiry of data",
+		"SET fence 1 EX 30|WATCH fence|UNWATCH|GET fence": "",
+	} {
+		options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
+		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, trial.Spec{System: model.SetNX{}}, "", options, func(p *guesttest.Process) {
+			for command := range strings.SplitSeq("SET lock me NX EX 3|"+commands, "|") {
+				p.Exchange("r1:6379", resp.Strings(strings.Fields(command)...))
+			}
+		}))
+	}
+}
+
+// Redis 8.8 answers such a WAIT with 1 while its only replica is stopped.
+func TestWaitOnAnotherConnectionIsListed(t *testing.T) {
+	for waiter, want := range []string{"", "a WAIT on another"} {
+		wiretest.RequireListed(t, want, wiretest.Simulate(t, trial.Spec{System: model.SetNX{Replicas: 1}}, "", func(p *guesttest.Process) {
+			pool := []io.Writer{wiretest.Dial(p, "r1:6379"), wiretest.Dial(p, "r1:6379")}
+			send := func(conn int, args ...string) {
+				_, err := io.WriteString(pool[conn], resp.Strings(args...))
+				require.NoError(t, err)
+				p.Sleep(time.Second)
+			}
+			send(0, "SET", "k", "1")
+			send(waiter, "WAIT", "1", "100")
+		}))
 	}
 }
