@@ -64,6 +64,7 @@ const tablesQuery = `WITH c AS (SELECT table_schema s, table_name t, lower(colum
 		'Indexes', (SELECT json_arrayagg(CAST(concat('[', names, ']') AS json)) FROM i WHERE s = table_schema AND t = table_name),
 		'Whole', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND (datetime_precision = 0 OR data_type = 'int')),
 		'Milliseconds', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND datetime_precision IN (1, 2, 3)),
+		'Floats', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND data_type = 'float'),
 		'Serials', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND extra RLIKE 'auto_increment|DEFAULT_GEN'),
 		'ForeignKeys', (SELECT json_arrayagg(reference) FROM f WHERE s = table_schema AND t = table_name),
 		'Cascades', CAST(if(EXISTS (SELECT 1 FROM information_schema.referential_constraints r WHERE r.constraint_schema = x.table_schema

@@ -97,6 +97,7 @@ const tablesQuery = `SELECT coalesce(json_agg(t ORDER BY oid), '[]') FROM (
 			AND format_type(atttypid, atttypmod) ~ '^(integer|timestamp.0)') AS whole,
 		ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = id
 			AND format_type(atttypid, atttypmod) ~ '^timestamp.[1-3]') AS milliseconds,
+		ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = id AND atttypid = 'real'::regtype) AS floats,
 		ARRAY(SELECT attname FROM pg_attribute LEFT JOIN pg_collation k ON k.oid = attcollation
 			WHERE attrelid = id AND collname IS DISTINCT FROM 'default' AND atttypid <> 'jsonb'::regtype) AS uncollated,
 		ARRAY(SELECT json_build_object('Parent', min(relname::text), 'Columns', json_agg(a.attname), 'Targets', json_agg(b.attname))

@@ -1,11 +1,13 @@
 package sqldb
 
 import (
+	"encoding/json"
 	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
+	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/sqldb/sqltext"
 )
 
@@ -36,6 +38,33 @@ func (c *Call) ranksByCollation(t *tableWrites) bool {
 		}
 		return false
 	})
+}
+
+// ranksNumberAsText finds a token or a serial number whose order is right only while it is as short as in these runs.
+func (c *Call) ranksNumberAsText(t *tableWrites) bool {
+	return c.Tokens.Has("<", ">", "min", "max", "desc") && slices.ContainsFunc(t.Columns, func(column string) bool {
+		return slices.ContainsFunc(c.Tokens.RankedOperands(column), func(operand sqltext.Operand) bool {
+			path := operand.Path(c.identity)
+			hasNumber := func(r Row) bool {
+				value := string(r.field(column, path))
+				return (operand.AsText || strings.HasPrefix(value, `"`)) && declared.UnpaddedNumber.MatchString(strings.Trim(value, `"`))
+			}
+			return c.hasRead(t, func(read Report) bool { return hasNumber(read.Old) }) ||
+				c.hasChanged(t, func(ch change) bool { return hasNumber(ch.Old) || hasNumber(ch.New) })
+		})
+	})
+}
+
+// field returns what a column has at a path of JSON keys, or nil.
+func (r Row) field(column string, path []string) json.RawMessage {
+	if len(path) == 0 {
+		return r[column]
+	}
+	var object Row
+	if json.Unmarshal(r[column], &object) != nil {
+		return nil
+	}
+	return object.field(path[0], path[1:])
 }
 
 func (r Row) isText(column string) bool {

@@ -107,6 +107,12 @@ func (ch change) rounds(column string) bool {
 	return !isFull(c.written)
 }
 
+func (c *Call) storesFloatTime(t *tableWrites) bool {
+	return slices.ContainsFunc(t.Floats, func(column string) bool {
+		return c.hasChanged(t, func(ch change) bool { return ch.New.hasTime(column) && (ch.Old == nil || ch.sets(column)) })
+	})
+}
+
 // roundedLease is the last time in whole seconds that a client has stored in a lease.
 type roundedLease struct {
 	client string

@@ -66,6 +66,9 @@ var (
 	Collation = Race{name: "the order of text in * under another collation", onTable: (*Call).ranksByCollation,
 		reason:     `it is by bytes here, and differs for these values in a locale such as en_US; add COLLATE "C"`,
 		assumption: "the database has the C collation", spansCalls: true}
+	TextOrder = Race{name: "the order of numbers of different lengths in *", onTable: (*Call).ranksNumberAsText,
+		reason:     "they are compared as text, so 10 is less than 9; cast them to a number",
+		assumption: declared.SameLength, faults: evidence.Races}
 	TimeZone = Race{name: "a time in * that the client and the server take for different zones", onTable: (*Call).mixesZones,
 		reason:     "one stores it without a zone, and the other compares it; both are in UTC here, so use the server's clock for both",
 		assumption: "the program and its database session have one time zone"}
@@ -78,6 +81,9 @@ var (
 	RoundedLease = Race{name: "a short lease in * that is rounded to whole seconds", onTable: (*Call).needsLastSecond,
 		reason:     "one that begins late in a second is up to 1 s shorter; store and compare fractions",
 		assumption: "the work ends a second before its lease", spansCalls: true}
+	FloatTime = Race{name: "a Unix time in a 4-byte float of *", onTable: (*Call).storesFloatTime,
+		reason:     "it has steps of about 2 min, so a lease that begins at another time can be a minute shorter; use double precision",
+		assumption: "stored times may be off by a minute", faults: slices.Concat(evidence.Races, []string{"short-pause"})}
 	LostTransaction = Race{name: "an error that rolls back the whole transaction", inCall: (*Call).commitsDespiteError,
 		reason:     "the program goes on after an error and commits, but a deadlock would have undone its earlier writes; start over",
 		assumption: "no error ends a transaction", faults: []string{"contention", "server-error", "error-outage"}}

@@ -21,6 +21,7 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		CREATE TABLE names (mixed text, plain text, due timestamptz); INSERT INTO names VALUES ('a', 'Al'), ('B', 'bo');
 		CREATE TABLE hosts (ip inet, name text COLLATE "C"); INSERT INTO hosts VALUES ('10.0.1.1', 'a'), ('10.0.10.1', 'B');
 		CREATE TABLE docs (n int, ms timestamptz(3), us timestamptz); INSERT INTO docs VALUES (0, '2001-01-01', '2001-01-01');
+		CREATE TABLE fences (token text, meta jsonb); INSERT INTO fences VALUES ('9', '{"token": 9}');
 		CREATE SEQUENCE cached CACHE 20; CREATE TABLE tokens (n int DEFAULT nextval('cached'));
 		CREATE TABLE tickets (n int GENERATED ALWAYS AS IDENTITY (CACHE 20));
 		CREATE TABLE stays (days int4range, EXCLUDE USING gist (days WITH &&))`}
@@ -73,6 +74,8 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		{"collation", "TABLE a", "SELECT FROM names WHERE plain >= 'Z'", "SELECT FROM names WHERE plain >= 'b'"},
 		{"collation", "TABLE a", "SELECT FROM hosts ORDER BY ip::text", "SELECT FROM hosts ORDER BY ip, name"},
 		{"collation", "TABLE a", "SELECT min(host(ip)) FROM hosts", "SELECT min(ip) FROM hosts"},
+		{"lengths", "TABLE a", "UPDATE fences SET token = '9' WHERE token <= '9'", "SELECT max(token::int) FROM fences"},
+		{"lengths", "TABLE a", "SELECT max(meta->>'token') FROM fences", "SELECT FROM fences WHERE meta->'token' <= '9'"},
 		{"milliseconds", "TABLE a", save("ms", "now()"), save("us", "now()")},
 		{"milliseconds", "TABLE a", save("us", "date_trunc('milliseconds', now())"), save("ms", "now()") + " AND n = 0"},
 		{"milliseconds", "TABLE a", save("us", "'2026-01-01T00:00:01.002+00:00'"), save("us", "'2026-01-01T00:00:01.002000+00:00'")},
@@ -153,7 +156,7 @@ func TestIsolationThatARoutineTakesFromItsArgumentIsUntested(t *testing.T) {
 func TestLeaseThatNeedsItsRoundedSecondIsListed(t *testing.T) {
 	t.Parallel()
 	db := database.Postgres{Schema: `CREATE TABLE turns (name text PRIMARY KEY, who text,
-			coarse timestamptz(0), fine timestamptz, unix bigint);
+			coarse timestamptz(0), fine timestamptz, unix bigint, single real, double float8);
 		INSERT INTO turns VALUES ('a')`}
 	for _, c := range []struct {
 		want, set string
@@ -161,6 +164,8 @@ func TestLeaseThatNeedsItsRoundedSecondIsListed(t *testing.T) {
 	}{
 		{"rounded", "coarse = now() + '2s'", 0},
 		{"", "fine = now() + '2s'", 0},
+		{"4-byte float", "single = extract(epoch FROM now()) + 70.5", 0},
+		{"", "double = extract(epoch FROM now()) + 70.5", 0},
 		{"rounded", "unix = extract(epoch FROM now()) + 10", 9500 * time.Millisecond},
 		{"", "unix = extract(epoch FROM now()) + 10", 8 * time.Second},
 	} {

@@ -42,3 +42,15 @@ func TestSubqueryIsNotRepeatedAfterAWait(t *testing.T) {
 		require.Equal(t, want, Split(sql).TrustsSubquery("jobs", []string{"state"}), sql)
 	}
 }
+
+func TestRankedOperands(t *testing.T) {
+	for condition, want := range map[string]bool{
+		"k < $1": true, "$1 >= t.k": true, "(t.k ->> 'a') <= $1": true, "coalesce(k, '0') < $1": true, "true ORDER BY k DESC": true,
+		"k <> $1": false, "$1 <> k": false, "k->>'a' = $1": false, "(k->>'a')::int < 1": false, "1 < (k->>'a')::int": false,
+		"length(k) < 1": false, "CAST(k AS int) < 1": false, "k @> $1": false, "k ->": false,
+	} {
+		require.Equal(t, want, Split("WHERE "+condition).RankedOperands("k") != nil, condition)
+	}
+	const nested = "SELECT max(k->'a'->>'b')"
+	require.Equal(t, []string{"a", "b"}, Split(nested).RankedOperands("k")[0].Path(nested))
+}
