@@ -13,7 +13,7 @@ const ExpiringFence = "the expiry of data that guards a holder's write"
 
 // FenceExpiry declares [ExpiringFence].
 var FenceExpiry = Entry{Support: Listed, Names: ExpiringFence,
-	Reason: "faults are sized to outlast only the lock, and after a longer one a stale write may pass; keep a token or version without a TTL",
+	Reason: "faults outlast only the lock, and after a longer one a stale write may pass; keep a token or version without a TTL",
 	Faults: evidence.Overlaps, Assumption: "no fence expires before a stale write"}
 
 // SameLength is the assumption under which numbers may be compared as text.

@@ -93,8 +93,8 @@ func TestFenceThatExpiresIsListed(t *testing.T) {
 		"SET fence 1 EX 30|WATCH fence|GET fence":         "the expiry of data",
 		"SET fence 1 EX 30|WATCH fence|UNWATCH|GET fence": "",
 	} {
-		options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
-		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, trial.Spec{System: model.SetNX{}}, "", options, func(p *guesttest.Process) {
+		options, servers := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}, trial.Spec{System: model.SetNX{}}
+		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
 			for command := range strings.SplitSeq("SET lock me NX EX 3|"+commands, "|") {
 				p.Exchange("r1:6379", resp.Strings(strings.Fields(command)...))
 			}
