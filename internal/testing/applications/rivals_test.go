@@ -47,7 +47,10 @@ func TestRivalWorkerGetsEachJobOnce(t *testing.T) {
 	a := application{everyday + "rivals/deposits.js --rival rivals/fees.js" + pay, "lost-update", "const early", "--env READ=late"}
 	race := a.requireBugIn(t, "rivals/fees.js").Race
 	require.Contains(t, fmt.Sprint(race), "balance:7 = 198", "in series, two deposits of 100 cost one fee each")
-	simruntest.RequireTwin(t, simruntest.Result(t, a.twin()))
+	t.Run("twin", func(t *testing.T) {
+		pinned.Only(t) // TestWrappersStartTheProgramAndItsSetup has a correct BullMQ worker, and other tests correct rivals.
+		simruntest.RequireTwin(t, simruntest.Result(t, a.twin()))
+	})
 }
 
 func TestRivalSweepsARowThatARequestHasCreated(t *testing.T) {
