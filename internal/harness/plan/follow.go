@@ -178,7 +178,14 @@ func (w *tester) outlast(at point, action fault.Action) {
 	}
 	arrival += 2 * runner.Hop
 	until := func(wake time.Duration) (*runner.Run, *evidence.Hold) {
-		c := w.WithRivals(at.with(action.For(max(runner.Hop, wake-at.moment.At))), at.lock, arrival)
+		length := max(runner.Hop, wake-at.moment.At)
+		c := w.WithRivals(at.with(action.For(length)), at.lock, arrival)
+		delaysGroup := w.Consensus && action.Kind == fault.KindDelay && slices.Contains(w.LockServers, action.Peer)
+		for _, server := range w.LockServers {
+			if delaysGroup && server != action.Peer { // Keepalives through another member would save the lease.
+				c = c.With(at.anchor.Do(fault.Delay(at.client, server, length)))
+			}
+		}
 		c.Horizon = max(c.Horizon, wake+w.Tail)
 		r := w.Try(c)
 		r.Contended = r.RivalActive(at.client, arrival-runner.Hop, wake)

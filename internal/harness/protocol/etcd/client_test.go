@@ -24,7 +24,7 @@ import (
 
 // client is a minimal gRPC client, for a real server and a simulated one alike.
 type client struct {
-	t          *testing.T
+	t          require.TestingT
 	framer     *http2.Framer
 	nextStream uint32
 	// metadata holds the names and values of further headers.
@@ -39,7 +39,7 @@ type response struct {
 	failure string
 }
 
-func newClient(t *testing.T, conn io.ReadWriter) *client {
+func newClient(t require.TestingT, conn io.ReadWriter) *client {
 	c := &client{t: t, framer: http2.NewFramer(conn, conn), nextStream: 1, unread: map[uint32][]response{}}
 	c.framer.ReadMetaHeaders = hpack.NewDecoder(4096, nil)
 	_, err := io.WriteString(conn, http2.ClientPreface)
@@ -90,7 +90,7 @@ func (c *client) call(method string, m pb.Message) response {
 	return c.receive(stream)
 }
 
-func dial(t *testing.T, p *guesttest.Process, node string) *client {
+func dial(t require.TestingT, p *guesttest.Process, node string) *client {
 	return newClient(t, wiretest.Dial(p, node+":2379"))
 }
 
