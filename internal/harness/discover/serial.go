@@ -113,7 +113,11 @@ func (d *discovery) finishStudy(s study) (repeats bool) {
 // takeOverAfterBacklog replaces a poller with a second copy once its work has run out, if that happens.
 func (d *discovery) takeOverAfterBacklog(solo *runner.Run) {
 	end, found := d.Baseline.Spec.Trace(solo.Log).EndOfBacklog()
-	if !found || d.Baseline.Spec.Serves || len(d.Others) > 0 {
+	if !found || d.Baseline.Spec.Serves {
+		return
+	}
+	if len(d.Others) > 0 {
+		d.report.AddGap(sharedJobsGap("their jobs are not counted beside a --rival; test the program by itself too"))
 		return
 	}
 	var period time.Duration
@@ -125,7 +129,14 @@ func (d *discovery) takeOverAfterBacklog(solo *runner.Run) {
 	if r := d.Simulate(&d.Target, c.At(change, fault.Kill(runner.ClientName(0))), runner.MaxEvents/10); r.IsWhole() {
 		d.samples.Drained = &outcome.Pair{First: solo.Log, Again: r.Log}
 		d.learnReference(d.samples)
+	} else {
+		d.report.AddGap(sharedJobsGap("the run in which one takes over from the other has not finished; seed fewer jobs, or poll less often"))
 	}
+}
+
+func sharedJobsGap(reason string) runner.Gap {
+	return runner.Gap{What: "races between the timers of two copies", Reason: reason,
+		Faults: evidence.Races, Assumption: "no two timers take the same job"}
 }
 
 // shiftFor returns how much later a varied run starts. A consensus group is never idle, so it cannot skip hours.

@@ -48,9 +48,8 @@ func (d *discovery) describeUnseen(solo *runner.Run) {
 	addGapAt(d.report, trace.TimersWrite(), runner.Gap{What: "races between a timer and the requests",
 		Reason: "it writes their data without their lock, and is no part of an outcome; run its work as a --rival",
 		Faults: evidence.Races, Assumption: "no timer fires during a request"})
-	addGapAt(d.report, trace.TimersJob(), runner.Gap{What: "races between the timers of two copies",
-		Reason: "a timer finds work that no request has left, and is no part of an outcome; to test it, send no request",
-		Faults: evidence.Races, Assumption: "no two timers take the same job"})
+	addGapAt(d.report, trace.TimersJob(),
+		sharedJobsGap("a timer finds work that no request has left, and is no part of an outcome; to test it, send no request"))
 	if places := trace.Unordered(); len(places) > 0 {
 		d.report.AddGap(runner.Gap{What: "the order of the items in " + someOf(places),
 			Reason: "a rival can add its own between two steps, and lists are compared without their order; --check can look at it",

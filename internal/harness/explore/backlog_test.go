@@ -105,3 +105,13 @@ func TestBatchOfLimitedSizeMayLeaveJobsButNotRepeatThem(t *testing.T) {
 		require.Equal(t, fails, o.Status == testreport.Fail)
 	}
 }
+
+func TestBacklogBesideARivalIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const assumed = "races between the timers of two copies"
+	poller := everyHalfMinute(func(p proc) { claimThenSend(p, openJobs(p)) })
+	cancel := withRival(func(p proc) { p.Redis("SREM", "open", 1) })
+	require.Contains(t, testWith(t, experiment.Everyday, poller, threeOpenJobs, cancel).text, assumed)
+	require.NotContains(t, testWith(t, experiment.Everyday, poller, threeOpenJobs).text, assumed)
+}
