@@ -23,7 +23,7 @@ func (d *discovery) learnBackground(solo *runner.Run) {
 		return
 	}
 	first, scope := solo.Exchanges[0].Sent, &d.Baseline.Spec.Scope
-	scope.Background = map[string]bool{}
+	scope.Background, d.writesUnasked = map[string]bool{}, map[string]bool{}
 	unasked := func(q *evidence.Request) bool { return len(q.Effects) > 0 && solo.ExchangeAt(q.Client, q.Sent) == nil }
 	if slices.ContainsFunc(solo.Requests, unasked) {
 		d.watchUnasked(solo, 1)
@@ -47,7 +47,8 @@ func (d *discovery) watchUnasked(solo *runner.Run, copies int) {
 	}
 	for _, q := range d.Simulate(&d.Target, c, runner.MaxEvents/10).Requests {
 		if len(q.Effects) > 0 && q.Sent.At >= ready+runner.UsualBoot(max(0, runner.ClientIndex(q.Client))) {
-			d.Baseline.Spec.Background[outcome.Step(q)] = true
+			step := outcome.Step(q)
+			d.Baseline.Spec.Background[step], d.writesUnasked[step] = true, d.writesUnasked[step] || q.Has(evidence.Write)
 		}
 	}
 }

@@ -72,6 +72,8 @@ type discovery struct {
 	watchesTimers bool
 	// passesOverRequests means that it is so although they write data, since only a timer takes a lock.
 	passesOverRequests bool
+	// writesUnasked is the set of the steps of the background that have written without any request.
+	writesUnasked map[string]bool
 	// skipsLongLook means that the program is known to show all its work within a first look.
 	skipsLongLook bool
 	// ungated holds the signatures of the writes that do not wait for the lock.
@@ -290,13 +292,16 @@ func (d *discovery) reconsiders(r *runner.Run) bool {
 
 // discoverLock is the rest of learn, given a solo run.
 func (d *discovery) discoverLock(r *runner.Run) bool {
-	reason := "the program never acquired a lock when it ran alone"
+	reason, inferred := "the program never acquired a lock when it ran alone", false
 	if r.Err == nil && !logsAcquired(r) {
 		if d.Program.Unmarked = true; len(d.Program.Lock) == 0 {
 			d.Contenders[0] = d.observe(1, 0)
-			d.Program.Lock = d.inferLocks(r, d.Contenders[0])
+			d.Program.Lock, inferred = d.inferLocks(r, d.Contenders[0]), true
 		}
 		switch {
+		case len(d.Program.Lock) > 0 && inferred:
+			r, reason = d.observe(0, 0), "the program never holds what looks like its lock ("+strings.Join(d.Program.Lock, ", ")+
+				"); name another with --lock, or that with --data"
 		case len(d.Program.Lock) > 0:
 			r, reason = d.observe(0, 0), "the program set no key that matches --lock "+strings.Join(d.Program.Lock, ", ")
 		case len(r.Markers) == 0 && slices.ContainsFunc(r.Requests, (*evidence.Request).WritesData):

@@ -54,22 +54,22 @@ const slotMargin = 20 * runner.Hop
 
 // newSeries sizes the serial runs by the longest operation of some solo runs.
 func (d *discovery) newSeries(start time.Duration, solos ...*runner.Run) {
-	var longest time.Duration
+	var longest, response time.Duration
 	for _, r := range solos {
 		if !d.Baseline.Spec.IsService(r.Processes[0].Program) {
-			longest = max(longest, d.lengthOf(r))
+			longest, response = max(longest, d.lengthOf(r)), max(response, d.lengthOf(r))
 			continue
 		}
 		for _, o := range d.Baseline.Spec.Trace(r.Log).Operations {
-			longest = max(longest, runner.EndOf(o)-o.Exchange.Sent.At)
+			longest, response = max(longest, runner.EndOf(o)-o.Exchange.Sent.At), max(response, o.Ended().At-o.Exchange.Sent.At)
 		}
 	}
-	slot := longest + longest/2 + slotMargin
+	tail := d.Tail
 	if len(solos[0].Exchanges) > 0 && !d.SharesBoots() { // A run's horizon counts from the start of a process.
-		d.Series = runner.NewSeries(d.Target, start, slot, d.Tail+solos[0].Exchanges[0].Sent.At)
-		return
+		tail += solos[0].Exchanges[0].Sent.At
 	}
-	d.Series = runner.NewSeries(d.Target, start, slot, d.Tail)
+	d.Series = runner.NewSeries(d.Target, start, longest+longest/2+slotMargin, tail)
+	d.Series.Prompt = response + response/2 + slotMargin
 }
 
 // lengthOf returns how long the process of a solo run needs to itself.

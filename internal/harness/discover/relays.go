@@ -12,16 +12,16 @@ import (
 	"locksim/internal/harness/runner"
 )
 
-// learnRelayed finds the work that a service's requests leave to any copy. c2 gets them and is killed once it has answered, and c1 gets none.
+// learnRelayed finds the work that a service's requests leave to any copy.
+// c2 gets them and is killed once it has answered, and c1 gets none.
 func (d *discovery) learnRelayed(solo *runner.Run) {
 	scope := &d.Baseline.Spec.Scope
 	if solo.Err != nil || !scope.Serves {
 		return
 	}
 	asked, answered, lag := solo.Exchanges[0].Sent, solo.Exchanges[len(solo.Exchanges)-1].Answered, runner.UsualBoot(1)
-	isLater := func(q *evidence.Request) bool {
-		return answered.Before(q.Sent) && q.Has(evidence.Write) && !scope.InBackground(q)
-	}
+	isNewWrite := func(q *evidence.Request) bool { return q.Has(evidence.Write) && !d.writesUnasked[outcome.Step(q)] }
+	isLater := func(q *evidence.Request) bool { return answered.Before(q.Executed) && isNewWrite(q) }
 	if !slices.ContainsFunc(solo.Requests, isLater) {
 		return
 	}
@@ -34,7 +34,7 @@ func (d *discovery) learnRelayed(solo *runner.Run) {
 	r := d.Simulate(&d.Target, c.At(answered.At+lag+judge.Jitter, fault.Kill(runner.ClientName(1))), runner.MaxEvents/10)
 	scope.Relayed = map[string]bool{}
 	requests := slices.DeleteFunc(slices.Clone(r.Requests), func(q *evidence.Request) bool {
-		return len(q.Effects) == 0 || q.Executed.At < asked.At+lag || scope.InBackground(q)
+		return len(q.Effects) == 0 || q.Executed.At < asked.At+lag || scope.InBackground(q) && !isNewWrite(q)
 	})
 	for _, q := range requests {
 		if q.Client == runner.ClientName(0) {
@@ -48,9 +48,11 @@ func (d *discovery) learnRelayed(solo *runner.Run) {
 	}
 }
 
-// isJob reports whether a request adds a key without a TTL to a place that every copy polls, and a timer removes it.
+// isJob reports whether a request adds a key without a TTL to a place that every copy polls or waits at, and a relay removes it.
 func isJob(r *runner.Run, c *evidence.Claim) bool {
-	polls := func(q *evidence.Request) bool { return r.Spec.InBackground(q) && runner.Touches(q, c.Key) }
+	polls := func(q *evidence.Request) bool {
+		return (r.Spec.InBackground(q) || r.Spec.IsRelayed(q) && q.Sent.Before(c.Request.Sent)) && runner.Touches(q, c.Key)
+	}
 	return c.TTL == 0 && c.EndedBy != nil && r.Spec.IsUnasked(c.EndedBy) && !r.Spec.IsUnasked(c.Request) &&
 		r.ExchangeAt(c.Client(), c.Request.Sent) != nil && slices.ContainsFunc(r.Requests, polls)
 }

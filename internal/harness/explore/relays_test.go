@@ -187,3 +187,24 @@ func TestJobInFlightIsNoLockButAPooledTokenIs(t *testing.T) {
 		require.Equal(t, isLock, strings.Contains(o.text, "Lock: busy"))
 	}
 }
+
+func TestRequestsMayFindWorkStillWaiting(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const pushIfEmpty = "if redis.call('LLEN', KEYS[1]) == 0 then return redis.call('RPUSH', KEYS[1], 1) end"
+	for want, enqueue := range map[testreport.Status]func(proc) bool{
+		testreport.Pass: func(p proc) bool { return p.Redis("EVAL", pushIfEmpty, 1, "jobs") == "1" },
+		testreport.Fail: func(p proc) bool { return p.Redis("LLEN", "jobs") == "0" && p.Redis("RPUSH", "jobs", 1) != "" },
+	} {
+		o := testOutbox(t, func(p proc) int {
+			p.Redis("INCR", "attempts")
+			return map[bool]int{true: http.StatusAccepted, false: http.StatusTooManyRequests}[enqueue(p)]
+		}, func(p proc) {
+			if p.Redis("LPOP", "jobs") == "1" {
+				p.Redis("INCR", "exports")
+			}
+		})
+		require.Equal(t, want, o.Status)
+		require.NotContains(t, o.text, "gives up")
+	}
+}

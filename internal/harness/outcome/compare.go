@@ -19,6 +19,8 @@ const (
 	Spaced
 	// WithFaults has the faults of the observed run. Its first operation keeps its time, and the others come after its end.
 	WithFaults
+	// Prompt sends each request once the one before has been answered, and does not wait for the relays.
+	Prompt
 )
 
 // Serial runs some operations one at a time. It returns nil if it cannot, or if the mode would make no difference.
@@ -164,9 +166,9 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 	hasCause := found.Conflict != nil || found.Misreported != nil
 	isDivided, isOrdered := c.dividesRelayedWork()
 	switch x := whole.conflict(differs); {
-	case isDivided && found.Misreported == nil && !isOrdered:
+	case isDivided && !isOrdered:
 		return Comparison{Result: Same}
-	case isDivided && found.Misreported == nil && found.Result == Different:
+	case isDivided && found.Result == Different:
 		found.Result, found.Doubt = Doubtful, Sections
 	case found.Doubt == Unprotected && x != nil && !differs(x.Change.Place) && !differs(x.Act.Place) && !differs(x.Other.Place):
 		return Comparison{Result: Same}
@@ -240,7 +242,7 @@ func (c *comparison) search(calm bool) (Result, Doubt) {
 		return (c.disturbed(o) || unfinished(o)) && s.pathOf(o) != "" && !s.behaviourOf(o).paths[s.pathOf(o)]
 	}
 	orders := c.orders(func(o *Operation) bool { return s.isRefused(o) || !calm && !s.hasEffect(o) || s.onlyPrepares(o) })
-	modes := []Mode{BackToBack, Spaced}
+	modes := c.faultlessModes()
 	if slices.ContainsFunc(c.Operations, isCutShort) { // Only the same fault can give the same part of its work.
 		modes = nil
 	}

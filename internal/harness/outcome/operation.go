@@ -96,7 +96,7 @@ func (t *Trace) findOperations() {
 		if o == nil && (t.spec.IsRelayed(q) || fruitful[q]) && len(t.Operations) > 0 && t.Operations[0].firstStep() < q.Executed.Seq {
 			o = cmp.Or(slices.Concat(ofClient[q.Client], t.Operations)...) // Its own copy has had no request yet.
 		}
-		if o != nil && (!t.spec.InBackground(q) || fruitful[q]) {
+		if o != nil && (!t.spec.InBackground(q) || fruitful[q] || t.spec.IsRelayed(q)) {
 			o.Requests, t.owners[q] = append(o.Requests, q), o
 			if isLocked(q) && !slices.Contains(o.holds, q.Hold) {
 				o.holds = append(o.holds, q.Hold)

@@ -14,8 +14,9 @@ import (
 // nothing about that request, and the relays may divide it in any way.
 
 // IsRelayed reports whether a service also sends a request for the sake of another copy's HTTP request.
+// A poll of the background counts if it takes a job.
 func (s *Scope) IsRelayed(q *evidence.Request) bool {
-	return len(s.Relayed) > 0 && len(q.Effects) > 0 && s.Relayed[Step(q)]
+	return len(s.Relayed) > 0 && len(q.Effects) > 0 && s.Relayed[Step(q)] && (q.Has(evidence.Write) || !s.InBackground(q))
 }
 
 // IsUnasked reports whether a copy of a service sends a request without getting any HTTP request itself.
@@ -171,6 +172,29 @@ func (c *comparison) matchesBesideRelays(r reference) bool {
 	isOther := func(l Line) bool { return !slices.Contains(written, l.Place) }
 	r.state = keep(r.state, isOther)
 	return len(written) > 0 && c.matches(r, keep(c.state, isOther))
+}
+
+// checksOutbox reports whether a request looks at the work that is waiting, as for a bound or a duplicate.
+func (s *Spec) checksOutbox(a Access) bool {
+	return a.Operation != nil && !a.Writes && s.outboxes[a.Place] && !s.IsUnasked(a.Request)
+}
+
+// faultlessModes returns the ways to run the operations in series. If requests race on what is waiting while no
+// relay is at work, it is no excuse that one might have made room between them.
+func (t *Trace) faultlessModes() []Mode {
+	s := t.spec
+	if !slices.ContainsFunc(t.accesses(), s.checksOutbox) {
+		return []Mode{BackToBack, Spaced}
+	}
+	comesBetween := func(c *change) bool {
+		return slices.ContainsFunc(t.Operations, func(o *Operation) bool { return c.request.Executed.Before(o.Ended()) })
+	}
+	ofRequests, _ := t.accessesBesideOutboxes()
+	x := t.graph(ofRequests, false).conflict(s.IsOutbox)
+	if x != nil && s.checksOutbox(x.Check) && !slices.ContainsFunc(s.relayedOf(t.changes), comesBetween) {
+		return []Mode{Prompt}
+	}
+	return []Mode{BackToBack, Spaced, Prompt}
 }
 
 // conflictOfRelays returns a cycle among the relays, if the requests by themselves have none, or nil.

@@ -31,7 +31,7 @@ type Scope struct {
 	Jobs evidence.Patterns
 	// Background is the set of the [Step]s that a service also takes if it gets no request.
 	Background map[string]bool
-	// Relayed is the set of the further ones that it takes once another copy has got a request.
+	// Relayed is the set of those that it takes, or that write, only once another copy has got a request.
 	Relayed map[string]bool
 }
 

@@ -100,7 +100,8 @@ func (t *Trace) SplitCheck() *evidence.Request {
 // TimersWrite returns a write that a service makes without a request and without the lock, to protected data of its requests, or nil.
 func (t *Trace) TimersWrite() *evidence.Request {
 	for _, c := range t.changes {
-		if q := c.request; t.spec.Serves && t.spec.InBackground(q) && !isLocked(q) && t.spec.Protects(c.place) && t.spec.MeetsOperations(q) {
+		q := c.request
+		if t.spec.Serves && c.operation == nil && t.spec.InBackground(q) && !isLocked(q) && t.spec.Protects(c.place) && t.spec.MeetsOperations(q) {
 			return q
 		}
 	}

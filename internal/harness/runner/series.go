@@ -19,6 +19,8 @@ type Series struct {
 	Start, Slot time.Duration
 	// Tail is how long a run goes on after that.
 	Tail time.Duration
+	// Prompt is the part of a slot in which any request is answered, or 0.
+	Prompt time.Duration
 
 	target Target
 	mutex  sync.Mutex
@@ -157,6 +159,8 @@ func (s *Series) counterpart(r *Run, order outcome.Order, mode outcome.Mode) (c 
 	switch mode {
 	case outcome.BackToBack:
 		c, possible = s.Case(steps, s.Slot), true
+	case outcome.Prompt:
+		c, possible = s.Case(steps, s.Prompt), s.Prompt > 0
 	case outcome.Spaced:
 		c, possible = s.spacedLike(order, steps)
 	case outcome.WithFaults:
