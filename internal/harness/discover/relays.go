@@ -1,6 +1,8 @@
 package discover
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -13,39 +15,47 @@ import (
 )
 
 // learnRelayed finds the work that a service's requests leave to any copy.
-// c2 gets them and is killed once it has answered, and c1 gets none.
 func (d *discovery) learnRelayed(solo *runner.Run) {
 	scope := &d.Baseline.Spec.Scope
-	if solo.Err != nil || !scope.Serves {
+	isLater := func(q *evidence.Request) bool {
+		return solo.Exchanges[len(solo.Exchanges)-1].Answered.Before(q.Executed) && d.isWriteOnDemand(q)
+	}
+	if solo.Err != nil || !scope.Serves || !slices.ContainsFunc(solo.Requests, isLater) {
 		return
 	}
-	asked, answered, lag := solo.Exchanges[0].Sent, solo.Exchanges[len(solo.Exchanges)-1].Answered, runner.UsualBoot(1)
-	isNewWrite := func(q *evidence.Request) bool { return q.Has(evidence.Write) && !d.writesUnasked[outcome.Step(q)] }
-	isLater := func(q *evidence.Request) bool { return answered.Before(q.Executed) && isNewWrite(q) }
-	if !slices.ContainsFunc(solo.Requests, isLater) {
-		return
+	scope.Relayed = d.stepsOfBystander(solo, 1)
+	if slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool { return isLater(q) && !scope.IsRelayed(q) }) {
+		maps.Copy(scope.Relayed, d.stepsOfBystander(solo, 0)) // The consumer that has waited longest gets the job.
 	}
-	c := solo.Case
-	c.Starts, c.Horizon = []time.Duration{c.Starts[0], c.Starts[0] + lag}, min(solo.End, answered.At+backgroundWatch)+lag
-	c.Turns = []runner.Turn{{Client: 0, Turn: process.Turn{Position: d.Program.Prelude, Delay: runner.Never}}}
+}
+
+func (d *discovery) isWriteOnDemand(q *evidence.Request) bool {
+	return q.Has(evidence.Write) && !d.writesUnasked[outcome.Step(q)]
+}
+
+// stepsOfBystander lets one of two copies get the requests of a solo run, and kills it once it has answered.
+// It returns the set of the steps that the other takes beyond its background.
+func (d *discovery) stepsOfBystander(solo *runner.Run, asked int) map[string]bool {
+	c, lag, bystander := solo.Case, runner.UsualBoot(1), 1-asked
+	begin, end := solo.Exchanges[0].Sent.At+lag, solo.Exchanges[len(solo.Exchanges)-1].Answered.At+lag
+	c.Starts, c.Horizon = []time.Duration{c.Starts[0], c.Starts[0] + lag}, min(solo.End+lag, end+backgroundWatch)
+	c.Turns = []runner.Turn{{Client: bystander, Turn: process.Turn{Position: d.Program.Prelude, Delay: runner.Never}}}
 	for _, x := range solo.Exchanges {
-		c.Turns = append(c.Turns, runner.Turn{Client: 1, Turn: process.Turn{Position: x.Position}})
+		c.Turns = append(c.Turns, runner.Turn{Client: asked, Turn: process.Turn{Position: x.Position, Delay: c.Starts[1] - c.Starts[asked]}})
 	}
-	r := d.Simulate(&d.Target, c.At(answered.At+lag+judge.Jitter, fault.Kill(runner.ClientName(1))), runner.MaxEvents/10)
-	scope.Relayed = map[string]bool{}
-	requests := slices.DeleteFunc(slices.Clone(r.Requests), func(q *evidence.Request) bool {
-		return len(q.Effects) == 0 || q.Executed.At < asked.At+lag || scope.InBackground(q) && !isNewWrite(q)
-	})
-	for _, q := range requests {
-		if q.Client == runner.ClientName(0) {
-			scope.Relayed[outcome.Step(q)] = true
+	r := d.Simulate(&d.Target, c.At(end+judge.Jitter, fault.Kill(runner.ClientName(asked))), runner.MaxEvents/10)
+	steps, ofHandlers := map[string]bool{}, map[string]bool{}
+	for _, q := range r.Requests {
+		switch {
+		case len(q.Effects) == 0 || q.Executed.At < begin || r.Spec.InBackground(q) && !d.isWriteOnDemand(q):
+		case q.Client == runner.ClientName(bystander):
+			steps[outcome.Step(q)] = true
+		case r.ExchangeAt(q.Client, q.Sent) != nil:
+			ofHandlers[outcome.Step(q)] = true
 		}
 	}
-	for _, q := range requests {
-		if r.ExchangeAt(q.Client, q.Sent) != nil { // A handler has the same code.
-			delete(scope.Relayed, outcome.Step(q))
-		}
-	}
+	maps.DeleteFunc(steps, func(step string, _ bool) bool { return ofHandlers[step] })
+	return steps
 }
 
 // isJob reports whether a request adds a key without a TTL to a place that every copy polls or waits at, and a relay removes it.
@@ -64,12 +74,22 @@ func isInFlight(r *runner.Run, c *evidence.Claim) bool {
 		return false
 	}
 	return slices.ContainsFunc(c.Request.Changes, func(taken evidence.Change) bool {
-		ends := func(x evidence.Change) bool { return x.Key == c.Key && x.Member == taken.Member && x.New == nil }
-		adds := func(x evidence.Change) bool { return x.Key == taken.Key && x.Member == taken.Member && x.New != nil }
-		return taken.New == nil && taken.Member != "" && taken.Key != c.Key && slices.ContainsFunc(c.EndedBy.Changes, ends) &&
+		ends := func(x evidence.Change) bool { return x.Key == c.Key && entryOf(x) == entryOf(taken) && x.New == nil }
+		adds := func(x evidence.Change) bool {
+			return x.Key == taken.Key && entryOf(x) == entryOf(taken) && x.New != nil
+		}
+		return taken.New == nil && entryOf(taken) != "" && taken.Key != c.Key && slices.ContainsFunc(c.EndedBy.Changes, ends) &&
 			!slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
 				isProducer := r.Spec.IsUnasked(c.Request) && !r.Spec.IsUnasked(q)
 				return !isProducer && slices.ContainsFunc(q.Changes, adds)
 			})
 	})
+}
+
+// entryOf returns the item or the member that a change adds or removes, or "".
+func entryOf(c evidence.Change) string {
+	if item := cmp.Or(c.Old, c.New); c.Kind == evidence.Item && item != nil {
+		return *item
+	}
+	return c.Member
 }

@@ -12,6 +12,7 @@ import (
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
 )
 
@@ -206,5 +207,22 @@ func TestRequestsMayFindWorkStillWaiting(t *testing.T) {
 		})
 		require.Equal(t, want, o.Status)
 		require.NotContains(t, o.text, "gives up")
+	}
+}
+
+func TestRelayWhoseLockIsBusyMustPutItsJobBack(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for putsBack, want := range map[bool]testreport.Status{true: testreport.Pass, false: testreport.Fail} {
+		o := testOutbox(t, func(p proc) int {
+			p.Redis("INCR", "orders")
+			p.Redis("RPUSH", "jobs", 1)
+			return http.StatusOK
+		}, func(p proc) {
+			if p.Redis("LPOP", "jobs") == "1" && !whileLocked(p, func() { recipe.Increment(p) }) && putsBack {
+				p.Redis("RPUSH", "jobs", 1)
+			}
+		})
+		require.Equal(t, want, o.Status)
 	}
 }

@@ -126,7 +126,7 @@ func (c *comparison) extra(references []reference) []*Operation {
 	for _, r := range references {
 		isRefused := func(o *Operation) bool {
 			serial := r.counterparts[o]
-			return serial != nil && (!c.spec.hasEffect(serial) || c.spec.recordsInCache(o, serial))
+			return serial != nil && !c.spec.feedsRelays(serial) && (!c.spec.hasEffect(serial) || c.spec.recordsInCache(o, serial))
 		}
 		if !slices.ContainsFunc(effective, isRefused) {
 			return nil

@@ -100,9 +100,24 @@ func (t *Trace) SplitCheck() *evidence.Request {
 // TimersWrite returns a write that a service makes without a request and without the lock, to protected data of its requests, or nil.
 func (t *Trace) TimersWrite() *evidence.Request {
 	for _, c := range t.changes {
-		q := c.request
-		if t.spec.Serves && c.operation == nil && t.spec.InBackground(q) && !isLocked(q) && t.spec.Protects(c.place) && t.spec.MeetsOperations(q) {
+		s, q := t.spec, c.request
+		if s.Serves && c.operation == nil && s.InBackground(q) && !isLocked(q) && s.Protects(c.place) && s.MeetsOperations(q) {
 			return q
+		}
+	}
+	return nil
+}
+
+// TimersJob returns a write that adds up, and that a timer of a service makes for no request after a read without the lock, or nil.
+func (t *Trace) TimersJob() *evidence.Request {
+	s := t.spec
+	for _, c := range keep(t.changes, func(c *change) bool { return s.Serves && c.operation == nil && c.addsUp() }) {
+		findsIt := func(q *evidence.Request) bool {
+			isPoll := s.InBackground(q) && !q.Has(evidence.Write) && !isLocked(q)
+			return isPoll && q.Sent.Before(c.request.Sent) && t.log.Continues(c.request, q)
+		}
+		if slices.ContainsFunc(t.log.Requests, findsIt) {
+			return c.request
 		}
 	}
 	return nil
