@@ -158,7 +158,10 @@ func (d *discovery) learnRequestsApart(given runner.Target) error {
 	d.found.Roles, d.report.Roles = []*Profile{apart.Profile}, []string{apart.Program.Name()}
 	d.Spent.Add(apart.Spent)
 	for _, g := range apart.report.Gaps {
-		if g.Assumption != "" && !g.Blocking {
+		if g.Blocking { // The timer's lock is tested all the same.
+			g.Blocking, g.Faults, g.Assumption = false, gap.Faults, gap.Assumption
+		}
+		if g.Assumption != "" {
 			d.report.AddGap(g)
 		}
 	}

@@ -50,6 +50,11 @@ func (d *discovery) describeUnseen(solo *runner.Run) {
 		Faults: evidence.Races, Assumption: "no timer fires during a request"})
 	addGapAt(d.report, trace.TimersJob(),
 		sharedJobsGap("a timer finds work that no request has left, and is no part of an outcome; to test it, send no request"))
+	if i := slices.IndexFunc(solo.Requests, d.Baseline.Spec.IsRelayed); i >= 0 {
+		addGapAt(d.report, solo.Requests[i], runner.Gap{What: "whether every job that a request leaves gets done",
+			Reason: "timers and consumers may do less than in series, so one that skips a job can pass; --check can look for it",
+			Faults: slices.Concat(evidence.Races, disruptions), Assumption: "a job may be lost"})
+	}
 	if places := trace.Unordered(); len(places) > 0 {
 		d.report.AddGap(runner.Gap{What: "the order of the items in " + someOf(places),
 			Reason: "a rival can add its own between two steps, and lists are compared without their order; --check can look at it",

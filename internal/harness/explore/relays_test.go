@@ -104,6 +104,7 @@ func TestAnyCopyMayDoTheWorkThatARequestLeaves(t *testing.T) {
 			o := testOutbox(t, c.handle, c.round)
 			require.Equal(t, testreport.Pass, o.Status)
 			require.Empty(t, o.rules(rules.Warning))
+			require.Contains(t, o.fault(t, "contention").Assumptions, "a job may be lost")
 		})
 	}
 }
@@ -156,6 +157,13 @@ func TestRequestsAreRacedThoughOnlyATimerHasALock(t *testing.T) {
 	o := testOutbox(t, orderOnce, relayUnderLock)
 	require.Equal(t, testreport.Pass, o.Status)
 	require.Contains(t, o.fault(t, "kill").Assumptions, "no fault hits a request")
+	require.NotContains(t, o.fault(t, "contention").Assumptions, "the requests need no lock")
+
+	o = testOutbox(t, func(p proc) int {
+		p.Redis("SET", "buyer", p.Name()) // No outcome of that can be wrong.
+		return placeOrder(p)
+	}, relayUnderLock)
+	require.Contains(t, o.fault(t, "contention").Assumptions, "the requests need no lock")
 
 	o = testOutbox(t, oversells, relayUnderLock, func(target *runner.Target) { target.Program.Lock = []string{"relay"} })
 	require.Contains(t, o.fault(t, "contention").Assumptions, "the requests need no lock")

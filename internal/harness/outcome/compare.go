@@ -165,7 +165,8 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 	}
 	hasCause := found.Conflict != nil || found.Misreported != nil
 	isDivided, isOrdered := c.dividesRelayedWork()
-	switch x := whole.conflict(differs); {
+	x := whole.conflict(differs)
+	switch {
 	case isDivided && !isOrdered:
 		return Comparison{Result: Same}
 	case isDivided && found.Result == Different:
@@ -188,7 +189,7 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 	case c.movesThreshold(found):
 		found.Result, found.Doubt = Doubtful, Batch
 	}
-	found.Conflict = cmp.Or(t.conflictOfRelays(differs), inSection, whole.conflict(differs))
+	found.Conflict = cmp.Or(t.conflictOfRelays(differs), inSection, x)
 	return found
 }
 
