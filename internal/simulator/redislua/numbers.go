@@ -96,14 +96,23 @@ func observeOrder(e *ast.RelationalOpExpr) {
 // counter matches a number that is neither padded nor as long as a Unix time, and so may gain a digit.
 var counter = regexp.MustCompile(`^[1-9]\d{0,8}(\.\d+)?$`)
 
-// reportTextOrder defines the function that observeOrder calls.
+// reportTextOrder defines the function that observeOrder calls, and observes a table.sort that has no comparison of its own.
 func reportTextOrder(l *lua.LState, server Server) {
-	l.G.Global.RawSetString(rankedFunction, l.NewFunction(func(l *lua.LState) int {
-		if text, ok := l.Get(1).(lua.LString); ok && counter.MatchString(string(text)) {
+	check := func(value lua.LValue) {
+		if text, ok := value.(lua.LString); ok && counter.MatchString(string(text)) {
 			server.Deviates(redistap.TextOrder)
 		}
+	}
+	l.G.Global.RawSetString(rankedFunction, l.NewFunction(func(l *lua.LState) int {
+		check(l.Get(1))
 		return push(l, l.Get(1))
 	}))
+	wrap(l, l.GetGlobal("table").(*lua.LTable), "sort", func(l *lua.LState, sort lua.LGFunction) int {
+		if l.Get(2) == lua.LNil {
+			l.CheckTable(1).ForEach(func(_, value lua.LValue) { check(value) })
+		}
+		return sort(l)
+	})
 }
 
 // evaluateFirst passes the values of a multiple assignment through a call. gopher-lua would assign each before it

@@ -39,6 +39,7 @@ func TestWhatNoOutcomeShowsIsListed(t *testing.T) {
 		{"table's keys", "EVAL pairs{a=1,b=2} 0", "EVAL pairs{a=1} 0"},
 		{"different lengths", "EVAL return(ARGV[1]<ARGV[2]) 0 9 0", "EVAL return(tonumber(ARGV[1])<ARGV[2]+0) 0 9 0"},
 		{"different lengths", "EVAL return('0'>=ARGV[1]) 0 9", "EVAL return{ARGV[1]=='9',ARGV[2]>='008'} 0 9 009"},
+		{"different lengths", "EVAL table.sort(ARGV) 0 9 8", "EVAL table.sort(ARGV,function(a,b)return(a+0<b+0)end) 0 9 8"},
 		{"PUBLISH", "PUBLISH c 1", "SUBSCRIBE c"},
 	} {
 		wiretest.RequireListed(t, c.want, run(c.commands))
