@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/outcome"
@@ -205,6 +206,8 @@ func TestWhatAHolderMayRelyOnIsListed(t *testing.T) {
 		{released + "PUT /v1/kv/lock?acquire=SESSION 2", released + "PUT /v1/kv/lock?acquire=SESSION me", "lock itself"},
 		{cursor + `{"next":200,"by":"c2"}`, cursor + `{"next":100,"by":"c2"}`, "lock itself"},
 		{cursor + `{"next":99,"by":"c1"}`, cursor + `{"next":1700000000,"by":"c1"}`, "lock itself"},
+		{cursor + "|PUT /v1/kv/lock?release=SESSION 2", "GET /v1/kv/lock|PUT /v1/kv/lock?release=SESSION me", "lock itself"},
+		{cursor + `{"next":100,"by":"c1,c2"}`, cursor + `{"next":100,"by":"c12"}`, "lock itself"},
 		{"GET /v1/session/node/c1", "GET /v1/session/info/SESSION", "share a Consul agent"},
 		{"GET /v1/kv/n?index=99&wait=1s", "GET /v1/kv/lock?index=99&wait=1s", "missing"},
 		{service + "}|GET /v1/catalog/services", "GET /v1/catalog/services", "catalog"},
@@ -375,4 +378,25 @@ func TestStaleReadQualifiesOnlyWhatItReads(t *testing.T) {
 	})
 	require.Contains(t, log.Omissions[0].Faults, "contention")
 	require.Equal(t, evidence.Reach{Requests: log.Requests[:1]}, log.Omissions[0].Reach)
+}
+
+func TestFenceThatEndsWithASessionIsListed(t *testing.T) {
+	const swap, write = `{"KV":{"Verb":"cas","Key":"fence","Index":INDEX}},`, `{"KV":{"Verb":"set","Key":"n"}}`
+	for _, c := range []struct{ want, behavior, guards string }{
+		{"the expiry of data", "delete", swap},
+		{"", "release", swap},
+		{"", "delete", ""},
+		{"", "delete", swap + `{"KV":{"Verb":"check-session","Key":"lock","Session":"SESSION"}},`},
+	} {
+		options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
+		wiretest.RequireListed(t, c.want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+			client := dial(t, p, "n1")
+			session := client.newSession(`{"Checks":[],"Behavior":"` + c.behavior + `"}`)
+			client.call("PUT /v1/kv/lock?acquire=" + session)
+			client.call("PUT /v1/kv/fence?acquire=" + session)
+			index := gjson.Get(client.call("GET /v1/kv/fence?consistent"), "0.ModifyIndex").Raw
+			client.call("PUT /v1/txn [" + strings.NewReplacer("INDEX", index, "SESSION", session).Replace(c.guards) + write + "]")
+			require.Equal(t, http.StatusOK, client.status)
+		}))
+	}
 }

@@ -185,6 +185,7 @@ var behaviours = &declared.List{
 			Reason: "it stays so when it is registered again, whatever its Status; pass it before you create the session"},
 		{Support: declared.Untested, Names: uncleanPath, Reason: "a real agent answers with a redirect to another key"},
 		{Support: declared.Untested, Names: otherNode, Reason: "it ends with the health of that node, and here with that of the copy"},
+		declared.FenceExpiry,
 		{Support: declared.Listed, Names: leasedRead,
 			Reason: "without ?consistent, a real one can answer with old data until it notices its successor",
 			Faults: []string{"hang", "leader-loss", "together"}, Assumption: "no former leader answers a read"},

@@ -154,6 +154,18 @@ func (c *conn) checkChanges(r *evidence.Request, changes []change) {
 	}
 }
 
+// checkFence reports a holder's write that depends on a key which is deleted with its session, and not on the lock itself.
+func (x *call) checkFence(r *evidence.Request, t transaction, ops []operation) {
+	checksLock := func(op operation) bool { return x.conn.Client.IsLock(op.Key) && guards(ops, op.Key) }
+	if r.Hold == nil || len(t.changes) == 0 || slices.ContainsFunc(ops, checksLock) {
+		return
+	}
+	behaviours.CheckIf(slices.ContainsFunc(ops, func(op operation) bool {
+		owner, _ := t.session(t.keys[op.Key].Session)
+		return owner.Behavior == "delete" && slices.Contains([]string{"cas", "check-index", "check-not-exists"}, op.Verb)
+	}), x.use(), declared.ExpiringFence)
+}
+
 // checkSteps is for a transaction that has been parsed.
 func (x *call) checkSteps() {
 	const mostSteps = 64

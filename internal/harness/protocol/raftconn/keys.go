@@ -46,6 +46,8 @@ type Write struct {
 type keyUses struct {
 	// rejected holds the writes that have got an injected error.
 	rejected []*evidence.Request
+	// cleared holds the locks whose value a client has read, and has then cleared by its acquire.
+	cleared []string
 }
 
 func (c *Conn) uses() *keyUses { return sim.PerRun[keyUses](c.Client.Process().World()) }
@@ -55,9 +57,27 @@ func (c *Conn) CheckWrite(r *evidence.Request, w Write) {
 	if c.Client.Role() != protocol.Subject || w.Before == w.After || !c.Client.IsLock(w.Key) {
 		return
 	}
-	// An acquire may store its owner, and a release may clear that.
-	storesData := w.Before != "" && w.After != "" && (!r.Has(evidence.Grant) || w.increments() || w.changesNumber() && c.hasRead(r, w.Key))
-	Keys.CheckIf(storesData, declared.Use{Client: c.Client, Service: r.Service}, dataInLock)
+	if w.After == "" && r.Has(evidence.Grant) && c.hasRead(r, w.Key) {
+		c.uses().cleared = append(c.uses().cleared, w.Key)
+	}
+	Keys.CheckIf(c.storesData(r, w), declared.Use{Client: c.Client, Service: r.Service}, dataInLock)
+}
+
+// storesData is for a write to a lock. An acquire may store its owner, and a release may clear that.
+func (c *Conn) storesData(r *evidence.Request, w Write) bool {
+	switch {
+	case w.After == "":
+		return false
+	case !r.Has(evidence.Grant):
+		return w.Before != "" || slices.Contains(c.uses().cleared, w.Key)
+	}
+	return w.increments() || (w.changesNumber() || w.appends()) && c.hasRead(r, w.Key)
+}
+
+// appends reports whether a value keeps its words and gets further ones, as a list does.
+func (w Write) appends() bool {
+	before, after := word.FindAllString(w.Before, -1), word.FindAllString(w.After, -1)
+	return 0 < len(before) && len(before) < len(after) && slices.Equal(before, after[:len(before)])
 }
 
 func (w Write) increments() bool {

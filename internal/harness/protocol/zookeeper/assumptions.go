@@ -10,6 +10,7 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
 )
 
 // This file reports the programs that may rely on followers that keep up, or on a container that stays.
@@ -145,6 +146,18 @@ func (c *conn) checkContainers(r *evidence.Request, t tree, op operation, outcom
 			options.CheckIf(t[step.path].container, c.use(r), containerValue)
 		}
 	}
+}
+
+// checkFence reports a holder's write that depends on the version of a node which can vanish, and not on the lock itself.
+// A node that is created again begins at version 0. checkContainers reports a set on a container.
+func (c *conn) checkFence(r *evidence.Request, t tree, op operation) {
+	isFence := func(step operation) bool {
+		z := t[step.path]
+		return step.hasVersion() && !c.Client.IsLock(step.path) && (z.owner != 0 || z.container && step.code == opCheck)
+	}
+	usesLock := func(step operation) bool { return c.Client.IsLock(c.ensemble.keyOf(c, step)) }
+	isFenced := r.Hold != nil && slices.ContainsFunc(op.steps(), isFence) && !slices.ContainsFunc(op.steps(), usesLock)
+	behaviours.CheckIf(isFenced, c.use(r), declared.ExpiringFence)
 }
 
 var digits = regexp.MustCompile(`\pL*\d+`)

@@ -177,3 +177,26 @@ func TestRelianceOnAnEmptyContainerIsNamed(t *testing.T) {
 	wiretest.RequireListed(t, "value of a container", run(draw, container, store))
 	wiretest.RequireListed(t, "", run(draw, persistent, store))
 }
+
+func TestFenceThatCanVanishIsListed(t *testing.T) {
+	swap, write := request{setData, "/fence", "2", 0}, creation(create, "/n", "", persistent)
+	for _, c := range []struct {
+		want  string
+		mode  int
+		write request
+	}{
+		{"the expiry of data", ephemeral, swap},
+		{"the expiry of data", container, transaction(request{check, "/fence", 0}, write)},
+		{"value of a container", container, swap},
+		{"", persistent, swap},
+		{"", ephemeral, request{setData, "/fence", "2", -1}},
+		{"", ephemeral, transaction(request{check, "/lock", 0}, swap)},
+	} {
+		wiretest.RequireListed(t, c.want, withLock(t, func(p *guesttest.Process) {
+			client := connect(t, p, "n1", longTimeout)
+			client.call(creation(create, "/lock", "", ephemeral))
+			client.call(creation(create, "/fence", "1", c.mode))
+			client.call(c.write)
+		}))
+	}
+}

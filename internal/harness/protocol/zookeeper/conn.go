@@ -219,6 +219,7 @@ func (c *conn) record(m *member, r *evidence.Request, op operation, outcome resu
 		c.checkFreshness(r, m.tree, op)
 		c.checkTimeout(r, op)
 		c.checkContainers(r, m.tree, op, outcome)
+		c.checkFence(r, m.tree, op)
 		c.ensemble.record(c, m, r, op, outcome, changes)
 		c.Client.Executed(r)
 	}

@@ -20,7 +20,9 @@ const (
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
-	return declared.Server{Name: "ZooKeeper", Lists: []*declared.List{operations, commands, options, declared.Addresses, declared.IDs}}
+	return declared.Server{Name: "ZooKeeper", Lists: []*declared.List{
+		operations, commands, options, behaviours, declared.Addresses, declared.IDs,
+	}}
 }
 
 var operations = &declared.List{
@@ -85,3 +87,5 @@ var options = &declared.List{
 			Reason: "the sequential nodes under one parent count as one lock; if each prefix is a lock, pass --lock '/PARENT/*'"},
 	},
 }
+
+var behaviours = &declared.List{Title: "behaviour", Entries: []declared.Entry{declared.FenceExpiry}}
