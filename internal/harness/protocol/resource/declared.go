@@ -34,6 +34,7 @@ const (
 	onlyMetadata    = "an update of only the metadata of an object in S3"
 	lostMetadata    = "a lost update of the metadata of an object in S3"
 	truncatedBody   = "an HTTP response that a broken connection has truncated"
+	revalidated     = "Last-Modified as the version of an object in S3"
 	aliasInS3       = "one object in S3 under several addresses"
 	otherPath       = "the effect of an HTTP write on another path that the program has read"
 	otherLockedPath = "the effect of an HTTP write on another path that the holder has read"
@@ -183,6 +184,9 @@ var behaviours = &declared.List{
 			Reason:     "it arrives whole or not at all here, and the program rewrites a long object that it has read",
 			Faults:     []string{"reset", "lost-reply", "partition", "call-timeout", "together"},
 			Assumption: "the program rejects a truncated body"},
+		{Support: declared.Listed, Names: revalidated,
+			Reason: "the program writes after only a HEAD, and that date hides a write in the same second; write with If-Match",
+			Faults: evidence.Races, Assumption: "no Last-Modified serves as a version"},
 		{Support: declared.Listed, Names: aliasInS3, Reason: "each address has its own objects here; use one endpoint and addressing style",
 			Faults: evidence.Races, Assumption: "the addresses name different buckets"},
 		{Support: declared.Listed, Names: otherPath, Reason: separatePaths, Faults: evidence.Races, Assumption: ownPathOnly},

@@ -23,11 +23,13 @@ type objectLog struct {
 	written, rejected *call
 	// stored is the last write to S3 that has taken effect, which may be a set-up's.
 	stored *call
+	// lastRead holds the method of each client's last read from S3, from its first GET on.
+	lastRead map[string]string
 }
 
 func (c *conn) logOf(x *call) *objectLog {
 	if c.state.objects[x.write.Object] == nil {
-		c.state.objects[x.write.Object] = &objectLog{}
+		c.state.objects[x.write.Object] = &objectLog{lastRead: map[string]string{}}
 	}
 	return c.state.objects[x.write.Object]
 }
@@ -43,6 +45,7 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 	c.checkIdleTime(use)
 	c.checkSignature(x, use)
 	c.checkKeyInUse(x, use)
+	log.checkRevalidation(x, use)
 	behaviours.CheckIf(rejected && c.host != c.server.Name() && !x.write.Strict, use, clientError) // S3 throttles with a 503.
 	encrypts := strings.HasPrefix(x.http.Header.Get(encryption), "aws:kms") || x.http.Header.Get(encryption+"-Customer-Algorithm") != ""
 	behaviours.CheckIf(encrypts && x.write.IfMatch != "", use, encryptedTag)
@@ -72,6 +75,18 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 		if !posts {
 			behaviours.CheckOnUndo(c.server.World(), use, failedWrite)
 		}
+	}
+}
+
+// checkRevalidation reports an unconditional write by a client that has checked its copy of an object with a HEAD.
+// No request shows whether it has compared the date or the ETag.
+func (l *objectLog) checkRevalidation(x *call, use declared.Use) {
+	switch client, method := x.request.Client, x.http.Method; {
+	case !x.write.Strict:
+	case method == http.MethodGet, method == http.MethodHead && l.lastRead[client] != "":
+		l.lastRead[client] = method
+	case method == http.MethodPut:
+		behaviours.CheckIf(l.lastRead[client] == http.MethodHead && x.condition() == "", use, revalidated)
 	}
 }
 

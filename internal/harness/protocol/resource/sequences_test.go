@@ -44,6 +44,7 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 	inVersion2 := request("GET /o?AWSAccessKeyId=k&Signature=s&Expires=1767225630", "") // That is 30 s into the run.
 	counted := func(body, n string) string { return request("PUT /o", body, signed, "X-Amz-Meta-N: "+n) }
 	revalidate, long := request("GET /o", "", "If-Modified-Since: Thu, 01 Jan 2026 00:00:02 GMT"), strings.Repeat("a", 1500)
+	load, peek, save := request("GET /o", "", signed), request("HEAD /o", "", signed), request("PUT /o", "a", signed)
 	const failing = "at 1s error-reply doc>c1 9s internal"
 	wiretest.RequireListed(t, "4xx", run(failing, []string{put}))
 	wiretest.RequireListed(t, "", run(failing, []string{request("PUT /o", "a", signed)}))
@@ -53,6 +54,9 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 	}{
 		{"lags behind", "", []string{post, get}, []string{put, get}},
 		{"If-Modified-Since", "", []string{put, revalidate}, []string{put, request("GET /o", "", "If-None-Match: "+tagOfA)}},
+		{"Last-Modified", "", []string{save, load, peek, save}, []string{save, load, peek, load, save}},
+		{"Last-Modified", "", []string{load, save, peek, save},
+			[]string{load, save, peek, request("PUT /o", "b", signed, "If-Match: "+tagOfA)}},
 		{"truncated", "", []string{request("PUT /o", long), get, put}, []string{request("PUT /o", `"`+long+`"`), get, put}},
 		{"already deleted", "", []string{remove, remove}, []string{remove, put, remove}},
 		{"idle", "", []string{put, "WAIT", put}, []string{"WAIT", put, put}},
