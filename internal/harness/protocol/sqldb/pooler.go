@@ -18,6 +18,7 @@ const serverIdleTimeout = 10 * time.Minute
 
 const (
 	fullPool   = "a full pool in the pooler"
+	idleClient = "an idle client of the pooler that does not notice a crash of the server"
 	leakedLock = "a session lock that a transaction has left in the pool"
 	hiddenLock = "a session lock that a routine or a failed statement leaves behind"
 	lockedOut  = "the next client gets that connection here, but in a busy pool it is locked out; use pg_advisory_xact_lock"
@@ -30,6 +31,9 @@ var Pooling = &declared.List{
 		{Support: declared.Listed, Names: fullPool,
 			Reason: "a client uses a second connection during a transaction, and would wait for it if rivals had taken all others",
 			Faults: []string{"contention"}, Assumption: "the pool has a connection to spare"},
+		{Support: declared.Listed, Names: idleClient,
+			Reason: "it loses its connection here, but stays connected to a real PgBouncer, and goes on without an error",
+			Faults: evidence.Crashes, Assumption: "the pooler goes down with the server"},
 		{Support: declared.Listed, Names: leakedLock, Reason: lockedOut, Faults: []string{"server-error", "error-outage", "together"}},
 		{Support: declared.Untested, Names: hiddenLock, Reason: lockedOut, Unprovoked: true, Faults: evidence.Races},
 	},
@@ -90,8 +94,10 @@ func (s *Server) forward(client *Session, in input) {
 		in.call.Reply = "OK"
 		in.call.client.Executed(in.call.Request)
 		client.conn.Push(output{completed: in.call, closed: true})
+		client.forwarded = nil
 		return
 	}
+	client.forwarded = in.call
 	if x == client {
 		isOwn := func(y *Session) bool {
 			return y.borrower != nil && !y.exited && y.InTransaction &&
@@ -103,6 +109,15 @@ func (s *Server) forward(client *Session, in input) {
 	}
 	x.queue = append(x.queue, in)
 	s.wake(x)
+}
+
+// checkIdleClients is for a crash. A real pooler disconnects only the clients to which it has lent a session.
+func (s *Server) checkIdleClients() {
+	for _, client := range s.sessions {
+		if last := client.forwarded; last != nil && last.isTested() {
+			Pooling.CheckIf(!client.hungUp && s.lentTo(client) == client, last.UseOfServer(), idleClient)
+		}
+	}
 }
 
 // choose takes a session out of the pool. Like PgBouncer, it prefers the one that was used last. But other traffic can lead

@@ -49,6 +49,8 @@ type Session struct {
 	user string
 	// atPooler means that the session has only answered a login, and its client is now served by a pooler.
 	atPooler bool
+	// forwarded is the last call that the pooler has passed on for that client, or nil once it has said goodbye.
+	forwarded *Call
 	// borrower is the client that a pooler has lent it to, or nil. Such a session has no conn.
 	borrower  *Session
 	idleAlarm sim.Alarm
@@ -279,6 +281,7 @@ func (s *Server) Crash(how faults.Crash) {
 
 // endSessions ends all sessions and their locks. Killed means that the kernel has closed their connections.
 func (s *Server) endSessions(killed bool, lose func(*evidence.Claim)) {
+	s.checkIdleClients()
 	s.must(s.terminateAll())
 	if db, ok := s.db.Instance.(Restartable); ok {
 		s.must(db.Restart())
