@@ -9,7 +9,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/runner"
+	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
 )
 
@@ -136,5 +140,41 @@ func TestVersionInMillisecondsIsNamed(t *testing.T) {
 			{fmt.Sprintf(update, "", `'$set': {'at': `+old+`}`), "1 @0"}, {"1300ms"},
 			{fmt.Sprintf(update, `, 'at': `+old+c.filter, c.change), "1 @1"},
 		}))
+	}
+}
+
+func TestNumberThatRanksAsTextIsNamed(t *testing.T) {
+	const update, find = `'update': 'u', 'updates': [{'q': {%s}, 'u': {'%s': {'k': '9'}}}]`, `'find': 'u', 'projection': {'_id': 1}, `
+	for s, want := range map[step]string{
+		{fmt.Sprintf(update, `'k': {'$lt': '9'}`, "$set"), "1 @0"}:                                            "lengths",
+		{fmt.Sprintf(update, `'k': '8', 'n': {'$lt': 9}`, "$set"), "1 @0"}:                                    "",
+		{fmt.Sprintf(update, `'$expr': {'$lt': ['$k', '9']}`, "$set"), "1 @0"}:                                "lengths",
+		{fmt.Sprintf(update, `'$expr': {'$lt': [{'$toInt': '$k'}, 9]}`, "$set"), "1 @0"}:                      "",
+		{fmt.Sprintf(update, "", "$max"), "1 @0"}:                                                             "lengths",
+		{find + `'sort': {'k': -1}`, "[{_id: 1}] @0"}:                                                         "lengths",
+		{find + `'sort': {'k': -1}, 'collation': {'locale': 'en', 'numericOrdering': true}`, "[{_id: 1}] @0"}: "",
+	} {
+		wiretest.RequireListed(t, want, converse(t, nil, []step{{`'insert': 'u', 'documents': [{'_id': 1, 'k': '8', 'n': 8}]`, "1 @0"}, s}))
+	}
+}
+
+func TestFenceUnderATTLIndexIsNamed(t *testing.T) {
+	const expiry = `'at': {'$date': '2100-01-01T00:00:00Z'}`
+	for update, want := range map[string]bool{
+		`'q': {'_id': 1, 'k': {'$lt': 9}}, 'u': {'$set': {'k': 9, ` + expiry + `}}`: true,
+		`'q': {'_id': 1}, 'u': {'$max': {'k': 9}, '$set': {` + expiry + `}}`:        true,
+		`'q': {'_id': 1, 'k': {'$lt': 9}}, 'u': {'$set': {'k': 9}}`:                 false,
+		`'q': {'_id': 1}, 'u': {'$set': {'k': 9, ` + expiry + `}}`:                  false,
+	} {
+		job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
+			db := connect(p)
+			db.send(`'createIndexes': 'u', 'indexes': [{'key': {'at': 1}, 'name': 'a', 'expireAfterSeconds': 9}]`)
+			p.Log("lock: acquire job")
+			p.Log("lock: acquired job")
+			db.send(`'update': 'u', 'updates': [{%s, 'upsert': true}]`, update)
+		})}
+		_, log := simulate(t, targetOf(job, schema), runner.Case{Starts: []time.Duration{0}, Horizon: time.Minute}, 0)
+		_, named := wiretest.Omissions(log)[declared.ExpiringFence]
+		require.Equal(t, want, named, update)
 	}
 }

@@ -28,6 +28,7 @@ const unsplitSchema = `CREATE TABLE c (id int PRIMARY KEY, n int); INSERT INTO c
 	CREATE TABLE child (id int, FOREIGN KEY (id) REFERENCES parent (id) ON DELETE CASCADE);
 	CREATE TABLE seats (seat int, who char(9), UNIQUE (seat, (lower(who)))); CREATE TABLE mails (mail char(9), UNIQUE ((lower(mail))));
 	CREATE TABLE jobs (id int PRIMARY KEY, state int, due datetime, KEY (state)); INSERT INTO jobs (id, state) VALUES (1, 0), (2, 1);
+	CREATE TABLE fences (token varchar(9), n int, meta json); INSERT INTO fences VALUES ('8', 8, '{"a": 8}');
 	CREATE TABLE stamps (narrow float, wide double);
 	CREATE TABLE leases (name char(9) PRIMARY KEY, who char(9), until datetime);
 	CREATE TABLE docs (n int, ms datetime(3), us datetime(6)); INSERT INTO docs VALUES (0, '2001-01-01', '2001-01-01');
@@ -103,6 +104,11 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 			"UPDATE jobs SET due = now(), state = 1 WHERE id = 1 AND due = '2001-01-01' AND state = 0"},
 		{"milliseconds", "DO 0", "UPDATE docs SET n = 1, ms = now(6) WHERE ms = '2001-01-01'",
 			"UPDATE docs SET n = 1, us = now(6) WHERE us = '2001-01-01'"},
+		{"lengths", "DO 0", "UPDATE fences SET token = '9' WHERE `token` <= '9'", "UPDATE fences SET token = '9' WHERE `token` <= 9"},
+		{"lengths", "DO 0", "UPDATE fences SET token = greatest(9, token)", "UPDATE fences SET n = greatest(9, n) WHERE 9 >= token"},
+		{"lengths", "DO 0", "SELECT max(token) FROM fences", "SELECT max(token + 0) FROM fences"},
+		{"lengths", "DO 0", "SELECT n FROM fences ORDER BY token", "SELECT n FROM fences ORDER BY CAST(token AS unsigned)"},
+		{"lengths", "DO 0", "SELECT max(meta->>'$.a') FROM fences", "SELECT n FROM fences WHERE meta->>'$.a' < 9"},
 		{"4-byte float", "DO 0", "INSERT INTO stamps VALUES (unix_timestamp(), 0)", "INSERT INTO stamps VALUES (0, unix_timestamp())"},
 		{"rounded", "DO 0", lease + "2 SECOND)", lease + "30 SECOND)"},
 		{"deleted key", remove, "INSERT INTO c VALUES (1, 0)", "INSERT INTO c VALUES (3, 0)"},

@@ -30,7 +30,9 @@ func (d *driver) checkInput() {
 		}
 	}
 	if len(x.statements) > 0 {
-		fields.Check(use, d.db.collectionNamed(x.statements[0].Table).fields...)
+		c := d.db.collectionNamed(x.statements[0].Table)
+		fields.Check(use, c.fields...)
+		d.Current().Ranked = dialect.Ranked(x.statements, c.options)
 		behaviours.CheckIf(d.Current().UsesOtherAddress(x.conn.canonical), use, severalAddresses)
 	}
 	d.noteWriteConcern()

@@ -119,12 +119,14 @@ func (c *conn) describe(p wire.Packet, from guest.Caller) (call *sqldb.Call, ser
 	case wire.Query:
 		x.sql = string(body)
 		call.Add(x.sql, dialect.Fill(x.sql, nil))
+		call.Ranked = dialect.Ranked(x.sql, nil)
 	case wire.Prepare:
 		x.sql = string(body)
 	case wire.Execute:
 		if s := c.statements[body.Int(4)]; s != nil {
 			x.sql = s.SQL
 			call.Add(s.SQL, dialect.Fill(s.SQL, displayed(s.Arguments(body))))
+			call.Ranked = dialect.Ranked(s.SQL, placeholders(s.Types))
 		}
 	case wire.SendLongData:
 		if s := c.statements[body.Int(4)]; s != nil {
@@ -143,4 +145,16 @@ func displayed(values []string) []string {
 		values[i] = sqldb.Display(value)
 	}
 	return values
+}
+
+// placeholders returns a literal of each type.
+func placeholders(types []wire.Type) []string {
+	literals := make([]string, len(types))
+	for i, t := range types {
+		literals[i] = "''"
+		if t.IsNumber() {
+			literals[i] = "0"
+		}
+	}
+	return literals
 }

@@ -42,6 +42,8 @@ type Call struct {
 	statement *database.Statement
 	// User is the one that a login is for.
 	User string
+	// Ranked replaces [sqltext.Tokens.RankedOperands] for a product whose tokens do not show what is compared as text.
+	Ranked func(column string) []sqltext.Operand
 	// Detail is for the product.
 	Detail any
 

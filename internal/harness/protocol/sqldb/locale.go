@@ -42,16 +42,28 @@ func (c *Call) ranksByCollation(t *tableWrites) bool {
 
 // ranksNumberAsText finds a token or a serial number whose order is right only while it is as short as in these runs.
 func (c *Call) ranksNumberAsText(t *tableWrites) bool {
-	return c.Tokens.Has("<", ">", "min", "max", "desc") && slices.ContainsFunc(t.Columns, func(column string) bool {
-		return slices.ContainsFunc(c.Tokens.RankedOperands(column), func(operand sqltext.Operand) bool {
-			path := operand.Path(c.identity)
+	mayRank := t.Schemaless || c.Tokens.Has("<", ">", "min", "max", "least", "greatest", "order")
+	return mayRank && slices.ContainsFunc(t.Columns, func(column string) bool {
+		return slices.ContainsFunc(c.rankedOperands(column), func(operand sqltext.Operand) bool {
 			hasNumber := func(r Row) bool {
-				value := string(r.field(column, path))
+				value := string(r.field(column, operand.Path))
 				return (operand.AsText || strings.HasPrefix(value, `"`)) && declared.UnpaddedNumber.MatchString(strings.Trim(value, `"`))
 			}
 			return c.hasRead(t, func(read Report) bool { return hasNumber(read.Old) }) ||
 				c.hasChanged(t, func(ch change) bool { return hasNumber(ch.Old) || hasNumber(ch.New) })
 		})
+	})
+}
+
+func (c *Call) rankedOperands(column string) []sqltext.Operand {
+	if c.Ranked != nil {
+		return c.Ranked(column)
+	}
+	return c.Tokens.RankedOperands(column, func(position int) string {
+		if values := sqltext.Values(c.identity, nil); position < len(values) {
+			return values[position]
+		}
+		return ""
 	})
 }
 

@@ -69,6 +69,9 @@ var (
 	TextOrder = Race{name: "the order of numbers of different lengths in *", onTable: (*Call).ranksNumberAsText,
 		reason:     "they are compared as text, so 10 is less than 9; cast them to a number",
 		assumption: declared.SameLength, faults: evidence.Races}
+	SweptFence = Race{name: declared.ExpiringFence, onTable: (*Call).advancesSweptFence,
+		reason:     declared.FenceExpiry.Reason,
+		assumption: declared.FenceExpiry.Assumption, faults: declared.FenceExpiry.Faults}
 	TimeZone = Race{name: "a time in * that the client and the server take for different zones", onTable: (*Call).mixesZones,
 		reason:     "one stores it without a zone, and the other compares it; both are in UTC here, so use the server's clock for both",
 		assumption: "the program and its database session have one time zone"}
@@ -306,4 +309,18 @@ func (c *Call) writesBesideReader(t *tableWrites) bool {
 
 func (c *Call) commitsDespiteError() bool {
 	return slices.ContainsFunc(c.commits, func(ch change) bool { return ch.call.precedesError })
+}
+
+// advancesSweptFence finds a holder's write that compares and sets a token in a row which the server will delete. A comparison
+// for equality fails without the row, unless the write is an upsert.
+func (c *Call) advancesSweptFence(t *tableWrites) bool {
+	return t.Swept != "" && c.Hold != nil && c.hasChanged(t, func(ch change) bool {
+		if lease := c.server.layoutOf(c, t.Table); lease != nil && c.client.IsLock(lease.keyOf(ch.Report)) {
+			return false
+		}
+		return ch.New.hasTime(t.Swept) && slices.ContainsFunc(t.Columns, func(column string) bool {
+			isCompared := len(c.rankedOperands(column)) > 0 || ch.Old != nil && ch.Tokens.Has("conflict") && ch.Tokens.Checks(column)
+			return isCompared && column != t.Swept && ch.Old.text(column) != ch.New.text(column)
+		})
+	})
 }

@@ -74,6 +74,7 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		{"collation", "TABLE a", "SELECT FROM names WHERE plain >= 'Z'", "SELECT FROM names WHERE plain >= 'b'"},
 		{"collation", "TABLE a", "SELECT FROM hosts ORDER BY ip::text", "SELECT FROM hosts ORDER BY ip, name"},
 		{"collation", "TABLE a", "SELECT min(host(ip)) FROM hosts", "SELECT min(ip) FROM hosts"},
+		{"lengths", "TABLE a", "SELECT * FROM fences ORDER BY token LIMIT 1", "SELECT * FROM fences ORDER BY token::int LIMIT 1"},
 		{"lengths", "TABLE a", "UPDATE fences SET token = '9' WHERE token <= '9'", "SELECT max(token::int) FROM fences"},
 		{"lengths", "TABLE a", "SELECT max(meta->>'token') FROM fences", "SELECT FROM fences WHERE meta->'token' <= '9'"},
 		{"milliseconds", "TABLE a", save("ms", "now()"), save("us", "now()")},

@@ -47,10 +47,13 @@ func TestRankedOperands(t *testing.T) {
 	for condition, want := range map[string]bool{
 		"k < $1": true, "$1 >= t.k": true, "(t.k ->> 'a') <= $1": true, "coalesce(k, '0') < $1": true, "true ORDER BY k DESC": true,
 		"k <> $1": false, "$1 <> k": false, "k->>'a' = $1": false, "(k->>'a')::int < 1": false, "1 < (k->>'a')::int": false,
+		"true ORDER BY k": true, "true ORDER BY k LIMIT 1 FOR UPDATE": true, "true ORDER BY k FOR UPDATE": false, "true GROUP BY k": false,
+		"true ORDER BY k + 0": false, "k = $1 ORDER BY k": false, "true ORDER BY k LIMIT 9 OFFSET 9": false,
+		"true ORDER BY length(k), k": false, "n = greatest($1, k)": true, "n = concat($1, k)": false,
 		"length(k) < 1": false, "CAST(k AS int) < 1": false, "k @> $1": false, "k ->": false,
 	} {
-		require.Equal(t, want, Split("WHERE "+condition).RankedOperands("k") != nil, condition)
+		require.Equal(t, want, Split("WHERE "+condition).RankedOperands("k", func(int) string { return "" }) != nil, condition)
 	}
 	const nested = "SELECT max(k->'a'->>'b')"
-	require.Equal(t, []string{"a", "b"}, Split(nested).RankedOperands("k")[0].Path(nested))
+	require.Equal(t, []string{"a", "b"}, Split(nested).RankedOperands("k", func(i int) string { return Values(nested, nil)[i] })[0].Path)
 }

@@ -6,22 +6,13 @@ import "slices"
 type Operand struct {
 	// AsText means that ->> extracts it.
 	AsText bool
-	// keys holds the positions of the tokens that name the field.
-	keys []int
-}
-
-// Path returns the keys that lead to the field, given the SQL of the operand's tokens.
-func (o Operand) Path(sql string) (path []string) {
-	for _, position := range o.keys {
-		if values := Values(sql, nil); position < len(values) {
-			path = append(path, values[position])
-		}
-	}
-	return path
+	// Path holds the keys that lead to the field.
+	Path []string
 }
 
 // RankedOperands returns the uses of a column that are compared by size, or searched for an extreme, without being converted.
-func (t Tokens) RankedOperands(column string) (ranked []Operand) {
+// Literal returns the text of the token at a position.
+func (t Tokens) RankedOperands(column string, literal func(position int) string) (ranked []Operand) {
 	for start, word := range t {
 		if word != column {
 			continue
@@ -33,7 +24,9 @@ func (t Tokens) RankedOperands(column string) (ranked []Operand) {
 			if operand.AsText {
 				end++
 			}
-			operand.keys = append(operand.keys, end-1)
+			if end <= len(t) {
+				operand.Path = append(operand.Path, literal(end-1))
+			}
 		}
 		for t.hasAt(start-1, ".") {
 			start -= 2
@@ -61,12 +54,23 @@ func (t Tokens) ranksSpan(start, end int) bool {
 		return t.hasAt(start-2, "min", "max", "least", "greatest")
 	case t.hasAt(end, "<", ">"):
 		return !t.hasAt(end+1, ">", "@")
-	case t.hasAt(end, ":"):
+	case t.hasAt(end, ":", "+", "*"):
 		return false
-	case t.hasAt(start-1, "by"): // Any order will do for locking rows or for paging, which ascend.
-		return t.hasAt(end, "desc")
+	case t.hasAt(start-1, "by"):
+		return t.hasAt(end, "desc") || t.hasAt(start-2, "order") && t.needsAscending(end)
+	case t.hasAt(start-1, ",") && t.hasAt(end, ")"):
+		return t.hasAt(start-3, "(") && t.hasAt(start-4, "least", "greatest")
 	case t.hasAt(start-1, "="):
 		return t.hasAt(start-2, "<", ">")
 	}
 	return t.hasAt(start-1, "<", ">") && !t.hasAt(start-2, "<", ">", "-", "@", "=")
+}
+
+// needsAscending is for a sort key that ends at a position. Any order will do for paging, for locking all rows, and for one value.
+func (t Tokens) needsAscending(end int) bool {
+	if end > len(t) {
+		return false
+	}
+	rest := t[end:].until()
+	return !rest.Has("offset") && (!rest.LocksRows() || rest.Has("limit", "fetch")) && !t.Seeks(t[end-1])
 }
