@@ -130,9 +130,28 @@ func triesToRelease(r *runner.Run, c *evidence.Claim) bool {
 
 // inferLocks returns the families of the keys that serve as locks in the solo runs of c1 and c2.
 func (d *discovery) inferLocks(first, second *runner.Run) evidence.Patterns {
-	all := d.withoutQuotas(d.ofOperations(d.candidates(first, second), d.report), second)
+	all := d.ofOperations(d.candidates(first, second), d.report)
+	for {
+		var families evidence.Patterns
+		locks := d.chooseLocks(all, second)
+		for _, c := range locks {
+			if reason := d.reasonForData(c, second); reason != "" {
+				d.report.AddGap(dataGap(c, reason))
+				all = slices.DeleteFunc(all, func(other *candidate) bool { return other == c })
+			} else {
+				families = append(families, c.family())
+			}
+		}
+		if len(families) == len(locks) {
+			return families
+		}
+	}
+}
+
+// chooseLocks returns the candidates that are most like locks, given the solo run of c2.
+func (d *discovery) chooseLocks(all []*candidate, second *runner.Run) []*candidate {
 	if len(all) == 1 && (all[0].actsAsLock() || all[0].isPrimitive()) {
-		return evidence.Patterns{all[0].family()}
+		return slices.Clone(all)
 	}
 	// A gate holds up a rival, but is left to expire.
 	var locks, gates, others []*candidate
@@ -177,11 +196,7 @@ func (d *discovery) inferLocks(first, second *runner.Run) evidence.Patterns {
 	if len(locks) == 0 && len(others) > 0 {
 		locks = others[:1]
 	}
-	var families evidence.Patterns
-	for _, c := range locks {
-		families = append(families, c.family())
-	}
-	return families
+	return locks
 }
 
 // describeRecord lists a key that stays for good, unless it is a row that a request writes last, as with any unique key.

@@ -217,6 +217,8 @@ type Request struct {
 	Duplicates *Request
 	// Connected is when its connection was opened, if connections can hold locks.
 	Connected Moment
+	// Questions holds what its reply tells about each of its keys, if the protocol can replace replies.
+	Questions []Question
 
 	// The protocol sets the following fields when the server executes it.
 

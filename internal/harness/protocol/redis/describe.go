@@ -42,6 +42,7 @@ func (c *conn) describe(args []string, from guest.Caller) *evidence.Request {
 	}
 	for _, key := range keys {
 		r.Shape += " " + evidence.Family(key)
+		r.Questions = append(r.Questions, evidence.Question{Request: r, Key: key, Refusals: refusalsOf(name)})
 	}
 	if isGroupCommand(name) { // A consumer that waits for an entry is idle.
 		r.Keys, r.Identity, r.Acknowledges = nil, "", name == "XACK"
@@ -50,12 +51,12 @@ func (c *conn) describe(args []string, from guest.Caller) *evidence.Request {
 	case name == "EXEC" || name == "DISCARD":
 		for _, queued := range c.transaction {
 			r.Shape += "; " + queued.Shape
-			r.Keys = slices.Concat(r.Keys, queued.Keys)
+			r.Keys, r.Questions = slices.Concat(r.Keys, queued.Keys), slices.Concat(r.Questions, queued.Questions)
 		}
 		c.transaction = nil
 	case name == "MULTI" || c.transaction != nil:
 		c.transaction = append(c.transaction, new(*r))
-		r.Keys, r.Identity = nil, ""
+		r.Keys, r.Questions, r.Identity = nil, nil, ""
 	}
 	return r
 }

@@ -1,0 +1,139 @@
+package discover
+
+import (
+	"slices"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/runner"
+)
+
+// Data can have the marks of a lock: it is set on a condition, expires, and is removed after the work. A lock that is broken
+// keeps nobody out either, so a probe alone cannot tell the two apart. A key is data only if it is also used as no lock is.
+
+// reasonForData returns what shows that a candidate is data, or "".
+func (d *discovery) reasonForData(c *candidate, rival *runner.Run) string {
+	if c.isPrimitive() || c.isRow() {
+		return ""
+	}
+	letsIn := func() bool {
+		if c.run == nil {
+			c.probed = d.probe(c, rival)
+		}
+		return c.worksOn && c.response != waits && answersAsAlone(c.run, rival)
+	}
+	// An outer lock may keep the rival from the key.
+	stopsNobody := func() bool { return letsIn() || c.response <= bypasses }
+	switch {
+	case c.mayBeQuota() && letsIn() && c.isShared():
+		return "a rival changes it too and goes on, so it is taken for data, such as a quota"
+	case c.isCountedAndReset() && c.precedesWrite() && stopsNobody():
+		return "it is counted up and reset, and stops no rival, so it is taken for data, such as a count of attempts"
+	case c.isFilledOnMiss() && c.precedesWrite() && stopsNobody():
+		return "it is filled from other data when it is missing, and stops no rival, so it is taken for a cache"
+	case c.isLeftInPart() && c.precedesWrite() && letsIn():
+		return "only some of its fields are removed again, and it stops no rival, so it is taken for data"
+	case c.cannotBeRefused(rival) && d.ignoresReplies(c) && stopsNobody():
+		return "the program goes on whatever the server replies, so it is taken for data, such as a gauge or a status"
+	}
+	return ""
+}
+
+func dataGap(c *candidate, reason string) runner.Gap {
+	return runner.Gap{What: "the key " + c.claim.Key + " as a lock", Reason: reason + "; if it is a lock, name it with --lock",
+		Faults: slices.Concat(evidence.Races, disruptions), Assumption: noLockInData}
+}
+
+// changesBy returns what some requests have changed in a candidate's key.
+func (c *candidate) changesBy(requests ...*evidence.Request) (changes []evidence.Change) {
+	for _, q := range requests {
+		for _, x := range q.Changes {
+			if x.Key == c.claim.Key {
+				changes = append(changes, x)
+			}
+		}
+	}
+	return changes
+}
+
+// precedesWrite reports whether the work after a grant has a write. Otherwise a rival could skip it unseen.
+func (c *candidate) precedesWrite() bool {
+	work, _ := workAfterGrant(c.scene, c.claim.Key)
+	return slices.ContainsFunc(work, func(q *evidence.Request) bool { return q.Has(evidence.Write) })
+}
+
+// isCountedAndReset reports whether a number is incremented and then deleted. A semaphore would be counted down.
+func (c *candidate) isCountedAndReset() bool {
+	counts := func(x evidence.Change) bool { return x.Increments && x.Member == "" }
+	countsDown := func(q *evidence.Request) bool {
+		return runner.HasEffectOn(q, c.claim.Key, evidence.Remove) && slices.ContainsFunc(c.changesBy(q), counts)
+	}
+	return c.claim.Surrendered() && slices.ContainsFunc(c.changesBy(c.scene.Requests...), counts) &&
+		!slices.ContainsFunc(c.scene.Requests, countsDown)
+}
+
+// isFilledOnMiss reports whether a key is found to be missing, and is set after nothing but reads of other data.
+func (c *candidate) isFilledOnMiss() bool {
+	misses := func(e evidence.Effect) bool { return e.Key == c.claim.Key && e.Absent }
+	fetched := false
+	for _, q := range slices.Backward(c.scene.Requests) {
+		switch {
+		case !q.Sent.Before(c.claim.Request.Sent) || !c.scene.Continues(c.claim.Request, q):
+		case q.Has(evidence.Write):
+			return false
+		case slices.ContainsFunc(q.Effects, misses):
+			return fetched
+		case q.Has(evidence.Read) || len(q.Scans) > 0:
+			fetched = true
+		}
+	}
+	return false
+}
+
+// isLeftInPart reports whether the first field that a grant has added stays for good, while another is removed.
+func (c *candidate) isLeftInPart() bool {
+	added := c.changesBy(c.claim.Request)
+	if !c.released || len(added) == 0 || added[0].Member == "" || c.claim.TTL > 0 {
+		return false
+	}
+	later := c.changesBy(c.scene.Requests...)[1:]
+	return slices.ContainsFunc(later, func(x evidence.Change) bool { return x.New == nil }) &&
+		!slices.ContainsFunc(later, func(x evidence.Change) bool { return x.Member == added[0].Member })
+}
+
+// cannotBeRefused reports whether a key is set without a condition, or each copy adds a member of its own. To ignore the
+// reply to any other grant is a bug in the use of a lock.
+func (c *candidate) cannotBeRefused(rival *runner.Run) bool {
+	own, others := c.changesBy(c.claim.Request), c.changesBy(rival.Requests...)
+	return !c.claim.Conditional || len(own) > 0 && len(others) > 0 && own[0].Member != others[0].Member
+}
+
+// mayBeQuota reports whether an operation ends without giving back a key that has the marks of a lock. A last look at a
+// counter is no attempt to.
+func (c *candidate) mayBeQuota() bool {
+	counts := func(x evidence.Change) bool { return x.Increments }
+	_, finishes := c.scene.Finish()
+	keeps := finishes && !c.released || slices.ContainsFunc(c.changesBy(c.scene.Requests...), counts)
+	return c.actsAsLock() && !c.claim.Surrendered() && keeps
+}
+
+// isShared reports whether the rival of a probe changes the key while that is there, and knows of that: it counts, adds a
+// member, or computes a new value.
+func (c *candidate) isShared() bool {
+	key := c.claim.Key
+	return slices.ContainsFunc(c.run.Requests, func(q *evidence.Request) bool {
+		joins := func(e evidence.Effect) bool { return e.Kind == evidence.Grant && e.Key == key && e.Claim.Joined }
+		updates := func(x evidence.Change) bool {
+			replaces := x.Old != nil && x.New != nil && *x.Old != *x.New
+			return x.Key == key && replaces && (x.Increments || runner.HasEffectOn(q, key, evidence.Read))
+		}
+		return q.Client == runner.ClientName(1) && (slices.ContainsFunc(q.Effects, joins) || slices.ContainsFunc(q.Changes, updates))
+	})
+}
+
+// answersAsAlone reports whether c2 gives only statuses that it gives in its solo run.
+func answersAsAlone(r, solo *runner.Run) bool {
+	return !slices.ContainsFunc(r.Exchanges, func(x *evidence.Exchange) bool {
+		isUsual := slices.ContainsFunc(solo.Exchanges, func(usual *evidence.Exchange) bool { return usual.Status == x.Status })
+		return x.Client == runner.ClientName(1) && x.Answered.Happened() && !isUsual
+	})
+}

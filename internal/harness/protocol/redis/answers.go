@@ -1,0 +1,29 @@
+package redis
+
+import "strconv"
+
+// A program may compare a number with 0, with 1 or with a limit.
+var (
+	otherNumbers = []string{"0", "1", "1000000000"}
+	notSet       = []string{"nil"}
+)
+
+// refusalsOf returns the [evidence.Question.Refusals] of a command. Those of a script or a listing could be anything.
+func refusalsOf(name string) []string {
+	switch name {
+	case "SET", "SETEX", "PSETEX", "HMSET":
+		return notSet
+	case "INCR", "INCRBY", "HINCRBY", "HSET", "HSETNX", "SADD", "ZADD", "LPUSH", "RPUSH", "HLEN", "SCARD", "ZCARD", "ZCOUNT", "LLEN",
+		"EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT", "ZREMRANGEBYSCORE":
+		return otherNumbers
+	}
+	return nil
+}
+
+// answering returns a command that has only a reply, if that is a number or nil, and otherwise args.
+func answering(reply string, args []string) []string {
+	if _, err := strconv.Atoi(reply); err != nil && reply != "nil" {
+		return args
+	}
+	return []string{"EVAL", "return " + reply, "0"}
+}
