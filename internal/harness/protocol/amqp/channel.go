@@ -311,6 +311,7 @@ func (c *consumer) deliver(m *message) {
 	ch.noteJob()
 	ch.noteSource(c.queue)
 	fields := ch.track(delivery{message: m, queue: c.queue, consumer: c}, c.noAck)
+	behaviours.CheckIf(m.reservedFor != nil && c.hasRoom(), ch.everywhere(), prefetchedJobs)
 	fields["consumer"] = c.tag
 	out := ch.encode(m.command(ch.number, "basic.deliver", fields))
 	out.delivery = describeDelivery(c.subscription, c.queue, m)

@@ -32,6 +32,7 @@ const (
 	smallFrames    = "an AMQP frame_max below 8192 on RabbitMQ 4.1"
 	largeMessage   = "an AMQP message of over 16 MiB on RabbitMQ 4.0"
 	rivalRemoval   = "the deletion of an AMQP queue or exchange that a rival has just declared"
+	prefetchedJobs = "AMQP jobs that a consumer has prefetched and not begun"
 	ownDeaths      = "the AMQP header x-death from a publisher"
 )
 
@@ -152,6 +153,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: rivalRemoval,
 			Reason: "copies share one that is deleted or auto-delete, so the next call can fail with 404, or its message be dropped",
 			Faults: evidence.Races, Assumption: "no copy deletes a queue or exchange that another is about to use"},
+		{Support: declared.Listed, Names: prefetchedJobs,
+			Reason: "each copy gets its own here; a real one takes its rivals' too, and when it stops they are marked as redelivered, " +
+				"or lost under auto-ack"},
 		{Support: declared.Listed, Names: mandatoryReply, Reason: "RabbitMQ 3.10 returns it as unroutable"},
 		{Support: declared.Listed, Names: leaderLocator, Reason: "RabbitMQ 3.10 refuses it"},
 		{Support: declared.Listed, Names: transientQueue + "," + smallFrames + "," + largeMessage,

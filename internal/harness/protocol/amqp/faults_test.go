@@ -80,3 +80,24 @@ func TestResetLosesAnUnconfirmedMessage(t *testing.T) {
 		require.Equal(t, !confirms, wiretest.Fault(t, target, "everyday", "reset").Data == "overwritten")
 	}
 }
+
+func TestRoomForFurtherJobsIsListed(t *testing.T) {
+	for _, c := range []struct {
+		prefetch    int
+		noAck, want bool
+	}{{0, false, true}, {5, false, true}, {1, true, true}, {1, false, false}} {
+		result, text := wiretest.Result(t, wiretest.Target(func(p *guesttest.Process) {
+			broker := declare(p)
+			broker.Call("basic.qos", fields{"count": c.prefetch})
+			broker.Call("basic.consume", fields{"queue": "q", "no-ack": c.noAck})
+			tag := broker.Receive().Int("tag")
+			p.Redis("SADD", "done", 7)
+			if !c.noAck {
+				broker.Send("basic.ack", fields{"tag": tag})
+			}
+			broker.Call("channel.close", nil)
+		}, publishOne))
+		require.Equal(t, testreport.Pass, result.Status, text)
+		require.Equal(t, c.want, strings.Contains(text, "prefetched"), text)
+	}
+}
