@@ -23,7 +23,9 @@ const (
 	kubernetesAPI   = "a write to the Kubernetes API as to a plain HTTP host"
 	severalPorts    = "separate HTTP servers on the ports of one host"
 	failedWrite     = "an HTTP 5xx for a write that has been stored"
-	clientError     = "429 and other 4xx replies from an external host"
+	clientError     = "4xx and other 2xx replies from an external host"
+	bareTag         = "an ETag without quotes in If-Match"
+	weakTag         = "the weak ETag of a compressed response"
 	refusedRepeat   = "an error for a repeated idempotency key"
 	laggingRead     = "a read that lags behind a POST"
 	secondDelete    = "404 for a DELETE of what is already deleted"
@@ -163,7 +165,8 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: failedWrite,
 			Reason: "the program writes on, and on a real host may then be refused by its own write, apply it twice, or undo what it needs",
 			Faults: errorReplies, Assumption: "a write that gets a 5xx has had no effect"},
-		{Support: declared.Listed, Names: clientError, Reason: "the injected errors are 500 and 503, which the program may treat differently",
+		{Support: declared.Listed, Names: clientError,
+			Reason: "a PUT or POST succeeds with 200 here, not 201, 202 or 204, and the injected errors are 500 and 503, not 429",
 			Faults: errorReplies, Assumption: "a 4xx is handled like a 5xx"},
 		{Support: declared.Listed, Names: refusedRepeat,
 			Reason: "the repeat succeeds here, but a real API may ignore the key, answer 409 while the first is in progress, or replay a 500"},
@@ -172,6 +175,12 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: secondDelete, Reason: "it succeeds here, as in S3, but most other APIs refuse it"},
 		{Support: declared.Listed, Names: idleConnection,
 			Reason: "the program uses one again after 5 s or more, which fails there unless its client reconnects"},
+		{Support: declared.Listed, Names: bareTag,
+			Reason: "it counts here, but a real server may refuse the write, or make it unconditional as Django does; keep the quotes",
+			Faults: evidence.Races, Assumption: "the server checks an ETag without quotes"},
+		{Support: declared.Listed, Names: weakTag,
+			Reason: "tags are strong here, but a server that compresses may send one that never passes If-Match; " +
+				"read with Accept-Encoding: identity"},
 		{Support: declared.Listed, Names: encryptedTag, Reason: "it is the MD5 digest here but not there, so take it from a response"},
 		{Support: declared.Listed, Names: skewedSignature, Reason: "a real server refuses a client whose clock is off by over 15 min",
 			Faults: []string{"client-clock"}, Assumption: "the AWS client corrects its clock skew"},

@@ -25,6 +25,8 @@ type objectLog struct {
 	stored *call
 	// lastRead holds the method of each client's last read from S3, from its first GET on.
 	lastRead map[string]string
+	// compressible means that the last read has accepted a compressed response.
+	compressible bool
 }
 
 func (c *conn) logOf(x *call) *objectLog {
@@ -45,6 +47,7 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 	c.checkIdleTime(use)
 	c.checkSignature(x, use)
 	c.checkKeyInUse(x, use)
+	c.checkTag(x, use)
 	log.checkRevalidation(x, use)
 	behaviours.CheckIf(rejected && c.host != c.server.Name() && !x.write.Strict, use, clientError) // S3 throttles with a 503.
 	encrypts := strings.HasPrefix(x.http.Header.Get(encryption), "aws:kms") || x.http.Header.Get(encryption+"-Customer-Algorithm") != ""
@@ -75,6 +78,18 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 		if !posts {
 			behaviours.CheckOnUndo(c.server.World(), use, failedWrite)
 		}
+	}
+}
+
+// checkTag reports an If-Match that the store and S3 honour, and another host need not.
+func (c *conn) checkTag(x *call, use declared.Use) {
+	switch log, header := c.logOf(x), x.http.Header; {
+	case x.write.Strict || c.host == c.server.Name():
+	case x.readOnly:
+		log.compressible = cmp.Or(header.Get("Accept-Encoding"), "identity") != "identity"
+	case x.write.IfMatch != "" && x.write.IfMatch != anyVersion && !x.hasOtherTags():
+		behaviours.CheckIf(!strings.HasSuffix(header.Get("If-Match"), `"`), use, bareTag)
+		behaviours.CheckIf(log.compressible, use, weakTag)
 	}
 }
 

@@ -45,6 +45,8 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 	counted := func(body, n string) string { return request("PUT /o", body, signed, "X-Amz-Meta-N: "+n) }
 	revalidate, long := request("GET /o", "", "If-Modified-Since: Thu, 01 Jan 2026 00:00:02 GMT"), strings.Repeat("a", 1500)
 	load, peek, save := request("GET /o", "", signed), request("HEAD /o", "", signed), request("PUT /o", "a", signed)
+	zipped, update := request("GET /o", "", "Accept-Encoding: gzip, br"), request("PUT /o", "b", "If-Match: "+tagOfA)
+	bare := "If-Match: " + strings.Trim(tagOfA, `"`)
 	const failing = "at 1s error-reply doc>c1 9s internal"
 	wiretest.RequireListed(t, "4xx", run(failing, []string{put}))
 	wiretest.RequireListed(t, "", run(failing, []string{request("PUT /o", "a", signed)}))
@@ -58,6 +60,10 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 		{"Last-Modified", "", []string{load, save, peek, save},
 			[]string{load, save, peek, request("PUT /o", "b", signed, "If-Match: "+tagOfA)}},
 		{"truncated", "", []string{request("PUT /o", long), get, put}, []string{request("PUT /o", `"`+long+`"`), get, put}},
+		{"without quotes", "", []string{put, request("PUT /o", "b", bare)}, []string{put, request("PUT /o", "b", bare, signed)}},
+		{"weak ETag", "", []string{put, zipped, update}, []string{put, request("GET /o", "", "Accept-Encoding: identity"), update}},
+		{"weak ETag", "", []string{put, zipped, request("DELETE /o", "", "If-Match: "+tagOfA)},
+			[]string{put, zipped, request("PUT /o", "b", "If-Match: *")}},
 		{"already deleted", "", []string{remove, remove}, []string{remove, put, remove}},
 		{"idle", "", []string{put, "WAIT", put}, []string{"WAIT", put, put}},
 		{"encrypted", "", []string{put, encrypted}, []string{put, strings.Replace(encrypted, "aws:kms", "AES256", 1)}},
@@ -74,6 +80,15 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 			wiretest.RequireListed(t, c.want, without4xx(run(c.schedule, c.steps)))
 			wiretest.RequireListed(t, "", without4xx(run(c.schedule, c.control)))
 		})
+	}
+}
+
+func TestOtherStatusesOfSuccessAreListed(t *testing.T) {
+	t.Parallel()
+	for header, want := range map[string]bool{"Accept: */*": true, signed: false} {
+		job := recipe.Job{Work: func(p *guesttest.Process) { p.Exchange(host, request("PUT /o", "a", header)) }}
+		_, text := wiretest.Result(t, wiretest.Target(job.Run))
+		require.Equal(t, want, strings.Contains(text, "201, 202 or 204"), text)
 	}
 }
 
