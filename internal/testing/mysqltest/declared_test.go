@@ -91,3 +91,30 @@ func TestBodyOfARoutineCountsWhenItIsUsed(t *testing.T) {
 	}
 	require.Equal(t, []string{"PREPARE in MySQL"}, run("CALL dynamic_sql()").Unsupported)
 }
+
+func TestDirtyReadsLockProbesAndTablesBehindTriggersAreListed(t *testing.T) {
+	const schema = `CREATE TABLE a (n int); CREATE TABLE b (n int); CREATE TABLE c (n int);
+		CREATE TABLE seen (n int PRIMARY KEY); CREATE TABLE cached (n int) ENGINE MEMORY;
+		CREATE TRIGGER once BEFORE INSERT ON a FOR EACH ROW INSERT INTO seen VALUES (NEW.n);
+		CREATE TRIGGER caches BEFORE INSERT ON b FOR EACH ROW INSERT INTO cached VALUES (NEW.n);
+		CREATE EVENT sweep ON SCHEDULE EVERY 1 SECOND DO DELETE FROM seen;
+		CREATE PROCEDURE takes() IF IS_USED_LOCK('x') IS NULL THEN DO GET_LOCK('x', 0); END IF;`
+	const level = "SET SESSION TRANSACTION READ ONLY, ISOLATION LEVEL READ "
+	for _, c := range []struct{ want, sql, control string }{
+		{"read-uncommitted", level + "UNCOMMITTED", level + "COMMITTED"},
+		{"read-uncommitted", "SET transaction_isolation = 'READ-UNCOMMITTED'", "SET transaction_isolation = 'SERIALIZABLE'"},
+		{"IS_FREE_LOCK", "SELECT IF(IS_FREE_LOCK('x'), GET_LOCK('x', 0), 0)", "SELECT IS_FREE_LOCK('x')"},
+		{"IS_FREE_LOCK", "CALL takes()", "SELECT GET_LOCK('x', 0)"},
+		{"IS_FREE_LOCK", "INSERT INTO c SELECT 1 WHERE IS_FREE_LOCK('x')", "INSERT INTO c SELECT 1"},
+		{"event sweep", "INSERT INTO a VALUES (1)", "SELECT n FROM a"},
+		{"MEMORY table cached", "INSERT INTO b VALUES (1)", "SELECT n FROM b"},
+	} {
+		t.Run(c.want, func(t *testing.T) {
+			for sql, want := range map[string]string{c.sql: c.want, c.control: ""} {
+				log := onSchema(t, schema, func(s *session) { s.try("%s", sql) })
+				wiretest.RequireListed(t, want, log)
+				require.Empty(t, log.Unsupported)
+			}
+		})
+	}
+}

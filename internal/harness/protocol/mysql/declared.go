@@ -16,6 +16,7 @@ import (
 const (
 	severalAddresses = "separate MySQL servers behind the program's addresses"
 	lockBesideTable  = "GET_LOCK or RELEASE_LOCK in a request that uses a table"
+	lockProbe        = "IS_FREE_LOCK or IS_USED_LOCK in a request that acquires or writes"
 	manyConnections  = "the limit on connections to MySQL"
 	innerCommit      = "a request that commits and then leaves writes or row locks open"
 )
@@ -67,6 +68,9 @@ var variables = &declared.List{
 			default_*storage_engine, auto_increment_*, insert_id, last_insert_id, cte_max_recursion_depth, max_sp_recursion_depth,
 			max_allowed_packet, max_connections, completion_type=0, completion_type=no_chain`,
 			Reason: "the real server applies them"},
+		{Support: declared.Listed, Names: "transaction_isolation=read-uncommitted, transaction_isolation=0",
+			Reason: "a statement is one step here, but a real query can see a part of its changes, even if it then fails",
+			Faults: evidence.Races, Assumption: "no query sees half of a statement"},
 		{Support: declared.Simulated, Names: `names, character, charset, character_set_*, collation_*, default_collation_*,
 			time_zone, lc_*, group_concat_max_len, div_precision_increment, default_week_format, block_encryption_mode,
 			max_sort_length, sql_quote_show_create`,
@@ -123,6 +127,15 @@ var behaviours = &declared.List{
 			Reason: "the engine has neither row locks nor a rollback, but is judged as if it had"},
 		{Support: declared.Untested, Names: lockBesideTable,
 			Reason: "they are one step here, but a real snapshot can precede the acquire, and a commit follow the release; send it by itself"},
+		{Support: declared.Listed, Names: lockProbe,
+			Reason: "they are one step here, but a real rival can take the lock in between; go by the result of GET_LOCK",
+			Faults: evidence.Races, Assumption: "nothing relies on a named lock staying free"},
+		{Support: declared.Listed, Names: "what the event * does to * behind a trigger or cascade",
+			Reason: "scheduled events do not run, so the rows that it would change stay as they are",
+			Faults: evidence.Races, Assumption: "no write depends on rows that an event changes"},
+		{Support: declared.Listed, Names: "the * table * behind a trigger",
+			Reason: "the engine has neither row locks nor a rollback, and a real crash can lose its rows",
+			Faults: evidence.Races, Assumption: "no write depends on a table outside InnoDB"},
 		{Support: declared.Untested, Names: innerCommit, Reason: "nothing shows which of its changes are committed; send the COMMIT by itself"},
 		{Support: declared.Listed, Names: "what a foreign key's cascade does to *",
 			Reason: "the server does not report those rows, so only an invariant or a check sees them"},

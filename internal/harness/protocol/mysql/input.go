@@ -114,8 +114,11 @@ func (d *driver) checkSchema(c *sqldb.Call) {
 		if len(t.LooseKeys) > 0 && slices.Contains(d.changedTables, t.OID) && !strings.HasPrefix(c.Shape, "delete") {
 			behaviours.Check(c.Use(), "the expression in a unique index of "+t.Own)
 		}
-		isOrdinary := t.event == "" && t.Engine == "InnoDB"
-		if isOrdinary || !c.Tokens.Has(t.usedThrough...) && len(c.RowsRead(&t.Table)) == 0 {
+		if t.event == "" && t.Engine == "InnoDB" {
+			continue
+		}
+		if !c.Tokens.Has(t.usedThrough...) && len(c.RowsRead(&t.Table)) == 0 {
+			d.checkSideEffects(c, t)
 			continue
 		}
 		engines.Check(c.Use(), t.Engine)
@@ -131,6 +134,15 @@ func (d *driver) checkSchema(c *sqldb.Call) {
 		if d.InTransaction && c.Tokens.Has("insert", "update", "delete", "replace") {
 			behaviours.Check(c.Use(), "a transaction on the "+t.Engine+" table "+t.Own)
 		}
+	}
+}
+
+// checkSideEffects is for a table that a call does not use itself. It may be only a log, so nothing here rules out a pass.
+func (d *driver) checkSideEffects(c *sqldb.Call, t *table) {
+	mayWrite := len(d.changedTables) > 0 || len(c.Tokens.Targets()) > 0 || c.Tokens.Has("call")
+	if mayWrite && c.Tokens.Has(t.reachedThrough...) {
+		behaviours.CheckIf(t.event != "", c.Use(), "what the event "+t.event+" does to "+t.Own+" behind a trigger or cascade")
+		behaviours.CheckIf(t.Engine != "InnoDB", c.Use(), "the "+t.Engine+" table "+t.Own+" behind a trigger")
 	}
 }
 
@@ -163,6 +175,10 @@ func (d *driver) checkSteps(c *sqldb.Call) {
 		released = released || s.Has("release_lock", "release_all_locks")
 	}
 	c.LacksSnapshot = c.ReturnedRows && !d.InTransaction && !c.Tokens.Has(d.db.committing...) && (queries > 1 || c.Tokens.Has("call"))
+	// No rival can change whether the session itself has a lock.
+	asksForOwn := c.Tokens.Has("is_used_lock") && c.Tokens.Has("connection_id") && !c.Tokens.Has("is_free_lock")
+	acts := len(d.named) > len(d.namedBefore) || len(d.changedTables) > 0
+	behaviours.CheckIf(acts && c.Tokens.Has(d.db.probing...) && !asksForOwn, c.Use(), lockProbe)
 	if !slices.Equal(d.named, d.namedBefore) {
 		usesTable := commitsLate || len(d.changedTables) > 0 || slices.ContainsFunc(d.db.public, c.ReadsIndirectly)
 		behaviours.CheckIf(usesTable, c.Use(), lockBesideTable)

@@ -32,6 +32,8 @@ type instance struct {
 	rollsBackInside bool
 	// committing holds the word COMMIT, and the routines that lead to one.
 	committing []string
+	// probing holds the same for IS_FREE_LOCK and IS_USED_LOCK, and the tables whose triggers call them.
+	probing []string
 	// usesNamedLocks means that the schema, or something that a program has sent, may take one.
 	usesNamedLocks bool
 	// globals holds the variables that the schema has set for the whole server.

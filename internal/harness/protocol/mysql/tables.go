@@ -28,6 +28,8 @@ type table struct {
 	hasRows bool
 	// usedThrough holds its name, and those of the views and routines that use it. It is set by findUses.
 	usedThrough []string
+	// reachedThrough also holds the tables whose triggers and cascades lead to it.
+	reachedThrough []string
 	// event names a scheduled event that may change it, or is "".
 	event    string
 	triggers []trigger

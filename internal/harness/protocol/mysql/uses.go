@@ -50,6 +50,8 @@ func (db *instance) findUses() error {
 	}
 	sqldb.LinkChecks(db.public, wrappers, sideEffects)
 	db.committing = namesLeadingTo("commit", wrappers)
+	all := slices.Concat(wrappers, sideEffects)
+	db.probing = slices.Concat(namesLeadingTo("is_free_lock", all), namesLeadingTo("is_used_lock", all))
 	for _, t := range db.tables {
 		for _, effect := range sideEffects {
 			if slices.Equal(effect.Body, []string{t.Name}) {
@@ -58,7 +60,7 @@ func (db *instance) findUses() error {
 		}
 	}
 	for _, in := range slices.Concat(inWrappers, inTriggers) {
-		in.usedThrough = namesLeadingTo(in.usedThrough[0], slices.Concat(wrappers, sideEffects))
+		in.usedThrough = namesLeadingTo(in.usedThrough[0], all)
 		db.stored = append(db.stored, in)
 	}
 	if len(events) == 0 && !slices.ContainsFunc(db.tables, func(t *table) bool { return t.Engine != "InnoDB" }) {
@@ -67,9 +69,9 @@ func (db *instance) findUses() error {
 	for _, t := range db.tables {
 		// A program's side effects are left out, or a trigger that fills a log which an event trims would make it inconclusive.
 		t.usedThrough = namesLeadingTo(t.Name, wrappers)
-		changedThrough := namesLeadingTo(t.Name, slices.Concat(wrappers, sideEffects))
+		t.reachedThrough = namesLeadingTo(t.Name, all)
 		for _, event := range events {
-			if event.Body.Has("call") || event.Body.Has(changedThrough...) {
+			if event.Body.Has("call") || event.Body.Has(t.reachedThrough...) {
 				t.event = event.Name
 			}
 		}

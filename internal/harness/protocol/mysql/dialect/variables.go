@@ -98,6 +98,9 @@ func assignments(sql string, list []token) (all []Variable) {
 		if !strings.HasPrefix(v.Name, "@") { // That would be the user's own.
 			all = append(all, v)
 		}
+		if item[0].is("transaction") && slices.ContainsFunc(slices.Concat(item, list), func(t token) bool { return t.is("uncommitted") }) {
+			all = append(all, Variable{Name: "transaction_isolation", Value: "read-uncommitted", Global: v.Global})
+		}
 		if item[0].is("transaction", "role", "default") { // Their commas separate no assignments.
 			break
 		}
