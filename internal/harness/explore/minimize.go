@@ -65,8 +65,13 @@ func (w *worker) minimize(f *findings.Finding, passes ...experiment.Pass[runner.
 		alike := other.Verdict == f.Verdict && other.Level == f.Level && other.Lint == f.Lint && w.isBug(other) == w.isBug(*f)
 		return f.Random > 0 && alike && !beside.Has(&other)
 	}
+	// A far longer run is no simpler example. Without its kill, an endless copy would work all through the day that its rival waits.
+	bound := min(runner.MaxEvents, 10*f.Seen.Events+runner.MaxEvents/100)
 	experiment.Minimize(f.Case, func(c runner.Case) bool {
-		r := w.runner.Examine(&w.Target, c, runner.MaxEvents)
+		r := w.runner.Examine(&w.Target, c, bound)
+		if r.Unfinished && bound < runner.MaxEvents {
+			return false
+		}
 		// A wrong belief needs no second holder, but one shows why it matters.
 		if f.Verdict == judge.Belief && !f.Lint && len(f.Seen.Overlaps()) > 0 && len(r.Overlaps()) == 0 {
 			return false
