@@ -280,9 +280,26 @@ func (c *comparison) search(calm bool) (Result, Doubt) {
 	case unprotectedDiffers:
 		return Doubtful, Unprotected
 	case len(c.references) == 0, needsFaults && !c.hasReferenceFor(orders[0]):
+		if c.matchesByOtherPath(orders, isCutShort) {
+			return Same, 0
+		}
 		return Undecided, 0
 	}
 	return c.searchWithoutAttempts(modes, isCutShort)
+}
+
+// matchesByOtherPath reports whether some order matches if a request that has succeeded without any error need not repeat its
+// path there. It may have left the usual one only because of its rival, as when it finds nothing left to delete.
+func (c *comparison) matchesByOtherPath(orders []Order, isCutShort func(*Operation) bool) bool {
+	isDiverted := func(o *Operation) bool {
+		return isCutShort(o) && c.spec.claimsSuccess(o) && !slices.ContainsFunc(o.Requests, hasFailed)
+	}
+	matches := func(order Order, mode Mode) bool {
+		r, usable := c.run(order, mode, func(o *Operation) bool { return isCutShort(o) && !isDiverted(o) })
+		return usable && c.matches(r, c.state)
+	}
+	return slices.ContainsFunc(c.Operations, isDiverted) &&
+		slices.ContainsFunc(orders, func(order Order) bool { return matches(order, WithFaults) || matches(order, BackToBack) })
 }
 
 // hasReferenceFor reports whether some serial run has had just the writers of an order, in that order and with the same

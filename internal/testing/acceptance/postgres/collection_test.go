@@ -56,14 +56,20 @@ func (all routes) handle(s *session, request string) int {
 	return http.StatusOK
 }
 
-func (all routes) race(t *testing.T) result {
+func (all routes) target(t *testing.T) runner.Target {
 	target := targetOf(t, func(s *session) { s.Serve(":80", func(request string) int { return all.handle(s, request) }) })
 	var reader httpfile.Reader
 	for _, path := range slices.Sorted(maps.Keys(all)) {
 		require.NoError(t, reader.Read("POST /"+path))
 	}
 	target.Resources = []models.Resource{database.Postgres{Schema: librarySchema}}
-	target.Program.Requests, target.Raced, target.Collection = reader.Requests(), true, &runner.Collection{}
+	target.Program.Requests = reader.Requests()
+	return target
+}
+
+func (all routes) race(t *testing.T) result {
+	target := all.target(t)
+	target.Raced, target.Collection = true, &runner.Collection{}
 	return test(t, target, "everyday")
 }
 
@@ -138,4 +144,17 @@ func TestSaveThatBringsBackADeletedRowSaysSo(t *testing.T) {
 	require.Contains(t, r.errors()[0].Detail, "brings back shelf1/1")
 	require.NotContains(t, r.errors()[0].Message, "external")
 	require.Empty(t, routes{"save": strings.Replace(save, "?", "", 1), "remove": remove}.race(t).errors())
+}
+
+// The retry after a fault meets a rival, and one of the two finds nothing left to delete.
+func TestResetOfAttemptsLosesNoUpdateAfterAFault(t *testing.T) {
+	t.Parallel()
+	const count = "INSERT INTO shelf2 VALUES (7, 1) ON CONFLICT (id) DO UPDATE SET n = shelf2.n + 1 RETURNING n|"
+	const reset = "|?DELETE FROM shelf2 WHERE id = 7"
+	adding := func(amount string) result {
+		api := routes{"login": count + "UPDATE shelf1 SET n = n + " + amount + " WHERE id = 1" + reset}
+		return firstBug(t, api.target(t), "everyday", 0)
+	}
+	require.Empty(t, adding("1").errors())
+	require.NotEmpty(t, adding("LAST").errors())
 }
