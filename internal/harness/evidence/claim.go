@@ -34,7 +34,7 @@ type Claim struct {
 	Lapses bool
 	// Counter reports that the claim is an increment of a number.
 	Counter bool
-	// Joined reports that the key had other clients' claims, which stayed.
+	// Joined reports that the key had the claims of other clients or jobs, which stayed.
 	Joined bool
 	// Auxiliary reports that the claim only guarded the change of another claim.
 	Auxiliary bool

@@ -188,9 +188,14 @@ func (c *change) grant(members []string) *claim {
 		c.present[i].members = append(c.present[i].members, members...)
 		return c.present[i]
 	}
+	// Two jobs of one process enter a semaphore in the same way, each with a member of its own.
+	isAnothers := func(x *claim) bool {
+		return !c.owns(x) || len(members) > 0 && !slices.Contains(x.members, members[0]) && x.Request.Shape == c.request.Shape &&
+			!c.request.Caller.Continues(x.Request.Caller)
+	}
 	x := &claim{generation: c.After.Generation, members: members, Claim: evidence.Claim{
 		Key: c.Key, Value: c.After.Value, Traits: keyTraits, Request: c.request, Refresh: c.request,
-		Joined:      slices.ContainsFunc(c.present, func(x *claim) bool { return !c.owns(x) }),
+		Joined:      slices.ContainsFunc(c.present, isAnothers),
 		Conditional: c.hasOption("NX") || c.readBefore(),
 	}}
 	x.SetTTL(c.now.At, c.After.TTL)

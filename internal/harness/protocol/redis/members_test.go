@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
 	model "locksim/models/redis"
@@ -31,5 +33,19 @@ func TestTimeAsAMemberIsListed(t *testing.T) {
 				p.Redis("ZADD", "sums", "INCR", 1, c.second)
 			}))
 		}
+	}
+}
+
+func TestAnotherThreadJoinsAKeyOnlyWithAMemberOfItsOwn(t *testing.T) {
+	for _, c := range []struct {
+		member             string
+		otherThread, joins bool
+	}{{"b", true, true}, {"a", true, false}, {"b", false, false}} {
+		log := wiretest.Simulate(t, trial.Spec{System: model.SetNX{}}, "", func(p *guesttest.Process) {
+			p.Redis("HINCRBY", "k", "a", 1)
+			p.Background = c.otherThread
+			p.Redis("HINCRBY", "k", c.member, 1)
+		})
+		require.Equal(t, c.joins, log.Requests[1].Effects[0].Claim.Joined, "%+v", c)
 	}
 }
