@@ -1,6 +1,7 @@
 package discover
 
 import (
+	"bytes"
 	"slices"
 
 	"locksim/internal/harness/evidence"
@@ -19,20 +20,23 @@ func (d *discovery) reasonForData(c *candidate, rival *runner.Run) string {
 		if c.run == nil {
 			c.probed = d.probe(c, rival)
 		}
-		return c.worksOn && c.response != waits && answersAsAlone(c.run, rival)
+		return c.letsRivalIn(rival)
 	}
 	// An outer lock may keep the rival from the key.
-	stopsNobody := func() bool { return letsIn() || c.response <= bypasses }
+	stopsNobody := func() bool { return letsIn() || c.response == unreached }
 	switch {
+	case d.Program.Ignored.MatchData(c.claim.Key) && c.precedesWrite() && letsIn():
+		return "it stops no rival, and --ignore-data names it"
 	case c.mayBeQuota() && letsIn() && c.isShared():
 		return "a rival changes it too and goes on, so it is taken for data, such as a quota"
 	case c.isCountedAndReset() && c.precedesWrite() && stopsNobody():
 		return "it is counted up and reset, and stops no rival, so it is taken for data, such as a count of attempts"
-	case c.isFilledOnMiss() && c.precedesWrite() && stopsNobody():
-		return "it is filled from other data when it is missing, and stops no rival, so it is taken for a cache"
+	case c.isFilledOnMiss() && c.precedesWrite() && stopsNobody() && !c.isFilledByRival(),
+		c.isFilledOnMiss() && c.precedesAnswer() && letsIn() && !c.isFilledByRival() && c.leavesAnswer(rival):
+		return "it is filled when it is missing, and stops no rival, so it is taken for a cache"
 	case c.isLeftInPart() && c.precedesWrite() && letsIn():
 		return "only some of its fields are removed again, and it stops no rival, so it is taken for data"
-	case c.cannotBeRefused(rival) && d.ignoresReplies(c) && stopsNobody():
+	case c.cannotBeRefused(rival) && d.ignoresReplies(c, rival) && (stopsNobody() || c.response == bypasses):
 		return "the program goes on whatever the server replies, so it is taken for data, such as a gauge or a status"
 	}
 	return ""
@@ -58,7 +62,41 @@ func (c *candidate) changesBy(requests ...*evidence.Request) (changes []evidence
 // precedesWrite reports whether the work after a grant has a write. Otherwise a rival could skip it unseen.
 func (c *candidate) precedesWrite() bool {
 	work, _ := workAfterGrant(c.scene, c.claim.Key)
-	return slices.ContainsFunc(work, func(q *evidence.Request) bool { return q.Has(evidence.Write) })
+	return slices.ContainsFunc(work, func(q *evidence.Request) bool { return q.Has(evidence.Write) }) || len(c.writesBeside()) > 0
+}
+
+// writesBeside returns the writes that an HTTP request makes after a grant without awaiting it. A probe does not look for them.
+func (c *candidate) writesBeside() []*evidence.Request {
+	grant := c.claim.Request
+	x := c.scene.ExchangeAt(grant.Client, grant.Sent)
+	return slices.DeleteFunc(slices.Clone(c.scene.Requests), func(q *evidence.Request) bool {
+		isBeside := x != nil && x.Spans(q) && grant.Sent.Before(q.Sent) && !c.scene.Continues(q, grant) && !c.scene.Spec.InBackground(q)
+		return !isBeside || !q.Has(evidence.Write) || runner.Touches(q, c.claim.Key)
+	})
+}
+
+// letsRivalIn reports whether the rival of a probe does all its work at once, and answers as in its solo run.
+func (c *candidate) letsRivalIn(rival *runner.Run) bool {
+	if !c.worksOn || c.response == waits || !answersAsAlone(c.run, rival) {
+		return false
+	}
+	steps := visitOf(c.run, c, c.run.End).steps
+	return !slices.ContainsFunc(c.writesBeside(), func(q *evidence.Request) bool { return !steps[stepOf(q)] })
+}
+
+// precedesAnswer reports whether a request is answered straight after its grant, with no time for any work.
+func (c *candidate) precedesAnswer() bool {
+	grant := c.claim.Request
+	x := c.scene.ExchangeAt(grant.Client, grant.Sent)
+	return x != nil && x.Accepted() && x.Answered.At-grant.Received.At <= 5*runner.Hop
+}
+
+// leavesAnswer reports whether the rival of a probe gives the very responses of its solo run, so its caller has not been refused.
+func (c *candidate) leavesAnswer(rival *runner.Run) bool {
+	answers := slices.DeleteFunc(slices.Clone(c.run.Exchanges), func(x *evidence.Exchange) bool { return x.Client != runner.ClientName(1) })
+	return slices.EqualFunc(answers, rival.Exchanges, func(x, y *evidence.Exchange) bool {
+		return x.Status == y.Status && (x.Login || bytes.Equal(x.Content, y.Content))
+	})
 }
 
 // isCountedAndReset reports whether a number is incremented and then deleted. A semaphore would be counted down.
@@ -71,7 +109,8 @@ func (c *candidate) isCountedAndReset() bool {
 		!slices.ContainsFunc(c.scene.Requests, countsDown)
 }
 
-// isFilledOnMiss reports whether a key is found to be missing, and is set after nothing but reads of other data.
+// isFilledOnMiss reports whether a key is found to be missing, and is set before anything else is written. If that is
+// on a condition, as with any lock, other data has to be read in between.
 func (c *candidate) isFilledOnMiss() bool {
 	misses := func(e evidence.Effect) bool { return e.Key == c.claim.Key && e.Absent }
 	fetched := false
@@ -81,12 +120,20 @@ func (c *candidate) isFilledOnMiss() bool {
 		case q.Has(evidence.Write):
 			return false
 		case slices.ContainsFunc(q.Effects, misses):
-			return fetched
+			return fetched || !c.claim.Conditional
 		case q.Has(evidence.Read) || len(q.Scans) > 0:
 			fetched = true
 		}
 	}
 	return false
+}
+
+// isFilledByRival reports whether the rival of a probe sets the key although it is there, as one does whose check is broken.
+func (c *candidate) isFilledByRival() bool {
+	return c.run != nil && slices.ContainsFunc(c.run.Requests, func(q *evidence.Request) bool {
+		isFill := q.Client == runner.ClientName(1) && q.Shape == c.claim.Request.Shape
+		return isFill && runner.HasEffectOn(q, c.claim.Key, evidence.Remove)
+	})
 }
 
 // isLeftInPart reports whether the first field that a grant has added stays for good, while another is removed.

@@ -11,8 +11,8 @@ import (
 // another reply. So the solo run is repeated with the replies that would mean "taken" or "full".
 
 // ignoresReplies reports whether a program goes on as usual, whatever it is told about a candidate's key before it removes that.
-func (d *discovery) ignoresReplies(c *candidate) bool {
-	questions, complete := c.questions()
+func (d *discovery) ignoresReplies(c *candidate, rival *runner.Run) bool {
+	questions, complete := c.questions(rival)
 	if !complete || len(questions) > MaxProbes {
 		return false
 	}
@@ -30,17 +30,23 @@ func (d *discovery) ignoresReplies(c *candidate) bool {
 
 // questions returns the commands from which a program could learn of a key's other users before it removes the key.
 // They are not complete if it has a source whose reply cannot be replaced.
-func (c *candidate) questions() (questions []evidence.Question, complete bool) {
-	if !c.claim.Surrendered() || runner.HasEffectOn(c.claim.EndedBy, c.claim.Key, evidence.Read) {
+func (c *candidate) questions(rival *runner.Run) (questions []evidence.Question, complete bool) {
+	isShared := slices.ContainsFunc(rival.Requests, func(q *evidence.Request) bool { return runner.Touches(q, c.claim.Key) })
+	if !c.claim.Surrendered() || isShared && runner.HasEffectOn(c.claim.EndedBy, c.claim.Key, evidence.Read) {
 		return nil, false
 	}
-	isKey := func(key string) bool { return evidence.Family(key) == c.family() }
+	isText := slices.ContainsFunc(c.changesBy(c.claim.Request), func(x evidence.Change) bool {
+		return x.Kind == evidence.Value && x.Member == "" && !x.Increments
+	})
 	for _, q := range c.scene.Requests {
 		if q.Service != c.claim.Request.Service || !q.Sent.Before(c.claim.EndedBy.Sent) {
 			continue
 		}
+		readsBack := !isShared && c.claim.Request.Sent.Before(q.Sent) // It can find only what it has written itself.
+		isKey := func(key string) bool { return evidence.Family(key) == c.family() && !(readsBack && key == c.claim.Key) }
 		asked := slices.DeleteFunc(slices.Clone(q.Questions), func(x evidence.Question) bool { return !isKey(x.Key) })
-		if len(q.Scans) > 0 || len(asked) == 0 && q.HasOn(isKey, evidence.Read, evidence.Write, evidence.Grant) {
+		comparesText := isText && q.HasOn(isKey, evidence.Read) // Any word may be the one that means "taken".
+		if comparesText || len(q.Scans) > 0 || len(asked) == 0 && q.HasOn(isKey, evidence.Read, evidence.Write, evidence.Grant) {
 			return nil, false
 		}
 		questions = append(questions, asked...)

@@ -11,13 +11,14 @@ import (
 
 	"locksim/internal/experiment"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
 )
 
-// sendAll sends some commands that semicolons separate, with the client's name for ME. It returns the last reply.
+// sendAll sends some commands that semicolons separate, with the client's name for @. It returns the last reply.
 func sendAll(p proc, commands string) (reply string) {
-	for command := range strings.SplitSeq(strings.ReplaceAll(commands, "ME", p.Name()), ";") {
+	for command := range strings.SplitSeq(strings.ReplaceAll(commands, "@", p.Name()), ";") {
 		var args []any
 		for word := range strings.FieldsSeq(command) {
 			args = append(args, word)
@@ -39,14 +40,17 @@ func TestBookkeepingAroundTheWorkIsNoLock(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
 	for name, c := range map[string]struct{ before, after string }{
-		"gauge":                  {"INCR k", "DECR k"},
-		"gauge in a transaction": {"MULTI; INCR k; EXPIRE k 60; EXEC", "DECR k"},
-		"presence":               {"SADD k ME; SCARD k", "SREM k ME"},
-		"presence with NX":       {"HSETNX k ME 1", "HDEL k ME"},
-		"progress":               {"SETEX k 60 0", "SETEX k 60 100; DEL k"},
-		"attempts":               {"GET k; SET k 0 NX EX 60; INCR k", "DEL k"},
-		"cache":                  {"GET k; GET price; SET k 5 NX EX 60", "DEL k"},
-		"settings":               {"MULTI; HSETNX k grace 20; HSET k next 5; EXEC", "HDEL k next"},
+		"gauge":                   {"INCR k", "DECR k"},
+		"gauge in a transaction":  {"MULTI; INCR k; EXPIRE k 60; EXEC", "DECR k"},
+		"presence":                {"SADD k @; SCARD k", "SREM k @"},
+		"presence with NX":        {"HSETNX k @ 1", "HDEL k @"},
+		"gauge that is shown":     {"INCR k; GET k", "DECR k"},
+		"presence that is listed": {"SADD k @; SMEMBERS k", "SREM k @"},
+		"private scratch":         {"SETEX k:@ 60 7", "GET k:@; DEL k:@"},
+		"progress":                {"SETEX k 60 0", "SETEX k 60 100; DEL k"},
+		"attempts":                {"GET k; SET k 0 NX EX 60; INCR k", "DEL k"},
+		"cache":                   {"GET k; GET price; SET k 5 NX EX 60", "DEL k"},
+		"settings":                {"MULTI; HSETNX k grace 20; HSET k next 5; EXEC", "HDEL k next"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			around := func(work func(proc)) outcome {
@@ -59,7 +63,7 @@ func TestBookkeepingAroundTheWorkIsNoLock(t *testing.T) {
 			}
 			correct := around(func(p proc) { p.Redis("INCR", "n") })
 			require.Empty(t, correct.Findings)
-			require.Contains(t, correct.text, "the key k as a lock")
+			require.Regexp(t, "the key k(:c1)? as a lock", correct.text)
 			require.Equal(t, []string{"lost-update"}, around(addUnsafely).rules(rules.Error))
 		})
 	}
@@ -71,8 +75,8 @@ func TestBookkeepingUnderALockIsNoInnerLock(t *testing.T) {
 	for commands, locks := range map[string]int{
 		"SET k 0 NX EX 60; INCR k; INCR n; DEL k":           1,
 		"GET k; GET price; SET k 5 NX EX 60; INCR n; DEL k": 1,
-		"HSETNX k ME 1; INCR n; HDEL k ME":                  1,
-		"SET k ME NX EX 60; INCR n; DEL k":                  2,
+		"HSETNX k @ 1; INCR n; HDEL k @":                    1,
+		"SET k @ NX EX 60; INCR n; DEL k":                   2,
 	} {
 		o := testWith(t, experiment.Everyday, func(p proc) {
 			if recipe.SetNX(p) {
@@ -96,14 +100,16 @@ func TestSemaphoresAndBrokenLocksAreNoBookkeeping(t *testing.T) {
 		acquire, release string
 		enters           func(reply string) bool
 	}{
-		"counted permits":  {"INCR k", "DECR k", hasRoom},
-		"listed permits":   {"SADD k ME; SCARD k", "SREM k ME", hasRoom},
-		"scripted permits": {"EVAL return(redis.call('incr',KEYS[1])<500)and(7)or(-1) 1 k", "DECR k", func(r string) bool { return r != "-1" }},
-		"no NX":            {"SET k ME EX 60", "DEL k", isOK},
-		"token as field":   {"HSETNX k ME 1", "HDEL k ME", isOne},
-		"ignored refusal":  {"SET k ME NX EX 60", "DEL k", always},
-		"checked release":  {"SET k ME EX 60", "GET k; DEL k", always},
-		"first to count":   {"INCR k", "DEL k", isOne},
+		"counted permits":   {"INCR k", "DECR k", hasRoom},
+		"listed permits":    {"SADD k @; SCARD k", "SREM k @", hasRoom},
+		"scripted permits":  {"EVAL return(redis.call('incr',KEYS[1])<500)and(7)or(-1) 1 k", "DECR k", func(r string) bool { return r != "-1" }},
+		"permits read back": {"INCR k; GET k", "DECR k", hasRoom},
+		"misspelled check":  {"GET k; SETEX k 60 taken", "DEL k", always},
+		"no NX":             {"SET k @ EX 60", "DEL k", isOK},
+		"token as field":    {"HSETNX k @ 1", "HDEL k @", isOne},
+		"ignored refusal":   {"SET k @ NX EX 60", "DEL k", always},
+		"checked release":   {"SET k @ EX 60", "GET k; DEL k", always},
+		"first to count":    {"INCR k", "DEL k", isOne},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := testWith(t, experiment.Everyday, func(p proc) {
@@ -114,5 +120,80 @@ func TestSemaphoresAndBrokenLocksAreNoBookkeeping(t *testing.T) {
 			})
 			require.Equal(t, []string{"k"}, o.Lock.Keys)
 		})
+	}
+}
+
+func TestCacheThatAnotherRouteInvalidatesIsNoLock(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	answering := func(onHit int) outcome {
+		return testWith(t, experiment.Everyday, func(p proc) {
+			p.Serve(":80", func(request string) int {
+				switch {
+				case request == "PUT /stock":
+					sendAll(p, "INCR n; DEL k")
+				case request != "GET /price":
+					return http.StatusNotFound
+				case p.Redis("GET", "k") != "nil":
+					return onHit
+				default:
+					sendAll(p, "GET price; SET k 5 NX EX 60")
+				}
+				return http.StatusOK
+			})
+		}, seededWith("SET", "price", 5), requesting("GET /price", "PUT /stock"), func(t *runner.Target) { t.Raced = true })
+	}
+	cache := answering(http.StatusOK)
+	require.Empty(t, cache.Lock.Keys)
+	require.Empty(t, cache.Findings)
+	require.Equal(t, []string{"k"}, answering(http.StatusConflict).Lock.Keys)
+}
+
+func TestMemoizedValueIsNoLock(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for worksOnHit, locks := range map[bool]int{true: 0, false: 1} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			if p.Redis("GET", "k") == "nil" {
+				p.Redis("SETEX", "k", 60, 42)
+			} else if !worksOnHit {
+				return
+			}
+			sendAll(p, "INCR n; DEL k")
+		})
+		require.Len(t, o.Lock.Keys, locks)
+	}
+}
+
+func TestIgnoredKeyIsALockOnlyIfItStopsARival(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for worksAnyway, locks := range map[bool]int{true: 0, false: 1} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			if sendAll(p, "SET k @ NX EX 60") == "OK" || worksAnyway {
+				sendAll(p, "INCR n; DEL k")
+			}
+		}, func(t *runner.Target) { t.Program.Ignored = []string{"k"} })
+		require.Len(t, o.Lock.Keys, locks)
+	}
+}
+
+func TestCacheThatIsFilledInTheBackgroundIsNoLock(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for worksOnHit, locks := range map[bool]int{true: 0, false: 1} {
+		o := testRoute(t, "POST /x", func(p proc) int {
+			p.Background = true
+			misses := p.Redis("GET", "k") == "nil"
+			if misses {
+				p.Redis("SETEX", "k", 60, 42)
+			}
+			p.Background = false
+			if misses || worksOnHit {
+				sendAll(p, "INCR n; DEL k")
+			}
+			return http.StatusOK
+		}, seededWith("SET", "n", 0))
+		require.Len(t, o.Lock.Keys, locks)
 	}
 }

@@ -8,20 +8,28 @@ var (
 	notSet       = []string{"nil"}
 )
 
-// refusalsOf returns the [evidence.Question.Refusals] of a command. Those of a script or a listing could be anything.
+// crowd stands for a set with more members than a semaphore has permits.
+const crowd = "a crowd"
+
+// refusalsOf returns the [evidence.Question.Refusals] of a command. Those of a script or an ordered listing could be anything.
 func refusalsOf(name string) []string {
 	switch name {
 	case "SET", "SETEX", "PSETEX", "HMSET":
 		return notSet
 	case "INCR", "INCRBY", "HINCRBY", "HSET", "HSETNX", "SADD", "ZADD", "LPUSH", "RPUSH", "HLEN", "SCARD", "ZCARD", "ZCOUNT", "LLEN",
-		"EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT", "ZREMRANGEBYSCORE":
+		"EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT", "ZREMRANGEBYSCORE", "INCRBYFLOAT", "HINCRBYFLOAT", "GET":
 		return otherNumbers
+	case "SMEMBERS":
+		return []string{crowd}
 	}
 	return nil
 }
 
-// answering returns a command that has only a reply, if that is a number or nil, and otherwise args.
+// answering returns a command that has only a reply, if that is a number, nil or a crowd, and otherwise args.
 func answering(reply string, args []string) []string {
+	if reply == crowd {
+		return []string{"EVAL", "local all = {} for i = 1, 10000 do all[i] = tostring(i) end return all", "0"}
+	}
 	if _, err := strconv.Atoi(reply); err != nil && reply != "nil" {
 		return args
 	}
