@@ -47,6 +47,8 @@ func TestBookkeepingAroundTheWorkIsNoLock(t *testing.T) {
 		"gauge that is shown":     {"INCR k; GET k", "DECR k"},
 		"presence that is listed": {"SADD k @; SMEMBERS k", "SREM k @"},
 		"private scratch":         {"SETEX k:@ 60 7", "GET k:@; DEL k:@"},
+		"gauge with a floor":      {"INCR k", "EVAL if(tonumber(redis.call('get',KEYS[1])or(0))>0)then(redis.call)('decr',KEYS[1])end 1 k"},
+		"tags":                    {"ZADD k 1 page", "ZRANGE k 0 -1; DEL page; DEL k"},
 		"progress":                {"SETEX k 60 0", "SETEX k 60 100; DEL k"},
 		"attempts":                {"GET k; SET k 0 NX EX 60; INCR k", "DEL k"},
 		"cache":                   {"GET k; GET price; SET k 5 NX EX 60", "DEL k"},
@@ -100,16 +102,17 @@ func TestSemaphoresAndBrokenLocksAreNoBookkeeping(t *testing.T) {
 		acquire, release string
 		enters           func(reply string) bool
 	}{
-		"counted permits":   {"INCR k", "DECR k", hasRoom},
-		"listed permits":    {"SADD k @; SCARD k", "SREM k @", hasRoom},
-		"scripted permits":  {"EVAL return(redis.call('incr',KEYS[1])<500)and(7)or(-1) 1 k", "DECR k", func(r string) bool { return r != "-1" }},
-		"permits read back": {"INCR k; GET k", "DECR k", hasRoom},
-		"misspelled check":  {"GET k; SETEX k 60 taken", "DEL k", always},
-		"no NX":             {"SET k @ EX 60", "DEL k", isOK},
-		"token as field":    {"HSETNX k @ 1", "HDEL k @", isOne},
-		"ignored refusal":   {"SET k @ NX EX 60", "DEL k", always},
-		"checked release":   {"SET k @ EX 60", "GET k; DEL k", always},
-		"first to count":    {"INCR k", "DEL k", isOne},
+		"counted permits":      {"INCR k", "DECR k", hasRoom},
+		"listed permits":       {"SADD k @; SCARD k", "SREM k @", hasRoom},
+		"scripted permits":     {"EVAL return(redis.call('incr',KEYS[1])<500)and(7)or(-1) 1 k", "DECR k", func(r string) bool { return r != "-1" }},
+		"permits read back":    {"INCR k; GET k", "DECR k", hasRoom},
+		"misspelled check":     {"GET k; SETEX k 60 taken", "DEL k", always},
+		"permits with a tally": {"SADD k @; INCR tries; SCARD k", "SREM k @", hasRoom},
+		"no NX":                {"SET k @ EX 60", "DEL k", isOK},
+		"token as field":       {"HSETNX k @ 1", "HDEL k @", isOne},
+		"ignored refusal":      {"SET k @ NX EX 60", "DEL k", always},
+		"checked release":      {"SET k @ EX 60", "GET k; DEL k", always},
+		"first to count":       {"INCR k", "DEL k", isOne},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := testWith(t, experiment.Everyday, func(p proc) {
