@@ -2,7 +2,9 @@ package discover
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
+	"time"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/runner"
@@ -31,8 +33,8 @@ func (d *discovery) reasonForData(c *candidate, rival *runner.Run) string {
 		return "a rival changes it too and goes on, so it is taken for data, such as a quota"
 	case c.isCountedAndReset() && c.precedesWrite() && stopsNobody():
 		return "it is counted up and reset, and stops no rival, so it is taken for data, such as a count of attempts"
-	case c.isFilledOnMiss() && c.precedesWrite() && stopsNobody() && !c.isFilledByRival(),
-		c.isFilledOnMiss() && c.precedesAnswer() && letsIn() && !c.isFilledByRival() && c.leavesAnswer(rival):
+	case c.isFilledOnMiss(rival) && (c.precedesWrite() && stopsNobody() || c.precedesAnswer() && letsIn() && c.leavesAnswer(rival)) &&
+		!c.isFilledByRival() && !c.delaysRival(rival):
 		return "it is filled when it is missing, and stops no rival, so it is taken for a cache"
 	case c.isLeftInPart() && c.precedesWrite() && letsIn():
 		return "only some of its fields are removed again, and it stops no rival, so it is taken for data"
@@ -110,8 +112,13 @@ func (c *candidate) isCountedAndReset() bool {
 }
 
 // isFilledOnMiss reports whether a key is found to be missing, and is set before anything else is written. If that is
-// on a condition, as with any lock, other data has to be read in between.
-func (c *candidate) isFilledOnMiss() bool {
+// on a condition, or to a value of each copy's own, as with a lock, other data has to be read in between.
+func (c *candidate) isFilledOnMiss(rival *runner.Run) bool {
+	storesOther := func(q *evidence.Request) bool {
+		return q.Signature() == c.claim.Request.Signature() && slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool {
+			return e.Kind == evidence.Grant && e.Key == c.claim.Key && e.Claim.Value != c.claim.Value
+		})
+	}
 	misses := func(e evidence.Effect) bool { return e.Key == c.claim.Key && e.Absent }
 	fetched := false
 	for _, q := range slices.Backward(c.scene.Requests) {
@@ -120,7 +127,7 @@ func (c *candidate) isFilledOnMiss() bool {
 		case q.Has(evidence.Write):
 			return false
 		case slices.ContainsFunc(q.Effects, misses):
-			return fetched || !c.claim.Conditional
+			return fetched || !c.claim.Conditional && !slices.ContainsFunc(rival.Requests, storesOther)
 		case q.Has(evidence.Read) || len(q.Scans) > 0:
 			fetched = true
 		}
@@ -128,12 +135,34 @@ func (c *candidate) isFilledOnMiss() bool {
 	return false
 }
 
-// isFilledByRival reports whether the rival of a probe sets the key although it is there, as one does whose check is broken.
+// isFilledByRival reports whether the rival of a probe writes the key although it is there. So does one whose check is broken, or
+// that finds room in a semaphore.
 func (c *candidate) isFilledByRival() bool {
-	return c.run != nil && slices.ContainsFunc(c.run.Requests, func(q *evidence.Request) bool {
-		isFill := q.Client == runner.ClientName(1) && q.Shape == c.claim.Request.Shape
-		return isFill && runner.HasEffectOn(q, c.claim.Key, evidence.Remove)
+	meets := func(e evidence.Effect) bool {
+		return e.Key == c.claim.Key && (e.Kind == evidence.Remove || e.Kind == evidence.Grant && e.Claim.Joined)
+	}
+	return slices.ContainsFunc(c.run.Requests, func(q *evidence.Request) bool {
+		return q.Client == runner.ClientName(1) && q.Shape == c.claim.Request.Shape && slices.ContainsFunc(q.Effects, meets)
 	})
+}
+
+// delaysRival reports whether the rival of a probe takes longer than alone from its first look at the key to its next write
+// elsewhere. A hit in a cache saves time, while a waiter that gives up and works anyway has lost some.
+func (c *candidate) delaysRival(rival *runner.Run) bool {
+	leadOf := func(r *runner.Run) time.Duration {
+		var look *evidence.Request
+		for _, q := range r.Requests {
+			switch {
+			case q.Client != runner.ClientName(1):
+			case runner.Touches(q, c.claim.Key):
+				look = cmp.Or(look, q)
+			case look != nil && q.Has(evidence.Write):
+				return q.Sent.At - look.Sent.At
+			}
+		}
+		return 0
+	}
+	return leadOf(c.run) > leadOf(rival)+5*runner.Hop
 }
 
 // isLeftInPart reports whether the first field that a grant has added stays for good, while another is removed.

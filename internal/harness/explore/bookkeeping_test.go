@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/experiment"
@@ -155,16 +156,27 @@ func TestCacheThatAnotherRouteInvalidatesIsNoLock(t *testing.T) {
 func TestMemoizedValueIsNoLock(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	for worksOnHit, locks := range map[bool]int{true: 0, false: 1} {
+	goesOn := func(proc) bool { return true }
+	for name, c := range map[string]struct {
+		fill  string
+		onHit func(proc) bool
+		locks int
+	}{
+		"memoizer":         {"SETEX k 60 42", goesOn, 0},
+		"lock":             {"SETEX k 60 42", func(proc) bool { return false }, 1},
+		"ignored token":    {"SETEX k 60 @", goesOn, 1},
+		"impatient waiter": {"SETEX k 60 42", func(p proc) bool { p.Sleep(300 * time.Millisecond); return true }, 1},
+		"semaphore":        {"HSET k @ 1", func(p proc) bool { return p.Redis("HLEN", "k") != "3" && sendAll(p, "HSET k @ 1") == "1" }, 1},
+	} {
 		o := testWith(t, experiment.Everyday, func(p proc) {
-			if p.Redis("GET", "k") == "nil" {
-				p.Redis("SETEX", "k", 60, 42)
-			} else if !worksOnHit {
+			if p.Redis("EXISTS", "k") == "0" {
+				sendAll(p, c.fill)
+			} else if !c.onHit(p) {
 				return
 			}
 			sendAll(p, "INCR n; DEL k")
 		})
-		require.Len(t, o.Lock.Keys, locks)
+		assert.Len(t, o.Lock.Keys, c.locks, name)
 	}
 }
 
