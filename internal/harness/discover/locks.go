@@ -179,7 +179,7 @@ func (d *discovery) chooseLocks(all []*candidate, second *runner.Run) []*candida
 				d.Baseline.Records = append(d.Baseline.Records, c.family())
 			}
 			d.describeRecord(c)
-		case c.actsAsLock(), c.released && !c.isRow() && enclosesWork(c):
+		case c.actsAsLock(), c.released && !c.isRow() && (enclosesWork(c) || len(locks) == 0 && d.admitsToUnseenWork(c, second)):
 			others = append(others, c) // It may be a semaphore, or a lock that excludes nobody.
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
 	"locksim/internal/harness/runner"
 )
 
@@ -28,6 +29,23 @@ func (d *discovery) ignoresReplies(c *candidate, rival *runner.Run) bool {
 	return len(questions) > 0
 }
 
+// admitsToUnseenWork reports whether a program spends some time in a key without writing anything, and heeds what it is told about
+// the key. No outcome would show that a dead holder has kept its permit.
+func (d *discovery) admitsToUnseenWork(c *candidate, rival *runner.Run) bool {
+	questions, complete := c.questions(rival)
+	if !complete || len(questions) == 0 || len(questions) > MaxProbes || c.isText() || c.isCountedAndReset() || c.precedesWrite() {
+		return false
+	}
+	return c.claim.Ended.At-c.claim.Request.Received.At > judge.Jitter && !d.ignoresReplies(c, rival)
+}
+
+// isText reports whether a candidate's key is set to a string, and is no counter or collection.
+func (c *candidate) isText() bool {
+	return slices.ContainsFunc(c.changesBy(c.claim.Request), func(x evidence.Change) bool {
+		return x.Kind == evidence.Value && x.Member == "" && !x.Increments
+	})
+}
+
 // questions returns the commands from which a program could learn of a key's other users in time to omit its work.
 // They are not complete if it has a source whose reply cannot be replaced.
 func (c *candidate) questions(rival *runner.Run) (questions []evidence.Question, complete bool) {
@@ -35,10 +53,7 @@ func (c *candidate) questions(rival *runner.Run) (questions []evidence.Question,
 		return nil, false
 	}
 	isShared := slices.ContainsFunc(rival.Requests, func(q *evidence.Request) bool { return runner.Touches(q, c.claim.Key) })
-	isText := slices.ContainsFunc(c.changesBy(c.claim.Request), func(x evidence.Change) bool {
-		return x.Kind == evidence.Value && x.Member == "" && !x.Increments
-	})
-	cleanup := c.cleanup()
+	isText, cleanup := c.isText(), c.cleanup()
 	for _, q := range c.scene.Requests {
 		readsBack := !isShared && c.claim.Request.Sent.Before(q.Sent) // It can find only what it has written itself.
 		isKey := func(key string) bool { return evidence.Family(key) == c.family() && !(readsBack && key == c.claim.Key) }

@@ -1,6 +1,7 @@
 package explore_test
 
 import (
+	"math"
 	"net/http"
 	"strconv"
 	"strings"
@@ -211,4 +212,23 @@ func TestCacheThatIsFilledInTheBackgroundIsNoLock(t *testing.T) {
 		}, seededWith("SET", "n", 0))
 		require.Len(t, o.Lock.Keys, locks)
 	}
+}
+
+func TestSemaphoreAroundUnseenWorkLosesADeadHoldersPermit(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	limitedTo := func(permits int) outcome {
+		return testWith(t, experiment.Everyday, func(p proc) {
+			n, err := strconv.Atoi(p.Redis("INCR", "k"))
+			if err != nil {
+				return
+			}
+			if n <= permits {
+				p.Sleep(time.Second)
+			}
+			p.Redis("DECR", "k")
+		})
+	}
+	require.Equal(t, []string{"never-expires"}, limitedTo(3).rules(rules.Error))
+	require.Empty(t, limitedTo(math.MaxInt).Findings, "it is a gauge")
 }
