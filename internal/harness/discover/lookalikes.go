@@ -1,12 +1,11 @@
 package discover
 
 import (
-	"bytes"
-	"cmp"
 	"slices"
 	"time"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
 	"locksim/internal/harness/runner"
 )
 
@@ -79,26 +78,41 @@ func (c *candidate) writesBeside() []*evidence.Request {
 
 // letsRivalIn reports whether the rival of a probe does all its work at once, and answers as in its solo run.
 func (c *candidate) letsRivalIn(rival *runner.Run) bool {
-	if !c.worksOn || c.response == waits || !answersAsAlone(c.run, rival) {
+	if !c.worksOn || c.response == waits || !answersAsAlone(c.run, rival) || c.cutsRivalShort(rival) {
 		return false
 	}
 	steps := visitOf(c.run, c, c.run.End).steps
 	return !slices.ContainsFunc(c.writesBeside(), func(q *evidence.Request) bool { return !steps[stepOf(q)] })
 }
 
-// precedesAnswer reports whether a request is answered straight after its grant, with no time for any work.
-func (c *candidate) precedesAnswer() bool {
-	grant := c.claim.Request
-	x := c.scene.ExchangeAt(grant.Client, grant.Sent)
-	return x != nil && x.Accepted() && x.Answered.At-grant.Received.At <= 5*runner.Hop
+// cutsRivalShort reports whether the rival of a probe omits the key's removal, or the time between the grant and the next
+// write. Its work is then invisible, and what it does write is only the record of an attempt.
+func (c *candidate) cutsRivalShort(rival *runner.Run) bool {
+	touches := func(q *evidence.Request) bool { return runner.Touches(q, c.claim.Key) }
+	grants := func(q *evidence.Request) bool { return runner.HasEffectOn(q, c.claim.Key, evidence.Grant) }
+	removes := func(q *evidence.Request) bool {
+		return q.Client == runner.ClientName(1) && q.Signature() == c.claim.EndedBy.Signature()
+	}
+	leaves := c.run.Exited(runner.ClientName(1)).Happened() || slices.ContainsFunc(c.run.Exchanges, func(x *evidence.Exchange) bool {
+		return x.Client == runner.ClientName(1) && x.Answered.Happened() && !x.Login
+	})
+	return leaves && c.claim.Surrendered() && !slices.ContainsFunc(c.run.Requests, removes) ||
+		c.precedesWrite() && c.timeToWrite(rival, grants) > 2*c.timeToWrite(c.run, touches)+judge.Jitter
 }
 
-// leavesAnswer reports whether the rival of a probe gives the very responses of its solo run, so its caller has not been refused.
-func (c *candidate) leavesAnswer(rival *runner.Run) bool {
-	answers := slices.DeleteFunc(slices.Clone(c.run.Exchanges), func(x *evidence.Exchange) bool { return x.Client != runner.ClientName(1) })
-	return slices.EqualFunc(answers, rival.Exchanges, func(x, y *evidence.Exchange) bool {
-		return x.Status == y.Status && (x.Login || bytes.Equal(x.Content, y.Content))
-	})
+// timeToWrite returns how long c2 takes from its first request of some kind to its next write to another key, or 0.
+func (c *candidate) timeToWrite(r *runner.Run, begins func(*evidence.Request) bool) time.Duration {
+	var first *evidence.Request
+	for _, q := range r.Requests {
+		switch {
+		case q.Client != runner.ClientName(1):
+		case first == nil && begins(q):
+			first = q
+		case first != nil && q.Has(evidence.Write) && !runner.Touches(q, c.claim.Key):
+			return q.Sent.At - first.Sent.At
+		}
+	}
+	return 0
 }
 
 // isCountedAndReset reports whether a number is incremented and then deleted. A semaphore would be counted down.
@@ -109,60 +123,6 @@ func (c *candidate) isCountedAndReset() bool {
 	}
 	return c.claim.Surrendered() && slices.ContainsFunc(c.changesBy(c.scene.Requests...), counts) &&
 		!slices.ContainsFunc(c.scene.Requests, countsDown)
-}
-
-// isFilledOnMiss reports whether a key is found to be missing, and is set before anything else is written. If that is
-// on a condition, or to a value of each copy's own, as with a lock, other data has to be read in between.
-func (c *candidate) isFilledOnMiss(rival *runner.Run) bool {
-	storesOther := func(q *evidence.Request) bool {
-		return q.Signature() == c.claim.Request.Signature() && slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool {
-			return e.Kind == evidence.Grant && e.Key == c.claim.Key && e.Claim.Value != c.claim.Value
-		})
-	}
-	misses := func(e evidence.Effect) bool { return e.Key == c.claim.Key && e.Absent }
-	fetched := false
-	for _, q := range slices.Backward(c.scene.Requests) {
-		switch {
-		case !q.Sent.Before(c.claim.Request.Sent) || !c.scene.Continues(c.claim.Request, q):
-		case q.Has(evidence.Write):
-			return false
-		case slices.ContainsFunc(q.Effects, misses):
-			return fetched || !c.claim.Conditional && !slices.ContainsFunc(rival.Requests, storesOther)
-		case q.Has(evidence.Read) || len(q.Scans) > 0:
-			fetched = true
-		}
-	}
-	return false
-}
-
-// isFilledByRival reports whether the rival of a probe writes the key although it is there. So does one whose check is broken, or
-// that finds room in a semaphore.
-func (c *candidate) isFilledByRival() bool {
-	meets := func(e evidence.Effect) bool {
-		return e.Key == c.claim.Key && (e.Kind == evidence.Remove || e.Kind == evidence.Grant && e.Claim.Joined)
-	}
-	return slices.ContainsFunc(c.run.Requests, func(q *evidence.Request) bool {
-		return q.Client == runner.ClientName(1) && q.Shape == c.claim.Request.Shape && slices.ContainsFunc(q.Effects, meets)
-	})
-}
-
-// delaysRival reports whether the rival of a probe takes longer than alone from its first look at the key to its next write
-// elsewhere. A hit in a cache saves time, while a waiter that gives up and works anyway has lost some.
-func (c *candidate) delaysRival(rival *runner.Run) bool {
-	leadOf := func(r *runner.Run) time.Duration {
-		var look *evidence.Request
-		for _, q := range r.Requests {
-			switch {
-			case q.Client != runner.ClientName(1):
-			case runner.Touches(q, c.claim.Key):
-				look = cmp.Or(look, q)
-			case look != nil && q.Has(evidence.Write):
-				return q.Sent.At - look.Sent.At
-			}
-		}
-		return 0
-	}
-	return leadOf(c.run) > leadOf(rival)+5*runner.Hop
 }
 
 // isLeftInPart reports whether the first field that a grant has added stays for good, while another is removed.

@@ -99,6 +99,7 @@ func TestSemaphoresAndBrokenLocksAreNoBookkeeping(t *testing.T) {
 	always := func(string) bool { return true }
 	isOK := func(reply string) bool { return reply == "OK" }
 	isOne := func(reply string) bool { return reply == "1" }
+	isNotFull := func(reply string) bool { return reply != "-1" }
 	hasRoom := func(reply string) bool { n, err := strconv.Atoi(reply); return err == nil && n <= 500 }
 	for name, c := range map[string]struct {
 		acquire, release string
@@ -106,7 +107,7 @@ func TestSemaphoresAndBrokenLocksAreNoBookkeeping(t *testing.T) {
 	}{
 		"counted permits":      {"INCR k", "DECR k", hasRoom},
 		"listed permits":       {"SADD k @; SCARD k", "SREM k @", hasRoom},
-		"scripted permits":     {"EVAL return(redis.call('incr',KEYS[1])<500)and(7)or(-1) 1 k", "DECR k", func(r string) bool { return r != "-1" }},
+		"scripted permits":     {"EVAL return(redis.call('incr',KEYS[1])<500)and(7)or(-1) 1 k", "DECR k", isNotFull},
 		"permits read back":    {"INCR k; GET k", "DECR k", hasRoom},
 		"misspelled check":     {"GET k; SETEX k 60 taken", "DEL k", always},
 		"permits with a tally": {"SADD k @; INCR tries; SCARD k", "SREM k @", hasRoom},
@@ -231,4 +232,25 @@ func TestSemaphoreAroundUnseenWorkLosesADeadHoldersPermit(t *testing.T) {
 	}
 	require.Equal(t, []string{"never-expires"}, limitedTo(3).rules(rules.Error))
 	require.Empty(t, limitedTo(math.MaxInt).Findings, "it is a gauge")
+}
+
+func TestLockAroundUnseenWorkIsNoCacheThoughEachAttemptIsCounted(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for _, countsFirst := range []bool{true, false} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			acquired := p.Redis("GET", "k") == "nil" && p.Redis("SETEX", "k", 60, 1) == "OK"
+			if acquired && !countsFirst {
+				p.Sleep(time.Second)
+			}
+			p.Redis("INCR", "attempts")
+			if acquired && countsFirst {
+				p.Sleep(time.Second)
+			}
+			if acquired || !countsFirst {
+				p.Redis("DEL", "k")
+			}
+		})
+		assert.Contains(t, o.rules(rules.Error), "overlap-without-fault")
+	}
 }
