@@ -109,7 +109,14 @@ func (r *Reference) walkedAway(log *evidence.Log, c *evidence.Claim, end, usual 
 	case c.Ended.Happened():
 		end = c.Ended.At
 	}
-	return end-c.Request.Executed.At > 2*usual+idle
+	since := c.Request.Executed.At
+	for _, q := range log.Requests { // While its work waits for another lock, it has no chance to release this one.
+		if q.Client == c.Client() && q.Service == c.Request.Service && q.Blocked.Happened() && c.Request.Sent.Before(q.Sent) &&
+			!slices.Contains(q.Keys, c.Key) && log.Continues(q, c.Request) {
+			since = max(since, cmp.Or(q.Executed.At, end))
+		}
+	}
+	return end-since > 2*usual+idle
 }
 
 // idle is how long a client has to do nothing about a lock before it counts as waiting or as gone.
