@@ -231,6 +231,8 @@ type Request struct {
 	Snapshot Moment
 	// Reply is the server's answer, briefly.
 	Reply string
+	// Excerpt and Items may say more than Text and Reply, whose wording is fixed by the fingerprints of saved runs.
+	Excerpt, Items string
 	// Failed reports that the answer is an error.
 	Failed bool
 	// BadValue means that the error is about a value that does not fit its type or function: SQLSTATE class 22.
@@ -371,4 +373,9 @@ func (r *Request) AddsJob(queues Patterns) bool {
 // TakesJob reports whether the request has taken an item from one of some queues.
 func (r *Request) TakesJob(queues Patterns) bool {
 	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return e.Takes && queues.Match(e.Key) })
+}
+
+// Shown returns the request and its reply as a finding shows them.
+func (r *Request) Shown() (text, reply string) {
+	return cmp.Or(r.Excerpt, r.Text), cmp.Or(r.Items, r.Reply)
 }

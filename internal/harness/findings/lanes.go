@@ -134,7 +134,7 @@ func (s sketch) addRequests(lane int, o *outcome.Operation, x *outcome.Conflict)
 
 func (s sketch) addRequest(lane int, q *evidence.Request, action string) {
 	e := s.add(lane, q.Executed, action)
-	e.Request, e.Reply = q.Text, q.Reply
+	e.Request, e.Reply = q.Shown()
 	if stack := Locate(s.run, s.usual, rules.Violation{Request: q}); len(stack) > 0 {
 		e.Source = guest.Site{File: path.Base(stack[0].File), Line: stack[0].Line}.String()
 	}

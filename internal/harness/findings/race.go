@@ -28,7 +28,8 @@ func RaceOf(r *runner.Run, usual []*runner.Run, v rules.Violation) *Race {
 	}
 	race := &Race{Steps: []RaceStep{}, Outcomes: v.Race.Outcomes}
 	for _, step := range v.Race.Steps {
-		shown := RaceStep{Operation: step.Operation, Text: step.Request.Text + " -> " + step.Request.Reply}
+		text, reply := step.Request.Shown()
+		shown := RaceStep{Operation: step.Operation, Text: text + " -> " + reply}
 		if stack := Locate(r, usual, rules.Violation{Request: step.Request}); len(stack) > 0 {
 			shown.Site = stack[0]
 		}

@@ -54,6 +54,9 @@ type entry struct {
 	kind string
 }
 
+// afterAllSteps is the seq of a pause or a kill. Whatever the client did in that instant came first.
+const afterAllSteps = math.MaxInt32
+
 // Timeline returns what led to a violation: the faults, the requests for the
 // lock and its data, and what the programs logged.
 func Timeline(r *runner.Run, v rules.Violation) []Step {
@@ -69,7 +72,10 @@ func Timeline(r *runner.Run, v rules.Violation) []Step {
 			continue
 		}
 		decisive := e.Blamed || i+1 == len(entries) || e.seq == v.Until.Seq
-		if first, repeats := shown[e.Who+e.kind]; repeats && !decisive {
+		first, repeats := shown[e.Who+e.kind]
+		// The last step before a fault shows where that has hit.
+		meetsFault := !decisive && entries[i+1].Who == e.Who && entries[i+1].seq == afterAllSteps && first < len(steps)-1
+		if repeats && !decisive && !meetsFault {
 			steps[first].Repeats++
 			continue
 		}
@@ -95,7 +101,7 @@ func faultEntries(r *runner.Run) []entry {
 		case e.Kind == history.Heal:
 			next.Text = "the " + action.Kind.String() + " ends"
 		case action.Kind == fault.KindPause || action.Kind == fault.KindKill:
-			next.seq = math.MaxInt32 // Whatever the client did in this instant came first.
+			next.seq = afterAllSteps
 		}
 		entries = append(entries, next)
 	}
@@ -117,7 +123,7 @@ func startEntries(r *runner.Run) (entries []entry) {
 
 func requestEntries(r *runner.Run, v rules.Violation) []entry {
 	var entries []entry
-	informsWrite := readsBehindWrites(r)
+	informsWrite, isLastRound := readsBehindWrites(r), map[string]bool{}
 	severalServers := slices.ContainsFunc(r.Holds, func(h *evidence.Hold) bool {
 		return len(h.Claims) > 1 && h.Claims[0].Request.Server != h.Claims[1].Request.Server
 	})
@@ -131,7 +137,8 @@ func requestEntries(r *runner.Run, v rules.Violation) []entry {
 			(repeated || !named && !r.IsLockRequest(q) && !r.Protects(q) && !informsWrite[q]) {
 			continue
 		}
-		at, outcome := q.Executed, q.Reply
+		text, outcome := q.Shown()
+		at, shape := q.Executed, q.Shape
 		if !at.Before(v.Until.Next()) {
 			at, outcome = q.Sent, "no reply"
 		} else if q.Abandoned.Happened() {
@@ -146,12 +153,16 @@ func requestEntries(r *runner.Run, v rules.Violation) []entry {
 		if severalServers {
 			outcome += " on " + q.Server
 		}
-		text, shape := q.Text, q.Shape
 		for _, statement := range slices.Backward(q.Commits) {
 			text, shape = statement.Text+"; "+text, statement.Shape+shape
 		}
 		step := Step{At: at.At, Who: q.Client, Text: text + " -> " + outcome, Blamed: q == v.Request}
-		entries = append(entries, entry{step, at.Seq, shape + outcome + strings.Join(lockKeysOf(r, q), " ")})
+		kind := shape + outcome + strings.Join(lockKeysOf(r, q), " ")
+		isLastRound[q.Client] = isLastRound[q.Client] || grantsUntil(r, q, v.Until)
+		if isLastRound[q.Client] { // The steps of a current holder are not folded into its earlier holds.
+			kind += " in the last round"
+		}
+		entries = append(entries, entry{step, at.Seq, kind})
 		for _, e := range q.Effects {
 			if e.Kind == evidence.Grant && r.LockKeys.Match(e.Key) && (!e.Claim.Ended.Happened() || e.Claim.Ended.At > e.Claim.Expires) {
 				entries = append(entries, entry{Step: Step{At: e.Claim.Expires, Who: q.Server, Text: fmt.Sprintf("%s of %s expires", e.Key, q.Client)}})
@@ -159,6 +170,13 @@ func requestEntries(r *runner.Run, v rules.Violation) []entry {
 		}
 	}
 	return entries
+}
+
+// grantsUntil reports whether a request is granted a lock that lasts until some moment.
+func grantsUntil(r *runner.Run, q *evidence.Request, until evidence.Moment) bool {
+	return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool {
+		return e.Kind == evidence.Grant && r.LockKeys.Match(e.Key) && e.Claim.LiveAt(until)
+	})
 }
 
 // lockKeysOf returns the keys of a request that a run has locked.

@@ -8,6 +8,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/alicebob/miniredis/v2/proto"
+
 	"locksim/internal/base/resp"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
@@ -114,9 +116,11 @@ func abbreviate(value string) string {
 	return value
 }
 
+// maxCommands is how many commands of a script or transaction are shown, and how many items of a reply.
+const maxCommands = 6
+
 // listAccesses shows the commands that a script or transaction has run.
 func listAccesses(accesses []redistap.Access) string {
-	const maxCommands = 6
 	var commands []string
 	for _, access := range accesses {
 		commands = append(commands, commandText(access.Args))
@@ -139,4 +143,43 @@ func summarize(reply string) string {
 	default:
 		return abbreviate(label)
 	}
+}
+
+// excerpt shows what a long script or transaction does to a lock, or else what it changes. It is "" if that is nothing.
+func excerpt(name string, accesses []redistap.Access, isLock func(key string) bool) string {
+	if len(accesses) <= maxCommands {
+		return ""
+	}
+	usesLock := slices.ContainsFunc(accesses, func(a redistap.Access) bool { return isLock(a.Key) })
+	commands, shown := []string{}, 0
+	for _, a := range accesses {
+		text := "…"
+		if shown < maxCommands && (isLock(a.Key) || !usesLock && a.Modified) {
+			text, shown = commandText(a.Args), shown+1
+		}
+		commands = append(commands, text)
+	}
+	if shown == 0 {
+		return ""
+	}
+	return name + " {" + strings.Join(slices.Compact(commands), "; ") + "}"
+}
+
+// listItems shows the first items of a reply, or returns "" unless that is a short array.
+func listItems(reply string) string {
+	const longest = 1024
+	if reply[0] != '*' || len(reply) > longest || summarize(reply) == "nil" {
+		return ""
+	}
+	items, err := proto.ReadArray(reply)
+	if err != nil { // It has a type that the parser lacks.
+		return ""
+	}
+	for i, item := range items {
+		items[i] = summarize(item)
+	}
+	if len(items) > maxCommands {
+		items = append(items[:maxCommands], "…")
+	}
+	return "[" + strings.Join(items, ", ") + "]"
 }
