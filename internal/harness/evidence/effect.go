@@ -41,7 +41,7 @@ type Effect struct {
 
 	// Blind marks a Read that does not return the value, such as a refused write.
 	Blind bool
-	// Ambiguous marks a Read that finds the key, and whose reply would be the same whoever owned it.
+	// Ambiguous marks a Read that finds the key or counts its members, and whose reply would be the same whoever owned it.
 	Ambiguous bool
 	// Absent marks a Read that finds no such key, if the protocol knows.
 	Absent bool

@@ -19,7 +19,8 @@ type keyspace struct {
 	// notifies means that a program has turned keyspace notifications on.
 	notifies bool
 	// drawn is the set of the counters that skip numbers from now on.
-	drawn map[string]bool
+	drawn     map[string]bool
+	handovers []handover
 }
 
 type key struct {
@@ -28,6 +29,8 @@ type key struct {
 	// claims holds every claim that no request has removed. One that is missing
 	// on one node may still exist on another, or come back from a snapshot.
 	claims []*claim
+	// tickets holds the tokens of those who have queued up for it.
+	tickets []string
 }
 
 type claim struct {
@@ -67,7 +70,7 @@ type change struct {
 }
 
 // apply adds the effects of an access to its request.
-func (k *key) apply(r *evidence.Request, access redistap.Access, now evidence.Moment) {
+func (k *key) apply(r *evidence.Request, access redistap.Access, now evidence.Moment, handsOver bool) {
 	c := change{Access: access, key: k, request: r, now: now}
 	for _, known := range k.claims {
 		if known.in(c.Before) {
@@ -91,7 +94,7 @@ func (k *key) apply(r *evidence.Request, access redistap.Access, now evidence.Mo
 	case !contentChanged && (!c.Modified || !c.After.Exists), c.peeks():
 		c.record(evidence.Read, nil)
 		return
-	case !c.After.Exists:
+	case !c.After.Exists, handsOver:
 		c.removeIf(func(*claim) bool { return true })
 	case setsTTL:
 		for _, present := range c.present {
@@ -236,13 +239,16 @@ func (c *change) removeIf(removed func(*claim) bool) {
 // ignoreValues holds the commands that look at a key but not at its value.
 var ignoreValues = []string{"EXISTS", "TYPE", "TOUCH", "WATCH", "TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME"}
 
+// countMembers holds the commands that tell how many are in a key, but not who.
+var countMembers = []string{"SCARD", "ZCARD", "ZCOUNT", "HLEN", "LLEN"}
+
 func (c *change) record(kind evidence.EffectKind, x *claim) {
 	e := evidence.Effect{Kind: kind, Key: c.Key}
 	if kind == evidence.Read {
 		e.Blind = strings.Contains(c.Name, "SET") || strings.Contains(c.Name, "TTL") || c.Name == "WATCH"
 		e.Upkeep = c.Name == "XLEN" || c.Name == "XDEL" || c.Name == "XTRIM"
 		e.Absent = !c.Before.Exists
-		e.Ambiguous = c.Before.Exists && slices.Contains(ignoreValues, c.Name)
+		e.Ambiguous = c.Before.Exists && slices.Contains(ignoreValues, c.Name) || slices.Contains(countMembers, c.Name)
 		if c.Name == "HGET" && len(c.Args) > 2 {
 			e.Field = c.Args[2]
 		}
