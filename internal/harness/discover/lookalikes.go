@@ -44,9 +44,15 @@ func (d *discovery) reasonForData(c *candidate, rival *runner.Run) string {
 }
 
 func dataGap(c *candidate, reason string) runner.Gap {
-	return runner.Gap{What: "the key " + c.claim.Key + " as a lock", Reason: reason + "; if it is a lock, name it with --lock",
+	return runner.Gap{What: asLock(c.claim.Key), Reason: reason + "; if it is a lock, name it with --lock",
 		Faults: slices.Concat(evidence.Races, disruptions), Assumption: noLockInData}
 }
+
+func (d *discovery) isListedAsData(key string) bool {
+	return slices.ContainsFunc(d.report.Gaps, func(g runner.Gap) bool { return g.What == asLock(key) })
+}
+
+func asLock(key string) string { return "the key " + key + " as a lock" }
 
 // changesBy returns what some requests have changed in a candidate's key.
 func (c *candidate) changesBy(requests ...*evidence.Request) (changes []evidence.Change) {

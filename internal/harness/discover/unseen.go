@@ -31,7 +31,7 @@ var splitCheckGap = runner.Gap{What: "a rival's change between a read and a writ
 func (d *discovery) describeUnseen(solo *runner.Run) {
 	trace := d.Baseline.Spec.Trace(solo.Log)
 	d.Stepwise = trace.IsStepwise()
-	if places := trace.Borrowed(); len(places) > 0 {
+	if places := slices.DeleteFunc(trace.Borrowed(), d.isListedAsData); len(places) > 0 {
 		d.report.AddGap(runner.Gap{What: "the use of " + someOf(places) + " as a lock",
 			Reason: "the program sets it for the time of its work; it is taken for data, so a dead or paused holder may go unnoticed",
 			Faults: slices.Concat(evidence.Races, disruptions), Assumption: noLockInData})
