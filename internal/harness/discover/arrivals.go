@@ -36,6 +36,13 @@ func (s *Profile) WithRivals(c runner.Case, lock string, arrival time.Duration) 
 	return c
 }
 
+// WithRival is [Profile.WithRivals] for one client.
+func (s *Profile) WithRival(c runner.Case, lock string, arrival time.Duration) runner.Case {
+	single := *s
+	single.Rivals = 1
+	return single.WithRivals(c, lock, arrival)
+}
+
 // ArrivalOffset lets a rival that follows a fault arrive at the same instant as one that meets the holder's next
 // request. Where runs share their boots, they then also share the rival's way to the lock.
 func (s *Profile) ArrivalOffset() time.Duration {

@@ -41,9 +41,12 @@ func (d *discovery) borrowingGap(solo *runner.Run, take *evidence.Request, later
 	if len(meanwhile) == 0 || isMarked || len(d.Program.Lock) > 0 || !d.Program.Judges(key) || d.Program.Data.Match(key) {
 		return runner.Gap{}, false
 	}
-	// The library of a semaphore has locks for its own upkeep, which are over by then.
+	// The library of a semaphore has locks for its own upkeep, which are over by then, and a flag for having filled its list.
+	fills := slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool {
+		return q.Sent.Before(take.Sent) && runner.HasEffectOn(q, key, evidence.Grant)
+	})
 	coversWork := func(c *candidate) bool {
-		return mayBeLock(c) && c.claim.Key != key &&
+		return mayBeLock(c) && c.claim.Key != key && (c.claim.Surrendered() || !fills) &&
 			slices.ContainsFunc(meanwhile, func(q *evidence.Request) bool { return c.claim.LiveAt(q.Sent) })
 	}
 	if slices.ContainsFunc(d.candidates(solo), coversWork) { // It is then data, which describeUnseen lists.

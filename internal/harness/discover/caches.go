@@ -67,3 +67,18 @@ func (c *candidate) leavesAnswer(rival *runner.Run) bool {
 		return x.Status == y.Status && (x.Login || bytes.Equal(x.Content, y.Content))
 	})
 }
+
+// isCached reports whether a key is set without a condition, and deleted under a lock that is taken after that and released
+// later. If it were an outer lock, it would be the last to go.
+func isCached(r *runner.Run, c *evidence.Claim) bool {
+	if c.Conditional || !c.Surrendered() || c.EndedBy == nil {
+		return false
+	}
+	encloses := func(e evidence.Effect) bool {
+		lock := e.Claim
+		return e.Kind == evidence.Grant && lock.Conditional && c.Request.Received.Before(lock.Request.Sent) &&
+			lock.Request.Received.Before(c.EndedBy.Sent) && lock.Surrendered() &&
+			lock.EndedBy != nil && c.EndedBy.Received.Before(lock.EndedBy.Sent)
+	}
+	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return slices.ContainsFunc(q.Effects, encloses) })
+}

@@ -28,6 +28,9 @@ func (d *discovery) describeLock() {
 	released := false
 	for _, h := range d.Solo.Holds {
 		released, d.report.Lock.TTL = released || h.To.Happened(), max(d.report.Lock.TTL, h.TTL)
+		if h.CanFillUp() {
+			d.report.Lock.Permits = max(d.report.Lock.Permits, h.Permits)
+		}
 		for _, c := range h.Claims {
 			d.report.Lock.Keys = addExample(d.report.Lock.Keys, c.Key)
 			if first := d.Solo.Holds[0]; first.To.Happened() && h.From.Before(first.To) && h.Lock != first.Lock { // They are held together.

@@ -366,6 +366,9 @@ func (d *discovery) discoverLock(r *runner.Run) bool {
 	if shift := d.Solo.Lead("") - d.Solo.Case.Starts[0] - r.Lead(""); shift.Abs() > 50*runner.Hop {
 		d.Tick = d.Solo.WokeFor(d.Solo.Lead(""))
 	}
+	if d.measureSemaphores() {
+		d.Solo = d.observe(0, d.Solo.Case.Starts[0])
+	}
 	unthrottled := d.Solo
 	d.passThrottle()
 	d.measure()

@@ -8,21 +8,6 @@ import (
 	"locksim/internal/harness/runner"
 )
 
-// isCached reports whether a key is set without a condition, and deleted under a lock that is taken after that and released
-// later. If it were an outer lock, it would be the last to go.
-func isCached(r *runner.Run, c *evidence.Claim) bool {
-	if c.Conditional || !c.Surrendered() || c.EndedBy == nil {
-		return false
-	}
-	encloses := func(e evidence.Effect) bool {
-		lock := e.Claim
-		return e.Kind == evidence.Grant && lock.Conditional && c.Request.Received.Before(lock.Request.Sent) &&
-			lock.Request.Received.Before(c.EndedBy.Sent) && lock.Surrendered() &&
-			lock.EndedBy != nil && c.EndedBy.Received.Before(lock.EndedBy.Sent)
-	}
-	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return slices.ContainsFunc(q.Effects, encloses) })
-}
-
 // isScratch reports whether a key is set without a condition and removed in the same atomic request, so that nobody sees it.
 func isScratch(c *evidence.Claim) bool {
 	return c.Traits.Expiry == evidence.ServerTTL && !c.Conditional && c.EndedBy == c.Request
@@ -179,7 +164,7 @@ func (d *discovery) chooseLocks(all []*candidate, second *runner.Run) []*candida
 				d.Baseline.Records = append(d.Baseline.Records, c.family())
 			}
 			d.describeRecord(c)
-		case c.actsAsLock(), c.released && !c.isRow() && (enclosesWork(c) || len(locks) == 0 && d.admitsToUnseenWork(c, second)):
+		case c.actsAsLock(), c.released && !c.isRow() && (enclosesWork(c) || len(locks) == 0 && d.admitsToWork(c, second)):
 			others = append(others, c) // It may be a semaphore, or a lock that excludes nobody.
 		}
 	}
@@ -202,7 +187,8 @@ func (d *discovery) chooseLocks(all []*candidate, second *runner.Run) []*candida
 // describeRecord lists a key that stays for good, unless it is a row that a request writes last, as with any unique key.
 func (d *discovery) describeRecord(c *candidate) {
 	gap := runner.Gap{What: "the key " + c.claim.Key, Reason: "it makes a rival skip its work, and is neither released nor " +
-		"left to expire, so it is taken for a record that the work is done. If it is a lock, name it with --lock"}
+		"left to expire, so it is taken for a record that the work is done. If it is a lock, name it with --lock",
+		Faults: disruptions, Assumption: noLockInData}
 	if row, isLeaseRow := strings.CutPrefix(c.claim.Key, "lease:"); isLeaseRow && c.isRow() {
 		if !c.gates && c.scene.ExchangeAt(c.claim.Client(), c.claim.Request.Sent) != nil {
 			return

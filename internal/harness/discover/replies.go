@@ -29,14 +29,16 @@ func (d *discovery) ignoresReplies(c *candidate, rival *runner.Run) bool {
 	return len(questions) > 0
 }
 
-// admitsToUnseenWork reports whether a program spends some time in a key without writing anything, and heeds what it is told about
-// the key. No outcome would show that a dead holder has kept its permit.
-func (d *discovery) admitsToUnseenWork(c *candidate, rival *runner.Run) bool {
+// admitsToWork reports whether a program writes or spends some time while it is in a key, and heeds what it is told about
+// the key. No outcome would show that too many get in, or that a dead holder has kept its permit.
+func (d *discovery) admitsToWork(c *candidate, rival *runner.Run) bool {
 	questions, complete := c.questions(rival)
-	if !complete || len(questions) == 0 || len(questions) > MaxProbes || c.isText() || c.isCountedAndReset() || c.precedesWrite() {
+	if !complete || len(questions) == 0 || len(questions) > MaxProbes || c.isText() || c.isCountedAndReset() {
 		return false
 	}
-	return c.claim.Ended.At-c.claim.Request.Received.At > judge.Jitter && !d.ignoresReplies(c, rival)
+	work, _ := workAfterGrant(c.scene, c.claim.Key)
+	writes := slices.ContainsFunc(work, func(q *evidence.Request) bool { return q.Has(evidence.Write) && q.Sent.Before(c.claim.Ended) })
+	return (writes || c.claim.Ended.At-c.claim.Request.Received.At > judge.Jitter) && !d.ignoresReplies(c, rival)
 }
 
 // isText reports whether a candidate's key is set to a string, and is no counter or collection.

@@ -14,7 +14,10 @@ func (d *discovery) measure() {
 	d.Rivals, d.Lease = max(1, d.Clients-1), DefaultLease
 	work := time.Duration(0)
 	for _, h := range d.Solo.Holds {
-		d.Rivals, d.Baseline.Lease = max(d.Rivals, min(h.Permits, runner.MaxClients)), max(d.Baseline.Lease, h.Outlives())
+		d.Baseline.Lease = max(d.Baseline.Lease, h.Outlives())
+		if h.CanFillUp() {
+			d.Rivals = max(d.Rivals, min(h.Permits, runner.MaxClients))
+		}
 		if h.To.Happened() {
 			d.Baseline.Work = max(d.Baseline.Work, h.To.At-h.From.At, runner.Hop)
 		}

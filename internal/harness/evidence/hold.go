@@ -79,3 +79,9 @@ func (h *Hold) LiveAt(m Moment) bool {
 	}
 	return 2*count > len(live)
 }
+
+// Unlimited is the [Hold.Permits] of a lock that several clients share, and whose capacity is unknown.
+const Unlimited = 1_000_000
+
+// CanFillUp reports whether its lock is a semaphore of a known capacity.
+func (h *Hold) CanFillUp() bool { return h.Permits > 1 && h.Permits != Unlimited }

@@ -71,6 +71,7 @@ func (w *worker) assess(r *runner.Run) {
 		r.Warned = r.Warned || v.Level == rules.Warning && !v.Lint && !v.Rule.Inherent
 		w.noteFinding(r, v)
 	}
+	report.Stuck = report.Stuck || r.Harms.LosePermit()
 	report.NoteRaces(r)
 	if !r.Buggy && r.OnlyJitters() && w.hangs(r) {
 		report.AddGap(runner.Gap{What: "why a copy never exits after contention", Faults: []string{experiment.Contention.Test.ID},

@@ -187,7 +187,9 @@ func TestSharedHolders(t *testing.T) {
 	t.Parallel()
 	idle := func(p proc) { p.Sleep(time.Second) }
 	unmarked := recipe.Job{Acquire: recipe.Enter(2), Work: idle, Release: recipe.Leave, Unmarked: true}
-	require.Equal(t, testreport.Inconclusive, test(t, unmarked.Run).Status)
+	measured := test(t, unmarked.Run)
+	require.Equal(t, testreport.Pass, measured.Status)
+	require.Equal(t, 2, measured.Lock.Permits)
 
 	readThenWrite := test(t, func(p proc) {
 		recipe.Job{Work: idle, Fields: "mode=read"}.Run(p)

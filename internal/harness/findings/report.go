@@ -62,7 +62,7 @@ type Report struct {
 }
 
 // PlannerVersion is raised when the checks or the numbering of the experiments change.
-const PlannerVersion = 20
+const PlannerVersion = 21
 
 // Lock describes the lock under test. Keys and Data hold one key of each family.
 type Lock struct {
@@ -70,6 +70,8 @@ type Lock struct {
 	Data     []string      `json:"data"`
 	TTL      time.Duration `json:"ttl_ns"`
 	Inferred bool          `json:"inferred"`
+	// Permits is the largest capacity of a semaphore among them, or 0.
+	Permits int `json:"permits,omitempty"`
 	// Ignored holds the keys that are written, and that no check looks at.
 	Ignored []string `json:"ignored,omitempty"`
 	// Once holds the patterns of the effects that must not repeat.
@@ -82,6 +84,7 @@ func (l *Lock) Join(other Lock) {
 		return slices.Concat(keys, slices.DeleteFunc(slices.Clone(more), func(key string) bool { return slices.Contains(keys, key) }))
 	}
 	l.Keys, l.Data, l.Ignored = join(l.Keys, other.Keys), join(l.Data, other.Data), join(l.Ignored, other.Ignored)
+	l.Permits = max(l.Permits, other.Permits)
 	l.TTL, l.Inferred, l.Once = max(l.TTL, other.TTL), l.Inferred || other.Inferred, join(l.Once, other.Once)
 }
 

@@ -82,6 +82,9 @@ func (c *assessment) judgeWorkWithoutLock() {
 			if c.intrudes(r) || slices.Contains(c.Damage, DamagingWrite{r, true}) && c.continuesHold(r) {
 				blame = Bug
 			}
+			if c.countsOtherwise(r) {
+				blame = Limit
+			}
 			c.add(UnlockedWrite{r}, blame, r.Executed)
 		}
 	}

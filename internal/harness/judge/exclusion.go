@@ -13,8 +13,11 @@ import (
 type Overlap struct{ Earlier, Later *evidence.Hold }
 
 // MayBeShared reports whether the server had both holders in one key, as it has
-// with a read-write lock or a semaphore.
+// with a read-write lock or a semaphore, and the key's capacity is not known.
 func (o Overlap) MayBeShared() bool {
+	if o.Later.Permits > 0 {
+		return false
+	}
 	joined := func(h *evidence.Hold) bool { return len(h.Claims) > 0 && h.Claims[0].Joined }
 	// A paused client learns of its grant only after one that the server has granted later.
 	return joined(o.Later) || joined(o.Earlier) && len(o.Later.Claims) > 0 &&

@@ -58,6 +58,8 @@ const (
 	Unreleased
 	// Outlasting means that its owner has died during an HTTP request that would have released it, and that it lasts for hours.
 	Outlasting
+	// RenewedByOthers means that its owner has died, and that the other holders of its semaphore keep it from expiring.
+	RenewedByOthers
 )
 
 // Verdict implements [Fact].
@@ -65,6 +67,7 @@ func (Leftover) Verdict() Verdict { return Progress }
 
 func (c *assessment) judgeLeftovers() {
 	c.judgeOrphans()
+	c.judgeLostPermits()
 	c.judgeLongLeases()
 	c.judgeSkippedReleases()
 	c.judgeLoggedReleases()

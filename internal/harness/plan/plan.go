@@ -52,6 +52,7 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 	p.addContention(places)
 	p.addHandovers()
 	p.addStandby()
+	p.addSteadyTraffic()
 
 	hold, contended := t.Solo.Holds[0], t.Contended
 	for _, r := range places {

@@ -18,6 +18,8 @@ type lockKeys struct {
 	families []string
 	// asked holds the services that each key was sent to.
 	asked map[string][]string
+	// entrants holds the claims on the semaphores whose clients add themselves first.
+	entrants []*evidence.Claim
 }
 
 func (k *lockKeys) noteRequest(r *evidence.Request) {

@@ -33,7 +33,7 @@ func (t *tracker) inferAttempt(r *evidence.Request) {
 			holder.lastVote = r
 			continue
 		}
-		if holder != nil && holder.Includes(r.Caller) && holder.LiveAt(t.now()) {
+		if holder != nil && holder.Includes(r.Caller) && holder.LiveAt(t.now()) && !t.hasLeftPermit(holder) {
 			continue // A nested acquire is part of the hold.
 		}
 		if holder != nil && holder.Thread == r.Caller.Thread {
@@ -113,7 +113,7 @@ func (t *tracker) inferHold(r *evidence.Request) {
 			u.since, u.Acquirers = min(u.since, r.Number-1), []guest.Caller{r.Caller}
 		}
 		if u != nil && r.Number > u.since {
-			t.settleAttempt(u)
+			t.settleAttempt(u, r)
 		}
 	}
 }
@@ -128,22 +128,22 @@ func (t *tracker) takesInnerRow(r *evidence.Request, key string) bool {
 }
 
 // settleAttempt ends an attempt if the replies so far decide it.
-func (t *tracker) settleAttempt(u *use) {
-	claims := slices.DeleteFunc(t.claimsFor(u), func(c *evidence.Claim) bool {
-		return t.holderOf(c) != nil || t.isUnknownVote(c) || c.Counter && c.Joined // Only the first increment wins.
-	})
+func (t *tracker) settleAttempt(u *use, last *evidence.Request) {
+	claims := slices.DeleteFunc(t.claimsFor(u), func(c *evidence.Claim) bool { return t.holderOf(c) != nil || t.isUnknownVote(c) })
+	mayMoveUp := len(claims) > 0 && u.Permits > 0 // Those ahead of it may leave before it counts.
+	claims = slices.DeleteFunc(claims, func(c *evidence.Claim) bool { return t.isSurplus(c, last.Executed) })
 	switch {
 	case t.hasQuorum(claims):
 		t.acquireShapes[claims[0].Request.Shape] = true
 		for _, r := range t.requests[u.since:] {
 			leadsUp := slices.Contains(r.Keys, u.Lock) && !r.Failed && !r.Has(evidence.Remove)
-			if leadsUp && len(claims) == 1 && !claims[0].Traits.Watched {
+			if leadsUp && len(claims) == 1 && !claims[0].Traits.Watched && !t.program.semaphoreOf(u.Lock).AddsFirst {
 				t.acquireShapes[r.Shape] = true
 			}
 		}
 		delete(t.released, u.Lock)
 		t.beginHold(u, claims)
-	case len(claims) == 0 && t.knowsAcquire(u.Lock) && !t.unanswered(u):
+	case len(claims) == 0 && !mayMoveUp && t.knowsAcquire(u.Lock) && !t.unanswered(u):
 		t.failAttempt(u, "held by another client")
 	}
 }

@@ -35,6 +35,8 @@ type Options struct {
 	// Unmarked means that the program logs no markers, so that its holds are
 	// inferred from its requests for the keys in Lock.
 	Unmarked bool
+	// Semaphores holds the capacities of those of them that have room for several claims.
+	Semaphores []Semaphore
 	// Phrases holds the program's own words for markers.
 	Phrases Phrases
 	// Careful ends a process as soon as its lease is over by its own clock.
@@ -167,6 +169,9 @@ func formatName(path string, o Options) string {
 	for _, b := range o.HoldBacks {
 		query.Add("hold-back", b.String())
 	}
+	for _, s := range o.Semaphores {
+		query.Add("semaphore", s.String())
+	}
 	for _, turn := range o.Turns {
 		query.Add("turn", turn.String())
 	}
@@ -245,6 +250,11 @@ func (o *Options) parsers() map[string]func(text string) error {
 		"hold-back": func(text string) error {
 			b, err := parseHoldBack(text)
 			o.HoldBacks = append(o.HoldBacks, b)
+			return err
+		},
+		"semaphore": func(text string) error {
+			s, err := parseSemaphore(text)
+			o.Semaphores = append(o.Semaphores, s)
 			return err
 		},
 		"turn": func(text string) error {

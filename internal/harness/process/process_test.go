@@ -177,6 +177,7 @@ func TestResourceReplies(t *testing.T) {
 func TestNameSurvivesAScript(t *testing.T) {
 	t.Parallel()
 	x := Program{Path: "./my worker", Options: Options{Args: []string{"a; b", "#"}, Env: []string{"A=1&2"}, Lock: evidence.Patterns{"lock:#"}, Unmarked: true}}
+	x.Semaphores = []Semaphore{{Family: "slots,#", Permits: 3, AddsFirst: true}, {Family: "k", Permits: 1}}
 	path, options, err := ParseName(trial.MustScript("program " + x.Name())[0].Object)
 	require.NoError(t, err)
 	require.Equal(t, x, Program{Path: path, Options: options})
@@ -184,6 +185,8 @@ func TestNameSurvivesAScript(t *testing.T) {
 	require.ErrorContains(t, err, `no option "args": want one of arg, data`)
 	for query, want := range map[string]string{
 		"marker=leader":                            `marker "leader": want acquired=TEXT, release=TEXT or released=TEXT`,
+		"semaphore=0,adds-first,k":                 "want permits",
+		"semaphore=3,k":                            "want permits",
 		"marker=acquire=trying":                    "want acquired=TEXT",
 		"marker=acquired=&marker=release=follower": "want acquired=TEXT",
 		"marker=acquired=role=leader":              "want both",

@@ -86,7 +86,8 @@ func (t *tracker) beginAttempt(lock string, from guest.Caller) *use {
 		Hold:    &evidence.Hold{Client: t.Name(), Lock: lock, Thread: from.Thread, Acquirers: []guest.Caller{from}, Attempted: t.now()},
 		witness: t.witness.Fork(), phase: evidence.Acquiring, since: len(t.requests), refused: map[slot]bool{},
 	}
-	u.recorded = u.Attempted
+	u.recorded, u.Permits = u.Attempted, t.program.semaphoreOf(lock).Permits
+	u.witness.Permits = u.Permits
 	t.active = append(t.active, u)
 	u.witness.Acquire(t.p, lock)
 	return u
@@ -171,6 +172,9 @@ func (t *tracker) executed(r *evidence.Request) {
 			continue
 		}
 		t.claims = append(t.claims, e.Claim)
+		if t.program.semaphoreOf(e.Key).AddsFirst {
+			t.keys.entrants = append(t.keys.entrants, e.Claim)
+		}
 		// A slow server's vote, or a key that a renewal has set again, joins the hold.
 		for _, u := range t.active {
 			if t.program.Unmarked && u.Traits().LibraryRenews {
@@ -233,7 +237,7 @@ func (t *tracker) renewed(u *use, r *evidence.Request) {
 // the request looked at the lock's key, found no claim of the hold there, and
 // changed nothing.
 func (t *tracker) noteRefusal(u *use, r *evidence.Request) {
-	if r.Has(evidence.Renew, evidence.Grant) {
+	if r.Has(evidence.Renew, evidence.Grant) || u.Permits > 1 && u.Claims[0].Counter { // A count does not say who is in it.
 		return
 	}
 	refused := false

@@ -12,6 +12,8 @@ var neverExpires = Rule{
 	Level:   Error,
 	Summary: "a dead client can block the lock for ever",
 	Doc: `A dead client's key has no TTL, and a contender still finds it a day later. A TTL of over five years counts as none.
+A dead client's permit also stays if each holder of a semaphore renews the TTL of its one key. That is a warning,
+unless refused clients renew it too.
 
 It is a warning for a key that makes a rival skip its work, has no TTL and is never released, since a record that a job is
 done looks the same. Name such a key with --lock to test it as one.`,
@@ -36,6 +38,10 @@ func lintPermanentGate(run *judge.Run) []Violation {
 }
 
 func explainOrphan(_ *judge.Run, l judge.Leftover) *Violation {
+	if l.How == judge.RenewedByOthers {
+		return &Violation{Request: l.Claim.Refresh, Fix: fixCounter, Detail: fmt.Sprintf(
+			"%s dies with a permit of %s. Other clients renew the key's TTL, so it stays taken while they keep coming.", l.Claim.Client(), l.Claim.Key)}
+	}
 	if l.How != judge.Orphaned {
 		return nil
 	}

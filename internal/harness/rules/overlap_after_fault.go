@@ -23,7 +23,7 @@ In the first case and without markers, the earlier holder has to write after the
 
 func explainOverlapAfterFault(run *judge.Run, o judge.Overlap) *Violation {
 	first, second := o.Earlier, o.Later
-	v := atAcquire(run, second, fmt.Sprintf("%s acquires %s while %s holds it.", second.Client, second.Lock, first.Client))
+	v := atAcquire(run, second, describeOverlap(o))
 	v.Related, v.Relation, v.Mechanism = run.LateWrite(o), "the write without the lock", mechanism(o)
 	switch late := slices.IndexFunc(first.Claims, (*evidence.Claim).HitByOldRelease); {
 	case late >= 0:
@@ -39,6 +39,9 @@ func explainOverlapAfterFault(run *judge.Run, o judge.Overlap) *Violation {
 			over, v.Fix = "The fault was over before this hold began", "keep the state of a hold with that hold, so that the next one starts afresh."
 		}
 		v.Detail += fmt.Sprintf(" %s, but %s lets the lease expire and works on.", over, first.Client)
+	case second.Permits > 1 && second.Granted && second.Claims[0].Counter:
+		v.Fix = fixCounter
+		v.Detail += " A counter is also decremented by a client whose increment has failed or expired."
 	default:
 		v.Fix = "treat an error, a timeout and a refusal alike as \"not acquired\", and acquire in one atomic step."
 	}
@@ -54,3 +57,5 @@ func lastRequestFor(run *judge.Run, h *evidence.Hold, c *evidence.Claim) *eviden
 	}
 	return c.Refresh
 }
+
+const fixCounter = "give each holder a member of a sorted set, with the time as its score, and remove the old ones in each acquire."

@@ -26,7 +26,7 @@ func explainOverlapWithoutFault(run *judge.Run, o judge.Overlap) *Violation {
 	if !run.Faultless() && !outlasted {
 		return nil
 	}
-	v := atAcquire(run, second, fmt.Sprintf("%s acquires %s while %s holds it.", second.Client, second.Lock, first.Client))
+	v := atAcquire(run, second, describeOverlap(o))
 	v.Mechanism = mechanism(o)
 	switch {
 	case len(first.Claims) == 0 || len(second.Claims) == 0:
@@ -48,8 +48,23 @@ func explainOverlapWithoutFault(run *judge.Run, o judge.Overlap) *Violation {
 	case first.Claims[0].Key != second.Claims[0].Key:
 		v.Detail += fmt.Sprintf(" They use different keys: %s and %s.", first.Claims[0].Key, second.Claims[0].Key)
 		v.Fix = fixKeys
-	case o.MayBeShared() && !first.Shared && !second.Shared && second.Permits == 0:
+	case second.Permits > 1:
+		v.Fix = fixCount
+	case o.MayBeShared() && !first.Shared && !second.Shared:
 		v.Detail += " If the lock is meant to be shared, add mode=read or permits=N to the markers."
 	}
 	return v
 }
+
+func describeOverlap(o judge.Overlap) string {
+	switch first, second := o.Earlier, o.Later; {
+	case second.Permits > 1:
+		return fmt.Sprintf("%s acquires %s while all its %d permits are held.", second.Client, second.Lock, second.Permits)
+	case first.Client == second.Client:
+		return fmt.Sprintf("%s acquires %s while another of its tasks holds it.", second.Client, second.Lock)
+	default:
+		return fmt.Sprintf("%s acquires %s while %s holds it.", second.Client, second.Lock, first.Client)
+	}
+}
+
+const fixCount = "count the holders and add the new one in one atomic step, such as a Lua script."

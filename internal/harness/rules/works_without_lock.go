@@ -110,16 +110,19 @@ func explainUnlockedWrite(run *judge.Run, u judge.UnlockedWrite) *Violation {
 			votes = append(votes, q)
 		}
 	}
-	switch last := v.Related; {
+	switch last, semaphore := v.Related, run.SemaphoreOf(write); {
 	case last == nil:
 	case len(votes) > 0 && 2*len(votes) <= run.Voters:
 		v.Request, v.Related, v.Relation, v.Fix = votes[0], write, "the write", fixQuorum
 		v.Detail = fmt.Sprintf("%s goes on as the holder with the votes of %d of %d servers, which is no majority.", write.Client, len(votes), run.Voters)
-	case last.Has(evidence.Remove):
+	case last.Has(evidence.Remove) && semaphore == nil:
 		v.Relation, v.Fix = "the release", "finish all writes before the release."
 		v.Detail += " It has already released it."
 	case last.Failed || !last.Received.Happened():
 		v.Relation, v.Detail = "the failed request for the lock", v.Detail+" Its last request for the lock failed."
+	case semaphore != nil && semaphore.CanFillUp():
+		v.Relation, v.Fix = "the count", fixCount
+		v.Detail = fmt.Sprintf("%s goes on as a holder of %s while all its %d permits are held.", write.Client, semaphore.Lock, semaphore.Permits)
 	default:
 		v.Relation = "the last request for the lock"
 	}

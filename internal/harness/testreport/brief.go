@@ -178,6 +178,9 @@ func (r *Result) coverage() string {
 	if len(r.Lock.Keys) == 0 && (len(r.Lock.Data) > 0 || r.Status == Pass) { // Otherwise the discovery may not have ended.
 		text += ", with no lock recognized,"
 	}
+	if r.Lock.Permits > 0 {
+		text += " with " + tell.Count(r.Lock.Permits, "permit")
+	}
 	if r.Lock.TTL > 0 {
 		text += " (TTL " + rules.Duration(r.Lock.TTL) + ")"
 	}

@@ -109,6 +109,9 @@ func (s screen) lock(lock findings.Lock) {
 		return
 	}
 	text := cmp.Or(strings.Join(lock.Keys, ", "), "none seen")
+	if lock.Permits > 0 {
+		text += ", " + tell.Count(lock.Permits, "permit")
+	}
 	if lock.TTL > 0 {
 		text += ", TTL " + rules.Duration(lock.TTL)
 	}

@@ -17,7 +17,8 @@ func refusalsOf(name string) []string {
 	case "SET", "SETEX", "PSETEX", "HMSET":
 		return notSet
 	case "INCR", "INCRBY", "HINCRBY", "HSET", "HSETNX", "SADD", "ZADD", "LPUSH", "RPUSH", "HLEN", "SCARD", "ZCARD", "ZCOUNT", "LLEN",
-		"EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT", "ZREMRANGEBYSCORE", "INCRBYFLOAT", "HINCRBYFLOAT", "GET":
+		"EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT", "ZREMRANGEBYSCORE", "INCRBYFLOAT", "HINCRBYFLOAT", "GET",
+		"ZRANK", "ZREVRANK", "ZINTERSTORE":
 		return otherNumbers
 	case "SMEMBERS":
 		return []string{crowd}

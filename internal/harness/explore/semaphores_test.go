@@ -1,0 +1,215 @@
+package explore_test
+
+import (
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/thorough"
+)
+
+// These are the parts of scripts for a semaphore in a sorted set, with a lease of 30 s.
+const (
+	sweepPermits = "local now = redis.call('time')[1] redis.call('zremrangebyscore', KEYS[1], 0, now - 30) "
+	addPermit    = "redis.call('zadd', KEYS[1], now, ARGV[1]) "
+	countPermits = "return redis.call('zcard', KEYS[1])"
+)
+
+func isAtMost(limit int, reply string) bool {
+	n, err := strconv.Atoi(reply)
+	return err == nil && n <= limit
+}
+
+func onPermits(p proc, script string) string {
+	return p.Redis("EVAL", sweepPermits+script, 1, "k", p.Name())
+}
+
+func addPermitBelow(limit int) string {
+	return fmt.Sprintf("if redis.call('zcard', KEYS[1]) < %d then %s return 1 end", limit, addPermit)
+}
+
+func takePermit(p proc, limit int) bool { return onPermits(p, addPermitBelow(limit)) == "1" }
+
+func countThenAdd(p proc, limit int) bool {
+	return isAtMost(limit-1, onPermits(p, countPermits)) && onPermits(p, addPermit+"return 1") == "1"
+}
+
+func addThenCount(p proc, limit int) bool {
+	return onPermits(p, addPermit+"return 1") == "1" && isAtMost(limit, p.Redis("ZCARD", "k"))
+}
+
+func workUnseen(p proc) { p.Sleep(time.Second) }
+
+func sendMail(p proc) { p.Sleep(100 * time.Millisecond); p.Post("mail") }
+
+func limited(acquire func(proc, int) bool, limit int, work func(proc)) guesttest.Program {
+	return func(p proc) {
+		if acquire(p, limit) {
+			work(p)
+		}
+		p.Redis("ZREM", "k", p.Name())
+	}
+}
+
+func TestSemaphoreIsJudgedByItsMeasuredCapacity(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	rechecks := func(p proc, limit int) bool { return countThenAdd(p, limit) && isAtMost(limit, p.Redis("ZCARD", "k")) }
+	for name, c := range map[string]struct {
+		acquire func(proc, int) bool
+		limit   int
+		work    func(proc)
+	}{
+		"atomic":          {takePermit, 5, sendMail},
+		"adds first":      {addThenCount, 3, workUnseen},
+		"counts twice":    {rechecks, 2, sendMail},
+		"a single permit": {addThenCount, 1, workUnseen},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := testWith(t, experiment.Everyday, limited(c.acquire, c.limit, c.work))
+			require.Equal(t, testreport.Pass, o.Status)
+			require.Equal(t, c.limit > 1, strings.Contains(o.text, fmt.Sprintf("whether k should have %d permits", c.limit)))
+			racy := testWith(t, experiment.Everyday, limited(countThenAdd, c.limit, c.work))
+			require.Equal(t, []string{"overlap-without-fault"}, racy.rules(rules.Error))
+			require.Equal(t, c.limit > 1, strings.Contains(racy.text, fmt.Sprintf("while all its %d permits are held", c.limit)))
+		})
+	}
+}
+
+func TestSemaphoreThatNoCrowdFillsIsInconclusive(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, limited(countThenAdd, runner.MaxClients, sendMail))
+	require.Equal(t, testreport.Inconclusive, o.Status)
+	require.Contains(t, o.text, "the capacity of k")
+}
+
+func TestSecondPermitExcusesNoLostUpdate(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for limit, status := range map[int]testreport.Status{1: testreport.Pass, 2: testreport.Fail} {
+		o := testWith(t, experiment.Everyday, limited(takePermit, limit, addUnsafely), seededWith("SET", "n", 0))
+		assert.Equal(t, status, o.Status, limit)
+	}
+}
+
+// countedPermits is a semaphore of 2 permits in a counter n, which gets a TTL on some condition.
+func countedPermits(expireIf string) guesttest.Program {
+	script := "local n = redis.call('incr', KEYS[1]) if " + expireIf + " then redis.call('expire', KEYS[1], 30) end return n"
+	return func(p proc) {
+		n, err := strconv.Atoi(p.Redis("EVAL", script, 1, "k"))
+		if err != nil {
+			return
+		}
+		if n <= 2 {
+			sendMail(p)
+		}
+		p.Redis("DECR", "k")
+	}
+}
+
+func twice(round guesttest.Program) guesttest.Program {
+	return func(p proc) { round(p); p.Sleep(time.Second); round(p) }
+}
+
+func TestDeadHoldersPermitMustExpireUnderSteadyTraffic(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	renewed := testWith(t, experiment.Everyday, countedPermits("n <= 2"))
+	assert.Equal(t, []string{"never-expires"}, renewed.rules(rules.Warning))
+	assert.NotRegexp(t, `Not affected by: [^.]*client killed|for at most`, renewed.text)
+	assert.Equal(t, []string{"never-expires"}, testWith(t, experiment.Everyday, countedPermits("true")).rules(rules.Error))
+	assert.Contains(t, renewed.text, "Other clients renew the key's TTL")
+	assert.Equal(t, testreport.Pass, test(t, countedPermits("redis.call('ttl', KEYS[1]) < 0")).Status)
+
+	sweepsWhenFull := func(p proc, limit int) bool {
+		script := "local now = redis.call('time')[1] redis.call('expire', KEYS[1], 30) " + addPermitBelow(limit)
+		return (p.Redis("EVAL", script, 1, "k", p.Name()) == "1" || takePermit(p, limit)) && p.Redis("EXPIRE", "k", 30) == "1"
+	}
+	assert.Empty(t, testWith(t, experiment.Everyday, limited(sweepsWhenFull, 2, sendMail)).Findings)
+}
+
+func TestLostPermitIsALimitButAnIgnoredErrorIsABug(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	assert.Equal(t, testreport.Pass, test(t, twice(limited(addThenCount, 2, sendMail))).Status)
+	failsOpen := func(p proc, limit int) bool {
+		reply := onPermits(p, addPermit+countPermits)
+		return reply == guesttest.Failed || isAtMost(limit, reply)
+	}
+	assert.Equal(t, []string{"works-without-lock"}, testWith(t, experiment.Everyday, limited(failsOpen, 2, sendMail)).rules(rules.Error))
+}
+
+func TestLateDecrementLeavesRoomForAnExtraHolder(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const script = "if (redis.call('get', KEYS[1]) or 0) + 0 < 2 then redis.call('incr', KEYS[1]) return redis.call('expire', KEYS[1], 30) end"
+	o := testWith(t, experiment.Pauses, twice(func(p proc) {
+		if p.Redis("EVAL", script, 1, "k") == "1" {
+			sendMail(p)
+			p.Redis("DECR", "k")
+		}
+	}))
+	require.Contains(t, o.rules(rules.Error), "overlap-after-fault")
+	require.Contains(t, o.text, "A counter is also decremented")
+}
+
+func TestTicketThatIsDrawnApartFromItsRankLetsAThirdIn(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	ranked := func(p proc, limit int) bool {
+		return p.Redis("ZADD", "k", p.Redis("INCR", "tickets"), p.Name()) == "1" && isAtMost(limit-1, p.Redis("ZRANK", "k", p.Name()))
+	}
+	require.Contains(t, testWith(t, experiment.Everyday, limited(ranked, 2, sendMail)).text, "as a holder of k while all its 2 permits are held")
+}
+
+func TestFlagForAFilledTokenListIsNoLock(t *testing.T) {
+	t.Parallel()
+	o := test(t, func(p proc) {
+		if sendAll(p, "SET filled 1 NX EX 30") == "OK" {
+			sendAll(p, "RPUSH tokens a b")
+		}
+		if token := p.Redis("LPOP", "tokens"); token != "nil" {
+			sendMail(p)
+			p.Redis("RPUSH", "tokens", token)
+		}
+	})
+	require.Equal(t, testreport.Inconclusive, o.Status)
+	require.Contains(t, o.text, "a token in tokens as a lock")
+}
+
+func TestRoutesShareASemaphoreOnlyIfTheyAgreeOnItsCapacity(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for limit, status := range map[int]testreport.Status{2: testreport.Pass, 1: testreport.Inconclusive} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			calls := 0
+			p.Serve(":80", func(request string) int {
+				own, found := map[string]int{"POST /a": 2, "POST /b": limit}[request]
+				if !found {
+					return http.StatusNotFound
+				}
+				calls++
+				token := fmt.Sprint(p.Name(), "-", calls)
+				if p.Redis("EVAL", sweepPermits+addPermitBelow(own), 1, "k", token) != "1" {
+					return http.StatusTooManyRequests
+				}
+				sendMail(p)
+				p.Redis("ZREM", "k", token)
+				return http.StatusOK
+			})
+		}, requesting("POST /a", "POST /b"), func(t *runner.Target) { t.Raced = true })
+		assert.Equal(t, status, o.Status, limit)
+	}
+}

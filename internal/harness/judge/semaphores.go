@@ -1,0 +1,91 @@
+package judge
+
+import (
+	"slices"
+
+	"locksim/internal/fault"
+	"locksim/internal/harness/evidence"
+)
+
+// judgeLostPermits finds the permits of dead clients that still fill a semaphore well after their TTL, because its key has
+// one TTL for all holders. A library that removes them once it finds no room has lost nothing.
+func (c *assessment) judgeLostPermits() {
+	for _, claim := range c.claims(c.Log) {
+		overdue := claim.Refresh.Executed.At + claim.TTL*3/2
+		if claim.TTL == 0 || claim.EndedBy != nil || claim.Expires <= overdue || !c.Exited(claim.Client()).Happened() {
+			continue
+		}
+		h := c.semaphoreIn(claim.Key)
+		if h == nil || !h.CanFillUp() || c.HasFault(changesClock) {
+			continue
+		}
+		isKeptOut := func(q *evidence.Request) bool {
+			isLate := q.Executed.At > overdue && claim.LiveAt(q.Executed.Next())
+			return isLate && q.Hold == nil && !q.Failed && h.Concerns(q) && c.isFull(h, q) && !c.takesPermit(q)
+		}
+		i := slices.IndexFunc(c.Requests, isKeptOut)
+		if i < 0 {
+			continue
+		}
+		renews := func(e evidence.Effect) bool { return e.Kind == evidence.Renew && e.Claim == claim }
+		blame := Unknown // Once all permits are lost, the key expires, unless those who are refused renew it too.
+		if slices.ContainsFunc(c.Requests, func(q *evidence.Request) bool { return slices.ContainsFunc(q.Effects, renews) && isKeptOut(q) }) {
+			blame = Bug
+		}
+		c.add(Leftover{Claim: claim, How: RenewedByOthers, Request: c.Requests[i]}, blame, c.Requests[i].Executed)
+	}
+}
+
+// LosePermit reports whether a dead holder blocks others for longer than its TTL.
+func (harms Harms) LosePermit() bool {
+	return harms.has(func(h Harm) bool {
+		l, isLeftover := h.Fact.(Leftover)
+		return isLeftover && l.How == RenewedByOthers
+	})
+}
+
+func changesClock(a fault.Action) bool { return a.Kind.AffectsClock() }
+
+// isFull reports whether a request finds a claim for each permit of a hold's semaphore.
+func (run *Run) isFull(h *evidence.Hold, q *evidence.Request) bool {
+	present := slices.DeleteFunc(run.claims(run.Log), func(c *evidence.Claim) bool {
+		return !h.Covers(c.Key) || c.Client() == q.Client || !c.Request.Executed.Before(q.Executed) || !c.LiveAt(q.Executed)
+	})
+	return len(present) >= h.Permits
+}
+
+// takesPermit reports whether a request is the grant of a hold.
+func (run *Run) takesPermit(q *evidence.Request) bool {
+	return slices.ContainsFunc(run.Holds, func(h *evidence.Hold) bool { return h.Granted && h.Claims[0].Request == q })
+}
+
+// SemaphoreOf returns a hold of the measured semaphore in which a writer has a claim but no permit, or nil.
+func (run *Run) SemaphoreOf(write *evidence.Request) *evidence.Hold {
+	for _, c := range run.claims(run.Log) {
+		if c.Client() != write.Client || !c.Request.Sent.Before(write.Sent) || !c.LiveAt(write.Sent) {
+			continue
+		}
+		if h := run.semaphoreIn(c.Key); h != nil && h.Acquired == nil {
+			return h
+		}
+	}
+	return nil
+}
+
+// semaphoreIn returns a hold that has one of the permits in a key, or nil.
+func (run *Run) semaphoreIn(key string) *evidence.Hold {
+	if i := slices.IndexFunc(run.Holds, func(h *evidence.Hold) bool { return h.Permits > 0 && h.Covers(key) }); i >= 0 {
+		return run.Holds[i]
+	}
+	return nil
+}
+
+// countsOtherwise reports whether a writer has added itself to a measured semaphore whose count a fault has upset. Its lack of
+// a permit follows only from the order of arrival, which a clock jump or the late release of a lost permit overrules.
+func (run *Run) countsOtherwise(write *evidence.Request) bool {
+	semaphore := run.SemaphoreOf(write)
+	isLost := func(c *evidence.Claim) bool {
+		return c.Key == semaphore.Lock && c.EndedBy == nil && !c.LiveAt(write.Sent)
+	}
+	return semaphore != nil && !run.Faultless() && (run.HasFault(changesClock) || slices.ContainsFunc(run.claims(run.Log), isLost))
+}
