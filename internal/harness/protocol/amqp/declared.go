@@ -155,7 +155,8 @@ var behaviours = &declared.List{
 			Faults: evidence.Races, Assumption: "no copy deletes a queue or exchange that another is about to use"},
 		{Support: declared.Listed, Names: prefetchedJobs,
 			Reason: "each copy gets its own here; a real one takes its rivals' too, and when it stops they are marked as redelivered, " +
-				"or lost under auto-ack"},
+				"or lost under auto-ack",
+			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "no prefetched job is skipped or lost"},
 		{Support: declared.Listed, Names: mandatoryReply, Reason: "RabbitMQ 3.10 returns it as unroutable"},
 		{Support: declared.Listed, Names: leaderLocator, Reason: "RabbitMQ 3.10 refuses it"},
 		{Support: declared.Listed, Names: transientQueue + "," + smallFrames + "," + largeMessage,

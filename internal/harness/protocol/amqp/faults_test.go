@@ -98,6 +98,7 @@ func TestRoomForFurtherJobsIsListed(t *testing.T) {
 			broker.Call("channel.close", nil)
 		}, publishOne))
 		require.Equal(t, testreport.Pass, result.Status, text)
+		require.Equal(t, c.want, strings.Contains(text, "no prefetched job is skipped or lost"), text)
 		require.Equal(t, c.want, strings.Contains(text, "prefetched"), text)
 	}
 }

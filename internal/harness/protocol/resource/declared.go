@@ -23,7 +23,8 @@ const (
 	kubernetesAPI   = "a write to the Kubernetes API as to a plain HTTP host"
 	severalPorts    = "separate HTTP servers on the ports of one host"
 	failedWrite     = "an HTTP 5xx for a write that has been stored"
-	clientError     = "4xx and other 2xx replies from an external host"
+	clientError     = "4xx replies from an external host"
+	otherSuccess    = "other 2xx replies from an external host"
 	bareTag         = "an ETag without quotes in If-Match"
 	weakTag         = "the weak ETag of a compressed response"
 	refusedRepeat   = "an error for a repeated idempotency key"
@@ -36,7 +37,7 @@ const (
 	onlyMetadata    = "an update of only the metadata of an object in S3"
 	lostMetadata    = "a lost update of the metadata of an object in S3"
 	truncatedBody   = "an HTTP response that a broken connection has truncated"
-	revalidated     = "Last-Modified as the version of an object in S3"
+	revalidated     = "Last-Modified as the version of an object"
 	aliasInS3       = "one object in S3 under several addresses"
 	otherPath       = "the effect of an HTTP write on another path that the program has read"
 	otherLockedPath = "the effect of an HTTP write on another path that the holder has read"
@@ -165,8 +166,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: failedWrite,
 			Reason: "the program writes on, and on a real host may then be refused by its own write, apply it twice, or undo what it needs",
 			Faults: errorReplies, Assumption: "a write that gets a 5xx has had no effect"},
-		{Support: declared.Listed, Names: clientError,
-			Reason: "a PUT or POST succeeds with 200 here, not 201, 202 or 204, and the injected errors are 500 and 503, not 429",
+		{Support: declared.Listed, Names: otherSuccess, Reason: "a PUT or POST succeeds with 200 here, not 201, 202 or 204",
+			Faults: evidence.Races, Assumption: "any 2xx counts as success"},
+		{Support: declared.Listed, Names: clientError, Reason: "the injected errors are 500 and 503, not 429",
 			Faults: errorReplies, Assumption: "a 4xx is handled like a 5xx"},
 		{Support: declared.Listed, Names: refusedRepeat,
 			Reason: "the repeat succeeds here, but a real API may ignore the key, answer 409 while the first is in progress, or replay a 500"},
@@ -180,7 +182,8 @@ var behaviours = &declared.List{
 			Faults: evidence.Races, Assumption: "the server checks an ETag without quotes"},
 		{Support: declared.Listed, Names: weakTag,
 			Reason: "tags are strong here, but a server that compresses may send one that never passes If-Match; " +
-				"read with Accept-Encoding: identity"},
+				"read with Accept-Encoding: identity",
+			Faults: evidence.Races, Assumption: "the server's ETags are strong"},
 		{Support: declared.Listed, Names: encryptedTag, Reason: "it is the MD5 digest here but not there, so take it from a response"},
 		{Support: declared.Listed, Names: skewedSignature, Reason: "a real server refuses a client whose clock is off by over 15 min",
 			Faults: []string{"client-clock"}, Assumption: "the AWS client corrects its clock skew"},

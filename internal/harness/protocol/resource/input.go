@@ -117,6 +117,9 @@ func (c *conn) checkRetry(x *call, rejected bool) {
 
 func checkHeaders(list *declared.List, use declared.Use, header http.Header) {
 	for _, name := range slices.Sorted(maps.Keys(header)) {
+		if name == "If-Unmodified-Since" && header.Get("If-Match") != "" { // A server ignores it then: RFC 9110, 13.1.4.
+			continue
+		}
 		list.Check(use, list.WithValue(name, header.Get(name)))
 	}
 }

@@ -77,7 +77,7 @@ type state struct {
 	readWith map[argument]bool
 	// written is the set of the families of the paths of writes.
 	written map[string]bool
-	// metadata holds the headers that come with each object of S3.
+	// metadata holds the headers that come with each object.
 	metadata map[string]http.Header
 	// redisKeys holds the key that each host is asked for, and idempotent the request of each idempotency key.
 	redisKeys, idempotent declared.Scopes
@@ -300,7 +300,7 @@ func (c *conn) served(x *call) {
 		if x.write.Strict {
 			c.storeMetadata(x)
 		} else {
-			delete(c.state.metadata, object)
+			c.state.metadata[object] = c.lastModified()
 		}
 	}
 	r.Effects = []evidence.Effect{effect}

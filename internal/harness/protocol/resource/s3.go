@@ -55,10 +55,15 @@ func (c *conn) adaptToS3(x *call) *call {
 
 var storedHeaders = []string{"Cache-Control", "Content-Disposition", "Content-Language", "Content-Type", "Expires"}
 
+// lastModified returns the header that dates a write which has just taken effect.
+func (c *conn) lastModified() http.Header {
+	written := time.Unix(0, int64(protocol.Epoch+c.server.Now(clock.Wall)))
+	return http.Header{"Last-Modified": {written.UTC().Format(http.TimeFormat)}}
+}
+
 // s3Metadata returns the headers that S3 returns with the object that a call has just written.
 func (c *conn) s3Metadata(x *call) http.Header {
-	written := time.Unix(0, int64(protocol.Epoch+c.server.Now(clock.Wall)))
-	metadata := http.Header{"Last-Modified": {written.UTC().Format(http.TimeFormat)}}
+	metadata := c.lastModified()
 	for name, values := range x.http.Header {
 		if lower := strings.ToLower(name); strings.HasPrefix(lower, "x-amz-meta-") { // S3 stores these names in lower case.
 			metadata[lower] = values

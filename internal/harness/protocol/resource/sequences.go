@@ -23,7 +23,7 @@ type objectLog struct {
 	written, rejected *call
 	// stored is the last write to S3 that has taken effect, which may be a set-up's.
 	stored *call
-	// lastRead holds the method of each client's last read from S3, from its first GET on.
+	// lastRead holds the method of each client's last read, from its first GET on.
 	lastRead map[string]string
 	// compressible means that the last read has accepted a compressed response.
 	compressible bool
@@ -49,7 +49,10 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 	c.checkKeyInUse(x, use)
 	c.checkTag(x, use)
 	log.checkRevalidation(x, use)
-	behaviours.CheckIf(rejected && c.host != c.server.Name() && !x.write.Strict, use, clientError) // S3 throttles with a 503.
+	if c.host != c.server.Name() && !x.write.Strict { // S3 documents its statuses, and throttles with a 503.
+		behaviours.CheckIf(rejected, use, clientError)
+		behaviours.CheckIf(!x.readOnly && !x.write.Delete, use, otherSuccess)
+	}
 	encrypts := strings.HasPrefix(x.http.Header.Get(encryption), "aws:kms") || x.http.Header.Get(encryption+"-Customer-Algorithm") != ""
 	behaviours.CheckIf(encrypts && x.write.IfMatch != "", use, encryptedTag)
 	if last := log.written; last != nil {
@@ -97,7 +100,6 @@ func (c *conn) checkTag(x *call, use declared.Use) {
 // No request shows whether it has compared the date or the ETag.
 func (l *objectLog) checkRevalidation(x *call, use declared.Use) {
 	switch client, method := x.request.Client, x.http.Method; {
-	case !x.write.Strict:
 	case method == http.MethodGet, method == http.MethodHead && l.lastRead[client] != "":
 		l.lastRead[client] = method
 	case method == http.MethodPut:

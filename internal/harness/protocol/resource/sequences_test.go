@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/evidence"
@@ -48,7 +49,20 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 	zipped, update := request("GET /o", "", "Accept-Encoding: gzip, br"), request("PUT /o", "b", "If-Match: "+tagOfA)
 	bare := "If-Match: " + strings.Trim(tagOfA, `"`)
 	const failing = "at 1s error-reply doc>c1 9s internal"
-	wiretest.RequireListed(t, "4xx", run(failing, []string{put}))
+	assumed := func(schedule string, steps ...string) (all string) {
+		for _, o := range run(schedule, steps).Omissions {
+			if len(o.Faults) > 0 {
+				all += o.Assumption + "\n"
+			}
+		}
+		return all
+	}
+	assert.Contains(t, assumed(failing, put), "4xx")
+	assert.Equal(t, "any 2xx counts as success\n", assumed("", put))
+	assert.Empty(t, assumed("", save, get))
+	assert.Contains(t, assumed("", put, zipped, update), "ETags are strong")
+	head := request("HEAD /o", "")
+	const unmodified = "If-Unmodified-Since: Thu, 01 Jan 2026 00:00:02 GMT"
 	wiretest.RequireListed(t, "", run(failing, []string{request("PUT /o", "a", signed)}))
 	for _, c := range []struct {
 		want, schedule string
@@ -59,6 +73,9 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 		{"Last-Modified", "", []string{save, load, peek, save}, []string{save, load, peek, load, save}},
 		{"Last-Modified", "", []string{load, save, peek, save},
 			[]string{load, save, peek, request("PUT /o", "b", signed, "If-Match: "+tagOfA)}},
+		{"Last-Modified", "", []string{put, get, head, put}, []string{put, get, head, update}},
+		{"If-Unmodified-Since", "", []string{put, request("PUT /o", "b", unmodified)},
+			[]string{put, request("PUT /o", "b", unmodified, "If-Match: "+tagOfA)}},
 		{"truncated", "", []string{request("PUT /o", long), get, put}, []string{request("PUT /o", `"`+long+`"`), get, put}},
 		{"without quotes", "", []string{put, request("PUT /o", "b", bare)}, []string{put, request("PUT /o", "b", bare, signed)}},
 		{"weak ETag", "", []string{put, zipped, update}, []string{put, request("GET /o", "", "Accept-Encoding: identity"), update}},
@@ -77,8 +94,8 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 		{"repeated idempotency key", failing, []string{keyed, keyed}, []string{keyed}},
 	} {
 		t.Run(c.want, func(t *testing.T) {
-			wiretest.RequireListed(t, c.want, without4xx(run(c.schedule, c.steps)))
-			wiretest.RequireListed(t, "", without4xx(run(c.schedule, c.control)))
+			wiretest.RequireListed(t, c.want, withoutStatuses(run(c.schedule, c.steps)))
+			wiretest.RequireListed(t, "", withoutStatuses(run(c.schedule, c.control)))
 		})
 	}
 }
@@ -166,7 +183,8 @@ func TestCheckOfAnotherPathIsAnAssumption(t *testing.T) {
 			p.Exchange(checked, request("GET /orders/7", ""))
 			recipe.Job{Work: func(p *guesttest.Process) { p.Exchange(host, request("POST /orders/7/pay", "")) }}.Run(p)
 		}))
-		require.Equal(t, listed, strings.Contains(text, "only its own path and an outdated read does no harm) by: concurrent"), text)
+		const claim = "only its own path and an outdated read does no harm and any 2xx counts as success) by: concurrent"
+		require.Equal(t, listed, strings.Contains(text, claim), text)
 		require.Equal(t, listed, strings.Contains(text, "only its own path"), text)
 	}
 }
@@ -192,8 +210,15 @@ func TestS3KeepsStandardHeaders(t *testing.T) {
 	require.NotContains(t, got, "Accept")
 }
 
-// without4xx drops the omission that comes with any injected error.
-func without4xx(log *evidence.Log) *evidence.Log {
-	log.Omissions = slices.DeleteFunc(log.Omissions, func(o evidence.Omission) bool { return strings.Contains(o.What, "4xx") })
+func TestPlainHostSendsLastModified(t *testing.T) {
+	t.Parallel()
+	got := answers(t, resource.Unchecked, request("PUT /o", "a"), request("GET /o", ""), request("DELETE /o", ""), request("GET /o", ""))
+	require.Contains(t, got[1], "Last-Modified: Thu, 01 Jan 2026 00:00:00 GMT")
+	require.NotContains(t, got[3], "Last-Modified")
+}
+
+// withoutStatuses drops the omissions that come with any write or injected error.
+func withoutStatuses(log *evidence.Log) *evidence.Log {
+	log.Omissions = slices.DeleteFunc(log.Omissions, func(o evidence.Omission) bool { return strings.Contains(o.What, "xx replies") })
 	return log
 }
