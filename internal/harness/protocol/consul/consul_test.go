@@ -400,3 +400,14 @@ func TestFenceThatEndsWithASessionIsListed(t *testing.T) {
 		}))
 	}
 }
+
+func TestFlagsThatEndWithASessionAreListed(t *testing.T) {
+	for _, c := range []struct{ want, behavior, flags string }{
+		{"Flags", "delete", "7"}, {"", "release", "7"}, {"", "delete", "0"}, {"", "delete", "3304740253564472344"},
+	} {
+		wiretest.RequireListed(t, c.want, simulate(t, "", func(p *guesttest.Process) {
+			client := dial(t, p, "n1")
+			client.call("PUT /v1/kv/lock?flags=" + c.flags + "&acquire=" + client.newSession(`{"Checks":[],"Behavior":"`+c.behavior+`"}`))
+		}))
+	}
+}

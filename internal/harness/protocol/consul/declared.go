@@ -19,6 +19,7 @@ const (
 	twoCheckLists   = "a Consul session with both Checks and NodeChecks"
 	longTransaction = "a transaction of Consul with over 64 steps or 512 KB"
 	otherNode       = "a Consul session on another node"
+	expiringFlags   = "the loss of a key's Flags when its session ends"
 	leasedRead      = "a read from a former leader of Consul"
 	twoModes        = "a consistent read of Consul that is also stale or cached"
 	uncleanPath     = "a Consul key with an empty or relative segment"
@@ -186,6 +187,9 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: uncleanPath, Reason: "a real agent answers with a redirect to another key"},
 		{Support: declared.Untested, Names: otherNode, Reason: "it ends with the health of that node, and here with that of the copy"},
 		declared.FenceExpiry,
+		{Support: declared.Listed, Names: expiringFlags,
+			Reason: "the key is deleted with it, so a fencing token there starts again; use ModifyIndex, or a key without a session",
+			Faults: declared.FenceExpiry.Faults, Assumption: declared.FenceExpiry.Assumption},
 		{Support: declared.Listed, Names: leasedRead,
 			Reason: "without ?consistent, a real one can answer with old data until it notices its successor",
 			Faults: []string{"hang", "leader-loss", "together"}, Assumption: "no former leader answers a read"},

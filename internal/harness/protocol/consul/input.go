@@ -166,6 +166,18 @@ func (x *call) checkFence(r *evidence.Request, t transaction, ops []operation) {
 	}), x.use(), declared.ExpiringFence)
 }
 
+// These are the Flags by which Consul's own client marks its keys.
+const lockFlags, semaphoreFlags = 0x2ddccbc058a50c18, 0xe0f69a2baa414de0
+
+// checkFlags reports a number that is deleted with a session. Only the program compares it, so any later write may depend on it.
+func (x *call) checkFlags(t transaction) {
+	for _, made := range t.changes {
+		owner, _ := t.session(made.after.Session)
+		mayBeToken := !slices.Contains([]uint64{0, lockFlags, semaphoreFlags}, made.after.Flags)
+		behaviours.CheckIf(mayBeToken && owner.Behavior == "delete", x.conn.everywhere(), expiringFlags)
+	}
+}
+
 // checkSteps is for a transaction that has been parsed.
 func (x *call) checkSteps() {
 	const mostSteps = 64

@@ -233,6 +233,7 @@ func (x *call) transact(text string, ops []operation, format func([]entry, []*re
 				c.cluster.recordTransaction(m, r, ops, t.changes, c.Client.IsLock)
 				x.checkOperations(r, ops, found)
 				c.checkChanges(r, t.changes)
+				x.checkFlags(t)
 				x.checkFence(r, t, ops)
 			}
 			return format(found, refusals), t.changes
