@@ -50,6 +50,9 @@ func TestRankedOperands(t *testing.T) {
 		"true ORDER BY k": true, "true ORDER BY k LIMIT 1 FOR UPDATE": true, "true ORDER BY k FOR UPDATE": false, "true GROUP BY k": false,
 		"true ORDER BY k + 0": false, "k = $1 ORDER BY k": false, "true ORDER BY k LIMIT 9 OFFSET 9": false,
 		"true ORDER BY length(k), k": false, "n = greatest($1, k)": true, "n = concat($1, k)": false,
+		"true ORDER BY a, k": true, "true ORDER BY f(a, b) DESC, t.k DESC": true, "id = (SELECT id FROM t ORDER BY a, k)": true,
+		"true GROUP BY a, k": false, "true ORDER BY a, k::int": false, "true ORDER BY f(a, k, b)": false, "true ORDER BY length(a), k": true,
+		"true ORDER BY a, k FOR UPDATE": false, "true ORDER BY a; SELECT a, k": false,
 		"length(k) < 1": false, "CAST(k AS int) < 1": false, "k @> $1": false, "k ->": false,
 	} {
 		require.Equal(t, want, Split("WHERE "+condition).RankedOperands("k", func(int) string { return "" }) != nil, condition)

@@ -58,12 +58,31 @@ func (t Tokens) ranksSpan(start, end int) bool {
 		return false
 	case t.hasAt(start-1, "by"):
 		return t.hasAt(end, "desc") || t.hasAt(start-2, "order") && t.needsAscending(end)
+	case t.hasAt(start-1, ",") && t.breaksTies(start, end):
+		return t.hasAt(end, "desc") || t.needsAscending(end)
 	case t.hasAt(start-1, ",") && t.hasAt(end, ")"):
 		return t.hasAt(start-3, "(") && t.hasAt(start-4, "least", "greatest")
 	case t.hasAt(start-1, "="):
 		return t.hasAt(start-2, "<", ">")
 	}
 	return t.hasAt(start-1, "<", ">") && !t.hasAt(start-2, "<", ">", "-", "@", "=")
+}
+
+// breaksTies reports whether t[start:end] is a later key of an ORDER BY. After its own length, a number sorts correctly as text.
+func (t Tokens) breaksTies(start, end int) bool {
+	depth, followsLength := 0, false
+	for i := start - 1; i > 0 && depth >= 0 && end <= len(t); i-- {
+		switch {
+		case t[i] == ")":
+			depth++
+		case t[i] == "(":
+			depth--
+			followsLength = followsLength || t.hasAt(i-1, "length", "char_length") && t[i+1:].until().Has(t[end-1])
+		case depth == 0 && t.hasAt(i, "by", ";", "select", "limit", "for", "returning", "set", "update"):
+			return t[i-1] == "order" && !followsLength
+		}
+	}
+	return false
 }
 
 // needsAscending is for a sort key that ends at a position. Any order will do for paging, for locking all rows, and for one value.
