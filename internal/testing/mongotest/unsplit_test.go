@@ -72,6 +72,16 @@ func TestWhatARealServerDoesLessExactlyIsNamed(t *testing.T) {
 	}
 }
 
+func TestUpdateAfterALookupWithoutIDsIsListed(t *testing.T) {
+	const join = `'aggregate': 'u', 'cursor': {}, 'pipeline': [{'$lookup': {'from': 'c', 'pipeline': [{'$match': {'_id': 1}}], 'as': 'c'}},
+		{'$project': {'_id': 0, 'c.%s': 1}}]`
+	for want, read := range map[string]step{
+		"unseen read": {fmt.Sprintf(join, "n"), "[{c: [{n: 0}]}] @0"}, "": {fmt.Sprintf(join, "_id"), "[{c: [{_id: 1}]}] @0"},
+	} {
+		wiretest.RequireListed(t, want, converse(t, nil, []step{{fmt.Sprintf(upsert, `'_id': 7`, ""), "1 @0"}, read, {increment, "1 @0"}}))
+	}
+}
+
 func TestCursorEndsWithItsIdleSession(t *testing.T) {
 	const more = `'getMore': {'$numberLong': '1'}, 'collection': 'c'`
 	open := step{`'find': 'c', 'projection': {'_id': 1}, 'batchSize': 1, 'noCursorTimeout': true`, "[{_id: 1}] @0"}

@@ -103,6 +103,9 @@ func TestDirtyReadsLockProbesAndTablesBehindTriggersAreListed(t *testing.T) {
 	for _, c := range []struct{ want, sql, control string }{
 		{"read-uncommitted", level + "UNCOMMITTED", level + "COMMITTED"},
 		{"read-uncommitted", "SET transaction_isolation = 'READ-UNCOMMITTED'", "SET transaction_isolation = 'SERIALIZABLE'"},
+		{"from an expression", "SET transaction_isolation = concat('READ-', 'UNCOMMITTED')", "SET transaction_isolation = DEFAULT"},
+		{"from an expression", "SET @a = 0; SET transaction_isolation = @a", "SET transaction_isolation = 1"},
+		{"versioned comment", "SELECT 1 /*!80401 + 1 */", "SELECT '/*!80401 */' /*!80400 + 1 */ /*!100100 + 1 */"},
 		{"IS_FREE_LOCK", "SELECT IF(IS_FREE_LOCK('x'), GET_LOCK('x', 0), 0)", "SELECT IS_FREE_LOCK('x')"},
 		{"IS_FREE_LOCK", "CALL takes()", "SELECT GET_LOCK('x', 0)"},
 		{"IS_FREE_LOCK", "INSERT INTO c SELECT 1 WHERE IS_FREE_LOCK('x')", "INSERT INTO c SELECT 1"},

@@ -35,6 +35,8 @@ const unsplitSchema = `CREATE TABLE c (id int PRIMARY KEY, n int); INSERT INTO c
 	CREATE TABLE tags (id int AUTO_INCREMENT PRIMARY KEY, tag int UNIQUE);
 	CREATE PROCEDURE commits() BEGIN UPDATE c SET n = 7 WHERE id = 1; COMMIT; SELECT n FROM c; END;
 	CREATE PROCEDURE writes() UPDATE c SET n = 7 WHERE id = 1;
+	CREATE VIEW shown AS SELECT * FROM c;
+	CREATE PROCEDURE locks_row() SELECT id FROM parent FOR UPDATE; CREATE PROCEDURE enters() CALL locks_row();
 	CREATE PROCEDURE takes() DO GET_LOCK('a', 0);
 	CREATE PROCEDURE reads_first() BEGIN SELECT n FROM c; CALL takes(); END;`
 
@@ -109,6 +111,11 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 		{"lengths", "DO 0", "SELECT max(token) FROM fences", "SELECT max(token + 0) FROM fences"},
 		{"lengths", "DO 0", "SELECT n FROM fences ORDER BY token", "SELECT n FROM fences ORDER BY CAST(token AS unsigned)"},
 		{"lengths", "DO 0", "SELECT max(meta->>'$.a') FROM fences", "SELECT n FROM fences WHERE meta->>'$.a' < 9"},
+		{"unseen read", "DO 0", "SELECT n FROM shown|" + update, "SELECT n FROM c|" + update},
+		{"unseen read", "DO 0", "SET @n = (SELECT n FROM c WHERE id = 1)|" + update, "SELECT n FROM shown|" + ticket},
+		{"unrecognized", "DO 0", "BEGIN|CALL enters()|store x|COMMIT", "BEGIN|CALL enters()|COMMIT|store x"},
+		{"unrecognized", "DO 0", oldShare + "|store x|COMMIT", "redis|" + oldShare + "|store x|COMMIT"},
+		{"unrecognized", "DO 0", "BEGIN|SELECT n FROM c WHERE id = 9 FOR UPDATE|store x|COMMIT", lockOther + "store x|COMMIT"},
 		{"4-byte float", "DO 0", "INSERT INTO stamps VALUES (unix_timestamp(), 0)", "INSERT INTO stamps VALUES (0, unix_timestamp())"},
 		{"rounded", "DO 0", lease + "2 SECOND)", lease + "30 SECOND)"},
 		{"deleted key", remove, "INSERT INTO c VALUES (1, 0)", "INSERT INTO c VALUES (3, 0)"},
@@ -137,6 +144,14 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 	}
 	for order, want := range map[string]string{"due": "fewer rows", "id": ""} { // Only the second has an index.
 		wiretest.RequireListed(t, want, inTurn(t, next+order+skip, next+order+skip))
+	}
+}
+
+func TestWorkElsewhereUnderATableLockIsNamed(t *testing.T) {
+	for rest, want := range map[string]bool{"store x|UNLOCK TABLES": true, "UNLOCK TABLES|store x": false} {
+		require.Equal(t, want, slices.ContainsFunc(inTurn(t, "LOCK TABLES c WRITE|"+rest).Omissions, func(o evidence.Omission) bool {
+			return strings.Contains(o.What, "unrecognized")
+		}), rest)
 	}
 }
 

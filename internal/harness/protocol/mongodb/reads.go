@@ -153,6 +153,9 @@ func (d *driver) noteJoins(s dialect.Statement, reply bson.D) error {
 		if d.Observed() {
 			d.noteReads(c, docs...)
 		}
+		if len(docs) == 0 {
+			d.Current().ReadsUnseen(c.Table)
+		}
 	}
 	return nil
 }

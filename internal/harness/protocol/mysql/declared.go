@@ -17,9 +17,13 @@ const (
 	severalAddresses = "separate MySQL servers behind the program's addresses"
 	lockBesideTable  = "GET_LOCK or RELEASE_LOCK in a request that uses a table"
 	lockProbe        = "IS_FREE_LOCK or IS_USED_LOCK in a request that acquires or writes"
+	computedLevel    = "an isolation level that is set from an expression"
+	laterComment     = "a versioned comment for a MySQL after 8.4.0"
 	manyConnections  = "the limit on connections to MySQL"
 	innerCommit      = "a request that commits and then leaves writes or row locks open"
 )
+
+const wholeStatements = "no query sees half of a statement"
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
@@ -70,7 +74,7 @@ var variables = &declared.List{
 			Reason: "the real server applies them"},
 		{Support: declared.Listed, Names: "transaction_isolation=read-uncommitted, transaction_isolation=0",
 			Reason: "a statement is one step here, but a real query can see a part of its changes, even if it then fails",
-			Faults: evidence.Races, Assumption: "no query sees half of a statement"},
+			Faults: evidence.Races, Assumption: wholeStatements},
 		{Support: declared.Simulated, Names: `names, character, charset, character_set_*, collation_*, default_collation_*,
 			time_zone, lc_*, group_concat_max_len, div_precision_increment, default_week_format, block_encryption_mode,
 			max_sort_length, sql_quote_show_create`,
@@ -127,6 +131,10 @@ var behaviours = &declared.List{
 			Reason: "the engine has neither row locks nor a rollback, but is judged as if it had"},
 		{Support: declared.Untested, Names: lockBesideTable,
 			Reason: "they are one step here, but a real snapshot can precede the acquire, and a commit follow the release; send it by itself"},
+		{Support: declared.Listed, Names: computedLevel,
+			Reason: "it may be READ UNCOMMITTED, under which a real query can see a part of a statement's changes",
+			Faults: evidence.Races, Assumption: wholeStatements},
+		{Support: declared.Untested, Names: laterComment, Reason: "the server may execute it, but its locks and settings are not seen"},
 		{Support: declared.Listed, Names: lockProbe,
 			Reason: "they are one step here, but a real rival can take the lock in between; go by the result of GET_LOCK",
 			Faults: evidence.Races, Assumption: "nothing relies on a named lock staying free"},

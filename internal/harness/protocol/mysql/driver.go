@@ -247,6 +247,7 @@ func (d *driver) LockedRows([]string) (keys []string, err error) {
 func (d *driver) Complete() error {
 	c := d.Current()
 	d.checkSteps(c)
+	d.noteUnseenReads(c)
 	if c.Tokens.Has("release_lock") && !c.Failed {
 		c.NotOwner = slices.Equal(d.named, d.namedBefore) && (len(d.named) == 0 || c.Reply == "0" || c.Reply == "NULL")
 	}

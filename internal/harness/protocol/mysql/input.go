@@ -9,6 +9,7 @@ import (
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/mysql/dialect"
 	"locksim/internal/harness/protocol/sqldb"
+	"locksim/internal/harness/protocol/sqldb/sqltext"
 )
 
 // This file checks a call against declared.go.
@@ -20,6 +21,7 @@ func admit(c *sqldb.Call, x *command) bool {
 		return false
 	}
 	lasting := declared.Use{Client: use.Client, Service: c.Service} // It outlasts even a set-up.
+	behaviours.CheckIf(dialect.HasLaterComment(x.sql), use, laterComment)
 	mayAssign := strings.Contains(x.sql, "/*+")
 	for i, s := range c.Tokens.Statements() {
 		// Split moves the condition of an IF() to the very end, also behind a semicolon.
@@ -52,10 +54,16 @@ func admit(c *sqldb.Call, x *command) bool {
 func checkVariables(c *sqldb.Call, set []dialect.Variable) {
 	for _, v := range set {
 		variables.Check(c.UseOfServer(), variables.WithValue(v.Name, v.Value))
+		behaviours.CheckIf(isComputedLevel(v), c.UseOfServer(), computedLevel)
 		if v.Deferred && variables.Support(v.Name) == declared.Simulated {
 			behaviours.Check(c.UseOfServer(), "SET PERSIST_ONLY "+v.Name)
 		}
 	}
+}
+
+func isComputedLevel(v dialect.Variable) bool {
+	literals := []string{"read-uncommitted", "read-committed", "repeatable-read", "serializable", "0", "1", "2", "3", "default"}
+	return v.Name == "transaction_isolation" && !slices.Contains(literals, v.Value)
 }
 
 // globalsIn returns what a schema sets beyond its own sessions.
@@ -88,6 +96,9 @@ func inputsOf(d sqldb.Definition, body string) (found []storedInput) {
 	}
 	for _, v := range set {
 		add(variables, variables.WithValue(v.Name, v.Value))
+		if isComputedLevel(v) {
+			add(behaviours, computedLevel)
+		}
 		if v.Global {
 			add(behaviours, "SET GLOBAL "+v.Name)
 		}
@@ -182,6 +193,19 @@ func (d *driver) checkSteps(c *sqldb.Call) {
 	if !slices.Equal(d.named, d.namedBefore) {
 		usesTable := commitsLate || len(d.changedTables) > 0 || slices.ContainsFunc(d.db.public, c.ReadsIndirectly)
 		behaviours.CheckIf(usesTable, c.Use(), lockBesideTable)
+	}
+}
+
+// noteUnseenReads is for a call that has ended. Only a query reports its rows, and only of the tables that it names.
+func (d *driver) noteUnseenReads(c *sqldb.Call) {
+	var copied sqltext.Tokens
+	if c.Tokens.Has("select") && c.Tokens.Has("insert", "replace", "set") {
+		copied = c.Tokens.Sources()
+	}
+	for _, t := range d.db.public {
+		if (c.ReadsIndirectly(t) || copied.Has(t.Name)) && len(c.RowsRead(t)) == 0 && !slices.Contains(d.changedTables, t.OID) {
+			c.ReadsUnseen(t)
+		}
 	}
 }
 

@@ -139,7 +139,7 @@ func (s statement) sessionState(tokens sqltext.Tokens) (names []string) {
 		case begins && word == "set" && !next.Has("local", "transaction", "constraints"):
 			set(settingIn(values[i+1:]), true)
 		case end > i+2 && tokens[i+2] == "?" && !slices.Contains([]string{"true", "t", "\x01"}, values[end-1]):
-			set(setting(values[i+2], ""), tokens[min(i+4, end-1)] == "?")
+			set(setting(values[i+2], ""), tokens[min(i+4, end-1)] == "?" && !tokens[i:end].Has("|"))
 		case begins && (word == "listen" || word == "prepare"):
 			names = append(names, strings.ToUpper(word))
 		case createsTemporary(tokens, i) && !tokens[i:].Has("drop"), word == "with" && next.Has("hold"):

@@ -79,3 +79,12 @@ func TestWhatALoginUses(t *testing.T) {
 	parameters := []string{"user", "a", "DateStyle", "ISO", "replication", "1", "options", `-c search_path=a\ -cb=c --tcp-user-timeout=5`}
 	require.Equal(t, "replication, tcp_user_timeout", reported(loginInputs(parameters)))
 }
+
+func TestComputedIsolationLevelStaysInTheSession(t *testing.T) {
+	for level, want := range map[string]string{
+		"'serial' || 'izable'": "SET default_transaction_isolation", "'read committed'": weakerIsolation,
+	} {
+		sql := "SELECT set_config('default_transaction_isolation', " + level + ", false)"
+		require.Equal(t, []string{want}, statement{sql: sql}.sessionState(sqltext.Split(sql)), sql)
+	}
+}

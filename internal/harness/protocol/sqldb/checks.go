@@ -65,6 +65,7 @@ func LinkChecks(tables []*Table, wrappers, triggers []Definition) {
 		}
 		t.readers = names[1:]
 	}
+	linkLockers(tables, wrappers, readersOf)
 }
 
 func bySource(definitions []Definition) map[string][]Definition {

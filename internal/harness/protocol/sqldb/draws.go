@@ -10,12 +10,14 @@ import (
 // This file finds the numbers that leave a transaction before its commit. Only that makes their draw durable.
 
 // sentElsewhere returns what the call's client has sent to other services since.
-func (c *Call) sentElsewhere() (sent []*evidence.Request) {
-	for _, q := range slices.Backward(c.server.log.Requests) {
-		if q == c.Request {
+func (c *Call) sentElsewhere() []*evidence.Request { return c.server.sentElsewhereSince(c.Request) }
+
+func (s *Server) sentElsewhereSince(r *evidence.Request) (sent []*evidence.Request) {
+	for _, q := range slices.Backward(s.log.Requests) {
+		if q == r {
 			break
 		}
-		if q.Client == c.Client && q.Service != c.Service {
+		if q.Client == r.Client && q.Service != r.Service {
 			sent = append(sent, q)
 		}
 	}

@@ -21,6 +21,8 @@ type Race struct {
 	// One of these finds it in a finished call. With onTable, "*" in the name stands for the table.
 	inCall  func(*Call) bool
 	onTable func(*Call, *tableWrites) bool
+	// elsewhere returns the requests to other servers that it puts at stake.
+	elsewhere func(*Call) []*evidence.Request
 }
 
 const (
@@ -128,6 +130,12 @@ var (
 	UncommittedID = Race{name: "the reuse of an uncommitted row's ID", inCall: (*Call).leaksID,
 		reason:     "the program sends it to another server before the commit, and after a real crash another row can get it",
 		assumption: "no generated ID is used elsewhere before its commit", faults: evidence.Crashes, spansCalls: true}
+	UnseenRead = Race{name: "an update of * after an unseen read", onTable: (*Call).followsUnseenRead,
+		reason:     "the rows behind a view, routine, INSERT ... SELECT or $lookup are not known, so a lost update may need --invariant to show",
+		assumption: "no update depends on an unseen read", faults: evidence.Races}
+	UnseenLock = Race{name: "the loss of an unrecognized lock during work on another server", elsewhere: (*Call).workUnderUnseenLock,
+		reason:     "table locks, shared locks, gap locks and locks in routines are not judged; send a FOR UPDATE on one existing row",
+		assumption: "work outside the database needs none of its locks", faults: evidence.Races}
 	EarlyRelease = Race{name: "the order of a release and a write in one request", inCall: (*Call).releasesAndWrites,
 		reason:     "they are one step here, but on a real server the next holder can come between them",
 		assumption: "a request commits its writes before it releases the lock"}
@@ -164,6 +172,11 @@ func (s *Server) noteRaces(c *Call) {
 				use = c.UseOfServer()
 			}
 			races.List.CheckIf(r.inCall != nil && r.inCall(c), use, r.name)
+			if r.elsewhere != nil {
+				for _, q := range r.elsewhere(c) {
+					races.List.Check(declared.Use{Client: c.client, Request: q}, r.name)
+				}
+			}
 			for _, t := range tables {
 				if r.onTable != nil && r.onTable(c, t) {
 					races.List.Check(use, strings.Replace(r.name, "*", t.Name, 1))

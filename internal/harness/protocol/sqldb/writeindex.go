@@ -56,6 +56,8 @@ type tableWrites struct {
 	// byWord holds each insertedKey under one word of its value, and rowOf the last row that had it.
 	byWord map[string][]mark
 	rowOf  map[mark]string
+	// unseenReads holds the first call of each client that has read rows without reporting them.
+	unseenReads map[string]*Call
 	// rounded is by the key of the row.
 	rounded map[string]roundedLease
 }
@@ -71,7 +73,7 @@ func (s *Server) tablesNamed(name string) []*Table {
 	if tables := s.db.Tables(); len(tables) != s.writes.named { // A document store adds tables as it goes.
 		s.writes.byName, s.writes.named = map[string][]*Table{}, len(tables)
 		for _, t := range tables {
-			for _, name := range append([]string{t.Name}, t.readers...) {
+			for _, name := range slices.Concat([]string{t.Name}, t.readers, t.lockers) {
 				s.writes.byName[name] = append(s.writes.byName[name], t)
 			}
 		}
@@ -85,7 +87,7 @@ func (s *Server) writesTo(t *Table) *tableWrites {
 	}
 	if s.writes.byTable[t] == nil {
 		s.writes.byTable[t] = &tableWrites{Table: t, writers: map[mark][]*Call{}, unoffered: map[string][]*Call{},
-			byWord: map[string][]mark{}, rowOf: map[mark]string{}, rounded: map[string]roundedLease{}}
+			byWord: map[string][]mark{}, rowOf: map[mark]string{}, rounded: map[string]roundedLease{}, unseenReads: map[string]*Call{}}
 	}
 	return s.writes.byTable[t]
 }

@@ -104,6 +104,15 @@ func versionedOpening(text string) int {
 	return len(match[0])
 }
 
+// HasLaterComment reports whether a statement has a comment that only some supported servers execute.
+// Versions from 99999 on are MariaDB's, or stand for never.
+func HasLaterComment(sql string) bool {
+	return strings.Contains(sql, "/*!") && slices.ContainsFunc(lexeme.FindAllString(sql, -1), func(text string) bool {
+		match := versioned.FindStringSubmatch(text)
+		return match != nil && versionedOpening(text) == 0 && cmp.Or(match[1], "0"+match[2]) < "099999"
+	})
+}
+
 // extent returns how many tokens come before the first of some keywords that is not in brackets, or
 // before the end of the enclosing brackets or statement.
 func extent(tokens []token, depth int, ends ...string) int {
