@@ -297,6 +297,14 @@ func TestWhatARealBrokerDoesNotPromiseIsListed(t *testing.T) {
 				strings.Contains(o.What+o.Reason, "RabbitMQ 4.3")
 		})
 		wiretest.RequireListed(t, want, log)
+		switch want {
+		case "on its way", "one AMQP confirm", "publisher exits", "several queues":
+			for _, o := range log.Omissions {
+				if strings.Contains(o.What, want) {
+					require.True(t, o.Assumption != "" && len(o.Faults) > 0 && o.Reach.Service != "", want)
+				}
+			}
+		}
 	}
 }
 

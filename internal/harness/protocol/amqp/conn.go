@@ -86,7 +86,7 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 		c.follow(command)
 		x := &call{Command: command, request: describe(command, from), oneWay: c.isOneWay(command)}
 		if isPublish(x.request) && !x.oneWay && c.client.Role() == protocol.Subject {
-			behaviours.CheckIf(slices.ContainsFunc(c.pending, isPublish), declared.Use{Client: c.client}, joinedConfirms)
+			behaviours.CheckIf(slices.ContainsFunc(c.pending, isPublish), declared.Use{Client: c.client, Service: machine}, joinedConfirms)
 		}
 		c.pending = append(c.pending, x.request)
 		x.rejected = c.client.Sending(x.request)
