@@ -1,6 +1,8 @@
 package resource
 
 import (
+	"slices"
+
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
 )
@@ -27,6 +29,8 @@ const (
 	otherSuccess    = "other 2xx replies from an external host"
 	bareTag         = "an ETag without quotes in If-Match"
 	weakTag         = "the weak ETag of a compressed response"
+	coarseTag       = "an ETag that is made of the time and size of a file"
+	encodedBody     = "a compressed response that the program has to decode itself"
 	refusedRepeat   = "an error for a repeated idempotency key"
 	laggingRead     = "a read that lags behind a POST"
 	secondDelete    = "404 for a DELETE of what is already deleted"
@@ -74,8 +78,9 @@ var headers = &declared.List{
 		{Support: declared.Listed, Names: "If-Modified-Since",
 			Reason: "the store ignores it, but a real server answers 304 despite a write in the same second; use If-None-Match",
 			Faults: evidence.Races, Assumption: "no object changes twice in a second"},
-		{Support: declared.Harmless, Names: "If-Range, Range",
-			Reason: "a server may always answer a read with the whole object"},
+		{Support: declared.Harmless, Names: "If-Range, Range=bytes=0-", Reason: "by themselves they ask for the whole object"},
+		{Support: declared.Listed, Names: "Range", Reason: "the store sends the whole object, but a real server only that part, or 416",
+			Faults: evidence.Races, Assumption: "the range has all that the program needs"},
 		{Support: declared.Harmless, Names: "X-Amz-Target, SOAPAction", Reason: "the result names such an API as a whole"},
 		{Support: declared.Untested, Names: "Upgrade, Accept=text/event-stream", Reason: "the store answers once, and opens no stream"},
 		{Support: declared.Untested, Names: `If, If-*, *-If-*, Lock-Token, X-Ms-Lease-*, Content-Range, X-HTTP-Method*,
@@ -166,17 +171,21 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: failedWrite,
 			Reason: "the program writes on, and on a real host may then be refused by its own write, apply it twice, or undo what it needs",
 			Faults: errorReplies, Assumption: "a write that gets a 5xx has had no effect"},
-		{Support: declared.Listed, Names: otherSuccess, Reason: "a PUT or POST succeeds with 200 here, not 201, 202 or 204",
+		{Support: declared.Listed, Names: otherSuccess,
+			Reason: "a PUT or POST succeeds with 200 here, not 201, 202 or 204, and no redirect turns it into a GET",
 			Faults: evidence.Races, Assumption: "any 2xx counts as success"},
 		{Support: declared.Listed, Names: clientError, Reason: "the injected errors are 500 and 503, not 429",
 			Faults: errorReplies, Assumption: "a 4xx is handled like a 5xx"},
 		{Support: declared.Listed, Names: refusedRepeat,
-			Reason: "the repeat succeeds here, but a real API may ignore the key, answer 409 while the first is in progress, or replay a 500"},
+			Reason: "the repeat succeeds here, but a real API may ignore the key, answer 409 while the first is in progress, or replay a 500",
+			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "a repeated idempotency key succeeds"},
 		{Support: declared.Listed, Names: laggingRead, Reason: "it finds the POST at once here, but a real listing or search may not",
 			Faults: []string{"contention"}, Assumption: "a GET shows every earlier POST"},
-		{Support: declared.Listed, Names: secondDelete, Reason: "it succeeds here, as in S3, but most other APIs refuse it"},
+		{Support: declared.Listed, Names: secondDelete, Reason: "it succeeds here, as in S3, but most other APIs refuse it",
+			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "a 404 for a DELETE counts as success"},
 		{Support: declared.Listed, Names: idleConnection,
-			Reason: "the program uses one again after 5 s or more, which fails there unless its client reconnects"},
+			Reason: "the program uses one again after 5 s or more, which fails there unless its client reconnects",
+			Faults: evidence.Races, Assumption: "the HTTP client reconnects"},
 		{Support: declared.Listed, Names: bareTag,
 			Reason: "it counts here, but a real server may refuse the write, or make it unconditional as Django does; keep the quotes",
 			Faults: evidence.Races, Assumption: "the server checks an ETag without quotes"},
@@ -184,6 +193,12 @@ var behaviours = &declared.List{
 			Reason: "tags are strong here, but a server that compresses may send one that never passes If-Match; " +
 				"read with Accept-Encoding: identity",
 			Faults: evidence.Races, Assumption: "the server's ETags are strong"},
+		{Support: declared.Listed, Names: coarseTag,
+			Reason: "the program writes after a read with If-None-Match, to which nginx can answer 304 despite a write in the same second",
+			Faults: evidence.Races, Assumption: "every change gives a new ETag"},
+		{Support: declared.Listed, Names: encodedBody,
+			Reason: "it sends Accept-Encoding through a client that may not decompress, and the store never compresses",
+			Faults: evidence.Races, Assumption: "the program decompresses responses"},
 		{Support: declared.Listed, Names: encryptedTag, Reason: "it is the MD5 digest here but not there, so take it from a response"},
 		{Support: declared.Listed, Names: skewedSignature, Reason: "a real server refuses a client whose clock is off by over 15 min",
 			Faults: []string{"client-clock"}, Assumption: "the AWS client corrects its clock skew"},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,11 +28,13 @@ type objectLog struct {
 	lastRead map[string]string
 	// compressible means that the last read has accepted a compressed response.
 	compressible bool
+	// trustsTag is the set of the clients whose last read had If-None-Match.
+	trustsTag map[string]bool
 }
 
 func (c *conn) logOf(x *call) *objectLog {
 	if c.state.objects[x.write.Object] == nil {
-		c.state.objects[x.write.Object] = &objectLog{lastRead: map[string]string{}}
+		c.state.objects[x.write.Object] = &objectLog{lastRead: map[string]string{}, trustsTag: map[string]bool{}}
 	}
 	return c.state.objects[x.write.Object]
 }
@@ -52,6 +55,8 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 	if c.host != c.server.Name() && !x.write.Strict { // S3 documents its statuses, and throttles with a 503.
 		behaviours.CheckIf(rejected, use, clientError)
 		behaviours.CheckIf(!x.readOnly && !x.write.Delete, use, otherSuccess)
+		log.checkCachedCopy(x, use)
+		behaviours.CheckIf(decodesByItself(x.http.Header), use, encodedBody)
 	}
 	encrypts := strings.HasPrefix(x.http.Header.Get(encryption), "aws:kms") || x.http.Header.Get(encryption+"-Customer-Algorithm") != ""
 	behaviours.CheckIf(encrypts && x.write.IfMatch != "", use, encryptedTag)
@@ -89,11 +94,32 @@ func (c *conn) checkTag(x *call, use declared.Use) {
 	switch log, header := c.logOf(x), x.http.Header; {
 	case x.write.Strict || c.host == c.server.Name():
 	case x.readOnly:
-		log.compressible = cmp.Or(header.Get("Accept-Encoding"), "identity") != "identity"
+		log.compressible = acceptsCompression(header)
 	case x.write.IfMatch != "" && x.write.IfMatch != anyVersion && !x.hasOtherTags():
 		behaviours.CheckIf(!strings.HasSuffix(header.Get("If-Match"), `"`), use, bareTag)
 		behaviours.CheckIf(log.compressible, use, weakTag)
 	}
+}
+
+func acceptsCompression(header http.Header) bool {
+	return cmp.Or(header.Get("Accept-Encoding"), "identity") != "identity"
+}
+
+// plainClient matches the User-Agent of the standard libraries that return a body as it arrives. Node's http and Python's
+// http.client send none. Most other clients ask for compression unbidden, and undo it.
+var plainClient = regexp.MustCompile(`^($|Python-urllib/|Java/|Java-http-client/)`)
+
+func decodesByItself(header http.Header) bool {
+	return acceptsCompression(header) && plainClient.MatchString(header.Get("User-Agent"))
+}
+
+// checkCachedCopy reports a write by a client that keeps its copy of an object for as long as the ETag stays the same.
+func (l *objectLog) checkCachedCopy(x *call, use declared.Use) {
+	if x.readOnly {
+		l.trustsTag[x.request.Client] = x.http.Header.Get("If-None-Match") != ""
+		return
+	}
+	behaviours.CheckIf(l.trustsTag[x.request.Client], use, coarseTag)
 }
 
 // checkRevalidation reports an unconditional write by a client that has checked its copy of an object with a HEAD.

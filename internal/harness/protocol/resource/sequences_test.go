@@ -46,7 +46,11 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 	counted := func(body, n string) string { return request("PUT /o", body, signed, "X-Amz-Meta-N: "+n) }
 	revalidate, long := request("GET /o", "", "If-Modified-Since: Thu, 01 Jan 2026 00:00:02 GMT"), strings.Repeat("a", 1500)
 	load, peek, save := request("GET /o", "", signed), request("HEAD /o", "", signed), request("PUT /o", "a", signed)
-	zipped, update := request("GET /o", "", "Accept-Encoding: gzip, br"), request("PUT /o", "b", "If-Match: "+tagOfA)
+	zippedFor := func(agent string) string {
+		return request("GET /o", "", "Accept-Encoding: gzip, br", "User-Agent: "+agent)
+	}
+	zipped, update := zippedFor("python-requests/2.34"), request("PUT /o", "b", "If-Match: "+tagOfA)
+	ifChanged := request("GET /o", "", "If-None-Match: "+tagOfA)
 	bare := "If-Match: " + strings.Trim(tagOfA, `"`)
 	const failing = "at 1s error-reply doc>c1 9s internal"
 	assumed := func(schedule string, steps ...string) (all string) {
@@ -61,6 +65,9 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 	assert.Equal(t, "any 2xx counts as success\n", assumed("", put))
 	assert.Empty(t, assumed("", save, get))
 	assert.Contains(t, assumed("", put, zipped, update), "ETags are strong")
+	assert.Contains(t, assumed(failing, keyed, keyed), "repeated idempotency key")
+	assert.Contains(t, assumed("", remove, remove), "404")
+	assert.Contains(t, assumed("", put, "WAIT", put), "reconnects")
 	head := request("HEAD /o", "")
 	const unmodified = "If-Unmodified-Since: Thu, 01 Jan 2026 00:00:02 GMT"
 	wiretest.RequireListed(t, "", run(failing, []string{request("PUT /o", "a", signed)}))
@@ -81,6 +88,11 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 		{"weak ETag", "", []string{put, zipped, update}, []string{put, request("GET /o", "", "Accept-Encoding: identity"), update}},
 		{"weak ETag", "", []string{put, zipped, request("DELETE /o", "", "If-Match: "+tagOfA)},
 			[]string{put, zipped, request("PUT /o", "b", "If-Match: *")}},
+		{"Range", "", []string{request("GET /o", "", "Range: bytes=-64")}, []string{request("GET /o", "", "Range: bytes=0-")}},
+		{"time and size", "", []string{put, ifChanged, put}, []string{put, ifChanged, get, put}},
+		{"time and size", "", []string{put, ifChanged, update}, []string{save, request("GET /o", "", signed, "If-None-Match: "+tagOfA), save}},
+		{"decode", "", []string{zippedFor("Python-urllib/3.14")}, []string{zipped}},
+		{"decode", "", []string{zippedFor("")}, []string{get}},
 		{"already deleted", "", []string{remove, remove}, []string{remove, put, remove}},
 		{"idle", "", []string{put, "WAIT", put}, []string{"WAIT", put, put}},
 		{"encrypted", "", []string{put, encrypted}, []string{put, strings.Replace(encrypted, "aws:kms", "AES256", 1)}},
@@ -106,6 +118,7 @@ func TestOtherStatusesOfSuccessAreListed(t *testing.T) {
 		job := recipe.Job{Work: func(p *guesttest.Process) { p.Exchange(host, request("PUT /o", "a", header)) }}
 		_, text := wiretest.Result(t, wiretest.Target(job.Run))
 		require.Equal(t, want, strings.Contains(text, "201, 202 or 204"), text)
+		require.Equal(t, want, strings.Contains(text, "redirect"), text)
 	}
 }
 
