@@ -128,7 +128,7 @@ func (p *Process) Exchange(address, request string) string {
 	}
 	if conn.Write([]byte(request), p.caller()) == nil {
 		p.wait(conn.Readable, p.Timeout)
-		buffer := make([]byte, 512)
+		buffer := make([]byte, 1024)
 		if n, err := conn.Read(buffer); err == nil {
 			return string(buffer[:n])
 		}

@@ -84,6 +84,9 @@ func (c *conn) checkAnswer(r *evidence.Request, op operation, answer response, s
 		return
 	}
 	c.cluster.versions[sentVersion{c.Client.Process().Name(), stored.version}] = true
+	if op.lease != nil {
+		declared.IssueVersion(c.Client.Process().World(), stored.version)
+	}
 	isOwn := op.lease != nil && op.lease.mediaType == stored.mediaType
 	isAccepted := strings.Contains(op.accepts, stored.mediaType) || stored.mediaType == jsonType && strings.Contains(op.accepts, "/*")
 	behaviours.CheckIf(!isOwn && !isAccepted, declared.Use{Client: c.Client, Request: r}, otherEncoding)

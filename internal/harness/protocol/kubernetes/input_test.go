@@ -13,6 +13,8 @@ import (
 	"locksim/internal/harness/protocol/pb"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
+	"locksim/models"
+	"locksim/models/resource"
 	"locksim/trial"
 )
 
@@ -102,6 +104,30 @@ func TestDataInTheAnnotationsOfALockIsListed(t *testing.T) {
 		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
 			created := send(p, "POST", leases, fmt.Sprintf(body, "", 0))
 			send(p, "PUT", job, fmt.Sprintf(body, field(created, "metadata.resourceVersion").Str, n))
+		}))
+	}
+}
+
+func TestServerTellsItsTimeInWholeSeconds(t *testing.T) {
+	var responses []string
+	wiretest.SimulateTwice(t, trial.Spec{System: targetOf(nil).System, Horizon: time.Minute}, func(p *guesttest.Process) {
+		p.Sleep(2700 * time.Millisecond)
+		send(p, "POST", leases+"?fieldManager=worker", lease("a", ""))
+		p.Sleep(time.Second)
+		responses = append(responses, send(p, "GET", job, ""))
+	})
+	require.NotRegexp(t, "Date|managedFields", responses[0], "a saved run lacks the option")
+	require.Contains(t, responses[1], "\r\nDate: Thu, 01 Jan 2026 00:00:03 GMT\r\n")
+	require.JSONEq(t, `["worker","2026-01-01T00:00:02Z"]`, field(responses[1], "metadata.managedFields.0.[manager,time]").Raw)
+}
+
+func TestVersionThatIsStoredAsTextIsListed(t *testing.T) {
+	servers := trial.Spec{System: targetOf(nil).System, Horizon: time.Minute}
+	servers.Cast.Resources = []models.Resource{resource.Store{Called: "doc"}}
+	for format, want := range map[string]string{`{"token":%q}`: "different lengths", `{"token":%s}`: "", `{"token":"%020s"}`: ""} {
+		wiretest.RequireListed(t, want, wiretest.Simulate(t, servers, "", func(p *guesttest.Process) {
+			body := fmt.Sprintf(format, field(send(p, "POST", leases, lease("a", "")), "metadata.resourceVersion").Str)
+			p.Exchange("doc:80", fmt.Sprintf("PUT / HTTP/1.1\r\nHost: doc\r\nContent-Length: %d\r\n\r\n%s", len(body), body))
 		}))
 	}
 }

@@ -25,6 +25,8 @@ const (
 	// sparseVersions is the option with which versions skip numbers, as they do for the other writes of a real cluster.
 	sparseVersions = "kubernetes-sparse-versions"
 	versionStep    = 7
+	// serverTimes is the option with which a response has the header Date, and a Lease in JSON has managedFields.
+	serverTimes = "kubernetes-server-times"
 )
 
 var (
@@ -52,7 +54,7 @@ func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byt
 	if protocol.Refines(client, sparseVersions) {
 		clusterOf(w).skipsVersions = true
 	}
-	return &conn{Conn: raftconn.Dial(client, nodes, to), cluster: clusterOf(w)}
+	return &conn{Conn: raftconn.Dial(client, nodes, to), cluster: clusterOf(w), tellsTime: protocol.Refines(client, serverTimes)}
 }
 
 type conn struct {
@@ -61,6 +63,8 @@ type conn struct {
 	requests httpwire.Reader
 	// caller has sent the latest request.
 	caller guest.Caller
+	// tellsTime means that the copy has [serverTimes].
+	tellsTime bool
 }
 
 func (c *conn) Write(data []byte, from guest.Caller) error {
@@ -81,6 +85,9 @@ func (c *conn) route(request *http.Request, body []byte) {
 	if !eventPath.MatchString(request.URL.Path) || request.Method == http.MethodGet {
 		op, err := parseOperation(request, body)
 		if err == nil {
+			if c.tellsTime && op.lease != nil {
+				op.lease.manager = managerOf(request)
+			}
 			r := c.describe(op)
 			c.checkInput(r, request, body, op)
 			c.send(op, r)
@@ -125,7 +132,7 @@ func (c *conn) send(op operation, r *evidence.Request) {
 
 // serve runs on the node. A write that times out may still be committed later.
 func (c *conn) serve(op operation, r *evidence.Request) {
-	op.received = time.Unix(0, 0).Add(protocol.Epoch + c.Node.Server().Now(clock.Wall))
+	op.received = c.serverTime()
 	timedOut, step := false, int64(1)
 	if c.cluster.skipsVersions {
 		step = versionStep
@@ -140,7 +147,11 @@ func (c *conn) serve(op operation, r *evidence.Request) {
 	reply := func(answer any) {
 		if !timedOut {
 			timeout.Cancel()
-			c.Reply(r, func() { c.deliver(answer.(response)) })
+			var headers []string
+			if c.tellsTime {
+				headers = append(headers, "Date: "+c.serverTime().UTC().Format(http.TimeFormat)+"\r\n")
+			}
+			c.Reply(r, func() { c.deliver(answer.(response), headers...) })
 		}
 	}
 	apply := func(n *raft.Node, e raft.Entry) any {
@@ -165,7 +176,12 @@ func (c *conn) serve(op operation, r *evidence.Request) {
 	}
 }
 
-func (c *conn) deliver(r response) {
-	c.Inbox.Data = fmt.Appendf(c.Inbox.Data, "HTTP/1.1 %d %s\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n%s",
-		r.code, http.StatusText(r.code), r.mediaType, len(r.body), r.body)
+func (c *conn) serverTime() time.Time {
+	return time.Unix(0, 0).Add(protocol.Epoch + c.Node.Server().Now(clock.Wall))
+}
+
+// deliver takes any further headers as whole lines.
+func (c *conn) deliver(r response, headers ...string) {
+	c.Inbox.Data = fmt.Appendf(c.Inbox.Data, "HTTP/1.1 %d %s\r\n%sContent-Type: %s\r\nContent-Length: %d\r\n\r\n%s",
+		r.code, http.StatusText(r.code), strings.Join(headers, ""), r.mediaType, len(r.body), r.body)
 }

@@ -23,8 +23,10 @@ const (
 type lease struct {
 	name, namespace, version, holder string
 	uid                              string
-	// created is set once it is stored.
-	created time.Time
+	// created and updated are set once it is stored.
+	created, updated time.Time
+	// manager is its last writer, or "" if the server keeps no managedFields.
+	manager string
 	// renewed is the encoded renewTime.
 	renewed string
 	// seconds is leaseDurationSeconds, or nil.
@@ -204,6 +206,10 @@ func decodeJSON(body []byte) (*lease, error) {
 	l.encode = func(namespace string, stored *lease) (string, error) {
 		whole.Metadata["namespace"], whole.Metadata["resourceVersion"] = namespace, stored.version
 		whole.Metadata["uid"], whole.Metadata["creationTimestamp"] = stored.uid, stored.created.UTC().Format(time.RFC3339)
+		if stored.manager != "" {
+			whole.Metadata["managedFields"] = []map[string]string{{"manager": stored.manager, "operation": "Update",
+				"apiVersion": "coordination.k8s.io/v1", "time": stored.updated.UTC().Format(time.RFC3339)}}
+		}
 		text, err := json.Marshal(map[string]any{
 			"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": whole.Metadata, "spec": spec,
 		})

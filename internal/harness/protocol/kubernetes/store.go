@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -58,6 +59,12 @@ func parseOperation(request *http.Request, body []byte) (op operation, err error
 	return op, nil
 }
 
+// managerOf returns the name of a writer in managedFields.
+func managerOf(request *http.Request) string {
+	product, _, _ := strings.Cut(request.UserAgent(), "/")
+	return cmp.Or(request.URL.Query().Get("fieldManager"), product, "unknown")
+}
+
 type response struct {
 	code            int
 	mediaType, body string
@@ -102,7 +109,7 @@ func (s store) apply(op operation, index int64) response {
 		return s.respond(op, http.StatusOK, "OK (unchanged)")
 	}
 	stored := *op.lease
-	stored.version = strconv.FormatInt(index, 10)
+	stored.version, stored.updated = strconv.FormatInt(index, 10), op.received
 	s[op.key] = &stored
 	if current == nil {
 		stored.uid, stored.created = newUID(stored.version), op.received
