@@ -86,7 +86,7 @@ func (s script) verdict(t *testing.T) string {
 		return "no claim"
 	case o.Faults[i].Bound != "" && len(o.rules(rules.Warning)) > 0:
 		return "warning"
-	case hasExcuse(o.Faults[i]):
+	case len(o.Faults[i].Assumptions) > 0:
 		return "assumption"
 	case strings.Contains(o.text, "the lock does not cover them"):
 		return "some data left out"
@@ -199,9 +199,4 @@ func TestInterruptedWaiterMayCountAsTheFirstInSeries(t *testing.T) {
 		s := script{Program: modelcheck.Program{Operations: []modelcheck.Operation{o}, Data: modelcheck.Cells{5}}, serves: true}
 		require.Equal(t, want, s.verdict(t) == "fail", last)
 	}
-}
-
-// hasExcuse reports whether a claim has an assumption that a run could break. None can break the one that comes with every POST.
-func hasExcuse(f testreport.Fault) bool {
-	return slices.ContainsFunc(f.Assumptions, func(a string) bool { return a != "any 2xx counts as success" })
 }

@@ -74,7 +74,7 @@ func newSweep(t *testing.T, target runner.Target, random *rand.Rand) *sweep {
 
 // challenge fails the test if a fault does more than the result says without any assumption.
 func (s *sweep) challenge(t *testing.T, f testreport.Fault) {
-	if f.Unproven || f.ThroughBug || hasExcuse(f) || f.Data != experiment.Safe {
+	if f.Unproven || f.ThroughBug || len(f.Assumptions) > 0 || f.Data != experiment.Safe {
 		return
 	}
 	for range *sweepRuns {

@@ -25,8 +25,7 @@ const (
 	kubernetesAPI   = "a write to the Kubernetes API as to a plain HTTP host"
 	severalPorts    = "separate HTTP servers on the ports of one host"
 	failedWrite     = "an HTTP 5xx for a write that has been stored"
-	clientError     = "4xx replies from an external host"
-	otherSuccess    = "other 2xx replies from an external host"
+	clientError     = "4xx and other 2xx replies from an external host"
 	bareTag         = "an ETag without quotes in If-Match"
 	weakTag         = "the weak ETag of a compressed response"
 	coarseTag       = "an ETag that is made of the time and size of a file"
@@ -171,10 +170,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: failedWrite,
 			Reason: "the program writes on, and on a real host may then be refused by its own write, apply it twice, or undo what it needs",
 			Faults: errorReplies, Assumption: "a write that gets a 5xx has had no effect"},
-		{Support: declared.Listed, Names: otherSuccess,
-			Reason: "a PUT or POST succeeds with 200 here, not 201, 202 or 204, and no redirect turns it into a GET",
-			Faults: evidence.Races, Assumption: "any 2xx counts as success"},
-		{Support: declared.Listed, Names: clientError, Reason: "the injected errors are 500 and 503, not 429",
+		{Support: declared.Listed, Names: clientError,
+			Reason: "a PUT or POST succeeds with 200 here, not 201, 202 or 204, no redirect turns it into a GET, " +
+				"and the injected errors are 500 and 503, not 429",
 			Faults: errorReplies, Assumption: "a 4xx is handled like a 5xx"},
 		{Support: declared.Listed, Names: refusedRepeat,
 			Reason: "the repeat succeeds here, but a real API may ignore the key, answer 409 while the first is in progress, or replay a 500",

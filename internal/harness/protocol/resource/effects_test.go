@@ -17,9 +17,7 @@ import (
 
 func TestGetOfASeededPathIsAnAssumption(t *testing.T) {
 	t.Parallel()
-	for path, want := range map[string]string{
-		"/send": `\(if a GET has no side effects[^.]*reset`, "/o": `\(if any 2xx counts as success\) by:[^.]*reset`,
-	} {
+	for path, want := range map[string]string{"/send": `\(if a GET has no side effects[^.]*reset`, "/o": "affected by:[^.]*reset"} {
 		job := recipe.Job{Work: func(p *guesttest.Process) {
 			if strings.HasPrefix(p.Exchange(host, request("GET "+path, "")), "HTTP/1.1 200") {
 				p.Exchange(host, request("PUT /o", "a"))

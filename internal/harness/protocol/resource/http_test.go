@@ -185,7 +185,7 @@ func TestUndeclaredInputIsListed(t *testing.T) {
 	require.Equal(t, map[string]bool{
 		"the HTTP header X-Shop": false, "the HTTP header If-Novel": true, "the HTTP parameter ifGenerationMatch": true,
 		"the header X-Amz-Novel in S3": true, "the options of SET on the store": true,
-	}, wiretest.Omissions(withoutStatuses(log)))
+	}, wiretest.Omissions(log))
 }
 
 func TestWhatTheStoreWouldMisreadIsListed(t *testing.T) {
@@ -205,11 +205,11 @@ func TestWhatTheStoreWouldMisreadIsListed(t *testing.T) {
 		"other tags":          {request("PUT /o", "a", "If-Match: a", "If-Match: b")},
 		"idempotency key":     {request("POST /o", "a", key), request("POST /o", "b", key)},
 	} {
-		wiretest.RequireListed(t, want, withoutStatuses(simulate(t, resource.Unchecked, func(p *guesttest.Process) {
+		wiretest.RequireListed(t, want, simulate(t, resource.Unchecked, func(p *guesttest.Process) {
 			for _, text := range requests {
 				p.Exchange(host, text)
 			}
-		})))
+		}))
 	}
 	for second, want := range map[string]string{"a": "", "b": "several Redis keys"} {
 		wiretest.RequireUntested(t, want, simulate(t, resource.Unchecked, func(p *guesttest.Process) {
@@ -253,10 +253,10 @@ func TestSessionIDInAStoreIsNotTested(t *testing.T) {
 		"order of lease": func(p *guesttest.Process, id string) { p.Exchange(host, request("PUT /o", id)) },
 		"fencing token":  func(p *guesttest.Process, id string) { p.Redis("EVAL", "return ARGV[1] > '0'", 1, "k", id) },
 	} {
-		wiretest.RequireListed(t, want, withoutStatuses(wiretest.Simulate(t, servers, "", func(p *guesttest.Process) {
+		wiretest.RequireListed(t, want, wiretest.Simulate(t, servers, "", func(p *guesttest.Process) {
 			_, id, _ := strings.Cut(p.Exchange("n1:8500", request("PUT /v1/session/create", `{"Checks":[]}`)), `"ID":"`)
 			use(p, id[:36])
-		})))
+		}))
 	}
 }
 
@@ -286,7 +286,7 @@ func TestWhatARealHostMayAnswerOtherwiseIsListed(t *testing.T) {
 			p.Sleep(c.gap)
 			p.Exchange(cmp.Or(c.secondHost, host), c.request)
 		})
-		wiretest.RequireListed(t, c.want, withoutStatuses(log))
+		wiretest.RequireListed(t, c.want, without4xx(log))
 	}
 }
 

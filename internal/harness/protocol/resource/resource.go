@@ -79,6 +79,8 @@ type state struct {
 	written map[string]bool
 	// metadata holds the headers that come with each object.
 	metadata map[string]http.Header
+	// plain is the set of the objects that were last written without the API of S3.
+	plain map[string]bool
 	// redisKeys holds the key that each host is asked for, and idempotent the request of each idempotency key.
 	redisKeys, idempotent declared.Scopes
 	// ports holds the port through which each object was first used.
@@ -104,6 +106,7 @@ func stateOf(w *sim.World) *state {
 	s := sim.PerRun[state](w)
 	if s.versions == nil {
 		*s = state{versions: map[reader]version{}, readWith: map[argument]bool{}, metadata: map[string]http.Header{},
+			plain:   map[string]bool{},
 			written: map[string]bool{}, keyedAt: map[reader]time.Duration{}, lastPorts: map[access]string{}, failedPosts: map[reader]*call{},
 			lastKeyed: map[string]*evidence.Request{}, objects: map[string]*objectLog{},
 			unwrittenReads: map[reader][]*evidence.Request{}, lastRejected: map[string]*call{}}
@@ -281,6 +284,10 @@ func (c *conn) served(x *call) {
 	switch written := c.lastWrite(); {
 	case x.readOnly:
 		r.Reply, x.metadata = "OK", c.state.metadata[object]
+		isPlain := c.state.plain[object] || x.metadata == nil && !x.write.Strict // The first run may find no object yet.
+		if isPlain && !protocol.Refines(c.client, datedObjects) {
+			x.metadata = nil
+		}
 	case written != nil && written.Outcome != history.OK:
 		r.Reply = "refused"
 		behaviours.CheckIf(x.write.Strict && x.condition() != "", declared.Use{Client: c.client, Request: r}, conflictInS3)
@@ -297,6 +304,7 @@ func (c *conn) served(x *call) {
 		if x.http != nil && c.client.Role() == protocol.Subject {
 			c.logOf(x).written = x
 		}
+		c.state.plain[object] = !x.write.Strict
 		if x.write.Strict {
 			c.storeMetadata(x)
 		} else {

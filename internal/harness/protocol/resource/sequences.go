@@ -54,7 +54,6 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 	log.checkRevalidation(x, use)
 	if c.host != c.server.Name() && !x.write.Strict { // S3 documents its statuses, and throttles with a 503.
 		behaviours.CheckIf(rejected, use, clientError)
-		behaviours.CheckIf(!x.readOnly && !x.write.Delete, use, otherSuccess)
 		log.checkCachedCopy(x, use)
 		behaviours.CheckIf(decodesByItself(x.http.Header), use, encodedBody)
 	}

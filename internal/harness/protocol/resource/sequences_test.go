@@ -62,7 +62,6 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 		return all
 	}
 	assert.Contains(t, assumed(failing, put), "4xx")
-	assert.Equal(t, "any 2xx counts as success\n", assumed("", put))
 	assert.Empty(t, assumed("", save, get))
 	assert.Contains(t, assumed("", put, zipped, update), "ETags are strong")
 	assert.Contains(t, assumed(failing, keyed, keyed), "repeated idempotency key")
@@ -106,8 +105,8 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 		{"repeated idempotency key", failing, []string{keyed, keyed}, []string{keyed}},
 	} {
 		t.Run(c.want, func(t *testing.T) {
-			wiretest.RequireListed(t, c.want, withoutStatuses(run(c.schedule, c.steps)))
-			wiretest.RequireListed(t, "", withoutStatuses(run(c.schedule, c.control)))
+			wiretest.RequireListed(t, c.want, without4xx(run(c.schedule, c.steps)))
+			wiretest.RequireListed(t, "", without4xx(run(c.schedule, c.control)))
 		})
 	}
 }
@@ -196,7 +195,7 @@ func TestCheckOfAnotherPathIsAnAssumption(t *testing.T) {
 			p.Exchange(checked, request("GET /orders/7", ""))
 			recipe.Job{Work: func(p *guesttest.Process) { p.Exchange(host, request("POST /orders/7/pay", "")) }}.Run(p)
 		}))
-		const claim = "only its own path and an outdated read does no harm and any 2xx counts as success) by: concurrent"
+		const claim = "only its own path and an outdated read does no harm) by: concurrent"
 		require.Equal(t, listed, strings.Contains(text, claim), text)
 		require.Equal(t, listed, strings.Contains(text, "only its own path"), text)
 	}
@@ -225,13 +224,19 @@ func TestS3KeepsStandardHeaders(t *testing.T) {
 
 func TestPlainHostSendsLastModified(t *testing.T) {
 	t.Parallel()
-	got := answers(t, resource.Unchecked, request("PUT /o", "a"), request("GET /o", ""), request("DELETE /o", ""), request("GET /o", ""))
-	require.Contains(t, got[1], "Last-Modified: Thu, 01 Jan 2026 00:00:00 GMT")
-	require.NotContains(t, got[3], "Last-Modified")
+	var got []string
+	program := func(p *guesttest.Process) {
+		got = []string{p.Exchange(host, request("GET /o", "")), p.Exchange(host, request("PUT /o", "a")), p.Exchange(host, request("GET /o", ""))}
+	}
+	learned := simulate(t, resource.Unchecked, program).LearnedOptions
+	require.NotContains(t, got[2], "Last-Modified", "a saved run of an earlier release has none")
+	simulate(t, resource.Unchecked, program, learned[0][0].Option)
+	require.NotContains(t, got[0], "Last-Modified")
+	require.Contains(t, got[2], "Last-Modified: Thu, 01 Jan 2026 00:00:00 GMT")
 }
 
-// withoutStatuses drops the omissions that come with any write or injected error.
-func withoutStatuses(log *evidence.Log) *evidence.Log {
-	log.Omissions = slices.DeleteFunc(log.Omissions, func(o evidence.Omission) bool { return strings.Contains(o.What, "xx replies") })
+// without4xx drops the omission that comes with any injected error.
+func without4xx(log *evidence.Log) *evidence.Log {
+	log.Omissions = slices.DeleteFunc(log.Omissions, func(o evidence.Omission) bool { return strings.Contains(o.What, "4xx") })
 	return log
 }
