@@ -179,7 +179,9 @@ func (d *discovery) chooseLocks(all []*candidate, second *runner.Run) []*candida
 		locks = gates
 	}
 	if len(locks) == 0 && len(others) > 0 {
-		locks = others[:1]
+		// A semaphore may give each holder a key of its own beside the one that they share.
+		isShared := func(c *candidate) bool { return c.claim.Request == others[0].claim.Request && c.response != bypasses }
+		locks = []*candidate{others[max(0, slices.IndexFunc(others, isShared))]}
 	}
 	return locks
 }

@@ -123,15 +123,18 @@ func twice(round guesttest.Program) guesttest.Program {
 	return func(p proc) { round(p); p.Sleep(time.Second); round(p) }
 }
 
-func TestDeadHoldersPermitMustExpireUnderSteadyTraffic(t *testing.T) {
+func TestOneTTLForAllPermitsUnderSteadyTraffic(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	renewed := testWith(t, experiment.Everyday, countedPermits("n <= 2"))
-	assert.Equal(t, []string{"never-expires"}, renewed.rules(rules.Warning))
+	renewed := test(t, countedPermits("n <= 2"))
+	assert.Equal(t, testreport.Pass, renewed.Status)
+	assert.Contains(t, renewed.rules(rules.Warning), "never-expires")
 	assert.NotRegexp(t, `Not affected by: [^.]*client killed|for at most`, renewed.text)
 	assert.Equal(t, []string{"never-expires"}, testWith(t, experiment.Everyday, countedPermits("true")).rules(rules.Error))
 	assert.Contains(t, renewed.text, "Other clients renew the key's TTL")
-	assert.Equal(t, testreport.Pass, test(t, countedPermits("redis.call('ttl', KEYS[1]) < 0")).Status)
+	setOnce := testWith(t, experiment.Everyday, countedPermits("n == 1"))
+	assert.Equal(t, testreport.Fail, setOnce.Status)
+	assert.Contains(t, setOnce.text, "The key keeps the TTL of its first holder")
 
 	sweepsWhenFull := func(p proc, limit int) bool {
 		script := "local now = redis.call('time')[1] redis.call('expire', KEYS[1], 30) " + addPermitBelow(limit)
@@ -212,4 +215,22 @@ func TestRoutesShareASemaphoreOnlyIfTheyAgreeOnItsCapacity(t *testing.T) {
 		}, requesting("POST /a", "POST /b"), func(t *runner.Target) { t.Raced = true })
 		assert.Equal(t, status, o.Status, limit)
 	}
+}
+
+func TestLeaseKeyOfEachHolderIsNotTheSemaphore(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const acquire = `for _, holder in ipairs(redis.call('smembers', KEYS[1])) do
+		if redis.call('exists', 'lease:' .. holder) == 0 then redis.call('srem', KEYS[1], holder) end
+	end
+	if redis.call('scard', KEYS[1]) >= 2 then return 0 end
+	redis.call('set', 'lease:' .. ARGV[1], 1, 'EX', 30) return redis.call('sadd', KEYS[1], ARGV[1])`
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		if p.Redis("EVAL", acquire, 1, "k", p.Name()) == "1" {
+			sendMail(p)
+			sendAll(p, "MULTI; SREM k @; DEL lease:@; EXEC")
+		}
+	})
+	require.Equal(t, testreport.Pass, o.Status)
+	require.Equal(t, 2, o.Lock.Permits)
 }

@@ -32,6 +32,8 @@ func explainOverlapAfterFault(run *judge.Run, o judge.Overlap) *Violation {
 	case releasedEarly(o):
 		v.Request, v.Fix = first.Claims[0].EndedBy, "finish or cancel the work before the release, also when handling an error or a signal."
 		v.Detail += fmt.Sprintf(" %s has deleted its own key too early.", first.Client)
+	case inheritsExpiry(run, o):
+		explainInheritedExpiry(v, o)
 	case expired(o):
 		v.Request = lastRequestFor(run, first, first.Claims[0])
 		over := "The fault is over long before the lease"

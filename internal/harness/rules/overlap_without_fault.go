@@ -34,6 +34,8 @@ func explainOverlapWithoutFault(run *judge.Run, o judge.Overlap) *Violation {
 	case first.Traits().Pooled && first.Claims[0].Value == second.Claims[0].Value:
 		v.Detail += " The pooler has handed it the server connection that holds the lock, and a session may take its own lock again."
 		v.Fix = first.Traits().Fixes[OverlapWithoutFault]
+	case inheritsExpiry(run, o):
+		explainInheritedExpiry(v, o)
 	case outlasted:
 		v.Request, v.Fix = o.Lapsed().Refresh, "check the TTL's unit, and make it outlast the work by seconds."
 		v.Detail += fmt.Sprintf(" The TTL is %s, so a delay of %s outlasts it, as any scheduler or garbage collector causes.",
@@ -68,3 +70,14 @@ func describeOverlap(o judge.Overlap) string {
 }
 
 const fixCount = "count the holders and add the new one in one atomic step, such as a Lua script."
+
+// inheritsExpiry reports whether the earlier holder of a semaphore has got only the rest of another's TTL.
+func inheritsExpiry(run *judge.Run, o judge.Overlap) bool {
+	return o.Later.CanFillUp() && expired(o) && o.Earlier.Claims[0].Joined && o.Earlier.Claims[0].TTL < run.Lease
+}
+
+func explainInheritedExpiry(v *Violation, o judge.Overlap) {
+	v.Request, v.Fix = o.Earlier.Claims[0].Request, fixCounter
+	v.Detail += fmt.Sprintf(" The key keeps the TTL of its first holder, and expires %s after %s has acquired.",
+		Duration(o.Earlier.Claims[0].TTL), o.Earlier.Client)
+}
