@@ -234,3 +234,22 @@ func TestLeaseKeyOfEachHolderIsNotTheSemaphore(t *testing.T) {
 	require.Equal(t, testreport.Pass, o.Status)
 	require.Equal(t, 2, o.Lock.Permits)
 }
+
+func TestLoserOfACounterDoesNotMoveUpOnceThatIsDeleted(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		for range 2 {
+			if p.Redis("INCR", "k") != "1" {
+				p.Sleep(150 * time.Millisecond)
+				p.Redis("TTL", "k")
+				p.Sleep(time.Second)
+				return
+			}
+			sendMail(p)
+			p.Redis("DEL", "k")
+		}
+	})
+	require.Contains(t, o.rules(rules.Error), "never-expires")
+	require.NotRegexp(t, "overlap-without-fault|releases-foreign-lock", o.text)
+}

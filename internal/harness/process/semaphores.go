@@ -61,6 +61,9 @@ func (t *tracker) isSurplus(c *evidence.Claim, at evidence.Moment) bool {
 	if !s.AddsFirst {
 		return false
 	}
+	if c.Counter && !c.LiveAt(at.Next()) { // The count has begun anew without it, so it cannot move up.
+		at = c.Request.Executed
+	}
 	ahead := slices.DeleteFunc(slices.Clone(t.keys.entrants), func(other *evidence.Claim) bool {
 		return slotOf(other) != slotOf(c) || !other.Request.Executed.Before(c.Request.Executed) || !other.LiveAt(at.Next())
 	})

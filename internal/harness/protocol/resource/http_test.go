@@ -151,7 +151,11 @@ func TestQueryNamesAnObjectIfReadsAndWritesShareIt(t *testing.T) {
 	}
 	first := simulate(t, resource.Unchecked, program)
 	require.Equal(t, "PATCH http://store.example/accounts?id=7&token=3", first.Requests[1].Text)
-	for _, q := range simulate(t, resource.Unchecked, program, first.LearnedOptions[0][0].Option).Requests {
+	var learned []string
+	for _, readings := range first.LearnedOptions {
+		learned = append(learned, readings[0].Option)
+	}
+	for _, q := range simulate(t, resource.Unchecked, program, learned...).Requests {
 		require.Equal(t, "http://store.example/accounts?id=7", q.Effects[0].Key)
 	}
 }
