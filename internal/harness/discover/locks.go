@@ -35,6 +35,8 @@ type candidate struct {
 	scene *runner.Run
 	// released means that the program removes the key again, or tries to.
 	released bool
+	// isGuardedPermit means that it is a semaphore behind a brief mutex, which is all that the rival of a probe meets.
+	isGuardedPermit bool
 	// probed is zero until its probe.
 	probed
 }
@@ -151,11 +153,13 @@ func (d *discovery) chooseLocks(all []*candidate, second *runner.Run) []*candida
 		} else if i < MaxProbes && !c.isPrimitive() && c.run == nil {
 			c.probed = d.probe(c, second)
 		}
+		c.isGuardedPermit = !c.isRow() && outlastsGuard(c, locks) && d.admitsToWork(c, second)
 		switch holdsUp := c.holdsUp(); {
 		case isPartOfRelease(c, locks):
 		case c.isPrimitive() && !guardsTransaction(c, locks), holdsUp && c.released, c.response == waits && c.claim.TTL == 0:
 			locks = append(locks, c)
-		case c.response <= bypasses && c.claim.Conditional && c.released && !c.isPrimitive() && !c.isRow(), isTakenLike(c, locks):
+		case c.response <= bypasses && c.claim.Conditional && c.released && !c.isPrimitive() && !c.isRow(), isTakenLike(c, locks),
+			c.isGuardedPermit:
 			locks = append(locks, c)
 		case holdsUp && (c.claim.TTL > 0 || c.claim.Lapses):
 			gates = append(gates, c)
@@ -215,7 +219,12 @@ func enclosesWork(c *candidate) bool {
 // gatesNothing reports whether a rival has met a key and omitted nothing because of it. That is excused
 // in a key that is seen to be released, since its work may be invisible.
 func (c *candidate) gatesNothing() bool {
-	return c.response == bypasses || c.refuted || c.response == skips && !c.gates && !c.claim.Surrendered()
+	return c.response == bypasses || c.refuted && !c.isGuardedPermit || c.response == skips && !c.gates && !c.claim.Surrendered()
+}
+
+// outlastsGuard reports whether a key is set under one of some locks and removed after its release, as the permit of a semaphore may be.
+func outlastsGuard(c *candidate, locks []*candidate) bool {
+	return c.released && slices.ContainsFunc(locks, func(lock *candidate) bool { return lock.scene == c.scene && guards(lock.claim, c.claim) })
 }
 
 // isTakenLike reports whether a key that an outer lock hides from rivals is taken by the same code as that.

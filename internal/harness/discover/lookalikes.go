@@ -14,7 +14,7 @@ import (
 
 // reasonForData returns what shows that a candidate is data, or "".
 func (d *discovery) reasonForData(c *candidate, rival *runner.Run) string {
-	if c.isPrimitive() || c.isRow() {
+	if c.isPrimitive() || c.isRow() || c.isGuardedPermit {
 		return ""
 	}
 	letsIn := func() bool {

@@ -3,11 +3,8 @@ package discover
 import (
 	"fmt"
 	"slices"
-	"time"
 
-	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/judge"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/runner"
 )
@@ -69,11 +66,16 @@ func (d *discovery) measureSemaphore(x crowding) (s process.Semaphore, found boo
 		default:
 			s.Permits, s.AddsFirst = a.crowd, a.claims
 		}
-		if size = min(2*passed, mostPermits); s.Permits > 0 {
+		switch {
+		case s.Permits > 0:
 			size = (passed + s.Permits) / 2
+		case x.isGuarded(): // A copy that finds no room might be paused with the guard.
+			size = passed + 1
+		default:
+			size = min(2*passed, mostPermits)
 		}
 	}
-	if !s.AddsFirst && x.looksFirst() { // It may count once more after it has added itself.
+	if !s.AddsFirst && x.looksFirst() && !x.isGuarded() { // It may count once more after it has added itself.
 		a := d.admit(x, x.overtakenBy(s.Permits))
 		s.AddsFirst = a.claims && !a.enters
 	}
@@ -90,98 +92,6 @@ func (d *discovery) describeCapacity(key string, permits int) {
 		d.report.AddGap(runner.Gap{What: fmt.Sprintf("whether %s should have %d permits", key, permits),
 			Reason: "so many copies get in when they come one at a time; a marker with permits=N states the number"})
 	}
-}
-
-// crowding makes the cases in which c2 meets other copies, each of which is paused as soon as it has a lock.
-type crowding struct {
-	*Profile
-	// hold is one of the solo run's, with its number from 1, and alone is the same in the solo run of c2.
-	hold, alone *evidence.Hold
-	number      int
-}
-
-// gap is the time between two arrivals. A later copy may be faster than alone, since the first has loaded the scripts.
-func (x crowding) gap() time.Duration {
-	return 2*(x.hold.From.At-x.Solo.RequestedAt(x.hold)) + 10*runner.Hop
-}
-
-// behind lets c2 come after a crowd.
-func (x crowding) behind(size int) runner.Case {
-	return x.with(size, x.hold.From.At+time.Duration(size)*x.gap())
-}
-
-// overtakenBy lets c2 come first, and holds back its grant until a crowd is in.
-func (x crowding) overtakenBy(size int) runner.Case {
-	pause := fault.Pause(x.alone.Client, fault.GC, time.Duration(size+1)*x.gap())
-	c := x.with(size, x.hold.From.At-x.gap())
-	return c.With(fault.Before(x.alone.Client, "request", x.alone.Claims[0].Request.Number).Do(pause))
-}
-
-// looksFirst reports whether c2 reads the key before its grant.
-func (x crowding) looksFirst() bool {
-	return slices.ContainsFunc(x.SoloOf(1).Requests, func(q *evidence.Request) bool {
-		return q.Sent.Before(x.alone.Claims[0].Request.Sent) && runner.HasEffectOn(q, x.alone.Lock, evidence.Read)
-	})
-}
-
-// with returns a case with a crowd and an arrival of c2. It ends once c2 could have worked, so that a waiter does not get in.
-func (x crowding) with(size int, arrival time.Duration) runner.Case {
-	c := x.WithRival(x.Solo.Case, x.hold.Lock, arrival)
-	for i := 1; i < size; i++ {
-		c = x.WithRival(c, x.hold.Lock, x.hold.From.At+time.Duration(i)*x.gap())
-	}
-	c.Horizon = x.hold.From.At + time.Duration(size)*x.gap() + x.alone.To.At - x.SoloOf(1).RequestedAt(x.alone) + judge.Jitter
-	for client := range c.Starts {
-		if name := runner.ClientName(client); name != x.alone.Client {
-			c = c.With(fault.After(name, "acquire", x.number).Do(fault.Pause(name, fault.GC, c.Horizon)))
-		}
-	}
-	return c
-}
-
-// admission is what happens to c2 in a case of a [crowding].
-type admission struct {
-	// crowd is the number of holders that it has met.
-	crowd int
-	// claims means that it adds itself to those, and enters that it then works as it does alone.
-	claims, enters bool
-}
-
-func (d *discovery) admit(x crowding, c runner.Case) (a admission) {
-	target, lock, rival := d.Target, x.alone.Lock, x.alone.Client
-	target.Program.Semaphores = []process.Semaphore{{Family: evidence.Family(lock), Permits: evidence.Unlimited}}
-	r := d.Simulate(&target, c, runner.MaxEvents/10)
-	asks := slices.IndexFunc(r.Requests, func(q *evidence.Request) bool { return q.Client == rival && runner.Touches(q, lock) })
-	if r.Err != nil || r.Unfinished || asks < 0 {
-		return a
-	}
-	meeting := r.Requests[asks].Executed
-	if own := r.FirstHold(func(h *evidence.Hold) bool { return h.Lock == lock && h.Client == rival }); own != nil {
-		evicts := func(h *evidence.Hold) bool { return h.Lock == lock && h != own && h.Claims[0].EndedBy != nil }
-		if !own.To.Happened() && r.FirstHold(evicts) != nil { // It gives back another's claim, so the claims are not the holders.
-			return a
-		}
-		meeting, a.claims, a.enters = own.From, true, worksAlike(r, own, x.SoloOf(1), x.alone)
-	}
-	for _, h := range r.Holds {
-		if h.Lock == lock && h.Client != rival && h.From.Before(meeting) && h.LiveAt(meeting) {
-			a.crowd++
-		}
-	}
-	return a
-}
-
-// worksAlike reports whether a hold has the writes of one in a solo run, and about its length.
-func worksAlike(r *runner.Run, h *evidence.Hold, solo *runner.Run, alone *evidence.Hold) bool {
-	work, _ := workAfterGrant(solo, alone.Lock)
-	isOmitted := func(step *evidence.Request) bool {
-		repeats := func(q *evidence.Request) bool {
-			return q.Client == h.Client && len(q.Effects) > 0 && stepOf(q) == stepOf(step)
-		}
-		return step.Has(evidence.Write) && step.Sent.Before(alone.To) && !slices.ContainsFunc(r.Requests, repeats)
-	}
-	lasts := h.To.Happened() && h.To.At-h.From.At >= (alone.To.At-alone.From.At)/2
-	return lasts && !slices.ContainsFunc(work, isOmitted) && answersAsAlone(r, solo)
 }
 
 // joinSemaphores returns the semaphores of some roles. One on whose capacity they differ is left without a limit.

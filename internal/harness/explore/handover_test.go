@@ -23,7 +23,8 @@ func fairLock(releaseIf string) guesttest.Program {
 			local first = redis.call('zrange', KEYS[2], 0, 0)[1]
 			if first then redis.call('zrem', KEYS[2], first) redis.call('set', KEYS[1], first, 'EX', 10) end
 		end `
-		acquire = "if " + owns + " then return 1 end redis.call('zadd', KEYS[2], 'NX', redis.call('time')[1], ARGV[1])" + advance + "return " + owns
+		acquire = "if " + owns + " then return 1 end redis.call('zadd', KEYS[2], 'NX', redis.call('time')[1], ARGV[1])" +
+			advance + "return " + owns
 	)
 	return func(p proc) {
 		run := func(script string) string { return p.Redis("EVAL", script, 2, "k", "queue", "token-"+p.Name()) }

@@ -16,6 +16,7 @@ import (
 	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
 )
 
@@ -174,7 +175,8 @@ func TestTicketThatIsDrawnApartFromItsRankLetsAThirdIn(t *testing.T) {
 	ranked := func(p proc, limit int) bool {
 		return p.Redis("ZADD", "k", p.Redis("INCR", "tickets"), p.Name()) == "1" && isAtMost(limit-1, p.Redis("ZRANK", "k", p.Name()))
 	}
-	require.Contains(t, testWith(t, experiment.Everyday, limited(ranked, 2, sendMail)).text, "as a holder of k while all its 2 permits are held")
+	o := testWith(t, experiment.Everyday, limited(ranked, 2, sendMail))
+	require.Contains(t, o.text, "as a holder of k while all its 2 permits are held")
 }
 
 func TestFlagForAFilledTokenListIsNoLock(t *testing.T) {
@@ -252,4 +254,33 @@ func TestLoserOfACounterDoesNotMoveUpOnceThatIsDeleted(t *testing.T) {
 	})
 	require.Contains(t, o.rules(rules.Error), "never-expires")
 	require.NotRegexp(t, "overlap-without-fault|releases-foreign-lock", o.text)
+}
+
+func TestSemaphoreBehindABriefMutex(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	guarded := func(countsUnderGuard bool) outcome {
+		return testWith(t, experiment.Everyday, limited(func(p proc, limit int) bool {
+			now, err := strconv.Atoi(p.Redis("EVAL", "return redis.call('time')[1]", 0))
+			hasRoom := func() bool {
+				return isAtMost(limit-1, sendAll(p, fmt.Sprintf("ZREMRANGEBYSCORE k 0 %d; ZCARD k", now-30)))
+			}
+			if err != nil || !countsUnderGuard && !hasRoom() {
+				return false
+			}
+			for range 20 {
+				if recipe.SetNX(p) {
+					enters := (!countsUnderGuard || hasRoom()) && p.Redis("ZADD", "k", now, p.Name()) == "1"
+					recipe.Unlock(p)
+					return enters
+				}
+				p.Sleep(10 * time.Millisecond)
+			}
+			return false
+		}, 3, sendMail))
+	}
+	correct := guarded(true)
+	assert.Equal(t, testreport.Pass, correct.Status)
+	assert.Equal(t, 3, correct.Lock.Permits)
+	assert.Equal(t, []string{"overlap-without-fault"}, guarded(false).rules(rules.Error))
 }

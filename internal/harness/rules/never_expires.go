@@ -40,7 +40,8 @@ func lintPermanentGate(run *judge.Run) []Violation {
 func explainOrphan(_ *judge.Run, l judge.Leftover) *Violation {
 	if l.How == judge.RenewedByOthers {
 		return &Violation{Request: l.Claim.Refresh, Fix: fixCounter, Detail: fmt.Sprintf(
-			"%s dies with a permit of %s. Other clients renew the key's TTL, so it stays taken while they keep coming.", l.Claim.Client(), l.Claim.Key)}
+			"%s dies with a permit of %s. Other clients renew the key's TTL, so it stays taken while they keep coming.",
+			l.Claim.Client(), l.Claim.Key)}
 	}
 	if l.How != judge.Orphaned {
 		return nil
