@@ -59,7 +59,9 @@ func (run *Run) victim(r *evidence.Request, e evidence.Effect) *evidence.Hold {
 // releasesOtherThread reports whether a request releases another hold than h,
 // which a different thread of its process is working under.
 func (run *Run) releasesOtherThread(r *evidence.Request, h *evidence.Hold) bool {
-	if h.To.Before(r.Executed) || h.Shared || h.Permits > 1 {
+	// Neither a count nor a marker says which of a process's permits is given back.
+	isAnyPermit := h.Permits > 1 && (h.Acquired != nil || h.Claims[0].Counter)
+	if h.To.Before(r.Executed) || h.Shared || isAnyPermit {
 		return false
 	}
 	if own := r.Hold; own != nil && own.Acquired == nil { // Without markers, the request itself is the release.
