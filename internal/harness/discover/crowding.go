@@ -57,7 +57,8 @@ func (x crowding) overtakenBy(size int) runner.Case {
 // looksFirst reports whether c2 reads the key before its grant.
 func (x crowding) looksFirst() bool {
 	return slices.ContainsFunc(x.SoloOf(1).Requests, func(q *evidence.Request) bool {
-		return q.Sent.Before(x.alone.Claims[0].Request.Sent) && runner.HasEffectOn(q, x.alone.Lock, evidence.Read)
+		onlyLooks := runner.HasEffectOn(q, x.alone.Lock, evidence.Read) && !runner.HasEffectOn(q, x.alone.Lock, evidence.Grant)
+		return onlyLooks && q.Sent.Before(x.alone.Claims[0].Request.Sent)
 	})
 }
 
@@ -96,7 +97,7 @@ func (d *discovery) pauseCrowd(target *runner.Target, x crowding, c runner.Case)
 
 // admission is what happens to c2 in a case of a [crowding].
 type admission struct {
-	// crowd is the number of holders that it has met.
+	// crowd is the number of claims that it has met. A copy with several tasks may have several.
 	crowd int
 	// claims means that it adds itself to those, and enters that it then works as it does alone.
 	claims, enters bool
@@ -118,8 +119,12 @@ func (d *discovery) admit(x crowding, c runner.Case) (a admission) {
 		}
 		meeting, a.claims, a.enters = own.From, true, worksAlike(r, own, x.SoloOf(1), x.alone)
 	}
-	for _, h := range r.Holds {
-		if h.Lock == lock && h.Client != rival && h.From.Before(meeting) && h.LiveAt(meeting) {
+	isPresent := func(e evidence.Effect) bool {
+		return e.Kind == evidence.Grant && e.Key == lock && e.Claim.LiveAt(meeting)
+	}
+	for _, q := range r.Requests {
+		isOthers := q.Client != rival && q.Service == r.Requests[asks].Service
+		if isOthers && q.Executed.Before(meeting) && slices.ContainsFunc(q.Effects, isPresent) {
 			a.crowd++
 		}
 	}

@@ -63,6 +63,11 @@ func (d *discovery) measureSemaphore(x crowding) (s process.Semaphore, found boo
 			return s, true
 		case a.enters:
 			passed = size
+		case !a.claims && !x.looksFirst(): // Each claim was counted and added in one step, so none is beyond the capacity.
+			s.Permits = a.crowd
+			return s, true
+		case a.crowd > size: // The tasks of a copy have not come one at a time.
+			return s, false
 		default:
 			s.Permits, s.AddsFirst = a.crowd, a.claims
 		}

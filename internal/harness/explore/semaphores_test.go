@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/base/resp"
 	"locksim/internal/experiment"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
@@ -283,4 +284,20 @@ func TestSemaphoreBehindABriefMutex(t *testing.T) {
 	assert.Equal(t, testreport.Pass, correct.Status)
 	assert.Equal(t, 3, correct.Lock.Permits)
 	assert.Equal(t, []string{"overlap-without-fault"}, guarded(false).rules(rules.Error))
+}
+
+func TestCapacityCountsEachPermitOfACopy(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		acquire := func(task string) string {
+			return resp.Strings("EVAL", sweepPermits+addPermitBelow(3), "1", "k", p.Name()+task)
+		}
+		if strings.HasPrefix(p.Exchange("r1:6379", acquire("a")+acquire("b")), ":1") {
+			workUnseen(p)
+		}
+		sendAll(p, "ZREM k @b; ZREM k @a")
+		p.Sleep(time.Second) // That may have returned with the second reply to the pipeline.
+	})
+	require.Equal(t, 3, o.Lock.Permits)
 }
