@@ -61,7 +61,7 @@ func (t *tracker) isSurplus(c *evidence.Claim, at evidence.Moment) bool {
 	if !s.AddsFirst {
 		return false
 	}
-	if c.Counter && !c.LiveAt(at.Next()) { // The count has begun anew without it, so it cannot move up.
+	if c.Counter && !c.LiveAt(at.Next()) { // The counter was reset without it, so it cannot move up.
 		at = c.Request.Executed
 	}
 	ahead := slices.DeleteFunc(slices.Clone(t.keys.entrants), func(other *evidence.Claim) bool {
@@ -71,7 +71,7 @@ func (t *tracker) isSurplus(c *evidence.Claim, at evidence.Moment) bool {
 }
 
 // hasLeftPermit reports whether the last request for a permit has failed, as a release may. Unlike with a mutex, the claim
-// that stays behind does not stop its owner from acquiring anew.
+// that stays behind does not stop its owner from acquiring again.
 func (t *tracker) hasLeftPermit(u *use) bool {
 	if u.Permits <= 1 {
 		return false
