@@ -128,7 +128,7 @@ func twice(round guesttest.Program) guesttest.Program {
 func TestOneTTLForAllPermitsUnderSteadyTraffic(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	renewed := test(t, countedPermits("n <= 2"))
+	renewed := testWith(t, experiment.Everyday, countedPermits("n <= 2"))
 	assert.Equal(t, testreport.Pass, renewed.Status)
 	assert.Contains(t, renewed.rules(rules.Warning), "never-expires")
 	assert.NotRegexp(t, `Not affected by: [^.]*client killed|for at most`, renewed.text)
@@ -160,14 +160,38 @@ func TestLateDecrementLeavesRoomForAnExtraHolder(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
 	const script = "if (redis.call('get', KEYS[1]) or 0) + 0 < 2 then redis.call('incr', KEYS[1]) return redis.call('expire', KEYS[1], 30) end"
-	o := testWith(t, experiment.Pauses, twice(func(p proc) {
+	countsFirst := func(p proc) {
 		if p.Redis("EVAL", script, 1, "k") == "1" {
 			sendMail(p)
 			p.Redis("DECR", "k")
 		}
-	}))
-	require.Contains(t, o.rules(rules.Error), "overlap-after-fault")
-	require.Contains(t, o.text, "A counter is also decremented")
+	}
+	for rule, program := range map[string]guesttest.Program{"overlap-after-fault": countsFirst, "works-without-lock": countedPermits("n <= 2")} {
+		o := testWith(t, experiment.Pauses, program)
+		assert.Equal(t, []string{rule}, o.rules(rules.Error))
+		assert.Contains(t, o.text, "has released a permit that it did not have")
+	}
+}
+
+func TestLimitThatIsTestedForEqualityLetsTheNextClientIn(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, limited(func(p proc, limit int) bool {
+		count, err := strconv.Atoi(onPermits(p, addPermit+countPermits))
+		return err == nil && count != limit+1
+	}, 1, sendMail))
+	require.Equal(t, []string{"works-without-lock"}, o.rules(rules.Error))
+}
+
+func TestClockJumpThatTakesNoPermitExcusesNoExtraHolder(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := test(t, limited(func(p proc, limit int) bool {
+		const add = "redis.call('zadd', KEYS[1], now + redis.call('time')[2] / 1e6, ARGV[1]) "
+		return isAtMost(limit-1, onPermits(p, add+"return redis.call('zrank', KEYS[1], ARGV[1])"))
+	}, 2, sendMail))
+	require.Equal(t, testreport.Fail, o.Status)
+	require.Contains(t, o.text, "By time, a newcomer can rank first")
 }
 
 func TestTicketThatIsDrawnApartFromItsRankLetsAThirdIn(t *testing.T) {
@@ -253,8 +277,7 @@ func TestLoserOfACounterDoesNotMoveUpOnceThatIsDeleted(t *testing.T) {
 			p.Redis("DEL", "k")
 		}
 	})
-	require.Contains(t, o.rules(rules.Error), "never-expires")
-	require.NotRegexp(t, "overlap-without-fault|releases-foreign-lock", o.text)
+	require.Equal(t, []string{"never-expires"}, o.rules(rules.Error))
 }
 
 func TestSemaphoreBehindABriefMutex(t *testing.T) {

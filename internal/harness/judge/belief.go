@@ -82,9 +82,6 @@ func (c *assessment) judgeWorkWithoutLock() {
 			if c.intrudes(r) || slices.Contains(c.Damage, DamagingWrite{r, true}) && c.continuesHold(r) {
 				blame = Bug
 			}
-			if c.countsOtherwise(r) {
-				blame = Limit
-			}
 			c.add(UnlockedWrite{r}, blame, r.Executed)
 		}
 	}

@@ -71,6 +71,9 @@ func (run *Run) HasFault(matches func(fault.Action) bool) bool {
 	return !run.onlyFaults(func(_ history.Event, a fault.Action) bool { return !matches(a) })
 }
 
+// ChangesClock reports whether a fault makes a clock jump or drift.
+func ChangesClock(a fault.Action) bool { return a.Kind.AffectsClock() }
+
 func isPause(e history.Event) bool { return fault.Recorded(e.Value).Kind == fault.KindPause }
 
 func (run *Run) isClient(name string) bool {
@@ -118,8 +121,7 @@ func (run *Run) isDisputed(h *evidence.Hold, needed time.Duration) bool {
 		if c.EndedBy != nil {
 			judges = append(judges, c.EndedBy.Client)
 		}
-		jumps := func(a fault.Action) bool { return a.Kind.AffectsClock() }
-		return end <= needed && !(c.Surrendered() && end == c.Ended.At) && run.concerning(needed, judges...).HasFault(jumps)
+		return end <= needed && !(c.Surrendered() && end == c.Ended.At) && run.concerning(needed, judges...).HasFault(ChangesClock)
 	})
 }
 

@@ -113,8 +113,7 @@ func (run *Run) viewOf(o Overlap) *Run {
 // takesPartIn reports whether a fault has taken one of the holds of an overlap, or another that their clients have relied on meanwhile.
 // A clock that jumps also takes a lock whose key is made from the date.
 func (run *Run) takesPartIn(o Overlap) bool {
-	jumps := func(a fault.Action) bool { return a.Kind.AffectsClock() }
-	if o.Earlier.Granted && o.Later.Granted && !o.Earlier.Covers(o.Later.Claims[0].Key) && run.HasFault(jumps) {
+	if o.Earlier.Granted && o.Later.Granted && !o.Earlier.Covers(o.Later.Claims[0].Key) && run.HasFault(ChangesClock) {
 		return true
 	}
 	return slices.ContainsFunc(run.Holds, func(h *evidence.Hold) bool {
@@ -180,12 +179,11 @@ func (c *assessment) judgeEarlyTakeovers() {
 	isClientClock := func(e history.Event, a fault.Action) bool {
 		return a.Kind == fault.KindPause || a.Kind.AffectsClock() && c.isClient(e.Who)
 	}
-	jumps := func(a fault.Action) bool { return a.Kind.AffectsClock() }
-	if !c.HasFault(jumps) {
+	if !c.HasFault(ChangesClock) {
 		return
 	}
 	for _, o := range c.Overlaps() {
-		if view := c.viewOf(o); !o.Earlier.Granted || !o.Later.Granted || !view.onlyFaults(isClientClock) || !view.HasFault(jumps) {
+		if view := c.viewOf(o); !o.Earlier.Granted || !o.Later.Granted || !view.onlyFaults(isClientClock) || !view.HasFault(ChangesClock) {
 			continue
 		}
 		lease := o.Earlier.Claims[0]

@@ -80,7 +80,8 @@ func (c *assessment) judgeLeftovers() {
 	unused := slices.DeleteFunc(c.stranded(c.Log, c.End, c.Work), c.triedToRelease)
 	for _, claim := range unused {
 		// A client may give up on a grant that comes late, and a reservation waits for another request.
-		if claim.Request.HeldBack <= Jitter && !c.reserves[claim.Request.Shape] {
+		isBehindFault := claim.Joined && !c.undisturbed() // The holder's release might have removed it too.
+		if claim.Request.HeldBack <= Jitter && !c.reserves[claim.Request.Shape] && !isBehindFault {
 			add(Leftover{Claim: claim, How: Unused}, Bug, claim.Request)
 		}
 	}

@@ -3,7 +3,6 @@ package judge
 import (
 	"slices"
 
-	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 )
 
@@ -16,7 +15,7 @@ func (c *assessment) judgeLostPermits() {
 			continue
 		}
 		h := c.semaphoreIn(claim.Key)
-		if h == nil || !h.CanFillUp() || c.HasFault(changesClock) {
+		if h == nil || !h.CanFillUp() || c.HasFault(ChangesClock) {
 			continue
 		}
 		isKeptOut := func(q *evidence.Request) bool {
@@ -43,8 +42,6 @@ func (harms Harms) LosePermit() bool {
 		return isLeftover && l.How == RenewedByOthers
 	})
 }
-
-func changesClock(a fault.Action) bool { return a.Kind.AffectsClock() }
 
 // isFull reports whether a request finds a claim for each permit of a hold's semaphore.
 func (run *Run) isFull(h *evidence.Hold, q *evidence.Request) bool {
@@ -80,12 +77,16 @@ func (run *Run) semaphoreIn(key string) *evidence.Hold {
 	return nil
 }
 
-// countsOtherwise reports whether a writer has added itself to a measured semaphore whose count a fault has upset. Its lack of
-// a permit follows only from the order of arrival, which a clock jump or the late release of a lost permit overrules.
-func (run *Run) countsOtherwise(write *evidence.Request) bool {
-	semaphore := run.SemaphoreOf(write)
-	isLost := func(c *evidence.Claim) bool {
-		return c.Key == semaphore.Lock && c.EndedBy == nil && !c.LiveAt(write.Sent)
+// UnmatchedRelease returns the first request that has made room in a semaphore without giving up a permit of its sender's, or nil.
+func (run *Run) UnmatchedRelease() *evidence.Request {
+	for _, q := range run.Requests {
+		isOwn := func(e evidence.Effect) bool {
+			return e.Kind == evidence.Remove && e.Claim.Client() == q.Client && run.LockKeys.Match(e.Key)
+		}
+		counts := func(x evidence.Change) bool { return x.New != nil && run.LockKeys.Match(x.Key) }
+		if run.IsRelease(q) && slices.ContainsFunc(q.Changes, counts) && !slices.ContainsFunc(q.Effects, isOwn) {
+			return q
+		}
 	}
-	return semaphore != nil && !run.Faultless() && (run.HasFault(changesClock) || slices.ContainsFunc(run.claims(run.Log), isLost))
+	return nil
 }

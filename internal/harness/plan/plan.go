@@ -53,6 +53,7 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 	p.addHandovers()
 	p.addStandby()
 	p.addSteadyTraffic()
+	p.addCrowd()
 
 	hold, contended := t.Solo.Holds[0], t.Contended
 	for _, r := range places {

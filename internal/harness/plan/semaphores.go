@@ -32,3 +32,67 @@ func (p *collector) addSteadyTraffic() {
 	afterDeath(ttl*4/5, ttl*8/5)
 	afterDeath(ttl-min(h.To.At-h.From.At, ttl)/2, ttl+2*runner.Hop)
 }
+
+// permit returns the solo run's first hold of a semaphore whose capacity is known, or nil.
+func (t *Planner) permit() *evidence.Hold {
+	return t.Solo.FirstHold(func(h *evidence.Hold) bool { return 0 < h.Permits && h.Permits < runner.MaxClients })
+}
+
+// withCrowd adds to a case one rival more than a semaphore has permits.
+func (t *Planner) withCrowd(c runner.Case, h *evidence.Hold, arrival time.Duration) runner.Case {
+	c = t.WithRival(t.WithRivals(c, h.Lock, arrival), h.Lock, arrival+time.Duration(t.Rivals)*runner.Hop/10)
+	c.Extra = true
+	return c
+}
+
+// addCrowd lets two clients too many come at once. A count is then beyond the limit, and not just at it.
+func (p *collector) addCrowd() {
+	h := p.permit()
+	if h == nil {
+		return
+	}
+	p.add(experiment.Contention, func(w *tester) {
+		r := w.Try(p.withCrowd(w.Solo.Case, h, h.From.At))
+		r.Contended = r.RivalActive(h.Client, h.From.At, r.End)
+	})
+}
+
+// SparePermits returns an experiment for the first run in which each kind of fault leads to a release without a permit.
+// The room that this makes shows only to a crowd that comes once the others have left.
+func (t *Planner) SparePermits(first []Outcome) (experiments []Experiment) {
+	h := t.permit()
+	if h == nil {
+		return nil
+	}
+	seen := map[fault.Kind]bool{}
+	for _, result := range first {
+		for _, r := range result.Runs {
+			release := r.UnmatchedRelease()
+			if release == nil || !r.IsWhole() || seen[firstKind(r)] {
+				continue
+			}
+			seen[firstKind(r)] = true
+			c := t.withCrowd(r.Case, h, vacantAfter(r, release.Executed.At)+2*runner.Hop)
+			experiments = append(experiments, Experiment{run: func(w *tester) { w.Try(c) }})
+		}
+	}
+	return experiments
+}
+
+// firstKind returns the kind of a run's first fault, or the zero value.
+func firstKind(r *runner.Run) (kind fault.Kind) {
+	if r.Faultless() {
+		return kind
+	}
+	return fault.Recorded(r.Faults[0].Value).Kind
+}
+
+// vacantAfter returns the end of the holds that follow one another closely from some time on.
+func vacantAfter(r *runner.Run, at time.Duration) time.Duration {
+	for _, h := range r.Holds {
+		if h.From.At <= at+judge.Jitter {
+			at = max(at, h.Done.At)
+		}
+	}
+	return at
+}

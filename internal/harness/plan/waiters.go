@@ -45,6 +45,11 @@ func (p *collector) addReleaseAfter(claim *evidence.Claim, arrival time.Duration
 // killBeforeWaiter kills a holder while a rival waits, whose requests may keep the dead key alive.
 func (w *tester) killBeforeWaiter(hold *evidence.Hold) {
 	c := w.Contended.Case.At(w.Solo.AtWork(hold)+runner.Hop/10, fault.Kill(hold.Client))
+	for _, h := range w.Contended.Holds { // With a semaphore, it waits only if the other holders die too.
+		if h.CanFillUp() && h.Lock == hold.Lock && h.Client != hold.Client && h.From.At < hold.To.At {
+			c = c.At(w.Contended.AtWork(h)+runner.Hop/10, fault.Kill(h.Client))
+		}
+	}
 	if c.Horizon = hold.From.At + w.Lease + w.Tail; len(w.Baseline.Woken) > 0 {
 		c.Horizon += 2 * judge.MaxStall(w.Lease)
 	}
@@ -57,6 +62,27 @@ func (w *tester) killBeforeWaiter(hold *evidence.Hold) {
 		keptAlive := claim.TTL > 0 && claim.Expires > claim.Refresh.Executed.At+claim.TTL+w.Lease/2
 		w.report.Stuck = w.report.Stuck || keptAlive
 	}
+	w.challengeWaiter(r, r.Holds[0])
+}
+
+// challengeWaiter sends rivals once a waiter has outlasted a dead holder. If it has read the clock before its wait, its
+// lease is over by then. That cannot be where the server counts the TTL.
+func (w *tester) challengeWaiter(r *runner.Run, dead *evidence.Hold) {
+	next := r.FirstHold(func(h *evidence.Hold) bool {
+		return h.Lock == dead.Lock && h.Granted && h.From.At > dead.From.At+w.Lease/2
+	})
+	if next == nil || !dead.Granted {
+		return
+	}
+	arrival := r.AtWork(next)
+	if exposed, from := r.Exposure(next.Client); exposed == next {
+		arrival = from
+	} else if dead.Claims[0].EndedBy == nil || next.Traits().Expiry == evidence.ObservedTTL {
+		return
+	}
+	c := w.WithRivals(r.Case, next.Lock, arrival+runner.Hop/2)
+	c.Extra = true
+	w.Try(c).Contended = r.Contended
 }
 
 // addLongWait pauses the holder before a write until its waiter has given up, but not until it loses the lock. The wait

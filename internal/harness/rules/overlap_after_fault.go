@@ -34,6 +34,8 @@ func explainOverlapAfterFault(run *judge.Run, o judge.Overlap) *Violation {
 		v.Detail += fmt.Sprintf(" %s has deleted its own key too early.", first.Client)
 	case inheritsExpiry(run, o):
 		explainInheritedExpiry(v, o)
+	case expired(o) && countsFromWait(run, first.Claims[0], first.Claims[0].TTL):
+		explainStaleExpiry(run, v, first.Claims[0])
 	case expired(o):
 		v.Request = lastRequestFor(run, first, first.Claims[0])
 		over := "The fault is over long before the lease"
@@ -41,9 +43,8 @@ func explainOverlapAfterFault(run *judge.Run, o judge.Overlap) *Violation {
 			over, v.Fix = "The fault was over before this hold began", "keep the state of a hold with that hold, so that the next one starts afresh."
 		}
 		v.Detail += fmt.Sprintf(" %s, but %s lets the lease expire and works on.", over, first.Client)
-	case second.Permits > 1 && second.Granted && second.Claims[0].Counter:
-		v.Fix = fixCounter
-		v.Detail += " A counter is also decremented by a client whose increment has failed or expired."
+	case second.Permits > 0 && second.Granted && second.Claims[0].Joined:
+		explainExtraHolder(run, v, second.From)
 	default:
 		v.Fix = "treat an error, a timeout and a refusal alike as \"not acquired\", and acquire in one atomic step."
 	}
@@ -59,5 +60,3 @@ func lastRequestFor(run *judge.Run, h *evidence.Hold, c *evidence.Claim) *eviden
 	}
 	return c.Refresh
 }
-
-const fixCounter = "give each holder a member of a sorted set, with the time as its score, and remove the old ones in each acquire."

@@ -36,6 +36,8 @@ func explainOverlapWithoutFault(run *judge.Run, o judge.Overlap) *Violation {
 		v.Fix = first.Traits().Fixes[OverlapWithoutFault]
 	case inheritsExpiry(run, o):
 		explainInheritedExpiry(v, o)
+	case expired(o) && countsFromWait(run, first.Claims[0], first.Claims[0].TTL):
+		explainStaleExpiry(run, v, first.Claims[0])
 	case outlasted:
 		v.Request, v.Fix = o.Lapsed().Refresh, "check the TTL's unit, and make it outlast the work by seconds."
 		v.Detail += fmt.Sprintf(" The TTL is %s, so a delay of %s outlasts it, as any scheduler or garbage collector causes.",
@@ -51,7 +53,7 @@ func explainOverlapWithoutFault(run *judge.Run, o judge.Overlap) *Violation {
 		v.Detail += fmt.Sprintf(" They use different keys: %s and %s.", first.Claims[0].Key, second.Claims[0].Key)
 		v.Fix = fixKeys
 	case second.Permits > 1:
-		v.Fix = fixCount
+		explainExtraHolder(run, v, second.From)
 	case o.MayBeShared() && !first.Shared && !second.Shared:
 		v.Detail += " If the lock is meant to be shared, add mode=read or permits=N to the markers."
 	}
@@ -67,17 +69,4 @@ func describeOverlap(o judge.Overlap) string {
 	default:
 		return fmt.Sprintf("%s acquires %s while %s holds it.", second.Client, second.Lock, first.Client)
 	}
-}
-
-const fixCount = "count the holders and add the new one in one atomic step, such as a Lua script."
-
-// inheritsExpiry reports whether the earlier holder of a semaphore has got only the rest of another's TTL.
-func inheritsExpiry(run *judge.Run, o judge.Overlap) bool {
-	return o.Later.CanFillUp() && expired(o) && o.Earlier.Claims[0].Joined && o.Earlier.Claims[0].TTL < run.Lease
-}
-
-func explainInheritedExpiry(v *Violation, o judge.Overlap) {
-	v.Request, v.Fix = o.Earlier.Claims[0].Request, fixCounter
-	v.Detail += fmt.Sprintf(" The key keeps the TTL of its first holder, and expires %s after %s has acquired.",
-		Duration(o.Earlier.Claims[0].TTL), o.Earlier.Client)
 }

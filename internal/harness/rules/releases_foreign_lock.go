@@ -19,7 +19,7 @@ Taking over the stale key of a paused, partitioned or dead holder is not a findi
 	explain: naming(explainForeignRelease),
 }
 
-func explainForeignRelease(_ *judge.Run, x judge.Interference) *Violation {
+func explainForeignRelease(run *judge.Run, x judge.Interference) *Violation {
 	if x.Renews {
 		return nil
 	}
@@ -30,5 +30,9 @@ func explainForeignRelease(_ *judge.Run, x judge.Interference) *Violation {
 	if x.Overwrites {
 		verb = "overwrites"
 	}
-	return &Violation{Request: x.Request, Detail: fmt.Sprintf("%s %s %s while %s holds it.", x.Request.Client, verb, x.Effect.Key, holder)}
+	v := &Violation{Request: x.Request, Detail: fmt.Sprintf("%s %s %s while %s holds it.", x.Request.Client, verb, x.Effect.Key, holder)}
+	if isTakenAsExpired(run, x) {
+		explainStaleExpiry(run, v, x.Effect.Claim)
+	}
+	return v
 }

@@ -121,8 +121,9 @@ func explainUnlockedWrite(run *judge.Run, u judge.UnlockedWrite) *Violation {
 	case last.Failed || !last.Received.Happened():
 		v.Relation, v.Detail = "the failed request for the lock", v.Detail+" Its last request for the lock failed."
 	case semaphore != nil && semaphore.CanFillUp():
-		v.Relation, v.Fix = "the count", fixCount
+		v.Relation = "the count"
 		v.Detail = fmt.Sprintf("%s goes on as a holder of %s while all its %d permits are held.", write.Client, semaphore.Lock, semaphore.Permits)
+		explainExtraHolder(run, v, write.Sent)
 	default:
 		v.Relation = "the last request for the lock"
 	}

@@ -163,6 +163,9 @@ func (r *Result) limits() string {
 	if faults := matching(func(f Fault) bool { return f.Repeated }); len(faults) > 0 {
 		return sentence(faults, "repeat an effect of --once", "")
 	}
+	if faults := matching(func(f Fault) bool { return f.TwoHolders }); len(faults) > 0 && r.Lock.Permits > 1 {
+		return sentence(faults, fmt.Sprintf("give more than %d holders", r.Lock.Permits), "")
+	}
 	if faults := matching(func(f Fault) bool { return f.Data == experiment.AtRisk }); len(faults) > 0 {
 		return sentence(faults, "give two holders", " The data was intact, but is at risk."+refuse)
 	}

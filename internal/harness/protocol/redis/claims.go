@@ -147,7 +147,7 @@ func (c *change) replace(previous []*claim, members []string) {
 // count handles a counter. An increment is a claim, and a decrement gives one back. It does not undo the setting of a
 // value, unless that has added a member, as a re-entrant lock adds its owner with a count of 1.
 func (c *change) count(before, after string, members []string) {
-	if number(after) > number(before) || before == "" {
+	if number(after) > number(before) || before == "" && number(after) == 0 {
 		c.grant(members).Counter = len(members) == 0 || before != ""
 		return
 	}

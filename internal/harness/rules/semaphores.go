@@ -1,0 +1,41 @@
+package rules
+
+import (
+	"fmt"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
+)
+
+// This file explains how a semaphore has got a holder too many, whichever rule reports that.
+
+const (
+	fixCount   = "count the holders and add the new one in one atomic step, such as a Lua script, and refuse any count beyond the limit."
+	fixCounter = "give each holder a member of a sorted set, with the time as its score, and remove the old ones in each acquire."
+)
+
+// explainExtraHolder adds the cause to a violation that shows at some moment.
+func explainExtraHolder(run *judge.Run, v *Violation, at evidence.Moment) {
+	switch release := run.UnmatchedRelease(); {
+	case release != nil && release.Executed.Before(at):
+		v.Related, v.Relation = v.Request, "the extra holder"
+		v.Request, v.Fix = release, fixCounter
+		v.Detail += fmt.Sprintf(" %s has released a permit that it did not have, or no longer had, which leaves one too many.", release.Client)
+	case run.HasFault(judge.ChangesClock):
+		v.Fix = "count the holders, or rank them by a counter. By time, a newcomer can rank first."
+		v.Detail += " A clock has jumped."
+	default:
+		v.Fix = fixCount
+	}
+}
+
+// inheritsExpiry reports whether the earlier holder of a semaphore has got only the rest of another's TTL.
+func inheritsExpiry(run *judge.Run, o judge.Overlap) bool {
+	return o.Later.CanFillUp() && expired(o) && o.Earlier.Claims[0].Joined && o.Earlier.Claims[0].TTL < run.Lease
+}
+
+func explainInheritedExpiry(v *Violation, o judge.Overlap) {
+	v.Request, v.Fix = o.Earlier.Claims[0].Request, fixCounter
+	v.Detail += fmt.Sprintf(" The key keeps the TTL of its first holder, and expires %s after %s has acquired.",
+		Duration(o.Earlier.Claims[0].TTL), o.Earlier.Client)
+}
