@@ -57,6 +57,9 @@ func (s *session) blockingPop(name string, args []string) Reply {
 	if seconds > 0 {
 		timeout = max(timeout, time.Nanosecond)
 	}
+	if blocks := s.queue[0].Blocks; blocks != nil {
+		blocks()
+	}
 	s.block(timeout, retry)
 	return ""
 }

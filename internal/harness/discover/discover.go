@@ -259,6 +259,9 @@ func (d *discovery) learn() (bool, error) {
 	if d.skipsLongLook && r.Err == nil && r.End > d.TriggerDelay+firstLook { // Its repeats have to be as long.
 		r = d.observe(0, 0)
 	}
+	if d.learnPool(r) {
+		r = d.observe(0, 0)
+	}
 	if d.cannotWork(r) || d.describeBorrowedLock(r) {
 		return false, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/runner"
 )
 
@@ -18,9 +19,9 @@ func (d *discovery) learnQueue(solo *runner.Run) bool {
 	var fetches []string
 	queueCode := map[string]bool{}
 	for i, take := range solo.Requests {
-		lender, _ := loanOf(take, solo.Requests[i+1:])
+		lender := loanOf(take, solo.Requests[i+1:]).item.Key
 		for _, effect := range take.Effects {
-			if !effect.Takes || effect.Key == lender {
+			if !effect.Takes || effect.Key == lender || protocol.PoolSize(d.Program.Protocol, effect.Key) > 0 {
 				continue
 			}
 			add := firstAddition(slices.Concat(solo.SetupRequests, solo.Requests), effect.Key)

@@ -1,7 +1,6 @@
 package discover
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -74,22 +73,14 @@ func isInFlight(r *runner.Run, c *evidence.Claim) bool {
 		return false
 	}
 	return slices.ContainsFunc(c.Request.Changes, func(taken evidence.Change) bool {
-		ends := func(x evidence.Change) bool { return x.Key == c.Key && entryOf(x) == entryOf(taken) && x.New == nil }
+		ends := func(x evidence.Change) bool { return x.Key == c.Key && x.Entry() == taken.Entry() && x.New == nil }
 		adds := func(x evidence.Change) bool {
-			return x.Key == taken.Key && entryOf(x) == entryOf(taken) && x.New != nil
+			return x.Key == taken.Key && x.Entry() == taken.Entry() && x.New != nil
 		}
-		return taken.New == nil && entryOf(taken) != "" && taken.Key != c.Key && slices.ContainsFunc(c.EndedBy.Changes, ends) &&
+		return taken.New == nil && taken.Entry() != "" && taken.Key != c.Key && slices.ContainsFunc(c.EndedBy.Changes, ends) &&
 			!slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
 				isProducer := r.Spec.IsUnasked(c.Request) && !r.Spec.IsUnasked(q)
 				return !isProducer && slices.ContainsFunc(q.Changes, adds)
 			})
 	})
-}
-
-// entryOf returns the item or the member that a change adds or removes, or "".
-func entryOf(c evidence.Change) string {
-	if item := cmp.Or(c.Old, c.New); c.Kind == evidence.Item && item != nil {
-		return *item
-	}
-	return c.Member
 }

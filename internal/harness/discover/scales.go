@@ -51,8 +51,12 @@ func (d *discovery) measure() {
 // factor of two. Its expiry may be in its value, or tied to a session. The
 // result is 0 if it never expires.
 func (d *discovery) measureLease(h *evidence.Hold) time.Duration {
+	death := runner.FirstGrant
+	if h.Granted && h.Claims[0].Borrowed && h.To.Happened() { // It may have yet to note the time.
+		death = fault.At((h.From.At + h.To.At) / 2)
+	}
 	takenOverAfter := func(wait time.Duration) bool {
-		c := d.WithRivals(d.Solo.Case.With(runner.FirstGrant.Do(fault.Kill("c1"))), h.Lock, h.From.At+wait)
+		c := d.WithRivals(d.Solo.Case.With(death.Do(fault.Kill("c1"))), h.Lock, h.From.At+wait)
 		c.Horizon = h.From.At + wait + d.Contenders[0].Lead(h.Lock) - d.TriggerDelay + time.Second/4
 		return len(d.Simulate(&d.Target, c, runner.MaxEvents).Holds) >= 1+max(1, h.Permits)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/runner"
 )
 
@@ -53,6 +54,10 @@ func mayBeSemaphore(solo *runner.Run, h *evidence.Hold) bool {
 // measureSemaphore finds the smallest crowd that keeps a rival from a lock.
 func (d *discovery) measureSemaphore(x crowding) (s process.Semaphore, found bool) {
 	s.Family = evidence.Family(x.hold.Lock)
+	if c := x.hold.Claims[0]; c.Borrowed && !c.Counter { // Nobody gets a token that is not there.
+		s.Permits = protocol.PoolSize(d.Program.Protocol, c.Key)
+		return s, true
+	}
 	// A rival gets past a crowd of size passed. The sizes double until it does not, and are then bisected.
 	for passed, size := 0, 1; s.Permits != passed+1; {
 		switch a := d.admit(x, x.behind(size)); {

@@ -1,6 +1,9 @@
 package evidence
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // Change is what a request has made of one record. The changes of a run add up to the difference
 // between its first data and its last, at no cost for the data that stays.
@@ -14,6 +17,14 @@ type Change struct {
 	Old, New *string
 	// Increments means that the server has added to a number.
 	Increments bool
+}
+
+// Entry returns the item or the member that the change adds or removes, or "".
+func (c Change) Entry() string {
+	if item := cmp.Or(c.Old, c.New); c.Kind == Item && item != nil {
+		return *item
+	}
+	return c.Member
 }
 
 // RecordKind is how a record is found again.

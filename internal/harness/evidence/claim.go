@@ -34,6 +34,8 @@ type Claim struct {
 	Lapses bool
 	// Counter reports that the claim is an increment of a number.
 	Counter bool
+	// Borrowed reports that the claim is a token which its owner has taken out of the key, or its decrement of a number.
+	Borrowed bool
 	// Joined reports that the key had the claims of other clients or jobs, which stayed.
 	Joined bool
 	// Auxiliary reports that the claim only guarded the change of another claim.

@@ -14,7 +14,7 @@ import (
 	"locksim/internal/testing/thorough"
 )
 
-func TestBorrowedTokenIsNeitherAJobNorAClaim(t *testing.T) {
+func TestBorrowedTokenIsTheLockUnlessThereIsAnother(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
 	borrowing := func(returnsTo string, work func(proc)) outcome {
@@ -26,11 +26,11 @@ func TestBorrowedTokenIsNeitherAJobNorAClaim(t *testing.T) {
 		}, seededWith("RPUSH", "free", "a", "b"), seededWith("SET", "n", 0))
 	}
 	add := func(p proc) { p.Redis("SET", "n", countOf(p)+1) }
-	require.Regexp(t, `(?s)^INCONCLUSIVE.*a token in free as a lock`, borrowing("free", add).text)
+	require.Regexp(t, `(?s)^FAIL.*Lock: free, 2 permits.*lost-update`, borrowing("free", add).text)
 	locked := borrowing("free", func(p proc) { whileLocked(p, func() { add(p) }) })
 	require.Regexp(t, `(?s)^PASS.*the use of free as a lock`, locked.text)
 	require.Empty(t, locked.Findings)
-	require.NotContains(t, borrowing("done", add).text, "a token in")
+	require.NotContains(t, borrowing("done", add).text, "Lock: free")
 }
 
 func TestFieldThatIsSwappedAndCountedDownIsNoLock(t *testing.T) {
@@ -120,5 +120,19 @@ func TestQuotaThatARivalSharesIsNoLock(t *testing.T) {
 				require.Equal(t, []string{"quota"}, limiting(t, 1, works).Lock.Keys)
 			}
 		})
+	}
+}
+
+func TestScriptNeedNotDeclareItsLock(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for condition, want := range map[string]string{"redis.call('get', 'k') == ARGV[1]": "^PASS", "true": "^FAIL.*releases-foreign-lock"} {
+		o := testWith(t, experiment.Pauses, func(p proc) {
+			if p.Redis("EVAL", "return redis.call('set', 'k', ARGV[1], 'NX', 'EX', 10)", 0, p.Name()) == "OK" {
+				sendMail(p)
+				p.Redis("EVAL", "if "+condition+" then redis.call('del', 'k') end", 0, p.Name())
+			}
+		})
+		require.Regexp(t, want, o.text)
 	}
 }

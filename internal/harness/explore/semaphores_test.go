@@ -149,6 +149,8 @@ func TestLostPermitIsALimitButAnIgnoredErrorIsABug(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
 	assert.Equal(t, testreport.Pass, test(t, twice(limited(addThenCount, 2, sendMail))).Status)
+	brief, _ := testWith(t, experiment.Pauses, limited(takePermit, 2, sendMail)).brief(t)
+	assert.Regexp(t, "^PASS.*can give more than 2 holders", brief)
 	failsOpen := func(p proc, limit int) bool {
 		reply := onPermits(p, addPermit+countPermits)
 		return reply == guesttest.Failed || isAtMost(limit, reply)
@@ -202,21 +204,6 @@ func TestTicketThatIsDrawnApartFromItsRankLetsAThirdIn(t *testing.T) {
 	}
 	o := testWith(t, experiment.Everyday, limited(ranked, 2, sendMail))
 	require.Contains(t, o.text, "as a holder of k while all its 2 permits are held")
-}
-
-func TestFlagForAFilledTokenListIsNoLock(t *testing.T) {
-	t.Parallel()
-	o := test(t, func(p proc) {
-		if sendAll(p, "SET filled 1 NX EX 30") == "OK" {
-			sendAll(p, "RPUSH tokens a b")
-		}
-		if token := p.Redis("LPOP", "tokens"); token != "nil" {
-			sendMail(p)
-			p.Redis("RPUSH", "tokens", token)
-		}
-	})
-	require.Equal(t, testreport.Inconclusive, o.Status)
-	require.Contains(t, o.text, "a token in tokens as a lock")
 }
 
 func TestRoutesShareASemaphoreOnlyIfTheyAgreeOnItsCapacity(t *testing.T) {

@@ -113,7 +113,8 @@ func (run *Run) isDisputed(h *evidence.Hold, needed time.Duration) bool {
 	splits := func(a fault.Action) bool {
 		return a.Kind == fault.KindTakeover || a.Kind.CrashesServer() && (h.Traits().Quorum == evidence.Consensus || run.losesCommits())
 	}
-	return own.HasFault(splits) || slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool {
+	forgetsLoan := h.Granted && h.Claims[0].Borrowed && own.HasFault(DestroysData) // No key shows whether the server knows of it.
+	return own.HasFault(splits) || forgetsLoan || slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool {
 		end, judges := c.Expires, []string{h.Client}
 		if c.Ended.Happened() && c.Ended.At < end {
 			end = c.Ended.At

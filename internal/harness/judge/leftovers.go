@@ -167,10 +167,11 @@ func (c *assessment) judgeOrphans() {
 		}
 		onKey := func(e evidence.Effect) bool { return e.Key == claim.Key }
 		meets := func(q *evidence.Request) bool {
-			return q.Executed.At >= died.At+Eternity && slices.ContainsFunc(q.Effects, onKey)
+			waits := claim.Borrowed && slices.Contains(q.Keys, claim.Key) && q.Blocked.At >= died.At+Eternity
+			return waits || q.Executed.At >= died.At+Eternity && slices.ContainsFunc(q.Effects, onKey)
 		}
 		if i := slices.IndexFunc(c.Requests, meets); i >= 0 {
-			c.add(Leftover{Claim: claim, How: Orphaned, Request: c.Requests[i]}, Bug, c.Requests[i].Executed)
+			c.add(Leftover{Claim: claim, How: Orphaned, Request: c.Requests[i]}, Bug, cmp.Or(c.Requests[i].Executed, c.Requests[i].Blocked))
 		}
 	}
 }
@@ -227,7 +228,7 @@ func (c *assessment) judgeSkippedReleases() {
 		tends := func(q *evidence.Request) bool {
 			meanwhile := q.Client == h.Client && began <= q.Sent.At && q.Sent.At <= claim.Expires
 			hasBegun := q.Hold == h && q.Sent.At < began && c.IsRelease(q) // It may have to load its script first.
-			return hasBegun || meanwhile && (h.Concerns(q) && !c.IsAcquire(q) || c.IsRelease(q)) && !c.inLaterExchange(q, claim.Request)
+			return hasBegun || meanwhile && (h.Concerns(q) && !c.IsAcquire(q) || c.IsRelease(q)) && !c.InLaterExchange(q, claim.Request)
 		}
 		if at := c.movedOnFrom(claim); at.Happened() && !slices.ContainsFunc(c.Requests, tends) {
 			c.add(skipped, Unknown, at)
@@ -235,8 +236,8 @@ func (c *assessment) judgeSkippedReleases() {
 	}
 }
 
-// inLaterExchange reports whether a request is sent for another HTTP request than an earlier one, such as its retry.
-func (run *Run) inLaterExchange(q, earlier *evidence.Request) bool {
+// InLaterExchange reports whether a request is sent for another HTTP request than an earlier one, such as its retry.
+func (run *Run) InLaterExchange(q, earlier *evidence.Request) bool {
 	x := run.ExchangeAt(q.Client, q.Sent)
 	return x != nil && earlier.Sent.Before(x.Sent)
 }

@@ -101,7 +101,7 @@ func (run *Run) removalByLoser(write *evidence.Request) (Interference, bool) {
 func (run *Run) takesOverStale(r *evidence.Request, e evidence.Effect) bool {
 	// A release may sweep out stale entries beside its own, but it is no attempt to take over.
 	removesOwn := func(x evidence.Effect) bool { return x.Kind == evidence.Remove && x.Claim.Client() == r.Client }
-	if e.Claim.Client() == r.Client || run.IsRelease(r) && !slices.ContainsFunc(r.Effects, removesOwn) {
+	if e.Claim.Client() == r.Client || run.IsRelease(r) && !slices.ContainsFunc(r.Effects, removesOwn) && !run.clearsWay(r, e) {
 		return false
 	}
 	age := e.Age
@@ -111,8 +111,20 @@ func (run *Run) takesOverStale(r *evidence.Request, e evidence.Effect) bool {
 	}
 	aged := age >= time.Second || run.Lease > 0 && age >= run.Lease/4
 	return slices.ContainsFunc(run.concerning(r.Executed.At, r.Client, e.Claim.Client()).Faults, func(f history.Event) bool {
-		return fault.Recorded(f.Value).Kind.AffectsClock() || aged && f.Who != r.Client && f.Peer != r.Client
+		a := fault.Recorded(f.Value)
+		return ChangesClock(a) || e.Claim.Borrowed && DestroysData(a) || aged && f.Who != r.Client && f.Peer != r.Client
 	})
+}
+
+// clearsWay reports whether a client without the lock removes a claim that is old enough to have expired, and goes on to
+// acquire. A library may do that with the code of its release.
+func (run *Run) clearsWay(r *evidence.Request, e evidence.Effect) bool {
+	acquires := func(q *evidence.Request) bool {
+		return r.Sent.Before(q.Sent) && run.IsAcquire(q) && run.inOneJob(q, r)
+	}
+	isOld := e.Claim.TTL == 0 && run.Lease > 0 && e.Age >= run.Lease/2 // The baseline's lease is right within a factor of two.
+	isCutShort := !run.concerning(run.End, r.Client).Faultless()
+	return r.Hold == nil && r.Phase != evidence.Releasing && isOld && (isCutShort || slices.ContainsFunc(run.Requests, acquires))
 }
 
 // pauseBefore returns the length of the pause from which the sender of a request had just woken, or 0.

@@ -54,6 +54,7 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 	p.addStandby()
 	p.addSteadyTraffic()
 	p.addCrowd()
+	p.addLateCrowd()
 
 	hold, contended := t.Solo.Holds[0], t.Contended
 	for _, r := range places {

@@ -96,3 +96,13 @@ func vacantAfter(r *runner.Run, at time.Duration) time.Duration {
 	}
 	return at
 }
+
+// addLateCrowd lets a crowd find a pool that has been idle for long. It may be filled again, on top of what it has.
+func (p *collector) addLateCrowd() {
+	h := p.permit()
+	if h == nil || !h.Granted || !h.Claims[0].Borrowed || !p.Solo.Exited(h.Client).Happened() {
+		return
+	}
+	c := p.withCrowd(p.Solo.Case, h, h.From.At+judge.Eternity)
+	p.experiments = append(p.experiments, Experiment{run: func(w *tester) { w.Try(c) }})
+}

@@ -46,6 +46,10 @@ func explainOrphan(_ *judge.Run, l judge.Leftover) *Violation {
 	if l.How != judge.Orphaned {
 		return nil
 	}
+	if l.Claim.Borrowed {
+		return &Violation{Request: l.Claim.Request, Fix: fixCounter,
+			Detail: fmt.Sprintf("%s dies with a permit that it has taken out of %s. A day later that is still missing.", l.Claim.Client(), l.Claim.Key)}
+	}
 	ttl, fix := "no TTL", ""
 	if l.Claim.StatedTTL > 0 {
 		ttl, fix = "a TTL of over five years", "use a TTL not much longer than the work, or a short one that is renewed."

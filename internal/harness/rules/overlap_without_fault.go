@@ -52,7 +52,7 @@ func explainOverlapWithoutFault(run *judge.Run, o judge.Overlap) *Violation {
 	case first.Claims[0].Key != second.Claims[0].Key:
 		v.Detail += fmt.Sprintf(" They use different keys: %s and %s.", first.Claims[0].Key, second.Claims[0].Key)
 		v.Fix = fixKeys
-	case second.Permits > 1:
+	case second.Permits > 1 || second.Claims[0].Borrowed:
 		explainExtraHolder(run, v, second.From)
 	case o.MayBeShared() && !first.Shared && !second.Shared:
 		v.Detail += " If the lock is meant to be shared, add mode=read or permits=N to the markers."

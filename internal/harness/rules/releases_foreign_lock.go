@@ -31,6 +31,9 @@ func explainForeignRelease(run *judge.Run, x judge.Interference) *Violation {
 		verb = "overwrites"
 	}
 	v := &Violation{Request: x.Request, Detail: fmt.Sprintf("%s %s %s while %s holds it.", x.Request.Client, verb, x.Effect.Key, holder)}
+	if x.Effect.Claim.Borrowed {
+		v.Detail, v.Fix = fmt.Sprintf("%s puts a permit into %s that %s still holds.", x.Request.Client, x.Effect.Key, holder), fixPool
+	}
 	if isTakenAsExpired(run, x) {
 		explainStaleExpiry(run, v, x.Effect.Claim)
 	}

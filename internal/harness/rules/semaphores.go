@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
@@ -11,6 +12,7 @@ import (
 
 const (
 	fixCount   = "count the holders and add the new one in one atomic step, such as a Lua script, and refuse any count beyond the limit."
+	fixPool    = "fill the pool only once. Record the holder in the script that takes a permit, and check it in the one that puts it back."
 	fixCounter = "give each holder a member of a sorted set, with the time as its score, and remove the old ones in each acquire."
 )
 
@@ -21,12 +23,18 @@ func explainExtraHolder(run *judge.Run, v *Violation, at evidence.Moment) {
 		v.Related, v.Relation = v.Request, "the extra holder"
 		v.Request, v.Fix = release, fixCounter
 		v.Detail += fmt.Sprintf(" %s has released a permit that it did not have, or no longer had, which leaves one too many.", release.Client)
+	case slices.ContainsFunc(v.Request.Effects, takesToken):
+		v.Fix = fixPool
 	case run.HasFault(judge.ChangesClock):
 		v.Fix = "count the holders, or rank them by a counter. By time, a newcomer can rank first."
 		v.Detail += " A clock has jumped."
 	default:
 		v.Fix = fixCount
 	}
+}
+
+func takesToken(e evidence.Effect) bool {
+	return e.Kind == evidence.Grant && e.Claim.Borrowed && !e.Claim.Counter
 }
 
 // inheritsExpiry reports whether the earlier holder of a semaphore has got only the rest of another's TTL.

@@ -30,6 +30,8 @@ type Command struct {
 	Delay time.Duration
 	// Edit returns the reply to send in place of the node's. It may be nil.
 	Edit func(Result) string
+	// Blocks is called when a pop begins to wait. It may be nil.
+	Blocks func()
 	// Done is called when the node has the reply. It may be nil.
 	Done func(Result)
 }

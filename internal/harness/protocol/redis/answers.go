@@ -1,6 +1,9 @@
 package redis
 
-import "strconv"
+import (
+	"strconv"
+	"strings"
+)
 
 // A program may compare a number with 0, with 1 or with a limit.
 var (
@@ -12,7 +15,11 @@ var (
 const crowd = "a crowd"
 
 // refusalsOf returns the [evidence.Question.Refusals] of a command. Those of a script or an ordered listing could be anything.
-func refusalsOf(name string) []string {
+func refusalsOf(args []string) []string {
+	name := strings.ToUpper(args[0])
+	if name == "INCRBY" && strings.HasPrefix(args[len(args)-1], "-") {
+		name = "DECRBY"
+	}
 	switch name {
 	case "SET", "SETEX", "PSETEX", "HMSET":
 		return notSet
@@ -20,6 +27,8 @@ func refusalsOf(name string) []string {
 		"EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT", "ZREMRANGEBYSCORE", "INCRBYFLOAT", "HINCRBYFLOAT", "GET",
 		"ZRANK", "ZREVRANK", "ZINTERSTORE":
 		return otherNumbers
+	case "DECR", "DECRBY":
+		return []string{"-1"}
 	case "SMEMBERS":
 		return []string{crowd}
 	}

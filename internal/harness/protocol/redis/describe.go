@@ -22,6 +22,11 @@ func (c *conn) describe(args []string, from guest.Caller) *evidence.Request {
 	name, keys := strings.ToUpper(args[0]), redis.Command(args).Keys()
 	r := &evidence.Request{Server: c.stream.Server().Name(), Service: c.endpoint.Name, Caller: from,
 		Keys: keys, Text: commandText(args), Shape: name, Handshake: name == "AUTH" || name == "HELLO" || name == "SELECT"}
+	if sources := sourcesOf(args); len(sources) > 0 { // A consumer that waits for a job is idle, but not one that waits for a permit.
+		r.Excerpt = textWithKeys(args, sources)
+		keys = slices.DeleteFunc(slices.Clone(sources), func(key string) bool { return c.poolSize(key) == 0 })
+		r.Keys = keys
+	}
 	switch {
 	case name == "AUTH" || name == "HELLO":
 		r.Text = name // Its arguments may hold a password.
@@ -44,7 +49,7 @@ func (c *conn) describe(args []string, from guest.Caller) *evidence.Request {
 	}
 	for _, key := range keys {
 		r.Shape += " " + evidence.Family(key)
-		r.Questions = append(r.Questions, evidence.Question{Request: r, Key: key, Refusals: refusalsOf(name)})
+		r.Questions = append(r.Questions, evidence.Question{Request: r, Key: key, Refusals: refusalsOf(args)})
 	}
 	if isGroupCommand(name) { // A consumer that waits for an entry is idle.
 		r.Keys, r.Identity, r.Acknowledges = nil, "", name == "XACK"
@@ -87,9 +92,24 @@ func optionsOf(args []string) (options []string) {
 }
 
 // commandText shows a command with its long arguments cut, but for its keys.
-func commandText(args []string) string {
+func commandText(args []string) string { return textWithKeys(args, redis.Command(args).Keys()) }
+
+// sourcesOf returns the keys that a blocking pop waits for, or nil for any other command.
+func sourcesOf(args []string) []string {
+	if len(args) < 3 {
+		return nil
+	}
+	switch strings.ToUpper(args[0]) {
+	case "BLPOP", "BRPOP", "BZPOPMIN", "BZPOPMAX":
+		return args[1 : len(args)-1]
+	case "BLMOVE", "BRPOPLPUSH":
+		return args[1:2]
+	}
+	return nil
+}
+
+func textWithKeys(args, keys []string) string {
 	const maxWords = 8
-	keys := redis.Command(args).Keys()
 	words := []string{strings.ToUpper(args[0])}
 	for _, arg := range args[1:min(len(args), maxWords)] {
 		if !slices.Contains(keys, arg) {
