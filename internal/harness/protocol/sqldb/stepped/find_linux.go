@@ -15,12 +15,7 @@ type tools struct{ binaries, compiler string }
 // find looks for the tools. Its error says what to install.
 func (r *Recipe) find() (tools, error) {
 	folders := r.binaryFolders()
-	i := slices.IndexFunc(folders, func(folder string) bool {
-		return !slices.ContainsFunc(r.Programs, func(program string) bool {
-			_, err := exec.LookPath(filepath.Join(folder, program))
-			return err != nil
-		})
-	})
+	i := slices.IndexFunc(folders, r.isIn)
 	if i < 0 {
 		return tools{}, r.missing("the server, " + r.Install + ", or set " + r.Variable + " to the folder that has " + strings.Join(r.Programs, " and "))
 	}
@@ -28,8 +23,24 @@ func (r *Recipe) find() (tools, error) {
 	if err != nil && r.Library != "" {
 		return tools{}, r.missing("a C compiler; install one (apt install gcc libc6-dev), or set CC")
 	}
-	binaries, err := filepath.Abs(folders[i])
+	binaries, err := filepath.Abs(r.installationOf(folders[i]))
 	return tools{binaries, compiler}, err
+}
+
+func (r *Recipe) isIn(folder string) bool {
+	return !slices.ContainsFunc(r.Programs, func(program string) bool {
+		_, err := exec.LookPath(filepath.Join(folder, program))
+		return err != nil
+	})
+}
+
+// installationOf follows a folder's link to the server, since its other tools may have none.
+func (r *Recipe) installationOf(folder string) string {
+	server, err := filepath.EvalSymlinks(filepath.Join(folder, r.Programs[0]))
+	if err != nil || filepath.Base(server) != r.Programs[0] || !r.isIn(filepath.Dir(server)) {
+		return folder
+	}
+	return filepath.Dir(server)
 }
 
 // binaryFolders lists where the server may be, the preferred folder first.
