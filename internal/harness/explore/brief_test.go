@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
@@ -105,4 +106,47 @@ func TestOnlyABugIsAnnouncedDuringATest(t *testing.T) {
 	}
 	require.True(t, announces(recipe.Job{Release: plainDelete}))
 	require.False(t, announces(recipe.Job{}))
+}
+
+func TestBriefTextExplainsARepeatedInnerRelease(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const (
+		enter = `if redis.call('exists', KEYS[1]) == redis.call('hexists', KEYS[1], ARGV[1]) then
+			redis.call('hincrby', KEYS[1], ARGV[1], 1) return redis.call('expire', KEYS[1], 30) end`
+		leave = `if redis.call('hexists', KEYS[1], ARGV[1]) == 1 and redis.call('hincrby', KEYS[1], ARGV[1], -1) == 0 then
+			redis.call('del', KEYS[1]) end`
+	)
+	nested := func(tries int) string {
+		text, _ := testWith(t, experiment.Everyday, func(p proc) {
+			locked := func(work func()) {
+				if p.Redis("EVAL", enter, 1, "k", p.Name()) != "1" {
+					return
+				}
+				work()
+				for range tries {
+					if p.Redis("EVAL", leave, 1, "k", p.Name()) != guesttest.Failed {
+						return
+					}
+				}
+			}
+			locked(func() { locked(func() {}); addUnsafely(p) })
+		}, seededWith("SET", "n", 0)).brief(t)
+		return text
+	}
+	require.Regexp(t, "^PASS", nested(1))
+	require.Regexp(t, "^FAIL.*the retry has released the outer hold too", nested(2))
+}
+
+func TestBriefTextSaysWhatElseIsWrongInOneLine(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	text, _ := testWith(t, experiment.Everyday, func(p proc) {
+		for _, command := range []string{"GET k", "SET k @", "INCR n", "DEL k"} {
+			if reply := sendAll(p, command); command == "GET k" && reply != "nil" {
+				return
+			}
+		}
+	}).brief(t)
+	require.Regexp(t, `Fix: .* And: .*a dead client can block the lock for ever \[never-expires\]`, text)
 }

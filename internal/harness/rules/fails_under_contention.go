@@ -36,6 +36,9 @@ func explainFailure(_ *judge.Run, f judge.Failure) *Violation {
 	}
 	v := &Violation{Detail: how + " beside another operation, and succeeds in every serial order.",
 		Fix: "if it only finds the lock busy, wait longer or answer with a status below 500, or pass --allow fails-under-contention."}
+	if o.Exchange == nil {
+		v.Fix = "if it only finds the lock busy, wait longer or catch that error, or pass --allow fails-under-contention."
+	}
 	if f.Refusable {
 		v.Detail = how + " beside another operation. In series it succeeds or is refused, and never fails."
 		v.Fix = "expect that a rival has come first at this line, and answer as when it has come earlier."

@@ -115,6 +115,9 @@ func explainUnlockedWrite(run *judge.Run, u judge.UnlockedWrite) *Violation {
 	case len(votes) > 0 && 2*len(votes) <= run.Voters:
 		v.Request, v.Related, v.Relation, v.Fix = votes[0], write, "the write", fixQuorum
 		v.Detail = fmt.Sprintf("%s goes on as the holder with the votes of %d of %d servers, which is no majority.", write.Client, len(votes), run.Voters)
+	case last.Has(evidence.Remove) && last.Resends != nil && last.Resends.Has(evidence.Remove):
+		v.Relation, v.Fix = "the release", "give each nested acquire its own token, so that a repeat of its release has no effect."
+		v.Detail += " The reply to an inner release was lost, and the retry has released the outer hold too."
 	case last.Has(evidence.Remove) && semaphore == nil:
 		v.Relation, v.Fix = "the release", "finish all writes before the release."
 		v.Detail += " It has already released it."

@@ -110,21 +110,29 @@ func (s screen) bug(b bug) {
 		s.Line()
 	}
 	s.references(f, 2)
-	var others []string
+	var places, mistakes []string
 	for _, other := range b[1:] {
-		name := other.Rule
-		if name == f.Rule {
-			name = other.where()
-		}
-		if !slices.Contains(others, name) {
-			others = append(others, name)
+		if other.Rule == f.Rule {
+			places = addOnce(places, other.where())
+		} else {
+			mistakes = addOnce(mistakes, other.Message+" ["+other.Rule+"]")
 		}
 	}
-	if len(others) > 0 {
-		s.hanging("  Also:   ", strings.Join(others, ", "))
+	if len(places) > 0 {
+		s.hanging("  Also:   ", strings.Join(places, ", "))
 	}
 	s.hanging("  Fix:    ", f.Fix)
 	s.Line("  Replay: ", f.Replay)
+	if len(mistakes) > 0 { // They may need a fix of their own.
+		s.hanging("  And:    ", strings.Join(mistakes, "; "))
+	}
+}
+
+func addOnce(list []string, item string) []string {
+	if slices.Contains(list, item) {
+		return list
+	}
+	return append(list, item)
 }
 
 // source writes a place with its line of code, which is cut to fit.
@@ -157,14 +165,14 @@ func (r *Result) limits() string {
 		return fmt.Sprintf(format, tell.Count(len(faults), "fault"), harm, faults[0].phrase, advice)
 	}
 	const refuse = " The store has to refuse stale writes."
+	if faults := matching(func(f Fault) bool { return f.TwoHolders }); len(faults) > 0 && r.Lock.Permits > 1 {
+		return sentence(faults, fmt.Sprintf("give more than %d holders", r.Lock.Permits), "")
+	}
 	if faults := matching(func(f Fault) bool { return f.Data == experiment.Overwritten }); len(faults) > 0 {
 		return sentence(faults, "overwrite "+firstOf(r.Lock.Data, 2), refuse)
 	}
 	if faults := matching(func(f Fault) bool { return f.Repeated }); len(faults) > 0 {
 		return sentence(faults, "repeat an effect of --once", "")
-	}
-	if faults := matching(func(f Fault) bool { return f.TwoHolders }); len(faults) > 0 && r.Lock.Permits > 1 {
-		return sentence(faults, fmt.Sprintf("give more than %d holders", r.Lock.Permits), "")
 	}
 	if faults := matching(func(f Fault) bool { return f.Data == experiment.AtRisk }); len(faults) > 0 {
 		return sentence(faults, "give two holders", " The data was intact, but is at risk."+refuse)
