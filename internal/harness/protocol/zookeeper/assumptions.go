@@ -13,7 +13,7 @@ import (
 	"locksim/internal/harness/protocol/declared"
 )
 
-// This file reports the programs that may rely on followers that keep up, or on a container that stays.
+// This file reports the programs that may rely on followers that keep up, a container that stays, one epoch, or a queue of two.
 
 // syncLimit is how long a follower that hears nothing of its leader goes on serving, in the sample configuration.
 const syncLimit = 10 * time.Second
@@ -190,5 +190,47 @@ func (c *conn) checkNumber(ticket *entry) {
 			options.CheckIf(mayBeOwn && c.ensemble.numbers.Differs(place, fmt.Sprint(own)), c.use(q), containerToken)
 		}
 		otherSources = append(otherSources, numbersIn(q.Reply)...)
+	}
+}
+
+// workUnder returns what the owner of a granted node has sent since the grant.
+func (c *conn) workUnder(lock *entry) (work []*evidence.Request) {
+	for _, q := range slices.Backward(c.Client.Log().Requests) {
+		if q == lock.claim.Request {
+			break
+		}
+		if q.Client == lock.create.Client {
+			work = append(work, q)
+		}
+	}
+	return work
+}
+
+// checkWait is for a lock that is released. Between two clients the node ahead is always the holder's, so no run shows
+// what a waiter does when that node was another waiter's.
+func (c *conn) checkWait(lock *entry) {
+	isUnchecked := lock.listedBehind && slices.ContainsFunc(c.workUnder(lock), (*evidence.Request).WritesData)
+	options.CheckIf(isUnchecked, c.use(lock.create), lostPredecessor)
+}
+
+// checkZxid is for a lock that is released. The lower half of its czxid is taken for a token if two holders have each sent
+// their own in the same place, and no other number there: a loop over IDs can hit it by chance.
+func (c *conn) checkZxid(lock *entry) {
+	if lock.czxid < epoch {
+		return
+	}
+	own, isOwn := lock.czxid%epoch, map[string]bool{}
+	for _, q := range c.workUnder(lock) {
+		if q.Service == service {
+			continue
+		}
+		for i, n := range numbersIn(fmt.Sprint(q.Fence, " ", q.Text)) {
+			place := fmt.Sprint("czxid ", i, q.Signature())
+			wasOwn, seen := isOwn[place]
+			isOwn[place] = n == own && (wasOwn || !seen)
+		}
+	}
+	for place, matches := range isOwn { // The order cannot show.
+		options.CheckIf(matches && c.ensemble.numbers.Differs(place, fmt.Sprint(own)), c.use(lock.create), truncatedZxid)
 	}
 }

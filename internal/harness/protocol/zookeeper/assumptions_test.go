@@ -200,3 +200,47 @@ func TestFenceThatCanVanishIsListed(t *testing.T) {
 		}))
 	}
 }
+
+func TestZxidWithoutItsEpochIsListed(t *testing.T) {
+	const low = 1<<32 - 1
+	for _, x := range []struct {
+		want          string
+		mask, numbers int64
+	}{{"lower 32 bits", low, 1}, {"", -1, 1}, {"", low, 3}} {
+		fence := func(p *guesttest.Process) {
+			c := connect(t, p, "n1", longTimeout)
+			for range 2 {
+				c.call(creation(create, "/lock", "", ephemeral))
+				for i := range x.numbers {
+					p.Redis("SET", "token", fmt.Sprint(c.zxid&x.mask+i))
+				}
+				c.call(request{remove, "/lock", -1})
+			}
+		}
+		options := process.Options{Lock: evidence.Patterns{"/lock"}, Unmarked: true, Protocol: []string{"zookeeper-leaders-stamps"}}
+		wiretest.RequireListed(t, x.want, wiretest.SimulateWith(t, servers, "", options, fence))
+	}
+}
+
+func TestWaiterThatDoesNotListAgainIsListed(t *testing.T) {
+	draw, list := creation(create, "/lock/", "", ephemeral|sequential), request{getChildren, "/lock", false}
+	wait := func(watches bool, next request, work string) *evidence.Log {
+		return withLock(t, func(p *guesttest.Process) {
+			rival, c := connect(t, p, "n1", longTimeout), connect(t, p, "n1", longTimeout)
+			c.call(creation(create, "/lock", "", container))
+			ahead, own := rival.call(draw), c.call(draw)
+			c.call(list)
+			c.call(request{exists, ahead, watches})
+			rival.call(request{remove, ahead, -1})
+			c.call(request{exists, ahead, false})
+			c.call(next)
+			p.Redis(work, "n")
+			c.call(request{remove, own, -1})
+		})
+	}
+	for _, watches := range []bool{true, false} {
+		require.Contains(t, fmt.Sprint(wait(watches, request{ping}, "INCR").Omissions), "predecessor")
+		require.NotContains(t, fmt.Sprint(wait(watches, list, "INCR").Omissions), "predecessor")
+		require.NotContains(t, fmt.Sprint(wait(watches, request{ping}, "GET").Omissions), "predecessor")
+	}
+}

@@ -41,6 +41,8 @@ type entry struct {
 	// claim is nil while a ticket waits.
 	claim *evidence.Claim
 	ended evidence.Moment
+	// listedBehind means that its session's last listing of the queue did not show that it is its turn.
+	listedBehind bool
 }
 
 // find returns the latest entry of a path, or nil.
@@ -157,6 +159,9 @@ func (l *ledger) record(c *conn, m *member, r *evidence.Request, op operation, o
 			l.recordLook(c, m, r, key)
 		}
 	}
+	if op.code.lists() {
+		l.noteListing(c.session, op.path)
+	}
 	l.sessions[c.session].Renew(r, m.now())
 }
 
@@ -189,6 +194,10 @@ func (l *ledger) recordChange(c *conn, m *member, r *evidence.Request, change ch
 		}
 		if old.op.isSequential() && m.tree[old.op.parent()].container {
 			c.checkNumber(old)
+		}
+		if old.claim != nil && c.Client.IsLock(old.key) {
+			c.checkWait(old)
+			c.checkZxid(old)
 		}
 		old.end(m, r, history.FreedDeleted)
 	case change.kind == created && !isDirectory:

@@ -1,6 +1,8 @@
 package zookeeper
 
 import (
+	"slices"
+
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
 )
@@ -11,6 +13,8 @@ const (
 	staleUpdate      = "set without a version after a read that may be stale"
 	isolatedFollower = "follower that is partitioned from its leader"
 	containerToken   = "sequence number in a container as a fencing token"
+	truncatedZxid    = "fencing token from the lower 32 bits of a zxid"
+	lostPredecessor  = "waiter whose predecessor leaves the queue without the lock"
 	sweptContainer   = "container that is deleted between two uses"
 	containerValue   = "value of a container"
 	connectionLimit  = "limit of 60 connections from one host"
@@ -71,6 +75,12 @@ var options = &declared.List{
 		{Support: declared.Listed, Names: containerToken,
 			Reason: "a real server may delete the container whenever it is empty, and the numbers then restart at 0; use the node's czxid",
 			Faults: evidence.Races, Assumption: "sequence numbers need not rise"},
+		{Support: declared.Listed, Names: truncatedZxid,
+			Reason: "they keep rising here, but restart at 0 after each real election; use all 64 bits",
+			Faults: slices.Concat(evidence.Crashes, []string{"hang", "leader-loss"}), Assumption: "no token is compared across an election"},
+		{Support: declared.Listed, Names: lostPredecessor,
+			Reason: "a client works once the node ahead is gone, but a third may still hold the lock; list the queue again after each wait",
+			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "a waiter waits for all nodes ahead of it"},
 		{Support: declared.Listed, Names: sweptContainer,
 			Reason: "a real server may delete it whenever it is empty; create it again after NoNode, or use a persistent node",
 			Faults: []string{"contention"}, Assumption: "the program creates a missing container again"},

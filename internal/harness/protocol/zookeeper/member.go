@@ -35,7 +35,7 @@ type ensemble struct {
 	views  map[int64]*view
 	// writes holds the request behind each zxid.
 	writes map[int64]*evidence.Request
-	// numbers holds the sequence number that was first seen at each place in a request, for each offset.
+	// numbers holds the sequence number or zxid that was first seen at each place in a request, for each offset.
 	numbers declared.Scopes
 	// missedParents is the set of the nodes below which a tested create has failed for lack of a parent.
 	missedParents map[string]bool

@@ -46,6 +46,14 @@ func (l *ledger) recordLook(c *conn, m *member, r *evidence.Request, lock string
 	}
 }
 
+func (l *ledger) noteListing(session int64, parent string) {
+	for _, e := range l.entries {
+		if e.session == session && e.op.parent() == parent {
+			e.listedBehind = e.claim == nil
+		}
+	}
+}
+
 // queue returns the tickets for a lock, in the order of their numbers.
 func (l *ledger) queue(t tree, lock string) (tickets []*entry) {
 	for _, parent := range slices.Compact([]string{lock, path.Dir(lock)}) {
