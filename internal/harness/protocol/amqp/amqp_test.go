@@ -247,6 +247,10 @@ func TestWhatARealBrokerDoesNotPromiseIsListed(t *testing.T) {
 		"publish publish exit": "publisher exits", "publish publish basic.qos exit": "",
 		"publish basic.consume quorum publish-r basic.consume wait": "several queues", "publish publish basic.consume": "",
 		"reply": "mandatory",
+
+		"bind open publish": "no-wait", "bind publish": "", "bind basic.qos open publish": "", "bind wait open publish": "",
+		"publish get exit get": "on its way", "publish get exit wait get": "", "publish get channel.close open get": "",
+		"publish open if-empty open": "on its way", "publish if-empty open": "",
 	} {
 		log := simulate(t, "", func(p *guesttest.Process) {
 			c := amqptest.Dial(p, 0)
@@ -272,6 +276,10 @@ func TestWhatARealBrokerDoesNotPromiseIsListed(t *testing.T) {
 					c.Publish(fields{"key": "amq.rabbitmq.reply-to.1", "mandatory": true}, nil, "")
 				case "get":
 					c.Call("basic.get", fields{"queue": "q"})
+				case "bind":
+					c.Send("queue.bind", fields{"queue": "q", "exchange": "amq.direct", "no-wait": true})
+				case "if-empty":
+					c.Call("queue.delete", fields{"queue": "q", step: true})
 				case "requeue":
 					c.Send("basic.reject", fields{"tag": 1, "requeue": true})
 				case "wait":
@@ -298,7 +306,7 @@ func TestWhatARealBrokerDoesNotPromiseIsListed(t *testing.T) {
 		})
 		wiretest.RequireListed(t, want, log)
 		switch want {
-		case "on its way", "one AMQP confirm", "publisher exits", "several queues":
+		case "on its way", "no-wait", "one AMQP confirm", "publisher exits", "several queues":
 			for _, o := range log.Omissions {
 				if strings.Contains(o.What, want) {
 					require.True(t, o.Assumption != "" && len(o.Faults) > 0 && o.Reach.Service != "", want)

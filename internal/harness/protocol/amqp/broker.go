@@ -48,6 +48,7 @@ func (b *broker) Disconnected(_ *sim.Server, c *sim.Conn) {
 		if !s.closing {
 			s.noteDeparture()
 			s.checkBacklog()
+			s.noteAbandoned()
 		}
 		s.release()
 		b.dispatch()

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
@@ -26,6 +27,8 @@ type channel struct {
 	published int
 	// backlog counts the last publishes, of which the client cannot know that the channel has taken them.
 	backlog int
+	// settles is when a real channel is sure to have executed its methods with no-wait.
+	settles time.Duration
 	// prefetch limits each later consumer, and sharedPrefetch all of them together. Zero is no limit.
 	prefetch, sharedPrefetch int
 	consumers                []*consumer
@@ -59,6 +62,7 @@ func (ch *channel) serve(x *call) *failure {
 		return f
 	}
 	ch.followBacklog(x)
+	ch.followNoWait(x)
 	switch x.Name {
 	case "channel.close", "channel.close-ok":
 		ch.release()

@@ -34,7 +34,7 @@ func (s *session) noteCount(x *call, q *queue) {
 		return
 	}
 	behaviours.CheckIf(len(q.unconfirmed) > 0 && (x.Is("passive") || x.request.Hold != nil), s.everywhere(), laggingCount)
-	behaviours.CheckIf(q.now() < q.settles && (x.Is("passive") || x.request.Hold != nil), s.everywhere(), earlyLook)
+	behaviours.CheckIf(s.mayMiss(x, q) && (x.Is("passive") || x.request.Hold != nil), s.everywhere(), earlyLook)
 	i := slices.IndexFunc(s.counts, func(c *count) bool { return c.queue == q })
 	if i < 0 {
 		i, s.counts = len(s.counts), append(s.counts, &count{queue: q})

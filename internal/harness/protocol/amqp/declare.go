@@ -290,6 +290,7 @@ func (ch *channel) empty(x *call) *failure {
 	case q.isQuorum() && (x.Is("if-empty") || x.Is("if-unused")):
 		return notImplemented.because("cannot delete %s on a condition, as it is a quorum queue", ch.host.title("queue", q.name))
 	case x.Is("if-empty") && len(q.ready) > 0:
+		ch.checkLook(x, q)
 		return preconditionFailed.because("%s not empty", ch.host.title("queue", q.name))
 	case x.Is("if-unused") && len(q.consumers) > 0:
 		return preconditionFailed.because("%s in use", ch.host.title("queue", q.name))

@@ -24,6 +24,7 @@ const (
 	leaderLocator  = "x-queue-leader-locator on a classic AMQP queue"
 	queueOrder     = "the order of AMQP messages from several queues"
 	earlyLook      = "a look at an AMQP queue while a message is on its way there"
+	pendingChange  = "an AMQP method with no-wait that another channel overtakes"
 	joinedConfirms = "one AMQP confirm for several messages"
 	droppedBacklog = "the loss of unconfirmed AMQP messages when their publisher exits"
 	mandatoryReply = "a mandatory AMQP message to a direct reply-to address"
@@ -147,8 +148,11 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: queueOrder, Reason: "each real queue delivers at its own pace",
 			Faults: evidence.Races, Assumption: "the order between queues does not matter"},
 		{Support: declared.Listed, Names: earlyLook,
-			Reason: "a real get, purge or count can miss what was just rejected, dead-lettered or published on another channel",
+			Reason: "a real get, purge or count can miss what was just requeued, dead-lettered or published on another channel",
 			Faults: evidence.Races, Assumption: "a look at a queue may miss a new message"},
+		{Support: declared.Listed, Names: pendingChange,
+			Reason: "it acts at once here, but a real message can be routed before it, and be dropped despite a confirm; wait for the reply",
+			Faults: evidence.Races, Assumption: "no other channel depends on a method with no-wait"},
 		{Support: declared.Listed, Names: joinedConfirms,
 			Reason: "each gets its own here; a real broker sets multiple, and may reorder them",
 			Faults: evidence.Races, Assumption: "the publisher handles a confirm for several messages"},

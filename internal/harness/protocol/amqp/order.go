@@ -2,8 +2,10 @@ package amqp
 
 import (
 	"slices"
+	"strings"
 	"time"
 
+	"locksim/clock"
 	"locksim/internal/harness/protocol"
 )
 
@@ -13,10 +15,15 @@ import (
 // transit is how long a real message may be on that way.
 const transit = 100 * time.Millisecond
 
-// overtakes reports whether a call seems to follow another channel's publish, by program order or by a lock, and need not.
+// follows reports whether a call seems to come after what another session has done, by program order or by a lock.
+func (s *session) follows(x *call, other *session) bool {
+	return other.client == s.client || x.request.Hold != nil
+}
+
+// overtakes reports whether a call seems to follow another channel's publish, and need not.
 func (ch *channel) overtakes(x *call, q *queue) bool {
 	return slices.ContainsFunc(q.unconfirmed, func(other *channel) bool {
-		return other != ch && !other.closing && (other.client == ch.client || x.request.Hold != nil)
+		return other != ch && !other.closing && ch.follows(x, other.session)
 	})
 }
 
@@ -31,9 +38,9 @@ func (ch *channel) notePublish(x *call, q *queue) {
 	}
 }
 
-// checkLook is for a basic.get or a purge.
+// checkLook is for a basic.get, a purge or a deletion.
 func (ch *channel) checkLook(x *call, q *queue) {
-	isEarly := ch.overtakes(x, q) || q.now() < q.settles
+	isEarly := ch.overtakes(x, q) || ch.mayMiss(x, q)
 	behaviours.CheckIf(isEarly && ch.client.Role() == protocol.Subject, ch.everywhere(), earlyLook)
 }
 
@@ -58,5 +65,42 @@ func (ch *channel) followBacklog(x *call) {
 func (s *session) checkBacklog() {
 	for _, ch := range s.channels {
 		behaviours.CheckIf(ch.backlog > 1 && s.client.Role() == protocol.Subject, s.everywhere(), droppedBacklog)
+	}
+}
+
+// noteAbandoned is for a connection that ends without its closing handshake, so that nobody learns when its messages are requeued.
+func (s *session) noteAbandoned() {
+	for _, ch := range s.channels {
+		for _, d := range ch.unacked {
+			d.queue.abandonedBy, d.queue.abandonedAt = s, d.queue.now()
+		}
+	}
+}
+
+// mayMiss reports whether a requeued or dead-lettered message could still be on its way when a call looks at a real queue.
+func (s *session) mayMiss(x *call, q *queue) bool {
+	return q.now() < q.settles || q.abandonedBy != nil && q.now() < q.abandonedAt+transit && s.follows(x, q.abandonedBy)
+}
+
+// followNoWait reports a call that can overtake another channel's change to a queue, an exchange or a binding.
+func (ch *channel) followNoWait(x *call) {
+	if ch.client.Role() != protocol.Subject {
+		return
+	}
+	now := ch.broker.server.Now(clock.Monotonic)
+	manages := strings.HasPrefix(x.Name, "queue.") || strings.HasPrefix(x.Name, "exchange.")
+	switch {
+	case !x.oneWay:
+		ch.settles = 0
+	case manages:
+		ch.settles = now + transit
+	}
+	if !manages && !slices.Contains([]string{"basic.publish", "basic.get", "basic.consume"}, x.Name) {
+		return
+	}
+	for _, s := range ch.broker.sessions {
+		for _, other := range s.channels { // The order cannot show.
+			behaviours.CheckIf(other != ch && !other.closing && now < other.settles && ch.follows(x, s), ch.everywhere(), pendingChange)
+		}
 	}
 }

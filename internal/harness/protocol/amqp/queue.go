@@ -28,6 +28,9 @@ type queue struct {
 	unconfirmed []*channel
 	// settles is when a message that was rejected or has expired is sure to have reached a real queue.
 	settles time.Duration
+	// abandonedBy is the last session that has disconnected with one of its messages unacknowledged, or nil.
+	abandonedBy *session
+	abandonedAt time.Duration
 	// ready holds the messages that no consumer has, in the order of their arrival.
 	ready []*message
 	// consumers is in the order of their turns.
