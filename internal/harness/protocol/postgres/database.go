@@ -37,7 +37,7 @@ var Product = &sqldb.Product{
 		sqldb.DividedBatch, sqldb.BriefLock, sqldb.ParentLock, sqldb.UnsortedInserts, sqldb.RowByRow,
 		sqldb.SharedRow, sqldb.Collation, sqldb.TimeZone, sqldb.WidePredicate, sqldb.CoarseVersion, sqldb.MillisecondVersion,
 		sqldb.RoundedLease, sqldb.FloatTime, sqldb.TextOrder,
-		sqldb.UncommittedNextval, sqldb.UncommittedID, sqldb.UnseenLock),
+		sqldb.UncommittedNextval, sqldb.UncommittedID, sqldb.UnseenLock, sqldb.LateRelease),
 }
 
 func advisoryArguments(sql string) string {

@@ -24,6 +24,8 @@ const (
 	lateGrant         = "an advisory lock that is granted as its wait times out"
 	keptRowAddress    = "the reuse of a ctid that the program has kept"
 	cachedSequence    = "the order of values from a sequence with CACHE"
+	sharedLastValue   = "races around the last_value of a sequence"
+	unloggedState     = "the loss of earlier work in an unlogged table or sequence"
 	manyConnections   = "the limit on connections to PostgreSQL"
 	racingSetval      = "races around setval"
 	advancingSetval   = "a setval from the sequence's own value"
@@ -241,6 +243,12 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: cachedSequence,
 			Reason: "each session draws from its own block, so a reused connection can get a lower value, even under a lock; use CACHE 1",
 			Faults: evidence.Races, Assumption: "sequence values need not rise"},
+		{Support: declared.Listed, Names: sharedLastValue,
+			Reason: "sequences are not raced here, and a real one may show a rival's value; use the result of nextval, or RETURNING",
+			Faults: evidence.Races, Assumption: "nobody draws from a sequence while its last_value is used"},
+		{Support: declared.Listed, Names: unloggedState,
+			Reason: "a crash resets it here too, but may come before any work is committed; in production, numbers repeat and rows are gone",
+			Faults: evidence.Crashes, Assumption: "unlogged tables and sequences may be reset"},
 		{Support: declared.Listed, Names: manyConnections,
 			Reason: "idle ones do not count here, but by default a real server admits 97, and PgBouncer 100",
 			Faults: evidence.Races, Assumption: "the limit on connections is raised"},

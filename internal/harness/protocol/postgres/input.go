@@ -127,6 +127,8 @@ func (s statement) innerInputs(tokens sqltext.Tokens) (found []input) {
 			found = append(found, input{behaviours, advancingSetval})
 		case word == "setval" && isCall:
 			found = append(found, input{behaviours, racingSetval})
+		case word == "pg_sequence_last_value" && isCall:
+			found = append(found, input{behaviours, sharedLastValue})
 		case isCall && systemFunction.MatchString(word) && !namesTable(tokens[:i]):
 			found = append(found, input{functions, word})
 		}
@@ -139,6 +141,19 @@ var sessionLockFunction = regexp.MustCompile(`^pg_(try_)?advisory_lock(_shared)?
 // catchesCancellation reports whether the rest of a routine may keep the error of a timeout from its client.
 func catchesCancellation(rest sqltext.Tokens) bool {
 	return rest.Has("exception") && rest.Has("lock_not_available", "query_canceled", "sqlstate", "others")
+}
+
+// lastValueOf begins the name under which the schema has the last_value of a sequence. A table may have such a column too.
+const lastValueOf = "last_value of "
+
+// lastValueNames returns such a name for each word that may be a sequence. A setval has an entry of its own.
+func lastValueNames(tokens sqltext.Tokens) (names []string) {
+	if tokens.Has("last_value") && !tokens.Has("setval") {
+		for _, word := range tokens {
+			names = append(names, lastValueOf+word)
+		}
+	}
+	return names
 }
 
 // rowAddress matches a value of the type tid: a page, and a slot in it.
@@ -264,7 +279,7 @@ func loginInputs(parameters []string) (found []input) {
 func (c *conn) schemaInputs() schemaInputs { return c.server.Instance().(*instance).inputs }
 
 // racesOnly holds the behaviours that do not matter in a set-up, which has no rival.
-var racesOnly = []string{racingSetval, advancingSetval, notified, cachedSequence, lateGrant}
+var racesOnly = []string{racingSetval, advancingSetval, notified, cachedSequence, lateGrant, sharedLastValue, unloggedState}
 
 // takesSessionLock is the Detail of a call that may acquire a lock which no rollback releases.
 type takesSessionLock struct{}
@@ -273,7 +288,7 @@ type takesSessionLock struct{}
 func (c *conn) addStatement(s statement) {
 	tokens := sqltext.Split(s.sql)
 	c.current.AddTokens(tokens, s.String())
-	found := c.schemaInputs().expand(s.names(tokens), s.inputs(tokens))
+	found := c.schemaInputs().expand(slices.Concat(s.names(tokens), lastValueNames(tokens)), s.inputs(tokens))
 	if c.client.Role() == protocol.Preparer { // The dump keeps what these do.
 		found = slices.DeleteFunc(found, func(in input) bool { return in.list == statements && strings.HasPrefix(in.name, "ALTER ") })
 		found = slices.DeleteFunc(found, func(in input) bool { return slices.Contains(racesOnly, in.name) })

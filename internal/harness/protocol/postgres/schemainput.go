@@ -22,6 +22,9 @@ const schemaInputQuery = `SELECT 'extension', extname::text, '' FROM pg_extensio
 		WHERE condeferrable AND contype IN ('p', 'u')
 	UNION ALL SELECT 'behaviour', lower(relname), '` + cachedSequence + `' FROM pg_sequence, pg_class c
 		WHERE seqcache > 1 AND (c.oid = seqrelid OR c.oid IN (SELECT refobjid FROM pg_depend WHERE objid = seqrelid AND deptype = 'i'))
+	UNION ALL SELECT 'behaviour', lower(relname), '` + unloggedState + `' FROM pg_class WHERE relpersistence = 'u' AND relkind IN ('r', 'S')
+	UNION ALL SELECT 'behaviour', '` + lastValueOf + `' || lower(relname), '` + sharedLastValue + `' FROM pg_class
+		WHERE relkind = 'S' OR relname = 'pg_sequences'
 	UNION ALL SELECT 'code', proname, concat(prosrc, pg_get_function_sqlbody(p.oid), ';SET LOCAL ' || array_to_string(proconfig, ';SET LOCAL '))
 		FROM pg_proc p WHERE p.oid >= 16384
 		AND p.oid NOT IN (SELECT objid FROM pg_depend WHERE classid = 'pg_proc'::regclass AND deptype = 'e')

@@ -3,6 +3,7 @@ package sqldb
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
@@ -136,6 +137,9 @@ var (
 	UnseenLock = Race{name: "the loss of an unrecognized lock during work on another server", elsewhere: (*Call).workUnderUnseenLock,
 		reason:     "table locks, shared locks, gap locks and locks in routines are not judged; send a FOR UPDATE on one existing row",
 		assumption: "work outside the database needs none of its locks", faults: evidence.Races}
+	LateRelease = Race{name: "a lock that outlasts the close of its connection", inCall: (*Call).triesAfterDisconnect,
+		reason:     "a real server frees it after the close has returned, so the client's next try can fail; unlock or roll back first",
+		assumption: "a client may be refused a lock that it has just given up", spansCalls: true}
 	EarlyRelease = Race{name: "the order of a release and a write in one request", inCall: (*Call).releasesAndWrites,
 		reason:     "they are one step here, but on a real server the next holder can come between them",
 		assumption: "a request commits its writes before it releases the lock"}
@@ -296,6 +300,26 @@ func (c *Call) conflictsWithWrite(t *tableWrites) bool {
 func (c *Call) releasesAndWrites() bool {
 	hasSteps := len(c.Tokens.Statements()) > 1 || c.verb() == "CALL"
 	return hasSteps && !c.Failed && c.Has(evidence.Write) && c.HasOn(c.client.IsLock, evidence.Remove)
+}
+
+// exitTime is how long a real session may keep its locks after its client has said goodbye.
+const exitTime = 100 * time.Millisecond
+
+// triesAfterDisconnect leaves out a rival's try, which must expect to fail anyway.
+func (c *Call) triesAfterDisconnect() bool {
+	if !c.neverWaits() && !strings.Contains(c.Shape, "_try_advisory_") {
+		return false
+	}
+	isWanted := func(key string) bool { return slices.Contains(c.Keys, key) }
+	for _, q := range slices.Backward(c.server.log.Requests) {
+		if c.Sent.At-q.Sent.At > exitTime {
+			break
+		}
+		if q.Farewell && q.Client == c.Client && q.Sent.Before(c.Sent) && q.HasOn(isWanted, evidence.Remove) {
+			return true
+		}
+	}
+	return false
 }
 
 func (c *Call) sharesRow(t *tableWrites) bool {

@@ -24,6 +24,7 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		CREATE TABLE fences (token text, meta jsonb); INSERT INTO fences VALUES ('9', '{"token": 9}');
 		CREATE SEQUENCE cached CACHE 20; CREATE TABLE tokens (n int DEFAULT nextval('cached'));
 		CREATE TABLE tickets (n int GENERATED ALWAYS AS IDENTITY (CACHE 20));
+		CREATE UNLOGGED SEQUENCE volatile; CREATE UNLOGGED TABLE seen (n int); CREATE TABLE counters (last_value int);
 		CREATE TABLE stays (days int4range, EXCLUDE USING gist (days WITH &&))`}
 	run := func(first, second string) *evidence.Log {
 		log, _ := observe(t, deployed(t, targetOf(t, func(s *session) {
@@ -96,12 +97,39 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		{"CACHE", "TABLE a", "SELECT nextval('public.cached')", "SELECT nextval('events_id_seq')"},
 		{"CACHE", "TABLE a", "INSERT INTO tokens DEFAULT VALUES", event},
 		{"CACHE", "TABLE a", "INSERT INTO tickets DEFAULT VALUES", event},
+		{"unlogged", "TABLE a", "SELECT nextval('volatile')", "SELECT nextval('events_id_seq')"},
+		{"unlogged", "TABLE a", "INSERT INTO seen VALUES (1)", event},
+		{"last_value", "TABLE a", "SELECT last_value FROM events_id_seq", "SELECT last_value FROM counters"},
 		{"NOTIFY", "TABLE a", "NOTIFY c", "LISTEN c"},
 	} {
 		t.Run(c.want, func(t *testing.T) {
 			wiretest.RequireListed(t, c.want, run(c.first, c.second))
 			wiretest.RequireListed(t, "", run(c.first, c.control))
 		})
+	}
+}
+
+func TestTryRightAfterACloseIsListed(t *testing.T) {
+	t.Parallel()
+	const try, row = "SELECT pg_try_advisory_xact_lock(1)", "SELECT FROM accounts WHERE id = 1 FOR UPDATE"
+	for _, c := range []struct {
+		want, first, second string
+		pause               time.Duration
+	}{
+		{"outlasts", try, try, 0},
+		{"outlasts", row, row + " NOWAIT", 0},
+		{"", row, row, 0},
+		{"", try + "; COMMIT", try, 0},
+		{"", try, try, time.Second},
+	} {
+		log, _ := observe(t, targetOf(t, func(s *session) {
+			s.do("BEGIN; %s", c.first)
+			s.send(wire.Message{Type: wire.Terminate})
+			s.hangUp()
+			s.Sleep(c.pause)
+			s.another().do("BEGIN; %s", c.second)
+		}), alone)
+		wiretest.RequireListed(t, c.want, log)
 	}
 }
 
