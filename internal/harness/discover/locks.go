@@ -82,7 +82,8 @@ func (s *Profile) candidates(solos ...*runner.Run) []*candidate {
 					all[i].released = all[i].released || c.released && (claim.Conditional || !all[i].claim.Conditional)
 					continue
 				}
-				c.released = c.released || claim.Conditional && triesToRelease(r, claim)
+				isUpdated := claim.TTL == 0 && !c.isRow() && isWrittenAgain(c) // A last look at such a key is for its value.
+				c.released = c.released || claim.Conditional && !isUpdated && triesToRelease(r, claim)
 				if claim.Conditional || c.released || c.isPrimitive() || checksFirst(previous, q, claim.Key) && claim.TTL > 0 {
 					all = append(all, c)
 				}

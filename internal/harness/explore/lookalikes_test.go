@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/experiment"
+	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/thorough"
 )
@@ -135,4 +136,15 @@ func TestScriptNeedNotDeclareItsLock(t *testing.T) {
 		})
 		require.Regexp(t, want, o.text)
 	}
+}
+
+func TestLastLookAtAnUpdatedKeyIsNoRelease(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		p.Redis("SETNX", "n", 0)
+		addUnsafely(p)
+		p.Redis("STRLEN", "n")
+	})
+	require.Equal(t, []string{"lost-update"}, o.rules(rules.Error))
 }
