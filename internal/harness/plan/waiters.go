@@ -24,6 +24,23 @@ func (p *collector) addHandovers() {
 	arrival := p.Contended.RequestedAt(next)
 	p.addReleaseAfter(first, arrival, func(q *evidence.Request) bool { return q.Client == next.Client && next.Concerns(q) })
 	p.add(experiment.Kill, func(w *tester) { w.killBeforeWaiter(p.Solo.Holds[0]) })
+	if p.Consensus && !p.SharesBoots() {
+		p.add(experiment.Kill, func(w *tester) { w.killWithinQueue(p.Solo.Holds[0]) })
+	}
+}
+
+// killWithinQueue lets a waiter leave the middle of a queue, which must not wake the next one into the lock. The holder
+// dies with it, so that the first waiter is at work just when their sessions expire.
+func (w *tester) killWithinQueue(hold *evidence.Hold) {
+	const waiters = 3
+	c, at := w.Solo.Case.With(runner.FirstGrant.Do(fault.Kill(hold.Client))), hold.From.At
+	gap := hold.From.At - w.Solo.RequestedAt(hold) + 10*runner.Hop
+	for range waiters {
+		c, at = w.WithRival(c, hold.Lock, at), at+gap
+	}
+	c.Horizon, c.Extra = at+w.Lease+waiters*w.Tail, true
+	r := w.Try(c.At(at, fault.Kill(runner.ClientName(waiters-1))))
+	r.Contended = r.RivalActive(hold.Client, hold.From.At, r.End)
 }
 
 // addReleaseAfter lets the release of a claim follow each wanted request that a rival sends just after its arrival.

@@ -14,16 +14,16 @@ func countsFromWait(run *judge.Run, c *evidence.Claim, lasted time.Duration) boo
 	return lasted < run.Lease/2 && waitBefore(run, c.Request) > run.Lease/2
 }
 
-// waitBefore returns for how long the sender of an acquire has been refused by then.
-func waitBefore(run *judge.Run, acquire *evidence.Request) (waited time.Duration) {
+// waitBefore returns for how long the sender of a request has been asking for the lock by then.
+func waitBefore(run *judge.Run, r *evidence.Request) (waited time.Duration) {
 	for _, q := range slices.Backward(run.Requests) {
-		if q.Client != acquire.Client || !q.Sent.Before(acquire.Sent) || !run.IsLockRequest(q) {
+		if q.Client != r.Client || !q.Sent.Before(r.Sent) || !run.IsLockRequest(q) {
 			continue
 		}
 		if q.Hold != nil {
 			break
 		}
-		waited = acquire.Sent.At - q.Sent.At
+		waited = r.Sent.At - q.Sent.At
 	}
 	return waited
 }

@@ -127,6 +127,9 @@ func explainUnlockedWrite(run *judge.Run, u judge.UnlockedWrite) *Violation {
 		v.Relation = "the count"
 		v.Detail = fmt.Sprintf("%s goes on as a holder of %s while all its %d permits are held.", write.Client, semaphore.Lock, semaphore.Permits)
 		explainExtraHolder(run, v, write.Sent)
+	case last.ToConsensusGroup() && waitBefore(run, write) > run.Lease/2:
+		v.Relation = "the last request for the lock"
+		v.Fix = "check again after each wait. It also ends with a timeout, or when a waiter ahead leaves the queue."
 	default:
 		v.Relation = "the last request for the lock"
 	}

@@ -72,6 +72,15 @@ func TestBugsAreFoundAndTwinsPass(t *testing.T) {
 	}
 }
 
+func TestWaiterThatLeavesTheQueueWakesNobodyIntoTheLock(t *testing.T) {
+	t.Parallel()
+	const flags = "--profile everyday --budget 40 --fail-fast"
+	bug := simruntest.Result(t, fmt.Sprintf(kazoo, flags, "lists-once"))
+	requireFinding(t, bug, "works-without-lock", "the write")
+	require.Contains(t, bug.Findings[0].Fix, "check again after each wait")
+	require.Empty(t, simruntest.Result(t, fmt.Sprintf(kazoo, flags, "lists-again")).Findings)
+}
+
 func requireFinding(t *testing.T, r testreport.Result, rule, line string) {
 	for i, f := range r.Findings {
 		if filepath.Base(f.File) == "Worker.java" { // A class file does not say where its source is.

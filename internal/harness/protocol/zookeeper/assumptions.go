@@ -206,7 +206,7 @@ func (c *conn) workUnder(lock *entry) (work []*evidence.Request) {
 	return work
 }
 
-// checkWait is for a lock that is released. Between two clients the node ahead is always the holder's, so no run shows
+// checkWait is for a lock that is released. Between two clients the node ahead is always the holder's, so few runs show
 // what a waiter does when that node was another waiter's.
 func (c *conn) checkWait(lock *entry) {
 	isUnchecked := lock.listedBehind && slices.ContainsFunc(c.workUnder(lock), (*evidence.Request).WritesData)

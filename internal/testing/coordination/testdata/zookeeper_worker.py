@@ -20,7 +20,7 @@ zk = KazooClient(os.environ.get("ZOOKEEPER_HOSTS", "zookeeper:2181"), timeout=4)
 def increment() -> None:
     count = int(store.get("count") or 0)
     time.sleep(0.1)
-    store.set("count", count + 1)
+    store.set("count", count + 1)  # the write
 
 
 def mutex() -> None:
@@ -77,6 +77,17 @@ def own_recipe(finds_own_node: bool) -> None:
     zk.delete(f"{LOCKS}/{mine}")
 
 
+def behind_predecessor(lists_again: bool) -> None:
+    mine = zk.create(f"{LOCKS}/n-", ephemeral=True, sequence=True, makepath=True).split("/")[-1]
+    while mine in (queue := sorted(zk.get_children(LOCKS))):
+        gone, place = threading.Event(), queue.index(mine)
+        if place and zk.exists(f"{LOCKS}/{queue[place - 1]}", lambda _, gone=gone: gone.set()):
+            gone.wait()
+        if not place or not lists_again:
+            increment()
+            zk.delete(f"{LOCKS}/{mine}")
+
+
 def counter_in_zookeeper(fenced: bool) -> None:
     with contextlib.suppress(NodeExistsError):
         zk.create("/count", b"0")
@@ -98,6 +109,8 @@ MODES: dict[str, Callable[[], None]] = {
     "ephemeral": lambda: persistent(ephemeral=True),
     "creates-again": lambda: own_recipe(finds_own_node=False),
     "finds-own-node": lambda: own_recipe(finds_own_node=True),
+    "lists-once": lambda: behind_predecessor(lists_again=False),
+    "lists-again": lambda: behind_predecessor(lists_again=True),
     "plain-write": lambda: counter_in_zookeeper(fenced=False),
     "fenced-write": lambda: counter_in_zookeeper(fenced=True),
 }
