@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
@@ -141,4 +142,33 @@ func TestSlowedWaiterStillUsesUpItsRetries(t *testing.T) {
 	t.Parallel()
 	o, _ := poller{interval: 100 * time.Millisecond, ttl: 10 * time.Second, attempts: 1500}.test(t)
 	require.Equal(t, []string{"works-without-lock"}, o.rules(rules.Error))
+}
+
+func TestDeadWaiterMustNotKeepItsPlace(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const acquire = `local now, head = redis.call('time')[1], redis.call('zrange', 'queue', 0, 0)[1]
+		if (not head or head == ARGV[1]) and redis.call('set', KEYS[1], ARGV[1], 'NX', 'EX', 10) then
+			redis.call('zrem', 'queue', ARGV[1]) return 1
+		end
+		redis.call('zadd', 'queue', 'NX', now, ARGV[1]) `
+	for upkeep, want := range map[string]string{
+		"":                                    `^FAIL.*no-recovery.*c2 has waited for it and is still in queue`,
+		"redis.call('expire', 'queue', 3600)": `^FAIL.*no-recovery`,
+		"if not head then redis.call('expire', 'queue', 3600) end": `^PASS.*warning: the work does not resume`,
+		"redis.call('zremrangebyscore', 'queue', 0, now - 30)":     `^PASS no bug found in job Lock`,
+	} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			for range 20 {
+				if p.Redis("EVAL", acquire+upkeep, 1, "k", p.Name()) == "1" {
+					sendMail(p)
+					p.Redis("EVAL", "if redis.call('get', KEYS[1]) == ARGV[1] then redis.call('del', KEYS[1]) end", 1, "k", p.Name())
+					return
+				}
+				p.Sleep(time.Second)
+			}
+			p.Redis("ZREM", "queue", p.Name())
+		})
+		require.Regexp(t, want, o.text, upkeep)
+	}
 }

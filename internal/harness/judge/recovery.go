@@ -41,6 +41,8 @@ type NoRecovery struct {
 	Renewal *evidence.Request
 	// Failure is the first request of the survivor that the fault has hit, and Attempt the last for the lock. Each may be nil.
 	Failure, Attempt *evidence.Request
+	// Ticket is what a waiter has left behind, in a key that is read in the window. It may be nil.
+	Ticket *evidence.Claim
 	// Asks means that there is a request for the lock in the window, and Obtains that one is granted.
 	Asks, Obtains bool
 	// In a service without a lock, Failing is a request that still fails, and Remains the write of a dead copy that it meets.
@@ -91,6 +93,7 @@ func (run *Run) Shortfall(control *Run) (NoRecovery, Blame) {
 	if inTheWay := run.claimsAt(last.From); len(inTheWay) > 0 && !freshWorks {
 		return n, run.blameBlocker(&n, inTheWay, last)
 	}
+	n.Ticket = run.ticketMetIn(last)
 	whole := Window{run.Watch.Alone.From, run.Watch.Shared.To}
 	switch {
 	case n.Idle == run.Watch.Newcomer: // It may lose every race to a copy that works.
@@ -103,7 +106,9 @@ func (run *Run) Shortfall(control *Run) (NoRecovery, Blame) {
 		return n, Bug
 	case run.obtains(whole, ""), due == writing && run.amountOfWork() >= control.amountOfWork(): // The data says that there is no work.
 		return n, Limit
-	case n.Asks:
+	case n.Ticket != nil && (n.Ticket.Ended.Happened() || n.Ticket.TTL > 0 && n.Ticket.Expires < last.From+n.Ticket.TTL):
+		return n, Unknown // It has just been removed, or will expire since nobody renews it.
+	case n.Asks || n.Ticket != nil:
 		return n, Bug
 	case len(run.Preparations) > 0 && !slices.ContainsFunc(run.Exchanges, func(x *evidence.Exchange) bool { return last.has(x.Sent) && x.Failed() }):
 		return n, Limit // Their session or their order is gone, and unlike real callers they do not start over.

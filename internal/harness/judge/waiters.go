@@ -202,3 +202,30 @@ func (r *Reference) selfWaits(log *evidence.Log) []Refusal {
 	}
 	return waits
 }
+
+// WritesAsWaiter reports whether a request changes something on its sender's way to the lock, and does not get that.
+func (b *Baseline) WritesAsWaiter(q *evidence.Request) bool {
+	isOnItsWay := q.Hold == nil && (q.Phase == evidence.Acquiring || b.IsAcquire(q))
+	return isOnItsWay && q.Has(evidence.Write) && !b.AffectsLock(q, evidence.Grant)
+}
+
+// ticketMetIn returns the oldest entry that a waiter has added before a window, and that another client finds there. It may be nil.
+func (run *Run) ticketMetIn(w Window) *evidence.Claim {
+	for _, q := range run.Requests {
+		if q.Executed.At >= w.From || !run.WritesAsWaiter(q) {
+			continue
+		}
+		getsLock := func(h *evidence.Hold) bool { return h.Client == q.Client && q.Sent.Before(h.From) }
+		for _, e := range q.Effects {
+			meets := func(other *evidence.Request) bool {
+				isKey := func(key string) bool { return key == e.Key }
+				return w.has(other.Executed) && other.Client != q.Client && other.HasOn(isKey, evidence.Read)
+			}
+			stays := e.Kind == evidence.Grant && lastsUntil(e.Claim, w.From) && !slices.ContainsFunc(run.Holds, getsLock)
+			if stays && slices.ContainsFunc(run.Requests, meets) {
+				return e.Claim
+			}
+		}
+	}
+	return nil
+}

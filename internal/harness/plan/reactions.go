@@ -86,6 +86,8 @@ func reaction(r *runner.Run, a *runner.Recovery, familiar map[string]bool) strin
 		}
 		if r.AffectsLock(q, evidence.Grant, evidence.Renew, evidence.Remove) {
 			lastChange = q.Fate()
+		} else if r.WritesAsWaiter(q) {
+			lastChange = "waiting with " + q.Fate()
 		}
 	}
 	holds := slices.DeleteFunc(slices.Clone(r.Holds), func(h *evidence.Hold) bool { return h.Client != survivor })

@@ -20,14 +20,14 @@ if it lives, also for a later request, and so has a fresh copy. So has a standby
 three minutes. A copy that sends nothing gets an hour.
 
 It is a warning if the fault hit the release itself, if the copy gets the lock and then does nothing,
-if a standby has asked only once, or if not even a fresh copy asks. Work that is done once, or that the
+if a standby has asked only once, if a dead waiter's entry is going to expire, or if not even a fresh copy asks. Work that is done once, or that the
 data rules out, is exempt.
 
 In a service without a lock, it is a request that fails in no serial run, but does so ten minutes after
 a copy has died, on data that this has left. That is a warning if the data is going to expire.`,
 	Causes: []string{
 		"a release that is skipped after an error", "a leader that never campaigns again", "a restarted leader that renews its old key",
-		"a standby that uses up its retries or its connections", "a node that a lost reply has orphaned",
+		"a standby that uses up its retries or its connections", "a node that a lost reply has orphaned", "a dead waiter in a fair lock",
 	},
 	Fix:     "release on every path, campaign in a loop, and exit if neither is possible.",
 	explain: naming(explainNoRecovery),
@@ -73,6 +73,10 @@ func explainNoRecovery(run *judge.Run, n judge.NoRecovery) *Violation {
 	case n.Obtains:
 		v.Detail += "It still gets the lock, and a fresh copy works."
 		v.Fix = "reconnect, or reset what the error has left in the process, or exit."
+	case n.Ticket != nil && n.Idle == "":
+		v.Request, v.Keys = n.Ticket.Request, []string{n.Ticket.Key}
+		v.Detail += fmt.Sprintf("Nobody holds the lock, but %s has waited for it and is still in %s.", n.Ticket.Client(), n.Ticket.Key)
+		v.Fix = "give each waiter's entry a deadline that it renews while it waits, and skip the entries that are overdue."
 	case n.Asks:
 		v.Detail += "Nobody holds the lock, but no request for it succeeds."
 	case n.Idle != "":
