@@ -21,7 +21,7 @@ func (d *discovery) join(roles []*role) {
 	b.Spec.Relayed = map[string]bool{}
 	for _, r := range roles {
 		b.LockKeys, b.Spec.Serves = union(b.LockKeys, r.Baseline.LockKeys), b.Spec.Serves || r.serves()
-		b.Grace = max(b.Grace, r.Baseline.Grace)
+		b.Grace, b.Unswept = max(b.Grace, r.Baseline.Grace), b.Unswept || r.Baseline.Unswept
 		b.Lease, b.Work, d.Tail = max(b.Lease, r.Baseline.Lease), max(b.Work, r.Baseline.Work), max(d.Tail, r.Tail)
 		d.TriggerDelay, d.shift = max(d.TriggerDelay, r.TriggerDelay), min(d.shift, cmp.Or(r.shift, d.shift))
 		maps.Copy(b.Spec.Background, r.Baseline.Spec.Background)

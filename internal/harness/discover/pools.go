@@ -6,7 +6,6 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
-	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/runner"
 )
 
@@ -27,6 +26,7 @@ func loanOf(take *evidence.Request, later []*evidence.Request) loan {
 	l := loan{item: take.Changes[i], take: take}
 	for _, q := range later {
 		switch {
+		case q.Executed.Before(take.Executed):
 		case slices.ContainsFunc(q.Changes, l.isEndedBy):
 			l.give = q
 			return l
@@ -77,17 +77,19 @@ func (l loan) stock(solo *runner.Run) (n int) {
 	if l.item.Increments {
 		return wholeNumber(l.item.Old)
 	}
+	earlier := slices.Clone(l.take.Changes[:slices.Index(l.take.Changes, l.item)])
 	for _, q := range slices.Concat(solo.SetupRequests, solo.Requests) {
-		for _, c := range q.Changes {
-			switch {
-			case c == l.item:
-				return n
-			case c.Key != l.item.Key:
-			case c.Old == nil:
-				n++
-			case c.New == nil:
-				n--
-			}
+		if q.Executed.Before(l.take.Executed) { // The pop may have been sent first, and have waited.
+			earlier = append(earlier, q.Changes...)
+		}
+	}
+	for _, c := range earlier {
+		switch {
+		case c.Key != l.item.Key:
+		case c.Old == nil:
+			n++
+		case c.New == nil:
+			n--
 		}
 	}
 	return n
@@ -136,7 +138,7 @@ func (d *discovery) learnPool(solo *runner.Run) bool {
 		if len(solo.Holds) > 0 && logsAcquired(solo) && !l.isMarked(solo) || !isNamed && d.isGauge(solo, l) {
 			return false
 		}
-		d.Program.Protocol = AddOnce(d.Program.Protocol, protocol.PoolOf(evidence.Family(l.item.Key), size))
+		d.Program.AddPool(evidence.Family(l.item.Key), size)
 		if !isNamed {
 			d.describeKeysBeside(solo, l)
 			d.Program.Lock = evidence.Patterns{evidence.Family(l.item.Key)}
@@ -163,7 +165,7 @@ func (d *discovery) mayBeOnlyLock(solo *runner.Run, l loan) bool {
 	}
 	// The library of a semaphore has locks for its own upkeep, which are over by then, and a flag for having filled its list.
 	fills := slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool {
-		return !l.take.Sent.Before(q.Sent) && runner.HasEffectOn(q, key, evidence.Grant)
+		return !l.take.Executed.Before(q.Executed) && runner.HasEffectOn(q, key, evidence.Grant)
 	})
 	coversWork := func(c *candidate) bool {
 		isLive := func(q *evidence.Request) bool { return c.claim.Request.Sent.Before(q.Sent) && c.claim.LiveAt(q.Sent) }

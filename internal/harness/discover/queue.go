@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/runner"
 )
 
@@ -21,7 +20,7 @@ func (d *discovery) learnQueue(solo *runner.Run) bool {
 	for i, take := range solo.Requests {
 		lender := loanOf(take, solo.Requests[i+1:]).item.Key
 		for _, effect := range take.Effects {
-			if !effect.Takes || effect.Key == lender || protocol.PoolSize(d.Program.Protocol, effect.Key) > 0 {
+			if !effect.Takes || effect.Key == lender || d.Program.PoolSize(effect.Key) > 0 {
 				continue
 			}
 			add := firstAddition(slices.Concat(solo.SetupRequests, solo.Requests), effect.Key)

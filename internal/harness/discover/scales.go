@@ -58,7 +58,13 @@ func (d *discovery) measureLease(h *evidence.Hold) time.Duration {
 	takenOverAfter := func(wait time.Duration) bool {
 		c := d.WithRivals(d.Solo.Case.With(death.Do(fault.Kill("c1"))), h.Lock, h.From.At+wait)
 		c.Horizon = h.From.At + wait + d.Contenders[0].Lead(h.Lock) - d.TriggerDelay + time.Second/4
-		return len(d.Simulate(&d.Target, c, runner.MaxEvents).Holds) >= 1+max(1, h.Permits)
+		r := d.Simulate(&d.Target, c, runner.MaxEvents)
+		if len(r.Holds) < 1+max(1, h.Permits) {
+			return false
+		}
+		dead := r.Holds[0]
+		d.Baseline.Unswept = dead.Granted && !dead.Claims[0].Ended.Happened() && r.IsDiscounted(dead.Claims[0], h.From.At+wait)
+		return true
 	}
 	return shortestWait(takenOverAfter)
 }

@@ -6,7 +6,6 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
-	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/runner"
 )
 
@@ -55,7 +54,7 @@ func mayBeSemaphore(solo *runner.Run, h *evidence.Hold) bool {
 func (d *discovery) measureSemaphore(x crowding) (s process.Semaphore, found bool) {
 	s.Family = evidence.Family(x.hold.Lock)
 	if c := x.hold.Claims[0]; c.Borrowed && !c.Counter { // Nobody gets a token that is not there.
-		s.Permits = protocol.PoolSize(d.Program.Protocol, c.Key)
+		s.Permits = d.Program.PoolSize(c.Key)
 		return s, true
 	}
 	// A rival gets past a crowd of size passed. The sizes double until it does not, and are then bisected.

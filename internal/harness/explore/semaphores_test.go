@@ -311,3 +311,16 @@ func TestCapacityCountsEachPermitOfACopy(t *testing.T) {
 	})
 	require.Equal(t, 3, o.Lock.Permits)
 }
+
+func TestOldEntryThatIsNotCountedHasExpired(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	countingSince := func(score string) guesttest.Program {
+		return limited(func(p proc, limit int) bool {
+			const script = "local now = redis.call('time')[1] if redis.call('zcount', KEYS[1], %s, '+inf') < %d then %s return 1 end"
+			return p.Redis("EVAL", fmt.Sprintf(script, score, limit, addPermit), 1, "k", p.Name()) == "1"
+		}, 2, sendMail)
+	}
+	assert.Empty(t, test(t, countingSince("now - 30")).rules(rules.Error))
+	assert.Equal(t, []string{"never-expires"}, testWith(t, experiment.Everyday, countingSince("0")).rules(rules.Error))
+}

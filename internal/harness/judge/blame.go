@@ -114,7 +114,8 @@ func (run *Run) isDisputed(h *evidence.Hold, needed time.Duration) bool {
 		return a.Kind == fault.KindTakeover || a.Kind.CrashesServer() && (h.Traits().Quorum == evidence.Consensus || run.losesCommits())
 	}
 	forgetsLoan := h.Granted && h.Claims[0].Borrowed && own.HasFault(DestroysData) // No key shows whether the server knows of it.
-	return own.HasFault(splits) || forgetsLoan || slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool {
+	ages := run.Unswept && h.Permits > 0 && run.HasFault(ChangesClock)             // Nor does one show by whose clock it is too old.
+	return own.HasFault(splits) || forgetsLoan || ages || slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool {
 		end, judges := c.Expires, []string{h.Client}
 		if c.Ended.Happened() && c.Ended.At < end {
 			end = c.Ended.At
@@ -177,7 +178,9 @@ func (run *Run) onlyReads(q *evidence.Request) bool {
 // Hindered holds the periods in which the holder could not act.
 func (run *Run) endedByFault(h *evidence.Hold, c *evidence.Claim, needed time.Duration, hindered []period) bool {
 	lapsed := c.Expires
-	if c.Ended.Happened() && c.Ended.At < c.Expires {
+	if run.Unswept && h.Permits > 0 && (c.Surrendered() || !c.Ended.Happened()) {
+		lapsed = c.Refresh.Executed.At + run.Lease
+	} else if c.Ended.Happened() && c.Ended.At < c.Expires {
 		if c.EndedBy == nil || c.Surrendered() {
 			return c.EndedBy == nil // The server has lost it, or ended its session.
 		}

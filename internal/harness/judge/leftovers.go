@@ -162,7 +162,7 @@ func (c *assessment) judgeRetakenLocks() {
 func (c *assessment) judgeOrphans() {
 	for _, claim := range c.claims(c.Log) {
 		died := c.Exited(claim.Client())
-		if claim.TTL > 0 || claim.Ended.Happened() || !died.Happened() {
+		if claim.TTL > 0 || claim.Ended.Happened() || !died.Happened() || c.Unswept && c.IsDiscounted(claim, died.At+Eternity) {
 			continue
 		}
 		onKey := func(e evidence.Effect) bool { return e.Key == claim.Key }

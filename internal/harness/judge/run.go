@@ -25,6 +25,8 @@ type Baseline struct {
 	Lease time.Duration
 	// Grace is the part of that for which rivals respect a lease that has expired.
 	Grace time.Duration
+	// Unswept means that rivals stop counting a claim after the Lease, and leave it in its key.
+	Unswept bool
 	// Work is the length of its longest hold, or 0 if it never releases one.
 	Work time.Duration
 	// Durable names the servers that keep their data through a crash.

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"slices"
+	"time"
 
 	"locksim/internal/harness/evidence"
 )
@@ -89,4 +90,14 @@ func (run *Run) UnmatchedRelease() *evidence.Request {
 		}
 	}
 	return nil
+}
+
+// IsDiscounted reports whether others hold all permits of a semaphore from some time on, although a claim is still in its key.
+// It then counts only the recent entries.
+func (run *Run) IsDiscounted(c *evidence.Claim, from time.Duration) bool {
+	later := slices.DeleteFunc(slices.Clone(run.Holds), func(h *evidence.Hold) bool { return h.From.At < from || !h.Covers(c.Key) })
+	return slices.ContainsFunc(later, func(h *evidence.Hold) bool {
+		isApart := func(other *evidence.Hold) bool { return h.From.Before(other.From) || other.To.Before(h.From) }
+		return h.Permits > 0 && len(slices.DeleteFunc(slices.Clone(later), isApart)) >= h.Permits
+	})
 }

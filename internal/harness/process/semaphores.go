@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
 )
 
 // Semaphore says how many holders a lock has room for, where no marker does.
@@ -83,3 +84,11 @@ func (t *tracker) hasLeftPermit(u *use) bool {
 	}
 	return false
 }
+
+// AddPool makes the keys of a family pools of some size, which store the free permits of a semaphore.
+func (o *Options) AddPool(family string, size int) {
+	o.Protocol = append(slices.Clip(o.Protocol), protocol.PoolOf(family, size))
+}
+
+// PoolSize returns the size of the pool in a key, or 0 if that is none.
+func (o *Options) PoolSize(key string) int { return protocol.PoolSize(o.Protocol, key) }

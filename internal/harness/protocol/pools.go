@@ -8,7 +8,7 @@ import (
 	"locksim/internal/harness/evidence"
 )
 
-// A pool is a semaphore that stores its free permits: as tokens in a list or a set, or as a number that holders count down.
+// A pool is a semaphore that stores its free permits: as tokens in a list, or as a number that holders count down.
 
 const poolPrefix = "pool="
 

@@ -23,7 +23,7 @@ func (c *conn) describe(args []string, from guest.Caller) *evidence.Request {
 	r := &evidence.Request{Server: c.stream.Server().Name(), Service: c.endpoint.Name, Caller: from,
 		Keys: keys, Text: commandText(args), Shape: name, Handshake: name == "AUTH" || name == "HELLO" || name == "SELECT"}
 	if sources := sourcesOf(args); len(sources) > 0 { // A consumer that waits for a job is idle, but not one that waits for a permit.
-		r.Excerpt = textWithKeys(args, sources)
+		r.Excerpt = textWithKeys(args, args)
 		keys = slices.DeleteFunc(slices.Clone(sources), func(key string) bool { return c.poolSize(key) == 0 })
 		r.Keys = keys
 	}
