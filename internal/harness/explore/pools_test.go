@@ -1,6 +1,7 @@
 package explore_test
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 	"testing"
@@ -143,4 +144,26 @@ func TestJobThatIsPutBackBeforeItIsDoneIsNoPermit(t *testing.T) {
 		}
 	}, seededWith("RPUSH", "jobs", "a"))
 	require.Equal(t, testreport.Inconclusive, o.Status)
+}
+
+func TestCountedPermitThatALostReplyHasLeftIsNotTheOneReleased(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const (
+		take = `redis.call('setnx', KEYS[1], 2) local now = redis.call('time')[1]
+			if redis.call('incrby', KEYS[1], redis.call('zremrangebyscore', 'busy', 0, now - 30)) > 0 then
+				redis.call('decr', KEYS[1]) return redis.call('zadd', 'busy', now, ARGV[1])
+			end`
+		give = "if redis.call('zrem', 'busy', ARGV[1]) == 1 then redis.call('incr', KEYS[1]) end"
+	)
+	o := test(t, func(p proc) {
+		for round := 0; ; round++ {
+			if id := fmt.Sprint(p.Name(), "-", round); p.Redis("EVAL", take, 1, "free", id) == "1" {
+				sendMail(p)
+				p.Redis("EVAL", give, 1, "free", id)
+			}
+			p.Sleep(20 * time.Second)
+		}
+	})
+	require.Regexp(t, "^PASS.*Lock: free, 2 permits", o.text)
 }

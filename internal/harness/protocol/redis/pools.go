@@ -2,6 +2,7 @@ package redis
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 
 	"locksim/internal/harness/evidence"
@@ -55,9 +56,11 @@ func (c *change) refill(tokens []string, added, size int) {
 	isOwn := func(x *claim) bool { return c.owns(x) && matches(x) }
 	isTasks := func(x *claim) bool { return isOwn(x) && c.request.Caller.Continues(x.Request.Caller) }
 	for range added {
-		x := cmp.Or(c.oldest(isTasks), c.oldest(isOwn))
+		newestFirst := slices.Backward(c.present) // A lost reply may have left it an older one.
+		x := cmp.Or(firstOf(newestFirst, isTasks), firstOf(newestFirst, isOwn))
 		if x == nil && freeIn(c.After)+len(c.present) > size {
-			x = cmp.Or(c.oldest(matches), c.oldest(func(*claim) bool { return added >= size }))
+			oldestFirst := slices.All(c.present)
+			x = cmp.Or(firstOf(oldestFirst, matches), firstOf(oldestFirst, func(*claim) bool { return added >= size }))
 		}
 		if x == nil {
 			return
@@ -66,10 +69,12 @@ func (c *change) refill(tokens []string, added, size int) {
 	}
 }
 
-// oldest returns the first present claim that matches, or nil.
-func (c *change) oldest(matches func(*claim) bool) *claim {
-	if i := slices.IndexFunc(c.present, matches); i >= 0 {
-		return c.present[i]
+// firstOf returns nil if no claim matches.
+func firstOf(claims iter.Seq2[int, *claim], matches func(*claim) bool) *claim {
+	for _, x := range claims {
+		if matches(x) {
+			return x
+		}
 	}
 	return nil
 }
