@@ -150,3 +150,15 @@ func TestBriefTextSaysWhatElseIsWrongInOneLine(t *testing.T) {
 	}).brief(t)
 	require.Regexp(t, `Fix: .* And: .*a dead client can block the lock for ever \[never-expires\]`, text)
 }
+
+func TestBriefTextExplainsATokenThatARestartRepeats(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	text, _ := test(t, func(p proc) {
+		if token := p.Redis("INCR", "tokens"); isToken(token) && p.Redis("SET", "k", token, "NX", "EX", 10) == "OK" {
+			sendMail(p)
+			p.Redis("EVAL", "if redis.call('get', KEYS[1]) == ARGV[1] then redis.call('del', KEYS[1]) end", 1, "k", token)
+		}
+	}).brief(t)
+	require.Regexp(t, "^FAIL.*Both have the same token", text)
+}

@@ -2,7 +2,9 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
 )
 
@@ -31,6 +33,10 @@ func explainForeignRelease(run *judge.Run, x judge.Interference) *Violation {
 		verb = "overwrites"
 	}
 	v := &Violation{Request: x.Request, Detail: fmt.Sprintf("%s %s %s while %s holds it.", x.Request.Client, verb, x.Effect.Key, holder)}
+	if sharesToken(run, x) {
+		v.Detail += " Both have the same token."
+		v.Fix = "make a random token for each acquire. A counter repeats its numbers once its server has lost data."
+	}
 	if x.Effect.Claim.Borrowed {
 		v.Detail, v.Fix = fmt.Sprintf("%s puts a permit into %s that %s still holds.", x.Request.Client, x.Effect.Key, holder), fixPool
 	}
@@ -38,4 +44,23 @@ func explainForeignRelease(run *judge.Run, x judge.Interference) *Violation {
 		explainStaleExpiry(run, v, x.Effect.Claim)
 	}
 	return v
+}
+
+// sharesToken reports whether a release checks its key, and a loss of data has given the victim the sender's value.
+func sharesToken(run *judge.Run, x judge.Interference) bool {
+	isKey := func(key string) bool { return key == x.Effect.Key }
+	storedBy := func(c *evidence.Claim) (values []string) {
+		for _, change := range c.Request.Changes {
+			if isKey(change.Key) && change.New != nil {
+				values = append(values, change.Member, *change.New)
+			}
+		}
+		return values
+	}
+	token := storedBy(x.Effect.Claim)
+	hasIt := func(h *evidence.Hold) bool {
+		return h != x.Victim && h.Client == x.Request.Client && h.Granted && slices.Equal(storedBy(h.Claims[0]), token)
+	}
+	checks := len(token) > 0 && !x.Effect.Claim.Counter && x.Request.HasOn(isKey, evidence.Read)
+	return checks && run.HasFault(judge.DestroysData) && slices.ContainsFunc(run.Holds, hasIt)
 }
