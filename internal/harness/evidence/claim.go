@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"slices"
 	"time"
 
 	"locksim/history"
@@ -58,6 +59,21 @@ func (c *Claim) Surrendered() bool { return c.EndedBy != nil && c.EndedBy.Client
 // HitByOldRelease reports whether its owner has removed it with a request that was sent before the claim's own.
 func (c *Claim) HitByOldRelease() bool {
 	return c.Surrendered() && c.EndedBy.Sent.Before(c.Request.Sent)
+}
+
+// HasTokenOf reports whether its request has stored the same in its key as that of another claim. A count is no token.
+func (c *Claim) HasTokenOf(other *Claim) bool {
+	token := c.stored()
+	return len(token) > 0 && !c.Counter && !c.Borrowed && slices.Equal(token, other.stored())
+}
+
+func (c *Claim) stored() (words []string) {
+	for _, x := range c.Request.Changes {
+		if x.Key == c.Key && x.New != nil {
+			words = append(words, x.Member, *x.New)
+		}
+	}
+	return words
 }
 
 // maxTTL is the longest TTL that counts as one. Faults of twice its length can still be injected.

@@ -157,6 +157,7 @@ func TestBriefTextExplainsATokenThatARestartRepeats(t *testing.T) {
 	text, _ := test(t, func(p proc) {
 		if token := p.Redis("INCR", "tokens"); isToken(token) && p.Redis("SET", "k", token, "NX", "EX", 10) == "OK" {
 			sendMail(p)
+			p.Redis("PING") // This replaces a broken connection.
 			p.Redis("EVAL", "if redis.call('get', KEYS[1]) == ARGV[1] then redis.call('del', KEYS[1]) end", 1, "k", token)
 		}
 	}).brief(t)

@@ -168,7 +168,8 @@ func TestLateDecrementLeavesRoomForAnExtraHolder(t *testing.T) {
 			p.Redis("DECR", "k")
 		}
 	}
-	for rule, program := range map[string]guesttest.Program{"overlap-after-fault": countsFirst, "works-without-lock": countedPermits("n <= 2")} {
+	programs := map[string]guesttest.Program{"overlap-after-fault": countsFirst, "works-without-lock": countedPermits("n <= 2")}
+	for rule, program := range programs {
 		o := testWith(t, experiment.Pauses, program)
 		assert.Equal(t, []string{rule}, o.rules(rules.Error))
 		assert.Contains(t, o.text, "has released a permit that it did not have")

@@ -107,10 +107,33 @@ func (w *tester) injectAt(at time.Duration, f serverFault, c runner.Case, lock s
 		}
 		r.Contended = r.RivalActive("c1", at, until)
 		if r.Contended {
-			return w.exploit(r, c, "c1")
+			r = w.exploit(r, c, "c1")
+			w.releaseWithSameToken(r)
+			return r
 		}
 	}
 	return r
+}
+
+// releaseWithSameToken follows up a run in which a rival has got the holder's token, as from a counter that has restarted,
+// and has left before the holder's release. That cannot tell the two apart if the rival stays.
+func (w *tester) releaseWithSameToken(r *runner.Run) {
+	for _, o := range r.Overlaps() {
+		first, second := o.Earlier, o.Later
+		if first.Client != runner.ClientName(0) { // It has been paused before it has learned of its grant.
+			first, second = second, first
+		}
+		if !first.Granted || !second.Granted || !first.Claims[0].HasTokenOf(second.Claims[0]) {
+			continue
+		}
+		for _, q := range r.Requests {
+			if q.Client == first.Client && r.IsRelease(q) && q.Executed.Happened() && second.To.Before(q.Sent) {
+				stay := fault.Pause(second.Client, fault.GC, q.Executed.At-second.To.At+2*runner.Hop)
+				w.Try(r.Case.At(second.To.At-runner.Hop/2, stay)).Contended = r.Contended
+				return
+			}
+		}
+	}
 }
 
 // losesClaim reports whether a claim that c1 had at one time is gone at another, although c1 has not released it.

@@ -48,7 +48,8 @@ func explainOrphan(_ *judge.Run, l judge.Leftover) *Violation {
 	}
 	if l.Claim.Borrowed {
 		return &Violation{Request: l.Claim.Request, Fix: fixCounter,
-			Detail: fmt.Sprintf("%s dies with a permit that it has taken out of %s. A day later that is still missing.", l.Claim.Client(), l.Claim.Key)}
+			Detail: fmt.Sprintf("%s dies with a permit that it has taken out of %s. A day later that is still missing.",
+				l.Claim.Client(), l.Claim.Key)}
 	}
 	ttl, fix := "no TTL", ""
 	if l.Claim.StatedTTL > 0 {

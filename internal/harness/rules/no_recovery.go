@@ -20,8 +20,8 @@ if it lives, also for a later request, and so has a fresh copy. So has a standby
 three minutes. A copy that sends nothing gets an hour.
 
 It is a warning if the fault hit the release itself, if the copy gets the lock and then does nothing,
-if a standby has asked only once, if a dead waiter's entry is going to expire, or if not even a fresh copy asks. Work that is done once, or that the
-data rules out, is exempt.
+if a standby has asked only once, if a dead waiter's entry is going to expire, or if not even a fresh copy asks.
+Work that is done once, or that the data rules out, is exempt.
 
 In a service without a lock, it is a request that fails in no serial run, but does so ten minutes after
 a copy has died, on data that this has left. That is a warning if the data is going to expire.`,

@@ -49,18 +49,8 @@ func explainForeignRelease(run *judge.Run, x judge.Interference) *Violation {
 // sharesToken reports whether a release checks its key, and a loss of data has given the victim the sender's value.
 func sharesToken(run *judge.Run, x judge.Interference) bool {
 	isKey := func(key string) bool { return key == x.Effect.Key }
-	storedBy := func(c *evidence.Claim) (values []string) {
-		for _, change := range c.Request.Changes {
-			if isKey(change.Key) && change.New != nil {
-				values = append(values, change.Member, *change.New)
-			}
-		}
-		return values
-	}
-	token := storedBy(x.Effect.Claim)
 	hasIt := func(h *evidence.Hold) bool {
-		return h != x.Victim && h.Client == x.Request.Client && h.Granted && slices.Equal(storedBy(h.Claims[0]), token)
+		return h != x.Victim && h.Client == x.Request.Client && h.Granted && h.Claims[0].HasTokenOf(x.Effect.Claim)
 	}
-	checks := len(token) > 0 && !x.Effect.Claim.Counter && x.Request.HasOn(isKey, evidence.Read)
-	return checks && run.HasFault(judge.DestroysData) && slices.ContainsFunc(run.Holds, hasIt)
+	return x.Request.HasOn(isKey, evidence.Read) && run.HasFault(judge.DestroysData) && slices.ContainsFunc(run.Holds, hasIt)
 }
