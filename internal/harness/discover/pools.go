@@ -49,7 +49,10 @@ func (l loan) isEndedBy(c evidence.Change) bool {
 	if c.Key != l.item.Key || c.Member != l.item.Member {
 		return false
 	}
-	return countedBy(c) == 1 || c.Old == nil && c.New != nil && *c.New == *l.item.Old
+	if l.item.Increments {
+		return countedBy(c) == 1
+	}
+	return c.Old == nil && c.New != nil && *c.New == *l.item.Old
 }
 
 // countedBy returns what a change adds to a key that is a whole number, or 0.
@@ -96,7 +99,7 @@ func (l loan) stock(solo *runner.Run) (n int) {
 }
 
 // isPermit reports whether the loan lasts for some work within one operation, and its key is used in no other way: nothing
-// is taken out for good, as a job is, and it is not counted up first, as a count of holders is.
+// is taken out for good, as a job is, and the code that gives back does not come first, as a producer does.
 func (l loan) isPermit(solo *runner.Run) bool {
 	works := len(l.writes) > 0 || l.give.Sent.At-l.take.Received.At > judge.Jitter
 	if x := solo.ExchangeAt(l.take.Client, l.take.Sent); !works || x != nil && solo.InLaterExchange(l.give, l.take) {
@@ -106,7 +109,7 @@ func (l loan) isPermit(solo *runner.Run) bool {
 	for i, q := range solo.Requests {
 		takes := slices.ContainsFunc(q.Changes, func(c evidence.Change) bool { return c.Key == l.item.Key && takesOut(q, c) })
 		isCutShort := !finishes && solo.End-q.Sent.At <= 2*(l.give.Sent.At-l.take.Sent.At)
-		givesFirst := q.Sent.Before(l.take.Sent) && q.Shape == l.give.Shape && l.item.Increments
+		givesFirst := q.Sent.Before(l.take.Sent) && q.Shape == l.give.Shape && (l.item.Increments || q.Signature() == l.give.Signature())
 		if givesFirst || takes && !isCutShort && loanOf(q, solo.Requests[i+1:]).give == nil {
 			return false
 		}
@@ -160,7 +163,7 @@ func (d *discovery) describeKeysBeside(solo *runner.Run, l loan) {
 // mayBeOnlyLock reports whether nothing but a loan protects the work during that, and the user has not said what its key is.
 func (d *discovery) mayBeOnlyLock(solo *runner.Run, l loan) bool {
 	key := l.item.Key
-	if len(d.Program.Lock) > 0 || !d.Program.Judges(key) && len(d.Program.Data) == 0 || d.Program.Data.Match(key) {
+	if len(d.Program.Lock) > 0 || d.Program.Ignored.MatchData(key) || d.Program.Queue.Match(key) || d.Program.Data.Match(key) {
 		return false
 	}
 	// The library of a semaphore has locks for its own upkeep, which are over by then, and a flag for having filled its list.

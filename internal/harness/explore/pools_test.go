@@ -167,3 +167,41 @@ func TestCountedPermitThatALostReplyHasLeftIsNotTheOneReleased(t *testing.T) {
 	})
 	require.Regexp(t, "^PASS.*Lock: free, 2 permits", o.text)
 }
+
+func TestCounterThatBeginsBelowZeroIsNoPool(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, func(p proc) { sendAll(p, "DECR n; DEL n; SET n 5") })
+	require.Empty(t, o.Lock.Keys)
+}
+
+func TestQueueThatIsFedTheSameJobIsNoPool(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		for {
+			p.Redis("RPUSH", "jobs", "report")
+			if isToken(p.Redis("LPOP", "jobs")) {
+				sendMail(p)
+			}
+			p.Sleep(20 * time.Second)
+		}
+	})
+	require.Equal(t, testreport.Inconclusive, o.Status)
+}
+
+func TestIgnoredListIsNoPoolBesideNamedData(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for ignored, isLock := range map[string]bool{"free": false, "other": true} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			if token := p.Redis("LPOP", "free"); isToken(token) {
+				p.Redis("INCR", "n")
+				p.Redis("RPUSH", "free", token)
+			}
+		}, seededWith("RPUSH", "free", "a", "b"), func(t *runner.Target) {
+			t.Program.Data, t.Program.Ignored = []string{"n"}, []string{ignored}
+		})
+		assert.Equal(t, isLock, strings.Contains(o.text, "Lock: free"), ignored)
+	}
+}

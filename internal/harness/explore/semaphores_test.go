@@ -150,7 +150,7 @@ func TestLostPermitIsALimitButAnIgnoredErrorIsABug(t *testing.T) {
 	t.Parallel()
 	assert.Equal(t, testreport.Pass, test(t, twice(limited(addThenCount, 2, sendMail))).Status)
 	brief, _ := testWith(t, experiment.Pauses, limited(takePermit, 2, sendMail)).brief(t)
-	assert.Regexp(t, "^PASS.*can give more than 2 holders", brief)
+	assert.Regexp(t, "^PASS.*can give more than 2 holders.*A stale write can reach http://mail/", brief)
 	failsOpen := func(p proc, limit int) bool {
 		reply := onPermits(p, addPermit+countPermits)
 		return reply == guesttest.Failed || isAtMost(limit, reply)

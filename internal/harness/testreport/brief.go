@@ -166,7 +166,14 @@ func (r *Result) limits() string {
 	}
 	const refuse = " The store has to refuse stale writes."
 	if faults := matching(func(f Fault) bool { return f.TwoHolders }); len(faults) > 0 && r.Lock.Permits > 1 {
-		return sentence(faults, fmt.Sprintf("give more than %d holders", r.Lock.Permits), "")
+		harms := ""
+		if len(matching(func(f Fault) bool { return f.Data == experiment.Overwritten })) > 0 {
+			harms = " A stale write can reach " + firstOf(r.Lock.Data, 2) + "."
+		}
+		if len(matching(func(f Fault) bool { return f.Repeated })) > 0 {
+			harms += " An effect of --once can be repeated."
+		}
+		return sentence(faults, fmt.Sprintf("give more than %d holders", r.Lock.Permits), harms)
 	}
 	if faults := matching(func(f Fault) bool { return f.Data == experiment.Overwritten }); len(faults) > 0 {
 		return sentence(faults, "overwrite "+firstOf(r.Lock.Data, 2), refuse)

@@ -85,10 +85,3 @@ func (c *conn) poolSize(key string) int {
 	}
 	return protocol.PoolSize(c.client.Options(), key)
 }
-
-// noteWait records that a request has begun to wait, if it does so for a permit.
-func (c *conn) noteWait(r *evidence.Request) {
-	if slices.ContainsFunc(r.Keys, func(key string) bool { return c.poolSize(key) > 0 }) {
-		r.Blocked = c.client.Log().Stamp(c.client.Process().World().Now())
-	}
-}
