@@ -1,6 +1,7 @@
 package discover
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -147,21 +148,26 @@ func shiftFor(r *runner.Run) time.Duration {
 	return elsewhen
 }
 
-// varySolo repeats a solo run of c1 with another start time, seed and latency. If it does less a day
-// later, as when a token has expired, it is repeated a minute later too.
-func (d *discovery) varySolo(solo *runner.Run) *runner.Run {
-	repeat := func() *runner.Run {
+// varySolo repeats a solo run of c1 with another start time, seed and latency. If it does less or finds less a day later, as when a
+// token has expired, it is repeated sooner too. It returns the first repeat that does as much, or else the last.
+func (d *discovery) varySolo(solo *runner.Run) (varied *runner.Run) {
+	for {
 		c := runner.Case{Starts: []time.Duration{solo.Case.Starts[0] + d.shift}, Varied: true}
 		again := d.observeCase(c.BootingAt(d.shift), 0)
-		d.samples.Varied = append(d.samples.Varied, outcome.Pair{First: solo.Log, Again: again.Log})
-		return again
+		lacksData, doesLess := d.shift > time.Minute && findsLess(solo.Log, again.Log), hasOtherSteps(solo.Log, again.Log)
+		d.samples.Varied = append(d.samples.Varied, outcome.Pair{First: solo.Log, Again: again.Log, LacksData: lacksData})
+		if !doesLess {
+			varied = cmp.Or(varied, again)
+		}
+		switch {
+		case d.shift > time.Hour && (lacksData || doesLess):
+			d.shift = time.Minute + elsewhen%time.Minute
+		case lacksData:
+			d.shift = time.Second + elsewhen%time.Second
+		default:
+			return cmp.Or(varied, again)
+		}
 	}
-	varied := repeat()
-	if d.shift > time.Hour && hasOtherSteps(solo.Log, varied.Log) {
-		d.shift = time.Minute + elsewhen%time.Minute
-		return repeat()
-	}
-	return varied
 }
 
 // varySerial repeats a serial run if it has writes or answers that no repeat has had, and with other generated IDs if it uses any.
@@ -175,6 +181,8 @@ func (d *discovery) varySerial(serial *runner.Run) {
 	if hasOtherSteps(serial.Log, repeated...) {
 		again := d.Simulate(&target, serial.Case.VariedBy(d.shift), runner.MaxEvents)
 		d.samples.Varied = append(d.samples.Varied, outcome.Pair{First: serial.Log, Again: again.Log})
+	} else {
+		d.varyGaps(&target, serial)
 	}
 	inserts, counters := d.generatedIDs(serial)
 	for _, counters := range slices.CompactFunc([][]string{counters, nil}, slices.Equal) {
@@ -194,6 +202,16 @@ func (d *discovery) varySerial(serial *runner.Run) {
 	}
 }
 
+// varyGaps repeats a serial run a little later and with longer gaps, if some operation may compute its values from another's times.
+func (d *discovery) varyGaps(target *runner.Target, serial *runner.Run) {
+	if d.Tick > 0 || len(serial.Case.Faults)+len(serial.Case.Lateness) > 0 || !d.Baseline.Spec.MayInherit(d.samples, serial.Log) {
+		return
+	}
+	if again := d.Simulate(target, serial.Case.Stretched(), runner.MaxEvents); again.IsWhole() && !hasOtherSteps(serial.Log, again.Log) {
+		d.samples.Varied = append(d.samples.Varied, outcome.Pair{First: serial.Log, Again: again.Log, Stretched: true})
+	}
+}
+
 // letEvictedKeysExpire repeats the serial run of a service with so long a gap that the keys which it evicts are gone.
 func (d *discovery) letEvictedKeysExpire(serial *runner.Run) {
 	gap := d.Baseline.Spec.Trace(serial.Log).EvictedTTL()
@@ -206,6 +224,26 @@ func (d *discovery) letEvictedKeysExpire(serial *runner.Run) {
 		d.samples.Expired = &outcome.Pair{First: serial.Log, Again: again.Log}
 		d.learnReference(d.samples)
 	}
+}
+
+// findsLess reports whether some code misses a record in the repeat of a run, and never in that itself. It has expired, or its key
+// has the date in it.
+func findsLess(first, again *evidence.Log) bool {
+	misses := func(log *evidence.Log) map[string]bool {
+		all := map[string]bool{}
+		for _, q := range log.Requests {
+			all[q.Signature()] = all[q.Signature()] || slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Absent }) ||
+				slices.ContainsFunc(q.Changes, func(c evidence.Change) bool { return c.Old == nil })
+		}
+		return all
+	}
+	later := misses(again)
+	for signature, missed := range misses(first) {
+		if !missed && later[signature] {
+			return true
+		}
+	}
+	return false
 }
 
 // hasOtherSteps reports whether a run has a kind of write, or a status for a request, that some others lack.
@@ -273,7 +311,7 @@ func (d *discovery) learnPeriods(solo, varied *runner.Run) {
 		return runner.Case{Starts: []time.Duration{solo.Case.Starts[0] + period}}.BootingAt(period)
 	}
 	for _, period := range []time.Duration{time.Minute, time.Hour, 24 * time.Hour} {
-		if period <= d.shift && changedIn(d.observeCase(later(period), 0)) {
+		if period <= varied.Case.Starts[0]-solo.Case.Starts[0] && changedIn(d.observeCase(later(period), 0)) {
 			d.Baseline.Periods = map[string]time.Duration{claim.Request.Shape: period}
 			return
 		}

@@ -78,7 +78,7 @@ func (s *Profile) DescribeExcused(r *runner.Run, report *findings.Report) {
 			Reason: "responses are compared only in runs without a fault", Faults: failures, Assumption: "a failed write may be ignored"})
 		if r.Comparison.Result == outcome.Doubtful && r.Comparison.Doubt != outcome.Unprotected {
 			addGapAt(report, trace.Compensation(), runner.Gap{What: "the harm of a rival that comes between an error and this write",
-				Reason: "no serial order has that outcome, as in any saga, and an overwritten time or random value would not show; " +
+				Reason: "no serial order has that outcome, as in any saga, and an overwritten time stamp would not show; " +
 					"--invariant or --check can say what has to hold",
 				Faults: failures, Assumption: "a rival may see work that then fails"})
 		}
@@ -91,8 +91,8 @@ func (s *Profile) DescribeExcused(r *runner.Run, report *findings.Report) {
 			addGapAt(report, check.Request, splitCheckGap)
 		}
 	}
-	addGapAt(report, trace.MaskedUpdate(), runner.Gap{What: "a lost update of a time or a random value",
-		Reason: "a write has replaced a rival's unseen, but what differs in every run is not compared; --check can look at it",
+	addGapAt(report, trace.CrossedWrite(), runner.Gap{What: "whether two random values or deadlines belong together",
+		Reason: "a race leaves one operation's in one record and its rival's in another; write both in one transaction or script",
 		Faults: evidence.Races, Assumption: "the last writer may win"})
 	if !r.Comparison.Whole { // After more work than the serial samples have, a write may be refused in series too.
 		addGapAt(report, trace.DroppedWrite(), runner.Gap{What: "the harm of a write that loses a race and is dropped",
@@ -121,6 +121,30 @@ func (s *Profile) DescribeExcused(r *runner.Run, report *findings.Report) {
 	addGapAt(report, trace.DroppedJob(s.Program.Jobs), runner.Gap{What: "the loss of a job whose lock is busy",
 		Reason: "its worker does not put it back, which is right only for a duplicate",
 		Faults: evidence.Races, Assumption: "a job may be lost"})
+}
+
+// DescribeMasked reports a race on volatile values in which the judge has found no harm. If nothing else is compared, that proves
+// too little.
+func (s *Profile) DescribeMasked(r *runner.Run, report *findings.Report) {
+	if !r.IsWhole() || r.Harms.Damaged() || r.Case.SeeksBugs && r.OverlapsByDesign() {
+		return
+	}
+	update, faults := r.Trace().MaskedUpdate(), evidence.Races
+	if !r.Faultless() && update == nil {
+		return
+	}
+	if !r.Faultless() && update.Hold == nil {
+		faults = slices.Concat(faults, failures)
+	}
+	addGapAt(report, update, runner.Gap{What: "a lost update of a time or a random value",
+		Reason: "a write has replaced a rival's unseen, but what differs in every run is not compared; --check can look at it",
+		Faults: faults, Assumption: "the last writer may win"})
+	names, others := r.Spec.Uncompared()
+	if len(names) > 0 && !others && r.Spec.Finite() && len(s.Checks) == 0 && (update != nil || len(r.Trace().StaleChecks()) > 0) {
+		gap := uncomparedGap(names)
+		gap.Blocking, gap.Faults = !r.OverlapsByDesign(), faults
+		report.AddGap(gap)
+	}
 }
 
 // OtherDataGap says that a stale check has done no harm with the data that was tried.

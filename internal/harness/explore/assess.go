@@ -73,6 +73,7 @@ func (w *worker) assess(r *runner.Run) {
 	}
 	report.Stuck = report.Stuck || r.Harms.LosePermit() || r.Harms.KeepOut()
 	report.NoteRaces(r)
+	w.DescribeMasked(r, report)
 	if !r.Buggy && r.OnlyJitters() && w.hangs(r) {
 		report.AddGap(runner.Gap{What: "why a copy never exits after contention", Faults: []string{experiment.Contention.Test.ID},
 			Reason: "it exits when it is alone, so it may have missed a wake-up", Assumption: "a copy may wait for ever"})

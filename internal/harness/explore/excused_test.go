@@ -76,17 +76,17 @@ func TestIgnoredErrorIsAnAssumption(t *testing.T) {
 func TestLostUpdateOfAVolatileFieldIsAnAssumption(t *testing.T) {
 	thorough.Only(t)
 	requireAssumed(t, "contention", "last writer", func(p proc, flawed bool) {
-		addID := func() {
-			if user, found := strings.CutSuffix(p.Redis("GET", "user"), "}}"); found {
-				p.Redis("SET", "user", fmt.Sprintf(`%s,"%d":1}}`, user, p.Wall()))
+		rotate := func() {
+			if isToken(p.Redis("GET", "user")) {
+				p.Redis("SET", "user", fmt.Sprintf(`{"name":"a","token":%q}`, randomID(p)))
 			}
 		}
 		if flawed {
-			addID()
+			rotate()
 		} else {
-			whileLocked(p, addID)
+			whileLocked(p, rotate)
 		}
-	}, seededWith("SET", "user", `{"ids":{"0":1}}`))
+	}, seededWith("SET", "user", `{}`))
 }
 
 func TestCheckOutsideTheHoldIsAnAssumption(t *testing.T) {

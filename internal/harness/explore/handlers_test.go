@@ -211,3 +211,35 @@ func TestRivalThatStoresWhatIsThereLosesNothingToAHandler(t *testing.T) {
 	assert.Regexp(t, "^PASS", raceHandlers(t, purging("v1"), purging("v1"), seed).text)
 	raceHandlers(t, purging("v1"), purging("v2"), seed).requireBug(t, "lost-update", "// restores")
 }
+
+func TestHandlerOfALaterCallerIsRaced(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	refunding := func(refund func(p proc, left int)) outcome {
+		return testWith(t, experiment.Everyday, func(p proc) {
+			if p.Redis("HSETNX", "wallet", "balance", 100) != "0" {
+				return
+			}
+			if left, err := strconv.Atoi(p.Redis("HINCRBY", "wallet", "balance", -10)); err == nil && !chargeCard(p) {
+				refund(p, left)
+			}
+		})
+	}
+	refunding(func(p proc, left int) { p.Redis("HSET", "wallet", "balance", left+10) }).requireBug(t, "lost-update", "left+10")
+	refunding(func(p proc, _ int) { p.Redis("HINCRBY", "wallet", "balance", 10) }).requireClean(t)
+}
+
+func TestHandlerMustNotEraseARandomValue(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	storing := func(value func(proc) string) outcome {
+		return raceHandlers(t, func(p proc) int {
+			if old := p.Redis("GETSET", "user", value(p)); isToken(old) && !chargeCard(p) {
+				p.Redis("SET", "user", old) // restores
+			}
+			return http.StatusOK
+		}, sending("INCR visits"), seededWith("SET", "user", "old"))
+	}
+	storing(randomID).requireBug(t, "lost-update", "// restores")
+	storing(func(p proc) string { return stamp(p, "") }).requireClean(t)
+}

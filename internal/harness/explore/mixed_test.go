@@ -147,3 +147,36 @@ func TestServiceThatDiesAtItsStartShowsItsOutputInARace(t *testing.T) {
 	}, requesting("POST /a", "POST /b"), func(t *runner.Target) { t.Raced = true })
 	assert.Regexp(t, "^INCONCLUSIVE.*never listened.*no such module", o.text)
 }
+
+func TestStaleWriteThatNoRivalCanMeetIsNamed(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for ttl, isNamed := range map[int]bool{10: false, 7200: true} {
+		settle := func(p proc) int {
+			if p.Redis("GET", "session") != "1" || p.Redis("SET", "lock", p.Name(), "NX", "EX", ttl) != "OK" {
+				return http.StatusConflict
+			}
+			done := p.Redis("HSETNX", "order", "settled", "yes") == "1"
+			p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", p.Name())
+			return statusIf(done)
+		}
+		text := raceHandlersWith(t, "pauses", settle, settle, seededWith("SET", "session", 1, "EX", 3600)).text
+		assert.Equal(t, isNamed, strings.Contains(text, "has lost its lock, the latter does not get to their data"))
+	}
+}
+
+func TestRemainsThatAWorkerCannotMeetAreNamed(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	api := answering(func(p proc) bool {
+		return underLock(p, "audit", func() bool { return isToken(sendAll(p, "SET frozen 1; INCR audits; DEL frozen; RPUSH jobs 7")) })
+	})
+	audit := func(p proc) {
+		p.Redis("EVAL", "if redis.call('exists', KEYS[1]) == 0 then redis.call('incr', KEYS[2]) end", 2, "frozen", "audits")
+	}
+	const gap = "cannot be made to come a day later"
+	assert.Contains(t, testRivals(t, api, consuming(audit)).text, gap)
+	job := testRivals(t, api, audit)
+	assert.NotContains(t, job.text, gap)
+	assert.Contains(t, job.text, "never-expires")
+}

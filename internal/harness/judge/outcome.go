@@ -78,8 +78,13 @@ func (c *assessment) judgeOutcome() {
 			c.add(n, Unknown, c.endOfRun())
 		}
 	}
-	for _, u := range updates {
+	for _, u := range compared.Hidden {
 		c.judgeLostUpdate(u)
+	}
+	for _, u := range updates {
+		if !slices.ContainsFunc(compared.Hidden, func(hidden outcome.LostUpdate) bool { return hidden.Request == u.Request }) {
+			c.judgeLostUpdate(u)
+		}
 	}
 }
 
@@ -96,7 +101,7 @@ func (c *assessment) judgeLostUpdate(u outcome.LostUpdate) {
 	leftOut := c.Comparison.Doubt == outcome.Attempt || missesWork && c.Comparison.Result == outcome.Same
 	compared := betweenOperations && c.Comparison.Result != outcome.Undecided && c.Comparison.Doubt != outcome.Sections && !leftOut
 	switch {
-	case u.Computed && u.Protected && !compared:
+	case u.Computed && u.Protected && (!compared || u.Unmasked != nil):
 		c.addDamage(LostUpdate{u}, at, []string{u.Key}, clients...)
 	case !u.Computed && !ReadsEarly(u.Read, u.Request): // The last writer may rightly win.
 	case u.Constant && compared && c.Comparison.Result == outcome.Same && !ReadsEarly(u.Read, u.Request):

@@ -5,8 +5,10 @@ import (
 	"maps"
 	"math/big"
 	"slices"
+	"time"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/walltime"
 )
 
 // clash is a change of a compensation in a cell that a rival has changed meanwhile. It replaces that change without a look at it,
@@ -30,7 +32,7 @@ func (t *Trace) clashesOf(k compensation) (all []clash) {
 			if !isBetween || rivals.Key != own.Key || t.spec.caches[own.place] {
 				continue
 			}
-			for _, column := range t.spec.masks.replacedColumns(own.Change, rivals.Change) {
+			for _, column := range t.spec.masks.replacedColumns(own.Change, rivals.Change, at.At) {
 				e := clash{own: own, rivals: rivals, column: column}
 				e.isRepeat = t.spec.masks.repeatsRefund(e)
 				if e.isRepeat || !t.heeds(e) {
@@ -43,7 +45,7 @@ func (t *Trace) clashesOf(k compensation) (all []clash) {
 }
 
 // replacedColumns returns the columns in which a change replaces an earlier one of its key. Any other record has the column "".
-func (m *masks) replacedColumns(later, earlier evidence.Change) (columns []string) {
+func (m *masks) replacedColumns(later, earlier evidence.Change, at time.Duration) (columns []string) {
 	switch {
 	case earlier.Old != nil && earlier.New != nil && *earlier.Old == *earlier.New: // It has left nothing that could be lost.
 	case later.Kind == evidence.Item:
@@ -59,9 +61,14 @@ func (m *masks) replacedColumns(later, earlier evidence.Change) (columns []strin
 				columns = append(columns, changed.part)
 			}
 		}
+		for _, p := range m.volatileParts(later, earlier.Old, earlier.New, later.New) {
+			if p.texts[0] != p.texts[1] && p.texts[1] != p.texts[2] && !walltime.IsStamp(p.texts[1], at) {
+				columns = append(columns, p.field)
+			}
+		}
 	}
 	slices.Sort(columns)
-	return columns
+	return slices.Compact(columns)
 }
 
 // repeatsRefund reports whether the compensation and the rival each add to a number just what the former's operation has taken.
@@ -106,6 +113,10 @@ func (c *comparison) compareClashes() (Comparison, bool) {
 				found := Comparison{Result: Different, Conflict: c.conflictOf(k, e)}
 				c.describe(&found)
 				found.Places = []string{e.own.place}
+				if slices.ContainsFunc(found.Expected, func(s Summary) bool { return slices.Equal(s.Data, found.Observed.Data) }) &&
+					len(c.spec.masks.hiddenWork(e.rivals)) > 0 {
+					found.Observed.Data = append(found.Observed.Data, e.own.Key+" has lost a new value")
+				}
 				found.attribute(k, e)
 				return found, true
 			}
@@ -146,7 +157,7 @@ func (c *comparison) referencesAgainst(e clash) (references []reference) {
 		if len(changes) > 0 {
 			last = changes[len(changes)-1].Change
 		}
-		return fmt.Sprint(last.New == nil, c.spec.masks.columnsOf(last)[e.column])
+		return fmt.Sprint(last.New == nil, c.spec.masks.columnsOf(last)[e.column], c.spec.masks.leavesHiddenWork(e, first.Old, last.New))
 	}
 	for _, order := range c.orders(c.spec.isRefused) {
 		order = keep(order, hasBegun)
@@ -170,6 +181,15 @@ func (c *comparison) referencesAgainst(e clash) (references []reference) {
 		references = append(references, r)
 	}
 	return references
+}
+
+// leavesHiddenWork reports whether the last version of a record differs from the first in a volatile field that the rival of a
+// clash works on.
+func (m *masks) leavesHiddenWork(e clash, first, last *string) bool {
+	return slices.ContainsFunc(m.volatileParts(e.own.Change, first, last), func(p part) bool {
+		return p.texts[0] != p.texts[1] && (e.column == "" || p.field == e.column) &&
+			slices.ContainsFunc(m.hiddenWork(e.rivals), func(work part) bool { return work.field == p.field && !work.isBinary })
+	})
 }
 
 // conflictOf returns a clash with the last access of its operation to the key before the rival's, or else with the failed request.

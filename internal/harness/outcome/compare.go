@@ -67,6 +67,8 @@ type Comparison struct {
 	Result Result
 	// Unresolved means that it is Undecided although its operations conflict in a cycle.
 	Unresolved bool
+	// Hidden holds the updates that it has lost although it is not Different; see [Trace.Unmask].
+	Hidden []LostUpdate
 	// Whole means that it is the Same as a serial run that leaves no operation out.
 	Whole bool
 	// Doubt is set for a result that is Doubtful. The remaining fields are set for that, and for one that is Different.

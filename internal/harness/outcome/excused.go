@@ -100,6 +100,24 @@ func (t *Trace) MaskedUpdate() *evidence.Request {
 	return nil
 }
 
+// CrossedWrite returns a write of a volatile value that comes after a rival's, if that rival has had the last word on another
+// record which both write. The two may belong together, as a key and its hash do.
+func (t *Trace) CrossedWrite() *evidence.Request {
+	own := keep(t.ownChanges(), func(c *change) bool { return c.Kind != evidence.Item && c.New != nil && t.spec.Protects(c.place) })
+	final, overwrites := lastChanges(own), map[[2]*Operation]bool{}
+	for _, c := range own {
+		last := final[cell{c.Key, c.Member}]
+		if last.operation == c.operation || last.Increments || len(t.spec.masks.hiddenWork(last)) == 0 {
+			continue
+		}
+		overwrites[[2]*Operation{last.operation, c.operation}] = true
+		if overwrites[[2]*Operation{c.operation, last.operation}] {
+			return last.request
+		}
+	}
+	return nil
+}
+
 // DroppedJob returns the request that takes a job, if its worker then finds the lock busy, and neither works nor puts the job back.
 func (t *Trace) DroppedJob(queues evidence.Patterns) *evidence.Request {
 	scope := Scope{Locks: t.spec.Locks, Jobs: queues}

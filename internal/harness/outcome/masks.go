@@ -1,6 +1,7 @@
 package outcome
 
 import (
+	"encoding/json"
 	"maps"
 	"regexp"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/walltime"
 )
 
 // volatile replaces what is not compared.
@@ -19,6 +21,8 @@ type masks struct {
 	keys, members namePatterns
 	// fields holds the volatile fields by their path, which begins with the class of their record.
 	fields map[string]wordMasks
+	// initial holds, for a field that is volatile only after another operation, the values that a first one gives it.
+	initial map[string][]string
 	// repeated is the set of the classes that some repeat has written. Nothing is known of the others.
 	repeated map[string]bool
 	// filled is the set of the paths at which some repeat has had a value.
@@ -37,7 +41,7 @@ type wordMasks map[int][]bool
 func newMasks() masks {
 	return masks{fields: map[string]wordMasks{}, repeated: map[string]bool{}, filled: map[string]bool{}, unsteady: map[string]bool{},
 		keys: namePatterns{stable: map[string]bool{}}, members: namePatterns{stable: map[string]bool{}},
-		sequences: map[string]bool{}, generated: map[classField]bool{}}
+		sequences: map[string]bool{}, generated: map[classField]bool{}, initial: map[string][]string{}}
 }
 
 // twins is a change, and the one that the same code has made in its place in a repeat.
@@ -46,14 +50,14 @@ type twins [2]*change
 func (s *Spec) learnMasks(samples Samples) {
 	m := &s.masks
 	var all []twins
-	skipsIDs := map[twins]bool{}
+	pairOf := map[twins]Pair{}
 	var traces [][2]*Trace
 	totals := sync.OnceValue(func() map[string]bool { return s.countedDown(samples.Solo) })
 	for _, pair := range samples.Varied {
 		first, again := s.Trace(pair.First), s.Trace(pair.Again)
 		traces = append(traces, [2]*Trace{first, again})
 		for _, t := range m.learnSequences(pairChanges(first, again), pair.Counters, totals) {
-			all, skipsIDs[t] = append(all, t), pair.SkipsIDs
+			all, pairOf[t] = append(all, t), pair
 		}
 	}
 	for _, t := range all {
@@ -66,8 +70,10 @@ func (s *Spec) learnMasks(samples Samples) {
 	for _, t := range all {
 		class := m.classOf(t[0].Change)
 		m.repeated[class] = true
-		m.learnValue(class, decode(t[0].New), decode(t[1].New))
-		m.learnGenerated(t, skipsIDs[t])
+		if !pairOf[t].Stretched {
+			m.learnValue(class, decode(t[0].New), decode(t[1].New), pairOf[t].LacksData)
+		}
+		m.learnGenerated(t, pairOf[t].SkipsIDs)
 		if t[0].Kind == evidence.Row {
 			created[t[0].Key] = created[t[0].Key] || t[0].Old == nil
 			if t[0].Key != t[1].Key && !created[t[0].Key] {
@@ -75,10 +81,11 @@ func (s *Spec) learnMasks(samples Samples) {
 			}
 		}
 	}
+	m.learnInherited(keep(all, func(t twins) bool { return pairOf[t].Stretched }))
 	for _, pair := range traces {
 		for i, o := range pair[0].Operations[:min(len(pair[0].Operations), len(pair[1].Operations))] {
 			if again := pair[1].Operations[i]; o.Exchange != nil && again.Exchange != nil && answerClass(o) == answerClass(again) {
-				m.learnValue(answerClass(o), bodyOf(o), bodyOf(again))
+				m.learnValue(answerClass(o), bodyOf(o), bodyOf(again), false)
 			}
 		}
 	}
@@ -214,31 +221,44 @@ func wordsOf(value any) (text string, words [][]int) {
 	return text, words
 }
 
-func (m *masks) learnValue(path string, a, b any) {
-	m.filled[path] = m.filled[path] || a != nil
+// walkTwins visits the fields that two values have in common, each before those inside it.
+func walkTwins(path string, a, b any, visit func(path string, a, b any, isLeaf bool)) {
 	switch x := a.(type) {
 	case map[string]any:
 		if y, ok := b.(map[string]any); ok && slices.Equal(slices.Sorted(maps.Keys(x)), slices.Sorted(maps.Keys(y))) {
+			visit(path, a, b, false)
 			for name := range x {
-				m.learnValue(path+"."+name, x[name], y[name])
+				walkTwins(path+"."+name, x[name], y[name], visit)
 			}
 			return
 		}
 	case []any:
 		if y, ok := b.([]any); ok && len(x) == len(y) {
+			visit(path, a, b, false)
 			for i := range x {
-				m.learnValue(path+"[]", x[i], y[i])
+				walkTwins(path+"[]", x[i], y[i], visit)
 			}
 			return
 		}
 	}
-	if format(a) == format(b) {
-		return
+	visit(path, a, b, true)
+}
+
+func (m *masks) learnValue(class string, first, again any, sparesAmounts bool) {
+	isAmount := func(value any) bool {
+		number, isNumber := value.(json.Number)
+		return isNumber && !walltime.Is(number.String())
 	}
-	if m.fields[path] == nil {
-		m.fields[path] = wordMasks{}
-	}
-	m.fields[path].learn(a, b)
+	walkTwins(class, first, again, func(path string, a, b any, isLeaf bool) {
+		m.filled[path] = m.filled[path] || a != nil
+		if !isLeaf || format(a) == format(b) || sparesAmounts && isAmount(a) && isAmount(b) {
+			return
+		}
+		if m.fields[path] == nil {
+			m.fields[path] = wordMasks{}
+		}
+		m.fields[path].learn(a, b)
+	})
 }
 
 // fieldBytes is the size of a binary number. Its bytes may agree by chance, so those around one that differs are masked too.
@@ -267,7 +287,7 @@ func (w wordMasks) learn(a, b any) {
 
 // apply keeps of a volatile value only the words that do not vary, and that it is not null.
 func (m *masks) apply(path string, value any) any {
-	if w := m.fields[path]; w != nil && value != nil {
+	if w := m.fields[path]; w != nil && value != nil && !m.isInitial(path, value) {
 		return w.apply(value)
 	}
 	switch v := value.(type) {

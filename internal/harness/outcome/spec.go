@@ -73,6 +73,10 @@ type Pair struct {
 	SkipsIDs bool
 	// Counters holds the keys that were made to differ. What they hold is still compared.
 	Counters []string
+	// LacksData means that the repeat has started from other data, so that a number may differ without being volatile.
+	LacksData bool
+	// Stretched means that it is made only for what a later operation inherits; see [Spec.MayInherit].
+	Stretched bool
 }
 
 // Spec is what a program does when no two operations run at once. The zero value knows nothing.

@@ -28,6 +28,8 @@ type LostUpdate struct {
 	Protected bool
 	// Constant means that the write removes its row, or stores what the change has stored, whatever it finds.
 	Constant bool
+	// Unmasked is nil unless the value is volatile, so that no comparison shows its loss.
+	Unmasked *Unmasked
 }
 
 // origin is the code that writes a value, and the kind of value. Without a signature, it stands for any code.

@@ -9,6 +9,7 @@ import (
 	"locksim/internal/fault"
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
 	"locksim/internal/harness/runner"
 )
 
@@ -39,7 +40,7 @@ type ErrorPath struct {
 
 // FindErrorPaths lets requests of the solo run fail, and returns one path for each way in which it goes on. Run conducts the experiments.
 func (t *Planner) FindErrorPaths(run func([]Experiment)) (found []ErrorPath) {
-	paths := t.fallibleSteps()
+	paths := t.fallibleSteps(t.Solo)
 	experiments, reactions := make([]Experiment, len(paths)), make([]string, len(paths))
 	for i, path := range paths {
 		experiments[i].run = func(w *tester) {
@@ -58,8 +59,8 @@ func (t *Planner) FindErrorPaths(run func([]Experiment)) (found []ErrorPath) {
 
 // fallibleSteps returns the failures of each kind of call and write, and of what comes before or after a lock. The first write
 // of a transaction stands for all of it.
-func (t *Planner) fallibleSteps() (paths []ErrorPath) {
-	for _, o := range (caller{}).operations(t.Baseline.Spec.Trace(t.Solo.Log)) {
+func (t *Planner) fallibleSteps(r *runner.Run) (paths []ErrorPath) {
+	for _, o := range (caller{}).operations(t.Baseline.Spec.Trace(r.Log)) {
 		seen := map[string]bool{}
 		for _, q := range o.Requests {
 			step := cmp.Or(q.CommittedBy, q).Signature()
@@ -68,7 +69,7 @@ func (t *Planner) fallibleSteps() (paths []ErrorPath) {
 			case seen[step] || q.Failed || q.Handshake || q.Farewell:
 			case isExternalCall(q):
 				failures = []failure{failedCall, failingHost, silentCall}
-			case q.Has(evidence.Write) && (q.WritesData() || !t.Solo.IsLockRequest(q)), len(o.Holds()) > 0 && isBesideLock(t.Solo, q):
+			case q.Has(evidence.Write) && (q.WritesData() || !r.IsLockRequest(q)), len(o.Holds()) > 0 && isBesideLock(r, q):
 				failures = []failure{rejection}
 			}
 			for _, f := range failures {
@@ -155,7 +156,35 @@ func (t *Planner) RaceErrorPaths(paths []ErrorPath) (experiments []Experiment) {
 			}
 		}
 	}
+	for _, o := range t.Operations {
+		for _, class := range []*experiment.Class{experiment.ServerError, experiment.CallTimeout} {
+			if t.allows(class) && anyOwn(t.Profile, o, (*outcome.Trace).HasLaterPath) {
+				race := interleaving(func(w *tester) { t.raceLaterErrors(w, o, class) })
+				race.Class = class
+				experiments = append(experiments, race)
+			}
+		}
+	}
 	return experiments
+}
+
+// raceLaterErrors lets the requests fail that an operation sends only after another has run, and races the handlers.
+func (t *Planner) raceLaterErrors(w *tester, o discover.Operation, class *experiment.Class) {
+	known := signaturesOf(o.Alone.Requests)
+	for _, earlier := range w.rivalsOf(o) {
+		late, isWhole := w.wholeAfter(pairing{first: o, second: earlier}, 1)
+		if !isWhole {
+			continue
+		}
+		paths := slices.DeleteFunc(t.fallibleSteps(late.Run), func(path ErrorPath) bool {
+			return path.class != class || slices.Contains(known, path.request.Signature())
+		})
+		for _, path := range paths {
+			second := o
+			second.Alone, known = late.Run, append(known, path.request.Signature())
+			w.raceErrorPath(path, second)
+		}
+	}
 }
 
 // raceErrorPath lets each rival come at the last place before the failure, and at each after it.

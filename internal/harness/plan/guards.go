@@ -80,6 +80,8 @@ func (w *tester) noteGuard(p pairing, r *runner.Run) {
 		gap.Reason = "the former's stale write is accepted after the latter, so any fault that outlasts the lock may do that"
 	case r.Comparison.Unresolved || !r.IsWhole():
 		gap.Reason = "a run in which the former loses its lock to the latter could not be judged"
+	case !r.Contended:
+		gap.Reason = "by the time that the former has lost its lock, the latter does not get to their data, as when its session has expired"
 	default:
 		return
 	}

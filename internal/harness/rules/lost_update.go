@@ -19,6 +19,9 @@ the outcome is that of no serial order. No fault has taken a lock away. The rule
 
 The same holds for an error handler that restores or marks a value without a look at it. Its serial runs have the same error.
 
+A value with a time or a random part has no equal in a serial run. Its race is repeated with a later read, and nothing else changed.
+It is an error if the reader then computes another value, or spares one that it has reverted or that its rival has passed on.
+
 Where there is no serial run to compare with, as for a program that never ends or the threads of one operation, the order of
 the requests decides. The value then has to differ when another copy has run first, apart from times and random numbers; in SQL
 the read alone counts. It is a warning if no lock covers the data, or if the outcome is a serial one all the same.`,
@@ -133,6 +136,13 @@ func fieldOf(w outcome.Write) string {
 }
 
 func explainLostUpdate(run *judge.Run, u judge.LostUpdate) *Violation {
+	if overwritesNothing(u) {
+		return nil
+	}
+	return describeUpdate(run, u)
+}
+
+func describeUpdate(run *judge.Run, u judge.LostUpdate) *Violation {
 	write, client := u.Request, u.Request.Client
 	v := &Violation{Request: write, Related: u.Read, Relation: "the read", Keys: []string{u.Key}}
 	other := "another client"
@@ -145,6 +155,9 @@ func explainLostUpdate(run *judge.Run, u judge.LostUpdate) *Violation {
 	}
 	v.Detail = fmt.Sprintf("%s reads %s, %s changes it, and %s stores a value that ignores the change.", client, fieldOf(u.Write), other,
 		client)
+	if u.Unmasked != nil {
+		describeUnmasked(run, u, v)
+	}
 	x := run.Trace().ConflictOf(u.LostUpdate)
 	v.Scene = sceneOf(x, nil, laneNames((*outcome.Operation).Client), run.Spec.PlaceOf(write, u.Key))
 	if x != nil {

@@ -22,7 +22,7 @@ each of several critical sections of a request is atomic by itself, or if no con
 	Causes: []string{"write skew under locks that are too narrow", "a cache that is filled without the lock",
 		"a busy lock that is taken for a success"},
 	Fix:     "hold one lock, the same in every operation, from the first read to the last write." + ifTolerable,
-	explain: naming(explainSecondRefund).or(naming(explainNotSerializable)),
+	explain: naming(explainSecondRefund).or(naming(explainNotSerializable)).or(naming(explainUnmasked)),
 }
 
 const isDropped = " is answered like a success, and has no effect."

@@ -123,7 +123,7 @@ func (x *Runner) Compare(t *Target, r *Run) {
 		return
 	}
 	withFaults := map[string]*Run{}
-	r.Compare(func(order outcome.Order, mode outcome.Mode) *evidence.Log {
+	inSeries := func(order outcome.Order, mode outcome.Mode) *evidence.Log {
 		if len(order) == 0 {
 			return &evidence.Log{}
 		}
@@ -147,7 +147,31 @@ func (x *Runner) Compare(t *Target, r *Run) {
 			return nil
 		}
 		return serial.Log
-	})
+	}
+	r.Compare(inSeries)
+	if read := r.onlyLateReply(); read != nil && r.Comparison.Result != outcome.Different {
+		r.Comparison.Hidden = r.Trace().Unmask(read, inSeries, func() *evidence.Log { return x.withLateRequest(t, r, read) })
+	}
+}
+
+// onlyLateReply returns the request whose reply is held back, if nothing else disturbs a run, or else nil.
+func (r *Run) onlyLateReply() *evidence.Request {
+	i := slices.IndexFunc(r.Requests, func(q *evidence.Request) bool { return q.HeldBack > 3*Hop && q.StallsAt == 0 && q.Received.Happened() })
+	if i < 0 || len(r.Case.HoldBacks) != 1 || len(r.Faults) > 0 {
+		return nil
+	}
+	return r.Requests[i]
+}
+
+// withLateRequest repeats a run with the wait for a reply spent on the way to the server. It returns nil if that does not finish.
+func (x *Runner) withLateRequest(t *Target, r *Run, q *evidence.Request) *evidence.Log {
+	delay := fault.Delay(q.Client, q.Server, q.Received.At-q.Executed.At-2*Hop)
+	c := r.Case.With(fault.Before(q.Client, "request", q.Number).Do(delay))
+	c.Checked = false
+	if again := x.Simulate(t, c, MaxEvents); again.IsWhole() {
+		return again.Log
+	}
+	return nil
 }
 
 // counterpart returns the case that has some operations of a run one at a time, and whether there is such a case.

@@ -14,6 +14,11 @@ func Request(methodAndPath string) string {
 // Serve answers HTTP requests for ever, one at a time. A handler gets the method and the path, and
 // returns a status. Like most servers, it wakes up regularly while it waits.
 func (p *Process) Serve(address string, handle func(request string) (status int)) {
+	p.ServeBodies(address, func(request string) (int, string) { return handle(request), p.Name()[:2] })
+}
+
+// ServeBodies is Serve for a handler that also chooses the body of its response.
+func (p *Process) ServeBodies(address string, handle func(request string) (status int, body string)) {
 	listener, buffer := p.Listen(address), make([]byte, 512)
 	for {
 		conn := listener.Accept()
@@ -23,7 +28,8 @@ func (p *Process) Serve(address string, handle func(request string) (status int)
 		}
 		if n, err := conn.Read(buffer); err == nil {
 			request, _, _ := strings.Cut(string(buffer[:n]), " HTTP/")
-			response := fmt.Sprintf("HTTP/1.1 %d\r\nContent-Length: 2\r\n\r\n%s", handle(request), p.Name()[:2])
+			status, body := handle(request)
+			response := fmt.Sprintf("HTTP/1.1 %d\r\nContent-Length: %d\r\n\r\n%s", status, len(body), body)
 			if err := conn.Write([]byte(response), p.caller()); err != nil {
 				p.Log(err.Error())
 			}

@@ -1,11 +1,10 @@
 package sqldb
 
 import (
-	"math"
 	"strconv"
 	"time"
 
-	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/walltime"
 )
 
 // state returns a value as text, or "" for the values that stand for nothing: null, false, zero and
@@ -29,19 +28,7 @@ func (r Row) time(column string) (at time.Duration, known bool) {
 	if text == "-infinity" || text == "0" {
 		return 0, true
 	}
-	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", time.DateTime} {
-		if t, err := time.Parse(layout, text); err == nil {
-			return max(0, t.Sub(time.Unix(0, 0))), true
-		}
-	}
-	if number, err := strconv.ParseFloat(text, 64); err == nil {
-		for _, unit := range []time.Duration{time.Second, time.Millisecond, time.Microsecond, time.Nanosecond} {
-			if scaled := number * float64(unit); math.Abs(scaled/float64(protocol.Epoch)-1) < 0.5 {
-				return time.Duration(scaled), true
-			}
-		}
-	}
-	return 0, false
+	return walltime.Parse(text)
 }
 
 // hasTime reports whether a column holds a time other than the beginning of time.
