@@ -1,9 +1,11 @@
 package declared
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"locksim/internal/harness/evidence"
 	"locksim/sim"
@@ -13,10 +15,15 @@ import (
 // that might take one for a fencing token.
 
 const (
-	orderedID   = "a lease or session ID as a fencing token"
-	storedID    = "the order of lease or session IDs"
-	textVersion = "the order of resourceVersions of different lengths"
-	unordered   = "real IDs have no order; for a token, use the revision, ModifyIndex or czxid of the lock's key"
+	orderedID = "a lease or session ID as a fencing token"
+	storedID  = "the order of lease or session IDs"
+	unordered = "real IDs have no order; for a token, use the revision, ModifyIndex or czxid of the lock's key"
+)
+
+// The kinds of version for [IssueVersion].
+const (
+	ResourceVersion = "the order of resourceVersions of different lengths"
+	ConsulIndex     = "the order of Consul indexes of different lengths"
 )
 
 // IDs is a list of each protocol that calls [IssueID].
@@ -32,21 +39,36 @@ var IDs = &List{
 var Versions = &List{
 	Title: "behaviour of versions",
 	Entries: []Entry{
-		{Support: Listed, Names: textVersion, Reason: "the program stores one as a string, and as strings 100 is less than 99; store a number",
+		{Support: Listed, Names: ResourceVersion + "," + ConsulIndex,
+			Reason: "the program stores one as a string, and as strings 100 is less than 99; store a number",
 			Faults: evidence.Races, Assumption: "versions are compared as numbers"},
 	},
 }
 
 type issuedIDs struct {
 	spellings []string
-	// versions holds strings of JSON. Without its quotes, a version would look like any small number.
-	versions []string
+	versions  []version
+	// judged is the set of the requests that checkBareVersion has seen, and stored holds by shape the first version that it has found.
+	judged map[clientShape]bool
+	stored map[string]string
+}
+
+type version struct {
+	receiver   Client
+	kind, text string
+}
+
+type clientShape struct {
+	client Client
+	shape  string
 }
 
 // IssueVersion notes a counter that a program has been sent as a string.
-func IssueVersion(w *sim.World, version string) {
+func IssueVersion(w *sim.World, to Client, kind, text string) {
 	issued := sim.PerRun[issuedIDs](w)
-	issued.versions = append(issued.versions, strconv.Quote(version))
+	if v := (version{to, kind, text}); !slices.Contains(issued.versions, v) {
+		issued.versions = append(issued.versions, v)
+	}
 }
 
 // IssueID notes the ways in which a program may write a new ID.
@@ -62,8 +84,39 @@ func CheckIDs(w *sim.World, u Use, orders bool, values ...string) {
 		return slices.ContainsFunc(values, func(value string) bool { return strings.Contains(value, id) })
 	}
 	issued := sim.PerRun[issuedIDs](w)
-	Versions.CheckIf(slices.ContainsFunc(issued.versions, isSent), u, textVersion)
+	for _, v := range issued.versions {
+		Versions.CheckIf(isSent(strconv.Quote(v.text)), u, v.kind)
+	}
+	if !orders && u.Request != nil && len(issued.versions) > 0 {
+		issued.checkBareVersion(u, values)
+	}
 	isUsed := slices.ContainsFunc(issued.spellings, isSent)
 	IDs.CheckIf(isUsed && orders, u, orderedID)
 	IDs.CheckIf(isUsed && !orders, u, storedID)
+}
+
+// checkBareVersion reports a version in plain text, where it looks like any small number. To tell it from a counter or a
+// constant, two clients must each send their own in their first request of one shape.
+func (issued *issuedIDs) checkBareVersion(u Use, values []string) {
+	if issued.judged == nil {
+		issued.judged, issued.stored = map[clientShape]bool{}, map[string]string{}
+	}
+	id := clientShape{u.Client, u.Request.Shape}
+	if issued.judged[id] {
+		return
+	}
+	issued.judged[id] = true
+	var words []string
+	for _, value := range values {
+		if !strings.ContainsAny(value, " {[") { // In SQL and JSON it is a number.
+			words = append(words, strings.FieldsFunc(value, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })...)
+		}
+	}
+	for _, v := range issued.versions {
+		if v.receiver == u.Client && slices.Contains(words, v.text) {
+			issued.stored[id.shape] = cmp.Or(issued.stored[id.shape], v.text)
+			Versions.CheckIf(issued.stored[id.shape] != v.text, u, v.kind)
+			return
+		}
+	}
 }

@@ -1,6 +1,8 @@
 package kubernetes
 
 import (
+	"fmt"
+	"slices"
 	"time"
 
 	"locksim/history"
@@ -70,6 +72,20 @@ func (c *cluster) record(n *raft.Node, r *evidence.Request, before, after *lease
 		c.claims[key] = claim
 		r.Effects = append(r.Effects, evidence.Effect{Kind: evidence.Grant, Key: key, Claim: claim, TTL: claim.TTL})
 	}
+}
+
+// recordData completes the effects of an accepted write. The server skips one that changes nothing, but that is just what
+// a lost increment looks like: it stores the number that a rival has stored.
+func (c *conn) recordData(r *evidence.Request, l *lease) {
+	key := r.Keys[0]
+	if !c.recordsData || c.Client.IsLock(key) {
+		return
+	}
+	if !r.Has(evidence.Write) {
+		r.Effects = append(r.Effects, evidence.Effect{Kind: evidence.Write, Key: key, Conditional: true})
+	}
+	i := slices.IndexFunc(r.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Write })
+	r.Effects[i].Value = fmt.Sprintf("holder=%q seconds=%d transitions=%d %s", l.holder, orZero(l.seconds), l.transitions, l.payload())
 }
 
 // end ends a claim. The server never expires a Lease, so the takeover of one

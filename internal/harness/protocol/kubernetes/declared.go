@@ -40,7 +40,8 @@ var parameters = &declared.List{
 	Title: "query parameter", Phrase: "the Kubernetes parameter %s",
 	Entries: []declared.Entry{
 		{Support: declared.Harmless, Names: "timeout, timeoutSeconds", Reason: "the client gives up at that time by itself"},
-		{Support: declared.Harmless, Names: "pretty, fieldManager", Reason: "they only format or annotate"},
+		{Support: declared.Simulated, Names: "pretty", Reason: "it indents JSON, which is the default for curl, Wget and browsers"},
+		{Support: declared.Harmless, Names: "fieldManager", Reason: "it only annotates"},
 		{Support: declared.Harmless, Names: "fieldValidation", Reason: "it concerns unknown fields, which are untested anyway"},
 		{Support: declared.Harmless, Names: "resourceVersion", Reason: "it is served only if it is empty"},
 	},

@@ -86,7 +86,7 @@ func (c *conn) checkAnswer(r *evidence.Request, op operation, answer response, s
 	}
 	c.cluster.versions[sentVersion{c.Client.Process().Name(), stored.version}] = true
 	if op.lease != nil {
-		declared.IssueVersion(c.Client.Process().World(), stored.version)
+		declared.IssueVersion(c.Client.Process().World(), c.Client, declared.ResourceVersion, stored.version)
 	}
 	isOwn := op.lease != nil && op.lease.mediaType == stored.mediaType
 	isAccepted := strings.Contains(op.accepts, stored.mediaType) || stored.mediaType == jsonType && strings.Contains(op.accepts, "/*")

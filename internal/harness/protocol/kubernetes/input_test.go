@@ -161,3 +161,43 @@ func refined(t *testing.T, program guesttest.Program) *evidence.Log {
 	}
 	return wiretest.SimulateWith(t, servers, "", options, program)
 }
+
+func TestVersionInPlainTextIsListed(t *testing.T) {
+	servers := trial.Spec{System: targetOf(nil).System, Horizon: time.Minute}
+	servers.Cast.Resources = []models.Resource{resource.Store{Called: "doc"}}
+	for form, want := range map[string]string{"V": "lengths", "V:done": "lengths", `{"token":V}`: "", "000V": "", "2": "", "3": ""} {
+		wiretest.RequireListed(t, want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
+			created := send(p, "POST", leases, `{"metadata":{"name":"`+p.Name()+`"}}`)
+			body := strings.ReplaceAll(form, "V", field(created, "metadata.resourceVersion").Str)
+			p.Exchange("doc:80", fmt.Sprintf("PUT / HTTP/1.1\r\nHost: doc\r\nContent-Length: %d\r\n\r\n%s", len(body), body))
+		}))
+	}
+}
+
+func TestJSONIsIndentedOnRequestAndForCurl(t *testing.T) {
+	for _, c := range []struct {
+		query, agent string
+		want         bool
+	}{{"", "worker", false}, {"?pretty=true", "worker", true}, {"", "curl/8", true}, {"?pretty=false", "curl/8", false}} {
+		var indented []bool
+		refined(t, func(p *guesttest.Process) {
+			send(p, "POST", leases, lease("a", ""))
+			request := "GET " + job + c.query + " HTTP/1.1\r\nHost: api\r\nUser-Agent: " + c.agent + "\r\n\r\n"
+			indented = append(indented, strings.Contains(p.Exchange("kubernetes.default.svc:443", request), `"holderIdentity": "a"`))
+		})
+		require.Equal(t, []bool{false, c.want}, indented, c)
+	}
+}
+
+func TestUnchangedUpdateOfDataIsAWrite(t *testing.T) {
+	const body = `{"metadata":{"name":"job","resourceVersion":%q},"spec":{"leaseTransitions":41}}`
+	log := refined(t, func(p *guesttest.Process) {
+		created := send(p, "POST", leases, fmt.Sprintf(body, ""))
+		send(p, "PUT", job, fmt.Sprintf(body, field(created, "metadata.resourceVersion").Str))
+		send(p, "PUT", job, fmt.Sprintf(body, "1"))
+	})
+	unchanged, refused := log.Requests[1], log.Requests[2]
+	require.True(t, unchanged.WritesData())
+	require.Contains(t, unchanged.Effects[1].Value, "41")
+	require.False(t, refused.WritesData())
+}

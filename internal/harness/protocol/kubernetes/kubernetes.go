@@ -27,6 +27,10 @@ const (
 	versionStep    = 7
 	// serverTimes is the option with which a response has the header Date, and a Lease in JSON has managedFields.
 	serverTimes = "kubernetes-server-times"
+	// dataLeases is the option with which every update of a Lease that is no lock counts as a write, with its spec.
+	dataLeases = "kubernetes-data-leases"
+	// prettyJSON is the option with which JSON is indented for the requests that get that from a real server.
+	prettyJSON = "kubernetes-pretty-json"
 	// idles is the option of a program that leaves a connection idle for idleTimeout without any fault.
 	idles = "kubernetes-idle-connections"
 	// idleTimeout is how long kube-apiserver keeps such a connection.
@@ -58,7 +62,8 @@ func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byt
 	if protocol.Refines(client, sparseVersions) {
 		clusterOf(w).skipsVersions = true
 	}
-	return &conn{Conn: raftconn.Dial(client, nodes, to), cluster: clusterOf(w), tellsTime: protocol.Refines(client, serverTimes)}
+	return &conn{Conn: raftconn.Dial(client, nodes, to), cluster: clusterOf(w),
+		tellsTime: protocol.Refines(client, serverTimes), recordsData: protocol.Refines(client, dataLeases)}
 }
 
 type conn struct {
@@ -67,8 +72,10 @@ type conn struct {
 	requests httpwire.Reader
 	// caller has sent the latest request.
 	caller guest.Caller
-	// tellsTime means that the copy has [serverTimes].
-	tellsTime bool
+	// tellsTime means that the copy has [serverTimes], and recordsData [dataLeases].
+	tellsTime, recordsData bool
+	// indents means that the latest request gets indented JSON.
+	indents bool
 	// answered is when the program has read the latest response, or 0.
 	answered time.Duration
 }
@@ -80,6 +87,7 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 		c.Refuse("a malformed or pipelined request to Kubernetes")
 	case request != nil:
 		c.caller = request.Caller
+		c.indents = wantsPretty(request.Request) && protocol.Refines(c.Client, prettyJSON)
 		c.checkIdleTime()
 		c.route(request.Request, request.Content)
 	}
@@ -169,6 +177,9 @@ func (c *conn) serve(op operation, r *evidence.Request) {
 			r.Reply = answer.summary
 			c.checkAnswer(r, op, answer, leases[op.key])
 			c.cluster.record(n, r, before, leases[op.key], c.Now())
+			if op.lease != nil && answer.code < http.StatusBadRequest {
+				c.recordData(r, leases[op.key])
+			}
 			if before != nil {
 				c.checkManagers(r, before, leases[op.key])
 				c.CheckWrite(r, raftconn.Write{Key: op.key, Before: before.payload(), After: leases[op.key].payload()})
@@ -190,6 +201,9 @@ func (c *conn) serverTime() time.Time {
 
 // deliver takes any further headers as whole lines.
 func (c *conn) deliver(r response, headers ...string) {
+	if c.indents && r.mediaType == jsonType {
+		r.body = httpwire.Indent(r.body, "  ")
+	}
 	c.answered = c.Client.Process().World().Now()
 	c.Inbox.Data = fmt.Appendf(c.Inbox.Data, "HTTP/1.1 %d %s\r\n%sContent-Type: %s\r\nContent-Length: %d\r\n\r\n%s",
 		r.code, http.StatusText(r.code), strings.Join(headers, ""), r.mediaType, len(r.body), r.body)

@@ -65,6 +65,16 @@ func managerOf(request *http.Request) string {
 	return cmp.Or(request.URL.Query().Get("fieldManager"), product, "unknown")
 }
 
+// wantsPretty reports whether a request asks for indented JSON, or comes from a client that gets it by default.
+func wantsPretty(request *http.Request) bool {
+	if value := request.URL.Query().Get("pretty"); value != "" {
+		pretty, _ := strconv.ParseBool(value) // Any other value is false.
+		return pretty
+	}
+	agent := request.UserAgent()
+	return strings.HasPrefix(agent, "curl") || strings.HasPrefix(agent, "Wget") || strings.HasPrefix(agent, "Mozilla")
+}
+
 type response struct {
 	code            int
 	mediaType, body string
