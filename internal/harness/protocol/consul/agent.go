@@ -3,6 +3,8 @@ package consul
 import (
 	"net/http"
 	"regexp"
+
+	"locksim/internal/harness/protocol"
 )
 
 const datacenter = "dc1"
@@ -19,6 +21,7 @@ func (x *call) routeAgent() {
 		parts := registration.FindStringSubmatch(x.URL.Path)
 		x.routeRegistration(parts[1], parts[2], parts[3])
 	case request == "GET /v1/agent/self":
+		behaviours.CheckIf(c.Client.Role() == protocol.Subject, c.everywhere(), sharedAgent)
 		config := map[string]any{"Datacenter": datacenter, "NodeName": c.agent(), "Version": "1.7.3"}
 		x.answerWith(success(map[string]any{"Config": config, "Member": map[string]any{"Name": c.agent()}}))
 	case request == "GET /v1/status/leader":

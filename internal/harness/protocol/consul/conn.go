@@ -13,6 +13,7 @@ import (
 	"locksim/clock"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/httpwire"
 	"locksim/internal/harness/protocol/raftconn"
@@ -116,6 +117,7 @@ func (c *conn) send(x *call) {
 		c.CheckRepeat(x.evidence, rejected)
 	}
 	if rejected {
+		x.checkRejected()
 		x.serve = func() { x.finish(noLeader) }
 	}
 	c.Send(x.Method, func() {
@@ -285,6 +287,9 @@ func (x *call) reply(answer response) {
 	x.deadline.Cancel()
 	if answer.mediaType != "" {
 		header.Set("Content-Type", answer.mediaType)
+	}
+	if answer.mediaType == "application/json" && x.URL.Query().Has("pretty") && protocol.Refines(c.Client, prettyJSON) {
+		answer.body = httpwire.Indent(answer.body, "    ") + "\n"
 	}
 	if answer.index > 0 {
 		header.Set("X-Consul-Index", strconv.FormatUint(answer.index, 10))

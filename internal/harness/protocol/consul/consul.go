@@ -22,6 +22,8 @@ const (
 	// sparseIndexes is the option with which indexes skip numbers, as they do for the other writes of a real cluster.
 	sparseIndexes = "consul-sparse-indexes"
 	indexGap      = 6
+	// prettyJSON is the option with which ?pretty indents a response.
+	prettyJSON = "consul-pretty-json"
 )
 
 // Other products have paths such as /v1/kv too, so most tell only in a test that has a Consul.

@@ -37,6 +37,8 @@ const (
 	localPass       = "a Consul check that passes during a partition"
 	remoteSession   = "a Consul session in another datacenter"
 	sharedAgent     = "copies that share a Consul agent"
+	unstoredIndex   = "the ModifyIndex from a Consul transaction that has changed nothing"
+	refusedRead     = "a 403 or 429 from Consul to a read of data"
 	malformedID     = "a malformed ID of a Consul session"
 )
 
@@ -50,7 +52,7 @@ const (
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "Consul", Lists: []*declared.List{
 		requests, parameters, headers, sessionFields, serviceFields, checkFields, stepVerbs, stepFields,
-		declared.IDs, declared.Addresses, raftconn.Keys, behaviours,
+		declared.IDs, declared.Versions, declared.Addresses, raftconn.Keys, behaviours,
 	}}
 }
 
@@ -74,7 +76,8 @@ var parameters = &declared.List{
 			stale`,
 			Reason: "they choose the operation, and when it is answered"},
 		{Support: declared.Harmless, Names: "token", Reason: "every request is allowed"},
-		{Support: declared.Harmless, Names: "pretty, note, reason", Reason: "they only format or annotate"},
+		{Support: declared.Simulated, Names: "pretty", Reason: "it indents JSON, and adds a line break even to true and false"},
+		{Support: declared.Harmless, Names: "note, reason", Reason: "they only annotate"},
 		{Support: declared.Harmless, Names: "cached, near, node-meta", Reason: "they do not apply to keys and sessions"},
 		{Support: declared.Harmless, Names: "enable",
 			Reason: "maintenance adds a check of its own, and ends no session that is tied to others"},
@@ -153,7 +156,7 @@ var behaviours = &declared.List{
 			Reason: "each copy is taken to have an agent on its own machine; a session that is created through a server or a shared " +
 				"agent ends about 7 s after that goes down, whatever its TTL",
 			Faults: []string{"restart", "power-loss", "hang", "leader-loss", "together"}, Assumption: ownAgent},
-		{Support: declared.Listed, Names: sharedAgent, Reason: "the sessions of its node then include those of live rivals",
+		{Support: declared.Listed, Names: sharedAgent, Reason: "live rivals and their sessions then have the same node name",
 			Faults: evidence.Races, Assumption: ownAgent},
 		{Support: declared.Listed, Names: localPass,
 			Reason: "the update fails here, but a real agent answers 200 by itself while the session ends; renew or read the session too",
@@ -186,6 +189,10 @@ var behaviours = &declared.List{
 			Reason: "it stays so when it is registered again, whatever its Status; pass it before you create the session"},
 		{Support: declared.Untested, Names: uncleanPath, Reason: "a real agent answers with a redirect to another key"},
 		{Support: declared.Untested, Names: otherNode, Reason: "it ends with the health of that node, and here with that of the copy"},
+		{Support: declared.Untested, Names: unstoredIndex,
+			Reason: "Consul 1.7 reports one that it does not store, and refuses a later cas with it; read the key again"},
+		{Support: declared.Listed, Names: refusedRead, Reason: "the only injected error is a 500",
+			Faults: []string{"server-error", "error-outage"}, Assumption: "only a 404 is taken for a missing key"},
 		declared.FenceExpiry,
 		{Support: declared.Listed, Names: expiringFlags,
 			Reason: "the key is deleted with it, so a fencing token there starts again; use ModifyIndex, or a key without a session",

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -112,6 +113,38 @@ func (x *call) checkWait(m *member, wait time.Duration) {
 // checkIDs reports a session's ID where the program may rely on its order.
 func (x *call) checkIDs(text string) {
 	declared.CheckIDs(x.conn.Client.Process().World(), x.use(), false, text)
+}
+
+// noteIndex is for a key that a read has found. The index of a held one may serve as a fencing token, and is text in the header.
+func (c *conn) noteIndex(e entry) {
+	delete(c.cluster.unstored, clientKey{c.agent(), e.Key})
+	if e.Session != "" {
+		declared.IssueVersion(c.Client.Process().World(), c.Client, declared.ConsulIndex, strconv.FormatUint(e.ModifyIndex, 10))
+	}
+}
+
+// checkIndexes reports a condition on an index that a real server would have reported wrongly.
+func (x *call) checkIndexes(t transaction, ops []operation) {
+	c := x.conn
+	if c.cluster.unstored == nil {
+		c.cluster.unstored = map[clientKey]uint64{}
+	}
+	for _, op := range ops {
+		id := clientKey{c.agent(), op.Key}
+		behaviours.CheckIf(op.Index != 0 && op.Index == c.cluster.unstored[id], x.use(), unstoredIndex)
+		delete(c.cluster.unstored, id)
+	}
+	for _, made := range t.changes {
+		if x.URL.Path == "/v1/txn" && made.before.ModifyIndex == made.after.ModifyIndex {
+			c.cluster.unstored[clientKey{c.agent(), made.after.Key}] = made.after.ModifyIndex
+		}
+	}
+}
+
+// checkRejected is for a call that gets an injected error. A missing key is a 4xx too, so a program may confuse it with a refusal.
+func (x *call) checkRejected() {
+	isData := func(key string) bool { return !x.conn.Client.IsLock(key) && x.conn.Client.Protects(key) }
+	behaviours.CheckIf(x.Method == http.MethodGet && slices.ContainsFunc(x.evidence.Keys, isData), x.use(), refusedRead)
 }
 
 // checkTree is for the keys of an answer, which are sorted by their names.

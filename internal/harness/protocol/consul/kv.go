@@ -72,6 +72,7 @@ func (x *call) routeRead(key string, isTree bool) {
 		session.Read(r, key, false)
 		for _, e := range found {
 			session.Read(r, e.Key, arguments.Has("keys"))
+			x.conn.noteIndex(e)
 		}
 		x.conn.noteConsistency(r, arguments.Has("stale"))
 		if isTree {
@@ -234,6 +235,7 @@ func (x *call) transact(text string, ops []operation, format func([]entry, []*re
 				x.checkOperations(r, ops, found)
 				c.checkChanges(r, t.changes)
 				x.checkFlags(t)
+				x.checkIndexes(t, ops)
 				x.checkFence(r, t, ops)
 			}
 			return format(found, refusals), t.changes

@@ -30,6 +30,8 @@ type cluster struct {
 	staleReads map[clientKey]bool
 	// turnedAway holds the keys whose last acquire by a client has met a lock-delay, and whether it has blocked on them since.
 	turnedAway map[clientKey]bool
+	// unstored holds the indexes that a client has last got from a transaction's write which changed nothing.
+	unstored map[clientKey]uint64
 	// conns holds the connections that their programs have not closed.
 	conns []*conn
 	// scopes holds the first datacenter, namespace and partition that a request has named.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/models/raft"
 )
@@ -213,6 +214,9 @@ func (x *call) listSessions(path, id string, matches func(sessionInfo) bool) {
 		if len(found) > 1 { // A real server sorts them by their IDs.
 			x.checkIDs(found[0].ID)
 		}
+		isForeign := func(info sessionInfo) bool { return info.Node != x.conn.agent() }
+		seesRival := x.conn.Client.Role() == protocol.Subject && slices.ContainsFunc(found, isForeign)
+		behaviours.CheckIf(seesRival, x.conn.everywhere(), sharedAgent)
 		if len(found) == 0 {
 			lease.Refuse(r)
 		}

@@ -1,0 +1,72 @@
+package consul_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
+)
+
+func TestIndexThatIsStoredAsTextIsListed(t *testing.T) {
+	for format, want := range map[string]string{`{"token":%q}`: "different lengths", `{"token":%s}`: ""} {
+		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			c.call("PUT /v1/kv/lock?acquire=" + c.newSession(`{"Checks":[]}`))
+			c.call("GET /v1/kv/lock?consistent")
+			c.call("PUT /v1/kv/n " + fmt.Sprintf(format, c.index))
+		}))
+	}
+}
+
+func TestIndexOfAnUnchangedKeyIsUntested(t *testing.T) {
+	for _, test := range []struct{ old, read, want string }{{"a", "other", "changed nothing"}, {"b", "other", ""}, {"a", "n", ""}} {
+		wiretest.RequireUntested(t, test.want, simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			c.call("PUT /v1/kv/n " + test.old)
+			result := c.call(`PUT /v1/txn [{"KV":{"Verb":"set","Key":"n","Value":"YQ=="}}]`)
+			c.call("GET /v1/kv/" + test.read)
+			c.call("PUT /v1/kv/n?cas=" + gjson.Get(result, "Results.0.KV.ModifyIndex").Raw)
+		}))
+	}
+}
+
+func TestLookAtANodeNameIsListed(t *testing.T) {
+	for path, want := range map[string]string{"agent/self": "share", "session/info/FIRST": "share", "session/info/OWN": ""} {
+		var sessions []string
+		wiretest.RequireListed(t, want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			own := c.newSession(`{"Checks":[]}`)
+			sessions = append(sessions, own)
+			c.call("GET /v1/" + strings.NewReplacer("FIRST", sessions[0], "OWN", own).Replace(path))
+		}))
+	}
+}
+
+func TestErrorOnAReadOfDataNamesThoseThatAreLeftOut(t *testing.T) {
+	options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
+	for key, want := range map[string]string{"n": "429", "lock": ""} {
+		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "at 1s error-reply n1>c1", options, func(p *guesttest.Process) {
+			p.Sleep(2 * time.Second)
+			dial(t, p, "n1").call("GET /v1/kv/" + key)
+		}))
+	}
+}
+
+func TestPrettyAddsALineBreak(t *testing.T) {
+	var bodies []string
+	wiretest.SimulateTwice(t, servers, func(p *guesttest.Process) {
+		for _, query := range []string{"", "?pretty"} {
+			_, body, _ := strings.Cut(p.Exchange("n1:8500", "PUT /v1/kv/n"+query+" HTTP/1.1\r\nHost: consul\r\n\r\n"), "\r\n\r\n")
+			bodies = append(bodies, body)
+		}
+	})
+	require.Equal(t, []string{"true", "true", "true", "true\n"}, bodies)
+}
