@@ -248,6 +248,10 @@ func TestWhatARealBrokerDoesNotPromiseIsListed(t *testing.T) {
 		"publish basic.consume quorum publish-r basic.consume wait": "several queues", "publish publish basic.consume": "",
 		"reply": "mandatory",
 
+		"publish get ack publish exit": "publisher exits", "publish get ack wait publish exit": "",
+		"publish publish get get ack ack-2 exit": "consumer exits", "publish publish get get ack ack-2 basic.qos exit": "",
+		"publish publish get get ack wait ack-2 exit": "",
+
 		"bind open publish": "no-wait", "bind publish": "", "bind basic.qos open publish": "", "bind wait open publish": "",
 		"publish get exit get": "on its way", "publish get exit wait get": "", "publish get channel.close open get": "",
 		"route open unbind": "binding or exchange", "route open drop": "binding or exchange", "route unbind": "",
@@ -292,6 +296,10 @@ func TestWhatARealBrokerDoesNotPromiseIsListed(t *testing.T) {
 					c.Call("queue.delete", fields{"queue": "q", step: true})
 				case "requeue":
 					c.Send("basic.reject", fields{"tag": 1, "requeue": true})
+				case "ack":
+					c.Send("basic.ack", fields{"tag": 1})
+				case "ack-2":
+					c.Send("basic.ack", fields{"tag": 2})
 				case "wait":
 					p.Sleep(time.Second)
 				case "receive":

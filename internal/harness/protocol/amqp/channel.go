@@ -25,8 +25,8 @@ type channel struct {
 	// confirms means that it answers each publish, and published counts those.
 	confirms  bool
 	published int
-	// backlog counts the last publishes, of which the client cannot know that the channel has taken them.
-	backlog int
+	// backlog holds the last publishes and acknowledgements, of which the client may not know that the channel has taken them.
+	backlog []*call
 	// routes holds, by exchange, when a real channel is sure to have routed its backlog.
 	routes map[string]time.Duration
 	// settles is when a real channel is sure to have executed its methods with no-wait.
@@ -238,6 +238,7 @@ func (ch *channel) get(x *call) *failure {
 	ch.checkLook(x, q)
 	m := q.remove(i)
 	noteTake(x.request, m)
+	ch.noteTaken(x.request, q, m)
 	ch.noteLoan(x.request, q, m, x.Is("no-ack"))
 	fields := ch.track(delivery{message: m, queue: q}, x.Is("no-ack"))
 	fields["messages"] = len(q.ready)
@@ -280,6 +281,9 @@ func (ch *channel) settle(x *call) *failure {
 		}
 	}
 	ch.unacked = slices.Delete(ch.unacked, first, last+1)
+	if tag <= comparedJobs {
+		ch.checkJobOrder()
+	}
 	return nil
 }
 
@@ -322,6 +326,7 @@ func (c *consumer) deliver(m *message) {
 	fields["consumer"] = c.tag
 	out := ch.encode(m.command(ch.number, "basic.deliver", fields))
 	out.delivery = describeDelivery(c.subscription, c.queue, m)
+	ch.noteTaken(out.delivery, c.queue, m)
 	ch.noteLoan(out.delivery, c.queue, m, c.noAck)
 	ch.push(out)
 }

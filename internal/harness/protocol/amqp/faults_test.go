@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/runner"
@@ -100,5 +101,44 @@ func TestRoomForFurtherJobsIsListed(t *testing.T) {
 		require.Equal(t, testreport.Pass, result.Status, text)
 		require.Equal(t, c.want, strings.Contains(text, "no prefetched job is skipped or lost"), text)
 		require.Equal(t, c.want, strings.Contains(text, "prefetched"), text)
+	}
+}
+
+func TestExitBeforeTheConfirmsIsListed(t *testing.T) {
+	for awaited, want := range map[int]bool{0: true, 3: false} {
+		log := simulate(t, "", func(p *guesttest.Process) {
+			c := declare(p)
+			c.Call("confirm.select", nil)
+			for range 3 {
+				c.Publish(fields{"key": "q"}, nil, "")
+			}
+			for range awaited {
+				c.Receive()
+			}
+			c.Close()
+			declare(p)
+		})
+		_, listed := wiretest.Omissions(log)["the loss of unconfirmed AMQP messages when their publisher exits"]
+		require.Equal(t, want, listed)
+	}
+}
+
+func TestJobsThatOverwriteEachOtherAreListed(t *testing.T) {
+	for write, want := range map[string]bool{"SET state JOB": true, "SET JOB JOB": false, "SET state done": false, "SADD all JOB": false} {
+		log := simulate(t, "", func(p *guesttest.Process) {
+			c := declare(p)
+			for _, job := range []string{"paid", "shipped"} {
+				c.Publish(fields{"key": "q"}, nil, job)
+				tag := c.Call("basic.get", fields{"queue": "q"}).Int("tag")
+				words := strings.Fields(strings.ReplaceAll(write, "JOB", job))
+				p.Redis(words[0], words[1], words[2])
+				c.Send("basic.ack", fields{"tag": tag})
+			}
+			c.Call("basic.qos", nil)
+		})
+		listed := slices.ContainsFunc(log.Omissions, func(o evidence.Omission) bool {
+			return strings.Contains(o.What, "order of AMQP jobs") && slices.ContainsFunc(o.Requests, (*evidence.Request).WritesData)
+		})
+		require.Equal(t, want, listed, write)
 	}
 }

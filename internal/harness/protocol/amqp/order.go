@@ -1,11 +1,13 @@
 package amqp
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"locksim/clock"
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
 )
 
@@ -51,21 +53,54 @@ func (s *session) noteSource(q *queue) {
 	s.source, s.deliveredAt = q, q.now()
 }
 
-// followBacklog counts the publishes since the last call that has an answer.
+// followBacklog keeps the publishes and acknowledgements since the last call whose answer the client has waited for.
 func (ch *channel) followBacklog(x *call) {
 	switch {
+	case x.Name == "basic.publish" || x.request.Acknowledges:
+		ch.backlog = append(ch.backlog, x)
 	case !x.oneWay:
-		ch.backlog = 0
-	case x.Name == "basic.publish":
-		ch.backlog++
+		ch.backlog = nil
 	}
 }
 
 // checkBacklog is for a connection that ends without its closing handshake. A real channel finishes only the message that it is at.
 func (s *session) checkBacklog() {
-	for _, ch := range s.channels {
-		behaviours.CheckIf(ch.backlog > 1 && s.client.Role() == protocol.Subject, s.everywhere(), droppedBacklog)
+	if s.client.Role() != protocol.Subject {
+		return
 	}
+	batchesAcks := false
+	for _, number := range slices.Sorted(maps.Keys(s.channels)) {
+		calls, published := s.channels[number].unconfirmedCalls(), false
+		for i, x := range calls {
+			isBehind := i > 0 && s.isBurst(calls[i-1].request, x.request)
+			if x.request.Acknowledges {
+				batchesAcks = batchesAcks || isBehind && calls[i-1].request.Acknowledges
+				continue
+			}
+			behaviours.CheckIf(published || isBehind, s.everywhere(), droppedBacklog)
+			published = true
+		}
+	}
+	if batchesAcks {
+		s.checkWork(droppedAcks)
+	}
+}
+
+// unconfirmedCalls returns the backlog after the last confirm that the program has read.
+func (ch *channel) unconfirmedCalls() []*call {
+	for i, x := range slices.Backward(ch.backlog) {
+		if !x.oneWay && x.request.Received.Happened() {
+			return ch.backlog[i+1:]
+		}
+	}
+	return ch.backlog
+}
+
+// isBurst reports whether a client has sent two requests in a row, without any work in between.
+func (s *session) isBurst(first, second *evidence.Request) bool {
+	return second.Sent.At-first.Sent.At < transit && !slices.ContainsFunc(s.client.Log().Requests, func(r *evidence.Request) bool {
+		return r.Client == first.Client && first.Sent.Before(r.Sent) && r.Sent.Before(second.Sent)
+	})
 }
 
 // noteAbandoned is for a connection that ends without its closing handshake, so that nobody learns when its messages are requeued.
