@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/judge"
 	"locksim/internal/harness/runner"
 )
 
@@ -54,6 +55,9 @@ func (c *candidate) isPrimitive() bool {
 	}
 	return c.claim.Traits.Expiry != evidence.ServerTTL || c.claim.Traits.LibraryRenews && !c.claim.Traits.MayBeData
 }
+
+// hasEndDate reports whether the key is a row whose deadline is further off than any rival would wait, as that of a coupon is.
+func (c *candidate) hasEndDate() bool { return c.isRow() && c.claim.TTL > judge.Eternity }
 
 // actsAsLock reports whether the key has two of the three marks of a lock: it is set on a condition,
 // it expires, and it is removed again.
@@ -162,7 +166,7 @@ func (d *discovery) chooseLocks(all []*candidate, second *runner.Run) []*candida
 		case c.response <= bypasses && c.claim.Conditional && c.released && !c.isPrimitive() && !c.isRow(), isTakenLike(c, locks),
 			c.isGuardedPermit:
 			locks = append(locks, c)
-		case holdsUp && (c.claim.TTL > 0 || c.claim.Lapses):
+		case holdsUp && (c.claim.TTL > 0 && !c.hasEndDate() || c.claim.Lapses):
 			gates = append(gates, c)
 		case holdsUp:
 			if !c.isRow() && !isWrittenAgain(c) && !c.isUpdatedWithOthers() {
@@ -200,6 +204,9 @@ func (d *discovery) describeRecord(c *candidate) {
 	if row, isLeaseRow := strings.CutPrefix(c.claim.Key, "lease:"); isLeaseRow && c.isRow() {
 		if !c.gates && c.scene.ExchangeAt(c.claim.Client(), c.claim.Request.Sent) != nil {
 			return
+		}
+		if c.hasEndDate() {
+			gap.Reason = "it is not released and ends after over a day, so it is taken for data. If it is a lock, name it with --lock"
 		}
 		gap.What, gap.Reason = "the row "+row+" as a lock", gap.Reason+" "+c.claim.Key
 	}

@@ -102,6 +102,9 @@ func (s *Profile) DescribeExcused(r *runner.Run, report *findings.Report) {
 			Reason: "it has had no effect, so it is taken for refused; --invariant or --check can say what it has to achieve",
 			Faults: []string{"contention"}, Assumption: "a request that finds nothing to do may be ignored"})
 	}
+	addGapAt(report, trace.VainWrite(), runner.Gap{What: "the harm of a success status after a write that has lost a race",
+		Reason: "its body is not that of a success, so it is taken for refused, although a refusal has another status in series",
+		Faults: []string{"contention"}, Assumption: "callers do not rely on the status"})
 	addGapAt(report, trace.RepeatedFigure(), runner.Gap{What: "two responses with the same number",
 		Reason: "it is read back after a rival's change, and figures in responses are not compared; " +
 			"if it must be unique, let the write return it",

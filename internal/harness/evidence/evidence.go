@@ -205,6 +205,10 @@ type Request struct {
 	Caller guest.Caller
 	// Handshake means that it only prepares its connection, as by choosing a database.
 	Handshake bool
+	// Undemanding means that it needs nothing which a server can run out of, so that an outage by errors spares it.
+	Undemanding bool
+	// Unsynced means that it has gone to a Redis whose restart may lose what it writes.
+	Unsynced bool
 	// Farewell means that it only ends its connection, and with it the locks of that session.
 	Farewell bool
 	// Acknowledges means that it tells a queue that a job is done. Without it, the job is delivered again.

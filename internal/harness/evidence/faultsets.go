@@ -20,3 +20,6 @@ var Races = slices.Concat([]string{"contention"}, Overlaps)
 
 // LostInRestart is an omission that says nothing new once the result shows that a restart endangers the data.
 const LostInRestart = "the data that Redis loses in a restart"
+
+// RedisMayForget is the assumption behind a harmless restart of a server that has data, and does not sync every write.
+const RedisMayForget = "the data in Redis may be lost"

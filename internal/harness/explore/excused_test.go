@@ -295,3 +295,63 @@ func TestRequestThatFallsBetweenTwoWritesIsNamed(t *testing.T) {
 		require.Equal(t, !isAtomic, strings.Contains(o.text, "a request that finds nothing to do may be ignored"))
 	}
 }
+
+func TestKillBeforeTheAcknowledgementIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for _, q := range []struct{ fill, take, settle string }{
+		{"RPUSH jobs job", "RPOPLPUSH jobs taken", "LREM taken 1 job"},
+		{"XADD jobs 1-1 kind job; XGROUP CREATE jobs all 0", "XREADGROUP GROUP all @ COUNT 1 STREAMS jobs >", "XACK jobs all 1-1"},
+	} {
+		requireAssumed(t, "kill", "half-done work", func(p proc, addsUp bool) {
+			work := map[bool]string{true: "INCR total", false: "SET total 1"}[addsUp]
+			inLibrary := func(command string) string {
+				p.Anonymous = true
+				reply := sendAll(p, command)
+				p.Anonymous = false
+				return reply
+			}
+			for !p.TakeSignal() {
+				if strings.Contains(inLibrary(q.take), "job") && whileLocked(p, func() { sendAll(p, work) }) {
+					inLibrary(q.settle)
+				}
+				p.Sleep(time.Second)
+			}
+		}, setUpBy(func(p proc) { sendAll(p, q.fill) }))
+	}
+}
+
+func TestResponseBeforeTheWriteIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	requireAssumed(t, "kill", "half-done work", func(p proc, answersFirst bool) {
+		p.Serve(":80", func(request string) int {
+			vote := func() { p.Redis("INCR", "votes") }
+			if request == "POST /vote" && answersFirst {
+				p.AfterResponse = vote
+			} else if request == "POST /vote" {
+				vote()
+			}
+			return http.StatusOK
+		})
+	}, requesting("POST /vote"))
+}
+
+func TestUsualStatusAfterAWriteInVainIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for _, inVain := range []int{http.StatusOK, http.StatusConflict} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			p.ServeBodies(":80", func(request string) (int, string) {
+				if request != "POST /pay" || p.Redis("HGET", "order", "state") != "new" {
+					return http.StatusConflict, ""
+				}
+				if !moveState(p, "new", "paid") {
+					return inVain, "null"
+				}
+				return http.StatusOK, "paid"
+			})
+		}, requesting("POST /pay"), seededWith("HSET", "order", "state", "new"))
+		require.Equal(t, inVain == http.StatusOK, strings.Contains(o.text, "callers do not rely on the status"))
+	}
+}

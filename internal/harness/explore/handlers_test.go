@@ -240,6 +240,8 @@ func TestHandlerMustNotEraseARandomValue(t *testing.T) {
 			return http.StatusOK
 		}, sending("INCR visits"), seededWith("SET", "user", "old"))
 	}
-	storing(randomID).requireBug(t, "lost-update", "// restores")
+	o := storing(randomID)
+	o.requireBug(t, "lost-update", "// restores")
+	assert.Regexp(t, "Observed: .* no change In series: .* user has a new value", o.text)
 	storing(func(p proc) string { return stamp(p, "") }).requireClean(t)
 }

@@ -227,3 +227,16 @@ func TestCheckThatOneLineRepeatsIsRacedAfterItsLastRead(t *testing.T) {
 		require.Equal(t, testreport.Fail, o.Status)
 	}
 }
+
+func TestRefusalThatIsLoggedIsStillOne(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	testRoute(t, "POST /redeem", func(p proc) int {
+		isValid := p.Redis("GET", "uses") == "0" // checks
+		if isValid {
+			p.Redis("INCR", "uses")
+		}
+		p.Redis("RPUSH", "log", isValid)
+		return statusIf(isValid)
+	}, seededWith("SET", "uses", 0)).requireBug(t, "accepts-twice", "// checks")
+}

@@ -169,10 +169,15 @@ func TestRemainsThatAWorkerCannotMeetAreNamed(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
 	api := answering(func(p proc) bool {
-		return underLock(p, "audit", func() bool { return isToken(sendAll(p, "SET frozen 1; INCR audits; DEL frozen; RPUSH jobs 7")) })
+		return underLock(p, "audit", func() bool { return isToken(sendAll(p, "SET frozen 1; INCR audits; DEL frozen")) }) &&
+			isToken(sendAll(p, "RPUSH jobs job"))
 	})
 	audit := func(p proc) {
-		p.Redis("EVAL", "if redis.call('exists', KEYS[1]) == 0 then redis.call('incr', KEYS[2]) end", 2, "frozen", "audits")
+		underKey(p, "lock:audit", func() {
+			if p.Redis("EXISTS", "frozen") == "0" {
+				p.Redis("INCR", "audits")
+			}
+		})
 	}
 	const gap = "cannot be made to come a day later"
 	assert.Contains(t, testRivals(t, api, consuming(audit)).text, gap)

@@ -2,6 +2,7 @@ package outcome
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -152,6 +153,15 @@ var figure = regexp.MustCompile(`-?[0-9?]([0-9?:.TZ+ -]*[0-9?Z])?`)
 func (s *Spec) kindOf(o *Operation) string {
 	status, body, _ := strings.Cut(s.answerOf(o), " ")
 	return "like " + status + " " + figure.ReplaceAllString(body, "#")
+}
+
+// reservesStatus reports whether an operation has some status when it succeeds, and only others when it is refused.
+func (b *behaviour) reservesStatus(status int) bool {
+	hasStatus := func(answers map[string]bool) bool {
+		isOfStatus := func(kind string) bool { return strings.HasPrefix(kind, fmt.Sprint("like ", status, " ")) }
+		return slices.ContainsFunc(slices.Collect(maps.Keys(answers)), isOfStatus)
+	}
+	return hasStatus(b.successes) && len(b.refusals) > 0 && !hasStatus(b.refusals)
 }
 
 // claimsSuccess reports whether an operation answers as it does only when it has an effect. The status code does not decide.

@@ -113,10 +113,6 @@ func (c *comparison) compareClashes() (Comparison, bool) {
 				found := Comparison{Result: Different, Conflict: c.conflictOf(k, e)}
 				c.describe(&found)
 				found.Places = []string{e.own.place}
-				if slices.ContainsFunc(found.Expected, func(s Summary) bool { return slices.Equal(s.Data, found.Observed.Data) }) &&
-					len(c.spec.masks.hiddenWork(e.rivals)) > 0 {
-					found.Observed.Data = append(found.Observed.Data, e.own.Key+" has lost a new value")
-				}
 				found.attribute(k, e)
 				return found, true
 			}

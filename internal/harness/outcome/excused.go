@@ -184,6 +184,19 @@ func (t *Trace) IdleSuccess() *evidence.Request {
 	return nil
 }
 
+// VainWrite returns a write without an effect, if its request then gets a status that only a success has in series.
+func (t *Trace) VainWrite() *evidence.Request {
+	s := t.spec
+	for _, o := range keep(t.Operations, func(o *Operation) bool { return o.Exchange != nil && !o.sharesProcess }) {
+		b := s.behaviourOf(o)
+		i := slices.IndexFunc(o.Requests, func(q *evidence.Request) bool { return b.workers[q.Signature()] && !q.Has(evidence.Write) })
+		if i >= 0 && !s.hasEffect(o) && b.reservesStatus(o.Exchange.Status) {
+			return o.Requests[i]
+		}
+	}
+	return nil
+}
+
 func (t *Trace) protectedAccesses(o *Operation) []Access {
 	return keep(t.accesses(), func(a Access) bool { return a.Operation == o && t.spec.Protects(a.Place) })
 }

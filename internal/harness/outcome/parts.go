@@ -98,6 +98,16 @@ func (m *masks) hiddenWork(c *change) []part {
 	})
 }
 
+// describeHidden returns a line for each record in which some changes have replaced only what is volatile, and more than a time stamp.
+func (m *masks) describeHidden(changes []*change) (lines []string) {
+	for _, r := range fold(changes) {
+		if work := m.hiddenWork(&change{Change: r.Change, request: r.last.request}); len(work) > 0 && m.describe(r.Change) == "" {
+			lines = append(lines, m.nameOf(r.Change)+" has a new "+cmp.Or(work[0].field, "value"))
+		}
+	}
+	return lines
+}
+
 func each[T, U any](items []T, convert func(T) U) []U {
 	converted := make([]U, len(items))
 	for i, item := range items {

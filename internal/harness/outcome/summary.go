@@ -45,7 +45,7 @@ func (c *comparison) describe(found *Comparison) {
 	isShown := func(o *Operation) bool { return !isLogin(o) && !slices.Contains(found.Earlier, o) }
 	before := s.state(keep(c.changes, func(x *change) bool { return slices.Contains(found.Earlier, x.operation) }))
 	operations := keep(c.Operations, func(o *Operation) bool { return slices.Contains(longest[0].order, o) && isShown(o) })
-	summarize := func(order Order, state []Line, counterpart func(*Operation) *Operation) Summary {
+	summarize := func(order Order, state []Line, changes []*change, counterpart func(*Operation) *Operation) Summary {
 		summary := Summary{Order: keep(order, isShown)}
 		answered := summary.Order
 		if order == nil {
@@ -60,14 +60,18 @@ func (c *comparison) describe(found *Comparison) {
 		for _, line := range keep(linesSince(before, state), func(l Line) bool { return shown[l.Place] }) {
 			summary.Data = append(summary.Data, line.Text)
 		}
+		if len(summary.Data) == 0 && found.Conflict != nil {
+			summary.Data = s.masks.describeHidden(keep(changes, func(x *change) bool { return x.Key == found.Conflict.Act.Key }))
+		}
 		return summary
 	}
-	found.Observed = summarize(nil, c.state, func(o *Operation) *Operation { return o })
+	found.Observed = summarize(nil, c.state, c.ownChanges(), func(o *Operation) *Operation { return o })
 	for _, r := range longest {
 		if !slices.ContainsFunc(found.Expected, func(known Summary) bool {
 			return slices.Equal(known.Order, keep(r.order, isShown))
 		}) {
-			found.Expected = append(found.Expected, summarize(r.order, r.state, func(o *Operation) *Operation { return r.counterparts[o] }))
+			counterpart := func(o *Operation) *Operation { return r.counterparts[o] }
+			found.Expected = append(found.Expected, summarize(r.order, r.state, r.changes, counterpart))
 		}
 	}
 	found.Expected = withoutRepeats(found.Expected)
@@ -126,13 +130,27 @@ func (c *comparison) extra(references []reference) []*Operation {
 	for _, r := range references {
 		isRefused := func(o *Operation) bool {
 			serial := r.counterparts[o]
-			return serial != nil && !c.spec.feedsRelays(serial) && (!c.spec.hasEffect(serial) || c.spec.recordsInCache(o, serial))
+			return serial != nil && !c.spec.feedsRelays(serial) &&
+				(!c.spec.hasEffect(serial) || c.spec.recordsInCache(o, serial) || c.spec.onlyLogs(serial, o))
 		}
 		if !slices.ContainsFunc(effective, isRefused) {
 			return nil
 		}
 	}
 	return effective
+}
+
+// onlyLogs reports whether a request of a serial run gets another status than the observed one, which answers as it does alone, and
+// only adds records elsewhere in place of its work.
+func (s *Spec) onlyLogs(serial, o *Operation) bool {
+	if o.Exchange == nil || !s.behaviourOf(o).usual[s.kindOf(o)] || o.Exchange.Status/100 == serial.Exchange.Status/100 {
+		return false
+	}
+	writes := func(x *Operation, place string) bool {
+		return slices.ContainsFunc(x.changes, func(c *change) bool { return c.place == place })
+	}
+	return !slices.ContainsFunc(serial.changes, func(c *change) bool { return s.Protects(c.place) && c.Old != nil && !c.Increments }) &&
+		slices.ContainsFunc(o.changes, func(c *change) bool { return s.Protects(c.place) && !writes(serial, c.place) })
 }
 
 // surplus returns the last write that has added to a protected place which gets less in each of some serial runs, or nil.

@@ -45,7 +45,8 @@ func (t *Trace) Unordered() []string {
 }
 
 // IsStepwise reports whether an operation commits its work in different steps, so that a fault can come in between. A lock that
-// stays is one, as a record that the work is done. So is an item for someone else to act on, even if no lock covers it.
+// stays is one, as a record that the work is done. So is an item for someone else to act on, even if no lock covers it, a
+// response that comes first, and the acknowledgement of a job whose repeat adds up.
 func (t *Trace) IsStepwise() bool {
 	s := t.spec
 	stays := func(c *evidence.Claim) bool { return s.stays[evidence.Family(c.Key)] && !c.Traits.LibraryRenews }
@@ -56,6 +57,9 @@ func (t *Trace) IsStepwise() bool {
 		}
 		first := o.changes[i]
 		if h := first.request.Hold; h != nil && s.finite && !h.To.Happened() && slices.ContainsFunc(h.Claims, stays) {
+			return true
+		}
+		if o.Exchange != nil && o.Exchange.Answered.Before(first.request.Visible()) || t.redoesUnlessAcknowledged(o, first) {
 			return true
 		}
 		steps := keep(o.changes[i:], func(c *change) bool {
@@ -69,6 +73,20 @@ func (t *Trace) IsStepwise() bool {
 		}
 		return slices.ContainsFunc(steps, isLater) && slices.ContainsFunc(steps, differs)
 	})
+}
+
+// redoesUnlessAcknowledged reports whether an operation settles a job after a change that a second delivery would make again.
+func (t *Trace) redoesUnlessAcknowledged(o *Operation, work *change) bool {
+	hasJob := false
+	for _, q := range o.Requests {
+		hasJob = hasJob || slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Takes })
+		removesEntry := slices.ContainsFunc(q.Changes, func(c evidence.Change) bool { return c.New == nil && c.Entry() != "" }) &&
+			!slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Takes }) && !q.UsesLock(t.spec.Locks.Match)
+		if work.request.Sent.Before(q.Sent) && (q.Acknowledges || hasJob && removesEntry) {
+			return t.spec.behaviourOf(o).alwaysSucceeds && t.Accumulates(o)
+		}
+	}
+	return false
 }
 
 // isCheck reports whether an access only reads, and reads protected data that a rival may change.

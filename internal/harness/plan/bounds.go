@@ -33,6 +33,10 @@ func Bounds(program *discover.Profile, kind *experiment.Class) (bounds []string)
 	// A jump is sized and timed to take the lock, and not to reorder stored times or to expire other records.
 	add(kind.IsClockJump() && slices.ContainsFunc(program.Solo.Requests, (*evidence.Request).WritesData), "no data depends on that clock")
 	switch kind {
+	case experiment.Restart: // The server says so only if some copy lives to ask for that data.
+		add(slices.ContainsFunc(program.Solo.Requests, func(q *evidence.Request) bool {
+			return q.WritesData() && q.Unsynced && (len(program.Solo.Holds) == 0 || slices.Contains(program.LockServers, q.Server))
+		}), evidence.RedisMayForget)
 	case experiment.FullMemory:
 		add(true, "no key is evicted; see --eviction")
 	case experiment.Hang, experiment.ErrorOutage, experiment.ServerPartition:

@@ -194,7 +194,7 @@ func (h *host) Sending(r *evidence.Request) (rejected bool) {
 	}
 	rule := h.rejections[r.Server]
 	h.rejections[r.Server] = rejection{until: rule.until, mode: rule.mode}
-	return rule.next || r.Sent.At < rule.until
+	return rule.next || r.Sent.At < rule.until && !r.Undemanding
 }
 
 func (h *host) Executed(r *evidence.Request) {

@@ -37,6 +37,9 @@ func (p part) outdoes(row findings.Row, f *Fault) bool {
 // boundOf returns the [Fault.Bound] for a row.
 func boundOf(report *findings.Report, row findings.Row) string {
 	bounds := slices.Clone(row.Bounds)
+	for _, g := range report.Gaps {
+		bounds = slices.DeleteFunc(bounds, func(bound string) bool { return bound == g.Assumption && findings.Concerns(g, row.Fault) })
+	}
 	if report.Stuck && row.Fault == experiment.Kill.Test.ID {
 		bounds = append(bounds, "nobody needs a dead holder's lock")
 	}

@@ -12,6 +12,7 @@ import (
 	"locksim/internal/base/escape"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/judge"
+	"locksim/internal/harness/rules"
 	"locksim/trial"
 )
 
@@ -30,6 +31,8 @@ func (f *Finding) Breaks() string {
 	how := "it breaks"
 	if f.lint {
 		how = "none yet; it risks"
+	} else if f.Level == rules.Warning {
+		how = "it may break"
 	}
 	return fmt.Sprintf("%s %s (the verdict %s).", how, standardTerms[f.Verdict], f.Verdict)
 }

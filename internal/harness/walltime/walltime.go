@@ -7,9 +7,10 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"locksim/models/redis"
 )
+
+// Epoch is the Unix time at which every run starts. The judge must not depend on the simulator, so a test ties it to that.
+const Epoch = 1_767_225_600 * time.Second
 
 // Parse returns a timestamp, or a number near the present in any unit, as Unix time.
 func Parse(text string) (at time.Duration, known bool) {
@@ -20,7 +21,7 @@ func Parse(text string) (at time.Duration, known bool) {
 	}
 	if number, err := strconv.ParseFloat(text, 64); err == nil {
 		for _, unit := range []time.Duration{time.Second, time.Millisecond, time.Microsecond, time.Nanosecond} {
-			if scaled := number * float64(unit); math.Abs(scaled/float64(redis.Epoch)-1) < 0.5 {
+			if scaled := number * float64(unit); math.Abs(scaled/float64(Epoch)-1) < 0.5 {
 				return time.Duration(scaled), true
 			}
 		}
@@ -51,7 +52,7 @@ func IsStamp(text string, now time.Duration) bool {
 	if !known {
 		return Is(text)
 	}
-	lead, parts := at-redis.Epoch-now, timeOfDay.FindStringSubmatch(text)
+	lead, parts := at-Epoch-now, timeOfDay.FindStringSubmatch(text)
 	isRoundedUp := lead < time.Second && at%time.Second == 0
 	hasNoZone := parts != nil && parts[timeOfDay.SubexpIndex("zone")] == ""
 	return lead <= time.Millisecond || isRoundedUp || hasNoZone && lead <= maxZone && (lead-lead.Round(zoneStep)).Abs() < time.Minute

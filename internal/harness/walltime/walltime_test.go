@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/walltime"
 )
 
@@ -25,3 +26,5 @@ func TestStampIsATimeThatHasCome(t *testing.T) {
 		assert.False(t, walltime.Is(other) || walltime.IsStamp(other, now), other)
 	}
 }
+
+func TestEpochIsThatOfTheServers(t *testing.T) { assert.Equal(t, protocol.Epoch, walltime.Epoch) }

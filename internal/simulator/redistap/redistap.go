@@ -50,8 +50,8 @@ type Result struct {
 	Unsupported string
 	// Deviations holds what it was served although a real server may act differently.
 	Deviations []string
-	// Forgetful means that the node has restarted, and does not sync every write.
-	Forgetful bool
+	// Forgetful means that the node does not sync every write, and Restarted that it has restarted.
+	Forgetful, Restarted bool
 	// TooNew is what the command has used of a later release than the node reports, or nil.
 	TooNew *Feature
 }

@@ -53,8 +53,10 @@ type Process struct {
 	// Background makes its calls those of another thread.
 	Background bool
 	// Line is where an interpreter is in its script, or 0. It is added to the call sites.
-	Line  int
-	conns map[string]guest.Conn
+	Line int
+	// AfterResponse is called once when the current HTTP request has been answered, unless it is nil.
+	AfterResponse func()
+	conns         map[string]guest.Conn
 }
 
 // caller returns the frames of the program: those in test files and in package recipe.

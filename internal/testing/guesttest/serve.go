@@ -35,5 +35,9 @@ func (p *Process) ServeBodies(address string, handle func(request string) (statu
 			}
 		}
 		conn.Close()
+		if after := p.AfterResponse; after != nil {
+			p.AfterResponse = nil
+			after()
+		}
 	}
 }

@@ -217,6 +217,6 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: published, Reason: "they are delivered, but only what a tested subscriber writes is judged"},
 		{Support: declared.Listed, Names: lostData,
 			Reason: "it is not counted as damage, though work that it marks as done is then repeated (see --persistence)",
-			Faults: evidence.Crashes, Assumption: "the data in Redis may be lost"},
+			Faults: evidence.Crashes, Assumption: evidence.RedisMayForget},
 	},
 }

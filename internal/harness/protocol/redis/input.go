@@ -200,7 +200,8 @@ func (c *conn) checkLockOrder(r *evidence.Request, accesses []redistap.Access) {
 // checkLoss reports data on a server that may have lost some, which the judge excuses.
 func (c *conn) checkLoss(r *evidence.Request, result redistap.Result) {
 	isData := func(key string) bool { return c.client.Protects(key) && !c.client.IsLock(key) }
-	if result.Forgetful && slices.ContainsFunc(r.Keys, isData) {
+	r.Unsynced = result.Forgetful
+	if result.Forgetful && result.Restarted && slices.ContainsFunc(r.Keys, isData) {
 		behaviours.Check(declared.Use{Client: c.client, Request: r}, lostData)
 	}
 }

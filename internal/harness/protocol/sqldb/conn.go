@@ -52,6 +52,9 @@ func (s *Server) Dial(client protocol.Client) *Conn {
 // Answer gives the program bytes that do not come from the server.
 func (c *Conn) Answer(data []byte) { c.inbox.Data = append(c.inbox.Data, data...) }
 
+// sparedBegin is the option with which BEGIN succeeds while other statements keep failing. It takes no lock and no space.
+const sparedBegin = "sql-spared-begin"
+
 // Announce makes a call a request of the program, unless it is one already. It reports whether an
 // injected fault makes the server answer with an error.
 func (c *Conn) Announce(call *Call) (rejected bool) {
@@ -60,6 +63,7 @@ func (c *Conn) Announce(call *Call) (rejected bool) {
 	}
 	call.Keys = slices.Clone(c.server.lockKeys[call.identity])
 	declared.CheckIDs(c.client.Process().World(), call.Use(), call.comparesBySize(), call.identity)
+	call.Undemanding = call.Tokens.OnlyBegins() && protocol.Refines(c.client, sparedBegin)
 	c.pending = append(c.pending, call)
 	return c.client.Sending(call.Request)
 }

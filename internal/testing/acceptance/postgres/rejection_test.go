@@ -3,6 +3,7 @@ package postgres
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 )
@@ -31,5 +32,24 @@ func TestStatementThatFailsWithoutAFaultIsNamed(t *testing.T) {
 			}
 		}
 		assert.Equal(t, c.blocking, blocking, c.statements)
+	}
+}
+
+// asyncpg never recovers a connection whose BEGIN has failed, and a server that is out of space or locks does not fail that.
+func TestLastingErrorsSpareABareBegin(t *testing.T) {
+	t.Parallel()
+	for option, want := range map[string][]bool{"sql-spared-begin": {true, false, true}, "": {true, true, true}} {
+		var failed []bool
+		target := targetOf(t, func(s *session) {
+			s.Sleep(2 * time.Second)
+			for _, statement := range []string{"SELECT 1", "BEGIN;", "BEGIN; SELECT 1"} {
+				if s.Name() == "c1" {
+					failed = append(failed, strings.HasPrefix(s.try("%s", statement), "error"))
+				}
+			}
+		})
+		target.Program.Protocol = strings.Fields(option)
+		run(t, target, 0, "at 1s error-reply postgres>c1 for 10s")
+		assert.Equal(t, want, failed, option)
 	}
 }

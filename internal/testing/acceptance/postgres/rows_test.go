@@ -163,6 +163,8 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 			"UPDATE door_locks SET openings = LAST + 1, owner = NAME WHERE id = 1", "everyday", "", "lost-update"},
 		"optimistic version": {
 			"SELECT v FROM t WHERE k = 1|SLEEP|UPDATE t SET v = LAST + 1, at = now() WHERE k = 1 AND v = LAST", "everyday", "", ""},
+		"coupon with an end date": {
+			"INSERT INTO s (k, o, at) VALUES ('a', 'sale', '2026-06-01') ON CONFLICT DO NOTHING|WORK", "everyday", "", ""},
 		"claim for good": {"INSERT INTO u VALUES ('a', 'red') ON CONFLICT DO NOTHING|WORK|SELECT w FROM u WHERE k = 'a'", "everyday", "", ""},
 		"status under a lock": {"SELECT pg_advisory_lock(1)|SELECT w FROM t WHERE k = 1|UPDATE t SET w = 'blue' WHERE k = 1|WORK|" +
 			"UPDATE t SET w = 'red' WHERE k = 1|SELECT pg_advisory_unlock(1)", "everyday", "advisory-lock:1", ""},

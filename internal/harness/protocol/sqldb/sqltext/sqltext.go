@@ -75,6 +75,11 @@ func (t Tokens) Arguments(function string) Tokens {
 	return t[2:].until()
 }
 
+// OnlyBegins reports whether the tokens are one statement, which opens a transaction.
+func (t Tokens) OnlyBegins() bool {
+	return len(t) > 0 && (t[0] == "begin" || t[0] == "start" && t.Has("transaction")) && len(t.Statements()) == 1
+}
+
 // EndsTransaction reports whether the statement is a COMMIT or a full ROLLBACK.
 func (t Tokens) EndsTransaction() bool {
 	return len(t) > 0 && t[:1].Has("commit", "end", "rollback", "abort") && !t.Has("to")
