@@ -30,7 +30,13 @@ var splitCheckGap = runner.Gap{What: "a rival's change between a read and a writ
 // describeUnseen reports the uses of data whose harm no comparison of outcomes would show.
 func (d *discovery) describeUnseen(solo *runner.Run) {
 	trace := d.Baseline.Spec.Trace(solo.Log)
-	d.Stepwise = trace.IsStepwise()
+	d.Stepwise = trace.IsStepwise() || slices.ContainsFunc(slices.Concat(d.samples.Serial, d.otherSoloRuns()), func(log *evidence.Log) bool {
+		return d.Baseline.Spec.Trace(log).IsStepwise()
+	})
+	addGapAt(d.report, d.Baseline.Spec.OtherBranch(solo.Log, d.otherSoloRuns()), runner.Gap{
+		What:   "the faults in a branch that the first copy does not take",
+		Reason: "chance, the time or the caller leads there; to test it in full, let every copy take it",
+		Faults: disruptions, Assumption: "no fault hits another branch"})
 	if places := slices.DeleteFunc(trace.Borrowed(), d.isListedAsData); len(places) > 0 {
 		d.report.AddGap(runner.Gap{What: "the use of " + someOf(places) + " as a lock",
 			Reason: "the program sets it for the time of its work; it is taken for data, so a dead or paused holder may go unnoticed",
@@ -60,6 +66,17 @@ func (d *discovery) describeUnseen(solo *runner.Run) {
 			Reason: "a rival can add its own between two steps, and lists are compared without their order; --check can look at it",
 			Faults: []string{"contention"}, Assumption: "the order of items does not matter"})
 	}
+}
+
+// otherSoloRuns returns those of the second copy, and of the first with other times and random numbers.
+func (d *discovery) otherSoloRuns() []*evidence.Log {
+	logs := slices.Clone(d.samples.Solo[min(1, len(d.samples.Solo)):])
+	for _, pair := range d.samples.Varied {
+		if slices.Contains(d.samples.Solo, pair.First) && !pair.LacksData {
+			logs = append(logs, pair.Again)
+		}
+	}
+	return logs
 }
 
 // DescribeExcused reports what a run has done that may be harmful, and that its comparison with the serial runs lets pass.

@@ -207,6 +207,8 @@ type Request struct {
 	Handshake bool
 	// Undemanding means that it needs nothing which a server can run out of, so that an outage by errors spares it.
 	Undemanding bool
+	// Staged means that its client may wait for a first answer before it sends the rest.
+	Staged bool
 	// Unsynced means that it has gone to a Redis whose restart may lose what it writes.
 	Unsynced bool
 	// Farewell means that it only ends its connection, and with it the locks of that session.

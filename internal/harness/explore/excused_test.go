@@ -301,7 +301,7 @@ func TestKillBeforeTheAcknowledgementIsAnAssumption(t *testing.T) {
 	t.Parallel()
 	for _, q := range []struct{ fill, take, settle string }{
 		{"RPUSH jobs job", "RPOPLPUSH jobs taken", "LREM taken 1 job"},
-		{"XADD jobs 1-1 kind job; XGROUP CREATE jobs all 0", "XREADGROUP GROUP all @ COUNT 1 STREAMS jobs >", "XACK jobs all 1-1"},
+		{"XGROUP CREATE jobs all 0 MKSTREAM; XADD jobs * kind job", "XREADGROUP GROUP all @ COUNT 1 STREAMS jobs >", "XACK jobs all 1-1"},
 	} {
 		requireAssumed(t, "kill", "half-done work", func(p proc, addsUp bool) {
 			work := map[bool]string{true: "INCR total", false: "SET total 1"}[addsUp]
@@ -353,5 +353,18 @@ func TestUsualStatusAfterAWriteInVainIsAnAssumption(t *testing.T) {
 			})
 		}, requesting("POST /pay"), seededWith("HSET", "order", "state", "new"))
 		require.Equal(t, inVain == http.StatusOK, strings.Contains(o.text, "callers do not rely on the status"))
+	}
+}
+
+func TestBranchOfAnotherCopyIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for _, condition := range []string{"another branch", "half-done work"} {
+		requireAssumed(t, "kill", condition, func(p proc, mayWin bool) {
+			p.Redis("INCR", "spins")
+			if mayWin && p.Name() != "c1" {
+				p.Redis("INCR", "prizes")
+			}
+		})
 	}
 }

@@ -201,3 +201,14 @@ func TestRandomValuesOfTwoWritersInTwoKeysAreNamed(t *testing.T) {
 		assert.Equal(t, isNamed, strings.Contains(raceHandlers(t, rotate, sending("INCR visits")).text, "belong together"))
 	}
 }
+
+func TestKeyWithATokenOfAnyAlphabetIsVolatile(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := raceHandlers(t, func(p proc) int {
+		token := randomID(p) + strconv.FormatInt(p.Wall().Milliseconds(), 36)
+		return statusIf(isToken(sendAll(p, "MULTI; HSET session:"+token+" user ann; SADD sessions "+token+"; EXEC")))
+	}, sending("SCARD sessions; SMEMBERS sessions"))
+	o.requireClean(t)
+	assert.NotContains(t, o.text, "the value of")
+}

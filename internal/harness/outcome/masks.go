@@ -2,6 +2,7 @@ package outcome
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -110,10 +111,20 @@ func pairChanges(first, again *Trace) (all []twins) {
 		client, signature, table string
 		deletes                  bool
 	}
+	inFirst, inBoth := map[string]bool{}, map[string]bool{}
+	for _, q := range first.log.Requests {
+		inFirst[q.Signature()] = true
+	}
+	for _, q := range again.log.Requests {
+		inBoth[q.Signature()] = inFirst[q.Signature()]
+	}
 	codeOf := func(c *change) code {
 		id := code{client: c.request.Client, signature: c.request.Signature(), deletes: c.New == nil}
 		if c.Kind == evidence.Row {
 			id.table = c.place
+		} else if !inBoth[id.signature] { // It may have a random key that [evidence.Family] does not know for one.
+			command, _, _ := strings.Cut(c.request.Shape, " ")
+			id.signature = fmt.Sprint(command, len(c.request.Keys), c.request.Caller.Stack)
 		}
 		return id
 	}

@@ -1,6 +1,7 @@
 package outcome
 
 import (
+	"fmt"
 	"slices"
 
 	"locksim/internal/harness/evidence"
@@ -43,6 +44,17 @@ func (t *Trace) Writers(o *Operation) (signatures []string) {
 	return slices.Compact(signatures)
 }
 
+// WritingCode is Writers with the line in place of a signature that has a random key, and so may differ for each caller.
+func (t *Trace) WritingCode(o *Operation) []string {
+	code := t.Writers(o)
+	for _, c := range keep(o.changes, func(c *change) bool { return c.Kind != evidence.Row && c.place != c.Key }) {
+		if i := slices.Index(code, c.request.Signature()); i >= 0 {
+			code[i] = fmt.Sprint(c.place, c.request.Caller.Stack)
+		}
+	}
+	return code
+}
+
 // Fallbacks returns the requests with which an operation changes protected data by code that no serial run reaches.
 func (t *Trace) Fallbacks(o *Operation) (writes []*evidence.Request) {
 	for _, c := range o.changes {
@@ -82,4 +94,23 @@ func (s *Spec) standsIn(o *Operation) bool {
 		}
 		return s.Protects(c.place) && !s.sampled[c.request.Signature()] && slices.ContainsFunc(c.request.Effects, computes)
 	})
+}
+
+// OtherBranch returns a write that some runs make from a line which a first one never reaches, if that is protected or may be.
+// Otherwise it returns nil.
+func (s *Spec) OtherBranch(first *evidence.Log, others []*evidence.Log) *evidence.Request {
+	lines := map[string]bool{}
+	for _, q := range first.Requests {
+		lines[fmt.Sprint(q.Caller.Stack)] = true
+	}
+	for _, log := range others {
+		write := s.Trace(log).firstWriter(func(c *change) bool {
+			matters := s.Protects(c.place) || !s.written[c.place] && (s.guardsNothing || isLocked(c.request))
+			return matters && !isLogin(c.operation) && !lines[fmt.Sprint(c.request.Caller.Stack)]
+		})
+		if write != nil {
+			return write
+		}
+	}
+	return nil
 }

@@ -23,14 +23,14 @@ func mayFill(t *discover.Profile, o discover.Operation) bool {
 	return isCheap && canRepeat(t, pairing{first: o, second: o}) && anyOwn(t, o, (*outcome.Trace).Accumulates)
 }
 
-// knownWriters is the set of the signatures with which an operation has been seen to change protected data.
+// knownWriters is the set of the code with which an operation has been seen to change protected data.
 type knownWriters map[string]bool
 
 // add reports whether some operations have a new one.
 func (known knownWriters) add(trace *outcome.Trace, operations ...*outcome.Operation) bool {
 	before := len(known)
 	for _, o := range operations {
-		for _, signature := range trace.Writers(o) {
+		for _, signature := range trace.WritingCode(o) {
 			known[signature] = true
 		}
 	}

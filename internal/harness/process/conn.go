@@ -199,6 +199,7 @@ func (h *host) Sending(r *evidence.Request) (rejected bool) {
 
 func (h *host) Executed(r *evidence.Request) {
 	r.Executed = h.now()
+	h.holdBackStaged(r)
 	h.locks.executed(r)
 	h.noteFeeding(r)
 	h.Committed(r)

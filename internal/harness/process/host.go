@@ -67,6 +67,7 @@ type host struct {
 	fed bool
 	// rejections holds the injected errors by server.
 	rejections map[string]rejection
+	staged     []stagedRequest
 }
 
 func newHost(x *Program, p *sim.Process, witness *trial.Witness) *host {

@@ -114,10 +114,32 @@ func (h *host) holdBack(r *evidence.Request) {
 			c.roundTrip = b.For
 		}
 	}
-	if r.HeldBack > 0 && r.StallsAt == 0 {
-		c.heldBack++
-		h.after(r.HeldBack, func() { c.heldBack-- })
+	switch {
+	case r.HeldBack == 0 || r.StallsAt > 0:
+	case r.Staged:
+		h.staged = append(h.staged, stagedRequest{r, c})
+	default:
+		h.withhold(c, r.HeldBack)
 	}
+}
+
+// stagedRequest is one whose reply is held back only once it has been executed.
+type stagedRequest struct {
+	request *evidence.Request
+	conn    *conn
+}
+
+func (h *host) holdBackStaged(r *evidence.Request) {
+	for _, s := range h.staged {
+		if left := r.Sent.At + r.HeldBack - r.Executed.At; s.request == r && left > 0 {
+			h.withhold(s.conn, left)
+		}
+	}
+}
+
+func (h *host) withhold(c *conn, d time.Duration) {
+	c.heldBack++
+	h.after(d, func() { c.heldBack-- })
 }
 
 // awaitHoldBack pauses the process before it reads a reply, if the options say so.

@@ -156,9 +156,16 @@ func (c *conn) finishCall() error {
 	return err
 }
 
+// stagedCalls is the option with which a late reply is the last one of its call. asyncpg waits for the description of a new
+// statement before it executes that, so to hold back the first would delay the statement itself.
+const stagedCalls = "postgres-staged-calls"
+
 // send sends the buffered messages. Complete means that they end their call.
 func (c *conn) send(complete bool) error {
 	data := c.unsent
+	if !complete && !c.current.Sent.Happened() {
+		c.current.Staged = protocol.Refines(c.client, stagedCalls)
+	}
 	if c.unsent = nil; c.Announce(c.current) {
 		data = c.reject(data, complete)
 	}

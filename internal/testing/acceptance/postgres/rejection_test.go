@@ -49,7 +49,7 @@ func TestLastingErrorsSpareABareBegin(t *testing.T) {
 			}
 		})
 		target.Program.Protocol = strings.Fields(option)
-		run(t, target, 0, "at 1s error-reply postgres>c1 for 10s")
+		run(t, target, 0, "at 1s error-reply postgres>c1 10s")
 		assert.Equal(t, want, failed, option)
 	}
 }
