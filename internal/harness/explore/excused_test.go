@@ -1,6 +1,7 @@
 package explore_test
 
 import (
+	"crypto/sha1"
 	"fmt"
 	"net/http"
 	"strings"
@@ -367,4 +368,16 @@ func TestBranchOfAnotherCopyIsAnAssumption(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestSwitchThatTheRivalMissesIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	requireAssumed(t, "contention", "missed interleavings", func(p proc, backsOff bool) {
+		if p.Redis("EVALSHA", fmt.Sprintf("%x", sha1.Sum([]byte("return 1"))), 0) == "1" && backsOff { // Only a rival finds it loaded.
+			p.Sleep(time.Second)
+		}
+		p.Redis("SCRIPT", "LOAD", "return 1")
+		sendAll(p, "INCR first; INCR second")
+	})
 }

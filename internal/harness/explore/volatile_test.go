@@ -210,5 +210,5 @@ func TestKeyWithATokenOfAnyAlphabetIsVolatile(t *testing.T) {
 		return statusIf(isToken(sendAll(p, "MULTI; HSET session:"+token+" user ann; SADD sessions "+token+"; EXEC")))
 	}, sending("SCARD sessions; SMEMBERS sessions"))
 	o.requireClean(t)
-	assert.NotContains(t, o.text, "the value of")
+	assert.NotContains(t, o.text, "the value of session:")
 }

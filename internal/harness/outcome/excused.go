@@ -92,6 +92,9 @@ func hasFailed(q *evidence.Request) bool { return q.Failed || q.Abandoned.Happen
 
 // MaskedUpdate returns a write that replaces a change of protected data unseen, with a value that is not compared in full.
 func (t *Trace) MaskedUpdate() *evidence.Request {
+	if len(t.spec.masks.fields) == 0 {
+		return nil
+	}
 	for _, u := range t.overwrites() {
 		if _, masked := t.spec.valueOf(u.Write); u.Protected && masked != unmasked {
 			return u.Request

@@ -12,28 +12,39 @@ import (
 // the previous entry. The first one's value is still compared, since it shows that two have each taken themselves for the first.
 
 // MayInherit reports whether an operation of a serial run reads a record with a volatile part that another has written, and stores
-// a value that no repeat has had. A whole number that is small is taken for a count.
+// a value that no solo run has. A whole number that is small is taken for a count.
 func (s *Spec) MayInherit(samples Samples, serial *evidence.Log) bool {
-	draft := &Spec{Scope: s.Scope, masks: newMasks(), scans: s.scans}
-	draft.learnMasks(samples)
+	if len(s.masks.repeated) == 0 { // It is a draft without masks.
+		s = &Spec{Scope: s.Scope, masks: newMasks(), scans: s.scans}
+		s.learnMasks(samples)
+	}
+	changes := s.Trace(serial).changesOfHeirs()
+	if len(changes) == 0 {
+		return false
+	}
 	known := map[string]bool{}
 	addsValue := func(c *change) (isNew bool) {
-		value := draft.masks.valueOf(c.Change, c.New)
+		value := s.masks.valueOf(c.Change, c.New)
 		walkTwins("", value, value, func(_ string, leaf, _ any, isLeaf bool) {
-			if text := plainText(leaf); isLeaf && !known[text] && !smallNumber.MatchString(text) {
-				known[text], isNew = true, true
+			if isLeaf && !known[plainText(leaf)] && !smallNumber.MatchString(plainText(leaf)) {
+				known[plainText(leaf)], isNew = true, true
 			}
 		})
 		return isNew
 	}
 	for _, log := range samples.Solo {
-		for _, c := range draft.Trace(log).changes {
+		for _, c := range s.Trace(log).changes {
 			addsValue(c)
 		}
 	}
-	t, firstWriter, inherits := draft.Trace(serial), map[string]*Operation{}, map[*Operation]bool{}
+	return slices.ContainsFunc(changes, addsValue)
+}
+
+// changesOfHeirs returns the changes of the operations that read a place in which another was the first to store something volatile.
+func (t *Trace) changesOfHeirs() []*change {
+	firstWriter, inherits := map[string]*Operation{}, map[*Operation]bool{}
 	for _, c := range t.ownChanges() {
-		if firstWriter[c.place] == nil && len(draft.masks.volatileParts(c.Change, c.New)) > 0 {
+		if firstWriter[c.place] == nil && len(t.spec.masks.volatileParts(c.Change, c.New)) > 0 {
 			firstWriter[c.place] = c.operation
 		}
 	}
@@ -42,7 +53,7 @@ func (s *Spec) MayInherit(samples Samples, serial *evidence.Log) bool {
 			inherits[a.Operation] = true
 		}
 	}
-	return slices.ContainsFunc(t.ownChanges(), func(c *change) bool { return inherits[c.operation] && addsValue(c) })
+	return keep(t.ownChanges(), func(c *change) bool { return inherits[c.operation] })
 }
 
 var smallNumber = regexp.MustCompile(`^-?\d{1,4}(\.0+)?$`)

@@ -50,13 +50,17 @@ type twins [2]*change
 
 func (s *Spec) learnMasks(samples Samples) {
 	m := &s.masks
-	var all []twins
+	var all, stretched []twins
 	pairOf := map[twins]Pair{}
 	var traces [][2]*Trace
 	totals := sync.OnceValue(func() map[string]bool { return s.countedDown(samples.Solo) })
 	for _, pair := range samples.Varied {
 		first, again := s.Trace(pair.First), s.Trace(pair.Again)
 		traces = append(traces, [2]*Trace{first, again})
+		if pair.Stretched { // It has the same random numbers, which would look steady.
+			stretched = append(stretched, pairChanges(first, again)...)
+			continue
+		}
 		for _, t := range m.learnSequences(pairChanges(first, again), pair.Counters, totals) {
 			all, pairOf[t] = append(all, t), pair
 		}
@@ -71,9 +75,7 @@ func (s *Spec) learnMasks(samples Samples) {
 	for _, t := range all {
 		class := m.classOf(t[0].Change)
 		m.repeated[class] = true
-		if !pairOf[t].Stretched {
-			m.learnValue(class, decode(t[0].New), decode(t[1].New), pairOf[t].LacksData)
-		}
+		m.learnValue(class, decode(t[0].New), decode(t[1].New), pairOf[t].LacksData)
 		m.learnGenerated(t, pairOf[t].SkipsIDs)
 		if t[0].Kind == evidence.Row {
 			created[t[0].Key] = created[t[0].Key] || t[0].Old == nil
@@ -82,7 +84,7 @@ func (s *Spec) learnMasks(samples Samples) {
 			}
 		}
 	}
-	m.learnInherited(keep(all, func(t twins) bool { return pairOf[t].Stretched }))
+	m.learnInherited(stretched)
 	for _, pair := range traces {
 		for i, o := range pair[0].Operations[:min(len(pair[0].Operations), len(pair[1].Operations))] {
 			if again := pair[1].Operations[i]; o.Exchange != nil && again.Exchange != nil && answerClass(o) == answerClass(again) {

@@ -41,6 +41,8 @@ func Bounds(program *discover.Profile, kind *experiment.Class) (bounds []string)
 		add(true, "no key is evicted; see --eviction")
 	case experiment.Hang, experiment.ErrorOutage, experiment.ServerPartition:
 		add(program.Lease >= runner.LongOutage, shortOutage)
+		isSpared := func(q *evidence.Request) bool { return q.Undemanding }
+		add(kind == experiment.ErrorOutage && slices.ContainsFunc(program.Solo.Requests, isSpared), "BEGIN does not fail")
 	case experiment.Partition:
 		_, delivered := tcp.Redelivery(justBeyond(program.Lease))
 		inSession := func(h *evidence.Hold) bool { return h.Traits().Expiry == evidence.SessionEnd }

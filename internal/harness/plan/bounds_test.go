@@ -22,3 +22,10 @@ func TestRestartMayLoseDataUnlessTheServerIsDurable(t *testing.T) {
 	write.Unsynced = false
 	assert.Empty(t, plan.Bounds(program, experiment.Restart))
 }
+
+func TestOutageSaysThatItSparesBegin(t *testing.T) {
+	program := &discover.Profile{}
+	program.Solo = &runner.Run{Run: &judge.Run{Log: &evidence.Log{Requests: []*evidence.Request{{Undemanding: true}}}}}
+	assert.Equal(t, []string{"BEGIN does not fail"}, plan.Bounds(program, experiment.ErrorOutage))
+	assert.Empty(t, plan.Bounds(program, experiment.Hang))
+}

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -182,60 +181,6 @@ func byHold(r *runner.Run, places []*evidence.Request) (groups [][]*evidence.Req
 	return groups
 }
 
-// holdBack returns how long a request waits for something that takes some time. That is well within its sender's leases.
-func holdBack(r *runner.Run, q switchPoint, needed time.Duration) runner.HoldBack {
-	needed += needed/4 + switchMargin
-	holds := heldAfter(r, q.Request)
-	for _, h := range r.Holds { // A session has a lease before it has a lock, and its heartbeats wait behind the reply.
-		if h.Client == q.Client && h.Traits().LibraryRenews && q.ToConsensusGroup() && !h.To.Before(q.Sent) {
-			holds = append(holds, h)
-		} else if h.Client == q.Client && q.seam > 0 && h.LiveAt(q.Sent) { // It may be a release.
-			holds = append(holds, h)
-		}
-	}
-	for _, h := range holds {
-		for _, c := range h.Claims {
-			if c.TTL > 0 && c.Surrendered() {
-				needed = min(needed, (c.Expires-c.Ended.At)/2)
-			}
-			if lease := cmp.Or(c.TTL, r.Lease); lease > 0 {
-				needed = min(needed, lease/4, leadOfRenewals(r, c, lease)/2)
-			}
-		}
-	}
-	for _, c := range leasesAfter(r, q.Request) {
-		needed = min(needed, (c.Expires-c.Ended.At)/2)
-	}
-	wait := max(needed, runner.Hop) + q.Executed.At - q.Sent.At
-	return runner.HoldBack{Client: runner.ClientIndex(q.Client), HoldBack: process.HoldBack{Request: q.Number, For: wait, Seam: q.seam}}
-}
-
-// leasesAfter returns the leases that a timer has once a request is executed, and later releases. They need not be under test.
-func leasesAfter(r *runner.Run, q *evidence.Request) (leases []*evidence.Claim) {
-	for _, x := range r.Requests {
-		if x.Client != q.Client || q.Sent.Before(x.Sent) || !r.Spec.IsUnasked(x) {
-			continue
-		}
-		for _, e := range x.Effects {
-			if c := e.Claim; e.Kind == evidence.Grant && c.TTL > 0 && c.Surrendered() && c.LiveAt(q.Executed.Next()) {
-				leases = append(leases, c)
-			}
-		}
-	}
-	return leases
-}
-
-// leadOfRenewals returns the least time that a lease has had left when it was renewed.
-func leadOfRenewals(r *runner.Run, c *evidence.Claim, lease time.Duration) time.Duration {
-	lead, refreshed := lease, c.Request.Executed.At
-	for _, q := range r.Requests {
-		if slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Renew && e.Claim == c }) {
-			lead, refreshed = min(lead, refreshed+lease-q.Executed.At), q.Executed.At
-		}
-	}
-	return lead
-}
-
 // timing is when an operation begins in a run of its own, sends its first conflicting request, and has sent its last of a new kind.
 type timing struct{ start, begin, conflict, end time.Duration }
 
@@ -336,6 +281,7 @@ func (w *tester) switchOnce(p pairing, places []switchPoint) (next []Experiment)
 		r.Contended = slices.ContainsFunc(conflicting(r, client, visitor, p.first), func(x *evidence.Request) bool {
 			return from.Before(x.Began()) && x.Sent.Before(to)
 		})
+		w.noteMiss(p, q, r)
 		r.Contended = r.Contended && (w.Raced || w.Joint || sharesLock(r))
 		own := timingOf(p.first, p.second) // Its run need not start when the scene does.
 		remaining := own.end - own.start - (q.Sent.At - p.scene().Case.Starts[0])
