@@ -131,7 +131,8 @@ func someOf(keys []string) string {
 
 func uncomparedGap(names []string) runner.Gap {
 	return runner.Gap{What: "the value of " + strings.Join(names, ", "),
-		Reason: "all of it differs whenever a serial run is repeated, so only a lost update without a fault shows; say what is right with --check"}
+		Reason: "all of it differs whenever a serial run is repeated, so only a lost update without a fault shows; " +
+			"say what is right with --check"}
 }
 
 func (d *discovery) describeExit() {

@@ -261,5 +261,6 @@ func (t *Trace) updateOf(r hiddenRace, read *evidence.Request, field string, pro
 			w.Basis = cmp.Or(w.Basis, e.Basis)
 		}
 	}
-	return LostUpdate{Write: w, Read: read, Missed: r.missed.request, Computed: true, Protected: t.spec.Protects(record.place), Unmasked: proof}
+	return LostUpdate{Write: w, Read: read, Missed: r.missed.request, Computed: true,
+		Protected: t.spec.Protects(record.place), Unmasked: proof}
 }
