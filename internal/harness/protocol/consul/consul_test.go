@@ -128,7 +128,7 @@ func TestWhatIsNotSimulatedIsListed(t *testing.T) {
 
 		"PUT /v1/kv/n?token=secret&dc=a 1|GET /v1/kv/n?dc=a": {},
 		"PUT /v1/kv/n?novel=secret 1":                        {"the Consul parameter novel": true},
-		"GET /v1/status/leader?novel":                           {"the Consul parameter novel": false},
+		"GET /v1/status/leader?novel":                        {"the Consul parameter novel": false},
 		"PUT /v1/kv/n?dc=a 1|GET /v1/kv/n?dc=b":              {"the use of several Consul datacenters": true},
 
 		`PUT /v1/session/create {"checks":[],"Novel":1,"Unset":null}`:   {"the field Novel of a Consul session": true},
