@@ -9,6 +9,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/outcome"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
 )
@@ -103,8 +104,10 @@ func (d *discovery) describeData(solo *runner.Run) {
 // describeOutcome reports the protected data that cannot be compared between runs.
 func (d *discovery) describeOutcome() {
 	spec := &d.Baseline.Spec
-	if names, _ := spec.Uncompared(); len(names) > 0 && spec.Finite() {
-		d.report.AddGap(uncomparedGap(names))
+	if names, others := spec.Uncompared(); len(names) > 0 && spec.Finite() {
+		gap := uncomparedGap(names)
+		gap.Blocking = !others && d.mayLoseUpdate(names)
+		d.report.AddGap(gap)
 	}
 	if places := spec.Caches(); len(places) > 0 {
 		d.report.AddGap(runner.Gap{What: "the content of " + someOf(places),
@@ -133,6 +136,33 @@ func uncomparedGap(names []string) runner.Gap {
 	return runner.Gap{What: "the value of " + strings.Join(names, ", "),
 		Reason: "all of it differs whenever a serial run is repeated, so only a lost update without a fault shows; " +
 			"say what is right with --check"}
+}
+
+// mayLoseUpdate reports whether an operation reads one of some records, and no check of the user's looks at the result.
+// If it uses them in just one request or one hold, no rival can come in between.
+func (d *discovery) mayLoseUpdate(names []string) bool {
+	spec := &d.Baseline.Spec
+	readsApart := func(o *outcome.Operation) bool {
+		reads, users := false, map[*evidence.Request]bool{}
+		for _, q := range o.Requests {
+			for _, e := range q.Effects {
+				place := spec.PlaceOf(q, e.Key)
+				if slices.ContainsFunc(names, func(name string) bool { return name == place || strings.HasPrefix(name, place+" ") }) {
+					reads, users[q] = reads || e.Kind == evidence.Read && !e.Blind, true
+				}
+			}
+		}
+		holds := map[*evidence.Hold]bool{}
+		for q := range users {
+			holds[q.Hold] = true
+		}
+		isApart := len(holds) > 1 || holds[nil] && len(users) > 1
+		// What it only reads, its caller may send back with the next request.
+		return reads && (isApart || !slices.ContainsFunc(o.Requests, func(q *evidence.Request) bool { return users[q] && q.WritesData() }))
+	}
+	return len(d.Checks) == 0 && slices.ContainsFunc(slices.Concat(d.samples.Solo, d.samples.Serial), func(log *evidence.Log) bool {
+		return slices.ContainsFunc(spec.Trace(log).Operations, readsApart)
+	})
 }
 
 func (d *discovery) describeExit() {

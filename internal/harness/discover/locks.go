@@ -202,7 +202,7 @@ func (d *discovery) describeRecord(c *candidate) {
 		"left to expire, so it is taken for a record that the work is done. If it is a lock, name it with --lock",
 		Faults: disruptions, Assumption: noLockInData}
 	if row, isLeaseRow := strings.CutPrefix(c.claim.Key, "lease:"); isLeaseRow && c.isRow() {
-		if !c.gates && c.scene.ExchangeAt(c.claim.Client(), c.claim.Request.Sent) != nil {
+		if !c.gates && !c.hasEndDate() && c.scene.ExchangeAt(c.claim.Client(), c.claim.Request.Sent) != nil {
 			return
 		}
 		if c.hasEndDate() {

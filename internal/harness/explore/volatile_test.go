@@ -212,3 +212,12 @@ func TestKeyWithATokenOfAnyAlphabetIsVolatile(t *testing.T) {
 	o.requireClean(t)
 	assert.NotContains(t, o.text, "the value of session:")
 }
+
+// No run shows the race of a value that a caller fetches with one request, and sends back with another.
+func TestVolatileValueThatARequestOnlyReadsRulesOutAPass(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	renew := func(p proc) int { return statusIf(underLock(p, "value", func() bool { return update(p, extended) })) }
+	assert.Regexp(t, "^INCONCLUSIVE.*the value of value", raceHandlers(t, renew, sending("GET value")).text)
+	raceHandlers(t, renew, renew).requireClean(t)
+}
