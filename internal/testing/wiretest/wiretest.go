@@ -37,7 +37,13 @@ func SimulateWith(t *testing.T, servers trial.Spec, schedule string, o process.O
 // SimulatePair is [Simulate] for two copies, c1 and c2, without faults.
 func SimulatePair(t *testing.T, servers trial.Spec, program guesttest.Program) *evidence.Log {
 	t.Helper()
-	return simulate(t, servers, "", process.Options{}, program, "c1", "c2")
+	return SimulatePairWith(t, servers, process.Options{}, program)
+}
+
+// SimulatePairWith is [SimulatePair] with some options.
+func SimulatePairWith(t *testing.T, servers trial.Spec, o process.Options, program guesttest.Program) *evidence.Log {
+	t.Helper()
+	return simulate(t, servers, "", o, program, "c1", "c2")
 }
 
 func simulate(t *testing.T, servers trial.Spec, schedule string, o process.Options, program guesttest.Program,

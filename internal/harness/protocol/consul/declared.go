@@ -52,7 +52,7 @@ const (
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "Consul", Lists: []*declared.List{
 		requests, parameters, headers, sessionFields, serviceFields, checkFields, stepVerbs, stepFields,
-		declared.IDs, declared.Versions, declared.Addresses, raftconn.Keys, behaviours,
+		declared.IDs, declared.Versions, declared.Addresses, declared.Leases, raftconn.Keys, behaviours,
 	}}
 }
 

@@ -181,8 +181,12 @@ func (x *call) checkOperations(r *evidence.Request, ops []operation, found []ent
 
 func (c *conn) checkChanges(r *evidence.Request, changes []change) {
 	for _, made := range changes {
-		if old := made.before; old.exists() {
-			c.CheckWrite(r, raftconn.Write{Key: old.Key, Before: string(old.Value), After: string(made.after.Value)})
+		write := raftconn.Write{Key: made.after.Key, Before: string(made.before.Value), After: string(made.after.Value)}
+		if made.before.exists() {
+			c.CheckWrite(r, write)
+		}
+		if made.before.Session == "" && made.after.Session == "" {
+			c.CheckLease(r, write)
 		}
 	}
 }

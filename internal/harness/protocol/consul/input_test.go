@@ -70,3 +70,30 @@ func TestPrettyAddsALineBreak(t *testing.T) {
 	})
 	require.Equal(t, []string{"true", "true", "true", "true\n"}, bodies)
 }
+
+func TestLeaseInWholeSecondsIsListed(t *testing.T) {
+	options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
+	for until, want := range map[string]string{
+		"1767225604": "rounded", `"2026-01-01T00:00:04Z"`: "rounded", "1767225630": "", "1767225604250": "", `"2026-01-01T00:00:04.250Z"`: "",
+	} {
+		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+			p.Sleep(2 * time.Second)
+			dial(t, p, "n1").call(`PUT /v1/kv/lock?cas=0 {"until":` + until + "}")
+		}))
+	}
+}
+
+func TestEarlyTakeoverOfAHeartbeatInWholeSecondsIsListed(t *testing.T) {
+	options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
+	for age, want := range map[time.Duration]string{2 * time.Second: "rounded", 10 * time.Second: ""} {
+		wiretest.RequireListed(t, want, wiretest.SimulatePairWith(t, servers, options, func(p *guesttest.Process) {
+			p.Sleep(2 * time.Second)
+			if p.Name() == "c1" {
+				dial(t, p, "n1").call("PUT /v1/kv/lock?cas=0 1767225602")
+				return
+			}
+			p.Sleep(age)
+			dial(t, p, "n1").call("DELETE /v1/kv/lock")
+		}))
+	}
+}

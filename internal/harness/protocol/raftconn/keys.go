@@ -4,7 +4,9 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"time"
 
+	"locksim/clock"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
@@ -36,7 +38,7 @@ var Keys = &declared.List{
 	},
 }
 
-// Write is a change to a key that has existed before.
+// Write is a change to a key.
 type Write struct {
 	// After is empty if the key is deleted.
 	Key, Before, After string
@@ -52,7 +54,7 @@ type keyUses struct {
 
 func (c *Conn) uses() *keyUses { return sim.PerRun[keyUses](c.Client.Process().World()) }
 
-// CheckWrite is for a request that has been given its effects.
+// CheckWrite is for a request that has been given its effects, and a key that has existed before.
 func (c *Conn) CheckWrite(r *evidence.Request, w Write) {
 	if c.Client.Role() != protocol.Subject || w.Before == w.After || !c.Client.IsLock(w.Key) {
 		return
@@ -61,6 +63,17 @@ func (c *Conn) CheckWrite(r *evidence.Request, w Write) {
 		c.uses().cleared = append(c.uses().cleared, w.Key)
 	}
 	Keys.CheckIf(c.storesData(r, w), declared.Use{Client: c.Client, Service: r.Service}, dataInLock)
+}
+
+// CheckLease is for each write to a key that no session or lease of the server holds, including the one that creates it.
+func (c *Conn) CheckLease(r *evidence.Request, w Write) {
+	if c.Client.Role() != protocol.Subject || !c.Client.IsLock(w.Key) {
+		return
+	}
+	p := c.Client.Process()
+	declared.CheckLease(p.World(), declared.Use{Client: c.Client, Request: r}, declared.LeaseWrite{
+		Key: w.Key, Before: w.Before, After: w.After, Now: time.Unix(0, int64(protocol.Epoch+p.Machine().Read(clock.Wall))),
+	})
 }
 
 // storesData is for a write to a lock. An acquire may store its owner, and a release may clear that.

@@ -45,7 +45,7 @@ const (
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
-	return declared.Server{Name: "Redis", Lists: []*declared.List{commands, options, behaviours}}
+	return declared.Server{Name: "Redis", Lists: []*declared.List{commands, options, declared.Leases, behaviours}}
 }
 
 var commands = &declared.List{

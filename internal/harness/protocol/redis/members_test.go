@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
 	model "locksim/models/redis"
@@ -82,5 +84,31 @@ func TestWhatDependsOnTheLastDigitsOfATimeIsListed(t *testing.T) {
 				p.Redis(append([]any{"EVAL", c.script, 0}, c.args...)...)
 			}))
 		})
+	}
+}
+
+func TestLeaseInWholeSecondsIsListed(t *testing.T) {
+	const want, start = "rounded", 1767225600
+	options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
+	for _, c := range []struct {
+		want    string
+		work    time.Duration
+		acquire []any
+	}{
+		{want, 0, []any{"SET", "lock", "me", "NX", "EXAT", start + 2}},
+		{want, 9 * time.Second, []any{"SET", "lock", "me", "NX", "EXAT", start + 10}},
+		{want, 0, []any{"SETNX", "lock", start + 2}},
+		{want, 0, []any{"ZADD", "lock", start + 2, "me"}},
+		{"", time.Second, []any{"SET", "lock", "me", "NX", "EXAT", start + 10}},
+		{"", time.Second, []any{"SET", "lock", start, "NX", "EX", 2}},
+		{"", 0, []any{"SETNX", "lock", "1767225602.25"}},
+		{"", 0, []any{"SETNX", "data", start + 2}},
+	} {
+		wiretest.RequireListed(t, c.want, wiretest.SimulateWith(t, trial.Spec{System: model.SetNX{}}, "", options, func(p *guesttest.Process) {
+			p.Sleep(250 * time.Millisecond)
+			p.Redis(c.acquire...)
+			p.Sleep(c.work)
+			p.Redis("DEL", "lock")
+		}))
 	}
 }

@@ -32,12 +32,43 @@ func (c *conn) checkTimestamps(r *evidence.Request, args []string, result redist
 	behaviours.CheckIf(isScript && isRounded(result.Reply), use, roundedTime)
 	for _, a := range result.Accesses {
 		behaviours.CheckIf(ranksByTime(a, now), use, tiedTimes)
+		if c.client.IsLock(a.Key) && takesEffect(a) {
+			declared.CheckLease(c.client.Process().World(), use, leaseWrite(a, now))
+		}
 		if isScript && a.Modified {
 			behaviours.CheckIf(slices.ContainsFunc(a.Args, isRounded), use, roundedTime)
 			// A rival replaces the time in a lock only once it is old.
 			behaviours.CheckIf(!c.client.IsLock(a.Key) && swapsTime(a, args[2:], now), use, timeAsVersion)
 		}
 	}
+}
+
+// leaseWrite returns the times by which a lock may end, before and after a command.
+func leaseWrite(a redistap.Access, now time.Time) declared.LeaseWrite {
+	times := func(s redistap.State, hasDeadline bool) string {
+		var texts []string
+		for _, value := range slices.Sorted(maps.Values(s.Members)) {
+			texts = append(texts, plainNumber(value))
+		}
+		if s.TTL == 0 {
+			texts = append(texts, s.Value)
+		} else if hasDeadline {
+			texts = append(texts, strconv.FormatInt(now.Add(s.TTL).Round(time.Second).Unix(), 10))
+		}
+		return strings.Join(texts, " ")
+	}
+	setsDeadline := a.Name == "EXPIREAT" || slices.Contains(namedOptions(a.Name, a.Args), a.Name+" EXAT")
+	// An old deadline counts only if a command has set it in whole seconds, which CheckLease remembers.
+	return declared.LeaseWrite{Key: a.Key, Before: times(a.Before, true), After: times(a.After, setsDeadline), Now: now}
+}
+
+// plainNumber spells a score without an exponent, and leaves any other text as it is.
+func plainNumber(text string) string {
+	number, err := strconv.ParseFloat(text, 64)
+	if err != nil || !strings.Contains(text, "e") {
+		return text
+	}
+	return strconv.FormatFloat(number, 'f', -1, 64)
 }
 
 func isCoarseTimeNear(text string, now time.Time, within time.Duration) bool {

@@ -5,15 +5,12 @@ import (
 	"slices"
 	"time"
 
-	"locksim/history"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/declared"
 )
 
 // This file finds what depends on times in whole seconds or milliseconds.
 // Runs begin at a full second, and their rows are often much older.
-
-// shortLease is the longest TTL of which rounding can take a third.
-const shortLease = 3 * time.Second
 
 // timeAsVersion returns the only column that an update both checks and changes, if that gets the current time.
 func (ch change) timeAsVersion() (column string, found bool) {
@@ -158,21 +155,16 @@ func (c *Call) needsLastSecond(t *tableWrites) bool {
 		wasRounded := old > 0 && old == last.stored && !lease.vacant(ch.Old)
 		endsWithin := func(r Row, limit time.Duration) bool {
 			expiry, _ := lease.expiryOf(r)
-			return expiry > ch.wall && expiry-ch.wall <= limit && !ch.call.Blocked.Happened() && c.server.isUndisturbed()
+			return expiry > ch.wall && expiry-ch.wall <= limit && !ch.call.Blocked.Happened() &&
+				declared.IsUndisturbed(c.server.node.World(), c.server.log)
 		}
 		switch {
 		case !c.Has(evidence.Grant):
 			return wasRounded && last.client == c.Client && endsWithin(ch.Old, time.Second)
 		case lease.Expires:
-			return ch.rounds(column) && endsWithin(ch.New, shortLease)
+			return ch.rounds(column) && endsWithin(ch.New, declared.ShortLease)
 		}
 		// The TTL of a heartbeat shows only when a rival takes over.
-		return wasRounded && lease.Lapses && last.client != c.Client && ch.timeOf(column)-old <= shortLease+time.Second
+		return wasRounded && lease.Lapses && last.client != c.Client && ch.timeOf(column)-old <= declared.ShortLease+time.Second
 	})
-}
-
-// isUndisturbed reports whether the run has had no fault and no delay so far. Either can use up any lease.
-func (s *Server) isUndisturbed() bool {
-	return !slices.ContainsFunc(s.node.World().History().Events, func(e history.Event) bool { return e.Kind == history.Fault }) &&
-		!slices.ContainsFunc(s.log.Requests, func(q *evidence.Request) bool { return q.HeldBack > 0 })
 }
