@@ -37,6 +37,7 @@ const (
 	lostScript         = "NOSCRIPT for an EVALSHA inside MULTI"
 	timeAsMember       = "a time in seconds or milliseconds as a member of a Redis set"
 	tiedTimes          = "a tie between the times that rank the members of a Redis sorted set"
+	timeAsEntryID      = "the current time as the ID of a Redis stream entry"
 	timeAsVersion      = "a time in seconds or milliseconds as the version of a Redis key"
 	roundedTime        = "a time in microseconds that a Redis script rounds to 14 digits"
 	foreignWait        = "a WAIT on another Redis connection than that of the write"
@@ -202,6 +203,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: tiedTimes,
 			Reason: "two real requests can read the same time, and the later one may then rank first; use ZCARD, or a counter as the score",
 			Faults: []string{"contention"}, Assumption: "no two members get the same time as their score"},
+		{Support: declared.Listed, Names: timeAsEntryID,
+			Reason: "two real requests can read the same time, even under a lock, and XADD refuses the second; let the server choose with *",
+			Faults: []string{"contention"}, Assumption: "no two entries of a stream get the same time"},
 		{Support: declared.Listed, Names: timeAsVersion,
 			Reason: "two real writes can store the same one, so a stale update passes the check; use a counter",
 			Faults: []string{"contention"}, Assumption: "no two updates of a key store the same time"},

@@ -55,6 +55,8 @@ func TestAnotherThreadJoinsAKeyOnlyWithAMemberOfItsOwn(t *testing.T) {
 func TestWhatDependsOnTheLastDigitsOfATimeIsListed(t *testing.T) {
 	const (
 		rank   = "redis.call('zadd','k',ARGV[1],'me') return redis.call('zrank','k','me')"
+		first  = "redis.call('zadd','k',ARGV[1],'me') return redis.call('zrange','k',unpack(ARGV,2))"
+		entry  = "redis.call('xadd','k',unpack(ARGV))"
 		swap   = "if redis.call('hget','doc','v') == '1767225601000' then redis.call('hset','doc','n',1,'v',ARGV[1]) end"
 		inJSON = "if redis.call('get','json') then redis.call('set','json','{n:1,v:1767225607250}') end"
 		micros = "local t = redis.call('time') local n = t[1] * 1000000 + t[2] "
@@ -68,6 +70,14 @@ func TestWhatDependsOnTheLastDigitsOfATimeIsListed(t *testing.T) {
 		{"", rank, []any{7}},
 		{"", rank, []any{1767225607250000}},
 		{"", "redis.call('zadd','k',1767225607250,'me') return redis.call('zcard','k')", nil},
+		{"tie", first, []any{1767225607250, 0, 0}},
+		{"", first, []any{7, 0, 0}},
+		{"", first, []any{1767225607250, 0, 0, "WITHSCORES"}},
+		{"", first, []any{1767225607250, 0, -1}},
+		{"entry", entry, []any{"1767225607250-0", "a", 1}},
+		{"entry", entry, []any{"MAXLEN", "=", 9, 1767225607, "a", 1}},
+		{"", entry, []any{"1767225607250-*", "a", 1}},
+		{"", entry, []any{"MINID", 1767225607000, "*", "at", 1767225607250}},
 		{"version", swap, []any{1767225607250, 1767225601000}},
 		{"version", inJSON, []any{1767225601000}},
 		{"", swap, []any{1767225601001, 1767225601000}},
@@ -109,6 +119,16 @@ func TestLeaseInWholeSecondsIsListed(t *testing.T) {
 			p.Redis(c.acquire...)
 			p.Sleep(c.work)
 			p.Redis("DEL", "lock")
+		}))
+	}
+}
+
+func TestHoldersThatAreRankedByDeadlineAreListed(t *testing.T) {
+	options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
+	for key, want := range map[string]string{"lock": "tie", "jobs": ""} {
+		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, trial.Spec{System: model.SetNX{}}, "", options, func(p *guesttest.Process) {
+			p.Redis("ZADD", key, 1767225630250, "me")
+			p.Redis("ZRANGE", key, 0, 0)
 		}))
 	}
 }

@@ -31,7 +31,8 @@ func (c *conn) checkTimestamps(r *evidence.Request, args []string, result redist
 	isRounded := func(text string) bool { return hasRoundedTime(text, now) }
 	behaviours.CheckIf(isScript && isRounded(result.Reply), use, roundedTime)
 	for _, a := range result.Accesses {
-		behaviours.CheckIf(ranksByTime(a, now), use, tiedTimes)
+		behaviours.CheckIf(ranksByTime(a, now) || c.picksFirstByTime(a, now), use, tiedTimes)
+		behaviours.CheckIf(namesEntryByTime(a, now), use, timeAsEntryID)
 		if c.client.IsLock(a.Key) && takesEffect(a) {
 			declared.CheckLease(c.client.Process().World(), use, leaseWrite(a, now))
 		}
@@ -81,8 +82,38 @@ func ranksByTime(a redistap.Access, now time.Time) bool {
 	if a.Name != "ZRANK" && a.Name != "ZREVRANK" || len(a.Args) < 3 {
 		return false
 	}
-	score, err := strconv.ParseFloat(a.Before.Members[a.Args[2]], 64)
-	return err == nil && isCoarseTimeNear(strconv.FormatFloat(score, 'f', -1, 64), now, horizon)
+	return isCoarseTimeNear(plainNumber(a.Before.Members[a.Args[2]]), now, horizon)
+}
+
+// picksFirstByTime reports whether a command lists the members of a lock by rank, or the first of a queue that someone has just
+// joined. That leaves out a rate limiter, which wants the oldest score, and a feed, which wants the newest members.
+func (c *conn) picksFirstByTime(a redistap.Access, now time.Time) bool {
+	if a.Name != "ZRANGE" && a.Name != "ZREVRANGE" || len(a.Args) < 4 {
+		return false
+	}
+	hasScoreWithin := func(limit time.Duration) bool {
+		isNear := func(score string) bool { return isCoarseTimeNear(plainNumber(score), now, limit) }
+		return slices.ContainsFunc(slices.Sorted(maps.Values(a.Before.Members)), isNear)
+	}
+	if c.client.IsLock(a.Key) {
+		return !slices.Contains(namedOptions(a.Name, a.Args), "ZRANGE BYSCORE") && hasScoreWithin(horizon)
+	}
+	return a.Name == "ZRANGE" && len(a.Args) == 4 && a.Args[2] == "0" && a.Args[3] != "-1" && hasScoreWithin(freshness)
+}
+
+// namesEntryByTime reports whether an XADD has the current time as its ID, without a sequence number that could break a tie.
+func namesEntryByTime(a redistap.Access, now time.Time) bool {
+	if a.Name != "XADD" {
+		return false
+	}
+	for i := 2; i < len(a.Args); i++ {
+		word, previous := strings.ToUpper(a.Args[i]), strings.ToUpper(a.Args[i-1])
+		isOperand := i > 2 && (operands[previous] > 0 || previous == "~" || previous == "=")
+		if !isKeyword(word) && !isOperand {
+			return isCoarseTimeNear(strings.TrimSuffix(word, "-0"), now, freshness)
+		}
+	}
+	return false
 }
 
 // swapsTime reports whether a script stores the current time in place of one that its caller has passed.
