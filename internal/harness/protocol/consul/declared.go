@@ -39,6 +39,7 @@ const (
 	sharedAgent     = "copies that share a Consul agent"
 	unstoredIndex   = "the ModifyIndex from a Consul transaction that has changed nothing"
 	refusedRead     = "a 403 or 429 from Consul to a read of data"
+	openPrefix      = "other Consul keys that begin like one that is deleted recursively"
 	malformedID     = "a malformed ID of a Consul session"
 )
 
@@ -193,6 +194,8 @@ var behaviours = &declared.List{
 			Reason: "Consul 1.7 reports one that it does not store, and refuses a later cas with it; read the key again"},
 		{Support: declared.Listed, Names: refusedRead, Reason: "the only injected error is a 500",
 			Faults: []string{"server-error", "error-outage"}, Assumption: "only a 404 is taken for a missing key"},
+		{Support: declared.Listed, Names: openPrefix, Reason: "deleting lock/1 also deletes lock/10, even if held; end the prefix with a slash",
+			Faults: evidence.Races, Assumption: "no unrelated key begins with a deleted prefix"},
 		declared.FenceExpiry,
 		{Support: declared.Listed, Names: expiringFlags,
 			Reason: "the key is deleted with it, so a fencing token there starts again; use ModifyIndex, or a key without a session",

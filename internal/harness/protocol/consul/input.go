@@ -32,6 +32,7 @@ const uuidLength = 36
 
 var (
 	uncleanSegment = regexp.MustCompile(`//|/\.\.?(/|$)`)
+	endsInName     = regexp.MustCompile(`[\pL\d]$`)
 	sessionInPath  = regexp.MustCompile(`^` + sessionsPath + `(?:renew|destroy|info)/?(.*)`)
 )
 
@@ -173,6 +174,8 @@ func (x *call) checkOperations(r *evidence.Request, ops []operation, found []ent
 		switch op.Verb {
 		case "set", "cas": // The value of a lock often names its session as the owner.
 			x.checkIDs(string(op.Value))
+		case "delete-tree":
+			behaviours.CheckIf(x.conn.Client.Role() == protocol.Subject && endsInName.MatchString(op.Key), x.conn.everywhere(), openPrefix)
 		case "get-tree":
 			x.checkTree(r, found)
 		}

@@ -97,3 +97,12 @@ func TestEarlyTakeoverOfAHeartbeatInWholeSecondsIsListed(t *testing.T) {
 		}))
 	}
 }
+
+func TestRecursiveDeleteWithoutASeparatorIsListed(t *testing.T) {
+	for request, want := range map[string]string{
+		"DELETE /v1/kv/lock/1?recurse": "recursively", `PUT /v1/txn [{"KV":{"Verb":"delete-tree","Key":"lock/1"}}]`: "recursively",
+		"DELETE /v1/kv/lock/1/?recurse": "", "DELETE /v1/kv/lock/1": "",
+	} {
+		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) { dial(t, p, "n1").call(request) }))
+	}
+}
