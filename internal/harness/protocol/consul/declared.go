@@ -38,7 +38,7 @@ const (
 	remoteSession   = "a Consul session in another datacenter"
 	sharedAgent     = "copies that share a Consul agent"
 	unstoredIndex   = "the ModifyIndex from a Consul transaction that has changed nothing"
-	refusedRead     = "a 403 or 429 from Consul to a read of data"
+	otherRefusals   = "refusals by Consul such as 403 and 429"
 	openPrefix      = "other Consul keys that begin like one that is deleted recursively"
 	malformedID     = "a malformed ID of a Consul session"
 )
@@ -192,8 +192,8 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: otherNode, Reason: "it ends with the health of that node, and here with that of the copy"},
 		{Support: declared.Untested, Names: unstoredIndex,
 			Reason: "Consul 1.7 reports one that it does not store, and refuses a later cas with it; read the key again"},
-		{Support: declared.Listed, Names: refusedRead, Reason: "the only injected error is a 500",
-			Faults: []string{"server-error", "error-outage"}, Assumption: "only a 404 is taken for a missing key"},
+		{Support: declared.Listed, Names: otherRefusals, Reason: "the only injected error is a 500",
+			Faults: []string{"server-error", "error-outage"}, Assumption: "no refusal is taken for a success or a missing key"},
 		{Support: declared.Listed, Names: openPrefix, Reason: "deleting lock/1 also deletes lock/10, even if held; end the prefix with a slash",
 			Faults: evidence.Races, Assumption: "no unrelated key begins with a deleted prefix"},
 		declared.FenceExpiry,

@@ -17,6 +17,7 @@ import (
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/raftconn"
+	"locksim/sim"
 )
 
 // This file checks what a request contains against declared.go.
@@ -143,9 +144,15 @@ func (x *call) checkIndexes(t transaction, ops []operation) {
 }
 
 // checkRejected is for a call that gets an injected error. A missing key is a 4xx too, so a program may confuse it with a refusal.
+// One that looks only for false or a 5xx takes a refused write or renewal for a success, which Consul's own client does not.
 func (x *call) checkRejected() {
 	isData := func(key string) bool { return !x.conn.Client.IsLock(key) && x.conn.Client.Protects(key) }
-	behaviours.CheckIf(x.Method == http.MethodGet && slices.ContainsFunc(x.evidence.Keys, isData), x.use(), refusedRead)
+	if x.Method == http.MethodGet {
+		behaviours.CheckIf(slices.ContainsFunc(x.evidence.Keys, isData), x.use(), otherRefusals)
+		return
+	}
+	isOfficial := sim.PerRun[officialClient](x.conn.Client.Process().World()).isUsed
+	behaviours.CheckIf(len(x.evidence.Keys) > 0 && !isOfficial, x.use(), otherRefusals)
 }
 
 // checkTree is for the keys of an answer, which are sorted by their names.
@@ -208,6 +215,15 @@ func (x *call) checkFence(r *evidence.Request, t transaction, ops []operation) {
 
 // These are the Flags by which Consul's own client marks its keys.
 const lockFlags, semaphoreFlags = 0x2ddccbc058a50c18, 0xe0f69a2baa414de0
+
+// officialClient tells whether a request of the run has had those.
+type officialClient struct{ isUsed bool }
+
+func (c *conn) noteFlags(ops []operation) {
+	if slices.ContainsFunc(ops, func(op operation) bool { return op.Flags == lockFlags || op.Flags == semaphoreFlags }) {
+		sim.PerRun[officialClient](c.Client.Process().World()).isUsed = true
+	}
+}
 
 // checkFlags reports a number that is deleted with a session. Only the program compares it, so any later write may depend on it.
 func (x *call) checkFlags(t transaction) {

@@ -50,12 +50,15 @@ func TestLookAtANodeNameIsListed(t *testing.T) {
 	}
 }
 
-func TestErrorOnAReadOfDataNamesThoseThatAreLeftOut(t *testing.T) {
+func TestInjectedErrorNamesThoseThatAreLeftOut(t *testing.T) {
 	options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
-	for key, want := range map[string]string{"n": "429", "lock": ""} {
+	for request, want := range map[string]string{
+		"GET /v1/kv/n": "429", "PUT /v1/kv/n": "429", "PUT /v1/kv/lock?acquire=a": "429",
+		"GET /v1/kv/lock": "", "PUT /v1/session/create": "", "PUT /v1/kv/lock?acquire=a&flags=3304740253564472344": "",
+	} {
 		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "at 1s error-reply n1>c1", options, func(p *guesttest.Process) {
 			p.Sleep(2 * time.Second)
-			dial(t, p, "n1").call("GET /v1/kv/" + key)
+			dial(t, p, "n1").call(request)
 		}))
 	}
 }
