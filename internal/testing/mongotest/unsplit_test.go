@@ -72,13 +72,15 @@ func TestWhatARealServerDoesLessExactlyIsNamed(t *testing.T) {
 	}
 }
 
-func TestUpdateAfterALookupWithoutIDsIsListed(t *testing.T) {
-	const join = `'aggregate': 'u', 'cursor': {}, 'pipeline': [{'$lookup': {'from': 'c', 'pipeline': [{'$match': {'_id': 1}}], 'as': 'c'}},
-		{'$project': {'_id': 0, 'c.%s': 1}}]`
-	for want, read := range map[string]step{
-		"unseen read": {fmt.Sprintf(join, "n"), "[{c: [{n: 0}]}] @0"}, "": {fmt.Sprintf(join, "_id"), "[{c: [{_id: 1}]}] @0"},
+func TestUpdateAfterAPartialLookupIsListed(t *testing.T) {
+	const join = `'aggregate': 'u', 'cursor': {}, 'pipeline': [
+		{'$lookup': {'from': 'c', 'pipeline': [{'$match': {'_id': 2}}], 'as': 'c'}}%s]`
+	for read, want := range map[step]string{
+		{fmt.Sprintf(join, `, {'$project': {'_id': 0, 'c.n': 1}}`), "[{c: [{n: 0}]}] @0"}: "unseen read",
+		{fmt.Sprintf(join, `, {'$project': {'c.n': 1}}`), "[{_id: 1, c: [{n: 0}]}] @0"}:   "unseen read",
+		{fmt.Sprintf(join, ""), "[{_id: 1, n: 1, c: [{_id: 2, n: 0}]}] @0"}:               "",
 	} {
-		wiretest.RequireListed(t, want, converse(t, nil, []step{{fmt.Sprintf(upsert, `'_id': 7`, ""), "1 @0"}, read, {increment, "1 @0"}}))
+		wiretest.RequireListed(t, want, converse(t, nil, []step{{fmt.Sprintf(upsert, `'_id': 1`, ""), "1 @0"}, read, {increment, "1 @0"}}))
 	}
 }
 

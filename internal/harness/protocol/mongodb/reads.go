@@ -125,6 +125,7 @@ func (d *driver) noteResult(c *collection, s dialect.Statement, sources []bson.D
 }
 
 // noteJoins reports the documents of other collections whose IDs an aggregation has returned.
+// Those may not be all: a stage can drop an ID, the same one can be another collection's, and more batches can follow.
 func (d *driver) noteJoins(s dialect.Statement, reply bson.D) error {
 	var joined []*collection
 	ids := bson.A{}
@@ -153,7 +154,7 @@ func (d *driver) noteJoins(s dialect.Statement, reply bson.D) error {
 		if d.Observed() {
 			d.noteReads(c, docs...)
 		}
-		if len(docs) == 0 {
+		if len(docs) == 0 || s.Reshapes() || document.Int(document.Get[bson.D](reply, "cursor"), "id") != 0 {
 			d.Current().ReadsUnseen(c.Table)
 		}
 	}

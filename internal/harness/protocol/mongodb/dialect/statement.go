@@ -170,6 +170,13 @@ func (s Statement) ShowsOrder() bool {
 	return s.Method == "find" || slices.ContainsFunc([]string{"$sort", "$first", "$last", "$min", "$max"}, mentioned)
 }
 
+// Reshapes reports whether an aggregation may return something other than whole documents.
+func (s Statement) Reshapes() bool {
+	return slices.ContainsFunc([]string{"$project", "$unset", "$set", "$addFields", "$group", "$count", "$sortByCount", "$bucket",
+		"$bucketAuto", "$replaceRoot", "$replaceWith", "$redact",
+	}, func(stage string) bool { return mentions(document.Array(s.Pipeline), stage) })
+}
+
 // EndsUnsorted reports whether an aggregation returns groups that it has not sorted.
 func (s Statement) EndsUnsorted() (unsorted bool) {
 	for _, stage := range s.Pipeline {
