@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
@@ -188,5 +189,29 @@ func TestFenceUnderATTLIndexIsNamed(t *testing.T) {
 		_, log := simulate(t, targetOf(job, schema), runner.Case{Starts: []time.Duration{0}, Horizon: time.Minute}, 0)
 		_, named := wiretest.Omissions(log)[declared.ExpiringFence]
 		require.Equal(t, want, named, update)
+	}
+}
+
+func TestWhatDependsOnTheLastDigitsOfALeaseIsNamed(t *testing.T) {
+	const acquire = `'update': 'turns', 'updates': [{'q': {'_id': 7, 'until': {'$not': {'$gt': {'$date': '2026-01-01T00:00:00.300Z'}}}},
+		'u': {'$set': {'owner': 'me', 'until': {'$date': '2026-01-01T00:00:30.300Z'}}}}]`
+	const renew = `'update': 'turns', 'updates': [{'q': {'owner': 'me'}, 'u': {'$set': {'until': {'$date': '2026-01-01T00:00:%sZ'}}}}]`
+	for _, c := range []struct{ want, driver, next string }{
+		{"microseconds", "PyMongo", `'find': 'turns'`},
+		{"", "PyMongo", `'find': 'turns', 'projection': {'owner': 1}`},
+		{"", "nodejs|Mongoose", `'find': 'turns'`},
+		{"modifiedCount", "nodejs", fmt.Sprintf(renew, "30.302")},
+		{"", "nodejs", fmt.Sprintf(renew, "35.302")},
+	} {
+		job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
+			db := connect(p)
+			db.send(`'hello': 1, 'client': {'driver': {'name': '%s'}}`, c.driver)
+			p.Sleep(300 * time.Millisecond)
+			db.send(acquire)
+			db.send("%s", c.next)
+		})}
+		job.Lock, job.Unmarked = evidence.Patterns{"lease:shop.turns/*"}, true
+		_, log := simulate(t, targetOf(job, schema), runner.Case{Starts: []time.Duration{0}, Horizon: time.Minute}, 0)
+		t.Run(c.want, func(t *testing.T) { wiretest.RequireListed(t, c.want, log) })
 	}
 }

@@ -32,7 +32,8 @@ var Product = &sqldb.Product{
 	LockPrefix:    "named-lock:",
 	LockArguments: func(string) string { return "" },
 	Races: sqldb.DeclareRaces(sqldb.TornRead, sqldb.WriteConflict, sqldb.CommitOrder,
-		sqldb.CoarseVersion, sqldb.MillisecondVersion, sqldb.RoundedLease, sqldb.TextOrder, sqldb.SweptFence, sqldb.UnseenRead),
+		sqldb.CoarseVersion, sqldb.MillisecondVersion, sqldb.RoundedLease, sqldb.TextOrder, sqldb.SweptFence, sqldb.UnseenRead,
+		sqldb.UnmodifiedDate, sqldb.TruncatedDate),
 	Reloads: true,
 }
 

@@ -84,6 +84,8 @@ type Call struct {
 	LacksSnapshot bool
 	// CountsChanges means that its affected rows leave out those that it has matched and left as they were.
 	CountsChanges bool
+	// TruncatesDates means that the dates of its client's language are finer than those that it sends.
+	TruncatesDates bool
 	// ShowsOrder means that its result tells which of several rows is first, although its tokens do not say so.
 	ShowsOrder bool
 	// NotOwner means that it released a named lock that its session did not have.

@@ -141,6 +141,30 @@ func (t *tableWrites) noteRounding(ch change) {
 		stored, _ := ch.New.time(lease.Times[0])
 		t.rounded[ch.key] = roundedLease{ch.call.Client, stored}
 	}
+	if lease == nil || !ch.call.TruncatesDates {
+		return
+	}
+	for _, column := range t.Columns {
+		if text := ch.New.text(column); isoMilliseconds.MatchString(text) && ch.sets(column) && ch.usesClientClock(column) {
+			t.truncated[clientDate{ch.call.Client, text}] = true
+		}
+	}
+}
+
+type clientDate struct{ client, text string }
+
+// rereadsOwnDate reports whether a query finds a lock with a date that its client may still have in full.
+func (c *Call) rereadsOwnDate(t *tableWrites) bool {
+	if len(t.truncated) == 0 || !c.Tokens.Has("select") {
+		return false
+	}
+	lease := c.server.layoutOf(c, t.Table)
+	return c.hasRead(t, func(read Report) bool {
+		isOwn := func(column string) bool {
+			return t.truncated[clientDate{c.Client, read.Old.text(column)}] && c.Tokens.Has("*", column)
+		}
+		return c.client.IsLock(lease.keyOf(read)) && slices.ContainsFunc(t.Columns, isOwn)
+	})
 }
 
 // needsLastSecond reports whether a lease in whole seconds is short, or its holder has used it almost to the end.

@@ -93,6 +93,12 @@ var (
 	UnchangedTime = Race{name: "the affected rows of an update that only renews a time in *", onTable: (*Call).renewsAtOnce,
 		reason:     "a real one can come within the same millisecond, and then reports 0; set CLIENT_FOUND_ROWS, or also change a counter",
 		assumption: "a renewal may report 0 affected rows", spansCalls: true}
+	UnmodifiedDate = Race{name: "the modifiedCount of an update that only renews a time in *", onTable: (*Call).renewsAtOnce,
+		reason:     "a real one can come within the same millisecond, and then reports 0; use matchedCount",
+		assumption: "a renewal may report 0 modified documents", spansCalls: true}
+	TruncatedDate = Race{name: "the microseconds of a date that a client reads back from its lease in *", onTable: (*Call).rereadsOwnDate,
+		reason:     "they are zeros here, but BSON drops real ones, so it differs from the program's copy; compare an owner's token",
+		assumption: "the program does not compare a stored date with its own copy", spansCalls: true}
 	RoundedLease = Race{name: "a short lease in * that is rounded to whole seconds", onTable: (*Call).needsLastSecond,
 		reason:     "one that begins late in a second is up to 1 s shorter; store and compare fractions",
 		assumption: "the work ends a second before its lease", spansCalls: true}

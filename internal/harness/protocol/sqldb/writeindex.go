@@ -63,6 +63,8 @@ type tableWrites struct {
 	unseenReads map[string]*Call
 	// rounded is by the key of the row.
 	rounded map[string]roundedLease
+	// truncated holds the dates that clients have cut to milliseconds and stored in a lease.
+	truncated map[clientDate]bool
 }
 
 // writeIndex holds the tables under their names and those of their readers.
@@ -90,7 +92,8 @@ func (s *Server) writesTo(t *Table) *tableWrites {
 	}
 	if s.writes.byTable[t] == nil {
 		s.writes.byTable[t] = &tableWrites{Table: t, writers: map[mark][]*Call{}, unoffered: map[string][]*Call{},
-			byWord: map[string][]mark{}, rowOf: map[mark]string{}, rounded: map[string]roundedLease{}, unseenReads: map[string]*Call{}}
+			byWord: map[string][]mark{}, rowOf: map[mark]string{}, rounded: map[string]roundedLease{}, unseenReads: map[string]*Call{},
+			truncated: map[clientDate]bool{}}
 	}
 	return s.writes.byTable[t]
 }
