@@ -77,7 +77,8 @@ func TestPrettyAddsALineBreak(t *testing.T) {
 func TestLeaseInWholeSecondsIsListed(t *testing.T) {
 	options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
 	for until, want := range map[string]string{
-		"1767225604": "rounded", `"2026-01-01T00:00:04Z"`: "rounded", "1767225630": "", "1767225604250": "", `"2026-01-01T00:00:04.250Z"`: "",
+		"1767225604": "rounded", `"2026-01-01T00:00:04Z"`: "rounded",
+		"1767225630": "", "1767225604250": "", `"2026-01-01T00:00:04.250Z"`: "",
 	} {
 		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
 			p.Sleep(2 * time.Second)

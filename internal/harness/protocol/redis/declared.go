@@ -204,7 +204,7 @@ var behaviours = &declared.List{
 			Reason: "two real requests can read the same time, and the later one may then rank first; use ZCARD, or a counter as the score",
 			Faults: []string{"contention"}, Assumption: "no two members get the same time as their score"},
 		{Support: declared.Listed, Names: timeAsEntryID,
-			Reason: "two real requests can read the same time, even under a lock, and XADD refuses the second; let the server choose with *",
+			Reason: "two real requests can read the same time, even under a lock, and XADD refuses the second; use * as the ID",
 			Faults: []string{"contention"}, Assumption: "no two entries of a stream get the same time"},
 		{Support: declared.Listed, Names: timeAsVersion,
 			Reason: "two real writes can store the same one, so a stale update passes the check; use a counter",

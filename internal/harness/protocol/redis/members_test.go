@@ -99,7 +99,7 @@ func TestWhatDependsOnTheLastDigitsOfATimeIsListed(t *testing.T) {
 
 func TestLeaseInWholeSecondsIsListed(t *testing.T) {
 	const want, start = "rounded", 1767225600
-	options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
+	servers, options := trial.Spec{System: model.SetNX{}}, process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
 	for _, c := range []struct {
 		want    string
 		work    time.Duration
@@ -114,7 +114,7 @@ func TestLeaseInWholeSecondsIsListed(t *testing.T) {
 		{"", 0, []any{"SETNX", "lock", "1767225602.25"}},
 		{"", 0, []any{"SETNX", "data", start + 2}},
 	} {
-		wiretest.RequireListed(t, c.want, wiretest.SimulateWith(t, trial.Spec{System: model.SetNX{}}, "", options, func(p *guesttest.Process) {
+		wiretest.RequireListed(t, c.want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
 			p.Sleep(250 * time.Millisecond)
 			p.Redis(c.acquire...)
 			p.Sleep(c.work)
@@ -124,9 +124,9 @@ func TestLeaseInWholeSecondsIsListed(t *testing.T) {
 }
 
 func TestHoldersThatAreRankedByDeadlineAreListed(t *testing.T) {
-	options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
+	servers, options := trial.Spec{System: model.SetNX{}}, process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
 	for key, want := range map[string]string{"lock": "tie", "jobs": ""} {
-		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, trial.Spec{System: model.SetNX{}}, "", options, func(p *guesttest.Process) {
+		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
 			p.Redis("ZADD", key, 1767225630250, "me")
 			p.Redis("ZRANGE", key, 0, 0)
 		}))
