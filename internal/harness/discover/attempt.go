@@ -30,10 +30,15 @@ const answerTime = 2 * time.Minute
 
 // askAlone runs one request after a preparation.
 func (d *discovery) askAlone(position int, prepared []int) *runner.Run {
+	return d.askAfter(0, position, prepared)
+}
+
+// askAfter is askAlone with a lull in between.
+func (d *discovery) askAfter(lull time.Duration, position int, prepared []int) *runner.Run {
 	target := d.Target
 	target.Preparation, target.Program.Idle = runner.Preparation{Shared: prepared}, firstIdle
-	c := runner.Case{Starts: []time.Duration{0}, Turns: []runner.Turn{{Turn: process.Turn{Position: position}}}}
-	c.Horizon = d.Program.After + d.TriggerDelay + DefaultLease
+	c := runner.Case{Starts: []time.Duration{lull}, Turns: []runner.Turn{{Turn: process.Turn{Position: position}}}}
+	c.Lull.To, c.Horizon = lull, d.Program.After+d.TriggerDelay+lull+DefaultLease
 	r := d.Simulate(&target, c, runner.MaxEvents/10)
 	if r.Err == nil && !r.Quiet && (len(r.Exchanges) == 0 || !r.Exchanges[0].Answered.Happened()) {
 		c.Horizon += answerTime
@@ -43,9 +48,11 @@ func (d *discovery) askAlone(position int, prepared []int) *runner.Run {
 }
 
 // try runs an entry after some others, and after all that those need.
-func (c *collection) try(e *entry, after ...*entry) attempt {
+func (c *collection) try(e *entry, after ...*entry) attempt { return c.tryAfter(0, e, after) }
+
+func (c *collection) tryAfter(lull time.Duration, e *entry, after []*entry) attempt {
 	a := attempt{needs: withNeeds(after)}
-	ask := func() *runner.Run { return c.askAlone(e.position, c.preparationOf(a.needs).Shared) }
+	ask := func() *runner.Run { return c.askAfter(lull, e.position, c.preparationOf(a.needs).Shared) }
 	a.run = ask()
 	if len(c.working) == 0 {
 		a.run = c.chooseListener(a.run, ask)

@@ -34,6 +34,8 @@ type entry struct {
 	hasHelped bool
 	// otherLogin is nil unless it has taken the place of the one that the file gives it.
 	otherLogin *entry
+	// worksLater means that it has nothing to do until its data has aged.
+	worksLater bool
 	// rank is its place in the order in which the entries were found to work, from 1, or 0 if it is skipped.
 	rank int
 	// role is nil unless it changes anything.

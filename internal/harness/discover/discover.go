@@ -103,6 +103,8 @@ type Result struct {
 	// Scenes holds it again for the pairs of a collection, the likeliest first, and Collected each request of that which works.
 	Scenes    []*Profile
 	Collected []Operation
+	// Aged holds those of the Profile and the Scenes again in which old data leads to other work.
+	Aged []*Profile
 	// OutputShown means that a gap has the output of the program's crash.
 	OutputShown bool
 	// EventsPerRun is the average cost of its runs.
@@ -134,7 +136,11 @@ func (r Result) Searched() []*Profile {
 
 // ProfileOf returns the profile whose target runs a case.
 func (r Result) ProfileOf(c runner.Case) *Profile {
-	for _, p := range slices.Concat(r.Roles, r.Fed, r.Scenes) {
+	profiles := slices.Concat(r.Roles, r.Fed, r.Scenes)
+	if c.Lull.Length() > 0 {
+		profiles = slices.Concat(r.Aged, profiles)
+	}
+	for _, p := range profiles {
 		if p.Role == c.Role && p.Producer == c.Producer && p.Preparation.Equal(c.Preparation) {
 			return p
 		}
@@ -161,6 +167,9 @@ func Program(ctx context.Context, target runner.Target, options Options, report 
 	testable, err := learn()
 	if err == nil && testable && d.found.Finished && d.passesOverRequests {
 		err = d.learnRequestsApart(target)
+	}
+	if err == nil && testable && d.found.Finished {
+		d.studyAges()
 	}
 	if ctx.Err() != nil { // The runs have failed since, so the gaps are not the program's.
 		return Result{Profile: d.Profile}, nil

@@ -35,6 +35,11 @@ func (o Operation) Meets(other Operation) bool {
 	return o.Group == other.Group && (o.Program == "" || o.Program != other.Program || len(o.Positions) > 0)
 }
 
+// Is reports whether two operations are asked to do the same.
+func (o Operation) Is(other Operation) bool {
+	return o.Program == other.Program && slices.Equal(o.Positions, other.Positions)
+}
+
 // Title is what a report calls it.
 func (o Operation) Title() string {
 	if len(o.Positions) == 0 {
@@ -52,6 +57,8 @@ func (o Operation) Title() string {
 // slotMargin keeps operations in series apart.
 const slotMargin = 20 * runner.Hop
 
+func slotAround(length time.Duration) time.Duration { return length + length/2 + slotMargin }
+
 // newSeries sizes the serial runs by the longest operation of some solo runs.
 func (d *discovery) newSeries(start time.Duration, solos ...*runner.Run) {
 	var longest, response time.Duration
@@ -68,8 +75,8 @@ func (d *discovery) newSeries(start time.Duration, solos ...*runner.Run) {
 	if len(solos[0].Exchanges) > 0 && !d.SharesBoots() { // A run's horizon counts from the start of a process.
 		tail += solos[0].Exchanges[0].Sent.At
 	}
-	d.Series = runner.NewSeries(d.Target, start, longest+longest/2+slotMargin, tail)
-	d.Series.Prompt = response + response/2 + slotMargin
+	d.Series = runner.NewSeries(d.Target, start, slotAround(longest), tail)
+	d.Series.Prompt = slotAround(response)
 }
 
 // lengthOf returns how long the process of a solo run needs to itself.
@@ -173,7 +180,7 @@ func (d *discovery) studyPairs(operations []Operation) {
 	for _, first := range operations {
 		d.samples.Solo = append(d.samples.Solo, first.Alone.Log)
 		for _, second := range operations {
-			if d.raced && first.Program == second.Program && slices.Equal(first.Positions, second.Positions) {
+			if d.raced && first.Is(second) {
 				continue // Its role has that run.
 			}
 			c := d.Series.Case(slices.Concat(first.StepsOn(0), second.StepsOn(1)), d.Series.Slot)
@@ -187,13 +194,17 @@ func (d *discovery) studyPairs(operations []Operation) {
 
 // studySerials adds some serial runs to the baseline, and has them judged.
 func (d *discovery) studySerials(serials []*runner.Run) {
+	d.learnSerials(serials)
+	for _, r := range serials {
+		d.assess(r)
+	}
+}
+
+func (d *discovery) learnSerials(serials []*runner.Run) {
 	for _, r := range serials {
 		d.samples.Serial = append(d.samples.Serial, r.Log)
 		d.varySerial(r)
 		d.learnLaterWrites(r)
 	}
 	d.learnReference(d.samples)
-	for _, r := range serials {
-		d.assess(r)
-	}
 }

@@ -115,7 +115,7 @@ func (p *pairing) choose() {
 			} else if a.Login && slices.Contains(b.needs, a) && len(a.Needs()) == 0 { // Its new session is not the one that the other has.
 				match = outcome.ByKey
 			}
-			if a == b && a.role != nil || p.routine.Risk(footprints[j], footprints[i], match) != outcome.Independent {
+			if a == b && (a.role != nil || a.worksLater) || p.routine.Risk(footprints[j], footprints[i], match) != outcome.Independent {
 				p.addScenes(a, b)
 			}
 		}
@@ -235,6 +235,9 @@ func (p *pairing) runPair(with *runner.Runner, x *pair) (problem string) {
 		}
 	}
 	x.interleaves = x.interleaves || ahead[0].MayInterleave(ahead[len(ahead)-1])
+	if x.entries[0].worksLater || x.entries[1].worksLater { // These runs cannot tell.
+		x.risk, x.interleaves = max(x.risk, outcome.SameLock), true
+	}
 	return ""
 }
 

@@ -36,6 +36,9 @@ func (c *collection) tryAll() {
 			if round > 0 && c.tryOtherLogins(e) {
 				rounds = 3
 			}
+			if round > 0 {
+				c.tryLater(e)
+			}
 			if e.problem == "" && (e.isDone() || round > 0 || !e.Used && len(e.exchange().Cookies) > 0) {
 				c.working = append(c.working, e)
 				e.rank = len(c.working)
@@ -112,6 +115,30 @@ func (c *collection) tryEntry(e *entry) {
 		}
 		if wasTurnedAway {
 			e.bare = e.attempt
+		}
+	}
+}
+
+// tryLater keeps a request that does nothing with its data until that has aged, such as the closing of an auction.
+func (c *collection) tryLater(e *entry) {
+	if e.IsSafe() || e.Used || len(e.work) == 0 || e.isDone() || e.isTurnedAway() || e.exchange().Failed() {
+		return
+	}
+	choices := [][]*entry{e.needs}
+	if len(e.tried) > 0 {
+		choices = append(choices, append(slices.Clip(e.needs), e.tried[0]))
+	}
+	lulls := ages[1:]
+	for _, needs := range choices {
+		late := c.tryAfter(lulls[len(lulls)-1], e, needs)
+		for late.isTurnedAway() && len(lulls) > 1 {
+			lulls = lulls[:len(lulls)-1]
+			late = c.tryAfter(lulls[len(lulls)-1], e, needs)
+		}
+		if late.problem == "" && len(late.leaves()) > len(e.leaves()) {
+			e.attempt = c.try(e, needs...)
+			e.problem, e.worksLater = "", true
+			return
 		}
 	}
 }

@@ -22,6 +22,8 @@ type Profile struct {
 	InSeries *runner.Run
 	// Operations holds what is raced: each against itself and each other.
 	Operations []Operation
+	// AgedRaces holds what is raced instead, in a profile of [Result.Aged].
+	AgedRaces []AgedRace
 	// Joint means that it is made of several roles, and has no solo run of its own: Solo is that of one of them.
 	Joint bool
 	// Share says which faults are planned for it.
@@ -76,4 +78,33 @@ func (s *Profile) after(preparation runner.Preparation) *Profile {
 	own.Preparation, own.Operations = preparation, nil
 	own.Series = runner.NewSeries(own.Target, s.Series.Start, s.Series.Slot, s.Series.Tail)
 	return &own
+}
+
+// CanRepeat reports whether an operation can be made to work once more at any time.
+func (s *Profile) CanRepeat(o Operation) bool {
+	return s.Baseline.Spec.Finite() && s.Tick == 0 && len(s.Titled(o.Program).Jobs) == 0
+}
+
+// RepeatsBefore returns the steps in which other callers repeat an earlier operation, before c1 does its own.
+//
+// A further visitor of c1 is the same user as c2's, and needs no boot. Each visitor has idempotency keys of its own, but there is no
+// time for many to log in.
+func (s *Profile) RepeatsBefore(own, earlier Operation, repeats int) (steps []runner.Step) {
+	for i := range repeats {
+		client, visitor := 0, 1+i
+		switch {
+		case len(earlier.Positions) == 0:
+			client, visitor = 2+i, 0
+		case own.Program != earlier.Program:
+			client = 2
+		}
+		if s.Titled(earlier.Program).Prelude > 0 {
+			visitor = min(visitor, 1)
+		}
+		for _, step := range earlier.StepsOn(client) {
+			step.Visitor = visitor
+			steps = append(steps, step)
+		}
+	}
+	return steps
 }

@@ -162,7 +162,7 @@ func (d *discovery) varySolo(solo *runner.Run) (varied *runner.Run) {
 		switch {
 		case d.shift > time.Hour && (lacksData || doesLess):
 			d.shift = time.Minute + elsewhen%time.Minute
-		case lacksData:
+		case d.shift > time.Minute && (lacksData || doesLess):
 			d.shift = time.Second + elsewhen%time.Second
 		default:
 			return cmp.Or(varied, again)
@@ -174,11 +174,11 @@ func (d *discovery) varySolo(solo *runner.Run) (varied *runner.Run) {
 func (d *discovery) varySerial(serial *runner.Run) {
 	target := d.Target
 	target.Preparation = serial.Case.Preparation
-	var repeated []*evidence.Log
+	var originals, repeats []*evidence.Log
 	for _, pair := range d.samples.Varied {
-		repeated = append(repeated, pair.Again)
+		originals, repeats = append(originals, pair.First), append(repeats, pair.Again)
 	}
-	if hasOtherSteps(serial.Log, repeated...) {
+	if hasOtherSteps(serial.Log, repeats...) || hasOtherSteps(serial.Log, originals...) {
 		again := d.Simulate(&target, serial.Case.VariedBy(d.shift), runner.MaxEvents)
 		d.samples.Varied = append(d.samples.Varied, outcome.Pair{First: serial.Log, Again: again.Log})
 	} else {

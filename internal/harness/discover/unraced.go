@@ -34,6 +34,17 @@ func (d *discovery) describeUnraced(roles []*role) {
 	}
 }
 
+const raceWith = "a race with "
+
+// noteContention takes that back for two programs that contend in a run on aged data.
+func (d *discovery) noteContention(r *runner.Run, first, second Operation) {
+	if first.Program != second.Program && d.Baseline.Spec.Trace(r.Log).ProgramsContend() {
+		d.report.Gaps = slices.DeleteFunc(d.report.Gaps, func(g runner.Gap) bool {
+			return g.What == raceWith+first.Program || g.What == raceWith+second.Program
+		})
+	}
+}
+
 // describeSubscribers rules out a pass if a program gets some work only if it is running already.
 // Its roles begin after their producers, so none of them has that work.
 func (d *discovery) describeSubscribers(roles []*role) {
@@ -74,7 +85,7 @@ func (d *discovery) affects(p *Profile, first, second Operation) bool {
 // unracedGap explains why the program of some roles has not been raced.
 func unracedGap(roles []*role) runner.Gap {
 	last := roles[len(roles)-1]
-	gap := runner.Gap{What: "a race with " + last.program.Title, Blocking: true, Output: last.Solo.Processes[0].Output,
+	gap := runner.Gap{What: raceWith + last.program.Title, Blocking: true, Output: last.Solo.Processes[0].Output,
 		Reason: "it writes no data, alone or after the other programs; give it something that is due, with the schema or --setup"}
 	if slices.ContainsFunc(roles, func(r *role) bool { return slices.ContainsFunc(r.Solo.Requests, (*evidence.Request).WritesData) }) {
 		gap.Reason = "it writes nothing that another program uses, and their order changes nothing; let them work on the same record"

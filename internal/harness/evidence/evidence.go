@@ -60,6 +60,8 @@ type Log struct {
 	LearnedOptions [][]Reading
 	// BrokenInvariants holds the user's checks that failed after the run.
 	BrokenInvariants []Invariant
+	// Overdue means that the case lets a deadline pass between the beginnings of its last two operations.
+	Overdue bool
 	// Paced means that some process was slowed down because it polled.
 	Paced bool
 

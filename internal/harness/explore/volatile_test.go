@@ -221,3 +221,14 @@ func TestVolatileValueThatARequestOnlyReadsRulesOutAPass(t *testing.T) {
 	assert.Regexp(t, "^INCONCLUSIVE.*the value of value", raceHandlers(t, renew, sending("GET value")).text)
 	raceHandlers(t, renew, renew).requireClean(t)
 }
+
+func TestRandomNameOfASecondCallerIsVolatileBesideACounter(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	raceHandlers(t, func(p proc) int {
+		now := p.Wall().Milliseconds()
+		p.Redis("ZREMRANGEBYSCORE", "window", 0, now-60000)
+		p.Redis("ZADD", "window", now, randomID(p))
+		return sending("INCR requests")(p)
+	}, sending("GET requests")).requireClean(t)
+}

@@ -3,6 +3,7 @@ package outcome
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"locksim/internal/harness/evidence"
 )
@@ -31,6 +32,9 @@ func (m *masks) cellsOf(c evidence.Change) (cells []cell) {
 // something, or comes from code that no serial run reaches. Or its operation never gets its lock, and no holder changes those cells.
 func (s *Spec) isTraceOfAttempt(c *change) bool {
 	o, b := c.operation, s.behaviourOf(c.operation)
+	if s.mayBeCalledOff(c) {
+		return true
+	}
 	if isLocked(c.request) || s.IsRelayed(c.request) {
 		return false
 	}
@@ -43,6 +47,23 @@ func (s *Spec) isTraceOfAttempt(c *change) bool {
 	isMaintained := func(changed cell) bool { return s.maintained[changed] }
 	isAside := b.locks && len(o.holds) == 0 && c.New != nil && !slices.ContainsFunc(s.masks.cellsOf(c.Change), isMaintained)
 	return c.Old == nil || !b.writers[c.request.Signature()] || isAside
+}
+
+// mayBeCalledOff reports whether a change is a call to a host that its operation calls again before it gives up, from code that
+// only a lost race reaches. That is how a charge is refunded, but nothing here knows what the second call does.
+func (s *Spec) mayBeCalledOff(c *change) bool {
+	o := c.operation
+	if !IsExternal(c.place) || !s.givesUp(o) || len(s.mishapsOf(o)) > 0 {
+		return false
+	}
+	calls := keep(o.changes, func(x *change) bool { return IsExternal(x.place) && hostOf(x.Key) == hostOf(c.Key) })
+	return s.sampled[calls[0].request.Signature()] && !s.sampled[calls[len(calls)-1].request.Signature()]
+}
+
+func hostOf(key string) string {
+	_, address, _ := strings.Cut(key, "://")
+	host, _, _ := strings.Cut(address, "/")
+	return host
 }
 
 // onlyPrepares reports whether a request is refused halfway, and has only stored what it stores whatever it finds. If a rival has

@@ -23,6 +23,8 @@ const (
 	Prompt
 	// WithError lets the same request fail as in the observed run, if that is its only fault. Its operation may have any place.
 	WithError
+	// AsBegun is Spaced by the beginnings of the operations. One that is held up may end together with a much later one.
+	AsBegun
 )
 
 // Serial runs some operations one at a time. It returns nil if it cannot, or if the mode would make no difference.
@@ -212,7 +214,7 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 	case c.movesThreshold(found):
 		found.Result, found.Doubt = Doubtful, Batch
 	}
-	found.Conflict = cmp.Or(t.conflictOfRelays(differs), inSection, x)
+	found.Conflict = cmp.Or(t.conflictOfRelays(differs), c.atDecidingCheck(found.Extra, inSection, differs), x)
 	c.recognizeClash(&found)
 	return found
 }

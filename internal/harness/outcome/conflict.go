@@ -224,9 +224,14 @@ func (t *Trace) graph(of []Access, bySection bool) graph {
 	}
 	for _, from := range g.nodes {
 		for _, to := range g.nodes {
-			if from.operation != to.operation {
-				g.edges[[2]node{from, to}] = edgesBetween(accesses[from], accesses[to])
+			if from.operation == to.operation {
+				continue
 			}
+			edges := edgesBetween(accesses[from], accesses[to])
+			if len(edges) == 0 {
+				edges = t.acrossDeadline(accesses[from], accesses[to])
+			}
+			g.edges[[2]node{from, to}] = edges
 		}
 	}
 	return g
@@ -255,6 +260,16 @@ func edgesBetween(from, to []Access) (edges []edge) {
 		}
 	}
 	return edges
+}
+
+// acrossDeadline returns the edge from an operation that is under way when a deadline passes to one that begins after it. No
+// request shows that order, since nobody writes the clock.
+func (t *Trace) acrossDeadline(from, to []Access) []edge {
+	write := slices.IndexFunc(to, func(a Access) bool { return a.Writes })
+	if write < 0 || !t.log.Overdue || from[0].Operation.firstStep() > to[0].Operation.firstStep() {
+		return nil
+	}
+	return []edge{{from[0], to[write]}}
 }
 
 // reaches reports whether a path leads from one node to another that avoids a third.

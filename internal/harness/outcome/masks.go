@@ -65,12 +65,7 @@ func (s *Spec) learnMasks(samples Samples) {
 			all, pairOf[t] = append(all, t), pair
 		}
 	}
-	for _, t := range all {
-		if t[0].Kind != evidence.Row {
-			m.keys.learn(t[0].Key, t[1].Key)
-			m.members.learn(t[0].Member, t[1].Member)
-		}
-	}
+	m.learnNames(all, pairOf)
 	created := preparedRecords(samples.Varied)
 	for _, t := range all {
 		class := m.classOf(t[0].Change)
@@ -92,6 +87,26 @@ func (s *Spec) learnMasks(samples Samples) {
 			}
 		}
 	}
+}
+
+// learnNames finds the volatile keys and members. A repeat that only skips IDs draws the same random numbers, so it cannot
+// vouch for a name from code whose names vary in another.
+func (m *masks) learnNames(all []twins, pairOf map[twins]Pair) {
+	all = keep(all, func(t twins) bool { return t[0].Kind != evidence.Row })
+	skipsIDs := func(t twins) bool { return pairOf[t].SkipsIDs || len(pairOf[t].Counters) > 0 }
+	learn := func(names *namePatterns, nameOf func(*change) string) {
+		varies := map[string]bool{}
+		for _, t := range keep(all, func(t twins) bool { return !skipsIDs(t) && nameOf(t[0]) != nameOf(t[1]) }) {
+			varies[codeOf(t[0].request)] = true
+		}
+		for _, t := range all {
+			if nameOf(t[0]) != nameOf(t[1]) || !skipsIDs(t) || !varies[codeOf(t[0].request)] {
+				names.learn(nameOf(t[0]), nameOf(t[1]))
+			}
+		}
+	}
+	learn(&m.keys, func(c *change) string { return c.Key })
+	learn(&m.members, func(c *change) string { return c.Member })
 }
 
 // preparedRecords returns the set of the records that the set-up of some runs creates. A repeat may give them other keys.

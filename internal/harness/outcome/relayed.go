@@ -133,7 +133,7 @@ func (s *Spec) checksOutbox(a Access) bool {
 func (t *Trace) faultlessModes() []Mode {
 	s := t.spec
 	if !slices.ContainsFunc(t.accesses(), s.checksOutbox) {
-		return []Mode{BackToBack, Spaced}
+		return []Mode{BackToBack, Spaced, AsBegun}
 	}
 	comesBetween := func(c *change) bool {
 		return slices.ContainsFunc(t.Operations, func(o *Operation) bool { return c.request.Executed.Before(o.Ended()) })
@@ -143,7 +143,7 @@ func (t *Trace) faultlessModes() []Mode {
 	if x != nil && s.checksOutbox(x.Check) && !slices.ContainsFunc(s.relayedOf(t.changes), comesBetween) {
 		return []Mode{Prompt}
 	}
-	return []Mode{BackToBack, Spaced, Prompt}
+	return []Mode{BackToBack, Spaced, AsBegun, Prompt}
 }
 
 // conflictOfRelays returns a cycle among the relays, if the requests by themselves have none, or nil.

@@ -62,6 +62,8 @@ type Samples struct {
 	Expired *Pair
 	// Drained is the solo run of a poller, and one in which another takes over after [Trace.EndOfBacklog]. It may be nil.
 	Drained *Pair
+	// Aged holds serial runs, each with a repeat in which older data gives its last operation other work.
+	Aged []Pair
 	// Finite means that an operation comes to the end of its work.
 	Finite bool
 }
@@ -88,7 +90,7 @@ type Spec struct {
 	guarded, written map[string]bool
 	// folders holds the written places below each folder.
 	folders map[string][]string
-	// ofJobs is the set of those that a worker without a lock writes for a job of another program.
+	// ofJobs is the set of those that a worker without a lock writes for a job of another program, or for guarded data that is due.
 	ofJobs map[string]bool
 	// outboxes is the set of those in which requests leave work for any copy.
 	outboxes map[string]bool
@@ -143,6 +145,9 @@ func learn(scope Scope, samples Samples, protectsAll bool) *Spec {
 	for _, log := range logs {
 		traces = append(traces, s.Trace(log))
 		s.learnPlaces(traces[len(traces)-1], expiring)
+	}
+	for _, pair := range samples.Aged {
+		s.learnDueWork(pair)
 	}
 	s.learnFolders()
 	s.guardsNothing = true

@@ -140,6 +140,32 @@ func (c *comparison) extra(references []reference) []*Operation {
 	return effective
 }
 
+// atDecidingCheck returns a conflict between some [Comparison.Extra] operations, or a better one if its check cannot be what has
+// let both pass: in series, the second is refused before it gets there.
+func (c *comparison) atDecidingCheck(extra []*Operation, x *Conflict, differs func(place string) bool) *Conflict {
+	if x == nil || !slices.Contains(extra, x.Check.Operation) {
+		return x
+	}
+	reached := map[string]bool{}
+	for _, r := range c.references {
+		if serial := r.counterparts[x.Check.Operation]; serial != nil && !c.spec.hasEffect(serial) {
+			for _, q := range serial.Requests {
+				reached[q.Signature()] = true
+			}
+		}
+	}
+	if len(reached) == 0 || reached[x.Check.Request.Signature()] {
+		return x
+	}
+	mayDecide := func(a Access) bool {
+		return a.Writes || a.Operation != nil && a.Operation.Name() != x.Check.Operation.Name() || reached[a.Request.Signature()]
+	}
+	if better := c.graph(keep(c.accesses(), mayDecide), true).conflict(differs); better != nil && !better.Check.Writes {
+		return better
+	}
+	return x
+}
+
 // onlyLogs reports whether a request of a serial run gets another status than the observed one, which answers as it does alone, and
 // only adds records elsewhere in place of its work.
 func (s *Spec) onlyLogs(serial, o *Operation) bool {

@@ -220,9 +220,7 @@ func (w *tester) raceErrorPath(path ErrorPath, o discover.Operation) {
 			w.report.AddGap(path.unraced())
 		}
 		for _, places := range groups {
-			for _, secondSwitch := range w.switchOnce(p, places) {
-				secondSwitch.run(w)
-			}
+			w.switchTwice(p, places)
 		}
 	}
 }

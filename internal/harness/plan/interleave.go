@@ -285,6 +285,9 @@ func (w *tester) switchOnce(p pairing, places []switchPoint) (next []Experiment)
 		r.Contended = r.Contended && (w.Raced || w.Joint || sharesLock(r))
 		own := timingOf(p.first, p.second) // Its run need not start when the scene does.
 		remaining := own.end - own.start - (q.Sent.At - p.scene().Case.Starts[0])
+		if p.slack > 0 { // It takes another path than in that run.
+			remaining = p.slack
+		}
 		progress := slices.DeleteFunc(placesOf(r, client, visitor, p.first), func(x *evidence.Request) bool {
 			commutes := isPlainRead(r, held) && isPlainRead(r, x) && onlyReads(r, from, x.Executed)
 			return !meanwhile(x) || isRefused(r, x) || commutes || r.Spec.UsesOnlyCaches(held) || r.Spec.UsesOnlyCaches(x)

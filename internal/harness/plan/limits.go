@@ -116,31 +116,8 @@ func (l latecomer) callers() [][]*outcome.Operation {
 
 // afterRepeats returns the case in which other callers repeat the second operation of a pairing, and c1 then does the first.
 func (w *tester) afterRepeats(p pairing, repeats int) runner.Case {
-	var steps []runner.Step
-	for i := range repeats {
-		who := caller{client: 2 + i}
-		if len(p.second.Positions) > 0 {
-			who = w.earlierCaller(p, i)
-		}
-		for _, step := range p.second.StepsOn(who.client) {
-			step.Visitor = who.visitor
-			steps = append(steps, step)
-		}
-	}
+	steps := w.RepeatsBefore(p.first, p.second, repeats)
 	c := w.Series.Case(append(steps, p.first.StepsOn(0)...), w.Series.Slot)
 	c.Extra = true
 	return w.Series.WithCaller(c, p.second.Program, 1, 0)
-}
-
-// earlierCaller returns who sends a repeat to a service. A further visitor of c1 is the same user as c2's, and needs no boot.
-// Each visitor has idempotency keys of its own, but there is no time for many to log in.
-func (w *tester) earlierCaller(p pairing, repeat int) caller {
-	who := caller{visitor: 1 + repeat}
-	if w.Titled(p.second.Program).Prelude > 0 {
-		who.visitor = 1
-	}
-	if p.first.Program != p.second.Program {
-		who.client = 2
-	}
-	return who
 }

@@ -48,12 +48,19 @@ func (t *Planner) operationOf(c runner.Case, client int) int {
 
 // canRepeat reports whether the operations of a pairing can be made to work once more at any time.
 func canRepeat(t *discover.Profile, p pairing) bool {
-	return t.Baseline.Spec.Finite() && t.Tick == 0 && len(t.Titled(p.first.Program).Jobs)+len(t.Titled(p.second.Program).Jobs) == 0
+	return t.CanRepeat(p.first) && t.CanRepeat(p.second)
 }
 
 // switchEverywhere runs a pairing with each single switch.
 func (w *tester) switchEverywhere(p pairing) {
 	for _, places := range switchPointsOf(p) {
 		w.switchOnce(p, places)
+	}
+}
+
+// switchTwice runs a pairing with a switch at each of some places, and with each second switch after those.
+func (w *tester) switchTwice(p pairing, places []switchPoint) {
+	for _, secondSwitch := range w.switchOnce(p, places) {
+		secondSwitch.run(w)
 	}
 }

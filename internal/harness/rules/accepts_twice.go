@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"locksim/internal/harness/judge"
+	"locksim/internal/harness/outcome"
 )
 
 var acceptsTwice = Rule{
@@ -15,12 +16,12 @@ It is refused if it changes no protected data, whatever its status.
 
 It is a warning if both are a DELETE of one URL, and the data and the effects are those of a serial order.`,
 	Causes:  []string{"a check before the acquire", "check, then act, without a lock", "conflicting requests that lock different keys"},
-	Fix:     "check the state after acquiring the lock, or make the write conditional and answer by its result.",
+	Fix:     "hold one lock from the check to the write, or make the write conditional and answer by its result.",
 	explain: naming(explainDoubleAcceptance),
 }
 
 func explainDoubleAcceptance(run *judge.Run, n judge.NotSerializable) *Violation {
-	if len(n.Extra) < 2 || n.Conflict == nil || n.Conflict.Act.Operation.Exchange == nil {
+	if len(n.Extra) < 2 || n.Doubt == outcome.Attempt || n.Conflict == nil || n.Conflict.Act.Operation.Exchange == nil {
 		return nil
 	}
 	name := names(n.Comparison)

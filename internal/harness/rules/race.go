@@ -320,7 +320,7 @@ func releaseBeforeCommit(x *outcome.Conflict) *evidence.Request {
 // doubts says for each doubt why its finding is only a warning.
 var doubts = map[outcome.Doubt]string{
 	outcome.Unprotected: "No lock covers that data, so it may not matter; --data makes this an error.",
-	outcome.Attempt:     "It is what a refused operation has added without a lock, which may be meant.",
+	outcome.Attempt:     "It is what a refused operation has added without a lock or may have taken back, which may be meant.",
 	outcome.Sections:    "Each critical section is atomic by itself, which may be enough.",
 	outcome.Response:    "The data is that of a serial order.",
 	outcome.Repeated:    "The data is that of a serial order, and DELETE is idempotent.",

@@ -39,6 +39,8 @@ type Case struct {
 	// Lateness holds the pauses that time the clients of a program that follows the
 	// wall clock, take c1 past a throttle, or skip hours of polling. The rules do not count them as faults.
 	Lateness []Lateness `json:",omitempty"`
+	// Lull lets the data age before some of its operations.
+	Lull Lull `json:",omitzero"`
 	// OtherWrite is when an unrelated client writes to the servers, or 0.
 	OtherWrite time.Duration `json:",omitempty"`
 	// Again is how much later each copy gets its HTTP requests from a second caller, or 0 for never.
@@ -188,6 +190,9 @@ const (
 // VariedBy returns a case without faults with another start time, seed and latency. The slower network
 // needs longer gaps between its operations.
 func (c Case) VariedBy(shift time.Duration) Case {
+	if c.Lull.Length() > 0 {
+		return c.variedAfterLull()
+	}
 	later := Case{Horizon: 2*c.Horizon + shift, Varied: true,
 		Starts: slices.Clone(c.Starts), Turns: slices.Clone(c.Turns), Programs: c.Programs}
 	for i, start := range c.Starts {

@@ -74,6 +74,7 @@ func (x *Runner) Simulate(t *Target, c Case, bound int) *Run {
 	}
 	recorded := judge.NewRun(process.Evidence(world), world.History(), result.Damage, t.Baseline)
 	c.annotate(recorded)
+	t.excuseLull(c, recorded)
 	recorded.Seal()
 	if !recorded.Paced && c.Pace == defaultPace {
 		c.Pace = 0

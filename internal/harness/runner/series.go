@@ -93,7 +93,7 @@ func (s *Series) WithCaller(c Case, program string, client, visitor int) Case {
 }
 
 // serialKey tells apart the serial cases that have the same faults.
-func (c Case) serialKey() string { return fmt.Sprint(c.Starts, c.Programs, c.Turns, c.Horizon) }
+func (c Case) serialKey() string { return fmt.Sprint(c.Starts, c.Programs, c.Turns, c.Horizon, c.Lull) }
 
 // Run returns the run of a case without faults. Whoever asks first makes it, so it counts for no experiment's cost.
 func (s *Series) Run(x *Runner, c Case) *Run {
@@ -182,19 +182,25 @@ func (s *Series) counterpart(r *Run, order outcome.Order, mode outcome.Mode) (c 
 			return c, false
 		}
 	}
-	switch mode {
-	case outcome.BackToBack:
+	switch {
+	case r.Case.Lull.Length() > 0:
+		c, possible = s.withLullOf(r.Case, steps), mode == outcome.BackToBack
+	case mode == outcome.BackToBack:
 		c, possible = s.Case(steps, s.Slot), true
-	case outcome.Prompt:
+	case mode == outcome.Prompt:
 		c, possible = s.Case(steps, s.Prompt), s.Prompt > 0
-	case outcome.Spaced:
-		c, possible = s.spacedLike(order, steps)
-	case outcome.WithError:
+	case mode == outcome.Spaced:
+		c, possible = s.spacedBy(s.gapsOf(order, lastWriteOf), steps)
+	case mode == outcome.AsBegun:
+		gaps := s.gapsOf(order, beginningOf)
+		c, possible = s.spacedBy(gaps, steps)
+		possible = possible && slices.Max(gaps) > slices.Max(s.gapsOf(order, lastWriteOf))
+	case mode == outcome.WithError:
 		if q := r.failedOnPurpose(); q != nil {
 			rest := (EndOf(r.Trace().OperationOf(q)) - q.Sent.At).Truncate(time.Second) + time.Second
 			c, possible = s.Case(steps, s.Slot+max(rest, r.Case.Faults[0].Action.Duration)), true
 		}
-	case outcome.WithFaults:
+	case mode == outcome.WithFaults:
 		c, possible = s.withFaults(r, order, steps)
 	}
 	for _, o := range r.Trace().Operations {
@@ -213,30 +219,37 @@ func stepOf(o *outcome.Operation) Step {
 	return step
 }
 
-// spacedLike returns the case that has the gaps of some operations. It is not possible unless one of those is long.
-func (s *Series) spacedLike(order outcome.Order, steps []Step) (c Case, possible bool) {
+// spacedBy returns the case that has some gaps between its operations. It is not possible unless one of those is long.
+func (s *Series) spacedBy(gaps []time.Duration, steps []Step) (c Case, possible bool) {
 	begins := []time.Duration{s.Start}
-	for i, gap := range s.gapsOf(order) {
+	for i, gap := range gaps {
 		begins, possible = append(begins, begins[i]+gap), possible || gap > s.Slot
 	}
 	return s.caseAt(steps, begins), possible
 }
 
-// gapsOf returns about how much time lies between the last writes of the n-th operation to finish and the next. That is at least a slot.
-func (s *Series) gapsOf(order outcome.Order) (gaps []time.Duration) {
-	ends := make([]time.Duration, len(order))
+// gapsOf returns about how much time lies between some moment of an operation and the next such moment. That is at least a slot.
+func (s *Series) gapsOf(order outcome.Order, momentOf func(*outcome.Operation) time.Duration) (gaps []time.Duration) {
+	moments := make([]time.Duration, len(order))
 	for i, o := range order {
-		ends[i] = lastWriteOf(o)
+		moments[i] = momentOf(o)
 	}
-	slices.Sort(ends)
-	for i := range ends[1:] {
-		gap := (ends[i+1] - ends[i]).Truncate(time.Second) + time.Second
+	slices.Sort(moments)
+	for i := range moments[1:] {
+		gap := (moments[i+1] - moments[i]).Truncate(time.Second) + time.Second
 		if gap <= 3*s.Slot+time.Second {
 			gap = s.Slot
 		}
 		gaps = append(gaps, gap)
 	}
 	return gaps
+}
+
+func beginningOf(o *outcome.Operation) time.Duration {
+	if len(o.Requests) == 0 {
+		return EndOf(o)
+	}
+	return o.Requests[0].Sent.At
 }
 
 // lastWriteOf returns when an operation has made its last write, or else when it has ended.
@@ -256,7 +269,7 @@ func (s *Series) withFaults(r *Run, order outcome.Order, steps []Step) (c Case, 
 	if len(r.Case.Faults) == 0 || first != stepOf(all[0]) && !meetsOwnFault(r, order[0]) {
 		return c, false
 	}
-	begins, later, gaps := make([]time.Duration, len(steps)), r.End, s.gapsOf(order)
+	begins, later, gaps := make([]time.Duration, len(steps)), r.End, s.gapsOf(order, lastWriteOf)
 	for i, step := range steps {
 		retries := order[i].Exchange != nil && order[i].Exchange.Retry
 		switch {

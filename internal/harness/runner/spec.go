@@ -44,7 +44,7 @@ const (
 // Spec returns the run of a case.
 func (t *Target) Spec(c Case) (trial.Spec, error) {
 	c = c.staged()
-	for _, late := range c.Lateness {
+	for _, late := range slices.Concat(c.Lateness, t.pausesFor(c)) {
 		if late.Client < len(c.Starts) {
 			c = c.At(late.At, fault.Pause(ClientName(late.Client), fault.GC, late.For))
 		}

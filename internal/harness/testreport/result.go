@@ -182,6 +182,9 @@ func New(report *findings.Report, o Options) *Result {
 		r.recovery = "After a holder was killed, the next client did not always get the lock."
 	} else if report.Recovery > 0 {
 		r.recovery = "A dead holder blocks the next client for at most " + rules.Duration(report.Recovery) + "."
+		if r.count(func(f *Finding) bool { return f.fails() && f.Verdict != judge.Damage }) > 0 {
+			r.recovery = strings.TrimSuffix(r.recovery, ".") + ", unless a bug prolongs that."
+		}
 	}
 	if o.RequireDataSafe {
 		r.Unmet = r.whyDataIsNotSafe(report)

@@ -1,0 +1,192 @@
+package discover
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
+)
+
+// The races on aged data have a baseline of their own. In the usual one, a balance that earns interest would become volatile.
+
+// AgedRace is two operations that are interleaved after a lull. The first has that in its run Alone.
+type AgedRace struct{ First, Second Operation }
+
+// lateWork is a turning point at which an operation begins to write by other code.
+type lateWork struct {
+	aging
+	turningPoint
+}
+
+// studyAges adds a profile to the result for each scene in which aged data gives some operation other work.
+func (d *discovery) studyAges() {
+	found := d.findLateWork()
+	if len(found) == 0 {
+		return
+	}
+	later := *d
+	later.Profile = d.snapshot()
+	later.Once = nil // What happens once may happen again next month.
+	var runs []*runner.Run
+	for _, x := range found {
+		runs = append(runs, x.old.Run)
+		later.samples.Aged = append(later.samples.Aged, outcome.Pair{First: x.young.Log, Again: x.old.Log})
+	}
+	later.learnSerials(runs)
+	found = slices.DeleteFunc(found, func(x lateWork) bool { // Only now is it known whether that work is on protected data.
+		return !later.conductIn(x.old.Run).Exceeds(later.conductIn(x.young.Run))
+	})
+	slot := later.slotFor(found)
+	profiles, seen := map[*Profile]*Profile{}, map[string]bool{}
+	for _, x := range found {
+		p := profiles[x.scene]
+		if p == nil {
+			p = new(*x.scene)
+			p.Baseline, p.Once = later.Baseline, nil
+			p.Series = runner.NewSeries(p.Target, x.scene.Series.Start, slot, x.scene.Series.Tail)
+			profiles[x.scene], d.found.Aged = p, append(d.found.Aged, p)
+		}
+		later.addAgedRaces(p, x, seen)
+	}
+}
+
+// findLateWork also lists the ages that are out of reach.
+func (d *discovery) findLateWork() (found []lateWork) {
+	var all []aging
+	for _, scene := range append([]*Profile{d.Profile}, d.found.Scenes...) {
+		all = append(all, d.agingsOf(scene)...)
+	}
+	turns := make([][]turningPoint, len(all))
+	d.each(len(all), func(beside *discovery, i int) { turns[i] = beside.turningPoints(all[i]) })
+	var limits []time.Duration
+	for i, a := range all {
+		for _, turn := range turns[i] {
+			switch old := turn.old; {
+			case !old.isTelling():
+				limits = append(limits, turn.young.age())
+			case !old.conduct.Exceeds(turn.young.conduct):
+			case len(a.scene.Operations) > 1 || old.conduct.Novelty(turn.young.conduct, d.conductIn(a.Alone)) != nil:
+				found = append(found, lateWork{a, turn})
+			}
+		}
+	}
+	if len(limits) > 0 {
+		d.report.AddGap(runner.Gap{What: "races on data that is over " + rules.Duration(max(time.Second, slices.Min(limits))) + " old",
+			Reason: "after a longer wait a login or a connection has expired, or the run is too long; seed data that is due"})
+	}
+	return found
+}
+
+// slotFor returns the [runner.Series.Slot] that some late work needs.
+func (d *discovery) slotFor(found []lateWork) time.Duration {
+	slot := d.Series.Slot
+	for _, x := range found {
+		for _, o := range ownOperations(d.Baseline.Spec.Trace(x.old.Log)) {
+			begin := d.Program.After + d.TriggerDelay + x.old.Case.Lull.To
+			if o.Exchange != nil {
+				begin = o.Exchange.Sent.At
+			}
+			slot = max(slot, slotAround(runner.EndOf(o)-begin))
+		}
+	}
+	return slot
+}
+
+// addAgedRaces adds to a profile the races of some late work with each rival, unless the two have done the same in one that is seen.
+func (d *discovery) addAgedRaces(p *Profile, x lateWork, seen map[string]bool) {
+	x.young.conduct, x.old.conduct = d.conductIn(x.young.Run), d.conductIn(x.old.Run)
+	novelty := x.old.conduct.Novelty(x.young.conduct, d.conductIn(x.Alone))
+	if novelty != nil {
+		d.report.AddGap(runner.Gap{What: "faults in code that runs only once data has aged", Output: []string{novelty.Text},
+			Reason: "that code is only interleaved; to test it in full, seed data that has expired",
+			Faults: evidence.Interruptions, Assumption: "no fault hits the handling of expired data"})
+	}
+	var serials []*runner.Run
+	add := func(first aging, scene aged, second Operation) {
+		first.scene = p
+		if r := p.Series.Run(d.Runner, first.caseAt(x.old.age(), second.StepsOn(1)...)); r.IsWhole() {
+			serials = AddOnce(serials, r)
+			d.noteContention(r, first.Operation, second)
+		}
+		first.Alone, first.Rival, second.Rival = p.adopt(scene.Run), p.adopt(first.Rival), p.adopt(second.Rival)
+		p.AgedRaces = append(p.AgedRaces, AgedRace{first.Operation, second})
+	}
+	isNew := func(rival Operation, work ...string) bool {
+		id := fmt.Sprint(p.Preparation, x.Program, x.Positions, x.old.conduct.Work(), rival.Program, rival.Positions, work)
+		defer func() { seen[id] = true }()
+		return !seen[id]
+	}
+	if novelty != nil && (len(x.Positions) > 0 || x.Meets(x.Operation)) && isNew(x.Operation) {
+		add(x.aging, x.old, x.Operation)
+	}
+	for _, o := range p.Operations {
+		if x.Is(o) || !x.Meets(o) || !p.CanRepeat(o) {
+			continue
+		}
+		rival := aging{x.scene, x.earlier, o}
+		young, old := d.observeAged(rival, x.young.age()), d.observeAged(rival, x.old.age())
+		if !isNew(o, young.conduct.Work(), old.conduct.Work()) {
+			continue
+		}
+		if old.isTelling() {
+			add(x.aging, x.old, o)
+			add(rival, old, x.Operation)
+		}
+		if young.conduct.Exceeds(old.conduct) {
+			if scene, found := d.beforeDeadline(rival, old, x); found {
+				add(rival, scene, x.Operation)
+			}
+		}
+	}
+	d.learnSerials(serials)
+}
+
+// adopt returns a run of another profile with the baseline of this one.
+func (s *Profile) adopt(r *runner.Run) *runner.Run {
+	r = r.Own()
+	r.Baseline = s.Baseline
+	return r
+}
+
+// beforeDeadline returns the run in which a rival is just in time for the work that it lacks in a late one, and some late work is
+// about to be due. There is none if the program leaves a grace period between the two.
+func (d *discovery) beforeDeadline(rival aging, late aged, x lateWork) (_ aged, found bool) {
+	if len(rival.Positions) > 1 || len(x.Positions) > 1 {
+		d.report.AddGap(DeadlineGap(rival.Operation, "its login would have to come first; name the requests after that with --race"))
+		return aged{}, false
+	}
+	young, old := d.narrow(x.aging, x.turningPoint)
+	slot := x.scene.Series.Slot
+	for _, lead := range []time.Duration{slot, slot + time.Second} { // One of the two may compare whole seconds.
+		if young <= lead {
+			d.report.AddGap(DeadlineGap(rival.Operation, "it comes too soon after the start; make it later for the test"))
+			break
+		}
+		if scene := d.observeAged(rival, young-lead); scene.isTelling() && scene.conduct.Exceeds(late.conduct) {
+			scene.Case.Lull.Deadline = scene.Case.Lull.From + old + slotMargin
+			return scene, true
+		}
+	}
+	return aged{}, false
+}
+
+// DeadlineGap says why no rival has met an operation at its deadline.
+func DeadlineGap(o Operation, reason string) runner.Gap {
+	return runner.Gap{What: "a deadline that passes during " + o.Title(), Reason: reason,
+		Faults: evidence.Races, Assumption: "no deadline passes during an operation"}
+}
+
+// AgeIn returns a sentence for a finding about the lull of its run, or "".
+func AgeIn(r *runner.Run) string {
+	switch lull := r.Case.Lull; {
+	case lull.Deadline > 0:
+		return " A deadline passes between the two, after " + rules.Duration(lull.Length()) + " without a request."
+	case lull.Length() > 0:
+		return " It takes data that has aged, here by " + rules.Duration(lull.Length()) + "."
+	}
+	return ""
+}

@@ -1,0 +1,129 @@
+package discover
+
+import (
+	"slices"
+	"time"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
+	"locksim/internal/harness/runner"
+)
+
+// Some code runs only once data has aged: the release of an expired order, the reset of a quota, the refresh of a token. No
+// serial run reaches it. This file finds such code by letting time pass, and aged.go prepares its races.
+
+const day = 24 * time.Hour
+
+// ages holds the lulls that are tried. Each is just short of a usual lifetime, so that a login may outlast a reservation.
+// The last outlasts a month, and not [runner.Never].
+var ages = []time.Duration{0, 50 * time.Second, 4 * time.Minute, 13 * time.Minute, 50 * time.Minute, 23 * time.Hour, 6 * day, 32 * day}
+
+// lullEvents is what a lull may cost. Servers that send heartbeats use it up within minutes.
+const lullEvents = 4 * runner.EventsPerRun
+
+// aging is an operation that comes some time after another, or after the set-up.
+type aging struct {
+	scene *Profile
+	// earlier may be nil.
+	earlier *Operation
+	Operation
+}
+
+// aged is a run of an aging.
+type aged struct {
+	*runner.Run
+	conduct outcome.Conduct
+}
+
+func (a aged) age() time.Duration { return a.Case.Lull.Length() }
+
+// ownOperations returns what the first caller of c1 does in a run.
+func ownOperations(trace *outcome.Trace) []*outcome.Operation {
+	return slices.DeleteFunc(slices.Clone(trace.Operations), func(o *outcome.Operation) bool {
+		return o.Client() != runner.ClientName(0) || o.Exchange != nil && o.Exchange.Visitor > 0
+	})
+}
+
+func (d *discovery) conductIn(r *runner.Run) outcome.Conduct {
+	trace := d.Baseline.Spec.Trace(r.Log)
+	return trace.ConductOf(ownOperations(trace))
+}
+
+// caseAt returns the serial case of an aging, with some further steps at its end.
+func (a aging) caseAt(age time.Duration, further ...runner.Step) runner.Case {
+	var earlier []runner.Step
+	if a.earlier != nil {
+		earlier = a.scene.RepeatsBefore(a.Operation, *a.earlier, 1)
+	}
+	c := a.scene.Series.WithLull(earlier, age, append(a.StepsOn(0), further...))
+	return a.scene.Series.WithCaller(c, a.scene.Program.Title, 1, 0)
+}
+
+func (d *discovery) observeAged(a aging, age time.Duration) aged {
+	r := a.Alone
+	if age > 0 || a.earlier != nil {
+		r = d.Simulate(&a.scene.Target, a.caseAt(age), 4*a.Alone.Events+lullEvents)
+	}
+	return aged{r, d.conductIn(r)}
+}
+
+// isTelling reports whether an operation has got to its data, and has met no connection that the pause of its copy has broken.
+func (a aged) isTelling() bool {
+	isOut := func(x *evidence.Exchange) bool { return x.Status == 0 || turnsAway(a.Run, x) }
+	return a.IsWhole() && a.Faultless() && !slices.ContainsFunc(a.Exchanges, isOut)
+}
+
+// turningPoint is the runs at two successive ages, in which an operation behaves differently.
+type turningPoint struct{ young, old aged }
+
+// turningPoints returns those of an aging, in order. It takes the ages between two that look alike to be the same.
+func (d *discovery) turningPoints(a aging) []turningPoint {
+	var search func(from, to int, young, old aged) []turningPoint
+	search = func(from, to int, young, old aged) []turningPoint {
+		switch {
+		case !young.isTelling(), old.isTelling() && young.conduct.Equal(old.conduct):
+			return nil
+		case to == from+1:
+			return []turningPoint{{young, old}}
+		}
+		middle := (from + to) / 2
+		between := d.observeAged(a, ages[middle])
+		return append(search(from, middle, young, between), search(middle, to, between, old)...)
+	}
+	last := len(ages) - 1
+	return search(0, last, d.observeAged(a, 0), d.observeAged(a, ages[last]))
+}
+
+// narrow returns two ages that are at most a slot apart, and between which an operation takes up its new work.
+func (d *discovery) narrow(a aging, turn turningPoint) (young, old time.Duration) {
+	young, old = turn.young.age(), turn.old.age()
+	for old-young > a.scene.Series.Slot {
+		if middle := ((young + old) / 2).Truncate(runner.Hop); !d.observeAged(a, middle).conduct.Exceeds(turn.young.conduct) {
+			young = middle
+		} else {
+			old = middle
+		}
+	}
+	return young, old
+}
+
+// agingsOf returns the operations of a scene, each after the set-up and after each operation that leaves something to age.
+// The scenes of a collection have such preparations already.
+func (d *discovery) agingsOf(scene *Profile) (all []aging) {
+	hasData := len(d.Setup)+len(d.Databases())+d.Program.Prelude+len(scene.Preparation.Shared) > 0
+	for _, o := range scene.Operations {
+		if !scene.CanRepeat(o) {
+			continue
+		}
+		if hasData {
+			all = append(all, aging{scene, nil, o})
+		}
+		for _, earlier := range scene.Operations {
+			precedes := o.Is(earlier) || d.Collection == nil && o.Meets(earlier)
+			if precedes && scene.CanRepeat(earlier) && d.Baseline.Spec.Trace(earlier.Alone.Log).MayAge() {
+				all = append(all, aging{scene, &earlier, o})
+			}
+		}
+	}
+	return all
+}
