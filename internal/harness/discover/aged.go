@@ -22,44 +22,61 @@ type lateWork struct {
 	turningPoint
 }
 
-// studyAges adds a profile to the result for each scene in which aged data gives some operation other work.
-func (d *discovery) studyAges() {
-	found := d.findLateWork()
-	if len(found) == 0 {
-		return
-	}
-	later := *d
+// agedDiscovery is a discovery with that baseline.
+type agedDiscovery struct {
+	*discovery
+	// sweeps holds the [Profile.Sweeps] of each scene.
+	sweeps map[*Profile][]runner.Case
+	// paired is the set of the pairs of operations that have their races, with the work of each.
+	paired map[string]bool
+}
+
+// studyAges returns a profile for each scene in which aged data gives some operation or timer other work.
+func (d *discovery) studyAges() (profiles []*Profile) {
+	later := &agedDiscovery{new(*d), map[*Profile][]runner.Case{}, map[string]bool{}}
 	later.Profile = d.snapshot()
 	later.Once = nil // What happens once may happen again next month.
+	scenes := append([]*Profile{d.Profile}, d.wholeScenes...)
+	var all []aging
+	for _, scene := range scenes {
+		all = append(all, d.agingsOf(scene)...)
+	}
+	later.findSweeps(all)
+	found := later.learnLateWork(later.findLateWork(all))
+	for _, scene := range scenes {
+		own := slices.DeleteFunc(slices.Clone(found), func(x lateWork) bool { return x.scene != scene })
+		if len(own)+len(later.sweeps[scene]) == 0 {
+			continue
+		}
+		p := new(*scene)
+		p.Baseline, p.Once, p.Sweeps = later.Baseline, nil, later.sweeps[scene]
+		p.Series = runner.NewSeries(p.Target, scene.Series.Start, later.slotFor(found), scene.Series.Tail)
+		for _, x := range own {
+			later.addRaces(p, x)
+		}
+		profiles = append(profiles, p)
+	}
+	return profiles
+}
+
+// learnLateWork adds some to the baseline, and returns that which turns out to be on protected data.
+func (d *agedDiscovery) learnLateWork(found []lateWork) []lateWork {
+	if len(found)+len(d.sweeps) == 0 {
+		return nil
+	}
 	var runs []*runner.Run
 	for _, x := range found {
-		runs = append(runs, x.old.Run)
-		later.samples.Aged = append(later.samples.Aged, outcome.Pair{First: x.young.Log, Again: x.old.Log})
+		runs, d.samples.Aged = append(runs, x.old.Run), append(d.samples.Aged, outcome.Pair{First: x.young.Log, Again: x.old.Log})
 	}
-	later.learnSerials(runs)
-	found = slices.DeleteFunc(found, func(x lateWork) bool { // Only now is it known whether that work is on protected data.
-		return !later.conductIn(x.old.Run).Exceeds(later.conductIn(x.young.Run))
-	})
-	slot := later.slotFor(found)
-	profiles, seen := map[*Profile]*Profile{}, map[string]bool{}
-	for _, x := range found {
-		p := profiles[x.scene]
-		if p == nil {
-			p = new(*x.scene)
-			p.Baseline, p.Once = later.Baseline, nil
-			p.Series = runner.NewSeries(p.Target, x.scene.Series.Start, slot, x.scene.Series.Tail)
-			profiles[x.scene], d.found.Aged = p, append(d.found.Aged, p)
-		}
-		later.addAgedRaces(p, x, seen)
+	d.learnSerials(runs)
+	for i, x := range found {
+		found[i].young.conduct, found[i].old.conduct = d.conductIn(x.young.Run), d.conductIn(x.old.Run)
 	}
+	return slices.DeleteFunc(found, func(x lateWork) bool { return !x.old.conduct.Exceeds(x.young.conduct) })
 }
 
 // findLateWork also lists the ages that are out of reach.
-func (d *discovery) findLateWork() (found []lateWork) {
-	var all []aging
-	for _, scene := range append([]*Profile{d.Profile}, d.found.Scenes...) {
-		all = append(all, d.agingsOf(scene)...)
-	}
+func (d *agedDiscovery) findLateWork(all []aging) (found []lateWork) {
 	turns := make([][]turningPoint, len(all))
 	d.each(len(all), func(beside *discovery, i int) { turns[i] = beside.turningPoints(all[i]) })
 	var limits []time.Duration
@@ -96,9 +113,8 @@ func (d *discovery) slotFor(found []lateWork) time.Duration {
 	return slot
 }
 
-// addAgedRaces adds to a profile the races of some late work with each rival, unless the two have done the same in one that is seen.
-func (d *discovery) addAgedRaces(p *Profile, x lateWork, seen map[string]bool) {
-	x.young.conduct, x.old.conduct = d.conductIn(x.young.Run), d.conductIn(x.old.Run)
+// addRaces adds to a profile the races of some late work with each rival, unless the two have done the same in another.
+func (d *agedDiscovery) addRaces(p *Profile, x lateWork) {
 	novelty := x.old.conduct.Novelty(x.young.conduct, d.conductIn(x.Alone))
 	if novelty != nil {
 		d.report.AddGap(runner.Gap{What: "faults in code that runs only once data has aged", Output: []string{novelty.Text},
@@ -117,8 +133,9 @@ func (d *discovery) addAgedRaces(p *Profile, x lateWork, seen map[string]bool) {
 	}
 	isNew := func(rival Operation, work ...string) bool {
 		id := fmt.Sprint(p.Preparation, x.Program, x.Positions, x.old.conduct.Work(), rival.Program, rival.Positions, work)
-		defer func() { seen[id] = true }()
-		return !seen[id]
+		known := d.paired[id]
+		d.paired[id] = true
+		return !known
 	}
 	if novelty != nil && (len(x.Positions) > 0 || x.Meets(x.Operation)) && isNew(x.Operation) {
 		add(x.aging, x.old, x.Operation)

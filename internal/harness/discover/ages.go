@@ -49,13 +49,16 @@ func (d *discovery) conductIn(r *runner.Run) outcome.Conduct {
 	return trace.ConductOf(ownOperations(trace))
 }
 
+func (a aging) earlierSteps() []runner.Step {
+	if a.earlier == nil {
+		return nil
+	}
+	return a.scene.RepeatsBefore(a.Operation, *a.earlier, 1)
+}
+
 // caseAt returns the serial case of an aging, with some further steps at its end.
 func (a aging) caseAt(age time.Duration, further ...runner.Step) runner.Case {
-	var earlier []runner.Step
-	if a.earlier != nil {
-		earlier = a.scene.RepeatsBefore(a.Operation, *a.earlier, 1)
-	}
-	c := a.scene.Series.WithLull(earlier, age, append(a.StepsOn(0), further...))
+	c := a.scene.Series.WithLull(a.earlierSteps(), age, append(a.StepsOn(0), further...))
 	return a.scene.Series.WithCaller(c, a.scene.Program.Title, 1, 0)
 }
 

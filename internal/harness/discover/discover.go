@@ -76,6 +76,8 @@ type discovery struct {
 	writesUnasked map[string]bool
 	// skipsLongLook means that the program is known to show all its work within a first look.
 	skipsLongLook bool
+	// wholeScenes holds one profile for each scene of a collection, with the pairs of every risk.
+	wholeScenes []*Profile
 	// ungated holds the signatures of the writes that do not wait for the lock.
 	ungated map[string]bool
 	// samples holds the runs that the baseline is learned from, and shift how much later they are repeated.
@@ -169,7 +171,7 @@ func Program(ctx context.Context, target runner.Target, options Options, report 
 		err = d.learnRequestsApart(target)
 	}
 	if err == nil && testable && d.found.Finished {
-		d.studyAges()
+		d.found.Aged = d.studyAges()
 	}
 	if ctx.Err() != nil { // The runs have failed since, so the gaps are not the program's.
 		return Result{Profile: d.Profile}, nil

@@ -18,7 +18,7 @@ func (d *discovery) join(roles []*role) {
 	d.Preparation = runner.Preparation{}
 	b := d.Baseline
 	b.Protected, b.Spec.Background, d.samples.Finite = map[string]bool{}, map[string]bool{}, true
-	b.Spec.Relayed = map[string]bool{}
+	b.Spec.Relayed, d.writesUnasked = map[string]bool{}, map[string]bool{}
 	for _, r := range roles {
 		b.LockKeys, b.Spec.Serves = union(b.LockKeys, r.Baseline.LockKeys), b.Spec.Serves || r.serves()
 		b.Grace, b.Unswept = max(b.Grace, r.Baseline.Grace), b.Unswept || r.Baseline.Unswept
@@ -26,6 +26,7 @@ func (d *discovery) join(roles []*role) {
 		d.TriggerDelay, d.shift = max(d.TriggerDelay, r.TriggerDelay), min(d.shift, cmp.Or(r.shift, d.shift))
 		maps.Copy(b.Spec.Background, r.Baseline.Spec.Background)
 		maps.Copy(b.Spec.Relayed, r.Baseline.Spec.Relayed)
+		maps.Copy(d.writesUnasked, r.writesUnasked)
 		maps.Copy(d.ungated, r.ungated)
 		if r.hasLock() {
 			maps.Copy(b.Protected, r.Baseline.Protected)

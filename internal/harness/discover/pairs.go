@@ -74,9 +74,14 @@ func (c *collection) studyConflicts() {
 		}
 	}
 	c.report.Collection.Pairs = len(distinct)
-	p.pairs = slices.DeleteFunc(p.pairs, func(x *pair) bool { return !x.interleaves })
+	interleaving := slices.DeleteFunc(slices.Clone(p.pairs), func(x *pair) bool { return !x.interleaves })
+	if c.isLarge() { // Otherwise the rest may have more steps on aged data.
+		p.pairs = interleaving
+	}
 	c.studySerials(serials)
-	c.Operations, c.found.Scenes = nil, p.profiles()
+	operations := p.observeAll()
+	c.Operations, c.found.Scenes = nil, p.profiles(interleaving, operations, func(x *pair) outcome.Risk { return x.risk })
+	c.wholeScenes = p.profiles(p.pairs, operations, func(*pair) outcome.Risk { return outcome.NoLock })
 }
 
 func (e *entry) solo() *runner.Run {
@@ -272,19 +277,18 @@ func (p *pairing) runOrder(with *runner.Runner, s *scene, first, second *entry) 
 }
 
 // profiles returns one for each scene and risk, with the operations that meet there.
-func (p *pairing) profiles() (all []*Profile) {
-	slices.SortStableFunc(p.pairs, func(a, b *pair) int { return cmp.Compare(b.risk, a.risk) })
-	operations := p.observeAll()
+func (p *pairing) profiles(pairs []*pair, operations map[part]*Operation, riskOf func(*pair) outcome.Risk) (all []*Profile) {
+	slices.SortStableFunc(pairs, func(a, b *pair) int { return cmp.Compare(b.risk, a.risk) })
 	type stage struct {
 		*scene
 		outcome.Risk
 	}
 	profiles := map[stage]*Profile{}
-	for _, x := range p.pairs {
-		profile := profiles[stage{x.scene, x.risk}]
+	for _, x := range pairs {
+		profile := profiles[stage{x.scene, riskOf(x)}]
 		if profile == nil {
 			profile = new(*x.profile)
-			profiles[stage{x.scene, x.risk}], all = profile, append(all, profile)
+			profiles[stage{x.scene, riskOf(x)}], all = profile, append(all, profile)
 		}
 		for side, e := range x.entries {
 			i := slices.IndexFunc(profile.Operations, func(o Operation) bool { return o.Positions[0] == e.position })

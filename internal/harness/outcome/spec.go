@@ -33,6 +33,8 @@ type Scope struct {
 	Background map[string]bool
 	// Relayed is the set of those that it takes, or that write, only once another copy has got a request.
 	Relayed map[string]bool
+	// Sweeping is the set of those in the background that write only once data has aged.
+	Sweeping map[string]bool
 }
 
 // IsService reports whether each HTTP request to the program with some title is an operation.

@@ -2,10 +2,12 @@ package plan
 
 import (
 	"slices"
+	"time"
 
 	"locksim/internal/fault"
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/runner"
 )
 
 // AgedInterleavings returns the experiments of a profile whose data has aged.
@@ -19,6 +21,9 @@ func (t *Planner) AgedInterleavings() (experiments []Experiment) {
 		for _, places := range switchPointsOf(p) {
 			experiments = append(experiments, interleaving(func(w *tester) { w.switchTwice(p, places) }))
 		}
+	}
+	for _, c := range t.Sweeps {
+		experiments = append(experiments, interleaving(func(w *tester) { w.sweepTogether(c) }))
 	}
 	return experiments
 }
@@ -44,5 +49,24 @@ func (w *tester) crossDeadline(p pairing) {
 				w.report.AddGap(discover.DeadlineGap(p.first, "its lease is too short for a pause in which a rival could come"))
 			}
 		}
+	}
+}
+
+// sweepTogether shifts the timers of c1, so that it looks for expired data at the same moment as c2.
+func (w *tester) sweepTogether(c runner.Case) {
+	offsetIn := func(r *runner.Run) (offset time.Duration, bothLook bool) {
+		polls := r.Trace().FirstPolls(c.Lull.To / 2)
+		return polls[runner.ClientName(1)] - polls[runner.ClientName(0)], len(polls) > 1
+	}
+	offset, bothLook := offsetIn(w.Observe(c, w.EventLimit()))
+	if bothLook {
+		c.Lull.Oversleep = offset - runner.ContentionOffset
+	}
+	r := w.Try(c)
+	offset, bothLook = offsetIn(r)
+	r.Contended = bothLook && offset.Abs() < runner.Hop
+	if !r.Contended {
+		w.report.AddGap(runner.Gap{What: "two timers that find the same expired data", Faults: evidence.Races,
+			Reason: "they have not looked for it at the same time, perhaps thanks to a lock", Assumption: "no two timers take the same job"})
 	}
 }

@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"locksim/history"
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
+	"locksim/internal/harness/process"
 )
 
 // Lull is a long time without operations, in which data ages. Its fields are start times. The zero value is no lull.
@@ -14,10 +16,14 @@ type Lull struct {
 	From, To time.Duration
 	// Deadline is a moment shortly after it from which an operation finds some data expired, or 0.
 	Deadline time.Duration `json:",omitempty"`
+	// Oversleep is how much longer it lasts for c1, which shifts that copy's timers.
+	Oversleep time.Duration `json:",omitempty"`
+	// Lag is the Oversleep of a run that this one is compared with, or 0 if there is none.
+	Lag time.Duration `json:",omitempty"`
 }
 
-// lullMargin is for how long the copies run at each end of a lull, to close idle connections and to catch up with their timers.
-// In between they are paused, since a month of an idle event loop would take minutes to simulate.
+// lullMargin is for how long the copies run at each end of a lull. In between their machines are suspended: a month of an idle event
+// loop would take minutes to simulate, and after a mere pause a scheduler would go through every tick that it has missed.
 const lullMargin = 15 * time.Second
 
 // Length returns by how much the data ages.
@@ -28,19 +34,44 @@ func (l Lull) precedes(start time.Duration) bool {
 	return l.Length() > 0 && start > l.From+l.Length()/2
 }
 
-// pausesFor returns those of a case's lull.
-func (t *Target) pausesFor(c Case) (pauses []Lateness) {
-	at, length := t.Program.After+c.Headway+c.Lull.From+lullMargin, c.Lull.Length()-2*lullMargin
-	for i, start := range c.Starts {
-		if start == Absent || length <= 0 {
-			continue
-		}
-		program := t.programOf(c, i)
-		if boot, _ := c.boot(i, &program.Options); program.After+boot < at {
-			pauses = append(pauses, Lateness{i, at, length})
+// sleepOf returns when a copy is suspended for the lull of a case, and whether it is.
+func (t *Target) sleepOf(c Case, client int) (Lateness, bool) {
+	sleep := Lateness{client, t.Program.After + c.Headway + c.Lull.From + lullMargin, c.Lull.Length() - 2*lullMargin}
+	if sleep.For <= 0 || c.lacks(client) {
+		return Lateness{}, false
+	}
+	if client == 0 {
+		sleep.For += c.Lull.Oversleep
+	}
+	program := t.programOf(c, client)
+	boot, _ := c.boot(client, &program.Options)
+	return sleep, program.After+boot < sleep.At
+}
+
+// withSleeps returns a case with those as faults.
+func (t *Target) withSleeps(c Case) Case {
+	for client := range c.Starts {
+		if sleep, sleeps := t.sleepOf(c, client); sleeps {
+			c = c.At(sleep.At, fault.Pause(ClientName(client), fault.Suspend, sleep.For))
 		}
 	}
-	return pauses
+	return c
+}
+
+// discountSleep shortens the delays of a copy by the time for which its monotonic clock stops.
+func (t *Target) discountSleep(c Case, client int, o *process.Options) {
+	sleep, sleeps := t.sleepOf(c, client)
+	switch start := c.Starts[client]; {
+	case !sleeps:
+	case c.Lull.precedes(start):
+		o.Due = max(0, o.Due-sleep.For)
+	default:
+		for i, turn := range o.Turns {
+			if turn.Delay != Never && c.Lull.precedes(start+turn.Delay) {
+				o.Turns[i].Delay = max(0, turn.Delay-sleep.For)
+			}
+		}
+	}
 }
 
 // excuseLull takes its pauses out of the faults of a run, unless they have stopped a holder. The pause across
@@ -51,11 +82,12 @@ func (t *Target) excuseLull(c Case, recorded *judge.Run) {
 		recorded.Overdue = true
 		recorded.Faults = slices.DeleteFunc(recorded.Faults, func(e history.Event) bool { return e.At >= end })
 	}
-	for _, pause := range t.pausesFor(c) {
+	for client := range c.Starts {
+		pause, sleeps := t.sleepOf(c, client)
 		isStopped := func(h *evidence.Hold) bool {
 			return h.Client == ClientName(pause.Client) && h.From.At <= pause.At && pause.At < recorded.HeldUntil(h) && !recorded.IsReservation(h)
 		}
-		if !slices.ContainsFunc(recorded.Holds, isStopped) {
+		if sleeps && !slices.ContainsFunc(recorded.Holds, isStopped) {
 			recorded.Faults = slices.DeleteFunc(recorded.Faults, pause.caused)
 		}
 	}
@@ -73,6 +105,24 @@ func (s *Series) WithLull(earlier []Step, length time.Duration, later []Step) Ca
 	}
 	c := s.caseAt(steps, begins)
 	c.Lull, c.Extra = Lull{From: from, To: from + length}, true
+	return c
+}
+
+// WithTimers returns the case in which two copies of a service get no request after a lull, and are watched for some time.
+func (s *Series) WithTimers(earlier []Step, length, watch time.Duration) Case {
+	c, t := s.WithLull(earlier, length, nil), &s.target
+	for client := range 2 {
+		c = c.WithClient(client, t.Program.Title, s.Start)
+		c.Turns = append(c.Turns, Turn{client, process.Turn{Position: t.Program.Prelude, Delay: Never}})
+	}
+	c.Lull.Lag = watch
+	c.Horizon = t.Program.After + t.TriggerDelay + c.Lull.To + watch
+	return c
+}
+
+// TimersApart returns such a case in which c1 wakes up only after c2 has been watched.
+func (c Case) TimersApart() Case {
+	c.Horizon, c.Lull.Oversleep, c.Lull.Lag = c.Horizon+c.Lull.Lag, c.Lull.Lag, 0
 	return c
 }
 

@@ -43,8 +43,8 @@ const (
 
 // Spec returns the run of a case.
 func (t *Target) Spec(c Case) (trial.Spec, error) {
-	c = c.staged()
-	for _, late := range slices.Concat(c.Lateness, t.pausesFor(c)) {
+	c = t.withSleeps(c.staged())
+	for _, late := range c.Lateness {
 		if late.Client < len(c.Starts) {
 			c = c.At(late.At, fault.Pause(ClientName(late.Client), fault.GC, late.For))
 		}
@@ -84,6 +84,7 @@ func (t *Target) addCopies(spec *trial.Spec, c Case) (names []string) {
 			own := t.programOf(c, i)
 			start, own.Due = c.boot(i, &own.Options)
 			own.Turns, own.HoldBacks = c.turnsOf(i), c.holdBacksOf(i)
+			t.discountSleep(c, i, &own.Options)
 			if t.Collection != nil && len(own.Turns) > 0 {
 				own = withoutUnsent(own)
 			}
