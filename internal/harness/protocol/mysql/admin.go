@@ -46,8 +46,8 @@ func connect(server stepped.Server, seed uint64, wall, monotonic time.Duration) 
 	return l, err
 }
 
-func connectAsRoot(server stepped.Server) (*link, error) {
-	l, err := connect(server, 0, protocol.Epoch, 0)
+func connectAsRoot(server stepped.Server, seed uint64) (*link, error) {
+	l, err := connect(server, seed, protocol.Epoch, 0)
 	if err != nil {
 		return nil, err
 	}

@@ -110,7 +110,7 @@ var variables = &declared.List{
 var functions = &declared.List{
 	Title: "function", Phrase: "the MySQL function %s",
 	Entries: []declared.Entry{
-		{Support: declared.Listed, Names: "connection_id, uuid, uuid_short, random_bytes",
+		{Support: declared.Listed, Names: "connection_id",
 			Reason: "its value is the real server's, and differs between runs"},
 		{Support: declared.Untested, Names: "load_file, source_pos_wait, master_pos_wait, wait_for_executed_gtid_set",
 			Reason: "the server has no files of the user's, and no real replica"},
@@ -134,6 +134,8 @@ var behaviours = &declared.List{
 			Reason: "the engine has neither row locks nor a rollback, but is judged as if it had"},
 		{Support: declared.Untested, Names: lockBesideTable,
 			Reason: "they are one step here, but a real snapshot can precede the acquire, and a commit follow the release; send it by itself"},
+		{Support: declared.Listed, Names: unseededUUIDs,
+			Reason: "it hides the symbols by which they are seeded, so they differ between runs; use conda-forge's build"},
 		{Support: declared.Listed, Names: computedLevel,
 			Reason: "it may be READ UNCOMMITTED, under which a real query can see a part of a statement's changes",
 			Faults: evidence.Races, Assumption: wholeStatements},

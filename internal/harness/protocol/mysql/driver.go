@@ -50,7 +50,15 @@ type driver struct {
 func (db *instance) Open(x *sqldb.Session, seed uint64) (sqldb.Driver, error) {
 	d := &driver{Session: x, db: db, seed: seed, statementDeadline: stepped.Never}
 	db.drivers = append(db.drivers, d)
-	return d, nil
+	if len(db.drivers) > 1 {
+		return d, nil
+	}
+	current := settingUp
+	if x.Observed() {
+		current = running
+	}
+	_, err := db.observer.query(seedingOfUUIDs(seed, current))
+	return d, err
 }
 
 func (d *driver) command() *command { return d.Current().Detail.(*command) }
@@ -95,9 +103,7 @@ func (d *driver) logIn(wall, monotonic time.Duration) (answer []byte, err error)
 	if answer, err = d.link.runUntilIdle(monotonic); err != nil {
 		return nil, err
 	}
-	const maxSeed = 1<<30 - 1
-	seeding := fmt.Sprintf("SET rand_seed1 = %d, rand_seed2 = %d", d.seed%maxSeed, d.seed>>32%maxSeed)
-	if _, err := d.link.exchange(wire.Query, wire.Command(wire.Query, seeding), monotonic); err != nil {
+	if _, err := d.link.exchange(wire.Query, wire.Command(wire.Query, seedingOfRand(d.seed)), monotonic); err != nil {
 		return nil, fmt.Errorf("logging in: %w: %q", err, answer)
 	}
 	rows, err := d.db.observer.queryf("SELECT ps_thread_id(%d)", d.link.id())

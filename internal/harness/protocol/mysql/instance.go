@@ -42,6 +42,8 @@ type instance struct {
 	stored []storedInput
 	// missingEngines holds, by table, those that the schema asks for and that the server has replaced with its default.
 	missingEngines map[string]string
+	// seedsUUIDs means that UUID() and UUID_SHORT() follow from the seed, and schemaDrawsUUIDs that the schema may call them.
+	seedsUUIDs, schemaDrawsUUIDs bool
 
 	// The remaining fields are about the current run.
 
@@ -68,7 +70,7 @@ func start(schema string, building bool) (sqldb.Instance, error) {
 }
 
 func (db *instance) load(schema string) (err error) {
-	if db.observer, err = connectAsRoot(db.server); err != nil {
+	if db.observer, err = connectAsRoot(db.server, 0); err != nil {
 		return err
 	}
 	if _, err := db.observer.query("CREATE FUNCTION locksim_report RETURNS INTEGER SONAME 'step.so'; CREATE DATABASE app; CREATE USER app;" +
@@ -77,10 +79,13 @@ func (db *instance) load(schema string) (err error) {
 		"SELECT count(*) FROM performance_schema.data_lock_waits"); err != nil {
 		return fmt.Errorf("want MySQL 8.4 or later: %w", err)
 	}
-	if db.anchor, err = connectAsRoot(db.server); err != nil {
+	if db.anchor, err = connectAsRoot(db.server, 0); err != nil {
 		return err
 	}
 	if err := db.beginRun(); err != nil {
+		return err
+	}
+	if err := db.seedSchema(schema); err != nil {
 		return err
 	}
 	if err := db.loadSchema(schema); err != nil {

@@ -16,12 +16,12 @@ const allowZeroDates = "SET sql_mode = replace(replace(@@sql_mode, 'NO_ZERO_IN_D
 // loadSchema runs each file in a session of its own, which begins in the database that the last has used.
 func (db *instance) loadSchema(schema string) error {
 	db.home = user
-	for _, file := range schemafile.Split(schema) {
-		loader, err := connectAsRoot(db.server)
+	for i, file := range schemafile.Split(schema) {
+		loader, err := connectAsRoot(db.server, seedOfFile(i))
 		if err != nil {
 			return err
 		}
-		if _, err := loader.query("USE " + quote(db.home) + "; " + allowZeroDates); err != nil {
+		if _, err := loader.query("USE " + quote(db.home) + "; " + allowZeroDates + "; " + seedingOfRand(seedOfFile(i))); err != nil {
 			return err
 		}
 		script := dialect.Statements(file.SQL)

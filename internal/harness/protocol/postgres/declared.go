@@ -128,7 +128,7 @@ var functions = &declared.List{
 			Reason: "they only describe the schema or a value"},
 		{Support: declared.Listed, Names: `pg_backend_pid, pg_blocking_pids, pg_lock_status, txid_*, pg_current_*, pg_snapshot_*,
 			pg_visible_in_snapshot, pg_xact_status, pg_last_*, pg_wal_lsn_diff, pg_stat_*, pg_control_*, pg_postmaster_start_time,
-			pg_conf_load_time, uuid_generate_v1*`,
+			pg_conf_load_time`,
 			Reason: "its value is the real server's, and differs between runs"},
 		{Support: declared.Untested, Names: "pg_terminate_backend, pg_cancel_backend",
 			Reason: "the process IDs that clients get at their login are not the real ones"},
@@ -205,6 +205,8 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: "the settings of the role *",
 			Reason: "a session logs in as another role; if it has this one in production, name that in PGUSER or DATABASE_URL with " +
 				"--env"},
+		{Support: declared.Listed, Names: unseededUUIDs,
+			Reason: "it does not use libuuid, so its values differ between runs; use Debian's or conda-forge's build"},
 		{Support: declared.Listed, Names: computedSetting,
 			Reason: "the server applies it, but it cannot be looked up in the list of settings"},
 		{Support: declared.Untested, Names: "ALTER SYSTEM SET *",

@@ -86,7 +86,7 @@ func withoutBodies(tokens sqltext.Tokens) (rest sqltext.Tokens) {
 
 // systemFunction matches the functions that can reach beyond the tables and the session.
 var systemFunction = regexp.MustCompile(
-	`^(pg_|txid_|dblink|uuid_generate_v1|lo(read|write|_(create?|from_bytea|get|put|open|unlink|import|export|truncate))$)`)
+	`^(pg_|txid_|dblink|lo(read|write|_(create?|from_bytea|get|put|open|unlink|import|export|truncate))$)`)
 
 // innerInputs returns the settings and functions, which the body of a routine may have too.
 func (s statement) innerInputs(tokens sqltext.Tokens) (found []input) {

@@ -94,7 +94,26 @@ type schemaInputs struct {
 
 func (db *instance) loadInputs() error {
 	rows, err := db.query(schemaInputQuery)
+	if err != nil {
+		return err
+	}
 	db.inputs = newSchemaInputs(rows)
+	return db.checkUUIDs()
+}
+
+const unseededUUIDs = "uuid-ossp in this build of PostgreSQL"
+
+// checkUUIDs tries whether the preloaded library is behind uuid-ossp, which can be built on three different ones.
+func (db *instance) checkUUIDs() error {
+	const nodeOfObserver = "a8397b1dcdaf" // SplitMix64 begins with this for the seed 0.
+	found, err := db.query("SELECT oid::regprocedure FROM pg_proc WHERE prosrc = 'uuid_generate_v1' AND probin LIKE '%uuid-ossp'")
+	if err != nil || len(found) == 0 {
+		return err
+	}
+	drawn, err := db.query("SELECT " + found[0][0])
+	if err == nil && !strings.HasSuffix(drawn[0][0], nodeOfObserver) {
+		db.inputs.always = append(db.inputs.always, input{behaviours, unseededUUIDs})
+	}
 	return err
 }
 

@@ -3,6 +3,7 @@ package sqldb
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -78,6 +79,8 @@ func (p *Product) ServerOf(w *sim.World) *Server {
 	var err error
 	finish := s.finish
 	if s.Building {
+		// Later runs begin with the rows that this one leaves, so they must not draw the same keys.
+		s.random = w.Stream(fmt.Sprintf("%s/building on %x", p.Name, crc32.ChecksumIEEE([]byte(s.Schema))))
 		finish = s.finishBuilding
 		s.db, err = instances.takeForBuilding(p, s.Setup)
 	} else {
