@@ -1,6 +1,7 @@
 package mysql
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
@@ -38,4 +39,15 @@ func TestThreadGetsTurnsWhileItHoldsUpTheObserver(t *testing.T) {
 	require.NoError(t, err)
 	require.False(t, turn.Blocked)
 	require.Equal(t, []byte{1, 2, 3}, turn.Output)
+}
+
+func TestLongQueueForARowIsNoCycle(t *testing.T) {
+	var edges [][]string
+	for waiter := range 65 {
+		for ahead := range waiter {
+			edges = append(edges, []string{strconv.Itoa(waiter), strconv.Itoa(ahead)})
+		}
+	}
+	require.False(t, waitsFor(edges, "64", "64", map[string]bool{}))
+	require.True(t, waitsFor(append(edges, []string{"0", "64"}), "64", "64", map[string]bool{}))
 }

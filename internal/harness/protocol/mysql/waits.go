@@ -66,7 +66,7 @@ func (d *driver) awaitedRowLock() (string, error) {
 			return "", err
 		}
 		// InnoDB follows only one blocker of each waiter. It sees a cycle through another when the first is gone.
-		if searched || !waitsFor(edges, edges[own][0], edges[own][0], len(edges)) {
+		if searched || !waitsFor(edges, edges[own][0], edges[own][0], map[string]bool{}) {
 			return edges[own][2], nil
 		}
 		if err := d.db.searchDeadlocks(); err != nil {
@@ -98,10 +98,12 @@ func (db *instance) searchDeadlocks() error {
 	return errStuck
 }
 
-// waitsFor reports whether one transaction waits for another, through a limited number of others.
-func waitsFor(edges [][]string, waiter, holder string, limit int) bool {
-	return limit > 0 && slices.ContainsFunc(edges, func(edge []string) bool {
-		return edge[0] == waiter && (edge[1] == holder || waitsFor(edges, edge[1], holder, limit-1))
+// waitsFor reports whether one transaction waits for another, through others that are not yet visited. Each waiter for a row
+// has an edge to all before it, so the number of paths is exponential.
+func waitsFor(edges [][]string, waiter, holder string, visited map[string]bool) bool {
+	visited[waiter] = true
+	return slices.ContainsFunc(edges, func(edge []string) bool {
+		return edge[0] == waiter && (edge[1] == holder || !visited[edge[1]] && waitsFor(edges, edge[1], holder, visited))
 	})
 }
 
