@@ -43,10 +43,10 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 		p.addLockFreeFaults()
 		p.describeSparedReplicas(report)
 		p.addResourceFailovers(report)
-		return p.experiments
+		return append(p.experiments, t.FullPool()...)
 	}
 	if t.Share == discover.LikeliestFaults {
-		return slices.Concat(t.Likeliest(), t.serverErrors())
+		return slices.Concat(t.Likeliest(), t.serverErrors(), t.FullPool())
 	}
 	places := t.soloPlaces()
 	p.addContention(places)
@@ -84,7 +84,7 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 	p.addSameProcess(places)
 	p.addStartUp()
 	p.addFailedStartUp()
-	return p.experiments
+	return append(p.experiments, t.FullPool()...)
 }
 
 // addContention lets rivals arrive at each request for the lock, and at both ends of a hold, without a fault. The
