@@ -34,7 +34,8 @@ func TestGeneratedValuesFollowFromTheSeed(t *testing.T) {
 		s.try("%s", insert)
 		p.Sleep(time.Second)
 		for _, source := range sources {
-			drawn[source] = strings.Fields(s.try("SELECT group_concat(value ORDER BY value SEPARATOR ' ') FROM drawn WHERE source = '%s'", source))
+			const query = "SELECT group_concat(value ORDER BY value SEPARATOR ' ') FROM drawn WHERE source = '%s'"
+			drawn[source] = strings.Fields(s.try(query, source))
 		}
 	})}
 	draw := func(target runner.Target, seed uint64) map[string][]string {
