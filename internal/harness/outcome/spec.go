@@ -42,6 +42,9 @@ func (s *Scope) IsService(program string) bool { return s.Serves && !slices.Cont
 
 // Step identifies a request by its code and its target, since one line may serve several purposes. The request must have an effect.
 func Step(q *evidence.Request) string {
+	if len(q.Scans) > 0 && len(q.Caller.Stack) > 0 { // A statement names its table, and its rows depend on the data.
+		return q.Signature()
+	}
 	// Whether a row with a name and a time is taken for a lease depends on what else a run has done with it.
 	isCertain := func(e evidence.Effect) bool {
 		return e.Claim == nil || e.Claim.Traits.Expiry != evidence.StoredTimestamp

@@ -17,6 +17,9 @@ func (p *collector) addStartUp() {
 	if !p.SharesBoots() || len(p.Preparation.Shared) > 0 { // A preparation follows the boots.
 		return
 	}
+	if !rival.Processes[0].Listened.Happened() { // A job boots in every run.
+		return
+	}
 	// A start-up that clears stale locks may look for them at any time until it is ready.
 	length := rival.Processes[0].Listened.At - p.Program.After - runner.SecondBoot + process.WarmUp
 	acquiring := hold.From.At - p.Program.After - p.TriggerDelay - p.Solo.Case.Starts[0]

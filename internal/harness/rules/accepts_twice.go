@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
 	"locksim/internal/harness/judge"
 	"locksim/internal/harness/outcome"
@@ -25,10 +26,19 @@ func explainDoubleAcceptance(run *judge.Run, n judge.NotSerializable) *Violation
 		return nil
 	}
 	name := names(n.Comparison)
-	v := explainRace(run, n, fmt.Sprintf("%s and %s both succeed. One after the other, the second is refused.",
-		name(n.Conflict.Change.Operation), name(n.Conflict.Act.Operation)))
+	v := explainRace(run, n, fmt.Sprintf("%s and %s both succeed. One after the other, the second %s.",
+		name(n.Conflict.Change.Operation), name(n.Conflict.Act.Operation), fateOfSecond(n)))
 	if v.Request == n.Conflict.Act.Request && v.Related == n.Conflict.Check.Request { // The check has let it pass.
 		v.Request, v.Related, v.Relation = v.Related, v.Request, "the write"
 	}
 	return v
+}
+
+// fateOfSecond does not call it a refusal if all answer alike in series, as with an idempotent request.
+func fateOfSecond(n judge.NotSerializable) string {
+	answers := n.Expected[0].Answers
+	if len(answers) > 1 && !slices.ContainsFunc(answers, func(a outcome.Answer) bool { return a.Text != answers[0].Text }) {
+		return "has no effect"
+	}
+	return "is refused"
 }

@@ -128,7 +128,8 @@ var behaviours = &declared.List{
 			Reason: "the model lacks most commands that are not above, such as functions, hash field TTLs and HRANDFIELD, " +
 				"and Lua's struct and redis.setresp"},
 		{Support: declared.Listed, Names: noNotifications,
-			Reason: "the program turns them on or subscribes to them, but none is sent, so their handlers never run"},
+			Reason: "the program turns them on or subscribes to them, but none is sent, so their handlers never run",
+			Faults: evidence.Races, Assumption: "no handler of a keyspace notification races"},
 		{Support: declared.Refused, Names: watchedKey, Reason: "the program may be waiting for its lock"},
 		{Support: declared.Listed, Names: partialReplication, Reason: "every write of a script is replicated and persisted",
 			Faults: evidence.Crashes},
