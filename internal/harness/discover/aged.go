@@ -83,7 +83,7 @@ func (d *agedDiscovery) findLateWork(all []aging) (found []lateWork) {
 	for i, a := range all {
 		for _, turn := range turns[i] {
 			switch old := turn.old; {
-			case !old.isTelling():
+			case !old.isTelling() || !turn.young.IsWhole():
 				limits = append(limits, turn.young.age())
 			case !old.conduct.Exceeds(turn.young.conduct):
 			case len(a.scene.Operations) > 1 || old.conduct.Novelty(turn.young.conduct, d.conductIn(a.Alone)) != nil:
@@ -119,7 +119,7 @@ func (d *agedDiscovery) addRaces(p *Profile, x lateWork) {
 	if novelty != nil {
 		d.report.AddGap(runner.Gap{What: "faults in code that runs only once data has aged", Output: []string{novelty.Text},
 			Reason: "that code is only interleaved; to test it in full, seed data that has expired",
-			Faults: evidence.Interruptions, Assumption: "no fault hits the handling of expired data"})
+			Faults: disruptions, Assumption: "no fault hits the handling of expired data"})
 	}
 	var serials []*runner.Run
 	add := func(first aging, scene aged, second Operation) {

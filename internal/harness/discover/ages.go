@@ -84,9 +84,9 @@ func (d *discovery) turningPoints(a aging) []turningPoint {
 	var search func(from, to int, young, old aged) []turningPoint
 	search = func(from, to int, young, old aged) []turningPoint {
 		switch {
-		case !young.isTelling(), old.isTelling() && young.conduct.Equal(old.conduct):
+		case from > 0 && !young.IsWhole(), old.IsWhole() && young.isTelling() == old.isTelling() && young.conduct.Equal(old.conduct):
 			return nil
-		case to == from+1:
+		case to == from+1, !young.IsWhole():
 			return []turningPoint{{young, old}}
 		}
 		middle := (from + to) / 2

@@ -108,7 +108,14 @@ func TestDataOfAnEarlierCallerAges(t *testing.T) {
 		return numberIn(p.Redis("INCR", "coins")) > 0
 	}
 	testWith(t, experiment.Everyday, func(p proc) { claimBonus(p) }).requireAged(t, "aged, here by 144 h")
-	testWith(t, experiment.Everyday, answering(claimBonus), requesting("POST /a")).requireAged(t, "aged, here by 144 h")
+	for _, refusal := range []int{http.StatusTooManyRequests, http.StatusForbidden} {
+		testRoute(t, "POST /a", func(p proc) int {
+			if !claimBonus(p) {
+				return refusal
+			}
+			return http.StatusOK
+		}, pendingOrder).requireAged(t, "aged, here by 144 h")
+	}
 	testWith(t, experiment.Everyday, func(p proc) { underLock(p, "user", func() bool { return claimBonus(p) }) }).requireClean(t)
 }
 

@@ -67,7 +67,13 @@ func explainLostRace(run *judge.Run, n judge.NotSerializable) *Violation {
 	if v.Fix == "" && len(x.Act.Request.Scans) == 0 {
 		v.Fix = fixAtomically
 	}
+	v.Fix = cmp.Or(v.Fix, fixesByServer[x.Act.Request.Server])
 	return v
+}
+
+// fixesByServer holds the advice for the databases without SQL.
+var fixesByServer = map[string]string{
+	"mongodb": "read under the lock or in a transaction, use $inc, or put what was read into the update's filter and check matchedCount.",
 }
 
 // marksRepeatedWork reports whether an update only stores what its rival has, after an effect that both have had. No guard on
@@ -144,7 +150,7 @@ func explainLostUpdate(run *judge.Run, u judge.LostUpdate) *Violation {
 
 func describeUpdate(run *judge.Run, u judge.LostUpdate) *Violation {
 	write, client := u.Request, u.Request.Client
-	v := &Violation{Request: write, Related: u.Read, Relation: "the read", Keys: []string{u.Key}}
+	v := &Violation{Request: write, Related: u.Read, Relation: "the read", Keys: []string{u.Key}, Fix: fixesByServer[write.Server]}
 	other := "another client"
 	if u.Basis == nil {
 		v.Fix = fixAtomically

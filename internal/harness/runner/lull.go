@@ -11,10 +11,11 @@ import (
 	"locksim/internal/harness/process"
 )
 
-// Lull is a long time without operations, in which data ages. Its fields are start times. The zero value is no lull.
+// Lull is a long time without operations, in which data ages. The zero value is no lull.
 type Lull struct {
+	// From and To are start times, like those of a case.
 	From, To time.Duration
-	// Deadline is a moment shortly after it from which an operation finds some data expired, or 0.
+	// Deadline is a start time shortly after it from which an operation finds some data expired, or 0.
 	Deadline time.Duration `json:",omitempty"`
 	// Oversleep is how much longer it lasts for c1, which shifts that copy's timers.
 	Oversleep time.Duration `json:",omitempty"`
