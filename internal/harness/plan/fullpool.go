@@ -175,6 +175,11 @@ func (w *tester) poolCase(last *evidence.Exchange) (c runner.Case, longest time.
 	return c, longest
 }
 
+// shareOneConnection reports whether all steps like some one come on its connection.
+func (all sqlSteps) shareOneConnection(s *sqlStep) bool {
+	return !slices.ContainsFunc(all, func(other *sqlStep) bool { return other.Shape == s.Shape && other.Connected != s.Connected })
+}
+
 // firstMixUp leaves out the statements that look mixed up even alone.
 func (all sqlSteps) firstMixUp(alone sqlSteps) *sqlStep {
 	for _, s := range all {
@@ -217,6 +222,12 @@ func (w *tester) fillPool(alone sqlSteps, last *evidence.Exchange) {
 	r := w.observeCrowd(c, alone, last)
 	crowd, contention := sqlStepsOf(r), []string{experiment.Contention.Test.ID}
 	if s := crowd.firstMixUp(alone); s != nil && !r.IsDistorted() {
+		if !s.begins() && crowd.shareOneConnection(s) { // Two callers do so too, and their outcome is judged.
+			w.report.AddGap(runner.Gap{What: "mutual exclusion within one copy", Output: []string{s.String()}, Faults: contention,
+				Reason:     "all its requests use one connection, on which a session lock is granted again; give each request its own",
+				Assumption: "the requests of one copy may share the lock"})
+			return
+		}
 		what, extent := "session locks", "from the acquire to the release"
 		if s.begins() {
 			what, extent = "transactions", "for the whole transaction, and end that on every path"

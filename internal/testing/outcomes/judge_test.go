@@ -58,6 +58,7 @@ func TestSessionLockThatAnErrorLeavesBehind(t *testing.T) {
 	require.Contains(t, found.Detail, "c1 still holds advisory-lock:7")
 	twin := simruntest.Result(t, service)
 	require.Equal(t, testreport.Pass, twin.Status, simruntest.Describe(twin))
+	require.Contains(t, simruntest.Describe(twin), "mutual exclusion within one copy")
 }
 
 func TestRowLockThatBlocksItsOwner(t *testing.T) {
