@@ -183,7 +183,7 @@ func New(report *findings.Report, o Options) *Result {
 	} else if report.Recovery > 0 {
 		r.recovery = "A dead holder blocks the next client for at most " + rules.Duration(report.Recovery) + "."
 		if r.count(func(f *Finding) bool { return f.fails() && f.Verdict != judge.Damage }) > 0 {
-			r.recovery = strings.TrimSuffix(r.recovery, ".") + ", unless a bug prolongs that."
+			r.recovery = strings.TrimSuffix(r.recovery, ".") + ", unless a bug extends that."
 		}
 	}
 	if o.RequireDataSafe {
