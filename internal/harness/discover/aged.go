@@ -31,6 +31,9 @@ type agedDiscovery struct {
 	ages []time.Duration
 	// periods holds that of each step which a timer keeps taking.
 	periods map[string]time.Duration
+	// jobs holds the first request of each rarer timer that an idle copy has, and watched is how long that was waited for.
+	jobs    []*evidence.Request
+	watched time.Duration
 	// ofTimers holds the serial runs with a round of a timer.
 	ofTimers []*runner.Run
 	// paired is the set of the pairs of operations that have their races, with the work of each.
@@ -43,11 +46,12 @@ func (d *discovery) studyAges() (profiles []*Profile) {
 	later.Profile = d.snapshot()
 	later.Once = nil // What happens once may happen again next month.
 	scenes := append([]*Profile{d.Profile}, d.wholeScenes...)
-	var all []aging
+	var all, besideTimers []aging
+	writes := func(t *outcome.Trace) bool { return t.MayAge() || t.ConductOf(t.Operations).Writes() }
 	for _, scene := range scenes {
-		all = append(all, d.agingsOf(scene)...)
+		all, besideTimers = append(all, d.agingsOf(scene, (*outcome.Trace).MayAge)...), append(besideTimers, d.agingsOf(scene, writes)...)
 	}
-	besideTimers := slices.Concat(all, d.hesitations())
+	besideTimers = append(besideTimers, d.hesitations()...)
 	for _, s := range later.findSweeps(besideTimers) {
 		later.addSweepRaces(s, besideTimers)
 	}

@@ -117,7 +117,7 @@ func bisect(young, old, distance time.Duration, isOld func(age time.Duration) bo
 
 // agingsOf returns the operations of a scene, each after the set-up and after each operation that leaves something to age.
 // The scenes of a collection have such preparations already.
-func (d *discovery) agingsOf(scene *Profile) (all []aging) {
+func (d *discovery) agingsOf(scene *Profile, mayAge func(*outcome.Trace) bool) (all []aging) {
 	hasData := len(d.Setup)+len(d.Databases())+d.Program.Prelude+len(scene.Preparation.Shared) > 0
 	for _, o := range scene.Operations {
 		if !scene.CanRepeat(o) {
@@ -128,7 +128,7 @@ func (d *discovery) agingsOf(scene *Profile) (all []aging) {
 		}
 		for _, earlier := range scene.Operations {
 			precedes := o.Is(earlier) || d.Collection == nil && o.Meets(earlier)
-			if precedes && scene.CanRepeat(earlier) && d.Baseline.Spec.Trace(earlier.Alone.Log).MayAge() {
+			if precedes && scene.CanRepeat(earlier) && mayAge(d.Baseline.Spec.Trace(earlier.Alone.Log)) {
 				all = append(all, aging{scene: scene, earlier: &earlier, Operation: o})
 			}
 		}

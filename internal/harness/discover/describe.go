@@ -166,9 +166,11 @@ func (d *discovery) mayLoseUpdate(names []string) bool {
 	})
 }
 
+const idleWork = "work that begins after an idle time"
+
 func (d *discovery) describeExit() {
 	if d.Program.Idle > 0 {
-		d.report.AddGap(runner.Gap{What: "work that begins after an idle time",
+		d.report.AddGap(runner.Gap{What: idleWork,
 			Reason: "a copy is stopped once it has had nothing to do for " + rules.Duration(d.Program.Idle)})
 	}
 	if p := d.Solo.Processes[0]; p.Exit.Code != 0 {

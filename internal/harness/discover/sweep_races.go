@@ -19,8 +19,12 @@ type SweepRace struct {
 
 // addSweepRaces adds the races of a sweep with itself, and with the operations of some agings.
 func (d *agedDiscovery) addSweepRaces(s sweep, all []aging) {
-	if d.isNew(s.lull.Timer.Opener, s.write.Signature()) {
-		d.raceWithItself(s)
+	twice, firesTwice := s, true
+	if s.lull.Timer.IsTimeout() {
+		twice, firesTwice = d.withTwin(s)
+	}
+	if firesTwice && d.isNew(s.lull.Timer.Opener, s.write.Signature()) {
+		d.raceWithItself(twice)
 	}
 	for _, a := range all {
 		switch {
@@ -38,6 +42,12 @@ func (d *agedDiscovery) raceWithItself(s sweep) {
 		d.report.AddGap(SweepGap(s.write, "the rounds of two copies cannot be kept apart"))
 		return
 	}
+	trace := d.Baseline.Spec.Trace(inSeries.Log)
+	if again := trace.RoundOf(runner.ClientName(0)); again != nil && s.lull.Timer.Tick > 0 && trace.ConductOf(outcome.Order{again}).Work() != "" {
+		d.report.AddGap(runner.Gap{What: "whether a scheduled job may run in every copy", Output: []string{s.write.Text},
+			Reason: "a second copy repeats its work even if the two do not overlap; test the job by itself with --once",
+			Faults: evidence.Races, Assumption: "a scheduled job may run twice"})
+	}
 	c := inSeries.Case
 	c.Lull.Timer.Wakes[0] = c.Lull.Timer.Wakes[sweeper]
 	d.ofTimers, d.sweeps[s.start.scene] = append(d.ofTimers, inSeries), append(d.sweeps[s.start.scene], SweepRace{s.write, c})
@@ -52,8 +62,8 @@ func (d *discovery) isSerial(r *runner.Run) bool {
 func (d *agedDiscovery) raceWithRequest(s sweep, a aging) {
 	steps, timer := a.StepsOn(0), &s.lull.Timer
 	probe := d.observeTimer(a, s.lull, steps)
-	if own := ownOperations(d.Baseline.Spec.Trace(probe.Log)); len(own) > len(a.begun) {
-		timer.Lead = own[len(a.begun)].Exchange.Sent.At - s.lull.To
+	if i := slices.IndexFunc(probe.Exchanges, func(x *evidence.Exchange) bool { return x.Sent.At > timer.Bedtime }); i >= 0 {
+		timer.Lead = probe.Exchanges[i].Sent.At - s.lull.To
 	}
 	s.lull.To = timer.From - timer.Lead - time.Duration(len(steps))*timer.Slot
 	first, second := d.observeTimer(a, s.lull, steps, runner.RoundOn(sweeper)), d.observeTimer(a, s.lull, runner.RoundOn(sweeper), steps)
@@ -61,7 +71,7 @@ func (d *agedDiscovery) raceWithRequest(s sweep, a aging) {
 		d.report.AddGap(SweepGap(s.write, "by then a login has expired, or it fires too often to be kept apart from a request"))
 		return
 	}
-	young, old, swept := d.observeAged(a, 0).conduct, d.conductIn(first), d.conductIn(second)
+	young, old, swept := d.youngConduct(s, a), d.conductIn(first), d.conductIn(second)
 	if !d.isNew(timer.Opener, s.write.Signature(), a.Positions, young.Work(), old.Work(), swept.Work(), a.scene.Preparation) {
 		return
 	}
@@ -74,8 +84,25 @@ func (d *agedDiscovery) raceWithRequest(s sweep, a aging) {
 	}
 }
 
+const missedDeadline = "it could not be made to fire at the deadline of a request"
+
+// youngConduct returns what c1 does for an aging without a wait.
+func (d *agedDiscovery) youngConduct(s sweep, a aging) outcome.Conduct {
+	r := d.observeAged(a, 0)
+	if !s.lull.Timer.Detour {
+		return r.conduct
+	}
+	trace := d.Baseline.Spec.Trace(r.Log)
+	own := ownOperations(trace)
+	return trace.ConductOf(own[min(len(own), len(a.begun)):])
+}
+
 // raceAtDeadline lets a request come just before it behaves as it does on old data, and the round just after that.
 func (d *agedDiscovery) raceAtDeadline(s sweep, a aging, old outcome.Conduct) {
+	if s.lull.Timer.Tick > 0 {
+		d.report.AddGap(SweepGap(s.write, missedDeadline))
+		return
+	}
 	steps, slot := a.StepsOn(0), s.lull.Timer.Slot
 	isInTime := func(lull runner.Lull) bool { return d.conductIn(d.observeTimer(a, lull, steps)).Outdoes(old) }
 	inTime, late := bisect(0, s.lull.Length(), slot, func(age time.Duration) bool {
@@ -85,6 +112,9 @@ func (d *agedDiscovery) raceAtDeadline(s sweep, a aging, old outcome.Conduct) {
 	})
 	s.lull.To, s.lull.Deadline = s.lull.From+inTime, s.lull.From+late+time.Duration(len(steps))*slot
 	x := d.roundAtDeadline(s)
+	if s.lull.Timer.IsTimeout() && inTime > 0 && d.isSerial(x.run) && (x.round == nil || waitForRound(x.lull) > promptRound) {
+		return // The program leaves a grace period.
+	}
 	if x.works && waitForRound(x.lull) > promptRound {
 		if moved := d.withDeadlineAtTick(s, x.lull); moved.round != nil && isInTime(moved.lull) { // The set-up's data stays as old.
 			x = moved
@@ -92,7 +122,7 @@ func (d *agedDiscovery) raceAtDeadline(s sweep, a aging, old outcome.Conduct) {
 	}
 	switch {
 	case x.round == nil || x.works && inTime == 0:
-		d.report.AddGap(SweepGap(s.write, "it could not be made to fire at the deadline of a request"))
+		d.report.AddGap(SweepGap(s.write, missedDeadline))
 	case x.works: // Otherwise the program leaves a grace period.
 		c := a.scene.Series.WithTimer(x.lull, a.earlierSteps(), slices.Concat(steps, runner.RoundOn(sweeper)))
 		d.sweeps[a.scene] = append(d.sweeps[a.scene], SweepRace{s.write, c})

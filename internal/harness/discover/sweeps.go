@@ -42,10 +42,25 @@ func (d *agedDiscovery) findSweeps(all []aging) (sweeps []sweep) {
 		return nil
 	}
 	ofHandlers := stepsOfHandlers(slices.Concat(d.samples.Solo, d.samples.Serial)...)
-	d.learnSlowTimers(starts[0].scene, ofHandlers)
-	if len(scope.Background) == 0 {
-		return nil
+	d.jobs = d.learnSlowTimers(starts[0].scene, ofHandlers)
+	if len(scope.Background) > 0 {
+		sweeps = d.sweepsOfPolls(starts, ofHandlers)
 	}
+	for _, opener := range d.jobs {
+		if !scope.InBackground(opener) { // Otherwise it is a later part of some round.
+			sweeps = append(sweeps, d.sweepsOfJob(opener, starts, ofHandlers)...)
+		}
+	}
+	timeouts := d.reach()
+	if len(d.periods)+len(d.jobs) > 0 { // A scheduler may go through each second of the pause.
+		timeouts = min(timeouts, 2*longestPeriod)
+	}
+	d.describeWatch(timeouts)
+	return append(sweeps, d.sweepsOfTimeouts(starts, timeouts, ofHandlers)...)
+}
+
+// sweepsOfPolls returns those of the timers that keep firing.
+func (d *agedDiscovery) sweepsOfPolls(starts []aging, ofHandlers map[string]bool) (sweeps []sweep) {
 	d.limitAges(starts[0])
 	oldest := slices.Max(d.ages)
 	for _, age := range slices.Compact([]time.Duration{min(sweepAge, oldest), min(lateSweepAge, oldest)}) {
@@ -91,14 +106,27 @@ func (d *agedDiscovery) sweepsIn(r *runner.Run, start aging, ofHandlers map[stri
 	idle := outcome.Scope{Background: maps.Clone(d.Baseline.Spec.Background)}
 	maps.DeleteFunc(idle.Background, func(step string, _ bool) bool { return d.ofSweeps[step] })
 	tried := map[string]bool{}
-	for _, write := range d.learnSweeping(r, ofHandlers) {
+	isOfJob := func(q *evidence.Request) bool {
+		opens := func(job *evidence.Request) bool { return job.Signature() == outcome.FirstOfBurst(r.Log, q).Signature() }
+		return slices.ContainsFunc(d.jobs, opens) && idle.OpenerOf(r.Log, q) == nil
+	}
+	for _, write := range d.learnSweeping(slices.DeleteFunc(afterWaking(r), isOfJob), ofHandlers) {
 		if tried[write.Signature()] {
 			continue
 		}
 		tried[write.Signature()] = true
-		if opener := idle.OpenerOf(r.Log, write); opener == nil {
+		opener := idle.OpenerOf(r.Log, write)
+		if opener == nil {
 			d.report.AddGap(SweepGap(write, "it is not known which poll leads to this write"))
-		} else if s, round := d.earliestSweep(sweep{start: start, write: write}, r, opener); round != nil {
+			continue
+		}
+		period := d.periods[outcome.Step(opener)]
+		lullOf := func(age time.Duration) runner.Lull {
+			lull := start.lullForTimer(age, watchFor(period))
+			lull.Timer.Bedtime = bedtimeIn(r, opener)
+			return lull
+		}
+		if s, round := d.earliestSweep(sweep{start: start, write: write, period: period}, opener, r.Case.Lull.Length(), lullOf); round != nil {
 			sweeps = append(sweeps, s)
 			for _, q := range round.Requests {
 				tried[q.Signature()] = tried[q.Signature()] || q.Has(evidence.Write)
@@ -106,6 +134,10 @@ func (d *agedDiscovery) sweepsIn(r *runner.Run, start aging, ofHandlers map[stri
 		}
 	}
 	return sweeps
+}
+
+func afterWaking(r *runner.Run) []*evidence.Request {
+	return slices.DeleteFunc(slices.Clone(r.Requests), func(q *evidence.Request) bool { return q.Sent.At < r.Case.Lull.Timer.Wakes[sweeper] })
 }
 
 // describeUnracedSweep lists what [discovery.learnEarlySweep] has taken out of the operations, for a test that races no timer.
@@ -159,22 +191,29 @@ func stepsOfHandlers(logs ...*evidence.Log) map[string]bool {
 	return steps
 }
 
-// learnSweeping returns the calls, and the writes of the operations' data, that a run has only after its lull.
-func (d *agedDiscovery) learnSweeping(r *runner.Run, ofHandlers map[string]bool) (writes []*evidence.Request) {
-	spec := &d.Baseline.Spec
-	for _, q := range r.Requests {
-		sweeps := q.Sent.At >= r.Case.Lull.Timer.Wakes[sweeper] && !spec.IsRelayed(q) && d.learnSweepStep(q, ofHandlers)
-		if sweeps && (spec.MeetsOperations(q) || q.HasOn(outcome.IsExternal, evidence.Write)) {
+// learnSweeping takes note of some requests that a timer sends after a lull, and returns those that are its work.
+func (d *agedDiscovery) learnSweeping(requests []*evidence.Request, ofHandlers map[string]bool) (writes []*evidence.Request) {
+	for _, q := range requests {
+		if !d.Baseline.Spec.IsRelayed(q) {
+			d.learnSweepStep(q, ofHandlers)
+		}
+		if d.isWorkOfTimer(q) {
 			writes = append(writes, q)
 		}
 	}
 	return writes
 }
 
-// learnSweepStep takes note of a request that a timer sends once data has aged, and reports whether it writes only then.
-func (d *discovery) learnSweepStep(q *evidence.Request, ofHandlers map[string]bool) (sweeps bool) {
+// isWorkOfTimer reports whether a request is a call, or a write of the operations' data, that no usual run has.
+func (d *discovery) isWorkOfTimer(q *evidence.Request) bool {
+	spec := &d.Baseline.Spec
+	return d.isWriteOnDemand(q) && !spec.IsRelayed(q) && (spec.MeetsOperations(q) || q.HasOn(outcome.IsExternal, evidence.Write))
+}
+
+// learnSweepStep takes note of a request that a timer sends once data has aged.
+func (d *discovery) learnSweepStep(q *evidence.Request, ofHandlers map[string]bool) {
 	if len(q.Effects) == 0 {
-		return false
+		return
 	}
 	scope, step := &d.Baseline.Spec.Scope, outcome.Step(q)
 	if !scope.Background[step] && !ofHandlers[step] {
@@ -183,27 +222,32 @@ func (d *discovery) learnSweepStep(q *evidence.Request, ofHandlers map[string]bo
 	if d.isWriteOnDemand(q) {
 		scope.Sweeping[step] = true
 	}
-	return d.isWriteOnDemand(q)
 }
+
+// lullMaker returns the lull in which data gets to some age.
+type lullMaker func(age time.Duration) runner.Lull
 
 // earliestSweep completes a sweep with the shortest lull that gives it work, so that logins are still valid. It also returns
 // that round, or nil if there is none.
-func (d *agedDiscovery) earliestSweep(s sweep, seen *runner.Run, opener *evidence.Request) (sweep, *outcome.Operation) {
-	oldest := seen.Case.Lull.Length()
-	s.period = d.periods[outcome.Step(opener)]
+func (d *agedDiscovery) earliestSweep(s sweep, opener *evidence.Request, oldest time.Duration, at lullMaker) (sweep, *outcome.Operation) {
 	for _, age := range append(agesBelow(oldest)[1:], oldest) {
-		s.lull = s.start.lullForTimer(age, watchFor(s.period))
-		s.lull.Timer.Opener, s.lull.Timer.Bedtime = opener.Origin(), bedtimeIn(seen, opener)
-		if x := d.observeRound(s, s.lull); x.works {
-			d.samples.Aged = append(d.samples.Aged, outcome.Pair{First: cmp.Or(s.start.earlier, &s.start.Operation).Alone.Log, Again: x.run.Log})
-			d.ofTimers, s.lull = append(d.ofTimers, x.run), x.lull
-			d.report.AddGap(agedFaultsGap(s.write))
-			d.describeCompounds(x.run, x.round.Requests)
-			return s, x.round
+		lull := at(age)
+		lull.Timer.Opener = opener.Origin()
+		if x := d.observeRound(s, lull); x.works {
+			return d.adoptRound(s, x), x.round
 		}
 	}
 	d.report.AddGap(SweepGap(s.write, "its first round after a long wait does not do this, or another timer gets in its way"))
 	return s, nil
+}
+
+// adoptRound completes a sweep with a round that does its work, and adds that to the serial runs.
+func (d *agedDiscovery) adoptRound(s sweep, x soloRound) sweep {
+	d.samples.Aged = append(d.samples.Aged, outcome.Pair{First: cmp.Or(s.start.earlier, &s.start.Operation).Alone.Log, Again: x.run.Log})
+	d.ofTimers, s.lull = append(d.ofTimers, x.run), x.lull
+	d.report.AddGap(agedFaultsGap(s.write))
+	d.describeCompounds(x.run, x.round.Requests)
+	return s
 }
 
 // bedtimeIn returns a time shortly after a round of c1, if a run has one in time. That leaves it the longest for a request.

@@ -38,6 +38,24 @@ func (s *Scope) OpenerOf(log *evidence.Log, write *evidence.Request) (opener *ev
 	return opener
 }
 
+// FirstOfBurst returns the first request with an effect that the actor of another has sent since it last waited for a timer.
+func FirstOfBurst(log *evidence.Log, last *evidence.Request) *evidence.Request {
+	first, next := last, last
+	for _, q := range slices.Backward(log.Requests[:slices.Index(log.Requests, last)]) {
+		if !log.Continues(last, q) {
+			continue
+		}
+		if !followsAtOnce(next, q) {
+			break
+		}
+		next = q
+		if len(q.Effects) > 0 {
+			first = q
+		}
+	}
+	return first
+}
+
 // findRounds adds an operation for the first round of each copy that is woken for one. It returns the operation
 // of each request of the timer, which is nil in any other round.
 func (t *Trace) findRounds() map[*evidence.Request]*Operation {
@@ -61,11 +79,13 @@ func (t *Trace) findRounds() map[*evidence.Request]*Operation {
 	return owners
 }
 
-// roundsOf returns the requests of each round of a client's timer. One that waits for a lock may begin several times.
+// roundsOf returns the requests of each round of a client's timer. One that waits for a lock may begin several times,
+// and timeouts that fire together are one.
 func (t *Trace) roundsOf(client string) (rounds [][]*evidence.Request) {
 	for _, q := range keep(t.log.Requests, func(q *evidence.Request) bool { return q.Client == client }) {
 		opens, n := q.Origin() == t.log.Opener, len(rounds)-1
-		if n >= 0 && t.log.Continues(q, rounds[n][0]) {
+		leadsToIt := func(first *evidence.Request) bool { return first.Origin() == t.log.Opener && t.log.Continues(q, first) }
+		if n >= 0 && (slices.ContainsFunc(rounds[n], leadsToIt) || opens && followsAtOnce(q, rounds[n][0])) {
 			previous, x := rounds[n][len(rounds[n])-1], t.log.ExchangeAt(client, q.Sent)
 			retries := previous.Origin() == t.log.Opener && previous.UsesLock(t.spec.Locks.Match) && len(previous.Scans) == 0 &&
 				!previous.Has(evidence.Grant, evidence.Renew)

@@ -23,6 +23,7 @@ const maxBody = 200
 type exchange struct {
 	*evidence.Exchange
 	visitor  *visitor
+	server   *host
 	template httpfile.Template
 	request  *http.Request
 	inbox    protocol.Inbox
@@ -119,12 +120,12 @@ func (x *exchange) end() {
 	if x.over {
 		return
 	}
-	v, h := x.visitor, x.visitor.host
+	v, h := x.visitor, x.server
 	x.over, x.Answered = true, cmp.Or(x.Answered, h.now())
 	h.after(thinkTime/2, func() { x.inbox.Err = io.EOF })
 	x.Cookies = v.session.Receive(x.Position, x.template, x.request.URL.EscapedPath(), x.response, v.clock())
 	if len(x.Cookies) > 0 && x.mayBeLogin() {
 		x.Login = true
 	}
-	v.proceed(x.Failed())
+	v.proceed(h, x.Failed())
 }

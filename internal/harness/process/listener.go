@@ -39,6 +39,7 @@ func (h *host) Listen(address string) guest.Listener {
 	if h.listeners = append(h.listeners, l); !slices.Contains(h.record.Listeners, l.name) {
 		h.record.Listeners = append(h.record.Listeners, l.name)
 	}
+	h.joinServices()
 	h.visitors.noteListener()
 	return l
 }

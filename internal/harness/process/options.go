@@ -66,6 +66,9 @@ type Options struct {
 	HoldBacks []HoldBack
 	// Listener is the port or Unix socket for the requests whose Host header names no port. Empty stands for the first.
 	Listener string
+	// Detour names the client that gets those requests instead, until the time DetourUntil of the run.
+	Detour      string
+	DetourUntil time.Duration
 	// Again is how much later a second client sends the same requests to the same process, or 0 for never.
 	Again time.Duration
 	// Revisits holds the times of the run at which a client sends the requests once more.
@@ -83,6 +86,8 @@ type Options struct {
 	Idle time.Duration
 	// KeepsTicks lets no idle service oversleep the likely ticks of a scheduler, which may skip those that it is late for.
 	KeepsTicks bool
+	// Punctual lets it oversleep no timer at all.
+	Punctual bool
 
 	// Replaces names a client. The process starts when that has ended, and has its host name.
 	Replaces string
@@ -130,16 +135,18 @@ func (o *Options) switches() map[string]*bool {
 	return map[string]*bool{
 		"unmarked": &o.Unmarked, "careful": &o.Careful, "native": &o.Native, "init": &o.Init, "retry": &o.Retry, "setup": &o.Setup,
 		"command": &o.Command, "probe": &o.Probe, "check": &o.Check, "scheduled": &o.Scheduled, "keeps-ticks": &o.KeepsTicks,
+		"punctual": &o.Punctual,
 	}
 }
 
 func (o *Options) durations() map[string]*time.Duration {
 	return map[string]*time.Duration{"again": &o.Again, "idle": &o.Idle, "after": &o.After, "due": &o.Due,
-		"lead": &o.Lead, "period": &o.Period, "prelude-due": &o.PreludeDue}
+		"lead": &o.Lead, "period": &o.Period, "prelude-due": &o.PreludeDue, "detour-until": &o.DetourUntil}
 }
 
 func (o *Options) texts() map[string]*string {
-	return map[string]*string{"listener": &o.Listener, "replaces": &o.Replaces, "title": &o.Title, "tick": &o.Tick, "probe-like": &o.ProbeLike}
+	return map[string]*string{"listener": &o.Listener, "replaces": &o.Replaces, "title": &o.Title, "tick": &o.Tick, "probe-like": &o.ProbeLike,
+		"detour": &o.Detour}
 }
 
 // isBackstage reports whether a program works for the test, so that nobody judges what it does.

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"locksim/history"
 	"locksim/internal/base/escape"
@@ -35,6 +36,8 @@ type Program struct {
 	Output io.Writer
 	// Afresh takes over nothing from earlier processes, to check that the program repeats itself.
 	Afresh bool
+	// SleepsFrom is the time of a run from which an idle service only wakes for the likely ticks of a scheduler, or 0.
+	SleepsFrom time.Duration
 	Shortcuts
 	// Interrupted fails the current run once it is closed.
 	Interrupted <-chan struct{}

@@ -153,6 +153,11 @@ func (v *visitor) prepare(t httpfile.Template) (request *http.Request, err error
 }
 
 func (v *visitor) send() {
+	server := v.server()
+	if server == nil {
+		v.host.after(WarmUp/4, v.send)
+		return
+	}
 	h, template := v.host, httpfile.ParseTemplate(v.host.program.Requests[v.position()])
 	if v.probing && h.program.ProbeLike != "" {
 		template = httpfile.ParseTemplate(h.program.ProbeLike)
@@ -176,30 +181,33 @@ func (v *visitor) send() {
 	if _, port, err := net.SplitHostPort(request.Host); err == nil {
 		name = port
 	}
-	l := h.listenerAt(name)
+	l := server.listenerAt(name)
 	if l == nil {
 		v.waiting = append(v.waiting, v)
 		return
 	}
-	x := &exchange{visitor: v, template: template, request: request, inbox: protocol.Inbox{Data: []byte(text)}}
+	x := &exchange{visitor: v, server: server, template: template, request: request, inbox: protocol.Inbox{Data: []byte(text)}}
 	x.Exchange = &evidence.Exchange{
-		Client: h.Name(), Visitor: v.number, Position: v.position(), Template: template.Wire, Text: titleOf(request, template),
+		Client: server.Name(), Visitor: v.number, Position: v.position(), Template: template.Wire, Text: titleOf(request, template),
 		Retry: v.retrying, Sent: h.now(), Login: template.Login,
 	}
 	v.exchanges[x.Position] = x.Exchange
-	v.open++
+	server.visitors.open++
 	l.backlog = append(l.backlog, x)
 	switch {
 	case v.probing:
 		h.record.Probe = x.Exchange
 	case h.program.Setup:
-		h.log.Preparations, h.record.Visited = append(h.log.Preparations, x.Exchange), true
-		v.inPrelude++
+		h.log.Preparations, server.record.Visited = append(h.log.Preparations, x.Exchange), true
+		server.visitors.inPrelude++
 	case v.isInPrelude():
-		h.log.Preludes, h.record.Visited = append(h.log.Preludes, x.Exchange), true
-		v.inPrelude++
+		h.log.Preludes, server.record.Visited = append(h.log.Preludes, x.Exchange), true
+		server.visitors.inPrelude++
 	default:
-		h.log.Exchanges, h.record.Visited = append(h.log.Exchanges, x.Exchange), true
+		h.log.Exchanges, server.record.Visited = append(h.log.Exchanges, x.Exchange), true
+	}
+	if server != h {
+		server.p.Interrupt()
 	}
 }
 
@@ -238,14 +246,14 @@ func (v *visitor) finish() {
 	}
 }
 
-// proceed goes on after an exchange has ended.
-func (v *visitor) proceed(failed bool) {
-	v.open--
+// proceed goes on after an exchange with some process has ended.
+func (v *visitor) proceed(server *host, failed bool) {
+	server.visitors.open--
 	if v.probing {
 		return
 	}
-	if v.isInPrelude() {
-		v.inPrelude--
+	if v.isInPrelude() || v.host.program.Setup && server != v.host {
+		server.visitors.inPrelude--
 	}
 	h, finished := v.host, v.position()
 	h.noteWork()

@@ -54,7 +54,7 @@ func (t *Target) withSleeps(c Case) Case {
 	}
 	for client := range c.Starts {
 		if sleep, sleeps := t.sleepOf(c, client); sleeps {
-			c = c.At(sleep.At, fault.Pause(ClientName(client), fault.Suspend, sleep.For))
+			c = c.withSleep(sleep)
 		}
 	}
 	return c

@@ -53,7 +53,7 @@ func (t *Target) addPreparation(spec *trial.Spec, c Case) {
 	if len(c.Boots) > 0 {
 		boot += c.Boots[0]
 	}
-	addProgram(spec, preparerClient, boot, withoutUnsent(p))
+	addProgram(spec, preparerClient, boot, c.Lull.Timer.applyTo(preparerClient, withoutUnsent(p)))
 }
 
 // withoutUnsent blanks the requests that have no turn, so that the cost of a run does not grow with its collection.

@@ -88,7 +88,7 @@ func (t *Target) addCopies(spec *trial.Spec, c Case) (names []string) {
 			if t.Collection != nil && len(own.Turns) > 0 {
 				own = withoutUnsent(own)
 			}
-			add(ClientName(i), start, own)
+			add(ClientName(i), start, c.Lull.Timer.applyTo(ClientName(i), own))
 		}
 	}
 	if c.Restart {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"locksim/internal/fault"
 	"locksim/internal/harness/process"
 )
 
@@ -23,6 +24,45 @@ type Timer struct {
 	Lead, Slot time.Duration
 	// Delay is how much later than usual c1 and the preparation boot and store their data.
 	Delay time.Duration `json:",omitempty"`
+	// Counted is how much of its sleep a woken copy is only paused for, so that its long timeouts run.
+	Counted time.Duration `json:",omitempty"`
+	// Tick is shortly before a job's time of day, or 0. A copy that is woken later finds that time on its wall clock.
+	Tick time.Duration `json:",omitempty"`
+	// Detour sends c2 every request before the bedtime, so that it has the timeouts that those set.
+	Detour bool `json:",omitempty"`
+}
+
+// IsTimeout reports whether it fires only once, some time after a request.
+func (t Timer) IsTimeout() bool { return t.Counted == Never }
+
+// withSleep returns a case with the faults that make up the sleep of a copy.
+func (c Case) withSleep(sleep Lateness) Case {
+	name, timer, suspended := ClientName(sleep.Client), c.Lull.Timer, sleep.For
+	if wakes, isWoken := timer.woken()[name]; isWoken {
+		if timer.Counted > 0 {
+			c, suspended = c.At(sleep.At, fault.Pause(name, fault.GC, sleep.For)), sleep.For-timer.Counted
+		}
+		if timer.Tick > 0 && wakes > timer.Tick {
+			c = c.At(wakes-Hop, fault.ClockStep(name, timer.Tick-wakes))
+		}
+	}
+	if suspended <= 0 {
+		return c
+	}
+	return c.At(sleep.At, fault.Pause(name, fault.Suspend, suspended))
+}
+
+// applyTo returns the program of a client with the options that it needs beside the timer.
+func (t Timer) applyTo(client string, p process.Program) process.Program {
+	p.Punctual = t.Opener != "" && t.Counted > 0 && t.woken()[client] > 0
+	switch {
+	case !t.Detour:
+	case client == ClientName(1):
+		p.Prelude = 0 // It would set a second timeout.
+	default:
+		p.Detour, p.DetourUntil = ClientName(1), t.Bedtime
+	}
+	return p
 }
 
 // HasTimer reports whether a case has a [Timer].
@@ -112,6 +152,9 @@ func (s *Series) withTimerOf(observed Case, steps []Step) Case {
 	var earlier, later []Step
 	var begins []time.Duration
 	for _, step := range steps {
+		if observed.Lull.Timer.Detour && !step.IsRound {
+			step.Client = 0
+		}
 		if start := observed.startOf(step); step.IsRound || observed.Lull.precedes(start) {
 			later = append(later, step)
 		} else {
@@ -123,6 +166,9 @@ func (s *Series) withTimerOf(observed Case, steps []Step) Case {
 
 func (s *Series) withTimer(lull Lull, c Case, later []Step) Case {
 	program, timer, start := &s.target.Program, lull.Timer, s.Start+lull.Timer.Delay
+	for i, turn := range c.Turns { // Both copies start with the first of them.
+		c.Turns[i].Delay += c.Starts[turn.Client] - c.Starts[c.Turns[0].Client]
+	}
 	c = c.WithClient(0, program.Title, start).WithClient(1, program.Title, s.Start)
 	if timer.Delay > 0 {
 		c.Boots = []time.Duration{timer.Delay}
@@ -141,7 +187,8 @@ func (s *Series) withTimer(lull Lull, c Case, later []Step) Case {
 		}
 	}
 	for client := range timer.Wakes {
-		if !slices.ContainsFunc(c.turnsOf(client), func(t process.Turn) bool { return t.Visitor == 0 }) {
+		hasCaller := slices.ContainsFunc(c.turnsOf(client), func(t process.Turn) bool { return t.Visitor == 0 })
+		if !hasCaller || timer.Counted > 0 && c.Lull.Timer.Wakes[client] > 0 { // It must not count as idle.
 			c.Turns = append(c.Turns, Turn{client, process.Turn{Position: program.Prelude, Delay: Never}})
 		}
 	}
