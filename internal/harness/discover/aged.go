@@ -31,9 +31,13 @@ type agedDiscovery struct {
 	ages []time.Duration
 	// periods holds that of each step which a timer keeps taking.
 	periods map[string]time.Duration
+	// polled is the set of the places that those steps use.
+	polled map[string]bool
 	// jobs holds the first request of each rarer timer that an idle copy has, and watched is how long that was waited for.
 	jobs    []*evidence.Request
 	watched time.Duration
+	// jobTick divides the times of day at which that copy was awake, or is 0.
+	jobTick time.Duration
 	// ofTimers holds the serial runs with a round of a timer.
 	ofTimers []*runner.Run
 	// paired is the set of the pairs of operations that have their races, with the work of each.
@@ -58,6 +62,7 @@ func (d *discovery) studyAges() (profiles []*Profile) {
 	if len(later.sweeps) == 0 {
 		d.describeUnracedSweep()
 	}
+	later.findStalls(scenes)
 	found := later.learnLateWork(later.findLateWork(all))
 	for _, scene := range scenes {
 		own := slices.DeleteFunc(slices.Clone(found), func(x lateWork) bool { return x.scene != scene })
@@ -246,6 +251,8 @@ func DeadlineGap(o Operation, reason string) runner.Gap {
 // AgeIn returns a sentence for a finding about the lull of its run, or "".
 func AgeIn(r *runner.Run) string {
 	switch lull := r.Case.Lull; {
+	case lull.Timer.Stalls:
+		return " The timer has given the request up, which takes a pause of at most " + rules.Duration(lull.Length()) + "."
 	case lull.Deadline > 0 && waitForRound(lull) > promptRound:
 		return " A deadline passes after " + rules.Duration(lull.Length()) + ", and the request is paused for " +
 			rules.Duration(waitForRound(lull)) + " until the timer fires. Without a grace period, a later deadline needs less."

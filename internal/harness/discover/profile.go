@@ -78,6 +78,7 @@ func (s *Profile) after(preparation runner.Preparation) *Profile {
 	own := *s
 	own.Preparation, own.Operations = preparation, nil
 	own.Series = runner.NewSeries(own.Target, s.Series.Start, s.Series.Slot, s.Series.Tail)
+	own.Series.Prompt = s.Series.Prompt
 	return &own
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/outcome"
+	"locksim/internal/harness/process"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
 )
@@ -44,6 +45,9 @@ func (d *agedDiscovery) sweepsOfJob(opener *evidence.Request, starts []aging, of
 	for _, start := range starts {
 		tried := map[string]bool{}
 		for _, delay := range jobDelays {
+			if delay > slices.Max(d.ages) {
+				break
+			}
 			x := roundAt(start, lullAt(start, delay, counts))
 			if x.round == nil {
 				break
@@ -77,64 +81,91 @@ func (d *agedDiscovery) sweepsOfTimeouts(starts []aging, longest time.Duration, 
 	starts = slices.DeleteFunc(slices.Clone(starts), func(a aging) bool {
 		return len(a.earlierSteps())+len(a.scene.Preparation.Shared)+d.Program.Prelude == 0
 	})
-	runs := make([]*runner.Run, len(starts))
-	d.each(len(starts), func(beside *discovery, i int) {
-		runs[i] = beside.observeTimer(starts[i], starts[i].lullForTimeout(longest), runner.RoundOn(sweeper))
-	})
-	known := d.stepsOfTimers()
-	for i, r := range runs {
+	polls := maps.Clone(d.Baseline.Spec.Background)
+	for step := range d.periods {
+		polls[step] = true
+	}
+	for i, r := range d.wakeAfter(starts, func(a aging) runner.Lull { return a.lullForTimeout(longest) }) {
 		if !r.IsWhole() {
 			d.report.AddGap(runner.Gap{What: "timeouts that a request sets", Reason: "the run with a long wait has not finished"})
 			continue
 		}
-		sweeps = append(sweeps, d.timeoutsIn(r, starts[i], known, ofHandlers)...)
+		d.describeEarlyTimeout(r)
+		for _, requests := range timeoutsIn(r, polls) {
+			sweeps = append(sweeps, d.sweepOfTimeout(r, starts[i], requests, ofHandlers)...)
+		}
 	}
 	return sweeps
 }
 
 func (a aging) lullForTimeout(age time.Duration) runner.Lull {
-	lull := a.lullForTimer(age, rareWatch)
-	lull.Timer.Counted, lull.Timer.Detour = runner.Never, true
-	return lull
+	return a.scene.Series.LullForTimeout(a.earlierSteps(), age, rareWatch)
 }
 
-// stepsOfTimers returns the set of those that are known to be taken outside any HTTP request.
-func (d *agedDiscovery) stepsOfTimers() map[string]bool {
-	steps := maps.Clone(d.Baseline.Spec.Background)
-	for step := range d.periods {
-		steps[step] = true
+// describeEarlyTimeout lists what a preparation leaves for later, if that is over before a run's lull. No other run has it.
+func (d *agedDiscovery) describeEarlyTimeout(r *runner.Run) {
+	if len(r.Preparations) == 0 || len(r.Exchanges) > 0 {
+		return
 	}
+	from := r.Preparations[len(r.Preparations)-1].Answered.At + process.Lingering
+	for _, q := range r.Requests {
+		if from < q.Sent.At && q.Sent.At < r.Case.Lull.Timer.Bedtime && d.isWorkOfTimer(q) && !d.Baseline.Spec.InBackground(q) {
+			addGapAt(d.report, q, runner.Gap{What: "a request that meets the later work of the one that has prepared it",
+				Reason: "that work comes within seconds; for the test, let it wait for a minute",
+				Faults: evidence.Races, Assumption: "no request meets the later work of an earlier one"})
+		}
+	}
+}
+
+// timeoutsIn returns the requests of each actor after the lull of a run, from its first step that is not among some polls.
+// Those that begin alike count as one.
+func timeoutsIn(r *runner.Run, polls map[string]bool) (actors [][]*evidence.Request) {
+	for _, q := range afterWaking(r) {
+		if len(q.Effects) == 0 {
+			continue
+		}
+		isOwn := func(actor []*evidence.Request) bool {
+			return slices.ContainsFunc(actor, func(earlier *evidence.Request) bool { return r.Continues(q, earlier) }) ||
+				q.Origin() == actor[0].Origin()
+		}
+		if i := slices.IndexFunc(actors, isOwn); i >= 0 {
+			actors[i] = append(actors[i], q)
+		} else if !polls[outcome.Step(outcome.FirstOfBurst(r.Log, q))] {
+			actors = append(actors, []*evidence.Request{q})
+		}
+	}
+	return actors
+}
+
+// sweepOfTimeout returns the one for some requests of a run, or none if they are no work.
+func (d *agedDiscovery) sweepOfTimeout(r *runner.Run, start aging, requests []*evidence.Request, ofHandlers map[string]bool) []sweep {
+	i := slices.IndexFunc(requests, d.isWorkOfTimer)
+	if i < 0 {
+		return nil
+	}
+	switch usual := d.afterResponse(requests[0]); {
+	case usual == nil:
+		d.learnSweeping(requests, ofHandlers)
+	case start.earlier != nil, usual.Hold != nil: // The usual interleavings have it, or the lull has stopped a holder.
+		return nil
+	}
+	s, round := d.earliestSweep(sweep{start: start, write: requests[i]}, requests[0], r.Case.Lull.Length(), start.lullForTimeout)
+	if round == nil {
+		return nil
+	}
+	return []sweep{s}
+}
+
+// afterResponse returns the same step as a request's that a usual run takes outside any HTTP request, or nil.
+func (d *discovery) afterResponse(like *evidence.Request) *evidence.Request {
 	for _, log := range slices.Concat(d.samples.Solo, d.samples.Serial) {
 		for _, q := range log.Requests {
-			if len(q.Effects) > 0 && log.ExchangeAt(q.Client, q.Sent) == nil {
-				steps[outcome.Step(q)] = true
+			if q.Origin() == like.Origin() && log.ExchangeAt(q.Client, q.Sent) == nil {
+				return q
 			}
 		}
 	}
-	return steps
-}
-
-// timeoutsIn returns a sweep for each actor that has work after the lull of a run, unless it begins with a known step.
-func (d *agedDiscovery) timeoutsIn(r *runner.Run, start aging, known, ofHandlers map[string]bool) (sweeps []sweep) {
-	rest := slices.DeleteFunc(afterWaking(r), func(q *evidence.Request) bool { return len(q.Effects) == 0 })
-	for len(rest) > 0 {
-		opener := rest[0]
-		isOwn := func(q *evidence.Request) bool { return q == opener || r.Continues(q, opener) }
-		if known[outcome.Step(opener)] { // The same thread may run a timeout next.
-			rest = rest[1:]
-			continue
-		}
-		own := slices.DeleteFunc(slices.Clone(rest), func(q *evidence.Request) bool { return !isOwn(q) })
-		rest = slices.DeleteFunc(rest, isOwn)
-		if !slices.ContainsFunc(own, d.isWorkOfTimer) {
-			continue
-		}
-		s := sweep{start: start, write: d.learnSweeping(own, ofHandlers)[0]}
-		if s, round := d.earliestSweep(s, opener, r.Case.Lull.Length(), start.lullForTimeout); round != nil {
-			sweeps = append(sweeps, s)
-		}
-	}
-	return sweeps
+	return nil
 }
 
 // withTwin returns the sweep of a timeout in which each copy has got a request that sets one, and whether there is such a sweep.
@@ -158,6 +189,9 @@ func (d *agedDiscovery) withTwin(s sweep) (_ sweep, found bool) {
 func (d *agedDiscovery) describeWatch(timeouts time.Duration) {
 	gap := runner.Gap{What: idleWork, Reason: "scheduled jobs are waited for " + rules.Duration(d.watched.Round(time.Second)) +
 		", and a request's timeouts " + rules.Duration(timeouts)}
+	if d.jobTick > time.Minute {
+		gap.Reason += "; a daily job may be missed unless its time is a multiple of " + rules.Duration(d.jobTick)
+	}
 	d.report.Gaps = slices.DeleteFunc(d.report.Gaps, func(g runner.Gap) bool { return g.What == idleWork })
 	d.report.AddGap(gap)
 }

@@ -19,47 +19,91 @@ const (
 	longestPeriod = time.Hour
 	// closeWatch is how long the timers of the watched copy fire on time. After that, they may be up to a minute late.
 	closeWatch = 10 * time.Minute
+	// slowBeat divides the usual periods of those that have not repeated by then.
+	slowBeat = closeWatch / 2
 )
 
-// learnSlowTimers watches a copy that gets no request for a day, and adds to the background what it keeps doing.
-// It returns the first request of each rarer job.
-func (d *agedDiscovery) learnSlowTimers(scene *Profile, ofHandlers map[string]bool) (jobs []*evidence.Request) {
-	spec, target := &d.Baseline.Spec, scene.Target
-	lull := scene.Series.LullForTimer(nil, 0, d.reach()+time.Minute)
-	target.Program.SleepsFrom = lull.Timer.Bedtime + closeWatch
-	r := d.Simulate(&target, scene.Series.WithTimer(lull, nil, runner.RoundOn(sweeper)), watchEvents)
-	d.watched = min(d.reach(), r.End, cmp.Or(r.Exited(runner.ClientName(sweeper)).At, r.End))
+// watch returns the run of a copy that gets no request for some time, and notes for how long that has worked.
+func (d *agedDiscovery) watch(scene *Profile, length time.Duration, sleep process.Sleep, bound int) *runner.Run {
+	target, lull := scene.Target, scene.Series.LullForTimer(nil, 0, length+time.Minute)
+	sleep.From += lull.Timer.Bedtime
+	target.Program.Sleep = sleep
+	r := d.Simulate(&target, scene.Series.WithTimer(lull, nil, runner.RoundOn(sweeper)), bound)
+	d.watched = max(d.watched, min(length, cmp.Or(r.Exited(runner.ClientName(sweeper)).At, r.End)))
+	return r
+}
+
+// learnSlowTimers adds to the background what an idle copy keeps doing.
+func (d *agedDiscovery) learnSlowTimers(scene *Profile, ofHandlers map[string]bool) {
+	spec := &d.Baseline.Spec
+	r := d.watch(scene, min(2*longestPeriod, shiftFor(d.Solo)), process.Sleep{From: closeWatch, Tick: time.Minute, Beat: slowBeat}, 2*lullEvents)
 	d.periods = periodsIn(r, func(*evidence.Request) bool { return true })
 	writes := periodsIn(r, func(q *evidence.Request) bool { return q.Has(evidence.Write) })
-	if r.End > lull.Timer.Bedtime+2*backgroundWatch { // What it has ceased to write was for the set-up's data.
+	if r.End > r.Case.Lull.Timer.Bedtime+2*backgroundWatch { // What it has ceased to write was for the set-up's data.
 		maps.DeleteFunc(d.writesUnasked, func(step string, _ bool) bool { return writes[step] == 0 })
 	}
-	seen := map[string]bool{}
 	for _, q := range r.Requests {
-		if len(q.Effects) == 0 || spec.InBackground(q) || q.Sent.At < lull.Timer.Bedtime || seen[outcome.Step(q)] {
+		if len(q.Effects) == 0 || d.periods[outcome.Step(q)] == 0 || spec.InBackground(q) {
 			continue
 		}
 		step := outcome.Step(q)
-		seen[step] = true
-		if d.periods[step] > 0 {
-			spec.Background[step] = !ofHandlers[step]
-			d.writesUnasked[step] = writes[step] > 0 && (r.IsLockRequest(q) || !spec.MeetsOperations(q))
-		} else if outcome.FirstOfBurst(r.Log, q) == q {
-			jobs = append(jobs, q)
-		}
+		spec.Background[step] = !ofHandlers[step]
+		d.writesUnasked[step] = writes[step] > 0 && (r.IsLockRequest(q) || !spec.MeetsOperations(q)) // Any other write makes it a sweep.
 	}
-	return jobs
+	background := polls{spec: spec, places: map[string]bool{}}
+	background.learn(r)
+	d.polled = background.places
+	d.learnJobsIn(r)
 }
 
-// watchEvents lasts a day for a service with a few polls.
-const watchEvents = 8 * lullEvents
-
-// reach returns how long a timer can be waited for.
-func (d *discovery) reach() time.Duration {
-	if shift := shiftFor(d.Solo); shift < longestPeriod {
-		return shift
+// learnDailyJobs watches an idle copy for a day, unless that would take too long.
+func (d *agedDiscovery) learnDailyJobs(scene *Profile) {
+	if d.watched < 2*longestPeriod || slices.Max(d.ages) < sweepAge {
+		return
 	}
-	return sweepAge
+	d.jobTick = time.Minute
+	if len(d.periods) > 0 { // Each tick costs a round of those timers.
+		d.jobTick = time.Hour / 4
+	}
+	d.learnJobsIn(d.watch(scene, sweepAge, process.Sleep{Tick: d.jobTick, Beat: time.Hour}, lullEvents))
+}
+
+func (d *agedDiscovery) learnJobsIn(r *runner.Run) {
+	for _, q := range afterWaking(r) {
+		isRare := len(q.Effects) > 0 && d.periods[outcome.Step(q)] == 0 && !d.Baseline.Spec.InBackground(q)
+		if isRare && !d.opensJob(q) && outcome.FirstOfBurst(r.Log, q) == q {
+			d.jobs = append(d.jobs, q)
+		}
+	}
+}
+
+func (d *agedDiscovery) opensJob(q *evidence.Request) bool {
+	return slices.ContainsFunc(d.jobs, func(opener *evidence.Request) bool { return opener.Signature() == q.Signature() })
+}
+
+// maxMissedTicks is how many a scheduler may have to go through after a lull. One can take several milliseconds of real time.
+const maxMissedTicks = 360
+
+// limitAges drops the ages that are too much for a scheduler which first goes through every tick that it has missed.
+func (d *agedDiscovery) limitAges(scene *Profile) {
+	if len(d.periods) == 0 {
+		return
+	}
+	period := max(time.Second, slices.Min(slices.Collect(maps.Values(d.periods))).Round(time.Second))
+	after := func(age time.Duration) *runner.Run {
+		return d.observeTimer(aging{scene: scene}, scene.Series.LullForTimer(nil, age, watchFor(period)), runner.RoundOn(sweeper))
+	}
+	const missed, eventsPerRequest = maxMissedTicks / 2, 16 // The older data may give it work.
+	soon, late := after(ages[1]), after(ages[1]+missed*period)
+	if late.Events-soon.Events > missed/2+eventsPerRequest*(len(late.Requests)-len(soon.Requests)) {
+		d.ages = agesBelow(max(maxMissedTicks*period, ages[3]+1))
+	}
+	fires := func(r *runner.Run) bool {
+		return slices.ContainsFunc(afterWaking(r), func(q *evidence.Request) bool { return len(q.Effects) > 0 })
+	}
+	for age := min(sweepAge, slices.Max(d.ages)); age > ages[1] && !fires(after(age)); age = slices.Max(d.ages) {
+		d.ages = agesBelow(age / 2)
+	}
 }
 
 // periodsIn returns the period of each step that the woken copy of a run still takes at its end, among the requests that match.
@@ -69,7 +113,7 @@ func periodsIn(r *runner.Run, matches func(*evidence.Request) bool) map[string]t
 		if r.End < closeWatch {
 			return watchFor(periods[step]) / 2
 		}
-		return periods[step] + process.SleepingBeat
+		return periods[step] + slowBeat
 	}
 	for _, q := range r.Requests {
 		if len(q.Effects) == 0 || q.Client != runner.ClientName(sweeper) || !matches(q) {

@@ -43,7 +43,7 @@ func (d *agedDiscovery) raceWithItself(s sweep) {
 		return
 	}
 	trace := d.Baseline.Spec.Trace(inSeries.Log)
-	if again := trace.RoundOf(runner.ClientName(0)); again != nil && s.lull.Timer.Tick > 0 && trace.ConductOf(outcome.Order{again}).Work() != "" {
+	if again := trace.RoundOf(runner.ClientName(0)); again != nil && s.lull.Timer.Tick > 0 && trace.AltersData(again) {
 		d.report.AddGap(runner.Gap{What: "whether a scheduled job may run in every copy", Output: []string{s.write.Text},
 			Reason: "a second copy repeats its work even if the two do not overlap; test the job by itself with --once",
 			Faults: evidence.Races, Assumption: "a scheduled job may run twice"})

@@ -42,7 +42,9 @@ func (d *agedDiscovery) findSweeps(all []aging) (sweeps []sweep) {
 		return nil
 	}
 	ofHandlers := stepsOfHandlers(slices.Concat(d.samples.Solo, d.samples.Serial)...)
-	d.jobs = d.learnSlowTimers(starts[0].scene, ofHandlers)
+	d.learnSlowTimers(starts[0].scene, ofHandlers)
+	d.limitAges(starts[0].scene)
+	d.learnDailyJobs(starts[0].scene)
 	if len(scope.Background) > 0 {
 		sweeps = d.sweepsOfPolls(starts, ofHandlers)
 	}
@@ -51,7 +53,7 @@ func (d *agedDiscovery) findSweeps(all []aging) (sweeps []sweep) {
 			sweeps = append(sweeps, d.sweepsOfJob(opener, starts, ofHandlers)...)
 		}
 	}
-	timeouts := d.reach()
+	timeouts := min(sweepAge, shiftFor(d.Solo), slices.Max(d.ages))
 	if len(d.periods)+len(d.jobs) > 0 { // A scheduler may go through each second of the pause.
 		timeouts = min(timeouts, 2*longestPeriod)
 	}
@@ -61,14 +63,9 @@ func (d *agedDiscovery) findSweeps(all []aging) (sweeps []sweep) {
 
 // sweepsOfPolls returns those of the timers that keep firing.
 func (d *agedDiscovery) sweepsOfPolls(starts []aging, ofHandlers map[string]bool) (sweeps []sweep) {
-	d.limitAges(starts[0])
 	oldest := slices.Max(d.ages)
 	for _, age := range slices.Compact([]time.Duration{min(sweepAge, oldest), min(lateSweepAge, oldest)}) {
-		runs := make([]*runner.Run, len(starts))
-		d.each(len(starts), func(beside *discovery, i int) {
-			runs[i] = beside.observeTimer(starts[i], starts[i].lullForTimer(age, d.longestWatch()), runner.RoundOn(sweeper))
-		})
-		for i, r := range runs {
+		for i, r := range d.wakeAfter(starts, func(a aging) runner.Lull { return a.lullForTimer(age, d.longestWatch()) }) {
 			sweeps = append(sweeps, d.sweepsIn(r, starts[i], ofHandlers)...)
 		}
 		if len(sweeps) > 0 {
@@ -77,23 +74,10 @@ func (d *agedDiscovery) sweepsOfPolls(starts []aging, ofHandlers map[string]bool
 	}
 	if oldest < sweepAge {
 		d.report.AddGap(runner.Gap{What: "what timers do with data that is over " + rules.Duration(oldest) + " old",
-			Reason: "they do not fire after a longer wait; shorten the TTLs for the test",
+			Reason: "their scheduler goes through every tick of a longer wait; shorten the TTLs for the test",
 			Faults: evidence.Races, Assumption: unmetTimer})
 	}
 	return nil
-}
-
-// limitAges drops the ages after which no timer fires. A scheduler may first go through every tick that it has missed.
-func (d *agedDiscovery) limitAges(a aging) {
-	firesAfter := func(age time.Duration) bool {
-		lull := a.lullForTimer(age, d.longestWatch())
-		return slices.ContainsFunc(d.observeTimer(a, lull, runner.RoundOn(sweeper)).Requests, func(q *evidence.Request) bool {
-			return q.Sent.At >= lull.Timer.Wakes[sweeper] && len(q.Effects) > 0
-		})
-	}
-	for age := sweepAge; len(d.periods) > 0 && age > ages[1] && !firesAfter(age); age = slices.Max(d.ages) {
-		d.ages = agesBelow(age / 2)
-	}
 }
 
 // sweepsIn returns a sweep for each timer that has work in a run, and for each age at which it gets more.
@@ -107,8 +91,7 @@ func (d *agedDiscovery) sweepsIn(r *runner.Run, start aging, ofHandlers map[stri
 	maps.DeleteFunc(idle.Background, func(step string, _ bool) bool { return d.ofSweeps[step] })
 	tried := map[string]bool{}
 	isOfJob := func(q *evidence.Request) bool {
-		opens := func(job *evidence.Request) bool { return job.Signature() == outcome.FirstOfBurst(r.Log, q).Signature() }
-		return slices.ContainsFunc(d.jobs, opens) && idle.OpenerOf(r.Log, q) == nil
+		return len(d.jobs) > 0 && d.opensJob(outcome.FirstOfBurst(r.Log, q)) && idle.OpenerOf(r.Log, q) == nil
 	}
 	for _, write := range d.learnSweeping(slices.DeleteFunc(afterWaking(r), isOfJob), ofHandlers) {
 		if tried[write.Signature()] {
@@ -161,6 +144,18 @@ func (a aging) lullForTimer(age, watch time.Duration) runner.Lull {
 
 func (d *discovery) observeTimer(a aging, lull runner.Lull, later ...[]runner.Step) *runner.Run {
 	return d.Simulate(&a.scene.Target, a.scene.Series.WithTimer(lull, a.earlierSteps(), slices.Concat(later...)), runner.MaxEvents/10)
+}
+
+// wakeAfter returns for each aging the run in which c2 is woken after its lull, or nil if the test is interrupted.
+func (d *discovery) wakeAfter(starts []aging, lullOf func(aging) runner.Lull) []*runner.Run {
+	runs := make([]*runner.Run, len(starts))
+	d.each(len(starts), func(beside *discovery, i int) {
+		runs[i] = beside.observeTimer(starts[i], lullOf(starts[i]), runner.RoundOn(sweeper))
+	})
+	if d.ctx.Err() != nil {
+		return nil
+	}
+	return runs
 }
 
 // startsLike reports whether the lulls of two agings begin in the same state.

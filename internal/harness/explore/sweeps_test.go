@@ -103,13 +103,15 @@ func TestSlowTimerIsRaced(t *testing.T) {
 	}
 }
 
-func TestSlowTimerThatAlwaysWritesIsListed(t *testing.T) {
+func TestSlowTimerThatAlwaysWritesIsRaced(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	for key, want := range map[string][]string{"stock": {"no timer fires during a request"}, "heartbeat": nil} {
-		o := testTimer(t, 10*time.Minute, sending("DECR stock"), func(p proc) { p.Redis("SET", key, 5) }, pendingOrder)
-		require.ElementsMatch(t, want, o.fault(t, "contention").Assumptions)
+	race := func(round func(proc)) outcome {
+		return testTimer(t, 10*time.Minute, sending("DECR stock"), round, pendingOrder)
 	}
+	race(func(p proc) { p.Redis("SET", "stock", numberIn(p.Redis("GET", "stock"))+5) }).requireAged(t, "c2's timer")
+	race(func(p proc) { p.Redis("INCRBY", "stock", 5) }).requireTimerRaced(t)
+	require.Empty(t, race(func(p proc) { p.Redis("SET", "heartbeat", 5) }).fault(t, "contention").Assumptions)
 }
 
 func TestTimerMeetsDataThatExpiresSoon(t *testing.T) {

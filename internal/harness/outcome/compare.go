@@ -19,7 +19,7 @@ const (
 	Spaced
 	// WithFaults has the faults of the observed run. Its first operation keeps its time, and the others come after its end.
 	WithFaults
-	// Prompt sends each request once the one before has been answered, and does not wait for the relays.
+	// Prompt sends each request once the one before has been answered, and does not wait for the relays or for its timeouts.
 	Prompt
 	// WithError lets the same request fail as in the observed run, if that is its only fault. Its operation may have any place.
 	WithError

@@ -129,3 +129,35 @@ func (t *Trace) HasStraySweep() bool {
 		})
 	})
 }
+
+// callsOffTimeouts reports whether some operations of a run look at the data again after their response and a wait, and none of them
+// then changes any. A payment may come before the timeout of its reservation, which the usual serial runs wait for.
+func (t *Trace) callsOffTimeouts() (found bool) {
+	for _, o := range t.Operations {
+		for i, q := range o.Requests {
+			if o.Exchange == nil || i == 0 || !o.Ended().Before(q.Sent) || followsAtOnce(q, o.Requests[i-1]) {
+				continue
+			}
+			if slices.ContainsFunc(o.changes, func(c *change) bool { return !c.request.Sent.Before(q.Sent) }) {
+				return false
+			}
+			found = found || len(q.Effects) > 0 || i < len(o.Requests)-1
+		}
+	}
+	return found
+}
+
+// AltersData reports whether an operation leaves some record other than it has found it, apart from what is volatile.
+func (t *Trace) AltersData(o *Operation) bool {
+	return slices.ContainsFunc(fold(o.changes), func(r *record) bool { return t.spec.masks.describe(r.Change) != "" })
+}
+
+// OverwritesRound reports whether another operation changes a record after the round of a client's timer has.
+func (t *Trace) OverwritesRound(client string) bool {
+	round := t.RoundOf(client)
+	return round != nil && slices.ContainsFunc(t.ownChanges(), func(later *change) bool {
+		return later.operation != round && slices.ContainsFunc(round.changes, func(c *change) bool {
+			return c.Key == later.Key && c.request.Executed.Before(later.request.Executed)
+		})
+	})
+}

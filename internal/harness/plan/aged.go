@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"locksim/internal/experiment"
 	"locksim/internal/fault"
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/evidence"
@@ -23,11 +24,14 @@ func (t *Planner) AgedInterleavings() (experiments []Experiment) {
 		}
 	}
 	for _, race := range t.Sweeps {
-		run := (*tester).crossRound
-		if race.Case.Lull.Timer.Wakes[0] > 0 {
-			run = (*tester).sweepTogether
+		switch timer := race.Case.Lull.Timer; {
+		case timer.Wakes[0] > 0:
+			experiments = append(experiments, interleaving(func(w *tester) { w.sweepTogether(race) }))
+		case !timer.Stalls:
+			experiments = append(experiments, interleaving(func(w *tester) { w.crossRound(race) }))
+		case t.allows(experiment.Pause):
+			experiments = append(experiments, Experiment{Class: experiment.Pause, run: func(w *tester) { w.Try(race.Case).Contended = true }})
 		}
-		experiments = append(experiments, interleaving(func(w *tester) { run(w, race) }))
 	}
 	return experiments
 }
@@ -37,8 +41,8 @@ type crossing struct {
 	runner.Case
 	// scene is a run in which that caller is not disturbed.
 	scene *runner.Run
-	// end is when c2 has finished.
-	end time.Duration
+	// end is when c2 has finished, and slot how long that caller may take.
+	end, slot time.Duration
 	// pause stops c1 for some time.
 	pause func(time.Duration) fault.Action
 	// rival returns the requests of c2 in a run that conflict with that caller.
@@ -51,7 +55,7 @@ func (w *tester) crossDeadline(p pairing) {
 	scene, x := p.scene(), timingOf(p.second, p.first)
 	arrival := scene.Case.Lull.Deadline + x.conflict - x.start
 	c, needed := w.withSecond(p, arrival)
-	w.cross(crossing{Case: c, scene: scene, end: arrival + needed,
+	w.cross(crossing{Case: c, scene: scene, end: arrival + needed, slot: w.Series.Slot,
 		pause: func(length time.Duration) fault.Action { return fault.Pause(runner.ClientName(0), fault.GC, length) },
 		rival: func(r *runner.Run) []*evidence.Request { return conflicting(r, 1, 0, p.first) },
 		gap:   func(reason string) runner.Gap { return discover.DeadlineGap(p.first, reason) }})
@@ -62,7 +66,7 @@ func (w *tester) crossRound(race discover.SweepRace) {
 	c, timer := race.Case, race.Case.Lull.Timer
 	scene := w.Observe(c, w.EventLimit())
 	c.Horizon += 2 * (timer.To - timer.Lead - c.Lull.To)
-	w.cross(crossing{Case: c, scene: scene, end: timer.To,
+	w.cross(crossing{Case: c, scene: scene, end: timer.To, slot: timer.Slot,
 		pause: func(length time.Duration) fault.Action {
 			return fault.Pause(runner.ClientName(0), fault.Suspend, length)
 		},
@@ -114,7 +118,7 @@ func (w *tester) pauseBefore(x crossing, q *evidence.Request, longest time.Durat
 	once := w.tryCrossing(x, pausedUntil(latest), latest)
 	for _, place := range switchPointsAmong(once, x.rival(once)) {
 		if end := place.Executed.At + runner.Hop/2; q.Sent.At < end && end < latest && !isRefused(once, place.Request) {
-			w.tryCrossing(x, pausedUntil(end), end, holdBack(once, place, w.Series.Slot))
+			w.tryCrossing(x, pausedUntil(end), end, holdBack(once, place, x.slot))
 		}
 	}
 }

@@ -103,33 +103,36 @@ const (
 	dozeShare = 4
 	// maxDoze stays below the 30 s after which connection pools suspect that the clock has jumped.
 	maxDoze = 10 * time.Second
-	// SleepingBeat divides the usual periods of the timers that are too slow to repeat before [Program.SleepsFrom].
-	SleepingBeat = 5 * time.Minute
 )
+
+// Sleep is a deeper doze, from some time of a run. The timers of a service then fire only at the
+// multiples of Tick on its wall clock, and at those of Beat after its boot. The zero value is no sleep.
+type Sleep struct{ From, Tick, Beat time.Duration }
 
 // doze returns the timeout with which a service really waits. No timer is late while it handles a request or has a lease.
 func (h *host) doze(timeout time.Duration) time.Duration {
 	serves := !h.program.Punctual && h.program.Trigger != AtStart && len(h.program.Requests) > 0 && len(h.listeners) > 0
-	sleeps := h.program.SleepsFrom > 0 && h.p.World().Now() >= h.program.SleepsFrom
+	sleep := h.program.Sleep
+	sleeps := sleep.Tick > 0 && h.p.World().Now() >= sleep.From
 	if !serves && !sleeps || timeout <= 0 || h.visitors.open > 0 || h.awaitsReply() || h.locks.needsTimers() {
 		return timeout
 	}
 	idle := h.Monotonic() - max(h.idleness.lastWork, h.idleness.listened+WarmUp)
 	if sleeps && idle+timeout >= time.Second {
-		return max(timeout, min(h.untilTick(SleepingBeat), cmp.Or(h.idleness.heartbeat/2, SleepingBeat)))
+		return max(timeout, min(h.untilTick(sleep.Tick, sleep.Beat), cmp.Or(h.idleness.heartbeat/2, sleep.Tick)))
 	}
 	late := min(idle/dozeShare, maxDoze, cmp.Or(h.idleness.heartbeat/2, maxDoze))
 	if h.program.KeepsTicks {
-		late = min(late, h.untilTick(maxDoze))
+		late = min(late, h.untilTick(time.Minute, maxDoze))
 	}
 	return max(timeout, late)
 }
 
-// untilTick returns when a scheduled job may next be due: at the start of a minute, or a multiple of some beat after the boot.
-func (h *host) untilTick(beat time.Duration) time.Duration {
+// untilTick returns when a scheduled job may next be due: at a multiple of a tick of the wall clock, or of a beat after the boot.
+func (h *host) untilTick(tick, beat time.Duration) time.Duration {
 	const rounding = 20 * time.Millisecond // A timer for that time may be due a little later.
 	now := h.PeekWall()
-	return min(time.Minute-(now-rounding)%time.Minute, beat-(now-h.idleness.beat-WarmUp/4)%beat)
+	return min(tick-(now-rounding)%tick, beat-(now-h.idleness.beat-WarmUp/4)%beat)
 }
 
 func (h *host) SendsHeartbeats(timeout time.Duration) {

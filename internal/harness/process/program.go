@@ -11,7 +11,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"locksim/history"
 	"locksim/internal/base/escape"
@@ -36,8 +35,8 @@ type Program struct {
 	Output io.Writer
 	// Afresh takes over nothing from earlier processes, to check that the program repeats itself.
 	Afresh bool
-	// SleepsFrom is the time of a run from which an idle service only wakes for the likely ticks of a scheduler, or 0.
-	SleepsFrom time.Duration
+	// Sleep lets an idle service be watched for hours.
+	Sleep Sleep
 	Shortcuts
 	// Interrupted fails the current run once it is closed.
 	Interrupted <-chan struct{}

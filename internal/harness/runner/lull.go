@@ -85,7 +85,9 @@ func (t *Target) excuseLull(c Case, recorded *judge.Run) {
 			end, recorded.Woken, recorded.Opener = c.Lull.Timer.Bedtime+1, c.Lull.Timer.woken(), c.Lull.Timer.Opener
 		}
 		recorded.Overdue = c.Lull.Deadline > 0
-		recorded.Faults = slices.DeleteFunc(recorded.Faults, func(e history.Event) bool { return e.At >= end })
+		recorded.Faults = slices.DeleteFunc(recorded.Faults, func(e history.Event) bool {
+			return e.At >= end && !(c.Lull.Timer.Stalls && e.Who == ClientName(0))
+		})
 	}
 	for client := range c.Starts {
 		pause, sleeps := t.sleepOf(c, client)

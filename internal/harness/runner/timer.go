@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -30,6 +31,8 @@ type Timer struct {
 	Tick time.Duration `json:",omitempty"`
 	// Detour sends c2 every request before the bedtime, so that it has the timeouts that those set.
 	Detour bool `json:",omitempty"`
+	// Stalls means that c1 is not suspended, since a fault pauses it in mid-request until the round is over.
+	Stalls bool `json:",omitempty"`
 }
 
 // IsTimeout reports whether it fires only once, some time after a request.
@@ -90,6 +93,9 @@ func (c Case) laterRequests(client int) (times []time.Duration) {
 
 func (c Case) sleepBesideTimer(client int) Lateness {
 	timer := c.Lull.Timer
+	if timer.Stalls && client == 0 {
+		return Lateness{}
+	}
 	wakes := max(timer.Wakes[0], timer.Wakes[1], c.Lull.To) + time.Hour + 4*timer.Watch // No case lasts so long.
 	if client < len(timer.Wakes) && timer.Wakes[client] > 0 {
 		wakes = timer.Wakes[client]
@@ -111,12 +117,24 @@ func (c Case) restOf() (at time.Duration, rests bool) {
 	return slices.Max(requests) + timer.Slot, slices.Max(requests) < timer.From
 }
 
+// offBeat keeps a bedtime from the round times at which timers fire.
+const offBeat = 337 * Hop
+
 // LullForTimer returns a lull after some operations, at whose end c2 is woken and watched for some time.
 func (s *Series) LullForTimer(earlier []Step, length, watch time.Duration) Lull {
-	const offBeat = 337 * Hop // Timers fire at round times.
 	lull, base := s.WithLull(earlier, length, nil).Lull, s.target.Program.After+s.target.TriggerDelay
 	lull.Timer = Timer{Bedtime: base + lull.From + LullMargin + offBeat, Watch: watch, Lead: base - s.target.Program.Lead, Slot: s.Slot}
 	return lull.WakingAt(base + lull.To)
+}
+
+// LullForTimeout is LullForTimer for the timeouts that those operations set. It begins as soon as they are answered.
+func (s *Series) LullForTimeout(earlier []Step, length, watch time.Duration) Lull {
+	lull := NewSeries(s.target, s.Start, cmp.Or(s.Prompt, s.Slot), s.Tail).LullForTimer(earlier, length, watch)
+	if s.target.SharesBoots() { // Otherwise the boot comes first.
+		lull.Timer.Bedtime -= LullMargin - process.Lingering
+	}
+	lull.Timer.Counted, lull.Timer.Detour = Never, true
+	return lull
 }
 
 // WakingAt returns a lull in which c2 is woken at another time, and its round is yet to be seen.
@@ -142,7 +160,7 @@ func RoundOn(client int) []Step { return []Step{{Client: client, IsRound: true}}
 func (s *Series) WithTimer(lull Lull, earlier, later []Step) Case {
 	var begins []time.Duration
 	for i := range earlier {
-		begins = append(begins, s.Start+time.Duration(i)*s.Slot)
+		begins = append(begins, s.Start+time.Duration(i)*lull.Timer.Slot)
 	}
 	return s.withTimer(lull, s.caseAt(earlier, begins), later)
 }
@@ -161,6 +179,7 @@ func (s *Series) withTimerOf(observed Case, steps []Step) Case {
 			earlier, begins = append(earlier, step), append(begins, start)
 		}
 	}
+	observed.Lull.Timer.Stalls = false
 	return s.withTimer(observed.Lull, s.caseAt(earlier, begins), later)
 }
 

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"locksim/internal/base/escape"
 	"locksim/internal/harness/findings"
 	"locksim/picture"
 	"locksim/web"
@@ -109,8 +110,20 @@ func (r *Result) Blame(index int, p *picture.Picture) {
 	if index >= len(r.Findings) { // Their examples come first.
 		return
 	}
+	if r.isStaged(index) {
+		p.Title = escape.Line(r.Findings[index].Detail)
+		p.AddCaveat(stagingNote)
+	}
 	steps := r.Findings[index].Timeline
 	if i := slices.IndexFunc(steps, func(s findings.Step) bool { return s.Blamed }); i >= 0 {
 		p.Blame(steps[i].Who, steps[i].At, steps[i].Text)
 	}
 }
+
+// isStaged reports whether the run of an example has pauses that are no faults. A replay cannot tell those apart.
+func (r *Result) isStaged(index int) bool {
+	lull := r.Examples[index].Case.Lull
+	return lull.Length() > 0 && !lull.Timer.Stalls
+}
+
+const stagingNote = "The long pauses in this run only let the data age."

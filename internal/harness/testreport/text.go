@@ -99,6 +99,9 @@ func (r *Result) WriteExample(w io.Writer, index int, o tell.Options) error {
 	s := screen{tell.NewPage(w, o)}
 	if index < len(r.Findings) { // Their examples come first.
 		s.finding(&r.Findings[index])
+		if r.isStaged(index) {
+			s.heading(stagingNote)
+		}
 		return s.Err
 	}
 	s.heading(r.Examples[index].Title)
