@@ -37,6 +37,7 @@ const (
 	lostScript         = "NOSCRIPT for an EVALSHA inside MULTI"
 	timeAsMember       = "a time in seconds or milliseconds as a member of a Redis set"
 	tiedTimes          = "a tie between the times that rank the members of a Redis sorted set"
+	timeAsCursor       = "a time as the cursor in a Redis stream or sorted set"
 	timeAsEntryID      = "the current time as the ID of a Redis stream entry"
 	timeAsVersion      = "a time in seconds or milliseconds as the version of a Redis key"
 	roundedTime        = "a time in microseconds that a Redis script rounds to 14 digits"
@@ -201,6 +202,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: timeAsMember,
 			Reason: "two real requests can read the same time, and then count as one; add a random suffix",
 			Faults: []string{"contention"}, Assumption: "no two requests add the same time to a set"},
+		{Support: declared.Listed, Names: timeAsCursor,
+			Reason: "real items can share a millisecond, and are then skipped or read twice; keep the whole ID, or use a counter as the score",
+			Faults: []string{"contention"}, Assumption: "no two items have the time of a cursor"},
 		{Support: declared.Listed, Names: tiedTimes,
 			Reason: "two real requests can read the same time, and the later one may then rank first; use ZCARD, or a counter as the score",
 			Faults: []string{"contention"}, Assumption: "no two members get the same time as their score"},

@@ -30,8 +30,10 @@ func (c *conn) checkTimestamps(r *evidence.Request, args []string, result redist
 	isScript := strings.HasPrefix(nameOf(args), "EVAL")
 	isRounded := func(text string) bool { return hasRoundedTime(text, now) }
 	behaviours.CheckIf(isScript && isRounded(result.Reply), use, roundedTime)
+	c.checkStreamCursor(use, result)
 	for _, a := range result.Accesses {
-		behaviours.CheckIf(ranksByTime(a, now) || c.picksFirstByTime(a, now), use, tiedTimes)
+		behaviours.CheckIf(ranksByTime(a, now) || c.picksFirstByTime(a, now) || dequeuesByTime(a, now), use, tiedTimes)
+		behaviours.CheckIf(resumesAfterScore(a, now), use, timeAsCursor)
 		behaviours.CheckIf(namesEntryByTime(a, now), use, timeAsEntryID)
 		if c.client.IsLock(a.Key) && takesEffect(a) {
 			declared.CheckLease(c.client.Process().World(), use, leaseWrite(a, now))
@@ -99,6 +101,20 @@ func (c *conn) picksFirstByTime(a redistap.Access, now time.Time) bool {
 		return !slices.Contains(namedOptions(a.Name, a.Args), "ZRANGE BYSCORE") && hasScoreWithin(horizon)
 	}
 	return a.Name == "ZRANGE" && len(a.Args) == 4 && a.Args[2] == "0" && a.Args[3] != "-1" && hasScoreWithin(freshness)
+}
+
+// dequeuesByTime reports whether a command takes members in the order of their scores, of which several are the current time.
+func dequeuesByTime(a redistap.Access, now time.Time) bool {
+	if !strings.Contains(a.Name, "ZPOP") && !readsByScore(a) {
+		return false
+	}
+	fresh := 0
+	for _, score := range slices.Sorted(maps.Values(a.Before.Members)) {
+		if isCoarseTimeNear(plainNumber(score), now, freshness) {
+			fresh++
+		}
+	}
+	return fresh > 1
 }
 
 // namesEntryByTime reports whether an XADD has the current time as its ID, without a sequence number that could break a tie.

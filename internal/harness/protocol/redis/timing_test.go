@@ -27,6 +27,10 @@ func TestWhatNoOutcomeShowsIsListed(t *testing.T) {
 			}
 		})
 	}
+	const (
+		one, two = "ZADD k 1767225500000 a|", "ZADD k 1767225600001 a 1767225600003 b|"
+		entry    = "XADD k 1767225500000-0 n 1|XRANGE k - +|"
+	)
 	for _, c := range []struct{ want, commands, control string }{
 		{"never gets its EXPIRE", "INCR k|EXPIRE k 9", "MULTI|INCR k|EXPIRE k 9|EXEC|EXPIRE k 9"},
 		{"expires between", "SET k 1 EX 9|EXISTS k|INCR k", "SET k 1|EXISTS k|INCR k"},
@@ -40,6 +44,14 @@ func TestWhatNoOutcomeShowsIsListed(t *testing.T) {
 		{"different lengths", "EVAL return(ARGV[1]<ARGV[2]) 0 9 0", "EVAL return(tonumber(ARGV[1])<ARGV[2]+0) 0 9 0"},
 		{"different lengths", "EVAL return('0'>=ARGV[1]) 0 9", "EVAL return{ARGV[1]=='9',ARGV[2]>='008'} 0 9 009"},
 		{"different lengths", "EVAL table.sort(ARGV) 0 9 8", "EVAL table.sort(ARGV,function(a,b)return(a+0<b+0)end) 0 9 8"},
+		{"a tie", two + "ZPOPMIN k", "ZADD k 1 a 2 b|ZPOPMIN k"},
+		{"a tie", two + "BZPOPMIN k 1", "ZADD k 0 a 1767225600001 b|BZPOPMIN k 1"},
+		{"a tie", two + "ZRANGEBYSCORE k 0 +inf", two + "ZCOUNT k 0 +inf"},
+		{"cursor", entry + "XRANGE k 1767225500001 +", entry + "XRANGE k (1767225500000-0 +"},
+		{"cursor", entry + "XRANGE k 1767225500001-0 +", entry + "XRANGE k 1767225400000 +"},
+		{"cursor", entry + "XREAD STREAMS k 1767225500000", entry + "XREAD STREAMS k 1767225500000-0"},
+		{"cursor", one + "ZRANGEBYSCORE k (1767225500000 +inf", one + "ZRANGEBYSCORE k 1767225500000 +inf"},
+		{"cursor", one + "ZRANGE k 1767225500001 +inf BYSCORE", "ZADD k 7 a|ZRANGE k (7 +inf BYSCORE"},
 		{"PUBLISH", "PUBLISH c 1", "SUBSCRIBE c"},
 	} {
 		wiretest.RequireListed(t, c.want, run(c.commands))
