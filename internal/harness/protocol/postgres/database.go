@@ -37,7 +37,8 @@ var Product = &sqldb.Product{
 		sqldb.DividedBatch, sqldb.BriefLock, sqldb.ParentLock, sqldb.UnsortedInserts, sqldb.RowByRow,
 		sqldb.SharedRow, sqldb.Collation, sqldb.TimeZone, sqldb.WidePredicate, sqldb.CoarseVersion, sqldb.MillisecondVersion,
 		sqldb.RoundedLease, sqldb.FloatTime, sqldb.TextOrder, sqldb.ConvertedTime, sqldb.DaylightSaving,
-		sqldb.UncommittedNextval, sqldb.UncommittedID, sqldb.UnseenLock, sqldb.LateRelease),
+		sqldb.UncommittedNextval, sqldb.UncommittedID, sqldb.UnseenLock, sqldb.LateRelease,
+		sqldb.EarlyTime, sqldb.UnstablePages, sqldb.ArbitraryRow, sqldb.InvisibleConflict),
 }
 
 func advisoryArguments(sql string) string {

@@ -7,6 +7,7 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/sqldb/sqltext"
 	"locksim/internal/harness/protocol/sqldb/stepped"
 )
 
@@ -120,6 +121,18 @@ var (
 	CommitOrder = Race{name: "writes to * that commit out of order", onTable: (*Call).reliesOnCommitOrder,
 		reason:     "a real server can show a row before another with a lower ID or time, which a reader that goes by those then misses",
 		assumption: "nothing relies on rows appearing in order"}
+	EarlyTime = Race{name: "the newest row of * by a time from before its lock", onTable: (*Call).appendsWithEarlyTime,
+		reason:     "a later holder can have an earlier time, as now() is that of BEGIN; sort by a serial ID",
+		assumption: "transactions get the lock in the order in which they begin", spansCalls: true}
+	UnstablePages = Race{name: "further pages of * by OFFSET without a unique order", onTable: (*Call).updatesPage,
+		reason:     "an update can move a row to another page, so with more rows some are skipped or repeated; sort by the primary key",
+		assumption: "all rows fit on one page", spansCalls: true}
+	ArbitraryRow = Race{name: "another choice of the row that a LIMIT without ORDER BY locks", inCall: (*Call).commitsUnderArbitraryRow,
+		reason:     "an update or another plan changes which row is first, so two clients can lock different ones; sort by the primary key",
+		assumption: "all clients lock the same row", spansCalls: true}
+	InvisibleConflict = Race{name: "a statement that neither inserts nor finds a row of *", onTable: (*Call).getsOrCreates,
+		reason:     "DO NOTHING also yields to a rival's row that the statement cannot see yet; select it in a second statement",
+		assumption: "the program copes with an empty result of its get-or-create", spansCalls: true}
 	ScatteredIDs = Race{name: "gaps between the IDs that one statement draws", inCall: (*Call).drawsSeveralIDs,
 		reason: "they are consecutive here, but a real rival can draw in between"}
 	PurgedRow = Race{name: "a lock on a deleted row of *", onTable: (*Call).waitsForDeletedRow,
@@ -204,6 +217,9 @@ func (s *Server) noteRaces(c *Call) {
 		}
 		for _, t := range tables {
 			t.offerSeamsRankedBy(c)
+			if c.readsPage(t) {
+				t.pages[c.Client] = c
+			}
 			t.addLocks(c)
 		}
 		s.batches.add(c)
@@ -251,6 +267,14 @@ func (c *Call) repeatsTwoKeys(t *tableWrites) bool {
 	}
 	rows := t.rowsRepeatedBy(c)
 	return len(slices.Compact(rows)) < len(rows)
+}
+
+// getsOrCreates finds a statement whose empty result a run can show, but not tell from work that the program declines.
+func (c *Call) getsOrCreates(t *tableWrites) bool {
+	return !c.Failed && c.Tokens.Has("nothing") && slices.ContainsFunc(c.Tokens.Statements(), func(s sqltext.Tokens) bool {
+		at := slices.Index(s, "nothing")
+		return at > 0 && s[:at].Targets().Has(t.Name) && s[at:].Sources().Has(t.Name)
+	})
 }
 
 // reliesOnCommitOrder leaves out what a run can show at a seam. That excludes a cursor, which takes two writers and a reader.

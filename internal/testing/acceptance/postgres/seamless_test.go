@@ -28,6 +28,7 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		CREATE TABLE beats (bare timestamp, zoned timestamptz); INSERT INTO beats DEFAULT VALUES;
 		CREATE FUNCTION newest() RETURNS bigint LANGUAGE sql AS 'SELECT last_value FROM events_id_seq';
 		CREATE FUNCTION counted() RETURNS int LANGUAGE sql AS 'SELECT last_value FROM counters'; CREATE VIEW shown AS SELECT newest();
+		CREATE TABLE ledger (id serial PRIMARY KEY, posted timestamptz DEFAULT now());
 		CREATE TABLE stays (days int4range, EXCLUDE USING gist (days WITH &&))`}
 	run := func(first, second string) *evidence.Log {
 		log, _ := observe(t, deployed(t, targetOf(t, func(s *session) {
@@ -56,9 +57,17 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		serializable   = "BEGIN ISOLATION LEVEL SERIALIZABLE|"
 		setOne, setTwo = "UPDATE a SET n = 1 WHERE id = 1|COMMIT", "UPDATE a SET n = 1 WHERE id = 2|COMMIT"
 		beat, stale    = "UPDATE beats SET bare = now(), zoned = now()", "SELECT FROM beats WHERE "
+		locked, anyRow = "BEGIN|SELECT pg_advisory_xact_lock(1)|", "BEGIN|SELECT FROM a WHERE n = 0 LIMIT 1 FOR UPDATE|"
 		inUTC          = " AT TIME ZONE 'utc'"
 		setDue, isDue  = "UPDATE names SET due = '2027-01-01 00:00:00", "'|SELECT FROM names WHERE due < now()"
 	)
+	post := func(at string) string {
+		return "SELECT * FROM ledger ORDER BY posted DESC LIMIT 1|INSERT INTO ledger (posted) VALUES (" + at + ")|COMMIT"
+	}
+	page := func(order string) string { return "BEGIN|SELECT id FROM a " + order + " LIMIT 100 OFFSET 0|" }
+	getOrCreate := func(action string) string {
+		return "WITH made AS (" + user + action + " RETURNING id) SELECT id FROM made UNION SELECT id FROM users WHERE id = 7"
+	}
 	for _, c := range []struct{ want, first, second, control string }{
 		{"several locks", upsert("(1), (2)"), upsert("(2), (1)"), upsert("(1), (2)")},
 		{"several locks", insert, "INSERT INTO a VALUES (8), (7) ON CONFLICT DO NOTHING", insert},
@@ -111,6 +120,14 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		{"in UTC", beat + inUTC, stale + "zoned < now()", stale + "bare < now()"},
 		{"in UTC", beat, stale + "zoned < now()" + inUTC, stale + "zoned" + inUTC + " < now()" + inUTC},
 		{"daylight", "SET TIME ZONE 'Europe/Berlin'|" + beat, stale + "bare < now()", stale + "zoned < now()"},
+		{"before its lock", "TABLE a", locked + post("now()"), locked + post("clock_timestamp()")},
+		{"before its lock", "TABLE a", first + "UPDATE|" + post("DEFAULT"), "SELECT pg_advisory_lock(1)|BEGIN|" + post("DEFAULT")},
+		{"pages", "TABLE a", page("") + setOne, page("ORDER BY id") + setOne},
+		{"pages", "TABLE a", page("ORDER BY n") + setOne, page("ORDER BY n") + "COMMIT"},
+		{"choice", "TABLE a", anyRow + event + "|COMMIT", anyRow + setOne},
+		{"choice", "TABLE a", anyRow + "COMMIT", sorted + " LIMIT 1|COMMIT"},
+		{"neither", "TABLE a", getOrCreate("DO NOTHING"), getOrCreate("(id) DO UPDATE SET id = 7")},
+		{"neither", "TABLE a", getOrCreate("DO NOTHING"), user + "DO NOTHING; SELECT id FROM users"},
 		{"NOTIFY", "TABLE a", "NOTIFY c", "LISTEN c"},
 	} {
 		t.Run(c.want, func(t *testing.T) {
