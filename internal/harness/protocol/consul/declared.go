@@ -42,6 +42,8 @@ const (
 	numberedKeys    = "the order of Consul keys with numbers of different lengths"
 	otherRefusals   = "refusals by Consul such as 403 and 429"
 	openPrefix      = "other Consul keys that begin like one that is deleted recursively"
+	openListing     = "other Consul keys that begin like one that is listed"
+	sharedCursor    = "a ModifyIndex of several Consul keys as a cursor"
 	malformedID     = "a malformed ID of a Consul session"
 )
 
@@ -199,6 +201,12 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: openPrefix,
 			Reason: "deleting lock/1 also deletes lock/10, even if held; end the prefix with a slash",
 			Faults: evidence.Races, Assumption: "no unrelated key begins with a deleted prefix"},
+		{Support: declared.Listed, Names: openListing,
+			Reason: "a listing of items/1 also has items/10, which may be under another lock; end the prefix with a slash",
+			Faults: evidence.Races, Assumption: "no unrelated key begins with a listed prefix"},
+		{Support: declared.Listed, Names: sharedCursor,
+			Reason: "the keys of one transaction share it, so a reader that stops between them skips the rest; store it after the last",
+			Faults: evidence.Races, Assumption: "a cursor moves only after all keys with its index"},
 		{Support: declared.Listed, Names: agedSession,
 			Reason: "an acquire does not restart the TTL, so with more waiters the session ends during the work; renew it before each try",
 			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "the wait and the work together fit into the TTL"},

@@ -1,7 +1,7 @@
 package consul
 
 import (
-	"regexp"
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,6 +9,7 @@ import (
 	"locksim/history"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
+	"locksim/sim"
 )
 
 // This file reports what does harm only with more waiters or more keys than a run has.
@@ -30,41 +31,40 @@ func (c *conn) mayBeDelayed() bool {
 		slices.ContainsFunc(log.Requests, func(q *evidence.Request) bool { return q.Client == c.agent() && q.HeldBack > 0 })
 }
 
-// numberedKey splits a key at its last number, unless that is padded, or as long as a date.
-var numberedKey = regexp.MustCompile(`^(.*\D|)([1-9]\d{0,5})(\D*)$`)
-
-// series is what the copies have done with the keys that differ only in that number.
-type series struct{ listed, continued bool }
-
-// noteListed is for each key that a read of a prefix has found.
-func (c *conn) noteListed(key string) {
-	if parts := numberedKey.FindStringSubmatch(key); parts != nil {
-		c.noteSeries(parts, series{listed: true})
-	}
-}
-
-// noteCreated looks for a new key that has the number after that of another. The names of the copies are no such series.
 func (c *conn) noteCreated(t transaction) {
+	exists := func(key string) bool { return t.keys[key].exists() }
 	for _, made := range t.changes {
-		parts := numberedKey.FindStringSubmatch(made.after.Key)
-		if parts == nil || made.before.exists() || !made.after.exists() || strings.HasSuffix(parts[1]+parts[2], c.agent()) {
-			continue
+		if !made.before.exists() && made.after.exists() {
+			behaviours.CheckIf(c.NoteCreated(made.after.Key, exists), c.everywhere(), numberedKeys)
 		}
-		number, _ := strconv.Atoi(parts[2]) // It has only a few digits.
-		c.noteSeries(parts, series{continued: t.keys[parts[1]+strconv.Itoa(number-1)+parts[3]].exists()})
 	}
 }
 
-func (c *conn) noteSeries(parts []string, seen series) {
-	if c.Client.Role() != protocol.Subject {
-		return
+// checkPrefix is for a listing. It looks for the name of one item among others, and leaves out a configuration, which needs no lock.
+func (x *call) checkPrefix(r *evidence.Request, prefix string) {
+	endsInID := strings.TrimRight(prefix, "0123456789") != prefix
+	isOpen := endsInID || r.Hold != nil && strings.Contains(prefix, "/") && endsInName.MatchString(prefix)
+	behaviours.CheckIf(isOpen && x.conn.Client.Role() == protocol.Subject, x.conn.everywhere(), openListing)
+}
+
+// sharedIndexes holds each ModifyIndex that several keys of a listing have had.
+type sharedIndexes struct{ all []string }
+
+func (c *conn) noteSharedIndexes(found []entry) {
+	shared, first := sim.PerRun[sharedIndexes](c.Client.Process().World()), map[uint64]string{}
+	for _, e := range found {
+		first[e.ModifyIndex] = cmp.Or(first[e.ModifyIndex], e.Key)
+		index := strconv.FormatUint(e.ModifyIndex, 10)
+		if first[e.ModifyIndex] != e.Key && !slices.Contains(shared.all, index) {
+			shared.all = append(shared.all, index)
+		}
 	}
-	if c.cluster.series == nil {
-		c.cluster.series = map[string]series{}
-	}
-	name := parts[1] + "#" + parts[3]
-	known := c.cluster.series[name]
-	known = series{listed: known.listed || seen.listed, continued: known.continued || seen.continued}
-	c.cluster.series[name] = known
-	behaviours.CheckIf(known.listed && known.continued, c.everywhere(), numberedKeys)
+}
+
+// checkCursor is for a value that is stored. The keys that a reader skips look like any other work that a fault has left half done.
+func (c *conn) checkCursor(value string) {
+	shared := sim.PerRun[sharedIndexes](c.Client.Process().World())
+	words := strings.FieldsFunc(value, func(r rune) bool { return strings.ContainsRune(" \n\",:=[]{}", r) })
+	isShared := func(word string) bool { return slices.Contains(shared.all, word) }
+	behaviours.CheckIf(slices.ContainsFunc(words, isShared), c.everywhere(), sharedCursor)
 }

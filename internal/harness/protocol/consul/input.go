@@ -158,8 +158,9 @@ func (x *call) checkRejected() {
 
 // checkTree is for the keys of an answer, which are sorted by their names.
 func (x *call) checkTree(r *evidence.Request, found []entry) {
+	x.conn.noteSharedIndexes(found)
 	for _, e := range found {
-		x.conn.noteListed(e.Key)
+		behaviours.CheckIf(x.conn.NoteListed(e.Key), x.conn.everywhere(), numberedKeys)
 		x.conn.CheckListing(r, x.conn.cluster.claims[e.Key])
 		if len(found) > 1 {
 			x.checkIDs(e.Key)
@@ -183,9 +184,11 @@ func (x *call) checkOperations(r *evidence.Request, ops []operation, found []ent
 		switch op.Verb {
 		case "set", "cas": // The value of a lock often names its session as the owner.
 			x.checkIDs(string(op.Value))
+			x.conn.checkCursor(string(op.Value))
 		case "delete-tree":
 			behaviours.CheckIf(x.conn.Client.Role() == protocol.Subject && endsInName.MatchString(op.Key), x.conn.everywhere(), openPrefix)
 		case "get-tree":
+			x.checkPrefix(r, op.Key)
 			x.checkTree(r, found)
 		}
 	}

@@ -144,3 +144,35 @@ func TestSeriesOfUnpaddedKeysIsListed(t *testing.T) {
 		}))
 	}
 }
+
+func TestListingWithoutASeparatorIsListed(t *testing.T) {
+	const want = "that is listed"
+	for request, want := range map[string]string{
+		"GET /v1/kv/items/1?recurse": want, "GET /v1/kv/items/1?keys": want, `PUT /v1/txn [{"KV":{"Verb":"get-tree","Key":"items/1"}}]`: want,
+		"GET /v1/kv/items/1/?recurse": "", "GET /v1/kv/items/1": "", "GET /v1/kv/config/shop?recurse": "",
+	} {
+		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) { dial(t, p, "n1").call(request) }))
+	}
+}
+
+func TestSharedIndexAsACursorIsListed(t *testing.T) {
+	for second, want := range map[string]string{"events/b": "cursor", "other": ""} {
+		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			c.call(`PUT /v1/txn [{"KV":{"Verb":"set","Key":"events/a"}},{"KV":{"Verb":"set","Key":"` + second + `"}}]`)
+			c.call("PUT /v1/kv/events/c")
+			c.call("PUT /v1/kv/cursor " + gjson.Get(c.call("GET /v1/kv/events/?recurse"), "0.ModifyIndex").Raw)
+		}))
+	}
+}
+
+func TestHoldersListingOfANameIsListed(t *testing.T) {
+	options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
+	for prefix, want := range map[string]string{"users/ann": "that is listed", "users/ann/": "", "users": ""} {
+		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			c.call("PUT /v1/kv/lock?acquire=" + c.newSession(`{"Checks":[]}`))
+			c.call("GET /v1/kv/" + prefix + "?recurse&consistent")
+		}))
+	}
+}

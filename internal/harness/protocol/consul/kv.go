@@ -76,6 +76,7 @@ func (x *call) routeRead(key string, isTree bool) {
 		}
 		x.conn.noteConsistency(r, arguments.Has("stale"))
 		if isTree {
+			x.checkPrefix(r, key)
 			x.checkTree(r, found)
 		}
 		if !blocks {

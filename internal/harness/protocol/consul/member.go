@@ -32,8 +32,6 @@ type cluster struct {
 	turnedAway map[clientKey]bool
 	// unstored holds the indexes that a client has last got from a transaction's write which changed nothing.
 	unstored map[clientKey]uint64
-	// series is by the name of the keys, with # for their number.
-	series map[string]series
 	// conns holds the connections that their programs have not closed.
 	conns []*conn
 	// scopes holds the first datacenter, namespace and partition that a request has named.

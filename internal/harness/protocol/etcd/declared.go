@@ -19,6 +19,7 @@ const (
 	lateWatch       = "a release just before an etcd watch of the lock begins"
 	batchedEvents   = "several events in one response of an etcd watch of a lock"
 	textOrder       = "the order of numbers of different lengths in etcd values"
+	numberedKeys    = "the order of etcd keys with numbers of different lengths"
 	unknownEnum     = "an unknown kind of comparison or sorting in etcd"
 	invalidWatch    = "an etcd watch of an empty range or from a negative revision"
 )
@@ -104,6 +105,9 @@ var behaviours = &declared.List{
 			Faults: []string{"contention"}, Assumption: "a waiter reads every event of a response"},
 		{Support: declared.Listed, Names: textOrder, Reason: "values are compared as bytes, so 100 is less than 99; pad them with zeros",
 			Faults: evidence.Races, Assumption: declared.SameLength},
+		{Support: declared.Listed, Names: numberedKeys,
+			Reason: "a range is sorted as bytes, so 10 comes before 9; pad the numbers, or sort by revision",
+			Faults: evidence.Races, Assumption: "keys are sorted by their numbers"},
 		declared.FenceExpiry,
 		{Support: declared.Untested, Names: unorderedLimit, Reason: "a real server may apply the limit before it sorts"},
 		{Support: declared.Untested, Names: unknownEnum, Reason: declared.Undeclared},

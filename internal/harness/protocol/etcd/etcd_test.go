@@ -333,3 +333,20 @@ func TestFenceThatExpiresIsListed(t *testing.T) {
 		}))
 	}
 }
+
+func TestSeriesOfUnpaddedKeysIsListed(t *testing.T) {
+	all, byCreation, onlyCount := pair("log/", "log0"), pb.Int(5, 1)+pb.Int(6, 2), pb.Bool(9, true)
+	for _, test := range []struct {
+		want, names string
+		read        pb.Message
+	}{{"keys with numbers", "1 2", all}, {"", "01 02", all}, {"", "1 7", all}, {"", "1 2", key("log/1")},
+		{"", "1 2", all + byCreation}, {"", "1 2", all + onlyCount}} {
+		wiretest.RequireListed(t, test.want, simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			for name := range strings.FieldsSeq(test.names) {
+				c.call("KV/Put", key("log/"+name))
+			}
+			c.call("KV/Range", test.read)
+		}))
+	}
+}

@@ -230,6 +230,25 @@ func (s *stream) checkOrder(r *evidence.Request, found result) {
 	}
 }
 
+// checkSeries reports numbered keys that are read in the order of their names. It leaves out a lock's queue, which has lease IDs.
+func (c *conn) checkSeries(keys keySet, o outcome) {
+	use := declared.Use{Client: c.Client, Service: service}
+	exists := func(key string) bool { return keys[key].exists() }
+	for _, made := range o.changes {
+		if key := made.after.key; !made.before.exists() && c.cluster.nameOf(key) == key {
+			behaviours.CheckIf(c.NoteCreated(key, exists), use, numberedKeys)
+		}
+	}
+	for _, found := range o.results {
+		if found.kind != opRange || found.end == "" || found.sortBy != byKey || found.countOnly {
+			continue
+		}
+		for _, kv := range found.kvs {
+			behaviours.CheckIf(c.NoteListed(kv.key), use, numberedKeys)
+		}
+	}
+}
+
 type staleRead struct {
 	client protocol.Client
 	span

@@ -151,6 +151,7 @@ func (s *stream) transact(t transaction, invalid *status, encode func(outcome) p
 			ledger.recordTransaction(m, r, t, o, s.conn.Now())
 			s.conn.recordRanges(m, r, t, o)
 			s.checkOutcome(r, t, o)
+			s.conn.checkSeries(m.keys, o)
 		}
 		return encode(o), nil
 	})

@@ -50,6 +50,8 @@ type keyUses struct {
 	rejected []*evidence.Request
 	// cleared holds the locks whose value a client has read, and has then cleared by its acquire.
 	cleared []string
+	// series is by the name of the keys, with # for their number.
+	series map[string]series
 }
 
 func (c *Conn) uses() *keyUses { return sim.PerRun[keyUses](c.Client.Process().World()) }

@@ -1,0 +1,46 @@
+package raftconn
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+
+	"locksim/internal/harness/protocol"
+)
+
+// This file finds the keys whose order as text is that of their numbers only while there are as few as in a run.
+
+// numberedKey splits a key at its last number, unless that is padded, or as long as a date.
+var numberedKey = regexp.MustCompile(`^(.*\D|)([1-9]\d{0,5})(\D*)$`)
+
+// series is what the copies have done with the keys that differ only in that number.
+type series struct{ listed, continued bool }
+
+// NoteListed is for each key of an answer that is sorted by name. It reports whether the copies both list and continue its series.
+func (c *Conn) NoteListed(key string) bool {
+	parts := numberedKey.FindStringSubmatch(key)
+	return parts != nil && c.noteSeries(parts, series{listed: true})
+}
+
+// NoteCreated is like NoteListed for a new key, which may have the number after that of another. The names of the copies are no series.
+func (c *Conn) NoteCreated(key string, exists func(key string) bool) bool {
+	parts := numberedKey.FindStringSubmatch(key)
+	if parts == nil || strings.HasSuffix(parts[1]+parts[2], c.Client.Process().Name()) {
+		return false
+	}
+	number, _ := strconv.Atoi(parts[2]) // It has only a few digits.
+	return c.noteSeries(parts, series{continued: exists(parts[1] + strconv.Itoa(number-1) + parts[3])})
+}
+
+func (c *Conn) noteSeries(parts []string, seen series) bool {
+	if c.Client.Role() != protocol.Subject {
+		return false
+	}
+	u, name := c.uses(), parts[1]+"#"+parts[3]
+	if u.series == nil {
+		u.series = map[string]series{}
+	}
+	known := series{listed: u.series[name].listed || seen.listed, continued: u.series[name].continued || seen.continued}
+	u.series[name] = known
+	return known.listed && known.continued
+}
