@@ -47,6 +47,14 @@ except OSError as error:
 	require.Regexp(t, `^\S+ c1: True\n\S+ c1: EBADF\n$`, simulate(t, newest.load(t, writeScript(t, "stat.py", source)), 1).output)
 }
 
+func TestNodeReachesRedisOverTLS(t *testing.T) {
+	const source = `
+const redis = new (require('ioredis'))(process.env.REDIS_URL.replace('redis:', 'rediss:'), { retryStrategy: null });
+redis.ping().then(reply => console.log(reply, redis.stream.encrypted)).finally(() => redis.disconnect());
+`
+	require.Contains(t, simulate(t, newest.load(t, writeScript(t, "tls.js", source)), 1).output, "PONG true")
+}
+
 // worker takes a lock correctly, and has no timeout for its commands. Its arguments are the TTL,
 // whether its data is in Redis or behind HTTP, and whether it releases the lock on SIGTERM.
 const worker = `
