@@ -62,6 +62,9 @@ func (d *discovery) studyAges() (profiles []*Profile) {
 	if len(later.sweeps) == 0 {
 		d.describeUnracedSweep()
 	}
+	for _, p := range d.found.Interleaved() {
+		p.CatchesUp = slices.Max(later.ages) < day
+	}
 	later.findStalls(scenes)
 	found := later.learnLateWork(later.findLateWork(all))
 	for _, scene := range scenes {
@@ -252,7 +255,7 @@ func DeadlineGap(o Operation, reason string) runner.Gap {
 func AgeIn(r *runner.Run) string {
 	switch lull := r.Case.Lull; {
 	case lull.Timer.Stalls:
-		return " The timer has given the request up, which takes a pause of at most " + rules.Duration(lull.Length()) + "."
+		return " The timer has given the request up during its pause, so that write needs a condition."
 	case lull.Deadline > 0 && waitForRound(lull) > promptRound:
 		return " A deadline passes after " + rules.Duration(lull.Length()) + ", and the request is paused for " +
 			rules.Duration(waitForRound(lull)) + " until the timer fires. Without a grace period, a later deadline needs less."

@@ -176,7 +176,7 @@ func (d *discovery) learnRequestsApart(given runner.Target) error {
 	given.Role, given.Raced = 1, true
 	apart := newDiscovery(d.ctx, given, Options{Clients: d.Clients}, &findings.Report{})
 	defer apart.Close()
-	apart.repeatable, apart.found.Finished = true, true
+	apart.repeatable, apart.found.Profile, apart.found.Finished = true, apart.Profile, true
 	testable, err := apart.learn()
 	if spec := &apart.Baseline.Spec; err != nil || !testable || !spec.Serves || !spec.Finite() {
 		return err

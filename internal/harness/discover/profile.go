@@ -25,6 +25,8 @@ type Profile struct {
 	// AgedRaces holds what is raced instead in a profile of [Result.Aged], and Sweeps the same for timers.
 	AgedRaces []AgedRace
 	Sweeps    []SweepRace
+	// CatchesUp means that its scheduler would take too long to go through the ticks that it misses in a day.
+	CatchesUp bool
 	// Joint means that it is made of several roles, and has no solo run of its own: Solo is that of one of them.
 	Joint bool
 	// Share says which faults are planned for it.

@@ -49,17 +49,42 @@ func (d *agedDiscovery) laterWrites(r *runner.Run) (later []*evidence.Request) {
 }
 
 func (d *agedDiscovery) stallBefore(start aging, q *evidence.Request) {
-	oldest := min(sweepAge, slices.Max(d.ages))
-	if d.clearingIn(d.observeStall(start, q, start.lullForTimer(oldest, d.longestWatch()))) == nil {
+	spec, oldest := &d.Baseline.Spec, min(sweepAge, slices.Max(d.ages))
+	seen := d.observeStall(start, q, start.lullForTimer(oldest, d.longestWatch()))
+	write := d.clearingIn(seen)
+	if write == nil {
 		return
 	}
+	r := d.shortestStall(start, q, seen, write)
+	gap := runner.Gap{What: "races of the timer that clears up after an unfinished request", Output: []string{write.Text},
+		Reason: "it is only checked that this request does not overwrite its change; to race it in full, seed such a record",
+		Faults: disruptions, Assumption: "the timer for unfinished work has no other race"}
+	switch {
+	case r == nil:
+		gap.Reason, gap.Assumption = "no round of it could be set up; run its work as a --rival", "no timer gives a request up"
+	case spec.Trace(r.Log).OverwritesRound(runner.ClientName(sweeper)):
+		d.sweeps[start.scene] = append(d.sweeps[start.scene], SweepRace{write, r.Case})
+	}
+	if r == nil || !spec.IsSwept(write) { // Otherwise it has the races of a sweep.
+		d.report.AddGap(gap)
+	}
+}
+
+// shortestStall returns the run in which the timer's first round makes the write that it was seen to make, or nil.
+func (d *agedDiscovery) shortestStall(start aging, q *evidence.Request, seen *runner.Run, write *evidence.Request) *runner.Run {
+	opener, oldest := d.idleScope().OpenerOf(seen.Log, write), seen.Case.Lull.Length()
+	if opener == nil {
+		return nil
+	}
 	for _, age := range append(agesBelow(oldest)[1:], oldest) {
-		r := d.observeStall(start, q, start.lullForTimer(age, d.longestWatch()))
-		if write := d.clearingIn(r); write != nil {
-			d.addStall(start, q, r, write)
-			return
+		lull := start.lullForTimer(age, watchFor(d.periods[outcome.Step(opener)]))
+		lull.Timer.Opener = opener.Origin()
+		r := d.observeStall(start, q, lull)
+		if o := d.Baseline.Spec.Trace(r.Log).OperationOf(d.clearingIn(r)); o != nil && o.IsRound && r.IsWhole() {
+			return r
 		}
 	}
+	return nil
 }
 
 // observeStall returns the run in which c1 is paused before a request for the whole of a lull, and c2 is woken at its end.
@@ -83,25 +108,4 @@ func (d *agedDiscovery) clearingIn(r *runner.Run) *evidence.Request {
 		}
 	}
 	return nil
-}
-
-func (d *agedDiscovery) addStall(start aging, q *evidence.Request, seen *runner.Run, write *evidence.Request) {
-	spec, lull := &d.Baseline.Spec, seen.Case.Lull
-	gap := runner.Gap{What: "races of the timer that clears up after an unfinished request", Output: []string{write.Text},
-		Reason: "it meets only that request; to let it meet others and itself, seed such a record",
-		Faults: disruptions, Assumption: "the timer for unfinished work has no race"}
-	if !spec.IsSwept(write) {
-		d.report.AddGap(gap)
-	}
-	opener := spec.OpenerOf(seen.Log, write)
-	if opener == nil || write.Sent.At < lull.Timer.Bedtime {
-		gap.Reason, gap.Assumption = "no round of it could be set up; run its work as a --rival", "no request outlasts the timer for unfinished work"
-		d.report.AddGap(gap)
-		return
-	}
-	lull.Timer.Opener = opener.Origin()
-	r := d.observeStall(start, q, lull)
-	if trace := spec.Trace(r.Log); trace.OverwritesRound(runner.ClientName(sweeper)) {
-		d.sweeps[start.scene] = append(d.sweeps[start.scene], SweepRace{write, r.Case})
-	}
 }

@@ -87,9 +87,7 @@ func (d *agedDiscovery) sweepsIn(r *runner.Run, start aging, ofHandlers map[stri
 			Faults: evidence.Races, Assumption: unmetTimer})
 		return nil
 	}
-	idle := outcome.Scope{Background: maps.Clone(d.Baseline.Spec.Background)}
-	maps.DeleteFunc(idle.Background, func(step string, _ bool) bool { return d.ofSweeps[step] })
-	tried := map[string]bool{}
+	idle, tried := d.idleScope(), map[string]bool{}
 	isOfJob := func(q *evidence.Request) bool {
 		return len(d.jobs) > 0 && d.opensJob(outcome.FirstOfBurst(r.Log, q)) && idle.OpenerOf(r.Log, q) == nil
 	}
@@ -117,6 +115,13 @@ func (d *agedDiscovery) sweepsIn(r *runner.Run, start aging, ofHandlers map[stri
 		}
 	}
 	return sweeps
+}
+
+// idleScope returns one whose background is only what timers do while nothing has expired.
+func (d *discovery) idleScope() *outcome.Scope {
+	idle := &outcome.Scope{Background: maps.Clone(d.Baseline.Spec.Background)}
+	maps.DeleteFunc(idle.Background, func(step string, _ bool) bool { return d.ofSweeps[step] })
+	return idle
 }
 
 func afterWaking(r *runner.Run) []*evidence.Request {

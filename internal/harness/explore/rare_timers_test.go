@@ -48,13 +48,18 @@ func withTimeout(delay time.Duration, hold func(proc) bool, pay func(proc) int, 
 }
 
 func holdOrder(p proc) bool {
-	return p.Redis("EVAL", `if redis.call("EXISTS", KEYS[1]) == 1 then return 0 end
-		redis.call("DECR", KEYS[2]) return redis.call("HSET", KEYS[1], "state", "pending")`, 2, "order", "stock") == "1"
+	return p.Redis("EVAL", `if redis.call("HGET", KEYS[1], "state") ~= "free" then return 0 end
+		redis.call("DECR", KEYS[2]) redis.call("HSET", KEYS[1], "state", "pending") return 1`, 2, "order", "stock") == "1"
 }
 
 func payOrder(p proc) int { return statusIf(moveState(p, "pending", "paid")) }
 
-var holdAndPay = requesting("POST /hold", "POST /pay")
+var freeOrder = seededWith("HSET", "order", "state", "free")
+
+func holdAndPay(t *runner.Target) {
+	requesting("POST /hold", "POST /pay")(t)
+	freeOrder(t)
+}
 
 func inCollection(t *runner.Target) { t.Raced, t.Collection = true, &runner.Collection{} }
 
@@ -80,10 +85,11 @@ func TestTimeoutFiresAtTheDeadlineOfARequest(t *testing.T) {
 	t.Parallel()
 	const lifetime = 10 * time.Minute
 	hold := func(p proc) bool {
-		return holdOrder(p) && p.Redis("SET", "due", (p.Wall()-walltime.Epoch+lifetime).Milliseconds()) == "OK"
+		p.Redis("ZADD", "due", (p.Wall() - walltime.Epoch + lifetime).Milliseconds(), "order")
+		return holdOrder(p)
 	}
 	pay := func(p proc) int {
-		return payingWithin(time.Duration(numberIn(p.Redis("GET", "due")))*time.Millisecond, overwriteState)(p)
+		return payingWithin(time.Duration(numberIn(p.Redis("ZSCORE", "due", "order")))*time.Millisecond, overwriteState)(p)
 	}
 	race := func(grace time.Duration) outcome {
 		return testWith(t, experiment.Everyday, withTimeout(lifetime+grace, hold, pay, sweepingAfter(0, moveState)), holdAndPay, inCollection)

@@ -104,7 +104,7 @@ func testRivals(t *testing.T, api, rival guesttest.Program, changes ...func(*run
 
 func (o outcome) requireClean(t *testing.T) {
 	require.Equal(t, testreport.Pass, o.Status)
-	require.Subset(t, []string{"expired-on-arrival"}, o.rules(rules.Warning), "%#v", o.Findings)
+	require.Subset(t, []string{"expired-on-arrival"}, o.rules(rules.Warning))
 }
 
 func TestServiceIsRacedAgainstItsJob(t *testing.T) {

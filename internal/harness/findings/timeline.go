@@ -42,6 +42,8 @@ type Step struct {
 	Text string        `json:"text"`
 	// Repeats counts the later steps like it that are left out.
 	Repeats int `json:"repeats,omitempty"`
+	// Varies means that some of those are on other records.
+	Varies bool `json:"varies,omitempty"`
 	// Blamed marks the step that the finding's file and line refer to.
 	Blamed bool `json:"blamed,omitempty"`
 }
@@ -63,7 +65,9 @@ func Timeline(r *runner.Run, v rules.Violation) []Step {
 	entries := slices.Concat(faultEntries(r), requestEntries(r, v), markerEntries(r, v), exchangeEntries(r), startEntries(r))
 	slices.SortStableFunc(entries, func(a, b entry) int { return cmp.Or(cmp.Compare(a.At, b.At), a.seq-b.seq) })
 	var steps []Step
-	shown := map[string]int{}
+	var seqs []int
+	shown, written := map[string]int{}, map[int]string{}
+	runner.ForEachWrite(r, func(q *evidence.Request, write evidence.Effect) { written[q.Executed.Seq] += write.Key + " " })
 	for i, e := range entries {
 		if e.At > v.Until.At || e.At == v.Until.At && e.seq > v.Until.Seq {
 			break
@@ -77,6 +81,7 @@ func Timeline(r *runner.Run, v rules.Violation) []Step {
 		meetsFault := !decisive && entries[i+1].Who == e.Who && entries[i+1].seq == afterAllSteps && first < len(steps)-1
 		if repeats && !decisive && !meetsFault {
 			steps[first].Repeats++
+			steps[first].Varies = steps[first].Varies || written[e.seq] != written[seqs[first]]
 			continue
 		}
 		if e.kind == "" { // After a fault or a change of holder, nothing is a repetition.
@@ -84,7 +89,7 @@ func Timeline(r *runner.Run, v rules.Violation) []Step {
 		} else {
 			shown[e.Who+e.kind] = len(steps)
 		}
-		steps = append(steps, e.Step)
+		steps, seqs = append(steps, e.Step), append(seqs, e.seq)
 	}
 	return steps
 }
@@ -133,6 +138,10 @@ func requestEntries(r *runner.Run, v rules.Violation) []entry {
 			return next.Client == q.Client && next.Shape == q.Shape && next.Sent.At == q.Received.At
 		})
 		named := slices.ContainsFunc(v.Keys, func(key string) bool { return runner.Touches(q, key) })
+		if r.Case.HasTimer() && q.Has(evidence.Write) {
+			o := r.Trace().OperationOf(q)
+			named = named || o != nil && o.IsRound
+		}
 		if q != v.Request && q != v.Related && q.HeldBack == 0 &&
 			(repeated || !named && !r.IsLockRequest(q) && !r.Protects(q) && !informsWrite[q]) {
 			continue

@@ -71,6 +71,7 @@ func (c *assessment) judgeOutcome() {
 		clients, at := partiesOf(compared)
 		c.addDamage(n, at, damagedBy(compared), clients...)
 	case compared.Result != outcome.Doubtful || slices.ContainsFunc(c.Trace().Operations, c.disturbs):
+	case compared.Doubt == outcome.Unexplained && !c.Faultless(): // A copy may have died between its response and its later work.
 	// A process may take its lock any number of times, but that is no reason to do more work.
 	case compared.Doubt == outcome.Sections && (compared.Shared || len(c.Spec.Whole) == 0 && !c.Spec.Serves) && compared.Surplus == nil:
 	case n.Update == nil || !n.Update.Protected || !n.Update.Computed:

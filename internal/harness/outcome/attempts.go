@@ -84,7 +84,7 @@ func (c *comparison) searchWithoutAttempts(modes []Mode, isCutShort func(*Operat
 	added := map[[2]string]*Operation{}
 	rest := keep(c.ownChanges(), func(x *change) bool {
 		id := [2]string{x.Key, x.Member}
-		isTrace := s.isTraceOfAttempt(x)
+		isTrace := s.isTraceOfAttempt(x) && !(x.operation.IsRound && c.OverwritesRound(x.operation.Client()))
 		if isTrace && x.Old == nil {
 			added[id] = x.operation
 		}

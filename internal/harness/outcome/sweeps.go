@@ -2,8 +2,10 @@ package outcome
 
 import (
 	"slices"
+	"strings"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/walltime"
 )
 
 // The timer of a service may sweep up data that has expired. If a case wakes a copy for that, its first round is an operation.
@@ -135,7 +137,7 @@ func (t *Trace) HasStraySweep() bool {
 func (t *Trace) callsOffTimeouts() (found bool) {
 	for _, o := range t.Operations {
 		for i, q := range o.Requests {
-			if o.Exchange == nil || i == 0 || !o.Ended().Before(q.Sent) || followsAtOnce(q, o.Requests[i-1]) {
+			if o.Exchange == nil || i == 0 || !o.Ended().Before(q.Sent) || q.Sent.At-o.Requests[i-1].Executed.At < minPollInterval {
 				continue
 			}
 			if slices.ContainsFunc(o.changes, func(c *change) bool { return !c.request.Sent.Before(q.Sent) }) {
@@ -152,12 +154,38 @@ func (t *Trace) AltersData(o *Operation) bool {
 	return slices.ContainsFunc(fold(o.changes), func(r *record) bool { return t.spec.masks.describe(r.Change) != "" })
 }
 
-// OverwritesRound reports whether another operation changes a record after the round of a client's timer has.
+// OverwritesRound reports whether an operation writes a record, the round of a client's timer changes a field of that, and
+// the operation then changes the same field.
 func (t *Trace) OverwritesRound(client string) bool {
 	round := t.RoundOf(client)
-	return round != nil && slices.ContainsFunc(t.ownChanges(), func(later *change) bool {
-		return later.operation != round && slices.ContainsFunc(round.changes, func(c *change) bool {
-			return c.Key == later.Key && c.request.Executed.Before(later.request.Executed)
-		})
-	})
+	if round == nil {
+		return false
+	}
+	begun, ofRound := map[string]bool{}, map[[3]string]bool{}
+	for _, c := range t.ownChanges() {
+		for _, name := range alteredFields(c.Change) {
+			switch field := [3]string{c.Key, c.Member, name}; {
+			case c.operation == round:
+				ofRound[field] = begun[c.Key]
+			case ofRound[field]:
+				return true
+			default:
+				begun[c.Key] = true
+			}
+		}
+	}
+	return false
+}
+
+// alteredFields returns the names of those to which a change gives another value, or none, apart from times.
+func alteredFields(c evidence.Change) (names []string) {
+	before, after := fieldsOf(decode(c.Old)), fieldsOf(decode(c.New))
+	for _, fields := range []map[string]string{before, after} {
+		for name := range fields {
+			if before[name] != after[name] && !walltime.Is(strings.Trim(after[name], `"`)) {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
 }

@@ -30,10 +30,25 @@ func (t *Planner) AgedInterleavings() (experiments []Experiment) {
 		case !timer.Stalls:
 			experiments = append(experiments, interleaving(func(w *tester) { w.crossRound(race) }))
 		case t.allows(experiment.Pause):
-			experiments = append(experiments, Experiment{Class: experiment.Pause, run: func(w *tester) { w.Try(race.Case).Contended = true }})
+			class := experiment.Pause
+			if len(t.Baseline.LockKeys) == 0 {
+				class = experiment.StatementPause
+			}
+			experiments = append(experiments, Experiment{Class: class, run: func(w *tester) { w.stall(race) }})
 		}
 	}
 	return experiments
+}
+
+// stall judges the case in which a paused request overwrites what a timer has made of its unfinished work.
+func (w *tester) stall(race discover.SweepRace) {
+	r := w.Try(race.Case)
+	r.Contended = true
+	if !r.ShowsHarm() {
+		w.report.AddGap(runner.Gap{What: "the harm of a paused request that overwrites this change by a timer", Output: []string{race.Write.Text},
+			Reason: "no wrong data remains, but somebody may have acted on it; make the request's write conditional",
+			Faults: []string{experiment.Pause.Test.ID, experiment.StatementPause.Test.ID}, Assumption: "a request may overrule a timer"})
+	}
 }
 
 // crossing is a case in which c2 does its work at a fixed time, after the first caller of c1 would have finished.

@@ -61,6 +61,11 @@ func (w *tester) comeToRemains(p pairing, at point) {
 		w.report.AddGap(gap)
 		return
 	}
+	if w.CatchesUp && w.SharesBoots() {
+		gap.Reason = "a day later, the service's scheduler would first go through every tick that it has missed"
+		w.report.AddGap(gap)
+		return
+	}
 	later := at.moment.At + judge.Eternity + w.TriggerDelay + w.Tail
 	arriving := func(arrival time.Duration) runner.Case {
 		c, _ := w.withSecond(p, arrival)

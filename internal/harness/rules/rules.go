@@ -192,7 +192,7 @@ func Explain(run *judge.Run, harms judge.Harms) []Violation {
 
 // of returns the violation with the ruling on its harm.
 func (v Violation) of(rule Rule, h judge.Harm) Violation {
-	v.Rule, v.Verdict, v.Level, v.Until, v.Limit = rule, h.Verdict(), Error, h.At, h.Blame == judge.Limit
+	v.Rule, v.Verdict, v.Level, v.Until, v.Limit = rule, h.Verdict(), Error, cmp.Or(v.Until, h.At), h.Blame == judge.Limit
 	switch {
 	case h.Delay > 0:
 		v.Level = Warning

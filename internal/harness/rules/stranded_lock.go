@@ -27,7 +27,7 @@ A lease is left to expire after an error or a timeout in the work.`,
 	explain: naming(explainLeftover),
 }
 
-func explainLeftover(_ *judge.Run, l judge.Leftover) *Violation {
+func explainLeftover(run *judge.Run, l judge.Leftover) *Violation {
 	c, v := l.Claim, &Violation{Request: l.Claim.Request}
 	switch l.How {
 	case judge.Unused:
@@ -38,6 +38,9 @@ func explainLeftover(_ *judge.Run, l judge.Leftover) *Violation {
 			blocked = "for ever"
 		}
 		v.Detail = fmt.Sprintf("%s acquires %s, writes nothing and never releases it. That blocks everyone else %s.", c.Client(), c.Key, blocked)
+		if last := lastReadAfter(run, c.Request); last != nil {
+			v.Related, v.Relation, v.Until = last, "its last read, after which it leaves without a release", last.Executed
+		}
 	case judge.Unnoticed:
 		v.Detail = fmt.Sprintf("%s sets %s while it waits, takes that for a refusal, and is still waiting for its own key %s later.",
 			c.Client(), c.Key, Duration(l.Request.Executed.At-c.Request.Executed.At))
@@ -76,4 +79,22 @@ func explainLeftover(_ *judge.Run, l judge.Leftover) *Violation {
 		return nil
 	}
 	return v
+}
+
+// lastReadAfter returns the last read that the actor of a grant sends without a break, or nil.
+func lastReadAfter(run *judge.Run, grant *evidence.Request) (last *evidence.Request) {
+	previous := grant
+	for _, q := range run.Requests {
+		if !grant.Received.Before(q.Sent) || !run.Continues(q, grant) {
+			continue
+		}
+		if q.Sent.At-previous.Received.At > judge.Jitter || run.ExchangeAt(q.Client, q.Sent) != run.ExchangeAt(q.Client, grant.Sent) {
+			break
+		}
+		previous = q
+		if q.Has(evidence.Read) {
+			last = q
+		}
+	}
+	return last
 }

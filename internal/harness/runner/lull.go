@@ -110,9 +110,19 @@ func (s *Series) WithLull(earlier []Step, length time.Duration, later []Step) Ca
 			begins[i] += length
 		}
 	}
+	closeUp(later, begins[len(earlier):])
 	c := s.caseAt(steps, begins)
 	c.Lull, c.Extra = Lull{From: from, To: from + length}, true
 	return c
+}
+
+// closeUp lets each caller send its requests without a wait, as it does alone. A timeout that the first has set could fire otherwise.
+func closeUp(steps []Step, begins []time.Duration) {
+	for i := 1; i < len(steps); i++ {
+		if steps[i].Client == steps[i-1].Client && steps[i].Visitor == steps[i-1].Visitor {
+			begins[i] = begins[i-1]
+		}
+	}
 }
 
 // withLullOf returns the serial case in which no operation finds its data younger than in another case.
@@ -131,6 +141,7 @@ func (s *Series) withLullOf(observed Case, steps []Step) Case {
 		}
 		later, begins, next = append(later, step), append(begins, next), next+s.Slot
 	}
+	closeUp(later, begins[len(earlier):])
 	c := s.caseAt(slices.Concat(earlier, later), begins)
 	c.Lull = lull
 	return c

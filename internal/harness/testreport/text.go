@@ -167,7 +167,9 @@ func (s screen) timeline(steps []findings.Step, limit int) {
 			s.Line(tell.Pad("", 16), "(", tell.Count(skipped, "more step"), ")")
 			skipped = 0
 		}
-		if step.Repeats > 0 {
+		if step.Varies {
+			step.Text += fmt.Sprintf(" (and %d\u00a0more like it, on other records)", step.Repeats)
+		} else if step.Repeats > 0 {
 			step.Text += fmt.Sprintf(" (%d\u00a0times)", step.Repeats+1)
 		}
 		mark := " "
