@@ -20,7 +20,32 @@ import (
 
 // bookingWith is a service that confirms a booking in a second step, and has a timer.
 func bookingWith(confirm stateChange, round func(proc)) func(proc) {
-	return withTimer(20*time.Second, func(p proc) int { return statusIf(holdOrder(p) && confirm(p, "pending", "paid")) }, round)
+	return withTimer(20*time.Second, func(p proc) int {
+		p.Redis("DECR", "stock")
+		p.Redis("HSET", "bookings", p.Name(), "pending")
+		return statusIf(confirm(p, "pending", "paid"))
+	}, round)
+}
+
+func overwriteBooking(p proc, _, to string) bool {
+	return p.Redis("HSET", "bookings", p.Name(), to) == "0"
+}
+
+func moveBooking(p proc, from, to string) bool { return moveBookingOf(p, p.Name(), from, to) }
+
+func moveBookingOf(p proc, owner, from, to string) bool {
+	return p.Redis("EVAL", `if redis.call("HGET", KEYS[1], ARGV[1]) ~= ARGV[2] then return 1 end
+		return redis.call("HSET", KEYS[1], ARGV[1], ARGV[3])`, 1, "bookings", owner, from, to) == "0"
+}
+
+func isOverdue(p proc) bool {
+	return p.Redis("HGET", "bookings", "c1") == "pending" && isPast(p, 30*time.Minute)
+}
+
+func giveUp(p proc) {
+	if isOverdue(p) && moveBookingOf(p, "c1", "pending", "failed") {
+		p.Redis("INCR", "stock")
+	}
 }
 
 func TestRequestMustNotGoOnOnceATimerHasGivenItUp(t *testing.T) {
@@ -29,24 +54,23 @@ func TestRequestMustNotGoOnOnceATimerHasGivenItUp(t *testing.T) {
 	race := func(faults experiment.Profile, confirm stateChange, round func(proc)) outcome {
 		return testWith(t, faults, bookingWith(confirm, round), requesting("POST /book"), freeOrder)
 	}
-	giveUp := sweepingAfter(30*time.Minute, moveState)
-	race(experiment.Pauses, overwriteState, giveUp).requireAged(t, "The timer has given the request up")
-	race(experiment.Everyday, overwriteState, giveUp).requireClean(t)
+	race(experiment.Pauses, overwriteBooking, giveUp).requireAged(t, "The timer has given the request up")
+	race(experiment.Everyday, overwriteBooking, giveUp).requireClean(t)
 
-	o := race(experiment.Pauses, moveState, giveUp)
+	o := race(experiment.Pauses, moveBooking, giveUp)
 	o.requireClean(t)
 	require.Contains(t, o.fault(t, "kill").Assumptions, "the timer for unfinished work has no other race")
 
-	o = race(experiment.Pauses, overwriteState, func(p proc) {
-		if isPending(p) && isPast(p, 30*time.Minute) {
-			moveState(p, "pending", "overdue")
+	o = race(experiment.Pauses, overwriteBooking, func(p proc) {
+		if isOverdue(p) {
+			moveBookingOf(p, "c1", "pending", "overdue")
 		}
 	})
 	require.Contains(t, o.fault(t, "stall").Assumptions, "a request may overrule a timer")
 
-	race(experiment.Pauses, overwriteState, func(p proc) {
-		if isPending(p) && isPast(p, 30*time.Minute) {
-			p.Redis("HSET", "order", "slow", 1)
+	race(experiment.Pauses, overwriteBooking, func(p proc) {
+		if isOverdue(p) {
+			p.Redis("HSET", "bookings", "slow", 1)
 		}
 	}).requireClean(t)
 }
@@ -80,7 +104,7 @@ func TestStudyOfTimersCanBeInterruptedAnywhere(t *testing.T) {
 	t.Parallel()
 	expire := sweepingAfter(10*time.Minute, moveState)
 	for name, service := range map[string]func(proc){
-		"poll":    bookingWith(moveState, expire),
+		"poll":    bookingWith(moveBooking, giveUp),
 		"timeout": withTimeout(time.Hour, holdOrder, payOrder, expire),
 		"job":     daily(runner.Never, func(p proc) int { return statusIf(holdOrder(p)) }, expire),
 	} {

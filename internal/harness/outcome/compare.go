@@ -161,7 +161,8 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 	if !calm && (found.Conflict == nil || t.graph(keep(t.upToLastWrites(), matters), false).conflict(s.Protects) == nil) {
 		return Comparison{Result: Same}
 	}
-	switch found.Result, found.Doubt = c.search(calm); {
+	hasCause := found.Conflict != nil || found.Misreported != nil
+	switch found.Result, found.Doubt = c.search(calm, hasCause); {
 	case found.Result == Undecided && found.Conflict == nil:
 		return Comparison{Result: Same}
 	case found.Result == Same && calm && found.Conflict != nil:
@@ -185,7 +186,6 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 	skipsJobs := func(o *Operation) bool {
 		return o.Exchange == nil && !s.behaviourOf(o).paths[s.pathOf(o)] && len(o.holds) > 0 && !s.standsIn(o)
 	}
-	hasCause := found.Conflict != nil || found.Misreported != nil
 	isDivided, isOrdered := c.dividesRelayedWork()
 	x := whole.conflict(differs)
 	switch {
@@ -261,8 +261,8 @@ func (t *Trace) misreported() *Operation {
 	return nil
 }
 
-// search tries the serial orders until one matches.
-func (c *comparison) search(calm bool) (Result, Doubt) {
+// search tries the serial orders until one matches. HasCause means that the run has a cycle, or an answer that does not fit its effect.
+func (c *comparison) search(calm, hasCause bool) (Result, Doubt) {
 	s := c.spec
 	unfinished := func(o *Operation) bool { return o.Exchange != nil && !o.Ended().Happened() }
 	isCutShort := func(o *Operation) bool {
@@ -270,6 +270,9 @@ func (c *comparison) search(calm bool) (Result, Doubt) {
 	}
 	orders := c.orders(func(o *Operation) bool { return s.isRefused(o) || !calm && !s.hasEffect(o) || s.onlyPrepares(o) })
 	modes := c.faultlessModes()
+	if !slices.Contains(modes, Prompt) && (!hasCause || c.callsOffTimeouts()) {
+		modes = append(modes, Prompt)
+	}
 	if slices.ContainsFunc(c.Operations, isCutShort) { // Only the same fault can give the same part of its work.
 		modes = nil
 	}

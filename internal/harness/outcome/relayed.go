@@ -133,9 +133,6 @@ func (s *Spec) checksOutbox(a Access) bool {
 func (t *Trace) faultlessModes() []Mode {
 	s := t.spec
 	if !slices.ContainsFunc(t.accesses(), s.checksOutbox) {
-		if t.callsOffTimeouts() {
-			return []Mode{BackToBack, Prompt, Spaced, AsBegun}
-		}
 		return []Mode{BackToBack, Spaced, AsBegun}
 	}
 	comesBetween := func(c *change) bool {
