@@ -3,6 +3,7 @@ package explore_test
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -21,6 +22,9 @@ import (
 // bookingWith is a service that confirms a booking in a second step, and has a timer.
 func bookingWith(confirm stateChange, round func(proc)) func(proc) {
 	return withTimer(20*time.Second, func(p proc) int {
+		if p.Redis("HGET", "bookings", p.Name()) != "nil" {
+			return http.StatusConflict
+		}
 		p.Redis("DECR", "stock")
 		p.Redis("HSET", "bookings", p.Name(), "pending")
 		return statusIf(confirm(p, "pending", "paid"))

@@ -1,10 +1,13 @@
 package explore_test
 
 import (
+	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/experiment"
 	"locksim/internal/testing/thorough"
 )
 
@@ -17,4 +20,39 @@ func TestTimelineShowsTheStepBeforeAPauseAndTheRepliesOfATransaction(t *testing.
 		}
 	})
 	require.Regexp(t, `PTTL n} -> \[1, -1\] \S+ c1 GET k -> c1 \S+ c1 FAULT pause`, o.text)
+}
+
+func TestStrandedLockShowsTheReadBeforeTheEarlyReturn(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		p.Serve(":80", func(string) int {
+			if p.Redis("SET", "lock", p.Name(), "NX", "EX", 30) != "OK" ||
+				p.Redis("GET", "paid") != "nil" {
+				return http.StatusConflict
+			}
+			p.Redis("SET", "paid", 1)
+			p.Redis("DEL", "lock")
+			return http.StatusOK
+		})
+	}, requesting("POST /pay"))
+	require.Equal(t, "stranded-lock", o.Findings[0].Rule)
+	steps := o.Findings[0].Timeline
+	require.Equal(t, "GET paid -> 1", steps[len(steps)-1].Text)
+	require.Contains(t, o.text, "its last read")
+}
+
+func TestTimelineTellsRepeatsFromWritesOfOtherRecords(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for second, want := range map[string]string{"wallet:1": "(2 times)", "wallet:2": "(and 1 more like it, on other records)"} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			total := numberIn(p.Redis("GET", "total"))
+			for _, key := range []string{"wallet:1", second} {
+				p.Redis("SET", key, 1)
+			}
+			p.Redis("SET", "total", total+1)
+		})
+		require.Contains(t, strings.Join(strings.Fields(o.text), " "), want)
+	}
 }

@@ -132,8 +132,12 @@ func updateBehind(compared *outcome.Comparison, updates []outcome.LostUpdate) *o
 
 // damagedBy returns the places in which a run differs. If that shows only in the responses, it is the one that two have written.
 func damagedBy(compared *outcome.Comparison) []string {
-	if x := compared.Conflict; len(compared.Places) == 0 && x != nil && !x.Check.Writes && x.Act.Writes && x.Act.Place == x.Change.Place {
+	switch x := compared.Conflict; {
+	case x == nil || !x.Act.Writes || x.Act.Place != x.Change.Place:
+	case len(compared.Places) == 0 && !x.Check.Writes:
 		return []string{x.Act.Place}
+	case x.Change.Operation.IsRound: // It may end as in series just because the timer's change is lost.
+		return append(slices.Clip(compared.Places), x.Act.Place)
 	}
 	return compared.Places
 }
