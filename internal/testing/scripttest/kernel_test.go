@@ -47,6 +47,18 @@ except OSError as error:
 	require.Regexp(t, `^\S+ c1: True\n\S+ c1: EBADF\n$`, simulate(t, newest.load(t, writeScript(t, "stat.py", source)), 1).output)
 }
 
+func TestNodeLogsASocketAlikeInEachRun(t *testing.T) {
+	const source = `
+const socket = require('net').connect(6379, 'localhost', () => console.log(socket, setTimeout(() => socket.destroy(), 1)));
+`
+	program := newest.load(t, writeScript(t, "socket.js", source))
+	first := simulate(t, program, 1).output
+	require.Contains(t, first, "async_id_symbol")
+	for range 4 {
+		require.Equal(t, first, simulate(t, program, 1).output)
+	}
+}
+
 func TestNodeReachesRedisOverTLS(t *testing.T) {
 	const source = `
 const redis = new (require('ioredis'))(process.env.REDIS_URL.replace('redis:', 'rediss:'), { retryStrategy: null });

@@ -21,11 +21,15 @@ let exiting = false;
 /** @type {[string, number][]} The signals whose handlers have not run yet. */
 let signals = [];
 
+/** A socket or a timer that is logged shows numbers from a counter of the interpreter, which earlier processes have used too. */
+const ASYNC_ID = /(Symbol\((?:(?:trigger_)?async_id_symbol|asyncId|triggerId)\)]?: )\d+/g;
+
 /** @param {string | Uint8Array} text */
 function print(text) {
-  const data = Buffer.from(text);
+  const given = Buffer.from(text);
+  const data = given.includes('Symbol(') ? Buffer.from(given.toString('latin1').replace(ASYNC_ID, '$1#'), 'latin1') : given;
   if (data.length > 0 && !addToBatch(data)) call({ op: 'print', data: data.toString('base64'), ...here().caller() });
-  return data.length;
+  return given.length;
 }
 
 /** @param {unknown} fd */
