@@ -193,7 +193,7 @@ func (d *discovery) chooseLocks(all []*candidate, second *runner.Run) []*candida
 		case c.response <= bypasses && c.claim.Conditional && c.released && !c.isPrimitive() && !c.isRow(), isTakenLike(c, locks),
 			c.isGuardedPermit:
 			locks = append(locks, c)
-		case holdsUp && (c.claim.TTL > 0 && !c.hasEndDate() || c.claim.Lapses):
+		case holdsUp && (c.claim.TTL > 0 && !c.hasEndDate() && !(c.isRow() && c.endsRequest()) || c.claim.Lapses):
 			gates = append(gates, c)
 		case holdsUp:
 			if !c.isRow() && !isWrittenAgain(c) && !c.isTheWork() {

@@ -151,6 +151,7 @@ func (w *worker) account(x plan.Experiment) {
 		if harm.Buggy = !harm.WithoutBug; harm.WithoutBug {
 			harm.Mitigated = w.mitigate(kind, r)
 		}
+		w.result.NoteDamage(r)
 		row.Add(harm)
 	}
 	if row.Tested == 0 {

@@ -163,3 +163,18 @@ func TestBriefTextExplainsATokenThatARestartRepeats(t *testing.T) {
 	}).brief(t)
 	require.Regexp(t, "^FAIL.*Both have the same token", text)
 }
+
+func TestOnlyDataThatWasOverwrittenIsNamed(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for command, want := range map[string]string{"INCRBY": "can overwrite report, such", "SET": "can overwrite balance, report, such"} {
+		o := testWith(t, experiment.Pauses, func(p proc) {
+			underLock(p, "wallet", func() bool {
+				p.Redis(command, "balance", p.Name()[1:])
+				return p.Redis("SET", "report", p.Name()) == "OK"
+			})
+		})
+		text, _ := o.brief(t)
+		require.Contains(t, text, want)
+	}
+}

@@ -51,6 +51,8 @@ type Report struct {
 	Guarded bool
 	// GuardFailed means that the store was also seen to accept one, so Guarded proves nothing.
 	GuardFailed bool `json:",omitempty"`
+	// Damaged holds the family or table of each key that a fault has left wrong, and "" if that is not always known.
+	Damaged []string `json:",omitempty"`
 	// Recovery is the longest that a killed client's lock stayed taken.
 	Recovery time.Duration
 	// Stuck means that after some kill, nobody got the lock again.
@@ -62,7 +64,7 @@ type Report struct {
 }
 
 // PlannerVersion is raised when the checks or the numbering of the experiments change.
-const PlannerVersion = 27
+const PlannerVersion = 28
 
 // Lock describes the lock under test. Keys and Data hold one key of each family.
 type Lock struct {
@@ -279,6 +281,7 @@ func (r *Report) Merge(other *Report) {
 	for pair, compared := range other.Raced {
 		r.addRace(pair, compared)
 	}
+	r.addDamaged(other.Damaged...)
 	r.GuardFailed = r.GuardFailed || other.GuardFailed
 	r.Guarded, r.Stuck, r.Recovery = r.Guarded || other.Guarded, r.Stuck || other.Stuck, max(r.Recovery, other.Recovery)
 }

@@ -218,3 +218,27 @@ func (run *Run) LockDifferentKeys(a, b *evidence.Hold) bool {
 	}
 	return true
 }
+
+// DamagedKeys returns the keys or places that some harms of a run leave wrong, and "" for a harm that names none.
+func (run *Run) DamagedKeys(harms Harms) (keys []string) {
+	for _, h := range harms {
+		if !h.damagesData() {
+			continue
+		}
+		switch fact := h.Fact.(type) {
+		case NotSerializable:
+			keys = append(keys, damagedBy(fact.Comparison)...)
+		case LostUpdate:
+			keys = append(keys, fact.Key)
+		case StaleWrite: // It stands for all that its client has written in that instant.
+			for _, w := range run.Spec.Writes(run.Log) {
+				if w.Request.Client == fact.Request.Client && w.Request.Visible().At == fact.Request.Visible().At {
+					keys = append(keys, w.Key)
+				}
+			}
+		default:
+			keys = append(keys, "")
+		}
+	}
+	return keys
+}

@@ -164,7 +164,7 @@ func (r *Result) limits() string {
 	sentence := func(faults []Fault, harm, advice string) string {
 		return fmt.Sprintf(format, tell.Count(len(faults), "fault"), harm, faults[0].phrase, advice)
 	}
-	data := cmp.Or(firstOf(r.Lock.Data, 2), "data")
+	data := cmp.Or(firstOf(r.damaged, 2), "data")
 	const refuse = " The store has to refuse stale writes."
 	if faults := matching(func(f Fault) bool { return f.TwoHolders }); len(faults) > 0 && r.Lock.Permits > 1 {
 		harms := ""

@@ -56,6 +56,8 @@ type Result struct {
 
 	// Examples holds the runs that --show can name, in the order of the text.
 	Examples []Example `json:"-"`
+	// damaged holds the data that faults can overwrite.
+	damaged []string
 	// table holds the faults that do harm.
 	table    experiment.Table
 	recovery string
@@ -174,6 +176,7 @@ func New(report *findings.Report, o Options) *Result {
 		}
 	}
 	r.addFaults(report, example)
+	r.damaged = report.DamagedData()
 	r.addLockMap(report)
 	if c := report.Crash; c != nil {
 		r.Crash = &Crash{c.Runs, c.Case.Faults.Lines(), c.Output, example(crashID, "The program crashes", c.Example), c.Cause, c.Telling}

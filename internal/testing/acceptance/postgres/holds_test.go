@@ -22,6 +22,8 @@ func TestHoldsThatATimerExpires(t *testing.T) {
 		return target
 	}
 	firstBug(t, racing("buggy", "/hold", "/pay"), "everyday", unlimited).requireBug(t, "lost-update", "blind-expiry")
+	firstBug(t, racing("buggy timeout", "/hold", "/pay"), "everyday", unlimited).requireBug(t, "lost-update", "blind-expiry")
+	test(t, racing("timeout", "/hold", "/pay"), "everyday").requireRules(t)
 
 	r := test(t, racing("", "/hold", "/pay", "/join"), "everyday")
 	r.requireRules(t)

@@ -1,4 +1,5 @@
 // Holds a seat for a minute. A timer expires the hold; with the argument "buggy", also one that has just been paid.
+// With "timeout", each hold sets a timer of its own.
 const { createServer } = require('node:http');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { Pool } = require('pg');
@@ -26,8 +27,10 @@ function withRetry(statement) {
   return pool.query(statement).catch(() => sleep(100).then(() => pool.query(statement)));
 }
 
-setInterval(() => sweep().catch(console.error), 20_000);
+const setsTimeouts = process.argv.includes('timeout');
+if (!setsTimeouts) setInterval(() => sweep().catch(console.error), 20_000);
 createServer(async (request, response) => {
   const result = await routes[String(request.url)]?.().catch(console.error);
+  if (setsTimeouts && request.url === '/hold' && result?.rowCount) setTimeout(() => sweep().catch(console.error), 300_000);
   response.writeHead(result?.rowCount ? 200 : 409).end();
 }).listen(80);
