@@ -86,15 +86,13 @@ func (d *agedDiscovery) raceWithRequest(s sweep, a aging) {
 
 const missedDeadline = "it could not be made to fire at the deadline of a request"
 
-// youngConduct returns what c1 does for an aging without a wait.
+// youngConduct returns what c1 does for an aging with hardly any wait.
 func (d *agedDiscovery) youngConduct(s sweep, a aging) outcome.Conduct {
-	r := d.observeAged(a, 0)
 	if !s.lull.Timer.Detour {
-		return r.conduct
+		return d.observeAged(a, 0).conduct
 	}
-	trace := d.Baseline.Spec.Trace(r.Log)
-	own := ownOperations(trace)
-	return trace.ConductOf(own[min(len(own), len(a.begun)):])
+	s.lull.To = s.lull.Timer.Bedtime - s.lull.Timer.Lead + time.Second
+	return d.conductIn(d.observeTimer(a, s.lull, a.StepsOn(0)))
 }
 
 // raceAtDeadline lets a request come just before it behaves as it does on old data, and the round just after that.

@@ -109,7 +109,7 @@ func (s *Spec) learnDueWork(aged Pair) {
 	for _, c := range s.Trace(aged.First).ownChanges() {
 		usual[codeOf(c.request)] = true
 	}
-	due := keep(s.Trace(aged.Again).ownChanges(), func(c *change) bool { return !usual[codeOf(c.request)] })
+	due := keep(s.Trace(aged.Again).ownChanges(), func(c *change) bool { return c.operation.IsRound || !usual[codeOf(c.request)] })
 	if slices.ContainsFunc(due, func(c *change) bool { return s.guarded[c.place] }) {
 		for _, c := range due {
 			s.ofJobs[c.place] = true
