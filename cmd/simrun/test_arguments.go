@@ -1,7 +1,9 @@
 package main
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/pflag"
 
@@ -60,4 +62,14 @@ func (t *programTest) arguments(extra ...string) []string {
 		words = append(append(words, "--"), afterDash...)
 	}
 	return words
+}
+
+// missingValue returns a sentence about a flag that has taken the next flag for its value, or "".
+func missingValue(flags *pflag.FlagSet) (hint string) {
+	flags.Visit(func(f *pflag.Flag) {
+		if name, isFlag := strings.CutPrefix(strings.Trim(f.Value.String(), "[]"), "--"); isFlag && flags.Lookup(name) != nil {
+			hint = fmt.Sprintf(" (--%s needs a value, and has taken --%s for it)", f.Name, name)
+		}
+	})
+	return hint
 }

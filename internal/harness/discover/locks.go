@@ -31,8 +31,17 @@ func isSweptUp(r *runner.Run, c *evidence.Claim) bool {
 	i := slices.IndexFunc(r.Requests, func(q *evidence.Request) bool {
 		return c.Request.Sent.Before(q.Sent) && runner.Touches(q, c.Key) && q.Has(evidence.Write, evidence.Grant, evidence.Renew, evidence.Remove)
 	})
-	return i >= 0 && r.Requests[i].Executed.At >= c.Request.Executed.At+c.TTL-time.Second && r.Spec.IsUnasked(r.Requests[i]) &&
-		!r.Spec.IsUnasked(c.Request)
+	due := c.Request.Executed.At + c.TTL - time.Second
+	return i >= 0 && r.Requests[i].Executed.At >= due && !r.Spec.IsUnasked(c.Request) &&
+		(r.Spec.IsUnasked(r.Requests[i]) || sleepsUntil(r, c.Request, due) && r.Requests[i].Executed.At < due+promptRound)
+}
+
+// sleepsUntil reports whether the handler that has sent a request answers, and then uses no data before some time.
+func sleepsUntil(r *runner.Run, sent *evidence.Request, due time.Duration) bool {
+	answered := r.ExchangeAt(sent.Client, sent.Sent).Answered
+	return answered.Happened() && answered.At < due && !slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+		return answered.At+judge.Jitter < q.Sent.At && q.Sent.At < due && len(q.Effects) > 0 && !r.Spec.IsUnasked(q) && r.Continues(q, sent)
+	})
 }
 
 // Without markers, a lock is whatever makes a rival wait or skip its work. Each key that could do so

@@ -176,12 +176,12 @@ func (d *discovery) migrationGap(m migration, usual runner.Gap) runner.Gap {
 }
 
 // worksOnRequest reports whether a service has finished its migration before its first request, and that request
-// writes data. The test is then about the request, unless the user has named a lock of the start-up.
+// writes data or is one of a race. The test is then about the request, unless the user has named a lock of the start-up.
 func (d *discovery) worksOnRequest(m migration) bool {
 	if len(m.first.Exchanges) == 0 || firstVisit(m.first).At <= m.over {
 		return false
 	}
 	takesNamedLock := func(q *evidence.Request) bool { return q.Sent.At <= m.over && q.UsesLock(d.Program.Lock.Match) }
 	works := func(q *evidence.Request) bool { return q.WritesData() && m.restart.ExchangeAt(q.Client, q.Sent) != nil }
-	return !slices.ContainsFunc(m.first.Requests, takesNamedLock) && slices.ContainsFunc(m.restart.Requests, works)
+	return !slices.ContainsFunc(m.first.Requests, takesNamedLock) && (d.Raced || slices.ContainsFunc(m.restart.Requests, works))
 }

@@ -189,7 +189,9 @@ func (d *agedDiscovery) withTwin(s sweep) (_ sweep, found bool) {
 func (d *agedDiscovery) describeWatch(timeouts time.Duration) {
 	gap := runner.Gap{What: idleWork, Reason: "scheduled jobs are waited for " + rules.Duration(d.watched.Round(time.Second)) +
 		", and a request's timeouts " + rules.Duration(timeouts)}
-	if d.jobTick > time.Minute {
+	if d.watched < sweepAge {
+		gap.Reason += "; test a daily job as a --rival"
+	} else if d.jobTick > time.Minute {
 		gap.Reason += "; a daily job may be missed unless its time is a multiple of " + rules.Duration(d.jobTick)
 	}
 	d.report.Gaps = slices.DeleteFunc(d.report.Gaps, func(g runner.Gap) bool { return g.What == idleWork })

@@ -62,10 +62,19 @@ func (d *agedDiscovery) learnDailyJobs(scene *Profile) {
 		return
 	}
 	d.jobTick = time.Minute
-	if len(d.periods) > 0 { // Each tick costs a round of those timers.
+	if len(d.periods) > 0 || d.hasHeartbeats(scene) { // Each waking is costly then.
 		d.jobTick = time.Hour / 4
 	}
 	d.learnJobsIn(d.watch(scene, sweepAge, process.Sleep{Tick: d.jobTick, Beat: time.Hour}, lullEvents))
+}
+
+// hasHeartbeats reports whether an idle copy does more than wake up.
+func (d *agedDiscovery) hasHeartbeats(scene *Profile) bool {
+	const ticks, eventsPerWaking = 10, 3 // It may also look at its clock.
+	eventsIn := func(length time.Duration) int {
+		return d.watch(scene, length, process.Sleep{Tick: time.Minute, Beat: time.Hour}, lullEvents).Events
+	}
+	return eventsIn(2*ticks*time.Minute)-eventsIn(ticks*time.Minute) > ticks*eventsPerWaking
 }
 
 func (d *agedDiscovery) learnJobsIn(r *runner.Run) {

@@ -197,3 +197,19 @@ func TestPictureDoesNotBlameTheWaitForOldData(t *testing.T) {
 	require.Contains(t, aged.Caveat, "only let the data age")
 	require.Equal(t, picture.Picture{Title: "c1 was paused."}, drawn(raceHandlers(t, payOrder, expiringAfter(0, overwriteState), pendingOrder)))
 }
+
+func TestHourlyJobThatAlwaysWritesFiresInOneCopyAtATime(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	race := func(job func(proc)) outcome {
+		service := withTimer(time.Second, sending("DECR stock"), func(p proc) {
+			if p.Wall()%time.Hour < time.Second {
+				job(p)
+			}
+		})
+		dozing := func(t *runner.Target) { t.Program.Runtime = &forking{Program: service, forks: true} }
+		return testWith(t, experiment.Everyday, nil, dozing, requesting("POST /buy"), pendingOrder)
+	}
+	race(func(p proc) { p.Redis("SET", "stock", numberIn(p.Redis("GET", "stock"))+5) }).requireAged(t, "timer")
+	race(func(p proc) { p.Redis("INCRBY", "stock", 5) }).requireTimerRaced(t)
+}

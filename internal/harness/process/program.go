@@ -174,3 +174,9 @@ func crashMessage(output []string) string {
 
 // Evidence returns the evidence of the current or last run in w.
 func Evidence(w *sim.World) *evidence.Log { return sim.PerRun[evidence.Log](w) }
+
+// KeepingIdle returns the program for a run with [protocol.KeepIdle].
+func (x Program) KeepingIdle() Program {
+	x.Protocol = append(slices.Clip(x.Protocol), protocol.KeepIdle)
+	return x
+}

@@ -49,8 +49,8 @@ func (t *Target) sleepOf(c Case, client int) (Lateness, bool) {
 
 // withSleeps returns a case with those as faults.
 func (t *Target) withSleeps(c Case) Case {
-	if at, rests := c.restOf(); rests {
-		c = c.At(at, fault.Pause(ClientName(0), fault.Suspend, c.Horizon))
+	if client, at, rests := c.restOf(); rests {
+		c = c.At(at, fault.Pause(ClientName(client), fault.Suspend, c.Horizon))
 	}
 	for client := range c.Starts {
 		if sleep, sleeps := t.sleepOf(c, client); sleeps {

@@ -38,6 +38,9 @@ type Timer struct {
 // IsTimeout reports whether it fires only once, some time after a request.
 func (t Timer) IsTimeout() bool { return t.Counted == Never }
 
+// isOnTheMinute reports whether its round comes when that of a cron job would.
+func (t Timer) isOnTheMinute() bool { return !t.IsTimeout() && t.From%time.Minute < time.Second }
+
 // withSleep returns a case with the faults that make up the sleep of a copy.
 func (c Case) withSleep(sleep Lateness) Case {
 	name, timer, suspended := ClientName(sleep.Client), c.Lull.Timer, sleep.For
@@ -105,17 +108,21 @@ func (c Case) sleepBesideTimer(client int) Lateness {
 	return Lateness{client, timer.Bedtime, wakes - timer.Bedtime}
 }
 
-// restOf returns when c1 is suspended again because it is done before the round, and whether it is.
-func (c Case) restOf() (at time.Duration, rests bool) {
-	if c.Lull.Timer.Wakes[1] == 0 || len(c.Faults)+len(c.HoldBacks) > 0 {
-		return 0, false
-	}
+// restOf returns the copy that is suspended again because it is done before the other's round, when that is, and whether there is one.
+func (c Case) restOf() (client int, at time.Duration, rests bool) {
 	timer, requests := c.Lull.Timer, c.laterRequests(0)
-	if len(requests) == 0 {
-		return 0, false
+	switch {
+	case timer.Wakes[1] == 0 || len(c.Faults)+len(c.HoldBacks) > 0:
+		return 0, 0, false
+	case len(requests) > 0:
+		return 0, slices.Max(requests) + timer.Slot, slices.Max(requests) < timer.From
 	}
-	return slices.Max(requests) + timer.Slot, slices.Max(requests) < timer.From
+	first := slices.Min(timer.Wakes[:])
+	return slices.Index(timer.Wakes[:], first), timer.To + tickLength, first > 0 && timer.Wakes[0] != timer.Wakes[1]
 }
+
+// tickLength is for how long a cron job may still fire in a copy that wakes after its time.
+const tickLength = 2 * time.Second
 
 // offBeat keeps a bedtime from the round times at which timers fire.
 const offBeat = 337 * Hop
@@ -194,7 +201,10 @@ func (s *Series) withTimer(lull Lull, c Case, later []Step) Case {
 	}
 	c.Lull, c.Extra, c.Lull.Timer.Wakes = lull, true, [2]time.Duration{}
 	next, hasSwept := lull.To+timer.Lead, false
-	for _, step := range later {
+	for i, step := range later {
+		if i > 0 && later[i-1].IsRound && !step.IsRound && timer.isOnTheMinute() {
+			next += tickLength
+		}
 		switch {
 		case !step.IsRound:
 			turn := process.Turn{Visitor: step.Visitor, Position: step.Position, Delay: next - timer.Lead - start}

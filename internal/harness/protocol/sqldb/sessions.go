@@ -11,6 +11,7 @@ import (
 	"locksim/faults"
 	"locksim/history"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/sqldb/stepped"
 	"locksim/internal/simulator/database"
 	"locksim/sim"
@@ -26,6 +27,8 @@ type Session struct {
 	runnable bool
 	// stalled means that it waits at a seam, and gets no turn.
 	stalled bool
+	// staysOpen means that it is idle under [protocol.KeepIdle].
+	staysOpen bool
 	// current is the call that the driver works on. Later calls wait in queue,
 	// so that every effect belongs to one call.
 	current *Call
@@ -183,7 +186,10 @@ func (s *Server) step(x *Session) {
 		other.runnable = other.runnable || slices.Contains(turn.Woken, other)
 	}
 	x.alarm.Cancel()
-	if x.exited = turn.Exited; !x.exited && turn.Deadline != stepped.Never {
+	if x.current != nil {
+		x.staysOpen = turn.Ready && !x.InTransaction && x.current.client != nil && x.current.client.Option(protocol.KeepIdle)
+	}
+	if x.exited = turn.Exited; !x.exited && turn.Deadline != stepped.Never && !x.staysOpen {
 		by := clock.Monotonic
 		if turn.ByWallClock {
 			by = clock.Wall
