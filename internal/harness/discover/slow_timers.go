@@ -36,7 +36,8 @@ func (d *agedDiscovery) watch(scene *Profile, length time.Duration, sleep proces
 // learnSlowTimers adds to the background what an idle copy keeps doing.
 func (d *agedDiscovery) learnSlowTimers(scene *Profile, ofHandlers map[string]bool) {
 	spec := &d.Baseline.Spec
-	r := d.watch(scene, min(2*longestPeriod, shiftFor(d.Solo)), process.Sleep{From: closeWatch, Tick: time.Minute, Beat: slowBeat}, 2*lullEvents)
+	sleep := process.Sleep{From: closeWatch, Tick: time.Minute, Beat: slowBeat}
+	r := d.watch(scene, min(2*longestPeriod, shiftFor(d.Solo)), sleep, 2*lullEvents)
 	d.periods = periodsIn(r, func(*evidence.Request) bool { return true })
 	writes := periodsIn(r, func(q *evidence.Request) bool { return q.Has(evidence.Write) })
 	if r.End > r.Case.Lull.Timer.Bedtime+2*backgroundWatch { // What it has ceased to write was for the set-up's data.

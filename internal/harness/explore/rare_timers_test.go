@@ -114,7 +114,8 @@ func TestTimeoutsOfTwoCopiesMeet(t *testing.T) {
 func TestTimeoutThatEndsWithinThePreparationIsListed(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	o := testWith(t, experiment.Everyday, withTimeout(2*time.Second, holdOrder, payOrder, sweepingAfter(0, moveState)), holdAndPay, inCollection)
+	service := withTimeout(2*time.Second, holdOrder, payOrder, sweepingAfter(0, moveState))
+	o := testWith(t, experiment.Everyday, service, holdAndPay, inCollection)
 	o.requireClean(t)
 	require.Contains(t, o.fault(t, "contention").Assumptions, "no request meets the later work of an earlier one")
 }
@@ -195,7 +196,8 @@ func TestPictureDoesNotBlameTheWaitForOldData(t *testing.T) {
 	aged := drawn(testDaily(t, runner.Never, payOrder, sweepingAlone(time.Hour, overwriteState)))
 	require.Contains(t, aged.Title, "c2's timer")
 	require.Contains(t, aged.Caveat, "only let the data age")
-	require.Equal(t, picture.Picture{Title: "c1 was paused."}, drawn(raceHandlers(t, payOrder, expiringAfter(0, overwriteState), pendingOrder)))
+	young := drawn(raceHandlers(t, payOrder, expiringAfter(0, overwriteState), pendingOrder))
+	require.Equal(t, picture.Picture{Title: "c1 was paused."}, young)
 }
 
 func TestHourlyJobThatAlwaysWritesFiresInOneCopyAtATime(t *testing.T) {
