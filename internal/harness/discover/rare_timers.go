@@ -35,10 +35,11 @@ func (d *agedDiscovery) sweepsOfJob(opener *evidence.Request, starts []aging, of
 	roundAt := func(start aging, lull runner.Lull) soloRound {
 		return d.observeRound(sweep{start: start, write: opener}, lull)
 	}
+	missed := SweepGap(opener, "this job does not run after a long wait, or another timer gets in its way")
 	// A scheduler that polls the clock would go through each second of a mere pause.
 	counts := roundAt(starts[0], lullAt(starts[0], 0, false)).round == nil
 	if counts && roundAt(starts[0], lullAt(starts[0], 0, true)).round == nil {
-		d.report.AddGap(SweepGap(opener, "this job does not run after a long wait, or another timer gets in its way"))
+		d.report.AddGap(missed)
 		return nil
 	}
 	meets := false
@@ -49,8 +50,11 @@ func (d *agedDiscovery) sweepsOfJob(opener *evidence.Request, starts []aging, of
 				break
 			}
 			x := roundAt(start, lullAt(start, delay, counts))
-			if x.round == nil {
-				break
+			if x.round == nil && delay == 0 {
+				d.report.AddGap(missed)
+			}
+			if x.round == nil { // It may run only on some days of the week.
+				continue
 			}
 			meets = meets || slices.ContainsFunc(x.round.Requests, d.Baseline.Spec.MeetsOperations)
 			if write := firstUntried(d.learnSweeping(x.round.Requests, ofHandlers), tried); write != nil {
@@ -194,6 +198,9 @@ func (d *agedDiscovery) describeWatch(timeouts time.Duration) {
 	} else if d.jobTick > time.Minute {
 		gap.Reason += "; a daily job may be missed unless its time is a multiple of " + rules.Duration(d.jobTick)
 	}
-	d.report.Gaps = slices.DeleteFunc(d.report.Gaps, func(g runner.Gap) bool { return g.What == idleWork })
-	d.report.AddGap(gap)
+	if i := slices.IndexFunc(d.report.Gaps, func(g runner.Gap) bool { return g.What == idleWork }); i >= 0 {
+		d.report.Gaps[i].Reason = gap.Reason + ". In other runs, " + d.report.Gaps[i].Reason
+	} else {
+		d.report.AddGap(gap)
+	}
 }
