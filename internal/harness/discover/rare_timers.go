@@ -64,7 +64,8 @@ func (d *agedDiscovery) sweepsOfJob(opener *evidence.Request, starts []aging, of
 	}
 	if meets && len(sweeps) == 0 {
 		d.report.AddGap(runner.Gap{What: "the work of a scheduled job", Output: []string{opener.Text},
-			Reason: "it has changed nothing that a request uses; if it can, seed data that is due"})
+			Reason: "it has changed nothing that a request uses; if it can, seed data that is due",
+			Faults: evidence.Races, Assumption: "a scheduled job finds no work"})
 	}
 	return sweeps
 }
@@ -150,7 +151,11 @@ func (d *agedDiscovery) sweepOfTimeout(r *runner.Run, start aging, requests []*e
 	switch usual := d.afterResponse(requests[0]); {
 	case usual == nil:
 		d.learnSweeping(requests, ofHandlers)
-	case start.earlier != nil, usual.Hold != nil: // The usual interleavings have it, or the lull has stopped a holder.
+	case start.earlier != nil: // The usual interleavings have it.
+		return nil
+	case usual.Hold != nil:
+		addGapAt(d.report, requests[i], runner.Gap{What: "a request that meets this later work of the one before it",
+			Reason: "that work holds a lock, so it cannot be made to wait"})
 		return nil
 	}
 	s, round := d.earliestSweep(sweep{start: start, write: requests[i]}, requests[0], r.Case.Lull.Length(), start.lullForTimeout)

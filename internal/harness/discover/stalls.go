@@ -53,6 +53,9 @@ func (d *agedDiscovery) stallBefore(start aging, q *evidence.Request) {
 	seen := d.observeStall(start, q, start.lullForTimer(oldest, d.longestWatch()))
 	write := d.clearingIn(seen)
 	if write == nil {
+		if !seen.IsWhole() || seen.Missed {
+			d.report.AddGap(runner.Gap{What: "what timers do with an unfinished request", Reason: "the run with a long pause has failed"})
+		}
 		return
 	}
 	r := d.shortestStall(start, q, seen, write)

@@ -78,6 +78,11 @@ func (w *worker) assess(r *runner.Run) {
 		report.AddGap(runner.Gap{What: "why a copy never exits after contention", Faults: []string{experiment.Contention.Test.ID},
 			Reason: "it exits when it is alone, so it may have missed a wake-up", Assumption: "a copy may wait for ever"})
 	}
+	if r.LosesLaterWork() && w.result.Class != nil {
+		report.AddGap(runner.Gap{What: "the harm of work that is lost when a copy ends after its response",
+			Reason: "no other copy takes over its timeouts; store the deadline, and let a timer poll for it",
+			Faults: []string{experiment.Kill.Test.ID, w.result.Class.Test.ID}, Assumption: "work after a response may be lost"})
+	}
 	if r.Comparison.Unresolved && !r.Buggy && !r.DamagesData() {
 		report.AddGap(unresolvedGap(w.result.Class))
 	}

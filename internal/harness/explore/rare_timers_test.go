@@ -3,6 +3,7 @@ package explore_test
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -118,6 +119,7 @@ func TestTimeoutThatEndsWithinThePreparationIsListed(t *testing.T) {
 	o := testWith(t, experiment.Everyday, service, holdAndPay, inCollection)
 	o.requireClean(t)
 	require.Contains(t, o.fault(t, "contention").Assumptions, "no request meets the later work of an earlier one")
+	require.Contains(t, o.fault(t, "kill").Assumptions, "work after a response may be lost")
 }
 
 // daily is a service with a job at 03:17, which it skips if it is late. It looks at the clock at least once in some time.
@@ -180,6 +182,7 @@ func TestDailyJobWithoutWorkIsListed(t *testing.T) {
 	for key, isListed := range map[string]bool{"stock": true, "settings": false} {
 		o := testDaily(t, runner.Never, sending("DECR stock"), func(p proc) { p.Redis("GET", key) })
 		require.Equal(t, isListed, strings.Contains(fmt.Sprint(o.NotTested), "the work of a scheduled job"))
+		require.Equal(t, isListed, slices.Contains(o.fault(t, "contention").Assumptions, "a scheduled job finds no work"))
 		require.Contains(t, fmt.Sprint(o.NotTested), "scheduled jobs are waited for 25 h")
 	}
 }

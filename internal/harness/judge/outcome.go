@@ -59,6 +59,12 @@ func (run *Run) disturbs(o *outcome.Operation) bool {
 	return !run.concerning(until, o.Client()).undisturbed()
 }
 
+// LosesLaterWork reports whether a run differs without a race, and a fault has ended a copy of a service. Its timeouts end with it.
+func (run *Run) LosesLaterWork() bool {
+	return run.Comparison.Doubt == outcome.Unexplained && !run.Faultless() &&
+		slices.ContainsFunc(run.Trace().Operations, func(o *outcome.Operation) bool { return o.Exchange != nil && o.Process.Ended.Happened() })
+}
+
 func (c *assessment) judgeOutcome() {
 	updates := c.Trace().LostUpdates()
 	compared := &c.Comparison
@@ -71,7 +77,7 @@ func (c *assessment) judgeOutcome() {
 		clients, at := partiesOf(compared)
 		c.addDamage(n, at, damagedBy(compared), clients...)
 	case compared.Result != outcome.Doubtful || slices.ContainsFunc(c.Trace().Operations, c.disturbs):
-	case compared.Doubt == outcome.Unexplained && !c.Faultless(): // A copy may have died between its response and its later work.
+	case c.LosesLaterWork():
 	// A process may take its lock any number of times, but that is no reason to do more work.
 	case compared.Doubt == outcome.Sections && (compared.Shared || len(c.Spec.Whole) == 0 && !c.Spec.Serves) && compared.Surplus == nil:
 	case n.Update == nil || !n.Update.Protected || !n.Update.Computed:

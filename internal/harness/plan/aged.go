@@ -46,7 +46,7 @@ func (w *tester) stall(race discover.SweepRace) {
 	r.Contended = true
 	if !r.ShowsHarm() {
 		w.report.AddGap(runner.Gap{What: "the harm of a paused request that overwrites this change by a timer", Output: []string{race.Write.Text},
-			Reason: "no wrong data remains, but somebody may have acted on it; make the request's write conditional",
+			Reason: "no wrong data was seen, but somebody may have acted on it; make the request's write conditional",
 			Faults: []string{experiment.Pause.Test.ID, experiment.StatementPause.Test.ID}, Assumption: "a request may overrule a timer"})
 	}
 }
