@@ -64,6 +64,12 @@ func (n *Node) session(c *sim.Conn) *session {
 }
 
 func (n *Node) serveBatch(c *sim.Conn, batch redistap.Batch) {
+	if batch.Setup != nil {
+		other := &session{node: n, conn: c}
+		for _, args := range batch.Setup() {
+			other.serve(func() Reply { return other.execute(args) })
+		}
+	}
 	s := n.session(c)
 	s.tapped, s.cluster, s.version = true, batch.Cluster, batch.Version
 	s.queue = append(s.queue, batch.Commands...)

@@ -2,6 +2,7 @@ package discover
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -175,7 +176,7 @@ func (s *Profile) DescribeMasked(r *runner.Run, report *findings.Report) {
 
 // OtherDataGap says that a stale check has done no harm with the data that was tried.
 func OtherDataGap(check outcome.StaleCheck) runner.Gap {
-	return runner.Gap{What: "an outdated read with other data", Output: []string{check.Text},
+	return runner.Gap{What: "an outdated read with other data", Output: quoteRequest(check.Request),
 		Reason: "a rival changes what was read, and the program writes all the same; " +
 			"if that read checks a limit, start one step before the limit with --setup",
 		Faults: []string{"contention"}, Assumption: "an outdated read does no harm"}
@@ -187,9 +188,17 @@ func isRejection(fault string) bool { return fault == "server-error" || fault ==
 // addGapAt adds a gap with the request that shows it, unless that is nil.
 func addGapAt(report *findings.Report, q *evidence.Request, gap runner.Gap) {
 	if q != nil {
-		gap.Output = []string{q.Text}
+		gap.Output = quoteRequest(q)
 		report.AddGap(gap)
 	}
+}
+
+// quoteRequest returns the text of a request, and the line that has sent it if that is known.
+func quoteRequest(q *evidence.Request) []string {
+	if len(q.Caller.Stack) == 0 {
+		return []string{q.Text}
+	}
+	return []string{q.Text, fmt.Sprintf("  at %s:%d", q.Caller.Stack[0].File, q.Caller.Stack[0].Line)}
 }
 
 // removalOfJob returns the request with which a solo run takes a record off its server for good before it works, or nil.

@@ -60,8 +60,8 @@ type Log struct {
 	LearnedOptions [][]Reading
 	// BrokenInvariants holds the user's checks that failed after the run.
 	BrokenInvariants []Invariant
-	// Lowered means that a database has been given the lower [Number] that the run asks for.
-	Lowered bool
+	// MissedPreset means that an open transaction has kept a database from storing a [Number] that the run asks for.
+	MissedPreset bool
 	// Overdue means that the case lets a deadline pass between the beginnings of its last two operations.
 	Overdue bool
 	// Woken holds when the case has woken each of some copies for one round of a timer, and Opener the
@@ -241,8 +241,10 @@ type Request struct {
 	Changes []Change
 	// Scans holds the tables or key prefixes that it may have searched, whatever it has found there.
 	Scans []string
-	// Numbers holds those over 1 in the first row that it has read of each table, apart from keys.
+	// Numbers holds those from 0 to [MaxNumber] that it has found in Redis, or outside the keys of the first row of each table.
 	Numbers []Number
+	// Found counts the rows that it has read, or the members of the collections that it has read whole.
+	Found int
 	// Snapshot is the earliest state that it may have read, if that is older than the request.
 	Snapshot Moment
 	// Reply is the server's answer, briefly.
@@ -278,6 +280,8 @@ type Request struct {
 	CommittedBy *Request
 	// LeavesTransactionOpen means that its session is in a transaction afterwards.
 	LeavesTransactionOpen bool
+	// LocksInVain means that it locks rows outside a transaction, and changes none.
+	LocksInVain bool
 	// Token is a number that the server has advanced for it, or zero. It is only sure to be set where a server can lose that.
 	Token Token
 	// Fence is the fencing token that it has sent to a store, or 0.

@@ -1,9 +1,45 @@
 package evidence
 
-// Number is a whole number in a row of a database. A capacity or a stock is one. Shard files store it as JSON.
+import (
+	"strconv"
+	"strings"
+)
+
+// Number is the whole part of a stored number, such as a capacity or a stock. Shard files store it as JSON.
 type Number struct {
-	// Key names the row in effects. Table and Identity let its server find it: the latter is a JSON object with the primary key.
+	// Key names its record in effects. Table and Identity let a server find that: they are a table and a JSON object with the
+	// primary key, or a database of Redis and a key.
 	Key, Table, Identity string
-	Column               string
-	Value                int
+	// Column is empty if the number is the whole record.
+	Column string
+	Value  int
+}
+
+// Name returns what a result calls it.
+func (n Number) Name() string {
+	if n.Column == "" {
+		return n.Key
+	}
+	return n.Column + " of " + n.Key
+}
+
+// SharesPlace reports whether two differ at most in their values.
+func (n Number) SharesPlace(other Number) bool {
+	n.Value = other.Value
+	return n == other
+}
+
+// MaxNumber is below any current Unix time, and leaves room in 32 bits.
+const MaxNumber = 1 << 30
+
+// AddNumber adds to [Request.Numbers] if some stored text is one.
+func (r *Request) AddNumber(n Number, text string) {
+	if text == "" || strings.Trim(text, ".0123456789") != "" || strings.Count(text, ".") > 1 {
+		return
+	}
+	whole, _, _ := strings.Cut(text, ".")
+	if value, err := strconv.Atoi(whole); err == nil && value <= MaxNumber {
+		n.Value = value
+		r.Numbers = append(r.Numbers, n)
+	}
 }

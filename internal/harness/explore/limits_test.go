@@ -1,6 +1,7 @@
 package explore_test
 
 import (
+	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
@@ -71,12 +72,13 @@ func TestOutdatedCheckIsRacedAtItsLimit(t *testing.T) {
 			require.Equal(t, []string{"orders gets book", "orders gets book", "stock = -1"}, o.Findings[0].Race.Outcomes[0].Data)
 			require.NotContains(t, o.text, "GET stock -> 2")
 		}
-		beyond := map[bool]int{false: 21, true: 101}[serves]
-		for _, s := range []kiosk{{stock: beyond}, {stock: beyond, rereads: true}, {stock: 7, rereads: true, rechecks: true}} {
-			s.serves = serves
-			o := s.test(t)
-			require.Equal(t, testreport.Pass, o.Status)
-			require.Equal(t, s.rechecks, len(o.fault(t, "contention").Assumptions) == 0)
+		for _, stock := range []int{7, 5000} {
+			kiosk{stock: stock, serves: serves, rereads: true, rechecks: true}.test(t).requireNoRace(t)
+		}
+		for _, rereads := range []bool{false, true} {
+			o := kiosk{stock: 5000, serves: serves, rereads: rereads}.test(t)
+			o.requireBug(t, rule, "the check")
+			require.Contains(t, o.Findings[0].Detail, "stock starts at 1 ")
 		}
 	}
 }
@@ -246,11 +248,20 @@ func TestRefusalThatIsLoggedIsStillOne(t *testing.T) {
 func TestServiceIsRepeatedUpToAFarLimit(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	for stock, earlier := range map[int]string{21: "20 times", 100: "99 times"} {
-		o := kiosk{stock: stock, serves: true}.test(t)
-		o.requireBug(t, "accepts-twice", "the check")
+	race := func(seats int64) outcome {
+		return testRoute(t, "POST /join", func(p proc) int {
+			hasRoom := numberIn(p.Redis("LLEN", "guests")) <= seats // counts
+			return statusIf(hasRoom && p.Redis("RPUSH", "guests", "guest") != "")
+		}, seededWith("RPUSH", "guests", "host"))
+	}
+	for seats, earlier := range map[int64]string{21: "20 times", 100: "99 times"} {
+		o := race(seats)
+		o.requireBug(t, "accepts-twice", "// counts")
 		require.Contains(t, o.Findings[0].Detail, "already run "+earlier)
 	}
+	beyond := race(101)
+	beyond.requireOutdatedRead(t)
+	require.Regexp(t, `LLEN guests +at limits_test.go:\d+`, fmt.Sprint(beyond.NotTested))
 }
 
 func TestCheckInARequestThatAlsoWritesIsRacedAtItsLimit(t *testing.T) {
@@ -269,7 +280,8 @@ func TestCheckInARequestThatAlsoWritesIsRacedAtItsLimit(t *testing.T) {
 			}, seededWith("HSET", "quota", "used", 0))
 		}
 		require.Equal(t, testreport.Fail, race(5, false).Status, key)
-		require.Contains(t, race(1000, false).fault(t, "contention").Assumptions, "an outdated read does no harm", key)
+		require.Equal(t, testreport.Fail, race(1000, false).Status, key)
+		race(1<<40, false).requireOutdatedRead(t)
 		race(5, true).requireNoRace(t)
 		race(1000, true).requireNoRace(t)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -126,6 +127,20 @@ func TestLockBehindALogin(t *testing.T) {
 			require.Equal(t, testreport.Pass, twin.Status)
 			require.Equal(t, []string{recipe.Key}, twin.Lock.Keys)
 		})
+	}
+}
+
+func TestPreludeOfAnyLengthLeavesTheResult(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for _, prelude := range []int{1, 3} {
+		race := func(job recipe.Job) outcome {
+			return test(t, shop{work: locked(job)}.run,
+				typing(t, append(slices.Repeat([]string{enter}, prelude), "POST /pay")...),
+				func(target *runner.Target) { target.Raced, target.Program.Prelude = true, prelude })
+		}
+		race(recipe.Job{Release: plainDelete}).requireBug(t, rules.ReleasesForeignLock, "plain delete")
+		require.Equal(t, testreport.Pass, race(recipe.Job{}).Status)
 	}
 }
 

@@ -1,7 +1,6 @@
 package outcome
 
 import (
-	"fmt"
 	"slices"
 
 	"locksim/internal/harness/evidence"
@@ -15,6 +14,8 @@ import (
 type StaleCheck struct {
 	*evidence.Request
 	Staleness Staleness
+	// Record is the key that it has read and the rival has changed, or "" if it has missed a new one.
+	Record string
 }
 
 // Staleness says how sure it is that an operation has acted on an outdated read.
@@ -59,7 +60,11 @@ func (s *Spec) staleChecks(own, rivals []Access) (stale []StaleCheck) {
 	for _, check := range slices.Concat(keep(checks, s.hasOutdatedReply), keep(checks, hasCurrentReply)) { // A result names the first.
 		for _, change := range keep(rivals, check.precedes) {
 			if staleness, acts := s.stalenessOf(check, change, own); acts {
-				stale = append(stale, StaleCheck{check.Request, staleness})
+				c := StaleCheck{Request: check.Request, Staleness: staleness}
+				if slices.ContainsFunc(c.Effects, func(e evidence.Effect) bool { return e.Key == change.Key }) {
+					c.Record = change.Key
+				}
+				stale = append(stale, c)
 			}
 		}
 	}
@@ -125,14 +130,21 @@ func (a Access) isAtomic() bool {
 	})
 }
 
+// reply is what a request has seen. The answer to "count(*) < 30" stays the same for long, but the rows behind it do not.
+type reply struct {
+	text  string
+	found int
+}
+
+func replyTo(q *evidence.Request) reply { return reply{q.Reply, q.Found} }
+
 // replies holds those that some code gets in the samples: when its operation is alone, and after another.
-type replies struct{ alone, later []string }
+type replies struct{ alone, later []reply }
 
 // hasOutdatedReply reports whether a read gets one that any earlier operation would have changed.
 func (s *Spec) hasOutdatedReply(a Access) bool {
-	q, r := a.Request, s.behaviourOf(a.Operation).replies[a.Request.Signature()]
-	isNew := func(reply string) bool { return !slices.Contains(r.alone, reply) }
-	return !isNew(q.Reply) && !slices.Contains(r.later, q.Reply) && slices.ContainsFunc(r.later, isNew)
+	own, r := replyTo(a.Request), s.behaviourOf(a.Operation).replies[a.Request.Signature()]
+	return slices.Contains(r.alone, own) && !slices.Contains(r.later, own) && hasOther(r.later, r.alone)
 }
 
 func (b *behaviour) learnReplies(o *Operation, isAlone bool) {
@@ -142,37 +154,11 @@ func (b *behaviour) learnReplies(o *Operation, isAlone bool) {
 		if isAlone {
 			seen = &r.alone
 		}
-		if !slices.Contains(*seen, q.Reply) {
-			*seen = append(*seen, q.Reply)
+		if !slices.Contains(*seen, replyTo(q)) {
+			*seen = append(*seen, replyTo(q))
 		}
 		b.replies[q.Signature()] = r
 	}
-}
-
-// Work is what a caller achieves.
-type Work struct {
-	// Changes counts those of protected data, and Checks means that it reads any that may change.
-	Changes int
-	Checks  bool
-	// Results holds its statuses, and the values that it writes there.
-	Results []string
-}
-
-// WorkOfCaller returns that of a caller's operations.
-func (t *Trace) WorkOfCaller(operations []*Operation) (w Work) {
-	for _, o := range operations {
-		for _, c := range keep(o.changes, func(c *change) bool { return t.spec.Protects(c.place) }) {
-			w.Changes++
-			for name, text := range fieldsOf(t.spec.masks.valueOf(c.Change, c.New)) {
-				w.Results = append(w.Results, fmt.Sprintln(codeOf(c.request), name, text))
-			}
-		}
-		if o.Exchange != nil {
-			w.Results = append(w.Results, answerClass(o))
-		}
-		w.Checks = w.Checks || slices.ContainsFunc(t.accesses(), func(a Access) bool { return a.Operation == o && t.spec.mayBeCheck(a) })
-	}
-	return w
 }
 
 // informs reports whether an access lets its sender, or a condition in its request, see the current value.

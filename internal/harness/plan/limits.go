@@ -69,20 +69,35 @@ func (p pairing) isOfRequests() bool {
 	return len(p.first.Positions) > 0 && len(p.second.Positions) > 0
 }
 
-// raceAtLimits interleaves a pairing one step before each limit of its first operation, or names its outdated check.
+// limit is a state in which an operation works as usual, but not after its rival.
+type limit struct {
+	// below has no run if there is nothing to race.
+	below latecomer
+	// refusal is the work after the rival, or zero if that only has another result.
+	refusal outcome.Work
+	// records holds the keys of the numbers that are known to decide about the refusal.
+	records []string
+}
+
+// settles reports whether it is the limit of a check, so that a harmless race there clears the check.
+func (l limit) settles(c outcome.StaleCheck) bool {
+	return l.refusal.EndsWith(c) || slices.Contains(l.records, c.Record)
+}
+
+// raceAtLimits interleaves a pairing one step before each limit of its first operation, and names a check whose own is not found.
 func (w *tester) raceAtLimits(s doubt) {
-	reached := false
-	for below, refuses := range w.limitsOf(s) {
-		reached = reached || refuses
-		if below.Run != nil {
-			w.raceBelow(s, below)
+	open := slices.Clone(s.likely)
+	for l := range w.limitsOf(s, func() bool { return len(open) > 0 }) {
+		if l.below.Run != nil {
+			w.raceBelow(s, l.below)
 		}
 		if slices.ContainsFunc(w.report.Findings, func(f findings.Finding) bool { return f.Level == rules.Error }) {
 			return
 		}
+		open = slices.DeleteFunc(open, l.settles)
 	}
-	if !reached && len(s.likely) > 0 {
-		w.report.AddGap(discover.OtherDataGap(s.likely[0]))
+	if len(open) > 0 {
+		w.report.AddGap(discover.OtherDataGap(open[0]))
 	}
 }
 
@@ -95,29 +110,30 @@ func (w *tester) raceBelow(s doubt, below latecomer) {
 	}
 }
 
-// findLimit returns the run with the most repeats that leave the first operation of a pairing its usual work, and whether a
-// check refuses that after one more. Usual has one repeat. There is no run if no limit is within some reach.
-func (w *tester) findLimit(p pairing, usual latecomer, reach int) (below latecomer, refuses bool) {
+// findLimit returns the limit that some repeats reach, or zero. Usual has one repeat.
+func (w *tester) findLimit(p pairing, usual latecomer, reach int) limit {
 	last := w.observeAfter(p, reach)
-	if repeats := last.firstCaller(p, usual.exceeds); repeats > usual.repeats { // The window of a rate limit may pass during the others.
-		if sooner := w.observeAfter(p, repeats); usual.exceeds(sooner.Work) {
+	if repeats := last.firstCaller(p, usual.Exceeds); repeats > usual.repeats { // The window of a rate limit may pass during the others.
+		if sooner := w.observeAfter(p, repeats); usual.Exceeds(sooner.Work) {
 			last = sooner
 		}
 	}
-	if usual.exceeds(last.Work) {
-		below = w.bisect(p, usual, last, usual.exceeds)
-		return below, below.Run != nil
+	if usual.Exceeds(last.Work) {
+		return w.bisect(p, usual, last, usual.Exceeds)
 	}
-	return w.bisect(p, usual, last, w.changesResult(p, usual)), false
+	return limit{below: w.bisect(p, usual, last, w.changesResult(p, usual)).below}
 }
 
-func (l latecomer) exceeds(work outcome.Work) bool { return work.Changes < l.Changes }
+// workAlone returns that of an operation without a rival.
+func (w *tester) workAlone(o discover.Operation) outcome.Work {
+	solo := w.Baseline.Spec.Trace(o.Alone.Log)
+	return solo.WorkOfCaller(caller{}.operations(solo))
+}
 
 // changesResult returns a test for work that lacks a result which the first operation of a pairing has both alone and in a usual
 // run. It may do as much beyond its limit, and get a place on a waiting list.
 func (w *tester) changesResult(p pairing, usual latecomer) func(outcome.Work) bool {
-	trace := w.Baseline.Spec.Trace(p.first.Alone.Log)
-	alone := trace.WorkOfCaller(caller{}.operations(trace))
+	alone := w.workAlone(p.first)
 	return func(work outcome.Work) bool {
 		return slices.ContainsFunc(usual.Results, func(result string) bool {
 			return slices.Contains(alone.Results, result) && !slices.Contains(work.Results, result)
@@ -125,10 +141,10 @@ func (w *tester) changesResult(p pairing, usual latecomer) func(outcome.Work) bo
 	}
 }
 
-// bisect returns the last run between two before a check makes the work differ, or no run.
-func (w *tester) bisect(p pairing, below, beyond latecomer, differs func(outcome.Work) bool) latecomer {
+// bisect returns the limit between two runs at which a check makes the work differ, or zero.
+func (w *tester) bisect(p pairing, below, beyond latecomer, differs func(outcome.Work) bool) limit {
 	if !differs(beyond.Work) || !beyond.IsWhole() && beyond.repeats > maxRepeats { // Each such run is costly.
-		return latecomer{}
+		return limit{}
 	}
 	for repeats := beyond.repeats - 1; repeats > below.repeats; repeats = (below.repeats + beyond.repeats) / 2 { // It may be the first.
 		if middle := w.observeAfter(p, repeats); differs(middle.Work) {
@@ -137,10 +153,10 @@ func (w *tester) bisect(p pairing, below, beyond latecomer, differs func(outcome
 			below = middle
 		}
 	}
-	if !beyond.Checks { // Something else may refuse it first, such as a rate limit.
-		return latecomer{}
+	if !beyond.Checks() { // Something else may refuse it first, such as a rate limit.
+		return limit{}
 	}
-	return below
+	return limit{below: below, refusal: beyond.Work}
 }
 
 // latecomer is a run with the work of the caller that comes after some repeats.
@@ -151,7 +167,11 @@ type latecomer struct {
 }
 
 func (w *tester) observeAfter(p pairing, repeats int) latecomer {
-	l := latecomer{Run: w.Observe(w.afterRepeats(p, repeats), runner.MaxEvents), repeats: repeats}
+	return w.observeLatecomer(w.afterRepeats(p, repeats), repeats)
+}
+
+func (w *tester) observeLatecomer(c runner.Case, repeats int) latecomer {
+	l := latecomer{Run: w.Observe(c, runner.MaxEvents), repeats: repeats}
 	if l.IsWhole() {
 		l.Work = l.Trace().WorkOfCaller(caller{}.operations(l.Trace()))
 	}

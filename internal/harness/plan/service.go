@@ -14,7 +14,8 @@ import (
 // addPauseAfterLogin lets a second caller log in to the same copy, so that its next request arrives just as that is paused before q.
 func (p *collector) addPauseAfterLogin(q *evidence.Request, pause fault.Action, horizon time.Duration) {
 	work := p.Solo.ExchangeAt(q.Client, q.Sent)
-	if work == nil || work.Position == 0 || !p.Solo.Exchanges[work.Position-1].Login || !p.allows(experiment.Pause) {
+	previous := slices.Index(p.Solo.Exchanges, work) - 1
+	if previous < 0 || !p.Solo.Exchanges[previous].Login || !p.allows(experiment.Pause) {
 		return
 	}
 	c := p.Solo.Case.At(q.Sent.At-runner.Hop/10, pause) // The login shifts the numbers of the requests, so the time places the fault.

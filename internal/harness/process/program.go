@@ -94,9 +94,15 @@ func (x Program) Vacating(shapeOrOrigin string) Program {
 	return x
 }
 
-// Lowering returns the program for a run in which its database has another number.
-func (x Program) Lowering(n evidence.Number) Program {
-	x.Protocol = append(slices.Clip(x.Protocol), protocol.Lowering(n))
+// Presetting returns the program for a run in which its servers have other numbers.
+func (x Program) Presetting(numbers []evidence.Number) Program {
+	x.Protocol = slices.Clip(x.Protocol)
+	for _, n := range numbers {
+		x.Protocol = append(x.Protocol, protocol.Preset(n))
+	}
+	if len(x.Requests) == 0 {
+		x.Protocol = append(x.Protocol, protocol.PresetAtStart)
+	}
 	return x
 }
 

@@ -191,6 +191,10 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 	case stalled != nil && releasesBeforeStall(stalled):
 		return blame(earlyRelease, stalled, nil, "", "release in a request of its own, after the commit.",
 			"This request releases the lock before the server commits its write.")
+	case x.Check.Request.LocksInVain && lockOf(x.Act) == nil:
+		return blame(earlyRelease, x.Check.Request, x.Act.Request, "the write",
+			"send BEGIN, the locking read, the write and COMMIT on one connection.",
+			"The locking read of %s runs outside a transaction, so its lock ends with the statement.", x.Check.Key)
 	case locksAfterSnapshot(run, x):
 		return blame(earlyRead, x.Check.Request, x.Act.Request, "the write",
 			"acquire in one statement, and read in the next, under READ COMMITTED.",
@@ -236,6 +240,12 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 	if own != nil || other != nil {
 		return blame(unlockedRead, x.Check.Request, x.Act.Request, "the write", "", "The lock does not cover what %s does with %s.", victim,
 			x.Check.Key)
+	}
+	// An example with two copies comes first, if there is one.
+	if a, b := x.Act.Operation, x.Change.Operation; a.Process == b.Process && a.Exchange != nil && b.Exchange != nil && run.Faultless() {
+		return blame(noLock, x.Act.Request, x.Check.Request, "the read",
+			"keep what belongs to a request out of global variables and shared connections, or hold one lock for the whole of it.",
+			"Both run in one process, whose variables they share, and no lock covers %s.", x.Check.Key)
 	}
 	return blame(noLock, x.Act.Request, x.Check.Request, "the read", "", "No lock covers %s.", x.Check.Key)
 }

@@ -92,16 +92,20 @@ type Case struct {
 type Approach struct {
 	// Strangers lets another user send each repeat.
 	Strangers bool `json:",omitempty"`
-	// Lowered takes the place of a number in the test's data, unless it is zero.
-	Lowered evidence.Number `json:",omitzero"`
+	// Presets take the place of numbers in the test's data.
+	Presets []evidence.Number `json:",omitempty"`
 }
 
 // Sentence returns what a finding has to say about it, or "".
 func (a Approach) Sentence() string {
-	if a.Lowered.Column == "" {
+	if len(a.Presets) == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" For this run and the serial ones, %s of %s is lowered to %d.", a.Lowered.Column, a.Lowered.Key, a.Lowered.Value)
+	var changes []string
+	for _, n := range a.Presets {
+		changes = append(changes, fmt.Sprintf("%s starts at %d", n.Name(), n.Value))
+	}
+	return " To reach the limit, " + strings.Join(changes, " and ") + " in this run and the serial ones."
 }
 
 // Turn is an HTTP request to a copy, which is counted from 0.

@@ -48,8 +48,8 @@ func (t *Target) programOf(c Case, client int) process.Program {
 		program = program.KeepingIdle()
 	}
 	program.Strangers = c.Approach.Strangers
-	if n := c.Approach.Lowered; n.Column != "" {
-		program = program.Lowering(n)
+	if len(c.Approach.Presets) > 0 {
+		program = program.Presetting(c.Approach.Presets)
 	}
 	if c.SkipsIDs {
 		program = program.SkippingIDs(c.Counters, c.KeepsFirstID)

@@ -147,7 +147,7 @@ func (x *Runner) Compare(t *Target, r *Run) {
 			serial = x.Simulate(t, c, MaxEvents)
 			withFaults[key] = serial
 		}
-		if !serial.IsWhole() || serial.Lowered != r.Lowered { // An open transaction may have kept one of them from that.
+		if !serial.IsWhole() || serial.MissedPreset || r.MissedPreset {
 			return nil
 		}
 		return serial.Log

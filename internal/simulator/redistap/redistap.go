@@ -8,6 +8,8 @@ import "time"
 // Batch is a piece on a connection to a node: the commands of one write.
 type Batch struct {
 	Commands []Command
+	// Setup returns commands that the node executes first, as if on another connection. Their replies go nowhere. It may be nil.
+	Setup func() [][]string
 	// Name labels the batch in the history.
 	Name string
 	// Cluster makes the node act as a Redis Cluster with one shard.

@@ -32,7 +32,7 @@ func TestNumberIsLoweredForOneRunUnlessAConstraintForbidsIt(t *testing.T) {
 	target.Program.Requests = []string{guesttest.Request("POST /book")}
 	seats := func(lowered evidence.Number, to int) (read evidence.Number) {
 		lowered.Value = to
-		c := runner.Case{Starts: []time.Duration{0}, Horizon: time.Minute, Approach: runner.Approach{Lowered: lowered}}
+		c := runner.Case{Starts: []time.Duration{0}, Horizon: time.Minute, Approach: runner.Approach{Presets: []evidence.Number{lowered}}}
 		_, log := simulate(t, target, c, 0)
 		for _, q := range log.Requests {
 			for _, read = range q.Numbers {

@@ -21,6 +21,8 @@ type keyspace struct {
 	// drawn is the set of the counters that skip numbers from now on.
 	drawn     map[string]bool
 	handovers []handover
+	// preset holds the servers for which the time of [protocol.Preset] is over.
+	preset []string
 }
 
 type key struct {

@@ -4,17 +4,16 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
 )
 
-// Two users cannot fill thirty seats. So a test may lower a number that a program has read, until one seat is left.
+// Two users cannot fill thirty seats. So a test may change a number that a program has read, until one seat is left.
 
-// noteNumbers sets [evidence.Request.Numbers] for a finished call.
+// noteNumbers sets [evidence.Request.Numbers] and [evidence.Request.Found] for a finished call.
 func (c *Call) noteNumbers() {
+	c.Found = len(c.reads)
 	var seen []*Table
 	for _, read := range c.reads {
 		t := read.table
@@ -26,10 +25,11 @@ func (c *Call) noteNumbers() {
 		for _, column := range t.Key {
 			identity[column] = read.Old[column]
 		}
+		n := evidence.Number{Key: read.key, Table: read.place, Identity: identity.JSON()}
 		for _, column := range t.Columns {
-			whole, _, _ := strings.Cut(string(read.Old[column]), ".")
-			if n, err := strconv.Atoi(whole); err == nil && n > 1 && !t.identifiesBy(column) {
-				c.Numbers = append(c.Numbers, evidence.Number{Key: read.key, Table: read.place, Identity: identity.JSON(), Column: column, Value: n})
+			if !t.identifiesBy(column) {
+				n.Column = column
+				c.AddNumber(n, string(read.Old[column]))
 			}
 		}
 	}
@@ -40,24 +40,32 @@ func (t *Table) identifiesBy(column string) bool {
 	return slices.Contains(t.Key, column) || slices.Contains(t.Serials, column) || slices.ContainsFunc(t.ForeignKeys, refers)
 }
 
-// lowerNumber implements [protocol.Lowering] before a call. An earlier request may have made the row, and a transaction may hold it.
-func (s *Server) lowerNumber(c *Call) error {
-	if s.keepsNumbers || len(s.log.Exchanges) == 0 || c.client == nil {
+// presetNumbers implements [protocol.Preset] before a call. An earlier request may have made a row, and a transaction may hold it.
+func (s *Server) presetNumbers(c *Call) error {
+	if s.keepsNumbers || c.client == nil {
 		return nil
 	}
-	n, err := protocol.Lowered(c.client.Options())
-	i := slices.IndexFunc(s.db.Tables(), func(t *Table) bool { return s.placeOf(t) == n.Table })
-	if err != nil || i < 0 {
+	numbers, err := protocol.DuePresets(c.client)
+	if err != nil {
 		return err
 	}
-	s.keepsNumbers = true // Later, it might come between a read and a write.
-	if slices.ContainsFunc(s.sessions, func(x *Session) bool { return !x.exited && x.InTransaction }) {
-		return nil
+	for _, n := range numbers {
+		i := slices.IndexFunc(s.db.Tables(), func(t *Table) bool { return s.placeOf(t) == n.Table })
+		if i < 0 {
+			continue
+		}
+		s.keepsNumbers = true // Later, it might come between a read and a write.
+		if slices.ContainsFunc(s.sessions, func(x *Session) bool { return !x.exited && x.InTransaction }) {
+			s.log.MissedPreset = true
+			return nil
+		}
+		var identity Row
+		if err := json.Unmarshal([]byte(n.Identity), &identity); err != nil {
+			return fmt.Errorf("the key of the row to change in %s: %w", n.Table, err)
+		}
+		if err := s.db.SetNumber(s.db.Tables()[i], identity, n.Column, n.Value); err != nil {
+			return err
+		}
 	}
-	var identity Row
-	if err := json.Unmarshal([]byte(n.Identity), &identity); err != nil {
-		return fmt.Errorf("the key of the row to change in %s: %w", n.Table, err)
-	}
-	s.log.Lowered = true
-	return s.db.SetNumber(s.db.Tables()[i], identity, n.Column, n.Value)
+	return nil
 }

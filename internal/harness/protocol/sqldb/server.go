@@ -29,7 +29,7 @@ type Server struct {
 	db      *pooled
 	// hasPeers means that the run has other databases too.
 	hasPeers bool
-	// keepsNumbers means that the time for [protocol.Lowering] is over.
+	// keepsNumbers means that the time for [protocol.Preset] is over.
 	keepsNumbers bool
 	// failed means that the real server is in an unknown state.
 	failed bool

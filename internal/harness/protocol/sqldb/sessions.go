@@ -116,7 +116,7 @@ func (s *Server) Serve(r sim.Request) bool {
 			x = s.open(body.call.client.Process().Name(), r.Conn())
 			x.user = body.call.User
 		}
-		s.must(s.lowerNumber(body.call))
+		s.must(s.presetNumbers(body.call))
 		if x.atPooler {
 			s.forward(x, body)
 			break
@@ -240,6 +240,7 @@ func (s *Server) complete(x *Session) {
 		c.listSeams()
 		s.skipIDs(c)
 		s.noteLockAttempt(c)
+		c.LocksInVain = !x.InTransaction && !c.changedRows && c.Tokens.LocksRows()
 		x.calls = append(x.calls, c)
 		c.transaction = x.calls
 		if s.product.HidesLockedRows && c.neverWaits() {

@@ -30,9 +30,10 @@ func TestCapacityIsRacedWhereverItIsChecked(t *testing.T) {
 	}{
 		"with the lock":    {[]string{"SELECT " + taken + " FROM course FOR UPDATE", "SELECT READ < 3", enrol}, "read in the next"},
 		"in an update":     {[]string{"UPDATE course SET n = n + 1 WHERE " + taken + " < 3", enrol}, "read in the next"},
+		"after its lock":   {[]string{"COMMIT", "SELECT n < 3 FROM course FOR UPDATE", "UPDATE course SET n = n + 1"}, "on one connection"},
 		"in the insert":    {[]string{enrol + " WHERE " + taken + " < 3"}, "lock"},
 		"after the insert": {[]string{enrol, "SELECT " + taken, "SELECT READ <= 3"}, "lock"},
-		"in an old snapshot": {[]string{"SET TRANSACTION ISOLATION LEVEL repeatable read", lock, "SELECT " + taken, "SELECT READ < 3", enrol},
+		"in an old snapshot": {[]string{"SET TRANSACTION ISOLATION LEVEL repeatable read", lock, "SELECT " + taken + " < 3", enrol},
 			"before the transaction's first query"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -63,7 +64,7 @@ func TestDistantCapacityIsLowered(t *testing.T) {
 	}
 	found := race("seats > 0", "").errors()
 	require.NotEmpty(t, found)
-	require.Contains(t, found[0].Detail, "seats of hall/7 is lowered to 5.", "that is room for one group of three")
+	require.Contains(t, found[0].Detail, "seats of hall/7 starts at 5 ", "that is room for one group of three")
 	require.Empty(t, race("seats > 0", " FOR UPDATE").errors())
 
 	r := race("seats > 999", "")
@@ -79,4 +80,19 @@ func TestGuardedStockDoesNotHideALimitInTheCode(t *testing.T) {
 	found := firstBug(t, target, "everyday", unlimited).errors()
 	require.NotEmpty(t, found)
 	require.Contains(t, found[0].Detail, "already run 24 times")
+}
+
+func TestSecondCopyOfALimitIsPresetToo(t *testing.T) {
+	t.Parallel()
+	race := func(guard string) result {
+		target := targetOf(t, script("SELECT free > 0 FROM hall", "UPDATE hall SET free = free - 1, sold = sold + 1"+guard,
+			"INSERT INTO student (course) VALUES (1)"))
+		tables := database.Postgres{Schema: courseTables.Schema +
+			"CREATE TABLE hall (id int PRIMARY KEY, free int, sold smallint); INSERT INTO hall VALUES (7, 200, 0)"}
+		return firstBug(t, deployed(t, target, tables), "everyday", 30)
+	}
+	require.Empty(t, race(" WHERE sold < 200").errors())
+	found := race("").errors()
+	require.NotEmpty(t, found)
+	require.Contains(t, found[0].Detail, "free of hall/7 starts at 1 ")
 }
