@@ -29,12 +29,15 @@ type view struct {
 	// listed is the set of the nodes that it has listed, and times that of the ctimes and mtimes of their children that it has read.
 	listed map[string]bool
 	times  map[int64]bool
+	// signalled is the set of the nodes whose creation or deletion has fired one of its watches.
+	signalled map[string]bool
 }
 
 func (c *conn) view() *view {
 	if c.ensemble.views[c.session] == nil { // The number of a session is the index of its creation.
 		c.ensemble.views[c.session] = &view{
 			zxid: c.ensemble.zxids.of(c.session), doubtful: map[string]bool{}, listed: map[string]bool{}, times: map[int64]bool{},
+			signalled: map[string]bool{},
 		}
 	}
 	return c.ensemble.views[c.session]

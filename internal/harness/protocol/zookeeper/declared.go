@@ -24,6 +24,7 @@ const (
 	numberedNodes    = "the order of ZooKeeper nodes with numbers of different lengths"
 	sharedCursor     = "a zxid of several ZooKeeper nodes as a cursor"
 	timeAsOrder      = "the order of ZooKeeper nodes by ctime or mtime"
+	mergedEvents     = "creations and deletions that a ZooKeeper watch merges"
 	missedChange     = "a value that a ZooKeeper watch misses"
 )
 
@@ -117,5 +118,8 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: missedChange,
 			Reason: "a real node can change again between an event and the next read; create a node for each message",
 			Faults: []string{"contention"}, Assumption: "a watcher needs only the latest value"},
+		{Support: declared.Listed, Names: mergedEvents,
+			Reason: "several can come between an event and the next read; handle all that the read shows, and do not count events",
+			Faults: []string{"contention"}, Assumption: "a watcher needs only the latest state"},
 	},
 }

@@ -142,10 +142,27 @@ func (c *conn) findWatches(op operation) result {
 }
 
 func (c *conn) notify(change change) {
+	c.checkEvents(change)
 	c.fire(change.kind, change.path)
 	if change.kind != dataChanged {
 		c.fire(childrenChanged, path.Dir(change.path))
 	}
+}
+
+// checkEvents reports a watcher of data that may need an event for each creation or deletion. A run has too few for two of them
+// to fall between an event and the next read. Whoever waits for a node only once, as at a barrier, can miss nothing.
+func (c *conn) checkEvents(change change) {
+	if change.kind == dataChanged || c.Client.Role() != protocol.Subject {
+		return
+	}
+	watchesParent := slices.ContainsFunc(c.watches, func(w watch) bool { return w.firesOn(childrenChanged, path.Dir(change.path)) })
+	watchesNode := slices.ContainsFunc(c.watches, func(w watch) bool { return w.kind < persistent && w.firesOn(change.kind, change.path) })
+	if !watchesParent && !watchesNode || c.Client.IsLock(c.ensemble.keyOf(c, operation{path: change.path})) {
+		return
+	}
+	signalled := c.view().signalled
+	behaviours.CheckIf(watchesParent || signalled[change.path], c.everywhere(), mergedEvents)
+	signalled[change.path] = true
 }
 
 // fire sends one event, however many watches wait for it.
