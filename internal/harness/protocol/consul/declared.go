@@ -44,6 +44,7 @@ const (
 	openPrefix      = "other Consul keys that begin like one that is deleted recursively"
 	openListing     = "other Consul keys that begin like one that is listed"
 	sharedCursor    = "a ModifyIndex of several Consul keys as a cursor"
+	missedChange    = "a change that a blocking query of Consul misses"
 	malformedID     = "a malformed ID of a Consul session"
 )
 
@@ -218,5 +219,8 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: leasedRead,
 			Reason: "without ?consistent, a real one can answer with old data until it notices its successor",
 			Faults: []string{"hang", "leader-loss", "together"}, Assumption: "no former leader answers a read"},
+		{Support: declared.Listed, Names: missedChange,
+			Reason: "keys can change several times between two real answers; write a key for each message, and handle all that are listed",
+			Faults: []string{"contention"}, Assumption: "a watcher needs only the latest state"},
 	},
 }

@@ -43,3 +43,22 @@ func (x *call) checkPrefix(r *evidence.Request, prefix string) {
 	isOpen := declared.IsOpenPrefix(prefix, r.Hold != nil)
 	behaviours.CheckIf(isOpen && x.conn.Client.Role() == protocol.Subject, x.conn.everywhere(), openListing)
 }
+
+// checkWakeUp reports a blocking query that is answered with a change to data. A higher index does not show that, since
+// a missing key has that of the whole store.
+func (x *call) checkWakeUp(covers func(key string) bool) {
+	c, m := x.conn, x.conn.member(x.conn.Node)
+	seen, _, _ := x.parseBlocking()
+	if seen <= 1 || c.Client.Role() != protocol.Subject { // A first read may send 1.
+		return
+	}
+	check := func(key string, index uint64) {
+		behaviours.CheckIf(index > seen && covers(key) && !c.Client.IsLock(key), c.everywhere(), missedChange)
+	}
+	for key, e := range m.keys { // The order cannot show.
+		check(key, e.ModifyIndex)
+	}
+	for key, index := range m.tombstones {
+		check(key, index)
+	}
+}

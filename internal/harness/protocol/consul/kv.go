@@ -82,6 +82,9 @@ func (x *call) routeRead(key string, isTree bool) {
 		if !blocks {
 			x.checkLeasedRead(r, key)
 		}
+		if isUpkeep {
+			x.checkWakeUp(covers)
+		}
 	}
 	x.serve = func() { x.query(covers, evaluate, record) }
 }
