@@ -45,6 +45,8 @@ const (
 	openListing     = "other Consul keys that begin like one that is listed"
 	sharedCursor    = "a ModifyIndex of several Consul keys as a cursor"
 	missedChange    = "a change that a blocking query of Consul misses"
+	growingValue    = "a Consul value that grows to its size limit"
+	growingBatch    = "a longer Consul transaction with a step for each key of a listing"
 	malformedID     = "a malformed ID of a Consul session"
 )
 
@@ -222,5 +224,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: missedChange,
 			Reason: "keys can change several times between two real answers; write a key for each message, and handle all that are listed",
 			Faults: []string{"contention"}, Assumption: "a watcher needs only the latest state"},
+		raftconn.GrowingValue(growingValue, "512 KB"),
+		{Support: declared.Listed, Names: growingBatch,
+			Reason: "a real server refuses one with over 64 steps, however often it is repeated; work in batches",
+			Faults: []string{"contention"}, Assumption: "no transaction has over 64 steps"},
 	},
 }

@@ -190,6 +190,7 @@ func (x *call) checkOperations(r *evidence.Request, ops []operation, found []ent
 		case "get-tree":
 			x.checkPrefix(r, op.Key)
 			x.checkTree(r, found)
+			x.conn.noteListing(op.Key, found)
 		}
 	}
 }
@@ -197,6 +198,7 @@ func (x *call) checkOperations(r *evidence.Request, ops []operation, found []ent
 func (c *conn) checkChanges(r *evidence.Request, changes []change) {
 	for _, made := range changes {
 		write := raftconn.Write{Key: made.after.Key, Before: string(made.before.Value), After: string(made.after.Value)}
+		behaviours.CheckIf(c.KeepsGrowing(write), declared.Use{Client: c.Client, Request: r}, growingValue)
 		if made.before.exists() {
 			c.CheckWrite(r, write)
 		}

@@ -78,6 +78,7 @@ func (x *call) routeRead(key string, isTree bool) {
 		if isTree {
 			x.checkPrefix(r, key)
 			x.checkTree(r, found)
+			x.conn.noteListing(key, found)
 		}
 		if !blocks {
 			x.checkLeasedRead(r, key)
@@ -223,6 +224,7 @@ func (x *call) transact(text string, ops []operation, format func([]entry, []*re
 	x.writes = slices.ContainsFunc(ops, func(op operation) bool { return verbs[op.Verb] })
 	c.noteBasis(ops)
 	c.noteFlags(ops)
+	x.checkBatch(keys)
 	x.serve = func() {
 		// Each node times a lock-delay by itself, so the log must not depend on it.
 		isDelayed := func(op operation) bool { return op.Verb == "lock" && c.member(c.Node).isDelayed(op.Key) }

@@ -32,6 +32,8 @@ type cluster struct {
 	turnedAway map[clientKey]bool
 	// unstored holds the indexes that a client has last got from a transaction's write which changed nothing.
 	unstored map[clientKey]uint64
+	// listings holds the keys that each client has last found under a prefix.
+	listings map[clientKey][]entry
 	// conns holds the connections that their programs have not closed.
 	conns []*conn
 	// scopes holds the first datacenter, namespace and partition that a request has named.

@@ -15,6 +15,7 @@ const (
 	invalidEvent     = "a Kubernetes Event that is incomplete or in the wrong namespace"
 	otherRefusals    = "refusals by Kubernetes such as 403 and 429"
 	severalManagers  = "the managedFields of a Kubernetes Lease with several managers"
+	growingValue     = "a Kubernetes annotation that grows to its size limit"
 	idleConnection   = "an idle connection that Kubernetes closes"
 )
 
@@ -110,5 +111,6 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: idleConnection,
 			Reason: "the program uses one again after 90 s or more, which fails there unless its client reconnects",
 			Faults: evidence.Races, Assumption: "the Kubernetes client reconnects"},
+		raftconn.GrowingValue(growingValue, "256 KiB"),
 	},
 }

@@ -15,6 +15,7 @@ import (
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/pb"
+	"locksim/internal/harness/protocol/raftconn"
 )
 
 // This file checks a request for a Lease against declared.go.
@@ -97,6 +98,15 @@ func (c *conn) checkAnswer(r *evidence.Request, op operation, answer response, s
 func (c *conn) checkManagers(r *evidence.Request, before, after *lease) {
 	differs := before.manager != "" && after.manager != "" && before.manager != after.manager
 	behaviours.CheckIf(differs && after.mediaType == jsonType, declared.Use{Client: c.Client, Request: r}, severalManagers)
+}
+
+// checkGrowth is for an accepted write. Before is nil if that has created the Lease.
+func (c *conn) checkGrowth(r *evidence.Request, before, after *lease) {
+	write := raftconn.Write{Key: r.Keys[0], After: after.payload()}
+	if before != nil {
+		write.Before = before.payload()
+	}
+	behaviours.CheckIf(c.KeepsGrowing(write), declared.Use{Client: c.Client, Request: r}, growingValue)
 }
 
 // checkIdleTime is for a new request. It takes an option, since a long pause makes the connection of any program idle.

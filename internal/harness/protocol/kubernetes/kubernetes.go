@@ -179,6 +179,7 @@ func (c *conn) serve(op operation, r *evidence.Request) {
 			c.cluster.record(n, r, before, leases[op.key], c.Now())
 			if op.lease != nil && answer.code < http.StatusBadRequest {
 				c.recordData(r, leases[op.key])
+				c.checkGrowth(r, before, leases[op.key])
 			}
 			if before != nil {
 				c.checkManagers(r, before, leases[op.key])

@@ -223,6 +223,7 @@ func (c *conn) record(m *member, r *evidence.Request, op operation, outcome resu
 		c.checkContainers(r, m.tree, op, outcome)
 		c.checkFence(r, m.tree, op)
 		c.checkOrder(r, m.tree, op, changes)
+		c.checkGrowth(r, changes)
 		c.ensemble.record(c, m, r, op, outcome, changes)
 		c.Client.Executed(r)
 	}

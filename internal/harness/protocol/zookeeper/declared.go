@@ -25,6 +25,7 @@ const (
 	sharedCursor     = "a zxid of several ZooKeeper nodes as a cursor"
 	timeAsOrder      = "the order of ZooKeeper nodes by ctime or mtime"
 	mergedEvents     = "creations and deletions that a ZooKeeper watch merges"
+	growingValue     = "a ZooKeeper value that grows to its size limit"
 	missedChange     = "a value that a ZooKeeper watch misses"
 )
 
@@ -121,5 +122,6 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: mergedEvents,
 			Reason: "several can come between an event and the next read; handle all that the read shows, and do not count events",
 			Faults: []string{"contention"}, Assumption: "a watcher needs only the latest state"},
+		raftconn.GrowingValue(growingValue, "1 MB"),
 	},
 }

@@ -7,6 +7,7 @@ import (
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/raftconn"
 )
 
 // This file checks an operation against declared.go.
@@ -89,5 +90,14 @@ func (c *conn) checkOptions(r *evidence.Request, op operation) {
 	}
 	for _, part := range op.parts {
 		c.checkOptions(r, part)
+	}
+}
+
+func (c *conn) checkGrowth(r *evidence.Request, changes []change) {
+	for _, made := range changes {
+		if made.kind != deleted && !made.by.isSequential() {
+			write := raftconn.Write{Key: c.ensemble.keyOf(c, made.by), Before: string(made.replaced), After: string(made.node.data)}
+			behaviours.CheckIf(c.KeepsGrowing(write), c.use(r), growingValue)
+		}
 	}
 }

@@ -73,6 +73,8 @@ type change struct {
 	node znode
 	// by is the operation that has made it, which is empty for an expiry.
 	by operation
+	// replaced is the value before a set.
+	replaced []byte
 }
 
 // transaction is a write while it is applied.
@@ -120,8 +122,9 @@ func (t *transaction) apply(op operation) result {
 	case op.code == opDelete:
 		t.delete(op.path, op)
 	case op.code == opSetData:
+		replaced := z.data
 		z.data, z.mzxid, z.mtime, z.version = op.data, t.zxid, t.time, z.version+1
-		t.tree[op.path], t.changes = z, append(t.changes, change{dataChanged, op.path, z, op})
+		t.tree[op.path], t.changes = z, append(t.changes, change{dataChanged, op.path, z, op, replaced})
 	}
 	return result{node: z}
 }
@@ -152,7 +155,7 @@ func (t *transaction) create(op operation) result {
 	}
 	parent.children, parent.pzxid = append(slices.Clip(parent.children), path.Base(name)), t.zxid
 	parent.created++
-	t.tree[name], t.tree[op.parent()], t.changes = z, parent, append(t.changes, change{created, name, z, op})
+	t.tree[name], t.tree[op.parent()], t.changes = z, parent, append(t.changes, change{created, name, z, op, nil})
 	return result{path: name, node: z}
 }
 
@@ -169,7 +172,7 @@ func (t *transaction) delete(name string, by operation) {
 	parent := t.tree[path.Dir(name)]
 	parent.children = slices.DeleteFunc(slices.Clone(parent.children), func(child string) bool { return child == path.Base(name) })
 	parent.pzxid = t.zxid
-	t.tree[path.Dir(name)], t.changes = parent, append(t.changes, change{deleted, name, t.tree[name], by})
+	t.tree[path.Dir(name)], t.changes = parent, append(t.changes, change{deleted, name, t.tree[name], by, nil})
 	delete(t.tree, name)
 }
 

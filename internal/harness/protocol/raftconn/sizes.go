@@ -1,0 +1,29 @@
+package raftconn
+
+import (
+	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
+	"locksim/sim"
+)
+
+// This file finds the values that reach a server's limit only after more operations than a run has.
+
+// GrowingValue declares what [Conn.KeepsGrowing] finds, under a protocol's name for that and with its limit.
+func GrowingValue(name, limit string) declared.Entry {
+	return declared.Entry{Support: declared.Listed, Names: name,
+		Reason: "each copy adds to it, and a real server refuses every write beyond " + limit + "; remove old items, or store each apart",
+		Faults: []string{"contention"}, Assumption: "no value outgrows the server's limit"}
+}
+
+// extenders holds the first client that has added to each key.
+type extenders struct{ declared.Scopes }
+
+// KeepsGrowing is for each write, and reports whether a second client adds words to some data. One alone may only fill in a record.
+func (c *Conn) KeepsGrowing(w Write) bool {
+	if c.Client.Role() != protocol.Subject || len(w.After) <= len(w.Before) || c.Client.IsLock(w.Key) || !c.Client.Protects(w.Key) {
+		return false
+	}
+	p := c.Client.Process()
+	grows := len(word.FindAllString(w.After, -1)) > len(word.FindAllString(w.Before, -1))
+	return grows && sim.PerRun[extenders](p.World()).Differs(w.Key, p.Name()) && w.Before != "" // A key that is created again starts anew.
+}
