@@ -47,6 +47,7 @@ const (
 	missedChange    = "a change that a blocking query of Consul misses"
 	growingValue    = "a Consul value that grows to its size limit"
 	growingBatch    = "a longer Consul transaction with a step for each key of a listing"
+	repeatedGuard   = "a Consul cas that guards other keys and stores the same value again"
 	malformedID     = "a malformed ID of a Consul session"
 )
 
@@ -228,5 +229,8 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: growingBatch,
 			Reason: "a real server refuses one with over 64 steps, however often it is repeated; work in batches",
 			Faults: []string{"contention"}, Assumption: "no transaction has over 64 steps"},
+		{Support: declared.Listed, Names: repeatedGuard,
+			Reason: "that keeps the ModifyIndex, so a rival's cas passes too; store a counter, or use cas on each key",
+			Faults: evidence.Races, Assumption: "each cas stores a new value"},
 	},
 }

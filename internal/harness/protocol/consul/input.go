@@ -220,6 +220,24 @@ func (x *call) checkFence(r *evidence.Request, t transaction, ops []operation) {
 	}), x.use(), declared.ExpiringFence)
 }
 
+// checkGuards reports a cas that protects the other writes of its transaction only if it changes its key. A value such as the
+// writer's name does so while each copy has one turn. A change of state, which only one copy makes, is left out.
+func (x *call) checkGuards(r *evidence.Request, t transaction, ops []operation) {
+	c := x.conn
+	needsGuard := func(made change) bool { return !guards(ops, made.after.Key) && c.Client.Protects(made.after.Key) }
+	if c.Client.Role() != protocol.Subject || !slices.ContainsFunc(t.changes, needsGuard) {
+		return
+	}
+	for _, made := range t.changes {
+		write := raftconn.Write{Key: made.after.Key, Before: string(made.before.Value), After: string(made.after.Value)}
+		if made.by.Verb != "cas" || write.Advances() || made.before.Flags != made.after.Flags {
+			continue
+		}
+		isShared := c.cluster.guardWriters.Differs(write.Key, c.agent())
+		behaviours.CheckIf(isShared && made.before.exists(), declared.Use{Client: c.Client, Request: r}, repeatedGuard)
+	}
+}
+
 // These are the Flags by which Consul's own client marks its keys.
 const lockFlags, semaphoreFlags = 0x2ddccbc058a50c18, 0xe0f69a2baa414de0
 

@@ -246,6 +246,7 @@ func (x *call) transact(text string, ops []operation, format func([]entry, []*re
 				x.checkFlags(t)
 				x.checkIndexes(t, ops)
 				x.checkFence(r, t, ops)
+				x.checkGuards(r, t, ops)
 			}
 			return format(found, refusals), t.changes
 		})

@@ -34,6 +34,8 @@ type cluster struct {
 	unstored map[clientKey]uint64
 	// listings holds the keys that each client has last found under a prefix.
 	listings map[clientKey][]entry
+	// guardWriters holds the first client that has used each key as a guard without a counter.
+	guardWriters declared.Scopes
 	// conns holds the connections that their programs have not closed.
 	conns []*conn
 	// scopes holds the first datacenter, namespace and partition that a request has named.

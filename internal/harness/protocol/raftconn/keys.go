@@ -100,6 +100,9 @@ func (c *Conn) storesData(r *evidence.Request, w Write) bool {
 	return w.increments() || (w.changesNumber() || w.appends()) && c.hasRead(r, w.Key)
 }
 
+// Advances reports whether a value has a counter or a list, by which it differs from the last one whoever writes it.
+func (w Write) Advances() bool { return w.changesNumber() || w.appends() }
+
 // appends reports whether a value keeps its words and gets further ones, as a list does.
 func (w Write) appends() bool {
 	before, after := word.FindAllString(w.Before, -1), word.FindAllString(w.After, -1)
