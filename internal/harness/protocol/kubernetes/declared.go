@@ -16,6 +16,7 @@ const (
 	otherRefusals    = "refusals by Kubernetes such as 403 and 429"
 	severalManagers  = "the managedFields of a Kubernetes Lease with several managers"
 	growingValue     = "a Kubernetes annotation that grows to its size limit"
+	lastSecond       = "the rounding of a Kubernetes Lease's times to whole seconds"
 	idleConnection   = "an idle connection that Kubernetes closes"
 )
 
@@ -112,5 +113,8 @@ var behaviours = &declared.List{
 			Reason: "the program uses one again after 90 s or more, which fails there unless its client reconnects",
 			Faults: evidence.Races, Assumption: "the Kubernetes client reconnects"},
 		raftconn.GrowingValue(growingValue, "256 KiB"),
+		{Support: declared.Listed, Names: lastSecond,
+			Reason: "the holder needs the last second, which is lost if a client writes or reads renewTime without its fraction; renew sooner",
+			Faults: []string{"contention", "short-pause"}, Assumption: "renewTime keeps its fraction"},
 	},
 }

@@ -109,6 +109,18 @@ func (c *conn) checkGrowth(r *evidence.Request, before, after *lease) {
 	behaviours.CheckIf(c.KeepsGrowing(write), declared.Use{Client: c.Client, Request: r}, growingValue)
 }
 
+// checkMargin reports a holder that renews or releases in the last second of its lease. Runs begin just after a full second, where
+// rounding takes the least. The stored time cannot clear the program, since a rival may round it after the read.
+func (c *conn) checkMargin(r *evidence.Request, key string) {
+	claim, w := c.cluster.claims[key], c.Client.Process().World()
+	if claim == nil || claim.Client() != r.Client || claim.TTL == 0 || !c.Client.IsLock(key) {
+		return
+	}
+	left := claim.Expires - w.Now()
+	isLate := 0 < left && left < time.Second && declared.IsUndisturbed(w, c.Client.Log())
+	behaviours.CheckIf(isLate, declared.Use{Client: c.Client, Request: r}, lastSecond)
+}
+
 // checkIdleTime is for a new request. It takes an option, since a long pause makes the connection of any program idle.
 func (c *conn) checkIdleTime() {
 	isIdle := c.answered > 0 && c.Client.Process().World().Now()-c.answered >= idleTimeout

@@ -176,6 +176,9 @@ func (c *conn) serve(op operation, r *evidence.Request) {
 		if e.First {
 			r.Reply = answer.summary
 			c.checkAnswer(r, op, answer, leases[op.key])
+			if op.lease != nil {
+				c.checkMargin(r, op.key)
+			}
 			c.cluster.record(n, r, before, leases[op.key], c.Now())
 			if op.lease != nil && answer.code < http.StatusBadRequest {
 				c.recordData(r, leases[op.key])
