@@ -114,7 +114,7 @@ var behaviours = &declared.List{
 			Faults: evidence.Races, Assumption: "the Kubernetes client reconnects"},
 		raftconn.GrowingValue(growingValue, "256 KiB"),
 		{Support: declared.Listed, Names: lastSecond,
-			Reason: "the holder needs the last second, which is lost if a client writes or reads renewTime without its fraction; renew sooner",
+			Reason: "the holder needs the last second, which is lost if any client drops the fraction of renewTime; renew sooner",
 			Faults: []string{"contention", "short-pause"}, Assumption: "renewTime keeps its fraction"},
 	},
 }
