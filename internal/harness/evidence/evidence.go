@@ -241,7 +241,8 @@ type Request struct {
 	Changes []Change
 	// Scans holds the tables or key prefixes that it may have searched, whatever it has found there.
 	Scans []string
-	// Numbers holds those from 0 to [MaxNumber] that it has found in Redis, or outside the keys of the first row of each table.
+	// Numbers holds those from 0 to [MaxNumber] that it has found in Redis, in the rows that it changes, and in the first
+	// that it reads of each table. Keys are left out.
 	Numbers []Number
 	// Found counts the rows that it has read, or the members of the collections that it has read whole.
 	Found int

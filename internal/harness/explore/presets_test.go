@@ -131,3 +131,10 @@ func TestGuardedLimitDoesNotClearTheCheckOfAnother(t *testing.T) {
 	race(25).requireOutdatedRead(t)
 	require.Equal(t, testreport.Fail, race(3).Status)
 }
+
+func TestRealCallersComeBeforeAPreset(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testSale(t, func(proc) bool { return true }, seededWith("SET", "stock", 30))
+	require.Contains(t, o.Findings[0].Detail, "already run 29 times")
+}

@@ -16,7 +16,7 @@ type Work struct {
 
 	// lastChecks holds the reads of the last request in each operation that may check something.
 	lastChecks []Access
-	// used holds the records from before the run that it changes, and pops means that one is an item of a list.
+	// used holds the records and fields from before the run that it changes, and pops means that it shortens a list or a record.
 	used []string
 	pops bool
 	// tallies holds what it sees of the tables and collections that it adds to or removes from.
@@ -44,12 +44,26 @@ func (t *Trace) WorkOfCaller(operations []*Operation) (w Work) {
 		w.lastChecks = append(w.lastChecks, keep(checks, func(a Access) bool { return a.Request == checks[len(checks)-1].Request })...)
 		for _, c := range o.changes {
 			if !slices.ContainsFunc(t.changes, func(x *change) bool { return x.Key == c.Key && x.Member == c.Member && x.Old == nil }) {
-				w.used, w.pops = append(w.used, c.Key+" "+c.Member), w.pops || c.Kind == evidence.Item
+				w.addUse(c.Change)
 			}
 			w.tallies = append(w.tallies, talliesOf(c, reads)...)
 		}
 	}
 	return w
+}
+
+func (w *Work) addUse(c evidence.Change) {
+	w.used, w.pops = append(w.used, c.Key+" "+c.Member), w.pops || c.Kind == evidence.Item
+	if c.Kind != evidence.Row || c.New == nil {
+		return
+	}
+	before, after := fieldsOf(decode(c.Old)), fieldsOf(decode(c.New))
+	for _, name := range alteredFields(c) {
+		if before[name] != "" {
+			w.used = append(w.used, c.Key+" "+name)
+		}
+	}
+	w.pops = w.pops || len(after) < len(before)
 }
 
 // talliesOf returns the replies to those of some reads that may count a record which a change adds or removes.

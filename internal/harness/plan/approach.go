@@ -25,20 +25,26 @@ func (w *tester) limitsOf(s doubt, isOpen func() bool) iter.Seq[limit] {
 		if !yield(reached) || len(s.likely) == 0 || !p.isOfRequests() && !isOpen() {
 			return
 		}
-		for _, l := range w.storedLimits(p, usual, reached) {
-			if !yield(l) {
-				return
-			}
-		}
-		if reached.below.Run == nil && p.isOfRequests() { // A count may be compared with a number in the code.
+		if reached.below.Run == nil && p.isOfRequests() {
 			reached = w.findLimit(p, usual, farRepeats)
 			if !yield(reached) {
 				return
 			}
 		}
+		raced := []int{reached.below.repeats}
 		if (reached.below.Run == nil || isOpen()) && p.isOfRequests() && w.mayHaveStrangers(p) {
-			p.approach.Strangers = true
-			yield(w.findLimit(p, w.observeAfter(p, 1), farRepeats))
+			crowd := p
+			crowd.approach.Strangers = true
+			reached = w.findLimit(crowd, w.observeAfter(crowd, 1), farRepeats)
+			if !yield(reached) {
+				return
+			}
+			raced = append(raced, reached.below.repeats)
+		}
+		for _, l := range w.storedLimits(p, usual, raced) { // These come last, since real callers leave no doubt about the data.
+			if !yield(l) {
+				return
+			}
 		}
 	}
 }

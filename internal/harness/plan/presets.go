@@ -56,12 +56,12 @@ type presetSearch struct {
 	w     *tester
 	p     pairing
 	usual latecomer
-	// unsure means that a run has not finished. It has no work, and may have passed for a refusal or hidden a guard.
+	// unsure means that a guard may have gone unnoticed: a run has not finished, or a number that changes could not be tried.
 	unsure bool
 }
 
-// storedLimits returns the limits that presets reach. The one that repeats have reached needs no second race.
-func (w *tester) storedLimits(p pairing, usual latecomer, reached limit) (limits []limit) {
+// storedLimits returns the limits that presets reach. Those that have been raced after some repeats get no run.
+func (w *tester) storedLimits(p pairing, usual latecomer, raced []int) (limits []limit) {
 	alone, s := w.workAlone(p.first), &presetSearch{w: w, p: p, usual: usual}
 	if usual.UsesUp(alone) {
 		return nil
@@ -79,7 +79,7 @@ func (w *tester) storedLimits(p pairing, usual latecomer, reached limit) (limits
 			continue
 		}
 		l := s.limitOf(twins)
-		if repeats == reached.below.repeats {
+		if slices.Contains(raced, repeats) {
 			l.below = latecomer{}
 		}
 		limits = append(limits, l)
@@ -106,6 +106,7 @@ func (s *presetSearch) numbers() []number {
 			others = append(others, number{n, constant})
 		}
 	}
+	s.unsure = len(changing) > maxNumbers
 	all := append(changing, others...)
 	return all[:min(len(all), maxNumbers)]
 }
@@ -139,18 +140,23 @@ var counterBounds = []int{1 << 29, 1 << 22, 1 << 14}
 
 // reachOf returns how far a number can be shifted, and the work after the rival there.
 func (s *presetSearch) reachOf(n number) (int, outcome.Work) {
-	if n.trend != rising {
-		return n.Value - 1, s.run(1, n.shifted(n.Value-1)).Work
-	}
-	for _, highest := range counterBounds {
-		if highest <= n.Value {
-			break
-		}
-		l := s.run(1, n.shifted(highest-n.Value))
-		if s.usual.Exceeds(l.Work) || valueIn(numbersIn(l.Trace()), n.Number) >= highest {
-			return highest - n.Value, l.Work
+	reaches := []int{n.Value - 1}
+	if n.trend == rising {
+		reaches = nil
+		for _, highest := range counterBounds {
+			if highest > n.Value {
+				reaches = append(reaches, highest-n.Value)
+			}
 		}
 	}
+	for _, reach := range reaches {
+		preset := n.shifted(reach)
+		after := s.run(1, preset)
+		if n.trend == constant || s.usual.Exceeds(after.Work) || slices.Contains(numbersIn(s.run(0, preset).Trace()), preset) {
+			return reach, after.Work
+		}
+	}
+	s.unsure = true // It has not been stored, so a constraint may be the guard.
 	return 0, s.usual.Work
 }
 

@@ -4,14 +4,19 @@ package mongotest
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/protocol/mongodb/document"
 	"locksim/internal/harness/runner"
+	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 )
 
@@ -39,4 +44,27 @@ func TestNumberIsLoweredForOneRunUnlessAConstraintForbidsIt(t *testing.T) {
 	}
 	n := seats(evidence.Number{}, 0)
 	require.Equal(t, []int{30, 5, 30}, []int{n.Value, seats(n, 5).Value, seats(n, 2).Value})
+}
+
+func TestGuardInAnotherCollectionIsNotLeftBehind(t *testing.T) {
+	schema := `{"insert": "buses", "$db": "shop", "documents": [{"_id": 1, "free": 25}]}
+{"insert": "sales", "$db": "shop", "documents": [{"_id": 1, "seats": [` + strings.Repeat(`{"free": true}, `, 24) + `{"free": true}]}]}`
+	for name, c := range map[string]struct{ guard, change string }{
+		"none":              {`'_id': 1`, `'$inc': {'sold': 1}`},
+		"a missing counter": {`'sold': {'$not': {'$gte': 25}}`, `'$inc': {'sold': 1}`},
+		"the next seat":     {`'seats.free': true`, `'$set': {'seats.$.free': false}`},
+	} {
+		job := guesttest.Program(func(p *guesttest.Process) {
+			db := connect(p)
+			finds := func(command string, args ...any) bool {
+				return document.Get[int32](db.send(command, args...), "n") == 1
+			}
+			if finds(`'count': 'buses', 'query': {'free': {'$gt': 0}}`) &&
+				finds(`'update': 'sales', 'updates': [{'q': {%s}, 'u': {%s}}]`, c.guard, c.change) {
+				db.send(`'update': 'buses', 'updates': [{'q': {'_id': 1}, 'u': {'$inc': {'free': -1}}}]`)
+			}
+		})
+		r := test(t, targetOf(process.Program{Path: "job", Runtime: job}, schema), explore.Options{Profile: experiment.Everyday})
+		require.Equal(t, map[bool]testreport.Status{true: testreport.Fail, false: testreport.Pass}[name == "none"], r.Status, name)
+	}
 }

@@ -201,6 +201,13 @@ func (db *instance) Reset() error {
 	return nil
 }
 
+// OpenTables implements [sqldb.Lazy].
+func (db *instance) OpenTables() {
+	for _, table := range slices.Sorted(maps.Keys(db.initial)) {
+		db.collectionNamed(table)
+	}
+}
+
 // SetNumber implements [sqldb.Instance]. The field keeps its type.
 func (db *instance) SetNumber(t *sqldb.Table, identity sqldb.Row, column string, value int) error {
 	const failedValidation, duplicate = 121, 11000
@@ -212,6 +219,11 @@ func (db *instance) SetNumber(t *sqldb.Table, identity sqldb.Row, column string,
 	}
 	var number any
 	switch valueAt(docs[i], path).(type) {
+	case nil:
+		if strings.Contains(path, ".") { // Its parent may be anything.
+			return nil
+		}
+		number = int32(value)
 	case int32:
 		number = int32(value)
 	case int64:

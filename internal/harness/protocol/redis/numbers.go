@@ -43,6 +43,9 @@ func (c *conn) noteNumbers(r *evidence.Request, a redistap.Access) {
 // databasePrefix begins the [evidence.Number.Table] of each database of the server.
 func (c *conn) databasePrefix() string { return "redis://" + c.endpoint.Name + "/" }
 
+// countTo sets the whole part of a number. Unlike SET, it is no overwrite in the history.
+const countTo = `redis.call("INCRBYFLOAT", KEYS[1], ARGV[1] - math.floor(redis.call("GET", KEYS[1]) or 0))`
+
 // presetNumbers implements [protocol.Preset] as a [redistap.Batch.Setup]. A counter that does not exist yet is created.
 func (c *conn) presetNumbers() func() [][]string {
 	numbers, err := protocol.DuePresets(c.client)
@@ -58,7 +61,7 @@ func (c *conn) presetNumbers() func() [][]string {
 		}
 		c.keyspace.preset = append(c.keyspace.preset, c.endpoint.Name)
 		for _, n := range numbers {
-			write := []string{"SET", n.Identity, strconv.Itoa(n.Value), "KEEPTTL"}
+			write := []string{"EVAL", countTo, "1", n.Identity, strconv.Itoa(n.Value)}
 			if n.Column != "" {
 				write = []string{"HSET", n.Identity, n.Column, strconv.Itoa(n.Value)}
 			}

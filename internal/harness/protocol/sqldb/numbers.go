@@ -16,21 +16,29 @@ func (c *Call) noteNumbers() {
 	c.Found = len(c.reads)
 	var seen []*Table
 	for _, read := range c.reads {
-		t := read.table
-		if len(t.Key) == 0 || slices.Contains(seen, t) {
-			continue
+		if !slices.Contains(seen, read.table) {
+			seen = append(seen, read.table)
+			c.addNumbers(read)
 		}
-		seen = append(seen, t)
-		identity := Row{}
-		for _, column := range t.Key {
-			identity[column] = read.Old[column]
-		}
-		n := evidence.Number{Key: read.key, Table: read.place, Identity: identity.JSON()}
-		for _, column := range t.Columns {
-			if !t.identifiesBy(column) {
-				n.Column = column
-				c.AddNumber(n, string(read.Old[column]))
-			}
+	}
+	for _, ch := range c.changed { // Not every server reports that the condition of an update reads its row.
+		c.addNumbers(ch.Report)
+	}
+}
+
+func (c *Call) addNumbers(of Report) {
+	t, identity := of.table, Row{}
+	if len(t.Key) == 0 || of.Old == nil {
+		return
+	}
+	for _, column := range t.Key {
+		identity[column] = of.Old[column]
+	}
+	n := evidence.Number{Key: of.key, Table: of.place, Identity: identity.JSON()}
+	for _, column := range t.Columns {
+		if !t.identifiesBy(column) {
+			n.Column = column
+			c.AddNumber(n, string(of.Old[column]))
 		}
 	}
 }
@@ -38,6 +46,12 @@ func (c *Call) noteNumbers() {
 func (t *Table) identifiesBy(column string) bool {
 	refers := func(key ForeignKey) bool { return slices.Contains(key.Columns, column) }
 	return slices.Contains(t.Key, column) || slices.Contains(t.Serials, column) || slices.ContainsFunc(t.ForeignKeys, refers)
+}
+
+// Lazy is an [Instance] that lists a table only once a run has used it.
+type Lazy interface {
+	// OpenTables makes it list all that the run has begun with.
+	OpenTables()
 }
 
 // presetNumbers implements [protocol.Preset] before a call. An earlier request may have made a row, and a transaction may hold it.
@@ -48,6 +62,9 @@ func (s *Server) presetNumbers(c *Call) error {
 	numbers, err := protocol.DuePresets(c.client)
 	if err != nil {
 		return err
+	}
+	if db, isLazy := s.db.Instance.(Lazy); isLazy && len(numbers) > 0 {
+		db.OpenTables()
 	}
 	for _, n := range numbers {
 		i := slices.IndexFunc(s.db.Tables(), func(t *Table) bool { return s.placeOf(t) == n.Table })
