@@ -9,6 +9,7 @@ import (
 // The behaviours that the code reports by name.
 const (
 	leaderlessWatch = "the end of an etcd watch whose node has lost its leader"
+	growingValue    = "an etcd value that grows to its size limit"
 	staleBasis      = "a write to etcd after a serializable read of its key"
 	bareComparison  = "the lag of an etcd transaction that only compares"
 	dataWatch       = "the lag and the compaction of an etcd watch of data"
@@ -96,6 +97,7 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: dataWatch, Reason: eventsLag + ", and a watch from a compacted revision is cancelled"},
 		{Support: declared.Untested, Names: watchedBasis,
 			Reason: eventsLag + "; read the key under the lock, or compare it as you write it"},
+		raftconn.GrowingValue(growingValue, "1.5 MiB"),
 		{Support: declared.Listed, Names: callOrder, Reason: "a real server runs the calls of one connection in any order"},
 		{Support: declared.Listed, Names: oldWatch,
 			Reason: "a real watch from an old revision may be cancelled; start at the revision in the header of a recent reply"},

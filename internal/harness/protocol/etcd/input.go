@@ -181,8 +181,10 @@ func (s *stream) checkOutcome(r *evidence.Request, t transaction, o outcome) {
 	c.cluster.answered[answer{r.Client, o.revision}] = true
 	behaviours.CheckIf(r.Hold != nil && c.hasExpiringFence(t, o), s.useBy(r), declared.ExpiringFence)
 	for _, made := range o.changes {
-		if key := made.after.key; made.before.exists() {
-			c.CheckWrite(r, raftconn.Write{Key: key, Before: made.before.value, After: made.after.value})
+		write := raftconn.Write{Key: made.after.key, Before: made.before.value, After: made.after.value}
+		behaviours.CheckIf(c.KeepsGrowing(write), s.useBy(r), growingValue)
+		if made.before.exists() {
+			c.CheckWrite(r, write)
 		}
 	}
 	for _, result := range o.results {
