@@ -82,12 +82,15 @@ var fixesByServer = map[string]string{
 // marksRepeatedWork reports whether an update only stores what its rival has, after an effect that both have had. No guard on
 // that update would help.
 func marksRepeatedWork(run *judge.Run, n judge.NotSerializable) bool {
-	u := n.Update
-	if u == nil || !u.Constant || n.Surplus == nil || slices.Contains(n.Places, run.Spec.PlaceOf(u.Request, u.Key)) {
+	u, effect := n.Update, n.Surplus
+	if effect == nil && len(n.Extra) > 1 && slices.Contains(n.Places, n.Conflict.Act.Place) {
+		effect = n.Conflict.Act.Request
+	}
+	if u == nil || !u.Constant || effect == nil || slices.Contains(n.Places, run.Spec.PlaceOf(u.Request, u.Key)) {
 		return false
 	}
 	return slices.ContainsFunc(run.Trace().OperationOf(u.Request).Requests, func(q *evidence.Request) bool {
-		return q.Signature() == n.Surplus.Signature() && q.Visible().Before(u.Request.Sent)
+		return q.Signature() == effect.Signature() && q.Visible().Before(u.Request.Sent)
 	})
 }
 

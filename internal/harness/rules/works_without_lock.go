@@ -113,6 +113,9 @@ func explainUnlockedWrite(run *judge.Run, u judge.UnlockedWrite) *Violation {
 	}
 	switch last, semaphore := v.Related, run.SemaphoreOf(write); {
 	case last == nil:
+	case sharesTransaction(run, write):
+		v.Relation, v.Fix = "the last request for the lock", "take a connection from a pool for each transaction."
+		v.Detail += " Two requests share one connection, so they pass each other's locks, and the first commit ends the transaction of both."
 	case len(votes) > 0 && 2*len(votes) <= run.Voters:
 		v.Request, v.Related, v.Relation, v.Fix = votes[0], write, "the write", fixQuorum
 		v.Detail = fmt.Sprintf("%s goes on as the holder with the votes of %d of %d servers, which is no majority.", write.Client, len(votes), run.Voters)
@@ -138,3 +141,23 @@ func explainUnlockedWrite(run *judge.Run, u judge.UnlockedWrite) *Violation {
 }
 
 const fixQuorum = "require a quorum of more than half of the servers: N/2 + 1."
+
+// sharesTransaction reports whether the connection of a write has got one line's request for a lock twice in a transaction,
+// while its process was serving two callers.
+func sharesTransaction(run *judge.Run, write *evidence.Request) bool {
+	asked := map[string]bool{}
+	for _, q := range run.Requests {
+		switch {
+		case q.Client != write.Client || q.Connected != write.Connected || !q.Sent.Before(write.Sent):
+		case !q.LeavesTransactionOpen:
+			clear(asked)
+		case run.IsLockRequest(q):
+			open := slices.DeleteFunc(slices.Clone(run.Exchanges), func(x *evidence.Exchange) bool { return !x.Spans(q) })
+			if asked[q.Signature()+q.Text] && len(open) > 1 {
+				return true
+			}
+			asked[q.Signature()+q.Text] = true
+		}
+	}
+	return false
+}

@@ -65,6 +65,22 @@ func TestSecondCallerArrivesOnceItsProcessKnowsOfTheLock(t *testing.T) {
 	simruntest.Text(t, simruntest.Pass, nested)
 }
 
+func TestRaceOnAGlobalVariableIsNamed(t *testing.T) {
+	pinned.Only(t)
+	t.Parallel()
+	const orders = "races/global.js --race 'POST /ann' --race 'POST /bob' --profile everyday --fail-fast"
+	require.Contains(t, simruntest.Text(t, simruntest.Fail, orders+" -- bug"), "global variables")
+	simruntest.Text(t, simruntest.Pass, orders)
+}
+
+func TestSharedConnectionIsNamed(t *testing.T) {
+	pinned.Only(t)
+	t.Parallel()
+	const shelf = "races/connection.js --postgres races/schema.sql --race 'POST /' --profile everyday --fail-fast"
+	require.Contains(t, simruntest.Text(t, simruntest.Fail, shelf+" -- bug"), "a connection from a pool")
+	simruntest.Text(t, simruntest.Pass, shelf)
+}
+
 func TestLockMayHaveTheNameOfItsTableAndARowAnyID(t *testing.T) {
 	t.Parallel()
 	r := simruntest.Result(t, depot+" --race 'POST /dispatch'")
