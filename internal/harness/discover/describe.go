@@ -120,7 +120,8 @@ func (d *discovery) describeOutcome() {
 	}
 	if places := spec.Unsteady(); len(places) > 0 {
 		d.report.AddGap(runner.Gap{What: "races on " + strings.Join(places, ", "),
-			Reason: "a repeat of a serial run changes other rows there, so a difference is at most a warning"})
+			Reason: "a repeat of a serial run changes other rows there, so a difference is at most a warning",
+			Faults: evidence.Races, Assumption: "rows that differ from run to run have no race"})
 	}
 }
 

@@ -182,6 +182,13 @@ func OtherDataGap(check outcome.StaleCheck) runner.Gap {
 		Faults: []string{"contention"}, Assumption: "an outdated read does no harm"}
 }
 
+// OwnRecordGap says that each caller has read and changed a record of its own. It is blocking if they have shared nothing else.
+func OwnRecordGap(use outcome.OwnUse, blocking bool) runner.Gap {
+	return runner.Gap{What: "two callers on one record of " + use.Place, Output: quoteRequest(use.Read), Blocking: blocking,
+		Reason: "each has used its own; let them act as one user, or create the record once, with --setup or in the file of --race",
+		Faults: evidence.Races, Assumption: "callers keep to their own records"}
+}
+
 // isRejection reports whether a fault fails a request before it takes effect.
 func isRejection(fault string) bool { return fault == "server-error" || fault == "error-outage" }
 

@@ -61,7 +61,7 @@ func (s *Spec) staleChecks(own, rivals []Access) (stale []StaleCheck) {
 		for _, change := range keep(rivals, check.precedes) {
 			if staleness, acts := s.stalenessOf(check, change, own); acts {
 				c := StaleCheck{Request: check.Request, Staleness: staleness}
-				if slices.ContainsFunc(c.Effects, func(e evidence.Effect) bool { return e.Key == change.Key }) {
+				if touches(c.Request, change.Key) {
 					c.Record = change.Key
 				}
 				stale = append(stale, c)

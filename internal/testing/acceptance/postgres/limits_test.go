@@ -2,12 +2,16 @@ package postgres
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
+	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/pinned"
 	"locksim/models"
 )
@@ -95,4 +99,28 @@ func TestSecondCopyOfALimitIsPresetToo(t *testing.T) {
 	found := race("").errors()
 	require.NotEmpty(t, found)
 	require.Contains(t, found[0].Detail, "free of hall/7 starts at 1 ")
+}
+
+func TestCallersWhoCountTheirOwnRowsHaveNotRaced(t *testing.T) {
+	t.Parallel()
+	race := func(course string) result {
+		target := targetOf(t, func(s *session) {
+			s.Serve(":80", func(request string) int {
+				id, enrols := strings.CutPrefix(request, "POST /")
+				if !enrols {
+					return http.StatusNotFound
+				}
+				script("SELECT n FROM course WHERE id = "+id, "SELECT count(*) <= READ FROM student WHERE course = "+id,
+					"INSERT INTO student (course) VALUES ("+id+")")(s)
+				return http.StatusOK
+			})
+		})
+		target.Program.Requests = []string{guesttest.Request("POST /" + course)}
+		target.Resources = []models.Resource{database.Postgres{Schema: courseTables.Schema + "INSERT INTO course VALUES (2, 0)"}}
+		return firstBug(t, target, "everyday", unlimited)
+	}
+	r := race("{{$caller}}")
+	require.Equal(t, testreport.Inconclusive, r.Status)
+	require.Contains(t, fmt.Sprint(r.NotTested), "two callers on one record of student")
+	require.NotEmpty(t, race("1").errors())
 }
