@@ -65,12 +65,3 @@ func TestRecordThatAHolderOnlyReadsBackIsNoLock(t *testing.T) {
 		require.Equal(t, isLock, strings.Contains(fmt.Sprint(o.Lock.Keys), "event:"))
 	}
 }
-
-func TestSecondRefundIsNoLostUpdateOfItsMark(t *testing.T) {
-	thorough.Only(t)
-	t.Parallel()
-	testRoute(t, "POST /cancel", func(p proc) int {
-		isPaid := p.Redis("GET", "order") == "paid" // looks
-		return statusIf(isPaid && p.Redis("INCR", "seats") != "" && p.Redis("SET", "order", "cancelled") != "")
-	}, seededWith("MSET", "order", "paid", "seats", 7)).requireBug(t, "accepts-twice", "// looks")
-}

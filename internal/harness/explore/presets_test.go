@@ -123,9 +123,9 @@ func TestGuardedLimitDoesNotClearTheCheckOfAnother(t *testing.T) {
 	t.Parallel()
 	race := func(seats int64) outcome {
 		return testRoute(t, "POST /join", func(p proc) int {
-			const join = `redis.call("LLEN", KEYS[1]) redis.call("RPUSH", KEYS[1], "guest")`
-			hasRoom := numberIn(p.Redis("LLEN", "guests")) < seats
-			return statusIf(hasRoom && takes(p, "balance", 20) && p.Redis("EVAL", join, 1, "guests") != "")
+			const visit = `redis.call("INCR", "visits") return redis.call("LLEN", "guests")`
+			hasRoom := numberIn(p.Redis("EVAL", visit, 0)) < seats
+			return statusIf(hasRoom && takes(p, "balance", 20) && p.Redis("RPUSH", "guests", "guest") != "")
 		}, seededWith("SET", "balance", 100))
 	}
 	race(25).requireOutdatedRead(t)

@@ -124,3 +124,14 @@ func TestCallersWhoCountTheirOwnRowsHaveNotRaced(t *testing.T) {
 	require.Contains(t, fmt.Sprint(r.NotTested), "two callers on one record of student")
 	require.NotEmpty(t, race("1").errors())
 }
+
+func TestSecondRefundIsNoLostUpdateOfItsMark(t *testing.T) {
+	t.Parallel()
+	target := routes{"cancel": "SELECT state = 'paid' FROM ticket WHERE id = 1|SELECT n FROM course|" +
+		"UPDATE course SET n = n + 1 WHERE n = LAST|UPDATE ticket SET state = 'cancelled', at = now() WHERE id = 1"}.target(t)
+	target.Resources = []models.Resource{database.Postgres{Schema: courseTables.Schema +
+		"CREATE TABLE ticket (id int PRIMARY KEY, state text, at timestamptz); INSERT INTO ticket VALUES (1, 'paid')"}}
+	found := firstBug(t, target, "everyday", 30).errors()
+	require.NotEmpty(t, found)
+	require.Equal(t, "accepts-twice", found[0].Rule)
+}
