@@ -1,8 +1,9 @@
 package outcome
 
 import (
-	"locksim/internal/harness/evidence"
 	"slices"
+
+	"locksim/internal/harness/evidence"
 )
 
 // OwnUse is a check and a later change of one operation, on data that no other caller has touched.

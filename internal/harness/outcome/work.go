@@ -2,9 +2,10 @@ package outcome
 
 import (
 	"fmt"
-	"locksim/internal/harness/evidence"
 	"net/http"
 	"slices"
+
+	"locksim/internal/harness/evidence"
 )
 
 // Work is what a caller achieves, and what that depends on.

@@ -1,10 +1,11 @@
 package plan
 
 import (
+	"slices"
+
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/outcome"
 	"locksim/internal/harness/runner"
-	"slices"
 )
 
 // Each caller sends its own login and its own earlier requests. If those create an event, each then books its own, and no
@@ -12,9 +13,11 @@ import (
 
 // OwnRecords returns an experiment for each request that has been raced with itself, which looks for that.
 func (t *Planner) OwnRecords(interleaved []Outcome) (experiments []Experiment) {
-	meetings, seen := t.harmless(interleaved), map[string]bool{}
-	haveMet := slices.ContainsFunc(meetings, func(m meeting) bool { return len(m.Holds) > 0 && sharesLock(m.Run) || m.Trace().SharesRecord() })
-	for _, m := range meetings {
+	meet := func(r *runner.Run) bool {
+		return r.IsWhole() && (len(r.Holds) > 0 && sharesLock(r) || r.Trace().SharesRecord())
+	}
+	haveMet, seen := slices.ContainsFunc(interleaved, func(o Outcome) bool { return slices.ContainsFunc(o.Runs, meet) }), map[string]bool{}
+	for _, m := range t.harmless(interleaved) {
 		if m.isOfRequests() && idOf(m.first) == idOf(m.second) && !seen[m.id()] && len(rivalsUses(m.Run)) > 0 {
 			seen[m.id()] = true
 			experiments = append(experiments, interleaving(func(w *tester) { w.listOwnRecord(m.first, haveMet) }))

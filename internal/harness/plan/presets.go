@@ -2,13 +2,14 @@ package plan
 
 import (
 	"cmp"
-	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/outcome"
-	"locksim/internal/harness/runner"
 	"maps"
 	"slices"
 	"sort"
 	"time"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
+	"locksim/internal/harness/runner"
 )
 
 // A stored number can be preset to its limit, however far that is. But a race there is a bug only if real callers could have left

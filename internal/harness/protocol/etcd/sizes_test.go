@@ -1,13 +1,14 @@
 package etcd_test
 
 import (
+	"strings"
+	"testing"
+	"time"
+
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
 	"locksim/models/etcd"
 	"locksim/trial"
-	"strings"
-	"testing"
-	"time"
 )
 
 func TestGrowingValueIsListed(t *testing.T) {

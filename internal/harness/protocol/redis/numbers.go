@@ -1,13 +1,14 @@
 package redis
 
 import (
-	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/protocol"
-	"locksim/internal/simulator/redistap"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol"
+	"locksim/internal/simulator/redistap"
 )
 
 // noteNumbers adds to [evidence.Request.Numbers] and [evidence.Request.Found].
