@@ -11,23 +11,40 @@ import (
 // Each caller sends its own login and its own earlier requests. If those create an event, each then books its own, and no
 // interleaving can show a race.
 
-// OwnRecords returns an experiment for each request that has been raced with itself, which looks for that.
-func (t *Planner) OwnRecords(interleaved []Outcome) (experiments []Experiment) {
+// Sharing is what callers have had in common in all scenes of a test. A collection has some that keep them apart on purpose.
+type Sharing struct {
+	// haveMet means that any two have shared a record or a lock.
+	haveMet bool
+	// raced holds the signatures of the requests of each operation that some scene has raced without records of its own.
+	raced map[string]bool
+}
+
+// OwnRecords adds a scene, and returns an experiment for each of its requests that may have such. Run them after the last scene.
+func (t *Planner) OwnRecords(interleaved []Outcome, s *Sharing) (experiments []Experiment) {
 	meet := func(r *runner.Run) bool {
 		return r.IsWhole() && (len(r.Holds) > 0 && sharesLock(r) || r.Trace().SharesRecord())
 	}
-	haveMet, seen := slices.ContainsFunc(interleaved, func(o Outcome) bool { return slices.ContainsFunc(o.Runs, meet) }), map[string]bool{}
-	for _, m := range t.harmless(interleaved) {
-		if m.isOfRequests() && idOf(m.first) == idOf(m.second) && !seen[m.id()] && len(rivalsUses(m.Run)) > 0 {
-			seen[m.id()] = true
-			experiments = append(experiments, interleaving(func(w *tester) { w.listOwnRecord(m.first, haveMet) }))
+	s.haveMet = s.haveMet || slices.ContainsFunc(interleaved, func(o Outcome) bool { return slices.ContainsFunc(o.Runs, meet) })
+	if s.raced == nil {
+		s.raced = map[string]bool{}
+	}
+	meetings := t.harmless(interleaved)
+	for _, o := range t.Operations {
+		self := pairing{first: o, second: o}
+		keepsApart := func(m meeting) bool { return m.id() == self.id() && len(rivalsUses(m.Run)) > 0 }
+		if self.isOfRequests() && slices.ContainsFunc(meetings, keepsApart) {
+			experiments = append(experiments, interleaving(func(w *tester) { w.listOwnRecord(o, s) }))
+		} else if o.Meets(o) {
+			for _, q := range o.Alone.Requests {
+				s.raced[q.Signature()] = true
+			}
 		}
 	}
 	return experiments
 }
 
 // listOwnRecord tells a caller's own record from the next of a pool, which would be another if the first caller did nothing.
-func (w *tester) listOwnRecord(o discover.Operation, haveMet bool) {
+func (w *tester) listOwnRecord(o discover.Operation, s *Sharing) {
 	both := w.Series.Case(append(o.StepsOn(0), o.StepsOn(1)...), w.Series.Slot)
 	second := both
 	second.Turns = slices.Clone(both.Turns)
@@ -36,8 +53,8 @@ func (w *tester) listOwnRecord(o discover.Operation, haveMet bool) {
 	}
 	alone := rivalsUses(w.Observe(second, runner.MaxEvents))
 	for _, use := range rivalsUses(w.Observe(both, runner.MaxEvents)) {
-		if slices.ContainsFunc(alone, use.Repeats) {
-			w.report.AddGap(discover.OwnRecordGap(use, !haveMet && use.Key != ""))
+		if slices.ContainsFunc(alone, use.Repeats) && !(s.haveMet && s.raced[use.Read.Signature()]) {
+			w.report.AddGap(discover.OwnRecordGap(use, !s.haveMet && use.Key != ""))
 		}
 	}
 }

@@ -39,6 +39,7 @@ func TestThreeRacesAreFoundAmongThirtyRoutes(t *testing.T) {
 	r := simruntest.Result(t, hotel+"collection/hotel.http --profile everyday -- bug")
 	require.Equal(t, 30, r.Collection.Requests)
 	require.Empty(t, r.Collection.Skipped)
+	require.NotContains(t, fmt.Sprint(r.NotTested), "two callers on one record", "other scenes share them")
 	lines, races := strings.Split(hotelFile(t, "hotel.js"), "\n"), map[string]bool{}
 	for _, f := range r.Findings {
 		_, race, planted := strings.Cut(lines[f.Line-1], "// race: ")
