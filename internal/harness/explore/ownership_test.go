@@ -66,3 +66,22 @@ func TestOncePerUserIsNotTestedByTwoUsers(t *testing.T) {
 	require.Contains(t, race("u{{$caller}}").fault(t, "contention").Assumptions, "callers keep to their own records")
 	require.Equal(t, testreport.Fail, race("ann").Status)
 }
+
+func TestOwnRecordIsNamedAlthoughItsProbeDoesNotFinish(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		p.Redis("INCR", "copies")
+		p.Serve(":80", func(request string) int {
+			user, books := strings.CutPrefix(request, "POST /book/")
+			if !books {
+				return http.StatusNotFound
+			}
+			if p.Redis("INCR", "visits") == "1" && user == "u2" && stored(p, "copies") == 2 { // The first copy is there, and idle.
+				p.Unsupported("this order")
+			}
+			return statusIf(stored(p, user) > 0 && p.Redis("DECR", user) != "")
+		})
+	}, requesting("POST /book/u{{$caller}}"), seededWith("MSET", "u1", 1, "u2", 1))
+	require.Contains(t, o.text, "two callers on one record")
+}

@@ -32,8 +32,9 @@ func (t *Planner) OwnRecords(interleaved []Outcome, s *Sharing) (experiments []E
 	for _, o := range t.Operations {
 		self := pairing{first: o, second: o}
 		keepsApart := func(m meeting) bool { return m.id() == self.id() && len(rivalsUses(m.Run)) > 0 }
-		if self.isOfRequests() && slices.ContainsFunc(meetings, keepsApart) {
-			experiments = append(experiments, interleaving(func(w *tester) { w.listOwnRecord(o, s) }))
+		if i := slices.IndexFunc(meetings, keepsApart); i >= 0 && self.isOfRequests() {
+			suspect := rivalsUses(meetings[i].Run)[0]
+			experiments = append(experiments, interleaving(func(w *tester) { w.listOwnRecord(o, suspect, s) }))
 		} else if o.Meets(o) {
 			for _, q := range o.Alone.Requests {
 				s.raced[q.Signature()] = true
@@ -44,16 +45,21 @@ func (t *Planner) OwnRecords(interleaved []Outcome, s *Sharing) (experiments []E
 }
 
 // listOwnRecord tells a caller's own record from the next of a pool, which would be another if the first caller did nothing.
-func (w *tester) listOwnRecord(o discover.Operation, s *Sharing) {
+func (w *tester) listOwnRecord(o discover.Operation, suspect outcome.OwnUse, s *Sharing) {
 	both := w.Series.Case(append(o.StepsOn(0), o.StepsOn(1)...), w.Series.Slot)
 	second := both
 	second.Turns = slices.Clone(both.Turns)
 	for i := range o.Positions {
 		second.Turns[i].Delay = runner.Never
 	}
-	alone := rivalsUses(w.Observe(second, runner.MaxEvents))
-	for _, use := range rivalsUses(w.Observe(both, runner.MaxEvents)) {
-		if slices.ContainsFunc(alone, use.Repeats) && !(s.haveMet && s.raced[use.Read.Signature()]) {
+	alone, after := w.Observe(second, runner.MaxEvents), w.Observe(both, runner.MaxEvents)
+	if !alone.IsWhole() || !after.IsWhole() { // Nothing clears what an interleaving has shown.
+		w.report.AddGap(discover.OwnRecordGap(suspect, false))
+		return
+	}
+	unaffected := rivalsUses(alone)
+	for _, use := range rivalsUses(after) {
+		if slices.ContainsFunc(unaffected, use.Repeats) && !(s.haveMet && s.raced[use.Read.Signature()]) {
 			w.report.AddGap(discover.OwnRecordGap(use, !s.haveMet && use.Key != ""))
 		}
 	}
@@ -61,8 +67,5 @@ func (w *tester) listOwnRecord(o discover.Operation, s *Sharing) {
 
 // rivalsUses returns those of the second copy that no other caller shares.
 func rivalsUses(r *runner.Run) []outcome.OwnUse {
-	if !r.IsWhole() {
-		return nil
-	}
 	return r.Trace().OwnUses(caller{client: 1}.operations(r.Trace()))
 }

@@ -25,5 +25,5 @@ func (c *Conn) KeepsGrowing(w Write) bool {
 	}
 	p := c.Client.Process()
 	grows := len(word.FindAllString(w.After, -1)) > len(word.FindAllString(w.Before, -1))
-	return grows && sim.PerRun[extenders](p.World()).Differs(w.Key, p.Name()) && w.Before != "" // A key that is created again starts anew.
+	return grows && sim.PerRun[extenders](p.World()).Differs(w.Key, p.Name()) && w.Before != "" // A recreated key has not grown.
 }
