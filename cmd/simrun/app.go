@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime/debug"
 
 	"golang.org/x/term"
 
@@ -58,7 +59,13 @@ func failed(format string, args ...any) error {
 }
 
 // main does what args want and returns the exit code.
-func (a *app) main(ctx context.Context, args []string) int {
+func (a *app) main(ctx context.Context, args []string) (code int) {
+	defer func() {
+		if r := recover(); r != nil { // Go would exit with the code of bad usage.
+			a.warn("internal error, which is a bug in locksim: %v\n%s", r, debug.Stack())
+			code = exitFailed
+		}
+	}()
 	root := a.root(args)
 	root.SetArgs(args)
 	err := cmp.Or(root.ExecuteContext(ctx), a.programs.close(), sqldb.Shutdown())

@@ -78,7 +78,7 @@ func (s *status) whatIsSlow() string {
 	if account == "" || time.Since(s.began) < logInterval {
 		return ""
 	}
-	return fmt.Sprintf(", %d%% %s", percent, account)
+	return fmt.Sprintf(", %s takes %d%%", account, percent)
 }
 
 // frame shows the status. A failure to do so must not end a test, whose result goes elsewhere.

@@ -38,7 +38,8 @@ func TestStatusInALogHasALineForEachPhase(t *testing.T) {
 		var run timesheet.Sheet
 		run.Add("PostgreSQL", 3*time.Second)
 		s.sheet.AddRun(&run, 5*time.Second)
-		require.Equal(t, "simrun: injecting faults: 20 of 40, about 36s left (36s, 60% PostgreSQL)\n", after(logInterval)) // 17 took 30.25 s.
+		require.Equal(t, "simrun: injecting faults: 20 of 40, about 36s left (36s, PostgreSQL takes 60%)\n",
+			after(logInterval)) // 17 took 30.25 s.
 		s.close()
 		require.Empty(t, after(time.Hour))
 	})

@@ -2,8 +2,10 @@ package experiment
 
 import (
 	"context"
+	"fmt"
 	"iter"
 	"runtime"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 )
@@ -19,6 +21,8 @@ type Pool struct {
 
 // Run runs the jobs 0 to n-1, and starts no more once ctx has ended. It calls worker on several
 // goroutines, each of which may set up its own state and must then range over its jobs.
+//
+// A worker's panic becomes that of Run. It does not wait for the others, which may need a lock that the worker has left taken.
 func (p Pool) Run(ctx context.Context, n int, worker func(jobs iter.Seq[int])) {
 	var (
 		started  atomic.Int64
@@ -42,9 +46,25 @@ func (p Pool) Run(ctx context.Context, n int, worker func(jobs iter.Seq[int])) {
 	if p.MaxWorkers > 0 {
 		count = min(count, p.MaxWorkers)
 	}
-	var workers sync.WaitGroup
+	panics := make(chan string, count)
 	for range count {
-		workers.Go(func() { worker(jobs) })
+		go func() {
+			defer func() { panics <- withStack(recover()) }()
+			worker(jobs)
+		}()
 	}
-	workers.Wait()
+	for range count {
+		if text := <-panics; text != "" {
+			started.Store(int64(n))
+			panic(text)
+		}
+	}
+}
+
+// withStack describes a recovered panic, or returns "" for none.
+func withStack(recovered any) string {
+	if recovered == nil {
+		return ""
+	}
+	return fmt.Sprintf("%v\n%s", recovered, debug.Stack())
 }
