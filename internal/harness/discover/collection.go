@@ -194,7 +194,7 @@ func (c *collection) describe() {
 	}
 	var empty []string
 	for _, e := range c.entries {
-		if e.rank == 0 && e.role == nil && slices.ContainsFunc(c.leadUps(), func(t httpfile.Template) bool { return t.Wire == e.Wire }) {
+		if e.rank == 0 && e.role == nil && slices.ContainsFunc(c.LeadUps(), func(t httpfile.Template) bool { return t.Wire == e.Wire }) {
 			c.report.AddGap(leadUpGap(e.Template, "a repeat does not work"))
 			continue
 		}

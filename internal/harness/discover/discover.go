@@ -140,6 +140,10 @@ func (r Result) Searched() []*Profile {
 
 // ProfileOf returns the profile whose target runs a case.
 func (r Result) ProfileOf(c runner.Case) *Profile {
+	if c.Preparation.OneUser {
+		c.Preparation.OneUser = false
+		return r.ProfileOf(c).AsOneUser(c.Preparation.Advisory)
+	}
 	profiles := slices.Concat(r.Roles, r.Fed, r.Scenes)
 	if c.Lull.Length() > 0 {
 		profiles = slices.Concat(r.Aged, profiles)

@@ -84,6 +84,15 @@ func (s *Profile) after(preparation runner.Preparation) *Profile {
 	return &own
 }
 
+// AsOneUser returns it with [runner.Preparation.OneUser]. That changes nothing for c1, so its solo runs still hold.
+func (s *Profile) AsOneUser(advisory bool) *Profile {
+	preparation := s.Preparation
+	preparation.OneUser, preparation.Advisory = true, advisory
+	own := s.after(preparation)
+	own.Operations = s.Operations
+	return own
+}
+
 // CanRepeat reports whether an operation can be made to work once more at any time.
 func (s *Profile) CanRepeat(o Operation) bool {
 	return s.Baseline.Spec.Finite() && s.Tick == 0 && len(s.Titled(o.Program).Jobs) == 0

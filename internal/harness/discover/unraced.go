@@ -14,7 +14,7 @@ import (
 // describeUnraced rules out a pass if some program has nothing at stake with any other.
 func (d *discovery) describeUnraced(roles []*role) {
 	d.describeSubscribers(roles)
-	for _, t := range d.leadUps() {
+	for _, t := range d.LeadUps() {
 		d.report.AddGap(leadUpGap(t, "beside a --rival it is not repeated"))
 	}
 	raced := map[string]bool{}
@@ -38,10 +38,10 @@ func (d *discovery) describeUnraced(roles []*role) {
 	}
 }
 
-// leadUps returns the requests of the prelude that create something for the operations.
-func (d *discovery) leadUps() (all []httpfile.Template) {
-	for position := range d.Program.Prelude {
-		if t := d.Template(position); t.Used && !t.Login && !t.IsSafe() {
+// LeadUps returns the requests of the prelude that create something for the operations.
+func (s *Profile) LeadUps() (all []httpfile.Template) {
+	for position := range s.Program.Prelude {
+		if t := s.Template(position); t.Used && !t.Login && !t.IsSafe() {
 			all = append(all, t)
 		}
 	}

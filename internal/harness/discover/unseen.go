@@ -185,7 +185,8 @@ func OtherDataGap(check outcome.StaleCheck) runner.Gap {
 // OwnRecordGap says that each caller has read and changed a record of its own. It is blocking if they have shared nothing else.
 func OwnRecordGap(use outcome.OwnUse, blocking bool) runner.Gap {
 	return runner.Gap{What: "two callers on one record of " + use.Place, Output: quoteRequest(use.Read), Blocking: blocking,
-		Reason: "each has used its own; let them act as one user, or create the record once, with --setup or in the file of --race",
+		Reason: "each has used its own, so at most a double submit was raced; " +
+			"let them act as one user, or create the record once, with --setup or in the file of --race",
 		Faults: evidence.Races, Assumption: "callers keep to their own records"}
 }
 

@@ -93,7 +93,7 @@ func (w *worker) minimize(f *findings.Finding, passes ...experiment.Pass[runner.
 
 func (w *worker) findingsIn(r *runner.Run) (all []findings.Finding) {
 	if r.Err == nil && !r.IsDistorted() {
-		for _, v := range rules.Explain(r.Run, judge.Judge(r.Run)) {
+		for _, v := range violationsIn(r, judge.Judge(r.Run)) {
 			all = append(all, w.findingOf(r, v))
 		}
 	}

@@ -14,8 +14,8 @@ import (
 	"locksim/internal/testing/thorough"
 )
 
-// events creates each with one seat, and books that without a lock. A booking may also be counted.
-func events(counts bool) guesttest.Program {
+// events creates each with one seat, and books that with or without a guard. A booking may also be counted.
+func events(counts, guards bool) guesttest.Program {
 	return func(p proc) {
 		p.ServeBodies(":80", func(request string) (int, string) {
 			id, books := strings.CutPrefix(request, "POST /book/")
@@ -30,29 +30,47 @@ func events(counts bool) guesttest.Program {
 			if counts {
 				p.Redis("INCR", "bookings")
 			}
+			if guards {
+				const take = `return redis.call("GET", KEYS[1]) == "1" and redis.call("DECR", KEYS[1])`
+				return statusIf(stored(p, "seats:"+id) > 0 && p.Redis("EVAL", take, 1, "seats:"+id) == "0"), "{}"
+			}
 			return statusIf(stored(p, "seats:"+id) > 0 && p.Redis("DECR", "seats:"+id) != ""), "{}"
 		})
 	}
 }
 
+const ownEvent, assumedApart = "{{event.response.body.$.id}}", "callers keep to their own records"
+
+func bookEvent(t *testing.T, program guesttest.Program, id string, prelude int) outcome {
+	t.Helper()
+	return testWith(t, experiment.Everyday, program, typing(t, "# @name event\nPOST /events\n###\nPOST /book/"+id),
+		func(target *runner.Target) { target.Raced, target.Program.Prelude = prelude > 0, prelude })
+}
+
 func TestCallersWithTheirOwnRecordsHaveNotRaced(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	const own, assumed = "{{event.response.body.$.id}}", "callers keep to their own records"
-	race := func(id string, counts bool, prelude int) outcome {
-		return testWith(t, experiment.Everyday, events(counts), typing(t, "# @name event\nPOST /events\n###\nPOST /book/"+id),
-			func(target *runner.Target) { target.Raced, target.Program.Prelude = prelude > 0, prelude })
-	}
-	o := race(own, false, 1)
+	o := bookEvent(t, events(false, true), ownEvent, 1)
 	require.Equal(t, testreport.Inconclusive, o.Status)
 	require.Contains(t, o.text, "two callers on one record")
-	require.Equal(t, testreport.Fail, race("1", false, 1).Status)
-	require.Contains(t, race(own, true, 1).fault(t, "contention").Assumptions, assumed)
-	require.Contains(t, race(own, false, 0).fault(t, "contention").Assumptions, assumed)
-	require.NotContains(t, race("any", false, 1).text, "two callers on one record")
+	require.Empty(t, o.Findings)
+	require.Equal(t, testreport.Fail, bookEvent(t, events(false, false), "1", 1).Status)
+	require.Contains(t, bookEvent(t, events(true, true), ownEvent, 1).fault(t, "contention").Assumptions, assumedApart)
+	require.Contains(t, bookEvent(t, events(false, false), ownEvent, 0).fault(t, "contention").Assumptions, assumedApart)
+	require.NotContains(t, bookEvent(t, events(false, false), "any", 1).text, "two callers on one record")
 }
 
-func TestOncePerUserIsNotTestedByTwoUsers(t *testing.T) {
+func TestOwnRecordGetsADoubleSubmit(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for _, counts := range []bool{false, true} {
+		o := bookEvent(t, events(counts, false), ownEvent, 1)
+		require.Equal(t, testreport.Fail, o.Status, o.text)
+		require.Contains(t, o.Findings[0].Detail, "as in a double submit")
+	}
+}
+
+func TestDoubleSubmitIsAWarningInATestOfTwoUsers(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
 	race := func(user string) outcome {
@@ -63,7 +81,11 @@ func TestOncePerUserIsNotTestedByTwoUsers(t *testing.T) {
 			})
 		}, requesting("POST /claim/"+user))
 	}
-	require.Contains(t, race("u{{$caller}}").fault(t, "contention").Assumptions, "callers keep to their own records")
+	o := race("u{{$caller}}")
+	require.Equal(t, testreport.Pass, o.Status, o.text)
+	require.Len(t, o.Findings, 1)
+	require.Contains(t, o.Findings[0].Detail, "only a warning")
+	require.Contains(t, o.fault(t, "contention").Assumptions, assumedApart)
 	require.Equal(t, testreport.Fail, race("ann").Status)
 }
 

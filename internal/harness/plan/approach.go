@@ -52,5 +52,6 @@ func (w *tester) limitsOf(s doubt, isOpen func() bool) iter.Seq[limit] {
 // mayHaveStrangers reports whether the second operation of a pairing names its caller. There is no time for many to log in.
 func (w *tester) mayHaveStrangers(p pairing) bool {
 	namesCaller := func(position int) bool { return w.Template(position).NamesCaller() }
-	return p.second.Program == w.Program.Title && w.Program.Prelude == 0 && slices.ContainsFunc(p.second.Positions, namesCaller)
+	return p.second.Program == w.Program.Title && w.Program.Prelude == 0 && !w.Preparation.OneUser &&
+		slices.ContainsFunc(p.second.Positions, namesCaller)
 }

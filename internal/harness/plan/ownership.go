@@ -2,14 +2,16 @@ package plan
 
 import (
 	"slices"
+	"sync"
 
 	"locksim/internal/harness/discover"
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/outcome"
 	"locksim/internal/harness/runner"
 )
 
 // Each caller sends its own login and its own earlier requests. If those create an event, each then books its own, and no
-// interleaving can show a race.
+// interleaving can show a race. So the result says that, and the operations are raced once more as those of a single user.
 
 // Sharing is what callers have had in common in all scenes of a test. A collection has some that keep them apart on purpose.
 type Sharing struct {
@@ -17,6 +19,8 @@ type Sharing struct {
 	haveMet bool
 	// raced holds the signatures of the requests of each operation that some scene has raced without records of its own.
 	raced map[string]bool
+	// apart holds the signatures of the reads of the records that are named as callers' own.
+	apart sync.Map
 }
 
 // OwnRecords adds a scene, and returns an experiment for each of its requests that may have such. Run them after the last scene.
@@ -61,8 +65,28 @@ func (w *tester) listOwnRecord(o discover.Operation, suspect outcome.OwnUse, s *
 	for _, use := range rivalsUses(after) {
 		if slices.ContainsFunc(unaffected, use.Repeats) && !(s.haveMet && s.raced[use.Read.Signature()]) {
 			w.report.AddGap(discover.OwnRecordGap(use, !s.haveMet && use.Key != ""))
+			s.apart.Store(use.Read.Signature(), true)
 		}
 	}
+}
+
+// DoubleSubmit returns the scene in which one user sends all requests, or nil if that shares no more records. Call it after the
+// experiments of [Planner.OwnRecords].
+func (t *Planner) DoubleSubmit(s *Sharing) *discover.Profile {
+	namesCaller := false
+	for position := range t.Program.Requests {
+		namesCaller = namesCaller || t.Template(position).NamesCaller()
+	}
+	readsOwn := func(q *evidence.Request) bool {
+		_, found := s.apart.Load(q.Signature())
+		return found
+	}
+	usesOwn := func(o discover.Operation) bool { return slices.ContainsFunc(o.Alone.Requests, readsOwn) }
+	if t.Program.Prelude == 0 && !namesCaller || len(t.Preparation.Again) > 0 || !slices.ContainsFunc(t.Operations, usesOwn) {
+		return nil
+	}
+	isAccident := !s.haveMet || !namesCaller && len(t.LeadUps()) > 0 // Different users or sessions may be the point of a test.
+	return t.AsOneUser(!isAccident)
 }
 
 // rivalsUses returns those of the second copy that no other caller shares.

@@ -32,6 +32,8 @@ type Options struct {
 	Voters []string
 	// Strangers gives each further visitor of the turns a caller's number of its own, after that of the next copy.
 	Strangers bool
+	// OneUser lets every caller go on as the first of the run, once it has sent its prelude.
+	OneUser bool
 	// Protocol holds the protocol options that are on, such as "cluster".
 	Protocol []string
 	// Unmarked means that the program logs no markers, so that its holds are
@@ -137,7 +139,7 @@ func (o *Options) switches() map[string]*bool {
 	return map[string]*bool{
 		"unmarked": &o.Unmarked, "careful": &o.Careful, "native": &o.Native, "init": &o.Init, "retry": &o.Retry, "setup": &o.Setup,
 		"command": &o.Command, "probe": &o.Probe, "check": &o.Check, "scheduled": &o.Scheduled, "keeps-ticks": &o.KeepsTicks,
-		"punctual": &o.Punctual, "strangers": &o.Strangers,
+		"punctual": &o.Punctual, "strangers": &o.Strangers, "one-user": &o.OneUser,
 	}
 }
 

@@ -20,14 +20,35 @@ const Lingering = time.Second / 2
 // Prepares reports whether the process is that copy.
 func (o *Options) Prepares() bool { return o.Setup && len(o.Turns) > 0 }
 
-// preparation holds the sessions of its visitors that have finished.
-type preparation struct{ sessions []*httpfile.Session }
+// preparation holds the sessions that the callers of a run may continue.
+type preparation struct {
+	// sessions are those of that copy's visitors that have finished.
+	sessions []*httpfile.Session
+	// firstUser is that of caller 1 if it has a prelude, or else nil.
+	firstUser *httpfile.Session
+}
 
-// continuePreparation gives the first caller the first of those sessions, and the others the last.
-func (v *visitor) continuePreparation() {
-	sessions := sim.PerRun[preparation](v.host.p.World()).sessions
-	if len(sessions) > 0 && !v.probing && !v.isInPrelude() {
-		v.session.Before = sessions[max(1, min(v.session.Caller, len(sessions)))-1]
+// chooseSession lets the first caller continue the first of those sessions, and the others the last. [Options.OneUser] comes first.
+func (v *visitor) chooseSession() {
+	if v.probing {
+		return
+	}
+	prepared, isOneUser := sim.PerRun[preparation](v.host.p.World()), v.host.program.OneUser
+	if v.isInPrelude() {
+		if isOneUser && v.session.Caller == 1 {
+			prepared.firstUser = &v.session
+		}
+		return
+	}
+	if isOneUser && v.session.Caller != 1 {
+		v.session = httpfile.Session{Caller: 1, Seed: v.session.Seed, Before: prepared.firstUser}
+	}
+	oldest := &v.session
+	if isOneUser && prepared.firstUser != nil {
+		oldest = prepared.firstUser
+	}
+	if n := len(prepared.sessions); n > 0 {
+		oldest.Before = prepared.sessions[max(1, min(v.session.Caller, n))-1]
 	}
 }
 

@@ -164,7 +164,7 @@ func (v *visitor) send() {
 	if v.probing && h.program.ProbeLike != "" {
 		template = httpfile.ParseTemplate(h.program.ProbeLike)
 	}
-	v.continuePreparation()
+	v.chooseSession()
 	request, err := v.prepare(template)
 	if missing, ok := errors.AsType[*httpfile.MissingError](err); ok {
 		v.giveUp(missing)

@@ -47,7 +47,7 @@ func (t *Target) programOf(c Case, client int) process.Program {
 	if c.HasTimer() || c.Lull.Length() > 0 {
 		program = program.KeepingIdle()
 	}
-	program.Strangers = c.Approach.Strangers
+	program.Strangers, program.OneUser = c.Approach.Strangers, c.Preparation.OneUser
 	if len(c.Approach.Presets) > 0 {
 		program = program.Presetting(c.Approach.Presets)
 	}

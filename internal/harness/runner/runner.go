@@ -51,7 +51,7 @@ func (x *Runner) World() *sim.World { return x.worlds.World() }
 // Simulate runs a case for at most some events, without judging it.
 func (x *Runner) Simulate(t *Target, c Case, bound int) *Run {
 	c.Pace, c.Headway, c.Role, c.Producer = cmp.Or(c.Pace, defaultPace), t.TriggerDelay, t.Role, t.Producer
-	c.Extra, c.Preparation = c.Extra || c.Producer != "", t.Preparation
+	c.Extra, c.Preparation = c.Extra || c.Producer != "" || t.Preparation.OneUser, t.Preparation
 	if !t.SharesBoots() {
 		c.Boots = nil
 	}
