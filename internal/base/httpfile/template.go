@@ -84,6 +84,12 @@ func (t Template) NamesCaller() bool {
 	return slices.ContainsFunc(placeholder.FindAllStringSubmatch(t.Wire, -1), isOwn)
 }
 
+// HasRandomValues reports whether each caller may draw some of its own.
+func (t Template) HasRandomValues() bool {
+	isRandom := func(parts []string) bool { return parts[2] == "uuid" || parts[2] == "integer" || parts[2] == "text" }
+	return slices.ContainsFunc(placeholder.FindAllStringSubmatch(t.Wire, -1), isRandom)
+}
+
 // IsSafe reports whether its method asks for no change (RFC 9110, 9.2.1).
 func (t Template) IsSafe() bool { return IsSafe(t.Wire) }
 

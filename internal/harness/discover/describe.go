@@ -73,7 +73,7 @@ func (d *discovery) describeLock() {
 		d.report.AddGap(runner.Gap{What: "the end of the work", Blocking: true, Reason: fmt.Sprintf("after %d events the lease has expired, "+
 			`and the program runs on without a release; shorten the work, or log "lock: release NAME" where it ends`, runner.MaxEvents)})
 	} else if !released {
-		d.report.AddGap(runner.Gap{What: "a normal release", Reason: "running alone, the program keeps its lock or leaves it to expire"})
+		d.report.AddGap(unreleasedGap(d.Solo))
 	}
 	if partial, ok := d.Program.Runtime.(guest.Partial); ok && len(partial.Stubbed()) > 0 {
 		d.report.AddGap(runner.Gap{What: "the TCP timeouts and connection checks of " + strings.Join(partial.Stubbed(), ", "),
@@ -123,6 +123,22 @@ func (d *discovery) describeOutcome() {
 			Reason: "a repeat of a serial run changes other rows there, so a difference is at most a warning",
 			Faults: evidence.Races, Assumption: "rows that differ from run to run have no race"})
 	}
+}
+
+// unreleasedGap is for a solo run without a release. Only a marker can tell a release that misses from a last look at the lock.
+func unreleasedGap(solo *runner.Run) runner.Gap {
+	gap := runner.Gap{What: "a normal release", Reason: "running alone, the program keeps its lock or leaves it to expire"}
+	for _, q := range slices.Backward(solo.Requests) {
+		if q.Has(evidence.Write, evidence.Grant, evidence.Renew) {
+			break
+		}
+		if solo.Holds[0].Concerns(q) {
+			gap.Reason += ". Its last request for the lock changes nothing; if that is the release, check its token"
+			gap.Output, gap.Faults, gap.Assumption = quoteRequest(q), []string{"contention"}, "the lock is kept on purpose"
+			break
+		}
+	}
+	return gap
 }
 
 // someOf lists the first few of some keys, since a cache may have dozens.

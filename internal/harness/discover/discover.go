@@ -140,9 +140,9 @@ func (r Result) Searched() []*Profile {
 
 // ProfileOf returns the profile whose target runs a case.
 func (r Result) ProfileOf(c runner.Case) *Profile {
-	if c.Preparation.OneUser {
-		c.Preparation.OneUser = false
-		return r.ProfileOf(c).AsOneUser(c.Preparation.Advisory)
+	if callers := c.Callers; callers.AreVaried() {
+		c.Callers = runner.Callers{}
+		return r.ProfileOf(c).With(callers)
 	}
 	profiles := slices.Concat(r.Roles, r.Fed, r.Scenes)
 	if c.Lull.Length() > 0 {

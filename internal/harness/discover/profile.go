@@ -1,9 +1,11 @@
 package discover
 
 import (
+	"slices"
 	"time"
 
 	"locksim/faults"
+	"locksim/internal/base/httpfile"
 	"locksim/internal/harness/runner"
 )
 
@@ -84,13 +86,31 @@ func (s *Profile) after(preparation runner.Preparation) *Profile {
 	return &own
 }
 
-// AsOneUser returns it with [runner.Preparation.OneUser]. That changes nothing for c1, so its solo runs still hold.
-func (s *Profile) AsOneUser(advisory bool) *Profile {
-	preparation := s.Preparation
-	preparation.OneUser, preparation.Advisory = true, advisory
-	own := s.after(preparation)
+// With returns it for varied callers. The first does the same work as before, so the solo runs still hold.
+func (s *Profile) With(callers runner.Callers) *Profile {
+	varied := s.snapshot()
+	varied.Callers, varied.Baseline.Spec.Locks = callers, callers.Widen(s.Baseline.Spec.Locks)
+	own := varied.after(s.Preparation)
 	own.Operations = s.Operations
 	return own
+}
+
+// TemplatesOf returns the requests of an operation, and those of its prelude.
+func (s *Profile) TemplatesOf(o Operation) (own, prelude []httpfile.Template) {
+	program := s.Titled(o.Program)
+	for position, text := range program.Requests {
+		if position < program.Prelude {
+			prelude = append(prelude, httpfile.ParseTemplate(text))
+		} else if slices.Contains(o.Positions, position) {
+			own = append(own, httpfile.ParseTemplate(text))
+		}
+	}
+	return own, prelude
+}
+
+// Sends reports whether any of those matches.
+func (s *Profile) Sends(o Operation, matches func(httpfile.Template) bool) bool {
+	return slices.ContainsFunc(slices.Concat(s.TemplatesOf(o)), matches)
 }
 
 // CanRepeat reports whether an operation can be made to work once more at any time.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/internal/base/httpfile"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/judge"
@@ -174,12 +175,23 @@ func (s *Profile) DescribeMasked(r *runner.Run, report *findings.Report) {
 	}
 }
 
+// OtherData is what an [OtherDataGap] names.
+const OtherData = "an outdated read with other data"
+
 // OtherDataGap says that a stale check has done no harm with the data that was tried.
 func OtherDataGap(check outcome.StaleCheck) runner.Gap {
-	return runner.Gap{What: "an outdated read with other data", Output: quoteRequest(check.Request),
+	return runner.Gap{What: OtherData, Output: quoteRequest(check.Request),
 		Reason: "a rival changes what was read, and the program writes all the same; " +
 			"if that read checks a limit, start one step before the limit with --setup",
 		Faults: []string{"contention"}, Assumption: "an outdated read does no harm"}
+}
+
+// EqualCallersGap says that a check was raced only by callers who agree in something, which may be all that keeps them apart.
+func EqualCallersGap(what string, check *evidence.Request) runner.Gap {
+	return runner.Gap{What: "callers that differ in " + what, Output: quoteRequest(check),
+		Reason: "equal callers may share a lock, or be refused as duplicates, where others race for this read; " +
+			"seed a second record, and put " + httpfile.Caller + " there",
+		Faults: evidence.Races, Assumption: "different callers exclude each other too"}
 }
 
 // OwnRecordGap says that each caller has read and changed a record of its own. It is blocking if they have shared nothing else.

@@ -32,8 +32,9 @@ type Log struct {
 	Checks        []*Process
 	CheckRequests []*Request
 	// Preludes holds the HTTP requests that come before those under test, and is no part of Exchanges. What the
-	// programs send for them is in no list.
-	Preludes []*Exchange
+	// programs send for them is only in PreludeRequests.
+	Preludes        []*Exchange
+	PreludeRequests []*Request
 	// Preparations holds the HTTP requests that set-up programs have got.
 	Preparations []*Exchange
 	// PreparedIDs holds the values in their responses that look generated, whether or not [Family] knows them for that.

@@ -68,6 +68,7 @@ func (w *worker) assess(r *runner.Run) {
 	r.Harms = judge.Judge(r.Run)
 	for _, v := range violationsIn(r, slices.DeleteFunc(slices.Clone(r.Harms), w.isPremature)) {
 		r.Buggy = r.Buggy || v.Level == rules.Error && !v.Limit || r.Control != nil && !r.Case.Controlled && !v.Lint
+		r.Buggy = r.Buggy || r.Case.Callers.Advisory
 		r.Warned = r.Warned || v.Level == rules.Warning && !v.Lint && !v.Rule.Inherent
 		w.noteFinding(r, v)
 	}
@@ -230,7 +231,7 @@ func (w *worker) Try(c runner.Case) *runner.Run { return w.TryWithin(c, w.EventL
 
 // TryWithin is Try for at most some events.
 func (w *worker) TryWithin(c runner.Case, bound int) *runner.Run {
-	c.Checked = len(w.Checks) > 0 && !c.Extra && !w.Preparation.OneUser
+	c.Checked = len(w.Checks) > 0 && !c.Extra && !w.Callers.AreVaried()
 	r := w.runner.Examine(&w.Target, c, bound)
 	w.assess(r)
 	return r

@@ -192,6 +192,13 @@ func (s *Spec) claimsSuccess(o *Operation) bool {
 	return b.successes[kind] && !b.refusals[kind] && s.hasEffect(o)
 }
 
+// isRejectedInSeries reports whether a request works and answers as it does alone, while its counterpart gets a client error. Its answer
+// need not claim that success: an idempotent route gives the same to a repeat.
+func (s *Spec) isRejectedInSeries(o, serial *Operation) bool {
+	return o.Exchange != nil && o.Exchange.Accepted() && serial.Exchange.Status/100 == 4 &&
+		s.hasEffect(o) && s.behaviourOf(o).usual[s.kindOf(o)]
+}
+
 // claimsRefusal reports whether an operation answers as it does only when it has no effect.
 func (s *Spec) claimsRefusal(o *Operation) bool {
 	return s.givesUp(o) && s.behaviourOf(o).refusals[s.kindOf(o)]

@@ -368,7 +368,7 @@ func (c *comparison) run(order Order, mode Mode, isCutShort func(*Operation) boo
 		serial := r.counterparts[o]
 		return (isCutShort(o) || mode == WithFaults && failsElsewhere(serial, o)) && s.pathOf(o) != s.pathOf(serial)
 	}
-	return r, r.counterparts != nil && !t.HasStraySweep() && !slices.ContainsFunc(order, differs)
+	return r, r.counterparts != nil && !t.HasStraySweep() && c.findsItsRecordsIn(log) && !slices.ContainsFunc(order, differs)
 }
 
 // failsElsewhere reports whether an operation of a serial run fails at a request that has worked in the observed one. It need not
@@ -407,7 +407,8 @@ func (c *comparison) matchesBesideCaches(r reference, state []Line) bool {
 		if c.spec.claimsRefusal(o) && !c.disturbed(o) && slices.ContainsFunc(o.changes, c.spec.isInLoop) {
 			return c.spec.claimsSuccess(serial) // Parts of a loop can add up to one success that nobody has had.
 		}
-		return c.spec.claimsSuccess(o) && !c.spec.hasEffect(serial) && c.spec.kindOf(serial) != c.spec.kindOf(o) &&
+		succeeds := c.spec.claimsSuccess(o) || !c.disturbed(o) && c.spec.isRejectedInSeries(o, serial)
+		return succeeds && !c.spec.hasEffect(serial) && c.spec.kindOf(serial) != c.spec.kindOf(o) &&
 			!c.spec.areRefusedAlike(o, serial)
 	})
 }

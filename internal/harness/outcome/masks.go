@@ -109,19 +109,6 @@ func (m *masks) learnNames(all []twins, pairOf map[twins]Pair) {
 	learn(&m.members, func(c *change) string { return c.Member })
 }
 
-// preparedRecords returns the set of the records that the set-up of some runs creates. A repeat may give them other keys.
-func preparedRecords(pairs []Pair) map[string]bool {
-	created := map[string]bool{}
-	for _, pair := range pairs {
-		for _, q := range pair.First.SetupRequests {
-			for _, c := range q.Changes {
-				created[c.Key] = created[c.Key] || c.Old == nil
-			}
-		}
-	}
-	return created
-}
-
 // pairChanges pairs the n-th change that some code of a client makes in one run with the n-th in another.
 func pairChanges(first, again *Trace) (all []twins) {
 	type code struct {

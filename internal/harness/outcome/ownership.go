@@ -85,3 +85,19 @@ func (t *Trace) isUsedBeside(own *Operation, key string) bool {
 func touches(q *evidence.Request, key string) bool {
 	return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Key == key })
 }
+
+// ChecksOf returns the plain reads of some operations that see protected data which some writers change. A read after
+// all of its own operation's writes decides none of those.
+func (t *Trace) ChecksOf(operations, writers []*Operation) (checks []*evidence.Request) {
+	writes := keep(t.accesses(), func(a Access) bool { return a.Writes && slices.Contains(writers, a.Operation) })
+	for _, a := range t.accesses() {
+		precedes := func(write Access) bool {
+			return write.Operation != a.Operation || a.Request.Sent.Before(write.Request.Sent)
+		}
+		if slices.Contains(operations, a.Operation) && t.spec.isCheck(a) && slices.ContainsFunc(writes, a.sees) &&
+			slices.ContainsFunc(writes, precedes) {
+			checks = append(checks, a.Request)
+		}
+	}
+	return slices.Compact(checks)
+}

@@ -1,6 +1,8 @@
 package outcome
 
 import (
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -60,6 +62,9 @@ func (c *comparison) describe(found *Comparison) {
 		for _, line := range keep(linesSince(before, state), func(l Line) bool { return shown[l.Place] }) {
 			summary.Data = append(summary.Data, line.Text)
 		}
+		if len(summary.Data) > 0 && order == nil {
+			summary.Data = append(summary.Data, s.erasedFields(keep(changes, func(x *change) bool { return shown[x.place] }))...)
+		}
 		if len(summary.Data) == 0 && found.Conflict != nil {
 			summary.Data = s.masks.describeHidden(keep(changes, func(x *change) bool { return x.Key == found.Conflict.Act.Key }))
 		}
@@ -86,6 +91,23 @@ func (s *Spec) lastUpdates(changes []*change) (lines []string) {
 	for _, r := range fold(changes) {
 		if text := s.masks.describe(r.last.Change); text != "" && r.Old != nil && r.New != nil && r.Old != r.last.Old {
 			lines = append(lines, text)
+		}
+	}
+	return lines
+}
+
+// erasedFields describes those that the last change of a row has set back to their first value, so that its state omits them.
+func (s *Spec) erasedFields(changes []*change) (lines []string) {
+	for _, r := range fold(changes) {
+		if r.Kind != evidence.Row || r.Old == nil || r.last.Old == nil || r.New == nil {
+			continue
+		}
+		fields := func(text *string) map[string]string { return fieldsOf(s.masks.valueOf(r.Change, text)) }
+		first, previous, last := fields(r.Old), fields(r.last.Old), fields(r.New)
+		for _, name := range slices.Sorted(maps.Keys(last)) {
+			if last[name] == first[name] && last[name] != previous[name] {
+				lines = append(lines, fmt.Sprintf("%s of %s is back at %s", name, r.Key, last[name]))
+			}
 		}
 	}
 	return lines

@@ -2,7 +2,8 @@ package plan
 
 import (
 	"iter"
-	"slices"
+
+	"locksim/internal/base/httpfile"
 )
 
 // A limit may be too far for any number of repeats, or each user may take only one place. A request that has likely acted on an
@@ -51,7 +52,8 @@ func (w *tester) limitsOf(s doubt, isOpen func() bool) iter.Seq[limit] {
 
 // mayHaveStrangers reports whether the second operation of a pairing names its caller. There is no time for many to log in.
 func (w *tester) mayHaveStrangers(p pairing) bool {
-	namesCaller := func(position int) bool { return w.Template(position).NamesCaller() }
-	return p.second.Program == w.Program.Title && w.Program.Prelude == 0 && !w.Preparation.OneUser &&
-		slices.ContainsFunc(p.second.Positions, namesCaller)
+	if p.second.Program != w.Program.Title || w.Program.Prelude > 0 {
+		return false
+	}
+	return w.Callers.Field.Name != "" || !w.Callers.OneUser && w.Sends(p.second, httpfile.Template.NamesCaller)
 }

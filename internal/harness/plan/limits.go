@@ -91,7 +91,7 @@ func (w *tester) raceAtLimits(s doubt) {
 		if l.below.Run != nil {
 			w.raceBelow(s, l.below)
 		}
-		if slices.ContainsFunc(w.report.Findings, func(f findings.Finding) bool { return f.Level == rules.Error }) {
+		if slices.ContainsFunc(w.report.Findings, func(f findings.Finding) bool { return f.Level == rules.Error || w.Callers.Advisory }) {
 			return
 		}
 		open = slices.DeleteFunc(open, l.settles)

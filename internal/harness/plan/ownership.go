@@ -4,9 +4,11 @@ import (
 	"slices"
 	"sync"
 
+	"locksim/internal/base/httpfile"
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/outcome"
+	"locksim/internal/harness/process"
 	"locksim/internal/harness/runner"
 )
 
@@ -70,23 +72,32 @@ func (w *tester) listOwnRecord(o discover.Operation, suspect outcome.OwnUse, s *
 	}
 }
 
-// DoubleSubmit returns the scene in which one user sends all requests, or nil if that shares no more records. Call it after the
+// DoubleSubmits returns the scenes in which one user sends all requests, if that may let callers share more records. Call it after the
 // experiments of [Planner.OwnRecords].
-func (t *Planner) DoubleSubmit(s *Sharing) *discover.Profile {
-	namesCaller := false
-	for position := range t.Program.Requests {
-		namesCaller = namesCaller || t.Template(position).NamesCaller()
-	}
+func (t *Planner) DoubleSubmits(s *Sharing) (scenes []*discover.Profile) {
 	readsOwn := func(q *evidence.Request) bool {
 		_, found := s.apart.Load(q.Signature())
 		return found
 	}
-	usesOwn := func(o discover.Operation) bool { return slices.ContainsFunc(o.Alone.Requests, readsOwn) }
-	if t.Program.Prelude == 0 && !namesCaller || len(t.Preparation.Again) > 0 || !slices.ContainsFunc(t.Operations, usesOwn) {
+	usesOwn, namesCaller, draws := false, false, false
+	for _, o := range t.Operations {
+		if slices.ContainsFunc(o.Alone.Requests, readsOwn) {
+			own, _ := t.TemplatesOf(o)
+			usesOwn, draws = true, draws || slices.ContainsFunc(own, httpfile.Template.HasRandomValues)
+		}
+		namesCaller = namesCaller || t.Sends(o, httpfile.Template.NamesCaller)
+	}
+	if !usesOwn || len(t.Preparation.Again) > 0 {
 		return nil
 	}
-	isAccident := !s.haveMet || !namesCaller && len(t.LeadUps()) > 0 // Different users or sessions may be the point of a test.
-	return t.AsOneUser(!isAccident)
+	if t.Program.Prelude > 0 || namesCaller {
+		isAccident := !s.haveMet || !namesCaller && len(t.LeadUps()) > 0 // Different users or sessions may be the point of a test.
+		scenes = append(scenes, t.With(runner.Callers{Variation: process.Variation{OneUser: true}, Advisory: !isAccident}))
+	}
+	if draws {
+		scenes = append(scenes, t.With(runner.Callers{Variation: process.Variation{OneUser: true, Resends: true}, Advisory: s.haveMet}))
+	}
+	return scenes
 }
 
 // rivalsUses returns those of the second copy that no other caller shares.

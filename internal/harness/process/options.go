@@ -32,8 +32,7 @@ type Options struct {
 	Voters []string
 	// Strangers gives each further visitor of the turns a caller's number of its own, after that of the next copy.
 	Strangers bool
-	// OneUser lets every caller go on as the first of the run, once it has sent its prelude.
-	OneUser bool
+	Variation Variation
 	// Protocol holds the protocol options that are on, such as "cluster".
 	Protocol []string
 	// Unmarked means that the program logs no markers, so that its holds are
@@ -139,7 +138,7 @@ func (o *Options) switches() map[string]*bool {
 	return map[string]*bool{
 		"unmarked": &o.Unmarked, "careful": &o.Careful, "native": &o.Native, "init": &o.Init, "retry": &o.Retry, "setup": &o.Setup,
 		"command": &o.Command, "probe": &o.Probe, "check": &o.Check, "scheduled": &o.Scheduled, "keeps-ticks": &o.KeepsTicks,
-		"punctual": &o.Punctual, "strangers": &o.Strangers, "one-user": &o.OneUser,
+		"punctual": &o.Punctual, "strangers": &o.Strangers, "one-user": &o.Variation.OneUser, "resends": &o.Variation.Resends,
 	}
 }
 
@@ -150,6 +149,7 @@ func (o *Options) durations() map[string]*time.Duration {
 
 func (o *Options) texts() map[string]*string {
 	return map[string]*string{"listener": &o.Listener, "replaces": &o.Replaces, "title": &o.Title, "tick": &o.Tick, "probe-like": &o.ProbeLike,
+		"varied-name": &o.Variation.Field.Name, "varied-value": &o.Variation.Field.Value,
 		"detour": &o.Detour}
 }
 

@@ -28,12 +28,15 @@ type preparation struct {
 	firstUser *httpfile.Session
 }
 
-// chooseSession lets the first caller continue the first of those sessions, and the others the last. [Options.OneUser] comes first.
+// chooseSession lets the first caller continue the first of those sessions, and the others the last. [Variation.OneUser] comes first.
 func (v *visitor) chooseSession() {
 	if v.probing {
 		return
 	}
-	prepared, isOneUser := sim.PerRun[preparation](v.host.p.World()), v.host.program.OneUser
+	prepared, isOneUser := sim.PerRun[preparation](v.host.p.World()), v.host.program.Variation.OneUser
+	if v.host.program.Variation.Resends && (v.session.Caller == 1 || !v.isInPrelude()) {
+		v.session.Seed = resentSeed
+	}
 	if v.isInPrelude() {
 		if isOneUser && v.session.Caller == 1 {
 			prepared.firstUser = &v.session

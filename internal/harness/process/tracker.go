@@ -146,7 +146,7 @@ func (t *tracker) beginHold(u *use, claims []*evidence.Claim) {
 func (t *tracker) sending(r *evidence.Request) {
 	r.Shape = t.withoutPreparedIDs(r)
 	if t.visitors.inPrelude > 0 {
-		t.preludes[r] = true
+		t.preludes[r], t.log.PreludeRequests = true, append(t.log.PreludeRequests, r)
 	} else if t.program.Unmarked {
 		t.inferAttempt(r)
 	}

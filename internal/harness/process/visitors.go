@@ -150,6 +150,9 @@ func (v *visitor) prepare(t httpfile.Template) (request *http.Request, err error
 		if err != nil {
 			return nil, err
 		}
+		if !v.probing && !v.isInPrelude() {
+			v.sent = v.host.program.Variation.Field.Vary(v.sent, v.session.Caller)
+		}
 	}
 	return httpfile.ParseWire(v.sent)
 }

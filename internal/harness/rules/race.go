@@ -115,6 +115,7 @@ func raceOf(compared *outcome.Comparison) *Race {
 				race.Steps = append(race.Steps, RaceStep{name(a.Operation), a.Request})
 			}
 		}
+		race.Steps = append(race.Steps, lateCommits(race.Steps)...)
 		slices.SortFunc(race.Steps, func(a, b RaceStep) int { return a.Request.Executed.Seq - b.Request.Executed.Seq })
 	}
 	for _, summary := range append([]outcome.Summary{compared.Observed}, compared.Expected...) {
@@ -370,4 +371,20 @@ func explainRace(run *judge.Run, n judge.NotSerializable, what string) *Violatio
 	v.Race = raceOf(n.Comparison)
 	v.Scene = sceneOf(n.Conflict, append([]*outcome.Operation{n.Misreported}, n.Expected[0].Order...), laneNames(names(n.Comparison)), n.Places...)
 	return v
+}
+
+// lateCommits returns those of some steps that come only after a rival's read, which would seem to have seen the write.
+func lateCommits(steps []RaceStep) (commits []RaceStep) {
+	for _, write := range steps {
+		misses := func(s RaceStep) bool {
+			at := s.Request.Executed
+			return s.Operation != write.Operation && !s.Request.WritesData() &&
+				write.Request.Executed.Before(at) && at.Before(write.Request.Visible())
+		}
+		commit := RaceStep{write.Operation, write.Request.CommittedBy}
+		if slices.ContainsFunc(steps, misses) && !slices.Contains(slices.Concat(steps, commits), commit) {
+			commits = append(commits, commit)
+		}
+	}
+	return commits
 }

@@ -69,9 +69,10 @@ type Case struct {
 	Role int `json:",omitempty"`
 	// Programs holds the title of each client's program. One without a title runs the target's own.
 	Programs []string `json:",omitempty"`
-	// Producer and Preparation are those of its [Target].
+	// Producer and Preparation are those of its [Target]. So are its Callers, unless it has its own.
 	Producer    string      `json:",omitempty"`
 	Preparation Preparation `json:",omitzero"`
+	Callers     Callers     `json:",omitzero"`
 	// Turns holds the HTTP requests that the copies get. One without any gets all, in their order.
 	Turns []Turn `json:",omitempty"`
 	// HoldBacks holds the replies that wait while another operation gets ahead. They are no faults.

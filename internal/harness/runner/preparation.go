@@ -23,15 +23,11 @@ type Preparation struct {
 	Shared []int `json:",omitempty"`
 	// Again holds the last of them, if those are sent once more for the other callers. Then the first has an order of its own.
 	Again []int `json:",omitempty"`
-	// OneUser lets all callers go on as the first after their preludes, as in a double submit.
-	OneUser bool `json:",omitempty"`
-	// Advisory means that the user has asked for another test than that, so that its findings are only warnings.
-	Advisory bool `json:",omitempty"`
 }
 
 // Equal reports whether two preparations lead to the same state.
 func (p Preparation) Equal(other Preparation) bool {
-	return slices.Equal(p.Shared, other.Shared) && slices.Equal(p.Again, other.Again) && p.OneUser == other.OneUser
+	return slices.Equal(p.Shared, other.Shared) && slices.Equal(p.Again, other.Again)
 }
 
 const (

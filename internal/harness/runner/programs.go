@@ -47,7 +47,10 @@ func (t *Target) programOf(c Case, client int) process.Program {
 	if c.HasTimer() || c.Lull.Length() > 0 {
 		program = program.KeepingIdle()
 	}
-	program.Strangers, program.OneUser = c.Approach.Strangers, c.Preparation.OneUser
+	program.Strangers = c.Approach.Strangers
+	if c.Callers.AreVaried() {
+		program = program.Varied(c.Callers.Variation)
+	}
 	if len(c.Approach.Presets) > 0 {
 		program = program.Presetting(c.Approach.Presets)
 	}

@@ -51,7 +51,8 @@ func (x *Runner) World() *sim.World { return x.worlds.World() }
 // Simulate runs a case for at most some events, without judging it.
 func (x *Runner) Simulate(t *Target, c Case, bound int) *Run {
 	c.Pace, c.Headway, c.Role, c.Producer = cmp.Or(c.Pace, defaultPace), t.TriggerDelay, t.Role, t.Producer
-	c.Extra, c.Preparation = c.Extra || c.Producer != "" || t.Preparation.OneUser, t.Preparation
+	c.Preparation, c.Callers = t.Preparation, cmp.Or(c.Callers, t.Callers)
+	c.Extra = c.Extra || c.Producer != "" || c.Callers.AreVaried()
 	if !t.SharesBoots() {
 		c.Boots = nil
 	}

@@ -63,7 +63,7 @@ type Target struct {
 	// Timesheet gets the real time of each run, unless it is nil.
 	Timesheet *timesheet.Sheet
 
-	// Discovery sets the next eight fields.
+	// Discovery sets the next nine fields.
 
 	// Baseline is what the judge compares a run with, and Series makes the serial runs for that.
 	Baseline *judge.Baseline
@@ -79,6 +79,7 @@ type Target struct {
 	// Preparer is the copy that gets the requests of the Preparation. It has all those of the collection.
 	Preparer    process.Program
 	Preparation Preparation
+	Callers     Callers
 
 	// Prepared means that it is a result of [Prepare], and failure says what has gone wrong there, or is nil.
 	Prepared bool

@@ -1,0 +1,68 @@
+package explore
+
+import (
+	"slices"
+
+	"locksim/internal/harness/discover"
+	"locksim/internal/harness/findings"
+	"locksim/internal/harness/judge"
+	"locksim/internal/harness/plan"
+	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
+)
+
+// Whether a race shows depends on what its callers have in common. So the operations are interleaved once more with callers who are
+// more alike than the user's requests say, or less. That can show a bug, but clears nothing: it has no faults.
+
+// raceVariants does so for the operations that have raced only their equals, after their probes.
+func (e *explorer) raceVariants(operations []*plan.Variants, report *findings.Report) {
+	for _, o := range operations {
+		for _, v := range o.Found {
+			own := e.raceVaried(v.Profile, v.OnlyValues, report)
+			leavesDoubt := func(gap runner.Gap) bool { return gap.Blocking || gap.What == discover.OtherData }
+			if len(own.Findings) > 0 || own.Incomplete > 0 || slices.ContainsFunc(own.Gaps, leavesDoubt) {
+				report.AddGap(v.Gap)
+			}
+		}
+	}
+}
+
+// raceVaried interleaves a scene with varied callers, adds its findings and runs to a report, and returns its own.
+func (e *explorer) raceVaried(scene *discover.Profile, oneSwitch bool, report *findings.Report) (own findings.Report) {
+	if e.isOver(report) {
+		return own
+	}
+	defer func(usual *discover.Profile) { e.Profile = usual }(e.Profile)
+	e.Profile = scene
+	if oneSwitch {
+		e.runSecond(e.planner().Interleavings(func(int, []plan.Experiment) {}), 1, &own)
+	} else {
+		e.interleave(meetings{}, &own)
+	}
+	for _, f := range own.Findings {
+		report.AddFinding(f)
+	}
+	report.Runs += own.Runs - own.Incomplete
+	report.Interleavings += own.Interleavings
+	return own
+}
+
+// violationsIn explains the harms of a run. With varied callers only the damage counts, since a lock may take the user for its owner.
+func violationsIn(r *runner.Run, harms judge.Harms) []rules.Violation {
+	all, callers := rules.Explain(r.Run, harms), r.Case.Callers
+	if !callers.AreVaried() {
+		return all
+	}
+	all = slices.DeleteFunc(all, func(v rules.Violation) bool {
+		return v.Lint || v.Verdict != judge.Damage || callers.Advisory && v.Level != rules.Error
+	})
+	for i := range all {
+		v := &all[i]
+		v.Detail += callers.Sentence()
+		if callers.Advisory {
+			v.Level = rules.Warning
+			v.Detail += " It is only a warning until your own requests have such callers."
+		}
+	}
+	return all
+}
