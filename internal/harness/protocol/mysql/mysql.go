@@ -40,7 +40,8 @@ var Product = &sqldb.Product{
 		sqldb.UnchangedTime,
 		sqldb.CoarseVersion, sqldb.MillisecondVersion, sqldb.RoundedLease, sqldb.LostTransaction, sqldb.UnsortedLocks, sqldb.ScatteredIDs,
 		sqldb.UncommittedID, sqldb.BriefScan, sqldb.FloatTime, sqldb.TextOrder, sqldb.UnseenRead, sqldb.UnseenLock,
-		sqldb.ConvertedTime, sqldb.LateRelease, sqldb.UnstablePages, sqldb.ArbitraryRow, sqldb.TiedTime, sqldb.TimeAsKey),
+		sqldb.ConvertedTime, sqldb.LateRelease, sqldb.UnstablePages, sqldb.ArbitraryRow, sqldb.TiedTime, sqldb.TimeAsKey,
+		sqldb.LostMicroseconds),
 }
 
 var (

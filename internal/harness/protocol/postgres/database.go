@@ -38,7 +38,8 @@ var Product = &sqldb.Product{
 		sqldb.SharedRow, sqldb.Collation, sqldb.TimeZone, sqldb.WidePredicate, sqldb.CoarseVersion, sqldb.MillisecondVersion,
 		sqldb.RoundedLease, sqldb.FloatTime, sqldb.TextOrder, sqldb.ConvertedTime, sqldb.DaylightSaving,
 		sqldb.UncommittedNextval, sqldb.UncommittedID, sqldb.UnseenLock, sqldb.LateRelease,
-		sqldb.EarlyTime, sqldb.UnstablePages, sqldb.ArbitraryRow, sqldb.InvisibleConflict, sqldb.TiedTime, sqldb.TimeAsKey),
+		sqldb.EarlyTime, sqldb.UnstablePages, sqldb.ArbitraryRow, sqldb.InvisibleConflict, sqldb.TiedTime, sqldb.TimeAsKey,
+		sqldb.LostMicroseconds),
 }
 
 func advisoryArguments(sql string) string {

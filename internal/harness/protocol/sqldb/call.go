@@ -86,6 +86,8 @@ type Call struct {
 	CountsChanges bool
 	// TruncatesDates means that the dates of its client's language are finer than those that it sends.
 	TruncatesDates bool
+	// HasJavaScriptDates means that its driver reads times into milliseconds, although its text does not show that.
+	HasJavaScriptDates bool
 	// ShowsOrder means that its result tells which of several rows is first, although its tokens do not say so.
 	ShowsOrder bool
 	// NewestBy is the only column by which it picks the last row, if its tokens do not say so.
