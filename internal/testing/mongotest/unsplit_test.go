@@ -263,3 +263,20 @@ func TestConflictOverANewCollectionIsListed(t *testing.T) {
 		wiretest.RequireListed(t, c.want, converse(t, nil, slow, quick))
 	}
 }
+
+func TestLeaseByTheCalendarIsListed(t *testing.T) {
+	for age, want := range map[string]string{
+		`'$dateDiff': {'startDate': '$at', 'endDate': '$$NOW', 'unit': 'minute'}`:      "calendar",
+		`'$subtract': [{'$hour': '$$NOW'}, {'$hour': '$at'}]`:                          "calendar",
+		`'$dateDiff': {'startDate': '$at', 'endDate': '$$NOW', 'unit': 'millisecond'}`: "",
+		`'$subtract': ['$$NOW', '$at']`:                                                "",
+	} {
+		job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
+			connect(p).send(`'update': 'turns', 'updates': [{'q': {'_id': 7, '$or': [{'at': null}, {'$expr': {'$gte': [{%s}, 1]}}]},
+				'u': {'$set': {'owner': 'me'}, '$currentDate': {'at': true}}}]`, age)
+		})}
+		job.Lock, job.Unmarked = evidence.Patterns{"lease:shop.turns/*"}, true
+		_, log := simulate(t, targetOf(job, schema), runner.Case{Starts: []time.Duration{0}, Horizon: time.Minute}, 0)
+		t.Run(want, func(t *testing.T) { wiretest.RequireListed(t, want, log) })
+	}
+}

@@ -49,3 +49,14 @@ func TestServerTimeThatComesBackInMillisecondsIsListed(t *testing.T) {
 		})
 	}
 }
+
+func TestLockWithTheDateInItsNameIsListed(t *testing.T) {
+	for _, c := range []struct{ want, suffix, row string }{
+		{"midnight", "curdate()", "a"}, {"midnight", "'20260101'", "a"}, {"", "curdate()", "2026-01-01"}, {"", "'2026-03-07'", "a"},
+	} {
+		requireListedFor(t, c.want, "", func(s *session) {
+			s.try("SELECT GET_LOCK(concat('job:', %s), 1)", c.suffix)
+			s.try("UPDATE docs SET n = 1 WHERE id = '%s'", c.row)
+		})
+	}
+}

@@ -32,6 +32,7 @@ func (d *driver) checkInput() {
 	if len(x.statements) > 0 {
 		c := d.db.collectionNamed(x.statements[0].Table)
 		fields.Check(use, c.fields...)
+		d.Current().UsesCalendar = slices.ContainsFunc(x.statements, dialect.Statement.UsesCalendar)
 		d.Current().Ranked = dialect.Ranked(x.statements, c.options)
 		behaviours.CheckIf(d.Current().UsesOtherAddress(x.conn.canonical), use, severalAddresses)
 	}

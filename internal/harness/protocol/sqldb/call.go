@@ -92,6 +92,8 @@ type Call struct {
 	ShowsOrder bool
 	// NewestBy is the only column by which it picks the last row, if its tokens do not say so.
 	NewestBy string
+	// UsesCalendar means that it goes by a part of a date, although its tokens do not say so.
+	UsesCalendar bool
 	// NotOwner means that it released a named lock that its session did not have.
 	NotOwner bool
 }

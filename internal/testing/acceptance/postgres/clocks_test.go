@@ -37,3 +37,18 @@ func TestServerTimeThatComesBackInMillisecondsIsListed(t *testing.T) {
 		})
 	}
 }
+
+func TestLeaseByTheCalendarIsListed(t *testing.T) {
+	t.Parallel()
+	for stale, want := range map[string]string{
+		"since < current_date":                    "calendar",
+		"since::date <> now()::date":              "calendar",
+		"since < date_trunc('hour', now())":       "calendar",
+		"extract(minute FROM now() - since) > 5":  "calendar",
+		"extract(epoch FROM now() - since) > 300": "",
+		"date_part('epoch', now() - since) > 300": "",
+		"since < now() - interval '1' minute":     "",
+	} {
+		requireListedFor(t, stale, want, func(s *session) { s.do("UPDATE turns SET who = 'me', since = now() WHERE who IS NULL OR %s", stale) })
+	}
+}

@@ -1,0 +1,48 @@
+package sqldb
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"locksim/internal/harness/protocol/sqldb/sqltext"
+)
+
+// Runs begin at midnight, so no minute, hour or day turns during an undisturbed hold.
+
+// calendarUnit matches a function that gets its unit or format as a literal, which tokens do not show.
+var calendarUnit = regexp.MustCompile(`(?i)date_(trunc|part)\s*\(\s*'(min|hour|d|week|month|quarter|year)|date_part\s*\(\s*'sec|to_char`)
+
+func (c *Call) agesLeaseByCalendar(t *tableWrites) bool {
+	lease := c.server.layoutOf(c, t.Table)
+	if lease == nil {
+		return false
+	}
+	if t.Schemaless {
+		return c.UsesCalendar && c.Tokens.Has(lease.Times...)
+	}
+	goesByCalendar := func(tokens sqltext.Tokens, sql string) bool {
+		return slices.ContainsFunc(lease.columns(), func(column string) bool {
+			return slices.ContainsFunc(tokens.Comparisons(column), func(e sqltext.Tokens) bool {
+				return e.TakesPartOfTime() || e.Has("date_trunc", "date_part", "to_char") && calendarUnit.MatchString(sql)
+			})
+		})
+	}
+	return goesByCalendar(c.Tokens, c.identity) || c.hasChanged(t, func(ch change) bool { return goesByCalendar(ch.Tokens, ch.Statement) })
+}
+
+// updatesUnderDatedLock leaves out a row that has the date too, such as a day's bookings or counter.
+func (c *Call) updatesUnderDatedLock(t *tableWrites) bool {
+	if c.Hold == nil || c.replacedRows == 0 {
+		return false
+	}
+	today := time.Unix(0, int64(c.written)).UTC()
+	hasDate := func(text string) bool {
+		return strings.Contains(text, today.Format(time.DateOnly)) || strings.Contains(text, today.Format("20060102"))
+	}
+	return hasDate(c.Hold.Lock) && c.hasChanged(t, func(ch change) bool {
+		isOfToday := func(column string) bool { return hasDate(ch.Old.text(column)) && !ch.Old.hasTime(column) }
+		return ch.Old != nil && !hasDate(ch.key) && !slices.ContainsFunc(t.Columns, isOfToday)
+	})
+}
