@@ -60,3 +60,13 @@ func TestLockWithTheDateInItsNameIsListed(t *testing.T) {
 		})
 	}
 }
+
+func TestNewestRowByUUIDIsListed(t *testing.T) {
+	for order, want := range map[string]string{"id": "UUID", "n": ""} {
+		requireListedFor(t, want, "", func(s *session) {
+			s.try("SELECT GET_LOCK('a', 1)")
+			s.try("SELECT n FROM docs WHERE n > 0 ORDER BY %s DESC LIMIT 1", order)
+			s.try("INSERT INTO docs (id) VALUES (uuid())")
+		})
+	}
+}

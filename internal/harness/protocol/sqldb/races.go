@@ -137,6 +137,9 @@ var (
 	TiedTime = Race{name: "a tie for the newest row of *", onTable: (*Call).appendsWithCoarseTime,
 		reason:     "two real rows can get the same time, even under a lock, and the older may then be read; sort by a counter",
 		assumption: "no two rows get the same time"}
+	UUIDOrder = Race{name: "the newest row of * by a UUID or ULID", onTable: (*Call).appendsWithUUID,
+		reason:     "even under a lock, version 7 and ULIDs have no order within a millisecond, and version 1 wraps in 7 min; sort by a counter",
+		assumption: "nothing takes the highest UUID for the newest"}
 	TimeAsKey = Race{name: "a time in milliseconds as the key of a row of *", onTable: (*Call).keysByTime,
 		reason:     "two real writes can read the same time, even under a lock, and one then replaces or refuses the other; use a random ID",
 		assumption: "no two rows get the same time"}

@@ -52,3 +52,17 @@ func TestLeaseByTheCalendarIsListed(t *testing.T) {
 		requireListedFor(t, stale, want, func(s *session) { s.do("UPDATE turns SET who = 'me', since = now() WHERE who IS NULL OR %s", stale) })
 	}
 }
+
+func TestNewestRowByUUIDIsListed(t *testing.T) {
+	t.Parallel()
+	const version7 = "019b76da-a808-7c34-86a7-857e66f4828b"
+	for name, c := range map[string]struct{ want, order, id string }{
+		"UUID": {"UUID", "id", version7}, "ULID": {"ULID", "id", "01KDVDNA08TSV4RRFFQ69G5FAV"}, "counter": {"", "n", version7},
+	} {
+		requireListedFor(t, name, c.want, func(s *session) {
+			s.do("BEGIN")
+			s.do("SELECT n FROM ledger ORDER BY %s DESC LIMIT 1", c.order)
+			s.do("INSERT INTO ledger VALUES ('%s', 1)", c.id)
+		})
+	}
+}
