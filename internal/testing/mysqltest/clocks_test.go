@@ -70,3 +70,17 @@ func TestNewestRowByUUIDIsListed(t *testing.T) {
 		})
 	}
 }
+
+func TestVersionThatCanSaturateIsListed(t *testing.T) {
+	for _, c := range []struct{ want, mode, change string }{
+		{"maximum", "", "tiny = tiny + 1 WHERE tiny = 0"},
+		{"", "TRADITIONAL", "tiny = tiny + 1 WHERE tiny = 0"},
+		{"", "", "n = n + 1 WHERE n = 0"},
+		{"", "", "tiny = 1 WHERE tiny = 0"},
+	} {
+		requireListedFor(t, c.want, "", func(s *session) {
+			s.try("SET sql_mode = '%s'", c.mode)
+			s.try("UPDATE docs SET %s AND id = 'a'", c.change)
+		})
+	}
+}

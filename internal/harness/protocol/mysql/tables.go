@@ -23,6 +23,8 @@ type table struct {
 	Times []string
 	// Widths holds the length of each CHAR and VARCHAR column.
 	Widths map[string]int
+	// SmallIntegers holds the TINYINT and SMALLINT columns.
+	SmallIntegers []string
 	// Cascades means that a foreign key changes its rows, which fires no trigger.
 	Cascades bool
 	// parents holds the names of the tables from which it does.
@@ -64,6 +66,7 @@ const tablesQuery = `WITH c AS (SELECT table_schema s, table_name t, lower(colum
 		'Bits', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND data_type = 'bit'),
 		'Bytes', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND data_type RLIKE 'bit|binary|blob|geom|point'),
 		'Times', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND data_type RLIKE 'date|time'),
+		'SmallIntegers', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND data_type RLIKE 'tinyint|smallint'),
 		'Widths', (SELECT json_objectagg(name, width) FROM c WHERE s = table_schema AND t = table_name AND data_type RLIKE 'char'),
 		'Key', CAST(concat('[', (SELECT names FROM k WHERE s = table_schema AND t = table_name AND NOT loose
 			ORDER BY index_name <> 'PRIMARY', index_name LIMIT 1), ']') AS json),

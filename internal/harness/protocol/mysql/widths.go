@@ -40,6 +40,7 @@ func (d *driver) checkWidths(change sqldb.Report) {
 	if !c.Tokens.Has("ignore") && !d.isLenient() {
 		return
 	}
+	t.checkSaturation(c, change)
 	isSeparator := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 	for column, width := range t.Widths { // The order cannot show.
 		value := strings.Trim(string(change.New[column]), `"`)
