@@ -46,7 +46,7 @@ func (p Pool) Run(ctx context.Context, n int, worker func(jobs iter.Seq[int])) {
 	if p.MaxWorkers > 0 {
 		count = min(count, p.MaxWorkers)
 	}
-	panics := make(chan string, count)
+	panics := make(chan string, max(0, count))
 	for range count {
 		go func() {
 			defer func() { panics <- withStack(recover()) }()

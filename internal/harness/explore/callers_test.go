@@ -52,7 +52,7 @@ func takeSeat(p proc, user string) bool {
 func TestEqualCallersDoNotHideARace(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	isFirst := func(p proc, user string) bool { return p.Redis("SET", "seen:"+user, 1, "NX", "EX", 60) == "OK" }
+	isFirst := func(p proc, user string) bool { return p.Redis("HINCRBY", "seen", user, 1) == "1" }
 	for name, c := range map[string]struct {
 		buy   func(p proc, user string) bool
 		races bool
@@ -106,11 +106,21 @@ func TestRandomKeyIsAlsoSentTwiceAtOnce(t *testing.T) {
 	t.Parallel()
 	race := func(isAtomic bool) outcome {
 		return testWith(t, experiment.Everyday, forUsers(func(p proc, key string) bool {
-			return stored(p, "key:"+key) == 0 && (p.Redis("INCR", "key:"+key) == "1" || !isAtomic) && p.Redis("INCR", "paid") != ""
+			return stored(p, "key:"+key) == 0 && (p.Redis("SETNX", "key:"+key, 1) == "1" || !isAtomic) && p.Redis("INCR", "paid") != ""
 		}), typing(t, "POST /buy/{{$guid}}"))
 	}
 	o := race(false)
 	require.NotEmpty(t, o.Findings)
 	require.Contains(t, o.Findings[0].Detail, "the very request of the first")
 	require.Empty(t, race(true).Findings)
+}
+
+func TestRejectedRequestIsNotSaidToSucceed(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, forUsers(func(p proc, _ string) bool {
+		return stored(p, "stock") > 0 && p.Redis("DECR", "stock") == "0"
+	}), requesting("POST /buy/ann"), seededWith("SET", "stock", 1))
+	require.Equal(t, testreport.Fail, o.Status)
+	require.NotContains(t, o.text, "both succeed")
 }

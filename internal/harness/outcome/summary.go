@@ -161,7 +161,10 @@ func differingPlaces(a, b []Line) (places []string) {
 
 // extra returns the operations that succeed, if each of some serial runs lets fewer of them have an effect.
 func (c *comparison) extra(references []reference) []*Operation {
-	effective := keep(c.Operations, func(o *Operation) bool { return (c.spec.hasEffect(o) || c.spec.claimsSuccess(o)) && !isLogin(o) })
+	effective := keep(c.Operations, func(o *Operation) bool {
+		isRejected := c.spec.givesUp(o) && o.Exchange.Status/100 == 4
+		return (c.spec.hasEffect(o) || c.spec.claimsSuccess(o)) && !isLogin(o) && !isRejected
+	})
 	for _, r := range references {
 		isRefused := func(o *Operation) bool {
 			serial := r.counterparts[o]

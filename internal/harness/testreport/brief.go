@@ -186,7 +186,11 @@ func (r *Result) limits() string {
 		return sentence(faults, "give two holders", " The data was intact, but is at risk."+refuse)
 	}
 	if faults := matching(func(f Fault) bool { return f.TwoHolders }); len(faults) > 0 {
-		return sentence(faults, "give two holders", r.safetyClaim())
+		reason := ""
+		if !slices.ContainsFunc(faults, func(f Fault) bool { return !f.inSession }) {
+			reason = " The first has then lost the connection on which it writes."
+		}
+		return sentence(faults, "give two holders", reason+r.safetyClaim())
 	}
 	return ""
 }

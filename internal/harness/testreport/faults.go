@@ -46,6 +46,8 @@ type Fault struct {
 	Hung    bool `json:"hung,omitempty"`
 
 	phrase string
+	// inSession is [findings.Row.InSession].
+	inSession bool
 }
 
 // addFaults builds the table of the design's limits, and lists every fault that was tested.
@@ -61,7 +63,7 @@ func (r *Result) addFaults(report *findings.Report, example func(id, title strin
 		}
 		f := Fault{ID: row.Fault, Title: row.Title, TwoHolders: row.TwoHolders, Data: dataOutcome(report, row),
 			Repeated: row.Repeated, LostCommits: row.LostCommits, ThroughBug: row.Buggy && !row.WithoutBug,
-			Bound: boundOf(report, row), Crashed: row.Crashed, Hung: row.Hung, phrase: row.Phrase()}
+			Bound: boundOf(report, row), Crashed: row.Crashed, Hung: row.Hung, phrase: row.Phrase(), inSession: row.InSession}
 		f.qualify(report)
 		if row.Reissue != nil {
 			f.TokenTwice = row.Reissue.Text
