@@ -120,9 +120,12 @@ func (f Field) Vary(wire string, caller int) string {
 	return withLength(head, body)
 }
 
+// IsInPath reports whether it is a segment of the path, and so may be a part of the route.
+func (f Field) IsInPath() bool { return strings.HasPrefix(f.Name, "/") }
+
 // Title returns what a result calls it.
 func (f Field) Title() string {
-	if strings.HasPrefix(f.Name, "/") {
+	if f.IsInPath() {
 		return f.Name + "..."
 	}
 	return f.Name

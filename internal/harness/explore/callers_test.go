@@ -1,6 +1,7 @@
 package explore_test
 
 import (
+	"encoding/hex"
 	"net/http"
 	"strings"
 	"testing"
@@ -123,4 +124,30 @@ func TestRejectedRequestIsNotSaidToSucceed(t *testing.T) {
 	}), requesting("POST /buy/ann"), seededWith("SET", "stock", 1))
 	require.Equal(t, testreport.Fail, o.Status)
 	require.NotContains(t, o.text, "both succeed")
+}
+
+func TestFieldIsVariedBesideTheCallerAndInsideAHash(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, forUsers(func(p proc, query string) bool {
+		_, seat, _ := strings.Cut(query, "seat=")
+		return countUnder(p, hex.EncodeToString([]byte(seat)), "sold")
+	}), requesting("POST /buy/u{{$caller}}?seat=A5"))
+	require.NotEmpty(t, o.Findings)
+	require.Contains(t, o.Findings[0].Detail, "the first sends A5, and the next A6")
+}
+
+func TestReleaseThatMissesIsNamedWithoutMarkers(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	assumed := func(suffix string) []string {
+		return testWith(t, experiment.Everyday, func(p proc) {
+			if p.Redis("SET", "lock", p.Name(), "NX", "PX", 10000) == "OK" {
+				countUp(p, "sold")
+				p.Redis("EVAL", `return redis.call("GET", KEYS[1]) == ARGV[1] and redis.call("DEL", KEYS[1])`, 1, "lock", p.Name()+suffix)
+			}
+		}).fault(t, "contention").Assumptions
+	}
+	require.Contains(t, assumed("?"), "the lock is kept on purpose")
+	require.NotContains(t, assumed(""), "the lock is kept on purpose")
 }

@@ -86,17 +86,18 @@ func touches(q *evidence.Request, key string) bool {
 	return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Key == key })
 }
 
-// ChecksOf returns the plain reads of some operations that see protected data which some writers change. A read after
-// all of its own operation's writes decides none of those.
+// ChecksOf returns the reads of some operations that see protected data which some writers change, and do not lock it. A read after
+// all of its own operation's writes have taken effect decides none of those.
 func (t *Trace) ChecksOf(operations, writers []*Operation) (checks []*evidence.Request) {
 	writes := keep(t.accesses(), func(a Access) bool { return a.Writes && slices.Contains(writers, a.Operation) })
-	for _, a := range t.accesses() {
-		precedes := func(write Access) bool {
-			return write.Operation != a.Operation || a.Request.Sent.Before(write.Request.Sent)
+	for _, a := range keep(t.accesses(), func(a Access) bool { return slices.Contains(operations, a.Operation) }) {
+		q := a.Request
+		decides := func(write Access) bool {
+			return write.Operation != a.Operation || q.Sent.Before(write.Request.Visible())
 		}
-		if slices.Contains(operations, a.Operation) && t.spec.isCheck(a) && slices.ContainsFunc(writes, a.sees) &&
-			slices.ContainsFunc(writes, precedes) {
-			checks = append(checks, a.Request)
+		isInWrite := t.spec.mayBeCheck(a) && !a.isAtomic() && (q.Compound || len(q.Seams) > 0)
+		if (t.spec.isCheck(a) || isInWrite) && slices.ContainsFunc(writes, a.sees) && slices.ContainsFunc(writes, decides) {
+			checks = append(checks, q)
 		}
 	}
 	return slices.Compact(checks)

@@ -43,7 +43,7 @@ func (t *Planner) EqualCallers(interleaved []Outcome) (all []*Variants) {
 	for _, o := range t.Operations {
 		self := pairing{first: o, second: o}
 		own := slices.DeleteFunc(slices.Clone(meetings), func(m meeting) bool { return m.id() != self.id() })
-		if len(own) == 0 || !self.isOfRequests() || len(t.Preparation.Again) > 0 || t.Sends(o, httpfile.Template.NamesCaller) {
+		if len(own) == 0 || !self.isOfRequests() || len(t.Preparation.Again) > 0 {
 			continue
 		}
 		solo := t.Baseline.Spec.Trace(o.Alone.Log)
@@ -67,7 +67,7 @@ func (w *tester) probeFields(v *Variants) {
 	alone, inSeries := w.workAlone(o), w.Series.Case(append(o.StepsOn(1), o.StepsOn(0)...), w.Series.Slot)
 	refusesRepeat := alone.Exceeds(w.observeLatecomer(inSeries, 1).Work)
 	guards := v.guards(refusesRepeat)
-	if hasUser && len(guards) > 0 {
+	if hasUser && len(guards) > 0 && !w.Sends(o, httpfile.Template.NamesCaller) {
 		w.report.AddGap(discover.EqualCallersGap("their login", v.checks[0]))
 	}
 	for i, field := range fields {
@@ -82,19 +82,25 @@ func (w *tester) probeFields(v *Variants) {
 	}
 }
 
-// fieldsOf returns those of an operation that reach a server, and whether it is sent by a user who is logged in.
+// fieldsOf returns those of an operation that reach a server, and whether it is sent by a user who is logged in. If it takes a lock, the
+// others follow, since the key may be a hash of them.
 func (w *tester) fieldsOf(o discover.Operation) (fields []httpfile.Field, hasUser bool) {
+	var hidden []httpfile.Field
 	own, _ := w.TemplatesOf(o)
 	for _, t := range own {
 		hasUser = hasUser || t.HasCredentials()
 		for _, f := range t.Fields() {
-			if !t.Login && !slices.Contains(fields, f) && slices.ContainsFunc(o.Alone.Requests, mentioning(f)) {
+			switch {
+			case t.Login || slices.Contains(fields, f) || slices.Contains(hidden, f):
+			case slices.ContainsFunc(o.Alone.Requests, mentioning(f)):
 				fields = append(fields, f)
+			case len(o.Alone.Holds) > 0 && (!f.IsInPath() || strings.ContainsAny(f.Value, "0123456789")):
+				hidden = append(hidden, f)
 			}
 		}
 	}
 	all := slices.Concat(o.Alone.Preparations, o.Alone.Preludes, o.Alone.Exchanges)
-	return fields, hasUser || slices.ContainsFunc(all, func(x *evidence.Exchange) bool { return x.Login })
+	return append(fields, hidden...), hasUser || slices.ContainsFunc(all, func(x *evidence.Exchange) bool { return x.Login })
 }
 
 // guards returns the requests that may keep an equal caller from racing.
@@ -123,7 +129,7 @@ func (w *tester) tryField(v *Variants, field httpfile.Field, inSeries runner.Cas
 		}
 		return true
 	}
-	isRoute := strings.HasPrefix(field.Name, "/") && !slices.ContainsFunc(r.Requests, mentioning(httpfile.Field{Value: field.For(2)}))
+	isRoute := field.IsInPath() && !slices.ContainsFunc(r.Requests, mentioning(httpfile.Field{Value: field.For(2)}))
 	return isRoute || countChanges(varied) >= countChanges(usual) && trace.WorkOfCaller(varied).Errors == 0
 }
 
