@@ -19,8 +19,14 @@ func (e *explorer) raceVariants(operations []*plan.Variants, report *findings.Re
 	for _, o := range operations {
 		for _, v := range o.Found {
 			own := e.raceVaried(v.Profile, v.OnlyValues, report)
-			leavesDoubt := func(gap runner.Gap) bool { return gap.Blocking || gap.What == discover.OtherData }
-			if len(own.Findings) > 0 || own.Incomplete > 0 || slices.ContainsFunc(own.Gaps, leavesDoubt) {
+			isOpen := len(own.Findings) > 0 || own.Incomplete > 0
+			for _, gap := range own.Gaps {
+				isOpen = isOpen || gap.Blocking
+				if gap.What == discover.OtherData {
+					report.AddGap(gap)
+				}
+			}
+			if isOpen {
 				report.AddGap(v.Gap)
 			}
 		}
