@@ -31,7 +31,7 @@ func (s *source) fromEnvironment(name string) (string, error) {
 	}
 	value, found := s.environment[name]
 	if !found {
-		return "", fmt.Errorf("{{%.60s}} %w: want a line such as @name = value, or %s", name, errUndefined, Caller)
+		return "", fmt.Errorf("{{%.60s}} %w: want a line such as @name = value, or %s. %s", name, errUndefined, Caller, howToUseResponse)
 	}
 	s.definitions[name] = []*definition{{value: value}} // It may refer to other variables.
 	return s.valueOf(name, s.definitions[name][0])

@@ -20,6 +20,8 @@ var (
 	errUndefined = errors.New("is not defined")
 )
 
+const howToUseResponse = "To use a response, put # @name create above its request in a file, and write {{create.response.body.$.id}}"
+
 // definition is a line @name = value.
 type definition struct {
 	line  int
@@ -47,7 +49,7 @@ func (s *source) expandAt(text string, line int, keepUndefined bool) (expanded s
 		var value string
 		value, err = s.lookUp(name, line)
 		if keepUndefined && errors.Is(err, errUndefined) {
-			s.note("%.60s is not a variable, so it is sent as typed", match)
+			s.note("%.60s is not a variable, so it is sent as typed. %s", match, howToUseResponse)
 			value, err = literal(match), nil
 		}
 		if err == nil {

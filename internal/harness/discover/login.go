@@ -127,6 +127,27 @@ func (s *Profile) DescribeRivalsLogin(r *runner.Run, report *findings.Report) {
 	}
 }
 
+// UnableCallerGap says that the second caller cannot do an operation, by a run in which it has no rival. Among several requests,
+// some may well be for one user only.
+func (s *Profile) UnableCallerGap(o Operation, alone *runner.Run) runner.Gap {
+	gap := runner.Gap{What: o.Title() + " for a second caller", Reason: "it changes nothing", Blocking: !s.Joint && s.Role == 0,
+		Faults: evidence.Races, Assumption: "only one caller can send some requests"}
+	lacking := slices.DeleteFunc(slices.Clone(alone.Preludes), func(x *evidence.Exchange) bool { return x.Lacks == "" })
+	if all := slices.Concat(lacking, alone.Exchanges); slices.ContainsFunc(all, isRefusal) {
+		x := all[slices.IndexFunc(all, isRefusal)]
+		gap.Reason, gap.Output = x.Text+" gets "+outcomeWithLocation(x), bodyOf(x)
+	}
+	gap.Reason += " even without a rival; seed what the second caller needs, or let both act as one user"
+	return gap
+}
+
+// DeadEndGap says that only one of two callers ever gets from a response what its next requests need.
+func DeadEndGap(x *evidence.Exchange) runner.Gap {
+	return runner.Gap{What: "races in the requests after " + httpfile.Template{Wire: x.Template}.Title(),
+		Reason: "one of two callers gets " + outcomeWithLocation(x) + " there, and cannot go on; name the later ones with --race",
+		Faults: evidence.Races, Assumption: "only one caller can send some requests"}
+}
+
 // findsTokenSpent reports whether a caller's only request asks the servers after the very same request of another has written
 // there. To refuse it is then what a one-time token is for.
 func (s *Profile) findsTokenSpent(r *runner.Run, x *evidence.Exchange) bool {

@@ -3,6 +3,7 @@ package discover
 import (
 	"cmp"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -63,6 +64,9 @@ func (d *discovery) describeRequests(solo *runner.Run, testable bool) {
 			Reason: listens + ", but got no request; send one with --request 'POST /path'"})
 	case len(d.Program.Requests) > 0 && len(p.Listeners) == 0:
 		gap := runner.Gap{What: "--request", Blocking: true, Reason: "the program never listened" + exitNote(p)}
+		if p.Exit.Code != 0 && !d.Program.Command && filepath.Dir(d.Program.Path) != "." {
+			gap.Reason += ". A script runs in its own folder; to start it in this one, put its command after --"
+		}
 		if !d.found.OutputShown {
 			gap.Output = p.Output
 		}

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -150,4 +151,50 @@ func TestReleaseThatMissesIsNamedWithoutMarkers(t *testing.T) {
 	}
 	require.Contains(t, assumed("?"), "the lock is kept on purpose")
 	require.NotContains(t, assumed(""), "the lock is kept on purpose")
+}
+
+func TestSecondCallerHasToBeAbleToWork(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	race := func(secondBalance int) outcome {
+		return testWith(t, experiment.Everyday, forUsers(func(p proc, user string) bool {
+			return p.Redis("EXISTS", "sold") != "" && stored(p, user) > 0 && p.Redis("INCR", "sold") != ""
+		}), requesting("POST /buy/u{{$caller}}"), seededWith("MSET", "u1", 1, "u2", secondBalance))
+	}
+	o := race(0)
+	require.Equal(t, testreport.Inconclusive, o.Status)
+	require.Contains(t, o.text, "for a second caller: POST /buy/u2 gets 409")
+	require.Equal(t, testreport.Pass, race(1).Status)
+}
+
+func TestCallersShareWhatOnlyOneCanCreate(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	race := func(isAtomic bool, prelude int) outcome {
+		return bookEvent(t, func(p proc) {
+			p.ServeBodies(":80", func(request string) (int, string) {
+				switch {
+				case request == "POST /book/7":
+					return statusIf(isAtomic && p.Redis("INCR", "sold") != "" || !isAtomic && countUp(p, "sold")), "{}"
+				case p.Redis("INCR", "attempts") == "1":
+					return http.StatusCreated, `{"id": 7}`
+				}
+				return http.StatusConflict, "{}"
+			})
+		}, ownEvent, prelude)
+	}
+	require.Equal(t, testreport.Fail, race(false, 1).Status)
+	require.Equal(t, testreport.Pass, race(true, 1).Status)
+	require.Contains(t, race(false, 0).fault(t, "contention").Assumptions, "only one caller can send some requests")
+}
+
+func TestAcquireWithoutAConditionGetsItsOwnAdvice(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		p.Redis("SET", "lock", "locked", "PX", 10000)
+		p.Sleep(time.Second)
+		p.Redis("DEL", "lock")
+	}, func(target *runner.Target) { target.Program.Lock = []string{"lock"} })
+	require.Contains(t, o.text, "acquire only if the lock is free")
 }

@@ -21,7 +21,7 @@ type Sharing struct {
 	haveMet bool
 	// raced holds the signatures of the requests of each operation that some scene has raced without records of its own.
 	raced map[string]bool
-	// apart holds the signatures of the reads of the records that are named as callers' own.
+	// apart holds the signatures of the requests for which the result says that no two callers have met.
 	apart sync.Map
 }
 
@@ -53,12 +53,7 @@ func (t *Planner) OwnRecords(interleaved []Outcome, s *Sharing) (experiments []E
 // listOwnRecord tells a caller's own record from the next of a pool, which would be another if the first caller did nothing.
 func (w *tester) listOwnRecord(o discover.Operation, suspect outcome.OwnUse, s *Sharing) {
 	both := w.Series.Case(append(o.StepsOn(0), o.StepsOn(1)...), w.Series.Slot)
-	second := both
-	second.Turns = slices.Clone(both.Turns)
-	for i := range o.Positions {
-		second.Turns[i].Delay = runner.Never
-	}
-	alone, after := w.Observe(second, runner.MaxEvents), w.Observe(both, runner.MaxEvents)
+	alone, after := w.Observe(w.secondAlone(o), runner.MaxEvents), w.Observe(both, runner.MaxEvents)
 	if !alone.IsWhole() || !after.IsWhole() { // Nothing clears what an interleaving has shown.
 		w.report.AddGap(discover.OwnRecordGap(suspect, false))
 		return

@@ -127,5 +127,6 @@ func (x *exchange) end() {
 	if len(x.Cookies) > 0 && x.mayBeLogin() {
 		x.Login = true
 	}
+	x.shareCreation()
 	v.proceed(h, x.Failed())
 }

@@ -26,6 +26,31 @@ type preparation struct {
 	sessions []*httpfile.Session
 	// firstUser is that of caller 1 if it has a prelude, or else nil.
 	firstUser *httpfile.Session
+	// created holds the first successful response to each request of a prelude, by its template.
+	created map[string]httpfile.Response
+}
+
+// SharesCreations is the option with which a caller that cannot create a record again goes on with the first one's. The saved runs
+// of earlier releases lack it.
+const SharesCreations = "shares-creations"
+
+// shareCreation does that, unless the request is meant to be each caller's own.
+func (x *exchange) shareCreation() {
+	v := x.visitor
+	if !v.isInPrelude() || !x.template.Used || x.Login || x.template.NamesCaller() || !v.host.Option(SharesCreations) {
+		return
+	}
+	prepared := sim.PerRun[preparation](v.host.p.World())
+	first, exists := prepared.created[x.Template]
+	switch {
+	case exists && !x.Accepted():
+		v.session.Receive(x.Position, httpfile.Template{Used: true}, "", first, v.clock())
+	case !exists && x.Accepted():
+		if prepared.created == nil {
+			prepared.created = map[string]httpfile.Response{}
+		}
+		prepared.created[x.Template] = x.response
+	}
 }
 
 // chooseSession lets the first caller continue the first of those sessions, and the others the last. [Variation.OneUser] comes first.

@@ -67,7 +67,7 @@ func explainLostRace(run *judge.Run, n judge.NotSerializable) *Violation {
 	if u := n.Update; victim != x.Act.Operation && v.Request == x.Act.Request && u.Read != nil && victim.Name() != rival.Name() {
 		v.Request, v.Related, v.Relation = u.Request, u.Read, "the read"
 	}
-	if v.Fix == "" && len(x.Act.Request.Scans) == 0 {
+	if v.Fix == "" && len(x.Act.Request.Scans) == 0 && x.Act.Request.CommittedBy == nil {
 		v.Fix = fixAtomically
 	}
 	v.Fix = cmp.Or(v.Fix, fixesByServer[x.Act.Request.Server])

@@ -222,7 +222,12 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 				"%s takes no lock for this write, and %s locks %s.", name(writer), holder, held.Claims[0].Key)
 		}
 		if len(writer.Holds()) > 0 || slices.ContainsFunc(writer.Requests, run.IsLockRequest) {
-			return diagnosis{unlockedWrite, *explainUnlockedWrite(run, judge.UnlockedWrite{Request: write})}
+			v := explainUnlockedWrite(run, judge.UnlockedWrite{Request: write})
+			if v.Fix == fixLateWrite && !x.Check.Writes && precedesLock(x.Check) {
+				v.Detail += fmt.Sprintf(" And %s reads %s before it has the lock.", victim, x.Check.Key)
+				v.Fix = "read after the acquire, and " + fixLateWrite
+			}
+			return diagnosis{unlockedWrite, *v}
 		}
 	case lockOf(x.Check) == nil && lockOf(x.Act) != nil && x.Check.Request.Sent.Before(own.From):
 		return blame(earlyRead, x.Check.Request, x.Act.Request, "the write", "read after the acquire, or check again under the lock.",

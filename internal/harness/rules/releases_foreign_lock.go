@@ -35,6 +35,9 @@ func explainForeignRelease(run *judge.Run, x judge.Interference) *Violation {
 		verb = "frees"
 	}
 	v := &Violation{Request: x.Request, Detail: fmt.Sprintf("%s %s %s while %s holds it.", x.Request.Client, verb, x.Effect.Key, holder)}
+	if x.Overwrites && !x.Completes && isFirstForKey(run, x) {
+		v.Fix = "acquire only if the lock is free, in one atomic step (SET with NX, or an UPDATE with that condition)."
+	}
 	if sharesToken(run, x) {
 		v.Detail += " Both have the same token."
 		v.Fix = "make a random token for each acquire. A counter repeats its numbers once its server has lost data."
@@ -55,4 +58,12 @@ func sharesToken(run *judge.Run, x judge.Interference) bool {
 		return h != x.Victim && h.Client == x.Request.Client && h.Granted && h.Claims[0].HasTokenOf(x.Effect.Claim)
 	}
 	return x.Request.HasOn(isKey, evidence.Read) && run.HasFault(judge.DestroysData) && slices.ContainsFunc(run.Holds, hasIt)
+}
+
+// isFirstForKey reports whether the sender neither looks at the key nor has used it before, so that it means no release or takeover.
+func isFirstForKey(run *judge.Run, x judge.Interference) bool {
+	isKey := func(key string) bool { return key == x.Effect.Key }
+	return !x.Request.HasOn(isKey, evidence.Read) && !slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool {
+		return q.Client == x.Request.Client && q.Sent.Before(x.Request.Sent) && q.UsesLock(isKey)
+	})
 }

@@ -123,7 +123,7 @@ func explainUnlockedWrite(run *judge.Run, u judge.UnlockedWrite) *Violation {
 		v.Relation, v.Fix = "the release", "give each nested acquire its own token, so that a repeat of its release has no effect."
 		v.Detail += " The reply to an inner release was lost, and the retry has released the outer hold too."
 	case last.Has(evidence.Remove) && semaphore == nil:
-		v.Relation, v.Fix = "the release", "finish all writes before the release."
+		v.Relation, v.Fix = "the release", fixLateWrite
 		v.Detail += " It has already released it."
 	case last.Failed || !last.Received.Happened():
 		v.Relation, v.Detail = "the failed request for the lock", v.Detail+" Its last request for the lock failed."
@@ -140,7 +140,10 @@ func explainUnlockedWrite(run *judge.Run, u judge.UnlockedWrite) *Violation {
 	return v
 }
 
-const fixQuorum = "require a quorum of more than half of the servers: N/2 + 1."
+const (
+	fixQuorum    = "require a quorum of more than half of the servers: N/2 + 1."
+	fixLateWrite = "finish all writes before the release."
+)
 
 // sharesTransaction reports whether the connection of a write has got one line's request for a lock twice in a transaction,
 // while its process was serving two callers.

@@ -44,6 +44,9 @@ func (t *Target) programOf(c Case, client int) process.Program {
 	if runtime, ok := program.Runtime.(guest.Hashing); ok && runtime.SetsHashSeed() {
 		program.Protocol = append(slices.Clip(program.Protocol), guest.OwnHashSeed)
 	}
+	if program.Prelude > 0 {
+		program.Protocol = append(slices.Clip(program.Protocol), process.SharesCreations)
+	}
 	if c.HasTimer() || c.Lull.Length() > 0 {
 		program = program.KeepingIdle()
 	}
