@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/experiment"
+	"locksim/internal/harness/explore"
 	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
@@ -191,10 +192,16 @@ func TestCallersShareWhatOnlyOneCanCreate(t *testing.T) {
 func TestAcquireWithoutAConditionGetsItsOwnAdvice(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	o := testWith(t, experiment.Everyday, func(p proc) {
-		p.Redis("SET", "lock", "locked", "PX", 10000)
-		p.Sleep(time.Second)
-		p.Redis("DEL", "lock")
-	}, func(target *runner.Target) { target.Program.Lock = []string{"lock"} })
-	require.Contains(t, o.text, "acquire only if the lock is free")
+	target := targetOf(forUsers(func(p proc, _ string) bool {
+		if p.Redis("SET", "lock", "locked", "EX", 5) != "OK" {
+			return false
+		}
+		p.Sleep(100 * time.Millisecond)
+		return p.Redis("DEL", "lock") != ""
+	}))
+	requesting("POST /buy/ann")(&target)
+	target.Raced = true
+	report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Everyday, FailFast: true})
+	require.NoError(t, err)
+	require.Contains(t, outcomeOf(t, report).text, "acquire only if the lock is free")
 }
