@@ -3,6 +3,7 @@ package explore
 import (
 	"slices"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/judge"
@@ -47,6 +48,9 @@ func (e *explorer) raceVaried(scene *discover.Profile, oneSwitch bool, report *f
 	}
 	for _, f := range own.Findings {
 		report.AddFinding(f)
+		if f.Level == rules.Error { // The result must not call contention harmless then.
+			report.AddRow(findings.Row{Fault: experiment.Contention.Test.ID, Title: experiment.Contention.Test.Title, Buggy: true})
+		}
 	}
 	report.Runs += own.Runs - own.Incomplete
 	report.Interleavings += own.Interleavings

@@ -67,6 +67,7 @@ func TestOwnRecordGetsADoubleSubmit(t *testing.T) {
 		o := bookEvent(t, events(counts, false), ownEvent, 1)
 		require.Equal(t, testreport.Fail, o.Status, o.text)
 		require.Contains(t, o.Findings[0].Detail, "as in a double submit")
+		require.NotRegexp(t, `Not affected[^.]*concurrent acquires`, o.text)
 	}
 }
 

@@ -120,7 +120,8 @@ func TestCallersWhoCountTheirOwnRowsHaveNotRaced(t *testing.T) {
 		return firstBug(t, target, "everyday", unlimited)
 	}
 	r := race("{{$caller}}")
-	require.Equal(t, testreport.Inconclusive, r.Status)
+	require.Equal(t, testreport.Fail, r.Status)
+	require.Contains(t, r.errors()[0].Detail, "as in a double submit")
 	require.Contains(t, fmt.Sprint(r.NotTested), "two callers on one record of student")
 	require.NotEmpty(t, race("1").errors())
 }
