@@ -198,7 +198,7 @@ func EqualCallersGap(what string, check *evidence.Request) runner.Gap {
 func OwnRecordGap(use outcome.OwnUse, blocking bool) runner.Gap {
 	return runner.Gap{What: "two callers on one record of " + use.Place, Output: quoteRequest(use.Read), Blocking: blocking,
 		Reason: "each has used its own, so at most a double submit was raced; " +
-			"let them act as one user, or create the record once, with --setup or in the file of --race",
+			"create it once, with --setup or in the file of --race, and let all name that one",
 		Faults: evidence.Races, Assumption: "callers keep to their own records"}
 }
 

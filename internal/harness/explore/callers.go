@@ -27,6 +27,9 @@ func (e *explorer) raceVariants(operations []*plan.Variants, report *findings.Re
 					report.AddGap(gap)
 				}
 			}
+			if len(own.Findings) > 0 {
+				v.Gap.What = "faults with " + v.Gap.What
+			}
 			if isOpen {
 				report.AddGap(v.Gap)
 			}
@@ -71,7 +74,7 @@ func violationsIn(r *runner.Run, harms judge.Harms) []rules.Violation {
 		v.Detail += callers.Sentence()
 		if callers.Advisory {
 			v.Level = rules.Warning
-			v.Detail += " It is only a warning until your own requests have such callers."
+			v.Detail += " It is only a warning, since you have not asked for that; to make it an error, " + callers.HowToRequire() + "."
 		}
 	}
 	return all

@@ -360,3 +360,18 @@ func TestLimitWithOnePlaceForEachUserIsReachedByOtherUsers(t *testing.T) {
 		require.Equal(t, want, o.Status)
 	}
 }
+
+func TestLimitOfUnlockedDataIsRacedIfItGuardsLockedData(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	confirm := func(p proc) int { return statusIf(whileLocked(p, func() { p.Redis("INCRBY", "bookings", 100) })) }
+	race := func(take func(proc) bool) outcome {
+		book := func(p proc) int {
+			return statusIf(stored(p, "seats") > 0 && take(p) && p.Redis("INCR", "bookings") != "")
+		}
+		return raceHandlers(t, book, confirm, seededWith("SET", "seats", 10))
+	}
+	require.Equal(t, testreport.Fail, race(func(p proc) bool { return p.Redis("DECR", "seats") != "" }).Status)
+	const take = `return redis.call("GET", KEYS[1]) ~= "0" and redis.call("DECR", KEYS[1]) and "OK"`
+	require.Equal(t, testreport.Pass, race(func(p proc) bool { return p.Redis("EVAL", take, 1, "seats") == "OK" }).Status)
+}

@@ -109,6 +109,8 @@ type Spec struct {
 	stays map[string]bool
 	// guardsNothing means that the two have none in common.
 	guardsNothing bool
+	// uncovered is the result of [Spec.Uncovered].
+	uncovered []string
 	// wide is the specification that protects all that is written. It is nil unless some request works beside the locks.
 	wide *Spec
 	// onlyGuardedEffects means that an external effect is protected only as data is.
@@ -174,6 +176,7 @@ func learn(scope Scope, samples Samples, protectsAll bool) *Spec {
 	if samples.Expired != nil && !s.Declared {
 		s.learnRestored(*samples.Expired)
 	}
+	s.uncovered = s.Uncovered()
 	return s
 }
 

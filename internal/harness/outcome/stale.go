@@ -37,7 +37,7 @@ func (t *Trace) StaleChecks(least Staleness) (stale []StaleCheck) {
 	}
 	byOperation := map[*Operation][]Access{}
 	for _, a := range t.accesses() {
-		if a.Operation != nil && slices.ContainsFunc(t.spec.placesOf(a), t.spec.Protects) && !a.ofQueue && !a.Operation.sharesProcess {
+		if a.Operation != nil && slices.ContainsFunc(t.spec.placesOf(a), t.spec.mayDecide) && !a.ofQueue && !a.Operation.sharesProcess {
 			byOperation[a.Operation] = addAccess(byOperation[a.Operation], a)
 		}
 	}
@@ -112,9 +112,14 @@ func readsField(q *evidence.Request, change Access) bool {
 	})
 }
 
-// mayBeCheck reports whether an access reads protected data that a rival may change. Its request may also lock or write.
+// mayDecide reports whether a place is protected, or may hold the limit for a protected write without a lock.
+func (s *Spec) mayDecide(place string) bool {
+	return s.Protects(place) || slices.Contains(s.uncovered, place)
+}
+
+// mayBeCheck reports whether an access reads such data that a rival may change. Its request may also lock or write.
 func (s *Spec) mayBeCheck(a Access) bool {
-	matters := func(place string) bool { return s.Protects(place) && s.written[place] }
+	matters := func(place string) bool { return s.mayDecide(place) && s.written[place] }
 	return !a.Writes && slices.ContainsFunc(s.placesOf(a), matters) && !(a.isAtomic() && a.Request.Valueless)
 }
 

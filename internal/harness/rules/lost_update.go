@@ -64,8 +64,11 @@ func explainLostRace(run *judge.Run, n judge.NotSerializable) *Violation {
 	}
 	v := explainRace(run, n, fmt.Sprintf("%s reads %s, %s changes it, and %[1]s stores a value that ignores the change.", name(victim),
 		what, name(rival)))
-	if u := n.Update; victim != x.Act.Operation && v.Request == x.Act.Request && u.Read != nil && victim.Name() != rival.Name() {
-		v.Request, v.Related, v.Relation = u.Request, u.Read, "the read"
+	if u := n.Update; u != nil && u.Read != nil && v.Request == x.Act.Request {
+		isOtherCode := victim != x.Act.Operation && victim.Name() != rival.Name()
+		if isOtherCode || x.Act.Place != run.Spec.PlaceOf(u.Request, u.Key) {
+			v.Request, v.Related, v.Relation = u.Request, u.Read, "the read"
+		}
 	}
 	if v.Fix == "" && len(x.Act.Request.Scans) == 0 && x.Act.Request.CommittedBy == nil {
 		v.Fix = fixAtomically

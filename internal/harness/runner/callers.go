@@ -3,6 +3,7 @@ package runner
 import (
 	"fmt"
 
+	"locksim/internal/base/httpfile"
 	"locksim/internal/harness/process"
 )
 
@@ -22,7 +23,15 @@ func (c Callers) Sentence() string {
 	case c.Resends:
 		return " Here all callers send the very request of the first, as a client does that retries early."
 	case c.OneUser:
-		return " Here all callers use the login and the IDs of the first, as in a double submit."
+		return " Here all callers act as the first, with its IDs, as in a double submit."
 	}
 	return fmt.Sprintf(" Here the callers differ in %s: the first sends %s, and the next %s.", c.Field.Title(), c.Field.Value, c.Field.For(2))
+}
+
+// HowToRequire returns a clause that says how the user's own requests get such callers.
+func (c Callers) HowToRequire() string {
+	if c.OneUser {
+		return "let them all send the same"
+	}
+	return "put " + httpfile.Caller + " into " + c.Field.Title()
 }

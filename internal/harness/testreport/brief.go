@@ -187,8 +187,8 @@ func (r *Result) limits() string {
 	}
 	if faults := matching(func(f Fault) bool { return f.TwoHolders }); len(faults) > 0 {
 		reason := ""
-		if !slices.ContainsFunc(faults, func(f Fault) bool { return !f.inSession }) {
-			reason = " The first has then lost the connection on which it writes."
+		if !slices.ContainsFunc(faults, func(f Fault) bool { return !f.inSession }) && r.safetyClaim() != "" {
+			reason = " The first can then write no more, so that needs no fix."
 		}
 		return sentence(faults, "give two holders", reason+r.safetyClaim())
 	}

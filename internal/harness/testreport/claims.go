@@ -7,6 +7,7 @@ import (
 
 	"locksim/internal/experiment"
 	"locksim/internal/harness/findings"
+	"locksim/internal/harness/judge"
 	"locksim/internal/harness/rules"
 )
 
@@ -99,8 +100,11 @@ func assuming(faults ...Fault) string {
 }
 
 // safetyClaim returns the sentence that ends the summary of the faults that give two holders, or "". A test that is
-// unfinished or has found an error makes no such claim.
+// unfinished or has found an error or wrong data makes no such claim.
 func (r *Result) safetyClaim() string {
+	if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Verdict == judge.Damage && !f.lint }) {
+		return ""
+	}
 	if r.Caveat() != "" || r.hasError() || r.Search.hasDamage() || slices.ContainsFunc(r.Faults, func(f Fault) bool {
 		return f.Data != experiment.Safe && (f.Unproven || f.TwoHolders) || f.beyondFencing()
 	}) {
