@@ -79,6 +79,9 @@ func (o *Operation) firstStep() int {
 func (o *Operation) lastStep() int {
 	last := max(o.firstStep(), o.Ended().Seq)
 	for _, q := range o.Requests {
+		if q.Farewell && len(q.Effects) == 0 { // A pool closes an idle connection long after the request that has opened it.
+			continue
+		}
 		last = max(last, q.Sent.Seq, q.Executed.Seq, q.Visible().Seq) // A request may arrive after its sender's death.
 	}
 	return last

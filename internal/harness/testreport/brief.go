@@ -76,7 +76,7 @@ func (r *Result) bugs() (bugs []bug) {
 		same := func(b bug) bool {
 			return b[0].fails() == f.fails() && b[0].Allowed == f.Allowed && b[0].requests == f.requests &&
 				(b[0].Rule == f.Rule && !isOwnRace || b[0].Site == f.Site && f.Line > 0 ||
-					inOneRace(b[0].Race, f.Race) && (!isOwnRace || slices.Equal(racers(b[0].Race), racers(f.Race))))
+					inOneRace(b[0].Race, f.Race) && (!isOwnRace || slices.Equal(racers(b[0].Race), racers(f.Race)) || haveSameLines(b[0].Race, f.Race)))
 		}
 		if known := slices.IndexFunc(bugs, same); known >= 0 {
 			bugs[known] = append(bugs[known], f)

@@ -80,8 +80,13 @@ func withReply(step string, cells int) string {
 // inOneRace reports whether two races have a line in common that decides them. Each may be nil.
 func inOneRace(a, b *findings.Race) bool {
 	return a != nil && b != nil && slices.ContainsFunc(a.Steps, func(x findings.RaceStep) bool {
-		return x.Line > 0 && slices.ContainsFunc(b.Steps, func(y findings.RaceStep) bool { return x.Site == y.Site })
+		return x.Line > 0 && !x.Commit && slices.ContainsFunc(b.Steps, func(y findings.RaceStep) bool { return x.Site == y.Site })
 	})
+}
+
+// haveSameLines reports whether two races take the same steps of the code, as one between two copies and one within a copy do.
+func haveSameLines(a, b *findings.Race) bool {
+	return slices.EqualFunc(a.Steps, b.Steps, func(x, y findings.RaceStep) bool { return x.Site == y.Site })
 }
 
 // racers returns the names of the operations of a race, sorted.
