@@ -1,10 +1,11 @@
 package findings
 
 import (
+	"slices"
+
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
-	"slices"
 )
 
 // Race is the evidence that an outcome is that of no serial order.
