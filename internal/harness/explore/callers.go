@@ -22,7 +22,7 @@ func (e *explorer) raceVariants(operations []*plan.Variants, report *findings.Re
 			own := e.raceVaried(v.Profile, v.OnlyValues, report)
 			isOpen := len(own.Findings) > 0 || own.Incomplete > 0
 			for _, gap := range own.Gaps {
-				isOpen = isOpen || gap.Blocking
+				isOpen = isOpen || leavesRaceOpen(gap)
 				if gap.What == discover.OtherData {
 					report.AddGap(gap)
 				}
@@ -35,6 +35,11 @@ func (e *explorer) raceVariants(operations []*plan.Variants, report *findings.Re
 			}
 		}
 	}
+}
+
+// leavesRaceOpen reports whether a gap means that some interleaving was not run, or not compared.
+func leavesRaceOpen(gap runner.Gap) bool {
+	return gap.Blocking || gap.Assumption == "" && findings.Concerns(gap, experiment.Contention.Test.ID)
 }
 
 // raceVaried interleaves a scene with varied callers, adds its findings and runs to a report, and returns its own.
