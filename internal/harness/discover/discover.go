@@ -109,6 +109,8 @@ type Result struct {
 	Collected []Operation
 	// Aged holds those of the Profile and the Scenes again in which old data leads to other work.
 	Aged []*Profile
+	// FirstUses holds the Profile again for each record of the test's data that some operations would create.
+	FirstUses []*Profile
 	// OutputShown means that a gap has the output of the program's crash.
 	OutputShown bool
 	// EventsPerRun is the average cost of its runs.
@@ -140,6 +142,9 @@ func (r Result) Searched() []*Profile {
 
 // ProfileOf returns the profile whose target runs a case.
 func (r Result) ProfileOf(c runner.Case) *Profile {
+	if i := slices.IndexFunc(r.FirstUses, func(p *Profile) bool { return p.Callers == c.Callers }); i >= 0 {
+		return r.FirstUses[i]
+	}
 	if callers := c.Callers; callers.AreVaried() {
 		c.Callers = runner.Callers{}
 		return r.ProfileOf(c).With(callers)
@@ -179,6 +184,7 @@ func Program(ctx context.Context, target runner.Target, options Options, report 
 	}
 	if err == nil && testable && d.found.Finished {
 		d.found.Aged = append(d.found.Aged, d.studyAges()...)
+		d.found.FirstUses = d.studyFirstUses()
 		d.describeRefused()
 	}
 	if ctx.Err() != nil { // The runs have failed since, so the gaps are not the program's.

@@ -113,6 +113,11 @@ func (s *Profile) Sends(o Operation, matches func(httpfile.Template) bool) bool 
 	return slices.ContainsFunc(slices.Concat(s.TemplatesOf(o)), matches)
 }
 
+// CallersDiffer reports whether each caller of an operation may be another user.
+func (s *Profile) CallersDiffer(o Operation) bool {
+	return s.Titled(o.Program).Prelude > 0 || s.Sends(o, httpfile.Template.NamesCaller)
+}
+
 // CanRepeat reports whether an operation can be made to work once more at any time.
 func (s *Profile) CanRepeat(o Operation) bool {
 	return s.Baseline.Spec.Finite() && s.Tick == 0 && len(s.Titled(o.Program).Jobs) == 0

@@ -61,7 +61,7 @@ type Log struct {
 	LearnedOptions [][]Reading
 	// BrokenInvariants holds the user's checks that failed after the run.
 	BrokenInvariants []Invariant
-	// MissedPreset means that an open transaction has kept a database from storing a [Number] that the run asks for.
+	// MissedPreset means that an open transaction has kept a database from changing a [Record] as the run asks.
 	MissedPreset bool
 	// Overdue means that the case lets a deadline pass between the beginnings of its last two operations.
 	Overdue bool
@@ -245,6 +245,8 @@ type Request struct {
 	// Numbers holds those from 0 to [MaxNumber] that it has found in Redis, in the rows that it changes, and in the first
 	// that it reads of each table. Keys are left out.
 	Numbers []Number
+	// Records holds those that it has found. Several rows of one table count as the whole table.
+	Records []Record
 	// Found counts the rows that it has read, or the members of the collections that it has read whole.
 	Found int
 	// Snapshot is the earliest state that it may have read, if that is older than the request.
@@ -284,6 +286,8 @@ type Request struct {
 	LeavesTransactionOpen bool
 	// LocksInVain means that it locks rows outside a transaction, and changes none.
 	LocksInVain bool
+	// LocksNoRow means that it is a locking read that has found nothing.
+	LocksNoRow bool
 	// Token is a number that the server has advanced for it, or zero. It is only sure to be set where a server can lose that.
 	Token Token
 	// Fence is the fencing token that it has sent to a store, or 0.

@@ -5,11 +5,19 @@ import (
 	"strings"
 )
 
-// Number is the whole part of a stored number, such as a capacity or a stock. Shard files store it as JSON.
-type Number struct {
-	// Key names its record in effects. Table and Identity let a server find that: they are a table and a JSON object with the
-	// primary key, or a database of Redis and a key.
+// Record is a row or a key of Redis. Shard files store it as JSON.
+type Record struct {
+	// Key names it in effects. Table and Identity let a server find it: they are a table and a JSON object with the
+	// primary key, or a database of Redis and a key. With [EveryRow] it stands for a whole table, which Key then names.
 	Key, Table, Identity string
+}
+
+// EveryRow is the [Record.Identity] that all rows match.
+const EveryRow = "{}"
+
+// Number is the whole part of a stored number, such as a capacity or a stock.
+type Number struct {
+	Record
 	// Column is empty if the number is the whole record.
 	Column string
 	Value  int

@@ -13,27 +13,24 @@ import (
 )
 
 // Whether a race shows depends on what its callers have in common. So the operations are interleaved once more with callers who are
-// more alike than the user's requests say, or less. That can show a bug, but clears nothing: it has no faults.
+// more alike than the user's requests say, or less, or who are the first to need a record. That can show a bug, but clears nothing: it has
+// no faults.
 
-// raceVariants does so for the operations that have raced only their equals, after their probes.
-func (e *explorer) raceVariants(operations []*plan.Variants, report *findings.Report) {
-	for _, o := range operations {
-		for _, v := range o.Found {
-			own := e.raceVaried(v.Profile, v.OnlyValues, report)
-			isOpen := len(own.Findings) > 0 || own.Incomplete > 0
-			for _, gap := range own.Gaps {
-				isOpen = isOpen || leavesRaceOpen(gap)
-				if gap.What == discover.OtherData {
-					report.AddGap(gap)
-				}
-			}
-			if len(own.Findings) > 0 {
-				v.Gap.What = "faults with " + v.Gap.What
-			}
-			if isOpen {
-				report.AddGap(v.Gap)
-			}
+// raceVariant does so for one scene, and adds its gap unless the races have all been run and were harmless.
+func (e *explorer) raceVariant(v plan.Variant, report *findings.Report) {
+	own := e.raceVaried(v.Profile, v.OneSwitch, report)
+	isOpen := len(own.Findings) > 0 || own.Incomplete > 0
+	for _, gap := range own.Gaps {
+		isOpen = isOpen || leavesRaceOpen(gap)
+		if gap.What == discover.OtherData {
+			report.AddGap(gap)
 		}
+	}
+	if len(own.Findings) > 0 {
+		v.Gap.What = "faults with " + v.Gap.What
+	}
+	if isOpen {
+		report.AddGap(v.Gap)
 	}
 }
 
@@ -72,12 +69,12 @@ func violationsIn(r *runner.Run, harms judge.Harms) []rules.Violation {
 		return all
 	}
 	all = slices.DeleteFunc(all, func(v rules.Violation) bool {
-		return v.Lint || v.Verdict != judge.Damage || callers.Advisory && v.Level != rules.Error
+		return v.Lint || v.Verdict != judge.Damage || callers.Advisory && !callers.AreFirst() && v.Level != rules.Error
 	})
 	for i := range all {
 		v := &all[i]
 		v.Detail += callers.Sentence()
-		if callers.Advisory {
+		if callers.Advisory && v.Level == rules.Error {
 			v.Level = rules.Warning
 			v.Detail += " It is only a warning, since you have not asked for that; to make it an error, " + callers.HowToRequire() + "."
 		}

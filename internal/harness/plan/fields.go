@@ -18,13 +18,13 @@ import (
 // maxFields is how many of an operation's fields are tried. Each costs a run, and some the interleavings too.
 const maxFields = 8
 
-// Variant is a scene in which the callers of one operation differ in a field.
+// Variant is a scene in which the callers differ in a field, or lack a record.
 type Variant struct {
 	*discover.Profile
 	// Gap is what the result has to say if the scene shows harm, or cannot be raced to its end.
 	Gap runner.Gap
-	// OnlyValues means that equal callers race in the same way, so that their limits and later paths hold for it too.
-	OnlyValues bool
+	// OneSwitch means that the limits and later paths of the usual callers hold for it too.
+	OneSwitch bool
 }
 
 // Variants holds an operation that has raced an equal one without harm, and what its probe finds.

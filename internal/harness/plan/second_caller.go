@@ -3,7 +3,6 @@ package plan
 import (
 	"slices"
 
-	"locksim/internal/base/httpfile"
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/runner"
@@ -20,8 +19,7 @@ func (t *Planner) SecondCallers(interleaved []Outcome, s *Sharing) (experiments 
 		if len(own) == 0 || len(o.Positions) == 0 {
 			continue
 		}
-		mayDiffer := t.Titled(o.Program).Prelude > 0 || t.Sends(o, httpfile.Template.NamesCaller)
-		if mayDiffer && !slices.ContainsFunc(own, func(m meeting) bool { return !rivalFallsShort(t.Profile, o, m.Run) }) {
+		if t.CallersDiffer(o) && !slices.ContainsFunc(own, func(m meeting) bool { return !rivalFallsShort(t.Profile, o, m.Run) }) {
 			experiments = append(experiments, interleaving(func(w *tester) { w.listUnableCaller(o, s) }))
 		}
 		if len(o.Positions) > 1 && !slices.ContainsFunc(own, func(m meeting) bool { return deadEndIn(m.Exchanges) == nil }) {

@@ -96,10 +96,18 @@ func (x Program) Vacating(shapeOrOrigin string) Program {
 
 // Presetting returns the program for a run in which its servers have other numbers.
 func (x Program) Presetting(numbers []evidence.Number) Program {
-	x.Protocol = slices.Clip(x.Protocol)
+	var options []string
 	for _, n := range numbers {
-		x.Protocol = append(x.Protocol, protocol.Preset(n))
+		options = append(options, protocol.Preset(n))
 	}
+	return x.editing(options...)
+}
+
+// Lacking returns it for a run in which a record of the test's data is missing.
+func (x Program) Lacking(r evidence.Record) Program { return x.editing(protocol.Removal(r)) }
+
+func (x Program) editing(options ...string) Program {
+	x.Protocol = slices.Concat(x.Protocol, options)
 	if len(x.Requests) == 0 {
 		x.Protocol = append(x.Protocol, protocol.PresetAtStart)
 	}

@@ -10,6 +10,8 @@ import (
 // Saved runs have this prefix, whether a number is lowered or raised.
 const presetPrefix, presetFormat = "lower=", presetPrefix + "%q,%q,%q,%d"
 
+const removalPrefix, removalFormat = "remove=", removalPrefix + "%q,%q"
+
 // PresetAtStart is the protocol option of a program that gets no HTTP requests, so that all its work is under test.
 const PresetAtStart = "preset-at-start"
 
@@ -18,20 +20,36 @@ func Preset(n evidence.Number) string {
 	return fmt.Sprintf(presetFormat, n.Table, n.Identity, n.Column, n.Value)
 }
 
-// DuePresets returns those numbers without their keys, once the work under test has begun.
-func DuePresets(c Client) (numbers []evidence.Number, err error) {
+// Removal returns the option with which it removes a record then.
+func Removal(r evidence.Record) string { return fmt.Sprintf(removalFormat, r.Table, r.Identity) }
+
+// Edit is what either option asks for. Its record has no key.
+type Edit struct {
+	evidence.Number
+	// Removes means that the record goes, so that there is no column or value.
+	Removes bool
+}
+
+// DueEdits returns those of a client, once the work under test has begun.
+func DueEdits(c Client) (edits []Edit, err error) {
 	if c.Role() != Subject || len(c.Log().Exchanges) == 0 && !c.Option(PresetAtStart) {
 		return nil, nil
 	}
 	for _, option := range c.Options() {
-		if !strings.HasPrefix(option, presetPrefix) {
+		e := Edit{Removes: strings.HasPrefix(option, removalPrefix)}
+		switch {
+		case e.Removes:
+			if _, err := fmt.Sscanf(option, removalFormat, &e.Table, &e.Identity); err != nil {
+				return nil, fmt.Errorf("protocol option %q: want a quoted table and key: %w", option, err)
+			}
+		case strings.HasPrefix(option, presetPrefix):
+			if _, err := fmt.Sscanf(option, presetFormat, &e.Table, &e.Identity, &e.Column, &e.Value); err != nil {
+				return nil, fmt.Errorf("protocol option %q: want a quoted table, key and column, and a number: %w", option, err)
+			}
+		default:
 			continue
 		}
-		var n evidence.Number
-		if _, err := fmt.Sscanf(option, presetFormat, &n.Table, &n.Identity, &n.Column, &n.Value); err != nil {
-			return nil, fmt.Errorf("protocol option %q: want a quoted table, key and column, and a number: %w", option, err)
-		}
-		numbers = append(numbers, n)
+		edits = append(edits, e)
 	}
-	return numbers, nil
+	return edits, nil
 }

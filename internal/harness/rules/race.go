@@ -196,6 +196,10 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 		return blame(earlyRelease, x.Check.Request, x.Act.Request, "the write",
 			"send BEGIN, the locking read, the write and COMMIT on one connection.",
 			"The locking read of %s runs outside a transaction, so its lock ends with the statement.", x.Check.Key)
+	case own == nil && emptyLockOf(x) != nil:
+		return blame(noLock, x.Act.Request, emptyLockOf(x), "the locking read",
+			"lock something that always exists, such as the parent row or an advisory lock, or first insert the row under a unique key.",
+			"The locking read of %s finds no row, so it keeps nobody out.", x.Check.Place)
 	case locksAfterSnapshot(run, x):
 		return blame(earlyRead, x.Check.Request, x.Act.Request, "the write",
 			"acquire in one statement, and read in the next, under READ COMMITTED.",
@@ -254,6 +258,16 @@ func diagnose(run *judge.Run, x *outcome.Conflict, name func(*outcome.Operation)
 			"Both run in one process, whose variables they share, and no lock covers %s.", x.Check.Key)
 	}
 	return blame(noLock, x.Act.Request, x.Check.Request, "the read", "", "No lock covers %s.", x.Check.Key)
+}
+
+// emptyLockOf returns the locking read that should have protected the check of a conflict but has found no row, or nil.
+func emptyLockOf(x *outcome.Conflict) *evidence.Request {
+	for _, q := range x.Check.Operation.Requests {
+		if q.LocksNoRow && slices.Contains(q.Scans, x.Check.Place) && !x.Check.Request.Sent.Before(q.Sent) {
+			return q
+		}
+	}
+	return nil
 }
 
 // locksAfterSnapshot reports whether the check of a conflict is a statement that gets a lock only after the change.

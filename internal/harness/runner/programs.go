@@ -54,6 +54,9 @@ func (t *Target) programOf(c Case, client int) process.Program {
 	if c.Callers.AreVaried() {
 		program = program.Varied(c.Callers.Variation)
 	}
+	if c.Callers.AreFirst() {
+		program = program.Lacking(c.Callers.Lack)
+	}
 	if len(c.Approach.Presets) > 0 {
 		program = program.Presetting(c.Approach.Presets)
 	}

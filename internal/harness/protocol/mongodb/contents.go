@@ -208,17 +208,42 @@ func (db *instance) OpenTables() {
 	}
 }
 
+// Remove implements [sqldb.Instance].
+func (db *instance) Remove(t *sqldb.Table, identity sqldb.Row) error {
+	filter := bson.D{}
+	if len(identity) > 0 {
+		doc, err := db.documentWith(t, identity)
+		if doc == nil {
+			return err
+		}
+		filter = document.Only(doc, "_id")
+	}
+	db.collectionNamed(t.Path).written = true
+	_, err := db.run(commandOn("delete", t.Path, "deletes", bson.A{document.Of("q", filter, "limit", 0)}, "writeConcern", unreplicated))
+	return err
+}
+
+// documentWith returns the one with some _id, or nil.
+func (db *instance) documentWith(t *sqldb.Table, identity sqldb.Row) (bson.D, error) {
+	c := db.collectionNamed(t.Path)
+	docs, err := db.all(commandOn("find", t.Path))
+	i := slices.IndexFunc(docs, func(doc bson.D) bool { return bytes.Equal(c.rowOf(doc)["_id"], identity["_id"]) })
+	if err != nil || i < 0 {
+		return nil, err
+	}
+	return docs[i], nil
+}
+
 // SetNumber implements [sqldb.Instance]. The field keeps its type.
 func (db *instance) SetNumber(t *sqldb.Table, identity sqldb.Row, column string, value int) error {
 	const failedValidation, duplicate = 121, 11000
 	c, path := db.collectionNamed(t.Path), strings.Trim(column, "`")
-	docs, err := db.all(commandOn("find", t.Path))
-	i := slices.IndexFunc(docs, func(doc bson.D) bool { return bytes.Equal(c.rowOf(doc)["_id"], identity["_id"]) })
-	if err != nil || i < 0 {
+	doc, err := db.documentWith(t, identity)
+	if doc == nil {
 		return err
 	}
 	var number any
-	switch valueAt(docs[i], path).(type) {
+	switch valueAt(doc, path).(type) {
 	case nil:
 		if strings.Contains(path, ".") { // Its parent may be anything.
 			return nil
@@ -235,7 +260,7 @@ func (db *instance) SetNumber(t *sqldb.Table, identity sqldb.Row, column string,
 	}
 	c.written = true
 	update := document.Of("$set", document.Of(path, number))
-	_, err = db.run(commandOn("findAndModify", t.Path, "query", document.Only(docs[i], "_id"), "update", update, "writeConcern", unreplicated),
+	_, err = db.run(commandOn("findAndModify", t.Path, "query", document.Only(doc, "_id"), "update", update, "writeConcern", unreplicated),
 		failedValidation, duplicate)
 	return err
 }

@@ -119,12 +119,22 @@ func valueOf(reported json.RawMessage, dataType string, binary bool) string {
 
 // SetNumber implements [sqldb.Instance].
 func (db *instance) SetNumber(of *sqldb.Table, identity sqldb.Row, column string, value int) error {
+	return db.edit("UPDATE IGNORE", of, fmt.Sprintf("SET %s = '%d'", quote(column), value), identity)
+}
+
+// Remove implements [sqldb.Instance].
+func (db *instance) Remove(of *sqldb.Table, identity sqldb.Row) error {
+	return db.edit("DELETE FROM", of, "", identity)
+}
+
+// edit runs a statement for the rows that match, without the user's triggers.
+func (db *instance) edit(verb string, of *sqldb.Table, assignment string, identity sqldb.Row) error {
 	db.observer.alone = true
 	defer func() { db.observer.alone = false }()
 	t := db.tables[slices.IndexFunc(db.tables, func(t *table) bool { return &t.Table == of })]
-	update := fmt.Sprintf("UPDATE IGNORE %s SET %s = '%d' WHERE json_contains(CAST(%s AS char), %s)",
-		t.fullName(), quote(column), value, t.asJSON(quote(t.Own)), literal(identity.JSON()))
+	statement := fmt.Sprintf("%s %s %s WHERE json_contains(CAST(%s AS char), %s)",
+		verb, t.fullName(), assignment, t.asJSON(quote(t.Own)), literal(identity.JSON()))
 	drop, create := db.triggerScripts(t)
-	_, err := db.observer.query(strings.Join(slices.Concat(drop, []string{update}, create), ";\n"))
+	_, err := db.observer.query(strings.Join(slices.Concat(drop, []string{statement}, create), ";\n"))
 	return err
 }

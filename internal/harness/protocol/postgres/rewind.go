@@ -159,3 +159,10 @@ func (db *instance) Restart() error {
 		WHERE logged > seqmin AND logged < seqmax`, loggedAhead))
 	return err
 }
+
+// Remove implements [sqldb.Instance].
+func (db *instance) Remove(t *sqldb.Table, identity sqldb.Row) error {
+	db.written[strconv.FormatInt(t.OID, 10)] = true
+	_, err := db.query(fmt.Sprintf("DELETE FROM %s t WHERE to_jsonb(t.*) @> %s", t.Path, literal(identity.JSON())))
+	return err
+}

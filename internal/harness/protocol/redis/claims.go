@@ -21,7 +21,7 @@ type keyspace struct {
 	// drawn is the set of the counters that skip numbers from now on.
 	drawn     map[string]bool
 	handovers []handover
-	// preset holds the servers for which the time of [protocol.Preset] is over.
+	// preset holds the servers for which the time for a [protocol.Edit] is over.
 	preset []string
 }
 

@@ -11,17 +11,21 @@ import (
 	"locksim/internal/simulator/redistap"
 )
 
-// noteNumbers adds to [evidence.Request.Numbers] and [evidence.Request.Found].
-func (c *conn) noteNumbers(r *evidence.Request, a redistap.Access) {
+// noteFound adds to the Numbers, the Records and Found of a request.
+func (c *conn) noteFound(r *evidence.Request, a redistap.Access) {
 	if c.client.IsLock(a.Key) {
 		return
+	}
+	record := evidence.Record{Key: a.Key, Table: c.databasePrefix() + strconv.Itoa(a.Database), Identity: a.Key}
+	if a.Before.Exists && !slices.Contains(r.Records, record) {
+		r.Records = append(r.Records, record)
 	}
 	add := func(field, text string) {
 		if text == "" && strings.Contains(a.Name, "INCR") {
 			text = "0"
 		}
 		if text != "" {
-			r.AddNumber(evidence.Number{Key: a.Key, Table: c.databasePrefix() + strconv.Itoa(a.Database), Identity: a.Key, Column: field}, text)
+			r.AddNumber(evidence.Number{Record: record, Column: field}, text)
 		}
 	}
 	fields := a.Args[min(2, len(a.Args)):]
@@ -41,19 +45,19 @@ func (c *conn) noteNumbers(r *evidence.Request, a redistap.Access) {
 	}
 }
 
-// databasePrefix begins the [evidence.Number.Table] of each database of the server.
+// databasePrefix begins the [evidence.Record.Table] of each database of the server.
 func (c *conn) databasePrefix() string { return "redis://" + c.endpoint.Name + "/" }
 
 // countTo sets the whole part of a number. Unlike SET, it is no overwrite in the history.
 const countTo = `redis.call("INCRBYFLOAT", KEYS[1], ARGV[1] - math.floor(redis.call("GET", KEYS[1]) or 0))`
 
-// presetNumbers implements [protocol.Preset] as a [redistap.Batch.Setup]. A counter that does not exist yet is created.
-func (c *conn) presetNumbers() func() [][]string {
-	numbers, err := protocol.DuePresets(c.client)
+// dueEdits returns each [protocol.Edit] as a [redistap.Batch.Setup].
+func (c *conn) dueEdits() func() [][]string {
+	edits, err := protocol.DueEdits(c.client)
 	if err != nil {
 		c.client.Log().AddUnsupported(err.Error())
 	}
-	if len(numbers) == 0 {
+	if len(edits) == 0 {
 		return nil
 	}
 	return func() (commands [][]string) {
@@ -61,15 +65,22 @@ func (c *conn) presetNumbers() func() [][]string {
 			return nil
 		}
 		c.keyspace.preset = append(c.keyspace.preset, c.endpoint.Name)
-		for _, n := range numbers {
-			write := []string{"EVAL", countTo, "1", n.Identity, strconv.Itoa(n.Value)}
-			if n.Column != "" {
-				write = []string{"HSET", n.Identity, n.Column, strconv.Itoa(n.Value)}
-			}
-			if database, isOwn := strings.CutPrefix(n.Table, c.databasePrefix()); isOwn {
-				commands = append(commands, []string{"SELECT", database}, write)
+		for _, e := range edits {
+			if database, isOwn := strings.CutPrefix(e.Table, c.databasePrefix()); isOwn {
+				commands = append(commands, []string{"SELECT", database}, commandFor(e))
 			}
 		}
 		return commands
 	}
+}
+
+// commandFor returns the one that makes an edit. A counter that does not exist yet is created.
+func commandFor(e protocol.Edit) []string {
+	switch {
+	case e.Removes:
+		return []string{"DEL", e.Identity}
+	case e.Column != "":
+		return []string{"HSET", e.Identity, e.Column, strconv.Itoa(e.Value)}
+	}
+	return []string{"EVAL", countTo, "1", e.Identity, strconv.Itoa(e.Value)}
 }

@@ -10,31 +10,57 @@ import (
 )
 
 // Two users cannot fill thirty seats. So a test may change a number that a program has read, until one seat is left.
+// It may also remove a row, to see how the program creates that.
 
-// noteNumbers sets [evidence.Request.Numbers] and [evidence.Request.Found] for a finished call.
-func (c *Call) noteNumbers() {
+// noteFound sets the Numbers, the Records and Found for a finished call.
+func (c *Call) noteFound() {
 	c.Found = len(c.reads)
 	var seen []*Table
 	for _, read := range c.reads {
+		c.addRecord(read)
 		if !slices.Contains(seen, read.table) {
 			seen = append(seen, read.table)
 			c.addNumbers(read)
 		}
 	}
 	for _, ch := range c.changed { // Not every server reports that the condition of an update reads its row.
+		c.addRecord(ch.Report)
 		c.addNumbers(ch.Report)
 	}
 }
 
+func (c *Call) addRecord(of Report) {
+	switch i := slices.IndexFunc(c.Records, func(r evidence.Record) bool { return r.Table == of.place }); {
+	case of.Old == nil:
+	case i < 0:
+		c.Records = append(c.Records, of.record())
+	case c.Records[i].Key != of.key:
+		c.Records[i] = of.wholeTable()
+	}
+}
+
+func (r Report) wholeTable() evidence.Record {
+	return evidence.Record{Key: r.place, Table: r.place, Identity: evidence.EveryRow}
+}
+
+// record returns its old row, or the whole table if that has no primary key.
+func (r Report) record() evidence.Record {
+	if len(r.table.Key) == 0 {
+		return r.wholeTable()
+	}
+	identity := Row{}
+	for _, column := range r.table.Key {
+		identity[column] = r.Old[column]
+	}
+	return evidence.Record{Key: r.key, Table: r.place, Identity: identity.JSON()}
+}
+
 func (c *Call) addNumbers(of Report) {
-	t, identity := of.table, Row{}
+	t := of.table
 	if len(t.Key) == 0 || of.Old == nil {
 		return
 	}
-	for _, column := range t.Key {
-		identity[column] = of.Old[column]
-	}
-	n := evidence.Number{Key: of.key, Table: of.place, Identity: identity.JSON()}
+	n := evidence.Number{Record: of.record()}
 	for _, column := range t.Columns {
 		if !t.identifiesBy(column) {
 			n.Column = column
@@ -54,35 +80,42 @@ type Lazy interface {
 	OpenTables()
 }
 
-// presetNumbers implements [protocol.Preset] before a call. An earlier request may have made a row, and a transaction may hold it.
-func (s *Server) presetNumbers(c *Call) error {
-	if s.keepsNumbers || c.client == nil {
+// applyEdits makes each due [protocol.Edit] before a call. An earlier request may have made a row, and a transaction may hold it.
+func (s *Server) applyEdits(c *Call) error {
+	if s.isEdited || c.client == nil {
 		return nil
 	}
-	numbers, err := protocol.DuePresets(c.client)
+	edits, err := protocol.DueEdits(c.client)
 	if err != nil {
 		return err
 	}
-	if db, isLazy := s.db.Instance.(Lazy); isLazy && len(numbers) > 0 {
+	if db, isLazy := s.db.Instance.(Lazy); isLazy && len(edits) > 0 {
 		db.OpenTables()
 	}
-	for _, n := range numbers {
-		i := slices.IndexFunc(s.db.Tables(), func(t *Table) bool { return s.placeOf(t) == n.Table })
+	for _, e := range edits {
+		i := slices.IndexFunc(s.db.Tables(), func(t *Table) bool { return s.placeOf(t) == e.Table })
 		if i < 0 {
 			continue
 		}
-		s.keepsNumbers = true // Later, it might come between a read and a write.
+		s.isEdited = true // Later, it might come between a read and a write.
 		if slices.ContainsFunc(s.sessions, func(x *Session) bool { return !x.exited && x.InTransaction }) {
 			s.log.MissedPreset = true
 			return nil
 		}
-		var identity Row
-		if err := json.Unmarshal([]byte(n.Identity), &identity); err != nil {
-			return fmt.Errorf("the key of the row to change in %s: %w", n.Table, err)
-		}
-		if err := s.db.SetNumber(s.db.Tables()[i], identity, n.Column, n.Value); err != nil {
+		if err := s.apply(e, s.db.Tables()[i]); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (s *Server) apply(e protocol.Edit, t *Table) error {
+	var identity Row
+	if err := json.Unmarshal([]byte(e.Identity), &identity); err != nil {
+		return fmt.Errorf("the key of the row to change in %s: %w", e.Table, err)
+	}
+	if e.Removes {
+		return s.db.Remove(t, identity)
+	}
+	return s.db.SetNumber(t, identity, e.Column, e.Value)
 }

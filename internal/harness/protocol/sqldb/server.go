@@ -29,8 +29,8 @@ type Server struct {
 	db      *pooled
 	// hasPeers means that the run has other databases too.
 	hasPeers bool
-	// keepsNumbers means that the time for [protocol.Preset] is over.
-	keepsNumbers bool
+	// isEdited means that the time for a [protocol.Edit] is over.
+	isEdited bool
 	// failed means that the real server is in an unknown state.
 	failed bool
 	// sessions holds all sessions of the run.

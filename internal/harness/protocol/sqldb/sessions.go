@@ -116,7 +116,7 @@ func (s *Server) Serve(r sim.Request) bool {
 			x = s.open(body.call.client.Process().Name(), r.Conn())
 			x.user = body.call.User
 		}
-		s.must(s.presetNumbers(body.call))
+		s.must(s.applyEdits(body.call))
 		if x.atPooler {
 			s.forward(x, body)
 			break
@@ -236,11 +236,12 @@ func (s *Server) complete(x *Session) {
 		s.must(x.driver.Complete())
 		s.noteReads(c)
 		s.noteScans(x, c)
-		c.noteNumbers()
+		c.noteFound()
 		c.listSeams()
 		s.skipIDs(c)
 		s.noteLockAttempt(c)
 		c.LocksInVain = !x.InTransaction && !c.changedRows && c.Tokens.LocksRows()
+		c.LocksNoRow = c.Found == 0 && !c.Failed && !c.changedRows && !c.neverWaits() && c.Tokens.LocksRows()
 		x.calls = append(x.calls, c)
 		c.transaction = x.calls
 		if s.product.HidesLockedRows && c.neverWaits() {

@@ -62,6 +62,8 @@ type Instance interface {
 	// SetNumber changes a column of the row with some primary key, unless there is none or a constraint forbids it. No trigger of the
 	// user's fires, and no transaction is open.
 	SetNumber(t *Table, identity Row, column string, value int) error
+	// Remove deletes such a row in the same way, or all if the key is empty. The rows that refer to it stay.
+	Remove(t *Table, identity Row) error
 	// Reset restores the initial data once all sessions have ended. It may fail with [ErrSpoiled].
 	Reset() error
 	// Close stops the server and removes its files.
