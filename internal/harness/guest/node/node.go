@@ -43,8 +43,18 @@ var flags = []string{
 	"--min-semi-space-size=8", "--max-semi-space-size=8", "--initial-old-space-size=64", "--no-incremental-marking",
 	// callers.cjs follows awaits itself.
 	"--no-async-stack-traces",
-	// Processes are too short to repay optimizing compilers and helper threads.
-	"--no-opt", "--no-maglev", "--liftoff-only", "--single-threaded",
+	// Processes are too short to repay the middle tier and helper threads.
+	"--no-maglev", "--liftoff-only", "--single-threaded",
+}
+
+// command returns the interpreter with its flags. Only very hot code is optimized: a password hash in JavaScript is ten times slower
+// without that, and for anything else it costs more than it saves.
+func (p *program) command() []string {
+	threshold := "--invocation-count-for-turbofan=60000"
+	if p.node.Version[0] < 21 { // Its V8 counts bytes of code.
+		threshold = "--interrupt-budget=4000000"
+	}
+	return slices.Concat([]string{p.node.Path, threshold}, flags)
 }
 
 // Accepts reports whether a file is JavaScript or TypeScript.
@@ -113,7 +123,7 @@ func Load(ctx context.Context, in lockstep.Invocation) (guest.Runtime, error) {
 		Folder:    in.Folder,
 		Skip:      max(0, p.length-len(in.Words)),
 		Bootstrap: p.folder,
-		Command:   slices.Concat([]string{p.node.Path}, flags, p.options, []string{p.bootstrapFile("main.cjs")}),
+		Command:   slices.Concat(p.command(), p.options, []string{p.bootstrapFile("main.cjs")}),
 		// With one thread, the pool does its work in the order in which it was queued.
 		Env:         []string{"UV_THREADPOOL_SIZE=1", "UV_USE_IO_URING=0"},
 		EnvPrefix:   "NODE_",
@@ -128,7 +138,7 @@ func LoadNative(ctx context.Context, in lockstep.Invocation) (guest.Runtime, err
 	if err != nil {
 		return nil, err
 	}
-	command := slices.Concat([]string{p.node.Path}, flags, []string{"--v8-pool-size=1", "--require", p.bootstrapFile("native.cjs")}, in.Words)
+	command := slices.Concat(p.command(), []string{"--v8-pool-size=1", "--require", p.bootstrapFile("native.cjs")}, in.Words)
 	n := lockstep.Native{Command: command, Folder: in.Folder, Sources: sources, Bootstrap: p.folder, Worker: clusterWorker}
 	return native.LoadInterpreter(ctx, n)
 }
