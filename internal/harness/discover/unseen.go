@@ -216,9 +216,9 @@ func addGapAt(report *findings.Report, q *evidence.Request, gap runner.Gap) {
 // quoteRequest returns the text of a request, and the line that has sent it if that is known.
 func quoteRequest(q *evidence.Request) []string {
 	if len(q.Caller.Stack) == 0 {
-		return []string{q.Text}
+		return []string{q.ShownText()}
 	}
-	return []string{q.Text, fmt.Sprintf("  at %s:%d", q.Caller.Stack[0].File, q.Caller.Stack[0].Line)}
+	return []string{q.ShownText(), fmt.Sprintf("  at %s:%d", q.Caller.Stack[0].File, q.Caller.Stack[0].Line)}
 }
 
 // removalOfJob returns the request with which a solo run takes a record off its server for good before it works, or nil.

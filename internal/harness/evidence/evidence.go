@@ -412,5 +412,8 @@ func (r *Request) TakesJob(queues Patterns) bool {
 
 // Shown returns the request and its reply as a finding shows them.
 func (r *Request) Shown() (text, reply string) {
-	return cmp.Or(r.Excerpt, r.Text), cmp.Or(r.Items, r.Reply)
+	return r.ShownText(), cmp.Or(r.Items, r.Reply)
 }
+
+// ShownText returns only the former.
+func (r *Request) ShownText() string { return cmp.Or(r.Excerpt, r.Text) }

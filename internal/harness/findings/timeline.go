@@ -154,7 +154,7 @@ func requestEntries(r *runner.Run, v rules.Violation) []entry {
 			outcome += " (reply lost)"
 		}
 		if q.Stalled.Happened() {
-			begins := Step{At: q.Stalled.At, Who: q.Client, Text: "the server begins " + q.Text}
+			begins := Step{At: q.Stalled.At, Who: q.Client, Text: "the server begins " + text}
 			entries = append(entries, entry{begins, q.Stalled.Seq, ""})
 		} else if q.HeldBack > 0 {
 			outcome += " (reply " + rules.Duration(q.HeldBack) + " late)"
@@ -163,7 +163,7 @@ func requestEntries(r *runner.Run, v rules.Violation) []entry {
 			outcome += " on " + q.Server
 		}
 		for _, statement := range slices.Backward(q.Commits) {
-			text, shape = statement.Text+"; "+text, statement.Shape+shape
+			text, shape = statement.ShownText()+"; "+text, statement.Shape+shape
 		}
 		step := Step{At: at.At, Who: q.Client, Text: text + " -> " + outcome, Blamed: q == v.Request}
 		kind := shape + outcome + strings.Join(lockKeysOf(r, q), " ")

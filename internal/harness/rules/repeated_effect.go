@@ -27,7 +27,8 @@ Idempotency-Key count once.`,
 
 func explainRepeat(_ *judge.Run, r judge.Repeat) *Violation {
 	return &Violation{Request: r.Request, Keys: []string{r.Key},
-		Detail: fmt.Sprintf("%s repeats what %s has done: %s. --once allows it only once.", r.Request.Client, r.Earlier.Client, r.Request.Text)}
+		Detail: fmt.Sprintf("%s repeats what %s has done: %s. --once allows it only once.", r.Request.Client, r.Earlier.Client,
+			r.Request.ShownText())}
 }
 
 // addsExternally reports whether a run has sent more to a host or a queue than any serial one.
@@ -39,7 +40,7 @@ func explainSurplus(run *judge.Run, n judge.NotSerializable) *Violation {
 	if n.Surplus == nil || n.Conflict == nil || len(n.Places) > 1 && !addsExternally(n) {
 		return nil
 	}
-	v := explainRace(run, n, fmt.Sprintf("%s sends %s, which it would not, had it started later.", n.Surplus.Client, n.Surplus.Text))
+	v := explainRace(run, n, fmt.Sprintf("%s sends %s, which it would not, had it started later.", n.Surplus.Client, n.Surplus.ShownText()))
 	if v.Fix == "" {
 		v.Request = n.Surplus
 		if other := n.Conflict.Other; !other.Writes && other.Request.Client == n.Surplus.Client {

@@ -48,7 +48,7 @@ func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byt
 		return nil
 	}
 	return &conn{Conn: s.Dial(client), server: s, client: client, address: to.Canonical(),
-		statements: map[string]string{}, portals: map[string]statement{}}
+		statements: map[string]*prepared{}, portals: map[string]*portal{}}
 }
 
 // conn is the client's end of a connection. It groups messages into calls.
@@ -68,8 +68,8 @@ type conn struct {
 	// opening is the type of its first message.
 	opening byte
 	// statements and portals hold what the client has prepared and bound, by name.
-	statements  map[string]string
-	portals     map[string]statement
+	statements  map[string]*prepared
+	portals     map[string]*portal
 	transaction transaction
 	// lastParse is the last call that has prepared a statement.
 	lastParse *sqldb.Call
@@ -137,14 +137,15 @@ func (c *conn) add(m wire.Message, from guest.Caller) {
 		c.addStatement(statement{sql: body.Text()})
 	case wire.Parse:
 		name := body.Text()
-		c.statements[name], c.lastParse = body.Text(), c.current
+		c.statements[name], c.lastParse = &prepared{sql: body.Text(), parameters: body.Types()}, c.current
 	case wire.Bind:
-		portal, name := body.Text(), body.Text()
-		body.Take(2 * body.Count()) // These are the formats of the parameters.
-		c.portals[portal] = statement{c.statements[name], body.Values()}
+		own, name := body.Text(), body.Text()
+		c.portals[own] = &portal{prepared: c.statementNamed(name), in: body.Formats(), values: body.Values(), out: body.Formats()}
 		c.checkBinding(name)
+	case wire.Describe:
+		c.describe(body)
 	case wire.Execute:
-		c.addStatement(c.portals[body.Text()])
+		c.execute(c.portalNamed(body.Text()))
 	case wire.FunctionCall:
 		check(c.current, input{behaviours, fastPath})
 	}

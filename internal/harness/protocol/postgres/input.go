@@ -281,9 +281,6 @@ func (c *conn) schemaInputs() schemaInputs { return c.server.Instance().(*instan
 // racesOnly holds the behaviours that do not matter in a set-up, which has no rival.
 var racesOnly = []string{racingSetval, advancingSetval, notified, cachedSequence, lateGrant, sharedLastValue, unloggedState}
 
-// takesSessionLock is the Detail of a call that may acquire a lock which no rollback releases.
-type takesSessionLock struct{}
-
 // addStatement adds a statement to the current call, and checks it.
 func (c *conn) addStatement(s statement) {
 	tokens := sqltext.Split(s.sql)
@@ -301,7 +298,7 @@ func (c *conn) addStatement(s statement) {
 		found = slices.DeleteFunc(found, func(in input) bool { return in.list == pooledState })
 	}
 	if isTested && slices.Contains(found, input{behaviours, sessionLock}) {
-		c.current.Detail = takesSessionLock{}
+		detailOf(c.current).takesSessionLock = true
 	}
 	if !isTested || c.server.Pooler != "" || poolerAddress.MatchString(c.address) { // The pooler is tested or named then.
 		found = slices.DeleteFunc(found, func(in input) bool { return in.name == sessionLock })

@@ -41,6 +41,9 @@ func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 		if d.track(m) {
 			continue
 		}
+		if c := d.Current(); c != nil {
+			followTypes(c, m)
+		}
 		switch m.Type {
 		case wire.ReadyForQuery:
 			ready, d.InTransaction = true, m.Body[0] != 'I'
@@ -130,7 +133,7 @@ func (d *driver) summarize(m wire.Message) {
 		code, text := m.Field(wire.FieldCode), m.Field(wire.FieldMessage)
 		c.Fail(text)
 		behaviours.CheckIf(code == codeExcluded && c.Hold == nil, c.Use(), exclusionDeadlock)
-		if (code == codeLockTimeout || code == codeCancelled) && c.Detail == (takesSessionLock{}) {
+		if (code == codeLockTimeout || code == codeCancelled) && detailOf(c).takesSessionLock {
 			check(c, input{behaviours, lateGrant})
 		}
 		if c.Hold == nil {

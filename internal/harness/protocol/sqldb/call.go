@@ -1,6 +1,7 @@
 package sqldb
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -131,25 +132,44 @@ func (c *Call) AddTokens(tokens sqltext.Tokens, filled string) {
 	}
 	c.Tokens, c.identity = append(c.Tokens, tokens...), c.identity+filled
 	c.consulted = nil
-	c.Shape, c.Text = c.Tokens.String(), Shorten(c.identity, 240)
+	c.Shape, c.Text = c.Tokens.String(), Shorten(c.identity, maxText)
 	if c.server.hasPeers { // One line may send the same statement to each database.
 		c.Shape += " @" + c.Server
 	}
 }
 
+// maxText is how many characters of its statements a call keeps.
+const maxText = 240
+
+// ShowNext gives a more readable text to the statement that is added next. Each later one then needs that too.
+func (c *Call) ShowNext(filled string) {
+	if c.identity != "" {
+		filled = cmp.Or(c.Excerpt, c.identity) + "; " + filled
+	}
+	c.Excerpt = Shorten(filled, maxText)
+}
+
 // ReturnRow keeps the first row of the result as the reply.
 func (c *Call) ReturnRow(values []string) {
-	if c.ReturnedRows {
-		return
+	if !c.ReturnedRows {
+		c.Reply, c.ReturnedRows = listValues(values), true
 	}
+}
+
+// ShowRow keeps a more readable form of that row.
+func (c *Call) ShowRow(values []string) { c.Items = listValues(values) }
+
+func listValues(values []string) string {
 	for i, value := range values {
 		values[i] = Display(value)
 	}
-	c.Reply, c.ReturnedRows = Shorten(strings.Join(values, ", "), 60), true
+	return Shorten(strings.Join(values, ", "), 60)
 }
 
 // Fail keeps an error as the reply.
-func (c *Call) Fail(message string) { c.Reply, c.Failed = "ERROR "+Shorten(message, 80), true }
+func (c *Call) Fail(message string) {
+	c.Reply, c.Items, c.Failed = "ERROR "+Shorten(message, 80), "", true
+}
 
 // ClassBadValue begins the SQLSTATE of a data exception.
 const ClassBadValue = "22"

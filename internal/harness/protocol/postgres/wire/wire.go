@@ -26,17 +26,20 @@ const (
 
 // The types of the server's messages.
 const (
-	BackendKeyData  = 'K'
-	CloseComplete   = '3'
-	CommandComplete = 'C'
-	CopyInResponse  = 'G'
-	DataRow         = 'D'
-	ErrorResponse   = 'E'
-	NoticeResponse  = 'N'
-	Notification    = 'A'
-	ParameterStatus = 'S'
-	ParseComplete   = '1'
-	ReadyForQuery   = 'Z'
+	BackendKeyData       = 'K'
+	CloseComplete        = '3'
+	CommandComplete      = 'C'
+	CopyInResponse       = 'G'
+	DataRow              = 'D'
+	ErrorResponse        = 'E'
+	NoData               = 'n'
+	NoticeResponse       = 'N'
+	Notification         = 'A'
+	ParameterDescription = 't'
+	ParameterStatus      = 'S'
+	ParseComplete        = '1'
+	ReadyForQuery        = 'Z'
+	RowDescription       = 'T'
 )
 
 // The codes that the first message of a connection begins with.
@@ -149,12 +152,14 @@ func (r *Reader) Text() string {
 	return string(text)
 }
 
+const null = "NULL"
+
 // Values reads the columns of a row or the parameters of a Bind. Null is "NULL".
 func (r *Reader) Values() []string {
 	values := make([]string, r.Count())
 	for i := range values {
 		if length := r.Int32(); length < 0 {
-			values[i] = "NULL"
+			values[i] = null
 		} else {
 			values[i] = string(r.Take(length))
 		}
