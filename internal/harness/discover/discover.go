@@ -341,6 +341,8 @@ func (d *discovery) discoverLock(r *runner.Run) bool {
 		case d.raced && len(r.Markers) == 0: // It only reads.
 			d.Program.Unmarked, d.Solo = false, r
 			return false
+		case r.Processes[0].Exit.Code != 0:
+			reason = "the program failed when it ran alone, and took no lock and wrote no data before that"
 		default:
 			reason = `the program took no lock, wrote no data and logged no "lock: acquired" when it ran alone`
 		}

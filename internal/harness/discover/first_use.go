@@ -144,6 +144,14 @@ func (d *discovery) learnFirstUse(creators []lookup) *Profile {
 	}
 	own.samples.Serial = slices.Clip(own.samples.Serial)
 	own.learnSerials(serials)
+	for _, o := range own.Operations {
+		own.describeCompounds(o.Alone, o.Alone.Requests)
+	}
+	for _, unsplit := range own.report.Gaps {
+		gap := FirstUseGap(first.record)
+		gap.Output = unsplit.Output
+		d.report.AddGap(gap)
+	}
 	return own.Profile
 }
 

@@ -69,7 +69,10 @@ func violationsIn(r *runner.Run, harms judge.Harms) []rules.Violation {
 		return all
 	}
 	all = slices.DeleteFunc(all, func(v rules.Violation) bool {
-		return v.Lint || v.Verdict != judge.Damage || callers.Advisory && !callers.AreFirst() && v.Level != rules.Error
+		if callers.AreFirst() { // The usual races cannot have shown its lesser harms.
+			return v.Lint || v.Verdict != judge.Damage && (v.Rule.Name != rules.FailsUnderContention || v.Level != rules.Error)
+		}
+		return v.Lint || v.Verdict != judge.Damage || callers.Advisory && v.Level != rules.Error
 	})
 	for i := range all {
 		v := &all[i]

@@ -205,3 +205,21 @@ func TestAcquireWithoutAConditionGetsItsOwnAdvice(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, outcomeOf(t, report).text, "acquire only if the lock is free")
 }
+
+func TestFailedRequestIsNotSaidToSucceed(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		p.Serve(":80", func(string) int {
+			if p.Redis("SISMEMBER", "users", "ann") != "0" {
+				return http.StatusConflict
+			}
+			if p.Redis("DECR", "coupons"); p.Redis("SADD", "users", "ann") != "1" {
+				return http.StatusInternalServerError
+			}
+			return http.StatusOK
+		})
+	}, requesting("POST /claim"))
+	require.NotEmpty(t, o.Findings)
+	require.Contains(t, o.Findings[0].Detail, "both take effect, although")
+}

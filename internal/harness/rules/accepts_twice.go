@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
 
 	"locksim/internal/harness/judge"
@@ -25,9 +26,14 @@ func explainDoubleAcceptance(run *judge.Run, n judge.NotSerializable) *Violation
 	if len(n.Extra) < 2 || n.Doubt == outcome.Attempt || n.Conflict == nil || n.Conflict.Act.Operation.Exchange == nil {
 		return nil
 	}
-	name := names(n.Comparison)
-	v := explainRace(run, n, fmt.Sprintf("%s and %s both succeed. One after the other, the second %s.",
-		name(n.Conflict.Change.Operation), name(n.Conflict.Act.Operation), fateOfSecond(n)))
+	name, both := names(n.Comparison), "succeed"
+	for _, o := range []*outcome.Operation{n.Conflict.Change.Operation, n.Conflict.Act.Operation} {
+		if x := o.Exchange; x != nil && x.Status >= http.StatusBadRequest {
+			both = fmt.Sprintf("take effect, although %s gets %s", name(o), x.Outcome())
+		}
+	}
+	v := explainRace(run, n, fmt.Sprintf("%s and %s both %s. One after the other, the second %s.",
+		name(n.Conflict.Change.Operation), name(n.Conflict.Act.Operation), both, fateOfSecond(n)))
 	if v.Request == n.Conflict.Act.Request && v.Related == n.Conflict.Check.Request { // The check has let it pass.
 		v.Request, v.Related, v.Relation = v.Related, v.Request, "the write"
 	}

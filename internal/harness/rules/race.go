@@ -324,7 +324,7 @@ func joins(o *outcome.Operation, h *evidence.Hold) bool {
 // precedesLock reports whether an access comes before the first hold of its operation.
 func precedesLock(a outcome.Access) bool {
 	holds := a.Operation.Holds()
-	return len(holds) > 0 && a.Request.Sent.Before(holds[0].From)
+	return len(holds) > 0 && a.Request.Sent.Before(holds[0].From) && !a.Request.Has(evidence.Grant)
 }
 
 // unlockedOf returns a write of a conflict that lacks the lock which is meant for it, and its operation.

@@ -68,3 +68,28 @@ func TestGuardInAnotherCollectionIsNotLeftBehind(t *testing.T) {
 		require.Equal(t, map[bool]testreport.Status{true: testreport.Fail, false: testreport.Pass}[name == "none"], r.Status, name)
 	}
 }
+
+func TestDocumentIsRemovedForOneRun(t *testing.T) {
+	target := targetOf(process.Program{Path: "service", Runtime: guesttest.Program(func(p *guesttest.Process) {
+		db := connect(p)
+		p.Serve(":80", func(string) int {
+			db.send(`'find': 'halls', 'filter': {'_id': 7}`)
+			db.send(`'find': 'halls'`)
+			return http.StatusOK
+		})
+	})}, `{"insert": "halls", "$db": "shop", "documents": [{"_id": 6}, {"_id": 7}]}`)
+	target.Program.Requests = []string{guesttest.Request("POST /book")}
+	foundWithout := func(r evidence.Record) (found []evidence.Record) {
+		_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0}, Horizon: time.Minute, Callers: runner.Callers{Lack: r}}, 0)
+		for _, q := range log.Requests {
+			found = append(found, q.Records...)
+		}
+		return found
+	}
+	usual := foundWithout(evidence.Record{})
+	require.Len(t, usual, 2)
+	require.Equal(t, evidence.EveryRow, usual[1].Identity)
+	require.Len(t, foundWithout(usual[0]), 1)
+	require.Empty(t, foundWithout(usual[1]))
+	require.Equal(t, usual, foundWithout(evidence.Record{}))
+}

@@ -44,3 +44,35 @@ func TestNumberIsLoweredForOneRunUnlessAConstraintForbidsIt(t *testing.T) {
 	n := seats(evidence.Number{}, 0)
 	require.Equal(t, []int{30, 5, 30}, []int{n.Value, seats(n, 5).Value, seats(n, 2).Value})
 }
+
+func TestRemovedRowLeavesNothingToLock(t *testing.T) {
+	var rivalGets string
+	service := guesttest.Program(func(p *guesttest.Process) {
+		s, rival := connect(p), connect(p)
+		p.Serve(":80", func(string) int {
+			s.try("BEGIN")
+			s.try("SELECT * FROM hall WHERE id = 2 FOR UPDATE")
+			rivalGets = rival.try("SELECT count(*) FROM hall WHERE id = 2 FOR UPDATE NOWAIT")
+			s.try("SELECT * FROM hall")
+			return http.StatusOK
+		})
+	})
+	db := database.MySQL{Schema: `CREATE TABLE hall (id int PRIMARY KEY); INSERT INTO hall VALUES (1), (2);
+		CREATE TABLE seat (hall int, FOREIGN KEY (hall) REFERENCES hall (id)); INSERT INTO seat VALUES (2)`}
+	target := harness.Deployment{Databases: []database.Resource{db}}.Target(process.Program{Path: "service", Runtime: service})
+	target.Program.Requests = []string{guesttest.Request("POST /book")}
+	foundWithout := func(r evidence.Record) (found []evidence.Record) {
+		_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0}, Horizon: time.Minute, Callers: runner.Callers{Lack: r}}, 0)
+		for _, q := range log.Requests {
+			found = append(found, q.Records...)
+		}
+		return found
+	}
+	usual := foundWithout(evidence.Record{})
+	require.Len(t, usual, 2)
+	require.Equal(t, evidence.EveryRow, usual[1].Identity)
+	require.Len(t, foundWithout(usual[0]), 1)
+	require.Equal(t, "0", rivalGets)
+	require.Empty(t, foundWithout(usual[1]))
+	require.Equal(t, usual, foundWithout(evidence.Record{}))
+}

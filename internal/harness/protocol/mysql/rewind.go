@@ -119,22 +119,31 @@ func valueOf(reported json.RawMessage, dataType string, binary bool) string {
 
 // SetNumber implements [sqldb.Instance].
 func (db *instance) SetNumber(of *sqldb.Table, identity sqldb.Row, column string, value int) error {
-	return db.edit("UPDATE IGNORE", of, fmt.Sprintf("SET %s = '%d'", quote(column), value), identity)
+	t := db.tableFor(of)
+	return db.edit(t, fmt.Sprintf("UPDATE IGNORE %s SET %s = '%d' WHERE %s", t.fullName(), quote(column), value, t.matching(identity)))
 }
 
-// Remove implements [sqldb.Instance].
+// Remove implements [sqldb.Instance]. The table is rebuilt, since a deleted row could still be locked.
 func (db *instance) Remove(of *sqldb.Table, identity sqldb.Row) error {
-	return db.edit("DELETE FROM", of, "", identity)
+	t := db.tableFor(of)
+	t.truncated = true // A rebuild clears the count of its writes too.
+	return db.edit(t, fmt.Sprintf("DELETE FROM %s WHERE %s; ALTER TABLE %[1]s FORCE", t.fullName(), t.matching(identity)))
 }
 
-// edit runs a statement for the rows that match, without the user's triggers.
-func (db *instance) edit(verb string, of *sqldb.Table, assignment string, identity sqldb.Row) error {
+func (db *instance) tableFor(of *sqldb.Table) *table {
+	return db.tables[slices.IndexFunc(db.tables, func(t *table) bool { return &t.Table == of })]
+}
+
+// matching returns the condition for the rows that have some values.
+func (t *table) matching(values sqldb.Row) string {
+	return fmt.Sprintf("json_contains(CAST(%s AS char), %s)", t.asJSON(quote(t.Own)), literal(values.JSON()))
+}
+
+// edit changes a table without the user's triggers.
+func (db *instance) edit(t *table, statements string) error {
 	db.observer.alone = true
 	defer func() { db.observer.alone = false }()
-	t := db.tables[slices.IndexFunc(db.tables, func(t *table) bool { return &t.Table == of })]
-	statement := fmt.Sprintf("%s %s %s WHERE json_contains(CAST(%s AS char), %s)",
-		verb, t.fullName(), assignment, t.asJSON(quote(t.Own)), literal(identity.JSON()))
 	drop, create := db.triggerScripts(t)
-	_, err := db.observer.query(strings.Join(slices.Concat(drop, []string{statement}, create), ";\n"))
+	_, err := db.observer.query(strings.Join(slices.Concat(drop, []string{statements}, create), ";\n"))
 	return err
 }

@@ -1,0 +1,52 @@
+package explore_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/experiment"
+	"locksim/internal/testing/thorough"
+)
+
+const assumedSeeded = "the seeded records always exist"
+
+// countOr counts a user's hit atomically once the counter exists.
+func countOr(create ...any) func(p proc, user string) bool {
+	return func(p proc, user string) bool {
+		key := "hits:" + user
+		if p.Redis("EXISTS", key) == "0" && (len(create) == 0 || p.Redis(append([]any{"SET", key}, create...)...) == "") {
+			return false
+		}
+		return p.Redis("INCR", key) != ""
+	}
+}
+
+func TestSeededRecordDoesNotHideTheRaceToCreateIt(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	race := func(request string, create ...any) outcome {
+		return testWith(t, experiment.Everyday, forUsers(countOr(create...)), requesting(request), seededWith("MSET", "hits:1", 5, "hits:2", 5))
+	}
+	for _, request := range []string{"POST /buy/1", "POST /buy/{{$caller}}"} {
+		o := race(request, 0)
+		require.NotEmpty(t, o.Findings, request)
+		require.Contains(t, o.Findings[0].Detail, "hits:1 does not exist yet")
+		require.Contains(t, o.Findings[0].Detail, "do not seed hits:1")
+	}
+	require.Contains(t, race("POST /buy/1", 0).fault(t, "contention").Assumptions, assumedSeeded)
+	for _, o := range []outcome{race("POST /buy/1", 0, "NX"), race("POST /buy/1")} {
+		require.Empty(t, o.Findings)
+		require.NotContains(t, o.fault(t, "contention").Assumptions, assumedSeeded)
+	}
+}
+
+func TestRecordThatTheProgramHasCreatedIsNotRemoved(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		p.Redis("INCRBY", "hits:1", 0)
+		forUsers(countOr(0))(p)
+	}, requesting("POST /buy/1"))
+	require.Empty(t, o.Findings)
+}
