@@ -64,19 +64,9 @@ func (x *call) checkWakeUp(covers func(key string) bool) {
 }
 
 func (c *conn) noteListing(prefix string, found []entry) {
-	if c.Client.Role() != protocol.Subject {
-		return
+	var keys []string
+	for _, e := range found {
+		keys = append(keys, e.Key)
 	}
-	if c.cluster.listings == nil {
-		c.cluster.listings = map[clientKey][]entry{}
-	}
-	c.cluster.listings[clientKey{c.agent(), prefix}] = found
-}
-
-// checkBatch reports a transaction that names all keys of a listing, and so may be as long as any backlog.
-func (x *call) checkBatch(keys []string) {
-	isLeftOut := func(e entry) bool { return !slices.Contains(keys, e.Key) }
-	for id, found := range x.conn.cluster.listings { // The order cannot show.
-		behaviours.CheckIf(id.client == x.conn.agent() && len(found) > 1 && !slices.ContainsFunc(found, isLeftOut), x.use(), growingBatch)
-	}
+	c.NoteListing(prefix, keys)
 }

@@ -224,7 +224,7 @@ func (x *call) transact(text string, ops []operation, format func([]entry, []*re
 	x.writes = slices.ContainsFunc(ops, func(op operation) bool { return verbs[op.Verb] })
 	c.noteBasis(ops)
 	c.noteFlags(ops)
-	x.checkBatch(keys)
+	behaviours.CheckIf(x.conn.CoversListing(keys), x.use(), growingBatch)
 	x.serve = func() {
 		// Each node times a lock-delay by itself, so the log must not depend on it.
 		isDelayed := func(op operation) bool { return op.Verb == "lock" && c.member(c.Node).isDelayed(op.Key) }

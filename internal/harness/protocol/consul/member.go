@@ -32,8 +32,6 @@ type cluster struct {
 	turnedAway map[clientKey]bool
 	// unstored holds the indexes that a client has last got from a transaction's write which changed nothing.
 	unstored map[clientKey]uint64
-	// listings holds the keys that each client has last found under a prefix.
-	listings map[clientKey][]entry
 	// guardWriters holds the first client that has used each key as a guard without a counter.
 	guardWriters declared.Scopes
 	// conns holds the connections that their programs have not closed.

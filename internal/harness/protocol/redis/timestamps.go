@@ -174,3 +174,7 @@ func hasRoundedTime(text string, now time.Time) bool {
 	number, err := strconv.ParseFloat(luaMicroseconds.FindString(text), 64)
 	return err == nil && now.Sub(time.UnixMicro(int64(number))).Abs() <= horizon
 }
+
+func (c *conn) checkDatedLock(r *evidence.Request) {
+	declared.CheckDatedLock(declared.Use{Client: c.client, Request: r}, c.wallClock())
+}
