@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/pb"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
@@ -33,5 +34,20 @@ func TestAddressesThatMayBeSeparateClustersAreListed(t *testing.T) {
 		})
 		wiretest.RequireListed(t, want, log)
 		wiretest.RequireUntested(t, "", log)
+	}
+}
+
+func TestHeaderOfAReadIsAheadOfEveryKey(t *testing.T) {
+	for fromRead, want := range map[bool]string{true: "header", false: ""} {
+		spec, o := trial.Spec{System: etcd.Etcd{}, Horizon: time.Minute}, process.Options{Protocol: []string{"etcd-busy-cluster"}}
+		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, spec, "", o, func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			reply := c.call("KV/Put", key("a"))
+			if fromRead {
+				reply = c.call("KV/Range", key("a"))
+			}
+			ifModifiedAt := pb.Child(1, pb.Int(2, 2)+pb.Text(3, "a")+pb.Int(6, reply.message.Child(1).Int(3)))
+			c.call("KV/Txn", ifModifiedAt+thenPut(key("a")))
+		}))
 	}
 }

@@ -8,23 +8,26 @@ import (
 
 // The behaviours that the code reports by name.
 const (
-	leaderlessWatch = "the end of an etcd watch whose node has lost its leader"
-	growingValue    = "an etcd value that grows to its size limit"
-	staleBasis      = "a write to etcd after a serializable read of its key"
-	bareComparison  = "the lag of an etcd transaction that only compares"
-	dataWatch       = "the lag and the compaction of an etcd watch of data"
-	watchedBasis    = "a holder's write to an etcd key that it only watches"
-	unorderedLimit  = "an etcd range with a limit and a sort target but no sort order"
-	callOrder       = "the order of simultaneous etcd calls for one key"
-	oldWatch        = "the compaction of an etcd watch of a lock"
-	lateWatch       = "a release just before an etcd watch of the lock begins"
-	batchedEvents   = "several events in one response of an etcd watch of a lock"
-	textOrder       = "the order of numbers of different lengths in etcd values"
-	numberedKeys    = "the order of etcd keys with numbers of different lengths"
-	openPrefix      = "other etcd keys that begin like one that is listed or deleted by prefix"
-	sharedCursor    = "a revision of several etcd keys as a cursor"
-	unknownEnum     = "an unknown kind of comparison or sorting in etcd"
-	invalidWatch    = "an etcd watch of an empty range or from a negative revision"
+	leaderlessWatch  = "the end of an etcd watch whose node has lost its leader"
+	growingValue     = "an etcd value that grows to its size limit"
+	staleBasis       = "a write to etcd after a serializable read of its key"
+	bareComparison   = "the lag of an etcd transaction that only compares"
+	dataWatch        = "the lag and the compaction of an etcd watch of data"
+	watchedBasis     = "a holder's write to an etcd key that it only watches"
+	unorderedLimit   = "an etcd range with a limit and a sort target but no sort order"
+	callOrder        = "the order of simultaneous etcd calls for one key"
+	oldWatch         = "the compaction of an etcd watch of a lock"
+	lateWatch        = "a release just before an etcd watch of the lock begins"
+	batchedEvents    = "several events in one response of an etcd watch of a lock"
+	textOrder        = "the order of numbers of different lengths in etcd values"
+	numberedKeys     = "the order of etcd keys with numbers of different lengths"
+	openPrefix       = "other etcd keys that begin like one that is listed or deleted by prefix"
+	sharedCursor     = "a revision of several etcd keys as a cursor"
+	unknownEnum      = "an unknown kind of comparison or sorting in etcd"
+	invalidWatch     = "an etcd watch of an empty range or from a negative revision"
+	growingBatch     = "a longer etcd transaction with an operation for each key of a range"
+	unreadKeys       = "etcd keys beyond the limit of a range that is then deleted"
+	headerAsRevision = "the revision in the header of an etcd read as that of a key"
 )
 
 const (
@@ -35,7 +38,7 @@ const (
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "etcd", Lists: []*declared.List{
-		calls, metadata, fields, declared.IDs, declared.Names, declared.Addresses, raftconn.Keys, behaviours,
+		calls, metadata, fields, declared.IDs, declared.Names, declared.Addresses, declared.Leases, raftconn.Keys, behaviours,
 	}}
 }
 
@@ -116,6 +119,15 @@ var behaviours = &declared.List{
 			Reason: "the prefix items/1 also covers items/10, which may be under another lock; end it with a slash",
 			Faults: evidence.Races, Assumption: "no unrelated key begins with a prefix"},
 		raftconn.SharedCursor(sharedCursor),
+		{Support: declared.Listed, Names: growingBatch,
+			Reason: "a real server refuses one with over 128 operations, however often it is repeated; read with a limit, and work in batches",
+			Faults: []string{"contention"}, Assumption: "no transaction has over 128 operations"},
+		{Support: declared.Listed, Names: unreadKeys,
+			Reason: "with more keys, some are deleted unread; delete only up to the last one that was returned",
+			Faults: []string{"contention"}, Assumption: "a range is read to its end before it is deleted"},
+		{Support: declared.Listed, Names: headerAsRevision,
+			Reason: "any write in the cluster raises it, and the comparison then fails; use the key's ModRevision or CreateRevision",
+			Faults: []string{"contention"}, Assumption: "a comparison may fail although its key is unchanged"},
 		declared.FenceExpiry,
 		{Support: declared.Untested, Names: unorderedLimit, Reason: "a real server may apply the limit before it sorts"},
 		{Support: declared.Untested, Names: unknownEnum, Reason: declared.Undeclared},

@@ -22,6 +22,8 @@ const (
 	// sparseRevisions is the option with which revisions skip numbers, as they do for the other writes of a real cluster.
 	sparseRevisions = "etcd-sparse-revisions"
 	revisionGap     = 6
+	// busyCluster is the option with which a stranger's write follows each of a copy, so that a read's header has no key's revision.
+	busyCluster = "etcd-busy-cluster"
 )
 
 // Protocol is etcd's gRPC API, version 3.

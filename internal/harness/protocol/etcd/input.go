@@ -186,6 +186,9 @@ func (s *stream) checkOutcome(r *evidence.Request, t transaction, o outcome) {
 		if made.before.exists() {
 			c.CheckWrite(r, write)
 		}
+		if made.before.lease == 0 && made.after.lease == 0 {
+			c.CheckLease(r, write)
+		}
 	}
 	for _, result := range o.results {
 		covers := func(a access) bool { return a.Client == r.Client && a.contains(result.key) }
@@ -199,6 +202,16 @@ func (s *stream) checkOutcome(r *evidence.Request, t transaction, o outcome) {
 			onlyWatches := slices.ContainsFunc(c.cluster.watched, covers) && !slices.ContainsFunc(c.cluster.reads, isFresh)
 			behaviours.CheckIf(onlyWatches, s.useBy(r), watchedBasis)
 		}
+	}
+}
+
+// checkRevisions reports a key that is expected to have a revision which the client has got, but at which nothing was written.
+func (s *stream) checkRevisions(r *evidence.Request, t transaction, keys *store) {
+	for _, c := range t.conditions {
+		revision := max(c.operand.create, c.operand.mod)
+		isFromHeader := c.relation == equal && s.conn.cluster.answered[answer{r.Client, revision}]
+		isWrite := func(made change) bool { return made.after.mod == revision }
+		behaviours.CheckIf(isFromHeader && !slices.ContainsFunc(keys.changes, isWrite), s.useBy(r), headerAsRevision)
 	}
 }
 

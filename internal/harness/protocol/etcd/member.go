@@ -24,6 +24,8 @@ type cluster struct {
 	watched, reads []access
 	// ranges holds the latest read of each span of several keys, for each thread of each client.
 	ranges []access
+	// pages holds the ranges with a limit that clients have read, each once.
+	pages []page
 	// answered is the set of the revisions in the headers of each client's transactions.
 	answered map[answer]bool
 	ledger

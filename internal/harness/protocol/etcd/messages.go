@@ -114,6 +114,8 @@ type transaction struct {
 	then, otherwise []operation
 	// gap is how many revisions it skips if it writes.
 	gap int64
+	// busy means that it also skips one after its writes.
+	busy bool
 }
 
 func decodeTransaction(m pb.Message) (t transaction, failure *status) {

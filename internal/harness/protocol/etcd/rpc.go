@@ -131,6 +131,7 @@ func (s *stream) transact(t transaction, invalid *status, encode func(outcome) p
 	if protocol.Refines(s.conn.Client, sparseRevisions) {
 		t.gap = revisionGap
 	}
+	t.busy = protocol.Refines(s.conn.Client, busyCluster)
 	s.operations = slices.Concat(t.then, t.otherwise)
 	how := replicatedWrite
 	if t.all(func(op operation) bool { return op.serializable }) {
@@ -153,6 +154,9 @@ func (s *stream) transact(t transaction, invalid *status, encode func(outcome) p
 			s.checkOutcome(r, t, o)
 			s.conn.checkSeries(m.keys, o)
 			s.conn.checkPrefixes(r, o)
+			s.checkBacklog(r, t, o)
+			s.checkRevisions(r, t, &m.store)
+			s.conn.CheckDatedLock(r)
 		}
 		return encode(o), nil
 	})

@@ -89,6 +89,9 @@ func (s *store) transact(t transaction, hasLease func(int64) bool) (outcome, *st
 		o.results = append(o.results, s.execute(op, next))
 	}
 	o.revision, o.changes = s.revision, s.changes[unchanged:]
+	if t.busy && len(o.changes) > 0 {
+		s.revision++
+	}
 	return o, nil
 }
 
