@@ -223,8 +223,10 @@ func (c *conn) record(m *member, r *evidence.Request, op operation, outcome resu
 		c.checkContainers(r, m.tree, op, outcome)
 		c.checkFence(r, m.tree, op)
 		c.checkOrder(r, m.tree, op, changes)
-		c.checkGrowth(r, changes)
+		c.checkValues(r, changes)
+		c.checkBacklog(r, m.tree, op, changes)
 		c.ensemble.record(c, m, r, op, outcome, changes)
+		c.CheckDatedLock(r)
 		c.Client.Executed(r)
 	}
 }

@@ -27,12 +27,14 @@ const (
 	mergedEvents     = "creations and deletions that a ZooKeeper watch merges"
 	growingValue     = "a ZooKeeper value that grows to its size limit"
 	missedChange     = "a value that a ZooKeeper watch misses"
+	growingBatch     = "a longer ZooKeeper multi with an operation for each child of a node"
+	growingListing   = "a ZooKeeper listing that grows to its size limit"
 )
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "ZooKeeper", Lists: []*declared.List{
-		operations, commands, options, behaviours, declared.Addresses, declared.IDs, declared.Names,
+		operations, commands, options, behaviours, declared.Addresses, declared.IDs, declared.Names, declared.Leases,
 	}}
 }
 
@@ -123,5 +125,11 @@ var behaviours = &declared.List{
 			Reason: "several can come between an event and the next read; handle all that the read shows, and do not count events",
 			Faults: []string{"contention"}, Assumption: "a watcher needs only the latest state"},
 		raftconn.GrowingValue(growingValue, "1 MB"),
+		{Support: declared.Listed, Names: growingBatch,
+			Reason: "a real server ends the connection over one beyond 1 MB, however often it is repeated; work in batches",
+			Faults: []string{"contention"}, Assumption: "no multi is larger than 1 MB"},
+		{Support: declared.Listed, Names: growingListing,
+			Reason: "each copy adds a child, and the Java client loses its connection over 1 MB of names; remove old nodes, or use exists",
+			Faults: []string{"contention"}, Assumption: "no listing outgrows the client's limit"},
 	},
 }

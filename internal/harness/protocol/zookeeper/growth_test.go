@@ -21,3 +21,27 @@ func TestGrowingValueIsListed(t *testing.T) {
 		}))
 	}
 }
+
+func TestMultiOverAllChildrenIsListed(t *testing.T) {
+	for second, want := range map[string]string{"/q/b": "each child", "/q": ""} {
+		wiretest.RequireListed(t, want, withLock(t, func(p *guesttest.Process) {
+			c := connect(t, p, "n1", longTimeout)
+			for _, name := range []string{"/q", "/q/a", "/q/b"} {
+				c.call(creation(create, name, "", persistent))
+			}
+			c.call(request{getChildren, "/q", false})
+			c.call(transaction(request{setData, "/q/a", "x", -1}, request{setData, second, "x", -1}))
+		}))
+	}
+}
+
+func TestGrowingListingIsListed(t *testing.T) {
+	for listed, want := range map[string]string{"/done": "listing", "/": ""} {
+		wiretest.RequireListed(t, want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
+			c := connect(t, p, "n1", longTimeout)
+			c.call(creation(create, "/done", "", persistent))
+			c.call(request{getChildren, listed, false})
+			c.call(creation(create, "/done/job", "", sequential))
+		}))
+	}
+}

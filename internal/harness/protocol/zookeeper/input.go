@@ -93,11 +93,18 @@ func (c *conn) checkOptions(r *evidence.Request, op operation) {
 	}
 }
 
-func (c *conn) checkGrowth(r *evidence.Request, changes []change) {
+func (c *conn) checkValues(r *evidence.Request, changes []change) {
 	for _, made := range changes {
 		if made.kind != deleted && !made.by.isSequential() {
 			write := raftconn.Write{Key: c.ensemble.keyOf(c, made.by), Before: string(made.replaced), After: string(made.node.data)}
 			behaviours.CheckIf(c.KeepsGrowing(write), c.use(r), growingValue)
+		}
+		if made.node.owner == 0 {
+			write := raftconn.Write{Key: made.path, Before: string(made.replaced), After: string(made.node.data)}
+			if made.kind == deleted {
+				write.Before, write.After = write.After, ""
+			}
+			c.CheckLease(r, write)
 		}
 	}
 }

@@ -37,6 +37,8 @@ type ensemble struct {
 	writes map[int64]*evidence.Request
 	// numbers holds the sequence number or zxid that was first seen at each place in a request, for each offset.
 	numbers declared.Scopes
+	// adders holds the first client that has both listed each node and given it a lasting child.
+	adders declared.Scopes
 	// missedParents is the set of the nodes below which a tested create has failed for lack of a parent.
 	missedParents map[string]bool
 	ledger
