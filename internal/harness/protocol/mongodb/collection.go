@@ -7,6 +7,7 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/mongodb/dialect"
 	"locksim/internal/harness/protocol/mongodb/document"
 	"locksim/internal/harness/protocol/sqldb"
@@ -24,6 +25,8 @@ type collection struct {
 	upserts map[string]upsert
 	// scans is by client.
 	scans map[string]scan
+	// extenders holds the first client that has added to each array or object, by its document and path.
+	extenders declared.Scopes
 	// hasLockedIDs means that a holder has inserted a document with an ObjectId.
 	hasLockedIDs bool
 	// written and redefined tell what a reset has to undo.

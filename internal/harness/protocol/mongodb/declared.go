@@ -28,6 +28,11 @@ const (
 	unstablePages    = "further pages of a MongoDB query without a unique sort"
 	movedDocument    = "a document that a cursor returns again after its update"
 	createdByBoth    = "transactions on a collection that already exists"
+	shrinkingPages   = "further pages of a MongoDB result that shrinks as it is processed"
+	tiedPages        = "ties at the end of a page that MongoDB continues with $gt or $lt"
+	unreadDocuments  = "documents beyond the limit of a query whose filter is then used for a write"
+	openPrefix       = "other MongoDB values that begin like one that is matched by prefix"
+	growingDocument  = "a MongoDB document that grows to its size limit"
 )
 
 // Declared implements [protocol.Protocol].
@@ -185,6 +190,21 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: unstablePages,
 			Reason: "each skip can order ties differently, so with more documents some are missed or repeated; add _id to the sort",
 			Faults: []string{"contention"}, Assumption: "all documents fit on one page"},
+		{Support: declared.Listed, Names: shrinkingPages,
+			Reason: "with more documents, a skip passes over unprocessed ones; read the first page again, or continue after the last _id",
+			Faults: []string{"contention"}, Assumption: "a result that shrinks is not paged with skip"},
+		{Support: declared.Listed, Names: tiedPages,
+			Reason: "no unique index covers the field, so the next page misses documents with the same value; also compare _id",
+			Faults: []string{"contention"}, Assumption: "no page ends among equal values"},
+		{Support: declared.Listed, Names: unreadDocuments,
+			Reason: "with more documents, updateMany or deleteMany also hits unread ones; name the IDs with $in",
+			Faults: []string{"contention"}, Assumption: "a result is read to its end before all of it is changed"},
+		{Support: declared.Listed, Names: openPrefix,
+			Reason: "^cart:1 also matches cart:10, which may be under another lock; end the pattern with a separator",
+			Faults: []string{"contention"}, Assumption: "no unrelated value begins with a prefix"},
+		{Support: declared.Listed, Names: growingDocument,
+			Reason: "each copy adds to it, and a real server refuses every write beyond 16 MB; use $slice, or store each item apart",
+			Faults: []string{"contention"}, Assumption: "no document outgrows the server's limit"},
 		{Support: declared.Listed, Names: movedDocument,
 			Reason: "the update moves it within an index, where a cursor past its first 101 documents can meet it; read them all first",
 			Faults: []string{"contention"}, Assumption: "a cursor is read to its end before its documents are updated"},

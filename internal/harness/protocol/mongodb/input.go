@@ -35,6 +35,7 @@ func (d *driver) checkInput() {
 		d.Current().UsesCalendar = slices.ContainsFunc(x.statements, dialect.Statement.UsesCalendar)
 		d.Current().Ranked = dialect.Ranked(x.statements, c.options)
 		behaviours.CheckIf(d.Current().UsesOtherAddress(x.conn.canonical), use, severalAddresses)
+		d.checkFilters(c)
 	}
 	d.noteWriteConcern()
 	if len(x.statements) == 0 || x.inTransaction {

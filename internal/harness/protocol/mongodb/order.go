@@ -23,6 +23,8 @@ type scan struct {
 	found       map[string]bool
 	hold        *evidence.Hold
 	transaction *transaction
+	// shrunk means that its client has since taken a document out of the result.
+	shrunk bool
 }
 
 func (q scan) sort() bson.D { return document.Get[bson.D](q.options, "sort") }
@@ -39,6 +41,7 @@ func (d *driver) noteScan(c *collection, found []bson.D) {
 	for _, doc := range found {
 		q.found[idOf(doc)] = true
 	}
+	d.checkPage(c, q)
 	c.scans[call.Client] = q
 	if sort := q.sort(); len(sort) == 1 && q.seeksNewest() {
 		call.NewestBy = dialect.Column(sort[0].Key)
@@ -57,7 +60,7 @@ func (q scan) seeksNewest() bool {
 func (d *driver) checkOrder(c *collection, before, after bson.D) {
 	call := d.Current()
 	q := c.scans[call.Client]
-	isSameWork := q.hold != nil && q.hold == call.Hold || q.transaction != nil && q.transaction == d.execution.transaction
+	isSameWork := d.continues(q)
 	switch {
 	case before == nil:
 		_, hasObjectID := document.Get[any](after, "_id").(bson.ObjectID)
@@ -69,6 +72,11 @@ func (d *driver) checkOrder(c *collection, before, after bson.D) {
 		behaviours.CheckIf(isPaged, d.use(), unstablePages)
 		behaviours.CheckIf(q.hold == call.Hold && q.mayMeetAgain(c, before, after) && d.stillFinds(c, q, after), d.use(), movedDocument)
 	}
+}
+
+// continues reports whether the current command is under the same lock or in the same transaction as a query.
+func (d *driver) continues(q scan) bool {
+	return q.hold != nil && q.hold == d.Current().Hold || q.transaction != nil && q.transaction == d.execution.transaction
 }
 
 func (q scan) limitsAmongTies(c *collection) bool {
