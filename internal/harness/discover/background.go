@@ -181,7 +181,7 @@ func (d *discovery) learnRequestsApart(given runner.Target) error {
 	if spec := &apart.Baseline.Spec; err != nil || !testable || !spec.Serves || !spec.Finite() {
 		return err
 	}
-	apart.Share, d.found.Aged = NoFaults, apart.studyAges()
+	apart.Share, d.found.Aged, d.found.FirstUses = NoFaults, apart.studyAges(), apart.studyFirstUses()
 	d.found.Roles, d.report.Roles = []*Profile{apart.Profile}, []string{apart.Program.Name()}
 	d.Spent.Add(apart.Spent)
 	for _, g := range apart.report.Gaps {

@@ -184,7 +184,7 @@ func Program(ctx context.Context, target runner.Target, options Options, report 
 	}
 	if err == nil && testable && d.found.Finished {
 		d.found.Aged = append(d.found.Aged, d.studyAges()...)
-		d.found.FirstUses = d.studyFirstUses()
+		d.found.FirstUses = append(d.found.FirstUses, d.studyFirstUses()...)
 		d.describeRefused()
 	}
 	if ctx.Err() != nil { // The runs have failed since, so the gaps are not the program's.

@@ -44,6 +44,9 @@ func (d *discovery) studyFirstUses() (scenes []*Profile) {
 		c.Callers = runner.Callers{Lack: all[i].record, Advisory: true}
 		all[i].without = beside.Simulate(&d.Target, c, min(runner.MaxEvents, 10*all[i].Alone.Events))
 	})
+	if d.ctx.Err() != nil {
+		return nil
+	}
 	var records []evidence.Record
 	creators := map[evidence.Record][]lookup{}
 	for _, l := range all {

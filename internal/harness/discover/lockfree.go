@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/outcome"
 	"locksim/internal/harness/runner"
 )
 
@@ -47,11 +48,8 @@ func (d *discovery) discoverLockFree(solo *runner.Run) bool {
 	}
 	d.report.AddGap(runner.Gap{What: "mutual exclusion, recovery, and several faults together",
 		Reason: "no key acts as a lock, so only the data and the effects are checked, under single faults"})
-	blind := solo.Unjudged(d.beyondInvariants(withoutLogins(&d.Target, solo, d.Contenders[0])))
-	if blind != nil && len(d.Checks) == 0 {
-		d.report.AddGap(runner.Gap{What: "writes without a read", Blocking: true, Output: []string{blind.Text},
-			Reason: "no lock was recognized, so no outcome could be wrong; name the lock with --lock, " +
-				"say what is right with --once, --invariant or --check, or exempt them with --ignore-data"})
+	if len(d.Checks) == 0 {
+		d.describeBlindWrites(solo)
 	}
 	if i := slices.IndexFunc(solo.Requests, func(r *evidence.Request) bool { return r.Census }); i >= 0 {
 		d.report.AddGap(runner.Gap{What: "a connection or subscription as a lock", Blocking: true, Output: []string{solo.Requests[i].Text},
@@ -61,6 +59,19 @@ func (d *discovery) discoverLockFree(solo *runner.Run) bool {
 	d.describeData(solo)
 	d.describeExit()
 	return true
+}
+
+func (d *discovery) describeBlindWrites(solo *runner.Run) {
+	blind := solo.Unjudged(d.beyondInvariants(withoutLogins(&d.Target, solo, d.Contenders[0])))
+	if i := slices.IndexFunc(blind, func(w outcome.Write) bool { return !solo.IsIncidental(solo.Log, w.Request) }); i >= 0 {
+		d.report.AddGap(runner.Gap{What: "writes without a read", Blocking: true, Output: quoteRequest(blind[i].Request),
+			Reason: "no lock was recognized, so no outcome could be wrong; name the lock with --lock, " +
+				"say what is right with --once, --invariant or --check, or exempt them with --ignore-data"})
+	} else if len(blind) > 0 {
+		d.report.AddGap(runner.Gap{What: "which caller's value should stay", Output: quoteRequest(blind[0].Request),
+			Reason: "each replaces it unread, and their values may not differ here; say what is right with --invariant or --check",
+			Faults: evidence.Races, Assumption: "the last writer may win"})
+	}
 }
 
 func (d *discovery) isDeclaredOnce(write evidence.Effect) bool { return d.Once.MatchData(write.Key) }

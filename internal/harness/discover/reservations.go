@@ -69,7 +69,8 @@ func (d *discovery) describeSoleOwner(solo *runner.Run) {
 		for _, effect := range q.Effects {
 			c := effect.Claim
 			leased := effect.Kind == evidence.Grant && c.TTL > 0 && d.Program.Judges(c.Key)
-			if !leased || solo.LoginDuring(q) != nil || !repeatsClaim(d.Contenders[0], c) {
+			counts := slices.ContainsFunc(q.Changes, func(x evidence.Change) bool { return x.Key == effect.Key && x.Increments })
+			if !leased || counts || solo.LoginDuring(q) != nil || !repeatsClaim(d.Contenders[0], c) {
 				continue
 			}
 			origin, place := " from the request", "that part of --request"

@@ -168,7 +168,8 @@ func TestRequestsAreRacedThoughOnlyATimerHasALock(t *testing.T) {
 	require.NotContains(t, o.fault(t, "contention").Assumptions, "the requests need no lock")
 
 	o = testOutbox(t, func(p proc) int {
-		p.Redis("SET", "buyer", p.Name()) // No outcome of that can be wrong.
+		p.Redis("GET", "orders")
+		p.Redis("SET", "buyer", p.Name()) // No outcome of that can be wrong, and what surrounds it may be a lock.
 		return placeOrder(p)
 	}, relayUnderLock)
 	require.Contains(t, o.fault(t, "contention").Assumptions, "the requests need no lock")

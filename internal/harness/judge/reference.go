@@ -24,8 +24,8 @@ type Reference struct {
 	// EndsAsRival holds the names of the operations that come to their end if they find a live holder.
 	EndsAsRival map[string]bool
 
-	// repeatedInSeries holds the signatures of the writes that a second copy makes after the first has finished.
-	repeatedInSeries map[string]bool
+	// blindInSeries holds the signatures of the blind writes that a second copy makes, other than to a new record of its own.
+	blindInSeries map[string]bool
 	// effects holds, by their kind, how often one copy has had the effects that Once matches.
 	effects map[string]effectCounts
 	// repeatsUnaided means that some sample repeats one of them.
@@ -47,7 +47,7 @@ type Reference struct {
 // Learn replaces what the reference knows from samples.
 func (r *Reference) Learn(scope outcome.Scope, s outcome.Samples) {
 	r.Spec = *outcome.Learn(scope, s)
-	r.acquires, r.releases, r.refused, r.repeatedInSeries = map[string]bool{}, map[string]bool{}, map[string]bool{}, map[string]bool{}
+	r.acquires, r.releases, r.refused = map[string]bool{}, map[string]bool{}, map[string]bool{}
 	r.assents, r.reserves, r.completions = map[string]string{}, map[string]bool{}, map[string]bool{}
 	for _, log := range slices.Concat(s.Solo, s.Serial) {
 		for _, c := range r.claims(log) {
@@ -70,13 +70,7 @@ func (r *Reference) Learn(scope outcome.Scope, s outcome.Samples) {
 			}
 		}
 	}
-	for _, log := range s.Serial {
-		for _, w := range r.writes(log) {
-			if w.Request.Client != log.Processes[0].Name {
-				r.repeatedInSeries[w.Request.Signature()] = true
-			}
-		}
-	}
+	r.learnBlindWrites(s.Serial)
 	r.learnEffects(s)
 }
 
@@ -91,40 +85,6 @@ func (r *Reference) IsAcquire(q *evidence.Request) bool {
 
 // IsRelease reports whether a request of this kind frees the lock if its sender still has it.
 func (r *Reference) IsRelease(q *evidence.Request) bool { return r.releases[q.Signature()] }
-
-// Unjudged returns the first write of a run that no check could find fault with, or nil. Such a
-// write replaces a value that its client has not read, and every copy makes it.
-func (r *Reference) Unjudged(log *evidence.Log) *evidence.Request {
-	read, judged := map[string]bool{}, map[*evidence.Request]bool{}
-	for _, q := range log.Requests {
-		for _, e := range q.Effects {
-			switch {
-			case e.Kind == evidence.Read && !e.Blind:
-				read[e.Key] = true
-			case e.Kind == evidence.Write:
-				judged[q] = judged[q] || q.BasedOn(e) != nil || e.Queried && len(q.Seams) > 0 || e.Basis == nil && read[e.Key]
-				read[e.Key] = read[e.Key] || e.Conditional && e.IsExternal() // It has learned what the object is.
-			}
-		}
-	}
-	for _, w := range r.writes(log) {
-		onlyOnce := r.Spec.Finite() && !r.repeatedInSeries[w.Request.Signature()] || r.declaresWrite(w) || r.Spec.IsInBacklog(w.Request)
-		if !w.Relative && !w.Conditional && !judged[w.Request] && !onlyOnce && !isScratch(w) {
-			return w.Request
-		}
-	}
-	return nil
-}
-
-// isScratch reports whether a write sets a key that is gone again at the end of its request.
-func isScratch(w outcome.Write) bool {
-	for _, e := range slices.Backward(w.Request.Effects) {
-		if e.Kind == evidence.Write && e.Key == w.Key {
-			return e.Deletes && !w.Deletes
-		}
-	}
-	return false
-}
 
 // writes returns the writes of a run that are data, in the order of their execution.
 func (r *Reference) writes(log *evidence.Log) []outcome.Write { return r.Spec.Writes(log) }

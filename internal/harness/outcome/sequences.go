@@ -11,23 +11,50 @@ import (
 // is rolled back does in a sequence of a database.
 
 // learnSequences is for a repeat in which some counters have skipped numbers. It returns the twins that show what is volatile. A
-// counter itself is not, and nor is a copy of one among the totals.
+// counter itself is not, and nor is its mirror, or a copy of one among the totals.
 func (m *masks) learnSequences(all []twins, counters []string, totals func() map[string]bool) []twins {
 	others := keep(all, func(t twins) bool { return !slices.Contains(counters, t[0].Key) })
-	for _, draw := range all {
-		key := draw[0].Key
-		if !slices.Contains(counters, key) || !draw[0].Increments || draw[0].New == nil || draw[1].New == nil || *draw[0].New == *draw[1].New {
-			continue
-		}
-		isCopy := func(t twins) bool { return t[0].stores(draw[0]) && t[1].stores(draw[1]) && !t[0].stores(draw[1]) }
-		if totals()[key] {
+	for _, key := range counters {
+		draws := keep(all, func(t twins) bool {
+			return t[0].Key == key && t[0].Increments && t[0].New != nil && t[1].New != nil && *t[0].New != *t[1].New
+		})
+		isCopy := func(t twins) bool { return slices.ContainsFunc(draws, t.copies) }
+		switch {
+		case len(draws) == 0:
+		case isMirror(keep(others, isCopy)):
+			others = slices.DeleteFunc(others, isCopy)
+		case totals()[key]:
 			others = slices.DeleteFunc(others, func(t twins) bool { return isCopy(t) && t[0].Old != nil })
-			continue
+		default:
+			isUnused := func(draw twins) bool {
+				return !slices.ContainsFunc(others, func(t twins) bool { return t.copies(draw) })
+			}
+			soFar, seen := m.sequences[key]
+			m.sequences[key] = (soFar || !seen) && !slices.ContainsFunc(draws, isUnused)
 		}
-		soFar, seen := m.sequences[key]
-		m.sequences[key] = (soFar || !seen) && slices.ContainsFunc(others, isCopy)
 	}
 	return others
+}
+
+// copies reports whether a change has the number of a draw in both runs.
+func (t twins) copies(draw twins) bool {
+	return t[0].stores(draw[0]) && t[1].stores(draw[1]) && !t[0].stores(draw[1])
+}
+
+// isMirror reports whether the copies of a counter only overwrite each other. An ID would name something new, and a fencing token
+// comes with a lock or a condition.
+func isMirror(copies []twins) bool {
+	writers := map[*Operation]bool{}
+	for i, t := range copies {
+		c, first := t[0], copies[0][0]
+		replaces := c.Key == first.Key && c.Member == first.Member && (i == 0 || c.Old != nil)
+		isGuarded := slices.ContainsFunc(c.request.Effects, func(e evidence.Effect) bool { return e.Conditional || e.Appends })
+		if !replaces || isGuarded || c.operation == nil || len(c.operation.holds) > 0 {
+			return false
+		}
+		writers[c.operation] = true
+	}
+	return len(writers) > 1
 }
 
 // countedDown returns the set of the keys that some operation only decrements. They hold totals, and neither IDs nor a gauge.

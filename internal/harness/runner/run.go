@@ -27,7 +27,11 @@ func (r *Run) WhyUntested() string {
 	case r.Harms.Undecided() && !r.Buggy:
 		return "two clients may have held the lock, but the requests cannot tell; log markers"
 	}
-	return Reasons[experiment.Run{Harmful: HarmOf(r.Harms).Any(), Unfinished: r.Unfinished, Missed: r.Missed, Contended: r.Contended}.Flaw()]
+	flaw := experiment.Run{Harmful: HarmOf(r.Harms).Any(), Unfinished: r.Unfinished, Missed: r.Missed, Contended: r.Contended}.Flaw()
+	if flaw == experiment.NoContender && len(r.LockKeys) == 0 && len(r.Holds) == 0 {
+		return "no second client contended for the same data while it mattered; if an insert or a call must not repeat, name it with --once"
+	}
+	return Reasons[flaw]
 }
 
 // IsLimit reports whether the harm of a run would also come to a program without its bugs.

@@ -169,3 +169,15 @@ func TestSavedRunKeepsItsSeam(t *testing.T) {
 	require.Contains(t, readFile(t, saved), "_seam")
 	simrun(t, 0, "run", saved)
 }
+
+func TestColumnBesideAnIncrementIsNoBlindWrite(t *testing.T) {
+	t.Parallel()
+	gaps := func(assignment string) string {
+		target := targetOf(t, func(s *session) { s.try("UPDATE tally SET %s, author = '%s'", assignment, s.Name()) })
+		db := database.Postgres{Schema: "CREATE TABLE tally (id int PRIMARY KEY, n int, at timestamp, author text);" +
+			"INSERT INTO tally VALUES (1, 5);"}
+		return fmt.Sprint(firstBug(t, deployed(t, target, db), "everyday", 1).NotTested)
+	}
+	require.NotContains(t, gaps("n = n + 1"), "writes without a read")
+	require.Contains(t, gaps("at = now()"), "writes without a read")
+}
