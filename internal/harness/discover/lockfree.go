@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"locksim/internal/harness/evidence"
-	"locksim/internal/harness/outcome"
 	"locksim/internal/harness/runner"
 )
 
@@ -63,11 +62,13 @@ func (d *discovery) discoverLockFree(solo *runner.Run) bool {
 
 func (d *discovery) describeBlindWrites(solo *runner.Run) {
 	blind := solo.Unjudged(d.beyondInvariants(withoutLogins(&d.Target, solo, d.Contenders[0])))
-	if i := slices.IndexFunc(blind, func(w outcome.Write) bool { return !solo.IsIncidental(solo.Log, w.Request) }); i >= 0 {
-		d.report.AddGap(runner.Gap{What: "writes without a read", Blocking: true, Output: quoteRequest(blind[i].Request),
+	switch {
+	case len(blind) == 0:
+	case !solo.AreIncidental(solo.Log, blind):
+		d.report.AddGap(runner.Gap{What: "writes without a read", Blocking: true, Output: quoteRequest(blind[0].Request),
 			Reason: "no lock was recognized, so no outcome could be wrong; name the lock with --lock, " +
 				"say what is right with --once, --invariant or --check, or exempt them with --ignore-data"})
-	} else if len(blind) > 0 {
+	default:
 		d.report.AddGap(runner.Gap{What: "which caller's value should stay", Output: quoteRequest(blind[0].Request),
 			Reason: "each replaces it unread, and their values may not differ here; say what is right with --invariant or --check",
 			Faults: evidence.Races, Assumption: "the last writer may win"})

@@ -31,6 +31,14 @@ func TestBlindWriteRulesOutAPassOnlyIfALockMayHaveBeenMissed(t *testing.T) {
 	require.Equal(t, testreport.Pass, shared.Status, shared.text)
 	require.Contains(t, shared.fault(t, "contention").Assumptions, "the last writer may win")
 
+	require.NotEqual(t, testreport.Pass, race(func(p proc, number string) {
+		p.Redis("SET", "order:"+number, "paid")
+		p.Redis("SET", "latest", number)
+	}).Status, "its value is not compared")
+	require.NotEqual(t, testreport.Pass, race(func(p proc, _ string) {
+		p.Redis("SET", "buyer", "ann")
+		p.Redis("SET", "address", "Rome")
+	}).Status, "other callers could mix the two")
 	require.NotEqual(t, testreport.Pass, race(func(p proc, _ string) {
 		p.Redis("GET", "serving")
 		p.Redis("SET", "buyer", "ann")

@@ -2,10 +2,10 @@ package judge
 
 import (
 	"slices"
-	"strconv"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/outcome"
+	"locksim/internal/harness/walltime"
 )
 
 // A blind write replaces a value that its client has not read. Any order of such writes is a serial one, so without a known lock
@@ -19,11 +19,13 @@ func (r *Reference) Unjudged(log *evidence.Log) []outcome.Write {
 	})
 }
 
-// IsIncidental reports whether such a write of a solo run is no sign of a lock that has been missed. Its HTTP request also updates a
-// lasting record atomically, and afterwards changes nothing that it has used before, as a release would.
-func (r *Reference) IsIncidental(solo *evidence.Log, blind *evidence.Request) bool {
-	o := r.Spec.Trace(solo).OperationOf(blind)
-	if o == nil || o.Exchange == nil || !r.Spec.Finite() {
+// AreIncidental reports whether such writes of a solo run can hide neither a missed lock nor a wrong outcome. They come from one
+// statement or command, and their values are compared. Its HTTP request also updates a lasting record atomically, and afterwards
+// changes nothing that it has used before, as a release would.
+func (r *Reference) AreIncidental(solo *evidence.Log, writes []outcome.Write) bool {
+	trace, blind := r.Spec.Trace(solo), writes[0].Request
+	o := trace.OperationOf(blind)
+	if o == nil || o.Exchange == nil || !r.Spec.Finite() || blind != writes[len(writes)-1].Request || trace.HidesWorkOf(blind) {
 		return false
 	}
 	used, expires := map[string]bool{}, map[string]bool{}
@@ -38,7 +40,8 @@ func (r *Reference) IsIncidental(solo *evidence.Log, blind *evidence.Request) bo
 		}
 	}
 	return slices.ContainsFunc(r.writes(solo), func(w outcome.Write) bool {
-		return (w.Relative || w.Conditional) && !w.Appends && !expires[w.Key] && w.Request != blind && slices.Contains(o.Requests, w.Request)
+		isUpdate := (w.Relative || w.Conditional) && !w.Appends && !walltime.Is(w.Value)
+		return isUpdate && !expires[w.Key] && slices.Contains(o.Requests, w.Request)
 	})
 }
 
@@ -68,7 +71,7 @@ func (r *Reference) blindWrites(log *evidence.Log) []outcome.Write {
 		}
 	}
 	return slices.DeleteFunc(r.writes(log), func(w outcome.Write) bool {
-		return w.Relative || w.Conditional || judged[w.Request] || isScratch(w) || accompaniesCount(w)
+		return w.Relative || w.Conditional || judged[w.Request] || isScratch(w)
 	})
 }
 
@@ -82,14 +85,6 @@ func fillsOwnRecord(log *evidence.Log, w outcome.Write) bool {
 		isNew = isNew || slices.ContainsFunc(q.Changes, func(c evidence.Change) bool { return c.Key == w.Key && c.Old == nil })
 	}
 	return isNew
-}
-
-// accompaniesCount reports whether the server computes a number in the same row along with a write, as with an increment and its time.
-func accompaniesCount(w outcome.Write) bool {
-	return w.Basis != nil && len(w.Request.Changes) == 1 && slices.ContainsFunc(w.Request.Effects, func(e evidence.Effect) bool {
-		_, err := strconv.ParseFloat(e.Value, 64)
-		return e.Kind == evidence.Write && e.Key == w.Key && e.Relative && err == nil
-	})
 }
 
 // isScratch reports whether a write sets a key that is gone again at the end of its request.

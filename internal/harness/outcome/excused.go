@@ -133,6 +133,11 @@ func (t *Trace) CrossedWrite() *evidence.Request {
 	return nil
 }
 
+// HidesWorkOf reports whether a request stores something volatile other than a time stamp.
+func (t *Trace) HidesWorkOf(q *evidence.Request) bool {
+	return slices.ContainsFunc(t.changes, func(c *change) bool { return c.request == q && c.New != nil && len(t.spec.masks.hiddenWork(c)) > 0 })
+}
+
 // DroppedJob returns the request that takes a job, if its worker then finds the lock busy, and neither works nor puts the job back.
 func (t *Trace) DroppedJob(queues evidence.Patterns) *evidence.Request {
 	scope := Scope{Locks: t.spec.Locks, Jobs: queues}

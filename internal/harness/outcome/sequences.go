@@ -44,17 +44,17 @@ func (t twins) copies(draw twins) bool {
 // isMirror reports whether the copies of a counter only overwrite each other. An ID would name something new, and a fencing token
 // comes with a lock or a condition.
 func isMirror(copies []twins) bool {
-	writers := map[*Operation]bool{}
-	for i, t := range copies {
-		c, first := t[0], copies[0][0]
-		replaces := c.Key == first.Key && c.Member == first.Member && (i == 0 || c.Old != nil)
+	for _, t := range copies {
+		c := t[0]
+		sharesCell := func(other twins) bool {
+			return other[0].operation != c.operation && other[0].Key == c.Key && other[0].Member == c.Member
+		}
 		isGuarded := slices.ContainsFunc(c.request.Effects, func(e evidence.Effect) bool { return e.Conditional || e.Appends })
-		if !replaces || isGuarded || c.operation == nil || len(c.operation.holds) > 0 {
+		if !slices.ContainsFunc(copies, sharesCell) || isGuarded || c.operation == nil || len(c.operation.holds) > 0 {
 			return false
 		}
-		writers[c.operation] = true
 	}
-	return len(writers) > 1
+	return len(copies) > 0
 }
 
 // countedDown returns the set of the keys that some operation only decrements. They hold totals, and neither IDs nor a gauge.

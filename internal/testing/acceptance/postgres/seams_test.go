@@ -173,7 +173,7 @@ func TestSavedRunKeepsItsSeam(t *testing.T) {
 func TestColumnBesideAnIncrementIsNoBlindWrite(t *testing.T) {
 	t.Parallel()
 	gaps := func(assignment string) string {
-		target := targetOf(t, func(s *session) { s.try("UPDATE tally SET %s, author = '%s'", assignment, s.Name()) })
+		target := routes{"count": "UPDATE tally SET " + assignment + ", author = 'ann'"}.target(t)
 		db := database.Postgres{Schema: "CREATE TABLE tally (id int PRIMARY KEY, n int, at timestamp, author text);" +
 			"INSERT INTO tally VALUES (1, 5);"}
 		return fmt.Sprint(firstBug(t, deployed(t, target, db), "everyday", 1).NotTested)
