@@ -13,6 +13,8 @@ import (
 type Field struct {
 	// Name is that of a JSON member, a parameter or a header, or else the path before a segment.
 	Name, Value string
+	// Second is the value for the second caller, or "" for the next in number.
+	Second string `json:",omitempty"`
 }
 
 // plainValue needs no escaping anywhere.
@@ -41,7 +43,7 @@ func occurrencesIn(wire string) (all []occurrence) {
 	line, _, _ := strings.Cut(head, " HTTP/")
 	path, _, _ := strings.Cut(line, "?")
 	for _, m := range pathSegment.FindAllStringIndex(path, -1) {
-		all = append(all, occurrence{Field{path[strings.Index(path, "/") : m[0]+1], path[m[0]+1 : m[1]]}, m[0] + 1})
+		all = append(all, occurrence{Field{Name: path[strings.Index(path, "/") : m[0]+1], Value: path[m[0]+1 : m[1]]}, m[0] + 1})
 	}
 	all = append(all, findFields(parameter, line, len(path))...)
 	isStandard := func(o occurrence) bool {
@@ -60,7 +62,7 @@ func findFields(syntax *regexp.Regexp, text string, from int) (all []occurrence)
 	text = text[from:]
 	for _, m := range syntax.FindAllStringSubmatchIndex(text, -1) {
 		start, end := lastGroup(m)
-		all = append(all, occurrence{Field{text[m[2]:m[3]], text[start:end]}, from + start})
+		all = append(all, occurrence{Field{Name: text[m[2]:m[3]], Value: text[start:end]}, from + start})
 	}
 	return all
 }
@@ -96,6 +98,9 @@ func (f Field) For(caller int) string {
 	if caller <= 1 {
 		return f.Value
 	}
+	if caller == 2 && f.Second != "" {
+		return f.Second
+	}
 	name := mailDomain.ReplaceAllString(f.Value, "")
 	for _, m := range slices.Backward(lastNumber.FindAllStringSubmatchIndex(name, -1)) {
 		if start, end := lastGroup(m); start >= 0 {
@@ -112,7 +117,7 @@ func (f Field) Vary(wire string, caller int) string {
 		return wire
 	}
 	for _, o := range slices.Backward(occurrencesIn(wire)) {
-		if o.Field == f {
+		if o.Name == f.Name && o.Value == f.Value {
 			wire = wire[:o.at] + f.For(caller) + wire[o.at+len(f.Value):]
 		}
 	}

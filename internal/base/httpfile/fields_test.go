@@ -9,10 +9,10 @@ import (
 
 func TestFieldsAreThePlainValuesOfARequest(t *testing.T) {
 	const head = "POST /seats/7/{{$uuid}}?row=A1 HTTP/1.1\r\nHost: x\r\nX-User: ann\r\nX-Api-Key: k1\r\nContent-Length: 9\r\n\r\n"
-	inHead := []Field{{"/", "seats"}, {"/seats/", "7"}, {"row", "A1"}, {"X-User", "ann"}}
+	inHead := []Field{{"/", "seats", ""}, {"/seats/", "7", ""}, {"row", "A1", ""}, {"X-User", "ann", ""}}
 	for body, want := range map[string][]Field{
-		`{"id": 12, "to": ["b"], "note": "a b", "on": true, "key": "{{$uuid}}", "sum": 1.50}`: {{"id", "12"}, {"to", "b"}, {"sum", "1.50"}},
-		"mail=a%40x.org&note=a+b": {{"mail", "a%40x.org"}},
+		`{"id": 12, "to": ["b"], "note": "a b", "on": true, "key": "{{$uuid}}", "sum": 1.50}`: {{"id", "12", ""}, {"to", "b", ""}, {"sum", "1.50", ""}},
+		"mail=a%40x.org&note=a+b": {{"mail", "a%40x.org", ""}},
 		"\xff\x00\"":              nil,
 	} {
 		require.Equal(t, append(inHead[:4:4], want...), Template{Wire: head + body}.Fields())
@@ -32,7 +32,7 @@ func TestFieldCountsUpForEachCaller(t *testing.T) {
 }
 
 func TestVaryChangesOneFieldAndTheLength(t *testing.T) {
-	r, err := ParseWire(Field{"a", "9"}.Vary("POST /9 HTTP/1.1\r\nHost: x\r\nContent-Length: 13\r\n\r\n"+`{"a":9,"b":9}`, 2))
+	r, err := ParseWire(Field{"a", "9", ""}.Vary("POST /9 HTTP/1.1\r\nHost: x\r\nContent-Length: 13\r\n\r\n"+`{"a":9,"b":9}`, 2))
 	require.NoError(t, err)
 	body, err := io.ReadAll(r.Body)
 	require.NoError(t, err)

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"locksim/internal/base/httpfile"
@@ -17,6 +18,9 @@ import (
 
 // maxFields is how many of an operation's fields are tried. Each costs a run, and some the interleavings too.
 const maxFields = 8
+
+// maxPeers is how many seeded values are tried for one of them.
+const maxPeers = 3
 
 // Variant is a scene in which the callers differ in a field, or lack a record.
 type Variant struct {
@@ -76,10 +80,28 @@ func (w *tester) probeFields(v *Variants) {
 		}
 		hasNamesake := slices.ContainsFunc(fields, func(f httpfile.Field) bool { return f != field && f.Value == field.Value })
 		shared := slices.IndexFunc(v.checks, func(q *evidence.Request) bool { return hasNamesake || !mentioning(field)(q) })
-		if shared >= 0 && slices.ContainsFunc(guards, mentioning(field)) {
+		isGuard := shared >= 0 && slices.ContainsFunc(guards, mentioning(field))
+		works := func(peer httpfile.Field) bool { return w.tryField(v, peer, inSeries, refusesRepeat) }
+		if i < maxFields && (isGuard || v.isStale) && slices.ContainsFunc(w.withSeededPeers(field), works) {
+			continue
+		}
+		if isGuard {
 			w.report.AddGap(discover.EqualCallersGap(field.Title(), v.checks[shared]))
 		}
 	}
+}
+
+// withSeededPeers returns a field with each of a few other values from the test's databases, for the users who are not numbered.
+func (w *tester) withSeededPeers(f httpfile.Field) (all []httpfile.Field) {
+	if _, err := strconv.ParseFloat(f.Value, 64); err == nil { // It would be found anywhere.
+		return nil
+	}
+	for _, db := range w.Databases() {
+		for _, f.Second = range f.PeersIn(db.Setup().Schema) {
+			all = append(all, f)
+		}
+	}
+	return all[:min(len(all), maxPeers)]
 }
 
 // fieldsOf returns those of an operation that reach a server, and whether it is sent by a user who is logged in. If it takes a lock, the
@@ -129,7 +151,7 @@ func (w *tester) tryField(v *Variants, field httpfile.Field, inSeries runner.Cas
 		}
 		return true
 	}
-	isRoute := field.IsInPath() && !slices.ContainsFunc(r.Requests, mentioning(httpfile.Field{Value: field.For(2)}))
+	isRoute := field.IsInPath() && field.Second == "" && !slices.ContainsFunc(r.Requests, mentioning(httpfile.Field{Value: field.For(2)}))
 	return isRoute || countChanges(varied) >= countChanges(usual) && trace.WorkOfCaller(varied).Errors == 0
 }
 

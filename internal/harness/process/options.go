@@ -149,7 +149,7 @@ func (o *Options) durations() map[string]*time.Duration {
 
 func (o *Options) texts() map[string]*string {
 	return map[string]*string{"listener": &o.Listener, "replaces": &o.Replaces, "title": &o.Title, "tick": &o.Tick, "probe-like": &o.ProbeLike,
-		"varied-name": &o.Variation.Field.Name, "varied-value": &o.Variation.Field.Value,
+		"varied-name": &o.Variation.Field.Name, "varied-value": &o.Variation.Field.Value, "varied-second": &o.Variation.Field.Second,
 		"detour": &o.Detour}
 }
 

@@ -49,9 +49,12 @@ func (c Callers) HowToRequire() string {
 	if c.AreFirst() {
 		steps = append(steps, "do not seed "+c.Lack.Key)
 	}
-	if c.OneUser {
+	switch {
+	case c.OneUser:
 		steps = append(steps, "let them all send the same")
-	} else if c.Field.Name != "" {
+	case c.Field.Second != "":
+		steps = append(steps, "name both requests with --race")
+	case c.Field.Name != "":
 		steps = append(steps, "put "+httpfile.Caller+" into "+c.Field.Title())
 	}
 	return strings.Join(steps, ", and ")
