@@ -17,6 +17,9 @@ func (d *discovery) reasonForData(c *candidate, rival *runner.Run) string {
 	if c.isPrimitive() || c.isRow() || c.isGuardedPermit {
 		return ""
 	}
+	if c.isReceipt(rival) {
+		return "each caller leaves one of its own for a day or more, so it is taken for data, such as the result for an idempotency key"
+	}
 	letsIn := func() bool {
 		if c.run == nil {
 			c.probed = d.probe(c, rival)
@@ -70,6 +73,13 @@ func (c *candidate) changesBy(requests ...*evidence.Request) (changes []evidence
 		}
 	}
 	return changes
+}
+
+// isReceipt reports whether an HTTP request leaves a key that its rival does not use, for longer than anyone would wait.
+func (c *candidate) isReceipt(rival *runner.Run) bool {
+	uses := func(q *evidence.Request) bool { return runner.Touches(q, c.claim.Key) }
+	return !c.released && c.claim.TTL >= judge.Eternity && c.scene.ExchangeAt(c.claim.Client(), c.claim.Request.Sent) != nil &&
+		!slices.ContainsFunc(rival.Requests, uses)
 }
 
 // precedesWrite reports whether the work after a grant has a write. Otherwise a rival could skip it unseen.

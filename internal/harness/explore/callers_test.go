@@ -223,3 +223,15 @@ func TestFailedRequestIsNotSaidToSucceed(t *testing.T) {
 	require.NotEmpty(t, o.Findings)
 	require.Contains(t, o.Findings[0].Detail, "both take effect, although")
 }
+
+func TestRecordOfARandomKeyIsNoLock(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	race := func(count func(proc, string) bool) outcome {
+		return testWith(t, experiment.Everyday, forUsers(func(p proc, key string) bool {
+			return p.Redis("SET", "request:"+key, "seen", "NX", "EX", 86400) == "OK" && count(p, "used")
+		}), typing(t, "POST /buy/{{$guid}}"))
+	}
+	require.Equal(t, testreport.Pass, race(func(p proc, key string) bool { return p.Redis("INCR", key) != "" }).Status)
+	require.Equal(t, testreport.Fail, race(countUp).Status)
+}
