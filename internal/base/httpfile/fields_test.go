@@ -11,7 +11,9 @@ func TestFieldsAreThePlainValuesOfARequest(t *testing.T) {
 	const head = "POST /seats/7/{{$uuid}}?row=A1 HTTP/1.1\r\nHost: x\r\nX-User: ann\r\nX-Api-Key: k1\r\nContent-Length: 9\r\n\r\n"
 	inHead := []Field{{"/", "seats", ""}, {"/seats/", "7", ""}, {"row", "A1", ""}, {"X-User", "ann", ""}}
 	for body, want := range map[string][]Field{
-		`{"id": 12, "to": ["b"], "note": "a b", "on": true, "key": "{{$uuid}}", "sum": 1.50}`: {{"id", "12", ""}, {"to", "b", ""}, {"sum", "1.50", ""}},
+		`{"id": 12, "to": ["b"], "note": "a b", "on": true, "key": "{{$uuid}}", "sum": 1.50}`: {
+			{"id", "12", ""}, {"to", "b", ""}, {"sum", "1.50", ""},
+		},
 		"mail=a%40x.org&note=a+b": {{"mail", "a%40x.org", ""}},
 		"\xff\x00\"":              nil,
 	} {

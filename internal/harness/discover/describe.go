@@ -242,8 +242,8 @@ func (d *discovery) describeCompounds(r *runner.Run, requests []*evidence.Reques
 	})
 	if i := slices.IndexFunc(unlocked, matters); len(unlocked) > 0 {
 		d.report.AddGap(runner.Gap{What: findings.RacesInStatement, Output: []string{unlocked[max(0, i)].Text}, Blocking: i >= 0,
-			Reason: "a routine, a trigger or a write with a subquery runs as one step here, but two can interleave on a real server; " +
-				"add a unique index, or to test it, send its statements one by one in a transaction"})
+			Reason: "an upsert, a routine, a trigger or a write with a subquery runs as one step here, but two can interleave on a " +
+				"real server; add a unique index, or to test it, send its statements one by one in a transaction"})
 	}
 }
 

@@ -72,8 +72,14 @@ func (d *discovery) describeRequests(solo *runner.Run, testable bool) {
 		}
 		d.report.AddGap(gap)
 	case d.Program.Prelude+len(solo.Exchanges) < len(d.Program.Requests) && !slices.ContainsFunc(solo.Exchanges, (*evidence.Exchange).Failed):
-		d.report.AddGap(runner.Gap{What: d.Template(d.Program.Prelude + len(solo.Exchanges)).Title(), Blocking: true,
-			Reason: "it was not sent: " + listens + ", but not at the port that the request names, or no longer, or an earlier response never ends"})
+		gap := runner.Gap{What: d.Template(d.Program.Prelude + len(solo.Exchanges)).Title(), Blocking: true,
+			Reason: "it was not sent: " + listens + ", but not at the port that the request names"}
+		if len(solo.Exchanges)+len(solo.Preludes) > 0 {
+			gap.Reason += ", or no longer, or an earlier response never ends"
+		} else {
+			gap.Reason += ", or only briefly; a request with just a path reaches any port"
+		}
+		d.report.Gaps = slices.Insert(d.report.Gaps, 0, gap) // The other gaps follow from it.
 	}
 	if testable {
 		d.describeIdleRequests(solo)

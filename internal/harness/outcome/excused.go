@@ -135,7 +135,9 @@ func (t *Trace) CrossedWrite() *evidence.Request {
 
 // HidesWorkOf reports whether a request stores something volatile other than a time stamp.
 func (t *Trace) HidesWorkOf(q *evidence.Request) bool {
-	return slices.ContainsFunc(t.changes, func(c *change) bool { return c.request == q && c.New != nil && len(t.spec.masks.hiddenWork(c)) > 0 })
+	return slices.ContainsFunc(t.changes, func(c *change) bool {
+		return c.request == q && c.New != nil && len(t.spec.masks.hiddenWork(c)) > 0
+	})
 }
 
 // DroppedJob returns the request that takes a job, if its worker then finds the lock busy, and neither works nor puts the job back.

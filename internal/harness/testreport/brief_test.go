@@ -25,4 +25,7 @@ func TestDuplicateShowsBeforeAnOutcomeIsCut(t *testing.T) {
 	}
 	require.Equal(t, "2 times trees gets 2; log gets a", outcomeText(all[0], all, true))
 	require.Equal(t, "trees gets 3; log gets a; trees gets 2", outcomeText(all[1], all, true))
+
+	all = []rules.Outcome{{Data: []string{"orders gets a", "orders gets a", "stock = -1"}}, {Data: []string{"orders gets a", "stock = 0"}}}
+	require.Equal(t, "3 changes: stock = -1; 2 times orders gets a", outcomeText(all[0], all, true))
 }

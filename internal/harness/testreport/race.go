@@ -138,7 +138,7 @@ func outcomeText(o rules.Outcome, all []rules.Outcome, cut bool) string {
 	if !cut || len(o.Data) < 2 {
 		return cmp.Or(strings.Join(o.Data, "; "), "no change")
 	}
-	var own, common []string
+	var own, repeated, common []string
 	for _, line := range slices.Compact(slices.Clone(o.Data)) { // They are sorted.
 		timesIn := func(x rules.Outcome) int {
 			return len(slices.DeleteFunc(slices.Clone(x.Data), func(l string) bool { return l != line }))
@@ -147,9 +147,12 @@ func outcomeText(o rules.Outcome, all []rules.Outcome, cut bool) string {
 		if times := timesIn(o); times > 1 {
 			text = fmt.Sprintf("%d times %s", times, line)
 		}
-		if slices.ContainsFunc(all, func(other rules.Outcome) bool { return !slices.Contains(other.Data, line) }) || text != line {
+		switch {
+		case slices.ContainsFunc(all, func(other rules.Outcome) bool { return !slices.Contains(other.Data, line) }):
 			own = append(own, text)
-		} else {
+		case text != line:
+			repeated = append(repeated, text)
+		default:
 			common = append(common, text)
 		}
 	}
@@ -157,7 +160,7 @@ func outcomeText(o rules.Outcome, all []rules.Outcome, cut bool) string {
 	if slices.ContainsFunc(all, func(other rules.Outcome) bool { return len(other.Data) != len(o.Data) }) {
 		count = tell.Count(len(o.Data), "change") + ": "
 	}
-	return count + strings.Join(append(own, common...), "; ")
+	return count + strings.Join(slices.Concat(own, repeated, common), "; ")
 }
 
 // interleavings says how many there were, and of what, or is "".
