@@ -33,7 +33,7 @@ func databaseNames() []string { return slices.Sorted(maps.Keys(harness.Databases
 func (d *databaseFlags) flags(f *pflag.FlagSet) {
 	for _, name := range databaseNames() {
 		f.StringArray(name, nil, fmt.Sprintf("add a private %s server with the tables and rows of a SQL `FILE` or a folder of migrations, "+
-			"or an %s one; may be repeated", harness.Databases[name].Title, emptySchema))
+			"or with none for the word %q; may be repeated", harness.Databases[name].Title, emptySchema))
 	}
 	f.BoolVar(&d.mongodb, "mongodb", false, "add a private, empty MongoDB server; --setup fills it")
 	f.StringArrayVar(&d.invariants, "invariant", nil, "with a database: a `QUERY` that must return true after each run; may be repeated")
