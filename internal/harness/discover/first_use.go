@@ -51,7 +51,7 @@ func (d *discovery) studyFirstUses() (scenes []*Profile) {
 	creators := map[evidence.Record][]lookup{}
 	for _, l := range all {
 		switch {
-		case l.without.MissedPreset || l.without.Err != nil:
+		case l.without.MissedPreset || !l.without.IsWhole():
 			d.report.AddGap(FirstUseGap(l.record))
 		case l.mayRaceAnew():
 			if creators[l.record] == nil {
@@ -127,9 +127,6 @@ func (d *discovery) learnFirstUse(creators []lookup) *Profile {
 	own.Operations, own.Baseline.Protected = nil, nil // The first caller cannot hold the lock on that record.
 	var serials []*runner.Run
 	for _, l := range creators {
-		if !l.without.IsWhole() {
-			return nil
-		}
 		o := l.Operation
 		o.Alone, o.Beside, o.Rival = l.without, l.without, l.without
 		if len(o.Positions) > 0 && d.CallersDiffer(o) {

@@ -50,3 +50,17 @@ func TestRecordThatTheProgramHasCreatedIsNotRemoved(t *testing.T) {
 	}, requesting("POST /buy/1"))
 	require.Empty(t, o.Findings)
 }
+
+func TestFirstUseThatIsCutShortIsNamed(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, forUsers(func(p proc, user string) bool {
+		if p.Redis("EXISTS", "hits:"+user) == "0" {
+			for day := range 200 {
+				p.Redis("HGET", "archive", day)
+			}
+		}
+		return countOr(0)(p, user)
+	}), requesting("POST /buy/1"), seededWith("SET", "hits:1", 5))
+	require.Contains(t, o.fault(t, "contention").Assumptions, assumedSeeded)
+}
