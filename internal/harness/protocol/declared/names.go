@@ -29,7 +29,7 @@ var Names = &List{
 }
 
 var (
-	timedName = regexp.MustCompile(`^(.*\D|)(\d{13})(\D.*|)$`)
+	timedName = regexp.MustCompile(`^(.*\D|)(\d{13}|\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d\.\d{3})(\D.*|)$`)
 	// EndsInName matches a prefix that lacks a separator at its end.
 	EndsInName = regexp.MustCompile(`[\pL\d]$`)
 )
@@ -42,10 +42,17 @@ func CheckNewName(w *sim.World, u Use, name string, now time.Time) {
 	if parts == nil {
 		return
 	}
-	number, _ := strconv.ParseInt(parts[2], 10, 64) // It has 13 digits.
-	at := time.UnixMilli(number)
+	at := timeInName(parts[2])
 	isCurrent := at.Nanosecond() != 0 && now.Sub(at).Abs() < time.Second
 	Names.CheckIf(isCurrent && sim.PerRun[timedNames](w).Differs(parts[1]+"#"+parts[3], parts[2]), u, timeAsName)
+}
+
+func timeInName(text string) time.Time {
+	if number, err := strconv.ParseInt(text, 10, 64); err == nil {
+		return time.UnixMilli(number)
+	}
+	at, _ := time.Parse(time.DateTime, strings.Replace(text, "T", " ", 1)) // An invalid one is long ago.
+	return at
 }
 
 // IsOpenPrefix reports whether a prefix is the name of one item, with which that of another may begin. It leaves out a

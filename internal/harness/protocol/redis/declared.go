@@ -45,6 +45,11 @@ const (
 	openPattern        = "other Redis keys that match a pattern"
 	longUnpack         = "a Redis script that unpacks 8000 items after a write"
 	entryIDOrder       = "the order of stream IDs as strings in a Redis script"
+	unreadItems        = "Redis items beyond a range whose key is then deleted"
+	cappedQueue        = "a backlog beyond the length to which a Redis queue is trimmed"
+	fractionalTTL      = "a fraction of a millisecond from TIME in the TTL of a Redis key"
+	unpaddedTime       = "unpadded microseconds from TIME in a Redis script"
+	tiedSort           = "a tie in the table.sort of a Redis script"
 	lostData           = evidence.LostInRestart
 )
 
@@ -229,6 +234,21 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: entryIDOrder,
 			Reason: "within a millisecond, -10 is then less than -9; compare both parts with tonumber",
 			Faults: []string{"contention"}, Assumption: "no millisecond has more than ten entries of a stream"},
+		{Support: declared.Listed, Names: unreadItems,
+			Reason: "with more items, some are deleted unread; remove only those that were returned",
+			Faults: []string{"contention"}, Assumption: "a range is read to its end before it is deleted"},
+		{Support: declared.Listed, Names: cappedQueue,
+			Reason: "trimming also drops items that no consumer has handled; remove only finished ones, or refuse new ones",
+			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "no queue reaches its maximum length"},
+		{Support: declared.Listed, Names: fractionalTTL,
+			Reason: "there is none here, but a real server refuses such a TTL, and keeps the script's earlier writes; use math.floor",
+			Faults: evidence.Races, Assumption: "each TTL is a whole number"},
+		{Support: declared.Listed, Names: unpaddedTime,
+			Reason: "they have fewer digits in the first tenth of a second, so the joined time jumps; use string.format with %06d",
+			Faults: evidence.Races, Assumption: "a joined time is not used as a number"},
+		{Support: declared.Listed, Names: tiedSort,
+			Reason: "a few equal items keep their order here, but not there; compare a second, unique field",
+			Faults: []string{"contention"}, Assumption: "the order of equal items decides nothing"},
 		declared.FenceExpiry,
 		{Support: declared.Listed, Names: redistap.TextOrder, Reason: "they are compared as strings, so 10 is less than 9; use tonumber",
 			Faults: evidence.Races, Assumption: declared.SameLength},

@@ -17,11 +17,16 @@ import (
 
 func TestWhatNeedsMoreItemsOrFasterClientsIsListed(t *testing.T) {
 	const (
-		lock, post = "SET lock me NX PX 9000|", "ZADD z 1767225607100 a|"
-		read, drop = "RPUSH in a b|EVAL local\ta=redis.call('lrange','in',0,-1);", "redis.call('del','in');"
-		push       = "redis.call('rpush','out',unpack(a));"
-		advance    = "if(ARGV[1]>redis.call('get','last'))then\tredis.call('set','last',ARGV[1])end"
-		last, next = "SET last 1767225607100-0|", " 0 1767225607100-1"
+		lock, post  = "SET lock me NX PX 9000|", "ZADD z 1767225607100 a|"
+		read, drop  = "RPUSH in a b|EVAL local\ta=redis.call('lrange','in',0,-1);", "redis.call('del','in');"
+		push        = "redis.call('rpush','out',unpack(a));"
+		trim        = "redis.call('ltrim','in',100,-1);"
+		advance     = "if(ARGV[1]>redis.call('get','last'))then\tredis.call('set','last',ARGV[1])end"
+		last, next  = "SET last 1767225607100-0|", " 0 1767225607100-1"
+		page, group = "RPUSH q a|LRANGE q 0 99|", "XGROUP CREATE s g 0 MKSTREAM|XREADGROUP GROUP g w STREAMS s >|"
+		clock       = "SET k v|EVAL local\tt=redis.call('TIME');"
+		expire      = clock + "redis.call('pexpireat','k',t[1]*1000+9000+"
+		sort        = "EVAL table.sort({{p=1},{p=2}},function(a,b)return\ta.p<b.p"
 	)
 	cached := fmt.Sprintf("SCRIPT LOAD %s|EVALSHA %x", advance, sha1.Sum([]byte(advance)))
 	servers, options := trial.Spec{System: model.SetNX{}}, process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
@@ -29,12 +34,26 @@ func TestWhatNeedsMoreItemsOrFasterClientsIsListed(t *testing.T) {
 		{"pattern", "KEYS cart:1*", "KEYS cart:1:*"},
 		{"pattern", lock + "KEYS cart:ann*", lock + "KEYS cart*"},
 		{"unpacks", read + drop + push + " 0", read + push + drop + " 0"},
-		{"unpacks", read + drop + push + " 0", strings.Replace(read, "-1", "99", 1) + drop + push + " 0"},
+		{"unpacks", read + drop + push + " 0", strings.Replace(read, "-1", "99", 1) + trim + push + " 0"},
 		{"stream IDs", last + cached + next, last + "EVAL " + strings.Replace(advance, ">", "~=", 1) + next},
 		{"name of a key", "HSET h 1767225607100 a|HSET h 1767225607200 b", "HSET h a 1767225607100|HSET h a 1767225607200"},
 		{"name of a key", "SET e:1767225607100 a|SET e:1767225607200 b", "SET e:1767225607100:x a|SET e:1767225607200:y b"},
 		{"tie", post + lock + "ZREVRANGE z 0 0", post + "ZREVRANGE z 0 0"},
 		{"tie", post + lock + "ZRANGE z -1 -1", "ZADD z 7 a|" + lock + "ZRANGE z -1 -1"},
+		{"beyond a range", page + "DEL q", page + "LTRIM q 1 -1"},
+		{"beyond a range", page + "UNLINK q", page + "LRANGE q 0 -1|DEL q"},
+		{"beyond a range", "ZADD z 1 a|ZRANGE z 0 9|DEL z", "ZADD z 1 a|ZRANGE z 0 9 BYSCORE|DEL z"},
+		{"backlog", group + "XADD s MAXLEN 100 * n 1", group + "XADD s * MAXLEN 100"},
+		{"backlog", group + "XTRIM s MAXLEN 100", "XADD s MAXLEN 100 * n 1|XREAD STREAMS s 0"},
+		{"backlog", "LPUSH q a|LTRIM q 0 99|RPOP q", "LPUSH q a|LTRIM q 0 99|LRANGE q 0 -1"},
+		{"backlog", "RPUSH q a b|LTRIM q -100 -1|LPOP q", "RPUSH q a b|LTRIM q 1 -1|LPOP q"},
+		{"fraction", expire + "t[2]/1000) 0", expire + "math.floor(t[2]/1000)) 0"},
+		{"fraction", expire + "tonumber(t[2])/1e3) 0", clock + "redis.call('set','k',t[2]/1000,'px',ARGV[1]) 0 9000"},
+		{"unpadded", clock + "return(t[1]..'.'..t[2]) 0", clock + "return(t[1]..string.format('%06d',t[2])) 0"},
+		{"unpadded", clock + "return(t[1]..t[2]) 0", clock + "return(t[1]..':'..t[2]) 0"},
+		{"table.sort", sort + "\tend) 0", sort + "\tor(a.p==b.p)and(a.id<b.id)end) 0"},
+		{"name of a key", "SET 2026-01-01T00:00:07.100Z a|SET 2026-01-01T00:00:07.200Z b",
+			"SET 2026-01-01T00:00:07.100000Z a|SET 2026-01-01T00:00:07.200000Z b"},
 	} {
 		t.Run(c.want, func(t *testing.T) {
 			for commands, want := range map[string]string{c.commands: c.want, c.control: ""} {

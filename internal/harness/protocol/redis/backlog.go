@@ -1,0 +1,73 @@
+package redis
+
+import (
+	"slices"
+	"strconv"
+
+	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/simulator/redistap"
+	"locksim/sim"
+)
+
+// This file finds the queues that lose items once they are longer than in a run.
+
+type backlogs struct {
+	// paged is the set of the keys of which a client's last request has read only the first items.
+	paged map[clientKey]bool
+	// A key that is capped but never consumed is a log, which is meant to forget.
+	capped, consumed map[string]bool
+}
+
+var consumingCommands = []string{"XREADGROUP", "LPOP", "RPOP", "BLPOP", "BRPOP", "LMOVE", "BLMOVE", "RPOPLPUSH", "BRPOPLPUSH"}
+
+func (c *conn) checkBacklog(r *evidence.Request, accesses []redistap.Access) {
+	seen, use := sim.PerRun[backlogs](c.client.Process().World()), declared.Use{Client: c.client, Request: r}
+	if seen.paged == nil {
+		*seen = backlogs{paged: map[clientKey]bool{}, capped: map[string]bool{}, consumed: map[string]bool{}}
+	}
+	for _, a := range accesses {
+		id := clientKey{r.Client, a.Key}
+		behaviours.CheckIf(seen.paged[id] && (a.Name == "DEL" || a.Name == "UNLINK"), use, unreadItems)
+		delete(seen.paged, id)
+		switch {
+		case !a.Before.Exists && !a.After.Exists:
+		case readsFirstPage(a):
+			seen.paged[id] = true
+		case capsLength(a):
+			seen.capped[a.Key] = true
+		case slices.Contains(consumingCommands, a.Name) && !isDestination(a):
+			seen.consumed[a.Key] = true
+		}
+		behaviours.CheckIf(seen.capped[a.Key] && seen.consumed[a.Key], use, cappedQueue)
+	}
+}
+
+func isDestination(a redistap.Access) bool { return len(a.After.Items) > len(a.Before.Items) }
+
+func readsFirstPage(a redistap.Access) bool {
+	if a.Name == "XRANGE" {
+		return slices.Contains(namedOptions(a.Name, a.Args), "XRANGE COUNT")
+	}
+	if readsByScore(a) {
+		return !hasNoLimit(a)
+	}
+	return slices.Contains([]string{"LRANGE", "ZRANGE", "ZREVRANGE"}, a.Name) && hasFixedLength(a)
+}
+
+func capsLength(a redistap.Access) bool {
+	if a.Name == "XADD" || a.Name == "XTRIM" {
+		return slices.Contains(namedOptions(a.Name, a.Args), a.Name+" MAXLEN")
+	}
+	return a.Name == "LTRIM" && hasFixedLength(a)
+}
+
+// hasFixedLength reports whether a range of ranks has several items at one end. A single item is a probe or a wake-up signal.
+func hasFixedLength(a redistap.Access) bool {
+	if len(a.Args) < 4 {
+		return false
+	}
+	first, errFirst := strconv.Atoi(a.Args[2])
+	last, errLast := strconv.Atoi(a.Args[3])
+	return errFirst == nil && errLast == nil && first < last && (first == 0 || last == -1)
+}
