@@ -30,9 +30,18 @@ func (c *conn) mayBeDelayed() bool {
 
 func (c *conn) noteCreated(t transaction) {
 	exists := func(key string) bool { return t.keys[key].exists() }
+	isIndex := func(number int64) bool {
+		for _, e := range t.keys { // The order cannot show.
+			if e.ModifyIndex == uint64(number) || e.CreateIndex == uint64(number) {
+				return true
+			}
+		}
+		return false
+	}
 	for _, made := range t.changes {
 		if !made.before.exists() && made.after.exists() {
-			behaviours.CheckIf(c.NoteCreated(made.after.Key, exists), c.everywhere(), numberedKeys)
+			isSeries := c.NoteCreated(made.after.Key, exists) || c.NoteIndexed(made.after.Key, isIndex)
+			behaviours.CheckIf(isSeries, c.everywhere(), numberedKeys)
 			c.CheckNewKey(service, made.after.Key)
 		}
 	}

@@ -1,8 +1,11 @@
 package consul_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/tidwall/gjson"
 
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
@@ -28,6 +31,20 @@ func TestTransactionOverAWholeListingIsListed(t *testing.T) {
 			c.call("PUT /v1/kv/q/b")
 			c.call("GET /v1/kv/q/" + test.read)
 			c.call(`PUT /v1/txn [{"KV":{"Verb":"delete","Key":"q/a"}},{"KV":{"Verb":"delete","Key":"` + test.second + `"}}]`)
+		}))
+	}
+}
+
+func TestKeysNamedByAnIndexAreListed(t *testing.T) {
+	for format, want := range map[string]string{"%d": "different lengths", "%020d": ""} {
+		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			for _, value := range []string{"a", "b"} {
+				c.call("PUT /v1/kv/head " + value)
+				index := gjson.Get(c.call("GET /v1/kv/head"), "0.ModifyIndex").Int()
+				c.call("PUT /v1/kv/log/" + fmt.Sprintf(format, index))
+			}
+			c.call("GET /v1/kv/log/?keys")
 		}))
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
+	"locksim/sim"
 )
 
 // This file finds the keys whose order as text is that of their numbers only while there are as few as in a run.
@@ -30,6 +32,20 @@ func (c *Conn) NoteCreated(key string, exists func(key string) bool) bool {
 	}
 	number, _ := strconv.Atoi(parts[2]) // It has only a few digits.
 	return c.noteSeries(parts, series{continued: exists(parts[1] + strconv.Itoa(number-1) + parts[3])})
+}
+
+// indexedNames holds the first number of each series that was an index of the store.
+type indexedNames struct{ declared.Scopes }
+
+// NoteIndexed is like NoteCreated for a key that may be named by a revision or an index. One such key may be a coincidence.
+func (c *Conn) NoteIndexed(key string, isIndex func(number int64) bool) bool {
+	parts := numberedKey.FindStringSubmatch(key)
+	if parts == nil || strings.HasSuffix(parts[1]+parts[2], c.Client.Process().Name()) {
+		return false
+	}
+	number, _ := strconv.ParseInt(parts[2], 10, 64) // It has only a few digits.
+	names := sim.PerRun[indexedNames](c.Client.Process().World())
+	return c.noteSeries(parts, series{continued: isIndex(number) && names.Differs(parts[1]+"#"+parts[3], parts[2])})
 }
 
 func (c *Conn) noteSeries(parts []string, seen series) bool {
