@@ -55,3 +55,42 @@ func (s *stream) noteRange(r *evidence.Request, found result) {
 		c.NoteListing(found.key, keys)
 	}
 }
+
+// checkTies reports a sorted range that has to choose between equal keys, even if its limit leaves one of them out.
+func (s *stream) checkTies(r *evidence.Request, keys keySet, o outcome) {
+	for _, found := range o.results {
+		if found.sortBy == byKey || s.conn.Client.Role() != protocol.Subject {
+			continue
+		}
+		all := keys.within(found.span)
+		for _, kv := range found.kvs {
+			ties := func(other keyValue) bool {
+				return other.key != kv.key && found.sortBy.compare(keys[kv.key], other) == 0
+			}
+			behaviours.CheckIf(slices.ContainsFunc(all, ties), s.useBy(r), tiedKeys)
+		}
+	}
+}
+
+// checkPages reports a range that fits into one page, so that no run shows whether a second has the same revision.
+// That matters only if its keys change together, and no lock keeps their writer out.
+func (s *stream) checkPages(r *evidence.Request, o outcome) {
+	c := s.conn
+	if c.Client.Role() != protocol.Subject {
+		return
+	}
+	if r.Hold == nil && len(o.changes) > 1 {
+		c.cluster.jointUpdates = append(c.cluster.jointUpdates, o.changes)
+	}
+	for _, found := range o.results {
+		isOnlyPage := found.limit > 1 && !found.more && found.operation.revision <= 0
+		behaviours.CheckIf(isOnlyPage && slices.ContainsFunc(c.cluster.jointUpdates, found.canBeTornBy), s.useBy(r), tornPages)
+	}
+}
+
+// canBeTornBy leaves out a batch that only adds keys or only deletes them, as in a queue.
+func (s span) canBeTornBy(changes []change) bool {
+	within := slices.DeleteFunc(slices.Clone(changes), func(made change) bool { return !s.contains(made.after.key) })
+	return len(within) > 1 && slices.ContainsFunc(within, func(made change) bool { return made.before.exists() }) &&
+		slices.ContainsFunc(within, func(made change) bool { return made.after.exists() })
+}

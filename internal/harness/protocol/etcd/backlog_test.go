@@ -51,3 +51,55 @@ func TestLockThatDependsOnTheTimeOfDayIsListed(t *testing.T) {
 		requireListedAfter(t, want, acquire("lock-2026-01-01", 30), thenGet(key(data)), thenPut(pair(data, "1")))
 	}
 }
+
+func TestOrderThatNeedsFewKeysIsListed(t *testing.T) {
+	a, b, all := thenPut(pair("q/a", "x")), thenPut(pair("q/b", "y")), pair("q/", "q0")
+	requireListedAfter(t, "tie", a+b, thenGet(all+sorted(1, 2)))
+	requireListedAfter(t, "tie", a+b, thenGet(all+sorted(1, 2)+pb.Int(3, 1)))
+	requireListedAfter(t, "", a, b, thenGet(all+sorted(1, 2)))
+	requireListedAfter(t, "different lengths", a, thenPut(key("q/2")), b, thenPut(key("q/4")), thenGet(all))
+	requireListedAfter(t, "", a, thenPut(key("q/2")), b, thenPut(key("q/40")), thenGet(all))
+}
+
+func TestTransactionBetweenPagesIsListed(t *testing.T) {
+	a, b, all := thenPut(pair("q/a", "x")), thenPut(pair("q/b", "y")), pair("q/", "q0")
+	page := thenGet(all + pb.Int(3, 100))
+	requireListedAfter(t, "two pages", a, b, a+b, page)
+	requireListedAfter(t, "", a, b, a+b, thenGet(all))
+	requireListedAfter(t, "", a+b, a, b, page)
+}
+
+func TestKeyNamedByAPartOfALeaseIDIsListed(t *testing.T) {
+	for modulus, want := range map[int64]string{1024: "part of", 1000: "part of", 1 << 62: ""} {
+		spec := trial.Spec{System: etcd.Etcd{}, Horizon: time.Minute}
+		wiretest.RequireListed(t, want, wiretest.SimulatePair(t, spec, func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			id := c.call("Lease/LeaseGrant", pb.Int(1, 10)).message.Int(2)
+			c.call("KV/Put", key(fmt.Sprint("slot/", id%modulus)))
+		}))
+	}
+}
+
+func TestPutThatDetachesALockFromItsLeaseIsNamed(t *testing.T) {
+	rewrite := func(name string, keepsLease bool) *evidence.Log {
+		spec, o := trial.Spec{System: etcd.Etcd{}, Horizon: time.Minute}, process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
+		return wiretest.SimulateWith(t, spec, "", o, func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			id := c.call("Lease/LeaseGrant", pb.Int(1, 10)).message.Int(2)
+			own := name
+			if name == "lock/" {
+				own += fmt.Sprintf("%x", id)
+			}
+			c.call("KV/Txn", ifMissing(own)+thenPut(key(own)+leased(id)))
+			if !keepsLease {
+				id = 0
+			}
+			c.call("KV/Put", pair(own, "working")+leased(id))
+		})
+	}
+	wiretest.RequireUntested(t, "without its lease", rewrite("lock/", false))
+	wiretest.RequireListed(t, "without its lease", rewrite("lock", false))
+	wiretest.RequireUntested(t, "", rewrite("lock", false))
+	wiretest.RequireListed(t, "", rewrite("lock/", true))
+	wiretest.RequireListed(t, "", rewrite("data", false))
+}

@@ -27,12 +27,18 @@ const (
 	invalidWatch     = "an etcd watch of an empty range or from a negative revision"
 	growingBatch     = "a longer etcd transaction with an operation for each key of a range"
 	unreadKeys       = "etcd keys beyond the limit of a range that is then deleted"
+	tiedKeys         = "a tie in the order of an etcd range"
+	tornPages        = "a transaction between two pages of an etcd range"
+	shortenedID      = "a part of an etcd lease ID as a unique name"
+	detachedMutex    = "a put to the key of an etcd Mutex or Election without its lease"
+	detachedLock     = "a put to an etcd lock without its lease"
 	headerAsRevision = "the revision in the header of an etcd read as that of a key"
 )
 
 const (
-	membersLag = "a real member can answer without the latest writes, even without any fault"
-	eventsLag  = "a real event can arrive after the replies to later requests"
+	membersLag   = "a real member can answer without the latest writes, even without any fault"
+	neverExpires = "the key then outlives the lease, and a dead holder blocks all others for ever; pass WithLease in each put"
+	eventsLag    = "a real event can arrive after the replies to later requests"
 )
 
 // Declared implements [protocol.Protocol].
@@ -128,6 +134,18 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: headerAsRevision,
 			Reason: "any write in the cluster raises it, and the comparison then fails; use the key's ModRevision or CreateRevision",
 			Faults: []string{"contention"}, Assumption: "a comparison may fail although its key is unchanged"},
+		{Support: declared.Listed, Names: tiedKeys,
+			Reason: "equal keys, such as those of one transaction by revision, come by name here, and in any order in a longer real range",
+			Faults: []string{"contention"}, Assumption: "the order of equal items decides nothing"},
+		{Support: declared.Listed, Names: tornPages,
+			Reason: "all keys fit into one here, but with more a reader can see half of it; read later pages at the revision of the first",
+			Faults: []string{"contention"}, Assumption: "all pages are read at one revision"},
+		{Support: declared.Listed, Names: shortenedID,
+			Reason: "two real leases can have the same remainder; use the whole ID, or claim the name in a transaction",
+			Faults: evidence.Races, Assumption: "no two lease IDs give the same name"},
+		{Support: declared.Untested, Names: detachedMutex, Reason: neverExpires},
+		{Support: declared.Listed, Names: detachedLock, Reason: neverExpires,
+			Faults: evidence.Interruptions, Assumption: "a key without its lease is meant to stay"},
 		declared.FenceExpiry,
 		{Support: declared.Untested, Names: unorderedLimit, Reason: "a real server may apply the limit before it sorts"},
 		{Support: declared.Untested, Names: unknownEnum, Reason: declared.Undeclared},

@@ -183,6 +183,7 @@ func (s *stream) checkOutcome(r *evidence.Request, t transaction, o outcome) {
 	for _, made := range o.changes {
 		write := raftconn.Write{Key: made.after.key, Before: made.before.value, After: made.after.value}
 		behaviours.CheckIf(c.KeepsGrowing(write), s.useBy(r), growingValue)
+		s.checkDetached(r, made)
 		if made.before.exists() {
 			c.CheckWrite(r, write)
 		}
@@ -249,9 +250,10 @@ func (s *stream) checkOrder(r *evidence.Request, found result) {
 func (c *conn) checkSeries(keys keySet, o outcome) {
 	use := declared.Use{Client: c.Client, Service: service}
 	exists := func(key string) bool { return keys[key].exists() }
+	isRevision := func(number int64) bool { return c.cluster.answered[answer{c.Client.Process().Name(), number}] }
 	for _, made := range o.changes {
 		if key := made.after.key; !made.before.exists() && c.cluster.nameOf(key) == key {
-			behaviours.CheckIf(c.NoteCreated(key, exists), use, numberedKeys)
+			behaviours.CheckIf(c.NoteCreated(key, exists) || c.NoteIndexed(key, isRevision), use, numberedKeys)
 			c.CheckNewKey(service, key)
 		}
 	}

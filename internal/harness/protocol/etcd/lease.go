@@ -2,6 +2,8 @@ package etcd
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"locksim/internal/harness/evidence"
@@ -97,4 +99,37 @@ func (s *stream) keepAlive(id int64) {
 			s.send(r, m.leaseResponse(id, seconds))
 		})
 	})
+}
+
+// slotCounts holds the usual sizes of a space of worker IDs. With a smaller one, any number in a key might match.
+var slotCounts = []int64{256, 1000, 1024, 4096, 10_000, 65_536}
+
+// checkSlots reports keys that only the remainder of their writer's lease ID tells apart. One such key may be a coincidence.
+func (s *stream) checkSlots(r *evidence.Request, t transaction, o outcome) {
+	c := s.conn
+	for _, made := range o.changes {
+		key := made.after.key
+		if made.before.exists() || t.guards(key) || r.Hold != nil || c.Client.Role() != protocol.Subject {
+			continue
+		}
+		numbers := strings.FieldsFunc(key, func(letter rune) bool { return strings.ContainsRune("/:-_.", letter) })
+		for id, l := range c.cluster.leases { // The order cannot show.
+			namesKey := func(count int64) bool { return slices.Contains(numbers, fmt.Sprint(id%count)) }
+			isSlot := l.grant.Client == r.Client && slices.ContainsFunc(slotCounts, namesKey)
+			behaviours.CheckIf(isSlot && c.cluster.slots.Differs(evidence.Family(key), key), s.useBy(r), shortenedID)
+		}
+	}
+}
+
+// checkDetached reports a lock that loses its lease. A plain key may do so on purpose, to record that its work is done.
+func (s *stream) checkDetached(r *evidence.Request, made change) {
+	kv := made.after
+	switch {
+	case made.before.lease == 0 || kv.lease != 0 || !kv.exists():
+	case !s.conn.Client.IsLock(s.conn.cluster.nameOf(kv.key)):
+	case s.conn.cluster.nameOf(kv.key) != kv.key:
+		behaviours.Check(s.useBy(r), detachedMutex)
+	case kv.value != "": // An empty one may be a release.
+		behaviours.Check(s.useBy(r), detachedLock)
+	}
 }

@@ -3,6 +3,7 @@ package etcd
 import (
 	"time"
 
+	"locksim/internal/harness/protocol/declared"
 	"locksim/models/raft"
 )
 
@@ -26,6 +27,10 @@ type cluster struct {
 	ranges []access
 	// pages holds the ranges with a limit that clients have read, each once.
 	pages []page
+	// jointUpdates holds the changes of each transaction that has changed several keys without a lock.
+	jointUpdates [][]change
+	// slots holds the first key of each family that is named by a part of a lease ID.
+	slots declared.Scopes
 	// answered is the set of the revisions in the headers of each client's transactions.
 	answered map[answer]bool
 	ledger

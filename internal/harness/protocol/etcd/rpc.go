@@ -155,6 +155,9 @@ func (s *stream) transact(t transaction, invalid *status, encode func(outcome) p
 			s.conn.checkSeries(m.keys, o)
 			s.conn.checkPrefixes(r, o)
 			s.checkBacklog(r, t, o)
+			s.checkTies(r, m.keys, o)
+			s.checkPages(r, o)
+			s.checkSlots(r, t, o)
 			s.checkRevisions(r, t, &m.store)
 			s.conn.CheckDatedLock(r)
 		}
