@@ -42,6 +42,8 @@ type lessor struct {
 	doubtful bool
 	due      time.Duration // when it looks next
 	alarm    sim.Alarm
+	// resting means that the leader has no alarm until the next grant, which takes mayIdle.
+	mayIdle, resting bool
 }
 
 // still is for how long a leader may have stood still without doubting that it leads:
@@ -67,6 +69,9 @@ func (x *lessor) grant(n *raft.Node, id, seconds int64) *lease {
 	l := &lease{id: id, ttl: max(time.Duration(seconds)*time.Second, LeastTTL(x.config))}
 	x.begin(n, l, l.ttl)
 	x.leases = append(x.leases, l)
+	if x.resting {
+		x.wait(n)
+	}
 	return l
 }
 
@@ -121,6 +126,7 @@ func (x *lessor) Lead(n *raft.Node) {
 // is a method of raft.Leader.
 func (x *lessor) Follow(*raft.Node) {
 	x.alarm.Cancel()
+	x.resting = false
 	for _, l := range x.leases {
 		l.waiting = nil
 	}
@@ -129,6 +135,10 @@ func (x *lessor) Follow(*raft.Node) {
 // wait sets the alarm for the next look: at multiples of checkEvery of the node's
 // monotonic clock.
 func (x *lessor) wait(n *raft.Node) {
+	x.resting = x.Idle()
+	if x.resting {
+		return
+	}
 	x.due = n.Server().Now(clock.Monotonic).Truncate(checkEvery) + checkEvery
 	x.alarm = n.Server().Machine().SetAlarm(clock.Monotonic, x.due, func() { x.check(n) })
 }

@@ -31,3 +31,9 @@ func (x *replica) RenewLease(n *raft.Node, id int64, reply func(seconds int64)) 
 
 // OnExpiry sets the function that is called when the node applies the expiry of a lease.
 func (x *replica) OnExpiry(expired func(id int64, e raft.Entry)) { x.expired = expired }
+
+// AllowIdling lets the node do without timers while it has no lease.
+func (x *lessor) AllowIdling() { x.mayIdle = true }
+
+// Idle reports whether it may now.
+func (x *lessor) Idle() bool { return x.mayIdle && len(x.leases) == 0 }

@@ -42,7 +42,16 @@ type replied struct {
 }
 
 // replica is the objects, on one server.
-type replica struct{ leases keyed.List[lease] }
+type replica struct {
+	leases  keyed.List[lease]
+	mayIdle bool
+}
+
+// AllowIdling lets the server do without heartbeats while it is unused.
+func (x *replica) AllowIdling() { x.mayIdle = true }
+
+// Idle reports whether it may. No Lease needs a timer, since only clients expire them.
+func (x *replica) Idle() bool { return x.mayIdle }
 
 // Service tells the wire protocol that it can use this node.
 func (*replica) Service() string { return "kubernetes" }

@@ -155,6 +155,10 @@ func (w *tester) kill(at point) {
 	}
 	r := w.Try(w.WithRivals(c, at.lock, free+2*runner.Hop))
 	r.Contended = r.RivalActive(at.client, at.moment.At, r.End)
+	if r.Unfinished && r.End < free && at.expiry() == history.Forever && len(r.Case.Faults) == 1 {
+		w.report.AddGap(runner.Gap{What: "whether a dead holder's lock ever ends", Blocking: true,
+			Reason: "it has no TTL, and the run did not get as far as a rival who comes a day later"})
+	}
 	comesTooSoon := w.Consensus && free == at.moment.At // The session may have a place in a queue, which is no claim yet.
 	if next := r.FirstHold(func(h *evidence.Hold) bool { return h.From.At > at.moment.At }); next != nil {
 		blocked := min(free-at.moment.At, w.Lease)

@@ -9,6 +9,7 @@ import (
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/judge"
 	"locksim/internal/harness/rules"
+	"locksim/internal/harness/runner"
 )
 
 // "Not affected by" and "safe" are claims about production. A run without harm supports them only as far as what the
@@ -154,4 +155,10 @@ func (r *Result) sideEffect(verb string, matches func(Fault) bool) []string {
 		return nil
 	}
 	return []string{"A copy can still " + verb + " after: " + strings.Join(phrases, ", ") + "."}
+}
+
+// hasUnfinishedKill reports whether a row is that of kills, and lacks a run. A rival who waits for ever uses up its events.
+func hasUnfinishedKill(row findings.Row) bool {
+	isUnfinished := func(u experiment.Untested) bool { return u.Reason == runner.Reasons[experiment.Unfinished] }
+	return row.Fault == experiment.Kill.Test.ID && slices.ContainsFunc(row.Untested, isUnfinished)
 }

@@ -4,9 +4,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/rules"
@@ -66,4 +68,14 @@ func TestResultWithAnErrorDoesNotCallTheDataSafe(t *testing.T) {
 func TestCutQueryKeepsABriefReply(t *testing.T) {
 	require.Equal(t, "SELECT count(*) FR… -> 4", withReply("SELECT count(*) FROM students -> 4", 24))
 	require.Equal(t, "SELECT * FROM students -> 1, ann, 7", withReply("SELECT * FROM students -> 1, ann, 7", 24))
+}
+
+func TestBoundOnADeadHolderLeavesOutUnfinishedRuns(t *testing.T) {
+	for flaw, want := range map[experiment.Flaw]string{
+		experiment.NoContender: "at most 10 s.", experiment.Unfinished: "at most 10 s, in the runs that have finished.",
+	} {
+		row := findings.Row{Fault: "kill", Title: "kill"}
+		row.Count(runner.Reasons[flaw], 1)
+		require.Contains(t, New(&findings.Report{Recovery: 10 * time.Second, Rows: []findings.Row{row}}, Options{}).recovery, want)
+	}
 }

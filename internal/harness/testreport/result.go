@@ -187,6 +187,8 @@ func New(report *findings.Report, o Options) *Result {
 		r.recovery = "A dead holder blocks the next client for at most " + rules.Duration(report.Recovery) + "."
 		if r.count(func(f *Finding) bool { return f.fails() && f.Verdict != judge.Damage }) > 0 {
 			r.recovery = strings.TrimSuffix(r.recovery, ".") + ", unless a bug extends that."
+		} else if slices.ContainsFunc(report.Rows, hasUnfinishedKill) {
+			r.recovery = strings.TrimSuffix(r.recovery, ".") + ", in the runs that have finished."
 		}
 	}
 	if o.RequireDataSafe {

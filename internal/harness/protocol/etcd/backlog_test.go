@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol"
@@ -83,6 +85,7 @@ func TestKeyNamedByAPartOfALeaseIDIsListed(t *testing.T) {
 func TestPutThatDetachesALockFromItsLeaseIsNamed(t *testing.T) {
 	rewrite := func(name string, keepsLease bool) *evidence.Log {
 		spec, o := trial.Spec{System: etcd.Etcd{}, Horizon: time.Minute}, process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
+		o.Protocol = []string{"etcd-kept-places"}
 		return wiretest.SimulateWith(t, spec, "", o, func(p *guesttest.Process) {
 			c := dial(t, p, "n1")
 			id := c.call("Lease/LeaseGrant", pb.Int(1, 10)).message.Int(2)
@@ -97,7 +100,11 @@ func TestPutThatDetachesALockFromItsLeaseIsNamed(t *testing.T) {
 			c.call("KV/Put", pair(own, "working")+leased(id))
 		})
 	}
-	wiretest.RequireUntested(t, "without its lease", rewrite("lock/", false))
+	for keepsLease, ttl := range map[bool]time.Duration{false: 0, true: 10 * time.Second} {
+		claim := rewrite("lock/", keepsLease).Holds[0].Claims[0]
+		require.Equal(t, ttl, claim.TTL)
+		require.False(t, claim.Surrendered())
+	}
 	wiretest.RequireListed(t, "without its lease", rewrite("lock", false))
 	wiretest.RequireUntested(t, "", rewrite("lock", false))
 	wiretest.RequireListed(t, "", rewrite("lock/", true))

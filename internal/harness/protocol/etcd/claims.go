@@ -10,6 +10,9 @@ import (
 	"locksim/internal/harness/evidence"
 )
 
+// keptPlaces is the protocol option for [transaction.keepsPlaces].
+const keptPlaces = "etcd-kept-places"
+
 // ledger turns committed changes into claims.
 //
 // Mutex and Election queue up with keys PREFIX/LEASE. The lock is called PREFIX,
@@ -188,6 +191,9 @@ func (l *ledger) recordChanges(m *member, r *evidence.Request, t transaction, ch
 		case old == nil:
 		case !kv.exists():
 			old.end(m, r, history.FreedDeleted, now)
+		case old.put.Client == r.Client && old.lease != kv.lease && old.queued() && t.keepsPlaces:
+			l.attach(r, old, kv.lease, now)
+			continue
 		case old.put.Client != r.Client || old.lease != kv.lease:
 			old.end(m, r, history.FreedOverwritten, now)
 		default:
@@ -197,6 +203,19 @@ func (l *ledger) recordChanges(m *member, r *evidence.Request, t transaction, ch
 			l.entries = append(l.entries, &entry{keyValue: kv, lock: name, put: r, conditional: conditional})
 		}
 	}
+}
+
+// attach gives a key of a queue another lease, or none for 0. It keeps its place, which goes by its creation.
+func (l *ledger) attach(r *evidence.Request, e *entry, id int64, now evidence.Moment) {
+	e.lease = id
+	if e.claim == nil {
+		return
+	}
+	var ttl time.Duration
+	if attached := l.leases[id]; attached != nil {
+		ttl = attached.ttl
+	}
+	e.claim.RenewBy(r, now, ttl)
 }
 
 func (l *ledger) recordExpiry(m *member, changes []change, now evidence.Moment) {

@@ -30,15 +30,13 @@ const (
 	tiedKeys         = "a tie in the order of an etcd range"
 	tornPages        = "a transaction between two pages of an etcd range"
 	shortenedID      = "a part of an etcd lease ID as a unique name"
-	detachedMutex    = "a put to the key of an etcd Mutex or Election without its lease"
 	detachedLock     = "a put to an etcd lock without its lease"
 	headerAsRevision = "the revision in the header of an etcd read as that of a key"
 )
 
 const (
-	membersLag   = "a real member can answer without the latest writes, even without any fault"
-	neverExpires = "the key then outlives the lease, and a dead holder blocks all others for ever; pass WithLease in each put"
-	eventsLag    = "a real event can arrive after the replies to later requests"
+	membersLag = "a real member can answer without the latest writes, even without any fault"
+	eventsLag  = "a real event can arrive after the replies to later requests"
 )
 
 // Declared implements [protocol.Protocol].
@@ -143,8 +141,8 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: shortenedID,
 			Reason: "two real leases can have the same remainder; use the whole ID, or claim the name in a transaction",
 			Faults: evidence.Races, Assumption: "no two lease IDs give the same name"},
-		{Support: declared.Untested, Names: detachedMutex, Reason: neverExpires},
-		{Support: declared.Listed, Names: detachedLock, Reason: neverExpires,
+		{Support: declared.Listed, Names: detachedLock,
+			Reason: "the key then outlives the lease, and a dead holder blocks all others for ever; pass WithLease in each put",
 			Faults: evidence.Interruptions, Assumption: "a key without its lease is meant to stay"},
 		declared.FenceExpiry,
 		{Support: declared.Untested, Names: unorderedLimit, Reason: "a real server may apply the limit before it sorts"},

@@ -10,6 +10,7 @@ import (
 
 	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/pb"
@@ -17,7 +18,9 @@ import (
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/thorough"
+	"locksim/internal/testing/wiretest"
 	"locksim/models/etcd"
+	"locksim/trial"
 )
 
 // exitOnError ends the program, and not the test, when a fault breaks a connection.
@@ -50,4 +53,39 @@ func TestDelayedWriteOutlastsALeaseThatAnotherMemberRenews(t *testing.T) {
 	faults := testreport.New(report, testreport.Options{Replay: func(id string) string { return id }}).Faults
 	i := slices.IndexFunc(faults, func(f testreport.Fault) bool { return f.ID == "late-request" })
 	require.EqualValues(t, experiment.Overwritten, faults[i].Data)
+}
+
+func TestLockWithoutALeaseNeverExpires(t *testing.T) {
+	thorough.Only(t)
+	for _, hasLease := range []bool{false, true} {
+		program := guesttest.Program(func(p *guesttest.Process) {
+			c, lease := dial(exitOnError{p}, p, "n1"), int64(0)
+			if hasLease {
+				lease = c.call("Lease/LeaseGrant", pb.Int(1, 10)).message.Int(2)
+			}
+			if c.call("KV/Txn", ifMissing("lock")+thenPut(pair("lock", p.Name())+leased(lease))).message.Int(2) != 0 {
+				c.call("KV/Put", pair("a", "1"))
+				c.call("KV/DeleteRange", key("lock"))
+			}
+		})
+		target := runner.Target{Program: process.Program{Path: "job", Runtime: program}, System: etcd.Etcd{}}
+		report, err := explore.Test(t.Context(), target, explore.Options{Profile: experiment.Everyday})
+		require.NoError(t, err)
+		require.Equal(t, !hasLease, slices.ContainsFunc(report.Findings, func(f findings.Finding) bool { return f.Rule == "never-expires" }))
+		require.Zero(t, report.Incomplete)
+	}
+}
+
+func TestLeaseExpiresAfterAnIdleDay(t *testing.T) {
+	spec, o := trial.Spec{System: etcd.Etcd{}, Horizon: 25 * time.Hour}, process.Options{Protocol: []string{"idle-cluster"}}
+	var granted []bool
+	wiretest.SimulateWith(t, spec, "", o, func(p *guesttest.Process) {
+		for _, wait := range []time.Duration{0, 24 * time.Hour, 9 * time.Second, 2 * time.Second} {
+			p.Sleep(wait)
+			c := dial(t, p, "n1")
+			lease := c.call("Lease/LeaseGrant", pb.Int(1, 10)).message.Int(2)
+			granted = append(granted, c.call("KV/Txn", ifMissing("lock")+thenPut(key("lock")+leased(lease))).message.Bool(2))
+		}
+	})
+	require.Equal(t, []bool{true, true, false, true}, granted)
 }

@@ -127,8 +127,7 @@ func (s *stream) checkDetached(r *evidence.Request, made change) {
 	switch {
 	case made.before.lease == 0 || kv.lease != 0 || !kv.exists():
 	case !s.conn.Client.IsLock(s.conn.cluster.nameOf(kv.key)):
-	case s.conn.cluster.nameOf(kv.key) != kv.key:
-		behaviours.Check(s.useBy(r), detachedMutex)
+	case s.conn.cluster.nameOf(kv.key) != kv.key: // The ledger follows the key of a Mutex or an Election.
 	case kv.value != "": // An empty one may be a release.
 		behaviours.Check(s.useBy(r), detachedLock)
 	}

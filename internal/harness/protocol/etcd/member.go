@@ -45,6 +45,7 @@ type member struct {
 }
 
 func (c *conn) member(n *raft.Node) *member {
+	c.AllowIdling(n)
 	if m := c.cluster.members[n.Replica()]; m != nil {
 		return m
 	}

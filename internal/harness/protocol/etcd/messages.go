@@ -116,6 +116,8 @@ type transaction struct {
 	gap int64
 	// busy means that it also skips one after its writes.
 	busy bool
+	// keepsPlaces means that a holder who changes the lease of its key in a queue is still the holder.
+	keepsPlaces bool
 }
 
 func decodeTransaction(m pb.Message) (t transaction, failure *status) {

@@ -132,6 +132,7 @@ func (s *stream) transact(t transaction, invalid *status, encode func(outcome) p
 		t.gap = revisionGap
 	}
 	t.busy = protocol.Refines(s.conn.Client, busyCluster)
+	t.keepsPlaces = protocol.Refines(s.conn.Client, keptPlaces)
 	s.operations = slices.Concat(t.then, t.otherwise)
 	how := replicatedWrite
 	if t.all(func(op operation) bool { return op.serializable }) {

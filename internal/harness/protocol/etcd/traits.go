@@ -12,6 +12,7 @@ var keyTraits = evidence.Traits{
 	Expiry:         evidence.ServerTTL,
 	Quorum:         evidence.Consensus,
 	DriftAllowance: protocol.StandardDriftAllowance,
+	Fixes:          map[string]string{"never-expires": keepLease},
 }
 
 // sessionTraits describes a lock under a concurrency.Session of etcd's client.
@@ -22,6 +23,7 @@ var sessionTraits = evidence.Traits{
 	LibraryRenews:  true,
 	NoticeDelay:    time.Second, // The client looks for expired leases once a second.
 	Fixes: map[string]string{
+		"never-expires":        keepLease,
 		"outlives-lease":       heedSession,
 		"ignores-lost-lock":    heedSession,
 		"renews-after-release": "close the session when Unlock or Resign fails.",
@@ -29,3 +31,5 @@ var sessionTraits = evidence.Traits{
 }
 
 const heedSession = "stop the work when Session.Done is closed, and guard each write with Mutex.IsOwner."
+
+const keepLease = "attach the key to a lease in each put (WithLease), or use concurrency.Mutex and leave its key alone."

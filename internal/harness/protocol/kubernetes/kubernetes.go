@@ -170,6 +170,7 @@ func (c *conn) serve(op operation, r *evidence.Request) {
 		}
 	}
 	apply := func(n *raft.Node, e raft.Entry) any {
+		c.AllowIdling(n)
 		leases := c.cluster.storeOf(n)
 		before := leases[op.key]
 		answer := leases.apply(op, e.Index*step)

@@ -2,6 +2,7 @@ package kubernetes_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -175,4 +176,29 @@ func TestLeaseKeepsTheIdentityThatTheServerAssigns(t *testing.T) {
 	}
 	require.Contains(t, binary, string(pb.Text(5, field(created, "metadata.uid").Str)))
 	require.Contains(t, binary, string(pb.Child(8, pb.Int(1, field(created, "metadata.creationTimestamp").Time().Unix()))))
+}
+
+func TestLeaseWithoutADurationNeverExpires(t *testing.T) {
+	for duration, isPermanent := range map[string]bool{"": true, `"leaseDurationSeconds":2,`: false} {
+		report, err := explore.Test(t.Context(), *targetOf(func(p *guesttest.Process) {
+			write := func(method, path, holder, basedOn string) string {
+				return send(p, method, path, strings.Replace(lease(holder, basedOn), `"leaseDurationSeconds":2,`, duration, 1))
+			}
+			send(p, "POST", leases, lease("", ""))
+			found := send(p, "GET", job, "")
+			if field(found, "spec.holderIdentity").Str != "" {
+				if isPermanent {
+					return
+				}
+				p.Sleep(3 * time.Second)
+			}
+			if own := write("PUT", job, p.Name(), found); field(own, "spec").Exists() {
+				p.Sleep(100 * time.Millisecond)
+				write("PUT", job, "", own)
+			}
+		}), explore.Options{Profile: "crashes"})
+		require.NoError(t, err)
+		isOrphan := func(f findings.Finding) bool { return f.Rule == "never-expires" }
+		require.Equal(t, isPermanent, slices.ContainsFunc(report.Findings, isOrphan), report.Findings)
+	}
 }

@@ -14,6 +14,7 @@ var electorTraits = evidence.Traits{
 	RetriesRefusal:  true,
 	OptionalRelease: true,
 	Fixes: map[string]string{
+		"never-expires": "set leaseDurationSeconds, and take over a Lease that has not been renewed for that long.",
 		"outlives-lease": "stop the work when the context of OnStartedLeading ends. Turn ReleaseOnCancel off: " +
 			"it delays that context during an outage, and does not wait for the work.",
 		"releases-foreign-lock": "give each candidate its own identity. Turn ReleaseOnCancel off: " +
