@@ -9,6 +9,7 @@ import (
 
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/postgres/wire"
 	"locksim/internal/harness/protocol/sqldb"
 	"locksim/sim"
@@ -60,6 +61,8 @@ type conn struct {
 	address, user, database string
 	// started means that the startup message has been sent.
 	started bool
+	// wantsTLS means that the client has asked for TLS before that, in vain.
+	wantsTLS bool
 	// partial is the beginning of an incomplete message.
 	partial []byte
 	// current is the call that is being written, and unsent its buffered messages.
@@ -105,6 +108,14 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 	return nil
 }
 
+// Close names the need of a client that hangs up because it gets no TLS.
+func (c *conn) Close() {
+	if c.wantsTLS && !c.started {
+		behaviours.Check(declared.Use{Client: c.client, Need: guest.Need{Remedy: "set sslmode to prefer or disable for the test"}}, requiredTLS)
+	}
+	c.Conn.Close()
+}
+
 // greet handles a message before the session. Every user and database name
 // leads to the one database.
 func (c *conn) greet(m wire.Message, from guest.Caller) error {
@@ -112,6 +123,7 @@ func (c *conn) greet(m wire.Message, from guest.Caller) error {
 	code := body.Int32()
 	switch code {
 	case wire.SSLRequest, wire.GSSENCRequest:
+		c.wantsTLS = code == wire.SSLRequest
 		c.Answer([]byte("N"))
 		return nil
 	case wire.CancelRequest:

@@ -13,6 +13,7 @@ import (
 
 // The behaviours that the code reports by name.
 const (
+	requiredTLS       = "required TLS in PostgreSQL"
 	setUpPrivileges   = "the privileges that a set-up grants or revokes"
 	computedSQL       = "dynamic SQL that a routine builds from variables"
 	computedNames     = "the names that a routine puts into dynamic SQL"
@@ -211,6 +212,7 @@ var behaviours = &declared.List{
 			Reason: "the server applies it, but it cannot be looked up in the list of settings"},
 		{Support: declared.Untested, Names: "ALTER SYSTEM SET *",
 			Reason: "the server does not reload its configuration; use ALTER DATABASE in the schema"},
+		{Support: declared.Refused, Names: requiredTLS, Reason: "the server declines it; only the JavaScript drivers are served all the same"},
 		{Support: declared.Untested, Names: "the foreign table *", Reason: "its rows are neither observed nor restored between runs"},
 		{Support: declared.Untested, Names: "ALTER ROLE SET *",
 			Reason: "a login gets only those settings of its role that any user may set; use ALTER DATABASE in the schema"},

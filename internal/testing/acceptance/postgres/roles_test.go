@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/explore"
+	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/postgres/wire"
 	"locksim/internal/simulator/database"
@@ -64,4 +65,18 @@ func TestUndeclaredInputIsListed(t *testing.T) {
 		"the PostgreSQL setting local_preload_libraries": true, "the PostgreSQL extension pg_surgery": true, "ALTER SYSTEM SET lock_timeout": true,
 		"the PostgreSQL setting synchronous_commit=off": false, "the PostgreSQL function txid_current": false,
 	}, wiretest.Omissions(log))
+}
+
+func TestClientThatInsistsOnTLSIsNamed(t *testing.T) {
+	const sslRequest = "\x00\x00\x00\x08\x04\xd2\x16\x2f"
+	const login = "\x00\x00\x00\x17\x00\x03\x00\x00user\x00postgres\x00\x00"
+	for next, misses := range map[string]int{"": 1, login: 0} {
+		log, _ := observe(t, targetOf(t, func(s *session) {
+			c := s.Dial("postgres:5432")
+			require.NoError(t, c.Write([]byte(sslRequest), guest.Caller{}))
+			require.NoError(t, c.Write([]byte(next), guest.Caller{}))
+			c.Close()
+		}), alone)
+		require.Len(t, log.Misses, misses)
+	}
 }
