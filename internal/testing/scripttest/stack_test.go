@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/stretchr/testify/require"
 
@@ -182,6 +183,27 @@ redis.set('lock:report', 'owner', 'NX').then(() => { // bug
 			require.Contains(t, run.output, "job.cts:10")
 		})
 	}
+}
+
+func TestLazyQueryHasItsLineUnderAnOldTarget(t *testing.T) {
+	t.Parallel()
+	const source = `import Redis from 'ioredis';
+
+const redis = new Redis();
+async function main() {
+  await require('lazy')(redis); // bug
+  redis.disconnect();
+}
+main();
+`
+	folder := projectWith(t, "typescript") + "/old"
+	require.NoError(t, os.CopyFS(folder, fstest.MapFS{
+		"job.cts":       {Data: []byte(source)},
+		"tsconfig.json": {Data: []byte(`{"compilerOptions": {"target": "es2016", "module": "commonjs"}}`)},
+		"node_modules/lazy/index.js": {
+			Data: []byte(`module.exports = db => ({ then: done => db.set('lock:report', 'owner', 'NX').then(done) });`)},
+	}))
+	requireAcquireAtBug(t, simulate(t, newest.loadCommand(t, folder, process.Options{}, "node", "job.cts"), 1), ".cts")
 }
 
 func TestBrokenTypeScriptProjectIsBadUsage(t *testing.T) {

@@ -110,9 +110,11 @@ function emit(tsc, config) {
 function compile(tsc, script) {
   const configFile = findAbove(path.dirname(script), 'tsconfig.json');
   const { compilerOptions, files = [] } = configFile ? readConfig(tsc, configFile) : { compilerOptions: WITHOUT_CONFIG };
+  // For these targets an await becomes a call of a helper, which hides the line that has awaited a lazy query.
+  const overrides = /^es(6|2015|2016)$/i.test(compilerOptions.target ?? '') ? { target: 'es2017' } : {};
   const config = {
     extends: configFile,
-    compilerOptions: configFile ? {} : WITHOUT_CONFIG,
+    compilerOptions: configFile ? overrides : WITHOUT_CONFIG,
     files: [script, ...files.map(file => path.resolve(path.dirname(configFile ?? ''), file))],
   };
   const manifest = findAbove(path.dirname(script), 'package.json');
