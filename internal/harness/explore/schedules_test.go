@@ -10,8 +10,10 @@ import (
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
+	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
 )
 
 // These correct programs meet schedules that only a random search makes.
@@ -124,4 +126,25 @@ func TestDataThatIsLostLaterIsNotBlamedOnARace(t *testing.T) {
 		addUnder(p, "lock", "+")
 	})
 	require.Empty(t, errorsIn(t, job, []time.Duration{0, runner.ContentionOffset, 2 * time.Second}, "at 1s  restart r1 kill"))
+}
+
+// The serial run has to wait for a later copy that is partitioned there too, or it lacks that one's work.
+func TestLaterCopyGetsTheTimeToOutliveItsFault(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, "cuts", func(p proc) {
+		p.Timeout = time.Hour
+		p.Redis("LLEN", "events")
+		p.Redis("LPUSH", "events", 1)
+		for p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 10_000) != "OK" {
+			p.Sleep(100 * time.Millisecond)
+		}
+		for range 2 {
+			if p.Redis("RPOP", "events") == "1" {
+				p.Redis("INCR", "handled")
+			}
+		}
+		p.Redis("EVAL", `if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end`, 1, recipe.Key, p.Name())
+	})
+	require.Equal(t, testreport.Pass, o.Status, o.text)
 }

@@ -292,6 +292,9 @@ func (s *Series) withFaults(r *Run, order outcome.Order, steps []Step) (c Case, 
 	}
 	c = s.caseAt(steps, begins)
 	c.Faults, c.Horizon = slices.Concat(r.Case.Faults, c.Faults), max(c.Horizon, r.End+Hop)
+	if slices.ContainsFunc(order, func(o *outcome.Operation) bool { return o.Client() != order[0].Client() && outlivesFault(r, o) }) {
+		c.Horizon += r.End
+	}
 	for _, f := range r.Case.Faults { // A fault cannot name a copy that takes no part.
 		for _, name := range namesIn(f) {
 			if i := ClientIndex(name); i >= 0 && c.lacks(i) {
@@ -300,6 +303,12 @@ func (s *Series) withFaults(r *Run, order outcome.Order, steps []Step) (c Case, 
 		}
 	}
 	return c, true
+}
+
+// outlivesFault reports whether an operation goes on after a fault that its own copy sets off. That comes with it wherever it is moved,
+// and it then needs more than a slot.
+func outlivesFault(r *Run, o *outcome.Operation) bool {
+	return slices.ContainsFunc(r.Case.Faults, func(f fault.Fault) bool { return f.Anchor.Process == o.Client() && f.Action.Kind != fault.KindKill })
 }
 
 // meetsOwnFault reports whether an operation is the first of a copy that a fault names. Its part of the work may count as the earliest.
