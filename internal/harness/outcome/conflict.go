@@ -333,7 +333,9 @@ func explanations(out, in []edge, differs func(place string) bool) (all []Confli
 	for _, first := range out {
 		best := Conflict{first.from, first.to, in[0].from, in[0].to}
 		for _, second := range in[1:] {
-			if c := (Conflict{first.from, first.to, second.from, second.to}); c.score(differs) > best.score(differs) {
+			c := Conflict{first.from, first.to, second.from, second.to}
+			isCloser := c.Act == best.Act && best.Other.scans && !c.Other.Writes && c.Other.Key == c.Act.Key // A scan may be for another row.
+			if gain := c.score(differs) - best.score(differs); gain > 0 || gain == 0 && isCloser {
 				best = c
 			}
 		}

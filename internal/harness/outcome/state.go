@@ -110,6 +110,11 @@ func (s *Spec) hasEffect(o *Operation) bool {
 	return s.hasNetEffect(o) || s.behaviourOf(o).effective[s.pathOf(o)]
 }
 
+// IsDone reports whether a process has done just the work that it does in some serial run.
+func (s *Spec) IsDone(o *Operation) bool {
+	return o.Exchange == nil && s.behaviourOf(o).effective[s.pathOf(o)]
+}
+
 // hasNetEffect reports whether an operation has changed some protected key, and has not undone that.
 func (s *Spec) hasNetEffect(o *Operation) bool {
 	byKey := map[string][]*change{}

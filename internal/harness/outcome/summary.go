@@ -22,6 +22,7 @@ type Summary struct {
 type Answer struct {
 	Operation *Operation
 	Text      string
+	Failed    bool
 }
 
 // describe puts the outcome beside those of the longest orders.
@@ -57,7 +58,7 @@ func (c *comparison) describe(found *Comparison) {
 			answered = nil
 		}
 		for _, o := range keep(answered, func(o *Operation) bool { return counterpart(o) != nil }) {
-			summary.Answers = append(summary.Answers, Answer{o, s.answerOf(counterpart(o))})
+			summary.Answers = append(summary.Answers, Answer{o, s.answerOf(counterpart(o)), counterpart(o).Failed()})
 		}
 		for _, line := range keep(linesSince(before, state), func(l Line) bool { return shown[l.Place] }) {
 			summary.Data = append(summary.Data, line.Text)

@@ -46,5 +46,8 @@ func fateOfSecond(n judge.NotSerializable) string {
 	if len(answers) > 1 && !slices.ContainsFunc(answers, func(a outcome.Answer) bool { return a.Text != answers[0].Text }) {
 		return "has no effect"
 	}
+	if len(answers) > 1 && answers[len(answers)-1].Failed {
+		return "fails"
+	}
 	return "is refused"
 }

@@ -28,7 +28,8 @@ func explainFailure(_ *judge.Run, f judge.Failure) *Violation {
 		how = fmt.Sprintf("%s answers %s with %s", o.Client(), o.Title(), o.Exchange.Outcome())
 	}
 	if q := f.Rejected; q != nil && f.Refusable {
-		return &Violation{Request: q, Keys: q.Scans, Fix: "catch the server's error, and answer as the check before the write does.",
+		return &Violation{Request: q, Keys: q.Scans,
+			Fix:    "catch the server's error, and answer as the check before the write does; after a write conflict, retry the transaction.",
 			Detail: fmt.Sprintf("The server rejects a write (%s), and %s. In series it succeeds or is refused, and never fails.", q.Reply, how)}
 	} else if q != nil {
 		return &Violation{Request: q, Keys: q.Scans,

@@ -68,6 +68,7 @@ func explainLostRace(run *judge.Run, n judge.NotSerializable) *Violation {
 		isOtherCode := victim != x.Act.Operation && victim.Name() != rival.Name()
 		if isOtherCode || x.Act.Place != run.Spec.PlaceOf(u.Request, u.Key) {
 			v.Request, v.Related, v.Relation = u.Request, u.Read, "the read"
+			v.Race.add(RaceStep{name(victim), u.Request})
 		}
 	}
 	if v.Fix == "" && len(x.Act.Request.Scans) == 0 && x.Act.Request.CommittedBy == nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/history"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
 	"locksim/internal/harness/outcome"
@@ -19,6 +20,15 @@ type Race struct {
 	Steps []RaceStep
 	// Outcomes holds the observed one first.
 	Outcomes []Outcome
+}
+
+func (r *Race) add(steps ...RaceStep) {
+	for _, step := range steps {
+		if !slices.ContainsFunc(r.Steps, func(s RaceStep) bool { return s.Request == step.Request }) {
+			r.Steps = append(r.Steps, step)
+		}
+	}
+	slices.SortFunc(r.Steps, func(a, b RaceStep) int { return a.Request.Executed.Seq - b.Request.Executed.Seq })
 }
 
 // RaceStep is a request of an operation.
@@ -111,12 +121,9 @@ func raceOf(compared *outcome.Comparison) *Race {
 	race, name := &Race{}, names(compared)
 	if x := compared.Conflict; x != nil {
 		for _, a := range []outcome.Access{x.Check, x.Other, x.Change, x.Act} {
-			if !slices.ContainsFunc(race.Steps, func(s RaceStep) bool { return s.Request == a.Request }) {
-				race.Steps = append(race.Steps, RaceStep{name(a.Operation), a.Request})
-			}
+			race.add(RaceStep{name(a.Operation), a.Request})
 		}
-		race.Steps = append(race.Steps, lateCommits(race.Steps)...)
-		slices.SortFunc(race.Steps, func(a, b RaceStep) int { return a.Request.Executed.Seq - b.Request.Executed.Seq })
+		race.add(lateCommits(race.Steps)...)
 	}
 	for _, summary := range append([]outcome.Summary{compared.Observed}, compared.Expected...) {
 		shown := Outcome{Data: append([]string{}, summary.Data...)}
@@ -382,7 +389,7 @@ func explainRace(run *judge.Run, n judge.NotSerializable, what string) *Violatio
 		v = &d.Violation
 		v.Keys = []string{n.Conflict.Check.Key, n.Conflict.Change.Key, n.Conflict.Act.Key}
 	}
-	if count := len(n.Earlier); count > 0 && run.Faultless() {
+	if count := len(n.Earlier); count > 0 && onlyStops(run, n.Earlier) {
 		last := slices.MaxFunc(n.Earlier, func(a, b *outcome.Operation) int { return a.Ended().Seq - b.Ended().Seq })
 		what, v.Since = fmt.Sprintf("Other callers have already run %s. %s", times(count), what), last.Ended()
 	}
@@ -390,6 +397,14 @@ func explainRace(run *judge.Run, n judge.NotSerializable, what string) *Violatio
 	v.Race = raceOf(n.Comparison)
 	v.Scene = sceneOf(n.Conflict, append([]*outcome.Operation{n.Misreported}, n.Expected[0].Order...), laneNames(names(n.Comparison)), n.Places...)
 	return v
+}
+
+// onlyStops reports whether the faults of a run, if any, only end the workers of some operations, as in a serial run.
+func onlyStops(run *judge.Run, operations []*outcome.Operation) bool {
+	return run.Faultless() || !slices.ContainsFunc(run.Faults, func(f history.Event) bool {
+		isStopped := func(o *outcome.Operation) bool { return o.Client() == f.Who && run.Spec.IsDone(o) }
+		return !slices.ContainsFunc(operations, isStopped)
+	})
 }
 
 // lateCommits returns those of some steps that come only after a rival's read, which would seem to have seen the write.

@@ -186,11 +186,10 @@ func (r *Result) limits() string {
 		return sentence(faults, "give two holders", " The data was intact, but is at risk."+refuse)
 	}
 	if faults := matching(func(f Fault) bool { return f.TwoHolders }); len(faults) > 0 {
-		reason := ""
 		if !slices.ContainsFunc(faults, func(f Fault) bool { return !f.inSession }) && r.safetyClaim() != "" {
-			reason = " The first can then write no more, so that needs no fix."
+			return "A holder that loses its connection loses its lock, but cannot write either." + r.safetyClaim()
 		}
-		return sentence(faults, "give two holders", reason+r.safetyClaim())
+		return sentence(faults, "give two holders", r.safetyClaim())
 	}
 	return ""
 }

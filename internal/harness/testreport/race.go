@@ -48,9 +48,10 @@ func (s screen) race(race *findings.Race, cut bool) {
 	if len(race.Steps) > 0 {
 		s.Line()
 	}
-	outcomes := race.Outcomes
+	all, outcomes := race.Outcomes, race.Outcomes
 	if cut {
-		outcomes = outcomes[:min(len(outcomes), briefOutcomes)]
+		all = s.contrast(all)
+		outcomes = all[:min(len(all), briefOutcomes)]
 	}
 	differs := slices.ContainsFunc(outcomes, func(o rules.Outcome) bool { return len(o.Data) > 0 })
 	for _, o := range outcomes {
@@ -63,9 +64,32 @@ func (s screen) race(race *findings.Race, cut bool) {
 			title = strings.Repeat(" ", len(title))
 		}
 		if differs {
-			write("      ", outcomeText(o, race.Outcomes, cut), 2)
+			write("      ", outcomeText(o, all, cut), 2)
 		}
 	}
+}
+
+// contrast shortens the responses and changes that are too long for a line.
+func (s screen) contrast(outcomes []rules.Outcome) (brief []rules.Outcome) {
+	var all []string
+	for _, o := range outcomes {
+		all = slices.Concat(all, o.Answers, o.Data)
+	}
+	fit := func(texts []string, cells int) (fitting []string) {
+		for _, text := range texts {
+			if tell.Cells(text) > cells {
+				text = contrasted(text, all)
+			}
+			fitting = append(fitting, text)
+		}
+		return fitting
+	}
+	for _, o := range outcomes {
+		title, _, _ := headingOf(o)
+		o.Answers, o.Data = fit(o.Answers, s.Width-len("    "+title)), fit(o.Data, s.Width)
+		brief = append(brief, o)
+	}
+	return brief
 }
 
 // withReply cuts a query to some cells, if that saves its brief reply. What a check has seen matters more than the end of its text.
