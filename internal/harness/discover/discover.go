@@ -109,7 +109,7 @@ type Result struct {
 	Collected []Operation
 	// Aged holds those of the Profile and the Scenes again in which old data leads to other work.
 	Aged []*Profile
-	// FirstUses holds the Profile again for each record of the test's data that some operations would create.
+	// FirstUses holds the Profile or a scene again for each record of the test's data that some operations would create.
 	FirstUses []*Profile
 	// OutputShown means that a gap has the output of the program's crash.
 	OutputShown bool
@@ -142,8 +142,10 @@ func (r Result) Searched() []*Profile {
 
 // ProfileOf returns the profile whose target runs a case.
 func (r Result) ProfileOf(c runner.Case) *Profile {
-	if i := slices.IndexFunc(r.FirstUses, func(p *Profile) bool { return p.Callers == c.Callers }); i >= 0 {
-		return r.FirstUses[i]
+	for _, p := range r.FirstUses {
+		if p.Callers == c.Callers && p.Preparation.Equal(c.Preparation) {
+			return p
+		}
 	}
 	if callers := c.Callers; callers.AreVaried() {
 		c.Callers = runner.Callers{}

@@ -18,6 +18,7 @@ const maxLookups = 8
 // lookup is the request with which an operation first finds a record of the test's data.
 type lookup struct {
 	Operation
+	scene   *Profile
 	record  evidence.Record
 	request *evidence.Request
 	// without is its solo run without the record.
@@ -33,53 +34,68 @@ func FirstUseGap(record evidence.Record) runner.Gap {
 
 // studyFirstUses returns [Result.FirstUses].
 func (d *discovery) studyFirstUses() (scenes []*Profile) {
-	var all []lookup
-	for _, o := range d.Operations {
-		if d.CanRepeat(o) && o.Meets(o) && writesAnything(o.Alone) {
-			all = append(all, d.lookupsOf(o)...)
-		}
-	}
+	all := d.lookups()
 	d.each(len(all), func(beside *discovery, i int) {
 		c := all[i].Alone.Case
 		c.Callers = runner.Callers{Lack: all[i].record, Advisory: true}
-		all[i].without = beside.Simulate(&d.Target, c, min(runner.MaxEvents, 10*all[i].Alone.Events))
+		all[i].without = beside.Simulate(&all[i].scene.Target, c, min(runner.MaxEvents, 10*all[i].Alone.Events))
 	})
 	if d.ctx.Err() != nil {
 		return nil
 	}
-	var records []evidence.Record
-	creators := map[evidence.Record][]lookup{}
+	var groups [][]lookup
 	for _, l := range all {
+		i := slices.IndexFunc(groups, func(g []lookup) bool { return g[0].scene == l.scene && g[0].record == l.record })
 		switch {
 		case l.without.MissedPreset || !l.without.IsWhole():
 			d.report.AddGap(FirstUseGap(l.record))
-		case l.mayRaceAnew():
-			if creators[l.record] == nil {
-				records = append(records, l.record)
-			}
-			creators[l.record] = append(creators[l.record], l)
+		case !l.mayRaceAnew():
+		case !l.scene.CanRedo(l.Operation):
+			d.report.AddGap(FirstUseGap(l.record))
+		case i < 0:
+			groups = append(groups, []lookup{l})
+		default:
+			groups[i] = append(groups[i], l)
 		}
 	}
-	for _, record := range records {
-		if scene := d.learnFirstUse(creators[record]); scene != nil {
+	for _, creators := range groups {
+		if scene := d.learnFirstUse(creators); scene != nil {
 			scenes = append(scenes, scene)
 		} else {
-			d.report.AddGap(FirstUseGap(record))
+			d.report.AddGap(FirstUseGap(creators[0].record))
 		}
 	}
 	return scenes
 }
 
+// lookups returns those of all operations that write. A request of a collection may make the same one in many scenes.
+func (d *discovery) lookups() (all []lookup) {
+	for _, scene := range append([]*Profile{d.Profile}, d.wholeScenes...) {
+		for _, o := range scene.Operations {
+			if !o.Meets(o) || !writesAnything(o.Alone) || len(scene.Preparation.Again) > 0 {
+				continue
+			}
+			for _, l := range d.lookupsOf(scene, o) {
+				if !slices.ContainsFunc(all, func(known lookup) bool { return known.Is(o) && known.record == l.record }) {
+					all = append(all, l)
+				}
+			}
+		}
+	}
+	return all
+}
+
 // lookupsOf returns those of an operation, one for each line and table. What the program has created earlier is never missing, and
 // equal callers cannot race under a lock that they have taken before.
-func (d *discovery) lookupsOf(o Operation) (all []lookup) {
+func (d *discovery) lookupsOf(scene *Profile, o Operation) (all []lookup) {
 	trace, known, lines := d.Baseline.Spec.Trace(o.Alone.Log), map[string]bool{}, map[string]bool{}
-	for _, q := range slices.Concat(o.Alone.PreludeRequests, o.Alone.Requests) {
+	program := scene.Titled(o.Program)
+	for _, q := range slices.Concat(o.Alone.PreparationRequests(), o.Alone.PreludeRequests, o.Alone.Requests) {
 		if trace.OperationOf(q) != nil {
 			mayRace := !lines[q.Signature()] && (d.CallersDiffer(o) || !isExcluded(q))
 			for _, record := range q.Records {
-				if mayRace && !known[record.Key] {
-					all = append(all, lookup{Operation: o, record: record, request: q})
+				if mayRace && !known[record.Key] && !program.Queue.Match(record.Key) && !q.TakesJob(program.Jobs) {
+					all = append(all, lookup{Operation: o, scene: scene, record: record, request: q})
 				}
 				known[record.Key], lines[q.Signature()] = true, true
 			}
@@ -121,9 +137,10 @@ func (l lookup) mayRaceAnew() bool {
 // own, since the usual one knows nothing of the IDs and times in a new record.
 func (d *discovery) learnFirstUse(creators []lookup) *Profile {
 	first, own := creators[0], new(*d)
+	own.Profile = first.scene
 	callers := first.without.Case.Callers
-	callers.OneUser = d.CallersDiffer(first.Operation) && !d.isShared(first)
-	own.Profile, own.report = d.With(callers), &findings.Report{}
+	callers.OneUser = d.CallersDiffer(first.Operation) && !own.isShared(first)
+	own.Profile, own.report = own.With(callers), &findings.Report{}
 	own.Operations, own.Baseline.Protected = nil, nil // The first caller cannot hold the lock on that record.
 	var serials []*runner.Run
 	for _, l := range creators {
@@ -131,7 +148,7 @@ func (d *discovery) learnFirstUse(creators []lookup) *Profile {
 		o.Alone, o.Beside, o.Rival = l.without, l.without, l.without
 		if len(o.Positions) > 0 && d.CallersDiffer(o) {
 			o = own.observeOperation(o.Program, o.Positions, nil)
-			o.Group = l.Group
+			o.Group, o.Only, o.Apart = l.Group, l.Only, l.Apart
 		}
 		own.Operations, own.samples.Solo = append(own.Operations, o), append(slices.Clip(own.samples.Solo), o.Alone.Log)
 	}

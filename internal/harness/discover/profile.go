@@ -123,6 +123,11 @@ func (s *Profile) CanRepeat(o Operation) bool {
 	return s.Baseline.Spec.Finite() && s.Tick == 0 && len(s.Titled(o.Program).Jobs) == 0
 }
 
+// CanRedo is [Profile.CanRepeat] if a new copy may do the work. Each copy of a worker gets the jobs of the set-up.
+func (s *Profile) CanRedo(o Operation) bool {
+	return s.CanRepeat(o) || s.Baseline.Spec.Finite() && s.Tick == 0 && len(o.Positions) == 0 && len(s.Titled(o.Program).Fetches) > 0
+}
+
 // RepeatsBefore returns the steps in which other callers repeat an earlier operation, before c1 does its own.
 //
 // A further visitor of c1 is the same user as c2's, and needs no boot. Each visitor has idempotency keys of its own, but there is no

@@ -1,7 +1,10 @@
 package explore_test
 
 import (
+	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -63,4 +66,31 @@ func TestFirstUseThatIsCutShortIsNamed(t *testing.T) {
 		return countOr(0)(p, user)
 	}), requesting("POST /buy/1"), seededWith("SET", "hits:1", 5))
 	require.Contains(t, o.fault(t, "contention").Assumptions, assumedSeeded)
+}
+
+func TestFirstUseIsRacedOrNamedInEveryKindOfProgram(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	seed := setUpBy(func(p proc) {
+		p.Redis("SET", "hits:1", 5)
+		p.Redis("LPUSH", "jobs", 7)
+	})
+	for isBuggy, count := range map[bool]func(proc, string) bool{true: countOr(0), false: countOr(0, "NX")} {
+		for kind, o := range map[string]outcome{
+			"collection": testWith(t, experiment.Everyday, forUsers(count), requesting("POST /buy/1"), inCollection, seed),
+			"worker":     testWith(t, experiment.Everyday, takingJobs(func(p proc) { count(p, "1") }), seed),
+		} {
+			require.Equal(t, isBuggy, len(o.Findings) > 0, kind)
+			require.Equal(t, isBuggy, slices.Contains(o.fault(t, "contention").Assumptions, assumedSeeded), kind)
+		}
+	}
+	for creates, count := range map[bool]func(proc, string) bool{true: countOr(0), false: countOr()} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			for {
+				count(p, "1")
+				p.Sleep(20 * time.Second)
+			}
+		}, seed)
+		require.Equal(t, creates, strings.Contains(o.text, "the first use of hits:1"))
+	}
 }

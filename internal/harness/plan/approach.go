@@ -14,7 +14,7 @@ import (
 func (w *tester) limitsOf(s doubt, isOpen func() bool) iter.Seq[limit] {
 	return func(yield func(limit) bool) {
 		p := s.pairing
-		if !canRepeat(w.Profile, p) {
+		if !w.CanRedo(p.first) || !w.CanRedo(p.second) {
 			return
 		}
 		usual := w.observeAfter(p, 1)

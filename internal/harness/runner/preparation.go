@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"locksim/internal/base/httpfile"
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
 	"locksim/trial"
 )
@@ -54,6 +55,11 @@ func (t *Target) addPreparation(spec *trial.Spec, c Case) {
 		boot += c.Boots[0]
 	}
 	addProgram(spec, preparerClient, boot, c.Lull.Timer.applyTo(preparerClient, withoutUnsent(p)))
+}
+
+// PreparationRequests returns those that the program has sent for the preparation of a run.
+func (r *Run) PreparationRequests() []*evidence.Request {
+	return slices.DeleteFunc(slices.Clone(r.SetupRequests), func(q *evidence.Request) bool { return q.Client != preparerClient })
 }
 
 // withoutUnsent blanks the requests that have no turn, so that the cost of a run does not grow with its collection.
