@@ -47,6 +47,11 @@ type entry struct {
 	readOwn, readRival bool
 }
 
+// isTakenOverBy reports whether a request that sets its value comes from a rival, although the node outlasts its creator.
+func (e *entry) isTakenOverBy(r *evidence.Request) bool {
+	return e.claim != nil && e.claim.Client() != r.Client && !e.op.isEphemeral()
+}
+
 // find returns the latest entry of a path, or nil.
 func (l *ledger) find(name string) *entry {
 	for _, e := range slices.Backward(l.entries) {
@@ -202,6 +207,8 @@ func (l *ledger) recordChange(c *conn, m *member, r *evidence.Request, change ch
 			c.checkZxid(old)
 		}
 		old.end(m, r, history.FreedDeleted)
+	case op.code == opSetData && old != nil && old.isTakenOverBy(r) && c.Client.IsLock(key):
+		options.Check(c.everywhere(), lockInValue)
 	case change.kind == created && !isDirectory:
 		e := &entry{path: change.path, key: key, session: c.session, op: op, create: r, czxid: m.tree[change.path].czxid}
 		if l.entries = append(l.entries, e); !op.isSequential() {
