@@ -2,6 +2,7 @@ package process
 
 import (
 	"slices"
+	"strings"
 
 	"locksim/history"
 	"locksim/internal/harness/evidence"
@@ -79,7 +80,19 @@ func (t *tracker) acquiresAgain(u *use, r *evidence.Request) {
 	}
 }
 
+// nextRows is the protocol option with which [use.isLeftFor] ends a hold.
+const nextRows = "next-row-ends-lost-hold"
+
+func isRowLock(key string) bool { return strings.HasPrefix(key, evidence.RowLock) }
+
+// isLeftFor reports whether a holder has lost its transaction, and the query that has locked its row now locks that of the next job.
+func (u *use) isLeftFor(r *evidence.Request) bool {
+	return r.Hold == u.Hold && u.Granted && isRowLock(u.Lock) && !u.LiveAt(r.Sent) && u.isActor(r.Caller) &&
+		r.Shape == u.Claims[0].Request.Shape
+}
+
 func (t *tracker) inferHold(r *evidence.Request) {
+	movesOn := r.HasOn(isRowLock, evidence.Grant) && t.Option(nextRows)
 	for _, u := range t.active {
 		if u.lastVote == r { // Only now does the acquire return.
 			u.ExpiredOnArrival = u.TTL > 0 && t.now().At > u.promisedUntil
@@ -90,7 +103,7 @@ func (t *tracker) inferHold(r *evidence.Request) {
 		regranted := func(e evidence.Effect) bool {
 			return e.Kind == evidence.Grant && e.Key == u.Lock && !slices.Contains(u.Claims, e.Claim)
 		}
-		if u.holding() && u.Traits().LibraryRenews && slices.ContainsFunc(r.Effects, regranted) {
+		if u.holding() && (u.Traits().LibraryRenews && slices.ContainsFunc(r.Effects, regranted) || movesOn && u.isLeftFor(r)) {
 			t.end(u)
 			u.witness.Abandon(t.p, u.Lock, history.DoubtAbort)
 			r.Hold, r.Phase = nil, evidence.Acquiring

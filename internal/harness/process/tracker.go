@@ -9,6 +9,7 @@ import (
 	"locksim/clock"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
+	"locksim/internal/harness/protocol"
 	"locksim/models"
 	"locksim/sim"
 	"locksim/trial"
@@ -175,6 +176,9 @@ func (t *tracker) executed(r *evidence.Request) {
 			continue
 		}
 		t.claims = append(t.claims, e.Claim)
+		if isRowLock(e.Key) {
+			protocol.Refines(t, nextRows) // The run that learns the options does not know the locks yet.
+		}
 		if t.program.semaphoreOf(e.Key).AddsFirst {
 			t.keys.entrants = append(t.keys.entrants, e.Claim)
 		}

@@ -320,3 +320,25 @@ func TestDataBesideALockIsNamedWhereNoFaultReachesIt(t *testing.T) {
 		assert.NotContains(t, control, words)
 	}
 }
+
+func TestNextRowAfterALostTransactionIsANewHold(t *testing.T) {
+	t.Parallel()
+	const schema = "CREATE TABLE task (id int PRIMARY KEY, runs int); INSERT INTO task SELECT generate_series(1, 6), 0"
+	for _, goesOn := range []bool{false, true} {
+		target := deployed(t, targetOf(t, func(s *session) {
+			for range 2 {
+				s.try("BEGIN")
+				id := s.try("SELECT id FROM task WHERE runs = 0 ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED")
+				for attempt := range 2 {
+					if attempt > 0 && !goesOn || s.try("UPDATE task SET runs = runs + 1 WHERE id = %s", id) == "UPDATE 1" {
+						break
+					}
+					s.Sleep(time.Second)
+					s.connect()
+				}
+				s.try("COMMIT")
+			}
+		}), database.Postgres{Schema: schema})
+		require.Equal(t, goesOn, len(firstBug(t, target, "everyday", unlimited).errors()) > 0)
+	}
+}
