@@ -94,7 +94,8 @@ func (d *discovery) lookupsOf(scene *Profile, o Operation) (all []lookup) {
 		if trace.OperationOf(q) != nil {
 			mayRace := !lines[q.Signature()] && (d.CallersDiffer(o) || !isExcluded(q))
 			for _, record := range q.Records {
-				if mayRace && !known[record.Key] && !program.Queue.Match(record.Key) && !q.TakesJob(program.Jobs) {
+				isExempt := program.Queue.Match(record.Key) || program.Ignored.MatchData(record.Key)
+				if mayRace && !known[record.Key] && !isExempt && !q.TakesJob(program.Jobs) {
 					all = append(all, lookup{Operation: o, scene: scene, record: record, request: q})
 				}
 				known[record.Key], lines[q.Signature()] = true, true

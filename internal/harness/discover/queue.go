@@ -39,13 +39,21 @@ func (d *discovery) learnQueue(solo *runner.Run) bool {
 		return false
 	}
 	d.Program.Jobs, d.Program.Fetches, d.Program.Queue = jobs, fetches, d.keysOnlyOf(solo, queueCode)
-	if len(d.Others) == 0 && len(d.Program.Lock) == 0 && !slices.ContainsFunc(d.candidates(solo), mayBeLock) {
-		d.Program.Queue = nil // The queue is the only lock that there is.
+	if len(d.Others) == 0 && len(d.Program.Lock) == 0 && !slices.ContainsFunc(d.candidates(solo), mayBeLock) && !d.jobsShareData(solo) {
+		d.Program.Queue = nil // The queue is all that there is to test.
 		return false
 	}
 	d.report.AddGap(runner.Gap{What: "the queue " + strings.Join(jobs, ", "),
 		Reason: "the keys that only its own code uses are taken for neither lock nor data; name one with --lock or --data if it is"})
 	return true
+}
+
+// jobsShareData reports whether a worker that stays changes stored data for the set-up's jobs. The queue does not keep two jobs apart.
+func (d *discovery) jobsShareData(solo *runner.Run) bool {
+	changesData := func(q *evidence.Request) bool {
+		return slices.ContainsFunc(q.Changes, func(c evidence.Change) bool { return d.Program.Judges(c.Key) && !d.Program.Jobs.Match(c.Key) })
+	}
+	return len(d.Program.Fetches) > 0 && !solo.Processes[0].Ended.Happened() && slices.ContainsFunc(solo.Requests, changesData)
 }
 
 // RedeliveryIn returns a sentence for a finding whose run gives the set-up's jobs to several workers, or "".

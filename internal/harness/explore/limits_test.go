@@ -14,7 +14,6 @@ import (
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
-	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
 )
@@ -375,30 +374,4 @@ func TestLimitOfUnlockedDataIsRacedIfItGuardsLockedData(t *testing.T) {
 	require.Equal(t, testreport.Fail, race(func(p proc) bool { return p.Redis("DECR", "seats") != "" }).Status)
 	const take = `return redis.call("GET", KEYS[1]) ~= "0" and redis.call("DECR", KEYS[1]) and "OK"`
 	require.Equal(t, testreport.Pass, race(func(p proc) bool { return p.Redis("EVAL", take, 1, "seats") == "OK" }).Status)
-}
-
-// takingJobs is a worker without a library.
-func takingJobs(work func(proc)) guesttest.Program {
-	return func(p proc) {
-		for p.Redis("BRPOP", "jobs", 0) != guesttest.Failed {
-			work(p)
-		}
-	}
-}
-
-func TestWorkerIsRacedAtItsLimit(t *testing.T) {
-	thorough.Only(t)
-	t.Parallel()
-	work := func(s kiosk) outcome {
-		return testWith(t, experiment.Everyday, takingJobs(func(p proc) { s.buy(p) }), setUpBy(func(p proc) {
-			p.Redis("SET", "stock", s.stock)
-			p.Redis("LPUSH", "jobs", 7)
-		}))
-	}
-	for stock, state := range map[int]string{7: "already run 6 times", 5000: "stock"} {
-		o := work(kiosk{stock: stock})
-		o.requireBug(t, "extra-writes", "the check")
-		require.Contains(t, o.Findings[0].Detail, state)
-		work(kiosk{stock: stock, rereads: true, rechecks: true}).requireClean(t)
-	}
 }

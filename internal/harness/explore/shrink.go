@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"locksim/internal/experiment"
+	"locksim/internal/fault"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/runner"
 )
@@ -12,7 +13,10 @@ import (
 
 // dropOne drops a fault that a case does not need, or else a hold-back, or its last client.
 func dropOne(c runner.Case, try func(runner.Case) bool) {
-	for i := range c.Faults {
+	for i, f := range c.Faults {
+		if c.Extra && f.Action.Kind == fault.KindKill && runner.ClientIndex(f.Action.Targets()[0]) > 1 {
+			continue // It ends a worker that has come before the race.
+		}
 		without := c
 		without.Faults = experiment.Without(c.Faults, i)
 		if try(without) {

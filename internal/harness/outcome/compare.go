@@ -62,6 +62,8 @@ const (
 	Repeated
 	// Batch means that code at a threshold has met a later change and has not overwritten it, as when a flush takes one item more.
 	Batch
+	// JobOrder means that one job of a queue has overtaken another, which has then seen its change.
+	JobOrder
 )
 
 // Comparison is a run beside the serial ones.
@@ -201,6 +203,7 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 	case found.Result == Different && c.onlyMeetsUndoneWork():
 		found.Result, found.Doubt = Doubtful, Sections
 	case found.Result == Different && inSection != nil && (c.losesRunningTotal(found.Places) || c.appendsOnOldRead(found.Places)):
+	case found.Result == Different && inSection != nil && c.spoilsJob(found.Places):
 	case found.Doubt != Unprotected && !found.Dropped && c.sharesJobs(found.Places):
 		found.Result, found.Doubt, found.Shared, found.Misreported = Doubtful, Sections, true, nil
 	case found.Result == Doubtful || found.Misreported != nil:
@@ -208,6 +211,8 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 		found.Result, found.Doubt = Doubtful, Unexplained
 	case c.differsBesideLocks(found.Places):
 		found.Result, found.Doubt = Doubtful, Unprotected
+	case inSection != nil && c.mayReorderJobs(inSection):
+		found.Result, found.Doubt = Doubtful, JobOrder
 	case inSection != nil && c.doublesJob(found.Places):
 	case inSection == nil || sections.alternates(), inSection.Check.rechecked && slices.ContainsFunc(t.Operations, c.skipsRounds):
 		found.Result, found.Doubt = Doubtful, Sections

@@ -103,7 +103,7 @@ func (s *Spec) sectionsOf(o *Operation) map[*evidence.Request]int {
 		writers[x.request.Signature()] = cmp.Or(writers[x.request.Signature()], x.request)
 		return s.isInLoop(x) || writers[x.request.Signature()] != x.request
 	}
-	if len(o.holds) > 0 || len(s.Jobs) > 0 || slices.ContainsFunc(o.changes, loops) {
+	if len(o.holds) > 0 || len(s.Jobs) > 0 || len(s.jobsOf(o)) > 1 || slices.ContainsFunc(o.changes, loops) {
 		return o.sections()
 	}
 	return map[*evidence.Request]int{}

@@ -172,15 +172,17 @@ func (o *Operation) sections() map[*evidence.Request]int {
 	numbers, current := map[*evidence.Request]int{}, 0
 	var (
 		// open holds those of the current section.
-		open   []*evidence.Hold
-		steps  = map[string]bool{}
-		writes bool
+		open           []*evidence.Hold
+		steps          = map[string]bool{}
+		writes, hasJob bool
 	)
 	for _, q := range o.Requests {
 		isOver := func(h *evidence.Hold) bool { return h.To.Before(q.Sent) }
 		released := !slices.ContainsFunc(open, func(h *evidence.Hold) bool { return !isOver(h) })
-		takes := slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Takes })
+		takes := takesItem(q)
 		loops := o.Exchange == nil && (writes || len(open) > 0) && len(q.Effects) > 0 && (steps[Step(q)] && !q.Continues || takes)
+		loops = loops || o.Exchange == nil && takes && hasJob // The job before may have come to nothing.
+		hasJob = hasJob || takes
 		if released && (len(open) > 0 && !slices.Contains(open, o.holds[len(o.holds)-1]) || loops) {
 			current, open, steps, writes = current+1, nil, map[string]bool{}, false
 		}

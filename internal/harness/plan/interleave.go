@@ -144,6 +144,9 @@ func placesAmong(r *runner.Run, requests []*evidence.Request) (places []*evidenc
 	for i, q := range requests[:max(0, len(requests)-1)] {
 		next := requests[i+1]
 		isLastLook := isPlainRead(r, q) && next.WritesData() && len(keys[kindOf(next)]) == 0 && !r.Spec.UsesOnlyCaches(next)
+		if r.Case.Extra && len(r.Exchanges) == 0 && isPlainRead(r, q) && next.WritesData() { // Only its last job may get to a limit.
+			isLastLook = isLastLook || !slices.ContainsFunc(requests[i+2:], func(x *evidence.Request) bool { return kindOf(x) == kindOf(next) })
+		}
 		kind, key := kindOf(q), fmt.Sprint(q.Keys, q.Scans)
 		if r.Spec.UsesOnlyCaches(q) { // Only its presence can matter, and the first look shows that.
 			if !isPlainRead(r, q) {

@@ -378,6 +378,7 @@ var doubts = map[outcome.Doubt]string{
 	outcome.Response:    "The data is that of a serial order.",
 	outcome.Repeated:    "The data is that of a serial order, and DELETE is idempotent.",
 	outcome.Batch:       "No change is overwritten unseen, so it may be only a batch of another size.",
+	outcome.JobOrder:    "It may be only that one job has overtaken another; queue a single job to make sure.",
 	outcome.Unexplained: "They use the data one after the other, so it may depend on chance or on time.",
 }
 

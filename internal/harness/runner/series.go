@@ -308,7 +308,9 @@ func (s *Series) withFaults(r *Run, order outcome.Order, steps []Step) (c Case, 
 // outlivesFault reports whether an operation goes on after a fault that its own copy sets off. That comes with it wherever it is moved,
 // and it then needs more than a slot.
 func outlivesFault(r *Run, o *outcome.Operation) bool {
-	return slices.ContainsFunc(r.Case.Faults, func(f fault.Fault) bool { return f.Anchor.Process == o.Client() && f.Action.Kind != fault.KindKill })
+	return slices.ContainsFunc(r.Case.Faults, func(f fault.Fault) bool {
+		return f.Anchor.Process == o.Client() && f.Action.Kind != fault.KindKill
+	})
 }
 
 // meetsOwnFault reports whether an operation is the first of a copy that a fault names. Its part of the work may count as the earliest.
