@@ -186,7 +186,6 @@ redis.set('lock:report', 'owner', 'NX').then(() => { // bug
 }
 
 func TestLazyQueryHasItsLineUnderAnOldTarget(t *testing.T) {
-	t.Parallel()
 	const source = `import Redis from 'ioredis';
 
 const redis = new Redis();
