@@ -212,6 +212,9 @@ func (t *Trace) compare(serial Serial, disturbed func(*Operation) bool) Comparis
 	case c.differsBesideLocks(found.Places):
 		found.Result, found.Doubt = Doubtful, Unprotected
 	case inSection != nil && c.mayReorderJobs(inSection):
+		if !calm { // A doubt is not reported after a fault, which would then count as harmless.
+			return Comparison{Unresolved: true}
+		}
 		found.Result, found.Doubt = Doubtful, JobOrder
 	case inSection != nil && c.doublesJob(found.Places):
 	case inSection == nil || sections.alternates(), inSection.Check.rechecked && slices.ContainsFunc(t.Operations, c.skipsRounds):
