@@ -26,8 +26,10 @@ func (d *discovery) measure() {
 		}
 	}
 	d.SessionLock = d.Solo.FirstHold(func(h *evidence.Hold) bool { return h.Traits().Expiry != evidence.SessionEnd }) == nil
+	var takeover time.Duration
 	if d.Baseline.Lease == 0 && !d.SessionLock {
-		d.Baseline.Lease = d.measureLease(d.Solo.Holds[0])
+		d.Baseline.Lease, takeover = d.measureLease(d.Solo.Holds[0])
+		d.Baseline.Measured = evidence.Family(d.Solo.Holds[0].Lock)
 	}
 	d.Baseline.Grace = d.measureGrace()
 	d.Baseline.Lease += d.Baseline.Grace
@@ -41,32 +43,64 @@ func (d *discovery) measure() {
 	if len(d.Solo.Requests) > 30*len(d.Solo.Holds) {
 		work = min(work, 3*d.Lease)
 	}
-	d.Tail = work + min(d.Lease, time.Minute) + time.Second
+	d.Tail = takeover + work + min(d.Lease, time.Minute) + time.Second
 	if d.Solo.Holds[0].Traits().Expiry == evidence.ObservedTTL { // A rival first watches the lease for a TTL.
 		d.Tail = max(d.Tail, 2*d.Lease)
 	}
 }
 
-// measureLease finds how long a lock without a TTL outlives its holder, within a
-// factor of two. Its expiry may be in its value, or tied to a session. The
-// result is 0 if it never expires.
-func (d *discovery) measureLease(h *evidence.Hold) time.Duration {
+// promptly is how long a rival needs to take a lock that it finds expired, unless it sleeps on the way.
+const promptly = time.Second / 4
+
+// measureLease finds how long a lock without a TTL outlives its holder, within a factor of two, or 0 if it does for ever. Its expiry
+// may be in its value, or tied to a session. Takeover is how long a rival needs however late it comes: it may remove the lock and sleep
+// before its next attempt, or first watch it for a TTL.
+func (d *discovery) measureLease(h *evidence.Hold) (lease, takeover time.Duration) {
+	suffices := func(wait time.Duration) bool {
+		delay, taken := d.tryTakeover(h, wait, takeover)
+		if taken {
+			lease = wait + delay
+		}
+		return taken
+	}
+	if shortestWait(suffices) > 0 || h.Permits > 1 { // With more time, rivals would take turns on the other permits.
+		return lease, 0
+	}
+	takeover, _ = d.tryTakeover(h, judge.Eternity, runner.LongOutage)
+	if takeover > 0 {
+		shortestWait(suffices)
+	}
+	return lease, takeover
+}
+
+// tryTakeover kills a holder, and lets rivals arrive after a wait. It reports whether they get the lock, and with what delay.
+func (d *discovery) tryTakeover(h *evidence.Hold, wait, patience time.Duration) (delay time.Duration, taken bool) {
 	death := runner.FirstGrant
 	if h.Granted && h.Claims[0].Borrowed && h.To.Happened() { // It may have yet to note the time.
 		death = fault.At((h.From.At + h.To.At) / 2)
 	}
-	takenOverAfter := func(wait time.Duration) bool {
-		c := d.WithRivals(d.Solo.Case.With(death.Do(fault.Kill("c1"))), h.Lock, h.From.At+wait)
-		c.Horizon = h.From.At + wait + d.Contenders[0].Lead(h.Lock) - d.TriggerDelay + time.Second/4
-		r := d.Simulate(&d.Target, c, runner.MaxEvents)
-		if len(r.Holds) < 1+max(1, h.Permits) {
-			return false
-		}
-		dead := r.Holds[0]
-		d.Baseline.Unswept = dead.Granted && !dead.Claims[0].Ended.Happened() && r.IsDiscounted(dead.Claims[0], h.From.At+wait)
-		return true
+	arrival, events := h.From.At+wait, runner.MaxEvents
+	if patience > 0 { // A rival may spin for all of that time.
+		events /= 10
 	}
-	return shortestWait(takenOverAfter)
+	c := d.WithRivals(d.Solo.Case.With(death.Do(fault.Kill("c1"))), h.Lock, arrival)
+	c.Horizon = arrival + d.Contenders[0].Lead(h.Lock) - d.TriggerDelay + promptly + patience
+	r, permits := d.Simulate(&d.Target, c, events), max(1, h.Permits)
+	if len(r.Holds) <= permits {
+		return 0, false
+	}
+	dead := r.Holds[0]
+	d.Baseline.Unswept = dead.Granted && !dead.Claims[0].Ended.Happened() && r.IsDiscounted(dead.Claims[0], arrival)
+	return delayOf(r.Holds[permits], arrival), true
+}
+
+// delayOf returns how long after a rival's arrival its hold begins, rounded up to seconds, or 0 if it does promptly.
+// A run goes on for as long again as the set-up and the boot take, so a rival that retries may succeed well after it has come.
+func delayOf(h *evidence.Hold, arrival time.Duration) time.Duration {
+	if delay := h.From.At - arrival; delay > promptly {
+		return delay.Truncate(time.Second) + time.Second
+	}
+	return 0
 }
 
 // measureGrace finds how long rivals respect a lease after its expiry, within a factor of two. Where they judge that
@@ -82,7 +116,7 @@ func (d *discovery) measureGrace() time.Duration {
 	expiry := h.From.At + h.TTL + runner.TakeoverSlack(h.Claims[0])
 	takenOverAfter := func(wait time.Duration) bool {
 		c := d.WithRivals(dead, h.Lock, expiry+wait)
-		c.Horizon = expiry + wait + d.Contenders[0].Lead(h.Lock) - d.TriggerDelay + time.Second/4
+		c.Horizon = expiry + wait + d.Contenders[0].Lead(h.Lock) - d.TriggerDelay + promptly
 		if h.Traits().Expiry == evidence.ObservedTTL { // A rival may first watch the lease for a TTL.
 			c.Horizon += 2 * h.TTL
 		}

@@ -19,6 +19,8 @@ import (
 type Baseline struct {
 	// LockKeys matches the keys that serve as locks.
 	LockKeys evidence.Patterns
+	// Measured is the family of the lock from which an experiment has found Lease within a factor of two, or "" if a TTL gives it.
+	Measured string
 	// Voters is the number of independent servers that vote on a grant, or 0 for a single one.
 	Voters int
 	// Lease is how long the lock outlives its holder, or 0 if it does for ever.

@@ -38,6 +38,10 @@ func explainForeignRelease(run *judge.Run, x judge.Interference) *Violation {
 	if x.Overwrites && !x.Completes && isFirstForKey(run, x) {
 		v.Fix = "acquire only if the lock is free, in one atomic step (SET with NX, or an UPDATE with that condition)."
 	}
+	if takesOverOnOldRead(run, x) {
+		v.Detail += " Its last look at the lock was before that grant."
+		v.Fix = "take the lock over only if it is still what you have read, in one atomic step (a compare-and-swap of its value or version)."
+	}
 	if sharesToken(run, x) {
 		v.Detail += " Both have the same token."
 		v.Fix = "make a random token for each acquire. A counter repeats its numbers once its server has lost data."
@@ -49,6 +53,21 @@ func explainForeignRelease(run *judge.Run, x judge.Interference) *Violation {
 		explainStaleExpiry(run, v, x.Effect.Claim)
 	}
 	return v
+}
+
+// takesOverOnOldRead reports whether a client without the lock removes a claim which is newer than the one that it has seen.
+func takesOverOnOldRead(run *judge.Run, x judge.Interference) bool {
+	isKey := func(key string) bool { return key == x.Effect.Key }
+	if x.Request.Hold != nil || x.Request.Phase == evidence.Releasing || x.Request.HasOn(isKey, evidence.Read) {
+		return false
+	}
+	for _, q := range slices.Backward(run.Requests) {
+		if q.Client == x.Request.Client && q.Sent.Before(x.Request.Sent) && q.UsesLock(isKey) {
+			sees := func(e evidence.Effect) bool { return e.Kind == evidence.Read && isKey(e.Key) && !e.Blind && !e.Absent }
+			return q.Hold == nil && slices.ContainsFunc(q.Effects, sees) && q.Executed.Before(x.Effect.Claim.Request.Executed)
+		}
+	}
+	return false
 }
 
 // sharesToken reports whether a release checks its key, and a loss of data has given the victim the sender's value.
