@@ -289,9 +289,8 @@ func isOwnRecord(c *candidate, locks []*candidate, rival *runner.Run) bool {
 	covers := func(lock *candidate) bool {
 		return lock.scene == c.scene && lock.claim.LiveAt(c.claim.Request.Executed)
 	}
-	uses := func(q *evidence.Request) bool { return runner.Touches(q, c.claim.Key) }
 	return !c.isPrimitive() && !c.holdsUp() && c.claim.TTL == 0 && !c.claim.Surrendered() && slices.ContainsFunc(locks, covers) &&
-		!slices.ContainsFunc(rival.Requests, uses)
+		!c.isUsedIn(rival)
 }
 
 // guardsTransaction reports whether a candidate is a session's lock that is taken under a lock of

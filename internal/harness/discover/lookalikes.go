@@ -20,6 +20,9 @@ func (d *discovery) reasonForData(c *candidate, rival *runner.Run) string {
 	if c.isReceipt(rival) {
 		return "each caller leaves one of its own for a day or more, so it is taken for data, such as the result for an idempotency key"
 	}
+	if c.claim.Traits.MayBeData && c.claim.TTL == 0 && !c.isUsedIn(rival) {
+		return "each copy has its own, so it is taken for data, such as a temporary upload"
+	}
 	letsIn := func() bool {
 		if c.run == nil {
 			c.probed = d.probe(c, rival)
@@ -77,9 +80,12 @@ func (c *candidate) changesBy(requests ...*evidence.Request) (changes []evidence
 
 // isReceipt reports whether an HTTP request leaves a key that its rival does not use, for longer than anyone would wait.
 func (c *candidate) isReceipt(rival *runner.Run) bool {
-	uses := func(q *evidence.Request) bool { return runner.Touches(q, c.claim.Key) }
 	return !c.released && c.claim.TTL >= judge.Eternity && c.scene.ExchangeAt(c.claim.Client(), c.claim.Request.Sent) != nil &&
-		!slices.ContainsFunc(rival.Requests, uses)
+		!c.isUsedIn(rival)
+}
+
+func (c *candidate) isUsedIn(r *runner.Run) bool {
+	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool { return runner.Touches(q, c.claim.Key) })
 }
 
 // precedesWrite reports whether the work after a grant has a write. Otherwise a rival could skip it unseen.

@@ -26,7 +26,7 @@ func (d *discovery) learnVacancies(solo *runner.Run) (found bool) {
 			continue
 		}
 		code := last.Shape // It also fits the releases on other paths.
-		if slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool {
+		if next.claim.Request.Shape == last.Shape || slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool {
 			return q.Shape == last.Shape && !q.Failed && q.Sent.Before(last.Sent)
 		}) {
 			code = last.Origin()

@@ -52,10 +52,10 @@ func lockedByAnObject(releasesEarly bool) guesttest.Program {
 	}
 }
 
-func TestLockInAnObjectStoreIsJudgedByItsData(t *testing.T) {
+func TestLockInAnObjectNeedsAnExpiryAndHasToCoverTheWrite(t *testing.T) {
 	t.Parallel()
-	require.Equal(t, []string{"lost-update"}, testWith(t, "everyday", lockedByAnObject(true), conditionalStore).rules(rules.Error))
-	require.Equal(t, testreport.Pass, testWith(t, "everyday", lockedByAnObject(false), conditionalStore).Status)
+	require.Contains(t, testWith(t, "everyday", lockedByAnObject(true), conditionalStore).rules(rules.Error), "works-without-lock")
+	require.Equal(t, []string{"never-expires"}, testWith(t, "everyday", lockedByAnObject(false), conditionalStore).rules(rules.Error))
 }
 
 func TestAPIWithItsMeaningInTheBodyIsNeitherBlamedNorTrusted(t *testing.T) {
@@ -102,7 +102,6 @@ func TestTakeoverOfAnExpiredObjectIsALimit(t *testing.T) {
 			}
 			if strings.Contains(send("PUT", condition, p.Wall().String()), "200 OK") {
 				increment(p, func() {})
-				send("DELETE", "", "")
 			}
 		}, conditionalStore)
 		require.Equal(t, want, r.Status, r.text)

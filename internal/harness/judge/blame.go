@@ -298,7 +298,7 @@ func (run *Run) isLostToFault(q *evidence.Request, e evidence.Effect) bool {
 		}
 		user := next(func(evidence.Effect) bool { return true }, end)
 		return !(c.Surrendered() && end == c.Ended.At) && began <= end && user != nil && user.Client != q.Client
-	case e.Kind == evidence.Write && e.IsExternal() && e.Conditional && !e.Deletes: // An object store has no claims.
+	case e.Kind == evidence.Write && e.IsExternal() && e.Conditional && !e.Deletes: // An object that is written once has no claim.
 		replacer := next(func(x evidence.Effect) bool { return x.Kind == evidence.Write }, 0)
 		return replacer != nil && replacer.Client != q.Client && began <= replacer.Executed.At
 	}

@@ -44,7 +44,7 @@ func TestLockInS3WithTheSDKForJavaScript(t *testing.T) {
 	failed, passed := test(bug), test(twin)
 	require.Equal(t, testreport.Pass, passed.Status, simruntest.Describe(passed))
 	t.Chdir("..")
-	simruntest.RequireFinding(t, failed, "lost-update", "Key: 'n', Body")
+	simruntest.RequireFinding(t, failed, "works-without-lock", "Key: 'n', Body")
 }
 
 // A whole test of pauses would take over 100 runs of boto3, so this is only the one that needs the fence:

@@ -218,6 +218,9 @@ func (c *conn) send(x *call) {
 	p, name, object := c.client.Process(), c.server.Name(), x.write.Object
 	r := &evidence.Request{Server: name, Service: name, Text: x.describe(), Fence: x.write.Token,
 		Shape: evidence.Family(x.text) + x.condition(), Caller: c.caller}
+	if c.hasClaims(x) {
+		r.Keys = []string{keyOf(object)}
+	}
 	x.request = r
 	c.checkInput(x)
 	c.learnNames(x)
@@ -254,7 +257,7 @@ func (c *conn) transmit(message *sim.Observed) {
 func (c *conn) attribute(x *call) models.WriteRequest {
 	write, r := x.write, x.request
 	write.Mark, write.Base = r.Client, -1
-	if !c.client.Protects(keyOf(write.Object)) {
+	if !c.isData(x) {
 		return write
 	}
 	if hold := c.client.Writer(r); hold != nil {
@@ -281,9 +284,13 @@ func (c *conn) served(x *call) {
 	if x.http != nil {
 		effect.Field, effect.API = x.http.URL.Path, x.api
 	}
-	switch written := c.lastWrite(); {
+	written := c.lastWrite()
+	switch {
 	case x.readOnly:
 		r.Reply, x.metadata = "OK", c.state.metadata[object]
+		if c.logOf(x).value == nil {
+			r.Items, effect.Absent = "not found", c.hasClaims(x)
+		}
 		isPlain := c.state.plain[object] || x.metadata == nil && !x.write.Strict // The first run may find no object yet.
 		if isPlain && !protocol.Refines(c.client, datedObjects) {
 			x.metadata = nil
@@ -293,10 +300,10 @@ func (c *conn) served(x *call) {
 		behaviours.CheckIf(x.write.Strict && x.condition() != "", declared.Use{Client: c.client, Request: r}, conflictInS3)
 	default:
 		r.Reply = "OK"
-		if x.condition() != "" && written != nil && written.Why == "" && !x.write.Strict {
+		if x.isUnchecked(written) {
 			r.Reply += " (only --store if-match checks" + x.condition() + ")"
 		}
-		effect.Kind, effect.Data = evidence.Write, c.client.Protects(effect.Key)
+		effect.Kind, effect.Data = evidence.Write, c.isData(x)
 		effect.Value, effect.IdempotencyKey = x.write.Value, x.idempotencyKey
 		effect.Appends, effect.Deletes = x.http != nil && x.http.Method == http.MethodPost, x.write.Delete
 		effect.Conditional = x.write.IfMatch != "" && x.write.IfMatch != anyVersion || x.write.IfNoneMatch
@@ -312,7 +319,15 @@ func (c *conn) served(x *call) {
 		}
 	}
 	r.Effects = []evidence.Effect{effect}
+	if effect.Kind == evidence.Write {
+		c.recordChange(x, effect.Conditional && !x.isUnchecked(written))
+	}
 	c.client.Executed(r)
+}
+
+// isUnchecked reports whether the store has ignored the condition of a write, given the result of [conn.lastWrite].
+func (x *call) isUnchecked(written *history.Event) bool {
+	return x.condition() != "" && written != nil && written.Why == "" && !x.write.Strict
 }
 
 // lastWrite returns the write that the server has just recorded, or nil. A store with a gap records it later.

@@ -30,6 +30,11 @@ type objectLog struct {
 	compressible bool
 	// trustsTag is the set of the clients whose last read had If-None-Match.
 	trustsTag map[string]bool
+	// value is nil while the object does not exist, and claim while nobody has it.
+	value *string
+	claim *evidence.Claim
+	// wasChecked means that its last write was a copy's, with a condition that the store has enforced.
+	wasChecked bool
 }
 
 func (c *conn) logOf(x *call) *objectLog {
@@ -62,7 +67,7 @@ func (c *conn) checkSequence(x *call, rejected bool) {
 	if last := log.written; last != nil {
 		isPosted := last.http.Method == http.MethodPost && c.host != c.server.Name()
 		behaviours.CheckIf(x.readOnly && isPosted, use, laggingRead)
-		behaviours.CheckIf(x.write.Delete && last.write.Delete && !x.write.Strict, use, secondDelete)
+		behaviours.CheckIf(x.write.Delete && last.write.Delete && !x.write.Strict && x.write.IfMatch == "", use, secondDelete)
 	}
 	if x.readOnly {
 		return

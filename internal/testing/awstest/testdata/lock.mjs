@@ -1,17 +1,27 @@
 // A lock in S3 around a counter in S3. With BUG, it is released before the write.
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DeleteObjectCommand, GetObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
+import { DeleteObjectCommand, GetObjectCommand, HeadObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 
 const s3 = new S3Client({ region: 'us-east-1', credentials: { accessKeyId: 'a', secretAccessKey: 'b' } });
 const Bucket = 'bucket';
 
+async function put(condition) {
+  try {
+    return (await s3.send(new PutObjectCommand({ Bucket, Key: 'lock', Body: randomUUID(), ...condition }))).ETag;
+  } catch (error) {
+    if (error.name !== 'PreconditionFailed' && error.name !== 'NoSuchKey') throw error;
+    return null;
+  }
+}
+
 async function acquire() {
   try {
-    return (await s3.send(new PutObjectCommand({ Bucket, Key: 'lock', Body: randomUUID(), IfNoneMatch: '*' }))).ETag;
+    const held = await s3.send(new HeadObjectCommand({ Bucket, Key: 'lock' }));
+    return Date.now() - held.LastModified > 30_000 ? put({ IfMatch: held.ETag }) : null;
   } catch (error) {
-    if (error.name !== 'PreconditionFailed') throw error;
-    return null;
+    if (error.name !== 'NotFound') throw error;
+    return put({ IfNoneMatch: '*' });
   }
 }
 
