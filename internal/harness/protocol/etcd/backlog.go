@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"slices"
+	"strings"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
@@ -29,6 +30,7 @@ func (s *stream) checkBacklog(r *evidence.Request, t transaction, o outcome) {
 	}
 	behaviours.CheckIf(c.CoversListing(named), s.useBy(r), growingBatch)
 	for _, found := range o.results {
+		s.checkBounds(r, found.operation)
 		switch {
 		case found.end == "" || found.countOnly:
 		case found.kind == opDelete:
@@ -37,6 +39,25 @@ func (s *stream) checkBacklog(r *evidence.Request, t transaction, o outcome) {
 		default:
 			s.noteRange(r, found)
 		}
+	}
+}
+
+// checkBounds reports a range that selects the right keys only among those of a run.
+func (s *stream) checkBounds(r *evidence.Request, op operation) {
+	if op.end == "" {
+		return
+	}
+	use := s.useBy(r)
+	isEndless := op.end == "\x00" && op.key != "\x00" // A range of all keys is meant that way.
+	behaviours.CheckIf(isEndless && (r.Hold != nil || op.writes()), use, endlessRange)
+	resumes := op.minMod > 0 || op.minCreate > 0
+	isSorted := op.minMod > 0 && op.sortBy == byMod || op.minCreate > 0 && op.sortBy == byCreate
+	behaviours.CheckIf(resumes && !isSorted && op.limit > 1, use, unsortedChanges)
+	if op.isPrefix() {
+		return
+	}
+	for _, bound := range []string{op.key, op.end} { // A bound relies on the order of names, as a listing does.
+		behaviours.CheckIf(s.conn.NoteListed(strings.TrimSuffix(bound, "\x00")), use, numberedKeys)
 	}
 }
 

@@ -110,3 +110,25 @@ func TestPutThatDetachesALockFromItsLeaseIsNamed(t *testing.T) {
 	wiretest.RequireListed(t, "", rewrite("lock/", true))
 	wiretest.RequireListed(t, "", rewrite("data", false))
 }
+
+func TestRangeWithoutAnEndIsListed(t *testing.T) {
+	acquire, rest := ifMissing("lock")+thenPut(pair("lock", "me")), pair("q/", "\x00")
+	requireListedAfter(t, "without an end", thenDelete(rest))
+	requireListedAfter(t, "without an end", acquire, thenGet(rest))
+	requireListedAfter(t, "", acquire, thenGet(pair("q/", "q0")))
+	requireListedAfter(t, "", thenGet(rest))
+}
+
+func TestUnsortedPageFromARevisionIsListed(t *testing.T) {
+	changed, limit := pair("q/", "q0")+pb.Int(10, 1), pb.Int(3, 100)
+	requireListedAfter(t, "from a revision", thenGet(changed+limit))
+	requireListedAfter(t, "from a revision", thenGet(changed+limit+sorted(1, 2)))
+	requireListedAfter(t, "", thenGet(changed+limit+sorted(1, 3)))
+	requireListedAfter(t, "", thenGet(changed))
+}
+
+func TestUnpaddedNumberAsABoundIsListed(t *testing.T) {
+	for stem, want := range map[string]string{"q/": "different lengths", "q/000": ""} {
+		requireListedAfter(t, want, thenPut(key(stem+"1")), thenPut(key(stem+"2")), thenDelete(pair("q/", stem+"2")))
+	}
+}

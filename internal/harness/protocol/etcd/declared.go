@@ -31,6 +31,8 @@ const (
 	tornPages        = "a transaction between two pages of an etcd range"
 	shortenedID      = "a part of an etcd lease ID as a unique name"
 	detachedLock     = "a put to an etcd lock without its lease"
+	endlessRange     = "other etcd keys in a range without an end"
+	unsortedChanges  = "etcd keys beyond the limit of a range that continues from a revision"
 	headerAsRevision = "the revision in the header of an etcd read as that of a key"
 )
 
@@ -129,6 +131,12 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: unreadKeys,
 			Reason: "with more keys, some are deleted unread; delete only up to the last one that was returned",
 			Faults: []string{"contention"}, Assumption: "a range is read to its end before it is deleted"},
+		{Support: declared.Listed, Names: endlessRange,
+			Reason: "WithFromKey covers all later keys of a real cluster, whatever their prefix; use WithRange and GetPrefixRangeEnd",
+			Faults: []string{"contention"}, Assumption: "no unrelated key is taken for a part of a range"},
+		{Support: declared.Listed, Names: unsortedChanges,
+			Reason: "it is not sorted by that revision, so with more keys a cursor passes some that were left out; add WithSort",
+			Faults: []string{"contention"}, Assumption: "a range is read to its end before its cursor advances"},
 		{Support: declared.Listed, Names: headerAsRevision,
 			Reason: "any write in the cluster raises it, and the comparison then fails; use the key's ModRevision or CreateRevision",
 			Faults: []string{"contention"}, Assumption: "a comparison may fail although its key is unchanged"},
