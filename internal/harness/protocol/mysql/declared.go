@@ -24,6 +24,7 @@ const (
 	timeAsDigits     = "arithmetic on a MySQL time without INTERVAL"
 	partOfTime       = "a comparison with MySQL's date or time of day across midnight"
 	cachedStatistics = "the age of MySQL's table statistics"
+	longList         = "a longer result of GROUP_CONCAT"
 )
 
 const sharedTransaction = "the harm of a MySQL transaction that concurrent requests share"
@@ -160,6 +161,15 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: "the maximum of a small version column in *",
 			Reason: "with IGNORE or a lenient sql_mode a TINYINT or SMALLINT stays there, so a stale update passes the check; use BIGINT",
 			Faults: evidence.Races, Assumption: "no version reaches the maximum of its type"},
+		{Support: declared.Listed, Names: longList,
+			Reason: "a query cuts it off at 1024 bytes with only a warning; use JSON_ARRAYAGG, or set group_concat_max_len",
+			Faults: []string{"contention"}, Assumption: "no write depends on a list that is cut off"},
+		{Support: declared.Listed, Names: "the maximum of a small AUTO_INCREMENT column in *",
+			Reason: "an insert that meets a duplicate uses up an ID too, and after the last one all new rows collide; use BIGINT",
+			Faults: []string{"contention"}, Assumption: "no table runs out of IDs"},
+		{Support: declared.Listed, Names: "the rounding of a FLOAT in * that is read and then written",
+			Reason: "a query returns only 6 digits, so with a longer value an update is lost even under a lock; use DECIMAL or DOUBLE",
+			Faults: []string{"contention"}, Assumption: "no FLOAT needs over 6 digits"},
 		{Support: declared.Untested, Names: laterComment, Reason: "the server may execute it, but its locks and settings are not seen"},
 		{Support: declared.Listed, Names: lockProbe,
 			Reason: "they are one step here, but a real rival can take the lock in between; go by the result of GET_LOCK",

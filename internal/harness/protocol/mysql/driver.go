@@ -43,6 +43,7 @@ type driver struct {
 	// modeStatement is the last that has set its sql_mode, or "".
 	modeStatement string
 	sharing       sharing
+	capacity      capacity
 	// reply is that to the current call, and partial the beginning of an incomplete packet of it.
 	reply   wire.Reply
 	partial []byte
@@ -266,6 +267,7 @@ func (d *driver) Complete() error {
 	d.checkSteps(c)
 	d.checkSharing(c)
 	d.noteMode(c)
+	d.checkCapacity(c)
 	d.noteUnseenReads(c)
 	if c.Tokens.Has("release_lock") && !c.Failed {
 		c.NotOwner = slices.Equal(d.named, d.namedBefore) && (len(d.named) == 0 || c.Reply == "0" || c.Reply == "NULL")

@@ -78,6 +78,7 @@ func (d *driver) takeNotes(notes []byte) error {
 			note.XID = strconv.Itoa(d.changes)
 			d.open, d.insertID, d.updated = append(d.open, note.XID), *note.InsertID, note.Old != nil
 			d.checkWidths(note.Report)
+			d.capacity.changes = append(d.capacity.changes, note.Report)
 			d.NoteChange(note.Report)
 		}
 	}

@@ -25,6 +25,8 @@ type table struct {
 	Widths map[string]int
 	// SmallIntegers holds the TINYINT and SMALLINT columns.
 	SmallIntegers []string
+	// SmallID is its AUTO_INCREMENT column if that is narrower than an INT, or "".
+	SmallID string
 	// Cascades means that a foreign key changes its rows, which fires no trigger.
 	Cascades bool
 	// parents holds the names of the tables from which it does.
@@ -67,6 +69,8 @@ const tablesQuery = `WITH c AS (SELECT table_schema s, table_name t, lower(colum
 		'Bytes', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND data_type RLIKE 'bit|binary|blob|geom|point'),
 		'Times', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND data_type RLIKE 'date|time'),
 		'SmallIntegers', (SELECT json_arrayagg(name) FROM c WHERE s = table_schema AND t = table_name AND data_type RLIKE 'tinyint|smallint'),
+		'SmallID', (SELECT max(name) FROM c WHERE s = table_schema AND t = table_name AND extra RLIKE 'auto_increment'
+			AND data_type RLIKE 'tinyint|smallint|mediumint'),
 		'Widths', (SELECT json_objectagg(name, width) FROM c WHERE s = table_schema AND t = table_name AND data_type RLIKE 'char'),
 		'Key', CAST(concat('[', (SELECT names FROM k WHERE s = table_schema AND t = table_name AND NOT loose
 			ORDER BY index_name <> 'PRIMARY', index_name LIMIT 1), ']') AS json),

@@ -1,0 +1,87 @@
+package mysql
+
+import (
+	"bytes"
+	"slices"
+
+	"locksim/internal/harness/protocol/mysql/dialect"
+	"locksim/internal/harness/protocol/mysql/wire"
+	"locksim/internal/harness/protocol/sqldb"
+	"locksim/internal/harness/protocol/sqldb/sqltext"
+)
+
+// This file finds the limits that no run reaches, and beyond which the server goes on without an error.
+
+// capacity is what a session has done that bears on those limits.
+type capacity struct {
+	// changes holds those of the current call.
+	changes []sqldb.Report
+	// rounded is the set of the FLOAT columns that it has read as text.
+	rounded map[tableColumn]bool
+	// sizesLists means that it has chosen its own limit for GROUP_CONCAT.
+	sizesLists bool
+}
+
+type tableColumn struct{ table, column string }
+
+// checkCapacity is for a call that has ended.
+func (d *driver) checkCapacity(c *sqldb.Call) {
+	s, x := &d.capacity, d.command()
+	defer func() { s.changes = nil }()
+	isCut := s.cutsList(x.sql, c.Tokens, d.db.globals) && c.ReturnedRows && (c.Hold != nil || d.InTransaction)
+	hasRun := !c.Rejected && c.Played == nil && x.code != wire.Prepare && d.Observed()
+	for _, t := range d.db.tables {
+		if !hasRun || !c.Tokens.Has(t.Name) {
+			continue
+		}
+		behaviours.CheckIf(isCut, c.Use(), longList)
+		if s.wastesID(t, c.Tokens) {
+			behaviours.Check(c.UseOfServer(), "the maximum of a small AUTO_INCREMENT column in "+t.Own)
+		}
+		if s.storesRounded(t, c.Tokens) {
+			behaviours.Check(c.UseOfServer(), "the rounding of a FLOAT in "+t.Own+" that is read and then written")
+		}
+		if c.ReturnedRows && x.code == wire.Query { // A prepared statement returns all bits.
+			s.noteRounded(t, c.Tokens)
+		}
+	}
+}
+
+// cutsList reports whether some SQL builds a list under the default limit. It has to see each SET of the session.
+func (s *capacity) cutsList(sql string, tokens sqltext.Tokens, globals []dialect.Variable) bool {
+	isLimit := func(v dialect.Variable) bool { return v.Name == "group_concat_max_len" }
+	if len(tokens) > 0 && tokens[0] == "set" && slices.ContainsFunc(dialect.Variables(sql), isLimit) {
+		s.sizesLists = true
+	}
+	return tokens.Has("group_concat") && !s.sizesLists && !slices.ContainsFunc(slices.Concat(globals, dialect.Variables(sql)), isLimit)
+}
+
+// wastesID reports an insert that has added no row. Without another unique key, it can only have met an ID that it named itself.
+func (s *capacity) wastesID(t *table, tokens sqltext.Tokens) bool {
+	adds := func(change sqldb.Report) bool { return change.Table == t.OID && change.Old == nil }
+	return t.SmallID != "" && len(t.NaturalKeys) > 0 && tokens.Has("insert") && !tokens.Has("select") &&
+		tokens.Targets().Has(t.Name) && !slices.ContainsFunc(s.changes, adds)
+}
+
+func (s *capacity) noteRounded(t *table, query sqltext.Tokens) {
+	for _, column := range t.Floats {
+		if !query.Returns(t.Name, column) {
+			continue
+		}
+		if s.rounded == nil {
+			s.rounded = map[tableColumn]bool{}
+		}
+		s.rounded[tableColumn{t.Path, column}] = true
+	}
+}
+
+// storesRounded reports an update that changes such a column to a value from the client.
+func (s *capacity) storesRounded(t *table, tokens sqltext.Tokens) bool {
+	return slices.ContainsFunc(t.Floats, func(column string) bool {
+		alters := func(change sqldb.Report) bool {
+			return change.Table == t.OID && change.Old != nil && !bytes.Equal(change.Old[column], change.New[column])
+		}
+		assigned, computed := tokens.Assigns(column)
+		return s.rounded[tableColumn{t.Path, column}] && assigned && !computed && slices.ContainsFunc(s.changes, alters)
+	})
+}
