@@ -228,6 +228,7 @@ func (d *driver) noteChange(c *collection, s dialect.Statement, before, after bs
 	d.NoteChange(report)
 	d.checkRevival(c, s, report.Old)
 	d.checkOrder(c, before, after)
+	behaviours.CheckIf(advancesObjectID(s, before, after), d.use(), objectIDOrder)
 	d.checkShrinking(c, before, after)
 	d.checkGrowth(c, s, before, after)
 	if !s.Returns {

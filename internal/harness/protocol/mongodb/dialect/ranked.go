@@ -17,7 +17,7 @@ func Ranked(statements []Statement, defaults bson.D) func(column string) []sqlte
 	for _, s := range statements {
 		collation := document.Get[bson.D](slices.Concat(s.Options, defaults), "collation")
 		if s.Verb != Insert && document.Int(collation, "numericOrdering") == 0 {
-			paths = append(paths, s.rankedPaths()...)
+			paths = append(paths, s.RankedPaths()...)
 		}
 	}
 	return func(column string) []sqltext.Operand {
@@ -28,7 +28,8 @@ func Ranked(statements []Statement, defaults bson.D) func(column string) []sqlte
 	}
 }
 
-func (s Statement) rankedPaths() []string {
+// RankedPaths returns the fields that the statement sorts by or compares by size.
+func (s Statement) RankedPaths() []string {
 	paths := plainPaths(document.Get[bson.D](s.Options, "sort"))
 	document.Walk(bson.A{s.Filter, s.Change, document.Array(s.Pipeline)}, func(name string, value any) {
 		operators, _ := value.(bson.D)
