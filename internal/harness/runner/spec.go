@@ -28,8 +28,9 @@ func (t *Target) addSetup(spec *trial.Spec, producer string) error {
 			name += strconv.Itoa(i + 1)
 		}
 		setup.Setup, setup.Protocol = true, t.Program.Protocol
-		spec.Cast.Programs = append(spec.Cast.Programs, setup)
-		spec.Cast.Clients = append(spec.Cast.Clients, trial.Client{Name: name, Script: trial.Script{{Verb: "program", Object: setup.Name()}}})
+		final := finalProgram{setup, setup.Name()}
+		spec.Cast.Programs = append(spec.Cast.Programs, final)
+		spec.Cast.Clients = append(spec.Cast.Clients, trial.Client{Name: name, Script: trial.Script{{Verb: "program", Object: final.Name()}}})
 	}
 	return nil
 }

@@ -28,6 +28,15 @@ let loading;
 /** @type {(request: string, parent?: {path: string}) => string} */
 const resolutionKey = (request, parent) => `${parent?.path}\0${request}`;
 
+const COMPUTED_METHOD = /^[ \t]*(\w+\.prototype)\[(?=\w+\] = )/gm;
+
+/**
+ * Redis clients add a thousand methods to a class in a loop, and V8 copies the whole prototype for each. That is most of their start.
+ * Deleting a property first makes it a hash table. The line numbers stay.
+ * @param {string} source
+ */
+const withHashedPrototypes = source => source.replace(COMPUTED_METHOD, '$&$1[-1] = 0, delete $1[-1], ');
+
 /**
  * Compiles plain CommonJS. All else, and what uses import(), is left to Node's loader.
  * @param {string} source
@@ -38,7 +47,7 @@ function compile(source, filename, format) {
   const isCommonJS = format ? format === 'commonjs' : /\.c?js$/.test(filename);
   if (!isCommonJS || /\bimport\s*\(/.test(source)) return;
   try {
-    compiled.set(filename, vm.compileFunction(source, PARAMETERS, { filename }));
+    compiled.set(filename, vm.compileFunction(isUserScript(filename) ? source : withHashedPrototypes(source), PARAMETERS, { filename }));
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
