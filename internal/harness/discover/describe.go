@@ -18,8 +18,9 @@ import (
 
 // Why a pattern of the user's is likely to be mistyped.
 const (
-	noDeclaredEffect = "running alone, the program sent no HTTP write, inserted no row and pushed no item that matches"
-	noDeclaredData   = "the program wrote nothing that matches --data "
+	noDeclaredEffect = "running alone, the program sent no HTTP write, inserted no row and pushed no item that matches; " +
+		"for an update or an increment, use --invariant or --check"
+	noDeclaredData = "the program wrote nothing that matches --data "
 )
 
 // describeLock reports what is tested, and what the program does not let us see.
@@ -96,9 +97,15 @@ func (d *discovery) describeData(solo *runner.Run) {
 		d.report.AddGap(opaqueGap(call, "so they count only as effects"))
 		d.report.GuardFailed = true // Whatever else is guarded, nothing shows that they are.
 	}
-	if d.report.Lock.Once = d.Once; len(d.Once) > 0 && !solo.HasDeclaredEffect(solo.Log) {
-		d.report.AddGap(runner.Gap{What: "--once " + strings.Join(d.Once, ", "), Blocking: true,
-			Reason: noDeclaredEffect})
+	d.report.Lock.Once = d.Once
+	d.describeOnce(func(pattern string) bool { return solo.HasEffect(solo.Log, pattern) })
+}
+
+// describeOnce names the patterns of --once that match nothing. If another does, they may be meant for a rare path.
+func (d *discovery) describeOnce(matches func(pattern string) bool) {
+	if unmatched := slices.DeleteFunc(slices.Clone(d.Once), matches); len(unmatched) > 0 {
+		d.report.AddGap(runner.Gap{What: "--once " + strings.Join(unmatched, ", "), Reason: noDeclaredEffect,
+			Blocking: len(unmatched) == len(d.Once)})
 	}
 }
 

@@ -180,14 +180,16 @@ func (d *discovery) addRole(r *role) {
 
 // dropUnmatchedPatterns takes back the complaint that --once or --data matches nothing, if it does in some role.
 func (d *discovery) dropUnmatchedPatterns(roles []*role) {
-	hasEffect := slices.ContainsFunc(roles, func(r *role) bool {
-		reference := r.Baseline.Reference
-		reference.Once = d.Once
-		return reference.HasDeclaredEffect(r.Solo.Log)
-	})
+	isAboutOnce := func(g runner.Gap) bool { return g.Reason == noDeclaredEffect }
+	complains := slices.ContainsFunc(d.report.Gaps, isAboutOnce)
 	d.report.Gaps = slices.DeleteFunc(d.report.Gaps, func(g runner.Gap) bool {
-		return hasEffect && g.Reason == noDeclaredEffect || len(d.report.Lock.Data) > 0 && strings.HasPrefix(g.Reason, noDeclaredData)
+		return isAboutOnce(g) || len(d.report.Lock.Data) > 0 && strings.HasPrefix(g.Reason, noDeclaredData)
 	})
+	if complains {
+		d.describeOnce(func(pattern string) bool {
+			return slices.ContainsFunc(roles, func(r *role) bool { return r.Baseline.HasEffect(r.Solo.Log, pattern) })
+		})
+	}
 }
 
 // runsInCopies reports whether a role is also tested against copies of itself. A job without a lock may well be deployed

@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"locksim/internal/experiment"
 	"locksim/internal/harness/runner"
+	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/thorough"
 )
 
@@ -244,4 +246,19 @@ func TestHandlerMustNotEraseARandomValue(t *testing.T) {
 	o.requireBug(t, "lost-update", "// restores")
 	assert.Regexp(t, "Observed: .* no change In series: .* user has a new value", o.text)
 	storing(func(p proc) string { return stamp(p, "") }).requireClean(t)
+}
+
+func TestEachPatternOfOnceThatMatchesNothingIsNamed(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for patterns, want := range map[string]testreport.Status{"mails stock": testreport.Pass, "stock": testreport.Inconclusive} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			if p.Redis("SADD", "greeted", "ann") == "1" {
+				p.Redis("RPUSH", "mails", "ann")
+			}
+			p.Redis("DECR", "stock")
+		}, func(t *runner.Target) { t.Once = strings.Fields(patterns) })
+		require.Equal(t, want, o.Status)
+		require.Contains(t, o.text, "--once stock: running alone")
+	}
 }

@@ -64,8 +64,12 @@ func (r *Reference) declaredEffects(log *evidence.Log) []outcome.Effect {
 	return slices.DeleteFunc(r.Spec.Trace(log).Effects(), func(e outcome.Effect) bool { return !r.declares(e) })
 }
 
-// HasDeclaredEffect reports whether a run has an effect that [Reference.Once] matches.
-func (r *Reference) HasDeclaredEffect(log *evidence.Log) bool { return len(r.declaredEffects(log)) > 0 }
+// HasEffect reports whether a run has an effect that a pattern for [Reference.Once] matches.
+func (r *Reference) HasEffect(log *evidence.Log, pattern string) bool {
+	single := *r
+	single.Once = evidence.Patterns{pattern}
+	return len(single.declaredEffects(log)) > 0
+}
 
 // effectCounts is the most effects of one kind in a run of one copy: in all, and with different contents.
 type effectCounts struct{ total, distinct int }
