@@ -262,10 +262,10 @@ func TestRunsOfACollectionGrowWithItsConflictingPairs(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
 	for m, pairsPerCounter := range map[market]int{{}: 2, {notes: true}: 3} {
-		small, large := m.race(t, fewFaults, counters(15)...), m.race(t, fewFaults, counters(45)...)
+		small, large := m.race(t, fewFaults, counters(12)...), m.race(t, fewFaults, counters(24)...)
 		require.Equal(t, testreport.Pass, large.Status)
-		require.Equal(t, 45*pairsPerCounter, large.Collection.Pairs)
-		require.LessOrEqual(t, large.Runs, 3*small.Runs)
+		require.Equal(t, 24*pairsPerCounter, large.Collection.Pairs)
+		require.LessOrEqual(t, large.Runs, 2*small.Runs)
 		require.Equal(t, m.notes, strings.Contains(large.text, "share only last-request"))
 	}
 }

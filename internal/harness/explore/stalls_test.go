@@ -16,6 +16,7 @@ import (
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/thorough"
 )
 
@@ -106,6 +107,10 @@ func TestSchedulerThatLogsEachMissedTickIsSparedTheLongWaits(t *testing.T) {
 func TestStudyOfTimersCanBeInterruptedAnywhere(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
+	stride := int64(7)
+	if pinned.On() {
+		stride = 2
+	}
 	expire := sweepingAfter(10*time.Minute, moveState)
 	for name, service := range map[string]func(proc){
 		"poll":    bookingWith(moveBooking, giveUp),
@@ -113,7 +118,7 @@ func TestStudyOfTimersCanBeInterruptedAnywhere(t *testing.T) {
 		"job":     daily(runner.Never, func(p proc) int { return statusIf(holdOrder(p)) }, expire),
 	} {
 		t.Run(name, func(t *testing.T) {
-			for processes, discovered := int64(1), false; !discovered; processes += 2 {
+			for processes, discovered := int64(1), false; !discovered; processes += stride {
 				ctx, cancel := context.WithCancel(t.Context())
 				var started atomic.Int64
 				target := targetOf(func(p proc) {
