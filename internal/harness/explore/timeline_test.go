@@ -42,14 +42,16 @@ func TestStrandedLockShowsTheReadBeforeTheEarlyReturn(t *testing.T) {
 	require.Contains(t, o.text, "its last read")
 }
 
-func TestTimelineTellsRepeatsFromWritesOfOtherRecords(t *testing.T) {
+func TestTimelineTellsRepeatsFromOtherWrites(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	for second, want := range map[string]string{"wallet:1": "(2 times)", "wallet:2": "(and 1 more like it, on other records)"} {
+	for second, want := range map[[2]string]string{
+		{"wallet:1", "1"}: "(2 times)", {"wallet:2", "1"}: "(and 1 more like it)", {"wallet:1", "2"}: "(and 1 more like it)",
+	} {
 		o := testWith(t, experiment.Everyday, func(p proc) {
 			total := numberIn(p.Redis("GET", "total"))
-			for _, key := range []string{"wallet:1", second} {
-				p.Redis("SET", key, 1)
+			for _, write := range [][2]string{{"wallet:1", "1"}, second} {
+				p.Redis("SET", write[0], write[1])
 			}
 			p.Redis("SET", "total", total+1)
 		})

@@ -42,7 +42,7 @@ type Step struct {
 	Text string        `json:"text"`
 	// Repeats counts the later steps like it that are left out.
 	Repeats int `json:"repeats,omitempty"`
-	// Varies means that some of those are on other records.
+	// Varies means that some of those are on other records, or leave other values.
 	Varies bool `json:"varies,omitempty"`
 	// Blamed marks the step that the finding's file and line refer to.
 	Blamed bool `json:"blamed,omitempty"`
@@ -67,7 +67,9 @@ func Timeline(r *runner.Run, v rules.Violation) []Step {
 	var steps []Step
 	var seqs []int
 	shown, written := map[string]int{}, map[int]string{}
-	runner.ForEachWrite(r, func(q *evidence.Request, write evidence.Effect) { written[q.Executed.Seq] += write.Key + " " })
+	runner.ForEachWrite(r, func(q *evidence.Request, write evidence.Effect) {
+		written[q.Executed.Seq] += write.Key + "=" + write.Value + " "
+	})
 	for i, e := range entries {
 		if e.At > v.Until.At || e.At == v.Until.At && e.seq > v.Until.Seq {
 			break

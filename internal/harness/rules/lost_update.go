@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
@@ -70,6 +71,11 @@ func explainLostRace(run *judge.Run, n judge.NotSerializable) *Violation {
 			v.Request, v.Related, v.Relation = u.Request, u.Read, "the read"
 			v.Race.add(RaceStep{name(victim), u.Request})
 		}
+	}
+	if u := n.Update; u != nil && u.Constant && len(n.Places) > 0 && !slices.Contains(n.Places, run.Spec.PlaceOf(u.Request, u.Key)) {
+		v.Detail += fmt.Sprintf(" Both make the same change there; the harm is in %s.", strings.Join(n.Places, ", "))
+		v.Fix = cmp.Or(v.Fix, "hold a lock from the read on, or make this write first, on condition that the value is unchanged, "+
+			"and do the rest only if it succeeds.")
 	}
 	if v.Fix == "" && len(x.Act.Request.Scans) == 0 && x.Act.Request.CommittedBy == nil {
 		v.Fix = fixAtomically

@@ -13,9 +13,9 @@ var refusedByOwnLock = Rule{
 	Doc: `Without any fault, a client tries to acquire a key that it has itself acquired earlier, and
 never releases.
 
-A throttle that is left to expire looks the same, so this is only a warning.`,
+A throttle or a reservation that is left to expire looks the same, so this is only a warning.`,
 	Causes:  []string{"a release that does nothing", "a nested acquire of a lock that is not re-entrant"},
-	Fix:     "release with the key and token of the acquire. If the key is a throttle, pass --allow refused-by-own-lock.",
+	Fix:     "release with the key and token of the acquire. If the key is a throttle or a reservation, pass --allow refused-by-own-lock.",
 	explain: naming(explainForgottenLock),
 }
 

@@ -168,7 +168,7 @@ func (s screen) timeline(steps []findings.Step, limit int) {
 			skipped = 0
 		}
 		if step.Varies {
-			step.Text += fmt.Sprintf(" (and %d\u00a0more like it, on other records)", step.Repeats)
+			step.Text += fmt.Sprintf(" (and %d\u00a0more like it)", step.Repeats)
 		} else if step.Repeats > 0 {
 			step.Text += fmt.Sprintf(" (%d\u00a0times)", step.Repeats+1)
 		}

@@ -55,7 +55,7 @@ func (c *conn) describe(body wire.Reader) {
 }
 
 func (c *conn) execute(p portal) {
-	if c.current.Excerpt != "" || slices.Contains(p.in, true) {
+	if slices.Contains(p.in, true) {
 		c.current.ShowNext(statement{p.sql, p.in.Decode(p.values, p.parameters)}.String())
 	}
 	c.addStatement(statement{p.sql, p.values})

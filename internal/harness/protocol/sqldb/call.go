@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +29,8 @@ type Call struct {
 	// Tokens holds the statements that it executes, and identity their full text.
 	Tokens   sqltext.Tokens
 	identity string
+	// next is the argument of [Call.ShowNext] until its statement is added.
+	next string
 	// written is the client's wall clock when the program made the call.
 	written time.Duration
 	// Rejected means that its reply is an injected error.
@@ -127,9 +130,11 @@ func (c *Call) Add(sql, filled string) { c.AddTokens(c.server.product.Split(sql)
 
 // AddTokens is Add for a statement that has been split already.
 func (c *Call) AddTokens(tokens sqltext.Tokens, filled string) {
+	shown := withoutColumns(cmp.Or(c.next, filled))
 	if c.identity != "" {
-		c.Tokens, c.identity = append(c.Tokens, ";"), c.identity+"; "
+		c.Tokens, c.identity, shown = append(c.Tokens, ";"), c.identity+"; ", c.Excerpt+"; "+shown
 	}
+	c.Excerpt, c.next = Shorten(shown, maxText), ""
 	c.Tokens, c.identity = append(c.Tokens, tokens...), c.identity+filled
 	c.consulted = nil
 	c.Shape, c.Text = c.Tokens.String(), Shorten(c.identity, maxText)
@@ -141,12 +146,17 @@ func (c *Call) AddTokens(tokens sqltext.Tokens, filled string) {
 // maxText is how many characters of its statements a call keeps.
 const maxText = 240
 
-// ShowNext gives a more readable text to the statement that is added next. Each later one then needs that too.
-func (c *Call) ShowNext(filled string) {
-	if c.identity != "" {
-		filled = cmp.Or(c.Excerpt, c.identity) + "; " + filled
+// ShowNext gives a more readable text to the statement that is added next.
+func (c *Call) ShowNext(filled string) { c.next = filled }
+
+var plainColumns = regexp.MustCompile(`^(?i)(SELECT [^,()';]+,)[^()';]*?( FROM )`)
+
+// withoutColumns cuts the list of columns from a long query. ORMs name each one, which leaves no room for the condition and FOR UPDATE.
+func withoutColumns(sql string) string {
+	if len(sql) <= maxText {
+		return sql
 	}
-	c.Excerpt = Shorten(filled, maxText)
+	return plainColumns.ReplaceAllString(sql, "$1 ...$2")
 }
 
 // ReturnRow keeps the first row of the result as the reply.

@@ -342,3 +342,11 @@ func TestNextRowAfterALostTransactionIsANewHold(t *testing.T) {
 		require.Equal(t, goesOn, len(firstBug(t, target, "everyday", unlimited).errors()) > 0)
 	}
 }
+
+func TestStatusThatBothStoreIsNotCalledTheHarm(t *testing.T) {
+	t.Parallel()
+	r := firstBug(t, neutralTarget(t, script("BEGIN", "SELECT w = 'red' FROM t WHERE k = 1",
+		"UPDATE accounts SET balance = balance - 1 WHERE id = 1", "UPDATE t SET w = 'blue' WHERE k = 1", "COMMIT")), "everyday", first)
+	require.Len(t, r.errors(), 1)
+	require.Contains(t, r.errors()[0].Detail, "the harm is in accounts.")
+}
