@@ -324,7 +324,15 @@ func (d *discovery) reconsiders(r *runner.Run) bool {
 func (d *discovery) discoverLock(r *runner.Run) bool {
 	reason, inferred := "the program never acquired a lock when it ran alone", false
 	if r.Err == nil && !logsAcquired(r) {
-		if d.learnVacancies(r) {
+		if d.learnFreeCreations(r) {
+			r = d.observe(0, 0)
+		}
+		vacates, testable := d.learnVacancies(r)
+		if !testable {
+			d.count(r)
+			return false
+		}
+		if vacates {
 			r = d.observe(0, 0)
 		}
 		if d.Program.Unmarked = true; len(d.Program.Lock) == 0 {

@@ -57,7 +57,7 @@ func (d *discovery) classifyKeys(r *runner.Run) {
 	var outside []string
 	runner.ForEachWrite(r, func(q *evidence.Request, write evidence.Effect) {
 		isGuarded := r.Spec.Guards(q, write.Key) && !d.ungated[q.Signature()] && !r.Spec.InBackground(q)
-		if write.Data && (r.Protects(q) || isGuarded) {
+		if write.Data && (r.Protects(q) || isGuarded) && (!r.LockKeys.Match(write.Key) || q.IsTable(write.Key)) {
 			data, d.report.Lock.Data = AddOnce(data, evidence.Family(write.Key)), addExample(d.report.Lock.Data, write.Key)
 		}
 	})

@@ -13,9 +13,34 @@ import (
 // A lock may be released by a write that leaves its key in place: as "free", or without an owner but with its fencing token. A renewal
 // and a record of finished work look the same. Only a release lets a rival take what it has left alone before.
 
-// learnVacancies tells the program which writes of a solo run are such releases, and reports whether there are any.
-func (d *discovery) learnVacancies(solo *runner.Run) (found bool) {
-	rival, program := sync.OnceValue(func() *runner.Run { return d.observe(1, elsewhen%time.Minute) }), d.Program
+// learnFreeCreations tells the program which writes of a solo run only create a lock as free, and reports whether there are any.
+// A rival takes the key after such a write, and leaves it alone after the next.
+func (d *discovery) learnFreeCreations(solo *runner.Run) (found bool) {
+	rival, program := d.rivalElsewhen(), d.Program
+	for _, c := range d.candidates(solo) {
+		creation, later := c.claim.Request, c.rewrites()
+		if len(later) == 0 || c.isPrimitive() || c.isRow() || !c.claim.Conditional || c.claim.TTL > 0 || !c.isReplacedBy(later[0]) {
+			continue
+		}
+		changes := c.changesBy(solo.Requests...)
+		mayCreate := changes[0].Old == nil && len(changes) > 2 // An acquire and a release have to follow.
+		if mayCreate && d.successorAfter(c, creation, rival()) != nil && d.successorAfter(c, later[0], rival()) == nil {
+			program, found = program.Vacating(creation.Origin()), true
+		}
+	}
+	d.Program = program
+	return found
+}
+
+// rivalElsewhen returns a function that makes a solo run of c2 at another time, once.
+func (d *discovery) rivalElsewhen() func() *runner.Run {
+	return sync.OnceValue(func() *runner.Run { return d.observe(1, elsewhen%time.Minute) })
+}
+
+// learnVacancies tells the program which writes of a solo run are such releases. It reports whether there are any, and whether they
+// can be recognized in other runs.
+func (d *discovery) learnVacancies(solo *runner.Run) (found, testable bool) {
+	rival, program := d.rivalElsewhen(), d.Program
 	for _, c := range d.candidates(solo) {
 		last := c.lastRewrite()
 		if last == nil || !c.mayBeVacatedBy(last) || c.isBesideData() && !d.Program.Lock.Match(c.claim.Key) {
@@ -25,37 +50,78 @@ func (d *discovery) learnVacancies(solo *runner.Run) (found bool) {
 		if next == nil || c.runsOnIn(next, rival()) || d.successorAfter(c, c.claim.Request, rival()) != nil {
 			continue
 		}
-		code := last.Shape // It also fits the releases on other paths.
-		if next.claim.Request.Shape == last.Shape || slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool {
-			return q.Shape == last.Shape && !q.Failed && q.Sent.Before(last.Sent)
-		}) {
-			code = last.Origin()
+		others := slices.DeleteFunc(slices.Clone(solo.Requests), func(q *evidence.Request) bool { return q.Failed || !q.Sent.Before(last.Sent) })
+		codes := codesOf(last, append(others, next.claim.Request))
+		if len(codes) == 0 {
+			d.report.AddGap(runner.Gap{What: asLock(c.claim.Key), Blocking: true, Output: quoteRequest(last),
+				Reason: `a write releases it, and looks like the one that acquires or renews it; log "lock: acquired NAME" and "lock: release NAME"`})
+			return false, false
 		}
-		program, found = program.Vacating(code), true
+		for _, code := range codes {
+			program, found = program.Vacating(code), true
+		}
 	}
 	d.Program = program
-	return found
+	return found, true
 }
 
-// lastRewrite returns the last request that changes a candidate's key after its grant, and before that code comes again. It may be nil.
-func (c *candidate) lastRewrite() (last *evidence.Request) {
+// codesOf returns what tells a release from some other requests. Its shape and its imprint also fit the releases on other paths.
+// Its origin is that of the acquire if one line of the program has a library do both.
+func codesOf(release *evidence.Request, others []*evidence.Request) (codes []string) {
+	alike := slices.DeleteFunc(others, func(q *evidence.Request) bool { return q.Shape != release.Shape })
+	if len(alike) == 0 {
+		return []string{release.Shape}
+	}
+	for _, codeOf := range []func(*evidence.Request) string{(*evidence.Request).Origin, (*evidence.Request).Imprint} {
+		if !slices.ContainsFunc(alike, func(q *evidence.Request) bool { return codeOf(q) == codeOf(release) }) {
+			codes = append(codes, codeOf(release))
+		}
+	}
+	return codes
+}
+
+// rewrites returns the requests that change a candidate's key after its grant, and before that code comes again.
+func (c *candidate) rewrites() (all []*evidence.Request) {
 	grant := c.claim.Request
 	for _, q := range c.scene.Requests[slices.Index(c.scene.Requests, grant)+1:] {
-		if q.Signature() == grant.Signature() {
+		if c.beginsNextRound(q, all) {
 			break
 		}
 		if len(c.changesBy(q)) > 0 {
-			last = q
+			all = append(all, q)
 		}
 	}
-	return last
+	return all
 }
 
-// mayBeVacatedBy reports whether a write replaces what a grant has stored.
-func (c *candidate) mayBeVacatedBy(write *evidence.Request) bool {
-	if c.isPrimitive() || c.isRow() || c.claim.Surrendered() || !c.claim.Conditional && c.claim.TTL == 0 {
-		return false
+// beginsNextRound reports whether a request repeats a grant, given the rewrites since that.
+func (c *candidate) beginsNextRound(q *evidence.Request, rewrites []*evidence.Request) bool {
+	grant := c.claim.Request
+	isSameCode, writesAlike := q.Signature() == grant.Signature(), q.Imprint() == grant.Imprint()
+	switch {
+	case len(c.changesBy(q)) == 0:
+		return isSameCode
+	case len(rewrites) == 0: // One line may acquire and release.
+		return isSameCode && q.Has(evidence.Grant)
 	}
+	// A later round may acquire by another request, since the key then exists.
+	return isSameCode || writesAlike && slices.Equal(q.Caller.Stack, grant.Caller.Stack) && rewrites[len(rewrites)-1].Imprint() != q.Imprint()
+}
+
+// lastRewrite returns the last of them, or nil.
+func (c *candidate) lastRewrite() *evidence.Request {
+	if all := c.rewrites(); len(all) > 0 {
+		return all[len(all)-1]
+	}
+	return nil
+}
+
+func (c *candidate) mayBeVacatedBy(write *evidence.Request) bool {
+	return !c.isPrimitive() && !c.isRow() && !c.claim.Surrendered() && (c.claim.Conditional || c.claim.TTL > 0) && c.isReplacedBy(write)
+}
+
+// isReplacedBy reports whether a write replaces what a grant has stored.
+func (c *candidate) isReplacedBy(write *evidence.Request) bool {
 	granted := c.changesBy(c.claim.Request)
 	replaces := func(x evidence.Change) bool {
 		isGranted := slices.ContainsFunc(granted, func(y evidence.Change) bool { return y.Member == x.Member })

@@ -371,6 +371,17 @@ func (r *Request) Signature() string {
 	return r.signature
 }
 
+// Imprint identifies an executed request by what it has written, apart from numbers and tokens.
+func (r *Request) Imprint() string {
+	var written string
+	for _, e := range r.Effects {
+		if e.Kind == Write {
+			written += Family(e.Key+" "+e.Field+" "+e.Value) + "\n"
+		}
+	}
+	return fmt.Sprintf("writes-%x", crc32.ChecksumIEEE([]byte(written)))
+}
+
 // Origin is like Signature, but short and without the names of files, so that a saved run can have it.
 func (r *Request) Origin() string {
 	text := []byte(r.Shape)

@@ -46,7 +46,8 @@ type objectLock struct {
 	// unchecked names the step that lacks its condition.
 	unchecked string
 	// vacates means that the release rewrites the object, and keeps that there is none.
-	vacates, keeps, renews, logs, neverExpires bool
+	// createsFree means that the object is created before the first acquire.
+	vacates, createsFree, keeps, renews, logs, neverExpires, ignoresLoss bool
 }
 
 func (l objectLock) condition(step, value string) string {
@@ -93,6 +94,9 @@ func (l objectLock) release(p proc, own string) {
 }
 
 func (l objectLock) run(p proc) {
+	if l.createsFree {
+		object(p, "PUT", "/job", ifStill(""), "free")
+	}
 	own := l.acquire(p)
 	if own == "" {
 		return
@@ -108,9 +112,16 @@ func (l objectLock) run(p proc) {
 			return
 		}
 	}
-	if status == 200 || status == 404 {
-		object(p, "PUT", "/tally", "", tally+"i")
+	if l.ignoresLoss {
+		object(p, "GET", "/job", "", "")
+		p.Sleep(time.Second)
 	}
+	if status != 200 && status != 404 {
+		l.release(p, own)
+		p.Sleep(time.Minute)
+		return
+	}
+	object(p, "PUT", "/tally", "", tally+"i")
 	l.release(p, own)
 }
 
@@ -124,6 +135,8 @@ func TestBugsOfALockInAnObjectAreFound(t *testing.T) {
 		{objectLock{neverExpires: true}, "never-expires", "take over an expired object"},
 		{objectLock{unchecked: "release"}, "releases-foreign-lock", "release with If-Match"},
 		{objectLock{unchecked: "release", logs: true}, "releases-foreign-lock", "GET http://store/job -> not found"},
+		{objectLock{unchecked: "release", createsFree: true, vacates: true}, "releases-foreign-lock", "PUT http://store/job If-Match -> OK"},
+		{objectLock{ignoresLoss: true}, "ignores-lost-lock", "cancel the work"},
 		{objectLock{unchecked: "takeover"}, "releases-foreign-lock", "take the lock over only if"},
 		{objectLock{unchecked: "renewal", renews: true}, "renews-foreign-lock", "renew with If-Match"},
 		{objectLock{unchecked: "release", ttl: time.Minute, hesitation: time.Second}, "releases-foreign-lock", "release with If-Match"},
@@ -141,6 +154,8 @@ func TestCorrectLockInAnObjectPassesWithItsRecoveryTime(t *testing.T) {
 	for _, l := range []objectLock{
 		{ttl: 10 * time.Second, renews: true},
 		{ttl: 10 * time.Second, vacates: true},
+		{ttl: 10 * time.Second, createsFree: true},
+		{ttl: 10 * time.Second, vacates: true, logs: true},
 		{ttl: 1, hesitation: time.Minute},
 		{ttl: 10_000 * time.Second},
 	} {
@@ -153,6 +168,7 @@ func TestCorrectLockInAnObjectPassesWithItsRecoveryTime(t *testing.T) {
 		require.NoError(t, err)
 		o, blocked := outcomeOf(t, report), l.ttl+l.hesitation
 		require.Equal(t, testreport.Pass, o.Status, "%+v", l)
+		require.Equal(t, []string{"http://store/tally"}, o.Lock.Data)
 		require.GreaterOrEqual(t, report.Recovery, blocked)
 		require.LessOrEqual(t, report.Recovery, 2*blocked)
 		require.Equal(t, l.ttl > time.Hour, slices.Contains(o.rules(rules.Warning), "implausible-ttl"))
@@ -179,4 +195,35 @@ func TestTemporaryUploadIsNoLock(t *testing.T) {
 	}, conditionalStore)
 	require.Equal(t, testreport.Pass, o.Status)
 	require.Contains(t, o.text, "each copy has its own")
+}
+
+func TestReleaseByAWriteIsKnownInEveryRound(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		for range 2 {
+			objectLock{vacates: true}.run(p)
+		}
+	}, conditionalStore)
+	require.Equal(t, testreport.Pass, o.Status)
+	require.Equal(t, []string{"http://store/job"}, o.Lock.Keys)
+}
+
+// So it is with a context manager from a library.
+func TestOneLineAcquiresAndReleasesByAWrite(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for free, want := range map[string]string{"free": "[never-expires]", "c0": "a write releases it, and looks like"} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			for _, swap := range [][2]string{{"", free}, {free, p.Name()}, {p.Name(), free}} {
+				status, _ := object(p, "PUT", "/job", ifStill(swap[0]), swap[1])
+				if status == 200 && swap[0] == free {
+					increment(p, func() {})
+				}
+			}
+		}, conditionalStore)
+		require.NotEqual(t, testreport.Pass, o.Status)
+		require.Subset(t, []string{"never-expires"}, o.rules(rules.Error))
+		require.Contains(t, strings.Join(strings.Fields(o.text), " "), want)
+	}
 }

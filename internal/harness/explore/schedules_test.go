@@ -35,6 +35,7 @@ func TestOrderThatNoSerialRunCanRepeatIsNoError(t *testing.T) {
 	t.Parallel()
 	target := targetOf(lockedByAnObject(false))
 	conditionalStore(&target)
+	target.Program.Data = []string{"n", "http://store/job"} // Its lock is then not recognized.
 	o := resultOf(t, target, []time.Duration{0, runner.ContentionOffset},
 		"before c1.request#1  error-reply doc>c1", "before c1.request#4  error-reply doc>c1")
 	require.Empty(t, o.rules(rules.Error))

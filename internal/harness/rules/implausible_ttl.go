@@ -50,8 +50,8 @@ func lintImplausibleTTL(run *judge.Run) (found []Violation) {
 		case isTooLong(acquiredFor):
 			v.Detail, v.Until = fmt.Sprintf("The TTL is %s for %s of work.", Duration(acquiredFor), Duration(work)), h.To
 		case evidence.Family(h.Lock) == run.Measured && isTooLong(run.Lease/2):
-			v.Detail, v.Until = fmt.Sprintf("Rivals respect the lock for over %s, and the work takes %s.", Duration(run.Lease/2), Duration(work)), h.To
-			v.Fix = "check the unit of the expiry, or use a short one and renew it."
+			v.Detail = fmt.Sprintf("Rivals respect the lock for over %s, and the work takes %s.", Duration(run.Lease/2), Duration(work))
+			v.Until, v.Fix = h.To, "check the unit of the expiry, or use a short one and renew it."
 		case h.TTL > 0 && last > 4*h.TTL && claim.Refresh.Sent.Before(h.To) && !judge.RecordsResult(run.Log, h):
 			v.Detail = fmt.Sprintf("The lock is acquired for %s, but renewal raises its TTL to %s.", Duration(h.TTL), Duration(last))
 			if last/h.TTL >= time.Second/time.Millisecond && claim.Surrendered() {

@@ -58,12 +58,13 @@ func (c *conn) recordChange(x *call, checked bool) {
 // changeClaim takes a write for a release, for a renewal by the object's owner, or for an acquire by anyone else.
 func (c *conn) changeClaim(x *call, checked bool) {
 	r, log, now := x.request, c.logOf(x), c.client.Log().Stamp(c.server.World().Now())
-	frees := x.write.Delete || protocol.Vacates(c.client, r)
+	isOwn := log.claim != nil && log.claim.Client() == r.Client
+	frees := x.write.Delete || protocol.Vacates(c.client, r) || isOwn && r.Phase == evidence.Releasing
 	switch old := log.claim; {
 	case old == nil:
 	case frees:
 		session.End(old, r, history.FreedDeleted, now, c.server)
-	case old.Client() == r.Client:
+	case isOwn:
 		old.RenewBy(r, now, 0)
 		return
 	default:

@@ -220,6 +220,12 @@ func (c *conn) send(x *call) {
 		Shape: evidence.Family(x.text) + x.condition(), Caller: c.caller}
 	if c.hasClaims(x) {
 		r.Keys = []string{keyOf(object)}
+		if x.readOnly { // An acquire, a renewal and a release all begin with the same GET.
+			r.Shape += " " + r.Origin()
+		}
+	}
+	if x.condition() != "" {
+		r.Excerpt = r.Text + x.condition()
 	}
 	x.request = r
 	c.checkInput(x)
