@@ -80,6 +80,8 @@ type discovery struct {
 	skipsLongLook bool
 	// wholeScenes holds one profile for each scene of a collection, with the pairs of every risk.
 	wholeScenes []*Profile
+	// withData matches the keys that act as a lock, and whose holders also keep data in them.
+	withData evidence.Patterns
 	// ungated holds the signatures of the writes that do not wait for the lock.
 	ungated map[string]bool
 	// samples holds the runs that the baseline is learned from, and shift how much later they are repeated.

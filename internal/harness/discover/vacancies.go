@@ -1,6 +1,7 @@
 package discover
 
 import (
+	"regexp"
 	"slices"
 	"sync"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
 	"locksim/internal/harness/runner"
+	"locksim/internal/harness/walltime"
 )
 
 // A lock may be released by a write that leaves its key in place: as "free", or without an owner but with its fencing token. A renewal
@@ -50,11 +52,16 @@ func (d *discovery) learnVacancies(solo *runner.Run) (found, testable bool) {
 		if next == nil || c.runsOnIn(next, rival()) || d.successorAfter(c, c.claim.Request, rival()) != nil {
 			continue
 		}
+		if c.carriesDataTo(next) && !d.Program.Lock.Match(c.claim.Key) {
+			d.withData = append(d.withData, c.family())
+			continue
+		}
 		others := slices.DeleteFunc(slices.Clone(solo.Requests), func(q *evidence.Request) bool { return q.Failed || !q.Sent.Before(last.Sent) })
 		codes := codesOf(last, append(others, next.claim.Request))
 		if len(codes) == 0 {
 			d.report.AddGap(runner.Gap{What: asLock(c.claim.Key), Blocking: true, Output: quoteRequest(last),
-				Reason: `a write releases it, and looks like the one that acquires or renews it; log "lock: acquired NAME" and "lock: release NAME"`})
+				Reason: `a write releases it, and looks like the one that acquires or renews it; ` +
+					`log "lock: acquired NAME", "lock: release NAME" and "lock: released NAME"`})
 			return false, false
 		}
 		for _, code := range codes {
@@ -157,6 +164,31 @@ func (c *candidate) runsOnIn(next *candidate, rival *runner.Run) bool {
 		isImpersonal := valueOf(x.Member, c.claim.Request) == valueOf(x.Member, rival.Requests...)
 		return isImpersonal && (again == nil || valueOf(x.Member, last) != valueOf(x.Member, again))
 	})
+}
+
+// carriesDataTo reports whether the next holder of a string adds something else to it than the first, as to a count beside the owner.
+func (c *candidate) carriesDataTo(next *candidate) bool {
+	return c.changesBy(c.claim.Request)[0].Member == "" && next.lastRewrite() != nil && !slices.Equal(c.addedWords(), next.addedWords())
+}
+
+var wordOrTime = regexp.MustCompile(`\w[\w.:+-]*`)
+
+// addedWords returns what the writes after a grant bring into its key, apart from times.
+func (c *candidate) addedWords() (added []string) {
+	for _, x := range c.changesBy(c.rewrites()...) {
+		if x.Old == nil || x.New == nil {
+			continue
+		}
+		old := wordOrTime.FindAllString(*x.Old, -1)
+		for _, word := range wordOrTime.FindAllString(*x.New, -1) {
+			if i := slices.Index(old, word); i >= 0 {
+				old = slices.Delete(old, i, i+1)
+			} else if !walltime.Is(word) {
+				added = AddOnce(added, word)
+			}
+		}
+	}
+	return added
 }
 
 // successorAfter pauses c1 just after a write to a candidate's key. It returns the claim with which c2 then replaces that of c1

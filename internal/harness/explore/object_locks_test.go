@@ -169,6 +169,7 @@ func TestCorrectLockInAnObjectPassesWithItsRecoveryTime(t *testing.T) {
 		o, blocked := outcomeOf(t, report), l.ttl+l.hesitation
 		require.Equal(t, testreport.Pass, o.Status, "%+v", l)
 		require.Equal(t, []string{"http://store/tally"}, o.Lock.Data)
+		require.Equal(t, l.renews || l.vacates, strings.Contains(o.text, "data in the object of a lock"))
 		require.GreaterOrEqual(t, report.Recovery, blocked)
 		require.LessOrEqual(t, report.Recovery, 2*blocked)
 		require.Equal(t, l.ttl > time.Hour, slices.Contains(o.rules(rules.Warning), "implausible-ttl"))
@@ -225,5 +226,32 @@ func TestOneLineAcquiresAndReleasesByAWrite(t *testing.T) {
 		require.NotEqual(t, testreport.Pass, o.Status)
 		require.Subset(t, []string{"never-expires"}, o.rules(rules.Error))
 		require.Contains(t, strings.Join(strings.Fields(o.text), " "), want)
+	}
+}
+
+func TestCountBesideTheOwnerOfAnObjectIsCompared(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for _, readsEarly := range []bool{true, false} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			_, early := object(p, "GET", "/job", "", "")
+			for range 3 {
+				status, count := object(p, "GET", "/job", "", "")
+				if own := count + " " + p.Name(); status == 404 || status == 200 && !strings.Contains(count, " ") {
+					if status, _ = object(p, "PUT", "/job", ifStill(count), own); status != 200 {
+						continue
+					}
+					if readsEarly {
+						count, _, _ = strings.Cut(early, " ")
+					}
+					p.Sleep(time.Second)
+					object(p, "PUT", "/job", ifStill(own), count+"i")
+					return
+				}
+				p.Sleep(time.Second)
+			}
+		}, conditionalStore)
+		require.Empty(t, o.Lock.Keys)
+		require.Equal(t, readsEarly, o.Status == testreport.Fail)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"locksim/history"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/session"
 )
 
@@ -60,6 +61,7 @@ func (c *conn) changeClaim(x *call, checked bool) {
 	r, log, now := x.request, c.logOf(x), c.client.Log().Stamp(c.server.World().Now())
 	isOwn := log.claim != nil && log.claim.Client() == r.Client
 	frees := x.write.Delete || protocol.Vacates(c.client, r) || isOwn && r.Phase == evidence.Releasing
+	behaviours.CheckIf(isOwn && !x.write.Delete && c.client.IsLock(log.claim.Key), declared.Use{Client: c.client, Request: r}, dataInLock)
 	switch old := log.claim; {
 	case old == nil:
 	case frees:

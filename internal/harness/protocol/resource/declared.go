@@ -42,6 +42,7 @@ const (
 	truncatedBody   = "an HTTP response that a broken connection has truncated"
 	revalidated     = "Last-Modified as the version of an object"
 	aliasInS3       = "one object in S3 under several addresses"
+	dataInLock      = "data in the object of a lock"
 	otherPath       = "the effect of an HTTP write on another path that the program has read"
 	otherLockedPath = "the effect of an HTTP write on another path that the holder has read"
 )
@@ -214,6 +215,8 @@ var behaviours = &declared.List{
 			Faults: evidence.Races, Assumption: "no Last-Modified serves as a version"},
 		{Support: declared.Listed, Names: aliasInS3, Reason: "each address has its own objects here; use one endpoint and addressing style",
 			Faults: evidence.Races, Assumption: "the addresses name different buckets"},
+		{Support: declared.Listed, Names: dataInLock, Reason: "its holder rewrites it, and the body of a lock is not compared",
+			Faults: evidence.Races, Assumption: "the lock's object holds no data"},
 		{Support: declared.Listed, Names: otherPath, Reason: separatePaths, Faults: evidence.Races, Assumption: ownPathOnly},
 		{Support: declared.Listed, Names: otherLockedPath, Reason: separatePaths, Faults: evidence.Overlaps, Assumption: ownPathOnly},
 		{Support: declared.Untested, Names: expiredURL, Unprovoked: true, Reason: "it is served here, but S3 answers 403"},
