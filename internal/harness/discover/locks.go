@@ -158,6 +158,7 @@ func triesToRelease(r *runner.Run, c *evidence.Claim) bool {
 // inferLocks returns the families of the keys that serve as locks in the solo runs of c1 and c2.
 func (d *discovery) inferLocks(first, second *runner.Run) evidence.Patterns {
 	all := d.ofOperations(d.candidates(first, second), d.report)
+	all = slices.DeleteFunc(all, func(c *candidate) bool { return d.withData.Match(c.claim.Key) })
 	for {
 		var families evidence.Patterns
 		locks := d.chooseLocks(all, second)

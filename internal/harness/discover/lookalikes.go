@@ -20,9 +20,6 @@ func (d *discovery) reasonForData(c *candidate, rival *runner.Run) string {
 	if c.isReceipt(rival) {
 		return "each caller leaves one of its own for a day or more, so it is taken for data, such as the result for an idempotency key"
 	}
-	if d.withData.Match(c.claim.Key) {
-		return "its holders also keep data in it, which would not be compared in a lock"
-	}
 	if c.claim.Traits.MayBeData && c.claim.TTL == 0 && !c.isUsedIn(rival) {
 		return "each copy has its own, so it is taken for data, such as a temporary upload"
 	}

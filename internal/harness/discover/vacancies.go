@@ -52,8 +52,10 @@ func (d *discovery) learnVacancies(solo *runner.Run) (found, testable bool) {
 		if next == nil || c.runsOnIn(next, rival()) || d.successorAfter(c, c.claim.Request, rival()) != nil {
 			continue
 		}
-		if c.carriesDataTo(next) && !d.Program.Lock.Match(c.claim.Key) {
+		if next.carriesData(d.candidates(rival())) && !d.Program.Lock.Match(c.claim.Key) {
 			d.withData = append(d.withData, c.family())
+			d.report.AddGap(runner.Gap{What: asLock(c.claim.Key), Blocking: true,
+				Reason: "it acts as one, but its holders also keep data in it, so it is tested as data; choose with --lock or --data"})
 			continue
 		}
 		others := slices.DeleteFunc(slices.Clone(solo.Requests), func(q *evidence.Request) bool { return q.Failed || !q.Sent.Before(last.Sent) })
@@ -166,9 +168,13 @@ func (c *candidate) runsOnIn(next *candidate, rival *runner.Run) bool {
 	})
 }
 
-// carriesDataTo reports whether the next holder of a string adds something else to it than the first, as to a count beside the owner.
-func (c *candidate) carriesDataTo(next *candidate) bool {
-	return c.changesBy(c.claim.Request)[0].Member == "" && next.lastRewrite() != nil && !slices.Equal(c.addedWords(), next.addedWords())
+// carriesData reports whether a successor adds something else to a string than it does alone, as to a count beside the owner.
+// Its name and its random numbers are the same in both runs.
+func (c *candidate) carriesData(alone []*candidate) bool {
+	differs := func(first *candidate) bool {
+		return first.claim.Key == c.claim.Key && !slices.Equal(first.addedWords(), c.addedWords())
+	}
+	return c.lastRewrite() != nil && c.changesBy(c.lastRewrite())[0].Member == "" && slices.ContainsFunc(alone, differs)
 }
 
 var wordOrTime = regexp.MustCompile(`\w[\w.:+-]*`)

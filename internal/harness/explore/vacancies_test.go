@@ -3,6 +3,7 @@ package explore_test
 import (
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -110,5 +111,26 @@ func TestResultThatReplacesItsOwnerMayOutlastTheLease(t *testing.T) {
 			}
 		})
 		assert.Equal(t, warns, slices.Contains(o.rules(rules.Warning), "implausible-ttl"), result)
+	}
+}
+
+func TestUncheckedReleaseThatStoresSomethingNewIsNoPass(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	const acquire = "if string.sub(redis.call('get', KEYS[1]) or 'free', 1, 4) == 'free' then " +
+		"redis.call('set', KEYS[1], ARGV[1], 'EX', 10) return 1 end"
+	for rule, suffix := range map[string]func(proc) string{
+		"releases-foreign-lock": func(p proc) string { return "by-" + p.Name() },
+		"lost-update":           func(p proc) string { return p.Redis("INCR", "version") }, // A late release sets it back.
+	} {
+		o := testWith(t, experiment.Pauses, func(p proc) {
+			if p.Redis("EVAL", acquire, 1, "k", p.Name()) == "1" {
+				free := "free-" + suffix(p)
+				increment(p, func() {})
+				p.Redis("SET", "k", free)
+			}
+		})
+		assert.Equal(t, []string{rule}, o.rules(rules.Error))
+		assert.Equal(t, rule == "lost-update", strings.Contains(o.text, "cannot pass - the key k as a lock"))
 	}
 }
