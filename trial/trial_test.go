@@ -284,7 +284,7 @@ func TestAFailedTestShowsWhatHappened(t *testing.T) {
 		for _, f := range w.later {
 			f()
 		}
-		if failed == "" {
+		if failed == "" && !testing.Verbose() {
 			require.Empty(t, w.log)
 			continue
 		}
