@@ -252,7 +252,7 @@ func (c *conn) healthyChecks(info sessionInfo) (checks []*check, refused *respon
 		case k == nil || k.ttl <= 0:
 			behaviours.Check(c.everywhere(), "the Consul check "+evidence.Family(id))
 		case k.healthyUntil <= c.trueTime():
-			return nil, new(failure(http.StatusInternalServerError, "Check '%s' is in critical state", id))
+			return nil, new(leaderFailure("Check '%s' is in critical state", id))
 		default:
 			checkFields.Check(c.everywhere(), k.fields...)
 			behaviours.CheckIf(!k.updated, c.everywhere(), leftoverCheck)

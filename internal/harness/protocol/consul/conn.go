@@ -27,8 +27,8 @@ type conn struct {
 	requests httpwire.Reader
 	// queue holds the calls that have reached the node. It serves them in order, and is at the first.
 	queue []*call
-	// drawsWorst means that it has the option [worstDraws], and skipsIndexes [sparseIndexes].
-	drawsWorst, skipsIndexes bool
+	// These mean that it has the options [worstDraws], [sparseIndexes] and [clientAgent].
+	drawsWorst, skipsIndexes, isClientAgent bool
 }
 
 // call is one request.
@@ -54,6 +54,8 @@ type response struct {
 	index     uint64
 	mediaType string
 	body      string
+	// relays counts the agents and servers that have passed an error on. Each puts a prefix before it.
+	relays int
 }
 
 func failure(status int, format string, args ...any) response {
@@ -73,7 +75,17 @@ func (r response) at(index uint64) response {
 	return r
 }
 
-var noLeader = failure(http.StatusInternalServerError, "No cluster leader")
+func (r response) relayed() response {
+	r.relays++
+	return r
+}
+
+var noLeader = failure(http.StatusInternalServerError, "No cluster leader").relayed()
+
+// leaderFailure is an error of the leader. A real agent asks any of the servers, so most come through a follower too.
+func leaderFailure(format string, args ...any) response {
+	return failure(http.StatusInternalServerError, format, args...).relayed().relayed()
+}
 
 func (c *conn) Write(data []byte, from guest.Caller) error {
 	if c.Inbox.Err == io.EOF {
@@ -286,6 +298,9 @@ func (x *call) reply(answer response) {
 	c, header := x.conn, http.Header{}
 	x.answered = true
 	x.deadline.Cancel()
+	if c.isClientAgent {
+		answer.body = strings.Repeat("rpc error making call: ", answer.relays) + answer.body
+	}
 	if answer.mediaType != "" {
 		header.Set("Content-Type", answer.mediaType)
 	}

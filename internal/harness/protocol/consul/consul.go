@@ -24,6 +24,8 @@ const (
 	indexGap      = 6
 	// prettyJSON is the option with which ?pretty indents a response.
 	prettyJSON = "consul-pretty-json"
+	// clientAgent is the option with which HTTP is served as by a client agent, which relays the errors of the servers.
+	clientAgent = "consul-client-agent"
 )
 
 // Other products have paths such as /v1/kv too, so most tell only in a test that has a Consul.
@@ -61,7 +63,8 @@ func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byt
 		return nil
 	}
 	c := &conn{Conn: raftconn.Dial(client, nodes, to), cluster: sim.PerRun[cluster](w),
-		drawsWorst: protocol.Refines(client, worstDraws), skipsIndexes: protocol.Refines(client, sparseIndexes)}
+		drawsWorst: protocol.Refines(client, worstDraws), skipsIndexes: protocol.Refines(client, sparseIndexes),
+		isClientAgent: protocol.Refines(client, clientAgent)}
 	c.noteOpened()
 	return c
 }

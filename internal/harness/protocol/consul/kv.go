@@ -149,7 +149,7 @@ func (x *call) routeWrite(key string) {
 	}
 	x.transact(text, []operation{op}, func(_ []entry, refusals []*refusal) response {
 		if len(refusals) > 0 && refusals[0].fatal {
-			return failure(http.StatusInternalServerError, "%s", refusals[0].What)
+			return leaderFailure("%s", refusals[0].What)
 		}
 		return success(len(refusals) == 0)
 	})

@@ -77,7 +77,7 @@ func (x *call) parseSession() (sessionInfo, time.Duration, *response) {
 		return sessionInfo{}, 0, new(failure(http.StatusBadRequest, "Request decode failed: %v", err))
 	}
 	if asked.Node == "" {
-		return sessionInfo{}, 0, new(failure(http.StatusInternalServerError, "Must provide Node"))
+		return sessionInfo{}, 0, new(leaderFailure("Must provide Node"))
 	}
 	info := sessionInfo{
 		Name: asked.Name, Node: asked.Node, LockDelay: time.Duration(asked.LockDelay), TTL: asked.TTL,
@@ -99,11 +99,11 @@ func (x *call) parseSession() (sessionInfo, time.Duration, *response) {
 	ttl, err := time.ParseDuration(cmp.Or(asked.TTL, "0s"))
 	switch {
 	case info.Behavior != "release" && info.Behavior != "delete":
-		return info, 0, new(failure(http.StatusInternalServerError, "Invalid Behavior setting '%s'", info.Behavior))
+		return info, 0, new(leaderFailure("Invalid Behavior setting '%s'", info.Behavior))
 	case err != nil:
-		return info, 0, new(failure(http.StatusInternalServerError, "Session TTL '%s' invalid: %v", asked.TTL, err))
+		return info, 0, new(leaderFailure("Session TTL '%s' invalid: %v", asked.TTL, err))
 	case ttl != 0 && (ttl < minTTL || ttl > maxTTL):
-		return info, 0, new(failure(http.StatusInternalServerError, "Invalid Session TTL '%d', must be between [%v=%v]", ttl, minTTL, maxTTL))
+		return info, 0, new(leaderFailure("Invalid Session TTL '%d', must be between [%v=%v]", ttl, minTTL, maxTTL))
 	}
 	return info, ttl, nil
 }

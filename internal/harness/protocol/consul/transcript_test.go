@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/process"
 	"locksim/internal/simulator/ensemble"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
@@ -29,12 +30,18 @@ var (
 	update     = flag.Bool("update", false, "with -consul: record the transcript")
 )
 
-const transcriptFile = "testdata/transcript.txt"
+const (
+	transcriptFile = "testdata/transcript.txt"
+	relayed        = "rpc error making call: "
+)
+
+var throughAgent = process.Options{Protocol: []string{"consul-client-agent"}}
 
 func TestSimulatedServerMatchesTranscript(t *testing.T) {
 	for _, node := range []string{"n1", "n2"} {
 		var got string
-		log := simulate(t, "", func(p *guesttest.Process) { got = converse(dial(t, p, node)) })
+		log := wiretest.SimulateWith(t, servers, "", throughAgent, func(p *guesttest.Process) { got = converse(dial(t, p, node)) })
+		got = strings.ReplaceAll(got, relayed+relayed, relayed) // The recorded cluster has no follower.
 		require.Empty(t, log.Unsupported)
 		require.Empty(t, log.Misses)
 		wiretest.RequireTranscript(t, transcriptFile, got, false)
@@ -45,15 +52,20 @@ func TestRealServerMatchesTranscript(t *testing.T) {
 	wiretest.RequireTranscript(t, transcriptFile, converse(newClient(t, wiretest.DialServer(t, startConsul(t)))), *update)
 }
 
-// startConsul returns the port of a new server.
+// startConsul returns the port of a client agent, which has joined a new server.
 func startConsul(t *testing.T) string {
 	if *realConsul == "" {
 		t.Skip("it needs -consul BINARY")
 	}
+	start := func(ready, http, gossip string, flags ...string) {
+		settings := fmt.Sprintf("disable_update_check=true ports{http=%s,server=%s,serf_lan=%s,serf_wan=-1,dns=-1,grpc=-1}",
+			http, wiretest.FreePort(t), gossip)
+		wiretest.StartServer(t, ready, append([]string{*realConsul, "agent", "-bind=127.0.0.1", "-hcl", settings}, flags...)...)
+	}
+	gossip := wiretest.FreePort(t)
+	start("marking health alive", "-1", gossip, "-dev", "-node=n1")
 	port := wiretest.FreePort(t)
-	settings := fmt.Sprintf("disable_update_check=true ports{http=%s,server=%s,serf_lan=%s,serf_wan=-1,dns=-1,grpc=-1}",
-		port, wiretest.FreePort(t), wiretest.FreePort(t))
-	wiretest.StartServer(t, "marking health alive", *realConsul, "agent", "-dev", "-bind=127.0.0.1", "-node=c1", "-hcl", settings)
+	start("Synced node info", port, wiretest.FreePort(t), "-data-dir=.", "-node=c1", "-join=127.0.0.1:"+gossip)
 	c := newClient(t, wiretest.DialServer(t, port))
 	for c.call("GET /v1/health/node/c1?index=" + c.index); !strings.Contains(c.body, "serfHealth"); { // Each query blocks until a change.
 		c.call("GET /v1/health/node/c1?index=" + c.index)
@@ -95,7 +107,7 @@ func (c *client) call(request string) string {
 	body, err := io.ReadAll(response.Body)
 	require.NoError(c.t, err)
 	var compact bytes.Buffer
-	if json.Compact(&compact, body) == nil { // An agent in development mode indents.
+	if json.Compact(&compact, body) == nil { // ?pretty indents.
 		body = compact.Bytes()
 	}
 	c.status, c.index, c.body = response.StatusCode, response.Header.Get("X-Consul-Index"), string(body)
@@ -203,12 +215,13 @@ func (r *recorder) keys() {
 
 func (r *recorder) locks() {
 	const unknown = "00000000-0000-0000-0000-000000000000"
-	for _, bad := range []string{`{"TTL":"5s"}`, `{"TTL":"25h"}`, `{"Behavior":"keep"}`} {
+	for _, bad := range []string{`{"TTL":"5s"}`, `{"TTL":"25h"}`, `{"Behavior":"keep"}`, `{"Node":""}`} {
 		r.session(bad)
 	}
 	first, second := r.session(""), r.session(`{"name":"job","TTL":"60s","LockDelay":"0s","Behavior":"delete"}`)
 	r.do("GET /v1/session/info/"+first, "PUT /v1/session/renew/"+second, "PUT /v1/session/renew/"+unknown, "GET /v1/session/info/"+unknown,
 		"GET /v1/session/info/"+r.session(`{"LockDelay":5}`),
+		"PUT /v1/kv/lock?acquire=",
 		"PUT /v1/kv/lock?acquire="+unknown, "PUT /v1/kv/lock?release="+first, "PUT /v1/kv/lock?acquire="+first+" mine", "GET /v1/kv/lock",
 		"PUT /v1/kv/lock?acquire="+first+" again", "PUT /v1/kv/lock?acquire="+second, "PUT /v1/kv/lock?release="+second, "GET /v1/kv/lock",
 		"PUT /v1/kv/lock plain", "GET /v1/kv/lock", "PUT /v1/kv/lock?release="+first, "GET /v1/kv/lock",

@@ -1,0 +1,25 @@
+package consul_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/wiretest"
+)
+
+// The texts are those of Consul 1.7.3 with three servers, when a client agent has asked a follower.
+func TestAgentAndFollowerPrefixTheErrorsThatTheyRelay(t *testing.T) {
+	var bodies []string
+	wiretest.SimulateTwice(t, servers, func(p *guesttest.Process) {
+		c := dial(t, p, "n1")
+		bodies = append(bodies, c.call("PUT /v1/kv/lock?acquire="), c.call("PUT /v1/kv/"))
+	})
+	require.Equal(t, []string{"missing session", "Missing key name", relayed + relayed + "missing session", "Missing key name"}, bodies)
+	wiretest.SimulateWith(t, servers, "at 1s error-reply n1>c1", throughAgent, func(p *guesttest.Process) {
+		p.Sleep(2 * time.Second)
+		require.Equal(t, relayed+"No cluster leader", dial(t, p, "n1").call("PUT /v1/kv/n"))
+	})
+}
