@@ -1,10 +1,12 @@
 package consul_test
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
 
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
@@ -22,4 +24,17 @@ func TestAgentAndFollowerPrefixTheErrorsThatTheyRelay(t *testing.T) {
 		p.Sleep(2 * time.Second)
 		require.Equal(t, relayed+"No cluster leader", dial(t, p, "n1").call("PUT /v1/kv/n"))
 	})
+}
+
+func TestOnlyContentLengthTellsAnAgentOfABody(t *testing.T) {
+	for framing, want := range map[string][]string{"": {"30s", "413", "30s", "413"}, inChunks: {"30s", "413", "", "200"}} {
+		var seen []string
+		wiretest.SimulateTwice(t, servers, func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			info := c.call("GET /v1/session/info/" + c.newSession(framing+`{"TTL":"30s"}`))
+			c.call("PUT /v1/kv/n " + framing + tooLarge)
+			seen = append(seen, gjson.Get(info, "0.TTL").Str, strconv.Itoa(c.status))
+		})
+		require.Equal(t, want, seen, framing)
+	}
 }

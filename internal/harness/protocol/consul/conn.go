@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"locksim/clock"
 	"locksim/internal/harness/evidence"
@@ -42,7 +43,7 @@ type call struct {
 	// deadline ends the call if the servers do not agree in time.
 	deadline sim.Alarm
 	answered bool
-	// refused means that it is not simulated at all, so that its options are of no interest.
+	// refused means that it reaches no endpoint, so that its options are of no interest.
 	refused bool
 	// writes means that it may change a key.
 	writes bool
@@ -110,6 +111,9 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 
 func (c *conn) send(x *call) {
 	switch path := x.URL.Path; {
+	case c.isClientAgent && strings.ContainsFunc(path, func(r rune) bool { return !unicode.IsPrint(r) }):
+		x.refused = true
+		x.answerWith(response{status: http.StatusBadRequest})
 	case requests.Support(x.Method+" "+path) == declared.Refused:
 		x.lack(x.Method + " " + path)
 	case strings.HasPrefix(path, keysPath):
@@ -138,6 +142,9 @@ func (c *conn) send(x *call) {
 		}
 	})
 }
+
+// isChunked reports whether an agent cannot tell the size of the body, for which it looks only at Content-Length.
+func (x *call) isChunked() bool { return x.conn.isClientAgent && x.ContentLength < 0 }
 
 // describe gives a call its evidence.
 func (x *call) describe(text string, keys ...string) {

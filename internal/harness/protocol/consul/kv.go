@@ -28,7 +28,7 @@ func (x *call) routeKey(key string) {
 		x.routeRead(key, isTree)
 	case x.Method != http.MethodPut && x.Method != http.MethodDelete:
 		x.answerWith(failure(http.StatusMethodNotAllowed, "method %s not allowed", x.Method))
-	case len(x.Content) > maxValue:
+	case len(x.Content) > maxValue && !x.isChunked():
 		x.answerWith(failure(http.StatusRequestEntityTooLarge, "Value exceeds %d byte limit", maxValue))
 	default:
 		x.routeWrite(key)

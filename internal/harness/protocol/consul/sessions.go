@@ -114,6 +114,10 @@ func isDefault(checks []string) bool { return slices.Equal(checks, []string{serf
 func (c *conn) agent() string { return c.Client.Process().Name() }
 
 func (x *call) createSession() {
+	note := ""
+	if x.isChunked() && len(x.Content) > 0 {
+		x.Content, note = nil, " (a chunked body is ignored)"
+	}
 	info, ttl, refused := x.parseSession()
 	if refused != nil {
 		x.answerWith(*refused)
@@ -123,7 +127,7 @@ func (x *call) createSession() {
 	if slices.Contains(info.checkIDs(), serfHealth) {
 		agent = x.conn.agent()
 	}
-	x.describe("session create, TTL " + cmp.Or(info.TTL, "none"))
+	x.describe("session create, TTL " + cmp.Or(info.TTL, "none") + note)
 	x.serve = func() {
 		checks, refused := x.conn.healthyChecks(info)
 		if refused != nil {

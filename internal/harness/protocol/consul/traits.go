@@ -21,7 +21,8 @@ var lockTraits = evidence.Traits{
 		"outlives-lease":        renewSession,
 		"overlap-without-fault": renewSession,
 		"releases-foreign-lock": "release with ?release=SESSION, and delete the key only with ?cas.",
-		"never-expires":         "give the session a TTL and renew it. Its agent stays healthy when only the program dies.",
+		"never-expires": "give the session a TTL and renew it. Its agent stays healthy when only the program dies. " +
+			"Send the settings with a Content-Length, since Consul ignores a chunked body there.",
 	},
 }
 

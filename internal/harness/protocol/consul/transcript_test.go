@@ -97,10 +97,17 @@ func dial(t *testing.T, p *guesttest.Process, node string) *client {
 	return newClient(t, wiretest.Dial(p, node+":8500"))
 }
 
+// inChunks begins the BODY of a request that has no Content-Length.
+const inChunks = "(chunked) "
+
 // call sends "METHOD TARGET BODY", and returns the body of the response.
 func (c *client) call(request string) string {
 	words := append(strings.SplitN(request, " ", 3), "")
-	_, err := fmt.Fprintf(c.conn, "%s %s HTTP/1.1\r\nHost: consul\r\nContent-Length: %d\r\n\r\n%s", words[0], words[1], len(words[2]), words[2])
+	rest := fmt.Sprintf("Content-Length: %d\r\n\r\n%s", len(words[2]), words[2])
+	if chunk, ok := strings.CutPrefix(words[2], inChunks); ok {
+		rest = fmt.Sprintf("Transfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n0\r\n\r\n", len(chunk), chunk)
+	}
+	_, err := fmt.Fprintf(c.conn, "%s %s HTTP/1.1\r\nHost: consul\r\n%s", words[0], words[1], rest)
 	require.NoError(c.t, err)
 	response, err := http.ReadResponse(c.reader, nil)
 	require.NoError(c.t, err)
@@ -175,7 +182,32 @@ func converse(c *client) string {
 		"PUT /v1/agent/service/deregister/api")
 	r.checks()
 	r.registrations()
+	r.chunks()
+	r.paths()
 	return r.text.String()
+}
+
+var tooLarge = strings.Repeat("x", 512<<10+1)
+
+// chunks sends a chunked body to each endpoint that reads one.
+func (r *recorder) chunks() {
+	r.do("GET /v1/session/info/" + r.session(inChunks+`{"TTL":"30s","LockDelay":"1s"}`))
+	r.session(inChunks + "{")
+	r.do("PUT /v1/kv/chunks "+inChunks+"one", "GET /v1/kv/chunks?raw", "PUT /v1/txn "+inChunks+`[{"KV":{"Verb":"get","Key":"chunks"}}]`,
+		"PUT /v1/agent/check/register "+inChunks+`{"Name":"chunks","TTL":"30s","Status":"passing"}`,
+		"PUT /v1/agent/service/register "+inChunks+`{"Name":"chunks","Check":{"TTL":"30s","Status":"passing"}}`,
+		"PUT /v1/agent/check/update/service:chunks "+inChunks+`{"Status":"critical"}`)
+	r.session(`{"Checks":["chunks"]}`)
+	r.session(`{"Checks":["service:chunks"]}`)
+	r.call("PUT /v1/kv/large " + inChunks + tooLarge)
+	r.note("PUT /v1/kv/large " + inChunks + "over 512 KB")
+}
+
+// paths uses characters that are not printable, and then some that are.
+func (r *recorder) paths() {
+	r.do("PUT /v1/kv/a%0A", "GET /v1/kv/a%09b", "DELETE /v1/kv/%00?recurse", "PUT /v1/kv/a%C2%A0", "PUT /v1/agent/check/pass/chunks%0A",
+		"PUT /v1/session/renew/"+r.session("")+"%0A", "PUT /v1/kv/a%20b", "PUT /v1/kv/%C3%A9", "PUT /v1/kv/%FF")
+	r.transaction(`"Verb":"set","Key":"a\n"`)
 }
 
 func (r *recorder) registrations() {
