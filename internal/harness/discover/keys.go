@@ -96,6 +96,9 @@ func reachSameKind(t *runner.Target, a, b *evidence.Request) bool {
 
 func (d *discovery) addLockKey(c *evidence.Claim) {
 	d.Baseline.LockKeys = AddOnce(d.Baseline.LockKeys, evidence.Family(c.Key))
+	if c.Traits.LockOption != "" && !d.Program.Unmarked {
+		d.Program.Protocol = AddOnce(d.Program.Protocol, c.Traits.LockOption+evidence.Family(c.Key))
+	}
 }
 
 // listIgnored names the keys that a solo run writes and that no check looks at.

@@ -36,6 +36,9 @@ type Traits struct {
 	// Pooled means that the lock's session is a pooler's. That lends it to other clients, may serve the holder's
 	// next request with another, and keeps it when the holder disconnects.
 	Pooled bool
+	// LockOption is set if the protocol has to know a lock before any copy of a run has reported it. Followed by the
+	// family of the key, it is the option with which discovery tells that.
+	LockOption string
 
 	// Fixes holds advice for this kind of lock by rule name, in place of the rule's own.
 	Fixes map[string]string

@@ -21,6 +21,7 @@ func TestMain(m *testing.M) { simruntest.Main(m) }
 const (
 	kazoo     = "zookeeper_worker.py --zookeeper %s -- %s"
 	plainHTTP = "consul_worker.py --consul %s -- %s"
+	takeover  = "consul_takeover.py --consul %s -- %s"
 	goZK      = "recipes --zookeeper %s -- %s"
 	goConsul  = "recipes --consul %s -- %s"
 )
@@ -46,6 +47,8 @@ var pairs = []pair{
 	{command: plainHTTP, bug: "ignores-false", twin: "plain", profile: "everyday", budget: 10, rule: "works-without-lock", line: "the write"},
 	{command: plainHTTP, bug: "never-renews", twin: "renews", profile: "everyday", budget: 10, rule: "outlives-lease", line: "each step"},
 	{command: plainHTTP, bug: "no-ttl", twin: "plain", profile: "everyday", budget: 20, rule: "never-expires", line: "the acquire"},
+	{command: takeover, bug: "ignores-false", twin: "takes-over", profile: "everyday", budget: 10, rule: "works-without-lock",
+		line: "the acquire"},
 	{command: goZK, bug: "zookeeper-persistent", twin: "zookeeper", profile: "everyday", budget: 20, rule: "never-expires", line: "the lock's node"},
 	{command: goConsul, bug: "consul-deaf", twin: "consul", profile: "pauses", budget: 80, rule: "ignores-lost-lock", line: "the acquire"},
 	{command: curator, bug: "latch-asked-once", twin: "latch", profile: "cuts", budget: 40, rule: "outlives-lease", line: "each step",

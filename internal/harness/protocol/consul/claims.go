@@ -18,6 +18,11 @@ type ledger struct {
 	claims map[string]*evidence.Claim
 }
 
+// isLock also knows a lock that no marker has reported in this run, because its first owner has died too soon.
+func (c *conn) isLock(key string) bool {
+	return c.Client.IsLock(key) || c.Client.Option(lockOption+evidence.Family(key))
+}
+
 func (l *ledger) hasBeenLocked(key string) bool {
 	c := l.claims[key]
 	return c != nil && l.sessions[c.Value] != nil

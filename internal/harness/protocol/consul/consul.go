@@ -26,6 +26,8 @@ const (
 	prettyJSON = "consul-pretty-json"
 	// clientAgent is the option with which HTTP is served as by a client agent, which relays the errors of the servers.
 	clientAgent = "consul-client-agent"
+	// lockOption names a family of keys that are locks without a session.
+	lockOption = "consul-lock="
 )
 
 // Other products have paths such as /v1/kv too, so most tell only in a test that has a Consul.

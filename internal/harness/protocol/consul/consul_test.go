@@ -323,6 +323,27 @@ func TestSwapOfARivalsValueAcquiresOnlyALock(t *testing.T) {
 	}
 }
 
+func TestTakeoverOfALockThatNobodyHasReportedIsAGrant(t *testing.T) {
+	for _, test := range []struct {
+		target  string
+		granted bool
+	}{{"lock?cas=", true}, {"lock?flags=", false}, {"count?cas=", false}} {
+		key, _, _ := strings.Cut(test.target, "?")
+		log := wiretest.SimulatePairWith(t, servers, process.Options{Protocol: []string{"consul-lock=lock"}}, func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			if p.Name() == "c1" {
+				c.call("PUT /v1/kv/" + key + "?cas=0 c1")
+				return
+			}
+			p.Sleep(time.Second)
+			c.call("GET /v1/kv/" + key)
+			c.call("PUT /v1/kv/" + test.target + c.index + " c2")
+			p.Log("lock: acquired job")
+		})
+		require.Equal(t, test.granted, log.Holds[0].Granted, test.target)
+	}
+}
+
 func TestWaiterThatSleepsThroughALockDelayIsListed(t *testing.T) {
 	for steps, want := range map[string]string{"try 5m": "lock-delay", "try 9s 9s 9s": "lock-delay", "try 9s try 9s try 5m": ""} {
 		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {

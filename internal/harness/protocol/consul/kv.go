@@ -239,7 +239,7 @@ func (x *call) transact(text string, ops []operation, format func([]entry, []*re
 			t := transaction{store: &m.store, index: m.indexOf(e)}
 			found, refusals := t.applyAll(ops)
 			if r != nil {
-				c.cluster.recordTransaction(m, r, ops, t.changes, c.Client.IsLock)
+				c.cluster.recordTransaction(m, r, ops, t.changes, c.isLock)
 				x.checkOperations(r, ops, found)
 				c.checkChanges(r, t.changes)
 				c.noteCreated(t)

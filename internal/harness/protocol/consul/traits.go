@@ -33,6 +33,7 @@ var plainTraits = evidence.Traits{
 	Expiry:         evidence.ServerTTL,
 	Quorum:         evidence.Consensus,
 	DriftAllowance: protocol.StandardDriftAllowance,
+	LockOption:     lockOption,
 	Fixes: map[string]string{
 		"never-expires":         "acquire the key with a session that has a TTL.",
 		"releases-foreign-lock": "store a unique token, and delete with the ?cas of a read that has returned it.",
