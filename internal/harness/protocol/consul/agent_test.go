@@ -1,6 +1,7 @@
 package consul_test
 
 import (
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/wiretest"
 )
@@ -36,5 +38,25 @@ func TestOnlyContentLengthTellsAnAgentOfABody(t *testing.T) {
 			seen = append(seen, gjson.Get(info, "0.TTL").Str, strconv.Itoa(c.status))
 		})
 		require.Equal(t, want, seen, framing)
+	}
+}
+
+const agentRestart = "a restart of a session's Consul agent"
+
+// beyondRestart removes what is listed for every session.
+func beyondRestart(log *evidence.Log) *evidence.Log {
+	log.Omissions = slices.DeleteFunc(log.Omissions, func(o evidence.Omission) bool { return o.What == agentRestart })
+	return log
+}
+
+func requireListed(t *testing.T, words string, log *evidence.Log) {
+	t.Helper()
+	wiretest.RequireListed(t, words, beyondRestart(log))
+}
+
+func TestRestartOfTheAgentIsListedForItsSessions(t *testing.T) {
+	for settings, want := range map[string]bool{`{"Checks":[],"TTL":"120s"}`: true, "{}": true, `{"Checks":[],"Node":"db"}`: false} {
+		_, listed := wiretest.Omissions(simulate(t, "", func(p *guesttest.Process) { dial(t, p, "n1").newSession(settings) }))[agentRestart]
+		require.Equal(t, want, listed, settings)
 	}
 }

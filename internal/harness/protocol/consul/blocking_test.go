@@ -19,7 +19,7 @@ func TestBlockingQueryThatSeesDataChangeIsListed(t *testing.T) {
 		{"config/?recurse", "PUT /v1/kv/other", ""},
 		{"lock?consistent", "PUT /v1/kv/lock", ""},
 	} {
-		wiretest.RequireListed(t, test.want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+		requireListed(t, test.want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
 			c := dial(t, p, "n1")
 			c.call("PUT /v1/kv/q/a")
 			c.call("GET /v1/kv/" + test.query + "&index=1")

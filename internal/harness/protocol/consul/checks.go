@@ -246,6 +246,7 @@ func (c *conn) setHealth(k *check, healthy bool, r *evidence.Request) {
 func (c *conn) healthyChecks(info sessionInfo) (checks []*check, refused *response) {
 	ids := info.checkIDs()
 	behaviours.CheckIf(len(ids) > 0, c.everywhere(), agentLoss)
+	behaviours.CheckIf(info.Node == c.agent(), c.everywhere(), agentRestart)
 	for _, id := range ids {
 		switch k := c.check(id); {
 		case id == serfHealth:

@@ -166,7 +166,7 @@ func TestWhatIsNotSimulatedIsListed(t *testing.T) {
 				c.call(request)
 			}
 		})
-		require.Equal(t, want, wiretest.Omissions(log), requests)
+		require.Equal(t, want, wiretest.Omissions(beyondRestart(log)), requests)
 	}
 }
 
@@ -177,7 +177,7 @@ func TestOnlyAConsistentReadOfDataNeedsNoAssumption(t *testing.T) {
 			c.call("PUT /v1/kv/lock?acquire=" + c.newSession(`{"Checks":[]}`))
 			c.call("GET /v1/kv/" + key)
 		})
-		require.Len(t, log.Omissions, omissions, key)
+		require.Len(t, beyondRestart(log).Omissions, omissions, key)
 	}
 }
 
@@ -221,7 +221,7 @@ func TestWhatAHolderMayRelyOnIsListed(t *testing.T) {
 	} {
 		for requests, want := range map[string]string{c.listed: c.words, c.control: ""} {
 			options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
-			wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+			requireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
 				client := dial(t, p, "n1")
 				session := client.newSession(`{"Checks":[]}`)
 				for request := range strings.SplitSeq("PUT /v1/kv/lock?acquire=SESSION|"+requests, "|") {
@@ -346,7 +346,7 @@ func TestTakeoverOfALockThatNobodyHasReportedIsAGrant(t *testing.T) {
 
 func TestWaiterThatSleepsThroughALockDelayIsListed(t *testing.T) {
 	for steps, want := range map[string]string{"try 5m": "lock-delay", "try 9s 9s 9s": "lock-delay", "try 9s try 9s try 5m": ""} {
-		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+		requireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
 			c := dial(t, p, "n1")
 			holder, waiter := c.newSession(`{"Checks":[]}`), c.newSession(`{"Checks":[]}`)
 			c.call("PUT /v1/kv/lock?acquire=" + holder)
@@ -367,7 +367,7 @@ func TestWaiterThatSleepsThroughALockDelayIsListed(t *testing.T) {
 
 func TestOnlyOpenConnectionsCountTowardsTheLimit(t *testing.T) {
 	for header, want := range map[string]string{"keep-alive": "200 connections", "close": ""} {
-		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+		requireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
 			for range 201 {
 				c := dial(t, p, "n1")
 				_, err := c.conn.Write([]byte("GET /v1/status/leader HTTP/1.1\r\nHost: consul\r\nConnection: " + header + "\r\n\r\n"))
@@ -410,7 +410,7 @@ func TestFenceThatEndsWithASessionIsListed(t *testing.T) {
 		{"", "delete", swap + `{"KV":{"Verb":"check-session","Key":"lock","Session":"SESSION"}},`},
 	} {
 		options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
-		wiretest.RequireListed(t, c.want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+		requireListed(t, c.want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
 			client := dial(t, p, "n1")
 			session := client.newSession(`{"Checks":[],"Behavior":"` + c.behavior + `"}`)
 			client.call("PUT /v1/kv/lock?acquire=" + session)
@@ -426,7 +426,7 @@ func TestFlagsThatEndWithASessionAreListed(t *testing.T) {
 	for _, c := range []struct{ want, behavior, flags string }{
 		{"Flags", "delete", "7"}, {"", "release", "7"}, {"", "delete", "0"}, {"", "delete", "3304740253564472344"},
 	} {
-		wiretest.RequireListed(t, c.want, simulate(t, "", func(p *guesttest.Process) {
+		requireListed(t, c.want, simulate(t, "", func(p *guesttest.Process) {
 			client := dial(t, p, "n1")
 			client.call("PUT /v1/kv/lock?flags=" + c.flags + "&acquire=" + client.newSession(`{"Checks":[],"Behavior":"`+c.behavior+`"}`))
 		}))

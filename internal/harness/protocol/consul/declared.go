@@ -13,6 +13,7 @@ import (
 // The behaviours that the code reports by name.
 const (
 	agentLoss       = "the loss of a session's Consul agent"
+	agentRestart    = "a restart of a session's Consul agent"
 	staleRead       = "the lag of Consul's stale reads"
 	otherStaleRead  = "a stale read of a session or in a transaction of Consul"
 	sessionWatch    = "a blocking query on Consul's sessions"
@@ -165,6 +166,9 @@ var behaviours = &declared.List{
 			Reason: "each copy is taken to have an agent on its own machine; a session that is created through a server or a shared " +
 				"agent ends about 7 s after that goes down, whatever its TTL",
 			Faults: []string{"restart", "power-loss", "hang", "leader-loss", "together"}, Assumption: ownAgent},
+		{Support: declared.Listed, Names: agentRestart,
+			Reason: "one that leaves gracefully, as on SIGTERM, ends its sessions at once, whatever their TTL and even without checks",
+			Faults: []string{"sigterm", "restart", "together"}, Assumption: "no holder's Consul agent is stopped"},
 		{Support: declared.Listed, Names: sharedAgent, Reason: "live rivals and their sessions then have the same node name",
 			Faults: evidence.Races, Assumption: ownAgent},
 		{Support: declared.Listed, Names: localPass,

@@ -14,7 +14,7 @@ import (
 func TestGrowingValueIsListed(t *testing.T) {
 	for item, want := range map[string]string{"id,": "grows", "9": ""} {
 		items := 0
-		wiretest.RequireListed(t, want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
+		requireListed(t, want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
 			for range 2 {
 				items++
 				dial(t, p, "n1").call("PUT /v1/kv/done " + strings.Repeat(item, items))
@@ -25,7 +25,7 @@ func TestGrowingValueIsListed(t *testing.T) {
 
 func TestTransactionOverAWholeListingIsListed(t *testing.T) {
 	for _, test := range []struct{ read, second, want string }{{"?keys", "q/b", "each key"}, {"?keys", "n", ""}, {"a", "q/b", ""}} {
-		wiretest.RequireListed(t, test.want, simulate(t, "", func(p *guesttest.Process) {
+		requireListed(t, test.want, simulate(t, "", func(p *guesttest.Process) {
 			c := dial(t, p, "n1")
 			c.call("PUT /v1/kv/q/a")
 			c.call("PUT /v1/kv/q/b")
@@ -37,7 +37,7 @@ func TestTransactionOverAWholeListingIsListed(t *testing.T) {
 
 func TestKeysNamedByAnIndexAreListed(t *testing.T) {
 	for format, want := range map[string]string{"%d": "different lengths", "%020d": ""} {
-		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+		requireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
 			c := dial(t, p, "n1")
 			for _, value := range []string{"a", "b"} {
 				c.call("PUT /v1/kv/head " + value)

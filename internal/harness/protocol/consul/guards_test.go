@@ -21,7 +21,7 @@ func TestGuardThatIsNoCounterIsListed(t *testing.T) {
 		{"ann bob", "check-not-exists", ""},
 	} {
 		values := strings.Fields(test.values)
-		wiretest.RequireListed(t, test.want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
+		requireListed(t, test.want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
 			value := base64.StdEncoding.EncodeToString([]byte(values[0]))
 			values = values[1:]
 			c := dial(t, p, "n1")

@@ -17,7 +17,7 @@ import (
 
 func TestIndexThatIsStoredAsTextIsListed(t *testing.T) {
 	for format, want := range map[string]string{`{"token":%q}`: "different lengths", `{"token":%s}`: ""} {
-		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+		requireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
 			c := dial(t, p, "n1")
 			c.call("PUT /v1/kv/lock?acquire=" + c.newSession(`{"Checks":[]}`))
 			c.call("GET /v1/kv/lock?consistent")
@@ -41,7 +41,7 @@ func TestIndexOfAnUnchangedKeyIsUntested(t *testing.T) {
 func TestLookAtANodeNameIsListed(t *testing.T) {
 	for path, want := range map[string]string{"agent/self": "share", "session/info/FIRST": "share", "session/info/OWN": ""} {
 		var sessions []string
-		wiretest.RequireListed(t, want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
+		requireListed(t, want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
 			c := dial(t, p, "n1")
 			own := c.newSession(`{"Checks":[]}`)
 			sessions = append(sessions, own)
@@ -56,7 +56,7 @@ func TestInjectedErrorNamesThoseThatAreLeftOut(t *testing.T) {
 		"GET /v1/kv/n": "429", "PUT /v1/kv/n": "429", "PUT /v1/kv/lock?acquire=a": "429",
 		"GET /v1/kv/lock": "", "PUT /v1/session/create": "", "PUT /v1/kv/lock?acquire=a&flags=3304740253564472344": "",
 	} {
-		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "at 1s error-reply n1>c1", options, func(p *guesttest.Process) {
+		requireListed(t, want, wiretest.SimulateWith(t, servers, "at 1s error-reply n1>c1", options, func(p *guesttest.Process) {
 			p.Sleep(2 * time.Second)
 			dial(t, p, "n1").call(request)
 		}))
@@ -80,7 +80,7 @@ func TestLeaseInWholeSecondsIsListed(t *testing.T) {
 		"1767225604": "rounded", `"2026-01-01T00:00:04Z"`: "rounded",
 		"1767225630": "", "1767225604250": "", `"2026-01-01T00:00:04.250Z"`: "",
 	} {
-		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+		requireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
 			p.Sleep(2 * time.Second)
 			dial(t, p, "n1").call(`PUT /v1/kv/lock?cas=0 {"until":` + until + "}")
 		}))
@@ -90,7 +90,7 @@ func TestLeaseInWholeSecondsIsListed(t *testing.T) {
 func TestEarlyTakeoverOfAHeartbeatInWholeSecondsIsListed(t *testing.T) {
 	options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
 	for age, want := range map[time.Duration]string{2 * time.Second: "rounded", 10 * time.Second: ""} {
-		wiretest.RequireListed(t, want, wiretest.SimulatePairWith(t, servers, options, func(p *guesttest.Process) {
+		requireListed(t, want, wiretest.SimulatePairWith(t, servers, options, func(p *guesttest.Process) {
 			p.Sleep(2 * time.Second)
 			if p.Name() == "c1" {
 				dial(t, p, "n1").call("PUT /v1/kv/lock?cas=0 1767225602")
@@ -107,7 +107,7 @@ func TestRecursiveDeleteWithoutASeparatorIsListed(t *testing.T) {
 		"DELETE /v1/kv/lock/1?recurse": "recursively", `PUT /v1/txn [{"KV":{"Verb":"delete-tree","Key":"lock/1"}}]`: "recursively",
 		"DELETE /v1/kv/lock/1/?recurse": "", "DELETE /v1/kv/lock/1": "",
 	} {
-		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) { dial(t, p, "n1").call(request) }))
+		requireListed(t, want, simulate(t, "", func(p *guesttest.Process) { dial(t, p, "n1").call(request) }))
 	}
 }
 
@@ -118,7 +118,7 @@ func TestWaitThatUsesUpASessionIsListed(t *testing.T) {
 		{"8s renew acquire 8s release", "", ""}, {"11s acquire renew 8s release", "", ""},
 		{"2s acquire 4s release", "at 1s pause c1 gc 8s", ""},
 	} {
-		wiretest.RequireListed(t, test.want, wiretest.SimulateWith(t, servers, test.faults, options, func(p *guesttest.Process) {
+		requireListed(t, test.want, wiretest.SimulateWith(t, servers, test.faults, options, func(p *guesttest.Process) {
 			c := dial(t, p, "n1")
 			id := c.newSession(`{"TTL":"10s","Checks":[]}`)
 			paths := map[string]string{"acquire": "kv/lock?acquire=", "release": "kv/lock?release=", "renew": "session/renew/"}
@@ -137,7 +137,7 @@ func TestSeriesOfUnpaddedKeysIsListed(t *testing.T) {
 	for steps, want := range map[string]string{
 		"1 ?keys 2": "different lengths", "v1.json v2.json ?recurse": "different lengths", "01 ?keys 02": "", "1 2": "", "1 7 ?keys": "",
 	} {
-		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+		requireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
 			for step := range strings.FieldsSeq(steps) {
 				dial(t, p, "n1").call(map[bool]string{true: "GET", false: "PUT"}[step[0] == '?'] + " /v1/kv/log/" + step)
 			}
@@ -151,13 +151,13 @@ func TestListingWithoutASeparatorIsListed(t *testing.T) {
 		"GET /v1/kv/items/1?recurse": want, "GET /v1/kv/items/1?keys": want, `PUT /v1/txn [{"KV":{"Verb":"get-tree","Key":"items/1"}}]`: want,
 		"GET /v1/kv/items/1/?recurse": "", "GET /v1/kv/items/1": "", "GET /v1/kv/config/shop?recurse": "",
 	} {
-		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) { dial(t, p, "n1").call(request) }))
+		requireListed(t, want, simulate(t, "", func(p *guesttest.Process) { dial(t, p, "n1").call(request) }))
 	}
 }
 
 func TestSharedIndexAsACursorIsListed(t *testing.T) {
 	for second, want := range map[string]string{"events/b": "cursor", "other": ""} {
-		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+		requireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
 			c := dial(t, p, "n1")
 			c.call(`PUT /v1/txn [{"KV":{"Verb":"set","Key":"events/a"}},{"KV":{"Verb":"set","Key":"` + second + `"}}]`)
 			c.call("PUT /v1/kv/events/c")
@@ -169,7 +169,7 @@ func TestSharedIndexAsACursorIsListed(t *testing.T) {
 func TestHoldersListingOfANameIsListed(t *testing.T) {
 	options := process.Options{Lock: evidence.Patterns{"lock"}, Unmarked: true}
 	for prefix, want := range map[string]string{"users/ann": "that is listed", "users/ann/": "", "users": ""} {
-		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+		requireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
 			c := dial(t, p, "n1")
 			c.call("PUT /v1/kv/lock?acquire=" + c.newSession(`{"Checks":[]}`))
 			c.call("GET /v1/kv/" + prefix + "?recurse&consistent")
