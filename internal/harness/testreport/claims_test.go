@@ -79,3 +79,13 @@ func TestBoundOnADeadHolderLeavesOutUnfinishedRuns(t *testing.T) {
 		require.Contains(t, New(&findings.Report{Recovery: 10 * time.Second, Rows: []findings.Row{row}}, Options{}).recovery, want)
 	}
 }
+
+func TestBoundOnADeadHolderNamesTheMachineThatItNeeds(t *testing.T) {
+	for assumption, want := range map[string]string{
+		evidence.MachineSurvives: "at most 16 s (if no holder's machine is lost).", "it holds": "at most 16 s.",
+	} {
+		report := &findings.Report{Recovery: 16 * time.Second}
+		report.AddGap(runner.Gap{What: "x", Faults: []string{"kill"}, Assumption: assumption})
+		require.Contains(t, New(report, Options{}).recovery, want)
+	}
+}

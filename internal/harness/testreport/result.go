@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"locksim/internal/experiment"
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/judge"
@@ -185,6 +186,9 @@ func New(report *findings.Report, o Options) *Result {
 		r.recovery = "After a holder was killed, the next client did not always get the lock."
 	} else if report.Recovery > 0 {
 		r.recovery = "A dead holder blocks the next client for at most " + rules.Duration(report.Recovery) + "."
+		if slices.ContainsFunc(report.Gaps, func(g runner.Gap) bool { return g.Assumption == evidence.MachineSurvives }) {
+			r.recovery = strings.TrimSuffix(r.recovery, ".") + " (if " + evidence.MachineSurvives + ")."
+		}
 		if r.count(func(f *Finding) bool { return f.fails() && f.Verdict != judge.Damage }) > 0 {
 			r.recovery = strings.TrimSuffix(r.recovery, ".") + ", unless a bug extends that."
 		} else if slices.ContainsFunc(report.Rows, hasUnfinishedKill) {

@@ -60,3 +60,22 @@ func TestRestartOfTheAgentIsListedForItsSessions(t *testing.T) {
 		require.Equal(t, want, listed, settings)
 	}
 }
+
+func TestSessionThatOnlyItsAgentCanEndAssumesThatTheMachineSurvives(t *testing.T) {
+	for settings, want := range map[string]string{
+		`{"NodeChecks":["k"]}`: evidence.MachineSurvives, `{"NodeChecks":["k"],"TTL":"1h"}`: evidence.MachineSurvives,
+		`{"Checks":["k"]}`: "each copy has its own Consul agent", `{"Checks":[],"TTL":"10s"}`: "",
+	} {
+		log := simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			c.call(`PUT /v1/agent/check/register {"Name":"k","TTL":"15s"}`)
+			c.call("PUT /v1/agent/check/pass/k")
+			c.newSession(settings)
+		})
+		assumed := ""
+		for _, o := range beyondRestart(log).Omissions {
+			assumed += o.Assumption
+		}
+		require.Equal(t, want, assumed, settings)
+	}
+}

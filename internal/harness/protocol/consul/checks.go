@@ -245,7 +245,8 @@ func (c *conn) setHealth(k *check, healthy bool, r *evidence.Request) {
 // healthyChecks returns the TTL checks among those of a new session, the shortest first, or else the response that refuses it.
 func (c *conn) healthyChecks(info sessionInfo) (checks []*check, refused *response) {
 	ids := info.checkIDs()
-	behaviours.CheckIf(len(ids) > 0, c.everywhere(), agentLoss)
+	behaviours.CheckIf(slices.Contains(ids, serfHealth), c.everywhere(), agentLoss)
+	behaviours.CheckIf(len(ids) > 0 && !slices.Contains(ids, serfHealth), c.everywhere(), machineLoss)
 	behaviours.CheckIf(info.Node == c.agent(), c.everywhere(), agentRestart)
 	for _, id := range ids {
 		switch k := c.check(id); {

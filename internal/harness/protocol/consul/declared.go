@@ -14,6 +14,7 @@ import (
 const (
 	agentLoss       = "the loss of a session's Consul agent"
 	agentRestart    = "a restart of a session's Consul agent"
+	machineLoss     = "the loss of the machine that runs a Consul session's checks"
 	staleRead       = "the lag of Consul's stale reads"
 	otherStaleRead  = "a stale read of a session or in a transaction of Consul"
 	sessionWatch    = "a blocking query on Consul's sessions"
@@ -169,6 +170,10 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: agentRestart,
 			Reason: "one that leaves gracefully, as on SIGTERM, ends its sessions at once, whatever their TTL and even without checks",
 			Faults: []string{"sigterm", "restart", "together"}, Assumption: "no holder's Consul agent is stopped"},
+		{Support: declared.Listed, Names: machineLoss,
+			Reason: "the servers then take them for passing, so the lock stays until the session's own TTL ends it, if it has one; " +
+				"add serfHealth to NodeChecks",
+			Faults: []string{"kill", "suspend", "partition", "together"}, Assumption: evidence.MachineSurvives},
 		{Support: declared.Listed, Names: sharedAgent, Reason: "live rivals and their sessions then have the same node name",
 			Faults: evidence.Races, Assumption: ownAgent},
 		{Support: declared.Listed, Names: localPass,
