@@ -27,6 +27,7 @@ func (d *discovery) built() (all database.Built) {
 		b := d.builtOn(db.Name())
 		all.Refused, all.Wipes = all.Refused || b.Refused, all.Wipes || b.Wipes
 		all.Statements, all.Checkpoints = append(all.Statements, b.Statements...), append(all.Checkpoints, b.Checkpoints...)
+		all.Constrained = append(all.Constrained, b.Constrained...)
 		if len(b.Checkpoints) > 0 {
 			lastChange = max(lastChange, b.Checkpoints[0])
 		}

@@ -83,6 +83,7 @@ func (d *discovery) restartAt(m *migration, over time.Duration, playedBack rebui
 	building := d.building(m.servers)
 	d.Simulate(&building, runner.Case{Starts: m.solo.Starts, Horizon: over + runner.Hop/2}, runner.MaxEvents/10)
 	built := d.withBuiltSchemas().WithDatabases(func(server string, s *database.Setup) { s.StartUp = playedBack.script(server) })
+	built.OwnIndexes = d.built().Constrained
 	m.over, m.restart = over, d.Simulate(&built, m.solo, runner.MaxEvents/10)
 	return built, m.restart.Err == nil && len(m.restart.Unsupported) == 0 && covers(m.restart, m.first, over)
 }

@@ -232,6 +232,8 @@ type Request struct {
 	Duplicates *Request
 	// Connected is when its connection was opened, if connections can hold locks.
 	Connected Moment
+	// Constrains is the table for which it builds a unique index, if others can insert meanwhile.
+	Constrains string
 	// Questions holds what its reply tells about each of its keys, if the protocol can replace replies.
 	Questions []Question
 
@@ -247,6 +249,8 @@ type Request struct {
 	Numbers []Number
 	// Records holds those that it has found. Several rows of one table count as the whole table.
 	Records []Record
+	// InsertsInto is the table to which it has added a row, on a server that sets Constrains.
+	InsertsInto string
 	// Found counts the rows that it has read, or the members of the collections that it has read whole.
 	Found int
 	// Snapshot is the earliest state that it may have read, if that is older than the request.

@@ -99,10 +99,18 @@ func (w *tester) meet(c runner.Case, start time.Duration) *runner.Run {
 			written[table] = true // A statement that finds or inserts no row names only its table.
 		}
 	})
-	r.Contended = slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
-		shares := slices.ContainsFunc(q.Keys, func(key string) bool { return written[key] }) ||
+	shares := func(q *evidence.Request) bool {
+		return slices.ContainsFunc(q.Keys, func(key string) bool { return written[key] }) ||
 			slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return written[e.Key] })
-		return q.Client != runner.ClientName(0) && (q.Blocked.Happened() || shares)
+	}
+	// If a fault keeps c1 from inserting a unique value, the rival stores that in a record with another generated key.
+	isRefusedInSeries := func(q *evidence.Request) bool {
+		return w.InSeries != nil && slices.ContainsFunc(w.InSeries.Requests, func(later *evidence.Request) bool {
+			return later.Client == q.Client && later.Signature() == q.Signature() && !later.WritesData() && shares(later)
+		})
+	}
+	r.Contended = slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+		return q.Client != runner.ClientName(0) && (q.Blocked.Happened() || shares(q) || q.WritesData() && isRefusedInSeries(q))
 	})
 	return r
 }

@@ -60,6 +60,8 @@ type Target struct {
 	Collection *Collection
 	// Gaps holds what cannot be tested in this deployment.
 	Gaps []Gap
+	// OwnIndexes holds the tables with a unique index that every run begins with, although the program itself builds it.
+	OwnIndexes []string
 	// Timesheet gets the real time of each run, unless it is nil.
 	Timesheet *timesheet.Sheet
 

@@ -35,6 +35,8 @@ type Built struct {
 	Refused bool
 	// Wipes means that one has tried to drop or to truncate something.
 	Wipes bool
+	// Constrained holds the tables that have got a unique index, if a real server lets others insert during its build.
+	Constrained []string
 
 	// The remaining fields are for [Setup.Building].
 

@@ -16,6 +16,7 @@ import (
 	"locksim/internal/harness/protocol/mongodb/document"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/simruntest"
 )
 
@@ -60,5 +61,38 @@ func TestOptionOfAnIndexCountsWhenItsCollectionIsUsed(t *testing.T) {
 		job := guesttest.Program(func(p *guesttest.Process) { connect(p).send("'insert': '%s', 'documents': [{'_id': 9}]", collection) })
 		r := test(t, targetOf(process.Program{Path: "job", Runtime: job}, schema+"\n"+index), explore.Options{Budget: 1})
 		require.Equal(t, collection == "l", strings.Contains(fmt.Sprint(r.NotTested), "indexes.prepareUnique"))
+	}
+}
+
+const uniqueEmail = `{"createIndexes": "users", "$db": "shop", "indexes": [{"key": {"email": 1}, "name": "email_1", "unique": true}]}`
+
+func TestUniqueIndexThatIsNotAwaitedIsNamed(t *testing.T) {
+	isNamed := func(schema string, awaits bool) bool {
+		job := guesttest.Program(func(p *guesttest.Process) {
+			builder := connect(p)
+			builder.post("'createIndexes': 'users', 'indexes': [{'key': {'email': 1}, 'name': 'email_1', 'unique': true}]")
+			if awaits {
+				builder.receive()
+			}
+			p.Sleep(time.Second)
+			connect(p).send("'insert': 'users', 'documents': [{'email': 'ada'}]")
+		})
+		r := test(t, targetOf(process.Program{Path: "job", Runtime: job}, schema), explore.Options{Profile: experiment.Everyday})
+		simruntest.RequireTwin(t, r)
+		return strings.Contains(fmt.Sprint(r.Faults), "unique indexes exist before the first insert")
+	}
+	require.True(t, isNamed("", false))
+	require.False(t, isNamed("", true))
+	require.False(t, isNamed(uniqueEmail, false))
+}
+
+func TestMongooseDoesNotAwaitItsIndexes(t *testing.T) {
+	pinned.Only(t)
+	program := load(t, "testdata/signup.js", process.Options{Requests: []string{guesttest.Request("POST /users")}})
+	for env, isNamed := range map[string]bool{"AWAIT=": true, "AWAIT=1": false} {
+		program.Env = []string{env}
+		r := test(t, targetOf(program, ""), explore.Options{Profile: experiment.Everyday})
+		simruntest.RequireTwin(t, r)
+		require.Equal(t, isNamed, strings.Contains(simruntest.Describe(r), "before its unique index is built"), env)
 	}
 }

@@ -75,15 +75,25 @@ func connect(p *guesttest.Process) *client { return &client{p, p.Dial("db.exampl
 
 // send takes the fields of a command in Extended JSON, with single quotes. It returns nil if the connection fails.
 func (c *client) send(format string, args ...any) bson.D {
+	if !c.post(format, args...) {
+		return nil
+	}
+	return c.receive()
+}
+
+// post is send without the wait for the reply.
+func (c *client) post(format string, args ...any) (sent bool) {
 	var command bson.D
 	c.must(bson.UnmarshalExtJSON([]byte("{"+strings.ReplaceAll(fmt.Sprintf(format, args...), "'", `"`)+"}"), false, &command))
 	if !document.Has(command, "$db") {
 		command = document.With(command, "$db", "shop")
 	}
 	data, err := wire.Encode(command, false)
-	if c.must(err); c.conn.Write(data, guest.Caller{Thread: 1}) != nil {
-		return nil
-	}
+	c.must(err)
+	return c.conn.Write(data, guest.Caller{Thread: 1}) == nil
+}
+
+func (c *client) receive() bson.D {
 	c.Wait(c.conn.Readable, -1)
 	buffer := make([]byte, 1<<16)
 	n, err := c.conn.Read(buffer)

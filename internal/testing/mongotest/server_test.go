@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/mongodb/document"
@@ -114,10 +116,10 @@ func TestBatchesAndCursors(t *testing.T) {
 func TestWhatCannotBeRepeatedIsNamed(t *testing.T) {
 	log := converse(t, nil, []step{
 		{`'aggregate': 'c', 'pipeline': [{'$sample': {'size': 1}}], 'cursor': {}`, "error 115 @0"},
-		{`'serverStatus': 1`, "error 115 @0"},
+		{`'hostInfo': 1`, "error 115 @0"},
 		{`'find': 'oplog.rs', '$db': 'local'`, "error 115 @0"},
 	})
-	require.Equal(t, []string{"$sample in MongoDB", "the command serverStatus in MongoDB", "the database local in MongoDB"}, log.Unsupported)
+	require.Equal(t, []string{"$sample in MongoDB", "the command hostInfo in MongoDB", "the database local in MongoDB"}, log.Unsupported)
 }
 
 // Two clients read, and then both write. The second has lost an update if it replaces what it has not seen.
@@ -250,4 +252,17 @@ func TestUnacknowledgedWriteOfAHolderIsListed(t *testing.T) {
 		_, listed := wiretest.Omissions(log)["a holder's write with w: 0 that lands after the release"]
 		require.Equal(t, want, listed)
 	}
+}
+
+func TestServerStatusHasTheServersClock(t *testing.T) {
+	var ahead time.Duration
+	job := guesttest.Program(func(p *guesttest.Process) {
+		p.Sleep(2 * time.Second)
+		reply := connect(p).send("'serverStatus': 1, '$db': 'admin'")
+		ahead = time.Duration(document.Get[bson.DateTime](reply, "localTime"))*time.Millisecond - p.Wall()
+	})
+	c := runner.Case{Starts: []time.Duration{0}, Horizon: time.Minute}.At(time.Second, fault.ClockStep("mongodb", time.Hour))
+	_, log := simulate(t, targetOf(process.Program{Path: "job", Runtime: job}, schema), c, 0)
+	require.Equal(t, time.Hour, ahead.Round(time.Second))
+	wiretest.RequireListed(t, "serverStatus", log)
 }

@@ -67,12 +67,14 @@ func (c *collection) define(d definition) {
 func (c *collection) uniqueIndexes() []bson.D {
 	unique := []bson.D{document.Of("key", document.Of("_id", 1))}
 	for _, index := range c.indexes {
-		if document.Int(index, "unique") != 0 {
+		if isUnique(index) {
 			unique = append(unique, index)
 		}
 	}
 	return unique
 }
+
+func isUnique(index bson.D) bool { return document.Int(index, "unique") != 0 }
 
 func pathsOf(index bson.D) (paths []string) {
 	for _, e := range document.Get[bson.D](index, "key") {

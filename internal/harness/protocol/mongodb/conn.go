@@ -127,6 +127,9 @@ func (c *conn) describe(m wire.Message, from guest.Caller) *sqldb.Call {
 	if document.Has(m.Body, "txnNumber") && !document.Has(m.Body, "autocommit") { // The driver may send it again.
 		call.Identity = document.Text(document.Only(m.Body, "lsid", "txnNumber"))
 	}
+	if name == "createindexes" && slices.ContainsFunc(document.List(m.Body, "indexes"), isUnique) {
+		call.Constrains = dialect.Table(m.Body)
+	}
 	if verb, known := verbs[name]; known {
 		tokens, text := sqltext.Tokens(strings.Fields(verb)), m.Body[0].Key
 		if _, collection, _ := strings.Cut(dialect.Table(m.Body), "."); collection != "" {

@@ -54,6 +54,7 @@ var commands = &declared.List{
 		{Support: declared.Harmless, Names: `hello, isMaster, ping, buildInfo, connectionStatus, saslStart, saslContinue,
 			authenticate, logout`,
 			Reason: "they describe the one member, and let every user in"},
+		{Support: declared.Listed, Names: "serverStatus", Reason: "its reply has the host and the server's virtual time, and no statistics"},
 	},
 	Others: declared.Entry{Support: declared.Fatal, Reason: "only a set-up may also create users"},
 }

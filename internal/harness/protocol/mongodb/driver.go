@@ -166,6 +166,9 @@ func (d *driver) dispatch() (bson.D, error) {
 		return d.hello(), nil
 	case "ping", "buildinfo", "connectionstatus":
 		return d.db.send(x.command)
+	case "serverstatus":
+		commands.Check(d.use(), x.Body[0].Key)
+		return document.Of("host", x.conn.address, "process", "mongod", "localTime", dateOf(d.wall), "ok", 1.0), nil
 	case "listdatabases":
 		return d.db.send(document.With(x.command, "nameOnly", true)) // The sizes are those of real files.
 	case "committransaction", "aborttransaction":

@@ -65,8 +65,12 @@ func (d *driver) redefine(c *collection) error {
 	}
 	isTested := d.Observed() && d.execution.conn.client.Role() == protocol.Subject
 	behaviours.CheckIf(isTested && !now.exists, d.Current().UseOfServer(), droppedDocuments)
+	unique := len(c.uniqueIndexes())
 	c.define(now)
 	c.redefined = true
+	if len(c.uniqueIndexes()) > unique {
+		d.NoteUniqueIndex(c.Table)
+	}
 	// In production, what a program creates before any work is there from its first deployment.
 	works := func(q *evidence.Request) bool { return q.Has(evidence.Write, evidence.Grant) }
 	atStartUp := d.db.commits == 0 && !slices.ContainsFunc(d.execution.conn.client.Log().Requests, works)

@@ -1,6 +1,10 @@
 package sqldb
 
-import "locksim/history"
+import (
+	"slices"
+
+	"locksim/history"
+)
 
 // A document store is a product too, if it translates its commands into SQL's tokens. This file has what it needs besides.
 
@@ -39,6 +43,13 @@ func (x *Session) NoteExpiry(report Report) {
 
 // NoteMigration reports a change of the schema that later runs had better begin with, although it can be undone.
 func (x *Session) NoteMigration() { x.server.machine.Built.Refused = true }
+
+// NoteUniqueIndex reports that a table has got one, during whose build others can insert.
+func (x *Session) NoteUniqueIndex(t *Table) {
+	if built := &x.server.machine.Built; !slices.Contains(built.Constrained, t.Path) {
+		built.Constrained = append(built.Constrained, t.Path)
+	}
+}
 
 // Observed reports whether reads and changes are to be reported, which they are not in a building run.
 func (x *Session) Observed() bool { return !x.server.Building }
