@@ -92,6 +92,21 @@ func TestBodyOfARoutineCountsWhenItIsUsed(t *testing.T) {
 	require.Equal(t, []string{"PREPARE in MySQL"}, run("CALL dynamic_sql()").Unsupported)
 }
 
+func TestErrorInsideAProcedureIsListed(t *testing.T) {
+	const schema = `CREATE TABLE a (n int);
+		CREATE PROCEDURE hides() BEGIN DECLARE CONTINUE HANDLER FOR SQLWARNING, SQLEXCEPTION BEGIN END; INSERT INTO a VALUES (1); END;
+		CREATE PROCEDURE twice() BEGIN INSERT INTO a VALUES (1); INSERT INTO a VALUES (2); END;`
+	for statements, want := range map[string]string{
+		"CALL hides()": "a routine that catches it", "CALL twice()": "has committed a part", "BEGIN|CALL twice()|COMMIT": "",
+	} {
+		wiretest.RequireListed(t, want, onSchema(t, schema, func(s *session) {
+			for sql := range strings.SplitSeq(statements, "|") {
+				s.try("%s", sql)
+			}
+		}))
+	}
+}
+
 func TestDirtyReadsLockProbesAndTablesBehindTriggersAreListed(t *testing.T) {
 	const schema = `CREATE TABLE a (n int); CREATE TABLE b (n int); CREATE TABLE c (n int);
 		CREATE TABLE seen (n int PRIMARY KEY); CREATE TABLE cached (n int) ENGINE MEMORY;

@@ -34,7 +34,7 @@ const wholeStatements = "no query sees half of a statement"
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "MySQL", Lists: []*declared.List{
-		commands, statements, variables, functions, engines, sqldb.Checks, Product.Races.List, behaviours,
+		commands, statements, variables, functions, engines, sqldb.Checks, sqldb.InnerErrors, Product.Races.List, behaviours,
 	}}
 }
 

@@ -134,6 +134,7 @@ func (c *conn) greet(m wire.Message, from guest.Caller) error {
 	c.add(wire.Startup(code, parameters...), from)
 	c.current.User = user
 	check(c.current, slices.Concat(loginInputs(parameters), c.schemaInputs().always, c.schemaInputs().byName["login "+c.user])...)
+	behaviours.CheckIf(c.server.HasCrashed(), c.current.Use(), earlyLogin)
 	return c.finishCall()
 }
 

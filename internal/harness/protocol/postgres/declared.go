@@ -39,13 +39,15 @@ const (
 	unnamedStatement  = "an unnamed statement that is prepared in one transaction and run in another"
 	weakerIsolation   = "a session with a weaker isolation level than the default"
 	namedStatement    = "a named prepared statement"
+	earlyLogin        = "a login while PostgreSQL starts up"
+	childrenOf        = "the tables that inherit from "
 )
 
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "PostgreSQL", Lists: []*declared.List{
 		statements, settings, functions, views, extensions, pooledParameters, pooledState,
-		sqldb.Pooling, sqldb.Checks, Product.Races.List, behaviours,
+		sqldb.Pooling, sqldb.Checks, sqldb.InnerErrors, Product.Races.List, behaviours,
 	}}
 }
 
@@ -131,6 +133,9 @@ var functions = &declared.List{
 			pg_visible_in_snapshot, pg_xact_status, pg_last_*, pg_wal_lsn_diff, pg_stat_*, pg_control_*, pg_postmaster_start_time,
 			pg_conf_load_time`,
 			Reason: "its value is the real server's, and differs between runs"},
+		{Support: declared.Listed, Names: "inet_client_*, inet_server_*",
+			Reason: "it is NULL here; in production, all clients behind one host, NAT or pooler have the same address",
+			Faults: evidence.Races, Assumption: "no decision depends on a connection's address"},
 		{Support: declared.Untested, Names: "pg_terminate_backend, pg_cancel_backend",
 			Reason: "the process IDs that clients get at their login are not the real ones"},
 		{Support: declared.Untested, Names: "lo_*, loread, lowrite",
@@ -214,6 +219,12 @@ var behaviours = &declared.List{
 			Reason: "the server does not reload its configuration; use ALTER DATABASE in the schema"},
 		{Support: declared.Refused, Names: requiredTLS, Reason: "the server declines it; only the JavaScript drivers are served all the same"},
 		{Support: declared.Untested, Names: "the foreign table *", Reason: "its rows are neither observed nor restored between runs"},
+		{Support: declared.Untested, Names: childrenOf + "*",
+			Reason: "a row is taken for the parent's when it is read, and for the child's when it is written; use the child, or PARTITION BY"},
+		{Support: declared.Untested, Names: "the setting * of only some databases",
+			Reason: "all names lead to one database here, which gets it; leave the other databases out of the schema"},
+		{Support: declared.Listed, Names: earlyLogin,
+			Reason: "it succeeds as soon as it connects here, but a real one gets error 57P03 until the recovery is over; retry after that too"},
 		{Support: declared.Untested, Names: "ALTER ROLE SET *",
 			Reason: "a login gets only those settings of its role that any user may set; use ALTER DATABASE in the schema"},
 		{Support: declared.Listed, Names: "the row security of *, the connection limit of *",

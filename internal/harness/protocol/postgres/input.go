@@ -24,7 +24,7 @@ type input struct {
 func check(c *sqldb.Call, inputs ...input) {
 	for _, in := range inputs {
 		use := c.UseOfServer()
-		if in.name == computedSQL || in.name == sessionLock {
+		if in.name == computedSQL || in.name == sessionLock || in.list == sqldb.InnerErrors || strings.HasPrefix(in.name, childrenOf) {
 			use = c.Use()
 		}
 		in.list.Check(use, in.name)
@@ -86,7 +86,7 @@ func withoutBodies(tokens sqltext.Tokens) (rest sqltext.Tokens) {
 
 // systemFunction matches the functions that can reach beyond the tables and the session.
 var systemFunction = regexp.MustCompile(
-	`^(pg_|txid_|dblink|lo(read|write|_(create?|from_bytea|get|put|open|unlink|import|export|truncate))$)`)
+	`^(pg_|txid_|dblink|inet_(client|server)_|lo(read|write|_(create?|from_bytea|get|put|open|unlink|import|export|truncate))$)`)
 
 // innerInputs returns the settings and functions, which the body of a routine may have too.
 func (s statement) innerInputs(tokens sqltext.Tokens) (found []input) {
@@ -132,6 +132,9 @@ func (s statement) innerInputs(tokens sqltext.Tokens) (found []input) {
 		case isCall && systemFunction.MatchString(word) && !namesTable(tokens[:i]):
 			found = append(found, input{functions, word})
 		}
+	}
+	if sqldb.CatchesAnyError(tokens) {
+		found = append(found, input{sqldb.InnerErrors, sqldb.CaughtError})
 	}
 	return append(found, planInputs(tokens)...)
 }
@@ -279,7 +282,9 @@ func loginInputs(parameters []string) (found []input) {
 func (c *conn) schemaInputs() schemaInputs { return c.server.Instance().(*instance).inputs }
 
 // racesOnly holds the behaviours that do not matter in a set-up, which has no rival.
-var racesOnly = []string{racingSetval, advancingSetval, notified, cachedSequence, lateGrant, sharedLastValue, unloggedState}
+var racesOnly = []string{
+	racingSetval, advancingSetval, notified, cachedSequence, lateGrant, sharedLastValue, unloggedState, sqldb.CaughtError,
+}
 
 // addStatement adds a statement to the current call, and checks it.
 func (c *conn) addStatement(s statement) {

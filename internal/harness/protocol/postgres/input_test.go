@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/harness/protocol/sqldb"
 	"locksim/internal/harness/protocol/sqldb/sqltext"
 )
 
@@ -51,10 +52,13 @@ func TestWhatAStatementUses(t *testing.T) {
 		"DO $$ BEGIN EXECUTE 'DROP TABLE ' || t; END $$":         "",
 		"DO $$ BEGIN EXECUTE 'SELECT $1' USING n; END $$":        "",
 		"BEGIN; EXECUTE prepared(1); COMMIT":                     "",
+		"SELECT inet_client_addr(), inet_same_family(a, b)":      "inet_client_addr",
 		"DELETE FROM audited":                                    "dblink_exec",
 
-		"SELECT pg_try_advisory_lock(1), pg_advisory_xact_lock(2)":                               sessionLock,
-		"DO $$ BEGIN PERFORM pg_advisory_lock(1); EXCEPTION WHEN lock_not_available THEN END $$": sessionLock + ", " + lateGrant,
+		"DO $$ BEGIN CALL a(); EXCEPTION WHEN unique_violation THEN NULL; WHEN OTHERS THEN END $$": sqldb.CaughtError,
+		"DO $$ BEGIN CALL a(); EXCEPTION WHEN unique_violation THEN RAISE EXCEPTION 'a'; END $$":   "",
+		"SELECT pg_try_advisory_lock(1), pg_advisory_xact_lock(2)":                                 sessionLock,
+		"DO $$ BEGIN PERFORM pg_advisory_lock(1); EXCEPTION WHEN lock_not_available THEN END $$":   sessionLock + ", " + lateGrant,
 	} {
 		tokens := sqltext.Split(sql)
 		require.Equal(t, want, reported(schema.expand(tokens, statement{sql, []string{"synchronous_commit", "0"}}.inputs(tokens))), sql)

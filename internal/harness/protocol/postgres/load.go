@@ -14,10 +14,14 @@ import (
 	"locksim/internal/harness/protocol/sqldb/schemafile"
 )
 
+// unsharedSettings is the setting in which the database keeps [dump.Databases.Unshared], so that this outlasts a set-up.
+const unsharedSettings = "locksim.unshared_settings"
+
 // loadSchema runs each file with the settings of a new session.
 func (db *instance) loadSchema() error {
+	named := dump.Databases{}
 	for i, file := range schemafile.Split(db.schema) {
-		statements, err := dump.Parse(file.SQL, machine, i == 0)
+		statements, err := dump.Parse(file.SQL, machine, i == 0, named)
 		if err == nil {
 			_, err = db.query("SET ROLE " + role)
 		}
@@ -30,6 +34,10 @@ func (db *instance) loadSchema() error {
 		if err != nil {
 			return file.Locate(err)
 		}
+	}
+	if names := named.Unshared(); len(names) > 0 {
+		_, err := db.query(fmt.Sprintf("ALTER DATABASE %s SET %s = '%s'", machine, unsharedSettings, strings.Join(names, " ")))
+		return err
 	}
 	return nil
 }

@@ -18,6 +18,8 @@ const schemaInputQuery = `SELECT 'extension', extname::text, '' FROM pg_extensio
 		WHERE setrole IN (0, 'app'::regrole)
 	UNION ALL SELECT 'system', name, setting FROM pg_file_settings WHERE sourcefile LIKE '%.auto.conf'
 	UNION ALL SELECT 'behaviour', relname, 'the foreign table ' || relname FROM pg_class WHERE relkind = 'f'
+	UNION ALL SELECT 'behaviour', lower(relname), '` + childrenOf + `' || relname FROM pg_class
+		WHERE relkind = 'r' AND oid IN (SELECT inhparent FROM pg_inherits)
 	UNION ALL SELECT 'behaviour', 'constraint ' || conname, '` + deferredDeadlock + `' FROM pg_constraint
 		WHERE condeferrable AND contype IN ('p', 'u')
 	UNION ALL SELECT 'behaviour', lower(relname), '` + cachedSequence + `' FROM pg_sequence, pg_class c
@@ -125,7 +127,7 @@ func newSchemaInputs(rows [][]string) schemaInputs {
 		case "extension":
 			s.always = append(s.always, input{extensions, name})
 		case "setting":
-			s.always = append(s.always, setting(name, text))
+			s.always = slices.Concat(s.always, []input{setting(name, text)}, unsharedInputs(name, text))
 			s.raisesIsolation = s.raisesIsolation || name == "default_transaction_isolation" && strongIsolation.MatchString(text)
 		case "system":
 			if settings.Support(name) != declared.Harmless {
@@ -171,6 +173,19 @@ func newSchemaInputs(rows [][]string) schemaInputs {
 		}
 	}
 	return s
+}
+
+// unsharedInputs returns those of the [unsharedSettings] that can matter, if a setting is that list.
+func unsharedInputs(name, value string) (found []input) {
+	if name != unsharedSettings {
+		return nil
+	}
+	for unshared := range strings.FieldsSeq(value) {
+		if settings.Support(unshared) != declared.Harmless {
+			found = append(found, input{behaviours, "the setting " + unshared + " of only some databases"})
+		}
+	}
+	return found
 }
 
 // isLastValue reports whether a function needs a value that its session has drawn before.

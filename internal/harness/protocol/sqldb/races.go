@@ -46,7 +46,7 @@ var (
 	UnsortedInserts = Race{name: "a deadlock between inserts that take several locks in no fixed order", inCall: (*Call).repeatsBatch,
 		reason:     "the second finds all rows here, but real ones can each insert some and wait for the rest; sort the values",
 		assumption: handlesDeadlocks}
-	RowByRow = Race{name: "a deadlock between transactions that lock the same rows in another order", inCall: (*Call).commitsRowByRow,
+	RowByRow = Race{name: "a deadlock between transactions that lock the same rows in an untested order", inCall: (*Call).commitsRowByRow,
 		reason:     "a transaction locks rows of one table one by one, and only the orders in these runs are tested; lock them sorted by key",
 		assumption: "all transactions lock their rows in one order", spansCalls: true}
 	UniqueGaps = Race{name: "a deadlock between batches of upserts into *", onTable: (*Call).locksUniqueGaps,

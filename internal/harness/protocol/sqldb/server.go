@@ -31,6 +31,8 @@ type Server struct {
 	hasPeers bool
 	// isEdited means that the time for a [protocol.Edit] is over.
 	isEdited bool
+	// hasCrashed means that a fault has restarted it.
+	hasCrashed bool
 	// failed means that the real server is in an unknown state.
 	failed bool
 	// sessions holds all sessions of the run.
@@ -102,6 +104,9 @@ func (s *Server) Instance() Instance { return s.db.Instance }
 
 // HasPeers reports whether the run has other databases too.
 func (s *Server) HasPeers() bool { return s.hasPeers }
+
+// HasCrashed reports whether a fault has restarted the server.
+func (s *Server) HasCrashed() bool { return s.hasCrashed }
 
 // noteProgress adds a checkpoint if something has been committed since the last call.
 func (s *Server) noteProgress() {

@@ -238,6 +238,7 @@ func (s *Server) complete(x *Session) {
 		s.noteScans(x, c)
 		c.noteFound()
 		c.listSeams()
+		c.noteInnerCommits()
 		s.skipIDs(c)
 		s.noteLockAttempt(c)
 		c.LocksInVain = !x.InTransaction && !c.changedRows && c.Tokens.LocksRows()
@@ -285,6 +286,7 @@ func (s *Server) terminate(live []*Session) error {
 // Crash implements [database.Engine].
 func (s *Server) Crash(how faults.Crash) {
 	lose := func(claim *evidence.Claim) { s.lose(claim, history.FreedRestart) }
+	s.hasCrashed = true
 	s.endSessions(how == faults.Kill, lose)
 	s.loseUnlogged(lose)
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -164,4 +165,51 @@ func TestWhatOnlyASetUpSendsIsListed(t *testing.T) {
 		"the privileges that a set-up grants or revokes": false,
 	})
 	require.NotRegexp(t, "work_mem|ALTER DATABASE", fmt.Sprint(blocks))
+}
+
+// In PostgreSQL 18.6, a lock timeout at the second write has left half a transfer with each of these routines.
+func TestErrorInsideARequestIsListed(t *testing.T) {
+	t.Parallel()
+	const write = "INSERT INTO a VALUES (1);"
+	const routine = "CREATE PROCEDURE %s() LANGUAGE plpgsql AS 'BEGIN " + write + " %s END';"
+	db := database.Postgres{Schema: "CREATE TABLE a (n int);" +
+		fmt.Sprintf(routine, "hides", "BEGIN "+write+" EXCEPTION WHEN OTHERS THEN NULL; END;") +
+		fmt.Sprintf(routine, "expects", "BEGIN "+write+" EXCEPTION WHEN unique_violation THEN NULL; END;") +
+		fmt.Sprintf(routine, "commits", "COMMIT; "+write)}
+	const lock = "lock: acquire job|SELECT pg_advisory_lock(1)|lock: acquired job|"
+	listed := func(name string) string { return fmt.Sprint(wiretest.Omissions(converse(t, db, lock+"CALL "+name+"()"))) }
+	require.Contains(t, listed("hides"), "a routine that catches it")
+	require.Contains(t, listed("commits"), "has committed a part")
+	require.NotContains(t, listed("expects"), "an error")
+}
+
+func TestInheritanceIsUntested(t *testing.T) {
+	t.Parallel()
+	db := database.Postgres{Schema: `CREATE TABLE a (n int); CREATE TABLE child () INHERITS (a);
+		CREATE TABLE b (n int) PARTITION BY LIST (n); CREATE TABLE part PARTITION OF b DEFAULT`}
+	wiretest.RequireUntested(t, "inherit from a", converse(t, db, "TABLE a"))
+	wiretest.RequireUntested(t, "", converse(t, db, "TABLE child|TABLE b"))
+}
+
+func TestSettingOfAnotherDatabaseIsUntestedAfterASetUp(t *testing.T) {
+	t.Parallel()
+	const setting = "CREATE DATABASE shop; CREATE TABLE a (n int); ALTER DATABASE %s SET default_transaction_isolation = serializable"
+	for name, want := range map[string]string{"ledger": "default_transaction_isolation of only some", "shop": ""} {
+		target := deployed(t, targetOf(t, script("TABLE a")), database.Postgres{Schema: fmt.Sprintf(setting, name)})
+		target.Setup = []process.Program{targetOf(t, script("INSERT INTO a VALUES (1)")).Program}
+		log, _ := observe(t, explore.Prepare(t.Context(), target, explore.Options{}), alone)
+		wiretest.RequireUntested(t, want, log)
+	}
+}
+
+func TestLoginAfterARestartIsListed(t *testing.T) {
+	t.Parallel()
+	target := targetOf(t, func(s *session) {
+		s.Sleep(2 * time.Second)
+		s.connect()
+	})
+	log, _ := observe(t, target, alone, "at 1s  restart postgres kill")
+	wiretest.RequireListed(t, "starts up", log)
+	log, _ = observe(t, target, alone)
+	wiretest.RequireListed(t, "", log)
 }

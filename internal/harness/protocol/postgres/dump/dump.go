@@ -39,8 +39,8 @@ var (
 )
 
 // Parse splits a script into statements, and leaves out what does not apply to the given database. If that is empty,
-// so is what the script drops before it has created anything.
-func Parse(script, database string, empty bool) (statements []Statement, err error) {
+// so is what the script drops before it has created anything. It adds the script's own databases to named.
+func Parse(script, database string, empty bool, named Databases) (statements []Statement, err error) {
 	line, hasPublic := 1, true
 	consume := func(length int) string {
 		text := script[:length]
@@ -53,11 +53,13 @@ func Parse(script, database string, empty bool) (statements []Statement, err err
 			if !ignoredCommand.MatchString(command) {
 				return nil, fmt.Errorf("line %d: %.40s is a command of psql: want SQL", line, command)
 			}
-			consume(len(command))
+			named.note(consume(len(command)))
 			continue
 		}
 		s := Statement{Line: line}
-		switch s.SQL = consume(statementLength(script)); {
+		s.SQL = consume(statementLength(script))
+		named.note(s.SQL)
+		switch {
 		case setsDatabase.MatchString(s.SQL):
 			s.SQL = setsDatabase.ReplaceAllString(s.SQL, "${1}"+database+"${2}")
 		case dropsPublic.MatchString(s.SQL):

@@ -10,7 +10,7 @@ import (
 )
 
 func texts(t *testing.T, script string, empty bool) (all []string) {
-	statements, err := dump.Parse(script, "db", empty)
+	statements, err := dump.Parse(script, "db", empty, dump.Databases{})
 	require.NoError(t, err)
 	for _, s := range statements {
 		all = append(all, s.SQL)
@@ -49,7 +49,7 @@ func TestSemicolonsThatEndNoStatement(t *testing.T) {
 }
 
 func TestCopy(t *testing.T) {
-	statements, err := dump.Parse("SELECT 1;\nCOPY a (b) FROM stdin;\nit's;\n\\N\n\\.\nCOPY c FROM stdin;\n\\.\n\nSELECT 2;", "db", true)
+	statements, err := dump.Parse("SELECT 1;\nCOPY a (b) FROM stdin;\nit's;\n\\N\n\\.\nCOPY c FROM stdin;\n\\.\n\nSELECT 2;", "db", true, dump.Databases{})
 	require.NoError(t, err)
 	require.Equal(t, []dump.Statement{
 		{Line: 1, SQL: "SELECT 1;"},
@@ -64,7 +64,26 @@ func TestBadScripts(t *testing.T) {
 		"SELECT 1;\n\\i other.sql":  `line 2: \i other.sql is a command of psql`,
 		"\nCOPY a FROM stdin;\n1\n": "line 2: the data of COPY does not end",
 	} {
-		_, err := dump.Parse(script, "db", true)
+		_, err := dump.Parse(script, "db", true, dump.Databases{})
 		require.ErrorContains(t, err, want)
+	}
+}
+
+func TestSettingsOfOnlySomeDatabases(t *testing.T) {
+	const ledger = "ALTER DATABASE ledger SET lock_timeout = 5;\n"
+	for script, want := range map[string]string{
+		ledger: "",
+		"\\connect postgres\nCREATE DATABASE Ledger;\n" + ledger + `\connect -reuse-previous=on "dbname='ledger'"`: "",
+		ledger + `CREATE DATABASE shop; ALTER DATABASE "shop" SET lock_timeout TO 5`:                               "",
+
+		ledger + "CREATE DATABASE shop":                                           "lock_timeout",
+		ledger + `\c shop`:                                                        "lock_timeout",
+		ledger + "ALTER DATABASE shop SET lock_timeout = 6":                       "lock_timeout",
+		"CREATE DATABASE a; ALTER ROLE app IN DATABASE b SET App.Tenant TO 'x y'": "app.tenant",
+	} {
+		named := dump.Databases{}
+		_, err := dump.Parse(script, "db", true, named)
+		require.NoError(t, err)
+		require.Equal(t, want, strings.Join(named.Unshared(), " "), script)
 	}
 }
