@@ -83,6 +83,9 @@ func (t *tracker) acquiresAgain(u *use, r *evidence.Request) {
 // nextRows is the protocol option with which [use.isLeftFor] ends a hold.
 const nextRows = "next-row-ends-lost-hold"
 
+// oneAttempt is the one with which a request that names its lock twice, as MULTI with SETNX and EXPIRE does, settles one attempt.
+const oneAttempt = "one-attempt-per-request"
+
 func isRowLock(key string) bool { return strings.HasPrefix(key, evidence.RowLock) }
 
 // isLeftFor reports whether a holder has lost its transaction, and the query that has locked its row now locks that of the next job.
@@ -109,8 +112,8 @@ func (t *tracker) inferHold(r *evidence.Request) {
 			r.Hold, r.Phase = nil, evidence.Acquiring
 		}
 	}
-	for _, key := range r.Keys {
-		if !t.program.Lock.Match(key) || r.IsTable(key) {
+	for i, key := range r.Keys {
+		if !t.program.Lock.Match(key) || r.IsTable(key) || slices.Contains(r.Keys[:i], key) && t.Option(oneAttempt) {
 			continue
 		}
 		// A statement may name its key only once it is executed. By then another thread may have begun an attempt of its own.

@@ -195,3 +195,17 @@ func TestNameSurvivesAScript(t *testing.T) {
 		require.ErrorContains(t, err, want)
 	}
 }
+
+func TestTransactionThatNamesItsLockTwiceIsOneAttempt(t *testing.T) {
+	t.Parallel()
+	failedAttempts := func(options ...string) int {
+		program := scripted("MULTI", "SETNX doc mine", "EXPIRE doc 10", "EXEC", "DEL doc")
+		spec := specOf(program, 1, "")
+		x := Program{Path: "job", Runtime: program, Options: Options{Lock: evidence.Patterns{"doc"}, Unmarked: true, Protocol: options}}
+		spec.Cast.Programs[0], spec.Cast.Clients[0].Script[0].Object = x, x.Name()
+		isOther := func(e history.Event) bool { return e.Kind != history.Return || e.Verb != history.Acquire || e.Outcome == history.OK }
+		return len(slices.DeleteFunc(slices.Clone(trial.Test(t, spec).History.Events), isOther))
+	}
+	require.Zero(t, failedAttempts(oneAttempt))
+	require.Equal(t, 1, failedAttempts(), "a saved run lacks the option, and keeps its trace")
+}

@@ -179,6 +179,9 @@ func (t *tracker) executed(r *evidence.Request) {
 		if isRowLock(e.Key) {
 			protocol.Refines(t, nextRows) // The run that learns the options does not know the locks yet.
 		}
+		if i := slices.Index(r.Keys, e.Key); slices.Contains(r.Keys[i+1:], e.Key) {
+			protocol.Refines(t, oneAttempt)
+		}
 		if t.program.semaphoreOf(e.Key).AddsFirst {
 			t.keys.entrants = append(t.keys.entrants, e.Claim)
 		}
