@@ -17,7 +17,7 @@ var releasesForeignLock = Rule{
 Taking over the stale key of a paused, partitioned or dead holder is not a finding.`,
 	Causes: []string{"a plain DEL", "GET then DEL", "one token for all clients", "a racy takeover"},
 	Fix: "use a unique token, and compare and delete in one atomic step " +
-		"(a Lua script, DELEX IFEQ from Redis 8.4 on, or WHERE owner = $1).",
+		"(a Lua script, DELEX IFEQ from Redis 8.4 on, or a condition on the owner).",
 	explain: naming(explainForeignRelease),
 }
 
