@@ -13,8 +13,8 @@ const (
 	otherEncoding    = "a Kubernetes Lease that is used in both JSON and protobuf"
 	eventAsRecord    = "a Kubernetes Event that is used as a record"
 	invalidEvent     = "a Kubernetes Event that is incomplete or in the wrong namespace"
+	wrongType        = "the work behind a write that Kubernetes refuses with a 415"
 	otherRefusals    = "refusals by Kubernetes such as 403 and 429"
-	severalManagers  = "the managedFields of a Kubernetes Lease with several managers"
 	growingValue     = "a Kubernetes annotation that grows to its size limit"
 	lastSecond       = "the rounding of a Kubernetes Lease's times to whole seconds"
 	idleConnection   = "an idle connection that Kubernetes closes"
@@ -43,7 +43,7 @@ var parameters = &declared.List{
 	Entries: []declared.Entry{
 		{Support: declared.Harmless, Names: "timeout, timeoutSeconds", Reason: "the client gives up at that time by itself"},
 		{Support: declared.Simulated, Names: "pretty", Reason: "it indents JSON, which is the default for curl, Wget and browsers"},
-		{Support: declared.Harmless, Names: "fieldManager", Reason: "it only annotates"},
+		{Support: declared.Simulated, Names: "fieldManager", Reason: "it names the writer in managedFields"},
 		{Support: declared.Harmless, Names: "fieldValidation", Reason: "it concerns unknown fields, which are untested anyway"},
 		{Support: declared.Harmless, Names: "resourceVersion", Reason: "it is served only if it is empty"},
 	},
@@ -53,7 +53,7 @@ var headers = &declared.List{
 	Title: "header", Phrase: "the Kubernetes header %s", IgnoresCase: true,
 	Entries: []declared.Entry{
 		{Support: declared.Simulated, Names: "Accept, Content-Type, Content-Length, Transfer-Encoding",
-			Reason: "a Lease is in JSON or protobuf, as it was written"},
+			Reason: "a Lease is in JSON or protobuf, as it was written; a type that a real server does not know gets a 415"},
 		{Support: declared.Harmless, Names: "Authorization", Reason: "every request is allowed"},
 		{Support: declared.Harmless, Names: `Accept-*, Audit-Id, Cache-Control, Connection, HTTP2-Settings, Keep-Alive, Kubectl-*,
 			Pragma, Sec-Fetch-*, Upgrade, User-Agent, ` + declared.TracingHeaders,
@@ -81,7 +81,8 @@ var fields = &declared.List{
 			Reason: "they are stored, and an update needs the current version"},
 		{Support: declared.Harmless, Names: "apiVersion, kind, envelope.typeMeta, envelope.contentType",
 			Reason: "the path says the same"},
-		{Support: declared.Harmless, Names: "metadata.managedFields, metadata.selfLink, metadata.generateName",
+		{Support: declared.Simulated, Names: "metadata.managedFields", Reason: "in JSON, it lists each manager's fields"},
+		{Support: declared.Harmless, Names: "metadata.selfLink, metadata.generateName",
 			Reason: "they do not decide whether a write to a named Lease succeeds"},
 		{Support: declared.Harmless, Names: "metadata.finalizers", Reason: "nothing is deleted"},
 		{Support: declared.Listed, Names: "metadata.ownerReferences",
@@ -104,11 +105,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: eventAsRecord, Reason: "Events are discarded, so it succeeds where a real server may refuse it",
 			Faults: evidence.Races, Assumption: "no Event decides anything"},
 		{Support: declared.Listed, Names: invalidEvent, Reason: "a real server answers with 422"},
+		{Support: declared.Listed, Names: wrongType, Reason: "a real server refuses it too; send Content-Type: application/json"},
 		{Support: declared.Listed, Names: otherRefusals, Reason: "the only injected error is a 500",
 			Faults: []string{"server-error", "error-outage"}, Assumption: "the program takes only a 2xx for success"},
-		{Support: declared.Listed, Names: severalManagers,
-			Reason: "only the last writer is listed here, but a real server keeps earlier ones before it, with their old times",
-			Faults: evidence.Races, Assumption: "managedFields decides nothing"},
 		{Support: declared.Listed, Names: idleConnection,
 			Reason: "the program uses one again after 90 s or more, which fails there unless its client reconnects",
 			Faults: evidence.Races, Assumption: "the Kubernetes client reconnects"},

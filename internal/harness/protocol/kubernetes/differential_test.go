@@ -3,7 +3,6 @@ package kubernetes_test
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -22,12 +21,12 @@ func differential(t *testing.T, real server) wiretest.Differential {
 	played := 0
 	return wiretest.Differential{
 		Model: func(requests []string) (replies []string, log *evidence.Log) {
-			log = simulate(t, func(p *guesttest.Process) { replies = playSequence(simulatedServer(p), "s-", requests) })
+			log = refined(t, func(p *guesttest.Process) { replies = playSequence(simulatedServer(t, p), "seq0-", requests) })
 			return replies, log
 		},
 		Real: func(requests []string) []string {
 			played++
-			return playSequence(real, fmt.Sprint("s", played, "-"), requests)
+			return playSequence(real, fmt.Sprint("seq", played, "-"), requests)
 		},
 	}
 }
@@ -36,18 +35,14 @@ func differential(t *testing.T, real server) wiretest.Differential {
 // resource versions in the first and the last reply that had one, and $uid is the last UID.
 func playSequence(send server, prefix string, requests []string) (replies []string) {
 	var first, last, uid string
-	var versions []string
+	var seen versions
 	for _, request := range requests {
-		words := strings.SplitN(strings.NewReplacer("~", prefix, "$first", first, "$last", last, "$uid", uid).Replace(request)+" ", " ", 3)
-		status, response := send(words[0], leases+words[1], words[2])
-		object := gjson.Parse(response)
-		detail := object.Get("reason").Str
-		if version := object.Get("metadata.resourceVersion").Str; version != "" {
-			first, last, uid, versions = cmp.Or(first, version), version, object.Get("metadata.uid").Str, append(versions, version)
-			content := object.Get("{spec,metadata.labels,metadata.annotations,metadata.finalizers}|@ugly").Raw
-			detail = fmt.Sprintf("v%d %s", slices.Index(versions, version)+1, content)
+		request = strings.NewReplacer("~", prefix, "$first", first, "$last", last, "$uid", uid).Replace(request)
+		status, contentType, body := send.ask(request)
+		if version := gjson.Get(body, "metadata.resourceVersion").Str; version != "" {
+			first, last, uid = cmp.Or(first, version), version, gjson.Get(body, "metadata.uid").Str
 		}
-		replies = append(replies, strings.TrimSpace(status+" "+detail))
+		replies = append(replies, strings.ReplaceAll(seen.normalize(status, contentType, body), prefix, "~"))
 	}
 	return replies
 }

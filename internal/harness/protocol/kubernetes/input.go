@@ -39,11 +39,15 @@ func (c *conn) checkInput(r *evidence.Request, request *http.Request, body []byt
 	_, err := time.ParseDuration(cmp.Or(query.Get("timeout"), "0"))
 	values.CheckIf(err != nil, use, "timeout")
 	accepted := cmp.Or(request.Header.Get("Accept"), jsonType)
-	values.CheckIf(!servedType.MatchString(accepted) || strings.Contains(accepted, "as="), use, "Accept")
+	values.CheckIf(!servedType.MatchString(accepted) || otherFormat.MatchString(accepted), use, "Accept")
 	if l == nil {
 		return
 	}
-	values.CheckIf(!strings.HasPrefix(cmp.Or(request.Header.Get("Content-Type"), l.mediaType), l.mediaType), use, "Content-Type")
+	if op.hasWrongType() {
+		behaviours.Check(use, wrongType)
+		return
+	}
+	values.CheckIf(request.Header.Get("Content-Type") != "" && op.contentType != l.mediaType, use, "Content-Type")
 	values.CheckIf(!slices.Contains([]string{"", "Ignore", "Warn", "Strict"}, query.Get("fieldValidation")), use, "fieldValidation")
 	values.CheckIf(!manager.MatchString(query.Get("fieldManager")), use, "fieldManager")
 	behaviours.CheckIf(!namespaceName.MatchString(op.namespace), use, invalidNamespace)
@@ -55,7 +59,7 @@ func (c *conn) checkInput(r *evidence.Request, request *http.Request, body []byt
 	}
 	object := gjson.ParseBytes(body)
 	fields.Check(use, namesIn(object, "")...)
-	values.CheckIf(!slices.Contains([]string{"", "coordination.k8s.io/v1"}, object.Get("apiVersion").String()), use, "apiVersion")
+	values.CheckIf(!slices.Contains([]string{"", apiVersion}, object.Get("apiVersion").String()), use, "apiVersion")
 	values.CheckIf(!slices.Contains([]string{"", "Lease"}, object.Get("kind").String()), use, "kind")
 }
 
@@ -75,7 +79,7 @@ func checkMetadata(use declared.Use, l *lease) {
 	}
 	values.CheckIf(!subdomain.MatchString(l.namePrefix+"a"), use, "metadata.generateName")
 	for i, o := range l.owners {
-		isSecond := o.Controller && slices.ContainsFunc(l.owners[:i], func(other owner) bool { return other.Controller })
+		isSecond := orZero(o.Controller) && slices.ContainsFunc(l.owners[:i], func(other owner) bool { return orZero(other.Controller) })
 		values.CheckIf(isSecond || o.APIVersion == "" || o.Kind == "" || o.Name == "" || o.UID == "", use, "metadata.ownerReferences")
 	}
 }
@@ -92,12 +96,6 @@ func (c *conn) checkAnswer(r *evidence.Request, op operation, answer response, s
 	isOwn := op.lease != nil && op.lease.mediaType == stored.mediaType
 	isAccepted := strings.Contains(op.accepts, stored.mediaType) || stored.mediaType == jsonType && strings.Contains(op.accepts, "/*")
 	behaviours.CheckIf(!isOwn && !isAccepted, declared.Use{Client: c.Client, Request: r}, otherEncoding)
-}
-
-// checkManagers leaves out protobuf, in which no program can come to rely on managedFields here.
-func (c *conn) checkManagers(r *evidence.Request, before, after *lease) {
-	differs := before.manager != "" && after.manager != "" && before.manager != after.manager
-	behaviours.CheckIf(differs && after.mediaType == jsonType, declared.Use{Client: c.Client, Request: r}, severalManagers)
 }
 
 // checkGrowth is for an accepted write. Before is nil if that has created the Lease.
@@ -157,7 +155,8 @@ func isValidEvent(path string, event gjson.Result) bool {
 var (
 	manager       = regexp.MustCompile(`^\PC{0,128}$`)
 	namespaceName = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$`)
-	servedType    = regexp.MustCompile(`application/(json|vnd\.kubernetes\.protobuf)|/\*`)
+	servedType    = regexp.MustCompile(`(^|,) *(application/(json|vnd\.kubernetes\.protobuf)|\*/\*) *([,;]|$)`)
+	otherFormat   = regexp.MustCompile(`as=|application/yaml`)
 	// label matches the value of a label, and its name without the prefix.
 	label = regexp.MustCompile(`^[[:alnum:]]([-\w.]{0,61}[[:alnum:]])?$`)
 )

@@ -2,6 +2,7 @@ package kubernetes_test
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -132,12 +133,53 @@ func TestVersionThatIsStoredAsTextIsListed(t *testing.T) {
 	}
 }
 
-func TestSecondManagerOfALeaseIsListed(t *testing.T) {
-	for second, want := range map[string]string{"a": "", "b": "managedFields"} {
-		wiretest.RequireListed(t, want, refined(t, func(p *guesttest.Process) {
-			created := send(p, "POST", leases+"?fieldManager=a", lease("a", ""))
-			send(p, "PUT", job+"?fieldManager="+second, lease("a", created))
+func TestManagersAreInTheOrderOfTheirLastChange(t *testing.T) {
+	for wait, want := range map[time.Duration]string{0: `["a","b"]`, time.Second: `["b","a"]`} {
+		var updated string
+		wiretest.RequireListed(t, "", refined(t, func(p *guesttest.Process) {
+			created := send(p, "POST", leases+"?fieldManager=b", lease("b", ""))
+			p.Sleep(wait)
+			updated = send(p, "PUT", job+"?fieldManager=a", lease("a", created))
 		}))
+		require.Equal(t, want, field(updated, "metadata.managedFields.#.manager").Raw)
+	}
+}
+
+func TestSavedRunKeepsItsReplies(t *testing.T) {
+	var codes []string
+	var hasMetadata []bool
+	refined(t, func(p *guesttest.Process) {
+		hasMetadata = append(hasMetadata, field(send(p, "GET", job, ""), "metadata").Exists())
+		code, _, _ := simulatedServer(t, p).ask(`POST #Content-Type:application/json-patch+json {"metadata":{"name":"job"}}`)
+		codes = append(codes, code)
+	})
+	require.Equal(t, []bool{false, true}, hasMetadata)
+	require.Equal(t, []string{"201", "415"}, codes)
+}
+
+func TestProtobufIsAnsweredInProtobuf(t *testing.T) {
+	var bodies []string
+	object := pb.Child(1, pb.Text(1, "job")) + pb.Child(2, pb.Text(1, "a"))
+	header := http.Header{"Content-Type": {"application/vnd.kubernetes.protobuf"}}
+	wiretest.RequireListed(t, "", refined(t, func(p *guesttest.Process) {
+		code, contentType, body := simulatedServer(t, p)("POST", leases, header, "k8s\x00"+string(pb.Child(2, object)))
+		require.Equal(t, "201 "+header.Get("Content-Type"), code+" "+contentType)
+		bodies = append(bodies, body)
+	}))
+	for _, body := range bodies {
+		envelope := pb.Message(strings.TrimPrefix(body, "k8s\x00"))
+		require.True(t, envelope.Valid())
+		require.Equal(t, "a", envelope.Child(2).Child(2).Text(1))
+	}
+}
+
+// kube-apiserver 1.34.3 answers the untested ones with a 406 or in YAML.
+func TestAcceptIsMatchedByWholeTypes(t *testing.T) {
+	for accepted, want := range map[string]string{
+		"application/json-patch+json": "Accept", "text/*": "Accept", "application/yaml,application/json": "Accept",
+		"application/json;q=0.9": "", "text/plain,*/*": "", "application/vnd.kubernetes.protobuf,application/json": "",
+	} {
+		wiretest.RequireUntested(t, want, simulate(t, func(p *guesttest.Process) { simulatedServer(t, p).ask("GET /job#Accept:" + accepted) }))
 	}
 }
 
@@ -182,8 +224,8 @@ func TestJSONIsIndentedOnRequestAndForCurl(t *testing.T) {
 		var indented []bool
 		refined(t, func(p *guesttest.Process) {
 			send(p, "POST", leases, lease("a", ""))
-			request := "GET " + job + c.query + " HTTP/1.1\r\nHost: api\r\nUser-Agent: " + c.agent + "\r\n\r\n"
-			indented = append(indented, strings.Contains(p.Exchange("kubernetes.default.svc:443", request), `"holderIdentity": "a"`))
+			_, _, body := simulatedServer(t, p).ask("GET /job" + c.query + "#User-Agent:" + c.agent)
+			indented = append(indented, strings.Contains(body, `"holderIdentity": "a"`))
 		})
 		require.Equal(t, []bool{false, c.want}, indented, c)
 	}
@@ -200,4 +242,12 @@ func TestUnchangedUpdateOfDataIsAWrite(t *testing.T) {
 	require.True(t, unchanged.WritesData())
 	require.Contains(t, unchanged.Effects[1].Value, "41")
 	require.False(t, refused.WritesData())
+}
+
+func TestWriteThatIsRefusedForItsTypeIsListed(t *testing.T) {
+	for mediaType, want := range map[string]string{"application/json": "", "application/x-www-form-urlencoded": "415"} {
+		wiretest.RequireListed(t, want, refined(t, func(p *guesttest.Process) {
+			simulatedServer(t, p).ask("POST #Content-Type:" + mediaType + ` {"metadata":{"name":"job"}}`)
+		}))
+	}
 }

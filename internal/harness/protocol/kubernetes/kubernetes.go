@@ -31,6 +31,8 @@ const (
 	dataLeases = "kubernetes-data-leases"
 	// prettyJSON is the option with which JSON is indented for the requests that get that from a real server.
 	prettyJSON = "kubernetes-pretty-json"
+	// exactBodies is the option with which JSON has all the fields of a real server in their order, and a wrong Content-Type gets a 415.
+	exactBodies = "kubernetes-exact-bodies"
 	// idles is the option of a program that leaves a connection idle for idleTimeout without any fault.
 	idles = "kubernetes-idle-connections"
 	// idleTimeout is how long kube-apiserver keeps such a connection.
@@ -63,7 +65,8 @@ func (Protocol) Connect(client protocol.Client, to protocol.Address, first []byt
 		clusterOf(w).skipsVersions = true
 	}
 	return &conn{Conn: raftconn.Dial(client, nodes, to), cluster: clusterOf(w),
-		tellsTime: protocol.Refines(client, serverTimes), recordsData: protocol.Refines(client, dataLeases)}
+		tellsTime: protocol.Refines(client, serverTimes), recordsData: protocol.Refines(client, dataLeases),
+		exact: protocol.Refines(client, exactBodies)}
 }
 
 type conn struct {
@@ -72,8 +75,8 @@ type conn struct {
 	requests httpwire.Reader
 	// caller has sent the latest request.
 	caller guest.Caller
-	// tellsTime means that the copy has [serverTimes], and recordsData [dataLeases].
-	tellsTime, recordsData bool
+	// tellsTime means that the copy has [serverTimes], recordsData [dataLeases], and exact [exactBodies].
+	tellsTime, recordsData, exact bool
 	// indents means that the latest request gets indented JSON.
 	indents bool
 	// answered is when the program has read the latest response, or 0.
@@ -100,8 +103,9 @@ func (c *conn) route(request *http.Request, body []byte) {
 	if !eventPath.MatchString(request.URL.Path) || request.Method == http.MethodGet {
 		op, err := parseOperation(request, body)
 		if err == nil {
+			op.exact = c.exact
 			if c.tellsTime && op.lease != nil {
-				op.lease.manager = managerOf(request)
+				op.lease.manager = op.manager
 			}
 			r := c.describe(op)
 			c.checkInput(r, request, body, op)
@@ -186,7 +190,6 @@ func (c *conn) serve(op operation, r *evidence.Request) {
 				c.checkGrowth(r, before, leases[op.key])
 			}
 			if before != nil {
-				c.checkManagers(r, before, leases[op.key])
 				c.CheckWrite(r, raftconn.Write{Key: op.key, Before: before.payload(), After: leases[op.key].payload()})
 			}
 			c.Client.Executed(r)
@@ -206,8 +209,13 @@ func (c *conn) serverTime() time.Time {
 
 // deliver takes any further headers as whole lines.
 func (c *conn) deliver(r response, headers ...string) {
+	if r.status != nil {
+		r.body = r.status.encode(c.exact)
+	}
 	if c.indents && r.mediaType == jsonType {
 		r.body = httpwire.Indent(r.body, "  ")
+	} else if c.exact && r.mediaType == jsonType {
+		r.body += "\n"
 	}
 	c.answered = c.Client.Process().World().Now()
 	c.Inbox.Data = fmt.Appendf(c.Inbox.Data, "HTTP/1.1 %d %s\r\n%sContent-Type: %s\r\nContent-Length: %d\r\n\r\n%s",

@@ -16,6 +16,7 @@ const (
 	jsonType      = "application/json"
 	protobufType  = "application/vnd.kubernetes.protobuf"
 	protobufMagic = "k8s\x00"
+	apiVersion    = group + "/v1"
 )
 
 // lease is a Lease object. It stays in the encoding that it was written in, so
@@ -25,8 +26,11 @@ type lease struct {
 	uid                              string
 	// created and updated are set once it is stored.
 	created, updated time.Time
-	// manager is its last writer, or "" if the server keeps no managedFields.
+	// manager is its last writer if that has [serverTimes]. It is all that a copy without [exactBodies] sees of managed.
 	manager string
+	managed []managedEntry
+	// object is nil for protobuf.
+	object *jsonLease
 	// renewed is the encoded renewTime.
 	renewed string
 	// seconds is leaseDurationSeconds, or nil.
@@ -42,14 +46,18 @@ type lease struct {
 	// malformed is why the server cannot decode the object, or "".
 	malformed string
 	mediaType string
-	// encode returns the object with the metadata that the server assigns.
+	// encode returns the object with the metadata that the server assigns. In JSON, it is for a copy without [exactBodies].
 	encode func(namespace string, stored *lease) (string, error)
 }
 
-// owner has the fields of an OwnerReference that the server validates.
+// owner is an OwnerReference.
 type owner struct {
-	APIVersion, Kind, Name, UID string
-	Controller                  bool
+	APIVersion     string `json:"apiVersion"`
+	Kind           string `json:"kind"`
+	Name           string `json:"name"`
+	UID            string `json:"uid"`
+	Controller     *bool  `json:"controller,omitempty"`
+	BlocksDeletion *bool  `json:"blockOwnerDeletion,omitempty"`
 }
 
 // payload returns the fields in which a program can keep data of its own.
@@ -99,7 +107,8 @@ func decodeProtobuf(envelope pb.Message) (*lease, error) {
 		l.finalizers = append(l.finalizers, string(name))
 	}
 	for _, o := range meta.Children(metaOwners) {
-		l.owners = append(l.owners, owner{o.Text(ownerAPI), o.Text(ownerKind), o.Text(ownerName), o.Text(ownerUID), o.Bool(ownerControls)})
+		l.owners = append(l.owners, owner{APIVersion: o.Text(ownerAPI), Kind: o.Text(ownerKind), Name: o.Text(ownerName),
+			UID: o.Text(ownerUID), Controller: new(o.Bool(ownerControls))})
 	}
 	own := meta.Without(metaNamespace, metaVersion, metaUID, metaCreated)
 	l.content = string(pb.Child(leaseMeta, own) + spec)
@@ -120,6 +129,34 @@ func decodeMap(entries []pb.Message) map[string]string {
 	return decoded
 }
 
+// jsonLease has the fields that the server keeps, in its order.
+type jsonLease struct {
+	Metadata struct {
+		Name            string            `json:"name"`
+		GenerateName    string            `json:"generateName,omitempty"`
+		Namespace       string            `json:"namespace"`
+		UID             string            `json:"uid"`
+		ResourceVersion string            `json:"resourceVersion"`
+		Generation      int64             `json:"generation,omitempty"`
+		Created         timestamp         `json:"creationTimestamp"`
+		Labels          map[string]string `json:"labels,omitempty"`
+		Annotations     map[string]string `json:"annotations,omitempty"`
+		OwnerReferences []owner           `json:"ownerReferences,omitempty"`
+		Finalizers      []string          `json:"finalizers,omitempty"`
+		ManagedFields   []managedEntry    `json:"managedFields,omitempty"`
+	} `json:"metadata"`
+	Spec jsonSpec `json:"spec"`
+}
+
+// exactJSON returns a stored Lease as kube-apiserver prints it.
+func (l *lease) exactJSON(namespace string) string {
+	object := *l.object
+	meta := &object.Metadata
+	meta.Namespace, meta.UID, meta.ResourceVersion = namespace, l.uid, l.version
+	meta.Created, meta.ManagedFields = timestampOf(l.created), l.managed
+	return `{"kind":"Lease","apiVersion":"` + apiVersion + `",` + toJSON(object)[1:]
+}
+
 // jsonSpec has the fields of a LeaseSpec. The server drops all others.
 type jsonSpec struct {
 	Holder      *string    `json:"holderIdentity,omitempty"`
@@ -132,10 +169,17 @@ type jsonSpec struct {
 // microTime is a time in UTC. The server accepts one only with exactly six decimals.
 type microTime string
 
-func (t *microTime) UnmarshalText(text []byte) error {
-	const layout = "2006-01-02T15:04:05.000000Z07:00"
-	parsed, err := time.Parse(layout, string(text))
-	*t = microTime(parsed.UTC().Format(layout))
+func (t *microTime) UnmarshalJSON(text []byte) error {
+	return decodeTime(text, "2006-01-02T15:04:05.000000Z07:00", (*string)(t))
+}
+
+func decodeTime(text []byte, layout string, inUTC *string) error {
+	var given *string
+	if err := json.Unmarshal(text, &given); err != nil || given == nil {
+		return err
+	}
+	parsed, err := time.Parse(layout, *given)
+	*inUTC = parsed.UTC().Format(layout)
 	return err
 }
 
@@ -171,22 +215,11 @@ func decodeJSON(body []byte) (*lease, error) {
 		return nil, errors.New("want a Lease in JSON or protobuf")
 	}
 	maps.DeleteFunc(whole.Metadata, func(_ string, value any) bool { return isEmpty(value) })
-	var known struct {
-		Metadata struct {
-			Namespace, ResourceVersion, UID string
-			GenerateName                    string
-			CreationTimestamp               *time.Time
-			Finalizers                      []string
-			OwnerReferences                 []owner
-			Labels, Annotations             map[string]string
-		}
-		Spec jsonSpec
+	l := &lease{mediaType: jsonType, object: &jsonLease{}}
+	if err := json.Unmarshal(body, l.object); err != nil {
+		l.malformed = decodingError(err)
 	}
-	l := &lease{mediaType: jsonType}
-	if err := json.Unmarshal(body, &known); err != nil {
-		l.malformed = err.Error()
-	}
-	meta, spec := known.Metadata, known.Spec
+	meta, spec := l.object.Metadata, l.object.Spec
 	l.name, _ = whole.Metadata["name"].(string)
 	l.labels, l.annotations = meta.Labels, meta.Annotations
 	for name, decoded := range map[string]map[string]string{"labels": l.labels, "annotations": l.annotations} {
@@ -208,28 +241,45 @@ func decodeJSON(body []byte) (*lease, error) {
 		whole.Metadata["uid"], whole.Metadata["creationTimestamp"] = stored.uid, stored.created.UTC().Format(time.RFC3339)
 		if stored.manager != "" {
 			whole.Metadata["managedFields"] = []map[string]string{{"manager": stored.manager, "operation": "Update",
-				"apiVersion": "coordination.k8s.io/v1", "time": stored.updated.UTC().Format(time.RFC3339)}}
+				"apiVersion": apiVersion, "time": stored.updated.UTC().Format(time.RFC3339)}}
 		}
 		text, err := json.Marshal(map[string]any{
-			"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": whole.Metadata, "spec": spec,
+			"apiVersion": apiVersion, "kind": "Lease", "metadata": whole.Metadata, "spec": spec,
 		})
 		return string(text), err
 	}
 	return l, err
 }
 
-// subdomain matches the names of RFC 1123, in lower case.
-var subdomain = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`)
-
-// invalid returns why the server's validation refuses the object, or "".
-func (l *lease) invalid() string {
-	switch {
-	case len(l.name) > 253 || !subdomain.MatchString(l.name):
-		return fmt.Sprintf("metadata.name: Invalid value: %q: must be a lowercase RFC 1123 subdomain", l.name)
-	case l.seconds != nil && *l.seconds <= 0:
-		return "spec.leaseDurationSeconds: must be greater than 0"
-	case l.transitions < 0:
-		return "spec.leaseTransitions: must be greater than or equal to 0"
+// decodingError words an error as the server does, with the names of its own types.
+func decodingError(err error) string {
+	if mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		part, _, _ := strings.Cut(mismatch.Field, ".")
+		mismatch.Struct = map[string]string{"metadata": "ObjectMeta", "spec": "LeaseSpec"}[part]
 	}
-	return ""
+	return `Lease in version "v1" cannot be handled as a Lease: ` + err.Error()
+}
+
+const subdomainPattern = `[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*`
+
+// subdomain matches the names of RFC 1123, in lower case.
+var subdomain = regexp.MustCompile("^" + subdomainPattern + "$")
+
+// invalid returns why the server's validation refuses the object.
+func (l *lease) invalid() (causes []cause) {
+	if len(l.name) > 253 {
+		causes = append(causes, invalidValue("metadata.name", l.name, "must be no more than 253 characters"))
+	}
+	if !subdomain.MatchString(l.name) {
+		causes = append(causes, invalidValue("metadata.name", l.name, "a lowercase RFC 1123 subdomain must consist of lower case "+
+			"alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character "+
+			"(e.g. 'example.com', regex used for validation is '"+subdomainPattern+"')"))
+	}
+	if l.seconds != nil && *l.seconds <= 0 {
+		causes = append(causes, invalidValue("spec.leaseDurationSeconds", *l.seconds, "must be greater than 0"))
+	}
+	if l.transitions < 0 {
+		causes = append(causes, invalidValue("spec.leaseTransitions", l.transitions, "must be greater than or equal to 0"))
+	}
+	return causes
 }

@@ -5,7 +5,9 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"mime"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,7 +15,13 @@ import (
 
 // operation is a request to get, create or update a Lease.
 type operation struct {
-	method, namespace string
+	method, namespace, name string
+	// manager names its sender in managedFields.
+	manager string
+	// exact means that its sender has [exactBodies].
+	exact bool
+	// contentType is the media type of its body, or "" if the header is malformed.
+	contentType string
 	// accepts is its header Accept.
 	accepts string
 	// key names the Lease as a lock: lease/NAMESPACE/NAME.
@@ -34,6 +42,7 @@ func parseOperation(request *http.Request, body []byte) (op operation, err error
 		return op, errOther
 	}
 	op.method, op.namespace, op.accepts = request.Method, path[1], cmp.Or(request.Header.Get("Accept"), "*/*")
+	op.manager, op.contentType = managerOf(request), contentTypeOf(request)
 	name := path[2]
 	switch {
 	case op.method == http.MethodGet && name != "":
@@ -46,17 +55,33 @@ func parseOperation(request *http.Request, body []byte) (op operation, err error
 			return op, errors.New("want a metadata.name")
 		case name == "":
 			name = op.lease.name
-		case name != op.lease.name:
-			op.badRequest = "the name of the object does not match the name on the URL"
+		case name != op.lease.name && op.badRequest == "":
+			op.badRequest = fmt.Sprintf("the name of the object (%s) does not match the name on the URL (%s)", op.lease.name, name)
 		}
-		if op.lease.namespace != "" && op.lease.namespace != op.namespace {
+		if op.lease.namespace != "" && op.lease.namespace != op.namespace && op.lease.malformed == "" {
 			op.badRequest = "the namespace of the provided object does not match the namespace sent on the request"
 		}
 	default:
 		return op, errOther
 	}
-	op.key = "lease/" + op.namespace + "/" + name
+	op.name, op.key = name, "lease/"+op.namespace+"/"+name
 	return op, nil
+}
+
+// bodyTypes holds the media types that the server accepts for a create or an update.
+var bodyTypes = []string{jsonType, "application/yaml", protobufType}
+
+func contentTypeOf(request *http.Request) string {
+	mediaType, _, err := mime.ParseMediaType(cmp.Or(request.Header.Get("Content-Type"), jsonType))
+	if err != nil {
+		return ""
+	}
+	return mediaType
+}
+
+// hasWrongType reports whether a write is refused for its Content-Type.
+func (op operation) hasWrongType() bool {
+	return op.exact && !slices.Contains(bodyTypes, op.contentType)
 }
 
 // managerOf returns the name of a writer in managedFields.
@@ -80,12 +105,8 @@ type response struct {
 	mediaType, body string
 	// summary is the response in a timeline.
 	summary string
-}
-
-// failure returns a Status object.
-func failure(code int, reason, message string) response {
-	const format = `{"kind":"Status","apiVersion":"v1","status":"Failure","message":%q,"reason":%q,"code":%d}`
-	return response{code, jsonType, fmt.Sprintf(format, message, reason, code), cmp.Or(reason, "error "+strconv.Itoa(code))}
+	// status stands for the body of an error.
+	status *status
 }
 
 // store holds the Leases of one node by key. A write replaces the pointer.
@@ -97,28 +118,35 @@ func (s store) apply(op operation, index int64) response {
 	updates := current != nil && op.method == http.MethodPut
 	switch {
 	case op.lease == nil && current == nil:
-		return failure(http.StatusNotFound, "NotFound", op.key+" not found")
+		return failureOf(op.name, http.StatusNotFound, "NotFound", "%s not found")
 	case op.lease == nil:
 		return s.respond(op, http.StatusOK, fmt.Sprintf("holder=%q", current.holder))
+	case op.hasWrongType():
+		return failure(http.StatusUnsupportedMediaType, "UnsupportedMediaType",
+			"the body of the request was in an unknown format - accepted media types include: "+strings.Join(bodyTypes, ", "))
 	case op.badRequest != "":
 		return failure(http.StatusBadRequest, "BadRequest", op.badRequest)
 	case op.method == http.MethodPut && op.lease.uid != "" && op.lease.uid != orZero(current).uid:
-		return failure(http.StatusConflict, "Conflict", "Precondition failed: UID in precondition: "+op.lease.uid)
+		return conflict(op.name, fmt.Sprintf("StorageError: invalid object, Code: 4, Key: /registry/leases/%s/%s, ResourceVersion: 0, "+
+			"AdditionalErrorMsg: Precondition failed: UID in precondition: %s, UID in object meta: %s",
+			op.namespace, op.name, op.lease.uid, orZero(current).uid))
 	case updates && op.lease.version == "":
-		return failure(http.StatusUnprocessableEntity, "Invalid", "metadata.resourceVersion: must be specified for an update")
+		return invalid(resource, op.name, invalidValue("metadata.resourceVersion", 0, "must be specified for an update"))
 	case updates && op.lease.version != current.version:
-		return failure(http.StatusConflict, "Conflict", "the object has been modified; please apply your changes to the latest version and try again")
-	case op.lease.invalid() != "":
-		return failure(http.StatusUnprocessableEntity, "Invalid", op.lease.invalid())
+		return conflict(op.name, "the object has been modified; please apply your changes to the latest version and try again")
+	case op.lease.invalid() != nil:
+		return invalid("Lease", op.name, op.lease.invalid()...)
 	case op.method == http.MethodPost && op.lease.version != "":
 		return failure(http.StatusInternalServerError, "", "resourceVersion should not be set on objects to be created")
 	case current == nil: // For Leases, an update creates a missing object too.
 	case !updates:
-		return failure(http.StatusConflict, "AlreadyExists", op.key+" already exists")
-	case op.lease.content == current.content: // It keeps its version, so it excludes no rival's update.
-		return s.respond(op, http.StatusOK, "OK (unchanged)")
+		return alreadyExists(op.lease)
 	}
 	stored := *op.lease
+	stored.managed = managedAfter(op, current)
+	if updates && stored.content == current.content && (!op.exact || haveSameOwners(stored.managed, current.managed)) {
+		return s.respond(op, http.StatusOK, "OK (unchanged)") // It keeps its version, so it excludes no rival's update.
+	}
 	stored.version, stored.updated = strconv.FormatInt(index, 10), op.received
 	s[op.key] = &stored
 	if current == nil {
@@ -131,11 +159,14 @@ func (s store) apply(op operation, index int64) response {
 
 func (s store) respond(op operation, code int, summary string) response {
 	l := s[op.key]
+	if op.exact && l.object != nil {
+		return response{code: code, mediaType: jsonType, body: l.exactJSON(op.namespace), summary: summary}
+	}
 	body, err := l.encode(op.namespace, l)
 	if err != nil {
 		return failure(http.StatusInternalServerError, "InternalError", err.Error())
 	}
-	return response{code, l.mediaType, body, summary}
+	return response{code: code, mediaType: l.mediaType, body: body, summary: summary}
 }
 
 // newUID returns a UUID that is the same on each node and, like a real one, tells nothing of the order of creation.

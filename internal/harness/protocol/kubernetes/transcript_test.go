@@ -1,6 +1,7 @@
 package kubernetes_test
 
 import (
+	"bufio"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/tls"
@@ -13,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -26,9 +28,8 @@ import (
 	"locksim/internal/testing/wiretest"
 )
 
-// transcript holds what kube-apiserver 1.34.3 answered. A line has the method, the path below
-// the Leases and the body, and behind a tab the answer. The resource versions are called v1, v2
-// and so on, in the order of their appearance.
+// transcript holds what kube-apiserver 1.34.3 answered. A line has the method, the path below the Leases and the body,
+// and behind a tab the answer as [versions.normalize] leaves it. The path may end in #HEADER:VALUE.
 const transcript = "testdata/transcript.txt"
 
 var (
@@ -36,42 +37,87 @@ var (
 	update   = flag.Bool("update", false, "with -kubernetes: record the transcript")
 )
 
-type server func(method, path, body string) (status, response string)
+type server func(method, path string, header http.Header, body string) (status, contentType, response string)
+
+// ask sends a request in the form of the transcript.
+func (send server) ask(request string) (status, contentType, response string) {
+	words := strings.SplitN(request+" ", " ", 3)
+	path, extra, _ := strings.Cut(words[1], "#")
+	header := http.Header{"Content-Type": {"application/json"}, "User-Agent": {"worker/1"}}
+	if name, value, found := strings.Cut(extra, ":"); found {
+		header.Set(name, value)
+	}
+	return send(words[0], leases+path, header, words[2])
+}
+
+// versions holds the resource versions in the order of their appearance.
+type versions []string
+
+var (
+	assignedUID  = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+	assignedTime = regexp.MustCompile(`("(creationTimestamp|time)": ?)"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ"`)
+)
+
+// normalize returns a whole answer on one line, without what differs between two real servers: UIDs, the server's times, the
+// order of managedFields, which goes by those times, and the versions, which it calls v1, v2 and so on.
+func (seen *versions) normalize(status, contentType, body string) string {
+	if version := gjson.Get(body, "metadata.resourceVersion").Str; version != "" {
+		if !slices.Contains(*seen, version) {
+			*seen = append(*seen, version)
+		}
+		named := fmt.Sprintf(`$1"v%d"`, slices.Index(*seen, version)+1)
+		body = regexp.MustCompile(`("resourceVersion": ?)"`+version+`"`).ReplaceAllString(body, named)
+	}
+	body = assignedTime.ReplaceAllString(assignedUID.ReplaceAllString(body, "UID"), `$1"TIME"`)
+	var entries, swaps []string
+	for _, entry := range gjson.Get(body, "metadata.managedFields").Array() {
+		entries = append(entries, entry.Raw)
+	}
+	for i, entry := range slices.Sorted(slices.Values(entries)) {
+		swaps = append(swaps, entries[i], entry)
+	}
+	return status + " " + contentType + " " + strings.ReplaceAll(strings.NewReplacer(swaps...).Replace(body), "\n", `\n`)
+}
 
 // play sends the transcript's requests, and returns it as it was and with the server's answers.
 func play(t *testing.T, send server) (recorded, answered string) {
 	text, err := os.ReadFile(transcript)
 	require.NoError(t, err)
-	var versions []string
+	var seen versions
 	for line := range strings.Lines(string(text)) {
 		request, _, _ := strings.Cut(strings.TrimSpace(line), "\t")
-		words := strings.SplitN(request+" ", " ", 3)
-		for i, version := range versions {
-			words[2] = strings.ReplaceAll(words[2], fmt.Sprintf(`"v%d"`, i+1), `"`+version+`"`)
+		sent := request
+		for i, version := range seen {
+			sent = strings.ReplaceAll(sent, fmt.Sprintf(`"resourceVersion":"v%d"`, i+1), `"resourceVersion":"`+version+`"`)
 		}
-		status, response := send(words[0], leases+words[1], words[2])
-		detail := gjson.Get(response, "reason").Str
-		if version := gjson.Get(response, "metadata.resourceVersion").Str; version != "" {
-			if !slices.Contains(versions, version) {
-				versions = append(versions, version)
-			}
-			detail = fmt.Sprintf("v%d %s", slices.Index(versions, version)+1, gjson.Get(response, "spec|@ugly").Raw)
-		}
-		answered += strings.TrimSpace(request+"\t"+status+" "+detail) + "\n"
+		answered += request + "\t" + seen.normalize(send.ask(sent)) + "\n"
 	}
 	return string(text), answered
 }
 
-func simulatedServer(p *guesttest.Process) server {
-	return func(method, path, body string) (string, string) {
-		head, response, _ := strings.Cut(send(p, method, path, body), "\r\n\r\n")
-		return strings.Fields(head)[1], response
+func simulatedServer(t *testing.T, p *guesttest.Process) server {
+	conn := wiretest.Dial(p, "kubernetes.default.svc:443")
+	return func(method, path string, header http.Header, body string) (string, string, string) {
+		var lines strings.Builder
+		require.NoError(t, header.Write(&lines))
+		_, err := fmt.Fprintf(conn, "%s %s HTTP/1.1\r\nHost: api\r\n%sContent-Length: %d\r\n\r\n%s", method, path, &lines, len(body), body)
+		require.NoError(t, err)
+		response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+		require.NoError(t, err)
+		return readAnswer(t, response)
 	}
+}
+
+func readAnswer(t *testing.T, response *http.Response) (status, contentType, body string) {
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	require.NoError(t, err)
+	return fmt.Sprint(response.StatusCode), response.Header.Get("Content-Type"), string(text)
 }
 
 func TestSimulatedServerMatchesTranscript(t *testing.T) {
 	var recorded, answered string
-	log := simulate(t, func(p *guesttest.Process) { recorded, answered = play(t, simulatedServer(p)) })
+	log := refined(t, func(p *guesttest.Process) { recorded, answered = play(t, simulatedServer(t, p)) })
 	require.Empty(t, log.Unsupported)
 	require.NotEmpty(t, recorded)
 	require.Equal(t, recorded, answered)
@@ -122,27 +168,25 @@ func startAPIServer(t *testing.T) server {
 
 	// The server signs its own certificate when it starts.
 	client := http.Client{Timeout: time.Minute, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
-	do := func(method, path, body string) (*http.Response, error) {
+	do := func(method, path string, header http.Header, body string) (*http.Response, error) {
 		request, err := http.NewRequest(method, "https://127.0.0.1:"+port+path, strings.NewReader(body))
 		if err != nil {
 			return nil, err
 		}
-		request.Header = http.Header{"Authorization": {"Bearer " + token}, "Content-Type": {"application/json"}}
+		request.Header = header
+		header.Set("Authorization", "Bearer "+token)
 		return client.Do(request)
 	}
 	// It serves reads before its admission plugins are ready for writes.
 	for _, path := range []string{"/readyz", "/api/v1/namespaces/default"} {
 		require.Eventually(t, func() bool {
-			response, err := do("GET", path, "")
+			response, err := do("GET", path, http.Header{}, "")
 			return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
 		}, 3*time.Minute, 200*time.Millisecond, path)
 	}
-	return func(method, path, body string) (string, string) {
-		response, err := do(method, path, body)
+	return func(method, path string, header http.Header, body string) (string, string, string) {
+		response, err := do(method, path, header, body)
 		require.NoError(t, err)
-		defer response.Body.Close()
-		text, err := io.ReadAll(response.Body)
-		require.NoError(t, err)
-		return fmt.Sprint(response.StatusCode), string(text)
+		return readAnswer(t, response)
 	}
 }
