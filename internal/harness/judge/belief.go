@@ -269,18 +269,25 @@ func (c *assessment) judgeLibraryLease(h *evidence.Hold) {
 
 // act is a place at which a program acts as the holder.
 type act struct {
-	// write is nil for the end of a hold by its markers.
+	// write is nil for the end of a hold by its markers, or of a lapse.
 	write       *evidence.Request
 	begun, done evidence.Moment
 }
 
-// actsOf returns the accepted writes of a hold, or for a program without data the end of the hold by its markers.
+// actsOf returns the accepted writes of a hold, or for a program without data the end of the hold by its markers and of each
+// lapse of its lease.
 func (run *Run) actsOf(h *evidence.Hold) (acts []act) {
 	for _, write := range run.Writes(h) {
 		acts = append(acts, act{write, write.Sent, write.Executed})
 	}
 	if run.protectsData() || h.Acquired == nil {
 		return acts
+	}
+	for _, r := range run.Requests {
+		revives := func(e evidence.Effect) bool { return e.Kind == evidence.Renew && e.Expires < r.Sent.At }
+		if r.Hold == h && r.Sent.Before(h.To) && slices.ContainsFunc(r.Effects, revives) {
+			acts = append(acts, act{begun: r.Sent, done: cmp.Or(r.Received, r.Executed)})
+		}
 	}
 	end := cmp.Or(h.To, run.Exited(h.Client), run.endOfRun())
 	return append(acts, act{begun: end, done: end})

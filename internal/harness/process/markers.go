@@ -61,6 +61,9 @@ func (t *tracker) backdate(u *use) {
 			continue
 		}
 		used := slices.ContainsFunc(t.log.Holds, func(h *evidence.Hold) bool { return slices.Contains(h.Claims, c) })
+		if used && newest == nil && t.hasRetaken(u, c) {
+			u.since = min(u.since, c.Refresh.Number-1)
+		}
 		if newest = cmp.Or(newest, c); used || c.Surrendered() || !t.siblings(newest, c) {
 			break
 		}
@@ -69,6 +72,19 @@ func (t *tracker) backdate(u *use) {
 	if u.since < len(t.requests) {
 		u.Attempted = t.requests[u.since].Sent
 	}
+}
+
+// hasRetaken reports whether an attempt has renewed a claim that outlasted its holds, which is an acquire.
+// Since then, the program may only have read the key and found that claim.
+func (t *tracker) hasRetaken(u *use, c *evidence.Claim) bool {
+	renewedAsHolder := func(h *evidence.Hold) bool { return slices.Contains(h.Claims, c) && !h.To.Before(c.Refresh.Sent) }
+	if !u.sent(c.Refresh) || slices.ContainsFunc(t.log.Holds, renewedAsHolder) {
+		return false
+	}
+	return !slices.ContainsFunc(t.requests[c.Refresh.Number:], func(r *evidence.Request) bool {
+		confirms := r.Received.Happened() && !r.Failed && r.Shape != c.Refresh.Shape && !c.Ended.Before(r.Executed)
+		return slices.Contains(r.Keys, c.Key) && !confirms
+	})
 }
 
 // endsRelease reports whether a new acquire shows that a release is over, although
