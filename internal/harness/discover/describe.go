@@ -76,6 +76,10 @@ func (d *discovery) describeLock() {
 	} else if !released {
 		d.report.AddGap(unreleasedGap(d.Solo))
 	}
+	if _, finishes := d.Solo.Finish(); !finishes {
+		d.report.AddGap(runner.Gap{What: "what the program does after its first " + rules.Duration(d.Solo.End-d.Solo.Case.Starts[0]),
+			Reason: "it does not end; it is observed alone for that long, and meets rivals and faults only near its start"})
+	}
 	if partial, ok := d.Program.Runtime.(guest.Partial); ok && len(partial.Stubbed()) > 0 {
 		d.report.AddGap(runner.Gap{What: "the TCP timeouts and connection checks of " + strings.Join(partial.Stubbed(), ", "),
 			Reason: "the files for Linux do not build for wasip1, so those for other systems ran"})
