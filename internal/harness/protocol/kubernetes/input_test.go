@@ -179,7 +179,8 @@ func TestAcceptIsMatchedByWholeTypes(t *testing.T) {
 		"application/json-patch+json": "Accept", "text/*": "Accept", "application/yaml,application/json": "Accept",
 		"application/json;q=0.9": "", "text/plain,*/*": "", "application/vnd.kubernetes.protobuf,application/json": "",
 	} {
-		wiretest.RequireUntested(t, want, simulate(t, func(p *guesttest.Process) { simulatedServer(t, p).ask("GET /job#Accept:" + accepted) }))
+		log := simulate(t, func(p *guesttest.Process) { simulatedServer(t, p).ask("GET /job#Accept:" + accepted) })
+		wiretest.RequireUntested(t, want, log)
 	}
 }
 
