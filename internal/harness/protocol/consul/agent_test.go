@@ -3,6 +3,7 @@ package consul_test
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -77,5 +78,24 @@ func TestSessionThatOnlyItsAgentCanEndAssumesThatTheMachineSurvives(t *testing.T
 			assumed += o.Assumption
 		}
 		require.Equal(t, want, assumed, settings)
+	}
+}
+
+func TestWaiterThatKeepsAnEndedSessionIsListed(t *testing.T) {
+	for steps, want := range map[string]string{"end try try try": "has ended", "end try try new try end try": "", "try try try": ""} {
+		requireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			session := c.newSession(`{"Checks":[]}`)
+			for step := range strings.FieldsSeq(steps) {
+				switch step {
+				case "new":
+					session = c.newSession(`{"Checks":[],"LockDelay":"0s"}`)
+				case "end":
+					c.call("PUT /v1/session/destroy/" + session)
+				case "try":
+					c.call("PUT /v1/kv/lock?acquire=" + session)
+				}
+			}
+		}))
 	}
 }

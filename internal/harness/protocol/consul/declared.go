@@ -34,6 +34,7 @@ const (
 	missingWatch    = "a blocking query on a missing Consul key"
 	ownCatalog      = "the program's own services in the catalog of Consul"
 	delayedWatch    = "a waiter that sleeps through the end of a lock-delay"
+	endedSession    = "a waiter that keeps trying with a Consul session that has ended"
 	manyConnections = "over 200 connections from one client to Consul"
 	jointEnd        = "the end of several Consul sessions through one check"
 	localPass       = "a Consul check that passes during a partition"
@@ -187,6 +188,10 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: delayedWatch,
 			Reason: "that end wakes no blocking query, so it may wait for ever; while the key has no session, retry every few seconds",
 			Faults: evidence.Interruptions, Assumption: "a waiter tries again after a lock-delay"},
+		{Support: declared.Listed, Names: endedSession,
+			Reason:     `it may do so for ever; create a new one if the error contains "invalid session", which follows a prefix`,
+			Faults:     []string{"pause", "stall", "suspend", "partition", "hang", "leader-loss", "error-outage", "together"},
+			Assumption: "a waiter replaces its ended session"},
 		{Support: declared.Listed, Names: manyConnections, Reason: "a real agent closes those beyond its http_max_conns_per_client"},
 		{Support: declared.Listed, Names: jointEnd, Reason: "they end one by one here, and at one index there"},
 		{Support: declared.Listed, Names: ownCatalog, Reason: "it lists only Consul"},

@@ -112,6 +112,20 @@ func (x *call) checkWait(m *member, wait time.Duration) {
 	behaviours.CheckIf(wait > 2*maxLockDelay || hasBlocked && !m.isDelayed(id.key), x.conn.everywhere(), delayedWatch)
 }
 
+// checkSessions reports a client that goes on acquiring with a session that is over. Nothing requires a job to finish.
+func (c *conn) checkSessions(t transaction, ops []operation) {
+	const excused = 2 // The reply to the first may be lost.
+	if c.cluster.futile == nil {
+		c.cluster.futile = map[string]int{}
+	}
+	for _, op := range ops {
+		if _, exists := t.session(op.Session); op.Verb == "lock" && !exists {
+			c.cluster.futile[op.Session]++
+			behaviours.CheckIf(c.cluster.futile[op.Session] > excused, c.everywhere(), endedSession)
+		}
+	}
+}
+
 // checkIDs reports a session's ID where the program may rely on its order.
 func (x *call) checkIDs(text string) {
 	declared.CheckIDs(x.conn.Client.Process().World(), x.use(), false, text)

@@ -243,6 +243,7 @@ func (x *call) transact(text string, ops []operation, format func([]entry, []*re
 				x.checkOperations(r, ops, found)
 				c.checkChanges(r, t.changes)
 				c.noteCreated(t)
+				c.checkSessions(t, ops)
 				x.checkFlags(t)
 				x.checkIndexes(t, ops)
 				x.checkFence(r, t, ops)

@@ -30,6 +30,8 @@ type cluster struct {
 	staleReads map[clientKey]bool
 	// turnedAway holds the keys whose last acquire by a client has met a lock-delay, and whether it has blocked on them since.
 	turnedAway map[clientKey]bool
+	// futile counts the acquires with each session that does not exist.
+	futile map[string]int
 	// unstored holds the indexes that a client has last got from a transaction's write which changed nothing.
 	unstored map[clientKey]uint64
 	// guardWriters holds the first client that has used each key as a guard without a counter.
