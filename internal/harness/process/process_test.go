@@ -203,7 +203,9 @@ func TestTransactionThatNamesItsLockTwiceIsOneAttempt(t *testing.T) {
 		spec := specOf(program, 1, "")
 		x := Program{Path: "job", Runtime: program, Options: Options{Lock: evidence.Patterns{"doc"}, Unmarked: true, Protocol: options}}
 		spec.Cast.Programs[0], spec.Cast.Clients[0].Script[0].Object = x, x.Name()
-		isOther := func(e history.Event) bool { return e.Kind != history.Return || e.Verb != history.Acquire || e.Outcome == history.OK }
+		isOther := func(e history.Event) bool {
+			return e.Kind != history.Return || e.Verb != history.Acquire || e.Outcome == history.OK
+		}
 		return len(slices.DeleteFunc(slices.Clone(trial.Test(t, spec).History.Events), isOther))
 	}
 	require.Zero(t, failedAttempts(oneAttempt))

@@ -177,7 +177,9 @@ func TestErrorInsideARequestIsListed(t *testing.T) {
 		fmt.Sprintf(routine, "expects", "BEGIN "+write+" EXCEPTION WHEN unique_violation THEN NULL; END;") +
 		fmt.Sprintf(routine, "commits", "COMMIT; "+write)}
 	const lock = "lock: acquire job|SELECT pg_advisory_lock(1)|lock: acquired job|"
-	listed := func(name string) string { return fmt.Sprint(wiretest.Omissions(converse(t, db, lock+"CALL "+name+"()"))) }
+	listed := func(name string) string {
+		return fmt.Sprint(wiretest.Omissions(converse(t, db, lock+"CALL "+name+"()")))
+	}
 	require.Contains(t, listed("hides"), "a routine that catches it")
 	require.Contains(t, listed("commits"), "has committed a part")
 	require.NotContains(t, listed("expects"), "an error")
