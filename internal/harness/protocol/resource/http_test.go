@@ -257,10 +257,13 @@ func TestSessionIDInAStoreIsNotTested(t *testing.T) {
 		"order of lease": func(p *guesttest.Process, id string) { p.Exchange(host, request("PUT /o", id)) },
 		"fencing token":  func(p *guesttest.Process, id string) { p.Redis("EVAL", "return ARGV[1] > '0'", 1, "k", id) },
 	} {
-		wiretest.RequireListed(t, want, wiretest.Simulate(t, servers, "", func(p *guesttest.Process) {
+		log := wiretest.Simulate(t, servers, "", func(p *guesttest.Process) {
 			_, id, _ := strings.Cut(p.Exchange("n1:8500", request("PUT /v1/session/create", `{"Checks":[]}`)), `"ID":"`)
 			use(p, id[:36])
-		}))
+		})
+		require.Contains(t, log.Omissions[0].What, "Consul agent", "every session has this one")
+		log.Omissions = log.Omissions[1:]
+		wiretest.RequireListed(t, want, log)
 	}
 }
 
