@@ -162,7 +162,7 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 		{"commits and then", "DO 0", "SET autocommit = 0|CALL commits();" + update, "SET autocommit = 0|CALL writes();" + update},
 	} {
 		t.Run(c.want, func(t *testing.T) {
-			wiretest.RequireListed(t, c.want, inTurn(t, c.first, c.second))
+			wiretest.RequireListed(t, c.want, wiretest.Without("has committed a part", inTurn(t, c.first, c.second)))
 			wiretest.RequireListed(t, "", inTurn(t, c.first, c.control))
 		})
 	}

@@ -2,6 +2,8 @@ package wiretest
 
 import (
 	"maps"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -16,6 +18,13 @@ func Omissions(log *evidence.Log) map[string]bool {
 		vital[o.What] = o.Vital && (o.Service != "" || len(o.Requests) > 0)
 	}
 	return vital
+}
+
+// Without returns a log that lacks the omissions with some words, because another test is about those.
+func Without(words string, log *evidence.Log) *evidence.Log {
+	rest := *log
+	rest.Omissions = slices.DeleteFunc(slices.Clone(log.Omissions), func(o evidence.Omission) bool { return strings.Contains(o.What, words) })
+	return &rest
 }
 
 // RequireUntested requires that one omission can make a test inconclusive, and has some words. Without words, none may.

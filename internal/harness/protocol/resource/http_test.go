@@ -261,9 +261,7 @@ func TestSessionIDInAStoreIsNotTested(t *testing.T) {
 			_, id, _ := strings.Cut(p.Exchange("n1:8500", request("PUT /v1/session/create", `{"Checks":[]}`)), `"ID":"`)
 			use(p, id[:36])
 		})
-		require.Contains(t, log.Omissions[0].What, "Consul agent", "every session has this one")
-		log.Omissions = log.Omissions[1:]
-		wiretest.RequireListed(t, want, log)
+		wiretest.RequireListed(t, want, wiretest.Without("Consul agent", log))
 	}
 }
 

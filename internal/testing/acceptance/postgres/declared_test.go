@@ -84,7 +84,7 @@ func TestWhatIsOneHereAndSeveralInProduction(t *testing.T) {
 		{"connection limit", "@db single x", "@db u x"},
 		{"session_replication_role", "@db loader x", "@db u x"},
 	} {
-		wiretest.RequireListed(t, c.want, converse(t, db, c.requests))
+		wiretest.RequireListed(t, c.want, wiretest.Without("has committed a part", converse(t, db, c.requests)))
 		wiretest.RequireListed(t, "", converse(t, db, c.control))
 	}
 }
