@@ -156,16 +156,19 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 		{"cascade", "DO 0", "DELETE FROM parent", remove},
 		{"GET_LOCK", "DO 0", "CALL reads_first()", "CALL takes()"},
 		{"GET_LOCK", "DO 0", "CALL takes()|DO RELEASE_LOCK('a'); COMMIT", "CALL takes()|COMMIT; DO RELEASE_LOCK('a')"},
-		{"a release and a write", "DO 0", lockOther + "COMMIT;" + update, lockOther + update + "|COMMIT"},
 		{"holder's statement", "DO 0", "redis|CALL writes()", "CALL takes()|CALL writes()"},
 		{"holder's statement", "DO 0", "redis|REPLACE INTO c SELECT id, n + 1 FROM c WHERE id = 1", "redis|REPLACE INTO c VALUES (1, 1)"},
 		{"commits and then", "DO 0", "SET autocommit = 0|CALL commits();" + update, "SET autocommit = 0|CALL writes();" + update},
 	} {
 		t.Run(c.want, func(t *testing.T) {
-			wiretest.RequireListed(t, c.want, wiretest.Without("has committed a part", inTurn(t, c.first, c.second)))
+			wiretest.RequireListed(t, c.want, inTurn(t, c.first, c.second))
 			wiretest.RequireListed(t, "", inTurn(t, c.first, c.control))
 		})
 	}
+	commitsTwice := inTurn(t, "DO 0", lockOther+"COMMIT;"+update)
+	wiretest.RequireListed(t, "a release and a write", wiretest.Without("has committed a part", commitsTwice))
+	wiretest.RequireListed(t, "has committed a part", wiretest.Without("a release and a write", commitsTwice))
+	wiretest.RequireListed(t, "", inTurn(t, "DO 0", lockOther+update+"|COMMIT"))
 	for order, want := range map[string]string{"due": "fewer rows", "id": ""} { // Only the second has an index.
 		wiretest.RequireListed(t, want, inTurn(t, next+order+skip, next+order+skip))
 	}

@@ -65,7 +65,6 @@ func TestWhatIsOneHereAndSeveralInProduction(t *testing.T) {
 		{"setval", "SELECT setval('s', 9)", "SELECT nextval('s')"},
 		{"nextval", "BEGIN|SELECT nextval('s')|REDIS|COMMIT", "BEGIN|REDIS|SELECT nextval('s')|COMMIT|REDIS"},
 		{"own value", "DO $$ BEGIN PERFORM setval('s', nextval('s') + 9); END $$", "SELECT nextval('s')"},
-		{"one request", "INSERT INTO a VALUES (1); COMMIT; DELETE FROM a", "INSERT INTO a VALUES (1); DELETE FROM a"},
 		{"privileges of reader on s", "@db reader x|SELECT nextval('s')", "@db reader x|TABLE a"},
 		{"privileges of reader on a_is_empty", "@db reader x|SELECT a_is_empty()", "SELECT a_is_empty()"},
 		{"privileges of reader on triggered", "@db reader x|TABLE triggered", "TABLE triggered"},
@@ -84,9 +83,13 @@ func TestWhatIsOneHereAndSeveralInProduction(t *testing.T) {
 		{"connection limit", "@db single x", "@db u x"},
 		{"session_replication_role", "@db loader x", "@db u x"},
 	} {
-		wiretest.RequireListed(t, c.want, wiretest.Without("has committed a part", converse(t, db, c.requests)))
+		wiretest.RequireListed(t, c.want, converse(t, db, c.requests))
 		wiretest.RequireListed(t, "", converse(t, db, c.control))
 	}
+	commitsTwice := converse(t, db, "INSERT INTO a VALUES (1); COMMIT; DELETE FROM a")
+	wiretest.RequireListed(t, "one request", wiretest.Without("has committed a part", commitsTwice))
+	wiretest.RequireListed(t, "has committed a part", wiretest.Without("one request", commitsTwice))
+	wiretest.RequireListed(t, "", converse(t, db, "INSERT INTO a VALUES (1); DELETE FROM a"))
 }
 
 func TestStateThatStaysInThePoolIsListed(t *testing.T) {
