@@ -28,6 +28,8 @@ type conn struct {
 	caller  guest.Caller
 	// greeted means that the client has sent its handshake.
 	greeted bool
+	// isSpent means that it has sent a four-letter command instead, after which the server reads nothing.
+	isSpent bool
 	// unsortsQueues means that it has the option unsortedQueues.
 	unsortsQueues bool
 	// hasLongIDs means that it has the option longIDs.
@@ -45,6 +47,9 @@ type conn struct {
 func (c *conn) member() *member { return c.ensemble.member(c.Node, c.Now) }
 
 func (c *conn) Write(data []byte, from guest.Caller) error {
+	if c.isSpent {
+		return nil
+	}
 	if len(c.partial) == 0 {
 		c.caller = from
 	}
@@ -53,8 +58,7 @@ func (c *conn) Write(data []byte, from guest.Caller) error {
 		length := binary.BigEndian.Uint32(c.partial)
 		switch {
 		case length > maxMessage && !c.greeted:
-			commands.Check(c.use(nil), string(c.partial[:4]))
-			c.Close()
+			c.runCommand(string(c.partial[:4]))
 		case length > maxMessage:
 			c.Close()
 		case len(c.partial) < 4+int(length):

@@ -55,7 +55,12 @@ var operations = &declared.List{
 
 var commands = &declared.List{
 	Title: "four-letter command", Phrase: "the ZooKeeper command %q",
-	Others: declared.Entry{Support: declared.Refused},
+	Entries: []declared.Entry{
+		{Support: declared.Listed, Names: statusCommand,
+			Reason: "it gives the version, zxid and mode, and counts no traffic; two real servers can both call themselves the leader",
+			Faults: []string{"hang", "leader-loss", "together"}, Assumption: "a server's mode does not serve as a lock"},
+	},
+	Others: declared.Entry{Support: declared.Refused, Reason: "a real server answers them only if its whitelist is extended"},
 }
 
 var options = &declared.List{

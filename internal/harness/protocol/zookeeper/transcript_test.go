@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -68,6 +69,7 @@ func converse(t *testing.T, dial func() io.ReadWriter) string {
 	r.transactions()
 	r.watches()
 	r.sessions()
+	r.status()
 	return r.text.String()
 }
 
@@ -184,4 +186,9 @@ func (r *recorder) sessions() {
 	r.call(request{ping})
 	r.resume("resume it", silent)
 	r.resume("resume with a wrong password", &client{session: r.session, password: "wrong"})
+}
+
+// status notes the labels of the lines. Their values depend on the release and on the size of the ensemble.
+func (r *recorder) status() {
+	r.note("srvr", regexp.MustCompile(`(: 3)\.\d+\.\d+-.*|: .*`).ReplaceAllString(strings.TrimSpace(command(r.t, r.dial(), "srvr\n")), "$1"))
 }

@@ -41,7 +41,7 @@ func (Protocol) Server() (name, flag string) { return "ZooKeeper", "--zookeeper"
 // client knows of read-only servers, and with the protocol's version.
 func (Protocol) Recognizes(to protocol.Address, first []byte) bool {
 	begins := func(length int32) bool { return bytes.HasPrefix(first, record(nil).int32(length).int32(0)) }
-	return to.Port == clientPort || begins(44) || begins(45)
+	return to.Port == clientPort || begins(44) || begins(45) || bytes.HasPrefix(first, []byte(statusCommand))
 }
 
 // Connect implements [protocol.Protocol].
