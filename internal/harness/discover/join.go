@@ -33,6 +33,7 @@ func (d *discovery) join(roles []*role) {
 		maps.Copy(d.ungated, r.ungated)
 		if r.hasLock() {
 			maps.Copy(b.Protected, r.Baseline.Protected)
+			b.Standoff = min(b.Standoff, r.Baseline.Standoff)
 		}
 		d.samples.Solo, d.samples.Serial = append(d.samples.Solo, r.samples.Solo...), append(d.samples.Serial, r.samples.Serial...)
 		d.samples.Varied = append(d.samples.Varied, r.samples.Varied...)

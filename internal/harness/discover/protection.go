@@ -25,6 +25,7 @@ func (d *discovery) learnProtection(solo *runner.Run) {
 	}
 	d.Baseline.Protected = d.holdersWrites(solo)
 	d.Baseline.LearnWork(solo.Log)
+	d.Baseline.LearnStandoff(solo.Log)
 }
 
 // holdersWrites says of the signature of each write in a run whether it is made only under the lock, or goes to declared data.

@@ -218,7 +218,9 @@ func (c *assessment) judgeWritesAfterSign(h *evidence.Hold) {
 		return true
 	}
 	if h.Granted && h.Traits().Expiry == evidence.SessionEnd {
-		addFirst(Reconnected, nil, func(w *evidence.Request) bool { return !h.LiveAt(w.Executed) && c.reconnectedBy(w, h.Claims[0]) })
+		addFirst(Reconnected, nil, func(w *evidence.Request) bool {
+			return !h.LiveAt(w.Executed) && c.reconnectedBy(w, h.Claims[0]) && !c.precedesSuccessor(w, h.Claims[0])
+		})
 	}
 	if h.Traits().RetriesRefusal {
 		return

@@ -31,6 +31,8 @@ type Baseline struct {
 	Unswept bool
 	// Work is the length of its longest hold, or 0 if it never releases one.
 	Work time.Duration
+	// Standoff is how long each holder waits between its grant and its work; see [Baseline.LearnStandoff].
+	Standoff time.Duration
 	// Durable names the servers that keep their data through a crash.
 	Durable []string
 	// Protected says for the signature of each write whether only a holder makes
