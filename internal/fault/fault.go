@@ -49,7 +49,7 @@ const (
 	Internal Mode = "internal"
 	// Denied is the status 403 of S3, as for credentials that have expired.
 	Denied Mode = "denied"
-	// Timeout is the error of an SQL statement that has exceeded its time limit.
+	// Timeout is the error of an SQL statement or a MongoDB command that has exceeded its time limit.
 	Timeout Mode = "timeout"
 	// Deadlock is the error of an SQL statement whose transaction the server has rolled back to end a deadlock.
 	Deadlock Mode = "deadlock"

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
 )
@@ -9,7 +10,9 @@ import (
 func databaseGap(db database.Resource) runner.Gap {
 	if db.Name() == database.MongoDBName {
 		return runner.Gap{What: "MongoDB failover and reads from secondaries",
-			Reason: "the replica set has one member, so no write is rolled back and no read is stale, whatever their concerns"}
+			Reason: "the replica set has one member, so no write is rolled back and no read is stale, whatever their concerns; " +
+				"a standalone server loses its last writes in a crash, unless they have j: true",
+			Faults: evidence.Crashes, Assumption: "MongoDB is no standalone server"}
 	}
 	const restart = "a restart ends all sessions but keeps every commit"
 	title := Databases[db.Name()].Title

@@ -12,6 +12,7 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/thorough"
 )
 
@@ -150,6 +151,22 @@ func TestEffectAfterTheReleaseGetsFaultsIfItMustHappenOnce(t *testing.T) {
 			}
 		}, func(t *runner.Target) { t.Once = []string{"http://pay/"} })
 		assert.Equal(t, retries, o.fault(t, "lost-reply").Repeated)
+	}
+}
+
+func TestFailedCheckMustNotBeTakenForWorkThatIsDue(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for _, goesOn := range []bool{false, true} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			whileLocked(p, func() {
+				if paid := p.Redis("LLEN", "payouts"); paid == "0" || goesOn && paid == guesttest.Failed {
+					p.Redis("RPUSH", "payouts", "order 7")
+				}
+			})
+		}, func(t *runner.Target) { t.Once = []string{"payouts"} })
+		assert.Equal(t, goesOn, o.Status == testreport.Fail, o.text)
+		assert.Equal(t, goesOn, strings.Contains(o.text, "stop or try again"))
 	}
 }
 

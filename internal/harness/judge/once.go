@@ -14,6 +14,8 @@ import (
 type Repeat struct {
 	outcome.Effect
 	Earlier *evidence.Request
+	// Ignored is the failed read that could have prevented it, or nil.
+	Ignored *evidence.Request
 }
 
 // Verdict implements [Fact].
@@ -30,6 +32,9 @@ func (c *assessment) judgeRepeats() {
 			if c.undisturbed() || !hasExpired(r.Earlier.Hold, at) {
 				c.add(r, Bug, at)
 			}
+		case c.ignoresRecordOf(r):
+			r.Ignored = c.Trace().IgnoredRead()
+			c.add(r, Bug, at)
 		case c.repeatsUnaided:
 			c.harms = append(c.harms, Harm{Fact: r, Blame: Bug, At: at, Follows: true})
 		default:
@@ -41,6 +46,14 @@ func (c *assessment) judgeRepeats() {
 			c.add(r, Unknown, at)
 		}
 	}
+}
+
+// ignoresRecordOf reports whether a client goes on to a repeat after its read has failed, while no fault has hit the one that
+// came first. Only a fault between an effect and its record leaves a correct program unable to tell.
+func (run *Run) ignoresRecordOf(r Repeat) bool {
+	read, at := run.Trace().IgnoredRead(), r.Request.Executed.At
+	return read != nil && read.Client == r.Request.Client && r.Earlier.Executed.Before(read.Sent) && read.Sent.Before(r.Request.Sent) &&
+		run.concerning(at, r.Earlier.Client).undisturbed() && !run.concerning(at, read.Client).lockTaken()
 }
 
 // hasExpired reports whether a hold was left to expire, and has done so by some moment. It may be nil.
@@ -98,11 +111,11 @@ func (r *Reference) repeats(log *evidence.Log) (repeats []Repeat) {
 		switch {
 		case r.Scheduled && counts.total > counts.distinct: // It is due at every tick, so only its rate can be wrong.
 		case e.Request.Duplicates != nil:
-			repeats = append(repeats, Repeat{e, e.Request.Duplicates})
+			repeats = append(repeats, Repeat{Effect: e, Earlier: e.Request.Duplicates})
 		case byContent[e.Exact] != nil:
-			repeats = append(repeats, Repeat{e, byContent[e.Exact]})
+			repeats = append(repeats, Repeat{Effect: e, Earlier: byContent[e.Exact]})
 		case r.Spec.Finite() && counts.distinct > 0 && len(earlier) >= counts.distinct:
-			repeats = append(repeats, Repeat{e, earlier[0]})
+			repeats = append(repeats, Repeat{Effect: e, Earlier: earlier[0]})
 		}
 		byKind[e.Kind], byContent[e.Exact] = append(earlier, e.Request), e.Request
 	}

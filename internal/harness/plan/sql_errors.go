@@ -31,20 +31,37 @@ func (p *collector) addStatementErrors() {
 				}
 			})
 			if mode == fault.Timeout && last[i] != q {
-				p.addLaterTimeout(p.Solo, last[i])
+				p.addLaterError(p.Solo, last[i], particularError(mode))
 			}
 		}
 	}
 	if p.InSeries != nil {
 		second, _ := liableTo(fault.Timeout, p.InSeries, runner.ClientName(1))
 		for _, q := range second {
-			p.addLaterTimeout(p.InSeries, q)
+			p.addLaterError(p.InSeries, q, particularError(fault.Timeout))
+		}
+		p.addFailedChecks()
+	}
+}
+
+// addFailedChecks rejects each kind of read with which a second copy may find the work of the first. A serial run with the
+// same fault would end alike, so only a requirement of the user's can object to what follows.
+func (p *collector) addFailedChecks() {
+	if !p.HasRequirements() {
+		return
+	}
+	seen := map[string]bool{}
+	for _, q := range p.InSeries.Requests {
+		onlyReads := (q.Has(evidence.Read) || len(q.Scans) > 0) && !q.Has(evidence.Write) && !p.InSeries.IsLockRequest(q)
+		if q.Client == runner.ClientName(1) && onlyReads && !p.Baseline.Spec.ReadsConstants(q) && !seen[q.Signature()] {
+			seen[q.Signature()] = true
+			p.addLaterError(p.InSeries, q, rejection)
 		}
 	}
 }
 
-func (p *collector) addLaterTimeout(scene *runner.Run, q *evidence.Request) {
-	c := before(scene, q).with(particularError(fault.Timeout).action(q))
+func (p *collector) addLaterError(scene *runner.Run, q *evidence.Request, f failure) {
+	c := before(scene, q).with(f.action(q))
 	c.Horizon = max(c.Horizon, q.Sent.At+p.Tail)
 	p.addUncontended(experiment.ServerError, func(w *tester) { w.Try(c) })
 }

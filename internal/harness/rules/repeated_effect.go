@@ -16,8 +16,8 @@ var repeatedEffect = Rule{
 	Doc: `Concurrent copies repeat a POST, an insert or a push that a second copy
 omits if it starts after the first has finished.
 
-With --once PATTERN, any repeat of a matching effect without a fault is an error, even in a serial run, and the result has a
-column for the faults that repeat it. Effects count as the same if
+With --once PATTERN, any repeat of a matching effect without a fault is an error, even in a serial run. So is one by a client
+that ignores a failed read. The result has a column for the other faults that repeat it. Effects count as the same if
 they differ only in times, random numbers and the sender's name. Requests with the same
 Idempotency-Key count once.`,
 	Causes:  []string{"check, act, then record", "a key that is released although the job is done"},
@@ -26,9 +26,14 @@ Idempotency-Key count once.`,
 }
 
 func explainRepeat(_ *judge.Run, r judge.Repeat) *Violation {
-	return &Violation{Request: r.Request, Keys: []string{r.Key},
+	v := &Violation{Request: r.Request, Keys: []string{r.Key},
 		Detail: fmt.Sprintf("%s repeats what %s has done: %s. --once allows it only once.", r.Request.Client, r.Earlier.Client,
 			r.Request.ShownText())}
+	if r.Ignored != nil {
+		v.Related, v.Relation, v.Detail = r.Ignored, "the read", v.Detail+" It goes on after a read has failed."
+		v.Fix = "stop or try again if the check fails: an error or a timeout does not mean that nothing was found."
+	}
+	return v
 }
 
 // addsExternally reports whether a run has sent more to a host or a queue than any serial one.

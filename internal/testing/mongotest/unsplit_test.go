@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"locksim/internal/fault"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/process"
@@ -294,4 +295,22 @@ func TestLeaseByTheCalendarIsListed(t *testing.T) {
 		_, log := simulate(t, targetOf(job, schema), runner.Case{Starts: []time.Duration{0}, Horizon: time.Minute}, 0)
 		t.Run(want, func(t *testing.T) { wiretest.RequireListed(t, want, log) })
 	}
+}
+
+func TestServerTimeAsTheVersionOfACopyIsListed(t *testing.T) {
+	const stamp = `'update': 'c', 'updates': [{'q': {'_id': 1}, 'u': [{'$set': {'at': '$$NOW'}}]}]`
+	const date = `{'$date': '2026-01-01T00:00:00.001Z'}`
+	const publish = `'update': 'c', 'updates': [{'q': {'_id': 2%s}, 'u': {'$set': {'at': ` + date + `}}}]`
+	for condition, want := range map[string]string{`, 'at': {'$not': {'$gte': ` + date + `}}`: "version of a copy", "": ""} {
+		wiretest.RequireListed(t, want, converse(t, nil, []step{{stamp, "1 @0"}, {fmt.Sprintf(publish, condition), "1 @0"}}))
+	}
+}
+
+// Error 50 is MaxTimeMSExpired.
+func TestCommandWithALimitCanBeMadeToExceedIt(t *testing.T) {
+	const limited = readN + `, 'maxTimeMS': 500`
+	log := converse(t, []string{"at 1s error-reply mongodb>c1 1ms timeout"},
+		[]step{{readN, "[{n: 0}] @0"}, {limited, "[{n: 0}] @0"}, {"2s"}, {limited, "error 50 @2"}})
+	require.Empty(t, log.Requests[0].Errors)
+	require.Equal(t, []fault.Mode{fault.Timeout}, log.Requests[1].Errors)
 }

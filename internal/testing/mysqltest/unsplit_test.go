@@ -181,6 +181,14 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 	}
 }
 
+// NOW() is the time at which a statement began to execute, however long it then waits for its row.
+func TestServerTimeAsTheVersionOfACopyIsNamed(t *testing.T) {
+	const start = "'2026-01-01 00:00:00'"
+	for condition, want := range map[string]string{"us < " + start: "version of a copy", "n = 0": ""} {
+		wiretest.RequireListed(t, want, inTurn(t, "UPDATE jobs SET due = now() WHERE id = 1|UPDATE docs SET us = "+start+" WHERE "+condition))
+	}
+}
+
 func TestWorkElsewhereUnderATableLockIsNamed(t *testing.T) {
 	for rest, want := range map[string]bool{"store x|UNLOCK TABLES": true, "UNLOCK TABLES|store x": false} {
 		require.Equal(t, want, slices.ContainsFunc(inTurn(t, "LOCK TABLES c WRITE|"+rest).Omissions, func(o evidence.Omission) bool {

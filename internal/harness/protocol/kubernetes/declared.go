@@ -1,6 +1,8 @@
 package kubernetes
 
 import (
+	"slices"
+
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
 	"locksim/internal/harness/protocol/raftconn"
@@ -14,7 +16,7 @@ const (
 	eventAsRecord    = "a Kubernetes Event that is used as a record"
 	invalidEvent     = "a Kubernetes Event that is incomplete or in the wrong namespace"
 	wrongType        = "the work behind a write that Kubernetes refuses with a 415"
-	otherRefusals    = "refusals by Kubernetes such as 403 and 429"
+	otherRefusals    = "refusals by Kubernetes such as 403 and 429 or its timeout with a 504"
 	growingValue     = "a Kubernetes annotation that grows to its size limit"
 	lastSecond       = "the rounding of a Kubernetes Lease's times to whole seconds"
 	hostInLabel      = "a longer host name in a Kubernetes label"
@@ -43,7 +45,8 @@ var requests = &declared.List{
 var parameters = &declared.List{
 	Title: "query parameter", Phrase: "the Kubernetes parameter %s",
 	Entries: []declared.Entry{
-		{Support: declared.Harmless, Names: "timeout, timeoutSeconds", Reason: "the client gives up at that time by itself"},
+		{Support: declared.Harmless, Names: "timeout, timeoutSeconds",
+			Reason: "client-go gives up at that time by itself; a real server then answers 504, which is listed with the other refusals"},
 		{Support: declared.Simulated, Names: "pretty", Reason: "it indents JSON, which is the default for curl, Wget and browsers"},
 		{Support: declared.Simulated, Names: "fieldManager", Reason: "it names the writer in managedFields"},
 		{Support: declared.Harmless, Names: "fieldValidation", Reason: "it concerns unknown fields, which are untested anyway"},
@@ -108,8 +111,9 @@ var behaviours = &declared.List{
 			Faults: evidence.Races, Assumption: "no Event decides anything"},
 		{Support: declared.Listed, Names: invalidEvent, Reason: "a real server answers with 422"},
 		{Support: declared.Listed, Names: wrongType, Reason: "a real server refuses it too; send Content-Type: application/json"},
-		{Support: declared.Listed, Names: otherRefusals, Reason: "the only injected error is a 500",
-			Faults: []string{"server-error", "error-outage"}, Assumption: "the program takes only a 2xx for success"},
+		{Support: declared.Listed, Names: otherRefusals, Reason: "the only error after a fault or a timeout is a 500",
+			Faults:     slices.Concat(evidence.Crashes, []string{"server-error", "error-outage", "hang", "leader-loss"}),
+			Assumption: "the program takes only a 2xx for success"},
 		{Support: declared.Listed, Names: idleConnection,
 			Reason: "the program uses one again after 90 s or more, which fails there unless its client reconnects",
 			Faults: evidence.Races, Assumption: "the Kubernetes client reconnects"},

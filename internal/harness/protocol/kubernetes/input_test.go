@@ -97,7 +97,7 @@ func TestHostNameInALabelIsListed(t *testing.T) {
 
 func TestInjectedErrorNamesThoseThatAreLeftOut(t *testing.T) {
 	servers := trial.Spec{System: targetOf(nil).System, Horizon: time.Minute}
-	for schedule, want := range map[string]string{"": "", "at 1s error-reply n1>c1": "429"} {
+	for schedule, want := range map[string]string{"": "", "at 1s error-reply n1>c1": "429", "at 1s partition n1|n2,n3": "504"} {
 		log := wiretest.Simulate(t, servers, schedule, func(p *guesttest.Process) {
 			p.Sleep(2 * time.Second)
 			send(p, "GET", job, "")

@@ -155,6 +155,7 @@ func (c *conn) serve(op operation, r *evidence.Request) {
 	timedOut, step := false, max(1, c.cluster.step)
 	timeout := c.Node.Server().After(clock.Monotonic, raftconn.RequestTimeout, func() {
 		timedOut = true
+		behaviours.Check(declared.Use{Client: c.Client, Request: r}, otherRefusals)
 		c.Reply(nil, func() {
 			c.Abandon(r)
 			c.deliver(failure(http.StatusInternalServerError, "", "etcdserver: request timed out"))

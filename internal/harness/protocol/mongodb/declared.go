@@ -74,7 +74,7 @@ var fields = &declared.List{
 			indexes.*language*, indexes.*Version, indexes.bits, indexes.min, indexes.max, indexes.wildcardProjection, indexes.v`,
 			Reason: "the real server applies them, and every run begins with the same definitions"},
 		{Support: declared.Simulated, Names: "lsid, txnNumber, autocommit, startTransaction, maxTimeMS, indexes.expireAfterSeconds",
-			Reason: "sessions, limits and expiry follow virtual time"},
+			Reason: "sessions, limits and expiry follow virtual time, and a fault lets each query or write exceed its maxTimeMS"},
 		{Support: declared.Simulated, Names: "$readPreference, readConcern.level",
 			Reason: "see the next tables; a transaction has its snapshot on the primary"},
 		{Support: declared.Harmless, Names: `$clusterTime, readConcern.afterClusterTime, recoveryToken, writeConcern.w=majority,

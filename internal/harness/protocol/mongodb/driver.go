@@ -9,6 +9,7 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"locksim/internal/fault"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/mongodb/dialect"
 	"locksim/internal/harness/protocol/mongodb/document"
@@ -130,20 +131,20 @@ func (d *driver) answer() (bson.D, error) {
 	if x.command == nil {
 		x.command = dialect.Rewrite(document.Without(x.Body, ignoredFields...), dateOf(d.wall))
 		if limit := document.Int(x.Body, "maxTimeMS"); limit > 0 {
-			x.deadline = d.monotonic + time.Duration(limit)*time.Millisecond
+			x.deadline, call.HasTimeout = d.monotonic+time.Duration(limit)*time.Millisecond, true
 		}
 		if err := d.join(); err != nil {
 			return nil, err
 		}
 	}
 	switch what := dialect.Unsupported(document.Without(x.Body, ignoredFields...)); {
-	case call.Rejected:
+	case call.Rejected && call.RejectedAs != fault.Timeout:
 		return errorReply(exceededMemoryLimit, "ExceededMemoryLimit", "Out of memory"), nil
 	case what != "":
 		return d.refuse(what), nil
 	case x.superseded:
 		return errorReply(transactionTooOld, "TransactionTooOld", "a newer transaction has already started on this session"), nil
-	case x.deadline <= d.monotonic:
+	case call.Rejected || x.deadline <= d.monotonic:
 		return errorReply(maxTimeExpired, "MaxTimeMSExpired", "operation exceeded time limit"), nil
 	}
 	return d.dispatch()

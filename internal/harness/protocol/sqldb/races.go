@@ -124,6 +124,12 @@ var (
 	CommitOrder = Race{name: "writes to * that commit out of order", onTable: (*Call).reliesOnCommitOrder,
 		reason:     "a real server can show a row before another with a lower ID or time, which a reader that goes by those then misses",
 		assumption: "nothing relies on rows appearing in order"}
+	EarlyStamp = Race{name: "the server's time as the version of a copy in *", onTable: (*Call).ranksUnsplitStamp,
+		reason:     "a write reads the clock before it has its row, so the later of two can store the earlier time; increment a version",
+		assumption: "later writes to a row store later times", spansCalls: true}
+	EarlyDraw = Race{name: "a number that an upsert draws before it has its row of *", onTable: (*Call).storesEarlyDraw,
+		reason:     "the later of two can store the lower one; call nextval in DO UPDATE SET, or add 1 to the row's own number",
+		assumption: "later writes to a row store higher numbers", spansCalls: true}
 	EarlyTime = Race{name: "the newest row of * by a time from before its lock", onTable: (*Call).appendsWithEarlyTime,
 		reason:     "a later holder can have an earlier time, as now() is that of BEGIN; sort by a serial ID",
 		assumption: "transactions get the lock in the order in which they begin", spansCalls: true}
@@ -245,6 +251,9 @@ func (s *Server) noteRaces(c *Call) {
 		}
 		for _, t := range tables {
 			t.offerSeamsRankedBy(c)
+			for _, write := range c.stampsRankedBy(t) {
+				write.offerSeams()
+			}
 			if c.newestBy() != "" {
 				t.newest[c.Client] = c
 			}

@@ -74,7 +74,7 @@ func (c *Call) isAtomic() bool {
 	switch {
 	case c.statements() > 1:
 		return len(c.Scans)+len(c.changedTables) == 0
-	case c.changedRows && !c.LeavesTransactionOpen && (keepsSnapshot || c.replacedRows > 1 || c.Compound):
+	case c.changedRows && !c.LeavesTransactionOpen && (keepsSnapshot || c.replacedRows > 1 || c.Compound || c.mayMissRows()):
 		return false
 	case c.locksMovableRow():
 		return false
@@ -86,6 +86,13 @@ func (c *Call) isAtomic() bool {
 		return len(c.Scans) == 0 && !keepsSnapshot || c.Tokens.LocksRows() && c.usesOneTable()
 	}
 	return true
+}
+
+// mayMissRows reports whether a call replaces rows that it does not seek by a unique key. The server rechecks the rows that it has
+// found in its snapshot, and misses one that a rival makes match.
+func (c *Call) mayMissRows() bool {
+	return c.verb() != "INSERT" && c.Tokens.Has("where") &&
+		slices.ContainsFunc(c.changed, func(ch change) bool { return ch.Old != nil && !ch.table.hasKeyOf(c.Tokens.Seeks) })
 }
 
 // locksMovableRow reports whether a call locks a row of a partitioned table. It fails if a rival moves that row after its snapshot.
@@ -108,6 +115,9 @@ func (c *Call) listSeams() {
 
 // offerSeams gives the planner those of a call. The evidence has one moment for all its commits, so they end at the first.
 func (c *Call) offerSeams() {
+	if len(c.Seams) > 0 {
+		return
+	}
 	const roundsPerLoop = 2
 	rounds := map[int64]int{}
 	for i, seam := range c.seams {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 )
 
@@ -77,6 +78,8 @@ type writeIndex struct {
 	byName  map[string][]*Table
 	named   int
 	byTable map[*Table]*tableWrites
+	// stamps is by the stored time.
+	stamps map[time.Duration]stamp
 }
 
 func (s *Server) tablesNamed(name string) []*Table {
@@ -176,6 +179,9 @@ func (s *Server) indexWrite(ch change, by *Call) {
 	}
 	if !c.isLocked() || strings.HasPrefix(c.Hold.Lock, rowPrefix) { // A lock on a row lets others write other rows.
 		t.addDraws(ch, atOnce)
+		if atOnce {
+			s.noteStamps(ch)
+		}
 	}
 	if ch.New != nil { // Neither seams nor a later commit help, since the planner does not see the locks of foreign keys.
 		s.addReferences(ch)
@@ -307,9 +313,7 @@ func (t *tableWrites) offerSeamsRankedBy(c *Call) {
 			continue
 		}
 		for _, write := range t.unoffered[column] {
-			if len(write.Seams) == 0 {
-				write.offerSeams()
-			}
+			write.offerSeams()
 		}
 		delete(t.unoffered, column)
 	}

@@ -165,6 +165,15 @@ func (t Tokens) Assigns(column string) (assigned, computed bool) {
 	return expression != nil, expression.buildsOn(column) || expression.Has("nextval") || expression.UsesServerClock() && !expression.Has(value)
 }
 
+// UpdatesWithEarlyDraw reports whether DO UPDATE gives a column a number that the INSERT has drawn from a sequence.
+// IsSerial says whether its default does so.
+func (t Tokens) UpdatesWithEarlyDraw(column string, isSerial bool) bool {
+	proposed := t.inserted(column)
+	isDrawn := proposed.Has("nextval") || isSerial && (proposed == nil || proposed.Has("default"))
+	expression := t.assignment(column)
+	return isDrawn && expression.Has("excluded") && !expression.buildsOn(column)
+}
+
 // assignment returns what follows a column in a SET clause, or nil.
 func (t Tokens) assignment(column string) Tokens {
 	for _, list := range t.clauses("set", "where", "from", "returning") {

@@ -1,0 +1,63 @@
+package sqldb
+
+import (
+	"slices"
+	"time"
+)
+
+// A statement reads the clock and evaluates its VALUES before it waits for its row. So the later of two writes to one row can store
+// the lower time or number. This file finds the programs that take such a value for the order of those writes.
+
+// stamp is a write that has put the server's time into an existing row, under no lock and in a transaction of its own.
+type stamp struct {
+	call *Call
+	row  string
+}
+
+// noteStamps is for a committed change. A time that is returned may be compared anywhere, so the planner gets the seams at once.
+func (s *Server) noteStamps(ch change) {
+	if ch.Old == nil || ch.New == nil {
+		return
+	}
+	for _, column := range filter(ch.table.Columns, ch.drawsRank) {
+		if ch.usesClientClock(column) {
+			continue
+		}
+		if s.writes.stamps == nil {
+			s.writes.stamps = map[time.Duration]stamp{}
+		}
+		at, _ := ch.New.time(column)
+		s.writes.stamps[at] = stamp{ch.call, ch.key}
+		if ch.Tokens.Has("returning") && ch.Tokens.Returns(ch.table.Name, column) {
+			ch.call.offerSeams()
+		}
+	}
+}
+
+// stampsRankedBy returns the writes whose time a call copies to another row, on the condition that it is newer than the one there.
+func (c *Call) stampsRankedBy(t *tableWrites) (writes []*Call) {
+	for _, ch := range c.changed {
+		for _, column := range filter(t.Columns, ch.New.hasTime) {
+			at, _ := ch.New.time(column)
+			source, isStamp := c.server.writes.stamps[at]
+			isCopy := isStamp && ch.table == t.Table && source.row != ch.key && ch.usesClientClock(column)
+			if isCopy && ch.Tokens.Orders(column) {
+				writes = append(writes, source.call)
+			}
+		}
+	}
+	return writes
+}
+
+func (c *Call) ranksUnsplitStamp(t *tableWrites) bool {
+	return slices.ContainsFunc(c.stampsRankedBy(t), func(write *Call) bool { return len(write.seams) == 0 })
+}
+
+// storesEarlyDraw finds an upsert that updates a row with a number from its VALUES. No seam comes between the draw and the wait.
+func (c *Call) storesEarlyDraw(t *tableWrites) bool {
+	return !c.isLocked() && c.hasChanged(t, func(ch change) bool {
+		return ch.Old != nil && slices.ContainsFunc(t.Columns, func(column string) bool {
+			return ch.Tokens.UpdatesWithEarlyDraw(column, slices.Contains(t.Serials, column))
+		})
+	})
+}
