@@ -34,6 +34,8 @@ type Claim struct {
 	Conditional bool
 	// Lapses reports that the request would have taken over a claim that is too old.
 	Lapses bool
+	// MarksRow means that its grant has changed a row that was there before, and DeletesRow that its release has deleted its row.
+	MarksRow, DeletesRow bool
 	// Counter reports that the claim is an increment of a number.
 	Counter bool
 	// Borrowed reports that the claim is a token which its owner has taken out of the key, or its decrement of a number.

@@ -39,9 +39,8 @@ type Hold struct {
 	TTL time.Duration
 	// ExpiredOnArrival reports that the TTL was over when the acquire returned.
 	ExpiredOnArrival bool
-	// Refusal is the request whose reply told the program that it has lost the
-	// lock, unless a later reply granted it again.
-	Refusal *Request
+	// Refusals holds the requests that have found the lock lost, since the last one that granted it.
+	Refusals []*Request
 }
 
 // Covers reports whether key is one of the keys that the hold was granted.

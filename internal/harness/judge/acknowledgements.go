@@ -16,7 +16,8 @@ func (r *Reference) learnAcknowledgements(serial []*evidence.Log) {
 		for _, c := range r.claims(log) {
 			if c.Surrendered() && c.Client() == log.Processes[0].Name { // Only the first copy has another after it.
 				always, seen := r.acknowledgements[c.EndedBy.Signature()]
-				r.acknowledgements[c.EndedBy.Signature()] = (always || !seen) && deletesLeasedEntry(log, c.Request, c.EndedBy)
+				finishesJob := deletesLeasedEntry(log, c.Request, c.EndedBy) || r.deletesLeasedRow(log, c)
+				r.acknowledgements[c.EndedBy.Signature()] = (always || !seen) && finishesJob
 			}
 		}
 	}
@@ -44,6 +45,20 @@ func deletesLeasedEntry(log *evidence.Log, acquire, release *evidence.Request) b
 		return slices.ContainsFunc(q.Changes, func(x evidence.Change) bool { return x.New != nil && isDeleted(x) })
 	}
 	return slices.ContainsFunc(later, looks) && !slices.ContainsFunc(later, bringsBack)
+}
+
+// deletesLeasedRow is deletesLeasedEntry for a database, whose leases are not among the changes.
+func (r *Reference) deletesLeasedRow(log *evidence.Log, c *evidence.Claim) bool {
+	acquire := c.Request
+	if len(acquire.Commits) > 0 {
+		acquire = acquire.Commits[len(acquire.Commits)-1]
+	}
+	searches := func(q *evidence.Request) bool {
+		isLeased := func(table string) bool { return slices.Contains(acquire.Scans, table) }
+		return q.Client != c.Client() && c.Ended.Before(q.Executed) && slices.ContainsFunc(q.Scans, isLeased)
+	}
+	follows := func(next *evidence.Claim) bool { return next.Key == c.Key && c.Ended.Before(next.Request.Executed) }
+	return c.MarksRow && c.DeletesRow && slices.ContainsFunc(log.Requests, searches) && !slices.ContainsFunc(r.claims(log), follows)
 }
 
 // acknowledges is [Interference.Acknowledges], if a fault has hit either client. Without one, the timeout is too short.

@@ -225,8 +225,9 @@ func (c *assessment) judgeWritesAfterSign(h *evidence.Hold) {
 	if h.Traits().RetriesRefusal {
 		return
 	}
-	afterRefusal := func(w *evidence.Request) bool { return c.followsReply(w, h.Refusal) }
-	if h.Refusal != nil && !c.IsRelease(h.Refusal) && addFirst(Refused, h.Refusal, afterRefusal) {
+	refusal := c.tellingRefusal(h)
+	afterRefusal := func(w *evidence.Request) bool { return c.followsReply(w, refusal) }
+	if refusal != nil && !c.IsRelease(refusal) && addFirst(Refused, refusal, afterRefusal) {
 		return
 	}
 	if failed := c.concerning(c.HeldUntil(h), h.Client).abandonedRenewal(h); failed != nil {

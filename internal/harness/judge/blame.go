@@ -217,6 +217,8 @@ func (run *Run) endedByFault(h *evidence.Hold, c *evidence.Claim, needed time.Du
 			next = min(next, q.Sent.At)
 		}
 	}
+	// A pause after the lapse has put that off too.
+	overrun := run.RunningTime(h.Client, evidence.Moment{At: lapsed}, evidence.Moment{At: next})
 	began := c.Refresh.Sent.At
 	if c.Traits.Expiry == evidence.StoredTimestamp { // The client may have computed it long before it could send it.
 		began = min(began, c.Expires-run.Lease)
@@ -226,7 +228,7 @@ func (run *Run) endedByFault(h *evidence.Hold, c *evidence.Claim, needed time.Du
 		if p.from > lapsed || p.to < began {
 			continue
 		}
-		if lost += p.length(); p.to >= lapsed || lost >= next-lapsed {
+		if lost += p.length(); p.to >= lapsed || lost >= overrun {
 			return true
 		}
 	}

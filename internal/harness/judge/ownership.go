@@ -121,7 +121,17 @@ func (run *Run) takesOverStale(r *evidence.Request, e evidence.Effect) bool {
 	aged := age >= time.Second || run.Lease > 0 && age >= run.Lease/4
 	view := run.concerning(r.Executed.At, r.Client, e.Claim.Client())
 	return view.forgets(e.Claim) || slices.ContainsFunc(view.Faults, func(f history.Event) bool {
-		return ChangesClock(fault.Recorded(f.Value)) || aged && f.Who != r.Client && f.Peer != r.Client
+		hitsOwner := f.Who != r.Client && f.Peer != r.Client || run.keepsOwnerWaiting(f, e.Claim)
+		return ChangesClock(fault.Recorded(f.Value)) || aged && hitsOwner
+	})
+}
+
+// keepsOwnerWaiting reports whether a request of a claim's owner has waited for most of its lease during a fault. That may have hit
+// a rival who had locked a table.
+func (run *Run) keepsOwnerWaiting(f history.Event, c *evidence.Claim) bool {
+	return f.Kind == history.Fault && run.Lease > 0 && slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool {
+		waited := min(q.Executed.At, c.Ended.At) - max(q.Sent.At, f.At)
+		return q.Client == c.Client() && c.Refresh.Sent.Before(q.Sent) && waited >= run.Lease/2 // It is right within a factor of two.
 	})
 }
 

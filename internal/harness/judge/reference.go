@@ -42,6 +42,8 @@ type Reference struct {
 	acknowledgements map[string]bool
 	// assents holds, by the shape of such a request, its reply.
 	assents map[string]string
+	// holdersAnswers is the set of the answers that queries get while their sender has its lock.
+	holdersAnswers map[answer]bool
 	// refused holds the signatures of the requests that left the data as it was.
 	refused map[string]bool
 }
@@ -73,6 +75,7 @@ func (r *Reference) Learn(scope outcome.Scope, s outcome.Samples) {
 		}
 	}
 	r.learnAcknowledgements(s.Serial)
+	r.learnAnswers(slices.Concat(s.Solo, s.Serial))
 	r.learnBlindWrites(s.Serial)
 	r.learnEffects(s)
 }

@@ -177,8 +177,8 @@ func (run *Run) HeldUntil(h *evidence.Hold) time.Duration {
 	for _, c := range h.Claims {
 		until = min(until, c.Expires)
 	}
-	if h.Refusal != nil {
-		until = min(until, h.Refusal.Received.At)
+	if len(h.Refusals) > 0 {
+		until = min(until, h.Refusals[0].Received.At)
 	}
 	if exit := run.Exited(h.Client); exit.Happened() {
 		until = min(until, exit.At)

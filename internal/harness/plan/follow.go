@@ -246,7 +246,8 @@ func (w *tester) outlast(at point, action fault.Action) {
 	if rival == nil && w.SessionLock && r.Contended && keepsLock(r, at.client, arrival, wake) {
 		return
 	}
-	if rival == nil && (holding || len(at.scene.Faults) > 0) { // The rival is slower than predicted.
+	// The rival may be slower than predicted. If it waits for the client instead, more time would only turn a short pause into a long one.
+	if rival == nil && (holding || len(at.scene.Faults) > 0 && !blocksRival(r, at.client, wake)) {
 		wake += model.Lead(at.lock) + w.Tail
 		r, rival = until(wake)
 	}
@@ -285,6 +286,13 @@ func (w *tester) outlast(at point, action fault.Action) {
 			w.Try(places[len(places)-1].with(pause)).Contended = r.Contended
 		}
 	}
+}
+
+// blocksRival reports whether another client's request is still waiting inside a server when a client wakes up.
+func blocksRival(r *runner.Run, client string, wake time.Duration) bool {
+	return slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
+		return q.Client != client && q.Sent.At+2*runner.Hop < wake && q.Executed.At >= wake
+	})
 }
 
 // keepsLock reports whether the servers leave a client an exclusive lock from one time to another.

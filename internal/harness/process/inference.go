@@ -100,7 +100,7 @@ func (t *tracker) inferHold(r *evidence.Request) {
 		if u.lastVote == r { // Only now does the acquire return.
 			u.ExpiredOnArrival = u.TTL > 0 && t.now().At > u.promisedUntil
 		}
-		if u.holding() && u.Refusal == r {
+		if u.holding() && slices.Index(u.Refusals, r) == 0 {
 			u.witness.Abandon(t.p, u.Lock, history.DoubtLost)
 		}
 		regranted := func(e evidence.Effect) bool {

@@ -231,7 +231,7 @@ func (t *tracker) renewed(u *use, r *evidence.Request) {
 		delete(u.refused, slot{r.Service, e.Key})
 	}
 	if !t.lostQuorum(u) {
-		u.Refusal = nil
+		u.Refusals = nil
 	}
 	if u.Traits().LibraryRenews && u.Claims[len(u.Claims)-1].Ended.Happened() {
 		return // The reply is read after the lease has ended, and promises nothing.
@@ -262,7 +262,7 @@ func (t *tracker) noteRefusal(u *use, r *evidence.Request) {
 		}
 	}
 	if refused && t.lostQuorum(u) {
-		u.Refusal = cmp.Or(u.Refusal, r)
+		u.Refusals = append(u.Refusals, r)
 		u.witness.Lost(t.p, u.Lock)
 	}
 }

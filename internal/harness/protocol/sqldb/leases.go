@@ -90,6 +90,7 @@ func (s *Server) changeLease(by *Call, ch change) {
 		case expired && !(own && released):
 			s.lose(claim, history.FreedExpired)
 		case released:
+			claim.DeletesRow = ch.New == nil
 			s.remove(by, claim, history.FreedDeleted)
 		default:
 			s.remove(by, claim, history.FreedOutdated)
@@ -101,7 +102,7 @@ func (s *Server) changeLease(by *Call, ch change) {
 		by.touch(key)
 		return
 	}
-	claim := &evidence.Claim{Key: key, Value: owner, Traits: leaseRowTraits, Lapses: lease.Lapses}
+	claim := &evidence.Claim{Key: key, Value: owner, Traits: leaseRowTraits, Lapses: lease.Lapses, MarksRow: ch.Old != nil}
 	claim.SetTTL(now, ttl)
 	if times := prefer(lease.Times, ch.checks); len(times) > 0 {
 		claim.StoredTime, _ = ch.New.time(times[0])

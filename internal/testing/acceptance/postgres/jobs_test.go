@@ -1,0 +1,62 @@
+package postgres
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/runner"
+	"locksim/internal/simulator/database"
+)
+
+// jobWorker looks for a new job and then for an abandoned one, each under a table lock. It deletes the job once it is done.
+func jobWorker(t *testing.T, key string) runner.Target {
+	db := database.Postgres{Schema: fmt.Sprintf(`CREATE TABLE jobs (id int %s, taken bigint); INSERT INTO jobs VALUES (1, 0);
+		CREATE TABLE tally (id int PRIMARY KEY, n int); INSERT INTO tally VALUES (1, 0)`, key)}
+	return deployed(t, targetOf(t, func(s *session) {
+		take := func(condition string) bool {
+			now := int64(s.Wall().Seconds())
+			s.do("BEGIN; LOCK TABLE jobs")
+			found := s.do("SELECT count(id) FROM jobs WHERE "+condition, now) == "1"
+			if found {
+				s.do("UPDATE jobs SET taken = %d WHERE id = 1", now)
+			}
+			s.do("COMMIT")
+			return found
+		}
+		isNew := take("taken = 0 AND %d > 0")
+		if isAbandoned := take("taken > 0 AND taken <= %d - 30"); isNew || isAbandoned {
+			n := s.do("SELECT n FROM tally")
+			s.Sleep(100 * time.Millisecond)
+			s.do("UPDATE tally SET n = %s + 1 WHERE id = 1", n)
+			s.do("DELETE FROM jobs WHERE id = 1")
+		}
+	}), db)
+}
+
+// A queue with a visibility timeout delivers a job at least once, so only a long pause or partition may let two workers do it.
+func TestWorkerThatDeletesItsLeasedJobPasses(t *testing.T) {
+	t.Parallel()
+	require.Empty(t, requireCorrect(t, jobWorker(t, "PRIMARY KEY"), "everyday").Findings)
+	for profile, key := range map[string]string{"pauses": "", "cuts": "PRIMARY KEY"} {
+		r := requireCorrect(t, jobWorker(t, key), profile)
+		require.Len(t, r.Findings, 1)
+		require.Contains(t, r.Findings[0].Detail, "both do the work")
+	}
+}
+
+func TestRowThatTheNextHolderBringsBackIsNoJob(t *testing.T) {
+	t.Parallel()
+	db := database.Postgres{Schema: `CREATE TABLE turns (id int PRIMARY KEY, until timestamptz); INSERT INTO turns VALUES (1, '2001-01-01');
+		CREATE TABLE tally (id int PRIMARY KEY, n int); INSERT INTO tally VALUES (1, 0)`}
+	const acquire = "INSERT INTO turns VALUES (1, now() + '30s') ON CONFLICT (id) DO UPDATE SET until = now() + '30s' " +
+		"WHERE turns.until < now() RETURNING 'mine'"
+	firstBug(t, deployed(t, targetOf(t, func(s *session) {
+		if s.do("%s", acquire) == "mine" {
+			s.do("UPDATE tally SET n = %s + 1 WHERE id = 1", s.do("SELECT n FROM tally"))
+			s.do("DELETE FROM turns WHERE id = 1")
+		}
+	}), db), "pauses", unlimited).requireErrors(t, "releases-foreign-lock")
+}
