@@ -174,6 +174,8 @@ type Process struct {
 	Exit  guest.Exit
 	// Output holds its last lines of output.
 	Output []string
+	// CrashLine is the one that says why it has crashed, or "".
+	CrashLine string
 	// Listeners holds the ports and Unix sockets that it has listened on.
 	Listeners []string
 	// Listened is when it first began to listen.

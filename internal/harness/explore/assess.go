@@ -41,9 +41,12 @@ func (w *worker) assess(r *runner.Run) {
 		report.AddGap(findings.FailureGap(r))
 		return
 	}
-	for _, p := range r.Processes {
+	for i, p := range r.Processes {
 		if p.Exit.Crashed {
-			crash := findings.Crash{Client: p.Name, Output: p.Output, Runs: 1, Example: w.exampleOf(r)}
+			crash := findings.Crash{Client: p.Name, Output: p.Output, Example: w.exampleOf(r)}
+			if i == slices.IndexFunc(r.Processes, hasCrashed) {
+				crash.Runs = 1
+			}
 			if len(r.Faults) > 0 && w.result.Class != nil {
 				crash.Cause = w.result.Class.Test.Title
 			} else if len(r.Faults) == 0 {

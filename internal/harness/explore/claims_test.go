@@ -115,10 +115,12 @@ func TestLoserOfARaceMustNotCrash(t *testing.T) {
 	for _, crashes := range []bool{true, false} {
 		o := testWith(t, experiment.Everyday, func(p proc) {
 			if p.Redis("SISMEMBER", "users", "ada") == "0" && p.Redis("SADD", "users", "ada") == "0" && crashes {
+				p.Log("KeyError: ada")
 				p.Exit(guest.Exit{Code: 2, Crashed: true})
 			}
 		})
 		require.Equal(t, crashes, slices.Contains(o.rules(rules.Warning), rules.FailsUnderContention))
+		require.Equal(t, crashes, strings.Contains(o.text, "crashes (KeyError: ada) beside"))
 		require.Equal(t, crashes, strings.Contains(o.text, "(if the warnings are harmless) by: concurrent acquires"))
 	}
 }

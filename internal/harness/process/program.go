@@ -4,6 +4,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -182,7 +183,8 @@ func (x Program) Run(p *sim.Process, witness *trial.Witness) {
 	case exit.Err != nil:
 		p.Abort(fmt.Sprintf("was stopped: %v; it printed:\n%s", exit.Err, escape.Text(strings.Join(h.record.Output, "\n"))))
 	case exit.Crashed:
-		p.Record(history.Event{Kind: history.End, Why: history.DoubtDeath, Value: crashMessage(h.record.Output)})
+		h.record.CrashLine = crashMessage(h.record.Output)
+		p.Record(history.Event{Kind: history.End, Why: history.DoubtDeath, Value: cmp.Or(h.record.CrashLine, "(no error message)")})
 		p.Machine().Kill()
 	}
 }
@@ -190,13 +192,13 @@ func (x Program) Run(p *sim.Process, witness *trial.Witness) {
 // crashLine matches the line of a crash report that says what went wrong.
 var crashLine = regexp.MustCompile(`^(panic|fatal error|[\w.]*(Error|Exception))\b`)
 
-// crashMessage picks a line of output for the history. It avoids the stack
+// crashMessage picks a line of output for the history, or "". It avoids the stack
 // dump, whose paths and addresses would make the trace depend on the machine.
 func crashMessage(output []string) string {
 	if i := slices.IndexFunc(output, crashLine.MatchString); i >= 0 {
 		return output[i]
 	}
-	return "(no error message)"
+	return ""
 }
 
 // Evidence returns the evidence of the current or last run in w.

@@ -26,6 +26,8 @@ func explainFailure(_ *judge.Run, f judge.Failure) *Violation {
 	how := o.Client() + " crashes"
 	if o.Exchange != nil {
 		how = fmt.Sprintf("%s answers %s with %s", o.Client(), o.Title(), o.Exchange.Outcome())
+	} else if o.Process.CrashLine != "" {
+		how += " (" + o.Process.CrashLine + ")"
 	}
 	if q := f.Rejected; q != nil && f.Refusable {
 		return &Violation{Request: q, Keys: q.Scans,

@@ -19,6 +19,7 @@ var lockTraits = evidence.Traits{
 		"works-without-lock":    "work only if the acquire has answered true. A refusal is 200 OK too, with false.",
 		"ignores-lost-lock":     "stop the work when a renewal gets 404, or when the channel that Lock has returned is closed.",
 		"outlives-lease":        renewSession,
+		"implausible-ttl":       "give the session a short TTL, and renew it.",
 		"overlap-without-fault": renewSession,
 		"releases-foreign-lock": "release with ?release=SESSION, and delete the key only with ?cas.",
 		"never-expires": "give the session a TTL and renew it. Its agent stays healthy when only the program dies. " +

@@ -34,6 +34,7 @@ var leaseRowTraits = evidence.Traits{
 	Quorum:         evidence.IndependentVotes,
 	DriftAllowance: protocol.StandardDriftAllowance,
 	Fixes: map[string]string{
-		"never-expires": "store an expiry in the row, and let the acquire take over a row whose expiry has passed.",
+		"never-expires":         "store an expiry in the row, and let the acquire take over a row whose expiry has passed.",
+		"releases-foreign-lock": "store a unique token in the row, and make that a condition of the release.",
 	},
 }
