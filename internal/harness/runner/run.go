@@ -29,7 +29,11 @@ func (r *Run) WhyUntested() string {
 	}
 	flaw := experiment.Run{Harmful: HarmOf(r.Harms).Any(), Unfinished: r.Unfinished, Missed: r.Missed, Contended: r.Contended}.Flaw()
 	if flaw == experiment.NoContender && len(r.LockKeys) == 0 && len(r.Holds) == 0 {
-		return "no second client contended for the same data while it mattered; if an insert or a call must not repeat, name it with --once"
+		const reason = "no second client contended for the same data while it mattered"
+		if len(r.Once) > 0 {
+			return reason
+		}
+		return reason + "; if an insert or a call must not repeat, name it with --once"
 	}
 	return Reasons[flaw]
 }
