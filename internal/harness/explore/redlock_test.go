@@ -80,6 +80,17 @@ func TestRedlockThatAsksInTurn(t *testing.T) {
 	}
 }
 
+// Without a timeout and a check of the elapsed time, a client takes expired votes for a lock.
+func TestRedlockThatWaitsForAHungServer(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for timeout, twoHolders := range map[time.Duration]bool{time.Hour: true, time.Second: false} {
+		job := drawnJob{ttl: 2 * time.Minute, timeout: timeout, waits: 5, steps: []string{"renew", "work", "post"}, careless: true, servers: 3}
+		o := test(t, nil, func(target *runner.Target) { *target = job.target() })
+		require.Equal(t, twoHolders, o.fault(t, "hang").TwoHolders, timeout)
+	}
+}
+
 // After a partition, TCP delivers the votes and the releases of a failed attempt in the middle of the next one's hold.
 func TestRedlockWithOneTokenForAllAttempts(t *testing.T) {
 	thorough.Only(t)

@@ -73,6 +73,10 @@ func (p *collector) addServerFaults(report *findings.Report) {
 		}
 		add(experiment.Hang, early)
 	}
+	if votes := p.Solo.ExclusiveHold().Claims; p.Baseline.Voters > 0 && len(votes) > 1 {
+		last := slices.MaxFunc(votes, func(a, b *evidence.Claim) int { return a.Request.Sent.Seq - b.Request.Sent.Seq }).Request
+		p.add(experiment.Hang, func(w *tester) { w.hangLastVoter(last, outage) })
+	}
 	everywhere(experiment.ServerClockAhead, solo, 0, func(s string) fault.Action { return fault.ClockStep(s, beyond) })
 	everywhere(experiment.ServerClockBack, solo, 0, func(s string) fault.Action { return fault.ClockStep(s, -beyond) })
 	earlyExpiry := min(p.Lease/11*10, runner.LongOutage)
@@ -108,6 +112,17 @@ func (p *collector) addServerFaults(report *findings.Report) {
 		}
 		add(experiment.SplitBrain, serverFault{setup: late, actions: []fault.Action{fault.Takeover(primary, heir)}})
 	}
+}
+
+// hangLastVoter lets the first votes expire while their client waits for the last. A rival then gets them, and waits too.
+func (w *tester) hangLastVoter(vote *evidence.Request, outage time.Duration) {
+	at := before(w.Solo, vote)
+	alone, arrival := at.with(fault.Pause(vote.Server, fault.GC, outage)), at.moment.At+min(w.Lease, outage)+2*runner.Hop
+	c := w.WithRivals(alone, at.lock, arrival)
+	c.Horizon = max(c.Horizon, at.moment.At+outage+w.Tail)
+	r := w.Try(c)
+	r.Contended = r.RivalActive(at.client, at.moment.At, r.End)
+	w.exploit(r, alone, at.client)
 }
 
 func (p *collector) hangLength() time.Duration { return min(p.Lease+p.Lease/10, runner.LongOutage) }

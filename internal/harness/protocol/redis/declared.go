@@ -38,6 +38,7 @@ const (
 	timeAsCursor       = "a time as the cursor in a Redis stream or sorted set"
 	timeAsEntryID      = "the current time as the ID of a Redis stream entry"
 	timeAsVersion      = "a time in seconds or milliseconds as the version of a Redis key"
+	immediateWait      = "a WAIT inside a Redis transaction"
 	foreignWait        = "a WAIT on another Redis connection than that of the write"
 	openPattern        = "other Redis keys that match a pattern"
 	longUnpack         = "a Redis script that unpacks 8000 items after a write"
@@ -93,8 +94,11 @@ var commands = &declared.List{
 			Reason: "clients find the current primary by them; INFO has the uptime and the run ID, but no statistics or offsets"},
 		{Support: declared.Simulated, Names: "CONFIG GET, CONFIG SET",
 			Reason: "GET has databases, timeout, maxmemory-policy and notify-keyspace-events, and SET the last"},
-		{Support: declared.Harmless, Names: "AUTH, PING, ECHO, COMMAND, CLIENT SETNAME, CLIENT GETNAME, CLIENT ID, CLIENT NO-EVICT",
+		{Support: declared.Harmless, Names: "AUTH, PING, ECHO, COMMAND, CLIENT SETNAME, CLIENT GETNAME, CLIENT NO-EVICT",
 			Reason: "they concern only the connection, and every password is right"},
+		{Support: declared.Listed, Names: "CLIENT ID",
+			Reason: "the numbers are small here; a real server's are large, and begin again after a restart, so they are no fencing token",
+			Faults: evidence.Crashes, Assumption: "no client ID outlives its server"},
 		{Support: declared.Harmless, Names: "CLIENT SETINFO, CLIENT MAINT_NOTIFICATIONS, CLIENT NO-TOUCH, CLIENT CAPA",
 			Reason: "libraries try them, and expect an error from older servers"},
 		{Support: declared.Listed, Names: "SCAN, HSCAN, SSCAN, ZSCAN",
@@ -262,8 +266,10 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: redistap.TextOrder, Reason: "they are compared as strings, so 10 is less than 9; use tonumber",
 			Faults: evidence.Races, Assumption: declared.SameLength},
 		{Support: declared.Listed, Names: foreignWait,
-			Reason: "it may cover that write here, but a real server can answer before any replica has it; send both in one pipeline",
+			Reason: "it may cover that write here, but a real server can answer before any replica has it; send both in one pipeline, without MULTI",
 			Faults: []string{"failover", "split-brain", "together"}, Assumption: "nothing relies on WAIT"},
+		{Support: declared.Untested, Names: immediateWait,
+			Reason: "it returns at once, and a real server may count replicas that lack the write; send it after EXEC"},
 		{Support: declared.Listed, Names: published, Reason: "they are delivered, but only what a tested subscriber writes is judged"},
 		{Support: declared.Listed, Names: lostData,
 			Reason: "it is not counted as damage, though work that it marks as done is then repeated (see --persistence)",

@@ -178,18 +178,22 @@ type clientServer struct{ client, server string }
 
 type lastWriters struct{ conns map[clientServer]*conn }
 
-// checkWait reports a WAIT that a pool has separated from its write. Any earlier command makes it cover that write here.
-func (c *conn) checkWait(r *evidence.Request, name string, accesses []redistap.Access) {
+// checkWait reports a WAIT that cannot block, and one that a pool has separated from its write. Any earlier command makes the
+// latter cover that write here.
+func (c *conn) checkWait(r *evidence.Request, name string, result redistap.Result) {
 	last, id := sim.PerRun[lastWriters](c.client.Process().World()), clientServer{r.Client, r.Server}
 	if last.conns == nil {
 		last.conns = map[clientServer]*conn{}
 	}
-	if slices.ContainsFunc(accesses, func(a redistap.Access) bool { return a.Modified }) {
+	if slices.ContainsFunc(result.Accesses, func(a redistap.Access) bool { return a.Modified }) {
 		last.conns[id] = c
 	}
 	isPipelined := c.previous != nil && c.previous.Sent.At >= r.Sent.At
 	isForeign := last.conns[id] != nil && last.conns[id] != c
-	behaviours.CheckIf(name == "WAIT" && isForeign && !isPipelined, declared.Use{Client: c.client, Service: r.Service}, foreignWait)
+	use := declared.Use{Client: c.client, Service: r.Service}
+	behaviours.CheckIf(name == "WAIT" && isForeign && !isPipelined, use, foreignWait)
+	isWait := func(step redistap.Step) bool { return nameOf(step.Args) == "WAIT" }
+	behaviours.CheckIf(slices.ContainsFunc(result.Steps, isWait), use, immediateWait)
 }
 
 // checkReply is for a request of a copy.

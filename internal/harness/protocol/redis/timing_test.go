@@ -117,6 +117,28 @@ func TestFenceThatExpiresIsListed(t *testing.T) {
 	}
 }
 
+// Redis 8.8 answers one inside MULTI with 1 while its only replica is stopped.
+func TestWaitThatCannotBlockIsUntested(t *testing.T) {
+	for commands, want := range map[string]string{
+		"MULTI|SET k 1|WAIT 1 100|EXEC": "a WAIT inside", "MULTI|SET k 1|EXEC|WAIT 1 100": "",
+	} {
+		wiretest.RequireUntested(t, want, sendAll(t, commands))
+	}
+}
+
+func TestClientIDIsListed(t *testing.T) {
+	wiretest.RequireListed(t, "CLIENT ID", sendAll(t, "CLIENT ID"))
+	wiretest.RequireListed(t, "", sendAll(t, "CLIENT GETNAME"))
+}
+
+func sendAll(t *testing.T, commands string) *evidence.Log {
+	return wiretest.Simulate(t, trial.Spec{System: model.SetNX{Replicas: 1}}, "", func(p *guesttest.Process) {
+		for command := range strings.SplitSeq(commands, "|") {
+			p.Exchange("r1:6379", resp.Strings(strings.Fields(command)...))
+		}
+	})
+}
+
 // Redis 8.8 answers such a WAIT with 1 while its only replica is stopped.
 func TestWaitOnAnotherConnectionIsListed(t *testing.T) {
 	for waiter, want := range []string{"", "a WAIT on another"} {

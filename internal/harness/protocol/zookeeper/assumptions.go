@@ -75,6 +75,8 @@ func (c *conn) checkFreshness(r *evidence.Request, t tree, op operation) {
 		changed = t[op.parent()].pzxid
 	} else if op.code.lists() {
 		changed = z.pzxid
+	} else if c.isCounted(op.path) {
+		changed = max(z.mzxid, z.pzxid)
 	}
 	// Whoever learns of its turn from this server has seen all that earlier holders wrote. A watch makes up for a stale read.
 	// Neither helps a client that expects a certain write.

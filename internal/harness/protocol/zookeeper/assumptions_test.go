@@ -255,3 +255,19 @@ func TestWaiterThatDoesNotListAgainIsListed(t *testing.T) {
 		require.NotContains(t, fmt.Sprint(wait(watches, request{ping}, "GET").Omissions), "predecessor")
 	}
 }
+
+func TestStatOfADirectoryWithDataIsARead(t *testing.T) {
+	for mode, isRead := range map[int]bool{persistent: true, ephemeral: false} {
+		book := func(p *guesttest.Process) {
+			c := connect(t, p, "n1", longTimeout)
+			c.call(creation(create, "/seats", "", persistent))
+			c.call(request{exists, "/seats", false})
+			c.call(creation(create, "/seats/", "booked", mode|sequential))
+		}
+		options := process.Options{Unmarked: true}
+		for _, readings := range wiretest.SimulateWith(t, servers, "", options, book).LearnedOptions {
+			options.Protocol = append(options.Protocol, readings[0].Option)
+		}
+		require.Equal(t, isRead, wiretest.SimulateWith(t, servers, "", options, book).Requests[2].Has(evidence.Read))
+	}
+}

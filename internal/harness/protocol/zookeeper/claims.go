@@ -17,7 +17,10 @@ import (
 // directoryOption is a learned option. It names a family of nodes that get children, and so are neither locks nor data.
 const directoryOption = "zookeeper-directory="
 
-// valueOption is another. It names a family of nodes that are the parent of a queue, and whose value is set too.
+// countedOption is another. It names a family of directories that get persistent children, whose number is in their Stat.
+const countedOption = "zookeeper-counted="
+
+// valueOption is a third. It names a family of nodes that are the parent of a queue, and whose value is set too.
 // The path then stands for the lock, and with valuePrefix for the data.
 const valueOption, valuePrefix = "zookeeper-value=", "value:"
 
@@ -112,11 +115,17 @@ func (c *conn) isDirectory(name string) bool {
 	return c.Client.Option(directoryOption + evidence.Family(name))
 }
 
+// isCounted reports whether the Stat of a node tells how much data is below it.
+func (c *conn) isCounted(name string) bool {
+	return c.Client.Option(countedOption+evidence.Family(name)) && !c.Client.IsLock(name)
+}
+
 // stepsOf returns the steps of an operation, without those that only make sure that a directory exists.
 func (c *conn) stepsOf(op operation) []operation {
 	return slices.DeleteFunc(slices.Clone(op.steps()), func(step operation) bool {
 		createsEmpty := step.code.creates() && len(step.data) == 0 && !step.isSequential()
-		return createsEmpty && step.mode == modeContainer || (createsEmpty || step.code == opExists) && c.isDirectory(step.path)
+		onlyChecks := step.code == opExists && !c.isCounted(step.path)
+		return createsEmpty && step.mode == modeContainer || (createsEmpty || onlyChecks) && c.isDirectory(step.path)
 	})
 }
 
@@ -196,6 +205,9 @@ func (l *ledger) recordChange(c *conn, m *member, r *evidence.Request, change ch
 		op.path = change.path
 	}
 	key := l.keyOf(c, op)
+	if change.kind == created && change.node.owner == 0 && l.find(op.parent()) != nil {
+		protocol.Refines(c.Client, countedOption+evidence.Family(op.parent()))
+	}
 	write := evidence.Effect{
 		Kind: evidence.Write, Key: key, Value: string(op.data), Deletes: change.kind == deleted,
 		Conditional: op.hasVersion() || op.code.creates() && !op.isSequential(), Appends: op.isSequential(), Relative: op.isSequential(),
