@@ -171,6 +171,9 @@ func (s *Profile) DescribeExcused(r *runner.Run, report *findings.Report) {
 	addGapAt(report, trace.TornRead(), runner.Gap{What: "the response of a request that only reads",
 		Reason: "it has seen a part of a rival's changes, and such a response is not compared; read under the lock or from one snapshot",
 		Faults: evidence.Races, Assumption: "a reader may see half-done work"})
+	addGapAt(report, trace.RememberedWrite(), runner.Gap{What: "a holder's write from its memory, after a late message",
+		Reason: "it does not read the data under this hold, and a real message about a rival's write can come after the lock; read it again",
+		Faults: evidence.Races, Assumption: "no cached value relies on a message"})
 	addGapAt(report, trace.UnusedID(), runner.Gap{What: "the harm of a number that is drawn and not used",
 		Reason: "the counter is taken for a source of IDs; if it must have no gaps, name it with --data",
 		Faults: evidence.Races, Assumption: "a sequence may have gaps"})

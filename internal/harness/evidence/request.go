@@ -42,6 +42,8 @@ type Request struct {
 	Unsynced bool
 	// Farewell means that it only ends its connection, and with it the locks of that session.
 	Farewell bool
+	// Subscribes means that it asks a server to push messages.
+	Subscribes bool
 	// Acknowledges means that it tells a queue that a job is done. Without it, the job is delivered again.
 	Acknowledges bool
 	// Identity is the same for two requests that a server cannot tell apart. It is empty if libraries never resend such a request.

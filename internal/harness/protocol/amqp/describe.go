@@ -26,6 +26,8 @@ func describe(c wire.Command, from guest.Caller) *evidence.Request {
 	case greeting, "connection.start-ok", "connection.tune-ok", "connection.open", "confirm.select",
 		"channel.open", "channel.close", "channel.close-ok": // A channel's number can be used again only after its close.
 		r.Handshake = true
+	case "basic.consume":
+		r.Subscribes = true
 	case "basic.ack":
 		r.Acknowledges = true
 	case "basic.publish":

@@ -17,6 +17,7 @@ const (
 	unorderedLimit   = "an etcd range with a limit and a sort target but no sort order"
 	callOrder        = "the order of simultaneous etcd calls for one key"
 	keyOrder         = "a rival between simultaneous etcd calls for different keys"
+	longReplay       = "the header of an etcd watch that catches up"
 	oldWatch         = "the compaction of an etcd watch of a lock"
 	lateWatch        = "a release just before an etcd watch of the lock begins"
 	batchedEvents    = "several events in one response of an etcd watch of a lock"
@@ -107,6 +108,9 @@ var behaviours = &declared.List{
 			Reason: membersLag + ", and no lock prevents that; use a Get without WithSerializable, or compare the key as you write it"},
 		{Support: declared.Listed, Names: bareComparison, Reason: "without a Get in it, it is a serializable read: " + membersLag},
 		{Support: declared.Listed, Names: dataWatch, Reason: eventsLag + ", and a watch from a compacted revision is cancelled"},
+		{Support: declared.Listed, Names: longReplay,
+			Reason: "a real one sends 1,000 revisions at a time, each under the newest header; resume after the last event's ModRevision",
+			Faults: evidence.Interruptions, Assumption: "a watch's header is no cursor"},
 		{Support: declared.Untested, Names: watchedBasis,
 			Reason: eventsLag + "; read the key under the lock, or compare it as you write it"},
 		raftconn.GrowingValue(growingValue, "1.5 MiB"),

@@ -165,11 +165,14 @@ func TestReadsThatMayLagAreListed(t *testing.T) {
 		"touch":  {"KV/Txn", pb.Child(1, pb.Int(1, 1)+pb.Text(3, "a")) + thenPut(key("a"))},
 		"resume": {"Watch/Watch", pb.Child(1, key("lock")+pb.Int(3, 2))}, "list": {"KV/Range", pair("l", "m")},
 		"store1": {"KV/Put", pair("lock", "1")}, "store2": {"KV/Put", pair("lock", "2")},
+		"replay":  {"Watch/Watch", pb.Child(1, key("a")+pb.Int(3, 1))},
 		"compare": {"KV/Txn", ifMissing("a")}, "verify": {"KV/Txn", ifMissing("lock")},
 	}
 	for steps, want := range map[string]map[string]bool{
 		"wait lock put unlock":   {},
 		"watch lock get put":     {watch: false},
+		"replay":                 {watch: false},
+		"put replay":             {watch: false, "the header of an etcd watch that catches up": false},
 		"get resume":             {},
 		"resume":                 {"the compaction of an etcd watch of a lock": false},
 		"lock unlock list":       {},

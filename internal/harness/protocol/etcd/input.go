@@ -162,14 +162,16 @@ func (s *stream) noteWatch(r *evidence.Request, w *watch) {
 	}
 }
 
-// checkReplay reports a watch of a lock that begins with the holder's put. The official client watches a key of a queue, and
-// reads all events.
+// checkReplay reports a watch of data that has to catch up, and one of a lock that begins with the holder's put. The official
+// client watches a key of a queue, and reads all events.
 func (w *watch) checkReplay(m *member, r *evidence.Request) {
 	var replayed []change
+	isOfData := slices.ContainsFunc(w.stream.conn.cluster.watched, func(a access) bool { return a.Request == r })
 	for _, c := range m.changes {
 		if w.event(c) != "" && w.stream.conn.Client.IsLock(c.after.key) {
 			replayed = append(replayed, c)
 		}
+		behaviours.CheckIf(w.event(c) != "" && isOfData, w.stream.useBy(r), longReplay)
 	}
 	behaviours.CheckIf(r.Hold == nil && len(replayed) == 1 && replayed[0].after.exists(), w.stream.useBy(r), batchedEvents)
 }

@@ -44,6 +44,7 @@ func (c *conn) describe(args []string, from guest.Caller) *evidence.Request {
 		}
 	}
 	r.Census = name == "PUBSUB" || name == "CLIENT" && len(args) > 1 && strings.EqualFold(args[1], "LIST")
+	r.Subscribes = name == "SUBSCRIBE" || name == "PSUBSCRIBE" || name == "CLIENT" && len(args) > 1 && strings.EqualFold(args[1], "TRACKING")
 	if len(keys) > 0 {
 		r.Identity = resp.Strings(args...)
 	}

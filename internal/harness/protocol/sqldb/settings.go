@@ -19,6 +19,7 @@ type lostSettings map[string]settings
 // noteSettings is for a call that is about to be sent.
 func (c *Conn) noteSettings(call *Call) {
 	for _, s := range call.Tokens.Statements() {
+		call.Subscribes = call.Subscribes || len(s) > 1 && s[0] == "listen"
 		if len(s) > 1 && s[0] == "set" && !s[1:2].Has("local", "transaction", "constraints") {
 			c.settings[strings.Join(s, " ")]++
 			call.SetsIsolation = call.SetsIsolation || s.Has("isolation", "transaction_isolation", "default_transaction_isolation")

@@ -1,0 +1,37 @@
+package outcome
+
+import (
+	"slices"
+
+	"locksim/internal/harness/evidence"
+)
+
+// A process may keep data in its memory, and rely on a message to learn of a rival's write. Here that message is as fast as the
+// release which follows it. On a real server the next holder can get the lock first.
+
+// RememberedWrite returns a write with which a holder replaces what it has read only before this hold, if it subscribes to messages.
+// Otherwise it returns nil.
+func (t *Trace) RememberedWrite() *evidence.Request {
+	type record struct{ client, key string }
+	subscribers, lastRead := map[string]bool{}, map[record]*evidence.Request{}
+	for _, q := range t.log.Requests {
+		subscribers[q.Client] = subscribers[q.Client] || q.Subscribes
+		for _, e := range q.Effects {
+			if e.Kind == evidence.Read && !e.Blind {
+				lastRead[record{q.Client, e.Key}] = q
+			}
+		}
+		if !subscribers[q.Client] || q.Hold == nil || q.Hold.Shared {
+			continue
+		}
+		reliesOnMemory := func(e evidence.Effect) bool {
+			read := lastRead[record{q.Client, e.Key}]
+			replaces := e.Kind == evidence.Write && e.Data && !e.Relative && !e.Conditional && !e.Appends && !e.Deletes
+			return replaces && read != nil && (read.Hold == nil || read.Hold.To.Before(q.Sent))
+		}
+		if slices.ContainsFunc(q.Effects, reliesOnMemory) {
+			return q
+		}
+	}
+	return nil
+}
