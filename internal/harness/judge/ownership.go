@@ -126,7 +126,7 @@ func (run *Run) takesOverStale(r *evidence.Request, e evidence.Effect) bool {
 	})
 }
 
-// keepsOwnerWaiting reports whether a request of a claim's owner has waited for most of its lease during a fault. That may have hit
+// keepsOwnerWaiting reports whether a request of a claim's owner has waited for half of its lease during a fault. That may have hit
 // a rival who had locked a table.
 func (run *Run) keepsOwnerWaiting(f history.Event, c *evidence.Claim) bool {
 	return f.Kind == history.Fault && run.Lease > 0 && slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool {
