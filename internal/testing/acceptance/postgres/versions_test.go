@@ -10,6 +10,7 @@ import (
 	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/wiretest"
+	"locksim/models"
 )
 
 const versionTables = `CREATE SEQUENCE revisions;
@@ -50,10 +51,12 @@ func TestUpdateMissesARowThatARivalMakesMatch(t *testing.T) {
 	t.Parallel()
 	db := database.Postgres{Schema: versionTables, Invariants: []string{"SELECT count(*) <= 1 FROM addresses WHERE chosen"}}
 	for filter, want := range map[string]testreport.Status{"chosen": testreport.Fail, "true": testreport.Pass} {
-		r := firstBug(t, deployed(t, targetOf(t, func(s *session) {
-			own := 1 + s.Name()[1]%2
-			s.do("UPDATE addresses SET chosen = (id = %d) WHERE owner = 7 AND (%s OR id = %[1]d)", own, filter)
-		}), db), "pauses", 0)
+		choose := func(id int) string {
+			return fmt.Sprintf("UPDATE addresses SET chosen = (id = %d) WHERE owner = 7 AND (%s OR id = %[1]d)", id, filter)
+		}
+		target := routes{"home": choose(1), "office": choose(2)}.target(t)
+		target.Raced, target.Resources = true, []models.Resource{db}
+		r := firstBug(t, target, "everyday", unlimited)
 		require.Equal(t, want, r.Status, "%v", r.NotTested)
 	}
 }
