@@ -99,3 +99,29 @@ func sharesSessionWithLock(q *evidence.Request) bool {
 func (t *Planner) soloPlaces() []place {
 	return merge(t.Solo, distinct(t.Profile, t.Solo, func(*evidence.Request) bool { return true }))
 }
+
+// laterChecks returns the repeats of a holder's lock request that stand between two steps of its work, one after each kind of step.
+// A holder that gives up there leaves its work half done, which it does not at the first request of that kind.
+func laterChecks(scene *runner.Run) (checks []*evidence.Request) {
+	var done *evidence.Request
+	// seen holds the signatures of each lock request and of the step before it, and sent those of the lock requests alone.
+	seen, sent := map[[2]string]bool{}, map[string]bool{}
+	for i, q := range scene.Requests {
+		switch {
+		case q.Hold == nil || q.Failed:
+		case scene.IsWork(q):
+			done = q
+		case scene.IsLockRequest(q):
+			if done != nil && done.Hold == q.Hold && scene.Continues(q, done) {
+				kind := [2]string{q.Signature(), done.Signature()}
+				follows := func(x *evidence.Request) bool { return x.Hold == q.Hold && scene.IsWork(x) && scene.Continues(x, q) }
+				if sent[q.Signature()] && !seen[kind] && slices.ContainsFunc(scene.Requests[i+1:], follows) {
+					checks = append(checks, q)
+				}
+				seen[kind] = true
+			}
+			sent[q.Signature()] = true
+		}
+	}
+	return checks
+}

@@ -74,6 +74,9 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 	for _, r := range places {
 		p.addNetworkFaults(t.Solo, r)
 	}
+	for _, r := range laterChecks(t.Solo) {
+		p.addNetworkFaults(t.Solo, unmerged(r))
+	}
 	if len(t.LockServers) > 0 {
 		p.addOutages()
 		p.addServerFaults(report)

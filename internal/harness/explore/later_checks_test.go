@@ -1,0 +1,25 @@
+package explore_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/harness/explore"
+	"locksim/internal/testing/thorough"
+)
+
+// The job retries its mark, so a single error repeats the POST only if it hits a renewal between the two.
+func TestErrorAtARepeatedRenewalLeavesWorkHalfDone(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	repeats := func(steps ...string) bool {
+		job := drawnJob{ttl: 10 * time.Second, timeout: time.Second, retries: 2, steps: steps, once: true, unmarked: true, servers: 1}
+		report, err := explore.Test(t.Context(), job.target(), explore.Options{})
+		require.NoError(t, err)
+		return outcomeOf(t, report).fault(t, "server-error").Repeated
+	}
+	require.True(t, repeats("renew", "new?", "post", "renew", "mark"))
+	require.False(t, repeats("renew", "new?", "renew", "post", "mark", "renew"))
+}
