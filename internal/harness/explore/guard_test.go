@@ -145,4 +145,5 @@ func TestFenceDoesNotOutlastItsCounter(t *testing.T) {
 	require.Empty(t, o.fault(t, "pause").TokenTwice)
 	require.NotEqual(t, "safe", o.fault(t, "restart").Data)
 	require.Contains(t, o.fault(t, "restart").TokenTwice, "both get 1 from tokens")
+	require.Contains(t, o.text, "counter of the tokens must not have a TTL")
 }

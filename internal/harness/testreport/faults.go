@@ -136,6 +136,9 @@ func (r *Result) fencingNotes() (notes []string) {
 	if len(notes) > 0 {
 		notes[len(notes)-1] += " No fence prevents that. A server that loses no write does, as with synchronous replication of a logged table."
 	}
+	if slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.TokenTwice != "" }) {
+		notes[len(notes)-1] += " The counter of the tokens must not have a TTL either."
+	}
 	return notes
 }
 
