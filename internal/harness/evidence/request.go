@@ -136,6 +136,8 @@ type Request struct {
 	LeavesTransactionOpen bool
 	// ReadsLatest means that it reads the newest rows, and leaves it to a later query to take the snapshot of its transaction.
 	ReadsLatest bool
+	// LoadsLease means that it has fetched the row of a lease for whoever owns it, with other data. Its sender may not look at the owner.
+	LoadsLease bool
 	// Frozen means that it repeats a query of its transaction, and gets the snapshot or the time that the first has had.
 	Frozen bool
 	// LocksInVain means that it locks rows outside a transaction, and changes none.

@@ -8,7 +8,7 @@ import (
 )
 
 // A holder may search the table of its lease for other reasons, as a worker does for further jobs. If it gets the same answer
-// with and without its lease, that tells it nothing.
+// with and without its lease, that tells it nothing. Nor does a row that it loads for its data.
 
 // answer is the reply to a query of a database.
 type answer struct{ signature, reply string }
@@ -28,7 +28,7 @@ func (r *Reference) learnAnswers(logs []*evidence.Log) {
 // tellingRefusal returns the first request whose reply shows a holder that it has lost its lock, or nil.
 func (r *Reference) tellingRefusal(h *evidence.Hold) *evidence.Request {
 	for _, q := range h.Refusals {
-		if !r.holdersAnswers[answer{q.Signature(), q.Reply}] {
+		if !q.LoadsLease && !r.holdersAnswers[answer{q.Signature(), q.Reply}] {
 			return q
 		}
 	}

@@ -17,7 +17,8 @@ renewal stops after one error, and writes go on past the expiry. Or a renewal se
 again after another client has held it, and the program goes on with data that it read before.
 
 The rule does not apply where the client library retries a refused renewal without telling
-the program, as that of Kubernetes does. With ZooKeeper and Consul it is a warning if only a
+the program, as that of Kubernetes does, or where a holder only loads the row of its lease
+with other data. With ZooKeeper and Consul it is a warning if only a
 thread of the library was told, and the writes end within a second.`,
 	Causes:  []string{"a renewal whose result is only logged", "a renewal that also acquires"},
 	Fix:     "cancel the work when a renewal is refused. After a renewal error, retry or cancel.",

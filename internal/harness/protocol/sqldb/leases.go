@@ -180,6 +180,7 @@ func (s *Server) namedLeases(c *Call) (keys []string) {
 			if slices.Contains(read, key) || isNamed || c.callsAcquireOf(t, s.leases[key]) || s.missesJob(c, lease, key) {
 				keys = append(keys, key)
 			}
+			c.LoadsLease = c.LoadsLease || slices.Contains(read, key) && c.loadsData(t, lease)
 		}
 		// A probe has to know where a client first looks at a free row.
 		if len(read) == 1 && s.leases[read[0]] == nil && !c.client.IsLock(read[0]) {
@@ -187,6 +188,14 @@ func (s *Server) namedLeases(c *Call) (keys []string) {
 		}
 	}
 	return keys
+}
+
+// loadsData reports whether a query returns more of a row than its key and its lease, without a condition on that lease.
+func (c *Call) loadsData(t *Table, lease *layout) bool {
+	own := slices.Concat(t.Key, lease.Key, lease.columns())
+	returnsData := func(column string) bool { return !slices.Contains(own, column) && c.Tokens.Returns(t.Name, column) }
+	return c.Tokens.Has(t.Name) && len(c.Tokens.Targets()) == 0 && slices.ContainsFunc(t.Columns, returnsData) &&
+		!slices.ContainsFunc(lease.columns(), c.Tokens.Checks)
 }
 
 // callsAcquireOf reports whether a call is to the routine that has granted a lease, with the same arguments for its key.

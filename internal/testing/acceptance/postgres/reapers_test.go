@@ -29,7 +29,7 @@ type reapingWorker struct {
 }
 
 func (w reapingWorker) target(t *testing.T) runner.Target {
-	db := database.Postgres{Schema: `CREATE TABLE jobs (id int PRIMARY KEY, state text, worker text, taken timestamptz);
+	db := database.Postgres{Schema: `CREATE TABLE jobs (id int PRIMARY KEY, state text, worker text, taken timestamptz, task text);
 		INSERT INTO jobs VALUES (7, 'queued', NULL, NULL); CREATE TABLE tally (id int PRIMARY KEY, n int); INSERT INTO tally VALUES (1, 0)`}
 	return deployed(t, targetOf(t, func(s *session) {
 		for {
@@ -285,4 +285,22 @@ func TestReaperThatFreesNewJobsFails(t *testing.T) {
 	t.Parallel()
 	w := reapingWorker{reaper: strings.Replace(requeueOldJobs, "taken <", "taken >", 1), work: countAnd(markJobDone)}
 	require.Equal(t, testreport.Fail, firstBug(t, w.target(t), "everyday", unlimited).Status)
+}
+
+// A worker that loads its job after a pause gets another owner with it, and need not look there. One that asks for its own has been told.
+func TestLoadingTheRowOfALeaseIsNoRefusal(t *testing.T) {
+	t.Parallel()
+	for query, want := range map[string][]string{
+		"SELECT * FROM jobs WHERE id = 7":                   nil,
+		"SELECT * FROM jobs WHERE id = 7 AND worker = 'me'": {"ignores-lost-lock"},
+		"SELECT worker FROM jobs WHERE id = 7":              {"ignores-lost-lock"},
+	} {
+		w := reapingWorker{reaper: requeueOldJobs, work: func(s *session, ifMine string) {
+			s.do("%s", strings.Replace(query, "'me'", "'"+s.Name()+"'", 1))
+			s.Sleep(time.Second)
+			s.do("UPDATE tally SET n = 1 WHERE id = 1")
+			s.do("%s", markJobDone+ifMine)
+		}}
+		test(t, w.target(t), "pauses").requireRules(t, want...)
+	}
 }
