@@ -303,7 +303,8 @@ func (d *discovery) removalOfJob(solo *runner.Run, trace *outcome.Trace) *eviden
 		return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Takes })
 	}
 	onlyRemoves := func(q *evidence.Request) bool {
-		return len(q.Changes) > 0 && !slices.ContainsFunc(q.Changes, func(c evidence.Change) bool { return c.New != nil })
+		records := trace.RecordsOf(q)
+		return len(records) > 0 && !slices.ContainsFunc(records, func(c evidence.Change) bool { return c.New != nil })
 	}
 	if slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool { return takes(q) && !onlyRemoves(q) }) {
 		return nil // The queue keeps its jobs, and may pop a signal that there are some.
@@ -312,7 +313,7 @@ func (d *discovery) removalOfJob(solo *runner.Run, trace *outcome.Trace) *eviden
 		isOther := func(q *evidence.Request) bool { return !q.WritesData() && !q.TakesJob(d.Program.Jobs) }
 		writes := slices.DeleteFunc(slices.Clone(o.Requests), isOther)
 		for i, q := range writes {
-			if !onlyRemoves(q) || !takes(q) && (i > 0 || !seesRemoved(o, q)) {
+			if !onlyRemoves(q) || !takes(q) && (i > 0 || !seesRemoved(o, q, trace.RecordsOf(q)[0])) {
 				continue
 			}
 			gone := cmp.Or(q.CommittedBy, q).Received
@@ -327,13 +328,14 @@ func (d *discovery) removalOfJob(solo *runner.Run, trace *outcome.Trace) *eviden
 // returnsRemoved matches the shape of a removal whose reply holds the record.
 var returnsRemoved = regexp.MustCompile(`(?i)\b(returning|findAndModify|getdel)\b`)
 
-// seesRemoved reports whether an operation gets the record that it removes, with that request or as a row of an earlier one.
-func seesRemoved(o *outcome.Operation, removal *evidence.Request) bool {
-	removed := removal.Changes[0]
+// seesRemoved reports whether an operation gets the record that it removes, with that request or an earlier one. A key of
+// Redis that is read and then deleted is mostly a cache, so only a row or the key of a consensus group counts there.
+func seesRemoved(o *outcome.Operation, removal *evidence.Request, removed evidence.Change) bool {
 	reads := func(q *evidence.Request) bool {
 		return q.Sent.Before(removal.Sent) && runner.HasEffectOn(q, removed.Key, evidence.Read)
 	}
-	return returnsRemoved.MatchString(removal.Shape) || removed.Kind == evidence.Row && slices.ContainsFunc(o.Requests, reads)
+	isRecord := removed.Kind == evidence.Row || removal.ToConsensusGroup()
+	return returnsRemoved.MatchString(removal.Shape) || isRecord && slices.ContainsFunc(o.Requests, reads)
 }
 
 // worksAfterLastAck reports whether a run takes a message from a broker, and writes data with no acknowledgement to follow.

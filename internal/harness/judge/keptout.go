@@ -33,9 +33,9 @@ func (b *Baseline) KeepsOutEquals(key string) bool {
 	return b.LockKeys.Match(key) && !b.ReadLocks.Match(key)
 }
 
-// LooksAt reports whether some requests read a key, or the table that it is in.
+// LooksAt reports whether some requests read a key, or the table or folder that it is in.
 func LooksAt(requests []*evidence.Request, key string) bool {
-	covers := func(read string) bool { return read == key || strings.HasPrefix(key, read+"/") }
+	covers := func(read string) bool { return read == key || strings.HasPrefix(key, strings.TrimSuffix(read, "/")+"/") }
 	return slices.ContainsFunc(requests, func(q *evidence.Request) bool {
 		return q.HasOn(covers, evidence.Read) || slices.ContainsFunc(q.Scans, covers)
 	})
@@ -78,7 +78,7 @@ func (c *assessment) judgeKeptOut() {
 func (run *Run) remainsBefore(o *outcome.Operation, dead string) KeptOut {
 	for _, look := range slices.Backward(o.Requests) {
 		for _, q := range slices.Backward(run.Requests) {
-			for _, x := range q.Changes {
+			for _, x := range run.Trace().RecordsOf(q) {
 				if q.Client != dead || run.Trace().OperationOf(q) == nil || run.KeepsOutEquals(x.Key) || !LooksAt([]*evidence.Request{look}, x.Key) {
 					continue
 				}
@@ -95,7 +95,7 @@ func (run *Run) remainsBefore(o *outcome.Operation, dead string) KeptOut {
 func (run *Run) changesAgain(first *evidence.Request, x evidence.Change) (changes, restores bool) {
 	orZero := func(value *string) string { return *cmp.Or(value, new("0")) } // A counter or a flag need not exist before.
 	for _, q := range run.Requests {
-		for _, y := range q.Changes {
+		for _, y := range run.Trace().RecordsOf(q) {
 			if q.Client == first.Client && q.Number > first.Number && y.Key == x.Key && y.Member == x.Member {
 				changes, restores = true, orZero(y.New) == orZero(x.Old)
 			}

@@ -162,3 +162,16 @@ func (s *Spec) PlaceOf(q *evidence.Request, key string) string {
 func IsExternal(place string) bool {
 	return evidence.Effect{Key: place}.IsExternal() || strings.HasPrefix(place, evidence.MessageScheme)
 }
+
+// RecordsOf returns what a request has changed. If its protocol does not tell, that follows from the writes of the run.
+func (t *Trace) RecordsOf(q *evidence.Request) (records []evidence.Change) {
+	if len(q.Changes) > 0 || !q.Has(evidence.Write) {
+		return q.Changes
+	}
+	for _, c := range t.changes {
+		if c.request == q && c.Kind == evidence.Value {
+			records = append(records, c.Change)
+		}
+	}
+	return records
+}

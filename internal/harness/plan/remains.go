@@ -36,8 +36,9 @@ func works(r *runner.Run, client int) bool {
 // secondChanges returns each kind of request with which the first operation changes a key again, if the second looks at that.
 func secondChanges(p pairing) (requests []*evidence.Request) {
 	scene, changed, seen := p.scene(), map[string]evidence.Moment{}, map[string]bool{}
+	trace := scene.Spec.Trace(scene.Log)
 	for _, q := range scene.Requests {
-		for _, x := range q.Changes {
+		for _, x := range trace.RecordsOf(q) {
 			since, isRepeat := changed[x.Key]
 			switch {
 			case q.Client != runner.ClientName(0) || scene.KeepsOutEquals(x.Key):
