@@ -134,6 +134,8 @@ func (k *dataKey) write(r *evidence.Request, e evidence.Effect, hold *evidence.H
 			event.Base = max(0, event.Base-1)
 		}
 	case e.Basis != nil: // It is known to be a blind write.
+	case read != nil && e.Conditional && !returnsValue(read, e.Key): // Its own check has decided, and no refusal before it.
+		event.Base = event.Version - 1
 	case read != nil && (read.Hold == hold || read.Hold == nil && r.Caller.Continues(read.Caller)):
 		// The write is based on the version before the other clients' latest
 		// writes, as far as they came after the read.
@@ -147,4 +149,8 @@ func (k *dataKey) write(r *evidence.Request, e evidence.Effect, hold *evidence.H
 		event.Base = event.Version - 1 // It read and wrote in one atomic step.
 	}
 	return event
+}
+
+func returnsValue(r *evidence.Request, key string) bool {
+	return slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Read && e.Key == key && !e.Blind })
 }

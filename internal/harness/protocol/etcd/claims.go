@@ -8,6 +8,7 @@ import (
 
 	"locksim/history"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/protocol/session"
 )
 
 // keptPlaces is the protocol option for [transaction.keepsPlaces].
@@ -120,16 +121,12 @@ func (l *ledger) recordKeepAlive(r *evidence.Request, id int64, renewed bool, no
 	}
 }
 
-func (l *ledger) recordRead(r *evidence.Request, key string) {
-	if read := (evidence.Effect{Kind: evidence.Read, Key: l.nameOf(key)}); !slices.Contains(r.Effects, read) {
-		r.Effects = append(r.Effects, read)
-	}
-}
+func (l *ledger) recordRead(r *evidence.Request, key string) { session.Read(r, l.nameOf(key), false) }
 
 func (l *ledger) recordTransaction(m *member, r *evidence.Request, t transaction, o outcome, now evidence.Moment) {
 	l.recordChanges(m, r, t, o.changes, now)
 	for _, c := range t.conditions {
-		l.recordRead(r, c.key)
+		session.Read(r, l.nameOf(c.key), !o.succeeded && len(o.results) == 0) // A refusal by itself shows no value.
 		expectsNone := c.relation == equal && c.operand == keyValue{}
 		if e := l.live(c.key); !o.succeeded && expectsNone && e != nil && e.queued() {
 			r.Adopts = e.put
