@@ -63,3 +63,24 @@ func TestUpdateThatMovesItsDocumentBackIsUntested(t *testing.T) {
 		require.Equal(t, isUntested, wiretest.Omissions(log)["two MongoDB updates that pick the same document by a sort"], command)
 	}
 }
+
+// The manual, "Production Considerations" of transactions: only an update that changes the document locks it.
+func TestFirstUpdateThatMayChangeNothingIsListed(t *testing.T) {
+	for update, isListed := range map[string]bool{
+		`{'$set': {'n': 0}}`: true, `{'$set': {'at': 1767225601}}`: true, `{'$set': {'day': '2026-01-01'}}`: true,
+		`{'$inc': {'n': 1}}`: false, `{'$set': {'at': 1767225601123}}`: false, `{'$set': {'at': 1767225601, 'n': 1}}`: false,
+	} {
+		log := converse(t, nil, []step{
+			{`'update': 'c', 'updates': [{'q': {'_id': 1}, 'u': ` + update + `}]` + beginning(1), "1 @0"},
+			{`'insert': 'c', 'documents': [{'_id': 7}]` + inTransaction(1), "1 @0"},
+		})
+		_, found := wiretest.Omissions(log)["a MongoDB transaction whose first update may change nothing"]
+		require.Equal(t, isListed, found, update)
+	}
+}
+
+func TestPartialResultsAreListed(t *testing.T) {
+	require.Empty(t, converse(t, nil, []step{{readN + `, 'allowPartialResults': false`, "[{n: 0}] @0"}}).Omissions)
+	log := converse(t, nil, []step{{readN + `, 'allowPartialResults': true`, "[{n: 0}] @0"}})
+	require.Contains(t, wiretest.Omissions(log), "the MongoDB option allowPartialResults")
+}

@@ -20,6 +20,7 @@ const (
 	laggingRead      = "a majority read after a write with w: 0 or 1"
 	upsertCollision  = "a duplicate key error between two upserts"
 	rotatedDocument  = "two MongoDB updates that pick the same document by a sort"
+	idleUpdate       = "a MongoDB transaction whose first update may change nothing"
 	lateAbort        = "a transaction that commits after 60 s"
 	groupOrder       = "the order of the results of $group"
 	droppedDocuments = "the documents of a dropped collection"
@@ -86,7 +87,7 @@ var fields = &declared.List{
 			writeConcern.j, writeConcern.fsync, writeConcern.wtimeout=0, commitQuorum`,
 			Reason: "the one member is a majority, and every result lists failover as not tested"},
 		{Support: declared.Harmless, Names: `comment, apiVersion, apiStrict=false, apiDeprecationErrors=false, allowDiskUse,
-			allowPartialResults, noCursorTimeout, oplogReplay, authorizedCollections, storageEngine, indexOptionDefaults,
+			allowPartialResults=false, noCursorTimeout, oplogReplay, authorizedCollections, storageEngine, indexOptionDefaults,
 			changeStreamPreAndPostImages, indexes.background, indexes.ns, indexes.dropDups, indexes.storageEngine`,
 			Reason: "they annotate or tune, and change no document"},
 		{Support: declared.Harmless, Names: "tailable, awaitData, capped, size, showRecordId",
@@ -99,6 +100,9 @@ var fields = &declared.List{
 			Faults: evidence.Crashes, Assumption: "the write concern waits for the journal of a majority"},
 		{Support: declared.Listed, Names: "writeConcern.wtimeout*",
 			Reason: "it never expires here; a real server then returns an error, and keeps the write"},
+		{Support: declared.Listed, Names: "allowPartialResults",
+			Reason: "every query is complete here; a sharded cluster leaves out the documents of a shard that is down, without an error",
+			Faults: slices.Concat(evidence.Crashes, []string{"partition", "hang"}), Assumption: "no query misses a shard"},
 		{Support: declared.Listed, Names: "apiStrict, apiDeprecationErrors",
 			Reason: "it is not enforced, so commands outside the Stable API succeed here"},
 	},
@@ -182,6 +186,9 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: rotatedDocument,
 			Reason: "they take turns here; a real server checks only the filter again, so both can change the first; " +
 				"use a transaction, or put the old value into the filter"},
+		{Support: declared.Listed, Names: idleUpdate,
+			Reason: "it then takes no lock, as with a constant or a time in whole seconds; use $inc, or set a new ObjectId",
+			Faults: evidence.Races, Assumption: "no transaction relies on that update as its lock"},
 		{Support: declared.Listed, Names: lateAbort, Reason: "it is aborted on time here; a real server may take 30 s longer",
 			Faults: evidence.Races, Assumption: "nothing relies on a transaction ending within 90 s"},
 		{Support: declared.Listed, Names: groupOrder, Reason: "they are sorted by key here, and in no order on a real server; add $sort"},

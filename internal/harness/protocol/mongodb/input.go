@@ -113,7 +113,7 @@ func fieldsOf(command bson.D) (names []string) {
 			parts = document.List(command, e.Key)
 		case "readConcern", "writeConcern":
 			parts = []bson.D{document.Get[bson.D](command, e.Key)}
-		case "apiStrict", "apiDeprecationErrors":
+		case "apiStrict", "apiDeprecationErrors", "allowPartialResults":
 			names = append(names, fields.WithValue(e.Key, fmt.Sprint(e.Value)))
 		default:
 			names = append(names, e.Key)

@@ -232,6 +232,7 @@ func (d *driver) noteChange(c *collection, s dialect.Statement, before, after bs
 	report.Translation = s.TokensFor(report.Old, report.New, c.Columns)
 	d.NoteChange(report)
 	d.checkRevival(c, s, report.Old)
+	d.checkIdleUpdate(report)
 	d.checkOrder(c, before, after)
 	behaviours.CheckIf(advancesObjectID(s, before, after), d.use(), objectIDOrder)
 	d.checkShrinking(c, before, after)
