@@ -35,7 +35,9 @@ func (b *Baseline) KeepsOutEquals(key string) bool {
 
 // LooksAt reports whether some requests read a key, or the table or folder that it is in.
 func LooksAt(requests []*evidence.Request, key string) bool {
-	covers := func(read string) bool { return read == key || strings.HasPrefix(key, strings.TrimSuffix(read, "/")+"/") }
+	covers := func(read string) bool {
+		return read == key || strings.HasPrefix(key, strings.TrimSuffix(read, "/")+"/")
+	}
 	return slices.ContainsFunc(requests, func(q *evidence.Request) bool {
 		return q.HasOn(covers, evidence.Read) || slices.ContainsFunc(q.Scans, covers)
 	})
