@@ -376,12 +376,3 @@ func (run *Run) abandonedRenewal(h *evidence.Hold) *evidence.Request {
 	}
 	return failed
 }
-
-// reconnectedBy reports whether the client of a write had by then reached the
-// server of a lost claim over a connection that it opened after the loss.
-func (run *Run) reconnectedBy(write *evidence.Request, lost *evidence.Claim) bool {
-	return lost.Ended.Happened() && slices.ContainsFunc(run.Requests, func(r *evidence.Request) bool {
-		fresh := r.Connected.Happened() && r.Connected.At >= lost.Ended.At
-		return fresh && r.Client == write.Client && r.Service == lost.Request.Service && r.Received.Before(write.Sent)
-	})
-}

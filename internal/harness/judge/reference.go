@@ -44,6 +44,8 @@ type Reference struct {
 	assents map[string]string
 	// holdersAnswers is the set of the answers that queries get while their sender has its lock.
 	holdersAnswers map[answer]bool
+	// opensAnyway holds the signatures of the requests for which a holder opens a connection without any fault.
+	opensAnyway map[string]bool
 	// refused holds the signatures of the requests that left the data as it was.
 	refused map[string]bool
 }
@@ -80,6 +82,7 @@ func (r *Reference) Learn(scope outcome.Scope, s outcome.Samples) {
 		r.learnAcknowledgements(slices.Concat(s.Solo, s.Serial))
 	}
 	r.learnAnswers(slices.Concat(s.Solo, s.Serial))
+	r.learnOpenings(s.Solo)
 	r.learnBlindWrites(s.Serial)
 	r.learnEffects(s)
 }

@@ -11,16 +11,24 @@ var worksAfterReconnect = Rule{
 	Level:   Error,
 	Summary: "work goes on after the lock's connection is lost",
 	Doc: `The connection that held the lock is gone, the program goes on over a new one, and a
-protected write is accepted. If every holder waits before it works, the former one has that long to stop.`,
+protected write is accepted. If every holder waits before it works, the former one has that long to stop. A connection
+that the holder opens for each step anyway counts only after another has failed.`,
 	Causes:  []string{"a pool that reconnects silently"},
 	Fix:     "do the protected work on the connection that holds the lock, and stop when that connection fails.",
 	explain: naming(explainReconnect),
 }
 
-func explainReconnect(_ *judge.Run, s judge.StaleHolder) *Violation {
+func explainReconnect(run *judge.Run, s judge.StaleHolder) *Violation {
 	if s.Sign != judge.Reconnected {
 		return nil
 	}
-	return &Violation{Request: s.Write, Detail: fmt.Sprintf(
-		"%s loses %s with its connection, connects again, and writes without acquiring again.", s.Hold.Client, s.Hold.Lock)}
+	v := &Violation{Request: s.Write, Detail: fmt.Sprintf(
+		"%s loses %s with its connection, and writes over a new one without acquiring again.", s.Hold.Client, s.Hold.Lock)}
+	for _, q := range run.Requests {
+		if q.Connected == s.Hold.Claims[0].Request.Connected && q.Abandoned.Before(s.Write.Sent) {
+			v.Related, v.Relation = q, "the request that finds it broken"
+			break
+		}
+	}
+	return v
 }

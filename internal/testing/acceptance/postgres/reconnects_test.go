@@ -1,0 +1,27 @@
+package postgres
+
+import (
+	"testing"
+	"time"
+
+	"locksim/internal/harness/protocol/postgres/wire"
+)
+
+// The lock has a connection to itself. A reset ends that, and only a ping on it can tell the holder.
+func TestConnectionForEachStepIsNoReconnect(t *testing.T) {
+	t.Parallel()
+	for pings, want := range map[bool][]string{false: nil, true: {"works-after-reconnect"}} {
+		test(t, targetOf(t, func(s *session) {
+			if s.do("SELECT pg_try_advisory_lock(1)") != "t" {
+				return
+			}
+			if s.Sleep(time.Second); pings {
+				s.try("SELECT 1")
+			}
+			step := s.another()
+			step.do("UPDATE accounts SET balance = balance + 1 WHERE id = 1")
+			step.send(wire.Message{Type: wire.Terminate})
+			s.do("SELECT pg_advisory_unlock(1)")
+		}), "everyday").requireErrors(t, want...)
+	}
+}
