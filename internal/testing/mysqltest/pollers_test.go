@@ -32,7 +32,7 @@ func TestPollerThatKeepsItsSnapshotIsInconclusive(t *testing.T) {
 		job := guesttest.Program(func(p *guesttest.Process) {
 			s := connect(p)
 			s.try("SET SESSION TRANSACTION ISOLATION LEVEL %s", c.level)
-			for s.try("SET autocommit = 0"); s.try("SELECT GET_LOCK('jobs', 30)") == "1"; p.Sleep(5 * time.Second) {
+			for s.try("SET autocommit = 0"); s.try("SELECT GET_LOCK('jobs', 30)") == "1"; p.Sleep(30 * time.Second) {
 				if s.try("SELECT id FROM jobs WHERE done = 0 %s", c.suffix) == "1" {
 					s.try("UPDATE jobs SET done = 1 WHERE id = 1")
 					s.try("COMMIT")

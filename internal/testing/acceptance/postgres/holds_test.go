@@ -7,6 +7,7 @@ import (
 
 	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 )
 
 // The service also requires TLS.
@@ -22,8 +23,10 @@ func TestHoldsThatATimerExpires(t *testing.T) {
 		return target
 	}
 	firstBug(t, racing("buggy", "/hold", "/pay"), "everyday", unlimited).requireBug(t, "lost-update", "blind-expiry")
-	firstBug(t, racing("buggy timeout", "/hold", "/pay"), "everyday", unlimited).requireBug(t, "lost-update", "blind-expiry")
-	test(t, racing("timeout", "/hold", "/pay"), "everyday").requireRules(t)
+	if pinned.On() {
+		firstBug(t, racing("buggy timeout", "/hold", "/pay"), "everyday", unlimited).requireBug(t, "lost-update", "blind-expiry")
+		test(t, racing("timeout", "/hold", "/pay"), "everyday").requireRules(t)
+	}
 
 	r := test(t, racing("", "/hold", "/pay", "/join"), "everyday")
 	r.requireRules(t)

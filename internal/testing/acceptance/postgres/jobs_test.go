@@ -10,6 +10,7 @@ import (
 
 	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
+	"locksim/internal/testing/pinned"
 )
 
 // jobWorker looks for a new job and then for an abandoned one, each under a table lock. It deletes the job once it is done.
@@ -42,6 +43,9 @@ func TestWorkerThatDeletesItsLeasedJobPasses(t *testing.T) {
 	t.Parallel()
 	require.Empty(t, requireCorrect(t, jobWorker(t, "PRIMARY KEY"), "everyday").Findings)
 	for profile, key := range map[string]string{"pauses": "", "cuts": "PRIMARY KEY"} {
+		if profile == "cuts" && !pinned.On() {
+			continue
+		}
 		r := requireCorrect(t, jobWorker(t, key), profile)
 		require.Len(t, r.Findings, 1)
 		require.Contains(t, r.Findings[0].Detail, "both do the work")

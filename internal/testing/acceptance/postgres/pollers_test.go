@@ -24,7 +24,7 @@ func TestPollerThatKeepsItsSnapshotOrTimeIsInconclusive(t *testing.T) {
 	} {
 		target := targetOf(t, func(s *session) {
 			s.try("UPDATE accounts SET balance = balance + 1 WHERE id = 1")
-			for s.try("BEGIN ISOLATION LEVEL %s", c.level); ; s.Sleep(5 * time.Second) {
+			for s.try("BEGIN ISOLATION LEVEL %s", c.level); ; s.Sleep(30 * time.Second) {
 				s.try("SELECT id FROM accounts WHERE to_timestamp(fence) > %s", c.clock)
 			}
 		})

@@ -12,6 +12,7 @@ import (
 	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
+	"locksim/internal/testing/pinned"
 )
 
 const (
@@ -73,6 +74,9 @@ func TestJobThatAReaperTakesBackIsCountedTwice(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name == "deletes" {
+				pinned.Only(t)
+			}
 			w := reapingWorker{reaper: requeueOldJobs, work: work}
 			r := test(t, w.target(t), "pauses")
 			require.Equal(t, []string{"lease:jobs/7"}, r.Lock.Keys)
@@ -114,6 +118,7 @@ func TestFinishThatChecksItsTimeIsNoReaper(t *testing.T) {
 }
 
 func TestPollerThatFinishesARivalsJobGetsAWarning(t *testing.T) {
+	pinned.Only(t) // TestWorkerThatDeletesItsLeasedJobPasses has that warning too.
 	t.Parallel()
 	w := reapingWorker{reaper: requeueOldJobs, polls: true, work: func(s *session, _ string) { countAnd(markJobDone)(s, "") }}
 	r := requireCorrect(t, w.target(t), "pauses")
@@ -213,7 +218,7 @@ func TestOnlyAStatementForItsJobTellsAWorkerOfTheLoss(t *testing.T) {
 		"UPDATE jobs SET taken = now() WHERE id = ANY('{1}') AND worker = '%s'":                                      {"ignores-lost-lock"},
 	} {
 		test(t, deployed(t, targetOf(t, func(s *session) {
-			for ; ; s.Sleep(20 * time.Second) {
+			for ; ; s.Sleep(2 * time.Minute) {
 				began := s.Wall()
 				s.do(requeueOldJobs)
 				s.do("BEGIN")

@@ -28,7 +28,7 @@ function withRetry(statement) {
 }
 
 const setsTimeouts = process.argv.includes('timeout');
-if (!setsTimeouts) setInterval(() => sweep().catch(console.error), 20_000);
+if (!setsTimeouts) setInterval(() => sweep().catch(console.error), 60_000);
 createServer(async (request, response) => {
   const result = await routes[String(request.url)]?.().catch(console.error);
   if (setsTimeouts && request.url === '/hold' && result?.rowCount) setTimeout(() => sweep().catch(console.error), 300_000);

@@ -12,6 +12,6 @@ async function sweep() {
 (async () => {
   for (;;) {
     await sweep().catch(console.error);
-    await new Promise(done => setTimeout(done, 30_000));
+    await new Promise(done => setTimeout(done, 120_000));
   }
 })();
