@@ -19,6 +19,8 @@ type Trace struct {
 	ofTimer map[*evidence.Request]*Operation
 	// changes are in the order in which they became visible.
 	changes []*change
+	// derived holds the changes of values by the requests whose protocol tells none.
+	derived map[*evidence.Request][]evidence.Change
 	// accessed caches [Trace.accesses].
 	accessed []Access
 }
@@ -40,7 +42,7 @@ type Write struct {
 
 // Trace returns the operations and changes of a run.
 func (s *Spec) Trace(log *evidence.Log) *Trace {
-	t := &Trace{spec: s, log: log, owners: map[*evidence.Request]*Operation{}}
+	t := &Trace{spec: s, log: log, owners: map[*evidence.Request]*Operation{}, derived: map[*evidence.Request][]evidence.Change{}}
 	t.findOperations()
 	for _, q := range log.Requests {
 		owner := t.owners[q]
@@ -58,7 +60,7 @@ func (s *Spec) Trace(log *evidence.Log) *Trace {
 			if old, known := last[id]; known {
 				c.Old = old
 			}
-			last[id] = c.New
+			last[id], t.derived[c.request] = c.New, append(t.derived[c.request], c.Change)
 		}
 		if c.operation != nil {
 			c.operation.changes = append(c.operation.changes, c)
@@ -164,14 +166,9 @@ func IsExternal(place string) bool {
 }
 
 // RecordsOf returns what a request has changed. If its protocol does not tell, that follows from the writes of the run.
-func (t *Trace) RecordsOf(q *evidence.Request) (records []evidence.Change) {
-	if len(q.Changes) > 0 || !q.Has(evidence.Write) {
+func (t *Trace) RecordsOf(q *evidence.Request) []evidence.Change {
+	if len(q.Changes) > 0 {
 		return q.Changes
 	}
-	for _, c := range t.changes {
-		if c.request == q && c.Kind == evidence.Value {
-			records = append(records, c.Change)
-		}
-	}
-	return records
+	return t.derived[q]
 }

@@ -15,6 +15,8 @@ type dataLog struct{ keys map[[2]string]*dataKey }
 type dataKey struct {
 	// lastRead is each client's last request that read each field, or the whole key.
 	lastRead map[reader]*evidence.Request
+	// shownTo is the set of the clients that have been given a value.
+	shownTo map[string]bool
 	// writes holds the requests that wrote each field.
 	writes map[string][]*evidence.Request
 }
@@ -36,7 +38,7 @@ func (d *dataLog) key(service, name string) *dataKey {
 	}
 	id := [2]string{service, name}
 	if d.keys[id] == nil {
-		d.keys[id] = &dataKey{map[reader]*evidence.Request{}, map[string][]*evidence.Request{}}
+		d.keys[id] = &dataKey{map[reader]*evidence.Request{}, map[string]bool{}, map[string][]*evidence.Request{}}
 	}
 	return d.keys[id]
 }
@@ -108,7 +110,8 @@ func (h *host) recordData(r *evidence.Request) {
 	}
 	for _, e := range r.Effects {
 		if e.Kind == evidence.Read {
-			data.key(r.Service, e.Key).lastRead[reader{r.Client, e.Field}] = r
+			k := data.key(r.Service, e.Key)
+			k.lastRead[reader{r.Client, e.Field}], k.shownTo[r.Client] = r, k.shownTo[r.Client] || !e.Blind
 		}
 	}
 }
@@ -134,7 +137,7 @@ func (k *dataKey) write(r *evidence.Request, e evidence.Effect, hold *evidence.H
 			event.Base = max(0, event.Base-1)
 		}
 	case e.Basis != nil: // It is known to be a blind write.
-	case read != nil && e.Conditional && !returnsValue(read, e.Key): // Its own check has decided, and no refusal before it.
+	case read != nil && e.Conditional && !k.shownTo[r.Client]: // It has only been refused, so its own check has decided.
 		event.Base = event.Version - 1
 	case read != nil && (read.Hold == hold || read.Hold == nil && r.Caller.Continues(read.Caller)):
 		// The write is based on the version before the other clients' latest
@@ -149,8 +152,4 @@ func (k *dataKey) write(r *evidence.Request, e evidence.Effect, hold *evidence.H
 		event.Base = event.Version - 1 // It read and wrote in one atomic step.
 	}
 	return event
-}
-
-func returnsValue(r *evidence.Request, key string) bool {
-	return slices.ContainsFunc(r.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Read && e.Key == key && !e.Blind })
 }
