@@ -1,6 +1,7 @@
 package explore_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -22,4 +23,16 @@ func TestErrorAtARepeatedRenewalLeavesWorkHalfDone(t *testing.T) {
 	}
 	require.True(t, repeats("renew", "new?", "post", "renew", "mark"))
 	require.False(t, repeats("renew", "new?", "renew", "post", "mark", "renew"))
+}
+
+// Each round of renewals asks three servers in turn. With a timeout of 20 s for one that hangs, the next round comes after the TTL.
+func TestOneHungVoterDelaysTheRenewalsOnTheOthers(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for timeout, overlaps := range map[time.Duration]bool{20 * time.Second: true, 50 * time.Millisecond: false} {
+		job := drawnJob{ttl: 30 * time.Second, timeout: timeout, steps: strings.Fields("work renew read work long work held? write"), servers: 3}
+		report, err := explore.Test(t.Context(), job.target(), explore.Options{})
+		require.NoError(t, err)
+		require.Equal(t, overlaps, outcomeOf(t, report).fault(t, "hang").TwoHolders, timeout)
+	}
 }

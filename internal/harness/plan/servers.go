@@ -69,6 +69,8 @@ func (p *collector) addServerFaults(report *findings.Report) {
 	if votes := p.Solo.ExclusiveHold().Claims; p.Baseline.Voters > 0 && len(votes) > 1 {
 		last := slices.MaxFunc(votes, func(a, b *evidence.Claim) int { return a.Request.Sent.Seq - b.Request.Sent.Seq }).Request
 		p.add(experiment.Hang, func(w *tester) { w.hangLastVoter(last, outage) })
+		// A holder that waits for this one server may be late to renew on the others.
+		add(experiment.Hang, serverFault{setup: solo, actions: []fault.Action{fault.Pause(last.Server, fault.GC, outage)}, arrival: outage})
 	}
 	everywhere(experiment.ServerClockAhead, solo, 0, func(s string) fault.Action { return fault.ClockStep(s, beyond) })
 	everywhere(experiment.ServerClockBack, solo, 0, func(s string) fault.Action { return fault.ClockStep(s, -beyond) })
