@@ -207,7 +207,7 @@ func (d *discovery) describeExit() {
 	}
 	if p := d.Solo.Processes[0]; p.Exit.Code != 0 {
 		d.report.AddGap(runner.Gap{What: "the rest of the program", Reason: "it fails without any fault" + exitNote(p),
-			Output: p.Output, Blocking: true})
+			Output: p.Output, Blocking: true, Faults: slices.Concat(evidence.Races, evidence.Interruptions, []string{"short-pause"})})
 	}
 }
 

@@ -256,3 +256,12 @@ func TestTimeoutOnAHeldBackReplyIsNoFailureUnderContention(t *testing.T) {
 		require.Equal(t, diesIfBusy, slices.Contains(o.rules(rules.Warning), rules.FailsUnderContention))
 	}
 }
+
+func TestProgramThatAlwaysFailsGetsNoClaim(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for code, claims := range []bool{true, false} {
+		o := testWith(t, experiment.Everyday, func(p proc) { p.Redis("INCR", "n"); p.Exit(guest.Exit{Code: code}) })
+		require.Equal(t, claims, strings.Contains(o.text, "Not affected"))
+	}
+}
