@@ -144,6 +144,7 @@ func TestWhatS3AnswersOtherwiseIsListed(t *testing.T) {
 		{"storage class", request("PUT /b/p", "a", signed, "X-Amz-Storage-Class: STANDARD_IA"),
 			request("PUT /b/p", "a", signed, "X-Amz-Storage-Class: STANDARD")},
 		{"slash", request("PUT /b/p/", "a", signed), request("PUT /b/p/", "", signed)},
+		{"below another", request("PUT /b/o/.lock", "a", signed), request("PUT /b/o.lock", "a", signed)},
 		{"metadata", request("PUT /b/p", "a", signed, "X-Amz-Meta-Owner:"), request("PUT /b/p", "a", signed, "X-Amz-Meta-Owner: c1")},
 	} {
 		for text, want := range map[string]string{c.request: c.want, c.twin: ""} {

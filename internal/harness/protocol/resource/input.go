@@ -14,6 +14,7 @@ import (
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/protocol"
 	"locksim/internal/harness/protocol/declared"
+	"locksim/sim"
 )
 
 // This file checks a call against declared.go.
@@ -157,6 +158,7 @@ func (c *conn) checkUpload(x *call, use declared.Use) {
 	behaviours.CheckIf(len(key) > longestKey, use, longKey)
 	isFolder := strings.HasSuffix(x.http.URL.Path, "/")
 	behaviours.CheckIf(isFolder && x.write.Value != "" && !amazonEndpoint.MatchString(c.host), use, folderKey)
+	behaviours.CheckIf(!isFolder && !amazonEndpoint.MatchString(c.host) && key != "" && c.nests(x.write.Object), use, nestedKey)
 	size := 0
 	for name, values := range x.http.Header { // The order cannot show.
 		if strings.HasPrefix(name, "X-Amz-Meta-") {
@@ -232,4 +234,23 @@ func (c *conn) admitToS3(r *http.Request) bool {
 		return behaviours.Check(use, tagInS3)
 	}
 	return true
+}
+
+// layout holds the keys that a run has uploaded, and the folders that those are in.
+type layout struct{ keys, folders map[string]bool }
+
+// nests notes an upload, and reports whether its key is above or below an earlier one.
+func (c *conn) nests(key string) bool {
+	l := sim.PerRun[layout](c.server.World())
+	if l.keys == nil {
+		l.keys, l.folders = map[string]bool{}, map[string]bool{}
+	}
+	l.keys[key] = true
+	nests := l.folders[key]
+	for i := range key {
+		if key[i] == '/' {
+			l.folders[key[:i]], nests = true, nests || l.keys[key[:i]]
+		}
+	}
+	return nests
 }
