@@ -12,8 +12,13 @@ import (
 func (r *Reference) learnOpenings(logs []*evidence.Log) {
 	r.opensAnyway = map[string]bool{}
 	for _, log := range logs {
-		for _, q := range log.Requests {
-			if q.Hold != nil && q.Connected.Happened() && q.Hold.From.Before(q.Connected) {
+		// ofOneStep is the set of the connections that are opened and closed within a hold.
+		ofOneStep := map[evidence.Moment]bool{}
+		for _, q := range slices.Backward(log.Requests) {
+			if q.Farewell && q.Hold != nil && q.Connected.Happened() && q.Hold.From.Before(q.Connected) {
+				ofOneStep[q.Connected] = true
+			}
+			if ofOneStep[q.Connected] {
 				r.opensAnyway[q.Signature()] = true
 			}
 		}
@@ -30,22 +35,10 @@ func (run *Run) reconnectedBy(write *evidence.Request, lost *evidence.Claim) boo
 	})
 }
 
-// hasMetLoss reports whether the owner of a lost claim has seen one of its older connections fail by some moment, or has given up one
-// that it was working on.
+// hasMetLoss reports whether a request has failed on the connection of a lost claim by some moment.
 func (run *Run) hasMetLoss(lost *evidence.Claim, by evidence.Moment) bool {
-	isOpen := map[evidence.Moment]bool{}
-	for _, q := range run.Requests {
-		if q.Client != lost.Client() || q.Service != lost.Request.Service || q.Connected.At >= lost.Ended.At || !q.Sent.Before(by) {
-			continue
-		}
-		if lost.Ended.At <= q.Abandoned.At && q.Abandoned.Before(by) || q.Failed && lost.Ended.At <= q.Received.At && q.Received.Before(by) {
-			return true
-		}
-		if q.Farewell {
-			delete(isOpen, q.Connected)
-		} else if q.Connected != lost.Request.Connected && run.opensAnyway[q.Signature()] {
-			isOpen[q.Connected] = true
-		}
-	}
-	return len(isOpen) > 0
+	return slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool {
+		isRefused := q.Failed && lost.Ended.At <= q.Received.At && q.Received.Before(by)
+		return q.Connected == lost.Request.Connected && (q.Abandoned.Before(by) || isRefused)
+	})
 }

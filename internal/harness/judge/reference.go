@@ -44,7 +44,7 @@ type Reference struct {
 	assents map[string]string
 	// holdersAnswers is the set of the answers that queries get while their sender has its lock.
 	holdersAnswers map[answer]bool
-	// opensAnyway holds the signatures of the requests for which a holder opens a connection without any fault.
+	// opensAnyway holds the signatures of the requests for which a holder opens and closes a connection without any fault.
 	opensAnyway map[string]bool
 	// refused holds the signatures of the requests that left the data as it was.
 	refused map[string]bool

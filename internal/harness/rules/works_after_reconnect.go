@@ -12,7 +12,7 @@ var worksAfterReconnect = Rule{
 	Summary: "work goes on after the lock's connection is lost",
 	Doc: `The connection that held the lock is gone, the program goes on over a new one, and a
 protected write is accepted. If every holder waits before it works, the former one has that long to stop. A connection
-that the holder opens for each step anyway counts only after another has failed.`,
+that the holder opens for each step anyway counts only after a request has failed on that of the lock.`,
 	Causes:  []string{"a pool that reconnects silently"},
 	Fix:     "do the protected work on the connection that holds the lock, and stop when that connection fails.",
 	explain: naming(explainReconnect),

@@ -15,12 +15,15 @@ func TestConnectionForEachStepIsNoReconnect(t *testing.T) {
 			if s.do("SELECT pg_try_advisory_lock(1)") != "t" {
 				return
 			}
-			if s.Sleep(time.Second); pings {
-				s.try("SELECT 1")
+			for range 2 { // The failure of one step says nothing about the lock.
+				if s.Sleep(time.Second); pings {
+					s.try("SELECT 1")
+				}
+				step := s.another()
+				if step.try("UPDATE accounts SET balance = balance + 1 WHERE id = 1") == "UPDATE 1" {
+					step.send(wire.Message{Type: wire.Terminate})
+				}
 			}
-			step := s.another()
-			step.do("UPDATE accounts SET balance = balance + 1 WHERE id = 1")
-			step.send(wire.Message{Type: wire.Terminate})
 			s.do("SELECT pg_advisory_unlock(1)")
 		}), "everyday").requireErrors(t, want...)
 	}
