@@ -15,10 +15,10 @@ import (
 // This is also the pair for BullMQ.
 func TestWrappersStartTheProgramAndItsSetup(t *testing.T) {
 	t.Parallel()
-	const budget, setup = "--budget 35 ", `--fail-fast --setup "npx -c 'node queued/producer.js'" -- `
-	r := simruntest.Result(t, pauses+budget+setup+"sh -c 'exec node queued/worker.js'")
+	const budget, setup = "--budget 35 ", "--fail-fast " + pauses + `--setup "npx -c 'node queued/producer.js'" -- `
+	r := simruntest.Result(t, budget+setup+"sh -c 'exec node queued/worker.js'")
 	simruntest.RequireFinding(t, r, foreign, "redis.del(key)")
-	simruntest.RequireTwin(t, simruntest.Result(t, everyday+setup+"sh -c 'RELEASE=checked exec node queued/worker.js'"))
+	simruntest.RequireTwin(t, simruntest.Result(t, setup+"sh -c 'RELEASE=checked exec node queued/worker.js'"))
 }
 
 func TestWrapperThatDoesMoreIsRefusedAndChangesNothing(t *testing.T) {

@@ -97,9 +97,6 @@ func TestPHP(t *testing.T) {
 	program := load(t, "testdata/withdraw.php", process.Options{})
 	p := pair{"works-without-lock", "UPDATE accounts", "pauses", ""}
 	for _, driver := range []string{"mysqli", "pdo_mysql"} {
-		if driver == "mysqli" && !pinned.On() { // Both speak through mysqlnd.
-			continue
-		}
 		requirePair(t, program, p, func(variant string) []string { return []string{driver, variant} })
 	}
 }
