@@ -38,6 +38,9 @@ func (d *discovery) studyFirstUses() (scenes []*Profile) {
 	d.each(len(all), func(beside *discovery, i int) {
 		c := all[i].Alone.Case
 		c.Callers = runner.Callers{Lack: all[i].record, Advisory: true}
+		if alone := all[i].Alone; !alone.Processes[0].Ended.Happened() { // A worker without its job would poll for two days.
+			c.Horizon = min(c.Horizon, max(all[i].request.Sent.At, lastNew(alone.Requests, (*evidence.Request).WritesData))+firstLook)
+		}
 		all[i].without = beside.Simulate(&all[i].scene.Target, c, min(runner.MaxEvents, 10*all[i].Alone.Events))
 	})
 	if d.ctx.Err() != nil {

@@ -94,3 +94,22 @@ func TestFirstUseIsRacedOrNamedInEveryKindOfProgram(t *testing.T) {
 		require.Equal(t, creates, strings.Contains(o.text, "the first use of hits:1"))
 	}
 }
+
+// The solo run is cheap, and goes on for two days. Without its job the worker would poll all that time.
+func TestWorkerWithoutItsJobIsWatchedOnlyBriefly(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		for p.Redis("EXISTS", "job") == "0" {
+			p.Sleep(5 * time.Second)
+		}
+		if p.Redis("SET", "lock", p.Name(), "NX", "EX", 10) == "OK" {
+			p.Redis("INCR", "done")
+		}
+		for {
+			p.Sleep(20 * time.Minute)
+			p.Redis("PING")
+		}
+	}, seededWith("SET", "job", 7))
+	require.NotContains(t, o.text, "the first use of job")
+}
