@@ -293,6 +293,7 @@ func (ch *channel) settle(x *call) *failure {
 		ch.noteRemoval(d.message)
 		ch.checkTag(d)
 		ch.checkRedelivery(x, d)
+		ch.checkMultiple(x, d)
 		if x.Name != "basic.ack" {
 			_, keepsDead := d.queue.arguments[deadLetterExchange]
 			x.request.Discards = x.request.Discards || !keepsDead

@@ -43,6 +43,7 @@ const (
 	overdueMessage    = "an AMQP message that waits behind one with a longer TTL"
 	skippedRedelivery = "the loss of a redelivered AMQP job that is dropped without any request"
 	deletedJobs       = "the loss of AMQP jobs with their auto-delete queue"
+	coveredJob        = "the loss of an unfinished AMQP job to a multiple acknowledgement"
 	tagAsID           = "an AMQP delivery tag as the ID of a job"
 	racingReply       = "an AMQP reply that can overtake the binding of its queue"
 	lateRoute         = "a durable AMQP reply queue that is declared after its request"
@@ -213,6 +214,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: skippedRedelivery,
 			Reason: "the flag is also set if no worker has begun or finished the job; look in the data whether it was done",
 			Faults: evidence.Interruptions, Assumption: "a job may be lost"},
+		{Support: declared.Listed, Names: coveredJob,
+			Reason: "it also settles each earlier job of its channel that is still running or has failed; settle each job by itself",
+			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "a multiple ack covers only finished jobs"},
 		{Support: declared.Listed, Names: tagAsID,
 			Reason: "each channel counts from 1, so other jobs get the same tag, and a redelivery a new one; use a message ID",
 			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "no delivery tag identifies a job"},

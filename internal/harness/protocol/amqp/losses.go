@@ -28,7 +28,10 @@ func (b *broker) noteLoss(kind string) {
 
 // checkUnrouted is for a publish that reaches no queue. That of a new message may belong to a service outside the test.
 func (s *session) checkUnrouted(m *message) {
-	if s.loan.message != nil && s.loan.message.body == m.body {
+	hasTaken := func(other *session) bool {
+		return other.client.Process() == s.client.Process() && other.loan.message != nil && other.loan.message.body == m.body
+	}
+	if slices.ContainsFunc(s.broker.sessions, hasTaken) {
 		s.broker.noteLoss(unroutedJob)
 	}
 }
@@ -52,6 +55,15 @@ func (ch *channel) checkRedelivery(x *call, d delivery) {
 	}
 	if !slices.ContainsFunc(ch.client.Log().Requests, attendsToIt) {
 		ch.broker.noteLoss(skippedRedelivery)
+	}
+}
+
+// checkMultiple is for a job that is settled for good. A test seldom has a slow or failed job before it, so it is enough that
+// the channel could have had one.
+func (ch *channel) checkMultiple(x *call, d delivery) {
+	takesOne := d.consumer != nil && (d.consumer.prefetch == 1 && len(ch.consumers) == 1 || ch.sharedPrefetch == 1)
+	if x.Is("multiple") && !takesOne && ch.client.Role() == protocol.Subject {
+		ch.checkWork(coveredJob)
 	}
 }
 

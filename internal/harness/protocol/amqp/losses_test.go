@@ -51,6 +51,40 @@ func TestLossOfARepublishedJobIsListed(t *testing.T) {
 	}
 }
 
+func TestLossOfAJobOnAnotherConnectionIsListed(t *testing.T) {
+	for key, want := range map[string]string{"missing": "no queue", "jobs": ""} {
+		requireLoss(t, want, func(p *guesttest.Process, c *amqptest.Client, put func(queue, body string)) {
+			put("jobs", "job")
+			c.Call("basic.get", fields{"queue": "jobs"})
+			second := amqptest.Dial(p, 0)
+			second.Call("confirm.select", nil)
+			second.Publish(fields{"key": key}, nil, "job")
+			second.Receive()
+		})
+	}
+}
+
+func TestLossToAMultipleAckIsListed(t *testing.T) {
+	for _, x := range []struct {
+		method, want      string
+		prefetch          int
+		multiple, requeue bool
+	}{
+		{method: "basic.ack", prefetch: 10, multiple: true, want: "multiple"},
+		{method: "basic.nack", multiple: true, want: "multiple"},
+		{method: "basic.nack", multiple: true, requeue: true},
+		{method: "basic.ack", prefetch: 1, multiple: true},
+		{method: "basic.ack", prefetch: 10},
+	} {
+		requireLoss(t, x.want, func(_ *guesttest.Process, c *amqptest.Client, put func(queue, body string)) {
+			put("jobs", "job")
+			c.Call("basic.qos", fields{"count": x.prefetch})
+			c.Call("basic.consume", fields{"queue": "jobs"})
+			c.Send(x.method, fields{"tag": c.Receive().Int("tag"), "multiple": x.multiple, "requeue": x.requeue})
+		})
+	}
+}
+
 func TestLossWithAnAutoDeleteQueueIsListed(t *testing.T) {
 	for kind, want := range map[string]string{"shared": "auto-delete", "exclusive": "", "lasting": ""} {
 		requireLoss(t, want, func(_ *guesttest.Process, c *amqptest.Client, put func(queue, body string)) {
