@@ -24,6 +24,7 @@ const (
 const (
 	ResourceVersion = "the order of resourceVersions of different lengths"
 	ConsulIndex     = "the order of Consul indexes of different lengths"
+	EtcdRevision    = "the order of etcd revisions of different lengths"
 )
 
 // IDs is a list of each protocol that calls [IssueID].
@@ -39,7 +40,7 @@ var IDs = &List{
 var Versions = &List{
 	Title: "behaviour of versions",
 	Entries: []Entry{
-		{Support: Listed, Names: ResourceVersion + "," + ConsulIndex,
+		{Support: Listed, Names: ResourceVersion + "," + ConsulIndex + "," + EtcdRevision,
 			Reason: "the program stores one as a string, and as strings 100 is less than 99; store or compare it as a number",
 			Faults: evidence.Races, Assumption: "versions are compared as numbers"},
 	},
@@ -63,7 +64,7 @@ type clientShape struct {
 	shape  string
 }
 
-// IssueVersion notes a counter that a program has been sent as a string.
+// IssueVersion notes a counter that a program has been sent, and may store as a fencing token.
 func IssueVersion(w *sim.World, to Client, kind, text string) {
 	issued := sim.PerRun[issuedIDs](w)
 	if v := (version{to, kind, text}); !slices.Contains(issued.versions, v) {

@@ -47,7 +47,7 @@ const (
 // Declared implements [protocol.Protocol].
 func (Protocol) Declared() declared.Server {
 	return declared.Server{Name: "etcd", Lists: []*declared.List{
-		calls, metadata, fields, declared.IDs, declared.Names, declared.Addresses, declared.Leases,
+		calls, metadata, fields, declared.IDs, declared.Versions, declared.Names, declared.Addresses, declared.Leases,
 		raftconn.Values, raftconn.Keys, raftconn.Sessions, behaviours,
 	}}
 }

@@ -207,6 +207,9 @@ func (s *stream) checkOutcome(r *evidence.Request, t transaction, o outcome) {
 		c.cluster.answered = map[answer]bool{}
 	}
 	c.cluster.answered[answer{r.Client, o.revision}] = true
+	if r.Has(evidence.Grant) || slices.ContainsFunc(o.changes, func(made change) bool { return c.isLock(made.after.key) }) {
+		declared.IssueVersion(c.Client.Process().World(), c.Client, declared.EtcdRevision, fmt.Sprint(o.revision))
+	}
 	behaviours.CheckIf(r.Hold != nil && c.hasExpiringFence(t, o), s.useBy(r), declared.ExpiringFence)
 	for _, made := range o.changes {
 		write := raftconn.Write{Key: made.after.key, Before: made.before.value, After: made.after.value}

@@ -27,3 +27,14 @@ func TestStoredRevisionIsNotCompared(t *testing.T) {
 		return fmt.Sprint(ticket), own, func() { c.call("KV/DeleteRange", key(own)) }
 	})
 }
+
+func TestRevisionThatIsStoredAsTextIsListed(t *testing.T) {
+	for format, want := range map[string]string{`{"token":"%d"}`: "etcd revisions", `{"token":%d}`: "", `{"token":"%020d"}`: ""} {
+		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			lease := c.call("Lease/LeaseGrant", pb.Int(1, 10)).message.Int(2)
+			revision := c.call("KV/Txn", ifMissing("lock")+thenPut(key("lock")+leased(lease))).message.Child(1).Int(3)
+			c.call("KV/Put", pair("doc", fmt.Sprintf(format, revision)))
+		}))
+	}
+}
