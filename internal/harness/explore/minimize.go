@@ -137,7 +137,7 @@ func (w *worker) describe(f *findings.Finding) {
 	r, v := f.Seen.Run, f.Seen.Violation
 	f.Case, f.Detail, f.Fix, f.Timeline, f.Seen = r.Case, v.Detail+discover.MissedIn(r), v.Fix, findings.Timeline(r, v), nil
 	f.Detail += w.RedeliveryIn(r) + discover.AgeIn(r) + r.Case.Approach.Sentence()
-	f.Program = findings.ProgramOf(r, v)
+	f.Program, f.Library = findings.ProgramOf(r, v), findings.LocateInLibrary(r, w.SoloRuns(), v.Request)
 	f.Race, f.Picture = findings.RaceOf(r, w.SoloRuns(), v), findings.PictureOf(r, w.SoloRuns(), v)
 	stack := findings.Locate(r, w.SoloRuns(), rules.Violation{Request: v.Related, Related: v.Request, Race: v.Race})
 	if len(stack) > 0 && stack[0] != f.Site() {

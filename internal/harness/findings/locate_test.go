@@ -48,3 +48,32 @@ func TestRequestFromACallbackGetsTheLineOfTheOneBefore(t *testing.T) {
 		require.Equal(t, test.want, findings.Locate(&runner.Run{Run: &judge.Run{Log: log}}, nil, rules.Violation{Request: del}), name)
 	}
 }
+
+func TestLineInALibraryIsWhereItLastChoosesTheRequest(t *testing.T) {
+	from := func(line int, shape string, frames guest.Frames) *evidence.Request {
+		effect := evidence.Effect{Kind: evidence.Write, Key: "lock"}
+		if shape == "SETNX" {
+			effect.Kind = evidence.Grant
+		}
+		caller := guest.Caller{Stack: []guest.Site{{File: "app.py", Line: line}}, Library: frames}
+		return &evidence.Request{Shape: shape, Caller: caller, Effects: []evidence.Effect{effect}}
+	}
+	blamed, acquire := from(1, "DEL", "/orm/a.py:9\n/lock/b.py:31\n/lock/b.py:12"), from(1, "SETNX", "/orm/a.py:5\n/lock/b.py:10")
+	check, cascade := from(1, "GET", "/orm/a.py:7\n/lock/b.py:30\n/lock/b.py:12"), from(1, "SET", "/orm/a.py:8\n/lock/b.py:31\n/lock/b.py:12")
+	for name, c := range map[string]struct {
+		others []*evidence.Request
+		want   *guest.Site
+	}{
+		"the acquire":           {[]*evidence.Request{acquire}, &guest.Site{File: "/lock/b.py", Line: 12}},
+		"also a check":          {[]*evidence.Request{check, acquire}, &guest.Site{File: "/lock/b.py", Line: 31}},
+		"an ORM below the lock": {[]*evidence.Request{cascade, check, acquire}, &guest.Site{File: "/lock/b.py", Line: 31}},
+		"an ORM that acquires":  {[]*evidence.Request{from(1, "SETNX", cascade.Caller.Library), acquire}, &guest.Site{File: "/lock/b.py", Line: 12}},
+		"an ORM without a lock": {[]*evidence.Request{cascade, check}, &guest.Site{File: "/orm/a.py", Line: 9}},
+		"another line":          {[]*evidence.Request{from(2, "SETNX", acquire.Caller.Library)}, nil},
+		"the same request":      {[]*evidence.Request{from(1, "DEL", acquire.Caller.Library)}, nil},
+		"another thread's file": {[]*evidence.Request{from(1, "SET", "/orm/a.py:5\n/lock/timer.py:3")}, nil},
+	} {
+		r := &judge.Run{Log: &evidence.Log{Requests: append(c.others, blamed)}, Baseline: &judge.Baseline{LockKeys: evidence.Patterns{"lock"}}}
+		require.Equal(t, c.want, findings.LocateInLibrary(&runner.Run{Run: r}, nil, blamed), name)
+	}
+}

@@ -111,6 +111,8 @@ type Finding struct {
 	Mechanism string        `json:",omitempty"`
 	// Stack holds the line to blame and its callers. It may be empty.
 	Stack []guest.Site
+	// Library is the result of [LocateInLibrary].
+	Library *guest.Site `json:",omitempty"`
 	// Program is the title of the program that has run that line, if the test has several.
 	Program string `json:",omitempty"`
 	// Requests holds the titles of those in a race, if its whole stack sends several statements. If it does so for

@@ -10,6 +10,8 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"strconv"
+	"strings"
 	"time"
 )
 
@@ -193,6 +195,8 @@ type Caller struct {
 	// Stack holds the frames in the user's own files, innermost first. It is
 	// empty if none is known, and is never modified.
 	Stack []Site
+	// Library holds the frames of installed packages that the first of Stack has called. It only explains a finding.
+	Library Frames
 	// Thread identifies the goroutine, thread or task that Stack belongs to, and
 	// Parent the one that started it. Each is 0 if unknown.
 	Thread, Parent uint64
@@ -211,6 +215,20 @@ type Site struct {
 }
 
 func (s Site) String() string { return fmt.Sprintf("%s:%d", s.File, s.Line) }
+
+// Frames is a stack with one FILE:LINE on each line, innermost first. Every request has one, and few are ever decoded.
+type Frames string
+
+// Sites decodes the frames.
+func (f Frames) Sites() (sites []Site) {
+	for frame := range strings.SplitSeq(string(f), "\n") {
+		colon := strings.LastIndexByte(frame, ':')
+		if line, err := strconv.Atoi(frame[colon+1:]); err == nil && colon > 0 {
+			sites = append(sites, Site{File: frame[:colon], Line: line})
+		}
+	}
+	return sites
+}
 
 // Exit is how a process ended.
 type Exit struct {

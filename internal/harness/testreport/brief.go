@@ -9,6 +9,7 @@ import (
 
 	"locksim/internal/base/escape"
 	"locksim/internal/experiment"
+	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
 	"locksim/tell"
@@ -95,7 +96,10 @@ func (r *Result) bugs() (bugs []bug) {
 func (s screen) bug(b bug) {
 	f := b[0]
 	s.heading(f.label() + "[" + f.Rule + "]: " + f.Message)
-	s.source(f)
+	s.source(f.where(), f.Site)
+	if f.Library != nil {
+		s.source("in "+f.Library.String(), *f.Library)
+	}
 	if f.Allowed {
 		return
 	}
@@ -141,9 +145,9 @@ func addOnce(list []string, item string) []string {
 }
 
 // source writes a place with its line of code, which is cut to fit.
-func (s screen) source(f *Finding) {
-	where, code := "  "+escape.Line(f.where()), []rune(nil)
-	if lines := f.source(0); len(lines) > 0 {
+func (s screen) source(place string, site guest.Site) {
+	where, code := "  "+escape.Line(place), []rune(nil)
+	if lines := sourceOf(site, 0); len(lines) > 0 {
 		code = []rune(escape.Line(strings.TrimSpace(lines[0].Text)))
 	}
 	room := s.Width - tell.Cells(where) - 3

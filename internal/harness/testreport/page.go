@@ -72,7 +72,7 @@ func (r *Result) Page(runs []web.Run) (*web.Page, error) {
 		if len(runs) > 0 {
 			r.Blame(i, runs[i].Picture)
 		}
-		findings[f] = findingView{f, f.label(), f.where(), f.source(sourceContext), example(r.Examples[i].ID)}
+		findings[f] = findingView{f, f.label(), f.where(), sourceOf(f.Site, sourceContext), example(r.Examples[i].ID)}
 	}
 	for _, b := range r.bugs() {
 		var group []findingView

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"locksim/internal/harness/findings"
+	"locksim/internal/harness/guest"
 )
 
 // Relative returns an absolute path relative to the working directory.
@@ -21,6 +22,13 @@ func Relative(file string) string {
 		return filepath.ToSlash(relative)
 	}
 	return file
+}
+
+func relativeSite(site *guest.Site) *guest.Site {
+	if site == nil {
+		return nil
+	}
+	return &guest.Site{File: Relative(site.File), Line: site.Line}
 }
 
 // WithRelativePaths returns a copy of a report that does not depend on the folder of the sources.
@@ -42,6 +50,7 @@ func WithRelativePaths(original *findings.Report) *findings.Report {
 				}
 			}
 		}
+		f.Library = relativeSite(f.Library)
 		if f.Related != nil {
 			f.Related = new(*f.Related)
 			f.Related.File = Relative(f.Related.File)

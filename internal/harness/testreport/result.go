@@ -75,6 +75,8 @@ type Finding struct {
 	// Verdict is the one that it breaks, or that a lint puts at risk. The shards of earlier releases have none.
 	Verdict judge.Verdict `json:"verdict,omitempty"`
 	guest.Site
+	// Library is the line of an installed package that has sent the blamed request, if the user's line sends others too.
+	Library *guest.Site `json:"library,omitempty"`
 	// Program is the one that runs that line, if the test has several.
 	Program string `json:"program,omitempty"`
 	// Allowed means that the user has accepted the rule's findings.
@@ -213,7 +215,7 @@ func newFinding(rule rules.Rule, found findings.Finding, o Options) Finding {
 	f := Finding{Rule: rule.Name, Level: cmp.Or(found.Level, rule.Level), Site: guest.Site{File: Relative(o.Program)}, Allowed: slices.Contains(o.Allow, rule.Name),
 		Message: rule.Summary, Detail: found.Detail, Fix: cmp.Or(found.Fix, rule.Fix), Timeline: found.Timeline, inherent: rule.Inherent,
 		Verdict: found.Verdict, lint: found.Lint, Race: found.Race, Limit: found.Limit, Program: found.Program,
-		Picture: found.Picture, harmed: found.Harmed, faultless: len(found.Case.Faults) == 0}
+		Library: relativeSite(found.Library), Picture: found.Picture, harmed: found.Harmed, faultless: len(found.Case.Faults) == 0}
 	requests := strings.Join(found.Requests, " and ")
 	if len(found.Requests) == 1 {
 		requests += " and itself"
@@ -294,15 +296,15 @@ type sourceLine struct {
 	Text   string
 }
 
-// source returns the finding's line with some on each side. There are none if the file is not
+// sourceOf returns a line of code with some on each side. There are none if the file is not
 // there, as when shards are merged elsewhere.
-func (f *Finding) source(around int) (quoted []sourceLine) {
-	text, err := os.ReadFile(f.File)
+func sourceOf(site guest.Site, around int) (quoted []sourceLine) {
+	text, err := os.ReadFile(site.File)
 	lines := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
-	if err != nil || f.Line < 1 || f.Line > len(lines) {
+	if err != nil || site.Line < 1 || site.Line > len(lines) {
 		return nil
 	}
-	for n := max(1, f.Line-around); n <= min(len(lines), f.Line+around); n++ {
+	for n := max(1, site.Line-around); n <= min(len(lines), site.Line+around); n++ {
 		quoted = append(quoted, sourceLine{n, strings.TrimRight(lines[n-1], "\r")})
 	}
 	return quoted

@@ -150,6 +150,9 @@ func (s screen) finding(f *Finding) {
 	if verdict := f.Breaks(); verdict != "" {
 		s.hanging("  Harm:   ", verdict)
 	}
+	if f.Library != nil {
+		s.hanging("  From:   ", f.Library.String()+", in a library")
+	}
 	s.references(f, 3)
 	s.hanging("  Fix:    ", f.Fix)
 	s.Line("  Replay: ", f.Replay)

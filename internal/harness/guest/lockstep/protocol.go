@@ -78,6 +78,7 @@ type request struct {
 	// The remaining fields describe the caller, as in [guest.Caller].
 
 	Stack          []guest.Site
+	Library        guest.Frames
 	Thread, Parent uint64
 	Reaction       bool
 	// Step is the number of a step of the process, from 1, or 0 if unknown.
@@ -183,7 +184,7 @@ func (m *machine) caller(r *request) (from guest.Caller, ok bool) {
 		}
 		m.steps = append(m.steps, m.lineage.Add(after...))
 	}
-	from = guest.Caller{Stack: r.Stack, Thread: r.Thread, Parent: r.Parent, Reaction: r.Reaction}
+	from = guest.Caller{Stack: r.Stack, Library: r.Library, Thread: r.Thread, Parent: r.Parent, Reaction: r.Reaction}
 	if m.isDeclared(r.Step) {
 		from.Step = m.steps[r.Step-1]
 	}

@@ -28,14 +28,14 @@ void walk_php(struct caller *c, enum occasion occasion) {
 		return;
 	// A backtrace lists calls, and echo is none.
 	struct site running = {zend_get_executed_filename(), zend_get_executed_lineno()};
-	add_script_site(&c->stack, running.file, running.line);
+	add_script_site(c, running.file, running.line);
 
 	struct value trace = {0}, *frame;
 	zend_fetch_debug_backtrace(&trace, 0, IGNORE_ARGUMENTS, MAX_FRAMES);
 	for (long i = 0; (frame = zend_hash_index_find(trace.array, i)); i++) {
 		const struct value *file = zend_hash_str_find(frame->array, "file", 4), *line = zend_hash_str_find(frame->array, "line", 4);
 		if (file && line && (line->number != running.line || strcmp(file->string->text, running.file)))
-			add_script_site(&c->stack, file->string->text, line->number);
+			add_script_site(c, file->string->text, line->number);
 	}
 	zval_ptr_dtor(&trace);
 }

@@ -12,7 +12,7 @@ static void ask_for_caller(void *function) {
 }
 
 // walk_frames is for an interpreter that a server such as uWSGI embeds, where native.py does not run.
-static void walk_frames(struct stack *s) {
+static void walk_frames(struct caller *c) {
 	IMPORT(void *, PyEval_GetFrame, void);
 	IMPORT(void *, PyFrame_GetBack, void *frame);
 	IMPORT(void *, PyFrame_GetCode, void *frame);
@@ -26,7 +26,7 @@ static void walk_frames(struct stack *s) {
 	while (frame) {
 		void *code = PyFrame_GetCode(frame), *file = PyObject_GetAttrString(code, "co_filename"), *outer = PyFrame_GetBack(frame);
 		if (file)
-			add_script_site(s, PyUnicode_AsUTF8AndSize(file, NULL), PyFrame_GetLineNumber(frame));
+			add_script_site(c, PyUnicode_AsUTF8AndSize(file, NULL), PyFrame_GetLineNumber(frame));
 		Py_DecRef(file);
 		Py_DecRef(code);
 		Py_DecRef(frame);
@@ -63,7 +63,7 @@ void walk_python(struct caller *c, enum occasion occasion) {
 	if (describe)
 		ask_for_caller(describe);
 	else
-		walk_frames(&c->stack);
+		walk_frames(c);
 	PyErr_Restore(type, value, traceback);
 	PyGILState_Release(state);
 }

@@ -19,7 +19,7 @@ void walk_ruby(struct caller *c, enum occasion occasion) {
 	for (int i = 0; i < count; i++) {
 		value path = lines[i] > 0 ? rb_profile_frame_path(frames[i]) : 0;
 		if (is_object(path))
-			add_script_site(&c->stack, rb_string_value_ptr(&path), lines[i]);
+			add_script_site(c, rb_string_value_ptr(&path), lines[i]);
 	}
 }
 

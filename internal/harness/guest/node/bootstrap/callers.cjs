@@ -3,12 +3,14 @@
 // awaits and retries.
 'use strict';
 const { createHook, executionAsyncResource } = require('node:async_hooks');
+const { fileURLToPath } = require('node:url');
 const { state } = require('./channel.cjs');
 const lineage = require('./lineage.cjs');
-const { isUserScript, userSite } = require('./sourcemaps.cjs');
+const { isInstalled, isUserScript, userSite } = require('./sourcemaps.cjs');
 
 /** @typedef {import('./sourcemaps.cjs').Site} Site */
 /** @typedef {Site & {enclosingFunction: string}} Frame */
+/** @typedef {{frames: Frame[], library: string}} Trace The user's frames, and those of the packages that they have called. */
 
 const MAX_FRAMES = 40;
 /** A longer chain of origins is resolved, which frees it. */
@@ -19,26 +21,31 @@ const { captureStackTrace } = Error;
 /** @type {Call | undefined} */
 let imposed;
 
-/** @type {(error: Error, sites: NodeJS.CallSite[]) => Frame[]} */
-function userFrames(_error, sites) {
+/** @type {(error: Error, sites: NodeJS.CallSite[]) => Trace} */
+function decode(_error, sites) {
   const frames = [];
+  let library = '';
   for (const site of sites) {
     const script = site.getFileName() ?? '';
+    if (frames.length === 0 && isInstalled(script)) {
+      library += `${script.startsWith('file:') ? fileURLToPath(script) : script}:${site.getLineNumber()}\n`;
+    }
     const found = isUserScript(script) && userSite(script, site.getLineNumber() ?? 0, site.getColumnNumber() ?? 0);
     if (!found) continue;
     frames.push({ ...found, enclosingFunction: `${script}:${site.getEnclosingLineNumber()}:${site.getEnclosingColumnNumber()}` });
   }
-  return frames;
+  return { frames, library };
 }
 
 /** A point in the execution. Few are ever needed, so its stack is decoded lazily. */
 class Origin {
-  /** @type {{stack?: Frame[]}} */
+  /** @type {{stack?: Trace}} */
   #trace = {};
   /** @type {Origin | undefined} */
   #parent = /** @type {any} */ (executionAsyncResource())[ORIGIN];
   /** @type {Frame[] | undefined} */
   #frames;
+  #library = '';
   #chain = 0;
   /** The time of the input that the user's code was reacting to, if any. */
   #inputTime = state.handlingInput ? state.now : undefined;
@@ -52,18 +59,19 @@ class Origin {
     if (this.#chain > MAX_CHAIN) this.#resolve();
   }
 
-  /** @returns {{stack: Site[], reaction: boolean}} */
+  /** @returns {{stack: Site[], library: string, reaction: boolean}} */
   describe() {
     const stack = this.#resolve().map(({ file, line }) => ({ file, line }));
-    return { stack, reaction: this.#inputTime === state.now };
+    return { stack, library: this.#library, reaction: this.#inputTime === state.now };
   }
 
   /** @returns {Frame[]} */
   #resolve() {
     if (this.#frames) return this.#frames;
     const prepare = Error.prepareStackTrace;
-    Error.prepareStackTrace = userFrames;
-    const own = Array.isArray(this.#trace.stack) ? this.#trace.stack : [];
+    Error.prepareStackTrace = decode;
+    const own = this.#trace.stack?.frames ?? [];
+    this.#library = this.#trace.stack?.library ?? '';
     Error.prepareStackTrace = prepare;
 
     const inherited = this.#parent ? this.#parent.#resolve() : [];

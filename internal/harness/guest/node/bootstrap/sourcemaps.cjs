@@ -74,4 +74,4 @@ function userSite(script, line, column) {
   return locators.get(script)?.(line, column);
 }
 
-module.exports = { isUserScript, userSite };
+module.exports = { isInstalled, isUserScript, userSite };

@@ -28,6 +28,7 @@ class Caller(TypedDict):
     """The fields that say who has sent a request to the simulator."""
 
     stack: list[Site]
+    library: str
     thread: int
     parent: int
     step: int
@@ -88,9 +89,12 @@ def _installed_in(folder: str) -> frozenset[str]:
     return frozenset(files)
 
 
+@functools.cache
 def _is_installed(file: str) -> bool:
     if "/site-packages/" in file or "/dist-packages/" in file:
         return True
+    if file.startswith(("<", *_LIBRARIES)):
+        return False
     path = os.path.abspath(file)
     folders = (os.path.abspath(entry) for entry in sys.path)
     return any(path in _installed_in(folder) for folder in folders if path.startswith(folder + "/"))
@@ -117,6 +121,21 @@ def _own_frames() -> list[Site]:
     return stack
 
 
+def _library_frames() -> str:
+    """Return the frames of installed packages that the user's innermost one has called."""
+    frames = []
+    frame: FrameType | None = sys._getframe(1)
+    base = _running.base
+    while frame is not None and frame is not base:
+        file = frame.f_code.co_filename
+        if _is_installed(file):
+            frames.append(f"{file}:{frame.f_lineno}")
+        elif is_user_file(file):
+            break
+        frame = frame.f_back
+    return "\n".join(frames)
+
+
 def _stack() -> list[Site]:
     """Return the user's frames. A flow without any is attributed to what started it."""
     stack, flow = _own_frames(), _running.flow
@@ -130,7 +149,9 @@ def take_step(actor: Actor | None = None) -> Caller:
     if waker and waker.origin and _running.flow.serves and not _own_frames():
         actor, stack = waker.actor, waker.origin
     after, actor.steps = actor.steps, [step]
-    return Caller(stack=stack, thread=actor.id, parent=actor.parent_id, step=step, newSteps=[after])
+    return Caller(
+        stack=stack, library=_library_frames(), thread=actor.id, parent=actor.parent_id, step=step, newSteps=[after]
+    )
 
 
 def spawn(*, thread: bool = False) -> Flow:
