@@ -54,15 +54,10 @@ func TestNewerRedisIsNamed(t *testing.T) {
 	require.False(t, slices.ContainsFunc(gaps("8.4"), isBlocking))
 }
 
-func TestFixesStateTheRedisThatTheyNeed(t *testing.T) {
-	advised := 0
-	for _, rule := range rules.All() {
-		if strings.Contains(rule.Fix, "IFEQ") {
-			advised++
-			require.Contains(t, rule.Fix, "Redis 8.4", rule.Name)
-		}
-	}
-	require.Positive(t, advised)
+func TestFixStatesTheRedisThatItNeeds(t *testing.T) {
+	thorough.Only(t)
+	report := testRedisJob(t, harness.Deployment{}, 10, func(string) []any { return []any{"DEL", "lock"} })
+	require.Contains(t, report.FindingsOf(rules.ReleasesForeignLock)[0].Fix, "DELEX IFEQ from Redis 8.4 on")
 }
 
 func TestSelectInAScript(t *testing.T) {

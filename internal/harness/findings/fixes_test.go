@@ -1,6 +1,7 @@
 package findings_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -19,5 +20,13 @@ func TestFixSuitsTheLockOfTheBlamedRequest(t *testing.T) {
 	for key, want := range map[string]string{"lease": "store a token in the row", "key": "", "data": "use If-Match"} {
 		v := rules.Violation{Rule: rules.Rule{Name: rules.ReleasesForeignLock}, Request: &evidence.Request{Keys: []string{key}}}
 		require.Equal(t, want, findings.FixFor(v, holds, holds), key)
+	}
+}
+
+// Every kind of lock without advice of its own gets the rule's.
+func TestUsualFixOfALockNamesNoCommandOfOneServer(t *testing.T) {
+	for _, name := range []string{"never-expires", "overlap-without-fault", rules.ReleasesForeignLock, "renews-foreign-lock"} {
+		i := slices.IndexFunc(rules.All(), func(rule rules.Rule) bool { return rule.Name == name })
+		require.NotRegexp(t, "Redis|Lua|SET", rules.All()[i].Fix)
 	}
 }

@@ -22,7 +22,7 @@ and a repeat of its operation does not. It is a warning for other half-done work
 It is a warning for a key that makes a rival skip its work, has no TTL and is never released, since a record that a job is
 done looks the same. Name such a key with --lock to test it as one.`,
 	Causes:  []string{"SETNX then EXPIRE", "a SET that drops the TTL"},
-	Fix:     "set the key and its TTL in one command (SET NX PX), and keep the TTL in every later write.",
+	Fix:     "create the lock and its TTL in one atomic step, and keep the TTL in every later write.",
 	explain: naming(explainOrphan).or(naming(explainMissingTTL)).or(naming(explainKeptOut)),
 	risks:   judge.Progress,
 	lint:    lintPermanentGate,

@@ -17,9 +17,8 @@ var overlapWithoutFault = Rule{
 
 Readers may hold it together, and so may as many clients as a semaphore has permits. Markers say so with
 mode=read or permits=N, and without any, experiments decide.`,
-	Causes: []string{"a TTL shorter than the work", "GET then SET"},
-	Fix: "acquire in one atomic step (SET NX PX, or a conditional UPDATE), and make the TTL outlast " +
-		"the work or renew it. Check the TTL's unit.",
+	Causes:  []string{"a TTL shorter than the work", "GET then SET"},
+	Fix:     "acquire in one atomic step, and make the TTL outlast the work or renew it. Check the TTL's unit.",
 	explain: naming(explainOverlapWithoutFault).or(naming(explainIntrusion)),
 }
 

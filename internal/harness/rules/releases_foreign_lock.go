@@ -11,14 +11,13 @@ import (
 var releasesForeignLock = Rule{
 	Name:    ReleasesForeignLock,
 	Level:   Error,
-	Summary: "deletes another client's lock",
+	Summary: "removes another client's lock",
 	Doc: `A client deletes or overwrites the key of a live holder.
 
 Taking over the stale key of a paused, partitioned or dead holder is not a finding. It is a warning if a fault has
 taken the lease on a job, and the late client only deletes that job once it is done.`,
-	Causes: []string{"a plain DEL", "GET then DEL", "one token for all clients", "a racy takeover"},
-	Fix: "use a unique token, and compare and delete in one atomic step " +
-		"(a Lua script, DELEX IFEQ from Redis 8.4 on, or a condition on the owner).",
+	Causes:  []string{"a plain DEL", "GET then DEL", "one token for all clients", "a racy takeover"},
+	Fix:     "use a unique token, and compare and delete in one atomic step.",
 	explain: naming(explainForeignRelease),
 }
 

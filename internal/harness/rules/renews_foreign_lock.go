@@ -15,9 +15,8 @@ lease.
 
 Giving a TTL to a key that has none is not a finding. It is a warning if a fault has taken the lock, and the late client only stores
 its result in a key that stays, as with an idempotency key.`,
-	Causes: []string{"PEXPIRE without an owner check", "SET XX as a renewal"},
-	Fix: "use a unique token, and compare and renew in one atomic step " +
-		"(a Lua script, SET IFEQ from Redis 8.4 on, or a condition on the owner).",
+	Causes:  []string{"PEXPIRE without an owner check", "SET XX as a renewal"},
+	Fix:     "use a unique token, and compare and renew in one atomic step.",
 	explain: naming(explainForeignRenewal),
 }
 

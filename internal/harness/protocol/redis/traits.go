@@ -11,4 +11,13 @@ var keyTraits = evidence.Traits{
 	Quorum:         evidence.IndependentVotes,
 	DriftAllowance: protocol.StandardDriftAllowance,
 	TTLMayOutlast:  true,
+	Fixes: map[string]string{
+		"never-expires": "set the key and its TTL in one command (SET NX PX), and keep the TTL in every later write.",
+		"overlap-without-fault": "acquire in one atomic step (SET NX PX), and make the TTL outlast the work or renew it. " +
+			"Check the TTL's unit.",
+		"releases-foreign-lock": "use a unique token, and compare and delete in one atomic step " +
+			"(a Lua script, DELEX IFEQ from Redis 8.4 on, or a condition on the owner).",
+		"renews-foreign-lock": "use a unique token, and compare and renew in one atomic step " +
+			"(a Lua script, SET IFEQ from Redis 8.4 on, or a condition on the owner).",
+	},
 }

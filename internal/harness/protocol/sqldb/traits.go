@@ -36,6 +36,7 @@ var leaseRowTraits = evidence.Traits{
 	Fixes: map[string]string{
 		"never-expires":         "store an expiry in the row, and let the acquire take over a row whose expiry has passed.",
 		"releases-foreign-lock": "store a unique token in the row, and make that a condition of the release.",
+		"renews-foreign-lock":   "store a unique token in the row, and make that a condition of every later update. An ORM's save has none.",
 		"overlap-without-fault": "take the lease, and take it back after a timeout, only with an update whose own condition is that " +
 			"it is free or has expired. Make the expiry outlast the work, or renew it.",
 	},
