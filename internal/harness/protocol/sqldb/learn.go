@@ -28,8 +28,8 @@ type committed struct {
 type nominee struct {
 	committed
 	*layout
-	// released means that its client has freed the row again.
-	released bool
+	// release is the call with which its client has freed the row again, or nil.
+	release *Call
 	// revisited means that its client has changed the row again.
 	revisited bool
 	// reaper is nil unless the layout is Reaped.
@@ -57,7 +57,7 @@ func (s *Server) nominateLayouts() error {
 				n.findReaper(s.comparisons)
 			}
 			n.follow(s.changes[i+1:])
-			if s.actsAsAcquire(n) {
+			if s.actsAsAcquire(n) && !s.isReverseOf(n, best[ch.table]) {
 				nominees = append(nominees, n)
 			}
 		}
@@ -94,7 +94,7 @@ func (n *nominee) follow(later []committed) {
 			n.followState(ch.change)
 		}
 		if freed, releases := n.freedBy(ch.change); releases {
-			n.released, n.Transient = true, ch.by == n.by
+			n.release, n.Transient = ch.call, ch.by == n.by
 			n.learnRelease(ch.change, freed)
 			return
 		}
@@ -158,7 +158,7 @@ func (s *Server) actsAsAcquire(n nominee) bool {
 	switch {
 	case n.Transient:
 		return n.Old != nil && n.call != n.by
-	case n.isWanted(n.layout), n.released && (guarded || n.Reaped):
+	case n.isWanted(n.layout), n.release != nil && (guarded || n.Reaped):
 		return true
 	case n.serialized: // The session's lock explains whatever a rival does, unless it guards only a lease.
 		changesMore := slices.ContainsFunc(s.changes, func(ch committed) bool { return ch.by == n.by && ch.key != n.key })
@@ -167,6 +167,23 @@ func (s *Server) actsAsAcquire(n nominee) bool {
 		return false
 	}
 	return n.Lapses || n.Expires && guarded || n.canBeRefused() && !n.advancesNumber()
+}
+
+// isReverseOf reports whether a nominee is the release of an earlier one. In a program that repeats itself, the next acquire undoes
+// that as a release would. The earlier one is the acquire, unless a marker or the work says that it has only reset the row.
+func (s *Server) isReverseOf(n nominee, earlier []nominee) bool {
+	return n.release != nil && n.call.Phase != evidence.Acquiring && slices.ContainsFunc(earlier, func(first nominee) bool {
+		return first.release == n.call && (s.coversWork(first) || !s.coversWork(n))
+	})
+}
+
+// coversWork reports whether the client of a nominee writes anything else before its release.
+func (s *Server) coversWork(n nominee) bool {
+	writesOther := func(e evidence.Effect) bool { return e.Kind == evidence.Write && e.Key != n.key }
+	return slices.ContainsFunc(s.log.Requests, func(r *evidence.Request) bool {
+		isBetween := n.by.Sent.Before(r.Sent) && r.Sent.Before(n.release.Sent)
+		return r.Client == n.call.Client && isBetween && slices.ContainsFunc(r.Effects, writesOther)
+	})
 }
 
 // canBeRefused reports whether the server would refuse a rival who sends the same statement.
@@ -217,7 +234,8 @@ func (ch change) isWanted(l *layout) bool {
 
 // rank orders the nominees of one table. Each trait outweighs all that follow it.
 func (n nominee) rank() (rank int) {
-	for _, trait := range []bool{n.isWanted(n.layout), n.Lapses || n.Reaped, n.released, slices.ContainsFunc(n.Owners, n.checks), n.Expires} {
+	for _, trait := range []bool{n.isWanted(n.layout), n.Lapses || n.Reaped, n.release != nil,
+		slices.ContainsFunc(n.Owners, n.checks), n.Expires} {
 		if rank *= 2; trait {
 			rank++
 		}

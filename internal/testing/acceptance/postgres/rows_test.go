@@ -73,6 +73,8 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 		takeRow = "UPDATE t SET o = NAME, at = now() + '10s' WHERE k = 1 AND (o IS NULL OR at < now())"
 		freeRow = "UPDATE t SET o = NULL WHERE k = 1"
 		seed    = "?INSERT INTO u VALUES ('a', 'red') ON CONFLICT DO NOTHING"
+		byOwner = "BEGIN|SELECT o IS NULL FROM t WHERE k = 1 FOR UPDATE|UPDATE t SET o = NAME WHERE k = 1|COMMIT|WORK|" +
+			"UPDATE t SET o = NULL WHERE k = 1 AND o = NAME"
 		// A flag has no expiry, so the test of a correct one finds only that.
 		stuck = "never-expires"
 		racy  = "overlap-without-fault never-expires"
@@ -170,6 +172,9 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 			"UPDATE door_locks SET openings = LAST + 1, owner = NAME WHERE id = 1", "everyday", "", "lost-update"},
 		"optimistic version": {
 			"SELECT v FROM t WHERE k = 1|SLEEP|UPDATE t SET v = LAST + 1, at = now() WHERE k = 1 AND v = LAST", "everyday", "", ""},
+		"owner under a row lock, twice": {byOwner + "|SLEEP|" + byOwner, "everyday", "lease:t/1", stuck},
+		"flag that is reset first": {"SELECT k FROM t WHERE k = 1|?UPDATE t SET b = false WHERE k = 1 AND v = 1|" +
+			"UPDATE t SET b = true, v = v + 1 WHERE k = 1 AND NOT b|WORK|UPDATE t SET b = false WHERE k = 1", "everyday", "lease:t/1", stuck},
 		"checkpoint that only advances": {advance(1) + "|" + advance(2) + "|" + advance(3), "everyday", "", ""},
 		"coupon with an end date": {
 			"INSERT INTO s (k, o, at) VALUES ('a', 'sale', '2026-06-01') ON CONFLICT DO NOTHING|WORK", "everyday", "", ""},
