@@ -28,9 +28,12 @@ func LocateInLibrary(r *runner.Run, usual []*runner.Run, blamed *evidence.Reques
 			}
 		}
 	}
-	chooses, fromAcquire := make([]bool, len(own)), len(own)
+	chooses, fromAcquire, shared := make([]bool, len(own)), len(own), map[guest.Site]bool{}
 	for frames, isAcquire := range acquires {
 		other := outermostFirst(frames)
+		for _, site := range other {
+			shared[site] = true
+		}
 		// If they part in two files, no line has chosen: a callback or another thread has sent one of them.
 		if n := sharedFrames(own, other); n < min(len(own), len(other)) && own[n].File == other[n].File {
 			chooses[n] = true
@@ -41,10 +44,19 @@ func LocateInLibrary(r *runner.Run, usual []*runner.Run, blamed *evidence.Reques
 	}
 	for n, site := range slices.Backward(own) {
 		if chooses[n] && (fromAcquire == len(own) || strings.HasPrefix(site.File, path.Dir(own[fromAcquire].File)+"/")) {
-			return &site
+			return innermostOfFile(own[n:], shared)
 		}
 	}
 	return nil
+}
+
+// innermostOfFile follows the calls of the first frame within its file, up to code that other requests share. That leads past a
+// compiler's helper which resumes an async function.
+func innermostOfFile(frames []guest.Site, shared map[guest.Site]bool) *guest.Site {
+	for len(frames) > 1 && frames[1].File == frames[0].File && !shared[frames[1]] {
+		frames = frames[1:]
+	}
+	return &frames[0]
 }
 
 func outermostFirst(frames guest.Frames) []guest.Site {

@@ -64,7 +64,8 @@ func TestLineInALibraryIsWhereItLastChoosesTheRequest(t *testing.T) {
 		others []*evidence.Request
 		want   *guest.Site
 	}{
-		"the acquire":           {[]*evidence.Request{acquire}, &guest.Site{File: "/lock/b.py", Line: 12}},
+		"the acquire":           {[]*evidence.Request{acquire}, &guest.Site{File: "/lock/b.py", Line: 31}},
+		"a shared helper":       {[]*evidence.Request{from(1, "SETNX", "/lock/b.py:31\n/lock/b.py:10")}, &guest.Site{File: "/lock/b.py", Line: 12}},
 		"also a check":          {[]*evidence.Request{check, acquire}, &guest.Site{File: "/lock/b.py", Line: 31}},
 		"an ORM below the lock": {[]*evidence.Request{cascade, check, acquire}, &guest.Site{File: "/lock/b.py", Line: 31}},
 		"an ORM that acquires":  {[]*evidence.Request{from(1, "SETNX", cascade.Caller.Library), acquire}, &guest.Site{File: "/lock/b.py", Line: 12}},
