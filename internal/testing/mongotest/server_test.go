@@ -219,7 +219,7 @@ func TestOptionsThatTheServerNeverGetsAreListed(t *testing.T) {
 
 // On MongoDB 8.0 such a read misses the write even with one member.
 func TestMajorityReadAfterAWeakerWriteIsUntested(t *testing.T) {
-	const stale, weakly = "a majority read after a write with w: 0 or 1", `, 'writeConcern': {'w': 1}`
+	const stale, weakly = "a majority or snapshot read after a write with w: 0 or 1", `, 'writeConcern': {'w': 1}`
 	isUntested := func(steps ...step) bool {
 		read := step{readN + `, 'readConcern': {'level': 'majority'}`, "[{n: 1}] @0"}
 		return wiretest.Omissions(converse(t, nil, append(steps, read)))[stale]
@@ -229,6 +229,14 @@ func TestMajorityReadAfterAWeakerWriteIsUntested(t *testing.T) {
 	require.True(t, isUntested(step{increment + beginning(1), "1 @0"}, step{commit + inTransaction(1) + weakly, "ok @0"}))
 	require.False(t, isUntested(step{increment + weakly, "1 @0"}, step{elsewhere, "1 @0"}))
 	require.False(t, isUntested(step{increment, "1 @0"}, step{elsewhere + weakly, "1 @0"}))
+
+	for _, x := range []struct {
+		concern, level string
+		want           bool
+	}{{weakly, "snapshot", true}, {weakly, "local", false}, {"", "snapshot", false}} {
+		read := step{readN + beginning(1) + `, 'readConcern': {'level': '` + x.level + `'}`, "[{n: 1}] @0"}
+		require.Equal(t, x.want, wiretest.Omissions(converse(t, nil, []step{{increment + x.concern, "1 @0"}, read}))[stale], x)
+	}
 }
 
 func TestSeveralAddressesAreListed(t *testing.T) {

@@ -17,7 +17,7 @@ const (
 	batchInOneStep   = "races within insertMany and bulkWrite"
 	partialWrite     = "a write to several MongoDB documents that stops halfway"
 	unawaitedWrite   = "a holder's write with w: 0 that lands after the release"
-	laggingRead      = "a majority read after a write with w: 0 or 1"
+	laggingRead      = "a majority or snapshot read after a write with w: 0 or 1"
 	upsertCollision  = "a duplicate key error between two upserts"
 	rotatedDocument  = "two MongoDB updates that pick the same document by a sort"
 	idleUpdate       = "a MongoDB transaction whose first update may change nothing"

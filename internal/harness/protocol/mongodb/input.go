@@ -37,6 +37,9 @@ func (d *driver) checkInput() {
 		behaviours.CheckIf(d.Current().UsesOtherAddress(x.conn.canonical), use, severalAddresses)
 		d.checkFilters(c)
 	}
+	if t := x.transaction; t != nil && t.isSnapshot && len(x.statements) > 0 && x.statements[0].Verb == dialect.Read {
+		behaviours.CheckIf(slices.Contains(d.db.lagging, x.statements[0].Table), use, laggingRead)
+	}
 	d.noteWriteConcern()
 	if len(x.statements) == 0 || x.inTransaction {
 		return
@@ -58,10 +61,14 @@ func (d *driver) checkInput() {
 	d.checkReadConcern(x.statements[0].Table)
 }
 
+func readConcernOf(command bson.D) string {
+	return cmp.Or(document.Get[string](document.Get[bson.D](command, "readConcern"), "level"), "local")
+}
+
 // checkReadConcern is for a read outside a transaction.
 func (d *driver) checkReadConcern(table string) {
 	call, c := d.Current(), d.db.collectionNamed(table)
-	level := cmp.Or(document.Get[string](document.Get[bson.D](d.execution.Body, "readConcern"), "level"), "local")
+	level := readConcernOf(d.execution.Body)
 	readConcerns.Check(d.use(), level)
 	isAhead := slices.Contains(d.db.ahead, call.Client)
 	switch {
@@ -74,7 +81,7 @@ func (d *driver) checkReadConcern(table string) {
 	}
 }
 
-// noteWriteConcern follows which writes a majority read could miss.
+// noteWriteConcern follows which writes a majority or snapshot read could miss.
 func (d *driver) noteWriteConcern() {
 	x := d.execution
 	var tables []string

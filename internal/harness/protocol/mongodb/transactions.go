@@ -32,6 +32,8 @@ type session struct {
 type transaction struct {
 	// deadline is the monotonic time at which the server aborts it.
 	deadline time.Duration
+	// isSnapshot means that it has that read concern, with which a real one begins behind any commit that is still under way.
+	isSnapshot bool
 	// used holds the collections that it has locks on.
 	used    []*collection
 	changes sqldb.Uncommitted
@@ -131,7 +133,7 @@ func (d *driver) join() error {
 	behaviours.CheckIf(d.monotonic < s.lingers && x.name != "aborttransaction", d.Current().UseOfServer(), lateAbort)
 	// It may come after the client's abort, on another connection. The server then begins it all the same.
 	if s.open == nil && document.Has(body, "startTransaction") {
-		s.open = &transaction{deadline: d.monotonic + transactionLifetime}
+		s.open = &transaction{deadline: d.monotonic + transactionLifetime, isSnapshot: readConcernOf(body) == "snapshot"}
 	}
 	x.transaction = s.open
 	return nil

@@ -176,7 +176,8 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: severalAddresses, Reason: "several addresses lead to one server here, so they fail together",
 			Faults: evidence.Crashes, Assumption: "the addresses name one server"},
 		{Support: declared.Untested, Names: keyAtTwoAddresses + "," + severalMasters,
-			Reason: "they lead to one server here, but in production may be independent servers or a replica that lags"},
+			Reason: "they lead to one server here, but in production may be independent servers or a replica that lags; " +
+				"for the servers of a Redlock, use --redis N"},
 		{Support: declared.Listed, Names: otherStreamInfo, Reason: "the reply has the fields of Redis 7.0, and their meaning there"},
 		{Support: declared.Listed, Names: laterRelease, Reason: "the model knows of no later change"},
 		{Support: declared.Fatal, Names: "the key * in two Redis databases",
