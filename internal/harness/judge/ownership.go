@@ -83,8 +83,8 @@ func (run *Run) releasesOtherThread(r *evidence.Request, h *evidence.Hold) bool 
 	})
 }
 
-// removalByLoser returns the request with which another job of a writer's process, which was refused the lock, has
-// deleted the writer's key. Without markers that looks like the holder's own release, until the holder works on.
+// removalByLoser returns the request with which another job of a writer's process, whose acquire was refused or has
+// failed, has deleted the writer's key. Without markers that looks like the holder's own release, until the holder works on.
 func (run *Run) removalByLoser(write *evidence.Request) (Interference, bool) {
 	for _, h := range run.Holds {
 		if h.Client != write.Client || h.Acquired != nil || !h.To.Before(write.Sent) || !h.Includes(write.Caller) {
@@ -96,7 +96,11 @@ func (run *Run) removalByLoser(write *evidence.Request) (Interference, bool) {
 				continue
 			}
 			wasRefused := func(x Refusal) bool { return x.By == c && run.Continues(removal, x.Request) }
-			if slices.ContainsFunc(run.refusals(run.Log), wasRefused) {
+			hasFailed := func(q *evidence.Request) bool {
+				isAttempt := q.Signature() == c.Request.Signature() && c.Request.Sent.Before(q.Sent) && slices.Contains(q.Keys, c.Key)
+				return q.Failed && isAttempt && run.Continues(removal, q)
+			}
+			if slices.ContainsFunc(run.refusals(run.Log), wasRefused) || slices.ContainsFunc(run.Requests, hasFailed) {
 				return Interference{Request: removal, Effect: evidence.Effect{Kind: evidence.Remove, Key: c.Key, Claim: c}, Victim: h}, true
 			}
 		}

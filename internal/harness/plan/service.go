@@ -33,6 +33,35 @@ func (p *collector) addPauseAfterLogin(q *evidence.Request, pause fault.Action, 
 	}})
 }
 
+// addFailedRivals lets the acquire of a second caller fail while the same copy holds the lock for the first. A release in a finally
+// block then passes any check of a token that belongs to the process.
+func (p *collector) addFailedRivals() {
+	tried := map[string]bool{}
+	for _, h := range p.Solo.Holds {
+		if !h.Granted || !p.allows(experiment.ServerError) {
+			continue
+		}
+		acquire := h.Claims[0].Request
+		if tried[acquire.Signature()] || p.Solo.ExchangeAt(acquire.Client, acquire.Sent) == nil {
+			continue
+		}
+		tried[acquire.Signature()] = true
+		c := p.Solo.Case
+		c.Again, c.Horizon = acquire.Executed.At-acquire.Sent.At+runner.Hop/10, acquire.Sent.At+2*p.Tail
+		run := func(w *tester) {
+			r := w.Observe(c, w.EventLimit())
+			isRefused := func(q *evidence.Request) bool {
+				return q.Signature() == acquire.Signature() && q.Executed.Happened() && !q.Has(evidence.Grant)
+			}
+			if i := slices.IndexFunc(r.Requests, isRefused); i >= 0 {
+				q := r.Requests[i]
+				w.Try(c.With(fault.Before(q.Client, "request", q.Number).Do(rejection.action(q))))
+			}
+		}
+		p.experiments = append(p.experiments, Experiment{Class: experiment.ServerError, Counts: (*runner.Run).DamagesData, run: run})
+	}
+}
+
 // addSameProcess sends the requests twice to one copy, where their handlers share variables,
 // connections and a process ID. The second arrives at once, or while the first is paused with its lock.
 func (p *collector) addSameProcess(places []place) {
@@ -46,6 +75,7 @@ func (p *collector) addSameProcess(places []place) {
 		}
 	}
 	add(experiment.Contention, p.Solo.Case, 0, p.Solo.Exchanges[0].Sent.At+2*p.Tail)
+	p.addFailedRivals()
 	paused := map[string]bool{}
 	for _, where := range places {
 		r := where.Request

@@ -27,7 +27,7 @@ func explainForeignRelease(run *judge.Run, x judge.Interference) *Violation {
 	}
 	verb, holder := "deletes", x.Victim.Client
 	if holder == x.Request.Client {
-		holder = "another of its threads"
+		holder = "another of its threads or tasks"
 	}
 	if x.Acknowledges {
 		return &Violation{Request: x.Request,
@@ -51,6 +51,9 @@ func explainForeignRelease(run *judge.Run, x judge.Interference) *Violation {
 	if sharesToken(run, x) {
 		v.Detail += " Both have the same token."
 		v.Fix = "make a random token for each acquire. A counter repeats its numbers once its server has lost data."
+	}
+	if x.Victim.Client == x.Request.Client && x.Request.HasOn(func(key string) bool { return key == x.Effect.Key }, evidence.Read) {
+		v.Fix = "make a token for each acquire, not one for the process, and release only after an acquire that has succeeded."
 	}
 	if x.Effect.Claim.Borrowed {
 		v.Detail, v.Fix = fmt.Sprintf("%s puts a permit into %s that %s still holds.", x.Request.Client, x.Effect.Key, holder), fixPool

@@ -95,3 +95,14 @@ func TestRefusedCallerIsBlamedForTheKeysThatItDeletes(t *testing.T) {
 	require.Len(t, r.Findings, 1, simruntest.Describe(r))
 	simruntest.RequireFinding(t, r, "releases-foreign-lock", "redis.del(")
 }
+
+func TestCallerWhoseAcquireFailsMustNotReleaseByItsProcessToken(t *testing.T) {
+	t.Parallel()
+	const test = "loser-releases/token.js --request kept-after-error/restock.http --profile everyday --fail-fast"
+	r := simruntest.Result(t, test)
+	simruntest.RequireFinding(t, r, "releases-foreign-lock", "redis.eval(")
+	require.Contains(t, r.Findings[0].Fix, "a token for each acquire")
+	fixed := simruntest.Result(t, test+" -- fixed")
+	require.Equal(t, testreport.Pass, fixed.Status)
+	require.Empty(t, fixed.Findings, simruntest.Describe(fixed))
+}
