@@ -19,6 +19,9 @@ func LocateInLibrary(r *runner.Run, usual []*runner.Run, blamed *evidence.Reques
 	if blamed == nil {
 		return nil
 	}
+	if n := len(blamed.Commits); n > 0 && slices.Equal(blamed.Commits[n-1].Caller.Stack, blamed.Caller.Stack) {
+		blamed = blamed.Commits[n-1] // The line of a commit only shows where the transaction begins or ends.
+	}
 	own, purpose := outermostFirst(blamed.Caller.Library), callOf(blamed).purpose
 	acquires := map[guest.Frames]bool{}
 	for _, run := range append([]*runner.Run{r}, usual...) {

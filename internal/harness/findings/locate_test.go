@@ -76,5 +76,8 @@ func TestLineInALibraryIsWhereItLastChoosesTheRequest(t *testing.T) {
 	} {
 		r := &judge.Run{Log: &evidence.Log{Requests: append(c.others, blamed)}, Baseline: &judge.Baseline{LockKeys: evidence.Patterns{"lock"}}}
 		require.Equal(t, c.want, findings.LocateInLibrary(&runner.Run{Run: r}, nil, blamed), name)
+		commit := from(1, "COMMIT", "/orm/a.py:2\n/lock/b.py:11")
+		commit.Commits = []*evidence.Request{blamed}
+		require.Equal(t, c.want, findings.LocateInLibrary(&runner.Run{Run: r}, nil, commit), name)
 	}
 }
