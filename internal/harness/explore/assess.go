@@ -96,7 +96,6 @@ func (w *worker) assess(r *runner.Run) {
 func unresolvedGap(class *experiment.Class) runner.Gap {
 	gap := runner.Gap{What: "the outcome of some races", Reason: "no serial run can stand for them, so only lost updates were looked for"}
 	if class != nil {
-		gap.What += " (" + (&findings.Row{Title: class.Test.Title}).Phrase() + ")"
 		gap.Faults = []string{class.Test.ID}
 	}
 	return gap
