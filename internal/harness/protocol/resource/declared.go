@@ -59,6 +59,7 @@ const (
 	oddMetadata     = "an empty or repeated value of metadata in S3"
 	largeMetadata   = "user metadata of over 2 KB in S3"
 	growingMetadata = "user metadata in S3 that keeps growing"
+	ignoredInPut    = "a condition on a PUT outside Amazon's S3"
 	ignoredInDelete = "If-Match on a DELETE outside Amazon's S3"
 	severalAccounts = "separate records for the credentials that use one URL"
 	keyOfAccounts   = "an idempotency key that is sent with different credentials"
@@ -177,6 +178,9 @@ var behaviours = &declared.List{
 		{Support: declared.Untested, Names: wrongDigest + "," + longKey + "," + largeMetadata,
 			Reason: "the object is stored here, but a real server answers 400"},
 		raftconn.GrowingValue(growingMetadata, "2 KB"),
+		{Support: declared.Listed, Names: ignoredInPut,
+			Reason: "it counts here and in MinIO, but Garage ignores it and answers 200; check that your store refuses a stale one",
+			Faults: evidence.Races, Assumption: "the store checks the conditions of a PUT"},
 		{Support: declared.Listed, Names: ignoredInDelete,
 			Reason: "it counts here, but MinIO and other compatible stores ignore it, so a late or repeated DELETE removes a rival's object; " +
 				"overwrite it by a PUT with If-Match",

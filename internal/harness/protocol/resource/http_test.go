@@ -36,8 +36,20 @@ const (
 	tagOfA = `"0cc175b9c0f1b6a831c399e269772661"`
 )
 
-// simulate runs a program against a store with some check, and returns the evidence.
+const conditionalPut = "a condition on a PUT outside Amazon's S3"
+
+// withoutPuts drops the omission that nearly every test in S3 would have.
+func withoutPuts(log *evidence.Log) *evidence.Log {
+	log.Omissions = slices.DeleteFunc(log.Omissions, func(o evidence.Omission) bool { return o.What == conditionalPut })
+	return log
+}
+
 func simulate(t *testing.T, check resource.Check, program guesttest.Program, options ...string) *evidence.Log {
+	return withoutPuts(simulateWhole(t, check, program, options...))
+}
+
+// simulateWhole runs a program against a store with some check, and returns the evidence.
+func simulateWhole(t *testing.T, check resource.Check, program guesttest.Program, options ...string) *evidence.Log {
 	x, runner := process.Program{Path: "job", Runtime: program, Options: process.Options{Protocol: options}}, trial.NewRunner()
 	t.Cleanup(runner.Close)
 	_, err := runner.Run(&trial.Spec{System: redis.SetNX{}, Latency: sim.Every(time.Millisecond), Cast: trial.Cast{
@@ -342,7 +354,7 @@ func TestWhatARealHostMayAnswerOtherwiseIsListed(t *testing.T) {
 			p.Sleep(c.gap)
 			p.Exchange(cmp.Or(c.secondHost, host), c.request)
 		})
-		wiretest.RequireListed(t, c.want, without4xx(log))
+		wiretest.RequireListed(t, c.want, withoutPuts(without4xx(log)))
 	}
 }
 

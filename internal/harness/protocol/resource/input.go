@@ -45,6 +45,8 @@ func (c *conn) checkInput(x *call) {
 		behaviours.CheckIf(!isForObject(x.http), use, otherInS3)
 		c.checkUpload(x, use)
 		behaviours.CheckIf(x.write.Delete && x.write.IfMatch != "" && !amazonEndpoint.MatchString(c.host), use, ignoredInDelete)
+		hasCondition := x.write.IfMatch != "" || x.write.IfNoneMatch
+		behaviours.CheckIf(x.http.Method == http.MethodPut && hasCondition && !amazonEndpoint.MatchString(c.host), use, ignoredInPut)
 		behaviours.CheckIf(c.state.endpoints.Differs(bucketAndKey(c.host, x.http.URL.Path), c.host), use, aliasInS3)
 		return
 	}

@@ -66,6 +66,7 @@ func TestConditionalDeleteOutsideAmazonIsAnAssumption(t *testing.T) {
 	} {
 		wiretest.RequireListed(t, want, simulate(t, resource.Unchecked, release(endpoint, "DELETE", ifOwn)))
 	}
-	wiretest.RequireListed(t, "", simulate(t, resource.Unchecked, release("minio", "PUT", ifOwn)))
+	wiretest.RequireListed(t, conditionalPut, simulateWhole(t, resource.Unchecked, release("garage", "PUT", ifOwn)))
+	wiretest.RequireListed(t, "", simulateWhole(t, resource.Unchecked, release("s3.amazonaws.com", "PUT", ifOwn)))
 	wiretest.RequireListed(t, "", simulate(t, resource.Unchecked, release("minio", "DELETE")))
 }

@@ -112,8 +112,8 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 		{"repeated idempotency key", failing, []string{keyed, keyed}, []string{keyed}},
 	} {
 		t.Run(c.want, func(t *testing.T) {
-			wiretest.RequireListed(t, c.want, without4xx(run(c.schedule, c.steps)))
-			wiretest.RequireListed(t, "", without4xx(run(c.schedule, c.control)))
+			wiretest.RequireListed(t, c.want, withoutPuts(without4xx(run(c.schedule, c.steps))))
+			wiretest.RequireListed(t, "", withoutPuts(without4xx(run(c.schedule, c.control))))
 		})
 	}
 }
