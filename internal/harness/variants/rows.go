@@ -38,7 +38,7 @@ func withReversedRows(x *runner.Runner, found discover.Result) (gaps []runner.Ga
 func dependsOnRowOrder(x *runner.Runner, p *discover.Profile, o discover.Operation) []runner.Gap {
 	c := p.Series.Case(slices.Concat(o.StepsOn(0), o.StepsOn(1), o.StepsOn(2)), p.Series.Slot)
 	usual := p.Series.Run(x, c)
-	i := slices.IndexFunc(usual.Requests, func(q *evidence.Request) bool { return q.Unsorted && q.Found > 1 })
+	i := slices.IndexFunc(usual.Requests, func(q *evidence.Request) bool { return q.Unsorted && max(q.Found, len(q.Changes)) > 1 })
 	if i < 0 {
 		return nil
 	}

@@ -3,6 +3,7 @@ package sqldb
 import (
 	"regexp"
 	"slices"
+	"time"
 
 	"locksim/internal/harness/protocol/sqldb/sqltext"
 )
@@ -28,4 +29,23 @@ func (c *Call) agesLeaseByCalendar(t *tableWrites) bool {
 		})
 	}
 	return goesByCalendar(c.Tokens, c.identity) || c.hasChanged(t, func(ch change) bool { return goesByCalendar(ch.Tokens, ch.Statement) })
+}
+
+// insertsOldLease finds an acquire that leaves the time of its lease to the schema, and gets one from before its transaction.
+func (c *Call) insertsOldLease(t *tableWrites) bool {
+	lease := c.server.layoutOf(c, t.Table)
+	if lease == nil || len(lease.Times) == 0 {
+		return false
+	}
+	return c.hasChanged(t, func(ch change) bool {
+		if ch.Old != nil || lease.vacant(ch.New) || lease.Expires || ch.Tokens.Inserts(lease.Times[0]) {
+			return false
+		}
+		stored, isTime := ch.New.time(lease.Times[0])
+		began := c.Sent
+		if len(c.transaction) > 0 {
+			began = c.transaction[0].Sent
+		}
+		return isTime && ch.wall-stored > c.server.now().At-began.At+time.Second
+	})
 }

@@ -106,6 +106,12 @@ var (
 		reason:     "runs begin at 00:00, but when a day, hour or minute turns, such a lease ends at once or never; compare whole times",
 		assumption: "no date or time of day decides a lock", spansCalls: true,
 		faults: slices.Concat(evidence.Races, evidence.Interruptions, []string{"short-pause"})}
+	FrozenTime = Race{name: "a lease in * that begins at a fixed time", onTable: (*Call).insertsOldLease,
+		reason:     "the schema is new here, but a default such as 'now()' in quotes keeps the time of CREATE TABLE; use now()",
+		assumption: "the table is younger than a lease", faults: slices.Concat(evidence.Races, []string{"short-pause"})}
+	UnsortedAggregate = Race{name: "another order of the rows of * in an aggregate", onTable: (*Call).collectsUnsorted,
+		reason:     "they come as they were written here, and an update or another query plan can reorder them; add ORDER BY",
+		assumption: "the order of unsorted rows does no harm", faults: []string{"contention"}}
 	FloatTime = Race{name: "a Unix time in a 4-byte float of *", onTable: (*Call).storesFloatTime,
 		reason:     "it has steps of about 2 min, so a lease that begins at another time can be a minute shorter; use double precision",
 		assumption: "stored times may be off by a minute", faults: slices.Concat(evidence.Races, []string{"short-pause"})}

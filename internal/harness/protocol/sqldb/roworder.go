@@ -90,12 +90,22 @@ func (t *Table) hasKeyOf(includes func(column string) bool) bool {
 	})
 }
 
-// LeavesOrderOpen reports whether a call is a query that may return several rows of the program's tables, and does not sort them.
+// LeavesOrderOpen reports whether a call may return several rows of the program's tables, and does not sort them. Those of a plain
+// INSERT come in the order of its values.
 func (c *Call) LeavesOrderOpen() bool {
-	if !c.isTested() || !c.Tokens.Has("select") || c.Tokens.Has("order") || c.Tokens.Aggregates() && !c.Tokens.Has("group") {
+	returnsRows := c.Tokens.Has("select")
+	if c.verb() == "UPDATE" || c.verb() == "DELETE" {
+		returnsRows = c.Tokens.Has("returning")
+	}
+	if !c.isTested() || !returnsRows || c.Tokens.SortsResult() || c.Tokens.Aggregates() && !c.Tokens.Has("group") {
 		return false
 	}
 	return slices.ContainsFunc(c.server.tablesOf(c), func(t *tableWrites) bool { return !t.hasKeyOf(c.Tokens.Seeks) })
+}
+
+// collectsUnsorted finds a holder's query whose rows cannot be reversed, since the server has joined them.
+func (c *Call) collectsUnsorted(t *tableWrites) bool {
+	return c.isLocked() && !c.Failed && c.Tokens.CollectsUnsorted() && c.Tokens.Has(t.Name) && !t.hasKeyOf(c.Tokens.Seeks)
 }
 
 // ReversesRows reports whether the product has to return the rows of a call in reverse order.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -64,6 +65,30 @@ func TestNewestRowByUUIDIsListed(t *testing.T) {
 			s.do("BEGIN")
 			s.do("SELECT n FROM ledger ORDER BY %s DESC LIMIT 1", c.order)
 			s.do("INSERT INTO ledger VALUES ('%s', 1)", c.id)
+		})
+	}
+}
+
+func TestLeaseWithAFrozenDefaultIsListed(t *testing.T) {
+	t.Parallel()
+	for since, want := range map[string]bool{"'now()'": true, "now()": false} {
+		target := deployed(t, targetOf(t, func(s *session) {
+			s.Sleep(5 * time.Second)
+			s.do(`INSERT INTO turns (name, who) VALUES ('a', 'me')
+				ON CONFLICT (name) DO UPDATE SET who = 'me', since = now() WHERE turns.since < now() - interval '10 min'`)
+		}), database.Postgres{Schema: "CREATE TABLE turns (name text PRIMARY KEY, who text, since timestamptz DEFAULT " + since + ")"})
+		r := testWith(t, target, explore.Options{Profile: "pauses", Budget: 1})
+		require.Equal(t, []string{"lease:turns/a"}, r.Lock.Keys)
+		require.Equal(t, want, strings.Contains(fmt.Sprint(r.NotTested), "a fixed time"), since)
+	}
+}
+
+func TestUnsortedAggregateOfAHolderIsListed(t *testing.T) {
+	t.Parallel()
+	for total, want := range map[string]string{"array_agg(n)": "in an aggregate", "array_agg(n ORDER BY id)": "", "sum(n)": ""} {
+		requireListedFor(t, total, want, func(s *session) {
+			s.do("UPDATE turns SET who = 'me' WHERE name = 'a' AND who IS NULL")
+			s.do("SELECT %s FROM ledger", total)
 		})
 	}
 }

@@ -373,7 +373,7 @@ func TestDependenceOnTheOrderOfUnsortedRowsIsNamed(t *testing.T) {
 	isNamed := func(query, amount string) bool {
 		target := targetOf(t, func(s *session) {
 			s.do("BEGIN; SELECT pg_advisory_xact_lock(1)")
-			last := strings.TrimPrefix(s.do("%s", query), "SELECT ")
+			last := strings.TrimPrefix(strings.TrimPrefix(s.do("%s", query), "SELECT "), "UPDATE ")
 			s.do("INSERT INTO postings (amount) SELECT %s + 1 FROM postings HAVING true", strings.ReplaceAll(amount, "last", last))
 			s.do("COMMIT")
 		})
@@ -383,6 +383,9 @@ func TestDependenceOnTheOrderOfUnsortedRowsIsNamed(t *testing.T) {
 	require.True(t, isNamed(unsorted, "last"))
 	require.False(t, isNamed(unsorted+" ORDER BY id", "last"))
 	require.False(t, isNamed(unsorted, "count(*)"))
+	const batch = "UPDATE postings SET amount = amount + 0 * id WHERE id IN (SELECT id FROM postings ORDER BY id LIMIT 9) RETURNING amount"
+	require.True(t, isNamed(batch, "last"))
+	require.False(t, isNamed("WITH b AS ("+batch+", id) SELECT amount FROM b ORDER BY id", "last"))
 }
 
 // The lease has no owner, so only its statement tells a takeover from a renewal.

@@ -100,6 +100,23 @@ func (t Tokens) Aggregates() bool {
 	return false
 }
 
+// SortsResult reports whether some statement has an ORDER BY of its own. That of a subquery or a window does not order the result.
+func (t Tokens) SortsResult() bool {
+	for len(t) > 0 {
+		statement := t.until()
+		if len(statement.until("order")) < len(statement) {
+			return true
+		}
+		t = t[min(len(statement)+1, len(t)):]
+	}
+	return false
+}
+
+// CollectsUnsorted reports whether the statement gathers rows into one value that shows their order, and sorts nothing.
+func (t Tokens) CollectsUnsorted() bool {
+	return t.Has("array_agg", "string_agg", "json_agg", "jsonb_agg", "json_arrayagg", "group_concat") && !t.Has("order")
+}
+
 // LocksRows reports whether the statement has a clause such as FOR UPDATE.
 func (t Tokens) LocksRows() bool {
 	return slices.ContainsFunc(t.clauses("for"), func(c Tokens) bool { return len(c) > 0 && c[:1].Has("update", "no", "share") })
@@ -172,6 +189,12 @@ func (t Tokens) UpdatesWithEarlyDraw(column string, isSerial bool) bool {
 	isDrawn := proposed.Has("nextval") || isSerial && (proposed == nil || proposed.Has("default"))
 	expression := t.assignment(column)
 	return isDrawn && expression.Has("excluded") && !expression.buildsOn(column)
+}
+
+// Inserts reports whether an INSERT may give a column a value of its own.
+func (t Tokens) Inserts(column string) bool {
+	proposed := t.inserted(column)
+	return proposed != nil && !slices.Equal(proposed, Tokens{"default"})
 }
 
 // assignment returns what follows a column in a SET clause, or nil.
