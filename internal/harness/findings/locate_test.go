@@ -58,26 +58,29 @@ func TestLineInALibraryIsWhereItLastChoosesTheRequest(t *testing.T) {
 		caller := guest.Caller{Stack: []guest.Site{{File: "app.py", Line: line}}, Library: frames}
 		return &evidence.Request{Shape: shape, Caller: caller, Effects: []evidence.Effect{effect}}
 	}
-	blamed, acquire := from(1, "DEL", "/orm/a.py:9\n/lock/b.py:31\n/lock/b.py:12"), from(1, "SETNX", "/orm/a.py:5\n/lock/b.py:10")
-	check, cascade := from(1, "GET", "/orm/a.py:7\n/lock/b.py:30\n/lock/b.py:12"), from(1, "SET", "/orm/a.py:8\n/lock/b.py:31\n/lock/b.py:12")
+	const release = "\n/lock/b.py:31\n/lock/b.py:12"
+	blamed, cascade := from(1, "DEL", "/orm/a.py:9"+release), from(1, "SET", "/orm/a.py:8"+release)
+	acquire, check := from(1, "SETNX", "/orm/a.py:5\n/lock/b.py:10"), from(1, "GET", "/orm/a.py:7\n/lock/b.py:30\n/lock/b.py:12")
+	inLock := func(line int) *guest.Site { return &guest.Site{File: "/lock/b.py", Line: line} }
 	for name, c := range map[string]struct {
 		others []*evidence.Request
 		want   *guest.Site
 	}{
-		"the acquire":           {[]*evidence.Request{acquire}, &guest.Site{File: "/lock/b.py", Line: 31}},
-		"a shared helper":       {[]*evidence.Request{from(1, "SETNX", "/lock/b.py:31\n/lock/b.py:10")}, &guest.Site{File: "/lock/b.py", Line: 12}},
-		"also a check":          {[]*evidence.Request{check, acquire}, &guest.Site{File: "/lock/b.py", Line: 31}},
-		"an ORM below the lock": {[]*evidence.Request{cascade, check, acquire}, &guest.Site{File: "/lock/b.py", Line: 31}},
-		"an ORM that acquires":  {[]*evidence.Request{from(1, "SETNX", cascade.Caller.Library), acquire}, &guest.Site{File: "/lock/b.py", Line: 12}},
+		"the acquire":           {[]*evidence.Request{acquire}, inLock(31)},
+		"a shared helper":       {[]*evidence.Request{from(1, "SETNX", "/lock/b.py:31\n/lock/b.py:10")}, inLock(12)},
+		"also a check":          {[]*evidence.Request{check, acquire}, inLock(31)},
+		"an ORM below the lock": {[]*evidence.Request{cascade, check, acquire}, inLock(31)},
+		"an ORM that acquires":  {[]*evidence.Request{from(1, "SETNX", cascade.Caller.Library), acquire}, inLock(12)},
 		"an ORM without a lock": {[]*evidence.Request{cascade, check}, &guest.Site{File: "/orm/a.py", Line: 9}},
 		"another line":          {[]*evidence.Request{from(2, "SETNX", acquire.Caller.Library)}, nil},
 		"the same request":      {[]*evidence.Request{from(1, "DEL", acquire.Caller.Library)}, nil},
 		"another thread's file": {[]*evidence.Request{from(1, "SET", "/orm/a.py:5\n/lock/timer.py:3")}, nil},
 	} {
-		r := &judge.Run{Log: &evidence.Log{Requests: append(c.others, blamed)}, Baseline: &judge.Baseline{LockKeys: evidence.Patterns{"lock"}}}
-		require.Equal(t, c.want, findings.LocateInLibrary(&runner.Run{Run: r}, nil, blamed), name)
+		log := &evidence.Log{Requests: append(c.others, blamed)}
+		r := &runner.Run{Run: &judge.Run{Log: log, Baseline: &judge.Baseline{LockKeys: evidence.Patterns{"lock"}}}}
+		require.Equal(t, c.want, findings.LocateInLibrary(r, nil, blamed), name)
 		commit := from(1, "COMMIT", "/orm/a.py:2\n/lock/b.py:11")
 		commit.Commits = []*evidence.Request{blamed}
-		require.Equal(t, c.want, findings.LocateInLibrary(&runner.Run{Run: r}, nil, commit), name)
+		require.Equal(t, c.want, findings.LocateInLibrary(r, nil, commit), name)
 	}
 }

@@ -174,7 +174,8 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 			"SELECT v FROM t WHERE k = 1|SLEEP|UPDATE t SET v = LAST + 1, at = now() WHERE k = 1 AND v = LAST", "everyday", "", ""},
 		"owner under a row lock, twice": {byOwner + "|SLEEP|" + byOwner, "everyday", "lease:t/1", stuck},
 		"flag that is reset first": {"SELECT k FROM t WHERE k = 1|?UPDATE t SET b = false WHERE k = 1 AND v = 1|" +
-			"UPDATE t SET b = true, v = v + 1 WHERE k = 1 AND NOT b|WORK|UPDATE t SET b = false WHERE k = 1", "everyday", "lease:t/1", stuck},
+			"UPDATE t SET b = true, v = v + 1 WHERE k = 1 AND NOT b|WORK|UPDATE t SET b = false WHERE k = 1",
+			"everyday", "lease:t/1", stuck},
 		"checkpoint that only advances": {advance(1) + "|" + advance(2) + "|" + advance(3), "everyday", "", ""},
 		"coupon with an end date": {
 			"INSERT INTO s (k, o, at) VALUES ('a', 'sale', '2026-06-01') ON CONFLICT DO NOTHING|WORK", "everyday", "", ""},
