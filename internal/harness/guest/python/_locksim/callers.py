@@ -150,7 +150,12 @@ def take_step(actor: Actor | None = None) -> Caller:
         actor, stack = waker.actor, waker.origin
     after, actor.steps = actor.steps, [step]
     return Caller(
-        stack=stack, library=_library_frames(), thread=actor.id, parent=actor.parent_id, step=step, newSteps=[after]
+        stack=stack,
+        library=_library_frames(),
+        thread=actor.id,
+        parent=actor.parent_id,
+        step=step,
+        newSteps=[after],
     )
 
 
