@@ -12,10 +12,16 @@ var variablePart = regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f-]{27}|[0-9a-f]{16,}|[
 
 // Family returns a key with "#" in place of its variable parts.
 func Family(key string) string {
-	if !strings.ContainsAny(key, "0123456789") && !hasLongWord(key) {
-		return key
+	if mayHaveToken(key) {
+		return variablePart.ReplaceAllLiteralString(key, "#")
 	}
-	return variablePart.ReplaceAllLiteralString(key, "#")
+	// Most keys have at most numbers, and the regular expression would take a twentieth of a test's time for those.
+	const digits = "0123456789"
+	family := ""
+	for i := strings.IndexAny(key, digits); i >= 0; i = strings.IndexAny(key, digits) {
+		family, key = family+key[:i]+"#", strings.TrimLeft(key[i:], digits)
+	}
+	return family + key
 }
 
 // OnServer returns the name of a table in a run with several databases, whose tables may have equal names.
@@ -23,12 +29,12 @@ func OnServer(table, server string) string { return table + "@" + server }
 
 var tableOnServer = regexp.MustCompile(`^([^/]+)@(?:postgres|mysql|mongodb)(/|$)`)
 
-// hasLongWord reports whether a key has enough letters and hyphens in a row for a token without a digit.
-func hasLongWord(key string) bool {
+// mayHaveToken reports whether a key has enough letters, digits and hyphens in a row for a UUID or a random token.
+func mayHaveToken(key string) bool {
 	const shortestToken = 16
 	length := 0
 	for _, c := range []byte(key) {
-		if 'a' <= c && c <= 'f' || 'A' <= c && c <= 'Z' || c == '-' {
+		if 'a' <= c && c <= 'f' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '-' {
 			length++
 		} else {
 			length = 0

@@ -4,7 +4,18 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	"locksim/internal/testing/thorough"
 )
+
+func TestFamilyReplacesEachVariablePart(t *testing.T) {
+	keys := rapid.StringMatching(`([0-9a-f]{0,18}|[A-Z2-7]{24,27}|[0-9a-f]{8}-[0-9a-f-]{27}|[:/xé-]){0,6}`)
+	thorough.Check(t, func(t *rapid.T) {
+		key := keys.Draw(t, "key")
+		require.Equal(t, variablePart.ReplaceAllLiteralString(key, "#"), Family(key))
+	})
+}
 
 func TestPatterns(t *testing.T) {
 	t.Parallel()
