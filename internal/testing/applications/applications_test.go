@@ -61,6 +61,7 @@ func TestBugsAreFoundAndTwinsPass(t *testing.T) {
 	t.Parallel()
 	// TestFirstTest has an Express service, TestSavedRunNeedsNoSetup the seeded set, and the suite of PostgreSQL migrations at start-up.
 	secondOfTheirKind := []string{"Celery", "Express", "Express, own client", "migration at start-up", "seeded set"}
+	const slowestTwin = "Celery, lean"
 	for name, a := range applications {
 		t.Run(name, func(t *testing.T) {
 			if slices.Contains(secondOfTheirKind, name) {
@@ -70,7 +71,9 @@ func TestBugsAreFoundAndTwinsPass(t *testing.T) {
 			r := simruntest.Result(t, "--fail-fast "+a.arguments)
 			require.Equal(t, testreport.Fail, r.Status, simruntest.Describe(r))
 			simruntest.RequireFinding(t, r, a.rule, a.line)
-			simruntest.RequireTwin(t, simruntest.Result(t, a.twin()))
+			if name != slowestTwin || pinned.On() {
+				simruntest.RequireTwin(t, simruntest.Result(t, a.twin()))
+			}
 		})
 	}
 }

@@ -59,9 +59,7 @@ func TestHeavyServicesFailAndTwinsPass(t *testing.T) {
 			simruntest.RequireFinding(t, r, c.rule, c.line)
 		})
 		t.Run(c.name+"/twin", func(t *testing.T) {
-			if c.heavyService == springService {
-				pinned.Only(t) // It takes minutes.
-			}
+			pinned.Only(t) // It takes a minute or more.
 			t.Parallel()
 			simruntest.RequireTwin(t, simruntest.Result(t, everyday+c.arguments))
 		})

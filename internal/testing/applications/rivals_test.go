@@ -35,6 +35,7 @@ func TestRivalJobInAnotherLanguage(t *testing.T) {
 }
 
 func TestRivalReleaseSpellsAKeyDifferently(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	a := application{everyday + "rivals/api.js --rival '{program: rivals/api.js, env: {LOCK_PREFIX: orders}}'" + pay,
 		"accepts-twice", "'NX'", "--env LOCK_PREFIX=orders"}
@@ -63,6 +64,7 @@ func TestRivalSweepsARowThatARequestHasCreated(t *testing.T) {
 }
 
 func TestRowThatASweeperHasMarkedIsNoLock(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	r := simruntest.Result(t, everyday+"overdue/sweep.js --postgres overdue/schema.sql --postgres overdue/due.sql --env UPDATE=conditional")
 	require.Empty(t, r.Findings)
@@ -143,6 +145,7 @@ func TestRivalIsSavedAndSharded(t *testing.T) {
 }
 
 func TestSearchFindsAReplyThatOvertakesAnother(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	const wiki = everyday + "overtaken/wiki.js --postgres overtaken/schema.sql --request 'PUT /home' --fail-fast "
 	found := simruntest.RequireFinding(t, simruntest.Result(t, wiki+"--cases 1-200"), "stranded-lock", "pg_advisory_lock")

@@ -46,9 +46,10 @@ var pairs = []pair{
 	{command: kazoo, bug: "creates-again", twin: "finds-own-node", profile: "everyday", rule: "no-recovery", line: "the ticket", variant: true},
 	{command: plainHTTP, bug: "ignores-false", twin: "plain", profile: "everyday", budget: 10, rule: "works-without-lock", line: "the write"},
 	{command: plainHTTP, bug: "never-renews", twin: "renews", profile: "everyday", budget: 10, rule: "outlives-lease", line: "each step"},
-	{command: plainHTTP, bug: "no-ttl", twin: "plain", profile: "everyday", budget: 20, rule: "never-expires", line: "the acquire"},
+	{command: plainHTTP, bug: "no-ttl", twin: "plain", profile: "everyday", budget: 20, rule: "never-expires", line: "the acquire",
+		variant: true},
 	{command: takeover, bug: "ignores-false", twin: "takes-over", profile: "everyday", budget: 10, rule: "works-without-lock",
-		line: "the acquire"},
+		line: "the acquire", variant: true},
 	{command: goZK, bug: "zookeeper-persistent", twin: "zookeeper", profile: "everyday", budget: 20, rule: "never-expires", line: "the lock's node"},
 	{command: goConsul, bug: "consul-deaf", twin: "consul", profile: "pauses", budget: 80, rule: "ignores-lost-lock", line: "the acquire"},
 	{command: curator, bug: "latch-asked-once", twin: "latch", profile: "cuts", budget: 40, rule: "outlives-lease", line: "each step",
@@ -118,12 +119,9 @@ func TestCuratorMutexWhoseTimeoutIsIgnoredFails(t *testing.T) {
 
 // Its markers name the lock only once it is granted, by when a rival may have drawn a ticket too.
 func TestCuratorMutexPasses(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
-	flags := "--profile everyday"
-	if pinned.On() {
-		flags = ""
-	}
-	r := simruntest.Result(t, fmt.Sprintf(curator, flags, "mutex"))
+	r := simruntest.Result(t, fmt.Sprintf(curator, "", "mutex"))
 	simruntest.RequireTwin(t, r)
 	require.NotContains(t, fmt.Sprint(r.NotTested), "container that is deleted")
 }

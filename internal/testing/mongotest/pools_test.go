@@ -16,10 +16,12 @@ import (
 	"locksim/internal/harness/protocol/mongodb/document"
 	"locksim/internal/harness/rules"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 )
 
 // Each copy leases the account that has been idle for longest, so one rival alone never takes over a stale lease.
 func TestLeaseInAPoolIsTakenOver(t *testing.T) {
+	pinned.Only(t)
 	const pool = `{"insert": "accounts", "$db": "shop", "documents": [{"_id": 1}, {"_id": 2}]}
 {"insert": "uses", "$db": "shop", "documents": [{"_id": 1, "n": 0}, {"_id": 2, "n": 0}]}`
 	for checksOwner, want := range map[bool][]string{true: nil, false: {rules.ReleasesForeignLock}} {

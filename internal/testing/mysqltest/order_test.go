@@ -13,9 +13,11 @@ import (
 	"locksim/internal/harness/process"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 )
 
 func TestDependenceOnTheOrderOfUnsortedRowsIsNamed(t *testing.T) {
+	pinned.Only(t)
 	db := database.MySQL{Schema: "CREATE TABLE postings (id serial PRIMARY KEY, amount int); INSERT INTO postings VALUES (1, 100)"}
 	for order, named := range map[string]bool{"": true, "ORDER BY id": false} {
 		job := guesttest.Program(func(p *guesttest.Process) {

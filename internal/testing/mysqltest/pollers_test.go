@@ -15,10 +15,12 @@ import (
 	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 )
 
 // On MySQL 8.4 the first kind never sees a job that is added after an empty round.
 func TestPollerThatKeepsItsSnapshotIsInconclusive(t *testing.T) {
+	pinned.Only(t)
 	db := database.MySQL{Schema: "CREATE TABLE jobs (id int PRIMARY KEY, done int); INSERT INTO jobs VALUES (1, 0)"}
 	for _, c := range []struct {
 		level, suffix, afterEmpty string

@@ -58,7 +58,7 @@ func TestPlantedBugs(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
 	program := load(t, "testdata/planted.py", process.Options{})
 	secondOfTheirKind := []string{
-		"releases_any_claim", "reads_unlocked", "claims_outside_transaction",
+		"releases_any_lease", "releases_any_claim", "reads_unlocked", "claims_outside_transaction",
 		"releases_before_commit",              // snapshot_before_lock
 		"ignores_result", "ignores_duplicate", // TestPHP
 		"reconnects",         // the suite of PostgreSQL
@@ -96,7 +96,11 @@ func TestMysql2WithPreparedStatements(t *testing.T) {
 func TestPHP(t *testing.T) {
 	program := load(t, "testdata/withdraw.php", process.Options{})
 	p := pair{"works-without-lock", "UPDATE accounts", "pauses", ""}
-	for _, driver := range []string{"mysqli", "pdo_mysql"} {
+	drivers := []string{"mysqli"}
+	if pinned.On() {
+		drivers = append(drivers, "pdo_mysql")
+	}
+	for _, driver := range drivers {
 		requirePair(t, program, p, func(variant string) []string { return []string{driver, variant} })
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"locksim/internal/harness/testreport"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 	"locksim/models"
 	"locksim/trial"
 )
@@ -69,6 +70,7 @@ func TestGeneratedValuesFollowFromTheSeed(t *testing.T) {
 
 // A query that has waited looks at fewer rows, and so picks another than in series. Each seed lets other repeats agree by chance.
 func TestRandomPickUnderARowLockIsNoBug(t *testing.T) {
+	pinned.Only(t)
 	for skipped := range 3 {
 		result := testOnInvoices(t, func(s *session) {
 			s.orExit("DO 0%s", strings.Repeat(", rand()", skipped))

@@ -13,6 +13,7 @@ import (
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 )
 
 func TestTruncateDeletesEachRowAndIsUndone(t *testing.T) {
@@ -31,6 +32,7 @@ func TestTruncateDeletesEachRowAndIsUndone(t *testing.T) {
 }
 
 func TestRebuildAtEachStartWipesNoOtherCopy(t *testing.T) {
+	pinned.Only(t)
 	program := guesttest.Program(func(p *guesttest.Process) {
 		s := connect(p)
 		s.try("DROP TABLE IF EXISTS shelf")

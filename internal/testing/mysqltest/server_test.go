@@ -16,6 +16,7 @@ import (
 	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/wiretest"
 	"locksim/models/redis"
 )
@@ -167,6 +168,7 @@ func TestWhatIsNotSimulatedIsNamed(t *testing.T) {
 
 // InnoDB's purge holds a metadata lock on the table whose old rows it removes.
 func TestPurgeDoesNotBlockTheSchemaOrItsRestoration(t *testing.T) {
+	pinned.Only(t)
 	const schema = `CREATE TABLE n (id int PRIMARY KEY, v int, KEY (v)); SET cte_max_recursion_depth = 20000;
 		INSERT INTO n WITH RECURSIVE c (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c WHERE i < 20000) SELECT i, i FROM c;`
 	churn := strings.Repeat("UPDATE n SET v = v + 1; DO (SELECT count(*) FROM n a, n b WHERE a.v = b.id); ALTER TABLE n COMMENT 'a';", 5)

@@ -41,13 +41,13 @@ func TestHikari(t *testing.T) {
 
 func TestLettuce(t *testing.T) {
 	t.Parallel()
-	testPairs(t, paused, onJava(t, "--profile pauses", "WithLettuce"), rules.ReleasesForeignLock)
+	testSlowPairs(t, paused, onJava(t, "--profile pauses", "WithLettuce"), rules.ReleasesForeignLock)
 }
 
 func TestShedLockInAService(t *testing.T) {
 	t.Parallel()
 	service := onJava(t, "--postgres scripts/schema.sql --profile everyday", "WithJdbc", "shedlock-service")
-	testPairs(t, first, append([]string{"--request", "POST /"}, service...), "lost-update")
+	testSlowPairs(t, first, append([]string{"--request", "POST /"}, service...), "lost-update")
 }
 
 func TestShedLock(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/quoted"
 	"locksim/internal/testing/simruntest"
 )
@@ -42,12 +43,28 @@ const first, paused = "--budget 1", "--budget 10"
 
 // testPairs tests a program whose last argument is the rule of the bug to plant, or "none". The budget has to find each bug.
 func testPairs(t *testing.T, budget string, args []string, bugs ...string) {
+	testBugs(t, budget, args, bugs...)
+	testTwin(t, args)
+}
+
+// testSlowPairs leaves the twin to the pinned checks.
+func testSlowPairs(t *testing.T, budget string, args []string, bugs ...string) {
+	testBugs(t, budget, args, bugs...)
+	if pinned.On() {
+		testTwin(t, args)
+	}
+}
+
+func testBugs(t *testing.T, budget string, args []string, bugs ...string) {
 	for _, bug := range bugs {
 		t.Run(bug, func(t *testing.T) {
 			t.Parallel()
 			requirePlantedBug(t, test(t, fail, slices.Concat(strings.Fields("--fail-fast "+budget), args, []string{bug})...), bug)
 		})
 	}
+}
+
+func testTwin(t *testing.T, args []string) {
 	t.Run("none", func(t *testing.T) {
 		t.Parallel()
 		var result testreport.Result

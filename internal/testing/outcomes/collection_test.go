@@ -35,6 +35,7 @@ func writeTemporary(t testing.TB, name, text string) string {
 }
 
 func TestThreeRacesAreFoundAmongThirtyRoutes(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	r := simruntest.Result(t, hotel+"collection/hotel.http --profile everyday -- bug")
 	require.Equal(t, 30, r.Collection.Requests)

@@ -14,6 +14,7 @@ import (
 	"locksim/internal/harness/judge"
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/pinned"
 	"locksim/internal/testing/simruntest"
 )
 
@@ -23,6 +24,7 @@ var testedByTheJudge = []string{"two-lease-rows", "kept-after-error", "failed-re
 const stockSchema = " --postgres two-lease-rows/schema.sql --profile everyday"
 
 func TestInnerLeaseRowIsFollowed(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	const transfer = "two-lease-rows/transfer.js" + stockSchema
 	twin := simruntest.Result(t, transfer+" --budget 4")
@@ -50,6 +52,7 @@ func TestInnerLeaseRowIsFollowed(t *testing.T) {
 }
 
 func TestSessionLockThatAnErrorLeavesBehind(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	const service = "kept-after-error/service.js --request kept-after-error/restock.http" + stockSchema
 	r := simruntest.Result(t, service+" --fail-fast -- bug")
@@ -62,6 +65,7 @@ func TestSessionLockThatAnErrorLeavesBehind(t *testing.T) {
 }
 
 func TestRowLockThatBlocksItsOwner(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	const job = "kept-after-error/refill.js" + stockSchema
 	found := simruntest.RequireFinding(t, simruntest.Result(t, job+" --fail-fast -- bug"), "stranded-lock", "FOR UPDATE")
@@ -108,6 +112,7 @@ func TestCallerWhoseAcquireFailsMustNotReleaseByItsProcessToken(t *testing.T) {
 }
 
 func TestAcquireFailsWhileItWaitsInTheServer(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	const test = "loser-releases/session.js --request kept-after-error/restock.http --fail-fast" + stockSchema
 	simruntest.RequireFinding(t, simruntest.Result(t, test), "releases-foreign-lock", "pg_advisory_unlock")
@@ -117,6 +122,7 @@ func TestAcquireFailsWhileItWaitsInTheServer(t *testing.T) {
 }
 
 func TestLeakedRenewalTakesTheReleasedLockAgain(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	const test = "reviving-renewal/worker.js --profile everyday --fail-fast"
 	simruntest.RequireFinding(t, simruntest.Result(t, test), "renews-after-release", "const renew")

@@ -99,11 +99,13 @@ var secondOfTheirKind = []string{
 	"reentrant-owner/bug.mjs", "reentrant-owner/good.mjs", // integer-flag
 	"daily-job/bug.mjs", "daily-job/bug.mjs --once *", "daily-job/good.mjs --once *", // unique-claim
 	"key-case/bug.py", "key-case/good.py", // random-key
-	"correct/token-cache.py",   // correct/cache-fill.py
-	"correct/throttle-loop.py", // throttle-then-lock/fixed.py
-	"correct/back-off.py",      // lock-order/good.mjs
-	"correct/each-in-turn.py",  // correct/hourly-bucket.py
-	"correct/heartbeat.py",     // correct/status-key.py
+	"correct/token-cache.py",      // correct/cache-fill.py
+	"correct/throttle-loop.py",    // throttle-then-lock/fixed.py
+	"correct/back-off.py",         // lock-order/good.mjs
+	"correct/each-in-turn.py",     // correct/hourly-bucket.py
+	"correct/heartbeat.py",        // correct/status-key.py
+	"correct/cooldown.py",         // throttle-then-lock/fixed.py
+	"correct/metrics-counters.py", // correct/hourly-bucket.py
 }
 
 // testedWithFlags holds the correct programs that pass in flags_test.go.

@@ -82,6 +82,7 @@ func TestSharedConnectionIsNamed(t *testing.T) {
 }
 
 func TestLockMayHaveTheNameOfItsTableAndARowAnyID(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	r := simruntest.Result(t, depot+" --race 'POST /dispatch'")
 	require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
@@ -90,6 +91,7 @@ func TestLockMayHaveTheNameOfItsTableAndARowAnyID(t *testing.T) {
 
 // No serial run has a refused request, so none leaves a pending entry.
 func TestEntryThatIsMadeBeforeTheLockIsNoError(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	r := simruntest.Result(t, depot+" --race 'POST /deliver/-5'")
 	require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))

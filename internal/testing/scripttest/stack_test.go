@@ -49,6 +49,7 @@ func TestOrdinaryStackNeedsNoFlag(t *testing.T) {
 		database      = " --postgres schema.sql"
 	)
 	secondOfTheirKind := []string{"pino transport", "TypeScript modules", "log and temporary files", "uvloop"}
+	slowTwins := []string{"NestJS", "TypeORM", "SQLAlchemy, asyncpg"}
 	for name, c := range map[string]struct {
 		version         installation
 		arguments, rule string
@@ -78,6 +79,9 @@ func TestOrdinaryStackNeedsNoFlag(t *testing.T) {
 			require.Equal(t, c.native != "", strings.Contains(warnings, "tested with --native"), warnings)
 			require.Contains(t, warnings, c.native)
 
+			if slices.Contains(slowTwins, name) && !pinned.On() {
+				return
+			}
 			twin, _ := c.version.testStack(t, "--env FIXED=1 "+c.arguments)
 			simruntest.RequireTwin(t, twin)
 			require.NoFileExists(t, filepath.Join(stack, "job.log"))

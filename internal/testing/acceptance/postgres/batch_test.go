@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/simulator/database"
+	"locksim/internal/testing/pinned"
 )
 
 func TestMailBeforeItsMarkIsNoLostUpdate(t *testing.T) {
@@ -25,6 +26,7 @@ func TestMailBeforeItsMarkIsNoLostUpdate(t *testing.T) {
 }
 
 func TestWorkersThatSkipLockedRowsMayShareThem(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	const next = "SELECT id FROM accounts WHERE fence = 0 ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED"
 	requireCorrect(t, targetOf(t, func(s *session) {

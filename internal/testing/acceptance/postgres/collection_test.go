@@ -15,6 +15,7 @@ import (
 	"locksim/internal/harness/rules"
 	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
+	"locksim/internal/testing/pinned"
 	"locksim/models"
 )
 
@@ -79,6 +80,7 @@ const (
 )
 
 func TestSessionGuardsTheWritesOfItsOwnRoute(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	r := routes{"lend": lend, "restock": restock}.race(t)
 	require.NotEmpty(t, r.errors())
@@ -89,6 +91,7 @@ func TestSessionGuardsTheWritesOfItsOwnRoute(t *testing.T) {
 }
 
 func TestExpiringRowUnderAGeneratedKeyIsData(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	const issue = "SELECT count(*) = 0 FROM codes WHERE who = 'ann' AND until > now()|INSERT INTO codes %s 'ann', now() + '5m') " +
 		"ON CONFLICT DO NOTHING RETURNING id|UPDATE shelf1 SET n = n + 1 WHERE id = 1"
@@ -99,6 +102,7 @@ func TestExpiringRowUnderAGeneratedKeyIsData(t *testing.T) {
 }
 
 func TestDuplicateThatFailsInPlaceOfItsRefusalGetsAWarning(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	const check, insert = "SELECT count(*) = 0 FROM books WHERE isbn = 'x'|", "INSERT INTO books (isbn, title) VALUES ('x', 'Emma')"
 	for _, api := range []routes{{"add": check + insert}, {"add": check + insert, "lend": lend}} {

@@ -12,6 +12,7 @@ import (
 
 // The service also requires TLS.
 func TestHoldsThatATimerExpires(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	service := load(t, "scripts/holds.js")
 	racing := func(args string, paths ...string) runner.Target {
@@ -23,10 +24,8 @@ func TestHoldsThatATimerExpires(t *testing.T) {
 		return target
 	}
 	firstBug(t, racing("buggy", "/hold", "/pay"), "everyday", unlimited).requireBug(t, "lost-update", "blind-expiry")
-	if pinned.On() {
-		firstBug(t, racing("buggy timeout", "/hold", "/pay"), "everyday", unlimited).requireBug(t, "lost-update", "blind-expiry")
-		test(t, racing("timeout", "/hold", "/pay"), "everyday").requireRules(t)
-	}
+	firstBug(t, racing("buggy timeout", "/hold", "/pay"), "everyday", unlimited).requireBug(t, "lost-update", "blind-expiry")
+	test(t, racing("timeout", "/hold", "/pay"), "everyday").requireRules(t)
 
 	r := test(t, racing("", "/hold", "/pay", "/join"), "everyday")
 	r.requireRules(t)

@@ -40,6 +40,7 @@ func jobWorker(t *testing.T, key string) runner.Target {
 
 // A queue with a visibility timeout delivers a job at least once, so only a long pause or partition may let two workers do it.
 func TestWorkerThatDeletesItsLeasedJobPasses(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	require.Empty(t, requireCorrect(t, jobWorker(t, "PRIMARY KEY"), "everyday").Findings)
 	for profile, key := range map[string]string{"pauses": "", "cuts": "PRIMARY KEY"} {
@@ -68,6 +69,7 @@ func TestRowThatTheNextHolderBringsBackIsNoJob(t *testing.T) {
 
 // The solo run only deletes its job. A worker's own token stays in the row that it gives back after an error.
 func TestJobThatIsReturnedWithItsTokenIsReleased(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	db := database.Postgres{Schema: `CREATE TABLE jobs (id int PRIMARY KEY, state text, token text, until timestamptz);
 		INSERT INTO jobs VALUES (1, 'new', 'none', NULL); CREATE TABLE tally (id int PRIMARY KEY, n int); INSERT INTO tally VALUES (1, 0)`}

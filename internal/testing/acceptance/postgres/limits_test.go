@@ -58,6 +58,7 @@ func TestCapacityIsRacedWhereverItIsChecked(t *testing.T) {
 }
 
 func TestDistantCapacityIsLowered(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	race := func(constraint, lock string) result {
 		target := routes{"book": "BEGIN|SELECT seats FROM hall" + lock + "|SELECT 3 * (count(*) + 1) <= LAST FROM ticket|" +

@@ -92,6 +92,7 @@ func TestJobThatAReaperTakesBackIsCountedTwice(t *testing.T) {
 }
 
 func TestJobThatIsFinishedWithItsWorkIsCountedOnce(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	longReaper := "/* " + strings.Repeat("tracing ", 40) + "*/ WITH old AS (SELECT id FROM jobs WHERE state = 'running' " +
 		"AND taken < now() - interval '30s') UPDATE jobs SET state = 'queued', worker = NULL FROM old WHERE jobs.id = old.id"
@@ -144,6 +145,7 @@ func TestPurgeOfFinishedJobsIsNoReaper(t *testing.T) {
 // Its two times are all the state that a job has. The worker looks for a second job during the first, and after a lost reply
 // it reports a failure, which resets what its own finish has stored.
 func TestJobWithoutAStateOrATokenIsALease(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	db := database.Postgres{Schema: `CREATE TABLE jobs (id int PRIMARY KEY, started timestamptz, done timestamptz, took int);
 		INSERT INTO jobs VALUES (1); CREATE TABLE tally (id int PRIMARY KEY, n int); INSERT INTO tally VALUES (1, 0)`}
@@ -210,6 +212,7 @@ func TestLeaseThatIsTakenOverAndDeletedIsNoFinishedJob(t *testing.T) {
 
 // Housekeeping has a 1 in it, as the job's ID has. Only a refused renewal tells a worker that its job is gone.
 func TestOnlyAStatementForItsJobTellsAWorkerOfTheLoss(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	db := database.Postgres{Schema: `CREATE TABLE jobs (id int PRIMARY KEY, state text, worker text, taken timestamptz);
 		INSERT INTO jobs VALUES (1, 'queued'); CREATE TABLE tally (id int PRIMARY KEY, n int); INSERT INTO tally VALUES (1, 0)`}
@@ -294,6 +297,7 @@ func TestReaperThatFreesNewJobsFails(t *testing.T) {
 
 // A worker that loads its job after a pause gets another owner with it, and need not look there. One that asks for its own has been told.
 func TestLoadingTheRowOfALeaseIsNoRefusal(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	for query, want := range map[string][]string{
 		"SELECT * FROM jobs WHERE id = 7":                   nil,

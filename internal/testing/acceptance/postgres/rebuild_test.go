@@ -13,6 +13,7 @@ import (
 	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/pinned"
 	"locksim/models"
 )
 
@@ -47,6 +48,7 @@ func withEmptyDatabase(target runner.Target) runner.Target {
 }
 
 func TestRebuildAtEachStartWipesNoOtherCopy(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	rebuilding := func(bug bool) runner.Target {
 		return withEmptyDatabase(targetOf(t, func(s *session) {
@@ -81,6 +83,7 @@ func TestRebuildGetsTheSameAnswersInEveryRun(t *testing.T) {
 }
 
 func TestTruncateDeletesEachRow(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	truncating := func(bug bool) runner.Target {
 		return targetOf(t, func(s *session) {

@@ -162,6 +162,7 @@ func TestFencingToken(t *testing.T) {
 
 // A lock's row may stay as a record, under another name. In the control, the release is for any owner.
 func TestReleaseMayRenameTheRow(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	const retire = "UPDATE leases SET name = name || owner || expires_at WHERE name = 'job'"
 	releasing := func(condition string) runner.Target {
@@ -176,6 +177,7 @@ func TestReleaseMayRenameTheRow(t *testing.T) {
 
 // The next holder's read waits for the commit of the paused one, and so sees its fence. In the control, only writes raise that.
 func TestFenceThatReadsRaiseInATransaction(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	const acquire = `if redis.call("set", KEYS[1], ARGV[1], "NX", "EX", 10) then return redis.call("incr", KEYS[2]) end return 0`
 	for raise, want := range map[string]string{"fence = %[1]s": "safe", "fence = fence": "overwritten"} {

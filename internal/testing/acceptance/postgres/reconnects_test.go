@@ -5,10 +5,12 @@ import (
 	"time"
 
 	"locksim/internal/harness/protocol/postgres/wire"
+	"locksim/internal/testing/pinned"
 )
 
 // The lock has a connection to itself. A reset ends that, and only a ping on it can tell the holder.
 func TestConnectionForEachStepIsNoReconnect(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	for pings, want := range map[bool][]string{false: nil, true: {"works-after-reconnect"}} {
 		test(t, targetOf(t, func(s *session) {

@@ -13,6 +13,7 @@ import (
 	"locksim/internal/fault"
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/pinned"
 	"locksim/models/redis"
 )
 
@@ -142,6 +143,7 @@ func TestRetryAfterADeadlockMustReadAgain(t *testing.T) {
 }
 
 func TestRandomSearchDrawsADeadlock(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	const credit = "INSERT INTO ledger (amount) VALUES (10)"
 	target := targetOf(t, func(s *session) {

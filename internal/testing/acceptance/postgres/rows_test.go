@@ -96,6 +96,8 @@ func TestRowsAreLocksByBehaviour(t *testing.T) {
 		"write after the release", "read before a flag in a transaction", // data read before the lease in its row
 		"date under a row lock",                         // queue under a row lock
 		"cleanup under a lock", "own row beside a lock", // status under a lock
+		"flag that is reset first", "owner under a row lock, twice", // flag under a row lock
+		"row lock of a cursor", "cursor without a lock", // flag in a transaction
 	}
 	for name, c := range map[string]struct{ script, profile, lock, rules string }{
 		"integer flag": {"UPDATE t SET i = 1 WHERE k = 1 AND i = 0|WORK|UPDATE t SET i = 0 WHERE k = 1", "everyday", "lease:t/1", stuck},
@@ -217,6 +219,7 @@ func TestTimelineShowsTheStatementThatACommitMakesEffective(t *testing.T) {
 }
 
 func TestSessionLockThatEachJobTakesAgainGetsAWarning(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	for function, warned := range map[string]bool{"pg_try_advisory_lock": true, "pg_try_advisory_xact_lock": false} {
 		job := script("BEGIN", "SELECT "+function+"(1)", "WORK", "COMMIT")
@@ -228,6 +231,7 @@ func TestSessionLockThatEachJobTakesAgainGetsAWarning(t *testing.T) {
 }
 
 func TestTableWithoutAKey(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	const (
 		schema = "CREATE TABLE present (who text);"
@@ -247,6 +251,7 @@ func TestTableWithoutAKey(t *testing.T) {
 }
 
 func TestLeaseIsNamedByTheUniqueKeyThatCopiesShare(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	for _, table := range []string{"owner_first", "name_first"} {
 		target := deployed(t, targetOf(t, script("?DELETE FROM "+table+" WHERE at < now()",
@@ -297,6 +302,7 @@ func sendsAcquireAgain(careless bool) func(*session) {
 }
 
 func TestAcquireThatIsSentAgainTakesItsOwnLease(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	requireCorrect(t, deployed(t, targetOf(t, sendsAcquireAgain(false)), claimTables), "everyday")
 	control := firstBug(t, deployed(t, targetOf(t, sendsAcquireAgain(true)), claimTables), "everyday", 0)
@@ -305,6 +311,7 @@ func TestAcquireThatIsSentAgainTakesItsOwnLease(t *testing.T) {
 }
 
 func TestPausedHolderMeetsARivalThatAllowsForClockSkew(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	pause := func(margin string) testreport.Fault {
 		acquire := "INSERT INTO turns VALUES (1, NAME, now() + '10s') ON CONFLICT (k) DO UPDATE SET owner = NAME, expires = now() + '10s' " +
@@ -340,6 +347,7 @@ func TestDataBesideALockIsNamedWhereNoFaultReachesIt(t *testing.T) {
 }
 
 func TestNextRowAfterALostTransactionIsANewHold(t *testing.T) {
+	pinned.Only(t)
 	t.Parallel()
 	const schema = "CREATE TABLE task (id int PRIMARY KEY, runs int); INSERT INTO task SELECT generate_series(1, 6), 0"
 	for _, goesOn := range []bool{false, true} {
