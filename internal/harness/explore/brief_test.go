@@ -60,6 +60,18 @@ func TestBriefTextSaysWhatAPassLeavesOut(t *testing.T) {
 	require.Contains(t, text, "PASS no bug found in the lock commands of job; its work is invisible")
 }
 
+func TestCrashInAPassNamesItsFault(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := test(t, recipe.Job{Work: func(p *guesttest.Process) {
+		if p.Redis("INCR", "total") == guesttest.Failed {
+			p.Exit(guest.Exit{Code: 1, Crashed: true})
+		}
+	}}.Run)
+	text, _ := o.brief(t)
+	require.Regexp(t, `A copy crashed in .* with this fault: \w`, strings.Join(strings.Fields(text), " "))
+}
+
 func TestOnlyATellingCrashIsMentioned(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()

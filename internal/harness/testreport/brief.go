@@ -166,11 +166,14 @@ func (r *Result) limits() string {
 	matching := func(matches func(Fault) bool) []Fault {
 		return slices.DeleteFunc(slices.Clone(r.Faults), func(f Fault) bool { return f.Row == 0 || f.beyondFencing() || !matches(f) })
 	}
-	format := "Even with correct code, %s can %s, such as: %s.%s"
+	format := "Even with correct code, %s can %s: %s.%s"
 	if r.Status == Fail { // No run shows what is left of the harm without the bugs.
-		format = "Perhaps even after a fix, %s can %s, such as: %s.%s"
+		format = "Perhaps even after a fix, %s can %s: %s.%s"
 	}
 	sentence := func(faults []Fault, harm, advice string) string {
+		if len(faults) > 1 {
+			harm += ", such as"
+		}
 		return fmt.Sprintf(format, tell.Count(len(faults), "fault"), harm, faults[0].phrase, advice)
 	}
 	data := cmp.Or(firstOf(r.damaged, 2), "data")
@@ -209,7 +212,11 @@ func (r *Result) mishaps() (sentences []string) {
 		return nil
 	}
 	if c := r.Crash; c != nil && !c.telling {
-		sentences = append(sentences, fmt.Sprintf("A copy crashed in %s; --show %s replays one.", tell.Count(c.Runs, "run"), crashID))
+		sentence := fmt.Sprintf("A copy crashed in %s; --show %s replays one", tell.Count(c.Runs, "run"), crashID)
+		if c.cause != "" {
+			sentence += ", with this fault: " + c.cause
+		}
+		sentences = append(sentences, sentence+".")
 	}
 	return append(sentences, r.sideEffect("wait for ever", func(f Fault) bool { return f.Hung })...)
 }
