@@ -138,6 +138,7 @@ func (ch *channel) publish(x *call) *failure {
 	for _, q := range queues {
 		q.hasJobs = q.hasJobs || ch.client.Role() == protocol.Preparer
 		q.add(*m)
+		behaviours.CheckIf(q.mayDrop(q.ready[len(q.ready)-1]) && ch.client.Role() == protocol.Subject, ch.everywhere(), expiredJob)
 		ch.notePublish(x, q)
 		ch.noteEntry(x, q)
 		ch.noteReplacement(q, m)
@@ -294,6 +295,9 @@ func (ch *channel) settle(x *call) *failure {
 		ch.checkTag(d)
 		ch.checkRedelivery(x, d)
 		ch.checkMultiple(x, d)
+		if d.queue.mayDrop(d.message) {
+			ch.broker.noteLoss(expiredJob)
+		}
 		if x.Name != "basic.ack" {
 			_, keepsDead := d.queue.arguments[deadLetterExchange]
 			x.request.Discards = x.request.Discards || !keepsDead

@@ -16,7 +16,7 @@ const rejected, expired = "rejected", "expired"
 func (q *queue) deadLetter(m *message, reason string) {
 	target, exists := q.arguments[deadLetterExchange]
 	if !exists {
-		if reason == expired && q.owner == nil && !q.autoDelete {
+		if reason == expired && q.mayDrop(m) {
 			q.host.broker.noteLoss(expiredJob)
 		}
 		return

@@ -204,7 +204,7 @@ var behaviours = &declared.List{
 			Reason: "it is dead-lettered or published again, and dropped for a missing binding or a cycle; check its routing key",
 			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "a job may be lost"},
 		{Support: declared.Listed, Names: expiredJob,
-			Reason: "its queue has no dead-letter exchange, and only --check can tell whether it was needed",
+			Reason: "its queue has no dead-letter exchange, so a backlog or an outage that outlasts its TTL drops it",
 			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "a job may be lost"},
 		{Support: declared.Listed, Names: overdueMessage,
 			Reason: "only the first of a queue expires, and nothing checks when a delayed job is done; use one queue for each delay",

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"locksim/history"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
 )
@@ -34,6 +35,12 @@ func (s *session) checkUnrouted(m *message) {
 	if slices.ContainsFunc(s.broker.sessions, hasTaken) {
 		s.broker.noteLoss(unroutedJob)
 	}
+}
+
+// mayDrop reports whether a job is lost if it has to wait for long. A queue of replies or notices is exclusive or auto-delete.
+func (q *queue) mayDrop(m *message) bool {
+	_, keepsDead := q.arguments[deadLetterExchange]
+	return m.expires != history.Forever && !keepsDead && q.owner == nil && !q.autoDelete
 }
 
 // checkAutoDeletion leaves out a queue of replies or notices, which is exclusive or needs no acknowledgements.

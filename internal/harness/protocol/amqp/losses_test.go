@@ -41,6 +41,19 @@ func TestLossInADelayQueueIsListed(t *testing.T) {
 	}
 }
 
+func TestTTLThatNoRunReachesIsListed(t *testing.T) {
+	for ttl, want := range map[string]string{"3600000": "expires", "": ""} {
+		requireLoss(t, want, func(_ *guesttest.Process, c *amqptest.Client, _ func(queue, body string)) {
+			properties := fields{}
+			if ttl != "" {
+				properties["expiration"] = ttl
+			}
+			c.Publish(fields{"key": "jobs"}, properties, "job")
+			c.Receive()
+		})
+	}
+}
+
 func TestLossOfARepublishedJobIsListed(t *testing.T) {
 	for publish, want := range map[[2]string]string{{"missing", "job"}: "no queue", {"jobs", "job"}: "", {"missing", "event"}: ""} {
 		requireLoss(t, want, func(_ *guesttest.Process, c *amqptest.Client, put func(queue, body string)) {
