@@ -2,14 +2,11 @@ package discover
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
-	"strings"
 
 	"locksim/internal/base/httpfile"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/findings"
-	"locksim/internal/harness/judge"
 	"locksim/internal/harness/outcome"
 	"locksim/internal/harness/runner"
 )
@@ -65,6 +62,12 @@ func (d *discovery) describeUnseen(solo *runner.Run) {
 	addGapAt(d.report, d.removalOfJob(solo, trace), runner.Gap{What: "the loss of a job that is removed before its work",
 		Reason: "only its worker has it then, and nothing checks that it gets done; move or mark it, and remove it after the work",
 		Faults: disruptions, Assumption: "a job may be lost"})
+	addGapAt(d.report, writeAfterLastJob(solo), runner.Gap{What: "the harm of a write after the queue is found empty",
+		Reason: "a rival may still be at work on the last job, or fail at it; if it says that all are done, count the finished ones",
+		Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "an empty queue is not taken for finished work"})
+	addGapAt(d.report, d.listingBeforeWrite(solo), runner.Gap{What: "larger results of a read",
+		Reason: "a page, a batch or a size limit may be reached only with more data; seed as much as production has, with --setup",
+		Faults: []string{"contention"}, Assumption: "more data changes nothing"})
 	addGapAt(d.report, trace.EarlySuccess(), runner.Gap{What: "the loss of a write after its success is reported",
 		Reason: "the response comes before the commit, so a fault can undo what a caller was told; commit first",
 		Faults: disruptions, Assumption: "work after a response may be lost"})
@@ -106,16 +109,28 @@ func frozenPoll(solo *runner.Run) *evidence.Request {
 	return nil
 }
 
-// forfeitedJob returns the request for a job that a solo run has lost while it was at work, or nil. A copy that is stopped for being
-// idle misses its heartbeats too, but does nothing afterwards.
-func forfeitedJob(solo *runner.Run) *evidence.Request {
-	for _, q := range solo.Requests {
-		last, end := solo.Requests[len(solo.Requests)-1].Sent, solo.Processes[0].Ended
-		if q.Forfeited.Before(last) || end.Happened() && q.Forfeited.Before(end) {
-			return q
+// listingBeforeWrite returns a read of several items in an operation that then writes data, or nil. A second copy may find what the
+// first has added.
+func (d *discovery) listingBeforeWrite(solo *runner.Run) *evidence.Request {
+	r := cmp.Or(d.InSeries, solo)
+	for _, o := range d.Baseline.Spec.Trace(r.Log).Operations {
+		i := slices.IndexFunc(o.Requests, func(q *evidence.Request) bool { return (q.Lists || readsRange(q)) && !r.IsLockRequest(q) })
+		if i >= 0 && slices.ContainsFunc(o.Requests[i:], (*evidence.Request).WritesData) {
+			return o.Requests[i]
 		}
 	}
 	return nil
+}
+
+// readsRange reports whether a request to a consensus group has read more keys than it names.
+func readsRange(q *evidence.Request) bool {
+	unnamed := map[string]bool{}
+	for _, e := range q.Effects {
+		if e.Kind == evidence.Read && !slices.Contains(q.Keys, e.Key) {
+			unnamed[e.Key] = true
+		}
+	}
+	return q.ToConsensusGroup() && len(unnamed) > 1
 }
 
 // otherSoloRuns returns those of the second copy, and of the first with other times and random numbers.
@@ -295,62 +310,4 @@ func addGapAt(report *findings.Report, q *evidence.Request, gap runner.Gap) {
 		gap.Output = q.Quote()
 		report.AddGap(gap)
 	}
-}
-
-// removalOfJob returns the request with which a solo run takes a record off its server for good before it works, or nil.
-func (d *discovery) removalOfJob(solo *runner.Run, trace *outcome.Trace) *evidence.Request {
-	takes := func(q *evidence.Request) bool {
-		return slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Takes })
-	}
-	onlyRemoves := func(q *evidence.Request) bool {
-		records := trace.RecordsOf(q)
-		return len(records) > 0 && !slices.ContainsFunc(records, func(c evidence.Change) bool { return c.New != nil })
-	}
-	if slices.ContainsFunc(solo.Requests, func(q *evidence.Request) bool { return takes(q) && !onlyRemoves(q) }) {
-		return nil // The queue keeps its jobs, and may pop a signal that there are some.
-	}
-	for _, o := range trace.Operations {
-		isOther := func(q *evidence.Request) bool { return !q.WritesData() && !q.TakesJob(d.Program.Jobs) }
-		writes := slices.DeleteFunc(slices.Clone(o.Requests), isOther)
-		for i, q := range writes {
-			if !onlyRemoves(q) || !takes(q) && (i > 0 || !seesRemoved(o, q, trace.RecordsOf(q)[0])) {
-				continue
-			}
-			gone := cmp.Or(q.CommittedBy, q).Received
-			if gone.Before(writes[len(writes)-1].Sent) || i == len(writes)-1 && cmp.Or(o.Ended().At, solo.End) > gone.At+judge.Jitter {
-				return q
-			}
-		}
-	}
-	return nil
-}
-
-// returnsRemoved matches the shape of a removal whose reply holds the record.
-var returnsRemoved = regexp.MustCompile(`(?i)\b(returning|findAndModify|getdel)\b`)
-
-// seesRemoved reports whether an operation gets the record that it removes, with that request or an earlier one. A key of
-// Redis that is read and then deleted is mostly a cache, so only a row or the key of a consensus group counts there.
-func seesRemoved(o *outcome.Operation, removal *evidence.Request, removed evidence.Change) bool {
-	reads := func(q *evidence.Request) bool {
-		return q.Sent.Before(removal.Sent) && runner.HasEffectOn(q, removed.Key, evidence.Read)
-	}
-	isRecord := removed.Kind == evidence.Row || removal.ToConsensusGroup()
-	return returnsRemoved.MatchString(removal.Shape) || isRecord && slices.ContainsFunc(o.Requests, reads)
-}
-
-// worksAfterLastAck reports whether a run takes a message from a broker, and writes data with no acknowledgement to follow.
-func worksAfterLastAck(solo *runner.Run) bool {
-	takes := func(e evidence.Effect) bool { return e.Takes && strings.HasPrefix(e.Key, evidence.MessageScheme) }
-	taken, works := false, false
-	for _, q := range solo.Requests {
-		switch {
-		case slices.ContainsFunc(q.Effects, takes):
-			taken = true
-		case q.Acknowledges:
-			works = false
-		case taken && q.WritesData() && !solo.IsLockRequest(q):
-			works = true
-		}
-	}
-	return works
 }

@@ -81,6 +81,8 @@ type Request struct {
 	AddsKeyTo string
 	// Found counts the rows that it has read, or the members of the collections that it has read whole.
 	Found int
+	// Lists means that it has read from a table or collection with several items, and may read more of a larger one.
+	Lists bool
 	// Snapshot is the earliest state that it may have read, if that is older than the request.
 	Snapshot Moment
 	// Reply is the server's answer, briefly.

@@ -48,7 +48,7 @@ func testCounter(t *testing.T, handle func(proc) int) []outcome {
 func (o outcome) requireNoRace(t *testing.T) {
 	require.Equal(t, testreport.Pass, o.Status)
 	require.Empty(t, o.Findings)
-	require.Empty(t, o.fault(t, "contention").Assumptions)
+	require.Subset(t, []string{"more data changes nothing"}, o.fault(t, "contention").Assumptions)
 }
 
 func TestPathOfALaterCallerIsRaced(t *testing.T) {

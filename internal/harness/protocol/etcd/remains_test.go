@@ -89,3 +89,17 @@ func TestJobThatIsDeletedBeforeItsWorkMayBeLost(t *testing.T) {
 		require.Equal(t, deletesFirst, slices.ContainsFunc(report.Gaps, assumesLoss))
 	}
 }
+
+func TestSmallRangeIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for read, want := range map[pb.Message]bool{pair("orders/", "orders0"): true, key("orders/0"): false} {
+		report := testEveryday(t, runner.Target{Program: locked("job", always, func(c *client, _ int64) {
+			c.call("KV/Put", pair("orders/0", "a"))
+			c.call("KV/Put", pair("orders/1", "b"))
+			c.call("KV/Range", read)
+			c.call("KV/Put", pair("report", "done"))
+		})})
+		require.Equal(t, want, slices.ContainsFunc(report.Gaps, func(g runner.Gap) bool { return g.What == "larger results of a read" }))
+	}
+}

@@ -11,7 +11,7 @@ import (
 	"locksim/internal/simulator/redistap"
 )
 
-// noteFound adds to the Numbers, the Records and Found of a request.
+// noteFound adds to the Numbers, the Records, Found and Lists of a request.
 func (c *conn) noteFound(r *evidence.Request, a redistap.Access) {
 	if c.client.IsLock(a.Key) {
 		return
@@ -32,6 +32,7 @@ func (c *conn) noteFound(r *evidence.Request, a redistap.Access) {
 	if len(fields) == 0 && !a.Modified {
 		r.Found += max(len(a.Before.Members), len(a.Before.Items))
 	}
+	r.Lists = r.Lists || size(a.Before) > 1 && (extentOf(a) != fewItems || strings.HasSuffix(a.Name, "SCAN"))
 	if listsFields(a.Name) {
 		fields = slices.Sorted(maps.Keys(a.Before.Members))
 	}

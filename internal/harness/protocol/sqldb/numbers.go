@@ -12,7 +12,7 @@ import (
 // Two users cannot fill thirty seats. So a test may change a number that a program has read, until one seat is left.
 // It may also remove a row, to see how the program creates that.
 
-// noteFound sets the Numbers, the Records and Found for a finished call.
+// noteFound sets the Numbers, the Records, Found and Lists for a finished call.
 func (c *Call) noteFound() {
 	c.Found = len(c.reads)
 	var seen []*Table
@@ -23,6 +23,7 @@ func (c *Call) noteFound() {
 			c.addNumbers(read)
 		}
 	}
+	c.Lists = c.Found > len(seen) && slices.ContainsFunc(c.Records, func(r evidence.Record) bool { return r.Identity == evidence.EveryRow })
 	for _, ch := range c.changed { // Not every server reports that the condition of an update reads its row.
 		c.addRecord(ch.Report)
 		c.addNumbers(ch.Report)

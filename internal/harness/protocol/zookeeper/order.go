@@ -41,6 +41,7 @@ func (c *conn) checkOrder(r *evidence.Request, t tree, op operation, changes []c
 	}
 	if c.leavesOrderOpen(op) {
 		r.Unsorted, r.Found = true, len(t[op.path].children)
+		r.Lists = r.Found > 1
 	}
 	r.Numbered = slices.ContainsFunc(changes, func(made change) bool { return made.kind == created && made.by.isSequential() })
 	v := c.view()
