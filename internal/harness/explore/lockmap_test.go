@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,6 +14,7 @@ import (
 	"locksim/internal/harness/explore"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/thorough"
 )
 
 // raceRoutes races POST /a and POST /b.
@@ -51,6 +53,24 @@ func marksOf(o outcome) string {
 		lines = append(lines, strings.Join(append(strings.Fields(fmt.Sprintln(d.Name, d.Mark, d.Harm)), d.Findings...), " "))
 	}
 	return strings.Join(lines, "; ")
+}
+
+// The check is far from its limit, which no preset finds.
+func TestHarmlessRaceForMarkedDataIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	add := incrementing("sum")
+	checked := holdingKey("lock", func(p proc) {
+		if p.Redis("GET", "sum") != "31337" {
+			add(p)
+		}
+	})
+	for isMarked, rival := range map[bool]func(proc){true: add, false: holdingKey("lock", add)} {
+		o := outcomeOf(t, raceRoutes(t, explore.Options{}, checked, rival))
+		require.Equal(t, testreport.Pass, o.Status)
+		require.Equal(t, isMarked, strings.Contains(o.text, "other values of sum"))
+		require.Equal(t, isMarked, slices.Contains(o.fault(t, "contention").Assumptions, "an outdated read does no harm"))
+	}
 }
 
 func TestLockMapMarksWritersThatDisagree(t *testing.T) {

@@ -1,5 +1,5 @@
 // Package lockmap lists which locks each operation holds where it uses some data, and marks the data whose writers
-// have no lock in common. That is the lockset analysis of Eraser (SOSP 1997). A mark is a hint, and decides no verdict.
+// have no lock in common. That is the lockset analysis of Eraser (SOSP 1997). A mark decides no verdict.
 package lockmap
 
 import (
