@@ -3,6 +3,7 @@
 package mysqltest
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -190,6 +191,13 @@ func TestServerTimeAsTheVersionOfACopyIsNamed(t *testing.T) {
 	const start = "'2026-01-01 00:00:00'"
 	for condition, want := range map[string]string{"us < " + start: "version of a copy", "n = 0": ""} {
 		wiretest.RequireListed(t, want, inTurn(t, "UPDATE jobs SET due = now() WHERE id = 1|UPDATE docs SET us = "+start+" WHERE "+condition))
+	}
+}
+
+func TestTimeSinceTheLastWriteIsNamed(t *testing.T) {
+	const update = "UPDATE docs SET us = now(6)|UPDATE docs SET n = %s, us = now(6)"
+	for value, want := range map[string]string{"n + timestampdiff(SECOND, us, now(6))": "later time than its own", "n + 1": ""} {
+		wiretest.RequireListed(t, want, inTurn(t, fmt.Sprintf(update, value)))
 	}
 }
 

@@ -133,6 +133,9 @@ var (
 	EarlyStamp = Race{name: "the server's time as the version of a copy in *", onTable: (*Call).ranksUnsplitStamp,
 		reason:     "a write reads the clock before it has its row, so the later of two can store the earlier time; increment a version",
 		assumption: "later writes to a row store later times", spansCalls: true}
+	BackwardStamp = Race{name: "a write to * that finds a later time than its own", onTable: (*Call).measuresFromLaterStamp,
+		reason:     "it reads the clock before it has its row, so the time since the last write can be negative; lock the row first",
+		assumption: "later writes to a row store later times", spansCalls: true}
 	EarlyDraw = Race{name: "a number that an upsert draws before it has its row of *", onTable: (*Call).storesEarlyDraw,
 		reason:     "the later of two can store the lower one; call nextval in DO UPDATE SET, or add 1 to the row's own number",
 		assumption: "later writes to a row store higher numbers", spansCalls: true}
@@ -257,9 +260,6 @@ func (s *Server) noteRaces(c *Call) {
 		}
 		for _, t := range tables {
 			t.offerSeamsRankedBy(c)
-			for _, write := range c.stampsRankedBy(t) {
-				write.offerSeams()
-			}
 			if c.newestBy() != "" {
 				t.newest[c.Client] = c
 			}

@@ -14,9 +14,20 @@ type stamp struct {
 	row  string
 }
 
-// noteStamps is for a committed change. A time that is returned may be compared anywhere, so the planner gets the seams at once.
+// noteStamps is for a committed change. Its time may be compared anywhere, as by a constraint, so the planner gets the seams at once.
+// An upsert that has inserted its row would have updated that of a faster rival.
 func (s *Server) noteStamps(ch change) {
-	if ch.Old == nil || ch.New == nil {
+	if ch.New == nil {
+		return
+	}
+	if ch.Old == nil {
+		isStamped := func(column string) bool {
+			assigned, _ := ch.Tokens.Assigns(column)
+			return assigned && ch.New.hasTime(column) && !ch.setsFutureTime(column) && !ch.usesClientClock(column)
+		}
+		if slices.ContainsFunc(ch.table.Columns, isStamped) {
+			ch.call.offerSeams()
+		}
 		return
 	}
 	for _, column := range filter(ch.table.Columns, ch.drawsRank) {
@@ -28,9 +39,7 @@ func (s *Server) noteStamps(ch change) {
 		}
 		at, _ := ch.New.time(column)
 		s.writes.stamps[at] = stamp{ch.call, ch.key}
-		if ch.Tokens.Has("returning") && ch.Tokens.Returns(ch.table.Name, column) {
-			ch.call.offerSeams()
-		}
+		ch.call.offerSeams()
 	}
 }
 
@@ -51,6 +60,15 @@ func (c *Call) stampsRankedBy(t *tableWrites) (writes []*Call) {
 
 func (c *Call) ranksUnsplitStamp(t *tableWrites) bool {
 	return slices.ContainsFunc(c.stampsRankedBy(t), func(write *Call) bool { return len(write.seams) == 0 })
+}
+
+// measuresFromLaterStamp finds a write without seams that computes with the time of the write before it, as a token bucket does.
+func (c *Call) measuresFromLaterStamp(t *tableWrites) bool {
+	return len(c.seams) == 0 && !c.isLocked() && c.hasChanged(t, func(ch change) bool {
+		return ch.Old != nil && slices.ContainsFunc(t.Columns, func(column string) bool {
+			return ch.Old.hasTime(column) && ch.Tokens.ReplacesTimeThatItUses(column)
+		})
+	})
 }
 
 // storesEarlyDraw finds an upsert that updates a row with a number from its VALUES. No seam comes between the draw and the wait.

@@ -20,6 +20,25 @@ const versionTables = `CREATE SEQUENCE revisions;
 	CREATE TABLE addresses (id int PRIMARY KEY, owner int, chosen bool); INSERT INTO addresses VALUES (1, 7, false), (2, 7, false);`
 
 // The time of now() is that of the transaction's start, whenever the statement gets its row (the manual, 9.9.5).
+// now() is fixed before a statement has its row, so the later of two writes can store the earlier time.
+func TestServerTimeInARowCanGoBack(t *testing.T) {
+	t.Parallel()
+	db := database.Postgres{
+		Schema: `CREATE TABLE visits (id int PRIMARY KEY, n int, first timestamptz DEFAULT now(), last timestamptz DEFAULT now());
+			INSERT INTO visits VALUES (2, 0, '2001-01-01', '2001-01-01')`,
+		Invariants: []string{"SELECT bool_and(first <= last) FROM visits"},
+	}
+	const upsert = "INSERT INTO visits (id, n) VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET n = visits.n + 1, last = "
+	for statement, want := range map[string]testreport.Status{
+		upsert + "now()": testreport.Fail, upsert + "greatest(visits.last, now())": testreport.Pass,
+		"UPDATE visits SET n = n + 1, first = last, last = now() WHERE id = 2":             testreport.Fail,
+		"UPDATE visits SET n = n + 1, first = last, last = clock_timestamp() WHERE id = 2": testreport.Pass,
+	} {
+		r := firstBug(t, deployed(t, targetOf(t, func(s *session) { s.do("%s", statement) }), db), "pauses", 0)
+		require.Equal(t, want, r.Status, "%s: %v", statement, r.NotTested)
+	}
+}
+
 func TestServerTimeIsNoVersionOfARow(t *testing.T) {
 	t.Parallel()
 	for version, want := range map[string]testreport.Status{"at": testreport.Fail, "revision": testreport.Pass} {

@@ -62,6 +62,16 @@ func (t Tokens) SetsByServerClock(column string) bool {
 	return t.until("conflict", "where").UsesServerClock()
 }
 
+// ReplacesTimeThatItUses reports whether an UPDATE sets a column to the server's time, and another one from its old value.
+func (t Tokens) ReplacesTimeThatItUses(column string) bool {
+	own := t.assignment(column)
+	mentions := 0
+	for _, list := range t.clauses("set", "where", "returning") {
+		mentions += len(slices.DeleteFunc(slices.Clone(list), func(token string) bool { return token != column }))
+	}
+	return own.UsesServerClock() && !own.Has(column) && mentions > 1
+}
+
 // Bounds returns the literals that directly follow a column and an operator that compares by size.
 func Bounds(sql, column string) (bounds []string) {
 	tokens, values := Split(sql), Values(sql, nil)
