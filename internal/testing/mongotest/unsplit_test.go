@@ -48,6 +48,35 @@ func TestUpsertsCollideUnlessTheirFilterIsTheKey(t *testing.T) {
 	}
 }
 
+func TestUpsertsCollideUnderTwoCollations(t *testing.T) {
+	const anyCase = `, 'collation': {'locale': 'en', 'strength': 2}`
+	const index = `'createIndexes': 'u', 'indexes': [{'key': {'seat': 1}, 'name': 's', 'unique': true%s}]`
+	for _, c := range []struct{ definition, filter, options, want string }{
+		{fmt.Sprintf(index, ""), `'seat': 'a'`, "", ""},
+		{fmt.Sprintf(index, anyCase), `'seat': 'a'`, anyCase, ""},
+		{fmt.Sprintf(index, anyCase), `'seat': 'a'`, "", "duplicate key"},
+		{fmt.Sprintf(index, ""), `'seat': ['a', 'b']`, "", "duplicate key"},
+		{`'create': 'u'` + anyCase, `'_id': 'a'`, "", "duplicate key"},
+	} {
+		command := fmt.Sprintf(upsert, c.filter, c.options)
+		wiretest.RequireListed(t, c.want, converse(t, nil, []step{{c.definition, "ok @0"}, {"500ms"}, {command, "1 @0"}}, []step{{command, "1 @1"}}))
+	}
+}
+
+// A transaction moves a value from the second document to the first, or leaves it there, while a write for that value waits.
+func TestWriteThatFindsAnotherDocumentAfterAWaitIsNamed(t *testing.T) {
+	const set = `'update': 'c', 'updates': [{'q': {%s}, 'u': {'$set': {%s}}}]`
+	for id, want := range map[int]string{1: "finds another document", 2: ""} {
+		log := converse(t, nil, []step{
+			{fmt.Sprintf(set, `'_id': 2`, `'n': 7`), "1 @0"},
+			{fmt.Sprintf(set, `'_id': 2`, `'n': 0`) + beginning(1), "1 @0"},
+			{fmt.Sprintf(set, fmt.Sprint(`'_id': `, id), `'n': 7`) + inTransaction(1), "1 @0"},
+			{"5s"}, {commit + inTransaction(1), "ok @5"},
+		}, []step{{fmt.Sprintf(set, `'n': 7`, `'paid': true`), "1 @5"}})
+		wiretest.RequireListed(t, want, wiretest.Without("single write", log))
+	}
+}
+
 func TestWhatARealServerDoesLessExactlyIsNamed(t *testing.T) {
 	const group, groups = `'aggregate': 'c', 'cursor': {}, 'pipeline': [{'$group': {'_id': '$_id'}}%s]`, "[{_id: 1}, {_id: 2}] @1"
 	const other = `'update': 'c', 'updates': [{'q': {'_id': 2}, 'u': {'$inc': {'n': 1}}}]`

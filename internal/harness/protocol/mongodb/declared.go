@@ -20,6 +20,7 @@ const (
 	laggingRead      = "a majority or snapshot read after a write with w: 0 or 1"
 	upsertCollision  = "a duplicate key error between two upserts"
 	rotatedDocument  = "two MongoDB updates that pick the same document by a sort"
+	resumedScan      = "a MongoDB write that waits for a transaction and then finds another document"
 	idleUpdate       = "a MongoDB transaction whose first update may change nothing"
 	lateAbort        = "a transaction that commits after 60 s"
 	groupOrder       = "the order of the results of $group"
@@ -181,8 +182,12 @@ var behaviours = &declared.List{
 			Reason: "it is all or nothing here; outside a transaction, a real crash or error keeps the documents that were written before",
 			Faults: slices.Concat(evidence.Crashes, []string{"server-error", "error-outage"}), Assumption: evidence.HalfDone},
 		{Support: declared.Listed, Names: upsertCollision,
-			Reason: "they take turns here; a real server can fail one with error 11000, unless its filter is exactly the unique key",
+			Reason: "they take turns here; a real one can fail with error 11000, unless the filter is exactly the key of the " +
+				"only unique index, and has its collation",
 			Faults: []string{"contention"}, Assumption: "the program handles duplicate key errors"},
+		{Support: declared.Listed, Names: resumedScan,
+			Reason: "it searches anew here, but a real one goes on from the document that it has waited for; write in a transaction",
+			Faults: evidence.Races, Assumption: "a write may miss a document that a rival makes match"},
 		{Support: declared.Untested, Names: rotatedDocument,
 			Reason: "they take turns here; a real server checks only the filter again, so both can change the first; " +
 				"use a transaction, or put the old value into the filter"},

@@ -2,6 +2,7 @@ package mongodb
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -69,7 +70,7 @@ func (c *collection) strengthOf(options bson.D) int64 {
 }
 
 // checkCollision is for an upsert that has found a document. If a rival has just inserted that, it might have collided instead.
-// The server then tries again only if the filter is exactly the key of the index that has refused it.
+// The server then tries again only if the filter is exactly the key of the index that has refused it, and compares as that does.
 func (d *driver) checkCollision(c *collection, s dialect.Statement, found bson.D) {
 	call := d.Current()
 	first, isUpserted := c.upserts[document.Text(found)]
@@ -81,5 +82,17 @@ func (d *driver) checkCollision(c *collection, s dialect.Statement, found bson.D
 	key := c.uniqueKeyIn(fixed)
 	refusesFirst := document.Has(key, "_id") || len(c.uniqueIndexes()) == 2
 	retries := len(key) == len(fixed) && dialect.Conditions(s.Filter) == len(fixed) && refusesFirst && !s.Multi
-	behaviours.CheckIf(!retries, d.use(), upsertCollision)
+	behaviours.CheckIf(!retries || !c.matchesIndexEntry(s, key), d.use(), upsertCollision)
+}
+
+// matchesIndexEntry reports whether the server can tell from a refused entry that it is the key of a filter. It cannot for an array, which
+// has several, nor under two collations. A collection's default one defeats it too.
+func (c *collection) matchesIndexEntry(s dialect.Statement, key bson.D) bool {
+	collationOf := func(options bson.D) string {
+		return document.Text(document.Only(document.Get[bson.D](options, "collation"), "locale")) + fmt.Sprint(c.strengthOf(options))
+	}
+	isArray := func(e bson.E) bool { return document.Get[bson.A](key, e.Key) != nil }
+	i := slices.IndexFunc(c.uniqueIndexes(), func(index bson.D) bool { return len(document.Only(key, pathsOf(index)...)) == len(key) })
+	return !slices.ContainsFunc(key, isArray) && !document.Has(c.options, "collation") &&
+		collationOf(s.Options) == collationOf(c.uniqueIndexes()[i])
 }

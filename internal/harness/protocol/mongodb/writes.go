@@ -19,6 +19,8 @@ type batch struct {
 	done              int
 	matched, modified int64
 	upserted, failed  bson.A
+	// awaited holds the documents that the next write had found when it began to wait.
+	awaited []bson.D
 }
 
 // add counts the reply to the next write.
@@ -30,7 +32,7 @@ func (b *batch) add(reply bson.D) {
 	for _, entry := range document.List(reply, "writeErrors") {
 		b.failed = append(b.failed, document.With(entry, "index", int32(b.done)))
 	}
-	b.done++
+	b.done, b.awaited = b.done+1, nil
 }
 
 func (b *batch) reply(verb dialect.Verb) (reply bson.D, summary string) {
@@ -98,8 +100,12 @@ func (d *driver) writeOne(c *collection, s dialect.Statement, command bson.D) (r
 			return nil, err
 		} else if blocked {
 			d.noteRefusal(c, candidates)
+			if x.awaited == nil {
+				x.awaited = candidates
+			}
 			return nil, errBlocked
 		}
+		d.checkResumedScan(c, s, candidates)
 		sent = document.With(sent, "writeConcern", unreplicated)
 		if x.session != nil && dialect.Batch(command) != "" { // By this number the server knows a retry.
 			sent = document.With(sent, "stmtIds", bson.A{int32(x.done)})
@@ -134,6 +140,16 @@ func (d *driver) writeOne(c *collection, s dialect.Statement, command bson.D) (r
 		return reply, d.noteFailure(c, rewritten, reply, candidates)
 	}
 	return reply, d.noteWrite(c, s, command, reply, candidates)
+}
+
+// checkResumedScan is for a write that is about to happen. If it has waited, a real one has passed the documents before the awaited one.
+func (d *driver) checkResumedScan(c *collection, s dialect.Statement, candidates []bson.D) {
+	awaited := d.execution.awaited
+	isNew := func(doc bson.D) bool {
+		return !slices.ContainsFunc(awaited, func(old bson.D) bool { return idOf(old) == idOf(doc) })
+	}
+	scans := c.uniqueKeyIn(dialect.Equalities(s.Filter)) == nil
+	behaviours.CheckIf(len(awaited) > 0 && scans && slices.ContainsFunc(candidates, isNew), d.use(), resumedScan)
 }
 
 // withID returns a command that gives a new document an ID from the run's random numbers, unless it has one.
