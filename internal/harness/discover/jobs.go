@@ -6,13 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/history"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
 	"locksim/internal/harness/outcome"
 	"locksim/internal/harness/runner"
 )
 
-// This file finds, in a solo run, the handling of a job whose harm no outcome would show.
+// This file finds the handling of a job whose harm no outcome would show.
 
 // forfeitedJob returns the request for a job that a solo run has lost while it was at work, or nil. A copy that is stopped for being
 // idle misses its heartbeats too, but does nothing afterwards.
@@ -98,6 +99,28 @@ func writeAfterLastJob(solo *runner.Run) *evidence.Request {
 			usual[q.Signature()] = true
 		case q.WritesData() && !usual[q.Signature()]:
 			return q
+		}
+	}
+	return nil
+}
+
+// forgottenJob returns the request for a job that a living copy has done with and has not settled, or nil. A copy whose last request has
+// no answer, or is for a lock that it does not get, may be waiting.
+func forgottenJob(r *runner.Run) *evidence.Request {
+	for _, p := range r.Processes {
+		own := slices.DeleteFunc(slices.Clone(r.Requests), func(q *evidence.Request) bool { return q.Client != p.Name || q.Handshake })
+		i := slices.IndexFunc(own, func(q *evidence.Request) bool { // A copy that is stopped for being idle misses its heartbeats.
+			return q.Received.Happened() && (q.Unsettled || q.Forfeited.Happened() && own[len(own)-1].Sent.Before(q.Forfeited))
+		})
+		isHit := func(fault history.Event) bool { return fault.Who == p.Name || fault.Peer == p.Name }
+		if i < 0 || p.Ended.Happened() || slices.ContainsFunc(r.Faults, isHit) {
+			continue
+		}
+		last := own[len(own)-1]
+		isWaiting := !last.Received.Happened() || last.Failed || last.Phase == evidence.Acquiring
+		isAtWork := last.Hold != nil && !last.Hold.To.Happened()
+		if !isWaiting && !isAtWork && (r.Quiet || last.Received.At+judge.Jitter < r.End) {
+			return own[i]
 		}
 	}
 	return nil

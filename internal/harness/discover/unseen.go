@@ -151,6 +151,9 @@ func (s *Profile) DescribeExcused(r *runner.Run, report *findings.Report) {
 	}
 	const alone = "a correct program may do so too, so only --once, --invariant or --check can object"
 	trace := r.Trace()
+	addGapAt(report, forgottenJob(r), runner.Gap{What: "the jobs behind one that is never acknowledged",
+		Reason: "its consumer goes idle with it, and gets no more once the prefetch is used up; settle a job on every path",
+		Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "a consumer may stop getting jobs", OfProgress: true})
 	if r.Comparison.OtherPicks {
 		report.AddGap(runner.Gap{What: "which record of a pool each copy gets", Faults: evidence.Races, Assumption: "any slot will do",
 			Reason: "it depends on those that its rivals hold, so a difference counts only with a conflict; --check can look at it"})

@@ -130,6 +130,8 @@ type Request struct {
 	// Borrows means that it has taken a message from a shared queue, which has not been used up since: it is still
 	// unacknowledged, or back in the queue.
 	Borrows bool
+	// Unsettled means that its client has yet to acknowledge or reject that message, and still has it.
+	Unsettled bool
 	// Forfeited is when the broker took that message back, because the client had missed its heartbeats.
 	Forfeited Moment
 	// TakesEntries means that it has taken jobs which have an ID of the server's, and keep that in a redelivery. See [SameEntries].

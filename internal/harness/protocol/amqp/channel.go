@@ -267,7 +267,7 @@ func (ch *channel) track(d delivery, noAck bool) wire.Fields {
 	ch.lastTag++
 	if !noAck {
 		d.tag, d.at = ch.lastTag, ch.broker.server.World().Now()
-		ch.unacked = append(ch.unacked, d)
+		ch.unacked, d.request.Unsettled = append(ch.unacked, d), true
 	}
 	return wire.Fields{"tag": ch.lastTag, "redelivered": d.message.redelivered}
 }
@@ -286,6 +286,7 @@ func (ch *channel) settle(x *call) *failure {
 		first = 0
 	}
 	for _, d := range ch.unacked[first : last+1] {
+		d.request.Unsettled = false
 		if x.Is("requeue") {
 			d.queue.settles = d.queue.now() + transit
 			d.queue.requeue(d.message)
@@ -314,6 +315,7 @@ func (ch *channel) settle(x *call) *failure {
 
 func (ch *channel) requeueAll() {
 	for _, d := range ch.unacked {
+		d.request.Unsettled = false
 		d.queue.requeue(d.message)
 	}
 	ch.unacked = nil

@@ -40,6 +40,26 @@ func TestEarlyAckIsAnAssumption(t *testing.T) {
 	}
 }
 
+func TestDuplicateThatIsNeverAcknowledgedIsNamed(t *testing.T) {
+	for _, forgets := range []bool{true, false} {
+		result, text := wiretest.Result(t, wiretest.Target(func(p *guesttest.Process) {
+			c := declare(p)
+			c.Call("basic.qos", fields{"count": 1})
+			c.Call("basic.consume", fields{"queue": "q"})
+			for job := c.Receive(); job.Name == "basic.deliver"; job = c.Receive() {
+				switch added := p.Redis("SADD", "done", job.Body); {
+				case added == guesttest.Failed:
+					return
+				case added == "1" || !forgets:
+					c.Send("basic.ack", fields{"tag": job.Int("tag")})
+				}
+			}
+		}, publishOne))
+		require.Equal(t, testreport.Pass, result.Status, text)
+		require.Equal(t, forgets, strings.Contains(fmt.Sprint(result.NotTested), "never acknowledged"), text)
+	}
+}
+
 // losesJobs reports whether the claim about a fault assumes that a job may be lost.
 func losesJobs(t *testing.T, fault string, worker guesttest.Program, setup guesttest.Program) bool {
 	return slices.Contains(wiretest.Fault(t, wiretest.Target(worker, setup), "everyday", fault).Assumptions, "a job may be lost")
