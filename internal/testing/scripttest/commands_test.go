@@ -94,6 +94,13 @@ func TestNativeCrashInAnExceptionGroupEndsWithItsCause(t *testing.T) {
 	require.Regexp(t, `^.*KeyError.*'boom'.*\n$`, run.output)
 }
 
+func TestNativeTracebackBeginsInTheProgram(t *testing.T) {
+	path := writeScript(t, "job.py", "raise KeyError('boom')")
+	output := simulate(t, newest.loadCommand(t, ".", process.Options{Native: true}, path), 1).output
+	require.Contains(t, output, "raise KeyError")
+	require.NotContains(t, output, "entry.py")
+}
+
 func TestUncaughtExceptionIsACrashOnTheNativeRuntime(t *testing.T) {
 	for source, crashes := range map[string]bool{
 		"Promise.reject(new Error('lost'));":                                 true,

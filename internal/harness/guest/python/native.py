@@ -21,9 +21,12 @@ def ask_aside(question: str) -> str:
 
 
 def print_crash(_type: object, error: BaseException, _traceback: object) -> None:
-    """End the output with the cause, because a result quotes only its last lines."""
+    """Print from the program's first frame to the cause, since a result quotes the last lines."""
     cause = first_failure(error)
-    sys.__excepthook__(type(cause), cause, cause.__traceback__)
+    own = cause.__traceback__
+    while own and not callers.is_user_file(own.tb_frame.f_code.co_filename):
+        own = own.tb_next
+    sys.__excepthook__(type(cause), cause.with_traceback(own), own)
 
 
 def follow_threads() -> None:
