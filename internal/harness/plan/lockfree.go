@@ -119,13 +119,14 @@ func (w *tester) meet(c runner.Case, start time.Duration) *runner.Run {
 			slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return written[e.Key] })
 	}
 	// If a fault keeps c1 from inserting a unique value, the rival stores that in a record with another generated key.
-	isRefusedInSeries := func(q *evidence.Request) bool {
+	// In series it is refused for that value, or its upsert finds c1's record.
+	sharesInSeries := func(q *evidence.Request) bool {
 		return w.InSeries != nil && slices.ContainsFunc(w.InSeries.Requests, func(later *evidence.Request) bool {
-			return later.Client == q.Client && later.Signature() == q.Signature() && !later.WritesData() && shares(later)
+			return later.Client == q.Client && later.Signature() == q.Signature() && shares(later)
 		})
 	}
 	r.Contended = slices.ContainsFunc(r.Requests, func(q *evidence.Request) bool {
-		return q.Client != runner.ClientName(0) && (q.Blocked.Happened() || shares(q) || q.WritesData() && isRefusedInSeries(q))
+		return q.Client != runner.ClientName(0) && (q.Blocked.Happened() || shares(q) || q.WritesData() && sharesInSeries(q))
 	})
 	return r
 }

@@ -23,7 +23,9 @@ func (c *Call) noteFound() {
 			c.addNumbers(read)
 		}
 	}
-	c.Lists = c.Found > len(seen) && slices.ContainsFunc(c.Records, func(r evidence.Record) bool { return r.Identity == evidence.EveryRow })
+	isWholeTable := func(r evidence.Record) bool { return r.Identity == evidence.EveryRow }
+	searches := c.verb() != "INSERT" || c.Tokens.Has("select") // An upsert reads the row that it proposes beside the one that it finds.
+	c.Lists = searches && c.Found > len(seen) && slices.ContainsFunc(c.Records, isWholeTable)
 	for _, ch := range c.changed { // Not every server reports that the condition of an update reads its row.
 		c.addRecord(ch.Report)
 		c.addNumbers(ch.Report)

@@ -79,3 +79,14 @@ func TestUpdateMissesARowThatARivalMakesMatch(t *testing.T) {
 		require.Equal(t, want, r.Status, "%v", r.NotTested)
 	}
 }
+
+// Whichever copy comes first draws the ID of the row.
+func TestUpsertsByANaturalKeyContend(t *testing.T) {
+	t.Parallel()
+	db := database.Postgres{Schema: "CREATE TABLE users (id uuid PRIMARY KEY DEFAULT gen_random_uuid(), email text UNIQUE, logins int)"}
+	r := test(t, deployed(t, targetOf(t, func(s *session) {
+		s.do("INSERT INTO users (email, logins) VALUES ('a', 1) ON CONFLICT (email) DO UPDATE SET logins = users.logins + 1")
+	}), db), "everyday")
+	require.Equal(t, testreport.Pass, r.Status, "%v", r.NotTested)
+	require.NotContains(t, fmt.Sprint(r.NotTested), "larger results")
+}
