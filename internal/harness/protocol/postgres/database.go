@@ -45,7 +45,8 @@ var Product = &sqldb.Product{
 		sqldb.UncommittedNextval, sqldb.UncommittedID, sqldb.UnseenLock, sqldb.LateRelease,
 		sqldb.EarlyTime, sqldb.UnstablePages, sqldb.ArbitraryRow, sqldb.InvisibleConflict, sqldb.TiedTime, sqldb.TimeAsKey,
 		sqldb.BeyondBatch, sqldb.ShiftedPages, sqldb.TiedCursor, sqldb.GrowingValue,
-		sqldb.CalendarLease, sqldb.UUIDOrder, sqldb.EarlyDraw, sqldb.LostSetting, sqldb.FrozenTime, sqldb.UnsortedAggregate),
+		sqldb.CalendarLease, sqldb.UUIDOrder, sqldb.EarlyDraw, sqldb.LostSetting, sqldb.FrozenTime, sqldb.UnsortedAggregate,
+		sqldb.StillClock),
 }
 
 func advisoryArguments(sql string) string {

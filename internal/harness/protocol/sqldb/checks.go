@@ -64,6 +64,7 @@ func LinkChecks(tables []*Table, wrappers, triggers []Definition) {
 			}
 		}
 		t.readers = names[1:]
+		t.readsRunningClock = slices.ContainsFunc(triggers, func(d Definition) bool { return d.Name == t.Name && d.Body.Has(runningClock) })
 	}
 	linkLockers(tables, wrappers, readersOf)
 }

@@ -71,6 +71,23 @@ func (c *Call) measuresFromLaterStamp(t *tableWrites) bool {
 	})
 }
 
+// runningClock is the function whose time goes on during a real statement.
+const runningClock = "clock_timestamp"
+
+// storesOneTimeTwice finds a write that puts equal times into two columns only because no time passes in it.
+func (c *Call) storesOneTimeTwice(t *tableWrites) bool {
+	return c.hasChanged(t, func(ch change) bool {
+		var stored []string
+		for _, column := range filter(t.Columns, ch.New.hasTime) {
+			if text := ch.New.text(column); text != ch.Old.text(column) && ch.drawsRank(column) {
+				stored = append(stored, text)
+			}
+		}
+		slices.Sort(stored)
+		return len(stored) > len(slices.Compact(stored)) && (t.readsRunningClock || ch.Tokens.Has(runningClock))
+	})
+}
+
 // storesEarlyDraw finds an upsert that updates a row with a number from its VALUES. No seam comes between the draw and the wait.
 func (c *Call) storesEarlyDraw(t *tableWrites) bool {
 	return !c.isLocked() && c.hasChanged(t, func(ch change) bool {

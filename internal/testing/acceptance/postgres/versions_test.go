@@ -39,6 +39,16 @@ func TestServerTimeInARowCanGoBack(t *testing.T) {
 	}
 }
 
+func TestTimesThatAreEqualOnlyHereAreListed(t *testing.T) {
+	t.Parallel()
+	for function, want := range map[string]string{"clock_timestamp()": "equal only here", "now()": ""} {
+		schema := fmt.Sprintf("CREATE TABLE users (id int PRIMARY KEY, created timestamptz DEFAULT %s, updated timestamptz DEFAULT %[1]s)", function)
+		target := targetOf(t, func(s *session) { s.do("INSERT INTO users VALUES (1) RETURNING created = updated") })
+		log, _ := observe(t, deployed(t, target, database.Postgres{Schema: schema}), alone)
+		wiretest.RequireListed(t, want, log)
+	}
+}
+
 func TestServerTimeIsNoVersionOfARow(t *testing.T) {
 	t.Parallel()
 	for version, want := range map[string]testreport.Status{"at": testreport.Fail, "revision": testreport.Pass} {
