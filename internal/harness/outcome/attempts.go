@@ -114,8 +114,12 @@ func (c *comparison) searchWithoutAttempts(modes []Mode, isCutShort func(*Operat
 			if usable && c.matches(r, c.state) { // The others would have done the same, as with "create if missing".
 				return Same, 0
 			}
-			if r.state = s.state(without(r.changes, marked)); usable && c.matches(r, state) {
-				result, doubt = Doubtful, Attempt
+			// A request that a fault has failed stays in the order for the sake of its retry, and adds its record there too.
+			works := keep(r.changes, func(x *change) bool { return x.Old != nil || !x.operation.Failed() || !s.isTraceOfAttempt(x) })
+			for _, changes := range [][]*change{r.changes, works} {
+				if r.state = s.state(without(changes, marked)); usable && c.matches(r, state) {
+					result, doubt = Doubtful, Attempt
+				}
 			}
 		}
 		if result != Different {

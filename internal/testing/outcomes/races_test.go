@@ -91,7 +91,6 @@ func TestLockMayHaveTheNameOfItsTableAndARowAnyID(t *testing.T) {
 
 // No serial run has a refused request, so none leaves a pending entry.
 func TestEntryThatIsMadeBeforeTheLockIsNoError(t *testing.T) {
-	pinned.Only(t)
 	t.Parallel()
 	r := simruntest.Result(t, depot+" --race 'POST /deliver/-5'")
 	require.Equal(t, testreport.Pass, r.Status, simruntest.Describe(r))
