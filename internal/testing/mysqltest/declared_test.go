@@ -215,8 +215,9 @@ func TestOrderThatHoldsOnlyInARunIsListed(t *testing.T) {
 
 func TestSettingsThatMatterOnlyWithMoreRowsAreListed(t *testing.T) {
 	for settings, want := range map[string]map[string]bool{
-		"unique_checks = 0, SQL_SELECT_LIMIT = 1000":     {"the MySQL variable unique_checks": false, "the MySQL variable sql_select_limit": false},
-		"unique_checks = ON, SQL_SELECT_LIMIT = DEFAULT": {},
+		"lock_wait_timeout = 1, innodb_lock_wait_timeout = 1": {"the MySQL variable lock_wait_timeout": false},
+		"unique_checks = 0, SQL_SELECT_LIMIT = 1000":          {"the MySQL variable unique_checks": false, "the MySQL variable sql_select_limit": false},
+		"unique_checks = ON, SQL_SELECT_LIMIT = DEFAULT":      {},
 	} {
 		log := onSchema(t, "CREATE TABLE a (n int)", func(s *session) { s.try("SET %s", settings) })
 		require.Equal(t, want, wiretest.Omissions(log), settings)

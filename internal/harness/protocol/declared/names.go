@@ -59,6 +59,9 @@ func TimesInName(name string, now time.Time) (times []TimeInName) {
 // SpelledTimes returns the parts of a text that have the form of a time.
 func SpelledTimes(text string) []string { return spelledTime.FindAllString(text, -1) }
 
+// WithoutTimes returns a text with "#" in place of those.
+func WithoutTimes(text string) string { return spelledTime.ReplaceAllLiteralString(text, "#") }
+
 var nonDigit = regexp.MustCompile(`\D`)
 
 // CoarseTime parses a time in whole seconds or milliseconds. Any other text is long ago.

@@ -29,6 +29,14 @@ func requireListedAfter(t *testing.T, want string, transactions ...pb.Message) {
 	})
 }
 
+func TestTimeAsAVersionIsListed(t *testing.T) {
+	const old, now, byValue = "1767225000000", "1767225600005", 3
+	for values, want := range map[[2]string]string{{old, now}: "as the version", {"7", "8"}: "", {"7 " + old, "8 " + now}: ""} {
+		unchanged := pb.Child(1, pb.Int(2, byValue)+pb.Text(3, "version")+pb.Text(7, values[0]))
+		requireListedAfter(t, want, thenPut(pair("version", values[0])), unchanged+thenPut(pair("version", values[1])))
+	}
+}
+
 func TestWorkThatNeedsFewKeysIsListed(t *testing.T) {
 	fill, all := thenPut(pair("q/a", "01"))+thenPut(pair("q/b", "02")), pair("q/", "q0")
 	page, deleteEach := thenGet(all+pb.Int(3, 100)), thenDelete(key("q/a"))+thenDelete(key("q/b"))

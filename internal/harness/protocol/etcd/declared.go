@@ -36,6 +36,7 @@ const (
 	lostLease        = "a lost update of the lease of an etcd key"
 	endlessRange     = "other etcd keys in a range without an end"
 	unsortedChanges  = "etcd keys beyond the limit of a range that continues from a revision"
+	timeAsVersion    = "a time in seconds or milliseconds as the version of an etcd key"
 	headerAsRevision = "the revision in the header of an etcd read as that of a key"
 )
 
@@ -150,6 +151,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: headerAsRevision,
 			Reason: "any write in the cluster raises it, and the comparison then fails; use the key's ModRevision or CreateRevision",
 			Faults: []string{"contention"}, Assumption: "a comparison may fail although its key is unchanged"},
+		{Support: declared.Listed, Names: timeAsVersion,
+			Reason: "two real writes can store the same one, so a stale update passes the check; compare the ModRevision",
+			Faults: []string{"contention"}, Assumption: "no two updates of a key store the same time"},
 		{Support: declared.Listed, Names: tiedKeys,
 			Reason: "equal keys, such as those of one transaction by revision, come by name here, and in any order in a longer real range",
 			Faults: []string{"contention"}, Assumption: "the order of equal items decides nothing"},

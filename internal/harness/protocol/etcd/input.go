@@ -214,6 +214,11 @@ func (s *stream) checkOutcome(r *evidence.Request, t transaction, o outcome) {
 	for _, made := range o.changes {
 		write := raftconn.Write{Key: made.after.key, Before: made.before.value, After: made.after.value}
 		behaviours.CheckIf(c.KeepsGrowing(write), s.useBy(r), growingValue)
+		comparesValue := func(test comparison) bool { // A document with other fields differs by those.
+			return test.target == byValue && test.relation == equal && test.contains(write.Key) && onlyTimesDiffer(write)
+		}
+		behaviours.CheckIf(!c.isLock(write.Key) && slices.ContainsFunc(t.conditions, comparesValue) && c.StoresCoarseTime(write),
+			s.useBy(r), timeAsVersion)
 		s.checkDetached(r, made)
 		s.checkReplacedLease(r, t, made)
 		if made.before.exists() {
@@ -236,6 +241,10 @@ func (s *stream) checkOutcome(r *evidence.Request, t transaction, o outcome) {
 			behaviours.CheckIf(onlyWatches, s.useBy(r), watchedBasis)
 		}
 	}
+}
+
+func onlyTimesDiffer(w raftconn.Write) bool {
+	return declared.WithoutTimes(w.Before) == declared.WithoutTimes(w.After)
 }
 
 // checkRevisions reports a key that is expected to have a revision which the client has got, but at which nothing was written.

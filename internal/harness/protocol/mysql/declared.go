@@ -71,9 +71,12 @@ var statements = &declared.List{
 var variables = &declared.List{
 	Title: "variable", Phrase: "the MySQL variable %s",
 	Entries: []declared.Entry{
-		{Support: declared.Simulated, Names: `innodb_lock_wait_timeout, lock_wait_timeout, max_execution_time, wait_timeout,
-			interactive_timeout, timestamp`,
+		{Support: declared.Simulated, Names: `innodb_lock_wait_timeout, max_execution_time, wait_timeout, interactive_timeout, timestamp`,
 			Reason: "the server's timers run on virtual time, and a fault lets each query of a table exceed its max_execution_time"},
+		{Support: declared.Listed, Names: "lock_wait_timeout",
+			Reason: "it runs on virtual time, but no backup or schema change holds a lock here; behind one, even a COMMIT can get error " +
+				"1205 and be rolled back, so start the transaction over",
+			Faults: []string{"server-error"}, Assumption: "no COMMIT times out"},
 		{Support: declared.Simulated, Names: `autocommit, transaction, transaction_isolation, transaction_read_only,
 			unique_checks=1, unique_checks=on, unique_checks=true, unique_checks=default, sql_select_limit=default,
 			foreign_key_checks, sql_mode, sql_auto_is_null, sql_big_selects, sql_safe_updates,

@@ -87,6 +87,14 @@ func (c *Conn) CheckLease(r *evidence.Request, w Write) {
 	})
 }
 
+// StoresCoarseTime reports whether a write replaces a time with the current one, in whole seconds or milliseconds.
+func (c *Conn) StoresCoarseTime(w Write) bool {
+	isNow := func(text string) bool {
+		return c.wallClock().Sub(declared.CoarseTime(text)).Abs() <= declared.Freshness
+	}
+	return len(declared.SpelledTimes(w.Before)) > 0 && slices.ContainsFunc(declared.SpelledTimes(w.After), isNow)
+}
+
 // CheckNewKey is for a key that a request has created.
 func (c *Conn) CheckNewKey(service, key string) {
 	if c.Client.Role() == protocol.Subject {
