@@ -52,7 +52,6 @@ func (d *discovery) describeLock() {
 		d.report.AddGap(runner.Gap{What: "what the program believes", Reason: "it logs no markers. They would add release-not-sent " +
 			"and the other rules for work that writes no data"})
 	}
-	d.describeTokens()
 	unknownTTL := func(h *evidence.Hold) bool {
 		return h.Granted && h.Traits().Expiry == evidence.StoredTimestamp && h.TTL == 0
 	}

@@ -213,7 +213,7 @@ func TestOrderThatHoldsOnlyInARunIsListed(t *testing.T) {
 	}
 }
 
-func TestSettingsThatMatterOnlyWithMoreRowsAreListed(t *testing.T) {
+func TestSettingsThatMatterOnlyInProductionAreListed(t *testing.T) {
 	for settings, want := range map[string]map[string]bool{
 		"lock_wait_timeout = 1, innodb_lock_wait_timeout = 1": {"the MySQL variable lock_wait_timeout": false},
 		"unique_checks = 0, SQL_SELECT_LIMIT = 1000":          {"the MySQL variable unique_checks": false, "the MySQL variable sql_select_limit": false},
