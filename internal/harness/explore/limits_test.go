@@ -182,7 +182,7 @@ func TestListingIsACheckOfTheKeysThatItMayFind(t *testing.T) {
 			}
 		})
 		if rechecks {
-			o.requireNoRace(t)
+			o.requireNoRace(t, "more data changes nothing")
 		} else {
 			require.Equal(t, testreport.Fail, o.Status)
 			require.Contains(t, o.Findings[0].Detail, "already run 2 times")

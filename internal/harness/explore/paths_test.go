@@ -45,10 +45,10 @@ func testCounter(t *testing.T, handle func(proc) int) []outcome {
 		testRoute(t, "POST /count", handle, seed)}
 }
 
-func (o outcome) requireNoRace(t *testing.T) {
+func (o outcome) requireNoRace(t *testing.T, assumptions ...string) {
 	require.Equal(t, testreport.Pass, o.Status)
 	require.Empty(t, o.Findings)
-	require.Subset(t, []string{"more data changes nothing"}, o.fault(t, "contention").Assumptions)
+	require.ElementsMatch(t, assumptions, o.fault(t, "contention").Assumptions)
 }
 
 func TestPathOfALaterCallerIsRaced(t *testing.T) {

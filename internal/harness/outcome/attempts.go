@@ -116,7 +116,8 @@ func (c *comparison) searchWithoutAttempts(modes []Mode, isCutShort func(*Operat
 			}
 			// A request that a fault has failed stays in the order for the sake of its retry, and adds its record there too.
 			works := keep(r.changes, func(x *change) bool { return x.Old != nil || !x.operation.Failed() || !s.isTraceOfAttempt(x) })
-			for _, changes := range [][]*change{r.changes, works} {
+			sameLength := func(a, b []*change) bool { return len(a) == len(b) }
+			for _, changes := range slices.CompactFunc([][]*change{r.changes, works}, sameLength) {
 				if r.state = s.state(without(changes, marked)); usable && c.matches(r, state) {
 					result, doubt = Doubtful, Attempt
 				}

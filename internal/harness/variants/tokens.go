@@ -29,7 +29,7 @@ func withTimesAsTokens(found discover.Result) []runner.Gap {
 	return nil
 }
 
-// onlyTimeDiffers leaves out a time in the future. That is a deadline, which a program draws anew for each attempt.
+// onlyTimeDiffers leaves out a time in the future. That is a deadline, which a program recomputes for each attempt.
 func onlyTimeDiffers(own, other *evidence.Claim) bool {
 	now := time.Unix(0, int64(protocol.Epoch+own.Request.Sent.At))
 	isRecent := func(text string) bool {

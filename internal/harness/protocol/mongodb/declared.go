@@ -186,7 +186,7 @@ var behaviours = &declared.List{
 				"only unique index, and has its collation",
 			Faults: []string{"contention"}, Assumption: "the program handles duplicate key errors"},
 		{Support: declared.Listed, Names: resumedScan,
-			Reason: "it searches anew here, but a real one goes on from the document that it has waited for; write in a transaction",
+			Reason: "it restarts its scan here, but a real one resumes at the document that it waited for; write in a transaction",
 			Faults: evidence.Races, Assumption: "a write may miss a document that a rival makes match"},
 		{Support: declared.Untested, Names: rotatedDocument,
 			Reason: "they take turns here; a real server checks only the filter again, so both can change the first; " +
