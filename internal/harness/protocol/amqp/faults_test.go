@@ -60,6 +60,23 @@ func TestDuplicateThatIsNeverAcknowledgedIsNamed(t *testing.T) {
 	}
 }
 
+func TestTTLOfAJobThatIsDoneInTimeIsAnAssumption(t *testing.T) {
+	worker := func(p *guesttest.Process) {
+		c := declare(p)
+		tag := c.Call("basic.get", fields{"queue": "q"}).Int("tag")
+		if p.Redis("SADD", "done", 7) != guesttest.Failed {
+			c.Send("basic.ack", fields{"tag": tag})
+		}
+		c.Call("channel.close", nil)
+	}
+	require.False(t, losesJobs(t, "contention", worker, publishOne))
+	require.True(t, losesJobs(t, "contention", worker, func(p *guesttest.Process) {
+		c := declare(p)
+		c.Publish(fields{"key": "q"}, fields{"expiration": "864000000"}, "7")
+		c.Call("channel.close", nil)
+	}))
+}
+
 // losesJobs reports whether the claim about a fault assumes that a job may be lost.
 func losesJobs(t *testing.T, fault string, worker guesttest.Program, setup guesttest.Program) bool {
 	return slices.Contains(wiretest.Fault(t, wiretest.Target(worker, setup), "everyday", fault).Assumptions, "a job may be lost")

@@ -41,8 +41,9 @@ func TestLossInADelayQueueIsListed(t *testing.T) {
 	}
 }
 
+// Ten days are beyond the end of the run.
 func TestTTLThatNoRunReachesIsListed(t *testing.T) {
-	for ttl, want := range map[string]string{"3600000": "expires", "": ""} {
+	for ttl, want := range map[string]string{"864000000": "expires", "": ""} {
 		requireLoss(t, want, func(_ *guesttest.Process, c *amqptest.Client, _ func(queue, body string)) {
 			properties := fields{}
 			if ttl != "" {
