@@ -43,6 +43,11 @@ func (s *Profile) WithRival(c runner.Case, lock string, arrival time.Duration) r
 	return single.WithRivals(c, lock, arrival)
 }
 
+// InLockstep returns the solo case with rivals that set out for the lock of one of its holds together with c1.
+func (s *Profile) InLockstep(h *evidence.Hold) runner.Case {
+	return s.WithRivals(s.Solo.Case, h.Lock, s.Solo.RequestedAt(h)+runner.ContentionOffset)
+}
+
 // ArrivalOffset lets a rival that follows a fault arrive at the same instant as one that meets the holder's next
 // request. Where runs share their boots, they then also share the rival's way to the lock.
 func (s *Profile) ArrivalOffset() time.Duration {

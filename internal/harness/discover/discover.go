@@ -435,6 +435,7 @@ func (d *discovery) discoverLock(r *runner.Run) bool {
 		return false
 	}
 	d.assess(unthrottled)
+	d.observeTwins()
 	d.learnSettled(append(s.serial, unthrottled, d.Contended)...)
 	d.findOperations(unthrottled)
 	d.describeData(unthrottled)

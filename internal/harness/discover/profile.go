@@ -21,6 +21,8 @@ type Profile struct {
 	Contenders [2]*runner.Run
 	// Contended is the solo run with rivals that find the lock taken.
 	Contended *runner.Run
+	// Twins is the solo run with a rival that sets out together with c1. It is nil unless the two then draw the same token.
+	Twins *runner.Run
 	// InSeries is a run in which c2 works after c1 has finished, or nil.
 	InSeries *runner.Run
 	// Operations holds what is raced: each against itself and each other.

@@ -66,8 +66,12 @@ func (c *Claim) HitByOldRelease() bool {
 	return c.Surrendered() && c.EndedBy.Sent.Before(c.Request.Sent)
 }
 
-// HasTokenOf reports whether its request has stored the same in its key as that of another claim. A count is no token.
+// HasTokenOf reports whether its request has stored the same in its key as that of another claim. A count is no token, and
+// that of a row is its owner.
 func (c *Claim) HasTokenOf(other *Claim) bool {
+	if c.Traits.Expiry == StoredTimestamp {
+		return c.Value != "" && c.Value == other.Value
+	}
 	token := c.stored()
 	return len(token) > 0 && !c.Counter && !c.Borrowed && slices.Equal(token, other.stored())
 }

@@ -1,24 +1,82 @@
 package explore_test
 
 import (
+	"crypto/md5"
 	"fmt"
 	"testing"
+	"time"
 
+	"github.com/stretchr/testify/require"
+
+	"locksim/internal/experiment"
+	"locksim/internal/harness/guest"
+	"locksim/internal/harness/testreport"
+	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
 )
 
+// timeToken hides its time, which has whole milliseconds.
+func timeToken(p proc, flawed bool) string {
+	token := fmt.Sprintf("%x", md5.Sum(fmt.Append(nil, p.Wall().Milliseconds())))
+	if !flawed {
+		token += "-" + p.Name()
+	}
+	return token
+}
+
 func TestTokenThatIsOnlyATimeIsAnAssumption(t *testing.T) {
 	thorough.Only(t)
-	const release = `if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("del", KEYS[1]) end return 0`
 	requireAssumed(t, "contention", "the same token", func(p proc, flawed bool) {
-		token := fmt.Sprint(p.Wall().Milliseconds())
-		if !flawed {
-			token += "-" + p.Name()
-		}
+		token := timeToken(p, flawed)
 		if p.Redis("SET", "lock", token, "NX", "PX", 10000) == "OK" {
 			recipe.Increment(p)
-			p.Redis("EVAL", release, 1, "lock", token)
+			p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", token)
 		}
 	})
+}
+
+func TestTimeThatIsLeftInALockIsNoToken(t *testing.T) {
+	thorough.Only(t)
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		if p.Redis("SET", "lock", timeToken(p, true), "NX", "PX", 10000) == "OK" {
+			recipe.Increment(p)
+		}
+	})
+	require.NotContains(t, fmt.Sprint(o.NotTested), "the same token")
+}
+
+func TestWaiterWithTheSameTimeAsItsTokenLosesItsLock(t *testing.T) {
+	thorough.Only(t)
+	waiter := func(flawed bool) guesttest.Program {
+		return func(p proc) {
+			token := timeToken(p, flawed)
+			for reply := ""; reply != "OK"; p.Sleep(300 * time.Millisecond) {
+				if reply = p.Redis("SET", "lock", token, "NX", "PX", 10000); reply == guesttest.Failed {
+					p.Exit(guest.Exit{Code: 1})
+				}
+			}
+			recipe.Increment(p)
+			p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", token) // BUG same token
+		}
+	}
+	o := testWith(t, experiment.Pauses, waiter(true))
+	o.requireBug(t, "releases-foreign-lock", "BUG same token")
+	require.Contains(t, o.text, "Both have the same token")
+	require.Equal(t, testreport.Pass, testWith(t, experiment.Pauses, waiter(false)).Status)
+}
+
+func TestRivalWithTheSameTimeAsItsTokenAdoptsTheLock(t *testing.T) {
+	thorough.Only(t)
+	for flawed, want := range map[bool]testreport.Status{true: testreport.Fail, false: testreport.Pass} {
+		o := testWith(t, experiment.Everyday, func(p proc) {
+			token := timeToken(p, flawed)
+			reply := p.Redis("SET", "lock", token, "NX", "PX", 10000)
+			if reply == "OK" || reply == guesttest.Failed && p.Redis("GET", "lock") == token {
+				recipe.Increment(p)
+				p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", token)
+			}
+		})
+		require.Equal(t, want, o.Status)
+	}
 }

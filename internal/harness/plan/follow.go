@@ -22,7 +22,7 @@ func (w *tester) compete(lock string, arrival time.Duration) {
 // competeInLockstep lets a rival set out for a lock together with c1, so that both may take one token from their clocks.
 // A server that opens their sessions in turn parts them. Then the earlier one also waits for the other before its claim.
 func (w *tester) competeInLockstep(h *evidence.Hold) {
-	r := w.tryContended(w.WithRivals(w.Solo.Case, h.Lock, w.Solo.RequestedAt(h)+runner.ContentionOffset))
+	r := w.tryContended(w.InLockstep(h))
 	if len(h.Claims) == 0 || r.ShowsHarm() {
 		return
 	}

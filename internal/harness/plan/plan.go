@@ -94,6 +94,7 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 	p.addDenials()
 	p.addLastWrite()
 	p.addOvertaking()
+	p.addTwinFaults()
 	p.addSameProcess(places)
 	p.addStartUp()
 	p.addFailedStartUp()

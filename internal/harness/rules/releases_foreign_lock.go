@@ -16,7 +16,7 @@ var releasesForeignLock = Rule{
 
 Taking over the stale key of a paused, partitioned or dead holder is not a finding. It is a warning if a fault has
 taken the lease on a job, and the late client only deletes that job once it is done.`,
-	Causes:  []string{"a plain DEL", "GET then DEL", "one token for all clients", "a racy takeover"},
+	Causes:  []string{"a plain DEL", "GET then DEL", "one token for all clients", "a token that is only the time", "a racy takeover"},
 	Fix:     "use a unique token, and compare and delete in one atomic step.",
 	explain: naming(explainForeignRelease),
 }
@@ -50,7 +50,10 @@ func explainForeignRelease(run *judge.Run, x judge.Interference) *Violation {
 	}
 	if sharesToken(run, x) {
 		v.Detail += " Both have the same token."
-		v.Fix = "make a random token for each acquire. A counter repeats its numbers once its server has lost data."
+		v.Fix = "make a random token for each acquire. Two copies can have the same name, and can read the same time."
+		if run.HasFault(judge.DestroysData) {
+			v.Fix = "make a random token for each acquire. A counter repeats its numbers once its server has lost data."
+		}
 	}
 	if x.Victim.Client == x.Request.Client && x.Request.HasOn(func(key string) bool { return key == x.Effect.Key }, evidence.Read) {
 		v.Fix = "make a token for each acquire, not one for the process, and release only after an acquire that has succeeded."
@@ -79,13 +82,13 @@ func takesOverOnOldRead(run *judge.Run, x judge.Interference) bool {
 	return false
 }
 
-// sharesToken reports whether a release checks its key, and a loss of data has given the victim the sender's value.
+// sharesToken reports whether a release checks its key, and the victim has the sender's value.
 func sharesToken(run *judge.Run, x judge.Interference) bool {
 	isKey := func(key string) bool { return key == x.Effect.Key }
 	hasIt := func(h *evidence.Hold) bool {
 		return h != x.Victim && h.Client == x.Request.Client && h.Granted && h.Claims[0].HasTokenOf(x.Effect.Claim)
 	}
-	return x.Request.HasOn(isKey, evidence.Read) && run.HasFault(judge.DestroysData) && slices.ContainsFunc(run.Holds, hasIt)
+	return x.Request.HasOn(isKey, evidence.Read) && slices.ContainsFunc(run.Holds, hasIt)
 }
 
 // isFirstForKey reports whether the sender neither looks at the key nor has used it before, so that it means no release or takeover.

@@ -58,7 +58,7 @@ func TestPlantedBugs(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
 	program := load(t, "testdata/planted.py", process.Options{})
 	secondOfTheirKind := []string{
-		"releases_any_lease", "releases_any_claim", "reads_unlocked", "claims_outside_transaction",
+		"releases_any_lease", "releases_any_claim", "owns_by_time", "reads_unlocked", "claims_outside_transaction",
 		"releases_before_commit",              // snapshot_before_lock
 		"ignores_result", "ignores_duplicate", // TestPHP
 		"reconnects",         // the suite of PostgreSQL
@@ -72,6 +72,7 @@ func TestPlantedBugs(t *testing.T) {
 		{"releases_elsewhere", pair{"releases-on-wrong-connection", "# releases_elsewhere", "everyday", first}},
 		{"reconnects", pair{"works-after-reconnect", "# reconnects", "everyday", ""}},
 		{"releases_any_lease", pair{"releases-foreign-lock", "# releases_any_lease", "pauses", paused}},
+		{"owns_by_time", pair{"releases-foreign-lock", "# owns_by_time", "pauses", ""}},
 		{"releases_any_claim", pair{"releases-foreign-lock", "# releases_any_claim", "pauses", ""}},
 		{"ignores_duplicate", pair{"lost-update", "# withdraws", "everyday", first}},
 		{"reads_unlocked", pair{"lost-update", "# reads_unlocked", "everyday", ""}},

@@ -67,6 +67,16 @@ def releases_any_lease(s: Session) -> None:
         s.run(free + ("" if BUG else f" AND owner = '{OWNER}'"))  # releases_any_lease
 
 
+def owns_by_time(s: Session) -> None:
+    token = f"{int(time.time() * 1000):x}" + ("" if BUG else OWNER)
+    take = "UPDATE leases SET owner = %s, expires_at = NOW(3) + INTERVAL 10 SECOND"
+    while not s.run(take + " WHERE name = 'doc' AND expires_at < NOW(3)", token):
+        time.sleep(3)
+    s.withdraw()
+    free = "UPDATE leases SET owner = NULL, expires_at = NOW(3) WHERE name = 'doc'"
+    s.run(free + " AND owner = %s", token)  # owns_by_time
+
+
 def releases_any_claim(s: Session) -> None:
     lapsed = "expires_at < NOW(3)"
     if s.run(
