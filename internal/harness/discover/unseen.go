@@ -195,8 +195,8 @@ func (s *Profile) DescribeExcused(r *runner.Run, report *findings.Report) {
 			Reason: "no serial order of the whole jobs leaves that data; keep the lock, or let --invariant or --check say what has to hold",
 			Faults: evidence.Races, Assumption: "each critical section stands alone"})
 	}
-	addGapAt(report, trace.RestartedVersion(), runner.Gap{What: "a stale write to a record that is deleted and created again",
-		Reason: "its version starts over, so an old one can match again after several rivals; keep the record, or check a random token",
+	addGapAt(report, trace.RestartedVersion(), runner.Gap{What: "a stale write to a record that is reset, or deleted and created again",
+		Reason: "its version starts over, so an old one can match again after several rivals; let it count on, or check a random token",
 		Faults: evidence.Races, Assumption: "no version is used twice"})
 	addGapAt(report, trace.CrossedWrite(), runner.Gap{What: "whether two random values or deadlines belong together",
 		Reason: "a race leaves one operation's in one record and its rival's in another; write both in one transaction or script",

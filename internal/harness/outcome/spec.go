@@ -127,8 +127,8 @@ type Spec struct {
 	scans map[string][]string
 	// dependent is the set of the origins that compute their value from what they find.
 	dependent map[origin]bool
-	// versioned holds, by place, the names of the operations that update a record there by its version.
-	versioned map[string][]string
+	// versioned holds the places whose records some operation updates by their version.
+	versioned map[string]versioning
 	// sampled is the set of the signatures that change data in the samples.
 	sampled map[string]bool
 	// uncompared holds the protected records that are volatile as a whole, and compares means that there are others.

@@ -7,66 +7,111 @@ import (
 	"locksim/internal/harness/evidence"
 )
 
-// A version protects a record only as long as it is not used twice. If the record is deleted and created again, the version starts
+// A version protects a record only as long as it is not used twice. If it is set back, or the record is created again, it starts
 // over, and a writer that has slept through all that passes the check: the ABA problem. No planned run has so many rivals.
+
+// versioning is how the records of a place are updated by their version.
+type versioning struct {
+	// operations holds the names of those that do so.
+	operations []string
+	// fields holds the columns or members with the version, unless the server keeps that.
+	fields []string
+}
 
 // learnVersions finds the places that some operation updates by their version.
 func (s *Spec) learnVersions(traces []*Trace) {
-	s.versioned = map[string][]string{}
+	s.versioned = map[string]versioning{}
 	for _, t := range traces {
-		for _, c := range keep(t.ownChanges(), (*change).goesByVersion) {
-			if name := c.operation.Name(); !slices.Contains(s.versioned[c.place], name) {
-				s.versioned[c.place] = append(s.versioned[c.place], name)
+		for _, c := range t.ownChanges() {
+			if fields := c.checkedVersions(); len(fields) > 0 || c.goesByServerVersion() {
+				known := s.versioned[c.place]
+				s.versioned[c.place] = versioning{union(known.operations, c.operation.Name()), union(known.fields, fields...)}
 			}
 		}
 	}
 }
 
-// goesByVersion reports whether a change updates a record on the condition of a number that it raises by one, and is more than that.
-// A deletion counts if the server keeps that number.
-func (c *change) goesByVersion() bool {
-	isChecked := func(field string) bool {
-		return slices.ContainsFunc(c.request.Effects, func(e evidence.Effect) bool {
-			return e.Key == c.Key && e.Conditional && (e.Field == field || c.Kind != evidence.Row)
-		})
-	}
-	switch {
-	case slices.ContainsFunc(c.request.Effects, func(e evidence.Effect) bool { return e.Key == c.Key && e.ByVersion }):
-		return true
-	case c.Old == nil || c.New == nil:
-		return false
-	case c.Kind != evidence.Row:
-		return len(c.request.Changes) > 1 && isSuccessor(*c.Old, *c.New) && isChecked(c.Member)
-	}
-	before, versions, others := columnsOf(c.Old), 0, 0
-	for column, after := range columnsOf(c.New) {
-		if isSuccessor(string(before[column]), string(after)) && isChecked(column) {
-			versions++
-		} else if string(before[column]) != string(after) {
-			others++
+func union(set []string, more ...string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(set, more))))
+}
+
+func (c *change) hasEffect(matches func(evidence.Effect) bool) bool {
+	return slices.ContainsFunc(c.request.Effects, func(e evidence.Effect) bool { return e.Key == c.Key && matches(e) })
+}
+
+// goesByServerVersion reports whether an update or a deletion depends on a number that the server keeps.
+func (c *change) goesByServerVersion() bool {
+	return c.hasEffect(func(e evidence.Effect) bool { return e.ByVersion })
+}
+
+// checkedVersions returns the fields that a change checks and raises by one, if it is more than that.
+func (c *change) checkedVersions() (versions []string) {
+	steps := c.steps()
+	for field, step := range steps {
+		isChecked := func(e evidence.Effect) bool { return e.Conditional && (e.Field == field || c.Kind != evidence.Row) }
+		if step == 1 && c.hasEffect(isChecked) {
+			versions = append(versions, field)
 		}
 	}
-	return versions > 0 && versions+others > 1
+	if c.Kind == evidence.Row && len(steps) < 2 || c.Kind != evidence.Row && len(c.request.Changes) < 2 {
+		return nil
+	}
+	return versions
 }
 
-func isSuccessor(before, after string) bool {
-	n, err := strconv.ParseInt(before, 10, 64)
-	return err == nil && after == strconv.FormatInt(n+1, 10)
+// steps returns the columns or the member that an update changes, each with how much it has risen, or 0 if it is no integer.
+func (c *change) steps() map[string]int64 {
+	if c.Old == nil || c.New == nil {
+		return nil
+	}
+	if c.Kind != evidence.Row {
+		return map[string]int64{c.Member: rise(*c.Old, *c.New)}
+	}
+	before, steps := columnsOf(c.Old), map[string]int64{}
+	for column, after := range columnsOf(c.New) {
+		if string(before[column]) != string(after) {
+			steps[column] = rise(string(before[column]), string(after))
+		}
+	}
+	return steps
 }
 
-// RestartedVersion returns a request that deletes a record which goes by a version, if that record can come back: it does so in this
-// run, or an operation that updates it has also created it. Otherwise it returns nil.
+func rise(before, after string) int64 {
+	from, err := strconv.ParseInt(before, 10, 64)
+	if err != nil {
+		return 0
+	}
+	to, err := strconv.ParseInt(after, 10, 64)
+	if err != nil {
+		return 0
+	}
+	return to - from
+}
+
+// rewinds reports whether a change sets one of some versions back. A number that the server counts down is a quantity.
+func (c *change) rewinds(versions []string) bool {
+	steps := c.steps()
+	return slices.ContainsFunc(versions, func(field string) bool {
+		countsDown := func(e evidence.Effect) bool { return e.Relative && (e.Field == field || e.Field == "") }
+		return steps[field] < 0 && !c.Increments && !c.hasEffect(countsDown)
+	})
+}
+
+// RestartedVersion returns a request that sets a version back, or that deletes a record which goes by one if that record can come
+// back: it does so in this run, or an operation that updates it has also created it. Otherwise it returns nil.
 func (t *Trace) RestartedVersion() *evidence.Request {
-	changes := keep(t.ownChanges(), func(c *change) bool { return len(t.spec.versioned[c.place]) > 0 && t.spec.Protects(c.place) })
-	for i, deletion := range changes {
+	versioned := t.spec.versioned
+	changes := keep(t.ownChanges(), func(c *change) bool { return len(versioned[c.place].operations) > 0 && t.spec.Protects(c.place) })
+	for i, reset := range changes {
 		isSame := func(c *change) bool {
-			return c.Key == deletion.Key && c.Member == deletion.Member && c.Old == nil && c.New != nil
+			return c.Key == reset.Key && c.Member == reset.Member && c.Old == nil && c.New != nil
 		}
 		isUpsert := func(c *change) bool {
-			return isSame(c) && slices.Contains(t.spec.versioned[c.place], c.operation.Name())
+			return isSame(c) && slices.Contains(versioned[c.place].operations, c.operation.Name())
 		}
-		if deletion.New == nil && (slices.ContainsFunc(changes[i:], isSame) || slices.ContainsFunc(changes[:i], isUpsert)) {
-			return deletion.request
+		comesBack := reset.New == nil && (slices.ContainsFunc(changes[i:], isSame) || slices.ContainsFunc(changes[:i], isUpsert))
+		if comesBack || reset.rewinds(versioned[reset.place].fields) {
+			return reset.request
 		}
 	}
 	return nil

@@ -194,6 +194,14 @@ func TestServerTimeAsTheVersionOfACopyIsNamed(t *testing.T) {
 	}
 }
 
+// By default a real server has the zone of its machine, in which NOW() goes back or ahead by an hour twice a year.
+func TestLeaseInLocalTimeIsNamed(t *testing.T) {
+	const take = "DELETE FROM leases WHERE name = 'a' AND until < %[1]s|INSERT IGNORE INTO leases VALUES ('a', '%[2]s', %[1]s + INTERVAL 1 HOUR)"
+	for clock, want := range map[string]string{"now()": "daylight saving time", "utc_timestamp()": ""} {
+		wiretest.RequireListed(t, want, inTurn(t, fmt.Sprintf(take, clock, "one"), fmt.Sprintf(take, clock, "two")))
+	}
+}
+
 func TestTimeSinceTheLastWriteIsNamed(t *testing.T) {
 	const update = "UPDATE docs SET us = now(6)|UPDATE docs SET n = %s, us = now(6)"
 	for value, want := range map[string]string{"n + timestampdiff(SECOND, us, now(6))": "later time than its own", "n + 1": ""} {

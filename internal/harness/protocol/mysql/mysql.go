@@ -43,7 +43,7 @@ var Product = &sqldb.Product{
 		sqldb.UncommittedID, sqldb.BriefScan, sqldb.FloatTime, sqldb.TextOrder, sqldb.UnseenRead, sqldb.UnseenLock,
 		sqldb.ConvertedTime, sqldb.LateRelease, sqldb.UnstablePages, sqldb.ArbitraryRow, sqldb.TiedTime, sqldb.TimeAsKey,
 		sqldb.BeyondBatch, sqldb.ShiftedPages, sqldb.TiedCursor, sqldb.GrowingValue,
-		sqldb.UUIDOrder, sqldb.EarlyStamp, sqldb.BackwardStamp, sqldb.LostSetting, sqldb.UnsortedAggregate),
+		sqldb.UUIDOrder, sqldb.EarlyStamp, sqldb.BackwardStamp, sqldb.LostSetting, sqldb.UnsortedAggregate, sqldb.DaylightSaving),
 }
 
 var (

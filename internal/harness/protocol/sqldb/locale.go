@@ -198,12 +198,16 @@ func (c *Call) mixesServerClocks(t *tableWrites) bool {
 	})
 }
 
+// comparesSeasonalTime does not trust the session's zone for a lease: a real server has that of its machine by default.
 func (c *Call) comparesSeasonalTime(t *tableWrites) bool {
+	lease := c.server.layoutOf(c, t.Table)
 	return c.Tokens.UsesServerClock() && slices.ContainsFunc(t.Columns, func(column string) bool {
-		if !t.hasStored(storedSeasonal, column) {
+		isLocal := t.hasStored(storedServerTime, column) && t.hasStored(storedUnconverted, column)
+		timesLease := lease != nil && slices.Contains(lease.Times, column)
+		if !t.hasStored(storedSeasonal, column) && !(isLocal && timesLease) {
 			return false
 		}
-		session, _ := c.Tokens.ComparedClocks(column)
+		session, _ := c.zoned(c.Tokens).ComparedClocks(column)
 		return session
 	})
 }

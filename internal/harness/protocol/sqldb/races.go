@@ -91,7 +91,7 @@ var (
 		reason:     "they agree only in a session in UTC, and otherwise a lease ends hours early or late; store and compare it in one way",
 		assumption: "every database session is in UTC", spansCalls: true}
 	DaylightSaving = Race{name: "a change of daylight saving time for the local times in *", onTable: (*Call).comparesSeasonalTime,
-		reason:     "they are stored without their zone, so a lease can then end an hour early or late; use timestamptz",
+		reason:     "they are stored without their zone, so a lease can then end an hour early or late; use timestamptz or UTC_TIMESTAMP()",
 		assumption: "the session's zone has no daylight saving time", spansCalls: true}
 	CoarseVersion = Race{name: "a time in whole seconds as the version of a row of *", onTable: (*Call).versionsBySeconds,
 		reason:     "a further write in the same second leaves it as it is, so a stale update passes the check; use a counter",
