@@ -165,7 +165,7 @@ var (
 		Test:    TestRow{ID: "server-error", Title: "Server error", Essential: true},
 	}
 	ErrorOutage = &Class{
-		Doc:     "all requests get error replies for longer than the TTL",
+		Doc:     "all requests, or only the renewals, get error replies for longer than the TTL",
 		Profile: Cuts,
 		Test:    TestRow{ID: "error-outage", Title: "Server errors beyond the TTL"},
 	}

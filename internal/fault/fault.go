@@ -49,6 +49,8 @@ const (
 	Internal Mode = "internal"
 	// Denied is the status 403 of S3, as for credentials that have expired.
 	Denied Mode = "denied"
+	// Alike is the usual error, but only for the kind of request that gets it first, as a full disk fails a write and not a read.
+	Alike Mode = "alike"
 	// Timeout is the error of an SQL statement or a MongoDB command that has exceeded its time limit.
 	Timeout Mode = "timeout"
 	// Deadlock is the error of an SQL statement whose transaction the server has rolled back to end a deadlock.

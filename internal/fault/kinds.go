@@ -131,7 +131,7 @@ var declarations = [...]declaration{
 		name:     "error-reply",
 		operands: []operand{pair("SERVER>PROCESS"), errorSpan},
 		effect: "fail a user program's next request, or all during FOR " +
-			"(Redis: BUSY, or LOADING; HTTP: 503, 500 or 403; SQL: out of memory, a timeout or a deadlock)",
+			"(Redis: BUSY, or LOADING; HTTP: 503, 500 or 403; SQL: out of memory, a timeout or a deadlock; alike: only those like the first)",
 	},
 }
 

@@ -166,12 +166,12 @@ var downtime = operand{
 
 // errorSpan is an optional duration, behind which the kind of error may follow unless it is zero.
 var errorSpan = operand{
-	usage:    "[FOR [loading|internal|denied|timeout|deadlock|lock-wait]]",
+	usage:    "[FOR [loading|internal|denied|timeout|deadlock|lock-wait|alike]]",
 	timing:   true,
 	optional: true,
 	parse: func(p *parser) {
 		if p.optionalDuration(); p.action.Duration > 0 {
-			optionalMode(Loading, Internal, Denied, Timeout, Deadlock, LockWait).parse(p)
+			optionalMode(Loading, Internal, Denied, Timeout, Deadlock, LockWait, Alike).parse(p)
 		}
 	},
 	format: func(a Action) string { return strings.TrimSpace(formatOptional(a) + " " + string(a.Mode)) },

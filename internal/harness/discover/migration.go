@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/runner"
 	"locksim/internal/simulator/database"
@@ -121,8 +122,9 @@ func (d *discovery) adoptRebuild(m migration) bool {
 	}
 	rebuilt, works := d.restartAt(&m, m.end(), m.rebuild)
 	gap := d.migrationGap(m, runner.Gap{What: "a start or stop beside other copies",
-		Reason: "the program rebuilds or empties tables or indexes whenever it starts, which may wipe the others' data. " +
-			"Every run begins with the result, and those statements are answered but not executed"})
+		Reason: "the program changes the schema or empties tables whenever it starts, which may wipe the others' data, " +
+			"or fail if two do it at once. Every run begins with the result, and those statements are answered but not executed",
+		Faults: []string{experiment.Contention.Test.ID}, Assumption: "no copy starts beside another"})
 	if !works || onlyTruncates && gap.Blocking {
 		return false
 	}

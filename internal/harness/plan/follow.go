@@ -90,6 +90,20 @@ func (w *tester) sendSuccessor(r *runner.Run, alone runner.Case, at point) {
 	}
 }
 
+// failForLong lets a server answer with errors from a point on. If a holder then looks at its lock in another way, only its renewals
+// fail in a second run: a server that is read-only, or whose disk is full, still shows the lock as taken.
+func (w *tester) failForLong(at point, outage time.Duration) {
+	q := at.request
+	r := w.disturb(at, at.with(fault.ErrorReply(q.Server, q.Client, outage)), outage)
+	looksOtherwise := func(x *evidence.Request) bool {
+		mayLook := r.IsLockRequest(x) && !r.IsRelease(x) || w.Solo.FirstLike(x) == nil // A failed query shows no rows.
+		return x.Client == q.Client && x.Injected && x.Shape != q.Shape && mayLook
+	}
+	if q.Hold != nil && q.Hold.Affected(q, evidence.Renew) && slices.ContainsFunc(r.Requests, looksOtherwise) {
+		w.disturb(at, at.with(fault.ParticularReply(q.Server, q.Client, outage, fault.Alike)), outage)
+	}
+}
+
 // healSooner follows up a harmless partition in which a client has given up on a write. If that ends soon afterwards,
 // the client's retry gets through, and so does the write that its closed socket still retransmits.
 func (w *tester) healSooner(r *runner.Run, at point, from fault.Anchor, partition fault.Action) {

@@ -229,7 +229,7 @@ func (p *collector) addNetworkFaults(scene *runner.Run, where place) {
 		p.addUncontended(experiment.Partition, func(w *tester) { w.Try(c) })
 	}
 	if scene.IsLockRequest(r) || scene.IsWork(r) && p.HasRequirements() { // A retry hides a single error.
-		inject(experiment.ErrorOutage, at.with(fault.ErrorReply(r.Server, r.Client, outage)), outage)
+		p.add(experiment.ErrorOutage, func(w *tester) { w.failForLong(at, outage) })
 	}
 	if scene.IsLockRequest(r) && !p.Consensus && !p.IsResource(r.Server) { // Unlike BUSY, this error reaches the retries of Redis clients.
 		inject(experiment.ServerError, at.with(fault.LoadingReply(r.Server, r.Client, runner.Hop)), runner.Hop)

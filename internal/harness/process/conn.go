@@ -153,10 +153,21 @@ type rejection struct {
 	next  bool
 	until time.Duration
 	mode  fault.Mode
+	// shape is that of the first request to fail.
+	shape string
+}
+
+// hits reports whether a request gets the error.
+func (x *rejection) hits(r *evidence.Request) bool {
+	if x.next {
+		x.next, x.shape = false, r.Shape
+		return true
+	}
+	return r.Sent.At < x.until && !r.Undemanding && (x.mode != fault.Alike || r.Shape == x.shape)
 }
 
 func (h *host) Reject(server string, duration time.Duration, mode fault.Mode) {
-	h.rejections[server] = rejection{true, h.p.World().Now() + duration, mode}
+	h.rejections[server] = rejection{next: true, until: h.p.World().Now() + duration, mode: mode}
 }
 
 func (h *host) RejectsAs(server string) fault.Mode { return h.rejections[server].mode }
@@ -200,8 +211,8 @@ func (h *host) Sending(r *evidence.Request) (rejected bool) {
 		h.log.Requests = append(h.log.Requests, r)
 	}
 	rule := h.rejections[r.Server]
-	h.rejections[r.Server] = rejection{until: rule.until, mode: rule.mode}
-	r.Injected = rule.next || r.Sent.At < rule.until && !r.Undemanding
+	r.Injected = rule.hits(r)
+	h.rejections[r.Server] = rule
 	return r.Injected
 }
 

@@ -30,6 +30,7 @@ const (
 	expiryAfterProbe   = "a Redis key that expires just after EXISTS or TTL"
 	expiryBeforeWrite  = "a Redis key that expires between a read and a write"
 	lostTTL            = "a lost update of the TTL of a Redis key"
+	contestedTTL       = "a race between two TTLs for one Redis key"
 	published          = "repeated or missing messages of PUBLISH"
 	partlyApplied      = "a Redis transaction or script that is applied in part"
 	evictedScript      = "the eviction of a script that is used inside MULTI from Redis 7.4 on"
@@ -220,6 +221,9 @@ var behaviours = &declared.List{
 			Faults: []string{"contention", "short-pause"}, Assumption: "the program copes with data that has just expired"},
 		{Support: declared.Listed, Names: lostTTL,
 			Reason: "the program reads it and sets another without a lock, and TTLs of data are not compared; do both in one script",
+			Faults: []string{"contention"}, Assumption: "the last TTL may win"},
+		{Support: declared.Listed, Names: contestedTTL,
+			Reason: "a late EXPIRE or PERSIST can undo the other, and TTLs of data are not compared; check and set it in one script",
 			Faults: []string{"contention"}, Assumption: "the last TTL may win"},
 		{Support: declared.Listed, Names: partlyApplied,
 			Reason: "a part has failed, and Redis keeps the other writes, which is not counted as damage; check before the first write",

@@ -58,6 +58,9 @@ func (c *conn) checkTTLs(r *evidence.Request, args []string, accesses []redistap
 	isEarlier := func(q *evidence.Request) bool { return q != nil && q.Sent.At != r.Sent.At }
 	for _, a := range accesses {
 		id := clientKey{r.Client, a.Key}
+		if !c.client.IsLock(a.Key) {
+			c.checkContestedTTL(r, a, len(accesses) == 1, uses.last[id].created != nil && a.Before.TTL == 0)
+		}
 		switch last := uses.last[id]; {
 		case c.client.IsLock(a.Key):
 		case (!a.Before.Exists || a.Before.TTL > 0) && a.After.Exists && a.After.TTL == 0:

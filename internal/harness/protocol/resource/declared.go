@@ -31,6 +31,7 @@ const (
 	missingTag      = "a reply to a PUT without an ETag"
 	nestedKey       = "a key below another object's key outside Amazon's S3"
 	longSegment     = "over 255 bytes between two slashes of a key outside Amazon's S3"
+	oddSegment      = "a key with an empty part or a dot between its slashes outside Amazon's S3"
 	folderKey       = "content under a key that ends in a slash outside Amazon's S3"
 	weakTag         = "the weak ETag of a compressed response"
 	coarseTag       = "an ETag that is made of the time and size of a file"
@@ -246,6 +247,8 @@ var behaviours = &declared.List{
 			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "the store keeps the content of a folder's key"},
 		{Support: declared.Listed, Names: longSegment, Reason: "it is stored here, but SeaweedFS refuses such a name; use a hash of it",
 			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "the store accepts long names"},
+		{Support: declared.Listed, Names: oddSegment, Reason: "it is stored here, but MinIO refuses a name such as a//b or a/../b",
+			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "the store takes any key as it is"},
 		{Support: declared.Listed, Names: nestedKey,
 			Reason: "both are stored here, but SeaweedFS turns a/7 into a folder for a/7/.lock, and then refuses to write it; use a/7.lock",
 			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "the store lets an object have keys below it"},

@@ -156,6 +156,8 @@ func TestWhatS3AnswersOtherwiseIsListed(t *testing.T) {
 		{"storage class", request("PUT /b/p", "a", signed, "X-Amz-Storage-Class: STANDARD_IA"),
 			request("PUT /b/p", "a", signed, "X-Amz-Storage-Class: STANDARD")},
 		{"slash", request("PUT /b/p/", "a", signed), request("PUT /b/p/", "", signed)},
+		{"empty part", request("PUT /b/locks//p", "a", signed), request("PUT /b/locks/p", "a", signed)},
+		{"a dot", request("PUT /b/locks/./p", "a", signed), request("PUT /b/locks/.p", "a", signed)},
 		{"below another", request("PUT /b/o/.lock", "a", signed), request("PUT /b/o.lock", "a", signed)},
 		{"metadata", request("PUT /b/p", "a", signed, "X-Amz-Meta-Owner:"), request("PUT /b/p", "a", signed, "X-Amz-Meta-Owner: c1")},
 	} {

@@ -161,6 +161,9 @@ func (c *conn) checkUpload(x *call, use declared.Use) {
 	behaviours.CheckIf(len(key) > longestKey, use, longKey)
 	hasLongSegment := slices.ContainsFunc(strings.Split(key, "/"), func(segment string) bool { return len(segment) > longestSegment })
 	behaviours.CheckIf(hasLongSegment && len(key) <= longestKey && !amazonEndpoint.MatchString(c.host), use, longSegment)
+	isOdd := func(segment string) bool { return segment == "" || segment == "." || segment == ".." }
+	hasOddSegment := key != "" && slices.ContainsFunc(strings.Split(strings.TrimSuffix(key, "/"), "/"), isOdd)
+	behaviours.CheckIf(hasOddSegment && !amazonEndpoint.MatchString(c.host), use, oddSegment)
 	isFolder := strings.HasSuffix(x.http.URL.Path, "/")
 	behaviours.CheckIf(isFolder && x.write.Value != "" && !amazonEndpoint.MatchString(c.host), use, folderKey)
 	behaviours.CheckIf(!isFolder && !amazonEndpoint.MatchString(c.host) && key != "" && c.nests(x.write.Object), use, nestedKey)

@@ -61,6 +61,7 @@ func TestRebuildAtEachStartWipesNoOtherCopy(t *testing.T) {
 	bug.requireErrors(t, "lost-update")
 	for _, r := range []result{bug, requireCorrect(t, rebuilding(false), "everyday")} {
 		require.Contains(t, fmt.Sprint(r.NotTested), "a start or stop beside other copies")
+		require.Contains(t, fmt.Sprint(r.NotTested), "no copy starts beside another")
 	}
 }
 
