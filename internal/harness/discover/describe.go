@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/findings"
 	"locksim/internal/harness/guest"
@@ -99,6 +100,20 @@ func (d *discovery) describeData(solo *runner.Run) {
 	}
 	d.report.Lock.Once = d.Once
 	d.describeOnce(func(pattern string) bool { return solo.HasEffect(solo.Log, pattern) })
+	d.describeLookalikes(solo)
+}
+
+// describeLookalikes names the effects among which --once cannot tell a repeat from other work.
+func (d *discovery) describeLookalikes(solo *runner.Run) {
+	q, uncounted := d.Baseline.Lookalike(solo.Log)
+	gap := runner.Gap{What: "a repeat among effects that differ only in times, IDs or random values",
+		Reason: "one copy alone has several, so --once finds only more of them; give each the name of its job",
+		Faults: []string{experiment.Contention.Test.ID}, Assumption: "one copy alone repeats no effect"}
+	if uncounted {
+		gap.Reason = "the program keeps having them, so --once finds only those with the very same content; give each the name of its job"
+		gap.Faults, gap.Assumption = slices.Concat(evidence.Races, evidence.Interruptions), "a repeated effect has the same content"
+	}
+	addGapAt(d.report, q, gap)
 }
 
 // describeOnce names the patterns of --once that match nothing. If another does, they may be meant for a rare path.

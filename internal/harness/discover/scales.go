@@ -75,7 +75,11 @@ func (d *discovery) measureLease(h *evidence.Hold) (lease, takeover time.Duratio
 	if shortestWait(suffices) > 0 || h.Permits > 1 { // With more time, rivals would take turns on the other permits.
 		return lease, 0
 	}
-	takeover, _ = d.tryTakeover(h, judge.Eternity, runner.LongOutage)
+	patience := runner.LongOutage
+	if _, ends := d.Solo.Finish(); !ends { // Its reaper may have a slow timer.
+		patience += min(firstLook, max(0, lastNew(d.Solo.Requests, func(*evidence.Request) bool { return true })-h.From.At))
+	}
+	takeover, _ = d.tryTakeover(h, judge.Eternity, patience)
 	if takeover > 0 {
 		shortestWait(suffices)
 	}
@@ -112,13 +116,21 @@ func (d *discovery) contest(c runner.Case, h *evidence.Hold, arrival, patience t
 	c = d.WithRivals(c, h.Lock, arrival)
 	c.Horizon = arrival + d.Contenders[0].Lead(h.Lock) - d.TriggerDelay + promptly + patience
 	r = d.Simulate(&d.Target, c, events)
-	if d.spares > 0 {
+	if d.spares > 0 || d.locksSeveralRecords(h) {
 		return r, r.FirstHold(func(next *evidence.Hold) bool { return next.Client != h.Client && next.Lock == h.Lock })
 	}
 	if permits := max(1, h.Permits); len(r.Holds) > permits {
 		return r, r.Holds[permits]
 	}
 	return r, nil
+}
+
+// locksSeveralRecords reports whether the code of a hold locks other keys too, as a worker does with its jobs. A rival that takes
+// one of those has taken nothing over.
+func (d *discovery) locksSeveralRecords(h *evidence.Hold) bool {
+	isSibling := func(other *evidence.Hold) bool { return other.Granted && other.Lock != h.Lock && originOf(other) == originOf(h) }
+	isSame := func(other *evidence.Hold) bool { return other.Lock == h.Lock }
+	return h.Granted && h.Permits <= 1 && d.Solo.FirstHold(isSibling) != nil && d.Contenders[0].FirstHold(isSame) != nil
 }
 
 // delayOf returns how long after a rival's arrival its hold begins, rounded up to seconds, or 0 if it does promptly.

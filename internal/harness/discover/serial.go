@@ -87,6 +87,8 @@ func (d *discovery) finishStudy(s study) (repeats bool) {
 	}
 	if s.finite {
 		d.varySerial(s.serial[0])
+	} else if len(d.Once) > 0 { // A repeated insert has another ID.
+		d.varyIDs(&d.Target, s.first)
 	}
 	wait()
 	if !repeats {
@@ -184,6 +186,11 @@ func (d *discovery) varySerial(serial *runner.Run) {
 	} else {
 		d.varyGaps(&target, serial)
 	}
+	d.varyIDs(&target, serial)
+}
+
+// varyIDs repeats a run with other generated IDs, if it uses any.
+func (d *discovery) varyIDs(target *runner.Target, serial *runner.Run) {
 	fromServer, counters := d.generatedIDs(serial)
 	for _, counters := range slices.CompactFunc([][]string{counters, nil}, slices.Equal) {
 		if len(counters) == 0 && !fromServer {
@@ -193,7 +200,7 @@ func (d *discovery) varySerial(serial *runner.Run) {
 		for _, keepsFirst := range []bool{false, true} {
 			c := serial.Case
 			c.SkipsIDs, c.Counters, c.KeepsFirstID = true, counters, keepsFirst
-			if again := d.Simulate(&target, c, runner.MaxEvents); again.IsWhole() && !hasOtherSteps(serial.Log, again.Log) {
+			if again := d.Simulate(target, c, runner.MaxEvents); again.IsWhole() && !hasOtherSteps(serial.Log, again.Log) {
 				pair := outcome.Pair{First: serial.Log, Again: again.Log, SkipsIDs: !mayRepeat(serial, counters), Counters: counters}
 				d.samples.Varied = append(d.samples.Varied, pair)
 				return

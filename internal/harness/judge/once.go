@@ -84,8 +84,19 @@ func (r *Reference) HasEffect(log *evidence.Log, pattern string) bool {
 	return len(single.declaredEffects(log)) > 0
 }
 
-// effectCounts is the most effects of one kind in a run of one copy: in all, and with different contents.
-type effectCounts struct{ total, distinct int }
+// effectCounts is what runs of one copy show of the effects of one kind.
+type effectCounts struct {
+	// total is the most in a run, and distinct the most with different contents.
+	total, distinct int
+	// recurs means that an endless copy goes on having them. Otherwise it has had no more until quietUntil.
+	recurs     bool
+	quietUntil time.Duration
+}
+
+// isLimited reports whether one copy has no more than those by some time.
+func (n effectCounts) isLimited(isFinite bool, at time.Duration) bool {
+	return n.distinct > 0 && (isFinite || !n.recurs && at <= n.quietUntil)
+}
 
 func (r *Reference) learnEffects(s outcome.Samples) {
 	r.effects = map[string]effectCounts{}
@@ -97,7 +108,10 @@ func (r *Reference) learnEffects(s outcome.Samples) {
 				n.distinct++
 			}
 			counts[e.Kind], seen[e.Exact] = n, true
-			r.effects[e.Kind] = effectCounts{max(r.effects[e.Kind].total, n.total), max(r.effects[e.Kind].distinct, n.distinct)}
+			from, to := log.Requests[0].Sent.At, log.Requests[len(log.Requests)-1].Sent.At
+			known := r.effects[e.Kind]
+			r.effects[e.Kind] = effectCounts{total: max(known.total, n.total), distinct: max(known.distinct, n.distinct),
+				recurs: known.recurs || e.Request.Sent.At > (from+to)/2, quietUntil: max(known.quietUntil, to)}
 		}
 	}
 	r.repeatsUnaided = slices.ContainsFunc(slices.Concat(s.Solo, s.Serial), func(log *evidence.Log) bool { return len(r.repeats(log)) > 0 })
@@ -114,12 +128,27 @@ func (r *Reference) repeats(log *evidence.Log) (repeats []Repeat) {
 			repeats = append(repeats, Repeat{Effect: e, Earlier: e.Request.Duplicates})
 		case byContent[e.Exact] != nil:
 			repeats = append(repeats, Repeat{Effect: e, Earlier: byContent[e.Exact]})
-		case r.Spec.Finite() && counts.distinct > 0 && len(earlier) >= counts.distinct:
+		case counts.isLimited(r.Spec.Finite(), e.Request.Sent.At) && len(earlier) >= counts.distinct:
 			repeats = append(repeats, Repeat{Effect: e, Earlier: earlier[0]})
 		}
 		byKind[e.Kind], byContent[e.Exact] = append(earlier, e.Request), e.Request
 	}
 	return repeats
+}
+
+// Lookalike returns a declared effect that one copy has several times, with only other times, IDs or random values, or nil. Those may
+// be repeats. If the copy has no end of them, no number is too high either, and uncounted is true.
+func (r *Reference) Lookalike(solo *evidence.Log) (q *evidence.Request, uncounted bool) {
+	for _, e := range r.declaredEffects(solo) {
+		counts := r.effects[e.Kind]
+		if !r.Spec.Finite() && counts.recurs && !r.Scheduled {
+			return e.Request, true
+		}
+		if q == nil && counts.distinct > 1 && !r.Scheduled {
+			q = e.Request
+		}
+	}
+	return q, false
 }
 
 // Rerun is a job that a second copy has done again within the period that its key stands for.

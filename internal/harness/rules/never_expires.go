@@ -12,7 +12,7 @@ var neverExpires = Rule{
 	Level:   Error,
 	Summary: "a dead client can block the lock for ever",
 	Doc: `A dead client's key has no TTL, and a contender still finds it a day later. A TTL of over five years counts as none.
-A contender that first watches the key gets three minutes to take it over.
+A contender that first watches the key gets three minutes to take it over, and one with a slow timer up to ten more.
 A dead client's permit also stays if each holder of a semaphore renews the TTL of its one key. That is a warning,
 unless refused clients renew it too.
 
