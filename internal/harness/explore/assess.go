@@ -49,6 +49,9 @@ func (w *worker) assess(r *runner.Run) {
 			}
 			if len(r.Faults) > 0 && w.result.Class != nil {
 				crash.Cause = w.result.Class.Test.Title
+				if w.result.Class == experiment.Contention { // A reply that is held back beyond a timeout counts as a delay.
+					crash.Cause = r.Faults[0].Value
+				}
 			} else if len(r.Faults) == 0 {
 				crash.Telling = r.FirstHold(func(h *evidence.Hold) bool { return h.Client == p.Name }) != nil
 			}

@@ -72,6 +72,22 @@ func TestCrashInAPassNamesItsFault(t *testing.T) {
 	require.Regexp(t, `A copy crashed in .* with this fault: \w`, strings.Join(strings.Fields(text), " "))
 }
 
+func TestCrashForAHeldBackReplyNamesTheDelay(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, func(p proc) {
+		p.Timeout = time.Second
+		recipe.Job{Unmarked: true, Retries: -1, Acquire: func(p proc) bool {
+			reply := p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 30000)
+			if reply == guesttest.Failed {
+				p.Exit(guest.Exit{Code: 1, Crashed: true})
+			}
+			return reply == "OK"
+		}, Work: func(p proc) { p.Sleep(5 * time.Second); recipe.Increment(p) }}.Run(p)
+	})
+	require.Contains(t, o.text, "Fault: delay r1>")
+}
+
 func TestOnlyATellingCrashIsMentioned(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()

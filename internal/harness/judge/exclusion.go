@@ -40,7 +40,10 @@ func (run *Run) Overlaps() []Overlap {
 	var overlaps []Overlap
 	until := make([]time.Duration, len(run.Holds))
 	for i, later := range run.Holds {
-		if until[i] = run.HeldUntil(later); until[i] == later.From.At {
+		if until[i] = run.HeldUntil(later); run.isUnconfirmed(later) {
+			until[i] = later.From.At
+		}
+		if until[i] == later.From.At {
 			continue
 		}
 		var rivals []*evidence.Hold
@@ -54,6 +57,25 @@ func (run *Run) Overlaps() []Overlap {
 		}
 	}
 	return overlaps
+}
+
+// isUnconfirmed reports whether a hold that is only inferred from a grant has been a part of the acquire: its client has waited for
+// replicas, and has then let the lock go without the work by which it would show that it holds it.
+func (run *Run) isUnconfirmed(h *evidence.Hold) bool {
+	if h.Acquired != nil || !h.To.Happened() || len(h.Claims) == 0 || run.Faultless() || !run.protectsData() {
+		return false
+	}
+	waits := false
+	for _, q := range run.Requests {
+		if q.Client != h.Client || q.Sent.Before(h.Claims[0].Request.Sent) || !q.Sent.Before(h.To) {
+			continue
+		}
+		if len(q.Effects)+len(q.Keys) > 0 && !run.IsLockRequest(q) {
+			return false
+		}
+		waits = waits || q.Confirms
+	}
+	return waits
 }
 
 // Verdict implements [Fact].

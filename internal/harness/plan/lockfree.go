@@ -9,6 +9,7 @@ import (
 	"locksim/internal/fault"
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/runner"
 )
 
@@ -57,6 +58,15 @@ func (p *collector) addLockFreeFaults() {
 	}
 	p.addIdleReset()
 	p.addSameProcess(places)
+}
+
+// describeSparedMemory reports a Redis with an eviction policy. Its memory is filled only to take a lock away.
+func (p *collector) describeSparedMemory(report *findings.Report) {
+	mayBeEvicted := func(q *evidence.Request) bool { return p.Abilities[q.Server].Fill && q.WritesData() }
+	if p.Evicts && slices.ContainsFunc(p.Solo.Requests, mayBeEvicted) {
+		report.AddGap(runner.Gap{What: "the eviction of data",
+			Reason: "without a lock the memory never fills up, and a real Redis can evict any one of the keys that belong together"})
+	}
 }
 
 // addIdleReset breaks a connection that has chosen its isolation level, in its longest pause before the work. A pool that pings

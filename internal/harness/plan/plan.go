@@ -43,6 +43,7 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 	if len(t.Solo.Holds) == 0 {
 		p.addLockFreeFaults()
 		p.describeSparedReplicas(report)
+		p.describeSparedMemory(report)
 		p.addResourceFailovers(report)
 		p.addStatementErrors()
 		p.addDenials()

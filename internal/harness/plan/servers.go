@@ -74,6 +74,11 @@ func (p *collector) addServerFaults(report *findings.Report) {
 	}
 	everywhere(experiment.ServerClockAhead, solo, 0, func(s string) fault.Action { return fault.ClockStep(s, beyond) })
 	everywhere(experiment.ServerClockBack, solo, 0, func(s string) fault.Action { return fault.ClockStep(s, -beyond) })
+	if hold := p.Solo.ExclusiveHold(); !p.Consensus && p.IsJudgedByRivals(hold) {
+		// A rival may compare its own clock with a time that the server has stored, such as Last-Modified.
+		add(experiment.ServerClockAhead, serverFault{setup: p.withServerClocksOff(hold, beyond)})
+		add(experiment.ServerClockBack, serverFault{setup: p.withServerClocksOff(hold, -beyond)})
+	}
 	earlyExpiry := min(p.Lease/11*10, runner.LongOutage)
 	everywhere(experiment.Drift, solo, earlyExpiry, func(s string) fault.Action { return fault.ClockRate(s, 10*fault.Percent) })
 	p.add(experiment.ClientClockAhead, func(w *tester) { w.advanceRivalsClock(beyond) })
@@ -102,6 +107,15 @@ func (p *collector) addServerFaults(report *findings.Report) {
 	if can.Divide {
 		p.addSplitBrain(primary, heir)
 	}
+}
+
+// withServerClocksOff returns the solo case with a jump of the clocks of the lock's servers just before an acquire.
+func (t *Planner) withServerClocksOff(h *evidence.Hold, by time.Duration) runner.Case {
+	c := t.Solo.Case
+	for _, server := range t.LockServers {
+		c = c.At(t.Solo.RequestedAt(h), fault.ClockStep(server, by))
+	}
+	return c
 }
 
 // advanceRivalsClock lets c2 come with its clock ahead. One that waits may take over only at a later attempt, so a brief holder

@@ -59,8 +59,35 @@ func dependsOnRowOrder(x *runner.Runner, p *discover.Profile, o discover.Operati
 	switch spec := p.Baseline.Spec; {
 	case !usual.IsWhole() || !reversed.IsWhole():
 		gap.Reason = "the runs that would compare two orders have not finished"
+	case swapsLocks(usual, reversed):
+		gap.Reason = "the program takes its locks in that order, so two copies that get different ones can deadlock; sort them"
+		gap.Faults = evidence.Races
 	case slices.Equal(spec.Trace(usual.Log).State(), spec.Trace(reversed.Log).State()):
 		return nil
 	}
 	return []runner.Gap{gap}
+}
+
+// swapsLocks reports whether a client of one run takes a lock under another, and a client of the other run does the reverse.
+func swapsLocks(first, second *runner.Run) bool {
+	others := nestedLocks(second)
+	for pair := range nestedLocks(first) {
+		if others[[2]string{pair[1], pair[0]}] {
+			return true
+		}
+	}
+	return false
+}
+
+// nestedLocks returns the set of the pairs of locks of which a client has acquired the second while it held the first.
+func nestedLocks(r *runner.Run) map[[2]string]bool {
+	pairs := map[[2]string]bool{}
+	for i, inner := range r.Holds {
+		for _, outer := range r.Holds[:i] {
+			if outer.Client == inner.Client && outer.Lock != inner.Lock && inner.From.At < r.HeldUntil(outer) {
+				pairs[[2]string{outer.Lock, inner.Lock}] = true
+			}
+		}
+	}
+	return pairs
 }

@@ -46,6 +46,7 @@ func newState(server Server) *lua.LState {
 	for _, name := range outsideSandbox {
 		globals.RawSetString(name, lua.LNil)
 	}
+	correctCase(l)
 	correctNumbers(l, server)
 	reportTextOrder(l, server)
 	seedRandom(l, server)

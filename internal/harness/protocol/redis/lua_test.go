@@ -70,6 +70,12 @@ func TestScriptsThatNeedItAreExact(t *testing.T) {
 	require.Empty(t, log.Omissions)
 }
 
+// The reply is that of Redis 8.8.0.
+func TestCaseChangesOnlyASCIILetters(t *testing.T) {
+	reply, _ := converse(t, script("return string.lower('ÉAZ[@')..('éaz{`'):upper()"))
+	require.Equal(t, "$12 Éaz[@éAZ{`", reply)
+}
+
 func TestRunThatLearnsExactScriptsIsNotReported(t *testing.T) {
 	for use, want := range map[string]testreport.Status{"t[3]=nil": testreport.Pass, "t[2]=nil": testreport.Inconclusive} {
 		result, text := wiretest.Result(t, wiretest.Target(func(p *guesttest.Process) {

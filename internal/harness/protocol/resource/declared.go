@@ -46,6 +46,7 @@ const (
 	storedChecksum  = "the checksum of an object in S3"
 	skewedSignature = "403 RequestTimeTooSkewed from AWS"
 	expiredURL      = "a presigned URL that has expired"
+	presignedMethod = "the method for which a URL was presigned"
 	onlyMetadata    = "an update of only the metadata of an object in S3"
 	lostMetadata    = "a lost update of the metadata of an object in S3"
 	truncatedBody   = "an HTTP response that a broken connection has truncated"
@@ -295,6 +296,9 @@ var behaviours = &declared.List{
 			Faults: evidence.Races, Assumption: "the lock's object holds no data"},
 		{Support: declared.Listed, Names: otherPath, Reason: separatePaths, Faults: evidence.Races, Assumption: ownPathOnly},
 		{Support: declared.Listed, Names: otherLockedPath, Reason: separatePaths, Faults: evidence.Overlaps, Assumption: ownPathOnly},
+		{Support: declared.Listed, Names: presignedMethod,
+			Reason: "no signature is checked here, but S3 answers 403 to any other, even to a HEAD with the URL of a GET",
+			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "each URL is signed for its method"},
 		{Support: declared.Untested, Names: expiredURL, Unprovoked: true, Reason: "it is served here, but S3 answers 403"},
 	},
 }

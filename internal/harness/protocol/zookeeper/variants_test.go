@@ -67,6 +67,32 @@ func TestDependenceOnTheOrderOfChildrenIsNamed(t *testing.T) {
 	}
 }
 
+// Two servers of an ensemble list the same children in different orders once one of them has restarted.
+func TestLocksInTheOrderOfChildrenAreNamed(t *testing.T) {
+	t.Parallel()
+	for _, sorts := range []bool{false, true} {
+		gaps := variantGapsOf(t, func(p *guesttest.Process) {
+			c := connect(t, p, "n1", longTimeout)
+			defer c.send(1, closeSession)
+			for _, node := range []string{"/accounts", "/accounts/ann", "/accounts/bob"} {
+				c.call(creation(create, node, "", persistent))
+			}
+			names := c.list("/accounts")
+			if sorts {
+				slices.Sort(names)
+			}
+			for _, name := range names {
+				if c.call(creation(create, "/lock-"+name, "", ephemeral)) != "/lock-"+name {
+					return
+				}
+				p.Sleep(time.Second)
+			}
+			p.Post("doc")
+		})
+		require.Equal(t, !sorts, strings.Contains(fmt.Sprint(gaps), "can deadlock"), gaps)
+	}
+}
+
 func TestQueueThatIsSortedByPIDIsNamed(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
