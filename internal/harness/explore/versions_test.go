@@ -13,7 +13,7 @@ func TestVersionThatStartsOverIsAnAssumption(t *testing.T) {
 	thorough.Only(t)
 	for name, reset := range map[string]string{
 		"deleted":  `redis.call("del", KEYS[1]) return 1`,
-		"replaced": `redis.call("del", KEYS[1]) redis.call("hset", KEYS[1], "items", "", "version", 0) return 1`,
+		"set back": `redis.call("hset", KEYS[1], "items", "", "version", 0) return 1`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			requireAssumed(t, "contention", "no version is used twice", func(p proc, flawed bool) { addToBuffer(p, flawed, reset) })
