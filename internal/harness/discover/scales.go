@@ -128,7 +128,9 @@ func (d *discovery) contest(c runner.Case, h *evidence.Hold, arrival, patience t
 // locksSeveralRecords reports whether the code of a hold locks other keys too, as a worker does with its jobs. A rival that takes
 // one of those has taken nothing over.
 func (d *discovery) locksSeveralRecords(h *evidence.Hold) bool {
-	isSibling := func(other *evidence.Hold) bool { return other.Granted && other.Lock != h.Lock && originOf(other) == originOf(h) }
+	isSibling := func(other *evidence.Hold) bool {
+		return other.Granted && other.Lock != h.Lock && originOf(other) == originOf(h)
+	}
 	isSame := func(other *evidence.Hold) bool { return other.Lock == h.Lock }
 	return h.Granted && h.Permits <= 1 && d.Solo.FirstHold(isSibling) != nil && d.Contenders[0].FirstHold(isSame) != nil
 }
