@@ -11,15 +11,16 @@ import (
 // A token that is computed from the time, in whatever form, differs between copies only if they read their clocks apart. The
 // rivals of the planned faults come later than the holder, but real copies often start together, as from cron.
 
-// observeTwins lets c2 run alone at the time of the solo run, to find out whether it then draws the token of c1.
+// observeTwins looks for a case in which c2 draws the token of c1. It may do that as it starts or as it acquires, and the time
+// between the two may be random.
 func (d *discovery) observeTwins() {
-	together := d.InLockstep(d.Solo.Holds[0])
-	twin := together
-	twin.Starts = []time.Duration{runner.Absent, together.Starts[1]}
-	twin.Horizon = max(twin.Horizon, d.Solo.Holds[len(d.Solo.Holds)-1].From.At+runner.ShortPause)
-	alone := d.Simulate(&d.Target, twin, runner.MaxEvents)
-	for i, h := range d.Solo.Holds {
-		if usesToken(d.Solo, h) && hasTokenOf(alone, i, h) && !hasTokenOf(d.Contenders[0], i, h) {
+	cases := []runner.Case{d.InLockstep(d.Solo.Holds[0])}
+	if start := d.Solo.Case.Starts[0] + runner.ContentionOffset; cases[0].Starts[1] != start && d.Tick == 0 {
+		cases = append(cases, cases[0].WithClient(1, "", start))
+		cases[1].Horizon += max(0, start-cases[0].Starts[1])
+	}
+	for _, together := range cases {
+		if h := d.sharedToken(together); h != nil {
 			d.Twins = d.Simulate(&d.Target, together, runner.MaxEvents)
 			addGapAt(d.report, h.Claims[0].Request, runner.Gap{What: "most faults between two copies with the same token",
 				Reason: "copies that start within a millisecond draw the same one; add a random part",
@@ -27,6 +28,19 @@ func (d *discovery) observeTwins() {
 			return
 		}
 	}
+}
+
+// sharedToken runs c2 of a case alone, and returns a hold of the solo run whose token it draws only at that time, or nil.
+func (d *discovery) sharedToken(c runner.Case) *evidence.Hold {
+	c.Starts = []time.Duration{runner.Absent, c.Starts[1]}
+	c.Horizon = max(c.Horizon, d.Solo.Holds[len(d.Solo.Holds)-1].From.At+runner.ShortPause)
+	twin := d.Simulate(&d.Target, c, runner.MaxEvents)
+	for i, h := range d.Solo.Holds {
+		if usesToken(d.Solo, h) && hasTokenOf(twin, i, h) && !hasTokenOf(d.Contenders[0], i, h) {
+			return h
+		}
+	}
+	return nil
 }
 
 // usesToken reports whether a holder comes back to its lock. A time that is only left there tells nobody apart.

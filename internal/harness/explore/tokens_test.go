@@ -27,13 +27,23 @@ func timeToken(p proc, flawed bool) string {
 
 func TestTokenThatIsOnlyATimeIsAnAssumption(t *testing.T) {
 	thorough.Only(t)
-	requireAssumed(t, "contention", "the same token", func(p proc, flawed bool) {
-		token := timeToken(p, flawed)
-		if p.Redis("SET", "lock", token, "NX", "PX", 10000) == "OK" {
-			recipe.Increment(p)
-			p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", token)
-		}
-	})
+	sleepAtRandom := func(p proc) {
+		delay := []byte{0}
+		p.Random(delay)
+		p.Sleep(time.Duration(delay[0]) * 10 * time.Millisecond)
+	}
+	for _, drawsAtStart := range []bool{false, true} {
+		requireAssumed(t, "contention", "the same token", func(p proc, flawed bool) {
+			token := timeToken(p, flawed)
+			if sleepAtRandom(p); !drawsAtStart {
+				token = timeToken(p, flawed)
+			}
+			if p.Redis("SET", "lock", token, "NX", "PX", 10000) == "OK" {
+				recipe.Increment(p)
+				p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", token)
+			}
+		})
+	}
 }
 
 func TestTimeThatIsLeftInALockIsNoToken(t *testing.T) {
