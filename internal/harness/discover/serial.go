@@ -87,8 +87,10 @@ func (d *discovery) finishStudy(s study) (repeats bool) {
 	}
 	if s.finite {
 		d.varySerial(s.serial[0])
-	} else if len(d.Once) > 0 { // A repeated insert has another ID.
-		d.varyIDs(&d.Target, s.first)
+	} else if len(d.Once) > 0 && !d.varyIDs(&d.Target, s.first) { // A repeated insert has another ID.
+		d.report.AddGap(runner.Gap{What: "a repeated effect with another generated ID",
+			Reason: "with other IDs the program acts differently or does not finish, so --once cannot tell them from the content",
+			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "a repeated effect has the same ID"})
 	}
 	wait()
 	if !repeats {
@@ -189,8 +191,8 @@ func (d *discovery) varySerial(serial *runner.Run) {
 	d.varyIDs(&target, serial)
 }
 
-// varyIDs repeats a run with other generated IDs, if it uses any.
-func (d *discovery) varyIDs(target *runner.Target, serial *runner.Run) {
+// varyIDs repeats a run with other generated IDs, if it uses any. It returns false if no such repeat is of use.
+func (d *discovery) varyIDs(target *runner.Target, serial *runner.Run) bool {
 	fromServer, counters := d.generatedIDs(serial)
 	for _, counters := range slices.CompactFunc([][]string{counters, nil}, slices.Equal) {
 		if len(counters) == 0 && !fromServer {
@@ -203,10 +205,11 @@ func (d *discovery) varyIDs(target *runner.Target, serial *runner.Run) {
 			if again := d.Simulate(target, c, runner.MaxEvents); again.IsWhole() && !hasOtherSteps(serial.Log, again.Log) {
 				pair := outcome.Pair{First: serial.Log, Again: again.Log, SkipsIDs: !mayRepeat(serial, counters), Counters: counters}
 				d.samples.Varied = append(d.samples.Varied, pair)
-				return
+				return true
 			}
 		}
 	}
+	return len(counters) == 0 && !fromServer
 }
 
 // varyGaps repeats a serial run a little later and with longer gaps, if some operation may compute its values from another's times.

@@ -46,8 +46,8 @@ type Request struct {
 	Unsynced bool
 	// Farewell means that it only ends its connection, and with it the locks of that session.
 	Farewell bool
-	// Confirms means that it waits until replicas have the earlier writes of its client.
-	Confirms bool
+	// Unconfirmed means that it has asked whether some replicas have the earlier writes of its client, and the server has not said so.
+	Unconfirmed bool
 	// Subscribes means that it asks a server to push messages.
 	Subscribes bool
 	// Caches means that it asks for a message when a key changes that its connection has read, so that the client can keep the value.

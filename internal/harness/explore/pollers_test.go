@@ -102,3 +102,18 @@ func TestSlowReaperEndsTheClaimOfADeadWorker(t *testing.T) {
 		require.Equal(t, map[bool][]string{false: {"never-expires"}}[reaps], o.rules(rules.Error))
 	}
 }
+
+func TestIDsThatCannotBeVariedAreAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	requireAssumed(t, "kill", "a repeated effect has the same ID", func(p proc, flawed bool) {
+		everyHalfMinute(func(p proc) {
+			if mustRedis(p, "SADD", "done", "a") == "1" {
+				mustRedis(p, "INCR", "ids")
+				if id := mustRedis(p, "INCR", "ids"); id == "2" || !flawed {
+					mustRedis(p, "RPUSH", "mails", id)
+				}
+			}
+		})(p)
+	}, mailsOnce)
+}

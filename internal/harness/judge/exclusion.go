@@ -59,8 +59,8 @@ func (run *Run) Overlaps() []Overlap {
 	return overlaps
 }
 
-// isUnconfirmed reports whether a hold that is only inferred from a grant has been a part of the acquire: its client has waited for
-// replicas, and has then let the lock go without the work by which it would show that it holds it.
+// isUnconfirmed reports whether a hold that is only inferred from a grant has been a part of the acquire: its client has waited in vain
+// for replicas, and has then let the lock go without the work by which it would show that it holds it.
 func (run *Run) isUnconfirmed(h *evidence.Hold) bool {
 	if h.Acquired != nil || !h.To.Happened() || len(h.Claims) == 0 || run.Faultless() || !run.protectsData() {
 		return false
@@ -73,7 +73,7 @@ func (run *Run) isUnconfirmed(h *evidence.Hold) bool {
 		if len(q.Effects)+len(q.Keys) > 0 && !run.IsLockRequest(q) {
 			return false
 		}
-		waits = waits || q.Confirms
+		waits = waits || q.Unconfirmed
 	}
 	return waits
 }

@@ -92,7 +92,7 @@ func (k *key) apply(r *evidence.Request, access redistap.Access, now evidence.Mo
 		return
 	}
 	contentChanged := c.Before.Exists != c.After.Exists || c.Before.Value != c.After.Value || !maps.Equal(c.Before.Members, c.After.Members)
-	setsTTL := strings.Contains(c.Name, "EXPIRE") || c.Name == "PERSIST" || c.Name == "GETEX"
+	setsTTL := onlySetsTTL(c.Name)
 	switch {
 	case c.Modified && c.Name == "SET" && !c.Before.Exists && !c.After.Exists:
 		// It was granted with an expiry that had already passed by the server's clock.
@@ -124,6 +124,10 @@ func (k *key) apply(r *evidence.Request, access redistap.Access, now evidence.Mo
 	}
 	c.recordWrites()
 	c.recordChanges()
+}
+
+func onlySetsTTL(command string) bool {
+	return strings.Contains(command, "EXPIRE") || command == "PERSIST" || command == "GETEX"
 }
 
 // findsLapsed reports whether a rival meets a claim whose stored lease is over. Its owner can still renew it until someone has.

@@ -2,7 +2,6 @@ package redis
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"locksim/internal/harness/evidence"
@@ -37,7 +36,7 @@ type ttlChanges struct{ byKey map[string][]ttlChange }
 // checkContestedTTL reports a key whose TTL depends on the order of two requests. Created means that the client has just written
 // the key without a TTL, so that the command completes that write.
 func (c *conn) checkContestedTTL(r *evidence.Request, a redistap.Access, isAlone, created bool) {
-	onlyTTL := strings.Contains(a.Name, "EXPIRE") || a.Name == "PERSIST" || a.Name == "GETEX"
+	onlyTTL := onlySetsTTL(a.Name)
 	replacesTTL := a.Before.TTL > 0 && a.After.TTL != a.Before.TTL
 	if !a.Modified || !a.After.Exists || !onlyTTL && !replacesTTL || created {
 		return

@@ -44,7 +44,7 @@ func (c *conn) describe(args []string, from guest.Caller) *evidence.Request {
 	}
 	r.Census = name == "PUBSUB" || name == "CLIENT" && len(args) > 1 && strings.EqualFold(args[1], "LIST")
 	r.Caches = name == "CLIENT" && len(args) > 2 && strings.EqualFold(args[1], "TRACKING") && strings.EqualFold(args[2], "ON")
-	r.Confirms = name == "WAIT" || name == "WAITAOF"
+	r.Unconfirmed = name == "WAIT"
 	r.Subscribes = name == "SUBSCRIBE" || name == "PSUBSCRIBE" || r.Caches
 	if len(keys) > 0 {
 		r.Identity = resp.Strings(args...)
