@@ -82,19 +82,3 @@ func TestServerClockIsOffBeforeTheAcquire(t *testing.T) {
 		require.Equal(t, byServer, o.fault(t, "server-clock").TwoHolders)
 	}
 }
-
-// A client whose WAIT is satisfied acts as the holder, even if it later finds the lock gone and writes nothing.
-func TestClientWhoseWaitIsSatisfiedIsAHolder(t *testing.T) {
-	thorough.Only(t)
-	t.Parallel()
-	o := testWith(t, experiment.Crashes, func(p proc) {
-		if recipe.SetNX(p) {
-			p.Redis("WAIT", 0, 100)
-			if p.Sleep(3 * time.Second); p.Redis("GET", recipe.Key) == p.Name() {
-				p.Post("doc")
-			}
-			recipe.Unlock(p)
-		}
-	})
-	require.True(t, o.fault(t, "restart").TwoHolders)
-}

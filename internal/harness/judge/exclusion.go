@@ -70,7 +70,7 @@ func (run *Run) isUnconfirmed(h *evidence.Hold) bool {
 		if q.Client != h.Client || q.Sent.Before(h.Claims[0].Request.Sent) || !q.Sent.Before(h.To) {
 			continue
 		}
-		if len(q.Effects)+len(q.Keys) > 0 && !run.IsLockRequest(q) {
+		if run.Protects(q) || len(q.Effects)+len(q.Keys) > 0 && !run.IsLockRequest(q) { // A write may check the lock.
 			return false
 		}
 		waits = waits || q.Unconfirmed

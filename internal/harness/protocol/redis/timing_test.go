@@ -160,3 +160,11 @@ func TestWaitOnAnotherConnectionIsListed(t *testing.T) {
 		}))
 	}
 }
+
+// The server has no replica, so it satisfies only a WAIT for none.
+func TestOnlyAWaitThatFallsShortIsUnconfirmed(t *testing.T) {
+	for command, want := range map[string]bool{"WAIT 0 100": false, "WAIT 1 100": true} {
+		_, log := converse(t, "SET k 1|"+command)
+		require.Equal(t, want, log.Requests[len(log.Requests)-1].Unconfirmed, command)
+	}
+}
