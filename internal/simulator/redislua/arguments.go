@@ -10,7 +10,7 @@ import (
 // numericArguments holds, by library and function, the first and the last argument that may be a number as text.
 // Scripts rely on that, since all of ARGV is text.
 var numericArguments = map[string]map[string][2]int{
-	"_G":     {"unpack": {2, 3}},
+	"_G":     {"unpack": {2, 3}, "tonumber": {2, 2}},
 	"string": {"sub": {2, 3}, "byte": {2, 3}, "rep": {2, 2}, "find": {3, 3}, "match": {3, 3}, "gsub": {4, 4}, "char": {1, maxStack}},
 	"table":  {"remove": {2, 2}, "concat": {3, 4}},
 	"math": {
@@ -29,12 +29,6 @@ func correctArguments(l *lua.LState) {
 		}
 		return remove(l)
 	})
-	wrap(l, library("string"), "find", func(l *lua.LState, find lua.LGFunction) int {
-		if end := len(l.CheckString(1)) + 1; l.OptInt(3, 1) > end {
-			l.Replace(3, lua.LNumber(end))
-		}
-		return find(l)
-	})
 	for name, functions := range numericArguments {
 		for function, span := range functions {
 			wrap(l, library(name), function, func(l *lua.LState, original lua.LGFunction) int {
@@ -45,6 +39,15 @@ func correctArguments(l *lua.LState) {
 			})
 		}
 	}
+	library("math").RawSetString("mod", library("math").RawGetString("fmod"))
+}
+
+// onlyArgument is for a function that refuses a second one, such as the count that follows the result of gsub.
+func onlyArgument(l *lua.LState) lua.LValue {
+	if l.GetTop() != 1 {
+		l.ArgError(1, "expected 1 argument")
+	}
+	return l.Get(1)
 }
 
 // coerced returns an argument, as a number if it is text.

@@ -21,9 +21,9 @@ type cjson struct {
 func cjsonLibrary(l *lua.LState, server Server) *lua.LTable {
 	c := cjson{l.NewUserData(), server}
 	library := l.SetFuncs(l.NewTable(), map[string]lua.LGFunction{
-		"encode": func(l *lua.LState) int { return push(l, lua.LString(c.encode(l, l.CheckAny(1), 0))) },
+		"encode": func(l *lua.LState) int { return push(l, lua.LString(c.encode(l, onlyArgument(l), 0))) },
 		"decode": func(l *lua.LState) int {
-			l.Replace(1, c.server.asText(l.CheckAny(1)))
+			l.Replace(1, c.server.asText(onlyArgument(l)))
 			text := l.CheckString(1)
 			if !json.Valid([]byte(text)) {
 				l.RaiseError("Expected value but found invalid token")

@@ -46,7 +46,7 @@ func newState(server Server) *lua.LState {
 	for _, name := range outsideSandbox {
 		globals.RawSetString(name, lua.LNil)
 	}
-	correctCase(l)
+	correctStrings(l, server)
 	correctNumbers(l, server)
 	reportTextOrder(l, server)
 	seedRandom(l, server)
@@ -176,7 +176,7 @@ func redisLibrary(l *lua.LState, server Server) *lua.LTable {
 		},
 		"status_reply": func(l *lua.LState) int { return push(l, field(l, "ok", l.CheckString(1))) },
 		"sha1hex": func(l *lua.LState) int {
-			return push(l, lua.LString(digest(lua.LVAsString(server.asText(l.CheckAny(1))))))
+			return push(l, lua.LString(digest(lua.LVAsString(server.asText(onlyArgument(l))))))
 		},
 		"replicate_commands": func(l *lua.LState) int { return push(l, lua.LTrue) },
 		"log":                ignore,

@@ -195,7 +195,10 @@ func correctNumbers(l *lua.LState, server Server) {
 	}
 	text.RawSetString("format", l.NewFunction(func(l *lua.LState) int { return format(l, server) }))
 	wrap(l, globals, "tonumber", func(l *lua.LState, _ lua.LGFunction) int {
-		if base := l.OptInt(2, 10); base != 10 {
+		if base := l.OptInt(2, 10); base < 2 || base > 36 {
+			l.ArgError(2, "base out of range")
+		} else if base != 10 {
+			l.Replace(1, server.asText(l.Get(1)))
 			return push(l, inBase(l.CheckString(1), base))
 		}
 		if n, ok := asNumber(l.CheckAny(1)); ok {
@@ -219,6 +222,9 @@ func correctNumbers(l *lua.LState, server Server) {
 // concat is table.concat. The original moves a range that lies outside the table into it.
 func concat(l *lua.LState, server Server, original lua.LGFunction) int {
 	items, texts := l.CheckTable(1), l.NewTable()
+	if l.Get(2) != lua.LNil {
+		l.Replace(2, server.asText(l.Get(2)))
+	}
 	length := items.Len()
 	first, last := l.OptInt(3, 1), l.OptInt(4, length)
 	isOutside := first <= last && (first < 1 || last > length)
@@ -271,9 +277,10 @@ func format(l *lua.LState, server Server) int {
 				head += ".6"
 			}
 			return fmt.Sprintf(head+string(verb), float64(checkNumber(l, index)))
-		case 's', 'q':
-			l.Replace(index, server.asText(l.CheckAny(index)))
-			return fmt.Sprintf(spec, l.CheckString(index))
+		case 'q':
+			return `"` + quoted.Replace(server.textArgument(l, index)) + `"`
+		case 's':
+			return formatBytes(spec, server.textArgument(l, index))
 		}
 		l.RaiseError("invalid option '%s' to 'format'", spec)
 		return ""

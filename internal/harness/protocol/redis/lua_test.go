@@ -70,10 +70,29 @@ func TestScriptsThatNeedItAreExact(t *testing.T) {
 	require.Empty(t, log.Omissions)
 }
 
-// The reply is that of Redis 8.8.0.
-func TestCaseChangesOnlyASCIILetters(t *testing.T) {
-	reply, _ := converse(t, script("return string.lower('ÉAZ[@')..('éaz{`'):upper()"))
-	require.Equal(t, "$12 Éaz[@éAZ{`", reply)
+// The replies are those of Redis 8.8.0.
+func TestStringFunctionsAreThoseOfLua51(t *testing.T) {
+	for call, want := range map[string]string{
+		"string.lower('ÉAZ[@')..('éaz{`'):upper()":        "*1 $12 Éaz[@éAZ{`",
+		"string.find('THE (quick) fox','%f[%a]%a+',2)":    "*2 :6 :10",
+		"string.find('abc','',2,true)":                    "*2 :2 :1",
+		"string.find('a)','a)')":                          "*2 :1 :2",
+		"string.match('a-z','[%a-z]+')":                   "*1 $3 a-z",
+		"string.match('a(b(c)d)e','%b()')":                "*1 $7 (b(c)d)",
+		"string.match('xabab','()(a.-)%2$')":              "*2 :2 $2 ab",
+		"string.gmatch('a^a','^a')()":                     "*1 $2 ^a",
+		"string.gsub('abc','b*','%-')":                    "*2 $6 -a--c- :4",
+		"string.gsub('abc','%w','x',0)":                   "*2 $3 abc :0",
+		"string.gsub('abc','%w',{a=1,b=false})":           "*2 $3 1bc :3",
+		"bit.tobit(2.7),bit.lshift(2,2.5),math.mod(-3,2)": "*3 :3 :8 :-1",
+		"tonumber(10,'2'),table.concat({1,2},0)":          "*2 :2 $3 102",
+		"string.byte('abc')":                              "*1 :97",
+		"string.format('%q%3s%.1s','\\0\\t','é','ab')":    "*1 $11 \"\\000 \" éa",
+	} {
+		reply, log := converse(t, script("return {"+call+"}"))
+		require.Equal(t, want, reply, call)
+		wiretest.RequireListed(t, "", log)
+	}
 }
 
 func TestRunThatLearnsExactScriptsIsNotReported(t *testing.T) {
@@ -108,5 +127,19 @@ func TestWordingOfAScriptsErrorIsListed(t *testing.T) {
 			_, log = converse(t, script(control), exactScripts)
 			wiretest.RequireListed(t, "", log)
 		})
+	}
+}
+
+// Redis 8.8.0 refuses each. The count that follows the result of gsub becomes an argument.
+func TestSurplusOrInvalidArgumentIsAnError(t *testing.T) {
+	for _, function := range []string{"tonumber", "cjson.encode", "cjson.decode", "redis.sha1hex"} {
+		reply, _ := converse(t, script("return "+function+"(('1x'):gsub('x',''))"))
+		require.Regexp(t, "^-ERR", reply, function)
+		reply, _ = converse(t, script("return "+function+"((('1x'):gsub('x','')))"))
+		require.NotRegexp(t, "^-ERR", reply, function)
+	}
+	for _, call := range []string{"string.char(256)", "bit.band(1,nil)"} {
+		reply, _ := converse(t, script("return "+call))
+		require.Regexp(t, "^-ERR", reply, call)
 	}
 }
