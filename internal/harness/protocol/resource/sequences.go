@@ -32,8 +32,6 @@ type objectLog struct {
 	trustsTag map[string]bool
 	// ownTag holds the ETag in the reply to each client's last write, unless it has read since.
 	ownTag map[string]string
-	// presigned holds the first method with which each signature in a URL has been used.
-	presigned map[string]string
 	// value is nil while the object does not exist, and claim while nobody has it.
 	value *string
 	claim *evidence.Claim
@@ -48,7 +46,6 @@ func (c *conn) logOf(x *call) *objectLog {
 	if c.state.objects[x.write.Object] == nil {
 		c.state.objects[x.write.Object] = &objectLog{
 			copies: map[string]ownCopy{}, trustsTag: map[string]bool{}, ownTag: map[string]string{},
-			presigned: map[string]string{},
 		}
 	}
 	return c.state.objects[x.write.Object]
@@ -232,11 +229,5 @@ func (c *conn) checkSignature(x *call, use declared.Use) {
 	seconds, err := strconv.Atoi(lifetime)
 	age := time.Unix(0, int64(protocol.Epoch+now)).Sub(signed)
 	behaviours.CheckIf(err == nil && age.Seconds() > float64(seconds), use, expiredURL)
-	if signature := cmp.Or(query.Get("X-Amz-Signature"), query.Get("Signature")); signature != "" {
-		// The signature cannot be verified without its secret. But hardly any program signs a URL for HEAD or DELETE.
-		log, method := c.logOf(x), x.http.Method
-		log.presigned[signature] = cmp.Or(log.presigned[signature], method)
-		isUsual := method == http.MethodGet || method == http.MethodPut
-		behaviours.CheckIf(!isUsual || log.presigned[signature] != method, use, presignedMethod)
-	}
+	behaviours.CheckIf(query.Has("X-Amz-Signature") || query.Has("Signature"), use, presignedMethod)
 }

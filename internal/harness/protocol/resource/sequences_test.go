@@ -41,7 +41,7 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 	get, put, post, remove := request("GET /o", ""), request("PUT /o", "a"), request("POST /o", "a"), request("DELETE /o", "")
 	create, keyed := request("PUT /o", "a", "If-None-Match: *"), request("POST /o", "a", "Idempotency-Key: 7")
 	presigned := request("GET /o?X-Amz-Credential=k/s3/aws4_request&X-Amz-Date=20260101T000000Z&X-Amz-Expires=30", "")
-	inVersion2 := request("GET /o?AWSAccessKeyId=k&Signature=s&Expires=1767225630", "") // That is 30 s into the run.
+	inVersion2 := request("GET /o?AWSAccessKeyId=k&Expires=1767225630", "") // That is 30 s into the run.
 	counted := func(body, n string) string { return request("PUT /o", body, signed, "X-Amz-Meta-N: "+n) }
 	upload := func(name string) string { return request("PUT /log/"+name, "a", signed) }
 	revalidate, long := request("GET /o", "", "If-Modified-Since: Thu, 01 Jan 2026 00:00:02 GMT"), strings.Repeat("a", 1500)
@@ -103,11 +103,10 @@ func TestWhatDependsOnEarlierRequestsIsListed(t *testing.T) {
 			[]string{request("PUT /o?X-Amz-Storage-Class=STANDARD", "a", signed)}},
 		{"Content-Encoding", "", []string{request("PUT /o", "a", "Content-Encoding: gzip")},
 			[]string{request("PUT /o", "a", "Content-Encoding: identity")}},
-		{"presigned", "", []string{"WAIT", presigned}, []string{presigned}},
-		{"presigned", "", []string{"WAIT", inVersion2}, []string{inVersion2}},
-		{"method for which", "", []string{strings.Replace(inVersion2, "GET", "HEAD", 1)}, []string{inVersion2, inVersion2}},
-		{"method for which", "", []string{inVersion2, strings.Replace(inVersion2, "GET", "PUT", 1)},
-			[]string{inVersion2, strings.NewReplacer("GET", "PUT", "Signature=s", "Signature=t").Replace(inVersion2)}},
+		{"has expired", "", []string{"WAIT", presigned}, []string{presigned}},
+		{"has expired", "", []string{"WAIT", inVersion2}, []string{inVersion2}},
+		{"method for which", "", []string{strings.Replace(inVersion2, "&", "&Signature=s&", 1)}, []string{request("GET /o", "", signed)}},
+		{"method for which", "", []string{strings.Replace(presigned, "&", "&X-Amz-Signature=s&", 1)}, []string{get}},
 		{"Skewed", "at 1s clock-step c1 +1h", []string{request("GET /o", "", signed, "X-Amz-Date: 20260101T010000Z")}, []string{get}},
 		{"has been stored", failing, []string{create, create}, []string{put, put}},
 		{"5xx for a write", failing, []string{put, request("DELETE /blob", "")}, []string{put, request("GET /blob", "")}},
