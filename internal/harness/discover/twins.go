@@ -20,21 +20,34 @@ func (d *discovery) observeTwins() {
 		cases[1].Horizon += max(0, start-cases[0].Starts[1])
 	}
 	for _, together := range cases {
-		if h := d.sharedToken(together); h != nil {
+		twin, gap := d.observeTwin(together), sameTokenGap
+		if h := d.sharedToken(twin); h != nil {
 			d.Twins = d.Simulate(&d.Target, together, runner.MaxEvents)
-			addGapAt(d.report, h.Claims[0].Request, runner.Gap{What: "most faults between two copies with the same token",
-				Reason: "copies that start within a millisecond draw the same one; add a random part",
-				Faults: slices.Concat(evidence.Races, evidence.Overlaps), Assumption: "no two copies draw the same token"})
+			addGapAt(d.report, h.Claims[0].Request, gap)
+			return
+		}
+		first := slices.IndexFunc(d.Solo.Holds, func(h *evidence.Hold) bool { return usesToken(d.Solo, h) })
+		if !twin.IsWhole() && first >= len(twin.Holds) {
+			gap.Reason = "the run that would show whether they draw one has not finished"
+			d.report.AddGap(gap)
 			return
 		}
 	}
 }
 
-// sharedToken runs c2 of a case alone, and returns a hold of the solo run whose token it draws only at that time, or nil.
-func (d *discovery) sharedToken(c runner.Case) *evidence.Hold {
+var sameTokenGap = runner.Gap{What: "most faults between two copies with the same token",
+	Reason: "copies that start within a millisecond draw the same one; add a random part",
+	Faults: slices.Concat(evidence.Races, evidence.Overlaps), Assumption: "no two copies draw the same token"}
+
+// observeTwin runs c2 of a case alone.
+func (d *discovery) observeTwin(c runner.Case) *runner.Run {
 	c.Starts = []time.Duration{runner.Absent, c.Starts[1]}
 	c.Horizon = max(c.Horizon, d.Solo.Holds[len(d.Solo.Holds)-1].From.At+runner.ShortPause)
-	twin := d.Simulate(&d.Target, c, runner.MaxEvents)
+	return d.Simulate(&d.Target, c, runner.MaxEvents)
+}
+
+// sharedToken returns a hold of the solo run whose token c2 draws only at the time of a twin, or nil.
+func (d *discovery) sharedToken(twin *runner.Run) *evidence.Hold {
 	for i, h := range d.Solo.Holds {
 		if usesToken(d.Solo, h) && hasTokenOf(twin, i, h) && !hasTokenOf(d.Contenders[0], i, h) {
 			return h
