@@ -15,7 +15,7 @@ import (
 )
 
 func TestRequestsKnowTheirLineage(t *testing.T) {
-	forEachScript(t, "actors.txtar", onNewestVersion, func(t *testing.T, version installation, path string, source []byte) {
+	forEachScript(t, "actors.txtar", onBothVersions, func(t *testing.T, version installation, path string, source []byte) {
 		requireLineage(t, version.load(t, path), source)
 		if version == newest {
 			requireLineage(t, version.loadCommand(t, ".", process.Options{Native: true, Env: []string{nodePath}}, path), source)

@@ -15,6 +15,7 @@ _LIBRARIES = (os.path.dirname(os.__file__) + "/", os.path.dirname(os.path.dirnam
 _COMPREHENSIONS = {"<listcomp>", "<setcomp>", "<dictcomp>"}
 _ids = itertools.count(1)
 _steps = itertools.count(1)
+_MAX_STRANDS = 64  # guest/lineage.go keeps no more.
 
 
 class Site(TypedDict):
@@ -43,6 +44,10 @@ class Actor:
         self.parent_id = parent.id if parent else 0
         # The latest steps that have led to where it is.
         self.steps: list[int] = parent.steps if parent else []
+
+    def follow(self, other: "Actor") -> None:
+        """Let its next step descend from the steps of another too."""
+        self.steps = sorted({*self.steps, *other.steps})[-_MAX_STRANDS:]
 
 
 class Flow(NamedTuple):
@@ -162,6 +167,11 @@ def take_step(actor: Actor | None = None) -> Caller:
 def spawn(*, thread: bool = False) -> Flow:
     """Return the flow of a new actor that the running one starts."""
     return Flow(Actor(_running.flow.actor), _stack(), serves=thread)
+
+
+def running_actor() -> Actor:
+    """Return the actor of the code that calls it."""
+    return _running.flow.actor
 
 
 def delegate() -> Flow:

@@ -63,7 +63,7 @@ def _start(thread: Any) -> None:
     if thread._started.is_set():
         raise RuntimeError("threads can only be started once")
     channel.ensure_forked()  # Threads do not survive a fork.
-    flow = callers.spawn(thread=True)
+    flow = thread._locksim_flow = callers.spawn(thread=True)
     runner = scheduler.Runner(flow.actor.id)
     thread._ident = thread._native_id = runner.ident
     _private._active[runner.ident] = thread
