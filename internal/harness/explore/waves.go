@@ -33,6 +33,7 @@ func (e *explorer) runAll(experiments []plan.Experiment, depth int) []result {
 		var progress func(int)
 		if e.Progress != nil {
 			progress = func(finished int) { e.Progress(earlier+from+finished, e.planned) }
+			progress(0)
 		}
 		stopped := e.runWave(experiments[from:to], results[from:to], earlier+from, depth, progress)
 		for ; from < to; from++ {

@@ -2,7 +2,9 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/judge"
 )
 
@@ -20,12 +22,21 @@ its result in a key that stays, as with an idempotency key.`,
 	explain: naming(explainForeignRenewal),
 }
 
-func explainForeignRenewal(_ *judge.Run, x judge.Interference) *Violation {
+func explainForeignRenewal(run *judge.Run, x judge.Interference) *Violation {
 	if x.Completes {
 		return &Violation{Request: x.Request,
 			Detail: fmt.Sprintf("%s stores its result in %s, which %s has taken since. That lets nobody else in, but the last result wins.",
 				x.Request.Client, x.Effect.Key, x.Victim.Client),
 			Fix: "if the stored result must never change, use a unique token, and compare and store in one atomic step."}
+	}
+	hasHeld := func(h *evidence.Hold) bool {
+		return h.Client == x.Request.Client && h.Covers(x.Effect.Key) && h.From.Before(x.Request.Sent)
+	}
+	if !x.Overwrites && !slices.ContainsFunc(run.Holds, hasHeld) {
+		return &Violation{Request: x.Request,
+			Detail: fmt.Sprintf("%s changes the TTL of %s while %s holds it, and has not got the lock itself. "+
+				"Those who keep asking can thus keep a dead holder's lock alive.", x.Request.Client, x.Effect.Key, x.Victim.Client),
+			Fix: "set the TTL only with a successful acquire, in the same step."}
 	}
 	format := "%s changes the TTL of %s while %s holds it."
 	if x.Overwrites {

@@ -76,7 +76,7 @@ func (r *Result) bugs() (bugs []bug) {
 		isOwnRace := r.Collection != nil && f.Race != nil // A whole API may make one kind of mistake in unrelated places.
 		same := func(b bug) bool {
 			return b[0].fails() == f.fails() && b[0].Allowed == f.Allowed && b[0].requests == f.requests &&
-				(b[0].Rule == f.Rule && !isOwnRace || b[0].Site == f.Site && f.Line > 0 ||
+				(b[0].Rule == f.Rule && !isOwnRace || f.sharesLine(b[0]) ||
 					inOneRace(b[0].Race, f.Race) && (!isOwnRace || slices.Equal(racers(b[0].Race), racers(f.Race)) || haveSameLines(b[0].Race, f.Race)))
 		}
 		if known := slices.IndexFunc(bugs, same); known >= 0 {
@@ -86,11 +86,16 @@ func (r *Result) bugs() (bugs []bug) {
 		}
 	}
 	rank := map[bool]int{false: 1}
-	for _, b := range bugs { // All of a library is one line. What goes wrong there without a fault has to be fixed first.
+	for _, b := range bugs { // What goes wrong at a line without a fault has to be fixed first.
 		slices.SortStableFunc(b, func(x, y *Finding) int { return rank[x.faultless && !x.lint] - rank[y.faultless && !y.lint] })
 	}
 	slices.SortStableFunc(bugs, func(a, b bug) int { return rank[a[0].fails()] - rank[b[0].fails()] })
 	return bugs
+}
+
+// sharesLine reports whether two findings blame one line. One of the user's may stand for several of a library.
+func (f *Finding) sharesLine(other *Finding) bool {
+	return f.Site == other.Site && f.Line > 0 && (f.Library == nil || other.Library == nil || *f.Library == *other.Library)
 }
 
 func (s screen) bug(b bug) {

@@ -21,6 +21,9 @@ const briefOutcomes = 3
 // selectList matches the columns of a query, which say less than its table and its condition.
 var selectList = regexp.MustCompile(`(?is)^SELECT\s.*?,.*?\sFROM\b`)
 
+// longDigest matches a hash or a random ID, behind which a key may have the part that tells it from another.
+var longDigest = regexp.MustCompile(`\b([0-9a-f]{6})[0-9a-f]{26,}\b`)
+
 // race writes the requests that decide a wrong outcome, and that outcome beside the serial ones. Cut
 // keeps each request and response to one line, and the data of an outcome to two.
 func (s screen) race(race *findings.Race, cut bool) {
@@ -37,7 +40,8 @@ func (s screen) race(race *findings.Race, cut bool) {
 	for _, step := range race.Steps {
 		prefix, text := "    "+tell.Pad(s.label(step.Operation), operations+2)+tell.Pad(s.placeOf(step), sites+2), step.Text
 		if cut && tell.Cells(prefix+text) > s.Width {
-			text = withReply(selectList.ReplaceAllString(text, "SELECT … FROM"), s.Width-tell.Cells(prefix))
+			text = longDigest.ReplaceAllString(selectList.ReplaceAllString(text, "SELECT … FROM"), "$1…")
+			text = withReply(text, s.Width-tell.Cells(prefix))
 		}
 		if room := s.Width - tell.Cells(prefix); !cut && room < s.Width/2 && tell.Cells(text) > 3*room { // It would be a narrow strip.
 			s.hanging("    ", strings.TrimSpace(prefix))
