@@ -60,7 +60,28 @@ func TestUpdateThatMovesItsDocumentBackIsUntested(t *testing.T) {
 			assert.EqualValues(t, 1, document.Int(connect(p).send("%s", command), "ok"))
 		})
 		_, log := simulate(t, targetOf(process.Program{Path: "job", Runtime: job}, schema), runner.Case{Starts: []time.Duration{0}}, 0)
-		require.Equal(t, isUntested, wiretest.Omissions(log)["two MongoDB updates that pick the same document by a sort"], command)
+		require.Equal(t, isUntested, wiretest.Omissions(log)["two MongoDB updates that pick the same document by a sort or an index"], command)
+	}
+}
+
+// On MongoDB 8.0 two of the first kind at once changed one document in 924 of 1,000 rounds.
+func TestUpdateThatMovesItsDocumentBackInAnIndexIsUntested(t *testing.T) {
+	const indexes = `{"createIndexes": "c", "$db": "shop", "indexes": [{"name": "load", "key": {"n": 1}}]}`
+	const pick = `'findAndModify': 'c', 'update': {'$inc': {'n': %d}}, 'query': %s`
+	for command, isUntested := range map[string]bool{
+		fmt.Sprintf(pick, 1, `{}, 'hint': 'load'`):                                                     true,
+		fmt.Sprintf(pick, 1, `{'n': {'$lt': 5}}`):                                                      true,
+		fmt.Sprintf(pick, 1, `{}`):                                                                     false,
+		fmt.Sprintf(pick, -1, `{'n': {'$lt': 5}}`):                                                     false,
+		fmt.Sprintf(pick, 1, `{'n': {'$lt': 5}, 'seats.id': 'a'}`):                                     false,
+		`'update': 'c', 'updates': [{'q': {'n': {'$lt': 5}}, 'u': {'$inc': {'n': 1}}, 'multi': true}]`: false,
+	} {
+		job := guesttest.Program(func(p *guesttest.Process) {
+			assert.EqualValues(t, 1, document.Int(connect(p).send("%s", command), "ok"))
+		})
+		target := targetOf(process.Program{Path: "job", Runtime: job}, schema+"\n"+indexes)
+		_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0}}, 0)
+		require.Equal(t, isUntested, wiretest.Omissions(log)["two MongoDB updates that pick the same document by a sort or an index"], command)
 	}
 }
 

@@ -19,7 +19,7 @@ const (
 	unawaitedWrite   = "a holder's write with w: 0 that lands after the release"
 	laggingRead      = "a majority or snapshot read after a write with w: 0 or 1"
 	upsertCollision  = "a duplicate key error between two upserts"
-	rotatedDocument  = "two MongoDB updates that pick the same document by a sort"
+	rotatedDocument  = "two MongoDB updates that pick the same document by a sort or an index"
 	resumedScan      = "a MongoDB write that waits for a transaction and then finds another document"
 	idleUpdate       = "a MongoDB transaction whose first update may change nothing"
 	lateAbort        = "a transaction that commits after 60 s"
@@ -182,8 +182,8 @@ var behaviours = &declared.List{
 			Reason: "it is all or nothing here; outside a transaction, a real crash or error keeps the documents that were written before",
 			Faults: slices.Concat(evidence.Crashes, []string{"server-error", "error-outage"}), Assumption: evidence.HalfDone},
 		{Support: declared.Listed, Names: upsertCollision,
-			Reason: "they take turns here; a real one can fail with error 11000, unless the filter is exactly the key of the " +
-				"only unique index, and has its collation",
+			Reason: "they take turns here; a real one can fail with error 11000, unless it is for one document, and its filter is " +
+				"exactly the key of the only unique index, with its collation",
 			Faults: []string{"contention"}, Assumption: "the program handles duplicate key errors"},
 		{Support: declared.Listed, Names: resumedScan,
 			Reason: "it restarts its scan here, but a real one resumes at the document that it waited for; write in a transaction",
