@@ -32,6 +32,19 @@ func FirstNumber(c Client) int32 {
 	return 0
 }
 
+// LongerVersions is the protocol option with which each of a consensus group's first versions has a digit more than the last.
+const LongerVersions = "longer-versions"
+
+// Longer returns what becomes of a version with that option: 90, 800, 7000 and so on, which fall as text. They stay within 31 bits.
+func Longer(version int64) int64 {
+	for first, unit := int64(9), int64(10); first > 0; first, unit = first-1, unit*10 {
+		if version <= first*unit {
+			return first * unit
+		}
+	}
+	return version
+}
+
 // HighLockIndex is the protocol option with which the first LockIndex of a key in Consul is a number that no counter of a run has.
 const HighLockIndex = "high-lock-index"
 

@@ -11,14 +11,36 @@ import (
 	"locksim/internal/harness/runner"
 )
 
+// numbering is a way in which a real server comes to count, without any fault. So a program that acts differently then cannot pass.
+type numbering struct {
+	option       string
+	what, reason string
+}
+
 // withHigherNumbers finds the programs that are right only for the first few sequence numbers of a parent, which are all that the
-// planned runs reach. Its gap is blocking, since a real parent reaches the others without any fault.
+// planned runs reach.
 func withHigherNumbers(x *runner.Runner, found discover.Result) []runner.Gap {
+	var all []numbering
+	for _, first := range protocol.FirstNumbers {
+		all = append(all, numbering{protocol.NumbersFrom(first), "higher sequence numbers",
+			fmt.Sprintf("the program acts differently if they begin at %010d; parse all ten digits, in base 10", first)})
+	}
+	return renumber(x, found, func(q *evidence.Request) bool { return q.Numbered }, all...)
+}
+
+// withLongerVersions finds the programs that rank the versions of a consensus group as text, also in their own memory.
+func withLongerVersions(x *runner.Runner, found discover.Result) []runner.Gap {
+	return renumber(x, found, writesToGroup, numbering{protocol.LongerVersions, "versions or revisions that gain a digit",
+		"the program then acts differently, and as text 800 is less than 90; compare them as numbers, or only for equality"})
+}
+
+// renumber repeats a run with two callers of each operation that has some request, and returns the first gap.
+func renumber(x *runner.Runner, found discover.Result, isNumbered func(*evidence.Request) bool, all ...numbering) []runner.Gap {
 	for _, p := range found.Faulted() {
 		if p.Contended == nil || !slices.ContainsFunc(p.Contended.Requests, isNumbered) {
 			continue
 		}
-		if gaps := compareNumbers(x, p, p.Contended); gaps != nil {
+		if gaps := compareNumbers(x, p, p.Contended, all); gaps != nil {
 			return gaps
 		}
 	}
@@ -28,7 +50,7 @@ func withHigherNumbers(x *runner.Runner, found discover.Result) []runner.Gap {
 				continue
 			}
 			twice := p.Series.Case(slices.Concat(o.StepsOn(0), o.StepsOn(1)), p.Series.Slot)
-			if gaps := compareNumbers(x, p, p.Series.Run(x, twice).Own()); gaps != nil {
+			if gaps := compareNumbers(x, p, p.Series.Run(x, twice).Own(), all); gaps != nil {
 				return gaps
 			}
 		}
@@ -36,20 +58,15 @@ func withHigherNumbers(x *runner.Runner, found discover.Result) []runner.Gap {
 	return nil
 }
 
-func isNumbered(q *evidence.Request) bool { return q.Numbered }
-
 // compareNumbers looks only at what the copies do, since the data may have the numbers in it.
-func compareNumbers(x *runner.Runner, p *discover.Profile, usual *runner.Run) []runner.Gap {
+func compareNumbers(x *runner.Runner, p *discover.Profile, usual *runner.Run, all []numbering) []runner.Gap {
 	if !usual.IsWhole() {
 		return nil // Other gaps say what the usual runs cannot do.
 	}
-	for _, first := range protocol.FirstNumbers {
-		gap := runner.Gap{
-			What: "higher sequence numbers", Blocking: true, Faults: evidence.Races,
-			Reason: fmt.Sprintf("the program acts differently if they begin at %010d; parse all ten digits, in base 10", first),
-		}
+	for _, n := range all {
+		gap := runner.Gap{What: n.what, Reason: n.reason, Blocking: true, Faults: evidence.Races}
 		target := p.Target
-		target.Program.Protocol = append(slices.Clip(target.Program.Protocol), protocol.NumbersFrom(first))
+		target.Program.Protocol = append(slices.Clip(target.Program.Protocol), n.option)
 		higher := x.Simulate(&target, usual.Case, runner.MaxEvents)
 		if gaps := compareContention(p, usual, higher, gap); gaps != nil {
 			return gaps

@@ -2,6 +2,7 @@ package wiretest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,8 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/harness"
+	"locksim/internal/harness/discover"
 	"locksim/internal/harness/explore"
+	"locksim/internal/harness/findings"
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
+	"locksim/internal/harness/variants"
 	"locksim/internal/testing/guesttest"
 	"locksim/trial"
 )
@@ -48,5 +53,25 @@ func RequireTokenMayBeStored(t *testing.T, servers trial.Spec, acquire Lock) {
 			rules = append(rules, f.Rule)
 		}
 		require.Equal(t, want, rules)
+	}
+}
+
+// RequireVersionsGainDigits requires a blocking gap for a job that ranks the versions of two writes as text, and none if it does
+// so by their value. Write changes a record, and returns its new version.
+func RequireVersionsGainDigits(t *testing.T, servers trial.Spec, write func(p *guesttest.Process) (version string)) {
+	for _, asText := range []bool{true, false} {
+		job := guesttest.Program(func(p *guesttest.Process) {
+			first, second := write(p), write(p)
+			if first < second || !asText && len(first) < len(second) {
+				p.Exchange("store:80", "POST /news HTTP/1.1\r\nHost: store\r\nContent-Length: 0\r\n\r\n")
+			}
+		})
+		target := harness.Deployment{System: servers.System}.Target(process.Program{Path: "job", Runtime: job})
+		target.Resources = append(target.Resources, servers.Cast.Resources...)
+		found, err := discover.Program(t.Context(), explore.Prepare(t.Context(), target, explore.Options{}), discover.Options{}, &findings.Report{})
+		require.NoError(t, err)
+		gaps := variants.Gaps(t.Context(), found)
+		blocks := func(g runner.Gap) bool { return g.Blocking && strings.Contains(g.What, "gain a digit") }
+		require.Equal(t, asText, slices.ContainsFunc(gaps, blocks), gaps)
 	}
 }

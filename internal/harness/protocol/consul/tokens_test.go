@@ -1,6 +1,7 @@
 package consul_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -61,4 +62,13 @@ func TestLockIndexAsATokenIsAnAssumption(t *testing.T) {
 			require.Equal(t, assumption == want, slices.ContainsFunc(gaps, isAssumed), "%s: %s", source, assumption)
 		}
 	}
+}
+
+func TestIndexesThatAreRankedAsTextAreInconclusive(t *testing.T) {
+	thorough.Only(t)
+	wiretest.RequireVersionsGainDigits(t, servers, func(p *guesttest.Process) string {
+		c := dial(t, p, "n1")
+		c.call(fmt.Sprint("PUT /v1/kv/doc?flags=", p.Wall().Milliseconds()))
+		return gjson.Get(c.call("GET /v1/kv/doc?consistent"), "0.ModifyIndex").Raw
+	})
 }

@@ -3,6 +3,8 @@ package etcd
 import (
 	"cmp"
 	"slices"
+
+	"locksim/internal/harness/protocol"
 )
 
 // store is the keys of one node, with their whole history.
@@ -85,6 +87,9 @@ func (s *store) transact(t transaction, hasLease func(int64) bool) (outcome, *st
 		return o, errFutureRevision
 	}
 	next, unchanged := s.revision+t.gap+1, len(s.changes)
+	if t.lengthens {
+		next = protocol.Longer(next)
+	}
 	for _, op := range branch {
 		o.results = append(o.results, s.execute(op, next))
 	}

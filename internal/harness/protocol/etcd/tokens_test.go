@@ -38,3 +38,10 @@ func TestRevisionThatIsStoredAsTextIsListed(t *testing.T) {
 		}))
 	}
 }
+
+func TestRevisionsThatAreRankedAsTextAreInconclusive(t *testing.T) {
+	thorough.Only(t)
+	wiretest.RequireVersionsGainDigits(t, trial.Spec{System: etcd.Etcd{}}, func(p *guesttest.Process) string {
+		return fmt.Sprint(dial(t, p, "n1").call("KV/Put", pair("doc", "a")).message.Child(1).Int(3))
+	})
+}

@@ -175,7 +175,11 @@ func (c *conn) serve(op operation, r *evidence.Request) {
 		c.AllowIdling(n)
 		leases := c.cluster.storeOf(n)
 		before := leases[op.key]
-		answer := leases.apply(op, e.Index*step)
+		version := e.Index * step
+		if c.Client.Option(protocol.LongerVersions) {
+			version = protocol.Longer(leases.newest() + step)
+		}
+		answer := leases.apply(op, version)
 		if e.First {
 			r.Reply = answer.summary
 			c.checkAnswer(r, op, answer, leases[op.key])

@@ -28,7 +28,8 @@ const (
 type lease struct {
 	name, namespace, version, holder string
 	uid                              string
-	// created and updated are set once it is stored.
+	// index is the version as a number. It, created and updated are set once it is stored.
+	index            int64
 	created, updated time.Time
 	// manager is its last writer if that has [serverTimes]. It is all that a copy without [exactBodies] sees of managed.
 	manager string

@@ -112,6 +112,14 @@ type response struct {
 // store holds the Leases of one node by key. A write replaces the pointer.
 type store map[string]*lease
 
+// newest returns the highest version, or 0.
+func (s store) newest() (version int64) {
+	for _, l := range s {
+		version = max(version, l.index)
+	}
+	return version
+}
+
 // apply executes an operation. A write gets index as its resourceVersion.
 func (s store) apply(op operation, index int64) response {
 	current := s[op.key]
@@ -147,7 +155,7 @@ func (s store) apply(op operation, index int64) response {
 	if updates && stored.content == current.content && (!op.exact || haveSameOwners(stored.managed, current.managed)) {
 		return s.respond(op, http.StatusOK, "OK (unchanged)") // It keeps its version, so it excludes no rival's update.
 	}
-	stored.version, stored.updated = strconv.FormatInt(index, 10), op.received
+	stored.index, stored.version, stored.updated = index, strconv.FormatInt(index, 10), op.received
 	s[op.key] = &stored
 	if current == nil {
 		stored.uid, stored.created = newUID(stored.version), op.received

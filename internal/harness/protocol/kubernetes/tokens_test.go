@@ -1,6 +1,7 @@
 package kubernetes_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -25,5 +26,13 @@ func TestStoredVersionIsNotCompared(t *testing.T) {
 				return field(own, "metadata.resourceVersion").Str, p.Name(), func() { send(p, "PUT", job, lease("", own)) }
 			}
 		}
+	})
+}
+
+func TestVersionsThatAreRankedAsTextAreInconclusive(t *testing.T) {
+	thorough.Only(t)
+	wiretest.RequireVersionsGainDigits(t, trial.Spec{System: kubernetes.LeaderElection{}}, func(p *guesttest.Process) string {
+		created := send(p, "POST", leases, fmt.Sprintf(`{"metadata":{"name":"note-%d"}}`, p.Wall().Milliseconds()))
+		return field(created, "metadata.resourceVersion").Str
 	})
 }
