@@ -85,6 +85,22 @@ func worksAfterLastAck(solo *runner.Run) bool {
 	return works
 }
 
+// secondJob returns the request with which a solo run gets a second job from one queue, or nil.
+func (d *discovery) secondJob(solo *runner.Run) *evidence.Request {
+	taken := map[string]int{}
+	for _, q := range solo.Requests {
+		for _, e := range q.Effects {
+			if e.Takes && d.Program.Jobs.Match(e.Key) {
+				taken[e.Key] += max(1, e.Count)
+			}
+			if taken[e.Key] > 1 {
+				return q
+			}
+		}
+	}
+	return nil
+}
+
 // writeAfterLastJob returns a write that a solo run makes only once it has emptied a queue, or nil. One that a worker makes in every
 // round, such as a heartbeat, says nothing about the jobs.
 func writeAfterLastJob(solo *runner.Run) *evidence.Request {

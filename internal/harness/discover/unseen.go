@@ -62,6 +62,11 @@ func (d *discovery) describeUnseen(solo *runner.Run) {
 	addGapAt(d.report, d.removalOfJob(solo, trace), runner.Gap{What: "the loss of a job that is removed before its work",
 		Reason: "only its worker has it then, and nothing checks that it gets done; move or mark it, and remove it after the work",
 		Faults: disruptions, Assumption: "a job may be lost"})
+	addGapAt(d.report, d.secondJob(solo), runner.Gap{What: "jobs that depend on each other",
+		Reason: "each copy gets all of them here, in their order; a real one gets only some, and can overtake a rival's " +
+			"earlier job, even under a lock",
+		Faults:     slices.Concat(evidence.Races, evidence.Interruptions, []string{"short-pause"}),
+		Assumption: "jobs may run in any order and in any copy"})
 	addGapAt(d.report, writeAfterLastJob(solo), runner.Gap{What: "the harm of a write after the queue is found empty",
 		Reason: "a rival may still be at work on the last job, or fail at it; if it says that all are done, count the finished ones",
 		Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "an empty queue is not taken for finished work"})

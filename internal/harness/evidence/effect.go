@@ -64,6 +64,8 @@ type Effect struct {
 	Appends bool
 	// Takes marks a Write that hands the next item of a collection to the sender, as a queue does with a job.
 	Takes bool
+	// Count is how many items it takes, if it may be more than one.
+	Count int
 	// Saves marks a Write that hands the value which it replaces to the sender, or to another key.
 	Saves bool
 	// Upkeep marks what a consumer does to its queue besides taking jobs: it declares it, polls it or acknowledges a job.

@@ -1,7 +1,9 @@
 package explore_test
 
 import (
+	"fmt"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
 )
 
@@ -111,4 +114,29 @@ func TestJobThatOvertakesAnotherIsNoError(t *testing.T) {
 	}, queueing(10, 9, 2, 2))
 	require.Equal(t, testreport.Pass, o.Status)
 	require.Contains(t, o.text, "overtaken another")
+}
+
+func TestSecondJobOfAWorkerIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	for _, c := range []struct{ jobs, atOnce int }{{1, 1}, {2, 1}, {1, 5}, {2, 5}} {
+		worker := func(p proc) {
+			for reply := ""; reply != "nil"; {
+				if reply = p.Redis("LPOP", "jobs", c.atOnce); reply != "nil" && reply != guesttest.Failed {
+					recipe.Job{}.Run(p)
+				}
+			}
+		}
+		o := testWith(t, experiment.Everyday, worker, seededWith([]any{"RPUSH", "jobs", "signup", "order"}[:2+c.jobs]...))
+		require.Equal(t, c.jobs > 1, strings.Contains(fmt.Sprint(o.fault(t, "contention").Assumptions), "in any order"), c)
+	}
+}
+
+func TestRefusedAcquireThatSetsTheTTLIsExplained(t *testing.T) {
+	thorough.Only(t)
+	const acquire = `local won = redis.call("setnx", KEYS[1], ARGV[1]) redis.call("expire", KEYS[1], 10) return won`
+	o := testWith(t, experiment.Everyday, recipe.Job{Acquire: func(p proc) bool {
+		return p.Redis("EVAL", acquire, 1, recipe.Key, p.Name()) == "1" // BUG refused
+	}}.Run)
+	o.requireBug(t, "renews-foreign-lock", "BUG refused")
+	require.Contains(t, o.text, "set the TTL only with a successful acquire")
 }

@@ -253,7 +253,6 @@ func (ch *channel) get(x *call) *failure {
 	ch.checkLook(x, q)
 	m := q.remove(i)
 	noteTake(x.request, m)
-	ch.noteTaken(x.request, q, m)
 	ch.noteLoan(x.request, q, m, x.Is("no-ack"))
 	fields := ch.track(delivery{message: m, queue: q, request: x.request}, x.Is("no-ack"))
 	fields["messages"] = ch.count(x, q)
@@ -307,9 +306,6 @@ func (ch *channel) settle(x *call) *failure {
 	}
 	ch.unacked = slices.Delete(ch.unacked, first, last+1)
 	ch.settled = x.request.Sent
-	if tag <= comparedJobs {
-		ch.checkJobOrder()
-	}
 	return nil
 }
 
@@ -355,7 +351,6 @@ func (c *consumer) deliver(m *message) {
 	out := ch.encode(m.command(ch.number, "basic.deliver", fields))
 	out.delivery = request
 	ch.noteInHand(handedOut{m, c.subscription, request})
-	ch.noteTaken(out.delivery, c.queue, m)
 	ch.noteLoan(out.delivery, c.queue, m, c.noAck)
 	ch.push(out)
 }

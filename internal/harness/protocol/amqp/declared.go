@@ -30,7 +30,6 @@ const (
 	joinedConfirms    = "one AMQP confirm for several messages"
 	droppedBacklog    = "the loss of unconfirmed AMQP messages when their publisher exits"
 	droppedAcks       = "the loss of a batch of AMQP acknowledgements when their consumer exits"
-	jobOrder          = "the order of AMQP jobs that overwrite the same data"
 	mandatoryReply    = "a mandatory AMQP message to a direct reply-to address"
 	transientQueue    = "an AMQP queue that is neither durable nor exclusive on RabbitMQ 4.3"
 	globalPrefetch    = "a global AMQP prefetch on RabbitMQ 4.3"
@@ -190,9 +189,6 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: droppedAcks,
 			Reason: "a real broker may drop the last ones, and deliver their jobs again; close the channel first",
 			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "an acknowledged job may be repeated"},
-		{Support: declared.Listed, Names: jobOrder,
-			Reason: "each copy gets its own here; real consumers share them, so an older one can be stored last, even under a lock",
-			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "jobs may be applied in any order"},
 		{Support: declared.Listed, Names: rivalRemoval,
 			Reason: "copies share one that is deleted or auto-delete, so the next call can fail with 404, or its message be dropped",
 			Faults: evidence.Races, Assumption: "no copy deletes a queue or exchange that another is about to use"},

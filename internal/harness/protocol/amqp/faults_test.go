@@ -9,8 +9,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"locksim/internal/base/resp"
-	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/guest"
 	"locksim/internal/harness/process"
 	"locksim/internal/harness/protocol/amqp/wire"
@@ -223,23 +221,6 @@ func TestExitBeforeTheConfirmsIsListed(t *testing.T) {
 	}
 }
 
-func TestJobsThatChangeARecordInStagesAreListed(t *testing.T) {
-	for second, want := range map[string]bool{"SET order 1 XX": true, "INCR order": false, "SET other 1": false} {
-		log := simulate(t, "", func(p *guesttest.Process) {
-			c := declare(p)
-			for _, write := range []string{"SETNX order 0", second} {
-				c.Publish(fields{"key": "q"}, nil, "7")
-				tag := c.Call("basic.get", fields{"queue": "q"}).Int("tag")
-				p.Exchange("r1:6379", resp.Strings(strings.Fields(write)...))
-				c.Send("basic.ack", fields{"tag": tag})
-			}
-			c.Call("basic.qos", nil)
-		})
-		_, listed := wiretest.Omissions(log)["the order of AMQP jobs that overwrite the same data"]
-		require.Equal(t, want, listed, second)
-	}
-}
-
 func TestUnconfirmedJobCanOvertakeItsData(t *testing.T) {
 	worker := func(p *guesttest.Process) {
 		c := declare(p)
@@ -266,44 +247,5 @@ func TestUnconfirmedJobCanOvertakeItsData(t *testing.T) {
 		target.Program.Title = "shop"
 		target.Others = []process.Program{{Path: "worker", Runtime: guesttest.Program(worker), Options: process.Options{Title: "worker"}}}
 		wiretest.RequireResult(t, want, target)
-	}
-}
-
-func TestJobsThatOverwriteEachOtherAreListed(t *testing.T) {
-	for write, want := range map[string]bool{"SET state JOB": true, "SET JOB JOB": false, "SET state done": false, "SADD all JOB": false} {
-		log := simulate(t, "", func(p *guesttest.Process) {
-			c := declare(p)
-			for _, job := range []string{"paid", "shipped"} {
-				c.Publish(fields{"key": "q"}, nil, job)
-				tag := c.Call("basic.get", fields{"queue": "q"}).Int("tag")
-				words := strings.Fields(strings.ReplaceAll(write, "JOB", job))
-				p.Redis(words[0], words[1], words[2])
-				c.Send("basic.ack", fields{"tag": tag})
-			}
-			c.Call("basic.qos", nil)
-		})
-		listed := slices.ContainsFunc(log.Omissions, func(o evidence.Omission) bool {
-			return strings.Contains(o.What, "order of AMQP jobs") && slices.ContainsFunc(o.Requests, (*evidence.Request).WritesData)
-		})
-		require.Equal(t, want, listed, write)
-	}
-}
-
-// A withdrawal that overtakes a deposit is refused. The 1 of the program is also in a job.
-func TestJobsThatAddOnAConditionAreListed(t *testing.T) {
-	const add = `return redis.call("incrby", KEYS[1], ARGV[1])`
-	for check, want := range map[string]bool{`if (redis.call("get", KEYS[1]) or 0) + ARGV[1] < 0 then return 0 end `: true, "": false} {
-		log := simulate(t, "", func(p *guesttest.Process) {
-			c := declare(p)
-			for i, amount := range []string{"50", "-20"} {
-				c.Publish(fields{"key": "q"}, nil, fmt.Sprint(i+1, " ", amount))
-				tag := c.Call("basic.get", fields{"queue": "q"}).Int("tag")
-				p.Redis("EVAL", check+add, 1, "balance:1", amount)
-				c.Send("basic.ack", fields{"tag": tag})
-			}
-			c.Call("basic.qos", nil)
-		})
-		_, listed := wiretest.Omissions(log)["the order of AMQP jobs that overwrite the same data"]
-		require.Equal(t, want, listed, check)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"locksim/history"
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
+	"locksim/internal/harness/protocol/declared"
 )
 
 // The copies get equal jobs, so one that is lost looks like a duplicate that was rightly skipped. This file reports the
@@ -93,6 +94,9 @@ type wordPlace struct {
 	position int
 }
 
+// comparedJobs bounds the cost, since each look for a tag reads the log.
+const comparedJobs = 8
+
 // checkTag is for an acknowledgement. A tag looks like any small number, so two must have been sent in the same place,
 // before the job could have read that number from its data.
 func (ch *channel) checkTag(d delivery) {
@@ -133,4 +137,12 @@ func (ch *channel) openingOfJob(d delivery) (opening []*evidence.Request) {
 		}
 	}
 	return opening
+}
+
+// checkWork reports a behaviour that also reaches the data which the client's jobs have written on other servers.
+func (s *session) checkWork(name string) {
+	behaviours.Check(s.everywhere(), name)
+	for _, r := range s.client.Log().Requests {
+		behaviours.CheckIf(r.Client == s.client.Process().Name() && r.WritesData(), declared.Use{Client: s.client, Request: r}, name)
+	}
 }

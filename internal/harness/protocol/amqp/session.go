@@ -60,8 +60,6 @@ type session struct {
 	counts  []*count
 	// getsJobs means that one of its consumers has got a message.
 	getsJobs bool
-	// jobs holds the first messages that it has taken from shared queues.
-	jobs []job
 	// loan is the last message that it has taken from a shared queue.
 	loan loan
 	// source is the queue of its last delivery, or nil.
@@ -249,7 +247,6 @@ func (s *session) hangUp() {
 
 // release requeues what the client has not acknowledged, and deletes what only lives as long as the connection.
 func (s *session) release() {
-	s.checkJobOrder()
 	s.closing = true
 	for _, timer := range s.timers {
 		timer.Cancel()

@@ -353,6 +353,7 @@ func (c *change) recordWrites() {
 	case "LPUSH", "RPUSH", "XADD":
 		add(evidence.Effect{Relative: true, Appends: true, Value: strings.Join(c.Args[2:], " ")})
 	default:
-		add(evidence.Effect{Relative: true, Takes: c.takes(), Upkeep: c.Name == "XDEL" || c.Name == "XTRIM", Value: c.After.Value})
+		removed := max(len(c.Before.Items)-len(c.After.Items), len(c.Before.Members)-len(c.After.Members))
+		add(evidence.Effect{Relative: true, Takes: c.takes(), Count: removed, Upkeep: c.Name == "XDEL" || c.Name == "XTRIM", Value: c.After.Value})
 	}
 }

@@ -19,7 +19,8 @@ func isGroupCommand(name string) bool {
 func (c *change) recordDelivery() {
 	e := evidence.Effect{Kind: evidence.Read, Key: c.Key, Blind: true, Upkeep: true}
 	if c.After.Deliveries > c.Before.Deliveries {
-		e = evidence.Effect{Kind: evidence.Write, Key: c.Key, Relative: true, Takes: true}
+		e = evidence.Effect{Kind: evidence.Write, Key: c.Key, Relative: true, Takes: true,
+			Count: c.After.Deliveries - c.Before.Deliveries}
 	}
 	c.request.Effects = append(c.request.Effects, e)
 	c.request.Acknowledges = c.request.Acknowledges || c.Name == "XACK" // It may be in a script or a transaction.
