@@ -19,6 +19,14 @@ func (h *Hold) Includes(from guest.Caller) bool {
 	return slices.ContainsFunc(h.Acquirers, from.Continues)
 }
 
+// IsHeldBy is Includes, but also for an actor that has left the acquire to a thread of its own, and goes on to release the lock.
+// Most runtimes do not show that it has waited for that thread. It needs the rest of the run.
+func (h *Hold) IsHeldBy(from guest.Caller) bool {
+	return h.Includes(from) || slices.ContainsFunc(h.Claims, func(c *Claim) bool {
+		return from.Thread != 0 && c.Request.Caller.Parent == from.Thread && c.Surrendered() && c.EndedBy.Caller.Continues(from)
+	})
+}
+
 // NestedIn reports whether a hold was acquired by the holder of another, or by work that descends from
 // it. Any other job of the same process is a rival.
 func (h *Hold) NestedIn(outer *Hold) bool {

@@ -136,7 +136,7 @@ func (t Tenure) covers(q *evidence.Request) bool {
 	if q == t.Acquire || q == t.Release {
 		return true
 	}
-	return t.From.Before(q.Executed) && q.Executed.Before(t.To) && (t.hold == nil || len(t.hold.Acquirers) == 0 || t.hold.Includes(q.Caller))
+	return t.From.Before(q.Executed) && q.Executed.Before(t.To) && (t.hold == nil || len(t.hold.Acquirers) == 0 || t.hold.IsHeldBy(q.Caller))
 }
 
 // locksets returns a function that gives the locks with which an operation makes a request.

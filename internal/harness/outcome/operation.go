@@ -71,7 +71,7 @@ func (o *Operation) Holds() []*evidence.Hold { return o.holds }
 
 // isLocked reports whether a request is sent by the holder of a lock, and not only by its process.
 func isLocked(q *evidence.Request) bool {
-	return q.Hold != nil && (len(q.Hold.Acquirers) == 0 || q.Hold.Includes(q.Caller))
+	return q.Hold != nil && (len(q.Hold.Acquirers) == 0 || q.Hold.IsHeldBy(q.Caller))
 }
 
 // OperationOf returns the operation that has sent a request, or nil.
