@@ -80,5 +80,7 @@ func TestServerClockIsOffBeforeTheAcquire(t *testing.T) {
 			}
 		})
 		require.Equal(t, byServer, o.fault(t, "server-clock").TwoHolders)
+		require.Contains(t, o.fault(t, "drift").Bound, "drifted apart")
 	}
+	require.NotContains(t, testWith(t, experiment.Clocks, recipe.Job{}.Run).fault(t, "drift").Bound, "drifted apart")
 }

@@ -43,6 +43,9 @@ func Bounds(program *discover.Profile, kind *experiment.Class) (bounds []string)
 		add(slices.ContainsFunc(program.Solo.Requests, func(q *evidence.Request) bool {
 			return q.WritesData() && q.Unsynced && (len(program.Solo.Holds) == 0 || slices.Contains(program.LockServers, q.Server))
 		}), evidence.RedisMayForget)
+	case experiment.Drift: // It begins with a hold, but a real one has had time to add up.
+		hold := program.Solo.ExclusiveHold()
+		add(hold != nil && !program.Consensus && program.IsJudgedByRivals(hold), "the clocks have not drifted apart before")
 	case experiment.FullMemory:
 		add(!program.Evicts, "no key is evicted [see --eviction]")
 	case experiment.Hang, experiment.ErrorOutage, experiment.ServerPartition:
