@@ -8,6 +8,7 @@ import (
 
 	"locksim/internal/harness/explore"
 	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
 )
 
 func TestOwnerThatIsComparedByItsPrefixIsNamed(t *testing.T) {
@@ -23,6 +24,20 @@ func TestOwnerThatIsComparedByItsPrefixIsNamed(t *testing.T) {
 		}
 		report, err := explore.Test(t.Context(), targetOf(job.Run), explore.Options{Profile: "everyday"})
 		require.NoError(t, err)
-		require.Equal(t, named, strings.Contains(outcomeOf(t, report).text, "no host name contains another"))
+		require.Equal(t, named, strings.Contains(outcomeOf(t, report).text, "no host names begin alike"))
 	}
+}
+
+func TestOwnerThatIsCutFromTheHostNameIsNamed(t *testing.T) {
+	thorough.Only(t)
+	requireAssumed(t, "contention", "no host names begin alike", func(p proc, flawed bool) {
+		owner := p.Name()
+		if i := strings.LastIndex(owner, "-"); flawed && i > 0 {
+			owner = owner[:i]
+		}
+		if p.Redis("SET", recipe.Key, owner, "NX", "PX", 10000) == "OK" || p.Redis("GET", recipe.Key) == owner {
+			recipe.Increment(p)
+			p.Redis("EVAL", recipe.DeleteIfOwner, 1, recipe.Key, owner)
+		}
+	})
 }

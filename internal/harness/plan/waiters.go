@@ -55,8 +55,9 @@ func (p *collector) addResetOfSleeper(first *evidence.Claim, next *evidence.Hold
 		c.Horizon = breaks + judge.MaxStall(w.Lease) // It may have a long timeout.
 		if sleepsOn(w.Observe(c, w.EventLimit()), last.Client, breaks) {
 			w.report.AddGap(runner.Gap{What: "why a waiter sleeps on once its connection has broken", Output: last.Quote(),
-				Reason: "the lock is free, but it neither tries again nor gives up; look at the lock after each reconnection",
-				Faults: []string{experiment.Reset.Test.ID, experiment.Partition.Test.ID}, Assumption: "a waiter may miss its wake-up"})
+				Reason:     "the lock is free, but it neither tries again nor gives up; look at the lock after each reconnection",
+				Faults:     slices.Concat(evidence.Crashes, []string{"reset", "partition", "leader-loss"}),
+				Assumption: "a waiter may miss its wake-up"})
 		}
 	})
 }

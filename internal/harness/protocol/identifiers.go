@@ -6,7 +6,8 @@ import "strconv"
 // a run is repeated with servers that skip some.
 
 const (
-	// SkipIDs is the protocol option with which a database's sequences skip numbers, and a consensus group's revisions and session IDs.
+	// SkipIDs is the protocol option with which a database's sequences skip numbers, a consensus group's revisions and session IDs,
+	// and a broker's names of queues.
 	SkipIDs = "skip-ids"
 	// KeepFirstID is the one with which each generator still hands out its first as usual, since a request may name it.
 	KeepFirstID = "keep-first-id"
@@ -44,6 +45,9 @@ func Longer(version int64) int64 {
 	}
 	return version
 }
+
+// AlikeSessions is the protocol option with which the IDs of ZooKeeper's sessions end alike, as those of different servers can.
+const AlikeSessions = "alike-sessions"
 
 // HighLockIndex is the protocol option with which the first LockIndex of a key in Consul is a number that no counter of a run has.
 const HighLockIndex = "high-lock-index"

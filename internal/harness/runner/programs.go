@@ -50,8 +50,8 @@ func (t *Target) programOf(c Case, client int) process.Program {
 	if c.HasTimer() || c.Lull.Length() > 0 {
 		program = program.KeepingIdle()
 	}
-	if client == 0 {
-		program.Hostname = t.FirstHostname
+	if 0 <= client && client < len(t.Hostnames) {
+		program.Hostname = t.Hostnames[client]
 	}
 	if 0 <= client && client < len(t.PIDs) {
 		program.PID = t.PIDs[client]

@@ -68,8 +68,8 @@ type Target struct {
 	Precision Precision
 	// ClocksBehind is how far all wall clocks are set back before the first operation.
 	ClocksBehind time.Duration
-	// FirstHostname is that of c1, unless it is empty.
-	FirstHostname string
+	// Hostnames holds those of the first copies. Any other is named like its client.
+	Hostnames []string
 	// PIDs holds those of the first copies. Any other has the one that it would have in a container.
 	PIDs []int
 	// RivalHost is how the machine of c2 differs from the others.

@@ -13,8 +13,8 @@ import (
 
 // In the planned runs, the copies are like containers: each has a host name that is no part of another, and all have one PID.
 
-// nestedName begins with the name of c2, as worker-10 does with worker-1.
-const nestedName = "c20"
+// similarNames differ only in their last part, as those of pods do, and the first begins with the second.
+var similarNames = []string{"web-5d9c7b6f4-10", "web-5d9c7b6f4-1", "web-5d9c7b6f4-2"}
 
 // Whichever of these two PIDs a program takes for the first, as numbers or as text, the holder has it in one run and its rival in
 // the other. One also begins with the other.
@@ -22,9 +22,9 @@ const longPID, shortPID, thirdPID = 4100, 410, 520
 
 var (
 	hostGap = runner.Gap{
-		What:   "a host name that begins with another",
-		Reason: "worker-1 then takes the lock of worker-10 for its own; compare the whole owner",
-		Faults: []string{experiment.Contention.Test.ID}, Assumption: "no host name contains another",
+		What:   "host names that begin alike",
+		Reason: "web-1 then takes the lock of web-10 for its own; store the whole name, and compare the whole owner",
+		Faults: []string{experiment.Contention.Test.ID}, Assumption: "no host names begin alike",
 	}
 	pidGap = runner.Gap{
 		What: "copies with different PIDs",
@@ -38,19 +38,19 @@ var (
 func withOtherIdentities(x *runner.Runner, found discover.Result) (gaps []runner.Gap) {
 	for _, p := range found.Faulted() {
 		if p.Contended != nil {
-			gaps = slices.Concat(gaps, withNestedNames(x, p), withOwnPIDs(x, p))
+			gaps = slices.Concat(gaps, withSimilarNames(x, p), withOwnPIDs(x, p))
 		}
 	}
 	return gaps
 }
 
-// withNestedNames finds a program that takes a lock for its own if its owner's name merely contains its own.
-func withNestedNames(x *runner.Runner, p *discover.Profile) []runner.Gap {
+// withSimilarNames finds a program that tells the owners of a lock apart by only a part of their names.
+func withSimilarNames(x *runner.Runner, p *discover.Profile) []runner.Gap {
 	if !hasClaim(p.Solo, func(c *evidence.Claim) bool { return firstName.MatchString(c.Request.Text) || stores(c, firstName) }) {
 		return nil
 	}
 	target := p.Target
-	target.FirstHostname = nestedName
+	target.Hostnames = similarNames
 	return compareContention(p, p.Contended, x.Simulate(&target, p.Contended.Case, runner.MaxEvents), hostGap)
 }
 

@@ -11,10 +11,12 @@ import (
 	"locksim/internal/harness/runner"
 )
 
-// numbering is a way in which a real server comes to count, without any fault. So a program that acts differently then cannot pass.
+// numbering is a way in which a real server can count, without any fault.
 type numbering struct {
 	option       string
 	what, reason string
+	// assumption is empty if every server comes to count so. A program that acts differently then cannot pass.
+	assumption string
 }
 
 // withHigherNumbers finds the programs that are right only for the first few sequence numbers of a parent, which are all that the
@@ -22,16 +24,24 @@ type numbering struct {
 func withHigherNumbers(x *runner.Runner, found discover.Result) []runner.Gap {
 	var all []numbering
 	for _, first := range protocol.FirstNumbers {
-		all = append(all, numbering{protocol.NumbersFrom(first), "higher sequence numbers",
-			fmt.Sprintf("the program acts differently if they begin at %010d; parse all ten digits, in base 10", first)})
+		all = append(all, numbering{option: protocol.NumbersFrom(first), what: "higher sequence numbers",
+			reason: fmt.Sprintf("the program acts differently if they begin at %010d; parse all ten digits, in base 10", first)})
 	}
 	return renumber(x, found, func(q *evidence.Request) bool { return q.Numbered }, all...)
 }
 
 // withLongerVersions finds the programs that rank the versions of a consensus group as text, also in their own memory.
 func withLongerVersions(x *runner.Runner, found discover.Result) []runner.Gap {
-	return renumber(x, found, writesToGroup, numbering{protocol.LongerVersions, "versions or revisions that gain a digit",
-		"the program then acts differently, and as text 800 is less than 90; compare them as numbers, or only for equality"})
+	return renumber(x, found, writesToGroup, numbering{option: protocol.LongerVersions, what: "versions or revisions that gain a digit",
+		reason: "the program then acts differently, and as text 800 is less than 90; compare them as numbers, or only for equality"})
+}
+
+// withAlikeSessions finds the programs that tell copies apart by the lowest bits of a session ID.
+func withAlikeSessions(x *runner.Runner, found discover.Result) []runner.Gap {
+	usesZooKeeper := func(q *evidence.Request) bool { return q.ToConsensusGroup() && q.Service == "zookeeper" }
+	return renumber(x, found, usesZooKeeper, numbering{option: protocol.AlikeSessions, what: "session IDs that end alike",
+		reason:     "each real server counts its sessions from 0, and the program then acts differently; use the whole ID, or a UUID",
+		assumption: "no two session IDs end alike"})
 }
 
 // renumber repeats a run with two callers of each operation that has some request, and returns the first gap.
@@ -64,7 +74,7 @@ func compareNumbers(x *runner.Runner, p *discover.Profile, usual *runner.Run, al
 		return nil // Other gaps say what the usual runs cannot do.
 	}
 	for _, n := range all {
-		gap := runner.Gap{What: n.what, Reason: n.reason, Blocking: true, Faults: evidence.Races}
+		gap := runner.Gap{What: n.what, Reason: n.reason, Blocking: n.assumption == "", Assumption: n.assumption, Faults: evidence.Races}
 		target := p.Target
 		target.Program.Protocol = append(slices.Clip(target.Program.Protocol), n.option)
 		higher := x.Simulate(&target, usual.Case, runner.MaxEvents)

@@ -14,7 +14,7 @@ import (
 
 // A real ID has the server's number in its top byte, then the time of that server's start, and a counter from 0 in the lowest 16 bits.
 // So the IDs of two servers can end alike, and those of one can be equal as floats. Here they all count up as on one server,
-// which shows the second harm. This file names the first.
+// which shows the second harm. This file names the first where a value has such an end, and [protocol.AlikeSessions] tries it.
 
 // longIDs is the option with which the end of an ID does not look like any small number.
 const longIDs = "zookeeper-long-session-ids"
@@ -31,20 +31,25 @@ type sessionIDs struct {
 	long []int64
 	// skipped counts the long IDs before the first, which no session gets.
 	skipped int64
+	// shift is the lowest bit in which long IDs differ.
+	shift int
 }
+
+// counterBits covers the counter of a real ID, and the zeros above that.
+const counterBits = 24
 
 func (s *sessionIDs) of(session int64) int64 {
 	switch {
 	case session == 0:
 		return 0
 	case slices.Contains(s.long, session):
-		return firstLongID + s.skipped + session
+		return firstLongID + s.skipped + session<<s.shift
 	}
 	return firstPlainID + session
 }
 
 func (s *sessionIDs) session(id int64) int64 {
-	if session := id - firstLongID - s.skipped; slices.Contains(s.long, session) {
+	if session := (id - firstLongID - s.skipped) >> s.shift; slices.Contains(s.long, session) && s.of(session) == id {
 		return session
 	}
 	return id - firstPlainID
@@ -55,6 +60,9 @@ func (c *conn) giveLongID() {
 	ids := &c.ensemble.ids
 	if ids.long == nil {
 		ids.skipped = protocol.Skipped(c.Client)
+		if c.Client.Option(protocol.AlikeSessions) {
+			ids.shift = counterBits
+		}
 		declared.ObserveValues(c.Client.Process().World(), ids.checkEnds)
 	}
 	ids.long = append(ids.long, c.session)

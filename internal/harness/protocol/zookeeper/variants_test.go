@@ -18,6 +18,8 @@ import (
 	"locksim/internal/harness/runner"
 	"locksim/internal/harness/variants"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
+	"locksim/internal/testing/thorough"
 	"locksim/internal/testing/wiretest"
 )
 
@@ -157,5 +159,23 @@ func TestSequenceNumberThatIsMisreadLaterIsInconclusive(t *testing.T) {
 		}
 		require.Contains(t, reasons, test.from, name)
 		require.Equal(t, test.from == "", reasons == "", name)
+	}
+}
+
+func TestOwnerFromTheLowestBitsOfASessionIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	for modulus, named := range map[int64]bool{1 << 10: true, 1 << 62: false} {
+		assumptions := assumptionsOf(t, func(p *guesttest.Process) {
+			c := connect(t, p, "n1", longTimeout)
+			defer c.send(1, closeSession)
+			owner := fmt.Sprint("worker-", c.session%modulus)
+			if p.Redis("SET", "lock", owner, "NX", "PX", 10000) == "OK" || p.Redis("GET", "lock") == owner {
+				p.Sleep(time.Second)
+				p.Redis("INCR", "count")
+				p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", owner)
+			}
+			c.list("/")
+		})
+		require.Equal(t, named, slices.Contains(assumptions, "no two session IDs end alike"), modulus)
 	}
 }
