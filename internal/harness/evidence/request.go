@@ -103,6 +103,8 @@ type Request struct {
 	Uploads bool
 	// Numbered means that it has created a node whose name the server has ended with a sequence number.
 	Numbered bool
+	// GetsName means that it has created a queue whose name the broker has chosen.
+	GetsName bool
 	// HasLockIndex means that it has written a key in Consul that counts its acquires.
 	HasLockIndex bool
 	// Discards means that it has rejected a job whose queue has nowhere to put it.

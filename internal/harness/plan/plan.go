@@ -96,6 +96,7 @@ func (t *Planner) SingleFaults(report *findings.Report) []Experiment {
 	p.addLastWrite()
 	p.addOvertaking()
 	p.addTwinFaults()
+	p.addResetDuringJob()
 	p.addSameProcess(places)
 	p.addStartUp()
 	p.addFailedStartUp()

@@ -70,6 +70,9 @@ func (s simulated) Read(buffer []byte) (int, error) {
 // Close closes a simulated connection.
 func (c *Client) Close() { c.conn.(simulated).conn.Close() }
 
+// Readable reports whether a simulated connection has data or has ended.
+func (c *Client) Readable() bool { return c.conn.(simulated).conn.Readable() }
+
 // Write sends bytes, unless the connection has ended.
 func (c *Client) Write(data []byte) {
 	if c.Err == nil {

@@ -176,6 +176,7 @@ func TestWhatARealBrokerTreatsOtherwiseIsListed(t *testing.T) {
 			}
 		}))
 		delete(all, "failures of the AMQP broker itself")
+		delete(all, movedBinding)
 		return all
 	}
 	require.Empty(t, omissions(wire.Table{}, fields{"app-id": "a"}))
@@ -320,7 +321,7 @@ func TestWhatARealBrokerDoesNotPromiseIsListed(t *testing.T) {
 		})
 		log.Omissions = slices.DeleteFunc(log.Omissions, func(o evidence.Omission) bool {
 			return strings.HasSuffix(o.What, "broker itself") || strings.HasSuffix(o.What, "=quorum") ||
-				strings.Contains(o.What+o.Reason, "RabbitMQ 4.3")
+				strings.Contains(o.What+o.Reason, "RabbitMQ 4.3") || o.What == movedBinding
 		})
 		wiretest.RequireListed(t, want, log)
 		switch want {
@@ -405,6 +406,43 @@ func TestWhatARivalMayDeleteIsListed(t *testing.T) {
 			_, listed := wiretest.Omissions(log)["the deletion of an AMQP queue or exchange that a rival has just declared"]
 			require.Equal(t, want, listed, "%s: %s", kind, steps)
 		}
+	}
+}
+
+const movedBinding = "a race for an AMQP binding that the program changes as it works"
+
+func TestBindingThatChangesDuringTheWorkIsListed(t *testing.T) {
+	for steps, want := range map[string]bool{
+		"bind work": false, "bind work bind": false, "work bind": true, "bind unbind": true, "exclusive work bind unbind": false,
+	} {
+		log := simulate(t, "", func(p *guesttest.Process) {
+			c := amqptest.Dial(p, 0)
+			c.Call("queue.declare", fields{"queue": "q", "durable": true, "exclusive": strings.HasPrefix(steps, "exclusive")})
+			for step := range strings.FieldsSeq(strings.TrimPrefix(steps, "exclusive")) {
+				if step == "work" {
+					p.Redis("SET", "owner", "q")
+				} else {
+					c.Call("queue."+step, fields{"queue": "q", "exchange": "amq.direct", "key": "k"})
+				}
+			}
+		})
+		_, listed := wiretest.Omissions(log)[movedBinding]
+		require.Equal(t, want, listed, steps)
+	}
+}
+
+func TestConsumerWhoseChannelIsClosedIsListed(t *testing.T) {
+	for tag, want := range map[int]bool{1: false, 2: true} {
+		log := simulate(t, "", func(p *guesttest.Process) {
+			c := declare(p)
+			c.Publish(fields{"key": "q"}, nil, "job")
+			c.Call("basic.consume", fields{"queue": "q"})
+			c.Receive()
+			c.Send("basic.ack", fields{"tag": tag})
+			p.Sleep(time.Second)
+		})
+		_, listed := wiretest.Omissions(log)["the jobs for an AMQP consumer whose channel the broker has closed"]
+		require.Equal(t, want, listed, tag)
 	}
 }
 

@@ -93,6 +93,12 @@ func (b *broker) next() int {
 
 func (b *broker) newName(prefix string) string { return prefix + strconv.Itoa(b.next()) }
 
+// newQueueName returns one that is random on a real broker.
+func (s *session) newQueueName(prefix string) string {
+	s.broker.serial += int(protocol.Skipped(s.client))
+	return s.broker.newName(prefix)
+}
+
 // dispatch moves every message that can move. One that expires may land in a queue that was already visited.
 func (b *broker) dispatch() {
 	for moved := true; moved; {

@@ -120,7 +120,7 @@ func (ch *channel) declareQueue(x *call) *failure {
 		if isReserved(name) {
 			return accessRefused.because("queue name '%s' contains reserved prefix 'amq.*'", name)
 		}
-		name = cmp.Or(name, ch.broker.newName("amq.gen-"))
+		x.request.GetsName, name = name == "", cmp.Or(name, ch.newQueueName("amq.gen-"))
 		isNew := ch.host.queue(name) == nil
 		if f := ch.ensureQueue(x, name); f != nil {
 			return f
@@ -196,10 +196,12 @@ func (ch *channel) bind(x *call) *failure {
 	q.boundWithArguments = q.boundWithArguments || len(x.Table("arguments")) > 0
 	if x.Name == "queue.unbind" {
 		behaviours.CheckIf(q.boundWithArguments, ch.everywhere(), boundArguments)
+		ch.checkBinding(q, true)
 		ch.host.unbind(name, func(other binding) bool { return other == b })
 	} else {
 		isNew := !slices.Contains(e.bindings, b)
 		if isNew {
+			ch.checkBinding(q, false)
 			e.bindings = append(e.bindings, b)
 		}
 		ch.noteRoute(x, name, b, isNew)

@@ -36,6 +36,8 @@ const (
 	smallFrames       = "an AMQP frame_max below 8192 on RabbitMQ 4.1"
 	largeMessage      = "an AMQP message of over 16 MiB on RabbitMQ 4.0"
 	rivalRemoval      = "the deletion of an AMQP queue or exchange that a rival has just declared"
+	movedBinding      = "a race for an AMQP binding that the program changes as it works"
+	closedConsumer    = "the jobs for an AMQP consumer whose channel the broker has closed"
 	prefetchedJobs    = "AMQP jobs that a consumer has prefetched and not begun"
 	unroutedJob       = "the loss of an AMQP job that is passed on to no queue"
 	expiredJob        = "the loss of an AMQP job that expires"
@@ -192,6 +194,14 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: rivalRemoval,
 			Reason: "copies share one that is deleted or auto-delete, so the next call can fail with 404, or its message be dropped",
 			Faults: evidence.Races, Assumption: "no copy deletes a queue or exchange that another is about to use"},
+		{Support: declared.Listed, Names: movedBinding,
+			Reason: "bindings are no part of an outcome, so a message may reach two queues or none; " +
+				"change them and publish under one lock",
+			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "no two copies need different bindings"},
+		{Support: declared.Listed, Names: closedConsumer,
+			Reason: "that follows an error such as an unknown delivery tag, and nothing checks that it subscribes again; " +
+				"settle a job once, on the channel that has delivered it",
+			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "a consumer may stop getting jobs"},
 		{Support: declared.Listed, Names: prefetchedJobs,
 			Reason: "each copy gets its own here; a real one takes its rivals' too, and when it stops they are marked as redelivered, " +
 				"or lost under auto-ack",

@@ -16,6 +16,7 @@ import (
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/amqptest"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/wiretest"
 )
 
@@ -247,5 +248,54 @@ func TestUnconfirmedJobCanOvertakeItsData(t *testing.T) {
 		target.Program.Title = "shop"
 		target.Others = []process.Program{{Path: "worker", Runtime: guesttest.Program(worker), Options: process.Options{Title: "worker"}}}
 		wiretest.RequireResult(t, want, target)
+	}
+}
+
+// Which copy gets which name depends on their order here. A real broker draws them at random.
+func TestNameThatTheBrokerChoosesIsNotCompared(t *testing.T) {
+	result, text := wiretest.Result(t, wiretest.Target(func(p *guesttest.Process) {
+		c := declare(p)
+		for range 2 {
+			own := c.Call("queue.declare", fields{"exclusive": true}).Text("queue")
+			c.Publish(fields{"key": own}, nil, "42")
+			p.Redis("EVAL", `redis.call("set", KEYS[1], (redis.call("get", KEYS[1]) or 0) + 1)`, 1, "quotes")
+		}
+		c.Call("channel.close", nil)
+	}))
+	require.Equal(t, testreport.Pass, result.Status, text)
+	require.Empty(t, result.Findings, text)
+}
+
+// The worker looks at its connection only before its acknowledgement, and an idle rival takes any job that it has lost.
+func TestResetDuringAJobShowsATagOfTheOldChannel(t *testing.T) {
+	for _, keepsTag := range []bool{true, false} {
+		result, text := wiretest.Result(t, wiretest.Target(func(p *guesttest.Process) {
+			subscribe := func() *amqptest.Client {
+				c := declare(p)
+				c.Call("basic.qos", fields{"count": 1})
+				c.Call("basic.consume", fields{"queue": "q"})
+				return c
+			}
+			c := subscribe()
+			for job := c.Receive(); job.Name == "basic.deliver"; job = c.Receive() {
+				if p.Redis("SET", "lock", p.Name(), "NX", "PX", 10000) == "OK" {
+					p.Sleep(time.Second)
+					p.Redis("SADD", "done", 7)
+					p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", p.Name())
+				}
+				if c.Readable() {
+					old := job
+					c = subscribe()
+					if job = c.Receive(); job.Name != "basic.deliver" {
+						return
+					}
+					if keepsTag {
+						c.Send("basic.ack", fields{"tag": old.Int("tag")})
+					}
+				}
+				c.Send("basic.ack", fields{"tag": job.Int("tag")})
+			}
+		}, publishOne))
+		require.Equal(t, keepsTag, strings.Contains(fmt.Sprint(result.NotTested), "whose channel the broker has closed"), text)
 	}
 }

@@ -2,8 +2,10 @@ package amqp
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol"
 )
 
@@ -31,4 +33,14 @@ func (s *session) checkRemoval(x *call) {
 	r.unlocked = r.unlocked || x.request.Hold == nil
 	s.host.resources[title] = r
 	behaviours.CheckIf(r.shared && r.removable && r.unlocked, s.everywhere(), rivalRemoval)
+}
+
+// checkBinding is for one that is added or removed. A copy that has not begun its work only declares what all need.
+func (s *session) checkBinding(q *queue, removes bool) {
+	isWork := func(r *evidence.Request) bool {
+		return r.Client == s.client.Process().Name() && r.Service != machine && (r.Hold != nil || r.WritesData())
+	}
+	if q.owner == nil && s.client.Role() == protocol.Subject && (removes || slices.ContainsFunc(s.client.Log().Requests, isWork)) {
+		s.checkWork(movedBinding)
+	}
 }

@@ -232,6 +232,9 @@ func (s *session) fail(x *call, f *failure) {
 		s.release()
 	} else {
 		c.Name, c.Channel = "channel.close", x.Channel
+		if len(s.channels[x.Channel].consumers) > 0 && s.client.Role() == protocol.Subject {
+			s.checkWork(closedConsumer)
+		}
 		s.channels[x.Channel].release()
 	}
 	out := s.encode(c)
