@@ -431,6 +431,23 @@ func TestBindingThatChangesDuringTheWorkIsListed(t *testing.T) {
 	}
 }
 
+func TestPurgeAfterTheWorkIsListed(t *testing.T) {
+	for steps, want := range map[string]bool{"work purge": true, "purge work": false} {
+		log := simulate(t, "", func(p *guesttest.Process) {
+			c := declare(p)
+			for step := range strings.FieldsSeq(steps) {
+				if step == "work" {
+					p.Redis("SET", "index", 1)
+				} else {
+					c.Call("queue.purge", fields{"queue": "q"})
+				}
+			}
+		})
+		_, listed := wiretest.Omissions(log)["the loss of an AMQP job that arrives just before a purge"]
+		require.Equal(t, want, listed, steps)
+	}
+}
+
 func TestConsumerWhoseChannelIsClosedIsListed(t *testing.T) {
 	for tag, want := range map[int]bool{1: false, 2: true} {
 		log := simulate(t, "", func(p *guesttest.Process) {

@@ -237,6 +237,9 @@ func (ch *channel) empty(x *call) *failure {
 	if x.Is("if-empty") {
 		q.checkUnacknowledged()
 	}
+	if x.Name == "queue.purge" && ch.changesSharedQueue(q) && ch.hasWorked() {
+		ch.checkWork(purgedJob)
+	}
 	count := len(q.ready)
 	if count > 0 {
 		ch.checkLook(x, q)

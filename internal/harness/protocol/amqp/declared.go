@@ -38,6 +38,7 @@ const (
 	rivalRemoval      = "the deletion of an AMQP queue or exchange that a rival has just declared"
 	movedBinding      = "a race for an AMQP binding that the program changes as it works"
 	closedConsumer    = "the jobs for an AMQP consumer whose channel the broker has closed"
+	purgedJob         = "the loss of an AMQP job that arrives just before a purge"
 	prefetchedJobs    = "AMQP jobs that a consumer has prefetched and not begun"
 	unroutedJob       = "the loss of an AMQP job that is passed on to no queue"
 	expiredJob        = "the loss of an AMQP job that expires"
@@ -202,6 +203,9 @@ var behaviours = &declared.List{
 			Reason: "that follows an error such as an unknown delivery tag, and nothing checks that it subscribes again; " +
 				"settle a job once, on the channel that has delivered it",
 			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "a consumer may stop getting jobs"},
+		{Support: declared.Listed, Names: purgedJob,
+			Reason: "no job is added during the work here; if the work stands for those that it purges, purge before it reads",
+			Faults: evidence.Races, Assumption: "a job may be lost"},
 		{Support: declared.Listed, Names: prefetchedJobs,
 			Reason: "each copy gets its own here; a real one takes its rivals' too, and when it stops they are marked as redelivered, " +
 				"or lost under auto-ack",

@@ -37,10 +37,18 @@ func (s *session) checkRemoval(x *call) {
 
 // checkBinding is for one that is added or removed. A copy that has not begun its work only declares what all need.
 func (s *session) checkBinding(q *queue, removes bool) {
-	isWork := func(r *evidence.Request) bool {
-		return r.Client == s.client.Process().Name() && r.Service != machine && (r.Hold != nil || r.WritesData())
-	}
-	if q.owner == nil && s.client.Role() == protocol.Subject && (removes || slices.ContainsFunc(s.client.Log().Requests, isWork)) {
+	if s.changesSharedQueue(q) && (removes || s.hasWorked()) {
 		s.checkWork(movedBinding)
 	}
+}
+
+func (s *session) changesSharedQueue(q *queue) bool {
+	return q.owner == nil && s.client.Role() == protocol.Subject
+}
+
+// hasWorked reports whether its client has held a lock or written data on another server.
+func (s *session) hasWorked() bool {
+	return slices.ContainsFunc(s.client.Log().Requests, func(r *evidence.Request) bool {
+		return r.Client == s.client.Process().Name() && r.Service != machine && (r.Hold != nil || r.WritesData())
+	})
 }

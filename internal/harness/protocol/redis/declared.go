@@ -52,6 +52,7 @@ const (
 	cappedQueue        = "a backlog beyond the length to which a Redis queue is trimmed"
 	idleBatch          = "a batch of stream entries that outlasts the idle time of a claim"
 	unpaddedTime       = "unpadded microseconds from TIME in a Redis script"
+	narrowCounter      = "the overflow of a counter of under 32 bits in a BITFIELD"
 	tiedSort           = "a tie in the table.sort of a Redis script"
 	lostData           = evidence.LostInRestart
 )
@@ -160,6 +161,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: redistap.OldScriptError, Reason: "it is that of the command here, but ERR or none there"},
 		{Support: declared.Listed, Names: redistap.ErrorWording, Reason: "only its code is known to be that of a real server"},
 		{Support: declared.Listed, Names: redistap.GeoDigits, Reason: "they are rounded differently"},
+		{Support: declared.Listed, Names: narrowCounter,
+			Reason: "no run counts that far, and it then wraps around, stops or fails; give a token or an ID the type i64",
+			Faults: evidence.Races, Assumption: "no counter overflows"},
 		{Support: declared.Listed, Names: redistap.FailedBitfield, Reason: "if it lengthens the key, that counts as a change only here"},
 		{Support: declared.Listed, Names: redistap.PastExpiry,
 			Reason: "it stores an expired key here and none there, so it may abort a transaction only here"},

@@ -3,6 +3,7 @@ package redis
 import (
 	"regexp"
 	"slices"
+	"strings"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
@@ -24,6 +25,13 @@ func (c *conn) checkIdioms(r *evidence.Request, args []string, result redistap.R
 	script, use := c.scriptOf(args), declared.Use{Client: c.client, Request: r}
 	behaviours.CheckIf(sortByOneField.MatchString(script), use, tiedSort)
 	behaviours.CheckIf(slices.Contains(result.Keyless, "TIME") && joinsMicroseconds(script), use, unpaddedTime)
+	behaviours.CheckIf(slices.ContainsFunc(result.Accesses, countsInFewBits), use, narrowCounter)
+}
+
+var narrowIncrement = regexp.MustCompile(`(?i) INCRBY [iu]([12]?\d|3[01]) `)
+
+func countsInFewBits(a redistap.Access) bool {
+	return a.Name == "BITFIELD" && narrowIncrement.MatchString(strings.Join(a.Args[1:], " "))
 }
 
 func joinsMicroseconds(script string) bool {

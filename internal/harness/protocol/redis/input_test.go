@@ -118,6 +118,7 @@ func converse(t *testing.T, commands string, options ...string) (reply string, l
 
 func TestWhatIsServedOtherwiseIsListed(t *testing.T) {
 	for _, c := range []struct{ want, commands, control string }{
+		{"under 32 bits", "BITFIELD k INCRBY u8 0 1", "BITFIELD k SET u8 0 1 INCRBY u32 8 1"},
 		{"subscribed", "SUBSCRIBE c|DEL k", "HELLO 3|SUBSCRIBE c|DEL k"},
 		{"RESP 3", "EVAL local~t={map={}}~return~t 0", "EVAL return{1} 0"},
 		{"math.random", "EVAL math.random() 0", "EVAL math.randomseed(1)math.random() 0"},
