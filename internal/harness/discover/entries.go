@@ -18,6 +18,10 @@ var (
 		Reason: "each copy gets the set-up's entries under new IDs, and the worker goes by the ID; " +
 			"with --once, or a check that fails if the work is done twice, they get the same",
 		Faults: evidence.Races, Assumption: "no two workers get the same entry"}
+	repeatedEntryGap = runner.Gap{What: "the harm of an entry of a stream that two workers get",
+		Reason: "the second does the work again, as after a claim from a slow worker, or under a shared consumer name; " +
+			"a failed XACK stops no transaction, so say with --once or --check what must not repeat",
+		Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: redeliveryGap.Assumption}
 	oneEntryGap = runner.Gap{What: "a race between two entries of a stream",
 		Reason: "all copies get the set-up's only entry under the same ID, and the worker goes by the ID; add a second one",
 		Faults: evidence.Races, Assumption: "different entries have no race"}
@@ -37,6 +41,9 @@ func (d *discovery) learnEntries(solo *runner.Run) {
 	same.Program.Protocol = append(slices.Clip(same.Program.Protocol), evidence.SameEntries)
 	twoJobs, oneJob := d.Simulate(&d.Target, c, runner.MaxEvents), d.Simulate(&same, c, runner.MaxEvents)
 	if d.workIn(twoJobs) == d.workIn(oneJob) {
+		if !slices.Equal(d.dataAfter(oneJob), d.dataAfter(solo)) {
+			d.report.AddGap(repeatedEntryGap)
+		}
 		return
 	}
 	if len(d.Others) > 0 || len(d.Once) == 0 && !failsACheck(twoJobs) {
@@ -65,22 +72,35 @@ type work struct{ writes, records int }
 
 // workIn leaves out the queue, and the repeats of an idempotency key.
 func (d *discovery) workIn(r *runner.Run) (w work) {
-	isData := func(key string) bool { return !d.Program.Jobs.Match(key) && !d.Program.Queue.Match(key) }
 	records, sent := map[[2]string]bool{}, map[string]bool{}
 	for _, q := range r.Requests {
 		for _, e := range q.Effects {
-			if e.Kind == evidence.Write && isData(e.Key) && !sent[e.IdempotencyKey] {
+			if e.Kind == evidence.Write && d.isBesideQueue(e.Key) && !sent[e.IdempotencyKey] {
 				w.writes, sent[e.IdempotencyKey] = w.writes+1, e.IdempotencyKey != ""
 			}
 		}
 		for _, c := range q.Changes {
-			if isData(c.Key) {
+			if d.isBesideQueue(c.Key) {
 				records[[2]string{c.Key, c.Member}] = true
 			}
 		}
 	}
 	w.records = len(records)
 	return w
+}
+
+// dataAfter returns the records that a run leaves beside the queue. A lock that it has released is none.
+func (d *discovery) dataAfter(r *runner.Run) (records [][3]string) {
+	for _, c := range d.Baseline.Spec.Trace(r.Log).Net() {
+		if c.New != nil && d.isBesideQueue(c.Key) {
+			records = append(records, [3]string{c.Key, c.Member, *c.New})
+		}
+	}
+	return records
+}
+
+func (d *discovery) isBesideQueue(key string) bool {
+	return !d.Program.Jobs.Match(key) && !d.Program.Queue.Match(key)
 }
 
 func failsACheck(r *runner.Run) bool {

@@ -85,6 +85,17 @@ func worksAfterLastAck(solo *runner.Run) bool {
 	return works
 }
 
+// keptJob returns the first request that takes one of the set-up's jobs from a server that is no broker, or nil.
+func (d *discovery) keptJob(solo *runner.Run) *evidence.Request {
+	takes := func(e evidence.Effect) bool {
+		return e.Takes && d.Program.Jobs.Match(e.Key) && !strings.HasPrefix(e.Key, evidence.MessageScheme)
+	}
+	if i := slices.IndexFunc(solo.Requests, having(takes)); i >= 0 && len(d.Program.Fetches) > 0 {
+		return solo.Requests[i]
+	}
+	return nil
+}
+
 // secondJob returns the request with which a solo run gets a second job from one queue, or nil.
 func (d *discovery) secondJob(solo *runner.Run) *evidence.Request {
 	taken := map[string]int{}

@@ -59,7 +59,14 @@ func (d *discovery) describeUnseen(solo *runner.Run) {
 			Reason: "the broker does not deliver it again, but here each copy gets its own; acknowledge it after the work",
 			Faults: disruptions, Assumption: "a job may be lost"})
 	}
-	addGapAt(d.report, d.removalOfJob(solo, trace), runner.Gap{What: "the loss of a job that is removed before its work",
+	removal := d.removalOfJob(solo, trace)
+	if removal == nil {
+		addGapAt(d.report, d.keptJob(solo), runner.Gap{What: "whether the job of a worker that stops is ever finished",
+			Reason: "Redis does not hand it out again, and each copy gets its own here; the program has to claim it, " +
+				"and NOACK or XGROUP DELCONSUMER drops it",
+			Faults: disruptions, Assumption: "a stopped worker's job is taken up again"})
+	}
+	addGapAt(d.report, removal, runner.Gap{What: "the loss of a job that is removed before its work",
 		Reason: "only its worker has it then, and nothing checks that it gets done; move or mark it, and remove it after the work",
 		Faults: disruptions, Assumption: "a job may be lost"})
 	addGapAt(d.report, d.secondJob(solo), runner.Gap{What: "jobs that depend on each other",

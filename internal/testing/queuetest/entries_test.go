@@ -17,7 +17,9 @@ import (
 	"locksim/internal/harness/runner"
 	"locksim/internal/harness/testreport"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
+	"locksim/internal/testing/wiretest"
 )
 
 var entryID = regexp.MustCompile(`\d{13}-\d+`)
@@ -100,7 +102,7 @@ func TestEntriesAreTwoJobsUnlessTheUserRequiresOne(t *testing.T) {
 
 	const assumption = "no two workers get the same entry"
 	require.Contains(t, row(t, test(t, entryWorker(1, payUnlessSeen), everyday), "contention").Assumptions, assumption)
-	plain := test(t, entryWorker(1, func(p proc, _ string) { p.Redis("INCR", "paid") }), everyday)
+	plain := test(t, entryWorker(1, func(p proc, _ string) { p.Redis("SET", "paid", 1) }), everyday)
 	require.NotContains(t, row(t, plain, "contention").Assumptions, assumption)
 }
 
@@ -150,5 +152,26 @@ func TestJobThatADeadWorkerHasMarkedMayBeLost(t *testing.T) {
 		target := pollingWorker(handle)
 		target.Program.Ignored = []string{"seen:*"}
 		require.Equal(t, isLost, slices.Contains(row(t, test(t, target, everyday), "kill").Assumptions, "a job may be lost"))
+	}
+}
+
+func TestWhatBecomesOfAnEntryInAnotherWorkerIsAnAssumption(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for repeats, handle := range map[bool]func(p proc, id string){
+		true:  func(p proc, _ string) { p.Redis("INCR", "paid") },
+		false: func(p proc, _ string) { payUnlessSeen(p, "seven") },
+	} {
+		result, text := wiretest.Result(t, entryWorker(1, func(p proc, id string) {
+			recipe.Job{Work: func(p proc) { handle(p, id) }}.Run(p)
+		}))
+		assumes := func(fault, assumption string) bool {
+			return slices.ContainsFunc(result.Faults, func(f testreport.Fault) bool {
+				return f.ID == fault && slices.Contains(f.Assumptions, assumption)
+			})
+		}
+		require.Equal(t, repeats, assumes("contention", "no two workers get the same entry"), text)
+		require.True(t, assumes("kill", "a stopped worker's job is taken up again"), text)
+		require.False(t, assumes("contention", "a stopped worker's job is taken up again"), text)
 	}
 }
