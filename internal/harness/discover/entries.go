@@ -40,6 +40,11 @@ func (d *discovery) learnEntries(solo *runner.Run) {
 	same := d.Target
 	same.Program.Protocol = append(slices.Clip(same.Program.Protocol), evidence.SameEntries)
 	twoJobs, oneJob := d.Simulate(&d.Target, c, runner.MaxEvents), d.Simulate(&same, c, runner.MaxEvents)
+	if !oneJob.IsWhole() {
+		gap := repeatedEntryGap
+		gap.Reason = "the run in which they do has not finished"
+		d.report.AddGap(gap)
+	}
 	if d.workIn(twoJobs) == d.workIn(oneJob) {
 		if !slices.Equal(d.dataAfter(oneJob), d.dataAfter(solo)) {
 			d.report.AddGap(repeatedEntryGap)

@@ -175,3 +175,19 @@ func TestWhatBecomesOfAnEntryInAnotherWorkerIsAnAssumption(t *testing.T) {
 		require.False(t, assumes("contention", "a stopped worker's job is taken up again"), text)
 	}
 }
+
+// Only the run that delivers one entry twice lets a worker see an ID again.
+func TestRedeliveryIsAnAssumptionIfItsRunDoesNotFinish(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for _, spins := range []bool{true, false} {
+		result := test(t, entryWorker(1, func(p proc, id string) {
+			isKnown := p.Redis("SADD", "seen", id) == "0"
+			for spins && isKnown {
+				p.Sleep(time.Microsecond)
+			}
+		}), everyday)
+		isUnfinished := func(g runner.Gap) bool { return g.Reason == "the run in which they do has not finished" }
+		require.Equal(t, spins, slices.ContainsFunc(result.NotTested, isUnfinished))
+	}
+}

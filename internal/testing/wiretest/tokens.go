@@ -68,7 +68,8 @@ func RequireVersionsGainDigits(t *testing.T, servers trial.Spec, write func(p *g
 		})
 		target := harness.Deployment{System: servers.System}.Target(process.Program{Path: "job", Runtime: job})
 		target.Resources = append(target.Resources, servers.Cast.Resources...)
-		found, err := discover.Program(t.Context(), explore.Prepare(t.Context(), target, explore.Options{}), discover.Options{}, &findings.Report{})
+		target = explore.Prepare(t.Context(), target, explore.Options{})
+		found, err := discover.Program(t.Context(), target, discover.Options{}, &findings.Report{})
 		require.NoError(t, err)
 		gaps := variants.Gaps(t.Context(), found)
 		blocks := func(g runner.Gap) bool { return g.Blocking && strings.Contains(g.What, "gain a digit") }

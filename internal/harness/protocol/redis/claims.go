@@ -354,6 +354,7 @@ func (c *change) recordWrites() {
 		add(evidence.Effect{Relative: true, Appends: true, Value: strings.Join(c.Args[2:], " ")})
 	default:
 		removed := max(len(c.Before.Items)-len(c.After.Items), len(c.Before.Members)-len(c.After.Members))
-		add(evidence.Effect{Relative: true, Takes: c.takes(), Count: removed, Upkeep: c.Name == "XDEL" || c.Name == "XTRIM", Value: c.After.Value})
+		trimsStream := c.Name == "XDEL" || c.Name == "XTRIM"
+		add(evidence.Effect{Relative: true, Takes: c.takes(), Count: removed, Upkeep: trimsStream, Value: c.After.Value})
 	}
 }
