@@ -57,6 +57,17 @@ func (c *call) readOptions() (r Read) {
 	return r
 }
 
+// Tails returns the streams that an XREAD reads from $.
+func Tails(args []string) (keys []string) {
+	r, _ := ParseRead(args) // A malformed command has no keys.
+	for i, key := range r.Keys {
+		if r.ids[i] == "$" {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
 // Anchor returns a read that waits for what is added from now on, wherever the given one has $.
 func Anchor(keys Keyspace, args []string) []string {
 	r, _ := ParseRead(args) // A malformed command has no keys, and stays as it is.

@@ -8,12 +8,14 @@ import (
 	"strings"
 	"time"
 
+	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/declared"
+	"locksim/internal/simulator/redisstream"
 	"locksim/internal/simulator/redistap"
 	"locksim/sim"
 )
 
-// This file finds the readers that go on from the time of their last item, which no other item has here.
+// This file finds the readers that go on from something other than their last item, such as its time, which no other item has here.
 
 func readsByScore(a redistap.Access) bool {
 	return a.Name == "ZRANGEBYSCORE" || a.Name == "ZRANGE" && slices.Contains(namedOptions(a.Name, a.Args), "ZRANGE BYSCORE")
@@ -61,6 +63,25 @@ func (c *conn) checkStreamCursor(use declared.Use, result redistap.Result) {
 	}
 	for _, id := range entryInReply.FindAllStringSubmatch(result.Reply, -1) {
 		times.told[declared.CoarseTime(id[1]).UnixMilli()] = true
+	}
+}
+
+// tailers is the set of the streams of which a client has got an entry by reading from $.
+type tailers struct{ served map[clientKey]bool }
+
+// checkTail reports a read from $ by a client that has an ID to go on from. Until its first entry, it has none.
+func (c *conn) checkTail(r *evidence.Request, args []string, reply string) {
+	if nameOf(args) != "XREAD" {
+		return
+	}
+	seen := sim.PerRun[tailers](c.client.Process().World())
+	if seen.served == nil {
+		seen.served = map[clientKey]bool{}
+	}
+	for _, key := range redisstream.Tails(args) {
+		id := clientKey{r.Client, key}
+		c.checkQueueIf(seen.served[id], r, repeatedTail)
+		seen.served[id] = seen.served[id] || strings.Contains(reply, "\n"+key+"\r")
 	}
 }
 

@@ -38,6 +38,7 @@ const (
 	timeAsMember       = "a time in seconds or milliseconds as a member of a Redis set"
 	tiedTimes          = "a tie between the times that rank the members of a Redis sorted set"
 	timeAsCursor       = "a time as the cursor in a Redis stream or sorted set"
+	repeatedTail       = "an entry that is added between two reads of a Redis stream from $"
 	timeAsEntryID      = "the current time as the ID of a Redis stream entry"
 	timeAsVersion      = "a time in seconds or milliseconds as the version of a Redis key"
 	immediateWait      = "a WAIT inside a Redis transaction"
@@ -244,6 +245,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: timeAsCursor,
 			Reason: "real items can share a millisecond, and are then skipped or read twice; keep the whole ID, or use a counter as the score",
 			Faults: []string{"contention"}, Assumption: "no two items have the time of a cursor"},
+		{Support: declared.Listed, Names: repeatedTail,
+			Reason: "$ skips what has arrived since the last reply; go on from the ID of the last entry",
+			Faults: evidence.Races, Assumption: "a reader may miss entries while it is busy"},
 		{Support: declared.Listed, Names: tiedTimes,
 			Reason: "two real requests can read the same time, and the later one may then rank first; use ZCARD, or a counter as the score",
 			Faults: []string{"contention"}, Assumption: "no two members get the same time as their score"},

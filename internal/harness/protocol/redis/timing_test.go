@@ -168,3 +168,20 @@ func TestOnlyAWaitThatFallsShortIsUnconfirmed(t *testing.T) {
 		require.Equal(t, want, log.Requests[len(log.Requests)-1].Unconfirmed, command)
 	}
 }
+
+// By the reference of XREAD, $ is for the first call only: a later one misses the entries that were added in between.
+func TestSecondReadFromTheEndOfAStreamIsListed(t *testing.T) {
+	for next, want := range map[string]string{"$": "from $", "5-0": ""} {
+		log := wiretest.SimulatePair(t, trial.Spec{System: model.SetNX{}}, func(p *guesttest.Process) {
+			if p.Name() == "c2" {
+				p.Sleep(time.Second)
+				p.Redis("XADD", "k", "5-0", "n", 1)
+				return
+			}
+			p.Redis("XREAD", "BLOCK", 100, "STREAMS", "other", "k", "0", "$") // It times out.
+			p.Redis("XREAD", "BLOCK", 2000, "STREAMS", "other", "k", "0", "$")
+			p.Redis("XREAD", "BLOCK", 100, "STREAMS", "other", "k", "$", next)
+		})
+		wiretest.RequireListed(t, want, log)
+	}
+}
