@@ -27,8 +27,8 @@ func (d *discovery) observeTwins() {
 			return
 		}
 		first := slices.IndexFunc(d.Solo.Holds, func(h *evidence.Hold) bool { return usesToken(d.Solo, h) })
-		if !twin.IsWhole() && first >= len(twin.Holds) {
-			gap.Reason = "the run that would show whether they draw one has not finished"
+		if first >= len(twin.Holds) {
+			gap.Reason = "the run that would show whether they draw one has not come to its acquire"
 			d.report.AddGap(gap)
 			return
 		}

@@ -48,18 +48,23 @@ func TestTokenThatIsOnlyATimeIsAnAssumption(t *testing.T) {
 }
 
 // Only the run that looks for a shared token has c2 alone, and later than the first second.
-func TestTokenIsAnAssumptionIfItsRunDoesNotFinish(t *testing.T) {
+func TestTokenIsAnAssumptionIfItsRunDoesNotAcquire(t *testing.T) {
 	thorough.Only(t)
-	requireAssumed(t, "contention", "the same token", func(p proc, flawed bool) {
-		isFirst := p.Redis("INCR", "starts") == "1"
-		for flawed && isFirst && p.Name() == "c2" && p.Wall() > protocol.Epoch+time.Second {
-			p.Sleep(time.Microsecond)
-		}
-		if p.Redis("SET", "lock", p.Name(), "NX", "PX", 10000) == "OK" {
-			recipe.Increment(p)
-			p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", p.Name())
-		}
-	})
+	for _, exits := range []bool{false, true} {
+		requireAssumed(t, "contention", "the same token", func(p proc, flawed bool) {
+			isFirst := p.Redis("INCR", "starts") == "1"
+			for flawed && isFirst && p.Name() == "c2" && p.Wall() > protocol.Epoch+time.Second {
+				if exits {
+					return
+				}
+				p.Sleep(time.Microsecond)
+			}
+			if p.Redis("SET", "lock", p.Name(), "NX", "PX", 10000) == "OK" {
+				recipe.Increment(p)
+				p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", p.Name())
+			}
+		})
+	}
 }
 
 func TestTimeThatIsLeftInALockIsNoToken(t *testing.T) {
