@@ -21,3 +21,17 @@ func databaseGap(db database.Resource) runner.Gap {
 	}
 	return runner.Gap{What: title + " failover and crash recovery", Reason: "there is no standby (use --sql-failover), and " + restart}
 }
+
+// standbyGaps returns what a standby without lag leaves out: both databases acknowledge a commit that has stopped waiting for it.
+func standbyGaps(db database.Resource) []runner.Gap {
+	if setup := db.Setup(); !setup.Standby || setup.Lag > 0 {
+		return nil
+	}
+	reason := "a commit that a client or an operator cancels during that wait succeeds with a warning"
+	if db.Name() == database.MySQLName {
+		reason = "semisynchronous replication turns asynchronous after its timeout, 10 s by default"
+	}
+	return []runner.Gap{{What: "a commit that stops waiting for a stalled standby",
+		Reason: reason + ", and a failover then loses what was not replicated; test with a --lag too",
+		Faults: []string{"failover", "together"}, Assumption: "every commit waits for the standby"}}
+}

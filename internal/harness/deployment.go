@@ -81,6 +81,7 @@ func (d Deployment) Target(program process.Program) runner.Target {
 	for _, db := range d.Databases {
 		target.Resources = append(target.Resources, db)
 		target.Gaps = append(target.Gaps, databaseGap(db))
+		target.Gaps = append(target.Gaps, standbyGaps(db)...)
 		if db.Name() == database.PostgresName {
 			target.OtherURL = postgres.LongURL
 		}
