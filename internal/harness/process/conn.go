@@ -226,7 +226,7 @@ func (h *host) Executed(r *evidence.Request) {
 
 func (h *host) Committed(r *evidence.Request) {
 	h.recordData(r)
-	declared.CheckUndo(h.p.World(), r)
+	declared.CheckUndo(h.p.World(), r, h.locks.isLockKey)
 	declared.CheckLateWrite(h.p.World(), h, r)
 }
 

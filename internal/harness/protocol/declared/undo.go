@@ -8,7 +8,7 @@ import (
 )
 
 // An injected error has no effect, but a real write can fail and still be stored. That harms a program which then undoes its
-// earlier work. A protocol sees that only on its own server, so this file follows a failed write to the others.
+// earlier work. A protocol sees that only in the data of its own server, so this file follows a failed write to the rest.
 
 type failedWrite struct {
 	Use
@@ -25,20 +25,23 @@ func (l *List) CheckOnUndo(w *sim.World, u Use, name string) {
 }
 
 // CheckUndo is for each request of a copy, once it has its effects.
-func CheckUndo(w *sim.World, r *evidence.Request) {
+func CheckUndo(w *sim.World, r *evidence.Request, isLock func(key string) bool) {
 	failed := sim.PerRun[failedWrites](w)
 	failed.all = slices.DeleteFunc(failed.all, func(f failedWrite) bool { // Its repeat takes its place.
 		return f.Request.Client == r.Client && f.Request.Text == r.Text && f.Request.Sent.Before(r.Sent)
 	})
 	for _, f := range failed.all {
-		f.list.CheckIf(f.mayBeUndoneBy(r), f.Use, f.name)
+		f.list.CheckIf(f.mayBeUndoneBy(r, isLock), f.Use, f.name)
 	}
 }
 
-// mayBeUndoneBy reports whether a request changes data on another server that its client has written before the failure.
-func (f failedWrite) mayBeUndoneBy(r *evidence.Request) bool {
+// mayBeUndoneBy reports whether a request changes what its client has written before the failure. That need not be data: a job
+// that goes back into its queue is done again.
+func (f failedWrite) mayBeUndoneBy(r *evidence.Request, isLock func(key string) bool) bool {
 	failed := f.Request
-	if r.Client != failed.Client || r.Service == failed.Service || !failed.Sent.Before(r.Sent) || !r.WritesData() {
+	isWork := r.Phase != evidence.Acquiring && r.Phase != evidence.Releasing && !r.UsesLock(isLock)
+	isLeftToProtocol := r.WritesData() && r.Service == failed.Service
+	if r.Client != failed.Client || !failed.Sent.Before(r.Sent) || isLeftToProtocol || !r.WritesData() && !isWork {
 		return false
 	}
 	if r.Hold != nil && failed.Hold != nil && r.Hold != failed.Hold { // It belongs to a later job.

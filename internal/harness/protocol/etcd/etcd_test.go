@@ -335,6 +335,20 @@ func TestCleanUpOnAnotherServerIsListed(t *testing.T) {
 	}
 }
 
+func TestJobThatGoesBackAfterAFailedWriteIsListed(t *testing.T) {
+	servers := trial.Spec{System: etcd.Etcd{}, Horizon: time.Minute}
+	servers.Cast.Resources = []models.Resource{resource.Store{Called: "doc"}}
+	options := process.Options{Data: evidence.Patterns{"balance"}}
+	for last, want := range map[string]string{"PUT /job": "undone", "PUT /log": ""} {
+		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "at 0s error-reply n1>c1", options, func(p *guesttest.Process) {
+			const rest = " HTTP/1.1\r\nHost: api\r\n\r\n"
+			p.Exchange("api:80", "DELETE /job"+rest)
+			require.NotEmpty(t, dial(t, p, "n1").call("KV/Put", key("balance")).failure)
+			p.Exchange("api:80", last+rest)
+		}))
+	}
+}
+
 func TestFenceThatExpiresIsListed(t *testing.T) {
 	const greater, less = 1, 2
 	ifVersion := func(name string, relation, version int64) pb.Message {
