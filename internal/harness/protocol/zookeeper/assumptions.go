@@ -138,11 +138,18 @@ func (c *conn) followsOtherService(r *evidence.Request) bool {
 	return false
 }
 
-// checkTimeout reports a lock whose holder would be warned later than in a simulated partition, which leaves it a third of the timeout.
-// A follower that has lost its leader answers pings until syncLimit, and the last that has counted may be a third of the timeout old.
-func (c *conn) checkTimeout(r *evidence.Request, op operation) {
-	isLock := func(step operation) bool { return step.isEphemeral() && c.Client.IsLock(c.ensemble.keyOf(c, step)) }
-	options.CheckIf(slices.ContainsFunc(op.steps(), isLock) && c.ensemble.sessions[c.session].TTL/3 < syncLimit, c.use(r), isolatedFollower)
+// checkLock reports what the creation of a lock's node takes for granted.
+func (c *conn) checkLock(r *evidence.Request, op operation) {
+	for _, step := range op.steps() {
+		if !step.isEphemeral() || !c.Client.IsLock(c.ensemble.keyOf(c, step)) {
+			continue
+		}
+		// A simulated partition leaves the holder a third of the timeout. A follower that has lost its leader answers pings until
+		// syncLimit, and the last that has counted may be a third of the timeout old.
+		options.CheckIf(c.ensemble.sessions[c.session].TTL/3 < syncLimit, c.use(r), isolatedFollower)
+		behaviours.Check(c.use(r), otherTimeout)
+		behaviours.CheckIf(step.isSequential(), c.use(r), sequenceOverflow)
+	}
 }
 
 func (c *conn) checkConnections() {

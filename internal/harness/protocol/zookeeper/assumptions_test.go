@@ -29,14 +29,50 @@ func TestReadUnderALockElsewhereMayBeStale(t *testing.T) {
 		})
 	}
 	wiretest.RequireUntested(t, "set without a version", update(request{ping}, -1))
-	wiretest.RequireListed(t, "follower that lags", update(request{ping}, 0))
-	wiretest.RequireListed(t, "former leader", update(request{sync, "/n"}, -1))
-	wiretest.RequireListed(t, "", update(transaction(request{check, "/", -1}), -1))
+	requireListed(t, "follower that lags", update(request{ping}, 0))
+	requireListed(t, "former leader", update(request{sync, "/n"}, -1))
+	requireListed(t, "", update(transaction(request{check, "/", -1}), -1))
+}
+
+// unusual leaves out what every lock assumes, which [TestLockAssumesItsTimeoutAndNoOverflow] is about.
+func unusual(log *evidence.Log) *evidence.Log {
+	return wiretest.Without("a shorter session", wiretest.Without("overflow", log))
+}
+
+func requireListed(t *testing.T, words string, log *evidence.Log) {
+	t.Helper()
+	wiretest.RequireListed(t, words, unusual(log))
+}
+
+// On ZooKeeper 3.8, a tickTime of 200 ms turns 30 s into 4 s, and two clients get the number 2147483647.
+func TestLockAssumesItsTimeoutAndNoOverflow(t *testing.T) {
+	creating := func(path string, mode int) *evidence.Log {
+		return withLock(t, func(p *guesttest.Process) {
+			c := connect(t, p, "n1", longTimeout)
+			if mode&sequential != 0 {
+				c.call(creation(create, "/lock", "", 0))
+			}
+			c.call(creation(create, path, "", mode))
+		})
+	}
+	wiretest.RequireListed(t, "", creating("/member", ephemeral))
+	wiretest.RequireListed(t, "a shorter session", creating("/lock", ephemeral))
+	wiretest.RequireListed(t, "overflow", wiretest.Without("a shorter session", creating("/lock/", ephemeral|sequential)))
+}
+
+// ZooKeeper 3.8 closes the connection without a reply.
+func TestCloseBeforeTheHandshakeEndsItsConnection(t *testing.T) {
+	log := simulate(t, "", func(p *guesttest.Process) {
+		require.Equal(t, guesttest.Failed, p.Exchange("n1:2181", "\x00\x00\x00\x08\x00\x00\x00\x05\xff\xff\xff\xf5"))
+	})
+	require.Empty(t, log.Unsupported)
+	wiretest.RequireUntested(t, "before its handshake", log)
+	require.True(t, log.Omissions[0].Unprovoked)
 }
 
 func TestShortSessionAssumesAConnectedFollower(t *testing.T) {
 	for timeout, want := range map[time.Duration]string{15 * time.Second: "partitioned from its leader", 30 * time.Second: ""} {
-		wiretest.RequireListed(t, want, withLock(t, func(p *guesttest.Process) {
+		requireListed(t, want, withLock(t, func(p *guesttest.Process) {
 			connect(t, p, "n1", timeout).call(creation(create, "/lock", "", ephemeral))
 		}))
 	}
@@ -60,16 +96,16 @@ func TestTokensThatNeedNotRise(t *testing.T) {
 		})
 	}
 	sequence := func(_ *client, number int) any { return number }
-	wiretest.RequireListed(t, "in a container", fence(container, sequence))
-	wiretest.RequireListed(t, "", fence(persistent, sequence))
-	wiretest.RequireListed(t, "session IDs", fence(container, func(c *client, _ int) any { return c.session }))
-	wiretest.RequireListed(t, "", fence(container, func(c *client, _ int) any { return c.zxid }))
+	requireListed(t, "in a container", fence(container, sequence))
+	requireListed(t, "", fence(persistent, sequence))
+	requireListed(t, "session IDs", fence(container, func(c *client, _ int) any { return c.session }))
+	requireListed(t, "", fence(container, func(c *client, _ int) any { return c.zxid }))
 }
 
 func TestTokensRestartWithTheirParent(t *testing.T) {
 	for sends, want := range map[bool]string{true: "after its parent is deleted", false: ""} {
 		options := process.Options{Lock: evidence.Patterns{"/lock"}, Unmarked: true, Protocol: []string{"zookeeper-directory=/lock"}}
-		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+		requireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
 			c := connect(t, p, "n1", longTimeout)
 			createParentOnDemand(c, persistent)
 			for number := range 2 {
@@ -95,9 +131,9 @@ func TestLookForAWriteWithoutAReplyMayComeTooEarly(t *testing.T) {
 			c.call(request{exists, "/job", false})
 		})
 	}
-	wiretest.RequireListed(t, "has reconnected and looked for it", look(request{ping}))
-	wiretest.RequireListed(t, "", look(request{sync, "/job"}))
-	wiretest.RequireListed(t, "", look(creation(create, "/job", "", persistent)))
+	requireListed(t, "has reconnected and looked for it", look(request{ping}))
+	requireListed(t, "", look(request{sync, "/job"}))
+	requireListed(t, "", look(creation(create, "/job", "", persistent)))
 }
 
 func TestZxidHasAnEpochExceptInEarlierSavedRuns(t *testing.T) {
@@ -112,7 +148,7 @@ func TestZxidHasAnEpochExceptInEarlierSavedRuns(t *testing.T) {
 
 func TestConnectionLimitIsNamed(t *testing.T) {
 	for count, want := range map[int]string{60: "", 61: "60 connections"} {
-		wiretest.RequireListed(t, want, withLock(t, func(p *guesttest.Process) {
+		requireListed(t, want, withLock(t, func(p *guesttest.Process) {
 			for range count {
 				connect(t, p, "n1", longTimeout)
 			}
@@ -122,7 +158,7 @@ func TestConnectionLimitIsNamed(t *testing.T) {
 
 func TestSequenceNumberWithAnOffsetIsToldFromACounter(t *testing.T) {
 	for read, want := range map[string]string{"other": "in a container", "n": ""} {
-		wiretest.RequireListed(t, want, withLock(t, func(p *guesttest.Process) {
+		requireListed(t, want, withLock(t, func(p *guesttest.Process) {
 			c := connect(t, p, "n1", longTimeout)
 			createParentOnDemand(c, container)
 			for number := range 3 {
@@ -146,14 +182,14 @@ func TestReadOfAnotherSessionsWriteMayBeStale(t *testing.T) {
 		})
 	}
 	acquire := creation(create, "/lock", "", ephemeral)
-	wiretest.RequireListed(t, "follower that lags", read(request{ping}, request{ping}, true))
-	wiretest.RequireListed(t, "follower that lags", read(acquire, request{ping}, false))
-	wiretest.RequireListed(t, "", read(request{ping}, acquire, false))
-	wiretest.RequireListed(t, "former leader", read(acquire, request{sync, "/n"}, true))
+	requireListed(t, "follower that lags", read(request{ping}, request{ping}, true))
+	requireListed(t, "follower that lags", read(acquire, request{ping}, false))
+	requireListed(t, "", read(request{ping}, acquire, false))
+	requireListed(t, "former leader", read(acquire, request{sync, "/n"}, true))
 }
 
 func TestSyncThatNoReadNeedsIsNotListed(t *testing.T) {
-	wiretest.RequireListed(t, "", withLock(t, func(p *guesttest.Process) {
+	requireListed(t, "", withLock(t, func(p *guesttest.Process) {
 		c := connect(t, p, "n1", longTimeout)
 		connect(t, p, "n1", longTimeout).call(creation(create, "/n", "1", persistent))
 		c.call(creation(create, "/lock", "", ephemeral))
@@ -164,7 +200,7 @@ func TestSyncThatNoReadNeedsIsNotListed(t *testing.T) {
 
 func TestReadOfAWriteThatRedisHasAnnouncedMayBeStale(t *testing.T) {
 	for key, want := range map[string]string{"news": "follower that lags", "other": ""} {
-		wiretest.RequireListed(t, want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
+		requireListed(t, want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
 			c := connect(t, p, "n1", longTimeout)
 			p.Sleep(time.Second)
 			if p.Name() == "c1" {
@@ -214,13 +250,13 @@ func TestRelianceOnAnEmptyContainerIsNamed(t *testing.T) {
 		})
 	}
 	for _, use := range []request{draw, transaction(draw), {getChildren, "/lock", false}} {
-		wiretest.RequireListed(t, "container that is deleted", run(nothing, container, use))
-		wiretest.RequireListed(t, "", run(nothing, persistent, use))
-		wiretest.RequireListed(t, "", run(draw, container, use)) // As Curator does, it creates the parent on demand.
+		requireListed(t, "container that is deleted", run(nothing, container, use))
+		requireListed(t, "", run(nothing, persistent, use))
+		requireListed(t, "", run(draw, container, use)) // As Curator does, it creates the parent on demand.
 	}
 	store := request{setData, "/lock", "1", -1}
-	wiretest.RequireListed(t, "value of a container", run(draw, container, store))
-	wiretest.RequireListed(t, "", run(draw, persistent, store))
+	requireListed(t, "value of a container", run(draw, container, store))
+	requireListed(t, "", run(draw, persistent, store))
 }
 
 func TestFenceThatCanVanishIsListed(t *testing.T) {
@@ -237,7 +273,7 @@ func TestFenceThatCanVanishIsListed(t *testing.T) {
 		{"", ephemeral, request{setData, "/fence", "2", -1}},
 		{"", ephemeral, transaction(request{check, "/lock", 0}, swap)},
 	} {
-		wiretest.RequireListed(t, c.want, withLock(t, func(p *guesttest.Process) {
+		requireListed(t, c.want, withLock(t, func(p *guesttest.Process) {
 			client := connect(t, p, "n1", longTimeout)
 			client.call(creation(create, "/lock", "", ephemeral))
 			client.call(creation(create, "/fence", "1", c.mode))
@@ -263,7 +299,7 @@ func TestZxidWithoutItsEpochIsListed(t *testing.T) {
 			}
 		}
 		options := process.Options{Lock: evidence.Patterns{"/lock"}, Unmarked: true, Protocol: []string{"zookeeper-leaders-stamps"}}
-		wiretest.RequireListed(t, x.want, wiretest.SimulateWith(t, servers, "", options, fence))
+		requireListed(t, x.want, wiretest.SimulateWith(t, servers, "", options, fence))
 	}
 }
 

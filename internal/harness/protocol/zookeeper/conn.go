@@ -131,8 +131,9 @@ func (c *conn) drop(r *evidence.Request) {
 func (c *conn) greet(message *reader) {
 	_, zxid, timeout := message.int32(), message.int64(), time.Duration(message.int32())*time.Millisecond
 	id, proof := message.int64(), message.text()
-	if message.malformed {
-		c.Refuse("a malformed handshake with ZooKeeper")
+	if message.malformed { // A client that is closed while it reconnects may send its close first.
+		behaviours.Check(c.everywhere(), earlyRequest)
+		c.Close()
 		return
 	}
 	if len(message.rest) > 0 && message.flag() { // Old clients send no such flag.
@@ -221,7 +222,7 @@ func (c *conn) record(m *member, r *evidence.Request, op operation, outcome resu
 		r.Reply = op.summarize(outcome)
 		c.checkPermissions(r, m.tree, op)
 		c.checkFreshness(r, m.tree, op)
-		c.checkTimeout(r, op)
+		c.checkLock(r, op)
 		c.checkContainers(r, m.tree, op, outcome)
 		c.checkFence(r, m.tree, op)
 		c.checkOrder(r, m.tree, op, changes)

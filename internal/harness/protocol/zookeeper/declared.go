@@ -16,6 +16,8 @@ const (
 	deposedLeader    = "a read after sync from a former leader of ZooKeeper"
 	shortenedID      = "the last digits of a ZooKeeper session ID as an identity"
 	isolatedFollower = "follower that is partitioned from its leader"
+	otherTimeout     = "a shorter session than ZooKeeper grants by default"
+	sequenceOverflow = "the overflow of a ZooKeeper lock's sequence number"
 	containerToken   = "sequence number in a container as a fencing token"
 	restartedToken   = "sequence number as a fencing token after its parent is deleted"
 	truncatedZxid    = "fencing token from the lower 32 bits of a zxid"
@@ -30,6 +32,7 @@ const (
 	timeAsOrder      = "the order of ZooKeeper nodes by ctime or mtime"
 	mergedEvents     = "creations and deletions that a ZooKeeper watch merges"
 	growingValue     = "a ZooKeeper value that grows to its size limit"
+	earlyRequest     = "a request to ZooKeeper before its handshake"
 	missedChange     = "a value that a ZooKeeper watch misses"
 	growingBatch     = "a longer ZooKeeper multi with an operation for each child of a node or item of a list"
 	growingListing   = "a ZooKeeper listing that grows to its size limit"
@@ -132,6 +135,13 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: deposedLeader,
 			Reason: "a real one answers sync without a quorum, and can miss its successor's writes; write first, or check the version",
 			Faults: []string{"hang", "leader-loss", "together"}, Assumption: "no former leader answers a sync"},
+		{Support: declared.Listed, Names: otherTimeout,
+			Reason: "a server grants at most maxSessionTimeout, or 20 ticks, whatever the client asks for; go by the negotiated timeout",
+			Faults: []string{"partition", "hang", "leader-loss", "together"}, Assumption: "the server grants the same session timeout"},
+		{Support: declared.Listed, Names: sequenceOverflow,
+			Reason: "after 2^31 creates under one parent the numbers repeat or turn negative, and two clients can both rank first; " +
+				"recreate the parent before that",
+			Faults: []string{"contention"}, Assumption: "no sequence number overflows"},
 		{Support: declared.Listed, Names: shortenedID,
 			Reason: "they differ here, but each real server counts its sessions from 0; use the whole ID, or a UUID",
 			Faults: evidence.Races, Assumption: "no two session IDs end alike"},
@@ -147,6 +157,8 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: mergedEvents,
 			Reason: "several can come between an event and the next read; handle all that the read shows, and do not count events",
 			Faults: []string{"contention"}, Assumption: "a watcher needs only the latest state"},
+		{Support: declared.Untested, Names: earlyRequest, Unprovoked: true,
+			Reason: "it ends the connection; a real server does so too, unless it can read the request as a handshake"},
 		raftconn.GrowingValue(growingValue, "1 MB"),
 		{Support: declared.Listed, Names: growingBatch,
 			Reason: "a real server ends the connection over one beyond 1 MB, however often it is repeated; work in batches",

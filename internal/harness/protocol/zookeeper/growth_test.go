@@ -11,7 +11,7 @@ import (
 func TestGrowingValueIsListed(t *testing.T) {
 	for item, want := range map[string]string{"id,": "grows", "9": ""} {
 		items := 0
-		wiretest.RequireListed(t, want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
+		requireListed(t, want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
 			c := connect(t, p, "n1", longTimeout)
 			c.call(creation(create, "/done", "", persistent))
 			for range 2 {
@@ -24,7 +24,7 @@ func TestGrowingValueIsListed(t *testing.T) {
 
 func TestMultiOverAllChildrenIsListed(t *testing.T) {
 	for second, want := range map[string]string{"/q/b": "each child", "/q": ""} {
-		wiretest.RequireListed(t, want, withLock(t, func(p *guesttest.Process) {
+		requireListed(t, want, withLock(t, func(p *guesttest.Process) {
 			c := connect(t, p, "n1", longTimeout)
 			for _, name := range []string{"/q", "/q/a", "/q/b"} {
 				c.call(creation(create, name, "", persistent))
@@ -37,7 +37,7 @@ func TestMultiOverAllChildrenIsListed(t *testing.T) {
 
 func TestGrowingListingIsListed(t *testing.T) {
 	for listed, want := range map[string]string{"/done": "listing", "/": ""} {
-		wiretest.RequireListed(t, want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
+		requireListed(t, want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
 			c := connect(t, p, "n1", longTimeout)
 			c.call(creation(create, "/done", "", persistent))
 			c.call(request{getChildren, listed, false})

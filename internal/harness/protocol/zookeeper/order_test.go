@@ -39,7 +39,7 @@ func TestOrderThatHoldsOnlyInARunIsListed(t *testing.T) {
 		{"", []request{{getData, "/e", false}}, nothing},
 	} {
 		t.Run(test.want, func(t *testing.T) {
-			wiretest.RequireListed(t, test.want, withLock(t, func(p *guesttest.Process) {
+			requireListed(t, test.want, withLock(t, func(p *guesttest.Process) {
 				c := connect(t, p, "n1", longTimeout)
 				c.call(creation(create, "/e", "", persistent))
 				for _, step := range append(test.steps, []request{{getChildren, "/e", false}, {exists, "/e/a", false}, {exists, "/e/b", false}}...) {
@@ -53,7 +53,7 @@ func TestOrderThatHoldsOnlyInARunIsListed(t *testing.T) {
 
 func TestWaiterThatComparesStatsIsListed(t *testing.T) {
 	for watches, want := range map[bool]string{false: "ctime", true: ""} {
-		wiretest.RequireListed(t, want, withLock(t, func(p *guesttest.Process) {
+		requireListed(t, want, withLock(t, func(p *guesttest.Process) {
 			holder, c := connect(t, p, "n1", longTimeout), connect(t, p, "n1", longTimeout)
 			holder.call(creation(create, "/lock", "", persistent))
 			ticket := creation(create, "/lock/", "", ephemeral|sequential)

@@ -16,14 +16,14 @@ import (
 
 func TestPrefixesAreOneLockUnlessTheUserNamesThem(t *testing.T) {
 	enqueue := func(lock string, prefixes ...string) *evidence.Log {
-		return wiretest.SimulateWith(t, servers, "", process.Options{Lock: evidence.Patterns{lock}}, func(p *guesttest.Process) {
+		return unusual(wiretest.SimulateWith(t, servers, "", process.Options{Lock: evidence.Patterns{lock}}, func(p *guesttest.Process) {
 			for _, prefix := range prefixes {
 				c := connect(t, p, "n1", longTimeout)
 				c.call(creation(createContainer, "/locks", "", container))
 				c.call(creation(create, "/locks/"+prefix, "", ephemeral|sequential))
 				c.call(request{getChildren, "/locks", false})
 			}
-		})
+		}))
 	}
 	named := enqueue("/locks/*", "a-", "b-", "a-")
 	require.Equal(t, []string{"list /locks: /locks/a-0000000000, TTL 40s"}, grants(named, "/locks/a-"))

@@ -15,7 +15,7 @@ func TestEndOfASessionIDIsListed(t *testing.T) {
 	options := process.Options{Protocol: []string{"zookeeper-long-session-ids"}}
 	run := func(want string, use func(*guesttest.Process, *client)) {
 		t.Helper()
-		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+		requireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
 			use(p, connect(t, p, "n1", longTimeout))
 		}))
 	}

@@ -35,7 +35,7 @@ func TestTimeOfANodeAsATokenIsListed(t *testing.T) {
 		{"", func(c *client) any { return c.mtime*1000 + 1 }},
 	} {
 		for _, store := range []func(*guesttest.Process, *client, string){toRedis, toNode} {
-			wiretest.RequireListed(t, test.want, withLatency(t, func(p *guesttest.Process) {
+			requireListed(t, test.want, withLatency(t, func(p *guesttest.Process) {
 				c := connect(t, p, "n1", longTimeout)
 				c.call(creation(create2, "/lock", "", ephemeral))
 				store(p, c, fmt.Sprint(test.token(c)))
@@ -50,7 +50,7 @@ func TestTimeOfANodeThatWasNotReadIsNotListed(t *testing.T) {
 		want string
 		code int
 	}{{"ctime", create2}, {"", create}} {
-		wiretest.RequireListed(t, test.want, withLatency(t, func(p *guesttest.Process) {
+		requireListed(t, test.want, withLatency(t, func(p *guesttest.Process) {
 			c := connect(t, p, "n1", longTimeout)
 			c.call(creation(test.code, "/lock", "", ephemeral))
 			stamp = max(stamp, c.mtime)
@@ -60,7 +60,7 @@ func TestTimeOfANodeThatWasNotReadIsNotListed(t *testing.T) {
 }
 
 func TestTimeThatTheClientsOwnClockHasShownIsNotListed(t *testing.T) {
-	wiretest.RequireListed(t, "", withLock(t, func(p *guesttest.Process) { // Without latency, the node has the time of the request.
+	requireListed(t, "", withLock(t, func(p *guesttest.Process) { // Without latency, the node has the time of the request.
 		c := connect(t, p, "n1", longTimeout)
 		c.call(creation(create2, "/lock", "", ephemeral))
 		p.Redis("SET", "began", fmt.Sprint(c.mtime))

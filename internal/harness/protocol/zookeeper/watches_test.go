@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"locksim/internal/testing/guesttest"
-	"locksim/internal/testing/wiretest"
 )
 
 func TestWatchThatCanMergeChangesIsListed(t *testing.T) {
@@ -27,7 +26,7 @@ func TestWatchThatCanMergeChangesIsListed(t *testing.T) {
 		"lock":            {"", pulse("/lock")},
 	} {
 		t.Run(name, func(t *testing.T) {
-			wiretest.RequireListed(t, test.want, withLock(t, func(p *guesttest.Process) {
+			requireListed(t, test.want, withLock(t, func(p *guesttest.Process) {
 				c := connect(t, p, "n1", longTimeout)
 				for _, step := range test.steps {
 					c.call(step)
