@@ -17,7 +17,7 @@ release after a fault: it goes on renewing for ten minutes, and keeps the other 
 And it reports a renewal that takes the released lock again, if no work and no release follow.
 A thread may release, and then campaign with the request that also renews.
 
-Without markers, a release has finished when its reply has arrived. A client library that renews
+Without the marker released, a release has finished when its reply has arrived. A client library that renews
 until it is closed may go on for two TTLs after the release.`,
 	Causes:  []string{"a leaked watchdog"},
 	Fix:     "stop the renewal loop before the release, also when the release fails.",
@@ -149,7 +149,8 @@ func leaked(run *judge.Run, r *evidence.Request, released *evidence.Hold) bool {
 	if forNextHold || !r.Executed.Happened() || campaignsAgain(run, r, released) {
 		return false
 	}
-	begunAfter := run.FollowsRelease(r, released) && !reconnected(run, r, released) && !awaitsRelease(released, r.Sent)
+	begunAfter := run.FollowsRelease(r, released) && !reconnected(run, r, released) && !awaitsRelease(released, r.Sent) &&
+		!isStillReleasing(run, released, r.Sent)
 	return begunAfter && (!released.Traits().LibraryRenews || keptAliveUnused(run, r, released))
 }
 
@@ -166,6 +167,14 @@ func campaignsAgain(run *judge.Run, r *evidence.Request, released *evidence.Hold
 func awaitsRelease(h *evidence.Hold, m evidence.Moment) bool {
 	return h.Release == nil && slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool {
 		return c.Surrendered() && !c.EndedBy.Received.Before(m)
+	})
+}
+
+// isStillReleasing reports whether a program that has logged its release, but no end of it, awaits a reply to that at a moment.
+func isStillReleasing(run *judge.Run, h *evidence.Hold, m evidence.Moment) bool {
+	return h.Release != nil && h.Released == nil && slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool {
+		isOpen := !q.Received.Before(m) && !q.Abandoned.Before(m)
+		return q.Client == h.Client && h.To.Before(q.Sent) && q.Sent.Before(m) && isOpen && h.Concerns(q) && run.IsRelease(q)
 	})
 }
 

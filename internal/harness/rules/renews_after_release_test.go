@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"locksim/internal/base/resp"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 )
@@ -18,6 +19,7 @@ var renewsAfterReleaseCases = cases{
 	},
 	twins: map[string]example{
 		"renewal while the release is unanswered": program{profile: "everyday", main: renewsUntilReleased},
+		"renewal during a logged release":         program{profile: "anything", main: renewsDuringRelease},
 		"bounded renewal after an error":          program{main: lingering(10)},
 		"leader that campaigns with its renewal":  program{profile: "everyday", main: stepsDownAfterError},
 	},
@@ -47,6 +49,26 @@ func renewsUntilReleased(p proc) {
 		recipe.Renew(p)
 		if p.Redis("EVAL", recipe.DeleteIfOwner, 1, recipe.Key, p.Name()) != guesttest.Failed {
 			return
+		}
+	}
+}
+
+// renewsDuringRelease logs no end of its release, and renews once more before it reads the reply to that.
+func renewsDuringRelease(p proc) {
+	if !recipe.SetNX(p) {
+		return
+	}
+	p.Log("lock: acquired doc")
+	releasing := p.Dial("r1:6379")
+	for round := range 2 {
+		p.Sleep(time.Second)
+		recipe.Renew(p)
+		if round == 0 {
+			p.Log("lock: release doc")
+			unlock := resp.Strings("EVAL", recipe.DeleteIfOwner, "1", recipe.Key, p.Name())
+			if releasing.Write([]byte(unlock), p.Caller()) != nil {
+				return
+			}
 		}
 	}
 }
