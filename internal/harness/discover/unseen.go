@@ -51,7 +51,8 @@ func (d *discovery) describeUnseen(solo *runner.Run) {
 		Faults: disruptions, Assumption: "no fault hits another branch"})
 	if places := slices.DeleteFunc(trace.Borrowed(), d.isListedAsData); len(places) > 0 {
 		d.report.AddGap(runner.Gap{What: "the use of " + someOf(places) + " as a lock",
-			Reason: "the program sets it for the time of its work; it is taken for data, so a dead or paused holder may go unnoticed",
+			Reason: "the program sets it for the time of its work; it is taken for data, so a dead or paused holder may go unnoticed; " +
+				"if it is a lock or a semaphore, name it with --lock",
 			Faults: slices.Concat(evidence.Races, disruptions), Assumption: noLockInData})
 	}
 	if len(d.Program.Fetches) > 0 && worksAfterLastAck(solo) {
