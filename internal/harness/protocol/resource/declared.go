@@ -60,6 +60,7 @@ const (
 	wrongDigest     = "a Content-MD5 or checksum that is not that of the upload to S3"
 	longKey         = "a key of over 1024 bytes in S3"
 	oddMetadata     = "an empty or repeated value of metadata in S3"
+	encodedMetadata = "a value of metadata in S3 that is not ASCII"
 	largeMetadata   = "user metadata of over 2 KB in S3"
 	growingMetadata = "user metadata in S3 that keeps growing"
 	ignoredInPut    = "a condition on a PUT outside Amazon's S3"
@@ -188,6 +189,8 @@ var behaviours = &declared.List{
 			Reason: "it counts here, but MinIO and other compatible stores ignore it, so a late or repeated DELETE removes a rival's object; " +
 				"overwrite it by a PUT with If-Match",
 			Faults: slices.Concat(evidence.Races, []string{"lost-reply", "call-timeout"}), Assumption: "the store checks If-Match on a DELETE"},
+		{Support: declared.Untested, Names: encodedMetadata,
+			Reason: "it comes back unchanged here, but Amazon returns it encoded by RFC 2047; encode it yourself"},
 		{Support: declared.Listed, Names: oddMetadata, Reason: "it is stored here, but SeaweedFS drops it",
 			Faults: evidence.Races, Assumption: "the server keeps all metadata"},
 		{Support: declared.Listed, Names: missingInS3, Reason: "it gets 404 here, as Amazon documents, but SeaweedFS answers 412"},

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"locksim/clock"
 	"locksim/internal/harness/evidence"
@@ -171,6 +172,7 @@ func (c *conn) checkUpload(x *call, use declared.Use) {
 	for name, values := range x.http.Header { // The order cannot show.
 		if strings.HasPrefix(name, "X-Amz-Meta-") {
 			behaviours.CheckIf(len(values) > 1 || values[0] == "", use, oddMetadata)
+			behaviours.CheckIf(strings.ContainsFunc(values[0], func(r rune) bool { return r > unicode.MaxASCII }), use, encodedMetadata)
 			size += len(name) + len(strings.Join(values, ",")) // The stricter reading of the limit counts the prefix too.
 		}
 	}

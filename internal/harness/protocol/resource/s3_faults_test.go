@@ -35,6 +35,16 @@ func TestMetadataBeyondTheLimitIsUntested(t *testing.T) {
 	}
 }
 
+// By "Working with object metadata", Amazon encodes such a value before it returns it.
+func TestMetadataThatIsNotASCIIIsUntested(t *testing.T) {
+	t.Parallel()
+	for value, want := range map[string]string{"Mueller.csv": "", "Müller.csv": "not ASCII"} {
+		wiretest.RequireUntested(t, want, simulate(t, resource.Unchecked, func(p *guesttest.Process) {
+			inS3(p, "PUT /b/o", "a", "X-Amz-Meta-Batch: "+value)
+		}))
+	}
+}
+
 func TestGrowingMetadataIsAnAssumption(t *testing.T) {
 	t.Parallel()
 	for _, appends := range []bool{true, false} {
