@@ -85,6 +85,33 @@ func TestUpdateThatMovesItsDocumentBackInAnIndexIsUntested(t *testing.T) {
 	}
 }
 
+// On MongoDB 8.0 with 10,000 other documents, the first kind missed its document in 15 of 150 rounds.
+func TestWriteThatAMovingDocumentCanPassIsListed(t *testing.T) {
+	const indexes = `{"createIndexes": "c", "$db": "shop", "indexes": [{"name": "load", "key": {"n": 1}}]}`
+	const update = `'update': 'c', 'updates': [{'q': %s, 'u': {'$inc': {'%s': %d}}}]`
+	payIf := func(filter string) string { return fmt.Sprintf(update, filter, "paid", 1) }
+	forward, back := fmt.Sprintf(update, `{'_id': 1}`, "n", -1), fmt.Sprintf(update, `{'_id': 1}`, "n", 1)
+	for commands, isListed := range map[[2]string]bool{
+		{payIf(`{'n': {'$lt': 5}}`), forward}:                true,
+		{forward, payIf(`{'n': {'$lt': 5}}`)}:                true,
+		{payIf(`{'n': {'$lt': 5}}`), back}:                   false,
+		{payIf(`{'n': {'$gte': 0}}`), forward}:               false,
+		{payIf(`{'_id': 1, 'n': {'$lt': 5}}`), forward}:      false,
+		{forward, payIf(`{'n': {'$lt': 5}}`) + beginning(1)}: false,
+	} {
+		job := guesttest.Program(func(p *guesttest.Process) {
+			c := connect(p)
+			for _, command := range commands {
+				assert.EqualValues(t, 1, document.Int(c.send("%s", command), "ok"))
+			}
+		})
+		target := targetOf(process.Program{Path: "job", Runtime: job}, schema+"\n"+indexes)
+		_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0}}, 0)
+		_, found := wiretest.Omissions(log)["a MongoDB write that misses a document which a rival moves within an index"]
+		require.Equal(t, isListed, found, commands)
+	}
+}
+
 // The manual, "Production Considerations" of transactions: only an update that changes the document locks it.
 func TestFirstUpdateThatMayChangeNothingIsListed(t *testing.T) {
 	for update, isListed := range map[string]bool{

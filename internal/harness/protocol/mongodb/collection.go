@@ -25,6 +25,9 @@ type collection struct {
 	upserts map[string]upsert
 	// scans is by client.
 	scans map[string]scan
+	// rangeWrites and moves hold the last of each kind from each client.
+	rangeWrites []rangeWrite
+	moves       []move
 	// extenders holds the first client that has added to each array or object, by its document and path.
 	extenders declared.Scopes
 	// hasLockedIDs means that a holder has inserted a document with an ObjectId.

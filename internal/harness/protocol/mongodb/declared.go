@@ -20,6 +20,7 @@ const (
 	laggingRead      = "a majority or snapshot read after a write with w: 0 or 1"
 	upsertCollision  = "a duplicate key error between two upserts"
 	rotatedDocument  = "two MongoDB updates that pick the same document by a sort or an index"
+	passedDocument   = "a MongoDB write that misses a document which a rival moves within an index"
 	resumedScan      = "a MongoDB write that waits for a transaction and then finds another document"
 	idleUpdate       = "a MongoDB transaction whose first update may change nothing"
 	lateAbort        = "a transaction that commits after 60 s"
@@ -188,6 +189,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: resumedScan,
 			Reason: "it restarts its scan here, but a real one resumes at the document that it waited for; write in a transaction",
 			Faults: evidence.Races, Assumption: "a write may miss a document that a rival makes match"},
+		{Support: declared.Listed, Names: passedDocument,
+			Reason: "a real one pauses during a long scan, and then matches nothing; name the _id, or write in a transaction",
+			Faults: evidence.Races, Assumption: "a write may miss a document that moves in an index"},
 		{Support: declared.Untested, Names: rotatedDocument,
 			Reason: "they take turns here; a real server checks only the filter again, so both can change the first; " +
 				"use a transaction, or put the old value into the filter"},

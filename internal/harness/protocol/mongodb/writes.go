@@ -89,6 +89,7 @@ func (d *driver) writeOne(c *collection, s dialect.Statement, command bson.D) (r
 		case !isRefusal && err != nil:
 			return nil, err
 		}
+		d.noteRangeWrite(c, rewritten)
 	}
 	if s.Verb == dialect.Insert || s.Upsert && len(candidates) == 0 {
 		command = d.withID(command, rewritten)
@@ -250,6 +251,7 @@ func (d *driver) noteChange(c *collection, s dialect.Statement, before, after bs
 	d.checkRevival(c, s, report.Old)
 	d.checkIdleUpdate(report)
 	d.checkOrder(c, before, after)
+	d.noteMove(c, before, after)
 	behaviours.CheckIf(advancesObjectID(s, before, after), d.use(), objectIDOrder)
 	d.checkShrinking(c, before, after)
 	d.checkGrowth(c, s, before, after)
