@@ -158,6 +158,8 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 		{"first search", ifAbsent, ifAbsent, "INSERT IGNORE INTO c VALUES (3, 0)"},
 		{"out of order", ticket, "SELECT min(id) FROM t", "SELECT min(n) FROM t"},
 		{"out of order", ticket, "SELECT n FROM t WHERE id > 0", "SELECT n FROM t WHERE id = 1"},
+		{"out of order", ticket, ticket + "|SELECT n FROM t LIMIT 1", "SELECT n FROM t LIMIT 1"},
+		{"out of order", ticket, ticket + "|SELECT id FROM t WHERE n = 1", ticket + "|SELECT id FROM t WHERE id = 1"},
 		{"middle of a read", update, twoQueries, "BEGIN|" + twoQueries},
 		{"deleted row", remove + "|" + lock + "|DO sleep(2)", lock, lockOther + "COMMIT"},
 		{"NOWAIT", update, lock + " NOWAIT", lock},

@@ -64,11 +64,19 @@ func (c *Call) getsOrCreates(t *tableWrites) bool {
 func (c *Call) reliesOnCommitOrder(t *tableWrites) bool {
 	waitsForInserts := c.server.product.HidesLockedRows && c.Tokens.LocksRows()
 	isOwn := func(insert *Call) bool { return insert.Client == c.Client }
-	ranksOwnRow := c.ShowsOrder && slices.ContainsFunc(t.writers[mark{kind: insertedAny}], isOwn)
+	hasInserted := slices.ContainsFunc(t.writers[mark{kind: insertedAny}], isOwn)
 	return !c.Failed && !waitsForInserts && slices.ContainsFunc(t.drawn, func(column string) bool {
 		isUnordered := func(read Report) bool { return t.hasRival(c, mark{drewAtOnce, column, read.key}) }
+		ranksOwnRow := hasInserted && (c.ShowsOrder || c.leavesRankToClient(column))
 		return c.Tokens.ContinuesFrom(column) || (ranksOwnRow || c.Tokens.Ranks(column)) && c.hasRead(t, isUnordered)
 	})
+}
+
+// leavesRankToClient reports whether an unsorted query tells which row has the lowest value in a column: by those values, or by
+// stopping after the first rows, which a server finds in about that order.
+func (c *Call) leavesRankToClient(column string) bool {
+	isUnsorted := c.verb() == "SELECT" && !c.Tokens.Aggregates() && !c.Tokens.Has("order")
+	return isUnsorted && !c.Tokens.Checks(column) && c.Tokens.Has("limit", column, "*")
 }
 
 func (c *Call) drawsSeveralIDs() bool {
