@@ -112,6 +112,27 @@ func TestWriteThatAMovingDocumentCanPassIsListed(t *testing.T) {
 	}
 }
 
+func TestOnlyOneLockKeepsAMoveFromAWrite(t *testing.T) {
+	const indexes = `{"createIndexes": "c", "$db": "shop", "indexes": [{"name": "load", "key": {"n": 1}}]}`
+	for second, isListed := range map[string]bool{"a": false, "b": true} {
+		job := guesttest.Program(func(p *guesttest.Process) {
+			c := connect(p)
+			under := func(lock, update string) {
+				p.Log("lock: acquired " + lock)
+				assert.EqualValues(t, 1, document.Int(c.send(`'update': 'c', 'updates': [%s]`, update), "ok"))
+				p.Log("lock: release " + lock)
+				p.Log("lock: released " + lock)
+			}
+			under("a", `{'q': {'n': {'$lt': 5}}, 'u': {'$inc': {'paid': 1}}}`)
+			under(second, `{'q': {'_id': 1}, 'u': {'$inc': {'n': -1}}}`)
+		})
+		target := targetOf(process.Program{Path: "job", Runtime: job}, schema+"\n"+indexes)
+		_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0}}, 0)
+		_, found := wiretest.Omissions(log)["a MongoDB write that misses a document which a rival moves within an index"]
+		require.Equal(t, isListed, found, second)
+	}
+}
+
 // The manual, "Production Considerations" of transactions: only an update that changes the document locks it.
 func TestFirstUpdateThatMayChangeNothingIsListed(t *testing.T) {
 	for update, isListed := range map[string]bool{

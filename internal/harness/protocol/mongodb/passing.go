@@ -62,7 +62,7 @@ func (m move) changes(paths []string) bool {
 
 // checkPassing reports a move towards the start of an index, within the result of a write. Any two copies could make them at once.
 func (d *driver) checkPassing(c *collection, w rangeWrite, m move) {
-	if w.request.Hold != nil && m.request.Hold != nil && !w.request.Hold.Shared {
+	if a, b := w.request.Hold, m.request.Hold; a != nil && b != nil && a.Lock == b.Lock && !(a.Shared && b.Shared) {
 		return
 	}
 	passes := func(index bson.D) bool {
