@@ -149,8 +149,7 @@ func leaked(run *judge.Run, r *evidence.Request, released *evidence.Hold) bool {
 	if forNextHold || !r.Executed.Happened() || campaignsAgain(run, r, released) {
 		return false
 	}
-	begunAfter := run.FollowsRelease(r, released) && !reconnected(run, r, released) && !awaitsRelease(released, r.Sent) &&
-		!isStillReleasing(run, released, r.Sent)
+	begunAfter := run.FollowsRelease(r, released) && !reconnected(run, r, released) && !awaitsRelease(run, released, r.Sent)
 	return begunAfter && (!released.Traits().LibraryRenews || keptAliveUnused(run, r, released))
 }
 
@@ -162,17 +161,13 @@ func campaignsAgain(run *judge.Run, r *evidence.Request, released *evidence.Hold
 	return isReleaser && run.Campaigns[r.Signature()]
 }
 
-// awaitsRelease reports whether a program without markers had not been told by a moment that its key is
-// gone. It may still be waiting or retrying, and its renewals then find nothing to extend.
-func awaitsRelease(h *evidence.Hold, m evidence.Moment) bool {
-	return h.Release == nil && slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool {
-		return c.Surrendered() && !c.EndedBy.Received.Before(m)
-	})
-}
-
-// isStillReleasing reports whether a program that has logged its release, but no end of it, awaits a reply to that at a moment.
-func isStillReleasing(run *judge.Run, h *evidence.Hold, m evidence.Moment) bool {
-	return h.Release != nil && h.Released == nil && slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool {
+// awaitsRelease reports whether a program had not been told by a moment that its key is gone, and has not logged that either.
+// It may still be waiting or retrying, and its renewals then find nothing to extend.
+func awaitsRelease(run *judge.Run, h *evidence.Hold, m evidence.Moment) bool {
+	if h.Release == nil {
+		return slices.ContainsFunc(h.Claims, func(c *evidence.Claim) bool { return c.Surrendered() && !c.EndedBy.Received.Before(m) })
+	}
+	return h.Released == nil && slices.ContainsFunc(run.Requests, func(q *evidence.Request) bool {
 		isOpen := !q.Received.Before(m) && !q.Abandoned.Before(m)
 		return q.Client == h.Client && h.To.Before(q.Sent) && q.Sent.Before(m) && isOpen && h.Concerns(q) && run.IsRelease(q)
 	})

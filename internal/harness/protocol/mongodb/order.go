@@ -127,13 +127,15 @@ func (q scan) mayMeetAgain(c *collection, before, after bson.D) bool {
 	}
 	used := map[string]bool{}
 	document.Walk(bson.A{q.filter, q.sort()}, func(name string, _ any) { used[name] = true })
-	hasChanged := func(path string) bool {
-		return document.Text(valueAt(before, path)) != document.Text(valueAt(after, path))
-	}
 	return slices.ContainsFunc(c.indexes, func(index bson.D) bool {
 		paths := pathsOf(index)
-		return used[paths[0]] && slices.ContainsFunc(paths, hasChanged)
+		return used[paths[0]] && differIn(paths, before, after)
 	})
+}
+
+// differIn reports whether two documents have different values at some of these paths.
+func differIn(paths []string, a, b bson.D) bool {
+	return slices.ContainsFunc(paths, func(path string) bool { return document.Text(valueAt(a, path)) != document.Text(valueAt(b, path)) })
 }
 
 // stillFinds reports whether a filter may match a document after an update.

@@ -39,10 +39,11 @@ func (d *driver) noteRangeWrite(c *collection, s dialect.Statement) {
 
 // noteMove is for each change to a document.
 func (d *driver) noteMove(c *collection, before, after bson.D) {
-	m := move{before, after, d.Current().Request}
-	if before == nil || after == nil || !slices.ContainsFunc(c.indexes, func(index bson.D) bool { return m.changes(pathsOf(index)) }) {
+	hasMoved := func(index bson.D) bool { return differIn(pathsOf(index), before, after) }
+	if before == nil || after == nil || !slices.ContainsFunc(c.indexes, hasMoved) {
 		return
 	}
+	m := move{before, after, d.Current().Request}
 	c.moves = append(slices.DeleteFunc(c.moves, func(old move) bool { return isRepeat(old.request, m.request) }), m)
 	for _, w := range c.rangeWrites {
 		d.checkPassing(c, w, m)
@@ -54,12 +55,6 @@ func isRepeat(old, r *evidence.Request) bool {
 	return old.Client == r.Client && old.Signature() == r.Signature()
 }
 
-func (m move) changes(paths []string) bool {
-	return slices.ContainsFunc(paths, func(path string) bool {
-		return document.Text(valueAt(m.before, path)) != document.Text(valueAt(m.after, path))
-	})
-}
-
 // checkPassing reports a move towards the start of an index, within the result of a write. Any two copies could make them at once.
 func (d *driver) checkPassing(c *collection, w rangeWrite, m move) {
 	if a, b := w.request.Hold, m.request.Hold; a != nil && b != nil && a.Lock == b.Lock && !(a.Shared && b.Shared) {
@@ -68,7 +63,7 @@ func (d *driver) checkPassing(c *collection, w rangeWrite, m move) {
 	passes := func(index bson.D) bool {
 		paths := pathsOf(index)
 		mayGoEitherWay := len(w.sort()) > 0
-		return dialect.Names(w.filter, paths[0]) && m.changes(paths) &&
+		return dialect.Names(w.filter, paths[0]) && differIn(paths, m.before, m.after) &&
 			(mayGoEitherWay || !d.sortsAhead(c, w.scan, document.Get[bson.D](index, "key"), m.before, m.after))
 	}
 	isMissed := slices.ContainsFunc(c.indexes, passes) && d.stillFinds(c, w.scan, m.before) && d.stillFinds(c, w.scan, m.after)

@@ -25,9 +25,7 @@ func (d *driver) checkRotation(c *collection, s dialect.Statement, before bson.D
 		return err
 	}
 	after := now[0]
-	hasChanged := func(e bson.E) bool {
-		return document.Text(valueAt(before, e.Key)) != document.Text(valueAt(after, e.Key))
-	}
+	hasChanged := func(e bson.E) bool { return differIn([]string{e.Key}, before, after) }
 	movesBack := func(order bson.D) bool {
 		return slices.ContainsFunc(order, hasChanged) && !d.sortsAhead(c, q, order, after, before)
 	}
