@@ -42,7 +42,7 @@ var Product = &sqldb.Product{
 		sqldb.CoarseVersion, sqldb.MillisecondVersion, sqldb.RoundedLease, sqldb.LostTransaction, sqldb.UnsortedLocks, sqldb.ScatteredIDs,
 		sqldb.UncommittedID, sqldb.BriefScan, sqldb.FloatTime, sqldb.TextOrder, sqldb.UnseenRead, sqldb.UnseenLock,
 		sqldb.ConvertedTime, sqldb.LateRelease, sqldb.UnstablePages, sqldb.ArbitraryRow, sqldb.TiedTime, sqldb.TimeAsKey,
-		sqldb.BeyondBatch, sqldb.ShiftedPages, sqldb.TiedCursor, sqldb.GrowingValue,
+		sqldb.BeyondBatch, sqldb.ShiftedPages, sqldb.TiedCursor, sqldb.GrowingValue, sqldb.PassedRow,
 		sqldb.UUIDOrder, sqldb.EarlyStamp, sqldb.BackwardStamp, sqldb.LostSetting, sqldb.UnsortedAggregate, sqldb.DaylightSaving),
 }
 

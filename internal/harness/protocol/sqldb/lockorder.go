@@ -183,6 +183,22 @@ func (c *Call) movesIn(t *tableWrites, index []string) bool {
 	return c.hasChanged(t, moves) && !c.locksThrough(t, index) && !slices.ContainsFunc(t.writers[markOf(searchedIndex, index, nil)], hasEntry)
 }
 
+// shiftsIn reports whether the call has changed a column of an index in some row, and kept those before it.
+func (c *Call) shiftsIn(t *tableWrites, leading []string, column string) bool {
+	return c.hasChanged(t, func(ch change) bool {
+		return ch.Old != nil && ch.New != nil && ch.Old.join(leading) == ch.New.join(leading) && ch.Old.text(column) != ch.New.text(column)
+	})
+}
+
+// scansShiftingRange reports whether the call locks a range of an index within which a rival may move a row.
+func (c *Call) scansShiftingRange(t *tableWrites) bool {
+	return !c.Failed && slices.ContainsFunc(t.Indexes, func(index []string) bool {
+		return c.locksThrough(t, index) && slices.ContainsFunc(index, func(column string) bool {
+			return t.hasRival(c, mark{shiftedInIndex, strings.Join(index, ","), column}) && !c.Tokens.Pins(t.Name, column)
+		})
+	})
+}
+
 // commitsRowByRow reports whether a transaction has locked two rows of a table in separate calls. Their order may follow
 // from its input, as in a transfer between two accounts.
 func (c *Call) commitsRowByRow() bool {

@@ -63,6 +63,9 @@ var (
 	IndexOrder = Race{name: "a deadlock between a secondary index and the primary key of *", onTable: (*Call).crossesIndex,
 		reason:     "a search locks the index first, and a write by ID the row; select the IDs without a lock, and then write by ID",
 		assumption: handlesDeadlocks}
+	PassedRow = Race{name: "a search that misses a row which a rival moves within an index of *", onTable: (*Call).scansShiftingRange,
+		reason:     "under READ COMMITTED a write or locking read locks no gaps, so the row can get behind it; write by ID",
+		assumption: "a search may miss a row that moves in an index"}
 	RolledBackKey = Race{name: "a deadlock between inserts that wait for one key of *", onTable: (*Call).inheritsKey,
 		reason:     "one waiter gets the key after a rollback here, but of two, one fails",
 		assumption: handlesDeadlocks}

@@ -34,6 +34,7 @@ const (
 	scannedAtOnce                     // It may have locked rows that it does not match.
 	searchedIndex                     // It has locked rows through the index on these columns.
 	movedInIndex                      // It has changed the entry of a row there, after finding the row in another way.
+	shiftedInIndex                    // It has changed such an entry in any way, and this is the first column that differs.
 	storedClientTime                  // It has put a time without a zone into this column.
 	storedServerTime                  // It has let the server do so.
 	storedSeasonal                    // It has done that in a zone which may have daylight saving time.
@@ -212,6 +213,11 @@ func (t *tableWrites) addLocks(c *Call) {
 		}
 		if c.movesIn(t, index) {
 			t.add(c, markOf(movedInIndex, index, nil))
+		}
+		for i, column := range index {
+			if c.shiftsIn(t, index[:i], column) {
+				t.add(c, mark{shiftedInIndex, strings.Join(index, ","), column})
+			}
 		}
 	}
 }
