@@ -42,6 +42,7 @@ const (
 	sharedAgent     = "copies that share a Consul agent"
 	unstoredIndex   = "the ModifyIndex from a Consul transaction that has changed nothing"
 	agedSession     = "a longer wait with a Consul session that is not renewed"
+	filteredReply   = "what an ACL of Consul filters out of a reply"
 	countAsToken    = "the LockIndex of a Consul key as a fencing token"
 	numberedKeys    = "the order of Consul keys with numbers of different lengths"
 	otherRefusals   = "refusals by Consul such as 403 and 429"
@@ -231,6 +232,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: agedSession,
 			Reason: "an acquire does not restart the TTL, so with more waiters the session ends during the work; renew it before each try",
 			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "the wait and the work together fit into the TTL"},
+		{Support: declared.Listed, Names: filteredReply,
+			Reason: "a real server leaves out the sessions and keys that a token may not read, without an error, so a holder seems gone",
+			Faults: evidence.Races, Assumption: "each copy may read the sessions and keys of the others"},
 		{Support: declared.Listed, Names: countAsToken,
 			Reason: "it starts over after a deletion or a plain PUT, so later holders have lower tokens; use the ModifyIndex of the acquire",
 			Faults: slices.Concat(evidence.Overlaps, evidence.Interruptions), Assumption: "the LockIndex never starts over"},

@@ -53,6 +53,8 @@ func (x *call) checkInput() {
 		behaviours.Check(use, otherStaleRead)
 	}
 	behaviours.CheckIf(query.Has("consistent") && (query.Has("stale") || query.Has("cached")), use, twoModes)
+	hasToken := query.Get("token")+x.Header.Get("X-Consul-Token")+x.Header.Get("Authorization") != ""
+	behaviours.CheckIf(hasToken && x.Method == http.MethodGet && (query.Has("recurse") || query.Has("keys")), use, filteredReply)
 	behaviours.CheckIf(uncleanSegment.MatchString(path), use, uncleanPath)
 	if match := sessionInPath.FindStringSubmatch(path); match != nil {
 		x.conn.checkAge(match[1])

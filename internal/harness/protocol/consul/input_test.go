@@ -41,12 +41,22 @@ func TestIndexOfAnUnchangedKeyIsUntested(t *testing.T) {
 func TestLookAtANodeNameIsListed(t *testing.T) {
 	for path, want := range map[string]string{"agent/self": "share", "session/info/FIRST": "share", "session/info/OWN": ""} {
 		var sessions []string
-		requireListed(t, want, wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
+		log := wiretest.SimulatePair(t, servers, func(p *guesttest.Process) {
 			c := dial(t, p, "n1")
 			own := c.newSession(`{"Checks":[]}`)
 			sessions = append(sessions, own)
 			c.call("GET /v1/" + strings.NewReplacer("FIRST", sessions[0], "OWN", own).Replace(path))
-		}))
+		})
+		requireListed(t, want, wiretest.Without("an ACL", log))
+		// On Consul 1.7, a token that may write only the sessions of its own node gets [] for a rival's.
+		_, isFiltered := wiretest.Omissions(log)["what an ACL of Consul filters out of a reply"]
+		require.Equal(t, strings.HasSuffix(path, "FIRST"), isFiltered, path)
+	}
+}
+
+func TestListingWithATokenMayBeFiltered(t *testing.T) {
+	for query, want := range map[string]string{"recurse&token=t": "an ACL", "keys&token=t": "an ACL", "recurse": "", "token=t": ""} {
+		requireListed(t, want, simulate(t, "", func(p *guesttest.Process) { dial(t, p, "n1").call("GET /v1/kv/jobs/?consistent&" + query) }))
 	}
 }
 

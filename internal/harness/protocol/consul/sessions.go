@@ -225,6 +225,7 @@ func (x *call) listSessions(path, id string, matches func(sessionInfo) bool) {
 		isForeign := func(info sessionInfo) bool { return info.Node != x.conn.agent() }
 		seesRival := x.conn.Client.Role() == protocol.Subject && slices.ContainsFunc(found, isForeign)
 		behaviours.CheckIf(seesRival, x.conn.everywhere(), sharedAgent)
+		behaviours.CheckIf(seesRival, x.conn.everywhere(), filteredReply) // Without a token, that of the agent counts.
 		if len(found) == 0 {
 			lease.Refuse(r)
 		}
