@@ -32,6 +32,7 @@ const (
 	tiedKeys         = "a tie in the order of an etcd range"
 	tornPages        = "a transaction between two pages of an etcd range"
 	shortenedID      = "a part of an etcd lease ID as a unique name"
+	omittedLease     = "the lease of an etcd key in a keys-only read"
 	detachedLock     = "a put to an etcd lock without its lease"
 	lostLease        = "a lost update of the lease of an etcd key"
 	endlessRange     = "other etcd keys in a range without an end"
@@ -107,6 +108,9 @@ var behaviours = &declared.List{
 			Faults: []string{"leader-loss", "together"}, Assumption: "the program handles a cancelled watch"},
 		{Support: declared.Untested, Names: staleBasis,
 			Reason: membersLag + ", and no lock prevents that; use a Get without WithSerializable, or compare the key as you write it"},
+		{Support: declared.Listed, Names: omittedLease,
+			Reason: "it is there as in etcd 3.4, but etcd 3.7 answers 0, so a held lock seems to have none; read without WithKeysOnly",
+			Faults: evidence.Races, Assumption: "nothing looks at the lease in a keys-only read"},
 		{Support: declared.Listed, Names: bareComparison, Reason: "without a Get in it, it is a serializable read: " + membersLag},
 		{Support: declared.Listed, Names: dataWatch, Reason: eventsLag + ", and a watch from a compacted revision is cancelled"},
 		{Support: declared.Listed, Names: longReplay,

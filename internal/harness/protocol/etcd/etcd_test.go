@@ -349,6 +349,19 @@ func TestJobThatGoesBackAfterAFailedWriteIsListed(t *testing.T) {
 	}
 }
 
+// etcd 3.7.5 answers such a read from its index, which has no leases.
+func TestLeaseInAKeysOnlyReadIsListed(t *testing.T) {
+	keysOnly := pb.Bool(8, true)
+	for read, want := range map[pb.Message]string{key("held") + keysOnly: "keys-only", key("held"): "", key("plain") + keysOnly: ""} {
+		wiretest.RequireListed(t, want, simulate(t, "", func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			c.call("KV/Put", key("held")+leased(c.call("Lease/LeaseGrant", pb.Int(1, 60)).message.Int(2)))
+			c.call("KV/Put", key("plain"))
+			c.call("KV/Range", read)
+		}))
+	}
+}
+
 func TestFenceThatExpiresIsListed(t *testing.T) {
 	const greater, less = 1, 2
 	ifVersion := func(name string, relation, version int64) pb.Message {

@@ -235,6 +235,8 @@ func (s *stream) checkOutcome(r *evidence.Request, t transaction, o outcome) {
 		case result.kind == opRange:
 			c.cluster.reads = append(c.cluster.reads, access{r, result.span})
 			s.checkOrder(r, result)
+			isLeased := func(kv keyValue) bool { return kv.lease != 0 }
+			behaviours.CheckIf(result.keysOnly && slices.ContainsFunc(result.kvs, isLeased), s.useBy(r), omittedLease)
 			c.checkRange(r, result.span)
 		case result.kind == opPut && result.lease == 0 && r.Hold != nil && !t.guards(result.key):
 			onlyWatches := slices.ContainsFunc(c.cluster.watched, covers) && !slices.ContainsFunc(c.cluster.reads, isFresh)
