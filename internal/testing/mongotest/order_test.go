@@ -148,6 +148,13 @@ func TestFirstUpdateThatMayChangeNothingIsListed(t *testing.T) {
 	}
 }
 
+// On MongoDB 8.0 with two shards, such a read counted the documents of a moved chunk twice.
+func TestReadOfAvailableDataIsListed(t *testing.T) {
+	for level, want := range map[string]string{"available": "available", "local": ""} {
+		wiretest.RequireListed(t, want, converse(t, nil, []step{{readN + `, 'readConcern': {'level': '` + level + `'}`, "[{n: 0}] @0"}}))
+	}
+}
+
 func TestPartialResultsAreListed(t *testing.T) {
 	require.Empty(t, converse(t, nil, []step{{readN + `, 'allowPartialResults': false`, "[{n: 0}] @0"}}).Omissions)
 	log := converse(t, nil, []step{{readN + `, 'allowPartialResults': true`, "[{n: 0}] @0"}})

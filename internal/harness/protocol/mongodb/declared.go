@@ -125,8 +125,11 @@ var readPreferences = &declared.List{
 var readConcerns = &declared.List{
 	Title: "read concern", Phrase: "the MongoDB read concern %s",
 	Entries: []declared.Entry{
-		{Support: declared.Simulated, Names: "local, available, majority, linearizable",
+		{Support: declared.Simulated, Names: "local, majority, linearizable",
 			Reason: "they agree once a majority has every write"},
+		{Support: declared.Listed, Names: "available",
+			Reason: "it is like local here, but after a chunk has moved, a sharded cluster also returns its orphaned documents; use local",
+			Faults: evidence.Races, Assumption: "the collection is not sharded"},
 	},
 	Others: declared.Entry{Support: declared.Untested, Reason: "every read outside a transaction sees the latest data"},
 }
