@@ -101,8 +101,9 @@ func (d *discovery) adoptMigration(m migration) bool {
 		migrated, works := d.restartAt(&m, end, rebuild{})
 		if works {
 			d.Target = migrated
-			d.Gaps = append(slices.Clip(d.Gaps), d.migrationGap(m, runner.Gap{What: "concurrent migrations",
-				Reason: "every run starts with the tables and rows that one copy's migration has left"}))
+			d.Gaps = append(slices.Clip(d.Gaps), d.migrationGap(m, runner.Gap{What: "interrupted or concurrent migrations",
+				Reason: "every run starts with the tables and rows that one copy's migration has left",
+				Faults: evidence.Interruptions, Assumption: "no migration stops halfway"}))
 			return true
 		}
 		// It drops what it finds, or repeats the whole start-up, wherever the migration is taken to end.
