@@ -1,6 +1,8 @@
 package postgres
 
 import (
+	"slices"
+
 	"strings"
 
 	"locksim/internal/harness/evidence"
@@ -28,6 +30,8 @@ const (
 	sharedLastValue   = "races around the last_value of a sequence"
 	unloggedState     = "the loss of earlier work in an unlogged table or sequence"
 	manyConnections   = "the limit on connections to PostgreSQL"
+	missingDetail     = "the DETAIL of a constraint's error in PostgreSQL"
+	frozenFunction    = "an IMMUTABLE function that reads the clock or draws a value"
 	racingSetval      = "races around setval"
 	advancingSetval   = "a setval from the sequence's own value"
 	exclusionDeadlock = "a deadlock on an exclusion constraint"
@@ -86,9 +90,13 @@ var settings = &declared.List{
 			search_path, schema, role, authorization, session_authorization, row_security, exit_on_error, seed, *.*`,
 			Reason: "the real session has them"},
 		{Support: declared.Simulated, Names: `time, timezone*, datestyle, intervalstyle, names, client_encoding, lc_*,
-			extra_float_digits, bytea_output, xml*, standard_conforming_strings, backslash_quote, array_nulls,
+			extra_float_digits=1, extra_float_digits=2, extra_float_digits=3, extra_float_digits=default,
+			bytea_output, xml*, standard_conforming_strings, backslash_quote, array_nulls,
 			transform_null_equals, quote_all_identifiers, default_text_search_config, gin_fuzzy_search_limit`,
 			Reason: "the real server reads and prints values by them"},
+		{Support: declared.Listed, Names: "extra_float_digits",
+			Reason: "below 1 a query rounds floats, so with a longer value an update is lost even under a lock; keep the default",
+			Faults: []string{"contention"}, Assumption: "no float is rounded as it is read"},
 		{Support: declared.Simulated, Names: `synchronous_commit=on, synchronous_commit=true, synchronous_commit=yes,
 			synchronous_commit=1, synchronous_commit=default, synchronous_commit=remote_apply, session_replication_role=origin,
 			session_replication_role=default`,
@@ -271,6 +279,11 @@ var behaviours = &declared.List{
 			Faults: evidence.Races, Assumption: "the limit on connections is raised"},
 		{Support: declared.Untested, Names: advancingSetval,
 			Reason: "they are one step here, but a real rival can draw a value in between; use INCREMENT BY for blocks of numbers"},
+		{Support: declared.Listed, Names: missingDetail,
+			Reason: "row security, by which reads are seen, hides its columns and values here; go by the name of the constraint",
+			Faults: slices.Concat(evidence.Races, evidence.Interruptions), Assumption: "nothing reads the DETAIL of an error"},
+		{Support: declared.Untested, Names: frozenFunction,
+			Reason: "a session may keep its result in a cached plan from the sixth execution on; declare it STABLE or VOLATILE"},
 		{Support: declared.Listed, Names: racingSetval, Reason: "a real rival can draw a value after the new one is computed",
 			Faults: evidence.Races, Assumption: "nobody draws from a sequence while it is set"},
 		{Support: declared.Listed, Names: exclusionDeadlock + "," + deferredDeadlock,

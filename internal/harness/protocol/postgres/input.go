@@ -112,6 +112,8 @@ func (s statement) innerInputs(tokens sqltext.Tokens) (found []input) {
 		case (word == "execute" || word == "do") && next.Has("?"):
 			text := strings.ReplaceAll(values()[i+1+slices.Index(next, "?")], "''", "'")
 			found = append(found, statement{sql: text}.innerInputs(sqltext.Split(text))...)
+		case word == "pg_exception_detail":
+			found = append(found, input{behaviours, missingDetail})
 		case word == "update" && next.Has("pg_settings"):
 			found = append(found, input{behaviours, computedSetting})
 		case !isCall && strings.HasPrefix(word, "pg_"):

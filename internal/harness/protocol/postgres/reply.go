@@ -25,6 +25,7 @@ const (
 	codeCancelled    = "57014"
 	codeNotSupported = "0A000"
 	// classBadStatement covers syntax errors, unknown names and missing privileges.
+	classViolation    = "23"
 	classBadStatement = "42"
 	// duplicateCodes are about objects that exist, which programs often tolerate.
 	duplicateCodes = "42P07 42701 42710 42723 42P06"
@@ -153,6 +154,7 @@ func (d *driver) summarize(m wire.Message) {
 	case m.Type == wire.ErrorResponse:
 		code, text := m.Field(wire.FieldCode), m.Field(wire.FieldMessage)
 		c.Fail(text)
+		behaviours.CheckIf(strings.HasPrefix(code, classViolation), c.Use(), missingDetail)
 		behaviours.CheckIf(code == codeExcluded && c.Hold == nil, c.Use(), exclusionDeadlock)
 		if (code == codeLockTimeout || code == codeCancelled) && detailOf(c).takesSessionLock {
 			check(c, input{behaviours, lateGrant})

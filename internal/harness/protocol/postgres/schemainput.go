@@ -27,6 +27,10 @@ const schemaInputQuery = `SELECT 'extension', extname::text, '' FROM pg_extensio
 	UNION ALL SELECT 'behaviour', lower(relname), '` + unloggedState + `' FROM pg_class WHERE relpersistence = 'u' AND relkind IN ('r', 'S')
 	UNION ALL SELECT 'behaviour', '` + lastValueOf + `' || lower(relname), '` + sharedLastValue + `' FROM pg_class
 		WHERE relkind = 'S' OR relname = 'pg_sequences'
+	UNION ALL SELECT 'behaviour', lower(proname), '` + frozenFunction + `' FROM pg_proc p WHERE p.oid >= 16384 AND provolatile = 'i'
+		AND prolang IN (SELECT oid FROM pg_language WHERE lanname IN ('sql', 'plpgsql'))
+		AND concat(prosrc, pg_get_function_sqlbody(p.oid)) ~* concat('\m(now|(clock|statement|transaction)_timestamp|timeofday|nextval|',
+			'random|gen_random_uuid|uuidv[47])\s*\(|\m(current_(date|time|timestamp)|localtime(stamp)?)\M')
 	UNION ALL SELECT 'code', proname, concat(prosrc, pg_get_function_sqlbody(p.oid), ';SET LOCAL ' || array_to_string(proconfig, ';SET LOCAL '))
 		FROM pg_proc p WHERE p.oid >= 16384
 		AND p.oid NOT IN (SELECT objid FROM pg_depend WHERE classid = 'pg_proc'::regclass AND deptype = 'e')

@@ -155,6 +155,35 @@ func TestLimitThatNoRunReachesIsListed(t *testing.T) {
 	}
 }
 
+// On PostgreSQL 18 a service's leases were born expired after seven requests, and four increments of 1234560 gave 1234561.
+func TestValueThatALongerRunSpoilsIsNamed(t *testing.T) {
+	t.Parallel()
+	db := database.Postgres{Schema: `CREATE FUNCTION frozen() RETURNS timestamptz LANGUAGE sql IMMUTABLE AS 'SELECT now()';
+		CREATE FUNCTION fresh() RETURNS timestamptz LANGUAGE sql STABLE AS 'SELECT now()';
+		CREATE FUNCTION today() RETURNS date IMMUTABLE RETURN current_date; CREATE FUNCTION pure(snow int) RETURNS int IMMUTABLE RETURN snow;
+		CREATE FUNCTION expiry() RETURNS timestamptz LANGUAGE plpgsql AS 'BEGIN RETURN frozen(); END'`}
+	for query, want := range map[string]string{"expiry()": "IMMUTABLE", "today()": "IMMUTABLE", "fresh(), pure(1)": ""} {
+		wiretest.RequireUntested(t, want, converse(t, db, "SELECT "+query))
+	}
+	for digits, want := range map[string]string{"0": "extra_float_digits", "-1": "extra_float_digits", "3": ""} {
+		wiretest.RequireListed(t, want, converse(t, db, "SET extra_float_digits = "+digits+"|SELECT 1"))
+	}
+}
+
+// Without row security, the error has "Key (id)=(1) already exists."
+func TestDetailOfAViolationIsListed(t *testing.T) {
+	t.Parallel()
+	db := database.Postgres{Schema: `CREATE TABLE a (id int PRIMARY KEY); INSERT INTO a VALUES (1);
+		CREATE FUNCTION why() RETURNS text LANGUAGE plpgsql AS $$ DECLARE d text; BEGIN INSERT INTO a VALUES (1); RETURN '';
+		EXCEPTION WHEN unique_violation THEN GET STACKED DIAGNOSTICS d = PG_EXCEPTION_DETAIL; RETURN d; END $$`}
+	for sql, want := range map[string]string{
+		"INSERT INTO a VALUES (1)": "DETAIL", "SELECT why()": "DETAIL", "INSERT INTO a VALUES (1) ON CONFLICT DO NOTHING": "",
+	} {
+		log, _ := observe(t, deployed(t, targetOf(t, func(s *session) { s.try("%s", sql) }), db), alone)
+		wiretest.RequireListed(t, want, log)
+	}
+}
+
 func TestAddressOfAPoolerIsListed(t *testing.T) {
 	t.Parallel()
 	for requests, want := range map[string]string{

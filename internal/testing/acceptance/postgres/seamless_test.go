@@ -168,8 +168,8 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		{"NOTIFY", "TABLE a", "NOTIFY c", "LISTEN c"},
 	} {
 		t.Run(c.want, func(t *testing.T) {
-			wiretest.RequireListed(t, c.want, run(c.first, c.second))
-			wiretest.RequireListed(t, "", run(c.first, c.control))
+			wiretest.RequireListed(t, c.want, wiretest.Without("the DETAIL", run(c.first, c.second)))
+			wiretest.RequireListed(t, "", wiretest.Without("the DETAIL", run(c.first, c.control)))
 		})
 	}
 }
