@@ -24,6 +24,8 @@ const (
 	timeAsDigits     = "arithmetic on a MySQL time without INTERVAL"
 	partOfTime       = "a comparison with MySQL's date or time of day across midnight"
 	cachedStatistics = "the age of MySQL's table statistics"
+	replacedCount    = "the count of a REPLACE of an identical row in ROW_COUNT() or a routine"
+	joinedAssignment = "the order of the assignments in an UPDATE of several MySQL tables"
 	longList         = "a longer result of GROUP_CONCAT"
 	unreadResult     = "a large result on the lock's connection from a query of "
 )
@@ -174,6 +176,12 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: "the maximum of a small version column in *",
 			Reason: "with IGNORE or a lenient sql_mode a TINYINT or SMALLINT stays there, so a stale update passes the check; use BIGINT",
 			Faults: evidence.Races, Assumption: "no version reaches the maximum of its type"},
+		{Support: declared.Listed, Names: replacedCount,
+			Reason: "it is 2 here, but 1 on a real server, as for a new row; use INSERT IGNORE to learn whether a row is new",
+			Faults: evidence.Races, Assumption: "nothing goes by the count of a REPLACE"},
+		{Support: declared.Listed, Names: joinedAssignment,
+			Reason: "one reads a column that another sets, and with other rows the plan may set that first; use two statements",
+			Faults: evidence.Races, Assumption: "the plan of a joined UPDATE stays as it is"},
 		{Support: declared.Listed, Names: longList,
 			Reason: "a query cuts it off at 1024 bytes with only a warning; use JSON_ARRAYAGG, or set group_concat_max_len",
 			Faults: []string{"contention"}, Assumption: "no write depends on a list that is cut off"},

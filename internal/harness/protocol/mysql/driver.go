@@ -11,6 +11,7 @@ import (
 	"locksim/internal/harness/protocol/mysql/dialect"
 	"locksim/internal/harness/protocol/mysql/wire"
 	"locksim/internal/harness/protocol/sqldb"
+	"locksim/internal/harness/protocol/sqldb/sqltext"
 	"locksim/internal/harness/protocol/sqldb/stepped"
 )
 
@@ -36,6 +37,7 @@ type driver struct {
 	modeStatement string
 	sharing       sharing
 	capacity      capacity
+	replacements  replacements
 	// level is its isolation level, as asked for after levelAsked transactions had ended.
 	level      string
 	levelAsked int
@@ -72,7 +74,7 @@ func (d *driver) Send(data []byte) {
 	x := d.command()
 	d.db.usesNamedLocks = d.db.usesNamedLocks || mayTakeNamedLock(string(p.Body))
 	d.reply, d.statementBegins = wire.Reply{Command: x.code}, len(d.open)
-	d.changedTables = nil
+	d.changedTables, d.replacements = nil, replacements{unchangedBefore: d.replacements.unchanged}
 	d.capacity.checkStream()
 	switch {
 	case x.code == 0:
@@ -262,6 +264,8 @@ func (d *driver) Complete() error {
 	d.checkSteps(c)
 	d.checkSharing(c)
 	d.checkCovering(c)
+	d.checkReplacements(c)
+	behaviours.CheckIf(slices.ContainsFunc(c.Tokens.Statements(), sqltext.Tokens.ReadsAssignmentOfJoin), c.Use(), joinedAssignment)
 	d.noteMode(c)
 	d.checkCapacity(c)
 	d.noteUnseenReads(c)

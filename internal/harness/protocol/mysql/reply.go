@@ -67,13 +67,12 @@ func (d *driver) takeNotes(notes []byte) error {
 		if err := decoder.Decode(&note); err != nil {
 			return err
 		}
-		unchanged := maps.EqualFunc(note.Old, note.New, func(a, b json.RawMessage) bool { return bytes.Equal(a, b) })
 		switch {
 		case note.StatementDeadline != nil:
 			d.statementDeadline = *note.StatementDeadline
 			d.Current().HasTimeout = d.Current().HasTimeout || d.statementDeadline != stepped.Never
 		case note.InsertID == nil && isFiller(note.Old):
-		case note.InsertID == nil, guarded && unchanged:
+		case note.InsertID == nil, guarded && isSameRow(note.Old, note.New):
 			d.NoteRead(note.Report)
 		default:
 			d.changes++
@@ -81,11 +80,16 @@ func (d *driver) takeNotes(notes []byte) error {
 			note.XID = strconv.Itoa(d.changes)
 			d.open, d.insertID, d.updated = append(d.open, note.XID), *note.InsertID, note.Old != nil
 			d.checkWidths(note.Report)
+			d.noteReplacement(note.Report)
 			d.capacity.changes = append(d.capacity.changes, note.Report)
 			d.NoteChange(note.Report)
 		}
 	}
 	return nil
+}
+
+func isSameRow(a, b sqldb.Row) bool {
+	return maps.EqualFunc(a, b, func(a, b json.RawMessage) bool { return bytes.Equal(a, b) })
 }
 
 // isFiller reports whether a row is the one of nulls that an outer join makes up.
@@ -101,7 +105,12 @@ func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 	for p, rest, ok := wire.Next(d.partial); ok; p, rest, ok = wire.Next(rest) {
 		d.partial = rest
 		earlierRows := d.reply.RowCount
-		switch isOK := d.reply.Take(p); {
+		isOK := d.reply.Take(p)
+		if isOK && d.replacements.unchanged > 0 && isOneReplace(c) {
+			d.reply.Affected -= d.replacements.unchanged
+			p = wire.WithAffected(p, d.reply.Affected)
+		}
+		switch {
 		case d.reply.RowCount > earlierRows && c.ReversesRows():
 			rows = append(rows, p)
 			continue

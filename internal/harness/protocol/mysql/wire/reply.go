@@ -125,6 +125,13 @@ func (r *Reply) takeRow(row Reader) {
 	r.Rows = append(r.Rows, values)
 }
 
+// WithAffected returns an OK packet with another count of affected rows.
+func WithAffected(ok Packet, count uint64) Packet {
+	rest := Reader(ok.Body[1:])
+	rest.Number()
+	return Packet{ok.Sequence, append(binary.LittleEndian.AppendUint64([]byte{ok.Body[0], 0xfe}, count), rest...)}
+}
+
 // WithInsertID returns an OK packet with an insert ID. One that it has is replaced only after an update, since an insert
 // rightly reports the key that it has generated.
 func WithInsertID(ok Packet, id uint64, updated bool) Packet {

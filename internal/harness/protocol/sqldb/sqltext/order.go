@@ -62,6 +62,24 @@ func (t Tokens) SetsByServerClock(column string) bool {
 	return t.until("conflict", "where").UsesServerClock()
 }
 
+// ReadsAssignmentOfJoin reports whether an UPDATE of several tables, as MySQL writes it, computes one column from another that it sets.
+func (t Tokens) ReadsAssignmentOfJoin() bool {
+	tables := t.until("set")
+	if !t.hasAt(0, "update") || len(tables) == len(t) || len(tables.until(",", "join", "straight_join")) == len(tables) {
+		return false
+	}
+	items := slices.Concat(Tokens{","}, t[len(tables)+1:].until("where")).clauses(",", ",")
+	for i, item := range items {
+		target := item.until("=")
+		for j, other := range items {
+			if i != j && 0 < len(target) && len(target) < len(item) && other[len(other.until("=")):].Has(target[len(target)-1]) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // ReplacesTimeThatItUses reports whether an UPDATE sets a column to the server's time, and another one from its old value.
 func (t Tokens) ReplacesTimeThatItUses(column string) bool {
 	own := t.assignment(column)
