@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"locksim/internal/harness/evidence"
 	"locksim/internal/harness/protocol/sqldb/sqltext"
@@ -106,6 +107,26 @@ func (c *Call) claimsBatch(t *tableWrites) bool {
 	}
 	prefix := c.server.placeOf(t.Table) + "/"
 	return len(filter(c.batch.keys, func(key string) bool { return strings.HasPrefix(key, prefix) })) > 1 && len(c.RowsRead(t.Table)) > 1
+}
+
+func (c *Call) triesSeveralLocks() bool {
+	granted := 0
+	for _, e := range c.Effects {
+		if e.Kind == evidence.Grant {
+			granted++
+		}
+	}
+	return granted > 1 && strings.Contains(c.Shape, "_try_advisory_")
+}
+
+func (c *Call) foldsForeignLetters() bool {
+	folds := c.Tokens.Has("lower", "upper", "initcap", "casefold", "ilike", "citext") || strings.Contains(c.Shape, "~ *")
+	return folds && strings.ContainsFunc(c.identity, func(r rune) bool { return r > unicode.MaxASCII && unicode.SimpleFold(r) != r })
+}
+
+// readsXminAsHolder leaves out a client without a lock, which takes it for a version, and only asks whether that is still the same.
+func (c *Call) readsXminAsHolder() bool {
+	return c.ReturnedRows && c.Tokens.Has("xmin") && (c.Hold != nil || c.HasOn(c.client.IsLock, evidence.Grant))
 }
 
 func (c *Call) missesWrittenRow(t *tableWrites) bool {

@@ -139,7 +139,7 @@ var (
 	BackwardStamp = Race{name: "a write to * that finds a later time than its own", onTable: (*Call).measuresFromLaterStamp,
 		reason:     "it reads the clock before it has its row, so the time since the last write can be negative; lock the row first",
 		assumption: "later writes to a row store later times", spansCalls: true}
-	StillClock = Race{name: "two times in a row of * that are equal only here", onTable: (*Call).storesOneTimeTwice,
+	StillClock = Race{name: "two times in * that are equal only here", onTable: (*Call).storesOneTimeTwice,
 		reason:     "a statement takes no time here, but a real clock_timestamp() goes on; use now() for times that must be equal",
 		assumption: "nothing relies on two readings of the clock being equal", spansCalls: true}
 	EarlyDraw = Race{name: "a number that an upsert draws before it has its row of *", onTable: (*Call).storesEarlyDraw,
@@ -187,6 +187,15 @@ var (
 	DividedBatch = Race{name: "a SKIP LOCKED batch of * that is divided between two clients", onTable: (*Call).claimsBatch,
 		reason:     "one takes its rows in one step here, but a real rival can get any of them",
 		assumption: "the rows of a batch are independent"}
+	DividedLocks = Race{name: "the advisory locks of one statement that are divided between two clients", inCall: (*Call).triesSeveralLocks,
+		reason:     "one gets them in one step here, but a real rival can get any of them",
+		assumption: "a client may get only some of the locks that it tries", spansCalls: true}
+	CaseFolding = Race{name: "the case of letters beyond ASCII under another locale", inCall: (*Call).foldsForeignLetters,
+		reason:     "only A to Z have another case here, so on a real server more rows can match, or two keys be one",
+		assumption: "the database has the C locale", spansCalls: true}
+	WrappingToken = Race{name: "xmin as a fencing token", inCall: (*Call).readsXminAsHolder,
+		reason:     "it has 32 bits, so a later holder can get a lower one; use pg_current_xact_id() or a counter",
+		assumption: "no xmin is compared by size", faults: evidence.Overlaps, spansCalls: true}
 	BriefLock = Race{name: "NOWAIT or SKIP LOCKED on a row of * that a single statement is writing", onTable: (*Call).missesWrittenRow,
 		reason:     "that write takes no time here, but a real query can fail or miss the row",
 		assumption: expectsLocks}

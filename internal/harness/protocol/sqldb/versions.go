@@ -74,17 +74,19 @@ func (c *Call) measuresFromLaterStamp(t *tableWrites) bool {
 // runningClock is the function whose time goes on during a real statement.
 const runningClock = "clock_timestamp"
 
-// storesOneTimeTwice finds a write that puts equal times into two columns only because no time passes in it.
+// storesOneTimeTwice finds a write that puts equal times into two columns or rows only because no time passes in it.
 func (c *Call) storesOneTimeTwice(t *tableWrites) bool {
+	var stored []string
 	return c.hasChanged(t, func(ch change) bool {
-		var stored []string
+		if !t.readsRunningClock && !ch.Tokens.Has(runningClock) {
+			return false
+		}
 		for _, column := range filter(t.Columns, ch.New.hasTime) {
 			if text := ch.New.text(column); text != ch.Old.text(column) && ch.drawsRank(column) {
 				stored = append(stored, text)
 			}
 		}
-		slices.Sort(stored)
-		return len(stored) > len(slices.Compact(stored)) && (t.readsRunningClock || ch.Tokens.Has(runningClock))
+		return len(stored) > len(distinct(slices.Clone(stored)))
 	})
 }
 

@@ -170,6 +170,26 @@ func TestValueThatALongerRunSpoilsIsNamed(t *testing.T) {
 	}
 }
 
+// Each first statement has damaged data on PostgreSQL 18.
+func TestStatementThatARealServerAnswersDifferentlyIsListed(t *testing.T) {
+	t.Parallel()
+	db := database.Postgres{Schema: `CREATE TABLE a (id int PRIMARY KEY, name text, at timestamptz);
+		INSERT INTO a VALUES (1, 'Émile'), (2, 'émile')`}
+	const hold, pair = "lock: acquire job|SELECT 1|lock: acquired job|", "SELECT pg_try_advisory_xact_lock(1), pg_try_advisory_xact_lock"
+	for _, c := range []struct{ want, requests, control string }{
+		{"divided", "BEGIN|" + pair + "(2)", "BEGIN|SELECT pg_try_advisory_xact_lock(1)"},
+		{"equal only here", "UPDATE a SET at = clock_timestamp()", "UPDATE a SET at = now()"},
+		{"beyond ASCII", "SELECT FROM a WHERE lower(name) = lower('Émile')", "SELECT FROM a WHERE lower(name) = lower('Emil 名')"},
+		{"beyond ASCII", "SELECT FROM a WHERE name ~* 'É'", "SELECT FROM a WHERE name = 'Émile'"},
+		{"xmin", hold + "SELECT xmin FROM a WHERE id = 1", "SELECT xmin FROM a WHERE id = 1"},
+	} {
+		t.Run(c.want, func(t *testing.T) {
+			wiretest.RequireListed(t, c.want, converse(t, db, c.requests))
+			wiretest.RequireListed(t, "", converse(t, db, c.control))
+		})
+	}
+}
+
 // Without row security, the error has "Key (id)=(1) already exists."
 func TestDetailOfAViolationIsListed(t *testing.T) {
 	t.Parallel()

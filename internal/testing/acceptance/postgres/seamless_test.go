@@ -168,8 +168,10 @@ func TestRaceBetweenTwoSeamsIsListed(t *testing.T) {
 		{"NOTIFY", "TABLE a", "NOTIFY c", "LISTEN c"},
 	} {
 		t.Run(c.want, func(t *testing.T) {
-			wiretest.RequireListed(t, c.want, wiretest.Without("the DETAIL", run(c.first, c.second)))
-			wiretest.RequireListed(t, "", wiretest.Without("the DETAIL", run(c.first, c.control)))
+			for second, want := range map[string]string{c.second: c.want, c.control: ""} {
+				// These two have tests of their own.
+				wiretest.RequireListed(t, want, wiretest.Without("the DETAIL", wiretest.Without("locks of one statement", run(c.first, second))))
+			}
 		})
 	}
 }
