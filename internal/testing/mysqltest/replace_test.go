@@ -23,22 +23,26 @@ func TestReplaceCountsLikeARealServer(t *testing.T) {
 		CREATE TABLE parent (id int PRIMARY KEY, n int); INSERT INTO parent VALUES (7, 7), (8, 8);
 		CREATE TABLE child (id int PRIMARY KEY, n int, FOREIGN KEY (n) REFERENCES parent (id));
 		CREATE TABLE watched (id int PRIMARY KEY, n int); CREATE TRIGGER w BEFORE DELETE ON watched FOR EACH ROW DO 0;
-		CREATE TABLE stamped (id int PRIMARY KEY, n int); CREATE TRIGGER s AFTER INSERT ON stamped FOR EACH ROW DO 0;`
-	inPlace, anew := []string{"1", "1", "2", "2"}, []string{"1", "2", "2", "3"}
+		CREATE TABLE stamped (id int PRIMARY KEY, n int); CREATE TRIGGER s AFTER INSERT ON stamped FOR EACH ROW DO 0;
+		CREATE TABLE logged (id int PRIMARY KEY, n int); CREATE TABLE latest (id int PRIMARY KEY);
+		CREATE TRIGGER l AFTER INSERT ON logged FOR EACH ROW REPLACE INTO latest VALUES (1);`
+	inPlace, reinserted := []string{"1", "1", "2", "2"}, []string{"1", "2", "2", "3"}
 	got := map[string][]string{}
 	job := process.Program{Path: "job", Runtime: guesttest.Program(func(p *guesttest.Process) {
 		s := connect(p)
-		for _, table := range []string{"plain", "twice", "parent", "child", "watched", "stamped"} {
+		for _, table := range []string{"plain", "twice", "parent", "child", "watched", "stamped", "logged"} {
 			for _, rows := range []string{"(1, 7)", "(1, 7)", "(1, 8)", "(1, 8), (2, 7)"} {
 				got[table] = append(got[table], s.try("REPLACE INTO %s VALUES %s", table, rows))
 			}
 		}
 	})}
 	target := harness.Deployment{System: redis.SetNX{}, Databases: []database.Resource{database.MySQL{Schema: schema}}}.Target(job)
-	simulate(t, target, runner.Case{Starts: []time.Duration{0}, Horizon: time.Minute}, 0)
+	_, log := simulate(t, target, runner.Case{Starts: []time.Duration{0}, Horizon: time.Minute}, 0)
 	assert.Equal(t, map[string][]string{
-		"plain": inPlace, "child": inPlace, "stamped": inPlace, "twice": anew, "parent": anew, "watched": anew,
+		"plain": inPlace, "child": inPlace, "stamped": inPlace, "logged": inPlace,
+		"twice": reinserted, "parent": reinserted, "watched": reinserted,
 	}, got)
+	assert.Contains(t, wiretest.Omissions(log), "the count of a REPLACE of an identical row in ROW_COUNT() or a routine", "in the trigger")
 }
 
 func TestCountOfAReplaceInsideTheServerIsListed(t *testing.T) {

@@ -264,7 +264,7 @@ func (d *driver) Complete() error {
 	d.checkSteps(c)
 	d.checkSharing(c)
 	d.checkCovering(c)
-	d.checkReplacements(c)
+	behaviours.CheckIf(d.replacements.unchangedBefore > 0 && c.Tokens.Has("row_count"), c.Use(), replacedCount)
 	behaviours.CheckIf(slices.ContainsFunc(c.Tokens.Statements(), sqltext.Tokens.ReadsAssignmentOfJoin), c.Use(), joinedAssignment)
 	d.noteMode(c)
 	d.checkCapacity(c)

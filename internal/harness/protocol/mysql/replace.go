@@ -12,19 +12,33 @@ import (
 
 // replacements follows the changes of a session's calls.
 type replacements struct {
-	// last is the latest change of the current call.
-	last sqldb.Report
-	// unchanged counts the rows that the current call has replaced with themselves, and unchangedBefore those of the one before.
+	// deleted holds, by table, the row that the current call's latest change there has deleted. Triggers may write to others in between.
+	deleted map[int64]sqldb.Row
+	// unchanged counts the rows that the current call's own REPLACE has replaced with themselves, and unchangedBefore those of the
+	// call before.
 	unchanged, unchangedBefore uint64
 }
 
+// noteReplacement counts a row that takes the place of an identical one. A count inside the server cannot be corrected, and is reported.
 func (d *driver) noteReplacement(change sqldb.Report) {
-	r := &d.replacements
-	restores := r.last.New == nil && change.Old == nil && r.last.Table == change.Table && isSameRow(r.last.Old, change.New)
-	if restores && d.db.replacesInPlace(d.db.tables[change.Table]) {
-		r.unchanged++
+	r, c, t := &d.replacements, d.Current(), d.db.tables[change.Table]
+	if change.New == nil {
+		if r.deleted == nil {
+			r.deleted = map[int64]sqldb.Row{}
+		}
+		r.deleted[change.Table] = change.Old
+		return
 	}
-	r.last = change
+	old := r.deleted[change.Table]
+	delete(r.deleted, change.Table)
+	if change.Old != nil || !isSameRow(old, change.New) || !d.db.replacesInPlace(t) {
+		return
+	}
+	if statements := c.Tokens.Statements(); len(statements) == 1 && c.Tokens[0] == "replace" && c.Tokens.Targets().Has(t.Name) {
+		r.unchanged++
+	} else {
+		behaviours.Check(c.Use(), replacedCount)
+	}
 }
 
 var onDelete = regexp.MustCompile(`(?i)\b(BEFORE|AFTER)\s+DELETE\s+ON\b`)
@@ -37,15 +51,4 @@ func (db *instance) replacesInPlace(t *table) bool {
 	seesDeletion := func(x trigger) bool { return onDelete.MatchString(x.creation) }
 	hasOneKey := len(t.UniqueKeys)+len(t.LooseKeys) == 1
 	return hasOneKey && !slices.ContainsFunc(db.tables, refers) && !slices.ContainsFunc(t.triggers, seesDeletion)
-}
-
-func isOneReplace(c *sqldb.Call) bool {
-	statements := c.Tokens.Statements()
-	return len(statements) == 1 && statements[0][0] == "replace"
-}
-
-// checkReplacements reports a count that may be used where it cannot be corrected: inside the server.
-func (d *driver) checkReplacements(c *sqldb.Call) {
-	isHidden := d.replacements.unchanged > 0 && !isOneReplace(c) && c.Tokens.Has("replace", "call")
-	behaviours.CheckIf(isHidden || d.replacements.unchangedBefore > 0 && c.Tokens.Has("row_count"), c.Use(), replacedCount)
 }

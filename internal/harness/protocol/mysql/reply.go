@@ -106,7 +106,7 @@ func (d *driver) filterReply(raw []byte) (data []byte, ready bool, err error) {
 		d.partial = rest
 		earlierRows := d.reply.RowCount
 		isOK := d.reply.Take(p)
-		if isOK && d.replacements.unchanged > 0 && isOneReplace(c) {
+		if isOK && d.replacements.unchanged > 0 {
 			d.reply.Affected -= d.replacements.unchanged
 			p = wire.WithAffected(p, d.reply.Affected)
 		}
