@@ -152,7 +152,7 @@ run_suite() {
 lint_go() {
 	local tags
 	tags=$(<"$repository/.ci/tags")
-	go vet -tags "$tags" "$@"
+	GOGC=off GOMEMLIMIT=1GiB go vet -tags "$tags" "$@"
 	"$(go -C "$repository" tool -n staticcheck)" -tags "$tags" "$@"
 }
 
