@@ -108,6 +108,9 @@ const tablesQuery = `SELECT coalesce(json_agg(t ORDER BY oid), '[]') FROM (
 		ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = id AND atttypid = 'smallint'::regtype) AS smallintegers,
 		ARRAY(SELECT attname FROM pg_attribute LEFT JOIN pg_collation k ON k.oid = attcollation
 			WHERE attrelid = id AND collname IS DISTINCT FROM 'default' AND atttypid <> 'jsonb'::regtype) AS uncollated,
+		EXISTS (SELECT FROM pg_attribute JOIN pg_type y ON y.oid = atttypid JOIN pg_type base ON base.oid IN (y.oid, y.typbasetype)
+			WHERE attrelid = id AND base.typname = 'citext') OR EXISTS (SELECT FROM pg_index
+			WHERE indrelid = id AND pg_get_expr(indexprs, indrelid) ~ '\m(lower|upper|casefold)\(') AS ignorescase,
 		ARRAY(SELECT json_build_object('Parent', min(relname::text), 'Columns', json_agg(a.attname), 'Targets', json_agg(b.attname))
 			FROM pg_constraint k, unnest(conkey, confkey) pair (own, target), pg_class p, pg_attribute a, pg_attribute b
 			WHERE conrelid = id AND p.oid = confrelid AND (a.attrelid, a.attnum, b.attrelid, b.attnum) = (conrelid, own, confrelid, target)

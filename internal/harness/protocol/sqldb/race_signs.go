@@ -119,9 +119,23 @@ func (c *Call) triesSeveralLocks() bool {
 	return granted > 1 && strings.Contains(c.Shape, "_try_advisory_")
 }
 
-func (c *Call) foldsForeignLetters() bool {
-	folds := c.Tokens.Has("lower", "upper", "initcap", "casefold", "ilike", "citext") || strings.Contains(c.Shape, "~ *")
-	return folds && strings.ContainsFunc(c.identity, func(r rune) bool { return r > unicode.MaxASCII && unicode.SimpleFold(r) != r })
+func (c *Call) foldsCase() bool {
+	return c.Tokens.Has("lower", "upper", "initcap", "casefold", "ilike", "citext") || strings.Contains(c.Shape, "~ *")
+}
+
+func (c *Call) foldsSentLetters() bool { return c.foldsCase() && hasForeignLetter(c.identity) }
+
+// foldsStoredLetters finds those that the schema folds, and those that come from a row.
+func (c *Call) foldsStoredLetters(t *tableWrites) bool {
+	hasLetters := func(read Report) bool {
+		return slices.ContainsFunc(t.Columns, func(column string) bool { return c.Tokens.Has(column) && hasForeignLetter(read.Old.text(column)) })
+	}
+	return t.IgnoresCase && hasForeignLetter(c.identity) || (t.IgnoresCase || c.foldsCase()) && c.hasRead(t, hasLetters)
+}
+
+// hasForeignLetter reports whether a text has one beyond ASCII that has another case.
+func hasForeignLetter(text string) bool {
+	return strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII && unicode.SimpleFold(r) != r })
 }
 
 // readsXminAsHolder leaves out a client without a lock, which takes it for a version, and only asks whether that is still the same.

@@ -190,7 +190,8 @@ var (
 	DividedLocks = Race{name: "the advisory locks of one statement that are divided between two clients", inCall: (*Call).triesSeveralLocks,
 		reason:     "one gets them in one step here, but a real rival can get any of them",
 		assumption: "a client may get only some of the locks that it tries", spansCalls: true}
-	CaseFolding = Race{name: "the case of letters beyond ASCII under another locale", inCall: (*Call).foldsForeignLetters,
+	CaseFolding = Race{name: "the case of letters beyond ASCII under another locale", inCall: (*Call).foldsSentLetters,
+		onTable:    (*Call).foldsStoredLetters,
 		reason:     "only A to Z have another case here, so on a real server more rows can match, or two keys be one",
 		assumption: "the database has the C locale", spansCalls: true}
 	WrappingToken = Race{name: "xmin as a fencing token", inCall: (*Call).readsXminAsHolder,

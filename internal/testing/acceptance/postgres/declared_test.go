@@ -170,17 +170,22 @@ func TestValueThatALongerRunSpoilsIsNamed(t *testing.T) {
 	}
 }
 
-// Each first statement has damaged data on PostgreSQL 18.
+// A statement of each kind has damaged data on PostgreSQL 18.
 func TestStatementThatARealServerAnswersDifferentlyIsListed(t *testing.T) {
 	t.Parallel()
 	db := database.Postgres{Schema: `CREATE TABLE a (id int PRIMARY KEY, name text, at timestamptz);
-		INSERT INTO a VALUES (1, 'Émile'), (2, 'émile')`}
+		INSERT INTO a VALUES (1, 'Émile'), (2, 'émile');
+		CREATE EXTENSION citext; CREATE TABLE users (name citext PRIMARY KEY);
+		CREATE TABLE mails (mail text); CREATE UNIQUE INDEX ON mails (lower(mail))`}
 	const hold, pair = "lock: acquire job|SELECT 1|lock: acquired job|", "SELECT pg_try_advisory_xact_lock(1), pg_try_advisory_xact_lock"
 	for _, c := range []struct{ want, requests, control string }{
 		{"divided", "BEGIN|" + pair + "(2)", "BEGIN|SELECT pg_try_advisory_xact_lock(1)"},
 		{"equal only here", "UPDATE a SET at = clock_timestamp()", "UPDATE a SET at = now()"},
-		{"beyond ASCII", "SELECT FROM a WHERE lower(name) = lower('Émile')", "SELECT FROM a WHERE lower(name) = lower('Emil 名')"},
+		{"beyond ASCII", "SELECT FROM a WHERE lower(name) = lower('Émile')", "SELECT FROM mails WHERE lower(mail) = lower('Emil 名')"},
 		{"beyond ASCII", "SELECT FROM a WHERE name ~* 'É'", "SELECT FROM a WHERE name = 'Émile'"},
+		{"beyond ASCII", "SELECT lower(name) FROM a WHERE id = 1", "SELECT name FROM a WHERE id = 1"},
+		{"beyond ASCII", "INSERT INTO users VALUES ('Émile')", "INSERT INTO users VALUES ('Emil')"},
+		{"beyond ASCII", "INSERT INTO mails VALUES ('Émile')", "INSERT INTO a VALUES (3, 'Émile')"},
 		{"xmin", hold + "SELECT xmin FROM a WHERE id = 1", "SELECT xmin FROM a WHERE id = 1"},
 	} {
 		t.Run(c.want, func(t *testing.T) {
