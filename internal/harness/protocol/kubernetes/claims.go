@@ -22,7 +22,8 @@ type cluster struct {
 	events   map[string]bool
 	// step is what an entry of the log adds to the version, or 0 until a copy with [sparseVersions] has connected. It holds for all
 	// clients, so that versions grow.
-	step int64
+	step        int64
+	transitions transitions
 }
 
 type sentVersion struct{ client, version string }

@@ -21,6 +21,7 @@ const (
 	lastSecond       = "the rounding of a Kubernetes Lease's times to whole seconds"
 	hostInLabel      = "a longer host name in a Kubernetes label"
 	randomLabel      = "other random tokens in a Kubernetes label"
+	countAsToken     = "the leaseTransitions of a Kubernetes Lease as a fencing token"
 	idleConnection   = "an idle connection that Kubernetes closes"
 )
 
@@ -90,7 +91,7 @@ var fields = &declared.List{
 		{Support: declared.Simulated, Names: "metadata.managedFields", Reason: "in JSON, it lists each manager's fields"},
 		{Support: declared.Harmless, Names: "metadata.selfLink, metadata.generateName",
 			Reason: "they do not decide whether a write to a named Lease succeeds"},
-		{Support: declared.Harmless, Names: "metadata.finalizers", Reason: "nothing is deleted"},
+		{Support: declared.Simulated, Names: "metadata.finalizers", Reason: "they are stored as data, and nothing is deleted"},
 		{Support: declared.Listed, Names: "metadata.ownerReferences",
 			Reason: "no garbage collector deletes the Lease with its owner",
 			Faults: append([]string{"kill", "sigterm", "client-restart"}, evidence.Races...), Assumption: "the Lease's owner exists"},
@@ -124,6 +125,9 @@ var behaviours = &declared.List{
 		{Support: declared.Listed, Names: randomLabel,
 			Reason: "in Base64, some begin or end with - or _, and get a 422; use hexadecimal digits, or an annotation",
 			Faults: []string{"contention"}, Assumption: "each token is a valid label"},
+		{Support: declared.Listed, Names: countAsToken,
+			Reason: "it starts over when the Lease is deleted, so later holders have lower tokens; use the resourceVersion of the acquire",
+			Faults: evidence.Overlaps, Assumption: "nobody deletes the Lease"},
 		raftconn.GrowingValue(growingValue, "256 KiB"),
 		{Support: declared.Listed, Names: lastSecond,
 			Reason: "the holder needs the last second, which is lost if any client drops the fraction of renewTime; renew sooner",

@@ -257,6 +257,33 @@ func TestUnchangedUpdateOfDataIsAWrite(t *testing.T) {
 	require.False(t, refused.WritesData())
 }
 
+// On Kubernetes 1.34, two copies that wrote back an old list lost a finalizer in 4 of 15 races.
+func TestListsInTheMetadataAreData(t *testing.T) {
+	for _, list := range []string{
+		`"finalizers":["a.io/mine"]`, `"ownerReferences":[{"apiVersion":"v1","kind":"Pod","name":"mine","uid":"7"}]`,
+	} {
+		log := refined(t, func(p *guesttest.Process) { send(p, "POST", leases, `{"metadata":{"name":"job",`+list+`}}`) })
+		require.Contains(t, log.Requests[0].Effects[1].Value, "mine", list)
+	}
+}
+
+// On Kubernetes 1.34, two holders both had the token 1 after the Lease was deleted.
+func TestTransitionsAsATokenAreListed(t *testing.T) {
+	const body = `{"metadata":{"name":"job","resourceVersion":%q},"spec":{"holderIdentity":%q,"leaseTransitions":%d}}`
+	servers := trial.Spec{System: targetOf(nil).System, Horizon: time.Minute}
+	servers.Cast.Resources = []models.Resource{resource.Plain("doc")}
+	options := process.Options{Lock: evidence.Patterns{"lease/*"}, Unmarked: true}
+	for sent, want := range map[[2]int]string{{1, 2}: "leaseTransitions", {1, 1}: "", {41, 42}: ""} {
+		wiretest.RequireListed(t, want, wiretest.SimulateWith(t, servers, "", options, func(p *guesttest.Process) {
+			last := send(p, "POST", leases, fmt.Sprintf(body, "", "", 0))
+			for i, holder := range []string{"a", "b"} {
+				last = send(p, "PUT", job, fmt.Sprintf(body, field(last, "metadata.resourceVersion").Str, holder, i+1))
+				p.Post("doc", fmt.Sprintf("Fencing-Token: %d\r\n", sent[i]))
+			}
+		}))
+	}
+}
+
 func TestWriteThatIsRefusedForItsTypeIsListed(t *testing.T) {
 	for mediaType, want := range map[string]string{"application/json": "", "application/x-www-form-urlencoded": "415"} {
 		wiretest.RequireListed(t, want, refined(t, func(p *guesttest.Process) {

@@ -190,6 +190,7 @@ func (c *conn) serve(op operation, r *evidence.Request) {
 			if op.lease != nil && answer.code < http.StatusBadRequest {
 				r.KeepsVersion = before == leases[op.key]
 				c.recordData(r, leases[op.key])
+				c.followTransitions(r, leases[op.key])
 				c.checkGrowth(r, before, leases[op.key])
 				c.checkVersions(r, before, leases[op.key])
 			}

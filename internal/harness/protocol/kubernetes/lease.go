@@ -67,10 +67,17 @@ type owner struct {
 
 // payload returns the fields in which a program can keep data of its own.
 func (l *lease) payload() string {
-	if len(l.labels)+len(l.annotations) == 0 {
-		return ""
+	var parts []string
+	if len(l.labels)+len(l.annotations) > 0 {
+		parts = append(parts, fmt.Sprint(l.labels, l.annotations))
 	}
-	return fmt.Sprint(l.labels, l.annotations)
+	if len(l.finalizers) > 0 {
+		parts = append(parts, fmt.Sprint("finalizers=", l.finalizers))
+	}
+	if len(l.owners) > 0 {
+		parts = append(parts, "owners="+toJSON(l.owners))
+	}
+	return strings.Join(parts, " ")
 }
 
 func decodeLease(body []byte) (*lease, error) {
