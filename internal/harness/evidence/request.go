@@ -107,6 +107,8 @@ type Request struct {
 	GetsName bool
 	// HasLockIndex means that it has written a key in Consul that counts its acquires.
 	HasLockIndex bool
+	// WaitsAtRandom means that it has waited for a change, up to a limit to which a real server adds a random time.
+	WaitsAtRandom bool
 	// Discards means that it has rejected a job whose queue has nowhere to put it.
 	Discards bool
 	// Unrouted means that it has published a message that no queue has got.

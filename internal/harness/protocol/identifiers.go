@@ -52,6 +52,9 @@ const AlikeSessions = "alike-sessions"
 // HighLockIndex is the protocol option with which the first LockIndex of a key in Consul is a number that no counter of a run has.
 const HighLockIndex = "high-lock-index"
 
+// ShortestWaits is the protocol option with which a server adds no random time to the wait that a request asks for.
+const ShortestWaits = "shortest-waits"
+
 // SkippedIDs is about how many they skip at a time.
 const SkippedIDs = 101
 

@@ -11,81 +11,29 @@ import (
 	"locksim/internal/harness/runner"
 )
 
-// numbering is a way in which a real server can count, without any fault.
-type numbering struct {
-	option       string
-	what, reason string
-	// assumption is empty if every server comes to count so. A program that acts differently then cannot pass.
-	assumption string
-}
-
 // withHigherNumbers finds the programs that are right only for the first few sequence numbers of a parent, which are all that the
 // planned runs reach.
 func withHigherNumbers(x *runner.Runner, found discover.Result) []runner.Gap {
-	var all []numbering
+	var all []leeway
 	for _, first := range protocol.FirstNumbers {
-		all = append(all, numbering{option: protocol.NumbersFrom(first), what: "higher sequence numbers",
+		all = append(all, leeway{option: protocol.NumbersFrom(first), what: "higher sequence numbers",
 			reason: fmt.Sprintf("the program acts differently if they begin at %010d; parse all ten digits, in base 10", first)})
 	}
-	return renumber(x, found, func(q *evidence.Request) bool { return q.Numbered }, all...)
+	return withLeeway(x, found, func(q *evidence.Request) bool { return q.Numbered }, all...)
 }
 
 // withLongerVersions finds the programs that rank the versions of a consensus group as text, also in their own memory.
 func withLongerVersions(x *runner.Runner, found discover.Result) []runner.Gap {
-	return renumber(x, found, writesToGroup, numbering{option: protocol.LongerVersions, what: "versions or revisions that gain a digit",
+	return withLeeway(x, found, writesToGroup, leeway{option: protocol.LongerVersions, what: "versions or revisions that gain a digit",
 		reason: "the program then acts differently, and as text 800 is less than 90; compare them as numbers, or only for equality"})
 }
 
 // withAlikeSessions finds the programs that tell copies apart by the lowest bits of a session ID.
 func withAlikeSessions(x *runner.Runner, found discover.Result) []runner.Gap {
 	usesZooKeeper := func(q *evidence.Request) bool { return q.ToConsensusGroup() && q.Service == "zookeeper" }
-	return renumber(x, found, usesZooKeeper, numbering{option: protocol.AlikeSessions, what: "session IDs that end alike",
+	return withLeeway(x, found, usesZooKeeper, leeway{option: protocol.AlikeSessions, what: "session IDs that end alike",
 		reason:     "each real server counts its sessions from 0, and the program then acts differently; use the whole ID, or a UUID",
 		assumption: "no two session IDs end alike"})
-}
-
-// renumber repeats a run with two callers of each operation that has some request, and returns the first gap.
-func renumber(x *runner.Runner, found discover.Result, isNumbered func(*evidence.Request) bool, all ...numbering) []runner.Gap {
-	for _, p := range found.Faulted() {
-		if p.Contended == nil || !slices.ContainsFunc(p.Contended.Requests, isNumbered) {
-			continue
-		}
-		if gaps := compareNumbers(x, p, p.Contended, all); gaps != nil {
-			return gaps
-		}
-	}
-	for _, p := range found.Interleaved() {
-		for _, o := range p.Operations {
-			if p.Contended != nil || !p.CanRedo(o) || !slices.ContainsFunc(o.Alone.Requests, isNumbered) {
-				continue
-			}
-			twice := p.Series.Case(slices.Concat(o.StepsOn(0), o.StepsOn(1)), p.Series.Slot)
-			if gaps := compareNumbers(x, p, p.Series.Run(x, twice).Own(), all); gaps != nil {
-				return gaps
-			}
-		}
-	}
-	return nil
-}
-
-// compareNumbers looks only at what the copies do, since the data may have the numbers in it.
-func compareNumbers(x *runner.Runner, p *discover.Profile, usual *runner.Run, all []numbering) []runner.Gap {
-	if !usual.IsWhole() {
-		return nil // Other gaps say what the usual runs cannot do.
-	}
-	for _, n := range all {
-		gap := runner.Gap{What: n.what, Reason: n.reason, Blocking: n.assumption == "", Assumption: n.assumption, Faults: evidence.Races}
-		target := p.Target
-		target.Program.Protocol = append(slices.Clip(target.Program.Protocol), n.option)
-		higher := x.Simulate(&target, usual.Case, runner.MaxEvents)
-		if gaps := compareContention(p, usual, higher, gap); gaps != nil {
-			return gaps
-		}
-		if gap.Output = (repeats{x: x, p: p}).difference(usual, higher); gap.Output != nil {
-			return []runner.Gap{gap}
-		}
-	}
-	return nil
 }
 
 var highLockIndexGap = runner.Gap{

@@ -17,5 +17,5 @@ func Gaps(ctx context.Context, found discover.Result) []runner.Gap {
 	return slices.Concat(inOtherZone(x, found), withSlowIndexes(x, found), withReversedRows(x, found), withOneMoreJob(x, found),
 		withFineTimes(x, found), withOtherIdentities(x, found), atOtherTimes(x, found), inQuietCluster(x, found), onOtherHosts(x, found),
 		inOtherBuckets(x, found), withDistinctDates(x, found), withHigherNumbers(x, found), withLongerVersions(x, found),
-		withAlikeSessions(x, found), withHighLockIndex(x, found))
+		withAlikeSessions(x, found), withHighLockIndex(x, found), withShortestWaits(x, found))
 }

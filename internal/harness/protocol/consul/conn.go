@@ -238,7 +238,7 @@ func (x *call) query(covers func(key string) bool, evaluate func(m *member) resp
 		x.finish(*refused)
 		return
 	}
-	if c.drawsWorst {
+	if c.drawsWorst && !c.Client.Option(protocol.ShortestWaits) {
 		const jitterFraction = 16
 		wait += wait / jitterFraction
 	}
@@ -259,6 +259,9 @@ func (x *call) query(covers func(key string) bool, evaluate func(m *member) resp
 		if !x.answered && !look(false) {
 			behaviours.CheckIf(evaluate(m).status == http.StatusNotFound, x.use(), missingWatch)
 			x.checkWait(m, wait)
+			if x.evidence != nil {
+				x.evidence.WaitsAtRandom = true
+			}
 			m.watches = append(m.watches, &watch{covers, func() bool { return look(false) }})
 			x.deadline = c.Node.Server().After(clock.Monotonic, wait, func() { look(true) })
 		}

@@ -32,11 +32,20 @@ func TestStoredIndexIsNotCompared(t *testing.T) {
 	})
 }
 
+func variantGapsOf(t *testing.T, program guesttest.Program) []runner.Gap {
+	target := wiretest.Target(program)
+	target.Resources = append(target.Resources, servers.Cast.Resources...)
+	target = explore.Prepare(t.Context(), target, explore.Options{})
+	found, err := discover.Program(t.Context(), target, discover.Options{}, &findings.Report{})
+	require.NoError(t, err)
+	return variants.Gaps(t.Context(), found)
+}
+
 func TestLockIndexAsATokenIsAnAssumption(t *testing.T) {
 	thorough.Only(t)
 	const startsOver, unknown = "the LockIndex never starts over", "nothing depends on the LockIndex"
 	for source, want := range map[string]string{"LockIndex": startsOver, "a poll for LockIndex 1": unknown, "ModifyIndex": "", "a counter": ""} {
-		target := wiretest.Target(guesttest.Program(func(p *guesttest.Process) {
+		gaps := variantGapsOf(t, func(p *guesttest.Process) {
 			c := dial(t, p, "n1")
 			session := c.newSession(`{"TTL":"10s","Behavior":"delete"}`)
 			if c.call("PUT /v1/kv/lock?acquire="+session) != "true" {
@@ -51,12 +60,7 @@ func TestLockIndexAsATokenIsAnAssumption(t *testing.T) {
 			}
 			p.Exchange("store:80", "PUT /count HTTP/1.1\r\nHost: store\r\nFencing-Token: "+token+"\r\nContent-Length: 0\r\n\r\n")
 			c.call("PUT /v1/kv/lock?release=" + session)
-		}))
-		target.Resources = append(target.Resources, servers.Cast.Resources...)
-		target = explore.Prepare(t.Context(), target, explore.Options{})
-		found, err := discover.Program(t.Context(), target, discover.Options{}, &findings.Report{})
-		require.NoError(t, err)
-		gaps := variants.Gaps(t.Context(), found)
+		})
 		for _, assumption := range []string{startsOver, unknown} {
 			isAssumed := func(gap runner.Gap) bool { return gap.Assumption == assumption }
 			require.Equal(t, assumption == want, slices.ContainsFunc(gaps, isAssumed), "%s: %s", source, assumption)

@@ -1,12 +1,20 @@
 package consul_test
 
 import (
+	"fmt"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
+
 	"locksim/internal/harness/process"
+	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
+	"locksim/internal/testing/thorough"
 	"locksim/internal/testing/wiretest"
 )
 
@@ -52,5 +60,32 @@ func TestStoredIndexOfAListingAfterADeletionIsListed(t *testing.T) {
 			response := p.Exchange("n1:8500", "GET /v1/kv/q/?keys HTTP/1.1\r\nHost: n1\r\n\r\n")
 			c.call("PUT /v1/kv/published " + indexHeader.FindStringSubmatch(response)[1])
 		}))
+	}
+}
+
+// On a real Consul 1.7, with a heartbeat every 10.3 s and wait=10s, a waiter took a live holder's lock in 3 of 6 pairs.
+func TestWaitThatOutlastsAHeartbeatOnlyByItsJitterIsUntested(t *testing.T) {
+	thorough.Only(t)
+	for wait, want := range map[string]bool{"10s": true, "20s": false} {
+		gaps := variantGapsOf(t, func(p *guesttest.Process) {
+			c := dial(t, p, "n1")
+			indexOf := func(query string) string { return gjson.Get(c.call("GET /v1/kv/lock?"+query), "0.ModifyIndex").Raw }
+			replaces := func(index string, beat int) bool {
+				return c.call(fmt.Sprintf("PUT /v1/kv/lock?cas=%s %s-%d", index, p.Name(), beat)) == "true"
+			}
+			for !replaces("0", 0) {
+				if seen := indexOf("consistent"); seen != "" && indexOf("index="+seen+"&wait="+wait) == seen && replaces(seen, 0) {
+					break
+				}
+			}
+			own := indexOf("consistent")
+			p.Sleep(10300 * time.Millisecond)
+			if replaces(own, 1) {
+				p.Redis("INCR", "count")
+				c.call("DELETE /v1/kv/lock?cas=" + indexOf("consistent"))
+			}
+		})
+		isIt := func(gap runner.Gap) bool { return gap.Blocking && strings.Contains(gap.What, "right after its wait") }
+		require.Equal(t, want, slices.ContainsFunc(gaps, isIt), wait)
 	}
 }
