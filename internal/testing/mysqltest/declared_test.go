@@ -29,6 +29,35 @@ const unusualSchema = `SET GLOBAL TRANSACTION ISOLATION LEVEL READ COMMITTED;
 	CREATE PROCEDURE free() DELETE FROM leases;
 	CREATE EVENT sweep ON SCHEDULE EVERY 1 SECOND DO DELETE FROM dead;`
 
+// The manual, "CREATE TRIGGER" and "CREATE PROCEDURE": each runs in the sql_mode in which it was created.
+func TestRoutinesAndTriggersKeepTheirModeAndOrder(t *testing.T) {
+	const schema = `SET sql_mode = 'PIPES_AS_CONCAT';
+		CREATE TABLE a (id int PRIMARY KEY); INSERT INTO a VALUES (1); CREATE TABLE b (id int PRIMARY KEY);
+		CREATE TRIGGER copies AFTER INSERT ON a FOR EACH ROW INSERT INTO b VALUES (NEW.id || 0);
+		CREATE FUNCTION joined() RETURNS int DETERMINISTIC RETURN 3 || 0;`
+	db, err := mysql.Product.Start(schema, true)
+	require.NoError(t, err)
+	dump, err := db.Dump()
+	require.NoError(t, db.Close())
+	require.NoError(t, err)
+
+	for _, script := range []string{schema, schema, dump} { // The second run has the restored tables of the first.
+		var got string
+		log := onSchema(t, script, func(s *session) {
+			s.try("INSERT INTO a VALUES (2)")
+			got = s.try("SELECT id, joined() FROM b")
+		})
+		require.Equal(t, "20,30", got)
+		var changed []string
+		for _, q := range log.Requests {
+			for _, c := range q.Changes {
+				changed = append(changed, c.Key)
+			}
+		}
+		require.Equal(t, []string{"a/2", "b/20"}, changed)
+	}
+}
+
 // After a set-up or a migration, the runs begin with a dump.
 func TestUnusualSchemaOutlastsADump(t *testing.T) {
 	db, err := mysql.Product.Start(unusualSchema, true)

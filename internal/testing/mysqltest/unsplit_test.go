@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"locksim/internal/fault"
@@ -43,6 +44,15 @@ const unsplitSchema = `CREATE TABLE c (id int PRIMARY KEY, n int); INSERT INTO c
 	CREATE PROCEDURE locks_row() SELECT id FROM parent FOR UPDATE; CREATE PROCEDURE enters() CALL locks_row();
 	CREATE PROCEDURE ages() DO now(6) - 30;
 	CREATE PROCEDURE counts() SELECT table_rows FROM information_schema.tables WHERE table_name = 'mails';
+	CREATE TABLE sums (id int PRIMARY KEY, n int); INSERT INTO sums VALUES (1, 0);
+	CREATE TABLE entries (id int, FOREIGN KEY (id) REFERENCES sums (id)); CREATE TABLE loose (id int);
+	CREATE TABLE early (id int, FOREIGN KEY (id) REFERENCES sums (id));
+	CREATE TRIGGER entries AFTER INSERT ON entries FOR EACH ROW UPDATE sums SET n = n + 1 WHERE id = NEW.id;
+	CREATE TRIGGER loose AFTER INSERT ON loose FOR EACH ROW UPDATE sums SET n = n + 1 WHERE id = NEW.id;
+	CREATE TRIGGER early BEFORE INSERT ON early FOR EACH ROW UPDATE sums SET n = n + 1 WHERE id = NEW.id;
+	CREATE PROCEDURE copies_first() BEGIN INSERT INTO t (n) SELECT n FROM sums; UPDATE sums SET n = n + 1; END;
+	CREATE PROCEDURE copies_last() BEGIN UPDATE sums SET n = n + 1; INSERT INTO t (n) SELECT n FROM sums; END;
+	CREATE PROCEDURE books() CALL copies_first();
 	CREATE PROCEDURE takes() DO GET_LOCK('a', 0);
 	CREATE PROCEDURE reads_first() BEGIN SELECT n FROM c; CALL takes(); END;`
 
@@ -185,6 +195,27 @@ func TestRacesInsideARequestAreNamed(t *testing.T) {
 	wiretest.RequireListed(t, "", inTurn(t, "DO 0", lockOther+update+"|COMMIT"))
 	for order, want := range map[string]string{"due": "fewer rows", "id": ""} { // Only the second has an index.
 		wiretest.RequireListed(t, want, inTurn(t, next+order+skip, next+order+skip))
+	}
+}
+
+// On MySQL 8.4, with four clients, each form failed with error 1213 in 4 to 52 % of 1,600 tries, and no control did.
+func TestSharedLockBeforeAWriteInOneRequestIsNamed(t *testing.T) {
+	const add, first = "UPDATE sums SET n = n + 1 WHERE id = 1", "UPDATE sums JOIN (SELECT id FROM sums ORDER BY id LIMIT 1"
+	isNamed := func(script string) bool {
+		return strings.Contains(fmt.Sprint(wiretest.Omissions(inTurn(t, add, script))), "share a row of sums")
+	}
+	for _, c := range []struct{ form, control string }{
+		{"INSERT INTO entries VALUES (1)", "INSERT INTO loose VALUES (1)"},
+		{"BEGIN|INSERT INTO entries VALUES (1)", "INSERT INTO early VALUES (1)"},
+		{"BEGIN|CALL books()", "BEGIN|CALL copies_last()"},
+		{"BEGIN|INSERT IGNORE INTO sums VALUES (1, 0);" + add, "BEGIN|" + add + "|INSERT INTO entries VALUES (1)"},
+		{"BEGIN|SELECT n FROM sums LOCK IN SHARE MODE;" + add, "BEGIN|SELECT n FROM sums;" + add},
+		{first + ") x USING (id) SET n = n + 1", first + " FOR UPDATE) x USING (id) SET n = n + 1"},
+		{"UPDATE sums SET n = n + 1 WHERE id = (SELECT id FROM (SELECT min(id) id FROM sums WHERE n >= 0) x)", add},
+		{"REPLACE INTO sums SELECT id, n + 1 FROM sums WHERE id = 1", "REPLACE INTO sums VALUES (1, 5)"},
+	} {
+		assert.True(t, isNamed(c.form), c.form)
+		assert.False(t, isNamed(c.control), c.control)
 	}
 }
 

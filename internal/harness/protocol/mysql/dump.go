@@ -25,7 +25,6 @@ func (db *instance) Dump() (string, error) {
 		use(t.Database)
 		script = append(script, statements...)
 	}
-	script = append(script, "SET sql_mode = DEFAULT")
 	// The views that use other views come last.
 	others, err := db.observer.query("SELECT routine_type, routine_schema, routine_name FROM information_schema.routines WHERE routine_schema " +
 		ofUser + " ORDER BY 2, 3; SELECT 'VIEW', table_schema, table_name FROM information_schema.views v WHERE table_schema " + ofUser +
@@ -41,22 +40,23 @@ func (db *instance) Dump() (string, error) {
 		if err != nil {
 			return "", err
 		}
-		creation := shown[0][2]
+		mode, creation := literal(shown[0][1]), shown[0][2]
 		switch object[0] {
 		case "VIEW":
-			creation = shown[0][1]
+			mode, creation = "DEFAULT", shown[0][1]
 		case "EVENT":
 			creation = shown[0][3]
 		}
-		script = append(script, creation)
+		script = append(script, "SET sql_mode = "+mode, creation)
 	}
 	for _, t := range tables {
 		for _, x := range t.triggers {
 			use(t.Database)
-			script = append(script, x.creation)
+			script = append(script, "SET sql_mode = "+literal(x.mode), x.creation)
 		}
 	}
 	use(db.home)
+	script = append(script, "SET sql_mode = DEFAULT")
 	settings, err := db.dumpGlobals()
 	if err != nil {
 		return "", err

@@ -43,7 +43,8 @@ var Product = &sqldb.Product{
 		sqldb.UncommittedID, sqldb.BriefScan, sqldb.FloatTime, sqldb.TextOrder, sqldb.UnseenRead, sqldb.UnseenLock,
 		sqldb.ConvertedTime, sqldb.LateRelease, sqldb.UnstablePages, sqldb.ArbitraryRow, sqldb.TiedTime, sqldb.TimeAsKey,
 		sqldb.BeyondBatch, sqldb.ShiftedPages, sqldb.TiedCursor, sqldb.GrowingValue, sqldb.PassedRow,
-		sqldb.UUIDOrder, sqldb.EarlyStamp, sqldb.BackwardStamp, sqldb.LostSetting, sqldb.UnsortedAggregate, sqldb.DaylightSaving),
+		sqldb.UUIDOrder, sqldb.EarlyStamp, sqldb.BackwardStamp, sqldb.LostSetting, sqldb.UnsortedAggregate, sqldb.DaylightSaving,
+		sqldb.LockUpgrade),
 }
 
 var (

@@ -42,7 +42,11 @@ type table struct {
 }
 
 // trigger is one of the user's.
-type trigger struct{ name, creation string }
+type trigger struct {
+	name, creation string
+	// mode is the sql_mode in which it runs, and event is such as "AFTER INSERT".
+	mode, event string
+}
 
 // tablesQuery describes each table as JSON. A natural key is one that the server does not generate.
 const tablesQuery = `WITH c AS (SELECT table_schema s, table_name t, lower(column_name) name, ordinal_position n, data_type, extra,
@@ -132,7 +136,7 @@ func (db *instance) listTables() (tables []*table, err error) {
 }
 
 func (db *instance) triggersOf(t *table) (triggers []trigger, err error) {
-	rows, err := db.observer.queryf("SELECT trigger_name "+
+	rows, err := db.observer.queryf("SELECT trigger_name, concat(action_timing, ' ', event_manipulation) "+
 		"FROM information_schema.triggers WHERE event_object_schema = %s AND event_object_table = %s ORDER BY action_order, 1",
 		literal(t.Database), literal(t.Own))
 	for _, row := range rows {
@@ -140,7 +144,7 @@ func (db *instance) triggersOf(t *table) (triggers []trigger, err error) {
 		if err != nil {
 			return nil, err
 		}
-		triggers = append(triggers, trigger{row[0], shown[0][2]})
+		triggers = append(triggers, trigger{name: row[0], creation: shown[0][2], mode: shown[0][1], event: row[1]})
 	}
 	return triggers, err
 }
@@ -180,12 +184,22 @@ func (db *instance) observeTable(t *table) error {
 	}
 	before, after := t.asJSON("OLD"), t.asJSON("NEW")
 	for _, event := range [][3]string{{"INSERT", "NULL", after}, {"UPDATE", before, after}, {"DELETE", before, "NULL"}} {
-		script = append(script, fmt.Sprintf("CREATE TRIGGER %s.locksim_%d_%s AFTER %[3]s ON %s FOR EACH ROW DO locksim_report("+
-			"json_object('Table', %[2]d, 'Old', %[5]s, 'New', %s, 'InsertID', last_insert_id()))",
-			quote(t.Database), t.OID, event[0], t.fullName(), event[1], event[2]))
+		script = append(script, fmt.Sprintf("CREATE TRIGGER %s.locksim_%d_%s AFTER %[3]s ON %s FOR EACH ROW %[7]s DO locksim_report("+
+			"json_object('Table', %[2]d, 'Old', %[5]s, 'New', %[6]s, 'InsertID', last_insert_id()))",
+			quote(t.Database), t.OID, event[0], t.fullName(), event[1], event[2], t.orderOfObserver(event[0])))
 	}
 	_, err = db.observer.query(strings.Join(script, "; "))
 	return err
+}
+
+// orderOfObserver returns the clause with which a change is reported before those that its triggers make. That is also the order
+// once [instance.triggerScripts] has made those again.
+func (t *table) orderOfObserver(event string) string {
+	i := slices.IndexFunc(t.triggers, func(x trigger) bool { return x.event == "AFTER "+event })
+	if i < 0 {
+		return ""
+	}
+	return "PRECEDES " + quote(t.triggers[i].name)
 }
 
 // readCondition returns the condition that reports its rows in a query.
@@ -239,7 +253,8 @@ func (db *instance) restore(t *table) error {
 func (db *instance) triggerScripts(t *table) (drop, create []string) {
 	for _, x := range t.triggers {
 		drop = append(drop, "DROP TRIGGER "+quote(t.Database)+"."+quote(x.name))
-		create = append(create, "USE "+quote(t.Database), "SET sql_mode = DEFAULT", x.creation, "SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO'")
+		create = append(create, "USE "+quote(t.Database), "SET sql_mode = "+literal(x.mode), x.creation,
+			"SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO'")
 	}
 	return drop, append(create, "USE "+quote(db.home))
 }

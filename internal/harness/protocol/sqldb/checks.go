@@ -48,14 +48,9 @@ type Definition struct {
 func LinkChecks(tables []*Table, wrappers, triggers []Definition) {
 	readersOf, triggersOf := bySource(wrappers), bySource(triggers)
 	for _, t := range tables {
-		names := []string{t.Name}
-		for i := 0; i < len(names); i++ {
-			for _, reader := range readersOf[names[i]] {
-				if !slices.Contains(names, reader.Name) {
-					names = append(names, reader.Name)
-				}
-			}
-			for _, trigger := range triggersOf[names[i]] {
+		names := withCallers(t.Name, readersOf)
+		for _, name := range names {
+			for _, trigger := range triggersOf[name] {
 				for _, owner := range tables {
 					if owner.Name == trigger.Name && (owner == t || !trigger.Body.LocksRows()) {
 						owner.consults = append(owner.consults, t)
@@ -64,9 +59,23 @@ func LinkChecks(tables []*Table, wrappers, triggers []Definition) {
 			}
 		}
 		t.readers = names[1:]
+		linkSharers(t, slices.Concat(wrappers, triggers), readersOf)
 		t.readsRunningClock = slices.ContainsFunc(triggers, func(d Definition) bool { return d.Name == t.Name && d.Body.Has(runningClock) })
 	}
 	linkLockers(tables, wrappers, readersOf)
+}
+
+// withCallers returns a name, and then those of all definitions that lead to it.
+func withCallers(name string, callersOf map[string][]Definition) []string {
+	names := []string{name}
+	for i := 0; i < len(names); i++ {
+		for _, caller := range callersOf[names[i]] {
+			if !slices.Contains(names, caller.Name) {
+				names = append(names, caller.Name)
+			}
+		}
+	}
+	return names
 }
 
 func bySource(definitions []Definition) map[string][]Definition {

@@ -63,6 +63,9 @@ var (
 	IndexOrder = Race{name: "a deadlock between a secondary index and the primary key of *", onTable: (*Call).crossesIndex,
 		reason:     "a search locks the index first, and a write by ID the row; select the IDs without a lock, and then write by ID",
 		assumption: handlesDeadlocks}
+	LockUpgrade = Race{name: "a deadlock between requests that share a row of * and then change it", onTable: (*Call).upgradesLock,
+		reason:     "a foreign key or a write's query takes a shared lock, which two real requests can both get; lock the row FOR UPDATE first",
+		assumption: handlesDeadlocks, spansCalls: true}
 	PassedRow = Race{name: "a search that misses a row which a rival moves within an index of *", onTable: (*Call).scansShiftingRange,
 		reason:     "under READ COMMITTED a write or locking read locks no gaps, so the row can get behind it; write by ID",
 		assumption: "a search may miss a row that moves in an index"}

@@ -37,14 +37,7 @@ func linkLockers(tables []*Table, wrappers []Definition, callersOf map[string][]
 		if !takesLocks(d.Body) {
 			continue
 		}
-		names := []string{d.Name}
-		for i := 0; i < len(names); i++ {
-			for _, caller := range callersOf[names[i]] {
-				if !slices.Contains(names, caller.Name) {
-					names = append(names, caller.Name)
-				}
-			}
-		}
+		names := withCallers(d.Name, callersOf)
 		for _, t := range tables {
 			if d.Body.Has(t.Name) {
 				t.lockers = append(t.lockers, names...)
