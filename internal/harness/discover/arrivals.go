@@ -101,6 +101,7 @@ func (s *Profile) BeforeTrigger(c runner.Case, client int) time.Duration {
 func (d *discovery) observeContention() {
 	hold := d.Solo.Holds[0]
 	d.Contended = d.Simulate(&d.Target, d.WithRivals(d.Solo.Case, hold.Lock, hold.From.At), runner.MaxEvents)
+	d.Baseline.LearnTakeovers(d.Contended.Run)
 	d.Baseline.EndsAsRival = map[string]bool{}
 	for _, o := range d.Baseline.Spec.Trace(d.Contended.Log).Operations {
 		if o.Client() != hold.Client && o.Ended().Happened() {

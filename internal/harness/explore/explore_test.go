@@ -176,6 +176,16 @@ func TestClientClockBreaksALockWithItsExpiryInItsValue(t *testing.T) {
 
 	takesAnyway := recipe.Job{Acquire: func(p proc) bool { return p.Redis("SET", recipe.Key, p.Name(), "PX", 10000) == "OK" }}
 	require.NotContains(t, test(t, takesAnyway.Run).rules(rules.Warning), "expires-by-client-clock")
+
+	looksFirst := recipe.Job{Acquire: func(p proc) bool {
+		if owner := p.Redis("GET", recipe.Key); owner != p.Name() {
+			recipe.DeleteIf(p, owner)
+		}
+		return p.Redis("SET", recipe.Key, p.Name(), "NX", "PX", 10000) == "OK"
+	}}
+	o = test(t, looksFirst.Run)
+	require.Equal(t, testreport.Fail, o.Status)
+	require.NotContains(t, o.rules(rules.Warning), "expires-by-client-clock")
 }
 
 func TestOneRestartBreaksABareMajority(t *testing.T) {

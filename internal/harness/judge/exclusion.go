@@ -201,26 +201,38 @@ func (c *assessment) judgeEarlyTakeovers() {
 	isClientClock := func(e history.Event, a fault.Action) bool {
 		return a.Kind == fault.KindPause || a.Kind.AffectsClock() && c.isClient(e.Who)
 	}
-	if !c.HasFault(ChangesClock) {
+	if !c.HasFault(ChangesClock) || c.TakenEarly {
 		return
 	}
 	for _, o := range c.Overlaps() {
-		if view := c.viewOf(o); !o.Earlier.Granted || !o.Later.Granted || !view.onlyFaults(isClientClock) || !view.HasFault(ChangesClock) {
+		if view := c.viewOf(o); !c.takesEarly(o) || !view.onlyFaults(isClientClock) || !view.HasFault(ChangesClock) {
 			continue
 		}
-		lease := o.Earlier.Claims[0]
-		expires := lease.Expires
-		if lease.TTL == 0 { // The baseline's lease is right within a factor of two.
-			expires = lease.Refresh.Executed.At + c.Lease/2
-		}
-		switch early := !lease.Surrendered() && o.Later.From.At < expires; {
-		case !early || !takenAsExpired(lease, o.Later):
+		switch lease := o.Earlier.Claims[0]; {
 		case lease.Traits.Expiry == evidence.StoredTimestamp: // Its server has a clock that all clients could use.
 			c.add(EarlyTakeover{o}, Bug, o.Later.From)
 		case c.judgedBeforeTakeover(lease):
 			c.add(EarlyTakeover{o}, Unknown, o.Later.From)
 		}
 	}
+}
+
+// LearnTakeovers sets TakenEarly from a run without faults.
+func (b *Baseline) LearnTakeovers(contended *Run) {
+	b.TakenEarly = slices.ContainsFunc(contended.Overlaps(), contended.takesEarly)
+}
+
+// takesEarly reports whether the later holder has ended the lease of the earlier one before its time.
+func (run *Run) takesEarly(o Overlap) bool {
+	if !o.Earlier.Granted || !o.Later.Granted {
+		return false
+	}
+	lease := o.Earlier.Claims[0]
+	expires := lease.Expires
+	if lease.TTL == 0 { // The baseline's lease is right within a factor of two.
+		expires = lease.Refresh.Executed.At + run.Lease/2
+	}
+	return !lease.Surrendered() && o.Later.From.At < expires && takenAsExpired(lease, o.Later)
 }
 
 // takenAsExpired reports whether a lease ended during the acquire of another hold.
