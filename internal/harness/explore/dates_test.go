@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
@@ -44,6 +45,33 @@ func TestLockWhoseNameChangesWithTheTimeIsNamed(t *testing.T) {
 		report, err := explore.Test(t.Context(), targetOf(job), explore.Options{Profile: "everyday"})
 		require.NoError(t, err)
 		require.Equal(t, c.named, strings.Contains(outcomeOf(t, report).text, steadyName), name)
+	}
+}
+
+// On kube-apiserver 1.34 and SeaweedFS, two copies that began on either side of a full minute both worked, and lost an update.
+func TestDatedKeyIsNamedBehindAMarkerAndAsARecord(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	for name, work := range map[string]func(p proc, key string){
+		"marker without data": func(p proc, key string) {
+			if p.Redis("SET", key, p.Name(), "NX", "PX", 60000) == "OK" {
+				p.Log("lock: acquired sync")
+				p.Sleep(time.Second)
+				p.Log("lock: release sync")
+				p.Redis("EVAL", recipe.DeleteIfOwner, 1, key, p.Name())
+			}
+		},
+		"object that is written once": func(p proc, key string) {
+			if status, _ := object(p, "PUT", "/"+key, ifStill(""), p.Name()); status < 300 {
+				p.Redis("SET", "total", p.Redis("GET", "total")+"1")
+			}
+		},
+	} {
+		for layout, named := range map[string]bool{"sync-1504": true, "sync": false} {
+			job := func(p proc) { work(p, time.Unix(0, int64(p.Wall())).UTC().Format(layout)) }
+			o := testWith(t, experiment.Everyday, job, conditionalStore)
+			require.Equal(t, named, strings.Contains(o.text, steadyName), "%s: %s", name, layout)
+		}
 	}
 }
 

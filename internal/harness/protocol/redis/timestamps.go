@@ -36,9 +36,10 @@ func (c *conn) checkTimestamps(r *evidence.Request, args []string, result redist
 		if c.client.IsLock(a.Key) && takesEffect(a) {
 			declared.CheckLease(c.client.Process().World(), use, leaseWrite(a, now))
 		}
-		if isScript && a.Modified {
-			// A rival replaces the time in a lock only once it is old.
-			behaviours.CheckIf(!c.client.IsLock(a.Key) && swapsTime(a, args[2:], now), use, timeAsVersion)
+		if a.Modified && !c.client.IsLock(a.Key) { // A rival replaces the time in a lock only once it is old.
+			old := replacedTimes(a, now)
+			isPassed := func(text string) bool { return isScript && slices.Contains(args[2:], text) }
+			behaviours.CheckIf(slices.ContainsFunc(old, isPassed) || len(old) > 0 && c.hasRechecked(r, a.Key), use, timeAsVersion)
 		}
 	}
 }
@@ -141,20 +142,50 @@ func namesEntryByTime(a redistap.Access, now time.Time) bool {
 	return false
 }
 
-// swapsTime reports whether a script stores the current time in place of one that its caller has passed.
-func swapsTime(a redistap.Access, passed []string, now time.Time) bool {
+// replacedTimes returns those in place of which a command stores the current time.
+func replacedTimes(a redistap.Access, now time.Time) (old []string) {
 	if !a.Before.Exists || !slices.Contains([]string{"SET", "SETEX", "PSETEX", "HSET", "HMSET"}, a.Name) {
-		return false
+		return nil
 	}
-	swaps := func(before, after string) bool {
-		isPassed := func(old string) bool { return slices.Contains(passed, old) && !strings.Contains(after, old) }
+	add := func(before, after string) {
 		isNew := func(text string) bool {
 			return isCoarseTimeNear(text, now, declared.Freshness) && !strings.Contains(before, text)
 		}
-		return before != after && slices.ContainsFunc(declared.SpelledTimes(before), isPassed) &&
-			slices.ContainsFunc(declared.SpelledTimes(after), isNew)
+		if before != after && slices.ContainsFunc(declared.SpelledTimes(after), isNew) {
+			old = append(old, slices.DeleteFunc(declared.SpelledTimes(before), func(text string) bool { return strings.Contains(after, text) })...)
+		}
 	}
-	return swaps(a.Before.Value, a.After.Value) || slices.ContainsFunc(slices.Sorted(maps.Keys(a.Before.Members)), func(field string) bool {
-		return swaps(a.Before.Members[field], a.After.Members[field])
-	})
+	add(a.Before.Value, a.After.Value)
+	for _, field := range slices.Sorted(maps.Keys(a.Before.Members)) {
+		add(a.Before.Members[field], a.After.Members[field])
+	}
+	return old
+}
+
+// hasRechecked reports whether a client has read the present value of a key twice: first unguarded, and then under the WATCH or
+// the lock of its write. It does so to compare the two.
+func (c *conn) hasRechecked(write *evidence.Request, key string) bool {
+	if write.Hold == nil && !slices.Contains(c.watched, key) {
+		return false
+	}
+	hasRead, isUnguarded := false, false
+	for _, q := range slices.Backward(c.client.Log().Requests) {
+		if q == write || q.Service != write.Service {
+			continue
+		}
+		if q.HasOn(func(other string) bool { return other == key }, evidence.Write) {
+			return false
+		}
+		if q.Client != write.Client {
+			continue
+		}
+		isUnguarded = isUnguarded || q.Hold != write.Hold || q.Shape == "WATCH"
+		if slices.ContainsFunc(q.Effects, func(e evidence.Effect) bool { return e.Kind == evidence.Read && e.Key == key && !e.Blind }) {
+			if isUnguarded {
+				return hasRead
+			}
+			hasRead = true
+		}
+	}
+	return false
 }
