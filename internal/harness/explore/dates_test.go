@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 
 	"locksim/internal/experiment"
 	"locksim/internal/harness/explore"
+	"locksim/internal/harness/runner"
 	"locksim/internal/testing/guesttest"
 	"locksim/internal/testing/recipe"
 	"locksim/internal/testing/thorough"
@@ -98,5 +100,31 @@ func TestLockThatIsNamedForTheDayOfTheBootIsNamed(t *testing.T) {
 		p.Serve(":8080", func(string) int { updateUnder(p, lock, "total"); return http.StatusOK })
 	}}
 	o, _ := daily.test(t, pauses, "POST /pay")
+	require.Contains(t, o.text, steadyName)
+}
+
+// inferring is a runtime whose processes see no hour, unless it is told to use true clocks.
+type inferring struct {
+	guesttest.Program
+	isTrue atomic.Bool
+}
+
+func (r *inferring) UseTrueClocks() (undo func()) {
+	r.isTrue.Store(true)
+	return func() { r.isTrue.Store(false) }
+}
+
+func TestRunAtAnotherTimeHasTrueClocks(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	runtime := &inferring{}
+	runtime.Program = func(p proc) {
+		hour := "00"
+		if runtime.isTrue.Load() {
+			hour = time.Unix(0, int64(p.Wall())).UTC().Format("15")
+		}
+		updateUnder(p, "lock:"+hour, "total")
+	}
+	o := testWith(t, experiment.Everyday, nil, func(target *runner.Target) { target.Program.Runtime = runtime })
 	require.Contains(t, o.text, steadyName)
 }

@@ -8,6 +8,7 @@ import (
 	"locksim/internal/experiment"
 	"locksim/internal/harness/discover"
 	"locksim/internal/harness/evidence"
+	"locksim/internal/harness/guest"
 	"locksim/internal/harness/runner"
 )
 
@@ -57,9 +58,12 @@ func compareLocks(x *runner.Runner, p *discover.Profile, solo *runner.Run) []run
 }
 
 // soloAtOtherTimes repeats the solo run so that its first part is in the old year, which differs in every unit and needs no new
-// boot. A service may choose a name when it boots, so a lock that is known to have a period gets a later boot too. So does a
+// boot of a service. That may choose a name when it boots, so a lock that is known to have a period gets a later boot too. So does a
 // program that finds no work in the old year, in which no job of the set-up is due yet.
 func soloAtOtherTimes(x *runner.Runner, p *discover.Profile, solo runner.Case, firstPart time.Duration) []*runner.Run {
+	if runtime, infers := p.Program.Runtime.(guest.Inferring); infers { // Its stand-ins for a process all begin at midnight.
+		defer runtime.UseTrueClocks()()
+	}
 	target, unit := p.Target, max(time.Minute, p.Tick.Round(time.Minute)) // A scheduled job has to find its tick.
 	target.ClocksBehind = firstPart.Truncate(unit) + unit
 	runs := []*runner.Run{x.Simulate(&target, solo, runner.MaxEvents)}
