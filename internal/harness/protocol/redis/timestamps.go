@@ -36,10 +36,11 @@ func (c *conn) checkTimestamps(r *evidence.Request, args []string, result redist
 		if c.client.IsLock(a.Key) && takesEffect(a) {
 			declared.CheckLease(c.client.Process().World(), use, leaseWrite(a, now))
 		}
-		if a.Modified && !c.client.IsLock(a.Key) { // A rival replaces the time in a lock only once it is old.
+		isGuarded := r.Hold != nil || slices.Contains(c.watched, a.Key)
+		if (isScript || isGuarded) && a.Modified && !c.client.IsLock(a.Key) { // A rival replaces the time in a lock only once it is old.
 			old := replacedTimes(a, now)
 			isPassed := func(text string) bool { return isScript && slices.Contains(args[2:], text) }
-			behaviours.CheckIf(slices.ContainsFunc(old, isPassed) || len(old) > 0 && c.hasRechecked(r, a.Key), use, timeAsVersion)
+			behaviours.CheckIf(slices.ContainsFunc(old, isPassed) || len(old) > 0 && isGuarded && c.hasRechecked(r, a.Key), use, timeAsVersion)
 		}
 	}
 }
@@ -152,7 +153,8 @@ func replacedTimes(a redistap.Access, now time.Time) (old []string) {
 			return isCoarseTimeNear(text, now, declared.Freshness) && !strings.Contains(before, text)
 		}
 		if before != after && slices.ContainsFunc(declared.SpelledTimes(after), isNew) {
-			old = append(old, slices.DeleteFunc(declared.SpelledTimes(before), func(text string) bool { return strings.Contains(after, text) })...)
+			stays := func(text string) bool { return strings.Contains(after, text) }
+			old = append(old, slices.DeleteFunc(declared.SpelledTimes(before), stays)...)
 		}
 	}
 	add(a.Before.Value, a.After.Value)
@@ -165,9 +167,6 @@ func replacedTimes(a redistap.Access, now time.Time) (old []string) {
 // hasRechecked reports whether a client has read the present value of a key twice: first unguarded, and then under the WATCH or
 // the lock of its write. It does so to compare the two.
 func (c *conn) hasRechecked(write *evidence.Request, key string) bool {
-	if write.Hold == nil && !slices.Contains(c.watched, key) {
-		return false
-	}
 	hasRead, isUnguarded := false, false
 	for _, q := range slices.Backward(c.client.Log().Requests) {
 		if q == write || q.Service != write.Service {

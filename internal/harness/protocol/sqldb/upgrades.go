@@ -16,6 +16,12 @@ func (c *Call) upgradesLock(t *tableWrites) bool {
 	hasSharingTrigger := func(owner *Table) bool { return t.sharers.Has(owner.Name) }
 	shares := sharesBeforeWrite(c.Tokens, t.Table) || c.Tokens.Sources().Has(t.sharers...) ||
 		c.verb() == "CALL" && c.Tokens.Has(t.sharers...) || slices.ContainsFunc(c.changedTables, hasSharingTrigger)
+	isChild := func(other *Table) bool {
+		return slices.ContainsFunc(other.ForeignKeys, func(key ForeignKey) bool { return key.Parent == t.Name })
+	}
+	if !shares && !slices.ContainsFunc(c.changedTables, isChild) {
+		return false
+	}
 	for i, ch := range c.changed {
 		if ch.table != t.Table || ch.Old == nil || c.ownsBefore(i) {
 			continue
