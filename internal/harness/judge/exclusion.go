@@ -201,7 +201,7 @@ func (c *assessment) judgeEarlyTakeovers() {
 	isClientClock := func(e history.Event, a fault.Action) bool {
 		return a.Kind == fault.KindPause || a.Kind.AffectsClock() && c.isClient(e.Who)
 	}
-	if !c.HasFault(ChangesClock) || c.TakenEarly {
+	if !c.HasFault(ChangesClock) {
 		return
 	}
 	for _, o := range c.Overlaps() {
@@ -209,6 +209,7 @@ func (c *assessment) judgeEarlyTakeovers() {
 			continue
 		}
 		switch lease := o.Earlier.Claims[0]; {
+		case c.TakenEarly[evidence.Family(o.Later.Lock)]:
 		case lease.Traits.Expiry == evidence.StoredTimestamp: // Its server has a clock that all clients could use.
 			c.add(EarlyTakeover{o}, Bug, o.Later.From)
 		case c.judgedBeforeTakeover(lease):
@@ -217,9 +218,14 @@ func (c *assessment) judgeEarlyTakeovers() {
 	}
 }
 
-// LearnTakeovers sets TakenEarly from a run without faults.
+// LearnTakeovers sets TakenEarly from a run without faults. It leaves out what may be sharing, since only the rest is a bug there.
 func (b *Baseline) LearnTakeovers(contended *Run) {
-	b.TakenEarly = slices.ContainsFunc(contended.Overlaps(), contended.takesEarly)
+	b.TakenEarly = map[string]bool{}
+	for _, o := range contended.Overlaps() {
+		if contended.takesEarly(o) && !o.MayBeShared() {
+			b.TakenEarly[evidence.Family(o.Later.Lock)] = true
+		}
+	}
 }
 
 // takesEarly reports whether the later holder has ended the lease of the earlier one before its time.

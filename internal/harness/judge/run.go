@@ -29,8 +29,8 @@ type Baseline struct {
 	Grace time.Duration
 	// Unswept means that rivals stop counting a claim after the Lease, and leave it in its key.
 	Unswept bool
-	// TakenEarly means that a rival ends a live lease even without a fault, so that no wrong clock is to blame for that.
-	TakenEarly bool
+	// TakenEarly holds the families of the locks whose live lease a rival ends even without a fault. No clock is to blame for that.
+	TakenEarly map[string]bool
 	// Work is the length of its longest hold, or 0 if it never releases one.
 	Work time.Duration
 	// Standoff is how long each holder waits between its grant and its work; see [Baseline.LearnStandoff].
