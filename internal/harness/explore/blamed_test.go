@@ -42,28 +42,29 @@ func TestRequestsThatPassAThrottleAnHourApartMayBothSucceed(t *testing.T) {
 	require.Equal(t, testreport.Fail, selling(func(p proc, stock int64) { p.Redis("SET", "stock", stock-1) }).Status)
 }
 
+func countWithRetries(p proc) {
+	for {
+		p.Redis("WATCH", "count")
+		next := numberIn(p.Redis("GET", "count")) + 1
+		p.Redis("MULTI")
+		p.Redis("SET", "count", next)
+		if p.Redis("EXEC") != "nil" {
+			return
+		}
+	}
+}
+
 func TestNameThatTwoNewRecordsShareIsBlamedBeforeACorrectRetry(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	count := func(p proc) {
-		for {
-			p.Redis("WATCH", "count")
-			next := numberIn(p.Redis("GET", "count")) + 1
-			p.Redis("MULTI")
-			p.Redis("SET", "count", next)
-			if p.Redis("EXEC") != "nil" {
-				return
-			}
-		}
-	}
 	store := func(p proc, name any) {
 		p.Redis("SET", fmt.Sprint("event:", name), "paid") // stores the event
 	}
 	declared := func(target *runner.Target) { target.Program.Data = []string{"event:*", "count"} }
 	byTime := func(p proc) int64 { return time.Duration(p.Wall()).Milliseconds() }
 	for title, job := range map[string]func(proc){
-		"before": func(p proc) { store(p, byTime(p)); count(p) },
-		"after":  func(p proc) { name := byTime(p); count(p); store(p, name) },
+		"before": func(p proc) { store(p, byTime(p)); countWithRetries(p) },
+		"after":  func(p proc) { name := byTime(p); countWithRetries(p); store(p, name) },
 	} {
 		t.Run(title, func(t *testing.T) {
 			o := testWith(t, experiment.Pauses, job, declared)
@@ -71,6 +72,21 @@ func TestNameThatTwoNewRecordsShareIsBlamedBeforeACorrectRetry(t *testing.T) {
 			require.Contains(t, o.Findings[0].Detail, "In series, each gets a name of its own.")
 		})
 	}
-	o := testWith(t, experiment.Pauses, func(p proc) { store(p, p.Redis("INCR", "events")); count(p) }, declared)
+	o := testWith(t, experiment.Pauses, func(p proc) { store(p, p.Redis("INCR", "events")); countWithRetries(p) }, declared)
 	require.Empty(t, o.Findings)
+}
+
+func TestGetOrCreateIsNotExplainedAsASharedName(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Pauses, func(p proc) {
+		isNew := p.Redis("EXISTS", "opened") == "0"
+		countWithRetries(p)
+		if isNew {
+			p.Redis("SET", "account", "number "+p.Redis("GET", "count"))
+			p.Redis("SET", "opened", "yes")
+		}
+	}, func(target *runner.Target) { target.Program.Data = []string{"account", "count"} })
+	require.Equal(t, testreport.Fail, o.Status)
+	require.NotContains(t, o.text, "a name of its own")
 }

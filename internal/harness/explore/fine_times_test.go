@@ -162,22 +162,44 @@ func TestLostDigitsAreFoundInATakeover(t *testing.T) {
 	}
 }
 
+// leaseUntil returns a job whose lock is the time, in microseconds, at which its lease ends.
+func leaseUntil(now func(p proc) int64) func(proc) {
+	const acquire = `if tonumber(redis.call('get', KEYS[1]) or 0) > tonumber(ARGV[1]) then return 0 end
+		redis.call('set', KEYS[1], ARGV[2]) return 1`
+	return func(p proc) {
+		var until int64
+		recipe.Job{Release: func(p proc) { recipe.DeleteIf(p, fmt.Sprint(until)) }, Acquire: func(p proc) bool {
+			from := now(p)
+			until = from + 10_000_000
+			return p.Redis("EVAL", acquire, 1, recipe.Key, from, until) == "1"
+		}}.Run(p)
+	}
+}
+
 // On Redis 8.8, such a lease without padding lost an update in one of four pairs of callers.
 func TestLeaseThatJoinsATimeWithoutPaddingIsInconclusive(t *testing.T) {
 	thorough.Only(t)
 	t.Parallel()
-	const acquire = `if tonumber(redis.call('get', KEYS[1]) or 0) > tonumber(ARGV[1]) then return 0 end
-		redis.call('set', KEYS[1], ARGV[2]) return 1`
 	for format, want := range map[string]testreport.Status{"%d%d": testreport.Inconclusive, "%d%06d": testreport.Pass} {
-		o := testWith(t, experiment.Everyday, func(p proc) {
-			var until int64
-			recipe.Job{Release: func(p proc) { recipe.DeleteIf(p, fmt.Sprint(until)) }, Acquire: func(p proc) bool {
-				now := numberIn(fmt.Sprintf(format, p.Wall()/time.Second, p.Wall()%time.Second/time.Microsecond))
-				until = now + 10_000_000
-				return p.Redis("EVAL", acquire, 1, recipe.Key, now, until) == "1"
-			}}.Run(p)
-		})
+		o := testWith(t, experiment.Everyday, leaseUntil(func(p proc) int64 {
+			return numberIn(fmt.Sprintf(format, p.Wall()/time.Second, p.Wall()%time.Second/time.Microsecond))
+		}))
 		require.Equal(t, want, o.Status)
 		require.Equal(t, want != testreport.Pass, strings.Contains(o.text, "first tenth of a second"))
 	}
+}
+
+func TestRunEarlyInASecondThatDoesNotFinishIsNamed(t *testing.T) {
+	thorough.Only(t)
+	t.Parallel()
+	o := testWith(t, experiment.Everyday, leaseUntil(func(p proc) int64 {
+		now := p.Wall()
+		for now%time.Second/(10*time.Millisecond) == 9 {
+			p.Redis("PING")
+		}
+		return now.Microseconds()
+	}))
+	require.Equal(t, testreport.Pass, o.Status)
+	require.Contains(t, o.text, "first tenth of a second")
+	require.Contains(t, o.text, "has not finished")
 }

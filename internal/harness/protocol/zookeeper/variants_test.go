@@ -163,20 +163,25 @@ func TestSequenceNumberThatIsMisreadLaterIsInconclusive(t *testing.T) {
 	}
 }
 
+// ownedBy returns a program with a reentrant lock in Redis, whose owner is made from the ID of a session.
+func ownedBy(t *testing.T, ownerOf func(session int64) string) func(*guesttest.Process) {
+	return func(p *guesttest.Process) {
+		c := connect(t, p, "n1", longTimeout)
+		defer c.send(1, closeSession)
+		owner := ownerOf(c.session)
+		if p.Redis("SET", "lock", owner, "NX", "PX", 10000) == "OK" || p.Redis("GET", "lock") == owner {
+			p.Sleep(time.Second)
+			p.Redis("INCR", "count")
+			p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", owner)
+		}
+		c.list("/")
+	}
+}
+
 func TestOwnerFromTheLowestBitsOfASessionIsAnAssumption(t *testing.T) {
 	thorough.Only(t)
 	for modulus, named := range map[int64]bool{1 << 10: true, 1 << 62: false} {
-		assumptions := assumptionsOf(t, func(p *guesttest.Process) {
-			c := connect(t, p, "n1", longTimeout)
-			defer c.send(1, closeSession)
-			owner := fmt.Sprint("worker-", c.session%modulus)
-			if p.Redis("SET", "lock", owner, "NX", "PX", 10000) == "OK" || p.Redis("GET", "lock") == owner {
-				p.Sleep(time.Second)
-				p.Redis("INCR", "count")
-				p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", owner)
-			}
-			c.list("/")
-		})
+		assumptions := assumptionsOf(t, ownedBy(t, func(session int64) string { return fmt.Sprint("worker-", session%modulus) }))
 		require.Equal(t, named, slices.Contains(assumptions, "no two session IDs end alike"), modulus)
 	}
 }
@@ -184,23 +189,17 @@ func TestOwnerFromTheLowestBitsOfASessionIsAnAssumption(t *testing.T) {
 // ZooKeeper 3.8 gave a client that compared them with Node's Buffer.toString() two holders, from its 129th session on.
 func TestSessionIDThatIsDecodedAsTextIsInconclusive(t *testing.T) {
 	thorough.Only(t)
-	for _, asText := range []bool{true, false} {
-		gaps := variantGapsOf(t, func(p *guesttest.Process) {
-			c := connect(t, p, "n1", longTimeout)
-			defer c.send(1, closeSession)
-			id := string(binary.BigEndian.AppendUint64(nil, uint64(c.session)))
-			if asText {
-				id = string([]rune(id))
-			}
-			owner := fmt.Sprintf("%x", id)
-			if p.Redis("SET", "lock", owner, "NX", "PX", 10000) == "OK" || p.Redis("GET", "lock") == owner {
-				p.Sleep(time.Second)
-				p.Redis("INCR", "count")
-				p.Redis("EVAL", recipe.DeleteIfOwner, 1, "lock", owner)
-			}
-			c.list("/")
-		})
-		require.Equal(t, asText, slices.ContainsFunc(gaps, func(g runner.Gap) bool { return g.Blocking }), gaps)
+	bytesOf := func(session int64) string { return string(binary.BigEndian.AppendUint64(nil, uint64(session))) }
+	for name, test := range map[string]struct {
+		owner  func(session int64) string
+		blocks bool
+	}{
+		"bytes":                   {bytesOf, false},
+		"text":                    {func(session int64) string { return string([]rune(bytesOf(session))) }, true},
+		"text of the lowest bits": {func(session int64) string { return string([]rune(bytesOf(session)[7:])) }, true},
+	} {
+		gaps := variantGapsOf(t, ownedBy(t, func(session int64) string { return fmt.Sprintf("%x", test.owner(session)) }))
+		require.Equal(t, test.blocks, slices.ContainsFunc(gaps, func(g runner.Gap) bool { return g.Blocking }), name)
 	}
 }
 
