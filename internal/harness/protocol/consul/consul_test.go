@@ -1,6 +1,7 @@
 package consul_test
 
 import (
+	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
@@ -198,6 +199,13 @@ func TestWhatAHolderMayRelyOnIsListed(t *testing.T) {
 	const released = "PUT /v1/kv/lock?release=SESSION 1|"
 	const cursor = `PUT /v1/kv/lock?release=SESSION {"next":100,"by":"c1"}|GET /v1/kv/lock|PUT /v1/kv/lock?acquire=SESSION `
 	const read, order = ` [{"KV":{"Verb":"get","Key":"n"}}]`, "order of lease or session IDs"
+	withMeta := func(pairs, keyLength, valueLength int) string {
+		var meta []string
+		for i := range pairs {
+			meta = append(meta, fmt.Sprintf(`"%0*d":"%0*d"`, keyLength, i, valueLength, 0))
+		}
+		return service + `,"Meta":{` + strings.Join(meta, ",") + "}}"
+	}
 	for _, c := range []struct{ listed, control, words string }{
 		{"PUT /v1/kv/n SESSION", "PUT /v1/kv/lock?acquire=SESSION SESSION", order},
 		{"PUT /v1/kv/n|PUT /v1/kv/nSESSION|GET /v1/kv/n?keys&consistent", "PUT /v1/kv/n|PUT /v1/kv/nn|GET /v1/kv/n?keys&consistent", order},
@@ -218,6 +226,9 @@ func TestWhatAHolderMayRelyOnIsListed(t *testing.T) {
 		{`PUT /v1/session/create {"Checks":[],"Node":"db"}`, `PUT /v1/session/create {"Checks":[],"Node":"c1"}`, "on a node"},
 		{check + `,"ServiceID":"a"}`, service + "}|" + check + `,"ServiceID":"a"}`, "of a service"},
 		{service + `,"Meta":{"app.version":"1"}}`, service + `,"Meta":{"app_version":"1"}}`, "invalid"},
+		{withMeta(65, 2, 1), withMeta(64, 2, 1), "invalid"}, // Each limit is that of Consul 1.7.3.
+		{withMeta(1, 129, 1), withMeta(1, 128, 1), "invalid"},
+		{withMeta(1, 2, 513), withMeta(1, 2, 512), "invalid"},
 		{service + `,"Address":"0.0.0.0"}`, service + `,"Address":"10.0.0.1"}`, "invalid"},
 		{service + `,"Weights":{}}`, service + `,"Weights":{"Passing":1}}`, "invalid"},
 		{service + `,"Novel":1}`, service + `,"Port":1}`, "Novel"},
